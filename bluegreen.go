@@ -41,11 +41,11 @@ import (
 type App struct {
 	client    *sdk.Client
 	tracer    *tracing.Tracer
-	rules     *nacosConnection
+	nacosConn *nacosConnection
 	stopLimit time.Duration
 
-	ctx  context.Context // ends when the process stops; the cause is the reason if this is an error
-	fail context.CancelCauseFunc
+	ctx             context.Context // ends when the process stops; the cause is the reason if this is an error
+	cancelWithError context.CancelCauseFunc
 }
 
 // Start makes this process take part in blue-green releases as an instance of the service. Call it
@@ -61,12 +61,12 @@ func Start(service string, opts ...Option) (*App, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &App{rules: newNacosConnection(), stopLimit: c.stopLimit}
-	a.ctx, a.fail = context.WithCancelCause(context.Background())
+	a := &App{nacosConn: newNacosConnection(), stopLimit: c.stopLimit}
+	a.ctx, a.cancelWithError = context.WithCancelCause(context.Background())
 	if err := a.createClient(c); err != nil {
 		return nil, err
 	}
-	a.client.OnShutdown(sdk.StopJobs, "start", func(context.Context) error { a.fail(nil); return nil })
+	a.client.OnShutdown(sdk.StopJobs, "start", func(context.Context) error { a.cancelWithError(nil); return nil })
 	a.tracer = tracing.New(a.client)
 	a.client.OnShutdown(sdk.StopClients, "metrics", meters.Of(a.client).Stop)
 	meters.Of(a.client).Add(func(m metric.Meter) (metric.Registration, error) {
@@ -87,16 +87,16 @@ func (a *App) createClient(c config) (err error) {
 		return err
 	}
 	if hasNacosAddress(c.nacos) || len(c.adapters()) == 0 {
-		if err := a.rules.open(c.nacos); err != nil {
+		if err := a.nacosConn.open(c.nacos); err != nil {
 			return fmt.Errorf("bluegreen: %w", err)
 		}
 	}
-	a.client, err = sdk.NewClient(*c.identity, a.rules, append([]sdk.Option{sdk.WithReporter(a.rules)}, c.clientOptions...)...)
+	a.client, err = sdk.NewClient(*c.identity, a.nacosConn, append([]sdk.Option{sdk.WithReporter(a.nacosConn)}, c.clientOptions...)...)
 	if err != nil {
-		return errors.Join(err, a.rules.close(a.ctx))
+		return errors.Join(err, a.nacosConn.close(a.ctx))
 	}
-	a.rules.log = a.client.Logger()
-	a.client.OnShutdown(sdk.StopClients, "nacos", a.rules.close)
+	a.nacosConn.log = a.client.Logger()
+	a.client.OnShutdown(sdk.StopClients, "nacos", a.nacosConn.close)
 	return nil
 }
 
@@ -129,12 +129,12 @@ func (a *App) Metrics(meter metric.Meter) error { return meters.Of(a.client).Use
 func (a *App) OnNacos(f func(nacos.Config) error) {
 	go func() {
 		select {
-		case <-a.rules.opened:
+		case <-a.nacosConn.opened:
 		case <-a.ctx.Done():
 			return
 		}
-		if err := f(a.rules.config); err != nil {
-			a.fail(err)
+		if err := f(a.nacosConn.config); err != nil {
+			a.cancelWithError(err)
 		}
 	}()
 }
@@ -148,7 +148,7 @@ func (a *App) Serve(serve func() error) error {
 	if err := context.Cause(a.ctx); err != nil && !errors.Is(err, context.Canceled) {
 		return errors.Join(err, a.Stop())
 	}
-	alarm := time.AfterFunc(nacosAddressDeadline, a.logIfNacosUnknown)
+	alarm := time.AfterFunc(nacosAddressDeadline, a.logIfNacosAddressMissing)
 	defer alarm.Stop()
 	ctx, cancel := context.WithCancelCause(a.ctx)
 	defer cancel(nil)
@@ -162,10 +162,10 @@ func (a *App) Serve(serve func() error) error {
 // of its rules.
 const nacosAddressDeadline = 10 * time.Second
 
-// logIfNacosUnknown logs an error if the process follows no rules because it has no Nacos.
-func (a *App) logIfNacosUnknown() {
-	if a.client.Links().Source.Location == "" && a.client.Source() == sdk.Source(a.rules) {
-		a.client.Logger().Error("bluegreen: this process follows no rules, because dubbo-go has connected to no Nacos registry; say where the rules are",
+// logIfNacosAddressMissing logs an error if the process follows no rules because it has no Nacos.
+func (a *App) logIfNacosAddressMissing() {
+	if a.client.Links().Source.Location == "" && a.client.Source() == sdk.Source(a.nacosConn) {
+		a.client.Logger().Error("bluegreen: this process has no traffic rules, because dubbo-go has not connected to a Nacos registry; configure the Nacos address",
 			"variable", nacos.EnvAddress)
 	}
 }

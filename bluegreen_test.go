@@ -42,7 +42,7 @@ func TestStartErrors(t *testing.T) {
 }
 
 // An HTTP entry decides requests, and stops only after the running ones have ended.
-func TestHTTPEntry(t *testing.T) {
+func TestHTTPServerDecidesRequestsAndStopsGracefully(t *testing.T) {
 	dev := devstack.RunT(t)
 	rulestest.New(t, dev.Addr(), "").Publish(rulestest.Active("checkout", "order", sdk.PerColor[int]{Green: 1}, sdk.Both(sdk.Full)))
 	t.Setenv(nacos.EnvAddress, "")

@@ -16,12 +16,12 @@ import (
 // nacosConnection is the connection to the Nacos that contains the rules. Its address may be unknown
 // until dubbo-go connects to its registry.
 type nacosConnection struct {
-	once   sync.Once
-	err    error         // result of open
-	opened chan struct{} // closed when the fields below are set
-	nacos  *nacos.Nacos
-	config nacos.Config
-	log    *slog.Logger // of the client; set before anything watches a document
+	openOnce sync.Once
+	err      error         // result of open
+	opened   chan struct{} // closed when the fields below are set
+	nacos    *nacos.Nacos
+	config   nacos.Config
+	log      *slog.Logger // of the client; set before anything watches a document
 }
 
 var (
@@ -34,7 +34,7 @@ func newNacosConnection() *nacosConnection { return &nacosConnection{opened: mak
 // open connects to the Nacos in the environment variables, or else to the given one. Only the first
 // call has an effect.
 func (c *nacosConnection) open(given nacos.Config) error {
-	c.once.Do(func() {
+	c.openOnce.Do(func() {
 		if c.config, c.err = nacos.ConfigFromEnv(given); c.err != nil {
 			return
 		}
@@ -82,7 +82,7 @@ func (c *nacosConnection) Watch(dataID string, changed func(string)) (stop func(
 		if c.awaitOpen(ctx) != nil {
 			return
 		}
-		keepWatching(ctx, c.log, dataID, func() (func(), error) { return c.nacos.Watch(dataID, changed) })
+		watchWithRetry(ctx, c.log, dataID, func() (func(), error) { return c.nacos.Watch(dataID, changed) })
 	}()
 	return func() { cancel(); <-ended }, nil
 }
@@ -90,9 +90,9 @@ func (c *nacosConnection) Watch(dataID string, changed func(string)) (stop func(
 // watchBackoff spaces the attempts to watch a document.
 var watchBackoff = backoff.Policy{First: time.Second, Max: time.Minute}
 
-// keepWatching watches a document until ctx ends. If watch fails, keepWatching logs each new error
+// watchWithRetry watches a document until ctx ends. If watch fails, watchWithRetry logs each new error
 // and tries again, unless the error is permanent.
-func keepWatching(ctx context.Context, log *slog.Logger, dataID string, watch func() (stop func(), err error)) {
+func watchWithRetry(ctx context.Context, log *slog.Logger, dataID string, watch func() (stop func(), err error)) {
 	logged := ""
 	for delays := watchBackoff.Start(); ; {
 		stop, err := watch()

@@ -17,7 +17,7 @@ import (
 
 // A watch that starts after the connection has opened is retried after an error, unless a retry
 // cannot help. It ends with its context.
-func TestKeepWatching(t *testing.T) {
+func TestWatchIsRetriedUnlessErrorIsPermanent(t *testing.T) {
 	down := errors.New("down")
 	for _, c := range []struct {
 		name    string
@@ -34,7 +34,7 @@ func TestKeepWatching(t *testing.T) {
 				var log bytes.Buffer
 				attempts, watched := 0, false
 				ctx, cancel := context.WithCancel(t.Context())
-				go keepWatching(ctx, slog.New(slog.NewTextHandler(&log, nil)), "doc", func() (func(), error) {
+				go watchWithRetry(ctx, slog.New(slog.NewTextHandler(&log, nil)), "doc", func() (func(), error) {
 					if attempts++; attempts <= len(c.errs) {
 						return nil, c.errs[attempts-1]
 					}
@@ -66,7 +66,7 @@ func TestConnectionUsesTheLoggerOfTheClient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if app.rules.log != app.client.Logger() {
+	if app.nacosConn.log != app.client.Logger() {
 		t.Error("the connection has another logger than the client")
 	}
 	if err := app.Stop(); err != nil {

@@ -15,19 +15,19 @@ type adapterHost struct{ app *App }
 func (h adapterHost) Tracer() *tracing.Tracer { return h.app.tracer }
 
 // Fail stops the process in the right order, with an error.
-func (h adapterHost) Fail(err error) { h.app.fail(err) }
+func (h adapterHost) Fail(err error) { h.app.cancelWithError(err) }
 
 // FoundNacos receives the Nacos from the configuration of the adapter's framework, and returns it
 // with settings from the environment, such as TLS. The first call determines where the rules are.
 func (h adapterHost) FoundNacos(found nacos.Config) (nacos.Config, error) {
-	if h.app.client.Source() != sdk.Source(h.app.rules) {
+	if h.app.client.Source() != sdk.Source(h.app.nacosConn) {
 		return found, nil
 	}
-	if err := h.app.rules.open(found); err != nil {
+	if err := h.app.nacosConn.open(found); err != nil {
 		return found, err
 	}
-	found.RAM = h.app.rules.config.RAM // the identity of the process is the same for each Nacos
-	if c := h.app.rules.config; cmp.Or(c.Address, c.Endpoint) == cmp.Or(found.Address, found.Endpoint) {
+	found.RAM = h.app.nacosConn.config.RAM // the identity of the process is the same for each Nacos
+	if c := h.app.nacosConn.config; cmp.Or(c.Address, c.Endpoint) == cmp.Or(found.Address, found.Endpoint) {
 		found.TLS, found.Scheme = c.TLS, c.Scheme
 	}
 	return found, nil

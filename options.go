@@ -74,7 +74,7 @@ func newConfig(service string, opts []Option) (c config, err error) {
 		}
 	}
 	if c.stopLimit <= 0 {
-		return c, fmt.Errorf("bluegreen: stop limit %v: want more than 0", c.stopLimit)
+		return c, fmt.Errorf("bluegreen: the stop limit must be positive, got %v", c.stopLimit)
 	}
 	if c.identity == nil {
 		id, err := sdk.IdentityFromEnv(service)

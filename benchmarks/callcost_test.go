@@ -29,34 +29,34 @@ func TestMain(m *testing.M) {
 	)
 }
 
-// envJSON is the environment variable with the path of a file for the raw results.
-const envJSON = "BLUEGREEN_BENCH_JSON"
+// envResultsFile is the environment variable with the path of a file for the raw results.
+const envResultsFile = "BLUEGREEN_BENCH_JSON"
 
-// budget is the maximum number of allocations that an arm may add to a call. In the caller, the SDK
+// allocationBudgets is the maximum number of allocations that an arm may add to a call. In the caller, the SDK
 // saves more allocations of dubbo-go than it adds. The start of a request needs some in addition to
 // those of its calls.
-var budget = map[string]struct{ caller, provider float64 }{
+var allocationBudgets = map[string]struct{ caller, provider float64 }{
 	Idle:    {-15, 0},
 	Carried: {-8, 6},
 	Root:    {-5, 7},
 }
 
-const rounding = 0.5
+const roundingTolerance = 0.5
 
-// attempts is how often an arm may exceed its budget before the test fails.
-const attempts = 4
+// maxAttempts is how often an arm may exceed its budget before the test fails.
+const maxAttempts = 4
 
-// arm is a caller and its provider, in separate processes, with the way in which it calls.
-type arm struct {
-	name             string
-	caller, provider *dubbotest.Node
-	iface            string
-	asOne            bool // all calls belong to one request
+// callVariant is a caller and its provider, in separate processes, with the way in which it calls.
+type callVariant struct {
+	name              string
+	caller, provider  *dubbotest.Node
+	iface             string
+	usesSingleRequest bool // all calls belong to one request
 }
 
-// pair starts a provider and a caller. The names have the same length in all arms.
-func pair(t testing.TB, dev *devstack.Server, iface, group string) (caller, provider *dubbotest.Node) {
-	cfg := dubbotest.Config{Registry: dev.Addr(), RulesGroup: group, Plain: group == "", Version: "v1"}
+// startCallerAndProvider starts a provider and a caller. The names have the same length in all arms.
+func startCallerAndProvider(t testing.TB, dev *devstack.Server, iface, group string) (caller, provider *dubbotest.Node) {
+	cfg := dubbotest.Config{Registry: dev.Addr(), RulesGroup: group, WithoutSDK: group == "", Version: "v1"}
 	p, c := cfg, cfg
 	p.App, p.Color, p.Provide = "order", "blue", []string{iface}
 	c.App, c.Consume = "gateway", []string{iface}
@@ -64,8 +64,8 @@ func pair(t testing.TB, dev *devstack.Server, iface, group string) (caller, prov
 	return dubbotest.Start(t, c), provider
 }
 
-// publish writes the rules of a group to the devstack.
-func publish(t testing.TB, dev *devstack.Server, group string, channels ...*sdk.Channel) {
+// publishRules writes the rules of a group to the devstack.
+func publishRules(t testing.TB, dev *devstack.Server, group string, channels ...*sdk.Channel) {
 	t.Helper()
 	zero := sdk.Duration(0)
 	index := &sdk.Index{APIVersion: sdk.APIVersion, Revision: 1, Channels: map[string]int64{}}
@@ -87,39 +87,39 @@ func publish(t testing.TB, dev *devstack.Server, group string, channels ...*sdk.
 }
 
 const (
-	idleGroup = "BG_IDLE"
-	busyGroup = "BG_BUSY"
+	idleRulesGroup   = "BG_IDLE"
+	activeRulesGroup = "BG_BUSY"
 )
 
-// newArms starts all processes and waits until every caller gets answers.
-func newArms(t testing.TB) []arm {
+// startVariants starts all processes and waits until every caller gets answers.
+func startVariants(t testing.TB) []callVariant {
 	dev := devstack.RunT(t)
-	publish(t, dev, idleGroup)
-	publish(t, dev, busyGroup, &sdk.Channel{
+	publishRules(t, dev, idleRulesGroup)
+	publishRules(t, dev, activeRulesGroup, &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 1, State: sdk.Active, Services: []string{"order"},
 		Share: sdk.PerColor[int]{Blue: 1}, Stage: sdk.PerColor[sdk.Stage]{Blue: sdk.Full}, WhenEmpty: sdk.UseOther,
 	})
-	var arms []arm
+	var arms []callVariant
 	for _, a := range []struct{ name, iface, group string }{
-		{Plain, "bench.EchoA", ""}, {Again, "bench.EchoB", ""}, {Idle, "bench.EchoC", idleGroup}, {Carried, "bench.EchoD", busyGroup},
+		{Plain, "bench.EchoA", ""}, {Again, "bench.EchoB", ""}, {Idle, "bench.EchoC", idleRulesGroup}, {Carried, "bench.EchoD", activeRulesGroup},
 	} {
-		caller, provider := pair(t, dev, a.iface, a.group)
-		arms = append(arms, arm{a.name, caller, provider, a.iface, a.name == Carried})
+		caller, provider := startCallerAndProvider(t, dev, a.iface, a.group)
+		arms = append(arms, callVariant{a.name, caller, provider, a.iface, a.name == Carried})
 	}
 	last := arms[len(arms)-1]
-	last.name, last.asOne = Root, false
+	last.name, last.usesSingleRequest = Root, false
 	arms = append(arms, last)
 	for _, a := range arms {
-		a.warm(t)
+		a.warmUp(t)
 	}
 	return arms
 }
 
-// warmCalls is the number of calls that fill the pools of dubbo-go and the counters of the SDK
+// warmUpCalls is the number of calls that fill the pools of dubbo-go and the counters of the SDK
 // before a measurement.
-const warmCalls = 300
+const warmUpCalls = 300
 
-func (a *arm) warm(t testing.TB) {
+func (a *callVariant) warmUp(t testing.TB) {
 	t.Helper()
 	eventually.NoError(t, a.name+" gets answers", func() error {
 		if r := a.caller.Call(a.iface, "", 1, 1); len(r.Errors) > 0 {
@@ -130,41 +130,41 @@ func (a *arm) warm(t testing.TB) {
 		}
 		return nil
 	})
-	a.measure(warmCalls)
+	a.measure(warmUpCalls)
 }
 
-// chunk is the number of calls in one measurement. Background work, such as reports and heartbeats,
+// callsPerChunk is the number of calls in one measurement. Background work, such as reports and heartbeats,
 // can only add allocations, so the chunk with the fewest counts.
-const chunk = 25
+const callsPerChunk = 25
 
 // measure makes the calls, rounded up to whole chunks.
-func (a *arm) measure(calls int) Sample {
+func (a *callVariant) measure(calls int) Sample {
 	var callerAllocs, providerAllocs, callerBytes, providerBytes, took []float64
 	var cpu time.Duration
-	for done := 0; done < calls; done += chunk {
+	for done := 0; done < calls; done += callsPerChunk {
 		before := a.provider.Usage()
-		load := a.caller.Load(a.iface, chunk, a.asOne)
+		load := a.caller.Load(a.iface, callsPerChunk, a.usesSingleRequest)
 		p := a.provider.Usage().Sub(before)
-		cpu += load.Used.CPU + p.CPU
-		callerAllocs = append(callerAllocs, float64(load.Used.Mallocs)/chunk)
-		providerAllocs = append(providerAllocs, float64(p.Mallocs)/chunk)
-		callerBytes = append(callerBytes, float64(load.Used.Bytes)/chunk)
-		providerBytes = append(providerBytes, float64(p.Bytes)/chunk)
-		took = append(took, micros(load.P50))
+		cpu += load.Usage.CPU + p.CPU
+		callerAllocs = append(callerAllocs, float64(load.Usage.Mallocs)/callsPerChunk)
+		providerAllocs = append(providerAllocs, float64(p.Mallocs)/callsPerChunk)
+		callerBytes = append(callerBytes, float64(load.Usage.Bytes)/callsPerChunk)
+		providerBytes = append(providerBytes, float64(p.Bytes)/callsPerChunk)
+		took = append(took, toMicroseconds(load.P50))
 	}
 	median := func(sample []float64) float64 { return MedianOf(sample).Median }
 	return Sample{
 		CallerAllocs: slices.Min(callerAllocs), ProviderAllocs: slices.Min(providerAllocs),
 		CallerBytes: slices.Min(callerBytes), ProviderBytes: slices.Min(providerBytes),
-		CPUMicros: micros(cpu) / float64(len(took)*chunk), P50Micros: median(took),
+		CPUMicros: toMicroseconds(cpu) / float64(len(took)*callsPerChunk), P50Micros: median(took),
 	}
 }
 
-func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
+func toMicroseconds(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
 
-// run measures every arm in every round. The order rotates, so that no arm is always the first
+// measureVariants measures every arm in every round. The order rotates, so that no arm is always the first
 // after a pause.
-func run(arms []arm, rounds, calls int) *Report {
+func measureVariants(arms []callVariant, rounds, calls int) *Report {
 	r := &Report{Go: runtime.Version(), CPUs: runtime.NumCPU(), Calls: calls, Rounds: map[string][]Sample{}}
 	for _, a := range arms {
 		r.Arms = append(r.Arms, a.name)
@@ -189,43 +189,43 @@ func TestCallCost(t *testing.T) {
 	// Two processes of the same arm can permanently differ by one allocation per call. If an arm
 	// exceeds its budget, all processes are therefore started again.
 	var r *Report
-	for range attempts {
-		t.Run("processes", func(t *testing.T) { r = run(newArms(t), rounds, calls) })
-		if t.Failed() || len(r.overBudget()) == 0 {
+	for range maxAttempts {
+		t.Run("processes", func(t *testing.T) { r = measureVariants(startVariants(t), rounds, calls) })
+		if t.Failed() || len(r.budgetViolations()) == 0 {
 			break
 		}
-		t.Logf("starting again: %v", r.overBudget())
+		t.Logf("starting again: %v", r.budgetViolations())
 	}
 	if r == nil {
 		t.FailNow()
 	}
-	for _, problem := range r.overBudget() {
+	for _, problem := range r.budgetViolations() {
 		t.Error(problem)
 	}
-	judgeRatios(t, r, withRatios)
+	checkRatios(t, r, withRatios)
 	Show(t, "ends", r.Table())
-	write(t, r)
+	writeRawResults(t, r)
 }
 
-// overBudget lists the arms that exceed their budget.
-func (r *Report) overBudget() (problems []string) {
+// budgetViolations lists the arms that exceed their budget.
+func (r *Report) budgetViolations() (problems []string) {
 	for _, arm := range []string{Idle, Carried, Root} {
-		most := budget[arm]
+		most := allocationBudgets[arm]
 		caller, provider := r.AddedAtLeast(arm, callerAllocs), r.AddedAtLeast(arm, providerAllocs)
-		if caller >= most.caller+rounding {
+		if caller >= most.caller+roundingTolerance {
 			problems = append(problems, fmt.Sprintf("%s: %.1f allocations added in the caller, want at most %.0f", arm, caller, most.caller))
 		}
-		if provider >= most.provider+rounding {
+		if provider >= most.provider+roundingTolerance {
 			problems = append(problems, fmt.Sprintf("%s: %.1f allocations added in the provider, want at most %.0f", arm, provider, most.provider))
 		}
 	}
 	return problems
 }
 
-func judgeRatios(t *testing.T, r *Report, gate bool) {
+func checkRatios(t *testing.T, r *Report, gate bool) {
 	for _, arm := range []string{Idle, Carried, Root} {
-		for what, field := range map[string]func(Sample) float64{"CPU time": cpu, "p50": p50} {
-			verdict, ok := r.judge(arm, what, field)
+		for what, field := range map[string]func(Sample) float64{"CPU time": cpuMicros, "p50": p50Micros} {
+			verdict, ok := r.compareWithNoise(arm, what, field)
 			r.Verdicts = append(r.Verdicts, verdict)
 			if gate && !ok {
 				t.Error(verdict)
@@ -236,9 +236,9 @@ func judgeRatios(t *testing.T, r *Report, gate bool) {
 	}
 }
 
-func write(t *testing.T, r *Report) {
+func writeRawResults(t *testing.T, r *Report) {
 	t.Helper()
-	path := os.Getenv(envJSON)
+	path := os.Getenv(envResultsFile)
 	if path == "" {
 		return
 	}
@@ -253,7 +253,7 @@ func write(t *testing.T, r *Report) {
 
 // BenchmarkCall gives a quick result for a single arm. Use TestCallCost to compare arms.
 func BenchmarkCall(b *testing.B) {
-	for _, a := range newArms(b) {
+	for _, a := range startVariants(b) {
 		b.Run(a.name, func(b *testing.B) {
 			s := a.measure(b.N)
 			b.ReportMetric(s.CallerAllocs, "caller-allocs/op")

@@ -33,16 +33,16 @@ import (
 // separate processes. The result is the CPU time of each process.
 
 const (
-	envConsumer  = "BLUEGREEN_MESSAGE_CONSUMER" // makes this binary run as a consumer; its value is a consumerSpec
-	costTopic    = "orders-placed"
-	costGroup    = "stock"
-	plainGroup   = "plain"
-	messagesFull = 30000
-	messagesFew  = 1500
-	costLimit    = 3 * time.Minute
+	envConsumerSpec      = "BLUEGREEN_MESSAGE_CONSUMER" // makes this binary run as a consumer; its value is a consumerSpec
+	benchmarkTopic       = "orders-placed"
+	sdkConsumerGroup     = "stock"
+	plainConsumerGroup   = "plain"
+	fullRunMessageCount  = 30000
+	shortRunMessageCount = 1500
+	consumeTimeout       = 3 * time.Minute
 )
 
-// consumerSpec is the configuration of a child.
+// consumerSpec is the configuration of a consumer process.
 type consumerSpec struct {
 	Plain      bool
 	NameServer string
@@ -50,8 +50,8 @@ type consumerSpec struct {
 	History    string // the document
 }
 
-// consumed is a message of a child: first that it is ready, and then its CPU time.
-type consumed struct {
+// consumerStatus is a message of a consumer process: first that it is ready, and then its CPU time.
+type consumerStatus struct {
 	Ready bool
 	CPU   time.Duration
 	Err   string
@@ -59,7 +59,7 @@ type consumed struct {
 
 // consumerMain runs a consumer and exits if this process was started as one.
 func consumerMain() {
-	text := os.Getenv(envConsumer)
+	text := os.Getenv(envConsumerSpec)
 	if text == "" {
 		return
 	}
@@ -67,16 +67,16 @@ func consumerMain() {
 	out := json.NewEncoder(os.Stdout)
 	err := json.Unmarshal([]byte(text), &spec)
 	if err == nil {
-		err = consume(spec, out)
+		err = runConsumer(spec, out)
 	}
 	if err != nil {
-		_ = out.Encode(consumed{Err: err.Error()})
+		_ = out.Encode(consumerStatus{Err: err.Error()})
 		os.Exit(1)
 	}
 	os.Exit(0)
 }
 
-func consume(spec consumerSpec, out *json.Encoder) error {
+func runConsumer(spec consumerSpec, out *json.Encoder) error {
 	rlog.SetLogLevel("fatal")
 	var n atomic.Int64
 	done := make(chan struct{})
@@ -86,60 +86,60 @@ func consume(spec consumerSpec, out *json.Encoder) error {
 		}
 		return consumer.ConsumeSuccess, nil
 	}
-	run := consumeByColor
+	run := startSDKConsumer
 	if spec.Plain {
-		run = consumePlainly
+		run = startPlainConsumer
 	}
 	if err := run(spec, handle); err != nil {
 		return err
 	}
 	before := processCPU()
-	if err := out.Encode(consumed{Ready: true}); err != nil {
+	if err := out.Encode(consumerStatus{Ready: true}); err != nil {
 		return err
 	}
 	select {
 	case <-done:
-		return out.Encode(consumed{CPU: processCPU() - before})
-	case <-time.After(costLimit):
-		return fmt.Errorf("%d of %d messages handled within %v", n.Load(), spec.Messages, costLimit)
+		return out.Encode(consumerStatus{CPU: processCPU() - before})
+	case <-time.After(consumeTimeout):
+		return fmt.Errorf("%d of %d messages handled within %v", n.Load(), spec.Messages, consumeTimeout)
 	}
 }
 
-func consumePlainly(spec consumerSpec, handle rmq.Handler) error {
+func startPlainConsumer(spec consumerSpec, handle rmq.Handler) error {
 	c, err := rocketmq.NewPushConsumer(consumer.WithNsResolver(primitive.NewPassthroughResolver([]string{spec.NameServer})),
-		consumer.WithGroupName(plainGroup), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
+		consumer.WithGroupName(plainConsumerGroup), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
 	if err != nil {
 		return err
 	}
-	if err := c.Subscribe(costTopic, consumer.MessageSelector{}, handle); err != nil {
+	if err := c.Subscribe(benchmarkTopic, consumer.MessageSelector{}, handle); err != nil {
 		return err
 	}
 	return c.Start()
 }
 
-// consumeByColor runs the groups of a green process while blue is drained.
-func consumeByColor(spec consumerSpec, handle rmq.Handler) error {
+// startSDKConsumer runs the groups of a green process while blue is drained.
+func startSDKConsumer(spec consumerSpec, handle rmq.Handler) error {
 	source, err := sdk.NewMemorySource(&sdk.Channel{
-		APIVersion: sdk.APIVersion, Name: "a", Revision: 1, State: sdk.Active, Services: []string{costGroup},
+		APIVersion: sdk.APIVersion, Name: "a", Revision: 1, State: sdk.Active, Services: []string{sdkConsumerGroup},
 		Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.PerColor[sdk.Stage]{Blue: sdk.Out, Green: sdk.Full}, WhenEmpty: sdk.UseOther,
 	})
 	if err != nil {
 		return err
 	}
 	source.Put(mq.DataID, spec.History)
-	client, err := sdk.NewClient(sdk.Identity{Service: costGroup, Color: sdk.Green}, source, sdk.WithLastGoodFile(""))
+	client, err := sdk.NewClient(sdk.Identity{Service: sdkConsumerGroup, Color: sdk.Green}, source, sdk.WithLastGoodFile(""))
 	if err != nil {
 		return err
 	}
 	history := mq.Follow(client)
 	d, err := rmq.New(tracing.New(client), rmq.WithHistory(history.History)).Driver(rmq.Config{
-		Group: costGroup, NameServers: []string{spec.NameServer},
+		Group: sdkConsumerGroup, NameServers: []string{spec.NameServer},
 		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 	})
 	if err != nil {
 		return err
 	}
-	if err := d.Subscribe(costTopic, consumer.MessageSelector{}, handle); err != nil {
+	if err := d.Subscribe(benchmarkTopic, consumer.MessageSelector{}, handle); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
@@ -157,15 +157,15 @@ func processCPU() time.Duration {
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
-// child starts a consumer and waits until it is ready. wait returns its CPU time.
-func child(t *testing.T, spec consumerSpec) (wait func() time.Duration) {
+// startConsumerProcess starts a consumer and waits until it is ready. wait returns its CPU time.
+func startConsumerProcess(t *testing.T, spec consumerSpec) (wait func() time.Duration) {
 	t.Helper()
 	text, err := json.Marshal(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
-	cmd.Env = append(os.Environ(), envConsumer+"="+string(text))
+	cmd.Env = append(os.Environ(), envConsumerSpec+"="+string(text))
 	cmd.Stderr = os.Stderr
 	stdout, err := cmd.StdoutPipe()
 	if err == nil {
@@ -175,7 +175,7 @@ func child(t *testing.T, spec consumerSpec) (wait func() time.Duration) {
 		t.Fatal(err)
 	}
 	lines := bufio.NewScanner(stdout)
-	next := func() (c consumed) {
+	next := func() (c consumerStatus) {
 		for lines.Scan() {
 			if json.Unmarshal(lines.Bytes(), &c) == nil {
 				break
@@ -196,23 +196,23 @@ func child(t *testing.T, spec consumerSpec) (wait func() time.Duration) {
 	}
 }
 
-// prepareCost creates the groups. It returns the document of the history, and the epoch for
+// createTopicAndGroups creates the groups. It returns the document of the history, and the epoch for
 // messages.
-func prepareCost(t *testing.T, nameServer string) (doc, epoch string) {
+func createTopicAndGroups(t *testing.T, nameServer string) (doc, epoch string) {
 	t.Helper()
 	admin, err := rmq.NewAdmin([]string{nameServer}, primitive.Credentials{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer admin.Close()
-	sub := mq.Subscription{Group: costGroup, Topic: costTopic}
+	sub := mq.Subscription{Group: sdkConsumerGroup, Topic: benchmarkTopic}
 	start, err := mq.ParseHistory("")
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := start.Open(mq.NewMark(), mq.Entry{Service: costGroup, Subscription: sub, Channel: "a"})
+	h, err := start.Open(mq.NewMark(), mq.Entry{Service: sdkConsumerGroup, Subscription: sub, Channel: "a"})
 	if err == nil {
-		err = errors.Join(admin.EnsureTopic(t.Context(), costTopic, 8), admin.EnsureGroup(t.Context(), costGroup), admin.EnsureGroup(t.Context(), plainGroup))
+		err = errors.Join(admin.EnsureTopic(t.Context(), benchmarkTopic, 8), admin.EnsureGroup(t.Context(), sdkConsumerGroup), admin.EnsureGroup(t.Context(), plainConsumerGroup))
 	}
 	if err == nil {
 		err = admin.Prepare(t.Context(), sub)
@@ -226,8 +226,8 @@ func prepareCost(t *testing.T, nameServer string) (doc, epoch string) {
 	return doc, h.Stamp("").Property()
 }
 
-// sendCost sends messages of all three owners in turn, at a rate that both consumers can handle.
-func sendCost(t *testing.T, nameServer, epoch string, n int) {
+// sendMessages sends messages of all three owners in turn, at a rate that both consumers can handle.
+func sendMessages(t *testing.T, nameServer, epoch string, n int) {
 	t.Helper()
 	p, err := rocketmq.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver([]string{nameServer})), producer.WithGroupName("senders"))
 	if err == nil {
@@ -239,7 +239,7 @@ func sendCost(t *testing.T, nameServer, epoch string, n int) {
 	defer func() { _ = p.Shutdown() }()
 	body := make([]byte, 100)
 	for i := range n {
-		msg := primitive.NewMessage(costTopic, body)
+		msg := primitive.NewMessage(benchmarkTopic, body)
 		if text := []string{"", "a:b:1", "a:g:1"}[i%3]; text != "" {
 			msg.WithProperty(tracing.Key, text)
 			msg.WithProperty(mq.KeyEpoch, epoch)
@@ -254,19 +254,19 @@ func sendCost(t *testing.T, nameServer, epoch string, n int) {
 // receive all messages.
 func TestMessageCost(t *testing.T) {
 	rlog.SetLogLevel("fatal")
-	n, rounds := messagesFew, 1
+	n, rounds := shortRunMessageCount, 1
 	if InFull() {
-		n, rounds = messagesFull, 5
+		n, rounds = fullRunMessageCount, 5
 	}
 	var ratios []float64
 	for range rounds {
 		s := brokers.RunT(t)
-		doc, epoch := prepareCost(t, s.NameServerAddr())
+		doc, epoch := createTopicAndGroups(t, s.NameServerAddr())
 		spec := consumerSpec{NameServer: s.NameServerAddr(), Messages: int64(n), History: doc}
-		byColor := child(t, spec)
+		byColor := startConsumerProcess(t, spec)
 		spec.Plain = true
-		plain := child(t, spec)
-		sendCost(t, s.NameServerAddr(), epoch, n)
+		plain := startConsumerProcess(t, spec)
+		sendMessages(t, s.NameServerAddr(), epoch, n)
 		base, three := plain(), byColor()
 		per := func(d time.Duration) time.Duration { return (d / time.Duration(n)).Round(100 * time.Nanosecond) }
 		ratios = append(ratios, float64(three)/float64(base))

@@ -17,8 +17,8 @@ const Env = "BLUEGREEN_BENCH"
 // results, but no ratio of times, because that also depends on the load of the machine.
 func InFull() bool { return os.Getenv(Env) != "" }
 
-// page is the page with the tables, relative to the root of the repository.
-const page = "docs/performance.md"
+// performancePage is the page with the tables, relative to the root of the repository.
+const performancePage = "docs/performance.md"
 
 // Print prints a table that the documentation does not contain.
 func Print(t testing.TB, name string, table []string) {
@@ -33,14 +33,14 @@ func Show(t testing.TB, name string, table []string) {
 	if os.Getenv(Env) != "update" {
 		return
 	}
-	if err := record(name, table); err != nil {
+	if err := writeTableToPage(name, table); err != nil {
 		t.Error(err)
 	}
 }
 
-// record replaces the table in the page that is marked with this name.
-func record(name string, table []string) error {
-	path, err := find(page)
+// writeTableToPage replaces the table in the page that is marked with this name.
+func writeTableToPage(name string, table []string) error {
+	path, err := findRepositoryFile(performancePage)
 	if err != nil {
 		return err
 	}
@@ -52,24 +52,24 @@ func record(name string, table []string) error {
 	before, rest, found := strings.Cut(string(text), begin)
 	_, after, closed := strings.Cut(rest, end)
 	if !found || !closed {
-		return fmt.Errorf("%s has no table %q", page, name)
+		return fmt.Errorf("page %s has no table named %q", performancePage, name)
 	}
 	updated := before + begin + strings.Join(table, "\n") + "\n" + end + after
 	return os.WriteFile(path, []byte(updated), 0o600) //nolint:gosec // a page of this repository
 }
 
-// find returns the path of a file in the repository relative to the working directory, which in a
+// findRepositoryFile returns the path of a file in the repository relative to the working directory, which in a
 // test is the directory of its package.
-func find(file string) (string, error) {
+func findRepositoryFile(file string) (string, error) {
 	for up := ""; len(up) < 12; up += "../" {
-		if path := filepath.Join(up, file); exists(path) {
+		if path := filepath.Join(up, file); fileExists(path) {
 			return path, nil
 		}
 	}
 	return "", fmt.Errorf("%s: %w", file, os.ErrNotExist)
 }
 
-func exists(path string) bool {
+func fileExists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }

@@ -36,7 +36,7 @@ type Report struct {
 	Verdicts []string            `json:"verdicts"`
 }
 
-func (r *Report) column(arm string, field func(Sample) float64) []float64 {
+func (r *Report) valuesByRound(arm string, field func(Sample) float64) []float64 {
 	out := make([]float64, len(r.Rounds[arm]))
 	for i, s := range r.Rounds[arm] {
 		out[i] = field(s)
@@ -49,40 +49,40 @@ func callerAllocs(s Sample) float64   { return s.CallerAllocs }
 func providerAllocs(s Sample) float64 { return s.ProviderAllocs }
 func callerBytes(s Sample) float64    { return s.CallerBytes }
 func providerBytes(s Sample) float64  { return s.ProviderBytes }
-func cpu(s Sample) float64            { return s.CPUMicros }
-func p50(s Sample) float64            { return s.P50Micros }
+func cpuMicros(s Sample) float64      { return s.CPUMicros }
+func p50Micros(s Sample) float64      { return s.P50Micros }
 
 // Added returns the difference between the median of a field in an arm and that in the plain arm.
 func (r *Report) Added(arm string, field func(Sample) float64) float64 {
-	return MedianOf(r.column(arm, field)).Median - MedianOf(r.column(Plain, field)).Median
+	return MedianOf(r.valuesByRound(arm, field)).Median - MedianOf(r.valuesByRound(Plain, field)).Median
 }
 
 // AddedAtLeast returns the difference between the minimum of a field in an arm and that in the
 // plain arms. Use it for values that noise can only increase, such as allocations.
 func (r *Report) AddedAtLeast(arm string, field func(Sample) float64) float64 {
-	return slices.Min(r.column(arm, field)) - max(slices.Min(r.column(Plain, field)), slices.Min(r.column(Again, field)))
+	return slices.Min(r.valuesByRound(arm, field)) - max(slices.Min(r.valuesByRound(Plain, field)), slices.Min(r.valuesByRound(Again, field)))
 }
 
 // Ratio returns the ratio of an arm's value to the plain one of the same round, as the median over
 // all rounds.
 func (r *Report) Ratio(arm string, field func(Sample) float64) Interval {
-	return MedianOf(ratios(r.column(arm, field), r.column(Plain, field)))
+	return MedianOf(pairwiseRatios(r.valuesByRound(arm, field), r.valuesByRound(Plain, field)))
 }
 
-// slack is how far a ratio may exceed the noise.
-const slack = 0.03
+// ratioTolerance is how far a ratio may exceed the noise.
+const ratioTolerance = 0.03
 
-// judge compares a ratio with the noise of the same measurement.
-func (r *Report) judge(arm, what string, field func(Sample) float64) (verdict string, ok bool) {
+// compareWithNoise compares a ratio with the noise of the same measurement.
+func (r *Report) compareWithNoise(arm, what string, field func(Sample) float64) (verdict string, ok bool) {
 	got, noise := r.Ratio(arm, field), r.Ratio(Again, field)
-	limit := noise.High + slack
+	limit := noise.High + ratioTolerance
 	ok = got.Median <= limit
 	word := "within"
 	if !ok {
 		word = "ABOVE"
 	}
 	return fmt.Sprintf("%s, %s: ratio %.3f, %s the limit %.3f (%s: %.3f [%.3f, %.3f], plus %.2f)",
-		arm, what, got.Median, word, limit, Again, noise.Median, noise.Low, noise.High, slack), ok
+		arm, what, got.Median, word, limit, Again, noise.Median, noise.Low, noise.High, ratioTolerance), ok
 }
 
 // Table returns the report as a Markdown table.
@@ -92,17 +92,17 @@ func (r *Report) Table() []string {
 	}
 	table[0] = fmt.Sprintf(table[0], r.CPUs)
 	for _, arm := range r.Arms {
-		c, p := MedianOf(r.column(arm, callerAllocs)), MedianOf(r.column(arm, providerAllocs))
+		c, p := MedianOf(r.valuesByRound(arm, callerAllocs)), MedianOf(r.valuesByRound(arm, providerAllocs))
 		table = append(table, fmt.Sprintf("| %s | %.1f | %+.1f | %.1f | %+.1f | %+.0f | %s | %s |", arm,
 			c.Median, r.Added(arm, callerAllocs), p.Median, r.Added(arm, providerAllocs),
-			r.Added(arm, callerBytes)+r.Added(arm, providerBytes), r.ratioCell(arm, cpu), r.ratioCell(arm, p50)))
+			r.Added(arm, callerBytes)+r.Added(arm, providerBytes), r.formatRatioCell(arm, cpuMicros), r.formatRatioCell(arm, p50Micros)))
 	}
 	return table
 }
 
-func (r *Report) ratioCell(arm string, field func(Sample) float64) string {
+func (r *Report) formatRatioCell(arm string, field func(Sample) float64) string {
 	if arm == Plain {
-		return fmt.Sprintf("1 (%.0f µs)", MedianOf(r.column(arm, field)).Median)
+		return fmt.Sprintf("1 (%.0f µs)", MedianOf(r.valuesByRound(arm, field)).Median)
 	}
 	return r.Ratio(arm, field).String()
 }

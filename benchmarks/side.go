@@ -49,14 +49,14 @@ func (m Meter) BySide(arms ...Arm) *Side {
 	s := &Side{Nanos: map[string][]float64{}, Clock: map[string][]float64{}, Allocs: map[string]float64{}}
 	times := make([]int, len(arms))
 	for i, a := range arms {
-		times[i] = m.calibrate(a)
+		times[i] = m.executionsPerSlice(a)
 	}
 	for round := range m.Rounds {
 		for i := range arms {
 			i = (round + i) % len(arms)
-			u, name := m.spend(arms[i], times[i]), arms[i].Name
-			s.Nanos[name] = append(s.Nanos[name], u.cpu)
-			s.Clock[name] = append(s.Clock[name], u.clock)
+			u, name := m.measureCost(arms[i], times[i]), arms[i].Name
+			s.Nanos[name] = append(s.Nanos[name], u.cpuNanos)
+			s.Clock[name] = append(s.Clock[name], u.elapsedNanos)
 			if least, known := s.Allocs[name]; !known || u.allocs < least {
 				s.Allocs[name] = u.allocs
 			}
@@ -65,20 +65,20 @@ func (m Meter) BySide(arms ...Arm) *Side {
 	return s
 }
 
-// calibrate returns how often an arm can be executed in a slice.
-func (m Meter) calibrate(a Arm) int {
+// executionsPerSlice returns how often an arm can be executed in a slice.
+func (m Meter) executionsPerSlice(a Arm) int {
 	a.Do(2) // exclude the cost of the first use
 	for n := 1; ; n *= 2 {
-		if u := m.spend(a, n); u.cpu*float64(n) > float64(m.Slice)/4 {
-			return max(1, int(float64(m.Slice)/u.cpu))
+		if u := m.measureCost(a, n); u.cpuNanos*float64(n) > float64(m.Slice)/4 {
+			return max(1, int(float64(m.Slice)/u.cpuNanos))
 		}
 	}
 }
 
-// used is the cost of one execution.
-type used struct{ cpu, clock, allocs float64 }
+// executionCost is the cost of one execution.
+type executionCost struct{ cpuNanos, elapsedNanos, allocs float64 }
 
-func (m Meter) spend(a Arm, n int) used {
+func (m Meter) measureCost(a Arm, n int) executionCost {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	cpu := m.CPU()
@@ -88,7 +88,7 @@ func (m Meter) spend(a Arm, n int) used {
 	took := m.CPU() - cpu
 	runtime.ReadMemStats(&after)
 	per := float64(n)
-	return used{float64(took) / per, float64(clock) / per, float64(after.Mallocs-before.Mallocs) / per}
+	return executionCost{float64(took) / per, float64(clock) / per, float64(after.Mallocs-before.Mallocs) / per}
 }
 
 // CPU returns the CPU time that the process has used.
@@ -102,12 +102,12 @@ func CPU() time.Duration {
 
 // Ratio returns the ratio between the CPU times of arm and over in the same rounds.
 func (s *Side) Ratio(arm, over string) Interval {
-	return MedianOf(ratios(s.Nanos[arm], s.Nanos[over]))
+	return MedianOf(pairwiseRatios(s.Nanos[arm], s.Nanos[over]))
 }
 
 // Speed returns how many executions of arm take the same elapsed time as one execution of over.
 func (s *Side) Speed(arm, over string) Interval {
-	return MedianOf(ratios(s.Clock[over], s.Clock[arm]))
+	return MedianOf(pairwiseRatios(s.Clock[over], s.Clock[arm]))
 }
 
 // Median returns the CPU time of an arm in nanoseconds.

@@ -21,8 +21,8 @@ func (i Interval) String() string {
 	return fmt.Sprintf("%.*f [%.*f, %.*f]", digits, i.Median, digits, i.Low, digits, i.High)
 }
 
-// risk is the maximum probability that the interval does not contain the true median.
-const risk = 0.05
+// significanceLevel is the maximum probability that the interval does not contain the true median.
+const significanceLevel = 0.05
 
 // MedianOf returns the median with a confidence interval of at least 95 %, which is valid for every
 // distribution. It is the narrowest symmetric pair of order statistics. With fewer than six values
@@ -34,18 +34,18 @@ func MedianOf(sample []float64) Interval {
 		return Interval{}
 	}
 	s := slices.Sorted(slices.Values(sample))
-	k := rank(n)
+	k := confidenceBoundRank(n)
 	return Interval{Median: (s[(n-1)/2] + s[n/2]) / 2, Low: s[k-1], High: s[n-k]}
 }
 
-// rank returns the greatest k ≥ 1 with 2·P(Binomial(n, ½) < k) ≤ risk.
-func rank(n int) int {
+// confidenceBoundRank returns the greatest k ≥ 1 with 2·P(Binomial(n, ½) < k) ≤ significanceLevel.
+func confidenceBoundRank(n int) int {
 	term := 1.0 // C(n, i) / 2^n, starting at i = 0
 	for range n {
 		term /= 2
 	}
 	k, below := 1, term
-	for i := 1; 2*(below+term*float64(n-i+1)/float64(i)) <= risk; i++ {
+	for i := 1; 2*(below+term*float64(n-i+1)/float64(i)) <= significanceLevel; i++ {
 		term *= float64(n-i+1) / float64(i)
 		below += term
 		k++
@@ -53,8 +53,8 @@ func rank(n int) int {
 	return k
 }
 
-// ratios divides the values pairwise.
-func ratios(of, by []float64) []float64 {
+// pairwiseRatios divides the values pairwise.
+func pairwiseRatios(of, by []float64) []float64 {
 	out := make([]float64, min(len(of), len(by)))
 	for i := range out {
 		out[i] = of[i] / by[i]

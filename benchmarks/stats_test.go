@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-func TestRank(t *testing.T) {
+func TestConfidenceBoundRank(t *testing.T) {
 	// From tables of the two-sided sign test at 5 %.
 	for n, want := range map[int]int{1: 1, 5: 1, 6: 1, 8: 1, 9: 2, 10: 2, 12: 3, 15: 4, 20: 6, 25: 8, 50: 18} {
-		if got := rank(n); got != want {
+		if got := confidenceBoundRank(n); got != want {
 			t.Errorf("rank(%d) = %d, want %d", n, got, want)
 		}
 	}
@@ -39,8 +39,8 @@ func TestMedianOf(t *testing.T) {
 	}
 }
 
-func TestRatios(t *testing.T) {
-	if got, want := ratios([]float64{2, 9, 5}, []float64{1, 3}), []float64{2, 3}; !slices.Equal(got, want) {
+func TestPairwiseRatios(t *testing.T) {
+	if got, want := pairwiseRatios([]float64{2, 9, 5}, []float64{1, 3}), []float64{2, 3}; !slices.Equal(got, want) {
 		t.Errorf("ratios = %v, want %v", got, want)
 	}
 }

@@ -35,7 +35,7 @@ type colorBalancer struct {
 // UpdateClientConnState implements balancer.Balancer.
 func (b *colorBalancer) UpdateClientConnState(state balancer.ClientConnState) error {
 	resolved, _ := state.ResolverState.Attributes.Value(resolutionKey{}).(*resolution)
-	b.conn.resolved.Store(resolved)
+	b.conn.lastResolution.Store(resolved)
 	if resolved != nil { // with HTTPS_PROXY, grpc-go has replaced all addresses with that of the proxy
 		state.ResolverState.Endpoints = nil
 		for _, in := range resolved.instances {
@@ -48,12 +48,12 @@ func (b *colorBalancer) UpdateClientConnState(state balancer.ClientConnState) er
 // balancerConn replaces the picker in each update of the state.
 type balancerConn struct {
 	balancer.ClientConn
-	resolved atomic.Pointer[resolution] // nil: the target is not in Nacos
+	lastResolution atomic.Pointer[resolution] // nil: the target is not in Nacos
 }
 
 // UpdateState implements balancer.ClientConn.
 func (c *balancerConn) UpdateState(state balancer.State) {
-	resolved := c.resolved.Load()
+	resolved := c.lastResolution.Load()
 	if resolved == nil {
 		c.ClientConn.UpdateState(state)
 		return

@@ -56,10 +56,10 @@ func DialOptionsAs[T any](app App, wrap func(grpc.DialOption) T) (wrapped []T) {
 // call is one call with all its attempts, and the context through which the picker finds it.
 type call struct {
 	context.Context
-	route      *route.Call
-	text       string // the decisions in the metadata
-	hasBaggage bool   // the decisions are also in the baggage
-	done       func(balancer.DoneInfo)
+	route            *route.Call
+	encodedDecisions string // the decisions in the metadata
+	hasBaggage       bool   // the decisions are also in the baggage
+	onAttemptDone    func(balancer.DoneInfo)
 }
 
 type callKey struct{}
@@ -79,7 +79,7 @@ func (p *process) callUnary(ctx context.Context, method string, req, reply any, 
 	}
 	defer c.route.End()
 	err := invoke(c, method, req, reply, cc, opts...)
-	if isFailure(err) {
+	if isServerError(err) {
 		c.route.Fail()
 	}
 	return err
@@ -94,7 +94,7 @@ func (p *process) callStream(ctx context.Context, desc *grpc.StreamDesc, cc *grp
 	var once sync.Once
 	end := func(err error) {
 		once.Do(func() {
-			if isFailure(err) {
+			if isServerError(err) {
 				c.route.Fail()
 			}
 			c.route.End()
@@ -110,7 +110,7 @@ func (p *process) callStream(ctx context.Context, desc *grpc.StreamDesc, cc *grp
 // beginCall starts a call of the request in ctx, or of a new request. It returns nil if there is
 // nothing to decide.
 func (p *process) beginCall(ctx context.Context, target, method string) *call {
-	if isInfrastructure(method) {
+	if isBuiltinGRPCMethod(method) {
 		return nil
 	}
 	p.tracer.Wait(ctx)
@@ -118,8 +118,8 @@ func (p *process) beginCall(ctx context.Context, target, method string) *call {
 	if trail == nil {
 		return nil
 	}
-	c := &call{route: p.calls.Start(ctx, p.tracer, trail), text: trail.Text()}
-	c.done = c.countAttempt
+	c := &call{route: p.callStarter.Start(ctx, p.tracer, trail), encodedDecisions: trail.Text()}
+	c.onAttemptDone = c.countAttempt
 	c.Context = p.withDecisions(ctx, c, method, strings.HasPrefix(target, scheme+":"))
 	return c
 }
@@ -144,11 +144,11 @@ func (p *process) withDecisions(ctx context.Context, c *call, method string, isR
 	md, _ := metadata.FromOutgoingContext(ctx) // a copy
 	c.hasBaggage = !isRouted || p.needsBaggage.Load() || md[baggageKey] != nil
 	if baggage.FromContext(ctx).Len() > 0 { // OpenTelemetry replaces the header with the baggage of the context
-		ctx, c.hasBaggage = tracing.ContextWithBaggage(ctx, c.text), true
+		ctx, c.hasBaggage = tracing.ContextWithBaggage(ctx, c.encodedDecisions), true
 	}
-	pairs := append(make([]string, 0, 8), tracing.Key, c.text)
+	pairs := append(make([]string, 0, 8), tracing.Key, c.encodedDecisions)
 	if c.hasBaggage {
-		pairs = append(pairs, baggageKey, tracing.RenewBaggage(md[baggageKey], c.text))
+		pairs = append(pairs, baggageKey, tracing.RenewBaggage(md[baggageKey], c.encodedDecisions))
 	}
 	if isRouted {
 		pairs = append(pairs, tracing.TargetKey, method)
@@ -170,6 +170,6 @@ func (p *process) withDecisions(ctx context.Context, c *call, method string, isR
 // countAttempt counts the result of an attempt for the gate health.
 func (c *call) countAttempt(info balancer.DoneInfo) {
 	if info.BytesSent { // otherwise the connection closed after the pick, and grpc-go picks again
-		c.route.Attempted(isFailure(info.Err))
+		c.route.Attempted(isServerError(info.Err))
 	}
 }

@@ -48,7 +48,7 @@ func TestRequestsStayOnTheirColor(t *testing.T) {
 	c.serveBoth()
 	gateway := c.connect(2)
 	gateway.awaitBlockers()
-	gateway.wantAll(t.Context(), "green")
+	gateway.wantAllCallsOnServer(t.Context(), "green")
 	early, _ := gateway.Tracer().Start(t.Context(), nil)
 
 	c.publish(func(ch *sdk.Channel) { ch.Share = sdk.Both(1) })
@@ -66,10 +66,10 @@ func TestRequestsStayOnTheirColor(t *testing.T) {
 	}
 
 	c.publish(func(ch *sdk.Channel) { ch.Share = sdk.PerColor[int]{Blue: 1} })
-	gateway.wantAll(t.Context(), "blue")
-	gateway.wantAll(early, "green")
+	gateway.wantAllCallsOnServer(t.Context(), "blue")
+	gateway.wantAllCallsOnServer(early, "green")
 	copied := metadata.AppendToOutgoingContext(t.Context(), tracing.Key, tracing.FromContext(early).Text())
-	gateway.wantAll(copied, "green")
+	gateway.wantAllCallsOnServer(copied, "green")
 
 	c.publish(func(ch *sdk.Channel) { ch.Stage.Green = sdk.Out })
 	gateway.awaitReady(1)
@@ -92,11 +92,11 @@ func TestCallWaitsForAColorThatIsConnecting(t *testing.T) {
 	call.route.End()
 
 	go func() { _ = green.grpc.Serve(l) }()
-	gateway.wantAll(t.Context(), "green")
+	gateway.wantAllCallsOnServer(t.Context(), "green")
 	gateway.awaitBlockers()
 }
 
-func TestUnhealthyColorIsEmpty(t *testing.T) {
+func TestUnhealthyColorCountsAsHavingNoInstances(t *testing.T) {
 	c := newCluster(t)
 	_, green := c.serveBoth()
 	gateway := c.connect(2, serviceConfig(`"healthCheckConfig": {"serviceName": ""}`))
@@ -107,7 +107,7 @@ func TestUnhealthyColorIsEmpty(t *testing.T) {
 
 	green.health.SetServingStatus("", grpc_health_v1.HealthCheckResponse_NOT_SERVING)
 	gateway.awaitBlockers("stock/green has no ready connection")
-	gateway.wantAll(t.Context(), "blue")
+	gateway.wantAllCallsOnServer(t.Context(), "blue")
 
 	green.health.SetServingStatus("", grpc_health_v1.HealthCheckResponse_SERVING)
 	c.publish(func(ch *sdk.Channel) { ch.WhenEmpty = sdk.Fail })
@@ -123,9 +123,9 @@ func TestUnhealthyColorIsEmpty(t *testing.T) {
 func TestCallsWithoutAnInstanceFail(t *testing.T) {
 	c := newCluster(t)
 	for target, want := range map[string]string{
-		stockTarget:                  "Nacos lists no instance of stock.grpc",
+		stockTarget:                  "Nacos lists no instance of service stock.grpc",
 		"nacos://127.0.0.1:1/stock":  "want nacos:///RECORD",
-		stockTarget + "?group=other": "Nacos lists no instance of stock.grpc",
+		stockTarget + "?group=other": "Nacos lists no instance of service stock.grpc",
 	} {
 		_, err := c.dial(target).UnaryCall(t.Context(), &pb.SimpleRequest{})
 		if status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), want) {
@@ -142,7 +142,7 @@ func TestOtherBalancerBlocksTheRelease(t *testing.T) {
 	gateway.call(t.Context())
 }
 
-func TestRetriesStayOnTheColorAndCount(t *testing.T) {
+func TestRetriesKeepTheirColorAndAreCounted(t *testing.T) {
 	c := newCluster(t)
 	_, green := c.serveBoth()
 	gateway := c.connect(2, serviceConfig(`"methodConfig": [{"name": [{}], "retryPolicy": {"maxAttempts": 3,
@@ -178,10 +178,10 @@ func TestTLS(t *testing.T) {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
-	c.connect(2, grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: roots, ServerName: "127.0.0.1"}))).wantAll(t.Context(), "green")
+	c.connect(2, grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{RootCAs: roots, ServerName: "127.0.0.1"}))).wantAllCallsOnServer(t.Context(), "green")
 }
 
-func TestStreamIsInFlightAfterItsRequest(t *testing.T) {
+func TestStreamStaysInFlightAfterItsRequestEnds(t *testing.T) {
 	c := newCluster(t)
 	_, green := c.serveBoth()
 	gateway := c.connect(2)
@@ -226,13 +226,13 @@ func TestLanesAndVersions(t *testing.T) {
 		c.publish(func(ch *sdk.Channel) {
 			ch.Versions = &sdk.PerColor[map[string]string]{Green: map[string]string{"stock": version}}
 		})
-		gateway.wantAll(t.Context(), "green"+version)
+		gateway.wantAllCallsOnServer(t.Context(), "green"+version)
 	}
 	inLane, _ := gateway.Tracer().StartIn(t.Context(), "try", nil)
-	gateway.wantAll(inLane, "try")
+	gateway.wantAllCallsOnServer(inLane, "try")
 }
 
-func TestColorThatLacksAnInterface(t *testing.T) {
+func TestCallsAvoidColorThatLacksTheInterface(t *testing.T) {
 	c := newCluster(t)
 	c.serve(sdk.Identity{Color: sdk.Blue})
 	gateway := c.connect(1)
@@ -245,13 +245,13 @@ func TestColorThatLacksAnInterface(t *testing.T) {
 
 	c.serve(sdk.Identity{Color: sdk.Green})
 	gateway.awaitReady(2)
-	gateway.wantAll(t.Context(), "green")
+	gateway.wantAllCallsOnServer(t.Context(), "green")
 	lack(testService)
-	gateway.wantAll(t.Context(), "blue")
+	gateway.wantAllCallsOnServer(t.Context(), "blue")
 
 	// The rules also say this about old code that registers without this package.
 	old := []*instance{{address: "b", class: classOf(sdk.Blue), hasAdapter: true}, {address: "g", class: classOf(sdk.Green)}}
-	if got := newPicker(processOf(gateway), "stock.grpc", old, nil).instancesProviding(unaryMethod).All(); len(got) != 2 {
+	if got := newPicker(processOf(gateway), "stock.grpc", old, nil).instancesForMethod(unaryMethod).All(); len(got) != 2 {
 		t.Errorf("%d instances are left, want also the one that reports no interfaces", len(got))
 	}
 }

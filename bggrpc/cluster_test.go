@@ -100,14 +100,14 @@ func (c *cluster) publish(change func(*sdk.Channel)) {
 		c.t.Fatal(err)
 	}
 	c.index.Revision, c.index.Channels = c.rules.Revision, map[string]int64{channel: c.rules.Revision}
-	c.put(sdk.IndexDataID, &c.index)
-	c.put(sdk.ChannelDataID(channel), c.rules)
+	c.putDocument(sdk.IndexDataID, &c.index)
+	c.putDocument(sdk.ChannelDataID(channel), c.rules)
 	for _, app := range c.apps {
 		c.awaitRules(app)
 	}
 }
 
-func (c *cluster) put(id string, d interface{ Document() (string, error) }) {
+func (c *cluster) putDocument(id string, d interface{ Document() (string, error) }) {
 	c.t.Helper()
 	text, err := d.Document()
 	if err != nil {
@@ -228,8 +228,8 @@ func (c *cluster) connect(n int, opts ...grpc.DialOption) *caller {
 	return gateway
 }
 
-// dialPlain returns a caller without the SDK.
-func (c *cluster) dialPlain(s *server) *grpc.ClientConn {
+// dialWithoutSDK returns a caller without the SDK.
+func (c *cluster) dialWithoutSDK(s *server) *grpc.ClientConn {
 	c.t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+s.address, plaintext)
 	if err != nil {
@@ -250,7 +250,7 @@ func (c *caller) awaitReady(n int) {
 	c.t.Helper()
 	eventually.True(c.t, fmt.Sprint(n, " connections are ready"), func() bool {
 		p := c.picker()
-		return p != nil && len(newReadyEndpoints(p.live.All()).ready) == n
+		return p != nil && len(newReadyEndpoints(p.liveEndpoints.All()).endpoints) == n
 	})
 }
 
@@ -273,8 +273,8 @@ func (c *caller) call(ctx context.Context) string {
 	return reply.GetServerId()
 }
 
-// wantAll fails unless 30 calls go to the server with the name.
-func (c *caller) wantAll(ctx context.Context, name string) {
+// wantAllCallsOnServer fails unless 30 calls go to the server with the name.
+func (c *caller) wantAllCallsOnServer(ctx context.Context, name string) {
 	c.t.Helper()
 	for range 30 {
 		if got := c.call(ctx); got != name {

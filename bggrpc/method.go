@@ -13,16 +13,16 @@ func interfaceOf(method string) string {
 	return name
 }
 
-// isInfrastructure reports whether a method belongs to health checks or other services of gRPC
+// isBuiltinGRPCMethod reports whether a method belongs to health checks or other services of gRPC
 // itself. Such calls are no requests: a drain must not wait for the endless stream of a health check.
-func isInfrastructure(method string) bool {
+func isBuiltinGRPCMethod(method string) bool {
 	rest, ok := strings.CutPrefix(method, "/grpc.")
 	return ok && (strings.HasPrefix(rest, "health.") || strings.HasPrefix(rest, "reflection.") || strings.HasPrefix(rest, "channelz."))
 }
 
-// isFailure reports whether an error is a fault of the server, by the same codes as OpenTelemetry.
+// isServerError reports whether an error is a fault of the server, by the same codes as OpenTelemetry.
 // Other errors, such as NotFound, are correct responses to the request.
-func isFailure(err error) bool {
+func isServerError(err error) bool {
 	if err == nil {
 		return false
 	}

@@ -31,15 +31,15 @@ func classOfEndpoint(e *endpoint) view.Class { return e.class }
 // An instance that is still connecting counts as live, so a call waits for it instead of leaving its
 // colour. An instance whose connection or health check has failed does not count.
 type picker struct {
-	process         *process
-	record          string
-	live            *view.View[*endpoint]
-	services        []string            // of the live instances
-	ready           map[string]sdk.Live // by service: the colours that have a ready connection outside of lanes
-	connectionError balancer.Picker     // returns the error of a failed connection; nil: there is none
+	process              *process
+	recordName           string
+	liveEndpoints        *view.View[*endpoint]
+	services             []string            // of the live instances
+	readyColorsByService map[string]sdk.Live // by service: the colours that have a ready connection outside of lanes
+	errorPicker          balancer.Picker     // returns the error of a failed connection; nil: there is none
 
-	readyByList       sync.Map // *choice, by the address of the first element of a list in a view
-	viewsWithoutColor sync.Map // *view.View[*endpoint], by the side that it omits
+	readyEndpointsCache sync.Map // *readyEndpoints, by the address of the first element of a list in a view
+	viewsWithoutColor   sync.Map // *view.View[*endpoint], by the serviceColor that it omits
 }
 
 // serviceColor is one colour of a service.
@@ -53,21 +53,21 @@ func newPicker(process *process, record string, instances []*instance, children 
 	for _, child := range children {
 		states[child.Endpoint.Addresses[0].Addr] = child.State
 	}
-	p := &picker{process: process, record: record, ready: map[string]sdk.Live{}}
+	p := &picker{process: process, recordName: record, readyColorsByService: map[string]sdk.Live{}}
 	var live []*endpoint
 	for _, in := range instances {
 		state := states[in.address] // an instance without a connection yet counts as idle
 		if state.ConnectivityState == connectivity.TransientFailure {
-			p.connectionError = state.Picker
+			p.errorPicker = state.Picker
 			continue
 		}
 		live = append(live, &endpoint{in, state})
 		if state.ConnectivityState == connectivity.Ready && in.class.Lane == "" {
-			p.ready[in.class.Service] |= sdk.LiveOf(in.class.Color)
+			p.readyColorsByService[in.class.Service] |= sdk.LiveOf(in.class.Color)
 		}
 	}
-	p.live = view.New(live, classOfEndpoint)
-	p.live.Services(func(name string, _ sdk.Live) { p.services = append(p.services, name) })
+	p.liveEndpoints = view.New(live, classOfEndpoint)
+	p.liveEndpoints.Services(func(name string, _ sdk.Live) { p.services = append(p.services, name) })
 	return p
 }
 
@@ -75,21 +75,21 @@ func newPicker(process *process, record string, instances []*instance, children 
 // waits gets a new picker. Its errors have no status, so grpc-go applies WaitForReady and retries.
 func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
 	p.process.recordCall(info.Ctx, info.FullMethodName)
-	if len(p.live.All()) == 0 {
-		if p.connectionError != nil {
-			return p.connectionError.Pick(info)
+	if len(p.liveEndpoints.All()) == 0 {
+		if p.errorPicker != nil {
+			return p.errorPicker.Pick(info)
 		}
-		return balancer.PickResult{}, fmt.Errorf("bluegreen: Nacos lists no instance of %s", p.record)
+		return balancer.PickResult{}, fmt.Errorf("bluegreen: Nacos lists no instance of service %s", p.recordName)
 	}
 	c, _ := info.Ctx.Value(callKey{}).(*call)
 	if c == nil {
-		e, err := p.pickReady(p.live.Baseline())
+		e, err := p.pickReady(p.liveEndpoints.Baseline())
 		if err != nil {
 			return balancer.PickResult{}, err
 		}
 		return e.state.Picker.Pick(info)
 	}
-	picked := route.Pick(c.route, p.instancesProviding(info.FullMethodName))
+	picked := route.Pick(c.route, p.instancesForMethod(info.FullMethodName))
 	if d := picked.Decision; d.Refused {
 		return balancer.PickResult{}, fmt.Errorf("bluegreen: no live %s instance of service %s (channel %s, decided at revision %d, whenEmpty: fail)",
 			d.From, picked.Service, d.Channel, d.Revision)
@@ -99,8 +99,8 @@ func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
 		return balancer.PickResult{}, err
 	}
 	result, err := e.state.Picker.Pick(info)
-	result.Done = c.done // pick_first sets none
-	if text := c.route.Trail().Text(); text != c.text || !e.hasAdapter && !c.hasBaggage {
+	result.Done = c.onAttemptDone // pick_first sets none
+	if text := c.route.Trail().Text(); text != c.encodedDecisions || !e.hasAdapter && !c.hasBaggage {
 		// A channel was decided or the instance appeared after the metadata were written. Receivers use
 		// the last value.
 		result.Metadata = metadata.Pairs(tracing.Key, text, baggageKey, tracing.RenewBaggage(nil, text))
@@ -108,9 +108,9 @@ func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
 	return result, err
 }
 
-// instancesProviding returns the live instances without those of a colour that lacks the interface of a method.
+// instancesForMethod returns the live instances without those of a colour that lacks the interface of a method.
 // An instance stays if its process reports no interfaces, because the rules then know nothing about it.
-func (p *picker) instancesProviding(method string) *view.View[*endpoint] {
+func (p *picker) instancesForMethod(method string) *view.View[*endpoint] {
 	rules := p.process.client.Rules()
 	for _, service := range p.services {
 		ch := rules.ActiveChannel(service)
@@ -119,18 +119,18 @@ func (p *picker) instancesProviding(method string) *view.View[*endpoint] {
 		}
 		for _, color := range sdk.Colors {
 			if slices.Contains(ch.LackOf(color).Interfaces, interfaceOf(method)) {
-				return p.viewWithout(serviceColor{service, color})
+				return p.viewWithoutColor(serviceColor{service, color})
 			}
 		}
 	}
-	return p.live
+	return p.liveEndpoints
 }
 
-func (p *picker) viewWithout(s serviceColor) *view.View[*endpoint] {
+func (p *picker) viewWithoutColor(s serviceColor) *view.View[*endpoint] {
 	if v, ok := p.viewsWithoutColor.Load(s); ok {
 		return v.(*view.View[*endpoint])
 	}
-	v := p.live
+	v := p.liveEndpoints
 	if left := slices.DeleteFunc(slices.Clone(v.All()), func(e *endpoint) bool {
 		return e.hasAdapter && e.class.Lane == "" && s == serviceColor{e.class.Service, e.class.Color}
 	}); len(left) > 0 {
@@ -142,23 +142,23 @@ func (p *picker) viewWithout(s serviceColor) *view.View[*endpoint] {
 
 // readyEndpoints contains the ready connections among some instances.
 type readyEndpoints struct {
-	ready   []*endpoint
-	weights *balance.Table // nil: no connection is ready
+	endpoints []*endpoint
+	weights   *balance.Table // nil: no connection is ready
 }
 
 // pickReady picks a ready connection. endpoints must be a list of a view, which is never empty and the
 // same slice in every call.
 func (p *picker) pickReady(endpoints []*endpoint) (*endpoint, error) {
-	cached, ok := p.readyByList.Load(&endpoints[0])
+	cached, ok := p.readyEndpointsCache.Load(&endpoints[0])
 	if !ok {
 		cached = newReadyEndpoints(endpoints)
-		p.readyByList.Store(&endpoints[0], cached)
+		p.readyEndpointsCache.Store(&endpoints[0], cached)
 	}
 	c := cached.(*readyEndpoints)
 	if c.weights == nil {
 		return nil, balancer.ErrNoSubConnAvailable
 	}
-	return c.ready[c.weights.Pick()], nil
+	return c.endpoints[c.weights.Pick()], nil
 }
 
 func newReadyEndpoints(endpoints []*endpoint) *readyEndpoints {
@@ -166,7 +166,7 @@ func newReadyEndpoints(endpoints []*endpoint) *readyEndpoints {
 	var weights []int64
 	for _, e := range endpoints {
 		if e.state.ConnectivityState == connectivity.Ready {
-			c.ready, weights = append(c.ready, e), append(weights, e.weight)
+			c.endpoints, weights = append(c.endpoints, e), append(weights, e.weight)
 		}
 	}
 	if len(weights) > 0 {

@@ -29,28 +29,28 @@ type App interface {
 
 // process contains what the servers and connections of a process share.
 type process struct {
-	app    App
-	tracer *tracing.Tracer
-	client *sdk.Client
-	calls  route.Starter
+	app         App
+	tracer      *tracing.Tracer
+	client      *sdk.Client
+	callStarter route.Starter
 
-	addPartsOnce    sync.Once
-	addFailuresOnce sync.Once
+	registerWithClientOnce sync.Once
+	countFailuresOnce      sync.Once
 
 	connectOnce sync.Once
-	opened      chan struct{} // closed when naming is set
+	namingReady chan struct{} // closed when naming is set
 	naming      *registry.Naming
 	stopped     chan struct{} // closed when the process has stopped
 
-	needsBaggage atomic.Bool  // Nacos has listed an instance without this package
-	timeout      atomic.Int64 // the longest time that a call was given, as a time.Duration
-	methods      sync.Map     // the called methods, as keys
+	needsBaggage       atomic.Bool  // Nacos has listed an instance without this package
+	longestCallTimeout atomic.Int64 // the longest time that a call was given, as a time.Duration
+	calledMethods      sync.Map     // the called methods, as keys
 
-	mu         sync.Mutex
-	records    map[recordName]*recordSubscription
-	resolvers  map[*nacosResolver]bool
-	interfaces map[string][]string // the provided methods, by interface
-	references map[string]bool
+	mu                 sync.Mutex
+	subscriptions      map[recordName]*recordSubscription
+	resolvers          map[*nacosResolver]bool
+	providedInterfaces map[string][]string // the provided methods, by interface
+	calledInterfaces   map[string]bool
 }
 
 type processKey struct{}
@@ -60,12 +60,12 @@ func processOf(app App) *process {
 	client := app.Tracer().Client()
 	p := client.Shared(processKey{}, func() any {
 		return &process{
-			app: app, tracer: app.Tracer(), client: client, opened: make(chan struct{}), stopped: make(chan struct{}),
-			records: map[recordName]*recordSubscription{}, resolvers: map[*nacosResolver]bool{},
-			interfaces: map[string][]string{}, references: map[string]bool{},
+			app: app, tracer: app.Tracer(), client: client, namingReady: make(chan struct{}), stopped: make(chan struct{}),
+			subscriptions: map[recordName]*recordSubscription{}, resolvers: map[*nacosResolver]bool{},
+			providedInterfaces: map[string][]string{}, calledInterfaces: map[string]bool{},
 		}
 	}).(*process)
-	p.addPartsOnce.Do(func() {
+	p.registerWithClientOnce.Do(func() {
 		client.AddPart("rpc", p) // control reads the client timeout of every RPC framework under this name
 		client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(p.inventory)))
 		client.OnShutdown(sdk.StopClients, "grpc", func(context.Context) error { close(p.stopped); return nil })
@@ -80,7 +80,7 @@ var errStopped = errors.New("the process has stopped")
 func (p *process) awaitNaming(ctx context.Context) (*registry.Naming, error) {
 	p.connectOnce.Do(func() { p.app.OnNacos(p.openNaming) })
 	select {
-	case <-p.opened:
+	case <-p.namingReady:
 		return p.naming, nil
 	case <-p.stopped:
 		return nil, errStopped
@@ -96,7 +96,7 @@ func (p *process) openNaming(cfg nacos.Config) error {
 	}
 	p.naming = registry.Decorate(opened.Client, p.client,
 		registry.WithServers(opened.Param.ServerConfigs, *opened.Param.ClientConfig), registry.WithFarewell(registry.DefaultFarewell))
-	close(p.opened)
+	close(p.namingReady)
 	closeNaming := sync.OnceValue(func() error {
 		err := p.naming.Shutdown(context.Background()) // has already run, unless the process stopped while it connected
 		return errors.Join(err, opened.Close())
@@ -127,7 +127,7 @@ func (p *process) Behind(ch *sdk.Channel) (blockers []string) {
 // Observe implements sdk.Observer.
 func (p *process) Observe() (seen sdk.Sights) {
 	for _, r := range p.activeResolvers() {
-		if v := r.listed.View(); v != nil {
+		if v := r.instanceList.View(); v != nil {
 			v.Sights(&seen, func(in *instance) (string, bool) { return in.address, true })
 		}
 	}
@@ -148,7 +148,7 @@ const (
 
 // Section implements sdk.SectionPart. It tells control how long a call can last.
 func (p *process) Section() any {
-	if timeout := time.Duration(p.timeout.Load()); timeout > 0 {
+	if timeout := time.Duration(p.longestCallTimeout.Load()); timeout > 0 {
 		return struct{ ClientTimeout time.Duration }{timeout}
 	}
 	return nil
@@ -157,9 +157,9 @@ func (p *process) Section() any {
 // recordCall adds the interface and the timeout of a call to the report. grpc-go has no list of
 // either, so the process learns them from its calls.
 func (p *process) recordCall(ctx context.Context, method string) {
-	if _, isKnown := p.methods.Load(method); !isKnown {
-		p.methods.Store(strings.Clone(method), nil)
-		if !isInfrastructure(method) {
+	if _, isKnown := p.calledMethods.Load(method); !isKnown {
+		p.calledMethods.Store(strings.Clone(method), nil)
+		if !isBuiltinGRPCMethod(method) {
 			p.addReference(interfaceOf(method))
 		}
 	}
@@ -169,8 +169,8 @@ func (p *process) recordCall(ctx context.Context, method string) {
 	}
 	// Whole seconds limit the number of reports.
 	timeout := (min(time.Until(deadline), maxTimeout) + time.Second - 1).Truncate(time.Second)
-	for known := p.timeout.Load(); timeout > max(defaultTimeout, time.Duration(known)); known = p.timeout.Load() {
-		if p.timeout.CompareAndSwap(known, int64(timeout)) {
+	for known := p.longestCallTimeout.Load(); timeout > max(defaultTimeout, time.Duration(known)); known = p.longestCallTimeout.Load() {
+		if p.longestCallTimeout.CompareAndSwap(known, int64(timeout)) {
 			p.client.Recheck()
 		}
 	}
@@ -178,8 +178,8 @@ func (p *process) recordCall(ctx context.Context, method string) {
 
 func (p *process) addReference(name string) {
 	p.mu.Lock()
-	isKnown := p.references[name]
-	p.references[name] = true
+	isKnown := p.calledInterfaces[name]
+	p.calledInterfaces[name] = true
 	p.mu.Unlock()
 	if !isKnown {
 		p.client.Recheck()
@@ -189,5 +189,5 @@ func (p *process) addReference(name string) {
 func (p *process) inventory() inventory.Inventory {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return inventory.Inventory{Interfaces: maps.Clone(p.interfaces), References: slices.Sorted(maps.Keys(p.references))}
+	return inventory.Inventory{Interfaces: maps.Clone(p.providedInterfaces), References: slices.Sorted(maps.Keys(p.calledInterfaces))}
 }

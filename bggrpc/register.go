@@ -43,9 +43,9 @@ func Serve(app App, server *grpc.Server, l net.Listener, opts ...Option) error {
 	})
 }
 
-// keyAdapter is in the metadata of instances that this package has registered. Their processes report
+// adapterMetadataKey is in the metadata of instances that this package has registered. Their processes report
 // their interfaces, and need no baggage.
-const keyAdapter = "bg.grpc"
+const adapterMetadataKey = "bg.grpc"
 
 // connectTimeout is how long a registration waits for the address of Nacos and for its client.
 const connectTimeout = time.Minute
@@ -64,14 +64,14 @@ func Register(app App, server *grpc.Server, address string, opts ...Option) erro
 	}
 	host, port, err := splitAddress(address)
 	if err != nil {
-		return fmt.Errorf("bggrpc: register %s: %w", name.name, err)
+		return fmt.Errorf("bggrpc: failed to register service %s: %w", name.name, err)
 	}
 	ctx, cancel := context.WithTimeoutCause(context.Background(), connectTimeout,
 		fmt.Errorf("no connection to Nacos after %v; set %s", connectTimeout, nacos.EnvAddress))
 	defer cancel()
 	n, err := p.awaitNaming(ctx)
 	if err != nil {
-		return fmt.Errorf("bggrpc: register %s: %w", name.name, err)
+		return fmt.Errorf("bggrpc: failed to register service %s: %w", name.name, err)
 	}
 	p.addInterfaces(name.name, server.GetServiceInfo())
 	p.client.OnShutdown(sdk.StopRPC, "grpc "+address, func(ctx context.Context) error {
@@ -81,7 +81,7 @@ func Register(app App, server *grpc.Server, address string, opts ...Option) erro
 		return nil
 	})
 	_, err = registry.Follow(p.client, n, []vo.RegisterInstanceParam{{
-		GroupName: name.group, ServiceName: name.name, Ip: host, Port: port, Metadata: map[string]string{keyAdapter: "1"},
+		GroupName: name.group, ServiceName: name.name, Ip: host, Port: port, Metadata: map[string]string{adapterMetadataKey: "1"},
 	}})
 	return err
 }
@@ -93,7 +93,7 @@ func splitAddress(address string) (host string, port uint64, err error) {
 		return "", 0, err
 	}
 	if port, err = strconv.ParseUint(digits, 10, 16); err != nil || port == 0 {
-		return "", 0, fmt.Errorf("address %s: want a port from 1 to 65535", address)
+		return "", 0, fmt.Errorf("invalid address %s: want a port from 1 to 65535", address)
 	}
 	if host == "" || net.ParseIP(host).IsUnspecified() {
 		host = naming.HostIP()
@@ -106,10 +106,10 @@ func splitAddress(address string) (host string, port uint64, err error) {
 func (p *process) addInterfaces(record string, services map[string]grpc.ServiceInfo) {
 	p.mu.Lock()
 	if record != p.client.Identity().Service {
-		p.interfaces[record] = nil
+		p.providedInterfaces[record] = nil
 	}
 	for name, info := range services {
-		if isInfrastructure("/" + name) {
+		if isBuiltinGRPCMethod("/" + name) {
 			continue
 		}
 		var methods []string
@@ -117,7 +117,7 @@ func (p *process) addInterfaces(record string, services map[string]grpc.ServiceI
 			methods = append(methods, m.Name)
 		}
 		slices.Sort(methods)
-		p.interfaces[name] = methods
+		p.providedInterfaces[name] = methods
 	}
 	p.mu.Unlock()
 	p.client.Recheck()

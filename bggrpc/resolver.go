@@ -33,7 +33,7 @@ type instance struct {
 	address    string
 	class      view.Class
 	weight     int64
-	hasAdapter bool // see keyAdapter
+	hasAdapter bool // see adapterMetadataKey
 }
 
 func classOfInstance(in *instance) view.Class { return in.class }
@@ -53,7 +53,7 @@ func instancesOf(record string, list []model.Instance) []*instance {
 				Color:   color, Lane: in.Metadata[registry.KeyLane], Version: in.Metadata[registry.KeyVersion],
 			},
 			weight:     int64(in.Weight * 100), // the smallest weight in Nacos is 0.01
-			hasAdapter: in.Metadata[keyAdapter] != "",
+			hasAdapter: in.Metadata[adapterMetadataKey] != "",
 		})
 	}
 	return instances
@@ -62,22 +62,22 @@ func instancesOf(record string, list []model.Instance) []*instance {
 // recordSubscription is a subscription that all connections to one record share. It lasts as long as the process,
 // because nacos-sdk-go would answer a second subscription with the last list of the first one.
 type recordSubscription struct {
-	mu        sync.Mutex // held while the resolvers are updated
-	resolvers []*nacosResolver
-	isKnown   bool
-	instances []*instance
-	err       error
+	mu              sync.Mutex // held while the resolvers are updated
+	resolvers       []*nacosResolver
+	hasInstanceList bool
+	instances       []*instance
+	err             error
 }
 
 // subscribe returns the subscription to a record, and starts it at the first call.
 func (p *process) subscribe(name recordName) *recordSubscription {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if rec := p.records[name]; rec != nil {
+	if rec := p.subscriptions[name]; rec != nil {
 		return rec
 	}
 	rec := &recordSubscription{}
-	p.records[name] = rec
+	p.subscriptions[name] = rec
 	go func() {
 		param := &vo.SubscribeParam{GroupName: name.group, ServiceName: name.name, SubscribeCallback: func(list []model.Instance, err error) {
 			if err == nil {
@@ -88,7 +88,7 @@ func (p *process) subscribe(name recordName) *recordSubscription {
 		if err == nil {
 			err = n.Subscribe(param)
 		}
-		rec.endFirstRead(err)
+		rec.finishInitialRead(err)
 	}()
 	return rec
 }
@@ -96,20 +96,20 @@ func (p *process) subscribe(name recordName) *recordSubscription {
 func (rec *recordSubscription) setInstances(instances []*instance) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
-	rec.isKnown, rec.instances, rec.err = true, instances, nil
+	rec.hasInstanceList, rec.instances, rec.err = true, instances, nil
 	for _, r := range rec.resolvers {
 		r.update(instances, nil)
 	}
 }
 
-// endFirstRead reports an empty list unless a list has arrived, so that calls fail instead of waiting.
-func (rec *recordSubscription) endFirstRead(err error) {
+// finishInitialRead reports an empty list unless a list has arrived, so that calls fail instead of waiting.
+func (rec *recordSubscription) finishInitialRead(err error) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
-	if rec.isKnown {
+	if rec.hasInstanceList {
 		return
 	}
-	rec.isKnown, rec.err = true, err
+	rec.hasInstanceList, rec.err = true, err
 	for _, r := range rec.resolvers {
 		r.update(nil, err)
 	}
@@ -119,7 +119,7 @@ func (rec *recordSubscription) add(r *nacosResolver) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
 	rec.resolvers = append(rec.resolvers, r)
-	if rec.isKnown {
+	if rec.hasInstanceList {
 		r.update(rec.instances, rec.err)
 	}
 }
@@ -138,28 +138,28 @@ func (resolverBuilder) Scheme() string { return scheme }
 // Build implements resolver.Builder. grpc-go calls it whenever a connection leaves its idle state.
 func (b resolverBuilder) Build(target resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions) (resolver.Resolver, error) {
 	if target.URL.Host != "" || target.Endpoint() == "" {
-		return nil, fmt.Errorf("bggrpc: target %s: want nacos:///RECORD; the address of Nacos is that of the process", target.URL.Redacted())
+		return nil, fmt.Errorf("bggrpc: invalid target %s: want nacos:///RECORD without a host; the Nacos address comes from the process's configuration", target.URL.Redacted())
 	}
 	p, name := b.process, recordName{target.URL.Query().Get("group"), target.Endpoint()}
-	r := &nacosResolver{process: p, name: name.name, conn: conn, record: p.subscribe(name)}
+	r := &nacosResolver{process: p, name: name.name, conn: conn, subscription: p.subscribe(name)}
 	p.addReference(name.name)
 	p.mu.Lock()
 	p.resolvers[r] = true
 	p.mu.Unlock()
-	r.record.add(r)
+	r.subscription.add(r)
 	return r, nil
 }
 
 // nacosResolver gives one connection the instances of a record. The balancer of the connection writes
 // back what it has connected to.
 type nacosResolver struct {
-	process *process
-	name    string
-	conn    resolver.ClientConn
-	record  *recordSubscription
+	process      *process
+	name         string
+	conn         resolver.ClientConn
+	subscription *recordSubscription
 
-	listed route.List[*instance]
-	picker atomic.Pointer[picker] // the one in use; nil: the connection has another balancer, or no list yet
+	instanceList route.List[*instance]
+	picker       atomic.Pointer[picker] // the one in use; nil: the connection has another balancer, or no list yet
 }
 
 // resolution is the attribute in which the balancer receives the instances.
@@ -172,7 +172,7 @@ type resolutionKey struct{}
 
 func (r *nacosResolver) update(instances []*instance, err error) {
 	if err != nil {
-		r.conn.ReportError(fmt.Errorf("bluegreen: watch %s: %w", r.name, err))
+		r.conn.ReportError(fmt.Errorf("bluegreen: failed to watch service %s: %w", r.name, err))
 		return
 	}
 	state := resolver.State{Attributes: attributes.New(resolutionKey{}, &resolution{r, instances})}
@@ -184,17 +184,17 @@ func (r *nacosResolver) update(instances []*instance, err error) {
 		}
 	}
 	_ = r.conn.UpdateState(state) // fails for an empty list; Nacos pushes the next one without a request
-	r.listed.Set(instances, classOfInstance)
+	r.instanceList.Set(instances, classOfInstance)
 	r.process.client.Recheck()
 }
 
 // blockers returns the reasons why calls on the connection would not follow a channel.
 func (r *nacosResolver) blockers(ch *sdk.Channel) []string {
-	v := r.listed.View()
+	v := r.instanceList.View()
 	if v == nil {
 		return nil
 	}
-	blockers := slices.DeleteFunc(r.listed.Blind(ch), func(side string) bool {
+	blockers := slices.DeleteFunc(r.instanceList.Blind(ch), func(side string) bool {
 		return slices.ContainsFunc(sdk.Colors[:], func(c sdk.Color) bool {
 			return strings.HasSuffix(side, "/"+c.String()) && slices.Contains(ch.LackOf(c).Interfaces, r.name)
 		})
@@ -209,8 +209,8 @@ func (r *nacosResolver) blockers(ch *sdk.Channel) []string {
 			return
 		}
 		for _, c := range sdk.Colors {
-			if live.Has(c) && ch.StageOf(c) >= sdk.Registered && !p.ready[service].Has(c) {
-				blockers = append(blockers, wiretext.With(wiretext.NoReadyConnection, service+"/"+c.String()))
+			if live.Has(c) && ch.StageOf(c) >= sdk.Registered && !p.readyColorsByService[service].Has(c) {
+				blockers = append(blockers, wiretext.Format(wiretext.NoReadyConnection, service+"/"+c.String()))
 			}
 		}
 	})
@@ -222,7 +222,7 @@ func (*nacosResolver) ResolveNow(resolver.ResolveNowOptions) {}
 
 // Close implements resolver.Resolver.
 func (r *nacosResolver) Close() {
-	r.record.remove(r)
+	r.subscription.remove(r)
 	r.process.mu.Lock()
 	delete(r.process.resolvers, r)
 	r.process.mu.Unlock()

@@ -19,14 +19,14 @@ import (
 // handler returns. The server trusts the decisions of all its callers.
 func ServerOptions(app App, others ...grpc.ServerOption) []grpc.ServerOption {
 	p := processOf(app)
-	p.addFailuresOnce.Do(func() { // tells control that this process counts failed requests
+	p.countFailuresOnce.Do(func() { // tells control that this process counts failed requests
 		p.client.AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 	})
 	return append([]grpc.ServerOption{grpc.ChainUnaryInterceptor(p.serveUnary), grpc.ChainStreamInterceptor(p.serveStream)}, others...)
 }
 
 func (p *process) serveUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (reply any, err error) {
-	err = p.handle(ctx, info.FullMethod, func(ctx context.Context) (err error) {
+	err = p.handleRequest(ctx, info.FullMethod, func(ctx context.Context) (err error) {
 		reply, err = handler(ctx, req)
 		return err
 	})
@@ -34,7 +34,7 @@ func (p *process) serveUnary(ctx context.Context, req any, info *grpc.UnaryServe
 }
 
 func (p *process) serveStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-	return p.handle(stream.Context(), info.FullMethod, func(ctx context.Context) error {
+	return p.handleRequest(stream.Context(), info.FullMethod, func(ctx context.Context) error {
 		return handler(srv, &serverStream{stream, ctx})
 	})
 }
@@ -48,14 +48,14 @@ type serverStream struct {
 // Context implements grpc.ServerStream.
 func (s *serverStream) Context() context.Context { return s.ctx }
 
-// handle runs a handler as a request.
-func (p *process) handle(ctx context.Context, method string, handler func(context.Context) error) error {
-	if isInfrastructure(method) {
+// handleRequest runs a handler as a request.
+func (p *process) handleRequest(ctx context.Context, method string, handler func(context.Context) error) error {
+	if isBuiltinGRPCMethod(method) {
 		return handler(ctx)
 	}
 	p.tracer.Wait(ctx)
 	defer p.client.Activity().Track("", method).End()
-	ctx, trail := p.receive(ctx, method)
+	ctx, trail := p.readDecisions(ctx, method)
 	if !trail.Open(p.client.Activity()) {
 		return handler(ctx)
 	}
@@ -68,12 +68,12 @@ func (p *process) handle(ctx context.Context, method string, handler func(contex
 		trail.Close()
 	}()
 	err := handler(ctx)
-	hasFailed = isFailure(err)
+	hasFailed = isServerError(err)
 	return err
 }
 
-// receive reads the decisions of a call. A caller with the SDK also names the method that it calls.
-func (p *process) receive(ctx context.Context, method string) (context.Context, *tracing.Trail) {
+// readDecisions reads the decisions of a call. A caller with the SDK also names the method that it calls.
+func (p *process) readDecisions(ctx context.Context, method string) (context.Context, *tracing.Trail) {
 	text := lastValue(metadata.ValueFromIncomingContext(ctx, tracing.Key))
 	if text != "" && lastValue(metadata.ValueFromIncomingContext(ctx, tracing.TargetKey)) == method {
 		return p.tracer.ReceiveDirect(ctx, text)

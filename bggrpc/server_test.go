@@ -35,7 +35,7 @@ func TestCallersWithoutTheSDK(t *testing.T) {
 		decisions <- d
 		return nil
 	})
-	plain := pb.NewTestServiceClient(c.dialPlain(s))
+	plain := pb.NewTestServiceClient(c.dialWithoutSDK(s))
 	for _, md := range []metadata.MD{
 		metadata.Pairs("user", "7"),
 		metadata.Pairs(tracing.Key, "#1~checkout:b:2"),
@@ -52,7 +52,7 @@ func TestCallersWithoutTheSDK(t *testing.T) {
 	}
 }
 
-func TestForwardedCallIsUndecided(t *testing.T) {
+func TestForwardedCallCountsAsCallerWithoutSDK(t *testing.T) {
 	c := newCluster(t)
 	_, green := c.serveBoth()
 	c.publish(func(*sdk.Channel) {}) // revision 1 would mean that there was no such call
@@ -61,7 +61,7 @@ func TestForwardedCallIsUndecided(t *testing.T) {
 		t.Errorf("after a direct call, Undecided is %d, want 1", got)
 	}
 	forwarded := metadata.AppendToOutgoingContext(t.Context(), tracing.Key, "#1~checkout:g:2", tracing.TargetKey, "/shop.Order/Place")
-	if _, err := pb.NewTestServiceClient(c.dialPlain(green)).UnaryCall(forwarded, &pb.SimpleRequest{}); err != nil {
+	if _, err := pb.NewTestServiceClient(c.dialWithoutSDK(green)).UnaryCall(forwarded, &pb.SimpleRequest{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := reportOf(green.testApp).Undecided; got != 2 {
@@ -135,12 +135,12 @@ func TestSplitAddress(t *testing.T) {
 	}
 }
 
-func TestIsFailure(t *testing.T) {
+func TestIsServerError(t *testing.T) {
 	for err, want := range map[error]bool{
 		nil: false, status.Error(codes.InvalidArgument, ""): false, fmt.Errorf("query: %w", context.Canceled): false,
 		errors.New("broken"): true, context.DeadlineExceeded: true, status.Error(codes.Unimplemented, ""): true,
 	} {
-		if got := isFailure(err); got != want {
+		if got := isServerError(err); got != want {
 			t.Errorf("isFailure(%v) = %t", err, got)
 		}
 	}

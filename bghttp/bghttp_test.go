@@ -36,13 +36,13 @@ type cluster struct {
 	nacos nacos.Config
 	apps  map[sdk.Color][]*bluegreen.App
 
-	answers map[string]int
+	responseCounts map[string]int
 }
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
 	cfg := nacos.Config{Address: devstack.RunT(t).Addr(), CacheDir: t.TempDir()}
-	return &cluster{t: t, nacos: cfg, apps: map[sdk.Color][]*bluegreen.App{}, answers: map[string]int{}}
+	return &cluster{t: t, nacos: cfg, apps: map[sdk.Color][]*bluegreen.App{}, responseCounts: map[string]int{}}
 }
 
 func (c *cluster) start(id sdk.Identity) *bluegreen.App {
@@ -122,7 +122,7 @@ func TestReleaseUnderLoad(t *testing.T) {
 	var load sync.WaitGroup
 	load.Go(func() {
 		for pause.For(ctx, 10*time.Millisecond) {
-			c.answers[get(t.Context(), gateway, "http://order/")]++
+			c.responseCounts[get(t.Context(), gateway, "http://order/")]++
 		}
 	})
 	r := run.NewRunner(operator, run.WithDeployer(c), run.WithFailFast(true))
@@ -135,8 +135,8 @@ func TestReleaseUnderLoad(t *testing.T) {
 	if err != nil || rec.State.Status != run.Completed {
 		t.Fatalf("got %v, %+v", err, rec)
 	}
-	if len(c.answers) != 2 || c.answers["v1 v1"] == 0 || c.answers["v2 v2"] == 0 {
-		t.Errorf("got the answers %v, want both versions and never both in one request", c.answers)
+	if len(c.responseCounts) != 2 || c.responseCounts["v1 v1"] == 0 || c.responseCounts["v2 v2"] == 0 {
+		t.Errorf("got the answers %v, want both versions and never both in one request", c.responseCounts)
 	}
 }
 

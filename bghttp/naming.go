@@ -23,10 +23,10 @@ type App interface {
 
 // connection is the naming client of a process. Each process has at most one.
 type connection struct {
-	once   sync.Once
-	inner  naming_client.INamingClient
-	option registry.Option
-	err    error
+	once         sync.Once
+	namingClient naming_client.INamingClient
+	option       registry.Option
+	err          error
 }
 
 type connectionKey struct{}
@@ -40,7 +40,7 @@ func connect(client *sdk.Client, cfg nacos.Config) (*connection, error) {
 			c.err = fmt.Errorf("bluegreen: %w", err)
 			return
 		}
-		c.inner, c.option = opened.Client, registry.WithServers(opened.Param.ServerConfigs, *opened.Param.ClientConfig)
+		c.namingClient, c.option = opened.Client, registry.WithServers(opened.Param.ServerConfigs, *opened.Param.ClientConfig)
 		client.OnShutdown(sdk.StopClients, "naming client", func(context.Context) error { return opened.Close() })
 	})
 	return c, c.err

@@ -59,8 +59,8 @@ func register(client *sdk.Client, cfg nacos.Config, at *net.TCPAddr) error {
 	if at.IP.IsUnspecified() {
 		instance.Ip = naming.HostIP()
 	}
-	if _, err := registry.Follow(client, c.inner, []vo.RegisterInstanceParam{instance}, c.option); err != nil {
-		return fmt.Errorf("register the HTTP server: %w", err)
+	if _, err := registry.Follow(client, c.namingClient, []vo.RegisterInstanceParam{instance}, c.option); err != nil {
+		return fmt.Errorf("failed to register the HTTP server: %w", err)
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ func Transport(app App, base http.RoundTripper, services ...string) http.RoundTr
 	if base == nil {
 		base = http.DefaultTransport
 	}
-	t := &transport{base: base, services: map[string]http.RoundTripper{}, names: services, ready: make(chan struct{})}
+	t := &transport{base: base, transportByService: map[string]http.RoundTripper{}, serviceNames: services, ready: make(chan struct{})}
 	app.OnNacos(func(cfg nacos.Config) error {
 		defer close(t.ready)
 		t.err = t.watch(app, cfg)
@@ -30,12 +30,12 @@ func Transport(app App, base http.RoundTripper, services ...string) http.RoundTr
 }
 
 type transport struct {
-	base  http.RoundTripper
-	names []string
+	base         http.RoundTripper
+	serviceNames []string
 
-	ready    chan struct{} // closed when the fields below are set
-	services map[string]http.RoundTripper
-	err      error
+	ready              chan struct{} // closed when the fields below are set
+	transportByService map[string]http.RoundTripper
+	err                error
 }
 
 func (t *transport) watch(app App, cfg nacos.Config) error {
@@ -44,20 +44,20 @@ func (t *transport) watch(app App, cfg nacos.Config) error {
 	if err != nil {
 		return err
 	}
-	n := registry.Decorate(c.inner, client, c.option)
-	for _, name := range t.names {
+	n := registry.Decorate(c.namingClient, client, c.option)
+	for _, name := range t.serviceNames {
 		s, err := pick.Open(app.Tracer(), n, "", name)
 		if err != nil {
 			return err
 		}
-		t.services[name] = s.Transport(t.base)
+		t.transportByService[name] = s.Transport(t.base)
 	}
 	return nil
 }
 
 // RoundTrip implements [http.RoundTripper].
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if !slices.Contains(t.names, r.URL.Host) {
+	if !slices.Contains(t.serviceNames, r.URL.Host) {
 		return t.base.RoundTrip(r)
 	}
 	if err := t.awaitReady(r.Context()); err != nil {
@@ -66,7 +66,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		return nil, fmt.Errorf("bluegreen: service %s: %w", r.URL.Host, err)
 	}
-	return t.services[r.URL.Host].RoundTrip(r)
+	return t.transportByService[r.URL.Host].RoundTrip(r)
 }
 
 func (t *transport) awaitReady(ctx context.Context) error {
@@ -74,7 +74,7 @@ func (t *transport) awaitReady(ctx context.Context) error {
 	case <-t.ready:
 		return t.err
 	case <-ctx.Done():
-		return fmt.Errorf("its instances are not known yet: %w", context.Cause(ctx))
+		return fmt.Errorf("the instance list has not arrived from Nacos yet: %w", context.Cause(ctx))
 	}
 }
 

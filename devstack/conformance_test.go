@@ -13,14 +13,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-// direct reads the instances from the server itself, so that it works while connections are
+// inProcessAdmin reads the instances from the server itself, so that it works while connections are
 // refused.
-type direct struct {
+type inProcessAdmin struct {
 	conformance.Admin
 	srv *devstack.Server
 }
 
-func (d direct) Instances(_ context.Context, s conformance.Service) ([]model.Instance, error) {
+func (d inProcessAdmin) Instances(_ context.Context, s conformance.Service) ([]model.Instance, error) {
 	return d.srv.Namespace(s.Namespace).Instances(s.Group, s.Name), nil
 }
 
@@ -29,7 +29,7 @@ func TestConformance(t *testing.T) {
 	srv := devstack.RunT(t, devstack.WithPushDelay(delay))
 	conformance.Run(t, conformance.Target{
 		Servers: []constant.ServerConfig{srv.ServerConfig()},
-		Admin:   direct{conformance.HTTPAdmin(srv.Addr()), srv},
+		Admin:   inProcessAdmin{conformance.HTTPAdmin(srv.Addr()), srv},
 		Cut: func(_ testing.TB, during func()) {
 			srv.Refuse(true)
 			defer srv.Refuse(false)

@@ -51,8 +51,8 @@ func namingClient(t testing.TB, srv *devstack.Server, labels map[string]string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { naming.OneByOne(c.CloseClient) })
-	naming.AwaitRedo(c)
+	t.Cleanup(func() { naming.CloseExclusively(c.CloseClient) })
+	naming.AwaitFirstConnect(c)
 	return c
 }
 
@@ -84,8 +84,8 @@ func mustRegister(t testing.TB, c naming_client.INamingClient, port uint64, weig
 	}
 }
 
-// weightOf returns the weight of the only instance, or 0 if there is not exactly one.
-func weightOf(srv *devstack.Server) float64 {
+// onlyInstanceWeight returns the weight of the only instance, or 0 if there is not exactly one.
+func onlyInstanceWeight(srv *devstack.Server) float64 {
 	if all := srv.Instances(group, service); len(all) == 1 {
 		return all[0].Weight
 	}
@@ -107,13 +107,13 @@ func TestRestartKeepsPortsAndConfigs(t *testing.T) {
 	if srv.Addr() != addr || srv.GRPCAddr() != grpcAddr {
 		t.Errorf("addresses: got %s and %s, want %s and %s", srv.Addr(), srv.GRPCAddr(), addr, grpcAddr)
 	}
-	eventually.True(t, "registered again", func() bool { return weightOf(srv) == 3 })
+	eventually.True(t, "registered again", func() bool { return onlyInstanceWeight(srv) == 3 })
 	if got, ok := srv.Config(group, "seed"); got != "content" || !ok {
 		t.Errorf("config: got %q, %v, want %q", got, ok, "content")
 	}
 }
 
-func TestRefuse(t *testing.T) {
+func TestRefuseRejectsConnections(t *testing.T) {
 	srv := devstack.RunT(t)
 	c := namingClient(t, srv, nil)
 	mustRegister(t, c, 1, 1, true)
@@ -137,7 +137,7 @@ func TestRefuse(t *testing.T) {
 	}
 	unreachable("after a restart while refusing")
 	srv.Refuse(false)
-	eventually.True(t, "the newest value is registered", func() bool { return weightOf(srv) == 2 })
+	eventually.True(t, "the newest value is registered", func() bool { return onlyInstanceWeight(srv) == 2 })
 }
 
 func TestDropConnections(t *testing.T) {
@@ -146,7 +146,7 @@ func TestDropConnections(t *testing.T) {
 	mustRegister(t, c, 1, 1, true)
 	first := srv.Clients()[0].ID
 	srv.DropConnections()
-	eventually.True(t, "redo", func() bool { return weightOf(srv) == 1 })
+	eventually.True(t, "redo", func() bool { return onlyInstanceWeight(srv) == 1 })
 	if again := srv.Clients(); len(again) != 1 || again[0].ID == first {
 		t.Errorf("clients: got %+v, want one new connection, not %s", again, first)
 	}
@@ -211,7 +211,7 @@ func TestWritesContainEveryVisibleWrite(t *testing.T) {
 	for weight := 2.0; weight < 300; weight++ {
 		done := make(chan error, 1)
 		go func() { done <- register(c, 1, weight, true) }()
-		for weightOf(srv) != weight && len(done) == 0 {
+		for onlyInstanceWeight(srv) != weight && len(done) == 0 {
 			runtime.Gosched()
 		}
 		writes := srv.Writes()
@@ -224,14 +224,14 @@ func TestWritesContainEveryVisibleWrite(t *testing.T) {
 	}
 }
 
-func TestStall(t *testing.T) {
+func TestStallDelaysResponses(t *testing.T) {
 	srv := devstack.RunT(t)
 	c := namingClient(t, srv, nil)
 	mustRegister(t, c, 1, 1, true)
 	srv.Stall("InstanceRequest", time.Hour)
 	done := make(chan error, 1)
 	go func() { done <- register(c, 1, 2, true) }()
-	eventually.True(t, "the stalled request takes effect", func() bool { return weightOf(srv) == 2 })
+	eventually.True(t, "the stalled request takes effect", func() bool { return onlyInstanceWeight(srv) == 2 })
 	select {
 	case err := <-done:
 		t.Fatalf("the stalled request was answered: %v", err)
@@ -265,7 +265,7 @@ func TestFailNext(t *testing.T) {
 	eventually.True(t, "publish", func() bool { return publish("three") == nil })
 }
 
-func TestControl(t *testing.T) {
+func TestControlInterceptsRequests(t *testing.T) {
 	srv := devstack.RunT(t)
 	c := configClient(t, srv)
 	publish := func(content string) error {
@@ -333,7 +333,7 @@ func TestLosePushes(t *testing.T) {
 	mustRegister(t, writer, 1, 4, true)
 	mustRegister(t, writer, 1, 5, true)
 	srv.DropConnections()
-	eventually.True(t, "redo tells without a push", func() bool { return seen.Load() == 5 || weightOf(srv) == 5 })
+	eventually.True(t, "redo tells without a push", func() bool { return seen.Load() == 5 || onlyInstanceWeight(srv) == 5 })
 	srv.LosePushes(0)
 	// The client repeats its subscription and may store the answer over a push that arrived in the
 	// meantime. The next change shows that pushes arrive again.
@@ -345,7 +345,7 @@ func TestLosePushes(t *testing.T) {
 	})
 }
 
-func TestJournals(t *testing.T) {
+func TestJournalsRecordWritesAndVisibility(t *testing.T) {
 	srv := devstack.RunT(t)
 	c := namingClient(t, srv, nil)
 	mustRegister(t, c, 1, 1, false)
@@ -412,7 +412,7 @@ func TestUpdateInstance(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustRegister(t, c, 1, 2, true)
-	if got := weightOf(srv); got != weight {
+	if got := onlyInstanceWeight(srv); got != weight {
 		t.Errorf("weight: got %v, want the console's %v", got, weight)
 	}
 }

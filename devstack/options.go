@@ -19,14 +19,14 @@ type optionFunc func(config) config
 
 func (f optionFunc) apply(c config) config { return f(c) }
 
-type seed struct{ group, dataID, content string }
+type initialConfig struct{ group, dataID, content string }
 
 type config struct {
-	addr      string
-	pushDelay time.Duration
-	logger    *slog.Logger
-	seeds     []seed
-	unknown   func(what string)
+	addr             string
+	pushDelay        time.Duration
+	logger           *slog.Logger
+	initialConfigs   []initialConfig
+	onUnknownRequest func(what string)
 }
 
 func newConfig(opts []Option) config {
@@ -63,7 +63,7 @@ func WithLogger(l *slog.Logger) Option {
 // WithConfig stores a config in the public namespace before the first client can connect.
 func WithConfig(group, dataID, content string) Option {
 	return optionFunc(func(c config) config {
-		c.seeds = append(slices.Clip(c.seeds), seed{group, dataID, content})
+		c.initialConfigs = append(slices.Clip(c.initialConfigs), initialConfig{group, dataID, content})
 		return c
 	})
 }
@@ -72,5 +72,5 @@ func WithConfig(group, dataID, content string) Option {
 // implement. The server also logs these requests. The function may be called concurrently. By
 // default, RunT fails the test on such requests; pass a function that does nothing to allow them.
 func WithUnknownRequests(fn func(what string)) Option {
-	return optionFunc(func(c config) config { c.unknown = fn; return c })
+	return optionFunc(func(c config) config { c.onUnknownRequest = fn; return c })
 }

@@ -25,13 +25,13 @@ type Server struct {
 func Start(opts ...Option) (*Server, error) {
 	c := newConfig(opts)
 	nacos, err := nacoswire.Start(nacoswire.Options{
-		Addr: c.addr, PushDelay: c.pushDelay, Logger: c.logger, Unknown: c.unknown,
+		Addr: c.addr, PushDelay: c.pushDelay, Logger: c.logger, OnUnknownRequest: c.onUnknownRequest,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start devstack: %w", err)
 	}
 	s := &Server{Space: &Space{nacos: nacos, namespace: nacoswire.PublicNamespace}, nacos: nacos}
-	for _, d := range c.seeds {
+	for _, d := range c.initialConfigs {
 		if err := s.Publish(d.group, d.dataID, d.content); err != nil {
 			_ = nacos.Close()
 			return nil, fmt.Errorf("start devstack: config %s/%s: %w", d.group, d.dataID, err)
@@ -156,11 +156,11 @@ func (s *Server) Control(requestType string, fn func(Request) (handled bool, err
 func (s *Server) StepClock(d time.Duration) { s.nacos.StepClock(d) }
 
 // Clients returns the gRPC connections that have completed their setup.
-func (s *Server) Clients() []Conn { return convert(s.nacos.Clients(), newConn) }
+func (s *Server) Clients() []Conn { return mapSlice(s.nacos.Clients(), newConn) }
 
 // Writes returns all received naming writes of all namespaces in the order of arrival. In a very
 // long run only the newest ones are kept, at least 25 000.
-func (s *Server) Writes() []Write { return convert(s.nacos.Writes(), newWrite) }
+func (s *Server) Writes() []Write { return mapSlice(s.nacos.Writes(), newWrite) }
 
 // Namespace returns the view of another namespace. An empty ID stands for the public one.
 func (s *Server) Namespace(id string) *Space {

@@ -39,7 +39,7 @@ func TestStartErrors(t *testing.T) {
 	}
 }
 
-func TestHTTP(t *testing.T) {
+func TestHTTPAPI(t *testing.T) {
 	var unknown atomic.Int32
 	srv := devstack.RunT(t, devstack.WithUnknownRequests(func(string) { unknown.Add(1) }))
 	base := "http://" + srv.Addr() + "/nacos"

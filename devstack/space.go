@@ -13,32 +13,32 @@ type Space struct {
 	namespace string
 }
 
-func (s *Space) service(group, name string) nacoswire.ServiceKey {
+func (s *Space) serviceKey(group, name string) nacoswire.ServiceKey {
 	return nacoswire.NewServiceKey(s.namespace, group, name)
 }
 
-func (s *Space) config(group, dataID string) nacoswire.ConfigKey {
+func (s *Space) configKey(group, dataID string) nacoswire.ConfigKey {
 	return nacoswire.NewConfigKey(s.namespace, group, dataID)
 }
 
 // Config returns the content of a config. ok is false if the config does not exist.
 func (s *Space) Config(group, dataID string) (content string, ok bool) {
-	return s.nacos.Config(s.config(group, dataID))
+	return s.nacos.Config(s.configKey(group, dataID))
 }
 
 // Publish stores a config and notifies its listeners. It returns an error if Nacos would not accept
 // the names.
 func (s *Space) Publish(group, dataID, content string) error {
-	return s.nacos.Publish(s.config(group, dataID), content)
+	return s.nacos.Publish(s.configKey(group, dataID), content)
 }
 
 // RemoveConfig removes a config if it exists and notifies its listeners.
-func (s *Space) RemoveConfig(group, dataID string) { s.nacos.RemoveConfig(s.config(group, dataID)) }
+func (s *Space) RemoveConfig(group, dataID string) { s.nacos.RemoveConfig(s.configKey(group, dataID)) }
 
 // Instances returns all instances of a service, including disabled ones. Their values are those of
 // the owner, overridden by console edits.
 func (s *Space) Instances(group, service string) []model.Instance {
-	return s.nacos.Instances(s.service(group, service))
+	return s.nacos.Instances(s.serviceKey(group, service))
 }
 
 // Services returns the names of the services that have an instance, sorted.
@@ -46,14 +46,14 @@ func (s *Space) Services(group string) []string { return s.nacos.Services(s.name
 
 // Subscribers returns the number of connections that watch a service.
 func (s *Space) Subscribers(group, service string) int {
-	return s.nacos.Subscribers(s.service(group, service))
+	return s.nacos.Subscribers(s.serviceKey(group, service))
 }
 
 // UpdateInstance edits an instance of the default cluster as the Nacos console does. The edit
 // overrides later registrations of the owner. It expires a minute after the instance is gone.
 // UpdateInstance returns an error if the instance does not exist.
 func (s *Space) UpdateInstance(group, service, ip string, port uint64, edit Overlay) error {
-	return s.nacos.UpdateInstance(s.service(group, service), ip, port, "", nacoswire.Overlay(edit))
+	return s.nacos.UpdateInstance(s.serviceKey(group, service), ip, port, "", nacoswire.Overlay(edit))
 }
 
 // Visible returns the history of the lists of enabled instances that watchers of a service could
@@ -61,5 +61,5 @@ func (s *Space) UpdateInstance(group, service, ip string, port uint64, edit Over
 // an instance that is in none of the lists was never visible. In a very long run only the newest
 // changes are kept, at least 25 000 over all services.
 func (s *Space) Visible(group, service string) []Visibility {
-	return convert(s.nacos.Visible(s.service(group, service)), newVisibility)
+	return mapSlice(s.nacos.Visible(s.serviceKey(group, service)), newVisibility)
 }

@@ -107,7 +107,7 @@ func newConn(c nacoswire.Conn) Conn {
 	key := func(k nacoswire.ServiceKey) ServiceKey { return ServiceKey(k) }
 	return Conn{
 		ID: c.ID, RemoteAddr: c.RemoteAddr, App: c.App, Version: c.Version, Namespace: c.Namespace, Labels: c.Labels,
-		Published: convert(c.Published, key), Subscribed: convert(c.Subscribed, key),
+		Published: mapSlice(c.Published, key), Subscribed: mapSlice(c.Subscribed, key),
 	}
 }
 
@@ -129,7 +129,7 @@ func newVisibility(v nacoswire.Visibility) Visibility {
 	}
 }
 
-func convert[A, B any](in []A, to func(A) B) []B {
+func mapSlice[A, B any](in []A, to func(A) B) []B {
 	if in == nil {
 		return nil
 	}

@@ -19,11 +19,11 @@ import (
 // realNacos is a server behind a proxy.
 type realNacos struct {
 	*nacos.Server
-	proxy   *proxy.Proxy
-	through constant.ServerConfig // the proxy's address
+	proxy             *proxy.Proxy
+	proxyServerConfig constant.ServerConfig // the proxy's address
 }
 
-func (n realNacos) cut(_ testing.TB, during func()) {
+func (n realNacos) runWhileDisconnected(_ testing.TB, during func()) {
 	n.proxy.Cut()
 	defer n.proxy.Resume()
 	during()
@@ -41,32 +41,32 @@ func (n realNacos) restart(t testing.TB) {
 	}
 }
 
-// TestNacos runs the suites of the devstack's Nacos with a real server. If the two behave
+// TestNacosConformance runs the suites of the devstack's Nacos with a real server. If the two behave
 // differently, one of the suites fails.
-func TestNacos(t *testing.T) {
+func TestNacosConformance(t *testing.T) {
 	t.Parallel()                                                    // the tests mostly wait, for separate servers
 	s := nacos.RunT(t, nacos.Options{Properties: map[string]string{ // instead of one minute
 		"nacos.naming.clean.expired-metadata.expired-time": "15000",
 		"nacos.naming.clean.expired-metadata.interval":     "1000",
 	}})
-	p, port, err := proxy.StartPair(s.Host(), s.Port())
+	p, port, err := proxy.StartForNacos(s.Host(), s.Port())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(p.Close)
 	n := realNacos{s, p, *constant.NewServerConfig("127.0.0.1", uint64(port))}
-	target := conformance.Target{Servers: []constant.ServerConfig{n.through}, Admin: conformance.HTTPAdmin(s.Addr()), HTTP: s.Addr(), Cut: n.cut}
+	target := conformance.Target{Servers: []constant.ServerConfig{n.proxyServerConfig}, Admin: conformance.HTTPAdmin(s.Addr()), HTTP: s.Addr(), Cut: n.runWhileDisconnected}
 	if soak.On() { // the suites faults and jobs restart Nacos in every run
 		target.Restart = n.restart
 	}
 	t.Run("conformance", func(t *testing.T) { conformance.Run(t, target) })
-	t.Run("coordinator", func(t *testing.T) { testCoordinator(t, n) })
-	t.Run("stop", func(t *testing.T) { testStop(t, s) })
+	t.Run("coordinator", func(t *testing.T) { testJobCoordinator(t, n) })
+	t.Run("stop", func(t *testing.T) { testStopLeavesNoProcessOrFiles(t, s) })
 }
 
-// testStop checks that a killed or stopped server leaves no process or files behind. The suites
-// jobs and faults check that a killed server can start again with its data.
-func testStop(t *testing.T, s *nacos.Server) {
+// testStopLeavesNoProcessOrFiles checks that a killed or stopped server leaves no process or files
+// behind. The suites jobs and faults check that a killed server can start again with its data.
+func testStopLeavesNoProcessOrFiles(t *testing.T, s *nacos.Server) {
 	s.Kill()
 	if c, err := net.DialTimeout("tcp", s.Addr(), time.Second); err == nil {
 		c.Close()

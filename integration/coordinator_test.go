@@ -19,8 +19,8 @@ import (
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// open returns the coordinator of another process.
-func open(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {
+// openCoordinator returns the coordinator of another process.
+func openCoordinator(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {
 	t.Helper()
 	cfg.Logger = slog.New(slog.DiscardHandler)
 	c, err := jobnacos.Open(cfg)
@@ -37,33 +37,34 @@ func open(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {
 	return c
 }
 
-// testCoordinator runs the common suite for coordinators with job/nacos. The in-memory coordinator
+// testJobCoordinator runs the common suite for coordinators with job/nacos. The in-memory coordinator
 // and the devstack pass the same suite.
-func testCoordinator(t *testing.T, n realNacos) {
-	cfg := sdknacos.Config{Address: net.JoinHostPort(n.through.IpAddr, strconv.FormatUint(n.through.Port, 10)), Username: login.User, Password: login.Password}
-	t.Run("one address", func(t *testing.T) { oneAddress(t, cfg) })
-	t.Run("missing namespace", func(t *testing.T) { missingNamespace(t, cfg) })
-	t.Run("jobs", func(t *testing.T) { jobs(t, cfg) })
-	target := coordtest.Target{Open: func(t testing.TB) job.Coordinator { return open(t, cfg) }, Cut: n.cut}
+func testJobCoordinator(t *testing.T, n realNacos) {
+	cfg := sdknacos.Config{Address: net.JoinHostPort(n.proxyServerConfig.IpAddr, strconv.FormatUint(n.proxyServerConfig.Port, 10)), Username: login.User, Password: login.Password}
+	t.Run("one address", func(t *testing.T) { testMembersWithSameAddress(t, cfg) })
+	t.Run("missing namespace", func(t *testing.T) { testMissingNamespace(t, cfg) })
+	t.Run("jobs", func(t *testing.T) { testJobsWithoutMembersAreOmitted(t, cfg) })
+	target := coordtest.Target{Open: func(t testing.TB) job.Coordinator { return openCoordinator(t, cfg) }, Cut: n.runWhileDisconnected}
 	if soak.On() { // the suite jobs crashes Nacos in every run
 		target.Restart = n.restart
 	}
 	coordtest.Run(t, target)
 }
 
-// oneAddress covers two processes on a host that get the same port number. The number has no
-// meaning, so both must be listed.
-func oneAddress(t *testing.T, cfg sdknacos.Config) {
+// testMembersWithSameAddress covers two processes on a host that get the same port number. The
+// number has no meaning, so both must be listed.
+func testMembersWithSameAddress(t *testing.T, cfg sdknacos.Config) {
 	const first, second = "process-118", "process-408"
 	if a, b := naming.Port(first, 1), naming.Port(second, 1); a != b {
 		t.Fatalf("ports %d and %d, want two IDs with the same", a, b)
 	}
-	coordtest.Together(t, open(t, cfg), open(t, cfg), job.Member{ID: first}, job.Member{ID: second})
+	coordtest.CheckSharedMemberList(t, openCoordinator(t, cfg), openCoordinator(t, cfg), job.Member{ID: first}, job.Member{ID: second})
 }
 
-// jobs checks that Jobs omits services without members, although Nacos still lists them.
-func jobs(t *testing.T, cfg sdknacos.Config) {
-	c, ctx := open(t, cfg), t.Context()
+// testJobsWithoutMembersAreOmitted checks that Jobs omits services without members, although Nacos
+// still lists them.
+func testJobsWithoutMembersAreOmitted(t *testing.T, cfg sdknacos.Config) {
+	c, ctx := openCoordinator(t, cfg), t.Context()
 	leave, err := c.Join(ctx, "billing", job.Member{ID: "a"})
 	if err != nil {
 		t.Fatal(err)
@@ -82,8 +83,8 @@ func jobs(t *testing.T, cfg sdknacos.Config) {
 	listed(false)
 }
 
-// missingNamespace covers a namespace that was never created. Nacos treats it as an empty one.
-func missingNamespace(t *testing.T, cfg sdknacos.Config) {
+// testMissingNamespace covers a namespace that was never created. Nacos treats it as an empty one.
+func testMissingNamespace(t *testing.T, cfg sdknacos.Config) {
 	cfg.Namespace = "nowhere"
-	coordtest.Together(t, open(t, cfg), open(t, cfg), job.Member{ID: "a"}, job.Member{ID: "b"})
+	coordtest.CheckSharedMemberList(t, openCoordinator(t, cfg), openCoordinator(t, cfg), job.Member{ID: "a"}, job.Member{ID: "b"})
 }

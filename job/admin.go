@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNoJob reports that no process has run a job of that name yet.
-var ErrNoJob = errors.New("there is no such job")
+var ErrNoJob = errors.New("no such job")
 
 // Admin controls the jobs of a service from outside its processes. Its methods may be called
 // concurrently.
@@ -27,13 +27,13 @@ func NewAdmin(c Coordinator, service string) *Admin { return &Admin{c, service} 
 // Hold prevents new runs of a job until Release is called. Active runs continue. A second hold
 // replaces the first.
 func (a *Admin) Hold(ctx context.Context, job string, note Note) error {
-	return a.edit(ctx, job, func(x *Agreement) { x.Hold = &note })
+	return a.updateAgreement(ctx, job, func(x *Agreement) { x.Hold = &note })
 }
 
 // Release ends a hold. The newest run that the hold prevented starts now, unless it is too late:
 // see [WithStartingDeadline].
 func (a *Admin) Release(ctx context.Context, job string) error {
-	return a.edit(ctx, job, func(x *Agreement) { x.Hold = nil })
+	return a.updateAgreement(ctx, job, func(x *Agreement) { x.Hold = nil })
 }
 
 // Run requests one run of all shards now, in addition to the schedule. Its trigger time is note.At.
@@ -44,23 +44,23 @@ func (a *Admin) Release(ctx context.Context, job string) error {
 // for a job that exists only in lanes.
 func (a *Admin) Run(ctx context.Context, job string, note Note) error {
 	if note.Lane == "" {
-		return a.edit(ctx, job, func(x *Agreement) { x.Manual = &note })
+		return a.updateAgreement(ctx, job, func(x *Agreement) { x.Manual = &note })
 	}
 	members, err := a.coordinator.Members(ctx, DataID(a.service, job))
 	if err != nil {
 		return err
 	}
-	return a.edit(ctx, job, func(x *Agreement) {
+	return a.updateAgreement(ctx, job, func(x *Agreement) {
 		x.InLane = &note
 		if !x.coversBaseline() {
-			x.Definition = definitionIn(note.Lane, members)
+			x.Definition = laneDefinition(note.Lane, members)
 		}
 	})
 }
 
-// definitionIn returns the definition of the job in a lane, or that of any other member if the lane
+// laneDefinition returns the definition of the job in a lane, or that of any other member if the lane
 // has none.
-func definitionIn(lane string, members []Member) (d Definition) {
+func laneDefinition(lane string, members []Member) (d Definition) {
 	for _, m := range members {
 		if is, ok := parseDefinition(m.Definition); ok && (d.Items == 0 || m.Lane == lane) {
 			if d = is; m.Lane == lane {
@@ -71,12 +71,12 @@ func definitionIn(lane string, members []Member) (d Definition) {
 	return d
 }
 
-// edit applies a change to the agreement. It retries when another writer changes the agreement at
+// updateAgreement applies a change to the agreement. It retries when another writer changes the agreement at
 // the same time.
-func (a *Admin) edit(ctx context.Context, job string, change func(*Agreement)) error {
+func (a *Admin) updateAgreement(ctx context.Context, job string, change func(*Agreement)) error {
 	id := DataID(a.service, job)
 	for {
-		text, now, err := a.load(ctx, job)
+		text, now, err := a.loadAgreement(ctx, job)
 		if errors.Is(err, ErrNoJob) {
 			now = &Agreement{APIVersion: sdk.APIVersion, Service: a.service, Job: job}
 		} else if err != nil {
@@ -96,7 +96,7 @@ func (a *Admin) edit(ctx context.Context, job string, change func(*Agreement)) e
 	}
 }
 
-func (a *Admin) load(ctx context.Context, job string) (string, *Agreement, error) {
+func (a *Admin) loadAgreement(ctx context.Context, job string) (string, *Agreement, error) {
 	id := DataID(a.service, job)
 	text, err := a.coordinator.Load(ctx, id)
 	if err != nil {
@@ -129,7 +129,7 @@ type ItemStatus struct {
 
 // Job returns the state of a job. It sends one request for each shard.
 func (a *Admin) Job(ctx context.Context, job string) (*Overview, error) {
-	_, x, err := a.load(ctx, job)
+	_, x, err := a.loadAgreement(ctx, job)
 	if err != nil {
 		return nil, err
 	}

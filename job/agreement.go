@@ -78,7 +78,7 @@ func ParseAgreement(text string) (*Agreement, error) {
 	case a.APIVersion != sdk.APIVersion:
 		return nil, fmt.Errorf("%w: apiVersion %q: %w", ErrAgreement, a.APIVersion, sdk.ErrUnknownVersion)
 	case a.Definition.Items < 1 || a.Definition.Items > MaxItems || len(a.Owners) > a.Definition.Items:
-		return nil, fmt.Errorf("%w: %d items, %d owners", ErrAgreement, a.Definition.Items, len(a.Owners))
+		return nil, fmt.Errorf("%w: invalid number of shards (%d) or shard owners (%d)", ErrAgreement, a.Definition.Items, len(a.Owners))
 	}
 	return a, nil
 }

@@ -30,7 +30,7 @@ func Assign(job string, items int, nodes []Node, prev []string) []string {
 		return owners
 	}
 	for i, id := range prev[:min(len(prev), len(owners))] {
-		if at, found := c.find(id); found && c.tryAssign(at) {
+		if at, found := c.findNode(id); found && c.tryAssign(at) {
 			owners[i] = c.nodes[at].id
 		}
 	}
@@ -38,7 +38,7 @@ func Assign(job string, items int, nodes []Node, prev []string) []string {
 		if owners[i] != "" {
 			continue
 		}
-		at := c.searchHash(mix(uint64(i))) % len(c.nodes)
+		at := c.searchHash(mixHash(uint64(i))) % len(c.nodes)
 		for !c.tryAssign(at) {
 			at = (at + 1) % len(c.nodes)
 		}
@@ -51,17 +51,17 @@ func Assign(job string, items int, nodes []Node, prev []string) []string {
 // the first node with capacity at or after the shard's own hash. One node more or less therefore
 // changes few owners, and a shard need not be compared with every node.
 type hashRing struct {
-	salt          uint64 // hash of the job's name, so that jobs start on different nodes
-	nodes         []ringNode
-	shardsPerNode int // shards that every node gets
-	spareShards   int // nodes that may still get one more shard
+	salt            uint64 // hash of the job's name, so that jobs start on different nodes
+	nodes           []ringNode
+	shardsPerNode   int // shards that every node gets
+	remainderShards int // nodes that may still get one more shard
 }
 
 type ringNode struct {
-	id        string
-	hash      uint64
-	isDrained int // 1 if the node gets no shards
-	shards    int // shards assigned so far
+	id         string
+	hash       uint64
+	isDrained  int // 1 if the node gets no shards
+	shardCount int // shards assigned so far
 }
 
 func newHashRing(job string, items int, nodes []Node) *hashRing {
@@ -79,7 +79,7 @@ func newHashRing(job string, items int, nodes []Node) *hashRing {
 	c.nodes = slices.CompactFunc(c.nodes, func(a, b ringNode) bool { return a.id == b.id })
 	c.nodes = slices.DeleteFunc(c.nodes, func(p ringNode) bool { return p.isDrained == 1 })
 	if n := len(c.nodes); n > 0 {
-		c.shardsPerNode, c.spareShards = items/n, items%n
+		c.shardsPerNode, c.remainderShards = items/n, items%n
 	}
 	return c
 }
@@ -89,7 +89,7 @@ func (c *hashRing) searchHash(hash uint64) int {
 	return sort.Search(len(c.nodes), func(i int) bool { return c.nodes[i].hash >= hash })
 }
 
-func (c *hashRing) find(id string) (at int, found bool) {
+func (c *hashRing) findNode(id string) (at int, found bool) {
 	hash := c.hash(id)
 	for at = c.searchHash(hash); at < len(c.nodes) && c.nodes[at].hash == hash; at++ {
 		if c.nodes[at].id == id {
@@ -102,12 +102,12 @@ func (c *hashRing) find(id string) (at int, found bool) {
 // tryAssign assigns one more shard to a node. It returns false if the node has no capacity.
 func (c *hashRing) tryAssign(at int) bool {
 	p := &c.nodes[at]
-	if p.shards == c.shardsPerNode && c.spareShards > 0 {
-		c.spareShards--
-	} else if p.shards >= c.shardsPerNode {
+	if p.shardCount == c.shardsPerNode && c.remainderShards > 0 {
+		c.remainderShards--
+	} else if p.shardCount >= c.shardsPerNode {
 		return false
 	}
-	p.shards++
+	p.shardCount++
 	return true
 }
 
@@ -118,11 +118,11 @@ func (c *hashRing) hash(id string) uint64 {
 	for i := 0; i < len(id); i++ {
 		h = (h ^ uint64(id[i])) * 1099511628211
 	}
-	return mix(h)
+	return mixHash(h)
 }
 
-// mix spreads a number over all 64 bits (the finalizer of SplitMix64).
-func mix(x uint64) uint64 {
+// mixHash spreads a number over all 64 bits (the finalizer of SplitMix64).
+func mixHash(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb

@@ -19,15 +19,15 @@ import (
 
 // assignInput contains the arguments of Assign.
 type assignInput struct {
-	shards int
-	nodes  []Node
-	prev   []string
+	shards         int
+	nodes          []Node
+	previousOwners []string
 }
 
-func (s assignInput) assign() []string { return Assign("a", s.shards, s.nodes, s.prev) }
+func (s assignInput) assign() []string { return Assign("a", s.shards, s.nodes, s.previousOwners) }
 
-// eligible returns the IDs of the nodes that may run shards, without duplicates.
-func (s assignInput) eligible() (ids []string) {
+// eligibleNodeIDs returns the IDs of the nodes that may run shards, without duplicates.
+func (s assignInput) eligibleNodeIDs() (ids []string) {
 	drained := map[string]bool{"": true}
 	for _, n := range s.nodes {
 		drained[n.ID] = drained[n.ID] || n.Drained
@@ -44,8 +44,8 @@ func (s assignInput) eligible() (ids []string) {
 // minMoves returns the minimum number of shards that must change their owner, including those without
 // an owner. The nodes that had the most shards get the largest quotas.
 func (s assignInput) minMoves() int {
-	ids, had := s.eligible(), map[string]int{}
-	for _, id := range s.prev[:min(len(s.prev), s.shards)] {
+	ids, had := s.eligibleNodeIDs(), map[string]int{}
+	for _, id := range s.previousOwners[:min(len(s.previousOwners), s.shards)] {
 		had[id]++
 	}
 	slices.SortFunc(ids, func(a, b string) int { return had[b] - had[a] })
@@ -60,7 +60,7 @@ func (s assignInput) minMoves() int {
 // countMoves returns the number of shards that are not on their previous owner.
 func (s assignInput) countMoves(owners []string) (n int) {
 	for i, id := range owners {
-		if i >= len(s.prev) || s.prev[i] != id {
+		if i >= len(s.previousOwners) || s.previousOwners[i] != id {
 			n++
 		}
 	}
@@ -74,7 +74,7 @@ func (s assignInput) imbalance(owners []string) int {
 		counts[id]++
 	}
 	most, fewest := 0, len(owners)
-	for _, id := range s.eligible() {
+	for _, id := range s.eligibleNodeIDs() {
 		most, fewest = max(most, counts[id]), min(fewest, counts[id])
 	}
 	return most - fewest
@@ -82,7 +82,7 @@ func (s assignInput) imbalance(owners []string) int {
 
 // findFault returns the fault in a result of Assign, or "" if it is correct.
 func (s assignInput) findFault(owners []string) string {
-	ids := s.eligible()
+	ids := s.eligibleNodeIDs()
 	if len(owners) != s.shards {
 		return fmt.Sprintf("%d owners for %d items", len(owners), s.shards)
 	}
@@ -105,7 +105,7 @@ func genAssignInput() *rapid.Generator[assignInput] {
 			nodes: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Node {
 				return Node{ID: id.Draw(t, "id"), Drained: rapid.IntRange(0, 3).Draw(t, "drained") == 3}
 			}), 0, 16).Draw(t, "nodes"),
-			prev: rapid.SliceOfN(id, -1, 80).Draw(t, "prev"),
+			previousOwners: rapid.SliceOfN(id, -1, 80).Draw(t, "prev"),
 		}
 	})
 }
@@ -128,26 +128,26 @@ func TestAssignProperties(t *testing.T) {
 	properties := map[string]func(*rapid.T, assignInput){
 		"allowed, balanced, moves the least": func(t *rapid.T, s assignInput) { check(t, s) },
 		"the order of nodes does not matter": func(t *rapid.T, s assignInput) {
-			nodes, prev := slices.Clone(s.nodes), slices.Clone(s.prev)
+			nodes, prev := slices.Clone(s.nodes), slices.Clone(s.previousOwners)
 			same(t, Assign("a", s.shards, rapid.Permutation(nodes).Draw(t, "order"), prev), s.assign())
-			if !slices.Equal(s.nodes, nodes) || !slices.Equal(s.prev, prev) {
+			if !slices.Equal(s.nodes, nodes) || !slices.Equal(s.previousOwners, prev) {
 				t.Fatalf("the arguments were changed: %+v", s)
 			}
 		},
 		"doubled nodes count once": func(t *rapid.T, s assignInput) {
 			once := s
 			once.nodes = nil
-			for _, id := range s.eligible() {
+			for _, id := range s.eligibleNodeIDs() {
 				once.nodes = append(once.nodes, Node{ID: id})
 			}
 			same(t, s.assign(), once.assign())
 		},
 		"what was assigned stays": func(t *rapid.T, s assignInput) {
-			s.prev = s.assign()
-			same(t, s.assign(), s.prev)
+			s.previousOwners = s.assign()
+			same(t, s.assign(), s.previousOwners)
 		},
 		"prev is lost":       func(t *rapid.T, s assignInput) { check(t, assignInput{shards: s.shards, nodes: s.nodes}) },
-		"less than no items": func(t *rapid.T, s assignInput) { same(t, Assign("a", -s.shards, s.nodes, s.prev), nil) },
+		"less than no items": func(t *rapid.T, s assignInput) { same(t, Assign("a", -s.shards, s.nodes, s.previousOwners), nil) },
 		"nobody is eligible": func(t *rapid.T, s assignInput) {
 			for i := range s.nodes {
 				s.nodes[i].Drained = true
@@ -155,13 +155,13 @@ func TestAssignProperties(t *testing.T) {
 			same(t, s.assign(), make([]string, s.shards))
 		},
 		"drained and undrained": func(t *rapid.T, s assignInput) {
-			s.prev = check(t, s)
+			s.previousOwners = check(t, s)
 			full := s.nodes
 			s.nodes = slices.Clone(full)
 			for i := range s.nodes {
 				s.nodes[i].Drained = full[i].Drained || rapid.Bool().Draw(t, "drain")
 			}
-			s.prev = check(t, s)
+			s.previousOwners = check(t, s)
 			s.nodes = full
 			check(t, s)
 		},
@@ -194,7 +194,7 @@ func TestAssignWhileNodesChange(t *testing.T) {
 			if wrong := s.findFault(owners); wrong != "" {
 				t.Fatalf("history %d, step %d: %+v: %s: %q", history, step, s, wrong, owners)
 			}
-			s.prev = owners
+			s.previousOwners = owners
 			if again := s.assign(); !slices.Equal(again, owners) {
 				t.Fatalf("history %d, step %d: %+v became %q", history, step, s, again)
 			}
@@ -211,8 +211,8 @@ func TestAssignExhaustivelyForSmallInputs(t *testing.T) {
 			for _, id := range []string{"a", "b", "c", "d"}[:n] {
 				s.nodes = append(s.nodes, Node{ID: id})
 			}
-			balanced := slices.DeleteFunc(allAssignments(items, s.eligible()), func(p []string) bool { return s.imbalance(p) > 1 })
-			for _, s.prev = range allAssignments(items, append(s.eligible(), "drained", "gone")) {
+			balanced := slices.DeleteFunc(allAssignments(items, s.eligibleNodeIDs()), func(p []string) bool { return s.imbalance(p) > 1 })
+			for _, s.previousOwners = range allAssignments(items, append(s.eligibleNodeIDs(), "drained", "gone")) {
 				least := items
 				for _, plan := range balanced {
 					least = min(least, s.countMoves(plan))
@@ -247,13 +247,13 @@ func TestAssignGolden(t *testing.T) {
 	var b strings.Builder
 	var prev []string
 	for _, s := range []assignInput{
-		{shards: 1, nodes: nodesNamed("n", 3)},
-		{shards: 2, nodes: nodesNamed("n", 3)},
-		{shards: 12, nodes: nodesNamed("n", 1)},
-		{shards: 12, nodes: nodesNamed("n", 5)},
-		{shards: 12, nodes: append(nodesNamed("n", 5), Node{ID: "n1", Drained: true}, Node{ID: "n4", Drained: true})},
-		{shards: 20, nodes: nodesNamed("n", 7)},
-		{shards: 20, nodes: nodesNamed("größe/", 3)},
+		{shards: 1, nodes: newNodes("n", 3)},
+		{shards: 2, nodes: newNodes("n", 3)},
+		{shards: 12, nodes: newNodes("n", 1)},
+		{shards: 12, nodes: newNodes("n", 5)},
+		{shards: 12, nodes: append(newNodes("n", 5), Node{ID: "n1", Drained: true}, Node{ID: "n4", Drained: true})},
+		{shards: 20, nodes: newNodes("n", 7)},
+		{shards: 20, nodes: newNodes("größe/", 3)},
 	} {
 		prev = Assign("a", s.shards, s.nodes, prev)
 		fmt.Fprintf(&b, "%d items, %v\n  anew:  %s\n  after: %s\n", s.shards, s.nodes,
@@ -274,7 +274,7 @@ func TestAssignGolden(t *testing.T) {
 	}
 }
 
-func nodesNamed(prefix string, n int) []Node {
+func newNodes(prefix string, n int) []Node {
 	nodes := make([]Node, n)
 	for i := range nodes {
 		nodes[i].ID = prefix + strconv.Itoa(i)
@@ -287,9 +287,9 @@ func TestAssignSpreadsJobsOverNodes(t *testing.T) {
 	const jobs, nodes = 2000, 10
 	first := map[string]int{}
 	for job := range jobs {
-		first[Assign(strconv.Itoa(job), 1, nodesNamed("n", nodes), nil)[0]]++
+		first[Assign(strconv.Itoa(job), 1, newNodes("n", nodes), nil)[0]]++
 	}
-	for _, n := range nodesNamed("n", nodes) {
+	for _, n := range newNodes("n", nodes) {
 		if got := first[n.ID]; got < 150 || got > 250 {
 			t.Errorf("%s has the first item of %d jobs, want about %d", n.ID, got, jobs/nodes)
 		}
@@ -300,8 +300,8 @@ func TestAssignSpreadsJobsOverNodes(t *testing.T) {
 // another node. They must still agree on most shards.
 func TestAssignWithIncompleteMemberLists(t *testing.T) {
 	const items, nodes = 1000, 20
-	all, differ := assignInput{shards: items, nodes: nodesNamed("n", nodes)}, 0
-	all.prev = all.assign()
+	all, differ := assignInput{shards: items, nodes: newNodes("n", nodes)}, 0
+	all.previousOwners = all.assign()
 	for missing := range nodes {
 		differ += all.countMoves(Assign("a", items, slices.Delete(slices.Clone(all.nodes), missing, missing+1), nil))
 	}
@@ -310,17 +310,17 @@ func TestAssignWithIncompleteMemberLists(t *testing.T) {
 	}
 }
 
-// rendezvous assigns each shard to the node with the greatest combined hash.
-func rendezvous(items int, nodes []Node, _ []string) []string {
+// assignByRendezvousHash assigns each shard to the node with the greatest combined hash.
+func assignByRendezvousHash(items int, nodes []Node, _ []string) []string {
 	var c hashRing
 	hashes, owners := make([]uint64, len(nodes)), make([]string, items)
 	for i, n := range nodes {
 		hashes[i] = c.hash(n.ID)
 	}
 	for i := range owners {
-		best, greatest, item := 0, uint64(0), mix(uint64(i))
+		best, greatest, item := 0, uint64(0), mixHash(uint64(i))
 		for j, hash := range hashes {
-			if h := mix(hash ^ item); h >= greatest {
+			if h := mixHash(hash ^ item); h >= greatest {
 				best, greatest = j, h
 			}
 		}
@@ -330,7 +330,7 @@ func rendezvous(items int, nodes []Node, _ []string) []string {
 }
 
 func TestAssignAllocations(t *testing.T) {
-	nodes := nodesNamed("10.0.0.1@", 1000)
+	nodes := newNodes("10.0.0.1@", 1000)
 	prev := Assign("a", 10_000, nodes[500:], nil)
 	if got := testing.AllocsPerRun(5, func() { Assign("a", 10_000, nodes, prev) }); got > 3 {
 		t.Errorf("%.0f allocations, want at most 3", got)
@@ -341,20 +341,20 @@ func TestAssignAllocations(t *testing.T) {
 // rendezvous hashing takes.
 func BenchmarkAssign(b *testing.B) {
 	const items = 10_000
-	nodes := nodesNamed("10.0.0.1@", 1000)
+	nodes := newNodes("10.0.0.1@", 1000)
 	for b.Loop() {
 		Assign("a", items, nodes, nil)
 	}
 	ours := b.Elapsed() / time.Duration(b.N)
 	start := time.Now()
-	rendezvous(items, nodes, nil)
+	assignByRendezvousHash(items, nodes, nil)
 	b.ReportMetric(float64(time.Since(start))/float64(ours), "rendezvous/op")
 }
 
 // assignInBlocks assigns blocks of equal size to the nodes, sorted by descending ID, and distributes the
 // rest from the first node on. This is the default strategy of ElasticJob.
 func assignInBlocks(items int, nodes []Node, _ []string) []string {
-	ids := assignInput{nodes: nodes}.eligible()
+	ids := assignInput{nodes: nodes}.eligibleNodeIDs()
 	slices.Reverse(ids)
 	var owners []string
 	for _, id := range ids {
@@ -380,9 +380,9 @@ func TestAssignAgainstOtherStrategies(t *testing.T) {
 			all[i].ID = fmt.Sprintf("10.0.0.%d@-@%d", last, r.IntN(30_000))
 		}
 		total += items
-		for i, assign := range []func(int, []Node, []string) []string{assignInBlocks, rendezvous, ours} {
-			s := assignInput{shards: items, nodes: all[len(all)/2:], prev: assign(items, all, nil)}
-			owners := assign(items, s.nodes, s.prev)
+		for i, assign := range []func(int, []Node, []string) []string{assignInBlocks, assignByRendezvousHash, ours} {
+			s := assignInput{shards: items, nodes: all[len(all)/2:], previousOwners: assign(items, all, nil)}
+			owners := assign(items, s.nodes, s.previousOwners)
 			difference := s.imbalance(owners)
 			moved[i] += s.countMoves(owners)
 			greatest[i] = max(greatest[i], difference)

@@ -33,22 +33,22 @@ func (f *disconnectableSource) Watch(id string, changed func(string)) (func(), e
 	})
 }
 
-// TestStaleRules checks a process that was disconnected while its colour was drained. It reaches
+// TestProcessWithStaleRulesStartsNoRun checks a process that was disconnected while its colour was drained. It reaches
 // the coordinator before it has received the new rules, and must not start a run.
-func TestStaleRules(t *testing.T) {
+func TestProcessWithStaleRulesStartsNoRun(t *testing.T) {
 	for _, far := range []string{"a", "z"} {
 		t.Run(far, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newTestService(t)
 				rules := &disconnectableSource{Source: w.source}
 				client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue, Boot: far, Host: far}, rules)
-				p := &process{link: &link{server: w.memory}, name: far, client: client, killed: make(chan struct{})}
+				p := &process{faultyConn: &faultyConn{fakeCoordinator: w.sharedCoordinator}, name: far, client: client, killed: make(chan struct{})}
 				run := func(ctx context.Context, it Shard) error { return w.run(ctx, p, it) }
 				var err error
-				if p.job, err = New(tracing.New(client), "settle", Every(5*time.Second), 2, run, WithCoordinator(p.link)); err != nil {
+				if p.job, err = New(tracing.New(client), "settle", Every(5*time.Second), 2, run, WithCoordinator(p.faultyConn)); err != nil {
 					t.Fatal(err)
 				}
-				w.procs[far] = p
+				w.processes[far] = p
 				w.start("m", sdk.Green, Every(5*time.Second), 2)
 				time.Sleep(21 * time.Second)
 				rules.isDisconnected.Store(true)
@@ -66,11 +66,11 @@ func TestStaleRules(t *testing.T) {
 				client.Refresh("shop", 100)
 				time.Sleep(20 * time.Second)
 				for _, e := range w.log.Entries() {
-					if e.At.After(healed) && !e.End && e.Process == far {
-						t.Errorf("%s began %d at +%v", far, e.Item, e.At.Sub(healed))
+					if e.At.After(healed) && !e.IsEnd && e.Process == far {
+						t.Errorf("%s began %d at +%v", far, e.Shard, e.At.Sub(healed))
 					}
 				}
-				w.end()
+				w.stopAndVerify()
 			})
 		})
 	}

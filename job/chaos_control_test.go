@@ -8,14 +8,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/joblog"
 )
 
-// attempts is how often a control test repeats the sample. Goroutines run in a different order each
+// sampleRepetitions is how often a control test repeats the sample. Goroutines run in a different order each
 // time, so a schedule does not always reveal a fault.
-const attempts = 5
+const sampleRepetitions = 5
 
-// sampleFrom returns the seeds of the sample, starting with first, repeated attempts times.
-func sampleFrom(first int) []int {
-	seeds := append([]int{first}, slices.DeleteFunc(slices.Clone(sample), func(seed int) bool { return seed == first })...)
-	return slices.Repeat(seeds, attempts)
+// repeatedSeeds returns the seeds of the sample, starting with first, repeated sampleRepetitions times.
+func repeatedSeeds(first int) []int {
+	seeds := append([]int{first}, slices.DeleteFunc(slices.Clone(defaultSeeds), func(seed int) bool { return seed == first })...)
+	return slices.Repeat(seeds, sampleRepetitions)
 }
 
 // TestChaosDetectsRemovedSafeguards removes one safeguard of the protocol at a time. The schedules that TestChaos
@@ -24,7 +24,7 @@ func TestChaosDetectsRemovedSafeguards(t *testing.T) {
 	fence := func(after time.Duration) func(*chaosRun) {
 		return func(s *chaosRun) {
 			s.opts = append(s.opts, option(func(cfg config) config {
-				cfg.fenceTimeout = after
+				cfg.leaseTimeout = after
 				return cfg
 			}))
 		}
@@ -34,15 +34,15 @@ func TestChaosDetectsRemovedSafeguards(t *testing.T) {
 		seed   int // the schedule that most probably detects the fault
 		change func(*chaosRun)
 	}{
-		{"nothing is compared at a publish", 13, func(s *chaosRun) { s.memory.skipsCompareAndSet = true }},
+		{"nothing is compared at a publish", 13, func(s *chaosRun) { s.sharedCoordinator.skipsCompareAndSet = true }},
 		{"the fence comes after the takeover", 24, fence(2 * claimExpiry)},
 		{"there is no fence", 24, fence(24 * time.Hour)},
-		{"fires are not compared", 13, func(s *chaosRun) { s.memory.dropsTriggerTime = true }},
-		{"members do not say in which lane they are", 13, func(s *chaosRun) { s.memory.dropsLane = true }},
+		{"fires are not compared", 13, func(s *chaosRun) { s.sharedCoordinator.dropsTriggerTime = true }},
+		{"members do not say in which lane they are", 13, func(s *chaosRun) { s.sharedCoordinator.dropsLane = true }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			for _, seed := range sampleFrom(tt.seed) {
-				if v, _ := runChaos(t, seed, tt.change); v.Doubles+v.Strays > 0 {
+			for _, seed := range repeatedSeeds(tt.seed) {
+				if v, _ := runChaos(t, seed, tt.change); v.DuplicateRuns+v.BaselineRunsInLane > 0 {
 					t.Logf("schedule %d: %s", seed, v.Problems[0])
 					return
 				}
@@ -56,16 +56,16 @@ func TestChaosDetectsRemovedSafeguards(t *testing.T) {
 // process that has taken over the shard. Only the token distinguishes the two runs: a database that
 // rejects tokens smaller than the greatest it has seen rejects all writes of the old run.
 func TestTokenRejectsWritesOfReplacedRun(t *testing.T) {
-	for _, seed := range sampleFrom(24) {
+	for _, seed := range repeatedSeeds(24) {
 		v, s := runChaos(t, seed, func(s *chaosRun) { s.stopDelay.Store(int64(time.Hour)) })
-		if v.Tokens > 0 {
-			t.Errorf("schedule %d: %s", seed, s.describe(v))
+		if v.StaleTokens > 0 {
+			t.Errorf("schedule %d: %s", seed, s.describeFailure(v))
 		}
 		stale, refused := simulateWrites(s.log.Entries())
 		if stale != refused {
 			t.Errorf("schedule %d: %d writes of runs that were over for the others, %d refused", seed, stale, refused)
 		}
-		if v.Doubles > 0 && stale > 0 {
+		if v.DuplicateRuns > 0 && stale > 0 {
 			t.Logf("schedule %d: %s; %d late writes refused", seed, v.Problems[0], refused)
 			return
 		}
@@ -79,15 +79,15 @@ func TestTokenRejectsWritesOfReplacedRun(t *testing.T) {
 func simulateWrites(entries []joblog.Entry) (stale, refused int) {
 	newest, greatest := map[int]int64{}, map[int]int64{}
 	for _, e := range entries {
-		if !e.End {
-			newest[e.Item] = e.Token
-		} else if newest[e.Item] != e.Token {
+		if !e.IsEnd {
+			newest[e.Shard] = e.Token
+		} else if newest[e.Shard] != e.Token {
 			stale++
-			if e.Token < greatest[e.Item] {
+			if e.Token < greatest[e.Shard] {
 				refused++
 			}
 		}
-		greatest[e.Item] = max(greatest[e.Item], e.Token)
+		greatest[e.Shard] = max(greatest[e.Shard], e.Token)
 	}
 	return stale, refused
 }

@@ -28,95 +28,95 @@ const (
 	maxClockSkew   = 5 * time.Second // maximum deviation of a clock
 )
 
-// span is a period in which a condition was true. If it has no end, the condition is still true.
-type span struct{ from, to time.Time }
+// period is a time range in which a condition was true. If it has no end, the condition is still true.
+type period struct{ start, end time.Time }
 
-// spans are sorted by time.
-type spans []span
+// periods are sorted by time.
+type periods []period
 
 // set records whether the condition is true from now on.
-func (s *spans) set(on bool) { s.since(time.Now(), on) }
+func (s *periods) set(on bool) { s.setAt(time.Now(), on) }
 
-// since records whether the condition is true from the time at on.
-func (s *spans) since(at time.Time, on bool) {
+// setAt records whether the condition is true from the time at on.
+func (s *periods) setAt(at time.Time, on bool) {
 	n := len(*s)
-	switch open := n > 0 && (*s)[n-1].to.IsZero(); {
+	switch open := n > 0 && (*s)[n-1].end.IsZero(); {
 	case on && !open:
-		*s = append(*s, span{from: at})
+		*s = append(*s, period{start: at})
 	case !on && open:
-		(*s)[n-1].to = at
+		(*s)[n-1].end = at
 	}
 }
 
-// during reports whether the condition was true at any time between from and to.
-func (s spans) during(from, to time.Time) bool {
-	return slices.ContainsFunc(s, func(x span) bool { return !x.from.After(to) && (x.to.IsZero() || x.to.After(from)) })
+// overlaps reports whether the condition was true at any time between from and to.
+func (s periods) overlaps(from, to time.Time) bool {
+	return slices.ContainsFunc(s, func(x period) bool { return !x.start.After(to) && (x.end.IsZero() || x.end.After(from)) })
 }
 
-// throughout reports whether the condition was true all the time between from and to.
-func (s spans) throughout(from, to time.Time) bool {
-	return slices.ContainsFunc(s, func(x span) bool { return !x.from.After(from) && (x.to.IsZero() || x.to.After(to)) })
+// covers reports whether the condition was true all the time between from and to.
+func (s periods) covers(from, to time.Time) bool {
+	return slices.ContainsFunc(s, func(x period) bool { return !x.start.After(from) && (x.end.IsZero() || x.end.After(to)) })
 }
 
 // observedProcess is the state of a process as the test sees it from outside.
 type observedProcess struct {
-	color         sdk.Color // neutral if the process is in the lane
-	unlisted      spans     // connected, but not on the member list
-	healthy       spans     // could reach the coordinator and was not stopping
-	lost          spans     // disconnected or dead
-	deadButListed spans     // lost, but still on the member list
+	color               sdk.Color // neutral if the process is in the lane
+	unlistedPeriods     periods   // connected, but not on the member list
+	healthyPeriods      periods   // could reach the coordinator and was not stopping
+	disconnectedPeriods periods   // disconnected or dead
+	staleMemberPeriods  periods   // lost, but still on the member list
 }
 
-// chaosFacts are the events and settings by which judge evaluates a log.
-type chaosFacts struct {
-	period             time.Duration // time between two trigger times of the schedule
+// chaosRecord are the events and settings by which verify evaluates a log.
+type chaosRecord struct {
+	triggerInterval    time.Duration // time between two trigger times of the schedule
 	hasFailover        bool          // a run whose process was lost is repeated
 	hasReliableNetwork bool          // the network has no other faults than disconnections
-	full               map[sdk.Color]*spans
-	seen               map[string]*observedProcess // by process
-	dead               map[string]time.Time
-	due                []time.Time // trigger times of the schedule and of requested runs, sorted
+	fullStagePeriods   map[sdk.Color]*periods
+	observedProcesses  map[string]*observedProcess // by process
+	deathTimes         map[string]time.Time
+	triggerTimes       []time.Time // trigger times of the schedule and of requested runs, sorted
 	laneRequests       []time.Time // runs that were requested in the lane, sorted
 	reassignments      []time.Time // when shards may have moved to other processes
 
-	paused    spans
-	rewritten []time.Time // when a deleted agreement was written again
+	pausedPeriods         periods
+	agreementRewriteTimes []time.Time // when a deleted agreement was written again
 }
 
 // verify checks a log. It treats each shard as a separate job, because the shards do not all have to
 // start for the same trigger times.
-func (f *chaosFacts) verify(entries []joblog.Entry, agreed []version, claims [][]version, rules joblog.Rules) joblog.Verdict {
+func (f *chaosRecord) verify(entries []joblog.Entry, agreed []documentVersion, claims [][]documentVersion, rules joblog.Rules) joblog.Verdict {
 	for i, v := range agreed {
 		a, err := ParseAgreement(v.text)
-		f.paused.since(v.at, err == nil && a != nil && a.Hold != nil)
+		f.pausedPeriods.setAt(v.writtenAt, err == nil && a != nil && a.Hold != nil)
 		if i == 0 {
 			continue
 		}
 		if was, _ := ParseAgreement(agreed[i-1].text); !was.coversBaseline() {
-			f.rewritten = append(f.rewritten, v.at)
+			f.agreementRewriteTimes = append(f.agreementRewriteTimes, v.writtenAt)
 		}
 	}
 	items := make([][]joblog.Entry, len(claims))
 	for i, e := range entries {
-		if f.hasFailover && !e.End && e.Cause == string(Failover) && f.wasOwnerLost(e, items[e.Item]) {
-			entries[i].Fire = e.Fire.Add(time.Duration(i)) // make the trigger time differ from that of the first run
+		if f.hasFailover && !e.IsEnd && e.Cause == string(Failover) && f.wasOwnerLost(e, items[e.Shard]) {
+			entries[i].TriggerTime = e.TriggerTime.Add(time.Duration(i)) // make the trigger time differ from that of the first run
 		}
-		items[e.Item] = append(items[e.Item], e)
-		entries[i].Job, entries[i].Item = fmt.Sprintf("%s.%d", e.Job, e.Item), 0
+		items[e.Shard] = append(items[e.Shard], e)
+		entries[i].Job, entries[i].Shard = fmt.Sprintf("%s.%d", e.Job, e.Shard), 0
 	}
-	rules.Fires, rules.Items = map[string][]time.Time{}, map[string]int{}
+	rules.TriggerTimes, rules.ShardCounts = map[string][]time.Time{}, map[string]int{}
 	var late, stopped []string
 	for i, runs := range items {
 		job := fmt.Sprintf("settle.%d", i)
-		rules.Items[job] = 1
-		busy, gone := f.claimed(claims[i])
+		rules.ShardCounts[job] = 1
+		busy, gone := f.orphanedClaimPeriods(claims[i])
 		for _, e := range runs {
-			if e.End {
+			if e.IsEnd {
 				continue
 			}
-			end := f.end(e, runs)
-			busy = append(busy, span{e.At, end.At})
-			if f.hasReliableNetwork && end.Stopped && f.seen[e.Process].healthy.throughout(e.At, end.At) && !slices.ContainsFunc(claims[i], isUnreadable) {
+			end := f.findEndEntry(e, runs)
+			busy = append(busy, period{e.At, end.At})
+			if f.hasReliableNetwork && end.WasCanceled && f.observedProcesses[e.Process].healthyPeriods.covers(e.At, end.At) && !slices.ContainsFunc(claims[i], isUnreadable) {
 				stopped = append(stopped, fmt.Sprintf("%s: %s had to stop at %s, and nothing was wrong with it", job, e.Process, formatTime(end.At)))
 			}
 		}
@@ -125,13 +125,13 @@ func (f *chaosFacts) verify(entries []joblog.Entry, agreed []version, claims [][
 			if !ok || gone[fire.UnixNano()] {
 				return
 			}
-			rules.Fires[job] = append(rules.Fires[job], fire)
-			if slices.ContainsFunc(runs, func(e joblog.Entry) bool { return !e.End && e.Fire.Equal(fire) && e.At.After(by) }) {
+			rules.TriggerTimes[job] = append(rules.TriggerTimes[job], fire)
+			if slices.ContainsFunc(runs, func(e joblog.Entry) bool { return !e.IsEnd && e.TriggerTime.Equal(fire) && e.At.After(by) }) {
 				late = append(late, fmt.Sprintf("%s: the fire of %s was not begun by %s", job, formatTime(fire), formatTime(by)))
 			}
 		}
-		for n, fire := range f.due[:len(f.due)-1] {
-			owe(fire, f.due[n+1], f.couldRun)
+		for n, fire := range f.triggerTimes[:len(f.triggerTimes)-1] {
+			owe(fire, f.triggerTimes[n+1], f.couldRun)
 		}
 		for n, fire := range f.laneRequests {
 			next := fire.Add(DefaultStartingDeadline - maxClockSkew)
@@ -143,43 +143,43 @@ func (f *chaosFacts) verify(entries []joblog.Entry, agreed []version, claims [][
 	}
 	v := joblog.Check(entries, rules)
 	for _, e := range entries {
-		if !e.End && e.Lane != "" && e.Of == "" && f.laneHadProcess(e.At.Add(-startTolerance), e.At) {
-			v.Strays++
+		if !e.IsEnd && e.Lane != "" && e.ProcessLane == "" && f.laneHadProcess(e.At.Add(-startTolerance), e.At) {
+			v.BaselineRunsInLane++
 			late = append(late, fmt.Sprintf("%s: %s began at %s what was for the lane, and that had somebody", e.Job, e.Process, formatTime(e.At)))
 		}
 	}
-	v.Misses += len(late)
+	v.MissedRuns += len(late)
 	v.Problems = slices.Concat(v.Problems, late, stopped)
 	return v
 }
 
 // wasOwnerLost reports whether the process that started the run before was lost since.
-func (f *chaosFacts) wasOwnerLost(again joblog.Entry, before []joblog.Entry) bool {
+func (f *chaosRecord) wasOwnerLost(again joblog.Entry, before []joblog.Entry) bool {
 	for _, e := range slices.Backward(before) {
-		if !e.End && e.Fire.Equal(again.Fire) {
-			return f.seen[e.Process].lost.during(e.At, again.At)
+		if !e.IsEnd && e.TriggerTime.Equal(again.TriggerTime) {
+			return f.observedProcesses[e.Process].disconnectedPeriods.overlaps(e.At, again.At)
 		}
 	}
 	return true // it was lost before it called the function
 }
 
-// end returns the entry for the end of a run.
-func (f *chaosFacts) end(start joblog.Entry, runs []joblog.Entry) joblog.Entry {
+// findEndEntry returns the entry for the end of a run.
+func (f *chaosRecord) findEndEntry(start joblog.Entry, runs []joblog.Entry) joblog.Entry {
 	for _, e := range runs {
-		if e.End && e.Token == start.Token {
+		if e.IsEnd && e.Token == start.Token {
 			return e
 		}
 	}
-	return joblog.Entry{At: f.dead[start.Process]}
+	return joblog.Entry{At: f.deathTimes[start.Process]}
 }
 
 // startDeadline returns the time by which a run must have started. ok is false if the run may be missing.
-func (f *chaosFacts) startDeadline(fire, next time.Time, busy spans, able func(from, to time.Time) bool) (by time.Time, ok bool) {
-	if slices.ContainsFunc(f.rewritten, func(at time.Time) bool { return !fire.After(at.Add(maxClockSkew)) && at.Before(next.Add(maxClockSkew)) }) {
+func (f *chaosRecord) startDeadline(fire, next time.Time, busy periods, able func(from, to time.Time) bool) (by time.Time, ok bool) {
+	if slices.ContainsFunc(f.agreementRewriteTimes, func(at time.Time) bool { return !fire.After(at.Add(maxClockSkew)) && at.Before(next.Add(maxClockSkew)) }) {
 		return by, false
 	}
 	for from := fire; !from.Add(startTolerance + maxClockSkew).After(next); from = from.Add(time.Second) {
-		if by = from.Add(startTolerance); !busy.during(from, by) && !f.paused.during(from, by) && able(from, by) {
+		if by = from.Add(startTolerance); !busy.overlaps(from, by) && !f.pausedPeriods.overlaps(from, by) && able(from, by) {
 			return by, true
 		}
 	}
@@ -187,87 +187,87 @@ func (f *chaosFacts) startDeadline(fire, next time.Time, busy spans, able func(f
 }
 
 // couldRun reports whether any process could have run a shard during the whole period.
-func (f *chaosFacts) couldRun(from, to time.Time) (someone bool) {
-	for _, p := range f.seen {
+func (f *chaosRecord) couldRun(from, to time.Time) (someone bool) {
+	for _, p := range f.observedProcesses {
 		if p.color == sdk.Neutral {
 			continue
 		}
-		if p.deadButListed.during(from, to) {
+		if p.staleMemberPeriods.overlaps(from, to) {
 			return false
 		}
-		someone = someone || p.healthy.throughout(from, to) && f.full[p.color].throughout(from, to)
+		someone = someone || p.healthyPeriods.covers(from, to) && f.fullStagePeriods[p.color].covers(from, to)
 	}
 	return someone
 }
 
-// couldRunInLane is like able for a run in the lane. If the lane has no process, the baseline must be
+// couldRunInLane is like couldRun for a run in the lane. If the lane has no process, the baseline must be
 // able to run it.
-func (f *chaosFacts) couldRunInLane(from, to time.Time) bool {
+func (f *chaosRecord) couldRunInLane(from, to time.Time) bool {
 	someone, nobody := false, true
-	for _, p := range f.seen {
+	for _, p := range f.observedProcesses {
 		if p.color != sdk.Neutral {
 			continue
 		}
-		if p.deadButListed.during(from, to) {
+		if p.staleMemberPeriods.overlaps(from, to) {
 			return false
 		}
-		someone = someone || p.healthy.throughout(from, to)
-		nobody = nobody && !p.healthy.during(from, to)
+		someone = someone || p.healthyPeriods.covers(from, to)
+		nobody = nobody && !p.healthyPeriods.overlaps(from, to)
 	}
 	return someone || nobody && f.couldRun(from, to)
 }
 
 // laneHadProcess reports whether the lane had a process that was listed and connected during the whole
 // period.
-func (f *chaosFacts) laneHadProcess(from, to time.Time) bool {
-	for _, p := range f.seen {
-		if p.color == sdk.Neutral && p.healthy.throughout(from, to) && !p.unlisted.during(from, to) {
+func (f *chaosRecord) laneHadProcess(from, to time.Time) bool {
+	for _, p := range f.observedProcesses {
+		if p.color == sdk.Neutral && p.healthyPeriods.covers(from, to) && !p.unlistedPeriods.overlaps(from, to) {
 			return true
 		}
 	}
 	return false
 }
 
-func isUnreadable(v version) bool {
+func isUnreadable(v documentVersion) bool {
 	_, err := ParseClaim(v.text)
 	return err != nil
 }
 
-// claimed returns the periods in which a lost or unknown process had claimed the shard, and the
+// orphanedClaimPeriods returns the periods in which a lost or unknown process had claimed the shard, and the
 // trigger times that may be missing as a result.
-func (f *chaosFacts) claimed(claims []version) (busy spans, gone map[int64]bool) {
+func (f *chaosRecord) orphanedClaimPeriods(claims []documentVersion) (busy periods, gone map[int64]bool) {
 	gone = map[int64]bool{}
 	for i, v := range claims {
 		until := time.Now()
 		if i+1 < len(claims) {
-			until = claims[i+1].at
+			until = claims[i+1].writtenAt
 		}
 		c, _ := ParseClaim(v.text)
 		if c.By == unknownOwner {
 			gone[c.Fire.UnixNano()], gone[c.InLane.UnixNano()] = true, true
 		}
-		p, lost := f.seen[c.By], v.at
+		p, lost := f.observedProcesses[c.By], v.writtenAt
 		switch {
 		case isUnreadable(v):
-		case c.Running && p.lost.during(v.at, until):
+		case c.Running && p.disconnectedPeriods.overlaps(v.writtenAt, until):
 			gone[c.lastTrigger(c.Lane).UnixNano()] = true
-			lost = laterTime(lost, p.lost[slices.IndexFunc(p.lost, func(s span) bool { return s.to.IsZero() || s.to.After(v.at) })].from)
+			lost = laterTime(lost, p.disconnectedPeriods[slices.IndexFunc(p.disconnectedPeriods, func(s period) bool { return s.end.IsZero() || s.end.After(v.writtenAt) })].start)
 		default:
 			continue
 		}
 		// The loss is detected at the next trigger time.
-		if last := f.stableSince(lost).Add(f.period + takeoverTime); last.Before(until) {
+		if last := f.stableOwnerTime(lost).Add(f.triggerInterval + takeoverTime); last.Before(until) {
 			until = last
 		}
-		busy = append(busy, span{v.at, until})
+		busy = append(busy, period{v.writtenAt, until})
 	}
 	return busy, gone
 }
 
-// stableSince returns the time from which the shard has stayed on the same process for long enough.
-func (f *chaosFacts) stableSince(from time.Time) time.Time {
+// stableOwnerTime returns the time from which the shard has stayed on the same process for long enough.
+func (f *chaosRecord) stableOwnerTime(from time.Time) time.Time {
 	for _, at := range f.reassignments {
-		if at.After(from) && at.Sub(from) < f.period+takeoverTime {
+		if at.After(from) && at.Sub(from) < f.triggerInterval+takeoverTime {
 			from = at
 		}
 	}

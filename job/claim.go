@@ -14,7 +14,7 @@ import (
 // stops the run well before another process takes the shard over.
 const (
 	renewInterval = 10 * time.Second
-	fenceTimeout  = 20 * time.Second // since the start of the last successful renewal
+	leaseTimeout  = 20 * time.Second // since the start of the last successful renewal
 	claimExpiry   = 45 * time.Second // without a change of the claim, as seen by the process that takes over
 )
 
@@ -55,7 +55,7 @@ func ParseClaim(text string) (c Claim, err error) {
 		return c, fmt.Errorf("%w: %w", ErrClaim, err)
 	}
 	if c.Token < 1 || c.Running && c.By == "" {
-		return c, fmt.Errorf("%w: token %d, running %t by %q", ErrClaim, c.Token, c.Running, c.By)
+		return c, fmt.Errorf("%w: the token must be positive, and a running shard needs an owner (token: %d, running: %t, by: %q)", ErrClaim, c.Token, c.Running, c.By)
 	}
 	return c, nil
 }
@@ -74,7 +74,7 @@ func (c Claim) withStart(f triggerTime, self Member, now time.Time) Claim {
 		Token: max(c.Token+1, now.UnixMilli()), Fire: c.Fire, InLane: c.InLane, Lane: f.lane, Running: true, By: self.ID, Host: self.Host,
 		Skipped: c.Skipped, Ahead: c.Ahead,
 	}
-	return next.withHandled(f)
+	return next.withHandledTrigger(f)
 }
 
 // lastTrigger returns the newest trigger time that was started: in lanes, or in the baseline if lane is
@@ -86,8 +86,8 @@ func (c Claim) lastTrigger(lane string) time.Time {
 	return c.Fire
 }
 
-// withHandled returns the claim with all trigger times up to f marked as handled.
-func (c Claim) withHandled(f triggerTime) Claim {
+// withHandledTrigger returns the claim with all trigger times up to f marked as handled.
+func (c Claim) withHandledTrigger(f triggerTime) Claim {
 	if f.lane != "" {
 		c.InLane = f.at.UTC()
 	} else {
@@ -102,8 +102,8 @@ func (c Claim) withRenewal() Claim {
 	return c
 }
 
-// withEnd returns the claim after the end of the run.
-func (c Claim) withEnd() Claim {
+// withRunEnded returns the claim after the end of the run.
+func (c Claim) withRunEnded() Claim {
 	c.Running = false
 	return c
 }
@@ -112,10 +112,10 @@ func (c Claim) withEnd() Claim {
 type claimAction int
 
 const (
-	doNothing    claimAction = iota // nothing to do: the run was started, and the shard is not running
-	startRun                        // start the run
-	waitForOwner                    // another process runs the shard: check again later
-	freeClaim                       // the process that ran the shard is dead, and its run is not repeated: end the claim
+	doNothing        claimAction = iota // nothing to do: the run was started, and the shard is not running
+	startRun                            // start the run
+	waitForOwner                        // another process runs the shard: check again later
+	releaseDeadClaim                    // the process that ran the shard is dead, and its run is not repeated: end the claim
 )
 
 // nextAction returns the next step for the trigger time due. still is how long this process has seen the
@@ -139,5 +139,5 @@ func (c Claim) nextAction(due triggerTime, self string, still time.Duration, aga
 	case owed, again:
 		return startRun
 	}
-	return freeClaim
+	return releaseDeadClaim
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestClaimNext(t *testing.T) {
+func TestClaimNextAction(t *testing.T) {
 	due, before, after := time.Unix(100, 0), time.Unix(40, 0), time.Unix(160, 0)
 	for _, tt := range []struct {
 		name           string
@@ -20,11 +20,11 @@ func TestClaimNext(t *testing.T) {
 		{"begun by a clock that is ahead", Claim{Fire: after}, 0, true, doNothing},
 		{"runs", Claim{Fire: before, Running: true, By: "b"}, claimExpiry - 1, true, waitForOwner},
 		{"its process died in an earlier fire", Claim{Fire: before, Running: true, By: "b"}, claimExpiry, false, startRun},
-		{"its process died in this fire", Claim{Fire: due, Running: true, By: "b"}, claimExpiry, false, freeClaim},
+		{"its process died in this fire", Claim{Fire: due, Running: true, By: "b"}, claimExpiry, false, releaseDeadClaim},
 		{"and it is begun again", Claim{Fire: due, Running: true, By: "b"}, claimExpiry, true, startRun},
-		{"own run whose end is not written", Claim{Fire: due, Running: true, By: "a"}, 0, true, freeClaim},
+		{"own run whose end is not written", Claim{Fire: due, Running: true, By: "a"}, 0, true, releaseDeadClaim},
 		{"and the next fire has come", Claim{Fire: before, Running: true, By: "a"}, 0, false, startRun},
-		{"own start of a later fire", Claim{Fire: after, Running: true, By: "a"}, 0, false, freeClaim},
+		{"own start of a later fire", Claim{Fire: after, Running: true, By: "a"}, 0, false, releaseDeadClaim},
 		{"a run in a lane does not count", Claim{Fire: before, InLane: after, Lane: "f"}, 0, false, startRun},
 		{"but it is waited for", Claim{Fire: before, InLane: due, Lane: "f", Running: true, By: "b"}, 0, false, waitForOwner},
 		{"or taken over", Claim{Fire: before, InLane: due, Lane: "f", Running: true, By: "b"}, claimExpiry, true, startRun},
@@ -36,7 +36,7 @@ func TestClaimNext(t *testing.T) {
 	}
 }
 
-func TestClaimNextInLane(t *testing.T) {
+func TestClaimNextActionInLane(t *testing.T) {
 	due, before, after := time.Unix(100, 0), time.Unix(40, 0), time.Unix(160, 0)
 	for _, tt := range []struct {
 		name           string
@@ -51,7 +51,7 @@ func TestClaimNextInLane(t *testing.T) {
 		{"that one died", Claim{Fire: due, Running: true, By: "b"}, claimExpiry, false, startRun},
 		{"and is begun again first", Claim{Fire: due, Running: true, By: "b"}, claimExpiry, true, waitForOwner},
 		{"nobody can read it", Claim{Running: true, By: unknownOwner}, claimExpiry, false, waitForOwner},
-		{"its process died", Claim{InLane: due, Lane: "f", Running: true, By: "b"}, claimExpiry, false, freeClaim},
+		{"its process died", Claim{InLane: due, Lane: "f", Running: true, By: "b"}, claimExpiry, false, releaseDeadClaim},
 		{"and it is begun again", Claim{InLane: due, Lane: "f", Running: true, By: "b"}, claimExpiry, true, startRun},
 	} {
 		if got := tt.claim.nextAction(triggerTime{due, "f"}, "a", tt.still, tt.isRepeatedHour); got != tt.want {

@@ -9,13 +9,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestClaimWithoutAnswer checks a claim that was written although its publisher got no answer. If
+// TestClaimWithLostResponseStillRuns checks a claim that was written although its publisher got no answer. If
 // the shard then moves to another process, that process must run it.
-func TestClaimWithoutAnswer(t *testing.T) {
+func TestClaimWithLostResponseStillRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
-		w.start("b1", sdk.Blue, minutely, 8)
-		w.start("g1", sdk.Green, minutely, 8)
+		w.start("b1", sdk.Blue, everyMinute, 8)
+		w.start("g1", sdk.Green, everyMinute, 8)
 		time.Sleep(30 * time.Second)
 		from := time.Now()
 		for i := range 10 {
@@ -23,19 +23,19 @@ func TestClaimWithoutAnswer(t *testing.T) {
 			if i%2 == 0 {
 				name, stages = "g1", [2]sdk.Stage{sdk.Full, sdk.Registered}
 			}
-			w.procs[name].setLossRate(1)
-			time.Sleep(time.Until(minutely.Next(time.Now())) + time.Millisecond)
+			w.processes[name].setLossRate(1)
+			time.Sleep(time.Until(everyMinute.Next(time.Now())) + time.Millisecond)
 			w.publishStages(stages[0], stages[1])
-			w.procs[name].setLossRate(0)
+			w.processes[name].setLossRate(0)
 			time.Sleep(20 * time.Second)
-			if n := len(w.starts(time.Now().Add(-time.Minute))); n != 8 {
+			if n := len(w.startedRuns(time.Now().Add(-time.Minute))); n != 8 {
 				t.Errorf("%d of 8 items were begun within 20 s", n)
 			}
 			w.publishStages(sdk.Full, sdk.Full)
 			time.Sleep(10 * time.Second)
 		}
-		w.expectRuns(minutely, 8, from, time.Now())
-		w.end()
+		w.expectRuns(everyMinute, 8, from, time.Now())
+		w.stopAndVerify()
 	})
 }
 
@@ -46,22 +46,22 @@ func TestStaleReadOfOwnClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		w.setRunDuration(0)
-		p := w.start("b1", sdk.Blue, minutely, 4)
+		p := w.start("b1", sdk.Blue, everyMinute, 4)
 		time.Sleep(30 * time.Second)
 		from := time.Now()
 		p.setMaxDelay(10 * time.Millisecond)
 		p.mu.Lock()
-		p.lag = 3 * time.Second
+		p.readLag = 3 * time.Second
 		p.mu.Unlock()
 		for range soak.Pick(15, 60) {
-			time.Sleep(time.Until(minutely.Next(time.Now())))
+			time.Sleep(time.Until(everyMinute.Next(time.Now())))
 			p.setLossRate(0.5)
 			time.Sleep(100 * time.Millisecond)
 			p.setLossRate(0)
 			w.publishStages(sdk.Registered, sdk.Full) // so that no later attempt repairs the claim
 			time.Sleep(20 * time.Second)
 			for i := range 4 {
-				text, _ := w.memory.Load(t.Context(), ItemDataID("order", "settle", i))
+				text, _ := w.sharedCoordinator.Load(t.Context(), ItemDataID("order", "settle", i))
 				if c, err := ParseClaim(text); err != nil || c.Running {
 					t.Errorf("20 s after the run, the claim of shard %d is %+v, %v", i, c, err)
 				}
@@ -69,8 +69,8 @@ func TestStaleReadOfOwnClaim(t *testing.T) {
 			w.publishStages(sdk.Full, sdk.Full)
 			time.Sleep(10 * time.Second)
 		}
-		w.expectRuns(minutely, 4, from, time.Now())
-		w.end()
+		w.expectRuns(everyMinute, 4, from, time.Now())
+		w.stopAndVerify()
 	})
 }
 
@@ -83,8 +83,8 @@ func TestUnreadableClaimRepeatsNoRun(t *testing.T) {
 		b1 := w.start("b1", sdk.Blue, hourly, 1)
 		time.Sleep(time.Hour + 30*time.Second)
 		id := ItemDataID("order", "settle", 0)
-		text, _ := w.memory.Load(t.Context(), id)
-		if err := w.memory.Publish(t.Context(), id, "token: who knows", text); err != nil {
+		text, _ := w.sharedCoordinator.Load(t.Context(), id)
+		if err := w.sharedCoordinator.Publish(t.Context(), id, "token: who knows", text); err != nil {
 			t.Fatal(err)
 		}
 		w.stop(b1)
@@ -92,7 +92,7 @@ func TestUnreadableClaimRepeatsNoRun(t *testing.T) {
 		from := time.Now()
 		time.Sleep(3 * time.Hour)
 		w.expectRuns(hourly, 1, from, time.Now())
-		w.end()
+		w.stopAndVerify()
 	})
 }
 
@@ -103,13 +103,13 @@ func TestRunRequestedByFasterClock(t *testing.T) {
 		w.start("b1", sdk.Blue, Every(time.Hour), 1, WithClock(func() time.Time { return time.Now().Add(-3 * time.Second) }))
 		time.Sleep(30 * time.Minute)
 		asked := time.Now()
-		if err := NewAdmin(w.memory, "order").Run(t.Context(), "settle", NoteOf("ann", "")); err != nil {
+		if err := NewAdmin(w.sharedCoordinator, "order").Run(t.Context(), "settle", NoteOf("ann", "")); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(4 * time.Second)
-		if n := len(w.starts(asked)); n != 1 {
+		if n := len(w.startedRuns(asked)); n != 1 {
 			t.Errorf("%d runs within 4 s", n)
 		}
-		w.end()
+		w.stopAndVerify()
 	})
 }

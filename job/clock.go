@@ -12,61 +12,61 @@ import (
 // have never run, and a process whose clock is among them may start them. Each trigger time still
 // runs at most once.
 const (
-	maxSkew   = time.Minute // clocks that differ by less count as equal
-	maxGaps   = 5           // per claim
-	maxGapAge = 7 * 24 * time.Hour
+	maxClockDifference = time.Minute // clocks that differ by less count as equal
+	maxSkippedRanges   = 5           // per claim
+	maxSkippedRangeAge = 7 * 24 * time.Hour
 	// futureClaimPollInterval is the time between two reads of a claim whose trigger time is in the future.
 	futureClaimPollInterval = 30 * time.Second
 )
 
-// gap contains the trigger times between after and before, excluding both. None of them has run.
-type gap struct{ after, before time.Time }
+// skippedRange contains the trigger times between start and end, excluding both. None of them has run.
+type skippedRange struct{ start, end time.Time }
 
-func (g gap) contains(t time.Time) bool { return !t.Before(g.after) && t.Before(g.before) }
+func (g skippedRange) contains(t time.Time) bool { return !t.Before(g.start) && t.Before(g.end) }
 
-// gaps parses Skipped. It ignores entries that it cannot read.
-func (c Claim) gaps() (all []gap) {
+// skippedRanges parses Skipped. It ignores entries that it cannot read.
+func (c Claim) skippedRanges() (all []skippedRange) {
 	for text := range strings.FieldsSeq(c.Skipped) {
-		var g gap
+		var g skippedRange
 		after, before, _ := strings.Cut(text, "/")
-		if g.after.UnmarshalText([]byte(after)) == nil && g.before.UnmarshalText([]byte(before)) == nil {
+		if g.start.UnmarshalText([]byte(after)) == nil && g.end.UnmarshalText([]byte(before)) == nil {
 			all = append(all, g)
 		}
 	}
 	return all
 }
 
-func formatGaps(all []gap) string {
+func formatSkippedRanges(all []skippedRange) string {
 	texts := make([]string, len(all))
 	for i, g := range all {
-		texts[i] = g.after.UTC().Format(time.RFC3339Nano) + "/" + g.before.UTC().Format(time.RFC3339Nano)
+		texts[i] = g.start.UTC().Format(time.RFC3339Nano) + "/" + g.end.UTC().Format(time.RFC3339Nano)
 	}
 	return strings.Join(texts, " ")
 }
 
-// withGap returns the claim with one more gap. Of the others, it keeps the longest recent ones.
-func (c Claim) withGap(g gap) Claim {
-	others := slices.DeleteFunc(c.gaps(), func(old gap) bool { return g.after.Sub(old.before) > maxGapAge })
-	slices.SortStableFunc(others, func(a, b gap) int { return cmp.Compare(b.before.Sub(b.after), a.before.Sub(a.after)) })
-	c.Skipped = formatGaps(append(others[:min(len(others), maxGaps-1)], g))
+// withSkippedRange returns the claim with one more gap. Of the others, it keeps the longest recent ones.
+func (c Claim) withSkippedRange(g skippedRange) Claim {
+	others := slices.DeleteFunc(c.skippedRanges(), func(old skippedRange) bool { return g.start.Sub(old.end) > maxSkippedRangeAge })
+	slices.SortStableFunc(others, func(a, b skippedRange) int { return cmp.Compare(b.end.Sub(b.start), a.end.Sub(a.start)) })
+	c.Skipped = formatSkippedRanges(append(others[:min(len(others), maxSkippedRanges-1)], g))
 	return c
 }
 
 // At returns the claim for a process whose clock shows now. If a clock that is far ahead has jumped
 // over the present, Fire is the newest trigger time that was started before the present.
 func (c Claim) At(now time.Time) Claim {
-	gaps, newest, hasReturned := c.gaps(), laterTime(c.Fire, c.Ahead), !c.Ahead.IsZero()
+	gaps, newest, hasReturned := c.skippedRanges(), laterTime(c.Fire, c.Ahead), !c.Ahead.IsZero()
 	for i := range gaps {
 		if hasReturned && gaps[i].contains(c.Fire) {
-			gaps[i].after = c.Fire
+			gaps[i].start = c.Fire
 		}
 	}
-	c.Fire, c.Ahead, c.Skipped = newest, time.Time{}, formatGaps(gaps)
-	at := slices.IndexFunc(gaps, func(g gap) bool { return g.contains(now) })
+	c.Fire, c.Ahead, c.Skipped = newest, time.Time{}, formatSkippedRanges(gaps)
+	at := slices.IndexFunc(gaps, func(g skippedRange) bool { return g.contains(now) })
 	if at >= 0 && (hasReturned || c.IsAhead(now)) {
-		c.Fire, c.Ahead = gaps[at].after, newest
+		c.Fire, c.Ahead = gaps[at].start, newest
 		if c.Fire.IsZero() { // the job did not exist yet, so it has missed nothing
-			c.Fire = now.Add(-maxSkew).UTC()
+			c.Fire = now.Add(-maxClockDifference).UTC()
 		}
 	}
 	return c
@@ -74,13 +74,13 @@ func (c Claim) At(now time.Time) Claim {
 
 // IsAhead reports whether Fire is so far in the future that a clock must be wrong. If this holds for
 // the result of [Claim.At], the shard does not run until then.
-func (c Claim) IsAhead(now time.Time) bool { return c.Fire.Sub(now) > maxSkew }
+func (c Claim) IsAhead(now time.Time) bool { return c.Fire.Sub(now) > maxClockDifference }
 
-// effectiveAt returns the claim by which a process decides. Trigger times up to since count as handled,
+// effectiveClaim returns the claim by which a process decides. Trigger times up to since count as handled,
 // unless a clock that is far ahead has set since.
-func (c Claim) effectiveAt(since, now time.Time) Claim {
+func (c Claim) effectiveClaim(since, now time.Time) Claim {
 	if c.Token == 0 && !since.IsZero() {
-		c = c.withGap(gap{before: since})
+		c = c.withSkippedRange(skippedRange{end: since})
 	}
 	if !c.Ahead.IsZero() {
 		c.Ahead = laterTime(c.Ahead, since)
@@ -93,16 +93,16 @@ func (c Claim) effectiveAt(since, now time.Time) Claim {
 // recordSkippedTimes returns the claim c of a new start with the trigger times since before that it has
 // jumped over.
 func (j *Job) recordSkippedTimes(c Claim, before time.Time) Claim {
-	if first := j.schedule.Next(before); c.Lane != "" || first.IsZero() || c.Fire.Sub(first) <= maxSkew {
+	if first := j.schedule.Next(before); c.Lane != "" || first.IsZero() || c.Fire.Sub(first) <= maxClockDifference {
 		return c
 	}
-	return c.withGap(gap{before, c.Fire})
+	return c.withSkippedRange(skippedRange{before, c.Fire})
 }
 
 // logFutureClaim logs once for each claim that a wrong clock has written it.
 func (j *Job) logFutureClaim(it *shardState, c Claim, now time.Time) {
 	newest := laterTime(c.Fire, c.Ahead)
-	if newest.Sub(now) <= maxSkew || it.isAheadLogged(newest) {
+	if newest.Sub(now) <= maxClockDifference || it.markFutureTriggerLogged(newest) {
 		return
 	}
 	if c.IsAhead(now) {
@@ -110,6 +110,6 @@ func (j *Job) logFutureClaim(it *shardState, c Claim, now time.Time) {
 			"item", it.number, "fire", newest, "host", c.Host)
 		return
 	}
-	j.log.Warn("bluegreen: a shard has run for a trigger time in the future, and continues by the clock of this host; check the clocks of both hosts",
+	j.log.Warn("bluegreen: another host ran a shard for a trigger time in the future; scheduling the shard by the local clock; check the clocks of both hosts",
 		"item", it.number, "fire", newest, "host", c.Host)
 }

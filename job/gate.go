@@ -20,13 +20,13 @@ import (
 var (
 	// ErrClosed reports that this process must not start work: its colour is not at stage full, it
 	// is in a lane, or the rules have not been read yet.
-	ErrClosed = errors.New("the gate is closed")
+	ErrClosed = errors.New("this process may not start jobs")
 	// ErrPanic wraps the value with which a run panicked.
 	ErrPanic = errors.New("panic")
 )
 
-// spanScope is the name of this package in OpenTelemetry.
-const spanScope = "github.com/bluegreen-go/bluegreen/job"
+// tracerName is the name of this package in OpenTelemetry.
+const tracerName = "github.com/bluegreen-go/bluegreen/job"
 
 // Gate allows work to start only while the colour of this process is at stage full, and counts the
 // active work. Use it in a program that has its own scheduler; jobs of [New] contain a gate. A gate
@@ -36,24 +36,24 @@ type Gate struct {
 	name         string
 	tracer       *tracing.Tracer
 	client       *sdk.Client
-	self         sdk.Identity
+	identity     sdk.Identity
 	opensInLanes bool // also opens in a lane
-	// isVacant is set by the gate's job while the colour at stage full has no process for it.
-	isVacant atomic.Bool
+	// isOtherColorAbsent is set by the gate's job while the colour at stage full has no process for it.
+	isOtherColorAbsent atomic.Bool
 
-	mu      sync.Mutex
-	running int64
-	starts  int64
-	refused int64
-	stopped bool          // by the shutdown
-	idle    chan struct{} // closed when no work is active; nil unless stop waits for it
+	mu            sync.Mutex
+	activeRuns    int64
+	startCount    int64
+	refusedStarts int64
+	isStopped     bool          // by the shutdown
+	idle          chan struct{} // closed when no work is active; nil unless stop waits for it
 }
 
 // NewGate returns a gate for work that starts from time to time. The agent report of the process
 // lists it as a job with the given name. The shutdown of the client closes the gate and waits for
 // active work. The only option that applies to gates is [WithLanes].
 func NewGate(tracer *tracing.Tracer, name string, opts ...Option) *Gate {
-	g := newGate(tracer, name, newConfig(opts).lanes)
+	g := newGate(tracer, name, newConfig(opts).runsInLanes)
 	g.client.AddPart(sdk.KindJob, gatePart{g})
 	g.client.OnShutdown(sdk.StopJobs, "job "+name, g.stop)
 	return g
@@ -61,7 +61,7 @@ func NewGate(tracer *tracing.Tracer, name string, opts ...Option) *Gate {
 
 func newGate(tracer *tracing.Tracer, name string, laned bool) *Gate {
 	client := tracer.Client()
-	return &Gate{name: name, tracer: tracer, client: client, self: client.Identity(), opensInLanes: laned}
+	return &Gate{name: name, tracer: tracer, client: client, identity: client.Identity(), opensInLanes: laned}
 }
 
 // Enter requests permission to start work. The caller must call leave when the work is finished. If
@@ -83,10 +83,10 @@ func (g *Gate) enter() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err := g.closedReason(); err != nil {
-		g.refused++
+		g.refusedStarts++
 		return err
 	}
-	g.running++
+	g.activeRuns++
 	return nil
 }
 
@@ -95,10 +95,10 @@ func (g *Gate) confirmStart() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err := g.closedReason(); err != nil {
-		g.refused++
+		g.refusedStarts++
 		return err
 	}
-	g.starts++
+	g.startCount++
 	return nil
 }
 
@@ -106,13 +106,13 @@ func (g *Gate) confirmStart() error {
 func (g *Gate) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.stopped = true
+	g.isStopped = true
 }
 
 func (g *Gate) leave() {
 	g.mu.Lock()
-	g.running--
-	last, closed := g.running == 0, g.closedReason() != nil
+	g.activeRuns--
+	last, closed := g.activeRuns == 0, g.closedReason() != nil
 	if last && g.idle != nil {
 		close(g.idle)
 		g.idle = nil
@@ -132,37 +132,37 @@ func (g *Gate) Open() error {
 
 // closedReason returns the reason why no work may start, or nil. The caller holds g.mu.
 func (g *Gate) closedReason() error {
-	if g.stopped {
+	if g.isStopped {
 		return fmt.Errorf("%s: %w: the process is stopping", g.name, ErrClosed)
 	}
 	rules := g.client.Rules()
-	stage := rules.StageOf(g.self.Service, g.self.Color)
-	if stage == sdk.Full && g.self.Lane == "" || g.isStandingIn(rules) {
+	stage := rules.StageOf(g.identity.Service, g.identity.Color)
+	if stage == sdk.Full && g.identity.Lane == "" || g.isCoveringOtherColor(rules) {
 		return nil
 	}
 	if rules.Origin() == sdk.NotLoaded {
-		return fmt.Errorf("%s: %w: the rules were not read yet", g.name, ErrClosed)
+		return fmt.Errorf("%s: %w: the rules have not been loaded yet", g.name, ErrClosed)
 	}
-	if g.self.Lane != "" {
+	if g.identity.Lane != "" {
 		if why := g.laneClosedReason(rules); why != "" {
 			return fmt.Errorf("%s: %w: %s", g.name, ErrClosed, why)
 		}
 		return nil
 	}
-	ch := rules.ActiveChannel(g.self.Service)
-	return fmt.Errorf("%s: %w: %s is at stage %s in channel %s, revision %d", g.name, ErrClosed, g.self.Color, stage, ch.Name, ch.Revision)
+	ch := rules.ActiveChannel(g.identity.Service)
+	return fmt.Errorf("%s: %w: colour %s is at stage %s in channel %s, revision %d", g.name, ErrClosed, g.identity.Color, stage, ch.Name, ch.Revision)
 }
 
 // laneClosedReason returns the reason why no work may start in a process that is in a lane, or "".
 func (g *Gate) laneClosedReason(rules *sdk.Rules) string {
-	if why := rules.LaneProblem(g.self); why != "" {
+	if why := rules.LaneProblem(g.identity); why != "" {
 		return why
 	}
-	if l, _ := rules.Lane(g.self.Lane); l.Closing {
-		return "lane " + g.self.Lane + " is closing"
+	if l, _ := rules.Lane(g.identity.Lane); l.Closing {
+		return "lane " + g.identity.Lane + " is closing"
 	}
 	if !g.opensInLanes {
-		return "the process is in lane " + g.self.Lane + ", and timed jobs run only in the baseline"
+		return "the process is in lane " + g.identity.Lane + ", and timed jobs run only in the baseline"
 	}
 	return ""
 }
@@ -175,7 +175,7 @@ func (g *Gate) reportWork(ch *sdk.Channel) sdk.Work {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	w.Drained, w.Running, w.Starts = g.closedReason() != nil, g.running, g.starts
+	w.Drained, w.Running, w.Starts = g.closedReason() != nil, g.activeRuns, g.startCount
 	switch {
 	case !w.Drained:
 		w.State = string(Active)
@@ -202,7 +202,7 @@ func (g gatePart) Work(ch *sdk.Channel) []sdk.Work { return []sdk.Work{g.reportW
 func (g *Gate) stop(ctx context.Context) error {
 	g.close()
 	g.mu.Lock()
-	running := g.running
+	running := g.activeRuns
 	if running == 0 {
 		g.mu.Unlock()
 		return nil
@@ -234,7 +234,7 @@ func (g *Gate) Func(f func(context.Context) error) func() {
 			return
 		}
 		defer leave()
-		if err := g.runAsRequest(context.Background(), g.self.Lane, nil, f); err != nil {
+		if err := g.runAsRequest(context.Background(), g.identity.Lane, nil, f); err != nil {
 			g.client.Logger().Error("bluegreen: job failed", "job", g.name, "error", err)
 		}
 	}
@@ -243,7 +243,7 @@ func (g *Gate) Func(f func(context.Context) error) func() {
 // runAsRequest runs f as the root of a request in a lane, or in the baseline if lane is "", and in its own
 // span. It returns a panic as an error.
 func (g *Gate) runAsRequest(ctx context.Context, lane string, attributes sdk.Attributes, f func(context.Context) error) (err error) {
-	ctx, span := otel.Tracer(spanScope).Start(ctx, "job "+g.name, trace.WithNewRoot())
+	ctx, span := otel.Tracer(tracerName).Start(ctx, "job "+g.name, trace.WithNewRoot())
 	defer span.End()
 	defer g.client.Activity().Track(sdk.KindJob, g.name).End()
 	ctx, trail := g.tracer.StartIn(ctx, lane, attributes)

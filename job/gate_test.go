@@ -84,8 +84,8 @@ func TestFailedRunsAreCounted(t *testing.T) {
 	})
 }
 
-// TestManyIdleJobsDrainAtOnce checks that hundreds of idle jobs close as soon as the process knows the rules.
-func TestManyIdleJobsDrainAtOnce(t *testing.T) {
+// TestManyIdleJobsDrainImmediately checks that hundreds of idle jobs close as soon as the process knows the rules.
+func TestManyIdleJobsDrainImmediately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		client := w.client("b1", sdk.Blue)
@@ -116,7 +116,7 @@ func TestManyIdleJobsDrainAtOnce(t *testing.T) {
 func TestShutdownWaitsAndStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
-		p := w.start("b1", sdk.Blue, minutely, 2)
+		p := w.start("b1", sdk.Blue, everyMinute, 2)
 		w.setRunDuration(time.Hour)
 		time.Sleep(90 * time.Second)
 		began := time.Now()
@@ -129,7 +129,7 @@ func TestShutdownWaitsAndStops(t *testing.T) {
 			t.Errorf("items that do not end were stopped after %v", took)
 		}
 		for i := range 2 {
-			text, _ := w.memory.Load(t.Context(), ItemDataID("order", "settle", i))
+			text, _ := w.sharedCoordinator.Load(t.Context(), ItemDataID("order", "settle", i))
 			if c, err := ParseClaim(text); err != nil || c.Running {
 				t.Errorf("claim %d after the shutdown: %+v, %v", i, c, err)
 			}
@@ -141,16 +141,16 @@ func TestShutdownWaitsAndStops(t *testing.T) {
 func TestWithoutClaims(t *testing.T) {
 	withCluster(t, 4, func(t *testing.T, w *testService) {
 		time.Sleep(5 * time.Minute)
-		if n := w.writes(); n > 3 {
+		if n := w.countWrites(); n > 3 {
 			t.Errorf("%d documents written", n)
 		}
 		w.publishStages(sdk.Registered, sdk.Full)
 		from := time.Now()
 		time.Sleep(5 * time.Minute)
-		if n := len(w.starts(from, sdk.Blue)); n > 0 {
+		if n := len(w.startedRuns(from, sdk.Blue)); n > 0 {
 			t.Errorf("%d starts on the drained colour", n)
 		}
-		w.expectRuns(minutely, 4, from, time.Now().Add(-5*time.Second))
+		w.expectRuns(everyMinute, 4, from, time.Now().Add(-5*time.Second))
 	}, WithoutClaims())
 }
 
@@ -184,7 +184,7 @@ func TestShutdownWaitsForWorkInGate(t *testing.T) {
 	}
 }
 
-func TestRunFromBeforeTheReleaseIsInFlight(t *testing.T) {
+func TestRunStartedBeforeReleaseCountsAsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		idle := w.channel(sdk.Full, sdk.Full)

@@ -42,7 +42,7 @@ type Shard struct {
 var (
 	ErrFenced   = errors.New("the claim could not be renewed: another process may take over the shard")
 	ErrTaken    = errors.New("another process has taken over the shard")
-	ErrDraining = errors.New("the colour is drained, and the time to finish is over")
+	ErrDraining = errors.New("the run exceeded the drain limit of the job")
 	ErrStopping = errors.New("the process is stopping")
 )
 
@@ -51,39 +51,39 @@ type Job struct {
 	name        string
 	schedule    Schedule
 	definition  Definition
-	run         Func
+	runFunc     Func
 	cfg         config
 	gate        *Gate
 	coordinator Coordinator // for the agreement and the members
-	claims      Coordinator // for the claims of the shards
-	self        Member
+	claimStore  Coordinator // for the claims of the shards
+	localMember Member
 	dataID      string // DataID of the job
 	log         *slog.Logger
 	createdAt   time.Time
 
-	ctx         context.Context // ends when the job must start no more runs
-	cancel      context.CancelFunc
-	runsCtx     context.Context // ends when the active runs must stop
-	cancelRuns  context.CancelCauseFunc
-	shutdownCtx context.Context // ends when the time for the shutdown is over
-	endShutdown context.CancelFunc
-	wake        wake.Signal
-	ended       chan struct{} // closed when reconcileLoop has returned
-	claimSlots  chan struct{} // limits concurrent claims, see maxConcurrentClaims
-	attempts    sync.WaitGroup
+	ctx            context.Context // ends when the job must start no more runs
+	cancel         context.CancelFunc
+	runsCtx        context.Context // ends when the active runs must stop
+	cancelRuns     context.CancelCauseFunc
+	shutdownCtx    context.Context // ends when the time for the shutdown is over
+	endShutdown    context.CancelFunc
+	wake           wake.Signal
+	loopDone       chan struct{} // closed when reconcileLoop has returned
+	claimSlots     chan struct{} // limits concurrent claims, see maxConcurrentClaims
+	activeAttempts sync.WaitGroup
 
-	vacancy standin.Vacancy // used only by reconcileLoop
+	otherColorAbsence standin.Vacancy // used only by reconcileLoop
 
-	mu              sync.Mutex
-	agreement       *Agreement // newest one that this process has read or written
-	agreementSeenAt time.Time  // when this process first saw its revision
-	shards          []*shardState
-	pendingClaims   int64 // claims that this process still has to end
-	closedAt        time.Time
-	mismatchSince   time.Time // since when no member has the definition of the agreement
-	coordinatorErr  coordinatorError
-	counts          Counts
-	missedCache     missedRuns // last result of missedBetween
+	mu                     sync.Mutex
+	agreement              *Agreement // newest one that this process has read or written
+	agreementSeenAt        time.Time  // when this process first saw its revision
+	shards                 []*shardState
+	pendingClaims          int64 // claims that this process still has to end
+	drainStartedAt         time.Time
+	definitionMismatchTime time.Time // since when no member has the definition of the agreement
+	coordinatorErr         coordinatorError
+	counts                 Counts
+	cachedMissedRuns       missedRuns // last result of findMissedRuns
 }
 
 // maxConcurrentClaims is how many shards a process claims at the same time.
@@ -100,20 +100,20 @@ func New(tracer *tracing.Tracer, name string, schedule Schedule, items int, run 
 		return nil, fmt.Errorf("job %s: %w", name, err)
 	}
 	j := &Job{
-		name: name, schedule: schedule, definition: Definition{Schedule: schedule.String(), Items: items}, run: run, cfg: cfg,
-		gate: newGate(tracer, name, true), coordinator: cfg.coordinator, wake: wake.NewSignal(), ended: make(chan struct{}),
+		name: name, schedule: schedule, definition: Definition{Schedule: schedule.String(), Items: items}, runFunc: run, cfg: cfg,
+		gate: newGate(tracer, name, true), coordinator: cfg.coordinator, wake: wake.NewSignal(), loopDone: make(chan struct{}),
 		claimSlots: make(chan struct{}, maxConcurrentClaims), createdAt: time.Now(),
 	}
 	if j.coordinator == nil {
 		j.coordinator = &Memory{}
 	}
-	if j.claims = j.coordinator; !cfg.usesClaims {
-		j.claims = &Memory{}
+	if j.claimStore = j.coordinator; !cfg.usesClaims {
+		j.claimStore = &Memory{}
 	}
-	client, id := j.gate.client, j.gate.self
+	client, id := j.gate.client, j.gate.identity
 	j.log = client.Logger().With("job", name)
 	j.dataID = DataID(id.Service, name)
-	j.self = Member{ID: id.Boot, Color: id.Color, Lane: id.Lane, Version: id.Version, Host: id.Host, Definition: j.definition.String()}
+	j.localMember = Member{ID: id.Boot, Color: id.Color, Lane: id.Lane, Version: id.Version, Host: id.Host, Definition: j.definition.String()}
 	j.ctx, j.cancel = context.WithCancel(context.Background())
 	j.runsCtx, j.cancelRuns = context.WithCancelCause(context.Background())
 	j.shutdownCtx, j.endShutdown = context.WithCancel(context.Background())
@@ -127,40 +127,40 @@ func New(tracer *tracing.Tracer, name string, schedule Schedule, items int, run 
 
 // reconcileLoop reconciles the job after each change and at each trigger time, until the job stops.
 func (j *Job) reconcileLoop() {
-	defer close(j.ended)
+	defer close(j.loopDone)
 	defer j.gate.client.Subscribe(func(*sdk.Rules) { j.wake.Notify() })()
-	leave := j.join()
+	leave := j.joinMemberList()
 	defer leave()
-	defer j.watch()()
+	defer j.watchChanges()()
 	for j.ctx.Err() == nil {
-		next := j.reconcileStandIn()
+		next := j.reconcileColorFailover()
 		pause.Until(j.ctx, j.wake, shorterDelay(next, j.reconcileShards()))
 	}
 }
 
-// join adds the process to the member list, with retries until it succeeds.
-func (j *Job) join() (leave func()) {
+// joinMemberList adds the process to the member list, with retries until it succeeds.
+func (j *Job) joinMemberList() (leave func()) {
 	for delays := retryBackoff.Start(); j.ctx.Err() == nil; {
 		ctx, cancel := context.WithTimeout(j.ctx, requestTimeout)
-		leave, err := j.coordinator.Join(ctx, j.dataID, j.self)
+		leave, err := j.coordinator.Join(ctx, j.dataID, j.localMember)
 		cancel()
 		if err == nil {
 			return func() {
 				ctx, cancel := context.WithTimeout(j.shutdownCtx, requestTimeout)
 				defer cancel()
 				if err := leave(ctx); err != nil {
-					j.log.Warn("bluegreen: a stopping process may still be assigned shards", "error", err)
+					j.log.Warn("bluegreen: cannot leave the member list of a job; shards may still be assigned to this stopping process", "error", err)
 				}
 			}
 		}
-		j.recordResult(err)
+		j.recordCoordinatorResult(err)
 		pause.For(j.ctx, delays.Next())
 	}
 	return func() {}
 }
 
-// watch triggers a reconciliation when the agreement or the members change.
-func (j *Job) watch() (stop func()) {
+// watchChanges triggers a reconciliation when the agreement or the members change.
+func (j *Job) watchChanges() (stop func()) {
 	stops := []func(){}
 	doc, err := j.coordinator.Watch(j.dataID, func(text string) {
 		if a, err := ParseAgreement(text); err == nil && a != nil { // an operator may have requested a run
@@ -178,7 +178,7 @@ func (j *Job) watch() (stop func()) {
 		stops = append(stops, members)
 	}
 	if err := errors.Join(err, errMembers); err != nil {
-		j.log.Warn("bluegreen: changes are noticed only at the next trigger time", "error", err)
+		j.log.Warn("bluegreen: cannot watch a job for changes; they take effect at the next trigger time", "error", err)
 	}
 	return func() {
 		for _, s := range stops {
@@ -201,8 +201,8 @@ func (j *Job) stop(ctx context.Context) error {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		<-j.ended
-		j.attempts.Wait()
+		<-j.loopDone
+		j.activeAttempts.Wait()
 	}()
 	select {
 	case <-done:

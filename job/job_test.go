@@ -24,23 +24,23 @@ func withCluster(t *testing.T, items int, f func(t *testing.T, w *testService), 
 			name  string
 			color sdk.Color
 		}{{"b1", sdk.Blue}, {"b2", sdk.Blue}, {"g1", sdk.Green}, {"g2", sdk.Green}} {
-			w.start(p.name, p.color, minutely, items, opts...)
+			w.start(p.name, p.color, everyMinute, items, opts...)
 		}
 		time.Sleep(30 * time.Second)
 		f(t, w)
-		if v := w.end(); v.Starts == 0 {
+		if v := w.stopAndVerify(); v.Starts == 0 {
 			t.Error("nothing ran")
 		}
 	})
 }
 
-var minutely = Every(time.Minute)
+var everyMinute = Every(time.Minute)
 
-// starts returns the runs that were started since a time. If a colour is given, it returns only
+// startedRuns returns the runs that were started since a time. If a colour is given, it returns only
 // those of that colour.
-func (w *testService) starts(since time.Time, of ...sdk.Color) (all []joblog.Entry) {
+func (w *testService) startedRuns(since time.Time, of ...sdk.Color) (all []joblog.Entry) {
 	for _, e := range w.log.Entries() {
-		if !e.End && !e.At.Before(since) && (len(of) == 0 || e.Color == of[0].String()) {
+		if !e.IsEnd && !e.At.Before(since) && (len(of) == 0 || e.Color == of[0].String()) {
 			all = append(all, e)
 		}
 	}
@@ -51,12 +51,12 @@ func TestEachTriggerTimeRunsOnce(t *testing.T) {
 	withCluster(t, 8, func(t *testing.T, w *testService) {
 		from := time.Now()
 		time.Sleep(30 * time.Minute)
-		w.expectRuns(minutely, 8, from, time.Now().Add(-5*time.Second))
-		runs, writes := len(w.starts(from)), w.writes()
+		w.expectRuns(everyMinute, 8, from, time.Now().Add(-5*time.Second))
+		runs, writes := len(w.startedRuns(from)), w.countWrites()
 		if runs != 8*30 {
 			t.Errorf("%d runs", runs)
 		}
-		if writes > 2*runs+len(w.procs) { // the agreement was also written while processes joined
+		if writes > 2*runs+len(w.processes) { // the agreement was also written while processes joined
 			t.Errorf("%d documents written for %d runs, want two for each", writes, runs)
 		}
 	})
@@ -68,7 +68,7 @@ func TestDrain(t *testing.T) {
 		from := time.Now()
 		time.Sleep(time.Minute) // until all shards are running
 		w.publishStages(sdk.Registered, sdk.Full)
-		blue := w.procs["b1"]
+		blue := w.processes["b1"]
 		if s := blue.job.Status(); s.State != Draining || s.Running == 0 {
 			t.Errorf("while its items run, blue is %+v", s)
 		}
@@ -76,7 +76,7 @@ func TestDrain(t *testing.T) {
 		if !work.Drained || work.Running == 0 || work.Revision != 2 {
 			t.Errorf("while its items run, blue reports %+v", work)
 		}
-		w.rules.Drained = []joblog.Span{{Color: "blue", From: time.Now()}}
+		w.rules.DrainedSpans = []joblog.Span{{Color: "blue", From: time.Now()}}
 		time.Sleep(65 * time.Second)
 		if s := blue.job.Status(); s.State != Drained || !strings.Contains(s.Reason, "revision 2") {
 			t.Errorf("when they are over, blue is %+v", s)
@@ -85,18 +85,18 @@ func TestDrain(t *testing.T) {
 			t.Errorf("when they are over, blue reports %+v", work)
 		}
 		w.stop(blue)
-		w.start("b3", sdk.Blue, minutely, 8) // starts while its colour is drained
+		w.start("b3", sdk.Blue, everyMinute, 8) // starts while its colour is drained
 		time.Sleep(10 * time.Minute)
-		w.rules.Drained[0].To = time.Now()
+		w.rules.DrainedSpans[0].To = time.Now()
 		w.publishStages(sdk.Full, sdk.Full)
 		back := time.Now()
 		time.Sleep(5 * time.Minute)
-		if len(w.starts(back, sdk.Blue)) == 0 {
+		if len(w.startedRuns(back, sdk.Blue)) == 0 {
 			t.Error("blue runs nothing after it was let in again")
 		}
 		w.setRunDuration(0)
 		time.Sleep(2 * time.Minute)
-		w.expectRuns(minutely, 8, from, from.Add(time.Minute))
+		w.expectRuns(everyMinute, 8, from, from.Add(time.Minute))
 	})
 }
 
@@ -105,10 +105,10 @@ func TestStageConsumingRunsNoJobs(t *testing.T) {
 		w.publishStages(sdk.Consuming, sdk.Full)
 		from := time.Now()
 		time.Sleep(10 * time.Minute)
-		if n := len(w.starts(from, sdk.Blue)); n > 0 {
+		if n := len(w.startedRuns(from, sdk.Blue)); n > 0 {
 			t.Errorf("blue, which is not promoted, ran %d items", n)
 		}
-		w.expectRuns(minutely, 8, from, time.Now().Add(-5*time.Second))
+		w.expectRuns(everyMinute, 8, from, time.Now().Add(-5*time.Second))
 	})
 }
 
@@ -116,12 +116,12 @@ func TestStageConsumingRunsNoJobs(t *testing.T) {
 func TestDrainAtTriggerTime(t *testing.T) {
 	for _, off := range []time.Duration{-time.Millisecond, 0, time.Millisecond, 50 * time.Millisecond, 300 * time.Millisecond} {
 		withCluster(t, 16, func(_ *testing.T, w *testService) {
-			for _, p := range w.procs {
+			for _, p := range w.processes {
 				p.setMaxDelay(200 * time.Millisecond)
 			}
 			from := time.Now()
 			for i := range soak.Pick(6, 20) {
-				time.Sleep(time.Until(minutely.Next(time.Now())) + off)
+				time.Sleep(time.Until(everyMinute.Next(time.Now())) + off)
 				if i%2 == 0 {
 					w.publishStages(sdk.Registered, sdk.Full)
 				} else {
@@ -130,7 +130,7 @@ func TestDrainAtTriggerTime(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 			time.Sleep(time.Minute)
-			w.expectRuns(minutely, 16, from, time.Now().Add(-30*time.Second))
+			w.expectRuns(everyMinute, 16, from, time.Now().Add(-30*time.Second))
 		})
 	}
 }
@@ -139,14 +139,14 @@ func TestShardsMoveWhenProcessStops(t *testing.T) {
 	withCluster(t, 8, func(_ *testing.T, w *testService) {
 		from := time.Now()
 		for i := range 10 {
-			time.Sleep(time.Until(minutely.Next(time.Now())) - time.Duration(i)*time.Millisecond)
+			time.Sleep(time.Until(everyMinute.Next(time.Now())) - time.Duration(i)*time.Millisecond)
 			name := []string{"b1", "g1"}[i%2]
-			w.stop(w.procs[name])
+			w.stop(w.processes[name])
 			time.Sleep(10 * time.Second)
-			w.start(name, []sdk.Color{sdk.Blue, sdk.Green}[i%2], minutely, 8)
+			w.start(name, []sdk.Color{sdk.Blue, sdk.Green}[i%2], everyMinute, 8)
 		}
 		time.Sleep(time.Minute)
-		w.expectRuns(minutely, 8, from, time.Now().Add(-30*time.Second))
+		w.expectRuns(everyMinute, 8, from, time.Now().Add(-30*time.Second))
 	})
 }
 
@@ -158,19 +158,19 @@ func TestShardsMoveWhenProcessIsKilled(t *testing.T) {
 	}{{"next fire", nil, 8}, {"failover", []Option{WithFailover()}, 10}} {
 		t.Run(tt.name, func(t *testing.T) {
 			withCluster(t, 8, func(t *testing.T, w *testService) {
-				w.rules.Again = len(tt.opts) > 0
+				w.rules.AllowRerunAfterKill = len(tt.opts) > 0
 				w.setRunDuration(20 * time.Second)
 				from := time.Now()
 				time.Sleep(35 * time.Second)
-				w.kill(w.procs["b1"])
+				w.kill(w.processes["b1"])
 				time.Sleep(55 * time.Second)
-				fire := minutely.Next(from)
-				starts := slices.DeleteFunc(w.starts(from), func(e joblog.Entry) bool { return !e.Fire.Equal(fire) })
+				fire := everyMinute.Next(from)
+				starts := slices.DeleteFunc(w.startedRuns(from), func(e joblog.Entry) bool { return !e.TriggerTime.Equal(fire) })
 				if len(starts) != tt.want {
 					t.Errorf("%d starts for the fire in which a process died, want %d", len(starts), tt.want)
 				}
 				time.Sleep(4 * time.Minute)
-				w.expectRuns(minutely, 8, from, time.Now().Add(-30*time.Second))
+				w.expectRuns(everyMinute, 8, from, time.Now().Add(-30*time.Second))
 			}, tt.opts...)
 		})
 	}
@@ -182,14 +182,14 @@ func TestRunIsCancelledWithoutRenewal(t *testing.T) {
 	withCluster(t, 8, func(t *testing.T, w *testService) {
 		w.setRunDuration(50 * time.Minute)
 		time.Sleep(40 * time.Second)
-		lost := w.procs["b1"]
+		lost := w.processes["b1"]
 		cut := time.Now()
 		lost.setDisconnected(true)
-		lost.delist()
-		time.Sleep(fenceTimeout + time.Second)
+		lost.removeFromMemberList()
+		time.Sleep(leaseTimeout + time.Second)
 		stopped := 0
 		for _, e := range w.log.Entries() {
-			if e.Process == "b1" && e.Stopped && e.At.Sub(cut) <= fenceTimeout {
+			if e.Process == "b1" && e.WasCanceled && e.At.Sub(cut) <= leaseTimeout {
 				stopped++
 			}
 		}
@@ -211,23 +211,23 @@ func TestRunIsCancelledWithoutRenewal(t *testing.T) {
 
 func TestPausedJobAndManualRun(t *testing.T) {
 	withCluster(t, 4, func(t *testing.T, w *testService) {
-		admin := NewAdmin(w.memory, "order")
+		admin := NewAdmin(w.sharedCoordinator, "order")
 		if err := admin.Hold(t.Context(), "settle", NoteOf("ann", "month's end")); err != nil {
 			t.Fatal(err)
 		}
 		from := time.Now()
 		time.Sleep(5 * time.Minute)
-		if n := len(w.starts(from)); n > 0 {
+		if n := len(w.startedRuns(from)); n > 0 {
 			t.Errorf("%d starts on hold", n)
 		}
-		if s := w.procs["b1"].job.Status(); s.State != Held || !strings.Contains(s.Reason, "ann") {
+		if s := w.processes["b1"].job.Status(); s.State != Held || !strings.Contains(s.Reason, "ann") {
 			t.Errorf("on hold the job is %+v", s)
 		}
 		if err := admin.Release(t.Context(), "settle"); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		if made := w.starts(from); len(made) != 4 || made[0].Cause != string(Misfire) {
+		if made := w.startedRuns(from); len(made) != 4 || made[0].Cause != string(Misfire) {
 			t.Errorf("after the hold %+v was made up for, want the newest fire", made)
 		}
 		time.Sleep(10 * time.Second)
@@ -236,7 +236,7 @@ func TestPausedJobAndManualRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
-		if made := w.starts(asked); len(made) != 4 || made[0].Cause != string(Manual) || !made[0].Fire.Equal(asked) {
+		if made := w.startedRuns(asked); len(made) != 4 || made[0].Cause != string(Manual) || !made[0].TriggerTime.Equal(asked) {
 			t.Errorf("asked for a run, %+v was begun", made)
 		}
 		o, err := admin.Job(t.Context(), "settle")
@@ -259,7 +259,7 @@ func TestLongRuns(t *testing.T) {
 			withCluster(t, 1, func(t *testing.T, w *testService) {
 				w.setRunDuration(90 * time.Second)
 				time.Sleep(10 * time.Minute)
-				starts := w.starts(time.Time{})
+				starts := w.startedRuns(time.Time{})
 				for i := 1; i < len(starts); i++ {
 					if got := starts[i].At.Sub(starts[i-1].At).Round(time.Second); got != tt.want {
 						t.Errorf("start %d is %v after the one before, want %v", i, got, tt.want)
@@ -270,31 +270,31 @@ func TestLongRuns(t *testing.T) {
 	}
 }
 
-// TestTwoDefinitions checks that new code with another number of shards starts to run the job only
+// TestNewDefinitionAppliesAfterDrain checks that new code with another number of shards starts to run the job only
 // when the old code is drained.
-func TestTwoDefinitions(t *testing.T) {
+func TestNewDefinitionAppliesAfterDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
-		w.start("g1", sdk.Green, minutely, 4)
+		w.start("g1", sdk.Green, everyMinute, 4)
 		time.Sleep(30 * time.Second)
-		w.start("b1", sdk.Blue, minutely, 6)
+		w.start("b1", sdk.Blue, everyMinute, 6)
 		from := time.Now()
 		time.Sleep(5 * time.Minute)
-		if n := len(w.starts(from, sdk.Blue)); n > 0 {
+		if n := len(w.startedRuns(from, sdk.Blue)); n > 0 {
 			t.Errorf("blue, with another definition, ran %d items", n)
 		}
-		if s := w.procs["b1"].job.Status(); s.State != Held || !strings.Contains(s.Reason, "4 items") {
+		if s := w.processes["b1"].job.Status(); s.State != Held || !strings.Contains(s.Reason, "4 items") {
 			t.Errorf("blue is %+v", s)
 		}
-		w.expectRuns(minutely, 4, from, time.Now())
+		w.expectRuns(everyMinute, 4, from, time.Now())
 		if v := joblog.Check(w.log.Entries(), w.rules); !v.OK() {
 			t.Errorf("before the switch: %q", v.Problems)
 		}
 		w.publishStages(sdk.Full, sdk.Registered)
 		switched := time.Now()
 		time.Sleep(5 * time.Minute)
-		w.expectRuns(minutely, 6, switched, time.Now())
-		w.end()
+		w.expectRuns(everyMinute, 6, switched, time.Now())
+		w.stopAndVerify()
 	})
 }
 
@@ -302,20 +302,20 @@ func TestEditedClaim(t *testing.T) {
 	withCluster(t, 2, func(t *testing.T, w *testService) {
 		time.Sleep(40 * time.Second)
 		id := ItemDataID("order", "settle", 0)
-		text, _ := w.memory.Load(t.Context(), id)
-		if err := w.memory.Publish(t.Context(), id, "token: who knows", text); err != nil {
+		text, _ := w.sharedCoordinator.Load(t.Context(), id)
+		if err := w.sharedCoordinator.Publish(t.Context(), id, "token: who knows", text); err != nil {
 			t.Fatal(err)
 		}
 		from := time.Now()
 		time.Sleep(5 * time.Minute)
-		w.expectRuns(minutely, 2, from.Add(time.Minute), time.Now().Add(-time.Second)) // one run may be late or missing
+		w.expectRuns(everyMinute, 2, from.Add(time.Minute), time.Now().Add(-time.Second)) // one run may be late or missing
 	})
 }
 
 func TestBadArguments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
-		p := w.start("b1", sdk.Blue, minutely, 1)
+		p := w.start("b1", sdk.Blue, everyMinute, 1)
 		run := func(context.Context, Shard) error { return nil }
 		for _, tt := range []struct {
 			name     string
@@ -325,13 +325,13 @@ func TestBadArguments(t *testing.T) {
 			opts     []Option
 			want     []string
 		}{
-			{"", Schedule{}, 0, nil, nil, []string{`name ""`, "no schedule", "0 items", "no function"}},
+			{"", Schedule{}, 0, nil, nil, []string{`name ""`, "the schedule is missing", "number of shards 0", "function is nil"}},
 			{"a", Cron("61 * * * *"), 1, run, nil, []string{`"61 * * * *"`}},
 			{"a", Cron("0 0 30 2 *"), 1, run, nil, []string{"never triggers"}},
 			{"a", Cron("@every 5s"), 1, run, nil, []string{"job.Every"}},
-			{"a", Every(time.Millisecond), 1, run, nil, []string{"whole seconds"}},
-			{"a", minutely, 1_000_000, run, nil, []string{"1000000 items: want 1 to 1024"}},
-			{"a", minutely, 1, run, []Option{WithParameters("x", "y"), WithTimeout(-1)}, []string{"2 parameters for 1 items", "timeout"}},
+			{"a", Every(time.Millisecond), 1, run, nil, []string{"whole number of seconds"}},
+			{"a", everyMinute, 1_000_000, run, nil, []string{"number of shards 1000000: want 1 to 1024"}},
+			{"a", everyMinute, 1, run, []Option{WithParameters("x", "y"), WithTimeout(-1)}, []string{"too many parameters: 2 for 1 shards", "timeout"}},
 		} {
 			_, err := New(p.job.gate.tracer, tt.name, tt.schedule, tt.items, tt.run, tt.opts...)
 			if err == nil {
@@ -351,8 +351,8 @@ func TestBadArguments(t *testing.T) {
 func TestPanicIsAnError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
-		p := w.start("b1", sdk.Blue, minutely, 1)
-		j, err := New(p.job.gate.tracer, "odd", minutely, 2, func(_ context.Context, it Shard) error {
+		p := w.start("b1", sdk.Blue, everyMinute, 1)
+		j, err := New(p.job.gate.tracer, "odd", everyMinute, 2, func(_ context.Context, it Shard) error {
 			if it.Number == 0 {
 				panic("odd")
 			}
@@ -376,57 +376,57 @@ func TestManualRunBetweenTriggerTimes(t *testing.T) {
 		w.start("b1", sdk.Blue, Cron("CRON_TZ=UTC 0 2 * * *"), 2)
 		time.Sleep(30 * time.Hour)
 		asked := time.Now()
-		if err := NewAdmin(w.memory, "order").Run(t.Context(), "settle", NoteOf("ann", "")); err != nil {
+		if err := NewAdmin(w.sharedCoordinator, "order").Run(t.Context(), "settle", NoteOf("ann", "")); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		if made := w.starts(asked); len(made) != 2 {
+		if made := w.startedRuns(asked); len(made) != 2 {
 			t.Errorf("%+v was begun", made)
 		}
-		w.end()
+		w.stopAndVerify()
 	})
 }
 
 // slowCoordinator is a coordinator whose answer to the first renewal of a claim is processed late, as in a
 // process that was frozen. All further renewals fail.
 type slowCoordinator struct {
-	*link
+	*faultyConn
 
-	delay time.Duration
-	began time.Time // start of that renewal
+	delay            time.Duration
+	renewalStartedAt time.Time // start of that renewal
 }
 
 func (s *slowCoordinator) Publish(ctx context.Context, id, content, old string) error {
 	switch c, err := ParseClaim(content); {
 	case err != nil || c.Beat == 0 || !c.Running:
-	case s.began.IsZero():
-		s.began = time.Now()
-		err := s.server.Publish(ctx, id, content, old)
+	case s.renewalStartedAt.IsZero():
+		s.renewalStartedAt = time.Now()
+		err := s.fakeCoordinator.Publish(ctx, id, content, old)
 		time.Sleep(s.delay)
 		return err
 	default:
 		return errDisconnected
 	}
-	return s.link.Publish(ctx, id, content, old)
+	return s.faultyConn.Publish(ctx, id, content, old)
 }
 
-// TestFenceAfterSlowRenewal covers a renewal that takes longer than the interval between two
+// TestRunStopsInTimeAfterSlowRenewal covers a renewal that takes longer than the interval between two
 // renewals. The next one follows immediately. If that fails, the run must still stop in time.
-func TestFenceAfterSlowRenewal(t *testing.T) {
+func TestRunStopsInTimeAfterSlowRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		w.setRunDuration(5 * time.Minute)
-		s := &slowCoordinator{link: &link{server: w.memory}, delay: renewInterval + time.Second}
-		w.start("b1", sdk.Blue, minutely, 1, WithCoordinator(s), WithTimeout(10*time.Minute))
+		s := &slowCoordinator{faultyConn: &faultyConn{fakeCoordinator: w.sharedCoordinator}, delay: renewInterval + time.Second}
+		w.start("b1", sdk.Blue, everyMinute, 1, WithCoordinator(s), WithTimeout(10*time.Minute))
 		time.Sleep(2 * time.Minute)
-		i := slices.IndexFunc(w.log.Entries(), func(e joblog.Entry) bool { return e.Stopped })
+		i := slices.IndexFunc(w.log.Entries(), func(e joblog.Entry) bool { return e.WasCanceled })
 		if i < 0 {
 			t.Fatal("the item was not told to stop")
 		}
-		if after := w.log.Entries()[i].At.Sub(s.began); after > fenceTimeout {
-			t.Errorf("told to stop %v after the last good renewal began, want %v at most", after, fenceTimeout)
+		if after := w.log.Entries()[i].At.Sub(s.renewalStartedAt); after > leaseTimeout {
+			t.Errorf("told to stop %v after the last good renewal began, want %v at most", after, leaseTimeout)
 		}
-		w.end()
+		w.stopAndVerify()
 	})
 }
 
@@ -437,7 +437,7 @@ func TestDrainLimit(t *testing.T) {
 		w := newTestService(t)
 		w.setRunDuration(time.Hour)
 		w.stopDelay.Store(int64(2 * time.Minute))
-		blue := w.start("b1", sdk.Blue, minutely, 2, WithDrainLimit(5*time.Minute))
+		blue := w.start("b1", sdk.Blue, everyMinute, 2, WithDrainLimit(5*time.Minute))
 		time.Sleep(90 * time.Second)
 		w.publishStages(sdk.Registered, sdk.Full)
 		for _, then := range []struct {
@@ -451,14 +451,14 @@ func TestDrainLimit(t *testing.T) {
 		}
 		stopped := 0
 		for _, e := range w.log.Entries() {
-			if e.End && e.Stopped {
+			if e.IsEnd && e.WasCanceled {
 				stopped++
 			}
 		}
 		if stopped != 2 {
 			t.Errorf("%d items were told to end, want 2", stopped)
 		}
-		w.end()
+		w.stopAndVerify()
 	})
 }
 
@@ -471,7 +471,7 @@ func TestStartingDeadline(t *testing.T) {
 	}{{20 * time.Second, 0}, {40 * time.Second, 2}} {
 		withCluster(t, 2, func(t *testing.T, w *testService) {
 			time.Sleep(time.Minute)
-			admin := NewAdmin(w.memory, "order")
+			admin := NewAdmin(w.sharedCoordinator, "order")
 			if err := admin.Hold(t.Context(), "settle", NoteOf("ann", "")); err != nil {
 				t.Fatal(err)
 			}
@@ -481,7 +481,7 @@ func TestStartingDeadline(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(5 * time.Second)
-			if made := w.starts(from); len(made) != tt.want {
+			if made := w.startedRuns(from); len(made) != tt.want {
 				t.Errorf("30 s late, with a limit of %v: %+v were begun, want %d", tt.deadline, made, tt.want)
 			}
 		}, WithStartingDeadline(tt.deadline))
@@ -495,9 +495,9 @@ func TestRestartsOfBothColours(t *testing.T) {
 		from := time.Now()
 		restart := func(color sdk.Color, names ...string) {
 			for _, name := range names {
-				w.stop(w.procs[name])
+				w.stop(w.processes[name])
 				time.Sleep(20 * time.Second)
-				w.start(name+"-new", color, minutely, 4)
+				w.start(name+"-new", color, everyMinute, 4)
 				time.Sleep(40 * time.Second)
 			}
 		}
@@ -509,6 +509,6 @@ func TestRestartsOfBothColours(t *testing.T) {
 		restart(sdk.Green, "g1", "g2")
 		w.publishStages(sdk.Full, sdk.Full)
 		time.Sleep(3 * time.Minute)
-		w.expectRuns(minutely, 4, from, time.Now().Add(-30*time.Second))
+		w.expectRuns(everyMinute, 4, from, time.Now().Add(-30*time.Second))
 	})
 }

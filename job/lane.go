@@ -64,7 +64,7 @@ func (j *Job) startOwnShards(a *Agreement, members []Member, due triggerTime) (w
 		owners = a.OwnersIn(due.lane, j.gate.client.Rules(), members)
 	}
 	for i, owner := range owners {
-		if owner == j.self.ID {
+		if owner == j.localMember.ID {
 			wait = shorterDelay(wait, j.startAttempt(i, due))
 		}
 	}

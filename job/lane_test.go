@@ -67,16 +67,16 @@ func TestOwnersInLanes(t *testing.T) {
 	})
 }
 
-// requestRunInLane requests a run in a lane and returns the processes that have started its shards within 3 s.
-func (w *testService) requestRunInLane(lane string) (by []string) {
+// triggerJobInLane requests a run in a lane and returns the processes that have started its shards within 3 s.
+func (w *testService) triggerJobInLane(lane string) (by []string) {
 	w.t.Helper()
 	from := time.Now()
-	if err := NewAdmin(w.memory, "order").Run(context.Background(), "settle", Note{At: from, By: "ann", Lane: lane}); err != nil {
+	if err := NewAdmin(w.sharedCoordinator, "order").Run(context.Background(), "settle", Note{At: from, By: "ann", Lane: lane}); err != nil {
 		w.t.Fatal(err)
 	}
 	time.Sleep(3 * time.Second)
-	for _, e := range w.starts(from) {
-		if !e.Fire.Equal(from) || e.Lane != lane || e.Cause != string(Manual) {
+	for _, e := range w.startedRuns(from) {
+		if !e.TriggerTime.Equal(from) || e.Lane != lane || e.Cause != string(Manual) {
 			w.t.Errorf("asked for a run in %s, got %+v", lane, e)
 		}
 		by = append(by, e.Process)
@@ -90,53 +90,53 @@ func TestRunInLane(t *testing.T) {
 		w := newTestService(t)
 		w.lanes = map[string]string{"f1": "f-1", "f2": "f-1", "p": "f-0", "s": "f-2"}
 		for _, name := range []string{"b", "f1", "f2", "p", "s"} {
-			w.start(name, map[string]sdk.Color{"b": sdk.Blue}[name], minutely, 2)
+			w.start(name, map[string]sdk.Color{"b": sdk.Blue}[name], everyMinute, 2)
 		}
 		from := time.Now()
 		time.Sleep(5*time.Minute + 10*time.Second)
-		if s := w.procs["f1"].job.Status(); s.State != Waiting || !s.Next.IsZero() || !strings.Contains(s.Reason, "is in lane f-1") {
+		if s := w.processes["f1"].job.Status(); s.State != Waiting || !s.Next.IsZero() || !strings.Contains(s.Reason, "is in lane f-1") {
 			t.Errorf("in a lane the job is %+v", s)
 		}
-		if s := w.procs["s"].job.Status(); s.State != Drained || !strings.Contains(s.Reason, "lane f-2 does not name order") {
+		if s := w.processes["s"].job.Status(); s.State != Drained || !strings.Contains(s.Reason, "lane f-2 does not list service order") {
 			t.Errorf("in a lane that does not name the service the job is %+v", s)
 		}
-		if w := (jobPart{w.procs["f1"].job}).Work(w.procs["f1"].client.Rules().Channel("shop"))[0]; w.State != string(Waiting) {
+		if w := (jobPart{w.processes["f1"].job}).Work(w.processes["f1"].client.Rules().Channel("shop"))[0]; w.State != string(Waiting) {
 			t.Errorf("the report says %+v", w)
 		}
 		for _, tt := range []struct{ stop, lane, want string }{
 			{"", "f-1", "[f1 f2]"}, {"f2", "f-1", "[f1 f1]"}, {"f1", "f-1", "[p p]"}, {"p", "f-1", "[b b]"}, {"", "f-2", "[b b]"},
 		} {
 			if tt.stop != "" {
-				w.stop(w.procs[tt.stop])
+				w.stop(w.processes[tt.stop])
 			}
-			if got := fmt.Sprint(w.requestRunInLane(tt.lane)); got != tt.want {
+			if got := fmt.Sprint(w.triggerJobInLane(tt.lane)); got != tt.want {
 				t.Errorf("a run in %s, without %q, was on %s, want %s", tt.lane, tt.stop, got, tt.want)
 			}
 		}
 		time.Sleep(time.Minute)
-		w.expectRuns(minutely, 2, from, time.Now().Add(-5*time.Second))
-		w.end()
+		w.expectRuns(everyMinute, 2, from, time.Now().Add(-5*time.Second))
+		w.stopAndVerify()
 	})
 }
 
-// TestLaneInAdditionToSchedule checks that a run in a lane and the runs of the schedule neither suppress
+// TestLaneRunsAndScheduledRunsAreIndependent checks that a run in a lane and the runs of the schedule neither suppress
 // nor overlap each other.
-func TestLaneInAdditionToSchedule(t *testing.T) {
+func TestLaneRunsAndScheduledRunsAreIndependent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		w.lanes = map[string]string{"f1": "f-1"}
-		w.start("b", sdk.Blue, minutely, 1)
-		w.start("f1", sdk.Neutral, minutely, 1)
+		w.start("b", sdk.Blue, everyMinute, 1)
+		w.start("f1", sdk.Neutral, everyMinute, 1)
 		w.setRunDuration(70 * time.Second) // so that a run of the schedule is always overdue
 		time.Sleep(4*time.Minute + 50*time.Second)
 		asked := time.Now() // the next run of the schedule starts before the shard is free for this one
-		if got := w.requestRunInLane("f-1"); len(got) != 0 {
+		if got := w.triggerJobInLane("f-1"); len(got) != 0 {
 			t.Errorf("began beside the baseline's run on %s", got)
 		}
 		w.setRunDuration(5 * time.Second)
 		time.Sleep(3 * time.Minute)
 		n := 0
-		for _, e := range w.starts(asked) {
+		for _, e := range w.startedRuns(asked) {
 			if e.Lane == "f-1" && e.Process == "f1" {
 				n++
 			}
@@ -144,8 +144,8 @@ func TestLaneInAdditionToSchedule(t *testing.T) {
 		if n != 1 {
 			t.Errorf("the run in the lane was begun %d times", n)
 		}
-		w.expectRuns(minutely, 1, asked, time.Now().Add(-5*time.Second))
-		w.end()
+		w.expectRuns(everyMinute, 1, asked, time.Now().Add(-5*time.Second))
+		w.stopAndVerify()
 	})
 }
 
@@ -153,7 +153,7 @@ func TestLaneInAdditionToSchedule(t *testing.T) {
 func TestFailoverInLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
-		w.rules.Again = true
+		w.rules.AllowRerunAfterKill = true
 		w.lanes = map[string]string{"f1": "f-1", "f2": "f-1"}
 		hourly := Every(time.Hour)
 		for _, name := range []string{"b", "f1", "f2"} {
@@ -162,58 +162,58 @@ func TestFailoverInLane(t *testing.T) {
 		time.Sleep(time.Minute)
 		w.setRunDuration(5 * time.Minute)
 		from := time.Now()
-		first := w.requestRunInLane("f-1")[0]
-		w.kill(w.procs[first])
+		first := w.triggerJobInLane("f-1")[0]
+		w.kill(w.processes[first])
 		time.Sleep(2 * time.Minute)
-		runs := w.starts(from)
-		if len(runs) != 2 || runs[1].Of != "f-1" || runs[1].Process == first || runs[1].Cause != string(Failover) {
+		runs := w.startedRuns(from)
+		if len(runs) != 2 || runs[1].ProcessLane != "f-1" || runs[1].Process == first || runs[1].Cause != string(Failover) {
 			t.Fatalf("after its process died the item was begun as %+v", runs)
 		}
-		w.kill(w.procs[runs[1].Process])
+		w.kill(w.processes[runs[1].Process])
 		time.Sleep(2 * time.Minute)
-		if runs = w.starts(from); len(runs) != 3 || runs[2].Process != "b" || runs[2].Lane != "f-1" {
+		if runs = w.startedRuns(from); len(runs) != 3 || runs[2].Process != "b" || runs[2].Lane != "f-1" {
 			t.Errorf("after the lane has nobody the item was begun as %+v", runs)
 		}
 		time.Sleep(5 * time.Minute)
-		w.end()
+		w.stopAndVerify()
 	})
 }
 
-// TestJobOfLaneOnly covers a job that exists only in the new code of a lane. When the baseline gets
+// TestJobThatExistsOnlyInLane covers a job that exists only in the new code of a lane. When the baseline gets
 // the job later, its own definition applies, and the run in the lane does not count as a run of the
 // schedule.
-func TestJobOfLaneOnly(t *testing.T) {
+func TestJobThatExistsOnlyInLane(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		w.lanes = map[string]string{"f1": "f-1", "f2": "f-1"}
-		w.start("f1", sdk.Neutral, minutely, 3)
+		w.start("f1", sdk.Neutral, everyMinute, 3)
 		time.Sleep(10 * time.Minute)
 		if n := len(w.log.Entries()); n > 0 {
 			t.Errorf("%d entries though nobody has asked", n)
 		}
-		if got := w.requestRunInLane("f-1"); len(got) != 3 {
+		if got := w.triggerJobInLane("f-1"); len(got) != 3 {
 			t.Errorf("run on %s", got)
 		}
 		from := time.Now()
-		w.start("b", sdk.Blue, minutely, 4)
+		w.start("b", sdk.Blue, everyMinute, 4)
 		time.Sleep(3 * time.Minute)
-		w.expectRuns(minutely, 4, from, time.Now())
-		if s := w.procs["f1"].job.Status(); s.State != Held || !strings.Contains(s.Reason, "4 items, every 1m0s applies") {
+		w.expectRuns(everyMinute, 4, from, time.Now())
+		if s := w.processes["f1"].job.Status(); s.State != Held || !strings.Contains(s.Reason, "the active job definition (4 items, every 1m0s)") {
 			t.Errorf("with another number of items than the others the lane is %+v", s)
 		}
-		if got := w.requestRunInLane("f-1"); len(got) != 0 {
+		if got := w.triggerJobInLane("f-1"); len(got) != 0 {
 			t.Errorf("items of another division run on %s", got)
 		}
 		joined := time.Now()
 		w.start("f2", sdk.Neutral, Every(time.Hour), 4) // only the schedule differs
 		time.Sleep(15 * time.Second)
-		if made := w.starts(joined); len(made) != 4 || made[0].Process != "f2" || made[0].Lane != "f-1" {
+		if made := w.startedRuns(joined); len(made) != 4 || made[0].Process != "f2" || made[0].Lane != "f-1" {
 			t.Errorf("of the run that nobody could begin, %+v was made up for", made)
 		}
-		if got := fmt.Sprint(w.requestRunInLane("f-1")); got != "[f2 f2 f2 f2]" {
+		if got := fmt.Sprint(w.triggerJobInLane("f-1")); got != "[f2 f2 f2 f2]" {
 			t.Errorf("run on %s", got)
 		}
-		w.end()
+		w.stopAndVerify()
 	})
 }
 
@@ -242,7 +242,7 @@ func TestGateInLane(t *testing.T) {
 		if err := open.Open(); !errors.Is(err, ErrClosed) || !strings.Contains(err.Error(), "closing") {
 			t.Errorf("while the lane closes it says %v", err)
 		}
-		if _, err := New(tracing.New(client), "settle", minutely, 1, func(context.Context, Shard) error { return nil }, WithLanes()); err == nil {
+		if _, err := New(tracing.New(client), "settle", everyMinute, 1, func(context.Context, Shard) error { return nil }, WithLanes()); err == nil {
 			t.Error("a job takes WithLanes")
 		}
 		if err := client.Shutdown(t.Context()); err != nil {
@@ -251,9 +251,9 @@ func TestGateInLane(t *testing.T) {
 	})
 }
 
-// TestScheduleIsInNoLane checks that runs of the schedule are in no lane, even if their attributes
+// TestScheduledRunsStayInBaseline checks that runs of the schedule are in no lane, even if their attributes
 // match one.
-func TestScheduleIsInNoLane(t *testing.T) {
+func TestScheduledRunsStayInBaseline(t *testing.T) {
 	withCluster(t, 1, func(t *testing.T, w *testService) {
 		time.Sleep(2 * time.Minute)
 		for _, e := range w.log.Entries() {

@@ -16,14 +16,14 @@ import (
 
 var errDisconnected = errors.New("no connection")
 
-// server is an in-memory coordinator that keeps all versions of its documents.
-type server struct {
+// fakeCoordinator is an in-memory coordinator that keeps all versions of its documents.
+type fakeCoordinator struct {
 	Memory
 
 	inFlight sync.WaitGroup // requests whose callers may have given up
 
 	mu       sync.Mutex
-	versions map[string][]version // by document
+	versions map[string][]documentVersion // by document
 
 	// Faults for tests that must fail.
 	skipsCompareAndSet bool // publishes overwrite without comparing
@@ -31,16 +31,16 @@ type server struct {
 	dropsLane          bool // members are listed without their lane
 }
 
-// version is the content of a document from a time on.
-type version struct {
-	at   time.Time
-	text string
+// documentVersion is the content of a document from a time on.
+type documentVersion struct {
+	writtenAt time.Time
+	text      string
 }
 
 var triggerLinePattern = regexp.MustCompile(`(?m)^fire: .*\n`)
 
 // visibleContent returns a document as readers see it.
-func (s *server) visibleContent(text string) string {
+func (s *fakeCoordinator) visibleContent(text string) string {
 	if s.dropsTriggerTime {
 		return triggerLinePattern.ReplaceAllString(text, "")
 	}
@@ -48,14 +48,16 @@ func (s *server) visibleContent(text string) string {
 }
 
 // Load implements [sdk.Source].
-func (s *server) Load(_ context.Context, id string) (string, error) { return s.asOf(id, 0), nil }
+func (s *fakeCoordinator) Load(_ context.Context, id string) (string, error) {
+	return s.loadPastVersion(id, 0), nil
+}
 
-// asOf returns a document as it was some time ago.
-func (s *server) asOf(id string, ago time.Duration) string {
+// loadPastVersion returns a document as it was some time ago.
+func (s *fakeCoordinator) loadPastVersion(id string, ago time.Duration) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, v := range slices.Backward(s.versions[id]) {
-		if time.Since(v.at) >= ago {
+		if time.Since(v.writtenAt) >= ago {
 			return s.visibleContent(v.text)
 		}
 	}
@@ -64,7 +66,7 @@ func (s *server) asOf(id string, ago time.Duration) string {
 
 // Publish implements [Coordinator]. As with Nacos, it creates a deleted document again, whatever
 // the value of old.
-func (s *server) Publish(ctx context.Context, id, content, old string) error {
+func (s *fakeCoordinator) Publish(ctx context.Context, id, content, old string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now, _ := s.Memory.Load(ctx, id)
@@ -73,17 +75,17 @@ func (s *server) Publish(ctx context.Context, id, content, old string) error {
 	}
 	err := s.Memory.Publish(ctx, id, content, old)
 	if err == nil && content != now {
-		setEntry(&s.versions, id, append(s.versions[id], version{time.Now(), content}))
+		setEntry(&s.versions, id, append(s.versions[id], documentVersion{time.Now(), content}))
 	}
 	return err
 }
 
 // remove deletes a document.
-func (s *server) remove(id string) {
+func (s *fakeCoordinator) remove(id string) {
 	s.mu.Lock()
 	s.Memory.mu.Lock()
 	delete(s.docs, id)
-	setEntry(&s.versions, id, append(s.versions[id], version{time.Now(), ""}))
+	setEntry(&s.versions, id, append(s.versions[id], documentVersion{time.Now(), ""}))
 	calls := slices.Collect(maps.Values(s.watchers[id]))
 	s.Memory.mu.Unlock()
 	s.mu.Unlock()
@@ -92,79 +94,79 @@ func (s *server) remove(id string) {
 	}
 }
 
-// link is the connection of one process to the server. As with nacos-sdk-go, a publish may still
+// faultyConn is the connection of one process to the server. As with nacos-sdk-go, a publish may still
 // take effect after its caller has given up.
-type link struct {
-	*server
+type faultyConn struct {
+	*fakeCoordinator
 
-	mu             sync.Mutex
-	isDisconnected bool
-	delay          time.Duration        // maximum delay of a request
-	lossRate       float64              // fraction of publishes without an answer: they take effect, take effect later, or fail
-	lag            time.Duration        // maximum age of the content that Load returns
-	lastSync       map[string]time.Time // last conflict or push of a document; Load returns no older content
-	writes         int
-	missed         map[string]func(string) // callbacks for documents that changed while the link was down
+	mu                  sync.Mutex
+	isDisconnected      bool
+	delay               time.Duration        // maximum delay of a request
+	lossRate            float64              // fraction of publishes without an answer: they take effect, take effect later, or fail
+	readLag             time.Duration        // maximum age of the content that Load returns
+	lastSync            map[string]time.Time // last conflict or push of a document; Load returns no older content
+	writeCount          int
+	missedNotifications map[string]func(string) // callbacks for documents that changed while the link was down
 
-	list   string
-	member *Member
-	leave  func(context.Context) error // nil if the process is not on the list
+	memberListName string
+	member         *Member
+	leave          func(context.Context) error // nil if the process is not on the list
 }
 
-// answerLimit is how long a request waits for an answer. lateLimit is the maximum delay with which
+// responseTimeout is how long a request waits for an answer. maxLateWriteDelay is the maximum delay with which
 // it may still take effect afterwards.
 const (
-	answerLimit = 3 * time.Second
-	lateLimit   = 20 * time.Second
+	responseTimeout   = 3 * time.Second
+	maxLateWriteDelay = 20 * time.Second
 )
 
-func (l *link) setDisconnected(off bool) {
+func (l *faultyConn) setDisconnected(off bool) {
 	l.mu.Lock()
 	l.isDisconnected = off
 	var missed map[string]func(string)
 	if !off {
-		missed, l.missed = l.missed, nil
+		missed, l.missedNotifications = l.missedNotifications, nil
 	}
 	l.mu.Unlock()
 	for id, changed := range missed {
-		changed(l.asOf(id, 0))
+		changed(l.loadPastVersion(id, 0))
 	}
 }
 
-func (l *link) isOff() bool {
+func (l *faultyConn) isDown() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.isDisconnected
 }
 
 // setMaxDelay sets the maximum delay of a request.
-func (l *link) setMaxDelay(most time.Duration) {
+func (l *faultyConn) setMaxDelay(most time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.delay = most
 }
 
 // setLossRate sets the fraction of publishes that get no answer.
-func (l *link) setLossRate(share float64) {
+func (l *faultyConn) setLossRate(share float64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.lossRate = share
 }
 
 // simulateNetwork simulates the way of a request to the server. It returns an error if the link is down.
-func (l *link) simulateNetwork(ctx context.Context) error {
+func (l *faultyConn) simulateNetwork(ctx context.Context) error {
 	l.mu.Lock()
 	delay, calm := l.delay, l.delay == 0 && !l.isDisconnected
 	l.mu.Unlock()
 	if calm && ctx.Err() == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	if delay > 0 {
 		pause.For(ctx, 1+rand.N(delay))
 	}
-	if l.isOff() {
+	if l.isDown() {
 		<-ctx.Done()
 	}
 	if ctx.Err() != nil {
@@ -173,20 +175,20 @@ func (l *link) simulateNetwork(ctx context.Context) error {
 	return nil
 }
 
-func (l *link) Load(ctx context.Context, id string) (string, error) {
+func (l *faultyConn) Load(ctx context.Context, id string) (string, error) {
 	if err := l.simulateNetwork(ctx); err != nil {
 		return "", err
 	}
 	l.mu.Lock()
-	ago := rand.N(l.lag + 1)
+	ago := rand.N(l.readLag + 1)
 	if met, ok := l.lastSync[id]; ok {
 		ago = min(ago, time.Since(met))
 	}
 	l.mu.Unlock()
-	return l.asOf(id, ago), nil
+	return l.loadPastVersion(id, ago), nil
 }
 
-func (l *link) Publish(ctx context.Context, id, content, old string) error {
+func (l *faultyConn) Publish(ctx context.Context, id, content, old string) error {
 	l.mu.Lock()
 	calm := l.delay == 0 && !l.isDisconnected && l.lossRate == 0
 	l.mu.Unlock()
@@ -203,7 +205,7 @@ func (l *link) Publish(ctx context.Context, id, content, old string) error {
 	}
 }
 
-func (l *link) publish(id, content, old string) error {
+func (l *faultyConn) publish(id, content, old string) error {
 	ctx := context.Background()
 	if err := l.simulateNetwork(ctx); err != nil {
 		return err
@@ -214,35 +216,35 @@ func (l *link) publish(id, content, old string) error {
 	if lost {
 		switch rand.N(3) {
 		case 0:
-			_ = l.server.Publish(ctx, id, content, old)
+			_ = l.fakeCoordinator.Publish(ctx, id, content, old)
 		case 1:
 			l.inFlight.Go(func() {
-				pause.For(ctx, 1+rand.N(lateLimit))
-				_ = l.server.Publish(ctx, id, content, old)
+				pause.For(ctx, 1+rand.N(maxLateWriteDelay))
+				_ = l.fakeCoordinator.Publish(ctx, id, content, old)
 			})
 		}
-		pause.For(ctx, []time.Duration{1, answerLimit}[rand.N(2)])
+		pause.For(ctx, []time.Duration{1, responseTimeout}[rand.N(2)])
 		return errDisconnected
 	}
-	err := l.server.Publish(ctx, id, content, old)
+	err := l.fakeCoordinator.Publish(ctx, id, content, old)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil {
 		setEntry(&l.lastSync, id, time.Now())
 	} else {
-		l.writes++
+		l.writeCount++
 	}
 	return err
 }
 
 // Watch implements [sdk.Source]. While the link is down, changes are delivered later.
-func (l *link) Watch(id string, changed func(string)) (func(), error) {
-	return l.server.Watch(id, func(text string) {
+func (l *faultyConn) Watch(id string, changed func(string)) (func(), error) {
+	return l.fakeCoordinator.Watch(id, func(text string) {
 		l.mu.Lock()
 		setEntry(&l.lastSync, id, time.Now())
 		off := l.isDisconnected
 		if off {
-			setEntry(&l.missed, id, changed)
+			setEntry(&l.missedNotifications, id, changed)
 		}
 		l.mu.Unlock()
 		if !off {
@@ -251,14 +253,14 @@ func (l *link) Watch(id string, changed func(string)) (func(), error) {
 	})
 }
 
-func (l *link) Join(ctx context.Context, list string, m Member) (func(context.Context) error, error) {
+func (l *faultyConn) Join(ctx context.Context, list string, m Member) (func(context.Context) error, error) {
 	if err := l.simulateNetwork(ctx); err != nil {
 		return nil, err
 	}
 	l.mu.Lock()
-	l.list, l.member = list, &m
+	l.memberListName, l.member = list, &m
 	l.mu.Unlock()
-	l.relist()
+	l.restoreToMemberList()
 	return func(ctx context.Context) error {
 		if err := l.simulateNetwork(ctx); err != nil {
 			return err
@@ -266,19 +268,19 @@ func (l *link) Join(ctx context.Context, list string, m Member) (func(context.Co
 		l.mu.Lock()
 		l.member = nil
 		l.mu.Unlock()
-		l.delist()
+		l.removeFromMemberList()
 		return nil
 	}, nil
 }
 
-func (l *link) listed() bool {
+func (l *faultyConn) isListed() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.leave != nil
 }
 
-// delist removes the process from the member list, as the server does when it has lost contact.
-func (l *link) delist() {
+// removeFromMemberList removes the process from the member list, as the server does when it has lost contact.
+func (l *faultyConn) removeFromMemberList() {
 	l.mu.Lock()
 	leave := l.leave
 	l.leave = nil
@@ -288,24 +290,24 @@ func (l *link) delist() {
 	}
 }
 
-// relist adds the process to the member list again, unless it has left.
-func (l *link) relist() {
+// restoreToMemberList adds the process to the member list again, unless it has left.
+func (l *faultyConn) restoreToMemberList() {
 	l.mu.Lock()
 	m, there := l.member, l.leave != nil
 	l.mu.Unlock()
 	if m != nil && !there {
-		leave, _ := l.server.Join(context.Background(), l.list, *m)
+		leave, _ := l.fakeCoordinator.Join(context.Background(), l.memberListName, *m)
 		l.mu.Lock()
 		l.leave = leave
 		l.mu.Unlock()
 	}
 }
 
-func (l *link) Members(ctx context.Context, list string) ([]Member, error) {
+func (l *faultyConn) Members(ctx context.Context, list string) ([]Member, error) {
 	if err := l.simulateNetwork(ctx); err != nil {
 		return nil, err
 	}
-	members, err := l.server.Members(ctx, list)
+	members, err := l.fakeCoordinator.Members(ctx, list)
 	for i := range members {
 		if l.dropsLane {
 			members[i].Lane = ""
@@ -315,9 +317,9 @@ func (l *link) Members(ctx context.Context, list string) ([]Member, error) {
 }
 
 // WatchMembers implements [Coordinator]. While the link is down, changes are dropped.
-func (l *link) WatchMembers(list string, changed func()) (func(), error) {
-	return l.server.WatchMembers(list, func() {
-		if !l.isOff() {
+func (l *faultyConn) WatchMembers(list string, changed func()) (func(), error) {
+	return l.fakeCoordinator.WatchMembers(list, func() {
+		if !l.isDown() {
 			changed()
 		}
 	})

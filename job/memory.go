@@ -17,7 +17,7 @@ type Memory struct {
 	mu             sync.Mutex
 	docs           map[string]string
 	watchers       map[string]map[int]func(string)
-	lists          map[string]map[int]Member
+	memberLists    map[string]map[int]Member
 	memberWatchers map[string]map[int]func()
 	nextID         int
 }
@@ -60,7 +60,7 @@ func (m *Memory) Watch(id string, changed func(string)) (func(), error) {
 // Join implements [Coordinator].
 func (m *Memory) Join(_ context.Context, list string, member Member) (func(context.Context) error, error) {
 	m.mu.Lock()
-	remove := addEntry(m, &m.lists, list, member)
+	remove := addEntry(m, &m.memberLists, list, member)
 	m.mu.Unlock()
 	m.notifyMemberWatchers(list)
 	return func(context.Context) error {
@@ -83,7 +83,7 @@ func (m *Memory) notifyMemberWatchers(list string) {
 func (m *Memory) Members(_ context.Context, list string) ([]Member, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.SortedFunc(maps.Values(m.lists[list]), func(a, b Member) int { return cmp.Compare(a.ID, b.ID) }), nil
+	return slices.SortedFunc(maps.Values(m.memberLists[list]), func(a, b Member) int { return cmp.Compare(a.ID, b.ID) }), nil
 }
 
 // WatchMembers implements [Coordinator].

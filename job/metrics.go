@@ -29,15 +29,15 @@ func RegisterMetrics(meter metric.Meter, jobs ...*Job) (metric.Registration, err
 	if err := m.create(meter); err != nil {
 		return nil, err
 	}
-	return meter.RegisterCallback(m.observe, m.runs, m.late, m.missed, m.stopped, m.active, m.status)
+	return meter.RegisterCallback(m.observe, m.runs, m.lateRuns, m.missedRuns, m.cancelledRuns, m.activeRuns, m.status)
 }
 
 type instruments struct {
 	jobs []*Job
 
-	runs, late, missed, stopped metric.Int64ObservableCounter
-	active                      metric.Int64ObservableUpDownCounter
-	status                      metric.Int64ObservableGauge
+	runs, lateRuns, missedRuns, cancelledRuns metric.Int64ObservableCounter
+	activeRuns                                metric.Int64ObservableUpDownCounter
+	status                                    metric.Int64ObservableGauge
 }
 
 func (m *instruments) create(meter metric.Meter) (err error) {
@@ -45,16 +45,16 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 		into        *metric.Int64ObservableCounter
 		name, about string
 	}{
-		{&m.runs, "bluegreen.job.runs", "Runs of shards, by their outcome."},
-		{&m.late, "bluegreen.job.late", "Runs of shards after a misfire, a failover or a manual trigger."},
-		{&m.missed, "bluegreen.job.missed", "Runs of shards that never started."},
-		{&m.stopped, "bluegreen.job.stopped", "Runs that were cancelled."},
+		{&m.runs, "bluegreen.job.runs", "Shard runs, by outcome."},
+		{&m.lateRuns, "bluegreen.job.late", "Shard runs started by a misfire, a failover or a manual trigger."},
+		{&m.missedRuns, "bluegreen.job.missed", "Shard runs that were due but never started."},
+		{&m.cancelledRuns, "bluegreen.job.stopped", "Runs that were cancelled."},
 	} {
 		if *c.into, err = meter.Int64ObservableCounter(c.name, metric.WithUnit("{run}"), metric.WithDescription(c.about)); err != nil {
 			return err
 		}
 	}
-	if m.active, err = meter.Int64ObservableUpDownCounter("bluegreen.job.active", metric.WithUnit("{run}"),
+	if m.activeRuns, err = meter.Int64ObservableUpDownCounter("bluegreen.job.active", metric.WithUnit("{run}"),
 		metric.WithDescription("Shards that are running now.")); err != nil {
 		return err
 	}
@@ -71,10 +71,10 @@ func (m *instruments) observe(_ context.Context, o metric.Observer) error {
 			o.ObserveInt64(m.runs, n, metric.WithAttributes(name, AttrOutcome.String(outcome)))
 		}
 		job := metric.WithAttributes(name)
-		o.ObserveInt64(m.late, s.Counts.Late, job)
-		o.ObserveInt64(m.missed, s.Counts.Missed, job)
-		o.ObserveInt64(m.stopped, s.Counts.Stopped, job)
-		o.ObserveInt64(m.active, s.Running, job)
+		o.ObserveInt64(m.lateRuns, s.Counts.Late, job)
+		o.ObserveInt64(m.missedRuns, s.Counts.Missed, job)
+		o.ObserveInt64(m.cancelledRuns, s.Counts.Stopped, job)
+		o.ObserveInt64(m.activeRuns, s.Running, job)
 		o.ObserveInt64(m.status, 1, metric.WithAttributes(name, AttrState.String(string(s.State))))
 	}
 	return nil

@@ -12,7 +12,7 @@ func TestMetrics(t *testing.T) {
 	withCluster(t, 4, func(t *testing.T, w *testService) {
 		w.setRunDuration(40 * time.Second)
 		var m metertest.Meter
-		if _, err := RegisterMetrics(&m, w.procs["b1"].job); err != nil {
+		if _, err := RegisterMetrics(&m, w.processes["b1"].job); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(90*time.Second + time.Second) // 30 s after the second trigger time
@@ -37,6 +37,6 @@ func TestMetrics(t *testing.T) {
 		if t.Failed() {
 			t.Logf("observed %v", got)
 		}
-		m.Documented(t, "../docs/metrics.md", "Jobs")
+		m.CheckDocumented(t, "../docs/metrics.md", "Jobs")
 	})
 }

@@ -18,9 +18,9 @@ const (
 )
 
 const (
-	// skipMissedDeadline is how late a run may start with SkipMissed. When a process stops or is drained,
+	// skipPolicyStartDeadline is how late a run may start with SkipMissed. When a process stops or is drained,
 	// another one needs up to 12 s to start its shards.
-	skipMissedDeadline = 15 * time.Second
+	skipPolicyStartDeadline = 15 * time.Second
 	// maxCountedMisses limits how many trigger times are counted for one start.
 	maxCountedMisses = 10_000
 )
@@ -33,9 +33,9 @@ func (p MisfirePolicy) String() string {
 // WithMisfirePolicy sets how the job handles missed runs. The default is [RunNewest].
 func WithMisfirePolicy(p MisfirePolicy) Option {
 	return option(func(cfg config) config {
-		cfg.policy = p
+		cfg.misfirePolicy = p
 		if p == SkipMissed {
-			cfg.runsMisfired = false
+			cfg.shouldRunMisfires = false
 		}
 		return cfg
 	})
@@ -44,12 +44,12 @@ func WithMisfirePolicy(p MisfirePolicy) Option {
 // checkPolicy returns an error if the policy contradicts other options.
 func (c config) checkPolicy() error {
 	switch {
-	case c.policy > SkipMissed:
-		return fmt.Errorf("misfire policy %d: want job.RunNewest, job.RunAll or job.SkipMissed", c.policy)
-	case c.policy == RunAll && !c.runsMisfired:
-		return fmt.Errorf("misfire policy %q: WithoutMisfire drops runs; use one of them", c.policy)
-	case c.policy == RunAll && !c.usesClaims:
-		return fmt.Errorf("misfire policy %q: without claims missed runs are unknown", c.policy)
+	case c.misfirePolicy > SkipMissed:
+		return fmt.Errorf("unknown misfire policy %d: want job.RunNewest, job.RunAll or job.SkipMissed", c.misfirePolicy)
+	case c.misfirePolicy == RunAll && !c.shouldRunMisfires:
+		return fmt.Errorf("misfire policy %q conflicts with WithoutMisfire; remove one of the two options", c.misfirePolicy)
+	case c.misfirePolicy == RunAll && !c.usesClaims:
+		return fmt.Errorf("misfire policy %q conflicts with WithoutClaims, because missed runs are detected through claims; remove one of the two options", c.misfirePolicy)
 	}
 	return nil
 }
@@ -58,28 +58,28 @@ func (c config) checkPolicy() error {
 func (j *Job) startDeadline() time.Duration {
 	switch {
 	case !j.cfg.usesClaims: // without claims, a process cannot know whether the run was started
-		return min(j.cfg.deadline, lateThreshold)
-	case j.cfg.policy == SkipMissed:
-		return min(j.cfg.deadline, skipMissedDeadline)
+		return min(j.cfg.startingDeadline, lateThreshold)
+	case j.cfg.misfirePolicy == SkipMissed:
+		return min(j.cfg.startingDeadline, skipPolicyStartDeadline)
 	}
-	return j.cfg.deadline
+	return j.cfg.startingDeadline
 }
 
 // nextTriggerToRun returns the trigger time for which to start a shard. This is the newest one. With
 // [RunAll] it is the first one after the newest started run that can still start.
 func (j *Job) nextTriggerToRun(started, newest time.Time) time.Time {
-	if j.cfg.policy != RunAll || !started.Before(newest) {
+	if j.cfg.misfirePolicy != RunAll || !started.Before(newest) {
 		return newest
 	}
 	earliest := j.cfg.now().Add(-j.startDeadline())
-	if at := j.triggerAfter(laterTime(started, earliest.Add(-1))); !at.IsZero() && at.Before(newest) {
+	if at := j.nextTriggerTime(laterTime(started, earliest.Add(-1))); !at.IsZero() && at.Before(newest) {
 		return at
 	}
 	return newest
 }
 
-// triggerAfter returns the first trigger time after t, of the schedule or of a requested run.
-func (j *Job) triggerAfter(t time.Time) time.Time {
+// nextTriggerTime returns the first trigger time after t, of the schedule or of a requested run.
+func (j *Job) nextTriggerTime(t time.Time) time.Time {
 	next := j.schedule.Next(t)
 	if at := j.manualTrigger(); at.After(t) && (next.IsZero() || at.Before(next)) {
 		return at
@@ -89,47 +89,47 @@ func (j *Job) triggerAfter(t time.Time) time.Time {
 
 // missedRuns contains the trigger times between two others for which a shard was not started.
 type missedRuns struct {
-	after, before time.Time
-	count         int64
-	first, last   time.Time
+	rangeStart, rangeEnd      time.Time
+	count                     int64
+	firstTrigger, lastTrigger time.Time
 }
 
-// missedBetween returns the trigger times between after and before, excluding both. It caches the
+// findMissedRuns returns the trigger times between after and before, excluding both. It caches the
 // result, because all shards ask for the same times after an outage.
-func (j *Job) missedBetween(after, before time.Time) missedRuns {
+func (j *Job) findMissedRuns(after, before time.Time) missedRuns {
 	j.mu.Lock()
-	m := j.missedCache
+	m := j.cachedMissedRuns
 	j.mu.Unlock()
-	if m.after.Equal(after) && m.before.Equal(before) {
+	if m.rangeStart.Equal(after) && m.rangeEnd.Equal(before) {
 		return m
 	}
-	m = missedRuns{after: after, before: before}
-	for at := j.triggerAfter(after); !at.IsZero() && at.Before(before) && m.count < maxCountedMisses; at = j.triggerAfter(at) {
+	m = missedRuns{rangeStart: after, rangeEnd: before}
+	for at := j.nextTriggerTime(after); !at.IsZero() && at.Before(before) && m.count < maxCountedMisses; at = j.nextTriggerTime(at) {
 		if m.count == 0 {
-			m.first = at
+			m.firstTrigger = at
 		}
 		m.count++
-		m.last = at
+		m.lastTrigger = at
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.missedCache = m
+	j.cachedMissedRuns = m
 	return m
 }
 
-// countMissed counts and logs the trigger times between after and before, excluding both, whose
+// recordMissedRuns counts and logs the trigger times between after and before, excluding both, whose
 // runs were dropped. It does nothing without claims, which would show the started runs.
-func (j *Job) countMissed(it *shardState, after, before time.Time) {
+func (j *Job) recordMissedRuns(it *shardState, after, before time.Time) {
 	if !j.cfg.usesClaims || !after.Before(before) {
 		return
 	}
-	m := j.missedBetween(after, before)
+	m := j.findMissedRuns(after, before)
 	if m.count == 0 {
 		return
 	}
 	j.mu.Lock()
 	j.counts.Missed += m.count
 	j.mu.Unlock()
-	j.log.Warn("bluegreen: runs were dropped: they could not start in time", "item", it.number, "runs", m.count,
-		"first", m.first, "last", m.last, "policy", j.cfg.policy.String())
+	j.log.Warn("bluegreen: dropped runs that could not start in time", "item", it.number, "runs", m.count,
+		"first", m.firstTrigger, "last", m.lastTrigger, "policy", j.cfg.misfirePolicy.String())
 }

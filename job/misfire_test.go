@@ -51,19 +51,19 @@ func TestMisfirePolicies(t *testing.T) {
 				p := w.start("b1", sdk.Blue, everyFive, 1, tt.opts...)
 				time.Sleep(22 * time.Second)
 				from := everyFive.Last(time.Now())
-				before := len(w.starts(time.Time{}))
+				before := len(w.startedRuns(time.Time{}))
 				tt.disturb(w, p)
 				time.Sleep(2 * time.Minute)
 				to := everyFive.Last(time.Now())
-				ran, missed := len(w.starts(time.Time{}))-before, int(p.job.Status().Counts.Missed)
+				ran, missed := len(w.startedRuns(time.Time{}))-before, int(p.job.Status().Counts.Missed)
 				if triggers := int(to.Sub(from) / (5 * time.Second)); ran+missed != triggers {
 					t.Errorf("%d runs and %d missed of %d trigger times", ran, missed, triggers)
 				}
 				if tt.drops != (missed > 0) {
 					t.Errorf("%d missed, want some: %t", missed, tt.drops)
 				}
-				w.end()
-				if logged := strings.Contains(log.String(), "runs were dropped"); logged != tt.drops {
+				w.stopAndVerify()
+				if logged := strings.Contains(log.String(), "dropped runs"); logged != tt.drops {
 					t.Errorf("logged: %t, want %t:\n%s", logged, tt.drops, log.String())
 				}
 			})
@@ -77,8 +77,8 @@ func TestMisfirePolicyArguments(t *testing.T) {
 		want string
 	}{
 		{[]Option{WithMisfirePolicy(9)}, "misfire policy 9: want job.RunNewest"},
-		{[]Option{WithMisfirePolicy(RunAll), WithoutMisfire()}, "WithoutMisfire drops runs"},
-		{[]Option{WithMisfirePolicy(RunAll), WithoutClaims()}, "without claims missed runs are unknown"},
+		{[]Option{WithMisfirePolicy(RunAll), WithoutMisfire()}, "conflicts with WithoutMisfire"},
+		{[]Option{WithMisfirePolicy(RunAll), WithoutClaims()}, "conflicts with WithoutClaims"},
 		{[]Option{WithMisfirePolicy(SkipMissed), WithoutClaims()}, ""},
 	} {
 		err := newConfig(tt.opts).checkPolicy()

@@ -20,19 +20,19 @@ const DefaultStartingDeadline = 10 * time.Minute
 type Option interface{ apply(config) config }
 
 type config struct {
-	coordinator  Coordinator
-	parameters   []string
-	attributes   func(Shard) sdk.Attributes
-	timeout      time.Duration
-	drainLimit   time.Duration
-	deadline     time.Duration
-	runsMisfired bool // start the newest run whose trigger time comes while the shard is still running
-	policy       MisfirePolicy
-	failover     bool
-	usesClaims   bool
-	lanes        bool
-	now          func() time.Time
-	fenceTimeout time.Duration // see fenceTimeout
+	coordinator       Coordinator
+	parameters        []string
+	attributes        func(Shard) sdk.Attributes
+	timeout           time.Duration
+	drainLimit        time.Duration
+	startingDeadline  time.Duration
+	shouldRunMisfires bool // start the newest run whose trigger time comes while the shard is still running
+	misfirePolicy     MisfirePolicy
+	hasFailover       bool
+	usesClaims        bool
+	runsInLanes       bool
+	now               func() time.Time
+	leaseTimeout      time.Duration // see leaseTimeout
 }
 
 type option func(config) config
@@ -90,7 +90,7 @@ func WithDrainLimit(limit time.Duration) Option {
 // [WithMisfirePolicy] sets which runs start if several are late.
 func WithStartingDeadline(late time.Duration) Option {
 	return option(func(cfg config) config {
-		cfg.deadline = late
+		cfg.startingDeadline = late
 		return cfg
 	})
 }
@@ -99,7 +99,7 @@ func WithStartingDeadline(late time.Duration) Option {
 // the newest of them starts when the active run ends. See also [SkipMissed].
 func WithoutMisfire() Option {
 	return option(func(cfg config) config {
-		cfg.runsMisfired = false
+		cfg.shouldRunMisfires = false
 		return cfg
 	})
 }
@@ -108,7 +108,7 @@ func WithoutMisfire() Option {
 // must be safe to repeat. By default the shard runs again at the next trigger time.
 func WithFailover() Option {
 	return option(func(cfg config) config {
-		cfg.failover = true
+		cfg.hasFailover = true
 		return cfg
 	})
 }
@@ -129,7 +129,7 @@ func WithoutClaims() Option {
 // not need this option: an operator starts them in a lane.
 func WithLanes() Option {
 	return option(func(cfg config) config {
-		cfg.lanes = true
+		cfg.runsInLanes = true
 		return cfg
 	})
 }
@@ -143,7 +143,7 @@ func WithClock(now func() time.Time) Option {
 }
 
 func newConfig(opts []Option) config {
-	c := config{deadline: DefaultStartingDeadline, runsMisfired: true, usesClaims: true, now: time.Now, fenceTimeout: fenceTimeout}
+	c := config{startingDeadline: DefaultStartingDeadline, shouldRunMisfires: true, usesClaims: true, now: time.Now, leaseTimeout: leaseTimeout}
 	for _, o := range opts {
 		c = o.apply(c)
 	}
@@ -156,34 +156,34 @@ var jobNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$`)
 func (c config) check(name string, schedule Schedule, items int, run Func) error {
 	var errs []error
 	if !jobNamePattern.MatchString(name) {
-		errs = append(errs, fmt.Errorf("name %q: want %s", name, jobNamePattern))
+		errs = append(errs, fmt.Errorf("invalid job name %q: must match %s", name, jobNamePattern))
 	}
 	if schedule.err != nil {
 		errs = append(errs, schedule.err)
-	} else if schedule.next == nil {
-		errs = append(errs, errors.New("there is no schedule: see Cron and Every"))
+	} else if schedule.nextTrigger == nil {
+		errs = append(errs, errors.New("the schedule is missing; create one with job.Cron or job.Every"))
 	}
 	if items < 1 || items > MaxItems {
-		errs = append(errs, fmt.Errorf("%d items: want 1 to %d", items, MaxItems))
+		errs = append(errs, fmt.Errorf("invalid number of shards %d: want 1 to %d", items, MaxItems))
 	}
-	if c.lanes {
+	if c.runsInLanes {
 		errs = append(errs, errors.New("WithLanes applies only to NewGate; to run a job in a lane, use bluegreen job run"))
 	}
 	if err := c.checkPolicy(); err != nil {
 		errs = append(errs, err)
 	}
 	if run == nil {
-		errs = append(errs, errors.New("there is no function to run"))
+		errs = append(errs, errors.New("the job function is nil"))
 	}
 	if len(c.parameters) > items {
-		errs = append(errs, fmt.Errorf("%d parameters for %d items", len(c.parameters), items))
+		errs = append(errs, fmt.Errorf("too many parameters: %d for %d shards; pass at most one for each shard", len(c.parameters), items))
 	}
 	for _, limit := range []struct {
 		name  string
 		value time.Duration
-	}{{"timeout", c.timeout}, {"drain limit", c.drainLimit}, {"starting deadline", c.deadline}} {
+	}{{"timeout", c.timeout}, {"drain limit", c.drainLimit}, {"starting deadline", c.startingDeadline}} {
 		if limit.value < 0 {
-			errs = append(errs, fmt.Errorf("%s %v: it is negative", limit.name, limit.value))
+			errs = append(errs, fmt.Errorf("the %s must not be negative, got %v", limit.name, limit.value))
 		}
 	}
 	return errors.Join(errs...)

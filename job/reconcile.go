@@ -17,15 +17,15 @@ const (
 	// redefineDelay is how long no member may have the definition of the agreement before another
 	// definition replaces it. After an outage, members return one by one.
 	redefineDelay = 10 * time.Second
-	// newerRulesWait is how long a process waits for newer rules that other processes already follow.
-	newerRulesWait = 30 * time.Second
+	// newerRulesTimeout is how long a process waits for newer rules that other processes already follow.
+	newerRulesTimeout = 30 * time.Second
 	// minAgreementAge is how long a process leaves a new agreement unchanged.
 	minAgreementAge = 5 * time.Second
 	// After a trigger time, each process checks whether all shards were started, because the
 	// processes do not all see the same members at once. The first check comes after recheckDelay, and
-	// each later one after recheckSpacing times the previous delay.
-	recheckDelay   = 3 * time.Second
-	recheckSpacing = 4
+	// each later one after recheckBackoffFactor times the previous delay.
+	recheckDelay         = 3 * time.Second
+	recheckBackoffFactor = 4
 )
 
 // reconcileShards starts the shards that are due. It returns the delay until the next call; 0 means to wait
@@ -38,22 +38,22 @@ func (j *Job) reconcileShards() time.Duration {
 	j.resetDrainTimer()
 	next := j.timeUntilNextRun(now)
 	// A lane has no trigger times, so check again in case the first read was outdated.
-	if j.self.Lane != "" {
+	if j.localMember.Lane != "" {
 		next = shorterDelay(next, nextRecheck(time.Since(j.createdAt), redefineDelay))
 	}
-	if len(j.dueTriggers(now)) == 0 && j.lastAgreement() != nil && j.self.Lane == "" {
+	if len(j.dueTriggers(now)) == 0 && j.lastAgreement() != nil && j.localMember.Lane == "" {
 		return next // no run can be due
 	}
 	a, members, err := j.syncAgreement(now)
-	if errors.Is(err, errNoAgreement) && j.self.Lane != "" { // no run was requested
-		j.recordResult(nil)
+	if errors.Is(err, errNoAgreement) && j.localMember.Lane != "" { // no run was requested
+		j.recordCoordinatorResult(nil)
 		return next
 	}
 	if errors.Is(err, errNoAgreement) || errors.Is(err, errOutdatedRules) {
-		j.replaceError(err)
+		j.updateCoordinatorError(err)
 		return shorterDelay(next, retryBackoff.First)
 	}
-	j.recordResult(err)
+	j.recordCoordinatorResult(err)
 	if err != nil {
 		return shorterDelay(next, recheckDelay)
 	}
@@ -68,7 +68,7 @@ func (j *Job) reconcileShards() time.Duration {
 // baselineTrigger returns the newest trigger time, of the schedule or of a run that an operator
 // requested. It returns the zero value in a lane.
 func (j *Job) baselineTrigger(now time.Time) triggerTime {
-	if j.self.Lane != "" {
+	if j.localMember.Lane != "" {
 		return triggerTime{}
 	}
 	due := j.schedule.Last(now)
@@ -89,7 +89,7 @@ func (j *Job) manualTrigger() time.Time {
 // timeUntilNextRun returns the time until the next run is due, or 0 if there is none.
 func (j *Job) timeUntilNextRun(now time.Time) time.Duration {
 	next, asked := j.schedule.Next(now), []time.Time{j.manualTrigger(), j.laneTrigger().at}
-	if j.self.Lane != "" {
+	if j.localMember.Lane != "" {
 		next, asked = time.Time{}, asked[1:]
 	}
 	for _, at := range asked {
@@ -106,7 +106,7 @@ func (j *Job) timeUntilNextRun(now time.Time) time.Duration {
 // nextRecheck returns the delay until the next check that all shards were started. since is the time
 // since the trigger time. It returns 0 if no check is left within gracePeriod.
 func nextRecheck(since, gracePeriod time.Duration) time.Duration {
-	for at := recheckDelay; at <= gracePeriod; at *= recheckSpacing {
+	for at := recheckDelay; at <= gracePeriod; at *= recheckBackoffFactor {
 		if at > since {
 			return at - since
 		}
@@ -134,19 +134,19 @@ func (j *Job) lastAgreement() *Agreement {
 func (j *Job) enforceDrainLimit() time.Duration {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.closedAt.IsZero() {
-		j.closedAt = time.Now()
+	if j.drainStartedAt.IsZero() {
+		j.drainStartedAt = time.Now()
 	}
 	if j.cfg.drainLimit == 0 {
 		return 0
 	}
-	left := j.cfg.drainLimit - time.Since(j.closedAt)
+	left := j.cfg.drainLimit - time.Since(j.drainStartedAt)
 	if left > 0 {
 		return left
 	}
 	for _, it := range j.shards {
-		if it.stop != nil {
-			it.stop(ErrDraining)
+		if it.cancelRun != nil {
+			it.cancelRun(ErrDraining)
 		}
 	}
 	return 0
@@ -155,13 +155,13 @@ func (j *Job) enforceDrainLimit() time.Duration {
 func (j *Job) resetDrainTimer() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.closedAt = time.Time{}
+	j.drainStartedAt = time.Time{}
 }
 
 // mayStart reports whether the rules allow a member to start shards at the times of the schedule.
 func (j *Job) mayStart(m Member) bool {
 	rules := j.gate.client.Rules()
-	return eligibilityFilter(rules, j.gate.self.Service, "", nil)(m) || m.Color == j.self.Color && j.gate.isStandingIn(rules)
+	return eligibilityFilter(rules, j.gate.identity.Service, "", nil)(m) || m.Color == j.localMember.Color && j.gate.isCoveringOtherColor(rules)
 }
 
 // syncAgreement reads the agreement, and updates it if this process is responsible for that. The result may
@@ -193,34 +193,34 @@ func (j *Job) syncAgreement(now time.Time) (*Agreement, []Member, error) {
 				return nil, nil, errOutdatedRules
 			}
 		}
-		there := a != nil && (a.coversBaseline() || j.self.Lane != "")
+		there := a != nil && (a.coversBaseline() || j.localMember.Lane != "")
 		switch {
-		case next == a || there && (j.isAgreementRecent() || !isLeader(members, j.mayStart, j.self.ID)):
+		case next == a || there && (j.isAgreementRecent() || !isLeader(members, j.mayStart, j.localMember.ID)):
 			return next, members, nil // all other processes compute the same
-		case !isLeader(members, j.mayStart, j.self.ID):
+		case !isLeader(members, j.mayStart, j.localMember.ID):
 			return nil, nil, fmt.Errorf("document %s: %w", j.dataID, errNoAgreement)
 		}
-		if err := j.publish(ctx, next, text); !errors.Is(err, sdk.ErrConflict) {
+		if err := j.publishAgreement(ctx, next, text); !errors.Is(err, sdk.ErrConflict) {
 			return next, members, err
 		}
 	}
 }
 
 var (
-	errNoAgreement   = errors.New("the leader of the job has not written it yet")
-	errOutdatedRules = errors.New("other processes follow newer rules than this one")
+	errNoAgreement   = errors.New("the leader of the job has not published the shard assignment yet")
+	errOutdatedRules = errors.New("other processes follow newer rules than this process")
 )
 
-// currentBasis returns the rules that this process follows.
-func (j *Job) currentBasis() (b Basis) {
-	if ch := j.gate.client.Rules().ActiveChannel(j.gate.self.Service); ch != nil {
+// currentRulesRevision returns the rules that this process follows.
+func (j *Job) currentRulesRevision() (b Basis) {
+	if ch := j.gate.client.Rules().ActiveChannel(j.gate.identity.Service); ch != nil {
 		b = Basis{ch.Name, ch.Revision}
 	}
 	return b
 }
 
 // hasOutdatedRules reports whether other processes follow newer rules than this one, and requests these
-// rules. They may have drained this process while it was disconnected. After newerRulesWait it returns
+// rules. They may have drained this process while it was disconnected. After newerRulesTimeout it returns
 // false, because a channel may have been deleted.
 func (j *Job) hasOutdatedRules(b Basis) bool {
 	client := j.gate.client
@@ -233,7 +233,7 @@ func (j *Job) hasOutdatedRules(b Basis) bool {
 	client.Refresh(b.Channel, b.Revision)
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return time.Since(j.agreementSeenAt) < newerRulesWait
+	return time.Since(j.agreementSeenAt) < newerRulesTimeout
 }
 
 // members returns the members of the job, including this process even if the list does not contain
@@ -243,28 +243,28 @@ func (j *Job) members(ctx context.Context) ([]Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	at, there := slices.BinarySearchFunc(members, j.self.ID, func(m Member, id string) int { return strings.Compare(m.ID, id) })
+	at, there := slices.BinarySearchFunc(members, j.localMember.ID, func(m Member, id string) int { return strings.Compare(m.ID, id) })
 	if !there {
-		members = slices.Insert(members, at, j.self)
+		members = slices.Insert(members, at, j.localMember)
 	}
 	return members, nil
 }
 
 // nextAgreement returns the agreement that matches the current members and definitions.
 func (j *Job) nextAgreement(ctx context.Context, a *Agreement, members []Member, now time.Time) (*Agreement, error) {
-	next, replace := a.rebalance(members, j.mayStart, j.gate.self, j.name, j.definition, now)
+	next, replace := a.rebalance(members, j.mayStart, j.gate.identity, j.name, j.definition, now)
 	if next != a {
-		next.Rules = j.currentBasis()
+		next.Rules = j.currentRulesRevision()
 	}
 	j.mu.Lock()
 	if !replace {
-		j.mismatchSince = time.Time{}
-	} else if j.mismatchSince.IsZero() {
-		j.mismatchSince = time.Now()
+		j.definitionMismatchTime = time.Time{}
+	} else if j.definitionMismatchTime.IsZero() {
+		j.definitionMismatchTime = time.Now()
 	}
-	lasting := replace && time.Since(j.mismatchSince) >= redefineDelay
+	lasting := replace && time.Since(j.definitionMismatchTime) >= redefineDelay
 	j.mu.Unlock()
-	if !lasting || !isLeader(members, j.mayStart, j.self.ID) {
+	if !lasting || !isLeader(members, j.mayStart, j.localMember.ID) {
 		return next, nil
 	}
 	passed, err := j.lastStartedTrigger(ctx, next)
@@ -273,7 +273,7 @@ func (j *Job) nextAgreement(ctx context.Context, a *Agreement, members []Member,
 	}
 	j.log.Info("bluegreen: the schedule or the number of shards of the job has changed", "was", next.Definition, "is", j.definition)
 	next = next.withDefinition(j.definition, passed)
-	next, _ = next.rebalance(members, j.mayStart, j.gate.self, j.name, j.definition, now)
+	next, _ = next.rebalance(members, j.mayStart, j.gate.identity, j.name, j.definition, now)
 	return next, nil
 }
 
@@ -286,7 +286,7 @@ func (j *Job) lastStartedTrigger(ctx context.Context, a *Agreement) (passed time
 			return passed, err
 		}
 		if c, still := it.lastClaim(); c.Running && still < claimExpiry {
-			return passed, fmt.Errorf("shard %d still runs on %s, as %v; here the job has %v", i, c.Host, a.Definition, j.definition)
+			return passed, fmt.Errorf("shard %d is still running on host %s with the job definition (%v); this process has the definition (%v)", i, c.Host, a.Definition, j.definition)
 		} else if c.Fire.After(passed) {
 			passed = c.Fire
 		}
@@ -294,7 +294,7 @@ func (j *Job) lastStartedTrigger(ctx context.Context, a *Agreement) (passed time
 	return passed, nil
 }
 
-func (j *Job) publish(ctx context.Context, a *Agreement, old string) error {
+func (j *Job) publishAgreement(ctx context.Context, a *Agreement, old string) error {
 	text, err := a.Document()
 	if err != nil {
 		return err

@@ -26,22 +26,22 @@ func (j *Job) startAttempt(number int, due triggerTime) (wait time.Duration) {
 	if !ok {
 		return wait
 	}
-	j.attempts.Go(func() {
-		pause := j.attempt(it, due)
+	j.activeAttempts.Go(func() {
+		pause := j.claimAndRunShard(it, due)
 		it.release(pause)
 		j.wake.Notify()
 	})
 	return 0
 }
 
-// attempt claims the shard, runs it and ends the claim. It returns how long to wait before the next
+// claimAndRunShard claims the shard, runs it and ends the claim. It returns how long to wait before the next
 // attempt.
-func (j *Job) attempt(it *shardState, due triggerTime) (pause time.Duration) {
+func (j *Job) claimAndRunShard(it *shardState, due triggerTime) (pause time.Duration) {
 	if err := j.gate.enter(); err != nil {
 		return 0
 	}
-	r, pause, err := j.claim(it, due)
-	j.recordResult(err)
+	r, pause, err := j.claimShard(it, due)
+	j.recordCoordinatorResult(err)
 	if r == nil {
 		j.gate.leave()
 		return pause
@@ -54,20 +54,20 @@ func (j *Job) attempt(it *shardState, due triggerTime) (pause time.Duration) {
 	if !mine || time.Since(r.claimedAt) >= renewInterval || j.gate.confirmStart() != nil {
 		j.gate.leave()
 		if mine {
-			r.handledUntil = r.previousTrigger
+			r.lastHandledTrigger = r.previousTrigger
 			j.releaseClaim(it, r)
 		}
 		return 0
 	}
 	if r.claim.Lane == "" {
-		j.countMissed(it, r.previousTrigger, r.handledUntil)
+		j.recordMissedRuns(it, r.previousTrigger, r.lastHandledTrigger)
 	}
-	j.execute(it, r)
+	j.executeShard(it, r)
 	j.gate.leave()
-	if !j.cfg.runsMisfired && r.claim.Lane == "" { // drop the runs that became due during this one
-		last := laterTime(r.handledUntil, j.schedule.Last(j.cfg.now()))
-		j.countMissed(it, r.handledUntil, last.Add(1))
-		r.handledUntil = last
+	if !j.cfg.shouldRunMisfires && r.claim.Lane == "" { // drop the runs that became due during this one
+		last := laterTime(r.lastHandledTrigger, j.schedule.Last(j.cfg.now()))
+		j.recordMissedRuns(it, r.lastHandledTrigger, last.Add(1))
+		r.lastHandledTrigger = last
 	}
 	j.releaseClaim(it, r)
 	return 0
@@ -85,24 +85,24 @@ func (j *Job) confirmClaim(it *shardState, r *shardRun) (mine bool) {
 		if err == nil || errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) {
 			return err == nil
 		}
-		j.recordResult(err)
+		j.recordCoordinatorResult(err)
 	}
 	return false
 }
 
 // shardRun is one start of a shard.
 type shardRun struct {
-	claim           Claim
-	nonce           string    // nonce of the claim's document
-	previousTrigger time.Time // newest trigger time in the previous claim
-	claimedAt       time.Time // earliest time at which the claim was published
-	cause           Cause
-	handledUntil    time.Time // newest trigger time that is handled when the run ends
+	claim              Claim
+	nonce              string    // nonce of the claim's document
+	previousTrigger    time.Time // newest trigger time in the previous claim
+	claimedAt          time.Time // earliest time at which the claim was published
+	cause              Cause
+	lastHandledTrigger time.Time // newest trigger time that is handled when the run ends
 }
 
-// claim claims the shard for a trigger time. It returns nil if the shard must not run, or not now.
+// claimShard claims the shard for a trigger time. It returns nil if the shard must not run, or not now.
 // If it returns both a start and an error, the claim may or may not have been written.
-func (j *Job) claim(it *shardState, due triggerTime) (*shardRun, time.Duration, error) {
+func (j *Job) claimShard(it *shardState, due triggerTime) (*shardRun, time.Duration, error) {
 	select {
 	case j.claimSlots <- struct{}{}:
 		defer func() { <-j.claimSlots }()
@@ -112,22 +112,22 @@ func (j *Job) claim(it *shardState, due triggerTime) (*shardRun, time.Duration, 
 	ctx, cancel := context.WithTimeout(j.ctx, claimRequestTimeout)
 	defer cancel()
 	for {
-		r, pause, err := j.claimOnce(ctx, it, due)
+		r, pause, err := j.tryClaimShard(ctx, it, due)
 		if !errors.Is(err, sdk.ErrConflict) {
 			return r, pause, err
 		}
 	}
 }
 
-func (j *Job) claimOnce(ctx context.Context, it *shardState, due triggerTime) (*shardRun, time.Duration, error) {
+func (j *Job) tryClaimShard(ctx context.Context, it *shardState, due triggerTime) (*shardRun, time.Duration, error) {
 	was, still, err := j.currentClaim(ctx, it)
 	if err != nil {
 		return nil, claimRetryDelay, err
 	}
 	now := j.cfg.now()
-	was = was.effectiveAt(j.lastAgreement().Since, now)
+	was = was.effectiveClaim(j.lastAgreement().Since, now)
 	j.logFutureClaim(it, was, now)
-	again := j.cfg.failover
+	again := j.cfg.hasFailover
 	if due.lane == "" && was.Running && was.By == unknownOwner { // these runs may already have finished, so do not repeat them
 		was.Fire, again = laterTime(was.Fire, due.at), false
 		was.InLane = laterTime(was.InLane, j.laneTrigger().at)
@@ -136,17 +136,17 @@ func (j *Job) claimOnce(ctx context.Context, it *shardState, due triggerTime) (*
 		due.at = j.nextTriggerToRun(was.Fire, due.at)
 	}
 	at := time.Now()
-	switch was.nextAction(due, j.self.ID, still, again) {
+	switch was.nextAction(due, j.localMember.ID, still, again) {
 	case waitForOwner:
 		it.markStale()
 		return nil, busyPollInterval, nil
-	case freeClaim:
-		return nil, claimRetryDelay, j.replaceClaim(ctx, it, was.withEnd(), rand.Text())
+	case releaseDeadClaim:
+		return nil, claimRetryDelay, j.replaceClaim(ctx, it, was.withRunEnded(), rand.Text())
 	case startRun:
 		before := was.lastTrigger(due.lane)
 		due.at = laterTime(due.at, before)
-		c := j.recordSkippedTimes(was.withStart(due, j.self, now), before)
-		r := &shardRun{claim: c, nonce: rand.Text(), previousTrigger: before, claimedAt: at, cause: j.causeOf(was, due), handledUntil: due.at}
+		c := j.recordSkippedTimes(was.withStart(due, j.localMember, now), before)
+		r := &shardRun{claim: c, nonce: rand.Text(), previousTrigger: before, claimedAt: at, cause: j.runCause(was, due), lastHandledTrigger: due.at}
 		if err = j.replaceClaim(ctx, it, c, r.nonce); errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) {
 			return nil, claimRetryDelay, err
 		}
@@ -159,10 +159,10 @@ func (j *Job) claimOnce(ctx context.Context, it *shardState, due triggerTime) (*
 	return nil, claimRetryDelay, nil
 }
 
-// causeOf returns the reason for a start. was is the previous claim.
-func (j *Job) causeOf(was Claim, f triggerTime) Cause {
+// runCause returns the reason for a start. was is the previous claim.
+func (j *Job) runCause(was Claim, f triggerTime) Cause {
 	switch {
-	case was.Running && was.By != j.self.ID && was.Lane == f.lane && was.lastTrigger(f.lane).Equal(f.at):
+	case was.Running && was.By != j.localMember.ID && was.Lane == f.lane && was.lastTrigger(f.lane).Equal(f.at):
 		return Failover
 	case f.lane != "", j.manualTrigger().Equal(f.at):
 		return Manual
@@ -197,8 +197,8 @@ const unknownOwner = "?"
 // loadClaim loads the claim of a shard. A claim that cannot be read counts as a run of an unknown
 // process, and is replaced if it does not change.
 func (j *Job) loadClaim(ctx context.Context, it *shardState) error {
-	id := ItemDataID(j.gate.self.Service, j.name, it.number)
-	text, err := j.claims.Load(ctx, id)
+	id := ItemDataID(j.gate.identity.Service, j.name, it.number)
+	text, err := j.claimStore.Load(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func (j *Job) loadClaim(ctx context.Context, it *shardState) error {
 		was, _ := it.lastClaim()
 		c = Claim{Token: was.Token, Fire: was.Fire, InLane: was.InLane, Skipped: was.Skipped, Ahead: was.Ahead, Running: true, By: unknownOwner, Host: "an unknown host"}
 		if text != it.document() {
-			j.log.Error("bluegreen: a claim cannot be read; it is replaced if it stays as it is", "document", id, "error", err)
+			j.log.Error("bluegreen: cannot parse the claim of a shard; it will be replaced unless it changes", "document", id, "error", err)
 		}
 	}
 	it.storeClaim(text, c)
@@ -221,21 +221,21 @@ func (j *Job) replaceClaim(ctx context.Context, it *shardState, c Claim, nonce s
 	if err != nil {
 		return err
 	}
-	err = j.claims.Publish(ctx, ItemDataID(j.gate.self.Service, j.name, it.number), text, it.document())
+	err = j.claimStore.Publish(ctx, ItemDataID(j.gate.identity.Service, j.name, it.number), text, it.document())
 	if err != nil {
 		it.markStale()
-		return fmt.Errorf("claim of shard %d: %w", it.number, err)
+		return fmt.Errorf("write the claim of shard %d: %w", it.number, err)
 	}
 	it.storeClaim(text, c)
 	return nil
 }
 
-// execute runs the job's function for a shard and renews the claim until the function returns.
-func (j *Job) execute(it *shardState, r *shardRun) {
+// executeShard runs the job's function for a shard and renews the claim until the function returns.
+func (j *Job) executeShard(it *shardState, r *shardRun) {
 	ctx, cancel := context.WithCancelCause(j.runsCtx)
 	defer cancel(nil)
-	j.setStop(it, cancel)
-	defer j.setStop(it, nil)
+	j.setCancelFunc(it, cancel)
+	defer j.setCancelFunc(it, nil)
 	if j.cfg.timeout > 0 {
 		var end context.CancelFunc
 		ctx, end = context.WithTimeout(ctx, j.cfg.timeout)
@@ -249,7 +249,7 @@ func (j *Job) execute(it *shardState, r *shardRun) {
 	}()
 	one := Shard{
 		Job: j.name, Number: it.number, Total: j.definition.Items, Fire: r.claim.lastTrigger(r.claim.Lane).Local(), Token: r.claim.Token,
-		Color: j.self.Color, Cause: r.cause,
+		Color: j.localMember.Color, Cause: r.cause,
 	}
 	if it.number < len(j.cfg.parameters) {
 		one.Parameter = j.cfg.parameters[it.number]
@@ -258,7 +258,7 @@ func (j *Job) execute(it *shardState, r *shardRun) {
 	if j.cfg.attributes != nil {
 		attributes = j.cfg.attributes(one)
 	}
-	err := j.gate.runAsRequest(ctx, r.claim.Lane, attributes, func(ctx context.Context) error { return j.run(ctx, one) })
+	err := j.gate.runAsRequest(ctx, r.claim.Lane, attributes, func(ctx context.Context) error { return j.runFunc(ctx, one) })
 	release()
 	<-lease
 	j.countRun(r, err, context.Cause(ctx))
@@ -276,7 +276,7 @@ func (j *Job) renewClaim(ctx context.Context, it *shardState, r *shardRun, stop 
 			return
 		}
 		at := time.Now()
-		trying, cancel := context.WithDeadline(ctx, good.Add(j.cfg.fenceTimeout))
+		trying, cancel := context.WithDeadline(ctx, good.Add(j.cfg.leaseTimeout))
 		err := j.updateClaim(trying, it, r, Claim.withRenewal)
 		cancel()
 		switch {
@@ -287,9 +287,9 @@ func (j *Job) renewClaim(ctx context.Context, it *shardState, r *shardRun, stop 
 		case errors.Is(err, ErrTaken):
 			stop(ErrTaken)
 			return
-		case time.Since(good) >= j.cfg.fenceTimeout:
+		case time.Since(good) >= j.cfg.leaseTimeout:
 			j.log.Error("bluegreen: cannot renew the claim of a shard; cancelling its run", "item", it.number, "error", err)
-			j.recordResult(err)
+			j.recordCoordinatorResult(err)
 			stop(ErrFenced)
 			return
 		default:
@@ -311,7 +311,7 @@ func (j *Job) updateClaim(ctx context.Context, it *shardState, r *shardRun, f fu
 			it.markStale()
 			return errStaleClaim
 		}
-		if c.Token != r.claim.Token || c.By != j.self.ID || !c.Running {
+		if c.Token != r.claim.Token || c.By != j.localMember.ID || !c.Running {
 			return ErrTaken
 		}
 		if err := j.replaceClaim(ctx, it, f(c), rand.Text()); !errors.Is(err, sdk.ErrConflict) {
@@ -326,13 +326,13 @@ func (j *Job) releaseClaim(it *shardState, r *shardRun) {
 	for delays := retryBackoff.Start(); j.shutdownCtx.Err() == nil; {
 		ctx, cancel := context.WithTimeout(j.shutdownCtx, claimRequestTimeout)
 		err := j.updateClaim(ctx, it, r, func(c Claim) Claim {
-			return c.withHandled(triggerTime{r.handledUntil, c.Lane}).withEnd()
+			return c.withHandledTrigger(triggerTime{r.lastHandledTrigger, c.Lane}).withRunEnded()
 		})
 		cancel()
 		if err == nil || errors.Is(err, ErrTaken) || errors.Is(err, sdk.ErrPermanent) {
 			return
 		}
-		j.recordResult(err)
+		j.recordCoordinatorResult(err)
 		pause.For(j.shutdownCtx, delays.Next())
 	}
 }

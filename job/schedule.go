@@ -12,10 +12,10 @@ import (
 // Schedule defines the trigger times of a job. They do not depend on when a process was started, so
 // all processes compute the same times.
 type Schedule struct {
-	text string
-	next func(time.Time) time.Time // first trigger time after the argument
-	last func(time.Time) time.Time // newest trigger time that is not after the argument
-	err  error                     // returned by New
+	text        string
+	nextTrigger func(time.Time) time.Time // first trigger time after the argument
+	lastTrigger func(time.Time) time.Time // newest trigger time that is not after the argument
+	err         error                     // returned by New
 }
 
 // crontabSyntax is the usual syntax of crontab, with an optional field for seconds in front.
@@ -35,7 +35,7 @@ const crontabSyntax = cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom |
 // [New] returns an error if the text is invalid or never triggers.
 func Cron(text string) Schedule {
 	if strings.Contains(text, "@every") {
-		return Schedule{text: text, err: fmt.Errorf("schedule %q: use job.Every: it gives all processes the same times", text)}
+		return Schedule{text: text, err: fmt.Errorf("schedule %q: @every is not supported; use job.Every, which gives all processes the same trigger times", text)}
 	}
 	parser, err := cron.TryNewParser(crontabSyntax)
 	if err != nil {
@@ -47,19 +47,19 @@ func Cron(text string) Schedule {
 	}
 	spec, ok := parsed.(*cron.SpecSchedule)
 	if !ok {
-		return Schedule{text: text, err: fmt.Errorf("schedule %q: want fixed trigger times", text)}
+		return Schedule{text: text, err: fmt.Errorf("schedule %q has no fixed trigger times; use a cron expression", text)}
 	}
 	s := Schedule{text: text}
-	s.next = func(t time.Time) time.Time {
+	s.nextTrigger = func(t time.Time) time.Time {
 		_, next := adjacentTriggers(spec, t)
 		return next
 	}
-	s.last = func(t time.Time) time.Time {
+	s.lastTrigger = func(t time.Time) time.Time {
 		last, _ := adjacentTriggers(spec, t)
 		return last
 	}
-	if s.next(time.Now()).IsZero() {
-		s.err = fmt.Errorf("schedule %q: it never triggers", text)
+	if s.nextTrigger(time.Now()).IsZero() {
+		s.err = fmt.Errorf("schedule %q never triggers", text)
 	}
 	if !strings.Contains(text, "TZ=") {
 		s.text += " " + zoneOffsets(time.Local)
@@ -67,8 +67,8 @@ func Cron(text string) Schedule {
 	return s
 }
 
-// anyHour is the bit that the library sets in a field that is a star.
-const anyHour = 1 << 63
+// wildcardHourBit is the bit that the library sets in a field that is a star.
+const wildcardHourBit = 1 << 63
 
 // adjacentTriggers returns the newest trigger time that is not after t, and the first one after t. It steps
 // forward from an earlier trigger time, because the library omits postponed times if it is called
@@ -98,7 +98,7 @@ func nextTrigger(spec *cron.SpecSchedule, t time.Time) time.Time {
 // isRepeatedHour reports whether t must be skipped: the schedule has fixed hours, and the clock repeats this
 // hour.
 func isRepeatedHour(spec *cron.SpecSchedule, t time.Time) bool {
-	return !t.IsZero() && spec.Hour&anyHour == 0 && isRepeatedClockTime(t.In(spec.Location))
+	return !t.IsZero() && spec.Hour&wildcardHourBit == 0 && isRepeatedClockTime(t.In(spec.Location))
 }
 
 // isRepeatedClockTime reports whether the clock has already shown the same time on that day.
@@ -123,12 +123,12 @@ func zoneOffsets(l *time.Location) string {
 func Every(d time.Duration) Schedule {
 	s := Schedule{text: "every " + d.String()}
 	if d < time.Second || d%time.Second != 0 {
-		s.err = errors.New("schedule " + s.text + ": the interval must be whole seconds, at least one")
+		s.err = errors.New("schedule " + s.text + ": the interval must be a positive whole number of seconds")
 		return s
 	}
 	seconds := int64(d / time.Second)
-	s.last = func(t time.Time) time.Time { return time.Unix(t.Unix()/seconds*seconds, 0) }
-	s.next = func(t time.Time) time.Time { return s.last(t).Add(d) }
+	s.lastTrigger = func(t time.Time) time.Time { return time.Unix(t.Unix()/seconds*seconds, 0) }
+	s.nextTrigger = func(t time.Time) time.Time { return s.lastTrigger(t).Add(d) }
 	return s
 }
 
@@ -137,16 +137,16 @@ func (s Schedule) String() string { return s.text }
 
 // Next returns the first trigger time after t, or the zero time if there is none.
 func (s Schedule) Next(t time.Time) time.Time {
-	if s.next == nil {
+	if s.nextTrigger == nil {
 		return time.Time{}
 	}
-	return s.next(t)
+	return s.nextTrigger(t)
 }
 
 // Last returns the newest trigger time that is not after t, or the zero time if there is none.
 func (s Schedule) Last(t time.Time) time.Time {
-	if s.last == nil {
+	if s.lastTrigger == nil {
 		return time.Time{}
 	}
-	return s.last(t)
+	return s.lastTrigger(t)
 }

@@ -55,9 +55,9 @@ func TestCron(t *testing.T) {
 	}
 }
 
-// TestLocalZoneIsNamed checks that the text of a schedule contains the local time zone. Processes
+// TestScheduleTextContainsLocalZone checks that the text of a schedule contains the local time zone. Processes
 // with different zones then have different definitions.
-func TestLocalZoneIsNamed(t *testing.T) {
+func TestScheduleTextContainsLocalZone(t *testing.T) {
 	if s := Cron("0 2 * * *").String(); !strings.HasPrefix(s, "0 2 * * * ") {
 		t.Errorf("schedule is %q, without a zone", s)
 	}

@@ -16,21 +16,21 @@ import (
 // testService is a service in fake time. Its processes share one in-memory coordinator, each over its own
 // link that can fail. The log contains all runs.
 type testService struct {
-	t           testing.TB
-	source      *sdk.MemorySource
-	memory      *server
-	log         joblog.Log
-	revision    int64
-	procs       map[string]*process
-	rules       joblog.Rules
-	runDuration atomic.Int64      // duration of a run
-	stopDelay   atomic.Int64      // how long a run continues after its context has ended
-	options     []sdk.Option      // options of the clients
-	lanes       map[string]string // lanes by process; the other processes are in the baseline
+	t                 testing.TB
+	source            *sdk.MemorySource
+	sharedCoordinator *fakeCoordinator
+	log               joblog.Log
+	revision          int64
+	processes         map[string]*process
+	rules             joblog.Rules
+	runDuration       atomic.Int64      // duration of a run
+	stopDelay         atomic.Int64      // how long a run continues after its context has ended
+	options           []sdk.Option      // options of the clients
+	lanes             map[string]string // lanes by process; the other processes are in the baseline
 }
 
 type process struct {
-	*link
+	*faultyConn
 	name   string
 	lane   string
 	client *sdk.Client
@@ -41,8 +41,8 @@ type process struct {
 func newTestService(t testing.TB) *testService {
 	t.Helper()
 	w := &testService{
-		t: t, memory: &server{}, procs: map[string]*process{},
-		rules: joblog.Rules{Dead: map[string]time.Time{}},
+		t: t, sharedCoordinator: &fakeCoordinator{}, processes: map[string]*process{},
+		rules: joblog.Rules{KillTimes: map[string]time.Time{}},
 	}
 	w.setRunDuration(time.Second)
 	var err error
@@ -99,20 +99,20 @@ func (w *testService) start(name string, color sdk.Color, schedule Schedule, ite
 	w.t.Helper()
 	client := w.client(name, color)
 	var err error
-	p := &process{link: &link{server: w.memory}, name: name, lane: w.lanes[name], client: client, killed: make(chan struct{})}
+	p := &process{faultyConn: &faultyConn{fakeCoordinator: w.sharedCoordinator}, name: name, lane: w.lanes[name], client: client, killed: make(chan struct{})}
 	run := func(ctx context.Context, it Shard) error { return w.run(ctx, p, it) }
-	if p.job, err = New(tracing.New(client), "settle", schedule, items, run, append([]Option{WithCoordinator(p.link)}, opts...)...); err != nil {
+	if p.job, err = New(tracing.New(client), "settle", schedule, items, run, append([]Option{WithCoordinator(p.faultyConn)}, opts...)...); err != nil {
 		w.t.Fatal(err)
 	}
-	w.procs[name] = p
+	w.processes[name] = p
 	return p
 }
 
 // run is the function of the job.
 func (w *testService) run(ctx context.Context, p *process, it Shard) error {
 	e := joblog.Entry{
-		At: time.Now(), Job: it.Job, Item: it.Number, Fire: it.Fire, Token: it.Token, Process: p.name, Color: it.Color.String(), Cause: string(it.Cause),
-		Of: p.lane, Lane: tracing.FromContext(ctx).Lane(),
+		At: time.Now(), Job: it.Job, Shard: it.Number, TriggerTime: it.Fire, Token: it.Token, Process: p.name, Color: it.Color.String(), Cause: string(it.Cause),
+		ProcessLane: p.lane, Lane: tracing.FromContext(ctx).Lane(),
 	}
 	w.log.Add(e)
 	done := time.NewTimer(time.Duration(w.runDuration.Load()))
@@ -120,7 +120,7 @@ func (w *testService) run(ctx context.Context, p *process, it Shard) error {
 	select {
 	case <-done.C:
 	case <-ctx.Done():
-		e.Stopped = true
+		e.WasCanceled = true
 		select {
 		case <-done.C:
 		case <-time.After(time.Duration(w.stopDelay.Load())):
@@ -130,7 +130,7 @@ func (w *testService) run(ctx context.Context, p *process, it Shard) error {
 	case <-p.killed:
 		return errKilled
 	}
-	e.At, e.End = time.Now(), true
+	e.At, e.IsEnd = time.Now(), true
 	w.log.Add(e)
 	return context.Cause(ctx)
 }
@@ -139,10 +139,10 @@ var errKilled = errors.New("killed")
 
 // kill ends a process abruptly: none of its requests reaches the server any more.
 func (w *testService) kill(p *process) {
-	w.rules.Dead[p.name] = time.Now()
+	w.rules.KillTimes[p.name] = time.Now()
 	p.setDisconnected(true)
 	close(p.killed)
-	p.delist()
+	p.removeFromMemberList()
 	synctest.Wait()
 }
 
@@ -152,30 +152,30 @@ func (w *testService) stop(p *process) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	if err := p.client.Shutdown(ctx); err != nil {
-		if _, dead := w.rules.Dead[p.name]; !dead {
+		if _, dead := w.rules.KillTimes[p.name]; !dead {
 			w.t.Errorf("shutdown of %s: %v", p.name, err)
 		}
 	}
-	delete(w.procs, p.name)
+	delete(w.processes, p.name)
 }
 
-// writes returns how many documents the running processes have written.
-func (w *testService) writes() (n int) {
-	for _, p := range w.procs {
+// countWrites returns how many documents the running processes have written.
+func (w *testService) countWrites() (n int) {
+	for _, p := range w.processes {
 		p.mu.Lock()
-		n += p.writes
+		n += p.writeCount
 		p.mu.Unlock()
 	}
 	return n
 }
 
-// end stops all processes and checks the log.
-func (w *testService) end() joblog.Verdict {
+// stopAndVerify stops all processes and checks the log.
+func (w *testService) stopAndVerify() joblog.Verdict {
 	w.t.Helper()
-	for _, p := range w.procs {
+	for _, p := range w.processes {
 		w.stop(p)
 	}
-	w.memory.inFlight.Wait()
+	w.sharedCoordinator.inFlight.Wait()
 	v := joblog.Check(w.log.Entries(), w.rules)
 	for _, p := range v.Problems {
 		w.t.Error(p)
@@ -183,11 +183,11 @@ func (w *testService) end() joblog.Verdict {
 	return v
 }
 
-// expectRuns makes end check that every shard was started for each trigger time between from and to.
+// expectRuns makes stopAndVerify check that every shard was started for each trigger time between from and to.
 func (w *testService) expectRuns(s Schedule, items int, from, to time.Time) {
-	w.rules.Items = map[string]int{"settle": items}
-	w.rules.Fires = map[string][]time.Time{}
+	w.rules.ShardCounts = map[string]int{"settle": items}
+	w.rules.TriggerTimes = map[string][]time.Time{}
 	for at := s.Next(from); at.Before(to); at = s.Next(at) {
-		w.rules.Fires["settle"] = append(w.rules.Fires["settle"], at)
+		w.rules.TriggerTimes["settle"] = append(w.rules.TriggerTimes["settle"], at)
 	}
 }

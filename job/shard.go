@@ -11,15 +11,15 @@ type shardState struct {
 	number int
 
 	mu                  sync.Mutex
-	busy                bool      // an attempt is active; only that attempt changes the fields below
-	text                string    // document as last read or written
+	hasActiveAttempt    bool      // an attempt is active; only that attempt changes the fields below
+	claimDocument       string    // document as last read or written
 	claim               Claim     // parsed from text
-	unchangedSince      time.Time // when this process first saw the text
+	claimSeenAt         time.Time // when this process first saw the text
 	isCurrent           bool      // text was read or written after the last known change by another process
 	nextAttempt         time.Time // earliest time of the next attempt
 	loggedFutureTrigger time.Time // future trigger time that was logged last
 
-	stop context.CancelCauseFunc // ends the active run; guarded by the job's mu
+	cancelRun context.CancelCauseFunc // ends the active run; guarded by the job's mu
 }
 
 // shard returns the state of a shard and creates it if necessary.
@@ -36,15 +36,15 @@ func (j *Job) shard(number int) *shardState {
 func (it *shardState) lastClaim() (Claim, time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
-	return it.claim, time.Since(it.unchangedSince)
+	return it.claim, time.Since(it.claimSeenAt)
 }
 
 // storeClaim stores the document and its claim after they were read or written.
 func (it *shardState) storeClaim(text string, c Claim) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
-	if text != it.text || it.unchangedSince.IsZero() {
-		it.text, it.claim, it.unchangedSince = text, c, time.Now()
+	if text != it.claimDocument || it.claimSeenAt.IsZero() {
+		it.claimDocument, it.claim, it.claimSeenAt = text, c, time.Now()
 	}
 	it.isCurrent = true
 }
@@ -67,7 +67,7 @@ func (it *shardState) markStale() {
 func (it *shardState) document() string {
 	it.mu.Lock()
 	defer it.mu.Unlock()
-	return it.text
+	return it.claimDocument
 }
 
 // tryAcquire marks the shard as busy and returns true if a run for the trigger time can be attempted now.
@@ -76,14 +76,14 @@ func (it *shardState) document() string {
 func (it *shardState) tryAcquire(due triggerTime, since, now time.Time) (ok bool, wait time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
-	c := it.claim.effectiveAt(since, now)
-	if it.busy || it.isCurrent && !c.lastTrigger(due.lane).Before(due.at) && (!c.Running || c.Lane != due.lane) {
+	c := it.claim.effectiveClaim(since, now)
+	if it.hasActiveAttempt || it.isCurrent && !c.lastTrigger(due.lane).Before(due.at) && (!c.Running || c.Lane != due.lane) {
 		return false, 0
 	}
 	if wait := time.Until(it.nextAttempt); wait > 0 {
 		return false, wait
 	}
-	it.busy = true
+	it.hasActiveAttempt = true
 	return true, 0
 }
 
@@ -91,11 +91,11 @@ func (it *shardState) tryAcquire(due triggerTime, since, now time.Time) (ok bool
 func (it *shardState) release(pause time.Duration) {
 	it.mu.Lock()
 	defer it.mu.Unlock()
-	it.busy, it.nextAttempt = false, time.Now().Add(pause)
+	it.hasActiveAttempt, it.nextAttempt = false, time.Now().Add(pause)
 }
 
-// isAheadLogged reports whether the future trigger time was logged, and records that it is now.
-func (it *shardState) isAheadLogged(fire time.Time) bool {
+// markFutureTriggerLogged reports whether the future trigger time was logged, and records that it is now.
+func (it *shardState) markFutureTriggerLogged(fire time.Time) bool {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	isLogged := it.loggedFutureTrigger.Equal(fire)

@@ -10,31 +10,31 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// reconcileStandIn opens the gate while the colour at stage full has no process for the job, and
+// reconcileColorFailover opens the gate while the colour at stage full has no process for the job, and
 // closes it when one is back. It returns the delay until the next check; 0 means that only new
 // rules require one.
-func (j *Job) reconcileStandIn() (next time.Duration) {
-	rules, self := j.gate.client.Rules(), j.gate.self
+func (j *Job) reconcileColorFailover() (next time.Duration) {
+	rules, self := j.gate.client.Rules(), j.gate.identity
 	var isVacant bool
 	var err error
 	if j.cfg.coordinator != nil && rules.AllowsStandIn(self) && rules.StageOf(self.Service, self.Color) != sdk.Full {
-		isVacant, err = j.isVacant(rules)
+		isVacant, err = j.isOtherColorAbsent(rules)
 		next = standin.CheckInterval
 	}
-	standsIn := j.vacancy.Observe(time.Now(), isVacant, err)
-	if j.gate.isVacant.Swap(standsIn) != standsIn {
+	standsIn := j.otherColorAbsence.Observe(time.Now(), isVacant, err)
+	if j.gate.isOtherColorAbsent.Swap(standsIn) != standsIn {
 		if standsIn {
-			j.log.Error("bluegreen: the other colour has no process for the job; running it here until one is back")
+			j.log.Error("bluegreen: the other colour has no process for the job; running the job in this process until the other colour returns")
 		}
 		j.gate.client.Recheck()
 	}
 	return next
 }
 
-// isVacant reports whether the job has run before, and no member may run it now. A job that only
+// isOtherColorAbsent reports whether the job has run before, and no member may run it now. A job that only
 // the new code has is not vacant: it waits for the stage full.
-func (j *Job) isVacant(rules *sdk.Rules) (bool, error) {
-	if self := j.gate.self; slices.Contains(rules.ActiveChannel(self.Service).LackOf(self.Color.Other()).Jobs, self.Service+"/"+j.name) {
+func (j *Job) isOtherColorAbsent(rules *sdk.Rules) (bool, error) {
+	if self := j.gate.identity; slices.Contains(rules.ActiveChannel(self.Service).LackOf(self.Color.Other()).Jobs, self.Service+"/"+j.name) {
 		return false, nil
 	}
 	ctx, cancel := context.WithTimeout(j.ctx, requestTimeout)
@@ -43,9 +43,9 @@ func (j *Job) isVacant(rules *sdk.Rules) (bool, error) {
 	switch {
 	case err != nil:
 		return false, err
-	case slices.ContainsFunc(members, eligibilityFilter(rules, j.gate.self.Service, "", nil)):
+	case slices.ContainsFunc(members, eligibilityFilter(rules, j.gate.identity.Service, "", nil)):
 		return false, nil
-	case !slices.ContainsFunc(members, func(m Member) bool { return m.ID == j.self.ID }):
+	case !slices.ContainsFunc(members, func(m Member) bool { return m.ID == j.localMember.ID }):
 		return false, errIncompleteMembers
 	}
 	text, err := j.coordinator.Load(ctx, j.dataID)
@@ -56,9 +56,9 @@ func (j *Job) isVacant(rules *sdk.Rules) (bool, error) {
 	return a.coversBaseline(), err
 }
 
-var errIncompleteMembers = errors.New("the list of members lacks this process")
+var errIncompleteMembers = errors.New("this process is missing from the member list of the job")
 
-// isStandingIn reports whether the process runs the job for the other colour under these rules.
-func (g *Gate) isStandingIn(rules *sdk.Rules) bool {
-	return g.isVacant.Load() && rules.AllowsStandIn(g.self)
+// isCoveringOtherColor reports whether the process runs the job for the other colour under these rules.
+func (g *Gate) isCoveringOtherColor(rules *sdk.Rules) bool {
+	return g.isOtherColorAbsent.Load() && rules.AllowsStandIn(g.identity)
 }

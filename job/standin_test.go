@@ -8,39 +8,39 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestColourWithAShareTakesJobsOfDeadColour(t *testing.T) {
+func TestColourWithTrafficRunsJobsOfDeadColour(t *testing.T) {
 	withCluster(t, 4, func(t *testing.T, w *testService) {
 		w.publishStages(sdk.Consuming, sdk.Full)
 		from := time.Now()
 		time.Sleep(5 * time.Minute)
-		if n := len(w.starts(from, sdk.Blue)); n > 0 {
+		if n := len(w.startedRuns(from, sdk.Blue)); n > 0 {
 			t.Errorf("blue has started %d runs next to green", n)
 		}
-		w.kill(w.procs["g1"])
-		w.kill(w.procs["g2"])
+		w.kill(w.processes["g1"])
+		w.kill(w.processes["g2"])
 		time.Sleep(2 * time.Minute)
 		from = time.Now()
 		time.Sleep(5 * time.Minute)
-		w.expectRuns(minutely, 4, from, time.Now().Add(-5*time.Second))
+		w.expectRuns(everyMinute, 4, from, time.Now().Add(-5*time.Second))
 
-		w.start("g3", sdk.Green, minutely, 4)
+		w.start("g3", sdk.Green, everyMinute, 4)
 		time.Sleep(15 * time.Second)
 		back := time.Now()
 		time.Sleep(5 * time.Minute)
-		w.expectRuns(minutely, 4, from, time.Now().Add(-5*time.Second))
-		if n := len(w.starts(back, sdk.Blue)); n > 0 {
+		w.expectRuns(everyMinute, 4, from, time.Now().Add(-5*time.Second))
+		if n := len(w.startedRuns(back, sdk.Blue)); n > 0 {
 			t.Errorf("blue has started %d runs after the return of green", n)
 		}
 	})
 }
 
-func TestJobOfTheNewCodeOnlyWaitsForFull(t *testing.T) {
+func TestNewJobWaitsForStageFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestService(t)
 		w.publishStages(sdk.Consuming, sdk.Full)
-		w.start("b1", sdk.Blue, minutely, 1)
+		w.start("b1", sdk.Blue, everyMinute, 1)
 		time.Sleep(10 * time.Minute)
-		if v := w.end(); v.Starts > 0 {
+		if v := w.stopAndVerify(); v.Starts > 0 {
 			t.Errorf("%d runs, want none", v.Starts)
 		}
 	})

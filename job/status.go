@@ -32,13 +32,13 @@ type Status struct {
 
 // coordinatorError is the current error of the coordinator and its start time.
 type coordinatorError struct {
-	err   error
-	since time.Time
+	err         error
+	firstSeenAt time.Time
 }
 
-// recordResult stores the result of the last request to the coordinator, and logs when it starts to fail or
+// recordCoordinatorResult stores the result of the last request to the coordinator, and logs when it starts to fail or
 // recovers.
-func (j *Job) recordResult(err error) {
+func (j *Job) recordCoordinatorResult(err error) {
 	if errors.Is(err, context.Canceled) && j.ctx.Err() != nil {
 		return
 	}
@@ -55,15 +55,15 @@ func (j *Job) recordResult(err error) {
 	j.mu.Unlock()
 	switch {
 	case err != nil && was.err == nil:
-		j.log.Warn("bluegreen: the shards of a job could not be assigned; trying again", "error", err)
+		j.log.Warn("bluegreen: cannot assign the shards of a job; retrying", "error", err)
 	case err == nil && was.err != nil:
-		j.log.Info("bluegreen: the shards of a job are assigned again", "after", time.Since(was.since).Round(time.Millisecond))
+		j.log.Info("bluegreen: shard assignment of a job has recovered", "after", time.Since(was.firstSeenAt).Round(time.Millisecond))
 	}
 }
 
-// replaceError stores why the process still starts no runs after the coordinator has answered
+// updateCoordinatorError stores why the process still starts no runs after the coordinator has answered
 // again. It does nothing if the coordinator was reachable: then this state lasts only a moment.
-func (j *Job) replaceError(err error) {
+func (j *Job) updateCoordinatorError(err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.coordinatorErr.err != nil {
@@ -82,10 +82,10 @@ func (j *Job) addPendingClaims(n int64) {
 	}
 }
 
-func (j *Job) setStop(it *shardState, stop context.CancelCauseFunc) {
+func (j *Job) setCancelFunc(it *shardState, stop context.CancelCauseFunc) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	it.stop = stop
+	it.cancelRun = stop
 }
 
 // countRun adds a finished run to the counters. cause is the reason why its context ended, or nil.
@@ -108,7 +108,7 @@ func (j *Job) countRun(r *shardRun, err, cause error) {
 // Status returns the current state and the counters of the job.
 func (j *Job) Status() Status {
 	s := Status{Job: j.name}
-	if j.self.Lane == "" {
+	if j.localMember.Lane == "" {
 		s.Next = j.schedule.Next(j.cfg.now())
 	}
 	s.State, s.Reason = j.state()
@@ -117,7 +117,7 @@ func (j *Job) Status() Status {
 	j.mu.Unlock()
 	j.gate.mu.Lock()
 	defer j.gate.mu.Unlock()
-	s.Running, s.Refused = j.gate.running, j.gate.refused
+	s.Running, s.Refused = j.gate.activeRuns, j.gate.refusedStarts
 	return s
 }
 
@@ -125,7 +125,7 @@ func (j *Job) Status() Status {
 func (j *Job) state() (State, string) {
 	closed := j.gate.Open()
 	j.gate.mu.Lock()
-	running := j.gate.running
+	running := j.gate.activeRuns
 	j.gate.mu.Unlock()
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -136,20 +136,20 @@ func (j *Job) state() (State, string) {
 		return Starting, closed.Error()
 	case closed != nil && quiet:
 		return Drained, closed.Error()
-	case closed != nil && j.cfg.drainLimit > 0 && !j.closedAt.IsZero() && time.Since(j.closedAt) > j.cfg.drainLimit:
+	case closed != nil && j.cfg.drainLimit > 0 && !j.drainStartedAt.IsZero() && time.Since(j.drainStartedAt) > j.cfg.drainLimit:
 		return Overdue, closed.Error()
 	case closed != nil:
 		return Draining, closed.Error()
-	case j.coordinatorErr.err != nil && time.Since(j.coordinatorErr.since) >= fenceTimeout:
+	case j.coordinatorErr.err != nil && time.Since(j.coordinatorErr.firstSeenAt) >= leaseTimeout:
 		return Fenced, j.coordinatorErr.err.Error()
 	case a != nil && a.Hold != nil:
 		return Held, strings.TrimSpace("by " + a.Hold.By + " " + a.Hold.Reason)
-	case a != nil && !a.acceptsDefinition(j.definition.String(), j.self.Lane):
-		return Held, fmt.Sprintf("the definition %v applies; this process has %v", a.Definition, j.definition)
-	case j.self.Lane != "" && quiet:
-		return Waiting, fmt.Sprintf("the process is in lane %s, and the schedule belongs to the baseline: it runs the job only on request in the lane", j.self.Lane)
-	case j.self.Lane == "" && a == nil:
-		return Starting, "the processes have not agreed on the shards yet"
+	case a != nil && !a.acceptsDefinition(j.definition.String(), j.localMember.Lane):
+		return Held, fmt.Sprintf("the active job definition (%v) differs from the definition in this process (%v)", a.Definition, j.definition)
+	case j.localMember.Lane != "" && quiet:
+		return Waiting, fmt.Sprintf("the process is in lane %s and runs the job only on request; scheduled runs take place in the baseline", j.localMember.Lane)
+	case j.localMember.Lane == "" && a == nil:
+		return Starting, "the processes have not agreed on a shard assignment yet"
 	}
 	return Active, ""
 }
@@ -157,11 +157,11 @@ func (j *Job) state() (State, string) {
 // unfinishedError returns an error with the number of runs and claims that are left after a shutdown.
 func (j *Job) unfinishedError() error {
 	j.gate.mu.Lock()
-	running := j.gate.running
+	running := j.gate.activeRuns
 	j.gate.mu.Unlock()
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return fmt.Errorf("%d shards still run, %d claims are not ended", running, j.pendingClaims)
+	return fmt.Errorf("%d shards are still running, and %d claims have not been released", running, j.pendingClaims)
 }
 
 // jobPart reports a job to the client.

@@ -16,14 +16,14 @@ type Calls struct {
 	client    *sdk.Client
 	group     string
 	baseGroup string // the group without its colour
-	judge     Judge
+	isOwner   Judge
 
-	owned, skipped, failed, inFlight, awaitingEpoch atomic.Int64
+	ownedMessages, skippedMessages, failedMessages, inFlight, messagesAwaitingEpoch atomic.Int64
 }
 
 // NewCalls returns the calls of a member of the group. judge is the argument of [Driver.Join].
 func NewCalls(client *sdk.Client, group string, judge Judge) *Calls {
-	c := &Calls{client: client, group: group, baseGroup: group, judge: judge}
+	c := &Calls{client: client, group: group, baseGroup: group, isOwner: judge}
 	for _, color := range sdk.Colors {
 		c.baseGroup = strings.TrimSuffix(c.baseGroup, GroupOf("", color))
 	}
@@ -32,11 +32,11 @@ func NewCalls(client *sdk.Client, group string, judge Judge) *Calls {
 
 // Owns reports whether the group owns a message, as [Judge] does, and counts the result.
 func (c *Calls) Owns(ctx context.Context, topic string, s Stamp) (bool, error) {
-	c.awaitingEpoch.Add(1)
-	own, err := c.judge(ctx, topic, s)
-	c.awaitingEpoch.Add(-1)
+	c.messagesAwaitingEpoch.Add(1)
+	own, err := c.isOwner(ctx, topic, s)
+	c.messagesAwaitingEpoch.Add(-1)
 	if err == nil && !own {
-		c.skipped.Add(1)
+		c.skippedMessages.Add(1)
 	}
 	return own, err
 }
@@ -59,14 +59,14 @@ func (c *Calls) Handle(ctx context.Context, trail *tracing.Trail, d Delivery, ha
 	}
 	n := int64(d.Messages)
 	c.inFlight.Add(n)
-	c.owned.Add(n)
+	c.ownedMessages.Add(n)
 	defer func() {
 		if v := recover(); v != nil {
-			c.client.Logger().ErrorContext(ctx, "bluegreen: a handler of messages panicked", "group", c.group, "topic", d.Topic,
+			c.client.Logger().ErrorContext(ctx, "bluegreen: a message handler panicked", "group", c.group, "topic", d.Topic,
 				"message", d.ID, "panic", v, "stack", string(debug.Stack()))
 		}
 		if !succeeded {
-			c.failed.Add(n)
+			c.failedMessages.Add(n)
 			trail.Fail()
 		}
 		c.inFlight.Add(-n)
@@ -77,7 +77,7 @@ func (c *Calls) Handle(ctx context.Context, trail *tracing.Trail, d Delivery, ha
 // Stats returns the counts for [Member.Stats].
 func (c *Calls) Stats() MemberStats {
 	return MemberStats{
-		Owned: c.owned.Load(), Skipped: c.skipped.Load(), Failed: c.failed.Load(),
-		InFlight: c.inFlight.Load(), Held: c.awaitingEpoch.Load(),
+		Owned: c.ownedMessages.Load(), Skipped: c.skippedMessages.Load(), Failed: c.failedMessages.Load(),
+		InFlight: c.inFlight.Load(), Held: c.messagesAwaitingEpoch.Load(),
 	}
 }

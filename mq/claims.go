@@ -14,7 +14,7 @@ type Claim struct {
 // later history contains these claims too, and may add more.
 func (h *History) Claims(sub Subscription) []Claim {
 	var all []Claim
-	for _, s := range h.ranges[routeKey{Subscription: sub}] {
+	for _, s := range h.epochRanges[subscriptionLaneKey{Subscription: sub}] {
 		i := slices.IndexFunc(all, func(c Claim) bool { return c.Channel == s.channel })
 		if i < 0 {
 			i, all = len(all), append(all, Claim{Channel: s.channel})

@@ -5,10 +5,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// stackDecisions is the number of decisions that fit into the buffers on the stack. It is small
+// decisionBufferSize is the number of decisions that fit into the buffers on the stack. It is small
 // because the client handles each message in its own goroutine: growing the stack for a larger
 // buffer would cost more than the rest of this code.
-const stackDecisions = 4
+const decisionBufferSize = 4
 
 // Serving appends to into the decisions that apply while the process self handles a message, and
 // returns the result. carried are the decisions of the message. A message may wait for hours before
@@ -24,7 +24,7 @@ const stackDecisions = 4
 // owner of the message never changes, see [Owner]. Serving is a pure function. It does not allocate
 // if into has enough capacity.
 func Serving(rules *sdk.Rules, self sdk.Caller, carried, into []sdk.Decision) []sdk.Decision {
-	mine := activeChannelOf(rules, self)
+	mine := processActiveChannel(rules, self)
 	for _, d := range carried {
 		d.Reason, d.From = sdk.Carried, d.Color
 		ch := rules.Channel(d.Channel)
@@ -34,7 +34,7 @@ func Serving(rules *sdk.Rules, self sdk.Caller, carried, into []sdk.Decision) []
 		case ch == nil || d.Revision > ch.Revision:
 			into = append(into, d)
 		case !ch.IsActive():
-		case isOut(ch, d.Color) && !isOut(ch, d.Color.Other()):
+		case isAtStageOut(ch, d.Color) && !isAtStageOut(ch, d.Color.Other()):
 			into = append(into, withCorrectedColor(d, d.Color.Other(), ch.Revision))
 		default:
 			into = append(into, d)
@@ -48,7 +48,7 @@ func Serving(rules *sdk.Rules, self sdk.Caller, carried, into []sdk.Decision) []
 // the seed of the message for each active channel that the message does not name ([sdk.Late]). Each
 // channel occurs once.
 func Decisions(rules *sdk.Rules, self sdk.Caller, req sdk.Request, into []sdk.Decision) []sdk.Decision {
-	var buf [stackDecisions]sdk.Decision
+	var buf [decisionBufferSize]sdk.Decision
 	serving := Serving(rules, self, req.Carried, buf[:0])
 	start := len(into)
 	into = rules.Arrive(self, sdk.Request{Carried: serving, Seed: req.Seed, Attributes: req.Attributes}, into)
@@ -63,13 +63,13 @@ func ServingText(rules *sdk.Rules, self sdk.Caller, text string) string {
 	if text == "" {
 		return text
 	}
-	var carriedBuf, servingBuf [stackDecisions]sdk.Decision
+	var carriedBuf, servingBuf [decisionBufferSize]sdk.Decision
 	seed, hasSeed, carried, err := tracing.Parse(text, carriedBuf[:0])
 	if err != nil {
 		return text
 	}
 	serving := Serving(rules, self, carried, servingBuf[:0])
-	if len(serving) == len(carried) && !anyCorrected(serving) {
+	if len(serving) == len(carried) && !hasCorrectedDecision(serving) {
 		return text
 	}
 	return encodeDecisions(tracing.LaneOf(text), seed, hasSeed, serving)
@@ -88,15 +88,15 @@ func encodeDecisions(lane string, seed sdk.Seed, hasSeed bool, ds []sdk.Decision
 	return string(tracing.Append(buf[:0], "", 0, ds)[len(seedOfNone):])
 }
 
-// activeChannelOf returns the active channel to which self belongs as a coloured process, or nil.
-func activeChannelOf(rules *sdk.Rules, self sdk.Caller) *sdk.Channel {
+// processActiveChannel returns the active channel to which self belongs as a coloured process, or nil.
+func processActiveChannel(rules *sdk.Rules, self sdk.Caller) *sdk.Channel {
 	if self.Color == sdk.Neutral {
 		return nil
 	}
 	return rules.ActiveChannel(self.Service)
 }
 
-func isOut(ch *sdk.Channel, c sdk.Color) bool { return ch.StageOf(c) < sdk.Registered }
+func isAtStageOut(ch *sdk.Channel, c sdk.Color) bool { return ch.StageOf(c) < sdk.Registered }
 
 // withCorrectedColor returns d with the colour c. If the colour changes, the reason and the revision change
 // too.
@@ -107,7 +107,7 @@ func withCorrectedColor(d sdk.Decision, c sdk.Color, revision int64) sdk.Decisio
 	return d
 }
 
-func anyCorrected(ds []sdk.Decision) bool {
+func hasCorrectedDecision(ds []sdk.Decision) bool {
 	for i := range ds {
 		if ds[i].Reason == sdk.Corrected {
 			return true

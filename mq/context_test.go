@@ -32,7 +32,7 @@ func idleChannel(name string, services ...string) *sdk.Channel {
 	return ch
 }
 
-func rulesOf(channels ...*sdk.Channel) *sdk.Rules {
+func newRules(channels ...*sdk.Channel) *sdk.Rules {
 	return sdk.NewRules(sdk.FromSource, sdk.Index{}, channels)
 }
 
@@ -72,7 +72,7 @@ func TestServing(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			carried := []sdk.Decision{c.carried}
-			if got := Serving(rulesOf(c.channel), c.self, carried, nil); !slices.Equal(got, c.want) {
+			if got := Serving(newRules(c.channel), c.self, carried, nil); !slices.Equal(got, c.want) {
 				t.Errorf("got %+v, want %+v", got, c.want)
 			}
 			if carried[0] != c.carried {
@@ -83,7 +83,7 @@ func TestServing(t *testing.T) {
 }
 
 func TestServingText(t *testing.T) {
-	rules := rulesOf(activeChannel("a", sdk.Out, sdk.Full, "stock"), idleChannel("b", "mail"), activeChannel("c", sdk.Full, sdk.Full, "pay"))
+	rules := newRules(activeChannel("a", sdk.Out, sdk.Full, "stock"), idleChannel("b", "mail"), activeChannel("c", sdk.Full, sdk.Full, "pay"))
 	for _, c := range []struct{ text, want string }{
 		{"", ""},
 		{"#7", "#7"},
@@ -123,10 +123,10 @@ func genRules(t *rapid.T) *sdk.Rules {
 		}
 		channels = append(channels, ch)
 	}
-	return rulesOf(channels...)
+	return newRules(channels...)
 }
 
-func genCarried(t *rapid.T) (ds []sdk.Decision) {
+func genCarriedDecisions(t *rapid.T) (ds []sdk.Decision) {
 	for _, name := range []string{"a", "b", "c", "d"} {
 		if rapid.Bool().Draw(t, "carried") {
 			ds = append(ds, newDecision(name, rapid.SampledFrom(sdk.Colors[:]).Draw(t, "color"), rapid.Int64Range(15, 19).Draw(t, "revision")))
@@ -135,7 +135,7 @@ func genCarried(t *rapid.T) (ds []sdk.Decision) {
 	return ds
 }
 
-func genSelf(t *rapid.T) sdk.Caller {
+func genCaller(t *rapid.T) sdk.Caller {
 	return sdk.Caller{
 		Service: rapid.SampledFrom([]string{"stock", "mail", "web"}).Draw(t, "service"),
 		Color:   rapid.SampledFrom([]sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}).Draw(t, "own color"),
@@ -145,8 +145,8 @@ func genSelf(t *rapid.T) sdk.Caller {
 // These properties of the decisions in a handler hold for every message.
 func TestDecisionsProperties(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
-		rules, self := genRules(t), genSelf(t)
-		req := sdk.Request{Carried: genCarried(t), Seed: sdk.Seed(rapid.Uint32().Draw(t, "seed"))}
+		rules, self := genRules(t), genCaller(t)
+		req := sdk.Request{Carried: genCarriedDecisions(t), Seed: sdk.Seed(rapid.Uint32().Draw(t, "seed"))}
 		before := slices.Clone(req.Carried)
 		got := Decisions(rules, self, req, nil)
 		if !slices.Equal(req.Carried, before) || !slices.Equal(Decisions(rules, self, req, nil), got) {
@@ -159,7 +159,7 @@ func TestDecisionsProperties(t *testing.T) {
 			}
 			seen[d.Channel] = true
 			was, carried := sdk.Find(req.Carried, d.Channel)
-			checkDecided(t, rules, self, d, was, carried)
+			checkDecision(t, rules, self, d, was, carried)
 		}
 		for _, ch := range rules.Channels() {
 			if ch.IsActive() && !seen[ch.Name] {
@@ -176,7 +176,7 @@ func TestDecisionsProperties(t *testing.T) {
 	})
 }
 
-func checkDecided(t *rapid.T, rules *sdk.Rules, self sdk.Caller, d, was sdk.Decision, carried bool) {
+func checkDecision(t *rapid.T, rules *sdk.Rules, self sdk.Caller, d, was sdk.Decision, carried bool) {
 	t.Helper()
 	ch := rules.Channel(d.Channel)
 	newer := carried && (ch == nil || was.Revision > ch.Revision)
@@ -238,7 +238,7 @@ func TestTracerAgreesWithDecisions(t *testing.T) {
 }
 
 func TestServingAllocatesNothing(t *testing.T) {
-	rules, self := rulesOf(activeChannel("a", sdk.Out, sdk.Full, "stock"), activeChannel("c", sdk.Full, sdk.Full, "pay")), sdk.Caller{Service: "mail"}
+	rules, self := newRules(activeChannel("a", sdk.Out, sdk.Full, "stock"), activeChannel("c", sdk.Full, sdk.Full, "pay")), sdk.Caller{Service: "mail"}
 	carried, into := []sdk.Decision{newDecision("a", sdk.Blue, 16), newDecision("c", sdk.Blue, 16)}, make([]sdk.Decision, 0, 2)
 	if n := testing.AllocsPerRun(1000, func() { into = Serving(rules, self, carried, into[:0]) }); n != 0 {
 		t.Errorf("Serving: %g allocations, want 0", n)

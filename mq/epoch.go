@@ -10,7 +10,7 @@ import (
 
 // NewMark returns a random mark for an epoch.
 func NewMark() string {
-	var b [markSize / 2]byte
+	var b [epochMarkLength / 2]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return hex.EncodeToString(b[:])
 }
@@ -29,7 +29,7 @@ func (h *History) Open(mark string, entries ...Entry) (*History, error) {
 	}
 	for _, e := range entries {
 		if h.IsOpen(e.Subscription) {
-			return nil, fmt.Errorf("%w: %s is open already", ErrHistory, e.Subscription)
+			return nil, fmt.Errorf("%w: subscription %s is already migrated to coloured groups", ErrHistory, e.Subscription)
 		}
 		e.From, e.To = next.Epoch, 0
 		next.Entries = append(next.Entries, e)
@@ -48,9 +48,9 @@ func (h *History) Close(mark string, subs ...Subscription) (*History, error) {
 		return nil, err
 	}
 	for _, sub := range subs {
-		e := next.openEntry(sub)
+		e := next.currentEntry(sub)
 		if e == nil {
-			return nil, fmt.Errorf("%w: %s is not open", ErrHistory, sub)
+			return nil, fmt.Errorf("%w: subscription %s is not migrated to coloured groups", ErrHistory, sub)
 		}
 		e.To = next.Epoch
 		next.Prepared = append(next.Prepared, sub)
@@ -68,9 +68,9 @@ func (h *History) Rekey(mark, channel string, subs ...Subscription) (*History, e
 		return nil, err
 	}
 	for _, sub := range subs {
-		e := next.openEntry(sub)
+		e := next.currentEntry(sub)
 		if e == nil {
-			return nil, fmt.Errorf("%w: %s is not open", ErrHistory, sub)
+			return nil, fmt.Errorf("%w: subscription %s is not migrated to coloured groups", ErrHistory, sub)
 		}
 		e.To = next.Epoch
 		next.Entries = append(next.Entries, Entry{Service: e.Service, Subscription: sub, Channel: channel, From: next.Epoch})
@@ -78,8 +78,8 @@ func (h *History) Rekey(mark, channel string, subs ...Subscription) (*History, e
 	return next.validateChange(h, len(subs))
 }
 
-// openEntry returns the subscription's entry that has no end, or nil.
-func (h *History) openEntry(sub Subscription) *Entry {
+// currentEntry returns the subscription's entry that has no end, or nil.
+func (h *History) currentEntry(sub Subscription) *Entry {
 	i := slices.IndexFunc(h.Entries, func(e Entry) bool { return e.Subscription == sub && e.Lane == "" && e.To == 0 })
 	if i < 0 {
 		return nil
@@ -108,7 +108,7 @@ func (h *History) Retire(subs ...Subscription) (*History, error) {
 	next := h.nextRevision()
 	for _, sub := range subs {
 		if !slices.Contains(next.Prepared, sub) {
-			return nil, fmt.Errorf("%w: %s is not prepared", ErrHistory, sub)
+			return nil, fmt.Errorf("%w: subscription %s is not prepared for migration", ErrHistory, sub)
 		}
 		next.Prepared = slices.DeleteFunc(next.Prepared, func(s Subscription) bool { return s == sub })
 		for i := range next.Entries {
@@ -129,7 +129,7 @@ func (h *History) nextRevision() *History {
 
 // nextEpoch returns a copy with the next revision and one more epoch.
 func (h *History) nextEpoch(mark string) (*History, error) {
-	if !isMark(mark) {
+	if !isValidEpochMark(mark) {
 		return nil, fmt.Errorf("%w: invalid epoch mark %q; create one with NewMark", ErrHistory, mark)
 	}
 	next := h.nextRevision()
@@ -141,7 +141,7 @@ func (h *History) nextEpoch(mark string) (*History, error) {
 // validateChange validates h, which results from n changes to prev, and returns it.
 func (h *History) validateChange(prev *History, n int) (*History, error) {
 	if n == 0 {
-		return nil, fmt.Errorf("%w: no subscription", ErrHistory)
+		return nil, fmt.Errorf("%w: the change affects no subscription", ErrHistory)
 	}
 	if err := errors.Join(h.buildIndex(), h.Follows(prev)); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrHistory, err)

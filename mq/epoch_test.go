@@ -61,7 +61,7 @@ func TestOpenAndClose(t *testing.T) {
 }
 
 func TestOpenAndCloseRejectInvalidChanges(t *testing.T) {
-	open, closed := openedHistories(t)
+	open, closed := openAndClosedHistories(t)
 	entry := Entry{Service: "stock", Subscription: sub, Channel: "a"}
 	nameless, other := entry, entry
 	nameless.Service = ""

@@ -30,20 +30,20 @@ const (
 // Follower keeps the newest migration [History] in a process. Its methods may be called
 // concurrently.
 type Follower struct {
-	loop          *follow.Follower
-	log           *slog.Logger
-	client        *sdk.Client
-	history       atomic.Pointer[History]
-	awaitingEpoch atomic.Int64
-	lagFilter     follow.Lag // used only by loop
-	document      string     // document of history; used only by loop
-	hasResumed    bool       // used only by loop
+	loop                  *follow.Follower
+	log                   *slog.Logger
+	client                *sdk.Client
+	history               atomic.Pointer[History]
+	messagesAwaitingEpoch atomic.Int64
+	lagFilter             follow.Lag // used only by loop
+	document              string     // document of history; used only by loop
+	hasRestoredHistory    bool       // used only by loop
 
 	mu                sync.Mutex
 	lastRead          time.Time     // start time of the newest successful read; zero before the first one
 	readErr           error         // error of the newest read, nil if it succeeded
 	changed           chan struct{} // closed when the history changes and after each read
-	problem           error         // why the newest document was rejected
+	rejectionErr      error         // why the newest document was rejected
 	unpublishedEpochs map[string]bool
 	subscribers       map[int]func()
 	nextSubscriberID  int
@@ -59,7 +59,7 @@ func Follow(client *sdk.Client) *Follower {
 	f.history.Store(&History{APIVersion: sdk.APIVersion})
 	f.loop = follow.New(follow.Config{
 		Source: client.Source(), Logger: f.log, RetryFirst: historyRetryDelay, RetryMax: follow.PollInterval,
-		Apply: f.applyPushes, Read: f.read,
+		Apply: f.applyPushedDocuments, Read: f.loadDocument,
 	})
 	client.AddPart("mq history", followerPart{f})
 	client.OnShutdown(sdk.StopClients, "mq history", follow.Go(f.loop.Run))
@@ -71,14 +71,14 @@ func Follow(client *sdk.Client) *Follower {
 func (f *Follower) History() *History { return f.history.Load() }
 
 // Held returns the number of messages that currently wait for a newer history.
-func (f *Follower) Held() int64 { return f.awaitingEpoch.Load() }
+func (f *Follower) Held() int64 { return f.messagesAwaitingEpoch.Load() }
 
 // Problem returns why the current document was rejected, or nil. A document is rejected if it
 // cannot be parsed or if it changes a published epoch.
 func (f *Follower) Problem() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.problem
+	return f.rejectionErr
 }
 
 // Loaded blocks until a valid document was read. If ctx ends first, it returns an error with the
@@ -86,7 +86,7 @@ func (f *Follower) Problem() error {
 func (f *Follower) Loaded(ctx context.Context) error {
 	for {
 		f.mu.Lock()
-		ok, changed, err := f.isCurrent(), f.changed, errors.Join(f.problem, f.readErr)
+		ok, changed, err := f.isCurrent(), f.changed, errors.Join(f.rejectionErr, f.readErr)
 		f.mu.Unlock()
 		if ok {
 			return nil
@@ -100,7 +100,7 @@ func (f *Follower) Loaded(ctx context.Context) error {
 }
 
 // isCurrent reports whether the process knows the current history. The caller holds f.mu.
-func (f *Follower) isCurrent() bool { return !f.lastRead.IsZero() && f.problem == nil }
+func (f *Follower) isCurrent() bool { return !f.lastRead.IsZero() && f.rejectionErr == nil }
 
 // blockers returns the entry for the process's report if the process does not know the current
 // history.
@@ -108,7 +108,7 @@ func (f *Follower) blockers() (blind []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.isCurrent() {
-		blind = append(blind, wiretext.MigrationsUnread)
+		blind = append(blind, wiretext.MigrationHistoryNotLoaded)
 	}
 	return blind
 }
@@ -128,15 +128,15 @@ func (f *Follower) subscribe(changed func()) (stop func()) {
 	}
 }
 
-func (f *Follower) applyPushes(pushed map[string][]string) (poll bool) {
+func (f *Follower) applyPushedDocuments(pushed map[string][]string) (poll bool) {
 	for _, doc := range pushed[DataID] {
-		f.apply(doc, false)
+		f.applyDocument(doc, false)
 	}
 	return false
 }
 
-// read loads the document on a poll.
-func (f *Follower) read(ctx context.Context, poll bool) error {
+// loadDocument loads the document on a poll.
+func (f *Follower) loadDocument(ctx context.Context, poll bool) error {
 	if !poll {
 		return nil
 	}
@@ -144,7 +144,7 @@ func (f *Follower) read(ctx context.Context, poll bool) error {
 	began := time.Now()
 	doc, err := f.loop.Load(ctx, DataID)
 	if err == nil {
-		f.apply(doc, true)
+		f.applyDocument(doc, true)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -156,36 +156,36 @@ func (f *Follower) read(ctx context.Context, poll bool) error {
 	return err
 }
 
-// apply adopts a document if it continues the current history. An older document may arrive late:
-// by a push, or for up to lag also by a read from a server that lags behind.
-func (f *Follower) apply(doc string, read bool) {
-	if !f.hasResumed {
-		f.restoreSaved(doc)
+// applyDocument adopts a document if it continues the current history. An older document may arrive late:
+// by a push, or for up to maxServerLag also by a read from a server that lags behind.
+func (f *Follower) applyDocument(doc string, read bool) {
+	if !f.hasRestoredHistory {
+		f.restoreSavedHistory(doc)
 	}
 	defer f.saveHistory(doc)
 	before := f.history.Load()
 	h, err := ParseHistory(doc)
 	older := err == nil && h.isOlderThan(before) && before.Follows(h) == nil
-	if f.lagFilter.Tolerates(DataID, older, read) {
+	if f.lagFilter.IsWithinGracePeriod(DataID, older, read) {
 		return
 	}
 	if err == nil {
 		err = h.Follows(before)
 	}
 	if err == nil && h.isOlderThan(before) {
-		err = fmt.Errorf("%w: revision %d after %d", ErrRewritten, h.Revision, before.Revision)
+		err = fmt.Errorf("%w: revision %d is older than the known revision %d", ErrRewritten, h.Revision, before.Revision)
 	}
 	f.mu.Lock()
-	logged := f.problem != nil && err != nil && f.problem.Error() == err.Error()
-	f.problem = err
+	logged := f.rejectionErr != nil && err != nil && f.rejectionErr.Error() == err.Error()
+	f.rejectionErr = err
 	f.mu.Unlock()
 	switch {
 	case err != nil && !logged:
-		f.log.Error("bluegreen: the migration history is not followed", "document", DataID, "epoch", before.Epoch, "error", err)
+		f.log.Error("bluegreen: rejected a new migration history; keeping the previous version", "document", DataID, "epoch", before.Epoch, "error", err)
 	case err == nil && (before.isOlderThan(h) || !h.equal(before)):
 		f.history.Store(h)
 		if !h.equal(before) {
-			f.log.Info("bluegreen: migration history", "epoch", h.Epoch, "prepared", len(h.Prepared))
+			f.log.Info("bluegreen: applied a new migration history", "epoch", h.Epoch, "prepared", len(h.Prepared))
 		}
 		f.notifySubscribers()
 	}
@@ -220,8 +220,8 @@ func (f *Follower) Owner(ctx context.Context, sub Subscription, s Stamp) (Owners
 }
 
 func (f *Follower) awaitEpoch(ctx context.Context, sub Subscription, s Stamp) (Ownership, error) {
-	f.awaitingEpoch.Add(1)
-	defer f.awaitingEpoch.Add(-1)
+	f.messagesAwaitingEpoch.Add(1)
+	defer f.messagesAwaitingEpoch.Add(-1)
 	// A read that starts later returns every epoch that was published before the message was sent.
 	conclusive := time.Now().Add(maxServerLag)
 	key := s.Property()
@@ -231,10 +231,10 @@ func (f *Follower) awaitEpoch(ctx context.Context, sub Subscription, s Stamp) (O
 	for {
 		f.mu.Lock()
 		o := Owner(f.history.Load(), sub, s)
-		late := !f.lastRead.Before(conclusive) && f.problem == nil
+		late := !f.lastRead.Before(conclusive) && f.rejectionErr == nil
 		if o.Ahead && late && len(f.unpublishedEpochs) < maxUnpublishedEpochs && !f.unpublishedEpochs[key] {
 			f.unpublishedEpochs[key] = true
-			f.log.Warn("bluegreen: messages of an epoch that was never published belong to the base group", "epoch", key, "subscription", sub.String())
+			f.log.Warn("bluegreen: a message carries an epoch that was never published; the base group handles such messages", "epoch", key, "subscription", sub.String())
 		}
 		forged, changed := f.unpublishedEpochs[key] || late, f.changed
 		f.mu.Unlock()
@@ -249,7 +249,7 @@ func (f *Follower) awaitEpoch(ctx context.Context, sub Subscription, s Stamp) (O
 		case <-retry.C:
 			f.loop.Poll()
 		case <-ctx.Done():
-			return Ownership{}, fmt.Errorf("bluegreen: a message waits for the unknown epoch %s: %w", key, errors.Join(context.Cause(ctx), f.Problem()))
+			return Ownership{}, fmt.Errorf("bluegreen: stopped waiting for the migration history to contain epoch %s of a message: %w", key, errors.Join(context.Cause(ctx), f.Problem()))
 		}
 	}
 }

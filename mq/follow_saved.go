@@ -6,12 +6,12 @@ func (f *Follower) savedDocuments() *kept.Documents {
 	return f.client.Shared(kept.SharedKey{}, nil).(*kept.Documents)
 }
 
-// restoreSaved adopts the history from before the start of the process, if the first document that it
+// restoreSavedHistory adopts the history from before the start of the process, if the first document that it
 // reads is missing or an earlier state of that history. Otherwise the base group would handle the
 // messages of the coloured groups a second time.
-func (f *Follower) restoreSaved(doc string) {
-	f.hasResumed = true
-	text := f.savedDocuments().Saved()[DataID]
+func (f *Follower) restoreSavedHistory(doc string) {
+	f.hasRestoredHistory = true
+	text := f.savedDocuments().SavedTexts()[DataID]
 	saved, savedErr := ParseHistory(text)
 	h, err := ParseHistory(doc)
 	if savedErr == nil && err == nil && h.isOlderThan(saved) && saved.Follows(h) == nil {

@@ -11,11 +11,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestHistorySurvivesItsLossAndARestart(t *testing.T) {
+func TestDeletedHistoryIsRestoredAfterRestart(t *testing.T) {
 	file := sdk.WithLastGoodFile(filepath.Join(t.TempDir(), "rules.yaml"))
 	synctest.Test(t, func(t *testing.T) {
-		w, id := newSubscribers(t, idleChannel("a", "stock")), sdk.Identity{Service: "stock", Color: sdk.Green}
-		open, _ := openedHistories(t)
+		w, id := newSubscriberCluster(t, idleChannel("a", "stock")), sdk.Identity{Service: "stock", Color: sdk.Green}
+		open, _ := openAndClosedHistories(t)
 		w.publish(open)
 		text, _ := w.source.Load(t.Context(), DataID)
 		before := sdktest.NewClient(t, id, w.source, file)

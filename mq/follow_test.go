@@ -26,7 +26,7 @@ func (l *lockedLog) Write(p []byte) (int, error) {
 	return l.text.Write(p)
 }
 
-func (l *lockedLog) has(s string) bool {
+func (l *lockedLog) contains(s string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return strings.Contains(l.text.String(), s)
@@ -39,7 +39,7 @@ type subscriberCluster struct {
 	log    *lockedLog
 }
 
-func newSubscribers(t *testing.T, channels ...*sdk.Channel) *subscriberCluster {
+func newSubscriberCluster(t *testing.T, channels ...*sdk.Channel) *subscriberCluster {
 	t.Helper()
 	source, err := sdk.NewMemorySource(channels...)
 	if err != nil {
@@ -51,10 +51,10 @@ func newSubscribers(t *testing.T, channels ...*sdk.Channel) *subscriberCluster {
 // client starts a process of the service stock. The test shuts it down at the end.
 func (w *subscriberCluster) client(c sdk.Color) *sdk.Client {
 	w.t.Helper()
-	return w.process(sdk.Identity{Service: "stock", Color: c})
+	return w.startProcess(sdk.Identity{Service: "stock", Color: c})
 }
 
-func (w *subscriberCluster) process(id sdk.Identity) *sdk.Client {
+func (w *subscriberCluster) startProcess(id sdk.Identity) *sdk.Client {
 	w.t.Helper()
 	client, err := sdk.NewClient(id, w.source,
 		sdk.WithLogger(slog.New(slog.NewTextHandler(w.log, nil))), sdk.WithLastGoodFile(""))
@@ -64,7 +64,7 @@ func (w *subscriberCluster) process(id sdk.Identity) *sdk.Client {
 	return client
 }
 
-func (w *subscriberCluster) end(clients ...*sdk.Client) {
+func (w *subscriberCluster) shutDown(clients ...*sdk.Client) {
 	w.t.Helper()
 	for _, c := range clients {
 		if err := c.Shutdown(w.t.Context()); err != nil {
@@ -85,8 +85,8 @@ func (w *subscriberCluster) publish(h *History) {
 
 func TestFollowerAdoptsNewHistories(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		open, closed := openedHistories(t)
-		w := newSubscribers(t)
+		open, closed := openAndClosedHistories(t)
+		w := newSubscriberCluster(t)
 		client := w.client(sdk.Blue)
 		f := Follow(client)
 		if err := f.Loaded(t.Context()); err != nil || f.History().Epoch != 0 {
@@ -102,7 +102,7 @@ func TestFollowerAdoptsNewHistories(t *testing.T) {
 		}
 		time.Sleep(2 * maxServerLag)
 		synctest.Wait()
-		if f.History().Epoch != 2 || !errors.Is(f.Problem(), ErrRewritten) || !w.log.has("not followed") {
+		if f.History().Epoch != 2 || !errors.Is(f.Problem(), ErrRewritten) || !w.log.contains("rejected a new migration history") {
 			t.Errorf("epoch %d, problem %v; want 2 and a history that was set back", f.History().Epoch, f.Problem())
 		}
 		closed.Prepared = []Subscription{sub}
@@ -115,15 +115,15 @@ func TestFollowerAdoptsNewHistories(t *testing.T) {
 		if f.History().Epoch != 2 || !errors.Is(f.Problem(), ErrHistory) {
 			t.Errorf("epoch %d, problem %v; want the last good one kept", f.History().Epoch, f.Problem())
 		}
-		w.end(client)
+		w.shutDown(client)
 	})
 }
 
 // A message of a newer epoch waits until the process knows the epoch.
 func TestMessageWaitsForItsEpoch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		open, _ := openedHistories(t)
-		w := newSubscribers(t, activeChannel("a", sdk.Full, sdk.Full, "stock"))
+		open, _ := openAndClosedHistories(t)
+		w := newSubscriberCluster(t, activeChannel("a", sdk.Full, sdk.Full, "stock"))
 		client := w.client(sdk.Blue)
 		f := Follow(client)
 		stamp := open.Stamp("a:b:17")
@@ -153,15 +153,15 @@ func TestMessageWaitsForItsEpoch(t *testing.T) {
 		if a := <-answers; !errors.Is(a.err, context.Canceled) || !strings.Contains(a.err.Error(), "2.aaaaaaaa") {
 			t.Errorf("got %+v, want the end of ctx, and the epoch", a)
 		}
-		w.end(client)
+		w.shutDown(client)
 	})
 }
 
 // A read that started before the message could have been published does not count.
 func TestFollowerWaitsForAFreshRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		open, _ := openedHistories(t)
-		w := newSubscribers(t, activeChannel("a", sdk.Full, sdk.Full, "stock"))
+		open, _ := openAndClosedHistories(t)
+		w := newSubscriberCluster(t, activeChannel("a", sdk.Full, sdk.Full, "stock"))
 		client := w.client(sdk.Blue)
 		f := Follow(client)
 		if err := f.Loaded(t.Context()); err != nil {
@@ -183,7 +183,7 @@ func TestFollowerWaitsForAFreshRead(t *testing.T) {
 		if o := <-done; o.Color != sdk.Blue {
 			t.Errorf("got %+v, want blue", o)
 		}
-		w.end(client)
+		w.shutDown(client)
 	})
 }
 
@@ -191,7 +191,7 @@ func TestFollowerWaitsForAFreshRead(t *testing.T) {
 // that started long enough after the message arrived.
 func TestFollowerGivesUpOnForgedEpochs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newSubscribers(t)
+		w := newSubscriberCluster(t)
 		client := w.client(sdk.Blue)
 		f := Follow(client)
 		if err := f.Loaded(t.Context()); err != nil {
@@ -220,6 +220,6 @@ func TestFollowerGivesUpOnForgedEpochs(t *testing.T) {
 		if o, err := f.Owner(t.Context(), sub, forged); !o.Foreign || err != nil || time.Since(start) > 0 {
 			t.Errorf("the next one: %+v, %v after %v; want base at once", o, err, time.Since(start))
 		}
-		w.end(client)
+		w.shutDown(client)
 	})
 }

@@ -48,7 +48,7 @@ func (g Groups) String() string {
 // IsOpen reports whether new messages of the subscription belong to its coloured groups, by their
 // colour.
 func (h *History) IsOpen(sub Subscription) bool {
-	spans := h.ranges[routeKey{Subscription: sub}]
+	spans := h.epochRanges[subscriptionLaneKey{Subscription: sub}]
 	return len(spans) > 0 && spans[len(spans)-1].to == 0
 }
 
@@ -88,36 +88,36 @@ func GroupsToRun(rules *sdk.Rules, self sdk.Caller, h *History, sub Subscription
 	if !h.IsOpen(sub) && !h.IsPrepared(sub) {
 		existing = GroupsOf(sdk.Neutral)
 	}
-	ch := activeChannelOf(rules, self)
+	ch := processActiveChannel(rules, self)
 	if ch == nil {
 		return existing & GroupsOf(sdk.Neutral, self.Color)
 	}
 	stage, other := rules.StageOf(self.Service, self.Color), rules.StageOf(self.Service, self.Color.Other())
 	var g Groups
-	if stage == sdk.Full || stage >= sdk.Consuming && lacksGroup(ch, self.Color.Other(), sub.Group) {
+	if stage == sdk.Full || stage >= sdk.Consuming && colorLacksGroup(ch, self.Color.Other(), sub.Group) {
 		g |= GroupsOf(sdk.Neutral)
 	}
 	if stage >= sdk.Consuming {
 		g |= GroupsOf(self.Color)
-		if other < sdk.Consuming && !lacksGroup(ch, self.Color, GroupOf(sub.Group, self.Color.Other())) {
+		if other < sdk.Consuming && !colorLacksGroup(ch, self.Color, GroupOf(sub.Group, self.Color.Other())) {
 			g |= GroupsOf(self.Color.Other())
 		}
 	}
 	return g & existing
 }
 
-// lacksGroup reports whether a colour does not take over the group. ch may be nil.
-func lacksGroup(ch *sdk.Channel, color sdk.Color, group string) bool {
+// colorLacksGroup reports whether a colour does not take over the group. ch may be nil.
+func colorLacksGroup(ch *sdk.Channel, color sdk.Color, group string) bool {
 	return slices.Contains(ch.LackOf(color).Groups, group)
 }
 
-// runsBroadcast reports whether a [Broadcasting] consumer of the process self must run. Unlike a
+// shouldRunBroadcastConsumer reports whether a [Broadcasting] consumer of the process self must run. Unlike a
 // base group, it also runs in a lane and at stage consuming: the process serves requests there.
-func runsBroadcast(rules *sdk.Rules, self sdk.Caller) bool {
+func shouldRunBroadcastConsumer(rules *sdk.Rules, self sdk.Caller) bool {
 	if self.Lane != "" || self.Color == sdk.Neutral {
 		return true
 	}
-	return rules.Origin() != sdk.NotLoaded && (activeChannelOf(rules, self) == nil || rules.StageOf(self.Service, self.Color) >= sdk.Consuming)
+	return rules.Origin() != sdk.NotLoaded && (processActiveChannel(rules, self) == nil || rules.StageOf(self.Service, self.Color) >= sdk.Consuming)
 }
 
 // Running contains the groups of one subscription in which a process is a member, with queues

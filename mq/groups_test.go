@@ -8,14 +8,14 @@ import (
 )
 
 const (
-	base       = Groups(1 << sdk.Neutral)
+	baseGroup  = Groups(1 << sdk.Neutral)
 	blueGroup  = Groups(1 << sdk.Blue)
 	greenGroup = Groups(1 << sdk.Green)
 )
 
-// openedHistories returns a history in which the subscription is open, and the next one, in which it is
+// openAndClosedHistories returns a history in which the subscription is open, and the next one, in which it is
 // closed again.
-func openedHistories(t *testing.T) (open, closed *History) {
+func openAndClosedHistories(t *testing.T) (open, closed *History) {
 	t.Helper()
 	e := Entry{Service: "stock", Subscription: sub, Channel: "a", From: 1}
 	ended := e
@@ -30,16 +30,16 @@ func openedHistories(t *testing.T) (open, closed *History) {
 	return open, closed
 }
 
-func callerOf(c sdk.Color) sdk.Caller { return sdk.Caller{Service: "stock", Color: c} }
+func newCaller(c sdk.Color) sdk.Caller { return sdk.Caller{Service: "stock", Color: c} }
 
 func TestGroupsToRun(t *testing.T) {
-	open, closed := openedHistories(t)
+	open, closed := openAndClosedHistories(t)
 	never := &History{}
-	drained := rulesOf(activeChannel("a", sdk.Registered, sdk.Full, "stock"))
-	opening := rulesOf(activeChannel("a", sdk.Consuming, sdk.Full, "stock"))
-	mirror := rulesOf(activeChannel("a", sdk.Full, sdk.Out, "stock"))
-	quiet := rulesOf(idleChannel("a", "stock"))
-	elsewhere := rulesOf(activeChannel("b", sdk.Out, sdk.Full, "mail"))
+	drained := newRules(activeChannel("a", sdk.Registered, sdk.Full, "stock"))
+	opening := newRules(activeChannel("a", sdk.Consuming, sdk.Full, "stock"))
+	mirror := newRules(activeChannel("a", sdk.Full, sdk.Out, "stock"))
+	quiet := newRules(idleChannel("a", "stock"))
+	elsewhere := newRules(activeChannel("b", sdk.Out, sdk.Full, "mail"))
 	unread := sdk.NewRules(sdk.NotLoaded, sdk.Index{}, nil)
 	assumed := sdk.NewRules(sdk.Assumed, sdk.Index{}, nil)
 	for _, c := range []struct {
@@ -49,28 +49,28 @@ func TestGroupsToRun(t *testing.T) {
 		prepared    bool
 		blue, green Groups
 	}{
-		{"idle", quiet, open, false, base | blueGroup, base | greenGroup},
-		{"active elsewhere", elsewhere, open, false, base | blueGroup, base | greenGroup},
-		{"no rules", assumed, open, false, base | blueGroup, base | greenGroup},
+		{"idle", quiet, open, false, baseGroup | blueGroup, baseGroup | greenGroup},
+		{"active elsewhere", elsewhere, open, false, baseGroup | blueGroup, baseGroup | greenGroup},
+		{"no rules", assumed, open, false, baseGroup | blueGroup, baseGroup | greenGroup},
 		{"rules not read", unread, open, true, 0, 0},
 		{"blue drained", drained, open, false, 0, AllGroups},
-		{"blue opens", opening, open, false, blueGroup, base | greenGroup},
+		{"blue opens", opening, open, false, blueGroup, baseGroup | greenGroup},
 		{"green out", mirror, open, false, AllGroups, 0},
-		{"idle, one group", quiet, never, false, base, base},
-		{"idle, prepared", quiet, never, true, base | blueGroup, base | greenGroup},
-		{"blue drained, one group", drained, never, false, 0, base},
-		{"blue opens, one group", opening, never, false, 0, base},
+		{"idle, one group", quiet, never, false, baseGroup, baseGroup},
+		{"idle, prepared", quiet, never, true, baseGroup | blueGroup, baseGroup | greenGroup},
+		{"blue drained, one group", drained, never, false, 0, baseGroup},
+		{"blue opens, one group", opening, never, false, 0, baseGroup},
 		{"blue drained, prepared", drained, never, true, 0, AllGroups},
-		{"went back, not empty yet", quiet, closed, true, base | blueGroup, base | greenGroup},
-		{"went back, retired", quiet, closed, false, base, base},
+		{"went back, not empty yet", quiet, closed, true, baseGroup | blueGroup, baseGroup | greenGroup},
+		{"went back, retired", quiet, closed, false, baseGroup, baseGroup},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := *c.history
 			if c.prepared {
 				h.Prepared = []Subscription{sub}
 			}
-			for color, want := range map[sdk.Color]Groups{sdk.Blue: c.blue, sdk.Green: c.green, sdk.Neutral: base} {
-				if got := GroupsToRun(c.rules, callerOf(color), &h, sub); got != want {
+			for color, want := range map[sdk.Color]Groups{sdk.Blue: c.blue, sdk.Green: c.green, sdk.Neutral: baseGroup} {
+				if got := GroupsToRun(c.rules, newCaller(color), &h, sub); got != want {
 					t.Errorf("%v: got %v, want %v", color, got, want)
 				}
 			}
@@ -83,11 +83,11 @@ func TestGroupsToRun(t *testing.T) {
 
 // allValidRules returns the rules for every valid pair of stages and for the idle channel.
 func allValidRules() (list []*sdk.Rules, names []string) {
-	list, names = append(list, rulesOf(idleChannel("a", "stock"))), append(names, "idle")
+	list, names = append(list, newRules(idleChannel("a", "stock"))), append(names, "idle")
 	for _, b := range stages {
 		for _, g := range stages {
 			if b == sdk.Full || g == sdk.Full {
-				list, names = append(list, rulesOf(activeChannel("a", b, g, "stock"))), append(names, fmt.Sprintf("%v/%v", b, g))
+				list, names = append(list, newRules(activeChannel("a", b, g, "stock"))), append(names, fmt.Sprintf("%v/%v", b, g))
 			}
 		}
 	}
@@ -97,12 +97,12 @@ func allValidRules() (list []*sdk.Rules, names []string) {
 // At every stage each group is run: a coloured group by exactly one colour, and the base group only
 // by colours at full. A colour below consuming runs no group.
 func TestGroupsToRunAtEveryStage(t *testing.T) {
-	open, _ := openedHistories(t)
+	open, _ := openAndClosedHistories(t)
 	list, names := allValidRules()
 	for i, rules := range list {
 		runs := map[sdk.Color]Groups{}
 		for _, c := range sdk.Colors {
-			runs[c] = GroupsToRun(rules, callerOf(c), open, sub)
+			runs[c] = GroupsToRun(rules, newCaller(c), open, sub)
 			active, stage := rules.ActiveChannel("stock") != nil, rules.StageOf("stock", c)
 			switch {
 			case active && stage < sdk.Consuming && runs[c] != 0:
@@ -116,7 +116,7 @@ func TestGroupsToRunAtEveryStage(t *testing.T) {
 		if all := runs[sdk.Blue] | runs[sdk.Green]; all != AllGroups {
 			t.Errorf("%s: together they run %v", names[i], all)
 		}
-		if both := runs[sdk.Blue] & runs[sdk.Green]; both&^base != 0 {
+		if both := runs[sdk.Blue] & runs[sdk.Green]; both&^baseGroup != 0 {
 			t.Errorf("%s: both run %v", names[i], both)
 		}
 	}
@@ -124,47 +124,47 @@ func TestGroupsToRunAtEveryStage(t *testing.T) {
 
 // process is one process of a model that has two processes of each colour.
 type process struct {
-	color        sdk.Color
-	now          bool // has the newest rules
-	runs, before Groups
-	after        Groups
+	color                             sdk.Color
+	hasNewRules                       bool // has the newest rules
+	joinedGroups, groupsUnderOldRules Groups
+	groupsUnderNewRules               Groups
 }
 
-func (p process) toRun() Groups {
-	if p.now {
-		return p.after
+func (p process) wantedGroups() Groups {
+	if p.hasNewRules {
+		return p.groupsUnderNewRules
 	}
-	return p.before
+	return p.groupsUnderOldRules
 }
 
 type processSet [4]process
 
-func (w processSet) run() (all Groups) {
+func (w processSet) joinedGroups() (all Groups) {
 	for _, p := range w {
-		all |= p.runs
+		all |= p.joinedGroups
 	}
 	return all
 }
 
-// next returns every state that one step of one process leads to. In a step, a process receives the
+// nextStates returns every state that one step of one process leads to. In a step, a process receives the
 // rules, or joins or leaves one group.
-func (w processSet) next(leave func(w processSet, i int) Groups) (list []processSet) {
+func (w processSet) nextStates(leave func(w processSet, i int) Groups) (list []processSet) {
 	for i, p := range w {
-		if !p.now {
+		if !p.hasNewRules {
 			w2 := w
-			w2[i].now = true
+			w2[i].hasNewRules = true
 			list = append(list, w2)
 		}
 		for _, c := range []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green} {
 			one := GroupsOf(c)
 			switch {
-			case p.toRun()&^p.runs&one != 0:
+			case p.wantedGroups()&^p.joinedGroups&one != 0:
 				w2 := w
-				w2[i].runs |= one
+				w2[i].joinedGroups |= one
 				list = append(list, w2)
 			case leave(w, i)&one != 0:
 				w2 := w
-				w2[i].runs &^= one
+				w2[i].joinedGroups &^= one
 				list = append(list, w2)
 			}
 		}
@@ -176,33 +176,33 @@ func leaveAfterSuccessor(w processSet, i int) Groups {
 	var others []Running
 	for j, o := range w {
 		if j != i {
-			others = append(others, Running{o.color, o.runs})
+			others = append(others, Running{o.color, o.joinedGroups})
 		}
 	}
-	return MayLeave(w[i].color, w[i].runs, w[i].toRun(), others)
+	return MayLeave(w[i].color, w[i].joinedGroups, w[i].wantedGroups(), others)
 }
 
-// leaveAtOnce leaves a group without waiting for a successor.
-func leaveAtOnce(w processSet, i int) Groups { return w[i].runs &^ w[i].toRun() }
+// leaveImmediately leaves a group without waiting for a successor.
+func leaveImmediately(w processSet, i int) Groups { return w[i].joinedGroups &^ w[i].wantedGroups() }
 
 // explorationResult is the result of all interleavings of a change.
-type explorationResult struct{ orphaned, stuck bool }
+type explorationResult struct{ hasOrphanedGroup, isStuck bool }
 
 func exploreChange(before, after colorGroups, leave func(w processSet, i int) Groups) (x explorationResult) {
 	var begin processSet
 	for i := range begin {
 		c := sdk.Colors[i%2]
-		begin[i] = process{color: c, runs: before[c], before: before[c], after: after[c]}
+		begin[i] = process{color: c, joinedGroups: before[c], groupsUnderOldRules: before[c], groupsUnderNewRules: after[c]}
 	}
 	seen, todo := map[processSet]bool{begin: true}, []processSet{begin}
 	for len(todo) > 0 {
 		w := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
-		if begin.run()&^w.run() != 0 {
-			x.orphaned = true
+		if begin.joinedGroups()&^w.joinedGroups() != 0 {
+			x.hasOrphanedGroup = true
 			continue
 		}
-		next := w.next(leave)
+		next := w.nextStates(leave)
 		for _, w2 := range next {
 			if !seen[w2] {
 				seen[w2] = true
@@ -210,8 +210,8 @@ func exploreChange(before, after colorGroups, leave func(w processSet, i int) Gr
 			}
 		}
 		for _, p := range w {
-			if len(next) == 0 && p.runs != p.after {
-				x.stuck = true
+			if len(next) == 0 && p.joinedGroups != p.groupsUnderNewRules {
+				x.isStuck = true
 			}
 		}
 	}
@@ -225,10 +225,10 @@ type colorGroups map[sdk.Color]Groups
 // the rules and act: each group always has a member, and in the end each process runs the groups
 // that it must run.
 func TestMayLeaveKeepsEveryGroupRunning(t *testing.T) {
-	open, _ := openedHistories(t)
+	open, _ := openAndClosedHistories(t)
 	list, names := allValidRules()
 	toRun := func(rules *sdk.Rules) colorGroups {
-		return colorGroups{sdk.Blue: GroupsToRun(rules, callerOf(sdk.Blue), open, sub), sdk.Green: GroupsToRun(rules, callerOf(sdk.Green), open, sub)}
+		return colorGroups{sdk.Blue: GroupsToRun(rules, newCaller(sdk.Blue), open, sub), sdk.Green: GroupsToRun(rules, newCaller(sdk.Green), open, sub)}
 	}
 	hastyOrphans := false
 	for i, before := range list {
@@ -237,7 +237,7 @@ func TestMayLeaveKeepsEveryGroupRunning(t *testing.T) {
 			if got := exploreChange(toRun(before), toRun(after), leaveAfterSuccessor); got != (explorationResult{}) {
 				t.Errorf("%s: %+v", change, got)
 			}
-			hastyOrphans = hastyOrphans || exploreChange(toRun(before), toRun(after), leaveAtOnce).orphaned
+			hastyOrphans = hastyOrphans || exploreChange(toRun(before), toRun(after), leaveImmediately).hasOrphanedGroup
 		}
 	}
 	if !hastyOrphans {
@@ -252,13 +252,13 @@ func TestMayLeave(t *testing.T) {
 		others      []Running
 		want        Groups
 	}{
-		{"nobody there", base | blueGroup, 0, nil, 0},
-		{"its own colour only", base | blueGroup, 0, []Running{{sdk.Blue, base | blueGroup}}, 0},
-		{"the other has not joined", base | blueGroup, 0, []Running{{sdk.Green, base | greenGroup}}, base},
-		{"the other has joined", base | blueGroup, 0, []Running{{sdk.Green, AllGroups}}, base | blueGroup},
-		{"one without a colour has base", base | blueGroup, 0, []Running{{sdk.Neutral, base}}, base},
-		{"nothing to leave", base | blueGroup, base | blueGroup, []Running{{sdk.Green, AllGroups}}, 0},
-		{"to join as well", base, blueGroup, []Running{{sdk.Green, AllGroups}}, base},
+		{"nobody there", baseGroup | blueGroup, 0, nil, 0},
+		{"its own colour only", baseGroup | blueGroup, 0, []Running{{sdk.Blue, baseGroup | blueGroup}}, 0},
+		{"the other has not joined", baseGroup | blueGroup, 0, []Running{{sdk.Green, baseGroup | greenGroup}}, baseGroup},
+		{"the other has joined", baseGroup | blueGroup, 0, []Running{{sdk.Green, AllGroups}}, baseGroup | blueGroup},
+		{"one without a colour has base", baseGroup | blueGroup, 0, []Running{{sdk.Neutral, baseGroup}}, baseGroup},
+		{"nothing to leave", baseGroup | blueGroup, baseGroup | blueGroup, []Running{{sdk.Green, AllGroups}}, 0},
+		{"to join as well", baseGroup, blueGroup, []Running{{sdk.Green, AllGroups}}, baseGroup},
 	} {
 		if got := MayLeave(sdk.Blue, c.runs, c.toRun, c.others); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
@@ -267,7 +267,7 @@ func TestMayLeave(t *testing.T) {
 }
 
 func TestGroupsString(t *testing.T) {
-	for g, want := range map[Groups]string{0: "none", base: "base", AllGroups: "base+blue+green", greenGroup: "green", base | greenGroup: "base+green"} {
+	for g, want := range map[Groups]string{0: "none", baseGroup: "base", AllGroups: "base+blue+green", greenGroup: "green", baseGroup | greenGroup: "base+green"} {
 		if got := g.String(); got != want {
 			t.Errorf("%d: got %q, want %q", g, got, want)
 		}

@@ -22,8 +22,8 @@ var (
 	ErrRewritten = errors.New("the migration history was rewritten")
 )
 
-// markSize is the length of an epoch's mark in characters.
-const markSize = 8
+// epochMarkLength is the length of an epoch's mark in characters.
+const epochMarkLength = 8
 
 // History records all migrations: which subscriptions have had coloured groups, and for the
 // messages of which epochs. A history only grows. Each migration adds an epoch, and the entries of
@@ -57,8 +57,8 @@ type History struct {
 	// Revision grows with each publish, so that a reader recognizes an outdated document.
 	Revision int64 `yaml:"revision"`
 
-	ranges map[routeKey][]epochRange
-	lanes  map[Subscription][]Lane // with a group that exists
+	epochRanges map[subscriptionLaneKey][]epochRange
+	lanes       map[Subscription][]Lane // with a group that exists
 }
 
 // Entry assigns the messages of a subscription that were sent in the epochs From <= e < To: to the
@@ -88,14 +88,14 @@ type Subscription struct {
 
 func (s Subscription) String() string { return s.Group + "@" + s.Topic }
 
-// routeKey identifies the messages of a subscription that are in one lane, or in none.
-type routeKey struct {
+// subscriptionLaneKey identifies the messages of a subscription that are in one lane, or in none.
+type subscriptionLaneKey struct {
 	Subscription
 
 	lane string
 }
 
-func (w routeKey) String() string {
+func (w subscriptionLaneKey) String() string {
 	if w.lane == "" {
 		return w.Subscription.String()
 	}
@@ -103,14 +103,14 @@ func (w routeKey) String() string {
 }
 
 type epochRange struct {
-	from, to int64
-	channel  string
-	runBy    string // Entry.By, separated by commas
+	from, to      int64
+	channel       string
+	consumerLanes string // Entry.By, separated by commas
 }
 
-// groupLane returns the lane that gives the group its name, or "" if the span is not for a lane.
+// groupLane returns the lane that gives the group its name, or "" if the range is not for a lane.
 func (s *epochRange) groupLane() string {
-	lane, _, _ := strings.Cut(s.runBy, ",")
+	lane, _, _ := strings.Cut(s.consumerLanes, ",")
 	return lane
 }
 
@@ -134,16 +134,16 @@ func (h *History) buildIndex() error {
 	case h.APIVersion != sdk.APIVersion:
 		return fmt.Errorf("apiVersion %q: %w", h.APIVersion, sdk.ErrUnknownVersion)
 	case slices.ContainsFunc(h.Requires, func(f string) bool { return f != featureLanes }):
-		return fmt.Errorf("requires %q: %w", h.Requires, sdk.ErrUnknownFeature)
+		return fmt.Errorf(`the field "requires" is %q: %w`, h.Requires, sdk.ErrUnknownFeature)
 	case h.Revision < 0:
-		return fmt.Errorf("revision %d", h.Revision)
+		return fmt.Errorf("revision %d is negative", h.Revision)
 	case h.Epoch < 0 || int64(len(h.Marks)) != h.Epoch:
-		return fmt.Errorf("epoch %d with %d marks", h.Epoch, len(h.Marks))
+		return fmt.Errorf("the history is at epoch %d but has %d marks; want one mark for each epoch", h.Epoch, len(h.Marks))
 	}
 	marks := make(map[string]bool, len(h.Marks))
 	for i, m := range h.Marks {
-		if !isMark(m) {
-			return fmt.Errorf("marks[%d]: %q is not %d hexadecimal digits", i, m, markSize)
+		if !isValidEpochMark(m) {
+			return fmt.Errorf("marks[%d]: %q is not %d hexadecimal digits", i, m, epochMarkLength)
 		}
 		if marks[m] {
 			return fmt.Errorf("marks[%d]: duplicate mark %q", i, m)
@@ -155,19 +155,19 @@ func (h *History) buildIndex() error {
 			return fmt.Errorf("prepared[%d]: group or topic is missing", i)
 		}
 	}
-	h.ranges, h.lanes = map[routeKey][]epochRange{}, map[Subscription][]Lane{}
+	h.epochRanges, h.lanes = map[subscriptionLaneKey][]epochRange{}, map[Subscription][]Lane{}
 	channels := map[string]string{} // by service, for open entries
 	for i, e := range h.Entries {
 		if err := h.indexEntry(e, channels); err != nil {
-			return fmt.Errorf("entries[%d]: %s: %w", i, routeKey{e.Subscription, e.Lane}, err)
+			return fmt.Errorf("entries[%d]: %s: %w", i, subscriptionLaneKey{e.Subscription, e.Lane}, err)
 		}
 	}
 	return nil
 }
 
 func (h *History) indexEntry(e Entry, channels map[string]string) error {
-	at := routeKey{e.Subscription, e.Lane}
-	earlier := h.ranges[at]
+	at := subscriptionLaneKey{e.Subscription, e.Lane}
+	earlier := h.epochRanges[at]
 	switch {
 	case e.Service == "" || e.Group == "" || e.Topic == "" || e.Channel == "" && e.Lane == "":
 		return errors.New("service, group, topic or channel is missing")
@@ -178,19 +178,19 @@ func (h *History) indexEntry(e Entry, channels map[string]string) error {
 	}
 	switch {
 	case e.From < 1 || e.From > h.Epoch:
-		return fmt.Errorf("from %d is not an epoch of 1..%d", e.From, h.Epoch)
+		return fmt.Errorf("start epoch (from: %d) is out of range 1..%d", e.From, h.Epoch)
 	case e.To != 0 && (e.To <= e.From || e.To > h.Epoch):
-		return fmt.Errorf("to %d is not an epoch of %d..%d", e.To, e.From+1, h.Epoch)
+		return fmt.Errorf("end epoch (to: %d) is out of range %d..%d", e.To, e.From+1, h.Epoch)
 	case len(earlier) > 0 && (earlier[len(earlier)-1].to == 0 || earlier[len(earlier)-1].to > e.From):
-		return fmt.Errorf("from %d overlaps the entry before", e.From)
+		return fmt.Errorf("start epoch (from: %d) overlaps the previous entry", e.From)
 	}
 	if e.To == 0 && e.Lane == "" {
 		if ch, ok := channels[e.Service]; ok && ch != e.Channel {
-			return fmt.Errorf("service %s has open entries in the channels %s and %s", e.Service, ch, e.Channel)
+			return fmt.Errorf("service %s has entries without an end epoch in two channels, %s and %s", e.Service, ch, e.Channel)
 		}
 		channels[e.Service] = e.Channel
 	}
-	h.ranges[at] = append(earlier, epochRange{e.From, e.To, e.Channel, strings.Join(e.By, ",")})
+	h.epochRanges[at] = append(earlier, epochRange{e.From, e.To, e.Channel, strings.Join(e.By, ",")})
 	h.addLane(&e)
 	return nil
 }
@@ -228,49 +228,49 @@ func (h *History) Document() (string, error) { return sdk.Render(h) }
 // history.
 func (h *History) Follows(prev *History) error {
 	if h.Epoch < prev.Epoch {
-		return fmt.Errorf("%w: epoch %d after %d", ErrRewritten, h.Epoch, prev.Epoch)
+		return fmt.Errorf("%w: epoch %d is older than the known epoch %d", ErrRewritten, h.Epoch, prev.Epoch)
 	}
 	for i, m := range prev.Marks {
 		if h.Marks[i] != m {
-			return fmt.Errorf("%w: epoch %d has another mark", ErrRewritten, i+1)
+			return fmt.Errorf("%w: the mark of epoch %d has changed", ErrRewritten, i+1)
 		}
 	}
-	for w, spans := range prev.ranges {
+	for w, spans := range prev.epochRanges {
 		for i, was := range spans {
-			now := h.rangeStartingAt(w, was.from)
+			now := h.findRangeByStart(w, was.from)
 			switch {
 			case now == nil && w.lane != "" && was.from < h.Forgotten:
-			case now == nil || *now != was && !now.isClosedCopyOf(was, prev.Epoch):
-				return fmt.Errorf("%w: entry %d of %s has changed", ErrRewritten, i, w)
+			case now == nil || *now != was && !now.isClosedVersion(was, prev.Epoch):
+				return fmt.Errorf("%w: entry %d of subscription %s has changed", ErrRewritten, i, w)
 			}
 		}
 	}
-	for w, spans := range h.ranges {
+	for w, spans := range h.epochRanges {
 		for _, s := range spans {
-			if s.from <= prev.Epoch && prev.rangeStartingAt(w, s.from) == nil {
-				return fmt.Errorf("%w: %s has a new entry that begins at the past epoch %d", ErrRewritten, w, s.from)
+			if s.from <= prev.Epoch && prev.findRangeByStart(w, s.from) == nil {
+				return fmt.Errorf("%w: subscription %s has a new entry that begins at the past epoch %d", ErrRewritten, w, s.from)
 			}
 		}
 	}
 	return nil
 }
 
-// rangeStartingAt returns the span that begins at the epoch from, or nil.
-func (h *History) rangeStartingAt(w routeKey, from int64) *epochRange {
-	spans := h.ranges[w]
+// findRangeByStart returns the range that begins at the epoch from, or nil.
+func (h *History) findRangeByStart(w subscriptionLaneKey, from int64) *epochRange {
+	spans := h.epochRanges[w]
 	if i := slices.IndexFunc(spans, func(s epochRange) bool { return s.from == from }); i >= 0 {
 		return &spans[i]
 	}
 	return nil
 }
 
-// isClosedCopyOf reports whether s equals was, except that s ends after the epoch and was had no end.
-func (s epochRange) isClosedCopyOf(was epochRange, epoch int64) bool {
-	return was.to == 0 && s.to > epoch && s.from == was.from && s.channel == was.channel && s.runBy == was.runBy
+// isClosedVersion reports whether s equals was, except that s ends after the epoch and was had no end.
+func (s epochRange) isClosedVersion(was epochRange, epoch int64) bool {
+	return was.to == 0 && s.to > epoch && s.from == was.from && s.channel == was.channel && s.consumerLanes == was.consumerLanes
 }
 
-func isMark(s string) bool {
-	if len(s) != markSize {
+func isValidEpochMark(s string) bool {
+	if len(s) != epochMarkLength {
 		return false
 	}
 	for i := range len(s) {

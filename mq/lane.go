@@ -29,10 +29,10 @@ func GroupOfLane(base, lane string) string { return base + "__lane_" + lane }
 // in which its messages get their own group until that group is retired.
 func (h *History) Lanes(sub Subscription) []Lane { return h.lanes[sub] }
 
-// rank returns the priority of a process for running the lane's group; 0 is the highest. ok is
+// consumerPriority returns the priority of a process for running the lane's group; 0 is the highest. ok is
 // false if the process never runs it. base reports whether the process runs the subscription's base
 // group.
-func (l *Lane) rank(self sdk.Caller, base bool) (rank int, ok bool) {
+func (l *Lane) consumerPriority(self sdk.Caller, base bool) (rank int, ok bool) {
 	if self.Lane == "" {
 		return len(l.By), base
 	}
@@ -44,16 +44,16 @@ func (l *Lane) rank(self sdk.Caller, base bool) (rank int, ok bool) {
 // members of the group, contain no process of a lane with a higher priority. base reports whether
 // self runs the subscription's base group; a drained process does not.
 func (l *Lane) RunBy(self sdk.Caller, base bool, members []sdk.Caller) bool {
-	rank, ok := l.rank(self, base)
+	rank, ok := l.consumerPriority(self, base)
 	return ok && !slices.ContainsFunc(members, func(m sdk.Caller) bool {
-		of, ok := l.rank(m, false)
+		of, ok := l.consumerPriority(m, false)
 		return ok && of < rank
 	})
 }
 
-// mayLeaveLane reports whether a process that no longer has to run a lane's group may leave it: the
+// mayLeaveLaneGroup reports whether a process that no longer has to run a lane's group may leave it: the
 // group must have a member of another lane or colour.
-func mayLeaveLane(self sdk.Caller, members []sdk.Caller) bool {
+func mayLeaveLaneGroup(self sdk.Caller, members []sdk.Caller) bool {
 	return slices.ContainsFunc(members, func(m sdk.Caller) bool { return m.Lane != self.Lane || m.Color != self.Color })
 }
 
@@ -63,9 +63,9 @@ func (h *History) checkLane(e *Entry) error {
 	case e.Channel != "":
 		return errors.New("an entry must name a channel or a lane, not both")
 	case len(e.By) == 0:
-		return errors.New("the entry of a lane needs the field by")
+		return errors.New(`the field "by" is required in an entry for a lane`)
 	case len(h.Requires) == 0:
-		return fmt.Errorf("a history with lanes requires %q", featureLanes)
+		return fmt.Errorf(`a history with lanes must list %q in the field "requires"`, featureLanes)
 	}
 	for _, name := range append([]string{e.Lane}, e.By...) {
 		if err := sdk.CheckLane(name); err != nil {
@@ -155,7 +155,7 @@ func (h *History) RetireLane(group, lane string) (*History, error) {
 			continue
 		}
 		if e.To == 0 {
-			return nil, fmt.Errorf("%w: new messages of %s still belong to %s", ErrHistory, routeKey{e.Subscription, e.Lane}, GroupOfLane(group, lane))
+			return nil, fmt.Errorf("%w: new messages of subscription %s are still assigned to group %s", ErrHistory, subscriptionLaneKey{e.Subscription, e.Lane}, GroupOfLane(group, lane))
 		}
 		e.Retired = true
 		n++

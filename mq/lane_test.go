@@ -35,7 +35,7 @@ func laneEntry(lane string, by ...string) Entry {
 }
 
 func TestMessagesInLanes(t *testing.T) {
-	colored, _ := openedHistories(t)
+	colored, _ := openAndClosedHistories(t)
 	open, closed, retired := historyWithLanes(t, colored)
 	lane, blue := Ownership{Lane: "f-1"}, Ownership{Color: sdk.Blue}
 	for _, c := range []struct {
@@ -104,8 +104,8 @@ func TestSetLanes(t *testing.T) {
 // laneRunners is the state of all processes that can run the group of f-1: those of the lane, of its
 // parent, of blue and of green.
 type laneRunners struct {
-	members  [len(processKinds)]bool                    // current members of the group
-	lastSeen [len(processKinds)][len(processKinds)]bool // members that each process saw at its last check
+	members         [len(processKinds)]bool                    // current members of the group
+	lastSeenMembers [len(processKinds)][len(processKinds)]bool // members that each process saw at its last check
 }
 
 var processKinds = [...]sdk.Caller{{Lane: "f-1"}, {Lane: "f-0"}, {Color: sdk.Blue}, {Color: sdk.Green}}
@@ -133,21 +133,21 @@ func listMembers(members [len(processKinds)]bool) (all []sdk.Caller) {
 	return all
 }
 
-// next returns every state that can follow when one process reads the members or acts on its last
+// nextStates returns every state that can follow when one process reads the members or acts on its last
 // check.
-func (s laneRunners) next(c liveProcesses, hasty bool) (all []laneRunners) {
+func (s laneRunners) nextStates(c liveProcesses, hasty bool) (all []laneRunners) {
 	l := Lane{Name: "f-1", By: []string{"f-1", "f-0"}}
 	for i, self := range processKinds {
 		if i < 2 && !c[i] {
 			continue // there is no such process
 		}
-		if s.lastSeen[i] != s.members {
+		if s.lastSeenMembers[i] != s.members {
 			s2 := s
-			s2.lastSeen[i] = s.members
+			s2.lastSeenMembers[i] = s.members
 			all = append(all, s2)
 		}
-		wants := l.RunBy(self, c[i], listMembers(s.lastSeen[i]))
-		if wants && !s.members[i] || !wants && s.members[i] && (hasty || mayLeaveLane(self, listMembers(s.members))) {
+		wants := l.RunBy(self, c[i], listMembers(s.lastSeenMembers[i]))
+		if wants && !s.members[i] || !wants && s.members[i] && (hasty || mayLeaveLaneGroup(self, listMembers(s.members))) {
 			s2 := s
 			s2.members[i] = wants
 			all = append(all, s2)
@@ -186,7 +186,7 @@ func exploreLaneRunners(before, after liveProcesses, hasty bool) (orphaned bool,
 	begin := laneRunners{members: before.expectedMembers()}
 	vanished := false
 	for i := range processKinds {
-		begin.lastSeen[i] = begin.members
+		begin.lastSeenMembers[i] = begin.members
 		if i < 2 && begin.members[i] && !after[i] {
 			begin.members[i], vanished = false, true
 		}
@@ -196,7 +196,7 @@ func exploreLaneRunners(before, after liveProcesses, hasty bool) (orphaned bool,
 		s := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
 		orphaned = orphaned || !vanished && len(listMembers(s.members)) == 0
-		next := s.next(after, hasty)
+		next := s.nextStates(after, hasty)
 		if len(next) == 0 && s.members != after.expectedMembers() {
 			wrong = append(listMembers(s.members), sdk.Caller{})
 		}
@@ -212,11 +212,11 @@ func exploreLaneRunners(before, after liveProcesses, hasty bool) (orphaned bool,
 
 // A process in a lane runs only the lane's group. Without such a process the baseline runs it, and
 // after the end of the lane no process does.
-func TestRunnersOfALane(t *testing.T) {
+func TestLaneGroupMovesBetweenLaneAndBaseline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newPair(t)
-		s.awaitGroups("before", base|blueGroup, base|greenGroup)
-		colored, _ := openedHistories(t)
+		s := newBlueGreenSubscribers(t)
+		s.awaitGroups("before", baseGroup|blueGroup, baseGroup|greenGroup)
+		colored, _ := openAndClosedHistories(t)
 		open, closed, retired := historyWithLanes(t, colored)
 		in := func(want ...sdk.Caller) {
 			t.Helper()
@@ -241,7 +241,7 @@ func TestRunnersOfALane(t *testing.T) {
 		in()
 		s.publish(open)
 		in(lane)
-		s.end(client)
+		s.shutDown(client)
 		in(blue, green)
 		s.publishStages(100, sdk.Out, sdk.Full)
 		s.awaitGroups("blue drained", 0, AllGroups)
@@ -258,16 +258,16 @@ func TestRunnersOfALane(t *testing.T) {
 		if groups := runner.Status().Groups; len(groups) != len(allColors) || (runnerPart{runner}).Work(client.Rules().Channel("a"))[0].Starts != 3 {
 			t.Errorf("%+v: want the lane forgotten, and its messages counted", groups)
 		}
-		if len(s.broker.orphaned) > 2 { // one by the shutdown and one by the end
-			t.Errorf("%v had no member for a moment", s.broker.orphaned)
+		if len(s.broker.orphanedGroups) > 2 { // one by the shutdown and one by the end
+			t.Errorf("%v had no member for a moment", s.broker.orphanedGroups)
 		}
-		s.end(client, s.clients[sdk.Green], s.clients[sdk.Blue])
+		s.shutDown(client, s.clients[sdk.Green], s.clients[sdk.Blue])
 	})
 }
 
 // startLaneProcess starts a process in a lane.
 func (s *subscribers) startLaneProcess(name string) (*sdk.Client, *Runner) {
 	s.t.Helper()
-	client := s.process(sdk.Identity{Service: "stock", Lane: name})
+	client := s.startProcess(sdk.Identity{Service: "stock", Lane: name})
 	return client, Run(client, Follow(client), sub.Group, []string{sub.Topic}, &fakeDriver{broker: s.broker, lane: name})
 }

@@ -32,15 +32,15 @@ func RegisterMetrics(meter metric.Meter, runners ...*Runner) (metric.Registratio
 	if err := m.create(meter); err != nil {
 		return nil, err
 	}
-	return meter.RegisterCallback(m.observe, m.messages, m.active, m.awaitingEpoch, m.backlog, m.members, m.unattended, m.unreadable, m.epoch)
+	return meter.RegisterCallback(m.observe, m.messages, m.activeMessages, m.messagesAwaitingEpoch, m.backlog, m.members, m.unattendedGroups, m.unreadableGroups, m.epoch)
 }
 
 type instruments struct {
 	runners []*Runner
 
-	messages                                        metric.Int64ObservableCounter
-	active, awaitingEpoch                           metric.Int64ObservableUpDownCounter
-	backlog, members, unattended, unreadable, epoch metric.Int64ObservableGauge
+	messages                                                    metric.Int64ObservableCounter
+	activeMessages, messagesAwaitingEpoch                       metric.Int64ObservableUpDownCounter
+	backlog, members, unattendedGroups, unreadableGroups, epoch metric.Int64ObservableGauge
 }
 
 func (m *instruments) create(meter metric.Meter) (err error) {
@@ -52,8 +52,8 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 		into        *metric.Int64ObservableUpDownCounter
 		name, about string
 	}{
-		{&m.active, "bluegreen.mq.active", "Messages in a handler."},
-		{&m.awaitingEpoch, "bluegreen.mq.held", "Messages that wait for a newer migration history."},
+		{&m.activeMessages, "bluegreen.mq.active", "Messages that handlers are processing now."},
+		{&m.messagesAwaitingEpoch, "bluegreen.mq.held", "Messages that wait for a newer migration history."},
 	} {
 		if *c.into, err = meter.Int64ObservableUpDownCounter(c.name, metric.WithUnit("{message}"), metric.WithDescription(c.about)); err != nil {
 			return err
@@ -63,10 +63,10 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 		into              *metric.Int64ObservableGauge
 		name, unit, about string
 	}{
-		{&m.backlog, "bluegreen.mq.backlog", "{message}", "Messages of a group that are not confirmed."},
-		{&m.members, "bluegreen.mq.members", "{member}", "Members of a group."},
-		{&m.unattended, "bluegreen.mq.unattended", "{group}", "Whether a group has messages and no member."},
-		{&m.unreadable, "bluegreen.mq.unreadable", "{group}", "Whether the broker refuses to tell members or backlog of a group."},
+		{&m.backlog, "bluegreen.mq.backlog", "{message}", "Unacknowledged messages of a consumer group."},
+		{&m.members, "bluegreen.mq.members", "{member}", "Members of a consumer group."},
+		{&m.unattendedGroups, "bluegreen.mq.unattended", "{group}", "Whether a group has messages and no member."},
+		{&m.unreadableGroups, "bluegreen.mq.unreadable", "{group}", "Whether the members or the backlog of a consumer group cannot be read from the broker."},
 		{&m.epoch, "bluegreen.mq.epoch", "{epoch}", "Epoch of the migration history that the process follows."},
 	} {
 		if *c.into, err = meter.Int64ObservableGauge(c.name, metric.WithUnit(c.unit), metric.WithDescription(c.about)); err != nil {
@@ -93,13 +93,13 @@ func (m *instruments) observeGroup(o metric.Observer, g GroupStatus) {
 		o.ObserveInt64(m.messages, n, metric.WithAttributes(name, AttrOutcome.String(outcome)))
 	}
 	group := metric.WithAttributes(name)
-	o.ObserveInt64(m.active, g.Stats.InFlight, group)
-	o.ObserveInt64(m.awaitingEpoch, g.Stats.Held, group)
+	o.ObserveInt64(m.activeMessages, g.Stats.InFlight, group)
+	o.ObserveInt64(m.messagesAwaitingEpoch, g.Stats.Held, group)
 	unreadable := int64(0)
 	if g.Unreadable != nil {
 		unreadable = 1
 	}
-	o.ObserveInt64(m.unreadable, unreadable, group)
+	o.ObserveInt64(m.unreadableGroups, unreadable, group)
 	if g.Members < 0 {
 		return
 	}
@@ -109,5 +109,5 @@ func (m *instruments) observeGroup(o metric.Observer, g GroupStatus) {
 	if g.Unattended {
 		alarm = 1
 	}
-	o.ObserveInt64(m.unattended, alarm, group)
+	o.ObserveInt64(m.unattendedGroups, alarm, group)
 }

@@ -12,8 +12,8 @@ import (
 
 func TestMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		open, _ := openedHistories(t)
-		w := newSubscribers(t, idleChannel("a", "stock"))
+		open, _ := openAndClosedHistories(t)
+		w := newSubscriberCluster(t, idleChannel("a", "stock"))
 		w.publish(open)
 		client := w.client(sdk.Green)
 		broker := &fakeBroker{members: map[string][]sdk.Caller{}, backlog: 7}
@@ -51,10 +51,10 @@ func TestMetrics(t *testing.T) {
 			t.Fatal(err)
 		}
 		const blue = "{mq.group=stock__blue}"
-		if _, known := got["mq.unattended"+blue]; known || got["mq.unreadable"+blue] != 1 || !w.log.has("no right to read offsets") {
+		if _, known := got["mq.unattended"+blue]; known || got["mq.unreadable"+blue] != 1 || !w.log.contains("no right to read offsets") {
 			t.Errorf("without the right to read offsets: unattended known %t, unreadable %d; want it unknown, measured and logged", known, got["mq.unreadable"+blue])
 		}
-		m.Documented(t, "../docs/metrics.md", "Messages")
-		w.end(client)
+		m.CheckDocumented(t, "../docs/metrics.md", "Messages")
+		w.shutDown(client)
 	})
 }

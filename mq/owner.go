@@ -29,7 +29,7 @@ func ReadStamp(epoch, text string) (s Stamp, ok bool) {
 	}
 	number, mark, _ := strings.Cut(epoch, ".")
 	n, err := strconv.ParseInt(number, 10, 64)
-	if err != nil || n < 1 || !isMark(mark) || number[0] == '+' || number[0] == '0' {
+	if err != nil || n < 1 || !isValidEpochMark(mark) || number[0] == '+' || number[0] == '0' {
 		return s, false
 	}
 	s.Epoch, s.Mark = n, mark
@@ -83,19 +83,19 @@ func Owner(h *History, sub Subscription, m Stamp) Ownership {
 		return Ownership{Foreign: true}
 	}
 	if lane := tracing.LaneOf(m.Text); lane != "" {
-		if s := h.rangeAt(routeKey{sub, lane}, m.Epoch); s != nil {
+		if s := h.rangeForEpoch(subscriptionLaneKey{sub, lane}, m.Epoch); s != nil {
 			return Ownership{Lane: s.groupLane()}
 		}
 	}
-	if s := h.rangeAt(routeKey{Subscription: sub}, m.Epoch); s != nil {
+	if s := h.rangeForEpoch(subscriptionLaneKey{Subscription: sub}, m.Epoch); s != nil {
 		return Ownership{Color: Decision(m.Text, s.channel)}
 	}
 	return Ownership{}
 }
 
-// rangeAt returns the span that contains the epoch, or nil.
-func (h *History) rangeAt(w routeKey, epoch int64) *epochRange {
-	spans := h.ranges[w]
+// rangeForEpoch returns the range that contains the epoch, or nil.
+func (h *History) rangeForEpoch(w subscriptionLaneKey, epoch int64) *epochRange {
+	spans := h.epochRanges[w]
 	for i := range spans {
 		if s := &spans[i]; s.from <= epoch && (s.to == 0 || epoch < s.to) {
 			return s

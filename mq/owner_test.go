@@ -95,7 +95,7 @@ func TestOwnerNeverChanges(t *testing.T) {
 
 // A message with a stamp of another timeline belongs to the base group, and the result is marked as
 // foreign.
-func TestOwnerOfForeignStamps(t *testing.T) {
+func TestBaseGroupOwnsStampsOfOtherHistories(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		list := genHistoryChain(t)
 		last := list[len(list)-1]
@@ -170,7 +170,7 @@ func genRewrittenHistory(t *rapid.T, h *History) *History {
 	return f
 }
 
-func TestParseHistoryNamesErrors(t *testing.T) {
+func TestParseHistoryErrorsNameTheField(t *testing.T) {
 	const head = "apiVersion: bluegreen/v1\nepoch: 2\nmarks: [aaaaaaaa, bbbbbbbb]\n"
 	entry := func(from, to int, rest string) string {
 		return fmt.Sprintf("- {service: stock, group: stock, topic: orders, channel: a, from: %d, to: %d%s}\n", from, to, rest)
@@ -185,20 +185,20 @@ func TestParseHistoryNamesErrors(t *testing.T) {
 		{head + "comment: unknown fields are ignored\n", ""},
 		{"[", "yaml"},
 		{"apiVersion: bluegreen/v2\n", "apiVersion"},
-		{head + "requires: [lanes, steps]\n", `requires ["lanes" "steps"]`},
-		{"apiVersion: bluegreen/v1\nepoch: 2\nmarks: [aaaaaaaa]\n", "epoch 2 with 1 marks"},
+		{head + "requires: [lanes, steps]\n", `"requires" is ["lanes" "steps"]`},
+		{"apiVersion: bluegreen/v1\nepoch: 2\nmarks: [aaaaaaaa]\n", "at epoch 2 but has 1 marks"},
 		{"apiVersion: bluegreen/v1\nepoch: 1\nmarks: [AAAAAAAA]\n", "marks[0]"},
 		{"apiVersion: bluegreen/v1\nepoch: 2\nmarks: [aaaaaaaa, aaaaaaaa]\n", "marks[1]: duplicate mark \"aaaaaaaa\""},
 		{head + "entries:\n- {group: stock, topic: orders, channel: a, from: 1}\n", "service, group, topic or channel is missing"},
-		{head + "entries:\n" + entry(3, 0, ""), "from 3 is not an epoch of 1..2"},
-		{head + "entries:\n" + entry(2, 2, ""), "to 2 is not an epoch of 3..2"},
+		{head + "entries:\n" + entry(3, 0, ""), "(from: 3) is out of range 1..2"},
+		{head + "entries:\n" + entry(2, 2, ""), "(to: 2) is out of range 3..2"},
 		{head + "entries:\n" + entry(1, 0, "") + entry(2, 0, ""), "overlaps"},
-		{head + "requires: [lanes]\nentries:\n" + entry(1, 0, "") + lane("by: [f-1]") + lane("by: [f-1]"), "entries[2]: stock@orders in lane f-1: from 1 overlaps"},
+		{head + "requires: [lanes]\nentries:\n" + entry(1, 0, "") + lane("by: [f-1]") + lane("by: [f-1]"), "entries[2]: stock@orders in lane f-1: start epoch (from: 1) overlaps"},
 		{head + "requires: [lanes]\nentries:\n" + lane("channel: a, by: [f-1]"), "a channel or a lane"},
-		{head + "requires: [lanes]\nentries:\n" + lane("by: []"), "needs the field by"},
+		{head + "requires: [lanes]\nentries:\n" + lane("by: []"), `"by" is required`},
 		{head + "requires: [lanes]\nentries:\n" + lane("by: [Blue]"), "bad lane name"},
-		{head + "entries:\n" + lane("by: [f-1]"), `requires "lanes"`},
-		{head + "entries:\n" + entry(1, 0, "") + "- {service: stock, group: stock, topic: refunds, channel: b, from: 2}\n", "channels a and b"},
+		{head + "entries:\n" + lane("by: [f-1]"), `must list "lanes" in the field "requires"`},
+		{head + "entries:\n" + entry(1, 0, "") + "- {service: stock, group: stock, topic: refunds, channel: b, from: 2}\n", "two channels, a and b"},
 	} {
 		_, err := ParseHistory(c.doc)
 		switch {

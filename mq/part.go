@@ -29,7 +29,7 @@ func (p runnerPart) Work(ch *sdk.Channel) []sdk.Work {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	w.Starts = p.endedLaneStats.Owned
-	for _, m := range p.lateMembers {
+	for _, m := range p.departedBusyMembers {
 		w.Running += m.Stats().InFlight
 	}
 	for _, place := range p.groups {
@@ -37,10 +37,10 @@ func (p runnerPart) Work(ch *sdk.Channel) []sdk.Work {
 		if place.member != nil {
 			stats = stats.Add(place.member.Stats())
 		}
-		for _, m := range place.lateMembers {
+		for _, m := range place.departedBusyMembers {
 			w.Running += m.Stats().InFlight
 		}
-		w.Drained = w.Drained && !p.mustRun(place) && place.member == nil && !place.inTransition
+		w.Drained = w.Drained && !p.mustJoinGroup(place) && place.member == nil && !place.inTransition
 		w.Starts += stats.Owned
 		w.Running += stats.InFlight
 		w.Pending += stats.Held
@@ -60,7 +60,7 @@ func (p runnerPart) Section() any {
 // too, because it stamps them with the epoch that it knows.
 type followerPart struct{ *Follower }
 
-// Behind implements [sdk.Part]. It returns nil: consumers report a missing history, see [part].
+// Behind implements [sdk.Part]. It returns nil: consumers report a missing history, see [runnerPart].
 func (followerPart) Behind(*sdk.Channel) []string { return nil }
 
 // Section implements [sdk.SectionPart].

@@ -12,8 +12,8 @@ import (
 // A runner reports its work for the certificate.
 func TestRunnerReportsItsWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newPair(t)
-		s.awaitGroups("idle", base|blueGroup, base|greenGroup)
+		s := newBlueGreenSubscribers(t)
+		s.awaitGroups("idle", baseGroup|blueGroup, baseGroup|greenGroup)
 		ch := s.clients[sdk.Blue].Rules().Channel("a")
 		work := func() sdk.Work {
 			list := (runnerPart{s.runners[sdk.Blue]}).Work(ch)
@@ -34,7 +34,7 @@ func TestRunnerReportsItsWork(t *testing.T) {
 		if c, _ := new(s.clients[sdk.Blue].State()).Of("a"); len(c.Work) != 1 || !c.Work[0].Quiet() || c.Work[0].Kind != sdk.KindMQ {
 			t.Errorf("the report says %+v", c.Work)
 		}
-		s.end(s.clients[sdk.Green], s.clients[sdk.Blue])
+		s.shutDown(s.clients[sdk.Green], s.clients[sdk.Blue])
 	})
 }
 
@@ -47,20 +47,20 @@ func (s *stuckMember) Stats() MemberStats          { return MemberStats{Owned: 1
 // A handler that still runs after its membership has ended counts as work of this process.
 func TestHandlerCountsAsWorkAfterLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newPair(t)
+		s := newBlueGreenSubscribers(t)
 		r := s.runners[sdk.Blue]
-		s.awaitGroups("idle", base|blueGroup, base|greenGroup)
+		s.awaitGroups("idle", baseGroup|blueGroup, baseGroup|greenGroup)
 		m := &stuckMember{running: 1}
 		r.mu.Lock()
 		p := r.groups[sdk.Blue]
 		before := p.member
 		p.member = m
 		r.mu.Unlock()
-		if err := r.leaveWithin(t.Context(), p, m); err == nil {
+		if err := r.leaveGroup(t.Context(), p, m); err == nil {
 			t.Error("leaving in the middle of a handler said nothing")
 		}
 		r.mu.Lock()
-		late := len(p.lateMembers)
+		late := len(p.departedBusyMembers)
 		p.member = before
 		r.mu.Unlock()
 		if late != 1 {
@@ -72,6 +72,6 @@ func TestHandlerCountsAsWorkAfterLeave(t *testing.T) {
 		if got := (runnerPart{r}).Work(ch)[0].Running; got != running-1 {
 			t.Errorf("got %d running after the handler's end, %d before", got, running)
 		}
-		s.end(s.clients[sdk.Green], s.clients[sdk.Blue])
+		s.shutDown(s.clients[sdk.Green], s.clients[sdk.Blue])
 	})
 }

@@ -42,12 +42,12 @@ type Runner struct {
 	cfg            runnerConfig
 	log            *slog.Logger
 
-	ctx          context.Context // ends when the runner stops
-	cancel       context.CancelFunc
-	leaveCtx     context.Context // ends when the time for a shutdown is over
-	cancelLeave  context.CancelFunc
-	unsubscribes []func()
-	watchers     sync.WaitGroup
+	ctx              context.Context // ends when the runner stops
+	cancel           context.CancelFunc
+	leaveCtx         context.Context // ends when the time for a shutdown is over
+	cancelLeave      context.CancelFunc
+	unsubscribeFuncs []func()
+	watchers         sync.WaitGroup
 
 	currentTopics atomic.Pointer[[]string] // topics
 	stopOnce      sync.Once
@@ -55,35 +55,35 @@ type Runner struct {
 	hasStopped    atomic.Bool
 	lastWarning   atomic.Int64 // time of the last warning of warnIfRetired, in seconds since 1970
 
-	mu             sync.Mutex
-	groups         []*groupState // base, blue, green and the groups of lanes
-	changed        chan struct{} // closed at each change of a group
-	endedLaneStats MemberStats   // of groups of lanes that have ended
-	lateMembers    []Member      // members of these groups whose handlers still ran, see groupState
+	mu                  sync.Mutex
+	groups              []*groupState // base, blue, green and the groups of lanes
+	changed             chan struct{} // closed at each change of a group
+	endedLaneStats      MemberStats   // of groups of lanes that have ended
+	departedBusyMembers []Member      // members of these groups whose handlers still ran, see groupState
 }
 
 // groupState is the state of one group.
 type groupState struct {
-	color sdk.Color
-	lane  string // lane of the group; "" for the base and the coloured groups
-	name  string
-	wake  wake.Signal
-	ended chan struct{} // closed when the goroutine that joins and leaves the group has ended
+	color    sdk.Color
+	lane     string // lane of the group; "" for the base and the coloured groups
+	name     string
+	wake     wake.Signal
+	loopDone chan struct{} // closed when the goroutine that joins and leaves the group has ended
 
 	// Guarded by the runner's mu.
-	member       Member      // nil: not joined
-	inTransition bool        // a join or a leave is in progress
-	pastStats    MemberStats // of earlier memberships
-	lateMembers  []Member    // members that left while their handlers still ran
-	err          error       // why the last join failed, or why the process cannot leave
-	broker       brokerView
+	member              Member      // nil: not joined
+	inTransition        bool        // a join or a leave is in progress
+	pastStats           MemberStats // of earlier memberships
+	departedBusyMembers []Member    // members that left while their handlers still ran
+	err                 error       // why the last join failed, or why the process cannot leave
+	broker              brokerGroupStats
 
 	// members contains the members of a lane's group, if the decision to run it depends on them.
 	// nil: not known yet.
 	members        atomic.Pointer[[]sdk.Caller]
 	hasStaleTopics atomic.Bool // the topics have changed since the member began to join
-	// isStandingIn is set while the other colour has left the group without a member.
-	isStandingIn atomic.Bool
+	// isCoveringOtherColor is set while the other colour has left the group without a member.
+	isCoveringOtherColor atomic.Bool
 }
 
 // allColors are the colours of the three groups.
@@ -105,10 +105,10 @@ func Run(client *sdk.Client, follower *Follower, group string, topics []string, 
 	for _, c := range allColors {
 		r.addGroup(&groupState{color: c, name: GroupOf(group, c)})
 	}
-	r.unsubscribes = append(r.unsubscribes, client.Subscribe(func(*sdk.Rules) { r.wakeGroups() }), follower.subscribe(r.wakeGroups))
+	r.unsubscribeFuncs = append(r.unsubscribeFuncs, client.Subscribe(func(*sdk.Rules) { r.wakeGroups() }), follower.subscribe(r.wakeGroups))
 	r.addLanes()
 	r.watchers.Go(r.pollBrokers)
-	r.watchers.Go(r.watchVacancies)
+	r.watchers.Go(r.watchAbandonedGroups)
 	client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(r.inventory))) // first: a group without it would seem to have an older SDK
 	client.AddPart(sdk.KindMQ, runnerPart{r})
 	if d, ok := driver.(Describer); ok {
@@ -146,7 +146,7 @@ func (r *Runner) topics() []string {
 // addGroup starts to join and leave a group as needed. The caller holds r.mu or has not published the
 // runner yet.
 func (r *Runner) addGroup(p *groupState) {
-	p.wake, p.ended = wake.NewSignal(), make(chan struct{})
+	p.wake, p.loopDone = wake.NewSignal(), make(chan struct{})
 	r.groups = append(r.groups, p)
 	go r.maintainMembership(p)
 }
@@ -166,8 +166,8 @@ func (r *Runner) copyGroups() []*groupState {
 	return slices.Clone(r.groups)
 }
 
-// self returns the identity of this process as a member of a group.
-func (r *Runner) self() sdk.Caller {
+// localCaller returns the identity of this process as a member of a group.
+func (r *Runner) localCaller() sdk.Caller {
 	return r.client.Identity().Caller()
 }
 
@@ -175,23 +175,23 @@ func (r *Runner) self() sdk.Caller {
 func (r *Runner) wantedGroups() (g Groups) {
 	rules, history := r.client.Rules(), r.follower.History()
 	if r.isBroadcasting {
-		if len(r.topics()) > 0 && runsBroadcast(rules, r.self()) {
+		if len(r.topics()) > 0 && shouldRunBroadcastConsumer(rules, r.localCaller()) {
 			g = GroupsOf(sdk.Neutral)
 		}
 		return g
 	}
 	for _, topic := range r.topics() {
-		g |= GroupsToRun(rules, r.self(), history, Subscription{r.group, topic})
+		g |= GroupsToRun(rules, r.localCaller(), history, Subscription{r.group, topic})
 	}
 	return g
 }
 
-// mustRun reports whether the process must run the group now.
-func (r *Runner) mustRun(p *groupState) bool {
+// mustJoinGroup reports whether the process must run the group now.
+func (r *Runner) mustJoinGroup(p *groupState) bool {
 	if p.lane != "" {
-		return r.mustRunLane(p)
+		return r.mustJoinLaneGroup(p)
 	}
-	return r.wantedGroups().Has(p.color) || r.isStandingIn(p)
+	return r.wantedGroups().Has(p.color) || r.isCoveringOtherColor(p)
 }
 
 func (r *Runner) member(p *groupState) Member {
@@ -200,8 +200,8 @@ func (r *Runner) member(p *groupState) Member {
 	return p.member
 }
 
-// update changes a group and wakes the goroutines that wait for a change.
-func (r *Runner) update(change func()) {
+// updateAndNotify changes a group and wakes the goroutines that wait for a change.
+func (r *Runner) updateAndNotify(change func()) {
 	r.mu.Lock()
 	change()
 	close(r.changed)
@@ -212,14 +212,14 @@ func (r *Runner) update(change func()) {
 
 // maintainMembership joins and leaves one group until the runner stops.
 func (r *Runner) maintainMembership(p *groupState) {
-	defer close(p.ended)
+	defer close(p.loopDone)
 	for delays := joinBackoff.Start(); r.ctx.Err() == nil; {
 		wait, known := r.refreshLaneMembers(p) // wait is 0 if only a change requires the next check
 		if !known {
 			pause.Until(r.ctx, p.wake, wait)
 			continue
 		}
-		wants, member := r.mustRun(p), r.member(p)
+		wants, member := r.mustJoinGroup(p), r.member(p)
 		switch {
 		case wants && member == nil:
 			if !r.beginTransition(p, true) {
@@ -233,13 +233,13 @@ func (r *Runner) maintainMembership(p *groupState) {
 			continue
 		case member != nil && p.hasStaleTopics.Load():
 			if r.beginTransition(p, wants) {
-				r.leave(p, member)
+				r.leaveWithTimeout(p, member)
 			}
 			continue
 		case !wants && member != nil:
 			if r.mayLeave(p) {
 				if r.beginTransition(p, false) {
-					r.leave(p, member)
+					r.leaveWithTimeout(p, member)
 				}
 				continue
 			}
@@ -257,7 +257,7 @@ func (r *Runner) maintainMembership(p *groupState) {
 // clearError clears the error of a group that is in the wanted state.
 func (r *Runner) clearError(p *groupState) {
 	if p.err != nil || p.inTransition { // only this goroutine writes them
-		r.update(func() { p.err, p.inTransition = nil, false })
+		r.updateAndNotify(func() { p.err, p.inTransition = nil, false })
 	}
 }
 
@@ -266,7 +266,7 @@ func (r *Runner) clearError(p *groupState) {
 func (r *Runner) beginTransition(p *groupState, join bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	p.inTransition = r.mustRun(p) == join
+	p.inTransition = r.mustJoinGroup(p) == join
 	return p.inTransition
 }
 
@@ -274,19 +274,19 @@ func (r *Runner) join(p *groupState) error {
 	ctx, cancel := context.WithTimeout(r.ctx, joinTimeout)
 	defer cancel()
 	p.hasStaleTopics.Store(false)
-	member, err := r.driver.Join(ctx, p.name, r.newJudge(p))
+	member, err := r.driver.Join(ctx, p.name, r.newOwnershipCheck(p))
 	if err != nil {
 		if r.ctx.Err() == nil && (p.err == nil || p.err.Error() != err.Error()) { // only this goroutine writes p.err
-			r.log.Error("bluegreen: cannot join a consumer group; trying again", "group", p.name, "error", err)
+			r.log.Error("bluegreen: cannot join a consumer group; retrying", "group", p.name, "error", err)
 		}
-		r.update(func() { p.err, p.inTransition = err, false })
+		r.updateAndNotify(func() { p.err, p.inTransition = err, false })
 		return err
 	}
 	r.log.Info("bluegreen: joined a consumer group", "group", p.name)
 	if p.name != r.group && r.mode() == Ordered {
 		r.log.Warn("bluegreen: an ordered consumer has several groups, so messages are in order only within each group; run bluegreen mq retire", "group", r.group)
 	}
-	r.update(func() { p.member, p.err, p.inTransition = member, nil, false })
+	r.updateAndNotify(func() { p.member, p.err, p.inTransition = member, nil, false })
 	return nil
 }
 
@@ -294,8 +294,8 @@ func (r *Runner) join(p *groupState) error {
 // does not exist any more can always be left, and so can a broadcast and a group that a colour
 // lacks: its messages are meant to wait.
 func (r *Runner) mayLeave(p *groupState) bool {
-	ch, own := activeChannelOf(r.client.Rules(), r.self()), r.self().Color
-	if !r.groupExists(p) || r.isBroadcasting || lacksGroup(ch, own.Other(), r.group) || lacksGroup(ch, own.Other(), p.name) || lacksGroup(ch, own, p.name) && p.name != r.group {
+	ch, own := processActiveChannel(r.client.Rules(), r.localCaller()), r.localCaller().Color
+	if !r.groupExists(p) || r.isBroadcasting || colorLacksGroup(ch, own.Other(), r.group) || colorLacksGroup(ch, own.Other(), p.name) || colorLacksGroup(ch, own, p.name) && p.name != r.group {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, memberQueryTimeout)
@@ -305,11 +305,11 @@ func (r *Runner) mayLeave(p *groupState) bool {
 		return true
 	}
 	if err == nil {
-		err = errors.New("no process of another colour is a member")
+		err = errors.New("no process of another colour has joined the group")
 	}
 	if p.err == nil || p.err.Error() != err.Error() { // only this goroutine writes it
-		r.log.Info("bluegreen: stays in a consumer group until another process has joined it", "group", p.name, "reason", err)
-		r.update(func() { p.err = err })
+		r.log.Info("bluegreen: staying in a consumer group until another process has joined it", "group", p.name, "reason", err)
+		r.updateAndNotify(func() { p.err = err })
 	}
 	return false
 }
@@ -317,35 +317,35 @@ func (r *Runner) mayLeave(p *groupState) bool {
 // hasReplacement reports whether the group has members that replace this process.
 func (r *Runner) hasReplacement(p *groupState, members []sdk.Caller) bool {
 	if p.lane != "" {
-		return mayLeaveLane(r.self(), members)
+		return mayLeaveLaneGroup(r.localCaller(), members)
 	}
 	var others []Running
 	for _, m := range members {
 		others = append(others, Running{Color: m.Color, Groups: GroupsOf(p.color)})
 	}
-	return MayLeave(r.self().Color, GroupsOf(p.color), r.wantedGroups(), others).Has(p.color)
+	return MayLeave(r.localCaller().Color, GroupsOf(p.color), r.wantedGroups(), others).Has(p.color)
 }
 
-func (r *Runner) leave(p *groupState, member Member) {
+func (r *Runner) leaveWithTimeout(p *groupState, member Member) {
 	ctx, cancel := context.WithTimeout(r.leaveCtx, r.cfg.leaveLimit)
 	defer cancel()
-	_ = r.leaveWithin(ctx, p, member) // leaveWithin logs the error
+	_ = r.leaveGroup(ctx, p, member) // leaveGroup logs the error
 }
 
-// leaveWithin ends a membership. Messages that the member has not handled when ctx ends are
+// leaveGroup ends a membership. Messages that the member has not handled when ctx ends are
 // delivered again.
-func (r *Runner) leaveWithin(ctx context.Context, p *groupState, member Member) error {
+func (r *Runner) leaveGroup(ctx context.Context, p *groupState, member Member) error {
 	err := member.Leave(ctx)
 	if err != nil {
 		r.log.Warn("bluegreen: left a consumer group with an error; some messages may be delivered again", "group", p.name, "error", err)
-		err = fmt.Errorf("leave %s: %w", p.name, err)
+		err = fmt.Errorf("leave consumer group %s: %w", p.name, err)
 	} else {
 		r.log.Info("bluegreen: left a consumer group", "group", p.name)
 	}
-	r.update(func() {
+	r.updateAndNotify(func() {
 		if p.member == member {
 			stats := member.Stats()
-			p.lateMembers = slices.DeleteFunc(append(p.lateMembers, member), func(m Member) bool { return m.Stats().InFlight == 0 || err == nil && m == member })
+			p.departedBusyMembers = slices.DeleteFunc(append(p.departedBusyMembers, member), func(m Member) bool { return m.Stats().InFlight == 0 || err == nil && m == member })
 			stats.InFlight, stats.Held = 0, 0
 			p.pastStats, p.member, p.err, p.inTransition = p.pastStats.Add(stats), nil, nil, false
 		}
@@ -355,18 +355,18 @@ func (r *Runner) leaveWithin(ctx context.Context, p *groupState, member Member) 
 
 // blockers implements Behind of [sdk.Part].
 func (r *Runner) blockers(ch *sdk.Channel) (blind []string) {
-	if !ch.Has(r.self().Service) {
+	if !ch.Has(r.localCaller().Service) {
 		return nil
 	}
 	blind = r.follower.blockers()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, p := range r.groups {
-		switch joined, wants := p.member != nil, r.mustRun(p); {
+		switch joined, wants := p.member != nil, r.mustJoinGroup(p); {
 		case wants && (!joined || p.inTransition):
-			blind = append(blind, wiretext.With(wiretext.GroupNotJoined, p.name))
+			blind = append(blind, wiretext.Format(wiretext.GroupNotJoined, p.name))
 		case !wants && (joined || p.inTransition):
-			blind = append(blind, wiretext.With(wiretext.GroupNotLeft, p.name))
+			blind = append(blind, wiretext.Format(wiretext.GroupNotLeft, p.name))
 		}
 	}
 	return blind
@@ -377,7 +377,7 @@ func (r *Runner) blockers(ch *sdk.Channel) (blind []string) {
 // the cause.
 func (r *Runner) Ready(ctx context.Context) error {
 	if err := r.follower.Loaded(ctx); err != nil {
-		return fmt.Errorf("bluegreen: consumer groups of %s: read the migration history: %w", r.group, err)
+		return fmt.Errorf("bluegreen: consumer %s is not ready: read the migration history: %w", r.group, err)
 	}
 	for {
 		r.mu.Lock()
@@ -394,9 +394,9 @@ func (r *Runner) Ready(ctx context.Context) error {
 		case <-ctx.Done():
 			err := status.pendingError()
 			if !read {
-				err = errors.New("the rules were not read yet")
+				err = errors.New("the rules have not been loaded yet")
 			}
-			return fmt.Errorf("bluegreen: consumer groups of %s: %w", r.group, errors.Join(err, context.Cause(ctx)))
+			return fmt.Errorf("bluegreen: consumer %s is not ready: %w", r.group, errors.Join(err, context.Cause(ctx)))
 		}
 	}
 }

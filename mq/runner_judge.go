@@ -11,8 +11,8 @@ import (
 // warnInterval is the minimum time between two warnings about messages of retired groups.
 const warnInterval = time.Minute
 
-// newJudge returns the [Judge] of a group.
-func (r *Runner) newJudge(p *groupState) Judge {
+// newOwnershipCheck returns the [Judge] of a group.
+func (r *Runner) newOwnershipCheck(p *groupState) Judge {
 	if r.isBroadcasting {
 		return func(context.Context, string, Stamp) (bool, error) { return true, nil }
 	}
@@ -39,7 +39,7 @@ func (r *Runner) warnIfRetired(sub Subscription, o Ownership) {
 	if o.Lane != "" {
 		owner = GroupOfLane(r.group, o.Lane)
 	}
-	r.log.Warn("bluegreen: skipping messages of a consumer group that has ended; to send a dead letter again, remove its property "+KeyEpoch,
+	r.log.Warn("bluegreen: skipping messages of a retired consumer group; to resend a dead letter, remove its property "+KeyEpoch,
 		"group", owner, "topic", sub.Topic)
 }
 

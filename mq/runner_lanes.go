@@ -23,15 +23,15 @@ func (r *Runner) addLanes() {
 	for _, topic := range r.topics() {
 		for _, l := range history.Lanes(Subscription{r.group, topic}) {
 			if !slices.ContainsFunc(r.groups, func(p *groupState) bool { return p.lane == l.Name }) {
-				// Moving until it is known which process runs the group.
+				// The group is in transition until it is known which process runs the group.
 				r.addGroup(&groupState{lane: l.Name, name: GroupOfLane(r.group, l.Name), inTransition: true})
 			}
 		}
 	}
 }
 
-// laneOf returns the lane of a group from the history, or false if the lane has ended.
-func (r *Runner) laneOf(p *groupState) (Lane, bool) {
+// findLane returns the lane of a group from the history, or false if the lane has ended.
+func (r *Runner) findLane(p *groupState) (Lane, bool) {
 	history := r.follower.History()
 	for _, topic := range r.topics() {
 		lanes := history.Lanes(Subscription{r.group, topic})
@@ -42,16 +42,16 @@ func (r *Runner) laneOf(p *groupState) (Lane, bool) {
 	return Lane{}, false
 }
 
-// mustRunLane reports whether the process must run a lane's group, by the members of the last check.
-func (r *Runner) mustRunLane(p *groupState) bool {
-	l, there := r.laneOf(p)
+// mustJoinLaneGroup reports whether the process must run a lane's group, by the members of the last check.
+func (r *Runner) mustJoinLaneGroup(p *groupState) bool {
+	l, there := r.findLane(p)
 	if !there {
 		return false
 	}
-	self, base := r.self(), r.wantedGroups().Has(sdk.Neutral)
+	self, base := r.localCaller(), r.wantedGroups().Has(sdk.Neutral)
 	members := p.members.Load()
 	if members == nil {
-		rank, _ := l.rank(self, base)
+		rank, _ := l.consumerPriority(self, base)
 		return rank == 0 // processes with a lower priority must read the members first
 	}
 	return l.RunBy(self, base, *members)
@@ -64,8 +64,8 @@ func (r *Runner) refreshLaneMembers(p *groupState) (again time.Duration, known b
 	if p.lane == "" {
 		return 0, true
 	}
-	l, there := r.laneOf(p)
-	rank, ok := l.rank(r.self(), r.wantedGroups().Has(sdk.Neutral))
+	l, there := r.findLane(p)
+	rank, ok := l.consumerPriority(r.localCaller(), r.wantedGroups().Has(sdk.Neutral))
 	if !there || !ok || rank == 0 {
 		return 0, true
 	}
@@ -75,8 +75,8 @@ func (r *Runner) refreshLaneMembers(p *groupState) (again time.Duration, known b
 	members, _, err := r.driver.Members(ctx, p.name)
 	if err != nil {
 		if r.ctx.Err() == nil && (p.err == nil || p.err.Error() != err.Error()) { // only this goroutine writes p.err
-			r.log.Warn("bluegreen: the members of a lane's consumer group are unknown; retrying", "group", p.name, "error", err)
-			r.update(func() { p.err = err })
+			r.log.Warn("bluegreen: cannot read the members of a lane's consumer group; retrying", "group", p.name, "error", err)
+			r.updateAndNotify(func() { p.err = err })
 		}
 		return again, false
 	}
@@ -91,11 +91,11 @@ func (r *Runner) removeEndedLane(p *groupState) bool {
 	if p.lane == "" {
 		return false
 	}
-	if _, there := r.laneOf(p); there {
+	if _, there := r.findLane(p); there {
 		return false
 	}
 	r.groups = slices.DeleteFunc(r.groups, func(o *groupState) bool { return o == p })
 	r.endedLaneStats = r.endedLaneStats.Add(p.pastStats)
-	r.lateMembers = slices.DeleteFunc(append(r.lateMembers, p.lateMembers...), func(m Member) bool { return m.Stats().InFlight == 0 })
+	r.departedBusyMembers = slices.DeleteFunc(append(r.departedBusyMembers, p.departedBusyMembers...), func(m Member) bool { return m.Stats().InFlight == 0 })
 	return true
 }

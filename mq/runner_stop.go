@@ -20,14 +20,14 @@ func (r *Runner) Stop() error {
 func (r *Runner) stop(ctx context.Context) error {
 	defer context.AfterFunc(ctx, r.cancelLeave)()
 	r.stopOnce.Do(func() {
-		r.stopErr = r.leaveAll()
-		r.update(func() { r.hasStopped.Store(true) })
+		r.stopErr = r.leaveAllGroups()
+		r.updateAndNotify(func() { r.hasStopped.Store(true) })
 	})
 	return r.stopErr
 }
 
-func (r *Runner) leaveAll() error {
-	for _, unsub := range r.unsubscribes {
+func (r *Runner) leaveAllGroups() error {
+	for _, unsub := range r.unsubscribeFuncs {
 		unsub()
 	}
 	r.cancel()
@@ -36,28 +36,28 @@ func (r *Runner) leaveAll() error {
 	places := r.copyGroups() // r.ctx has ended, so no group is added any more
 	errs := make([]error, len(places))
 	for i, p := range places {
-		wg.Go(func() { errs[i] = r.leaveFinally(r.leaveCtx, p) })
+		wg.Go(func() { errs[i] = r.leaveOnShutdown(r.leaveCtx, p) })
 	}
 	wg.Wait()
 	r.watchers.Wait()
 	return errors.Join(errs...)
 }
 
-// leaveFinally leaves a group for the last time, after a join or a leave that is in progress. If that one
-// outlasts ctx, end returns and the group is left in the background.
-func (r *Runner) leaveFinally(ctx context.Context, p *groupState) error {
+// leaveOnShutdown leaves a group for the last time, after a join or a leave that is in progress. If that one
+// outlasts ctx, leaveOnShutdown returns and the group is left in the background.
+func (r *Runner) leaveOnShutdown(ctx context.Context, p *groupState) error {
 	leave := func() error {
-		<-p.ended
+		<-p.loopDone
 		if m := r.member(p); m != nil {
-			return r.leaveWithin(ctx, p, m)
+			return r.leaveGroup(ctx, p, m)
 		}
 		return nil
 	}
 	select {
-	case <-p.ended:
+	case <-p.loopDone:
 		return leave()
 	case <-ctx.Done():
-		go func() { _ = leave() }() // leaveWithin logs the error
+		go func() { _ = leave() }() // leaveGroup logs the error
 		return fmt.Errorf("consumer group %s: %w", p.name, context.Cause(ctx))
 	}
 }

@@ -21,7 +21,7 @@ func (u uncancellableDriver) Join(ctx context.Context, group string, judge Judge
 func TestStopDuringJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broker := &fakeBroker{members: map[string][]sdk.Caller{}, joinDelay: time.Minute}
-		client := newSubscribers(t, idleChannel("a", "stock")).client(sdk.Blue)
+		client := newSubscriberCluster(t, idleChannel("a", "stock")).client(sdk.Blue)
 		defer sdktest.Shutdown(t, client)
 		r := Run(client, Follow(client), sub.Group, []string{sub.Topic}, uncancellableDriver{&fakeDriver{broker: broker, color: sdk.Blue}}, WithLeaveLimit(time.Second))
 		synctest.Wait()
@@ -29,7 +29,7 @@ func TestStopDuringJoin(t *testing.T) {
 			t.Error("Stop returned no error although the join is in progress")
 		}
 		time.Sleep(time.Minute)
-		if got := broker.groupsOf(sdk.Blue); got != 0 || broker.transitions != 2 {
+		if got := broker.groupsWithColor(sdk.Blue); got != 0 || broker.transitions != 2 {
 			t.Errorf("got the groups %v after %d joins and leaves, want none after 2", got, broker.transitions)
 		}
 	})

@@ -14,13 +14,13 @@ import (
 
 // fakeBroker contains the members of each group. It records when a group loses its last member.
 type fakeBroker struct {
-	mu         sync.Mutex
-	members    map[string][]sdk.Caller
-	backlog    int64
-	orphaned   []string
-	fail       error
-	backlogErr error         // error of Backlog
-	joinDelay  time.Duration // duration of a join
+	mu             sync.Mutex
+	members        map[string][]sdk.Caller
+	backlog        int64
+	orphanedGroups []string
+	outageErr      error
+	backlogErr     error         // error of Backlog
+	joinDelay      time.Duration // duration of a join
 
 	leaveDelay  time.Duration
 	transitions int // number of joins and leaves
@@ -42,23 +42,23 @@ func (c *fakeDriver) Join(ctx context.Context, group string, judge Judge) (Membe
 	}
 	c.broker.mu.Lock()
 	defer c.broker.mu.Unlock()
-	if c.broker.fail != nil {
-		return nil, c.broker.fail
+	if c.broker.outageErr != nil {
+		return nil, c.broker.outageErr
 	}
 	c.broker.transitions++
-	c.broker.members[group] = append(c.broker.members[group], c.self())
+	c.broker.members[group] = append(c.broker.members[group], c.caller())
 	if c.judges != nil {
 		c.judges[group] = judge
 	}
 	return &membership{c, group}, nil
 }
 
-func (c *fakeDriver) self() sdk.Caller { return sdk.Caller{Color: c.color, Lane: c.lane} }
+func (c *fakeDriver) caller() sdk.Caller { return sdk.Caller{Color: c.color, Lane: c.lane} }
 
 func (c *fakeDriver) Members(_ context.Context, group string) ([]sdk.Caller, int, error) {
 	c.broker.mu.Lock()
 	defer c.broker.mu.Unlock()
-	return slices.Clone(c.broker.members[group]), 0, c.broker.fail
+	return slices.Clone(c.broker.members[group]), 0, c.broker.outageErr
 }
 
 func (c *fakeDriver) Backlog(context.Context, string) (int64, error) {
@@ -81,18 +81,18 @@ func (m *membership) Leave(context.Context) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.transitions++
-	i := slices.Index(b.members[m.group], m.driver.self())
+	i := slices.Index(b.members[m.group], m.driver.caller())
 	b.members[m.group] = slices.Delete(b.members[m.group], i, i+1)
 	if len(b.members[m.group]) == 0 {
-		b.orphaned = append(b.orphaned, m.group)
+		b.orphanedGroups = append(b.orphanedGroups, m.group)
 	}
 	return nil
 }
 
 func (m *membership) Stats() MemberStats { return MemberStats{Owned: 3, InFlight: 1} }
 
-// groupsOf returns the groups that have a member of the colour.
-func (b *fakeBroker) groupsOf(color sdk.Color) (g Groups) {
+// groupsWithColor returns the groups that have a member of the colour.
+func (b *fakeBroker) groupsWithColor(color sdk.Color) (g Groups) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, c := range allColors {
@@ -111,11 +111,11 @@ type subscribers struct {
 	runners map[sdk.Color]*Runner
 }
 
-func newPair(t *testing.T) *subscribers {
+func newBlueGreenSubscribers(t *testing.T) *subscribers {
 	t.Helper()
-	open, _ := openedHistories(t)
+	open, _ := openAndClosedHistories(t)
 	s := &subscribers{
-		subscriberCluster: newSubscribers(t, idleChannel("a", "stock")), broker: &fakeBroker{members: map[string][]sdk.Caller{}},
+		subscriberCluster: newSubscriberCluster(t, idleChannel("a", "stock")), broker: &fakeBroker{members: map[string][]sdk.Caller{}},
 		clients: map[sdk.Color]*sdk.Client{}, runners: map[sdk.Color]*Runner{},
 	}
 	s.publish(open)
@@ -138,7 +138,7 @@ func (s *subscribers) awaitGroups(what string, blue, green Groups) {
 		cancel()
 	}
 	synctest.Wait()
-	if b, g := s.broker.groupsOf(sdk.Blue), s.broker.groupsOf(sdk.Green); b != blue || g != green {
+	if b, g := s.broker.groupsWithColor(sdk.Blue), s.broker.groupsWithColor(sdk.Green); b != blue || g != green {
 		s.t.Errorf("%s: blue runs %v, green %v; want %v and %v", what, b, g, blue, green)
 	}
 }
@@ -174,14 +174,14 @@ func (s *subscribers) publishStages(revision int64, blue, green sdk.Stage) {
 // During a whole release, every group always has a member.
 func TestGroupsKeepAMemberDuringRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newPair(t)
-		s.awaitGroups("idle", base|blueGroup, base|greenGroup)
+		s := newBlueGreenSubscribers(t)
+		s.awaitGroups("idle", baseGroup|blueGroup, baseGroup|greenGroup)
 		s.broker.mu.Lock()
 		s.broker.joinDelay = 700 * time.Millisecond
 		s.broker.mu.Unlock()
 		s.publishStages(100, sdk.Full, sdk.Full)
 		s.publishStages(101, sdk.Out, sdk.Full)
-		if got := s.broker.groupsOf(sdk.Blue); !got.Has(sdk.Blue) {
+		if got := s.broker.groupsWithColor(sdk.Blue); !got.Has(sdk.Blue) {
 			t.Errorf("blue runs %v while green joins; want its own group still", got)
 		}
 		s.awaitGroups("blue drained", 0, AllGroups)
@@ -189,16 +189,16 @@ func TestGroupsKeepAMemberDuringRelease(t *testing.T) {
 			t.Errorf("blue is behind: %v", blind)
 		}
 		s.publishStages(102, sdk.Consuming, sdk.Full)
-		s.awaitGroups("blue opens", blueGroup, base|greenGroup)
+		s.awaitGroups("blue opens", blueGroup, baseGroup|greenGroup)
 		s.publishStages(103, sdk.Full, sdk.Full)
-		s.awaitGroups("both", base|blueGroup, base|greenGroup)
+		s.awaitGroups("both", baseGroup|blueGroup, baseGroup|greenGroup)
 		s.publishStages(104, sdk.Full, sdk.Out)
 		s.awaitGroups("green drained", AllGroups, 0)
-		if len(s.broker.orphaned) > 0 {
-			t.Errorf("%v had no member for a moment", s.broker.orphaned)
+		if len(s.broker.orphanedGroups) > 0 {
+			t.Errorf("%v had no member for a moment", s.broker.orphanedGroups)
 		}
-		s.end(s.clients[sdk.Green], s.clients[sdk.Blue])
-		if b, g := s.broker.groupsOf(sdk.Blue), s.broker.groupsOf(sdk.Green); b != 0 || g != 0 {
+		s.shutDown(s.clients[sdk.Green], s.clients[sdk.Blue])
+		if b, g := s.broker.groupsWithColor(sdk.Blue), s.broker.groupsWithColor(sdk.Green); b != 0 || g != 0 {
 			t.Errorf("after the shutdown blue runs %v, green %v", b, g)
 		}
 	})
@@ -207,7 +207,7 @@ func TestGroupsKeepAMemberDuringRelease(t *testing.T) {
 // Processes leave retired coloured groups although no other process runs them.
 func TestRunnersLeaveRetiredGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, closed := openedHistories(t)
+		_, closed := openAndClosedHistories(t)
 		prepared, err := closed.Prepare(sub)
 		if err != nil {
 			t.Fatal(err)
@@ -216,24 +216,24 @@ func TestRunnersLeaveRetiredGroups(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := newPair(t)
-		s.awaitGroups("open", base|blueGroup, base|greenGroup)
+		s := newBlueGreenSubscribers(t)
+		s.awaitGroups("open", baseGroup|blueGroup, baseGroup|greenGroup)
 		s.publish(prepared)
-		s.awaitGroups("closed, not empty yet", base|blueGroup, base|greenGroup)
+		s.awaitGroups("closed, not empty yet", baseGroup|blueGroup, baseGroup|greenGroup)
 		s.publish(retired)
-		s.awaitGroups("retired", base, base)
+		s.awaitGroups("retired", baseGroup, baseGroup)
 		s.publish(prepared) // late
-		s.awaitGroups("retired still", base, base)
-		s.end(s.clients[sdk.Green], s.clients[sdk.Blue])
+		s.awaitGroups("retired still", baseGroup, baseGroup)
+		s.shutDown(s.clients[sdk.Green], s.clients[sdk.Blue])
 	})
 }
 
 // A colour without a successor stays in its groups and reports it.
 func TestRunnerStaysWithoutReplacement(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newPair(t)
-		s.awaitGroups("idle", base|blueGroup, base|greenGroup)
-		s.end(s.clients[sdk.Green])
+		s := newBlueGreenSubscribers(t)
+		s.awaitGroups("idle", baseGroup|blueGroup, baseGroup|greenGroup)
+		s.shutDown(s.clients[sdk.Green])
 		s.publishStages(100, sdk.Out, sdk.Full)
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 		defer cancel()
@@ -244,7 +244,7 @@ func TestRunnerStaysWithoutReplacement(t *testing.T) {
 		if want := []string{"mq: stock not left", "mq: stock__blue not left"}; !slices.Equal(blind, want) {
 			t.Errorf("behind %v, want %v", blind, want)
 		}
-		s.end(s.clients[sdk.Blue])
+		s.shutDown(s.clients[sdk.Blue])
 	})
 }
 
@@ -252,8 +252,8 @@ func TestRunnerStaysWithoutReplacement(t *testing.T) {
 // that it has to run again.
 func TestRunnerFollowsRulesThatChangeDuringAJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newPair(t)
-		s.awaitGroups("idle", base|blueGroup, base|greenGroup)
+		s := newBlueGreenSubscribers(t)
+		s.awaitGroups("idle", baseGroup|blueGroup, baseGroup|greenGroup)
 		s.publishStages(100, sdk.Out, sdk.Full)
 		s.awaitGroups("blue drained", 0, AllGroups)
 		s.broker.mu.Lock()
@@ -268,7 +268,7 @@ func TestRunnerFollowsRulesThatChangeDuringAJoin(t *testing.T) {
 		s.checkNoTransitions("blue drained again")
 
 		s.publishStages(103, sdk.Full, sdk.Full)
-		s.awaitGroups("both", base|blueGroup, base|greenGroup)
+		s.awaitGroups("both", baseGroup|blueGroup, baseGroup|greenGroup)
 		s.broker.mu.Lock()
 		s.broker.leaveDelay = 10 * time.Second
 		s.broker.mu.Unlock()
@@ -280,17 +280,17 @@ func TestRunnerFollowsRulesThatChangeDuringAJoin(t *testing.T) {
 		if err := s.runners[sdk.Green].Ready(ctx); err == nil {
 			t.Error("green is ready while it leaves the groups that it is to run")
 		}
-		s.awaitGroups("both again", base|blueGroup, base|greenGroup)
+		s.awaitGroups("both again", baseGroup|blueGroup, baseGroup|greenGroup)
 		s.checkNoTransitions("both again")
-		s.end(s.clients[sdk.Green], s.clients[sdk.Blue])
+		s.shutDown(s.clients[sdk.Green], s.clients[sdk.Blue])
 	})
 }
 
 // A failed join is retried and logged once.
 func TestFailedJoinIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newSubscribers(t)
-		broker := &fakeBroker{members: map[string][]sdk.Caller{}, fail: ErrNoGroup}
+		w := newSubscriberCluster(t)
+		broker := &fakeBroker{members: map[string][]sdk.Caller{}, outageErr: ErrNoGroup}
 		client := w.client(sdk.Neutral)
 		r := Run(client, Follow(client), sub.Group, []string{sub.Topic}, &fakeDriver{broker: broker})
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -302,12 +302,12 @@ func TestFailedJoinIsRetried(t *testing.T) {
 			t.Errorf("got %+v, want why it is not joined", s)
 		}
 		broker.mu.Lock()
-		broker.fail = nil
+		broker.outageErr = nil
 		broker.mu.Unlock()
 		if err := r.Ready(t.Context()); err != nil {
 			t.Error(err)
 		}
-		w.end(client)
+		w.shutDown(client)
 		if s := r.Status().Groups[0]; s.Joined || s.Stats != (MemberStats{Owned: 3}) {
 			t.Errorf("got %+v, want the counts of what was", s)
 		}
@@ -317,8 +317,8 @@ func TestFailedJoinIsRetried(t *testing.T) {
 // The runner reports a group that has messages but no member.
 func TestRunnerSeesUnattendedGroups(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		open, _ := openedHistories(t)
-		w := newSubscribers(t, idleChannel("a", "stock"))
+		open, _ := openAndClosedHistories(t)
+		w := newSubscriberCluster(t, idleChannel("a", "stock"))
 		w.publish(open)
 		broker := &fakeBroker{members: map[string][]sdk.Caller{}, backlog: 7}
 		client := w.client(sdk.Green)
@@ -330,18 +330,18 @@ func TestRunnerSeesUnattendedGroups(t *testing.T) {
 				t.Errorf("%+v: unattended, want %t", g, want)
 			}
 		}
-		if !w.log.has("stock__blue") {
+		if !w.log.contains("stock__blue") {
 			t.Error("the log does not name the group")
 		}
-		w.end(client)
+		w.shutDown(client)
 	})
 }
 
 // Each group judges messages by the result of Owner.
 func TestEachGroupAcceptsOnlyItsOwnMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		open, _ := openedHistories(t)
-		w := newSubscribers(t, idleChannel("a", "stock"))
+		open, _ := openAndClosedHistories(t)
+		w := newSubscriberCluster(t, idleChannel("a", "stock"))
 		w.publish(open)
 		client := w.client(sdk.Blue)
 		c := &fakeDriver{broker: &fakeBroker{members: map[string][]sdk.Caller{}}, color: sdk.Blue, judges: map[string]Judge{}}
@@ -365,14 +365,14 @@ func TestEachGroupAcceptsOnlyItsOwnMessages(t *testing.T) {
 				}
 			}
 		}
-		w.end(client)
+		w.shutDown(client)
 	})
 }
 
 // A process that cannot follow the history is not ready for a release.
 func TestRunnerReportsABrokenHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newSubscribers(t, activeChannel("a", sdk.Full, sdk.Full, "stock"))
+		w := newSubscriberCluster(t, activeChannel("a", sdk.Full, sdk.Full, "stock"))
 		w.source.Put(DataID, "epoch: many")
 		client := w.client(sdk.Blue)
 		r := Run(client, Follow(client), sub.Group, []string{sub.Topic}, &fakeDriver{broker: &fakeBroker{members: map[string][]sdk.Caller{}}, color: sdk.Blue})
@@ -388,7 +388,7 @@ func TestRunnerReportsABrokenHistory(t *testing.T) {
 		if err := r.Ready(t.Context()); err != nil {
 			t.Error(err)
 		}
-		w.end(client)
+		w.shutDown(client)
 	})
 }
 
@@ -414,8 +414,8 @@ func (m hangingMember) Leave(ctx context.Context) error {
 // A shutdown does not wait for a leave that started before it, and it leaves the other groups.
 func TestShutdownDuringALeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		open, _ := openedHistories(t)
-		w := newSubscribers(t, idleChannel("a", "stock"))
+		open, _ := openAndClosedHistories(t)
+		w := newSubscriberCluster(t, idleChannel("a", "stock"))
 		w.publish(open)
 		broker := &fakeBroker{members: map[string][]sdk.Caller{"stock": {{Color: sdk.Green}}}} // so blue may leave
 		client := w.client(sdk.Blue)
@@ -436,7 +436,7 @@ func TestShutdownDuringALeave(t *testing.T) {
 			t.Errorf("took %v", took)
 		}
 		synctest.Wait()
-		if got := broker.groupsOf(sdk.Blue); got != 0 {
+		if got := broker.groupsWithColor(sdk.Blue); got != 0 {
 			t.Errorf("still in %v", got)
 		}
 	})

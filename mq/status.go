@@ -42,13 +42,13 @@ type GroupStatus struct {
 	inTransition bool // a join or a leave is in progress
 }
 
-// brokerView contains the broker's values for a group.
-type brokerView struct {
-	isKnown             bool
-	members, withoutSDK int
-	backlog             int64
-	isUnattended        bool
-	err                 error
+// brokerGroupStats contains the broker's values for a group.
+type brokerGroupStats struct {
+	isKnown                        bool
+	memberCount, membersWithoutSDK int
+	backlog                        int64
+	isUnattended                   bool
+	err                            error
 }
 
 // Status returns a copy of the current state.
@@ -58,12 +58,12 @@ func (r *Runner) Status() Status {
 	defer r.mu.Unlock()
 	for _, p := range r.groups {
 		g := GroupStatus{
-			Name: p.name, Color: p.color, Lane: p.lane, Wanted: r.mustRun(p), Joined: p.member != nil, Err: p.err, Stats: p.pastStats,
+			Name: p.name, Color: p.color, Lane: p.lane, Wanted: r.mustJoinGroup(p), Joined: p.member != nil, Err: p.err, Stats: p.pastStats,
 			inTransition: p.inTransition || p.member != nil && p.hasStaleTopics.Load(),
-			Members:      -1, Strangers: p.broker.withoutSDK, Backlog: p.broker.backlog, Unattended: p.broker.isUnattended, Unreadable: p.broker.err,
+			Members:      -1, Strangers: p.broker.membersWithoutSDK, Backlog: p.broker.backlog, Unattended: p.broker.isUnattended, Unreadable: p.broker.err,
 		}
 		if p.broker.isKnown {
-			g.Members = p.broker.members
+			g.Members = p.broker.memberCount
 		}
 		if p.member != nil {
 			g.Stats = g.Stats.Add(p.member.Stats())
@@ -88,9 +88,9 @@ func (s *Status) pendingError() error {
 	for _, g := range s.Groups {
 		switch {
 		case g.Wanted && (!g.Joined || g.inTransition):
-			errs = append(errs, errors.Join(fmt.Errorf("%s is not joined", g.Name), g.Err))
+			errs = append(errs, errors.Join(fmt.Errorf("the process has not joined group %s yet", g.Name), g.Err))
 		case !g.Wanted && (g.Joined || g.inTransition):
-			errs = append(errs, errors.Join(fmt.Errorf("%s is not left", g.Name), g.Err))
+			errs = append(errs, errors.Join(fmt.Errorf("the process has not left group %s yet", g.Name), g.Err))
 		}
 	}
 	return errors.Join(errs...)
@@ -105,7 +105,7 @@ func (r *Runner) pollBrokers() {
 			return
 		}
 		for _, p := range r.copyGroups() {
-			now := brokerView{}
+			now := brokerGroupStats{}
 			if r.groupExists(p) && len(r.topics()) > 0 {
 				now = r.readGroup(p)
 			}
@@ -120,7 +120,7 @@ func (r *Runner) pollBrokers() {
 // groupExists reports whether the group exists according to the history.
 func (r *Runner) groupExists(p *groupState) bool {
 	if p.lane != "" {
-		_, there := r.laneOf(p)
+		_, there := r.findLane(p)
 		return there
 	}
 	if p.color == sdk.Neutral || r.isBroadcasting {
@@ -136,7 +136,7 @@ func (r *Runner) groupExists(p *groupState) bool {
 }
 
 // readGroup reads the members and the backlog of a group from the broker.
-func (r *Runner) readGroup(p *groupState) (now brokerView) {
+func (r *Runner) readGroup(p *groupState) (now brokerGroupStats) {
 	ctx, cancel := context.WithTimeout(r.ctx, memberQueryTimeout)
 	defer cancel()
 	var backlog int64
@@ -145,14 +145,14 @@ func (r *Runner) readGroup(p *groupState) (now brokerView) {
 		backlog, err = r.driver.Backlog(ctx, p.name)
 	}
 	if err != nil {
-		if p.broker.err == nil && r.ctx.Err() == nil { // only this goroutine writes p.seen
-			r.log.Warn("bluegreen: cannot read the backlog of a consumer group; waiting messages would not be reported", "group", p.name, "error", err)
+		if p.broker.err == nil && r.ctx.Err() == nil { // only this goroutine writes p.broker
+			r.log.Warn("bluegreen: cannot read the backlog of a consumer group; unconsumed messages will not be reported", "group", p.name, "error", err)
 		}
-		return brokerView{err: err}
+		return brokerGroupStats{err: err}
 	}
-	now = brokerView{isKnown: true, members: len(members) + foreign, withoutSDK: foreign, backlog: backlog}
-	now.isUnattended = now.members == 0 && backlog > 0
-	if now.isUnattended && !p.broker.isUnattended { // only this goroutine writes p.seen
+	now = brokerGroupStats{isKnown: true, memberCount: len(members) + foreign, membersWithoutSDK: foreign, backlog: backlog}
+	now.isUnattended = now.memberCount == 0 && backlog > 0
+	if now.isUnattended && !p.broker.isUnattended { // only this goroutine writes p.broker
 		r.log.Error("bluegreen: messages wait in a consumer group without members", "group", p.name, "backlog", backlog)
 	}
 	return now

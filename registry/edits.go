@@ -15,8 +15,8 @@ import (
 // If the registry has never shown a record as wanted, the edit is older than the process. The
 // process then makes Nacos delete it.
 
-// editLifetime is how long Nacos keeps an edit after [naming.Client.ForgetEdits], with a margin.
-const editLifetime = 70 * time.Second
+// editExpiryDelay is how long Nacos keeps an edit after [naming.Client.ForgetEdits], with a margin.
+const editExpiryDelay = 70 * time.Second
 
 // staleEdits is the state of the edits that a process has found at its addresses.
 type staleEdits struct {
@@ -28,10 +28,10 @@ type staleEdits struct {
 // recordComparison stores the result of a comparison with the registry.
 func (e *staleEdits) recordComparison(same bool) { e.wasListedCorrectly = e.wasListedCorrectly || same }
 
-// takeRewriteDue reports, only once, that Nacos has deleted the edits and the record must be written
+// claimRewriteIfDue reports, only once, that Nacos has deleted the edits and the record must be written
 // again. Nacos shows the process's values only after a new write.
-func (e *staleEdits) takeRewriteDue(now time.Time) bool {
-	if e.deleteRequestedAt.IsZero() || e.isRewritten || now.Sub(e.deleteRequestedAt) < editLifetime {
+func (e *staleEdits) claimRewriteIfDue(now time.Time) bool {
+	if e.deleteRequestedAt.IsZero() || e.isRewritten || now.Sub(e.deleteRequestedAt) < editExpiryDelay {
 		return false
 	}
 	e.isRewritten = true
@@ -46,9 +46,9 @@ type editDeleter interface {
 // deleteStaleEdits makes the registry delete edits that are older than the process and override a
 // record. It does so at most once per record.
 func (n *Naming) deleteStaleEdits(reader *registryReader, r *record, want State) {
-	forgetter, ok := reader.dedicated.(editDeleter)
+	forgetter, ok := reader.dedicatedReader.(editDeleter)
 	n.mu.Lock()
-	due := ok && r.batch != nil && r.drift != "" && r.isDriftRepaired && r.confirmed && !r.edits.wasListedCorrectly && r.edits.deleteRequestedAt.IsZero()
+	due := ok && r.batchParam != nil && r.driftDescription != "" && r.isDriftRepaired && r.isConfirmed && !r.edits.wasListedCorrectly && r.edits.deleteRequestedAt.IsZero()
 	if due {
 		r.edits.deleteRequestedAt = time.Now()
 	}
@@ -61,10 +61,10 @@ func (n *Naming) deleteStaleEdits(reader *registryReader, r *record, want State)
 		instances = append(instances, toInstance(p))
 	}
 	if err := forgetter.ForgetEdits(r.group, r.service, instances); err != nil {
-		n.log.Warn("bluegreen: the registry still applies an old edit of this instance", "service", r.service, "error", err)
+		n.log.Warn("bluegreen: failed to delete an old registry edit that overrides this instance's registration", "service", r.service, "error", err)
 		return
 	}
-	n.log.Info("bluegreen: an edit from before this process has started overrides it; the registry forgets it in about a minute", "service", r.service)
+	n.log.Info("bluegreen: an old registry edit overrides this instance's registration; Nacos will delete the edit in about a minute", "service", r.service)
 }
 
 func toInstance(p vo.RegisterInstanceParam) model.Instance {

@@ -10,28 +10,28 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// console is a reader of a fake that deletes edits like Nacos.
-type console struct {
+// editDeletingReader is a reader of a fake that deletes edits like Nacos.
+type editDeletingReader struct {
 	*fakeNaming
-	asked int
+	deleteRequests int
 }
 
-func (c *console) Instances(group, service string) ([]model.Instance, error) {
+func (c *editDeletingReader) Instances(group, service string) ([]model.Instance, error) {
 	return c.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: service, GroupName: group})
 }
 
-func (c *console) ForgetEdits(_, service string, _ []model.Instance) error {
-	c.asked++
-	time.AfterFunc(65*time.Second, func() { c.set(func(f *fakeNaming) { delete(f.overlay, service) }) })
+func (c *editDeletingReader) ForgetEdits(_, service string, _ []model.Instance) error {
+	c.deleteRequests++
+	time.AfterFunc(65*time.Second, func() { c.set(func(f *fakeNaming) { delete(f.consoleWeights, service) }) })
 	return nil
 }
 
-func (c *console) Close() {}
+func (c *editDeletingReader) Close() {}
 
 // Nacos never deletes an edit for the address of an instance that was registered together with
 // others. A later process at this address makes Nacos delete it, but does not touch edits that are
 // made during its own life.
-func TestEditsOfABatch(t *testing.T) {
+func TestStaleEditsOfBatchRegistrationAreDeleted(t *testing.T) {
 	two := []vo.RegisterInstanceParam{manualInstance("order", 8080), manualInstance("order", 8081)}
 	for _, c := range []struct {
 		name      string
@@ -45,10 +45,10 @@ func TestEditsOfABatch(t *testing.T) {
 		{"of a single instance, before", two[:1], true, 0, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+			runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 				f := newFakeNaming()
-				r := &console{fakeNaming: f}
-				edit := func() { f.set(func(f *fakeNaming) { f.overlay["order"] = 7 }) }
+				r := &editDeletingReader{fakeNaming: f}
+				edit := func() { f.set(func(f *fakeNaming) { f.consoleWeights["order"] = 7 }) }
 				if c.before {
 					edit()
 				}
@@ -56,15 +56,15 @@ func TestEditsOfABatch(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				b.after(time.Minute)
+				b.advanceClock(time.Minute)
 				if !c.before {
 					edit()
 				}
-				b.after(5 * time.Minute)
-				if got := n.Status().Records[0].Drift; r.asked != c.asked || (got != "") != c.drift {
-					t.Errorf("asked %d times to forget the edit, want %d; drift %q, want one: %t", r.asked, c.asked, got, c.drift)
+				b.advanceClock(5 * time.Minute)
+				if got := n.Status().Records[0].Drift; r.deleteRequests != c.asked || (got != "") != c.drift {
+					t.Errorf("asked %d times to forget the edit, want %d; drift %q, want one: %t", r.deleteRequests, c.asked, got, c.drift)
 				}
-				if writes := f.count(); writes > 3 {
+				if writes := f.writeCount(); writes > 3 {
 					t.Errorf("%d writes, want 3 at most", writes)
 				}
 			})

@@ -10,7 +10,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 )
 
-func TestLastingEmptyListIsDelivered(t *testing.T) {
+func TestEmptyListIsDeliveredAfterDelay(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		lists []int // lengths, each a second after the one before
@@ -33,7 +33,7 @@ func TestLastingEmptyListIsDelivered(t *testing.T) {
 					t.Fatal(err)
 				}
 				for _, length := range c.lists {
-					inner.pushed(make([]model.Instance, length), nil)
+					inner.callback(make([]model.Instance, length), nil)
 					time.Sleep(time.Second)
 				}
 				time.Sleep(time.Minute)

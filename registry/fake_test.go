@@ -26,40 +26,40 @@ func TestMain(m *testing.M) {
 type fakeNaming struct {
 	naming_client.INamingClient
 
-	mu      sync.Mutex
-	records map[string][]vo.RegisterInstanceParam // by service
-	others  map[string][]model.Instance           // of other clients
-	overlay map[string]float64                    // service → weight set in the console
-	writes  int
-	fail    error
-	lost    error // returned by a write that was executed
-	refuse  bool
+	mu                   sync.Mutex
+	records              map[string][]vo.RegisterInstanceParam // by service
+	otherClientInstances map[string][]model.Instance           // of other clients
+	consoleWeights       map[string]float64                    // service → weight set in the console
+	writes               int
+	writeErr             error
+	errAfterWrite        error // returned by a write that was executed
+	refusesWrites        bool
 	// isReconnected makes the client report a healthy server although writes fail.
 	isReconnected bool
-	// forbidden makes the registry refuse to list instances. nacos-sdk-go returns an empty list in
+	// refusesListing makes the registry refuse to list instances. nacos-sdk-go returns an empty list in
 	// this case.
-	forbidden bool
-	closed    bool
+	refusesListing bool
+	closed         bool
 }
 
 func newFakeNaming() *fakeNaming {
-	return &fakeNaming{records: map[string][]vo.RegisterInstanceParam{}, others: map[string][]model.Instance{}, overlay: map[string]float64{}}
+	return &fakeNaming{records: map[string][]vo.RegisterInstanceParam{}, otherClientInstances: map[string][]model.Instance{}, consoleWeights: map[string]float64{}}
 }
 
 func (f *fakeNaming) put(service string, list []vo.RegisterInstanceParam) (bool, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.writes++
-	if f.fail != nil {
-		return false, f.fail
+	if f.writeErr != nil {
+		return false, f.writeErr
 	}
 	for _, p := range list {
-		if f.refuse || metadataLength(p.Metadata) > metadataLimit {
+		if f.refusesWrites || metadataLength(p.Metadata) > metadataLimit {
 			return false, nil
 		}
 	}
 	f.records[service] = list
-	return f.lost == nil, f.lost
+	return f.errAfterWrite == nil, f.errAfterWrite
 }
 
 func (f *fakeNaming) RegisterInstance(p vo.RegisterInstanceParam) (bool, error) {
@@ -74,22 +74,22 @@ func (f *fakeNaming) DeregisterInstance(p vo.DeregisterInstanceParam) (bool, err
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.records, p.ServiceName)
-	return f.fail == nil, f.fail
+	return f.writeErr == nil, f.writeErr
 }
 
 func (f *fakeNaming) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.fail != nil || f.forbidden {
-		return nil, f.fail
+	if f.writeErr != nil || f.refusesListing {
+		return nil, f.writeErr
 	}
-	list := append([]model.Instance(nil), f.others[p.ServiceName]...)
+	list := append([]model.Instance(nil), f.otherClientInstances[p.ServiceName]...)
 	for _, r := range f.records[p.ServiceName] {
 		if !r.Enable {
 			continue
 		}
 		w := r.Weight
-		if o, ok := f.overlay[p.ServiceName]; ok {
+		if o, ok := f.consoleWeights[p.ServiceName]; ok {
 			w = o
 		}
 		list = append(list, model.Instance{Ip: r.Ip, Port: r.Port, Weight: w, Enable: true, Healthy: true, Metadata: r.Metadata})
@@ -101,7 +101,7 @@ func (f *fakeNaming) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.I
 func (f *fakeNaming) GetService(p vo.GetServiceParam) (model.Service, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.forbidden {
+	if f.refusesListing {
 		return model.Service{}, nil
 	}
 	return model.Service{Name: p.ServiceName}, nil
@@ -119,7 +119,7 @@ func (f *fakeNaming) get(service string) vo.RegisterInstanceParam {
 	return f.records[service][0]
 }
 
-func (f *fakeNaming) count() int {
+func (f *fakeNaming) writeCount() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.writes
@@ -133,12 +133,12 @@ func (f *fakeNaming) set(change func(*fakeNaming)) {
 
 // testProcess is a process with one record in a synctest bubble.
 type testProcess struct {
-	t      *testing.T
-	fake   *fakeNaming
-	source *sdk.MemorySource
-	client *sdk.Client
-	naming *Naming
-	rev    int64
+	t        *testing.T
+	fake     *fakeNaming
+	source   *sdk.MemorySource
+	client   *sdk.Client
+	naming   *Naming
+	revision int64
 }
 
 const (
@@ -146,9 +146,9 @@ const (
 	jitter  = 5 * time.Second
 )
 
-// inBubble runs a test with a blue process of the service order. first contains the first rules;
+// runWithFakeClock runs a test with a blue process of the service order. first contains the first rules;
 // with nil, the source is unavailable.
-func inBubble(t *testing.T, first *sdk.Channel, test func(*testProcess)) {
+func runWithFakeClock(t *testing.T, first *sdk.Channel, test func(*testProcess)) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &testProcess{t: t, fake: newFakeNaming()}
 		var err error
@@ -174,14 +174,14 @@ func inBubble(t *testing.T, first *sdk.Channel, test func(*testProcess)) {
 
 func (b *testProcess) publish(ch *sdk.Channel) {
 	b.t.Helper()
-	b.rev++
+	b.revision++
 	ch = ch.Clone()
-	ch.Revision = b.rev
+	ch.Revision = b.revision
 	doc, err := ch.Document()
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	ix := sdk.Index{APIVersion: sdk.APIVersion, Revision: b.rev + 1, Channels: map[string]int64{ch.Name: ch.Revision}}
+	ix := sdk.Index{APIVersion: sdk.APIVersion, Revision: b.revision + 1, Channels: map[string]int64{ch.Name: ch.Revision}}
 	index, err := ix.Document()
 	if err != nil {
 		b.t.Fatal(err)
@@ -190,21 +190,21 @@ func (b *testProcess) publish(ch *sdk.Channel) {
 	b.source.Put(sdk.IndexDataID, index)
 }
 
-// after lets the given time pass.
-func (b *testProcess) after(d time.Duration) {
+// advanceClock lets the given time pass.
+func (b *testProcess) advanceClock(d time.Duration) {
 	time.Sleep(d) // in the bubble
 	synctest.Wait()
 }
 
 func (b *testProcess) register() {
 	b.t.Helper()
-	ok, err := b.naming.RegisterInstance(param())
+	ok, err := b.naming.RegisterInstance(registerParam())
 	if !ok || err != nil {
 		b.t.Fatalf("register: %t, %v", ok, err)
 	}
 }
 
-func (b *testProcess) want(enabled bool, weight float64, meta string) {
+func (b *testProcess) wantRecord(enabled bool, weight float64, meta string) {
 	b.t.Helper()
 	got := b.fake.get(service)
 	if got.Enable != enabled || got.Weight != weight || got.Metadata["weight"] != meta {
@@ -212,22 +212,22 @@ func (b *testProcess) want(enabled bool, weight float64, meta string) {
 	}
 }
 
-func param() vo.RegisterInstanceParam {
+func registerParam() vo.RegisterInstanceParam {
 	return vo.RegisterInstanceParam{
 		Ip: "10.0.0.1", Port: 20000, ServiceName: service, Weight: 1, Enable: true, Healthy: true, Ephemeral: true,
 		Metadata: map[string]string{"application": "order", "weight": "0"},
 	}
 }
 
-func green() []model.Instance {
+func greenInstances() []model.Instance {
 	return []model.Instance{{Ip: "10.0.0.2", Port: 20000, Enable: true, Healthy: true, Metadata: map[string]string{KeyColor: "green"}}}
 }
 
-func split(blue, green int, stageBlue, stageGreen sdk.Stage) *sdk.Channel {
+func channelWithShares(blue, green int, stageBlue, stageGreen sdk.Stage) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 1, State: sdk.Active, Services: []string{"order"},
 		Share: sdk.PerColor[int]{Blue: blue, Green: green}, Stage: sdk.PerColor[sdk.Stage]{Blue: stageBlue, Green: stageGreen}, WhenEmpty: sdk.UseOther,
 	}
 }
 
-func long(n int) string { return strings.Repeat("x", n) }
+func stringOfLength(n int) string { return strings.Repeat("x", n) }

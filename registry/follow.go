@@ -20,16 +20,16 @@ import (
 )
 
 const (
-	firstRetryDelay       = time.Second // pause after the first failed write; doubled after each further one
-	maxRetryDelay         = 30 * time.Second
-	deferredCheckInterval = 3 * time.Second // between two checks whether the other colour is live
-	visibilityDelay       = 3 * time.Second // after a write, until the registry is expected to show it
+	firstRetryDelay              = time.Second // pause after the first failed write; doubled after each further one
+	maxRetryDelay                = 30 * time.Second
+	deferredDisableCheckInterval = 3 * time.Second // between two checks whether the other colour is live
+	visibilityDelay              = 3 * time.Second // after a write, until the registry is expected to show it
 )
 
 // writeLoop runs the only goroutine that writes records after a change of the rules.
 func (n *Naming) writeLoop(ctx context.Context) {
 	defer close(n.done)
-	reader := &registryReader{open: n.cfg.reader, fallback: n.INamingClient}
+	reader := &registryReader{openDedicated: n.cfg.reader, fallbackClient: n.INamingClient}
 	defer reader.close()
 	tick := time.NewTicker(n.cfg.reconcileInterval)
 	defer tick.Stop()
@@ -46,7 +46,7 @@ func (n *Naming) writeLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-n.wake:
-			n.enableIfAloneWithoutRules(reader)
+			n.enableIfNoRulesAndOtherColorDown(reader)
 			n.adoptWeightsOfPeers(reader)
 			n.cancelDeferredDisables()
 			fixed, limit := n.writeDelay()
@@ -67,14 +67,14 @@ func (n *Naming) writeLoop(ctx context.Context) {
 		}
 		pending = false
 		cause := n.currentWriteConditions()
-		switch again := n.writeOutdated(ctx, reader); again {
+		switch again := n.writeOutdatedRecords(ctx, reader); again {
 		case 0:
 			retry = writeRetry{}
 			// nacos-sdk-go may repeat an older registration when it reconnects.
 			verify.Reset(visibilityDelay + sdk.RandomDelay(visibilityDelay))
-		case deferredCheckInterval:
+		case deferredDisableCheckInterval:
 			pending, bound = true, 0
-			due.Reset(deferredCheckInterval)
+			due.Reset(deferredDisableCheckInterval)
 		default:
 			pending = true
 			due.Reset(retry.recordFailure(cause))
@@ -90,14 +90,14 @@ type writeRetry struct {
 
 // writeConditions holds the conditions of a write. When they change, a failed write may succeed at once.
 type writeConditions struct {
-	want    State
-	outages int // number of outages of the registry that have ended
+	wantedState State
+	outageCount int // number of outages of the registry that have ended
 }
 
 func (n *Naming) currentWriteConditions() writeConditions {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return writeConditions{want: n.wantedState(), outages: n.outages}
+	return writeConditions{wantedState: n.wantedState(), outageCount: n.outageCount}
 }
 
 // recordFailure returns the delay before the next write.
@@ -127,9 +127,9 @@ func (n *Naming) outdatedRecords() (list []*record) {
 	return list
 }
 
-// writeOutdated writes each outdated record once. It returns 0 if all records are up to date,
-// deferredCheckInterval if only held records remain, and otherwise firstRetryDelay.
-func (n *Naming) writeOutdated(ctx context.Context, reader *registryReader) (again time.Duration) {
+// writeOutdatedRecords writes each outdated record once. It returns 0 if all records are up to date,
+// deferredDisableCheckInterval if only deferred disables remain, and otherwise firstRetryDelay.
+func (n *Naming) writeOutdatedRecords(ctx context.Context, reader *registryReader) (again time.Duration) {
 	alone := false // a check found no live instance of the other colour; this is valid for all records
 	for _, r := range n.outdatedRecords() {
 		if ctx.Err() != nil {
@@ -140,7 +140,7 @@ func (n *Naming) writeOutdated(ctx context.Context, reader *registryReader) (aga
 		case errors.Is(err, errDisableDeferred):
 			alone = true
 			if again == 0 {
-				again = deferredCheckInterval
+				again = deferredDisableCheckInterval
 			}
 		case err != nil:
 			r.logWrite(n.log, err)
@@ -160,14 +160,14 @@ var errDisableDeferred = errors.New("the other colour has no live instance")
 func (n *Naming) writeRecord(r *record, reader *registryReader, alone bool) error {
 	n.mu.Lock()
 	want := n.wantedState()
-	disables, confirmed := !want.Enabled && r.mayBeEnabled, r.confirmed
+	disables, confirmed := !want.Enabled && r.mayBeEnabled, r.isConfirmed
 	n.mu.Unlock()
-	if disables && n.isOnlyOnThisColor(r) {
+	if disables && n.isRecordExclusiveToOwnColor(r) {
 		alone = false
 	} else if disables && !alone {
 		lives, err := n.isOtherColorLive(reader, r)
 		if err != nil {
-			return fmt.Errorf("list the instances before disabling this one: %w", err)
+			return fmt.Errorf("failed to list the other colour's instances before disabling this instance: %w", err)
 		}
 		alone = !lives
 	}
@@ -181,14 +181,14 @@ func (n *Naming) writeRecord(r *record, reader *registryReader, alone bool) erro
 	n.writeMu.Lock()
 	defer n.writeMu.Unlock()
 	n.mu.Lock()
-	current := n.records[keyOf(r.group, r.service)] == r && n.wantedState() == want && r.isOutdated(want)
+	current := n.records[newRecordKey(r.group, r.service)] == r && n.wantedState() == want && r.isOutdated(want)
 	n.mu.Unlock()
 	if !current {
 		n.wake.Notify() // the record was deregistered or written in the meantime, or the rules have changed again
 		return nil
 	}
 	want.Enabled = want.Enabled || held // a write without a response may have disabled it
-	ok, err := n.send(r, want)
+	ok, err := n.sendRecord(r, want)
 	switch {
 	case err == nil && !ok:
 		return ErrRefused
@@ -198,9 +198,9 @@ func (n *Naming) writeRecord(r *record, reader *registryReader, alone bool) erro
 	return err
 }
 
-// isOnlyOnThisColor reports whether the other colour lacks the service or the interface of a record on
+// isRecordExclusiveToOwnColor reports whether the other colour lacks the service or the interface of a record on
 // purpose. No instance of that colour will ever replace the record.
-func (n *Naming) isOnlyOnThisColor(r *record) bool {
+func (n *Naming) isRecordExclusiveToOwnColor(r *record) bool {
 	lack := n.client.Rules().ActiveChannel(n.id.Service).LackOf(n.id.Color.Other())
 	return slices.Contains(lack.Services, n.id.Service) ||
 		slices.Contains(lack.Interfaces, inventory.InterfaceName(strings.TrimPrefix(r.service, "providers:")))
@@ -212,12 +212,12 @@ func (n *Naming) deferDisable(r *record) {
 	r.isDisableDeferred = true
 	n.mu.Unlock()
 	if changed {
-		n.log.Error("bluegreen: not disabled: the other colour has no live instance", "service", r.service, "color", n.id.Color)
+		n.log.Error("bluegreen: this instance stays enabled: the other colour has no live instance", "service", r.service, "color", n.id.Color)
 		n.client.Recheck()
 	}
 }
 
-// cancelDeferredDisables ends the held state of the records when the rules want them enabled. This may require no
+// cancelDeferredDisables drops the deferred disables when the rules want the records enabled. This may require no
 // write.
 func (n *Naming) cancelDeferredDisables() {
 	n.mu.Lock()
@@ -265,9 +265,9 @@ func (n *Naming) isLiveInOtherColor(i model.Instance) bool {
 		cmp.Or(i.Metadata[KeyService], n.id.Service) == n.id.Service
 }
 
-// enableIfAloneWithoutRules enables a process that has never read any rules, if the other colour has no live
+// enableIfNoRulesAndOtherColorDown enables a process that has never read any rules, if the other colour has no live
 // instance.
-func (n *Naming) enableIfAloneWithoutRules(reader *registryReader) {
+func (n *Naming) enableIfNoRulesAndOtherColorDown(reader *registryReader) {
 	n.mu.Lock()
 	var one *record
 	for _, r := range n.records {
@@ -284,7 +284,7 @@ func (n *Naming) enableIfAloneWithoutRules(reader *registryReader) {
 	stays := !n.mayEnableWithoutRules
 	n.mu.Unlock()
 	if stays {
-		n.log.Error("bluegreen: no rules were ever read and the other colour may serve; this instance stays disabled", "service", n.id.Service)
+		n.log.Error("bluegreen: the traffic rules were never loaded and the other colour may be serving; this instance stays disabled", "service", n.id.Service)
 	}
 }
 
@@ -296,8 +296,8 @@ func (n *Naming) reconcile(reader *registryReader) {
 	n.mu.Lock()
 	var settled []*record
 	for _, r := range n.records {
-		r.areWeightsCompared = false
-		if r.confirmed && r.sent == want && want.Governed && time.Since(r.writtenAt) >= visibilityDelay {
+		r.hasCheckedPeerWeights = false
+		if r.isConfirmed && r.sentState == want && want.Governed && time.Since(r.writtenAt) >= visibilityDelay {
 			settled = append(settled, r)
 		}
 	}
@@ -320,24 +320,24 @@ func (n *Naming) reconcile(reader *registryReader) {
 
 func (n *Naming) recordDrift(r *record, want State, found string) {
 	n.mu.Lock()
-	if r.sent != want {
+	if r.sentState != want {
 		n.mu.Unlock()
 		return // written in the meantime: the shown list is out of date
 	}
-	changed := r.drift != found
-	r.drift = found
-	again := found != "" && (!r.isDriftRepaired || r.edits.takeRewriteDue(time.Now()))
+	changed := r.driftDescription != found
+	r.driftDescription = found
+	again := found != "" && (!r.isDriftRepaired || r.edits.claimRewriteIfDue(time.Now()))
 	r.isDriftRepaired = found != ""
 	r.edits.recordComparison(found == "")
 	if again {
-		r.confirmed = false // write it once more
+		r.isConfirmed = false // write it once more
 	}
 	n.mu.Unlock()
 	if changed {
 		if found == "" {
-			n.log.Info("bluegreen: registry is correct again", "service", r.service)
+			n.log.Info("bluegreen: the registry lists this instance with its registered values again", "service", r.service)
 		} else {
-			n.log.Warn("bluegreen: the registry lists this instance with other values than registered; if it was edited at the console, undo it with `bluegreen registry restore`", "service", r.service, "drift", found)
+			n.log.Warn("bluegreen: the registry's values for this instance differ from the registered ones; to undo an edit made in the Nacos console, run `bluegreen registry restore`", "service", r.service, "drift", found)
 		}
 		n.client.Recheck()
 	}
@@ -358,25 +358,25 @@ func describeDrift(want State, sent vo.RegisterInstanceParam, shown []model.Inst
 		}
 		switch {
 		case !want.Enabled:
-			return "shown although disabled"
+			return "the instance is disabled, but the registry lists it"
 		case i.Weight != sent.Weight:
 			return fmt.Sprintf("weight is %g, not %g", i.Weight, sent.Weight)
-		case i.Metadata[keyWeight] != sent.Metadata[keyWeight]:
-			return fmt.Sprintf("metadata weight is %q, not %q", i.Metadata[keyWeight], sent.Metadata[keyWeight])
+		case i.Metadata[weightMetadataKey] != sent.Metadata[weightMetadataKey]:
+			return fmt.Sprintf("metadata weight is %q, not %q", i.Metadata[weightMetadataKey], sent.Metadata[weightMetadataKey])
 		}
 		return ""
 	}
 	if want.Enabled {
-		return "not shown although enabled"
+		return "the instance is enabled, but the registry does not list it"
 	}
 	return ""
 }
 
 // registryReader reads the registry, through a [Reader] if one is configured.
 type registryReader struct {
-	open      func() (Reader, error)
-	fallback  naming_client.INamingClient
-	dedicated Reader
+	openDedicated   func() (Reader, error)
+	fallbackClient  naming_client.INamingClient
+	dedicatedReader Reader
 }
 
 // list returns the enabled instances of the record's service.
@@ -385,33 +385,33 @@ func (l *registryReader) list(r *record) ([]model.Instance, error) {
 }
 
 func (l *registryReader) instances(group, service string) ([]model.Instance, error) {
-	if l.dedicated == nil && l.open != nil {
-		own, err := l.open()
+	if l.dedicatedReader == nil && l.openDedicated != nil {
+		own, err := l.openDedicated()
 		if err != nil {
 			return nil, err
 		}
-		l.dedicated = own
+		l.dedicatedReader = own
 	}
-	if l.dedicated != nil {
-		return l.dedicated.Instances(group, service)
+	if l.dedicatedReader != nil {
+		return l.dedicatedReader.Instances(group, service)
 	}
-	list, err := l.fallback.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: service, GroupName: group})
-	if err == nil && len(list) == 0 && isRefused(l.fallback, group, service) {
-		err = fmt.Errorf("list instances of %s: %w", service, naming.ErrRefused)
+	list, err := l.fallbackClient.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: service, GroupName: group})
+	if err == nil && len(list) == 0 && isListingRefused(l.fallbackClient, group, service) {
+		err = fmt.Errorf("failed to list instances of service %s: %w", service, naming.ErrRefused)
 	}
 	return list, err
 }
 
-// isRefused reports whether the server refused to list a service. In this case nacos-sdk-go v2.3.5
+// isListingRefused reports whether the server refused to list a service. In this case nacos-sdk-go v2.3.5
 // returns an empty list of instances, and a service without a name.
-func isRefused(client naming_client.INamingClient, group, service string) bool {
+func isListingRefused(client naming_client.INamingClient, group, service string) bool {
 	s, err := client.GetService(vo.GetServiceParam{ServiceName: service, GroupName: group})
 	return err == nil && s.Name == ""
 }
 
 func (l *registryReader) close() {
-	if l.dedicated != nil {
-		l.dedicated.Close()
-		l.dedicated = nil
+	if l.dedicatedReader != nil {
+		l.dedicatedReader.Close()
+		l.dedicatedReader = nil
 	}
 }

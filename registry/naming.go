@@ -34,28 +34,28 @@ type Naming struct {
 	cfg    config
 	log    *slog.Logger
 
-	addProviderPartOnce   sync.Once  // reports the first registration
-	writeMu               sync.Mutex // held during a write to the server, so that writes of one record keep their order
-	mu                    sync.Mutex // guards the following fields
-	records               map[recordKey]*record
-	closed                bool
-	stopped               chan struct{} // closed when Shutdown has finished
-	stopErr               error         // result of Shutdown, valid after stopped is closed
-	writes                int64
-	failedWrites          int64       // writes that the server did not confirm
-	refuseErr             error       // reason to refuse all registrations
-	mayEnableWithoutRules bool        // there are no rules and the other colour is not live: the process may be enabled
-	lastUnavailable       time.Time   // when Nacos was last unavailable
-	isUnavailable         bool        // Nacos is unavailable now
-	outages               int         // number of outages that have ended
-	usesRuleWeights       atomic.Bool // the weights follow the rules, even while no channel is active
-	connectionTimer       *time.Timer
-	subs                  subscriptions
+	reportAsProviderOnce   sync.Once  // reports the first registration
+	writeMu                sync.Mutex // held during a write to the server, so that writes of one record keep their order
+	mu                     sync.Mutex // guards the following fields
+	records                map[recordKey]*record
+	closed                 bool
+	stopped                chan struct{} // closed when Shutdown has finished
+	stopErr                error         // result of Shutdown, valid after stopped is closed
+	writes                 int64
+	failedWrites           int64       // writes that the server did not confirm
+	registrationBlockedErr error       // reason to refuse all registrations
+	mayEnableWithoutRules  bool        // there are no rules and the other colour is not live: the process may be enabled
+	lastUnavailableAt      time.Time   // when Nacos was last unavailable
+	isUnavailable          bool        // Nacos is unavailable now
+	outageCount            int         // number of outages that have ended
+	usesRuleWeights        atomic.Bool // the weights follow the rules, even while no channel is active
+	connectionTimer        *time.Timer
+	subs                   subscriptions
 
-	wake   wake.Signal
-	cancel context.CancelFunc
-	done   chan struct{}
-	unsub  func()
+	wake        wake.Signal
+	cancel      context.CancelFunc
+	done        chan struct{}
+	unsubscribe func()
 }
 
 var _ naming_client.INamingClient = (*Naming)(nil)
@@ -81,7 +81,7 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 	if n.cfg.reader != nil {
 		go n.verifyLoop(ctx)
 	}
-	n.unsub = client.Subscribe(func(*sdk.Rules) { n.wake.Notify() })
+	n.unsubscribe = client.Subscribe(func(*sdk.Rules) { n.wake.Notify() })
 	client.AddPart("registry", sdk.PartFunc(func(ch *sdk.Channel) []string { return append(n.blockers(ch), n.subs.pendingBlockers()...) }))
 	client.OnShutdown(sdk.StopRPC, "registry", n.Shutdown)
 	return n
@@ -91,7 +91,7 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 func (n *Naming) Refuse(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.refuseErr = err
+	n.registrationBlockedErr = err
 }
 
 // wantedState returns the state that the records should have now.
@@ -114,7 +114,7 @@ func (n *Naming) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) 
 	if !isProviderService(param.ServiceName) {
 		return n.INamingClient.RegisterInstance(param)
 	}
-	return n.register(&record{service: param.ServiceName, group: param.GroupName, single: &param})
+	return n.register(&record{service: param.ServiceName, group: param.GroupName, singleParam: &param})
 }
 
 // BatchRegisterInstance registers several instances in the state that the rules require.
@@ -122,7 +122,7 @@ func (n *Naming) BatchRegisterInstance(param vo.BatchRegisterInstanceParam) (boo
 	if !isProviderService(param.ServiceName) {
 		return n.INamingClient.BatchRegisterInstance(param)
 	}
-	return n.register(&record{service: param.ServiceName, group: param.GroupName, batch: &param})
+	return n.register(&record{service: param.ServiceName, group: param.GroupName, batchParam: &param})
 }
 
 // UpdateInstance registers the instance again with the values of param, in the state that the rules
@@ -136,8 +136,8 @@ func (n *Naming) DeregisterInstance(param vo.DeregisterInstanceParam) (bool, err
 	n.writeMu.Lock()
 	defer n.writeMu.Unlock()
 	n.mu.Lock()
-	_, known := n.records[keyOf(param.GroupName, param.ServiceName)]
-	delete(n.records, keyOf(param.GroupName, param.ServiceName))
+	_, known := n.records[newRecordKey(param.GroupName, param.ServiceName)]
+	delete(n.records, newRecordKey(param.GroupName, param.ServiceName))
 	gone := n.closed && !known
 	n.mu.Unlock()
 	if gone {
@@ -151,7 +151,7 @@ func (n *Naming) DeregisterInstance(param vo.DeregisterInstanceParam) (bool, err
 // Shutdown.
 func (n *Naming) CloseClient() {}
 
-func keyOf(group, service string) recordKey {
+func newRecordKey(group, service string) recordKey {
 	if group == "" {
 		group = "DEFAULT_GROUP"
 	}
@@ -162,29 +162,29 @@ func (n *Naming) register(r *record) (bool, error) {
 	n.writeMu.Lock()
 	defer n.writeMu.Unlock()
 	n.mu.Lock()
-	if n.refuseErr != nil || n.closed {
-		err := n.refuseErr
+	if n.registrationBlockedErr != nil || n.closed {
+		err := n.registrationBlockedErr
 		n.mu.Unlock()
 		if err == nil {
 			err = errors.New("bluegreen: registry is shut down")
 		}
 		return false, err
 	}
-	if r.exclusive && n.records[keyOf(r.group, r.service)] != nil {
+	if r.mustNotReplaceExisting && n.records[newRecordKey(r.group, r.service)] != nil {
 		n.mu.Unlock()
 		return false, ErrRegistered
 	}
-	before := n.records[keyOf(r.group, r.service)]
-	n.records[keyOf(r.group, r.service)] = r
+	before := n.records[newRecordKey(r.group, r.service)]
+	n.records[newRecordKey(r.group, r.service)] = r
 	want := n.wantedState()
 	if before != nil && before.mayBeEnabled { // the loop disables it after it has checked the other colour
 		want.Enabled, r.isDisableDeferred = true, before.isDisableDeferred
 	}
 	n.mu.Unlock()
-	ok, err := n.send(r, want)
+	ok, err := n.sendRecord(r, want)
 	switch {
 	case err != nil && n.isUnreachableError(err):
-		n.log.Warn("bluegreen: the registry does not answer; registering as soon as it does", "service", r.service, "error", err)
+		n.log.Warn("bluegreen: the registry is unreachable; the registration will be retried", "service", r.service, "error", err)
 		n.mu.Lock()
 		r.isRegistrationPending = true
 		n.mu.Unlock()
@@ -194,7 +194,7 @@ func (n *Naming) register(r *record) (bool, error) {
 		n.log.Error("bluegreen: registration refused", "error", err)
 	}
 	if err == nil { // control now expects the registry to list this process
-		n.addProviderPartOnce.Do(func() { n.client.AddPart("provider", sdk.PartFunc(func(*sdk.Channel) []string { return nil })) })
+		n.reportAsProviderOnce.Do(func() { n.client.AddPart("provider", sdk.PartFunc(func(*sdk.Channel) []string { return nil })) })
 	}
 	n.wake.Notify()
 	return ok, err
@@ -206,31 +206,31 @@ func (n *Naming) isUnreachableError(err error) bool {
 	return naming.IsConnectionError(err) || !naming.IsConnected(n.INamingClient)
 }
 
-// send writes a record. The caller must hold n.write.
+// sendRecord writes a record. The caller must hold n.writeMu.
 //
 // A connection to Nacos has one slot per service. Each registration replaces the previous one, and
-// the update of a single instance would replace a whole batch, so send always writes all instances
+// the update of a single instance would replace a whole batch, so sendRecord always writes all instances
 // of the record. A write that returns an error may still take effect: nacos-sdk-go (v2.3.5) stores
 // the registration before it sends the request, and sends it again after a reconnect.
-func (n *Naming) send(r *record, want State) (ok bool, err error) {
+func (n *Naming) sendRecord(r *record, want State) (ok bool, err error) {
 	params := r.params(n.id, want)
-	if r.single != nil {
+	if r.singleParam != nil {
 		ok, err = n.INamingClient.RegisterInstance(params[0])
 	} else {
 		ok, err = n.INamingClient.BatchRegisterInstance(vo.BatchRegisterInstanceParam{
-			ServiceName: r.batch.ServiceName, GroupName: r.batch.GroupName, Instances: params,
+			ServiceName: r.batchParam.ServiceName, GroupName: r.batchParam.GroupName, Instances: params,
 		})
 	}
 	n.mu.Lock()
 	n.writes++
 	r.writtenAt = time.Now()
-	r.confirmed = ok && err == nil
-	r.mayBeEnabled = want.Enabled || r.mayBeEnabled && !r.confirmed
+	r.isConfirmed = ok && err == nil
+	r.mayBeEnabled = want.Enabled || r.mayBeEnabled && !r.isConfirmed
 	if want.setsWeights() {
 		n.usesRuleWeights.Store(true)
 	}
-	if r.confirmed {
-		r.sent, r.isDisableDeferred, r.isRegistrationPending = want, r.isDisableDeferred && want.Enabled, false
+	if r.isConfirmed {
+		r.sentState, r.isDisableDeferred, r.isRegistrationPending = want, r.isDisableDeferred && want.Enabled, false
 	} else {
 		n.failedWrites++
 	}
@@ -264,7 +264,7 @@ func (n *Naming) Shutdown(ctx context.Context) error {
 
 // deregisterAll stops following the rules and removes the records.
 func (n *Naming) deregisterAll(ctx context.Context, records map[recordKey]*record) error {
-	n.unsub()
+	n.unsubscribe()
 	n.cancel()
 	finished := make(chan error, 1)
 	go func() {
@@ -297,7 +297,7 @@ func (n *Naming) deregister(r *record) error {
 		err = ErrRefused
 	}
 	if err != nil {
-		return fmt.Errorf("deregister %s: %w", r.service, err)
+		return fmt.Errorf("failed to deregister service %s: %w", r.service, err)
 	}
 	return nil
 }
@@ -326,8 +326,8 @@ func (n *Naming) Status() Status {
 	want := n.wantedState()
 	for key, r := range n.records {
 		s.Records = append(s.Records, RecordStatus{
-			Group: key.group, Service: key.service, Wanted: want, Sent: r.sent,
-			Confirmed: r.confirmed, Held: r.isDisableDeferred, Drift: r.drift,
+			Group: key.group, Service: key.service, Wanted: want, Sent: r.sentState,
+			Confirmed: r.isConfirmed, Held: r.isDisableDeferred, Drift: r.driftDescription,
 		})
 	}
 	return s
@@ -349,9 +349,9 @@ func (n *Naming) blockers(ch *sdk.Channel) []string {
 		switch {
 		case r.isDisableDeferred:
 			return []string{wiretext.RegistryDeferred}
-		case !r.confirmed || r.sent != want:
+		case !r.isConfirmed || r.sentState != want:
 			return []string{wiretext.RegistryPending}
-		case r.drift != "":
+		case r.driftDescription != "":
 			return []string{wiretext.RegistryOverridden}
 		}
 	}
@@ -366,16 +366,16 @@ type optionFunc func(*config)
 func (f optionFunc) apply(c *config) { f(c) }
 
 type config struct {
-	fullWeight        int
-	reader            func() (Reader, error)
-	reconcileInterval time.Duration
-	deregisterWait    time.Duration
-	jitter            func(limit time.Duration) time.Duration
-	probe             func(model.Instance) bool
+	fullWeight          int
+	reader              func() (Reader, error)
+	reconcileInterval   time.Duration
+	deregisterWait      time.Duration
+	jitter              func(limit time.Duration) time.Duration
+	isInstanceReachable func(model.Instance) bool
 }
 
 func newConfig(opts []Option) config {
-	c := config{fullWeight: FullWeight, reconcileInterval: 30 * time.Second, jitter: sdk.RandomDelay, probe: acceptsConnections}
+	c := config{fullWeight: FullWeight, reconcileInterval: 30 * time.Second, jitter: sdk.RandomDelay, isInstanceReachable: acceptsConnections}
 	for _, o := range opts {
 		o.apply(&c)
 	}

@@ -23,7 +23,7 @@ const (
 	KeyProto   = "bg.proto" // version of these keys
 	KeyMark    = "bg.mark"  // the dubbo-go provider can tell callers with the SDK from others
 
-	keyWeight = "weight" // Dubbo's key
+	weightMetadataKey = "weight" // Dubbo's key
 )
 
 // Proto is the value of [KeyProto].
@@ -37,21 +37,21 @@ const metadataLimit = 1024
 
 // record is one registration of this process: a service name and its last registered state.
 type record struct {
-	service, group        string
-	single                *vo.RegisterInstanceParam      // as the framework registered it; exactly one of single and batch is set
-	batch                 *vo.BatchRegisterInstanceParam // see single
-	exclusive             bool                           // must not replace another record
-	sent                  State                          // the last state that the server has confirmed
-	confirmed             bool
-	mayBeEnabled          bool      // a write may have enabled it, and no later write has certainly disabled it
-	isRegistrationPending bool      // reported to the framework as registered, but the server was unreachable
-	writtenAt             time.Time // of the last write
-	isDisableDeferred     bool      // stays enabled because the other colour has no live instance
-	drift                 string    // the change by another client
-	isDriftRepaired       bool      // the drift was already answered with a write
-	failures              []string  // the errors that were logged since the last successful write; only the loop uses them
-	edits                 staleEdits
-	areWeightsCompared    bool // with the weights of other processes, since the last reconciliation
+	service, group         string
+	singleParam            *vo.RegisterInstanceParam      // as the framework registered it; exactly one of singleParam and batchParam is set
+	batchParam             *vo.BatchRegisterInstanceParam // see singleParam
+	mustNotReplaceExisting bool                           // must not replace another record
+	sentState              State                          // the last state that the server has confirmed
+	isConfirmed            bool
+	mayBeEnabled           bool      // a write may have enabled it, and no later write has certainly disabled it
+	isRegistrationPending  bool      // reported to the framework as registered, but the server was unreachable
+	writtenAt              time.Time // of the last write
+	isDisableDeferred      bool      // stays enabled because the other colour has no live instance
+	driftDescription       string    // the change by another client
+	isDriftRepaired        bool      // the drift was already answered with a write
+	loggedErrors           []string  // the errors that were logged since the last successful write; only the loop uses them
+	edits                  staleEdits
+	hasCheckedPeerWeights  bool // with the weights of other processes, since the last reconciliation
 }
 
 // maxLoggedFailures is the number of different errors of a record that are logged in one outage.
@@ -60,11 +60,11 @@ const maxLoggedFailures = 3
 // logWrite logs each new error of a write, and the first success after an error.
 func (r *record) logWrite(log *slog.Logger, err error) {
 	switch {
-	case err == nil && r.failures != nil:
-		r.failures = nil
-		log.Info("bluegreen: registry write succeeded again", "service", r.service)
-	case err != nil && len(r.failures) < maxLoggedFailures && !slices.Contains(r.failures, err.Error()):
-		r.failures = append(r.failures, err.Error())
+	case err == nil && r.loggedErrors != nil:
+		r.loggedErrors = nil
+		log.Info("bluegreen: registry writes have recovered", "service", r.service)
+	case err != nil && len(r.loggedErrors) < maxLoggedFailures && !slices.Contains(r.loggedErrors, err.Error()):
+		r.loggedErrors = append(r.loggedErrors, err.Error())
 		log.Warn("bluegreen: registry write failed", "service", r.service, "error", err)
 	}
 }
@@ -85,10 +85,10 @@ func isProviderService(service string) bool {
 // maps.
 func (r *record) params(id sdk.Identity, want State) []vo.RegisterInstanceParam {
 	var given []vo.RegisterInstanceParam
-	if r.single != nil {
-		given = []vo.RegisterInstanceParam{*r.single}
+	if r.singleParam != nil {
+		given = []vo.RegisterInstanceParam{*r.singleParam}
 	} else {
-		given = append(given, r.batch.Instances...)
+		given = append(given, r.batchParam.Instances...)
 	}
 	for i := range given {
 		applyState(&given[i], id, want)
@@ -106,7 +106,7 @@ func applyState(p *vo.RegisterInstanceParam, id sdk.Identity, want State) {
 	}
 	if want.setsWeights() {
 		p.Weight = float64(want.Weight)
-		meta[keyWeight] = strconv.Itoa(want.MetaWeight)
+		meta[weightMetadataKey] = strconv.Itoa(want.MetaWeight)
 		maps.DeleteFunc(meta, func(key, _ string) bool { return isMethodWeight(key) })
 	}
 	if id.Color != sdk.Neutral {
@@ -134,7 +134,7 @@ func applyState(p *vo.RegisterInstanceParam, id sdk.Identity, want State) {
 // isMethodWeight reports whether a key in dubbo-go's metadata is the weight of one method. Callers
 // prefer this weight to that of the instance.
 func isMethodWeight(key string) bool {
-	return strings.HasPrefix(key, "methods.") && strings.HasSuffix(key, "."+keyWeight)
+	return strings.HasPrefix(key, "methods.") && strings.HasSuffix(key, "."+weightMetadataKey)
 }
 
 // metadataLength returns the length of metadata as the server counts it.
@@ -154,5 +154,5 @@ func utf16Length(s string) (n int) {
 
 // isOutdated reports whether the record needs a write. This is also true during its first write.
 func (r *record) isOutdated(want State) bool {
-	return r.isRegistrationPending || want.Governed && (!r.confirmed || r.sent != want)
+	return r.isRegistrationPending || want.Governed && (!r.isConfirmed || r.sentState != want)
 }

@@ -31,7 +31,7 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	if param == nil || param.SubscribeCallback == nil {
 		return n.INamingClient.Subscribe(param)
 	}
-	sub := &subscriber{deliver: param.SubscribeCallback, findLost: n.instancesLostInOutage, probe: n.cfg.probe}
+	sub := &subscriber{callback: param.SubscribeCallback, findLostInstances: n.instancesLostInOutage, isInstanceReachable: n.cfg.isInstanceReachable}
 	// Modify param itself: Unsubscribe identifies a callback by its address in param.
 	param.SubscribeCallback = sub.onPush
 	err := n.subscribeAndDeliver(param, sub)
@@ -41,8 +41,8 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	sub.isPending.Store(err != nil)
 	n.subs.add(param, sub)
 	if err != nil {
-		n.log.Warn("bluegreen: the registry does not answer; subscribing as soon as it does", "service", param.ServiceName, "error", err)
-		n.subscribeLater(param, sub)
+		n.log.Warn("bluegreen: the registry is unreachable; the subscription will be retried", "service", param.ServiceName, "error", err)
+		n.retrySubscription(param, sub)
 		n.client.Recheck()
 	}
 	return nil
@@ -59,8 +59,8 @@ func (n *Naming) subscribeAndDeliver(param *vo.SubscribeParam, sub *subscriber) 
 	if err := n.INamingClient.Subscribe(param); err != nil {
 		return err
 	}
-	if n.deliverCurrentList(param, sub) == 0 && isRefused(n.INamingClient, param.GroupName, param.ServiceName) {
-		n.log.Error("bluegreen: Nacos refuses to list a service, so this process calls none of its instances; allow its user to read it",
+	if n.deliverCurrentList(param, sub) == 0 && isListingRefused(n.INamingClient, param.GroupName, param.ServiceName) {
+		n.log.Error("bluegreen: Nacos refuses to list a service, so this process cannot call that service; give the Nacos user read permission",
 			"service", param.ServiceName, "group", param.GroupName)
 	}
 	return nil
@@ -103,21 +103,21 @@ const emptyListDelay = 10 * time.Second
 
 // subscriber is one callback with the lists that it has received.
 type subscriber struct {
-	findLost func(before, list []model.Instance) []model.Instance
-	probe    func(model.Instance) bool
+	findLostInstances   func(before, list []model.Instance) []model.Instance
+	isInstanceReachable func(model.Instance) bool
 
 	isPending atomic.Bool // the registry has not confirmed the subscription yet
 
-	mu             sync.Mutex // held while deliver runs
-	deliver        func([]model.Instance, error)
-	delivered      []model.Instance // the last list including held instances; deliver gets a copy
-	emptyListTimer *time.Timer      // delivers an empty list when it expires; nil: there are instances
+	mu                 sync.Mutex // locked while callback runs
+	callback           func([]model.Instance, error)
+	deliveredInstances []model.Instance // the last list including retained instances; callback gets a copy
+	emptyListTimer     *time.Timer      // delivers an empty list when it expires; nil: there are instances
 
-	pushed       []model.Instance // the last list without held instances
-	pushedDigest []string         // its digest
-	retained     []model.Instance
-	retainUntil  time.Time // end of the time for which instances are held
-	pushes       int       // number of the last list
+	pushedInstances   []model.Instance // the last list without retained instances
+	pushedDigest      []string         // its digest
+	retainedInstances []model.Instance
+	retentionDeadline time.Time // end of the time for which instances are retained
+	pushCount         int       // number of the last list
 }
 
 func (s *subscriber) onPush(list []model.Instance, err error) {
@@ -130,12 +130,12 @@ func (s *subscriber) onPush(list []model.Instance, err error) {
 func (s *subscriber) lastPush() (pushes int, known []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.pushes, s.pushedDigest
+	return s.pushCount, s.pushedDigest
 }
 
 // deliverOrDelay delivers a list, immediately or later. The caller must hold s.mu.
 func (s *subscriber) deliverOrDelay(list []model.Instance, err error) {
-	if len(list) == 0 && err == nil && len(s.delivered) > 0 {
+	if len(list) == 0 && err == nil && len(s.deliveredInstances) > 0 {
 		if s.emptyListTimer == nil {
 			s.emptyListTimer = time.AfterFunc(emptyListDelay, s.deliverEmptyList)
 		}
@@ -146,46 +146,46 @@ func (s *subscriber) deliverOrDelay(list []model.Instance, err error) {
 		s.emptyListTimer = nil
 	}
 	if err != nil {
-		s.deliver(list, err)
+		s.callback(list, err)
 		return
 	}
-	s.pushes++
+	s.pushCount++
 	list = slices.Clone(list)
-	wasHolding := len(s.retained) > 0
-	s.pushed, s.pushedDigest, s.retained = list, digest(list), s.findLost(s.delivered, list)
-	if len(s.retained) > 0 {
+	wasHolding := len(s.retainedInstances) > 0
+	s.pushedInstances, s.pushedDigest, s.retainedInstances = list, instanceListDigest(list), s.findLostInstances(s.deliveredInstances, list)
+	if len(s.retainedInstances) > 0 {
 		if !wasHolding {
-			s.retainUntil = time.Now().Add(maxColorRetention)
+			s.retentionDeadline = time.Now().Add(maxColorRetention)
 		}
-		s.probeRetained(s.pushes, s.retained)
+		s.probeRetainedInstances(s.pushCount, s.retainedInstances)
 	}
 	s.deliverList()
 }
 
-// deliverList delivers the last list together with the held instances. The caller must hold s.mu.
+// deliverList delivers the last list together with the retained instances. The caller must hold s.mu.
 func (s *subscriber) deliverList() {
-	s.delivered = slices.Concat(s.pushed, s.retained)
-	s.deliver(cloneInstances(s.delivered), nil)
+	s.deliveredInstances = slices.Concat(s.pushedInstances, s.retainedInstances)
+	s.callback(cloneInstances(s.deliveredInstances), nil)
 }
 
-// probeRetained checks in the background which of the held instances accept connections, and delivers a new
+// probeRetainedInstances checks in the background which of the retained instances accept connections, and delivers a new
 // list if some do not. push is the number of the list in which they are missing.
-func (s *subscriber) probeRetained(push int, held []model.Instance) {
+func (s *subscriber) probeRetainedInstances(push int, held []model.Instance) {
 	go func() {
-		alive := reachableInstances(held, s.probe)
+		alive := reachableInstances(held, s.isInstanceReachable)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.pushes != push {
+		if s.pushCount != push {
 			return // a later list has replaced this one
 		}
-		if !time.Now().Before(s.retainUntil) {
+		if !time.Now().Before(s.retentionDeadline) {
 			alive = nil
 		}
 		if len(alive) > 0 {
-			time.AfterFunc(probeInterval, func() { s.probeRetained(push, alive) })
+			time.AfterFunc(probeInterval, func() { s.probeRetainedInstances(push, alive) })
 		}
 		if len(alive) < len(held) {
-			s.retained = alive
+			s.retainedInstances = alive
 			s.deliverList()
 		}
 	}()
@@ -197,7 +197,7 @@ func (s *subscriber) deliverEmptyList() {
 	if s.emptyListTimer == nil {
 		return // instances have arrived while this call waited for the lock
 	}
-	s.emptyListTimer, s.delivered, s.pushed, s.pushedDigest, s.retained = nil, nil, nil, nil, nil
-	s.pushes++
-	s.deliver(nil, nil)
+	s.emptyListTimer, s.deliveredInstances, s.pushedInstances, s.pushedDigest, s.retainedInstances = nil, nil, nil, nil, nil
+	s.pushCount++
+	s.callback(nil, nil)
 }

@@ -13,8 +13,8 @@ import (
 // minSubscribeRetryDelay is the least pause before another attempt to subscribe.
 const minSubscribeRetryDelay = time.Second
 
-// subscribeLater repeats a subscription until the registry answers, or until it is no longer needed.
-func (n *Naming) subscribeLater(param *vo.SubscribeParam, sub *subscriber) {
+// retrySubscription repeats a subscription until the registry answers, or until it is no longer needed.
+func (n *Naming) retrySubscription(param *vo.SubscribeParam, sub *subscriber) {
 	time.AfterFunc(minSubscribeRetryDelay+sdk.RandomDelay(minSubscribeRetryDelay), func() {
 		n.mu.Lock()
 		isClosed := n.closed
@@ -28,7 +28,7 @@ func (n *Naming) subscribeLater(param *vo.SubscribeParam, sub *subscriber) {
 		case !n.subs.has(param): // ended in the meantime
 			_ = n.INamingClient.Unsubscribe(param)
 		case err != nil:
-			n.subscribeLater(param, sub)
+			n.retrySubscription(param, sub)
 		default:
 			sub.isPending.Store(false)
 			n.client.Recheck()
@@ -39,16 +39,16 @@ func (n *Naming) subscribeLater(param *vo.SubscribeParam, sub *subscriber) {
 func (s *subscriptions) has(param *vo.SubscribeParam) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.live[param] != nil
+	return s.byParam[param] != nil
 }
 
 // pendingBlockers returns a blocker for each subscription that the registry has not confirmed.
 func (s *subscriptions) pendingBlockers() (blockers []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for param, sub := range s.live {
+	for param, sub := range s.byParam {
 		if sub.isPending.Load() {
-			blockers = append(blockers, wiretext.With(wiretext.NotSubscribed, param.ServiceName))
+			blockers = append(blockers, wiretext.Format(wiretext.NotSubscribed, param.ServiceName))
 		}
 	}
 	slices.Sort(blockers)

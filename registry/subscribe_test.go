@@ -14,15 +14,15 @@ import (
 // is already subscribed.
 type namingWithoutPushes struct {
 	*fakeNaming
-	err    error
-	pushed func([]model.Instance, error)
+	err      error
+	callback func([]model.Instance, error)
 }
 
 func (s *namingWithoutPushes) Subscribe(p *vo.SubscribeParam) error {
 	if p == nil {
 		return s.err
 	}
-	s.pushed = p.SubscribeCallback
+	s.callback = p.SubscribeCallback
 	return s.err
 }
 
@@ -33,9 +33,9 @@ func ports(list []model.Instance) (out []uint64) {
 	return out
 }
 
-func TestSubscriberGetsEarlierList(t *testing.T) {
+func TestNewSubscriberGetsCurrentList(t *testing.T) {
 	inner := &namingWithoutPushes{fakeNaming: newFakeNaming()}
-	inner.others[service] = []model.Instance{{Port: 1}, {Port: 2}}
+	inner.otherClientInstances[service] = []model.Instance{{Port: 1}, {Port: 2}}
 	n := &Naming{INamingClient: inner}
 	var mu sync.Mutex
 	var got [][]uint64
@@ -47,17 +47,17 @@ func TestSubscriberGetsEarlierList(t *testing.T) {
 	if err := n.Subscribe(param); err != nil {
 		t.Fatal(err)
 	}
-	inner.pushed([]model.Instance{{Port: 3}}, nil)
+	inner.callback([]model.Instance{{Port: 3}}, nil)
 	if want := [][]uint64{{1, 2}, {3}}; !slices.EqualFunc(got, want, slices.Equal) {
 		t.Errorf("the subscriber was told %v, want %v", got, want)
 	}
 }
 
-// TestPushDuringTheFirstListComesAfterIt checks that a push is delivered last if it arrives while
+// TestPushDuringInitialReadIsDeliveredLast checks that a push is delivered last if it arrives while
 // the current list is read.
-func TestPushDuringTheFirstListComesAfterIt(t *testing.T) {
-	inner := &reading{namingWithoutPushes: namingWithoutPushes{fakeNaming: newFakeNaming()}}
-	inner.others[service] = []model.Instance{{Port: 1}}
+func TestPushDuringInitialReadIsDeliveredLast(t *testing.T) {
+	inner := &namingThatPushesDuringRead{namingWithoutPushes: namingWithoutPushes{fakeNaming: newFakeNaming()}}
+	inner.otherClientInstances[service] = []model.Instance{{Port: 1}}
 	n := &Naming{INamingClient: inner}
 	var last []uint64
 	param := &vo.SubscribeParam{ServiceName: service, SubscribeCallback: func(list []model.Instance, _ error) { last = ports(list) }}
@@ -70,29 +70,29 @@ func TestPushDuringTheFirstListComesAfterIt(t *testing.T) {
 	}
 }
 
-// reading sends a push after it has read a list and before it returns it.
-type reading struct {
+// namingThatPushesDuringRead sends a push after it has read a list and before it returns it.
+type namingThatPushesDuringRead struct {
 	namingWithoutPushes
 	wg sync.WaitGroup
 }
 
-func (r *reading) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instance, error) {
+func (r *namingThatPushesDuringRead) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	list, err := r.namingWithoutPushes.SelectAllInstances(p)
 	started := make(chan struct{})
 	r.wg.Go(func() {
 		close(started)
-		r.pushed([]model.Instance{{Port: 1}, {Port: 2}}, nil)
+		r.callback([]model.Instance{{Port: 1}, {Port: 2}}, nil)
 	})
 	<-started
 	return list, err
 }
 
-// TestListsAreTheirReceivers checks that each subscriber has its own copy of the metadata. dubbo-go
+// TestEachSubscriberGetsItsOwnCopyOfTheList checks that each subscriber has its own copy of the metadata. dubbo-go
 // modifies them in several goroutines.
-func TestListsAreTheirReceivers(t *testing.T) {
+func TestEachSubscriberGetsItsOwnCopyOfTheList(t *testing.T) {
 	inner := &namingWithoutPushes{fakeNaming: newFakeNaming()}
 	cached := []model.Instance{{Port: 1, Metadata: map[string]string{"id": "1"}}}
-	inner.others[service] = cached
+	inner.otherClientInstances[service] = cached
 	n := &Naming{INamingClient: inner}
 	take := func(from string, list []model.Instance) {
 		if len(list) != 1 || list[0].Metadata["id"] != "1" {
@@ -114,7 +114,7 @@ func TestListsAreTheirReceivers(t *testing.T) {
 		if err := n.Subscribe(param); err != nil {
 			t.Fatal(err)
 		}
-		inner.pushed(cached, nil)
+		inner.callback(cached, nil)
 	}
 	if cached[0].Metadata["id"] != "1" {
 		t.Error("the client's own list was written to")
@@ -123,7 +123,7 @@ func TestListsAreTheirReceivers(t *testing.T) {
 
 func TestSubscribeFails(t *testing.T) {
 	inner := &namingWithoutPushes{fakeNaming: newFakeNaming(), err: errors.New("no connection")}
-	inner.others[service] = []model.Instance{{Port: 1}}
+	inner.otherClientInstances[service] = []model.Instance{{Port: 1}}
 	n := &Naming{INamingClient: inner}
 	reported := 0
 	param := &vo.SubscribeParam{ServiceName: service, SubscribeCallback: func([]model.Instance, error) { reported++ }}

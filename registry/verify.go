@@ -32,55 +32,55 @@ type subscription struct {
 	param *vo.SubscribeParam
 
 	// guarded by subscriptions.mu
-	due                    time.Time // time of the next comparison
-	cleanChecks            int       // comparisons without a difference
+	nextVerifyAt           time.Time // time of the next comparison
+	matchCount             int       // comparisons without a difference
 	lastMatchAt            time.Time // time of the last comparison without a difference
 	hasUnconfirmedMismatch bool      // the last comparison found a difference, which may be due to a push in transit
-	repairs                int       // in a row
+	consecutiveRepairs     int       // in a row
 }
 
 // subscriptions holds the subscriptions of a process.
 type subscriptions struct {
 	wake wake.Signal // signals that a comparison is due earlier
 
-	mu   sync.Mutex
-	live map[*vo.SubscribeParam]*subscription
+	mu      sync.Mutex
+	byParam map[*vo.SubscribeParam]*subscription
 }
 
 func (s *subscriptions) add(param *vo.SubscribeParam, sub *subscriber) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.live == nil {
-		s.live = map[*vo.SubscribeParam]*subscription{}
+	if s.byParam == nil {
+		s.byParam = map[*vo.SubscribeParam]*subscription{}
 	}
-	s.live[param] = &subscription{subscriber: sub, param: param, due: earlyVerifyTime()}
+	s.byParam[param] = &subscription{subscriber: sub, param: param, nextVerifyAt: earlyVerifyTime()}
 	s.wake.Notify()
 }
 
 func (s *subscriptions) remove(param *vo.SubscribeParam) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.live, param)
+	delete(s.byParam, param)
 }
 
 // verifyAllSoon schedules early comparisons of all subscriptions.
 func (s *subscriptions) verifyAllSoon() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, sub := range s.live {
-		sub.due, sub.cleanChecks, sub.repairs = earlyVerifyTime(), 0, 0
+	for _, sub := range s.byParam {
+		sub.nextVerifyAt, sub.matchCount, sub.consecutiveRepairs = earlyVerifyTime(), 0, 0
 	}
 	s.wake.Notify()
 }
 
-// dueNow returns the subscriptions that are due. If there are none, wait is the time until the next
+// dueForVerification returns the subscriptions that are due. If there are none, wait is the time until the next
 // one.
-func (s *subscriptions) dueNow() (due []*subscription, wait time.Duration) {
+func (s *subscriptions) dueForVerification() (due []*subscription, wait time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	wait = time.Hour
-	for _, sub := range s.live {
-		if left := time.Until(sub.due); left > 0 {
+	for _, sub := range s.byParam {
+		if left := time.Until(sub.nextVerifyAt); left > 0 {
 			wait = min(wait, left)
 		} else {
 			due = append(due, sub)
@@ -93,10 +93,10 @@ func (s *subscriptions) dueNow() (due []*subscription, wait time.Duration) {
 func (s *subscriptions) forSameService(one *subscription) (all []*subscription) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.live[one.param] != one {
+	if s.byParam[one.param] != one {
 		return nil
 	}
-	for _, sub := range s.live {
+	for _, sub := range s.byParam {
 		if sub.param.ServiceName == one.param.ServiceName && sub.param.GroupName == one.param.GroupName {
 			all = append(all, sub)
 		}
@@ -110,19 +110,19 @@ func (s *subscriptions) recordComparison(sub *subscription, differs bool) (repai
 	defer s.mu.Unlock()
 	switch {
 	case !differs:
-		sub.hasUnconfirmedMismatch, sub.repairs = false, 0
-		sub.cleanChecks++
-		sub.due = time.Now().Add(idleVerifyInterval + sdk.RandomDelay(idleVerifyInterval))
-		if sub.cleanChecks == 1 {
-			sub.due = time.Now().Add(secondVerifyDelay + sdk.RandomDelay(secondVerifyDelay))
+		sub.hasUnconfirmedMismatch, sub.consecutiveRepairs = false, 0
+		sub.matchCount++
+		sub.nextVerifyAt = time.Now().Add(idleVerifyInterval + sdk.RandomDelay(idleVerifyInterval))
+		if sub.matchCount == 1 {
+			sub.nextVerifyAt = time.Now().Add(secondVerifyDelay + sdk.RandomDelay(secondVerifyDelay))
 		}
 	case !sub.hasUnconfirmedMismatch:
 		sub.hasUnconfirmedMismatch = true
-		sub.due = earlyVerifyTime()
+		sub.nextVerifyAt = earlyVerifyTime()
 	default:
 		sub.hasUnconfirmedMismatch = false
-		sub.repairs++
-		sub.due = earlyVerifyTime().Add(backoff.Policy{First: visibilityDelay, Max: idleVerifyInterval}.Delay(sub.repairs - 1))
+		sub.consecutiveRepairs++
+		sub.nextVerifyAt = earlyVerifyTime().Add(backoff.Policy{First: visibilityDelay, Max: idleVerifyInterval}.Delay(sub.consecutiveRepairs - 1))
 		repair = true
 	}
 	return repair
@@ -135,15 +135,15 @@ func (n *Naming) Compared(since time.Time, match func(service string) bool) (sam
 	s := &n.subs
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, sub := range s.live {
+	for _, sub := range s.byParam {
 		switch {
 		case !match(sub.param.ServiceName):
 		case !sub.lastMatchAt.Before(since):
 			same++
 		default:
 			open++
-			if next := earlyVerifyTime(); next.Before(sub.due) {
-				sub.due = next
+			if next := earlyVerifyTime(); next.Before(sub.nextVerifyAt) {
+				sub.nextVerifyAt = next
 				s.wake.Notify()
 			}
 		}
@@ -160,7 +160,7 @@ func (s *subscriptions) recordMatch(sub *subscription, at time.Time) {
 func (s *subscriptions) reschedule(sub *subscription, at time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	sub.due = at
+	sub.nextVerifyAt = at
 }
 
 func earlyVerifyTime() time.Time {
@@ -170,12 +170,12 @@ func earlyVerifyTime() time.Time {
 // verifyLoop runs the comparisons that are due until ctx ends. It closes its connection while none is
 // due for a longer time.
 func (n *Naming) verifyLoop(ctx context.Context) {
-	reader := &registryReader{open: n.cfg.reader}
+	reader := &registryReader{openDedicated: n.cfg.reader}
 	defer reader.close()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		due, wait := n.subs.dueNow()
+		due, wait := n.subs.dueForVerification()
 		if len(due) == 0 {
 			if wait > secondVerifyDelay {
 				reader.close()
@@ -214,12 +214,12 @@ func (n *Naming) verifySubscription(reader *registryReader, sub *subscription) {
 		return
 	}
 	shown = filterByClusters(shown, sub.param.Clusters)
-	differs := !slices.Equal(digest(shown), reported)
+	differs := !slices.Equal(instanceListDigest(shown), reported)
 	if !differs {
 		n.subs.recordMatch(sub, began)
 	}
 	if n.subs.recordComparison(sub, len(shown) > 0 && differs) {
-		n.log.Warn("bluegreen: a push of the registry got lost, subscribing again", "service", sub.param.ServiceName, "shown", len(shown), "known", len(reported))
+		n.log.Warn("bluegreen: missed an instance update from the registry; subscribing again", "service", sub.param.ServiceName, "shown", len(shown), "known", len(reported))
 		n.resubscribe(n.subs.forSameService(sub))
 	}
 }
@@ -249,16 +249,16 @@ func (n *Naming) resubscribe(all []*subscription) {
 	}
 }
 
-// keyID is a metadata key that dubbo-go deletes from the instances of applications. Callers do not
+// idMetadataKey is a metadata key that dubbo-go deletes from the instances of applications. Callers do not
 // use it.
-const keyID = "id"
+const idMetadataKey = "id"
 
-// digest returns the properties of the instances that callers depend on, in a fixed order.
-func digest(list []model.Instance) (out []string) {
+// instanceListDigest returns the properties of the instances that callers depend on, in a fixed order.
+func instanceListDigest(list []model.Instance) (out []string) {
 	for _, i := range list {
 		if i.Enable {
 			metadata := maps.Clone(i.Metadata)
-			delete(metadata, keyID)
+			delete(metadata, idMetadataKey)
 			out = append(out, fmt.Sprint(i.Ip, i.Port, i.ClusterName, i.Healthy, i.Weight, metadata))
 		}
 	}

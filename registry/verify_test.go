@@ -21,24 +21,24 @@ import (
 type lossyNaming struct {
 	*fakeNaming
 
-	mu      sync.Mutex
-	actual  []model.Instance // the instances in the registry
-	cached  []model.Instance // the instances that the client knows
-	pushes  map[*vo.SubscribeParam]func([]model.Instance, error)
-	begun   int // number of subscriptions
-	reads   int
-	readErr error
-	stuck   bool // a new subscription does not update the client's instances
-	healthy bool
+	mu                sync.Mutex
+	registryInstances []model.Instance // the instances in the registry
+	cachedInstances   []model.Instance // the instances that the client knows
+	callbacks         map[*vo.SubscribeParam]func([]model.Instance, error)
+	subscribeCount    int // number of subscriptions
+	reads             int
+	readErr           error
+	keepsStaleCache   bool // a new subscription does not update the client's instances
+	healthy           bool
 }
 
 func (f *lossyNaming) Subscribe(p *vo.SubscribeParam) error {
 	f.mu.Lock()
-	f.begun++
-	if len(f.pushes) == 0 && !f.stuck {
-		f.cached = cloneInstances(f.actual)
+	f.subscribeCount++
+	if len(f.callbacks) == 0 && !f.keepsStaleCache {
+		f.cachedInstances = cloneInstances(f.registryInstances)
 	}
-	f.pushes[p] = p.SubscribeCallback
+	f.callbacks[p] = p.SubscribeCallback
 	f.mu.Unlock()
 	return nil
 }
@@ -46,14 +46,14 @@ func (f *lossyNaming) Subscribe(p *vo.SubscribeParam) error {
 func (f *lossyNaming) Unsubscribe(p *vo.SubscribeParam) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	delete(f.pushes, p)
+	delete(f.callbacks, p)
 	return nil
 }
 
 func (f *lossyNaming) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(f.cached), func(i model.Instance) bool {
+	return slices.DeleteFunc(slices.Clone(f.cachedInstances), func(i model.Instance) bool {
 		return len(p.Clusters) > 0 && !slices.Contains(p.Clusters, i.ClusterName)
 	}), nil
 }
@@ -62,7 +62,7 @@ func (f *lossyNaming) Instances(string, string) ([]model.Instance, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.reads++
-	return slices.Clone(f.actual), f.readErr
+	return slices.Clone(f.registryInstances), f.readErr
 }
 
 func (f *lossyNaming) Close() {}
@@ -76,18 +76,18 @@ func (f *lossyNaming) ServerHealthy() bool {
 // change changes the registry. The client learns of the change only if push is true.
 func (f *lossyNaming) change(push bool, ports ...uint64) {
 	f.mu.Lock()
-	f.actual = nil
+	f.registryInstances = nil
 	for _, p := range ports {
-		f.actual = append(f.actual, model.Instance{Ip: "127.0.0.1", Port: p, Enable: true, Healthy: true, Metadata: map[string]string{"id": "1"}})
+		f.registryInstances = append(f.registryInstances, model.Instance{Ip: "127.0.0.1", Port: p, Enable: true, Healthy: true, Metadata: map[string]string{"id": "1"}})
 	}
 	var callbacks []func([]model.Instance, error)
 	if push {
-		f.cached = cloneInstances(f.actual)
-		for _, c := range f.pushes {
+		f.cachedInstances = cloneInstances(f.registryInstances)
+		for _, c := range f.callbacks {
 			callbacks = append(callbacks, c)
 		}
 	}
-	list := f.cached // the same slice for all subscribers, as in nacos-sdk-go
+	list := f.cachedInstances // the same slice for all subscribers, as in nacos-sdk-go
 	f.mu.Unlock()
 	for _, c := range callbacks {
 		c(list, nil)
@@ -97,7 +97,7 @@ func (f *lossyNaming) change(push bool, ports ...uint64) {
 func (f *lossyNaming) counts() (begun, reads int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.begun, f.reads
+	return f.subscribeCount, f.reads
 }
 
 // receivedList contains the last list that a framework received.
@@ -113,8 +113,8 @@ func (h *receivedList) last() []uint64 {
 	return h.ports
 }
 
-// verified runs a test with two subscribers of a service with one instance.
-func verified(t *testing.T, test func(f *lossyNaming, n *Naming, a, b *receivedList)) {
+// withTwoSubscribers runs a test with two subscribers of a service with one instance.
+func withTwoSubscribers(t *testing.T, test func(f *lossyNaming, n *Naming, a, b *receivedList)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		source, err := sdk.NewMemorySource()
@@ -122,7 +122,7 @@ func verified(t *testing.T, test func(f *lossyNaming, n *Naming, a, b *receivedL
 			t.Fatal(err)
 		}
 		client := sdktest.NewClient(t, sdk.Identity{Service: "gateway"}, source)
-		f := &lossyNaming{fakeNaming: newFakeNaming(), pushes: map[*vo.SubscribeParam]func([]model.Instance, error){}, healthy: true}
+		f := &lossyNaming{fakeNaming: newFakeNaming(), callbacks: map[*vo.SubscribeParam]func([]model.Instance, error){}, healthy: true}
 		f.change(false, 1)
 		n := Decorate(f, client, WithReader(func() (Reader, error) { return f, nil }))
 		var hears [2]receivedList
@@ -147,16 +147,16 @@ func verified(t *testing.T, test func(f *lossyNaming, n *Naming, a, b *receivedL
 	})
 }
 
-// in lets the given time pass.
-func in(d time.Duration) {
+// advanceClock lets the given time pass.
+func advanceClock(d time.Duration) {
 	time.Sleep(d) // in the bubble
 	synctest.Wait()
 }
 
-func TestLostPushIsMadeUpFor(t *testing.T) {
-	verified(t, func(f *lossyNaming, _ *Naming, a, b *receivedList) {
+func TestLostPushIsRepairedByResubscribing(t *testing.T) {
+	withTwoSubscribers(t, func(f *lossyNaming, _ *Naming, a, b *receivedList) {
 		f.change(false, 1, 2)
-		in(4 * visibilityDelay)
+		advanceClock(4 * visibilityDelay)
 		for _, h := range []*receivedList{a, b} {
 			if got, want := h.last(), []uint64{1, 2}; !slices.Equal(got, want) {
 				t.Errorf("told %v, want %v", got, want)
@@ -166,8 +166,8 @@ func TestLostPushIsMadeUpFor(t *testing.T) {
 }
 
 func TestSubscriptionsAreCheckedRarely(t *testing.T) {
-	verified(t, func(f *lossyNaming, _ *Naming, a, _ *receivedList) {
-		in(time.Hour)
+	withTwoSubscribers(t, func(f *lossyNaming, _ *Naming, a, _ *receivedList) {
+		advanceClock(time.Hour)
 		begun, reads := f.counts()
 		if begun != 2 || reads < 2*(2+6) || reads > 2*(2+12) {
 			t.Errorf("%d subscriptions and %d reads in an hour, want the first two, and 8 to 14 reads of each", begun, reads)
@@ -179,20 +179,20 @@ func TestSubscriptionsAreCheckedRarely(t *testing.T) {
 }
 
 func TestSubscriptionToOneClusterIsComparedWithThatCluster(t *testing.T) {
-	verified(t, func(f *lossyNaming, n *Naming, a, b *receivedList) {
+	withTwoSubscribers(t, func(f *lossyNaming, n *Naming, a, b *receivedList) {
 		for _, h := range []*receivedList{a, b} {
 			if err := n.Unsubscribe(h.param); err != nil {
 				t.Fatal(err)
 			}
 		}
 		f.mu.Lock()
-		f.actual = append(f.actual, model.Instance{Ip: "127.0.0.1", Port: 7, Enable: true, Healthy: true, ClusterName: "east"})
+		f.registryInstances = append(f.registryInstances, model.Instance{Ip: "127.0.0.1", Port: 7, Enable: true, Healthy: true, ClusterName: "east"})
 		f.mu.Unlock()
 		a.param.Clusters = []string{"east"}
 		if err := n.Subscribe(a.param); err != nil {
 			t.Fatal(err)
 		}
-		in(time.Hour)
+		advanceClock(time.Hour)
 		if begun, reads := f.counts(); begun != 3 || reads == 0 {
 			t.Errorf("%d subscriptions and %d reads, want no subscription but the three of the test", begun, reads)
 		}
@@ -203,19 +203,19 @@ func TestSubscriptionToOneClusterIsComparedWithThatCluster(t *testing.T) {
 }
 
 func TestPushInFlightIsAwaited(t *testing.T) {
-	verified(t, func(f *lossyNaming, _ *Naming, a, _ *receivedList) {
-		in(2 * visibilityDelay) // the first comparison is over
-		in(4 * secondVerifyDelay)
+	withTwoSubscribers(t, func(f *lossyNaming, _ *Naming, a, _ *receivedList) {
+		advanceClock(2 * visibilityDelay) // the first comparison is over
+		advanceClock(4 * secondVerifyDelay)
 		f.change(false, 1, 2)
 		for range 700 { // until a comparison has found the difference once
 			_, before := f.counts()
-			in(time.Second)
+			advanceClock(time.Second)
 			if _, now := f.counts(); now > before {
 				break
 			}
 		}
 		f.change(true, 1, 2)
-		in(10 * time.Minute)
+		advanceClock(10 * time.Minute)
 		if begun, _ := f.counts(); begun != 2 {
 			t.Errorf("%d subscriptions, want the first two", begun)
 		}
@@ -227,20 +227,20 @@ func TestPushInFlightIsAwaited(t *testing.T) {
 
 // If a registry permanently shows different lists to readers and subscribers, the process does not
 // renew its subscriptions all the time.
-func TestRepairsBecomeRare(t *testing.T) {
-	verified(t, func(f *lossyNaming, _ *Naming, _, _ *receivedList) {
+func TestResubscribingBacksOff(t *testing.T) {
+	withTwoSubscribers(t, func(f *lossyNaming, _ *Naming, _, _ *receivedList) {
 		f.mu.Lock()
-		f.stuck = true
+		f.keepsStaleCache = true
 		f.mu.Unlock()
 		f.change(false, 1, 2)
-		in(time.Hour)
+		advanceClock(time.Hour)
 		if begun, _ := f.counts(); begun < 10 || begun > 150 {
 			t.Errorf("%d subscriptions in an hour", begun)
 		}
 	})
 }
 
-func TestNotBelieved(t *testing.T) {
+func TestEmptyOrFailedReadDoesNotCauseResubscribe(t *testing.T) {
 	tests := []struct {
 		name   string
 		change func(*lossyNaming)
@@ -255,9 +255,9 @@ func TestNotBelieved(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			verified(t, func(f *lossyNaming, _ *Naming, a, _ *receivedList) {
+			withTwoSubscribers(t, func(f *lossyNaming, _ *Naming, a, _ *receivedList) {
 				tt.change(f)
-				in(20 * time.Minute)
+				advanceClock(20 * time.Minute)
 				if got := a.last(); !slices.Equal(got, []uint64{1}) {
 					t.Errorf("told %v, want what it knew", got)
 				}
@@ -269,33 +269,33 @@ func TestNotBelieved(t *testing.T) {
 	}
 }
 
-func TestUnsubscribedIsLeftAlone(t *testing.T) {
-	verified(t, func(f *lossyNaming, n *Naming, a, b *receivedList) {
+func TestEndedSubscriptionIsNotVerified(t *testing.T) {
+	withTwoSubscribers(t, func(f *lossyNaming, n *Naming, a, b *receivedList) {
 		for _, h := range []*receivedList{a, b} {
 			if err := n.Unsubscribe(h.param); err != nil {
 				t.Fatal(err)
 			}
 		}
 		f.change(false, 1, 2)
-		in(time.Hour)
+		advanceClock(time.Hour)
 		if begun, reads := f.counts(); begun != 2 || reads != 0 {
 			t.Errorf("%d subscriptions, %d reads after the end", begun, reads)
 		}
 	})
 }
 
-func TestOutageIsFollowedByACheck(t *testing.T) {
-	verified(t, func(f *lossyNaming, _ *Naming, a, _ *receivedList) {
-		in(time.Hour)
+func TestSubscriptionsAreVerifiedAfterAnOutage(t *testing.T) {
+	withTwoSubscribers(t, func(f *lossyNaming, _ *Naming, a, _ *receivedList) {
+		advanceClock(time.Hour)
 		f.change(false, 1, 2)
 		f.mu.Lock()
 		f.healthy = false
 		f.mu.Unlock()
-		in(3 * time.Second)
+		advanceClock(3 * time.Second)
 		f.mu.Lock()
 		f.healthy = true
 		f.mu.Unlock()
-		in(5 * visibilityDelay)
+		advanceClock(5 * visibilityDelay)
 		if got := a.last(); !slices.Equal(got, []uint64{1, 2}) {
 			t.Errorf("told %v", got)
 		}
@@ -303,9 +303,9 @@ func TestOutageIsFollowedByACheck(t *testing.T) {
 }
 
 // Compared reports without delay whether the lists of the subscribers are complete.
-func TestComparedWithTheRegistry(t *testing.T) {
-	verified(t, func(f *lossyNaming, n *Naming, _, _ *receivedList) {
-		in(2*visibilityDelay + 2*secondVerifyDelay) // two comparisons are over, and the third is minutes away
+func TestComparedReportsWhetherListsMatchRegistry(t *testing.T) {
+	withTwoSubscribers(t, func(f *lossyNaming, n *Naming, _, _ *receivedList) {
+		advanceClock(2*visibilityDelay + 2*secondVerifyDelay) // two comparisons are over, and the third is minutes away
 		asked := time.Now()
 		check := func(what string, since time.Time, wantSame, wantOpen int) {
 			t.Helper()
@@ -317,9 +317,9 @@ func TestComparedWithTheRegistry(t *testing.T) {
 		check("an hour ago", asked.Add(-time.Hour), 2, 0)
 		f.change(false, 1, 2) // without a push
 		check("now", asked, 0, 2)
-		in(2 * visibilityDelay) // time for one comparison; a repair needs two
+		advanceClock(2 * visibilityDelay) // time for one comparison; a repair needs two
 		check("the registry has something else", asked, 0, 2)
-		in(6 * visibilityDelay)
+		advanceClock(6 * visibilityDelay)
 		check("made up for", asked, 2, 0)
 		if same, open := n.Compared(asked, func(string) bool { return false }); same+open != 0 {
 			t.Errorf("%d and %d of no service", same, open)
@@ -328,9 +328,9 @@ func TestComparedWithTheRegistry(t *testing.T) {
 }
 
 // dubbo-go deletes the id from the metadata that it receives. This must not count as a lost push.
-func TestDigestWithoutTheID(t *testing.T) {
+func TestDigestIgnoresIDMetadata(t *testing.T) {
 	list := func(metadata map[string]string) []string {
-		return digest([]model.Instance{{Ip: "127.0.0.1", Port: 1, Enable: true, Metadata: metadata}})
+		return instanceListDigest([]model.Instance{{Ip: "127.0.0.1", Port: 1, Enable: true, Metadata: metadata}})
 	}
 	whole := map[string]string{"id": "127.0.0.1:1", KeyColor: "blue"}
 	if got, want := list(whole), list(map[string]string{KeyColor: "blue"}); !slices.Equal(got, want) || len(whole) != 2 {

@@ -23,9 +23,9 @@ import (
 //     their weights from an earlier release, or from an SDK version that did not yet keep the
 //     registered weights.
 
-// maxFirstWeightsDelay limits the random delay before the first weights are written. Nacos collects changes
+// maxInitialWeightWriteDelay limits the random delay before the first weights are written. Nacos collects changes
 // for 500 ms before it sends them to callers.
-const maxFirstWeightsDelay = 200 * time.Millisecond
+const maxInitialWeightWriteDelay = 200 * time.Millisecond
 
 // writeDelay returns the fixed part of the delay before the next writes, and the upper limit of its
 // random part.
@@ -36,20 +36,20 @@ func (n *Naming) writeDelay() (fixed, limit time.Duration) {
 	defer n.mu.Unlock()
 	if n.wantedState().setsWeights() {
 		for _, r := range n.records {
-			if r.confirmed && !r.sent.setsWeights() {
-				random := min(limit, maxFirstWeightsDelay)
-				if !r.sent.Enabled { // the process is starting
+			if r.isConfirmed && !r.sentState.setsWeights() {
+				random := min(limit, maxInitialWeightWriteDelay)
+				if !r.sentState.Enabled { // the process is starting
 					return 0, random
 				}
-				return n.firstWeightsOffset(rules, limit-random), random
+				return n.initialWeightWriteOffset(rules, limit-random), random
 			}
 		}
 	}
 	return 0, limit
 }
 
-// firstWeightsOffset returns the time within a period at which this service sets its first weights.
-func (n *Naming) firstWeightsOffset(rules *sdk.Rules, period time.Duration) time.Duration {
+// initialWeightWriteOffset returns the time within a period at which this service sets its first weights.
+func (n *Naming) initialWeightWriteOffset(rules *sdk.Rules, period time.Duration) time.Duration {
 	ch := rules.ActiveChannel(n.id.Service)
 	if ch == nil || n.usesRuleWeights.Load() {
 		return 0
@@ -64,8 +64,8 @@ func (n *Naming) adoptWeightsOfPeers(reader *registryReader) {
 	var own []*record
 	if want := n.wantedState(); want.Enabled && want.Governed && !want.setsWeights() {
 		for _, r := range n.records {
-			if r.confirmed && !r.areWeightsCompared && r.params(n.id, State{})[0].Weight <= 1 {
-				r.areWeightsCompared = true
+			if r.isConfirmed && !r.hasCheckedPeerWeights && r.params(n.id, State{})[0].Weight <= 1 {
+				r.hasCheckedPeerWeights = true
 				own = append(own, r)
 			}
 		}
@@ -78,7 +78,7 @@ func (n *Naming) adoptWeightsOfPeers(reader *registryReader) {
 		}
 		for _, i := range list {
 			if n.isWeightedPeer(i) {
-				n.log.Info("bluegreen: taking the full weight, as other processes of the service have it", "service", r.service, "weight", i.Weight)
+				n.log.Info("bluegreen: other processes of this service use weights from the traffic rules; setting this instance's weight to match", "service", r.service, "weight", i.Weight)
 				n.usesRuleWeights.Store(true)
 				return
 			}

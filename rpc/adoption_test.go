@@ -24,18 +24,18 @@ func TestAdoptionProcessByProcess(t *testing.T) {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			w := newTestRegistry(t)
-			w.mode = mode
+			w.registrationMode = mode
 			colors := []string{"blue", "green", "blue"}[:soak.Pick(2, 3)]
 			seats := make([]*dubbotest.Node, len(colors))
 			for i := range seats {
-				seats[i] = w.launch(plain(w.config("seat", "")))
+				seats[i] = w.launch(withoutSDK(w.config("seat", "")))
 			}
 			dubbotest.AwaitListed(t, seats...)
 			var callers []*dubbotest.Node
 			for _, by := range discovery {
 				cfg := w.config("gateway", "", "x.seat")
 				cfg.Mode = by
-				callers = append(callers, w.launch(plain(cfg)), w.launch(cfg))
+				callers = append(callers, w.launch(withoutSDK(cfg)), w.launch(cfg))
 			}
 			for _, caller := range callers {
 				awaitProviders(t, caller, seats)
@@ -49,9 +49,9 @@ func TestAdoptionProcessByProcess(t *testing.T) {
 	}
 }
 
-// plain returns the configuration for a process without the SDK.
-func plain(cfg dubbotest.Config) dubbotest.Config {
-	cfg.Plain = true
+// withoutSDK returns the configuration for a process without the SDK.
+func withoutSDK(cfg dubbotest.Config) dubbotest.Config {
+	cfg.WithoutSDK = true
 	return cfg
 }
 
@@ -61,7 +61,7 @@ func awaitProviders(t *testing.T, caller *dubbotest.Node, providers []*dubbotest
 	eventually.NoError(t, "each provider gets calls, and none fails", func() error {
 		r := caller.Call("x.seat", "", 10*len(providers), 1)
 		if len(r.Errors) > 0 || len(portsOf(r)) != len(providers) {
-			return fmt.Errorf("caller by %s, plain=%t: got %+v", caller.Cfg.Mode, caller.Cfg.Plain, r)
+			return fmt.Errorf("caller by %s, plain=%t: got %+v", caller.Cfg.Mode, caller.Cfg.WithoutSDK, r)
 		}
 		return nil
 	})
@@ -76,18 +76,18 @@ func wantEvenCalls(t *testing.T, callers, providers []*dubbotest.Node) {
 		awaitProviders(t, caller, providers)
 		got := portsOf(caller.Call("x.seat", "", calls, 2))
 		for _, p := range providers {
-			if n := got[p.Cfg.Port]; !isChance(n, calls, len(providers)) {
+			if n := got[p.Cfg.Port]; !isWithinRandomVariation(n, calls, len(providers)) {
 				t.Errorf("caller by %s, plain=%t: provider plain=%t %s takes %d of %d calls, want about 1 of %d; all: %v",
-					caller.Cfg.Mode, caller.Cfg.Plain, p.Cfg.Plain, p.Cfg.Color, n, calls, len(providers), got)
+					caller.Cfg.Mode, caller.Cfg.WithoutSDK, p.Cfg.WithoutSDK, p.Cfg.Color, n, calls, len(providers), got)
 			}
 		}
 	}
 }
 
-// isChance reports whether n of the given calls is plausible for one of the providers if all get an
+// isWithinRandomVariation reports whether n of the given calls is plausible for one of the providers if all get an
 // equal share. It accepts 6 standard deviations of the binomial distribution to each side, which
 // chance exceeds in 2 of a billion samples.
-func isChance(n, calls, providers int) bool {
+func isWithinRandomVariation(n, calls, providers int) bool {
 	p := 1 / float64(providers)
 	return math.Abs(float64(n)-float64(calls)*p) <= 6*math.Sqrt(float64(calls)*p*(1-p))
 }

@@ -29,11 +29,11 @@ type appHost interface {
 	Fail(error)
 }
 
-func init() { attach.Register("dubbo-go", attachTo) }
+func init() { attach.Register("dubbo-go", attachToHost) }
 
-// attachTo does the work of [Install] for bluegreen.Start. It takes the registries from dubbo-go's
+// attachToHost does the work of [Install] for bluegreen.Start. It takes the registries from dubbo-go's
 // own configuration, at the moment when dubbo-go is about to connect to them.
-func attachTo(host appHost) error {
+func attachToHost(host appHost) error {
 	in, err := newInstalled(host.Tracer(), config{})
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ var (
 // Refer implements dubbo-go's protocol. Like dubbo-go's own implementation, it returns nil for a
 // registry that cannot be used.
 func (f *registryInterceptor) Refer(url *common.URL) base.Invoker {
-	if err := f.takeOverRegistry(url); err != nil {
+	if err := f.interceptRegistry(url); err != nil {
 		f.host.Fail(err)
 		return nil
 	}
@@ -74,7 +74,7 @@ func (f *registryInterceptor) Refer(url *common.URL) base.Invoker {
 
 // Export implements dubbo-go's protocol.
 func (f *registryInterceptor) Export(invoker base.Invoker) base.Exporter {
-	if err := f.takeOverRegistry(invoker.GetURL()); err != nil {
+	if err := f.interceptRegistry(invoker.GetURL()); err != nil {
 		f.host.Fail(err)
 		return nil
 	}
@@ -96,16 +96,16 @@ func (f *registryInterceptor) GetRegistries() []dubboregistry.Registry {
 	return nil
 }
 
-// takeOverRegistry puts the SDK in front of a registry. It does nothing for a registry that the SDK has already
+// interceptRegistry puts the SDK in front of a registry. It does nothing for a registry that the SDK has already
 // taken over, or that is not Nacos.
-func (f *registryInterceptor) takeOverRegistry(url *common.URL) error {
+func (f *registryInterceptor) interceptRegistry(url *common.URL) error {
 	if url.GetParam(constant.RegistryKey, "") != constant.NacosKey {
 		return nil
 	}
 	r := registryFromURL(url)
 	name := url.GetParam(constant.ClientNameKey, "") + r.Namespace
 	if name != r.poolKey() {
-		return fmt.Errorf("rpc: registry %s: dubbo-go calls its connection %q, want %q: leave out the parameter %s", r.Address, name, r.poolKey(), constant.ClientNameKey)
+		return fmt.Errorf("rpc: registry %s: dubbo-go's connection is named %q, want %q; remove the parameter %s", r.Address, name, r.poolKey(), constant.ClientNameKey)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -127,7 +127,7 @@ func (f *registryInterceptor) takeOverRegistry(url *common.URL) error {
 		return err
 	}
 	r.TLS, r.Scheme, r.RAM = c.TLS, c.Scheme, c.RAM
-	if err := f.adapter.takeOverRegistry(r, nil); err != nil {
+	if err := f.adapter.interceptRegistry(r, nil); err != nil {
 		return err
 	}
 	f.adapter.awaitRules()

@@ -17,25 +17,25 @@ func TestStartFindsTheRegistryOfDubbo(t *testing.T) {
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 1, 1, 3, "order"))
-			w.mode = mode
+			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order"))
+			w.registrationMode = mode
 			short := func(app, color string, consume ...string) *dubbotest.Node {
 				cfg := w.config(app, color, consume...)
-				cfg.Short, cfg.Env = true, []string{nacos.EnvAddress + "="}
+				cfg.UseAppStart, cfg.Env = true, []string{nacos.EnvAddress + "="}
 				return w.launch(cfg)
 			}
 			blue, green := short("order", "blue"), short("order", "green")
 			gateway := short("gateway", "", "x.order")
-			w.converged(1, blue, green, gateway)
+			w.awaitConverged(1, blue, green, gateway)
 			got := gateway.Call("x.order", "", 100, 2)
 			wantSticky(t, got)
-			if c := colors(got); c.Blue < 8 || c.Blue > 46 {
+			if c := repliesByColor(got); c.Blue < 8 || c.Blue > 46 {
 				t.Errorf("split %+v of 100, want about 1:3", c)
 			}
-			w.publish(staged(2, 0, 1, sdk.Out, sdk.Full))
+			w.publish(channelWithStages(2, 0, 1, sdk.Out, sdk.Full))
 			eventually.True(t, "blue is disabled", func() bool {
-				for _, service := range w.dev.Services("DEFAULT_GROUP") {
-					for _, i := range w.dev.Instances("DEFAULT_GROUP", service) {
+				for _, service := range w.nacosServer.Services("DEFAULT_GROUP") {
+					for _, i := range w.nacosServer.Instances("DEFAULT_GROUP", service) {
 						if i.Metadata["bg.color"] == "blue" && i.Enable && !strings.HasPrefix(service, "consumers") {
 							return false
 						}

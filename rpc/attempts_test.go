@@ -10,10 +10,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// served returns how many calls each node has received since before, in ascending order.
-func served(nodes []*dubbotest.Node, before map[*dubbotest.Node]int) (each []int) {
+// callsPerNode returns how many calls each node has received since before, in ascending order.
+func callsPerNode(nodes []*dubbotest.Node, before map[*dubbotest.Node]int) (each []int) {
 	for _, n := range nodes {
-		each = append(each, starts(n)-before[n])
+		each = append(each, startedRequests(n)-before[n])
 	}
 	slices.Sort(each)
 	return each
@@ -25,7 +25,7 @@ func served(nodes []*dubbotest.Node, before map[*dubbotest.Node]int) (each []int
 func TestAttemptsKeepTheirColour(t *testing.T) {
 	t.Parallel()
 	const calls = 5
-	gateway, orders := twoEach(t)
+	gateway, orders := startTwoOrderNodesPerColor(t)
 	nodes := slices.Concat(orders.Blue, orders.Green)
 	for _, c := range []struct {
 		cluster string
@@ -46,9 +46,9 @@ func TestAttemptsKeepTheirColour(t *testing.T) {
 		t.Run(c.cluster, func(t *testing.T) {
 			before := map[*dubbotest.Node]int{}
 			for _, n := range nodes {
-				before[n] = starts(n)
+				before[n] = startedRequests(n)
 			}
-			got := gateway.CallAsOne("x.order@"+c.cluster, c.plan, c.calls, 1)
+			got := gateway.CallInOneRequest("x.order@"+c.cluster, c.plan, c.calls, 1)
 			if sum(got.Replies) != c.calls || len(got.Errors) > 0 {
 				t.Errorf("replies %v, errors %v; want %d replies", got.Replies, got.Errors, c.calls)
 			}
@@ -57,7 +57,7 @@ func TestAttemptsKeepTheirColour(t *testing.T) {
 			}
 			var blue, green []int
 			eventually.True(t, "all attempts have arrived", func() bool {
-				blue, green = served(orders.Blue, before), served(orders.Green, before)
+				blue, green = callsPerNode(orders.Blue, before), callsPerNode(orders.Green, before)
 				return blue[0]+blue[1]+green[0]+green[1] == c.sum
 			})
 			if blue[1] > 0 && green[1] > 0 {
@@ -67,7 +67,7 @@ func TestAttemptsKeepTheirColour(t *testing.T) {
 				t.Errorf("the nodes of the colour got %d, want %d", each, c.want)
 			}
 			for _, n := range nodes {
-				wantNothingArrived(t, n)
+				wantNoMisroutedCalls(t, n)
 				wantInFlight(t, n, 0)
 			}
 			if !c.waits {

@@ -17,14 +17,14 @@ import (
 func TestAttachmentsAreAttributes(t *testing.T) {
 	for _, tt := range []struct{ sent, rule string }{{"userId", "userId"}, {"userid", "userId"}, {"userId", "userid"}} {
 		t.Run(tt.sent+" for a rule about "+tt.rule, func(t *testing.T) {
-			ch := checkout(sdk.UseOther)
+			ch := checkoutChannel(sdk.UseOther)
 			ch.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Green, When: []sdk.Condition{{Attribute: tt.rule, In: []string{"ann"}}}}}
 			ch.Requires = ch.Needs()
 			p := newCallPath(t, sdk.Identity{Service: "gateway"}, ch)
 			inv := newInvocation()
 			inv.SetAttachment(tt.sent, []string{"ann"}) // the type that triple uses
 			var got sdk.Decision
-			handler := &instance{url: p.instances[0].GetURL(), do: func(ctx context.Context, _ base.Invocation) result.Result {
+			handler := &instance{url: p.instances[0].GetURL(), onInvoke: func(ctx context.Context, _ base.Invocation) result.Result {
 				got, _ = sdk.Find(tracing.FromContext(ctx).Decisions(), "checkout")
 				return &result.RPCResult{}
 			}}

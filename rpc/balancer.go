@@ -24,14 +24,14 @@ const LoadBalancer = "bluegreen"
 // balancer implements the load balancer [LoadBalancer]. The zero balancer is ready to use; its
 // methods may be called concurrently.
 //
-// Routers pass their lists of instances to renew. A list keeps the same slice until its instances
+// Routers pass their lists of instances to replaceLists. A list keeps the same slice until its instances
 // change, so balancer identifies a list by the address of its first element.
 type balancer struct {
 	mu    sync.Mutex                                      // held while lists are replaced
 	lists atomic.Pointer[map[*base.Invoker]*balancedList] // by the address of the first element
 }
 
-// balancedList is a list of instances that a router has registered with renew.
+// balancedList is a list of instances that a router has registered with replaceLists.
 type balancedList struct {
 	instances []base.Invoker
 	list      atomic.Pointer[balance.List] // nil until the first pick
@@ -108,7 +108,7 @@ func (x *balancedList) weightedList() *balance.List {
 
 // refreshDuringWarmUp recalculates the weights periodically until they stop growing or the list is forgotten.
 func (x *balancedList) refreshDuringWarmUp(l *balance.List) {
-	if x.isRemoved.Load() || !l.Growing() {
+	if x.isRemoved.Load() || !l.IsWarmingUp() {
 		return
 	}
 	time.AfterFunc(warmUpRefreshInterval, func() {
@@ -126,9 +126,9 @@ func toBalanceInstances(invokers []base.Invoker) []balance.Instance {
 	return out
 }
 
-// registryWeight is the parameter that holds the weight of a registry if a reference has several
+// registryWeightKey is the parameter that holds the weight of a registry if a reference has several
 // registries.
-const registryWeight = constant.RegistryKey + "." + constant.WeightKey
+const registryWeightKey = constant.RegistryKey + "." + constant.WeightKey
 
 // toBalanceInstance reads weight, start time and warm-up from an instance's URL. It ignores weights per
 // method: dubbo-go writes them for every method, even if the configuration has none.
@@ -139,11 +139,11 @@ func toBalanceInstance(url *common.URL) balance.Instance {
 	}
 	weight := url.GetParamInt(constant.WeightKey, constant.DefaultWeight)
 	if url.GetParamBool(constant.RegistryKey+"."+constant.RegistryLabelKey, false) {
-		weight = url.GetParamInt(registryWeight, constant.DefaultWeight)
+		weight = url.GetParamInt(registryWeightKey, constant.DefaultWeight)
 	}
 	since, unit := startTimeOf(url)
 	warmup := time.Duration(url.GetParamInt(constant.WarmupKey, int64(constant.DefaultWarmup*time.Second/unit))) * unit
-	return balance.Instance{Weight: weight, Since: since, Warmup: warmup, Load: &p.load}
+	return balance.Instance{Weight: weight, StartedAt: since, Warmup: warmup, Load: &p.load}
 }
 
 // startTimeOf returns the start time of an instance, and the time unit of its record: seconds for Go,

@@ -17,9 +17,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// weighted returns instances with the given weights, alternately blue and green. They respond at
+// instancesWithWeights returns instances with the given weights, alternately blue and green. They respond at
 // once.
-func weighted(weights ...int) []base.Invoker {
+func instancesWithWeights(weights ...int) []base.Invoker {
 	out := make([]base.Invoker, len(weights))
 	for i, w := range weights {
 		out[i] = &instance{url: common.NewURLWithOptions(
@@ -30,8 +30,8 @@ func weighted(weights ...int) []base.Invoker {
 	return out
 }
 
-// portions picks many times and returns the fraction of picks for each instance of the list.
-func portions(b *balancer, list []base.Invoker) []float64 {
+// pickFractions picks many times and returns the fraction of picks for each instance of the list.
+func pickFractions(b *balancer, list []base.Invoker) []float64 {
 	const picks = 20_000
 	count, out := map[base.Invoker]int{}, make([]float64, len(list))
 	for range picks {
@@ -43,7 +43,7 @@ func portions(b *balancer, list []base.Invoker) []float64 {
 	return out
 }
 
-func like(got []float64, want ...float64) bool {
+func approximatelyEqual(got []float64, want ...float64) bool {
 	for i := range want {
 		if got[i] < want[i]-0.02 || got[i] > want[i]+0.02 {
 			return false
@@ -61,27 +61,27 @@ func TestBalancerFollowsWeights(t *testing.T) {
 		"one has none":            {[]int{0, 100, 100}, []float64{0, 0.5, 0.5}},
 		"dubbo-go's default of 0": {[]int{0, 0}, []float64{0.5, 0.5}},
 	} {
-		b, list := &balancer{}, weighted(c.weights...)
-		if got := portions(b, list); !like(got, c.want...) {
+		b, list := &balancer{}, instancesWithWeights(c.weights...)
+		if got := pickFractions(b, list); !approximatelyEqual(got, c.want...) {
 			t.Errorf("%s, a list made for one call: got %.2f, want %.2f", name, got, c.want)
 		}
 		b.replaceLists(nil, view.New(list, func(base.Invoker) view.Class { return view.Class{} }))
-		if got := portions(b, list); !like(got, c.want...) {
+		if got := pickFractions(b, list); !approximatelyEqual(got, c.want...) {
 			t.Errorf("%s, the list of a router: got %.2f, want %.2f", name, got, c.want)
 		}
 	}
 }
 
 func TestBalancerPicksWithinTheColour(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.UseOther))
-	p.instances = weighted(100, 300, 100, 100)
+	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.UseOther))
+	p.instances = instancesWithWeights(100, 300, 100, 100)
 	p.router.Notify(p.instances)
 	ctx, trail := p.tracer.Start(t.Context(), nil)
 	want := trail.Decisions()[0].Color
 	b := &p.router.factory.balancer
 	count := map[string]int{}
 	inv := newInvocation()
-	inv.SetAttribute(callAttributeKey, p.interceptor.calls.Start(ctx, p.tracer, trail))
+	inv.SetAttribute(callAttributeKey, p.interceptor.callStarter.Start(ctx, p.tracer, trail))
 	for range 10_000 {
 		list := p.router.Route(p.instances, nil, inv)
 		if b.findList(list) == nil {
@@ -101,15 +101,15 @@ func TestBalancerPicksWithinTheColour(t *testing.T) {
 func TestBalancerFollowsChanges(t *testing.T) {
 	p := newCallPath(t, sdk.Identity{Service: "gateway"})
 	b := &p.router.factory.balancer
-	list := weighted(100, 100)
+	list := instancesWithWeights(100, 100)
 	p.router.Notify(list)
 	settled := p.router.Route(list, nil, newInvocation())
-	if got := portions(b, settled); !like(got, 0.5, 0.5) {
+	if got := pickFractions(b, settled); !approximatelyEqual(got, 0.5, 0.5) {
 		t.Fatalf("got %.2f, want halves", got)
 	}
-	list[0].GetURL().SetParam(constant.WeightKey, "300") // as equalButWeight does
+	list[0].GetURL().SetParam(constant.WeightKey, "300")
 	p.router.Notify(list)
-	if got := portions(b, p.router.Route(list, nil, newInvocation())); !like(got, 0.75, 0.25) {
+	if got := pickFractions(b, p.router.Route(list, nil, newInvocation())); !approximatelyEqual(got, 0.75, 0.25) {
 		t.Errorf("after a change of weight: got %.2f, want 0.75 and 0.25", got)
 	}
 	if b.findList(settled) != nil {
@@ -118,20 +118,20 @@ func TestBalancerFollowsChanges(t *testing.T) {
 }
 
 // Every change of a group creates a new fixed list and a router for it.
-func TestBalancerForgetsGroups(t *testing.T) {
+func TestBalancerDropsListsOfReplacedGroups(t *testing.T) {
 	p := newCallPath(t, sdk.Identity{Service: "gateway"})
 	p.router.hasFixedList = true
-	p.router.Notify(weighted(100, 300))
-	b, list := &p.router.factory.balancer, p.router.list.All()
+	p.router.Notify(instancesWithWeights(100, 300))
+	b, list := &p.router.factory.balancer, p.router.instanceList.All()
 	if b.findList(list) != nil {
 		t.Error("a list that nobody will take back is remembered")
 	}
-	if got := portions(b, list); !like(got, 0.25, 0.75) {
+	if got := pickFractions(b, list); !approximatelyEqual(got, 0.25, 0.75) {
 		t.Errorf("got %.2f, want 0.25 and 0.75", got)
 	}
 }
 
-func TestBalancerKnowsWarmUp(t *testing.T) {
+func TestBalancerAppliesWarmUp(t *testing.T) {
 	now := time.Now()
 	for _, c := range []struct {
 		name   string
@@ -147,7 +147,7 @@ func TestBalancerKnowsWarmUp(t *testing.T) {
 		{"no start", nil, 100, 100},
 		{"the caller's start", map[string]string{"timestamp": fmt.Sprint(now.Unix()), "remote.timestamp": ""}, 100, 100},
 	} {
-		url := weighted(100)[0].GetURL()
+		url := instancesWithWeights(100)[0].GetURL()
 		for k, v := range c.params {
 			url.SetParam(k, v)
 		}
@@ -157,26 +157,26 @@ func TestBalancerKnowsWarmUp(t *testing.T) {
 	}
 }
 
-func TestCallsInFlightCount(t *testing.T) {
+func TestInFlightCallsCountAsInstanceLoad(t *testing.T) {
 	p := newCallPath(t, sdk.Identity{Service: "gateway"})
-	list := weighted(100, 100)
+	list := instancesWithWeights(100, 100)
 	first, _ := list[0].(*instance)
 	during := int64(0)
-	first.do = func(context.Context, base.Invocation) result.Result {
-		during = peerOf(first.url).load.Calls()
+	first.onInvoke = func(context.Context, base.Invocation) result.Result {
+		during = peerOf(first.url).load.InFlight()
 		return &result.RPCResult{}
 	}
 	p.filter.Invoke(t.Context(), first, newInvocation())
-	if after := peerOf(first.url).load.Calls(); during != 1 || after != 0 {
+	if after := peerOf(first.url).load.InFlight(); during != 1 || after != 0 {
 		t.Errorf("%d calls under way during a call and %d after, want 1 and 0", during, after)
 	}
 }
 
 func TestSelectAllocatesNothing(t *testing.T) {
 	p := newCallPath(t, sdk.Identity{Service: "gateway"})
-	list := weighted(make([]int, 100)...)
+	list := instancesWithWeights(make([]int, 100)...)
 	p.router.Notify(list)
-	list, b := p.router.list.All(), &p.router.factory.balancer
+	list, b := p.router.instanceList.All(), &p.router.factory.balancer
 	if n := testing.AllocsPerRun(1000, func() { b.Select(list, nil) }); n != 0 {
 		t.Errorf("a pick allocates %v times, want 0", n)
 	}

@@ -12,14 +12,14 @@ import (
 // The new code offers an interface that the old code does not have, and no longer offers another
 // one. All processes converge, with two exceptions: new code that calls the removed interface, and,
 // in application mode, a process that knows no other interface of a colour.
-func TestInterfacesOfOneColor(t *testing.T) {
+func TestReleaseThatAddsAndRemovesInterfaces(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			w := newTestRegistry(t)
-			w.mode = mode
-			ch := active("checkout", 1, 0, 1, "order", "gateway")
+			w.registrationMode = mode
+			ch := activeChannel("checkout", 1, 0, 1, "order", "gateway")
 			ch.Stage.Blue = sdk.Registered
 			w.publish(ch)
 			order := func(color string, provide ...string) {
@@ -38,9 +38,9 @@ func TestInterfacesOfOneColor(t *testing.T) {
 			eventually.True(t, "who calls a dropped interface is told", func() bool {
 				return fmt.Sprint(wrong.State().Channels[0].Blind) == "[order/blue]"
 			})
-			w.converged(1, fresh, old, outside)
+			w.awaitConverged(1, fresh, old, outside)
 			if mode == dubbotest.Interface {
-				w.converged(1, alone)
+				w.awaitConverged(1, alone)
 			} else if got := alone.State().Channels[0].Blind; fmt.Sprint(got) != "[order/green]" {
 				t.Errorf("who knows only a new interface is blind to %v, want order/green", got)
 			}

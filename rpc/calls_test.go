@@ -15,21 +15,21 @@ import (
 )
 
 // Calls keep their colour and the share also in the other registration modes.
-func TestModesKeepTheirColour(t *testing.T) {
+func TestCallsKeepTheirColourInAllRegistrationModes(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Application, dubbotest.All} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
-			w.mode = mode
-			w.pair("payment")
+			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order", "payment"))
+			w.registrationMode = mode
+			w.startBlueAndGreen("payment")
 			w.start("pricing", "", "x.payment")
-			blue, green := w.pair("order", "x.payment", "x.pricing")
-			gateway := w.gateway(1, "x.order")
-			w.converged(1, blue, green)
+			blue, green := w.startBlueAndGreen("order", "x.payment", "x.pricing")
+			gateway := w.startGateway(1, "x.order")
+			w.awaitConverged(1, blue, green)
 			got := gateway.Call("x.order", "x.payment;x.pricing(x.payment);x.payment", soak.Pick(60, 400), 4)
 			wantSticky(t, got)
-			wantShare(t, colors(got), 0.25)
+			wantShare(t, repliesByColor(got), 0.25)
 			report := gateway.State()
 			sections, err := sdk.ReadSections[struct{ ClientTimeout time.Duration }](&report, "rpc")
 			if err != nil || len(sections) != 1 || sections[0].ClientTimeout != 20*time.Second {
@@ -42,25 +42,25 @@ func TestModesKeepTheirColour(t *testing.T) {
 // All attempts of one call go to one colour, whichever instances fail.
 func TestRetriesKeepTheirColour(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	var nodes []*dubbotest.Node
 	for range 2 {
-		blue, green := w.pair("order")
+		blue, green := w.startBlueAndGreen("order")
 		nodes = append(nodes, blue, green)
 	}
 	cfg := w.config("gateway", "", "x.order")
 	cfg.Retries = 2
 	gateway := w.launch(cfg)
-	w.converged(1, gateway)
+	w.awaitConverged(1, gateway)
 	eventually.True(t, "the gateway sees all four", func() bool { return len(gateway.Call("x.order", "", 40, 1).Replies) == 4 })
 	before := 0
 	for _, n := range nodes {
-		before += starts(n)
+		before += startedRequests(n)
 	}
 	got := gateway.Call("x.order", "@fail(3)", 100, 1)
 	attempts := -before
 	for _, n := range nodes {
-		attempts += starts(n)
+		attempts += startedRequests(n)
 		for _, d := range n.Counts().Decisions {
 			if d.Reason == "arrived" {
 				t.Errorf("%d attempts arrived at %s against their decision", d.Count, n.Cfg.Color)
@@ -78,26 +78,26 @@ func TestRetriesKeepTheirColour(t *testing.T) {
 	}
 }
 
-func starts(n *dubbotest.Node) int {
+func startedRequests(n *dubbotest.Node) int {
 	s := n.State().Channels[0].Starts
 	return int(s.Blue + s.Green)
 }
 
 // A caller keeps its connections when weights change.
-func TestConnectionsSurviveWeights(t *testing.T) {
+func TestConnectionsSurviveWeightChanges(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-	blue, green := w.pair("order")
-	gateway := w.gateway(1, "x.order")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+	blue, green := w.startBlueAndGreen("order")
+	gateway := w.startGateway(1, "x.order")
 	gateway.Stream("x.order", "", 2)
-	progress(t, gateway, 50)
+	awaitMoreCalls(t, gateway, 50)
 	before := connections(t, blue.Cfg.Port, green.Cfg.Port)
 	changes := soak.Pick(5, 20)
 	for i := range changes {
 		percent := 5 * (i + 1) % 99
-		w.publish(active("checkout", int64(i+2), percent, 100-percent, "order"))
-		w.converged(int64(i+2), blue, green, gateway)
-		progress(t, gateway, 2)
+		w.publish(activeChannel("checkout", int64(i+2), percent, 100-percent, "order"))
+		w.awaitConverged(int64(i+2), blue, green, gateway)
+		awaitMoreCalls(t, gateway, 2)
 	}
 	after := connections(t, blue.Cfg.Port, green.Cfg.Port)
 	if fmt.Sprint(before) != fmt.Sprint(after) {
@@ -140,20 +140,20 @@ func connections(t *testing.T, ports ...int) map[string]bool {
 // learn of each stop in time, so no call fails.
 func TestRollingRestarts(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	patient := func(color string) *dubbotest.Node {
 		cfg := w.config("order", color)
-		cfg.Quick = false
+		cfg.SkipStopNotice = false
 		return dubbotest.Start(t, cfg)
 	}
 	blue := patient("blue")
 	w.start("order", "green")
-	gateway := w.gateway(1, "x.order")
+	gateway := w.startGateway(1, "x.order")
 	gateway.Stream("x.order", "@wait(20)", 4)
 	for range soak.Pick(2, 5) {
 		next := patient("blue")
-		w.converged(1, next)
-		eventually.True(t, "the new process serves", func() bool { return starts(next) > 0 })
+		w.awaitConverged(1, next)
+		eventually.True(t, "the new process serves", func() bool { return startedRequests(next) > 0 })
 		blue.Stop()
 		blue = next
 	}

@@ -21,10 +21,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// keyNoApplication marks an instance of an interface whose record names no application. dubbo-go copies
+// noApplicationMetadataKey marks an instance of an interface whose record names no application. dubbo-go copies
 // parameters that a provider's URL lacks from the caller's URL, so the instance would otherwise
 // seem to belong to the caller's own service.
-const keyNoApplication = "bg.nameless"
+const noApplicationMetadataKey = "bg.nameless"
 
 // providerPrefix is the prefix of the Nacos service name of an interface.
 const providerPrefix = "providers:"
@@ -35,23 +35,23 @@ const providerPrefix = "providers:"
 //
 // The zero classifier is ready to use; its methods may be called concurrently.
 type classifier struct {
-	mu     sync.Mutex
-	apps   map[string]map[string]instanceMetadata // Nacos service name of an application → instances by address
-	warned map[string]bool                        // warnings that were logged
+	mu                    sync.Mutex
+	metadataByApplication map[string]map[string]instanceMetadata // Nacos service name of an application → instances by address
+	loggedWarnings        map[string]bool                        // warnings that were logged
 }
 
 // instanceMetadata contains the metadata of an application's instance that the SDK needs. dubbo-go
 // does not pass them to callers that subscribe by application, and instances without the SDK have
 // them nowhere else.
-type instanceMetadata struct{ service, color, lane, proto, version string }
+type instanceMetadata struct{ service, color, lane, protocolVersion, version string }
 
-// forDirectory returns the function that classifies the instances of one directory. The function
+// classifyFuncForDirectory returns the function that classifies the instances of one directory. The function
 // logs a warning, once each, for invalid colours and for keys of a later version.
-func (c *classifier) forDirectory(directory *common.URL, log *slog.Logger) func(base.Invoker) view.Class {
+func (c *classifier) classifyFuncForDirectory(directory *common.URL, log *slog.Logger) func(base.Invoker) view.Class {
 	byApplication := directory != nil && directory.Protocol == constant.ServiceRegistryProtocol
 	return func(invoker base.Invoker) view.Class {
 		url := invoker.GetURL()
-		if url == nil || isDirect(url) {
+		if url == nil || isDirectURL(url) {
 			return view.Class{}
 		}
 		own := instanceMetadata{url.GetParam(registry.KeyService, ""), url.GetParam(registry.KeyColor, ""), url.GetParam(registry.KeyLane, ""), url.GetParam(registry.KeyProto, ""), url.GetParam(registry.KeyVersion, "")}
@@ -60,19 +60,19 @@ func (c *classifier) forDirectory(directory *common.URL, log *slog.Logger) func(
 		case url.GetParam(constant.InterfaceKey, "") == "": // one of several registries, which lists its own instances
 			return view.Class{}
 		case byApplication:
-			own = c.applicationAt(joinAddress(url.Ip, url.Port), url.GetParam(constant.ApplicationKey, "")).asDefaultsFor(own)
-		case url.GetParam(keyNoApplication, "") == "":
+			own = c.metadataForAddress(joinAddress(url.Ip, url.Port), url.GetParam(constant.ApplicationKey, "")).fillEmptyFields(own)
+		case url.GetParam(noApplicationMetadataKey, "") == "":
 			own.service = url.GetParam(constant.ApplicationKey, "")
 		}
 		return view.Class{Service: own.service, Color: c.color(own, joinAddress(url.Ip, url.Port), log), Lane: own.lane, Version: own.version}
 	}
 }
 
-// asDefaultsFor returns own, with empty fields filled from s.
-func (s instanceMetadata) asDefaultsFor(own instanceMetadata) instanceMetadata {
+// fillEmptyFields returns own, with empty fields filled from s.
+func (s instanceMetadata) fillEmptyFields(own instanceMetadata) instanceMetadata {
 	return instanceMetadata{
 		service: cmp.Or(own.service, s.service), color: cmp.Or(own.color, s.color),
-		lane: cmp.Or(own.lane, s.lane), proto: cmp.Or(own.proto, s.proto), version: cmp.Or(own.version, s.version),
+		lane: cmp.Or(own.lane, s.lane), protocolVersion: cmp.Or(own.protocolVersion, s.protocolVersion), version: cmp.Or(own.version, s.version),
 	}
 }
 
@@ -84,8 +84,8 @@ func (c *classifier) color(s instanceMetadata, at string, log *slog.Logger) sdk.
 		log.Warn("bluegreen: an instance has an invalid colour; it counts as neutral",
 			"service", s.service, "color", s.color, "instance", at)
 	}
-	if proto := cmp.Or(s.proto, registry.Proto); isNewerProtocol(proto) && c.isNewWarning("proto", s.service, proto) {
-		log.Warn("bluegreen: an instance has metadata of a later version; reading the known keys",
+	if proto := cmp.Or(s.protocolVersion, registry.Proto); isNewerProtocol(proto) && c.isNewWarning("proto", s.service, proto) {
+		log.Warn("bluegreen: an instance has metadata from a newer SDK version; ignoring unknown keys",
 			"service", s.service, "proto", proto, "known", registry.Proto)
 	}
 	return color
@@ -107,29 +107,29 @@ func (c *classifier) isNewWarning(what ...string) bool {
 	key := strings.Join(what, "\x00")
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.warned[key] || len(c.warned) >= maxRememberedWarnings {
+	if c.loggedWarnings[key] || len(c.loggedWarnings) >= maxRememberedWarnings {
 		return false
 	}
-	if c.warned == nil {
-		c.warned = map[string]bool{}
+	if c.loggedWarnings == nil {
+		c.loggedWarnings = map[string]bool{}
 	}
-	c.warned[key] = true
+	c.loggedWarnings[key] = true
 	return true
 }
 
-// applicationAt returns the metadata of the instance at an address. The service is the Nacos
+// metadataForAddress returns the metadata of the instance at an address. The service is the Nacos
 // service name that lists the address, unless the metadata name another one.
 //
 // An address can pass from one application to another, so several services can list it. Then the
 // application called named wins if it is one of them; otherwise the result is empty.
-func (c *classifier) applicationAt(address, named string) instanceMetadata {
+func (c *classifier) metadataForAddress(address, named string) instanceMetadata {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if s, ok := c.apps[named][address]; ok {
+	if s, ok := c.metadataByApplication[named][address]; ok {
 		return s
 	}
 	var found []instanceMetadata
-	for _, addresses := range c.apps {
+	for _, addresses := range c.metadataByApplication {
 		if s, ok := addresses[address]; ok {
 			found = append(found, s)
 		}
@@ -144,7 +144,7 @@ func (c *classifier) applicationAt(address, named string) instanceMetadata {
 // dubbo-go is to receive.
 func (c *classifier) recordInstances(service string, list []model.Instance) []model.Instance {
 	if strings.HasPrefix(service, providerPrefix) {
-		return markWithoutApplication(list)
+		return markInstancesWithoutApplication(list)
 	}
 	addresses := map[string]instanceMetadata{}
 	for _, x := range list {
@@ -155,10 +155,10 @@ func (c *classifier) recordInstances(service string, list []model.Instance) []mo
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.apps == nil {
-		c.apps = map[string]map[string]instanceMetadata{}
+	if c.metadataByApplication == nil {
+		c.metadataByApplication = map[string]map[string]instanceMetadata{}
 	}
-	c.apps[service] = addresses
+	c.metadataByApplication[service] = addresses
 	return list
 }
 
@@ -175,9 +175,9 @@ func instancePorts(i model.Instance) []int {
 	return all
 }
 
-// markWithoutApplication marks the instances whose records name no application. It does not modify its
+// markInstancesWithoutApplication marks the instances whose records name no application. It does not modify its
 // argument.
-func markWithoutApplication(list []model.Instance) []model.Instance {
+func markInstancesWithoutApplication(list []model.Instance) []model.Instance {
 	copied := false
 	for i := range list {
 		meta := list[i].Metadata
@@ -188,13 +188,13 @@ func markWithoutApplication(list []model.Instance) []model.Instance {
 			list, copied = slices.Clone(list), true
 		}
 		list[i].Metadata = maps.Clone(meta)
-		list[i].Metadata[keyNoApplication] = "true"
+		list[i].Metadata[noApplicationMetadataKey] = "true"
 	}
 	return list
 }
 
 func joinAddress(ip, port string) string { return ip + ":" + port }
 
-// isDirect reports whether the consumer's configuration gave the URL directly, without a registry.
+// isDirectURL reports whether the consumer's configuration gave the URL directly, without a registry.
 // All parameters of such a URL except the address are the consumer's own.
-func isDirect(url *common.URL) bool { return url.GetParamBool("peer", false) }
+func isDirectURL(url *common.URL) bool { return url.GetParamBool("peer", false) }

@@ -92,12 +92,12 @@ func TestClassifier(t *testing.T) {
 					raw.SetParam(k, v)
 				}
 			}
-			if got := meta[keyNoApplication]; got != "" {
+			if got := meta[noApplicationMetadataKey]; got != "" {
 				t.Errorf("the registry's own record was changed: %v", meta)
 			}
-			classify := w.forDirectory(&common.URL{}, slog.New(slog.DiscardHandler))
+			classify := w.classifyFuncForDirectory(&common.URL{}, slog.New(slog.DiscardHandler))
 			if c.directory != "" {
-				classify = w.forDirectory(common.NewURLWithOptions(common.WithProtocol(c.directory)), slog.New(slog.DiscardHandler))
+				classify = w.classifyFuncForDirectory(common.NewURLWithOptions(common.WithProtocol(c.directory)), slog.New(slog.DiscardHandler))
 			}
 			if got := classify(&instance{url: raw.MergeURL(consumer())}); got != c.want {
 				t.Errorf("got %+v, want %+v", got, c.want)
@@ -109,7 +109,7 @@ func TestClassifier(t *testing.T) {
 func TestClassifierWarnsOnce(t *testing.T) {
 	var log bytes.Buffer
 	w := &classifier{}
-	classify := w.forDirectory(&common.URL{}, slog.New(slog.NewTextHandler(&log, nil)))
+	classify := w.classifyFuncForDirectory(&common.URL{}, slog.New(slog.NewTextHandler(&log, nil)))
 	for range 3 {
 		for _, words := range []string{"bg.service=order bg.color=purple", "bg.service=order bg.color=blue bg.proto=2", "bg.service=order bg.color=blue bg.proto=1"} {
 			classify(&instance{url: urlOf(words)})

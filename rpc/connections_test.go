@@ -14,23 +14,23 @@ func TestConnectionOfRemovedInstanceIsClosed(t *testing.T) {
 		t.Skip("nodes count their connections only on Linux")
 	}
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 0, "order"))
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order"))
 	cfg := w.config("order", "green")
 	cfg.Provide = []string{"s.order"}
 	w.launch(cfg)
 	cfg.Color = "blue"
 	blue := w.launch(cfg)
-	gateway := w.gateway(1, "s.order")
-	if got := colors(gateway.Open("s.order", "", 1)); got.Blue != 1 {
+	gateway := w.startGateway(1, "s.order")
+	if got := repliesByColor(gateway.OpenStreams("s.order", "", 1)); got.Blue != 1 {
 		t.Fatalf("got streams %+v, want one on blue", got)
 	}
-	out := active("checkout", 2, 0, 1, "order")
+	out := activeChannel("checkout", 2, 0, 1, "order")
 	out.Stage.Blue = sdk.Out
 	w.publish(out)
-	w.converged(2, gateway)
-	if got := gateway.Say(""); len(got.Errors) > 0 || gateway.Held().Conns[blue.Cfg.Port] != 1 {
-		t.Errorf("got %+v and %+v, want the stream on its connection", got, gateway.Held().Conns)
+	w.awaitConverged(2, gateway)
+	if got := gateway.SendOnStreams(""); len(got.Errors) > 0 || gateway.Resources().Conns[blue.Cfg.Port] != 1 {
+		t.Errorf("got %+v and %+v, want the stream on its connection", got, gateway.Resources().Conns)
 	}
-	gateway.Hang()
-	eventually.True(t, "the connection to blue is closed", func() bool { return gateway.Held().Conns[blue.Cfg.Port] == 0 })
+	gateway.CloseStreams()
+	eventually.True(t, "the connection to blue is closed", func() bool { return gateway.Resources().Conns[blue.Cfg.Port] == 0 })
 }

@@ -30,7 +30,7 @@ func TestPooledClientRecoversFromDeadlock(t *testing.T) {
 		t.Fatal(err)
 	}
 	inner := entry.Client()
-	t.Cleanup(func() { naming.OneByOne(inner.CloseClient) })
+	t.Cleanup(func() { naming.CloseExclusively(inner.CloseClient) })
 	client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, source)
 	if _, err := r.createPooledClient(&Installed{tracer: tracing.New(client), routers: &routerFactory{}}, nil); err != nil {
 		t.Fatal(err)

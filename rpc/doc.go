@@ -19,7 +19,7 @@
 // Those that are a few lines within other code remain here:
 //
 //   - the limit for replies that never arrive (replyTimeout),
-//   - the mark of instances whose record names no application (keyNoApplication),
+//   - the mark of instances whose record names no application (noApplicationMetadataKey),
 //   - groups whose list has become empty (Route of colorRouter),
 //   - the brackets of IPv6 addresses (config of [Registry]),
 //   - the warning about provided-by (checkReference).
@@ -29,9 +29,9 @@
 //
 //   - the names of cluster strategies and load balancers (TestStrategiesAreKnown),
 //   - the work of the router chain apart from calling its routers (TestShortcutNeedsAllRouters),
-//   - the type of the callback of asynchronous calls (TestAsyncCountsUntilItsReply),
-//   - the name under which Nacos clients are pooled (TestInstanceAPIIsBornDrained,
-//     TestFileIsBornDrained; [Installed.Verify] at run time).
+//   - the type of the callback of asynchronous calls (TestAsyncCallIsInFlightUntilItsReply),
+//   - the name under which Nacos clients are pooled (TestDrainedProcessFromInstanceAPIRegistersDisabled,
+//     TestDrainedProcessFromConfigFileRegistersDisabled; [Installed.Verify] at run time).
 //
 // dubbo-go keeps its extensions in global maps. A process therefore calls Install only once, before
 // dubbo.NewInstance, NewServer or NewClient.

@@ -18,26 +18,26 @@ import (
 // configuration, even if that server is unavailable at the start.
 func TestAddressServerUnavailableAtStart(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	var available atomic.Bool
 	addresses := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 		if !available.Load() {
 			out.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
-		fmt.Fprintln(out, w.dev.Addr())
+		fmt.Fprintln(out, w.nacosServer.Addr())
 	}))
 	t.Cleanup(addresses.Close)
 	unused := fmt.Sprint("127.0.0.1:", freeport.New(t)) // dubbo-go requires an address, and ignores it
-	cfg := w.fromFile("order", "blue", nil, nacosAt(unused, dubbotest.Interface)+", params: {endpoint: '"+addresses.Listener.Addr().String()+"'}")
-	cfg.Short, cfg.Env = true, []string{nacos.EnvAddress + "="}
+	cfg := w.configFromFile("order", "blue", nil, nacosRegistryYAML(unused, dubbotest.Interface)+", params: {endpoint: '"+addresses.Listener.Addr().String()+"'}")
+	cfg.UseAppStart, cfg.Env = true, []string{nacos.EnvAddress + "="}
 	n := dubbotest.Spawn(t, cfg)
 	eventually.True(t, "the process notices the outage", func() bool {
-		return strings.Contains(n.Log(), "waiting for the address server") || strings.Contains(n.Log(), "starting without rules")
+		return strings.Contains(n.Log(), "waiting for the address server") || strings.Contains(n.Log(), "the traffic rules are not loaded")
 	})
 	available.Store(true)
 	eventually.True(t, "the process registers by the rules", func() bool {
-		list := w.dev.Instances("DEFAULT_GROUP", "providers:x.order::")
+		list := w.nacosServer.Instances("DEFAULT_GROUP", "providers:x.order::")
 		return len(list) == 1 && list[0].Enable && list[0].Weight == 100
 	})
 }

@@ -10,9 +10,9 @@ import (
 // Errors of [Install] and [Installed.Verify]. The registration of a provider can also fail with
 // ErrSimplified.
 var (
-	ErrInstalled  = errors.New("rpc: Install was called before in this process")
+	ErrInstalled  = errors.New("rpc: Install was already called in this process")
 	ErrNoRegistry = errors.New("rpc: no registry given")
-	ErrNotOwned   = errors.New("rpc: dubbo-go bypasses the SDK when it registers: give Install the registry's address exactly as dubbo-go has it, and call it first")
+	ErrNotOwned   = errors.New("rpc: dubbo-go bypasses the SDK when it registers: call Install before dubbo-go starts, with exactly the registry address that dubbo-go uses")
 	ErrSimplified = errors.New("rpc: a simplified registry drops the keys that carry the colour of an instance: set simplified: false")
 )
 

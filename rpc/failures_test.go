@@ -16,9 +16,9 @@ import (
 // A request that the handler answers with an error counts as failed, for the colour of the process
 // that has handled it; others do not.
 func TestFailedRequestsAreCounted(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "order", Color: sdk.Green}, checkout(sdk.UseOther))
+	p := newCallPath(t, sdk.Identity{Service: "order", Color: sdk.Green}, checkoutChannel(sdk.UseOther))
 	for _, err := range []error{nil, errors.New("out of stock"), nil} {
-		handler := &instance{do: func(context.Context, base.Invocation) result.Result { return &result.RPCResult{Err: err} }}
+		handler := &instance{onInvoke: func(context.Context, base.Invocation) result.Result { return &result.RPCResult{Err: err} }}
 		inv := newInvocation()
 		inv.SetAttachment(tracing.Key, "#7~checkout:g:7")
 		if got := p.provider.Invoke(t.Context(), handler, inv).Error(); !errors.Is(got, err) {
@@ -33,13 +33,13 @@ func TestFailedRequestsAreCounted(t *testing.T) {
 
 // A handler that panics has failed, under the name of its method.
 func TestPanicsAreCounted(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "order", Color: sdk.Green}, checkout(sdk.UseOther))
+	p := newCallPath(t, sdk.Identity{Service: "order", Color: sdk.Green}, checkoutChannel(sdk.UseOther))
 	sdktest.Outcomes(t, p.tracer.Client(), "checkout")
 	inv := newInvocation()
 	inv.SetAttachment(tracing.Key, "#7~checkout:g:7")
 	func() {
 		defer func() { _ = recover() }()
-		p.provider.Invoke(t.Context(), &instance{do: func(context.Context, base.Invocation) result.Result { panic("bug") }}, inv)
+		p.provider.Invoke(t.Context(), &instance{onInvoke: func(context.Context, base.Invocation) result.Result { panic("bug") }}, inv)
 	}()
 	if got, want := sdktest.Outcomes(t, p.tracer.Client(), "checkout"), "call "+inv.MethodName()+" green 1/1"; got != want {
 		t.Errorf("got %q, want %q", got, want)

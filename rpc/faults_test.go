@@ -15,19 +15,19 @@ import (
 // see each other, calls follow the rules.
 func TestNacosDownAtStart(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-	w.dev.Refuse(true)
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+	w.nacosServer.Refuse(true)
 	began := time.Now()
 	blue := dubbotest.Spawn(t, w.config("order", "blue"))
 	green := dubbotest.Spawn(t, w.config("order", "green"))
 	gateway := dubbotest.Spawn(t, w.config("gateway", "", "x.order"))
 	for _, n := range []*dubbotest.Node{blue, green, gateway} {
-		n.Ready()
+		n.AwaitReady()
 	}
 	t.Logf("ready after %v", time.Since(began))
-	w.dev.Refuse(false)
-	w.converged(1, blue, green, gateway)
-	for _, i := range w.dev.Visible("DEFAULT_GROUP", serviceOf(blue)) {
+	w.nacosServer.Refuse(false)
+	w.awaitConverged(1, blue, green, gateway)
+	for _, i := range w.nacosServer.Visible("DEFAULT_GROUP", serviceOf(blue)) {
 		for _, x := range i.Instances {
 			if x.Metadata["bg.color"] == "" {
 				t.Errorf("shown without a colour: %+v", x)
@@ -36,7 +36,7 @@ func TestNacosDownAtStart(t *testing.T) {
 	}
 	got := gateway.Call("x.order", "", 200, 4)
 	wantSticky(t, got)
-	if c := colors(got); c.Blue < 60 || c.Green < 60 {
+	if c := repliesByColor(got); c.Blue < 60 || c.Green < 60 {
 		t.Errorf("split %+v of 200, want about half", c)
 	}
 }
@@ -44,52 +44,52 @@ func TestNacosDownAtStart(t *testing.T) {
 // Nacos becomes unavailable under load and recovers. Then it crashes and loses all registrations.
 // No call fails, and no call changes its colour while Nacos is unavailable. While the processes
 // register again one by one, a colour may be missing for a moment.
-func TestNacosLost(t *testing.T) {
+func TestCallsSurviveNacosOutage(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order", "payment"))
-	w.pair("payment")
-	blue, green := w.pair("order", "x.payment")
-	gateway := w.gateway(1, "x.order")
-	w.converged(1, blue, green)
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))
+	w.startBlueAndGreen("payment")
+	blue, green := w.startBlueAndGreen("order", "x.payment")
+	gateway := w.startGateway(1, "x.order")
+	w.awaitConverged(1, blue, green)
 	gateway.Stream("x.order", "x.payment", 4)
-	w.dev.Refuse(true)
-	lasts(10 * time.Second)
-	wantSticky(t, gateway.Streamed())
-	w.dev.Refuse(false)
+	w.nacosServer.Refuse(true)
+	sleepDuringFault(10 * time.Second)
+	wantSticky(t, gateway.StreamResult())
+	w.nacosServer.Refuse(false)
 	back := func() {
 		t.Helper()
 		for _, n := range []*dubbotest.Node{blue, green} {
-			eventually.True(t, "the record is back", func() bool { weight, ok := w.shown(n); return ok && weight == 100 })
+			eventually.True(t, "the record is back", func() bool { weight, ok := w.listedWeight(n); return ok && weight == 100 })
 		}
 	}
 	back()
-	if err := w.dev.Restart(time.Second); err != nil {
+	if err := w.nacosServer.Restart(time.Second); err != nil {
 		t.Fatal(err)
 	}
-	w.publish(staged(2, 0, 1, sdk.Registered, sdk.Full))
-	w.converged(2, blue, green, gateway)
-	eventually.True(t, "blue's weight is lowered", func() bool { weight, ok := w.shown(blue); return ok && weight == 1 })
-	onlyTo(t, gateway, sdk.Green)
+	w.publish(channelWithStages(2, 0, 1, sdk.Registered, sdk.Full))
+	w.awaitConverged(2, blue, green, gateway)
+	eventually.True(t, "blue's weight is lowered", func() bool { weight, ok := w.listedWeight(blue); return ok && weight == 1 })
+	awaitCallsOnlyOnColor(t, gateway, sdk.Green)
 	if got := gateway.StopStream(); len(got.Errors) > 0 {
 		t.Errorf("failed calls: %v", got.Errors)
 	}
 }
 
 // Pushes are lost, and the poll finds the new rules.
-func TestPushesLost(t *testing.T) {
+func TestPollFindsRulesAfterLostPushes(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-	w.pair("order")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+	w.startBlueAndGreen("order")
 	cfg := w.config("gateway", "", "x.order")
 	cfg.PollMs = 500
 	gateway := w.launch(cfg)
-	w.converged(1, gateway)
-	w.dev.LosePushes(-1)
-	w.publish(active("checkout", 2, 0, 1, "order"))
+	w.awaitConverged(1, gateway)
+	w.nacosServer.LosePushes(-1)
+	w.publish(activeChannel("checkout", 2, 0, 1, "order"))
 	eventually.True(t, "the poll finds the rules", func() bool { return gateway.State().Channels[0].Revision == 2 })
 	got := gateway.Call("x.order", "", 50, 2)
 	wantSticky(t, got)
-	if c := colors(got); c.Blue != 0 {
+	if c := repliesByColor(got); c.Blue != 0 {
 		t.Errorf("%d calls to blue, want none", c.Blue)
 	}
 }
@@ -97,27 +97,27 @@ func TestPushesLost(t *testing.T) {
 // Nacos confirms a write but loses it. The process notices this when it compares the record.
 func TestLostRecordIsWrittenAgain(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	cfg := w.config("order", "blue")
-	cfg.ReconcileS = 1
+	cfg.ReconcileSeconds = 1
 	blue, green := dubbotest.Start(t, cfg), w.start("order", "green")
-	w.converged(1, blue, green)
-	w.dev.Control("InstanceRequest", func(devstack.Request) (bool, error) { return true, nil })
-	w.publish(active("checkout", 2, 1, 4, "order"))
+	w.awaitConverged(1, blue, green)
+	w.nacosServer.Control("InstanceRequest", func(devstack.Request) (bool, error) { return true, nil })
+	w.publish(activeChannel("checkout", 2, 1, 4, "order"))
 	eventually.True(t, "the write was confirmed", func() bool {
 		s := blue.Naming()
 		return s.Records[0].Confirmed && s.Records[0].Sent.Weight == 25
 	})
-	if weight, _ := w.shown(blue); weight != 100 {
+	if weight, _ := w.listedWeight(blue); weight != 100 {
 		t.Fatalf("weight %v: the write was not lost", weight)
 	}
-	w.dev.Control("InstanceRequest", nil)
-	eventually.True(t, "the record is written again", func() bool { weight, ok := w.shown(blue); return ok && weight == 25 })
+	w.nacosServer.Control("InstanceRequest", nil)
+	eventually.True(t, "the record is written again", func() bool { weight, ok := w.listedWeight(blue); return ok && weight == 25 })
 	eventually.True(t, "no drift is left", func() bool { return blue.Naming().Records[0].Drift == "" })
 }
 
 // The connection breaks while a change is being written.
-func TestCutDuringUpdate(t *testing.T) {
+func TestConnectionBreaksDuringRegistryWrite(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name  string
@@ -135,22 +135,22 @@ func TestCutDuringUpdate(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-			blue, green := w.pair("order")
-			gateway := w.gateway(1, "x.order")
-			w.converged(1, blue, green)
+			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+			blue, green := w.startBlueAndGreen("order")
+			gateway := w.startGateway(1, "x.order")
+			w.awaitConverged(1, blue, green)
 			gateway.Stream("x.order", "", 2)
-			end := c.fault(w.dev)
-			w.publish(staged(2, 0, 1, sdk.Out, sdk.Full))
+			end := c.fault(w.nacosServer)
+			w.publish(channelWithStages(2, 0, 1, sdk.Out, sdk.Full))
 			eventually.True(t, "the write is under way", func() bool {
 				s := blue.Naming()
 				return !s.Records[0].Wanted.Enabled
 			})
-			onlyTo(t, gateway, sdk.Green)
-			w.dev.DropConnections()
+			awaitCallsOnlyOnColor(t, gateway, sdk.Green)
+			w.nacosServer.DropConnections()
 			end()
 			eventually.True(t, "blue is hidden", func() bool { i, ok := w.record(blue); return ok && !i.Enable })
-			w.converged(2, blue, green, gateway)
+			w.awaitConverged(2, blue, green, gateway)
 			wantSticky(t, gateway.StopStream())
 		})
 	}
@@ -159,15 +159,15 @@ func TestCutDuringUpdate(t *testing.T) {
 // An operator edits a weight in the Nacos console.
 func TestConsoleOverride(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	cfg := w.config("order", "blue")
-	cfg.ReconcileS = 1
+	cfg.ReconcileSeconds = 1
 	blue := dubbotest.Start(t, cfg)
 	w.start("order", "green")
-	gateway := w.gateway(1, "x.order")
-	w.converged(1, blue)
+	gateway := w.startGateway(1, "x.order")
+	w.awaitConverged(1, blue)
 	weight := 7.0
-	if err := w.dev.UpdateInstance("DEFAULT_GROUP", serviceOf(blue), "127.0.0.1", uint64(blue.Cfg.Port), devstack.Overlay{Weight: &weight}); err != nil {
+	if err := w.nacosServer.UpdateInstance("DEFAULT_GROUP", serviceOf(blue), "127.0.0.1", uint64(blue.Cfg.Port), devstack.Overlay{Weight: &weight}); err != nil {
 		t.Fatal(err)
 	}
 	eventually.True(t, "the override is reported", func() bool {
@@ -178,7 +178,7 @@ func TestConsoleOverride(t *testing.T) {
 	}
 	got := gateway.Call("x.order", "", 400, 4)
 	wantSticky(t, got)
-	if c := colors(got); c.Blue < 156 || c.Blue > 244 { // 200 ± 4.4 standard deviations
+	if c := repliesByColor(got); c.Blue < 156 || c.Blue > 244 { // 200 ± 4.4 standard deviations
 		t.Errorf("%d of 400 calls were blue, want about 200", c.Blue)
 	}
 	writes := blue.Naming().Writes

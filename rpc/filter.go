@@ -32,7 +32,7 @@ type clientFilter struct {
 // Invoke implements dubbo-go's filter.Filter. It takes the trail from the call, not from the
 // context: the failback cluster can retry a call with the context of another request.
 func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
-	inv = workaround.OwnInvocation(invoker.GetURL(), inv)
+	inv = workaround.InvocationForAttempt(invoker.GetURL(), inv)
 	c := callOf(inv)
 	trail := trailOf(ctx, c)
 	text := trail.Text()
@@ -53,11 +53,11 @@ func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv bas
 	return f.attempt(ctx, c, invoker, inv)
 }
 
-// A caller appends directMark to the decisions only for an instance with [registry.KeyMark].
+// A caller appends sdkCallerSuffix to the decisions only for an instance with [registry.KeyMark].
 // That instance removes the mark. So a process without the SDK never gets a mark that it could pass
 // on, and the mark proves that the caller has the SDK. [tracing.TargetKey] would do the same, but a
 // second attachment costs ten allocations in each call.
-const directMark = "!"
+const sdkCallerSuffix = "!"
 
 // writeDecisions puts the decisions into the attachments unless they are already there. The router has
 // usually written them before. This matters for parallel attempts (forking): they share the
@@ -69,14 +69,14 @@ func writeDecisions(tracer *tracing.Tracer, trail *tracing.Trail, url *common.UR
 	}
 	isMarked := url != nil && url.GetParam(registry.KeyMark, "") != ""
 	if !isMarked { // a provider with the SDK writes the colours itself
-		writeColors(tracer.Client().Rules(), trail, inv)
+		writeColorAttachmentsForJava(tracer.Client().Rules(), trail, inv)
 	}
 	is, _ := inv.GetAttachmentInterface(tracing.Key).(string)
-	switch is, hasMark := strings.CutSuffix(is, directMark); {
+	switch is, hasMark := strings.CutSuffix(is, sdkCallerSuffix); {
 	case is == text && hasMark == isMarked:
 		return
 	case isMarked:
-		inv.SetAttachment(tracing.Key, text+directMark)
+		inv.SetAttachment(tracing.Key, text+sdkCallerSuffix)
 	default:
 		inv.SetAttachment(tracing.Key, trail.TextValue())
 	}
@@ -216,14 +216,14 @@ func (f *clientFilter) OnResponse(ctx context.Context, res result.Result, invoke
 // providerFilter reads the decisions from the attachments, and counts the request as in flight
 // while the handler runs.
 type providerFilter struct {
-	tracer  *tracing.Tracer
-	running *atomic.Int64
+	tracer          *tracing.Tracer
+	runningHandlers *atomic.Int64
 }
 
 // Invoke implements dubbo-go's filter.Filter.
 func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
-	f.running.Add(1)
-	defer f.running.Add(-1)
+	f.runningHandlers.Add(1)
+	defer f.runningHandlers.Add(-1)
 	defer f.tracer.Client().Activity().Track("", inv.MethodName()).End()
 	text, found := inv.GetAttachment(tracing.Key)
 	if !found {
@@ -233,7 +233,7 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 		ctx = tracing.ContextWithAttributes(ctx, attachmentAttributes(inv))
 	}
 	var trail *tracing.Trail
-	if text, isDirect := strings.CutSuffix(text, directMark); isDirect {
+	if text, isDirect := strings.CutSuffix(text, sdkCallerSuffix); isDirect {
 		ctx, trail = f.tracer.ReceiveDirect(ctx, text)
 	} else {
 		ctx, trail = f.tracer.Receive(ctx, text, found)

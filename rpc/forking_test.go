@@ -16,7 +16,7 @@ import (
 )
 
 // Parallel attempts write to separate attachments.
-func TestForkedAttempts(t *testing.T) {
+func TestParallelAttemptsUseSeparateAttachments(t *testing.T) {
 	p := newCallPath(t, sdk.Identity{Service: "gateway"})
 	url := common.NewURLWithOptions(common.WithIp("10.0.0.1"), common.WithParamsValue(constant.ClusterKey, constant.ClusterKeyForking))
 	shared := invocation.NewRPCInvocationWithOptions(invocation.WithMethodName("Who"), invocation.WithArguments([]any{"x"}), invocation.WithAttachment("of", "all"))

@@ -10,8 +10,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// kinds returns the interfaces that the apps offer: one for each protocol and kind of service.
-func kinds(apps ...string) (all []string) {
+// interfacesOfApps returns the interfaces that the apps offer: one for each protocol and kind of service.
+func interfacesOfApps(apps ...string) (all []string) {
 	for _, app := range apps {
 		for _, kind := range []string{"x.", "d.", "n.", "s."} {
 			all = append(all, kind+app)
@@ -20,24 +20,24 @@ func kinds(apps ...string) (all []string) {
 	return all
 }
 
-// manyForms starts a registry in which every app offers every kind of interface.
-func manyForms(t *testing.T, mode string) (w *testRegistry, gateway *dubbotest.Node, order []*dubbotest.Node) {
+// startAppsWithAllInterfaceKinds starts a registry in which every app offers every kind of interface.
+func startAppsWithAllInterfaceKinds(t *testing.T, mode string) (w *testRegistry, gateway *dubbotest.Node, order []*dubbotest.Node) {
 	t.Helper()
-	w = newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
-	w.mode = mode
+	w = newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order", "payment"))
+	w.registrationMode = mode
 	start := func(app, color string, consume ...string) *dubbotest.Node {
 		cfg := w.config(app, color, consume...)
-		cfg.Provide = kinds(app)
+		cfg.Provide = interfacesOfApps(app)
 		return w.launch(cfg)
 	}
 	start("payment", "blue")
 	start("payment", "green")
-	pricing := start("pricing", "", kinds("payment")...)
+	pricing := start("pricing", "", interfacesOfApps("payment")...)
 	for _, color := range []string{"blue", "green"} {
-		order = append(order, start("order", color, kinds("payment", "pricing")...))
+		order = append(order, start("order", color, interfacesOfApps("payment", "pricing")...))
 	}
-	gateway = w.start("gateway", "", kinds("order")...)
-	w.converged(1, append([]*dubbotest.Node{gateway, pricing}, order...)...)
+	gateway = w.start("gateway", "", interfacesOfApps("order")...)
+	w.awaitConverged(1, append([]*dubbotest.Node{gateway, pricing}, order...)...)
 	return w, gateway, order
 }
 
@@ -52,17 +52,17 @@ func wantShare(t *testing.T, got sdk.PerColor[int], part float64) {
 }
 
 // Every form of call keeps its colour and the share, and so do the calls that it causes.
-func TestCallForms(t *testing.T) {
+func TestEveryKindOfCallKeepsItsColour(t *testing.T) {
 	t.Parallel()
-	_, gateway, order := manyForms(t, dubbotest.Interface)
+	_, gateway, order := startAppsWithAllInterfaceKinds(t, dubbotest.Interface)
 	const nested = "x.payment;d.payment;n.payment;s.payment#Talk;x.pricing(d.payment;s.payment#Up);d.pricing(x.payment;n.payment#generic)"
-	plan := strings.NewReplacer("#Talk", dubbotest.Talk, "#Up", dubbotest.Up).Replace(nested)
+	plan := strings.NewReplacer("#Talk", dubbotest.BidiStream, "#Up", dubbotest.ClientStream).Replace(nested)
 	var all sdk.PerColor[int]
 	requests := soak.Pick(10, 80)
 	for _, form := range []string{
 		"x.order", "d.order", "n.order",
 		"n.order" + dubbotest.Generic, "d.order" + dubbotest.Generic, "d.order" + dubbotest.Async,
-		"s.order" + dubbotest.Up, "s.order" + dubbotest.Down, "s.order" + dubbotest.Talk,
+		"s.order" + dubbotest.ClientStream, "s.order" + dubbotest.ServerStream, "s.order" + dubbotest.BidiStream,
 	} {
 		t.Run(form, func(t *testing.T) {
 			if got := gateway.Call(form, "", 1, 1); len(got.Errors) > 0 {
@@ -70,10 +70,10 @@ func TestCallForms(t *testing.T) {
 			}
 			got := gateway.Call(form, plan, requests, 4)
 			wantSticky(t, got)
-			c := colors(got)
+			c := repliesByColor(got)
 			wantShare(t, c, 0.25)
 			all.Blue, all.Green = all.Blue+c.Blue, all.Green+c.Green
-			one := gateway.CallAsOne(form, "d.payment;x.payment", 10, 2)
+			one := gateway.CallInOneRequest(form, "d.payment;x.payment", 10, 2)
 			if len(one.Replies) != 1 || len(one.Errors) > 0 {
 				t.Errorf("one request's calls went to %v (errors %v), want one tree", one.Replies, one.Errors)
 			}
@@ -81,15 +81,15 @@ func TestCallForms(t *testing.T) {
 	}
 	wantShare(t, all, 0.25)
 	for _, n := range order {
-		wantNothingArrived(t, n)
+		wantNoMisroutedCalls(t, n)
 		wantInFlight(t, n, 0)
 	}
 	wantInFlight(t, gateway, 0)
 }
 
-// wantNothingArrived fails the test if a node has received calls that were decided for the other
+// wantNoMisroutedCalls fails the test if a node has received calls that were decided for the other
 // colour.
-func wantNothingArrived(t *testing.T, n *dubbotest.Node) {
+func wantNoMisroutedCalls(t *testing.T, n *dubbotest.Node) {
 	t.Helper()
 	for _, d := range n.Counts().Decisions {
 		if d.Reason == sdk.Arrived {

@@ -17,16 +17,16 @@ import (
 
 // The health watch of a connected caller is not a request. A restart of the provider would
 // interrupt no work.
-func TestWatchedHealthIsNoRequest(t *testing.T) {
+func TestHealthWatchDoesNotCountAsRequest(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-	blue, green := w.pair("order")
-	gateway := w.gateway(1, "x.order")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+	blue, green := w.startBlueAndGreen("order")
+	gateway := w.startGateway(1, "x.order")
 	gateway.Call("x.order", "", 100, 2)
 	total := 0
 	for _, n := range []*dubbotest.Node{blue, green} {
 		wantInFlight(t, n, 0)
-		total += starts(n)
+		total += startedRequests(n)
 	}
 	if total != 100 {
 		t.Errorf("%d requests counted as started, want 100", total)
@@ -37,16 +37,16 @@ func TestWatchedHealthIsNoRequest(t *testing.T) {
 // own colour.
 func TestHandlerLosesTheContext(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order", "payment"))
-	w.pair("payment")
-	blue, green := w.pair("order", "x.payment")
-	gateway := w.gateway(1, "x.order")
-	w.converged(1, blue, green)
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))
+	w.startBlueAndGreen("payment")
+	blue, green := w.startBlueAndGreen("order", "x.payment")
+	gateway := w.startGateway(1, "x.order")
+	w.awaitConverged(1, blue, green)
 	requests := soak.Pick(40, 200)
 	for _, plan := range []string{"@lost(x.payment)", "@stale(x.payment)", "@lost(x.payment);x.payment;@stale(x.payment)"} {
 		got := gateway.Call("x.order", plan, requests, 4)
 		wantSticky(t, got)
-		wantShare(t, colors(got), 0.5)
+		wantShare(t, repliesByColor(got), 0.5)
 	}
 	for _, n := range []*dubbotest.Node{blue, green, gateway} {
 		eventually.True(t, "nothing is in flight at "+n.Cfg.App, func() bool {
@@ -59,11 +59,11 @@ func TestHandlerLosesTheContext(t *testing.T) {
 // colour of that request, and counts as in flight while it runs.
 func TestStaleContextOutsideTheChannel(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "payment"))
-	w.pair("payment")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "payment"))
+	w.startBlueAndGreen("payment")
 	pricing := w.start("pricing", "", "x.payment")
 	gateway := w.start("gateway", "", "x.pricing")
-	w.converged(1, pricing)
+	w.awaitConverged(1, pricing)
 	eventually.True(t, "the gateway sees pricing", func() bool { return len(gateway.Call("x.pricing", "@stale", 1, 1).Errors) == 0 })
 	got := gateway.Call("x.pricing", "@stale(x.payment)", 50, 4)
 	if len(got.Replies) != 1 || len(got.Errors) > 0 {
@@ -91,13 +91,13 @@ func wantInFlight(t *testing.T, n *dubbotest.Node, want int64) {
 // all the time if it holds the trail, and otherwise only during its calls.
 func TestGoroutineOutlivesTheRequest(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "payment"))
-	blue, green := w.pair("payment")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "payment"))
+	blue, green := w.startBlueAndGreen("payment")
 	cfg := w.config("pricing", "", "x.payment")
 	cfg.TimeoutMs = 20000 // calls wait at the gate
 	pricing := w.launch(cfg)
 	gateway := w.start("gateway", "", "x.pricing")
-	w.converged(1, pricing, gateway)
+	w.awaitConverged(1, pricing, gateway)
 	eventually.True(t, "the gateway sees pricing", func() bool { return len(gateway.Call("x.pricing", "", 1, 1).Errors) == 0 })
 	wantInFlight(t, pricing, 0)
 	t.Run("holding the trail", func(t *testing.T) {
@@ -107,7 +107,7 @@ func TestGoroutineOutlivesTheRequest(t *testing.T) {
 		}
 		wantInFlight(t, pricing, 3)
 		after := pricing.State().Channels[0].Starts
-		wantColors(t, sdk.PerColor[int64]{Blue: after.Blue - before.Blue, Green: after.Green - before.Green}, pricing.Release())
+		wantColors(t, sdk.PerColor[int64]{Blue: after.Blue - before.Blue, Green: after.Green - before.Green}, pricing.OpenGate())
 		wantInFlight(t, pricing, 0)
 	})
 	t.Run("calling only", func(t *testing.T) {
@@ -116,11 +116,11 @@ func TestGoroutineOutlivesTheRequest(t *testing.T) {
 		}
 		wantInFlight(t, pricing, 0)
 		late := make(chan dubbotest.Result, 1)
-		go func() { late <- pricing.Release() }()
-		eventually.True(t, "the calls are at the gate", func() bool { return blue.AtGate()+green.AtGate() == 3 })
+		go func() { late <- pricing.OpenGate() }()
+		eventually.True(t, "the calls are at the gate", func() bool { return blue.CountCallsAtGate()+green.CountCallsAtGate() == 3 })
 		wantInFlight(t, pricing, 3)
-		blue.Release()
-		green.Release()
+		blue.OpenGate()
+		green.OpenGate()
 		if got := <-late; sum(got.Replies) != 3 {
 			t.Errorf("replies %v, errors %v; want 3 replies", got.Replies, got.Errors)
 		}
@@ -145,20 +145,20 @@ func wantColors(t *testing.T, want sdk.PerColor[int64], late dubbotest.Result) {
 }
 
 // An untrusted caller cannot choose a colour at the edge. A trusted caller can.
-func TestHeaderAtTheEdge(t *testing.T) {
+func TestOnlyTrustedCallersChooseColourByHeader(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-	w.pair("order")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+	w.startBlueAndGreen("order")
 	for _, trust := range []bool{false, true} {
 		cfg := w.config("gateway", "", "x.order")
 		cfg.HTTPPort, cfg.TrustHTTP = freeport.New(t), trust
 		gateway := w.launch(cfg)
-		w.converged(1, gateway)
+		w.awaitConverged(1, gateway)
 		got := dubbotest.Result{Replies: map[string]int{}}
 		for range 60 {
 			got.Replies[get(t, cfg.HTTPPort, "#1~checkout:b:1")]++
 		}
-		c := colors(got)
+		c := repliesByColor(got)
 		switch {
 		case c.Blue+c.Green != 60:
 			t.Errorf("trust %t: replies %v", trust, got.Replies)

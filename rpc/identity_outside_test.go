@@ -24,18 +24,18 @@ import (
 // For instances without the SDK, an external tool such as `bluegreen registry guard` can write a
 // colour into the metadata. The instances then have this colour for all callers: dubbo-go passes
 // the metadata to callers by interface, but not to callers by application.
-func TestColoredFromOutside(t *testing.T) {
+func TestColorSetByExternalTool(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 1, 1, 0, "order"))
-			w.mode = mode
+			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order"))
+			w.registrationMode = mode
 			record := "order"
 			if mode == dubbotest.Interface {
 				record = "providers:x.order::"
 			}
-			api, err := guard.NewAdmin(guard.AdminConfig{Addresses: []string{w.dev.Addr()}})
+			api, err := guard.NewAdmin(guard.AdminConfig{Addresses: []string{w.nacosServer.Addr()}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -47,30 +47,30 @@ func TestColoredFromOutside(t *testing.T) {
 				}
 			}
 			cfg := w.config("order", "")
-			cfg.Plain, cfg.Version = true, "a"
+			cfg.WithoutSDK, cfg.Version = true, "a"
 			a := w.launch(cfg)
 			cfg.Version = "b"
 			b := w.launch(cfg)
 			gateway := w.start("gateway", "", "x.order")
-			reachable(t, gateway, "x.order")
-			versions(t, gateway, "a", "b")
+			awaitReachable(t, gateway, "x.order")
+			awaitVersions(t, gateway, "a", "b")
 			edit(a, map[string]string{registry.KeyService: "order", registry.KeyColor: "blue"})
 			edit(b, map[string]string{registry.KeyService: "order", registry.KeyColor: "green"})
-			w.converged(1, gateway)
-			versions(t, gateway, "a")
+			w.awaitConverged(1, gateway)
+			awaitVersions(t, gateway, "a")
 			if s := gateway.State().Sights; len(s.Uncoloured) > 0 {
 				t.Errorf("the caller reports %v without a colour", s.Uncoloured)
 			}
 			edit(a, nil)
 			edit(b, nil)
 			eventually.True(t, "they have no colour any more", func() bool { return len(gateway.State().Uncoloured) == 2 })
-			versions(t, gateway, "a", "b")
+			awaitVersions(t, gateway, "a", "b")
 		})
 	}
 }
 
-// versions makes calls until exactly the wanted versions of order respond.
-func versions(t *testing.T, caller *dubbotest.Node, want ...string) {
+// awaitVersions makes calls until exactly the wanted versions of order respond.
+func awaitVersions(t *testing.T, caller *dubbotest.Node, want ...string) {
 	t.Helper()
 	eventually.True(t, fmt.Sprintf("order's versions %v answer", want), func() bool {
 		r := caller.Call("x.order", "", 30, 2)
@@ -86,10 +86,10 @@ func versions(t *testing.T, caller *dubbotest.Node, want ...string) {
 	})
 }
 
-// operator returns the operator's side of the Nacos.
-func (w *testRegistry) operator() (s *store.Store, warnings func() string) {
+// newOperatorStore returns the operator's side of the Nacos.
+func (w *testRegistry) newOperatorStore() (s *store.Store, warnings func() string) {
 	w.t.Helper()
-	n, err := nacos.Open(nacos.Config{Address: w.dev.Addr(), CacheDir: tempdir.New(w.t), Logger: slog.New(slog.DiscardHandler)})
+	n, err := nacos.Open(nacos.Config{Address: w.nacosServer.Addr(), CacheDir: tempdir.New(w.t), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func TestInterfaceOfTwoChannels(t *testing.T) {
 	cfg := w.config("gateway", "", "x.shared")
 	cfg.PollMs = 500
 	gateway := w.launch(cfg)
-	control, warnings := w.operator()
+	control, warnings := w.newOperatorStore()
 	for channel, service := range map[string]string{"checkout": "order", "goods": "stock"} {
 		if _, err := control.Create(t.Context(), channel, []string{service}); err != nil {
 			t.Fatal(err)
@@ -145,7 +145,7 @@ func TestInterfaceOfTwoChannels(t *testing.T) {
 	if !ok || refused.Rule != store.S3 || refused.Channel != "goods" {
 		t.Fatalf("second channel: %v, want it refused", err)
 	}
-	for _, word := range []string{"order and stock", "channel checkout", "seen by gateway:"} {
+	for _, word := range []string{"order and stock", "channel checkout", "reported by process gateway:"} {
 		if !strings.Contains(err.Error(), word) {
 			t.Errorf("%q does not say %q", err, word)
 		}

@@ -12,11 +12,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// odd starts a node with special settings.
-func (w *testRegistry) odd(app, color string, s dubbotest.Special, consume ...string) *dubbotest.Node {
+// startWithSpecialSettings starts a node with special settings.
+func (w *testRegistry) startWithSpecialSettings(app, color string, s dubbotest.Overrides, consume ...string) *dubbotest.Node {
 	w.t.Helper()
 	cfg := w.config(app, color, consume...)
-	cfg.Special = s
+	cfg.Overrides = s
 	return w.launch(cfg)
 }
 
@@ -30,8 +30,8 @@ func callees(r dubbotest.Result) map[string]int {
 	return who
 }
 
-// logged counts the lines in a node's log that contain all the words.
-func logged(n *dubbotest.Node, words ...string) (lines int) {
+// countLogLines counts the lines in a node's log that contain all the words.
+func countLogLines(n *dubbotest.Node, words ...string) (lines int) {
 	for line := range strings.Lines(n.Log()) {
 		if !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(line, w) }) {
 			lines++
@@ -44,8 +44,8 @@ func logged(n *dubbotest.Node, words ...string) (lines int) {
 // one.
 func wantWarning(t *testing.T, n *dubbotest.Node, words ...string) {
 	t.Helper()
-	eventually.True(t, n.Cfg.App+" warns", func() bool { return logged(n, words...) > 0 })
-	if got := logged(n, words...); got != 1 {
+	eventually.True(t, n.Cfg.App+" warns", func() bool { return countLogLines(n, words...) > 0 })
+	if got := countLogLines(n, words...); got != 1 {
 		t.Errorf("%s warned %d times, want once", n.Cfg.App, got)
 	}
 }
@@ -82,27 +82,27 @@ func wantCalls(t *testing.T, caller *dubbotest.Node, iface string, want ...strin
 func TestModesOfRegistration(t *testing.T) {
 	t.Parallel()
 	modes := []string{dubbotest.Interface, dubbotest.Application, dubbotest.All}
-	w := newTestRegistry(t, active("checkout", 1, 1, 0, "order-interface", "order-application", "order-all"))
-	for _, w.mode = range modes {
-		w.pair("order-" + w.mode)
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order-interface", "order-application", "order-all"))
+	for _, w.registrationMode = range modes {
+		w.startBlueAndGreen("order-" + w.registrationMode)
 	}
-	for _, w.mode = range modes {
+	for _, w.registrationMode = range modes {
 		var consume []string
 		for _, provider := range modes {
-			if w.mode == provider || w.mode == dubbotest.All || provider == dubbotest.All {
+			if w.registrationMode == provider || w.registrationMode == dubbotest.All || provider == dubbotest.All {
 				consume = append(consume, "x.order-"+provider)
 			}
 		}
 		caller := w.start("gateway", "", consume...)
-		w.converged(1, caller)
+		w.awaitConverged(1, caller)
 		for _, iface := range consume {
 			wantCalls(t, caller, iface, strings.TrimPrefix(iface, "x.")+"/blue")
 		}
 		if crossings := caller.Counts().Crossings; len(crossings) > 0 {
-			t.Errorf("crossings of a caller by %s: %+v", w.mode, crossings)
+			t.Errorf("crossings of a caller by %s: %+v", w.registrationMode, crossings)
 		}
 		if s := caller.State().Sights; len(s.Uncoloured)+len(s.Shared) > 0 {
-			t.Errorf("a caller by %s sees %+v", w.mode, s)
+			t.Errorf("a caller by %s sees %+v", w.registrationMode, s)
 		}
 	}
 }
@@ -114,18 +114,18 @@ func TestNeutralProviders(t *testing.T) {
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application, dubbotest.All} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-			w.mode = mode
+			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+			w.registrationMode = mode
 			cfg := w.config("order", "")
-			cfg.Plain = true
+			cfg.WithoutSDK = true
 			plain := w.launch(cfg)
 			gateway := w.start("gateway", "", "x.order")
-			reachable(t, gateway, "x.order")
+			awaitReachable(t, gateway, "x.order")
 			wantCalls(t, gateway, "x.order", "order/neutral")
-			blue, green := w.pair("order")
+			blue, green := w.startBlueAndGreen("order")
 			// The caller had converged before, because it had seen only neutral instances.
 			eventually.True(t, "a coloured one is seen", func() bool { return callees(gateway.Call("x.order", "", 1, 1))["order/neutral"] == 0 })
-			w.converged(1, gateway)
+			w.awaitConverged(1, gateway)
 			wantCalls(t, gateway, "x.order", "order/blue", "order/green")
 			want := []sdk.Sighting{{Service: "order", Address: fmt.Sprint("127.0.0.1:", plain.Cfg.Port)}}
 			if got := gateway.State().Uncoloured; !slices.Equal(got, want) {
@@ -148,18 +148,18 @@ func TestGroupAndVersion(t *testing.T) {
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 1, 1, 0, "order"))
-			w.mode = mode
-			exact := dubbotest.Special{Group: "a", Version: "1.0"}
-			w.odd("order", "blue", exact)
-			w.odd("order", "green", exact)
-			gateway := w.odd("gateway", "", exact, "x.order")
-			w.converged(1, gateway)
+			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order"))
+			w.registrationMode = mode
+			exact := dubbotest.Overrides{Group: "a", Version: "1.0"}
+			w.startWithSpecialSettings("order", "blue", exact)
+			w.startWithSpecialSettings("order", "green", exact)
+			gateway := w.startWithSpecialSettings("gateway", "", exact, "x.order")
+			w.awaitConverged(1, gateway)
 			wantCalls(t, gateway, "x.order", "order/blue")
-			for _, s := range []dubbotest.Special{{Group: "*", Version: "*"}, {Group: "a,b", Version: "1.0"}, {Group: "*", Version: "1.0"}} {
+			for _, s := range []dubbotest.Overrides{{Group: "*", Version: "*"}, {Group: "a,b", Version: "1.0"}, {Group: "*", Version: "1.0"}} {
 				for _, plain := range []bool{false, true} {
 					cfg := w.config("gateway", "", "x.order")
-					cfg.Special, cfg.Plain = s, plain
+					cfg.Overrides, cfg.WithoutSDK = s, plain
 					r := w.launch(cfg).Call("x.order", "", 1, 1)
 					if len(r.Errors) != 1 || !strings.Contains(fmt.Sprint(r.Errors), "No provider available") {
 						t.Errorf("group %q version %q, plain %t: %v; dubbo-go finds providers now: the documents say otherwise", s.Group, s.Version, plain, r)
@@ -176,8 +176,8 @@ func TestInterfaceOfTwoApplications(t *testing.T) {
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 1, 1, 0, "order", "stock"))
-			w.mode = mode
+			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order", "stock"))
+			w.registrationMode = mode
 			for _, app := range []string{"order", "stock"} {
 				for _, color := range []string{"blue", "green"} {
 					cfg := w.config(app, color)
@@ -188,18 +188,18 @@ func TestInterfaceOfTwoApplications(t *testing.T) {
 			cfg := w.config("gateway", "", "x.shared")
 			cfg.PollMs = 500 // nacos-sdk-go can lose one of two pushes that arrive at the same time
 			gateway := w.launch(cfg)
-			w.converged(1, gateway)
+			w.awaitConverged(1, gateway)
 			wantCalls(t, gateway, "x.shared", "order/blue", "stock/blue")
 
-			w.publish(active("checkout", 2, 1, 0, "order"))
-			w.converged(2, gateway)
+			w.publish(activeChannel("checkout", 2, 1, 0, "order"))
+			w.awaitConverged(2, gateway)
 			wantCalls(t, gateway, "x.shared", "order/blue")
 			if shared := gateway.State().Shared; len(shared) > 0 {
 				t.Errorf("shared %v, although only one of the services is in a channel", shared)
 			}
 
-			w.publish(active("checkout", 3, 1, 1, "order"), active("goods", 1, 1, 1, "stock"))
-			w.converged(3, gateway)
+			w.publish(activeChannel("checkout", 3, 1, 1, "order"), activeChannel("goods", 1, 1, 1, "stock"))
+			w.awaitConverged(3, gateway)
 			wantCalls(t, gateway, "x.shared", "order/blue", "order/green", "stock/blue", "stock/green")
 			if gateway.Crossings("", "ambiguous") == 0 {
 				t.Error("calls that keep to no colour were not counted")
@@ -220,21 +220,21 @@ func TestSimplifiedRegistry(t *testing.T) {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			w := newTestRegistry(t)
-			w.mode = mode
+			w.registrationMode = mode
 			cfg := w.config("order", "blue")
-			cfg.Special.Simplified = true
+			cfg.Overrides.Simplified = true
 			n := dubbotest.Spawn(t, cfg)
 			if mode == dubbotest.Application {
-				n.Ready()
+				n.AwaitReady()
 				eventually.True(t, "Verify says it", func() bool { return strings.Contains(n.Verify(), rpc.ErrSimplified.Error()) })
 			} else if n.ExitCode() == 0 {
 				t.Error("exit code 0")
 			}
 			eventually.True(t, "the log names the registry", func() bool {
-				return logged(n, rpc.ErrSimplified.Error(), cfg.Registry) == 1
+				return countLogLines(n, rpc.ErrSimplified.Error(), cfg.Registry) == 1
 			})
-			for _, service := range w.dev.Services("DEFAULT_GROUP") {
-				if len(w.dev.Instances("DEFAULT_GROUP", service)) > 0 {
+			for _, service := range w.nacosServer.Services("DEFAULT_GROUP") {
+				if len(w.nacosServer.Instances("DEFAULT_GROUP", service)) > 0 {
 					t.Errorf("%s was registered", service)
 				}
 			}
@@ -246,14 +246,14 @@ func TestSimplifiedRegistry(t *testing.T) {
 // count as crossings. The log contains one warning per interface.
 func TestDirectAddress(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 0, "order", "cart"))
-	blue, green := w.pair("order")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order", "cart"))
+	blue, green := w.startBlueAndGreen("order")
 	direct := map[string]string{"x.order": fmt.Sprintf("tri://127.0.0.1:%d;tri://127.0.0.1:%d", blue.Cfg.Port, green.Cfg.Port)}
 	for _, caller := range []*dubbotest.Node{
-		w.odd("gateway", "", dubbotest.Special{Direct: direct}, "x.order"),
-		w.odd("cart", "blue", dubbotest.Special{Direct: direct}, "x.order"), // belongs to the channel
+		w.startWithSpecialSettings("gateway", "", dubbotest.Overrides{DirectURLs: direct}, "x.order"),
+		w.startWithSpecialSettings("cart", "blue", dubbotest.Overrides{DirectURLs: direct}, "x.order"), // belongs to the channel
 	} {
-		w.converged(1, caller)
+		w.awaitConverged(1, caller)
 		wantCalls(t, caller, "x.order", "order/blue", "order/green")
 		wantCalls(t, caller, "x.order@failfast", "order/blue", "order/green") // another reference of the interface
 		wantWarning(t, caller, "fixed address", "x.order")
@@ -264,12 +264,12 @@ func TestDirectAddress(t *testing.T) {
 }
 
 // dubbo-go v3.3.2 finds no instances if provided-by names the application of an interface.
-func TestProvidedBy(t *testing.T) {
+func TestProvidedBySettingFindsNoInstances(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 0, "order"))
-	w.mode = dubbotest.Application
-	w.pair("order")
-	caller := w.odd("gateway", "", dubbotest.Special{ProvidedBy: "order"}, "x.order")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order"))
+	w.registrationMode = dubbotest.Application
+	w.startBlueAndGreen("order")
+	caller := w.startWithSpecialSettings("gateway", "", dubbotest.Overrides{ProvidedBy: "order"}, "x.order")
 	wantWarning(t, caller, "provided-by", "x.order")
 	if r := caller.Call("x.order", "", 1, 1); len(r.Errors) != 1 {
 		t.Errorf("%v; dubbo-go finds providers now: the warning and the documents say otherwise", r)
@@ -279,12 +279,12 @@ func TestProvidedBy(t *testing.T) {
 // If the configuration names the connection, Install cannot find it.
 func TestNamedConnection(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-	order := w.odd("order", "blue", dubbotest.Special{ClientName: "mine"})
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+	order := w.startWithSpecialSettings("order", "blue", dubbotest.Overrides{ClientName: "mine"})
 	eventually.True(t, "Verify names it", func() bool {
 		got := order.Verify()
-		return strings.Contains(got, rpc.ErrNotOwned.Error()) && strings.Contains(got, `remote-client-name "mine"`)
+		return strings.Contains(got, rpc.ErrNotOwned.Error()) && strings.Contains(got, `remote-client-name set to "mine"`)
 	})
-	gateway := w.odd("gateway", "", dubbotest.Special{ClientName: "mine"}, "x.order")
-	wantWarning(t, gateway, "Install got", `remote-client-name "mine"`)
+	gateway := w.startWithSpecialSettings("gateway", "", dubbotest.Overrides{ClientName: "mine"}, "x.order")
+	wantWarning(t, gateway, "Install got", `remote-client-name set to "mine"`)
 }

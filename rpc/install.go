@@ -42,27 +42,27 @@ const (
 	providerFilterName = "bluegreenProvider"
 )
 
-// installed ensures that a process installs the adapter only once.
-var installed atomic.Bool
+// isInstalled ensures that a process installs the adapter only once.
+var isInstalled atomic.Bool
 
 // Installed is the installed adapter.
 type Installed struct {
 	tracer              *tracing.Tracer
 	routers             *routerFactory
-	provided            providedInterfaces
-	discoversRegistries bool // attachTo installed the adapter: it takes registries over when dubbo-go connects to them
+	providedInterfaces  providedInterfaces
+	discoversRegistries bool // attachToHost installed the adapter: it takes registries over when dubbo-go connects to them
 
-	useShortcut bool // see EnvShortcut
+	useRoutingShortcut bool // see EnvShortcut
 
-	mu         sync.Mutex
-	naming     []*registry.Naming
-	controlled []Registry // the registries of naming, in the same order
-	refuseErr  error      // reason to refuse all registrations; nil: they are allowed
+	mu                     sync.Mutex
+	namingClients          []*registry.Naming
+	controlledRegistries   []Registry // the registries of namingClients, in the same order
+	registrationBlockedErr error      // reason to refuse all registrations; nil: they are allowed
 
 	exportedServices atomic.Int32 // number of services that this process offers
 	weight           atomic.Value // string: the provider's weight, as dubbo-go registers it for interfaces
 	runningHandlers  atomic.Int64 // number of running handlers
-	shutdown         *global.ShutdownConfig
+	shutdownConfig   *global.ShutdownConfig
 }
 
 // Option configures [Install].
@@ -73,19 +73,19 @@ type optionFunc func(*config)
 func (f optionFunc) apply(c *config) { f(c) }
 
 type config struct {
-	shutdown []graceful_shutdown.Option
-	naming   []registry.Option
+	shutdownOptions []graceful_shutdown.Option
+	namingOptions   []registry.Option
 }
 
 // WithShutdown passes options to dubbo-go's graceful shutdown, such as its timeouts. The shutdown
 // settings in the dubbo configuration have no effect.
 func WithShutdown(opts ...graceful_shutdown.Option) Option {
-	return optionFunc(func(c *config) { c.shutdown = append(c.shutdown, opts...) })
+	return optionFunc(func(c *config) { c.shutdownOptions = append(c.shutdownOptions, opts...) })
 }
 
 // WithRegistryOptions passes options to the naming clients that Install creates.
 func WithRegistryOptions(opts ...registry.Option) Option {
-	return optionFunc(func(c *config) { c.naming = append(c.naming, opts...) })
+	return optionFunc(func(c *config) { c.namingOptions = append(c.namingOptions, opts...) })
 }
 
 // Install connects the SDK with dubbo-go. registries lists the Nacos registries that dubbo-go will
@@ -107,7 +107,7 @@ func Install(tracer *tracing.Tracer, registries []Registry, opts ...Option) (*In
 		return nil, err
 	}
 	for _, r := range registries {
-		if err := in.takeOverRegistry(r, cfg.naming); err != nil {
+		if err := in.interceptRegistry(r, cfg.namingOptions); err != nil {
 			return nil, err
 		}
 	}
@@ -123,29 +123,29 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !installed.CompareAndSwap(false, true) {
+	if !isInstalled.CompareAndSwap(false, true) {
 		return nil, ErrInstalled
 	}
 	private.Library.IsKnownOrWarn(tracer.Client().Logger())
-	in := &Installed{tracer: tracer, routers: newRouterFactory(tracer), useShortcut: useShortcut}
+	in := &Installed{tracer: tracer, routers: newRouterFactory(tracer), useRoutingShortcut: useShortcut}
 	// dubbo-go's signal handler calls os.Exit, so deferred functions of the program may not run. With
 	// registry-type "all", it removes only one of the two registrations.
-	graceful_shutdown.Init(append(cfg.shutdown, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
+	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
 	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
 	return in, nil
 }
 
-// takeOverRegistry puts the SDK between dubbo-go and a registry that dubbo-go has not connected to yet.
-func (in *Installed) takeOverRegistry(r Registry, opts []registry.Option) error {
+// interceptRegistry puts the SDK between dubbo-go and a registry that dubbo-go has not connected to yet.
+func (in *Installed) interceptRegistry(r Registry, opts []registry.Option) error {
 	n, err := r.createPooledClient(in, opts)
 	if err != nil {
 		return fmt.Errorf("rpc: registry %s: %w", r.Address, err)
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.naming, in.controlled = append(in.naming, n), append(in.controlled, r)
-	if in.refuseErr != nil {
-		n.Refuse(in.refuseErr)
+	in.namingClients, in.controlledRegistries = append(in.namingClients, n), append(in.controlledRegistries, r)
+	if in.registrationBlockedErr != nil {
+		n.Refuse(in.registrationBlockedErr)
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ func (in *Installed) takeOverRegistry(r Registry, opts []registry.Option) error 
 func (in *Installed) awaitRules() {
 	client := in.tracer.Client()
 	if err := client.WaitLoaded(context.Background()); err != nil {
-		client.Logger().Warn("bluegreen: starting without rules", "error", err)
+		client.Logger().Warn("bluegreen: the traffic rules are not loaded; starting without them", "error", err)
 	}
 }
 
@@ -168,7 +168,7 @@ func (in *Installed) registerExtensions() {
 	extension.SetRouterFactory(extensionName, func() router.PriorityRouterFactory { return in.routers })
 	extension.SetLoadbalance(LoadBalancer, func() loadbalance.LoadBalance { return &in.routers.balancer })
 	in.routers.wrapRouterFactories()
-	in.routers.installShortcut(in.useShortcut)
+	in.routers.installShortcut(in.useRoutingShortcut)
 	extension.SetFilter(clientFilterName, func() filter.Filter { return &clientFilter{tracer: in.tracer} })
 	extension.SetFilter(clientShutdownName, func() filter.Filter {
 		next, _ := extension.GetFilter(constant.GracefulShutdownConsumerFilterKey)
@@ -177,12 +177,12 @@ func (in *Installed) registerExtensions() {
 	extension.SetFilter(providerFilterName, func() filter.Filter { return &providerFilter{in.tracer, &in.runningHandlers} })
 	hash := &workaround.ConsistentHash{}
 	extension.SetLoadbalance(constant.LoadBalanceKeyConsistentHashing, func() loadbalance.LoadBalance { return hash })
-	extension.SetProtocol(protocolwrapper.FILTER, workaround.ClosingProtocol)
+	extension.SetProtocol(protocolwrapper.FILTER, workaround.NewConnectionClosingProtocol)
 	extension.SetConfigPostProcessor(extensionName, in)
-	workaround.DropFalseWarningsOfProviders(falsewarning.Is)
+	workaround.DropFalseWarningsOfProviders(falsewarning.Matches)
 	names := workaround.NewMapping(extension.GetGlobalServiceNameMapping(), in.tracer.Client())
 	extension.SetGlobalServiceNameMapping(func() mapping.ServiceNameMapping { return names })
-	common.SetCompareURLEqualFunc(workaround.EqualButWeight(common.GetCompareURLEqualFunc()))
+	common.SetCompareURLEqualFunc(workaround.EqualIgnoringWeight(common.GetCompareURLEqualFunc()))
 	// By application, callers get only the parameters in IncludeKeys, and not the metadata of the
 	// instance. By interface, they get the metadata.
 	for _, key := range []string{registry.KeyService, registry.KeyColor, registry.KeyLane, registry.KeyVersion, registry.KeyProto, registry.KeyMark} {
@@ -195,14 +195,14 @@ func (in *Installed) registerExtensions() {
 		info.IncludeKeys.Remove(constant.WeightKey)
 	}
 	in.tracer.Client().AddPart("rpc", adapterPart{in})
-	in.tracer.Client().AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(in.provided.inventory)))
+	in.tracer.Client().AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(in.providedInterfaces.inventory)))
 	in.tracer.Client().AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(in.routers.inventory)))
 	in.tracer.Client().AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil })) // the provider's filter counts them
 }
 
 // PostProcessReferenceConfig implements dubbo-go's config.ConfigPostProcessor.
 func (in *Installed) PostProcessReferenceConfig(url *common.URL) {
-	workaround.DropFalseWarnings(falsewarning.Is)
+	workaround.DropFalseWarnings(falsewarning.Matches)
 	in.checkReference(url)
 	url.SetParam(constant.ReferenceFilterKey, clientFilters(url.GetParam(constant.ReferenceFilterKey, "")))
 }
@@ -248,7 +248,7 @@ func (in *Installed) PostProcessServiceConfig(url *common.URL) {
 		in.weight.Store(url.GetParam(constant.WeightKey, ""))
 	}
 	in.checkApplicationName(url.GetParam(constant.ApplicationKey, ""), id.Service)
-	in.provided.add(url)
+	in.providedInterfaces.add(url)
 	in.tracer.Client().Recheck()
 	if in.exportedServices.Add(1) == 1 {
 		time.AfterFunc(registrationDeadline, in.logIfRegistrationBypassed)
@@ -268,10 +268,10 @@ func (in *Installed) checkApplicationName(application, service string) {
 	if application == "" || application == service {
 		return
 	}
-	err := fmt.Errorf("%w: dubbo-go's application name is %q, the SDK's service %q", sdk.ErrServiceNames, application, service)
+	err := fmt.Errorf("%w: dubbo-go's application name is %q, but the SDK's service name is %q", sdk.ErrServiceNames, application, service)
 	in.mu.Lock()
-	in.refuseErr = err
-	for _, n := range in.naming {
+	in.registrationBlockedErr = err
+	for _, n := range in.namingClients {
 		n.Refuse(err)
 	}
 	in.mu.Unlock()
@@ -308,10 +308,10 @@ func (in *Installed) Verify() error {
 			return nil
 		}
 	}
-	if err := in.refuseSimplified(); err != nil {
+	if err := in.rejectSimplifiedRegistry(); err != nil {
 		return err
 	}
-	return in.notOwnedError(registriesInUse())
+	return in.registryBypassedError(registriesInUse())
 }
 
 // blockers implements sdk.Part for the routers and for the control of registrations.
@@ -327,14 +327,14 @@ func (in *Installed) blockers(ch *sdk.Channel) []string {
 func (in *Installed) Naming() []*registry.Naming {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	return slices.Clip(in.naming)
+	return slices.Clip(in.namingClients)
 }
 
 // registries returns the registries that the SDK controls.
 func (in *Installed) registries() []Registry {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	return slices.Clip(in.controlled)
+	return slices.Clip(in.controlledRegistries)
 }
 
 // providerWeight returns the provider's weight as dubbo-go writes it. It returns "" before the first

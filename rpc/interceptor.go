@@ -15,8 +15,8 @@ import (
 // interceptor starts and ends the SDK's record of a call. It runs once per call, before routing,
 // and has the context of the request.
 type interceptor struct {
-	tracer *tracing.Tracer
-	calls  route.Starter
+	tracer      *tracing.Tracer
+	callStarter route.Starter
 }
 
 // Invoke implements dubbo-go's cluster.Interceptor. It does nothing for a request without decisions
@@ -27,11 +27,11 @@ func (i *interceptor) Invoke(ctx context.Context, next base.Invoker, inv base.In
 		return next.Invoke(ctx, inv)
 	}
 	i.tracer.Wait(ctx)
-	ctx, trail := i.begin(ctx, inv)
+	ctx, trail := i.findOrCreateTrail(ctx, inv)
 	if trail == nil {
 		return workaround.Invoke(ctx, next, inv)
 	}
-	c := i.calls.Start(ctx, i.tracer, trail)
+	c := i.callStarter.Start(ctx, i.tracer, trail)
 	goesOn := false
 	defer func() {
 		if !goesOn {
@@ -47,18 +47,18 @@ func (i *interceptor) Invoke(ctx context.Context, next base.Invoker, inv base.In
 			res.SetError(err)
 		}
 	}
-	goesOn = workaround.FollowStream(ctx, c, res)
+	goesOn = workaround.TrackStream(ctx, c, res)
 	return res
 }
 
-// begin returns the trail of the request from the context. If there is none, it creates one from
+// findOrCreateTrail returns the trail of the request from the context. If there is none, it creates one from
 // the attachments, which the caller may have copied, or else starts a new request.
-func (i *interceptor) begin(ctx context.Context, inv base.Invocation) (context.Context, *tracing.Trail) {
+func (i *interceptor) findOrCreateTrail(ctx context.Context, inv base.Invocation) (context.Context, *tracing.Trail) {
 	if trail := tracing.FromContext(ctx); trail != nil {
 		return ctx, trail
 	}
 	if text, ok := inv.GetAttachment(tracing.Key); ok {
-		return i.tracer.ReceiveDirect(ctx, strings.TrimSuffix(text, directMark))
+		return i.tracer.ReceiveDirect(ctx, strings.TrimSuffix(text, sdkCallerSuffix))
 	}
 	return i.tracer.Start(ctx, nil)
 }

@@ -36,7 +36,7 @@ func (o *providedInterfaces) inventory() inventory.Inventory {
 func (f *routerFactory) inventory() (in inventory.Inventory) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, r := range f.list {
+	for _, r := range f.registryRouters {
 		in.References = append(in.References, interfaceName(r.url.SubURL))
 	}
 	slices.Sort(in.References)

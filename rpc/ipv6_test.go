@@ -24,21 +24,21 @@ func TestRegistryAtIPv6(t *testing.T) {
 		dev, startErr := devstack.Start(devstack.WithAddr(net.JoinHostPort("::1", strconv.Itoa(freeport.New(t)))), devstack.WithPushDelay(0))
 		if err = startErr; err == nil {
 			t.Cleanup(func() { _ = dev.Close() })
-			w.dev = dev
+			w.nacosServer = dev
 			break
 		}
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.publish(active("checkout", 1, 1, 1, "order"))
-	blue, green := w.pair("order")
-	gateway := w.gateway(1, "x.order")
-	w.converged(1, blue, green)
+	w.publish(activeChannel("checkout", 1, 1, 1, "order"))
+	blue, green := w.startBlueAndGreen("order")
+	gateway := w.startGateway(1, "x.order")
+	w.awaitConverged(1, blue, green)
 	wantSticky(t, gateway.Call("x.order", "", 40, 2))
-	w.publish(staged(2, 0, 1, sdk.Out, sdk.Full))
-	w.converged(2, blue, gateway)
-	if _, ok := w.shown(blue); ok {
+	w.publish(channelWithStages(2, 0, 1, sdk.Out, sdk.Full))
+	w.awaitConverged(2, blue, gateway)
+	if _, ok := w.listedWeight(blue); ok {
 		t.Error("blue is enabled although it is out")
 	}
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// writeColors sets the attachments by which Java services route, for the channels that have
-// [sdk.Channel.Java]. It replaces or clears those that a handler's context passes on. Like [write],
+// writeColorAttachmentsForJava sets the attachments by which Java services route, for the channels that have
+// [sdk.Channel.Java]. It replaces or clears those that a handler's context passes on. Like [writeDecisions],
 // it does not touch an attachment that is already right.
-func writeColors(rules *sdk.Rules, trail *tracing.Trail, inv base.Invocation) {
+func writeColorAttachmentsForJava(rules *sdk.Rules, trail *tracing.Trail, inv base.Invocation) {
 	for _, ch := range rules.Channels() {
 		if ch.Java == nil {
 			continue

@@ -56,7 +56,7 @@ func TestColoursForJava(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			first, pay := checkout(sdk.UseOther), checkout(sdk.UseOther)
+			first, pay := checkoutChannel(sdk.UseOther), checkoutChannel(sdk.UseOther)
 			first.Java, pay.Java, pay.Name, pay.Services = java, java, "pay", []string{"ledger"}
 			if tt.prepare != nil {
 				tt.prepare(first, pay)

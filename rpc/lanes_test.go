@@ -20,13 +20,13 @@ func TestLanes(t *testing.T) {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			w := newTestRegistry(t)
-			w.mode = mode
-			checkout := active("checkout", 1, 1, 1, "order", "payment")
+			w.registrationMode = mode
+			checkout := activeChannel("checkout", 1, 1, 1, "order", "payment")
 			w.publish(checkout)
-			put(t, w.dev, sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, channels: {checkout: 1}, settings: {jitterMax: 0s},
+			put(t, w.nacosServer, sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, channels: {checkout: 1}, settings: {jitterMax: 0s},
 				lanes: {f-1: {services: [order]}}}`)
-			w.pair("payment", "x.order")
-			blueOrder, greenOrder := w.pair("order", "x.payment")
+			w.startBlueAndGreen("payment", "x.order")
+			blueOrder, greenOrder := w.startBlueAndGreen("order", "x.payment")
 			in := func(app string, consume ...string) *dubbotest.Node {
 				cfg := w.config(app, "", consume...)
 				cfg.Lane = "f-1"
@@ -35,13 +35,13 @@ func TestLanes(t *testing.T) {
 			in("order", "x.payment")
 			tester, gateway := in("gateway", "x.payment"), w.start("gateway", "", "x.payment", "x.order")
 			plain := w.config("gateway", "", "x.order")
-			plain.Plain = true
+			plain.WithoutSDK = true
 			dubbotest.AwaitListed(t, blueOrder, greenOrder)
 			outsider := w.launch(plain)
-			w.converged(1, tester, gateway)
+			w.awaitConverged(1, tester, gateway)
 
 			eventually.True(t, "requests of the lane come to its order", func() bool {
-				return trees(tester.Call("x.payment", "x.order", 20, 1), func(tree string) bool { return strings.Contains(tree, "order/f-1/") })
+				return allRepliesMatch(tester.Call("x.payment", "x.order", 20, 1), func(tree string) bool { return strings.Contains(tree, "order/f-1/") })
 			})
 			got := tester.Call("x.payment", "x.order(x.payment);x.order", requests, 4)
 			blue := 0
@@ -62,7 +62,7 @@ func TestLanes(t *testing.T) {
 			for who, r := range map[string]dubbotest.Result{
 				"a request in no lane": gateway.Call("x.payment", "x.order", requests, 4), "called directly": gateway.Call("x.order", "", requests, 4),
 			} {
-				if len(r.Errors) > 0 || !trees(r, func(tree string) bool { return !strings.Contains(tree, "f-1") }) {
+				if len(r.Errors) > 0 || !allRepliesMatch(r, func(tree string) bool { return !strings.Contains(tree, "f-1") }) {
 					t.Errorf("%s: %v, failed %v", who, r.Replies, r.Errors)
 				}
 			}
@@ -79,8 +79,8 @@ func TestLanes(t *testing.T) {
 	}
 }
 
-// trees reports whether ok returns true for all replies.
-func trees(r dubbotest.Result, ok func(tree string) bool) bool {
+// allRepliesMatch reports whether ok returns true for all replies.
+func allRepliesMatch(r dubbotest.Result, ok func(tree string) bool) bool {
 	for tree := range r.Replies {
 		if !ok(tree) {
 			return false

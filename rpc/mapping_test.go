@@ -14,41 +14,41 @@ import (
 
 // Two providers write the application of an interface for the first time, at the same time. Nacos
 // refuses the slower one, but this provider still starts.
-func TestMappingRaced(t *testing.T) {
+func TestProviderStartsDespiteMappingWriteConflict(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-	w.mode = dubbotest.All
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+	w.registrationMode = dubbotest.All
 	var refused atomic.Int32
-	w.dev.Control("ConfigPublishRequest", func(r devstack.Request) (bool, error) {
+	w.nacosServer.Control("ConfigPublishRequest", func(r devstack.Request) (bool, error) {
 		// The client itself tries each write three times.
 		if bytes.Contains(r.Body, []byte(`"mapping"`)) && refused.Add(1) <= 6 {
 			return false, errors.New("config already exist, dataId: x.order, group: mapping")
 		}
 		return false, nil
 	})
-	w.pair("order")
-	eventually.True(t, "both are registered", func() bool { return len(w.dev.Instances("DEFAULT_GROUP", "order")) == 2 })
-	gateway := w.gateway(1, "x.order")
+	w.startBlueAndGreen("order")
+	eventually.True(t, "both are registered", func() bool { return len(w.nacosServer.Instances("DEFAULT_GROUP", "order")) == 2 })
+	gateway := w.startGateway(1, "x.order")
 	wantSticky(t, gateway.Call("x.order", "", 20, 2))
 }
 
 // Two applications provide an interface for the first time, at the same time. The later write
 // replaces the earlier one. The earlier application adds itself again.
-func TestMappingReplaced(t *testing.T) {
+func TestOverwrittenMappingIsRestored(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-	w.mode = dubbotest.All
-	w.pair("order")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+	w.registrationMode = dubbotest.All
+	w.startBlueAndGreen("order")
 	const group, iface, other = "mapping", "x.order", "another-application"
 	eventually.True(t, "both processes have written the application down, which they do before they register", func() bool {
-		doc, _ := w.dev.Config(group, iface)
-		return strings.Contains(doc, "order") && len(w.dev.Instances("DEFAULT_GROUP", "order")) == 2
+		doc, _ := w.nacosServer.Config(group, iface)
+		return strings.Contains(doc, "order") && len(w.nacosServer.Instances("DEFAULT_GROUP", "order")) == 2
 	})
-	if err := w.dev.Publish(group, iface, other); err != nil {
+	if err := w.nacosServer.Publish(group, iface, other); err != nil {
 		t.Fatal(err)
 	}
 	eventually.True(t, "the application is written down again, beside the other one", func() bool {
-		doc, _ := w.dev.Config(group, iface)
+		doc, _ := w.nacosServer.Config(group, iface)
 		return strings.Contains(doc, "order") && strings.Contains(doc, other)
 	})
 }

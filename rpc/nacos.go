@@ -83,7 +83,7 @@ func (r Registry) createPooledClient(in *Installed, opts []registry.Option) (*re
 	reader := registry.WithReader(func() (registry.Reader, error) {
 		c, err := naming.Open(servers, cfg)
 		if err == nil {
-			c.ReconnectAfter(func() bool { return naming.IsConnected(inner) })
+			c.ReconnectOnlyWhenPeerConnected(func() bool { return naming.IsConnected(inner) })
 		}
 		return c, err
 	})
@@ -91,8 +91,8 @@ func (r Registry) createPooledClient(in *Installed, opts []registry.Option) (*re
 	client.OnShutdown(sdk.StopClients, "registry "+r.Address, func(context.Context) error { probe.Close(); return nil })
 	owner := registry.Decorate(diagnosingClient{inner, r.Address, probe}, client, append([]registry.Option{reader}, opts...)...)
 	entry.SetClient(workaround.HideOutages(namingClient{
-		Naming: owner, classifier: &in.routers.classifier, checkNotSimplified: in.refuseSimplified, weight: in.providerWeight,
-		listening: &workaround.Listening{Log: client.Logger()},
+		Naming: owner, classifier: &in.routers.classifier, rejectSimplifiedRegistry: in.rejectSimplifiedRegistry, weight: in.providerWeight,
+		listenWaiter: &workaround.ListenWaiter{Log: client.Logger()},
 	}, client.Logger()))
 	return owner, nil
 }
@@ -107,7 +107,7 @@ func awaitAddressServer(log *slog.Logger, check func() error) error {
 	defer cancel()
 	err := check()
 	if err != nil {
-		log.Warn("bluegreen: waiting for the address server", "limit", addressServerTimeout, "error", err)
+		log.Warn("bluegreen: waiting for the address server to list the Nacos servers", "limit", addressServerTimeout, "error", err)
 	}
 	for err != nil && pause.For(ctx, time.Second) {
 		err = check()
@@ -134,7 +134,7 @@ func (r Registry) address() (string, error) {
 		return "", fmt.Errorf("address: %w", err)
 	}
 	if u.Scheme != constant.NacosKey {
-		return "", fmt.Errorf("address: the registry is %q, want %q", u.Scheme, constant.NacosKey)
+		return "", fmt.Errorf("address: unsupported registry scheme %q, want %q", u.Scheme, constant.NacosKey)
 	}
 	return u.Host + u.Path, nil
 }
@@ -142,11 +142,11 @@ func (r Registry) address() (string, error) {
 // config returns the settings for nacos-sdk-go. It uses dubbo-go's own conversion, so that both
 // connect to the same server.
 func (r Registry) config(location string) ([]nacosconstant.ServerConfig, nacosconstant.ClientConfig, error) {
-	secure, err := nacostls.Setting{TLS: r.TLS, Scheme: r.Scheme, Login: r.Username != "", Endpoint: r.Endpoint != ""}.Settle()
+	secure, err := nacostls.Setting{TLS: r.TLS, Scheme: r.Scheme, HasUsername: r.Username != "", UsesAddressServer: r.Endpoint != ""}.Resolve()
 	if err != nil {
 		return nil, nacosconstant.ClientConfig{}, err
 	}
-	ram, err := naming.CompleteRAM(r.RAM, r.AccessKey)
+	ram, err := naming.RAMConfigWithDefaults(r.RAM, r.AccessKey)
 	if err != nil {
 		return nil, nacosconstant.ClientConfig{}, fmt.Errorf("RAM: %w", err)
 	}

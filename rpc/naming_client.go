@@ -22,11 +22,11 @@ import (
 // one that lacks the keys by which callers recognize the instance.
 type namingClient struct {
 	*registry.Naming
-	classifier         *classifier
-	checkNotSimplified func() error // returns an error if dubbo-go removes the SDK's keys from its registrations
+	classifier               *classifier
+	rejectSimplifiedRegistry func() error // returns an error if dubbo-go removes the SDK's keys from its registrations
 	// weight returns the provider's weight as dubbo-go writes it into the metadata of interfaces.
-	weight    func() string
-	listening *workaround.Listening
+	weight       func() string
+	listenWaiter *workaround.ListenWaiter
 }
 
 // Subscribe subscribes to a service. It stores the service, colour and lane of the instances before
@@ -48,11 +48,11 @@ func (c namingClient) Subscribe(param *vo.SubscribeParam) error {
 // RegisterInstance registers an interface. It returns [ErrSimplified] if dubbo-go would remove the
 // SDK's keys.
 func (c namingClient) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {
-	if err := c.checkNotSimplified(); err != nil && strings.HasPrefix(param.ServiceName, providerPrefix) {
+	if err := c.rejectSimplifiedRegistry(); err != nil && strings.HasPrefix(param.ServiceName, providerPrefix) {
 		return false, err
 	}
 	if strings.HasPrefix(param.ServiceName, providerPrefix) {
-		c.listening.Await(param.ServiceName, callAddresses(param)...)
+		c.listenWaiter.Await(param.ServiceName, callAddresses(param)...)
 	}
 	return c.Naming.RegisterInstance(param)
 }
@@ -60,10 +60,10 @@ func (c namingClient) RegisterInstance(param vo.RegisterInstanceParam) (bool, er
 // BatchRegisterInstance registers the application. It returns [ErrSimplified] if dubbo-go would
 // remove the SDK's keys.
 func (c namingClient) BatchRegisterInstance(param vo.BatchRegisterInstanceParam) (bool, error) {
-	if err := c.checkNotSimplified(); err != nil {
+	if err := c.rejectSimplifiedRegistry(); err != nil {
 		return false, err
 	}
-	c.listening.Await(param.ServiceName, callAddresses(param.Instances...)...)
+	c.listenWaiter.Await(param.ServiceName, callAddresses(param.Instances...)...)
 	return c.Naming.BatchRegisterInstance(c.withWeight(param))
 }
 

@@ -25,7 +25,7 @@ const recheckDelay = 5 * time.Second
 // the registry at the given time or later.
 func (f *routerFactory) blockers(ch *sdk.Channel, compared func(iface, service string, since time.Time) bool) []string {
 	f.mu.Lock()
-	list := f.list
+	list := f.registryRouters
 	f.mu.Unlock()
 	var asked []*colorRouter
 	var lists []*route.List[base.Invoker]
@@ -34,18 +34,18 @@ func (f *routerFactory) blockers(ch *sdk.Channel, compared func(iface, service s
 	var exclusive []string // of the lists of interfaces that only one colour has
 	for _, r := range list {
 		iface, byApplication := r.url.Service(), r.url.Protocol == constant.ServiceRegistryProtocol
-		lacking := lackingColor(ch, interfaceName(r.url.SubURL))
+		lacking := colorWithoutInterface(ch, interfaceName(r.url.SubURL))
 		if up := r.parent.Load(); up != nil {
 			r = up
 		}
 		if lacking != sdk.Neutral {
-			exclusive = append(exclusive, slices.DeleteFunc(r.list.Blind(ch), func(side string) bool { return strings.HasSuffix(side, "/"+lacking.String()) })...)
+			exclusive = append(exclusive, slices.DeleteFunc(r.instanceList.Blind(ch), func(side string) bool { return strings.HasSuffix(side, "/"+lacking.String()) })...)
 			continue
 		}
 		at := slices.Index(asked, r)
 		if at < 0 {
 			at = len(asked)
-			asked, lists, ifaces, partial = append(asked, r), append(lists, &r.list), append(ifaces, iface), append(partial, false)
+			asked, lists, ifaces, partial = append(asked, r), append(lists, &r.instanceList), append(ifaces, iface), append(partial, false)
 		}
 		partial[at] = partial[at] || byApplication
 	}
@@ -53,17 +53,17 @@ func (f *routerFactory) blockers(ch *sdk.Channel, compared func(iface, service s
 	blind, unsure := route.Blind(ch, client.Identity().Caller(), lists, partial, func(i int, service string, since time.Time) bool {
 		return compared(ifaces[i], service, since)
 	})
-	if unsure && f.recheckPending.CompareAndSwap(false, true) {
+	if unsure && f.isRecheckScheduled.CompareAndSwap(false, true) {
 		time.AfterFunc(recheckDelay, func() {
-			f.recheckPending.Store(false)
+			f.isRecheckScheduled.Store(false)
 			client.Recheck()
 		})
 	}
 	return append(blind, exclusive...)
 }
 
-// lackingColor returns the colour that does not provide an interface, or [sdk.Neutral].
-func lackingColor(ch *sdk.Channel, iface string) sdk.Color {
+// colorWithoutInterface returns the colour that does not provide an interface, or [sdk.Neutral].
+func colorWithoutInterface(ch *sdk.Channel, iface string) sdk.Color {
 	for _, c := range sdk.Colors {
 		if slices.Contains(ch.LackOf(c).Interfaces, iface) {
 			return c
@@ -88,7 +88,7 @@ func (in *Installed) areListsVerified(iface, service string, since time.Time) bo
 // observations returns the observations of all references together.
 func (f *routerFactory) observations() (all sdk.Sights) {
 	f.mu.Lock()
-	list := slices.Clone(f.list)
+	list := slices.Clone(f.registryRouters)
 	f.mu.Unlock()
 	for _, r := range list {
 		if v := r.view(); v != nil {

@@ -16,7 +16,7 @@ import (
 // In application mode, dubbo-go omits an instance whose metadata it could not fetch. A caller that
 // knows no other interface of this colour cannot distinguish this from an instance that does not
 // offer the interface.
-func TestBlindByApplication(t *testing.T) {
+func TestMissingColorBlocksConvergenceInApplicationMode(t *testing.T) {
 	const byInterface, byApplication = constant.RegistryProtocol, constant.ServiceRegistryProtocol
 	for _, c := range []struct {
 		name       string
@@ -30,7 +30,7 @@ func TestBlindByApplication(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				ch := checkout(sdk.UseOther)
+				ch := checkoutChannel(sdk.UseOther)
 				p := newCallPath(t, sdk.Identity{Service: "shop"}, ch)
 				f := newRouterFactory(p.tracer)
 				top := &colorRouter{url: common.NewURLWithOptions(), factory: f, classify: p.router.classify}
@@ -40,9 +40,9 @@ func TestBlindByApplication(t *testing.T) {
 					if _, err := f.NewPriorityRouter(url); err != nil {
 						t.Fatal(err)
 					}
-					f.byURL[url].parent.Store(top)
+					f.routerByURL[url].parent.Store(top)
 				}
-				top.list.Set([]base.Invoker{p.instances[0]}, top.classify) // only blue
+				top.instanceList.Set([]base.Invoker{p.instances[0]}, top.classify) // only blue
 				blind := func() string {
 					return fmt.Sprint(f.blockers(ch, func(string, string, time.Time) bool { return true }))
 				}

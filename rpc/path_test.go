@@ -23,27 +23,27 @@ import (
 
 // instance is an invoker that responds at once.
 type instance struct {
-	url *common.URL
-	do  func(ctx context.Context, inv base.Invocation) result.Result
+	url      *common.URL
+	onInvoke func(ctx context.Context, inv base.Invocation) result.Result
 }
 
 func (i *instance) GetURL() *common.URL { return i.url }
 func (i *instance) IsAvailable() bool   { return true }
 func (i *instance) Destroy()            {}
 func (i *instance) Invoke(ctx context.Context, inv base.Invocation) result.Result {
-	return i.do(ctx, inv)
+	return i.onInvoke(ctx, inv)
 }
 
 // callPath contains the adapter's parts in the order of a call, without dubbo-go around them.
 type callPath struct {
-	tracer      *tracing.Tracer
-	interceptor *interceptor
-	router      *colorRouter
-	filter      *clientFilter
-	provider    *providerFilter
-	instances   []base.Invoker
-	cluster     *instance // represents everything behind the interceptor: routing, balancing, filter
-	last        string    // the attachment that was sent
+	tracer         *tracing.Tracer
+	interceptor    *interceptor
+	router         *colorRouter
+	filter         *clientFilter
+	provider       *providerFilter
+	instances      []base.Invoker
+	cluster        *instance // represents everything behind the interceptor: routing, balancing, filter
+	sentAttachment string    // the attachment that was sent
 }
 
 func newCallPath(t testing.TB, id sdk.Identity, channels ...*sdk.Channel) *callPath {
@@ -76,13 +76,13 @@ func newCallPathFrom(t testing.TB, id sdk.Identity, source sdk.Source) *callPath
 			common.WithParamsValue(registry.KeyService, "order"), common.WithParamsValue(registry.KeyColor, sdk.Colors[i%2].String()),
 			common.WithIp("127.0.0.1"), common.WithPort(fmt.Sprint(2000+i)),
 		)
-		p.instances = append(p.instances, &instance{url: url, do: func(_ context.Context, inv base.Invocation) result.Result {
-			p.last, _ = inv.GetAttachment(tracing.Key)
+		p.instances = append(p.instances, &instance{url: url, onInvoke: func(_ context.Context, inv base.Invocation) result.Result {
+			p.sentAttachment, _ = inv.GetAttachment(tracing.Key)
 			return ok
 		}})
 	}
 	p.router.Notify(p.instances)
-	p.cluster = &instance{url: common.NewURLWithOptions(), do: func(ctx context.Context, inv base.Invocation) result.Result {
+	p.cluster = &instance{url: common.NewURLWithOptions(), onInvoke: func(ctx context.Context, inv base.Invocation) result.Result {
 		list := p.router.Route(p.instances, nil, inv)
 		if len(list) == 0 {
 			return &result.RPCResult{Err: fmt.Errorf("no provider available")}
@@ -102,16 +102,16 @@ func (p *callPath) call(ctx context.Context) result.Result {
 	return p.interceptor.Invoke(ctx, p.cluster, newInvocation())
 }
 
-func checkout(whenEmpty sdk.WhenEmpty) *sdk.Channel {
+func checkoutChannel(whenEmpty sdk.WhenEmpty) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 7, State: sdk.Active, Services: []string{"order"},
 		Share: sdk.Both(1), Stage: sdk.Both(sdk.Full), WhenEmpty: whenEmpty,
 	}
 }
 
-// bare makes a call without the adapter, as a baseline for its cost. It uses the same invocation
+// callWithoutAdapter makes a call without the adapter, as a baseline for its cost. It uses the same invocation
 // and list.
-func (p *callPath) bare(ctx context.Context) result.Result {
+func (p *callPath) callWithoutAdapter(ctx context.Context) result.Result {
 	inv := newInvocation()
 	inv.SetAttribute("x", p) // dubbo-go's router chain sets one for every call
 	return p.instances[0].Invoke(ctx, inv)
@@ -125,8 +125,8 @@ func TestAllocationsOfACall(t *testing.T) {
 		most     float64
 	}{
 		{"no channel active", nil, false, 0},
-		{"in a request", []*sdk.Channel{checkout(sdk.UseOther)}, true, 1},
-		{"as the root", []*sdk.Channel{checkout(sdk.UseOther)}, false, 4},
+		{"in a request", []*sdk.Channel{checkoutChannel(sdk.UseOther)}, true, 1},
+		{"as the root", []*sdk.Channel{checkoutChannel(sdk.UseOther)}, false, 4},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := newCallPath(t, sdk.Identity{Service: "gateway"}, c.channels...)
@@ -138,7 +138,7 @@ func TestAllocationsOfACall(t *testing.T) {
 				defer trail.Close()
 			}
 			p.call(ctx) // creates the counters, which are allocated at the first use
-			bare := testing.AllocsPerRun(200, func() { p.bare(ctx) })
+			bare := testing.AllocsPerRun(200, func() { p.callWithoutAdapter(ctx) })
 			with := testing.AllocsPerRun(200, func() {
 				inv := newInvocation()
 				inv.SetAttribute("x", p)
@@ -160,46 +160,46 @@ func TestProviderAllocatesNothingWhenIdle(t *testing.T) {
 	}
 }
 
-func TestTextLeavesWithTheCall(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.UseOther))
+func TestCallCarriesDecisionsInAttachment(t *testing.T) {
+	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.UseOther))
 	ctx, trail := p.tracer.Start(t.Context(), nil)
 	if res := p.call(ctx); res.Error() != nil {
 		t.Fatal(res.Error())
 	}
-	if p.last == "" || p.last != trail.Text() {
-		t.Errorf("attachment %q, trail %q", p.last, trail.Text())
+	if p.sentAttachment == "" || p.sentAttachment != trail.Text() {
+		t.Errorf("attachment %q, trail %q", p.sentAttachment, trail.Text())
 	}
 }
 
 func TestStaleAttachmentIsOverwritten(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.UseOther))
+	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.UseOther))
 	ctx, trail := p.tracer.Start(t.Context(), nil)
 	inv := newInvocation()
 	inv.SetAttachment(tracing.Key, "#1~checkout:b:3~gone:g:1")
 	p.interceptor.Invoke(ctx, p.cluster, inv)
-	if p.last != trail.Text() {
-		t.Errorf("attachment %q, trail %q", p.last, trail.Text())
+	if p.sentAttachment != trail.Text() {
+		t.Errorf("attachment %q, trail %q", p.sentAttachment, trail.Text())
 	}
 }
 
-func TestAttachmentsStandInForALostContext(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.UseOther))
+func TestAttachmentsAreUsedWhenContextIsLost(t *testing.T) {
+	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.UseOther))
 	for range 20 {
 		inv := newInvocation()
 		inv.SetAttachment(tracing.Key, "#1~checkout:g:7")
 		p.interceptor.Invoke(t.Context(), p.cluster, inv)
-		if p.last != "#1~checkout:g:7" {
-			t.Fatalf("the call went on with %q", p.last)
+		if p.sentAttachment != "#1~checkout:g:7" {
+			t.Fatalf("the call went on with %q", p.sentAttachment)
 		}
 	}
 }
 
-func TestRefusalNamesMissingPart(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.Fail))
+func TestEmptyColorErrorNamesServiceAndColor(t *testing.T) {
+	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.Fail))
 	client := p.tracer.Client()
 	for deadline := time.Now().Add(time.Minute); !client.Converged("checkout"); runtime.Gosched() {
 		if time.Now().After(deadline) {
-			t.Fatal("not within 1m0s: converged, since there are no parts")
+			t.Fatal("timed out after 1m0s waiting until: converged, since there are no parts")
 		}
 	}
 	p.router.Notify(p.instances[1:2]) // only a green one
@@ -214,15 +214,15 @@ func TestRefusalNamesMissingPart(t *testing.T) {
 }
 
 func TestCallAfterTheRequestIsCounted(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.UseOther))
+	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.UseOther))
 	ctx, trail := p.tracer.Start(t.Context(), nil)
 	trail.Open(p.tracer.Client().Activity())
 	trail.Close()
 	color := trail.Decisions()[0].Color
 	counter := p.tracer.Client().Activity().Counter("checkout")
 	during := int64(-1)
-	inner := p.cluster.do
-	p.cluster.do = func(ctx context.Context, inv base.Invocation) result.Result {
+	inner := p.cluster.onInvoke
+	p.cluster.onInvoke = func(ctx context.Context, inv base.Invocation) result.Result {
 		during = counter.InFlight(color)
 		return inner(ctx, inv)
 	}
@@ -260,7 +260,7 @@ func (markingFilter) OnResponse(_ context.Context, res result.Result, _ base.Inv
 }
 
 func TestFilterRunsTheNextOne(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.UseOther))
+	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.UseOther))
 	f := &clientFilter{tracer: p.tracer, next: markingFilter{}}
 	decided, _ := p.tracer.Start(t.Context(), nil)
 	for name, ctx := range map[string]context.Context{"decided": decided, "not decided": t.Context()} {
@@ -273,22 +273,22 @@ func TestFilterRunsTheNextOne(t *testing.T) {
 }
 
 // An older provider could not read the mark, and one without the SDK could pass it on.
-func TestOnlyProvidersThatReadTheMarkGetIt(t *testing.T) {
-	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkout(sdk.UseOther))
+func TestSDKCallerSuffixIsSentOnlyToSupportingProviders(t *testing.T) {
+	p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(sdk.UseOther))
 	p.instances[0].GetURL().SetParam(registry.KeyMark, "1")
 	const text = "#1~checkout:b:7"
 	var got []string
-	p.cluster.do = func(ctx context.Context, inv base.Invocation) (res result.Result) {
+	p.cluster.onInvoke = func(ctx context.Context, inv base.Invocation) (res result.Result) {
 		for _, x := range p.router.Route(p.instances, nil, inv) { // as a retry
 			res = p.filter.Invoke(ctx, x, inv)
-			got = append(got, p.last)
+			got = append(got, p.sentAttachment)
 		}
 		return res
 	}
 	inv := newInvocation()
-	inv.SetAttachment(tracing.Key, text+directMark) // copied from a request
+	inv.SetAttachment(tracing.Key, text+sdkCallerSuffix) // copied from a request
 	p.interceptor.Invoke(t.Context(), p.cluster, inv)
-	if len(got) != 2 || got[0] != text+directMark || got[1] != text {
+	if len(got) != 2 || got[0] != text+sdkCallerSuffix || got[1] != text {
 		t.Errorf("got %q, want the text with the mark, then without it", got)
 	}
 }

@@ -18,7 +18,7 @@ import (
 type peer struct {
 	load            balance.Load
 	shortURL        atomic.Pointer[common.URL]
-	requestInvoker  atomic.Pointer[shortURLInvoker] // the most recent invokers: next for requests, back for responses
+	requestInvoker  atomic.Pointer[shortURLInvoker] // the most recent invokers for requests and for responses
 	responseInvoker atomic.Pointer[shortURLInvoker]
 }
 
@@ -48,7 +48,7 @@ func peerOf(url *common.URL) *peer {
 	return p
 }
 
-// cachedShortURL returns the brief URL. It returns the same pointer in every call.
+// cachedShortURL returns the short URL. It returns the same pointer in every call.
 func (p *peer) cachedShortURL(url *common.URL) *common.URL {
 	if p.shortURL.Load() == nil {
 		p.shortURL.CompareAndSwap(nil, makeShortURL(url))
@@ -69,13 +69,13 @@ func makeShortURL(url *common.URL) *common.URL {
 	return b
 }
 
-// shortURLInvoker is an invoker that returns the brief URL.
+// shortURLInvoker is an invoker that returns the short URL.
 type shortURLInvoker struct {
 	base.Invoker
 	url *common.URL
 }
 
-// GetURL returns the brief URL.
+// GetURL returns the short URL.
 func (b *shortURLInvoker) GetURL() *common.URL { return b.url }
 
 // SetAvailable implements dubbo-go's AvailabilitySetter if the wrapped invoker does.
@@ -85,7 +85,7 @@ func (b *shortURLInvoker) SetAvailable(available bool) {
 	}
 }
 
-// withShortURL returns the invoker with the peer's brief URL. It caches the result in last, because the
+// withShortURL returns the invoker with the peer's short URL. It caches the result in last, because the
 // invoker of an instance hardly ever changes.
 func (p *peer) withShortURL(last *atomic.Pointer[shortURLInvoker], invoker base.Invoker) base.Invoker {
 	b := last.Load()

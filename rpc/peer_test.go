@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestBriefURLNamesTheSameInstance(t *testing.T) {
+func TestShortURLIdentifiesTheSameInstance(t *testing.T) {
 	url, err := common.NewURL("tri://127.0.0.1:2000/shop.Order?interface=shop.Order&group=g&version=2&timestamp=17&x=1&y=2")
 	if err != nil {
 		t.Fatal(err)
@@ -32,16 +32,16 @@ func TestBriefURLNamesTheSameInstance(t *testing.T) {
 }
 
 // dubbo-go's filter uses the URL to remember which instance is about to stop.
-func TestShutdownFilterKnowsTheInstanceAgain(t *testing.T) {
+func TestShutdownFilterRecognizesInstanceByShortURL(t *testing.T) {
 	next, known := extension.GetFilter(constant.GracefulShutdownConsumerFilterKey)
 	if !known {
 		t.Fatal("dubbo-go's shutdown filter is not linked")
 	}
 	p := newCallPath(t, sdk.Identity{Service: "gateway"})
-	f, list := &clientFilter{tracer: p.tracer, next: next}, weighted(100, 100)
+	f, list := &clientFilter{tracer: p.tracer, next: next}, instancesWithWeights(100, 100)
 	closing, _ := list[0].(*instance)
 	calls := 0
-	closing.do = func(context.Context, base.Invocation) result.Result {
+	closing.onInvoke = func(context.Context, base.Invocation) result.Result {
 		calls++
 		res := &result.RPCResult{}
 		res.AddAttachment(constant.GracefulShutdownClosingKey, "true")

@@ -9,24 +9,24 @@ import (
 
 // A service of the channel calls a provider of another application, which does not have the SDK.
 // This provider does not count as an instance of the caller's own service.
-func TestPlainProviderBehindTheChannel(t *testing.T) {
+func TestChannelServiceCallsProviderWithoutSDK(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
-			w.mode = mode
+			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
+			w.registrationMode = mode
 			cfg := w.config("legacy", "")
-			cfg.Plain = true
+			cfg.WithoutSDK = true
 			dubbotest.Start(t, cfg)
-			blue, green := w.pair("order", "x.legacy")
-			gateway := w.gateway(1, "x.order")
+			blue, green := w.startBlueAndGreen("order", "x.legacy")
+			gateway := w.startGateway(1, "x.order")
 			got := gateway.Call("x.order", "x.legacy", 60, 2)
 			wantSticky(t, got)
-			if c := colors(got); c.Blue < 10 || c.Green < 10 {
+			if c := repliesByColor(got); c.Blue < 10 || c.Green < 10 {
 				t.Errorf("split %+v of 60, want about half", c)
 			}
-			w.converged(1, blue, green)
+			w.awaitConverged(1, blue, green)
 			for _, n := range []*dubbotest.Node{blue, green} {
 				if crossings := n.Counts().Crossings; len(crossings) > 0 {
 					t.Errorf("crossings at order %s: %+v", n.Cfg.Color, crossings)
@@ -42,19 +42,19 @@ func TestProviderDetectsCallersWithoutTheSDK(t *testing.T) {
 	for _, tt := range [][2]string{{"x.order", dubbotest.Interface}, {"d.order", dubbotest.Interface}, {"x.order", dubbotest.Application}} {
 		t.Run(tt[0]+" by "+tt[1], func(t *testing.T) {
 			t.Parallel()
-			w, iface := newTestRegistry(t, active("checkout", 5, 1, 1, "order")), tt[0]
-			w.mode = tt[1]
+			w, iface := newTestRegistry(t, activeChannel("checkout", 5, 1, 1, "order")), tt[0]
+			w.registrationMode = tt[1]
 			var orders []*dubbotest.Node
 			for _, color := range []string{"blue", "green"} {
 				cfg := w.config("order", color)
 				cfg.Provide = []string{iface}
 				orders = append(orders, w.launch(cfg))
 			}
-			w.converged(5, orders...)
+			w.awaitConverged(5, orders...)
 			cfg := w.config("legacy", "", iface)
-			cfg.Plain = true
+			cfg.WithoutSDK = true
 			dubbotest.AwaitListed(t, w.launch(cfg))
-			gateway := w.gateway(5, iface, "x.legacy")
+			gateway := w.startGateway(5, iface, "x.legacy")
 			undecided := func() int64 {
 				return max(orders[0].State().Channels[0].Undecided, orders[1].State().Channels[0].Undecided)
 			}

@@ -24,12 +24,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// envQuiet makes the test binary run as a service: "SERVICE METADATA NACOS PORT".
-const envQuiet = "BLUEGREEN_TEST_QUIET"
+// envRunAsService makes the test binary run as a service: "SERVICE METADATA NACOS PORT".
+const envRunAsService = "BLUEGREEN_TEST_QUIET"
 
 // A provider and a caller with the default loggers print no warning between start and SIGTERM.
 func TestHealthyProcessesLogNoWarning(t *testing.T) {
-	if settings := os.Getenv(envQuiet); settings != "" {
+	if settings := os.Getenv(envRunAsService); settings != "" {
 		if err := runWithDefaults(settings); err != nil {
 			t.Fatal(err)
 		}
@@ -40,9 +40,9 @@ func TestHealthyProcessesLogNoWarning(t *testing.T) {
 		t.Run(metadata+" metadata", func(t *testing.T) {
 			t.Parallel()
 			w := newTestRegistry(t)
-			_, stopProvider := startWithDefaults(t, "greeter", metadata, w.dev.Addr())
-			eventually.True(t, "the provider is registered", func() bool { return len(w.dev.Instances("DEFAULT_GROUP", "greeter")) > 0 })
-			output, stopCaller := startWithDefaults(t, "gateway", metadata, w.dev.Addr())
+			_, stopProvider := startWithDefaults(t, "greeter", metadata, w.nacosServer.Addr())
+			eventually.True(t, "the provider is registered", func() bool { return len(w.nacosServer.Instances("DEFAULT_GROUP", "greeter")) > 0 })
+			output, stopCaller := startWithDefaults(t, "gateway", metadata, w.nacosServer.Addr())
 			eventually.True(t, "the caller has a reply", func() bool { return strings.Contains(output(), "reply: ") })
 			stopCaller()
 			stopProvider()
@@ -50,7 +50,7 @@ func TestHealthyProcessesLogNoWarning(t *testing.T) {
 	}
 }
 
-var warning = regexp.MustCompile(`(?m)^.*(WARN|ERROR).*$`)
+var warningPattern = regexp.MustCompile(`(?m)^.*(WARN|ERROR).*$`)
 
 // startWithDefaults starts a process. stop ends it and checks its output.
 func startWithDefaults(t *testing.T, service, metadata, nacos string) (output func() string, stop func()) {
@@ -62,7 +62,7 @@ func startWithDefaults(t *testing.T, service, metadata, nacos string) (output fu
 	cmd := exec.CommandContext(t.Context(), exe, "-test.run=^TestHealthyProcessesLogNoWarning$")
 	cmd.Dir = t.TempDir()
 	cmd.Env = append(os.Environ(), sdk.EnvColor+"=blue", "XDG_CACHE_HOME="+cmd.Dir, "BLUE_GREEN_NACOS_TIMEOUT=2m",
-		fmt.Sprintf("%s=%s %s %s %d", envQuiet, service, metadata, nacos, freeport.New(t)))
+		fmt.Sprintf("%s=%s %s %s %d", envRunAsService, service, metadata, nacos, freeport.New(t)))
 	log, err := os.Create(filepath.Join(cmd.Dir, "output"))
 	if err != nil {
 		t.Fatal(err)
@@ -82,8 +82,8 @@ func startWithDefaults(t *testing.T, service, metadata, nacos string) (output fu
 		if err := cmd.Wait(); err != nil {
 			t.Errorf("%s: %v\n%s", service, err, output())
 		}
-		for _, line := range warning.FindAllString(output(), -1) {
-			if !strings.Contains(line, "starting without rules") { // correct on a slow machine
+		for _, line := range warningPattern.FindAllString(output(), -1) {
+			if !strings.Contains(line, "the traffic rules are not loaded") { // correct on a slow machine
 				t.Errorf("%s logs: %.400s", service, line)
 			}
 		}

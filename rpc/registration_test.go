@@ -16,8 +16,8 @@ func TestRegistration(t *testing.T) {
 	dev := devstack.RunT(t)
 	regsuite.Run(t, regsuite.Target{
 		Addr: dev.Addr(), Server: dev.ServerConfig(), Restarts: soak.Pick(2, 6),
-		Listed: func(_ *testing.T, service string) []model.Instance { return dev.Instances("DEFAULT_GROUP", service) },
-		Cut: func(t *testing.T) {
+		ListInstances: func(_ *testing.T, service string) []model.Instance { return dev.Instances("DEFAULT_GROUP", service) },
+		CutConnections: func(t *testing.T) {
 			if err := dev.Restart(time.Second); err != nil {
 				t.Fatal(err)
 			}

@@ -15,11 +15,11 @@ import (
 
 // usedRegistry describes a Nacos registry that dubbo-go uses.
 type usedRegistry struct {
-	id         string // in dubbo-go's configuration
-	address    string
-	namespace  string
-	poolKey    string // the name of its connection in the pool
-	simplified bool
+	id           string // in dubbo-go's configuration
+	address      string
+	namespace    string
+	poolKey      string // the name of its connection in the pool
+	isSimplified bool
 }
 
 // String returns a text that identifies the registry in a configuration.
@@ -32,7 +32,7 @@ func (u usedRegistry) String() string {
 		text += fmt.Sprintf(" (registry %q)", u.id)
 	}
 	if own := poolPrefix + u.address; !strings.HasPrefix(u.poolKey, own) {
-		text += fmt.Sprintf(", which has the %s %q", constant.ClientNameKey, strings.TrimSuffix(u.poolKey, u.namespace))
+		text += fmt.Sprintf(" with parameter %s set to %q", constant.ClientNameKey, strings.TrimSuffix(u.poolKey, u.namespace))
 	}
 	return text
 }
@@ -53,8 +53,8 @@ func registriesInUse() []usedRegistry {
 		}
 		u := usedRegistry{
 			id: url.GetParam(constant.RegistryIdKey, ""), address: url.Location,
-			namespace:  url.GetParam(constant.RegistryNamespaceKey, ""),
-			simplified: url.GetParamBool(constant.RegistrySimplifiedKey, false),
+			namespace:    url.GetParam(constant.RegistryNamespaceKey, ""),
+			isSimplified: url.GetParamBool(constant.RegistrySimplifiedKey, false),
 		}
 		u.poolKey = url.GetParam(constant.ClientNameKey, "") + u.namespace
 		if !slices.Contains(uses, u) {
@@ -77,16 +77,16 @@ func configuredRegistries(url *common.URL) (uses []usedRegistry) {
 		if name == "" {
 			name = poolPrefix + r.Address
 		}
-		uses = append(uses, usedRegistry{id: id, address: r.Address, namespace: r.Namespace, poolKey: name + r.Namespace, simplified: r.Simplified})
+		uses = append(uses, usedRegistry{id: id, address: r.Address, namespace: r.Namespace, poolKey: name + r.Namespace, isSimplified: r.Simplified})
 	}
 	return uses
 }
 
-// refuseSimplified returns [ErrSimplified] if dubbo-go registers only its own parameters. It also
+// rejectSimplifiedRegistry returns [ErrSimplified] if dubbo-go registers only its own parameters. It also
 // logs the error, once, because dubbo-go does not log the reason for a failed registration.
-func (in *Installed) refuseSimplified() error {
+func (in *Installed) rejectSimplifiedRegistry() error {
 	for _, u := range registriesInUse() {
-		if u.simplified {
+		if u.isSimplified {
 			err := fmt.Errorf("%w: %s", ErrSimplified, u)
 			if in.routers.classifier.isNewWarning("simplified", u.poolKey) {
 				in.tracer.Client().Logger().Error("bluegreen: refusing to register", "error", err)
@@ -102,8 +102,8 @@ func (in *Installed) controlsRegistry(u usedRegistry) bool {
 	return slices.ContainsFunc(in.registries(), func(r Registry) bool { return r.poolKey() == u.poolKey })
 }
 
-// notOwnedError returns [ErrNotOwned] with the registries that dubbo-go uses and those given to Install.
-func (in *Installed) notOwnedError(uses []usedRegistry) error {
+// registryBypassedError returns [ErrNotOwned] with the registries that dubbo-go uses and those given to Install.
+func (in *Installed) registryBypassedError(uses []usedRegistry) error {
 	var used, given []string
 	for _, u := range uses {
 		if !in.controlsRegistry(u) {
@@ -127,11 +127,11 @@ func (in *Installed) checkReference(url *common.URL) {
 	configs, _ := registries.(map[string]*global.RegistryConfig)
 	for _, u := range configuredRegistries(url) {
 		if !in.discoversRegistries && !in.controlsRegistry(u) && in.routers.classifier.isNewWarning("not owned", u.poolKey) {
-			log.Error("bluegreen: " + in.notOwnedError([]usedRegistry{u}).Error())
+			log.Error("bluegreen: " + in.registryBypassedError([]usedRegistry{u}).Error())
 		}
 		by := configs[u.id].RegistryType
 		if names := url.GetParam(constant.ProvidedBy, ""); names != "" && by != constant.RegistryTypeInterface && in.routers.classifier.isNewWarning("provided-by", iface) {
-			log.Warn("bluegreen: dubbo-go v3.3.2 never subscribes to applications named by provided-by; leave it out",
+			log.Warn("bluegreen: dubbo-go v3.3.2 never subscribes to applications named by provided-by; remove that setting",
 				"interface", iface, "provided-by", names, "registry", u.id)
 		}
 	}

@@ -35,19 +35,19 @@ func TestSeveralRegistries(t *testing.T) {
 		}
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
-			w.mode = c.mode
+			w := newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order", "payment"))
+			w.registrationMode = c.mode
 			other := devstack.RunT(t)
 			start := func(app, color string, where int, consume ...string) *dubbotest.Node {
 				cfg := w.config(app, color, consume...)
-				cfg.Rules, cfg.Special.Metadata = w.dev.Addr(), w.dev.Addr()
+				cfg.RulesAddr, cfg.Overrides.MetadataAddr = w.nacosServer.Addr(), w.nacosServer.Addr()
 				if where&first == 0 {
 					cfg.Registry = other.Addr()
 				} else if where&second != 0 {
-					cfg.More = []string{other.Addr()}
+					cfg.ExtraRegistries = []string{other.Addr()}
 				}
 				if c.prefer {
-					cfg.Special.Preferred = w.dev.Addr()
+					cfg.Overrides.PreferredRegistry = w.nacosServer.Addr()
 				}
 				return w.launch(cfg)
 			}
@@ -56,14 +56,14 @@ func TestSeveralRegistries(t *testing.T) {
 			blue := start("order", "blue", c.blue, "x.payment")
 			start("order", "green", c.green, "x.payment")
 			gateway := start("gateway", "", first|second, "x.order", "x.payment")
-			w.converged(1, gateway)
+			w.awaitConverged(1, gateway)
 			eventually.True(t, "the order sees the payment of its colour", func() bool {
-				return colors(gateway.Call("x.order", "x.payment", 40, 4)).Green > 0 && len(gateway.Call("x.payment", "", 1, 1).Errors) == 0
+				return repliesByColor(gateway.Call("x.order", "x.payment", 40, 4)).Green > 0 && len(gateway.Call("x.payment", "", 1, 1).Errors) == 0
 			})
 			got := gateway.Call("x.order", "x.payment;x.payment", requests, 4)
-			wantShare(t, colors(got), 0.25)
-			wantShare(t, colors(gateway.Call("x.payment", "", requests, 4)), 0.25)
-			one := gateway.CallAsOne("x.order", "", 20, 2)
+			wantShare(t, repliesByColor(got), 0.25)
+			wantShare(t, repliesByColor(gateway.Call("x.payment", "", requests, 4)), 0.25)
+			one := gateway.CallInOneRequest("x.order", "", 20, 2)
 			if len(one.Replies) != 1 || len(one.Errors) > 0 {
 				t.Errorf("one request's calls went to %v (errors %v), want one colour", one.Replies, one.Errors)
 			}
@@ -75,7 +75,7 @@ func TestSeveralRegistries(t *testing.T) {
 			blue.Stop() // calls change their colour only if no registry has it
 			eventually.True(t, "green serves all", func() bool {
 				r := gateway.Call("x.order", "", 40, 4)
-				return len(r.Errors) == 0 && colors(r).Blue == 0
+				return len(r.Errors) == 0 && repliesByColor(r).Blue == 0
 			})
 			if gateway.Crossings("checkout", "corrected") == 0 {
 				t.Error("no crossing was counted")
@@ -89,20 +89,20 @@ func TestSeveralRegistries(t *testing.T) {
 func TestLaneInAnotherRegistry(t *testing.T) {
 	t.Parallel()
 	w := newTestRegistry(t)
-	put(t, w.dev, sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, settings: {jitterMax: 0s}, lanes: {f-1: {services: [order]}}}`)
+	put(t, w.nacosServer, sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, settings: {jitterMax: 0s}, lanes: {f-1: {services: [order]}}}`)
 	other := devstack.RunT(t)
 	start := func(app, lane, registry string, more ...string) *dubbotest.Node {
 		cfg := w.config(app, "")
-		cfg.Lane, cfg.Registry, cfg.More, cfg.Rules, cfg.Special.Metadata = lane, registry, more, w.dev.Addr(), w.dev.Addr()
+		cfg.Lane, cfg.Registry, cfg.ExtraRegistries, cfg.RulesAddr, cfg.Overrides.MetadataAddr = lane, registry, more, w.nacosServer.Addr(), w.nacosServer.Addr()
 		if app == "gateway" {
 			cfg.Consume = []string{"x.order"}
 		}
 		return w.launch(cfg)
 	}
-	start("order", "", w.dev.Addr())
+	start("order", "", w.nacosServer.Addr())
 	start("order", "f-1", other.Addr())
 	for lane, want := range map[string]string{"": "order/neutral", "f-1": "order/f-1"} {
-		gateway := start("gateway", lane, w.dev.Addr(), other.Addr())
+		gateway := start("gateway", lane, w.nacosServer.Addr(), other.Addr())
 		eventually.True(t, "both registries are known", func() bool {
 			r := gateway.Call("x.order", "", 20, 2)
 			return len(r.Errors) == 0 && callees(r)[want] == 20

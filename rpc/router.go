@@ -20,25 +20,25 @@ import (
 // routerFactory creates one router per directory. It keeps them to report which instances the process
 // sees, and to connect a router that chooses among registries with the routers of these registries.
 type routerFactory struct {
-	tracer     *tracing.Tracer
-	classifier classifier
-	mu         sync.Mutex
-	list       []*colorRouter               // those of registry directories
-	byURL      map[*common.URL]*colorRouter // the same routers, by the registry's URL for one reference
-	unattached map[*common.URL]*colorRouter // those of directories with a fixed list, until adopt connects them
-	timeout    time.Duration                // the longest one of all references
+	tracer             *tracing.Tracer
+	classifier         classifier
+	mu                 sync.Mutex
+	registryRouters    []*colorRouter               // those of registry directories
+	routerByURL        map[*common.URL]*colorRouter // the same routers, by the registry's URL for one reference
+	unattachedRouters  map[*common.URL]*colorRouter // those of directories with a fixed list, until routerOfCluster connects them
+	longestCallTimeout time.Duration                // the longest one of all references
 
-	chains         map[*common.URL]map[string]router.PriorityRouter // all routers by name, for registry directories; nil: the cluster exists already
-	incomplete     map[*common.URL]*ruleRouters                     // chains that dubbo-go is creating
-	chainLength    int                                              // number of router factories that add to a chain
-	tags           tagRules
-	balancer       balancer
-	recheckPending atomic.Bool // a recheck of the parts is scheduled
+	chains             map[*common.URL]map[string]router.PriorityRouter // all routers by name, for registry directories; nil: the cluster exists already
+	incompleteChains   map[*common.URL]*ruleRouters                     // chains that dubbo-go is creating
+	chainLength        int                                              // number of router factories that add to a chain
+	tagRules           tagRules
+	balancer           balancer
+	isRecheckScheduled atomic.Bool // a recheck of the parts is scheduled
 }
 
 func newRouterFactory(tracer *tracing.Tracer) *routerFactory {
-	return &routerFactory{tracer: tracer, byURL: map[*common.URL]*colorRouter{}, unattached: map[*common.URL]*colorRouter{},
-		chains: map[*common.URL]map[string]router.PriorityRouter{}, incomplete: map[*common.URL]*ruleRouters{}}
+	return &routerFactory{tracer: tracer, routerByURL: map[*common.URL]*colorRouter{}, unattachedRouters: map[*common.URL]*colorRouter{},
+		chains: map[*common.URL]map[string]router.PriorityRouter{}, incompleteChains: map[*common.URL]*ruleRouters{}}
 }
 
 // NewPriorityRouter implements dubbo-go's router.PriorityRouterFactory. The first call with a
@@ -46,8 +46,8 @@ func newRouterFactory(tracer *tracing.Tracer) *routerFactory {
 // registries, or, if the URL is the same again, to a group.
 func (f *routerFactory) NewPriorityRouter(url *common.URL) (router.PriorityRouter, error) {
 	log := f.tracer.Client().Logger()
-	r := &colorRouter{url: url, factory: f, classify: f.classifier.forDirectory(url, log)}
-	if r.isDirect = isDirect(url); r.isDirect {
+	r := &colorRouter{url: url, factory: f, classify: f.classifier.classifyFuncForDirectory(url, log)}
+	if r.isDirect = isDirectURL(url); r.isDirect {
 		if iface := url.Service(); f.classifier.isNewWarning("direct", iface) {
 			log.Warn("bluegreen: a service is called at a fixed address, without the registry; these calls ignore colours", "interface", iface)
 		}
@@ -56,16 +56,16 @@ func (f *routerFactory) NewPriorityRouter(url *common.URL) (router.PriorityRoute
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if url.SubURL != nil {
-		r.rules = f.addToChain(url, extensionName, nil)
+		r.ruleRouters = f.addToChain(url, extensionName, nil)
 	}
 	switch {
 	case url.SubURL == nil:
 		r.hasFixedList = true
-		f.unattached[url] = r
-	case f.byURL[url] == nil:
-		f.byURL[url] = r
-		f.list = append(f.list, r)
-		f.timeout = max(f.timeout, longestTimeout(url.SubURL))
+		f.unattachedRouters[url] = r
+	case f.routerByURL[url] == nil:
+		f.routerByURL[url] = r
+		f.registryRouters = append(f.registryRouters, r)
+		f.longestCallTimeout = max(f.longestCallTimeout, longestTimeout(url.SubURL))
 		f.tracer.Client().Recheck()
 	default:
 		r.hasFixedList = true
@@ -85,16 +85,16 @@ func (f *routerFactory) routerOfCluster(url *common.URL, classify func(base.Invo
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if r := f.byURL[url]; r != nil {
+	if r := f.routerByURL[url]; r != nil {
 		return r
 	}
-	r := f.unattached[url]
+	r := f.unattachedRouters[url]
 	if r == nil {
 		return nil
 	}
-	delete(f.unattached, url)
+	delete(f.unattachedRouters, url)
 	r.classify = classify
-	r.list.Set(r.list.All(), classify)
+	r.instanceList.Set(r.instanceList.All(), classify)
 	return r
 }
 
@@ -104,17 +104,17 @@ type colorRouter struct {
 	url          *common.URL
 	factory      *routerFactory
 	classify     func(base.Invoker) view.Class
-	list         route.List[base.Invoker]
+	instanceList route.List[base.Invoker]
 	clusters     atomic.Pointer[clusterList] // nil: the list contains instances
-	rules        *ruleRouters                // nil: the directory belongs to no registry
+	ruleRouters  *ruleRouters                // nil: the directory belongs to no registry
 	hasFixedList bool                        // the directory's list never changes
 	isDirect     bool                        // the program configured the addresses, not a registry
 	parent       atomic.Pointer[colorRouter] // router that chooses among this and other registries; nil: none
 
-	consumer   atomic.Pointer[common.URL]  // the URL that dubbo-go routes with; nil before the first call
-	hasTagRule atomic.Pointer[atomic.Bool] // whether a tag rule exists
-	uniformMu  sync.Mutex                  // held while settle determines uniform
-	uniform    atomic.Pointer[uniformList] // nil: the list is not uniform
+	consumerURL    atomic.Pointer[common.URL]   // the URL that dubbo-go routes with; nil before the first call
+	hasTagRule     atomic.Pointer[atomic.Bool]  // whether a tag rule exists
+	shortcutListMu sync.Mutex                   // locked while updateShortcutList runs
+	shortcutList   atomic.Pointer[shortcutList] // nil: the list is not uniform
 }
 
 // Priority puts the router behind all others, so that it has the last word: see
@@ -127,21 +127,21 @@ func (r *colorRouter) URL() *common.URL { return r.url }
 // Notify replaces the list of instances or clusters.
 func (r *colorRouter) Notify(invokers []base.Invoker) {
 	invokers = slices.Clone(invokers)
-	cs := r.factory.clustersIn(invokers, r.classify)
+	cs := r.factory.clusterListFromInvokers(invokers, r.classify)
 	r.clusters.Store(cs)
 	if cs != nil {
 		cs.setParent(r)
 		r.rebuildFromClusters()
 	} else {
-		workaround.ReceiveClosing(invokers)
-		before := r.list.View()
-		r.list.Set(invokers, r.classify)
+		workaround.InterceptClosingNotices(invokers)
+		before := r.instanceList.View()
+		r.instanceList.Set(invokers, r.classify)
 		if !r.hasFixedList { // a fixed list is never replaced, so the balancer would never forget it
-			r.factory.balancer.replaceLists(before, r.list.View())
+			r.factory.balancer.replaceLists(before, r.instanceList.View())
 		}
 	}
-	r.hasTagRule.Store(r.factory.tags.flagForInstances(invokers))
-	r.updateUniform()
+	r.hasTagRule.Store(r.factory.tagRules.tagRuleExistsForInstances(invokers))
+	r.updateShortcutList()
 	if up := r.parent.Load(); up != nil {
 		up.rebuildFromClusters()
 	}
@@ -151,17 +151,17 @@ func (r *colorRouter) Notify(invokers []base.Invoker) {
 // rebuildFromClusters rebuilds the list after a change in one of the clusters below.
 func (r *colorRouter) rebuildFromClusters() {
 	if cs := r.clusters.Load(); cs != nil {
-		m := cs.currentMerged(cs.invokers)
-		r.list.Set(m.view.All(), m.view.ClassOf)
+		m := cs.currentMergedClusters(cs.invokers)
+		r.instanceList.Set(m.view.All(), m.view.ClassOf)
 	}
 }
 
 // view returns the instances that the router knows, including those behind clusters.
 func (r *colorRouter) view() *view.View[base.Invoker] {
 	if cs := r.clusters.Load(); cs != nil {
-		return cs.currentMerged(cs.invokers).view
+		return cs.currentMergedClusters(cs.invokers).view
 	}
-	return r.list.View()
+	return r.instanceList.View()
 }
 
 // Route implements dubbo-go's router. It runs once per attempt.
@@ -178,7 +178,7 @@ func (r *colorRouter) Route(invokers []base.Invoker, consumer *common.URL, inv b
 		}
 	}
 	if c == nil || len(invokers) == 0 {
-		return r.list.Baseline(invokers, r.classify)
+		return r.instanceList.Baseline(invokers, r.classify)
 	}
 	if r.isDirect {
 		r.factory.tracer.Counters().Crossing("", "direct")
@@ -186,7 +186,7 @@ func (r *colorRouter) Route(invokers []base.Invoker, consumer *common.URL, inv b
 	}
 	defer writeDecisions(r.factory.tracer, c.Trail(), invokers[0].GetURL(), inv)
 	// Instances that the other routers exclude do not count as live here.
-	left := route.Pick(c, r.list.Among(invokers, r.classify)).Instances
+	left := route.Pick(c, r.instanceList.Among(invokers, r.classify)).Instances
 	if len(left) == 0 && r.hasFixedList {
 		// The router above saw more instances in this group a moment ago. dubbo-go panics when it
 		// reports that the list of a group is empty.

@@ -24,10 +24,10 @@ type ruleRouters struct {
 // addToChain adds a router to the chain that dubbo-go is creating for the URL, and returns that
 // chain. dubbo-go asks each factory once for each chain, in any order. The caller holds f.mu.
 func (f *routerFactory) addToChain(url *common.URL, name string, r router.PriorityRouter) *ruleRouters {
-	chain := f.incomplete[url]
+	chain := f.incompleteChains[url]
 	if chain == nil {
 		chain = &ruleRouters{byName: map[string]router.PriorityRouter{}}
-		f.incomplete[url] = chain
+		f.incompleteChains[url] = chain
 	}
 	if chain.byName[name] = r; len(chain.byName) < f.chainLength {
 		return chain
@@ -40,7 +40,7 @@ func (f *routerFactory) addToChain(url *common.URL, name string, r router.Priori
 	}
 	slices.SortFunc(sorted, func(a, b router.PriorityRouter) int { return cmp.Compare(a.Priority(), b.Priority()) })
 	chain.sorted.Store(&sorted)
-	delete(f.incomplete, url)
+	delete(f.incompleteChains, url)
 	return chain
 }
 
@@ -61,23 +61,23 @@ func (f *routerFactory) wrapRouterFactories() {
 //
 // It returns nil if the rules have excluded nothing, or if they allow no instance of the colour.
 func (r *colorRouter) routeWithinColor(c *route.Call, allowed []base.Invoker, consumer *common.URL, inv base.Invocation) []base.Invoker {
-	all := r.list.All()
-	if len(allowed) >= len(all) || r.rules == nil || r.rules.sorted.Load() == nil {
+	all := r.instanceList.All()
+	if len(allowed) >= len(all) || r.ruleRouters == nil || r.ruleRouters.sorted.Load() == nil {
 		return nil
 	}
-	if r.uniform.Load() == nil {
+	if r.shortcutList.Load() == nil {
 		all = filterByService(all, consumer)
 	}
 	if len(allowed) >= len(all) {
 		return nil
 	}
-	list := route.Pick(c, r.list.Among(all, r.classify)).Instances
+	list := route.Pick(c, r.instanceList.Among(all, r.classify)).Instances
 	if len(list) == len(all) { // the call has no colour
 		return allowed
 	}
 	inv.SetAttribute(constant.RouterCacheDisable, true) // the cache of the tag router has all instances
 	list = slices.Clone(list)                           // a router may modify its list
-	for _, other := range *r.rules.sorted.Load() {
+	for _, other := range *r.ruleRouters.sorted.Load() {
 		if len(list) > 0 {
 			list = other.Route(list, consumer, inv)
 		}

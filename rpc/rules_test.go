@@ -65,7 +65,7 @@ func newRuleChain(t *testing.T, p *callPath, condition string, isForced bool, in
 }
 
 // Each request is green.
-func TestColourDecidesBeforeRules(t *testing.T) {
+func TestColourIsSelectedBeforeDubboRoutingRules(t *testing.T) {
 	const ownZone = "=> zone = a"
 	for _, tt := range []struct {
 		name, condition string
@@ -85,11 +85,11 @@ func TestColourDecidesBeforeRules(t *testing.T) {
 		{"all of the colour have a tag", "", false, "", sdk.UseOther, "blue/a green/a/x", "blue/a"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkout(tt.whenEmpty))
+			p := newCallPath(t, sdk.Identity{Service: "gateway"}, checkoutChannel(tt.whenEmpty))
 			eventually.True(t, "the process has converged", func() bool { return p.tracer.Client().HasConverged("checkout") })
 			c, consumer := newRuleChain(t, p, tt.condition, tt.isForced, tt.instances)
 			var got []string
-			p.cluster.do = func(_ context.Context, inv base.Invocation) result.Result {
+			p.cluster.onInvoke = func(_ context.Context, inv base.Invocation) result.Result {
 				for _, x := range c.Route(consumer, inv) {
 					got = append(got, x.GetURL().GetParam("name", ""))
 				}

@@ -20,7 +20,7 @@ func TestWrongIdentityDoesNotStart(t *testing.T) {
 		want []string
 	}{
 		{"unknown colour", func(cfg *dubbotest.Config) { cfg.Color = "purple" }, []string{"BLUE_GREEN_COLOR", "purple"}},
-		{"two names", func(cfg *dubbotest.Config) { cfg.Service = "orders" }, []string{"two different service names", `"orders"`, `"order"`}},
+		{"two names", func(cfg *dubbotest.Config) { cfg.Service = "orders" }, []string{"conflicting service names", `"orders"`, `"order"`}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cfg := w.config("order", "blue")
@@ -34,7 +34,7 @@ func TestWrongIdentityDoesNotStart(t *testing.T) {
 					t.Errorf("log %q lacks %q", n.Log(), want)
 				}
 			}
-			if seen := w.dev.Visible("DEFAULT_GROUP", serviceOf(n)); len(seen) > 0 {
+			if seen := w.nacosServer.Visible("DEFAULT_GROUP", serviceOf(n)); len(seen) > 0 {
 				t.Errorf("was registered: %+v", seen)
 			}
 		})
@@ -53,16 +53,16 @@ func TestSecondInstall(t *testing.T) {
 
 // dubbo-go uses another address for the registry than Install. Its registrations do not pass
 // through the SDK, which reports this.
-func TestAddressThatDubboDoesNotUse(t *testing.T) {
+func TestRegistryAddressMismatchIsReported(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order"))
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	cfg := w.config("order", "blue")
-	cfg.Installed = strings.Replace(cfg.Registry, "127.0.0.1", "localhost", 1)
+	cfg.InstallAddr = strings.Replace(cfg.Registry, "127.0.0.1", "localhost", 1)
 	n := dubbotest.Start(t, cfg)
 	eventually.True(t, "Verify says which registry is meant", func() bool {
 		got := n.Verify()
 		return strings.Contains(got, rpc.ErrNotOwned.Error()) &&
-			strings.Contains(got, "dubbo-go uses "+strconv.Quote(cfg.Registry)) && strings.Contains(got, "Install got "+strconv.Quote(cfg.Installed))
+			strings.Contains(got, "dubbo-go uses "+strconv.Quote(cfg.Registry)) && strings.Contains(got, "Install got "+strconv.Quote(cfg.InstallAddr))
 	})
 	eventually.True(t, "the log says so", func() bool { return strings.Contains(n.Log(), rpc.ErrNotOwned.Error()) })
 	eventually.True(t, "the report says so", func() bool {

@@ -49,7 +49,7 @@ type shortcutDirectory struct {
 
 // List implements dubbo-go's directory.
 func (s *shortcutDirectory) List(inv base.Invocation) []base.Invoker {
-	u := s.colorRouter.uniform.Load()
+	u := s.colorRouter.shortcutList.Load()
 	if u == nil || u.hasTagRule.Load() {
 		return s.Directory.List(inv)
 	}
@@ -58,33 +58,33 @@ func (s *shortcutDirectory) List(inv base.Invocation) []base.Invoker {
 	}
 	list := u.instances
 	for _, r := range s.otherRouters {
-		list = r.Route(list, u.consumer, inv)
+		list = r.Route(list, u.consumerURL, inv)
 	}
-	return s.colorRouter.Route(list, u.consumer, inv)
+	return s.colorRouter.Route(list, u.consumerURL, inv)
 }
 
-// uniformList is a list of instances that dubbo-go's chain would pass to the routers with rules
+// shortcutList is a list of instances that dubbo-go's chain would pass to the routers with rules
 // unchanged.
-type uniformList struct {
-	instances  []base.Invoker
-	consumer   *common.URL
-	hasTagRule *atomic.Bool // a tag rule exists
+type shortcutList struct {
+	instances   []base.Invoker
+	consumerURL *common.URL
+	hasTagRule  *atomic.Bool // a tag rule exists
 }
 
 // storeConsumerURL stores the consumer URL that dubbo-go routes with.
 func (r *colorRouter) storeConsumerURL(consumer *common.URL) {
-	if consumer != nil && r.consumer.Load() == nil && r.consumer.CompareAndSwap(nil, consumer) {
-		r.updateUniform()
+	if consumer != nil && r.consumerURL.Load() == nil && r.consumerURL.CompareAndSwap(nil, consumer) {
+		r.updateShortcutList()
 	}
 }
 
-// updateUniform determines whether the router's list is uniform. It is not uniform if it contains
+// updateShortcutList determines whether the router's list is uniform. It is not uniform if it contains
 // instances of other services, groups or versions, or instances with a tag.
-func (r *colorRouter) updateUniform() {
-	r.uniformMu.Lock()
-	defer r.uniformMu.Unlock()
-	r.uniform.Store(nil)
-	list, consumer := r.list.All(), r.consumer.Load()
+func (r *colorRouter) updateShortcutList() {
+	r.shortcutListMu.Lock()
+	defer r.shortcutListMu.Unlock()
+	r.shortcutList.Store(nil)
+	list, consumer := r.instanceList.All(), r.consumerURL.Load()
 	if len(list) == 0 || r.clusters.Load() != nil || consumer == nil || consumer.GetParam(constant.Tagkey, "") != "" {
 		return
 	}
@@ -94,7 +94,7 @@ func (r *colorRouter) updateUniform() {
 			return
 		}
 	}
-	r.uniform.Store(&uniformList{list, consumer, r.hasTagRule.Load()})
+	r.shortcutList.Store(&shortcutList{list, consumer, r.hasTagRule.Load()})
 }
 
 // tagRules stores which applications have had tag rules. The zero tagRules is ready to use; its
@@ -104,17 +104,17 @@ type tagRules struct {
 	byApplication map[string]*atomic.Bool
 }
 
-// flagForInstances returns the result of ruled for the application whose rule dubbo-go applies to the list.
-func (t *tagRules) flagForInstances(list []base.Invoker) *atomic.Bool {
+// tagRuleExistsForInstances returns the result of tagRuleExistsForApplication for the application whose rule dubbo-go applies to the list.
+func (t *tagRules) tagRuleExistsForInstances(list []base.Invoker) *atomic.Bool {
 	if len(list) == 0 || list[0].GetURL() == nil {
 		return &atomic.Bool{}
 	}
-	return t.flagForApplication(list[0].GetURL().GetParam(constant.ApplicationKey, ""))
+	return t.tagRuleExistsForApplication(list[0].GetURL().GetParam(constant.ApplicationKey, ""))
 }
 
-// flagForApplication returns a flag that is true if the application has had a tag rule since this process
+// tagRuleExistsForApplication returns a flag that is true if the application has had a tag rule since this process
 // started to listen for rules.
-func (t *tagRules) flagForApplication(application string) *atomic.Bool {
+func (t *tagRules) tagRuleExistsForApplication(application string) *atomic.Bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if known := t.byApplication[application]; known != nil {
@@ -159,7 +159,7 @@ func (c *shortcutCluster) Join(d clusterdirectory.Directory) base.Invoker {
 	return c.Cluster.Join(d)
 }
 
-// recordingRouterFactory is a router factory that passes each new router to note.
+// recordingRouterFactory is a router factory that passes each new router to recordRouter.
 type recordingRouterFactory struct {
 	router.PriorityRouterFactory
 	name    string
@@ -200,7 +200,7 @@ func (f *routerFactory) recordRouter(url *common.URL, name string, r router.Prio
 func (f *routerFactory) takeChain(url *common.URL) (own *colorRouter, other []router.PriorityRouter, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	own, chain := f.byURL[url], f.chains[url]
+	own, chain := f.routerByURL[url], f.chains[url]
 	f.chains[url] = nil
 	if own == nil || hasStaticRules(url) {
 		return nil, nil, false
@@ -244,7 +244,7 @@ var clusterNames = []string{
 // unless [EnvShortcut] has turned it off.
 func (f *routerFactory) installShortcut(isEnabled bool) {
 	if !isEnabled {
-		f.tracer.Client().Logger().Info("bluegreen: the routing shortcut is off", "variable", EnvShortcut)
+		f.tracer.Client().Logger().Info("bluegreen: the routing shortcut is disabled; each call runs dubbo-go's full router chain", "variable", EnvShortcut)
 		return
 	}
 	for _, name := range clusterNames {

@@ -32,7 +32,7 @@ func (lastInstanceRouter) Route(list []base.Invoker, _ *common.URL, _ base.Invoc
 	return list[len(list)-1:]
 }
 
-func TestShortcutOnlyWhereTheChainAddsNothing(t *testing.T) {
+func TestShortcutIsUsedOnlyIfRouterChainHasNoEffect(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		change func(p *callPath, consumer *common.URL, inv base.Invocation, s *shortcutDirectory)
@@ -63,7 +63,7 @@ func TestShortcutOnlyWhereTheChainAddsNothing(t *testing.T) {
 			p, consumer, inv, dir := newCallPath(t, sdk.Identity{Service: "gateway"}), common.NewURLWithOptions(), newInvocation(), &countingDirectory{}
 			s := &shortcutDirectory{Directory: dir, colorRouter: p.router}
 			c.change(p, consumer, inv, s)
-			p.router.updateUniform()
+			p.router.updateShortcutList()
 			s.List(newInvocation()) // dubbo-go provides the consumer's URL in the first call
 			if dir.listCalls != 1 {
 				t.Fatal("the chain was not asked before the consumer's URL was known")
@@ -104,7 +104,7 @@ func TestShortcutNeedsAllRouters(t *testing.T) {
 	f := newCallPath(t, sdk.Identity{Service: "gateway"}).router.factory
 	url := made(f, "")
 	own, other, ok := f.takeChain(url)
-	if !ok || own != f.byURL[url] || len(other) == 0 {
+	if !ok || own != f.routerByURL[url] || len(other) == 0 {
 		t.Errorf("with all routers known: %v, %d others, %t", own, len(other), ok)
 	}
 	if !slices.IsSortedFunc(other, func(a, b router.PriorityRouter) int { return int(a.Priority() - b.Priority()) }) {

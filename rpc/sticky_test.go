@@ -38,7 +38,7 @@ func put(t *testing.T, dev *devstack.Server, dataID, doc string) {
 	}
 }
 
-func active(name string, revision int64, blue, green int, services ...string) *sdk.Channel {
+func activeChannel(name string, revision int64, blue, green int, services ...string) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: name, Revision: revision, State: sdk.Active, Services: services,
 		Share: sdk.PerColor[int]{Blue: blue, Green: green}, Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
@@ -47,23 +47,23 @@ func active(name string, revision int64, blue, green int, services ...string) *s
 
 func TestRequestsKeepTheirColour(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
-	w.pair("payment")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order", "payment"))
+	w.startBlueAndGreen("payment")
 	w.start("pricing", "", "x.payment") // outside the channel
-	blue, green := w.pair("order", "x.payment", "x.pricing")
-	gateway := w.gateway(1, "x.order")
-	w.converged(1, blue, green)
+	blue, green := w.startBlueAndGreen("order", "x.payment", "x.pricing")
+	gateway := w.startGateway(1, "x.order")
+	w.awaitConverged(1, blue, green)
 	requests := soak.Pick(100, 1000)
 	got := gateway.Call("x.order", "x.payment;x.pricing(x.payment);x.payment", requests, 8)
 	if len(got.Errors) > 0 {
 		t.Fatalf("failed calls: %v", got.Errors)
 	}
 	wantSticky(t, got)
-	wantShare(t, colors(got), 0.25)
+	wantShare(t, repliesByColor(got), 0.25)
 	if s := gateway.State().Channels[0]; s.InFlight != (sdk.PerColor[int64]{}) || s.Starts.Blue+s.Starts.Green != int64(requests) {
 		t.Errorf("counted %+v in flight and %+v started, want none and %d", s.InFlight, s.Starts, requests)
 	}
-	one := gateway.CallAsOne("x.order", "x.payment", 50, 5)
+	one := gateway.CallInOneRequest("x.order", "x.payment", 50, 5)
 	if len(one.Replies) != 1 || len(one.Errors) > 0 {
 		t.Errorf("one request's calls went to %v (errors %v), want one tree", one.Replies, one.Errors)
 	}
@@ -71,18 +71,18 @@ func TestRequestsKeepTheirColour(t *testing.T) {
 
 func TestRequestsKeepTheirColourWithoutShortcut(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 0, 1, "order"))
+	w := newTestRegistry(t, activeChannel("checkout", 1, 0, 1, "order"))
 	blue, green := w.start("order", "blue"), w.start("order", "green")
 	cfg := w.config("gateway", "", "x.order")
 	cfg.Env = append(cfg.Env, rpc.EnvShortcut+"=false")
 	gateway := w.launch(cfg)
-	w.converged(1, blue, green, gateway)
+	w.awaitConverged(1, blue, green, gateway)
 	got := gateway.Call("x.order", "", 20, 2)
 	wantSticky(t, got)
-	if c := colors(got); c.Green != 20 {
+	if c := repliesByColor(got); c.Green != 20 {
 		t.Errorf("got %+v, want all 20 calls in green", c)
 	}
-	if !strings.Contains(gateway.Log(), "shortcut is off") {
-		t.Errorf("the log does not say that the shortcut is off: %s", gateway.Log())
+	if !strings.Contains(gateway.Log(), "shortcut is disabled") {
+		t.Errorf("the log does not say that the shortcut is disabled: %s", gateway.Log())
 	}
 }

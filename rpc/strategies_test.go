@@ -77,16 +77,16 @@ func clustersOfDubbo(t *testing.T) (names []string) {
 	}
 	dir := strings.TrimSpace(string(out))
 	values := map[string]string{}
-	source(t, filepath.Join(dir, "common", "constant"), func(n ast.Node) {
+	walkSourceFiles(t, filepath.Join(dir, "common", "constant"), func(n ast.Node) {
 		spec, ok := n.(*ast.ValueSpec)
 		if !ok || len(spec.Values) != len(spec.Names) {
 			return
 		}
 		for i, name := range spec.Names {
-			values[name.Name] = literal(spec.Values[i])
+			values[name.Name] = stringLiteralValue(spec.Values[i])
 		}
 	})
-	source(t, filepath.Join(dir, "cluster"), func(n ast.Node) {
+	walkSourceFiles(t, filepath.Join(dir, "cluster"), func(n ast.Node) {
 		call, ok := n.(*ast.CallExpr)
 		if !ok || len(call.Args) == 0 {
 			return
@@ -94,7 +94,7 @@ func clustersOfDubbo(t *testing.T) (names []string) {
 		if f, ok := call.Fun.(*ast.SelectorExpr); !ok || f.Sel.Name != "SetCluster" {
 			return
 		}
-		name := literal(call.Args[0])
+		name := stringLiteralValue(call.Args[0])
 		if s, ok := call.Args[0].(*ast.SelectorExpr); ok {
 			name = values[s.Sel.Name]
 		}
@@ -104,7 +104,7 @@ func clustersOfDubbo(t *testing.T) (names []string) {
 	return names
 }
 
-func literal(e ast.Expr) string {
+func stringLiteralValue(e ast.Expr) string {
 	lit, ok := e.(*ast.BasicLit)
 	if !ok {
 		return ""
@@ -113,8 +113,8 @@ func literal(e ast.Expr) string {
 	return text
 }
 
-// source calls visit for the syntax of all Go files in a folder except tests.
-func source(t *testing.T, dir string, visit func(ast.Node)) {
+// walkSourceFiles calls visit for the syntax of all Go files in a folder except tests.
+func walkSourceFiles(t *testing.T, dir string, visit func(ast.Node)) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
@@ -131,12 +131,12 @@ func source(t *testing.T, dir string, visit func(ast.Node)) {
 	}
 }
 
-// twoEach starts a registry with two orders and one payment of each colour. The orders support
+// startTwoOrderNodesPerColor starts a registry with two orders and one payment of each colour. The orders support
 // dubbo-go's adaptive service.
-func twoEach(t *testing.T) (gateway *dubbotest.Node, orders sdk.PerColor[[]*dubbotest.Node]) {
+func startTwoOrderNodesPerColor(t *testing.T) (gateway *dubbotest.Node, orders sdk.PerColor[[]*dubbotest.Node]) {
 	t.Helper()
-	w := newTestRegistry(t, active("checkout", 1, 1, 3, "order", "payment"))
-	w.pair("payment")
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order", "payment"))
+	w.startBlueAndGreen("payment")
 	var all []*dubbotest.Node
 	for _, color := range []sdk.Color{sdk.Blue, sdk.Green, sdk.Blue, sdk.Green} {
 		cfg := w.config("order", color.String(), "x.payment")
@@ -146,17 +146,17 @@ func twoEach(t *testing.T) (gateway *dubbotest.Node, orders sdk.PerColor[[]*dubb
 		orders = orders.With(color, append(orders.Of(color), n))
 	}
 	for _, n := range all {
-		n.Ready()
+		n.AwaitReady()
 	}
-	gateway = w.gateway(1, "x.order")
-	w.converged(1, all...)
+	gateway = w.startGateway(1, "x.order")
+	w.awaitConverged(1, all...)
 	return gateway, orders
 }
 
 // Every cluster strategy and every load balancer keeps colour and share.
 func TestStrategiesKeepTheirColour(t *testing.T) {
 	t.Parallel()
-	gateway, orders := twoEach(t)
+	gateway, orders := startTwoOrderNodesPerColor(t)
 	var ways []string
 	for cluster, balancer := range strategies {
 		ways = append(ways, cluster+","+balancer)
@@ -173,10 +173,10 @@ func TestStrategiesKeepTheirColour(t *testing.T) {
 			eventually.True(t, "the reference sees the orders", func() bool { return len(gateway.Call(iface, "", 1, 1).Errors) == 0 })
 			got := gateway.Call(iface, "x.payment;x.payment", requests, 4)
 			wantSticky(t, got)
-			c := colors(got)
+			c := repliesByColor(got)
 			wantShare(t, c, 0.25)
 			all.Blue, all.Green = all.Blue+c.Blue, all.Green+c.Green
-			one := colors(gateway.CallAsOne(iface, "", 10, 2))
+			one := repliesByColor(gateway.CallInOneRequest(iface, "", 10, 2))
 			if one.Blue+one.Green != 10 || one.Blue > 0 && one.Green > 0 {
 				t.Errorf("one request's calls: %+v, want 10 of one colour", one)
 			}
@@ -187,7 +187,7 @@ func TestStrategiesKeepTheirColour(t *testing.T) {
 		t.Errorf("load balancers left the colour %d times", n)
 	}
 	for _, n := range slices.Concat(orders.Blue, orders.Green) {
-		wantNothingArrived(t, n)
+		wantNoMisroutedCalls(t, n)
 		wantInFlight(t, n, 0)
 	}
 	wantInFlight(t, gateway, 0)

@@ -17,22 +17,22 @@ import (
 
 // testRegistry is a Nacos for one test, with the nodes that use it.
 type testRegistry struct {
-	t     *testing.T
-	dev   *devstack.Server
-	index int64
-	mode  string // of registration
-	last  string // state of the last node that had not converged
-	nodes []*dubbotest.Node
+	t                    *testing.T
+	nacosServer          *devstack.Server
+	indexRevision        int64
+	registrationMode     string // of registration
+	lastUnconvergedState string // state of the last node that had not converged
+	nodes                []*dubbotest.Node
 }
 
 // newTestRegistry starts a Nacos with rules.
 func newTestRegistry(t *testing.T, channels ...*sdk.Channel) *testRegistry {
 	t.Helper()
-	w := &testRegistry{t: t, dev: devstack.RunT(t)}
+	w := &testRegistry{t: t, nacosServer: devstack.RunT(t)}
 	w.publish(channels...)
 	t.Cleanup(func() {
-		if t.Failed() && w.last != "" {
-			t.Log("last seen not converged: " + w.last)
+		if t.Failed() && w.lastUnconvergedState != "" {
+			t.Log("last seen not converged: " + w.lastUnconvergedState)
 		}
 	})
 	return w
@@ -41,15 +41,15 @@ func newTestRegistry(t *testing.T, channels ...*sdk.Channel) *testRegistry {
 // publish replaces the rules.
 func (w *testRegistry) publish(channels ...*sdk.Channel) {
 	w.t.Helper()
-	w.index++
-	publish(w.t, w.dev, w.index, channels...)
+	w.indexRevision++
+	publish(w.t, w.nacosServer, w.indexRevision, channels...)
 }
 
 // config returns the configuration of a node. An app provides the interface "x.<app>", except the
 // app "gateway".
 func (w *testRegistry) config(app, color string, consume ...string) dubbotest.Config {
 	cfg := dubbotest.Config{
-		App: app, Color: color, Version: "v1", Registry: w.dev.Addr(), Mode: w.mode, Consume: consume, Quick: true,
+		App: app, Color: color, Version: "v1", Registry: w.nacosServer.Addr(), Mode: w.registrationMode, Consume: consume, SkipStopNotice: true,
 	}
 	if app != "gateway" {
 		cfg.Provide = []string{"x." + app}
@@ -72,7 +72,7 @@ func (w *testRegistry) launch(cfg dubbotest.Config) *dubbotest.Node {
 	w.t.Helper()
 	for _, n := range w.nodes {
 		if slices.ContainsFunc(cfg.Consume, func(iface string) bool { return slices.Contains(n.Cfg.Provide, iface) }) {
-			n.Ready()
+			n.AwaitReady()
 		}
 	}
 	n := dubbotest.Spawn(w.t, cfg)
@@ -80,32 +80,32 @@ func (w *testRegistry) launch(cfg dubbotest.Config) *dubbotest.Node {
 	if cfg.Mode != dubbotest.Application && cfg.Mode != dubbotest.All {
 		return n
 	}
-	n.Ready()
+	n.AwaitReady()
 	for _, iface := range cfg.Provide {
 		eventually.True(w.t, "the application of "+iface+" is known", func() bool {
-			_, ok := w.dev.Config("mapping", iface)
+			_, ok := w.nacosServer.Config("mapping", iface)
 			return ok
 		})
 	}
 	return n
 }
 
-// pair starts a blue and a green node.
-func (w *testRegistry) pair(app string, consume ...string) (blue, green *dubbotest.Node) {
+// startBlueAndGreen starts a blue and a green node.
+func (w *testRegistry) startBlueAndGreen(app string, consume ...string) (blue, green *dubbotest.Node) {
 	w.t.Helper()
 	return w.start(app, "blue", consume...), w.start(app, "green", consume...)
 }
 
-// gateway starts a caller outside the channel, and waits until it has converged.
-func (w *testRegistry) gateway(revision int64, consume ...string) *dubbotest.Node {
+// startGateway starts a caller outside the channel, and waits until it has converged.
+func (w *testRegistry) startGateway(revision int64, consume ...string) *dubbotest.Node {
 	w.t.Helper()
 	n := w.start("gateway", "", consume...)
-	w.converged(revision, n)
+	w.awaitConverged(revision, n)
 	return n
 }
 
-// converged waits until the nodes have converged at a revision of the channel.
-func (w *testRegistry) converged(revision int64, nodes ...*dubbotest.Node) {
+// awaitConverged waits until the nodes have converged at a revision of the channel.
+func (w *testRegistry) awaitConverged(revision int64, nodes ...*dubbotest.Node) {
 	w.t.Helper()
 	for _, n := range nodes {
 		var last sdk.Report
@@ -113,18 +113,18 @@ func (w *testRegistry) converged(revision int64, nodes ...*dubbotest.Node) {
 			last = n.State()
 			ok := len(last.Channels) > 0 && last.Channels[0].Converged == revision
 			if !ok {
-				w.last = fmt.Sprintf("%+v; Nacos has %s", last, w.listed())
+				w.lastUnconvergedState = fmt.Sprintf("%+v; Nacos has %s", last, w.describeProviders())
 			}
 			return ok
 		})
 	}
 }
 
-// listed returns a text with all providers in Nacos.
-func (w *testRegistry) listed() string {
+// describeProviders returns a text with all providers in Nacos.
+func (w *testRegistry) describeProviders() string {
 	var all []string
-	for _, service := range w.dev.Services("DEFAULT_GROUP") {
-		for _, i := range w.dev.Instances("DEFAULT_GROUP", service) {
+	for _, service := range w.nacosServer.Services("DEFAULT_GROUP") {
+		for _, i := range w.nacosServer.Instances("DEFAULT_GROUP", service) {
 			all = append(all, fmt.Sprintf("%s %s %d enabled=%t", service, i.Metadata["bg.color"], i.Port, i.Enable))
 		}
 	}
@@ -133,7 +133,7 @@ func (w *testRegistry) listed() string {
 
 // record returns the record of a node's interface in Nacos.
 func (w *testRegistry) record(n *dubbotest.Node) (model.Instance, bool) {
-	for _, i := range w.dev.Instances("DEFAULT_GROUP", serviceOf(n)) {
+	for _, i := range w.nacosServer.Instances("DEFAULT_GROUP", serviceOf(n)) {
 		if i.Port == uint64(n.Cfg.Port) {
 			return i, true
 		}
@@ -141,23 +141,23 @@ func (w *testRegistry) record(n *dubbotest.Node) (model.Instance, bool) {
 	return model.Instance{}, false
 }
 
-// shown returns the weight of a node in Nacos, and reports whether callers can see the node.
-func (w *testRegistry) shown(n *dubbotest.Node) (weight float64, ok bool) {
+// listedWeight returns the weight of a node in Nacos, and reports whether callers can see the node.
+func (w *testRegistry) listedWeight(n *dubbotest.Node) (weight float64, ok bool) {
 	i, ok := w.record(n)
 	return i.Weight, ok && i.Enable
 }
 
 func serviceOf(n *dubbotest.Node) string { return "providers:" + n.Cfg.Provide[0] + "::" }
 
-// staged returns a channel with order and payment, and the given stages.
-func staged(revision int64, blue, green int, stageBlue, stageGreen sdk.Stage) *sdk.Channel {
-	ch := active("checkout", revision, blue, green, "order", "payment")
+// channelWithStages returns a channel with order and payment, and the given stages.
+func channelWithStages(revision int64, blue, green int, stageBlue, stageGreen sdk.Stage) *sdk.Channel {
+	ch := activeChannel("checkout", revision, blue, green, "order", "payment")
 	ch.Stage = sdk.PerColor[sdk.Stage]{Blue: stageBlue, Green: stageGreen}
 	return ch
 }
 
-// colors counts the replies by the colour of the first callee.
-func colors(r dubbotest.Result) (n sdk.PerColor[int]) {
+// repliesByColor counts the replies by the colour of the first callee.
+func repliesByColor(r dubbotest.Result) (n sdk.PerColor[int]) {
 	for tree, count := range r.Replies {
 		parts := append(strings.SplitN(tree, "/", 3), "")
 		if color, err := sdk.ParseColor(parts[1]); err == nil {
@@ -188,32 +188,32 @@ func wantSticky(t *testing.T, r dubbotest.Result) {
 	}
 }
 
-// progress waits until a stream has made the given number of further calls.
-func progress(t *testing.T, n *dubbotest.Node, more int) {
+// awaitMoreCalls waits until a stream has made the given number of further calls.
+func awaitMoreCalls(t *testing.T, n *dubbotest.Node, more int) {
 	t.Helper()
 	total := func() int {
-		r := n.Streamed()
+		r := n.StreamResult()
 		return sum(r.Replies) + sum(r.Errors)
 	}
 	from := total()
 	eventually.True(t, "the stream goes on", func() bool { return total() >= from+more })
 }
 
-// reachable waits for a response: a provider listens before it is registered.
-func reachable(t *testing.T, caller *dubbotest.Node, iface string) {
+// awaitReachable waits for a response: a provider listens before it is registered.
+func awaitReachable(t *testing.T, caller *dubbotest.Node, iface string) {
 	t.Helper()
 	eventually.True(t, iface+" is registered", func() bool { return len(caller.Call(iface, "", 1, 1).Errors) == 0 })
 }
 
-// onlyTo waits until all new calls of a stream go to one colour.
-func onlyTo(t *testing.T, n *dubbotest.Node, color sdk.Color) {
+// awaitCallsOnlyOnColor waits until all new calls of a stream go to one colour.
+func awaitCallsOnlyOnColor(t *testing.T, n *dubbotest.Node, color sdk.Color) {
 	t.Helper()
 	eventually.True(t, "all calls go to "+color.String(), func() bool {
-		before := colors(n.Streamed()).Of(color.Other())
-		progress(t, n, 20)
-		return colors(n.Streamed()).Of(color.Other()) == before
+		before := repliesByColor(n.StreamResult()).Of(color.Other())
+		awaitMoreCalls(t, n, 20)
+		return repliesByColor(n.StreamResult()).Of(color.Other()) == before
 	})
 }
 
-// lasts waits while a fault lasts.
-func lasts(d time.Duration) { time.Sleep(d) } // real clock: the dubbo-go processes must notice the fault
+// sleepDuringFault waits while a fault lasts.
+func sleepDuringFault(d time.Duration) { time.Sleep(d) } // real clock: the dubbo-go processes must notice the fault

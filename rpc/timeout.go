@@ -20,10 +20,10 @@ func (p adapterPart) Section() any {
 	f := p.adapter.routers
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.timeout <= defaultTimeout {
+	if f.longestCallTimeout <= defaultTimeout {
 		return nil
 	}
-	return timeoutSection{f.timeout}
+	return timeoutSection{f.longestCallTimeout}
 }
 
 // longestTimeout returns the longest timeout of a reference and of its methods.

@@ -12,10 +12,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// secured starts a TLS proxy for the Nacos and returns its address.
-func (w *testRegistry) secured(files tlstest.Files, mutual bool) string {
+// startTLSProxy starts a TLS proxy for the Nacos and returns its address.
+func (w *testRegistry) startTLSProxy(files tlstest.Files, mutual bool) string {
 	w.t.Helper()
-	host, text, err := net.SplitHostPort(w.dev.Addr())
+	host, text, err := net.SplitHostPort(w.nacosServer.Addr())
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -26,9 +26,9 @@ func (w *testRegistry) secured(files tlstest.Files, mutual bool) string {
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(tlstest.FrontNacos(w.t, files.Server(w.t, mutual), host, port)))
 }
 
-// overTLS returns the configuration of a node whose file contains a registry behind TLS.
-func (w *testRegistry) overTLS(address, ca, cert, key, color string) dubbotest.Config {
-	cfg := w.fromFile("order", color, nil, nacosAt(address, dubbotest.Interface))
+// configWithTLS returns the configuration of a node whose file contains a registry behind TLS.
+func (w *testRegistry) configWithTLS(address, ca, cert, key, color string) dubbotest.Config {
+	cfg := w.configFromFile("order", color, nil, nacosRegistryYAML(address, dubbotest.Interface))
 	cfg.Registry = address
 	cfg.YAML.CA, cfg.YAML.Cert, cfg.YAML.Key = ca, cert, key
 	return cfg
@@ -46,12 +46,12 @@ func TestRegistryOverTLS(t *testing.T) {
 	}{{"CA", false, "", ""}, {"mutual", true, files.ClientCert, files.ClientKey}} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, drained(1))
-			n := dubbotest.Start(t, w.overTLS(w.secured(files, tt.mutual), files.CA, tt.cert, tt.key, "blue"))
-			wantRegisteredDisabled(t, w.dev, n, "providers:x.order::")
-			w.publish(staged(2, 1, 1, sdk.Full, sdk.Full))
+			w := newTestRegistry(t, blueDrainedChannel(1))
+			n := dubbotest.Start(t, w.configWithTLS(w.startTLSProxy(files, tt.mutual), files.CA, tt.cert, tt.key, "blue"))
+			wantRegisteredDisabled(t, w.nacosServer, n, "providers:x.order::")
+			w.publish(channelWithStages(2, 1, 1, sdk.Full, sdk.Full))
 			eventually.True(t, "it follows", func() bool {
-				list := w.dev.Instances("DEFAULT_GROUP", "providers:x.order::")
+				list := w.nacosServer.Instances("DEFAULT_GROUP", "providers:x.order::")
 				return len(list) == 1 && list[0].Enable
 			})
 		})
@@ -60,12 +60,12 @@ func TestRegistryOverTLS(t *testing.T) {
 
 // If the server's certificate is from another CA, the process sends nothing. The log contains the
 // reason and the address.
-func TestRegistryOfAnotherCA(t *testing.T) {
+func TestUntrustedRegistryCertificateIsLogged(t *testing.T) {
 	t.Parallel()
 	files, other := tlstest.New(t), tlstest.New(t)
-	w := newTestRegistry(t, drained(1))
-	address := w.secured(files, false)
-	n := dubbotest.Spawn(t, w.overTLS(address, other.CA, "", "", "blue"))
+	w := newTestRegistry(t, blueDrainedChannel(1))
+	address := w.startTLSProxy(files, false)
+	n := dubbotest.Spawn(t, w.configWithTLS(address, other.CA, "", "", "blue"))
 	eventually.True(t, "the log says why", func() bool {
 		for line := range strings.Lines(n.Log()) {
 			if strings.Contains(line, "the rules cannot be read") && strings.Contains(line, "certificate signed by unknown authority") && strings.Contains(line, address) {
@@ -74,7 +74,7 @@ func TestRegistryOfAnotherCA(t *testing.T) {
 		}
 		return false
 	})
-	if writes := w.dev.Writes(); len(writes) > 0 {
+	if writes := w.nacosServer.Writes(); len(writes) > 0 {
 		t.Errorf("registered %+v, want nothing", writes)
 	}
 }
@@ -84,28 +84,28 @@ func TestRegistryOfAnotherCA(t *testing.T) {
 func TestMetadataReportOverTLS(t *testing.T) {
 	t.Parallel()
 	files := tlstest.New(t)
-	w := newTestRegistry(t, drained(1))
-	address := w.secured(files, false)
-	cfg := w.overTLS(address, files.CA, "", "", "blue")
+	w := newTestRegistry(t, blueDrainedChannel(1))
+	address := w.startTLSProxy(files, false)
+	cfg := w.configWithTLS(address, files.CA, "", "", "blue")
 	cfg.Env = []string{"nacos_remote_client_rpc_tls_enable=true", "nacos_remote_client_rpc_tls_trustCollectionChainPath=" + files.CA}
-	cfg.YAML.Text = file("order", cfg.Port, cfg.Provide, nil, nacosAt(address, "service"))
+	cfg.YAML.Text = dubboConfigFile("order", cfg.Port, cfg.Provide, nil, nacosRegistryYAML(address, "service"))
 	n := dubbotest.Start(t, cfg)
-	wantRegisteredDisabled(t, w.dev, n, "order")
+	wantRegisteredDisabled(t, w.nacosServer, n, "order")
 	eventually.True(t, "the metadata is there", func() bool {
-		_, ok := w.dev.Config("dubbo", "x.order")
-		_, mapped := w.dev.Config("mapping", "x.order")
+		_, ok := w.nacosServer.Config("dubbo", "x.order")
+		_, mapped := w.nacosServer.Config("mapping", "x.order")
 		return ok || mapped
 	})
 }
 
 // The log also contains the address if the registry is in another Nacos than the rules.
-func TestRegistryElsewhereOfAnotherCA(t *testing.T) {
+func TestUntrustedCertificateOfSeparateRegistryIsLogged(t *testing.T) {
 	t.Parallel()
 	files, other := tlstest.New(t), tlstest.New(t)
-	w := newTestRegistry(t, drained(1))
-	address := w.secured(other, false)
-	cfg := w.overTLS(address, files.CA, "", "", "blue")
-	cfg.YAML.Rules = w.secured(files, false)
+	w := newTestRegistry(t, blueDrainedChannel(1))
+	address := w.startTLSProxy(other, false)
+	cfg := w.configWithTLS(address, files.CA, "", "", "blue")
+	cfg.YAML.RulesAddr = w.startTLSProxy(files, false)
 	n := dubbotest.Spawn(t, cfg)
 	eventually.True(t, "the log says why", func() bool {
 		for line := range strings.Lines(n.Log()) {

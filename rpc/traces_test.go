@@ -100,11 +100,11 @@ func (f *spanFile) check(want int) (found []crossings.Crossing, s crossings.Summ
 func TestTracesOfProcesses(t *testing.T) {
 	t.Parallel()
 	for _, whole := range []bool{true, false} {
-		w := newTestRegistry(t, active("checkout", 1, 1, 1, "order", "payment"))
+		w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))
 		file, address := newSpanFile(t)
 		start := func(app, color string, consume ...string) *dubbotest.Node {
 			cfg := w.config(app, color, consume...)
-			cfg.Traces = address
+			cfg.OTLPAddr = address
 			return w.launch(cfg)
 		}
 		start("payment", "green")
@@ -114,9 +114,9 @@ func TestTracesOfProcesses(t *testing.T) {
 		orders := []*dubbotest.Node{start("order", "blue", "x.payment"), start("order", "green", "x.payment")}
 		gateway := start("gateway", "", "x.order")
 		if whole {
-			w.converged(1, append(orders, gateway)...)
+			w.awaitConverged(1, append(orders, gateway)...)
 		} else {
-			w.converged(1, gateway)
+			w.awaitConverged(1, gateway)
 			eventually.True(t, "the blue order sees the green payment", func() bool {
 				state := orders[0].State()
 				return len(state.Channels) == 1 && slices.Equal(state.Channels[0].Blind, []string{"payment/blue"})

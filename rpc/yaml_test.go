@@ -12,8 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// file returns a dubbo-go configuration file. registries are lines of YAML, in flow style.
-func file(app string, port int, provide, consume []string, registries ...string) string {
+// dubboConfigFile returns a dubbo-go configuration file. registries are lines of YAML, in flow style.
+func dubboConfigFile(app string, port int, provide, consume []string, registries ...string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "dubbo:\n  application: {name: %s}\n  logger: {driver: zap, level: error, format: text, appender: console}\n", app)
 	b.WriteString("  registries:\n")
@@ -33,22 +33,22 @@ func file(app string, port int, provide, consume []string, registries ...string)
 	return b.String()
 }
 
-// fromFile returns the configuration of a node that starts from a dubbo-go file.
-func (w *testRegistry) fromFile(app, color string, consume []string, registries ...string) dubbotest.Config {
+// configFromFile returns the configuration of a node that starts from a dubbo-go file.
+func (w *testRegistry) configFromFile(app, color string, consume []string, registries ...string) dubbotest.Config {
 	cfg := w.config(app, color, consume...)
 	cfg.Port = freeport.New(w.t)
-	cfg.YAML = &dubbotest.YAML{Text: file(app, cfg.Port, cfg.Provide, consume, registries...)}
+	cfg.YAML = &dubbotest.YAML{Text: dubboConfigFile(app, cfg.Port, cfg.Provide, consume, registries...)}
 	return cfg
 }
 
-func nacosAt(address, kind string) string {
+func nacosRegistryYAML(address, kind string) string {
 	return fmt.Sprintf("protocol: nacos, address: '%s', registry-type: %s, use-as-config-center: false, use-as-meta-report: %t",
 		address, kind, kind != dubbotest.Interface)
 }
 
-// drained returns a channel in which blue is out.
-func drained(revision int64) *sdk.Channel {
-	return staged(revision, 0, 1, sdk.Out, sdk.Full)
+// blueDrainedChannel returns a channel in which blue is out.
+func blueDrainedChannel(revision int64) *sdk.Channel {
+	return channelWithStages(revision, 0, 1, sdk.Out, sdk.Full)
 }
 
 // wantRegisteredDisabled fails the test unless the node registered all services, and every write of the node
@@ -76,7 +76,7 @@ func wantRegisteredDisabled(t *testing.T, dev *devstack.Server, n *dubbotest.Nod
 
 // With dubbo.Load, all registrations pass through the SDK, including the first write, and then
 // follow the rules. This holds for every registry-type.
-func TestFileIsBornDrained(t *testing.T) {
+func TestDrainedProcessFromConfigFileRegistersDisabled(t *testing.T) {
 	t.Parallel()
 	for kind, services := range map[string][]string{
 		dubbotest.Interface: {"providers:x.order::"},
@@ -85,13 +85,13 @@ func TestFileIsBornDrained(t *testing.T) {
 	} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, drained(1))
-			n := dubbotest.Start(t, w.fromFile("order", "blue", nil, nacosAt(w.dev.Addr(), kind)))
-			wantRegisteredDisabled(t, w.dev, n, services...)
-			w.publish(staged(2, 1, 1, sdk.Full, sdk.Full))
+			w := newTestRegistry(t, blueDrainedChannel(1))
+			n := dubbotest.Start(t, w.configFromFile("order", "blue", nil, nacosRegistryYAML(w.nacosServer.Addr(), kind)))
+			wantRegisteredDisabled(t, w.nacosServer, n, services...)
+			w.publish(channelWithStages(2, 1, 1, sdk.Full, sdk.Full))
 			for _, service := range services {
 				eventually.True(t, service+" follows", func() bool {
-					list := w.dev.Instances("DEFAULT_GROUP", service)
+					list := w.nacosServer.Instances("DEFAULT_GROUP", service)
 					return len(list) == 1 && list[0].Enable
 				})
 			}
@@ -100,26 +100,26 @@ func TestFileIsBornDrained(t *testing.T) {
 }
 
 // Registration with the instance API also passes through the SDK.
-func TestInstanceAPIIsBornDrained(t *testing.T) {
+func TestDrainedProcessFromInstanceAPIRegistersDisabled(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, drained(1))
-	wantRegisteredDisabled(t, w.dev, w.start("order", "blue"), "providers:x.order::")
+	w := newTestRegistry(t, blueDrainedChannel(1))
+	wantRegisteredDisabled(t, w.nacosServer, w.start("order", "blue"), "providers:x.order::")
 }
 
 // Calls keep their colour between services that start from files.
-func TestFilesKeepTheirColour(t *testing.T) {
+func TestCallsKeepTheirColourWithConfigFiles(t *testing.T) {
 	t.Parallel()
-	w := newTestRegistry(t, active("checkout", 1, 1, 1, "order", "payment"))
-	at := nacosAt(w.dev.Addr(), dubbotest.Interface)
+	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))
+	at := nacosRegistryYAML(w.nacosServer.Addr(), dubbotest.Interface)
 	var callers []*dubbotest.Node
 	for _, color := range []string{"blue", "green"} {
-		dubbotest.Spawn(t, w.fromFile("payment", color, nil, at))
-		callers = append(callers, dubbotest.Spawn(t, w.fromFile("order", color, []string{"x.payment"}, at)))
+		dubbotest.Spawn(t, w.configFromFile("payment", color, nil, at))
+		callers = append(callers, dubbotest.Spawn(t, w.configFromFile("order", color, []string{"x.payment"}, at)))
 	}
-	gateway := dubbotest.Spawn(t, w.fromFile("gateway", "", []string{"x.order"}, at))
-	w.converged(1, append(callers, gateway)...)
+	gateway := dubbotest.Spawn(t, w.configFromFile("gateway", "", []string{"x.order"}, at))
+	w.awaitConverged(1, append(callers, gateway)...)
 	eventually.True(t, "both colours answer", func() bool {
-		c := colors(gateway.Call("x.order", "x.payment", 40, 1))
+		c := repliesByColor(gateway.Call("x.order", "x.payment", 40, 1))
 		return c.Blue > 0 && c.Green > 0
 	})
 	wantSticky(t, gateway.Call("x.order", "x.payment", 200, 4))
@@ -127,7 +127,7 @@ func TestFilesKeepTheirColour(t *testing.T) {
 
 // The test covers the ways to write an address, with the address for Install in each case.
 // docs/configuration.md contains them as a table.
-func TestSpellingsOfTheAddress(t *testing.T) {
+func TestRegistryAddressFormats(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name string
@@ -144,32 +144,32 @@ func TestSpellingsOfTheAddress(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			w := newTestRegistry(t, drained(1))
-			cfg := w.fromFile("order", "blue", nil, nacosAt(c.file(w.dev.Addr()), dubbotest.Interface))
+			w := newTestRegistry(t, blueDrainedChannel(1))
+			cfg := w.configFromFile("order", "blue", nil, nacosRegistryYAML(c.file(w.nacosServer.Addr()), dubbotest.Interface))
 			if c.told != nil {
-				cfg.YAML.Told = []string{c.told(w.dev.Addr())}
+				cfg.YAML.InstallAddrs = []string{c.told(w.nacosServer.Addr())}
 			}
-			wantRegisteredDisabled(t, w.dev, dubbotest.Start(t, cfg), "providers:x.order::")
+			wantRegisteredDisabled(t, w.nacosServer, dubbotest.Start(t, cfg), "providers:x.order::")
 		})
 	}
 }
 
 // The SDK controls all of several registries. The rules may be in a third Nacos.
-func TestSeveralRegistriesAndRulesElsewhere(t *testing.T) {
+func TestSeveralRegistriesWithRulesInSeparateNacos(t *testing.T) {
 	t.Parallel()
-	rules := newTestRegistry(t, drained(1))
+	rules := newTestRegistry(t, blueDrainedChannel(1))
 	first, second := devstack.RunT(t), devstack.RunT(t)
-	cfg := rules.fromFile("order", "blue", nil,
-		nacosAt(first.Addr(), dubbotest.Interface), nacosAt("nacos://"+second.Addr(), dubbotest.Interface))
-	cfg.Registry, cfg.YAML.Rules = first.Addr(), rules.dev.Addr()
+	cfg := rules.configFromFile("order", "blue", nil,
+		nacosRegistryYAML(first.Addr(), dubbotest.Interface), nacosRegistryYAML("nacos://"+second.Addr(), dubbotest.Interface))
+	cfg.Registry, cfg.YAML.RulesAddr = first.Addr(), rules.nacosServer.Addr()
 	n := dubbotest.Start(t, cfg)
 	for _, dev := range []*devstack.Server{first, second} {
 		wantRegisteredDisabled(t, dev, n, "providers:x.order::")
 	}
-	if got := rules.dev.Services("DEFAULT_GROUP"); len(got) > 0 {
+	if got := rules.nacosServer.Services("DEFAULT_GROUP"); len(got) > 0 {
 		t.Errorf("the rules' Nacos has services %v, want none", got)
 	}
-	rules.publish(staged(2, 1, 1, sdk.Full, sdk.Full))
+	rules.publish(channelWithStages(2, 1, 1, sdk.Full, sdk.Full))
 	for _, dev := range []*devstack.Server{first, second} {
 		eventually.True(t, "registered in both", func() bool {
 			list := dev.Instances("DEFAULT_GROUP", "providers:x.order::")

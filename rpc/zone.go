@@ -18,7 +18,7 @@ import (
 type clusterList struct {
 	invokers   []base.Invoker
 	routers    []*colorRouter // by position; nil: unknown
-	lastMerged atomic.Pointer[mergedClusters]
+	mergeCache atomic.Pointer[mergedClusters]
 }
 
 // mergedClusters holds the instances behind all clusters together, for one set of their views.
@@ -29,9 +29,9 @@ type mergedClusters struct {
 	clustersByList sync.Map // clusters that contain instances of a list of the view, by the address of its first element
 }
 
-// clustersIn returns the clusters in a list, with their routers. It returns nil if the entries are
+// clusterListFromInvokers returns the clusters in a list, with their routers. It returns nil if the entries are
 // instances.
-func (f *routerFactory) clustersIn(invokers []base.Invoker, classify func(base.Invoker) view.Class) *clusterList {
+func (f *routerFactory) clusterListFromInvokers(invokers []base.Invoker, classify func(base.Invoker) view.Class) *clusterList {
 	cs := &clusterList{invokers: invokers, routers: make([]*colorRouter, len(invokers))}
 	found := false
 	for i, x := range invokers {
@@ -53,7 +53,7 @@ func (f *routerFactory) clustersIn(invokers []base.Invoker, classify func(base.I
 //
 // Without a call (c is nil), every instance outside lanes is suitable.
 func (cs *clusterList) pick(c *route.Call, invokers []base.Invoker) []base.Invoker {
-	m := cs.currentMerged(invokers)
+	m := cs.currentMergedClusters(invokers)
 	p := view.Picked[base.Invoker]{Instances: m.view.Baseline()}
 	if c != nil {
 		p = route.Pick(c, m.view)
@@ -64,15 +64,15 @@ func (cs *clusterList) pick(c *route.Call, invokers []base.Invoker) []base.Invok
 	case p.Service == "" && len(p.Instances) == len(m.view.All()):
 		return invokers
 	}
-	if found := m.clustersContaining(p.Instances); len(found) > 0 {
+	if found := m.clustersWithInstances(p.Instances); len(found) > 0 {
 		return found
 	}
 	return invokers
 }
 
-// clustersContaining returns the clusters that contain at least one of the instances. The instances must be a
+// clustersWithInstances returns the clusters that contain at least one of the instances. The instances must be a
 // list of the view.
-func (m *mergedClusters) clustersContaining(instances []base.Invoker) (found []base.Invoker) {
+func (m *mergedClusters) clustersWithInstances(instances []base.Invoker) (found []base.Invoker) {
 	if len(instances) == 0 {
 		return nil
 	}
@@ -93,17 +93,17 @@ func (m *mergedClusters) clustersContaining(instances []base.Invoker) (found []b
 	return found
 }
 
-// currentMerged returns the merged instances of the clusters. It merges them once per change, and in
+// currentMergedClusters returns the merged instances of the clusters. It merges them once per change, and in
 // every call if another router has excluded clusters.
-func (cs *clusterList) currentMerged(invokers []base.Invoker) *mergedClusters {
+func (cs *clusterList) currentMergedClusters(invokers []base.Invoker) *mergedClusters {
 	if !slices.Equal(invokers, cs.invokers) {
 		return cs.merge(invokers)
 	}
-	if m := cs.lastMerged.Load(); m != nil && cs.isUpToDate(m) {
+	if m := cs.mergeCache.Load(); m != nil && cs.isUpToDate(m) {
 		return m
 	}
 	m := cs.merge(cs.invokers)
-	cs.lastMerged.Store(m)
+	cs.mergeCache.Store(m)
 	return m
 }
 

@@ -15,9 +15,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// behindRegistries returns the router above several registries, and their clusters with names. The
+// newMultiRegistryRouter returns the router above several registries, and their clusters with names. The
 // format of a registry is "name: colour@lane colour@lane".
-func behindRegistries(p *callPath, registries ...string) (top *colorRouter, all []base.Invoker, name map[base.Invoker]string) {
+func newMultiRegistryRouter(p *callPath, registries ...string) (top *colorRouter, all []base.Invoker, name map[base.Invoker]string) {
 	name = map[base.Invoker]string{}
 	cs := &clusterList{}
 	for _, text := range registries {
@@ -29,7 +29,7 @@ func behindRegistries(p *callPath, registries ...string) (top *colorRouter, all 
 			list = append(list, &instance{url: common.NewURLWithOptions(common.WithParamsValue(registry.KeyService, "order"),
 				common.WithParamsValue(registry.KeyColor, color), common.WithParamsValue(registry.KeyLane, lane))})
 		}
-		below.list.Set(list, below.classify)
+		below.instanceList.Set(list, below.classify)
 		cluster := &instance{url: common.NewURLWithOptions()}
 		name[cluster] = called
 		cs.invokers, cs.routers = append(cs.invokers, cluster), append(cs.routers, below)
@@ -42,7 +42,7 @@ func behindRegistries(p *callPath, registries ...string) (top *colorRouter, all 
 
 // The router skips a registry that has no suitable instance for a call, whether the colour or the
 // lane is missing.
-func TestRegistriesThatServe(t *testing.T) {
+func TestRegistryWithoutSuitableInstanceIsSkipped(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		registries []string
@@ -59,7 +59,7 @@ func TestRegistriesThatServe(t *testing.T) {
 	} {
 		for _, active := range []bool{false, true} {
 			t.Run(c.name+map[bool]string{true: ", in a channel"}[active], func(t *testing.T) {
-				ch := checkout(sdk.UseOther)
+				ch := checkoutChannel(sdk.UseOther)
 				if !active {
 					ch.State = sdk.Idle
 				}
@@ -69,9 +69,9 @@ func TestRegistriesThatServe(t *testing.T) {
 				}
 				source.Put(sdk.IndexDataID, "{apiVersion: bluegreen/v1, revision: 9, channels: {checkout: 7}, lanes: {f-1: {services: [order]}}}")
 				p := newCallPathFrom(t, sdk.Identity{Service: "gateway"}, source)
-				top, all, name := behindRegistries(p, c.registries...)
+				top, all, name := newMultiRegistryRouter(p, c.registries...)
 				var got []string
-				p.cluster.do = func(_ context.Context, inv base.Invocation) result.Result {
+				p.cluster.onInvoke = func(_ context.Context, inv base.Invocation) result.Result {
 					got = nil
 					for _, x := range top.Route(all, nil, inv) {
 						got = append(got, name[x])

@@ -11,13 +11,13 @@ import (
 // known until it ends, even if the process does not belong to the channel. All methods may be
 // called concurrently.
 type Activity struct {
-	overflow     Counter    // all channels beyond maxChannelCounters
-	mu           sync.Mutex // guards the replacement of counters
-	counters     atomic.Pointer[map[string]*Counter]
-	onBusyChange func(channel string, color Color) // inFlight changed 0→1 or 1→0
+	overflowCounter Counter    // all channels beyond maxChannelCounters
+	mu              sync.Mutex // guards the replacement of counters
+	counters        atomic.Pointer[map[string]*Counter]
+	onBusyChange    func(channel string, color Color) // inFlight changed 0→1 or 1→0
 	// isDraining is true while the rules give the colour of this process no new work.
 	isDraining atomic.Bool
-	tasks      [taskShards]taskShard
+	taskShards [taskShardCount]taskShard
 }
 
 // maxChannelCounters limits the number of channels with a counter of their own. The names of channels
@@ -26,22 +26,22 @@ const maxChannelCounters = 4096
 
 // Counter counts the requests of one channel.
 type Counter struct {
-	channel      string
-	onBusyChange func(channel string, color Color)
-	colors       [3]struct{ inFlight, starts, decidedByShare, errors, warnings, failed atomic.Int64 }
-	// strays counts stray requests; colors does not. since is the revision from which a decision for
+	channel       string
+	onBusyChange  func(channel string, color Color)
+	countsByColor [3]struct{ inFlight, starts, decidedByShare, errors, warnings, failed atomic.Int64 }
+	// strayCounts counts stray requests; colors does not. since is the revision from which a decision for
 	// the colour is stray, or 0.
-	strays    [3]struct{ inFlight, starts, since atomic.Int64 }
-	latencies latencies
-	// undecided is the revision of the rules when a request without decisions last arrived.
-	undecided atomic.Int64
+	strayCounts [3]struct{ inFlight, starts, since atomic.Int64 }
+	latencies   latencies
+	// lastUndecidedRequestRevision is the revision of the rules when a request without decisions last arrived.
+	lastUndecidedRequestRevision atomic.Int64
 }
 
 // Undecided records that a request arrived from a caller that may not report, while this process
 // had the rules at the revision. The caller has no SDK, or does not know the release yet.
 func (c *Counter) Undecided(revision int64) {
-	if c.undecided.Load() != revision { // spares most requests a write to shared memory
-		c.undecided.Store(revision)
+	if c.lastUndecidedRequestRevision.Load() != revision { // spares most requests a write to shared memory
+		c.lastUndecidedRequestRevision.Store(revision)
 	}
 }
 
@@ -50,8 +50,8 @@ func (c *Counter) Begin(color Color) {
 	// The order matters: Begin increases inFlight before starts, and Client.State reads starts
 	// before inFlight. So a reader that sees no in-flight requests and no new starts has missed
 	// no request.
-	first := c.colors[color].inFlight.Add(1) == 1
-	c.colors[color].starts.Add(1)
+	first := c.countsByColor[color].inFlight.Add(1) == 1
+	c.countsByColor[color].starts.Add(1)
 	if first && c.onBusyChange != nil {
 		c.onBusyChange(c.channel, color)
 	}
@@ -59,7 +59,7 @@ func (c *Counter) Begin(color Color) {
 
 // End removes a request of the colour from the in-flight requests.
 func (c *Counter) End(color Color) {
-	if c.colors[color].inFlight.Add(-1) == 0 && c.onBusyChange != nil {
+	if c.countsByColor[color].inFlight.Add(-1) == 0 && c.onBusyChange != nil {
 		c.onBusyChange(c.channel, color)
 	}
 }
@@ -69,7 +69,7 @@ func (c *Counter) End(color Color) {
 // until the colour is disabled, so a drain must not wait for their end before that. End a stray
 // request with EndStray, and any other with End.
 func (c *Counter) BeginDecision(d Decision) (isStray bool) {
-	s := &c.strays[d.Color]
+	s := &c.strayCounts[d.Color]
 	if since := s.since.Load(); since == 0 || d.Revision < since {
 		c.Begin(d.Color)
 		return false
@@ -84,53 +84,53 @@ func (c *Counter) BeginDecision(d Decision) (isStray bool) {
 
 // EndStray removes a stray request of the colour from the in-flight requests.
 func (c *Counter) EndStray(color Color) {
-	if c.strays[color].inFlight.Add(-1) == 0 && c.onBusyChange != nil {
+	if c.strayCounts[color].inFlight.Add(-1) == 0 && c.onBusyChange != nil {
 		c.onBusyChange(c.channel, color)
 	}
 }
 
 // InFlight returns the number of in-flight requests.
 func (c *Counter) InFlight(color Color) int64 {
-	return c.colors[color].inFlight.Load() + c.strays[color].inFlight.Load()
+	return c.countsByColor[color].inFlight.Load() + c.strayCounts[color].inFlight.Load()
 }
 
-// addTo sets the counters of a report. It reads the starts first, see Begin.
-func (c *Counter) addTo(p *ChannelReport) {
+// addToReport sets the counters of a report. It reads the starts first, see Begin.
+func (c *Counter) fillReport(p *ChannelReport) {
 	for _, color := range Colors {
-		starts, strayStarts := c.colors[color].starts.Load(), c.strays[color].starts.Load()
-		inFlight, strayInFlight := c.colors[color].inFlight.Load(), c.strays[color].inFlight.Load()
+		starts, strayStarts := c.countsByColor[color].starts.Load(), c.strayCounts[color].starts.Load()
+		inFlight, strayInFlight := c.countsByColor[color].inFlight.Load(), c.strayCounts[color].inFlight.Load()
 		p.Starts, p.StrayStarts = p.Starts.With(color, starts+strayStarts), p.StrayStarts.With(color, strayStarts)
 		p.InFlight, p.StrayInFlight = p.InFlight.With(color, inFlight+strayInFlight), p.StrayInFlight.With(color, strayInFlight)
 	}
 }
 
 // Drew counts a request whose colour this process chose by the share alone.
-func (c *Counter) Drew(color Color) { c.colors[color].decidedByShare.Add(1) }
+func (c *Counter) Drew(color Color) { c.countsByColor[color].decidedByShare.Add(1) }
 
 // Starts returns the number of requests started in the life of this process.
 func (c *Counter) Starts(color Color) int64 {
-	return c.colors[color].starts.Load() + c.strays[color].starts.Load()
+	return c.countsByColor[color].starts.Load() + c.strayCounts[color].starts.Load()
 }
 
 // LoggedError counts an error that was logged for a request of the colour.
-func (c *Counter) LoggedError(color Color) { c.colors[color].errors.Add(1) }
+func (c *Counter) LoggedError(color Color) { c.countsByColor[color].errors.Add(1) }
 
 // LoggedWarning counts a warning that was logged for a request of the colour.
-func (c *Counter) LoggedWarning(color Color) { c.colors[color].warnings.Add(1) }
+func (c *Counter) LoggedWarning(color Color) { c.countsByColor[color].warnings.Add(1) }
 
 // Failed counts a request of the colour that ended with an error. A process that calls it has
 // a part with the name "failures" ([Client.AddPart]), so that readers of its report know that 0
 // means none.
-func (c *Counter) Failed(color Color) { c.colors[color].failed.Add(1) }
+func (c *Counter) Failed(color Color) { c.countsByColor[color].failed.Add(1) }
 
 // Failures returns how many requests have ended with an error in the life of this process.
-func (c *Counter) Failures(color Color) int64 { return c.colors[color].failed.Load() }
+func (c *Counter) Failures(color Color) int64 { return c.countsByColor[color].failed.Load() }
 
 // Errors returns the number of errors logged in the life of this process.
-func (c *Counter) Errors(color Color) int64 { return c.colors[color].errors.Load() }
+func (c *Counter) Errors(color Color) int64 { return c.countsByColor[color].errors.Load() }
 
 // Warnings returns the number of warnings logged in the life of this process.
-func (c *Counter) Warnings(color Color) int64 { return c.colors[color].warnings.Load() }
+func (c *Counter) Warnings(color Color) int64 { return c.countsByColor[color].warnings.Load() }
 
 // Counter returns the counter of a channel and creates it on first use. Later calls for the same
 // channel do not allocate.
@@ -159,7 +159,7 @@ func (a *Activity) addCounter(channel string) *Counter {
 			return c
 		}
 		if len(*m) >= maxChannelCounters {
-			return &a.overflow
+			return &a.overflowCounter
 		}
 		next = maps.Clone(*m)
 	}

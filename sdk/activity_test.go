@@ -63,13 +63,13 @@ func TestActivityConcurrentSafe(t *testing.T) {
 	}
 }
 
-// TestZeroInFlightMissesNoStart: if a reader sees no in-flight requests after it has read the
+// TestZeroInFlightMeansAllStartedRequestsEnded: if a reader sees no in-flight requests after it has read the
 // starts, then every request counted in the starts has ended. Certificates rely on this.
-func TestZeroInFlightMissesNoStart(t *testing.T) {
+func TestZeroInFlightMeansAllStartedRequestsEnded(t *testing.T) {
 	w := newTestClient(t, channel())
 	c := w.start()
 	defer w.stop()
-	w.loaded()
+	w.awaitLoaded()
 	count := c.Activity().Counter("shop")
 	var over atomic.Int64
 	stop := make(chan struct{})

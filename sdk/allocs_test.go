@@ -9,9 +9,9 @@ func TestNoAllocations(t *testing.T) {
 	w := newTestClient(t, channel())
 	c := w.start()
 	defer w.stop()
-	w.loaded()
+	w.awaitLoaded()
 	staff := EntryRule{Name: "staff", Color: Blue, When: []Condition{{Attribute: "user", In: []string{"ann"}}}}
-	r := rulesOf(channel(entries(staff), func(c *Channel) { c.Key = "user" }), channel(named("stock", "stock")), channel(named("far", "far"), idle))
+	r := rulesOf(channel(withEntryRules(staff), func(c *Channel) { c.Key = "user" }), channel(withName("stock", "stock")), channel(withName("far", "far"), makeIdle))
 	out := Caller{Service: "gateway"}
 	both, trail := LiveOf(Blue, Green), []Decision{{Channel: "shop", Color: Blue, From: Blue, Revision: 1}, {Channel: "far", Color: Blue, From: Blue, Revision: 9}}
 	user := attributes("user", strings.Repeat("x", 40))

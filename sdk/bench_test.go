@@ -5,7 +5,7 @@ import "testing"
 // Benchmarks of the code that runs for every call and every request. It does not allocate;
 // TestNoAllocations verifies that.
 func BenchmarkDecide(b *testing.B) {
-	r := rulesOf(channel(), channel(named("stock", "stock")))
+	r := rulesOf(channel(), channel(withName("stock", "stock")))
 	both := LiveOf(Blue, Green)
 	gateway := Caller{Service: "gateway"}
 	carried := Request{Carried: []Decision{{Channel: "shop", Color: Blue, From: Blue, Revision: 1}}}
@@ -34,7 +34,7 @@ func BenchmarkDecide(b *testing.B) {
 func BenchmarkDecideRoot(b *testing.B) {
 	for name, r := range map[string]*Rules{
 		"one channel":    rulesOf(channel()),
-		"three channels": rulesOf(channel(), channel(named("stock", "stock")), channel(named("pay", "pay"))),
+		"three channels": rulesOf(channel(), channel(withName("stock", "stock")), channel(withName("pay", "pay"))),
 	} {
 		b.Run(name, func(b *testing.B) {
 			buf := make([]Decision, 0, 8)

@@ -38,26 +38,26 @@ type Client struct {
 	rules          atomic.Pointer[Rules]
 	rulesChanged   atomic.Pointer[chan struct{}] // closed when rules is replaced
 	sourceOpenedAt atomic.Pointer[time.Time]     // when the source became readable; nil: it is not yet
-	loaded         chan struct{}                 // closed once the origin is not NotLoaded
+	rulesLoaded    chan struct{}                 // closed once the origin is not NotLoaded
 	stats          stats
 
 	mu                 sync.Mutex
 	channelsToRefresh  map[string]bool  // channels to load again
 	requestedRevisions map[string]int64 // channel → newest revision passed to Refresh
 	parts              []namedPart
-	shared             map[any]any
-	hooks              []shutdownHook
-	subs               map[int]*subscription
-	nextSub            int
-	closing            bool
-	progress           map[string]ChannelReport // newest result of recheck
+	sharedValues       map[any]any
+	shutdownHooks      []shutdownHook
+	subscriptions      map[int]*subscription
+	nextSubscriptionID int
+	isShuttingDown     bool
+	channelReports     map[string]ChannelReport // newest result of checkConvergence
 	convergedRevisions map[string]int64         // channel → last revision at which the process had converged
-	loads              map[string]Load          // newest measurement
-	traffic            float64                  // newest measurement
+	loadByChannel      map[string]Load          // newest measurement
+	requestsPerSecond  float64                  // newest measurement
 	lastReport         sentReport               // the last report
 	observations       Sights                   // newest observations of the parts
-	links              Links
-	draining           chan struct{} // see Draining
+	connectionStates   Links
+	drainStarted       chan struct{} // see Draining
 
 	reportSignal wake.Signal // wakes the report loop
 
@@ -71,7 +71,7 @@ type Client struct {
 	// Owned by the run loop.
 	state                *ruleState
 	publishedVersion     int      // version of state that the published snapshot was built from
-	sectionKeys          []string // result of addSections at the last recheck
+	sectionChangeKeys    []string // result of addSections at the last recheck
 	isLastGoodUnwritable bool     // the last attempt to write the last-good file failed
 	sourceOutage         outageLog
 }
@@ -79,7 +79,7 @@ type Client struct {
 // sentReport is a report that the reporter has accepted.
 type sentReport struct {
 	Report
-	outcomes int64 // the recorder's total before the report was built
+	outcomeCount int64 // the recorder's total before the report was built
 }
 
 type namedPart struct {
@@ -89,7 +89,7 @@ type namedPart struct {
 }
 
 type stats struct {
-	applied, refused, reports, reportErrors, panics, loadErrors atomic.Int64
+	snapshotsApplied, documentsRefused, reports, reportErrors, panics, loadErrors atomic.Int64
 }
 
 // Stats counts events in the life of a [Client].
@@ -106,7 +106,7 @@ type Stats struct {
 // source; see [Client.WaitLoaded].
 func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 	if id.Service == "" {
-		return nil, errors.New("bluegreen: identity has no service")
+		return nil, errors.New("bluegreen: the identity has no service name")
 	}
 	if id.Color > Green {
 		return nil, fmt.Errorf("bluegreen: %w %d", ErrUnknownColor, id.Color)
@@ -125,27 +125,27 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Client{
-		id: id, source: source, cfg: newConfig(id, opts), shared: map[any]any{},
-		loaded: make(chan struct{}), channelsToRefresh: map[string]bool{},
-		requestedRevisions: map[string]int64{}, subs: map[int]*subscription{}, progress: map[string]ChannelReport{}, convergedRevisions: map[string]int64{}, loads: map[string]Load{},
+		id: id, source: source, cfg: newConfig(id, opts), sharedValues: map[any]any{},
+		rulesLoaded: make(chan struct{}), channelsToRefresh: map[string]bool{},
+		requestedRevisions: map[string]int64{}, subscriptions: map[int]*subscription{}, channelReports: map[string]ChannelReport{}, convergedRevisions: map[string]int64{}, loadByChannel: map[string]Load{},
 		reportSignal: wake.NewSignal(), cancel: cancel,
-		shutdownStarted: make(chan struct{}), finalReportSent: make(chan struct{}), stopped: make(chan struct{}), draining: make(chan struct{}),
+		shutdownStarted: make(chan struct{}), finalReportSent: make(chan struct{}), stopped: make(chan struct{}), drainStarted: make(chan struct{}),
 		sourceOutage: outageLog{startMessage: "bluegreen: the rules cannot be read", endMessage: "bluegreen: the rules can be read again"},
 	}
 	c.follower = follow.New(follow.Config{
 		Source: source, Logger: c.cfg.logger, RetryFirst: firstRetryDelay, RetryMax: maxRetryDelay,
 		Interval: func() time.Duration { return c.cfg.minPollInterval + c.cfg.jitter(c.cfg.minPollInterval) },
-		Apply:    c.applyPushes, Read: c.readOutdatedDocuments, Done: c.endRound,
+		Apply:    c.applyPushes, Read: c.readOutdatedDocuments, Done: c.finishReadRound,
 	})
-	c.shared[outcome.SharedKey{}], c.shared[kept.SharedKey{}] = &c.outcomes, &c.savedDocuments
-	c.savedDocuments.FromFile = func() map[string]string { return c.lastGoodOfSameSource().Documents }
+	c.sharedValues[outcome.SharedKey{}], c.sharedValues[kept.SharedKey{}] = &c.outcomes, &c.savedDocuments
+	c.savedDocuments.ReadLastGoodFile = func() map[string]string { return c.lastGoodFileIfSameSource().Documents }
 	c.activity.onBusyChange = c.onActivityChange
 	changed := make(chan struct{})
 	c.rulesChanged.Store(&changed)
 	c.rules.Store(NewRules(NotLoaded, Index{}, nil))
-	fallback, err := readLastGood(c.cfg.lastGood)
+	fallback, err := readLastGood(c.cfg.lastGoodPath)
 	if err != nil {
-		c.cfg.logger.Warn("bluegreen: last-good rules cannot be read", "error", err)
+		c.cfg.logger.Warn("bluegreen: failed to read the last-good rules file", "error", err)
 	}
 	c.state = newRuleState(fallback)
 	opened := sourceOpenedSignal(source)
@@ -200,7 +200,7 @@ func (c *Client) markSourceOpen() {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.links.Source.Location, c.links.Reporter.Location = locationOf(c.source), locationOf(c.cfg.reporter)
+	c.connectionStates.Source.Location, c.connectionStates.Reporter.Location = locationOf(c.source), locationOf(c.cfg.reporter)
 }
 
 // timeSinceSourceOpened returns the time since the source became readable.
@@ -217,10 +217,10 @@ func (c *Client) timeSinceSourceOpened() time.Duration {
 func (c *Client) Shared(key any, create func() any) any {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	v, ok := c.shared[key]
+	v, ok := c.sharedValues[key]
 	if !ok {
 		v = create()
-		c.shared[key] = v
+		c.sharedValues[key] = v
 	}
 	return v
 }
@@ -244,7 +244,7 @@ func (c *Client) Logger() *slog.Logger { return c.cfg.logger }
 // Stats returns the current counts.
 func (c *Client) Stats() Stats {
 	return Stats{
-		Applied: c.stats.applied.Load(), Refused: c.stats.refused.Load(), Reports: c.stats.reports.Load(),
+		Applied: c.stats.snapshotsApplied.Load(), Refused: c.stats.documentsRefused.Load(), Reports: c.stats.reports.Load(),
 		ReportErrors: c.stats.reportErrors.Load(), LoadErrors: c.stats.loadErrors.Load(), Panics: c.stats.panics.Load(),
 	}
 }
@@ -260,19 +260,19 @@ func (c *Client) WaitLoaded(ctx context.Context) error {
 	timer := time.NewTimer(max(0, left))
 	defer timer.Stop()
 	select {
-	case <-c.loaded:
+	case <-c.rulesLoaded:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	case <-timer.C:
 		if err := c.Links().Source.Err; err != nil {
-			return fmt.Errorf("%w: %w", errNotRead, err)
+			return fmt.Errorf("%w: %w", errRulesNotLoaded, err)
 		}
-		return errNotRead
+		return errRulesNotLoaded
 	}
 }
 
-var errNotRead = errors.New("bluegreen: the rules were not read yet")
+var errRulesNotLoaded = errors.New("bluegreen: the rules have not been loaded yet")
 
 // maxUnknownChannelRefreshes limits for how many unknown channels Refresh triggers a read.
 const maxUnknownChannelRefreshes = 1024

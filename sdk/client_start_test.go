@@ -13,7 +13,7 @@ import (
 
 var errDown = errors.New("source is down")
 
-func TestClosedUntilRead(t *testing.T) {
+func TestProcessTakesNoWorkUntilRulesAreRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
@@ -35,7 +35,7 @@ func TestClosedUntilRead(t *testing.T) {
 		}
 		w.source.SetError(nil)
 		time.Sleep(maxRetryDelay)
-		w.following(1)
+		w.wantRevision(1)
 		if got := c.Rules().Origin(); got != FromSource {
 			t.Errorf("origin %v, want source", got)
 		}
@@ -53,11 +53,11 @@ func (hangingSource) Load(ctx context.Context, _ string) (string, error) {
 	return "", context.Cause(ctx)
 }
 
-func TestSourceThatHangsDelaysNoFallback(t *testing.T) {
+func TestHangingSourceDoesNotDelayFallback(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const timeout = 25 * time.Second // during the third load
 		w := newTestClient(t)
-		c, err := NewClient(blueOrder, hangingSource{w.source.MemorySource}, WithStartTimeout(timeout), WithLastGoodFile(""),
+		c, err := NewClient(blueOrderIdentity, hangingSource{w.source.MemorySource}, WithStartTimeout(timeout), WithLastGoodFile(""),
 			WithLogger(slog.New(slog.NewTextHandler(w.log, nil))))
 		if err != nil {
 			t.Fatal(err)
@@ -65,7 +65,7 @@ func TestSourceThatHangsDelaysNoFallback(t *testing.T) {
 		w.client = c
 		defer w.stop()
 		start := time.Now()
-		w.loaded()
+		w.awaitLoaded()
 		if got := time.Since(start); got != timeout || c.Rules().Origin() != Assumed {
 			t.Errorf("origin %v after %v, want assumed after %v", c.Rules().Origin(), got, timeout)
 		}
@@ -101,7 +101,7 @@ func TestWaitLoadedObeysItsContext(t *testing.T) {
 	})
 }
 
-func TestSourceThatHoldsNothing(t *testing.T) {
+func TestEmptySourceMeansNoChannels(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t)
 		w.source.Put(IndexDataID, "")
@@ -130,7 +130,7 @@ func lastGoodFile(t *testing.T, channels ...*Channel) string {
 }
 
 func TestStartTimeout(t *testing.T) {
-	good := lastGoodFile(t, channel(revision(7), share(0, 1)))
+	good := lastGoodFile(t, channel(withRevision(7), withShare(0, 1)))
 	content, err := os.ReadFile(good)
 	if err != nil {
 		t.Fatal(err)
@@ -159,7 +159,7 @@ func TestStartTimeout(t *testing.T) {
 				}
 			}
 			synctest.Test(t, func(t *testing.T) {
-				w := newTestClient(t, channel(revision(9)))
+				w := newTestClient(t, channel(withRevision(9)))
 				w.source.SetError(errDown)
 				c := w.start(WithLastGoodFile(path))
 				defer w.stop()
@@ -168,11 +168,11 @@ func TestStartTimeout(t *testing.T) {
 					t.Errorf("origin %v before the timeout, want not-loaded", got)
 				}
 				time.Sleep(1)
-				w.following(tt.rev)
+				w.wantRevision(tt.rev)
 				if got := c.Rules().Origin(); got != tt.origin {
 					t.Errorf("origin %v, want %v", got, tt.origin)
 				}
-				if got := w.log.count("last-good rules cannot be read"); got != tt.warn {
+				if got := w.log.count("failed to read the last-good rules file"); got != tt.warn {
 					t.Errorf("%d warnings about the file, want %d", got, tt.warn)
 				}
 				if err := c.WaitLoaded(t.Context()); err != nil || c.Converged("shop") {
@@ -180,7 +180,7 @@ func TestStartTimeout(t *testing.T) {
 				}
 				w.source.SetError(nil)
 				time.Sleep(maxRetryDelay)
-				w.following(9)
+				w.wantRevision(9)
 				if got := c.Rules().Origin(); got != FromSource || !c.Converged("shop") {
 					t.Errorf("origin %v, converged %v, want source and converged", got, c.Converged("shop"))
 				}
@@ -203,24 +203,24 @@ func TestStartTimeoutIsAnOption(t *testing.T) {
 	})
 }
 
-// TestFileChannelsAreWatched: once the source answers, the client reads and watches the channels
+// TestChannelsFromLastGoodFileAreWatched: once the source answers, the client reads and watches the channels
 // that came from the file, even if the index names the same revision.
-func TestFileChannelsAreWatched(t *testing.T) {
-	path := lastGoodFile(t, channel(revision(7)))
+func TestChannelsFromLastGoodFileAreWatched(t *testing.T) {
+	path := lastGoodFile(t, channel(withRevision(7)))
 	synctest.Test(t, func(t *testing.T) {
-		w := newTestClient(t, channel(revision(7)))
+		w := newTestClient(t, channel(withRevision(7)))
 		w.source.SetError(errDown)
 		w.start(WithLastGoodFile(path))
 		defer w.stop()
 		time.Sleep(30 * time.Second)
 		w.source.SetError(nil)
 		time.Sleep(maxRetryDelay)
-		w.following(7)
-		if w.source.loaded(ChannelDataID("shop")) == 0 {
+		w.wantRevision(7)
+		if w.source.loadCount(ChannelDataID("shop")) == 0 {
 			t.Error("the channel was not read in this life")
 		}
-		w.put(channel(revision(8))) // no index, only the push of the channel
-		w.following(8)
+		w.put(channel(withRevision(8))) // no index, only the push of the channel
+		w.wantRevision(8)
 	})
 }
 
@@ -228,11 +228,11 @@ func TestFileChannelsAreWatched(t *testing.T) {
 // documents that it has read, because they are newer than the file, and takes the others from the
 // file.
 func TestPartOfTheSourceFails(t *testing.T) {
-	other := channel(named("other", "other"))
-	path := lastGoodFile(t, channel(revision(3)), other)
+	other := channel(withName("other", "other"))
+	path := lastGoodFile(t, channel(withRevision(3)), other)
 	synctest.Test(t, func(t *testing.T) {
-		w := newTestClient(t, channel(revision(5)), other)
-		w.source.fail[ChannelDataID("other")] = true
+		w := newTestClient(t, channel(withRevision(5)), other)
+		w.source.failingDataIDs[ChannelDataID("other")] = true
 		c := w.start(WithLastGoodFile(path))
 		defer w.stop()
 		time.Sleep(time.Second)
@@ -242,24 +242,24 @@ func TestPartOfTheSourceFails(t *testing.T) {
 			t.Errorf("origin %v while a channel was not read, want not-loaded", got)
 		}
 		time.Sleep(30 * time.Second)
-		w.following(5)
-		w.problem("")
+		w.wantRevision(5)
+		w.wantProblem("")
 		if c.Rules().Channel("other") == nil {
 			t.Error("channel other is not followed from the file")
 		}
 	})
 }
 
-// TestPushedIndexIsNotAllRules: a process without rules gets a pushed index, but cannot read the
+// TestPushedIndexAloneDoesNotLoadRules: a process without rules gets a pushed index, but cannot read the
 // channel that the index names. It does not treat the channel as idle.
-func TestPushedIndexIsNotAllRules(t *testing.T) {
+func TestPushedIndexAloneDoesNotLoadRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
 		c := w.start(WithLastGoodFile(""))
 		defer w.stop()
 		time.Sleep(time.Minute)
-		w.put(channel(revision(8), share(0, 1)))
+		w.put(channel(withRevision(8), withShare(0, 1)))
 		w.putIndex()
 		synctest.Wait()
 		if got := c.Rules().Origin(); got != Assumed {
@@ -267,20 +267,20 @@ func TestPushedIndexIsNotAllRules(t *testing.T) {
 		}
 		w.source.SetError(nil)
 		time.Sleep(maxRetryDelay)
-		w.following(8)
+		w.wantRevision(8)
 		if got := c.Rules().Origin(); got != FromSource {
 			t.Errorf("origin %v, want source", got)
 		}
 	})
 }
 
-// TestBrokenAtFirstRead: if a document is invalid when it is read first, the last good one
+// TestInvalidFirstDocumentFallsBackToLastGood: if a document is invalid when it is read first, the last good one
 // replaces it. The client finds the repaired document even if its push is lost.
-func TestBrokenAtFirstRead(t *testing.T) {
-	path := lastGoodFile(t, channel(revision(7)))
+func TestInvalidFirstDocumentFallsBackToLastGood(t *testing.T) {
+	path := lastGoodFile(t, channel(withRevision(7)))
 	for _, file := range []string{path, ""} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newTestClient(t, channel(revision(7)))
+			w := newTestClient(t, channel(withRevision(7)))
 			w.source.Put(ChannelDataID("shop"), "broken: [")
 			c := w.start(WithLastGoodFile(file))
 			defer w.stop()
@@ -288,16 +288,16 @@ func TestBrokenAtFirstRead(t *testing.T) {
 			if file == "" {
 				want = 0
 			}
-			w.following(want)
-			w.problem("invalid document")
+			w.wantRevision(want)
+			w.wantProblem("invalid document")
 			if got := c.Rules().Origin(); got != FromSource {
 				t.Errorf("origin %v, want source", got)
 			}
 			w.source.set(func() { w.source.dropsPushes = true })
-			w.put(channel(revision(7)))
+			w.put(channel(withRevision(7)))
 			time.Sleep(time.Minute)
-			w.following(7)
-			w.problem("")
+			w.wantRevision(7)
+			w.wantProblem("")
 		})
 	}
 }
@@ -311,13 +311,13 @@ func TestLastGoodFileCannotBeWritten(t *testing.T) {
 		w := newTestClient(t, channel())
 		w.start(WithLastGoodFile(filepath.Join(file, "rules.yaml")))
 		defer w.stop()
-		w.following(1)
-		if w.log.count("cannot be written") != 1 {
+		w.wantRevision(1)
+		if w.log.count("failed to write the last-good rules file") != 1 {
 			t.Error("the log does not say that the file cannot be written")
 		}
-		w.publish(channel(revision(2)))
-		w.following(2)
-		if got := w.log.count("cannot be written"); got != 1 {
+		w.publish(channel(withRevision(2)))
+		w.wantRevision(2)
+		if got := w.log.count("failed to write the last-good rules file"); got != 1 {
 			t.Errorf("logged %d times, want once", got)
 		}
 	})
@@ -336,16 +336,16 @@ func TestReadOnlyDirectory(t *testing.T) {
 		w := newTestClient(t, channel())
 		w.start(WithLastGoodFile(filepath.Join(dir, "rules.yaml")))
 		defer w.stop()
-		w.following(1)
+		w.wantRevision(1)
 	})
 }
 
-// TestLastGoodFileIsReplacedWhole: a concurrent reader sees the old or the new content, and no
+// TestLastGoodFileIsReplacedAtomically: a concurrent reader sees the old or the new content, and no
 // temporary file remains.
-func TestLastGoodFileIsReplacedWhole(t *testing.T) {
+func TestLastGoodFileIsReplacedAtomically(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "rules.yaml")
-	f := &lastGood{Channels: map[string]string{}}
+	f := &lastGoodRules{Channels: map[string]string{}}
 	for range 200 {
 		f.Channels["c"+newBootID()] = goodDocument
 	}
@@ -380,7 +380,7 @@ func TestLastGoodFileIsReplacedWhole(t *testing.T) {
 	}
 }
 
-func TestNewClientRefuses(t *testing.T) {
+func TestNewClientRejectsInvalidArguments(t *testing.T) {
 	memory, err := NewMemorySource()
 	if err != nil {
 		t.Fatal(err)

@@ -11,20 +11,20 @@ import (
 func withClient(t *testing.T, f func(t *testing.T, w *testClient)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := newTestClient(t, channel(revision(5)))
+		w := newTestClient(t, channel(withRevision(5)))
 		w.start()
 		defer w.stop()
-		w.following(5)
+		w.wantRevision(5)
 		f(t, w)
 	})
 }
 
-// pushed sends the documents to the client as pushes. Later loads return them too.
-func (w *testClient) pushed(text string) { w.source.Put(ChannelDataID("shop"), text) }
+// pushDocument sends the documents to the client as pushes. Later loads return them too.
+func (w *testClient) pushDocument(text string) { w.source.Put(ChannelDataID("shop"), text) }
 
 func TestRefusedDocuments(t *testing.T) {
 	rev := func(r int64, edit ...func(*Channel)) string {
-		doc, err := channel(append(edit, revision(r))...).Document()
+		doc, err := channel(append(edit, withRevision(r))...).Document()
 		if err != nil {
 			panic(err)
 		}
@@ -33,93 +33,93 @@ func TestRefusedDocuments(t *testing.T) {
 	tests := []struct{ name, doc, problem string }{
 		{"broken YAML", "share: {", "invalid document"},
 		{"unknown requires", rev(6, func(c *Channel) { c.Requires = []string{"teleport"} }), "teleport"},
-		{"both shares 0", rev(6, share(0, 0)), "both shares are 0"},
-		{"share below consuming", rev(6, stage(Registered, Full)), "only registered"},
-		{"no colour at full", rev(6, stage(Consuming, Consuming)), "no colour is full"},
-		{"the revision is older than the present one", rev(4), ErrGoesBack.Error()},
-		{"the content differs although the revision is the same", rev(5, share(1, 9)), ErrSameRev.Error()},
+		{"both shares 0", rev(6, withShare(0, 0)), "both shares are 0"},
+		{"share below consuming", rev(6, withStage(Registered, Full)), "the colour is at stage registered"},
+		{"no colour at full", rev(6, withStage(Consuming, Consuming)), "at least one colour must be at stage full"},
+		{"the document's revision is older than the revision in use", rev(4), ErrGoesBack.Error()},
+		{"the document has changed without a new revision", rev(5, withShare(1, 9)), ErrSameRev.Error()},
 		{"deleted", "", ErrGone.Error()},
-		{"another channel's", rev(6, named("other", "order")), ErrWrongName.Error()},
+		{"another channel's", rev(6, withName("other", "order")), ErrWrongName.Error()},
 		{"1 MB", rev(6) + string(make([]byte, 1<<20)), ErrTooLarge.Error()},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withClient(t, func(t *testing.T, w *testClient) {
-				w.pushed(tt.doc)
-				w.following(5)
-				w.problem(tt.problem)
-				loads := w.source.loaded(ChannelDataID("shop"))
+				w.pushDocument(tt.doc)
+				w.wantRevision(5)
+				w.wantProblem(tt.problem)
+				loads := w.source.loadCount(ChannelDataID("shop"))
 				applied := w.client.Stats().Applied
 				for range 10 {
 					w.client.Recheck()
 					synctest.Wait()
 				}
-				if got := w.source.loaded(ChannelDataID("shop")) - loads; got != 0 {
+				if got := w.source.loadCount(ChannelDataID("shop")) - loads; got != 0 {
 					t.Errorf("loaded %d times by Recheck, want 0", got)
 				}
-				w.pushed(tt.doc)
+				w.pushDocument(tt.doc)
 				time.Sleep(time.Hour)
 				synctest.Wait()
 				stats := w.client.Stats()
 				if got := w.log.count("was refused"); got != 1 || stats.Refused != 1 || stats.Applied != applied {
 					t.Errorf("logged %d times, refused %d, applied %d more; want 1, 1, 0", got, stats.Refused, stats.Applied-applied)
 				}
-				w.pushed(rev(7))
-				w.following(7)
-				w.problem("")
+				w.pushDocument(rev(7))
+				w.wantRevision(7)
+				w.wantProblem("")
 			})
 		})
 	}
 }
 
-// TestReturnToFollowedDocument: if the followed text of a channel or of the index is restored, the
+// TestRestoringDocumentClearsProblem: if the followed text of a channel or of the index is restored, the
 // problem ends, even if the push is lost.
-func TestReturnToFollowedDocument(t *testing.T) {
+func TestRestoringDocumentClearsProblem(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		for _, dataID := range []string{IndexDataID, ChannelDataID("shop")} {
 			t.Run(fmt.Sprintf("%s lost=%v", dataID, lost), func(t *testing.T) {
 				withClient(t, func(t *testing.T, w *testClient) {
 					good, _ := w.source.Load(t.Context(), dataID)
 					w.source.Put(dataID, "broken: [")
-					w.problem("invalid document")
+					w.wantProblem("invalid document")
 					w.source.set(func() { w.source.dropsPushes = lost })
 					w.source.Put(dataID, good)
 					if lost {
 						time.Sleep(time.Minute)
 					}
-					w.following(5)
-					w.problem("")
+					w.wantRevision(5)
+					w.wantProblem("")
 				})
 			})
 		}
 	}
 }
 
-// TestLatePush: the client ignores a push that arrives after a newer one and reports no problem.
-func TestLatePush(t *testing.T) {
+// TestLatePushIsIgnored: the client ignores a push that arrives after a newer one and reports no problem.
+func TestLatePushIsIgnored(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
-		six, seven := document(t, channel(revision(6))), document(t, channel(revision(7)))
-		w.pushed(seven)
-		w.following(7)
+		six, seven := document(t, channel(withRevision(6))), document(t, channel(withRevision(7)))
+		w.pushDocument(seven)
+		w.wantRevision(7)
 		w.source.replay(ChannelDataID("shop"), six)
-		w.following(7)
-		w.problem("")
+		w.wantRevision(7)
+		w.wantProblem("")
 		// Both pushes wait in the inbox in the wrong order.
-		eight, nine := document(t, channel(revision(8))), document(t, channel(revision(9)))
+		eight, nine := document(t, channel(withRevision(8))), document(t, channel(withRevision(9)))
 		w.source.set(func() { w.source.dropsPushes = true })
-		w.pushed(nine)
+		w.pushDocument(nine)
 		w.source.set(func() { w.source.dropsPushes = false })
-		w.whileBusy(func() {
+		w.withRunLoopBlocked(func() {
 			w.source.replay(ChannelDataID("shop"), nine)
 			w.source.replay(ChannelDataID("shop"), eight)
 		})
-		w.following(9)
-		w.problem("")
+		w.wantRevision(9)
+		w.wantProblem("")
 	})
 }
 
-// whileBusy blocks the run loop during f, so that the pushes of f arrive together.
-func (w *testClient) whileBusy(f func()) {
+// withRunLoopBlocked blocks the run loop during f, so that the pushes of f arrive together.
+func (w *testClient) withRunLoopBlocked(f func()) {
 	done := make(chan struct{})
 	defer close(done)
 	w.client.AddPart("busy", PartFunc(func(*Channel) []string { <-done; return nil }))
@@ -140,46 +140,46 @@ func (s *countingSource) replay(dataID, content string) {
 	}
 }
 
-func TestSourceLostLater(t *testing.T) {
+func TestRulesAreKeptDuringSourceOutage(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.SetError(errDown)
-		before := w.source.total()
+		before := w.source.totalLoads()
 		time.Sleep(time.Hour)
-		w.following(5)
-		w.problem("")
+		w.wantRevision(5)
+		w.wantProblem("")
 		if w.client.Rules().Origin() != FromSource || !w.client.Converged("shop") {
 			t.Error("a client that lost its source must keep what it has")
 		}
-		if loads, errs := w.source.total()-before, w.client.Stats().LoadErrors; loads > 3600/5+10 || errs == 0 {
+		if loads, errs := w.source.totalLoads()-before, w.client.Stats().LoadErrors; loads > 3600/5+10 || errs == 0 {
 			t.Errorf("%d loads and %d errors in an hour, want at most one per 5s", loads, errs)
 		}
-		before = w.source.total()
+		before = w.source.totalLoads()
 		for range 1000 {
 			w.client.Recheck()
 			synctest.Wait()
 		}
-		if got := w.source.total() - before; got != 0 {
+		if got := w.source.totalLoads() - before; got != 0 {
 			t.Errorf("%d loads by Recheck while the source is down, want 0", got)
 		}
 		w.source.set(func() { w.source.dropsPushes = true })
-		w.publish(channel(revision(6)))
+		w.publish(channel(withRevision(6)))
 		w.source.SetError(nil)
 		time.Sleep(maxRetryDelay)
-		w.following(6)
+		w.wantRevision(6)
 	})
 }
 
 func TestLostPushIsHealedByThePoll(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.dropsPushes = true })
-		w.publish(channel(revision(6)))
-		w.following(5)
+		w.publish(channel(withRevision(6)))
+		w.wantRevision(5)
 		time.Sleep(time.Minute)
-		w.following(6)
-		before := w.source.total()
+		w.wantRevision(6)
+		before := w.source.totalLoads()
 		time.Sleep(time.Hour)
 		synctest.Wait()
-		if got := w.source.total() - before; got < 60 || got > 120 {
+		if got := w.source.totalLoads() - before; got < 60 || got > 120 {
 			t.Errorf("%d loads in a quiet hour, want one of the index each 30–60s", got)
 		}
 	})
@@ -188,13 +188,13 @@ func TestLostPushIsHealedByThePoll(t *testing.T) {
 func TestNewerIndexLoadsTheChannel(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
 		w.source.set(func() { w.source.dropsPushes = true })
-		w.put(channel(revision(6)))
+		w.put(channel(withRevision(6)))
 		w.source.set(func() { w.source.dropsPushes = false })
-		w.following(5)
+		w.wantRevision(5)
 		w.index.Channels["shop"] = 6
 		w.putIndex()
-		w.following(6)
-		w.publish(channel(named("new", "mail")))
+		w.wantRevision(6)
+		w.publish(channel(withName("new", "mail")))
 		synctest.Wait()
 		if w.client.Rules().Channel("new") == nil {
 			t.Error("a channel that is new in the index is not followed")
@@ -205,44 +205,44 @@ func TestNewerIndexLoadsTheChannel(t *testing.T) {
 // TestWatchFailsForAWhile: if a watch fails, a later poll starts it.
 func TestWatchFailsForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newTestClient(t, channel(revision(5)))
-		w.source.blind = true
+		w := newTestClient(t, channel(withRevision(5)))
+		w.source.watchFails = true
 		w.start()
 		defer w.stop()
-		w.following(5)
-		w.put(channel(revision(6)))
-		w.following(5)
-		w.source.set(func() { w.source.blind = false })
+		w.wantRevision(5)
+		w.put(channel(withRevision(6)))
+		w.wantRevision(5)
+		w.source.set(func() { w.source.watchFails = false })
 		time.Sleep(time.Minute)
-		w.put(channel(revision(7)))
-		w.following(7)
+		w.put(channel(withRevision(7)))
+		w.wantRevision(7)
 	})
 }
 
-// TestBehindIsReadOncePerPoll: a channel may differ from the index because its document is
+// TestOutdatedChannelIsReadOncePerPoll: a channel may differ from the index because its document is
 // invalid or old. The client reads it again only on a poll, not each time that the run loop wakes
 // up.
-func TestBehindIsReadOncePerPoll(t *testing.T) {
-	for name, doc := range map[string]string{"broken": "broken: [", "old": document(t, channel(revision(5)))} {
+func TestOutdatedChannelIsReadOncePerPoll(t *testing.T) {
+	for name, doc := range map[string]string{"broken": "broken: [", "old": document(t, channel(withRevision(5)))} {
 		t.Run(name, func(t *testing.T) {
 			withClient(t, func(t *testing.T, w *testClient) {
 				w.source.set(func() { w.source.dropsPushes = true })
-				w.pushed(doc)
+				w.pushDocument(doc)
 				w.source.set(func() { w.source.dropsPushes = false })
 				w.index.Channels["shop"] = 6
 				w.putIndex()
 				synctest.Wait()
-				before := w.source.loaded(ChannelDataID("shop"))
+				before := w.source.loadCount(ChannelDataID("shop"))
 				for range 100 {
 					w.client.Recheck()
 					synctest.Wait()
 				}
-				if got := w.source.loaded(ChannelDataID("shop")) - before; got != 0 {
+				if got := w.source.loadCount(ChannelDataID("shop")) - before; got != 0 {
 					t.Errorf("%d reads by Recheck, want 0", got)
 				}
 				time.Sleep(10 * time.Minute)
 				synctest.Wait()
-				if got := w.source.loaded(ChannelDataID("shop")) - before; got < 10 || got > 20 {
+				if got := w.source.loadCount(ChannelDataID("shop")) - before; got < 10 || got > 20 {
 					t.Errorf("%d reads in 10 minutes, want one at each poll", got)
 				}
 			})
@@ -254,21 +254,21 @@ func TestBehindIsReadOncePerPoll(t *testing.T) {
 // retries and keeps the watch.
 func TestLoadFailsForAWhile(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
-		w.source.set(func() { w.source.fail[ChannelDataID("new")] = true })
-		w.publish(channel(named("new", "mail")))
+		w.source.set(func() { w.source.failingDataIDs[ChannelDataID("new")] = true })
+		w.publish(channel(withName("new", "mail")))
 		time.Sleep(time.Minute)
-		w.following(5)
-		before := w.source.total()
+		w.wantRevision(5)
+		before := w.source.totalLoads()
 		for range 1000 {
 			w.client.Recheck()
 			synctest.Wait()
 		}
-		if got := w.source.total() - before; got != 0 {
+		if got := w.source.totalLoads() - before; got != 0 {
 			t.Errorf("%d loads by Recheck while the source fails, want 0", got)
 		}
-		w.publish(channel(revision(6))) // other channels still change
-		w.following(6)
-		w.source.set(func() { w.source.fail = map[string]bool{} })
+		w.publish(channel(withRevision(6))) // other channels still change
+		w.wantRevision(6)
+		w.source.set(func() { w.source.failingDataIDs = map[string]bool{} })
 		time.Sleep(maxRetryDelay)
 		synctest.Wait()
 		if w.client.Rules().Channel("new") == nil {
@@ -279,30 +279,30 @@ func TestLoadFailsForAWhile(t *testing.T) {
 
 func TestChannelsThatLeaveTheIndex(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
-		w.publish(channel(idle, named("gone", "mail")))
-		w.publish(channel(named("kept", "stock")))
+		w.publish(channel(makeIdle, withName("gone", "mail")))
+		w.publish(channel(withName("kept", "stock")))
 		synctest.Wait()
 		delete(w.index.Channels, "gone")
 		delete(w.index.Channels, "kept")
-		w.whileBusy(func() {
+		w.withRunLoopBlocked(func() {
 			w.source.replay(ChannelDataID("gone"), "")
 			w.source.replay(IndexDataID, document(t, indexOf(100, w.index.Channels)))
 		})
-		w.problem("not in the index")
+		w.wantProblem("not in the index")
 		r := w.client.Rules()
 		if r.Channel("gone") != nil || r.Channel("kept") == nil || r.Channel("shop") == nil {
 			t.Errorf("channels %v, want kept and shop", r.Channels())
 		}
-		if got := w.source.watched(ChannelDataID("gone")); got != 0 {
+		if got := w.source.watcherCount(ChannelDataID("gone")); got != 0 {
 			t.Errorf("%d watches of a channel that is gone, want 0", got)
 		}
-		w.put(channel(named("kept", "stock"), revision(2)))
-		w.problem("not in the index")
+		w.put(channel(withName("kept", "stock"), withRevision(2)))
+		w.wantProblem("not in the index")
 		w.index.Revision = 100
 		w.index.Channels["kept"] = 2
 		w.putIndex()
-		w.problem("")
-		w.put(channel(named("kept", "stock"), revision(3)))
+		w.wantProblem("")
+		w.put(channel(withName("kept", "stock"), withRevision(3)))
 		synctest.Wait()
 		if got := w.client.Rules().Channel("kept").Revision; got != 3 {
 			t.Errorf("a channel that came back is at revision %d, want 3", got)
@@ -310,13 +310,13 @@ func TestChannelsThatLeaveTheIndex(t *testing.T) {
 	})
 }
 
-func (s *countingSource) watched(dataID string) int {
+func (s *countingSource) watcherCount(dataID string) int {
 	s.MemorySource.mu.Lock()
 	defer s.MemorySource.mu.Unlock()
 	return len(s.watchers[dataID])
 }
 
-func TestIndexGoesBackOrVanishes(t *testing.T) {
+func TestOlderOrMissingIndex(t *testing.T) {
 	for name, tt := range map[string]struct{ doc, problem string }{
 		"back":  {"apiVersion: bluegreen/v1\nrevision: 1\n", ErrGoesBack.Error()},
 		"other": {"apiVersion: bluegreen/v1\nrevision: 2\n", ErrSameRev.Error()},
@@ -328,8 +328,8 @@ func TestIndexGoesBackOrVanishes(t *testing.T) {
 				w.putIndex() // revision 2
 				w.source.Put(IndexDataID, tt.doc)
 				time.Sleep(time.Hour)
-				w.following(5)
-				w.problem(tt.problem)
+				w.wantRevision(5)
+				w.wantProblem(tt.problem)
 				if got := w.log.count("was refused"); got != 1 {
 					t.Errorf("logged %d times, want once", got)
 				}
@@ -337,7 +337,7 @@ func TestIndexGoesBackOrVanishes(t *testing.T) {
 					t.Errorf("the report's problems %v, want one", got)
 				}
 				w.putIndex()
-				w.problem("")
+				w.wantProblem("")
 			})
 		})
 	}

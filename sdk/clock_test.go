@@ -95,14 +95,14 @@ func timeCall(n ast.Node) string {
 	return sel.Sel.Name
 }
 
-// TestIdentityFromAnotherTime: the start time of an identity may be far in the future or in the
+// TestIdentityStartTimeDoesNotAffectDeadlines: the start time of an identity may be far in the future or in the
 // past after a clock step. That changes no deadline.
-func TestIdentityFromAnotherTime(t *testing.T) {
+func TestIdentityStartTimeDoesNotAffectDeadlines(t *testing.T) {
 	for _, off := range []time.Duration{-100 * 24 * time.Hour, 100 * 24 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newTestClient(t, channel())
 			w.source.SetError(errDown)
-			id := blueOrder
+			id := blueOrderIdentity
 			id.Start = time.Now().Add(off)
 			c, err := NewClient(id, w.source, WithLastGoodFile(""), WithLogger(slog.New(slog.DiscardHandler)))
 			if err != nil {
@@ -116,7 +116,7 @@ func TestIdentityFromAnotherTime(t *testing.T) {
 			}
 			w.source.SetError(nil)
 			time.Sleep(maxRetryDelay)
-			w.following(1)
+			w.wantRevision(1)
 		})
 	}
 }

@@ -64,7 +64,7 @@ func TestRandomDelay(t *testing.T) {
 	}
 }
 
-func TestNames(t *testing.T) {
+func TestOriginAndProblemStrings(t *testing.T) {
 	for o, want := range map[Origin]string{NotLoaded: "not-loaded", FromSource: "source", FromFile: "file", Assumed: "assumed"} {
 		if o.String() != want {
 			t.Errorf("origin %d is %q, want %q", o, o, want)

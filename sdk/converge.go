@@ -15,7 +15,7 @@ func (c *Client) checkConvergence() {
 	rules := c.Rules()
 	c.mu.Lock()
 	parts := slices.Clone(c.parts)
-	before := c.progress
+	before := c.channelReports
 	c.mu.Unlock()
 	now := make(map[string]ChannelReport, len(before))
 	changed := false
@@ -47,8 +47,8 @@ func (c *Client) checkConvergence() {
 	}
 	observations, keys := c.collectObservations(parts, rules), c.addSections(&Report{}, parts)
 	c.mu.Lock()
-	changed = changed || observations.isWorthReporting(c.observations) || !slices.Equal(keys, c.sectionKeys)
-	c.progress, c.observations, c.sectionKeys = now, observations, keys
+	changed = changed || observations.hasReportableChange(c.observations) || !slices.Equal(keys, c.sectionChangeKeys)
+	c.channelReports, c.observations, c.sectionChangeKeys = now, observations, keys
 	for _, ch := range reached {
 		c.convergedRevisions[ch.Name] = ch.Revision
 	}
@@ -66,7 +66,7 @@ func (c *Client) collectBlockers(parts []namedPart, ch *Channel) (blind []string
 			answered = true
 		})
 		if !answered {
-			blind = append(blind, wiretext.With(wiretext.PartPanicked, p.name))
+			blind = append(blind, wiretext.Format(wiretext.PartPanicked, p.name))
 		}
 	}
 	slices.Sort(blind)
@@ -78,7 +78,7 @@ func (c *Client) collectBlockers(parts []namedPart, ch *Channel) (blind []string
 func (c *Client) Converged(channel string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p, ok := c.progress[channel]
+	p, ok := c.channelReports[channel]
 	return ok && p.Converged == p.Revision
 }
 
@@ -96,9 +96,9 @@ func (c *Client) HasConverged(channel string) bool {
 // maxRecentChannels is the number of recently changed idle channels in a report.
 const maxRecentChannels = 4
 
-// recentlyChanged returns the idle channels that were published last, without the channels of the service
+// recentlyChangedChannels returns the idle channels that were published last, without the channels of the service
 // itself. The sort is stable: channels published at the same time stay sorted by name.
-func recentlyChanged(channels []*Channel, service string) []*Channel {
+func recentlyChangedChannels(channels []*Channel, service string) []*Channel {
 	var others []*Channel
 	for _, ch := range channels {
 		if !ch.IsActive() && !ch.Has(service) {
@@ -138,16 +138,16 @@ func (c *Client) buildReport() (Report, []string) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r.Leaving, r.Sights, r.Traffic = c.closing, c.observations, c.traffic
+	r.Leaving, r.Sights, r.Traffic = c.isShuttingDown, c.observations, c.requestsPerSecond
 	for _, p := range c.parts {
 		if !slices.Contains(r.Caps, p.name) {
 			r.Caps = append(r.Caps, p.name)
 		}
 	}
 	r.InLanes = c.busyClosingLanes(rules)
-	recent := recentlyChanged(rules.Channels(), c.id.Service)
+	recent := recentlyChangedChannels(rules.Channels(), c.id.Service)
 	for _, ch := range rules.Channels() {
-		p := c.progress[ch.Name]
+		p := c.channelReports[ch.Name]
 		if p.Converged != ch.Revision {
 			r.Index = 0
 		}
@@ -157,12 +157,12 @@ func (c *Client) buildReport() (Report, []string) {
 		p.Work, p.Outcomes = works[ch.Name], outcomes[ch.Name]
 		p.Channel = ch.Name // the revision and hash are those that the parts were asked about
 		count := c.activity.Counter(ch.Name)
-		count.addTo(&p)
+		count.fillReport(&p)
 		if c.id.Color != Neutral && rules.ActiveChannel(c.id.Service) == ch {
 			c.addTasks(&p, ch)
 		}
-		p.Load = c.loads[ch.Name]
-		p.Undecided = max(1, count.undecided.Load())
+		p.Load = c.loadByChannel[ch.Name]
+		p.Undecided = max(1, count.lastUndecidedRequestRevision.Load())
 		r.Channels = append(r.Channels, p)
 	}
 	return r, keys
@@ -174,9 +174,9 @@ func (c *Client) buildReport() (Report, []string) {
 func (c *Client) reportLoop(ctx context.Context) {
 	var sent Report
 	var sentKeys []string
-	seq, mustResend := int64(0), false // owed: the last report failed and must be sent again
+	seq, mustResend := int64(0), false // mustResend: the last report failed and must be sent again
 	spent := map[string]reportBudget{}
-	failing := outageLog{startMessage: "bluegreen: agent report failed", endMessage: "bluegreen: agent reports succeed again"}
+	failing := outageLog{startMessage: "bluegreen: agent report failed", endMessage: "bluegreen: agent reports have recovered"}
 	for {
 		select {
 		case <-ctx.Done():
@@ -198,14 +198,14 @@ func (c *Client) reportLoop(ctx context.Context) {
 		now.Seq = seq + 1
 		if err := c.cfg.reporter.Report(ctx, now); err != nil {
 			c.stats.reportErrors.Add(1)
-			failing.record(c, &c.links.Reporter, err)
+			failing.record(c, &c.connectionStates.Reporter, err)
 			if !pause.For(ctx, time.Second) {
 				return
 			}
 			c.reportSignal.Notify()
 			continue
 		}
-		failing.record(c, &c.links.Reporter, nil)
+		failing.record(c, &c.connectionStates.Reporter, nil)
 		seq, sent, sentKeys, mustResend = now.Seq, now, keys, false
 		c.mu.Lock()
 		c.lastReport = sentReport{now, outcomes}
@@ -262,7 +262,7 @@ type reportBudget struct {
 // a changed load that is due.
 func needsReport(sent, now *Report, spent map[string]reportBudget, rules *Rules) bool {
 	worth := sent.Origin != now.Origin || sent.Leaving != now.Leaving || now.Index != 0 && sent.Index != now.Index ||
-		!slices.Equal(sent.Problems, now.Problems) || now.isWorthReporting(sent.Sights) || !slices.Equal(sent.Caps, now.Caps) || !slices.Equal(sent.InLanes, now.InLanes) ||
+		!slices.Equal(sent.Problems, now.Problems) || now.hasReportableChange(sent.Sights) || !slices.Equal(sent.Caps, now.Caps) || !slices.Equal(sent.InLanes, now.InLanes) ||
 		isTrafficReportDue(sent, now.Traffic, now.At)
 	for _, is := range now.Channels {
 		was, _ := sent.Of(is.Channel)
@@ -282,7 +282,7 @@ func needsReport(sent, now *Report, spent map[string]reportBudget, rules *Rules)
 		case s.activityReports < maxActivityReports && (activityChanged(rules.Channel(is.Channel), was, is) || workChanged(rules.Channel(is.Channel), now.Identity.Color, was.Work, is.Work)):
 			s.activityReports++
 			worth = true
-		case converged && is.Load.Peak > 0 && was.Load.Revision != is.Revision && is.Load.Revision == is.Revision && !hasClosingColor(rules.Channel(is.Channel)):
+		case converged && is.Load.Peak > 0 && was.Load.Revision != is.Revision && is.Load.Revision == is.Revision && !hasDrainingColor(rules.Channel(is.Channel)):
 			worth = true
 		case logCountsDiffer(was.Load, is.Load) && (s.logReportAt.IsZero() || now.At.Sub(s.logReportAt) >= logReportInterval):
 			s.logReportAt = now.At
@@ -303,9 +303,9 @@ func logCountsDiffer(was, is Load) bool {
 	return was.Errors != is.Errors || was.Warnings != is.Warnings
 }
 
-// hasClosingColor reports whether a colour of the channel is being drained. In that case the limited
+// hasDrainingColor reports whether a colour of the channel is being drained. In that case the limited
 // reports are reserved for its in-flight requests.
-func hasClosingColor(ch *Channel) bool {
+func hasDrainingColor(ch *Channel) bool {
 	return ch == nil || ch.Closing(Blue) || ch.Closing(Green)
 }
 

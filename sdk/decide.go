@@ -119,7 +119,7 @@ type Request struct {
 func (r *Rules) Decide(caller Caller, service string, req Request, live Live) Decision {
 	c := r.channelByService[service]
 	if c == nil {
-		return r.decideIdle(service, req, live)
+		return r.decideForIdleService(service, req, live)
 	}
 	d, found := Find(req.Carried, c.Name)
 	switch {
@@ -131,19 +131,19 @@ func (r *Rules) Decide(caller Caller, service string, req Request, live Live) De
 		d = c.decide(req)
 		d.Reason = Late
 	}
-	return applyWhenEmpty(d, c.Channel, caller, live)
+	return applyEmptyColorPolicy(d, c.Channel, caller, live)
 }
 
-// decideIdle handles a service that belongs to no active channel. It follows a carried decision
+// decideForIdleService handles a service that belongs to no active channel. It follows a carried decision
 // if that was made at a newer revision of a channel that lists the service.
-func (r *Rules) decideIdle(service string, req Request, live Live) Decision {
+func (r *Rules) decideForIdleService(service string, req Request, live Live) Decision {
 	if len(req.Carried) == 0 {
 		return Decision{}
 	}
-	for _, ch := range r.idleByService[service] {
+	for _, ch := range r.idleChannelsByService[service] {
 		if d, found := Find(req.Carried, ch.Name); found && d.Revision > ch.Revision {
 			d.Reason, d.From = Carried, d.Color
-			return applyWhenEmpty(d, ch, Caller{}, live)
+			return applyEmptyColorPolicy(d, ch, Caller{}, live)
 		}
 	}
 	return Decision{}
@@ -153,7 +153,7 @@ func (r *Rules) decideIdle(service string, req Request, live Live) Decision {
 // The caller should then call [Client.Refresh].
 func (r *Rules) Newer(carried []Decision) (channel string, revision int64, newer bool) {
 	for i := range carried {
-		ch := r.byName[carried[i].Channel]
+		ch := r.channelByName[carried[i].Channel]
 		if ch == nil || ch.Revision < carried[i].Revision {
 			return carried[i].Channel, carried[i].Revision, true
 		}
@@ -165,7 +165,7 @@ func (r *Rules) Newer(carried []Decision) (channel string, revision int64, newer
 // into. It does not check which colours are live. It keeps decisions that the request already
 // carries.
 func (r *Rules) DecideRoot(caller Caller, req Request, into []Decision) []Decision {
-	for _, c := range r.active {
+	for _, c := range r.activeChannels {
 		if _, found := Find(req.Carried, c.Name); found {
 			continue
 		}
@@ -194,7 +194,7 @@ func (r *Rules) Arrive(caller Caller, req Request, into []Decision) []Decision {
 		}
 		into = append(into, d)
 	}
-	for _, c := range r.active {
+	for _, c := range r.activeChannels {
 		if _, found := Find(req.Carried, c.Name); found {
 			continue
 		}
@@ -239,7 +239,7 @@ func (c *compiledChannel) decide(req Request) Decision {
 func (c *compiledChannel) decideByAttributes(asked *condition.Request) (color Color, reason Reason, ignored Ignored) {
 	var seen condition.Values
 	if len(c.passes.guests) > 0 {
-		if text, ok := seen.Read(asked, c.passes.shown); ok {
+		if text, ok := seen.Read(asked, c.passes.passAttribute); ok {
 			if color, ignored = c.colorForPass(text, asked.Now); color != Neutral {
 				return color, ByPass, 0
 			}
@@ -259,8 +259,8 @@ func (c *compiledChannel) decideByAttributes(asked *condition.Request) (color Co
 	return Neutral, ByShare, ignored
 }
 
-// applyWhenEmpty defines the result of a call if its decided colour is not live.
-func applyWhenEmpty(d Decision, ch *Channel, caller Caller, live Live) Decision {
+// applyEmptyColorPolicy defines the result of a call if its decided colour is not live.
+func applyEmptyColorPolicy(d Decision, ch *Channel, caller Caller, live Live) Decision {
 	newer := d.Revision > ch.Revision // the deciding process had newer rules than this one
 	isLive := func(c Color) bool { return live.Has(c) && (newer || ch.StageOf(c) >= Registered) }
 	other := d.Color.Other()

@@ -18,7 +18,7 @@ func genColor() *rapid.Generator[Color] { return rapid.SampledFrom([]Color{Neutr
 // genChannel draws a valid channel.
 func genChannel(name string) *rapid.Generator[*Channel] {
 	return rapid.Custom(func(t *rapid.T) *Channel {
-		ch := channel(named(name, rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"order", "payment", "stock", "mail"}), 1, 4, rapid.ID).Draw(t, "services")...))
+		ch := channel(withName(name, rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"order", "payment", "stock", "mail"}), 1, 4, rapid.ID).Draw(t, "services")...))
 		ch.Revision = rapid.Int64Range(1, 5).Draw(t, "revision")
 		ch.State = rapid.SampledFrom([]State{Idle, Active}).Draw(t, "state")
 		ch.WhenEmpty = rapid.SampledFrom([]WhenEmpty{UseOther, Fail}).Draw(t, "whenEmpty")
@@ -45,7 +45,7 @@ func genRules(t *rapid.T) *Rules {
 	return rulesOf(genChannel("a").Draw(t, "a"), genChannel("b").Draw(t, "b"))
 }
 
-func genCarried(t *rapid.T) (ds []Decision) {
+func genCarriedDecisions(t *rapid.T) (ds []Decision) {
 	for _, name := range rapid.SliceOfDistinct(rapid.SampledFrom([]string{"a", "b", "far"}), rapid.ID).Draw(t, "carried") {
 		c := rapid.SampledFrom([]Color{Blue, Green}).Draw(t, "carried color")
 		ds = append(ds, Decision{Channel: name, Color: c, From: c, Reason: ByShare, Revision: rapid.Int64Range(1, 6).Draw(t, "carried revision")})
@@ -63,7 +63,7 @@ func genCaller(t *rapid.T) Caller {
 // TestDecideProperties checks the rules that every decision must obey.
 func TestDecideProperties(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
-		r, caller, trail := genRules(t), genCaller(t), genCarried(t)
+		r, caller, trail := genRules(t), genCaller(t), genCarriedDecisions(t)
 		service := rapid.SampledFrom([]string{"order", "payment", "stock", "mail", "none"}).Draw(t, "service")
 		live := Live(rapid.Uint8Range(0, 7).Draw(t, "live"))
 		req := Request{Carried: append([]Decision(nil), trail...), Seed: Seed(rapid.Uint32().Draw(t, "seed"))}
@@ -114,8 +114,8 @@ func checkDecision(t *rapid.T, d Decision, ch *Channel, caller Caller, live Live
 	}
 }
 
-// TestRootPinsAll: after the root, no process with the same rules changes a decision.
-func TestRootPinsAll(t *testing.T) {
+// TestRootDecisionsAreFinal: after the root, no process with the same rules changes a decision.
+func TestRootDecisionsAreFinal(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		r := genRules(t)
 		req := Request{Seed: Seed(rapid.Uint32().Draw(t, "seed"))}
@@ -145,11 +145,11 @@ func TestRootPinsAll(t *testing.T) {
 	})
 }
 
-// TestArriveKeepsToOwnColor: after a request has reached a coloured process of a channel, all its
+// TestRequestStaysOnColorOfReceivingProcess: after a request has reached a coloured process of a channel, all its
 // further calls in the channel use that colour.
-func TestArriveKeepsToOwnColor(t *testing.T) {
+func TestRequestStaysOnColorOfReceivingProcess(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
-		r, caller, trail := genRules(t), genCaller(t), genCarried(t)
+		r, caller, trail := genRules(t), genCaller(t), genCarriedDecisions(t)
 		below := r.Arrive(caller, Request{Carried: trail, Seed: 7}, nil)
 		seen := map[string]bool{}
 		for _, d := range below {
@@ -172,7 +172,7 @@ func TestArriveKeepsToOwnColor(t *testing.T) {
 	})
 }
 
-func TestGrowingShareOnlyAdds(t *testing.T) {
+func TestGrowingShareNeverMovesRequestsAway(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		total := rapid.IntRange(1, 10_000).Draw(t, "total")
 		small := rapid.IntRange(0, total).Draw(t, "small")
@@ -188,7 +188,7 @@ func TestGrowingShareOnlyAdds(t *testing.T) {
 	})
 }
 
-func TestSplitEdges(t *testing.T) {
+func TestSplitAtHashBoundaries(t *testing.T) {
 	tests := []struct {
 		share     PerColor[int]
 		low, high Color // of the lowest and the highest point
@@ -210,10 +210,10 @@ func TestSplitEdges(t *testing.T) {
 	}
 }
 
-// TestShareExact compares the split of many seeds with the share. The seeds are consecutive
+// TestSplitMatchesShare compares the split of many seeds with the share. The seeds are consecutive
 // numbers and trace IDs. The test is chi-square with one degree of freedom; 10.83 is p = 0.001.
 // The seeds are fixed, so the test is deterministic.
-func TestShareExact(t *testing.T) {
+func TestSplitMatchesShare(t *testing.T) {
 	const n = 200_000
 	seeds := map[string]func(i int) Seed{
 		"counting": func(i int) Seed { return Seed(i) },
@@ -226,7 +226,7 @@ func TestShareExact(t *testing.T) {
 	for _, s := range []PerColor[int]{{1, 1}, {1, 2}, {3, 1}, {10, 90}, {1, 99}, {99, 1}, {1, 9999}} {
 		for name, seed := range seeds {
 			t.Run(fmt.Sprintf("%d:%d %s", s.Blue, s.Green, name), func(t *testing.T) {
-				r := rulesOf(channel(share(s.Blue, s.Green)))
+				r := rulesOf(channel(withShare(s.Blue, s.Green)))
 				blue, buf := 0, make([]Decision, 0, 1)
 				for i := range n {
 					buf = r.DecideRoot(Caller{}, Request{Seed: seed(i)}, buf[:0])
@@ -256,7 +256,7 @@ func TestChannelsIndependent(t *testing.T) {
 	keyed := func(c *Channel) { c.Key = "user" }
 	for name, edit := range map[string]func(*Channel){"seed": func(*Channel) {}, "key": keyed} {
 		t.Run(name, func(t *testing.T) {
-			r := rulesOf(channel(edit, named("a", "a")), channel(edit, named("b", "b")))
+			r := rulesOf(channel(edit, withName("a", "a")), channel(edit, withName("b", "b")))
 			const n = 100_000
 			both, buf := 0, make([]Decision, 0, 2)
 			for i := range n {
@@ -271,13 +271,13 @@ func TestChannelsIndependent(t *testing.T) {
 	}
 }
 
-// TestSameInEveryProcess pins the hash: processes of different versions must get the same result.
+// TestHashIsStableAcrossVersions pins the hash: processes of different versions must get the same result.
 // A change here breaks running installations.
-func TestSameInEveryProcess(t *testing.T) {
+func TestHashIsStableAcrossVersions(t *testing.T) {
 	if got, want := SeedOf([16]byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}), goldenSeed; got != want {
 		t.Errorf("SeedOf = %d, want %d", got, want)
 	}
-	bySeed, byKey := rulesOf(channel(share(1, 2))), rulesOf(channel(share(1, 2), func(c *Channel) { c.Key = "user" }))
+	bySeed, byKey := rulesOf(channel(withShare(1, 2))), rulesOf(channel(withShare(1, 2), func(c *Channel) { c.Key = "user" }))
 	var seeds, keys string
 	for i := range 40 {
 		seeds += bySeed.DecideRoot(Caller{}, Request{Seed: Seed(i)}, nil)[0].Color.String()[:1]

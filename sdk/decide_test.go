@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-func carried(color Color, rev int64) []Decision {
+func carriedDecisions(color Color, rev int64) []Decision {
 	return []Decision{{Channel: "shop", Color: color, From: color, Reason: ByShare, Revision: rev}}
 }
 
@@ -13,7 +13,7 @@ func TestDecideRules(t *testing.T) {
 	blue := Caller{Service: "order", Color: Blue}
 	converged := Caller{Service: "gateway", Converged: true}
 	both := LiveOf(Blue, Green)
-	onlyGreen := share(0, 1)
+	onlyGreen := withShare(0, 1)
 	tests := []struct {
 		name    string
 		rules   *Rules
@@ -23,50 +23,50 @@ func TestDecideRules(t *testing.T) {
 		live    Live
 		want    Decision
 	}{
-		{"no channel", rulesOf(channel()), outside, "other", carried(Blue, 1), both, Decision{}},
-		{"idle channel", rulesOf(channel(idle)), outside, "payment", carried(Blue, 1), both, Decision{}},
-		{"idle, newer decision obeyed", rulesOf(channel(idle)), outside, "payment", carried(Blue, 2), both,
+		{"no channel", rulesOf(channel()), outside, "other", carriedDecisions(Blue, 1), both, Decision{}},
+		{"idle channel", rulesOf(channel(makeIdle)), outside, "payment", carriedDecisions(Blue, 1), both, Decision{}},
+		{"idle, newer decision obeyed", rulesOf(channel(makeIdle)), outside, "payment", carriedDecisions(Blue, 2), both,
 			Decision{Channel: "shop", Color: Blue, From: Blue, Reason: Carried, Revision: 2}},
 		{"idle in two, newer decision of the second obeyed",
-			rulesOf(channel(idle, named("a", "payment")), channel(idle)), outside, "payment", carried(Blue, 2), both,
+			rulesOf(channel(makeIdle, withName("a", "payment")), channel(makeIdle)), outside, "payment", carriedDecisions(Blue, 2), both,
 			Decision{Channel: "shop", Color: Blue, From: Blue, Reason: Carried, Revision: 2}},
 		{"self", rulesOf(channel(onlyGreen)), blue, "payment", nil, both,
 			Decision{Channel: "shop", Color: Blue, From: Blue, Reason: OwnColor, Revision: 1}},
-		{"self, carried the same", rulesOf(channel()), blue, "payment", carried(Blue, 1), both,
+		{"self, carried the same", rulesOf(channel()), blue, "payment", carriedDecisions(Blue, 1), both,
 			Decision{Channel: "shop", Color: Blue, From: Blue, Reason: Carried, Revision: 1}},
-		{"arrived: own colour, not the carried one", rulesOf(channel()), blue, "payment", carried(Green, 1), both,
+		{"arrived: own colour, not the carried one", rulesOf(channel()), blue, "payment", carriedDecisions(Green, 1), both,
 			Decision{Channel: "shop", Color: Blue, From: Blue, Reason: Arrived, Revision: 1}},
-		{"neutral caller of the channel follows what is carried", rulesOf(channel()), Caller{Service: "order"}, "payment", carried(Green, 1), both,
+		{"neutral caller of the channel follows what is carried", rulesOf(channel()), Caller{Service: "order"}, "payment", carriedDecisions(Green, 1), both,
 			Decision{Channel: "shop", Color: Green, From: Green, Reason: Carried, Revision: 1}},
 		{"own colour not live", rulesOf(channel()), blue, "payment", nil, LiveOf(Green),
 			Decision{Channel: "shop", Color: Green, From: Blue, Reason: Corrected, Revision: 1}},
-		{"carried", rulesOf(channel()), outside, "payment", carried(Green, 1), both,
+		{"carried", rulesOf(channel()), outside, "payment", carriedDecisions(Green, 1), both,
 			Decision{Channel: "shop", Color: Green, From: Green, Reason: Carried, Revision: 1}},
-		{"carried with share 0", rulesOf(channel(onlyGreen, stage(Registered, Full))), outside, "payment", carried(Blue, 1), both,
+		{"carried with share 0", rulesOf(channel(onlyGreen, withStage(Registered, Full))), outside, "payment", carriedDecisions(Blue, 1), both,
 			Decision{Channel: "shop", Color: Blue, From: Blue, Reason: Carried, Revision: 1}},
 		{"late", rulesOf(channel(onlyGreen)), outside, "payment", nil, both,
 			Decision{Channel: "shop", Color: Green, From: Green, Reason: Late, Revision: 1}},
-		{"corrected: not seen", rulesOf(channel()), outside, "payment", carried(Blue, 1), LiveOf(Green),
+		{"corrected: not seen", rulesOf(channel()), outside, "payment", carriedDecisions(Blue, 1), LiveOf(Green),
 			Decision{Channel: "shop", Color: Green, From: Blue, Reason: Corrected, Revision: 1}},
-		{"corrected: seen, but out", rulesOf(channel(onlyGreen, stage(Out, Full))), outside, "payment", carried(Blue, 1), both,
+		{"corrected: seen, but out", rulesOf(channel(onlyGreen, withStage(Out, Full))), outside, "payment", carriedDecisions(Blue, 1), both,
 			Decision{Channel: "shop", Color: Green, From: Blue, Reason: Corrected, Revision: 1}},
-		{"newer decision obeyed though out here", rulesOf(channel(onlyGreen, stage(Out, Full))), outside, "payment", carried(Blue, 2), both,
+		{"newer decision obeyed though out here", rulesOf(channel(onlyGreen, withStage(Out, Full))), outside, "payment", carriedDecisions(Blue, 2), both,
 			Decision{Channel: "shop", Color: Blue, From: Blue, Reason: Carried, Revision: 2}},
-		{"fail, converged", rulesOf(channel(failing)), converged, "payment", carried(Blue, 1), LiveOf(Green),
+		{"fail, converged", rulesOf(channel(failWhenEmpty)), converged, "payment", carriedDecisions(Blue, 1), LiveOf(Green),
 			Decision{Channel: "shop", Color: Blue, From: Blue, Reason: Empty, Revision: 1, Refused: true}},
-		{"fail, not converged: other", rulesOf(channel(failing)), outside, "payment", carried(Blue, 1), LiveOf(Green),
+		{"fail, not converged: other", rulesOf(channel(failWhenEmpty)), outside, "payment", carriedDecisions(Blue, 1), LiveOf(Green),
 			Decision{Channel: "shop", Color: Green, From: Blue, Reason: Corrected, Revision: 1}},
-		{"fail, converged, but the colour is out: other", rulesOf(channel(failing, onlyGreen, stage(Out, Full))), converged, "payment", carried(Blue, 1), LiveOf(Green),
+		{"fail, converged, but the colour is out: other", rulesOf(channel(failWhenEmpty, onlyGreen, withStage(Out, Full))), converged, "payment", carriedDecisions(Blue, 1), LiveOf(Green),
 			Decision{Channel: "shop", Color: Green, From: Blue, Reason: Corrected, Revision: 1}},
-		{"no colour live: any", rulesOf(channel()), outside, "payment", carried(Blue, 1), 0,
+		{"no colour live: any", rulesOf(channel()), outside, "payment", carriedDecisions(Blue, 1), 0,
 			Decision{Channel: "shop", Color: Neutral, From: Blue, Reason: Empty, Revision: 1}},
-		{"only neutral instances: any", rulesOf(channel()), outside, "payment", carried(Blue, 1), LiveOf(Neutral),
+		{"only neutral instances: any", rulesOf(channel()), outside, "payment", carriedDecisions(Blue, 1), LiveOf(Neutral),
 			Decision{Channel: "shop", Color: Neutral, From: Blue, Reason: Empty, Revision: 1}},
-		{"neutral instances beside the colour are not used", rulesOf(channel()), outside, "payment", carried(Blue, 1), LiveOf(Neutral, Blue),
+		{"neutral instances beside the colour are not used", rulesOf(channel()), outside, "payment", carriedDecisions(Blue, 1), LiveOf(Neutral, Blue),
 			Decision{Channel: "shop", Color: Blue, From: Blue, Reason: Carried, Revision: 1}},
-		{"neutral instances beside the other colour are not used", rulesOf(channel()), outside, "payment", carried(Blue, 1), LiveOf(Neutral, Green),
+		{"neutral instances beside the other colour are not used", rulesOf(channel()), outside, "payment", carriedDecisions(Blue, 1), LiveOf(Neutral, Green),
 			Decision{Channel: "shop", Color: Green, From: Blue, Reason: Corrected, Revision: 1}},
-		{"only an out colour is seen: any", rulesOf(channel(onlyGreen, stage(Out, Full))), outside, "payment", carried(Green, 1), LiveOf(Blue),
+		{"only an out colour is seen: any", rulesOf(channel(onlyGreen, withStage(Out, Full))), outside, "payment", carriedDecisions(Green, 1), LiveOf(Blue),
 			Decision{Channel: "shop", Color: Neutral, From: Green, Reason: Empty, Revision: 1}},
 	}
 	for _, tt := range tests {
@@ -84,11 +84,11 @@ func TestDecideRules(t *testing.T) {
 
 func TestCorrectionKeepsCarriedDecision(t *testing.T) {
 	r := rulesOf(channel())
-	trail := carried(Blue, 1)
+	trail := carriedDecisions(Blue, 1)
 	if d := r.Decide(Caller{Service: "gateway"}, "payment", Request{Carried: trail}, LiveOf(Green)); d.Color != Green {
 		t.Fatalf("Decide = %+v, want green", d)
 	}
-	if trail[0] != carried(Blue, 1)[0] {
+	if trail[0] != carriedDecisions(Blue, 1)[0] {
 		t.Errorf("the carried decision became %+v", trail[0])
 	}
 	if d := r.Decide(Caller{Service: "gateway"}, "order", Request{Carried: trail}, LiveOf(Blue, Green)); d.Color != Blue || d.Reason != Carried {
@@ -97,7 +97,7 @@ func TestCorrectionKeepsCarriedDecision(t *testing.T) {
 }
 
 func TestDecideRoot(t *testing.T) {
-	r := rulesOf(channel(share(0, 1)), channel(named("stock", "stock"), share(1, 0)), channel(named("zzz", "zzz"), idle))
+	r := rulesOf(channel(withShare(0, 1)), channel(withName("stock", "stock"), withShare(1, 0)), channel(withName("zzz", "zzz"), makeIdle))
 	tests := []struct {
 		name    string
 		caller  Caller
@@ -113,7 +113,7 @@ func TestDecideRoot(t *testing.T) {
 		{"neutral process of a channel", Caller{Service: "order"}, nil, []Decision{
 			{Channel: "shop", Color: Green, From: Green, Reason: ByShare, Revision: 1},
 			{Channel: "stock", Color: Blue, From: Blue, Reason: ByShare, Revision: 1}}},
-		{"carried stays", Caller{Service: "gateway"}, carried(Blue, 1), []Decision{
+		{"carried stays", Caller{Service: "gateway"}, carriedDecisions(Blue, 1), []Decision{
 			{Channel: "stock", Color: Blue, From: Blue, Reason: ByShare, Revision: 1}}},
 	}
 	for _, tt := range tests {
@@ -124,7 +124,7 @@ func TestDecideRoot(t *testing.T) {
 }
 
 func TestArrive(t *testing.T) {
-	r := rulesOf(channel(share(0, 1)), channel(named("stock", "stock"), share(1, 0)))
+	r := rulesOf(channel(withShare(0, 1)), channel(withName("stock", "stock"), withShare(1, 0)))
 	far := Decision{Channel: "far", Color: Green, From: Green, Reason: Carried, Revision: 7}
 	stock := Decision{Channel: "stock", Color: Blue, From: Blue, Reason: Late, Revision: 1}
 	tests := []struct {
@@ -137,11 +137,11 @@ func TestArrive(t *testing.T) {
 			{Channel: "shop", Color: Blue, From: Blue, Reason: OwnColor, Revision: 1}, stock}},
 		{"nothing carried, outside", Caller{Service: "gateway"}, nil, []Decision{
 			{Channel: "shop", Color: Green, From: Green, Reason: Late, Revision: 1}, stock}},
-		{"same colour", Caller{Service: "order", Color: Blue}, carried(Blue, 3), []Decision{
+		{"same colour", Caller{Service: "order", Color: Blue}, carriedDecisions(Blue, 3), []Decision{
 			{Channel: "shop", Color: Blue, From: Blue, Reason: Carried, Revision: 3}, stock}},
-		{"misrouted", Caller{Service: "order", Color: Blue}, carried(Green, 3), []Decision{
+		{"misrouted", Caller{Service: "order", Color: Blue}, carriedDecisions(Green, 3), []Decision{
 			{Channel: "shop", Color: Blue, From: Blue, Reason: Arrived, Revision: 3}, stock}},
-		{"outside keeps", Caller{Service: "gateway", Color: Blue}, carried(Green, 3), []Decision{
+		{"outside keeps", Caller{Service: "gateway", Color: Blue}, carriedDecisions(Green, 3), []Decision{
 			{Channel: "shop", Color: Green, From: Green, Reason: Carried, Revision: 3}, stock}},
 		{"unknown channels are kept", Caller{Service: "gateway"}, []Decision{far}, []Decision{
 			far, {Channel: "shop", Color: Green, From: Green, Reason: Late, Revision: 1}, stock}},
@@ -165,17 +165,17 @@ func checkDecisions(t *testing.T, got, want []Decision) {
 	}
 }
 
-func TestNewer(t *testing.T) {
-	r := rulesOf(channel(revision(5)))
+func TestNewerDetectsDecisionsFromNewerRules(t *testing.T) {
+	r := rulesOf(channel(withRevision(5)))
 	tests := []struct {
 		name    string
 		carried []Decision
 		newer   bool
 	}{
 		{"nothing", nil, false},
-		{"older", carried(Blue, 4), false},
-		{"same", carried(Blue, 5), false},
-		{"newer", carried(Blue, 6), true},
+		{"older", carriedDecisions(Blue, 4), false},
+		{"same", carriedDecisions(Blue, 5), false},
+		{"newer", carriedDecisions(Blue, 6), true},
 		{"unknown channel", []Decision{{Channel: "far", Revision: 1}}, true},
 	}
 	for _, tt := range tests {
@@ -189,7 +189,7 @@ func TestNewer(t *testing.T) {
 }
 
 func TestStages(t *testing.T) {
-	r := rulesOf(channel(share(0, 1), stage(Out, Full)), channel(named("far", "far"), idle, stage(Out, Full)))
+	r := rulesOf(channel(withShare(0, 1), withStage(Out, Full)), channel(withName("far", "far"), makeIdle, withStage(Out, Full)))
 	tests := []struct {
 		service string
 		color   Color

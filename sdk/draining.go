@@ -2,9 +2,9 @@ package sdk
 
 import "slices"
 
-// isWithdrawn reports whether the rules give a colour no new work: it has no share, no consumer
+// getsNoNewWork reports whether the rules give a colour no new work: it has no share, no consumer
 // groups, no jobs and no guests.
-func (c *Channel) isWithdrawn(color Color) bool {
+func (c *Channel) getsNoNewWork(color Color) bool {
 	hasGuests := c.Passes != nil && slices.ContainsFunc(c.Passes.Guests, func(g Guest) bool { return g.Color == color })
 	return c.Closing(color) && c.Stage.Of(color) <= Registered && !hasGuests
 }
@@ -17,31 +17,31 @@ func (c *Channel) isWithdrawn(color Color) bool {
 func (c *Client) Draining() <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.draining
+	return c.drainStarted
 }
 
 // updateDraining closes or replaces the channel of [Client.Draining].
 func (c *Client) updateDraining(r *Rules) {
 	ch := r.ActiveChannel(c.id.Service)
-	isDraining := ch != nil && c.id.Color != Neutral && ch.isWithdrawn(c.id.Color)
+	isDraining := ch != nil && c.id.Color != Neutral && ch.getsNoNewWork(c.id.Color)
 	c.activity.isDraining.Store(isDraining)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	select {
-	case <-c.draining:
+	case <-c.drainStarted:
 		if !isDraining {
-			c.draining = make(chan struct{})
+			c.drainStarted = make(chan struct{})
 		}
 	default:
 		if isDraining {
-			close(c.draining)
+			close(c.drainStarted)
 		}
 	}
 }
 
-// updateStrays sets the revisions from which decisions are stray. If the process has missed a
+// updateStrayRevisions sets the revisions from which decisions are stray. If the process has missed a
 // revision, the colour may have had work in it, so only later decisions count as stray.
-func (a *Activity) updateStrays(before, now *Rules) {
+func (a *Activity) updateStrayRevisions(before, now *Rules) {
 	for _, ch := range now.Channels() {
 		was := before.Channel(ch.Name)
 		if !ch.IsActive() && (was == nil || !was.IsActive()) {
@@ -49,8 +49,8 @@ func (a *Activity) updateStrays(before, now *Rules) {
 		}
 		isNext := was != nil && (ch.Revision == was.Revision || ch.Revision == was.Revision+1)
 		for _, color := range Colors {
-			switch since := &a.Counter(ch.Name).strays[color].since; {
-			case !ch.isWithdrawn(color):
+			switch since := &a.Counter(ch.Name).strayCounts[color].since; {
+			case !ch.getsNoNewWork(color):
 				since.Store(0)
 			case !isNext || since.Load() == 0:
 				since.Store(ch.Revision)

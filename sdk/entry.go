@@ -50,17 +50,17 @@ func (i Ignored) String() string {
 
 // compiledEntryRule is a compiled [EntryRule].
 type compiledEntryRule struct {
-	color   Color
-	reason  Reason
-	expires time.Time
-	test    condition.Test
+	color     Color
+	reason    Reason
+	expiresAt time.Time
+	matcher   condition.Test
 }
 
-// Prefixes of the reasons of entry rules. chancePrefix is for rules with a random condition: they
+// Prefixes of the reasons of entry rules. chanceReasonPrefix is for rules with a random condition: they
 // use the seed, so another request of the same user may get another result.
 const (
-	entryPrefix  = "entry:"
-	chancePrefix = "chance:"
+	entryReasonPrefix  = "entry:"
+	chanceReasonPrefix = "chance:"
 )
 
 // compile prepares the channel's rules for fast evaluation.
@@ -78,17 +78,17 @@ func (c *compiledChannel) compile(lists map[string]*condition.List) (errs []erro
 			errs = append(errs, &FieldError{Field: fmt.Sprintf("entry[%d]", i), Err: err})
 			continue
 		}
-		errs = append(errs, unknownZones(fmt.Sprintf("entry[%d].when", i), rule.When)...)
-		prefix := entryPrefix
+		errs = append(errs, unknownTimeZoneErrors(fmt.Sprintf("entry[%d].when", i), rule.When)...)
+		prefix := entryReasonPrefix
 		walkConditions(rule.When, func(q *Condition) {
 			if q.Chance != 0 {
-				prefix = chancePrefix
+				prefix = chanceReasonPrefix
 			}
 		})
 		c.entryRules = append(c.entryRules, &compiledEntryRule{rule.Color, Reason(prefix + rule.Name), rule.Expires, test})
 		when = append(when, rule.When)
 	}
-	c.shortlist = newShortlist(c.entryRules, when, compiler)
+	c.candidateIndex = newCandidateIndex(c.entryRules, when, compiler)
 	c.compilePasses(compiler)
 	if err := c.compileRings(compiler); err != nil {
 		errs = append(errs, err)
@@ -96,15 +96,15 @@ func (c *compiledChannel) compile(lists map[string]*condition.List) (errs []erro
 	return errs
 }
 
-// unknownZones returns an error for each time zone that this process does not know. Conditions
+// unknownTimeZoneErrors returns an error for each time zone that this process does not know. Conditions
 // with such a zone match nothing here, but may match in other processes.
-func unknownZones(field string, when []Condition) (errs []error) {
+func unknownTimeZoneErrors(field string, when []Condition) (errs []error) {
 	walkConditions(when, func(q *Condition) {
 		if q.Time == nil {
 			return
 		}
 		if _, err := time.LoadLocation(q.Time.Zone); err != nil {
-			errs = append(errs, &FieldError{Field: field, Err: fmt.Errorf("%s matches nothing in this process: %w", q, err)})
+			errs = append(errs, &FieldError{Field: field, Err: fmt.Errorf("condition %q never matches in this process: %w", q, err)})
 		}
 	})
 	return errs
@@ -128,11 +128,11 @@ func (c *Channel) hashSalt() string {
 
 // matchEntryRule returns the first entry rule that matches.
 func (c *compiledChannel) matchEntryRule(r *condition.Request, seen *condition.Values) (e *compiledEntryRule, ignored Ignored) {
-	for _, e := range c.shortlist.candidates(c.entryRules, r, seen) {
+	for _, e := range c.candidateIndex.candidates(c.entryRules, r, seen) {
 		if c.Share.Of(e.color) == 0 {
 			continue
 		}
-		switch e.test.Ask(r, seen) {
+		switch e.matcher.Ask(r, seen) {
 		case condition.Yes:
 			if !e.isExpired(r.Now) {
 				return e, ignored
@@ -145,7 +145,7 @@ func (c *compiledChannel) matchEntryRule(r *condition.Request, seen *condition.V
 }
 
 func (e *compiledEntryRule) isExpired(now func() time.Time) bool {
-	return !e.expires.IsZero() && (now == nil || !now().Before(e.expires))
+	return !e.expiresAt.IsZero() && (now == nil || !now().Before(e.expiresAt))
 }
 
 // EntryView is the result of an entry rule for a request, for display.
@@ -161,20 +161,20 @@ type EntryView struct {
 // the values that the rules see. The first rule with the answer "yes" that is not skipped
 // decides. The rings follow the rules; the answer is "yes" for the ring of the tenant.
 func (r *Rules) ExplainEntry(channel string, req Request) []EntryView {
-	i := slices.IndexFunc(r.active, func(c *compiledChannel) bool { return c.Name == channel })
+	i := slices.IndexFunc(r.activeChannels, func(c *compiledChannel) bool { return c.Name == channel })
 	if i < 0 {
 		return nil
 	}
-	c, asked := r.active[i], req.conditionInput()
+	c, asked := r.activeChannels[i], req.conditionInput()
 	views := make([]EntryView, len(c.entryRules))
 	for i, e := range c.entryRules {
 		_, name, _ := strings.Cut(string(e.reason), ":")
-		views[i] = EntryView{Rule: name, Color: e.color, Answer: e.test.Ask(&asked, &condition.Values{}).String(), Lines: e.test.Explain(&asked)}
+		views[i] = EntryView{Rule: name, Color: e.color, Answer: e.matcher.Ask(&asked, &condition.Values{}).String(), Lines: e.matcher.Explain(&asked)}
 		switch {
 		case c.Share.Of(e.color) == 0:
-			views[i].Skipped = fmt.Sprintf("%s has no share", e.color)
+			views[i].Skipped = fmt.Sprintf("colour %s has no share", e.color)
 		case e.isExpired(req.Now):
-			views[i].Skipped = "expired at " + e.expires.Format(time.RFC3339)
+			views[i].Skipped = "expired at " + e.expiresAt.Format(time.RFC3339)
 		}
 	}
 	return append(views, c.explainRings(&asked)...)
@@ -193,7 +193,7 @@ func (c *Channel) validateEntry(v *validator) {
 		v.check(!names[e.Name], field+".name", "duplicate name %q", e.Name)
 		names[e.Name] = true
 		v.check(e.Color != Neutral, field+".color", "must be blue or green")
-		v.check(len(e.When) > 0, field+".when", "needs a condition")
+		v.check(len(e.When) > 0, field+".when", "at least one condition is required")
 		for j := range e.When {
 			c.validateCondition(v, fmt.Sprintf("%s.when[%d]", field, j), &e.When[j])
 		}
@@ -203,7 +203,7 @@ func (c *Channel) validateEntry(v *validator) {
 func (c *Channel) validateCondition(v *validator, field string, q *Condition) {
 	q.Validate(func(below string, err error) { v.check(false, strings.TrimSuffix(field+"."+below, "."), "%v", err) })
 	q.Walk(func(q *Condition) {
-		v.check(q.Attribute == "" || c.allowsAttribute(q.Attribute), field+".attribute", "unknown attribute %q (the document names %q)", q.Attribute, c.Attributes)
+		v.check(q.Attribute == "" || c.allowsAttribute(q.Attribute), field+".attribute", "unknown attribute %q (the document declares the attributes %q)", q.Attribute, c.Attributes)
 	})
 }
 
@@ -229,9 +229,9 @@ func (c *Channel) Review(now time.Time) error {
 	for i := range c.Entry {
 		e, field := &c.Entry[i], fmt.Sprintf("entry[%d]", i)
 		if why := condition.Never(e.When); why != "" {
-			v.check(false, field+".when", "%s can never match: %s", e.Name, why)
+			v.check(false, field+".when", "rule %s can never match: %s", e.Name, why)
 		}
-		v.check(e.Expires.IsZero() || now.Before(e.Expires), field+".expires", "%s has expired", e.Name)
+		v.check(e.Expires.IsZero() || now.Before(e.Expires), field+".expires", "rule %s has expired", e.Name)
 		walkConditions(e.When, func(q *Condition) {
 			if q.Time != nil {
 				err := q.Time.Validate()
@@ -239,7 +239,7 @@ func (c *Channel) Review(now time.Time) error {
 			}
 		})
 		if before := shadows[i]; before >= 0 {
-			v.check(false, field+".when", "%s is never reached: the earlier rule %s takes all of its requests", e.Name, c.Entry[before].Name)
+			v.check(false, field+".when", "rule %s is never reached: the earlier rule %s matches all of its requests", e.Name, c.Entry[before].Name)
 		}
 	}
 	return errors.Join(v.errs...)

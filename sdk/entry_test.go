@@ -16,11 +16,11 @@ func attributes(kv ...string) Attributes {
 	}
 }
 
-func entries(rules ...EntryRule) func(*Channel) {
+func withEntryRules(rules ...EntryRule) func(*Channel) {
 	return func(c *Channel) { c.Requires, c.Entry = []string{"entry-rules"}, rules }
 }
 
-func TestEntry(t *testing.T) {
+func TestEntryRules(t *testing.T) {
 	staff := EntryRule{Name: "staff", Color: Blue, When: []Condition{{Attribute: "user", In: []string{"ann", "bob"}}}}
 	lab := EntryRule{Name: "lab", Color: Green, When: []Condition{{Attribute: "user", In: []string{"bob"}}, {Attribute: "ip", Prefix: "10."}}}
 	tests := []struct {
@@ -30,16 +30,16 @@ func TestEntry(t *testing.T) {
 		color Color // Neutral: no entry rule decides
 		why   Reason
 	}{
-		{"in", rulesOf(channel(entries(staff, lab), share(1, 9999))), attributes("user", "ann"), Blue, "entry:staff"},
-		{"first rule wins", rulesOf(channel(entries(staff, lab))), attributes("user", "bob", "ip", "10.1"), Blue, "entry:staff"},
-		{"order decides", rulesOf(channel(entries(lab, staff))), attributes("user", "bob", "ip", "10.1"), Green, "entry:lab"},
-		{"all conditions must hold", rulesOf(channel(entries(lab, staff))), attributes("user", "bob", "ip", "11.1"), Blue, "entry:staff"},
-		{"condition on a missing attribute", rulesOf(channel(entries(lab))), attributes("user", "bob"), Neutral, ByShare},
-		{"shorter than the prefix", rulesOf(channel(entries(lab))), attributes("user", "bob", "ip", "10"), Neutral, ByShare},
-		{"share 0 is skipped", rulesOf(channel(entries(staff, lab), share(0, 1))), attributes("user", "bob", "ip", "10.1"), Green, "entry:lab"},
-		{"share 0 and no other rule", rulesOf(channel(entries(staff), share(0, 1))), attributes("user", "ann"), Green, ByShare},
-		{"before the key", rulesOf(channel(entries(staff), share(1, 9999), func(c *Channel) { c.Key = "user" })), attributes("user", "ann"), Blue, "entry:staff"},
-		{"no attributes", rulesOf(channel(entries(staff))), nil, Neutral, ByShare},
+		{"in", rulesOf(channel(withEntryRules(staff, lab), withShare(1, 9999))), attributes("user", "ann"), Blue, "entry:staff"},
+		{"first rule wins", rulesOf(channel(withEntryRules(staff, lab))), attributes("user", "bob", "ip", "10.1"), Blue, "entry:staff"},
+		{"order decides", rulesOf(channel(withEntryRules(lab, staff))), attributes("user", "bob", "ip", "10.1"), Green, "entry:lab"},
+		{"all conditions must hold", rulesOf(channel(withEntryRules(lab, staff))), attributes("user", "bob", "ip", "11.1"), Blue, "entry:staff"},
+		{"condition on a missing attribute", rulesOf(channel(withEntryRules(lab))), attributes("user", "bob"), Neutral, ByShare},
+		{"shorter than the prefix", rulesOf(channel(withEntryRules(lab))), attributes("user", "bob", "ip", "10"), Neutral, ByShare},
+		{"share 0 is skipped", rulesOf(channel(withEntryRules(staff, lab), withShare(0, 1))), attributes("user", "bob", "ip", "10.1"), Green, "entry:lab"},
+		{"share 0 and no other rule", rulesOf(channel(withEntryRules(staff), withShare(0, 1))), attributes("user", "ann"), Green, ByShare},
+		{"before the key", rulesOf(channel(withEntryRules(staff), withShare(1, 9999), func(c *Channel) { c.Key = "user" })), attributes("user", "ann"), Blue, "entry:staff"},
+		{"no attributes", rulesOf(channel(withEntryRules(staff))), nil, Neutral, ByShare},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -51,9 +51,9 @@ func TestEntry(t *testing.T) {
 	}
 }
 
-// TestKeySticks: with a key, a user keeps the same colour for every seed, and a growing share
+// TestSameKeyKeepsItsColor: with a key, a user keeps the same colour for every seed, and a growing share
 // only adds users to its colour.
-func TestKeySticks(t *testing.T) {
+func TestSameKeyKeepsItsColor(t *testing.T) {
 	const users = 4000
 	keyed := func(c *Channel) { c.Key = "user" }
 	decide := func(r *Rules, user string, seed int) Decision {
@@ -62,7 +62,7 @@ func TestKeySticks(t *testing.T) {
 	colors := map[string]Color{}
 	blue := 0
 	for _, s := range []int{1, 2, 4, 8, 16, 32, 64, 100} {
-		r := rulesOf(channel(keyed, share(s, 100-s), stage(Full, Full)))
+		r := rulesOf(channel(keyed, withShare(s, 100-s), withStage(Full, Full)))
 		blue = 0
 		for u := range users {
 			user := "user-" + strconv.Itoa(u)

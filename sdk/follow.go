@@ -20,20 +20,20 @@ const (
 // run is the only goroutine that checks documents and publishes snapshots.
 func (c *Client) run(ctx context.Context) {
 	defer time.AfterFunc(c.cfg.startTimeout, c.follower.Wake).Stop()
-	c.state.resumeReleases(c.lastGoodOfSameSource())
+	c.state.resumeReleases(c.lastGoodFileIfSameSource())
 	c.follower.Run(ctx)
 }
 
-// endRound publishes the documents of a round of the follower, and checks the parts.
-func (c *Client) endRound(readErr error) {
-	if c.state.indexRead {
+// finishReadRound publishes the documents of a round of the follower, and checks the parts.
+func (c *Client) finishReadRound(readErr error) {
+	if c.state.isIndexRead {
 		c.publishIfComplete(readErr == nil)
 	}
 	if c.Rules().Origin() == NotLoaded && c.timeSinceSourceOpened() >= c.cfg.startTimeout {
 		c.useFallbackRules()
 	}
 	c.reportLostDocuments()
-	if c.Rules().Origin() == FromSource && c.savedDocuments.TakeChange() {
+	if c.Rules().Origin() == FromSource && c.savedDocuments.ClearDirty() {
 		c.writeLastGood()
 	}
 	c.checkConvergence()
@@ -51,7 +51,7 @@ func (c *Client) applyPushes(inbox map[string][]string) (readIndex bool) {
 	for _, dataID := range slices.Sorted(maps.Keys(inbox)) {
 		name, ok := strings.CutPrefix(dataID, ChannelPrefix)
 		for _, text := range inbox[dataID] {
-			if ok && c.state.isKnown(name) {
+			if ok && c.state.isKnownChannel(name) {
 				c.state.setChannel(name, text)
 			}
 		}
@@ -91,7 +91,7 @@ func (c *Client) pollIndex(ctx context.Context) error {
 	return err
 }
 
-// loadDocument reads a document. Until the process has its first rules, load waits no longer than the
+// loadDocument reads a document. Until the process has its first rules, loadDocument waits no longer than the
 // start timeout: a source that hangs must not delay the use of the last good rules.
 func (c *Client) loadDocument(ctx context.Context, dataID string) (string, error) {
 	if c.Rules().Origin() == NotLoaded {
@@ -139,10 +139,10 @@ func (c *Client) loadChannels(ctx context.Context, names []string) error {
 			c.mu.Unlock()
 			continue
 		}
-		if texts[i] == "" && !c.state.isKnown(name) {
+		if texts[i] == "" && !c.state.isKnownChannel(name) {
 			continue // Refresh was called for a channel that does not exist
 		}
-		c.state.setLoaded(name, texts[i])
+		c.state.setLoadedChannel(name, texts[i])
 	}
 	return cmp.Or(errs...)
 }
@@ -175,14 +175,14 @@ func (c *Client) installSnapshot(r *Rules) {
 	if isSameSnapshot(before, r) {
 		return
 	}
-	c.stats.applied.Add(1) // before the snapshot becomes visible
-	c.activity.updateStrays(before, r)
+	c.stats.snapshotsApplied.Add(1) // before the snapshot becomes visible
+	c.activity.updateStrayRevisions(before, r)
 	c.updateDraining(r) // first, so that the first requests of a colour that returns do not end at once
 	c.rules.Store(r)
 	next := make(chan struct{})
 	close(*c.rulesChanged.Swap(&next))
 	if before.Origin() == NotLoaded && r.Origin() != NotLoaded {
-		close(c.loaded)
+		close(c.rulesLoaded)
 	}
 	c.logChange(before, r)
 	if r.Origin() == FromSource {
@@ -218,7 +218,7 @@ func (c *Client) logChange(before, now *Rules) {
 		}
 	}
 	if why := now.LaneProblem(c.id); why != "" && why != before.LaneProblem(c.id) {
-		c.cfg.logger.Warn("bluegreen: this process gets no requests of its lane", "lane", c.id.Lane, "reason", why)
+		c.cfg.logger.Warn("bluegreen: this process is in a lane, but receives no requests from that lane", "lane", c.id.Lane, "reason", why)
 	}
 	old := map[string]bool{}
 	for _, p := range before.problems {
@@ -226,8 +226,8 @@ func (c *Client) logChange(before, now *Rules) {
 	}
 	for _, p := range now.problems {
 		if !old[p.String()] {
-			c.stats.refused.Add(1)
-			c.cfg.logger.Warn("bluegreen: a rule document was refused", "problem", p.String(), "lastGood", c.cfg.lastGood)
+			c.stats.documentsRefused.Add(1)
+			c.cfg.logger.Warn("bluegreen: a rule document was refused", "problem", p.String(), "lastGood", c.cfg.lastGoodPath)
 		}
 	}
 }
@@ -235,14 +235,14 @@ func (c *Client) logChange(before, now *Rules) {
 // useFallbackRules falls back to the last-good file when the start timeout has passed.
 func (c *Client) useFallbackRules() {
 	if f := c.state.fallback; f != nil {
-		if err := c.state.addFromLastGood(f); err == nil {
-			c.cfg.logger.Warn("bluegreen: no answer from the rules' source; following the last good ones",
-				"file", c.cfg.lastGood, "error", c.Links().Source.Err)
+		if err := c.state.addLastGoodDocuments(f); err == nil {
+			c.cfg.logger.Warn("bluegreen: the rule source is unreachable; using the last good rules",
+				"file", c.cfg.lastGoodPath, "error", c.Links().Source.Err)
 			c.installSnapshot(c.state.buildSnapshot(FromFile))
 			return
 		}
 	}
-	c.cfg.logger.Error("bluegreen: no answer from the rules' source and no last good rules; no channel is assumed active",
+	c.cfg.logger.Error("bluegreen: the rule source is unreachable and there are no last good rules; assuming that all channels are idle",
 		"error", c.Links().Source.Err)
 	c.installSnapshot(c.state.buildSnapshot(Assumed))
 }

@@ -14,8 +14,8 @@ import (
 // writableSource is a source that processes may write to.
 type writableSource struct {
 	*MemorySource
-	publish func(attempt int) error // called before each write; nil: no error
-	tried   int
+	beforePublish func(attempt int) error // called before each write; nil: no error
+	attempts      int
 }
 
 func newWritableSource(t *testing.T, channels ...*Channel) *writableSource {
@@ -28,9 +28,9 @@ func newWritableSource(t *testing.T, channels ...*Channel) *writableSource {
 }
 
 func (s *writableSource) Publish(ctx context.Context, dataID, content, old string) error {
-	s.tried++
-	if s.publish != nil {
-		if err := s.publish(s.tried); err != nil {
+	s.attempts++
+	if s.beforePublish != nil {
+		if err := s.beforePublish(s.attempts); err != nil {
 			return err
 		}
 	}
@@ -42,7 +42,7 @@ func (s *writableSource) Publish(ctx context.Context, dataID, content, old strin
 }
 
 // A process that ends while a channel is active leaves a note that control can read.
-func TestGoodbyeIsNoted(t *testing.T) {
+func TestShutdownWritesExitRecord(t *testing.T) {
 	errRefused := errors.New("no permission")
 	for _, tt := range []struct {
 		name    string
@@ -52,7 +52,7 @@ func TestGoodbyeIsNoted(t *testing.T) {
 		warned  int
 	}{
 		{"during a release", channel(), nil, true, 0},
-		{"without a release", channel(idle), nil, false, 0},
+		{"without a release", channel(makeIdle), nil, false, 0},
 		{"after another process was faster", channel(), func(n int) error {
 			if n < 4 {
 				return fmt.Errorf("publish: %w", ErrConflict)
@@ -65,7 +65,7 @@ func TestGoodbyeIsNoted(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				source := newWritableSource(t, tt.channel)
-				source.publish = tt.publish
+				source.beforePublish = tt.publish
 				log := &syncBuffer{}
 				id := Identity{Service: "gateway", Boot: "b1"}
 				c, err := NewClient(id, source, WithLastGoodFile(""), WithLogger(slog.New(slog.NewTextHandler(log, nil))), WithReporter(&recordingReporter{}))
@@ -94,7 +94,7 @@ func TestGoodbyeIsNoted(t *testing.T) {
 }
 
 // A full document keeps the newest boot IDs, and an unreadable document does not hide the others.
-func TestGoodbyesAreBounded(t *testing.T) {
+func TestExitRecordsAreLimited(t *testing.T) {
 	source := newWritableSource(t)
 	full := &exitRecords{APIVersion: APIVersion}
 	for i := range maxExitRecords {

@@ -30,7 +30,7 @@ func hundredRules(user string) (rules []EntryRule) {
 }
 
 func TestHundredRulesAllocateNothing(t *testing.T) {
-	r := rulesOf(channel(entries(hundredRules("ann")...)))
+	r := rulesOf(channel(withEntryRules(hundredRules("ann")...)))
 	req := Request{Attributes: attributes("country", "de", "user", "ann"), Now: time.Now}
 	buf := make([]Decision, 0, 8)
 	if n := testing.AllocsPerRun(100, func() { buf = r.DecideRoot(Caller{}, req, buf[:0]) }); n != 0 {
@@ -42,7 +42,7 @@ func TestHundredRulesAllocateNothing(t *testing.T) {
 }
 
 func BenchmarkHundredRules(b *testing.B) {
-	r := rulesOf(channel(entries(hundredRules("ann")...)))
+	r := rulesOf(channel(withEntryRules(hundredRules("ann")...)))
 	req := Request{Attributes: attributes("country", "de", "user", "ann"), Now: time.Now}
 	buf := make([]Decision, 0, 8)
 	b.ReportAllocs()
@@ -51,10 +51,10 @@ func BenchmarkHundredRules(b *testing.B) {
 	}
 }
 
-func TestEntryEnds(t *testing.T) {
+func TestEntryRuleExpires(t *testing.T) {
 	noon := time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 	staff := EntryRule{Name: "staff", Color: Blue, Owner: "ann", Expires: noon, When: []Condition{{Attribute: "user", In: []string{"ann"}}}}
-	r := rulesOf(channel(entries(staff), share(1, 1<<20)))
+	r := rulesOf(channel(withEntryRules(staff), withShare(1, 1<<20)))
 	at := func(now func() time.Time) Reason {
 		return r.DecideRoot(Caller{}, Request{Attributes: attributes("user", "ann"), Now: now}, nil)[0].Reason
 	}
@@ -72,7 +72,7 @@ func TestEntryEnds(t *testing.T) {
 func TestIgnoredRulesAreReported(t *testing.T) {
 	staff := EntryRule{Name: "staff", Color: Blue, When: []Condition{{Not: &Condition{Attribute: "city", In: []string{"x"}}}}}
 	lucky := EntryRule{Name: "lucky", Color: Green, When: []Condition{{Chance: 100}}}
-	r := rulesOf(channel(entries(staff, lucky)))
+	r := rulesOf(channel(withEntryRules(staff, lucky)))
 	d := r.DecideRoot(Caller{}, Request{}, nil)[0]
 	if d.Ignored != IgnoredAttribute || d.Ignored.String() != "attribute" || d.Reason != "chance:lucky" {
 		t.Errorf("without an attribute: %+v", d)
@@ -89,11 +89,11 @@ func TestIgnoredRulesAreReported(t *testing.T) {
 	}
 }
 
-// TestReleasesChooseApart: each release begins with different users, unless the channel has a
+// TestEachReleaseSelectsDifferentUsers: each release begins with different users, unless the channel has a
 // salt.
-func TestReleasesChooseApart(t *testing.T) {
+func TestEachReleaseSelectsDifferentUsers(t *testing.T) {
 	first := func(release, salt string) map[int]bool {
-		r := rulesOf(channel(share(10, 90), func(c *Channel) { c.Key, c.Release.ID, c.Salt = "user", release, salt }))
+		r := rulesOf(channel(withShare(10, 90), func(c *Channel) { c.Key, c.Release.ID, c.Salt = "user", release, salt }))
 		blue := map[int]bool{}
 		for u := range 10_000 {
 			if d := r.DecideRoot(Caller{}, Request{Attributes: attributes("user", fmt.Sprint(u))}, nil)[0]; d.Color == Blue {
@@ -120,18 +120,18 @@ func TestReleasesChooseApart(t *testing.T) {
 	}
 }
 
-func TestReviewNamesTheLine(t *testing.T) {
+func TestReviewErrorsHaveLineNumbers(t *testing.T) {
 	const head = "apiVersion: bluegreen/v1\nchannel: shop\nrevision: 1\nrequires: [entry-rules]\nstate: active\nservices: [order]\nshare: {blue: 1, green: 1}\nstage: {blue: full, green: full}\n"
 	now := time.Date(2026, 11, 21, 0, 0, 0, 0, time.UTC)
 	tests := []struct{ name, text, want string }{
 		{"shadowed", "entry:\n- {name: a, color: blue, when: [{attribute: user, prefix: qa-}]}\n- {name: b, color: green, when: [{attribute: user, in: [qa-1]}]}\n",
-			"line 11: entry[1].when: invalid document: b is never reached: the earlier rule a"},
-		{"never", "entry:\n- name: a\n  color: blue\n  when:\n  - {attribute: user, in: [x]}\n  - {attribute: user, in: [y]}\n", "line 13: entry[0].when: invalid document: a can never match"},
-		{"expired", "entry:\n- {name: a, color: blue, expires: 2026-11-20, when: [{attribute: user, in: [x]}]}\n", "line 10: entry[0].expires: invalid document: a has expired"},
+			"line 11: entry[1].when: invalid document: rule b is never reached: the earlier rule a"},
+		{"never", "entry:\n- name: a\n  color: blue\n  when:\n  - {attribute: user, in: [x]}\n  - {attribute: user, in: [y]}\n", "line 13: entry[0].when: invalid document: rule a can never match"},
+		{"expired", "entry:\n- {name: a, color: blue, expires: 2026-11-20, when: [{attribute: user, in: [x]}]}\n", "line 10: entry[0].expires: invalid document: rule a has expired"},
 		{"zone", "entry:\n- {name: a, color: blue, when: [{time: {from: '08:00', to: '09:00', zone: Nowhere/Land}}]}\n", "line 10: entry[0].when: invalid document: unknown time zone"},
-		{"above 100", "entry:\n- name: a\n  color: blue\n  when:\n  - any:\n    - attribute: user\n      percent: 120\n", "line 15: entry[0].when[0].any[0].percent: invalid document: 120 is not a percentage"},
+		{"above 100", "entry:\n- name: a\n  color: blue\n  when:\n  - any:\n    - attribute: user\n      percent: 120\n", "line 15: entry[0].when[0].any[0].percent: invalid document: invalid percentage 120"},
 		{"no RE2", "entry:\n- {name: a, color: blue, when: [{attribute: user, match: '(?!x)'}]}\n", "line 10: entry[0].when[0].match: invalid document: error parsing regexp"},
-		{"unknown attribute", "attributes: [user, city]\nentry:\n- {name: a, color: blue, when: [{attribute: usr, in: [x]}]}\n", `line 11: entry[0].when[0].attribute: invalid document: unknown attribute "usr" (the document names ["user" "city"])`},
+		{"unknown attribute", "attributes: [user, city]\nentry:\n- {name: a, color: blue, when: [{attribute: usr, in: [x]}]}\n", `line 11: entry[0].when[0].attribute: invalid document: unknown attribute "usr" (the document declares the attributes ["user" "city"])`},
 		{"unknown key", "attributes: [user]\nkey: usr\n", `line 10: key: invalid document: unknown attribute "usr"`},
 		{"unknown field", "entry:\n- {name: a, color: blue, when: [{attribute: user, inn: [x]}]}\n", "line 10: entry[0].when[0].inn: invalid document: unknown field"},
 		{"later end", "entry:\n- {name: a, color: blue, expires: 2026-11-22, when: [{attribute: user, in: [x]}]}\n- {name: b, color: green, when: [{attribute: user, in: [x]}]}\n", ""},
@@ -169,7 +169,7 @@ func putList(t *testing.T, s *MemorySource, revision int64, ids string) {
 func TestListsAreFollowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		friends := EntryRule{Name: "friends", Color: Blue, When: []Condition{{Attribute: "user", List: "friends"}}}
-		source, err := NewMemorySource(channel(entries(friends), share(1, 1<<20)))
+		source, err := NewMemorySource(channel(withEntryRules(friends), withShare(1, 1<<20)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -219,8 +219,8 @@ func TestListsAreFollowed(t *testing.T) {
 	})
 }
 
-// The shortlist excludes only rules that do not match.
-func TestShortlistChangesNothing(t *testing.T) {
+// The candidate index excludes only rules that do not match.
+func TestCandidateIndexExcludesNoMatchingRule(t *testing.T) {
 	attribute := rapid.SampledFrom([]string{"user", "city", "tenant"})
 	value := rapid.SampledFrom([]string{"", "a", "b", "c", "d", "e"})
 	one := rapid.Custom(func(t *rapid.T) Condition {
@@ -241,17 +241,17 @@ func TestShortlistChangesNothing(t *testing.T) {
 				Name: fmt.Sprintf("rule-%d", i), Color: rapid.SampledFrom(Colors[:]).Draw(t, "colour"), When: rapid.SliceOfN(one, 1, 3).Draw(t, "when"),
 			})
 		}
-		c := rulesOf(channel(entries(rules...))).active[0]
+		c := rulesOf(channel(withEntryRules(rules...))).activeChannels[0]
 		has := rapid.MapOf(attribute, value).Draw(t, "request")
 		r := condition.Request{Attributes: func(name string) (string, bool) { v, ok := has[name]; return v, ok }}
 		got, ignored := c.matchEntryRule(&r, &condition.Values{})
-		if len(c.shortlist.candidates(c.entryRules, &r, &condition.Values{})) < len(c.entryRules) {
+		if len(c.candidateIndex.candidates(c.entryRules, &r, &condition.Values{})) < len(c.entryRules) {
 			shortened++
 		}
-		c.shortlist = shortlist[compiledEntryRule]{}
+		c.candidateIndex = candidateIndex[compiledEntryRule]{}
 		want, wantIgnored := c.matchEntryRule(&r, &condition.Values{})
 		if got != want || ignored != wantIgnored {
-			t.Fatalf("with the shortlist %+v, %v; without %+v, %v", got, ignored, want, wantIgnored)
+			t.Fatalf("with the candidate index %+v, %v; without %+v, %v", got, ignored, want, wantIgnored)
 		}
 	})
 	if shortened == 0 {

@@ -25,16 +25,16 @@ func channel(edit ...func(*Channel)) *Channel {
 	return ch
 }
 
-func named(name string, services ...string) func(*Channel) {
+func withName(name string, services ...string) func(*Channel) {
 	return func(c *Channel) { c.Name, c.Services = name, services }
 }
-func revision(r int64) func(*Channel) { return func(c *Channel) { c.Revision = r } }
-func idle(c *Channel)                 { c.State = Idle }
-func failing(c *Channel)              { c.WhenEmpty = Fail }
-func share(blue, green int) func(*Channel) {
+func withRevision(r int64) func(*Channel) { return func(c *Channel) { c.Revision = r } }
+func makeIdle(c *Channel)                 { c.State = Idle }
+func failWhenEmpty(c *Channel)            { c.WhenEmpty = Fail }
+func withShare(blue, green int) func(*Channel) {
 	return func(c *Channel) { c.Share = PerColor[int]{blue, green} }
 }
-func stage(blue, green Stage) func(*Channel) {
+func withStage(blue, green Stage) func(*Channel) {
 	return func(c *Channel) { c.Stage = PerColor[Stage]{blue, green} }
 }
 
@@ -65,17 +65,17 @@ type testClient struct {
 // countingSource counts loads. It can drop pushes and fail for single documents.
 type countingSource struct {
 	*MemorySource
-	mu          sync.Mutex
-	loads       map[string]int
-	dropsPushes bool
-	blind       bool // Watch fails
-	fail        map[string]bool
+	mu             sync.Mutex
+	loads          map[string]int
+	dropsPushes    bool
+	watchFails     bool // Watch fails
+	failingDataIDs map[string]bool
 }
 
 func (s *countingSource) Load(ctx context.Context, dataID string) (string, error) {
 	s.mu.Lock()
 	s.loads[dataID]++
-	fail := s.fail[dataID]
+	fail := s.failingDataIDs[dataID]
 	s.mu.Unlock()
 	if fail {
 		return "", fmt.Errorf("%s: refused", dataID)
@@ -85,7 +85,7 @@ func (s *countingSource) Load(ctx context.Context, dataID string) (string, error
 
 func (s *countingSource) Watch(dataID string, changed func(string)) (func(), error) {
 	s.mu.Lock()
-	blind := s.blind
+	blind := s.watchFails
 	s.mu.Unlock()
 	if blind {
 		return nil, fmt.Errorf("%s: cannot be watched", dataID)
@@ -102,13 +102,13 @@ func (s *countingSource) Watch(dataID string, changed func(string)) (func(), err
 
 func (s *countingSource) set(f func()) { s.mu.Lock(); defer s.mu.Unlock(); f() }
 
-func (s *countingSource) loaded(dataID string) int {
+func (s *countingSource) loadCount(dataID string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.loads[dataID]
 }
 
-func (s *countingSource) total() (n int) {
+func (s *countingSource) totalLoads() (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, k := range s.loads {
@@ -134,7 +134,7 @@ func (b *syncBuffer) count(sub string) int {
 	return strings.Count(b.b.String(), sub)
 }
 
-var blueOrder = Identity{Service: "order", Color: Blue}
+var blueOrderIdentity = Identity{Service: "order", Color: Blue}
 
 // newTestClient prepares a source with the channels; start starts the client.
 func newTestClient(t *testing.T, channels ...*Channel) *testClient {
@@ -144,7 +144,7 @@ func newTestClient(t *testing.T, channels ...*Channel) *testClient {
 		t.Fatal(err)
 	}
 	w := &testClient{t: t, log: &syncBuffer{}, index: indexOf(1, map[string]int64{})}
-	w.source = &countingSource{MemorySource: memory, loads: map[string]int{}, fail: map[string]bool{}}
+	w.source = &countingSource{MemorySource: memory, loads: map[string]int{}, failingDataIDs: map[string]bool{}}
 	for _, ch := range channels {
 		w.index.Channels[ch.Name] = ch.Revision
 	}
@@ -160,7 +160,7 @@ func (w *testClient) options(opts ...Option) []Option {
 
 func (w *testClient) start(opts ...Option) *Client {
 	w.t.Helper()
-	c, err := NewClient(blueOrder, w.source, w.options(opts...)...)
+	c, err := NewClient(blueOrderIdentity, w.source, w.options(opts...)...)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -168,11 +168,11 @@ func (w *testClient) start(opts ...Option) *Client {
 	return c
 }
 
-// loaded blocks until rules are available. It is for use outside a synctest bubble.
-func (w *testClient) loaded() {
+// awaitLoaded blocks until rules are available. It is for use outside a synctest bubble.
+func (w *testClient) awaitLoaded() {
 	w.t.Helper()
 	select {
-	case <-w.client.loaded:
+	case <-w.client.rulesLoaded:
 	case <-time.After(time.Minute):
 		w.t.Fatal("no rules after a minute")
 	}
@@ -200,8 +200,8 @@ func (w *testClient) putIndex() {
 	w.source.Put(IndexDataID, document(w.t, w.index))
 }
 
-// following checks the revision of channel shop that the client follows; 0: no channel.
-func (w *testClient) following(want int64) {
+// wantRevision checks the revision of channel shop that the client follows; 0: no channel.
+func (w *testClient) wantRevision(want int64) {
 	w.t.Helper()
 	synctest.Wait()
 	got := int64(0)
@@ -213,8 +213,8 @@ func (w *testClient) following(want int64) {
 	}
 }
 
-// problem checks that the rules have one problem that contains want; "" means no problem.
-func (w *testClient) problem(want string) {
+// wantProblem checks that the rules have one problem that contains want; "" means no problem.
+func (w *testClient) wantProblem(want string) {
 	w.t.Helper()
 	synctest.Wait()
 	problems := w.client.Rules().Problems()

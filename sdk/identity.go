@@ -21,7 +21,7 @@ const (
 
 // ErrServiceNames is returned when BLUE_GREEN_SERVICE and the application's own
 // name are both set and differ.
-var ErrServiceNames = errors.New("two different service names")
+var ErrServiceNames = errors.New("conflicting service names")
 
 // ErrServiceName is returned for a service name that no channel can have.
 var ErrServiceName = errors.New("bad service name")
@@ -66,7 +66,7 @@ func IdentityFromEnv(application string) (Identity, error) {
 	// A neutral program may have any name: programs with such names worked before they used the
 	// SDK.
 	if chosen := fromEnv != "" || color != Neutral || lane != ""; chosen && !serviceNamePattern.MatchString(service) {
-		return Identity{}, fmt.Errorf("%w %q: %v; no channel can have it (want %s)", ErrServiceName, service, value.FlawOf(service, serviceNamePattern), serviceNamePattern)
+		return Identity{}, fmt.Errorf("%w %q: %v; a channel cannot list this name (want %s)", ErrServiceName, service, value.FlawOf(service, serviceNamePattern), serviceNamePattern)
 	}
 	host, err := os.Hostname()
 	if err != nil {

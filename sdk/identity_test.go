@@ -57,7 +57,7 @@ func TestIdentityFromEnv(t *testing.T) {
 	}
 }
 
-func TestBootIsNewEachTime(t *testing.T) {
+func TestBootIDIsUniquePerStart(t *testing.T) {
 	seen := map[string]bool{}
 	for range 1000 {
 		seen[newBootID()] = true

@@ -12,18 +12,18 @@ import (
 // sourceName identifies the source in the last-good file. It is never empty.
 func (c *Client) sourceName() string { return strings.TrimSpace("source " + locationOf(c.source)) }
 
-// lastGoodOfSameSource returns the last-good file as it was at the start, if the present source has provided its
+// lastGoodFileIfSameSource returns the last-good file as it was at the start, if the present source has provided its
 // documents. Otherwise it returns an empty one: another source has not lost them.
-func (c *Client) lastGoodOfSameSource() *lastGood {
+func (c *Client) lastGoodFileIfSameSource() *lastGoodRules {
 	if f := c.state.fallback; f != nil && f.Source == c.sourceName() {
 		return f
 	}
-	return &lastGood{}
+	return &lastGoodRules{}
 }
 
 // resumeReleases makes the releases in the last-good file the ones to continue. Only a newer document ends a
 // release, so a missing or older one is then a problem, as it is for a process that has kept running.
-func (s *ruleState) resumeReleases(f *lastGood) {
+func (s *ruleState) resumeReleases(f *lastGoodRules) {
 	s.index.textBeforeStart = f.Index
 	for name, text := range f.Channels {
 		if ch, err := ParseChannel(text); err == nil && ch.Name == name && ch.IsActive() {
@@ -47,7 +47,7 @@ func (c *Client) reportLostDocuments() {
 		}
 	}
 	c.savedDocuments.SetLost(IndexDataID, text != "" && isDocumentLost(h.problem), revision, text)
-	for _, was := range c.savedDocuments.Lost() {
+	for _, was := range c.savedDocuments.LostCopies() {
 		if name, ok := strings.CutPrefix(was.ID, ChannelPrefix); ok && c.state.channels[name] == nil {
 			c.savedDocuments.SetLost(was.ID, false, 0, "")
 		}
@@ -62,10 +62,10 @@ func (c *Client) reportLostDocuments() {
 // writeLastGood writes the last-good file. It logs only the first of a series of errors.
 func (c *Client) writeLastGood() {
 	f := c.state.lastGoodContent()
-	f.Source, f.Documents = c.sourceName(), c.savedDocuments.Saved()
-	err := f.write(c.cfg.lastGood)
+	f.Source, f.Documents = c.sourceName(), c.savedDocuments.SavedTexts()
+	err := f.write(c.cfg.lastGoodPath)
 	if err != nil && !c.isLastGoodUnwritable {
-		c.cfg.logger.Warn("bluegreen: last-good rules cannot be written", "file", c.cfg.lastGood, "error", err)
+		c.cfg.logger.Warn("bluegreen: failed to write the last-good rules file", "file", c.cfg.lastGoodPath, "error", err)
 	}
 	c.isLastGoodUnwritable = err != nil
 }
@@ -73,7 +73,7 @@ func (c *Client) writeLastGood() {
 // addLostDocuments adds the copies of lost documents to a report, and returns their change keys. The rules have
 // their own problems; a lost document of an adapter becomes one here.
 func (c *Client) addLostDocuments(r *Report) (changeKeys []string) {
-	for _, doc := range c.savedDocuments.Lost() {
+	for _, doc := range c.savedDocuments.LostCopies() {
 		if r.Sections == nil {
 			r.Sections = map[string][]json.RawMessage{}
 		}
@@ -81,7 +81,7 @@ func (c *Client) addLostDocuments(r *Report) (changeKeys []string) {
 		r.Sections[kept.Section] = append(r.Sections[kept.Section], data)
 		changeKeys = append(changeKeys, fmt.Sprint(doc.ID, " ", doc.Revision))
 		if doc.ID != IndexDataID && !strings.HasPrefix(doc.ID, ChannelPrefix) {
-			r.Problems = append(r.Problems, fmt.Sprintf("%s: document is gone or older; keeping revision %d", doc.ID, doc.Revision))
+			r.Problems = append(r.Problems, fmt.Sprintf("%s: the document is missing or has an older revision; keeping revision %d", doc.ID, doc.Revision))
 		}
 	}
 	return changeKeys

@@ -14,8 +14,8 @@ type otherSource struct{ Source }
 func (otherSource) Location() string { return "another Nacos" }
 
 func TestRestartAfterTheSourceHasLostItsData(t *testing.T) {
-	drained := channel(revision(5), share(0, 1), stage(Out, Full))
-	for name, stored := range map[string]string{"gone": "", "older": document(t, channel(revision(2), idle))} {
+	drained := channel(withRevision(5), withShare(0, 1), withStage(Out, Full))
+	for name, stored := range map[string]string{"gone": "", "older": document(t, channel(withRevision(2), makeIdle))} {
 		path := lastGoodFile(t, drained)
 		synctest.Test(t, func(t *testing.T) {
 			w := newTestClient(t)
@@ -38,8 +38,8 @@ func TestRestartAfterTheSourceHasLostItsData(t *testing.T) {
 			if text, err := copies[0].Text(); text != document(t, drained) {
 				t.Errorf("%s: the copy is %q, %v", name, text, err)
 			}
-			w.publish(channel(revision(6), idle))
-			w.following(6)
+			w.publish(channel(withRevision(6), makeIdle))
+			w.wantRevision(6)
 			if report = c.State(); len(report.Sections)+len(report.Problems) > 0 {
 				t.Errorf("%s: after the repair, the report has %v and %q", name, report.Sections, report.Problems)
 			}
@@ -47,17 +47,17 @@ func TestRestartAfterTheSourceHasLostItsData(t *testing.T) {
 	}
 }
 
-func TestAnotherSourceHasLostNothing(t *testing.T) {
+func TestLastGoodFileOfAnotherSourceIsNotDataLoss(t *testing.T) {
 	path := lastGoodFile(t, channel())
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t)
 		w.source.Put(IndexDataID, "")
 		var err error
-		if w.client, err = NewClient(blueOrder, otherSource{w.source}, w.options(WithLastGoodFile(path))...); err != nil {
+		if w.client, err = NewClient(blueOrderIdentity, otherSource{w.source}, w.options(WithLastGoodFile(path))...); err != nil {
 			t.Fatal(err)
 		}
 		defer w.stop()
-		w.following(0)
-		w.problem("")
+		w.wantRevision(0)
+		w.wantProblem("")
 	})
 }

@@ -46,19 +46,19 @@ type compiledLane struct {
 	name     string
 	services map[string]bool // services of the lane
 	parent   *compiledLane
-	test     condition.Test // of When
+	matcher  condition.Test // of When
 }
 
 // laneRules are the compiled lanes.
 type laneRules struct {
-	all         map[string]*compiledLane
-	conditional []*compiledLane // lanes with conditions, sorted by name
-	shortlist   shortlist[compiledLane]
-	header      condition.Attribute // header in which requests select a lane
+	byName              map[string]*compiledLane
+	lanesWithConditions []*compiledLane // lanes with conditions, sorted by name
+	candidateIndex      candidateIndex[compiledLane]
+	header              condition.Attribute // header in which requests select a lane
 }
 
 func (r *Rules) compileLanes(lists map[string]*condition.List) {
-	r.lanes.all = make(map[string]*compiledLane, len(r.index.Lanes))
+	r.lanes.byName = make(map[string]*compiledLane, len(r.index.Lanes))
 	compiler := &condition.Compiler{Lists: func(name string) *condition.List { return lists[name] }}
 	if r.index.Settings.LaneHeader != "" {
 		r.lanes.header = compiler.Attribute(r.index.Settings.LaneHeader)
@@ -70,31 +70,31 @@ func (r *Rules) compileLanes(lists map[string]*condition.List) {
 		for _, s := range def.Services {
 			l.services[s] = true
 		}
-		r.lanes.all[name] = l
+		r.lanes.byName[name] = l
 		if len(def.When) == 0 || def.Closing {
 			continue
 		}
 		compiler.Salt = "lane\n" + name
 		var err error
-		if l.test, err = compiler.Compile(def.When); err != nil {
+		if l.matcher, err = compiler.Compile(def.When); err != nil {
 			r.problems = append(r.problems, Problem{Err: &FieldError{Field: "lanes." + name + ".when", Err: err}})
 			continue
 		}
-		for _, err := range unknownZones("lanes."+name+".when", def.When) {
+		for _, err := range unknownTimeZoneErrors("lanes."+name+".when", def.When) {
 			r.problems = append(r.problems, Problem{Err: err})
 		}
-		r.lanes.conditional, when = append(r.lanes.conditional, l), append(when, def.When)
+		r.lanes.lanesWithConditions, when = append(r.lanes.lanesWithConditions, l), append(when, def.When)
 	}
-	r.lanes.shortlist = newShortlist(r.lanes.conditional, when, compiler)
-	for _, l := range r.lanes.all {
-		l.parent = r.lanes.all[l.Parent]
+	r.lanes.candidateIndex = newCandidateIndex(r.lanes.lanesWithConditions, when, compiler)
+	for _, l := range r.lanes.byName {
+		l.parent = r.lanes.byName[l.Parent]
 	}
-	r.needsAttributes = r.needsAttributes || len(r.lanes.conditional) > 0 || r.index.Settings.LaneHeader != "" && len(r.lanes.all) > 0
+	r.needsAttributes = r.needsAttributes || len(r.lanes.lanesWithConditions) > 0 || r.index.Settings.LaneHeader != "" && len(r.lanes.byName) > 0
 }
 
 // Lane returns the lane with the name.
 func (r *Rules) Lane(name string) (Lane, bool) {
-	l := r.lanes.all[name]
+	l := r.lanes.byName[name]
 	if l == nil {
 		return Lane{}, false
 	}
@@ -110,13 +110,13 @@ func (r *Rules) LaneHeader() string { return r.index.Settings.LaneHeader }
 // conditions match. If the header selects a lane that does not exist or is closing, EnterLane
 // ignores the header and returns [IgnoredLane].
 func (r *Rules) EnterLane(caller Caller, req Request) (name string, ignored Ignored) {
-	if req.Lane != "" || len(r.lanes.all) == 0 || req.Attributes == nil {
+	if req.Lane != "" || len(r.lanes.byName) == 0 || req.Attributes == nil {
 		return firstNonEmpty(req.Lane, caller.Lane), 0
 	}
 	asked, seen := req.conditionInput(), condition.Values{}
 	if r.index.Settings.LaneHeader != "" {
 		if want, ok := seen.Read(&asked, r.lanes.header); ok && want != "" {
-			if l := r.lanes.all[want]; l != nil && !l.Closing {
+			if l := r.lanes.byName[want]; l != nil && !l.Closing {
 				return l.name, 0
 			}
 			ignored = IgnoredLane
@@ -125,8 +125,8 @@ func (r *Rules) EnterLane(caller Caller, req Request) (name string, ignored Igno
 	if caller.Lane != "" {
 		return caller.Lane, ignored
 	}
-	for _, l := range r.lanes.shortlist.candidates(r.lanes.conditional, &asked, &seen) {
-		if l.test.Ask(&asked, &seen) == condition.Yes {
+	for _, l := range r.lanes.candidateIndex.candidates(r.lanes.lanesWithConditions, &asked, &seen) {
+		if l.matcher.Ask(&asked, &seen) == condition.Yes {
 			return l.name, ignored
 		}
 	}
@@ -145,7 +145,7 @@ func firstNonEmpty(a, b string) string {
 // an instance of the service in a lane. missed reports that a lane lists the service but has no
 // live instance.
 func (r *Rules) ServingLane(name, service string, live func(lane string) bool) (serving string, missed bool) {
-	for l := r.lanes.all[name]; l != nil; l = l.parent {
+	for l := r.lanes.byName[name]; l != nil; l = l.parent {
 		if !l.services[service] {
 			continue
 		}
@@ -160,22 +160,22 @@ func (r *Rules) ServingLane(name, service string, live func(lane string) bool) (
 // LaneProblem returns the reason why a process in a lane gets none of the lane's requests; "" if
 // it gets them.
 func (r *Rules) LaneProblem(id Identity) string {
-	l := r.lanes.all[id.Lane]
+	l := r.lanes.byName[id.Lane]
 	switch {
 	case id.Lane == "" || r.origin == NotLoaded:
 		return ""
 	case l == nil:
 		return fmt.Sprintf("there is no lane %s", id.Lane)
 	case !l.services[id.Service]:
-		return fmt.Sprintf("lane %s does not name %s", id.Lane, id.Service)
+		return fmt.Sprintf("lane %s does not list service %s", id.Lane, id.Service)
 	}
 	return ""
 }
 
 // busyClosingLanes returns the closing lanes that still have in-flight requests in this process.
 func (c *Client) busyClosingLanes(rules *Rules) (names []string) {
-	for _, name := range slices.Sorted(maps.Keys(rules.lanes.all)) {
-		if rules.lanes.all[name].Closing && c.activity.Lane(name).InFlight(Neutral) > 0 {
+	for _, name := range slices.Sorted(maps.Keys(rules.lanes.byName)) {
+		if rules.lanes.byName[name].Closing && c.activity.Lane(name).InFlight(Neutral) > 0 {
 			names = append(names, name)
 		}
 	}
@@ -200,11 +200,11 @@ var headerNamePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,63}$`)
 func (ix *Index) validateLanes(v *validator) {
 	header := ix.Settings.LaneHeader
 	v.check(header == "" || headerNamePattern.MatchString(header) && !slices.Contains(reservedHeaders, header),
-		"settings.laneHeader", "%q cannot be the header of lanes", header)
+		"settings.laneHeader", "%q is not a valid lane header: the name is malformed or reserved", header)
 	for _, name := range slices.Sorted(maps.Keys(ix.Lanes)) {
 		l, field := ix.Lanes[name], "lanes."+name
-		v.check(CheckLane(name) == nil, field, "bad lane name (want %s, and no colour)", laneNamePattern)
-		v.check(len(l.Services) > 0, field+".services", "a lane needs a service")
+		v.check(CheckLane(name) == nil, field, "bad lane name (must match %s and must not be the name of a colour)", laneNamePattern)
+		v.check(len(l.Services) > 0, field+".services", "a lane needs at least one service")
 		for i, s := range l.Services {
 			at := fmt.Sprintf("%s.services[%d]", field, i)
 			v.check(serviceNamePattern.MatchString(s), at, "bad service name %q: %v", s, value.FlawOf(s, serviceNamePattern))

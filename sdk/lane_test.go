@@ -124,7 +124,7 @@ func TestLaneOfProcess(t *testing.T) {
 		t.Errorf("a process that the lane names: %s", why)
 	}
 	id.Service = "coupon"
-	if why := rules.LaneProblem(id); !strings.Contains(why, "does not name coupon") {
+	if why := rules.LaneProblem(id); !strings.Contains(why, "does not list service coupon") {
 		t.Errorf("a process that the lane does not name: %q", why)
 	}
 	t.Setenv(EnvColor, "blue")

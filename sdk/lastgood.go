@@ -10,8 +10,8 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// lastGood is the content of the last-good file: the documents as read from the source.
-type lastGood struct {
+// lastGoodPath is the content of the last-good file: the documents as read from the source.
+type lastGoodRules struct {
 	Index string `yaml:"index"`
 	// Source names the source of the documents; "" in the files of earlier versions.
 	Source    string            `yaml:"source,omitempty"`
@@ -20,7 +20,7 @@ type lastGood struct {
 }
 
 // readLastGood returns nil without an error if the file does not exist.
-func readLastGood(path string) (_ *lastGood, err error) {
+func readLastGood(path string) (_ *lastGoodRules, err error) {
 	defer recoverYAML(&err)
 	if path == "" {
 		return nil, nil
@@ -32,7 +32,7 @@ func readLastGood(path string) (_ *lastGood, err error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &lastGood{}
+	f := &lastGoodRules{}
 	if err := yaml.Unmarshal(b, f); err != nil {
 		return nil, fmt.Errorf("last-good file %s: %w", path, err)
 	}
@@ -43,7 +43,7 @@ func readLastGood(path string) (_ *lastGood, err error) {
 }
 
 // write replaces the file atomically: a reader sees the old or the new content.
-func (f *lastGood) write(path string) error {
+func (f *lastGoodRules) write(path string) error {
 	if path == "" {
 		return nil
 	}

@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-// fromFile runs f with a process that follows channel shop from its last-good file, active at
+// withRulesFromLastGoodFile runs f with a process that follows channel shop from its last-good file, active at
 // revision 5, because the source was unreachable. When f starts, the source is reachable again.
 // It contains doc for shop and an index without shop. listed defines whether the index in the
 // file contains shop.
-func fromFile(t *testing.T, away time.Duration, listed bool, doc string, f func(t *testing.T, w *testClient)) {
+func withRulesFromLastGoodFile(t *testing.T, away time.Duration, listed bool, doc string, f func(t *testing.T, w *testClient)) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "rules.yaml")
 	synctest.Test(t, func(t *testing.T) {
-		w := newTestClient(t, channel(named("other", "mail")))
+		w := newTestClient(t, channel(withName("other", "mail")))
 		index := *w.index
 		w.putIndex()
 		w.source.Put(ChannelDataID("shop"), doc)
-		file := &lastGood{Index: document(t, w.index), Channels: map[string]string{"shop": document(t, channel(revision(5)))}}
+		file := &lastGoodRules{Index: document(t, w.index), Channels: map[string]string{"shop": document(t, channel(withRevision(5)))}}
 		if listed {
 			index.Channels = map[string]int64{"shop": 5}
 			file.Index = document(t, &index)
@@ -31,19 +31,19 @@ func fromFile(t *testing.T, away time.Duration, listed bool, doc string, f func(
 		w.start(WithLastGoodFile(path))
 		defer w.stop()
 		time.Sleep(away)
-		w.following(5)
+		w.wantRevision(5)
 		w.source.SetError(nil)
 		time.Sleep(maxRetryDelay)
 		f(t, w)
 	})
 }
 
-// TestFileAndIndexDiffer: a release from the last-good file ends if the index does not name the
+// TestLastGoodChannelMissingFromIndex: a release from the last-good file ends if the index does not name the
 // channel and its document does not show an active release. The missing entry in the index alone
 // does not end it.
-func TestFileAndIndexDiffer(t *testing.T) {
+func TestLastGoodChannelMissingFromIndex(t *testing.T) {
 	const soon, late = 30 * time.Second, time.Minute // before and after the next poll
-	tombstone := channel(revision(7), idle, func(c *Channel) { c.Services = nil })
+	tombstone := channel(withRevision(7), makeIdle, func(c *Channel) { c.Services = nil })
 	for _, tt := range []struct {
 		name    string
 		away    time.Duration
@@ -58,13 +58,13 @@ func TestFileAndIndexDiffer(t *testing.T) {
 		{"gone", soon, true, "", 0, ""},
 		{"gone, later", late, true, "", 0, ""},
 		{"gone, the file has the same index", soon, false, "", 0, ""},
-		{"goes on", soon, true, document(t, channel(revision(6))), 6, "not in the index"},
-		{"goes on, later", late, true, document(t, channel(revision(6))), 6, "not in the index"},
-		{"as in the file", soon, true, document(t, channel(revision(5))), 5, "not in the index"},
+		{"goes on", soon, true, document(t, channel(withRevision(6))), 6, "not in the index"},
+		{"goes on, later", late, true, document(t, channel(withRevision(6))), 6, "not in the index"},
+		{"as in the file", soon, true, document(t, channel(withRevision(5))), 5, "not in the index"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			fromFile(t, tt.away, tt.listed, tt.doc, func(t *testing.T, w *testClient) {
-				w.problem(tt.problem)
+			withRulesFromLastGoodFile(t, tt.away, tt.listed, tt.doc, func(t *testing.T, w *testClient) {
+				w.wantProblem(tt.problem)
 				got := int64(0)
 				if ch := w.client.Rules().ActiveChannel("order"); ch != nil {
 					got = ch.Revision
@@ -72,9 +72,9 @@ func TestFileAndIndexDiffer(t *testing.T) {
 				if got != tt.active {
 					t.Errorf("follows a release at revision %d, want %d", got, tt.active)
 				}
-				before := w.source.loaded(ChannelDataID("shop"))
+				before := w.source.loadCount(ChannelDataID("shop"))
 				time.Sleep(time.Hour)
-				if n := w.source.loaded(ChannelDataID("shop")) - before; n != 0 {
+				if n := w.source.loadCount(ChannelDataID("shop")) - before; n != 0 {
 					t.Errorf("read %d times more in an hour, want 0", n)
 				}
 			})
@@ -82,39 +82,39 @@ func TestFileAndIndexDiffer(t *testing.T) {
 	}
 }
 
-// TestBrokenDocumentOfTheFile: an invalid document does not end a release.
-func TestBrokenDocumentOfTheFile(t *testing.T) {
-	fromFile(t, 30*time.Second, true, "broken: [", func(t *testing.T, w *testClient) {
-		w.following(5)
-		before := w.source.loaded(ChannelDataID("shop"))
+// TestInvalidDocumentDoesNotEndLastGoodRelease: an invalid document does not end a release.
+func TestInvalidDocumentDoesNotEndLastGoodRelease(t *testing.T) {
+	withRulesFromLastGoodFile(t, 30*time.Second, true, "broken: [", func(t *testing.T, w *testClient) {
+		w.wantRevision(5)
+		before := w.source.loadCount(ChannelDataID("shop"))
 		for range 100 {
 			w.client.Recheck()
 			synctest.Wait()
 		}
-		if n := w.source.loaded(ChannelDataID("shop")) - before; n != 0 {
+		if n := w.source.loadCount(ChannelDataID("shop")) - before; n != 0 {
 			t.Errorf("read %d times by Recheck, want 0", n)
 		}
-		w.pushed("")
+		w.pushDocument("")
 		time.Sleep(time.Minute)
-		w.following(0)
+		w.wantRevision(0)
 	})
 }
 
-// TestFileAfterTheIndex: the process has read the index but not one of its channels. It ignores
+// TestLastGoodChannelsNotInIndexAreIgnored: the process has read the index but not one of its channels. It ignores
 // channels in the file that the index does not name.
-func TestFileAfterTheIndex(t *testing.T) {
-	other := channel(named("other", "other"))
+func TestLastGoodChannelsNotInIndexAreIgnored(t *testing.T) {
+	other := channel(withName("other", "other"))
 	path := lastGoodFile(t, channel(), other)
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, other)
 		w.putIndex()
-		w.put(channel(revision(7), idle, func(c *Channel) { c.Services = nil })) // shop was deleted
-		w.source.fail[ChannelDataID("other")] = true
+		w.put(channel(withRevision(7), makeIdle, func(c *Channel) { c.Services = nil })) // shop was deleted
+		w.source.failingDataIDs[ChannelDataID("other")] = true
 		c := w.start(WithLastGoodFile(path))
 		defer w.stop()
 		time.Sleep(30 * time.Second)
-		w.following(0)
-		w.problem("")
+		w.wantRevision(0)
+		w.wantProblem("")
 		if c.Rules().Channel("other") == nil {
 			t.Error("channel other is not followed from the file")
 		}

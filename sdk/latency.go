@@ -11,10 +11,10 @@ import (
 const minLatencySamples = 100
 
 // latencies counts durations in the bins of an [outcome.Histogram].
-type latencies [outcome.Bins]atomic.Int64
+type latencies [outcome.BinCount]atomic.Int64
 
 // latencySnapshot is a copy of latencies, or the difference between two copies.
-type latencySnapshot [outcome.Bins]int64
+type latencySnapshot [outcome.BinCount]int64
 
 // Took records how long a request took in this process, from its begin to its end. The caller may
 // record only some of the requests.

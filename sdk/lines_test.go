@@ -10,18 +10,18 @@ import (
 type fakeVersionSetPart struct {
 	fakeMessagePart
 
-	lines []LineReport
+	reports []LineReport
 }
 
 func (l *fakeVersionSetPart) Lines() []LineReport {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.lines
+	return l.reports
 }
 
-func (l *fakeVersionSetPart) follow(c *Client, lines ...LineReport) {
+func (l *fakeVersionSetPart) setReports(c *Client, lines ...LineReport) {
 	l.mu.Lock()
-	l.lines = lines
+	l.reports = lines
 	l.mu.Unlock()
 	c.Recheck()
 	time.Sleep(time.Second)
@@ -30,12 +30,12 @@ func (l *fakeVersionSetPart) follow(c *Client, lines ...LineReport) {
 // A report is sent at once if control waits for the change: the revision that the process
 // follows, and whether a closed set has units. Changes of the number of units wait for the next
 // report.
-func TestLinesAreReported(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
+func TestVersionSetsAreReported(t *testing.T) {
+	withReportingClient(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
 		part := &fakeVersionSetPart{}
 		w.client.AddPart("line", part)
 		time.Sleep(time.Second)
-		before := r.n()
+		before := r.reportCount()
 		open := func(revision, old, now int64, closed bool) LineReport {
 			return LineReport{Line: "spark", Revision: revision, Open: []Units{{"3.4", old, closed}, {"3.5", now, false}}}
 		}
@@ -50,11 +50,11 @@ func TestLinesAreReported(t *testing.T) {
 			{LineReport{Line: "spark", Revision: 2, Open: []Units{{"3.5", 6, false}}}, 3},
 			{LineReport{Line: "spark", Revision: 2, Problem: "broken"}, 4},
 		} {
-			part.follow(w.client, tt.line)
-			w.reports(r, before, tt.want)
+			part.setReports(w.client, tt.line)
+			w.wantReportCount(r, before, tt.want)
 		}
-		if got, _ := r.last(t); !reflect.DeepEqual(got.Lines, part.lines) {
-			t.Errorf("got  %+v\nwant %+v", got.Lines, part.lines)
+		if got, _ := r.last(t); !reflect.DeepEqual(got.Lines, part.reports) {
+			t.Errorf("got  %+v\nwant %+v", got.Lines, part.reports)
 		}
 	})
 }

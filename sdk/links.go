@@ -24,7 +24,7 @@ type Links struct {
 func (c *Client) Links() Links {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.links
+	return c.connectionStates
 }
 
 // locationOf returns the location of v, or "" if it has none.
@@ -42,7 +42,7 @@ const maxErrorsPerOutage = 8
 // goroutine owns it; Client.mu guards the link that it updates.
 type outageLog struct {
 	startMessage, endMessage string          // log messages
-	logged                   map[string]bool // error texts that were logged in this outage
+	loggedErrors             map[string]bool // error texts that were logged in this outage
 }
 
 // record records the result of a request; nil ends an outage.
@@ -58,20 +58,20 @@ func (o *outageLog) record(c *Client, link *Link, err error) {
 	}
 	c.mu.Unlock()
 	if err == nil {
-		if o.logged != nil {
+		if o.loggedErrors != nil {
 			c.cfg.logger.Info(o.endMessage, logAttrs(before.Location, slog.Duration("after", time.Since(before.Since)))...)
 		}
-		o.logged = nil
+		o.loggedErrors = nil
 		return
 	}
 	text := err.Error()
-	if o.logged[text] || len(o.logged) >= maxErrorsPerOutage {
+	if o.loggedErrors[text] || len(o.loggedErrors) >= maxErrorsPerOutage {
 		return
 	}
-	if o.logged == nil {
-		o.logged = map[string]bool{}
+	if o.loggedErrors == nil {
+		o.loggedErrors = map[string]bool{}
 	}
-	o.logged[text] = true
+	o.loggedErrors[text] = true
 	c.cfg.logger.Warn(o.startMessage, logAttrs(before.Location, slog.String("error", text))...)
 }
 
@@ -85,15 +85,15 @@ func logAttrs(location string, a slog.Attr) []any {
 
 // recordSourceResult records the result of the last read of the source.
 func (c *Client) recordSourceResult(err error) {
-	c.sourceOutage.record(c, &c.links.Source, err)
-	empty := c.state.indexRead && c.state.index.text == "" && c.state.index.problem == nil
+	c.sourceOutage.record(c, &c.connectionStates.Source, err)
+	empty := c.state.isIndexRead && c.state.index.text == "" && c.state.index.problem == nil
 	c.mu.Lock()
-	was := c.links.Empty
-	c.links.Empty = empty
-	location := c.links.Source.Location
+	was := c.connectionStates.Empty
+	c.connectionStates.Empty = empty
+	location := c.connectionStates.Source.Location
 	c.mu.Unlock()
 	if empty && !was {
-		c.cfg.logger.Warn("bluegreen: there is no index of rules; no channel is active",
+		c.cfg.logger.Warn("bluegreen: the rule source has no index document, so no channel is active",
 			logAttrs(location, slog.String("document", IndexDataID))...)
 	}
 }

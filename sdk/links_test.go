@@ -20,7 +20,7 @@ func TestSourceOutageIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel())
 		w.source.SetError(errDown)
-		c, err := NewClient(blueOrder, sourceWithLocation{w.source}, w.options()...)
+		c, err := NewClient(blueOrderIdentity, sourceWithLocation{w.source}, w.options()...)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,10 +60,10 @@ func TestSourceOutageIsLoggedOnce(t *testing.T) {
 }
 
 // An unreadable channel also counts as an outage. The log names the channel.
-func TestChannelThatCannotBeReadIsNamed(t *testing.T) {
+func TestUnreadableChannelIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel())
-		w.source.set(func() { w.source.fail[ChannelDataID("shop")] = true })
+		w.source.set(func() { w.source.failingDataIDs[ChannelDataID("shop")] = true })
 		c := w.start()
 		defer w.stop()
 		time.Sleep(time.Hour)
@@ -73,7 +73,7 @@ func TestChannelThatCannotBeReadIsNamed(t *testing.T) {
 		if got := w.log.count("the rules cannot be read"); got != 1 {
 			t.Errorf("said %d times, want once", got)
 		}
-		w.source.set(func() { w.source.fail = map[string]bool{} })
+		w.source.set(func() { w.source.failingDataIDs = map[string]bool{} })
 		time.Sleep(time.Minute)
 		if l := c.Links().Source; l.Err != nil {
 			t.Errorf("source %+v, want it well", l)
@@ -89,11 +89,11 @@ func TestMissingIndexIsLogged(t *testing.T) {
 		c := w.start()
 		defer w.stop()
 		time.Sleep(time.Hour)
-		if !c.Links().Empty || w.log.count("no index of rules") != 1 {
-			t.Errorf("empty %t, said %d times, want it once", c.Links().Empty, w.log.count("no index of rules"))
+		if !c.Links().Empty || w.log.count("has no index document") != 1 {
+			t.Errorf("empty %t, said %d times, want it once", c.Links().Empty, w.log.count("has no index document"))
 		}
 		w.publish(channel())
-		w.following(1)
+		w.wantRevision(1)
 		if c.Links().Empty {
 			t.Error("empty, though an index was published")
 		}
@@ -103,7 +103,7 @@ func TestMissingIndexIsLogged(t *testing.T) {
 func TestWatchErrorIsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel())
-		w.source.set(func() { w.source.blind = true })
+		w.source.set(func() { w.source.watchFails = true })
 		w.start()
 		defer w.stop()
 		time.Sleep(time.Hour)
@@ -140,7 +140,7 @@ func TestReportOutageIsLoggedOnce(t *testing.T) {
 		}
 		reporter.set(nil)
 		time.Sleep(time.Minute)
-		if l := c.Links().Reporter; l.Err != nil || w.log.count("agent reports succeed again") != 1 {
+		if l := c.Links().Reporter; l.Err != nil || w.log.count("agent reports have recovered") != 1 {
 			t.Errorf("reporter %+v, want it well, and said", l)
 		}
 	})

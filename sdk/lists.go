@@ -46,7 +46,7 @@ func collectListNames(when []Condition, into map[string]bool) {
 	})
 }
 
-// listState is the state of a list. good is the last valid version; it stays in use if a later one
+// listState is the state of a list. lastValid is the last valid version; it stays in use if a later one
 // is invalid.
 type listState struct {
 	lastValid         *condition.List
@@ -154,7 +154,7 @@ func (s *ruleState) withLists(r *Rules) *Rules {
 			all = append(all, h.lastValid)
 		}
 		if h.problem != nil {
-			r.inputChannels = append(slices.Clip(r.inputChannels), Problem{Err: fmt.Errorf("list %s: %w", name, h.problem)})
+			r.inputProblems = append(slices.Clip(r.inputProblems), Problem{Err: fmt.Errorf("list %s: %w", name, h.problem)})
 		}
 	}
 	return r.WithLists(all...)

@@ -6,26 +6,26 @@ import (
 )
 
 // The counters are sampled every sampleInterval. A bucket consists of samplesPerBucket samples. The rates
-// of requests are means over the last rateBuckets under the newest rules. Log entries and failed
-// requests are summed over the last logBuckets.
+// of requests are means over the last rateWindowBuckets under the newest rules. Log entries and failed
+// requests are summed over the last logWindowBuckets.
 const (
-	sampleInterval   = time.Second
-	samplesPerBucket = 5
-	rateBuckets      = 6
-	logBuckets       = 12
+	sampleInterval    = time.Second
+	samplesPerBucket  = 5
+	rateWindowBuckets = 6
+	logWindowBuckets  = 12
 )
 
 // loadMeter calculates the load of one channel from samples of its counters. It does not read the
 // counters or the clock itself.
 type loadMeter struct {
-	last                   counterSnapshot // at the start of the current bucket
-	samples                int
+	bucketStartSnapshot    counterSnapshot // at the start of the current bucket
+	samplesInBucket        int
 	bucketsSinceRuleChange int   // buckets since the rules changed
 	rulesRevision          int64 // revision of the rules
 	inFlightSum            int64 // sum of the in-flight requests in the samples of the bucket
 	bucketDuration         time.Duration
 	buckets                []loadBucket // the last ones, oldest first
-	reportsLeft            int          // number of further buckets that trigger a report, because log entries were counted
+	remainingLogReports    int          // number of further buckets that trigger a report, because log entries were counted
 	load                   Load
 }
 
@@ -37,11 +37,11 @@ type counterSnapshot struct {
 }
 
 type loadBucket struct {
-	started, decidedByShare PerColor[float64] // per second
-	inFlight                float64
-	errors, warnings        PerColor[int64]
-	failed                  PerColor[int64]
-	latencies               *latencySnapshot // nil: no request was timed
+	startsPerSecond, decidedByShare PerColor[float64] // per second
+	inFlight                        float64
+	errors, warnings                PerColor[int64]
+	failed                          PerColor[int64]
+	latencies                       *latencySnapshot // nil: no request was timed
 }
 
 func (c *Counter) snapshot() (n counterSnapshot) {
@@ -50,7 +50,7 @@ func (c *Counter) snapshot() (n counterSnapshot) {
 		n.errors = n.errors.With(color, c.Errors(color))
 		n.warnings = n.warnings.With(color, c.Warnings(color))
 		n.failed = n.failed.With(color, c.Failures(color))
-		n.decidedByShare = n.decidedByShare.With(color, c.colors[color].decidedByShare.Load())
+		n.decidedByShare = n.decidedByShare.With(color, c.countsByColor[color].decidedByShare.Load())
 		n.inFlight += c.InFlight(color)
 	}
 	n.latencies = c.latencies.read()
@@ -63,32 +63,32 @@ func (m *loadMeter) addSample(now counterSnapshot, after time.Duration, revision
 	if was := m.rulesRevision; was != revision {
 		m.rulesRevision = revision
 		if was != 0 { // log entries and failed requests continue, everything else starts again
-			m.last.starts, m.last.decidedByShare, m.last.latencies = now.starts, now.decidedByShare, now.latencies
-			m.samples, m.inFlightSum, m.bucketDuration, m.bucketsSinceRuleChange = 0, 0, 0, 0
+			m.bucketStartSnapshot.starts, m.bucketStartSnapshot.decidedByShare, m.bucketStartSnapshot.latencies = now.starts, now.decidedByShare, now.latencies
+			m.samplesInBucket, m.inFlightSum, m.bucketDuration, m.bucketsSinceRuleChange = 0, 0, 0, 0
 			return false
 		}
 	}
-	m.samples, m.inFlightSum, m.bucketDuration = m.samples+1, m.inFlightSum+now.inFlight, m.bucketDuration+after
-	if m.samples < samplesPerBucket || m.bucketDuration <= 0 {
+	m.samplesInBucket, m.inFlightSum, m.bucketDuration = m.samplesInBucket+1, m.inFlightSum+now.inFlight, m.bucketDuration+after
+	if m.samplesInBucket < samplesPerBucket || m.bucketDuration <= 0 {
 		return false
 	}
-	b := loadBucket{inFlight: float64(m.inFlightSum) / float64(m.samples)}
-	if now.latencies != m.last.latencies {
+	b := loadBucket{inFlight: float64(m.inFlightSum) / float64(m.samplesInBucket)}
+	if now.latencies != m.bucketStartSnapshot.latencies {
 		took := now.latencies
-		took.add(&m.last.latencies, -1)
+		took.add(&m.bucketStartSnapshot.latencies, -1)
 		b.latencies = &took
 	}
 	for _, color := range Colors {
-		b.started = b.started.With(color, float64(now.starts.Of(color)-m.last.starts.Of(color))/m.bucketDuration.Seconds())
-		b.decidedByShare = b.decidedByShare.With(color, float64(now.decidedByShare.Of(color)-m.last.decidedByShare.Of(color))/m.bucketDuration.Seconds())
-		b.errors = b.errors.With(color, now.errors.Of(color)-m.last.errors.Of(color))
-		b.failed = b.failed.With(color, now.failed.Of(color)-m.last.failed.Of(color))
-		b.warnings = b.warnings.With(color, now.warnings.Of(color)-m.last.warnings.Of(color))
+		b.startsPerSecond = b.startsPerSecond.With(color, float64(now.starts.Of(color)-m.bucketStartSnapshot.starts.Of(color))/m.bucketDuration.Seconds())
+		b.decidedByShare = b.decidedByShare.With(color, float64(now.decidedByShare.Of(color)-m.bucketStartSnapshot.decidedByShare.Of(color))/m.bucketDuration.Seconds())
+		b.errors = b.errors.With(color, now.errors.Of(color)-m.bucketStartSnapshot.errors.Of(color))
+		b.failed = b.failed.With(color, now.failed.Of(color)-m.bucketStartSnapshot.failed.Of(color))
+		b.warnings = b.warnings.With(color, now.warnings.Of(color)-m.bucketStartSnapshot.warnings.Of(color))
 	}
-	m.last, m.samples, m.inFlightSum, m.bucketDuration = now, 0, 0, 0
-	m.bucketsSinceRuleChange = min(m.bucketsSinceRuleChange+1, rateBuckets)
-	m.buckets = append(m.buckets[max(0, len(m.buckets)-logBuckets+1):], b)
-	m.load = Load{Revision: revision, Peak: max(m.load.Peak, b.started.Blue+b.started.Green), PeakInFlight: max(m.load.PeakInFlight, b.inFlight)}
+	m.bucketStartSnapshot, m.samplesInBucket, m.inFlightSum, m.bucketDuration = now, 0, 0, 0
+	m.bucketsSinceRuleChange = min(m.bucketsSinceRuleChange+1, rateWindowBuckets)
+	m.buckets = append(m.buckets[max(0, len(m.buckets)-logWindowBuckets+1):], b)
+	m.load = Load{Revision: revision, Peak: max(m.load.Peak, b.startsPerSecond.Blue+b.startsPerSecond.Green), PeakInFlight: max(m.load.PeakInFlight, b.inFlight)}
 	rate, took := m.buckets[max(0, len(m.buckets)-m.bucketsSinceRuleChange):], latencySnapshot{}
 	for _, b := range rate {
 		n := float64(len(rate))
@@ -96,8 +96,8 @@ func (m *loadMeter) addSample(now counterSnapshot, after time.Duration, revision
 			took.add(b.latencies, 1)
 		}
 		m.load.InFlight += b.inFlight / n
-		m.load.Started.Blue += b.started.Blue / n
-		m.load.Started.Green += b.started.Green / n
+		m.load.Started.Blue += b.startsPerSecond.Blue / n
+		m.load.Started.Green += b.startsPerSecond.Green / n
 		m.load.Drawn.Blue += b.decidedByShare.Blue / n
 		m.load.Drawn.Green += b.decidedByShare.Green / n
 	}
@@ -114,14 +114,14 @@ func (m *loadMeter) addSample(now counterSnapshot, after time.Duration, revision
 
 // restart begins a new bucket after a time without samples.
 func (m *loadMeter) restart(now counterSnapshot) {
-	*m = loadMeter{last: now, reportsLeft: m.reportsLeft, load: m.load}
+	*m = loadMeter{bucketStartSnapshot: now, remainingLogReports: m.remainingLogReports, load: m.load}
 }
 
 // loadLoop measures the load and the outcomes of the active channels. While no channel is active, it
 // only measures the traffic.
 func (c *Client) loadLoop(ctx context.Context) {
 	meters, last := map[string]*loadMeter{}, time.Now()
-	traffic, wasActive := &trafficMeter{at: last}, false
+	traffic, wasActive := &trafficMeter{measuredAt: last}, false
 	tick := time.NewTicker(trafficWindow)
 	defer tick.Stop()
 	for {
@@ -138,7 +138,7 @@ func (c *Client) loadLoop(ctx context.Context) {
 		case !isActive && wasActive:
 			tick.Reset(trafficWindow)
 			for _, m := range meters {
-				m.samples = -1
+				m.samplesInBucket = -1
 			}
 			wasActive = false
 		}
@@ -162,7 +162,7 @@ func (c *Client) sampleLoad(meters map[string]*loadMeter, after time.Duration) {
 		m := meters[ch.Name]
 		if !ch.IsActive() {
 			if m != nil {
-				m.samples = -1
+				m.samplesInBucket = -1
 			}
 			continue
 		}
@@ -171,7 +171,7 @@ func (c *Client) sampleLoad(meters map[string]*loadMeter, after time.Duration) {
 			m = &loadMeter{} // starts at 0, like the counters
 			meters[ch.Name] = m
 		}
-		if m.samples < 0 {
+		if m.samplesInBucket < 0 {
 			m.restart(now)
 			continue
 		}
@@ -179,29 +179,29 @@ func (c *Client) sampleLoad(meters map[string]*loadMeter, after time.Duration) {
 			continue
 		}
 		c.mu.Lock()
-		was := c.loads[ch.Name]
-		c.loads[ch.Name] = m.load
+		was := c.loadByChannel[ch.Name]
+		c.loadByChannel[ch.Name] = m.load
 		c.mu.Unlock()
-		if m.reportsLeft--; logCountsDiffer(was, m.load) {
-			m.reportsLeft = 2 * logBuckets // long enough to report also the end of the errors
+		if m.remainingLogReports--; logCountsDiffer(was, m.load) {
+			m.remainingLogReports = 2 * logWindowBuckets // long enough to report also the end of the errors
 		}
-		if m.load.Peak > 0 && was.Revision != m.load.Revision || m.reportsLeft > 0 || c.isLoadReportDue(ch.Name, was, m.load) {
+		if m.load.Peak > 0 && was.Revision != m.load.Revision || m.remainingLogReports > 0 || c.isLoadReportDue(ch.Name, was, m.load) {
 			c.reportSignal.Notify()
 		}
 	}
 }
 
 // loadReportInterval is the minimum time between two reports that differ only in the load. The random delay
-// of reports is added jittersPerLoadReport times. This delay grows with the number of processes, so all
+// of reports is added loadReportJitterFactor times. This delay grows with the number of processes, so all
 // processes together write far less than the registry can process.
 const (
-	loadReportInterval   = 15 * time.Second
-	jittersPerLoadReport = 5
+	loadReportInterval     = 15 * time.Second
+	loadReportJitterFactor = 5
 )
 
 // minLoadReportGap returns the minimum time between two reports that differ only in the load.
 func (r *Rules) minLoadReportGap() time.Duration {
-	return loadReportInterval + jittersPerLoadReport*r.reportJitter()
+	return loadReportInterval + loadReportJitterFactor*r.reportJitter()
 }
 
 // isLoadReportDue reports whether the last report is old enough for another one, and the load of a channel

@@ -31,7 +31,7 @@ func TestMeter(t *testing.T) {
 	if want := (Load{Revision: 7, Started: PerColor[float64]{Blue: 5, Green: 2.5}, Peak: 15, InFlight: 2, PeakInFlight: 4, Errors: PerColor[int64]{Green: 15}}); m.load != want {
 		t.Errorf("got %+v, want %+v", m.load, want)
 	}
-	for range logBuckets {
+	for range logWindowBuckets {
 		samples(0, 0, 0, 0)
 	}
 	if want := (Load{Revision: 7, Peak: 15, PeakInFlight: 4}); m.load != want {
@@ -91,12 +91,12 @@ func TestPeakIsAtLeastTheMean(t *testing.T) {
 // A process that logs errors reports them about once a minute, and once more when they have
 // stopped.
 func TestErrorsAreReported(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
-		before, count := r.n(), w.client.Activity().Counter("shop")
+	withReportingClient(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
+		before, count := r.reportCount(), w.client.Activity().Counter("shop")
 		count.LoggedError(Blue)
 		time.Sleep(30 * time.Second)
 		synctest.Wait()
-		w.reports(r, before, 1)
+		w.wantReportCount(r, before, 1)
 		if _, shop := r.last(t); shop.Load.Errors != (PerColor[int64]{Blue: 1}) {
 			t.Errorf("told %+v, want one error", shop.Load)
 		}
@@ -105,7 +105,7 @@ func TestErrorsAreReported(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		time.Sleep(5 * time.Minute)
-		if n := r.n() - before; n < 3 || n > 14 { // the same number of errors again causes no report
+		if n := r.reportCount() - before; n < 3 || n > 14 { // the same number of errors again causes no report
 			t.Errorf("%d reports in ten minutes of errors", n)
 		}
 		if _, shop := r.last(t); shop.Load.Errors != (PerColor[int64]{}) {
@@ -119,10 +119,10 @@ func TestErrorsAreReported(t *testing.T) {
 func TestLoadIsReportedSteadily(t *testing.T) {
 	for _, jitter := range []time.Duration{time.Millisecond, 71 * time.Second} {
 		t.Run(jitter.String(), func(t *testing.T) {
-			reporting(t, jitter, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
-				w.publish(channel(revision(6), func(ch *Channel) { ch.Release.Jitter = Duration(jitter) }))
+			withReportingClient(t, jitter, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
+				w.publish(channel(withRevision(6), func(ch *Channel) { ch.Release.Jitter = Duration(jitter) }))
 				time.Sleep(5 * time.Minute)
-				before, count := r.n(), w.client.Activity().Counter("shop")
+				before, count := r.reportCount(), w.client.Activity().Counter("shop")
 				for i := range 3600 {
 					for range i % 60 {
 						count.Begin(Blue)
@@ -130,32 +130,32 @@ func TestLoadIsReportedSteadily(t *testing.T) {
 					}
 					time.Sleep(time.Second)
 				}
-				pace := loadReportInterval + jittersPerLoadReport*jitter
+				pace := loadReportInterval + loadReportJitterFactor*jitter
 				slowest := pace + jitter + samplesPerBucket*sampleInterval
-				if n, least, most := r.n()-before, int(time.Hour/slowest), int(time.Hour/pace); n < least || n > most+1 {
+				if n, least, most := r.reportCount()-before, int(time.Hour/slowest), int(time.Hour/pace); n < least || n > most+1 {
 					t.Errorf("%d reports in an hour, want %d to %d", n, least, most)
 				}
-				for i := before + 2; i < r.n(); i++ { // the first one only says that there are requests
-					if apart := r.at[i].Sub(r.at[i-1]); apart < pace || apart > slowest {
+				for i := before + 2; i < r.reportCount(); i++ { // the first one only says that there are requests
+					if apart := r.reportTimes[i].Sub(r.reportTimes[i-1]); apart < pace || apart > slowest {
 						t.Errorf("reports %d and %d are %v apart, want %v to %v", i-1, i, apart, pace, slowest)
 					}
 				}
-				time.Sleep(rateBuckets*samplesPerBucket*sampleInterval + 2*slowest)
+				time.Sleep(rateWindowBuckets*samplesPerBucket*sampleInterval + 2*slowest)
 				if _, shop := r.last(t); shop.Load.Started != (PerColor[float64]{}) {
 					t.Errorf("the last report has %+v requests a second, want none", shop.Load.Started)
 				}
-				before = r.n()
+				before = r.reportCount()
 				time.Sleep(time.Hour)
-				w.reports(r, before, 0)
+				w.wantReportCount(r, before, 0)
 			})
 		})
 	}
 }
 
-// TestFleetsReportSparingly: the load reports of all processes need only a small part of the 200
+// TestLoadReportsStayBelowRegistryWriteLimit: the load reports of all processes need only a small part of the 200
 // writes per second that the registry can process. Each case has the random delay that a release
 // chooses for that number of processes.
-func TestFleetsReportSparingly(t *testing.T) {
+func TestLoadReportsStayBelowRegistryWriteLimit(t *testing.T) {
 	for processes, delay := range map[int]time.Duration{
 		200: time.Millisecond, 201: 1100 * time.Millisecond, 1000: 6700 * time.Millisecond, 10_000: 71 * time.Second, 100_000: 12 * time.Minute,
 	} {
@@ -183,20 +183,20 @@ func TestFailedRequestsAreCounted(t *testing.T) {
 	if got := sample(2, samplesPerBucket+1); got != (PerColor[int64]{Blue: 1, Green: 2}) {
 		t.Errorf("failed %+v, want 1 and 2", got)
 	}
-	if got := sample(2, logBuckets*samplesPerBucket); got != (PerColor[int64]{}) {
+	if got := sample(2, logWindowBuckets*samplesPerBucket); got != (PerColor[int64]{}) {
 		t.Errorf("a minute later %+v, want none", got)
 	}
 }
 
 // The time without an active channel does not reduce the measured rate of the first requests.
-func TestLoadAfterIdleness(t *testing.T) {
+func TestIdleTimeDoesNotLowerMeasuredLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newTestClient(t, channel(revision(5), idle))
+		w := newTestClient(t, channel(withRevision(5), makeIdle))
 		w.start(WithReporter(&recordingReporter{}))
 		defer w.stop()
 		time.Sleep(time.Hour)
-		w.publish(channel(revision(6)))
-		w.following(6)
+		w.publish(channel(withRevision(6)))
+		w.wantRevision(6)
 		for range 30 {
 			time.Sleep(time.Second)
 			for range 10 {

@@ -31,19 +31,19 @@ func (m *fakeMessagePart) setMessages(c *Client, found Messages) {
 // The client merges the messages of several parts. Each change causes one report, with or without
 // a release.
 func TestMessagesAreReported(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
+	withReportingClient(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
 		history, consumer := &fakeMessagePart{}, &fakeMessagePart{}
 		w.client.AddPart("history", history)
 		w.client.AddPart(KindMQ, consumer)
 		time.Sleep(time.Second)
-		before := r.n()
+		before := r.reportCount()
 		consumer.setMessages(w.client, Messages{Consumers: []Consumer{{Group: "stock", Topics: []string{"orders"}}, {Group: "audit", Topics: []string{"orders", "payments"}}}})
 		time.Sleep(time.Second)
-		w.reports(r, before, 1)
+		w.wantReportCount(r, before, 1)
 		history.setMessages(w.client, Messages{Epoch: 1, Revision: 3})
 		history.setMessages(w.client, Messages{Epoch: 1, Revision: 3})
 		time.Sleep(time.Second)
-		w.reports(r, before, 2)
+		w.wantReportCount(r, before, 2)
 		want := Messages{Epoch: 1, Revision: 3, Consumers: []Consumer{
 			{Group: "audit", Topics: []string{"orders", "payments"}}, {Group: "stock", Topics: []string{"orders"}},
 		}}

@@ -57,14 +57,14 @@ func (s Sights) onlyChannelServices(rules *Rules) Sights {
 	return kept
 }
 
-// isWorthReporting reports whether s contains a change that is worth a report: other services, not only
+// hasReportableChange reports whether s contains a change that is worth a report: other services, not only
 // other instances. The instances change too often to report each change.
-func (s Sights) isWorthReporting(was Sights) bool {
-	return !slices.Equal(s.Shared, was.Shared) || !slices.Equal(s.servicesWithUncolored(), was.servicesWithUncolored())
+func (s Sights) hasReportableChange(was Sights) bool {
+	return !slices.Equal(s.Shared, was.Shared) || !slices.Equal(s.servicesWithUncoloredInstances(), was.servicesWithUncoloredInstances())
 }
 
-// servicesWithUncolored returns the services that have visible instances without a colour.
-func (s Sights) servicesWithUncolored() []string {
+// servicesWithUncoloredInstances returns the services that have visible instances without a colour.
+func (s Sights) servicesWithUncoloredInstances() []string {
 	var services []string
 	for _, x := range s.Uncoloured {
 		services = append(services, x.Service)

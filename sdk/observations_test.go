@@ -22,7 +22,7 @@ func (p *fakeObserver) Observe() Sights {
 	return p.observations
 }
 
-func (p *fakeObserver) see(c *Client, s Sights) {
+func (p *fakeObserver) setObservations(c *Client, s Sights) {
 	p.mu.Lock()
 	p.observations = s
 	p.mu.Unlock()
@@ -32,7 +32,7 @@ func (p *fakeObserver) see(c *Client, s Sights) {
 // TestObservationsAreReported: a report contains observations about services of channels, without
 // duplicates. Only an observation about another service causes a new report.
 func TestObservationsAreReported(t *testing.T) {
-	reporting(t, time.Second, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
+	withReportingClient(t, time.Second, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
 		p := &fakeObserver{}
 		w.client.AddPart("eyes", p)
 		time.Sleep(3 * time.Second)
@@ -58,10 +58,10 @@ func TestObservationsAreReported(t *testing.T) {
 			},
 			{Sights{}, Sights{}, 1},
 		} {
-			before := r.n()
-			p.see(w.client, step.sees)
+			before := r.reportCount()
+			p.setObservations(w.client, step.sees)
 			time.Sleep(3 * time.Second)
-			w.reports(r, before, step.reports)
+			w.wantReportCount(r, before, step.reports)
 			if got := w.client.State().Sights; !reflect.DeepEqual(got, step.want) {
 				t.Errorf("step %d: got %+v, want %+v", i, got, step.want)
 			}

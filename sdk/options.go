@@ -19,7 +19,7 @@ func (f optionFunc) apply(c *config) { f(c) }
 type config struct {
 	logger          *slog.Logger
 	reporter        Reporter
-	lastGood        string
+	lastGoodPath    string
 	startTimeout    time.Duration
 	firstCallWait   time.Duration
 	minPollInterval time.Duration
@@ -35,7 +35,9 @@ func WithReporter(r Reporter) Option { return optionFunc(func(c *config) { c.rep
 
 // WithLastGoodFile sets the file that stores the last good rules; "" disables it. The default is
 // one file per service and colour in the user's cache directory.
-func WithLastGoodFile(path string) Option { return optionFunc(func(c *config) { c.lastGood = path }) }
+func WithLastGoodFile(path string) Option {
+	return optionFunc(func(c *config) { c.lastGoodPath = path })
+}
 
 // WithStartTimeout sets how long a starting process waits for the source before it uses the
 // last-good file; the default is 30 s.
@@ -57,7 +59,7 @@ func WithJitter(f func(limit time.Duration) time.Duration) Option {
 
 func newConfig(id Identity, opts []Option) config {
 	c := config{
-		logger: slog.Default(), lastGood: defaultLastGoodPath(id),
+		logger: slog.Default(), lastGoodPath: defaultLastGoodPath(id),
 		startTimeout: 30 * time.Second, firstCallWait: 3 * time.Second, minPollInterval: 30 * time.Second,
 		jitter: RandomDelay,
 	}

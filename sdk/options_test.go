@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestDefaultLastGood: each service has its own file in the cache directory. The files of usual
+// TestDefaultLastGoodPath: each service has its own file in the cache directory. The files of usual
 // names never move, because a process that starts without the source needs them.
-func TestDefaultLastGood(t *testing.T) {
+func TestDefaultLastGoodPath(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Setenv("HOME", t.TempDir())
 	dir, err := os.UserCacheDir()

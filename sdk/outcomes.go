@@ -12,7 +12,7 @@ const outcomeReportInterval = 10 * time.Second
 
 // minOutcomeReportGap returns the minimum time between two reports that differ only in the outcomes.
 func (r *Rules) minOutcomeReportGap() time.Duration {
-	return outcomeReportInterval + jittersPerLoadReport*r.reportJitter()
+	return outcomeReportInterval + loadReportJitterFactor*r.reportJitter()
 }
 
 // sampleOutcomes makes the recorder follow the active channels and adds its new counts to their
@@ -49,5 +49,5 @@ func (c *Client) outcomesOf(rules *Rules, ch *Channel, now time.Time) string {
 func (c *Client) isOutcomeReportDue(now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.outcomes.Total() != c.lastReport.outcomes && now.Sub(c.lastReport.At) >= c.Rules().minOutcomeReportGap()
+	return c.outcomes.Total() != c.lastReport.outcomeCount && now.Sub(c.lastReport.At) >= c.Rules().minOutcomeReportGap()
 }

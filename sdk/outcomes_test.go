@@ -11,10 +11,10 @@ import (
 // same. The pace in the report is never exceeded, because readers wait for that long.
 func TestOutcomesAreReportedSteadily(t *testing.T) {
 	const jitter = 2 * time.Second
-	reporting(t, jitter, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
-		w.publish(channel(revision(6), func(ch *Channel) { ch.Release.Jitter = Duration(jitter) }))
+	withReportingClient(t, jitter, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
+		w.publish(channel(withRevision(6), func(ch *Channel) { ch.Release.Jitter = Duration(jitter) }))
 		time.Sleep(time.Minute)
-		before := r.n()
+		before := r.reportCount()
 		for i := range uint32(600) {
 			w.client.outcomes.Channel("shop").Count(outcome.Key{Color: outcome.Color(Blue)}, i, true, outcome.Untimed)
 			time.Sleep(time.Second)
@@ -32,33 +32,33 @@ func TestOutcomesAreReportedSteadily(t *testing.T) {
 		if failed != 600 {
 			t.Errorf("the last report has %d failures, want 600", failed)
 		}
-		for i := before + 1; i < r.n(); i++ {
-			if apart := r.at[i].Sub(r.at[i-1]); apart < outcomeReportInterval+jittersPerLoadReport*jitter || apart > h.Pace {
-				t.Errorf("reports %d and %d are %v apart; the pace is %v", i-1, i, apart, h.Pace)
+		for i := before + 1; i < r.reportCount(); i++ {
+			if apart := r.reportTimes[i].Sub(r.reportTimes[i-1]); apart < outcomeReportInterval+loadReportJitterFactor*jitter || apart > h.MaxReportInterval {
+				t.Errorf("reports %d and %d are %v apart; the pace is %v", i-1, i, apart, h.MaxReportInterval)
 			}
 		}
-		before = r.n()
+		before = r.reportCount()
 		time.Sleep(time.Hour)
-		w.reports(r, before, 0)
+		w.wantReportCount(r, before, 0)
 	})
 }
 
 // TestTrafficIsReportedRarely: between releases, only a rate that has changed much causes a report.
 func TestTrafficIsReportedRarely(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
-		w.publish(channel(revision(6), func(ch *Channel) { ch.State, ch.Share, ch.Stage = Idle, Both(1), Both(Full) }))
+	withReportingClient(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
+		w.publish(channel(withRevision(6), func(ch *Channel) { ch.State, ch.Share, ch.Stage = Idle, Both(1), Both(Full) }))
 		time.Sleep(time.Minute)
 		for _, c := range []struct {
 			rate, reports int
 			want          float64
 		}{{100, 1, 100}, {150, 0, 100}, {1000, 1, 1000}, {0, 1, 0}} {
-			before := r.n()
+			before := r.reportCount()
 			for range 3600 {
 				time.Sleep(time.Second / 2)
-				w.client.outcomes.Received.Add(int64(c.rate))
+				w.client.outcomes.ReceivedRequests.Add(int64(c.rate))
 				time.Sleep(time.Second / 2)
 			}
-			w.reports(r, before, c.reports)
+			w.wantReportCount(r, before, c.reports)
 			if got, _ := r.last(t); got.Traffic != c.want {
 				t.Errorf("at %d requests a second: reported %g, want %g", c.rate, got.Traffic, c.want)
 			}

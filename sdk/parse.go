@@ -25,7 +25,7 @@ const (
 	featureGuestPasses = "passes"
 )
 
-var features = map[string]bool{featureEntryRules: true, featureTenantRings: true, featureGuestPasses: true}
+var supportedFeatures = map[string]bool{featureEntryRules: true, featureTenantRings: true, featureGuestPasses: true}
 
 // Errors for documents that cannot be read. Each is wrapped in a [FieldError] or in an error of
 // the YAML reader.
@@ -181,7 +181,7 @@ func checkRequires(apiVersion string, requires []string) error {
 		return &FieldError{Field: "apiVersion", Err: fmt.Errorf("%w %q (want %q)", ErrUnknownVersion, apiVersion, APIVersion)}
 	}
 	for _, f := range requires {
-		if !features[f] {
+		if !supportedFeatures[f] {
 			return &FieldError{Field: "requires", Err: fmt.Errorf("%w: %q", ErrUnknownFeature, f)}
 		}
 	}
@@ -237,10 +237,10 @@ const maxShare = 1 << 20
 func (c *Channel) Validate() error {
 	v := validator{}
 	v.check(channelNamePattern.MatchString(c.Name), "channel", "bad name %q: %v (want %s)", c.Name, value.FlawOf(c.Name, channelNamePattern), channelNamePattern)
-	v.check(c.Revision > 0, "revision", "%d is not positive", c.Revision)
+	v.check(c.Revision > 0, "revision", "must be positive, got %d", c.Revision)
 	v.check(c.State == Idle || c.State == Active, "state", "unknown state %q (want idle or active)", c.State)
 	v.check(c.WhenEmpty == UseOther || c.WhenEmpty == Fail || c.WhenEmpty == "", "whenEmpty", "unknown policy %q (want other or fail)", c.WhenEmpty)
-	v.check(len(c.Services) > 0 || c.State != Active, "services", "an active channel needs a service")
+	v.check(len(c.Services) > 0 || c.State != Active, "services", "an active channel needs at least one service")
 	seen := map[string]bool{}
 	for i, s := range c.Services {
 		field := fmt.Sprintf("services[%d]", i)
@@ -248,11 +248,11 @@ func (c *Channel) Validate() error {
 		v.check(!seen[s], field, "service %q is listed twice", s)
 		seen[s] = true
 	}
-	c.validateSplit(&v)
+	c.validateSharesAndStages(&v)
 	for _, f := range c.Needs() {
-		v.check(slices.Contains(c.Requires, f), "requires", "the document must require %q", f)
+		v.check(slices.Contains(c.Requires, f), "requires", "the document uses feature %q and must list it in requires", f)
 	}
-	v.check(c.Key == "" || c.allowsAttribute(c.Key), "key", "unknown attribute %q (the document names %q)", c.Key, c.Attributes)
+	v.check(c.Key == "" || c.allowsAttribute(c.Key), "key", "unknown attribute %q (the document declares the attributes %q)", c.Key, c.Attributes)
 	c.validateEntry(&v)
 	c.validateRings(&v)
 	c.validatePasses(&v)
@@ -260,32 +260,32 @@ func (c *Channel) Validate() error {
 	return errors.Join(v.errs...)
 }
 
-func (c *Channel) validateSplit(v *validator) {
+func (c *Channel) validateSharesAndStages(v *validator) {
 	for _, color := range Colors {
 		share, stage := c.Share.Of(color), c.Stage.Of(color)
-		v.check(share >= 0 && share <= maxShare, "share."+color.String(), "%d is not in 0..%d", share, maxShare)
+		v.check(share >= 0 && share <= maxShare, "share."+color.String(), "%d is out of range (want 0 to %d)", share, maxShare)
 		v.check(stage <= Full, "stage."+color.String(), "unknown stage")
 		if c.State == Active && share > 0 {
-			v.check(stage >= Consuming, "share."+color.String(), "%d, but the colour is only %s (a share needs consuming)", share, stage)
+			v.check(stage >= Consuming, "share."+color.String(), "the share is %d, but the colour is at stage %s; a share above 0 needs stage consuming or full", share, stage)
 		}
 	}
-	v.check(c.Share.Blue > 0 || c.Share.Green > 0, "share", "both shares are 0")
+	v.check(c.Share.Blue > 0 || c.Share.Green > 0, "share", "both shares are 0; set at least one above 0")
 	if c.State == Active {
-		v.check(c.Stage.Blue == Full || c.Stage.Green == Full, "stage", "no colour is full")
+		v.check(c.Stage.Blue == Full || c.Stage.Green == Full, "stage", "at least one colour must be at stage full")
 	}
 }
 
 // Validate returns all errors in the index.
 func (ix *Index) Validate() error {
 	v := validator{}
-	v.check(ix.Revision > 0, "revision", "%d is not positive", ix.Revision)
+	v.check(ix.Revision > 0, "revision", "must be positive, got %d", ix.Revision)
 	for _, name := range slices.Sorted(maps.Keys(ix.Channels)) {
 		rev := ix.Channels[name]
 		v.check(channelNamePattern.MatchString(name), "channels."+name, "bad channel name: %v", value.FlawOf(name, channelNamePattern))
 		v.check(rev > 0, "channels."+name, "revision %d is not positive", rev)
 	}
 	for _, name := range slices.Sorted(maps.Keys(ix.Lists)) {
-		v.check(channelNamePattern.MatchString(name) && ix.Lists[name] > 0, "lists."+name, "want a list's name, and a revision above 0")
+		v.check(channelNamePattern.MatchString(name) && ix.Lists[name] > 0, "lists."+name, "want a valid list name and a revision above 0")
 	}
 	for _, service := range slices.Sorted(maps.Keys(ix.Owners)) {
 		channel := ix.Owners[service]

@@ -25,8 +25,8 @@ whenEmpty: other
 release: {id: 2026-11-21-a, stable: green}
 `
 
-// edited replaces one line of the valid document, found by its key.
-func edited(key, line string) string {
+// documentWithLineReplaced replaces one line of the valid document, found by its key.
+func documentWithLineReplaced(key, line string) string {
 	lines := strings.SplitAfter(goodDocument, "\n")
 	for i := range lines {
 		if strings.HasPrefix(lines[i], key+":") {
@@ -36,7 +36,7 @@ func edited(key, line string) string {
 	return strings.Join(lines, "")
 }
 
-func TestParseGood(t *testing.T) {
+func TestParseValidChannel(t *testing.T) {
 	ch, err := ParseChannelStrict(goodDocument)
 	if err != nil {
 		t.Fatal(err)
@@ -49,14 +49,14 @@ func TestParseGood(t *testing.T) {
 	if !reflect.DeepEqual(ch, want) {
 		t.Errorf("got %+v, want %+v", ch, want)
 	}
-	if ch, err = ParseChannel(edited("whenEmpty", "")); err != nil || ch.WhenEmpty != UseOther {
+	if ch, err = ParseChannel(documentWithLineReplaced("whenEmpty", "")); err != nil || ch.WhenEmpty != UseOther {
 		t.Errorf("without whenEmpty: %+v, %v, want other", ch, err)
 	}
 }
 
-// TestParseBad: publishers reject each of these documents. Readers reject them too, unless
+// TestParseInvalidChannel: publishers reject each of these documents. Readers reject them too, unless
 // tolerant is set. The error contains the line and the field.
-func TestParseBad(t *testing.T) {
+func TestParseInvalidChannel(t *testing.T) {
 	tests := []struct {
 		name, doc string
 		want      string // substring of the error
@@ -72,30 +72,30 @@ func TestParseBad(t *testing.T) {
 		{"duplicate key", goodDocument + "channel: other\n", "line 11", ErrInvalidDocument, false},
 		{"1 MB", goodDocument + strings.Repeat("# filler\n", 1<<17), "limit 262144", ErrTooLarge, false},
 		{"unknown field", goodDocument + "colour: blue\n", "line 11: colour: ", ErrInvalidDocument, true},
-		{"unknown nested field", edited("share", "share: {blue: 1, green: 9, red: 3}"), "line 7: share.red: ", ErrInvalidDocument, true},
-		{"wrong type", edited("revision", "revision: many"), "line 3: revision: ", ErrInvalidDocument, false},
-		{"wrong nested type", edited("share", "share: {blue: x, green: 1}"), "line 7: share.blue: ", ErrInvalidDocument, false},
-		{"list for a mapping", edited("share", "share: [1, 2]"), "line 7: share: ", ErrInvalidDocument, false},
-		{"mapping for a list", edited("services", "services: {a: b}"), "line 6: services: ", ErrInvalidDocument, false},
-		{"unknown stage", edited("stage", "stage: {blue: open, green: full}"), "line 8: stage.blue: ", ErrInvalidDocument, false},
-		{"unknown colour", edited("release", "release: {stable: red}"), "line 10: release.stable: ", ErrInvalidDocument, false},
-		{"unknown apiVersion", edited("apiVersion", "apiVersion: bluegreen/v9"), "line 1: apiVersion: ", ErrUnknownVersion, false},
-		{"unknown requires", edited("requires", "requires: [entry-rules, teleport]"), `line 4: requires: requires a feature that this version does not know: "teleport"`, ErrUnknownFeature, false},
-		{"bad channel name", edited("channel", "channel: Shop!"), "line 2: channel: ", ErrInvalidDocument, false},
-		{"no channel name", edited("channel", ""), "channel: ", ErrInvalidDocument, false},
-		{"revision 0", edited("revision", "revision: 0"), "line 3: revision: ", ErrInvalidDocument, false},
-		{"negative revision", edited("revision", "revision: -4"), "line 3: revision: ", ErrInvalidDocument, false},
-		{"unknown state", edited("state", "state: open"), "line 5: state: ", ErrInvalidDocument, false},
-		{"active without services", edited("services", "services: []"), "line 6: services: ", ErrInvalidDocument, false},
-		{"service twice", edited("services", "services: [a, b, a]"), "line 6: services[2]: ", ErrInvalidDocument, false},
-		{"bad service name", edited("services", "services: [a, 'b c']"), "line 6: services[1]: ", ErrInvalidDocument, false},
-		{"both shares 0", edited("share", "share: {blue: 0, green: 0}"), "line 7: share: ", ErrInvalidDocument, false},
-		{"no share", edited("share", ""), "share: ", ErrInvalidDocument, false},
-		{"negative share", edited("share", "share: {blue: -1, green: 1}"), "line 7: share.blue: ", ErrInvalidDocument, false},
-		{"huge share", edited("share", "share: {blue: 1, green: 2000000}"), "line 7: share.green: ", ErrInvalidDocument, false},
-		{"share below consuming", edited("stage", "stage: {blue: registered, green: full}"), "line 7: share.blue: ", ErrInvalidDocument, false},
-		{"no colour at full", edited("stage", "stage: {blue: consuming, green: consuming}"), "line 8: stage: ", ErrInvalidDocument, false},
-		{"unknown policy", edited("whenEmpty", "whenEmpty: panic"), "line 9: whenEmpty: ", ErrInvalidDocument, false},
+		{"unknown nested field", documentWithLineReplaced("share", "share: {blue: 1, green: 9, red: 3}"), "line 7: share.red: ", ErrInvalidDocument, true},
+		{"wrong type", documentWithLineReplaced("revision", "revision: many"), "line 3: revision: ", ErrInvalidDocument, false},
+		{"wrong nested type", documentWithLineReplaced("share", "share: {blue: x, green: 1}"), "line 7: share.blue: ", ErrInvalidDocument, false},
+		{"list for a mapping", documentWithLineReplaced("share", "share: [1, 2]"), "line 7: share: ", ErrInvalidDocument, false},
+		{"mapping for a list", documentWithLineReplaced("services", "services: {a: b}"), "line 6: services: ", ErrInvalidDocument, false},
+		{"unknown stage", documentWithLineReplaced("stage", "stage: {blue: open, green: full}"), "line 8: stage.blue: ", ErrInvalidDocument, false},
+		{"unknown colour", documentWithLineReplaced("release", "release: {stable: red}"), "line 10: release.stable: ", ErrInvalidDocument, false},
+		{"unknown apiVersion", documentWithLineReplaced("apiVersion", "apiVersion: bluegreen/v9"), "line 1: apiVersion: ", ErrUnknownVersion, false},
+		{"unknown requires", documentWithLineReplaced("requires", "requires: [entry-rules, teleport]"), `line 4: requires: requires a feature that this version does not know: "teleport"`, ErrUnknownFeature, false},
+		{"bad channel name", documentWithLineReplaced("channel", "channel: Shop!"), "line 2: channel: ", ErrInvalidDocument, false},
+		{"no channel name", documentWithLineReplaced("channel", ""), "channel: ", ErrInvalidDocument, false},
+		{"revision 0", documentWithLineReplaced("revision", "revision: 0"), "line 3: revision: ", ErrInvalidDocument, false},
+		{"negative revision", documentWithLineReplaced("revision", "revision: -4"), "line 3: revision: ", ErrInvalidDocument, false},
+		{"unknown state", documentWithLineReplaced("state", "state: open"), "line 5: state: ", ErrInvalidDocument, false},
+		{"active without services", documentWithLineReplaced("services", "services: []"), "line 6: services: ", ErrInvalidDocument, false},
+		{"service twice", documentWithLineReplaced("services", "services: [a, b, a]"), "line 6: services[2]: ", ErrInvalidDocument, false},
+		{"bad service name", documentWithLineReplaced("services", "services: [a, 'b c']"), "line 6: services[1]: ", ErrInvalidDocument, false},
+		{"both shares 0", documentWithLineReplaced("share", "share: {blue: 0, green: 0}"), "line 7: share: ", ErrInvalidDocument, false},
+		{"no share", documentWithLineReplaced("share", ""), "share: ", ErrInvalidDocument, false},
+		{"negative share", documentWithLineReplaced("share", "share: {blue: -1, green: 1}"), "line 7: share.blue: ", ErrInvalidDocument, false},
+		{"huge share", documentWithLineReplaced("share", "share: {blue: 1, green: 2000000}"), "line 7: share.green: ", ErrInvalidDocument, false},
+		{"share below consuming", documentWithLineReplaced("stage", "stage: {blue: registered, green: full}"), "line 7: share.blue: ", ErrInvalidDocument, false},
+		{"no colour at full", documentWithLineReplaced("stage", "stage: {blue: consuming, green: consuming}"), "line 8: stage: ", ErrInvalidDocument, false},
+		{"unknown policy", documentWithLineReplaced("whenEmpty", "whenEmpty: panic"), "line 9: whenEmpty: ", ErrInvalidDocument, false},
 		{"entry without requires", goodDocument + "entry: [{name: a, color: blue, when: [{attribute: x, in: [y]}]}]\n", "line 4: requires: ", ErrInvalidDocument, false},
 		{"entry without a condition", entryDocument("{name: a, color: blue}"), "entry[0].when: ", ErrInvalidDocument, false},
 		{"entry without a colour", entryDocument("{name: a, when: [{attribute: x, in: [y]}]}"), "entry[0].color: ", ErrInvalidDocument, false},
@@ -118,11 +118,11 @@ func TestParseBad(t *testing.T) {
 }
 
 func entryDocument(entries string) string {
-	return edited("requires", "requires: [entry-rules]") + "entry: [" + entries + "]\n"
+	return documentWithLineReplaced("requires", "requires: [entry-rules]") + "entry: [" + entries + "]\n"
 }
 
-func TestParseBadReportsSeveral(t *testing.T) {
-	doc := strings.ReplaceAll(edited("revision", "revision: 0"), "state: active", "state: odd")
+func TestParseReportsAllErrors(t *testing.T) {
+	doc := strings.ReplaceAll(documentWithLineReplaced("revision", "revision: 0"), "state: active", "state: odd")
 	_, err := ParseChannel(doc)
 	if err == nil || !strings.Contains(err.Error(), "line 3: revision") || !strings.Contains(err.Error(), "line 5: state") {
 		t.Errorf("got %v, want both problems with their lines", err)
@@ -137,7 +137,7 @@ func TestParseBadReportsSeveral(t *testing.T) {
 	}
 }
 
-func TestParseIndexBad(t *testing.T) {
+func TestParseInvalidIndex(t *testing.T) {
 	const head = "apiVersion: bluegreen/v1\nrevision: 7\n"
 	tests := []struct {
 		name, doc, want string
@@ -232,7 +232,7 @@ func TestDocumentIsStable(t *testing.T) {
 }
 
 func TestCloneIsDeep(t *testing.T) {
-	ch := channel(entries(EntryRule{Name: "a", Color: Blue, When: []Condition{{Attribute: "x", In: []string{"y"}}}}))
+	ch := channel(withEntryRules(EntryRule{Name: "a", Color: Blue, When: []Condition{{Attribute: "x", In: []string{"y"}}}}))
 	want := document(t, ch)
 	d := ch.Clone()
 	d.Services[0], d.Requires[0], d.Entry[0].Name = "z", "z", "z"
@@ -247,7 +247,7 @@ func FuzzParseChannel(f *testing.F) {
 	f.Add(entryDocument("{name: a, color: blue, when: [{attribute: x, prefix: z}]}"))
 	f.Add("a: &a [*a]\n")
 	f.Add("<<: {channel: x}\n? [a, b]\n: c\n")
-	f.Add(edited("revision", "revision: !!binary aGk="))
+	f.Add(documentWithLineReplaced("revision", "revision: !!binary aGk="))
 	f.Fuzz(func(t *testing.T, doc string) {
 		_, tolerantErr := ParseChannel(doc)
 		ch, err := ParseChannelStrict(doc)

@@ -48,9 +48,9 @@ func SignPass(key ed25519.PrivateKey, channel string, g Guest) string {
 
 // compiledPasses are the compiled [Passes] of a channel.
 type compiledPasses struct {
-	keys   []ed25519.PublicKey
-	guests []Guest
-	shown  condition.Attribute
+	keys          []ed25519.PublicKey
+	guests        []Guest
+	passAttribute condition.Attribute
 }
 
 func (c *compiledChannel) compilePasses(compiler *condition.Compiler) {
@@ -62,13 +62,13 @@ func (c *compiledChannel) compilePasses(compiler *condition.Compiler) {
 			c.passes.keys = append(c.passes.keys, key)
 		}
 	}
-	c.passes.guests, c.passes.shown = c.Passes.Guests, compiler.Attribute(PassAttribute)
+	c.passes.guests, c.passes.passAttribute = c.Passes.Guests, compiler.Attribute(PassAttribute)
 }
 
 func parsePublicKey(text string) (ed25519.PublicKey, error) {
 	key, err := base64.StdEncoding.DecodeString(text)
 	if err == nil && len(key) != ed25519.PublicKeySize {
-		err = fmt.Errorf("%d bytes (want %d)", len(key), ed25519.PublicKeySize)
+		err = fmt.Errorf("the key has %d bytes (want %d)", len(key), ed25519.PublicKeySize)
 	}
 	return key, err
 }
@@ -138,16 +138,16 @@ func (c *Channel) validatePasses(v *validator) {
 	if c.Passes == nil {
 		return
 	}
-	v.check(len(c.Passes.Keys) > 0 && len(c.Passes.Keys) <= maxPassKeys, "passes.keys", "%d keys (want 1 to %d)", len(c.Passes.Keys), maxPassKeys)
+	v.check(len(c.Passes.Keys) > 0 && len(c.Passes.Keys) <= maxPassKeys, "passes.keys", "got %d keys (want 1 to %d)", len(c.Passes.Keys), maxPassKeys)
 	for i, text := range c.Passes.Keys {
 		_, err := parsePublicKey(text)
-		v.check(err == nil, fmt.Sprintf("passes.keys[%d]", i), "no public key: %v", err)
+		v.check(err == nil, fmt.Sprintf("passes.keys[%d]", i), "invalid public key: %v", err)
 	}
 	for i, g := range c.Passes.Guests {
 		field := fmt.Sprintf("passes.guests[%d]", i)
 		v.check(guestNamePattern.MatchString(g.Name), field+".name", "bad name %q: %v (want %s)", g.Name, value.FlawOf(g.Name, guestNamePattern), guestNamePattern)
-		v.check(!g.Until.IsZero(), field+".until", "is missing; every pass needs an expiry time")
+		v.check(!g.Until.IsZero(), field+".until", "required: every access pass needs an expiry time")
 		v.check(g.Color != Neutral, field+".color", "must be blue or green")
-		v.check(g.Color == Neutral || c.StageOf(g.Color) >= Registered, field+".color", "%s is out: open it first", g.Color)
+		v.check(g.Color == Neutral || c.StageOf(g.Color) >= Registered, field+".color", "colour %s is at stage out; open it first", g.Color)
 	}
 }

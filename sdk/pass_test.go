@@ -14,8 +14,8 @@ var (
 	noon          = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 )
 
-// guests returns a channel in which blue has the new code and no share.
-func guests(c *Channel) {
+// withGuests returns a channel in which blue has the new code and no share.
+func withGuests(c *Channel) {
 	c.Requires, c.Share, c.Stage = []string{"passes"}, PerColor[int]{Green: 1}, PerColor[Stage]{Registered, Full}
 	c.Passes = &Passes{
 		Keys:   []string{base64.StdEncoding.EncodeToString(signer.Public().(ed25519.PublicKey))},
@@ -24,7 +24,7 @@ func guests(c *Channel) {
 }
 
 func TestPass(t *testing.T) {
-	ch := channel(guests)
+	ch := channel(withGuests)
 	if err := ch.Validate(); err != nil {
 		t.Fatal(err)
 	}
@@ -73,14 +73,14 @@ func TestPassesAreRefused(t *testing.T) {
 		edit func(*Channel)
 		want string
 	}{
-		"no key":       {func(c *Channel) { c.Passes.Keys = nil }, "passes.keys: invalid document: 0 keys"},
-		"bad key":      {func(c *Channel) { c.Passes.Keys[0] = "eA==" }, "passes.keys[0]: invalid document: no public key: 1 bytes"},
+		"no key":       {func(c *Channel) { c.Passes.Keys = nil }, "passes.keys: invalid document: got 0 keys"},
+		"bad key":      {func(c *Channel) { c.Passes.Keys[0] = "eA==" }, "passes.keys[0]: invalid document: invalid public key: the key has 1 bytes"},
 		"bad name":     {func(c *Channel) { c.Passes.Guests[0].Name = "a~b" }, "passes.guests[0].name: invalid document: bad name"},
-		"for ever":     {func(c *Channel) { c.Passes.Guests[0].Until = time.Time{} }, "passes.guests[0].until: invalid document: is missing"},
-		"out":          {func(c *Channel) { c.Stage.Blue = Out }, "passes.guests[0].color: invalid document: blue is out"},
-		"not required": {func(c *Channel) { c.Requires = nil }, `requires: invalid document: the document must require "passes"`},
+		"for ever":     {func(c *Channel) { c.Passes.Guests[0].Until = time.Time{} }, "passes.guests[0].until: invalid document: required"},
+		"out":          {func(c *Channel) { c.Stage.Blue = Out }, "passes.guests[0].color: invalid document: colour blue is at stage out"},
+		"not required": {func(c *Channel) { c.Requires = nil }, `requires: invalid document: the document uses feature "passes" and must list it in requires`},
 	} {
-		ch := channel(guests)
+		ch := channel(withGuests)
 		tt.edit(ch)
 		if err := ch.Validate(); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want %s", name, err, tt.want)
@@ -90,7 +90,7 @@ func TestPassesAreRefused(t *testing.T) {
 
 // FuzzPass: only a signed pass is accepted, and no input causes a panic.
 func FuzzPass(f *testing.F) {
-	r := rulesOf(channel(guests))
+	r := rulesOf(channel(withGuests))
 	good := SignPass(signer, "shop", Guest{Name: "ann@example.com", Color: Blue, Until: noon})
 	f.Add(good)
 	f.Add("~~~~")

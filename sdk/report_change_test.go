@@ -8,10 +8,10 @@ import (
 // After a change of the rules, and until the parts have answered, a report describes only the
 // previous revision. Otherwise control would assign the hash to the wrong document.
 func TestReportWhileRulesChange(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *testClient, _ *recordingReporter, _ *blockingPart) {
+	withReportingClient(t, 0, func(t *testing.T, w *testClient, _ *recordingReporter, _ *blockingPart) {
 		want := map[int64]string{}
 		for _, rev := range []int64{5, 6} {
-			want[rev] = hashDocument(document(t, channel(revision(rev))))
+			want[rev] = hashDocument(document(t, channel(withRevision(rev))))
 		}
 		asked := 0
 		w.client.AddPart("peek", PartFunc(func(ch *Channel) []string {
@@ -22,8 +22,8 @@ func TestReportWhileRulesChange(t *testing.T) {
 			asked++
 			return nil
 		}))
-		w.publish(channel(revision(6)))
-		w.following(6)
+		w.publish(channel(withRevision(6)))
+		w.wantRevision(6)
 		synctest.Wait()
 		if asked < 2 {
 			t.Errorf("asked %d times", asked)

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func publishedAt(at time.Time) func(*Channel) { return func(c *Channel) { c.Publish.At = at } }
+func withPublishTime(at time.Time) func(*Channel) { return func(c *Channel) { c.Publish.At = at } }
 
 // TestRecentlyChangedIdleChannels: a process reports the recently published idle channels, even
 // those that do not list its service. Control waits for the channel whose release has just
@@ -18,10 +18,10 @@ func TestRecentlyChangedIdleChannels(t *testing.T) {
 		began := time.Now().UTC()
 		var channels []*Channel
 		for i := range 6 { // b0 and b1 have the same time, and so on
-			channels = append(channels, channel(idle, named(fmt.Sprintf("b%d", i), fmt.Sprintf("s%d", i)), publishedAt(began.Add(time.Duration(i/2)*time.Second))))
+			channels = append(channels, channel(makeIdle, withName(fmt.Sprintf("b%d", i), fmt.Sprintf("s%d", i)), withPublishTime(began.Add(time.Duration(i/2)*time.Second))))
 		}
-		mail := named("mail", "mail")
-		w, r := newTestClient(t, append(channels, channel(mail), channel(idle, named("own", "order")))...), &recordingReporter{}
+		mail := withName("mail", "mail")
+		w, r := newTestClient(t, append(channels, channel(mail), channel(makeIdle, withName("own", "order")))...), &recordingReporter{}
 		c := w.start(WithReporter(r))
 		defer w.stop()
 		c.AddPart("rpc", PartFunc(func(ch *Channel) []string {
@@ -44,7 +44,7 @@ func TestRecentlyChangedIdleChannels(t *testing.T) {
 		}
 		names("b2", "b3", "b4", "b5", "mail", "own")
 		time.Sleep(time.Minute)
-		w.publish(channel(mail, idle, revision(2), publishedAt(time.Now().UTC())))
+		w.publish(channel(mail, makeIdle, withRevision(2), withPublishTime(time.Now().UTC())))
 		names("b2", "b4", "b5", "mail", "own")
 		last, _ := r.last(t)
 		if is, _ := last.Of("mail"); is.Converged != 2 {

@@ -60,21 +60,21 @@ func (c *Channel) Gray() Color {
 	return c.Release.Stable.Other()
 }
 
-// ringPrefix begins the reason of a decision by a ring.
-const ringPrefix = "ring:"
+// ringReasonPrefix begins the reason of a decision by a ring.
+const ringReasonPrefix = "ring:"
 
 // compiledRing is a compiled [Ring].
 type compiledRing struct {
-	from, width  uint64 // position on a line of 2^32 points
-	listsTenants bool
-	members      condition.Test
-	reason       Reason
+	rangeStart, rangeWidth uint64 // position on a line of 2^32 points
+	listsTenants           bool
+	memberMatcher          condition.Test
+	reason                 Reason
 }
 
-// compiledRings are the rings of a channel; rest is the total width of the rings that name no tenants.
-type compiledRings struct {
-	all           []compiledRing
-	unlistedWidth uint64
+// compiledTenantRings are the rings of a channel; catchAllRingsWidth is the total width of the rings that name no tenants.
+type compiledTenantRings struct {
+	all                []compiledRing
+	catchAllRingsWidth uint64
 }
 
 func (c *compiledChannel) compileRings(compiler *condition.Compiler) error {
@@ -82,15 +82,15 @@ func (c *compiledChannel) compileRings(compiler *condition.Compiler) error {
 	for i := range c.Rings {
 		r := &c.Rings[i]
 		to := uint64(r.UpTo) << 32 / 100
-		made := compiledRing{from: from, width: to - from, listsTenants: r.listsTenants(), reason: Reason(ringPrefix + r.Name)}
+		made := compiledRing{rangeStart: from, rangeWidth: to - from, listsTenants: r.listsTenants(), reason: Reason(ringReasonPrefix + r.Name)}
 		if made.listsTenants {
 			var err error
-			if made.members, err = compiler.Compile([]Condition{{Any: r.memberConditions(c.Key)}}); err != nil {
+			if made.memberMatcher, err = compiler.Compile([]Condition{{Any: r.memberConditions(c.Key)}}); err != nil {
 				return &FieldError{Field: fmt.Sprintf("rings[%d]", i), Err: err}
 			}
 		}
 		if !made.listsTenants {
-			c.rings.unlistedWidth += made.width
+			c.rings.catchAllRingsWidth += made.rangeWidth
 		}
 		c.rings.all = append(c.rings.all, made)
 		from = to
@@ -99,22 +99,22 @@ func (c *compiledChannel) compileRings(compiler *condition.Compiler) error {
 }
 
 // locateTenant returns the ring of a tenant and the tenant's position on the line.
-func (r *compiledRings) locateTenant(hash uint32, asked *condition.Request, seen *condition.Values) (*compiledRing, uint32) {
+func (r *compiledTenantRings) locateTenant(hash uint32, asked *condition.Request, seen *condition.Values) (*compiledRing, uint32) {
 	for i := range r.all {
-		if one := &r.all[i]; one.listsTenants && one.members.Ask(asked, seen) == condition.Yes {
-			return one, uint32(one.from + uint64(hash)*one.width>>32)
+		if one := &r.all[i]; one.listsTenants && one.memberMatcher.Ask(asked, seen) == condition.Yes {
+			return one, uint32(one.rangeStart + uint64(hash)*one.rangeWidth>>32)
 		}
 	}
-	at := uint64(hash) * r.unlistedWidth >> 32
+	at := uint64(hash) * r.catchAllRingsWidth >> 32
 	for i := range r.all {
 		one := &r.all[i]
 		if one.listsTenants {
 			continue
 		}
-		if at < one.width {
-			return one, uint32(one.from + at)
+		if at < one.rangeWidth {
+			return one, uint32(one.rangeStart + at)
 		}
-		at -= one.width
+		at -= one.rangeWidth
 	}
 	return &r.all[len(r.all)-1], ^uint32(0) // valid rules end with a ring that names no tenants
 }
@@ -147,7 +147,7 @@ func (c *compiledChannel) explainRings(asked *condition.Request) (views []EntryV
 			v.Answer = map[bool]string{true: "yes", false: "no"}[reason == r.reason]
 		}
 		if r.listsTenants {
-			v.Lines = r.members.Explain(asked)
+			v.Lines = r.memberMatcher.Explain(asked)
 		}
 		views = append(views, v)
 	}
@@ -157,30 +157,30 @@ func (c *compiledChannel) explainRings(asked *condition.Request) (views []EntryV
 var ringNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 func (c *Channel) validateRings(v *validator) {
-	v.check(len(c.Rings) == 0 || c.Key != "", "key", "is missing; name the attribute that identifies a tenant")
+	v.check(len(c.Rings) == 0 || c.Key != "", "key", "required with rings: set it to the attribute that identifies a tenant")
 	last, names, tenants := 0, map[string]bool{}, map[string]string{}
 	for i := range c.Rings {
 		r, field := &c.Rings[i], fmt.Sprintf("rings[%d]", i)
 		v.check(ringNamePattern.MatchString(r.Name), field+".name", "bad name %q: %v", r.Name, value.FlawOf(r.Name, ringNamePattern))
 		v.check(!names[r.Name], field+".name", "duplicate name %q", r.Name)
 		names[r.Name] = true
-		v.check(r.UpTo > last && r.UpTo <= 100, field+".upTo", "%d after %d: want rising percentages up to 100", r.UpTo, last)
+		v.check(r.UpTo > last && r.UpTo <= 100, field+".upTo", "percentages must increase from one tenant ring to the next, up to 100; got %d after %d", r.UpTo, last)
 		last = r.UpTo
 		for j, tenant := range r.In {
 			in := tenants[tenant]
-			v.check(in == "", fmt.Sprintf("%s.in[%d]", field, j), "%q is in ring %s already: a tenant is in one ring", tenant, in)
+			v.check(in == "", fmt.Sprintf("%s.in[%d]", field, j), "tenant %q is already in ring %s; a tenant can be in only one ring", tenant, in)
 			tenants[tenant] = r.Name
 		}
 		if r.List != "" {
 			q := Condition{Attribute: c.Key, List: r.List}
 			q.Validate(func(_ string, err error) { v.check(false, field+".list", "%v", err) })
 			in := tenants["\n"+r.List]
-			v.check(in == "", field+".list", "%s is used by ring %s already", r.List, in)
+			v.check(in == "", field+".list", "list %s is already used by tenant ring %s", r.List, in)
 			tenants["\n"+r.List] = r.Name
 		}
 		if i == len(c.Rings)-1 {
-			v.check(r.UpTo == 100, field+".upTo", "%d: the last ring goes up to 100", r.UpTo)
-			v.check(!r.listsTenants(), field, "the last ring takes all others: it must not have a list")
+			v.check(r.UpTo == 100, field+".upTo", "must be 100 for the last tenant ring, got %d", r.UpTo)
+			v.check(!r.listsTenants(), field, "the last ring contains all remaining tenants, so it must not set in or list")
 		}
 	}
 }
@@ -190,7 +190,7 @@ func (c *Channel) validateZero(v *validator) {
 		return
 	}
 	v.check(c.Zero.Color != Neutral, "zero.color", "must be blue or green")
-	v.check(c.Zero.By != "", "zero.by", "is missing: name the author")
+	v.check(c.Zero.By != "", "zero.by", "the operator's name is required")
 	share := c.Share.Of(c.Zero.Color)
-	v.check(share == 0 || c.Zero.Color == Neutral, "share."+c.Zero.Color.String(), "%d, but %s; an operator must lift it first", share, c.Zero)
+	v.check(share == 0 || c.Zero.Color == Neutral, "share."+c.Zero.Color.String(), "the share is %d, but %s; an operator must lift it first", share, c.Zero)
 }

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// tenants returns a channel with rings. The colour gray has the new code and the share open.
-func tenants(gray Color, open int) *Channel {
+// channelWithRings returns a channel with rings. The colour gray has the new code and the share open.
+func channelWithRings(gray Color, open int) *Channel {
 	return channel(func(c *Channel) {
 		c.Key, c.Requires, c.Release = "tenant", []string{"rings"}, Release{ID: "one", Stable: gray.Other()}
 		c.Rings = []Ring{{Name: "G0", UpTo: 20, In: []string{"own", "demo"}}, {Name: "G1", UpTo: 40, In: []string{"friend"}}, {Name: "G2", UpTo: 100}}
@@ -25,7 +25,7 @@ func TestRings(t *testing.T) {
 	for _, gray := range Colors {
 		in, rings := map[string]bool{}, map[string]Reason{}
 		for _, open := range []int{0, 1, 20, 40, 60, 80, 100} {
-			r := rulesOf(tenants(gray, open))
+			r := rulesOf(channelWithRings(gray, open))
 			others := 0
 			for _, name := range names {
 				d := r.DecideRoot(Caller{}, Request{Seed: 7, Attributes: attributes("tenant", name)}, nil)[0]
@@ -52,7 +52,7 @@ func TestRings(t *testing.T) {
 			t.Errorf("rings %s, %s, %s", rings["own"], rings["friend"], rings["tenant-1"])
 		}
 	}
-	r := rulesOf(tenants(Blue, 20))
+	r := rulesOf(channelWithRings(Blue, 20))
 	if n := testing.AllocsPerRun(100, func() { r.channelByService["order"].decide(Request{Attributes: attributes()}) }); n != 0 {
 		t.Errorf("%.0f allocations, want 0", n)
 	}
@@ -67,18 +67,18 @@ func TestRingsAreRefused(t *testing.T) {
 		edit func(*Channel)
 		want string
 	}{
-		"overlap":      {func(c *Channel) { c.Rings[1].In = []string{"x", "own"} }, `rings[1].in[1]: invalid document: "own" is in ring G0 already`},
-		"same list":    {func(c *Channel) { c.Rings[0].List, c.Rings[1].List = "a", "a" }, "rings[1].list: invalid document: a is used by ring G0 already"},
-		"falling":      {func(c *Channel) { c.Rings[1].UpTo = 20 }, "rings[1].upTo: invalid document: 20 after 20"},
-		"above 100":    {func(c *Channel) { c.Rings[2].UpTo = 101 }, "rings[2].upTo: invalid document: 101 after 40"},
-		"not all":      {func(c *Channel) { c.Rings[2].UpTo = 99 }, "rings[2].upTo: invalid document: 99: the last ring goes up to 100"},
-		"nobody else":  {func(c *Channel) { c.Rings[2].In = []string{"x"} }, "rings[2]: invalid document: the last ring takes all"},
-		"no key":       {func(c *Channel) { c.Key = "" }, "key: invalid document: is missing"},
-		"not required": {func(c *Channel) { c.Requires = nil }, `requires: invalid document: the document must require "rings"`},
+		"overlap":      {func(c *Channel) { c.Rings[1].In = []string{"x", "own"} }, `rings[1].in[1]: invalid document: tenant "own" is already in ring G0`},
+		"same list":    {func(c *Channel) { c.Rings[0].List, c.Rings[1].List = "a", "a" }, "rings[1].list: invalid document: list a is already used by tenant ring G0"},
+		"falling":      {func(c *Channel) { c.Rings[1].UpTo = 20 }, "rings[1].upTo: invalid document: percentages must increase from one tenant ring to the next, up to 100; got 20 after 20"},
+		"above 100":    {func(c *Channel) { c.Rings[2].UpTo = 101 }, "rings[2].upTo: invalid document: percentages must increase from one tenant ring to the next, up to 100; got 101 after 40"},
+		"not all":      {func(c *Channel) { c.Rings[2].UpTo = 99 }, "rings[2].upTo: invalid document: must be 100 for the last tenant ring, got 99"},
+		"nobody else":  {func(c *Channel) { c.Rings[2].In = []string{"x"} }, "rings[2]: invalid document: the last ring contains all remaining tenants"},
+		"no key":       {func(c *Channel) { c.Key = "" }, "key: invalid document: required with rings"},
+		"not required": {func(c *Channel) { c.Requires = nil }, `requires: invalid document: the document uses feature "rings" and must list it in requires`},
 		"same name":    {func(c *Channel) { c.Rings[1].Name = "G0" }, `rings[1].name: invalid document: duplicate name "G0"`},
-		"zero":         {func(c *Channel) { c.Zero = &Zero{Color: Blue, By: "ann", Why: "errors"} }, "share.blue: invalid document: 20, but blue is kept at zero since 0001-01-01T00:00:00Z by ann: errors; an operator must lift it first"},
+		"zero":         {func(c *Channel) { c.Zero = &Zero{Color: Blue, By: "ann", Why: "errors"} }, "share.blue: invalid document: the share is 20, but blue is kept at zero since 0001-01-01T00:00:00Z by ann: errors; an operator must lift it first"},
 	} {
-		ch := tenants(Blue, 20)
+		ch := channelWithRings(Blue, 20)
 		tt.edit(ch)
 		if err := ch.Validate(); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want %s", name, err, tt.want)

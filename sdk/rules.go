@@ -28,18 +28,18 @@ func (o Origin) String() string {
 // Rules is an immutable snapshot of all channels. Its methods may be called concurrently. They do
 // not allocate unless their comment says so.
 type Rules struct {
-	index            Index
-	origin           Origin
-	channels         []*Channel // by name
-	active           []*compiledChannel
-	needsAttributes  bool
-	byName           map[string]*Channel
-	channelByService map[string]*compiledChannel // service → the active channel that it belongs to
-	idleByService    map[string][]*Channel       // service → the idle channels that list it
-	problems         []Problem
-	inputChannels    []Problem // those passed to NewRules
-	lists            map[string]*condition.List
-	lanes            laneRules
+	index                 Index
+	origin                Origin
+	channels              []*Channel // by name
+	activeChannels        []*compiledChannel
+	needsAttributes       bool
+	channelByName         map[string]*Channel
+	channelByService      map[string]*compiledChannel // service → the active channel that it belongs to
+	idleChannelsByService map[string][]*Channel       // service → the idle channels that list it
+	problems              []Problem
+	inputProblems         []Problem // those passed to NewRules
+	lists                 map[string]*condition.List
+	lanes                 laneRules
 }
 
 // compiledChannel is an active channel with precomputed data for the hot path.
@@ -49,8 +49,8 @@ type compiledChannel struct {
 	keySalt         uint64
 	key             condition.Attribute // the attribute named by Key
 	entryRules      []*compiledEntryRule
-	shortlist       shortlist[compiledEntryRule]
-	rings           compiledRings
+	candidateIndex  candidateIndex[compiledEntryRule]
+	rings           compiledTenantRings
 	passes          compiledPasses
 	needsAttributes bool // the channel's rules need attributes of requests
 }
@@ -83,25 +83,25 @@ func (r *Rules) WithLists(lists ...*condition.List) *Rules {
 	for _, l := range lists {
 		byName[l.Name] = l
 	}
-	return newRules(r.origin, r.index, r.channels, byName, r.inputChannels)
+	return newRules(r.origin, r.index, r.channels, byName, r.inputProblems)
 }
 
 func newRules(origin Origin, index Index, channels []*Channel, lists map[string]*condition.List, problems []Problem) *Rules {
 	r := &Rules{
-		index: index, origin: origin, lists: lists, inputChannels: problems,
-		byName:           make(map[string]*Channel, len(channels)),
-		channelByService: map[string]*compiledChannel{}, idleByService: map[string][]*Channel{},
+		index: index, origin: origin, lists: lists, inputProblems: problems,
+		channelByName:    make(map[string]*Channel, len(channels)),
+		channelByService: map[string]*compiledChannel{}, idleChannelsByService: map[string][]*Channel{},
 		problems: slices.Clone(problems),
 	}
 	r.channels = slices.SortedFunc(slices.Values(channels), func(a, b *Channel) int { return cmp.Compare(a.Name, b.Name) })
 	for _, ch := range r.channels {
-		r.byName[ch.Name] = ch
+		r.channelByName[ch.Name] = ch
 		if ch.IsActive() {
-			r.addActive(ch)
+			r.addActiveChannel(ch)
 			continue
 		}
 		for _, s := range ch.Services {
-			r.idleByService[s] = append(r.idleByService[s], ch)
+			r.idleChannelsByService[s] = append(r.idleChannelsByService[s], ch)
 		}
 	}
 	if len(index.Lanes) > 0 {
@@ -110,7 +110,7 @@ func newRules(origin Origin, index Index, channels []*Channel, lists map[string]
 	return r
 }
 
-func (r *Rules) addActive(ch *Channel) {
+func (r *Rules) addActiveChannel(ch *Channel) {
 	c := &compiledChannel{Channel: ch, salt: hashString(ch.Name)}
 	c.needsAttributes = ch.Key != "" || len(ch.Entry) > 0 || ch.Passes != nil
 	c.keySalt = c.salt
@@ -120,7 +120,7 @@ func (r *Rules) addActive(ch *Channel) {
 	for _, err := range c.compile(r.lists) {
 		r.problems = append(r.problems, Problem{ch.Name, err})
 	}
-	r.active = append(r.active, c)
+	r.activeChannels = append(r.activeChannels, c)
 	r.needsAttributes = r.needsAttributes || c.needsAttributes
 	for _, s := range ch.Services {
 		first := r.channelByService[s]
@@ -150,13 +150,13 @@ func (r *Rules) Settings() Settings { return r.index.Settings }
 func (r *Rules) Channels() []*Channel { return r.channels }
 
 // Channel returns the channel with the name, or nil.
-func (r *Rules) Channel(name string) *Channel { return r.byName[name] }
+func (r *Rules) Channel(name string) *Channel { return r.channelByName[name] }
 
 // Problems returns the errors in the rules that were read. The slice must not be changed.
 func (r *Rules) Problems() []Problem { return r.problems }
 
 // AnyActive reports whether any channel is active.
-func (r *Rules) AnyActive() bool { return len(r.active) > 0 }
+func (r *Rules) AnyActive() bool { return len(r.activeChannels) > 0 }
 
 // Asks reports whether the rules need attributes of requests.
 func (r *Rules) Asks() bool { return r.needsAttributes }

@@ -42,9 +42,9 @@ func ReadSections[T any](r *Report, name string) ([]T, error) {
 // maxSectionBytes limits the bytes of a section, so that one part cannot make the report too large.
 const maxSectionBytes = 4 << 10
 
-// fieldSection is a section for which version 1 of the report has a field.
-type fieldSection interface {
-	addTo(*Report) (changeKey string)
+// v1ReportSection is a section for which version 1 of the report has a field.
+type v1ReportSection interface {
+	addToReport(*Report) (changeKey string)
 }
 
 // addSections adds the sections of all parts to a report. The result changes when they are worth a
@@ -59,7 +59,7 @@ func (c *Client) addSections(r *Report, parts []namedPart) (changeKeys []string)
 			for _, v := range values {
 				key, err := r.addSection(p.name, v)
 				if err != nil {
-					key = fmt.Sprintf("section %s is not reported: %v", p.name, err)
+					key = fmt.Sprintf("section %s is omitted from the report: %v", p.name, err)
 					r.Problems = append(r.Problems, key)
 				}
 				changeKeys = append(changeKeys, key)
@@ -73,15 +73,15 @@ func (r *Report) addSection(name string, value any) (changeKey string, err error
 	switch v := value.(type) {
 	case nil:
 		return "", nil
-	case fieldSection:
-		return v.addTo(r), nil
+	case v1ReportSection:
+		return v.addToReport(r), nil
 	}
 	data, err := json.Marshal(value)
 	if err != nil {
 		return "", err
 	}
 	if len(data) > maxSectionBytes {
-		return "", fmt.Errorf("it has more than %d bytes", maxSectionBytes)
+		return "", fmt.Errorf("the section is larger than %d bytes", maxSectionBytes)
 	}
 	if r.Sections == nil {
 		r.Sections = map[string][]json.RawMessage{}

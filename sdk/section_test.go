@@ -20,12 +20,12 @@ type cacheSection struct{ Generation, Hits int }
 func (s cacheSection) ChangeKey() string { return fmt.Sprint(s.Generation) }
 
 func TestSectionsAreReported(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
+	withReportingClient(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
 		part := &sectionPart{}
 		part.value.Store(new(any))
 		w.client.AddPart("cache", part)
 		time.Sleep(time.Second)
-		before := r.n()
+		before := r.reportCount()
 		for i, tt := range []struct {
 			value   any
 			reports int // since the start
@@ -37,14 +37,14 @@ func TestSectionsAreReported(t *testing.T) {
 			{cacheSection{2, 7}, 2, []cacheSection{{2, 7}}, ""},
 			{map[string]int{"Hits": 8}, 3, []cacheSection{{0, 8}}, ""},
 			{map[string]int{"Hits": 9}, 4, []cacheSection{{0, 9}}, ""},
-			{strings.Repeat("x", maxSectionBytes), 5, nil, "section cache is not reported: it has more than 4096 bytes"},
-			{func() {}, 6, nil, "section cache is not reported: json: unsupported type: func()"},
+			{strings.Repeat("x", maxSectionBytes), 5, nil, "section cache is omitted from the report: the section is larger than 4096 bytes"},
+			{func() {}, 6, nil, "section cache is omitted from the report: json: unsupported type: func()"},
 			{nil, 7, nil, ""},
 		} {
 			part.value.Store(&tt.value)
 			w.client.Recheck()
 			time.Sleep(time.Second)
-			w.reports(r, before, tt.reports)
+			w.wantReportCount(r, before, tt.reports)
 			last, _ := r.last(t)
 			got, err := ReadSections[cacheSection](&last, "cache")
 			if err != nil || !slices.Equal(got, tt.want) || strings.Join(last.Problems, "") != tt.problem {

@@ -23,8 +23,8 @@ type Consumer struct {
 	Topics []string // sorted
 }
 
-// addTo merges the section with those of other parts.
-func (m Messages) addTo(r *Report) (changeKey string) {
+// addToReport merges the section with those of other parts.
+func (m Messages) addToReport(r *Report) (changeKey string) {
 	all := &r.Messages
 	all.Epoch, all.Revision = max(all.Epoch, m.Epoch), max(all.Revision, m.Revision)
 	all.Consumers = append(all.Consumers, m.Consumers...)
@@ -47,8 +47,8 @@ type Units struct {
 	Closed bool // the set accepts no new units
 }
 
-// addTo leaves the counts out of the key: control only waits until a closed set has no units.
-func (l LineReport) addTo(r *Report) (changeKey string) {
+// addToReport leaves the counts out of the key: control only waits until a closed set has no units.
+func (l LineReport) addToReport(r *Report) (changeKey string) {
 	r.Lines = append(r.Lines, l)
 	slices.SortFunc(r.Lines, func(a, b LineReport) int { return cmp.Compare(a.Line, b.Line) })
 	var closing []string

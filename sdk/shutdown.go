@@ -49,7 +49,7 @@ type shutdownHook struct {
 func (c *Client) OnShutdown(phase Phase, name string, stop func(context.Context) error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.hooks = append(c.hooks, shutdownHook{phase, name, stop})
+	c.shutdownHooks = append(c.shutdownHooks, shutdownHook{phase, name, stop})
 }
 
 // Run blocks until SIGTERM, SIGINT or the end of ctx, and then calls Shutdown with the time
@@ -90,8 +90,8 @@ func (c *Client) Run(ctx context.Context, limit time.Duration) error {
 // Further calls wait for the first call and return its result.
 func (c *Client) Shutdown(ctx context.Context) error {
 	c.mu.Lock()
-	first := !c.closing
-	c.closing = true
+	first := !c.isShuttingDown
+	c.isShuttingDown = true
 	c.mu.Unlock()
 	if !first {
 		select {
@@ -112,9 +112,9 @@ func (c *Client) shutdown(ctx context.Context) error {
 	errs := c.runHooks(ctx, StopConnections)
 	c.awaitFinalReport(ctx)
 	c.recordExit(ctx) // before the report is withdrawn
-	errs = append(errs, c.runHookWithLimit(ctx, shutdownHook{name: "rules", stop: c.stopLoops}, c.hooksLeft()+1))
+	errs = append(errs, c.runHookWithLimit(ctx, shutdownHook{name: "rules", stop: c.stopLoops}, c.remainingHookCount()+1))
 	if c.cfg.reporter != nil {
-		errs = append(errs, c.runHookWithLimit(ctx, shutdownHook{name: "report", stop: c.cfg.reporter.Close}, c.hooksLeft()))
+		errs = append(errs, c.runHookWithLimit(ctx, shutdownHook{name: "report", stop: c.cfg.reporter.Close}, c.remainingHookCount()))
 	}
 	return errors.Join(append(errs, c.runHooks(ctx, StopClients)...)...)
 }
@@ -161,23 +161,23 @@ func (c *Client) nextHook(last Phase) (next shutdownHook, later int, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	at := -1
-	for i, h := range c.hooks {
-		if h.phase.order() <= last.order() && (at < 0 || h.phase.order() <= c.hooks[at].phase.order()) {
+	for i, h := range c.shutdownHooks {
+		if h.phase.order() <= last.order() && (at < 0 || h.phase.order() <= c.shutdownHooks[at].phase.order()) {
 			at = i
 		}
 	}
 	if at < 0 {
 		return shutdownHook{}, 0, false
 	}
-	next = c.hooks[at]
-	c.hooks = slices.Delete(c.hooks, at, at+1)
-	return next, len(c.hooks), true
+	next = c.shutdownHooks[at]
+	c.shutdownHooks = slices.Delete(c.shutdownHooks, at, at+1)
+	return next, len(c.shutdownHooks), true
 }
 
-func (c *Client) hooksLeft() int {
+func (c *Client) remainingHookCount() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return len(c.hooks)
+	return len(c.shutdownHooks)
 }
 
 const (

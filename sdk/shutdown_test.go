@@ -17,8 +17,8 @@ import (
 
 // shutdownFixture records the order in which parts are stopped, and their deadlines.
 type shutdownFixture struct {
-	c          *Client
-	began      time.Time
+	client     *Client
+	startedAt  time.Time
 	mu         sync.Mutex
 	order      []string
 	timeLimits map[string]time.Duration // from the start of the shutdown to the part's deadline
@@ -27,17 +27,17 @@ type shutdownFixture struct {
 func newShutdownFixture(t *testing.T, opts ...Option) *shutdownFixture {
 	t.Helper()
 	w := newTestClient(t, channel())
-	s := &shutdownFixture{c: w.start(opts...), timeLimits: map[string]time.Duration{}}
+	s := &shutdownFixture{client: w.start(opts...), timeLimits: map[string]time.Duration{}}
 	synctest.Wait()
 	return s
 }
 
 func (s *shutdownFixture) hook(phase Phase, name string, stop func(context.Context) error) {
-	s.c.OnShutdown(phase, name, func(ctx context.Context) error {
+	s.client.OnShutdown(phase, name, func(ctx context.Context) error {
 		s.mu.Lock()
 		s.order = append(s.order, name)
 		if deadline, ok := ctx.Deadline(); ok {
-			s.timeLimits[name] = deadline.Sub(s.began)
+			s.timeLimits[name] = deadline.Sub(s.startedAt)
 		}
 		s.mu.Unlock()
 		return stop(ctx)
@@ -48,9 +48,9 @@ func (s *shutdownFixture) shutdown(t *testing.T, limit time.Duration) (time.Dura
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	s.began = time.Now()
-	err := s.c.Shutdown(ctx)
-	return time.Since(s.began), err
+	s.startedAt = time.Now()
+	err := s.client.Shutdown(ctx)
+	return time.Since(s.startedAt), err
 }
 
 func succeedingHook(context.Context) error { return nil }
@@ -116,7 +116,7 @@ func TestShutdownTimeIsShared(t *testing.T) {
 }
 
 // Shutdown stops every part, even if no time is left.
-func TestShutdownWithoutTime(t *testing.T) {
+func TestShutdownRunsAllHooksAfterDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newShutdownFixture(t)
 		s.hook(StopJobs, "jobs", contextBoundHook)
@@ -125,7 +125,7 @@ func TestShutdownWithoutTime(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		began := time.Now()
-		err := s.c.Shutdown(ctx)
+		err := s.client.Shutdown(ctx)
 		if want := []string{"jobs", "rpc", "clients"}; !slices.Equal(s.order, want) {
 			t.Errorf("order %q, want %q", s.order, want)
 		}
@@ -155,31 +155,31 @@ func TestShutdownRunsLateHooks(t *testing.T) {
 
 // A second Shutdown does not return before the first. Otherwise main could return and end the
 // process.
-func TestShutdownTwiceAtOnce(t *testing.T) {
+func TestSecondShutdownWaitsForFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newShutdownFixture(t)
 		boom := errors.New("boom")
 		s.hook(StopRPC, "rpc", func(context.Context) error { time.Sleep(3 * time.Second); return boom })
-		s.began = time.Now()
-		go func() { _ = s.c.Shutdown(context.Background()) }()
+		s.startedAt = time.Now()
+		go func() { _ = s.client.Shutdown(context.Background()) }()
 		synctest.Wait()
 		impatient, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := s.c.Shutdown(impatient); !errors.Is(err, context.DeadlineExceeded) {
+		if err := s.client.Shutdown(impatient); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("Shutdown with 1 s = %v, want its own deadline", err)
 		}
-		if err := s.c.Shutdown(t.Context()); !errors.Is(err, boom) || time.Since(s.began) != 3*time.Second {
-			t.Errorf("second Shutdown = %v after %v, want boom after 3 s", err, time.Since(s.began))
+		if err := s.client.Shutdown(t.Context()); !errors.Is(err, boom) || time.Since(s.startedAt) != 3*time.Second {
+			t.Errorf("second Shutdown = %v after %v, want boom after 3 s", err, time.Since(s.startedAt))
 		}
 	})
 }
 
 // A subscriber that never returns does not prevent connections from being closed.
-func TestShutdownLeavesAHangingSubscriberBehind(t *testing.T) {
+func TestHangingSubscriberDoesNotBlockShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newShutdownFixture(t)
 		stuck := hangingHook(t)
-		s.c.Subscribe(func(*Rules) { _ = stuck(context.Background()) })
+		s.client.Subscribe(func(*Rules) { _ = stuck(context.Background()) })
 		synctest.Wait()
 		s.hook(StopClients, "nacos", succeedingHook)
 		took, err := s.shutdown(t, 30*time.Second)
@@ -195,7 +195,7 @@ func TestShutdownLeavesAHangingSubscriberBehind(t *testing.T) {
 func TestRunReturnsWhyItsContextEnded(t *testing.T) {
 	taken := errors.New("serve: port taken")
 	for _, cause := range []error{nil, taken} {
-		c := running(t)
+		c := newRealTimeClient(t)
 		ran := false
 		c.OnShutdown(StopRPC, "rpc", func(ctx context.Context) error {
 			if deadline, _ := ctx.Deadline(); time.Until(deadline) <= 0 {
@@ -215,15 +215,15 @@ func TestRunReturnsWhyItsContextEnded(t *testing.T) {
 	}
 }
 
-// running returns a client that follows rules in real time. Signals do not reach a synctest
+// newRealTimeClient returns a client that follows rules in real time. Signals do not reach a synctest
 // bubble.
-func running(t *testing.T) *Client {
+func newRealTimeClient(t *testing.T) *Client {
 	t.Helper()
 	source, err := NewMemorySource(channel())
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := NewClient(blueOrder, source, WithLastGoodFile(""), WithLogger(slog.New(slog.DiscardHandler)))
+	c, err := NewClient(blueOrderIdentity, source, WithLastGoodFile(""), WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +231,7 @@ func running(t *testing.T) *Client {
 }
 
 func TestRunStopsAtASignal(t *testing.T) {
-	c := running(t)
+	c := newRealTimeClient(t)
 	// A signal that arrives before or after Run must not end the test.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM)
 	done := make(chan error, 1)

@@ -22,11 +22,11 @@ type Source interface {
 
 // MemorySource is a [Source] for tests that keeps documents in a map.
 type MemorySource struct {
-	mu       sync.Mutex
-	docs     map[string]string
-	watchers map[string]map[int]func(string)
-	next     int
-	err      error
+	mu            sync.Mutex
+	docs          map[string]string
+	watchers      map[string]map[int]func(string)
+	nextWatcherID int
+	err           error
 }
 
 // NewMemorySource returns a source that holds the given channels and an index that names them.
@@ -84,8 +84,8 @@ func (s *MemorySource) Watch(dataID string, changed func(string)) (func(), error
 	if s.watchers[dataID] == nil {
 		s.watchers[dataID] = map[int]func(string){}
 	}
-	id := s.next
-	s.next++
+	id := s.nextWatcherID
+	s.nextWatcherID++
 	s.watchers[dataID][id] = changed
 	return func() {
 		s.mu.Lock()

@@ -11,7 +11,7 @@ import (
 )
 
 func TestMemorySource(t *testing.T) {
-	s, err := NewMemorySource(channel(revision(4)), channel(named("other", "mail")))
+	s, err := NewMemorySource(channel(withRevision(4)), channel(withName("other", "mail")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,25 +56,25 @@ func TestFileSource(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := NewClient(blueOrder, s, WithLastGoodFile(""), WithLogger(slog.New(slog.DiscardHandler)))
+		c, err := NewClient(blueOrderIdentity, s, WithLastGoodFile(""), WithLogger(slog.New(slog.DiscardHandler)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		w := &testClient{t: t, client: c}
 		defer w.stop()
-		w.following(1)
-		write(ChannelDataID("shop"), document(t, channel(revision(2))))
+		w.wantRevision(1)
+		write(ChannelDataID("shop"), document(t, channel(withRevision(2))))
 		time.Sleep(time.Second)
-		w.following(2)
+		w.wantRevision(2)
 		write(ChannelDataID("shop"), "broken: [")
 		time.Sleep(time.Second)
-		w.following(2)
-		w.problem("invalid document")
+		w.wantRevision(2)
+		w.wantProblem("invalid document")
 		if err := os.Remove(filepath.Join(dir, ChannelDataID("shop")+".yaml")); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		w.problem(ErrGone.Error())
+		w.wantProblem(ErrGone.Error())
 	})
 }
 
@@ -101,7 +101,7 @@ func TestFileSourceSeesEachChange(t *testing.T) {
 	})
 }
 
-func TestFileSourceRefuses(t *testing.T) {
+func TestFileSourceRejectsInvalidInput(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := NewFileSource(filepath.Join(dir, "none")); err == nil {
 		t.Error("a directory that does not exist must be refused")

@@ -14,23 +14,23 @@ import (
 
 // Errors of documents that are well-formed but must not be followed.
 var (
-	ErrGoesBack  = follow.ErrOlderRevision // the revision is lower than that of the followed document
-	ErrSameRev   = follow.ErrSameRevision  // the content has changed, but the revision has not
-	ErrGone      = follow.ErrGone          // the document does not exist
-	ErrWrongName = errors.New("document names another channel")
-	errUnlisted  = errors.New("active, but not in the index")
+	ErrGoesBack          = follow.ErrOlderRevision // the revision is lower than that of the followed document
+	ErrSameRev           = follow.ErrSameRevision  // the content has changed, but the revision has not
+	ErrGone              = follow.ErrGone          // the document does not exist
+	ErrWrongName         = errors.New("the document belongs to a different channel")
+	errChannelNotInIndex = errors.New("the channel is active, but not in the index")
 )
 
 // ruleState checks documents as they arrive and keeps the last good version of each. It does no
 // I/O, reads no clock, and is owned by the client's run loop. The final state does not depend on
 // the order in which documents arrive, except that a revision never decreases.
 type ruleState struct {
-	index     indexState
-	indexRead bool // the source has answered, even if there is no index
-	channels  map[string]*channelState
-	lists     map[string]*listState // lists that the rules refer to
-	fallback  *lastGood             // replaces a document that is invalid when it is read first
-	version   int                   // increases with each change
+	index       indexState
+	isIndexRead bool // the source has answered, even if there is no index
+	channels    map[string]*channelState
+	lists       map[string]*listState // lists that the rules refer to
+	fallback    *lastGoodRules        // replaces a document that is invalid when it is read first
+	version     int                   // increases with each change
 }
 
 type indexState struct {
@@ -46,17 +46,17 @@ type channelState struct {
 	hash              string
 	problem           error
 	attemptedRevision int64 // revision of the channel in the index when its document was last loaded
-	isUnconfirmed     bool  // good comes from the last-good file; the source has not confirmed it in this process
-	isResumed         bool  // good comes from the present source, before the start of the process
+	isUnconfirmed     bool  // lastValid comes from the last-good file; the source has not confirmed it in this process
+	isResumed         bool  // lastValid comes from the present source, before the start of the process
 }
 
-func newRuleState(fallback *lastGood) *ruleState {
+func newRuleState(fallback *lastGoodRules) *ruleState {
 	return &ruleState{channels: map[string]*channelState{}, lists: map[string]*listState{}, fallback: fallback}
 }
 
 // setIndex checks the index document and keeps it if it is valid.
 func (s *ruleState) setIndex(text string) {
-	s.indexRead = true
+	s.isIndexRead = true
 	h := &s.index
 	if text == "" && h.text == "" && h.textBeforeStart != "" {
 		s.setProblem(&h.problem, ErrGone)
@@ -78,7 +78,7 @@ func (s *ruleState) setIndex(text string) {
 	}
 	h.lastValid, h.text, h.problem = *ix, text, nil
 	s.version++
-	s.forgetUnlisted()
+	s.dropChannelsNotInIndex()
 }
 
 // setProblem records a problem. The version increases only if the problem is a different one.
@@ -136,32 +136,34 @@ func parseChannelUpdate(name, text string, h *channelState) (*Channel, error) {
 	return follow.Next(h.lastValid, h.text, text, parse, func(ch *Channel) int64 { return ch.Revision })
 }
 
-// forgetUnlisted drops channels that the index no longer names. It keeps active channels, and
-// rules reports the problem.
-func (s *ruleState) forgetUnlisted() {
+// dropChannelsNotInIndex drops channels that the index no longer names. It keeps active channels, and
+// buildSnapshot reports the problem.
+func (s *ruleState) dropChannelsNotInIndex() {
 	for name, h := range s.channels {
-		if !s.isListed(name) && (h.lastValid == nil || !h.lastValid.IsActive()) {
+		if !s.isChannelInIndex(name) && (h.lastValid == nil || !h.lastValid.IsActive()) {
 			delete(s.channels, name)
 		}
 	}
 }
 
-// isListed reports whether the index names the channel.
-func (s *ruleState) isListed(name string) bool {
+// isChannelInIndex reports whether the index names the channel.
+func (s *ruleState) isChannelInIndex(name string) bool {
 	_, ok := s.index.lastValid.Channels[name]
 	return ok
 }
 
-// isKnown reports whether the channel is in the index or in the state. The client ignores documents
+// isKnownChannel reports whether the channel is in the index or in the state. The client ignores documents
 // of all other channels.
-func (s *ruleState) isKnown(name string) bool { return s.channels[name] != nil || s.isListed(name) }
+func (s *ruleState) isKnownChannel(name string) bool {
+	return s.channels[name] != nil || s.isChannelInIndex(name)
+}
 
 // followsDocument reports whether the document is the index or belongs to a known channel or list.
 func (s *ruleState) followsDocument(dataID string) bool {
 	if name, ok := strings.CutPrefix(dataID, ListPrefix); ok {
 		return s.lists[name] != nil
 	}
-	return dataID == IndexDataID || s.isKnown(strings.TrimPrefix(dataID, ChannelPrefix))
+	return dataID == IndexDataID || s.isKnownChannel(strings.TrimPrefix(dataID, ChannelPrefix))
 }
 
 // outdatedChannels returns the channels to load. These are the channels that were not loaded since the
@@ -182,7 +184,7 @@ func (s *ruleState) outdatedChannels(poll bool) []string {
 		names = append(names, name)
 	}
 	for name, h := range s.channels {
-		if poll && h.isUnconfirmed && !s.isListed(name) {
+		if poll && h.isUnconfirmed && !s.isChannelInIndex(name) {
 			names = append(names, name)
 		}
 	}
@@ -190,17 +192,17 @@ func (s *ruleState) outdatedChannels(poll bool) []string {
 	return names
 }
 
-// setLoaded checks a channel's document that was loaded, not pushed. A channel that only the
+// setLoadedChannel checks a channel's document that was loaded, not pushed. A channel that only the
 // last-good file knows is removed if its document does not exist. If the file is of the present
 // source, it is removed only after its release has ended.
-func (s *ruleState) setLoaded(name, text string) {
+func (s *ruleState) setLoadedChannel(name, text string) {
 	s.setChannel(name, text)
 	h := s.channels[name]
 	isOver := text == "" && h.isUnconfirmed
 	if h.isResumed {
 		isOver = !h.lastValid.IsActive()
 	}
-	if isOver && !s.isListed(name) {
+	if isOver && !s.isChannelInIndex(name) {
 		delete(s.channels, name)
 		s.version++
 		return
@@ -223,16 +225,16 @@ func (s *ruleState) buildSnapshot(origin Origin) *Rules {
 		if h.problem != nil {
 			problems = append(problems, Problem{Channel: name, Err: h.problem})
 		}
-		if h.lastValid != nil && h.lastValid.IsActive() && !s.isListed(name) {
-			problems = append(problems, Problem{Channel: name, Err: errUnlisted})
+		if h.lastValid != nil && h.lastValid.IsActive() && !s.isChannelInIndex(name) {
+			problems = append(problems, Problem{Channel: name, Err: errChannelNotInIndex})
 		}
 	}
 	return s.withLists(NewRules(origin, s.index.lastValid, channels, problems...))
 }
 
 // lastGoodContent returns the content for the last-good file.
-func (s *ruleState) lastGoodContent() *lastGood {
-	f := &lastGood{Index: cmp.Or(s.index.text, s.index.textBeforeStart), Channels: map[string]string{}}
+func (s *ruleState) lastGoodContent() *lastGoodRules {
+	f := &lastGoodRules{Index: cmp.Or(s.index.text, s.index.textBeforeStart), Channels: map[string]string{}}
 	for name, h := range s.channels {
 		if h.lastValid != nil {
 			f.Channels[name] = h.text
@@ -241,9 +243,9 @@ func (s *ruleState) lastGoodContent() *lastGood {
 	return f
 }
 
-// addFromLastGood adds the documents of the last-good file that this process has not read from the source.
-// If the process has read the index, load ignores channels that the index does not name.
-func (s *ruleState) addFromLastGood(f *lastGood) error {
+// addLastGoodDocuments adds the documents of the last-good file that this process has not read from the source.
+// If the process has read the index, it ignores channels that the index does not name.
+func (s *ruleState) addLastGoodDocuments(f *lastGoodRules) error {
 	ix, err := ParseIndex(f.Index)
 	if f.Index != "" && err != nil {
 		return err
@@ -253,7 +255,7 @@ func (s *ruleState) addFromLastGood(f *lastGood) error {
 		s.index = indexState{lastValid: *ix, text: f.Index}
 	}
 	for name, text := range f.Channels {
-		if read && !s.isListed(name) {
+		if read && !s.isChannelInIndex(name) {
 			continue
 		}
 		if h := s.channels[name]; h == nil || h.lastValid == nil && h.problem == nil {

@@ -12,14 +12,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
-// TestOneServiceTwoChannels: the owner of the service depends on the documents, not on the order
+// TestServiceInTwoChannelsHasDeterministicOwner: the owner of the service depends on the documents, not on the order
 // in which they arrive.
-func TestOneServiceTwoChannels(t *testing.T) {
+func TestServiceInTwoChannelsHasDeterministicOwner(t *testing.T) {
 	docs := map[string]string{
-		"a": document(t, channel(named("a", "order", "mail"))),
-		"b": document(t, channel(named("b", "order", "payment"))),
-		"c": document(t, channel(named("c", "order"), idle)),
-		"d": document(t, channel(named("d", "order", "payment"))),
+		"a": document(t, channel(withName("a", "order", "mail"))),
+		"b": document(t, channel(withName("b", "order", "payment"))),
+		"c": document(t, channel(withName("c", "order"), makeIdle)),
+		"d": document(t, channel(withName("d", "order", "payment"))),
 	}
 	property.Check(t, func(t *rapid.T) {
 		owner := rapid.SampledFrom([]string{"", "a", "b", "c", "d", "nobody"}).Draw(t, "owner")
@@ -72,7 +72,7 @@ func TestRevisionsOnlyGrow(t *testing.T) {
 		newest, have := int64(0), int64(0)
 		for range rapid.IntRange(1, 20).Draw(t, "documents") {
 			rev := rapid.Int64Range(1, 9).Draw(t, "revision")
-			doc, err := channel(revision(rev)).Document()
+			doc, err := channel(withRevision(rev)).Document()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -99,7 +99,7 @@ func TestThousandChannels(t *testing.T) {
 	const n = 1000
 	var channels []*Channel
 	for i := range n {
-		ch := channel(named(fmt.Sprintf("c%04d", i), fmt.Sprintf("s%d-a", i), fmt.Sprintf("s%d-b", i)))
+		ch := channel(withName(fmt.Sprintf("c%04d", i), fmt.Sprintf("s%d-a", i), fmt.Sprintf("s%d-b", i)))
 		if i%2 == 0 {
 			ch.State = Idle
 		}
@@ -112,7 +112,7 @@ func TestThousandChannels(t *testing.T) {
 	c := w.start()
 	defer w.stop()
 	start := time.Now()
-	w.loaded()
+	w.awaitLoaded()
 	took := time.Since(start)
 	runtime.GC()
 	runtime.ReadMemStats(&after)

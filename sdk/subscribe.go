@@ -9,11 +9,11 @@ import (
 
 // subscription delivers snapshots to one subscriber. The subscriber gets only the newest one.
 type subscription struct {
-	mu     sync.Mutex
-	newest *Rules
-	signal wake.Signal
-	stop   chan struct{}
-	done   chan struct{}
+	mu          sync.Mutex
+	latestRules *Rules
+	signal      wake.Signal
+	stop        chan struct{}
+	done        chan struct{}
 }
 
 // Subscribe calls f with the current snapshot and with each later one. It makes the calls one at
@@ -22,24 +22,24 @@ type subscription struct {
 // the calls and blocks until a running call has returned; do not call cancel from f.
 func (c *Client) Subscribe(f func(*Rules)) (cancel func()) {
 	s := &subscription{
-		newest: c.Rules(), signal: wake.NewSignal(), stop: make(chan struct{}), done: make(chan struct{}),
+		latestRules: c.Rules(), signal: wake.NewSignal(), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	c.mu.Lock()
-	if c.closing {
+	if c.isShuttingDown {
 		c.mu.Unlock()
 		return func() {}
 	}
-	id := c.nextSub
-	c.nextSub++
-	c.subs[id] = s
-	s.newest = c.Rules()
+	id := c.nextSubscriptionID
+	c.nextSubscriptionID++
+	c.subscriptions[id] = s
+	s.latestRules = c.Rules()
 	c.mu.Unlock()
 	s.signal.Notify()
 	go c.deliver(s, f)
 	return func() {
 		c.mu.Lock()
-		_, there := c.subs[id]
-		delete(c.subs, id)
+		_, there := c.subscriptions[id]
+		delete(c.subscriptions, id)
 		c.mu.Unlock()
 		if there {
 			close(s.stop)
@@ -58,7 +58,7 @@ func (c *Client) deliver(s *subscription, f func(*Rules)) {
 		case <-s.signal:
 		}
 		s.mu.Lock()
-		r := s.newest
+		r := s.latestRules
 		s.mu.Unlock()
 		if r != told {
 			told = r
@@ -82,9 +82,9 @@ func (c *Client) callSafely(what string, f func()) {
 func (c *Client) notifySubscribers(r *Rules) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, s := range c.subs {
+	for _, s := range c.subscriptions {
 		s.mu.Lock()
-		s.newest = r
+		s.latestRules = r
 		s.mu.Unlock()
 		s.signal.Notify()
 	}
@@ -92,8 +92,8 @@ func (c *Client) notifySubscribers(r *Rules) {
 
 func (c *Client) endSubscriptions() {
 	c.mu.Lock()
-	subs := c.subs
-	c.subs = map[int]*subscription{}
+	subs := c.subscriptions
+	c.subscriptions = map[int]*subscription{}
 	c.mu.Unlock()
 	for _, s := range subs {
 		close(s.stop)

@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// revisions records the revisions of shop that a subscriber receives.
-type revisions struct {
+// revisionRecorder records the revisions of shop that a subscriber receives.
+type revisionRecorder struct {
 	mu   sync.Mutex
 	seen []int64
 }
 
-func (r *revisions) add(rules *Rules) {
+func (r *revisionRecorder) add(rules *Rules) {
 	if ch := rules.Channel("shop"); ch != nil {
 		r.mu.Lock()
 		r.seen = append(r.seen, ch.Revision)
@@ -25,7 +25,7 @@ func (r *revisions) add(rules *Rules) {
 	}
 }
 
-func (r *revisions) check(t *testing.T, who string, last int64) {
+func (r *revisionRecorder) check(t *testing.T, who string, last int64) {
 	t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -41,16 +41,16 @@ func (r *revisions) check(t *testing.T, who string, last int64) {
 // panicking subscribers do not affect others.
 func TestHundredPublishes(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
-		var fast, slow, panicking revisions
+		var fast, slow, panicking revisionRecorder
 		w.client.Subscribe(fast.add)
 		w.client.Subscribe(func(r *Rules) { slow.add(r); time.Sleep(300 * time.Millisecond) })
 		w.client.Subscribe(func(r *Rules) { panicking.add(r); panic("on purpose") })
 		synctest.Wait()
 		for rev := int64(6); rev < 106; rev++ {
-			w.publish(channel(revision(rev)))
+			w.publish(channel(withRevision(rev)))
 			time.Sleep(10 * time.Millisecond)
 		}
-		w.following(105)
+		w.wantRevision(105)
 		fast.check(t, "fast", 105)
 		if got := slices.Compact(slices.Clone(fast.seen)); len(got) != 101 {
 			t.Errorf("the fast one was told %v, want every revision", got)
@@ -71,22 +71,22 @@ func TestHundredPublishes(t *testing.T) {
 // TestPublishBurst does the same without a pause between the publishes.
 func TestPublishBurst(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
-		var all revisions
+		var all revisionRecorder
 		w.client.Subscribe(all.add)
 		var wg sync.WaitGroup
 		for rev := int64(6); rev < 106; rev++ {
-			wg.Go(func() { w.put(channel(revision(rev))) })
+			wg.Go(func() { w.put(channel(withRevision(rev))) })
 		}
 		wg.Wait()
-		w.put(channel(revision(106)))
-		w.following(106)
+		w.put(channel(withRevision(106)))
+		w.wantRevision(106)
 		all.check(t, "subscriber", 106)
 	})
 }
 
 func TestSubscribeDeliversCurrentRulesFirst(t *testing.T) {
 	withClient(t, func(t *testing.T, w *testClient) {
-		var got revisions
+		var got revisionRecorder
 		w.client.Subscribe(got.add)
 		synctest.Wait()
 		got.check(t, "subscriber", 5)
@@ -113,8 +113,8 @@ func TestSubscribeCancel(t *testing.T) {
 			t.Error("cancel returned while the subscriber ran")
 		}
 		cancel()
-		w.publish(channel(revision(6)))
-		w.following(6)
+		w.publish(channel(withRevision(6)))
+		w.wantRevision(6)
 		if got := calls.Load(); got != 1 {
 			t.Errorf("%d calls, want none after cancel", got-1)
 		}
@@ -130,7 +130,7 @@ func TestSubscribeConcurrentSafe(t *testing.T) {
 			for j := range 50 {
 				cancel := c.Subscribe(func(r *Rules) { _ = r.Channel("shop") })
 				if i == 0 {
-					w.put(channel(revision(int64(j + 2))))
+					w.put(channel(withRevision(int64(j + 2))))
 				}
 				c.Recheck()
 				_ = c.State()
@@ -185,14 +185,14 @@ func TestShutdown(t *testing.T) {
 		if again := c.Shutdown(t.Context()); !errors.Is(again, boom) || !errors.Is(again, bang) {
 			t.Errorf("second Shutdown = %v, want what the first returned", again)
 		}
-		if n := w.source.watched(IndexDataID) + w.source.watched(ChannelDataID("shop")); n != 0 {
+		if n := w.source.watcherCount(IndexDataID) + w.source.watcherCount(ChannelDataID("shop")); n != 0 {
 			t.Errorf("%d watches are left, want 0", n)
 		}
-		w.put(channel(revision(2)))
+		w.put(channel(withRevision(2)))
 		c.Recheck()
 		c.Refresh("shop", 2)
 		c.Subscribe(func(*Rules) { t.Error("a subscriber was called after Shutdown") })()
-		w.following(1) // the last snapshot remains readable
+		w.wantRevision(1) // the last snapshot remains readable
 	})
 }
 
@@ -200,7 +200,7 @@ func TestShutdown(t *testing.T) {
 func TestShutdownWhileTheSourceHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestClient(t, channel())
-		c, err := NewClient(blueOrder, hanging{w.source}, WithLastGoodFile(""))
+		c, err := NewClient(blueOrderIdentity, blockingSource{w.source}, WithLastGoodFile(""))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -212,9 +212,9 @@ func TestShutdownWhileTheSourceHangs(t *testing.T) {
 	})
 }
 
-type hanging struct{ Source }
+type blockingSource struct{ Source }
 
-func (hanging) Load(ctx context.Context, _ string) (string, error) {
+func (blockingSource) Load(ctx context.Context, _ string) (string, error) {
 	<-ctx.Done()
 	return "", ctx.Err()
 }

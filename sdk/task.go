@@ -17,10 +17,10 @@ type Task struct {
 // taskShard is a part of the table of running tasks. The table has several parts, so that
 // concurrent requests rarely wait for the same lock.
 type taskShard struct {
-	mu    sync.Mutex
-	slots []taskSlot
-	free  []int    // indexes of unused slots
-	_     [64]byte // keeps the next shard out of this cache line
+	mu        sync.Mutex
+	slots     []taskSlot
+	freeSlots []int    // indexes of unused slots
+	_         [64]byte // keeps the next shard out of this cache line
 }
 
 type taskSlot struct {
@@ -30,7 +30,7 @@ type taskSlot struct {
 	onEnd      func() // set when a report has counted the task as a blocker
 }
 
-const taskShards = 16
+const taskShardCount = 16
 
 // Track counts work as running until [Task.End]. It counts at all times, also outside of releases,
 // and does not allocate. If a release begins meanwhile, the work counts as in flight on the colour
@@ -39,15 +39,15 @@ const taskShards = 16
 // kind is "" for a request of another process, [KindMQ], [KindJob], or a word of your own. The
 // adapters track their requests, messages and runs themselves.
 func (a *Activity) Track(kind, name string) Task {
-	s := &a.tasks[rand.Uint32()%taskShards]
+	s := &a.taskShards[rand.Uint32()%taskShardCount]
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	at := len(s.slots)
-	if last := len(s.free) - 1; last >= 0 {
-		at, s.free = s.free[last], s.free[:last]
+	if last := len(s.freeSlots) - 1; last >= 0 {
+		at, s.freeSlots = s.freeSlots[last], s.freeSlots[:last]
 	} else {
 		s.slots = append(s.slots, taskSlot{})
-		s.free = slices.Grow(s.free, len(s.slots))
+		s.freeSlots = slices.Grow(s.freeSlots, len(s.slots))
 	}
 	s.slots[at] = taskSlot{kind: kind, name: name, isRunning: true, mayBeStray: kind == "" && a.isDraining.Load()}
 	return Task{s, at}
@@ -59,7 +59,7 @@ func (t Task) End() {
 	s.mu.Lock()
 	onEnd := s.slots[t.slot].onEnd
 	s.slots[t.slot] = taskSlot{}
-	s.free = append(s.free, t.slot)
+	s.freeSlots = append(s.freeSlots, t.slot)
 	s.mu.Unlock()
 	if onEnd != nil {
 		onEnd()
@@ -68,9 +68,9 @@ func (t Task) End() {
 
 // runningTasks is a summary of the running tasks.
 type runningTasks struct {
-	count    int64
-	notStray int64
-	names    map[string]bool
+	count         int64
+	nonStrayCount int64
+	names         map[string]bool
 }
 
 // maxTaskNames is the number of names of running tasks in a report.
@@ -80,8 +80,8 @@ const maxTaskNames = 4
 // them calls onEnd when it ends.
 func (a *Activity) summarizeTasks(onEnd func()) runningTasks {
 	r := runningTasks{names: map[string]bool{}}
-	for i := range a.tasks {
-		s := &a.tasks[i]
+	for i := range a.taskShards {
+		s := &a.taskShards[i]
 		s.mu.Lock()
 		for j := range s.slots {
 			slot := &s.slots[j]
@@ -89,7 +89,7 @@ func (a *Activity) summarizeTasks(onEnd func()) runningTasks {
 				continue
 			}
 			if r.count++; !slot.mayBeStray {
-				r.notStray++
+				r.nonStrayCount++
 			}
 			if onEnd != nil && len(r.names) < maxTaskNames {
 				r.names[strings.TrimSpace(slot.kind+" "+slot.name)] = true
@@ -113,7 +113,7 @@ func (c *Client) addTasks(p *ChannelReport, ch *Channel) {
 		onEnd = func() { c.reportSignal.Notify() }
 	}
 	tasks := c.activity.summarizeTasks(onEnd)
-	notStray := max(p.InFlight.Of(own)-p.StrayInFlight.Of(own), tasks.notStray)
+	notStray := max(p.InFlight.Of(own)-p.StrayInFlight.Of(own), tasks.nonStrayCount)
 	all := max(p.InFlight.Of(own), tasks.count)
 	p.InFlight, p.StrayInFlight = p.InFlight.With(own, all), p.StrayInFlight.With(own, all-notStray)
 	p.Tasks = slices.Sorted(maps.Keys(tasks.names))

@@ -7,7 +7,7 @@ import (
 
 func TestTrackDoesNotAllocate(t *testing.T) {
 	var a Activity
-	for range 100 * taskShards { // each shard gets its first slot
+	for range 100 * taskShardCount { // each shard gets its first slot
 		a.Track("", "/events").End()
 	}
 	if got := testing.AllocsPerRun(200, func() { a.Track("", "/events").End() }); got != 0 {

@@ -15,24 +15,24 @@ const (
 
 // trafficMeter calculates a rate from a count that only grows.
 type trafficMeter struct {
-	count int64
-	at    time.Time
+	count      int64
+	measuredAt time.Time
 }
 
 // rate returns the requests per second since its last result, once trafficWindow has passed.
 func (m *trafficMeter) rate(count int64, now time.Time) (perSecond float64, isNew bool) {
-	span := now.Sub(m.at)
+	span := now.Sub(m.measuredAt)
 	if span < trafficWindow {
 		return 0, false
 	}
 	perSecond = float64(count-m.count) / span.Seconds()
-	m.count, m.at = count, now
+	m.count, m.measuredAt = count, now
 	return perSecond, true
 }
 
 // measureTraffic updates [Report.Traffic], and triggers a report if one is due.
 func (c *Client) measureTraffic(m *trafficMeter, now time.Time) {
-	rate, isNew := m.rate(c.outcomes.Received.Load(), now)
+	rate, isNew := m.rate(c.outcomes.ReceivedRequests.Load(), now)
 	if !isNew {
 		return
 	}
@@ -40,7 +40,7 @@ func (c *Client) measureTraffic(m *trafficMeter, now time.Time) {
 		rate = 0
 	}
 	c.mu.Lock()
-	c.traffic = rate
+	c.requestsPerSecond = rate
 	isDue := isTrafficReportDue(&c.lastReport.Report, rate, now)
 	c.mu.Unlock()
 	if isDue {

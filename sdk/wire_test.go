@@ -32,7 +32,7 @@ func TestWireDocuments(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					for _, diff := range wiretest.Missing(c.Want, wiretest.Generic(t, got)) {
+					for _, diff := range wiretest.DiffSubset(c.Want, wiretest.ToJSONValue(t, got)) {
 						t.Error(diff)
 					}
 					if folder != "v1" {
@@ -42,7 +42,7 @@ func TestWireDocuments(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					for _, diff := range wiretest.Missing(tree(t, c.Text), tree(t, written)) {
+					for _, diff := range wiretest.DiffSubset(parseAsPlainValues(t, c.Text), parseAsPlainValues(t, written)) {
 						t.Errorf("written today: %s", diff)
 					}
 				})
@@ -52,10 +52,10 @@ func TestWireDocuments(t *testing.T) {
 }
 
 // A process that cannot follow the document of a later version keeps the previous rules.
-func TestWireLaterDocumentKeepsTheLastGood(t *testing.T) {
+func TestUnsupportedNewerDocumentKeepsLastGoodRules(t *testing.T) {
 	s := newRuleState(nil)
 	s.setIndex(document(t, indexOf(1, map[string]int64{"checkout": 1})))
-	good := channel(named("checkout", "order"))
+	good := channel(withName("checkout", "order"))
 	s.setChannel("checkout", document(t, good))
 	for _, c := range wiretest.Cases(t, corpus+"later", "channel", ".yaml") {
 		if c.Err == "" {
@@ -72,12 +72,12 @@ func TestWireLaterDocumentKeepsTheLastGood(t *testing.T) {
 	}
 }
 
-// tree returns a document as plain values, as a reader of any version sees it.
-func tree(t *testing.T, text string) any {
+// parseAsPlainValues returns a document as plain values, as a reader of any version sees it.
+func parseAsPlainValues(t *testing.T, text string) any {
 	t.Helper()
 	var v map[string]any
 	if err := yaml.Unmarshal([]byte(text), &v); err != nil {
 		t.Fatal(err)
 	}
-	return wiretest.Generic(t, v)
+	return wiretest.ToJSONValue(t, v)
 }

@@ -33,7 +33,7 @@ func (s *scheduler) set(c *Client, work ...Work) {
 // colour is closing, a report is sent when the work becomes quiet or starts again. Otherwise a
 // change of the work causes no report.
 func TestWorkIsReported(t *testing.T) {
-	reporting(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
+	withReportingClient(t, 0, func(t *testing.T, w *testClient, r *recordingReporter, _ *blockingPart) {
 		own := w.client.Identity().Color
 		if own == Neutral {
 			t.Fatal("the test needs a process with a colour")
@@ -45,33 +45,33 @@ func TestWorkIsReported(t *testing.T) {
 		if _, shop := r.last(t); len(shop.Work) != 1 || !shop.Work[0].Quiet() || shop.Work[0].Kind != KindJob {
 			t.Errorf("without jobs: %+v, want one entry that is quiet", shop.Work)
 		}
-		before := r.n()
+		before := r.reportCount()
 		s.set(w.client, Work{Name: "nightly", Running: 1, Starts: 1, Revision: 5})
 		s.set(w.client, Work{Name: "nightly", Running: 2, Starts: 2, Revision: 5})
 		time.Sleep(time.Second)
-		w.reports(r, before, 0) // the colour has a share: control does not wait for this
+		w.wantReportCount(r, before, 0) // the colour has a share: control does not wait for this
 
-		w.put(channel(revision(6), func(c *Channel) { c.Share = Both(1).With(own, 0) }))
+		w.put(channel(withRevision(6), func(c *Channel) { c.Share = Both(1).With(own, 0) }))
 		time.Sleep(time.Second)
 		synctest.Wait()
 		if _, shop := r.last(t); len(shop.Work) != 1 || shop.Work[0] != (Work{Kind: KindJob, Name: "nightly", Running: 2, Starts: 2, Revision: 5}) {
 			t.Errorf("closing: %+v", shop.Work)
 		}
-		before = r.n()
+		before = r.reportCount()
 		s.set(w.client, Work{Name: "nightly", Drained: true, Running: 1, Starts: 2, Revision: 6})
 		time.Sleep(time.Second)
-		w.reports(r, before, 0) // it still runs
+		w.wantReportCount(r, before, 0) // it still runs
 		s.set(w.client, Work{Name: "nightly", Drained: true, Starts: 2, Revision: 6})
 		time.Sleep(time.Second)
-		w.reports(r, before, 1) // it has ended
+		w.wantReportCount(r, before, 1) // it has ended
 		s.set(w.client, Work{Name: "nightly", Drained: true, Starts: 3, Revision: 6})
 		time.Sleep(time.Second)
-		w.reports(r, before, 2) // an unexpected start
+		w.wantReportCount(r, before, 2) // an unexpected start
 		for range 5 {
 			s.set(w.client, Work{Name: "nightly", Drained: true, Running: 1, Starts: 4, Revision: 6})
 			s.set(w.client, Work{Name: "nightly", Drained: true, Starts: 4, Revision: 6})
 		}
 		time.Sleep(time.Second)
-		w.reports(r, before, 2) // the limit of two reports per revision is reached
+		w.wantReportCount(r, before, 2) // the limit of two reports per revision is reached
 	})
 }

@@ -9,15 +9,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// TestUnknownZoneIsAProblem: a condition with an unknown time zone matches nothing in this
+// TestUnknownTimeZoneIsReported: a condition with an unknown time zone matches nothing in this
 // process, but may match in others. The process must report this.
-func TestUnknownZoneIsAProblem(t *testing.T) {
+func TestUnknownTimeZoneIsReported(t *testing.T) {
 	at := func(zone string) []Condition {
 		return []Condition{{Not: &Condition{Time: &condition.Window{From: "09:00", To: "17:00", Zone: zone}}}}
 	}
 	rules := func(zone string) *Rules {
 		ix := Index{Lanes: map[string]Lane{"f-1": {Services: []string{"order"}, When: at(zone)}}}
-		return NewRules(FromSource, ix, []*Channel{channel(entries(EntryRule{Name: "office", Color: Blue, When: at(zone)}))})
+		return NewRules(FromSource, ix, []*Channel{channel(withEntryRules(EntryRule{Name: "office", Color: Blue, When: at(zone)}))})
 	}
 	if p := rules("Asia/Shanghai").Problems(); len(p) > 0 {
 		t.Errorf("a known zone: %v", p)
@@ -26,14 +26,14 @@ func TestUnknownZoneIsAProblem(t *testing.T) {
 	for _, p := range rules("Nowhere/Land").Problems() {
 		got = append(got, p.String())
 	}
-	const why = "it is 09:00 to 17:00 in Nowhere/Land matches nothing in this process: unknown time zone Nowhere/Land"
+	const why = "condition \"it is 09:00 to 17:00 in Nowhere/Land\" never matches in this process: unknown time zone Nowhere/Land"
 	if want := []string{"channel shop: entry[0].when: " + why, "index: lanes.f-1.when: " + why}; !slices.Equal(got, want) {
 		t.Errorf("problems\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
-// TestZonesAreLinked: images built FROM scratch contain no time zone data.
-func TestZonesAreLinked(t *testing.T) {
+// TestTimeZoneDataIsEmbedded: images built FROM scratch contain no time zone data.
+func TestTimeZoneDataIsEmbedded(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", ".").Output()
 	if err != nil {
 		t.Skipf("no go command: %v", err)

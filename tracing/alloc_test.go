@@ -20,7 +20,7 @@ func wantAllocs(t *testing.T, what string, want float64, f func()) {
 }
 
 func TestAllocsWithoutActiveChannel(t *testing.T) {
-	tracer := newTracer(t, "order", sdk.Blue, idle("order", "order"))
+	tracer := newTracer(t, "order", sdk.Blue, idleChannel("order", "order"))
 	ctx := t.Context()
 	wantAllocs(t, "Start", 0, func() {
 		ctx, trail := tracer.Start(ctx, nil)
@@ -39,8 +39,8 @@ func TestAllocsWithoutActiveChannel(t *testing.T) {
 	wantAllocs(t, "Transport", 0, func() { _, _ = client.RoundTrip(r) })
 }
 
-func TestAllocsOfReading(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 50, "order"), active("stock", 50, "stock"))
+func TestAllocsOfReadingDecisions(t *testing.T) {
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 50, "order"), activeChannel("stock", 50, "stock"))
 	ctx, trail := tracer.Start(t.Context(), nil)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -69,7 +69,7 @@ func TestAllocsOfReading(t *testing.T) {
 }
 
 func TestAllocsWithActiveChannels(t *testing.T) {
-	order, stock, pay := active("order", 50, "order"), active("stock", 50, "stock"), active("pay", 50, "pay")
+	order, stock, pay := activeChannel("order", 50, "order"), activeChannel("stock", 50, "stock"), activeChannel("pay", 50, "pay")
 	tests := []struct {
 		name           string
 		text           string
@@ -100,7 +100,7 @@ func TestAllocsWithActiveChannels(t *testing.T) {
 
 // The middleware needs no allocation to see the status of the response.
 func TestAllocsOfMiddleware(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 50, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 50, "order"))
 	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil)
 	fails := tracer.Middleware()(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	// Two for the trail and its text, one for the request with the new context.
@@ -108,7 +108,7 @@ func TestAllocsOfMiddleware(t *testing.T) {
 }
 
 func BenchmarkStart(b *testing.B) {
-	tracer := newTracer(b, "gateway", sdk.Neutral, active("order", 50, "order"))
+	tracer := newTracer(b, "gateway", sdk.Neutral, activeChannel("order", 50, "order"))
 	ctx := b.Context()
 	b.ReportAllocs()
 	for b.Loop() {
@@ -117,7 +117,7 @@ func BenchmarkStart(b *testing.B) {
 }
 
 func BenchmarkReceive(b *testing.B) {
-	tracer := newTracer(b, "order", sdk.Blue, active("order", 50, "order"))
+	tracer := newTracer(b, "order", sdk.Blue, activeChannel("order", 50, "order"))
 	ctx := b.Context()
 	b.ReportAllocs()
 	for b.Loop() {
@@ -126,7 +126,7 @@ func BenchmarkReceive(b *testing.B) {
 }
 
 func BenchmarkReceiveIdle(b *testing.B) {
-	tracer := newTracer(b, "order", sdk.Blue, idle("order", "order"))
+	tracer := newTracer(b, "order", sdk.Blue, idleChannel("order", "order"))
 	ctx := b.Context()
 	b.ReportAllocs()
 	for b.Loop() {
@@ -135,7 +135,7 @@ func BenchmarkReceiveIdle(b *testing.B) {
 }
 
 func BenchmarkFind(b *testing.B) {
-	tracer := newTracer(b, "gateway", sdk.Neutral, active("order", 50, "order"), active("stock", 50, "stock"))
+	tracer := newTracer(b, "gateway", sdk.Neutral, activeChannel("order", 50, "order"), activeChannel("stock", 50, "stock"))
 	ctx, _ := tracer.Start(b.Context(), nil)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -152,7 +152,7 @@ func BenchmarkParse(b *testing.B) {
 }
 
 func BenchmarkMiddlewareIdle(b *testing.B) {
-	tracer := newTracer(b, "order", sdk.Blue, idle("order", "order"))
+	tracer := newTracer(b, "order", sdk.Blue, idleChannel("order", "order"))
 	h := tracer.Middleware()(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/", nil)
 	b.ReportAllocs()

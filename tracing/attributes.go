@@ -65,7 +65,7 @@ func requestAttribute(r *http.Request, name string) (string, bool) {
 // attributes, for example claim:tenant. The middleware does not verify the token. Use this option
 // only behind a gateway that rejects requests without a valid token.
 func WithVerifiedToken() MiddlewareOption {
-	return middlewareOption(func(c *middlewareConfig) { c.claims = true })
+	return middlewareOption(func(c *middlewareConfig) { c.useTokenClaims = true })
 }
 
 // withClaims adds the claims of a request's token to its attributes.
@@ -123,8 +123,8 @@ func ContextWithAttributes(ctx context.Context, a sdk.Attributes) context.Contex
 	return context.WithValue(ctx, attributesKey{}, a)
 }
 
-// attributesFrom returns the attributes in ctx, or nil.
-func attributesFrom(ctx context.Context) sdk.Attributes {
+// attributesFromContext returns the attributes in ctx, or nil.
+func attributesFromContext(ctx context.Context) sdk.Attributes {
 	a, _ := ctx.Value(attributesKey{}).(sdk.Attributes)
 	return a
 }

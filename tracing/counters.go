@@ -23,11 +23,11 @@ const Others = "(others)"
 // client share them. All methods may be called concurrently. Counting allocates only for a new
 // series.
 type Counters struct {
-	decisions, crossings, carrierErrors, ignored counterTable
-	conflicts                                    atomic.Int64
-	registrations                                registrations
-	durations                                    durations
-	outcomes                                     *outcome.Recorder // of the client
+	decisions, crossings, carrierErrors, ignoredAttributes counterTable
+	carrierConflicts                                       atomic.Int64
+	registrations                                          registrations
+	durations                                              durations
+	outcomes                                               *outcome.Recorder // of the client
 }
 
 // series identifies one count. Each table uses only some of the fields.
@@ -39,12 +39,12 @@ type series struct {
 
 // counterTable is a map of counters. Adding a counter replaces the map.
 type counterTable struct {
-	mu sync.Mutex // held to add a counter
-	m  atomic.Pointer[map[series]*atomic.Int64]
+	mu       sync.Mutex // held to add a counter
+	counters atomic.Pointer[map[series]*atomic.Int64]
 }
 
 func (t *counterTable) increment(s series) {
-	if m := t.m.Load(); m != nil {
+	if m := t.counters.Load(); m != nil {
 		if n := (*m)[s]; n != nil {
 			n.Add(1)
 			return
@@ -57,7 +57,7 @@ func (t *counterTable) addCounter(s series) *atomic.Int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := map[series]*atomic.Int64{}
-	if m := t.m.Load(); m != nil {
+	if m := t.counters.Load(); m != nil {
 		if len(*m) >= maxSeries {
 			s.channel = Others
 		}
@@ -68,13 +68,13 @@ func (t *counterTable) addCounter(s series) *atomic.Int64 {
 	}
 	n := new(atomic.Int64)
 	now[s] = n
-	t.m.Store(&now)
+	t.counters.Store(&now)
 	return n
 }
 
 // each calls f for all counts, sorted by series.
 func (t *counterTable) each(f func(s series, n int64)) {
-	m := t.m.Load()
+	m := t.counters.Load()
 	if m == nil {
 		return
 	}
@@ -159,9 +159,9 @@ func (c *Counters) Snapshot() Snapshot {
 	c.carrierErrors.each(func(k series, n int64) {
 		s.CarrierErrors = append(s.CarrierErrors, CarrierErrorCount{k.channel, k.reason, n})
 	})
-	c.ignored.each(func(k series, n int64) {
+	c.ignoredAttributes.each(func(k series, n int64) {
 		s.Ignored = append(s.Ignored, IgnoredCount{k.channel, k.reason, n})
 	})
-	s.Conflicts = c.conflicts.Load()
+	s.Conflicts = c.carrierConflicts.Load()
 	return s
 }

@@ -19,8 +19,8 @@ var durationBounds = []float64{0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 
 // durations records the durations of requests in the histograms of all meters. OpenTelemetry has no
 // observable histogram. Its methods may be called concurrently.
 type durations struct {
-	mu  sync.Mutex // held to replace all
-	all atomic.Pointer[[]*histogram]
+	mu         sync.Mutex // held to replace all
+	histograms atomic.Pointer[[]*histogram]
 }
 
 // histogram is the instrument of one meter.
@@ -34,7 +34,7 @@ type histogram struct {
 
 // record does nothing unless a meter is registered.
 func (d *durations) record(channel string, color sdk.Color, took time.Duration) {
-	if all := d.all.Load(); all != nil {
+	if all := d.histograms.Load(); all != nil {
 		for _, h := range *all {
 			if options := h.optionsOf(series{channel: channel, color: color}); options != nil {
 				h.Record(context.Background(), took.Seconds(), options...)
@@ -79,9 +79,9 @@ func (d *durations) updateHistograms(edit func([]*histogram) []*histogram) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var all []*histogram
-	if old := d.all.Load(); old != nil {
+	if old := d.histograms.Load(); old != nil {
 		all = slices.Clone(*old)
 	}
 	all = edit(all)
-	d.all.Store(&all)
+	d.histograms.Store(&all)
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestHandlerFromBeforeTheReleaseCounts(t *testing.T) {
-	source, err := sdk.NewMemorySource(idle("order", "order"))
+func TestHandlerFromBeforeTheReleaseIsInFlight(t *testing.T) {
+	source, err := sdk.NewMemorySource(idleChannel("order", "order"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	tracer := newTracerOf(t, sdk.Identity{Service: "order", Color: sdk.Blue}, source)
-	closing := active("order", 0, "order")
+	closing := activeChannel("order", 0, "order")
 	closing.Revision++
 	document, err := closing.Document()
 	if err != nil {

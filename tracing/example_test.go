@@ -14,7 +14,7 @@ import (
 // exampleTracer returns the tracer of a gateway. All new requests of the channel "order" go to
 // blue. Real programs create their client with a real source.
 func exampleTracer() (tracer *tracing.Tracer, stop func()) {
-	source, err := sdk.NewMemorySource(active("order", 100, "order"))
+	source, err := sdk.NewMemorySource(activeChannel("order", 100, "order"))
 	if err != nil {
 		return nil, func() {}
 	}

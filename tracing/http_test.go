@@ -56,7 +56,7 @@ func appBaggage(t testing.TB, ctx context.Context, text string) context.Context 
 }
 
 func TestMiddlewareDropsUntrustedDecisions(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	r := request("bluegreen", "#1~order:g:17", "Uberctx-Bluegreen", "#1~order:g:17",
 		"baggage", "a=1;p=2 , bluegreen=#1~order:g:17;x=y,b=%20", "baggage", "bluegreen = spoofed", "X-App", "kept")
 	r = r.WithContext(appBaggage(t, r.Context(), "#1~order:g:17"))
@@ -111,7 +111,7 @@ func TestMiddlewareTrust(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+			tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 			seen := serve(t, tracer, tt.request(t), tracing.WithTrust(), tracing.WithLegacyHeader("uberctx-bluegreen", "ot-baggage-bluegreen"))
 			trail := tracing.FromContext(seen.Context())
 			want := sdk.Decision{Channel: "order", Color: sdk.Blue, From: sdk.Blue, Reason: sdk.ByShare, Revision: 17}
@@ -133,7 +133,7 @@ func TestMiddlewareTrust(t *testing.T) {
 }
 
 func TestMiddlewareTrustsByRequest(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	trust := tracing.WithTrustFunc(func(r *http.Request) bool { return r.Header.Get("X-Inside") == "yes" })
 	inside := serve(t, tracer, request("bluegreen", "#1~order:g:17", "X-Inside", "yes"), trust)
 	outside := serve(t, tracer, request("bluegreen", "#1~order:g:17"), trust)
@@ -146,7 +146,7 @@ func TestMiddlewareTrustsByRequest(t *testing.T) {
 }
 
 func TestMiddlewareUsesAttributes(t *testing.T) {
-	order := active("order", 99, "order")
+	order := activeChannel("order", 99, "order")
 	order.Requires = []string{"entry-rules"}
 	order.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Green, When: []sdk.Condition{{Attribute: "user-id", In: []string{"7"}}}}}
 	tracer := newTracer(t, "gateway", sdk.Neutral, order)
@@ -164,7 +164,7 @@ func TestMiddlewareUsesAttributes(t *testing.T) {
 }
 
 func TestMiddlewareCountsWhileTheHandlerRuns(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	var inner *tracing.Trail
 	h := tracer.Middleware()(tracer.Middleware()(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		inner = tracing.FromContext(r.Context())
@@ -207,7 +207,7 @@ func TestTransport(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+			tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 			ctx := appBaggage(t, t.Context(), "#1~order:b:17")
 			if tt.trail {
 				ctx, _ = tracer.Receive(ctx, text, true)
@@ -248,7 +248,7 @@ func TestTransport(t *testing.T) {
 
 // The baggage that an inner propagator sends matches our own header.
 func TestTransportBringsTheBaggageUpToDate(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	ctx, trail := tracer.Receive(appBaggage(t, t.Context(), "#1~order:g:17"), "", false)
 	trail.Pin(decision("late", sdk.Blue))
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://order", nil)
@@ -301,7 +301,7 @@ func TestRequestAttributes(t *testing.T) {
 }
 
 func TestClaimsOfAVerifiedToken(t *testing.T) {
-	order := active("order", 0, "order")
+	order := activeChannel("order", 0, "order")
 	order.Share = sdk.PerColor[int]{Blue: 1, Green: 1 << 20}
 	order.Entry = []sdk.EntryRule{{Name: "own", Color: sdk.Blue, When: []sdk.Condition{
 		{Attribute: "claim:tenant", Number: &condition.Between{From: "9007199254740993", Below: "9007199254740995"}}, {Attribute: "user-id", In: []string{"7"}},
@@ -331,7 +331,7 @@ func TestClaimsOfAVerifiedToken(t *testing.T) {
 }
 
 func TestContextWithAttributes(t *testing.T) {
-	order := active("order", 99, "order")
+	order := activeChannel("order", 99, "order")
 	order.Entry = []sdk.EntryRule{{Name: "own", Color: sdk.Green, When: []sdk.Condition{{Attribute: "tenant", In: []string{"own"}}}}}
 	order.Requires = order.Needs()
 	tracer := newTracer(t, "gateway", sdk.Neutral, order)

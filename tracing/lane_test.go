@@ -14,7 +14,7 @@ import (
 // channel.
 func newLaneTracer(t *testing.T, id sdk.Identity) *tracing.Tracer {
 	t.Helper()
-	source, err := sdk.NewMemorySource(idle("shop", "order"))
+	source, err := sdk.NewMemorySource(idleChannel("shop", "order"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func TestLaneOfHTTPRequests(t *testing.T) {
 
 // A request keeps its lane when it passes processes outside of the lane, and proxies that only
 // know the header.
-func TestLaneTravels(t *testing.T) {
+func TestLaneIsPropagated(t *testing.T) {
 	gateway, other, lane := newLaneTracer(t, sdk.Identity{Service: "gateway"}), newLaneTracer(t, sdk.Identity{Service: "coupon"}), newLaneTracer(t, sdk.Identity{Service: "order", Lane: "f-2"})
 	ctx, trail := gateway.Start(tracing.ContextWithAttributes(t.Context(), func(name string) (string, bool) { return "f-1", name == "x-lane" }), nil)
 	if trail.Lane() != "f-1" || !strings.HasPrefix(trail.Text(), "@f-1#") {

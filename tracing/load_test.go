@@ -9,23 +9,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// sourceWithoutPushes is a reporter that discards all reports. Without a reporter, a process does not measure
+// discardReporter is a reporter that discards all reports. Without a reporter, a process does not measure
 // its load.
-type sourceWithoutPushes struct{}
+type discardReporter struct{}
 
-func (sourceWithoutPushes) Report(context.Context, sdk.Report) error { return nil }
-func (sourceWithoutPushes) Close(context.Context) error              { return nil }
+func (discardReporter) Report(context.Context, sdk.Report) error { return nil }
+func (discardReporter) Close(context.Context) error              { return nil }
 
 // A process at the root reports the number of requests decided by the share, and their duration.
 // Other processes report only the duration.
-func TestCarriedDecisions(t *testing.T) {
+func TestOnlyRootReportsDecisionsByShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		source, err := sdk.NewMemorySource(active("shop", 25, "order"))
+		source, err := sdk.NewMemorySource(activeChannel("shop", 25, "order"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		gateway := newTracerOf(t, sdk.Identity{Service: "gateway"}, source, sdk.WithReporter(sourceWithoutPushes{}))
-		order := newTracerOf(t, sdk.Identity{Service: "order", Color: sdk.Green}, source, sdk.WithReporter(sourceWithoutPushes{}))
+		gateway := newTracerOf(t, sdk.Identity{Service: "gateway"}, source, sdk.WithReporter(discardReporter{}))
+		order := newTracerOf(t, sdk.Identity{Service: "order", Color: sdk.Green}, source, sdk.WithReporter(discardReporter{}))
 		const took = 80 * time.Millisecond
 		for range 150 {
 			for range 10 { // concurrent requests
@@ -71,7 +71,7 @@ func TestCarriedDecisions(t *testing.T) {
 
 // A failed request is counted once, when it ends; one that is not counted at all does not fail.
 func TestFailIsCountedOnce(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	count := tracer.Client().Activity().Counter("order")
 	_, trail := tracer.Start(t.Context(), nil)
 	trail.Fail()

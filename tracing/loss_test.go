@@ -36,8 +36,8 @@ func otelTransport(p propagation.TextMapPropagator, base http.RoundTripper) http
 	})
 }
 
-// wire is a transport that passes requests directly to a handler, like a server.
-func wire(h http.Handler) http.RoundTripper {
+// inProcessTransport is a transport that passes requests directly to a handler, like a server.
+func inProcessTransport(h http.Handler) http.RoundTripper {
 	return roundTripper(func(r *http.Request) (*http.Response, error) {
 		in := httptest.NewRequest(r.Method, r.URL.String(), nil)
 		in.Header = r.Header.Clone()
@@ -48,17 +48,17 @@ func wire(h http.Handler) http.RoundTripper {
 }
 
 var (
-	noPropagator  = propagation.NewCompositeTextMapPropagator()
-	otelOnly      = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{})
-	withOurs      = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}, tracing.Propagator{})
-	replaceByOwn  = func(ctx context.Context) context.Context { return manyMembers(ctx, 1) }
-	replaceByMany = func(ctx context.Context) context.Context { return manyMembers(ctx, 80) }
-	leaveBaggage  = func(ctx context.Context) context.Context { return ctx }
+	noPropagator                  = propagation.NewCompositeTextMapPropagator()
+	otelOnlyPropagator            = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{})
+	otelAndSDKPropagator          = propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}, tracing.Propagator{})
+	replaceBaggageWithOneMember   = func(ctx context.Context) context.Context { return withBaggageMembers(ctx, 1) }
+	replaceBaggageWithManyMembers = func(ctx context.Context) context.Context { return withBaggageMembers(ctx, 80) }
+	keepBaggage                   = func(ctx context.Context) context.Context { return ctx }
 )
 
-// manyMembers replaces the baggage with n members of the application. Like an application, it can
+// withBaggageMembers replaces the baggage with n members of the application. Like an application, it can
 // exceed the limit, because SetMember does not check it.
-func manyMembers(ctx context.Context, n int) context.Context {
+func withBaggageMembers(ctx context.Context, n int) context.Context {
 	var b baggage.Baggage
 	for i := range n {
 		m, err := baggage.NewMemberRaw(fmt.Sprintf("app%d", i), "1")
@@ -72,9 +72,9 @@ func manyMembers(ctx context.Context, n int) context.Context {
 	return baggage.ContextWithBaggage(ctx, b)
 }
 
-// TestNothingIsLost sends a request from an edge to a service. It combines each kind of
+// TestDecisionsSurviveBaggageChanges sends a request from an edge to a service. It combines each kind of
 // connection with each way in which an application can change the baggage.
-func TestNothingIsLost(t *testing.T) {
+func TestDecisionsSurviveBaggageChanges(t *testing.T) {
 	type hop struct {
 		name       string
 		propagator propagation.TextMapPropagator
@@ -82,15 +82,15 @@ func TestNothingIsLost(t *testing.T) {
 	}
 	hops := []hop{
 		{"no propagator", noPropagator, false}, {"no propagator below", noPropagator, true},
-		{"propagator", otelOnly, false}, {"propagator below", otelOnly, true},
-		{"with ours", withOurs, false}, {"with ours below", withOurs, true},
+		{"propagator", otelOnlyPropagator, false}, {"propagator below", otelOnlyPropagator, true},
+		{"with ours", otelAndSDKPropagator, false}, {"with ours below", otelAndSDKPropagator, true},
 	}
 	apps := []struct {
 		name    string
 		baggage func(context.Context) context.Context
-	}{{"leaves the baggage", leaveBaggage}, {"replaces it", replaceByOwn}, {"sends 80 members", replaceByMany}}
-	edge := newTracer(t, "gateway", sdk.Neutral, active("order", 50, "order"))
-	service := newTracer(t, "user", sdk.Neutral, active("order", 50, "order"))
+	}{{"leaves the baggage", keepBaggage}, {"replaces it", replaceBaggageWithOneMember}, {"sends 80 members", replaceBaggageWithManyMembers}}
+	edge := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 50, "order"))
+	service := newTracer(t, "user", sdk.Neutral, activeChannel("order", 50, "order"))
 	tp := sdktrace.NewTracerProvider()
 	t.Cleanup(func() { _ = tp.Shutdown(context.Background()) })
 	for _, hop := range hops {
@@ -99,9 +99,9 @@ func TestNothingIsLost(t *testing.T) {
 				var sent, got *tracing.Trail
 				target := otelHandler(tp, hop.propagator, service.Middleware(tracing.WithTrust())(
 					http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got = tracing.FromContext(r.Context()) })))
-				client := otelTransport(hop.propagator, edge.Transport(wire(target)))
+				client := otelTransport(hop.propagator, edge.Transport(inProcessTransport(target)))
 				if hop.below {
-					client = edge.Transport(otelTransport(hop.propagator, wire(target)))
+					client = edge.Transport(otelTransport(hop.propagator, inProcessTransport(target)))
 				}
 				handler := otelHandler(tp, hop.propagator, edge.Middleware()(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 					sent = tracing.FromContext(r.Context())
@@ -130,20 +130,20 @@ func TestNothingIsLost(t *testing.T) {
 }
 
 // A service that only supports OpenTelemetry forwards the baggage.
-func TestBaggageCrossesAForeignHop(t *testing.T) {
-	service := newTracer(t, "user", sdk.Neutral, active("order", 50, "order"))
+func TestBaggageCrossesServiceWithoutSDK(t *testing.T) {
+	service := newTracer(t, "user", sdk.Neutral, activeChannel("order", 50, "order"))
 	tp := sdktrace.NewTracerProvider()
 	t.Cleanup(func() { _ = tp.Shutdown(context.Background()) })
-	for _, last := range []propagation.TextMapPropagator{otelOnly, noPropagator} {
+	for _, last := range []propagation.TextMapPropagator{otelOnlyPropagator, noPropagator} {
 		var got *tracing.Trail
 		target := otelHandler(tp, last, service.Middleware(tracing.WithTrust())(
 			http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got = tracing.FromContext(r.Context()) })))
-		middle := otelHandler(tp, otelOnly, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		middle := otelHandler(tp, otelOnlyPropagator, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 			out, err := http.NewRequestWithContext(r.Context(), http.MethodGet, "http://user/", nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			resp, err := otelTransport(otelOnly, wire(target)).RoundTrip(out)
+			resp, err := otelTransport(otelOnlyPropagator, inProcessTransport(target)).RoundTrip(out)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -154,7 +154,7 @@ func TestBaggageCrossesAForeignHop(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		resp, err := service.Transport(wire(middle)).RoundTrip(first)
+		resp, err := service.Transport(inProcessTransport(middle)).RoundTrip(first)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -165,13 +165,13 @@ func TestBaggageCrossesAForeignHop(t *testing.T) {
 	}
 }
 
-func TestBaggageHasRoomOrIsLeftAlone(t *testing.T) {
+func TestFullBaggageIsNotModified(t *testing.T) {
 	const text = "#1~order:b:17"
-	full := manyMembers(t.Context(), 64)
+	full := withBaggageMembers(t.Context(), 64)
 	if got := tracing.FromBaggage(tracing.ContextWithBaggage(full, text)); got != "" {
 		t.Errorf("a 65th member %q was added", got)
 	}
-	one := manyMembers(t.Context(), 63)
+	one := withBaggageMembers(t.Context(), 63)
 	with := tracing.ContextWithBaggage(one, text)
 	if got := tracing.FromBaggage(with); got != text || baggage.FromContext(with).Len() != 64 {
 		t.Errorf("member = %q of %d, want %q of 64", got, baggage.FromContext(with).Len(), text)

@@ -13,16 +13,16 @@ import (
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// active returns an active channel with the given percentage for blue.
-func active(name string, blue int, services ...string) *sdk.Channel {
+// activeChannel returns an active channel with the given percentage for blue.
+func activeChannel(name string, blue int, services ...string) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: name, Revision: 17, State: sdk.Active, Services: services,
 		Share: sdk.PerColor[int]{Blue: blue, Green: 100 - blue}, Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	}
 }
 
-func idle(name string, services ...string) *sdk.Channel {
-	ch := active(name, 50, services...)
+func idleChannel(name string, services ...string) *sdk.Channel {
+	ch := activeChannel(name, 50, services...)
 	ch.State = sdk.Idle
 	return ch
 }
@@ -55,10 +55,10 @@ func newTracerOf(t testing.TB, id sdk.Identity, source sdk.Source, opts ...sdk.O
 	return tracing.New(client)
 }
 
-// silent is a source that loses all pushes.
-type silent struct{ *sdk.MemorySource }
+// sourceWithoutPushes is a source that loses all pushes.
+type sourceWithoutPushes struct{ *sdk.MemorySource }
 
-func (silent) Watch(string, func(string)) (func(), error) { return func() {}, nil }
+func (sourceWithoutPushes) Watch(string, func(string)) (func(), error) { return func() {}, nil }
 
 // waitFor polls until the condition is true.
 func waitFor(t *testing.T, condition func() bool) {
@@ -71,7 +71,7 @@ func waitFor(t *testing.T, condition func() bool) {
 		select {
 		case <-tick.C:
 		case <-deadline:
-			t.Fatalf("not within %v: the condition holds", limit)
+			t.Fatalf("timed out after %v waiting until: the condition holds", limit)
 		}
 	}
 }

@@ -9,13 +9,13 @@ import (
 // byte, even if a parser would reject them. They also find our member in a header that exceeds
 // the limits of baggage.
 
-// findMember returns the value of our member in the headers; "" if there is none. If there are
+// findBaggageMember returns the value of our member in the headers; "" if there is none. If there are
 // several, the last one counts, as in OpenTelemetry.
-func findMember(headers []string) string {
+func findBaggageMember(headers []string) string {
 	value := ""
 	for _, header := range headers {
 		for member := range strings.SplitSeq(header, ",") {
-			if v, ours := memberValue(member); ours {
+			if v, ours := baggageMemberValue(member); ours {
 				value = v
 			}
 		}
@@ -23,8 +23,8 @@ func findMember(headers []string) string {
 	return value
 }
 
-// memberValue returns the value of a member if it is ours.
-func memberValue(member string) (value string, ours bool) {
+// baggageMemberValue returns the value of a member if it is ours.
+func baggageMemberValue(member string) (value string, ours bool) {
 	name, value, _ := strings.Cut(member, "=")
 	if strings.TrimSpace(name) != Key {
 		return "", false
@@ -44,11 +44,11 @@ func unescape(s string) string {
 	return s
 }
 
-// hasMember reports whether the headers contain our member, with any value.
-func hasMember(headers []string) bool {
+// hasBaggageMember reports whether the headers contain our member, with any value.
+func hasBaggageMember(headers []string) bool {
 	for _, header := range headers {
 		for member := range strings.SplitSeq(header, ",") {
-			if _, ours := memberValue(member); ours {
+			if _, ours := baggageMemberValue(member); ours {
 				return true
 			}
 		}
@@ -56,13 +56,13 @@ func hasMember(headers []string) bool {
 	return false
 }
 
-// dropMember returns the headers without our member. It omits headers that become empty.
-func dropMember(headers []string) []string {
+// dropBaggageMember returns the headers without our member. It omits headers that become empty.
+func dropBaggageMember(headers []string) []string {
 	var kept []string
 	for _, header := range headers {
 		var members []string
 		for member := range strings.SplitSeq(header, ",") {
-			if _, ours := memberValue(member); !ours {
+			if _, ours := baggageMemberValue(member); !ours {
 				members = append(members, member)
 			}
 		}
@@ -73,10 +73,10 @@ func dropMember(headers []string) []string {
 	return kept
 }
 
-// mergeMember returns one header with the members of all headers. It adds the text as our member
+// mergeBaggageMember returns one header with the members of all headers. It adds the text as our member
 // if that fits into the limits of baggage.
-func mergeMember(headers []string, text string) string {
-	others := strings.Join(dropMember(headers), ",")
+func mergeBaggageMember(headers []string, text string) string {
+	others := strings.Join(dropBaggageMember(headers), ",")
 	if others == "" {
 		return Key + "=" + text
 	}
@@ -92,7 +92,7 @@ func mergeMember(headers []string, text string) string {
 // framework forwards headers without processing them.
 func RenewBaggage(headers []string, text string) string {
 	if text == "" {
-		return strings.Join(dropMember(headers), ",")
+		return strings.Join(dropBaggageMember(headers), ",")
 	}
-	return mergeMember(headers, text)
+	return mergeBaggageMember(headers, text)
 }

@@ -8,7 +8,7 @@ import (
 	"go.opentelemetry.io/otel/baggage"
 )
 
-func TestMergeMemberKeepsTheLimits(t *testing.T) {
+func TestMergeBaggageMemberRespectsLimits(t *testing.T) {
 	const text, member = "#1~a:b:1", "bluegreen=#1~a:b:1"
 	members := func(n int) string { return strings.TrimSuffix(strings.Repeat("a=1,", n), ",") }
 	long := func(n int) string { return "a=" + strings.Repeat("x", n-2) }
@@ -27,14 +27,14 @@ func TestMergeMemberKeepsTheLimits(t *testing.T) {
 		if tt.added {
 			want += "," + member
 		}
-		if got := mergeMember([]string{tt.others}, text); got != want {
+		if got := mergeBaggageMember([]string{tt.others}, text); got != want {
 			t.Errorf("%s: merged to …%q, want …%q", tt.name, got[max(0, len(got)-30):], want[max(0, len(want)-30):])
 		}
 	}
 }
 
 // FuzzMember compares the processing of baggage headers as text with OpenTelemetry's parser. Both
-// must find our member, dropMember must remove it, and the other members must stay.
+// must find our member, dropBaggageMember must remove it, and the other members must stay.
 func FuzzMember(f *testing.F) {
 	for _, s := range []string{"", "a=1", "bluegreen=#1~a:b:1", "a=1 , bluegreen = x ;p=1,b=2", "bluegreen=1,bluegreen=2", "bluegreen;p=1", "Bluegreen=1", "bluegree%6e=1", ",,=,", "a=1\t,\tbluegreen\t=x", "bluegreen=%zz"} {
 		f.Add(s)
@@ -42,12 +42,12 @@ func FuzzMember(f *testing.F) {
 	f.Fuzz(func(t *testing.T, header string) {
 		before, err := baggage.Parse(header)
 		if member := before.Member(Key); err == nil && member.Key() != "" {
-			if got := findMember([]string{header}); got != member.Value() {
+			if got := findBaggageMember([]string{header}); got != member.Value() {
 				t.Fatalf("findMember(%q) = %q, want %q", header, got, member.Value())
 			}
 		}
-		kept := dropMember([]string{header})
-		if hasMember(kept) {
+		kept := dropBaggageMember([]string{header})
+		if hasBaggageMember(kept) {
 			t.Fatalf("dropMember(%q) = %q", header, kept)
 		}
 		after, _ := baggage.Parse(strings.Join(kept, ","))
@@ -60,8 +60,8 @@ func FuzzMember(f *testing.F) {
 				t.Fatalf("dropMember(%q) = %q: %d members, want %d", header, kept, after.Len(), len(want))
 			}
 		}
-		merged := mergeMember([]string{header}, "#1~a:b:1")
-		if got := findMember([]string{merged}); got != "#1~a:b:1" && (got != "" || len(merged) < maxBaggageBytes/2 && strings.Count(merged, ",") < maxBaggageMembers-2) {
+		merged := mergeBaggageMember([]string{header}, "#1~a:b:1")
+		if got := findBaggageMember([]string{merged}); got != "#1~a:b:1" && (got != "" || len(merged) < maxBaggageBytes/2 && strings.Count(merged, ",") < maxBaggageMembers-2) {
 			t.Fatalf("mergeMember(%q) = %q", header, merged)
 		}
 	})

@@ -49,8 +49,8 @@ func (m *instruments) register(meter metric.Meter) (metric.Registration, error) 
 	if err != nil {
 		return nil, err
 	}
-	callback, err := meter.RegisterCallback(m.observe, m.decisions, m.crossings, m.misrouted, m.errors, m.conflicts, m.ignored,
-		m.active, m.started, m.failed, m.logs, m.revision, m.updates)
+	callback, err := meter.RegisterCallback(m.observe, m.decisions, m.crossings, m.misroutedRequests, m.carrierErrors, m.carrierConflicts, m.ignoredAttributes,
+		m.activeRequests, m.startedRequests, m.failedRequests, m.logs, m.revision, m.ruleUpdates)
 	if err != nil || m.counters == nil {
 		return callback, err
 	}
@@ -64,10 +64,10 @@ type instruments struct {
 	client   *sdk.Client
 	counters *Counters
 
-	decisions, crossings, misrouted, errors, conflicts, ignored, started, failed, logs, updates metric.Int64ObservableCounter
+	decisions, crossings, misroutedRequests, carrierErrors, carrierConflicts, ignoredAttributes, startedRequests, failedRequests, logs, ruleUpdates metric.Int64ObservableCounter
 
-	active   metric.Int64ObservableUpDownCounter
-	revision metric.Int64ObservableGauge
+	activeRequests metric.Int64ObservableUpDownCounter
+	revision       metric.Int64ObservableGauge
 }
 
 func (m *instruments) create(meter metric.Meter) (err error) {
@@ -76,22 +76,22 @@ func (m *instruments) create(meter metric.Meter) (err error) {
 		name, unit, about string
 	}{
 		{&m.decisions, "bluegreen.decisions", "{decision}", "Colour decisions that this process made or received."},
-		{&m.crossings, "bluegreen.crossings", "{call}", "Calls that went to another colour than the decided one."},
-		{&m.misrouted, "bluegreen.misrouted", "{request}", "Requests that came in on another colour than they carried."},
-		{&m.errors, "bluegreen.carrier.errors", "{value}", "Received decisions that could not be parsed."},
-		{&m.conflicts, "bluegreen.carrier.conflicts", "{value}", "Requests whose baggage differed from their own key."},
-		{&m.ignored, "bluegreen.ignored", "{request}", "Requests with an attribute that the rules could not use at the entry."},
-		{&m.started, "bluegreen.requests.started", "{request}", "Requests started in the life of the process."},
-		{&m.failed, "bluegreen.requests.failed", "{request}", "Requests that ended with an error."},
-		{&m.logs, "bluegreen.logs", "{record}", "Records logged for requests."},
-		{&m.updates, "bluegreen.rule.updates", "{update}", "Rule snapshots applied, and documents refused."},
+		{&m.crossings, "bluegreen.crossings", "{call}", "Calls that went to a different colour than the one decided for their request."},
+		{&m.misroutedRequests, "bluegreen.misrouted", "{request}", "Requests received by a process whose colour differs from the request's colour."},
+		{&m.carrierErrors, "bluegreen.carrier.errors", "{value}", "Received decisions that could not be parsed."},
+		{&m.carrierConflicts, "bluegreen.carrier.conflicts", "{value}", "Requests whose colour decisions differ between the baggage and the bluegreen header."},
+		{&m.ignoredAttributes, "bluegreen.ignored", "{request}", "Requests with an attribute that the gray rules could not evaluate."},
+		{&m.startedRequests, "bluegreen.requests.started", "{request}", "Requests started since the process started."},
+		{&m.failedRequests, "bluegreen.requests.failed", "{request}", "Requests that ended with an error."},
+		{&m.logs, "bluegreen.logs", "{record}", "Error and warning log records, by colour."},
+		{&m.ruleUpdates, "bluegreen.rule.updates", "{update}", "Rule snapshots applied, and documents refused."},
 	} {
 		*c.into, err = meter.Int64ObservableCounter(c.name, metric.WithUnit(c.unit), metric.WithDescription(c.about))
 		if err != nil {
 			return err
 		}
 	}
-	m.active, err = meter.Int64ObservableUpDownCounter("bluegreen.requests.active", metric.WithUnit("{request}"),
+	m.activeRequests, err = meter.Int64ObservableUpDownCounter("bluegreen.requests.active", metric.WithUnit("{request}"),
 		metric.WithDescription("In-flight requests."))
 	if err != nil {
 		return err
@@ -106,7 +106,7 @@ func (m *instruments) observe(_ context.Context, o metric.Observer) error {
 		o.ObserveInt64(c, n, metric.WithAttributes(attrs...))
 	}
 	channels := m.client.Rules().Channels()
-	s := m.counters.Snapshot().withZeros(channels)
+	s := m.counters.Snapshot().withZeroCounts(channels)
 	misrouted := map[string]int64{}
 	for _, d := range s.Decisions {
 		observe(m.decisions, d.Count, AttrChannel.String(d.Channel), AttrColor.String(d.Color.String()), AttrSource.String(string(d.Reason)))
@@ -115,32 +115,32 @@ func (m *instruments) observe(_ context.Context, o metric.Observer) error {
 		}
 	}
 	for channel, n := range misrouted {
-		observe(m.misrouted, n, AttrChannel.String(channel))
+		observe(m.misroutedRequests, n, AttrChannel.String(channel))
 	}
 	for _, c := range s.Crossings {
 		observe(m.crossings, c.Count, AttrChannel.String(c.Channel), AttrReason.String(string(c.Reason)))
 	}
 	for _, e := range s.CarrierErrors {
-		observe(m.errors, e.Count, AttrCarrier.String(e.Carrier), AttrReason.String(e.Reason))
+		observe(m.carrierErrors, e.Count, AttrCarrier.String(e.Carrier), AttrReason.String(e.Reason))
 	}
-	observe(m.conflicts, s.Conflicts)
+	observe(m.carrierConflicts, s.Conflicts)
 	for _, i := range s.Ignored {
-		observe(m.ignored, i.Count, AttrChannel.String(i.Channel), AttrReason.String(i.Reason))
+		observe(m.ignoredAttributes, i.Count, AttrChannel.String(i.Channel), AttrReason.String(i.Reason))
 	}
 	for _, ch := range channels {
 		name := AttrChannel.String(ch.Name)
 		observe(m.revision, ch.Revision, name)
 		count := m.client.Activity().Counter(ch.Name)
 		for _, color := range sdk.Colors {
-			observe(m.active, count.InFlight(color), name, AttrColor.String(color.String()))
-			observe(m.started, count.Starts(color), name, AttrColor.String(color.String()))
-			observe(m.failed, count.Failures(color), name, AttrColor.String(color.String()))
+			observe(m.activeRequests, count.InFlight(color), name, AttrColor.String(color.String()))
+			observe(m.startedRequests, count.Starts(color), name, AttrColor.String(color.String()))
+			observe(m.failedRequests, count.Failures(color), name, AttrColor.String(color.String()))
 			observe(m.logs, count.Errors(color), name, AttrColor.String(color.String()), attrLevel.String("error"))
 			observe(m.logs, count.Warnings(color), name, AttrColor.String(color.String()), attrLevel.String("warn"))
 		}
 	}
 	stats := m.client.Stats()
-	observe(m.updates, stats.Applied, AttrReason.String("applied"))
-	observe(m.updates, stats.Refused, AttrReason.String("refused"))
+	observe(m.ruleUpdates, stats.Applied, AttrReason.String("applied"))
+	observe(m.ruleUpdates, stats.Refused, AttrReason.String("refused"))
 	return nil
 }

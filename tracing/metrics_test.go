@@ -12,10 +12,10 @@ import (
 )
 
 func TestMetrics(t *testing.T) {
-	gray := active("gray", 50, "stock")
+	gray := activeChannel("gray", 50, "stock")
 	gray.Requires = []string{"entry-rules"}
 	gray.Entry = []sdk.EntryRule{{Name: "staff", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "user", In: []string{"ann"}}}}}
-	tracer := newTracer(t, "order", sdk.Blue, active("order", 50, "order"), gray)
+	tracer := newTracer(t, "order", sdk.Blue, activeChannel("order", 50, "order"), gray)
 	m := &metertest.Meter{}
 	if _, err := tracing.RegisterMetrics(m, tracer.Client(), tracer.Counters()); err != nil {
 		t.Fatal(err)
@@ -60,8 +60,8 @@ func TestMetrics(t *testing.T) {
 	if t.Failed() {
 		t.Logf("observed: %v", seen)
 	}
-	m.Documented(t, "../docs/metrics.md", "Requests and rules")
-	if _, err := tracing.RegisterMetrics(&metertest.Meter{Refuse: "bluegreen.crossings"}, tracer.Client(), tracer.Counters()); !errors.Is(err, metertest.ErrRefused) {
+	m.CheckDocumented(t, "../docs/metrics.md", "Requests and rules")
+	if _, err := tracing.RegisterMetrics(&metertest.Meter{RefusedCounter: "bluegreen.crossings"}, tracer.Client(), tracer.Counters()); !errors.Is(err, metertest.ErrRefused) {
 		t.Errorf("error = %v, want %v", err, metertest.ErrRefused)
 	}
 }
@@ -120,7 +120,7 @@ func TestNilCounters(t *testing.T) {
 // Each part of a program creates its own tracer. All tracers share their counts, and the counts
 // are exported only once.
 func TestTracersOfAClientCountTogether(t *testing.T) {
-	first := newTracer(t, "order", sdk.Neutral, active("order", 50, "order"))
+	first := newTracer(t, "order", sdk.Neutral, activeChannel("order", 50, "order"))
 	second := tracing.New(first.Client())
 	m := &metertest.Meter{}
 	for _, tracer := range []*tracing.Tracer{first, second} {

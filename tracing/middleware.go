@@ -17,10 +17,10 @@ type middlewareOption func(*middlewareConfig)
 func (f middlewareOption) applyMiddleware(c *middlewareConfig) { f(c) }
 
 type middlewareConfig struct {
-	trust      func(*http.Request) bool
-	attributes func(*http.Request) sdk.Attributes
-	claims     bool
-	legacy     []string // canonical header names
+	isTrusted      func(*http.Request) bool
+	attributes     func(*http.Request) sdk.Attributes
+	useTokenClaims bool
+	legacyHeaders  []string // canonical header names
 }
 
 // WithTrust accepts the decisions that requests carry. Use it only for services that cannot be
@@ -32,7 +32,7 @@ func WithTrust() MiddlewareOption {
 // WithTrustFunc accepts the decisions of requests for which f returns true, for example because
 // of their client certificate. f is called concurrently.
 func WithTrustFunc(f func(*http.Request) bool) MiddlewareOption {
-	return middlewareOption(func(c *middlewareConfig) { c.trust = f })
+	return middlewareOption(func(c *middlewareConfig) { c.isTrusted = f })
 }
 
 // WithAttributes sets the function that returns the attributes of a request. Entry rules and the
@@ -48,7 +48,7 @@ func WithAttributes(f func(*http.Request) sdk.Attributes) MiddlewareOption {
 func WithLegacyHeader(names ...string) MiddlewareOption {
 	return middlewareOption(func(c *middlewareConfig) {
 		for _, name := range names {
-			c.legacy = append(c.legacy, http.CanonicalHeaderKey(name))
+			c.legacyHeaders = append(c.legacyHeaders, http.CanonicalHeaderKey(name))
 		}
 	})
 }
@@ -89,7 +89,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.tracer.Wait(r.Context())
 	isProbe, hasReturned := isProbe(r), false
 	if !isProbe {
-		h.tracer.counters.outcomes.Received.Add(1)
+		h.tracer.counters.outcomes.ReceivedRequests.Add(1)
 	}
 	defer h.tracer.client.Activity().Track("", r.URL.Path).End()
 	r, trail := h.beginRequest(r)
@@ -107,7 +107,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // beginRequest returns the request for the wrapped handler, and its trail, if there is one.
 func (h *handler) beginRequest(r *http.Request) (*http.Request, *Trail) {
-	if h.config.trust != nil && h.config.trust(r) {
+	if h.config.isTrusted != nil && h.config.isTrusted(r) {
 		if FromContext(r.Context()) == nil {
 			if ctx, trail := h.acceptDecisions(r); trail != nil {
 				return r.WithContext(ctx), trail
@@ -116,14 +116,14 @@ func (h *handler) beginRequest(r *http.Request) (*http.Request, *Trail) {
 	} else {
 		r = h.withoutDecisions(r)
 	}
-	h.tracer.recordUndecided(h.tracer.client.Rules())
+	h.tracer.recordRequestWithoutDecision(h.tracer.client.Rules())
 	var attributes sdk.Attributes
 	if h.tracer.client.Rules().Asks() {
 		attributes = h.attributes(r)
 	}
 	ctx, trail := h.tracer.Start(r.Context(), attributes)
 	if ctx != r.Context() { // the trail is new
-		trail.isUnrouted = true
+		trail.mayHaveBypassedRouting = true
 		r = r.WithContext(ctx)
 	}
 	return r, trail
@@ -133,7 +133,7 @@ func (h *handler) attributes(r *http.Request) (a sdk.Attributes) {
 	if h.config.attributes != nil {
 		a = h.config.attributes(r)
 	}
-	if h.config.claims {
+	if h.config.useTokenClaims {
 		a = withClaims(r, a)
 	}
 	if header := h.tracer.client.Rules().LaneHeader(); header != "" {
@@ -158,19 +158,19 @@ func withHeader(r *http.Request, header string, others sdk.Attributes) sdk.Attri
 // acceptDecisions reads the decisions that a trusted request carries.
 func (h *handler) acceptDecisions(r *http.Request) (context.Context, *Trail) {
 	ctx := r.Context()
-	c := carriedTexts{carrier: carrierOwn, baggageText: FromBaggage(ctx)}
+	c := incomingDecisions{carrier: carrierOwn, baggageText: FromBaggage(ctx)}
 	if to := r.Header[targetHeaderKey]; len(to) == 1 {
-		c.isDirect = to[0] == r.Host
+		c.callerHasSDK = to[0] == r.Host
 	}
 	if c.baggageText == "" {
-		c.baggageText = findMember(r.Header[baggageHeaderKey])
+		c.baggageText = findBaggageMember(r.Header[baggageHeaderKey])
 	}
 	c.text = h.singleHeaderValue(ctx, carrierOwn, r.Header[headerKey])
-	for i := 0; i < len(h.config.legacy) && c.text == ""; i++ {
+	for i := 0; i < len(h.config.legacyHeaders) && c.text == ""; i++ {
 		c.carrier = carrierLegacy
-		c.text = unescape(h.singleHeaderValue(ctx, carrierLegacy, r.Header[h.config.legacy[i]]))
+		c.text = unescape(h.singleHeaderValue(ctx, carrierLegacy, r.Header[h.config.legacyHeaders[i]]))
 	}
-	return h.tracer.beginInbound(ctx, c)
+	return h.tracer.beginInboundRequest(ctx, c)
 }
 
 // singleHeaderValue returns the value of a header. Several different values are an error.
@@ -195,13 +195,13 @@ var (
 )
 
 // withoutDecisions returns a copy of the request without the carried decisions. If the request carries none,
-// drop returns the request itself.
+// it returns the request itself.
 func (h *handler) withoutDecisions(r *http.Request) *http.Request {
 	ctx := withoutBaggage(r.Context())
 	header := r.Header
-	if carriesDecisions(header) || slices.ContainsFunc(h.config.legacy, func(name string) bool { return header[name] != nil }) {
+	if carriesDecisions(header) || slices.ContainsFunc(h.config.legacyHeaders, func(name string) bool { return header[name] != nil }) {
 		header = headersWithoutDecisions(header)
-		for _, name := range h.config.legacy {
+		for _, name := range h.config.legacyHeaders {
 			delete(header, name)
 		}
 	} else if ctx == r.Context() {
@@ -214,7 +214,7 @@ func (h *handler) withoutDecisions(r *http.Request) *http.Request {
 
 // carriesDecisions reports whether the headers contain our header or our baggage member.
 func carriesDecisions(header http.Header) bool {
-	return header[headerKey] != nil || hasMember(header[baggageHeaderKey])
+	return header[headerKey] != nil || hasBaggageMember(header[baggageHeaderKey])
 }
 
 // headersWithoutDecisions returns a copy without our header and our baggage member.
@@ -222,7 +222,7 @@ func headersWithoutDecisions(header http.Header) http.Header {
 	header = maps.Clone(header) // the code below replaces slices and never modifies them
 	delete(header, headerKey)
 	delete(header, targetHeaderKey)
-	if kept := dropMember(header[baggageHeaderKey]); len(kept) > 0 {
+	if kept := dropBaggageMember(header[baggageHeaderKey]); len(kept) > 0 {
 		header[baggageHeaderKey] = kept
 	} else {
 		delete(header, baggageHeaderKey)

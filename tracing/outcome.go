@@ -9,9 +9,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// markTester returns the seed with the mark of testers if a pass or an entry rule has made one of
+// markSeedAsTester returns the seed with the mark of testers if a pass or an entry rule has made one of
 // the decisions.
-func markTester(seed sdk.Seed, ds []sdk.Decision) sdk.Seed {
+func markSeedAsTester(seed sdk.Seed, ds []sdk.Decision) sdk.Seed {
 	for i := range ds {
 		if r := string(ds[i].Reason); r == string(sdk.ByPass) || strings.HasPrefix(r, "entry:") || strings.HasPrefix(r, "chance:") {
 			return sdk.Seed(outcome.MarkTester(uint32(seed)))
@@ -70,25 +70,25 @@ func (t *Trail) closeAfterHandler(hasReturned *bool) {
 
 func (t *Trail) isTester() bool { return outcome.IsTester(uint32(t.seed), t.lane) }
 
-// beginOutcome starts the clock of a request that is timed. The caller holds t.mu.
-func (t *Trail) beginOutcome() {
+// startLatencyTimer starts the clock of a request that is timed. The caller holds t.mu.
+func (t *Trail) startLatencyTimer() {
 	recorder := t.counters.outcomes
 	if t.seed%latencySampleRatio == 0 || recorder.ShouldTime() {
-		t.began = time.Now()
+		t.startedAt = time.Now()
 	}
 	if t.isTester() {
-		recorder.Testers.Add(1)
+		recorder.TesterRequestsInFlight.Add(1)
 	}
 }
 
 // countOutcome counts a request that has ended. The caller holds t.mu.
 func (t *Trail) countOutcome() {
 	took, isTester := outcome.Untimed, t.isTester()
-	if !t.began.IsZero() {
-		took = time.Since(t.began)
+	if !t.startedAt.IsZero() {
+		took = time.Since(t.startedAt)
 	}
 	if isTester {
-		t.counters.outcomes.Testers.Add(-1)
+		t.counters.outcomes.TesterRequestsInFlight.Add(-1)
 	}
 	ds := t.state.Load().decisions
 	for i := range ds {
@@ -97,12 +97,12 @@ func (t *Trail) countOutcome() {
 			t.activity.Counter(d.Channel).Took(took)
 			t.counters.durations.record(d.Channel, d.Color, took)
 		}
-		if t.failed {
+		if t.hasFailed {
 			t.activity.Counter(d.Channel).Failed(d.Color)
 		}
 		if counts := t.counters.outcomes.Channel(d.Channel); counts != nil && !isTester && !t.isProbe {
 			if key, ok := t.outcomeKey(d, counts.IsMember()); ok {
-				counts.Count(key, uint32(t.seed), t.failed, took)
+				counts.Count(key, uint32(t.seed), t.hasFailed, took)
 			}
 		}
 	}
@@ -114,8 +114,8 @@ func (t *Trail) outcomeKey(d *sdk.Decision, isMember bool) (k outcome.Key, ok bo
 	k = outcome.Key{Kind: t.kind, Color: outcome.Color(d.Color), Name: t.operation}
 	switch {
 	case !isMember:
-		return outcome.Key{Kind: outcome.Entry, Color: k.Color}, t.root
-	case k.Kind == outcome.Call && t.root:
+		return outcome.Key{Kind: outcome.Entry, Color: k.Color}, t.isRoot
+	case k.Kind == outcome.Call && t.isRoot:
 		k.Kind = outcome.Entry
 	}
 	return k, t.reportsFailure

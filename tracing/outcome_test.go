@@ -14,11 +14,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// counting returns a tracer that counts outcomes in the channel "shop". All requests go to green, except
+// newOutcomeCountingTracer returns a tracer that counts outcomes in the channel "shop". All requests go to green, except
 // those of the user ann.
-func counting(t *testing.T, service string, color sdk.Color) *tracing.Tracer {
+func newOutcomeCountingTracer(t *testing.T, service string, color sdk.Color) *tracing.Tracer {
 	t.Helper()
-	shop := active("shop", 0, "order")
+	shop := activeChannel("shop", 0, "order")
 	shop.Share = sdk.PerColor[int]{Blue: 1, Green: 999_999}
 	shop.Requires = []string{"entry-rules"}
 	shop.Entry = []sdk.EntryRule{{Name: "staff", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "user", In: []string{"ann"}}}}}
@@ -27,12 +27,12 @@ func counting(t *testing.T, service string, color sdk.Color) *tracing.Tracer {
 	return tracer
 }
 
-// traced returns a context whose trace fixes the seed of the next request.
-func traced(ctx context.Context, id byte) context.Context {
+// contextWithTraceID returns a context whose trace fixes the seed of the next request.
+func contextWithTraceID(ctx context.Context, id byte) context.Context {
 	return trace.ContextWithSpanContext(ctx, trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{id}, SpanID: trace.SpanID{1}}))
 }
 
-func fail(tracer *tracing.Tracer, trail *tracing.Trail, kind, name string) {
+func runFailingRequest(tracer *tracing.Tracer, trail *tracing.Trail, kind, name string) {
 	trail.Open(tracer.Client().Activity())
 	if name != "" {
 		trail.SetOperation(kind, name)
@@ -62,29 +62,29 @@ func TestOutcomes(t *testing.T) {
 		if tt.service == "order" {
 			color = sdk.Blue
 		}
-		tracer := counting(t, tt.service, color)
-		_, trail := tracer.Start(traced(t.Context(), 1), nil)
+		tracer := newOutcomeCountingTracer(t, tt.service, color)
+		_, trail := tracer.Start(contextWithTraceID(t.Context(), 1), nil)
 		if !tt.isRoot {
-			_, trail = tracer.Receive(traced(t.Context(), 1), tt.text, tt.text != "")
+			_, trail = tracer.Receive(contextWithTraceID(t.Context(), 1), tt.text, tt.text != "")
 		}
-		fail(tracer, trail, tt.kind, tt.operation)
+		runFailingRequest(tracer, trail, tt.kind, tt.operation)
 		if got := sdktest.Outcomes(t, tracer.Client(), "shop"); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}
 }
 
-// TestTestersDoNotCount follows a tester's request to the next process, which sees only its text.
-func TestTestersDoNotCount(t *testing.T) {
+// TestTesterRequestsAreNotCounted follows a tester's request to the next process, which sees only its text.
+func TestTesterRequestsAreNotCounted(t *testing.T) {
 	ann := func(string) (string, bool) { return "ann", true }
-	gateway := counting(t, "gateway", sdk.Neutral)
+	gateway := newOutcomeCountingTracer(t, "gateway", sdk.Neutral)
 	_, started := gateway.Start(t.Context(), ann)
 	_, received := gateway.Receive(tracing.ContextWithAttributes(t.Context(), ann), "", false)
 	for _, trail := range []*tracing.Trail{started, received} {
-		order := counting(t, "order", sdk.Blue)
+		order := newOutcomeCountingTracer(t, "order", sdk.Blue)
 		_, next := order.Receive(t.Context(), trail.Text(), true)
-		fail(order, next, "", "Place")
-		fail(gateway, trail, "", "")
+		runFailingRequest(order, next, "", "Place")
+		runFailingRequest(gateway, trail, "", "")
 		if got := sdktest.Outcomes(t, order.Client(), "shop") + sdktest.Outcomes(t, gateway.Client(), "shop"); got != "" {
 			t.Errorf("%s: got %q, want nothing", trail.Text(), got)
 		}
@@ -94,8 +94,8 @@ func TestTestersDoNotCount(t *testing.T) {
 	}
 }
 
-func TestMiddlewareCountsPanicsAndNoProbes(t *testing.T) {
-	tracer := counting(t, "order", sdk.Blue)
+func TestMiddlewareCountsPanicsButNotHealthChecks(t *testing.T) {
+	tracer := newOutcomeCountingTracer(t, "order", sdk.Blue)
 	handler := tracer.Middleware()(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/panic":
@@ -105,7 +105,7 @@ func TestMiddlewareCountsPanicsAndNoProbes(t *testing.T) {
 		}
 	}))
 	for i, c := range []struct{ path, agent string }{{"/", "curl"}, {"/panic", "curl"}, {"/unavailable", ""}, {"/unavailable", "kube-probe/1.34"}} {
-		r := httptest.NewRequestWithContext(traced(t.Context(), byte(i+1)), http.MethodGet, c.path, nil)
+		r := httptest.NewRequestWithContext(contextWithTraceID(t.Context(), byte(i+1)), http.MethodGet, c.path, nil)
 		r.Header.Set("User-Agent", c.agent)
 		func() {
 			defer func() { _ = recover() }()
@@ -118,7 +118,7 @@ func TestMiddlewareCountsPanicsAndNoProbes(t *testing.T) {
 }
 
 func TestCountingOutcomesDoesNotAllocate(t *testing.T) {
-	tracer := counting(t, "order", sdk.Blue)
+	tracer := newOutcomeCountingTracer(t, "order", sdk.Blue)
 	if _, err := tracing.RegisterMetrics(noop.Meter{}, tracer.Client(), tracer.Counters()); err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func TestCountingOutcomesDoesNotAllocate(t *testing.T) {
 		return trail
 	}
 	without := testing.AllocsPerRun(100, func() { receive() })
-	if with := testing.AllocsPerRun(100, func() { fail(tracer, receive(), "", "Place") }); with != without {
+	if with := testing.AllocsPerRun(100, func() { runFailingRequest(tracer, receive(), "", "Place") }); with != without {
 		t.Errorf("got %g allocations, want the %g of a request that is not counted", with, without)
 	}
 }

@@ -37,7 +37,7 @@ func (Propagator) Inject(ctx context.Context, carrier propagation.TextMapCarrier
 	if all, ok := carrier.(propagation.ValuesGetter); ok {
 		old = all.Values(baggageHeader)
 	}
-	if now := mergeMember(old, text); len(old) != 1 || now != old[0] {
+	if now := mergeBaggageMember(old, text); len(old) != 1 || now != old[0] {
 		carrier.Set(baggageHeader, now)
 	}
 }
@@ -49,7 +49,7 @@ func (Propagator) Extract(ctx context.Context, carrier propagation.TextMapCarrie
 	if text == "" || text == FromBaggage(ctx) {
 		return ctx
 	}
-	var buf [2 * inlineDecisions]sdk.Decision
+	var buf [2 * maxInlineDecisions]sdk.Decision
 	if _, _, _, err := Parse(text, buf[:0]); err != nil {
 		return ctx
 	}

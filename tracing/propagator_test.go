@@ -13,7 +13,7 @@ import (
 
 func TestPropagator(t *testing.T) {
 	const text = "#7~order:g:17"
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 50, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 50, "order"))
 	ctx, _ := tracer.Receive(t.Context(), text, true)
 	carrier := propagation.MapCarrier{"baggage": "a=1,bluegreen=old"}
 	tracing.Propagator{}.Inject(ctx, carrier)

@@ -11,14 +11,14 @@ import (
 // registrations contains one callback for each meter, even if the counters are registered several
 // times. With two callbacks, the exported value would be the sum of both.
 type registrations struct {
-	mu    sync.Mutex
-	known *map[metric.Meter]*registration // a pointer, so that [Counters] stays comparable; nil: none yet
+	mu      sync.Mutex
+	byMeter *map[metric.Meter]*registration // a pointer, so that [Counters] stays comparable; nil: none yet
 }
 
 // registration is a callback with the number of its users.
 type registration struct {
 	metric.Registration
-	users int
+	refCount int
 }
 
 // acquire returns the registration for the meter. For the first user, it calls register to create
@@ -29,29 +29,29 @@ func (r *registrations) acquire(meter metric.Meter, register func() (metric.Regi
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.known == nil {
-		r.known = &map[metric.Meter]*registration{}
+	if r.byMeter == nil {
+		r.byMeter = &map[metric.Meter]*registration{}
 	}
-	shared := (*r.known)[meter]
+	shared := (*r.byMeter)[meter]
 	if shared == nil {
 		made, err := register()
 		if err != nil {
 			return nil, err
 		}
 		shared = &registration{Registration: made}
-		(*r.known)[meter] = shared
+		(*r.byMeter)[meter] = shared
 	}
-	shared.users++
+	shared.refCount++
 	return &registrationHandle{unregister: sync.OnceValue(func() error { return r.release(meter, shared) })}, nil
 }
 
 func (r *registrations) release(meter metric.Meter, shared *registration) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if shared.users--; shared.users > 0 {
+	if shared.refCount--; shared.refCount > 0 {
 		return nil
 	}
-	delete(*r.known, meter)
+	delete(*r.byMeter, meter)
 	return shared.Unregister()
 }
 

@@ -9,14 +9,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// failuresPart is the name of the part that processes have if they count failed requests, see
+// failureCountingPartName is the name of the part that processes have if they count failed requests, see
 // [sdk.Counter.Failed].
-const failuresPart = "failures"
+const failureCountingPartName = "failures"
 
 // countFailures adds the part to the client, once for all middlewares.
 func (t *Tracer) countFailures() {
-	t.failures.Do(func() {
-		t.client.AddPart(failuresPart, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
+	t.countFailuresOnce.Do(func() {
+		t.client.AddPart(failureCountingPartName, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 	})
 }
 

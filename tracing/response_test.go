@@ -13,7 +13,7 @@ import (
 
 // The middleware counts a request as failed if the status that the client receives is 5xx.
 func TestServerErrorsAreFailures(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	count := tracer.Client().Activity().Counter("order")
 	for _, tt := range []struct {
 		name   string
@@ -45,7 +45,7 @@ func TestServerErrorsAreFailures(t *testing.T) {
 
 // Handlers find the same optional interfaces as without the middleware.
 func TestMiddlewareKeepsInterfaces(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	kinds := func(w http.ResponseWriter) string {
 		var all []string
 		add := func(name string, is bool) {

@@ -35,7 +35,7 @@ func wantAttributes(t *testing.T, got []attribute.KeyValue, want ...attribute.Ke
 }
 
 func TestSpanOfARequest(t *testing.T) {
-	tracer := newTracer(t, "order", sdk.Blue, active("apple", 0, "apple"), active("order", 50, "order"))
+	tracer := newTracer(t, "order", sdk.Blue, activeChannel("apple", 0, "apple"), activeChannel("order", 50, "order"))
 	span := record(t, func(ctx context.Context) { tracer.Receive(ctx, "#7~apple:g:17~order:g:17", true) })
 	wantAttributes(t, span.Attributes(), tracing.AttrChannel.String("order"), tracing.AttrColor.String("blue"),
 		tracing.AttrSource.String("arrived"), tracing.AttrRevision.Int64(17), tracing.AttrTrail.String("#7~apple:g:17~order:b:17"))

@@ -24,7 +24,7 @@ func TestRequestsOfCallersWithoutTheSDK(t *testing.T) {
 		{"passed on, decided before the drain", "#7~order:b:16", "legacy", true, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			closing := active("order", 0, "order")
+			closing := activeChannel("order", 0, "order")
 			closing.Stage.Blue = sdk.Registered
 			tracer := newTracer(t, "order", sdk.Blue, closing)
 			r := httptest.NewRequest(http.MethodGet, "http://order/", nil)
@@ -45,9 +45,9 @@ func TestRequestsOfCallersWithoutTheSDK(t *testing.T) {
 	}
 }
 
-func TestTransportNamesItsTarget(t *testing.T) {
-	gateway := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
-	order := newTracer(t, "order", sdk.Blue, active("order", 100, "order"))
+func TestTransportSetsTargetHeader(t *testing.T) {
+	gateway := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
+	order := newTracer(t, "order", sdk.Blue, activeChannel("order", 100, "order"))
 	server := httptest.NewServer(order.Middleware(tracing.WithTrust())(http.NotFoundHandler()))
 	defer server.Close()
 	ctx, _ := gateway.Start(t.Context(), nil)

@@ -29,11 +29,11 @@ const (
 
 // Errors of a received text. A text with an error is ignored completely.
 var (
-	ErrSyntax  = errors.New("tracing: malformed text")
-	ErrTooLong = errors.New("tracing: text too long")
+	ErrSyntax  = errors.New("tracing: the request's colour decisions are malformed")
+	ErrTooLong = errors.New("tracing: the request's colour decisions are too long")
 	ErrOrder   = errors.New("tracing: channels are duplicated or out of order")
 	ErrColor   = errors.New("tracing: unknown colour letter")
-	ErrVersion = errors.New("tracing: the decisions have a newer format")
+	ErrVersion = errors.New("tracing: the request's colour decisions use a newer format")
 	ErrDoubled = errors.New("tracing: the request carries several different decisions") // reported by carriers, not by Parse
 )
 
@@ -93,13 +93,13 @@ func LaneOf(text string) string {
 		return ""
 	}
 	end := strings.IndexByte(text, '#')
-	if end < 2 || end > 1+maxLaneNameBytes || !isName(text[1:end]) {
+	if end < 2 || end > 1+maxLaneNameBytes || !isValidName(text[1:end]) {
 		return ""
 	}
 	return text[1:end]
 }
 
-func isName(s string) bool {
+func isValidName(s string) bool {
 	if s == "" || !isNameStart(s[0]) {
 		return false
 	}
@@ -190,7 +190,7 @@ func isNameByte(c byte) bool { return isNameStart(c) || c == '.' || c == '_' || 
 // last decisions in name order; the next processes decide them again.
 func Append(dst []byte, lane string, seed sdk.Seed, ds []sdk.Decision) []byte {
 	limit := len(dst) + MaxText
-	if len(lane) <= maxLaneNameBytes && isName(lane) {
+	if len(lane) <= maxLaneNameBytes && isValidName(lane) {
 		dst = append(append(dst, '@'), lane...)
 	}
 	dst = strconv.AppendUint(append(dst, '#'), uint64(seed), 10)
@@ -246,7 +246,7 @@ func isEncodable(d *sdk.Decision) bool {
 	if d.Color != sdk.Blue && d.Color != sdk.Green || d.Revision <= 0 {
 		return false
 	}
-	return len(d.Channel) <= maxChannelNameBytes && isName(d.Channel)
+	return len(d.Channel) <= maxChannelNameBytes && isValidName(d.Channel)
 }
 
 // errorReason returns the name of a Parse error for metrics and events.

@@ -170,12 +170,12 @@ func TestTextRoundTrip(t *testing.T) {
 		if fits := len(in) <= 8; fits && len(got) != len(in) {
 			t.Fatalf("%d of %d decisions were written", len(got), len(in))
 		}
-		carriersKeep(t, text)
+		wantCarriersPreserveText(t, text)
 	})
 }
 
-// carriersKeep checks that each carrier delivers the text unchanged.
-func carriersKeep(t *rapid.T, text string) {
+// wantCarriersPreserveText checks that each carrier delivers the text unchanged.
+func wantCarriersPreserveText(t *rapid.T, text string) {
 	member, err := baggage.NewMemberRaw(tracing.Key, text)
 	if err != nil {
 		t.Fatalf("baggage refuses %q: %v", text, err)
@@ -205,7 +205,7 @@ func carriersKeep(t *rapid.T, text string) {
 }
 
 // If a carrier truncates a text, decisions can be lost, but no colour changes.
-func TestCutTextNeverChangesAColour(t *testing.T) {
+func TestTruncatedDecisionsNeverChangeAColour(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		text := string(tracing.Append(nil, "f-10", 4711, decisions().Draw(t, "decisions")))
 		_, _, whole, _ := tracing.Parse(text, nil)

@@ -17,20 +17,20 @@ import (
 // Tracer creates the trails of one process. Create one with [New] and share it; all methods may
 // be called concurrently.
 type Tracer struct {
-	client        *sdk.Client
-	counters      *Counters
-	startWaitOver atomic.Bool // the wait at the start of the process has ended
-	logOnce       sync.Once   // for the first text that cannot be parsed
+	client            *sdk.Client
+	counters          *Counters
+	isStartupWaitOver atomic.Bool // the wait at the start of the process has ended
+	logParseErrorOnce sync.Once   // for the first text that cannot be parsed
 
-	hijacked *hijackedConns
-	failures *sync.Once // adds the part of failed requests
+	hijackedConns     *hijackedConns
+	countFailuresOnce *sync.Once // adds the part of failed requests
 }
 
 // processState contains the data that all tracers of a client share.
 type processState struct {
-	counters Counters
-	hijacked hijackedConns
-	failures sync.Once
+	counters          Counters
+	hijackedConns     hijackedConns
+	countFailuresOnce sync.Once
 }
 
 type processKey struct{}
@@ -40,7 +40,7 @@ type processKey struct{}
 func New(client *sdk.Client) *Tracer {
 	recorder := outcome.RecorderOf(client)
 	p := client.Shared(processKey{}, func() any { return &processState{counters: Counters{outcomes: recorder}} }).(*processState)
-	return &Tracer{client: client, counters: &p.counters, hijacked: &p.hijacked, failures: &p.failures}
+	return &Tracer{client: client, counters: &p.counters, hijackedConns: &p.hijackedConns, countFailuresOnce: &p.countFailuresOnce}
 }
 
 // Client returns the client that the tracer was created with.
@@ -53,11 +53,11 @@ func (t *Tracer) Counters() *Counters { return t.counters }
 // seconds of a process. After that, it returns immediately. Adapters call it before they decide
 // the root of a request.
 func (t *Tracer) Wait(ctx context.Context) {
-	if t.startWaitOver.Load() {
+	if t.isStartupWaitOver.Load() {
 		return
 	}
 	if err := t.client.WaitLoaded(ctx); err == nil || ctx.Err() == nil {
-		t.startWaitOver.Store(true)
+		t.isStartupWaitOver.Store(true)
 	}
 }
 
@@ -78,7 +78,7 @@ func (t *Tracer) Start(ctx context.Context, attributes sdk.Attributes) (context.
 	rules := t.client.Rules()
 	request := sdk.Request{Attributes: attributes, Now: time.Now}
 	if attributes == nil && rules.Asks() {
-		request.Attributes = attributesFrom(ctx)
+		request.Attributes = attributesFromContext(ctx)
 	}
 	return t.newRootTrail(ctx, rules, t.selectLane(rules, request), request)
 }
@@ -91,7 +91,7 @@ func (t *Tracer) StartIn(ctx context.Context, lane string, attributes sdk.Attrib
 	}
 	rules := t.client.Rules()
 	if attributes == nil && rules.Asks() {
-		attributes = attributesFrom(ctx)
+		attributes = attributesFromContext(ctx)
 	}
 	return t.newRootTrail(ctx, rules, lane, sdk.Request{Attributes: attributes, Now: time.Now})
 }
@@ -101,11 +101,11 @@ func (t *Tracer) newRootTrail(ctx context.Context, rules *sdk.Rules, lane string
 	if lane == "" && !rules.AnyActive() {
 		return ctx, nil
 	}
-	request.Seed = seedFrom(ctx)
-	n := &trailContext{trail: Trail{seed: request.Seed, lane: lane, root: true, counters: t.counters}}
+	request.Seed = seedFromContext(ctx)
+	n := &trailContext{trail: Trail{seed: request.Seed, lane: lane, isRoot: true, counters: t.counters}}
 	trail := &n.trail
-	ds := rules.DecideRoot(t.caller(), request, trail.inline[:0])
-	trail.seed = markTester(trail.seed, ds)
+	ds := rules.DecideRoot(t.caller(), request, trail.inlineDecisions[:0])
+	trail.seed = markSeedAsTester(trail.seed, ds)
 	trail.setInitialState(ds, "")
 	return t.attachTrail(ctx, n)
 }
@@ -114,7 +114,7 @@ func (t *Tracer) newRootTrail(ctx context.Context, rules *sdk.Rules, lane string
 func (t *Tracer) selectLane(rules *sdk.Rules, request sdk.Request) string {
 	lane, ignored := rules.EnterLane(t.caller(), request)
 	if ignored != 0 {
-		t.counters.ignored.increment(series{reason: ignored.String()})
+		t.counters.ignoredAttributes.increment(series{reason: ignored.String()})
 	}
 	return lane
 }
@@ -148,8 +148,8 @@ func (t *Tracer) ReceiveDirect(ctx context.Context, text string) (context.Contex
 }
 
 func (t *Tracer) receive(ctx context.Context, text string, isDirect bool) (context.Context, *Trail) {
-	t.counters.outcomes.Received.Add(1)
-	if accepted, trail := t.beginInbound(ctx, carriedTexts{text: text, carrier: carrierOwn, baggageText: FromBaggage(ctx), isDirect: isDirect}); trail != nil {
+	t.counters.outcomes.ReceivedRequests.Add(1)
+	if accepted, trail := t.beginInboundRequest(ctx, incomingDecisions{text: text, carrier: carrierOwn, baggageText: FromBaggage(ctx), callerHasSDK: isDirect}); trail != nil {
 		return accepted, trail
 	}
 	if trail := FromContext(ctx); trail != nil && !trail.Ended() {
@@ -158,22 +158,22 @@ func (t *Tracer) receive(ctx context.Context, text string, isDirect bool) (conte
 	rules := t.client.Rules()
 	request := sdk.Request{Now: time.Now}
 	if rules.Asks() {
-		request.Attributes = attributesFrom(ctx)
+		request.Attributes = attributesFromContext(ctx)
 	}
 	lane := t.selectLane(rules, request)
 	if lane == "" && !rules.AnyActive() {
 		return ctx, nil
 	}
-	request.Seed = seedFrom(ctx)
-	t.recordUndecided(rules)
+	request.Seed = seedFromContext(ctx)
+	t.recordRequestWithoutDecision(rules)
 	n := t.newInboundTrail(rules, "", lane, request)
-	n.trail.isUnrouted = !isDirect
+	n.trail.mayHaveBypassedRouting = !isDirect
 	return t.attachTrail(ctx, n)
 }
 
-// recordUndecided records that a request arrived from a caller that may not report. If such callers may
+// recordRequestWithoutDecision records that a request arrived from a caller that may not report. If such callers may
 // call a colour, control waits longer before it certifies that colour.
-func (t *Tracer) recordUndecided(rules *sdk.Rules) {
+func (t *Tracer) recordRequestWithoutDecision(rules *sdk.Rules) {
 	if ch := rules.ActiveChannel(t.client.Identity().Service); ch != nil {
 		t.client.Activity().Counter(ch.Name).Undecided(ch.Revision)
 	}
@@ -186,46 +186,46 @@ const (
 	carrierBaggage = "baggage"
 )
 
-// carriedTexts contains the texts that a request carries.
-type carriedTexts struct {
-	text        string // under the own key or a legacy one
-	carrier     string // name of the carrier of text
-	baggageText string // text in the baggage
-	isDirect    bool   // see ReceiveDirect
+// incomingDecisions contains the texts that a request carries.
+type incomingDecisions struct {
+	text         string // under the own key or a legacy one
+	carrier      string // name of the carrier of text
+	baggageText  string // text in the baggage
+	callerHasSDK bool   // see ReceiveDirect
 }
 
-// beginInbound begins a request with the texts that it carries. The trail is nil if there are none or
+// beginInboundRequest begins a request with the texts that it carries. The trail is nil if there are none or
 // none can be parsed.
-func (t *Tracer) beginInbound(ctx context.Context, c carriedTexts) (context.Context, *Trail) {
+func (t *Tracer) beginInboundRequest(ctx context.Context, c incomingDecisions) (context.Context, *Trail) {
 	if c.text == "" && c.baggageText == "" {
 		return ctx, nil
 	}
-	var buf [2 * inlineDecisions]sdk.Decision
+	var buf [2 * maxInlineDecisions]sdk.Decision
 	text := c.text
-	request, hasSeed, ok := t.parseCarried(ctx, c.carrier, text, buf[:0])
+	request, hasSeed, ok := t.parseIncomingDecisions(ctx, c.carrier, text, buf[:0])
 	if ok && c.baggageText != "" && c.baggageText != text {
-		t.counters.conflicts.Add(1)
+		t.counters.carrierConflicts.Add(1)
 	}
 	if !ok {
 		text = c.baggageText
-		request, hasSeed, ok = t.parseCarried(ctx, carrierBaggage, text, buf[:0])
+		request, hasSeed, ok = t.parseIncomingDecisions(ctx, carrierBaggage, text, buf[:0])
 	}
 	if !ok {
 		return ctx, nil
 	}
 	if !hasSeed {
-		request.Seed = seedFrom(ctx)
+		request.Seed = seedFromContext(ctx)
 	}
 	rules := t.client.Rules()
 	n := t.newInboundTrail(rules, text, LaneOf(text), request)
-	if n.trail.isUnrouted = !c.isDirect; !c.isDirect {
-		t.recordUndecided(rules)
+	if n.trail.mayHaveBypassedRouting = !c.callerHasSDK; !c.callerHasSDK {
+		t.recordRequestWithoutDecision(rules)
 	}
 	return t.attachTrail(ctx, n)
 }
 
-// parseCarried parses a text; ok is false if the text is empty or invalid.
-func (t *Tracer) parseCarried(ctx context.Context, carrier, text string, buf []sdk.Decision) (r sdk.Request, hasSeed, ok bool) {
+// parseIncomingDecisions parses a text; ok is false if the text is empty or invalid.
+func (t *Tracer) parseIncomingDecisions(ctx context.Context, carrier, text string, buf []sdk.Decision) (r sdk.Request, hasSeed, ok bool) {
 	if text == "" {
 		return r, false, false
 	}
@@ -239,16 +239,16 @@ func (t *Tracer) parseCarried(ctx context.Context, carrier, text string, buf []s
 
 // newInboundTrail creates the trail of an inbound request. If text is empty, this process is the root.
 func (t *Tracer) newInboundTrail(rules *sdk.Rules, text, lane string, request sdk.Request) *trailContext {
-	n := &trailContext{trail: Trail{seed: request.Seed, lane: lane, root: text == "", counters: t.counters}}
+	n := &trailContext{trail: Trail{seed: request.Seed, lane: lane, isRoot: text == "", counters: t.counters}}
 	trail := &n.trail
 	if own := t.client.Identity().Lane; own != "" && trail.lane == "" { // all requests caused by a process of a lane belong to the lane
 		trail.lane, text = own, ""
 	}
 	if request.Attributes != nil { // Arrive does not return the reason of a decision that it makes
-		var buf [inlineDecisions]sdk.Decision
-		trail.seed = markTester(trail.seed, rules.DecideRoot(t.caller(), request, buf[:0]))
+		var buf [maxInlineDecisions]sdk.Decision
+		trail.seed = markSeedAsTester(trail.seed, rules.DecideRoot(t.caller(), request, buf[:0]))
 	}
-	ds := rules.Arrive(t.caller(), request, trail.inline[:0])
+	ds := rules.Arrive(t.caller(), request, trail.inlineDecisions[:0])
 	for i := range ds {
 		if ds[i].Reason != sdk.Carried {
 			text = ""
@@ -270,7 +270,7 @@ func (t *Tracer) attachTrail(ctx context.Context, n *trailContext) (context.Cont
 	for _, d := range trail.Decisions() {
 		t.counters.Decision(d.Channel, d.Color, d.Reason)
 		if d.Ignored != 0 {
-			t.counters.ignored.increment(series{channel: d.Channel, reason: d.Ignored.String()})
+			t.counters.ignoredAttributes.increment(series{channel: d.Channel, reason: d.Ignored.String()})
 		}
 	}
 	t.annotateSpan(ctx, trail)
@@ -289,14 +289,14 @@ func (t *Tracer) caller() sdk.Caller {
 func (t *Tracer) recordParseError(ctx context.Context, carrier string, err error) {
 	t.counters.countCarrierError(carrier, err)
 	annotateError(ctx, carrier, err)
-	t.logOnce.Do(func() {
-		t.client.Logger().LogAttrs(ctx, slog.LevelWarn, "bluegreen: ignoring decisions that cannot be read; further ones are only counted",
+	t.logParseErrorOnce.Do(func() {
+		t.client.Logger().LogAttrs(ctx, slog.LevelWarn, "bluegreen: ignoring a request's invalid colour decisions; further errors are counted but not logged",
 			slog.String("carrier", carrier), slog.Any("error", err))
 	})
 }
 
-// seedFrom returns a seed that is derived from the trace in ctx, or a random one.
-func seedFrom(ctx context.Context) sdk.Seed {
+// seedFromContext returns a seed that is derived from the trace in ctx, or a random one.
+func seedFromContext(ctx context.Context) sdk.Seed {
 	if id := trace.SpanContextFromContext(ctx).TraceID(); id.IsValid() {
 		return sdk.SeedOf(id)
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 func TestStartDecidesEveryActiveChannel(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"), active("stock", 0, "stock"), idle("pay", "pay"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"), activeChannel("stock", 0, "stock"), idleChannel("pay", "pay"))
 	ctx, trail := tracer.Start(t.Context(), nil)
 	if tracing.FromContext(ctx) != trail {
 		t.Fatalf("FromContext = %v, want the trail that Start returned", tracing.FromContext(ctx))
@@ -46,7 +46,7 @@ func TestStartDecidesEveryActiveChannel(t *testing.T) {
 }
 
 func TestStartTakesTheSeedFromTheTrace(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 50, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 50, "order"))
 	id := trace.TraceID{1, 2, 3}
 	ctx := trace.ContextWithSpanContext(t.Context(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: id, SpanID: trace.SpanID{1}}))
 	_, trail := tracer.Start(ctx, nil)
@@ -64,7 +64,7 @@ func TestStartTakesTheSeedFromTheTrace(t *testing.T) {
 }
 
 func TestReceive(t *testing.T) {
-	order, stock := active("order", 100, "order"), active("stock", 100, "stock")
+	order, stock := activeChannel("order", 100, "order"), activeChannel("stock", 100, "stock")
 	tests := []struct {
 		name    string
 		service string
@@ -106,7 +106,7 @@ func TestReceive(t *testing.T) {
 }
 
 func TestReceiveLogsOnce(t *testing.T) {
-	source, err := sdk.NewMemorySource(active("order", 50, "order"))
+	source, err := sdk.NewMemorySource(activeChannel("order", 50, "order"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,7 +122,7 @@ func TestReceiveLogsOnce(t *testing.T) {
 	if err := client.Shutdown(context.Background()); err != nil { // stops the client's own logging
 		t.Fatal(err)
 	}
-	if got := strings.Count(log.String(), "cannot be read"); got != 1 {
+	if got := strings.Count(log.String(), "invalid colour decisions"); got != 1 {
 		t.Errorf("%d log lines, want 1:\n%s", got, log.String())
 	}
 	var got []string
@@ -136,7 +136,7 @@ func TestReceiveLogsOnce(t *testing.T) {
 }
 
 func TestReceiveWithATrailInTheContext(t *testing.T) {
-	tracer := newTracer(t, "user", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "user", sdk.Neutral, activeChannel("order", 100, "order"))
 	ctx, first := tracer.Start(t.Context(), nil)
 	if _, got := tracer.Receive(ctx, "", false); got != first {
 		t.Error("with nothing carried, the trail did not stay")
@@ -151,7 +151,7 @@ func TestReceiveWithATrailInTheContext(t *testing.T) {
 }
 
 func TestReceiveBringsTheBaggageUpToDate(t *testing.T) {
-	tracer := newTracer(t, "order", sdk.Blue, active("order", 50, "order"))
+	tracer := newTracer(t, "order", sdk.Blue, activeChannel("order", 50, "order"))
 	const old, now = "#1~order:g:17", "#1~order:b:17"
 	ctx, trail := tracer.Receive(appBaggage(t, t.Context(), old), "", false)
 	if trail.Text() != now || tracing.FromBaggage(ctx) != now {
@@ -160,7 +160,7 @@ func TestReceiveBringsTheBaggageUpToDate(t *testing.T) {
 }
 
 func TestReceiveWithoutActiveChannelKeepsDecisions(t *testing.T) {
-	tracer := newTracer(t, "order", sdk.Blue, idle("order", "order"))
+	tracer := newTracer(t, "order", sdk.Blue, idleChannel("order", "order"))
 	const text = "#1~order:g:17~stock:b:3"
 	if _, trail := tracer.Receive(t.Context(), text, true); trail.Text() != text {
 		t.Errorf("text = %q, want %q", trail.Text(), text)
@@ -171,13 +171,13 @@ func TestReceiveWithoutActiveChannelKeepsDecisions(t *testing.T) {
 	}
 }
 
-func TestReceiveRefreshes(t *testing.T) {
-	source, err := sdk.NewMemorySource(idle("order", "order"), idle("stock", "stock"))
+func TestReceiveRefreshesRulesForNewerRevision(t *testing.T) {
+	source, err := sdk.NewMemorySource(idleChannel("order", "order"), idleChannel("stock", "stock"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	tracer := newTracerOf(t, sdk.Identity{Service: "user"}, silent{source})
-	next := active("stock", 50, "stock")
+	tracer := newTracerOf(t, sdk.Identity{Service: "user"}, sourceWithoutPushes{source})
+	next := activeChannel("stock", 50, "stock")
 	next.Revision = 18
 	doc, err := next.Document()
 	if err != nil {
@@ -191,9 +191,9 @@ func TestReceiveRefreshes(t *testing.T) {
 }
 
 // The decisions of a request come from the rules at its root, even if the rules change later.
-func TestTextIsTheSameEverywhere(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 50, "order"), active("stock", 50, "stock"))
-	other := newTracer(t, "user", sdk.Neutral, active("order", 0, "order"), active("stock", 0, "stock"))
+func TestDecisionsSurviveRuleChanges(t *testing.T) {
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 50, "order"), activeChannel("stock", 50, "stock"))
+	other := newTracer(t, "user", sdk.Neutral, activeChannel("order", 0, "order"), activeChannel("stock", 0, "stock"))
 	for range 50 {
 		_, root := tracer.Start(t.Context(), nil)
 		_, hop := other.Receive(t.Context(), root.Text(), true)
@@ -204,7 +204,7 @@ func TestTextIsTheSameEverywhere(t *testing.T) {
 }
 
 // An unreachable source delays requests only in the first seconds.
-func TestWaitIsOverAfterTheStart(t *testing.T) {
+func TestUnreachableSourceDelaysRequestsOnlyAtStartup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source, err := sdk.NewMemorySource()
 		if err != nil {
@@ -234,7 +234,7 @@ func TestWaitIsOverAfterTheStart(t *testing.T) {
 }
 
 // Work that was started in a lane, or in none, stays there. Its attributes do not change that.
-func TestStartIn(t *testing.T) {
+func TestStartInKeepsTheGivenLane(t *testing.T) {
 	tracer := newLaneTracer(t, sdk.Identity{Service: "order"})
 	two := func(name string) (string, bool) { return "two", name == "query:branch" }
 	if _, trail := tracer.Start(t.Context(), two); trail.Lane() != "f-2" {

@@ -18,36 +18,36 @@ import (
 // concurrently. They may also be called on a nil Trail, which has no decisions and counts
 // nothing.
 type Trail struct {
-	seed       sdk.Seed
-	lane       string
-	counters   *Counters
-	root       bool
-	isProbe    bool // a health check or a scrape
-	isUnrouted bool // the sender may have chosen this process without the SDK
+	seed                   sdk.Seed
+	lane                   string
+	counters               *Counters
+	isRoot                 bool
+	isProbe                bool // a health check or a scrape
+	mayHaveBypassedRouting bool // the sender may have chosen this process without the SDK
 
 	isStatusSent bool                // the writer has sent a status
-	writer       http.ResponseWriter // of the HTTP request, see response
+	writer       http.ResponseWriter // of the HTTP request, see statusRecorder
 
 	state atomic.Pointer[trailState]
 
 	mu             sync.Mutex // held by writers only
-	ended          bool
-	failed         bool
+	hasEnded       bool
+	hasFailed      bool
 	reportsFailure bool         // the process handles the request and reports its failure
 	kind           outcome.Kind // see SetOperation
 	retainCount    int32
 	operation      string
 	activity       *sdk.Activity // counters of the open trail; nil: the trail is not open
 	strayChannels  []string      // channels in which the request counts as stray
-	began          time.Time     // zero: the request is not timed
+	startedAt      time.Time     // zero: the request is not timed
 
-	initialState trailState // the first state and space for its decisions, to avoid allocations
-	inline       [inlineDecisions]sdk.Decision
+	initialState    trailState // the first state and space for its decisions, to avoid allocations
+	inlineDecisions [maxInlineDecisions]sdk.Decision
 }
 
-// inlineDecisions is the number of decisions that a trail can store without a separate
+// maxInlineDecisions is the number of decisions that a trail can store without a separate
 // allocation.
-const inlineDecisions = 3
+const maxInlineDecisions = 3
 
 // latencySampleRatio means that one of four requests is timed, by its seed. Reading the clock twice would
 // be a large part of the total cost per request.
@@ -57,7 +57,7 @@ const latencySampleRatio = 4
 type trailState struct {
 	decisions []sdk.Decision // sorted by channel
 	text      string
-	textAsAny atomic.Value // text; see Trail.TextValue
+	boxedText atomic.Value // text; see Trail.TextValue
 }
 
 type contextKey struct{}
@@ -117,11 +117,11 @@ func (t *Trail) TextValue() any {
 		return ""
 	}
 	s := t.state.Load()
-	if v := s.textAsAny.Load(); v != nil {
+	if v := s.boxedText.Load(); v != nil {
 		return v
 	}
-	s.textAsAny.Store(s.text)
-	return s.textAsAny.Load()
+	s.boxedText.Store(s.text)
+	return s.boxedText.Load()
 }
 
 // Seed returns the seed of the request.
@@ -141,7 +141,7 @@ func (t *Trail) Lane() string {
 }
 
 // Root reports whether this process is the root of the request.
-func (t *Trail) Root() bool { return t != nil && t.root }
+func (t *Trail) Root() bool { return t != nil && t.isRoot }
 
 // Pin adds a decision if the trail has none for its channel, and returns the valid one. If the
 // trail is open, the new decision counts as in flight. A decision without a channel or a colour
@@ -182,17 +182,17 @@ func (t *Trail) Open(a *sdk.Activity) bool {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.activity != nil || t.ended {
+	if t.activity != nil || t.hasEnded {
 		return false
 	}
 	t.activity = a
-	t.beginOutcome()
+	t.startLatencyTimer()
 	if t.lane != "" {
 		a.Lane(t.lane).Begin(sdk.Neutral)
 	}
 	for _, d := range t.state.Load().decisions {
 		c := a.Counter(d.Channel)
-		if d.Reason != sdk.Carried && !t.isUnrouted { // the SDK has put the request on this colour
+		if d.Reason != sdk.Carried && !t.mayHaveBypassedRouting { // the SDK has put the request on this colour
 			c.Begin(d.Color)
 		} else if c.BeginDecision(d) {
 			t.strayChannels = append(t.strayChannels, d.Channel)
@@ -212,7 +212,7 @@ func (t *Trail) Fail() {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.failed = t.activity != nil
+	t.hasFailed = t.activity != nil
 }
 
 // Close ends the request. The decisions remain valid, and [Trail.Pin] can still add some. After
@@ -223,10 +223,10 @@ func (t *Trail) Close() {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.ended && t.activity != nil {
+	if !t.hasEnded && t.activity != nil {
 		t.countOutcome()
 	}
-	t.ended = true
+	t.hasEnded = true
 	t.finishIfIdle()
 }
 
@@ -251,9 +251,9 @@ func (t *Trail) Hold() (release func()) {
 	})
 }
 
-// finishIfIdle ends the counting when the trail is closed and no holds remain.
+// finishIfIdle ends the counting when the trail is closed and nothing retains it.
 func (t *Trail) finishIfIdle() {
-	if !t.ended || t.retainCount > 0 || t.activity == nil {
+	if !t.hasEnded || t.retainCount > 0 || t.activity == nil {
 		return
 	}
 	for _, d := range t.state.Load().decisions {
@@ -276,11 +276,11 @@ func (t *Trail) Ended() bool {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.ended
+	return t.hasEnded
 }
 
 // setInitialState sets ds as the first state. ds must be stored in the memory of t. If text is empty,
-// publish creates it.
+// setInitialState creates it.
 func (t *Trail) setInitialState(ds []sdk.Decision, text string) {
 	slices.SortFunc(ds, compareByChannel)
 	if text == "" {

@@ -43,8 +43,8 @@ func TestNilTrail(t *testing.T) {
 	trail.Close()
 }
 
-func TestPinKeepsTheFirst(t *testing.T) {
-	tracer := newTracer(t, "order", sdk.Blue, active("order", 50, "order"))
+func TestPinKeepsTheFirstDecision(t *testing.T) {
+	tracer := newTracer(t, "order", sdk.Blue, activeChannel("order", 50, "order"))
 	_, trail := tracer.Receive(t.Context(), "#7~order:b:17~stock:g:2", true)
 	before := trail.Decisions()
 	if got := trail.Pin(decision("stock", sdk.Blue)); got.Color != sdk.Green || got.Reason != sdk.Carried {
@@ -69,8 +69,8 @@ func TestPinKeepsTheFirst(t *testing.T) {
 	}
 }
 
-func TestOpenAndCloseCount(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+func TestOpenAndCloseUpdateInFlightCount(t *testing.T) {
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	_, trail := tracer.Start(t.Context(), nil)
 	wantCounts(t, tracer, "order", sdk.Blue, 0, 0)
 	if !trail.Open(tracer.Client().Activity()) || trail.Open(tracer.Client().Activity()) {
@@ -98,8 +98,8 @@ func TestOpenAndCloseCount(t *testing.T) {
 	}
 }
 
-func TestHoldOutlivesTheRequest(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+func TestRetainedTrailStaysInFlightAfterRequestEnds(t *testing.T) {
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	ctx, cancel := context.WithCancel(t.Context())
 	ctx, trail := tracer.Start(ctx, nil)
 	trail.Hold()() // not open: no effect
@@ -119,7 +119,7 @@ func TestHoldOutlivesTheRequest(t *testing.T) {
 }
 
 func TestPinConcurrentSafe(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	for round := range 100 {
 		_, trail := tracer.Start(t.Context(), nil)
 		trail.Open(tracer.Client().Activity())
@@ -161,7 +161,7 @@ func wantInFlight(t *testing.T, tracer *tracing.Tracer, channel string) {
 
 // If Pin runs concurrently with Open, Hold and Close, no request stays counted as in flight.
 func TestCloseConcurrentSafe(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 	for range 100 {
 		_, trail := tracer.Start(t.Context(), nil)
 		start := make(chan struct{})
@@ -185,7 +185,7 @@ func TestCloseConcurrentSafe(t *testing.T) {
 }
 
 func TestTextValue(t *testing.T) {
-	tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 50, "order"))
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 50, "order"))
 	_, trail := tracer.Start(t.Context(), nil)
 	for range 2 {
 		if got := trail.TextValue(); got != trail.Text() {

@@ -65,7 +65,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		maps.Copy(header, r.Header)
 		own := []string{text, cmp.Or(r.Host, r.URL.Host)}
 		header[headerKey], header[targetHeaderKey] = own[:1:1], own[1:]
-		header[baggageHeaderKey] = []string{mergeMember(header[baggageHeaderKey], text)}
+		header[baggageHeaderKey] = []string{mergeBaggageMember(header[baggageHeaderKey], text)}
 		if lane := t.laneHeader(); lane != "" && trail.Lane() != "" {
 			header[lane] = []string{trail.Lane()}
 		}

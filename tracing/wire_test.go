@@ -71,7 +71,7 @@ func formatResult(seed sdk.Seed, hasSeed bool, ds []sdk.Decision, err error) tra
 	return c
 }
 
-func TestWireTrails(t *testing.T) {
+func TestDecisionWireFormatIsStable(t *testing.T) {
 	for _, folder := range []string{"v1", "later"} {
 		for _, want := range trailCases(t, folder) {
 			t.Run(folder+"/"+want.name, func(t *testing.T) {
@@ -95,10 +95,10 @@ func TestWireTrails(t *testing.T) {
 
 // A text of a later version is treated as missing: the request continues, this process decides it
 // again, and the text is counted.
-func TestWireLaterTrailsAreIgnored(t *testing.T) {
+func TestDecisionsInNewerFormatAreIgnored(t *testing.T) {
 	for _, c := range trailCases(t, "later") {
 		t.Run(c.name, func(t *testing.T) {
-			tracer := newTracer(t, "gateway", sdk.Neutral, active("order", 100, "order"))
+			tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("order", 100, "order"))
 			_, trail := tracer.Receive(t.Context(), c.text, true)
 			if trail == nil || len(trail.Decisions()) != 1 || trail.Decisions()[0].Color != sdk.Blue {
 				t.Fatalf("trail %+v, want a decision of this version's own", trail)

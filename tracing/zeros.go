@@ -13,11 +13,11 @@ var (
 	crossingReasons       = []sdk.Reason{sdk.Corrected, sdk.Empty, "load-balancer"}
 	reasonsWithoutChannel = []sdk.Reason{"direct", "ambiguous", "lane-empty"} // crossings without a channel
 	carriers              = []string{carrierOwn, carrierLegacy, carrierBaggage}
-	carrierReasons        = []string{"syntax", "too_long", "order", "color", "version", "doubled"}
+	carrierErrorReasons   = []string{"syntax", "too_long", "order", "color", "version", "doubled"}
 )
 
-// withZeros adds a count of 0 for each known series that has no count yet.
-func (s Snapshot) withZeros(channels []*sdk.Channel) Snapshot {
+// withZeroCounts adds a count of 0 for each known series that has no count yet.
+func (s Snapshot) withZeroCounts(channels []*sdk.Channel) Snapshot {
 	decisions, crossings := newSeriesSet(s.Decisions, DecisionCount.key), newSeriesSet(s.Crossings, CrossingCount.key)
 	errors, ignored := newSeriesSet(s.CarrierErrors, CarrierErrorCount.key), newSeriesSet(s.Ignored, IgnoredCount.key)
 	for _, ch := range channels {
@@ -35,7 +35,7 @@ func (s Snapshot) withZeros(channels []*sdk.Channel) Snapshot {
 		crossings.addIfMissing(CrossingCount{Reason: reason})
 	}
 	for _, carrier := range carriers {
-		for _, reason := range carrierReasons {
+		for _, reason := range carrierErrorReasons {
 			errors.addIfMissing(CarrierErrorCount{Carrier: carrier, Reason: reason})
 		}
 	}

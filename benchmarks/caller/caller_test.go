@@ -18,9 +18,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// install adds the SDK to this process, which then acts as a gateway for a channel with an active
+// installSDK adds the SDK to this process, which then acts as a gateway for a channel with an active
 // release.
-func install(t *testing.T) *tracing.Tracer {
+func installSDK(t *testing.T) *tracing.Tracer {
 	t.Helper()
 	source, err := sdk.NewMemorySource(&sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 1, State: sdk.Active, Services: []string{"order"},
@@ -44,16 +44,16 @@ func install(t *testing.T) *tracing.Tracer {
 	return tracer
 }
 
-// Names of the arms. plain and again are identical.
+// Names of the arms. The two arms without the SDK are identical.
 const (
-	plain    = "dubbo-go"
-	again    = "dubbo-go again"
-	routed   = "with the SDK"
-	balanced = "with the SDK and its load balancer"
+	armWithoutSDK         = "dubbo-go"
+	armWithoutSDKRepeated = "dubbo-go again"
+	armWithSDK            = "with the SDK"
+	armWithSDKBalancer    = "with the SDK and its load balancer"
 )
 
-// calls returns an arm that makes calls in the request of ctx.
-func calls(ctx context.Context, t *testing.T, name string, r *reference) benchmarks.Arm {
+// newCallArm returns an arm that makes calls in the request of ctx.
+func newCallArm(ctx context.Context, t *testing.T, name string, r *reference) benchmarks.Arm {
 	return benchmarks.Arm{Name: name, Do: func(n int) {
 		for range n {
 			if err := r.call(ctx); err != nil {
@@ -67,18 +67,18 @@ func calls(ctx context.Context, t *testing.T, name string, r *reference) benchma
 // created before do not use the SDK.
 func TestCaller(t *testing.T) {
 	logger.SetLoggerLevel("error")
-	order := orders(t)
-	extend(order.Cfg.Port)
+	order := startOrderProvider(t)
+	registerDubboExtensions(order.Cfg.Port)
 	sizes, rounds := []int{1, 100}, 9
 	if benchmarks.InFull() {
 		sizes, rounds = []int{1, 10, 100, 1000}, 31
 	}
 	arms := map[int][]benchmarks.Arm{}
 	for _, n := range sizes {
-		arms[n] = []benchmarks.Arm{calls(t.Context(), t, plain, refer(t, instantName, "one", n)), calls(t.Context(), t, again, refer(t, instantName, "two", n))}
+		arms[n] = []benchmarks.Arm{newCallArm(t.Context(), t, armWithoutSDK, newReference(t, noopProtocolName, "one", n)), newCallArm(t.Context(), t, armWithoutSDKRepeated, newReference(t, noopProtocolName, "two", n))}
 	}
-	picks, whole := picksOfDubbo(), newWhole(t, order)
-	tracer := install(t)
+	picks, whole := dubboPickers(), newFullCallBenchmark(t, order)
+	tracer := installSDK(t)
 	ctx, trail := tracer.Start(t.Context(), nil)
 	if trail.Open(tracer.Client().Activity()) {
 		defer trail.Close()
@@ -86,31 +86,31 @@ func TestCaller(t *testing.T) {
 	t.Run("call", func(t *testing.T) {
 		table := []string{"| instances | | CPU time of a call | allocations | ratio |", "|--:|---|--:|--:|--:|"}
 		for _, n := range sizes {
-			arms[n] = append(arms[n], calls(ctx, t, routed, refer(t, instantName, "sdk1", n)),
-				calls(ctx, t, balanced, refer(t, instantName, "sdk2", n, client.WithLoadBalance(rpc.LoadBalancer))))
+			arms[n] = append(arms[n], newCallArm(ctx, t, armWithSDK, newReference(t, noopProtocolName, "sdk1", n)),
+				newCallArm(ctx, t, armWithSDKBalancer, newReference(t, noopProtocolName, "sdk2", n, client.WithLoadBalance(rpc.LoadBalancer))))
 			s := benchmarks.BySide(rounds, 3*time.Millisecond, arms[n]...)
-			table = append(table, s.Rows(fmt.Sprint(n), plain, arms[n]...)...)
-			cheaper(t, s, n)
+			table = append(table, s.Rows(fmt.Sprint(n), armWithoutSDK, arms[n]...)...)
+			checkCheaperThanPlainDubbo(t, s, n)
 		}
 		benchmarks.Show(t, "caller", table)
 	})
-	t.Run("whole", func(t *testing.T) { whole.compare(ctx, t) })
-	t.Run("pick", func(t *testing.T) { comparePicks(ctx, t, picks) })
+	t.Run("whole", func(t *testing.T) { whole.compareScenarios(ctx, t) })
+	t.Run("pick", func(t *testing.T) { comparePickers(ctx, t, picks) })
 }
 
-// limits contains the maximum ratios to dubbo-go without the SDK, by number of instances. They are
+// maxCPURatios contains the maximum ratios to dubbo-go without the SDK, by number of instances. They are
 // far above the measured values, and detect work that is repeated for each call or instance.
-var limits = map[int]struct{ routed, balanced float64 }{
+var maxCPURatios = map[int]struct{ routed, balanced float64 }{
 	1: {1, 1}, 10: {0.9, 0.9}, 100: {0.8, 0.5}, 1000: {0.7, 0.1},
 }
 
-func cheaper(t *testing.T, s *benchmarks.Side, n int) {
+func checkCheaperThanPlainDubbo(t *testing.T, s *benchmarks.Side, n int) {
 	t.Helper()
-	for name, limit := range map[string]float64{routed: limits[n].routed, balanced: limits[n].balanced} {
-		if got := s.Ratio(name, plain); benchmarks.InFull() && got.Low > limit {
+	for name, limit := range map[string]float64{armWithSDK: maxCPURatios[n].routed, armWithSDKBalancer: maxCPURatios[n].balanced} {
+		if got := s.Ratio(name, armWithoutSDK); benchmarks.InFull() && got.Low > limit {
 			t.Errorf("%d instances, %s: %v times the CPU time of dubbo-go without, want at most %.2f", n, name, got, limit)
 		}
-		if got, most := s.Allocs[name], s.Allocs[plain]; got > most {
+		if got, most := s.Allocs[name], s.Allocs[armWithoutSDK]; got > most {
 			t.Errorf("%d instances, %s: %.1f allocations a call, want at most the %.1f of dubbo-go without", n, name, got, most)
 		}
 	}

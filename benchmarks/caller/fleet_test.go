@@ -30,7 +30,7 @@ import (
 // interface name. It replaces Nacos, which has no influence on calls between two changes.
 type fakeRegistry struct{ url *common.URL }
 
-const fleetName = "fleet"
+const fakeRegistryName = "fleet"
 
 // Register has no effect, because there are only callers.
 func (f *fakeRegistry) Register(*common.URL) error { return nil }
@@ -58,19 +58,19 @@ func (f *fakeRegistry) LoadSubscribeInstances(consumer *common.URL, l dubboregis
 	iface := consumer.Service()
 	n, err := strconv.Atoi(iface[strings.LastIndex(iface, "N")+1:])
 	if err != nil {
-		return fmt.Errorf("how many instances? %w", err)
+		return fmt.Errorf("failed to parse the instance count in the interface name: %w", err)
 	}
 	events := make([]*dubboregistry.ServiceEvent, n)
 	for i := range events {
-		events[i] = &dubboregistry.ServiceEvent{Action: remoting.EventTypeUpdate, Service: provider(consumer.Protocol, iface, i)}
+		events[i] = &dubboregistry.ServiceEvent{Action: remoting.EventTypeUpdate, Service: providerURL(consumer.Protocol, iface, i)}
 	}
 	l.NotifyAll(events, func() {})
 	return nil
 }
 
-// provider returns the URL of an instance with the parameters that dubbo-go writes. For interfaces
+// providerURL returns the URL of an instance with the parameters that dubbo-go writes. For interfaces
 // with the prefix "sdk", it adds those of the SDK.
-func provider(protocol, iface string, i int) *common.URL {
+func providerURL(protocol, iface string, i int) *common.URL {
 	params := map[string]string{
 		"anyhost": "true", "application": "order", "bean.name": "Order", "category": "providers", "environment": "production", "export": "true",
 		"interface": iface, "methods": dubbotest.Method, "module": "trade", "organization": "shop", "pid": "4711", "release": "dubbo-golang-3.3.2",
@@ -92,61 +92,65 @@ func provider(protocol, iface string, i int) *common.URL {
 	return url
 }
 
-// instant is a protocol that answers calls immediately, without a provider.
-type instant struct{ base.BaseProtocol }
+// noopProtocol is a protocol that answers calls immediately, without a provider.
+type noopProtocol struct{ base.BaseProtocol }
 
 // Refer returns an invoker.
-func (*instant) Refer(url *common.URL) base.Invoker { return &answer{base.NewBaseInvoker(url)} }
+func (*noopProtocol) Refer(url *common.URL) base.Invoker {
+	return &noopInvoker{base.NewBaseInvoker(url)}
+}
 
-type answer struct{ *base.BaseInvoker }
+type noopInvoker struct{ *base.BaseInvoker }
 
 // Invoke returns an empty result.
-func (*answer) Invoke(context.Context, base.Invocation) result.Result { return &result.RPCResult{} }
+func (*noopInvoker) Invoke(context.Context, base.Invocation) result.Result {
+	return &result.RPCResult{}
+}
 
-// shared is the triple protocol with a single provider for all instances of a service. They share
+// sharedConnProtocol is the triple protocol with a single provider for all instances of a service. They share
 // its connection, so that no connection is opened during a measurement.
-type shared struct {
+type sharedConnProtocol struct {
 	base.BaseProtocol
-	port string
-	mu   sync.Mutex
-	real map[string]base.Invoker // by interface
+	port           string
+	mu             sync.Mutex
+	tripleInvokers map[string]base.Invoker // by interface
 }
 
 // Refer returns an invoker.
-func (p *shared) Refer(url *common.URL) base.Invoker {
+func (p *sharedConnProtocol) Refer(url *common.URL) base.Invoker {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	iface := url.Service()
-	if p.real[iface] == nil {
+	if p.tripleInvokers[iface] == nil {
 		to := url.Clone()
 		to.Protocol, to.Ip, to.Port, to.Location = constant.TriProtocol, "127.0.0.1", p.port, "127.0.0.1:"+p.port
-		p.real[iface] = extension.GetProtocol(constant.TriProtocol).Refer(to)
+		p.tripleInvokers[iface] = extension.GetProtocol(constant.TriProtocol).Refer(to)
 	}
-	return &wired{base.NewBaseInvoker(url), p.real[iface]}
+	return &forwardingInvoker{base.NewBaseInvoker(url), p.tripleInvokers[iface]}
 }
 
-type wired struct {
+type forwardingInvoker struct {
 	*base.BaseInvoker
-	real base.Invoker
+	target base.Invoker
 }
 
 // Invoke calls the provider.
-func (w *wired) Invoke(ctx context.Context, inv base.Invocation) result.Result {
-	return w.real.Invoke(ctx, inv)
+func (w *forwardingInvoker) Invoke(ctx context.Context, inv base.Invocation) result.Result {
+	return w.target.Invoke(ctx, inv)
 }
 
 // Names of the protocols.
 const (
-	instantName = "instant"
-	sharedName  = "shared"
+	noopProtocolName       = "instant"
+	sharedConnProtocolName = "shared"
 )
 
-// extend registers the registry and the protocols in dubbo-go.
-func extend(port int) {
-	p := &shared{BaseProtocol: base.NewBaseProtocol(), port: strconv.Itoa(port), real: map[string]base.Invoker{}}
-	extension.SetProtocol(sharedName, func() base.Protocol { return p })
-	extension.SetRegistry(fleetName, func(url *common.URL) (dubboregistry.Registry, error) { return &fakeRegistry{url}, nil })
-	extension.SetProtocol(instantName, func() base.Protocol { return &instant{base.NewBaseProtocol()} })
+// registerDubboExtensions registers the registry and the protocols in dubbo-go.
+func registerDubboExtensions(port int) {
+	p := &sharedConnProtocol{BaseProtocol: base.NewBaseProtocol(), port: strconv.Itoa(port), tripleInvokers: map[string]base.Invoker{}}
+	extension.SetProtocol(sharedConnProtocolName, func() base.Protocol { return p })
+	extension.SetRegistry(fakeRegistryName, func(url *common.URL) (dubboregistry.Registry, error) { return &fakeRegistry{url}, nil })
+	extension.SetProtocol(noopProtocolName, func() base.Protocol { return &noopProtocol{base.NewBaseProtocol()} })
 }
 
 // reference is a reference to an interface that the process calls.
@@ -155,11 +159,11 @@ type reference struct{ conn *client.Connection }
 // serviceName returns the name of an interface with n instances.
 func serviceName(prefix string, n int) string { return fmt.Sprintf("%s.OrderN%d", prefix, n) }
 
-// refer creates a reference to a service with n instances.
-func refer(t testing.TB, protocol, prefix string, n int, opts ...client.ReferenceOption) *reference {
+// newReference creates a reference to a service with n instances.
+func newReference(t testing.TB, protocol, prefix string, n int, opts ...client.ReferenceOption) *reference {
 	t.Helper()
 	c, err := client.NewClient(client.WithClientNoCheck(), client.WithClientRequestTimeout(3*time.Second),
-		client.WithClientRegistry(dubboregistry.WithRegistry(fleetName), dubboregistry.WithAddress("127.0.0.1:1"), dubboregistry.WithRegisterInterface(),
+		client.WithClientRegistry(dubboregistry.WithRegistry(fakeRegistryName), dubboregistry.WithAddress("127.0.0.1:1"), dubboregistry.WithRegisterInterface(),
 			dubboregistry.WithoutUseAsConfigCenter(), dubboregistry.WithoutUseAsMetaReport()))
 	if err != nil {
 		t.Fatal(err)

@@ -21,13 +21,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// picksOfDubbo returns the functions by which dubbo-go selects an instance without the SDK. The tag
+// dubboPickers returns the functions by which dubbo-go selects an instance without the SDK. The tag
 // router is the only one that can distinguish colours.
-func picksOfDubbo() map[string]func(list []base.Invoker) func(int) {
+func dubboPickers() map[string]func(list []base.Invoker) func(int) {
 	ways := map[string]func([]base.Invoker) func(int){}
 	for _, name := range extension.GetAllLoadbalanceNames() {
 		b := extension.GetLoadbalance(name)
-		ways[name] = func(list []base.Invoker) func(int) { return selects(b, list) }
+		ways[name] = func(list []base.Invoker) func(int) { return newSelectLoop(b, list) }
 	}
 	tags, err := extension.GetRouterFactory(constant.TagRouterFactoryKey).NewPriorityRouter(nil)
 	if err != nil {
@@ -46,7 +46,7 @@ func picksOfDubbo() map[string]func(list []base.Invoker) func(int) {
 	return ways
 }
 
-func selects(b loadbalance.LoadBalance, list []base.Invoker) func(int) {
+func newSelectLoop(b loadbalance.LoadBalance, list []base.Invoker) func(int) {
 	inv := invocation.NewRPCInvocation("Place", nil, nil)
 	return func(n int) {
 		for range n {
@@ -55,29 +55,29 @@ func selects(b loadbalance.LoadBalance, list []base.Invoker) func(int) {
 	}
 }
 
-// instancesOf returns the instances of an interface. For the interface "tagged", the tags contain
+// newInvokers returns the instances of an interface. For the interface "tagged", the tags contain
 // the colours.
-func instancesOf(iface string, n int) []base.Invoker {
+func newInvokers(iface string, n int) []base.Invoker {
 	list := make([]base.Invoker, n)
 	for i := range list {
-		url := provider(instantName, iface, i)
+		url := providerURL(noopProtocolName, iface, i)
 		if iface == "tagged" {
 			url.SetParam(constant.Tagkey, sdk.Colors[i%2].String())
 		}
-		list[i] = &answer{base.NewBaseInvoker(url)}
+		list[i] = &noopInvoker{base.NewBaseInvoker(url)}
 	}
 	return list
 }
 
 // Names of the arms with the SDK.
 const (
-	onlyPick  = "**bluegreen**"
-	colorPick = "**colour, then bluegreen**"
+	armBalancerOnly      = "**bluegreen**"
+	armRouterAndBalancer = "**colour, then bluegreen**"
 )
 
-// ownPicks returns the functions of the SDK: the load balancer alone, and the load balancer after
+// sdkPickArms returns the functions of the SDK: the load balancer alone, and the load balancer after
 // the router has selected the colour of the call.
-func ownPicks(ctx context.Context, t *testing.T, n int) []benchmarks.Arm {
+func sdkPickArms(ctx context.Context, t *testing.T, n int) []benchmarks.Arm {
 	t.Helper()
 	directory := common.NewURLWithOptions()
 	directory.SubURL = common.NewURLWithOptions()
@@ -85,13 +85,13 @@ func ownPicks(ctx context.Context, t *testing.T, n int) []benchmarks.Arm {
 	if err != nil {
 		t.Fatal(err)
 	}
-	list, b := instancesOf("sdk", n), extension.GetLoadbalance(rpc.LoadBalancer)
+	list, b := newInvokers("sdk", n), extension.GetLoadbalance(rpc.LoadBalancer)
 	r.Notify(list)
-	inv := decided(ctx, list)
+	inv := newInvocationWithDecision(ctx, list)
 	all := r.Route(list, directory, invocation.NewRPCInvocation("Place", nil, nil))
 	return []benchmarks.Arm{
-		{Name: onlyPick, Do: selects(b, all)},
-		{Name: colorPick, Do: func(n int) {
+		{Name: armBalancerOnly, Do: newSelectLoop(b, all)},
+		{Name: armRouterAndBalancer, Do: func(n int) {
 			for range n {
 				b.Select(r.Route(all, directory, inv), inv)
 			}
@@ -99,16 +99,16 @@ func ownPicks(ctx context.Context, t *testing.T, n int) []benchmarks.Arm {
 	}
 }
 
-// decided returns the invocation of a call in the request of ctx, as the SDK's interceptor passes
+// newInvocationWithDecision returns the invocation of a call in the request of ctx, as the SDK's interceptor passes
 // it on.
-func decided(ctx context.Context, list []base.Invoker) base.Invocation {
+func newInvocationWithDecision(ctx context.Context, list []base.Invoker) base.Invocation {
 	inv := invocation.NewRPCInvocation("Place", nil, nil)
 	cluster.GetClusterInterceptor("bluegreen").Invoke(ctx, list[0], inv)
 	return inv
 }
 
-// comparePicks compares functions that select an instance.
-func comparePicks(ctx context.Context, t *testing.T, ways map[string]func([]base.Invoker) func(int)) {
+// comparePickers compares functions that select an instance.
+func comparePickers(ctx context.Context, t *testing.T, ways map[string]func([]base.Invoker) func(int)) {
 	sizes, rounds, least := []int{10, 100, 1000}, 9, 30.0
 	const random = constant.LoadBalanceKeyRandom
 	names := []string{random}
@@ -117,7 +117,7 @@ func comparePicks(ctx context.Context, t *testing.T, ways map[string]func([]base
 	}
 	nanos := map[string]map[int]benchmarks.Interval{}
 	for _, n := range sizes {
-		arms := ownPicks(ctx, t, n)
+		arms := sdkPickArms(ctx, t, n)
 		if n > 1000 {
 			names = []string{random} // the others take equally long
 		}
@@ -126,7 +126,7 @@ func comparePicks(ctx context.Context, t *testing.T, ways map[string]func([]base
 			if strings.HasPrefix(name, "tags") {
 				iface = "tagged"
 			}
-			arms = append(arms, benchmarks.Arm{Name: name, Do: ways[name](instancesOf(iface, n))})
+			arms = append(arms, benchmarks.Arm{Name: name, Do: ways[name](newInvokers(iface, n))})
 		}
 		s := benchmarks.BySide(rounds, 2*time.Millisecond, arms...)
 		for _, a := range arms {
@@ -135,7 +135,7 @@ func comparePicks(ctx context.Context, t *testing.T, ways map[string]func([]base
 			}
 			nanos[a.Name][n] = benchmarks.MedianOf(s.Nanos[a.Name])
 		}
-		for _, name := range []string{onlyPick, colorPick} {
+		for _, name := range []string{armBalancerOnly, armRouterAndBalancer} {
 			if s.Allocs[name] >= 0.01 {
 				t.Errorf("%d instances, %s: %.2f allocations, want none", n, name, s.Allocs[name])
 			}
@@ -145,7 +145,7 @@ func comparePicks(ctx context.Context, t *testing.T, ways map[string]func([]base
 		}
 	}
 	most := sizes[len(sizes)-1]
-	if few, many := nanos[colorPick][10], nanos[colorPick][most]; benchmarks.InFull() && many.Low > 3*few.High {
+	if few, many := nanos[armRouterAndBalancer][10], nanos[armRouterAndBalancer][most]; benchmarks.InFull() && many.Low > 3*few.High {
 		t.Errorf("%.0f ns with %d instances, %.0f ns with 10: want about the same", many.Median, most, few.Median)
 	}
 	benchmarks.Show(t, "pick", benchmarks.Grid("CPU time of a pick, by instances", sizes, nanos))

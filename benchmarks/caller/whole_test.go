@@ -21,73 +21,73 @@ import (
 	"github.com/bluegreen-go/bluegreen/rpc"
 )
 
-// whole compares complete triple calls over the loopback interface to a provider without the SDK.
-type whole struct {
-	order *dubbotest.Node
-	arms  []*setting
+// fullCallBenchmark compares complete triple calls over the loopback interface to a provider without the SDK.
+type fullCallBenchmark struct {
+	provider  *dubbotest.Node
+	scenarios []*scenario
 }
 
-// setting is a service with a number of instances.
-type setting struct {
-	n      int
-	traced bool
-	arms   []benchmarks.Arm // without the SDK, one at a time
+// scenario is a service with a number of instances.
+type scenario struct {
+	instanceCount int
+	isTraced      bool
+	arms          []benchmarks.Arm // without the SDK, one at a time
 }
 
 // Prefixes of the interfaces for complete calls.
-var prefixes = []string{"w1", "w2", "sdkw"}
+var interfacePrefixes = []string{"w1", "w2", "sdkw"}
 
-// settings returns the services. A single one is enough to check that the test works.
-func settings() (all []*setting) {
+// newScenarios returns the services. A single one is enough to check that the test works.
+func newScenarios() (all []*scenario) {
 	if !benchmarks.InFull() {
-		return []*setting{{n: 100}}
+		return []*scenario{{instanceCount: 100}}
 	}
 	for _, n := range []int{1, 10, 100, 1000} {
-		all = append(all, &setting{n: n}, &setting{n: n, traced: true})
+		all = append(all, &scenario{instanceCount: n}, &scenario{instanceCount: n, isTraced: true})
 	}
 	return all
 }
 
-// prefix returns a different prefix for references with OpenTelemetry.
-func (s *setting) prefix(p string) string {
-	if s.traced {
+// interfacePrefix returns a different prefix for references with OpenTelemetry.
+func (s *scenario) interfacePrefix(p string) string {
+	if s.isTraced {
 		return p + "t"
 	}
 	return p
 }
 
-// orders starts the provider.
-func orders(t *testing.T) *dubbotest.Node {
+// startOrderProvider starts the provider.
+func startOrderProvider(t *testing.T) *dubbotest.Node {
 	t.Helper()
 	var offered []string
-	for _, s := range settings() {
-		for _, p := range prefixes {
-			offered = append(offered, serviceName(s.prefix(p), s.n))
+	for _, s := range newScenarios() {
+		for _, p := range interfacePrefixes {
+			offered = append(offered, serviceName(s.interfacePrefix(p), s.instanceCount))
 		}
 	}
-	return dubbotest.Start(t, dubbotest.Config{App: "order", Registry: devstack.RunT(t).Addr(), Plain: true, Provide: offered})
+	return dubbotest.Start(t, dubbotest.Config{App: "order", Registry: devstack.RunT(t).Addr(), WithoutSDK: true, Provide: offered})
 }
 
-func (s *setting) refer(t *testing.T, prefix string, opts ...client.ReferenceOption) *reference {
-	if s.traced {
+func (s *scenario) newReference(t *testing.T, prefix string, opts ...client.ReferenceOption) *reference {
+	if s.isTraced {
 		opts = append(opts, client.WithFilter(constant.OTELClientTraceKey))
 	}
-	return refer(t, sharedName, s.prefix(prefix), s.n, opts...)
+	return newReference(t, sharedConnProtocolName, s.interfacePrefix(prefix), s.instanceCount, opts...)
 }
 
-func newWhole(t *testing.T, order *dubbotest.Node) *whole {
+func newFullCallBenchmark(t *testing.T, order *dubbotest.Node) *fullCallBenchmark {
 	t.Helper()
 	otel.SetTracerProvider(trace.NewTracerProvider())
 	otel.SetTextMapPropagator(propagation.NewCompositeTextMapPropagator(propagation.TraceContext{}, propagation.Baggage{}))
-	w := &whole{order, settings()}
-	for _, s := range w.arms {
-		s.arms = []benchmarks.Arm{calls(t.Context(), t, plain, s.refer(t, prefixes[0])), calls(t.Context(), t, again, s.refer(t, prefixes[1]))}
+	w := &fullCallBenchmark{order, newScenarios()}
+	for _, s := range w.scenarios {
+		s.arms = []benchmarks.Arm{newCallArm(t.Context(), t, armWithoutSDK, s.newReference(t, interfacePrefixes[0])), newCallArm(t.Context(), t, armWithoutSDKRepeated, s.newReference(t, interfacePrefixes[1]))}
 	}
 	return w
 }
 
-// atOnce returns an arm that distributes its calls over several concurrent callers.
-func atOnce(a benchmarks.Arm, callers int) benchmarks.Arm {
+// withConcurrentCallers returns an arm that distributes its calls over several concurrent callers.
+func withConcurrentCallers(a benchmarks.Arm, callers int) benchmarks.Arm {
 	return benchmarks.Arm{Name: a.Name, Do: func(n int) {
 		var wg sync.WaitGroup
 		var left atomic.Int64
@@ -103,9 +103,9 @@ func atOnce(a benchmarks.Arm, callers int) benchmarks.Arm {
 	}}
 }
 
-// compare measures every setting. The CPU time includes both processes.
-func (w *whole) compare(ctx context.Context, t *testing.T) {
-	meter := benchmarks.Meter{Rounds: 1, CPU: func() time.Duration { return benchmarks.CPU() + w.order.Usage().CPU }}
+// compareScenarios measures every scenario. The CPU time includes both processes.
+func (w *fullCallBenchmark) compareScenarios(ctx context.Context, t *testing.T) {
+	meter := benchmarks.Meter{Rounds: 1, CPU: func() time.Duration { return benchmarks.CPU() + w.provider.Usage().CPU }}
 	callers := []int{1}
 	if benchmarks.InFull() {
 		meter.Rounds, callers = 21, []int{1, 16, 64}
@@ -113,24 +113,24 @@ func (w *whole) compare(ctx context.Context, t *testing.T) {
 	table := []string{
 		"| instances | callers | CPU time of a call, without → with the SDK | ratio | dubbo-go again | allocations |", "|--:|--:|--:|--:|--:|--:|",
 	}
-	for _, s := range w.arms {
-		s.arms = append(s.arms, calls(ctx, t, balanced, s.refer(t, prefixes[2], client.WithLoadBalance(rpc.LoadBalancer))))
+	for _, s := range w.scenarios {
+		s.arms = append(s.arms, newCallArm(ctx, t, armWithSDKBalancer, s.newReference(t, interfacePrefixes[2], client.WithLoadBalance(rpc.LoadBalancer))))
 		for _, k := range callers {
 			meter.Slice = max(20, time.Duration(3*k)) * time.Millisecond // enough for several calls of each caller
-			side := meter.BySide(atOnce(s.arms[0], k), atOnce(s.arms[1], k), atOnce(s.arms[2], k))
+			side := meter.BySide(withConcurrentCallers(s.arms[0], k), withConcurrentCallers(s.arms[1], k), withConcurrentCallers(s.arms[2], k))
 			// From time to time, a connection of dubbo-go needs more CPU time for about a second,
 			// with and without the SDK. Repeat a comparison that this may have influenced.
-			for again := 0; benchmarks.InFull() && again < 2 && s.judge(side, k) != ""; again++ {
-				side = meter.BySide(atOnce(s.arms[0], k), atOnce(s.arms[1], k), atOnce(s.arms[2], k))
+			for again := 0; benchmarks.InFull() && again < 2 && s.checkCPURatio(side, k) != ""; again++ {
+				side = meter.BySide(withConcurrentCallers(s.arms[0], k), withConcurrentCallers(s.arms[1], k), withConcurrentCallers(s.arms[2], k))
 			}
-			row := fmt.Sprintf("| %d | %d | %s → %s | %v | %v | %.0f → %.0f |", s.n, k,
-				benchmarks.Span(side.Median(plain)), benchmarks.Span(side.Median(balanced)),
-				side.Ratio(balanced, plain), side.Ratio(again, plain), side.Allocs[plain], side.Allocs[balanced])
-			if k <= 16 && !s.traced {
+			row := fmt.Sprintf("| %d | %d | %s → %s | %v | %v | %.0f → %.0f |", s.instanceCount, k,
+				benchmarks.Span(side.Median(armWithoutSDK)), benchmarks.Span(side.Median(armWithSDKBalancer)),
+				side.Ratio(armWithSDKBalancer, armWithoutSDK), side.Ratio(armWithoutSDKRepeated, armWithoutSDK), side.Allocs[armWithoutSDK], side.Allocs[armWithSDKBalancer])
+			if k <= 16 && !s.isTraced {
 				table = append(table, row)
 			}
-			t.Logf("%s OpenTelemetry: %t, calls in the same time: %v", row, s.traced, side.Speed(balanced, plain))
-			if problem := s.judge(side, k); problem != "" && benchmarks.InFull() {
+			t.Logf("%s OpenTelemetry: %t, calls in the same time: %v", row, s.isTraced, side.Speed(armWithSDKBalancer, armWithoutSDK))
+			if problem := s.checkCPURatio(side, k); problem != "" && benchmarks.InFull() {
 				t.Error(problem)
 			}
 		}
@@ -138,19 +138,19 @@ func (w *whole) compare(ctx context.Context, t *testing.T) {
 	benchmarks.Show(t, "whole", table)
 }
 
-// judge returns an error text if a comparison exceeds the limits in the documentation for complete
+// checkCPURatio returns an error text if a comparison exceeds the limits in the documentation for complete
 // calls: at most the noise with one instance, cheaper with a hundred, and half of the time with a
 // thousand.
-func (s *setting) judge(side *benchmarks.Side, callers int) string {
-	got, most := side.Ratio(balanced, plain), side.Ratio(again, plain).High+0.03
+func (s *scenario) checkCPURatio(side *benchmarks.Side, callers int) string {
+	got, most := side.Ratio(armWithSDKBalancer, armWithoutSDK), side.Ratio(armWithoutSDKRepeated, armWithoutSDK).High+0.03
 	switch {
-	case s.n >= 1000:
+	case s.instanceCount >= 1000:
 		most = 0.5
-	case s.n >= 100:
+	case s.instanceCount >= 100:
 		most = 0.95
 	}
-	if got.Median <= most && (s.n < 100 || got.High < 1) {
+	if got.Median <= most && (s.instanceCount < 100 || got.High < 1) {
 		return ""
 	}
-	return fmt.Sprintf("%d instances, %d callers, traced %t: %v times the CPU time of dubbo-go without, want at most %.2f", s.n, callers, s.traced, got, most)
+	return fmt.Sprintf("%d instances, %d callers, traced %t: %v times the CPU time of dubbo-go without, want at most %.2f", s.instanceCount, callers, s.isTraced, got, most)
 }

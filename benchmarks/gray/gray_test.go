@@ -22,28 +22,28 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const rules = 100
+const ruleCount = 100
 
-// name returns the user to which a rule applies. Only the last rule applies to ann.
-func name(rule int) string {
-	if rule == rules-1 {
+// userOfRule returns the user to which a rule applies. Only the last rule applies to ann.
+func userOfRule(rule int) string {
+	if rule == ruleCount-1 {
 		return "ann"
 	}
 	return fmt.Sprintf("user-%d", rule)
 }
 
-// decide evaluates a number of requests of ann and returns how many go to the new code. It includes
+// evaluateFunc evaluates a number of requests of ann and returns how many go to the new code. It includes
 // the complete evaluation: the attributes are set again for each request, as in a server.
-type decide func(requests int) (hits int)
+type evaluateFunc func(requests int) (hits int)
 
-func bluegreen() decide {
+func newSDKEvaluator() evaluateFunc {
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "shop", Revision: 1, State: sdk.Active, Services: []string{"order"},
 		Share: sdk.PerColor[int]{Blue: 1, Green: 1 << 20}, Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	}
-	for i := range rules {
+	for i := range ruleCount {
 		ch.Entry = append(ch.Entry, sdk.EntryRule{Name: fmt.Sprintf("rule-%d", i), Color: sdk.Blue, When: []sdk.Condition{
-			{Attribute: "country", In: []string{"cn", "de"}}, {Attribute: "user", In: []string{name(i)}},
+			{Attribute: "country", In: []string{"cn", "de"}}, {Attribute: "user", In: []string{userOfRule(i)}},
 		}})
 	}
 	all := sdk.NewRules(sdk.FromSource, sdk.Index{}, []*sdk.Channel{ch})
@@ -69,11 +69,11 @@ func bluegreen() decide {
 	}
 }
 
-func ofGrowthBook(t testing.TB) decide {
+func newGrowthBookEvaluator(t testing.TB) evaluateFunc {
 	var all []map[string]any
-	for i := range rules {
+	for i := range ruleCount {
 		all = append(all, map[string]any{"force": "blue", "condition": map[string]any{
-			"country": map[string]any{"$in": []string{"cn", "de"}}, "user": name(i),
+			"country": map[string]any{"$in": []string{"cn", "de"}}, "user": userOfRule(i),
 		}})
 	}
 	text, err := json.Marshal(map[string]any{"shop": map[string]any{"defaultValue": "green", "rules": all}})
@@ -96,21 +96,21 @@ func ofGrowthBook(t testing.TB) decide {
 	}
 }
 
-type noData struct{}
+type emptyDataProvider struct{}
 
-func (noData) GetFeatureFlag(string) *ldmodel.FeatureFlag { return nil }
-func (noData) GetSegment(string) *ldmodel.Segment         { return nil }
+func (emptyDataProvider) GetFeatureFlag(string) *ldmodel.FeatureFlag { return nil }
+func (emptyDataProvider) GetSegment(string) *ldmodel.Segment         { return nil }
 
-func ofLaunchDarkly() decide {
+func newLaunchDarklyEvaluator() evaluateFunc {
 	flag := ldbuilders.NewFlagBuilder("shop").On(true).Variations(ldvalue.String("green"), ldvalue.String("blue")).FallthroughVariation(0)
-	for i := range rules {
+	for i := range ruleCount {
 		flag.AddRule(ldbuilders.NewRuleBuilder().ID(fmt.Sprint(i)).Variation(1).Clauses(
 			ldbuilders.Clause("country", ldmodel.OperatorIn, ldvalue.String("cn"), ldvalue.String("de")),
-			ldbuilders.Clause(ldattr.KeyAttr, ldmodel.OperatorIn, ldvalue.String(name(i))),
+			ldbuilders.Clause(ldattr.KeyAttr, ldmodel.OperatorIn, ldvalue.String(userOfRule(i))),
 		))
 	}
 	built := flag.Build()
-	evaluator := launchdarkly.NewEvaluator(noData{})
+	evaluator := launchdarkly.NewEvaluator(emptyDataProvider{})
 	return func(requests int) (hits int) {
 		for range requests {
 			who := ldcontext.NewBuilder("ann").SetString("country", "de").Build()
@@ -122,23 +122,23 @@ func ofLaunchDarkly() decide {
 	}
 }
 
-// TestHundredRules checks that a decision costs at most as much as a feature flag with the same
+// TestDecisionCostWithHundredRules checks that a decision costs at most as much as a feature flag with the same
 // rules. It computes the ratios for each round, and checks them only with BLUEGREEN_BENCH=1.
-func TestHundredRules(t *testing.T) {
+func TestDecisionCostWithHundredRules(t *testing.T) {
 	rounds, requests := 3, 200
 	judged := os.Getenv("BLUEGREEN_BENCH") == "1"
 	if judged {
 		rounds, requests = 41, 2000
 	}
-	ours := bluegreen()
+	ours := newSDKEvaluator()
 	if n := testing.AllocsPerRun(10, func() { ours(10) }); n != 0 {
 		t.Errorf("%.1f allocations in ten decisions, want 0", n)
 	}
 	arms := []struct {
 		name string
-		run  decide
+		run  evaluateFunc
 		took []float64
-	}{{name: "bluegreen", run: ours}, {name: "GrowthBook", run: ofGrowthBook(t)}, {name: "LaunchDarkly", run: ofLaunchDarkly()}}
+	}{{name: "bluegreen", run: ours}, {name: "GrowthBook", run: newGrowthBookEvaluator(t)}, {name: "LaunchDarkly", run: newLaunchDarklyEvaluator()}}
 	for round := range rounds {
 		for i := range arms {
 			a := &arms[(round+i)%len(arms)]

@@ -32,21 +32,21 @@ import (
 )
 
 const (
-	instances = 100
-	plain     = "`round_robin`"
-	// maxAllocs is how many more objects a whole call may allocate than with round_robin.
-	maxAllocs = 22
-	// maxRatio limits the CPU time in relation to round_robin. One header alone takes it to about 1.1.
-	maxRatio = 1.3
+	instanceCount = 100
+	armRoundRobin = "`round_robin`"
+	// maxExtraAllocs is how many more objects a whole call may allocate than with round_robin.
+	maxExtraAllocs = 22
+	// maxCPURatio limits the CPU time in relation to round_robin. One header alone takes it to about 1.1.
+	maxCPURatio = 1.3
 )
 
-var plaintext = grpc.WithTransportCredentials(insecure.NewCredentials())
+var insecureCredentials = grpc.WithTransportCredentials(insecure.NewCredentials())
 
-type stock struct {
+type stockServer struct {
 	pb.UnimplementedTestServiceServer
 }
 
-func (stock) UnaryCall(_ context.Context, r *pb.SimpleRequest) (*pb.SimpleResponse, error) {
+func (stockServer) UnaryCall(_ context.Context, r *pb.SimpleRequest) (*pb.SimpleResponse, error) {
 	return &pb.SimpleResponse{Payload: r.GetPayload()}, nil
 }
 
@@ -60,10 +60,10 @@ func must[T any](v T, err error) func(*testing.T) T {
 	}
 }
 
-// serve starts a server with n addresses.
-func serve(t *testing.T, n int, opts ...grpc.ServerOption) (addresses []*net.TCPAddr) {
+// startServer starts a server with n addresses.
+func startServer(t *testing.T, n int, opts ...grpc.ServerOption) (addresses []*net.TCPAddr) {
 	server := grpc.NewServer(opts...)
-	pb.RegisterTestServiceServer(server, stock{})
+	pb.RegisterTestServiceServer(server, stockServer{})
 	t.Cleanup(server.Stop)
 	for range n {
 		l := must(net.Listen("tcp", "127.0.0.1:0"))(t)
@@ -79,56 +79,56 @@ var withRequestID = grpc.WithChainUnaryInterceptor(
 		return invoke(metadata.AppendToOutgoingContext(ctx, "request-id", strconv.FormatUint(rand.Uint64(), 10)), method, req, reply, cc, opts...)
 	})
 
-func roundRobin(t *testing.T, opts ...grpc.DialOption) *grpc.ClientConn {
+func dialRoundRobin(t *testing.T, opts ...grpc.DialOption) *grpc.ClientConn {
 	var state resolver.State
-	for _, a := range serve(t, instances) {
+	for _, a := range startServer(t, instanceCount) {
 		state.Addresses = append(state.Addresses, resolver.Address{Addr: a.String()})
 	}
 	r := manual.NewBuilderWithScheme("fixed")
 	r.InitialState(state)
-	return must(grpc.NewClient("fixed:///stock.grpc", append(opts, plaintext, grpc.WithResolvers(r),
+	return must(grpc.NewClient("fixed:///stock.grpc", append(opts, insecureCredentials, grpc.WithResolvers(r),
 		grpc.WithDefaultServiceConfig(`{"loadBalancingConfig": [{"round_robin": {}}]}`))...))(t)
 }
 
-func start(t *testing.T, cfg nacos.Config, id sdk.Identity) *bluegreen.App {
+func startApp(t *testing.T, cfg nacos.Config, id sdk.Identity) *bluegreen.App {
 	app := must(bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithNacos(cfg),
 		bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler)))))(t)
 	t.Cleanup(func() { _ = app.Stop() })
 	return app
 }
 
-// inRelease returns a caller and its connection to servers with the SDK, in a release at 1:1.
-func inRelease(t *testing.T) (*bluegreen.App, *grpc.ClientConn) {
+// dialDuringRelease returns a caller and its connection to servers with the SDK, in a release at 1:1.
+func dialDuringRelease(t *testing.T) (*bluegreen.App, *grpc.ClientConn) {
 	cfg := nacos.Config{Address: devstack.RunT(t).Addr()}
 	rulestest.New(t, cfg.Address, sdk.Group).Publish(rulestest.Active("checkout", "stock", sdk.Both(1), sdk.Both(sdk.Full)))
 	for _, color := range sdk.Colors {
 		naming := must(clients.NewNamingClient(must(cfg.ClientParam(t.TempDir()))(t)))(t)
 		t.Cleanup(func() { registry.CloseClient(naming) })
-		app := start(t, cfg, sdk.Identity{Service: "stock", Color: color})
+		app := startApp(t, cfg, sdk.Identity{Service: "stock", Color: color})
 		var params []vo.RegisterInstanceParam
-		for _, a := range serve(t, instances/2, bggrpc.ServerOptions(app)...) {
+		for _, a := range startServer(t, instanceCount/2, bggrpc.ServerOptions(app)...) {
 			params = append(params, vo.RegisterInstanceParam{ServiceName: "stock.grpc", Ip: a.IP.String(), Port: uint64(a.Port), Metadata: map[string]string{"bg.grpc": "1"}})
 		}
 		must(registry.Follow(app.Client(), naming, params, registry.WithFarewell(0)))(t)
 	}
-	app := start(t, cfg, sdk.Identity{Service: "gateway"})
-	conn := must(bggrpc.NewClient(app, "nacos:///stock.grpc", plaintext))(t)
+	app := startApp(t, cfg, sdk.Identity{Service: "gateway"})
+	conn := must(bggrpc.NewClient(app, "nacos:///stock.grpc", insecureCredentials))(t)
 	eventually.True(t, "the caller has converged", func() bool { return app.Client().Converged("checkout") })
 	return app, conn
 }
 
-// calls returns an arm that calls through a connection, after it has reached all instances.
-func calls(ctx context.Context, t *testing.T, name string, conn *grpc.ClientConn) benchmarks.Arm {
+// newCallArm returns an arm that calls through a connection, after it has reached all instances.
+func newCallArm(ctx context.Context, t *testing.T, name string, conn *grpc.ClientConn) benchmarks.Arm {
 	t.Cleanup(func() { _ = conn.Close() })
 	client, request := pb.NewTestServiceClient(conn), &pb.SimpleRequest{Payload: &pb.Payload{Body: make([]byte, 100)}}
 	reached := map[string]bool{}
 	eventually.True(t, name+" reaches all instances", func() bool {
-		for range 5 * instances {
+		for range 5 * instanceCount {
 			var p peer.Peer
 			must(client.UnaryCall(t.Context(), request, grpc.Peer(&p), grpc.WaitForReady(true)))(t)
 			reached[p.Addr.String()] = true
 		}
-		return len(reached) == instances
+		return len(reached) == instanceCount
 	})
 	return benchmarks.Arm{Name: name, Do: func(n int) {
 		for range n {
@@ -139,18 +139,18 @@ func calls(ctx context.Context, t *testing.T, name string, conn *grpc.ClientConn
 	}}
 }
 
-// TestWholeCall measures the caller and the servers together. A call that is a request of its own
+// TestCallCostComparedWithRoundRobin measures the caller and the servers together. A call that is a request of its own
 // includes the decision, and HTTP/2 cannot abbreviate its headers.
-func TestWholeCall(t *testing.T) {
-	app, conn := inRelease(t)
+func TestCallCostComparedWithRoundRobin(t *testing.T) {
+	app, conn := dialDuringRelease(t)
 	ctx := t.Context()
 	request, trail := app.Tracer().Start(ctx, nil)
 	trail.Open(app.Client().Activity())
 	defer trail.Close()
 	arms := []benchmarks.Arm{
-		calls(ctx, t, plain, roundRobin(t)), calls(ctx, t, plain+" again", roundRobin(t)),
-		calls(ctx, t, "`bggrpc`, a request for each call", conn), calls(request, t, "`bggrpc`, calls of one request, to the 50 of its colour", conn),
-		calls(ctx, t, plain+" with a request ID in the metadata", roundRobin(t, withRequestID)),
+		newCallArm(ctx, t, armRoundRobin, dialRoundRobin(t)), newCallArm(ctx, t, armRoundRobin+" again", dialRoundRobin(t)),
+		newCallArm(ctx, t, "`bggrpc`, a request for each call", conn), newCallArm(request, t, "`bggrpc`, calls of one request, to the 50 of its colour", conn),
+		newCallArm(ctx, t, armRoundRobin+" with a request ID in the metadata", dialRoundRobin(t, withRequestID)),
 	}
 	rounds := 5
 	if benchmarks.InFull() {
@@ -158,11 +158,11 @@ func TestWholeCall(t *testing.T) {
 	}
 	side := benchmarks.BySide(rounds, 20*time.Millisecond, arms...)
 	benchmarks.Show(t, "grpc", append([]string{"| instances | | CPU time of a call | allocations | ratio |", "|--:|---|--:|--:|--:|"},
-		side.Rows(fmt.Sprint(instances), plain, arms...)...))
-	if more := side.Allocs[arms[2].Name] - side.Allocs[plain]; more > maxAllocs {
-		t.Errorf("a call allocates %.0f more objects than with round_robin, want at most %d", more, maxAllocs)
+		side.Rows(fmt.Sprint(instanceCount), armRoundRobin, arms...)...))
+	if more := side.Allocs[arms[2].Name] - side.Allocs[armRoundRobin]; more > maxExtraAllocs {
+		t.Errorf("a call allocates %.0f more objects than with round_robin, want at most %d", more, maxExtraAllocs)
 	}
-	if ratio := side.Ratio(arms[2].Name, plain); benchmarks.InFull() && ratio.Median > maxRatio {
-		t.Errorf("%v times the CPU time of round_robin, want at most %v", ratio, maxRatio)
+	if ratio := side.Ratio(arms[2].Name, armRoundRobin); benchmarks.InFull() && ratio.Median > maxCPURatio {
+		t.Errorf("%v times the CPU time of round_robin, want at most %v", ratio, maxCPURatio)
 	}
 }

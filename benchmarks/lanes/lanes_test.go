@@ -31,27 +31,27 @@ func TestMain(m *testing.M) {
 }
 
 const (
-	rules     = 100
+	laneCount = 100
 	namespace = "default"
 )
 
-// user returns the user to which a lane applies. Only the last lane applies to ann.
-func user(lane int) string {
-	if lane == rules-1 {
+// userOfLane returns the user to which a lane applies. Only the last lane applies to ann.
+func userOfLane(lane int) string {
+	if lane == laneCount-1 {
 		return "ann"
 	}
 	return fmt.Sprintf("user-%d", lane)
 }
 
-// route routes a number of requests of ann and returns how many reach the last lane. It includes
+// routeFunc routes a number of requests of ann and returns how many reach the last lane. It includes
 // the complete evaluation: the attributes are set again for each request, as in a server.
-type route func(requests int) (hits int)
+type routeFunc func(requests int) (hits int)
 
-func bluegreen() route {
+func newSDKRouter() routeFunc {
 	ix := sdk.Index{Lanes: map[string]sdk.Lane{}}
-	for i := range rules {
+	for i := range laneCount {
 		ix.Lanes[fmt.Sprintf("lane-%02d", i)] = sdk.Lane{Services: []string{"order"}, When: []sdk.Condition{
-			{Attribute: "country", In: []string{"cn", "de"}}, {Attribute: "user", In: []string{user(i)}},
+			{Attribute: "country", In: []string{"cn", "de"}}, {Attribute: "user", In: []string{userOfLane(i)}},
 		}}
 	}
 	all := sdk.NewRules(sdk.FromSource, ix, nil)
@@ -85,21 +85,21 @@ type laneRules struct {
 
 func (r laneRules) GetValue() any { return r.value }
 
-// silent is a disabled logger. It prevents log messages of polaris-go during a request.
-type silent struct{ log.Logger }
+// disabledLogger prevents log messages of polaris-go during a request.
+type disabledLogger struct{ log.Logger }
 
-func (silent) IsLevelEnabled(int) bool { return false }
+func (disabledLogger) IsLevelEnabled(int) bool { return false }
 
-// header returns a condition for a header.
-func header(key, value string, how apimodel.MatchString_MatchStringType) *traffic_manage.SourceMatch {
+// headerCondition returns a condition for a header.
+func headerCondition(key, value string, how apimodel.MatchString_MatchStringType) *traffic_manage.SourceMatch {
 	return &traffic_manage.SourceMatch{
 		Type: traffic_manage.SourceMatch_HEADER, Key: key,
 		Value: &apimodel.MatchString{Type: how, Value: wrapperspb.String(value)},
 	}
 }
 
-// polarisLanes returns the same lanes for polaris-go.
-func polarisLanes(t testing.TB) laneRules {
+// newPolarisLaneRules returns the same lanes for polaris-go.
+func newPolarisLaneRules(t testing.TB) laneRules {
 	t.Helper()
 	gateway, err := anypb.New(&traffic_manage.ServiceSelector{Namespace: namespace, Service: "gateway"})
 	if err != nil {
@@ -109,22 +109,22 @@ func polarisLanes(t testing.TB) laneRules {
 		Name: "shop", Entries: []*traffic_manage.TrafficEntry{{Type: "polarismesh.cn/service", Selector: gateway}},
 		Destinations: []*traffic_manage.DestinationGroup{{Namespace: namespace, Service: "order"}},
 	}
-	for i := range rules {
+	for i := range laneCount {
 		group.Rules = append(group.Rules, &traffic_manage.LaneRule{
 			Name: fmt.Sprintf("rule-%d", i), GroupName: group.Name, Enable: true, Priority: uint32(i), DefaultLabelValue: fmt.Sprintf("lane-%02d", i),
 			TrafficMatchRule: &traffic_manage.TrafficMatchRule{MatchMode: traffic_manage.TrafficMatchRule_AND, Arguments: []*traffic_manage.SourceMatch{
-				header("country", "cn,de", apimodel.MatchString_IN), header("user", user(i), apimodel.MatchString_EXACT),
+				headerCondition("country", "cn,de", apimodel.MatchString_IN), headerCondition("user", userOfLane(i), apimodel.MatchString_EXACT),
 			}},
 		})
 	}
 	return laneRules{value: &pb.LaneWrapper{LaneGroups: []*traffic_manage.LaneGroup{group}}}
 }
 
-// polaris returns the lane router of polaris-go, with one instance in the last lane and one without
+// newPolarisRouter returns the lane router of polaris-go, with one instance in the last lane and one without
 // a lane.
-func polaris(t testing.TB) route {
+func newPolarisRouter(t testing.TB) routeFunc {
 	t.Helper()
-	log.SetRouteLogger(silent{})
+	log.SetRouteLogger(disabledLogger{})
 	router := &lane.LaneRouter{}
 	values := polarissdk.NewValueContext()
 	if err := router.Init(&plugin.InitContext{Config: config.NewDefaultConfiguration([]string{"127.0.0.1:1"}), ValueCtx: values}); err != nil {
@@ -140,7 +140,7 @@ func polaris(t testing.TB) route {
 	clusters := model.NewServiceClusters(model.NewDefaultServiceInstances(order, []model.Instance{
 		instance("base", nil), instance("laned", map[string]string{"lane": "lane-99"}),
 	}))
-	of := polarisLanes(t)
+	of := newPolarisLaneRules(t)
 	return func(requests int) (hits int) {
 		for range requests {
 			info := &servicerouter.RouteInfo{
@@ -158,11 +158,11 @@ func polaris(t testing.TB) route {
 	}
 }
 
-// TestHundredLanes checks that a request finds the last of a hundred lanes in at most a fiftieth of
+// TestRoutingCostWithHundredLanes checks that a request finds the last of a hundred lanes in at most a fiftieth of
 // the time that the lane router of polaris-go needs for the same lanes. Without BLUEGREEN_BENCH, it
 // checks only allocations and results.
-func TestHundredLanes(t *testing.T) {
-	ours := bluegreen()
+func TestRoutingCostWithHundredLanes(t *testing.T) {
+	ours := newSDKRouter()
 	if n := testing.AllocsPerRun(10, func() { ours(10) }); n != 0 {
 		t.Errorf("%.1f allocations in ten requests, want 0", n)
 	}
@@ -173,10 +173,10 @@ func TestHundredLanes(t *testing.T) {
 	}
 	arms := []struct {
 		name string
-		run  route
+		run  routeFunc
 		n    int
 		took float64 // nanoseconds per request in this round
-	}{{name: "bluegreen", run: ours, n: 100 * requests}, {name: "polaris-go", run: polaris(t), n: requests}}
+	}{{name: "bluegreen", run: ours, n: 100 * requests}, {name: "polaris-go", run: newPolarisRouter(t), n: requests}}
 	var times []float64
 	for round := range rounds {
 		for i := range arms {

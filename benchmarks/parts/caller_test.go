@@ -20,7 +20,7 @@ type callerState struct {
 	request sdk.Request
 }
 
-func channels(n int) []*sdk.Channel {
+func newActiveChannels(n int) []*sdk.Channel {
 	all := make([]*sdk.Channel, n)
 	for i := range all {
 		all[i] = &sdk.Channel{
@@ -33,7 +33,7 @@ func channels(n int) []*sdk.Channel {
 
 func newCallerState(t *testing.T, n int) *callerState {
 	t.Helper()
-	source, err := sdk.NewMemorySource(channels(n)...)
+	source, err := sdk.NewMemorySource(newActiveChannels(n)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func newCallerState(t *testing.T, n int) *callerState {
 	return &callerState{c, c.Rules(), sdk.Caller{Service: "gateway"}, sdk.Request{Carried: []sdk.Decision{{Channel: "channel-0", Color: sdk.Blue, Revision: 1}}}}
 }
 
-func weight(i int) int { return 50 + i%5*50 }
+func instanceWeight(i int) int { return 50 + i%5*50 }
 
 // instance is an instance of the first channel's service. It is shared by consecutive lists.
 type instance struct {
@@ -57,17 +57,17 @@ type instance struct {
 	load   balance.Load
 }
 
-func instances(n int) []*instance {
+func newInstances(n int) []*instance {
 	all := make([]*instance, n)
 	for i := range all {
-		all[i] = &instance{color: sdk.Colors[i%2], weight: int64(weight(i))}
+		all[i] = &instance{color: sdk.Colors[i%2], weight: int64(instanceWeight(i))}
 	}
 	return all
 }
 
-// lists returns a view of the instances. It calls each for every list of the view, with the
+// buildView returns a view of the instances. It calls each for every list of the view, with the
 // weights.
-func lists(all []*instance, each func([]*instance, *balance.List)) *view.View[*instance] {
+func buildView(all []*instance, each func([]*instance, *balance.List)) *view.View[*instance] {
 	v := view.New(all, func(i *instance) view.Class { return view.Class{Service: "service-0", Color: i.color} })
 	v.Lists(func(list []*instance) {
 		of := make([]balance.Instance, len(list))

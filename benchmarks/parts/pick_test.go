@@ -21,13 +21,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const ours, alias = "**bluegreen**, colour and pick", "Kitex, alias method"
+const armSDK, armKitexAlias = "**bluegreen**, colour and pick", "Kitex, alias method"
 
-// kitex returns a function that selects instances with one of Kitex' load balancers.
-func kitex(b loadbalance.Loadbalancer, n int) func(int) {
+// newKitexPickLoop returns a function that selects instances with one of Kitex' load balancers.
+func newKitexPickLoop(b loadbalance.Loadbalancer, n int) func(int) {
 	result := discovery.Result{Cacheable: true, CacheKey: "order"}
 	for i := range n {
-		result.Instances = append(result.Instances, discovery.NewInstance("tcp", "10.0.0.1:"+strconv.Itoa(i), weight(i), nil))
+		result.Instances = append(result.Instances, discovery.NewInstance("tcp", "10.0.0.1:"+strconv.Itoa(i), instanceWeight(i), nil))
 	}
 	picker := b.GetPicker(result)
 	return func(n int) {
@@ -37,8 +37,8 @@ func kitex(b loadbalance.Loadbalancer, n int) func(int) {
 	}
 }
 
-// byColor selects the instances of one colour as Kratos does: with a filter over all instances.
-func byColor(_ context.Context, nodes []selector.Node) []selector.Node {
+// filterBlueNodes selects the instances of one colour as Kratos does: with a filter over all instances.
+func filterBlueNodes(_ context.Context, nodes []selector.Node) []selector.Node {
 	left := make([]selector.Node, 0, len(nodes))
 	for _, n := range nodes {
 		if n.Metadata()["color"] == "blue" {
@@ -48,11 +48,11 @@ func byColor(_ context.Context, nodes []selector.Node) []selector.Node {
 	return left
 }
 
-func kratos(s selector.Selector, n int, opts ...selector.SelectOption) func(int) {
+func newKratosPickLoop(s selector.Selector, n int, opts ...selector.SelectOption) func(int) {
 	nodes := make([]selector.Node, n)
 	for i := range nodes {
 		nodes[i] = selector.NewNode("grpc", "10.0.0.1:"+strconv.Itoa(i), &kratosregistry.ServiceInstance{
-			Name: "order", Metadata: map[string]string{"weight": strconv.Itoa(weight(i)), "color": sdk.Colors[i%2].String()},
+			Name: "order", Metadata: map[string]string{"weight": strconv.Itoa(instanceWeight(i)), "color": sdk.Colors[i%2].String()},
 		})
 	}
 	s.Apply(nodes)
@@ -65,10 +65,10 @@ func kratos(s selector.Selector, n int, opts ...selector.SelectOption) func(int)
 	}
 }
 
-// bluegreen determines the colour of a request and selects one of its instances.
-func bluegreen(t *testing.T, n int) func(int) {
+// newSDKPickLoop returns a function that determines the colour of a request and selects one of its instances.
+func newSDKPickLoop(t *testing.T, n int) func(int) {
 	e, known := newCallerState(t, 1), map[**instance]*balance.List{}
-	v := lists(instances(n), func(list []*instance, weighed *balance.List) { known[&list[0]] = weighed })
+	v := buildView(newInstances(n), func(list []*instance, weighed *balance.List) { known[&list[0]] = weighed })
 	return func(n int) {
 		for range n {
 			p := v.Pick(e.rules, e.caller, e.request, sdk.Decision{})
@@ -77,18 +77,18 @@ func bluegreen(t *testing.T, n int) func(int) {
 	}
 }
 
-func TestPickBesideOthers(t *testing.T) {
+func TestPickCostComparedWithKitexAndKratos(t *testing.T) {
 	sizes, nanos := []int{10, 100, 1000, 10_000}, map[string]map[int]benchmarks.Interval{}
 	for _, n := range sizes {
 		arms := []benchmarks.Arm{
-			{Name: ours, Do: bluegreen(t, n)},
-			{Name: alias, Do: kitex(loadbalance.NewWeightedRandomWithAliasMethodBalancer(), n)},
-			{Name: "Kitex, weighted random", Do: kitex(loadbalance.NewWeightedRandomBalancer(), n)},
-			{Name: "Kitex, weighted round robin", Do: kitex(loadbalance.NewWeightedRoundRobinBalancer(), n)},
-			{Name: "Kratos, random", Do: kratos(random.New(), n)},
-			{Name: "Kratos, p2c", Do: kratos(p2c.New(), n)},
-			{Name: "Kratos, weighted round robin", Do: kratos(wrr.New(), n)},
-			{Name: "Kratos, colour filter, then random", Do: kratos(random.New(), n, selector.WithNodeFilter(byColor))},
+			{Name: armSDK, Do: newSDKPickLoop(t, n)},
+			{Name: armKitexAlias, Do: newKitexPickLoop(loadbalance.NewWeightedRandomWithAliasMethodBalancer(), n)},
+			{Name: "Kitex, weighted random", Do: newKitexPickLoop(loadbalance.NewWeightedRandomBalancer(), n)},
+			{Name: "Kitex, weighted round robin", Do: newKitexPickLoop(loadbalance.NewWeightedRoundRobinBalancer(), n)},
+			{Name: "Kratos, random", Do: newKratosPickLoop(random.New(), n)},
+			{Name: "Kratos, p2c", Do: newKratosPickLoop(p2c.New(), n)},
+			{Name: "Kratos, weighted round robin", Do: newKratosPickLoop(wrr.New(), n)},
+			{Name: "Kratos, colour filter, then random", Do: newKratosPickLoop(random.New(), n, selector.WithNodeFilter(filterBlueNodes))},
 		}
 		s := benchmarks.BySide(31, 2*time.Millisecond, arms...)
 		for _, a := range arms {
@@ -97,7 +97,7 @@ func TestPickBesideOthers(t *testing.T) {
 			}
 			nanos[a.Name][n] = benchmarks.MedianOf(s.Nanos[a.Name])
 		}
-		if got := s.Ratio(ours, alias); n == 100 && got.Low > 2 {
+		if got := s.Ratio(armSDK, armKitexAlias); n == 100 && got.Low > 2 {
 			t.Errorf("%v times as long as Kitex' alias method, which knows no colours; want at most 2", got)
 		}
 	}

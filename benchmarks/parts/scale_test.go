@@ -15,33 +15,33 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// heap returns the number of heap bytes in use.
-func heap() uint64 {
+// heapBytesInUse returns the number of heap bytes in use.
+func heapBytesInUse() uint64 {
 	runtime.GC()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
 }
 
-// TestMemory measures the memory of a caller for a thousand channels, and for a thousand services
+// TestCallerMemoryUse measures the memory of a caller for a thousand channels, and for a thousand services
 // with a thousand instances each, without the instances themselves.
-func TestMemory(t *testing.T) {
+func TestCallerMemoryUse(t *testing.T) {
 	services := 20
 	if benchmarks.InFull() {
 		services = 1000
 	}
 	const replicas = 1000
-	before := heap()
-	rules := sdk.NewRules(sdk.FromSource, sdk.Index{}, channels(1000))
-	ofRules := heap() - before
-	all := instances(replicas)
-	before = heap()
+	before := heapBytesInUse()
+	rules := sdk.NewRules(sdk.FromSource, sdk.Index{}, newActiveChannels(1000))
+	ofRules := heapBytesInUse() - before
+	all := newInstances(replicas)
+	before = heapBytesInUse()
 	kept := make([]*view.View[*instance], services)
 	weighed := make([]*balance.List, 0, 3*services)
 	for i := range kept {
-		kept[i] = lists(all, func(_ []*instance, l *balance.List) { weighed = append(weighed, l) })
+		kept[i] = buildView(all, func(_ []*instance, l *balance.List) { weighed = append(weighed, l) })
 	}
-	each := float64(heap()-before) / float64(services*replicas)
+	each := float64(heapBytesInUse()-before) / float64(services*replicas)
 	if each > 512 {
 		t.Errorf("%.0f bytes for each instance of a list, want at most 512", each)
 	}
@@ -56,23 +56,23 @@ func TestMemory(t *testing.T) {
 	runtime.KeepAlive(weighed)
 }
 
-// TestChanges measures how many changes per second a caller can follow.
-func TestChanges(t *testing.T) {
+// TestCostOfRuleAndInstanceChanges measures how many changes per second a caller can follow.
+func TestCostOfRuleAndInstanceChanges(t *testing.T) {
 	rounds := 5
 	if benchmarks.InFull() {
 		rounds = 31
 	}
-	e, all := newCallerState(t, 1), channels(1000)
-	service := instances(1000)
-	v := lists(service, func([]*instance, *balance.List) {})
+	e, all := newCallerState(t, 1), newActiveChannels(1000)
+	service := newInstances(1000)
+	v := buildView(service, func([]*instance, *balance.List) {})
 	arms := []benchmarks.Arm{
-		times("new rules of one channel, and the first pick by them", func() {
+		newArm("new rules for one channel, and the first pick after the change", func() {
 			v.Pick(sdk.NewRules(sdk.FromSource, sdk.Index{}, all[:1]), e.caller, e.request, sdk.Decision{})
 		}),
-		times("the same among 1,000 channels", func() {
+		newArm("new rules for 1,000 channels, and the first pick after the change", func() {
 			v.Pick(sdk.NewRules(sdk.FromSource, sdk.Index{}, all), e.caller, e.request, sdk.Decision{})
 		}),
-		times("a new list of 1,000 instances, with weights", func() { lists(service, func([]*instance, *balance.List) {}) }),
+		newArm("a new list of 1,000 instances, with weights", func() { buildView(service, func([]*instance, *balance.List) {}) }),
 	}
 	s := benchmarks.BySide(rounds, 2*time.Millisecond, arms...)
 	table := []string{"| change | CPU time | in a second, on one core |", "|---|--:|--:|"}
@@ -95,18 +95,18 @@ func threadCPU() time.Duration {
 
 // snapshot is a list as readers use it.
 type snapshot struct {
-	view *view.View[*instance]
-	blue *balance.List
+	view     *view.View[*instance]
+	blueList *balance.List
 }
 
-func take(all []*instance) *snapshot {
+func newSnapshot(all []*instance) *snapshot {
 	s := &snapshot{}
-	s.view = lists(all, func(_ []*instance, l *balance.List) { s.blue = l })
+	s.view = buildView(all, func(_ []*instance, l *balance.List) { s.blueList = l })
 	return s
 }
 
-// repeatDuring calls again a thousand times per second while do runs.
-func repeatDuring(again, do func()) {
+// repeatInBackground calls again a thousand times per second while do runs.
+func repeatInBackground(again, do func()) {
 	var wg sync.WaitGroup
 	end := make(chan struct{})
 	wg.Go(func() {
@@ -126,31 +126,31 @@ func repeatDuring(again, do func()) {
 	wg.Wait()
 }
 
-// TestReadersAreNotSlowed measures selections while the list is replaced a thousand times per
+// TestListUpdatesDoNotSlowPicks measures selections while the list is replaced a thousand times per
 // second. For comparison, it measures them while an unused list is replaced, because two cores of a
 // processor always influence each other.
-func TestReadersAreNotSlowed(t *testing.T) {
+func TestListUpdatesDoNotSlowPicks(t *testing.T) {
 	if !benchmarks.InFull() {
 		t.Skipf("compares only times; %s=1 measures them", benchmarks.Env)
 	}
 	const rounds, limit = 61, 1.05
-	e, service := newCallerState(t, 1), instances(1000)
+	e, service := newCallerState(t, 1), newInstances(1000)
 	var now, other atomic.Pointer[snapshot]
-	now.Store(take(service))
+	now.Store(newSnapshot(service))
 	pick := func(n int) {
 		for range n {
 			s := now.Load()
 			s.view.Pick(e.rules, e.caller, e.request, sdk.Decision{})
-			s.blue.Pick()
+			s.blueList.Pick()
 		}
 	}
-	const quiet, elsewhere, changing = "nothing changes", "another list changes a thousand times a second", "this list does"
+	const quiet, elsewhere, changing = "nothing changes", "another list changes a thousand times a second", "this list changes a thousand times a second"
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	arms := []benchmarks.Arm{
 		{Name: quiet, Do: pick},
-		{Name: elsewhere, Do: func(n int) { repeatDuring(func() { other.Store(take(service)) }, func() { pick(n) }) }},
-		{Name: changing, Do: func(n int) { repeatDuring(func() { now.Store(take(service)) }, func() { pick(n) }) }},
+		{Name: elsewhere, Do: func(n int) { repeatInBackground(func() { other.Store(newSnapshot(service)) }, func() { pick(n) }) }},
+		{Name: changing, Do: func(n int) { repeatInBackground(func() { now.Store(newSnapshot(service)) }, func() { pick(n) }) }},
 	}
 	s := benchmarks.Meter{Rounds: rounds, Slice: 5 * time.Millisecond, CPU: threadCPU}.BySide(arms...)
 	if got := s.Ratio(changing, elsewhere); got.Low > limit {

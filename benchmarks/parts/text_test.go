@@ -17,15 +17,15 @@ import (
 
 // Names of the arms.
 const (
-	ownRead    = "**bluegreen**: read, and look up"
-	otelRead   = "baggage: extract, and look up"
-	ownWrite   = "**bluegreen**: send on"
-	otelInject = "baggage: inject"
+	armSDKRead        = "**bluegreen**: read, and look up"
+	armBaggageExtract = "baggage: extract, and look up"
+	armSDKWrite       = "**bluegreen**: send on"
+	armBaggageInject  = "baggage: inject"
 )
 
-// TestTextBesideBaggage compares the cost of sending the same text under the SDK's own key and in
+// TestHeaderCostComparedWithBaggage compares the cost of sending the same text under the SDK's own key and in
 // OpenTelemetry's baggage, which contains no other entries.
-func TestTextBesideBaggage(t *testing.T) {
+func TestHeaderCostComparedWithBaggage(t *testing.T) {
 	rounds := 9
 	if benchmarks.InFull() {
 		rounds = 31
@@ -37,7 +37,7 @@ func TestTextBesideBaggage(t *testing.T) {
 			entries = append(entries, fmt.Sprintf("channel-%02d:b:17", i))
 		}
 		text, last := strings.Join(entries, "~"), fmt.Sprintf("channel-%02d", n-1)
-		s := benchmarks.BySide(rounds, time.Millisecond, ways(t, text, last)...)
+		s := benchmarks.BySide(rounds, time.Millisecond, newPropagationArms(t, text, last)...)
 		for name := range s.Nanos {
 			if nanos[name] == nil {
 				nanos[name] = map[int]benchmarks.Interval{}
@@ -48,10 +48,10 @@ func TestTextBesideBaggage(t *testing.T) {
 		if n > 4 {
 			least = 4 // each decision costs the same in both; only the overhead of the baggage is saved
 		}
-		if got := s.Ratio(otelRead, ownRead); benchmarks.InFull() && got.High < least {
+		if got := s.Ratio(armBaggageExtract, armSDKRead); benchmarks.InFull() && got.High < least {
 			t.Errorf("%d channels: extracting baggage takes %v times as long as reading our text, want at least %.0f", n, got, least)
 		}
-		for _, name := range []string{ownRead, ownWrite} {
+		for _, name := range []string{armSDKRead, armSDKWrite} {
 			if s.Allocs[name] >= 0.01 {
 				t.Errorf("%d channels, %s: %.2f allocations, want none", n, name, s.Allocs[name])
 			}
@@ -60,7 +60,7 @@ func TestTextBesideBaggage(t *testing.T) {
 	benchmarks.Print(t, "text", benchmarks.Grid("CPU time, by decisions carried", sizes, nanos))
 }
 
-func ways(t *testing.T, text, last string) []benchmarks.Arm {
+func newPropagationArms(t *testing.T, text, last string) []benchmarks.Arm {
 	t.Helper()
 	member, err := baggage.NewMemberRaw(tracing.Key, text)
 	if err != nil {
@@ -78,17 +78,17 @@ func ways(t *testing.T, text, last string) []benchmarks.Arm {
 			t.Errorf("%q does not have %s: %v", text, last, err)
 		}
 	}
-	trail := tracing.FromContext(received(t, text))
+	trail := tracing.FromContext(newIncomingContext(t, text))
 	return []benchmarks.Arm{
-		times(ownRead, func() { find(text) }),
-		times(otelRead, func() { find(baggage.FromContext(otel.Extract(context.Background(), in)).Member(tracing.Key).Value()) }),
-		times(ownWrite, func() { out[tracing.Key] = trail.Text() }),
-		times(otelInject, func() { otel.Inject(ctx, out) }),
+		newArm(armSDKRead, func() { find(text) }),
+		newArm(armBaggageExtract, func() { find(baggage.FromContext(otel.Extract(context.Background(), in)).Member(tracing.Key).Value()) }),
+		newArm(armSDKWrite, func() { out[tracing.Key] = trail.Text() }),
+		newArm(armBaggageInject, func() { otel.Inject(ctx, out) }),
 	}
 }
 
-// received returns the context of a request that was received with the text.
-func received(t *testing.T, text string) context.Context {
+// newIncomingContext returns the context of a request that was received with the text.
+func newIncomingContext(t *testing.T, text string) context.Context {
 	t.Helper()
 	ctx, trail := tracing.New(newCallerState(t, 1).client).Receive(t.Context(), text, true)
 	if !strings.Contains(trail.Text(), "channel-00:b:17") {
@@ -97,7 +97,7 @@ func received(t *testing.T, text string) context.Context {
 	return ctx
 }
 
-func times(name string, do func()) benchmarks.Arm {
+func newArm(name string, do func()) benchmarks.Arm {
 	return benchmarks.Arm{Name: name, Do: func(n int) {
 		for range n {
 			do()

@@ -27,10 +27,10 @@ import (
 type fakeRegistry struct {
 	naming_client.INamingClient
 
-	mu               sync.Mutex
-	began            time.Time
-	instances        map[string]map[uint64]model.Instance // by service and port
-	records, reports []time.Duration
+	mu                                   sync.Mutex
+	startTime                            time.Time
+	instances                            map[string]map[uint64]model.Instance // by service and port
+	instanceWriteTimes, reportWriteTimes []time.Duration
 }
 
 func (r *fakeRegistry) ServerHealthy() bool { return true }
@@ -41,7 +41,7 @@ func (r *fakeRegistry) RegisterInstance(p vo.RegisterInstanceParam) (bool, error
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.instances[p.ServiceName][p.Port] = model.Instance{Ip: p.Ip, Port: p.Port, Weight: p.Weight, Enable: p.Enable, Healthy: true, Metadata: p.Metadata}
-	r.records = append(r.records, time.Since(r.began))
+	r.instanceWriteTimes = append(r.instanceWriteTimes, time.Since(r.startTime))
 	return true, nil
 }
 
@@ -56,11 +56,11 @@ func (r *fakeRegistry) GetService(p vo.GetServiceParam) (model.Service, error) {
 	return model.Service{Name: p.ServiceName}, nil
 }
 
-// take returns the writes since its last call.
-func (r *fakeRegistry) take() (records, reports []time.Duration) {
+// takeWriteTimes returns the writes since its last call.
+func (r *fakeRegistry) takeWriteTimes() (records, reports []time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	records, reports, r.records, r.reports = r.records, r.reports, nil, nil
+	records, reports, r.instanceWriteTimes, r.reportWriteTimes = r.instanceWriteTimes, r.reportWriteTimes, nil, nil
 	return records, reports
 }
 
@@ -72,14 +72,14 @@ type countingReporter struct {
 
 func (c countingReporter) Report(ctx context.Context, r sdk.Report) error {
 	c.registry.mu.Lock()
-	c.registry.reports = append(c.registry.reports, time.Since(c.registry.began))
+	c.registry.reportWriteTimes = append(c.registry.reportWriteTimes, time.Since(c.registry.startTime))
 	c.registry.mu.Unlock()
 	return c.Reporter.Report(ctx, r)
 }
 
-// simulate starts n processes of 50 services. Their registry writes have seeded delays.
-func simulate(t *testing.T, memory *store.Memory, n int) *fakeRegistry {
-	r := &fakeRegistry{began: time.Now(), instances: map[string]map[uint64]model.Instance{}}
+// startSimulatedProcesses starts n processes of 50 services. Their registry writes have seeded delays.
+func startSimulatedProcesses(t *testing.T, memory *store.Memory, n int) *fakeRegistry {
+	r := &fakeRegistry{startTime: time.Now(), instances: map[string]map[uint64]model.Instance{}}
 	const count = 50
 	for i := range count {
 		r.instances[fmt.Sprint("service-", i)] = map[uint64]model.Instance{}
@@ -87,7 +87,7 @@ func simulate(t *testing.T, memory *store.Memory, n int) *fakeRegistry {
 	for i := range n {
 		id := sdk.Identity{Service: fmt.Sprint("service-", i%count), Color: sdk.Colors[i/count%2], Boot: fmt.Sprint(i)}
 		source := struct{ sdk.Source }{memory} // read-only, so that the cleanup writes no goodbyes
-		c, err := sdk.NewClient(id, source, sdk.WithLogger(quiet), sdk.WithLastGoodFile(""), sdk.WithReporter(countingReporter{memory.Reporter(), r}))
+		c, err := sdk.NewClient(id, source, sdk.WithLogger(discardLogger), sdk.WithLastGoodFile(""), sdk.WithReporter(countingReporter{memory.Reporter(), r}))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -103,16 +103,16 @@ func simulate(t *testing.T, memory *store.Memory, n int) *fakeRegistry {
 
 // With default settings, control chooses a delay that keeps the writes of instance records within
 // the budget.
-func TestWriteBudget(t *testing.T) {
+func TestRegistryWritesStayWithinBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		processes := soak.Pick(300, 2000)
 		ctx, memory := t.Context(), store.NewMemory()
-		r, s := simulate(t, memory, processes), store.New(memory)
-		if _, err := s.Create(ctx, channel, slices.Sorted(maps.Keys(r.instances))); err != nil {
+		r, s := startSimulatedProcesses(t, memory, processes), store.New(memory)
+		if _, err := s.Create(ctx, channelName, slices.Sorted(maps.Keys(r.instances))); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(20 * time.Second) // all processes report
-		r.take()
+		r.takeWriteTimes()
 		const budget = jitter.WritesPerSecond
 		step := func(name string) func(any, error) {
 			return func(_ any, err error) {
@@ -120,7 +120,7 @@ func TestWriteBudget(t *testing.T) {
 				if err != nil {
 					t.Fatalf("%s: %v", name, err)
 				}
-				records, reports := r.take()
+				records, reports := r.takeWriteTimes()
 				peak := regload.Peak(records, time.Second)
 				t.Logf("%s: %d records, at most %d in 1 s; %d reports, at most %d in 1 s", name, len(records), peak, len(reports), regload.Peak(reports, time.Second))
 				if len(records) < processes/2 || peak > budget {
@@ -128,14 +128,14 @@ func TestWriteBudget(t *testing.T) {
 				}
 			}
 		}
-		step("first activation")(s.Activate(ctx, channel, sdk.Release{ID: "r1", Stable: sdk.Green}))
-		step("share 3:1")(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 3, Green: 1}))
-		step("share 1:3")(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 1, Green: 3}))
+		step("first activation")(s.Activate(ctx, channelName, sdk.Release{ID: "r1", Stable: sdk.Green}))
+		step("share 3:1")(s.Share(ctx, channelName, sdk.PerColor[int]{Blue: 3, Green: 1}))
+		step("share 1:3")(s.Share(ctx, channelName, sdk.PerColor[int]{Blue: 1, Green: 3}))
 		if soak.On() {
-			step("close")(s.Close(ctx, channel, sdk.Blue))
-			step("open")(s.Open(ctx, channel, sdk.Blue))
-			step("share 1:9")(s.Share(ctx, channel, sdk.PerColor[int]{Blue: 1, Green: 9}))
-			step("finish")(s.Finish(ctx, channel))
+			step("close")(s.Close(ctx, channelName, sdk.Blue))
+			step("open")(s.Open(ctx, channelName, sdk.Blue))
+			step("share 1:9")(s.Share(ctx, channelName, sdk.PerColor[int]{Blue: 1, Green: 9}))
+			step("finish")(s.Finish(ctx, channelName))
 		}
 	})
 }

@@ -31,39 +31,39 @@ var services = []string{"order", "payment", "stock"}
 
 const newVersion = "v2"
 
-var quiet = slog.New(slog.DiscardHandler)
+var discardLogger = slog.New(slog.DiscardHandler)
 
 // cluster contains all processes.
 type cluster struct {
 	*server
 
-	mu        sync.Mutex
-	byPort    map[uint64]*process
-	processes []*process
-	ports     uint64
+	mu            sync.Mutex
+	processByPort map[uint64]*process
+	processes     []*process
+	lastPort      uint64
 
-	loads           sync.WaitGroup
-	stop            chan struct{}
-	sticky          atomic.Bool // a release is active, and all processes know it
-	requests        atomic.Int64
-	crossed, failed atomic.Int64
-	lastOnNew       atomic.Pointer[time.Time] // end of the last call on the new code
-	report          func(format string, args ...any)
+	loadGoroutines            sync.WaitGroup
+	stopLoad                  chan struct{}
+	isSticky                  atomic.Bool // a release is active, and all processes know it
+	requestCount              atomic.Int64
+	crossedCount, failedCount atomic.Int64
+	lastCallOnNewCode         atomic.Pointer[time.Time] // end of the last call on the new code
+	logEvent                  func(format string, args ...any)
 }
 
 // process simulates one process of a service, with separate clients.
 type process struct {
-	cluster *cluster
-	id      sdk.Identity
-	next    *pick.Service // nil if it calls no service
-	client  *sdk.Client
-	tracer  *tracing.Tracer
-	naming  naming_client.INamingClient
+	cluster     *cluster
+	id          sdk.Identity
+	nextService *pick.Service // nil if it calls no service
+	client      *sdk.Client
+	tracer      *tracing.Tracer
+	naming      naming_client.INamingClient
 }
 
 // startCluster starts n processes. The caller closes the result, also after an error.
 func startCluster(ctx context.Context, s *server, n int) (*cluster, error) {
-	f := &cluster{server: s, byPort: map[uint64]*process{}, stop: make(chan struct{})}
+	f := &cluster{server: s, processByPort: map[uint64]*process{}, stopLoad: make(chan struct{})}
 	var ids []sdk.Identity
 	for i := range n {
 		if i%3 == 2 {
@@ -73,38 +73,38 @@ func startCluster(ctx context.Context, s *server, n int) (*cluster, error) {
 		k := i/3*2 + i%3
 		ids = append(ids, sdk.Identity{Service: services[k/2%len(services)], Color: sdk.Colors[k%2], Version: "v1"})
 	}
-	return f, f.startAll(ctx, ids)
+	return f, f.startProcesses(ctx, ids)
 }
 
-// starters is the maximum number of processes that start at the same time.
-const starters = 8
+// maxConcurrentStarts is the maximum number of processes that start at the same time.
+const maxConcurrentStarts = 8
 
-func (f *cluster) startAll(ctx context.Context, ids []sdk.Identity) error {
-	errs, slots := make([]error, len(ids)), make(chan struct{}, starters)
+func (f *cluster) startProcesses(ctx context.Context, ids []sdk.Identity) error {
+	errs, slots := make([]error, len(ids)), make(chan struct{}, maxConcurrentStarts)
 	var wg sync.WaitGroup
 	for i, id := range ids {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			errs[i] = f.start(ctx, id)
+			errs[i] = f.startProcess(ctx, id)
 		})
 	}
 	wg.Wait()
 	return errors.Join(errs...)
 }
 
-func (f *cluster) start(_ context.Context, id sdk.Identity) error {
+func (f *cluster) startProcess(_ context.Context, id sdk.Identity) error {
 	f.mu.Lock()
-	f.ports++
-	port := f.ports
+	f.lastPort++
+	port := f.lastPort
 	f.mu.Unlock()
 	dir := filepath.Join(f.dir, fmt.Sprint(port))
-	n, err := f.open(dir)
+	n, err := f.openClient(dir)
 	if err != nil {
 		return err
 	}
 	p := &process{cluster: f, id: id}
-	if p.client, err = sdk.NewClient(id, f.rules, sdk.WithReporter(n.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)); err != nil {
+	if p.client, err = sdk.NewClient(id, f.rules, sdk.WithReporter(n.Reporter()), sdk.WithLastGoodFile(""), sdk.WithLogger(discardLogger)); err != nil {
 		return err
 	}
 	p.client.OnShutdown(sdk.StopClients, "rules", n.Close)
@@ -115,7 +115,7 @@ func (f *cluster) start(_ context.Context, id sdk.Identity) error {
 		return err
 	}
 	f.mu.Lock()
-	f.byPort[port] = p
+	f.processByPort[port] = p
 	f.processes = append(f.processes, p)
 	f.mu.Unlock()
 	decorated := registry.Decorate(p.naming, p.client)
@@ -125,14 +125,14 @@ func (f *cluster) start(_ context.Context, id sdk.Identity) error {
 			return err
 		}
 	}
-	if next := p.calls(); next != "" {
-		p.next, err = pick.Open(p.tracer, decorated, f.group, next)
+	if next := p.nextServiceName(); next != "" {
+		p.nextService, err = pick.Open(p.tracer, decorated, f.group, next)
 	}
 	return err
 }
 
-// calls returns the service that the process calls, or "".
-func (p *process) calls() string {
+// nextServiceName returns the service that the process calls, or "".
+func (p *process) nextServiceName() string {
 	if p.id.Service == "gateway" {
 		return services[0]
 	}
@@ -144,12 +144,12 @@ func (p *process) calls() string {
 	return ""
 }
 
-// ready waits until all processes have sent reports and converged.
-func (f *cluster) ready(ctx context.Context, s *store.Store) error {
+// awaitConverged waits until all processes have sent reports and converged.
+func (f *cluster) awaitConverged(ctx context.Context, s *store.Store) error {
 	for {
 		reports, err := s.Agents(ctx)
 		if err == nil && len(reports) == len(f.processes) {
-			_, err = s.WaitConverged(ctx, channel, 0)
+			_, err = s.WaitConverged(ctx, channelName, 0)
 			return err
 		}
 		select {
@@ -160,61 +160,61 @@ func (f *cluster) ready(ctx context.Context, s *store.Store) error {
 	}
 }
 
-// load sends requests from each gateway until close.
-func (f *cluster) load(ctx context.Context) {
+// startLoad sends requests from each gateway until close.
+func (f *cluster) startLoad(ctx context.Context) {
 	for _, p := range f.processes {
 		if p.id.Service != "gateway" {
 			continue
 		}
-		f.loads.Go(func() {
+		f.loadGoroutines.Go(func() {
 			for {
 				select {
-				case <-f.stop:
+				case <-f.stopLoad:
 					return
 				case <-time.After(50 * time.Millisecond):
 				}
-				f.request(ctx, p)
+				f.sendRequest(ctx, p)
 			}
 		})
 	}
 }
 
-func (f *cluster) request(ctx context.Context, from *process) {
+func (f *cluster) sendRequest(ctx context.Context, from *process) {
 	ctx, trail := from.tracer.Start(ctx, nil)
 	if trail.Open(from.client.Activity()) {
 		defer trail.Close()
 	}
-	f.requests.Add(1)
-	sticky := f.sticky.Load()
+	f.requestCount.Add(1)
+	sticky := f.isSticky.Load()
 	var seen []sdk.Color
-	if err := from.call(ctx, &seen); err != nil {
-		f.failed.Add(1)
+	if err := from.callNextService(ctx, &seen); err != nil {
+		f.failedCount.Add(1)
 	}
 	text := tracing.FromContext(ctx).Text()
-	if !sticky || !f.sticky.Load() {
+	if !sticky || !f.isSticky.Load() {
 		return // the request need not stay on one colour
 	}
 	for _, c := range seen {
 		if c != seen[0] {
-			f.crossed.Add(1)
-			f.report("a request on both colours: %v %s", seen, text)
+			f.crossedCount.Add(1)
+			f.logEvent("a request reached both colours: path %v, header %q", seen, text)
 			return
 		}
 	}
 }
 
-func (p *process) call(ctx context.Context, seen *[]sdk.Color) error {
-	if p.next == nil {
+func (p *process) callNextService(ctx context.Context, seen *[]sdk.Color) error {
+	if p.nextService == nil {
 		return nil
 	}
-	ctx, call := p.next.Begin(ctx)
+	ctx, call := p.nextService.Begin(ctx)
 	defer call.End()
 	i, err := call.Pick()
 	if err != nil {
 		return err
 	}
 	p.cluster.mu.Lock()
-	to := p.cluster.byPort[i.Port]
+	to := p.cluster.processByPort[i.Port]
 	p.cluster.mu.Unlock()
 	if to == nil {
 		return fmt.Errorf("no process listens on port %d", i.Port)
@@ -226,10 +226,10 @@ func (p *process) call(ctx context.Context, seen *[]sdk.Color) error {
 		defer trail.Close()
 	}
 	if to.id.Version == newVersion {
-		defer func() { p.cluster.lastOnNew.Store(new(time.Now())) }()
+		defer func() { p.cluster.lastCallOnNewCode.Store(new(time.Now())) }()
 	}
 	time.Sleep(2 * time.Millisecond)
-	return to.call(ctx, seen)
+	return to.callNextService(ctx, seen)
 }
 
 // Deploy implements [run.Deployer]. It replaces the processes of a colour.
@@ -252,20 +252,20 @@ func (f *cluster) Deploy(ctx context.Context, d run.Deployment) error {
 		wg.Go(func() { errs[i] = p.close() })
 	}
 	wg.Wait()
-	return errors.Join(errors.Join(errs...), f.startAll(ctx, ids))
+	return errors.Join(errors.Join(errs...), f.startProcesses(ctx, ids))
 }
 
 func (p *process) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	err := p.client.Shutdown(ctx)
-	naming.OneByOne(p.naming.CloseClient)
+	naming.CloseExclusively(p.naming.CloseClient)
 	return err
 }
 
 func (f *cluster) close() error {
-	close(f.stop)
-	f.loads.Wait()
+	close(f.stopLoad)
+	f.loadGoroutines.Wait()
 	var wg sync.WaitGroup
 	errs := make([]error, len(f.processes))
 	for i, p := range f.processes {
@@ -275,11 +275,11 @@ func (f *cluster) close() error {
 	return errors.Join(errs...)
 }
 
-// verdict returns an error if a request has crossed or failed.
-func (f *cluster) verdict(out io.Writer) error {
-	fmt.Fprintf(out, "%d requests, %d on both colours, %d failed\n", f.requests.Load(), f.crossed.Load(), f.failed.Load())
-	if f.crossed.Load()+f.failed.Load() > 0 {
-		return errors.New("a release must not be seen by requests")
+// checkRequests returns an error if a request has crossed or failed.
+func (f *cluster) checkRequests(out io.Writer) error {
+	fmt.Fprintf(out, "%d requests, %d reached both colours, %d failed\n", f.requestCount.Load(), f.crossedCount.Load(), f.failedCount.Load())
+	if f.crossedCount.Load()+f.failedCount.Load() > 0 {
+		return errors.New("some requests failed or reached both colours during the release")
 	}
 	return nil
 }

@@ -25,8 +25,8 @@ import (
 )
 
 const (
-	channel  = "checkout"
-	deadline = 20 * time.Minute
+	channelName = "checkout"
+	runTimeout  = 20 * time.Minute
 )
 
 // releasePlan has no hold times and no gates that wait for measurements.
@@ -43,19 +43,19 @@ gates:
 `
 
 func main() {
-	processes := flag.Int("processes", 18, "number of processes; a third of them is outside the channel")
-	events := flag.Bool("events", false, "print what control does")
-	abort := flag.Bool("abort", false, "close green and abort that, instead of a whole release")
-	address := flag.String("nacos", "", "`host:port` of a Nacos without access control (default: the built-in one)")
+	processes := flag.Int("processes", 18, "number of simulated processes; one third are gateways outside the channel")
+	events := flag.Bool("events", false, "print each event of the release")
+	abort := flag.Bool("abort", false, "measure only an abort of blue, instead of a whole release and its rollback")
+	address := flag.String("nacos", "", "`host:port` of a Nacos server without access control (default: the built-in server)")
 	flag.Parse()
-	if err := measure(*address, *processes, *events, *abort, os.Stdout); err != nil {
+	if err := runBenchmark(*address, *processes, *events, *abort, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}
 }
 
-func measure(address string, processes int, events, abort bool, out io.Writer) (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), deadline)
+func runBenchmark(address string, processes int, events, abort bool, out io.Writer) (err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
 	defer cancel()
 	srv, err := openServer(ctx, address)
 	if err != nil {
@@ -67,114 +67,114 @@ func measure(address string, processes int, events, abort bool, out io.Writer) (
 	if err != nil {
 		return err
 	}
-	n, err := srv.open(srv.dir)
+	n, err := srv.openClient(srv.dir)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.Close(context.WithoutCancel(ctx))) }()
-	t := &timer{out: out, events: events, began: time.Now()}
-	f.report = t.report
-	s := store.New(n, store.WithObserver(t.event))
-	if _, err := s.Create(ctx, channel, services); err != nil {
+	t := &stepTimer{out: out, printsEvents: events, startTime: time.Now()}
+	f.logEvent = t.logEvent
+	s := store.New(n, store.WithObserver(t.recordEvent))
+	if _, err := s.Create(ctx, channelName, services); err != nil {
 		return err
 	}
-	if err := f.ready(ctx, s); err != nil {
+	if err := f.awaitConverged(ctx, s); err != nil {
 		return err
 	}
-	f.load(ctx)
-	t.began = time.Now()
+	f.startLoad(ctx)
+	t.startTime = time.Now()
 	if abort {
-		err = t.abort(ctx, s)
+		err = t.measureAbort(ctx, s)
 	} else {
-		if err = t.release(ctx, s, f); err == nil {
-			err = t.rollback(ctx, s, f)
+		if err = t.measureRelease(ctx, s, f); err == nil {
+			err = t.measureRollback(ctx, s, f)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	return f.verdict(out)
+	return f.checkRequests(out)
 }
 
-// timer prints the durations of the steps of a release.
-type timer struct {
-	out    io.Writer
-	events bool
+// stepTimer prints the durations of the steps of a release.
+type stepTimer struct {
+	out          io.Writer
+	printsEvents bool
 
-	mu    sync.Mutex
-	began time.Time
-	last  time.Time // end of the previous step
-	fixed time.Duration
-	waits int
-	total time.Duration // without deployments
+	mu            sync.Mutex
+	startTime     time.Time
+	lastStepEnd   time.Time // end of the previous step
+	fixedWaitTime time.Duration
+	publishCount  int
+	totalDuration time.Duration // without deployments
 }
 
-// report prints an event if -events is set.
-func (t *timer) report(format string, args ...any) {
+// logEvent prints an event if -events is set.
+func (t *stepTimer) logEvent(format string, args ...any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.events {
-		fmt.Fprintf(t.out, "%7.2f  %s\n", time.Since(t.began).Seconds(), fmt.Sprintf(format, args...))
+	if t.printsEvents {
+		fmt.Fprintf(t.out, "%7.2f  %s\n", time.Since(t.startTime).Seconds(), fmt.Sprintf(format, args...))
 	}
 }
 
-func (t *timer) event(e store.Event) {
+func (t *stepTimer) recordEvent(e store.Event) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch e := e.(type) {
 	case store.Settling:
-		t.fixed += e.For
+		t.fixedWaitTime += e.For
 	case store.Published:
-		t.waits++
+		t.publishCount++
 	}
-	if t.events {
-		fmt.Fprintf(t.out, "%7.2f  %s\n", time.Since(t.began).Seconds(), e)
+	if t.printsEvents {
+		fmt.Fprintf(t.out, "%7.2f  %s\n", time.Since(t.startTime).Seconds(), e)
 	}
 }
 
-// step prints the line of a completed step.
-func (t *timer) step(name string, counts bool) {
+// finishStep prints the line of a completed step.
+func (t *stepTimer) finishStep(name string, counts bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	took := time.Since(t.last)
+	took := time.Since(t.lastStepEnd)
 	note := ""
 	if counts {
-		t.total += took
+		t.totalDuration += took
 	} else {
 		note = "  (not counted)"
 	}
-	fmt.Fprintf(t.out, "%-28s %7.1f s  publishes %2d  fixed waits %4.1f s%s\n", name, took.Seconds(), t.waits, t.fixed.Seconds(), note)
-	t.last, t.waits, t.fixed = time.Now(), 0, 0
+	fmt.Fprintf(t.out, "%-28s %7.1f s  publishes %2d  fixed waits %4.1f s%s\n", name, took.Seconds(), t.publishCount, t.fixedWaitTime.Seconds(), note)
+	t.lastStepEnd, t.publishCount, t.fixedWaitTime = time.Now(), 0, 0
 }
 
-func (t *timer) release(ctx context.Context, s *store.Store, f *cluster) error {
-	t.last = time.Now()
+func (t *stepTimer) measureRelease(ctx context.Context, s *store.Store, f *cluster) error {
+	t.lastStepEnd = time.Now()
 	r := run.NewRunner(s, run.WithDeployer(f), run.WithObserver(func(c run.Change) {
 		if c.Input == run.Done {
-			t.step(c.Step, !isDeployment(c.Step))
-			f.sticky.Store(c.Step != lastShare && c.Step != string(plan.Finish))
+			t.finishStep(c.Step, !isDeployment(c.Step))
+			f.isSticky.Store(c.Step != lastShareStep && c.Step != string(plan.Finish))
 		}
 	}))
 	if _, err := r.Begin(ctx, releasePlan); err != nil {
 		return err
 	}
-	rec, err := r.Run(ctx, channel)
+	rec, err := r.Run(ctx, channelName)
 	if err != nil {
 		return err
 	}
 	if rec.State.Status != run.Completed {
-		return fmt.Errorf("the release is %s: %s", rec.State.Status, rec.State.Why)
+		return fmt.Errorf("the release did not complete: status %s: %s", rec.State.Status, rec.State.Why)
 	}
-	fmt.Fprintf(t.out, "%-28s %7.1f s\n", "without deployments", t.total.Seconds())
+	fmt.Fprintf(t.out, "%-28s %7.1f s\n", "without deployments", t.totalDuration.Seconds())
 	return nil
 }
 
-// rollback takes the release back, and prints the time until the last request on its code has ended.
-func (t *timer) rollback(ctx context.Context, s *store.Store, f *cluster) error {
+// measureRollback takes the release back, and prints the time until the last request on its code has ended.
+func (t *stepTimer) measureRollback(ctx context.Context, s *store.Store, f *cluster) error {
 	fmt.Fprintln(t.out, "\nrollback")
 	began := time.Now()
-	t.last = began
-	rec, err := run.NewRunner(s).Submit(ctx, channel, run.Rollback, "")
+	t.lastStepEnd = began
+	rec, err := run.NewRunner(s).Submit(ctx, channelName, run.Rollback, "")
 	if err != nil {
 		return err
 	}
@@ -188,21 +188,21 @@ func (t *timer) rollback(ctx context.Context, s *store.Store, f *cluster) error 
 			deployment = time.Since(previous)
 		}
 		previous = time.Now()
-		t.step(c.Step, !isDeployment(c.Step))
-		f.sticky.Store(c.Step != lastShare && c.Step != string(plan.Finish))
-	})).Run(ctx, channel)
+		t.finishStep(c.Step, !isDeployment(c.Step))
+		f.isSticky.Store(c.Step != lastShareStep && c.Step != string(plan.Finish))
+	})).Run(ctx, channelName)
 	if err != nil {
 		return err
 	}
 	if !rec.State.Over() {
-		return fmt.Errorf("the rollback is %s: %s", rec.State.Status, rec.State.Why)
+		return fmt.Errorf("the rollback did not complete: status %s: %s", rec.State.Status, rec.State.Why)
 	}
-	fmt.Fprintf(t.out, "%-28s %7.1f s\n", "last request on the new code", (f.lastOnNew.Load().Sub(began) - deployment).Seconds())
+	fmt.Fprintf(t.out, "%-28s %7.1f s\n", "last request on the new code", (f.lastCallOnNewCode.Load().Sub(began) - deployment).Seconds())
 	return nil
 }
 
-// lastShare is the step before the end of the release. The processes learn of the end one by one.
-const lastShare = "share blue=1 green=1"
+// lastShareStep is the step before the end of the release. The processes learn of the end one by one.
+const lastShareStep = "share blue=1 green=1"
 
 func isDeployment(step string) bool {
 	for _, c := range sdk.Colors {
@@ -213,15 +213,15 @@ func isDeployment(step string) bool {
 	return false
 }
 
-// abort aborts a colour that has half of the traffic, and measures the time until new code may be
+// measureAbort aborts a colour that has half of the traffic, and measures the time until new code may be
 // deployed to it.
-func (t *timer) abort(ctx context.Context, s *store.Store) error {
-	if _, err := s.Activate(ctx, channel, sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
+func (t *stepTimer) measureAbort(ctx context.Context, s *store.Store) error {
+	if _, err := s.Activate(ctx, channelName, sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		return err
 	}
-	t.last = time.Now()
-	t.waits, t.fixed = 0, 0
-	_, err := s.Abort(ctx, channel, sdk.Blue, false)
-	t.step("abort blue", true)
+	t.lastStepEnd = time.Now()
+	t.publishCount, t.fixedWaitTime = 0, 0
+	_, err := s.Abort(ctx, channelName, sdk.Blue, false)
+	t.finishStep("abort blue", true)
 	return err
 }

@@ -60,10 +60,10 @@ func (s *server) connect(ctx context.Context) error {
 	host, portText, _ := net.SplitHostPort(s.address)
 	port, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil || host == "" {
-		return fmt.Errorf("-nacos %q: want host:port", s.address)
+		return fmt.Errorf("invalid -nacos address %q: want host:port", s.address)
 	}
 	s.config, s.group = *constant.NewServerConfig(host, port), filepath.Base(s.dir)
-	n, err := s.open(s.dir)
+	n, err := s.openClient(s.dir)
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (s *server) connect(ctx context.Context) error {
 		return err
 	}
 	s.rules = mirror
-	for _, dataID := range []string{sdk.IndexDataID, sdk.ChannelDataID(channel)} {
+	for _, dataID := range []string{sdk.IndexDataID, sdk.ChannelDataID(channelName)} {
 		mirror.Put(dataID, "")
 		if _, err := n.Watch(dataID, func(text string) { mirror.Put(dataID, text) }); err != nil {
 			return err
@@ -83,8 +83,8 @@ func (s *server) connect(ctx context.Context) error {
 	return err
 }
 
-func (s *server) open(dir string) (*nacos.Nacos, error) {
-	return nacos.Open(nacos.Config{Address: s.address, Group: s.group, CacheDir: dir, LogDir: dir, Logger: quiet})
+func (s *server) openClient(dir string) (*nacos.Nacos, error) {
+	return nacos.Open(nacos.Config{Address: s.address, Group: s.group, CacheDir: dir, LogDir: dir, Logger: discardLogger})
 }
 
 func (s *server) close() error { return errors.Join(s.disconnect(), os.RemoveAll(s.dir)) }

@@ -17,36 +17,36 @@ import (
 func TestReleaseWithoutRunner(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		file := planFile(t, strings.Replace(briefPlan, "deploy:", "drain: {steps: [50], hold: 1h}\ndeploy:", 1))
+		d.mustRun("channel create checkout --services order,payment")
+		file := writePlanFile(t, strings.Replace(briefPlan, "deploy:", "drain: {steps: [50], hold: 1h}\ndeploy:", 1))
 		ctx, kill := context.WithCancel(t.Context())
 		applied := make(chan int, 1)
 		go func() {
 			var out strings.Builder
 			applied <- cli.Run(ctx, cli.Environment{Out: &out, Err: &out, Connect: d.connect}, []string{"apply", file})
 		}()
-		d.until("r1 is holding")
-		d.must("lint")
-		d.fails("status checkout", exit.Running)
+		d.awaitStatus("r1 is holding")
+		d.mustRun("lint")
+		d.expectExit("status checkout", exit.ReleaseRunning)
 		kill()
 		<-applied
 
 		const problem = "no process runs release r1; to continue it: bluegreen run checkout"
-		d.fails("status checkout", exit.NeedsOperator, "problem: "+problem)
-		d.fails("status checkout -o json", exit.NeedsOperator, `"unattended": "`+problem)
-		d.fails("get checkout", exit.OK, "problem: "+problem)
-		d.fails("lint", exit.Findings, "problem: channel checkout: "+problem)
-		d.fails("pause checkout", exit.NeedsOperator, "r1 is paused", problem)
-		d.fails("resume checkout", exit.NeedsOperator, "r1 is holding", problem)
+		d.expectExit("status checkout", exit.NeedsOperator, "problem: "+problem)
+		d.expectExit("status checkout -o json", exit.NeedsOperator, `"unattended": "`+problem)
+		d.expectExit("get checkout", exit.OK, "problem: "+problem)
+		d.expectExit("lint", exit.ProblemsFound, "problem: channel checkout: "+problem)
+		d.expectExit("pause checkout", exit.NeedsOperator, "r1 is paused", problem)
+		d.expectExit("resume checkout", exit.NeedsOperator, "r1 is holding", problem)
 
 		began := time.Now()
-		d.must("abort checkout --note payments-fail")
+		d.mustRun("abort checkout --note payments-fail")
 		t.Logf("aborted in %s", time.Since(began))
-		doc, err := store.New(d.memory).Document(t.Context(), "checkout")
+		doc, err := store.New(d.backend).Document(t.Context(), "checkout")
 		if err != nil || doc.Share.Blue != 0 || doc.Stage.Blue != sdk.Out {
 			t.Errorf("after the abort: %+v %+v, %v", doc.Share, doc.Stage, err)
 		}
-		d.fails("status checkout", exit.NeedsOperator, "r1 is aborted", "because payments-fail")
-		d.fails("retry checkout", exit.NeedsOperator, problem)
+		d.expectExit("status checkout", exit.NeedsOperator, "r1 is aborted", "because payments-fail")
+		d.expectExit("retry checkout", exit.NeedsOperator, problem)
 	})
 }

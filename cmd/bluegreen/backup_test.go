@@ -17,13 +17,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const migrations = "apiVersion: bluegreen/v1\nepoch: 0\nmarks: []\nentries: []\nprepared: [{group: g, topic: t}]\nrevision: 1\n"
+const migrationDocument = "apiVersion: bluegreen/v1\nepoch: 0\nmarks: []\nentries: []\nprepared: [{group: g, topic: t}]\nrevision: 1\n"
 
-// loseData removes all documents, and waits until the processes have noticed it.
-func (d *testCLI) loseData() {
-	ids, _ := d.memory.List(d.t.Context())
+// deleteAllDocuments removes all documents, and waits until the processes have noticed it.
+func (d *testCLI) deleteAllDocuments() {
+	ids, _ := d.backend.List(d.t.Context())
 	for _, id := range ids {
-		d.memory.Put(id, "")
+		d.backend.Put(id, "")
 	}
 	<-time.After(2 * time.Minute)
 }
@@ -32,53 +32,53 @@ func TestRecoveryAfterDataLoss(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "backup.json")
 	for _, way := range []string{"repair checkout", "restore " + file} {
 		withCLI(t, func(t *testing.T, d *testCLI) {
-			d.must("channel create checkout --services order,payment")
-			d.must("settings --jitter-max 2s")
-			d.must("backup " + file) // it is outdated after the next line
-			d.memory.Put(mq.DataID, migrations)
+			d.mustRun("channel create checkout --services order,payment")
+			d.mustRun("settings --jitter-max 2s")
+			d.mustRun("backup " + file) // it is outdated after the next line
+			d.backend.Put(mq.DataID, migrationDocument)
 			mq.Follow(d.Clients["boot0"])
-			d.must("activate checkout")
-			d.must("close checkout blue")
-			d.loseData()
-			d.fails("lint", exit.Findings, "a revision that Nacos has lost", "bluegreen restore", mq.DataID)
-			d.fails("get checkout", exit.Failed, "bluegreen repair")
-			d.fails("channel create checkout --services order", exit.Failed, "still follow this channel")
-			d.fails("backup "+file, exit.Failed, "a revision that Nacos has lost")
+			d.mustRun("activate checkout")
+			d.mustRun("close checkout blue")
+			d.deleteAllDocuments()
+			d.expectExit("lint", exit.ProblemsFound, "a revision that Nacos has lost", "bluegreen restore", mq.DataID)
+			d.expectExit("get checkout", exit.Failed, "bluegreen repair")
+			d.expectExit("channel create checkout --services order", exit.Failed, "still follow this channel")
+			d.expectExit("backup "+file, exit.Failed, "a revision that Nacos has lost")
 
-			d.must(way)
-			if got := d.must("get checkout"); !strings.Contains(got, "active") || !strings.Contains(got, " out ") {
+			d.mustRun(way)
+			if got := d.mustRun("get checkout"); !strings.Contains(got, "active") || !strings.Contains(got, " out ") {
 				t.Errorf("%s: got %s, want blue out", way, got)
 			}
-			if got, _ := d.memory.Load(t.Context(), mq.DataID); got != migrations {
+			if got, _ := d.backend.Load(t.Context(), mq.DataID); got != migrationDocument {
 				t.Errorf("%s: the migration history is %q", way, got)
 			}
-			if got := d.must("settings"); !strings.Contains(got, "2s") {
+			if got := d.mustRun("settings"); !strings.Contains(got, "2s") {
 				t.Errorf("%s: got %s, want the earlier setting", way, got)
 			}
-			d.must("close checkout blue")
-			d.must("lint")
+			d.mustRun("close checkout blue")
+			d.mustRun("lint")
 		})
 	}
 }
 
-func TestRestoreNeedsProcessesForARelease(t *testing.T) {
+func TestRestoreOfActiveChannelNeedsProcessReports(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "backup.json")
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		d.must("channel create checkout --services order,payment")
-		d.must("activate checkout")
-		d.must("backup " + file)
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
+		d.mustRun("backup " + file)
 		for boot := range d.Clients {
 			d.Stop(boot)
 		}
-		d.loseData()
-		d.fails("restore "+file, exit.Refused, "unchecked", "--force")
-		d.fails("get checkout", exit.Failed, "no such channel")
-		d.must("restore --force " + file)
-		if got := d.must("channel list"); !strings.Contains(got, "active") {
+		d.deleteAllDocuments()
+		d.expectExit("restore "+file, exit.Refused, "unchecked", "--force")
+		d.expectExit("get checkout", exit.Failed, "no such channel")
+		d.mustRun("restore --force " + file)
+		if got := d.mustRun("channel list"); !strings.Contains(got, "active") {
 			t.Errorf("got %s, want the active channel", got)
 		}
 		for content, want := range map[string]string{
-			"channel: checkout": "not a file of bluegreen backup",
+			"channel: checkout": "not a bluegreen backup file",
 			`{"apiVersion": "bluegreen/v1", "rules": {"bluegreen.index": "{"}}`:               "bluegreen.index in the backup",
 			`{"apiVersion": "bluegreen/v1", "rules": {"bluegreen.index": "{", "app": "a=b"}}`: "not a valid bluegreen document",
 		} {
@@ -92,7 +92,7 @@ func TestRestoreNeedsProcessesForARelease(t *testing.T) {
 	})
 }
 
-func TestMoveToAnotherNacos(t *testing.T) { apart(t, testMoveToAnotherNacos) }
+func TestMoveToAnotherNacos(t *testing.T) { runInOwnProcess(t, testMoveToAnotherNacos) }
 
 func testMoveToAnotherNacos(t *testing.T) {
 	from, to, file := devstack.RunT(t), devstack.RunT(t), filepath.Join(t.TempDir(), "backup.json")
@@ -111,7 +111,7 @@ func testMoveToAnotherNacos(t *testing.T) {
 		}
 	}
 	must(from, "channel create checkout --services order")
-	put(sdk.Group, mq.DataID, migrations)
+	put(sdk.Group, mq.DataID, migrationDocument)
 	put(sdk.Group, "application.yaml", "not: ours")
 	jobID := job.DataID("order", "settle")
 	put(jobnacos.Group, jobID, "apiVersion: bluegreen/v1\nrevision: 4\ndefinition: {items: 1}\nsince: 2020-01-01T00:00:00Z\nhold: {by: ann}\n")

@@ -18,41 +18,41 @@ func TestBatchNext(t *testing.T) {
 	keep := filepath.Join(t.TempDir(), "last.json")
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("activate checkout")
-		d.fails("batch next checkout blue", exit.NotDrained, "blue is full")
-		d.must("close checkout blue")
-		if got := d.must("batch next checkout blue --keep " + keep); got != "order host - 100 boot0\npayment host - 102 boot2\n" {
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
+		d.expectExit("batch next checkout blue", exit.NotDrained, "blue is full")
+		d.mustRun("close checkout blue")
+		if got := d.mustRun("batch next checkout blue --keep " + keep); got != "order host - 100 boot0\npayment host - 102 boot2\n" {
 			t.Errorf("got\n%s", got)
 		}
-		d.fails("batch next checkout blue --keep "+keep, exit.Blocked, "order/blue host:100 [boot0] outdated has not been restarted yet")
-		d.fails("batch next checkout green --keep "+keep, exit.Usage, "the file belongs to checkout/blue")
-		d.fails("batch next checkout blue --alive 1", exit.Refused, "must stay")
+		d.expectExit("batch next checkout blue --keep "+keep, exit.Blocked, "order/blue host:100 [boot0] outdated has not been restarted yet")
+		d.expectExit("batch next checkout green --keep "+keep, exit.Usage, "the file belongs to checkout/blue")
+		d.expectExit("batch next checkout blue --alive 1", exit.Refused, "must stay")
 		var b store.Batch
-		if err := json.Unmarshal([]byte(d.must("batch next checkout blue --service payment -o json")), &b); err != nil || len(b.Processes) != 1 || len(b.Certificate.Roster) != 1 {
+		if err := json.Unmarshal([]byte(d.mustRun("batch next checkout blue --service payment -o json")), &b); err != nil || len(b.Processes) != 1 || len(b.Certificate.Roster) != 1 {
 			t.Errorf("got %+v, %v", b, err)
 		}
-		d.fails("batch next checkout blue --sizes 0", exit.Usage, "--sizes: each batch must have at least one process")
-		d.fails("batch next checkout blue --alive many", exit.Usage, "--alive", `"many"`)
-		d.fails("batch next checkout blue --warm 3s", exit.Usage, "--warm needs --wait")
-		d.must("batch next checkout blue --version v1") // returns a batch: the old version is v1 too, and no process has restarted
+		d.expectExit("batch next checkout blue --sizes 0", exit.Usage, "--sizes: each batch must have at least one process")
+		d.expectExit("batch next checkout blue --alive many", exit.Usage, "--alive", `"many"`)
+		d.expectExit("batch next checkout blue --warm 3s", exit.Usage, "--warm needs --wait")
+		d.mustRun("batch next checkout blue --version v1") // returns a batch: the old version is v1 too, and no process has restarted
 		d.Upgrade(sdk.Blue, "v1")
 		<-time.After(time.Minute) // until the new processes have reported
-		d.fails("batch next checkout blue --version v1", exit.AllRestarted, "no process is left to restart")
-		d.fails("batch next checkout blue --version v1 -o json", exit.AllRestarted, `"processes": []`)
+		d.expectExit("batch next checkout blue --version v1", exit.AllRestarted, "no process is left to restart")
+		d.expectExit("batch next checkout blue --version v1 -o json", exit.AllRestarted, `"processes": []`)
 	})
 }
 
 // The example script restarts one process, then two, and exits.
-func TestBatchScript(t *testing.T) { apart(t, testBatchScript) }
+func TestBatchScript(t *testing.T) { runInOwnProcess(t, testBatchScript) }
 
 func testBatchScript(t *testing.T) {
 	f := newTestCluster(t)
 	for range 2 {
-		f.order(sdk.Blue)
+		f.startOrderProcess(sdk.Blue)
 	}
-	f.must("wait checkout" + fast)
-	f.must("close checkout blue" + fast)
+	f.mustRun("wait checkout" + fastWaitFlags)
+	f.mustRun("close checkout blue" + fastWaitFlags)
 	dir := t.TempDir()
 	// restart.sh creates a file for each process and waits until the test has restarted it.
 	restart := filepath.Join(dir, "restart.sh")
@@ -66,7 +66,7 @@ func testBatchScript(t *testing.T) {
 	}
 	done := make(chan end, 1)
 	go func() {
-		code, said := f.script(dir, "1s", "batches.sh", "checkout", "blue", restart, dir)
+		code, said := f.runScript(dir, "1s", "batches.sh", "checkout", "blue", restart, dir)
 		done <- end{code, said}
 	}()
 	for _, want := range []int{1, 2, 0} { // 0: the script must exit
@@ -90,10 +90,10 @@ func testBatchScript(t *testing.T) {
 			if words := strings.Fields(string(text)); err != nil || len(words) != 6 || words[1] != "order" || net.ParseIP(words[3]) == nil {
 				t.Errorf("called with %q, %v", text, err)
 			}
-			if err := f.orders[strings.TrimSuffix(filepath.Base(ask), ".asked")].Shutdown(t.Context()); err != nil {
+			if err := f.orderProcesses[strings.TrimSuffix(filepath.Base(ask), ".asked")].Shutdown(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			f.order(sdk.Blue)
+			f.startOrderProcess(sdk.Blue)
 		}
 		for _, ask := range asked {
 			if err := os.Remove(ask); err != nil {

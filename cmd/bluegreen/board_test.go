@@ -23,19 +23,19 @@ deploy: {manual: true}
 ramp: {steps: [10], hold: 1m}
 `
 
-// watched is the exit code and the output of a command that watches a release.
-type watched struct {
-	code    int
-	printed string
+// watchResult is the exit code and the output of a command that watches a release.
+type watchResult struct {
+	exitCode int
+	output   string
 }
 
-// release runs a release to its end while three commands watch it: as lines, on a terminal and as
+// runWatchedRelease runs a release to its end while three commands watch it: as lines, on a terminal and as
 // JSON.
-func (d *testCLI) release() (lines, screen, values watched) {
+func (d *testCLI) runWatchedRelease() (lines, screen, values watchResult) {
 	d.t.Helper()
 	<-time.After(time.Minute)
-	d.must("channel create checkout --services order,payment")
-	file := planFile(d.t, briefPlan)
+	d.mustRun("channel create checkout --services order,payment")
+	file := writePlanFile(d.t, briefPlan)
 	const poll = " --poll 1s" // each poll costs CPU time
 	applied := make(chan int, 1)
 	go func() {
@@ -44,25 +44,25 @@ func (d *testCLI) release() (lines, screen, values watched) {
 	}()
 	<-time.After(5 * time.Second)
 	var watching sync.WaitGroup
-	watch := func(w *watched, terminal func() (int, int), flags string) {
+	watch := func(w *watchResult, terminal func() (int, int), flags string) {
 		watching.Go(func() {
 			var out bytes.Buffer
-			streams := cli.Environment{Out: &out, Err: &bytes.Buffer{}, Connect: d.connect, Terminal: terminal}
-			w.code = cli.Run(d.t.Context(), streams, strings.Fields("get checkout --watch"+poll+flags))
-			w.printed = out.String()
+			streams := cli.Environment{Out: &out, Err: &bytes.Buffer{}, Connect: d.connect, TerminalSize: terminal}
+			w.exitCode = cli.Run(d.t.Context(), streams, strings.Fields("get checkout --watch"+poll+flags))
+			w.output = out.String()
 		})
 	}
 	watch(&lines, nil, "")
 	watch(&screen, func() (int, int) { return 100, 34 }, "")
 	watch(&values, nil, " -o json")
 	for i, color := range sdk.Colors {
-		d.until("to " + color.String() + " by hand")
-		d.until("r1 is waiting")
+		d.awaitStatus("to " + color.String() + " by hand")
+		d.awaitStatus("r1 is waiting")
 		<-time.After(5 * time.Second) // long enough for the watchers to show it
 		d.Upgrade(color, "v2")
-		d.must("promote checkout --note ready")
+		d.mustRun("promote checkout --note ready")
 		if i == 0 {
-			d.until("r1 is holding")
+			d.awaitStatus("r1 is holding")
 			d.Clients["boot0-v2"].Activity().Counter("checkout").Begin(sdk.Blue)
 			d.Clients["boot0-v2"].Activity().Counter("checkout").End(sdk.Blue)
 			<-time.After(2 * time.Minute)
@@ -78,17 +78,17 @@ func (d *testCLI) release() (lines, screen, values watched) {
 // A release can be watched in each format. Afterwards, get and history show it.
 func TestWatchRelease(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		lines, screen, values := d.release()
-		lines.isLines(t)
-		screen.isScreen(t)
-		values.isJSON(t)
-		out := d.must("get checkout")
+		lines, screen, values := d.runWatchedRelease()
+		lines.checkLogOutput(t)
+		screen.checkTerminalOutput(t)
+		values.checkJSONOutput(t)
+		out := d.mustRun("get checkout")
 		for _, want := range []string{"Release r1 is completed", "✓  15", "v2 ×2", "Commands", "health: no evidence: there are no requests"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)
 			}
 		}
-		if out := d.must("get checkout -o yaml"); !strings.Contains(out, "status: completed") {
+		if out := d.mustRun("get checkout -o yaml"); !strings.Contains(out, "status: completed") {
 			t.Errorf("got\n%s", out)
 		}
 		wantAll := func(what, out string, texts ...string) {
@@ -98,18 +98,18 @@ func TestWatchRelease(t *testing.T) {
 				}
 			}
 		}
-		wantAll("status", d.must("status checkout"), "health: no evidence")
-		wantAll("the screen", screen.printed, "health: no evidence", "last chance to abort")
-		wantAll("JSON", values.printed, `"state": "no-evidence"`)
-		d.showsHistory()
+		wantAll("status", d.mustRun("status checkout"), "health: no evidence")
+		wantAll("the screen", screen.output, "health: no evidence", "last chance to abort")
+		wantAll("JSON", values.output, `"state": "no-evidence"`)
+		d.checkHistory()
 	})
 }
 
-// isLines checks the output without a terminal: one line per change until the release ends.
-func (w watched) isLines(t *testing.T) {
+// checkLogOutput checks the output without a terminal: one line per change until the release ends.
+func (w watchResult) checkLogOutput(t *testing.T) {
 	t.Helper()
-	if w.code != exit.OK {
-		t.Errorf("exit %d", w.code)
+	if w.exitCode != exit.OK {
+		t.Errorf("exit %d", w.exitCode)
 	}
 	for _, want := range []string{
 		"blue 10% consuming, green 90% full; converged 5 of 5; r1 is holding, step 6 of 15: share blue=1 green=9; health: no evidence\n",
@@ -117,27 +117,27 @@ func (w watched) isLines(t *testing.T) {
 		"checkout: idle, revision ",
 		"r1 is completed\n",
 	} {
-		if !strings.Contains(w.printed, want) {
-			t.Errorf("want %q in\n%s", want, w.printed)
+		if !strings.Contains(w.output, want) {
+			t.Errorf("want %q in\n%s", want, w.output)
 		}
 	}
-	if n := strings.Count(w.printed, "r1 is holding"); n > 2 {
-		t.Errorf("%d lines for one hold: time alone is no change\n%s", n, w.printed)
+	if n := strings.Count(w.output, "r1 is holding"); n > 2 {
+		t.Errorf("%d lines for one hold: time alone is no change\n%s", n, w.output)
 	}
 }
 
-// isScreen checks the output on a terminal: the board is drawn in place and fits the screen.
-func (w watched) isScreen(t *testing.T) {
+// checkTerminalOutput checks the output on a terminal: the board is drawn in place and fits the screen.
+func (w watchResult) checkTerminalOutput(t *testing.T) {
 	t.Helper()
-	if w.code != exit.OK || !strings.HasPrefix(w.printed, "\x1b[?25l\x1b[H\x1b[2J") || !strings.HasSuffix(w.printed, "\x1b[?25h") {
-		t.Errorf("exit %d, %q", w.code, w.printed)
+	if w.exitCode != exit.OK || !strings.HasPrefix(w.output, "\x1b[?25l\x1b[H\x1b[2J") || !strings.HasSuffix(w.output, "\x1b[?25h") {
+		t.Errorf("exit %d, %q", w.exitCode, w.output)
 	}
 	for _, want := range []string{"Release r1 is holding, step 6 of 15: share blue=1 green=9, 30s left", "✓  1-2", "▶  6", "v2 ×2", "Commands"} {
-		if !strings.Contains(w.printed, want) {
+		if !strings.Contains(w.output, want) {
 			t.Errorf("want %q", want)
 		}
 	}
-	for frame := range strings.SplitSeq(w.printed, "\x1b[H") {
+	for frame := range strings.SplitSeq(w.output, "\x1b[H") {
 		if n := strings.Count(frame, "\n"); n > 33 {
 			t.Errorf("%d lines on 34:\n%s", n, frame)
 		}
@@ -149,10 +149,10 @@ func (w watched) isScreen(t *testing.T) {
 	}
 }
 
-// isJSON checks the JSON output: one value per change, which contains the release.
-func (w watched) isJSON(t *testing.T) {
+// checkJSONOutput checks the JSON output: one value per change, which contains the release.
+func (w watchResult) checkJSONOutput(t *testing.T) {
 	t.Helper()
-	dec := json.NewDecoder(strings.NewReader(w.printed))
+	dec := json.NewDecoder(strings.NewReader(w.output))
 	seen := map[run.Status]int{}
 	for dec.More() {
 		var b struct {
@@ -162,7 +162,7 @@ func (w watched) isJSON(t *testing.T) {
 			HoldLeft  time.Duration
 		}
 		if err := dec.Decode(&b); err != nil || len(b.Channel) == 0 {
-			t.Fatalf("%v: %s", err, w.printed)
+			t.Fatalf("%v: %s", err, w.output)
 		}
 		seen[b.Release.State.Status]++
 		if b.Release.State.Status == run.Holding && (b.HoldLeft <= 0 || b.HoldLeft > time.Minute) {

@@ -27,17 +27,17 @@ import (
 type testCLI struct {
 	*sdktest.Cluster
 
-	t      *testing.T
-	memory *store.Memory
-	jobs   jobstatus.Coordinator
-	colors map[string][]sdk.Color // live colours by service; nil: both
+	t          *testing.T
+	backend    *store.Memory
+	jobs       jobstatus.Coordinator
+	liveColors map[string][]sdk.Color // live colours by service; nil: both
 }
 
 func withCLI(t *testing.T, f func(t *testing.T, d *testCLI)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		d := &testCLI{t: t, memory: store.NewMemory()}
-		d.Cluster = sdktest.NewCluster(t, d.memory)
+		d := &testCLI{t: t, backend: store.NewMemory()}
+		d.Cluster = sdktest.NewCluster(t, d.backend)
 		for i, who := range []sdk.Identity{
 			{Service: "order", Color: sdk.Blue}, {Service: "order", Color: sdk.Green},
 			{Service: "payment", Color: sdk.Blue}, {Service: "payment", Color: sdk.Green}, {Service: "gateway"},
@@ -50,11 +50,11 @@ func withCLI(t *testing.T, f func(t *testing.T, d *testCLI)) {
 }
 
 func (d *testCLI) connect(context.Context, connect.Target) (*connect.Connection, error) {
-	return &connect.Connection{Backend: d.memory, Instances: d.instances, Jobs: d.jobs}, nil
+	return &connect.Connection{Backend: d.backend, Instances: d.instances, Jobs: d.jobs}, nil
 }
 
 func (d *testCLI) instances(_ context.Context, service string) ([]view.Instance, error) {
-	colors, ok := d.colors[service]
+	colors, ok := d.liveColors[service]
 	if !ok {
 		colors = sdk.Colors[:]
 	}
@@ -72,8 +72,8 @@ func (d *testCLI) run(line string) (code int, stdout, stderr string) {
 	return code, out.String(), errs.String()
 }
 
-// must runs a command line that must succeed, and returns its output.
-func (d *testCLI) must(line string) string {
+// mustRun runs a command line that must succeed, and returns its output.
+func (d *testCLI) mustRun(line string) string {
 	d.t.Helper()
 	code, stdout, stderr := d.run(line)
 	if code != exit.OK {
@@ -82,8 +82,8 @@ func (d *testCLI) must(line string) string {
 	return stdout
 }
 
-// fails runs a command line and checks its exit code and output.
-func (d *testCLI) fails(line string, want int, words ...string) {
+// expectExit runs a command line and checks its exit code and output.
+func (d *testCLI) expectExit(line string, want int, words ...string) {
 	d.t.Helper()
 	code, stdout, stderr := d.run(line)
 	if code != want {
@@ -96,8 +96,8 @@ func (d *testCLI) fails(line string, want int, words ...string) {
 	}
 }
 
-// TestRelease executes the commands of the release in the documentation.
-func TestRelease(t *testing.T) {
+// TestManualRelease executes the commands of the release in the documentation.
+func TestManualRelease(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
 		for _, line := range []string{
@@ -110,62 +110,62 @@ func TestRelease(t *testing.T) {
 			"open checkout green", "share checkout blue=1 green=1", "promote checkout green",
 			"wait checkout", "finish checkout", "lint",
 		} {
-			d.must(line)
+			d.mustRun(line)
 		}
-		list := d.must("channel list")
+		list := d.mustRun("channel list")
 		if !regexp.MustCompile(`(?m)^checkout +\d+ +idle +- +- +2026-11-21-a +order, payment$`).MatchString(list) {
 			t.Errorf("got list\n%s", list)
 		}
-		history := d.must("history checkout")
-		for _, want := range []string{"ann@desk", "activate", "99% full", "close green: groups and jobs handed over: ticket-7", "finish: idle"} {
+		history := d.mustRun("history checkout")
+		for _, want := range []string{"ann@desk", "activate", "99% full", "close green: consumer groups and jobs moved: ticket-7", "finish: idle"} {
 			if !strings.Contains(history, want) {
 				t.Errorf("want %q in history\n%s", want, history)
 			}
 		}
-		if got := d.must("history checkout --revision 1"); !strings.Contains(got, "revision: 1\n") {
+		if got := d.mustRun("history checkout --revision 1"); !strings.Contains(got, "revision: 1\n") {
 			t.Errorf("got document %s", got)
 		}
-		if got := d.must("settings"); got != "jitter-max  1s\n" {
+		if got := d.mustRun("settings"); got != "jitter-max  1s\n" {
 			t.Errorf("got settings %q", got)
 		}
-		d.must("channel delete checkout")
-		if got := d.must("channel list -o json"); strings.TrimSpace(got) != "[]" {
+		d.mustRun("channel delete checkout")
+		if got := d.mustRun("channel list -o json"); strings.TrimSpace(got) != "[]" {
 			t.Errorf("got %s after the delete", got)
 		}
 	})
 }
 
-func TestGolden(t *testing.T) {
+func TestOutputMatchesGoldenFiles(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		d.must("settings --jitter-max 0s")
+		d.mustRun("settings --jitter-max 0s")
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("activate checkout --release r1 --stable green")
-		golden(t, "get-active", d.must("get checkout"))
-		golden(t, "close", d.must("close checkout blue"))
-		golden(t, "explain", d.must("explain checkout --from gateway --text #7~checkout:b:2"))
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout --release r1 --stable green")
+		checkGolden(t, "get-active", d.mustRun("get checkout"))
+		checkGolden(t, "close", d.mustRun("close checkout blue"))
+		checkGolden(t, "explain", d.mustRun("explain checkout --from gateway --text #7~checkout:b:2"))
 		d.Clients["boot2"].Activity().Counter("checkout").Begin(sdk.Blue)
 		<-time.After(time.Minute)
-		golden(t, "get-revoked", d.must("get checkout"))
-		d.fails("wait checkout blue --drained --timeout 20s", exit.Blocked, "payment/blue host:102 [boot2] busy")
-		d.fails("lint", exit.Findings, "blue is out, but has started work")
+		checkGolden(t, "get-revoked", d.mustRun("get checkout"))
+		d.expectExit("wait checkout blue --drained --timeout 20s", exit.Blocked, "payment/blue host:102 [boot2] busy")
+		d.expectExit("lint", exit.ProblemsFound, "colour blue was drained, but has started new work")
 		d.Clients["boot2"].Activity().Counter("checkout").End(sdk.Blue)
 	})
 }
 
 var (
-	reportNumber = regexp.MustCompile(`#\d+\b`)
-	quietTime    = regexp.MustCompile(`quiet for [\d.]+m?s`)
-	clock        = regexp.MustCompile(`\d\d:\d\d:\d\d`)
+	reportNumberPattern = regexp.MustCompile(`#\d+\b`)
+	quietTimePattern    = regexp.MustCompile(`quiet for [\d.]+m?s`)
+	clockTimePattern    = regexp.MustCompile(`\d\d:\d\d:\d\d`)
 )
 
-// golden compares the text with a file. With UPDATE_GOLDEN=1 it writes the file.
-func golden(t *testing.T, name, got string) {
+// checkGolden compares the text with a file. With UPDATE_GOLDEN=1 it writes the file.
+func checkGolden(t *testing.T, name, got string) {
 	t.Helper()
 	path := filepath.Join("testdata", name+".golden")
-	got = reportNumber.ReplaceAllString(got, "#N") // depends on random delays
-	got = quietTime.ReplaceAllString(got, "quiet for Ns")
-	got = clock.ReplaceAllString(got, "hh:mm:ss") // also depend on random delays
+	got = reportNumberPattern.ReplaceAllString(got, "#N") // depends on random delays
+	got = quietTimePattern.ReplaceAllString(got, "quiet for Ns")
+	got = clockTimePattern.ReplaceAllString(got, "hh:mm:ss") // also depend on random delays
 	if os.Getenv("UPDATE_GOLDEN") != "" {
 		if err := os.MkdirAll("testdata", 0o755); err != nil {
 			t.Fatal(err)
@@ -186,46 +186,46 @@ func golden(t *testing.T, name, got string) {
 func TestExitCodes(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("channel create billing --services payment")
-		d.fails("nonsense", exit.Usage, `"nonsense"`)
-		d.fails("channel nonsense", exit.Usage, `"nonsense"`)
-		d.fails("get checkout -o xml", exit.Usage, "xml")
-		d.fails("channel set checkout", exit.Usage, "--services")
-		d.fails("channel set nothing --services order", exit.Failed, "nothing")
-		d.fails("open checkout", exit.Usage, "COLOUR is missing")
-		d.fails("open checkout red", exit.Usage, `"red"`)
-		d.fails("share checkout blue=1", exit.Usage, "both shares")
-		d.fails("share checkout blue=1 blue=2", exit.Usage, "each colour once")
-		d.fails("get checkout --nonsense", exit.Usage, "nonsense")
-		d.fails("wait checkout blue", exit.Usage, "--drained")
-		d.fails("activate checkout --replicas order", exit.Usage, "--replicas")
-		d.fails("explain checkout --text nonsense", exit.Usage, "--text")
-		d.fails("get nowhere", exit.Failed, "channel nowhere: no such channel")
-		d.fails("channel create checkout --services a", exit.Failed, "exists")
-		d.fails("open checkout blue", exit.Refused, "activate it first")
-		d.must("activate checkout")
-		d.fails("activate billing", exit.Refused, "payment is claimed by channel checkout", "wait until its release is over")
-		d.fails("wait checkout blue --drained", exit.NotDrained, "blue is full")
-		d.fails("channel delete checkout", exit.Refused, "finish it first")
-		d.memory.RemoveAgent("boot0")
-		d.fails("close checkout blue --timeout 5s", exit.Blocked, "order/blue short 0 of 1")
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("channel create billing --services payment")
+		d.expectExit("nonsense", exit.Usage, `"nonsense"`)
+		d.expectExit("channel nonsense", exit.Usage, `"nonsense"`)
+		d.expectExit("get checkout -o xml", exit.Usage, "xml")
+		d.expectExit("channel set checkout", exit.Usage, "--services")
+		d.expectExit("channel set nothing --services order", exit.Failed, "nothing")
+		d.expectExit("open checkout", exit.Usage, "COLOUR is missing")
+		d.expectExit("open checkout red", exit.Usage, `"red"`)
+		d.expectExit("share checkout blue=1", exit.Usage, "both shares")
+		d.expectExit("share checkout blue=1 blue=2", exit.Usage, "each colour once")
+		d.expectExit("get checkout --nonsense", exit.Usage, "nonsense")
+		d.expectExit("wait checkout blue", exit.Usage, "--drained")
+		d.expectExit("activate checkout --replicas order", exit.Usage, "--replicas")
+		d.expectExit("explain checkout --text nonsense", exit.Usage, "--text")
+		d.expectExit("get nowhere", exit.Failed, "channel nowhere: no such channel")
+		d.expectExit("channel create checkout --services a", exit.Failed, "exists")
+		d.expectExit("open checkout blue", exit.Refused, "activate it first")
+		d.mustRun("activate checkout")
+		d.expectExit("activate billing", exit.Refused, "payment is claimed by channel checkout", "wait until its release is over")
+		d.expectExit("wait checkout blue --drained", exit.NotDrained, "blue is full")
+		d.expectExit("channel delete checkout", exit.Refused, "finish it first")
+		d.backend.RemoveAgent("boot0")
+		d.expectExit("close checkout blue --timeout 5s", exit.Blocked, "order/blue short 0 of 1")
 		d.Stop("boot0")
-		d.fails("share checkout blue=1 green=3 --timeout 5s", exit.Blocked, "order/blue", "active  blue 25% full, green 75% full\n")
-		d.memory.SetError(fmt.Errorf("no route"))
-		d.fails("get checkout", exit.Failed, "no route")
-		d.fails("lint", exit.Failed, "no route")
+		d.expectExit("share checkout blue=1 green=3 --timeout 5s", exit.Blocked, "order/blue", "active  blue 25% full, green 75% full\n")
+		d.backend.SetError(fmt.Errorf("no route"))
+		d.expectExit("get checkout", exit.Failed, "no route")
+		d.expectExit("lint", exit.Failed, "no route")
 	})
 }
 
-func TestJSON(t *testing.T) {
+func TestJSONOutput(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("activate checkout")
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
 		parse := func(line string, into any) {
 			t.Helper()
-			if err := json.Unmarshal([]byte(d.must(line)), into); err != nil {
+			if err := json.Unmarshal([]byte(d.mustRun(line)), into); err != nil {
 				t.Fatalf("%s: %v", line, err)
 			}
 		}
@@ -261,8 +261,8 @@ func TestJSON(t *testing.T) {
 func TestExplain(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("activate checkout")
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
 		tests := []struct {
 			line string
 			want []string
@@ -271,40 +271,40 @@ func TestExplain(t *testing.T) {
 			{"--from order/Blue --to payment --text #1~checkout:g:2", []string{"order (blue)"}},
 			{"--from gateway --to payment --text #1~checkout:g:2", []string{"host:104 [boot4]", "green (carried, channel checkout, revision 2)"}},
 			{"--to stock", []string{"a new request from outside", "in no active channel", "any instance"}},
-			{"--to order", []string{"root of a request with seed 0", "(carried, channel checkout"}},
+			{"--to order", []string{"as for a new request with seed 0", "(carried, channel checkout"}},
 		}
 		for _, tt := range tests {
-			got := d.must("explain " + tt.line)
+			got := d.mustRun("explain " + tt.line)
 			for _, want := range tt.want {
 				if !strings.Contains(got, want) {
 					t.Errorf("explain %s: want %q in\n%s", tt.line, want, got)
 				}
 			}
 		}
-		d.colors = map[string][]sdk.Color{"payment": {sdk.Green}}
-		if got := d.must("explain --from gateway --to payment --text #1~checkout:b:2"); !strings.Contains(got, "green: CROSSING, blue was decided (corrected") {
+		d.liveColors = map[string][]sdk.Color{"payment": {sdk.Green}}
+		if got := d.mustRun("explain --from gateway --to payment --text #1~checkout:b:2"); !strings.Contains(got, "green: CROSSING, the request was assigned to blue (corrected") {
 			t.Errorf("got %s", got)
 		}
-		d.fails("explain --from nobody --to payment", exit.Failed, `no process of "nobody"`)
-		d.fails("explain --from gatewy --to payment", exit.Failed, `no process of "gatewy" reports; did you mean gateway?`)
-		d.colors = map[string][]sdk.Color{"paymnet": {}}
-		d.fails("explain --to paymnet", exit.OK, `warning: --to: "paymnet" is in no channel and has no process yet; did you mean payment?`)
-		d.colors = nil
-		d.fails("explain", exit.Usage, "name a channel")
+		d.expectExit("explain --from nobody --to payment", exit.Failed, `no process of service "nobody"`)
+		d.expectExit("explain --from gatewy --to payment", exit.Failed, `no process of service "gatewy" sends reports; did you mean gateway?`)
+		d.liveColors = map[string][]sdk.Color{"paymnet": {}}
+		d.expectExit("explain --to paymnet", exit.OK, `warning: --to: service "paymnet" is in no channel and has no process yet; did you mean payment?`)
+		d.liveColors = nil
+		d.expectExit("explain", exit.Usage, "specify CHANNEL")
 		// For a caller that is behind, explain uses the rules that the caller has.
 		r := d.Clients["boot4"].State()
-		d.must("share checkout 1:3")
-		d.memory.PutAgent(r)
-		if got := d.must("explain --from gateway --to payment"); !strings.Contains(got, "has revision 2, published is 3") || !strings.Contains(got, "blue 50% full") {
+		d.mustRun("share checkout 1:3")
+		d.backend.PutAgent(r)
+		if got := d.mustRun("explain --from gateway --to payment"); !strings.Contains(got, "has revision 2; the published revision is 3") || !strings.Contains(got, "blue 50% full") {
 			t.Errorf("got %s", got)
 		}
 	})
 }
 
-func TestWatch(t *testing.T) {
+func TestGetWatch(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
+		d.mustRun("channel create checkout --services order,payment")
 		ctx, cancel := context.WithCancel(t.Context())
 		var out bytes.Buffer
 		done := make(chan int)
@@ -312,7 +312,7 @@ func TestWatch(t *testing.T) {
 			done <- cli.Run(ctx, cli.Environment{Out: &out, Err: &out, Connect: d.connect}, []string{"get", "checkout", "--watch"})
 		}()
 		<-time.After(5 * time.Second)
-		d.must("activate checkout")
+		d.mustRun("activate checkout")
 		<-time.After(5 * time.Second)
 		cancel()
 		if code := <-done; code != exit.OK {
@@ -328,16 +328,16 @@ func TestWatch(t *testing.T) {
 func TestWaitDrainedWatch(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("activate checkout")
-		d.must("close checkout blue")
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
+		d.mustRun("close checkout blue")
 		go func() {
 			<-time.After(time.Minute)
 			c := d.Clients["boot0"].Activity().Counter("checkout")
 			c.Begin(sdk.Blue)
 			c.End(sdk.Blue)
 		}()
-		d.fails("wait checkout blue --drained --watch", exit.NotDrained, "drained: safe to restart", "ALARM", "order/blue host:100 [boot0] started 1 blue requests")
+		d.expectExit("wait checkout blue --drained --watch", exit.NotDrained, "drained: safe to restart", "ALARM", "order/blue host:100 [boot0] started 1 blue requests")
 	})
 }
 
@@ -347,14 +347,14 @@ func TestLintFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if code := cli.Run(t.Context(), cli.Environment{Out: &out, Err: &out}, []string{"lint", "-f", path}); code != exit.Findings || !strings.Contains(out.String(), "stat") {
+	if code := cli.Run(t.Context(), cli.Environment{Out: &out, Err: &out}, []string{"lint", "-f", path}); code != exit.ProblemsFound || !strings.Contains(out.String(), "stat") {
 		t.Errorf("exit %d: %s", code, out.String())
 	}
 }
 
 func TestVersionAsCommandAndAsFlag(t *testing.T) {
 	for _, line := range []string{"version", "--version"} {
-		if code, out := runLine(t, line); code != exit.OK || !strings.HasPrefix(out, "bluegreen ") || strings.Count(out, "\n") != 1 {
+		if code, out := runCommandLine(t, line); code != exit.OK || !strings.HasPrefix(out, "bluegreen ") || strings.Count(out, "\n") != 1 {
 			t.Errorf("%s: exit %d: %s", line, code, out)
 		}
 	}

@@ -45,13 +45,13 @@ func runDev(t *testing.T, flags []string, want int, test func(addrs map[string]s
 	}
 }
 
-func TestDev(t *testing.T) {
+func TestDevCommand(t *testing.T) {
 	runDev(t, []string{"--panel=127.0.0.1:0"}, exit.OK, func(addrs map[string]string) {
 		var out bytes.Buffer
 		if c := cli.Run(t.Context(), cli.Environment{Out: &out, Err: &out}, []string{"channel", "create", "checkout", "--services=order", "--nacos", addrs["http"]}); c != exit.OK {
 			t.Errorf("channel create: exit %d: %s", c, out.String())
 		}
-		spans := spanLine("gateway", "1", "", "", "") + spanLine("order", "2", "0000000000000001", "", "")
+		spans := formatSpanJSON("gateway", "1", "", "", "") + formatSpanJSON("order", "2", "0000000000000001", "", "")
 		res, err := http.Post(addrs["traces"], "application/json", strings.NewReader(spans))
 		if err != nil {
 			t.Fatal(err)

@@ -13,21 +13,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// hijackable is a response whose connection a handler can take over.
-type hijackable struct {
+// hijackableResponse is a response whose connection a handler can take over.
+type hijackableResponse struct {
 	*httptest.ResponseRecorder
 	conn net.Conn
 }
 
-func (h hijackable) Hijack() (net.Conn, *bufio.ReadWriter, error) { return h.conn, nil, nil }
+func (h hijackableResponse) Hijack() (net.Conn, *bufio.ReadWriter, error) { return h.conn, nil, nil }
 
 // A colour is not drained while a handler serves a WebSocket or an event stream.
 func TestDrainWaitsForStreams(t *testing.T) {
 	for header, kind := range map[string]string{"Upgrade": "websocket", "Accept": "text/event-stream"} {
 		withCLI(t, func(t *testing.T, d *testCLI) {
 			<-time.After(time.Minute)
-			d.must("channel create checkout --services order,payment")
-			d.must("activate checkout")
+			d.mustRun("channel create checkout --services order,payment")
+			d.mustRun("activate checkout")
 			client, server := net.Pipe()
 			handler := tracing.New(d.Clients["boot0"]).Middleware()(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				var err error
@@ -43,10 +43,10 @@ func TestDrainWaitsForStreams(t *testing.T) {
 			}))
 			req := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
 			req.Header.Set(header, kind)
-			go handler.ServeHTTP(hijackable{httptest.NewRecorder(), server}, req)
-			d.fails("close checkout blue --timeout 1m", exit.Blocked, "order/blue", "1 blue requests in flight")
+			go handler.ServeHTTP(hijackableResponse{httptest.NewRecorder(), server}, req)
+			d.expectExit("close checkout blue --timeout 1m", exit.Blocked, "order/blue", "1 blue requests in flight")
 			_ = client.Close()
-			d.must("close checkout blue")
+			d.mustRun("close checkout blue")
 		})
 	}
 }

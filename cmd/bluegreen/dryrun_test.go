@@ -40,16 +40,16 @@ func TestDryRun(t *testing.T) {
 			{"channel delete checkout", []string{"- services: [order, payment]\n+ services: []"}},
 		}
 		for _, tt := range tests {
-			before, err := json.Marshal(d.documents())
+			before, err := json.Marshal(d.readDocuments())
 			if err != nil {
 				t.Fatal(err)
 			}
 			began := time.Now()
-			out := d.must(tt.line + " --dry-run")
+			out := d.mustRun(tt.line + " --dry-run")
 			if took := time.Since(began); took > 5*time.Second {
 				t.Errorf("%s: took %s", tt.line, took)
 			}
-			after, err := json.Marshal(d.documents())
+			after, err := json.Marshal(d.readDocuments())
 			if err != nil || string(before) != string(after) {
 				t.Errorf("%s: has written: %s\n%s", tt.line, before, after)
 			}
@@ -59,18 +59,18 @@ func TestDryRun(t *testing.T) {
 				}
 			}
 			if tt.line != "undo checkout" {
-				d.must(tt.line)
+				d.mustRun(tt.line)
 			}
 		}
 	})
 }
 
-// documents returns the contents of the documents that the commands write.
-func (d *testCLI) documents() map[string]string {
+// readDocuments returns the contents of the documents that the commands write.
+func (d *testCLI) readDocuments() map[string]string {
 	d.t.Helper()
 	docs := map[string]string{}
 	for _, id := range []string{sdk.IndexDataID, sdk.ChannelDataID("checkout"), store.HistoryPrefix + "checkout", "bluegreen.release.checkout"} {
-		text, err := d.memory.Load(d.t.Context(), id)
+		text, err := d.backend.Load(d.t.Context(), id)
 		if err != nil {
 			d.t.Fatal(err)
 		}
@@ -82,48 +82,48 @@ func (d *testCLI) documents() map[string]string {
 func TestDryRunPrintsChanges(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		if out := d.must("apply --dry-run " + planFile(t, manualPlan)); !strings.Contains(out, "would write bluegreen.release.checkout") {
+		d.mustRun("channel create checkout --services order,payment")
+		if out := d.mustRun("apply --dry-run " + writePlanFile(t, manualPlan)); !strings.Contains(out, "would write bluegreen.release.checkout") {
 			t.Errorf("got %s", out)
 		}
-		d.fails("status checkout", exit.Failed, "no release")
+		d.expectExit("status checkout", exit.Failed, "no release")
 		signed := manualPlan + "notify: [{url: 'http://127.0.0.1:1', secretFromEnv: BLUEGREEN_TEST_UNSET}]\n"
-		d.fails("apply "+planFile(t, signed), exit.Usage, "notify[0].secretFromEnv: the variable BLUEGREEN_TEST_UNSET is not set")
-		d.must("activate checkout")
+		d.expectExit("apply "+writePlanFile(t, signed), exit.Usage, "notify[0].secretFromEnv: the variable BLUEGREEN_TEST_UNSET is not set")
+		d.mustRun("activate checkout")
 		var writes []session.DocumentChange
-		if err := json.Unmarshal([]byte(d.must("share checkout 1:3 --dry-run -o json")), &writes); err != nil || len(writes) < 2 || writes[0].DataID != "bluegreen.channel.checkout" {
+		if err := json.Unmarshal([]byte(d.mustRun("share checkout 1:3 --dry-run -o json")), &writes); err != nil || len(writes) < 2 || writes[0].DataID != "bluegreen.channel.checkout" {
 			t.Errorf("got %+v, %v", writes, err)
 		}
-		if out := d.must("activate checkout --dry-run"); out != "nothing would be written\n" {
+		if out := d.mustRun("activate checkout --dry-run"); out != "nothing would be written\n" {
 			t.Errorf("got %s", out)
 		}
-		d.fails("open checkout blue --dry-run --replicas order=7", exit.OK, "nothing would be written", "would wait for converged: order/blue short 1 of 7 processes")
-		d.fails("promote checkout blue --dry-run", exit.OK)
-		d.fails("share checkout 0:0 --dry-run", exit.Refused, "both shares are 0")
-		d.fails("get checkout --dry-run", exit.Usage, "unknown flag")
+		d.expectExit("open checkout blue --dry-run --replicas order=7", exit.OK, "nothing would be written", "would wait for converged: order/blue short 1 of 7 processes")
+		d.expectExit("promote checkout blue --dry-run", exit.OK)
+		d.expectExit("share checkout 0:0 --dry-run", exit.Refused, "both shares are 0")
+		d.expectExit("get checkout --dry-run", exit.Usage, "unknown flag")
 	})
 }
 
-// showsHistory checks the history of a completed release.
-func (d *testCLI) showsHistory() {
+// checkHistory checks the history of a completed release.
+func (d *testCLI) checkHistory() {
 	d.t.Helper()
-	out := d.must("history checkout")
+	out := d.mustRun("history checkout")
 	for _, want := range []string{"release r1\n", "ann@desk", "promote", "deploy to blue by hand", "ready"} {
 		if !strings.Contains(out, want) {
 			d.t.Errorf("want %q in\n%s", want, out)
 		}
 	}
-	if out := d.must("history checkout --diff"); !strings.Contains(out, "- state: idle\n+ state: active") {
+	if out := d.mustRun("history checkout --diff"); !strings.Contains(out, "- state: idle\n+ state: active") {
 		d.t.Errorf("got\n%s", out)
 	}
-	if out := d.must("history checkout --revision 2 --diff"); strings.Count(out, "revision 2 ") != 1 || strings.Contains(out, "revision 3 ") {
+	if out := d.mustRun("history checkout --revision 2 --diff"); strings.Count(out, "revision 2 ") != 1 || strings.Contains(out, "revision 3 ") {
 		d.t.Errorf("got\n%s", out)
 	}
 	var all []view.Audited
-	if err := json.Unmarshal([]byte(d.must("history checkout --diff -o json")), &all); err != nil || len(all) < 10 || all[1].Before != all[0].Document {
+	if err := json.Unmarshal([]byte(d.mustRun("history checkout --diff -o json")), &all); err != nil || len(all) < 10 || all[1].Before != all[0].Document {
 		d.t.Errorf("got %d entries, %v", len(all), err)
 	}
-	d.fails("history checkout --revision 999", exit.Failed, "revision 999 is not in the history")
-	d.fails("undo checkout --to-revision 3", exit.Refused, "bluegreen rollback checkout")
-	d.fails("undo checkout --to-revision -1", exit.Usage, "--to-revision -1")
+	d.expectExit("history checkout --revision 999", exit.Failed, "revision 999 is not in the history")
+	d.expectExit("undo checkout --to-revision 3", exit.Refused, "bluegreen rollback checkout")
+	d.expectExit("undo checkout --to-revision -1", exit.Usage, "--to-revision -1")
 }

@@ -12,17 +12,17 @@ import (
 )
 
 // The commands of a deployment script fail after an abort, although the colour is still drained.
-func TestFence(t *testing.T) {
+func TestFenceFailsAfterAbort(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.fails("fence", exit.Usage, "is not set")
-		file := planFile(t, "{apiVersion: bluegreen/v1, channel: checkout, release: r1, first: blue, deploy: {manual: true}}")
+		d.mustRun("channel create checkout --services order,payment")
+		d.expectExit("fence", exit.Usage, "is not set")
+		file := writePlanFile(t, "{apiVersion: bluegreen/v1, channel: checkout, release: r1, first: blue, deploy: {manual: true}}")
 		var runner sync.WaitGroup
 		t.Cleanup(runner.Wait)
 		runner.Go(func() { d.run("apply " + file) })
-		d.until("r1 is waiting")
-		rec, err := run.NewRunner(store.New(d.memory)).Get(t.Context(), "checkout")
+		d.awaitStatus("r1 is waiting")
+		rec, err := run.NewRunner(store.New(d.backend)).Get(t.Context(), "checkout")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -30,13 +30,13 @@ func TestFence(t *testing.T) {
 		t.Setenv("BLUE_GREEN_FENCE", fmt.Sprint(rec.Revision))
 		lines := []string{"fence", "wait checkout blue --drained", "batch next checkout blue"}
 		for _, line := range lines {
-			d.must(line)
+			d.mustRun(line)
 		}
-		d.must("abort checkout")
+		d.mustRun("abort checkout")
 		for _, line := range lines {
-			d.fails(line, exit.Conflict, "is outdated", "r1 is aborted")
+			d.expectExit(line, exit.Conflict, "is outdated", "r1 is aborted")
 		}
 		t.Setenv("BLUE_GREEN_CHANNEL", "other")
-		d.must("wait checkout blue --drained")
+		d.mustRun("wait checkout blue --drained")
 	})
 }

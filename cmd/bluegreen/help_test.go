@@ -18,7 +18,7 @@ func TestHelp(t *testing.T) {
 	at := 0
 	for _, want := range []string{
 		"\n  bluegreen channel create ", "\n  bluegreen plan ", "\n  bluegreen apply ", "\n  bluegreen get ", "\n  bluegreen abort ",
-		"\nRelease by plan:\n", "\n  plan ", "\nRelease by hand:\n", "\n  close ", "\nObserve:\n", "\n  explain ", "\nTraffic rules:\n", "\n  gray ",
+		"\nRelease by plan:\n", "\n  plan ", "\nRelease manually:\n", "\n  close ", "\nObserve:\n", "\n  explain ", "\nTraffic rules:\n", "\n  gray ",
 		"\nMessages and jobs:\n", "\n  mq ", "\nSet up:\n", "\n  version ", "\nFlags:\n", "\nEnvironment", "\nExit codes:\n",
 	} {
 		next := strings.Index(out.String()[at:], want)

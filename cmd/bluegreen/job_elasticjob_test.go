@@ -26,12 +26,12 @@ func TestElasticjobUsage(t *testing.T) {
 			zookeeper + "--blue 10.0.0.1 --zookeeper-auth @/no/such/file": "--zookeeper-auth",
 			zookeeper + "--blue 10.0.0.1 --job [":                         `--job "["`,
 		} {
-			d.fails(line, exit.Usage, want)
+			d.expectExit(line, exit.Usage, want)
 		}
 	})
 }
 
-func TestElasticjobWithoutZooKeeper(t *testing.T) { apart(t, testElasticjobWithoutZooKeeper) }
+func TestElasticjobWithoutZooKeeper(t *testing.T) { runInOwnProcess(t, testElasticjobWithoutZooKeeper) }
 
 func testElasticjobWithoutZooKeeper(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)

@@ -19,10 +19,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// jobProcess starts a process that runs jobs over Nacos until the test ends.
-func jobProcess(t *testing.T, addr string, id sdk.Identity, jobs map[string]int) {
+// startJobProcess starts a process that runs jobs over Nacos until the test ends.
+func startJobProcess(t *testing.T, addr string, id sdk.Identity, jobs map[string]int) {
 	t.Helper()
-	shared, err := jobnacos.Open(nacos.Config{Address: addr, Logger: silent, CacheDir: tempdir.New(t)})
+	shared, err := jobnacos.Open(nacos.Config{Address: addr, Logger: discardLogger, CacheDir: tempdir.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func jobProcess(t *testing.T, addr string, id sdk.Identity, jobs map[string]int)
 	})
 	run := func(context.Context, job.Shard) error { return nil }
 	id.Service = "order"
-	tracer := tracing.New(processOf(t, addr, id))
+	tracer := tracing.New(startProcessWithIdentity(t, addr, id))
 	for name, items := range jobs {
 		if _, err := job.New(tracer, name, job.Every(time.Hour), items, run, job.WithCoordinator(shared)); err != nil {
 			t.Fatal(err)
@@ -43,34 +43,34 @@ func jobProcess(t *testing.T, addr string, id sdk.Identity, jobs map[string]int)
 	}
 }
 
-// TestJobProcesses is not a test of its own. Other tests run it in a helper process.
-func TestJobProcesses(t *testing.T) {
-	if addr := role(t); addr != "" {
+// TestHelperJobProcesses is not a test of its own. Other tests run it in a helper process.
+func TestHelperJobProcesses(t *testing.T) {
+	if addr := helperArguments(t); addr != "" {
 		for _, c := range sdk.Colors {
-			jobProcess(t, addr, sdk.Identity{Color: c}, map[string]int{"settle": 4})
+			startJobProcess(t, addr, sdk.Identity{Color: c}, map[string]int{"settle": 4})
 		}
-		jobProcess(t, addr, sdk.Identity{Lane: "f-1"}, map[string]int{"settle": 4, "trial": 2})
-		untilDone()
+		startJobProcess(t, addr, sdk.Identity{Lane: "f-1"}, map[string]int{"settle": 4, "trial": 2})
+		awaitParentTestEnd()
 	}
 }
 
 // TestJobsOverNacos runs the commands about jobs against a Nacos server, with processes that run
 // the jobs.
-func TestJobsOverNacos(t *testing.T) { apart(t, testJobsOverNacos) }
+func TestJobsOverNacos(t *testing.T) { runInOwnProcess(t, testJobsOverNacos) }
 
 func testJobsOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)
-	c := console{t, []string{"--nacos", srv.Addr()}}
+	c := commandRunner{t, []string{"--nacos", srv.Addr()}}
 	wantText := c.expect
 	wantText("job list", exit.OK, "no process has a job\n")
 	wantText("lane set f-1 order", exit.OK)
-	startHelper(t, "TestJobProcesses", srv.Addr())
-	c.comes("job list order", "the processes agree", has(exit.OK, "blue 1, green 1, f-1 1", "/blue ×2", "/green ×2"))
-	wantText("job list stock", exit.OK, "no process of stock has a job\n")
+	startHelper(t, "TestHelperJobProcesses", srv.Addr())
+	c.runUntil("job list order", "the processes agree", matchesExitAndWords(exit.OK, "blue 1, green 1, f-1 1", "/blue ×2", "/green ×2"))
+	wantText("job list stock", exit.OK, "no process of service stock has a job\n")
 	wantText("job list --namespace nowhere", exit.OK, "no process has a job\n")
-	wantText("job status order settle --namespace nowhere", exit.Failed, "there is no such job, and no process has any job; check --namespace and --job-group")
+	wantText("job status order settle --namespace nowhere", exit.Failed, "no such job, and no process has registered any job; check --namespace and --job-group")
 	wantText("job status order settle --job-group SHOP", exit.Failed, "check --namespace and --job-group")
-	wantText("job status order bill", exit.Failed, "the jobs of order are: settle")
+	wantText("job status order bill", exit.Failed, "the jobs of service order are: settle")
 	wantText("job run order settle --dry-run", exit.OK, "would write job.order.settle", "+ manual:")
 	wantText("job run order settle --wait --reason again", exit.OK, "4 shards have run\n")
 	out := wantText("job status order settle -o yaml", exit.OK)
@@ -84,7 +84,7 @@ func testJobsOverNacos(t *testing.T) {
 	wantText("job status order trial", exit.OK, "only processes in lanes have the job: run it with bluegreen job run order trial --lane f-1")
 	for name, items := range map[string]string{"settle": "4", "trial": "2"} {
 		wantText("job run order "+name+" --lane f-1 --wait", exit.OK, items+" shards have run in lane f-1\n")
-		wantText("job status order "+name, exit.OK, "In lane f-1:", "by ann@desk, served by lane f-1", "lane f-1  ", "when asked")
+		wantText("job status order "+name, exit.OK, "In lane f-1:", "by ann@desk, served by lane f-1", "lane f-1  ", "manual runs only")
 	}
 	if err := srv.Publish(jobnacos.Group, job.ItemDataID("order", "settle", 1), "token: who knows\n"); err != nil {
 		t.Fatal(err)
@@ -92,6 +92,6 @@ func testJobsOverNacos(t *testing.T) {
 	wantText("job list", exit.OK, "4, 1 UNREADABLE")
 	wantText("job status order settle", exit.OK, "EDITED BY HAND", "who knows")
 	wantText("job hold order settle --reason ticket-7", exit.OK, "paused by ann@desk: ticket-7\n")
-	wantText("job run order settle --wait --timeout 1s -o json", exit.Blocked, `"exit": 3`, `"kind": "behind"`, "nothing starts: the job is paused")
+	wantText("job run order settle --wait --timeout 1s -o json", exit.Blocked, `"exit": 3`, `"kind": "behind"`, "no shard can start: the job is paused")
 	wantText("job release order settle", exit.OK, "resumed; it was paused by ann@desk: ticket-7\n")
 }

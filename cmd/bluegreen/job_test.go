@@ -19,31 +19,31 @@ import (
 // jobCluster runs commands against jobs that coordinate in memory.
 type jobCluster struct {
 	*testCLI
-	shared job.Memory
-	ids    []string
+	coordinator job.Memory
+	jobIDs      []string
 }
 
-// listedJobs is a coordinator in memory that lists the jobs of a cluster.
-type listedJobs struct {
+// listingCoordinator is a coordinator in memory that lists the jobs of a cluster.
+type listingCoordinator struct {
 	*job.Memory
 	ids *[]string
 }
 
-func (l listedJobs) Jobs(context.Context) ([]string, error) { return *l.ids, nil }
+func (l listingCoordinator) Jobs(context.Context) ([]string, error) { return *l.ids, nil }
 
-func withJobs(t *testing.T, f func(t *testing.T, w *jobCluster)) {
+func withJobCluster(t *testing.T, f func(t *testing.T, w *jobCluster)) {
 	t.Helper()
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
+		d.mustRun("channel create checkout --services order,payment")
 		w := &jobCluster{testCLI: d}
-		d.jobs = listedJobs{&w.shared, &w.ids}
+		d.jobs = listingCoordinator{&w.coordinator, &w.jobIDs}
 		f(t, w)
 	})
 }
 
-// start makes the process with the boot ID run a job. Each shard takes the given time.
-func (w *jobCluster) start(boot, name string, schedule job.Schedule, items int, takes time.Duration, opts ...job.Option) {
+// startJob makes the process with the boot ID run a job. Each shard takes the given time.
+func (w *jobCluster) startJob(boot, name string, schedule job.Schedule, items int, takes time.Duration, opts ...job.Option) {
 	w.t.Helper()
 	run := func(ctx context.Context, _ job.Shard) error {
 		select {
@@ -54,11 +54,11 @@ func (w *jobCluster) start(boot, name string, schedule job.Schedule, items int, 
 		}
 	}
 	client := w.Clients[boot]
-	if _, err := job.New(tracing.New(client), name, schedule, items, run, append(opts, job.WithCoordinator(&w.shared))...); err != nil {
+	if _, err := job.New(tracing.New(client), name, schedule, items, run, append(opts, job.WithCoordinator(&w.coordinator))...); err != nil {
 		w.t.Fatal(err)
 	}
-	if id := job.DataID(client.Identity().Service, name); !strings.Contains(strings.Join(w.ids, " ")+" ", id+" ") {
-		w.ids = append(w.ids, id)
+	if id := job.DataID(client.Identity().Service, name); !strings.Contains(strings.Join(w.jobIDs, " ")+" ", id+" ") {
+		w.jobIDs = append(w.jobIDs, id)
 	}
 	synctest.Wait() // the order of the processes determines which shards they get
 }
@@ -66,56 +66,56 @@ func (w *jobCluster) start(boot, name string, schedule job.Schedule, items int, 
 func (w *jobCluster) status(service, name string) *view.Job {
 	w.t.Helper()
 	s := &view.Job{}
-	if err := json.Unmarshal([]byte(w.must("job status "+service+" "+name+" -o json")), s); err != nil {
+	if err := json.Unmarshal([]byte(w.mustRun("job status "+service+" "+name+" -o json")), s); err != nil {
 		w.t.Fatal(err)
 	}
 	return s
 }
 
-func (w *jobCluster) list(service string) string { return w.must("job list " + service) }
+func (w *jobCluster) list(service string) string { return w.mustRun("job list " + service) }
 
-// edit runs job hold, release or run for the job settle. The error has the exit code and the output.
-func (w *jobCluster) edit(command string, flags ...string) (string, error) {
-	code, out, errs := w.typed(append([]string{"job", command, "order", "settle"}, flags...)...)
+// runJobCommand runs job hold, release or run for the job settle. The error has the exit code and the output.
+func (w *jobCluster) runJobCommand(command string, flags ...string) (string, error) {
+	code, out, errs := w.runArgs(append([]string{"job", command, "order", "settle"}, flags...)...)
 	if code != exit.OK {
 		return out + errs, fmt.Errorf("exit %d: %s%s", code, out, errs)
 	}
 	return out + errs, nil
 }
 
-func TestJobGolden(t *testing.T) {
-	withJobs(t, func(t *testing.T, w *jobCluster) {
+func TestJobOutputMatchesGoldenFiles(t *testing.T) {
+	withJobCluster(t, func(t *testing.T, w *jobCluster) {
 		minutely := job.Every(time.Minute)
-		w.start("boot0", "settle", minutely, 4, 10*time.Second)
-		w.start("boot1", "settle", minutely, 4, 10*time.Second)
-		w.start("boot2", "bill", job.Cron("CRON_TZ=UTC 0 2 * * *"), 1, 0)
+		w.startJob("boot0", "settle", minutely, 4, 10*time.Second)
+		w.startJob("boot1", "settle", minutely, 4, 10*time.Second)
+		w.startJob("boot2", "bill", job.Cron("CRON_TZ=UTC 0 2 * * *"), 1, 0)
 		<-time.After(time.Until(minutely.Next(time.Now())) + 5*time.Second)
-		golden(t, "job-list", w.list(""))
-		golden(t, "job-running", w.must("job status order settle"))
-		w.must("activate checkout")
-		w.must("close checkout blue")
-		golden(t, "job-drained", w.must("job status order settle"))
-		if _, err := w.edit("hold", "--reason", "month's end"); err != nil {
+		checkGolden(t, "job-list", w.list(""))
+		checkGolden(t, "job-running", w.mustRun("job status order settle"))
+		w.mustRun("activate checkout")
+		w.mustRun("close checkout blue")
+		checkGolden(t, "job-drained", w.mustRun("job status order settle"))
+		if _, err := w.runJobCommand("hold", "--reason", "month's end"); err != nil {
 			t.Fatal(err)
 		}
 		id := job.ItemDataID("order", "settle", 1)
-		text, err := w.shared.Load(t.Context(), id)
+		text, err := w.coordinator.Load(t.Context(), id)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := w.shared.Publish(t.Context(), id, "token: who knows\n", text); err != nil {
+		if err := w.coordinator.Publish(t.Context(), id, "token: who knows\n", text); err != nil {
 			t.Fatal(err)
 		}
-		golden(t, "job-held", w.must("job status order settle")+"\n"+w.list("order"))
+		checkGolden(t, "job-held", w.mustRun("job status order settle")+"\n"+w.list("order"))
 	})
 }
 
 // The processes run the shards at the next trigger time as status predicts.
-func TestJobPreview(t *testing.T) {
-	withJobs(t, func(t *testing.T, w *jobCluster) {
+func TestJobStatusPredictsShardOwners(t *testing.T) {
+	withJobCluster(t, func(t *testing.T, w *jobCluster) {
 		hourly := job.Every(time.Hour)
 		for _, boot := range []string{"boot0", "boot1"} {
-			w.start(boot, "settle", hourly, 6, 0)
+			w.startJob(boot, "settle", hourly, 6, 0)
 		}
 		fire := func() {
 			t.Helper()
@@ -130,20 +130,20 @@ func TestJobPreview(t *testing.T) {
 		}
 		<-time.After(time.Minute)
 		fire()
-		w.must("activate checkout")
-		w.must("close checkout blue")
+		w.mustRun("activate checkout")
+		w.mustRun("close checkout blue")
 		fire()
-		w.must("open checkout blue")
-		w.must("share checkout 1:1")
-		w.must("promote checkout blue")
+		w.mustRun("open checkout blue")
+		w.mustRun("share checkout 1:1")
+		w.mustRun("promote checkout blue")
 		fire()
 	})
 }
 
-func TestJobWithoutRunner(t *testing.T) {
-	withJobs(t, func(t *testing.T, w *jobCluster) {
-		w.must("activate checkout")
-		w.must("close checkout blue")
+func TestJobStatusExplainsWhyNoProcessRuns(t *testing.T) {
+	withJobCluster(t, func(t *testing.T, w *jobCluster) {
+		w.mustRun("activate checkout")
+		w.mustRun("close checkout blue")
 		wantText := func(want ...string) {
 			t.Helper()
 			s := w.status("order", "settle")
@@ -158,28 +158,28 @@ func TestJobWithoutRunner(t *testing.T) {
 			}
 		}
 		// The new code has a job that the old code does not have.
-		w.start("boot0", "settle", job.Every(time.Minute), 2, 0)
+		w.startJob("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(2 * time.Minute)
 		wantText("blue (1 process) is at stage out, green has no process with the job")
-		if got := w.list("order"); !strings.Contains(got, "nobody: no process may run it") {
+		if got := w.list("order"); !strings.Contains(got, "blocked: no process may run the job") {
 			t.Errorf("got %s", got)
 		}
-		if _, err := w.edit("hold", "--reason", "x"); err == nil || !strings.Contains(err.Error(), "have not agreed on it yet") {
+		if _, err := w.runJobCommand("hold", "--reason", "x"); err == nil || !strings.Contains(err.Error(), "have not agreed on the job's definition yet") {
 			t.Errorf("hold: %v", err)
 		}
-		w.must("open checkout blue")
-		w.must("share checkout 1:1")
-		w.must("promote checkout blue")
+		w.mustRun("open checkout blue")
+		w.mustRun("share checkout 1:1")
+		w.mustRun("promote checkout blue")
 		<-time.After(2 * time.Minute)
 		wantText()
-		w.must("close checkout green")
-		w.start("boot1", "settle", job.Every(time.Minute), 3, 0)
+		w.mustRun("close checkout green")
+		w.startJob("boot1", "settle", job.Every(time.Minute), 3, 0)
 		<-time.After(2 * time.Minute)
 		wantText()
-		w.must("open checkout green")
-		w.must("share checkout 1:1")
-		w.must("promote checkout green")
-		if _, err := w.edit("hold", "--reason", "x"); err != nil {
+		w.mustRun("open checkout green")
+		w.mustRun("share checkout 1:1")
+		w.mustRun("promote checkout green")
+		if _, err := w.runJobCommand("hold", "--reason", "x"); err != nil {
 			t.Fatal(err)
 		}
 		w.Stop("boot0")
@@ -187,14 +187,14 @@ func TestJobWithoutRunner(t *testing.T) {
 	})
 }
 
-func TestJobEdits(t *testing.T) {
-	withJobs(t, func(t *testing.T, w *jobCluster) {
-		w.start("boot0", "settle", job.Every(time.Hour), 3, 5*time.Second)
-		w.start("boot1", "settle", job.Every(time.Hour), 3, 5*time.Second)
+func TestJobRunPauseAndResume(t *testing.T) {
+	withJobCluster(t, func(t *testing.T, w *jobCluster) {
+		w.startJob("boot0", "settle", job.Every(time.Hour), 3, 5*time.Second)
+		w.startJob("boot1", "settle", job.Every(time.Hour), 3, 5*time.Second)
 		<-time.After(time.Minute)
 		does := func(want, command string, flags ...string) {
 			t.Helper()
-			if got, err := w.edit(command, flags...); err != nil || !strings.Contains(got, want) {
+			if got, err := w.runJobCommand(command, flags...); err != nil || !strings.Contains(got, want) {
 				t.Errorf("got %q, %v, want %q", got, err, want)
 			}
 		}
@@ -209,12 +209,12 @@ func TestJobEdits(t *testing.T) {
 			t.Errorf("it took %s, want the rest of one run and another one", took)
 		}
 		does("order settle  paused by ann@desk: month's end\n", "hold", "--reason", "month's end")
-		does("nothing starts yet: the job is paused since", "run")
-		_, err := w.edit("run", "--wait", "--timeout", "3s")
+		does("no shard can start yet: the job is paused since", "run")
+		_, err := w.runJobCommand("run", "--wait", "--timeout", "3s")
 		if err == nil || !strings.HasPrefix(err.Error(), fmt.Sprintf("exit %d:", exit.Blocked)) {
 			t.Fatalf("wait on a hold: %v", err)
 		}
-		for _, want := range []string{"waited 3s for the run", "nothing starts: the job is paused", "shard 2 has not started"} {
+		for _, want := range []string{"waited 3s for the run", "no shard can start: the job is paused", "shard 2 has not started"} {
 			if !strings.Contains(err.Error(), want) {
 				t.Errorf("error %q does not say %q", err, want)
 			}
@@ -225,41 +225,41 @@ func TestJobEdits(t *testing.T) {
 }
 
 func TestJobDryRun(t *testing.T) {
-	withJobs(t, func(t *testing.T, w *jobCluster) {
-		w.start("boot0", "settle", job.Every(time.Minute), 2, 0)
+	withJobCluster(t, func(t *testing.T, w *jobCluster) {
+		w.startJob("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(90 * time.Second)
 		id := job.DataID("order", "settle")
-		before, err := w.shared.Load(t.Context(), id)
+		before, err := w.coordinator.Load(t.Context(), id)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for name, args := range map[string][]string{"hold:": {"hold"}, "manual:": {"run", "--wait"}} {
-			out, err := w.edit(args[0], append(args[1:], "--reason", "x", "--dry-run")...)
+			out, err := w.runJobCommand(args[0], append(args[1:], "--reason", "x", "--dry-run")...)
 			if err != nil || !strings.Contains(out, "would write "+id) || !strings.Contains(out, "+ "+name) {
 				t.Errorf("got %q, %v", out, err)
 			}
 		}
-		if after, err := w.shared.Load(t.Context(), id); err != nil || after != before {
+		if after, err := w.coordinator.Load(t.Context(), id); err != nil || after != before {
 			t.Errorf("has written %s, %v", after, err)
 		}
 	})
 }
 
 // A shard that skips a trigger because it is running does not count as run.
-func TestJobRunLeftOut(t *testing.T) {
-	withJobs(t, func(t *testing.T, w *jobCluster) {
+func TestJobRunReportsSkippedShard(t *testing.T) {
+	withJobCluster(t, func(t *testing.T, w *jobCluster) {
 		every := job.Every(time.Minute)
-		w.start("boot0", "settle", every, 1, 70*time.Second, job.WithoutMisfire())
+		w.startJob("boot0", "settle", every, 1, 70*time.Second, job.WithoutMisfire())
 		<-time.After(time.Until(every.Next(time.Now())) + 30*time.Second)
-		_, err := w.edit("run", "--wait", "--timeout", "5m")
+		_, err := w.runJobCommand("run", "--wait", "--timeout", "5m")
 		if err == nil || !strings.Contains(err.Error(), "shards 0: the run was skipped") {
 			t.Errorf("got %v", err)
 		}
 	})
 }
 
-func TestJobUnknown(t *testing.T) {
-	withJobs(t, func(t *testing.T, w *jobCluster) {
+func TestUnknownJobIsExplained(t *testing.T) {
+	withJobCluster(t, func(t *testing.T, w *jobCluster) {
 		find := func(service, name string) string {
 			code, _, errs := w.run("job status " + service + " " + name)
 			if code != exit.Failed {
@@ -270,10 +270,10 @@ func TestJobUnknown(t *testing.T) {
 		if got := find("order", "settle"); !strings.Contains(got, "check --namespace and --job-group") {
 			t.Errorf("got %s", got)
 		}
-		w.start("boot0", "settle", job.Every(time.Minute), 1, 0)
-		w.start("boot2", "bill", job.Every(time.Minute), 1, 0)
+		w.startJob("boot0", "settle", job.Every(time.Minute), 1, 0)
+		w.startJob("boot2", "bill", job.Every(time.Minute), 1, 0)
 		<-time.After(time.Minute)
-		if got := find("order", "settl"); !strings.Contains(got, "service order, job settl: there is no such job; the jobs of order are: settle") {
+		if got := find("order", "settl"); !strings.Contains(got, "service order, job settl: no such job; the jobs of service order are: settle") {
 			t.Errorf("got %s", got)
 		}
 		if got := find("stock", "settle"); !strings.Contains(got, "the existing jobs are: order settle, payment bill") {
@@ -292,21 +292,21 @@ func TestJobUsage(t *testing.T) {
 			"job hold order settle":        "--reason is missing",
 			"job run order settle --force": "unknown flag",
 		} {
-			d.fails(line, exit.Usage, want)
+			d.expectExit(line, exit.Usage, want)
 		}
 	})
 }
 
 func TestJobJSON(t *testing.T) {
-	withJobs(t, func(t *testing.T, w *jobCluster) {
-		w.start("boot0", "settle", job.Every(time.Minute), 2, 0)
+	withJobCluster(t, func(t *testing.T, w *jobCluster) {
+		w.startJob("boot0", "settle", job.Every(time.Minute), 2, 0)
 		<-time.After(2 * time.Minute)
-		out := w.must("job list -o json")
+		out := w.mustRun("job list -o json")
 		var all []view.Job
 		if err := json.Unmarshal([]byte(out), &all); err != nil || len(all) != 1 || len(all[0].Items) != 2 || all[0].Colors[0].Stage != sdk.Full {
 			t.Errorf("got %+v, %v", all, err)
 		}
-		out, err := w.edit("hold", "--reason", "x", "-o", "json")
+		out, err := w.runJobCommand("hold", "--reason", "x", "-o", "json")
 		var doc struct {
 			Job      string
 			Revision int64

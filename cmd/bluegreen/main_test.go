@@ -11,12 +11,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
-// beCommand is an environment variable that makes the test binary behave like the command, for
+// actAsCommandEnv is an environment variable that makes the test binary behave like the command, for
 // scripts that call it.
-const beCommand = "BLUE_GREEN_TEST_COMMAND"
+const actAsCommandEnv = "BLUE_GREEN_TEST_COMMAND"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(beCommand) != "" {
+	if os.Getenv(actAsCommandEnv) != "" {
 		os.Exit(cli.Run(context.Background(), cli.Environment{Out: os.Stdout, Err: os.Stderr}, os.Args[1:]))
 	}
 	if os.Getenv(helperEnv) != "" {
@@ -26,15 +26,15 @@ func TestMain(m *testing.M) {
 	leakcheck.Main(m)
 }
 
-// apartEnv is the environment variable with the name of the test that apart has started in this
+// isolatedTestEnv is the environment variable with the name of the test that apart has started in this
 // process.
-const apartEnv = "BLUE_GREEN_TEST_APART"
+const isolatedTestEnv = "BLUE_GREEN_TEST_APART"
 
-// apart runs a test that needs real time in a separate process, in parallel with others. Clients of
+// runInOwnProcess runs a test that needs real time in a separate process, in parallel with others. Clients of
 // nacos-sdk-go share limits and connections within a process.
-func apart(t *testing.T, test func(t *testing.T)) {
+func runInOwnProcess(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
-	if os.Getenv(apartEnv) == t.Name() {
+	if os.Getenv(isolatedTestEnv) == t.Name() {
 		test(t)
 		return
 	}
@@ -43,7 +43,7 @@ func apart(t *testing.T, test func(t *testing.T)) {
 	}
 	t.Parallel()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=10m")
-	cmd.Env = append(os.Environ(), apartEnv+"="+t.Name())
+	cmd.Env = append(os.Environ(), isolatedTestEnv+"="+t.Name())
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)
 	if err != nil {

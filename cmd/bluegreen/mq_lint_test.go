@@ -10,29 +10,29 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// subscriber is the part of a process that consumes topics in the group of its service.
-type subscriber struct {
+// fakeSubscriber is the part of a process that consumes topics in the group of its service.
+type fakeSubscriber struct {
 	group  string
 	topics []string
 }
 
-func (subscriber) Behind(*sdk.Channel) []string { return nil }
+func (fakeSubscriber) Behind(*sdk.Channel) []string { return nil }
 
-func (s subscriber) Messages() sdk.Messages {
+func (s fakeSubscriber) Messages() sdk.Messages {
 	return sdk.Messages{Consumers: []sdk.Consumer{{Group: s.group, Topics: s.topics}}}
 }
 
 // The new code subscribes to one more topic than the old code of the same group.
-func TestOneMoreTopic(t *testing.T) {
-	release := planFile(t, manualPlan)
+func TestTopicOnlyInNewCodeIsReported(t *testing.T) {
+	release := writePlanFile(t, manualPlan)
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		for boot, topics := range map[string][]string{"boot0": {"orders", "refunds"}, "boot1": {"orders"}} {
-			d.Clients[boot].AddPart(sdk.KindMQ, subscriber{"order", topics})
+			d.Clients[boot].AddPart(sdk.KindMQ, fakeSubscriber{"order", topics})
 			d.Clients[boot].Recheck()
 		}
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("activate checkout")
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
 		const want = "1 of 2 processes in group order do not subscribe to topic refunds"
 		for _, line := range []string{"lint", "plan " + release, "close checkout green"} {
 			if code, out, errs := d.run(line); !strings.Contains(out+errs, want) {
@@ -44,13 +44,13 @@ func TestOneMoreTopic(t *testing.T) {
 
 // If the name of a lane's consumer group would be too long, lane set returns an error and does not
 // open the lane.
-func TestLaneOfLongGroup(t *testing.T) {
+func TestLaneSetRejectsTooLongGroupName(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		d.Clients["boot0"].AddPart(sdk.KindMQ, subscriber{strings.Repeat("g", 107), []string{"orders"}})
+		d.Clients["boot0"].AddPart(sdk.KindMQ, fakeSubscriber{strings.Repeat("g", 107), []string{"orders"}})
 		d.Clients["boot0"].Recheck()
 		<-time.After(time.Minute)
-		d.fails("lane set feature order", exit.Refused, "__lane_feature", "RocketMQ allows 120")
-		if got := d.must("lane list"); got != "" {
+		d.expectExit("lane set feature order", exit.Refused, "__lane_feature", "RocketMQ allows 120")
+		if got := d.mustRun("lane list"); got != "" {
 			t.Errorf("the lane is open: %s", got)
 		}
 	})
@@ -59,8 +59,8 @@ func TestLaneOfLongGroup(t *testing.T) {
 func TestLintMessages(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("channel create nightly --services order")
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("channel create nightly --services order")
 		start, err := mq.ParseHistory("")
 		if err != nil {
 			t.Fatal(err)
@@ -76,25 +76,25 @@ func TestLintMessages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.memory.Put(mq.DataID, doc)
-		d.fails("lint", exit.Findings, "payment: its messages are routed by the colours of channel nightly, which it does not belong to (bluegreen mq rekey checkout --service payment)",
-			"mail: its messages are routed by the colours of channel checkout")
+		d.backend.Put(mq.DataID, doc)
+		d.expectExit("lint", exit.ProblemsFound, "payment: the service's messages are routed by the colours of channel nightly, but the service is not in that channel (bluegreen mq rekey checkout --service payment)",
+			"mail: the service's messages are routed by the colours of channel checkout")
 		if _, out, _ := d.run("lint"); strings.Contains(out, "order: its messages") {
 			t.Errorf("order belongs to nightly:\n%s", out)
 		}
-		d.memory.Put(mq.DataID, "epoch: many")
-		d.fails("lint", exit.Findings, "problem: bluegreen.mq: invalid migration history")
+		d.backend.Put(mq.DataID, "epoch: many")
+		d.expectExit("lint", exit.ProblemsFound, "problem: bluegreen.mq: invalid migration history")
 	})
 }
 
 // The history contains groups whose names are too long for a retry topic.
-func TestLintLongGroups(t *testing.T) {
+func TestLintReportsTooLongGroupNames(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		sub := mq.Subscription{Group: strings.Repeat("g", 114), Topic: "orders"}
-		d.Clients["boot0"].AddPart(sdk.KindMQ, subscriber{sub.Group, []string{sub.Topic}})
+		d.Clients["boot0"].AddPart(sdk.KindMQ, fakeSubscriber{sub.Group, []string{sub.Topic}})
 		d.Clients["boot0"].Recheck()
 		<-time.After(time.Minute)
-		d.must("lint")
+		d.mustRun("lint")
 		must := func(h *mq.History, err error) *mq.History {
 			if err != nil {
 				t.Fatal(err)
@@ -106,7 +106,7 @@ func TestLintLongGroups(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.memory.Put(mq.DataID, doc)
-		d.fails("lint", exit.Findings, `__green" has 121 characters`, `__lane_f" has 122 characters`)
+		d.backend.Put(mq.DataID, doc)
+		d.expectExit("lint", exit.ProblemsFound, `__green" has 121 characters`, `__lane_f" has 122 characters`)
 	})
 }

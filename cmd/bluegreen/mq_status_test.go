@@ -28,18 +28,18 @@ func (b slowBroker) Look(context.Context, mq.Subscription) ([]handover.Group, er
 	return []handover.Group{b.group, b.group, b.group}, nil
 }
 
-// mqStatus returns the output of mq status for two subscriptions on the broker.
-func mqStatus(t *testing.T, b handover.Broker) (stdout, stderr string) {
+// runMQStatus returns the output of mq status for two subscriptions on the broker.
+func runMQStatus(t *testing.T, b handover.Broker) (stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		d.Clients["boot0"].AddPart(sdk.KindMQ, subscriber{"order", []string{"orders", "refunds"}})
+		d.Clients["boot0"].AddPart(sdk.KindMQ, fakeSubscriber{"order", []string{"orders", "refunds"}})
 		d.Clients["boot0"].Recheck()
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order")
+		d.mustRun("channel create checkout --services order")
 		brokers := func([]string, primitive.Credentials) (handover.Broker, func(), error) { return b, func() {}, nil }
 		open := func(context.Context, connect.Target) (*connect.Connection, error) {
-			return &connect.Connection{Backend: d.memory, Brokers: brokers}, nil
+			return &connect.Connection{Backend: d.backend, OpenBrokers: brokers}, nil
 		}
 		if code := cli.Run(t.Context(), cli.Environment{Out: &out, Err: &errs, Connect: open}, strings.Fields("mq status checkout --name-server mq1;mq2")); code != exit.OK {
 			t.Errorf("exit %d: %s", code, &errs)
@@ -49,27 +49,27 @@ func mqStatus(t *testing.T, b handover.Broker) (stdout, stderr string) {
 }
 
 // While a command waits for a broker, it names RocketMQ and not Nacos.
-func TestSlowBroker(t *testing.T) {
+func TestProgressNamesSlowBroker(t *testing.T) {
 	const want = "… waiting for RocketMQ at mq1:9876,mq2:9876"
-	if _, got := mqStatus(t, slowBroker{}); !strings.HasPrefix(got, want) || strings.Contains(got, "Nacos") {
+	if _, got := runMQStatus(t, slowBroker{}); !strings.HasPrefix(got, want) || strings.Contains(got, "Nacos") {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestStatusNamesMissingFilter(t *testing.T) {
-	got, _ := mqStatus(t, slowBroker{group: handover.Group{Unfiltered: []string{"b", "a"}}})
-	for _, want := range []string{"no filter on a, b:", "3 times", "enablePropertyFilter=true"} {
+func TestMQStatusListsBrokersWithoutFilter(t *testing.T) {
+	got, _ := runMQStatus(t, slowBroker{group: handover.Group{Unfiltered: []string{"b", "a"}}})
+	for _, want := range []string{"no filter on brokers a, b:", "3 times", "enablePropertyFilter=true"} {
 		if strings.Count(got, want) != 1 {
 			t.Errorf("got\n%swant %q once", got, want)
 		}
 	}
-	if got, _ := mqStatus(t, slowBroker{}); strings.Contains(got, "filter") {
+	if got, _ := runMQStatus(t, slowBroker{}); strings.Contains(got, "filter") {
 		t.Errorf("all brokers filter, got\n%s", got)
 	}
 }
 
 func TestStatusCountsDeadLetters(t *testing.T) {
-	if got, _ := mqStatus(t, slowBroker{group: handover.Group{DeadLetters: 6}}); !strings.Contains(got, "backlog 0, 6 dead letters") {
+	if got, _ := runMQStatus(t, slowBroker{group: handover.Group{DeadLetters: 6}}); !strings.Contains(got, "backlog 0, 6 dead letters") {
 		t.Errorf("got\n%swant the dead letters", got)
 	}
 }

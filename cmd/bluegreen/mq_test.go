@@ -23,21 +23,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// TestMQProcesses is not a test of its own. Other tests run it in a helper process.
-func TestMQProcesses(t *testing.T) {
-	nacosAddr, nameServer, _ := strings.Cut(role(t), " ")
+// TestHelperMQProcesses is not a test of its own. Other tests run it in a helper process.
+func TestHelperMQProcesses(t *testing.T) {
+	nacosAddr, nameServer, _ := strings.Cut(helperArguments(t), " ")
 	if nacosAddr == "" {
 		return
 	}
 	rlog.SetLogLevel("fatal")
 	for _, c := range sdk.Colors {
-		consume(t, process(t, nacosAddr, "stock", c), nameServer)
+		startConsumer(t, startProcess(t, nacosAddr, "stock", c), nameServer)
 	}
-	untilDone()
+	awaitParentTestEnd()
 }
 
-// consume makes a process consume orders.
-func consume(t *testing.T, client *sdk.Client, nameServer string) *mq.Follower {
+// startConsumer makes a process consume orders.
+func startConsumer(t *testing.T, client *sdk.Client, nameServer string) *mq.Follower {
 	t.Helper()
 	history := mq.Follow(client)
 	driver, err := rmq.New(tracing.New(client), rmq.WithHistory(history.History)).Driver(rmq.Config{Group: "stock", NameServers: []string{nameServer}})
@@ -56,8 +56,8 @@ func consume(t *testing.T, client *sdk.Client, nameServer string) *mq.Follower {
 	return history
 }
 
-// sendLate sends a message that is delivered an hour later.
-func sendLate(t *testing.T, nameServer string, stamp mq.Stamp) {
+// sendDelayedMessage sends a message that is delivered an hour later.
+func sendDelayedMessage(t *testing.T, nameServer string, stamp mq.Stamp) {
 	t.Helper()
 	p, err := rocketmq.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver([]string{nameServer})), producer.WithGroupName("late"))
 	if err != nil {
@@ -77,21 +77,21 @@ func sendLate(t *testing.T, nameServer string, stamp mq.Stamp) {
 
 // The commands migrate a subscription from one consumer group to three and back, with real
 // consumers.
-func TestHandoverByCommand(t *testing.T) { apart(t, testHandoverByCommand) }
+func TestConsumerGroupMigration(t *testing.T) { runInOwnProcess(t, testConsumerGroupMigration) }
 
-func testHandoverByCommand(t *testing.T) {
+func testConsumerGroupMigration(t *testing.T) {
 	rlog.SetLogLevel("fatal")
 	srv := devstack.RunT(t)
 	broker := devmq.RunT(t, devmq.WithTopic("orders", 2), devmq.WithGroup("stock"), devmq.WithDelayLevels(time.Hour))
 	t.Setenv("NAMESRV_ADDR", broker.NameServerAddr())
-	c := console{t, []string{"--nacos", srv.Addr()}}
+	c := commandRunner{t, []string{"--nacos", srv.Addr()}}
 	c.expect("channel create checkout --services stock", exit.OK)
 	c.expect("settings --jitter-max 10ms", exit.OK)
 	c.expect("mq status checkout", exit.OK, "no process of the channel's services consumes messages")
 	c.expect("mq status chekout", exit.Refused, `there is no channel "chekout"; did you mean checkout?`)
-	startHelper(t, "TestMQProcesses", srv.Addr()+" "+broker.NameServerAddr())
-	c.comes("mq status checkout", "the consumers are there", has(exit.OK, "1 blue + 1 green"))
-	c.expect("mq commit checkout", exit.Refused, "stock@orders of service stock: prepare it first")
+	startHelper(t, "TestHelperMQProcesses", srv.Addr()+" "+broker.NameServerAddr())
+	c.runUntil("mq status checkout", "the consumers are there", matchesExitAndWords(exit.OK, "1 blue + 1 green"))
+	c.expect("mq commit checkout", exit.Refused, "stock@orders of service stock; run mq prepare first")
 	c.expect("mq prepare checkout --dry-run", exit.OK, "would write bluegreen.mq", "+ prepared:")
 	c.expect("mq prepare checkout", exit.OK, "prepared")
 	c.expect("mq commit checkout", exit.OK, "coloured", "checkout", "published revision 3 of the migration history, epoch 1")
@@ -100,11 +100,11 @@ func testHandoverByCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sendLate(t, broker.NameServerAddr(), history.Stamp("checkout:b:1"))
-	c.comes("mq retire checkout --settle 0 --timeout 3s", "only the delayed message holds the group", has(exit.Blocked, "group stock__blue: 1 delayed"))
+	sendDelayedMessage(t, broker.NameServerAddr(), history.Stamp("checkout:b:1"))
+	c.runUntil("mq retire checkout --settle 0 --timeout 3s", "only the delayed message holds the group", matchesExitAndWords(exit.Blocked, "group stock__blue: 1 messages are delayed"))
 	broker.Brokers()[0].StepClock(2 * time.Hour)
 	c.expect("mq retire checkout --settle 0 -o json", exit.OK, `"state": "single"`)
-	c.comes("mq status checkout -o json", "blue's group is empty, and nobody there", func(_ int, said string) bool {
+	c.runUntil("mq status checkout -o json", "blue's group is empty, and nobody there", func(_ int, said string) bool {
 		var all []handover.Status
 		if err := json.Unmarshal([]byte(said), &all); err != nil || len(all) != 1 || len(all[0].Groups) != 3 {
 			t.Fatalf("got %s, %v", said, err)

@@ -23,25 +23,25 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-var silent = slog.New(slog.DiscardHandler)
+var discardLogger = slog.New(slog.DiscardHandler)
 
-// process starts a process that follows the rules and reports over Nacos.
-func process(t *testing.T, addr, service string, color sdk.Color) *sdk.Client {
+// startProcess starts a process that follows the rules and reports over Nacos.
+func startProcess(t *testing.T, addr, service string, color sdk.Color) *sdk.Client {
 	t.Helper()
-	return processOf(t, addr, sdk.Identity{Service: service, Color: color})
+	return startProcessWithIdentity(t, addr, sdk.Identity{Service: service, Color: color})
 }
 
-func processOf(t *testing.T, addr string, id sdk.Identity) *sdk.Client {
+func startProcessWithIdentity(t *testing.T, addr string, id sdk.Identity) *sdk.Client {
 	t.Helper()
-	return processWith(t, addr, nil, id)
+	return startProcessWithSource(t, addr, nil, id)
 }
 
-// processWith starts a process that reports over Nacos. It reads its rules from source, or over
+// startProcessWithSource starts a process that reports over Nacos. It reads its rules from source, or over
 // Nacos if source is nil.
-func processWith(t *testing.T, addr string, source sdk.Source, id sdk.Identity) *sdk.Client {
+func startProcessWithSource(t *testing.T, addr string, source sdk.Source, id sdk.Identity) *sdk.Client {
 	t.Helper()
 	id.Host, id.PID = "host", 1
-	n, err := nacos.Open(nacos.Config{Address: addr, Logger: silent, CacheDir: tempdir.New(t)})
+	n, err := nacos.Open(nacos.Config{Address: addr, Logger: discardLogger, CacheDir: tempdir.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func processWith(t *testing.T, addr string, source sdk.Source, id sdk.Identity) 
 		source = n
 	}
 	c, err := sdk.NewClient(id, source,
-		sdk.WithReporter(n.Reporter()), sdk.WithLogger(silent), sdk.WithLastGoodFile(""))
+		sdk.WithReporter(n.Reporter()), sdk.WithLogger(discardLogger), sdk.WithLastGoodFile(""))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,10 +64,10 @@ func processWith(t *testing.T, addr string, source sdk.Source, id sdk.Identity) 
 	return c
 }
 
-// TestOverNacos runs the commands against a Nacos server, with processes that report over it.
-func TestOverNacos(t *testing.T) { apart(t, testOverNacos) }
+// TestCommandsAgainstNacos runs the commands against a Nacos server, with processes that report over it.
+func TestCommandsAgainstNacos(t *testing.T) { runInOwnProcess(t, testCommandsAgainstNacos) }
 
-func testOverNacos(t *testing.T) {
+func testCommandsAgainstNacos(t *testing.T) {
 	srv := devstack.RunT(t)
 	run := func(line string) (int, string, string) {
 		var out, errs bytes.Buffer
@@ -86,10 +86,10 @@ func testOverNacos(t *testing.T) {
 	}
 	must("settings --jitter-max 0s")
 	for _, c := range sdk.Colors {
-		processWith(t, srv.Addr(), rulestest.SourceOf(srv), sdk.Identity{Service: "order", Color: c})
+		startProcessWithSource(t, srv.Addr(), rulestest.SourceOf(srv), sdk.Identity{Service: "order", Color: c})
 	}
-	process(t, srv.Addr(), "gateway", sdk.Neutral) // this process also reads the rules over Nacos
-	register(t, srv.Addr(), "order", map[string]string{"bg.service": "order", "bg.color": "green"})
+	startProcess(t, srv.Addr(), "gateway", sdk.Neutral) // this process also reads the rules over Nacos
+	registerInstance(t, srv.Addr(), "order", map[string]string{"bg.service": "order", "bg.color": "green"})
 	must("channel create checkout --services order")
 	const fast = " --settle 100ms --quiet 300ms --poll 100ms --timeout 30s"
 	must("wait checkout" + fast)
@@ -99,31 +99,31 @@ func testOverNacos(t *testing.T) {
 		t.Errorf("got certificate %+v, %v", cert, err)
 	}
 	must("wait checkout blue --drained" + fast)
-	if got := must("explain --from gateway --to order --text #1~checkout:b:2"); !strings.Contains(got, "green: 10.0.0.9:20000") || !strings.Contains(got, "CROSSING, blue was decided") {
+	if got := must("explain --from gateway --to order --text #1~checkout:b:2"); !strings.Contains(got, "green: 10.0.0.9:20000") || !strings.Contains(got, "CROSSING, the request was assigned to blue") {
 		t.Errorf("got %s", got)
 	}
 	must("open checkout blue" + fast)
 	must("share checkout blue=1 green=1" + fast)
 	must("promote checkout blue" + fast)
 	must("finish checkout" + fast)
-	if got := must("lint"); got != "nothing found\n" {
+	if got := must("lint"); got != "no problems found\n" {
 		t.Errorf("lint: %s", got)
 	}
 	srv.RemoveConfig(sdk.Group, sdk.ChannelDataID("checkout"))
-	if code, out, _ := run("lint"); code != exit.Findings || !strings.Contains(out, "its document is gone") {
+	if code, out, _ := run("lint"); code != exit.ProblemsFound || !strings.Contains(out, "its document is gone") {
 		t.Errorf("lint: exit %d: %s", code, out)
 	}
 	must("repair checkout")
 	must("get checkout")
 }
 
-// TestZeroReachesCallers checks that after one command no caller selects the colour for new
+// TestZeroCommandStopsNewCalls checks that after one command no caller selects the colour for new
 // requests. The log contains the time until then.
-func TestZeroReachesCallers(t *testing.T) { apart(t, testZeroReachesCallers) }
+func TestZeroCommandStopsNewCalls(t *testing.T) { runInOwnProcess(t, testZeroCommandStopsNewCalls) }
 
-func testZeroReachesCallers(t *testing.T) {
+func testZeroCommandStopsNewCalls(t *testing.T) {
 	srv := devstack.RunT(t)
-	n, err := nacos.Open(nacos.Config{Address: srv.Addr(), Logger: silent, CacheDir: tempdir.New(t)})
+	n, err := nacos.Open(nacos.Config{Address: srv.Addr(), Logger: discardLogger, CacheDir: tempdir.New(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func testZeroReachesCallers(t *testing.T) {
 	// The test has few callers, because nacos-sdk-go reads a document at most five times a second
 	// per process. Real callers have a process each.
 	callers := []*sdk.Client{
-		process(t, srv.Addr(), "order", sdk.Blue), process(t, srv.Addr(), "order", sdk.Green), process(t, srv.Addr(), "gateway", sdk.Neutral),
+		startProcess(t, srv.Addr(), "order", sdk.Blue), startProcess(t, srv.Addr(), "order", sdk.Green), startProcess(t, srv.Addr(), "gateway", sdk.Neutral),
 	}
 	if _, err = s.Create(t.Context(), "checkout", []string{"order"}); err != nil {
 		t.Fatal(err)
@@ -156,8 +156,8 @@ func testZeroReachesCallers(t *testing.T) {
 	t.Logf("blue is at zero at %d callers after %s", len(callers), time.Since(began))
 }
 
-// register adds one instance of a service to the registry.
-func register(t *testing.T, addr, service string, metadata map[string]string) {
+// registerInstance adds one instance of a service to the registry.
+func registerInstance(t *testing.T, addr, service string, metadata map[string]string) {
 	t.Helper()
 	target := connect.Target{Nacos: nacos.Config{Address: addr}, RegistryGroup: "DEFAULT_GROUP"}
 	proxy, end, err := target.RegistryReader().Open()

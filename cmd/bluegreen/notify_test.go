@@ -10,7 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 )
 
-func TestNotifyTest(t *testing.T) {
+func TestNotifySendsTestMessages(t *testing.T) {
 	robot := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer := `{"errcode":93000,"errmsg":"invalid webhook url"}`
 		if body, _ := io.ReadAll(r.Body); r.URL.Query().Get("key") == "right" && strings.Contains(string(body), `"msgtype":"text"`) {
@@ -19,18 +19,18 @@ func TestNotifyTest(t *testing.T) {
 		_, _ = io.WriteString(w, answer)
 	}))
 	defer robot.Close()
-	withRobot := file(t, "robot.yaml", manualPlan+"notify: [{urlFromEnv: CHAT_URL}]\n")
+	withRobot := writeTempFile(t, "robot.yaml", manualPlan+"notify: [{urlFromEnv: CHAT_URL}]\n")
 	for _, tt := range []struct {
 		key, line string
 		exit      int
 		want      string
 	}{
 		{"right", withRobot, exit.OK, "): delivered\n  answer: 200 OK {\"errcode\":0"},
-		{"wrong", withRobot, exit.Findings, "): not delivered: refused with code 93000: copy the URL of the robot again\n  answer: 200 OK {\"errcode\":93000"},
-		{"wrong", withRobot + " -o json", exit.Findings, `"format": "wecom"`},
-		{"right", file(t, "none.yaml", manualPlan), exit.Usage, "has no receivers"},
+		{"wrong", withRobot, exit.ProblemsFound, "): not delivered: the chat robot refused the message with code 93000: copy the webhook URL of the chat robot again\n  answer: 200 OK {\"errcode\":93000"},
+		{"wrong", withRobot + " -o json", exit.ProblemsFound, `"format": "wecom"`},
+		{"right", writeTempFile(t, "none.yaml", manualPlan), exit.Usage, "has no notification receivers"},
 	} {
 		t.Setenv("CHAT_URL", robot.URL+"/cgi-bin/webhook/send?key="+tt.key)
-		(&testCLI{t: t}).fails("notify test "+tt.line, tt.exit, tt.want)
+		(&testCLI{t: t}).expectExit("notify test "+tt.line, tt.exit, tt.want)
 	}
 }

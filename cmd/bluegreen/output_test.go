@@ -20,25 +20,25 @@ import (
 
 func TestSuggestions(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		d.fails("opne checkout blue", exit.Usage, "did you mean open?")
-		d.fails("channel crate x", exit.Usage, "did you mean create?")
-		d.fails("registry guards x", exit.Usage, "did you mean guard?")
-		d.fails("get checkout --wach", exit.Usage, "bluegreen get: unknown flag: --wach; did you mean --watch?")
-		d.fails("get checkout -o ymal", exit.Usage, "want text, json, yaml; did you mean yaml?")
+		d.expectExit("opne checkout blue", exit.Usage, "did you mean open?")
+		d.expectExit("channel crate x", exit.Usage, "did you mean create?")
+		d.expectExit("registry guards x", exit.Usage, "did you mean guard?")
+		d.expectExit("get checkout --wach", exit.Usage, "bluegreen get: unknown flag: --wach; did you mean --watch?")
+		d.expectExit("get checkout -o ymal", exit.Usage, "want text, json, yaml; did you mean yaml?")
 	})
 }
 
 // YAML output has the same names and values as JSON output.
-func TestYAML(t *testing.T) {
+func TestYAMLOutputMatchesJSON(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
+		d.mustRun("channel create checkout --services order,payment")
 		for _, line := range []string{"get checkout", "channel list", "channel get checkout", "history checkout", "settings", "lint", "version", "explain checkout"} {
 			var a, b any
-			if err := yaml.Unmarshal([]byte(d.must(line+" -o json")), &a); err != nil {
+			if err := yaml.Unmarshal([]byte(d.mustRun(line+" -o json")), &a); err != nil {
 				t.Fatal(err)
 			}
-			out := d.must(line + " -o yaml")
+			out := d.mustRun(line + " -o yaml")
 			if err := yaml.Unmarshal([]byte(out), &b); err != nil || fmt.Sprint(a) != fmt.Sprint(b) {
 				t.Errorf("%s: %v: got %v, want %v", line, err, b, a)
 			}
@@ -53,12 +53,12 @@ func TestYAML(t *testing.T) {
 	})
 }
 
-func TestComplete(t *testing.T) {
+func TestShellCompletion(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order")
-		d.must("channel create billing --services payment")
-		d.must("line add spark 3.4")
+		d.mustRun("channel create checkout --services order")
+		d.mustRun("channel create billing --services payment")
+		d.mustRun("line add spark 3.4")
 		complete := func(words ...string) string {
 			var out bytes.Buffer
 			if code := cli.Run(t.Context(), cli.Environment{Out: &out, Err: &bytes.Buffer{}, Connect: d.connect}, append([]string{"__complete"}, words...)); code != exit.OK {
@@ -86,20 +86,20 @@ func TestComplete(t *testing.T) {
 				t.Errorf("%q: got %q, want %q", tt.words, got, tt.want)
 			}
 		}
-		d.memory.SetError(fmt.Errorf("no route"))
+		d.backend.SetError(fmt.Errorf("no route"))
 		if got := complete("open", ""); !strings.HasPrefix(got, ":4") {
 			t.Errorf("without Nacos: got %q", got)
 		}
 		for _, shell := range []string{"bash", "zsh", "fish"} {
-			if out := d.must2("completion", shell); !strings.Contains(out, "bluegreen") {
+			if out := d.mustRunWithoutAuthor("completion", shell); !strings.Contains(out, "bluegreen") {
 				t.Errorf("%s: got %s", shell, out)
 			}
 		}
 	})
 }
 
-// must2 is like must, without the flags that this command does not have.
-func (d *testCLI) must2(words ...string) string {
+// mustRunWithoutAuthor is like must, without the flags that this command does not have.
+func (d *testCLI) mustRunWithoutAuthor(words ...string) string {
 	d.t.Helper()
 	var out bytes.Buffer
 	if code := cli.Run(d.t.Context(), cli.Environment{Out: &out, Err: os.Stderr}, words); code != exit.OK {
@@ -109,20 +109,20 @@ func (d *testCLI) must2(words ...string) string {
 }
 
 // A release that is in progress is a result, not an error.
-func TestHealthyAnswers(t *testing.T) {
+func TestReleaseInProgressIsNotAnError(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
+		d.mustRun("channel create checkout --services order,payment")
 		apply := make(chan struct{})
 		ctx, cancel := context.WithCancel(t.Context())
 		go func() {
 			defer close(apply)
-			cli.Run(ctx, cli.Environment{Out: &bytes.Buffer{}, Err: &bytes.Buffer{}, Connect: d.connect}, []string{"apply", planFile(t, manualPlan)})
+			cli.Run(ctx, cli.Environment{Out: &bytes.Buffer{}, Err: &bytes.Buffer{}, Connect: d.connect}, []string{"apply", writePlanFile(t, manualPlan)})
 		}()
 		<-time.After(5 * time.Second)
-		for _, want := range []int{exit.Running, exit.NeedsOperator} {
+		for _, want := range []int{exit.ReleaseRunning, exit.NeedsOperator} {
 			if want == exit.NeedsOperator {
-				d.until("r1 is waiting")
+				d.awaitStatus("r1 is waiting")
 			}
 			if code, out, errs := d.run("status checkout"); code != want || errs != "" || out == "" {
 				t.Errorf("exit %d, want %d; errors %q", code, want, errs)
@@ -137,17 +137,17 @@ func TestHealthyAnswers(t *testing.T) {
 }
 
 // Commands that print little or nothing as text still print one value with -o json.
-func TestJSONOfQuietCommands(t *testing.T) {
+func TestCommandsWithoutTextOutputPrintJSON(t *testing.T) {
 	key := filepath.Join(t.TempDir(), "pass.key")
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
+		d.mustRun("channel create checkout --services order,payment")
 		for _, tt := range [][2]string{
 			{"pass key " + key, "publicKey"}, {"lane set f1 order", "services"}, {"lane header x-lane", "header"}, {"lane end f1", "deleted"},
 			{"hook checkout --on-publish true", "revision"},
 		} {
 			var got map[string]any
-			if out := d.must(tt[0] + " -o json"); json.Unmarshal([]byte(out), &got) != nil || got[tt[1]] == nil {
+			if out := d.mustRun(tt[0] + " -o json"); json.Unmarshal([]byte(out), &got) != nil || got[tt[1]] == nil {
 				t.Errorf("%s: got %q, want an object with %s", tt[0], out, tt[1])
 			}
 		}
@@ -156,12 +156,12 @@ func TestJSONOfQuietCommands(t *testing.T) {
 
 func TestMistypedChannel(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		d.must("channel create checkout --services order")
+		d.mustRun("channel create checkout --services order")
 		for _, command := range []string{"abort", "status", "pause", "run", "history", "get", "gray get"} {
-			d.fails(command+" chekout", exit.Failed, "channel chekout: no such channel; did you mean checkout?")
+			d.expectExit(command+" chekout", exit.Failed, "channel chekout: no such channel; did you mean checkout?")
 		}
-		d.fails("status billing", exit.Failed, "no such channel", "bluegreen channel list")
-		d.fails("status checkout", exit.Failed, "channel checkout: no release")
+		d.expectExit("status billing", exit.Failed, "no such channel", "bluegreen channel list")
+		d.expectExit("status checkout", exit.Failed, "channel checkout: no release")
 	})
 }
 

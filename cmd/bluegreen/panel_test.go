@@ -18,8 +18,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web"
 )
 
-// inMemory runs a command with a backend in memory.
-func inMemory(ctx context.Context, out, diag io.Writer, line ...string) int {
+// runWithMemoryBackend runs a command with a backend in memory.
+func runWithMemoryBackend(ctx context.Context, out, diag io.Writer, line ...string) int {
 	memory := store.NewMemory()
 	return cli.Run(ctx, cli.Environment{Out: out, Err: diag, Connect: func(context.Context, connect.Target) (*connect.Connection, error) {
 		return &connect.Connection{Backend: memory}, nil
@@ -27,7 +27,7 @@ func inMemory(ctx context.Context, out, diag io.Writer, line ...string) int {
 }
 
 // A panel that other machines can reach requires authentication.
-func TestPanelRefuses(t *testing.T) {
+func TestPanelRejectsUnsafeFlags(t *testing.T) {
 	empty := filepath.Join(t.TempDir(), "tokens")
 	if err := os.WriteFile(empty, []byte("# nobody yet\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func TestPanelRefuses(t *testing.T) {
 		"token":                 "NAME is missing",
 	} {
 		var diag bytes.Buffer
-		if code := inMemory(t.Context(), io.Discard, &diag, strings.Fields(line)...); code != exit.Usage || !strings.Contains(diag.String(), want) {
+		if code := runWithMemoryBackend(t.Context(), io.Discard, &diag, strings.Fields(line)...); code != exit.Usage || !strings.Contains(diag.String(), want) {
 			t.Errorf("%s: exit %d, want %q in %s", line, code, want, diag.String())
 		}
 	}
@@ -54,7 +54,7 @@ func TestPanelRefuses(t *testing.T) {
 // The line that the command token prints gives access only with its secret.
 func TestPanelWithTokens(t *testing.T) {
 	var line, diag bytes.Buffer
-	if code := inMemory(t.Context(), &line, &diag, "token", "ann", "--role", "operator"); code != exit.OK {
+	if code := runWithMemoryBackend(t.Context(), &line, &diag, "token", "ann", "--role", "operator"); code != exit.OK {
 		t.Fatalf("token: exit %d: %s", code, diag.String())
 	}
 	secret := strings.TrimSpace(diag.String()[strings.LastIndex(diag.String(), " "):])
@@ -68,7 +68,9 @@ func TestPanelWithTokens(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r, w := io.Pipe()
 	code := make(chan int, 1)
-	go func() { code <- inMemory(ctx, w, io.Discard, "panel", "--listen", "127.0.0.1:0", "-o", "json") }()
+	go func() {
+		code <- runWithMemoryBackend(ctx, w, io.Discard, "panel", "--listen", "127.0.0.1:0", "-o", "json")
+	}()
 	var reported map[string]string
 	if err := json.NewDecoder(r).Decode(&reported); err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ ramp: {steps: [1, 50], hold: 1m}
 verify: {manual: true}
 `
 
-func planFile(t *testing.T, text string) string {
+func writePlanFile(t *testing.T, text string) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "release.yaml")
 	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
@@ -31,8 +31,8 @@ func planFile(t *testing.T, text string) string {
 	return name
 }
 
-// until blocks until the status of the release contains the words.
-func (d *testCLI) until(words string) {
+// awaitStatus blocks until the status of the release contains the words.
+func (d *testCLI) awaitStatus(words string) {
 	d.t.Helper()
 	for range 3600 {
 		if _, out, _ := d.run("status checkout"); strings.Contains(out, words) {
@@ -48,49 +48,49 @@ func (d *testCLI) until(words string) {
 func TestApply(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		file := planFile(t, manualPlan)
-		d.must("channel create checkout --services order,payment")
-		if out := d.must("plan " + file); !strings.Contains(out, "share blue=1 green=99") || !strings.Contains(out, "hold 1m0s") {
+		file := writePlanFile(t, manualPlan)
+		d.mustRun("channel create checkout --services order,payment")
+		if out := d.mustRun("plan " + file); !strings.Contains(out, "share blue=1 green=99") || !strings.Contains(out, "hold 1m0s") {
 			t.Errorf("plan shows\n%s", out)
 		}
-		d.fails("status checkout", exit.Failed, "no release")
+		d.expectExit("status checkout", exit.Failed, "no release")
 		done := make(chan string, 1)
 		go func() {
 			code, out, errs := d.run("apply " + file)
 			done <- fmt.Sprint("exit ", code, "\n", out, errs)
 		}()
-		d.until("deploy to blue by hand")
-		d.until("r1 is waiting")
-		d.fails("retry checkout", exit.Refused, "not possible now", "the release is waiting")
+		d.awaitStatus("deploy to blue by hand")
+		d.awaitStatus("r1 is waiting")
+		d.expectExit("retry checkout", exit.Refused, "not allowed in the current state", "the release is waiting")
 		d.Upgrade(sdk.Blue, "v2")
-		d.must("promote checkout")
-		d.until("r1 is holding")
-		d.fails("override checkout headroom", exit.Usage, "--reason is missing")
-		d.fails("override checkout headroom --reason why", exit.Refused, "has no gate \"headroom\"")
-		d.must("pause checkout")
-		d.fails("promote checkout", exit.Refused, "paused")
-		d.must("resume checkout")
-		d.must("abort checkout --note slow")
-		d.until("r1 is aborted")
-		d.fails("status checkout", exit.NeedsOperator, "because slow", "retry, give-up")
-		d.must("retry checkout")
-		d.until("r1 is waiting")
-		d.must("promote checkout")
+		d.mustRun("promote checkout")
+		d.awaitStatus("r1 is holding")
+		d.expectExit("override checkout headroom", exit.Usage, "--reason is missing")
+		d.expectExit("override checkout headroom --reason why", exit.Refused, "has no gate \"headroom\"")
+		d.mustRun("pause checkout")
+		d.expectExit("promote checkout", exit.Refused, "paused")
+		d.mustRun("resume checkout")
+		d.mustRun("abort checkout --note slow")
+		d.awaitStatus("r1 is aborted")
+		d.expectExit("status checkout", exit.NeedsOperator, "because slow", "retry, give-up")
+		d.mustRun("retry checkout")
+		d.awaitStatus("r1 is waiting")
+		d.mustRun("promote checkout")
 		d.Upgrade(sdk.Blue, "v3") // otherwise the faulty code would still be there
 		<-time.After(10 * time.Minute)
-		d.until("accept blue")
-		d.must("promote checkout")
+		d.awaitStatus("accept blue")
+		d.mustRun("promote checkout")
 		<-time.After(10 * time.Minute)
-		d.until("r1 is waiting")
+		d.awaitStatus("r1 is waiting")
 		d.Upgrade(sdk.Green, "v3")
-		d.fails("abort checkout", exit.Refused, "with the old code left", "bluegreen rollback checkout")
-		d.must("promote checkout")
-		d.until("r1 is completed")
+		d.expectExit("abort checkout", exit.Refused, "with the old code, but needs", "bluegreen rollback checkout")
+		d.mustRun("promote checkout")
+		d.awaitStatus("r1 is completed")
 		if got := <-done; !strings.HasPrefix(got, "exit 0") || !strings.Contains(got, "r1 is completed") {
 			t.Error(got)
 		}
-		d.must("status checkout -o json")
-		d.fails("apply "+file, exit.Failed, "choose a new release name")
+		d.mustRun("status checkout -o json")
+		d.expectExit("apply "+file, exit.Failed, "choose a new release name")
 	})
 }
 
@@ -107,10 +107,10 @@ func TestBadPlan(t *testing.T) {
 			manualPlan + "caps: {windows: [{days: [mo], from: '9', to: '17:00'}]}\n": "line 9: caps.windows[0]: ",
 			"": "document is empty",
 		} {
-			d.fails("plan "+planFile(t, text), exit.Failed, want)
+			d.expectExit("plan "+writePlanFile(t, text), exit.Failed, want)
 		}
-		d.fails("plan nowhere.yaml", exit.Failed, "nowhere.yaml")
-		d.fails("plan", exit.Usage, "FILE is missing")
-		d.fails("apply "+planFile(t, manualPlan), exit.Failed, "no such channel")
+		d.expectExit("plan nowhere.yaml", exit.Failed, "nowhere.yaml")
+		d.expectExit("plan", exit.Usage, "FILE is missing")
+		d.expectExit("apply "+writePlanFile(t, manualPlan), exit.Failed, "no such channel")
 	})
 }

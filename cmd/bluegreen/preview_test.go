@@ -17,14 +17,14 @@ import (
 func TestPlan(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		file := planFile(t, manualPlan)
-		if out := d.must("plan " + file); !strings.Contains(out, "uses only the file, not the running processes: channel checkout: no such channel") {
+		file := writePlanFile(t, manualPlan)
+		if out := d.mustRun("plan " + file); !strings.Contains(out, "uses only the file, not the running processes: channel checkout: no such channel") {
 			t.Errorf("got\n%s", out)
 		}
-		d.must("channel create checkout --services order,payment")
-		d.must("settings --jitter-max 5s") // otherwise a release of five processes has no random delay
-		out := d.must("plan " + file)
-		for _, want := range []string{"operator decisions: 3 times", "drained after", "hold 1m0s", "drain.hold: 0s is shorter than", "send up to 0.99%", "before it headroom\n", "  split, health\n", "too low for the health gate"} {
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("settings --jitter-max 5s") // otherwise a release of five processes has no random delay
+		out := d.mustRun("plan " + file)
+		for _, want := range []string{"operator decisions: 3 times", "drained after", "hold 1m0s", "drain.hold: 0s is shorter than", "send up to 0.99%", "before the step: headroom\n", "  split, health\n", "too low for the health gate"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)
 			}
@@ -32,17 +32,17 @@ func TestPlan(t *testing.T) {
 		if strings.Contains(out, "uses only the file, not the running processes") {
 			t.Errorf("the preview has not read the running processes:\n%s", out)
 		}
-		if out := d.must("plan --offline " + file); !strings.Contains(out, "uses only the file, not the running processes: --offline") {
+		if out := d.mustRun("plan --offline " + file); !strings.Contains(out, "uses only the file, not the running processes: --offline") {
 			t.Errorf("got\n%s", out)
 		}
 		var got struct {
 			Steps    []json.RawMessage
 			Forecast foresight.Forecast
 		}
-		if err := json.Unmarshal([]byte(d.must("plan -o json "+file)), &got); err != nil || len(got.Steps) != len(got.Forecast.Steps) || got.Forecast.People != 3 {
+		if err := json.Unmarshal([]byte(d.mustRun("plan -o json "+file)), &got); err != nil || len(got.Steps) != len(got.Forecast.Steps) || got.Forecast.People != 3 {
 			t.Errorf("got %+v, %v", got, err)
 		}
-		if out := d.must("plan -o yaml " + file); !strings.Contains(out, "\n  channel: checkout\n") {
+		if out := d.mustRun("plan -o yaml " + file); !strings.Contains(out, "\n  channel: checkout\n") {
 			t.Errorf("got\n%s", out)
 		}
 	})
@@ -50,38 +50,38 @@ func TestPlan(t *testing.T) {
 
 func TestLintPlan(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		d.fails("lint "+planFile(t, strings.Replace(manualPlan, "first: blue", "first: red", 1)), exit.Findings, "problem: ", "line 4: first")
-		if out := d.must("lint " + planFile(t, manualPlan)); !strings.Contains(out, "notice: ") || !strings.Contains(out, "drain.hold: ") {
+		d.expectExit("lint "+writePlanFile(t, strings.Replace(manualPlan, "first: blue", "first: red", 1)), exit.ProblemsFound, "problem: ", "line 4: first")
+		if out := d.mustRun("lint " + writePlanFile(t, manualPlan)); !strings.Contains(out, "notice: ") || !strings.Contains(out, "drain.hold: ") {
 			t.Errorf("got\n%s", out)
 		}
-		d.fails("lint a -f b", exit.Usage, "want one file")
+		d.expectExit("lint a -f b", exit.Usage, "want one file")
 	})
 }
 
 func TestSimulate(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		file := planFile(t, manualPlan)
-		out := d.must("simulate --services order,payment --key user-id --requests 2000 --users 100 " + file)
+		file := writePlanFile(t, manualPlan)
+		out := d.mustRun("simulate --services order,payment --key user-id --requests 2000 --users 100 " + file)
 		for _, want := range []string{"share blue=1 green=99", "2000 requests per document, 100 users", "0 crossings"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)
 			}
 		}
-		d.fails("simulate "+file, exit.Failed, "no such channel")
-		d.must("channel create checkout --services order,payment")
+		d.expectExit("simulate "+file, exit.Failed, "no such channel")
+		d.mustRun("channel create checkout --services order,payment")
 		traffic := filepath.Join(t.TempDir(), "traffic.jsonl")
 		if err := os.WriteFile(traffic, []byte("{\"seed\": 1}\n{\"seed\": 4000000000, \"calls\": [\"stock\", \"order\"]}\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		var got foresight.Outcome
-		if err := json.Unmarshal([]byte(d.must("simulate -o json --traffic "+traffic+" "+file)), &got); err != nil || got.Requests != 2 || got.Crossings != 0 {
+		if err := json.Unmarshal([]byte(d.mustRun("simulate -o json --traffic "+traffic+" "+file)), &got); err != nil || got.Requests != 2 || got.Crossings != 0 {
 			t.Errorf("got %+v, %v", got, err)
 		}
 		if err := os.WriteFile(traffic, []byte("{\"sed\": 1}\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		d.fails("simulate --traffic "+traffic+" "+file, exit.Failed, traffic+": line 1: ", "did you mean seed?")
-		d.must("activate checkout")
+		d.expectExit("simulate --traffic "+traffic+" "+file, exit.Failed, traffic+": line 1: ", "did you mean seed?")
+		d.mustRun("activate checkout")
 		ids, rules := filepath.Join(t.TempDir(), "ids"), filepath.Join(t.TempDir(), "gray.yaml")
 		for path, text := range map[string]string{
 			ids: "ann\n", rules: "entry: [{name: staff, color: blue, when: [{attribute: user, list: staff}]}]\n", traffic: "{\"seed\": 2147483648, \"attributes\": {\"user\": \"ann\"}}\n",
@@ -90,13 +90,13 @@ func TestSimulate(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		d.must("list put staff " + ids + " --owner ann --expires 2026-12-24")
-		d.must("gray set checkout " + rules)
-		d.must("finish checkout")
+		d.mustRun("list put staff " + ids + " --owner ann --expires 2026-12-24")
+		d.mustRun("gray set checkout " + rules)
+		d.mustRun("finish checkout")
 		blue := func(flags string) int {
 			t.Helper()
 			var got foresight.Outcome
-			if err := json.Unmarshal([]byte(d.must("simulate -o json --traffic "+traffic+" "+flags+" "+file)), &got); err != nil {
+			if err := json.Unmarshal([]byte(d.mustRun("simulate -o json --traffic "+traffic+" "+flags+" "+file)), &got); err != nil {
 				t.Fatal(err)
 			}
 			return got.Steps[0].Got.Blue
@@ -104,15 +104,15 @@ func TestSimulate(t *testing.T) {
 		if before, after, other := blue("--at 2026-12-23"), blue("--at 2026-12-24"), blue("--at 2026-12-24 --list staff="+ids); before != 1 || after != 0 || other != 1 {
 			t.Errorf("ann is on blue %d times before the list expires, %d after, %d with another list; want 1, 0, 1", before, after, other)
 		}
-		d.fails("simulate --list staff "+file, exit.Usage, "want name=file")
-		d.fails("simulate --at noon "+file, exit.Usage, "--at")
-		d.fails("simulate --requests 0 "+file, exit.Usage, "--requests 0")
-		d.fails("simulate --key a "+file, exit.Usage, "--key needs --services")
+		d.expectExit("simulate --list staff "+file, exit.Usage, "want name=file")
+		d.expectExit("simulate --at noon "+file, exit.Usage, "--at")
+		d.expectExit("simulate --requests 0 "+file, exit.Usage, "--requests 0")
+		d.expectExit("simulate --key a "+file, exit.Usage, "--key needs --services")
 	})
 }
 
 // PlainWeight returns the weights that processes write to the registry.
-func TestPlainWeight(t *testing.T) {
+func TestPreviewWeightMatchesRegistryWeight(t *testing.T) {
 	for blue := range 30 {
 		for green := range 30 {
 			if blue+green == 0 {

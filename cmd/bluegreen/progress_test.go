@@ -15,7 +15,7 @@ import (
 )
 
 // While a command waits for Nacos, it prints the address.
-func TestSlowConnect(t *testing.T) {
+func TestProgressNamesSlowNacos(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out, errs bytes.Buffer
 		open := func(context.Context, connect.Target) (*connect.Connection, error) {

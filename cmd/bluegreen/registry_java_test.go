@@ -12,9 +12,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-func TestJavaRulesGoToTheirNamespace(t *testing.T) { apart(t, testJavaRulesGoToTheirNamespace) }
+func TestJavaRulesUseConfigNamespace(t *testing.T) {
+	runInOwnProcess(t, testJavaRulesUseConfigNamespace)
+}
 
-func testJavaRulesGoToTheirNamespace(t *testing.T) {
+func testJavaRulesUseConfigNamespace(t *testing.T) {
 	srv := devstack.RunT(t)
 	run := func(want int, line string) string {
 		t.Helper()
@@ -26,7 +28,7 @@ func testJavaRulesGoToTheirNamespace(t *testing.T) {
 	}
 	ruleIn := func(namespace string) string {
 		t.Helper()
-		n, err := nacos.Open(nacos.Config{Address: srv.Addr(), Namespace: namespace, Group: "dubbo", Logger: silent, CacheDir: tempdir.New(t)})
+		n, err := nacos.Open(nacos.Config{Address: srv.Addr(), Namespace: namespace, Group: "dubbo", Logger: discardLogger, CacheDir: tempdir.New(t)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,9 +19,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// java registers an instance like a client without the SDK, until the test ends. The returned
+// registerInstanceWithoutSDK registers an instance like a client without the SDK, until the test ends. The returned
 // function registers it again with another weight.
-func java(t *testing.T, addr, service, ip, zone string) (again func(weight float64)) {
+func registerInstanceWithoutSDK(t *testing.T, addr, service, ip, zone string) (again func(weight float64)) {
 	t.Helper()
 	target := connect.Target{Nacos: nacos.Config{Address: addr}, RegistryGroup: "DEFAULT_GROUP"}
 	proxy, end, err := target.RegistryReader().Open()
@@ -44,44 +44,44 @@ func java(t *testing.T, addr, service, ip, zone string) (again func(weight float
 
 // safeBuffer is a buffer that a command can write while the test reads it.
 type safeBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
+	mu     sync.Mutex
+	buffer bytes.Buffer
 }
 
 func (s *safeBuffer) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.b.Write(p)
+	return s.buffer.Write(p)
 }
 
 func (s *safeBuffer) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.b.String()
+	return s.buffer.String()
 }
 
-// trigger is a buffer that calls a function when a command prints a text.
-type trigger struct {
+// triggerWriter is a buffer that calls a function when a command prints a text.
+type triggerWriter struct {
 	safeBuffer
-	text string
-	do   func()
+	text    string
+	onMatch func()
 }
 
-func (w *trigger) Write(p []byte) (int, error) {
+func (w *triggerWriter) Write(p []byte) (int, error) {
 	if bytes.Contains(p, []byte(w.text)) {
-		w.do()
+		w.onMatch()
 	}
 	return w.safeBuffer.Write(p)
 }
 
 // A service without the SDK takes part in a release. Afterwards its instances are restored.
-func TestGuardOverNacos(t *testing.T) { apart(t, testGuardOverNacos) }
+func TestGuardOverNacos(t *testing.T) { runInOwnProcess(t, testGuardOverNacos) }
 
 func testGuardOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)
 	const record = "providers:org.example.Order::"
-	again := java(t, srv.Addr(), record, "10.0.0.1", "blue")
-	java(t, srv.Addr(), record, "10.0.0.2", "green")
+	again := registerInstanceWithoutSDK(t, srv.Addr(), record, "10.0.0.1", "blue")
+	registerInstanceWithoutSDK(t, srv.Addr(), record, "10.0.0.2", "green")
 	run := func(ctx context.Context, line string) (int, string) {
 		var out safeBuffer
 		code := cli.Run(ctx, cli.Environment{Out: &out, Err: &out}, append(strings.Fields(line), "--nacos", srv.Addr()))
@@ -136,7 +136,7 @@ func testGuardOverNacos(t *testing.T) {
 	guarding.Wait()
 	is("finished", "10.0.0.1", true, 100, "blue")
 	// The provider registers again while the command waits, as it does after a reconnect.
-	out := &trigger{text: "Nacos forgets", do: func() { again(1) }}
+	out := &triggerWriter{text: "Nacos discards", onMatch: func() { again(1) }}
 	line := "registry guard order --release --wait 1ms --record " + record + " --nacos " + srv.Addr()
 	if code := cli.Run(t.Context(), cli.Environment{Out: out, Err: out}, strings.Fields(line)); code != exit.OK || !strings.Contains(out.String(), out.text) {
 		t.Fatalf("bluegreen %s: exit %d\n%s", line, code, out.String())
@@ -158,7 +158,7 @@ func TestGuardUsage(t *testing.T) {
 			"registry guard":                       "SERVICE is missing",
 			"registry guard order":                 "want --color-by, or --blue and --green",
 			"registry guard order --color-by zone": "want metadata:KEY",
-			"registry guard order --color-by metadata:zone --blue 10.0.0.1":   "exclude each other",
+			"registry guard order --color-by metadata:zone --blue 10.0.0.1":   "cannot be combined with --blue or --green",
 			"registry guard order --blue 10.0.0":                              "want ip, ip:port or CIDR",
 			"registry guard order --blue 10.0.0.1 --green 10.0.0.1":           "both blue and green",
 			"registry guard order --color-by metadata:zone --full-weight 0":   "want 1 to 10000",
@@ -167,18 +167,18 @@ func TestGuardUsage(t *testing.T) {
 			"registry guard order --blue 10.0.0.1:99999 --green 10.0.0.0/8":   "want ip, ip:port or CIDR",
 			"registry guard order --blue 10.0.0.1 --green 10.0.0.2 --what-is": "unknown flag",
 		} {
-			d.fails(line, exit.Usage, want)
+			d.expectExit(line, exit.Usage, want)
 		}
 	})
 }
 
 // registry restore makes Nacos forget edits from the console within a minute.
-func TestRestoreOverNacos(t *testing.T) { apart(t, testRestoreOverNacos) }
+func TestRestoreOverNacos(t *testing.T) { runInOwnProcess(t, testRestoreOverNacos) }
 
 func testRestoreOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)
-	java(t, srv.Addr(), "order", "10.0.0.1", "blue")
-	java(t, srv.Addr(), "order", "10.0.0.2", "green")
+	registerInstanceWithoutSDK(t, srv.Addr(), "order", "10.0.0.1", "blue")
+	registerInstanceWithoutSDK(t, srv.Addr(), "order", "10.0.0.2", "green")
 	weight := 7.0
 	for _, ip := range []string{"10.0.0.1", "10.0.0.2"} {
 		if err := srv.UpdateInstance("", "order", ip, 20880, devstack.Overlay{Weight: &weight}); err != nil {

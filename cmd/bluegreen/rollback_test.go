@@ -14,8 +14,8 @@ import (
 
 const shortPlan = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\ndeploy: {manual: true}\nverify: {manual: true}\n"
 
-// start runs a command in the background. The result has its exit code and all its output.
-func (d *testCLI) start(line string) <-chan string {
+// runInBackground runs a command in the background. The result has its exit code and all its output.
+func (d *testCLI) runInBackground(line string) <-chan string {
 	done := make(chan string, 1)
 	go func() {
 		code, out, errs := d.run(line)
@@ -24,15 +24,15 @@ func (d *testCLI) start(line string) <-chan string {
 	return done
 }
 
-// deployByHand waits until the release asks for a deployment, and does it.
-func (d *testCLI) deployByHand(color sdk.Color, version string) {
+// deployManually waits until the release asks for a deployment, and does it.
+func (d *testCLI) deployManually(color sdk.Color, version string) {
 	d.t.Helper()
-	d.awaitWaiting("deploy to " + color.String() + " by hand")
+	d.awaitManualStep("deploy to " + color.String() + " by hand")
 	d.Upgrade(color, version)
-	d.must("promote checkout")
+	d.mustRun("promote checkout")
 }
 
-func (d *testCLI) awaitWaiting(step string) {
+func (d *testCLI) awaitManualStep(step string) {
 	d.t.Helper()
 	out := ""
 	for range 3600 {
@@ -45,7 +45,7 @@ func (d *testCLI) awaitWaiting(step string) {
 	d.t.Fatalf("never waits at %q:\n%s", step, out)
 }
 
-func wantWords(t *testing.T, text string, words ...string) {
+func checkContainsAll(t *testing.T, text string, words ...string) {
 	t.Helper()
 	for _, want := range words {
 		if !strings.Contains(text, want) {
@@ -58,71 +58,71 @@ func wantWords(t *testing.T, text string, words ...string) {
 func TestHotfixRollbackAndReports(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		wantWords(t, d.must("releases checkout"), "no release with a plan")
-		pipeline := d.start("apply --fail-fast " + planFile(t, shortPlan))
-		d.deployByHand(sdk.Blue, "v2")
-		d.awaitWaiting("accept blue")
-		d.fails("rollback checkout", exit.Refused, "bluegreen abort checkout")
-		d.must("abort checkout --note ticket|4711")
-		wantWords(t, <-pipeline, fmt.Sprint("exit ", exit.NeedsOperator), "r1 is aborted")
+		d.mustRun("channel create checkout --services order,payment")
+		checkContainsAll(t, d.mustRun("releases checkout"), "no release with a plan")
+		pipeline := d.runInBackground("apply --fail-fast " + writePlanFile(t, shortPlan))
+		d.deployManually(sdk.Blue, "v2")
+		d.awaitManualStep("accept blue")
+		d.expectExit("rollback checkout", exit.Refused, "bluegreen abort checkout")
+		d.mustRun("abort checkout --note ticket|4711")
+		checkContainsAll(t, <-pipeline, fmt.Sprint("exit ", exit.NeedsOperator), "r1 is aborted")
 
-		hotfix := planFile(t, strings.Replace(shortPlan, "r1", "r2", 1))
-		d.fails("apply "+hotfix, exit.Refused, "a release runs already")
-		pipeline = d.start("apply --replace " + hotfix)
-		d.deployByHand(sdk.Blue, "v3")
-		d.awaitWaiting("accept blue")
-		d.must("promote checkout")
-		d.awaitWaiting("deploy to green by hand")
-		wantWords(t, d.must("get checkout"), "possible commands: promote, pause, abort, rollback")
+		hotfix := writePlanFile(t, strings.Replace(shortPlan, "r1", "r2", 1))
+		d.expectExit("apply "+hotfix, exit.Refused, "a release is already running")
+		pipeline = d.runInBackground("apply --replace " + hotfix)
+		d.deployManually(sdk.Blue, "v3")
+		d.awaitManualStep("accept blue")
+		d.mustRun("promote checkout")
+		d.awaitManualStep("deploy to green by hand")
+		checkContainsAll(t, d.mustRun("get checkout"), "possible commands: promote, pause, abort, rollback")
 		d.Upgrade(sdk.Green, "v3")
 		<-time.After(time.Minute)
-		wantWords(t, d.must("get checkout"), "possible commands: promote, pause, rollback")
-		d.fails("abort checkout", exit.Refused, "green has 0 processes of order", "bluegreen rollback checkout")
-		d.must("promote checkout")
-		wantWords(t, <-pipeline, "exit 0")
+		checkContainsAll(t, d.mustRun("get checkout"), "possible commands: promote, pause, rollback")
+		d.expectExit("abort checkout", exit.Refused, "green has only 0 processes of service order", "bluegreen rollback checkout")
+		d.mustRun("promote checkout")
+		checkContainsAll(t, <-pipeline, "exit 0")
 
-		pipeline = d.start("rollback checkout --note slow")
-		d.deployByHand(sdk.Green, "v1")
-		d.deployByHand(sdk.Blue, "v1")
-		wantWords(t, <-pipeline, "exit 0", "release r2 is rolled back", "withdraw blue")
-		wantWords(t, d.must("rollback checkout"), "r2 is rolled back")
-		d.fails("status checkout", exit.GivenUp, "rolled back")
-		d.showsReports()
+		pipeline = d.runInBackground("rollback checkout --note slow")
+		d.deployManually(sdk.Green, "v1")
+		d.deployManually(sdk.Blue, "v1")
+		checkContainsAll(t, <-pipeline, "exit 0", "release r2 is rolled back", "withdraw blue")
+		checkContainsAll(t, d.mustRun("rollback checkout"), "r2 is rolled back")
+		d.expectExit("status checkout", exit.ReleaseGivenUp, "rolled back")
+		d.checkReports()
 	})
 }
 
-func (d *testCLI) showsReports() {
-	wantWords(d.t, strings.Join(strings.Fields(d.must("releases checkout")), " "), "r2 rolled back", "slow r1 replaced", "ticket|4711")
-	wantWords(d.t, d.must("report checkout r1"), "# Release r1 of checkout", `ticket\|4711`, "| order | v1 | v2 |", "| blue | drained |", "## Where the time went", "release: r1")
+func (d *testCLI) checkReports() {
+	checkContainsAll(d.t, strings.Join(strings.Fields(d.mustRun("releases checkout")), " "), "r2 rolled back", "slow r1 replaced", "ticket|4711")
+	checkContainsAll(d.t, d.mustRun("report checkout r1"), "# Release r1 of checkout", `ticket\|4711`, "| order | v1 | v2 |", "| blue | drained |", "## Where the time went", "release: r1")
 	var report view.Report
-	if err := json.Unmarshal([]byte(d.must("report checkout -o json")), &report); err != nil || report.Replaces != "r1" || report.After["order"] != "v3" || report.Before["order"] != "v1" {
+	if err := json.Unmarshal([]byte(d.mustRun("report checkout -o json")), &report); err != nil || report.Replaces != "r1" || report.After["order"] != "v3" || report.Before["order"] != "v1" {
 		d.t.Errorf("got %v, %+v", err, report)
 	}
-	d.fails("report checkout r0", exit.Failed, `no release named "r0"`)
-	d.fails("releases chekout", exit.Failed, "no such channel", "checkout")
+	d.expectExit("report checkout r0", exit.Failed, `no release named "r0"`)
+	d.expectExit("releases chekout", exit.Failed, "no such channel", "checkout")
 }
 
-func TestApplyNextToAnotherChannel(t *testing.T) {
+func TestApplyWhileAnotherChannelIsActive(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		d.Start(sdk.Identity{Service: "stock", Color: sdk.Blue, Boot: "stock"})
 		<-time.After(time.Minute)
-		d.must("channel create stock --services stock")
-		d.must("channel create billing --services payment")
-		d.must("channel create checkout --services order,payment")
-		d.must("activate billing")
-		file := planFile(t, shortPlan)
-		wantWords(t, d.must("plan "+file), "service payment is in a release of channel billing", "apply --wait")
-		wantWords(t, d.must("plan "+planFile(t, strings.Replace(shortPlan, "checkout", "stock", 1))), "no green process of stock", "start one with BLUE_GREEN_COLOR=green")
-		wantWords(t, d.must("lint"), "channel billing is active now", "service stock has no green process", "start one with BLUE_GREEN_COLOR=green")
-		d.fails("apply --wait 1m "+file, exit.Refused, "waiting until", "payment is claimed by channel billing")
-		d.fails("status checkout", exit.Failed, "no release")
+		d.mustRun("channel create stock --services stock")
+		d.mustRun("channel create billing --services payment")
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate billing")
+		file := writePlanFile(t, shortPlan)
+		checkContainsAll(t, d.mustRun("plan "+file), "service payment is in a release of channel billing", "apply --wait")
+		checkContainsAll(t, d.mustRun("plan "+writePlanFile(t, strings.Replace(shortPlan, "checkout", "stock", 1))), "no green process of service stock", "start a process with BLUE_GREEN_COLOR=green")
+		checkContainsAll(t, d.mustRun("lint"), "channel billing is active now", "service stock has no green process", "start a process with BLUE_GREEN_COLOR=green")
+		d.expectExit("apply --wait 1m "+file, exit.Refused, "waiting until", "payment is claimed by channel billing")
+		d.expectExit("status checkout", exit.Failed, "no release")
 
-		pipeline := d.start("apply --fail-fast --wait 1h " + file)
+		pipeline := d.runInBackground("apply --fail-fast --wait 1h " + file)
 		<-time.After(10 * time.Minute)
-		d.must("finish billing")
-		d.awaitWaiting("deploy to blue by hand")
-		d.must("abort checkout")
-		wantWords(t, <-pipeline, fmt.Sprint("exit ", exit.NeedsOperator))
+		d.mustRun("finish billing")
+		d.awaitManualStep("deploy to blue by hand")
+		d.mustRun("abort checkout")
+		checkContainsAll(t, <-pipeline, fmt.Sprint("exit ", exit.NeedsOperator))
 	})
 }

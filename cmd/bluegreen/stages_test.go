@@ -29,8 +29,8 @@ stages:
   manual: true
 `
 
-// through completes a release with manual deployments.
-func (d *testCLI) through(channel, version string) {
+// completeRelease completes a release with manual deployments.
+func (d *testCLI) completeRelease(channel, version string) {
 	d.t.Helper()
 	for _, c := range sdk.Colors {
 		for range 3600 {
@@ -40,32 +40,32 @@ func (d *testCLI) through(channel, version string) {
 			<-time.After(time.Second)
 		}
 		d.Upgrade(c, version)
-		d.must("promote " + channel)
+		d.mustRun("promote " + channel)
 	}
 }
 
 // The second stage begins only after the first one is completed with the same text and an operator
 // starts it. Another process can run it.
-func TestStages(t *testing.T) {
+func TestPlanStagesRunInOrder(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create rehearsal --services payment")
-		d.must("channel create checkout --services order")
-		file := planFile(t, stagedPlan)
-		d.fails("apply --stage production "+file, exit.Failed, "stage pre: ", "no release")
-		d.fails("apply --stage prod "+file, exit.Usage, `stage "prod"`, `["pre" "production"]`)
-		d.must("apply --dry-run " + file)
-		out := d.must("plan " + file)
+		d.mustRun("channel create rehearsal --services payment")
+		d.mustRun("channel create checkout --services order")
+		file := writePlanFile(t, stagedPlan)
+		d.expectExit("apply --stage production "+file, exit.Failed, "stage pre: ", "no release")
+		d.expectExit("apply --stage prod "+file, exit.Usage, `stage "prod"`, `["pre" "production"]`)
+		d.mustRun("apply --dry-run " + file)
+		out := d.mustRun("plan " + file)
 		for _, want := range []string{"stage pre, channel rehearsal\n", "share blue=1 green=1 ", "stage production, channel checkout\n", "share blue=1 green=99 "} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)
 			}
 		}
-		if out := d.must("plan --stage production " + file); strings.Contains(out, "rehearsal") {
+		if out := d.mustRun("plan --stage production " + file); strings.Contains(out, "rehearsal") {
 			t.Errorf("one stage:\n%s", out)
 		}
-		d.must("simulate --services order --requests 100 " + file)
-		if out := d.must("lint " + file); !strings.Contains(out, "release.yaml, stage pre: ") || !strings.Contains(out, "release.yaml, stage production: ") {
+		d.mustRun("simulate --services order --requests 100 " + file)
+		if out := d.mustRun("lint " + file); !strings.Contains(out, "release.yaml, stage pre: ") || !strings.Contains(out, "release.yaml, stage production: ") {
 			t.Errorf("got\n%s", out)
 		}
 
@@ -75,30 +75,30 @@ func TestStages(t *testing.T) {
 			done <- fmt.Sprint("exit ", code, "\n", out, errs)
 		}
 		go apply("apply " + file)
-		d.through("rehearsal", "v2")
-		if got := <-done; !strings.HasPrefix(got, "exit 10\n") || !strings.Contains(got, "rehearsal: release r1 is completed") || !strings.Contains(got, "begin it with --stage production") {
+		d.completeRelease("rehearsal", "v2")
+		if got := <-done; !strings.HasPrefix(got, "exit 10\n") || !strings.Contains(got, "rehearsal: release r1 is completed") || !strings.Contains(got, "start the stage with --stage production") {
 			t.Errorf("got %s", got)
 		}
-		d.fails("status checkout", exit.Failed, "no release")
-		other := planFile(t, strings.Replace(stagedPlan, "hold: 1m", "hold: 2m", 1))
-		d.fails("apply --stage production "+other, exit.Failed, "stage pre: has not passed: it used another plan")
+		d.expectExit("status checkout", exit.Failed, "no release")
+		other := writePlanFile(t, strings.Replace(stagedPlan, "hold: 1m", "hold: 2m", 1))
+		d.expectExit("apply --stage production "+other, exit.Failed, "stage pre: the release has not passed this stage: the stage ran with a different plan")
 		go apply("apply --stage production " + file)
-		d.through("checkout", "v3")
+		d.completeRelease("checkout", "v3")
 		if got := <-done; !strings.HasPrefix(got, "exit 0\n") || !strings.Contains(got, "checkout: release r1 is completed") {
 			t.Errorf("got %s", got)
 		}
-		if out := d.must("apply " + file); out != "stage pre: release r1 is completed\nstage production: release r1 is completed\n" {
+		if out := d.mustRun("apply " + file); out != "stage pre: release r1 is completed\nstage production: release r1 is completed\n" {
 			t.Errorf("once more:\n%s", out)
 		}
 	})
 }
 
 // A stage can select its own Nacos. All other settings are the general ones.
-func TestStageTarget(t *testing.T) {
+func TestStageSelectsItsOwnNacos(t *testing.T) {
 	t.Setenv("BLUE_GREEN_NACOS_USERNAME", "all")
 	t.Setenv("PRE_PASSWORD", "secret")
 	text := strings.Replace(stagedPlan, "channel: rehearsal", `nacos: {address: "pre:8848", namespace: pre, registry: "reg:8848", fromEnv: {BLUE_GREEN_NACOS_PASSWORD: PRE_PASSWORD}}`, 1)
-	file := planFile(t, text)
+	file := writePlanFile(t, text)
 	var got []connect.Target
 	look := func() int {
 		got = nil

@@ -12,28 +12,28 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestApplyIsQuiet checks that apply prints one line for each step and for each input of an
+// TestApplyPrintsOneLinePerStep checks that apply prints one line for each step and for each input of an
 // operator. On a terminal, it shows waits in place.
-func TestApplyIsQuiet(t *testing.T) {
+func TestApplyPrintsOneLinePerStep(t *testing.T) {
 	for name, terminal := range map[string]func() (int, int){"file": nil, "terminal": func() (int, int) { return 60, 20 }} {
 		t.Run(name, func(t *testing.T) {
 			withCLI(t, func(t *testing.T, d *testCLI) {
 				<-time.After(time.Minute)
-				d.must("channel create checkout --services order,payment")
-				file := planFile(t, manualPlan)
+				d.mustRun("channel create checkout --services order,payment")
+				file := writePlanFile(t, manualPlan)
 				var out, errs bytes.Buffer
 				done := make(chan int, 1)
 				go func() {
-					done <- cli.Run(t.Context(), cli.Environment{Out: &out, Err: &errs, Connect: d.connect, Terminal: terminal}, []string{"apply", file, "--by", "ann@desk"})
+					done <- cli.Run(t.Context(), cli.Environment{Out: &out, Err: &errs, Connect: d.connect, TerminalSize: terminal}, []string{"apply", file, "--by", "ann@desk"})
 				}()
 				for _, color := range sdk.Colors {
-					d.until("deploy to " + color.String() + " by hand")
-					d.until("r1 is waiting")
+					d.awaitStatus("deploy to " + color.String() + " by hand")
+					d.awaitStatus("r1 is waiting")
 					d.Upgrade(color, "v2")
-					d.must("promote checkout --note ready")
+					d.mustRun("promote checkout --note ready")
 					if color == sdk.Blue {
 						<-time.After(10 * time.Minute)
-						d.must("promote checkout --note accepted")
+						d.mustRun("promote checkout --note accepted")
 					}
 				}
 				if code := <-done; code != exit.OK {

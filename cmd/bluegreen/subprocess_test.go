@@ -14,13 +14,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// console runs command lines against real servers, each with the same additional flags.
-type console struct {
+// commandRunner runs command lines against real servers, each with the same additional flags.
+type commandRunner struct {
 	t     *testing.T
 	flags []string
 }
 
-func (c console) run(line string) (code int, stdout, stderr string) {
+func (c commandRunner) run(line string) (code int, stdout, stderr string) {
 	var out, errs safeBuffer
 	began := time.Now()
 	code = cli.Run(c.t.Context(), cli.Environment{Out: &out, Err: &errs}, append(append(strings.Fields(line), c.flags...), "--by", "ann@desk"))
@@ -29,7 +29,7 @@ func (c console) run(line string) (code int, stdout, stderr string) {
 }
 
 // expect runs a command line and checks its exit code and output.
-func (c console) expect(line string, want int, words ...string) string {
+func (c commandRunner) expect(line string, want int, words ...string) string {
 	c.t.Helper()
 	code, out, errs := c.run(line)
 	if code != want {
@@ -43,9 +43,9 @@ func (c console) expect(line string, want int, words ...string) string {
 	return out
 }
 
-// comes repeats a command line until right accepts its exit code and output. Use it if other
+// runUntil repeats a command line until right accepts its exit code and output. Use it if other
 // processes must follow first.
-func (c console) comes(line, what string, right func(code int, said string) bool) {
+func (c commandRunner) runUntil(line, what string, right func(code int, said string) bool) {
 	c.t.Helper()
 	eventually.NoError(c.t, what, func() error {
 		code, out, errs := c.run(line)
@@ -56,8 +56,8 @@ func (c console) comes(line, what string, right func(code int, said string) bool
 	})
 }
 
-// has returns a condition for [console.comes]: the exit code, and words in the output.
-func has(want int, words ...string) func(int, string) bool {
+// matchesExitAndWords returns a condition for [console.comes]: the exit code, and words in the output.
+func matchesExitAndWords(want int, words ...string) func(int, string) bool {
 	return func(code int, said string) bool {
 		return code == want && !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(said, w) })
 	}
@@ -87,8 +87,8 @@ func startHelper(t *testing.T, test, with string) {
 	})
 }
 
-// role returns the arguments of a test that runs in a helper process, and "" otherwise.
-func role(t *testing.T) string {
+// helperArguments returns the arguments of a test that runs in a helper process, and "" otherwise.
+func helperArguments(t *testing.T) string {
 	test, with, _ := strings.Cut(os.Getenv(helperEnv), " ")
 	if test != t.Name() {
 		return ""
@@ -96,5 +96,5 @@ func role(t *testing.T) string {
 	return with
 }
 
-// untilDone blocks until the test that has started this process is over, or its process has ended.
-func untilDone() { _, _ = io.Copy(io.Discard, os.Stdin) }
+// awaitParentTestEnd blocks until the test that has started this process is over, or its process has ended.
+func awaitParentTestEnd() { _, _ = io.Copy(io.Discard, os.Stdin) }

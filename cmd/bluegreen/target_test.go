@@ -20,8 +20,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// targetOf runs a command line and returns the target that it would connect to.
-func targetOf(t *testing.T, line string) (target connect.Target, code int, stderr string) {
+// resolveTarget runs a command line and returns the target that it would connect to.
+func resolveTarget(t *testing.T, line string) (target connect.Target, code int, stderr string) {
 	t.Helper()
 	var out, errs strings.Builder
 	code = cli.Run(t.Context(), cli.Environment{Out: &out, Err: &errs, Connect: func(_ context.Context, got connect.Target) (*connect.Connection, error) {
@@ -31,7 +31,7 @@ func targetOf(t *testing.T, line string) (target connect.Target, code int, stder
 	return target, code, errs.String()
 }
 
-func TestTarget(t *testing.T) {
+func TestNacosConfigFromFlagsAndEnvironment(t *testing.T) {
 	files := tlstest.New(t)
 	tests := []struct {
 		name, line string
@@ -65,7 +65,7 @@ func TestTarget(t *testing.T) {
 			for name, value := range tt.env {
 				t.Setenv(name, value)
 			}
-			got, _, errs := targetOf(t, tt.line)
+			got, _, errs := resolveTarget(t, tt.line)
 			type plain nacos.Config // prints all fields
 			if got.Nacos != tt.want {
 				t.Errorf("got  %+v\nwant %+v\n%s", plain(got.Nacos), plain(tt.want), errs)
@@ -77,9 +77,9 @@ func TestTarget(t *testing.T) {
 	}
 }
 
-func TestTargetOfRegistry(t *testing.T) {
+func TestRegistryConfigFromFlags(t *testing.T) {
 	t.Setenv(nacos.EnvNamespace, "rules")
-	got, _, _ := targetOf(t, "--nacos a:1 --user u --password p --registry b:2 --registry-namespace ns --registry-group G")
+	got, _, _ := resolveTarget(t, "--nacos a:1 --user u --password p --registry b:2 --registry-namespace ns --registry-group G")
 	c := got.RegistryConfig()
 	if c.Address != "b:2" || c.Namespace != "ns" || c.Username != "u" || c.Password != "p" || got.RegistryGroup != "G" {
 		t.Errorf("registry %v in %s, want b:2 in ns and G for the same user", c, got.RegistryGroup)
@@ -93,14 +93,14 @@ func TestRegistryNamespaceFromEnvironment(t *testing.T) {
 	t.Setenv(nacos.EnvNamespace, "rules")
 	t.Setenv("BLUE_GREEN_REGISTRY_NAMESPACE", "public\n")
 	for flags, want := range map[string]string{"": "public", "--registry-namespace other": "other", "--registry-namespace=": "rules"} {
-		got, _, _ := targetOf(t, flags)
+		got, _, _ := resolveTarget(t, flags)
 		if got.RegistryConfig().Namespace != want || got.Nacos.Namespace != "rules" {
 			t.Errorf("%q: got the registry in %q and the rules in %q, want %q and rules", flags, got.RegistryConfig().Namespace, got.Nacos.Namespace, want)
 		}
 	}
 }
 
-func TestTargetErrorsNameTheirSource(t *testing.T) {
+func TestConfigErrorsNameFlagOrVariable(t *testing.T) {
 	for line, want := range map[string]string{
 		"--tls-ca /nowhere":           "TLS.CaFile (from --tls-ca)",
 		"--nacos a:x":                 "Address (from --nacos)",
@@ -112,28 +112,28 @@ func TestTargetErrorsNameTheirSource(t *testing.T) {
 			if line == "" {
 				t.Setenv(nacos.EnvScheme, "ftp")
 			}
-			if _, code, errs := targetOf(t, line); code != exit.Usage || !strings.Contains(errs, want) {
+			if _, code, errs := resolveTarget(t, line); code != exit.Usage || !strings.Contains(errs, want) {
 				t.Errorf("exit %d: %s, want %q", code, errs, want)
 			}
 		})
 	}
 	t.Setenv(nacos.EnvScheme, "ftp")
-	if code, out := runLine(t, "version"); code != exit.OK {
+	if code, out := runCommandLine(t, "version"); code != exit.OK {
 		t.Errorf("version: exit %d with a broken environment: %s", code, out)
 	}
 }
 
-func runLine(t *testing.T, line string) (int, string) {
+func runCommandLine(t *testing.T, line string) (int, string) {
 	t.Helper()
 	var out strings.Builder
 	code := cli.Run(t.Context(), cli.Environment{Out: &out, Err: &out}, strings.Fields(line))
 	return code, out.String()
 }
 
-// TestOverTLS connects to the rules and the registry over TLS, configured by flags and variables.
-func TestOverTLS(t *testing.T) { apart(t, testOverTLS) }
+// TestConnectsWithTLS connects to the rules and the registry over TLS, configured by flags and variables.
+func TestConnectsWithTLS(t *testing.T) { runInOwnProcess(t, testConnectsWithTLS) }
 
-func testOverTLS(t *testing.T) {
+func testConnectsWithTLS(t *testing.T) {
 	srv, files, other := devstack.RunT(t), tlstest.New(t), tlstest.New(t)
 	host, port, err := net.SplitHostPort(srv.Addr())
 	if err != nil {
@@ -144,18 +144,18 @@ func testOverTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	front := "127.0.0.1:" + strconv.Itoa(tlstest.FrontNacos(t, files.Server(t, true), host, n))
-	register(t, srv.Addr(), "order", map[string]string{"bg.service": "order", "bg.color": "green"})
-	process(t, srv.Addr(), "gateway", sdk.Neutral)
+	registerInstance(t, srv.Addr(), "order", map[string]string{"bg.service": "order", "bg.color": "green"})
+	startProcess(t, srv.Addr(), "gateway", sdk.Neutral)
 	eventually.True(t, "the gateway reports", func() bool { return len(srv.Instances(sdk.Group, "agent.gateway")) > 0 })
 	mutual := " --nacos " + front + " --tls-cert " + files.ClientCert + " --tls-key " + files.ClientKey
 	t.Setenv(nacos.EnvTLSCA, files.CA)
-	if code, out := runLine(t, "channel create checkout --services order"+mutual); code != exit.OK {
+	if code, out := runCommandLine(t, "channel create checkout --services order"+mutual); code != exit.OK {
 		t.Fatalf("exit %d: %s", code, out)
 	}
-	if code, out := runLine(t, "explain --from gateway --to order --text #1~checkout:b:2"+mutual); code != exit.OK || !strings.Contains(out, "10.0.0.9:20000") {
+	if code, out := runCommandLine(t, "explain --from gateway --to order --text #1~checkout:b:2"+mutual); code != exit.OK || !strings.Contains(out, "10.0.0.9:20000") {
 		t.Errorf("explain: exit %d: %s", code, out)
 	}
-	if code, out := runLine(t, "channel list --tls-ca "+other.CA+mutual); code != exit.Failed || !strings.Contains(out, "certificate signed by unknown authority") || !strings.Contains(out, front) {
+	if code, out := runCommandLine(t, "channel list --tls-ca "+other.CA+mutual); code != exit.Failed || !strings.Contains(out, "certificate signed by unknown authority") || !strings.Contains(out, front) {
 		t.Errorf("another CA: exit %d: %s, want the reason and the address", code, out)
 	}
 }

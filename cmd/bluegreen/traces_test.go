@@ -16,8 +16,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
-// spanLine returns a span in the format of an OpenTelemetry Collector.
-func spanLine(service, id, parent, trail, more string) string {
+// formatSpanJSON returns a span in the format of an OpenTelemetry Collector.
+func formatSpanJSON(service, id, parent, trail, more string) string {
 	return fmt.Sprintf(`{"resourceSpans":[{"resource":{"attributes":[{"key":"service.name","value":{"stringValue":%q}}]},"scopeSpans":[{"spans":[`+
 		`{"traceId":"5b8efff798038103d269b633813fc60c","spanId":"%016s","parentSpanId":%q,"name":"get",`+
 		`"attributes":[{"key":"bluegreen.trail","value":{"stringValue":%q}}]%s}]}]}]}`+"\n", service, id, parent, trail, more)
@@ -27,19 +27,19 @@ func TestCheckTraces(t *testing.T) {
 	const corrected = `,"events":[{"name":"bluegreen.crossing","attributes":[{"key":"bluegreen.channel","value":{"stringValue":"checkout"}},` +
 		`{"key":"bluegreen.color","value":{"stringValue":"green"}},{"key":"bluegreen.reason","value":{"stringValue":"corrected"}}]}]`
 	const blue, green = "#7~checkout:b:3", "#7~checkout:g:3"
-	child := spanLine("order", "2", "0000000000000001", green, "")
+	child := formatSpanJSON("order", "2", "0000000000000001", green, "")
 	for _, tt := range []struct {
 		name, text, flags string
 		code              int
 		want              string
 	}{
-		{"none", spanLine("gateway", "1", "", green, "") + child, "", exit.OK, "no crossings"},
-		{"allowed", spanLine("gateway", "1", "", blue, corrected) + child, "", exit.OK, "checkout  corrected  1          allowed"},
-		{"corrected is not allowed", spanLine("gateway", "1", "", blue, corrected) + child, "--allow late,gap", exit.Findings, "not allowed"},
-		{"unexplained", spanLine("gateway", "1", "", blue, "") + child, "", exit.Findings, "5b8efff798038103d269b633813fc60c checkout: blue → green, unexplained: gateway/blue get → order/green get"},
-		{"as JSON", spanLine("gateway", "1", "", blue, "") + child, "-o json", exit.Findings, `"reason": "unexplained"`},
-		{"cut", spanLine("gateway", "1", "", blue, "") + child[:200], "", exit.OK, "is incomplete"},
-		{"nothing to check", spanLine("gateway", "1", "", "", ""), "", exit.Failed, "none has a decision"},
+		{"none", formatSpanJSON("gateway", "1", "", green, "") + child, "", exit.OK, "no crossings"},
+		{"allowed", formatSpanJSON("gateway", "1", "", blue, corrected) + child, "", exit.OK, "checkout  corrected  1          allowed"},
+		{"corrected is not allowed", formatSpanJSON("gateway", "1", "", blue, corrected) + child, "--allow late,gap", exit.ProblemsFound, "not allowed"},
+		{"unexplained", formatSpanJSON("gateway", "1", "", blue, "") + child, "", exit.ProblemsFound, "5b8efff798038103d269b633813fc60c checkout: blue → green, unexplained: gateway/blue get → order/green get"},
+		{"as JSON", formatSpanJSON("gateway", "1", "", blue, "") + child, "-o json", exit.ProblemsFound, `"reason": "unexplained"`},
+		{"cut", formatSpanJSON("gateway", "1", "", blue, "") + child[:200], "", exit.OK, "is truncated"},
+		{"nothing to check", formatSpanJSON("gateway", "1", "", "", ""), "", exit.Failed, "no span has a routing decision"},
 		{"no such reason", child, "--allow lat", exit.Usage, `--allow: "lat" is not a reason`},
 		{"no file", "", "", exit.Usage, "FILE is missing"},
 	} {
@@ -65,7 +65,7 @@ func TestMetricsCommand(t *testing.T) {
 	out, in := io.Pipe()
 	done := make(chan int)
 	ctx, stop := context.WithCancel(t.Context())
-	d := &testCLI{t: t, memory: store.NewMemory()}
+	d := &testCLI{t: t, backend: store.NewMemory()}
 	go func() {
 		done <- cli.Run(ctx, cli.Environment{Out: in, Err: io.Discard, Connect: d.connect}, []string{"metrics", "--listen", "127.0.0.1:0"})
 	}()
@@ -95,7 +95,7 @@ func TestMetricsCommand(t *testing.T) {
 			t.Errorf("%s %s: %s, want %q in\n%s", method, path, res.Status, want, text)
 		}
 	}
-	ask(http.MethodPost, "/v1/traces", spanLine("gateway", "1", "", "#7~checkout:b:3", ""), "{}")
+	ask(http.MethodPost, "/v1/traces", formatSpanJSON("gateway", "1", "", "#7~checkout:b:3", ""), "{}")
 	ask(http.MethodGet, "/metrics", "", "bluegreen_trace_spans_total 1")
 	ask(http.MethodGet, "/metrics", "", "bluegreen_nacos_up 1")
 	stop()

@@ -16,28 +16,28 @@ import (
 
 func TestWaitUsage(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
-		d.fails("wait", exit.Usage, "CHANNEL is missing")
-		d.fails("wait --drained --color blue", exit.Usage, "CHANNEL is missing")
-		d.fails("wait --drained --channel checkout", exit.Usage, "--drained and a colour")
-		d.fails("wait checkout --color blue", exit.Usage, "--drained and a colour")
-		d.fails("wait checkout --channel checkout", exit.Usage, "--channel")
-		d.fails("wait checkout blue --drained --color green", exit.Usage, "--color green")
-		d.fails("wait --drained --channel checkout --color red", exit.Usage, `"red"`)
-		d.fails("wait checkout --watch", exit.Usage, "--watch needs --drained")
-		d.fails("agent dead checkout", exit.Usage, "BOOT is missing")
-		d.fails("agent dead checkout boot4", exit.Usage, "--reason is missing")
+		d.expectExit("wait", exit.Usage, "CHANNEL is missing")
+		d.expectExit("wait --drained --color blue", exit.Usage, "CHANNEL is missing")
+		d.expectExit("wait --drained --channel checkout", exit.Usage, "--drained and a colour")
+		d.expectExit("wait checkout --color blue", exit.Usage, "--drained and a colour")
+		d.expectExit("wait checkout --channel checkout", exit.Usage, "--channel")
+		d.expectExit("wait checkout blue --drained --color green", exit.Usage, "--color green")
+		d.expectExit("wait --drained --channel checkout --color red", exit.Usage, `"red"`)
+		d.expectExit("wait checkout --watch", exit.Usage, "--watch needs --drained")
+		d.expectExit("agent dead checkout", exit.Usage, "BOOT is missing")
+		d.expectExit("agent dead checkout boot4", exit.Usage, "--reason is missing")
 	})
 }
 
 // wait prints JSON for pipelines: the certificate, or the processes that still have work.
-func TestWaitForPipelines(t *testing.T) {
+func TestWaitPrintsJSON(t *testing.T) {
 	const line = "wait --drained --channel checkout --color blue --timeout 30s -o json"
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("activate checkout")
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
 		d.Clients["boot4"].Activity().Counter("checkout").Begin(sdk.Blue)
-		d.must("share checkout 0:1")
+		d.mustRun("share checkout 0:1")
 		<-time.After(time.Minute)
 		code, stdout, stderr := d.run(line)
 		var failure struct {
@@ -55,9 +55,9 @@ func TestWaitForPipelines(t *testing.T) {
 			t.Errorf("%d lines of progress in 30 s:\n%s", n, stderr)
 		}
 		d.Clients["boot4"].Activity().Counter("checkout").End(sdk.Blue)
-		d.must("close checkout blue")
+		d.mustRun("close checkout blue")
 		var cert store.Certificate
-		if err := json.Unmarshal([]byte(d.must(line)), &cert); err != nil || !cert.Drained || len(cert.Roster) != 5 {
+		if err := json.Unmarshal([]byte(d.mustRun(line)), &cert); err != nil || !cert.Drained || len(cert.Roster) != 5 {
 			t.Errorf("got %+v, %v", cert, err)
 		}
 	})
@@ -65,30 +65,30 @@ func TestWaitForPipelines(t *testing.T) {
 
 // If a process vanishes between two commands, it blocks the next one until an operator declares it
 // dead.
-func TestAgentDead(t *testing.T) {
+func TestMissingProcessBlocksUntilDeclaredDead(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		if got := d.must("agent list checkout"); !strings.Contains(got, "no release") {
+		d.mustRun("channel create checkout --services order,payment")
+		if got := d.mustRun("agent list checkout"); !strings.Contains(got, "no release") {
 			t.Errorf("got %s", got)
 		}
-		d.must("activate checkout")
-		d.memory.RemoveAgent("boot4")
-		d.fails("close checkout blue --timeout 10s", exit.Blocked, "[boot4] missing", "unknown until an operator declares")
-		if got := d.must("agent list checkout"); !regexp.MustCompile(`(?m)^gateway/neutral +host:104 +boot4 +MISSING$`).MatchString(got) {
+		d.mustRun("activate checkout")
+		d.backend.RemoveAgent("boot4")
+		d.expectExit("close checkout blue --timeout 10s", exit.Blocked, "[boot4] missing", "unknown until an operator declares")
+		if got := d.mustRun("agent list checkout"); !regexp.MustCompile(`(?m)^gateway/neutral +host:104 +boot4 +MISSING$`).MatchString(got) {
 			t.Errorf("got\n%s", got)
 		}
-		d.fails("agent dead checkout boot0 --reason guess", exit.Failed, "no missing process", "[boot4]")
-		d.must("agent dead checkout boot4 --reason node-7-is-off")
+		d.expectExit("agent dead checkout boot0 --reason guess", exit.Failed, "no missing process", "[boot4]")
+		d.mustRun("agent dead checkout boot4 --reason node-7-is-off")
 		var list agentList
-		if err := json.Unmarshal([]byte(d.must("agent list checkout -o json")), &list); err != nil || len(list.Missing) != 0 || list.Roster.Dead[0].By != "ann@desk" {
+		if err := json.Unmarshal([]byte(d.mustRun("agent list checkout -o json")), &list); err != nil || len(list.Missing) != 0 || list.Roster.Dead[0].By != "ann@desk" {
 			t.Errorf("got %+v, %v", list, err)
 		}
 		var cert store.Certificate
-		if err := json.Unmarshal([]byte(d.must("close checkout blue -o json")), &cert); err != nil || !cert.Drained || len(cert.Dead) != 1 {
+		if err := json.Unmarshal([]byte(d.mustRun("close checkout blue -o json")), &cert); err != nil || !cert.Drained || len(cert.Dead) != 1 {
 			t.Errorf("got %+v, %v", cert, err)
 		}
-		if got := d.must("agent list checkout"); !strings.Contains(got, "declared dead by ann@desk: node-7-is-off") {
+		if got := d.mustRun("agent list checkout"); !strings.Contains(got, "declared dead by ann@desk: node-7-is-off") {
 			t.Errorf("got\n%s", got)
 		}
 	})
@@ -96,12 +96,12 @@ func TestAgentDead(t *testing.T) {
 
 // If the output of --replicas-hook does not list the host of a missing process, the process counts
 // as dead.
-func TestHookListsLiveHosts(t *testing.T) {
+func TestHostAbsentFromReplicasHookCountsAsDead(t *testing.T) {
 	withCLI(t, func(t *testing.T, d *testCLI) {
 		<-time.After(time.Minute)
-		d.must("channel create checkout --services order,payment")
-		d.must("activate checkout")
-		d.memory.RemoveAgent("boot4")
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
+		d.backend.RemoveAgent("boot4")
 		for _, tt := range []struct {
 			host string
 			want int

@@ -66,7 +66,7 @@ func (r Rule) nextBatchSize(done, all int) int {
 	if len(sizes) == 0 {
 		sizes = Doubling()
 	}
-	return min(sizes.nextSize(done, all), all-r.Alive.Of(all))
+	return min(sizes.nextBatchSize(done, all), all-r.Alive.Of(all))
 }
 
 // Count returns the number of batches that a service needs. all is its number of processes. The

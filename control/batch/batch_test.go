@@ -28,7 +28,7 @@ func TestParseSizesGivesBatchSizes(t *testing.T) {
 		}
 		var got []int
 		for done := 0; done < c.all; done += got[len(got)-1] {
-			got = append(got, min(sizes.nextSize(done, c.all), c.all-done))
+			got = append(got, min(sizes.nextBatchSize(done, c.all), c.all-done))
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s of %d: got %v, want %v", c.text, c.all, got, c.want)

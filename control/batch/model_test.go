@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// TestEnoughProcessesStayInEveryState visits all states of a few processes that a hook restarts in batches. Processes may
+// TestEnoughProcessesKeepRunningInEveryModelState visits all states of a few processes that a hook restarts in batches. Processes may
 // fail, come back with the old code or be added, and the hook may fail and start again. In every
 // state enough processes stay, and no process is restarted twice. At the end all processes have
 // the new code, or there is a reason that needs an operator.
-func TestEnoughProcessesStayInEveryState(t *testing.T) {
+func TestEnoughProcessesKeepRunningInEveryModelState(t *testing.T) {
 	rules := []struct {
 		Rule
 		n, want, faults int
@@ -22,14 +22,14 @@ func TestEnoughProcessesStayInEveryState(t *testing.T) {
 		{Rule{Sizes: Sizes{{N: 9}}}, 3, 3, 1},
 	}
 	for _, r := range rules {
-		m := &model{t: t, rule: r.Rule, visited: map[string]bool{}, finalStates: map[string]int{}}
-		w := modelState{want: r.want, faults: r.faults}
+		m := &model{t: t, rule: r.Rule, visitedStates: map[string]bool{}, finalStates: map[string]int{}}
+		w := modelState{minProcesses: r.want, faultsLeft: r.faults}
 		for i := range r.n {
-			w.running = append(w.running, process{boot: i, ready: true})
+			w.runningProcesses = append(w.runningProcesses, process{bootID: i, isReady: true})
 		}
-		w.boots = r.n
-		m.visit(w, nil)
-		t.Logf("%+v: %d states, ends %v", r, len(m.visited), m.finalStates)
+		w.nextBootID = r.n
+		m.visitState(w, nil)
+		t.Logf("%+v: %d states, ends %v", r, len(m.visitedStates), m.finalStates)
 		if m.finalStates["all new"] == 0 {
 			t.Errorf("%+v never ends well", r)
 		}
@@ -37,96 +37,96 @@ func TestEnoughProcessesStayInEveryState(t *testing.T) {
 }
 
 type process struct {
-	boot       int
-	new, ready bool
-	stopping   bool // the hook has started its restart, but the process still runs
-	isOrphaned bool // the hook that started the restart has failed since
+	bootID              int
+	hasNewCode, isReady bool
+	isStopping          bool // the hook has started its restart, but the process still runs
+	isOrphaned          bool // the hook that started the restart has failed since
 }
 
 // modelState is the state of the model. It is a value: each step returns another one.
 type modelState struct {
-	running       []process
-	stopped       int // restarted or failed processes, which come back
-	want, boots   int
-	faults        int // faults that may still occur
-	last, pending Last
-	begun         int // processes of the pending batch whose restart has begun
+	runningProcesses            []process
+	stoppedCount                int // restarted or failed processes, which come back
+	minProcesses, nextBootID    int
+	faultsLeft                  int // faults that may still occur
+	previousBatch, pendingBatch Last
+	restartsBegun               int // processes of the pending batch whose restart has begun
 }
 
 type model struct {
-	t           *testing.T
-	rule        Rule
-	visited     map[string]bool // false while visit handles the successors of the state
-	finalStates map[string]int
+	t             *testing.T
+	rule          Rule
+	visitedStates map[string]bool // false while visit handles the successors of the state
+	finalStates   map[string]int
 }
 
-func (m *model) visit(w modelState, way []string) {
+func (m *model) visitState(w modelState, way []string) {
 	key := fmt.Sprintf("%+v", w)
-	if over, known := m.visited[key]; known {
+	if over, known := m.visitedStates[key]; known {
 		if !over {
 			m.t.Fatalf("%+v goes round in circles: %q", m.rule, way)
 		}
 		return
 	}
-	m.visited[key] = false
+	m.visitedStates[key] = false
 	moved := false
 	step := func(name string, f func(*modelState)) {
 		next := w
-		next.running = slices.Clone(w.running)
+		next.runningProcesses = slices.Clone(w.runningProcesses)
 		f(&next)
-		next.renumber()
+		next.renumberProcesses()
 		moved = true
-		m.visit(next, append(slices.Clip(way), name))
+		m.visitState(next, append(slices.Clip(way), name))
 	}
-	m.runHook(w, way, step)
-	if w.stopped > 0 {
-		step("comes back", func(w *modelState) { w.stopped--; w.start(true) })
+	m.runRestartHook(w, way, step)
+	if w.stoppedCount > 0 {
+		step("comes back", func(w *modelState) { w.stoppedCount--; w.startProcess(true) })
 	}
-	for i, p := range w.running {
-		if !p.ready {
-			step("is ready", func(w *modelState) { w.running[i].ready = true })
+	for i, p := range w.runningProcesses {
+		if !p.isReady {
+			step("is ready", func(w *modelState) { w.runningProcesses[i].isReady = true })
 		}
-		if p.stopping {
-			step("goes", func(w *modelState) { w.running = slices.Delete(w.running, i, i+1); w.stopped++ })
+		if p.isStopping {
+			step("goes", func(w *modelState) { w.runningProcesses = slices.Delete(w.runningProcesses, i, i+1); w.stoppedCount++ })
 		}
 	}
 	if !moved {
 		m.checkFinalState(w, way)
 	}
-	if w.faults > 0 {
+	if w.faultsLeft > 0 {
 		m.injectFaults(w, step)
 	}
-	m.visited[key] = true
+	m.visitedStates[key] = true
 }
 
 func (m *model) injectFaults(w modelState, step func(string, func(*modelState))) {
-	fault := func(name string, f func(*modelState)) { step(name, func(w *modelState) { w.faults--; f(w) }) }
-	for i := range w.running {
-		fault("fails", func(w *modelState) { w.running = slices.Delete(w.running, i, i+1); w.stopped++ })
+	fault := func(name string, f func(*modelState)) { step(name, func(w *modelState) { w.faultsLeft--; f(w) }) }
+	for i := range w.runningProcesses {
+		fault("fails", func(w *modelState) { w.runningProcesses = slices.Delete(w.runningProcesses, i, i+1); w.stoppedCount++ })
 	}
-	if w.stopped > 0 {
-		fault("comes back old", func(w *modelState) { w.stopped--; w.start(false) })
-		fault("stays away", func(w *modelState) { w.stopped-- })
+	if w.stoppedCount > 0 {
+		fault("comes back old", func(w *modelState) { w.stoppedCount--; w.startProcess(false) })
+		fault("stays away", func(w *modelState) { w.stoppedCount-- })
 	}
-	fault("is added", func(w *modelState) { w.start(true) })
-	fault("is added, old", func(w *modelState) { w.start(false) })
+	fault("is added", func(w *modelState) { w.startProcess(true) })
+	fault("is added, old", func(w *modelState) { w.startProcess(false) })
 	fault("the hook dies", func(w *modelState) {
-		w.last, w.pending, w.begun = Last{}, Last{}, 0
-		for i := range w.running {
-			w.running[i].isOrphaned = w.running[i].stopping
+		w.previousBatch, w.pendingBatch, w.restartsBegun = Last{}, Last{}, 0
+		for i := range w.runningProcesses {
+			w.runningProcesses[i].isOrphaned = w.runningProcesses[i].isStopping
 		}
 	})
 }
 
-// renumber numbers the processes from 0, so that two states are equal if they differ only in names.
-func (w *modelState) renumber() {
+// renumberProcesses numbers the processes from 0, so that two states are equal if they differ only in names.
+func (w *modelState) renumberProcesses() {
 	names := map[string]string{}
-	for i := range w.running {
-		names[fmt.Sprint(w.running[i].boot)] = fmt.Sprint(i)
-		w.running[i].boot = i
+	for i := range w.runningProcesses {
+		names[fmt.Sprint(w.runningProcesses[i].bootID)] = fmt.Sprint(i)
+		w.runningProcesses[i].bootID = i
 	}
-	w.boots = len(w.running)
-	for _, list := range []*[]string{&w.last.Batch, &w.last.Old, &w.pending.Batch, &w.pending.Old} {
+	w.nextBootID = len(w.runningProcesses)
+	for _, list := range []*[]string{&w.previousBatch.Batch, &w.previousBatch.Old, &w.pendingBatch.Batch, &w.pendingBatch.Old} {
 		*list = slices.Clone(*list)
 		for i, name := range *list {
 			(*list)[i] = cmp.Or(names[name], "gone")
@@ -134,61 +134,61 @@ func (w *modelState) renumber() {
 	}
 }
 
-func (w *modelState) start(fresh bool) {
-	w.running = append(w.running, process{boot: w.boots, new: fresh})
-	w.boots++
+func (w *modelState) startProcess(fresh bool) {
+	w.runningProcesses = append(w.runningProcesses, process{bootID: w.nextBootID, hasNewCode: fresh})
+	w.nextBootID++
 }
 
-// runHook restarts the processes of its batch one by one, and then requests the next batch.
-func (m *model) runHook(w modelState, way []string, step func(string, func(*modelState))) {
-	if w.begun < len(w.pending.Batch) {
+// runRestartHook restarts the processes of its batch one by one, and then requests the next batch.
+func (m *model) runRestartHook(w modelState, way []string, step func(string, func(*modelState))) {
+	if w.restartsBegun < len(w.pendingBatch.Batch) {
 		step("restart", func(w *modelState) {
-			boot := w.pending.Batch[w.begun]
-			if i := slices.IndexFunc(w.running, func(p process) bool { return fmt.Sprint(p.boot) == boot }); i >= 0 {
-				w.running[i].stopping = true
+			boot := w.pendingBatch.Batch[w.restartsBegun]
+			if i := slices.IndexFunc(w.runningProcesses, func(p process) bool { return fmt.Sprint(p.bootID) == boot }); i >= 0 {
+				w.runningProcesses[i].isStopping = true
 			}
-			if w.begun++; w.begun == len(w.pending.Batch) {
-				w.last, w.pending, w.begun = w.pending, Last{}, 0
+			if w.restartsBegun++; w.restartsBegun == len(w.pendingBatch.Batch) {
+				w.previousBatch, w.pendingBatch, w.restartsBegun = w.pendingBatch, Last{}, 0
 			}
 		})
 		return
 	}
-	a := m.rule.Next(w.service(), w.last)
+	a := m.rule.Next(w.toService(), w.previousBatch)
 	if len(a.Batch) == 0 {
 		return
 	}
 	ready, fresh := 0, 0
-	for _, p := range w.running {
-		if p.ready {
+	for _, p := range w.runningProcesses {
+		if p.isReady {
 			ready++
 		}
-		if p.new {
+		if p.hasNewCode {
 			fresh++
 		}
-		if slices.Contains(a.Batch, fmt.Sprint(p.boot)) && (p.new || p.stopping && !p.isOrphaned) {
-			m.t.Fatalf("%+v: %d is restarted though it is new, or twice, after %q", m.rule, p.boot, way)
+		if slices.Contains(a.Batch, fmt.Sprint(p.bootID)) && (p.hasNewCode || p.isStopping && !p.isOrphaned) {
+			m.t.Fatalf("%+v: %d is restarted though it is new, or twice, after %q", m.rule, p.bootID, way)
 		}
 	}
-	if len(w.running) < w.want || fresh < w.last.New+len(w.last.Batch) {
+	if len(w.runningProcesses) < w.minProcesses || fresh < w.previousBatch.New+len(w.previousBatch.Batch) {
 		m.t.Fatalf("%+v: goes on although the batch before is not back, after %q", m.rule, way)
 	}
-	if left, least := ready-len(a.Batch), m.rule.Alive.Of(len(w.running)); left < least {
+	if left, least := ready-len(a.Batch), m.rule.Alive.Of(len(w.runningProcesses)); left < least {
 		m.t.Fatalf("%+v: %d are left, want %d, after %q", m.rule, left, least, way)
 	}
-	step(fmt.Sprint("batch ", a.Batch), func(w *modelState) { w.pending = a.Last })
+	step(fmt.Sprint("batch ", a.Batch), func(w *modelState) { w.pendingBatch = a.Last })
 }
 
-func (w *modelState) service() Service {
-	s := Service{Want: w.want}
-	for _, p := range w.running {
-		s.Processes = append(s.Processes, Process{fmt.Sprint(p.boot), p.new, !p.ready})
+func (w *modelState) toService() Service {
+	s := Service{Want: w.minProcesses}
+	for _, p := range w.runningProcesses {
+		s.Processes = append(s.Processes, Process{fmt.Sprint(p.bootID), p.hasNewCode, !p.isReady})
 	}
 	return s
 }
 
 // checkFinalState checks a state in which no further step is possible.
 func (m *model) checkFinalState(w modelState, way []string) {
-	a := m.rule.Next(w.service(), w.last)
+	a := m.rule.Next(w.toService(), w.previousBatch)
 	if len(a.Why) == 0 {
 		if len(a.Last.Old) > 0 {
 			m.t.Fatalf("%+v: over with the old code on %v, after %q", m.rule, a.Last.Old, way)

@@ -106,10 +106,10 @@ func (s Sizes) Validate() error {
 	return nil
 }
 
-// nextSize returns the size of the next batch. done is the number of processes that have been
+// nextBatchSize returns the size of the next batch. done is the number of processes that have been
 // restarted, all that of the service. The batch ends where a batch of the list ends, so the
 // result does not depend on how the earlier processes were restarted.
-func (s Sizes) nextSize(done, all int) int {
+func (s Sizes) nextBatchSize(done, all int) int {
 	border := 0
 	for i := 0; ; i++ {
 		border += max(1, s[min(i, len(s)-1)].Of(all))

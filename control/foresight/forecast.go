@@ -53,11 +53,11 @@ type Forecast struct {
 	// unknown or nothing.
 	Detects string `json:"detects,omitempty"`
 
-	detects message.Message // Detects with its code
+	detectsMessage message.Message // Detects with its code
 }
 
 // DetectsMessage returns Detects in the form that the panel translates.
-func (f *Forecast) DetectsMessage() message.Message { return f.detects.OrText(f.Detects) }
+func (f *Forecast) DetectsMessage() message.Message { return f.detectsMessage.OrText(f.Detects) }
 
 // Foreseen is the forecast for one step.
 type Foreseen struct {
@@ -83,7 +83,7 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	e.Jitter = cmp.Or(p.Jitter, e.Jitter)
 	f := &Forecast{Documents: len(docs)}
 	for i, step := range p.Steps() {
-		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: minDuration(p, step), WaitsFor: WaitsFor(p, step)}
+		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: minStepDuration(p, step), WaitsFor: WaitsFor(p, step)}
 		before := ch
 		for j := range docs {
 			if docs[j].At == i {
@@ -106,9 +106,9 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 		}
 		f.Steps = append(f.Steps, s)
 	}
-	detects, healthRisks := forecastDetection(p, e)
-	f.Detects, f.detects = detects.String(), detects
-	f.Risks = slices.Concat(healthRisks, risks(p, e), f.applyWindows(p.Caps, e.Now))
+	detects, healthRisks := forecastFaultDetection(p, e)
+	f.Detects, f.detectsMessage = detects.String(), detects
+	f.Risks = slices.Concat(healthRisks, findRisks(p, e), f.applyTimeWindows(p.Caps, e.Now))
 	return f, nil
 }
 
@@ -120,8 +120,8 @@ func newIdleChannel(p *plan.Plan, services []string) *sdk.Channel {
 	}
 }
 
-// zeroRoundGap returns the time between the two rounds of reports in which nothing may be in flight.
-func zeroRoundGap(p *plan.Plan) time.Duration {
+// drainCheckInterval returns the time between the two rounds of reports in which nothing may be in flight.
+func drainCheckInterval(p *plan.Plan) time.Duration {
 	return cmp.Or(p.Waits.ClientTimeout, store.DefaultClientTimeout) + time.Second
 }
 
@@ -132,38 +132,38 @@ func WaitsFor(p *plan.Plan, s plan.Step) string { return WaitsForMessage(p, s).S
 func WaitsForMessage(p *plan.Plan, s plan.Step) message.Message {
 	switch s.Kind {
 	case plan.Close:
-		parts := []message.Message{untilConverged.New(), untilNothingInFlight.New(zeroRoundGap(p))}
+		parts := []message.Message{textUntilConverged.New(), textUntilNoRequestsInFlight.New(drainCheckInterval(p))}
 		if p.Waits.Linger > 0 {
-			parts = append(parts, untilMessagesArrived.New(p.Waits.Linger))
+			parts = append(parts, textUntilMessagesArrived.New(p.Waits.Linger))
 		}
 		if p.Waits.Quiet > 0 {
-			parts = append(parts, untilQuiet.New(p.Waits.Quiet))
+			parts = append(parts, textUntilQuietPeriod.New(p.Waits.Quiet))
 		} else {
-			parts = append(parts, untilQuietIfUnreported.New(store.DefaultQuiet))
+			parts = append(parts, textUntilDefaultQuietPeriod.New(store.DefaultQuiet))
 		}
 		return message.Join(parts...)
 	case plan.DeployTo:
 		if p.Deploy.Warm > 0 {
-			return untilWarm.New(p.Deploy.Warm)
+			return textUntilWarmedUp.New(p.Deploy.Warm)
 		}
-		return untilRestarted.New()
+		return textUntilRestarted.New()
 	case plan.Person:
 		if !s.Manual {
 			return message.Message{} // only the hold time and the gates remain
 		}
 		if s.Phase != plan.Verifying {
-			return untilDeployed.New(message.Color(s.Color))
+			return textUntilDeployed.New(message.Color(s.Color))
 		}
-		return untilAccepted.New(message.Color(s.Color))
+		return textUntilAccepted.New(message.Color(s.Color))
 	}
-	return untilConverged.New()
+	return textUntilConverged.New()
 }
 
-// minDuration returns the duration of a step if all processes follow at once and all callers report.
-func minDuration(p *plan.Plan, s plan.Step) time.Duration {
+// minStepDuration returns the duration of a step if all processes follow at once and all callers report.
+func minStepDuration(p *plan.Plan, s plan.Step) time.Duration {
 	switch s.Kind {
 	case plan.Close:
-		return p.Waits.Linger + zeroRoundGap(p) + p.Waits.Quiet + s.Hold
+		return p.Waits.Linger + drainCheckInterval(p) + p.Waits.Quiet + s.Hold
 	case plan.DeployTo:
 		return p.Deploy.Warm + s.Hold
 	}
@@ -199,20 +199,20 @@ func PlainWeight(ch *sdk.Channel, color sdk.Color) int {
 
 const fullWeight = 100
 
-// applyWindows sets the start of the release and the end of its time window. It returns a risk if the
+// applyTimeWindows sets the start of the release and the end of its time window. It returns a risk if the
 // release does not fit into the window.
-func (f *Forecast) applyWindows(caps plan.Caps, now time.Time) []Risk {
+func (f *Forecast) applyTimeWindows(caps plan.Caps, now time.Time) []Risk {
 	if len(caps.Windows) == 0 || now.IsZero() {
 		return nil
 	}
-	begins, ok := nextChange(caps, now, true)
+	begins, ok := nextWindowBoundary(caps, now, true)
 	if !ok {
 		return []Risk{newRisk("caps.windows", riskNoWindow.New())}
 	}
 	if begins.After(now) {
 		f.Begins = begins
 	}
-	closes, ok := nextChange(caps, begins, false)
+	closes, ok := nextWindowBoundary(caps, begins, false)
 	if !ok {
 		return nil
 	}
@@ -223,9 +223,9 @@ func (f *Forecast) applyWindows(caps plan.Caps, now time.Time) []Risk {
 	return nil
 }
 
-// nextChange returns the first time at which steps may begin or, if open is false, may no longer
+// nextWindowBoundary returns the first time at which steps may begin or, if open is false, may no longer
 // begin. It searches eight days.
-func nextChange(caps plan.Caps, from time.Time, open bool) (time.Time, bool) {
+func nextWindowBoundary(caps plan.Caps, from time.Time, open bool) (time.Time, bool) {
 	if caps.Open(from) == open {
 		return from, true
 	}

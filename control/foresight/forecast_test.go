@@ -18,7 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-const shop = `apiVersion: bluegreen/v1
+const shopPlan = `apiVersion: bluegreen/v1
 channel: checkout
 release: r1
 first: blue
@@ -29,7 +29,7 @@ verify: {manual: true}
 balance: {steps: [25], hold: 10s}
 `
 
-func parse(t *testing.T, text string) *plan.Plan {
+func mustParsePlan(t *testing.T, text string) *plan.Plan {
 	t.Helper()
 	p, err := plan.Parse(text)
 	if err != nil {
@@ -38,15 +38,15 @@ func parse(t *testing.T, text string) *plan.Plan {
 	return p
 }
 
-func channel(key string) *sdk.Channel {
+func newCheckoutChannel(key string) *sdk.Channel {
 	ch := newIdleChannel(&plan.Plan{Channel: "checkout"}, []string{"order", "payment"})
 	ch.Key = key
 	return ch
 }
 
 // Documents returns the documents that a release publishes. Each may follow the previous one.
-func TestDocuments(t *testing.T) {
-	docs, err := Documents(channel(""), parse(t, shop))
+func TestDocumentsListsEveryPublishOfRelease(t *testing.T) {
+	docs, err := Documents(newCheckoutChannel(""), mustParsePlan(t, shopPlan))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,12 +80,12 @@ finish full/full`
 	}
 }
 
-func TestForecast(t *testing.T) {
+func TestForecastEstimatesDurationsAndWaits(t *testing.T) {
 	e := Estate{
-		Channel: channel(""), Jitter: 5 * time.Second,
+		Channel: newCheckoutChannel(""), Jitter: 5 * time.Second,
 		Processes: map[string]sdk.PerColor[int]{"order": {Blue: 3, Green: 3}, "payment": {Blue: 3, Green: 2}},
 	}
-	f, err := Look(parse(t, shop), e)
+	f, err := Look(mustParsePlan(t, shopPlan), e)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestForecast(t *testing.T) {
 	if f.FirstOut != 34*time.Second || f.People != 1 || f.Documents != 17 {
 		t.Errorf("got %s, %d people, %d documents", f.FirstOut, f.People, f.Documents)
 	}
-	if got := f.Steps[2].WaitsFor; got != "all processes follow; nothing is in flight for 4s; no request starts for 10s, if some callers do not report" {
+	if got := f.Steps[2].WaitsFor; got != "all processes have applied the rules; nothing is in flight for 4s; no request starts for 10s, if some callers do not report" {
 		t.Errorf("%s waits for %q", f.Steps[2].Step, got)
 	}
 	accepts := func(p *plan.Plan) string {
@@ -108,10 +108,10 @@ func TestForecast(t *testing.T) {
 		i := slices.IndexFunc(f.Steps, func(s Foreseen) bool { return s.Kind == plan.Person })
 		return f.Steps[i].WaitsFor
 	}
-	if got := accepts(parse(t, shop)); got != "an operator accepts blue" {
+	if got := accepts(mustParsePlan(t, shopPlan)); got != "an operator accepts blue" {
 		t.Errorf("a manual acceptance waits for %q", got)
 	}
-	if got := accepts(parse(t, strings.Replace(shop, "manual: true", "hold: 5m", 1))); got != "" {
+	if got := accepts(mustParsePlan(t, strings.Replace(shopPlan, "manual: true", "hold: 5m", 1))); got != "" {
 		t.Errorf("an acceptance by time waits for %q, want nothing but its hold", got)
 	}
 	writes := 0
@@ -121,7 +121,7 @@ func TestForecast(t *testing.T) {
 	if f.Likely != f.AtLeast+time.Duration(writes)*e.Jitter || writes != 11 {
 		t.Errorf("likely %s, %d writes", f.Likely, writes)
 	}
-	slow := parse(t, shop+"jitter: 20s\n")
+	slow := mustParsePlan(t, shopPlan+"jitter: 20s\n")
 	if f, err := Look(slow, e); err != nil || f.Likely != f.AtLeast+time.Duration(writes)*20*time.Second {
 		t.Errorf("with a jitter of its own: likely %s, %v", f.Likely, err)
 	}
@@ -134,12 +134,12 @@ func TestForecast(t *testing.T) {
 			t.Errorf("revision %d has a jitter of %v", d.Channel.Revision, d.Channel.Release.Jitter)
 		}
 	}
-	if got := text(f.Risks); !strings.Contains(got, "while blue is drained, 2 green processes of payment do the work of 5: each gets 2.5 times") {
+	if got := formatRisks(f.Risks); !strings.Contains(got, "while blue is drained, 2 green processes of payment do the work of 5: each gets 2.5 times") {
 		t.Errorf("got risks\n%s", got)
 	}
 }
 
-func text(risks []Risk) string {
+func formatRisks(risks []Risk) string {
 	var lines []string
 	for _, r := range risks {
 		lines = append(lines, r.String())
@@ -147,9 +147,9 @@ func text(risks []Risk) string {
 	return strings.Join(lines, "\n")
 }
 
-func TestForecastNamesRisks(t *testing.T) {
-	ch := channel("")
-	busy := channel("")
+func TestForecastListsRisks(t *testing.T) {
+	ch := newCheckoutChannel("")
+	busy := newCheckoutChannel("")
 	busy.State = sdk.Active
 	even := map[string]sdk.PerColor[int]{"order": sdk.Both(2), "payment": sdk.Both(2)}
 	friday := time.Date(2026, 11, 20, 16, 58, 0, 0, time.UTC)
@@ -159,11 +159,11 @@ func TestForecastNamesRisks(t *testing.T) {
 		want           string
 	}{
 		{"hold below the jitter", "hold: 1m", "hold: 2s", Estate{Jitter: 5 * time.Second}, "ramp.hold: 2s is shorter than the random delay"},
-		{"no hold", "hold: 1m", "", Estate{}, "ramp.hold: the steps follow without a pause"},
+		{"no hold", "hold: 1m", "", Estate{}, "ramp.hold: the ramp has no pause between its steps"},
 		{"no ramp", "ramp: {steps: [1, 50], hold: 1m}\n", "", Estate{}, "ramp.steps: the ramp has no steps"},
 		{"nobody accepts", "verify: {manual: true}\n", "", Estate{}, "verify: there is no pause and no manual acceptance"},
 		{"warm", "warm: 10s", "warm: 20m", Estate{}, "deploy.warm: the warm-up of 20m0s is not shorter than the timeout of 15m0s"},
-		{"nothing to restart", "warm: 10s", "warm: 10s, batches: {alive: 2}", Estate{Processes: even}, "deploy.batches: order has 2 blue processes, and 2 must stay"},
+		{"nothing to restart", "warm: 10s", "warm: 10s, batches: {alive: 2}", Estate{Processes: even}, "deploy.batches: service order has 2 blue processes, and 2 must stay"},
 		{"many batches", "warm: 10s", "warm: 8m, batches: {sizes: [1]}", Estate{Processes: even}, "2 batches of order need at least 16m0s to warm up"},
 		{"leak", "", "", Estate{}, "send up to 0.99% of their calls to blue"},
 		{"rounded weights", "[1, 50]", "[0.1, 50]", Estate{}, `0.99% instead of 0.1% at step "share blue=1 green=999"`},
@@ -173,33 +173,33 @@ func TestForecastNamesRisks(t *testing.T) {
 		{"active", "", "", Estate{Channel: busy}, "channel: a release is in progress"},
 		{"strange replicas", "", "replicas: {ordre: 2}\n", Estate{Channel: ch}, "replicas.ordre: service ordre is not in the channel (order, payment)"},
 		{"declared replicas", "", "replicas: {order/blue: 9}\n", Estate{Channel: ch, Processes: even}, "2 green processes of order do the work of 11"},
-		{"nobody takes over", "", "", Estate{Channel: ch, Processes: map[string]sdk.PerColor[int]{"order": {Blue: 1}}}, "no green process of order reports"},
+		{"nobody takes over", "", "", Estate{Channel: ch, Processes: map[string]sdk.PerColor[int]{"order": {Blue: 1}}}, "no green process of service order sends reports"},
 		{"neutral", "", "", Estate{Channel: ch, Neutral: map[string]int{"order": 2}}, "2 processes of order have no colour"},
 		{"window closes", "", "caps: {windows: [{days: [fri], from: '09:00', to: '17:00'}]}\n", Estate{Now: friday}, "caps.windows: the release takes at least 3m8s"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			source := shop + tt.new
+			source := shopPlan + tt.new
 			if tt.old != "" {
-				source = strings.Replace(shop, tt.old, tt.new, 1)
+				source = strings.Replace(shopPlan, tt.old, tt.new, 1)
 			}
-			f, err := Look(parse(t, source), tt.e)
+			f, err := Look(mustParsePlan(t, source), tt.e)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := text(f.Risks); !strings.Contains(got, tt.want) {
+			if got := formatRisks(f.Risks); !strings.Contains(got, tt.want) {
 				t.Errorf("want %q in\n%s", tt.want, got)
 			}
 		})
 	}
-	f, err := Look(parse(t, shop), Estate{Channel: ch, Processes: even, Jitter: time.Second})
+	f, err := Look(mustParsePlan(t, shopPlan), Estate{Channel: ch, Processes: even, Jitter: time.Second})
 	if err != nil || len(f.Risks) != 1 {
-		t.Errorf("a sound plan has only what holds for all: %v\n%s", err, text(f.Risks))
+		t.Errorf("a sound plan has only what holds for all: %v\n%s", err, formatRisks(f.Risks))
 	}
 }
 
-func TestWindows(t *testing.T) {
-	p := parse(t, shop+"caps: {windows: [{days: [mon], from: '09:00', to: '17:00'}]}\n")
+func TestForecastFindsNextTimeWindow(t *testing.T) {
+	p := mustParsePlan(t, shopPlan+"caps: {windows: [{days: [mon], from: '09:00', to: '17:00'}]}\n")
 	f, err := Look(p, Estate{Now: time.Date(2026, 11, 20, 16, 58, 30, 0, time.UTC)})
 	if err != nil {
 		t.Fatal(err)
@@ -211,11 +211,11 @@ func TestWindows(t *testing.T) {
 
 // With the decision functions of the SDK, each request stays on its colour in every step and during
 // every change. The split matches the plan.
-func TestSimulate(t *testing.T) {
+func TestSimulatedRequestsStayOnOneColor(t *testing.T) {
 	for _, key := range []string{"", "user-id"} {
-		ch := channel(key)
+		ch := newCheckoutChannel(key)
 		traffic := Generate(ch, 7, 6_000, 1_000)
-		out, err := Simulate(ch, parse(t, shop), traffic, Setting{})
+		out, err := Simulate(ch, mustParsePlan(t, shopPlan), traffic, Setting{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -249,8 +249,8 @@ func TestSimulate(t *testing.T) {
 // The same seed gives the same outcome, and different seeds give different outcomes.
 func TestSimulationIsDeterministic(t *testing.T) {
 	run := func(seed uint64) string {
-		ch := channel("")
-		out, err := Simulate(ch, parse(t, shop), Generate(ch, seed, 500, 50), Setting{})
+		ch := newCheckoutChannel("")
+		out, err := Simulate(ch, mustParsePlan(t, shopPlan), Generate(ch, seed, 500, 50), Setting{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -272,7 +272,7 @@ func TestSimulateManyServices(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
 	simulate := func(services, requests int, named bool) *Outcome {
-		ch := channel("")
+		ch := newCheckoutChannel("")
 		ch.Services = nil
 		for i := range services {
 			ch.Services = append(ch.Services, fmt.Sprintf("service-%d", i))
@@ -283,7 +283,7 @@ func TestSimulateManyServices(t *testing.T) {
 				traffic[i].Calls = ch.Services
 			}
 		}
-		out, err := SimulateContext(ctx, ch, parse(t, shop), traffic, Setting{})
+		out, err := SimulateContext(ctx, ch, mustParsePlan(t, shopPlan), traffic, Setting{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -297,8 +297,8 @@ func TestSimulateManyServices(t *testing.T) {
 
 func TestSimulationEndsWithContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	ch, seen := channel(""), 0
-	_, err := SimulateContext(ctx, ch, parse(t, shop), Generate(ch, 7, 100, 10), Setting{Progress: func(document, of int) {
+	ch, seen := newCheckoutChannel(""), 0
+	_, err := SimulateContext(ctx, ch, mustParsePlan(t, shopPlan), Generate(ch, 7, 100, 10), Setting{Progress: func(document, of int) {
 		if seen++; document != seen || of != 17 {
 			t.Errorf("document %d of %d, want %d of 17", document, of, seen)
 		}
@@ -338,8 +338,8 @@ func TestReadTraffic(t *testing.T) {
 }
 
 // A cross-colour call is counted.
-func TestCrossingIsSeen(t *testing.T) {
-	ch := channel("")
+func TestSimulationCountsCrossColorCalls(t *testing.T) {
+	ch := newCheckoutChannel("")
 	out := Traffic{}
 	cut := ch.Clone()
 	cut.State, cut.Share, cut.Stage = sdk.Active, sdk.PerColor[int]{Blue: 0, Green: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Out, Green: sdk.Full}
@@ -347,14 +347,14 @@ func TestCrossingIsSeen(t *testing.T) {
 	open.State, open.Share, open.Stage = sdk.Active, sdk.PerColor[int]{Blue: 1, Green: 0}, sdk.Both(sdk.Full)
 	rules := func(c *sdk.Channel) *sdk.Rules { return sdk.NewRules(sdk.FromSource, sdk.Index{}, []*sdk.Channel{c}) }
 	seed := uint32(1)
-	s := sender{channel: ch}
-	if s.send(&out, &Request{Seed: &seed}, rules(open), rules(cut)); out.Crossings == 0 {
+	s := requestSimulator{channel: ch}
+	if s.sendRequest(&out, &Request{Seed: &seed}, rules(open), rules(cut)); out.Crossings == 0 {
 		t.Errorf("got %+v", out)
 	}
 }
 
 // Rules with an end time and lists of IDs have the same effect as in a process at that time.
-func TestSimulateRules(t *testing.T) {
+func TestSimulationAppliesGrayRules(t *testing.T) {
 	ends := time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC)
 	list := func(expires time.Time) Setting {
 		l, err := condition.NewList(condition.Header{Name: "friends", Expires: expires}, "ann")
@@ -377,10 +377,10 @@ func TestSimulateRules(t *testing.T) {
 		"list that expired": {sdk.EntryRule{When: []sdk.Condition{{Attribute: "user", List: "friends"}}}, list(ends), ends, sdk.Green},
 		"list not there":    {sdk.EntryRule{When: []sdk.Condition{{Attribute: "user", List: "friends"}}}, Setting{At: ends}, time.Time{}, sdk.Green},
 	} {
-		ch := channel("")
+		ch := newCheckoutChannel("")
 		tt.rule.Name, tt.rule.Color = "one", sdk.Blue
 		ch.Entry, ch.Requires = []sdk.EntryRule{tt.rule}, []string{"entry-rules"}
-		out, err := Simulate(ch, parse(t, shop), []Request{{Seed: &seed, Attributes: map[string]string{"user": "ann"}, At: tt.at}}, tt.setting)
+		out, err := Simulate(ch, mustParsePlan(t, shopPlan), []Request{{Seed: &seed, Attributes: map[string]string{"user": "ann"}, At: tt.at}}, tt.setting)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// forecastDetection says what the gate health can detect during the ramp, and returns the risks of that gate.
-func forecastDetection(p *plan.Plan, e Estate) (detects message.Message, found []Risk) {
+// forecastFaultDetection says what the gate health can detect during the ramp, and returns the risks of that gate.
+func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, found []Risk) {
 	h := p.Health()
 	if h == nil {
 		return detects, []Risk{newRisk("gates", riskHealthOff.New(), remedyEnableHealth.New())}
@@ -20,7 +20,7 @@ func forecastDetection(p *plan.Plan, e Estate) (detects message.Message, found [
 	}
 	for _, service := range sortedKeys(h.Services) {
 		if !e.Channel.Has(service) {
-			found = append(found, newRisk("gates", riskUnknownToleranceService.New(service), remedyCheckServiceName.New()))
+			found = append(found, newRisk("gates", riskToleranceForUnknownService.New(service), remedyCheckServiceName.New()))
 		}
 	}
 	if e.Traffic == nil {
@@ -30,39 +30,39 @@ func forecastDetection(p *plan.Plan, e Estate) (detects message.Message, found [
 	var none []string
 	for _, service := range e.Channel.Services {
 		d := detectionLimit{service, e.Traffic[service], gate.Detectable(p, service, e.Traffic[service], len(e.Channel.Services))}
-		if d.fails == 0 {
+		if d.minFailureRate == 0 {
 			none = append(none, service)
 			continue
 		}
-		if best.fails == 0 || d.fails < best.fails {
+		if best.minFailureRate == 0 || d.minFailureRate < best.minFailureRate {
 			best = d
 		}
-		if d.fails > worst.fails {
+		if d.minFailureRate > worst.minFailureRate {
 			worst = d
 		}
 	}
 	switch {
-	case best.fails == 0:
+	case best.minFailureRate == 0:
 		return detects, append(found, newRisk("ramp", riskTooLittleTraffic.New(), remedyMoreTraffic.New(), remedyUpdateSDK.New()))
 	case len(none) > 0:
 		found = append(found, newRisk("ramp", riskTooLittleServiceTraffic.New(value.Or(none...)), remedyMoreTraffic.New()))
 	}
-	if worst.fails > best.fails {
-		return detectsTwoServices.New(best.describe(), worst.describe()), found
+	if worst.minFailureRate > best.minFailureRate {
+		return detectionTextTwoServices.New(best.describe(), worst.describe()), found
 	}
-	return detectsOneService.New(best.describe()), found
+	return detectionTextOneService.New(best.describe()), found
 }
 
 // detectionLimit is the lowest part of failed requests that a ramp detects in a service.
 type detectionLimit struct {
-	service     string
-	rate, fails float64
+	service                           string
+	requestsPerSecond, minFailureRate float64
 }
 
 func (d detectionLimit) describe() message.Message {
-	rate := fmt.Sprintf("%.0f", d.rate)
-	if d.rate < 10 {
-		rate = fmt.Sprintf("%.2g", d.rate)
+	rate := fmt.Sprintf("%.0f", d.requestsPerSecond)
+	if d.requestsPerSecond < 10 {
+		rate = fmt.Sprintf("%.2g", d.requestsPerSecond)
 	}
-	return detectsFailureRate.New(100*d.fails, d.service, rate)
+	return detectionTextFailureRate.New(100*d.minFailureRate, d.service, rate)
 }

@@ -50,9 +50,9 @@ const maxWeightChanges = 10
 // as both colours serve together at 1:1.
 const maxLoadFactor = 2.0
 
-func risks(p *plan.Plan, e Estate) []Risk {
+func findRisks(p *plan.Plan, e Estate) []Risk {
 	found := channelRisks(p, e)
-	found = append(found, holdRisks(p, e.Jitter)...)
+	found = append(found, holdTimeRisks(p, e.Jitter)...)
 	found = append(found, deployRisks(p, e)...)
 	found = append(found, weightRisks(p)...)
 	return append(found, loadRisks(p, e)...)
@@ -72,8 +72,8 @@ func channelRisks(p *plan.Plan, e Estate) []Risk {
 	return found
 }
 
-// holdRisks returns the risks of hold times that are too short to observe the new code.
-func holdRisks(p *plan.Plan, jitter time.Duration) []Risk {
+// holdTimeRisks returns the risks of hold times that are too short to observe the new code.
+func holdTimeRisks(p *plan.Plan, jitter time.Duration) []Risk {
 	var found []Risk
 	for _, r := range []struct {
 		field string
@@ -108,7 +108,7 @@ func deployRisks(p *plan.Plan, e Estate) (found []Risk) {
 			batches := p.Deploy.Batches.Count(n)
 			switch warm := time.Duration(batches) * p.Deploy.Warm; {
 			case n > 0 && batches == 0:
-				found = append(found, newRisk("deploy.batches", riskNothingToRestart.New(service, n, message.Color(c), p.Deploy.Batches.Alive), remedyFewerAlive.New()))
+				found = append(found, newRisk("deploy.batches", riskNoRestartableProcess.New(service, n, message.Color(c), p.Deploy.Batches.Alive), remedyLowerAliveMinimum.New()))
 			case batches > 0 && warm >= p.Deploy.Timeout:
 				found = append(found, newRisk("deploy.batches", riskBatchesTooSlow.New(batches, service, warm, p.Deploy.Timeout), remedyLongerTimeout.New()))
 			}
@@ -120,7 +120,7 @@ func deployRisks(p *plan.Plan, e Estate) (found []Risk) {
 // weightRisks returns the risks for callers without the SDK, which use only the weights of
 // instances.
 func weightRisks(p *plan.Plan) []Risk {
-	found := []Risk{newRisk("", riskMinimumWeight.New(percentOf(1, fullWeight+1), message.Color(p.First)), remedyAddSDK.New())}
+	found := []Risk{newRisk("", riskMinimumWeight.New(formatPercent(1, fullWeight+1), message.Color(p.First)), remedyAddSDK.New())}
 	steps := 0
 	var deviations []message.Message
 	for _, s := range p.Steps() {
@@ -138,7 +138,7 @@ func weightRisks(p *plan.Plan) []Risk {
 		want := float64(own) / float64(s.Share.Blue+s.Share.Green)
 		got := float64(plain) / float64(plain+fullWeight)
 		if own > 0 && (got > 1.2*want || got < want/1.2) {
-			deviations = append(deviations, riskRoundedWeightAtStep.New(percentOf(plain, plain+fullWeight), percentOf(own, s.Share.Blue+s.Share.Green), s.Share.Blue, s.Share.Green))
+			deviations = append(deviations, riskRoundedWeightAtStep.New(formatPercent(plain, plain+fullWeight), formatPercent(own, s.Share.Blue+s.Share.Green), s.Share.Blue, s.Share.Green))
 		}
 	}
 	if len(deviations) > 0 {
@@ -176,14 +176,14 @@ func loadRisks(p *plan.Plan, e Estate) []Risk {
 				found = append(found, newRisk("", riskColorWithoutProcess.New(message.Color(c), service, message.Color(c.Other())), remedyStartProcess.New(c, service)))
 			case stays > 0 && float64(stays+goes)/float64(stays) > maxLoadFactor:
 				found = append(found, newRisk("", riskOverload.New(message.Color(c.Other()), stays, message.Color(c), service, stays+goes, float64(stays+goes)/float64(stays)),
-					remedyEqualColors.New()))
+					remedyEqualProcessCounts.New()))
 			}
 		}
 	}
 	return found
 }
 
-func percentOf(part, whole int) string {
+func formatPercent(part, whole int) string {
 	p := 100 * float64(part) / float64(max(whole, 1))
 	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%.2f", p), "0"), ".") + "%"
 }

@@ -31,7 +31,7 @@ func serviceRisks(p *plan.Plan, e Estate) (found []Risk) {
 	}
 	for _, name := range sortedKeys(p.Replicas) {
 		if service, _, _ := strings.Cut(name, "/"); !slices.Contains(all, service) {
-			found = append(found, newRisk("replicas."+name, riskUnknownReplicaService.New(service, strings.Join(ch.Services, ", "))))
+			found = append(found, newRisk("replicas."+name, riskReplicasForUnknownService.New(service, strings.Join(ch.Services, ", "))))
 		}
 	}
 	return found
@@ -40,5 +40,5 @@ func serviceRisks(p *plan.Plan, e Estate) (found []Risk) {
 // UnevenTopicRisk returns the risk of a consumer group in which some processes do not subscribe to a
 // topic. [Look] does not know the subscriptions, so its caller adds this risk.
 func UnevenTopicRisk(service, group, topic string, unsubscribed, processes int) Risk {
-	return newRisk("", riskUnevenTopic.New(service, unsubscribed, processes, group, topic))
+	return newRisk("", riskInconsistentSubscription.New(service, unsubscribed, processes, group, topic))
 }

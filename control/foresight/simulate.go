@@ -72,8 +72,8 @@ func Simulate(ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Ou
 	return SimulateContext(context.Background(), ch, p, traffic, in)
 }
 
-// checkEvery is the number of requests after which a simulation checks whether ctx has ended.
-const checkEvery = 1024
+// requestsPerContextCheck is the number of requests after which a simulation checks whether ctx has ended.
+const requestsPerContextCheck = 1024
 
 // SimulateContext is like [Simulate], but returns the error of ctx when ctx ends.
 func SimulateContext(ctx context.Context, ch *sdk.Channel, p *plan.Plan, traffic []Request, in Setting) (*Outcome, error) {
@@ -83,7 +83,7 @@ func SimulateContext(ctx context.Context, ch *sdk.Channel, p *plan.Plan, traffic
 	}
 	for i := range traffic {
 		if slices.Contains(traffic[i].Calls, "") {
-			return nil, fmt.Errorf("request %d: calls a service without a name", i+1)
+			return nil, fmt.Errorf("request %d has a call with an empty service name", i+1)
 		}
 	}
 	users := map[string]sdk.Color{}
@@ -108,14 +108,14 @@ func SimulateContext(ctx context.Context, ch *sdk.Channel, p *plan.Plan, traffic
 		if !d.Channel.IsActive() {
 			t.Wanted = sdk.PerColor[int]{}
 		}
-		s := sender{channel: d.Channel, members: members, at: in.At}
+		s := requestSimulator{channel: d.Channel, memberServices: members, defaultStartTime: in.At}
 		seen := map[string]sdk.Color{}
 		mixed := map[string]bool{}
 		for i := range traffic {
-			if i%checkEvery == 0 && ctx.Err() != nil {
+			if i%requestsPerContextCheck == 0 && ctx.Err() != nil {
 				return nil, context.Cause(ctx)
 			}
-			color := s.send(&t, &traffic[i], rules, rules)
+			color := s.sendRequest(&t, &traffic[i], rules, rules)
 			if u := traffic[i].User; u != "" && color != sdk.Neutral {
 				if was, ok := seen[u]; ok && was != color {
 					mixed[u] = true
@@ -124,7 +124,7 @@ func SimulateContext(ctx context.Context, ch *sdk.Channel, p *plan.Plan, traffic
 			}
 			if before != nil && !d.Silent {
 				var under Traffic
-				s.send(&under, &traffic[i], before, rules)
+				s.sendRequest(&under, &traffic[i], before, rules)
 				t.UnderWay += under.Crossings
 			}
 		}
@@ -146,24 +146,24 @@ func SimulateContext(ctx context.Context, ch *sdk.Channel, p *plan.Plan, traffic
 	return out, nil
 }
 
-// sender sends requests under the rules of one channel.
-type sender struct {
-	channel *sdk.Channel
-	members map[string]bool // the channel's services
-	at      time.Time
-	root    []sdk.Decision
-	carried [2][]sdk.Decision // two buffers: one is read while the other is written
+// requestSimulator sends requests under the rules of one channel.
+type requestSimulator struct {
+	channel          *sdk.Channel
+	memberServices   map[string]bool // the channel's services
+	defaultStartTime time.Time
+	rootDecisions    []sdk.Decision
+	decisionBuffers  [2][]sdk.Decision // two buffers: one is read while the other is written
 }
 
-// send sends one request and returns its colour. The root rules decide the colour, and the later
+// sendRequest sends one request and returns its colour. The root rules decide the colour, and the later
 // rules apply to the calls.
-func (s *sender) send(t *Traffic, r *Request, root, later *sdk.Rules) sdk.Color {
+func (s *requestSimulator) sendRequest(t *Traffic, r *Request, root, later *sdk.Rules) sdk.Color {
 	req := sdk.Request{Seed: sdk.Seed(*r.Seed), Attributes: func(name string) (string, bool) { return attributes.Get(r.Attributes, name) }}
-	if at := cmp.Or(r.At, s.at); !at.IsZero() {
+	if at := cmp.Or(r.At, s.defaultStartTime); !at.IsZero() {
 		req.Now = func() time.Time { return at }
 	}
-	s.root = root.DecideRoot(sdk.Caller{}, req, s.root[:0])
-	entered, _ := sdk.Find(s.root, s.channel.Name)
+	s.rootDecisions = root.DecideRoot(sdk.Caller{}, req, s.rootDecisions[:0])
+	entered, _ := sdk.Find(s.rootDecisions, s.channel.Name)
 	if entered.Color == sdk.Neutral {
 		t.Free++
 	} else {
@@ -173,10 +173,10 @@ func (s *sender) send(t *Traffic, r *Request, root, later *sdk.Rules) sdk.Color 
 	if len(calls) == 0 {
 		calls = s.channel.Services
 	}
-	caller, carried, live := sdk.Caller{Converged: true}, s.root, s.liveColors(later)
+	caller, carried, live := sdk.Caller{Converged: true}, s.rootDecisions, s.liveColors(later)
 	was := sdk.Caller{}
 	for i, service := range calls {
-		member := s.members[service]
+		member := s.memberServices[service]
 		d := later.Decide(caller, service, sdk.Request{Carried: carried, Seed: req.Seed}, live)
 		switch {
 		case d.Refused:
@@ -195,8 +195,8 @@ func (s *sender) send(t *Traffic, r *Request, root, later *sdk.Rules) sdk.Color 
 			color = sdk.Neutral
 		}
 		was, caller = caller, sdk.Caller{Service: service, Color: color, Converged: true}
-		arrived := later.Arrive(caller, sdk.Request{Carried: carried, Seed: req.Seed}, s.carried[i%2][:0])
-		s.carried[i%2] = arrived
+		arrived := later.Arrive(caller, sdk.Request{Carried: carried, Seed: req.Seed}, s.decisionBuffers[i%2][:0])
+		s.decisionBuffers[i%2] = arrived
 		if same := len(r.Calls) == 0 && i > 0 && was.Color == color && slices.Equal(arrived, carried); same {
 			// The remaining services are in the channel as well, so each further call has the same
 			// result.
@@ -213,7 +213,7 @@ func (s *sender) send(t *Traffic, r *Request, root, later *sdk.Rules) sdk.Color 
 }
 
 // liveColors returns the colours that callers see under the rules.
-func (s *sender) liveColors(rules *sdk.Rules) sdk.Live {
+func (s *requestSimulator) liveColors(rules *sdk.Rules) sdk.Live {
 	live, ch := sdk.Live(0), rules.Channel(s.channel.Name)
 	for _, c := range sdk.Colors {
 		if ch.StageOf(c) >= sdk.Registered {

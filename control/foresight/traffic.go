@@ -49,17 +49,17 @@ func ReadTraffic(in io.Reader) ([]Request, error) {
 	if mark, _ := ahead.Peek(3); string(mark) == "\ufeff" {
 		_, _ = ahead.Discard(len(mark)) // cannot fail after Peek
 	}
-	r := recording{in: jsonstream.New(ahead, maxRequestSize)}
+	r := trafficReader{decoder: jsonstream.New(ahead, maxRequestSize)}
 	var err error
 	for err == nil {
-		if r.isList = r.in.Next() == '['; r.isList {
-			err = r.in.List(r.read)
+		if r.isList = r.decoder.Next() == '['; r.isList {
+			err = r.decoder.List(r.readRequest)
 		} else {
-			err = r.read()
+			err = r.readRequest()
 		}
 	}
 	if errors.Is(err, io.EOF) {
-		return r.all, nil
+		return r.requests, nil
 	}
 	if _, hasLine := errors.AsType[*sdk.FieldError](err); hasLine {
 		return nil, err
@@ -69,65 +69,65 @@ func ReadTraffic(in io.Reader) ([]Request, error) {
 	} else if errors.Is(err, jsonstream.ErrTooLarge) {
 		err = fmt.Errorf("the request is %w", err)
 	}
-	return nil, &sdk.FieldError{Line: r.in.NextLine(), Err: err}
+	return nil, &sdk.FieldError{Line: r.decoder.NextLine(), Err: err}
 }
 
-// recording is the state while a recording is read.
-type recording struct {
-	in     *jsonstream.Decoder
-	all    []Request
-	times  value.Times
-	isList bool
-	line   int // of the last request
-	before int // number of requests before the last one on its line
+// trafficReader is the state while a recording is read.
+type trafficReader struct {
+	decoder     *jsonstream.Decoder
+	requests    []Request
+	timeParser  value.Times
+	isList      bool
+	lineNumber  int // of the last request
+	indexInLine int // number of requests before the last one on its line
 }
 
-// read reads the next request.
-func (r *recording) read() error {
+// readRequest reads the next request.
+func (r *trafficReader) readRequest() error {
 	var raw json.RawMessage
-	if err := r.in.Decode(&raw); err != nil {
+	if err := r.decoder.Decode(&raw); err != nil {
 		return err
 	}
-	line := r.in.Line(r.in.InputOffset() - int64(len(raw)))
-	if r.before++; line != r.line {
-		r.line, r.before = line, 0
+	line := r.decoder.Line(r.decoder.InputOffset() - int64(len(raw)))
+	if r.indexInLine++; line != r.lineNumber {
+		r.lineNumber, r.indexInLine = line, 0
 	}
-	if len(r.all) == maxRequests {
+	if len(r.requests) == maxRequests {
 		return &sdk.FieldError{Line: line, Err: fmt.Errorf("more than the limit of %d requests: use a part of the recording", maxRequests)}
 	}
-	request, field, err := parseRequest(raw, &r.times)
+	request, field, err := parseRequest(raw, &r.timeParser)
 	if err != nil {
-		if r.before > 0 {
-			err = fmt.Errorf("%w (request %d of the line)", err, r.before+1)
+		if r.indexInLine > 0 {
+			err = fmt.Errorf("%w (request %d of the line)", err, r.indexInLine+1)
 		}
 		return &sdk.FieldError{Line: line, Field: field, Err: err}
 	}
 	if request.Seed == nil { // the position in the file determines the seed
-		position := line + r.before*maxRequests
+		position := line + r.indexInLine*maxRequests
 		if r.isList {
-			position = len(r.all) + 1
+			position = len(r.requests) + 1
 		}
 		request.Seed = new(uint32(rand.New(rand.NewPCG(uint64(position), 0)).Uint64() >> 32))
 	}
-	r.all = append(r.all, request)
+	r.requests = append(r.requests, request)
 	return nil
 }
 
 // parseRequest parses valid JSON. If it fails, it returns the name of the wrong field.
 func parseRequest(raw json.RawMessage, times *value.Times) (r Request, field string, err error) {
 	if raw[0] != '{' {
-		return r, "", &value.Error{Value: string(raw), Cause: "is not a request", Want: "one such as " + exampleRequest}
+		return r, "", &value.Error{Value: string(raw), Cause: "is not a request", Want: "a value such as " + exampleRequest}
 	}
 	for name, content := range jsonstream.Members(raw) {
-		if err := r.set(name, content, times); err != nil {
+		if err := r.setField(name, content, times); err != nil {
 			return r, name, err
 		}
 	}
 	return r, "", nil
 }
 
-// set sets a field. null and an empty text leave it empty.
-func (r *Request) set(name string, raw json.RawMessage, times *value.Times) error {
+// setField sets a field. null and an empty text leave it empty.
+func (r *Request) setField(name string, raw json.RawMessage, times *value.Times) error {
 	field, err := value.Word(name, "a field of a request", "seed", "user", "attributes", "at", "calls")
 	switch {
 	case err != nil || string(raw) == "null" || string(raw) == `""`:
@@ -153,7 +153,7 @@ func (r *Request) set(name string, raw json.RawMessage, times *value.Times) erro
 	default:
 		seed, bad := value.Whole(text)
 		if r.Seed = new(uint32(seed)); bad != nil || seed < 0 || seed > math.MaxUint32 {
-			err = &value.Error{Value: text, Cause: "is not a seed", Want: fmt.Sprint("a whole number from 0 to ", uint32(math.MaxUint32))}
+			err = &value.Error{Value: text, Cause: "is not a valid routing seed", Want: fmt.Sprint("a whole number from 0 to ", uint32(math.MaxUint32))}
 		}
 	}
 	return err

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestTrafficTimes(t *testing.T) {
+func TestReadTrafficAcceptsManyTimeFormats(t *testing.T) {
 	want := time.Date(2026, 12, 24, 8, 0, 0, 0, time.UTC)
 	for _, at := range []string{
 		`"2026-12-24T08:00:00Z"`, `"2026-12-24 08:00:00"`, `"2026-12-24 08:00"`, `"2026-12-24T08:00"`, `"2026/12/24 8:00:00"`,
@@ -20,7 +20,7 @@ func TestTrafficTimes(t *testing.T) {
 	}
 }
 
-func TestTrafficValues(t *testing.T) {
+func TestReadTrafficConvertsScalarValues(t *testing.T) {
 	got, err := ReadTraffic(strings.NewReader("{\n  \"seed\": \"7\", \"User\": 6222021234567890123,\n  \"attributes\": {\"vip\": true, \"age\": 18, \"city\": null}\n}\n"))
 	if err != nil {
 		t.Fatal(err)
@@ -30,13 +30,13 @@ func TestTrafficValues(t *testing.T) {
 	}
 }
 
-func TestTrafficErrors(t *testing.T) {
+func TestReadTrafficErrorsNameLineAndField(t *testing.T) {
 	for text, want := range map[string]string{
 		"{}\n" + `{"at": "yesterday"}`:                 `line 2: at: "yesterday" is not a time`,
 		`{"at": "01/02/2026 08:00"}`:                   `line 1: at: "01/02/2026 08:00" does not begin with the year`,
 		`{"at": "2026-12-24 08:00:00 CST"}`:            `line 1: at: "2026-12-24 08:00:00 CST" is not a time`,
-		`{"at": 2026122408}`:                           `line 1: at: "2026122408" can be a day with an hour, or Unix time`,
-		"[\n{},\n\n" + `{"seed": 1.5}]`:                `line 4: seed: "1.5" is not a seed`,
+		`{"at": 2026122408}`:                           `line 1: at: "2026122408" is ambiguous (a date with an hour, or a Unix time)`,
+		"[\n{},\n\n" + `{"seed": 1.5}]`:                `line 4: seed: "1.5" is not a valid routing seed`,
 		`[{}, {"calls": "order"}]`:                     `line 1: calls: "\"order\"" is not a list of services: want one such as ["order", "payment"] (request 2 of the line)`,
 		`{"attributes": {"city": ["a"]}}`:              `line 1: attributes: city: "[\"a\"]" is not a single value`,
 		`{"usr": "ann"}`:                               `line 1: usr: "usr" is not a field of a request: want seed, user, attributes, at or calls; did you mean user?`,

@@ -25,9 +25,9 @@ type Takeover struct {
 // Lower bounds of the default limits per process. Less load is negligible, and clients accept
 // shorter response times. On busy machines, the p99 is noisy.
 const (
-	minRate     = 5.0 // requests per second
-	minInFlight = 4.0
-	minP99      = store.DefaultClientTimeout
+	minRequestRateLimit = 5.0 // requests per second
+	minInFlightLimit    = 4.0
+	minP99Limit         = store.DefaultClientTimeout
 )
 
 // Headroom checks whether the processes of the colour can handle their load after the step. The
@@ -44,29 +44,29 @@ func Headroom(h *plan.Headroom, to Takeover, reports []sdk.Report) Answer {
 	}
 	var texts []string
 	for _, service := range to.Services {
-		l := serviceLoadOf(service, to, reports)
+		l := sumServiceLoad(service, to, reports)
 		switch {
-		case l.processes == 0:
-			return fails("%s has no process of %s", service, to.Color)
-		case l.unmeasured != "":
-			return noData("%s does not report its load", l.unmeasured)
+		case l.processCount == 0:
+			return failingAnswer("service %s has no %s process", service, to.Color)
+		case l.unmeasuredProcess != "":
+			return noDataAnswer("%s does not report its load", l.unmeasuredProcess)
 		}
-		per := to.Share / float64(l.processes)
-		rate := plannedOrDefault(h.Capacity, service, to.Color, max(limit*l.peak, minRate))
-		flight := plannedOrDefault(h.InFlight, service, to.Color, max(limit*l.peakInFlight, minInFlight))
-		text := fmt.Sprintf("%s: each of %d processes of %s would get %.1f/s of %.1f/s", service, l.processes, to.Color, l.started*per, rate)
+		per := to.Share / float64(l.processCount)
+		rate := configuredLimitOrDefault(h.Capacity, service, to.Color, max(limit*l.peakRequestRate, minRequestRateLimit))
+		flight := configuredLimitOrDefault(h.InFlight, service, to.Color, max(limit*l.peakInFlight, minInFlightLimit))
+		text := fmt.Sprintf("%s: each of the %d %s processes would get %.1f requests/s; the limit is %.1f/s", service, l.processCount, to.Color, l.requestRate*per, rate)
 		switch {
-		case l.started*per > rate*roundingTolerance:
-			return fails("%s", text)
+		case l.requestRate*per > rate*roundingTolerance:
+			return failingAnswer("%s", text)
 		case l.inFlight*per > flight*roundingTolerance:
-			return fails("%s: each of %d processes of %s would have %.1f in flight of %.1f", service, l.processes, to.Color, l.inFlight*per, flight)
+			return failingAnswer("%s: each of the %d %s processes would have %.1f requests in flight; the limit is %.1f", service, l.processCount, to.Color, l.inFlight*per, flight)
 		}
 		if slow := describeSlowProcess(h, limit, service, to, reports); slow != "" {
-			return fails("%s", slow)
+			return failingAnswer("%s", slow)
 		}
 		texts = append(texts, text)
 	}
-	return passes("%s", strings.Join(texts, "; "))
+	return passingAnswer("%s", strings.Join(texts, "; "))
 }
 
 // describeSlowProcess describes the slowest process of the colour that gets more traffic, if its p99 is above the
@@ -91,24 +91,24 @@ func describeSlowProcess(h *plan.Headroom, limit float64, service string, to Tak
 	}
 	slices.Sort(all)
 	median := all[(len(all)-1)/2]
-	stands := plannedOrDefault(h.P99, service, to.Color, max(minP99, time.Duration(limit*float64(median))))
+	stands := configuredLimitOrDefault(h.P99, service, to.Color, max(minP99Limit, time.Duration(limit*float64(median))))
 	if most <= stands {
 		return ""
 	}
-	return fmt.Sprintf("%s: p99 is %s of %s", processLabel(worst), most.Round(time.Millisecond), stands.Round(time.Millisecond))
+	return fmt.Sprintf("%s: p99 latency is %s; the limit is %s", processLabel(worst), most.Round(time.Millisecond), stands.Round(time.Millisecond))
 }
 
 // roundingTolerance is a tolerance, because reports have one decimal.
 const roundingTolerance = 1.02
 
-// load is the present load of a service.
-type load struct {
-	processes                             int // of the colour
-	started, inFlight, peak, peakInFlight float64
-	unmeasured                            string // a process that starts requests but does not report its load
+// serviceLoad is the present load of a service.
+type serviceLoad struct {
+	processCount                                         int // of the colour
+	requestRate, inFlight, peakRequestRate, peakInFlight float64
+	unmeasuredProcess                                    string // a process that starts requests but does not report its load
 }
 
-func serviceLoadOf(service string, to Takeover, reports []sdk.Report) (l load) {
+func sumServiceLoad(service string, to Takeover, reports []sdk.Report) (l serviceLoad) {
 	for i := range reports {
 		r := &reports[i]
 		if r.Identity.Service != service || r.Leaving || r.Identity.Color == sdk.Neutral {
@@ -116,14 +116,14 @@ func serviceLoadOf(service string, to Takeover, reports []sdk.Report) (l load) {
 		}
 		c, _ := r.Of(to.Channel)
 		if c.Load.Revision == 0 && c.Starts.Blue+c.Starts.Green > 0 {
-			l.unmeasured = processLabel(r)
+			l.unmeasuredProcess = processLabel(r)
 		}
 		if r.Identity.Color == to.Color {
-			l.processes++
+			l.processCount++
 		}
-		l.started += c.Load.Started.Blue + c.Load.Started.Green
+		l.requestRate += c.Load.Started.Blue + c.Load.Started.Green
 		l.inFlight += c.Load.InFlight
-		l.peak, l.peakInFlight = max(l.peak, c.Load.Peak), max(l.peakInFlight, c.Load.PeakInFlight)
+		l.peakRequestRate, l.peakInFlight = max(l.peakRequestRate, c.Load.Peak), max(l.peakInFlight, c.Load.PeakInFlight)
 	}
 	return l
 }
@@ -133,9 +133,9 @@ func processLabel(r *sdk.Report) string {
 	return fmt.Sprintf("%s/%s %s:%d", r.Identity.Service, r.Identity.Color, r.Identity.Host, r.Identity.PID)
 }
 
-// plannedOrDefault returns the plan's value for the service and colour, or else for the service. If the plan
+// configuredLimitOrDefault returns the plan's value for the service and colour, or else for the service. If the plan
 // has neither, it returns shown.
-func plannedOrDefault[V any](values map[string]V, service string, color sdk.Color, shown V) V {
+func configuredLimitOrDefault[V any](values map[string]V, service string, color sdk.Color, shown V) V {
 	for _, name := range []string{service + "/" + color.String(), service} {
 		if v, ok := values[name]; ok {
 			return v
@@ -160,18 +160,18 @@ func Logs(e *plan.ErrorLogs, channel string, color sdk.Color, reports []sdk.Repo
 		}
 		started += c.Load.Started.Of(color) * time.Minute.Seconds()
 	}
-	text := fmt.Sprintf("%.0f logged in a minute for %s by %d processes", logged, color, counting)
+	text := fmt.Sprintf("%.0f errors per minute logged for %s by %d processes", logged, color, counting)
 	switch {
 	case counting == 0:
-		return noData("no process counts its log records")
+		return noDataAnswer("no process counts its log records")
 	case e.Max != nil && logged > *e.Max:
-		return fails("%s (max %g)", text, *e.Max)
+		return failingAnswer("%s (max %g)", text, *e.Max)
 	case e.PerRequest != nil && logged > 0 && started == 0:
-		return noData("%s, and no requests are reported", text)
+		return noDataAnswer("%s, and no requests are reported", text)
 	case e.PerRequest != nil && logged > *e.PerRequest*started:
-		return fails("%s, of %.0f requests (max %g)", text, started, *e.PerRequest)
+		return failingAnswer("%s, in %.0f requests (max %g)", text, started, *e.PerRequest)
 	}
-	return passes("%s", text)
+	return passingAnswer("%s", text)
 }
 
 // Uptime checks the time since the start of each process of a colour.
@@ -185,12 +185,12 @@ func Uptime(least time.Duration, now time.Time, services []string, color sdk.Col
 			}
 			n++
 			if up := now.Sub(r.Identity.Start); up < least {
-				return noData("%s is up for %s of %s", processLabel(r), up.Round(time.Second), least)
+				return noDataAnswer("%s has run for %s of the required %s", processLabel(r), up.Round(time.Second), least)
 			}
 		}
 		if n == 0 {
-			return noData("%s has no process of %s", service, color)
+			return noDataAnswer("service %s has no %s process", service, color)
 		}
 	}
-	return passes("all are up for %s", least)
+	return passingAnswer("all processes have run for at least %s", least)
 }

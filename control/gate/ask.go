@@ -64,35 +64,35 @@ func (k *Evaluator) Check(ctx context.Context, g *plan.Gate, s Subject) Answer {
 	case *plan.ErrorLogs:
 		return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer { return Logs(c, s.Channel, s.Color, reports) })
 	case *plan.Headroom:
-		return k.headroom(ctx, c, s)
+		return k.checkHeadroom(ctx, c, s)
 	case *plan.Split:
-		return k.split(ctx, c, s)
+		return k.checkSplit(ctx, c, s)
 	case *plan.Health:
-		return k.health(ctx, c, s)
+		return k.checkHealth(ctx, c, s)
 	case *plan.WarmUp:
 		return k.checkWarmUp(ctx, c, s)
 	case *plan.Score:
-		return k.score(ctx, c, s)
+		return k.checkScore(ctx, c, s)
 	}
-	return fails("gate %s has no condition", g.Name)
+	return failingAnswer("gate %s has no condition to check", g.Name)
 }
 
-func (k *Evaluator) headroom(ctx context.Context, h *plan.Headroom, s Subject) Answer {
+func (k *Evaluator) checkHeadroom(ctx context.Context, h *plan.Headroom, s Subject) Answer {
 	if s.Takeover == nil {
-		return passes("no colour gets more traffic")
+		return passingAnswer("this step gives no colour more traffic")
 	}
 	return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer { return Headroom(h, *s.Takeover, reports) })
 }
 
-func (k *Evaluator) split(ctx context.Context, split *plan.Split, s Subject) Answer {
+func (k *Evaluator) checkSplit(ctx context.Context, split *plan.Split, s Subject) Answer {
 	ch, err := k.Document(ctx, s.Channel)
 	if err != nil {
-		return incomplete(err)
+		return incompleteDataAnswer(err)
 	}
 	return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer { return Split(split, ch, reports) })
 }
 
-func (k *Evaluator) score(ctx context.Context, score *plan.Score, s Subject) Answer {
+func (k *Evaluator) checkScore(ctx context.Context, score *plan.Score, s Subject) Answer {
 	answers := make([]Answer, len(score.Of))
 	for i := range score.Of {
 		if answers[i] = k.Check(ctx, score.Of[i].Gate(), s); answers[i].IsIncomplete {
@@ -109,7 +109,7 @@ func (k *Evaluator) evaluateReports(ctx context.Context, channel string, evaluat
 	}
 	reports, err := read(ctx)
 	if err != nil {
-		return incomplete(fmt.Errorf("agents: %w", err))
+		return incompleteDataAnswer(fmt.Errorf("agents: %w", err))
 	}
 	return evaluate(reports)
 }
@@ -121,14 +121,14 @@ func (s Subject) runCommand(ctx context.Context, command string) Answer {
 	}}.Output(ctx)
 	switch {
 	case ctx.Err() != nil:
-		return noAnswer(err)
+		return checkErrorAnswer(err)
 	case err != nil:
-		return fails("%s", strings.TrimSpace(fmt.Sprintf("%v: %s", err, out)))
+		return failingAnswer("%s", strings.TrimSpace(fmt.Sprintf("%v: %s", err, out)))
 	}
-	return passes("%s", out)
+	return passingAnswer("%s", out)
 }
 
-func (k *Evaluator) client() *http.Client {
+func (k *Evaluator) httpClient() *http.Client {
 	if k.Client == nil {
 		return http.DefaultClient
 	}
@@ -141,19 +141,19 @@ const maxResponseSize = 400
 func (k *Evaluator) checkURL(ctx context.Context, url string) Answer {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return fails("%v", err)
+		return failingAnswer("%v", err)
 	}
-	resp, err := k.client().Do(req)
+	resp, err := k.httpClient().Do(req)
 	if err != nil {
-		return noAnswer(err)
+		return checkErrorAnswer(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
 	text := strings.TrimSpace(resp.Status + " " + strings.ToValidUTF8(string(body), ""))
 	if resp.StatusCode/100 != 2 {
-		return fails("%s: %s", url, text)
+		return failingAnswer("%s: %s", url, text)
 	}
-	return passes("%s", text)
+	return passingAnswer("%s", text)
 }
 
 // checkWarmUp checks all conditions that are set.
@@ -166,15 +166,15 @@ func (k *Evaluator) checkWarmUp(ctx context.Context, w *plan.WarmUp, s Subject) 
 		}
 		for _, url := range warmUpURLs(w, s, reports) {
 			if a := k.checkURL(ctx, url); a.Verdict != Passes {
-				return noData("%s", a.Text) // not warm yet
+				return noDataAnswer("%s", a.Text) // not warm yet
 			}
 		}
 		if w.Command != "" {
 			if a := s.runCommand(ctx, w.Command); a.Verdict != Passes {
-				return noData("%s", a.Text)
+				return noDataAnswer("%s", a.Text)
 			}
 		}
-		return passes("warm")
+		return passingAnswer("warm")
 	})
 }
 
@@ -200,9 +200,9 @@ func warmUpURLs(w *plan.WarmUp, s Subject, reports []sdk.Report) (urls []string)
 
 // checkQuery evaluates a Prometheus query against its limits.
 func (k *Evaluator) checkQuery(ctx context.Context, q *plan.Query, s Subject) Answer {
-	client, err := api.NewClient(api.Config{Address: q.Address, Client: k.client()})
+	client, err := api.NewClient(api.Config{Address: q.Address, Client: k.httpClient()})
 	if err != nil {
-		return fails("%v", err)
+		return failingAnswer("%v", err)
 	}
 	ask := func(text string, c sdk.Color) ([]float64, error) {
 		text = strings.NewReplacer("{{color}}", c.String(), "{{other}}", c.Other().String(),
@@ -212,9 +212,9 @@ func (k *Evaluator) checkQuery(ctx context.Context, q *plan.Query, s Subject) An
 			return nil, err
 		}
 		if len(warnings) > 0 { // a Thanos store or a remote read has failed
-			return nil, fmt.Errorf("%w: %s", errPartial, strings.Join(warnings, "; "))
+			return nil, fmt.Errorf("%w: %s", errPartialResult, strings.Join(warnings, "; "))
 		}
-		return numbersOf(value)
+		return queryResultValues(value)
 	}
 	colors := []sdk.Color{s.Color}
 	if q.Compare != nil {
@@ -248,7 +248,7 @@ func (k *Evaluator) checkQuery(ctx context.Context, q *plan.Query, s Subject) An
 		case 1:
 			one[i] = n[0]
 		default:
-			return fails("the query has %d results for %s: a comparison needs one", len(n), colors[i])
+			return failingAnswer("the query returned %d results for %s, but a comparison needs exactly one", len(n), colors[i])
 		}
 	}
 	return Compare(q.Compare, one[0], one[1])
@@ -265,24 +265,24 @@ func sum(all []float64) (total float64) {
 // because waiting does not help.
 func answerForQueryError(err error) Answer {
 	if e, ok := errors.AsType[*promv1.Error](err); ok && e.Type == promv1.ErrBadData {
-		return fails("%v", err)
+		return failingAnswer("%v", err)
 	}
-	if errors.Is(err, errNoNumber) {
-		return fails("%v", err)
+	if errors.Is(err, errNonNumericResult) {
+		return failingAnswer("%v", err)
 	}
-	if errors.Is(err, errPartial) {
-		return noData("%v", err)
+	if errors.Is(err, errPartialResult) {
+		return noDataAnswer("%v", err)
 	}
-	return noAnswer(err)
+	return checkErrorAnswer(err)
 }
 
 var (
-	errNoNumber = errors.New("the query must return a scalar or an instant vector")
-	errPartial  = errors.New("the server warns that its answer may lack data")
+	errNonNumericResult = errors.New("the query must return a scalar or an instant vector")
+	errPartialResult    = errors.New("the server warns that the query result may be incomplete")
 )
 
-// numbersOf returns the results of a query as numbers.
-func numbersOf(v model.Value) (all []float64, err error) {
+// queryResultValues returns the results of a query as numbers.
+func queryResultValues(v model.Value) (all []float64, err error) {
 	switch v := v.(type) {
 	case *model.Scalar:
 		return []float64{float64(v.Value)}, nil
@@ -292,5 +292,5 @@ func numbersOf(v model.Value) (all []float64, err error) {
 		}
 		return all, nil
 	}
-	return nil, errNoNumber
+	return nil, errNonNumericResult
 }

@@ -25,10 +25,10 @@ const (
 	Final
 )
 
-func (k *Evaluator) health(ctx context.Context, settings *plan.Health, s Subject) Answer {
+func (k *Evaluator) checkHealth(ctx context.Context, settings *plan.Health, s Subject) Answer {
 	ch, err := k.Document(ctx, s.Channel)
 	if err != nil {
-		return noAnswer(err)
+		return checkErrorAnswer(err)
 	}
 	reports, unreadable := k.Agents(ctx)
 	t := Trial{Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now()}
@@ -36,17 +36,17 @@ func (k *Evaluator) health(ctx context.Context, settings *plan.Health, s Subject
 	m := known.(*Monitor)
 	switch h := m.Judge(ctx, t, unreadable, k.Load); {
 	case h != nil && h.State == Worse:
-		return fails("%s", h)
+		return failingAnswer("%s", h)
 	case unreadable != nil:
-		return noAnswer(fmt.Errorf("agents: %w", unreadable))
+		return checkErrorAnswer(fmt.Errorf("agents: %w", unreadable))
 	case h == nil:
-		return passes("no evidence: %s does not serve", s.Color)
-	case s.Need == Final && (!hasFreshReport(&t) || m.isWaitingFor(s.Color)):
-		return noAnswer(fmt.Errorf("processes of %s have not reported under revision %d", s.Color, ch.Revision))
+		return passingAnswer("no evidence: %s serves no traffic", s.Color)
+	case s.Need == Final && (!hasFreshReport(&t) || m.hasReconnectingProcess(s.Color)):
+		return checkErrorAnswer(fmt.Errorf("processes of %s have not sent a report for revision %d yet", s.Color, ch.Revision))
 	case s.Need == Final && len(h.Findings) > 0, s.Need == Cleared && !h.IsStepCleared:
-		return noData("%s", h)
+		return noDataAnswer("%s", h)
 	default:
-		return passes("%s", h)
+		return passingAnswer("%s", h)
 	}
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// prometheus is a server that answers the queries of the test.
-func prometheus(w http.ResponseWriter, req *http.Request) {
+// serveFakePrometheus is a server that answers the queries of the test.
+func serveFakePrometheus(w http.ResponseWriter, req *http.Request) {
 	_ = req.ParseForm()
 	vector := func(values ...string) {
 		var all []string
@@ -55,7 +55,7 @@ func prometheus(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-func server(t *testing.T) string {
+func startTestServer(t *testing.T) string {
 	t.Helper()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		switch req.URL.Path {
@@ -63,7 +63,7 @@ func server(t *testing.T) string {
 		case "/slow":
 			<-req.Context().Done()
 		case "/api/v1/query":
-			prometheus(w, req)
+			serveFakePrometheus(w, req)
 		default:
 			http.Error(w, "too many errors", http.StatusServiceUnavailable)
 		}
@@ -76,7 +76,7 @@ func server(t *testing.T) string {
 }
 
 func TestEachKindOfGateGivesItsVerdict(t *testing.T) {
-	url := server(t)
+	url := startTestServer(t)
 	query := func(text string, lo, hi *float64) plan.Gate {
 		return plan.Gate{Prometheus: &plan.Query{Address: url, Query: text, Min: lo, Max: hi}}
 	}
@@ -118,13 +118,13 @@ func TestEachKindOfGateGivesItsVerdict(t *testing.T) {
 		{"slow server", query("slow", new(1.0), nil), NoAnswer, "deadline exceeded"},
 		{"broken server", query("broken", new(1.0), nil), NoAnswer, "503"},
 		{"no server", plan.Gate{Prometheus: &plan.Query{Address: "http://127.0.0.1:1", Query: "x", Max: new(1.0)}}, NoAnswer, "refused"},
-		{"compared", compare("errors {{color}}", plan.Comparison{Ratio: new(2.0)}), Fails, "0.03 against 0.01"},
+		{"compared", compare("errors {{color}}", plan.Comparison{Ratio: new(2.0)}), Fails, "0.03, compared with 0.01"},
 		{"compared, near enough", compare("errors {{color}}", plan.Comparison{Ratio: new(2.0), Difference: new(0.05)}), Passes, ""},
 		{"compared, nothing there", compare("none {{color}}", plan.Comparison{Ratio: new(2.0)}), NoData, ""},
 		{"compared, too many", compare("{{color}}/{{other}}", plan.Comparison{Ratio: new(2.0)}), Fails, ""},
-		{"enough observations", samples(99), Passes, "0.03 against 0.01"},
-		{"too few of green", samples(100), NoData, "green: 99 observations of 100"},
-		{"too few of blue", samples(101), NoData, "blue: 100 observations of 101"},
+		{"enough observations", samples(99), Passes, "0.03, compared with 0.01"},
+		{"too few of green", samples(100), NoData, "green: only 99 of the required 100 samples"},
+		{"too few of blue", samples(101), NoData, "blue: only 100 of the required 101 samples"},
 		{"warm", warm(url+"/{{host}}/{{service}}/{{color}}", "true"), Passes, "warm"},
 		{"cold process", warm(url+"/{{host}}/{{service}}/cold", ""), NoData, "503"},
 		{"cold command", warm(url+"/good", "false"), NoData, "exit status 1"},
@@ -147,7 +147,7 @@ func TestEachKindOfGateGivesItsVerdict(t *testing.T) {
 	}
 }
 
-func TestAgentsThatCannotBeRead(t *testing.T) {
+func TestUnreadableReportsGiveNoAnswer(t *testing.T) {
 	asker := &Evaluator{Agents: func(context.Context) ([]sdk.Report, error) { return nil, errors.New("no answer") }}
 	for name, g := range map[string]plan.Gate{
 		"headroom": {Headroom: &plan.Headroom{}}, "logs": {ErrorLogs: &plan.ErrorLogs{Max: new(1.0)}}, "warm-up": {WarmUp: &plan.WarmUp{Uptime: time.Second}},

@@ -11,14 +11,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// subject is what a set of streams counts, in all processes.
-type subject struct {
+// seriesKey is what a set of streams counts, in all processes.
+type seriesKey struct {
 	service string
 	kind    outcome.Kind
 	name    string
 }
 
-func (s subject) compare(o subject) int {
+func (s seriesKey) compare(o seriesKey) int {
 	return cmp.Or(cmp.Compare(s.service, o.service), cmp.Compare(s.kind, o.kind), cmp.Compare(s.name, o.name))
 }
 
@@ -28,27 +28,27 @@ type coloredInterval struct {
 	*outcome.Interval
 }
 
-// counts contains the histories of all processes in one channel.
-type counts struct {
-	intervals map[subject][]coloredInterval
-	processes map[string]sdk.PerColor[int] // of the channel's services
-	uncounted map[string]bool              // services with a process that reports no history
-	calls     map[string][]string          // services of the channel that a service calls
-	opened    sdk.PerColor[outcome.Slot]   // see [outcome.History.Opened]
-	horizon   outcome.Slot                 // all processes have reported the slots before it
+// outcomeCounts contains the histories of all processes in one channel.
+type outcomeCounts struct {
+	intervals             map[seriesKey][]coloredInterval
+	processCounts         map[string]sdk.PerColor[int] // of the channel's services
+	servicesWithoutCounts map[string]bool              // services with a process that reports no history
+	calleesByService      map[string][]string          // services of the channel that a service calls
+	openingSlots          sdk.PerColor[outcome.Slot]   // see [outcome.History.ReopenedSlot]
+	firstIncompleteSlot   outcome.Slot                 // all processes have reported the slots before it
 }
 
-const minute = outcome.Slot(time.Minute / outcome.SlotLength)
+const slotsPerMinute = outcome.Slot(time.Minute / outcome.SlotLength)
 
 // reportDelay is how long a report takes from its process to a reader.
 const reportDelay = 3 * time.Second
 
 // readCounts adds up the reports. A process that has not reported for longer than its pace has
 // counted nothing since, or is unreachable. The other processes do not wait for it.
-func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *counts {
-	c := &counts{
-		intervals: map[subject][]coloredInterval{}, processes: map[string]sdk.PerColor[int]{}, uncounted: map[string]bool{},
-		calls: map[string][]string{}, horizon: math.MaxInt64,
+func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *outcomeCounts {
+	c := &outcomeCounts{
+		intervals: map[seriesKey][]coloredInterval{}, processCounts: map[string]sdk.PerColor[int]{}, servicesWithoutCounts: map[string]bool{},
+		calleesByService: map[string][]string{}, firstIncompleteSlot: math.MaxInt64,
 	}
 	var opened [3][]outcome.Slot
 	for i := range reports {
@@ -56,37 +56,37 @@ func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *counts {
 		of, _ := reports[i].Of(ch.Name)
 		h, err := outcome.Parse(of.Outcomes)
 		if id.Color != sdk.Neutral && ch.Has(id.Service) {
-			c.processes[id.Service] = c.processes[id.Service].With(id.Color, c.processes[id.Service].Of(id.Color)+1)
-			c.uncounted[id.Service] = c.uncounted[id.Service] || err != nil
+			c.processCounts[id.Service] = c.processCounts[id.Service].With(id.Color, c.processCounts[id.Service].Of(id.Color)+1)
+			c.servicesWithoutCounts[id.Service] = c.servicesWithoutCounts[id.Service] || err != nil
 		}
-		for color, slot := range h.Opened {
+		for color, slot := range h.ReopenedSlot {
 			if slot > 0 {
 				opened[color] = append(opened[color], slot)
 			}
 		}
-		if len(h.Streams) > 0 && now.Sub(h.Until) <= h.Pace+reportDelay {
-			c.horizon = min(c.horizon, outcome.SlotOf(h.Until))
+		if len(h.Streams) > 0 && now.Sub(h.CompleteUntil) <= h.MaxReportInterval+reportDelay {
+			c.firstIncompleteSlot = min(c.firstIncompleteSlot, outcome.SlotOf(h.CompleteUntil))
 		}
-		c.add(ch, id.Service, h.Streams)
+		c.addStreams(ch, id.Service, h.Streams)
 	}
 	for _, color := range sdk.Colors {
 		if slots := opened[color]; len(slots) > 0 { // the median ignores a wrong clock
 			slices.Sort(slots)
-			c.opened = c.opened.With(color, slots[(len(slots)-1)/2])
+			c.openingSlots = c.openingSlots.With(color, slots[(len(slots)-1)/2])
 		}
 	}
 	return c
 }
 
-func (c *counts) add(ch *sdk.Channel, service string, streams []outcome.Stream) {
+func (c *outcomeCounts) addStreams(ch *sdk.Channel, service string, streams []outcome.Stream) {
 	for _, s := range streams {
-		key := subject{service, s.Kind, s.Name}
+		key := seriesKey{service, s.Kind, s.Name}
 		if s.Kind == outcome.Attempt {
-			if key = (subject{s.Name, s.Kind, ""}); !ch.Has(s.Name) {
+			if key = (seriesKey{s.Name, s.Kind, ""}); !ch.Has(s.Name) {
 				continue
 			}
-			if !slices.Contains(c.calls[service], s.Name) {
-				c.calls[service] = append(c.calls[service], s.Name)
+			if !slices.Contains(c.calleesByService[service], s.Name) {
+				c.calleesByService[service] = append(c.calleesByService[service], s.Name)
 			}
 		}
 		for i := range s.Intervals {
@@ -97,23 +97,23 @@ func (c *counts) add(ch *sdk.Channel, service string, streams []outcome.Stream) 
 	}
 }
 
-// subjects returns the subjects of each service in order. It has the services of the channel, and
+// seriesByService returns the subjects of each service in order. It has the services of the channel, and
 // those at which requests enter.
-func (c *counts) subjects() map[string][]subject {
-	all := map[string][]subject{}
-	for _, s := range slices.SortedFunc(maps.Keys(c.intervals), subject.compare) {
+func (c *outcomeCounts) seriesByService() map[string][]seriesKey {
+	all := map[string][]seriesKey{}
+	for _, s := range slices.SortedFunc(maps.Keys(c.intervals), seriesKey.compare) {
 		all[s.service] = append(all[s.service], s)
 	}
 	return all
 }
 
 // transitiveCallees returns the services that a service calls, also through others.
-func (c *counts) transitiveCallees(service string) map[string]bool {
+func (c *outcomeCounts) transitiveCallees(service string) map[string]bool {
 	found := map[string]bool{}
-	for next := slices.Clone(c.calls[service]); len(next) > 0; next = next[1:] {
+	for next := slices.Clone(c.calleesByService[service]); len(next) > 0; next = next[1:] {
 		if s := next[0]; !found[s] {
 			found[s] = true
-			next = append(next, c.calls[s]...)
+			next = append(next, c.calleesByService[s]...)
 		}
 	}
 	return found
@@ -121,29 +121,29 @@ func (c *counts) transitiveCallees(service string) map[string]bool {
 
 // period contains the requests of both colours in the same seconds.
 type period struct {
-	from, to outcome.Slot
-	new, old outcome.Counts
+	startSlot, endSlot outcome.Slot
+	newCode, oldCode   outcome.Counts
 }
 
-// periods adds up the intervals of the subjects. Where processes have intervals of different lengths,
+// sumByPeriod adds up the intervals of the subjects. Where processes have intervals of different lengths,
 // the longest applies. It leaves out what the colour of the new code counted before it was opened.
-func (c *counts) periods(newCode sdk.Color, subjects ...subject) (all []period) {
+func (c *outcomeCounts) sumByPeriod(newCode sdk.Color, subjects ...seriesKey) (all []period) {
 	var intervals []coloredInterval
 	for _, s := range subjects {
 		intervals = append(intervals, c.intervals[s]...)
 	}
 	slices.SortFunc(intervals, func(a, b coloredInterval) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(b.To, a.To)) })
 	for _, in := range intervals {
-		if in.color == newCode && in.To <= c.opened.Of(newCode) {
+		if in.color == newCode && in.To <= c.openingSlots.Of(newCode) {
 			continue
 		}
-		if len(all) == 0 || in.From >= all[len(all)-1].to {
-			all = append(all, period{from: in.From, to: in.To})
+		if len(all) == 0 || in.From >= all[len(all)-1].endSlot {
+			all = append(all, period{startSlot: in.From, endSlot: in.To})
 		}
 		if last := &all[len(all)-1]; in.color == newCode {
-			last.new.Add(in.Counts)
+			last.newCode.Add(in.Counts)
 		} else {
-			last.old.Add(in.Counts)
+			last.oldCode.Add(in.Counts)
 		}
 	}
 	return all

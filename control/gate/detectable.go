@@ -18,8 +18,8 @@ const UsualFailures = 0.001
 func Detectable(p *plan.Plan, service string, rate float64, services int) float64 {
 	tolerance := p.Health().ToleranceOf(service)
 	t := sequentialTest{
-		ratio: tolerance.FailureRatio, margin: tolerance.FailureMargin.Part(), horizon: math.MaxInt64,
-		threshold: threshold(p.Health(), services*(1+len(percentiles))),
+		toleratedRatio: tolerance.FailureRatio, toleratedMargin: tolerance.FailureMargin.Part(), firstIncompleteSlot: math.MaxInt64,
+		threshold: evidenceThreshold(p.Health(), services*(1+len(comparedPercentiles))),
 	}
 	for _, fails := range []float64{0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1} {
 		samples := expectedSamples(p, rate, fails)
@@ -50,11 +50,11 @@ func expectedSamples(p *plan.Plan, rate, fails float64) (all []sample) {
 		for end, length := at+slots, (slots+7)/8; at < end; at += length {
 			length = min(length, end-at)
 			requests := rate * float64(length) * outcome.SlotLength.Seconds()
-			s := sample{from: at, to: at + length}
-			s.new.all, s.old.all = whole(0, requests*share), whole(1, requests*(1-share))
-			s.new.bad = min(s.new.all, whole(2, float64(s.new.all)*fails))
-			s.old.bad = min(s.old.all, whole(3, float64(s.old.all)*UsualFailures))
-			if s.new.all > 0 && s.old.all > 0 {
+			s := sample{startSlot: at, endSlot: at + length}
+			s.newCode.total, s.oldCode.total = whole(0, requests*share), whole(1, requests*(1-share))
+			s.newCode.bad = min(s.newCode.total, whole(2, float64(s.newCode.total)*fails))
+			s.oldCode.bad = min(s.oldCode.total, whole(3, float64(s.oldCode.total)*UsualFailures))
+			if s.newCode.total > 0 && s.oldCode.total > 0 {
 				all = append(all, s)
 			}
 		}
@@ -66,7 +66,7 @@ func expectedSamples(p *plan.Plan, rate, fails float64) (all []sample) {
 func expectedHold(step plan.Step, rate float64) time.Duration {
 	hold := step.Hold
 	if step.MaxHold > 0 {
-		toClear := math.Log(clearingOdds) / muchWorseMargin / rate
+		toClear := math.Log(minOddsAgainstRegression) / severeRegressionMargin / rate
 		hold = max(hold, time.Duration(min(toClear, step.MaxHold.Seconds())*float64(time.Second)))
 	}
 	if step.Manual {

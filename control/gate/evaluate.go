@@ -35,36 +35,36 @@ type Answer struct {
 	// of processes, and these have not come back yet.
 	IsIncomplete bool
 
-	text message.Message // Text with its code; set only by gates that the panel evaluates
+	message message.Message // Text with its code; set only by gates that the panel evaluates
 }
 
 // Message returns Text in the form that the panel translates.
-func (a Answer) Message() message.Message { return a.text.OrText(a.Text) }
+func (a Answer) Message() message.Message { return a.message.OrText(a.Text) }
 
 // newAnswer returns an answer with a text that the panel can translate.
 func newAnswer(v Verdict, text message.Message) Answer {
-	a := Answer{Verdict: v, Text: text.String(), text: text}
+	a := Answer{Verdict: v, Text: text.String(), message: text}
 	if v == Passes {
 		a.Score = 1
 	}
 	return a
 }
 
-func passes(format string, args ...any) Answer {
+func passingAnswer(format string, args ...any) Answer {
 	return Answer{Verdict: Passes, Score: 1, Text: fmt.Sprintf(format, args...)}
 }
 
-func fails(format string, args ...any) Answer {
+func failingAnswer(format string, args ...any) Answer {
 	return Answer{Verdict: Fails, Text: fmt.Sprintf(format, args...)}
 }
 
-func noData(format string, args ...any) Answer {
+func noDataAnswer(format string, args ...any) Answer {
 	return Answer{Verdict: NoData, Text: fmt.Sprintf(format, args...)}
 }
 
-func noAnswer(err error) Answer { return Answer{Verdict: NoAnswer, Text: err.Error()} }
+func checkErrorAnswer(err error) Answer { return Answer{Verdict: NoAnswer, Text: err.Error()} }
 
-func incomplete(err error) Answer {
+func incompleteDataAnswer(err error) Answer {
 	return Answer{Verdict: NoAnswer, Text: err.Error(), IsIncomplete: true}
 }
 
@@ -72,18 +72,18 @@ func incomplete(err error) Answer {
 func Number(q *plan.Query, results []float64) Answer {
 	results = slices.DeleteFunc(slices.Clone(results), math.IsNaN)
 	if len(results) == 0 {
-		return noData("the query has no result")
+		return noDataAnswer("the query has no result")
 	}
-	worst := passes("%s", formatNumbers(results))
+	worst := passingAnswer("%s", formatNumbers(results))
 	for _, n := range results {
 		var a Answer
 		switch {
 		case q.Min != nil && n < *q.Min:
-			a = fails("%.6g is below %g", n, *q.Min)
-			a.Score = gradeValue(n, *q.Min, q.Worst)
+			a = failingAnswer("%.6g is below %g", n, *q.Min)
+			a.Score = scoreOutOfBoundsValue(n, *q.Min, q.Worst)
 		case q.Max != nil && n > *q.Max:
-			a = fails("%.6g is above %g", n, *q.Max)
-			a.Score = gradeValue(n, *q.Max, q.Worst)
+			a = failingAnswer("%.6g is above %g", n, *q.Max)
+			a.Score = scoreOutOfBoundsValue(n, *q.Max, q.Worst)
 		default:
 			continue
 		}
@@ -94,9 +94,9 @@ func Number(q *plan.Query, results []float64) Answer {
 	return worst
 }
 
-// gradeValue returns the score of a value outside the bound. The score falls linearly from 1 at the
+// scoreOutOfBoundsValue returns the score of a value outside the bound. The score falls linearly from 1 at the
 // bound to 0 at the worst value.
-func gradeValue(n, bound float64, worst *float64) float64 {
+func scoreOutOfBoundsValue(n, bound float64, worst *float64) float64 {
 	if worst == nil || *worst == bound {
 		return 0
 	}
@@ -118,23 +118,23 @@ func formatNumbers(all []float64) string {
 // Compare checks the value of the step's colour against the value of the other colour.
 func Compare(c *plan.Comparison, is, other float64) Answer {
 	if math.IsNaN(is) || math.IsNaN(other) {
-		return noData("the query has no result for one colour")
+		return noDataAnswer("the query has no result for one colour")
 	}
-	text := fmt.Sprintf("%.6g against %.6g", is, other)
+	text := fmt.Sprintf("%.6g, compared with %.6g on the other colour", is, other)
 	tooMuch := c.Difference == nil || is-other > *c.Difference
 	tooOften := c.Ratio == nil || is > *c.Ratio*other
 	if tooMuch && tooOften {
-		return fails("%s", text)
+		return failingAnswer("%s", text)
 	}
-	return passes("%s", text)
+	return passingAnswer("%s", text)
 }
 
 // Enough checks the number of observations.
 func Enough(samples, least float64) Answer {
 	if math.IsNaN(samples) || samples < least {
-		return noData("%.6g observations of %g", samples, least)
+		return noDataAnswer("only %.6g of the required %g samples", samples, least)
 	}
-	return passes("%.6g observations", samples)
+	return passingAnswer("%.6g observations", samples)
 }
 
 // Total combines the answers of a score's members, which are in the order of s.Of. If a member has
@@ -142,7 +142,7 @@ func Enough(samples, least float64) Answer {
 // result.
 func Total(s *plan.Score, members []Answer) Answer {
 	sum, most, weights := 0.0, 0.0, 0.0
-	missing := passes("")
+	missing := passingAnswer("")
 	texts := make([]string, 0, len(members))
 	for i, a := range members {
 		m := &s.Of[i]
@@ -157,7 +157,7 @@ func Total(s *plan.Score, members []Answer) Answer {
 			continue
 		}
 		if a.Score < m.Floor {
-			return fails("%s scores %.2f, below %g: %s", m.Name, a.Score, m.Floor, a.Text)
+			return failingAnswer("%s scores %.2f, below %g: %s", m.Name, a.Score, m.Floor, a.Text)
 		}
 		sum, most = sum+weight*a.Score, most+weight*a.Score
 		texts = append(texts, fmt.Sprintf("%s %.2f", m.Name, a.Score))

@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestNumberIsGraded(t *testing.T) {
+func TestValueOutsideLimitsGetsPartialScore(t *testing.T) {
 	for _, tt := range []struct {
 		q     plan.Query
 		value float64
@@ -50,7 +50,7 @@ func TestScoreCombinesItsMembers(t *testing.T) {
 }
 
 // A better score of one member never makes the total worse.
-func TestTotalIsMonotonic(t *testing.T) {
+func TestTotalScoreIsMonotonic(t *testing.T) {
 	rank := map[Verdict]int{Fails: 0, Passes: 1}
 	property.Check(t, func(t *rapid.T) {
 		s := &plan.Score{Floor: rapid.Float64Range(0.01, 1).Draw(t, "floor")}
@@ -68,31 +68,31 @@ func TestTotalIsMonotonic(t *testing.T) {
 	})
 }
 
-func report(service string, c sdk.Color, l sdk.Load) sdk.Report {
+func newReport(service string, c sdk.Color, l sdk.Load) sdk.Report {
 	return sdk.Report{
 		Identity: sdk.Identity{Service: service, Color: c, Host: "h", PID: 1, Boot: "b"}, Caps: []string{LogsPart},
 		Channels: []sdk.ChannelReport{{Channel: "c", Load: l, Starts: sdk.Both[int64](9)}},
 	}
 }
 
-func busy(started, peak float64) sdk.Load {
+func newLoad(started, peak float64) sdk.Load {
 	return sdk.Load{Revision: 1, Started: sdk.PerColor[float64]{Blue: started}, Peak: peak, InFlight: started / 10, PeakInFlight: peak / 10}
 }
 
 func TestHeadroomLimitsLoadPerProcess(t *testing.T) {
-	pair := []sdk.Report{report("order", sdk.Blue, busy(100, 110)), report("order", sdk.Green, busy(100, 100))}
-	lost := []sdk.Report{report("order", sdk.Blue, busy(100, 110)), report("order", sdk.Blue, busy(100, 110)), report("order", sdk.Blue, busy(100, 110)), report("order", sdk.Green, busy(100, 100))}
-	leaving := report("order", sdk.Green, busy(0, 100))
+	pair := []sdk.Report{newReport("order", sdk.Blue, newLoad(100, 110)), newReport("order", sdk.Green, newLoad(100, 100))}
+	lost := []sdk.Report{newReport("order", sdk.Blue, newLoad(100, 110)), newReport("order", sdk.Blue, newLoad(100, 110)), newReport("order", sdk.Blue, newLoad(100, 110)), newReport("order", sdk.Green, newLoad(100, 100))}
+	leaving := newReport("order", sdk.Green, newLoad(0, 100))
 	leaving.Leaving = true
-	old := report("order", sdk.Green, sdk.Load{})
-	fresh := report("order", sdk.Green, sdk.Load{})
+	old := newReport("order", sdk.Green, sdk.Load{})
+	fresh := newReport("order", sdk.Green, sdk.Load{})
 	fresh.Channels[0].Starts = sdk.Both[int64](0)
-	calm := report("order", sdk.Blue, sdk.Load{Revision: 1, Started: sdk.Both(1.0), Peak: 2})
+	calm := newReport("order", sdk.Blue, sdk.Load{Revision: 1, Started: sdk.Both(1.0), Peak: 2})
 	flights := pair
 	timed := func(c sdk.Color, p99 time.Duration) sdk.Report {
-		l := busy(100, 110)
+		l := newLoad(100, 110)
 		l.P99 = p99
-		return report("order", c, l)
+		return newReport("order", c, l)
 	}
 	slow := []sdk.Report{timed(sdk.Blue, 1600*time.Millisecond), timed(sdk.Green, 4*time.Second)}
 	for _, tt := range []struct {
@@ -102,19 +102,19 @@ func TestHeadroomLimitsLoadPerProcess(t *testing.T) {
 		want    Verdict
 		text    string
 	}{
-		{"twice what it has", plan.Headroom{}, pair, Passes, "200.0/s of 220.0/s"},
-		{"a lower limit", plan.Headroom{Limit: 1.5}, pair, Fails, "200.0/s of 165.0/s"},
-		{"one of three is left", plan.Headroom{}, lost, Fails, "each of 1 processes of green would get 400.0/s of 220.0/s"},
-		{"nobody is left", plan.Headroom{}, []sdk.Report{pair[0], leaving}, Fails, "no process of green"},
+		{"twice what it has", plan.Headroom{}, pair, Passes, "200.0 requests/s; the limit is 220.0/s"},
+		{"a lower limit", plan.Headroom{Limit: 1.5}, pair, Fails, "200.0 requests/s; the limit is 165.0/s"},
+		{"one of three is left", plan.Headroom{}, lost, Fails, "each of the 1 green processes would get 400.0 requests/s; the limit is 220.0/s"},
+		{"nobody is left", plan.Headroom{}, []sdk.Report{pair[0], leaving}, Fails, "has no green process"},
 		{"stated", plan.Headroom{Capacity: map[string]float64{"order": 400}, InFlight: map[string]float64{"order/green": 40}}, lost, Passes, ""},
-		{"stated for the colour", plan.Headroom{Capacity: map[string]float64{"order": 400, "order/green": 150}}, pair, Fails, "of 150.0/s"},
-		{"in flight", plan.Headroom{InFlight: map[string]float64{"order": 10}}, flights, Fails, "20.0 in flight of 10.0"},
-		{"one is slow", plan.Headroom{}, slow, Fails, "order/green h:1: p99 is 4s of 3.2s"},
+		{"stated for the colour", plan.Headroom{Capacity: map[string]float64{"order": 400, "order/green": 150}}, pair, Fails, "the limit is 150.0/s"},
+		{"in flight", plan.Headroom{InFlight: map[string]float64{"order": 10}}, flights, Fails, "20.0 requests in flight; the limit is 10.0"},
+		{"one is slow", plan.Headroom{}, slow, Fails, "order/green h:1: p99 latency is 4s; the limit is 3.2s"},
 		{"the one that gives is slow", plan.Headroom{}, []sdk.Report{timed(sdk.Green, 1600*time.Millisecond), timed(sdk.Blue, 4*time.Second)}, Passes, ""},
 		{"all are slow", plan.Headroom{}, []sdk.Report{slow[1], slow[1], timed(sdk.Blue, 4*time.Second)}, Passes, ""},
 		{"slower, but not slow", plan.Headroom{}, []sdk.Report{timed(sdk.Blue, time.Millisecond), timed(sdk.Green, 2900*time.Millisecond)}, Passes, ""},
 		{"time stated", plan.Headroom{P99: map[string]time.Duration{"order": 5 * time.Second}}, slow, Passes, ""},
-		{"time stated for the colour", plan.Headroom{P99: map[string]time.Duration{"order": time.Second, "order/green": 200 * time.Millisecond}}, slow, Fails, "4s of 200ms"},
+		{"time stated for the colour", plan.Headroom{P99: map[string]time.Duration{"order": time.Second, "order/green": 200 * time.Millisecond}}, slow, Fails, "4s; the limit is 200ms"},
 		{"an older agent", plan.Headroom{}, []sdk.Report{pair[0], old}, NoData, "order/green h:1"},
 		{"nothing carried", plan.Headroom{}, []sdk.Report{fresh}, Passes, ""},
 		{"too little to count", plan.Headroom{}, []sdk.Report{calm, calm, fresh}, Passes, ""},
@@ -128,13 +128,13 @@ func TestHeadroomLimitsLoadPerProcess(t *testing.T) {
 
 // If both colours have the same number of processes, one colour can take all traffic, because the
 // highest load of a process is never below the mean.
-func TestHeadroomRefusesNoEvenPair(t *testing.T) {
+func TestHeadroomPassesWithEqualProcessCounts(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		var reports []sdk.Report
 		for range rapid.IntRange(1, 6).Draw(t, "pairs") {
 			for _, c := range sdk.Colors {
 				now := rapid.Float64Range(0, 1000).Draw(t, "now")
-				reports = append(reports, report("order", c, busy(now, now+rapid.Float64Range(0, 500).Draw(t, "above"))))
+				reports = append(reports, newReport("order", c, newLoad(now, now+rapid.Float64Range(0, 500).Draw(t, "above"))))
 			}
 		}
 		to := Takeover{"c", []string{"order"}, sdk.Green, rapid.Float64Range(0.5, 1).Draw(t, "share")}
@@ -152,9 +152,9 @@ func TestHeadroomRefusesNoEvenPair(t *testing.T) {
 
 func TestErrorLogsAreComparedWithLimits(t *testing.T) {
 	l := sdk.Load{Revision: 1, Started: sdk.Both(10.0), Errors: sdk.PerColor[int64]{Blue: 6}, Warnings: sdk.PerColor[int64]{Blue: 30}}
-	two := []sdk.Report{report("order", sdk.Blue, l), report("order", sdk.Green, l)}
-	silent := report("order", sdk.Blue, sdk.Load{Errors: sdk.Both[int64](1)})
-	deaf := report("order", sdk.Blue, l)
+	two := []sdk.Report{newReport("order", sdk.Blue, l), newReport("order", sdk.Green, l)}
+	silent := newReport("order", sdk.Blue, sdk.Load{Errors: sdk.Both[int64](1)})
+	deaf := newReport("order", sdk.Blue, l)
 	deaf.Caps = nil
 	for _, tt := range []struct {
 		name    string

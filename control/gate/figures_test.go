@@ -19,85 +19,85 @@ import (
 )
 
 var (
-	update = flag.Bool("update", false, "write the table of TestFigures into docs/health.md")
-	runs   = flag.Int("runs", soak.Pick(1, 200), "simulated releases for each row of TestFigures")
+	updateDocs      = flag.Bool("update", false, "write the table of TestAbortRatesOfSimulatedReleases into docs/health.md")
+	runsPerScenario = flag.Int("runs", soak.Pick(1, 200), "simulated releases for each row of TestAbortRatesOfSimulatedReleases")
 )
 
 // scenario describes the code of both colours in a simulated release. Only payment has new behaviour.
 type scenario struct {
-	name      string
-	fails     float64 // the new code's part of failed requests; 0: as the old code
-	slower    float64 // the new code's durations as a multiple of the old code's; 0: 1
-	bothFail  float64 // the part of failed requests of all code; 0: 0.1 %
-	heavyTail bool
-	hasOutage bool // behind both colours: 30 % fail for 6 minutes, from a random time of the ramp on
-	hasPauses bool // each process stands still for 1 s about once a minute
-	hasBursts bool // each process fails all requests of 1 s about every 5 minutes
-	coldStart bool // the new code fails half of its first 5 s, and is five times slower for 25 s
+	name                  string
+	newFailureRate        float64 // the new code's part of failed requests; 0: as the old code
+	newLatencyFactor      float64 // the new code's durations as a multiple of the old code's; 0: 1
+	baseFailureRate       float64 // the part of failed requests of all code; 0: 0.1 %
+	hasHeavyTailedLatency bool
+	hasOutage             bool // behind both colours: 30 % fail for 6 minutes, from a random time of the ramp on
+	hasPauses             bool // each process stands still for 1 s about once a minute
+	hasBursts             bool // each process fails all requests of 1 s about every 5 minutes
+	hasColdStart          bool // the new code fails half of its first 5 s, and is five times slower for 25 s
 
-	leastStopped, mostStopped float64
-	mostHarm                  int // median of failed or slow requests of the new code before the verdict
+	minAbortRate, maxAbortRate float64
+	maxBadRequests             int // median of failed or slow requests of the new code before the verdict
 }
 
 var scenarios = []scenario{
-	{name: "fails 20 %", fails: 0.2, leastStopped: 1, mostStopped: 1, mostHarm: 10},
-	{name: "fails 5 %", fails: 0.05, leastStopped: 1, mostStopped: 1, mostHarm: 12},
-	{name: "fails 1 %", fails: 0.01, leastStopped: 0.95, mostStopped: 1, mostHarm: 25},
-	{name: "fails 0.5 %", fails: 0.005, mostStopped: 1, mostHarm: 100},
-	{name: "takes three times as long", slower: 3, leastStopped: 1, mostStopped: 1, mostHarm: 100},
-	{name: "is as good", mostStopped: 0.01},
-	{name: "is as good; both fail 2 %", bothFail: 0.02, mostStopped: 0.01},
-	{name: "is as good; an outage behind both", hasOutage: true, mostStopped: 0.01},
-	{name: "is as good; heavy-tailed latency", heavyTail: true, mostStopped: 0.01},
-	{name: "is as good; pauses in all processes", hasPauses: true, mostStopped: 0.01},
-	{name: "is as good; bursts of failures in all processes", hasBursts: true, mostStopped: 0.01},
-	{name: "is as good; a cold start", coldStart: true, mostStopped: 0.01},
+	{name: "fails 20 %", newFailureRate: 0.2, minAbortRate: 1, maxAbortRate: 1, maxBadRequests: 10},
+	{name: "fails 5 %", newFailureRate: 0.05, minAbortRate: 1, maxAbortRate: 1, maxBadRequests: 12},
+	{name: "fails 1 %", newFailureRate: 0.01, minAbortRate: 0.95, maxAbortRate: 1, maxBadRequests: 25},
+	{name: "fails 0.5 %", newFailureRate: 0.005, maxAbortRate: 1, maxBadRequests: 100},
+	{name: "takes three times as long", newLatencyFactor: 3, minAbortRate: 1, maxAbortRate: 1, maxBadRequests: 100},
+	{name: "is as good", maxAbortRate: 0.01},
+	{name: "is as good; both fail 2 %", baseFailureRate: 0.02, maxAbortRate: 0.01},
+	{name: "is as good; an outage behind both", hasOutage: true, maxAbortRate: 0.01},
+	{name: "is as good; heavy-tailed latency", hasHeavyTailedLatency: true, maxAbortRate: 0.01},
+	{name: "is as good; pauses in all processes", hasPauses: true, maxAbortRate: 0.01},
+	{name: "is as good; bursts of failures in all processes", hasBursts: true, maxAbortRate: 0.01},
+	{name: "is as good; a cold start", hasColdStart: true, maxAbortRate: 0.01},
 }
 
-// stop is the end of a simulated release by one method.
-type stop struct {
-	isStopped bool
-	harm      int
-	after     time.Duration // since the first share
+// releaseResult is the end of a simulated release by one method.
+type releaseResult struct {
+	isAborted   bool
+	badRequests int
+	elapsed     time.Duration // since the first share
 }
 
-// release is one simulated release: 100 requests a second reach five services, which gives 20
+// simulatedRelease is one simulated release: 100 requests a second reach five services, which gives 20
 // comparisons.
-type release struct {
+type simulatedRelease struct {
 	scenario
 	*fleetsim.Fleet
-	opened, outage time.Time
-	isPaused       map[*fleetsim.Process]bool
-	processes      map[serviceColor][]*fleetsim.Process
-	harm           int
-	minute         tally // the new code's requests to payment, for the fixed limit
-	misses         int
-	fixed          stop
+	openedAt, outageStart time.Time
+	isPaused              map[*fleetsim.Process]bool
+	processes             map[serviceColor][]*fleetsim.Process
+	badRequests           int
+	currentMinuteCounts   requestCounts // the new code's requests to payment, for the fixed limit
+	fixedLimitViolations  int
+	fixedLimitResult      releaseResult
 }
 
-func newRelease(s scenario, seed uint64) *release {
-	r := &release{scenario: s, Fleet: fleetsim.New(seed, time.Unix(1_800_000_000+int64(seed)*7919, 0), 2, "cart", "order", "payment", "stock", "user")}
+func newSimulatedRelease(s scenario, seed uint64) *simulatedRelease {
+	r := &simulatedRelease{scenario: s, Fleet: fleetsim.New(seed, time.Unix(1_800_000_000+int64(seed)*7919, 0), 2, "cart", "order", "payment", "stock", "user")}
 	r.isPaused, r.processes = map[*fleetsim.Process]bool{}, map[serviceColor][]*fleetsim.Process{}
 	for _, p := range r.Processes {
-		r.processes[serviceColorOf(p.Identity)] = append(r.processes[serviceColorOf(p.Identity)], p)
+		r.processes[newServiceColor(p.Identity)] = append(r.processes[newServiceColor(p.Identity)], p)
 	}
 	const deployment = 60
-	r.opened = r.Now.Add(deployment * time.Second)
-	r.outage = r.opened.Add(time.Duration(r.Rand.IntN(180)) * time.Second)
+	r.openedAt = r.Now.Add(deployment * time.Second)
+	r.outageStart = r.openedAt.Add(time.Duration(r.Rand.IntN(180)) * time.Second)
 	for range deployment {
-		r.Second(100, r.request)
+		r.SimulateSecond(100, r.sendRequest)
 	}
 	return r
 }
 
-func (r *release) request(color sdk.Color, seed uint32) {
+func (r *simulatedRelease) sendRequest(color sdk.Color, seed uint32) {
 	for _, service := range r.Channel.Services {
 		p := r.processes[serviceColor{service, color}][r.Rand.IntN(2)]
-		fails, took := max(r.bothFail, 0.001), 0.02*math.Exp(0.5*r.Rand.NormFloat64())
-		if r.heavyTail {
+		fails, took := max(r.baseFailureRate, 0.001), 0.02*math.Exp(0.5*r.Rand.NormFloat64())
+		if r.hasHeavyTailedLatency {
 			took = min(30, 0.01*math.Exp(r.Rand.ExpFloat64()/1.1)) // Pareto with shape 1.1
 		}
-		if r.hasOutage && r.Now.After(r.outage) && r.Now.Sub(r.outage) < 6*time.Minute {
+		if r.hasOutage && r.Now.After(r.outageStart) && r.Now.Sub(r.outageStart) < 6*time.Minute {
 			fails, took = 0.3, 5*took
 		}
 		if r.isPaused[p] && r.hasBursts {
@@ -105,142 +105,142 @@ func (r *release) request(color sdk.Color, seed uint32) {
 		} else if r.isPaused[p] {
 			took += r.Rand.Float64()
 		}
-		if age := r.Now.Sub(r.opened); r.coldStart && color == sdk.Blue && age < 25*time.Second {
+		if age := r.Now.Sub(r.openedAt); r.hasColdStart && color == sdk.Blue && age < 25*time.Second {
 			if took *= 5; age < 5*time.Second {
 				fails = 0.5
 			}
 		}
 		isNew := service == "payment" && color == sdk.Blue
 		if isNew {
-			fails, took = max(fails, r.fails), took*max(1, r.slower)
+			fails, took = max(fails, r.newFailureRate), took*max(1, r.newLatencyFactor)
 		}
 		hasFailed := r.Rand.Float64() < fails
 		p.Count(outcome.Call, "Get", color, seed, hasFailed, time.Duration(took*float64(time.Second)))
 		if isNew {
-			if r.minute.all++; hasFailed {
-				r.minute.bad++
+			if r.currentMinuteCounts.total++; hasFailed {
+				r.currentMinuteCounts.bad++
 			}
-			if r.slower > 0 || hasFailed {
-				r.harm++
+			if r.newLatencyFactor > 0 || hasFailed {
+				r.badRequests++
 			}
 		}
 	}
 }
 
-// second simulates one second, and applies the fixed limit: 99 % success in each minute, up to the
+// simulateSecond simulates one second, and applies the fixed limit: 99 % success in each minute, up to the
 // fifth miss.
-func (r *release) second() {
+func (r *simulatedRelease) simulateSecond() {
 	for _, p := range r.Processes {
 		r.isPaused[p] = r.hasPauses && r.Rand.IntN(60) == 0 || r.hasBursts && r.Rand.IntN(300) == 0
 	}
-	r.Second(100, r.request)
-	if since := r.Now.Sub(r.opened); since%time.Minute == 0 && !r.fixed.isStopped {
-		if r.minute.rate() > 0.01 {
-			r.misses++
+	r.SimulateSecond(100, r.sendRequest)
+	if since := r.Now.Sub(r.openedAt); since%time.Minute == 0 && !r.fixedLimitResult.isAborted {
+		if r.currentMinuteCounts.badRate() > 0.01 {
+			r.fixedLimitViolations++
 		}
-		if r.minute = (tally{}); r.misses == 5 {
-			r.fixed = stop{true, r.harm, since}
+		if r.currentMinuteCounts = (requestCounts{}); r.fixedLimitViolations == 5 {
+			r.fixedLimitResult = releaseResult{true, r.badRequests, since}
 		}
 	}
 }
 
-// ramp runs the ramp "doubling" and then gives the new code everything. Steps last 2 minutes, or as long
+// runRamp runs the ramp "doubling" and then gives the new code everything. Steps last 2 minutes, or as long
 // as "hold: auto" holds them. With fixed holds it continues after a verdict, for the fixed limit.
-func (r *release) ramp(isAuto bool) (verdict stop) {
+func (r *simulatedRelease) runRamp(isAuto bool) (verdict releaseResult) {
 	least, longest := 2*time.Minute, 2*time.Minute
 	if isAuto {
 		least, longest = plan.AutoHold, plan.AutoMaxHold
 	}
 	for _, percent := range []int{1, 2, 4, 8, 16, 32, 64, 100} {
-		r.Share(percent)
+		r.SetBlueShare(percent)
 		for held, isCleared := time.Duration(0), false; held < least || held < longest && !isCleared; held += time.Second {
-			if r.second(); verdict.isStopped && (isAuto || r.fixed.isStopped) {
+			if r.simulateSecond(); verdict.isAborted && (isAuto || r.fixedLimitResult.isAborted) {
 				return verdict
 			}
-			if verdict.isStopped || held%plan.DefaultHealthEvery != 0 {
+			if verdict.isAborted || held%plan.DefaultHealthEvery != 0 {
 				continue
 			}
 			h := Judge(Trial{Channel: r.Channel, Reports: r.Reports(), Now: r.Now})
 			if isCleared = h.IsStepCleared; h.State == Worse {
-				verdict = stop{true, r.harm, r.Now.Sub(r.opened)}
+				verdict = releaseResult{true, r.badRequests, r.Now.Sub(r.openedAt)}
 			}
 		}
 	}
-	if !verdict.isStopped {
-		verdict.after = r.Now.Sub(r.opened)
+	if !verdict.isAborted {
+		verdict.elapsed = r.Now.Sub(r.openedAt)
 	}
 	return verdict
 }
 
 // summary is the result of many releases.
 type summary struct {
-	stopped float64
-	harm    int           // median of the releases that were stopped
-	after   time.Duration // median of all
+	abortRate         float64
+	medianBadRequests int           // median of the releases that were stopped
+	medianElapsed     time.Duration // median of all
 }
 
-func summarize(all []stop) (s summary) {
+func summarize(all []releaseResult) (s summary) {
 	var harms []int
 	var times []time.Duration
 	for _, one := range all {
-		if times = append(times, one.after); one.isStopped {
-			harms = append(harms, one.harm)
+		if times = append(times, one.elapsed); one.isAborted {
+			harms = append(harms, one.badRequests)
 		}
 	}
 	slices.Sort(harms)
 	slices.Sort(times)
-	if s.stopped, s.after = float64(len(harms))/float64(len(all)), times[len(times)/2]; len(harms) > 0 {
-		s.harm = harms[len(harms)/2]
+	if s.abortRate, s.medianElapsed = float64(len(harms))/float64(len(all)), times[len(times)/2]; len(harms) > 0 {
+		s.medianBadRequests = harms[len(harms)/2]
 	}
 	return s
 }
 
-func (s summary) cell(isBad bool) string {
-	text := strings.TrimSuffix(fmt.Sprintf("%.1f", 100*s.stopped), ".0") + " %"
-	if isBad && s.stopped > 0 {
-		text += fmt.Sprintf(", after %d", s.harm)
+func (s summary) formatTableCell(isBad bool) string {
+	text := strings.TrimSuffix(fmt.Sprintf("%.1f", 100*s.abortRate), ".0") + " %"
+	if isBad && s.abortRate > 0 {
+		text += fmt.Sprintf(", after %d", s.medianBadRequests)
 	}
 	return text
 }
 
-// TestFigures simulates releases with the recorder and the function of production. The default form
+// TestAbortRatesOfSimulatedReleases simulates releases with the recorder and the function of production. The default form
 // checks which releases are stopped; the long form also checks the medians.
-func TestFigures(t *testing.T) {
+func TestAbortRatesOfSimulatedReleases(t *testing.T) {
 	rows, mu := make([]string, len(scenarios)), sync.Mutex{}
 	t.Run("rows", func(t *testing.T) {
 		for i, s := range scenarios {
 			t.Run(s.name, func(t *testing.T) {
 				t.Parallel()
-				var held, fixed, auto []stop
-				for seed := range uint64(*runs) {
-					r := newRelease(s, seed)
-					held = append(held, r.ramp(false))
-					fixed, auto = append(fixed, r.fixed), append(auto, newRelease(s, seed).ramp(true))
+				var held, fixed, auto []releaseResult
+				for seed := range uint64(*runsPerScenario) {
+					r := newSimulatedRelease(s, seed)
+					held = append(held, r.runRamp(false))
+					fixed, auto = append(fixed, r.fixedLimitResult), append(auto, newSimulatedRelease(s, seed).runRamp(true))
 				}
-				got, isBad := summarize(held), s.mostHarm > 0
-				if got.stopped < s.leastStopped || got.stopped > s.mostStopped || isBad && *runs >= 100 && got.harm > s.mostHarm {
-					t.Errorf("got %+v, want %g to %g stopped, after %d bad requests at most", got, s.leastStopped, s.mostStopped, s.mostHarm)
+				got, isBad := summarize(held), s.maxBadRequests > 0
+				if got.abortRate < s.minAbortRate || got.abortRate > s.maxAbortRate || isBad && *runsPerScenario >= 100 && got.medianBadRequests > s.maxBadRequests {
+					t.Errorf("got %+v, want %g to %g stopped, after %d bad requests at most", got, s.minAbortRate, s.maxAbortRate, s.maxBadRequests)
 				}
-				if got := summarize(auto); got.stopped > s.mostStopped || s.leastStopped == 1 && got.stopped < 1 {
-					t.Errorf("with automatic holds: got %+v, want %g to %g stopped", got, s.leastStopped, s.mostStopped)
+				if got := summarize(auto); got.abortRate > s.maxAbortRate || s.minAbortRate == 1 && got.abortRate < 1 {
+					t.Errorf("with automatic holds: got %+v, want %g to %g stopped", got, s.minAbortRate, s.maxAbortRate)
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				rows[i] = fmt.Sprintf("| %s | %s | %s | %s | %s |\n", s.name, got.cell(isBad), summarize(fixed).cell(isBad),
-					summarize(auto).cell(isBad), summarize(auto).after)
+				rows[i] = fmt.Sprintf("| %s | %s | %s | %s | %s |\n", s.name, got.formatTableCell(isBad), summarize(fixed).formatTableCell(isBad),
+					summarize(auto).formatTableCell(isBad), summarize(auto).medianElapsed)
 			})
 		}
 	})
 	table := "| the new code | `health`, `hold: 2m` | fixed limit | `health`, `hold: auto` | time with `auto` |\n|---|---|---|---|--:|\n" + strings.Join(rows, "")
 	t.Log("\n" + table)
-	if *update {
+	if *updateDocs {
 		writeTable(t, "../../docs/health.md", table)
 	}
 }
 
 func writeTable(t *testing.T, file, table string) {
 	t.Helper()
-	const begin, end = "<!-- health: BLUEGREEN_SOAK=1 go test ./control/gate -run TestFigures -timeout 2h -update -->\n", "<!-- end -->"
+	const begin, end = "<!-- health: BLUEGREEN_SOAK=1 go test ./control/gate -run TestAbortRatesOfSimulatedReleases -timeout 2h -update -->\n", "<!-- end -->"
 	text, err := os.ReadFile(file)
 	before, rest, hasBegin := strings.Cut(string(text), begin)
 	_, after, hasEnd := strings.Cut(rest, end)

@@ -30,17 +30,17 @@ type Finding struct {
 	// IsPassedOn means that the service calls another one with the same fault.
 	IsPassedOn bool `json:"passedOn,omitempty"`
 
-	strength float64 // of the evidence
-	isProven bool
+	evidenceStrength float64 // of the evidence
+	isProven         bool
 }
 
-// countedNouns has the values of [Finding.Of].
-var countedNouns = map[outcome.Kind]string{
+// unitNameByKind has the values of [Finding.Of].
+var unitNameByKind = map[outcome.Kind]string{
 	outcome.Call: "calls", outcome.Entry: "requests", outcome.Message: "messages", outcome.Job: "runs",
 	outcome.Attempt: "attempts", outcome.Log: "logs",
 }
 
-const ofProcesses = "processes"
+const unitProcesses = "processes"
 
 // String returns the finding with the figures of both colours.
 func (f Finding) String() string {
@@ -49,12 +49,12 @@ func (f Finding) String() string {
 	where := strings.TrimSpace(f.Service + " " + f.Operation)
 	what := f.Of + " failed"
 	switch {
-	case f.Of == ofProcesses:
-		return fmt.Sprintf("%s: crashes: %s on %s, %s on %s; running processes: %s and %s", where, bad, f.New, oldBad, old, all, oldAll)
-	case f.Of == countedNouns[outcome.Log]:
+	case f.Of == unitProcesses:
+		return fmt.Sprintf("%s: number of crashes: %s on %s, %s on %s; running processes: %s and %s", where, bad, f.New, oldBad, old, all, oldAll)
+	case f.Of == unitNameByKind[outcome.Log]:
 		what = "requests logged an error"
-	case f.Of == countedNouns[outcome.Attempt]:
-		what = "calls to it failed"
+	case f.Of == unitNameByKind[outcome.Attempt]:
+		what = "incoming calls failed"
 	case f.Limit > 0:
 		what = fmt.Sprintf("timed %s took %s or longer", f.Of, truncateToThreeDigits(f.Limit))
 	}
@@ -70,27 +70,29 @@ func truncateToThreeDigits(d time.Duration) time.Duration {
 	return d.Truncate(unit)
 }
 
-// findings returns what is worse, with the cause first. If nothing is proven, it returns what is
+// collectFindings returns what is worse, with the cause first. If nothing is proven, it returns what is
 // suspicious.
-func (j *judgement) findings() (found []Finding, isWorse bool) {
+func (j *healthAnalysis) collectFindings() (found []Finding, isWorse bool) {
 	var candidates []Finding
 	reaches := map[string]map[string]bool{}
 	for _, s := range j.services {
-		reaches[s.name] = s.reaches
+		reaches[s.name] = s.transitiveCallees
 		for _, isSlow := range []bool{false, true} {
-			if f, ok := s.finding(j.New, isSlow); ok {
+			if f, ok := s.strongestFinding(j.New, isSlow); ok {
 				candidates = append(candidates, f)
 			}
 		}
 	}
 	candidates = append(candidates, j.crashFindings()...)
 	isWorse = slices.ContainsFunc(candidates, func(f Finding) bool { return f.isProven })
-	counts := func(f Finding) bool { return f.isProven || !isWorse && f.strength >= suspiciousEvidence }
+	counts := func(f Finding) bool {
+		return f.isProven || !isWorse && f.evidenceStrength >= suspiciousEvidenceThreshold
+	}
 	// causes reports whether a may be the cause of b. A cause needs less evidence than its effect: the
 	// callers have seen the same failures, and one of them reaches the threshold first by chance.
 	causes := func(a, b Finding) bool {
 		return reaches[b.Service][a.Service] && !reaches[a.Service][b.Service] && ((a.Limit > 0) == (b.Limit > 0) || counts(a)) &&
-			(counts(a) || a.strength >= b.strength/3)
+			(counts(a) || a.evidenceStrength >= b.evidenceStrength/3)
 	}
 	for _, f := range candidates {
 		if counts(f) || slices.ContainsFunc(candidates, func(effect Finding) bool { return counts(effect) && causes(f, effect) }) {
@@ -103,13 +105,13 @@ func (j *judgement) findings() (found []Finding, isWorse bool) {
 		})
 	}
 	slices.SortStableFunc(found, func(a, b Finding) int {
-		return cmp.Or(falseFirst(a.IsPassedOn, b.IsPassedOn), falseFirst(a.Limit > 0, b.Limit > 0),
-			cmp.Compare(len(reaches[a.Service]), len(reaches[b.Service])), cmp.Compare(b.strength, a.strength))
+		return cmp.Or(compareBools(a.IsPassedOn, b.IsPassedOn), compareBools(a.Limit > 0, b.Limit > 0),
+			cmp.Compare(len(reaches[a.Service]), len(reaches[b.Service])), cmp.Compare(b.evidenceStrength, a.evidenceStrength))
 	})
 	return found, isWorse
 }
 
-func falseFirst(a, b bool) int {
+func compareBools(a, b bool) int {
 	switch {
 	case a == b:
 		return 0
@@ -119,49 +121,49 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// finding returns what best describes the failures of a service, or its slow requests.
-func (s *service) finding(newCode sdk.Color, isSlow bool) (f Finding, ok bool) {
+// strongestFinding returns what best describes the failures of a service, or its slow requests.
+func (s *serviceAnalysis) strongestFinding(newCode sdk.Color, isSlow bool) (f Finding, ok bool) {
 	var noticed []*comparison
 	for i := range s.comparisons {
 		c := &s.comparisons[i]
-		if (c.limit > 0) == isSlow && (c.evidence.isWorse || c.evidence.peak >= noticeableEvidence) {
+		if (c.newSlowThreshold > 0) == isSlow && (c.evidence.isWorse || c.evidence.peakStrength >= noticeableEvidenceThreshold) {
 			noticed = append(noticed, c)
-			f.strength, f.isProven = max(f.strength, c.evidence.peak), f.isProven || c.evidence.isWorse
+			f.evidenceStrength, f.isProven = max(f.evidenceStrength, c.evidence.peakStrength), f.isProven || c.evidence.isWorse
 		}
 	}
 	if len(noticed) == 0 {
 		return f, false
 	}
 	// Of those with evidence close to the strongest, the service's own counts say most.
-	noticed = slices.DeleteFunc(noticed, func(c *comparison) bool { return c.evidence.peak < f.strength/2 })
+	noticed = slices.DeleteFunc(noticed, func(c *comparison) bool { return c.evidence.peakStrength < f.evidenceStrength/2 })
 	isIndirect := func(c *comparison) bool { return c.kind == outcome.Attempt || c.kind == outcome.Log }
 	best := slices.MinFunc(noticed, func(a, b *comparison) int {
-		return cmp.Or(falseFirst(isIndirect(a), isIndirect(b)), cmp.Compare(b.evidence.peak, a.evidence.peak))
+		return cmp.Or(compareBools(isIndirect(a), isIndirect(b)), cmp.Compare(b.evidence.peakStrength, a.evidence.peakStrength))
 	})
 	best = s.mostSpecificComparison(best)
-	is, was := best.talliesSince(best.samples[best.evidence.since].from)
-	f.Service, f.Operation, f.Of, f.New, f.Limit = s.name, best.name, countedNouns[best.kind], newCode, best.limit
-	f.Bad, f.All = f.Bad.With(newCode, is.bad).With(newCode.Other(), was.bad), f.All.With(newCode, is.all).With(newCode.Other(), was.all)
+	is, was := best.countsAfterSlot(best.samples[best.evidence.peakStartIndex].startSlot)
+	f.Service, f.Operation, f.Of, f.New, f.Limit = s.name, best.name, unitNameByKind[best.kind], newCode, best.newSlowThreshold
+	f.Bad, f.All = f.Bad.With(newCode, is.bad).With(newCode.Other(), was.bad), f.All.With(newCode, is.total).With(newCode.Other(), was.total)
 	return f, true
 }
 
 // mostSpecificComparison returns the comparison of the one method that is worse, if only one is. If several are, it
 // returns that of all methods.
-func (s *service) mostSpecificComparison(best *comparison) *comparison {
+func (s *serviceAnalysis) mostSpecificComparison(best *comparison) *comparison {
 	var whole, one *comparison
 	several := false
 	for i := range s.comparisons {
 		c := &s.comparisons[i]
-		if c.kind != best.kind || (c.limit > 0) != (best.limit > 0) || c.evidence.peak < max(noticeableEvidence, best.evidence.peak/3) {
+		if c.kind != best.kind || (c.newSlowThreshold > 0) != (best.newSlowThreshold > 0) || c.evidence.peakStrength < max(noticeableEvidenceThreshold, best.evidence.peakStrength/3) {
 			continue
 		}
 		strongest := &one
-		if c.isWhole {
+		if c.coversAllOperations {
 			strongest = &whole
 		} else if one != nil && one.name != c.name {
 			several = true
 		}
-		if *strongest == nil || c.evidence.peak > (*strongest).evidence.peak {
+		if *strongest == nil || c.evidence.peakStrength > (*strongest).evidence.peakStrength {
 			*strongest = c
 		}
 	}
@@ -173,19 +175,19 @@ func (s *service) mostSpecificComparison(best *comparison) *comparison {
 
 // crashFindings returns the services whose new code has crashed more often than the tolerance allows,
 // or has no process left.
-func (j *judgement) crashFindings() (found []Finding) {
+func (j *healthAnalysis) crashFindings() (found []Finding) {
 	for _, service := range j.Channel.Services {
-		c, running := j.Crashes[service], j.counts.processes[service]
+		c, running := j.Crashes[service], j.counts.processCounts[service]
 		is, was := c.Count.Of(j.New), c.Count.Of(j.New.Other())
 		if is == 0 {
 			continue
 		}
 		f := Finding{
-			Service: service, Of: ofProcesses, New: j.New, Bad: sdk.PerColor[int64]{Blue: int64(c.Count.Blue), Green: int64(c.Count.Green)},
+			Service: service, Of: unitProcesses, New: j.New, Bad: sdk.PerColor[int64]{Blue: int64(c.Count.Blue), Green: int64(c.Count.Green)},
 			All: sdk.PerColor[int64]{Blue: int64(running.Blue), Green: int64(running.Green)},
 		}
 		if is > *j.Settings.ToleranceOf(service).Crashes+2*was || c.IsDown.Of(j.New) && was == 0 {
-			f.isProven, f.strength = true, math.MaxFloat64
+			f.isProven, f.evidenceStrength = true, math.MaxFloat64
 			found = append(found, f)
 		}
 	}

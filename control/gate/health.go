@@ -33,28 +33,28 @@ func Judge(t Trial) *Health {
 		return nil
 	}
 	c := readCounts(t.Channel, t.Reports, t.Now)
-	if t.New = cmp.Or(t.New, c.newCode(t.Channel, t.Reports)); t.New == sdk.Neutral {
+	if t.New = cmp.Or(t.New, c.findNewCodeColor(t.Channel, t.Reports)); t.New == sdk.Neutral {
 		return nil
 	}
-	j := &judgement{Trial: t, counts: c}
-	subjects := c.subjects()
+	j := &healthAnalysis{Trial: t, counts: c}
+	subjects := c.seriesByService()
 	for _, service := range slices.Sorted(maps.Keys(subjects)) {
-		j.services = append(j.services, j.compare(service, subjects[service]))
+		j.services = append(j.services, j.newServiceAnalysis(service, subjects[service]))
 	}
-	j.runTests()
-	return j.health()
+	j.runSequentialTests()
+	return j.buildVerdict()
 }
 
-// newCode returns the colour that has new code while the other one has the old, or Neutral.
-func (c *counts) newCode(ch *sdk.Channel, reports []sdk.Report) sdk.Color {
+// findNewCodeColor returns the colour that has new code while the other one has the old, or Neutral.
+func (c *outcomeCounts) findNewCodeColor(ch *sdk.Channel, reports []sdk.Report) sdk.Color {
 	last := sdk.Blue // opened last
 	switch {
-	case c.opened.Blue == c.opened.Green:
+	case c.openingSlots.Blue == c.openingSlots.Green:
 		if !versionsDiffer(ch, reports) {
 			return sdk.Neutral
 		}
 		return ch.Gray()
-	case c.opened.Green > c.opened.Blue:
+	case c.openingSlots.Green > c.openingSlots.Blue:
 		last = sdk.Green
 	}
 	if last == ch.Release.Stable {
@@ -79,48 +79,48 @@ func versionsDiffer(ch *sdk.Channel, reports []sdk.Report) bool {
 	return false
 }
 
-// judgement is one run of [Judge].
-type judgement struct {
+// healthAnalysis is one run of [Judge].
+type healthAnalysis struct {
 	Trial
-	counts   *counts
-	services []*service // sorted by name
+	counts   *outcomeCounts
+	services []*serviceAnalysis // sorted by name
 }
 
-// service contains the comparisons of one service.
-type service struct {
-	name        string
-	isMember    bool
-	reaches     map[string]bool // see [counts.transitiveCallees]
-	tolerance   plan.Tolerance
-	comparisons []comparison
+// serviceAnalysis contains the comparisons of one service.
+type serviceAnalysis struct {
+	name              string
+	isInChannel       bool
+	transitiveCallees map[string]bool // see [counts.transitiveCallees]
+	tolerance         plan.Tolerance
+	comparisons       []comparison
 }
 
-// compare returns the comparisons of a service. Both colours get the same mix of calls, so calls are
+// newServiceAnalysis returns the comparisons of a service. Both colours get the same mix of calls, so calls are
 // compared as a whole and by method. Consumer groups and jobs move between the colours one by one,
 // so they are compared by name only.
-func (j *judgement) compare(name string, subjects []subject) *service {
-	s := &service{name: name, isMember: j.Channel.Has(name), reaches: j.counts.transitiveCallees(name)}
-	s.tolerance = j.toleranceOf(s)
-	processes := j.counts.processes[name]
+func (j *healthAnalysis) newServiceAnalysis(name string, subjects []seriesKey) *serviceAnalysis {
+	s := &serviceAnalysis{name: name, isInChannel: j.Channel.Has(name), transitiveCallees: j.counts.transitiveCallees(name)}
+	s.tolerance = j.serviceTolerance(s)
+	processes := j.counts.processCounts[name]
 	perProcess := float64(max(1, processes.Of(j.New.Other()))) / float64(max(1, processes.Of(j.New)))
 	// An entry that is not known to call the channel may fail for reasons of its own.
-	usesBaseline := (j.Channel.Share.Blue == 0 || j.Channel.Share.Green == 0) && (s.isMember || len(s.reaches) > 0)
-	failures := sequentialTest{ratio: s.tolerance.FailureRatio, margin: s.tolerance.FailureMargin.Part(), horizon: j.counts.horizon}
-	add := func(of subject, isWhole bool, parts ...subject) {
-		c := comparison{subject: of, isWhole: isWhole, periods: j.counts.periods(j.New, parts...), usesBaseline: usesBaseline, test: failures}
+	usesBaseline := (j.Channel.Share.Blue == 0 || j.Channel.Share.Green == 0) && (s.isInChannel || len(s.transitiveCallees) > 0)
+	failures := sequentialTest{toleratedRatio: s.tolerance.FailureRatio, toleratedMargin: s.tolerance.FailureMargin.Part(), firstIncompleteSlot: j.counts.firstIncompleteSlot}
+	add := func(of seriesKey, isWhole bool, parts ...seriesKey) {
+		c := comparison{seriesKey: of, coversAllOperations: isWhole, periods: j.counts.sumByPeriod(j.New, parts...), usesBaseline: usesBaseline, test: failures}
 		exposure := 0.0
-		if of.kind == outcome.Entry && s.isMember { // health checks arrive here
+		if of.kind == outcome.Entry && s.isInChannel { // health checks arrive here
 			exposure = perProcess
 		}
-		s.comparisons = append(s.comparisons, c.withLatency(s.tolerance, exposure)...)
+		s.comparisons = append(s.comparisons, c.withLatencyComparisons(s.tolerance, exposure)...)
 	}
-	ofKind := func(kinds ...outcome.Kind) []subject {
-		return slices.DeleteFunc(slices.Clone(subjects), func(of subject) bool { return !slices.Contains(kinds, of.kind) })
+	ofKind := func(kinds ...outcome.Kind) []seriesKey {
+		return slices.DeleteFunc(slices.Clone(subjects), func(of seriesKey) bool { return !slices.Contains(kinds, of.kind) })
 	}
 	for _, kind := range []outcome.Kind{outcome.Call, outcome.Entry, outcome.Attempt, outcome.Message, outcome.Job} {
 		parts, isMixed := ofKind(kind), kind != outcome.Message && kind != outcome.Job
 		if len(parts) > 1 && isMixed {
-			add(subject{name, kind, ""}, true, parts...)
+			add(seriesKey{name, kind, ""}, true, parts...)
 		}
 		for _, part := range parts {
 			if part.name != "" || len(parts) == 1 {
@@ -129,16 +129,16 @@ func (j *judgement) compare(name string, subjects []subject) *service {
 		}
 	}
 	if logs := ofKind(outcome.Log); len(logs) > 0 {
-		withWork := j.counts.periods(j.New, ofKind(outcome.Log, outcome.Call, outcome.Entry, outcome.Message, outcome.Job)...)
-		periods := logPeriods(withWork, j.counts.periods(j.New, logs...))
-		s.comparisons = append(s.comparisons, comparison{subject: logs[0], periods: periods, oldExposure: perProcess, usesBaseline: usesBaseline, test: failures})
+		withWork := j.counts.sumByPeriod(j.New, ofKind(outcome.Log, outcome.Call, outcome.Entry, outcome.Message, outcome.Job)...)
+		periods := errorLogPeriods(withWork, j.counts.sumByPeriod(j.New, logs...))
+		s.comparisons = append(s.comparisons, comparison{seriesKey: logs[0], periods: periods, maxOldToNewRequestRatio: perProcess, usesBaseline: usesBaseline, test: failures})
 	}
 	return s
 }
 
-// toleranceOf returns the tolerance of a service. A caller passes on the failures and delays of the
+// serviceTolerance returns the tolerance of a service. A caller passes on the failures and delays of the
 // services that it calls, so it tolerates as much as the plan allows them.
-func (j *judgement) toleranceOf(s *service) plan.Tolerance {
+func (j *healthAnalysis) serviceTolerance(s *serviceAnalysis) plan.Tolerance {
 	t := j.Settings.ToleranceOf(s.name)
 	if j.Settings == nil {
 		return t
@@ -146,7 +146,7 @@ func (j *judgement) toleranceOf(s *service) plan.Tolerance {
 	if _, hasOwn := j.Settings.Services[s.name]; hasOwn {
 		return t
 	}
-	for callee := range s.reaches {
+	for callee := range s.transitiveCallees {
 		other := j.Settings.ToleranceOf(callee)
 		t.FailureRatio, t.FailureMargin = max(t.FailureRatio, other.FailureRatio), new(max(*t.FailureMargin, *other.FailureMargin))
 		t.LatencyRatio, t.LatencyMargin = max(t.LatencyRatio, other.LatencyRatio), new(max(*t.LatencyMargin, *other.LatencyMargin))
@@ -154,22 +154,22 @@ func (j *judgement) toleranceOf(s *service) plan.Tolerance {
 	return t
 }
 
-// runTests divides the allowed chance of a false abort among all comparisons and tests them.
-func (j *judgement) runTests() {
+// runSequentialTests divides the allowed chance of a false abort among all comparisons and tests them.
+func (j *healthAnalysis) runSequentialTests() {
 	n := 0
 	for _, s := range j.services {
 		n += len(s.comparisons)
 	}
 	for _, s := range j.services {
 		for i := range s.comparisons {
-			s.comparisons[i].test.threshold = threshold(j.Settings, n)
-			s.comparisons[i].run()
+			s.comparisons[i].test.threshold = evidenceThreshold(j.Settings, n)
+			s.comparisons[i].runTest()
 		}
 	}
 }
 
-// threshold returns the value of [sequentialTest.threshold] for each of a number of comparisons.
-func threshold(h *plan.Health, comparisons int) float64 {
+// evidenceThreshold returns the value of [sequentialTest.threshold] for each of a number of comparisons.
+func evidenceThreshold(h *plan.Health, comparisons int) float64 {
 	chance := plan.DefaultFalseAborts
 	if h != nil {
 		chance = cmp.Or(h.FalseAborts, chance)

@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestEveryKindIsEvaluated fails for a new kind of gate that package plan or Check does not know.
-func TestEveryKindIsEvaluated(t *testing.T) {
+// TestEveryGateKindIsEvaluated fails for a new kind of gate that package plan or Check does not know.
+func TestEveryGateKindIsEvaluated(t *testing.T) {
 	unavailable := errors.New("unavailable")
 	k := &Evaluator{
 		Agents:   func(context.Context) ([]sdk.Report, error) { return nil, unavailable },

@@ -29,7 +29,7 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 		}
 	}
 	c := readCounts(ch, reports, now)
-	from, to := c.lastMinute(now)
+	from, to := c.lastReportedMinute(now)
 	for of, intervals := range c.intervals {
 		for _, in := range intervals {
 			if of.kind != outcome.Attempt && ch.Has(of.service) {
@@ -40,36 +40,36 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 	}
 	for i := range reports {
 		if id := reports[i].Identity; id.Color != sdk.Neutral && ch.Has(id.Service) && !reports[i].Leaving {
-			sums[serviceColorOf(id)].addProcess(ch.Name, &reports[i], now)
+			sums[newServiceColor(id)].addProcess(ch.Name, &reports[i], now)
 			sums[serviceColor{"", id.Color}].addProcess(ch.Name, &reports[i], now)
 		}
 	}
 	loads := map[string]sdk.PerColor[Load]{}
 	for at, sum := range sums {
-		loads[at.service] = loads[at.service].With(at.color, sum.load())
+		loads[at.service] = loads[at.service].With(at.color, sum.toLoad())
 	}
 	return loads
 }
 
-// lastMinute returns the last minute that all processes have reported, or the part of it since the
+// lastReportedMinute returns the last minute that all processes have reported, or the part of it since the
 // first request.
-func (c *counts) lastMinute(now time.Time) (from, to outcome.Slot) {
-	to = min(c.horizon, outcome.SlotOf(now))
+func (c *outcomeCounts) lastReportedMinute(now time.Time) (from, to outcome.Slot) {
+	to = min(c.firstIncompleteSlot, outcome.SlotOf(now))
 	from = to - 1
 	for _, intervals := range c.intervals {
 		for _, in := range intervals {
 			from = min(from, in.From)
 		}
 	}
-	return max(from, to-minute), to
+	return max(from, to-slotsPerMinute), to
 }
 
 // loadSum adds up the processes of one colour. The rates are per second.
 type loadSum struct {
-	rate, failed, logged     float64
-	took                     outcome.Histogram
-	hasProcess               bool
-	countsFailed, countsLogs bool
+	requestRate, failureRate, errorLogRate float64
+	latencies                              outcome.Histogram
+	hasProcess                             bool
+	hasFailureCounts, hasLogCounts         bool
 }
 
 // addInterval adds the part of an interval that lies between two slots.
@@ -80,19 +80,19 @@ func (s *loadSum) addInterval(kind outcome.Kind, in *outcome.Interval, from, to 
 	}
 	perSecond := float64(inside) / float64(in.To-in.From) / (float64(to-from) * outcome.SlotLength.Seconds())
 	if kind == outcome.Log {
-		s.logged += float64(in.Failed) * perSecond
+		s.errorLogRate += float64(in.Failed) * perSecond
 		return
 	}
-	s.rate, s.failed = s.rate+float64(in.Ended)*perSecond, s.failed+float64(in.Failed)*perSecond
-	s.took.Add(in.Took)
+	s.requestRate, s.failureRate = s.requestRate+float64(in.Ended)*perSecond, s.failureRate+float64(in.Failed)*perSecond
+	s.latencies.Add(in.Latencies)
 }
 
-// failuresPart is the capability that a process reports if it counts failed requests in its load.
-const failuresPart = "failures"
+// failureCountCapability is the capability that a process reports if it counts failed requests in its load.
+const failureCountCapability = "failures"
 
-// staleLoad is the age at which the rates in a report count as 0. A process with requests reports more
+// maxLoadReportAge is the age at which the rates in a report count as 0. A process with requests reports more
 // often, and older versions do not report the end of their requests.
-const staleLoad = 90 * time.Second
+const maxLoadReportAge = 90 * time.Second
 
 // addProcess notes what a process counts, and adds its rates if it reports no history.
 func (s *loadSum) addProcess(channel string, r *sdk.Report, now time.Time) {
@@ -100,29 +100,29 @@ func (s *loadSum) addProcess(channel string, r *sdk.Report, now time.Time) {
 	if !isKnown {
 		return
 	}
-	s.hasProcess, s.countsLogs = true, s.countsLogs || slices.Contains(r.Caps, LogsPart)
-	s.countsFailed = s.countsFailed || c.Outcomes != "" || slices.Contains(r.Caps, failuresPart)
-	if c.Outcomes == "" && now.Sub(r.At) < staleLoad {
-		s.rate += c.Load.Started.Blue + c.Load.Started.Green
-		s.failed += float64(c.Load.Failed.Blue+c.Load.Failed.Green) / time.Minute.Seconds()
-		s.logged += float64(c.Load.Errors.Blue+c.Load.Errors.Green) / time.Minute.Seconds()
+	s.hasProcess, s.hasLogCounts = true, s.hasLogCounts || slices.Contains(r.Caps, LogsPart)
+	s.hasFailureCounts = s.hasFailureCounts || c.Outcomes != "" || slices.Contains(r.Caps, failureCountCapability)
+	if c.Outcomes == "" && now.Sub(r.At) < maxLoadReportAge {
+		s.requestRate += c.Load.Started.Blue + c.Load.Started.Green
+		s.failureRate += float64(c.Load.Failed.Blue+c.Load.Failed.Green) / time.Minute.Seconds()
+		s.errorLogRate += float64(c.Load.Errors.Blue+c.Load.Errors.Green) / time.Minute.Seconds()
 	}
 }
 
-func (s *loadSum) load() Load {
+func (s *loadSum) toLoad() Load {
 	l := Load{Rate: math.NaN(), Failed: math.NaN(), Logged: math.NaN()}
 	if s.hasProcess {
-		l.Rate = s.rate
+		l.Rate = s.requestRate
 	}
-	if s.rate > 0 && s.countsFailed {
-		l.Failed = min(1, s.failed/s.rate)
+	if s.requestRate > 0 && s.hasFailureCounts {
+		l.Failed = min(1, s.failureRate/s.requestRate)
 	}
-	if s.rate > 0 && s.countsLogs {
-		l.Logged = s.logged / s.rate
+	if s.requestRate > 0 && s.hasLogCounts {
+		l.Logged = s.errorLogRate / s.requestRate
 	}
-	if timed := s.took.Total(); timed >= minLatencySamples {
-		if l.P50 = s.took.Percentile(50); timed >= 100 {
-			l.P99 = s.took.Percentile(99)
+	if timed := s.latencies.Total(); timed >= minLatencySamples {
+		if l.P50 = s.latencies.Percentile(50); timed >= 100 {
+			l.P99 = s.latencies.Percentile(99)
 		}
 	}
 	return l

@@ -17,19 +17,19 @@ type Crashes struct {
 	IsDown sdk.PerColor[bool]
 }
 
-// lostAfter is how long a process may be without a report, while the other colour of its service has
+// missingProcessTimeout is how long a process may be without a report, while the other colour of its service has
 // reports, before it counts as crashed. Processes reconnect to Nacos at different times.
-const lostAfter = 45 * time.Second
+const missingProcessTimeout = 45 * time.Second
 
 // Monitor calls [Judge] repeatedly for one channel and remembers the processes, because a process
 // that has crashed leaves no report. It knows only the crashes since its first call. The zero Monitor
 // is ready to use. Its methods may be called concurrently.
 type Monitor struct {
-	mu        sync.Mutex
-	release   string
-	revision  int64     // of the channel at the last call
-	last      time.Time // of the last call
-	processes map[string]*watchedProcess
+	mu             sync.Mutex
+	release        string
+	revision       int64     // of the channel at the last call
+	lastObservedAt time.Time // of the last call
+	processes      map[string]*watchedProcess
 }
 
 // watchedProcess is a process that a monitor has seen.
@@ -37,7 +37,7 @@ type watchedProcess struct {
 	id               sdk.Identity
 	firstSeen        time.Time
 	lastSeen         time.Time
-	missing          time.Duration   // while the other colour had reports
+	missingDuration  time.Duration   // while the other colour had reports
 	isPresent        bool            // in the last reports
 	hasAnnouncedExit bool            // it has announced its end
 	isRestart        bool            // it has replaced another process
@@ -54,7 +54,7 @@ func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load fun
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.observe(t.Channel, t.Reports, t.Now)
+	m.updateProcesses(t.Channel, t.Reports, t.Now)
 	var unexplained []string
 	for boot, p := range m.processes {
 		if !p.isPresent && !p.hasAnnouncedExit {
@@ -66,26 +66,26 @@ func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load fun
 		m.processes[boot].hasAnnouncedExit = true
 	}
 	if err == nil {
-		t.Crashes = m.crashes()
+		t.Crashes = m.countCrashes()
 	}
 	return Judge(t)
 }
 
-// isWaitingFor reports whether a process of the colour is missing, and may only be reconnecting.
-func (m *Monitor) isWaitingFor(color sdk.Color) bool {
+// hasReconnectingProcess reports whether a process of the colour is missing, and may only be reconnecting.
+func (m *Monitor) hasReconnectingProcess(color sdk.Color) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, p := range m.processes {
-		if p.id.Color == color && p.mayReturn() {
+		if p.id.Color == color && p.mayReconnect() {
 			return true
 		}
 	}
 	return false
 }
 
-// mayReturn reports whether a missing process has not yet ended for certain.
-func (p *watchedProcess) mayReturn() bool {
-	return !p.isPresent && !p.hasAnnouncedExit && p.replacement == nil && p.missing < lostAfter
+// mayReconnect reports whether a missing process has not yet ended for certain.
+func (p *watchedProcess) mayReconnect() bool {
+	return !p.isPresent && !p.hasAnnouncedExit && p.replacement == nil && p.missingDuration < missingProcessTimeout
 }
 
 // serviceColor is a service and a colour.
@@ -94,11 +94,11 @@ type serviceColor struct {
 	color   sdk.Color
 }
 
-func serviceColorOf(id sdk.Identity) serviceColor { return serviceColor{id.Service, id.Color} }
+func newServiceColor(id sdk.Identity) serviceColor { return serviceColor{id.Service, id.Color} }
 
-// observe updates the processes. It forgets those of a colour that is out, or may have been out since
+// updateProcesses updates the processes. It forgets those of a colour that is out, or may have been out since
 // the last call: a deployment may end processes in any way.
-func (m *Monitor) observe(ch *sdk.Channel, reports []sdk.Report, now time.Time) {
+func (m *Monitor) updateProcesses(ch *sdk.Channel, reports []sdk.Report, now time.Time) {
 	if m.processes == nil || m.release != ch.Release.ID || !ch.IsActive() {
 		m.processes, m.release = map[string]*watchedProcess{}, ch.Release.ID
 	}
@@ -115,8 +115,8 @@ func (m *Monitor) observe(ch *sdk.Channel, reports []sdk.Report, now time.Time) 
 			m.processes[id.Boot] = &watchedProcess{id: id, firstSeen: now}
 		}
 		p := m.processes[id.Boot]
-		p.isPresent, p.lastSeen, p.missing, p.hasAnnouncedExit, p.replacement = true, now, 0, reports[i].Leaving, nil
-		present[serviceColorOf(id)] = true
+		p.isPresent, p.lastSeen, p.missingDuration, p.hasAnnouncedExit, p.replacement = true, now, 0, reports[i].Leaving, nil
+		present[newServiceColor(id)] = true
 	}
 	mayHaveBeenOut := ch.Revision-m.revision > 1 // it takes one publish to leave and one to return
 	maps.DeleteFunc(m.processes, func(_ string, p *watchedProcess) bool {
@@ -127,36 +127,36 @@ func (m *Monitor) observe(ch *sdk.Channel, reports []sdk.Report, now time.Time) 
 		case p.isPresent || p.replacement != nil:
 		case present[serviceColor{p.id.Service, p.id.Color.Other()}], len(present) > 0 && !ch.HasOn(p.id.Service, p.id.Color.Other()):
 			const longestStep = 15 * time.Second // a longer gap between two calls was an outage
-			p.missing += min(now.Sub(m.last), longestStep)
+			p.missingDuration += min(now.Sub(m.lastObservedAt), longestStep)
 			m.findReplacement(p)
 		default:
-			p.missing = 0
+			p.missingDuration = 0
 		}
 	}
-	m.last, m.revision = now, ch.Revision
+	m.lastObservedAt, m.revision = now, ch.Revision
 }
 
 // findReplacement looks for a process that has started on the host of a missing one since that was first seen.
 func (m *Monitor) findReplacement(p *watchedProcess) {
 	for _, boot := range slices.Sorted(maps.Keys(m.processes)) {
 		next := m.processes[boot]
-		if serviceColorOf(next.id) == serviceColorOf(p.id) && next.id.Host == p.id.Host && !next.isRestart &&
-			next.firstSeen.After(p.firstSeen) && next.id.Start.After(p.id.Start) && !next.firstSeen.Before(p.lastSeen.Add(-lostAfter)) {
+		if newServiceColor(next.id) == newServiceColor(p.id) && next.id.Host == p.id.Host && !next.isRestart &&
+			next.firstSeen.After(p.firstSeen) && next.id.Start.After(p.id.Start) && !next.firstSeen.Before(p.lastSeen.Add(-missingProcessTimeout)) {
 			p.replacement, next.isRestart = next, true
 			return
 		}
 	}
 }
 
-// crashes counts the processes that have ended without notice, and were replaced or have stayed
+// countCrashes counts the processes that have ended without notice, and were replaced or have stayed
 // missing. A process that ends in order counts from its second restart on: a failing liveness probe
 // restarts it again and again, an operator once.
-func (m *Monitor) crashes() map[string]Crashes {
+func (m *Monitor) countCrashes() map[string]Crashes {
 	all, isUp := map[string]Crashes{}, map[serviceColor]bool{}
 	for _, p := range m.processes {
-		isLost := !p.hasAnnouncedExit && p.replacement == nil && p.missing >= lostAfter
-		if p.isPresent || p.mayReturn() {
-			isUp[serviceColorOf(p.id)] = true
+		isLost := !p.hasAnnouncedExit && p.replacement == nil && p.missingDuration >= missingProcessTimeout
+		if p.isPresent || p.mayReconnect() {
+			isUp[newServiceColor(p.id)] = true
 		}
 		if c := all[p.id.Service]; isLost || p.replacement != nil && (!p.hasAnnouncedExit || p.isRestart) {
 			c.Count = c.Count.With(p.id.Color, c.Count.Of(p.id.Color)+1)

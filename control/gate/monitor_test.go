@@ -11,46 +11,46 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// monitored is a shop without requests, at a share of 10 %.
-type monitored struct {
+// monitoredShop is a shop without requests, at a share of 10 %.
+type monitoredShop struct {
 	*shop
-	monitor    Monitor
-	goodbyes   []string
-	unreadable error
-	worst      *Health
+	monitor        Monitor
+	stoppedBootIDs []string
+	reportsErr     error
+	worstVerdict   *Health
 }
 
-func (m *monitored) wait(d time.Duration) {
+func (m *monitoredShop) advanceTime(d time.Duration) {
 	load := func(context.Context, string) (string, error) {
-		return "{apiVersion: " + sdk.APIVersion + ", boots: ['" + strings.Join(m.goodbyes, "', '") + "']}", nil
+		return "{apiVersion: " + sdk.APIVersion + ", boots: ['" + strings.Join(m.stoppedBootIDs, "', '") + "']}", nil
 	}
 	for range int(d / (3 * time.Second)) {
 		for range 3 {
-			m.Second(0, nil)
+			m.SimulateSecond(0, nil)
 		}
-		h := m.monitor.Judge(context.Background(), Trial{Channel: m.Channel, New: blue, Reports: m.Reports(), Now: m.Now}, m.unreadable, load)
-		if m.worst == nil || m.worst.State != Worse {
-			m.worst = h
+		h := m.monitor.Judge(context.Background(), Trial{Channel: m.Channel, New: blue, Reports: m.Reports(), Now: m.Now}, m.reportsErr, load)
+		if m.worstVerdict == nil || m.worstVerdict.State != Worse {
+			m.worstVerdict = h
 		}
 	}
 }
 
-func (m *monitored) stop(p *fleetsim.Process) {
-	m.goodbyes = append(m.goodbyes, p.Boot)
+func (m *monitoredShop) stopGracefully(p *fleetsim.Process) {
+	m.stoppedBootIDs = append(m.stoppedBootIDs, p.Boot)
 	m.Kill(p)
 }
 
-// restart ends the newest process of a colour of payment, and starts another one on its host.
-func (m *monitored) restart(color sdk.Color, end func(*fleetsim.Process)) {
-	p := m.Of("payment", color)[1]
+// restartProcess ends the newest process of a colour of payment, and starts another one on its host.
+func (m *monitoredShop) restartProcess(color sdk.Color, end func(*fleetsim.Process)) {
+	p := m.ProcessesOf("payment", color)[1]
 	end(p)
-	m.wait(6 * time.Second)
+	m.advanceTime(6 * time.Second)
 	m.Start("payment", color).Host = p.Host
 	m.Publish(func(*sdk.Channel) {})
-	m.wait(12 * time.Second)
+	m.advanceTime(12 * time.Second)
 }
 
-func (m *monitored) cutOff(isCutOff func(*fleetsim.Process) bool) {
+func (m *monitoredShop) disconnectProcesses(isCutOff func(*fleetsim.Process) bool) {
 	for _, p := range m.Processes {
 		p.IsCutOff = isCutOff(p)
 	}
@@ -59,74 +59,74 @@ func (m *monitored) cutOff(isCutOff func(*fleetsim.Process) bool) {
 func TestMonitorCountsCrashes(t *testing.T) {
 	const fine = "no evidence.*"
 	for name, tt := range map[string]struct {
-		events func(m *monitored)
+		events func(m *monitoredShop)
 		want   string
 	}{
-		"one crash": {func(m *monitored) { m.restart(blue, m.Kill) }, fine},
+		"one crash": {func(m *monitoredShop) { m.restartProcess(blue, m.Kill) }, fine},
 		"a crash loop": {
-			func(m *monitored) { m.restart(blue, m.Kill); m.restart(blue, m.Kill) },
-			"worse: payment: crashes: 2 on blue, 0 on green; running processes: 2 and 2",
+			func(m *monitoredShop) { m.restartProcess(blue, m.Kill); m.restartProcess(blue, m.Kill) },
+			"worse: payment: number of crashes: 2 on blue, 0 on green; running processes: 2 and 2",
 		},
-		"both colours crash": {func(m *monitored) {
+		"both colours crash": {func(m *monitoredShop) {
 			for range 4 {
-				m.restart(green, m.Kill)
-				m.restart(blue, m.Kill)
+				m.restartProcess(green, m.Kill)
+				m.restartProcess(blue, m.Kill)
 			}
 		}, fine},
-		"all processes crash and stay away": {func(m *monitored) {
-			m.Kill(m.Of("payment", blue)[0])
-			m.Kill(m.Of("payment", blue)[0])
-		}, "worse: payment: crashes: 2 on blue, 0 on green; running processes: 0 and 2"},
-		"the last process crashes": {func(m *monitored) {
-			m.stop(m.Of("payment", blue)[0])
-			m.Kill(m.Of("payment", blue)[0])
-		}, "worse: payment: crashes: 1 on blue.*"},
-		"an autoscaler removes processes": {func(m *monitored) {
+		"all processes crash and stay away": {func(m *monitoredShop) {
+			m.Kill(m.ProcessesOf("payment", blue)[0])
+			m.Kill(m.ProcessesOf("payment", blue)[0])
+		}, "worse: payment: number of crashes: 2 on blue, 0 on green; running processes: 0 and 2"},
+		"the last process crashes": {func(m *monitoredShop) {
+			m.stopGracefully(m.ProcessesOf("payment", blue)[0])
+			m.Kill(m.ProcessesOf("payment", blue)[0])
+		}, "worse: payment: number of crashes: 1 on blue.*"},
+		"an autoscaler removes processes": {func(m *monitoredShop) {
 			a, b := m.Start("payment", blue), m.Start("payment", blue)
-			m.wait(time.Minute)
-			m.stop(a)
-			m.stop(b)
+			m.advanceTime(time.Minute)
+			m.stopGracefully(a)
+			m.stopGracefully(b)
 		}, fine},
-		"an operator restarts a process": {func(m *monitored) { m.restart(blue, m.stop) }, fine},
-		"a liveness probe restarts it again and again": {func(m *monitored) {
+		"an operator restarts a process": {func(m *monitoredShop) { m.restartProcess(blue, m.stopGracefully) }, fine},
+		"a liveness probe restarts it again and again": {func(m *monitoredShop) {
 			for range 3 {
-				m.restart(blue, m.stop)
+				m.restartProcess(blue, m.stopGracefully)
 			}
-		}, "worse: payment: crashes: 2 on blue.*"},
-		"Nacos loses all reports, and green returns first": {func(m *monitored) {
-			m.cutOff(func(*fleetsim.Process) bool { return true })
-			m.wait(5 * time.Minute)
-			m.cutOff(func(p *fleetsim.Process) bool { return p.Color == blue })
-			m.wait(30 * time.Second)
-			m.cutOff(func(*fleetsim.Process) bool { return false })
+		}, "worse: payment: number of crashes: 2 on blue.*"},
+		"Nacos loses all reports, and green returns first": {func(m *monitoredShop) {
+			m.disconnectProcesses(func(*fleetsim.Process) bool { return true })
+			m.advanceTime(5 * time.Minute)
+			m.disconnectProcesses(func(p *fleetsim.Process) bool { return p.Color == blue })
+			m.advanceTime(30 * time.Second)
+			m.disconnectProcesses(func(*fleetsim.Process) bool { return false })
 		}, fine},
-		"the reports of blue cannot be read": {func(m *monitored) {
-			m.cutOff(func(p *fleetsim.Process) bool { return p.Color == blue })
-			m.unreadable = errors.New("timeout")
+		"the reports of blue cannot be read": {func(m *monitoredShop) {
+			m.disconnectProcesses(func(p *fleetsim.Process) bool { return p.Color == blue })
+			m.reportsErr = errors.New("timeout")
 		}, fine},
-		"a hotfix kills the processes between two calls": {func(m *monitored) {
+		"a hotfix kills the processes between two calls": {func(m *monitoredShop) {
 			m.Publish(func(ch *sdk.Channel) { ch.Stage.Blue = sdk.Out })
-			for _, p := range m.Of("payment", blue) {
+			for _, p := range m.ProcessesOf("payment", blue) {
 				m.Kill(p)
-				m.Second(0, nil)
+				m.SimulateSecond(0, nil)
 				m.Start("payment", blue).Host = p.Host
 			}
-			m.Share(10)
+			m.SetBlueShare(10)
 		}, fine},
-		"a hotfix replaces the crashed processes": {func(m *monitored) {
+		"a hotfix replaces the crashed processes": {func(m *monitoredShop) {
 			m.Publish(func(ch *sdk.Channel) { ch.Stage.Blue = sdk.Out })
-			m.restart(blue, m.Kill)
-			m.restart(blue, m.Kill)
-			m.Share(10)
+			m.restartProcess(blue, m.Kill)
+			m.restartProcess(blue, m.Kill)
+			m.SetBlueShare(10)
 		}, fine},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := &monitored{shop: newShop(1)}
-			m.Share(10)
-			m.wait(time.Minute)
+			m := &monitoredShop{shop: newShop(1)}
+			m.SetBlueShare(10)
+			m.advanceTime(time.Minute)
 			tt.events(m)
-			m.wait(2 * time.Minute)
-			wantVerdict(t, m.worst, tt.want)
+			m.advanceTime(2 * time.Minute)
+			wantVerdict(t, m.worstVerdict, tt.want)
 		})
 	}
 }

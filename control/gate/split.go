@@ -21,20 +21,20 @@ const (
 
 // Texts of the answers of [Split].
 var (
-	splitNotReported   = message.Declare("split.not-reported", "%s has not reported its load at revision %d yet")
-	splitEntryRequests = message.Declare("split.entry-requests", "incoming requests")
-	splitTooFewSamples = message.Declare("split.too-few-samples", "%s: only %.0f requests were measured (want %d)")
-	splitMeasured      = message.Declare("split.measured", "%s: %.1f %% went to blue, and the published share is %.1f %%")
-	splitTooDifferent  = message.Declare("split.too-different", "%s (the tolerance is %s points, plus %.1f for random variation)")
+	splitTextNotReported      = message.Declare("split.not-reported", "%s has not reported its load at revision %d yet")
+	splitTextIncomingRequests = message.Declare("split.entry-requests", "incoming requests")
+	splitTextTooFewSamples    = message.Declare("split.too-few-samples", "%s: only %.0f requests were measured (want %d)")
+	splitTextMeasuredShare    = message.Declare("split.measured", "%s: %.1f %% went to blue, and the published share is %.1f %%")
+	splitTextOutsideTolerance = message.Declare("split.too-different", "%s (the tolerance is %s points, plus %.1f for random variation)")
 )
 
 // Split checks whether the measured traffic under the channel's document matches its share.
 func Split(s *plan.Split, ch *sdk.Channel, reports []sdk.Report) Answer {
 	if process := findUnmeasuredProcess(ch, reports); process != "" {
-		return newAnswer(NoData, splitNotReported.New(process, ch.Revision))
+		return newAnswer(NoData, splitTextNotReported.New(process, ch.Revision))
 	}
 	if !s.Arrivals {
-		return compareWithShare(s, ch.Share, splitEntryRequests.New(), Drawn(ch, reports), 1)
+		return compareWithShare(s, ch.Share, splitTextIncomingRequests.New(), Drawn(ch, reports), 1)
 	}
 	verdict, texts := NoData, []message.Message(nil)
 	for _, service := range ch.Services {
@@ -48,7 +48,7 @@ func Split(s *plan.Split, ch *sdk.Channel, reports []sdk.Report) Answer {
 		case Passes:
 			verdict = Passes
 		}
-		texts = append(texts, a.text)
+		texts = append(texts, a.message)
 	}
 	return newAnswer(verdict, message.Join(texts...))
 }
@@ -61,7 +61,7 @@ func compareWithShare(s *plan.Split, share sdk.PerColor[int], subject message.Me
 		least = plan.DefaultSplitSamples
 	}
 	if samples < float64(least) {
-		return newAnswer(NoData, splitTooFewSamples.New(subject, samples, least))
+		return newAnswer(NoData, splitTextTooFewSamples.New(subject, samples, least))
 	}
 	tolerance := s.Tolerance
 	if tolerance == 0 {
@@ -69,9 +69,9 @@ func compareWithShare(s *plan.Split, share sdk.PerColor[int], subject message.Me
 	}
 	want, is := Part(share, sdk.Blue), rate.Blue/all
 	chance := maxStandardDeviations * math.Sqrt(want*(1-want)*cluster/samples)
-	text := splitMeasured.New(subject, 100*is, 100*want)
+	text := splitTextMeasuredShare.New(subject, 100*is, 100*want)
 	if math.Abs(is-want) > tolerance.Part()+chance {
-		return newAnswer(Fails, splitTooDifferent.New(text, tolerance, 100*chance))
+		return newAnswer(Fails, splitTextOutsideTolerance.New(text, tolerance, 100*chance))
 	}
 	return newAnswer(Passes, text)
 }

@@ -9,25 +9,25 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func measuredAt(revision int64, arrive, drawn sdk.PerColor[float64]) sdk.Load {
+func newMeasuredLoad(revision int64, arrive, drawn sdk.PerColor[float64]) sdk.Load {
 	return sdk.Load{Revision: revision, Started: arrive, Drawn: drawn}
 }
 
-func rates(blue, green float64) sdk.PerColor[float64] {
+func newColorRates(blue, green float64) sdk.PerColor[float64] {
 	return sdk.PerColor[float64]{Blue: blue, Green: green}
 }
 
 func TestSplitComparesTrafficWithShare(t *testing.T) {
-	none := rates(0, 0)
-	late := report("payment", sdk.Blue, measuredAt(6, rates(10, 0), none))
+	none := newColorRates(0, 0)
+	late := newReport("payment", sdk.Blue, newMeasuredLoad(6, newColorRates(10, 0), none))
 	left, idle := late, late
 	left.Leaving = true
 	idle.Channels = []sdk.ChannelReport{{Channel: "c"}}
 	caller := func(blue, green float64) sdk.Report {
-		return report("gateway", sdk.Neutral, measuredAt(7, rates(blue, green), rates(blue, green)))
+		return newReport("gateway", sdk.Neutral, newMeasuredLoad(7, newColorRates(blue, green), newColorRates(blue, green)))
 	}
 	at := func(c sdk.Color, perSecond float64) sdk.Report {
-		return report("order", c, measuredAt(7, none.With(c, perSecond), none))
+		return newReport("order", c, newMeasuredLoad(7, none.With(c, perSecond), none))
 	}
 	arrivals := plan.Split{Arrivals: true}
 	for name, tt := range map[string]struct {
@@ -66,7 +66,7 @@ func TestSplitToleratesRandomVariation(t *testing.T) {
 	arrivals.Arrivals = true
 	for round := range 3000 {
 		share := sdk.PerColor[int]{Blue: 1 + random.IntN(50), Green: 1 + random.IntN(50)}
-		requests, drawn := 50+random.IntN(500), rates(0, 0)
+		requests, drawn := 50+random.IntN(500), newColorRates(0, 0)
 		for range requests {
 			c := sdk.Blue
 			if random.IntN(share.Blue+share.Green) >= share.Blue {
@@ -75,9 +75,9 @@ func TestSplitToleratesRandomVariation(t *testing.T) {
 			drawn = drawn.With(c, drawn.Of(c)+1/measurementSeconds)
 		}
 		ch := &sdk.Channel{Name: "c", Revision: 7, Services: []string{"order"}, Share: share}
-		reports := []sdk.Report{report("gateway", sdk.Neutral, measuredAt(7, drawn, drawn))}
+		reports := []sdk.Report{newReport("gateway", sdk.Neutral, newMeasuredLoad(7, drawn, drawn))}
 		for _, c := range sdk.Colors {
-			reports = append(reports, report("order", c, measuredAt(7, rates(0, 0).With(c, 10*drawn.Of(c)), rates(0, 0))))
+			reports = append(reports, newReport("order", c, newMeasuredLoad(7, newColorRates(0, 0).With(c, 10*drawn.Of(c)), newColorRates(0, 0))))
 		}
 		for _, g := range []plan.Split{tight, arrivals} {
 			if a := Split(&g, ch, reports); a.Verdict == Fails {

@@ -47,28 +47,28 @@ type Health struct {
 	IsStepCleared bool `json:"stepCleared,omitempty"`
 }
 
-// minorShare is the part of the busiest service's requests below which the verdict does not wait for
+// negligibleTrafficFraction is the part of the busiest service's requests below which the verdict does not wait for
 // the requests of a service, a consumer group or a job.
-const minorShare = 0.1
+const negligibleTrafficFraction = 0.1
 
-// health returns the verdict after the tests have run.
-func (j *judgement) health() *Health {
+// buildVerdict returns the verdict after the tests have run.
+func (j *healthAnalysis) buildVerdict() *Health {
 	h := &Health{New: j.New, Services: map[string]State{}, ByKey: j.Channel.Key != ""}
 	var isWorse bool
-	if h.Findings, isWorse = j.findings(); !isWorse && j.Channel.StageOf(j.New) == sdk.Out {
+	if h.Findings, isWorse = j.collectFindings(); !isWorse && j.Channel.StageOf(j.New) == sdk.Out {
 		return nil // the next code of this colour has not served yet
 	}
-	members := slices.DeleteFunc(slices.Clone(j.services), func(s *service) bool { return !s.isMember || !j.isOnBothColors(s.name) })
+	members := slices.DeleteFunc(slices.Clone(j.services), func(s *serviceAnalysis) bool { return !s.isInChannel || !j.isOnBothColors(s.name) })
 	for _, s := range members {
-		h.Requests = max(h.Requests, s.requests())
+		h.Requests = max(h.Requests, s.testedRequestCount())
 	}
 	for _, name := range j.Channel.Services {
-		state := j.stateOf(name, h.Findings, isWorse)
+		state := j.serviceState(name, h.Findings, isWorse)
 		if !j.isOnBothColors(name) {
 			if state != Worse {
 				state = NoEvidence // there is nothing to compare it with, and this does not weaken the verdict
 			}
-		} else if n := j.counts.processes[name]; j.counts.uncounted[name] || n.Blue == 0 || n.Green == 0 {
+		} else if n := j.counts.processCounts[name]; j.counts.servicesWithoutCounts[name] || n.Blue == 0 || n.Green == 0 {
 			h.Uncounted = append(h.Uncounted, name)
 			if state != Worse {
 				state = NoEvidence
@@ -79,7 +79,7 @@ func (j *judgement) health() *Health {
 		h.Services[name] = state
 	}
 	isClearedSince := func(slot outcome.Slot) bool {
-		return !slices.ContainsFunc(members, func(s *service) bool { return !s.isClearedSince(slot, h.Requests) })
+		return !slices.ContainsFunc(members, func(s *serviceAnalysis) bool { return !s.passesAfterSlot(slot, h.Requests) })
 	}
 	switch {
 	case isWorse:
@@ -95,63 +95,63 @@ func (j *judgement) health() *Health {
 }
 
 // isOnBothColors reports whether the release neither adds nor removes a service of the channel.
-func (j *judgement) isOnBothColors(service string) bool {
+func (j *healthAnalysis) isOnBothColors(service string) bool {
 	return j.Channel.HasOn(service, sdk.Blue) && j.Channel.HasOn(service, sdk.Green)
 }
 
-// stateOf returns the state of one service.
-func (j *judgement) stateOf(name string, findings []Finding, isWorse bool) State {
-	i := slices.IndexFunc(j.services, func(s *service) bool { return s.name == name })
+// serviceState returns the state of one service.
+func (j *healthAnalysis) serviceState(name string, findings []Finding, isWorse bool) State {
+	i := slices.IndexFunc(j.services, func(s *serviceAnalysis) bool { return s.name == name })
 	hasFinding := slices.ContainsFunc(findings, func(f Finding) bool { return f.Service == name })
 	switch {
 	case hasFinding && isWorse:
 		return Worse
 	case hasFinding:
 		return Undecided
-	case i < 0 || j.services[i].requests() == 0:
+	case i < 0 || j.services[i].testedRequestCount() == 0:
 		return NoEvidence
-	case j.services[i].isClearedSince(0, j.services[i].requests()):
+	case j.services[i].passesAfterSlot(0, j.services[i].testedRequestCount()):
 		return Healthy
 	}
 	return Undecided
 }
 
-// requests returns the number of the new code's requests that a comparison of failures has tested.
-func (c *comparison) requests() (n int64) {
-	if c.isWhole && c.limit == 0 {
+// testedRequestCount returns the number of the new code's requests that a comparison of failures has tested.
+func (c *comparison) testedRequestCount() (n int64) {
+	if c.coversAllOperations && c.newSlowThreshold == 0 {
 		for _, s := range c.samples {
-			n += s.new.all
+			n += s.newCode.total
 		}
 	}
 	return n
 }
 
-// requests returns the number of the new code's requests in the service's busiest comparison.
-func (s *service) requests() (n int64) {
+// testedRequestCount returns the number of the new code's requests in the service's busiest comparison.
+func (s *serviceAnalysis) testedRequestCount() (n int64) {
 	for i := range s.comparisons {
-		n = max(n, s.comparisons[i].requests())
+		n = max(n, s.comparisons[i].testedRequestCount())
 	}
 	return n
 }
 
-// isClearedSince reports whether the requests after a slot have cleared the service. It ignores
+// passesAfterSlot reports whether the requests after a slot have cleared the service. It ignores
 // subjects with a minor share of busiest requests.
-func (s *service) isClearedSince(slot outcome.Slot, busiest int64) bool {
+func (s *serviceAnalysis) passesAfterSlot(slot outcome.Slot, busiest int64) bool {
 	isMajor := false
 	for i := range s.comparisons {
 		c := &s.comparisons[i]
-		if c.limit == 0 { // the comparisons of a subject's latency follow that of its failures
-			isMajor = c.requests() > 0 && float64(c.requests()) >= minorShare*float64(busiest)
+		if c.newSlowThreshold == 0 { // the comparisons of a subject's latency follow that of its failures
+			isMajor = c.testedRequestCount() > 0 && float64(c.testedRequestCount()) >= negligibleTrafficFraction*float64(busiest)
 		}
-		if isMajor && !c.isClearedSince(slot) {
+		if isMajor && !c.passesAfterSlot(slot) {
 			return false
 		}
 	}
 	return true
 }
 
-// maxNames limits the services that one list in a text names.
-const maxNames = 5
+// maxListedNames limits the services that one list in a text names.
+const maxListedNames = 5
 
 // String returns the verdict as one line of text, beginning with the state.
 func (h *Health) String() string {
@@ -160,7 +160,7 @@ func (h *Health) String() string {
 	case h.State == Worse:
 		parts = append(parts, "worse: "+h.Findings[0].String())
 	case len(h.Findings) > 0:
-		parts = append(parts, "undecided, but it looks worse: "+h.Findings[0].String())
+		parts = append(parts, "undecided, but the new code looks worse: "+h.Findings[0].String())
 	case h.State == Healthy:
 		parts = append(parts, fmt.Sprintf("healthy after %s on %s", plural(h.Requests, "request"), h.New))
 	case h.State == Undecided:
@@ -175,14 +175,14 @@ func (h *Health) String() string {
 			parts = append(parts, "also "+formatNames(others))
 		}
 		if len(callers) > 0 {
-			parts = append(parts, "passed on by "+formatNames(callers))
+			parts = append(parts, "failures propagated by the callers "+formatNames(callers))
 		}
 	}
 	if h.State == Healthy && len(h.Unproven) > 0 {
-		parts = append(parts, "too few requests of "+formatNames(h.Unproven))
+		parts = append(parts, "too few requests for a verdict on "+formatNames(h.Unproven))
 	}
 	if h.ByKey && h.State != NoEvidence {
-		parts = append(parts, "a key chooses the users, so the two sides may differ")
+		parts = append(parts, "users are assigned by key, so the colours may get different kinds of requests")
 	}
 	return strings.Join(parts, "; ")
 }
@@ -203,8 +203,8 @@ func (h *Health) Others() (others, callers []string) {
 }
 
 func formatNames(all []string) string {
-	if len(all) > maxNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(all[:maxNames], ", "), len(all)-maxNames)
+	if len(all) > maxListedNames {
+		return fmt.Sprintf("%s and %d more", strings.Join(all[:maxListedNames], ", "), len(all)-maxListedNames)
 	}
 	return strings.Join(all, ", ")
 }

@@ -20,18 +20,18 @@ import (
 type randomScenario struct {
 	*testCluster
 
-	random  *rand.Rand
-	running map[*line.Unit]string // the boot id of the gateway that watches the unit
-	names   int
-	retired int
+	random          *rand.Rand
+	runningUnits    map[*line.Unit]string // the boot id of the gateway that watches the unit
+	nameCounter     int
+	retiredSetCount int
 }
 
-func TestNothingRunsOnARetiredSet(t *testing.T) {
+func TestNoUnitRunsOnRetiredSet(t *testing.T) {
 	seeds, retired := soak.Pick(6, 100), 0
 	for seed := range uint64(seeds) {
 		withCluster(t, func(t *testing.T, w *testCluster) {
-			c := &randomScenario{testCluster: w, random: rand.New(rand.NewPCG(seed, 1)), running: map[*line.Unit]string{}}
-			w.lag = func() time.Duration {
+			c := &randomScenario{testCluster: w, random: rand.New(rand.NewPCG(seed, 1)), runningUnits: map[*line.Unit]string{}}
+			w.pushDelay = func() time.Duration {
 				if c.random.IntN(5) == 0 {
 					return time.Hour // lost; the process finds the change at its next poll
 				}
@@ -43,7 +43,7 @@ func TestNothingRunsOnARetiredSet(t *testing.T) {
 					t.Fatalf("seed %d", seed)
 				}
 			}
-			retired += c.retired
+			retired += c.retiredSetCount
 		})
 	}
 	if retired < seeds {
@@ -53,25 +53,25 @@ func TestNothingRunsOnARetiredSet(t *testing.T) {
 
 // doRandomAction does one random action, and sometimes waits afterwards.
 func (c *randomScenario) doRandomAction() {
-	live := slices.Sorted(maps.Keys(c.live))
+	live := slices.Sorted(maps.Keys(c.liveGateways))
 	switch n := c.random.IntN(20); {
 	case len(live) == 0 || n == 0 && len(live) < 4:
-		c.names++
-		c.resumeUnits(c.start(fmt.Sprint("b", c.names)))
+		c.nameCounter++
+		c.resumeUnits(c.startGateway(fmt.Sprint("b", c.nameCounter)))
 	case n < 7:
-		g := c.live[live[c.random.IntN(len(live))]]
-		c.running[c.beginUnit(g)] = g.boot
+		g := c.liveGateways[live[c.random.IntN(len(live))]]
+		c.runningUnits[c.beginUnit(g)] = g.bootID
 	case n < 11:
 		c.endUnits(c.random.IntN(4) + 1)
 	case n == 11:
-		c.crash(c.live[live[c.random.IntN(len(live))]])
-		c.retireAny()
+		c.crashGateway(c.liveGateways[live[c.random.IntN(len(live))]])
+		c.retireRandomSet()
 	case n == 12:
-		c.stop(c.live[live[c.random.IntN(len(live))]])
+		c.stopGateway(c.liveGateways[live[c.random.IntN(len(live))]])
 	case n < 16:
 		c.advanceRelease()
 	default:
-		c.retireAny()
+		c.retireRandomSet()
 	}
 	if c.random.IntN(3) == 0 {
 		time.Sleep(time.Duration(c.random.IntN(12_000)) * time.Millisecond)
@@ -81,10 +81,10 @@ func (c *randomScenario) doRandomAction() {
 // resumeUnits makes a new gateway resume the units of all gateways that are gone.
 func (c *randomScenario) resumeUnits(g *gateway) {
 	var pins []string
-	for u, boot := range c.running {
-		if c.live[boot] == nil {
+	for u, boot := range c.runningUnits {
+		if c.liveGateways[boot] == nil {
 			pins = append(pins, u.Pin())
-			delete(c.running, u)
+			delete(c.runningUnits, u)
 		}
 	}
 	units, err := g.Resume(c.t.Context(), pins...)
@@ -92,28 +92,28 @@ func (c *randomScenario) resumeUnits(g *gateway) {
 		c.t.Errorf("a unit whose set is gone: %v", err)
 	}
 	for _, u := range units {
-		c.running[u] = g.boot
+		c.runningUnits[u] = g.bootID
 	}
 }
 
 // endUnits ends up to n units of live gateways. The other units continue to run.
 func (c *randomScenario) endUnits(n int) {
-	for u, boot := range c.running {
-		if c.live[boot] != nil && n > 0 {
+	for u, boot := range c.runningUnits {
+		if c.liveGateways[boot] != nil && n > 0 {
 			n--
 			u.End()
-			delete(c.running, u)
+			delete(c.runningUnits, u)
 		}
 	}
 }
 
 // advanceRelease does the next step of a release. Sometimes it does not wait until the processes follow.
 func (c *randomScenario) advanceRelease() {
-	ctx, lines := c.t.Context(), c.lines
+	ctx, lines := c.t.Context(), c.versionSets
 	if c.random.IntN(2) == 0 {
-		lines = New(c.lines.store, WithTimeout(0))
+		lines = New(c.versionSets.store, WithTimeout(0))
 	}
-	now, err := c.lines.Line(ctx, "spark")
+	now, err := c.versionSets.Line(ctx, "spark")
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func (c *randomScenario) advanceRelease() {
 		_, err = lines.Move(ctx, "spark", Percent(min(100, now.Percent+50)))
 	default:
 		name := fmt.Sprint("v", now.Revision)
-		if _, err = c.lines.Add(ctx, "spark", newSet(name)); err == nil {
+		if _, err = c.versionSets.Add(ctx, "spark", newSet(name)); err == nil {
 			_, err = lines.Move(ctx, "spark", Swap(name, 50))
 		}
 	}
@@ -133,19 +133,19 @@ func (c *randomScenario) advanceRelease() {
 	}
 }
 
-// retireAny tries to retire a random set. If this succeeds, no unit may run on the set.
-func (c *randomScenario) retireAny() {
-	now, err := c.lines.Line(c.t.Context(), "spark")
+// retireRandomSet tries to retire a random set. If this succeeds, no unit may run on the set.
+func (c *randomScenario) retireRandomSet() {
+	now, err := c.versionSets.Line(c.t.Context(), "spark")
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	name := now.Sets[c.random.IntN(len(now.Sets))].Name
-	_, err = c.lines.Retire(c.t.Context(), "spark", name, 0, Over{})
+	_, err = c.versionSets.Retire(c.t.Context(), "spark", name, 0, Over{})
 	refused, held := &RefusedError{}, &store.WaitError{}
 	switch {
 	case err == nil:
-		c.retired++
-		for u, boot := range c.running {
+		c.retiredSetCount++
+		for u, boot := range c.runningUnits {
 			if u.Set == name {
 				c.t.Errorf("%s is removed, but a unit of %s runs on it", name, boot)
 			}

@@ -10,11 +10,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// grayFile is a [line.Gray] with stricter checks than those of a process.
-type grayFile line.Gray
+// strictGrayRules is a [line.Gray] with stricter checks than those of a process.
+type strictGrayRules line.Gray
 
 // Validate returns all errors in the rules. [sdk.ReadStrict] calls it.
-func (g *grayFile) Validate() error {
+func (g *strictGrayRules) Validate() error {
 	gray := (*line.Gray)(g)
 	if err := gray.Validate(); err != nil {
 		return err
@@ -26,7 +26,7 @@ func (g *grayFile) Validate() error {
 // a publish. Rules that can never match, are never reached or have expired are errors, too.
 // Errors contain the line and the field.
 func ParseGray(text string) (line.Gray, error) {
-	var g grayFile
+	var g strictGrayRules
 	err := sdk.ReadStrict(text, &g)
 	return line.Gray(g), err
 }
@@ -34,13 +34,13 @@ func ParseGray(text string) (line.Gray, error) {
 // SetGray replaces the rules that select the first units for the current set. Units that have
 // begun keep their set.
 func (l *Lines) SetGray(ctx context.Context, name string, gray line.Gray) (*line.Line, error) {
-	if err := (*grayFile)(&gray).Validate(); err != nil {
+	if err := (*strictGrayRules)(&gray).Validate(); err != nil {
 		return nil, err
 	}
 	if err := l.store.CheckLists(ctx, gray.Channel()); err != nil {
-		return nil, fmt.Errorf("line %s: %w", name, err)
+		return nil, fmt.Errorf("version sets of %s: %w", name, err)
 	}
-	return l.Move(ctx, name, setGrayStep(gray))
+	return l.Move(ctx, name, newGrayRulesStep(gray))
 }
 
 // Chooser returns the function by which processes choose a set, with the lists that the line's
@@ -50,7 +50,7 @@ func (l *Lines) Chooser(ctx context.Context, now *line.Line) (*line.Chooser, err
 	for _, name := range now.Gray.Channel().Lists() {
 		list, err := l.store.List(ctx, name)
 		if err != nil {
-			return nil, fmt.Errorf("line %s: %w", now.Name, err)
+			return nil, fmt.Errorf("version sets of %s: %w", now.Name, err)
 		}
 		lists = append(lists, list)
 	}

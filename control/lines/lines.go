@@ -29,15 +29,15 @@ type Lines struct {
 // and note.
 func New(s *store.Store, opts ...Option) *Lines { return &Lines{s, newConfig(s, opts)} }
 
-// nameList is the content of the document [DataID].
-type nameList struct {
+// seriesIndex is the content of the document [DataID].
+type seriesIndex struct {
 	APIVersion string   `yaml:"apiVersion"`
 	Lines      []string `yaml:"lines"`
 }
 
-func (n *nameList) Validate() error { return nil }
+func (n *seriesIndex) Validate() error { return nil }
 
-func parseNameList(text string) (n nameList, err error) {
+func parseSeriesIndex(text string) (n seriesIndex, err error) {
 	if text != "" {
 		err = sdk.Read(text, &n)
 	}
@@ -51,28 +51,28 @@ func (l *Lines) Names(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	n, err := parseNameList(text)
+	n, err := parseSeriesIndex(text)
 	return n.Lines, err
 }
 
 // Line returns the document of a line. The error wraps [line.ErrNoLine] if the line does not
 // exist.
 func (l *Lines) Line(ctx context.Context, name string) (*line.Line, error) {
-	now, _, err := l.load(ctx, name)
+	now, _, err := l.loadSeries(ctx, name)
 	return now, err
 }
 
-func (l *Lines) load(ctx context.Context, name string) (*line.Line, string, error) {
+func (l *Lines) loadSeries(ctx context.Context, name string) (*line.Line, string, error) {
 	text, err := l.store.Load(ctx, line.DataID(name))
 	if err == nil && text == "" {
 		err = line.ErrNoLine
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("line %s: %w", name, err)
+		return nil, "", fmt.Errorf("version sets of %s: %w", name, err)
 	}
 	now, err := line.Parse(text)
 	if err != nil {
-		return nil, text, fmt.Errorf("line %s: %w", name, err)
+		return nil, text, fmt.Errorf("version sets of %s: %w", name, err)
 	}
 	return now, text, nil
 }
@@ -82,22 +82,22 @@ func (l *Lines) load(ctx context.Context, name string) (*line.Line, string, erro
 func (l *Lines) Processes(ctx context.Context, now *line.Line) ([]Process, error) {
 	reports, err := l.store.Agents(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("line %s: reports of processes: %w", now.Name, err)
+		return nil, fmt.Errorf("version sets of %s: failed to read the process reports: %w", now.Name, err)
 	}
-	present := processesFollowing(now.Name, reports)
-	noted, err := line.Holders(ctx, l.cfg.notes, now.Name)
+	present := subscribedProcesses(now.Name, reports)
+	noted, err := line.Holders(ctx, l.cfg.unitRecords, now.Name)
 	if err != nil {
-		return present, fmt.Errorf("line %s: read the recorded units: %w", now.Name, err)
+		return present, fmt.Errorf("version sets of %s: failed to read the recorded units of work: %w", now.Name, err)
 	}
 	all := present
 	for _, o := range noted {
-		next := markIfGone(o, now, present, time.Now())
+		next := markIfProcessGone(o, now, present, time.Now())
 		if next == nil || next.Gone != o.Gone {
-			err = errors.Join(err, line.EditHolder(ctx, l.cfg.notes, now.Name, o.Boot, func(was *line.Holder) *line.Holder {
+			err = errors.Join(err, line.EditHolder(ctx, l.cfg.unitRecords, now.Name, o.Boot, func(was *line.Holder) *line.Holder {
 				if was == nil {
 					return nil
 				}
-				return markIfGone(*was, now, present, time.Now())
+				return markIfProcessGone(*was, now, present, time.Now())
 			}))
 		}
 		if next != nil && !next.Gone.IsZero() {
@@ -105,7 +105,7 @@ func (l *Lines) Processes(ctx context.Context, now *line.Line) ([]Process, error
 		}
 	}
 	if err != nil {
-		return all, fmt.Errorf("line %s: record the vanished processes: %w", now.Name, err)
+		return all, fmt.Errorf("version sets of %s: failed to record the vanished processes: %w", now.Name, err)
 	}
 	return all, nil
 }
@@ -114,11 +114,11 @@ func (l *Lines) Processes(ctx context.Context, now *line.Line) ([]Process, error
 // not exist, Add creates it with this set, and all new units take the set. A repeated call with
 // the same set has no effect.
 func (l *Lines) Add(ctx context.Context, name string, set line.Set) (*line.Line, error) {
-	if err := l.createIfMissing(ctx, name, set); err != nil {
+	if err := l.createSeriesIfMissing(ctx, name, set); err != nil {
 		return nil, err
 	}
 	err := l.store.Edit(ctx, DataID, func(text string) (string, error) {
-		n, err := parseNameList(text)
+		n, err := parseSeriesIndex(text)
 		if err != nil || slices.Contains(n.Lines, name) {
 			return text, err
 		}
@@ -129,17 +129,17 @@ func (l *Lines) Add(ctx context.Context, name string, set line.Set) (*line.Line,
 	if err != nil {
 		return nil, err
 	}
-	return l.Move(ctx, name, addStep(set))
+	return l.Move(ctx, name, newAddSetStep(set))
 }
 
-// createIfMissing creates a line if it does not exist.
-func (l *Lines) createIfMissing(ctx context.Context, name string, set line.Set) error {
-	if _, _, err := l.load(ctx, name); !errors.Is(err, line.ErrNoLine) {
+// createSeriesIfMissing creates a line if it does not exist.
+func (l *Lines) createSeriesIfMissing(ctx context.Context, name string, set line.Set) error {
+	if _, _, err := l.loadSeries(ctx, name); !errors.Is(err, line.ErrNoLine) {
 		return err
 	}
 	all, err := l.store.History(ctx, HistoryOf(name))
 	if err == nil && len(all) > 0 {
-		err = &RefusedError{name, "its document is gone, but it has a history: repair the line"}
+		err = &RefusedError{name, "the version set document is missing, but its history exists: run \"bluegreen line repair\""}
 	}
 	if err != nil {
 		return err
@@ -148,11 +148,11 @@ func (l *Lines) createIfMissing(ctx context.Context, name string, set line.Set) 
 	set.By, set.At = sign.By, sign.At
 	next := newDocument(name, set)
 	next.Revision, next.Publish = 1, sign
-	return l.publish(ctx, next, "")
+	return l.publishDocument(ctx, next, "")
 }
 
-// maxAttempts limits how often Move tries a step that is retried after a conflict.
-const maxAttempts = 10
+// maxPublishAttempts limits how often Move tries a step that is retried after a conflict.
+const maxPublishAttempts = 10
 
 // Move publishes the result of a step and waits until all processes follow. It returns the
 // published document. If processes do not follow in time, the error is a [*HeldError] that names
@@ -160,45 +160,45 @@ const maxAttempts = 10
 func (l *Lines) Move(ctx context.Context, name string, step Step) (*line.Line, error) {
 	sign := l.store.Sign(step.description)
 	if step.needsOperator && (sign.By == "" || sign.Note == step.description) {
-		return nil, fmt.Errorf("line %s: %s: %w", name, step.description, store.ErrOperatorRequired)
+		return nil, fmt.Errorf("version sets of %s: %s: %w", name, step.description, store.ErrOperatorRequired)
 	}
 	for i := 1; ; i++ {
-		now, text, err := l.load(ctx, name)
+		now, text, err := l.loadSeries(ctx, name)
 		if err != nil {
 			return nil, err
 		}
-		next, err := step.apply(now, l.highestFollowedRevision(ctx, now), sign)
+		next, err := step.apply(now, l.highestReportedRevision(ctx, now), sign)
 		if err != nil {
 			return now, err
 		}
 		if next != now {
-			err = l.publish(ctx, next, text)
+			err = l.publishDocument(ctx, next, text)
 		}
 		switch {
 		case err == nil:
 			return next, l.awaitConverged(ctx, next)
-		case !step.retryOnConflict || i == maxAttempts || !errors.Is(err, sdk.ErrConflict):
+		case !step.retryOnConflict || i == maxPublishAttempts || !errors.Is(err, sdk.ErrConflict):
 			return now, err
 		}
 	}
 }
 
-// highestFollowedRevision returns the highest revision that a process follows. It returns 0 if the reports cannot
+// highestReportedRevision returns the highest revision that a process follows. It returns 0 if the reports cannot
 // be read, so that a step remains possible.
-func (l *Lines) highestFollowedRevision(ctx context.Context, now *line.Line) int64 {
+func (l *Lines) highestReportedRevision(ctx context.Context, now *line.Line) int64 {
 	reports, err := l.store.Agents(ctx)
 	if err != nil {
-		l.warn(now, err)
+		l.emitWarning(now, err)
 	}
-	return highestRevision(processesFollowing(now.Name, reports))
+	return highestRevision(subscribedProcesses(now.Name, reports))
 }
 
-func (l *Lines) warn(now *line.Line, err error) {
-	l.cfg.emit(store.Warned{Channel: "line " + now.Name, Text: err.Error()})
+func (l *Lines) emitWarning(now *line.Line, err error) {
+	l.cfg.emitEvent(store.Warned{Channel: "line " + now.Name, Text: err.Error()})
 }
 
-// publish replaces the document old with next, and adds next to the history.
-func (l *Lines) publish(ctx context.Context, next *line.Line, old string) error {
+// publishDocument replaces the document old with next, and adds next to the history.
+func (l *Lines) publishDocument(ctx context.Context, next *line.Line, old string) error {
 	text, err := next.Document()
 	if err == nil {
 		err = l.store.Replace(ctx, line.DataID(next.Name), text, old)
@@ -209,11 +209,11 @@ func (l *Lines) publish(ctx context.Context, next *line.Line, old string) error 
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("line %s: revision %d not published: %w", next.Name, next.Revision, err)
+		return fmt.Errorf("version sets of %s: revision %d not published: %w", next.Name, next.Revision, err)
 	}
 	entry := store.Entry{Revision: next.Revision, At: next.Publish.At, By: next.Publish.By, Note: next.Publish.Note, Document: text}
 	if err := l.store.Remember(ctx, HistoryOf(next.Name), entry); err != nil {
-		l.warn(next, fmt.Errorf("the revision could not be added to the history: %w", err))
+		l.emitWarning(next, fmt.Errorf("the revision could not be added to the history: %w", err))
 	}
 	return nil
 }
@@ -223,18 +223,18 @@ func HistoryOf(name string) string { return "line:" + name }
 
 // awaitConverged waits until all processes that follow the line have its current document.
 func (l *Lines) awaitConverged(ctx context.Context, now *line.Line) error {
-	const what = "all processes to follow"
+	const what = "all processes to apply the change"
 	b := barrier.Barrier[store.Blocker]{
-		Limit: l.cfg.timeout, Interval: barrier.Every[store.Blocker](l.cfg.pollInterval),
+		Limit: l.cfg.timeout, Interval: barrier.FixedInterval[store.Blocker](l.cfg.pollInterval),
 		Check: func(ctx context.Context) ([]store.Blocker, error) {
 			reports, err := l.store.Agents(ctx)
-			blockers := convergenceBlockers(processesFollowing(now.Name, reports), now)
+			blockers := convergenceBlockers(subscribedProcesses(now.Name, reports), now)
 			if err != nil {
 				blockers = append(blockers, store.Blocker{Kind: store.Unreadable, Detail: err.Error()})
 			}
 			return blockers, nil
 		},
-		Blocked: func(s waitState) error { l.emitWaiting(now, what, s); return nil },
+		Blocked: func(s waitState) error { l.emitBlockersIfChanged(now, what, s); return nil },
 	}
 	if l.cfg.dryRun {
 		b.Limit = 0
@@ -248,23 +248,25 @@ func (l *Lines) awaitConverged(ctx context.Context, now *line.Line) error {
 
 type waitState = barrier.State[store.Blocker]
 
-// emitWaiting emits an event if the blockers of a wait have changed.
-func (l *Lines) emitWaiting(now *line.Line, what string, s waitState) {
+// emitBlockersIfChanged emits an event if the blockers of a wait have changed.
+func (l *Lines) emitBlockersIfChanged(now *line.Line, what string, s waitState) {
 	if s.Changed {
-		l.cfg.emit(store.Waiting{Channel: "line " + now.Name, Revision: now.Revision, What: what, Holds: s.Blockers})
+		l.cfg.emitEvent(store.Waiting{Channel: "line " + now.Name, Revision: now.Revision, What: what, Holds: s.Blockers})
 	}
 }
 
 // HeldError reports a wait that ended without success. It wraps a [*store.WaitError] with the
 // blockers.
-type HeldError struct{ wait *store.WaitError }
+type HeldError struct{ waitErr *store.WaitError }
 
 func newWaitError(now *line.Line, what string, after time.Duration, blockers []store.Blocker, cause error) error {
 	return &HeldError{&store.WaitError{Channel: now.Name, What: what, Revision: now.Revision, After: after, Holds: blockers, Cause: cause}}
 }
 
 // Error returns the condition of the wait and its blockers, one per line.
-func (e *HeldError) Error() string { return "line " + strings.TrimPrefix(e.wait.Error(), "channel ") }
+func (e *HeldError) Error() string {
+	return "version sets of " + strings.TrimPrefix(e.waitErr.Error(), "channel ")
+}
 
 // Unwrap returns the [*store.WaitError].
-func (e *HeldError) Unwrap() error { return e.wait }
+func (e *HeldError) Unwrap() error { return e.waitErr }

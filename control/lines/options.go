@@ -17,13 +17,13 @@ func (f optionFunc) apply(c *config) { f(c) }
 
 type config struct {
 	timeout, pollInterval, firstReportDelay time.Duration
-	emit                                    func(store.Event)
-	notes                                   line.Notes
+	emitEvent                               func(store.Event)
+	unitRecords                             line.Notes
 	dryRun                                  bool
 }
 
 func newConfig(s *store.Store, opts []Option) config {
-	c := config{notes: storeNotes{s}, timeout: 2 * time.Minute, pollInterval: 500 * time.Millisecond, firstReportDelay: -1, emit: func(store.Event) {}}
+	c := config{unitRecords: unitRecordStore{s}, timeout: 2 * time.Minute, pollInterval: 500 * time.Millisecond, firstReportDelay: -1, emitEvent: func(store.Event) {}}
 	for _, o := range opts {
 		o.apply(&c)
 	}
@@ -50,16 +50,16 @@ func WithoutWaiting() Option {
 
 // WithNotes sets where processes store the notes about their units. The default is the backend of
 // the lines. See [line.WithNotes].
-func WithNotes(notes line.Notes) Option { return optionFunc(func(c *config) { c.notes = notes }) }
+func WithNotes(notes line.Notes) Option { return optionFunc(func(c *config) { c.unitRecords = notes }) }
 
-// storeNotes stores the notes in the backend of a store.
-type storeNotes struct{ *store.Store }
+// unitRecordStore stores the notes in the backend of a store.
+type unitRecordStore struct{ *store.Store }
 
 // Publish implements [line.Notes].
-func (b storeNotes) Publish(ctx context.Context, dataID, content, old string) error {
+func (b unitRecordStore) Publish(ctx context.Context, dataID, content, old string) error {
 	return b.Replace(ctx, dataID, content, old)
 }
 
 // WithObserver sets a function that receives the events of waits. The goroutine of the operation
 // calls it.
-func WithObserver(f func(store.Event)) Option { return optionFunc(func(c *config) { c.emit = f }) }
+func WithObserver(f func(store.Event)) Option { return optionFunc(func(c *config) { c.emitEvent = f }) }

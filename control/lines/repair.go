@@ -16,7 +16,7 @@ import (
 // process follows. If the document is missing or cannot be parsed, Repair takes the last valid
 // one from the history.
 func (l *Lines) Repair(ctx context.Context, name string) (*line.Line, error) {
-	now, text, err := l.load(ctx, name)
+	now, text, err := l.loadSeries(ctx, name)
 	if err != nil && text == "" && !errors.Is(err, line.ErrNoLine) {
 		return nil, err
 	}
@@ -34,12 +34,12 @@ func (l *Lines) Repair(ctx context.Context, name string) (*line.Line, error) {
 			return nil, err
 		}
 	}
-	again := Step{description: "repair", computeNext: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) { return cur.Clone(), nil }}
-	next, err := again.apply(now, l.highestFollowedRevision(ctx, now), l.store.Sign(again.description))
+	again := Step{description: "repair", nextDocument: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) { return cur.Clone(), nil }}
+	next, err := again.apply(now, l.highestReportedRevision(ctx, now), l.store.Sign(again.description))
 	if err != nil {
 		return nil, err
 	}
-	if err := l.publish(ctx, next, text); err != nil {
+	if err := l.publishDocument(ctx, next, text); err != nil {
 		return nil, err
 	}
 	return next, l.awaitConverged(ctx, next)
@@ -57,7 +57,7 @@ func (l *Lines) Lint(ctx context.Context) (found []store.Finding, err error) {
 	}
 	for _, name := range names {
 		where := line.DataID(name)
-		now, text, err := l.load(ctx, name)
+		now, text, err := l.loadSeries(ctx, name)
 		switch {
 		case err != nil && text == "" && !errors.Is(err, line.ErrNoLine):
 			return found, err
@@ -71,7 +71,7 @@ func (l *Lines) Lint(ctx context.Context) (found []store.Finding, err error) {
 				found = append(found, store.Finding{Severity: store.Problem, Where: where, Text: err.Error(), Mend: "bluegreen line gray " + name + " FILE"})
 			}
 		}
-		for _, p := range processesFollowing(name, reports) {
+		for _, p := range subscribedProcesses(name, reports) {
 			if p.Problem != "" || p.Follows != now.Revision {
 				found = append(found, store.Finding{Severity: store.Notice, Where: p.newBlocker("", "").String(), Text: p.describeRevision(now)})
 			}
@@ -82,7 +82,7 @@ func (l *Lines) Lint(ctx context.Context) (found []store.Finding, err error) {
 
 // describeRevision describes which revision of the line the process follows, and its problem if it has one.
 func (p *Process) describeRevision(now *line.Line) string {
-	text := fmt.Sprintf("follows revision %d of line %s, but the newest revision is %d", p.Follows, now.Name, now.Revision)
+	text := fmt.Sprintf("follows revision %d of the version sets of %s, but the newest revision is %d", p.Follows, now.Name, now.Revision)
 	if p.Problem != "" {
 		text += "; " + p.Problem
 	}

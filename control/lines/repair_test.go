@@ -8,8 +8,8 @@ import (
 
 func TestDescribeRevisionIncludesTheProblem(t *testing.T) {
 	for problem, want := range map[string]string{
-		"":        "follows revision 3 of line spark, but the newest revision is 4",
-		"is gone": "follows revision 3 of line spark, but the newest revision is 4; is gone",
+		"":        "follows revision 3 of the version sets of spark, but the newest revision is 4",
+		"is gone": "follows revision 3 of the version sets of spark, but the newest revision is 4; is gone",
 	} {
 		p := Process{Follows: 3, Problem: problem}
 		if got := p.describeRevision(&line.Line{Name: "spark", Revision: 4}); got != want {

@@ -19,7 +19,7 @@ import (
 // over contains the operator's knowledge about units of processes that have disappeared. The
 // history records it.
 func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration, over Over) (*line.Line, error) {
-	step, what, began := retireStep(set), fmt.Sprintf("the last unit on %s to end", set), time.Now()
+	step, what, began := newRetireStep(set), fmt.Sprintf("the last unit of work on version set %s to end", set), time.Now()
 	var now, next *line.Line
 	var text, quiet string // quiet: the document for which the previous check found no units
 	b := barrier.Barrier[store.Blocker]{
@@ -27,20 +27,20 @@ func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration
 			return min(max(l.cfg.pollInterval, time.Since(began)/20), maxPollInterval)
 		},
 		Check: func(ctx context.Context) (_ []store.Blocker, err error) {
-			if now, text, err = l.load(ctx, name); err != nil {
+			if now, text, err = l.loadSeries(ctx, name); err != nil {
 				return nil, err
 			}
 			all, err := l.Processes(ctx, now)
 			if err != nil {
 				return nil, err
 			}
-			all = slices.DeleteFunc(all, func(p Process) bool { return over.declaresEnded(&p, time.Now()) })
+			all = slices.DeleteFunc(all, func(p Process) bool { return over.declaresUnitsEnded(&p, time.Now()) })
 			if next, err = step.apply(now, highestRevision(all), l.store.Sign(step.description+over.String())); err != nil || next == now {
 				return nil, err
 			}
 			return retireBlockers(all, now, set), nil
 		},
-		Blocked: func(s waitState) error { quiet = ""; l.emitWaiting(now, what, s); return nil },
+		Blocked: func(s waitState) error { quiet = ""; l.emitBlockersIfChanged(now, what, s); return nil },
 	}
 	for {
 		b.Limit = wait - time.Since(began)
@@ -50,7 +50,7 @@ func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration
 		case len(end.Blockers) > 0:
 			return now, newWaitError(now, what, time.Since(began), end.Blockers, end.Cause)
 		case quiet == text:
-			if err := l.publish(ctx, next, text); err != nil {
+			if err := l.publishDocument(ctx, next, text); err != nil {
 				return now, err
 			}
 			return next, l.awaitConverged(ctx, next)
@@ -60,7 +60,7 @@ func (l *Lines) Retire(ctx context.Context, name, set string, wait time.Duration
 		if err != nil {
 			return now, err
 		}
-		l.cfg.emit(store.Settling{Channel: "line " + name, What: "before the second check", For: delay})
+		l.cfg.emitEvent(store.Settling{Channel: "line " + name, What: "delay before the second check", For: delay})
 		if !pause.For(ctx, delay) {
 			return now, newWaitError(now, what, time.Since(began), nil, context.Cause(ctx))
 		}

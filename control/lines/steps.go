@@ -18,17 +18,17 @@ type RefusedError struct {
 }
 
 // Error returns the line and the reason.
-func (e *RefusedError) Error() string { return fmt.Sprintf("line %s: %s", e.Line, e.Detail) }
+func (e *RefusedError) Error() string { return fmt.Sprintf("version sets of %s: %s", e.Line, e.Detail) }
 
-func refuse(l *line.Line, format string, args ...any) error {
+func newRefusedError(l *line.Line, format string, args ...any) error {
 	return &RefusedError{l.Name, fmt.Sprintf(format, args...)}
 }
 
 // Step returns the next document of a line, or an error if the step is not allowed. It is a pure
 // function with a description for the history.
 type Step struct {
-	description string
-	computeNext func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error)
+	description  string
+	nextDocument func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error)
 	// needsOperator means that only an operator who gives a reason may decide on the step.
 	needsOperator bool
 	// retryOnConflict means that the step is applied again to the new document after a conflict. Other
@@ -40,7 +40,7 @@ type Step struct {
 // higher than that of cur and than known, the highest one that a process follows. After a restore
 // from an old backup, known may be the higher one.
 func (s Step) apply(cur *line.Line, known int64, sign sdk.PublishInfo) (*line.Line, error) {
-	next, err := s.computeNext(cur, sign)
+	next, err := s.nextDocument(cur, sign)
 	if err != nil || next == cur {
 		return cur, err
 	}
@@ -62,17 +62,17 @@ func newDocument(name string, set line.Set) *line.Line {
 	return &line.Line{APIVersion: sdk.APIVersion, Name: name, Current: set.Name, Percent: 100, Sets: []line.Set{set}}
 }
 
-// addStep adds a set that no unit takes yet.
-func addStep(set line.Set) Step {
-	return Step{description: "add " + set.Name, computeNext: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
+// newAddSetStep adds a set that no unit takes yet.
+func newAddSetStep(set line.Set) Step {
+	return Step{description: "add " + set.Name, nextDocument: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
 		if present := cur.Set(set.Name); present != nil {
 			if !maps.Equal(present.Values, set.Values) {
-				return nil, refuse(cur, "set %s exists with other values, and a set never changes: choose a new name", set.Name)
+				return nil, newRefusedError(cur, "version set %s already exists with other values and cannot be changed: choose a new name", set.Name)
 			}
 			return cur, nil
 		}
 		if slices.Contains(cur.Retired, set.Name) {
-			return nil, refuse(cur, "there was a set %s, which was retired: choose a new name", set.Name)
+			return nil, newRefusedError(cur, "the name %s belongs to a retired version set: choose a new name", set.Name)
 		}
 		next := cur.Clone()
 		set.By, set.At = sign.By, sign.At
@@ -84,22 +84,22 @@ func addStep(set line.Set) Step {
 // Swap makes a set the current one, for a percentage of new units. The set that all units took
 // before becomes the previous one.
 func Swap(set string, percent float64) Step {
-	return Step{description: fmt.Sprintf("swap to %s, %v %%", set, percent), computeNext: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: fmt.Sprintf("swap to %s, %v %%", set, percent), nextDocument: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		serving := cur.Current
 		if cur.Percent == 0 {
 			serving = cur.Previous
 		}
 		switch {
 		case cur.Set(set) == nil:
-			return nil, refuse(cur, "%v: %q", line.ErrNoSet, set)
+			return nil, newRefusedError(cur, "%v: %q", line.ErrNoSet, set)
 		case cur.Zero != nil:
-			return nil, refuse(cur, "%s; an operator must lift it first", cur.Zero)
+			return nil, newRefusedError(cur, "%s; an operator must lift it first", cur.Zero)
 		case set == cur.Current:
-			return nil, refuse(cur, "%s is the current set already; change its percentage instead", set)
+			return nil, newRefusedError(cur, "%s is already the current version set; change its percentage instead", set)
 		case cur.Percent > 0 && cur.Percent < 100:
-			return nil, refuse(cur, "%v %% of units take %s, the others %s: bring one of them to 100 %% first, or roll back", cur.Percent, cur.Current, cur.Previous)
+			return nil, newRefusedError(cur, "%v %% of new units of work use set %s and the rest use %s: raise one set to 100 %% first, or roll back", cur.Percent, cur.Current, cur.Previous)
 		case set == serving:
-			return nil, refuse(cur, "all units take %s already: roll back to make it the current set", set)
+			return nil, newRefusedError(cur, "all new units of work already use set %s: roll back to make it the current set", set)
 		}
 		next := cur.Clone()
 		next.Current, next.Previous, next.Percent = set, serving, percent
@@ -109,12 +109,12 @@ func Swap(set string, percent float64) Step {
 
 // Percent changes the percentage of new units that take the current set.
 func Percent(percent float64) Step {
-	return Step{description: fmt.Sprintf("%v %%", percent), computeNext: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: fmt.Sprintf("%v %%", percent), nextDocument: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		switch {
 		case cur.Zero != nil && percent > 0:
-			return nil, refuse(cur, "%s; an operator must lift it first", cur.Zero)
+			return nil, newRefusedError(cur, "%s; an operator must lift it first", cur.Zero)
 		case cur.Previous == "" && percent < 100:
-			return nil, refuse(cur, "there is no previous set that the other units could take")
+			return nil, newRefusedError(cur, "there is no previous version set for the remaining units of work")
 		}
 		if percent == cur.Percent {
 			return cur, nil
@@ -129,9 +129,9 @@ func Percent(percent float64) Step {
 // previous set, because an older one is not known to be good, and a repeated rollback must not
 // bring the fault back.
 func Rollback() Step {
-	return Step{description: "rollback", computeNext: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: "rollback", nextDocument: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		if cur.Previous == "" {
-			return nil, refuse(cur, "there is no previous set to replace %s", cur.Current)
+			return nil, newRefusedError(cur, "there is no previous version set to replace %s", cur.Current)
 		}
 		next := cur.Clone()
 		next.Current, next.Previous, next.Percent = cur.Previous, "", 100
@@ -142,12 +142,12 @@ func Rollback() Step {
 // Zero makes all new units take the previous set, and keeps the current one at 0 % until [Lift].
 // A repeated Zero changes nothing.
 func Zero(why string) Step {
-	return Step{description: "zero", retryOnConflict: true, computeNext: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: "zero", retryOnConflict: true, nextDocument: func(cur *line.Line, sign sdk.PublishInfo) (*line.Line, error) {
 		if cur.Zero != nil {
 			return cur, nil
 		}
 		if cur.Previous == "" {
-			return nil, refuse(cur, "there is no previous set to replace %s", cur.Current)
+			return nil, newRefusedError(cur, "there is no previous version set to replace %s", cur.Current)
 		}
 		next := cur.Clone()
 		next.Percent, next.Zero = 0, &line.Zero{Set: cur.Current, By: sign.By, At: sign.At, Why: why}
@@ -158,9 +158,9 @@ func Zero(why string) Step {
 // Lift ends a [Zero]. It does not change the percentage. Only an operator can call it, with a note:
 // see [store.WithNote].
 func Lift() Step {
-	return Step{description: "lift", needsOperator: true, computeNext: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+	return Step{description: "lift", needsOperator: true, nextDocument: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		if cur.Zero == nil {
-			return nil, refuse(cur, "no set is kept at zero")
+			return nil, newRefusedError(cur, "no version set is kept at zero")
 		}
 		next := cur.Clone()
 		next.Zero = nil
@@ -168,9 +168,9 @@ func Lift() Step {
 	}}
 }
 
-// setGrayStep replaces the rules that select the first units for the current set.
-func setGrayStep(gray line.Gray) Step {
-	return Step{description: "gray rules", computeNext: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+// newGrayRulesStep replaces the rules that select the first units for the current set.
+func newGrayRulesStep(gray line.Gray) Step {
+	return Step{description: "gray rules", nextDocument: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		if reflect.DeepEqual(gray, cur.Gray) {
 			return cur, nil
 		}
@@ -180,22 +180,22 @@ func setGrayStep(gray line.Gray) Step {
 	}}
 }
 
-// maxRetired limits the number of names of retired sets that a document keeps.
-const maxRetired = 200
+// maxRetiredSetNames limits the number of names of retired sets that a document keeps.
+const maxRetiredSetNames = 200
 
-// retireStep removes a set permanently. It returns an error if new units may take the set. The caller
+// newRetireStep removes a set permanently. It returns an error if new units may take the set. The caller
 // must check that no unit still runs on it.
-func retireStep(set string) Step {
-	return Step{description: "retire " + set, computeNext: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
+func newRetireStep(set string) Step {
+	return Step{description: "retire " + set, nextDocument: func(cur *line.Line, _ sdk.PublishInfo) (*line.Line, error) {
 		switch {
 		case slices.Contains(cur.Retired, set):
 			return cur, nil
 		case cur.Set(set) == nil:
-			return nil, refuse(cur, "%v: %q", line.ErrNoSet, set)
+			return nil, newRefusedError(cur, "%v: %q", line.ErrNoSet, set)
 		case cur.PercentOf(set) > 0:
-			return nil, refuse(cur, "%v %% of new units take %s", cur.PercentOf(set), set)
+			return nil, newRefusedError(cur, "%v %% of new units of work use set %s", cur.PercentOf(set), set)
 		case set == cur.Current:
-			return nil, refuse(cur, "%s is the current set, with 0 %% of the units: roll back first", set)
+			return nil, newRefusedError(cur, "%s is the current version set, although it gets 0 %% of the units of work: roll back first", set)
 		}
 		next := cur.Clone()
 		if next.Previous == set {
@@ -203,7 +203,7 @@ func retireStep(set string) Step {
 		}
 		next.Sets = slices.DeleteFunc(next.Sets, func(s line.Set) bool { return s.Name == set })
 		next.Retired = append(next.Retired, set)
-		next.Retired = next.Retired[max(0, len(next.Retired)-maxRetired):]
+		next.Retired = next.Retired[max(0, len(next.Retired)-maxRetiredSetNames):]
 		return next, nil
 	}}
 }

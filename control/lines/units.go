@@ -24,8 +24,8 @@ type Process struct {
 	Gone    time.Time        `json:"gone,omitzero"`   // when the process was first found missing
 }
 
-// processesFollowing returns the processes that report the line.
-func processesFollowing(name string, reports []sdk.Report) (all []Process) {
+// subscribedProcesses returns the processes that report the line.
+func subscribedProcesses(name string, reports []sdk.Report) (all []Process) {
 	for i := range reports {
 		id := reports[i].Identity
 		for _, is := range reports[i].Lines {
@@ -56,7 +56,7 @@ type Over struct {
 	Longest time.Duration // the longest run time of a unit; 0: unknown
 }
 
-func (o *Over) declaresEnded(p *Process, now time.Time) bool {
+func (o *Over) declaresUnitsEnded(p *Process, now time.Time) bool {
 	return !p.Gone.IsZero() && (slices.Contains(o.Boots, p.Boot) || o.Longest > 0 && now.Sub(p.Gone) > o.Longest)
 }
 
@@ -64,17 +64,17 @@ func (o *Over) declaresEnded(p *Process, now time.Time) bool {
 func (o *Over) String() string {
 	text := ""
 	if len(o.Boots) > 0 {
-		text = ", units of " + strings.Join(o.Boots, ", ") + " declared ended"
+		text = ", units of work of the processes " + strings.Join(o.Boots, ", ") + " declared ended"
 	}
 	if o.Longest > 0 {
-		text += ", assuming that no unit runs longer than " + o.Longest.String()
+		text += ", assuming that no unit of work runs longer than " + o.Longest.String()
 	}
 	return text
 }
 
-// markIfGone returns the updated note of a process, with the time since when it is gone. It returns nil
+// markIfProcessGone returns the updated note of a process, with the time since when it is gone. It returns nil
 // if the line has none of the sets in the note any more.
-func markIfGone(o line.Holder, l *line.Line, present []Process, now time.Time) *line.Holder {
+func markIfProcessGone(o line.Holder, l *line.Line, present []Process, now time.Time) *line.Holder {
 	if slices.ContainsFunc(present, func(p Process) bool { return p.Boot == o.Boot }) {
 		o.Gone = time.Time{}
 		return &o
@@ -110,9 +110,9 @@ func retireBlockers(all []Process, l *line.Line, set string) []store.Blocker {
 		units, hasSet := p.Units[set]
 		switch {
 		case p.Gone.IsZero() && units > 0:
-			blockers = append(blockers, p.newBlocker(store.Busy, fmt.Sprintf("with %d units on %s", units, set)))
+			blockers = append(blockers, p.newBlocker(store.Busy, fmt.Sprintf("with %d units of work on set %s", units, set)))
 		case !p.Gone.IsZero() && hasSet:
-			blockers = append(blockers, p.newBlocker(store.Missing, fmt.Sprintf("since %s, and may have left units on %s: unknown until another process takes them over or you declare them ended",
+			blockers = append(blockers, p.newBlocker(store.Missing, fmt.Sprintf("since %s, and may have left units of work on set %s; wait until another process adopts them, or declare them ended",
 				p.Gone.Format(time.RFC3339), set)))
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	stages          = []string{sdk.Out.String(), sdk.Registered.String(), sdk.Consuming.String(), sdk.Full.String()}
+	stageNames      = []string{sdk.Out.String(), sdk.Registered.String(), sdk.Consuming.String(), sdk.Full.String()}
 	blockerKinds    = []store.BlockerKind{store.Missing, store.Short, store.Behind, store.Blind, store.Differs, store.Outdated, store.Down}
 	healthStates    = []string{string(gate.NoEvidence), string(gate.Undecided), string(gate.Healthy), string(gate.Worse)}
 	releaseStatuses = []string{
@@ -21,8 +21,8 @@ var (
 	}
 )
 
-// addProcesses counts the processes that report, and those that report a problem.
-func (b *metricList) addProcesses(reports []sdk.Report) {
+// addProcessMetrics counts the processes that report, and those that report a problem.
+func (b *metricList) addProcessMetrics(reports []sdk.Report) {
 	type group struct {
 		service string
 		color   sdk.Color
@@ -37,12 +37,12 @@ func (b *metricList) addProcesses(reports []sdk.Report) {
 	}
 	for g, n := range count {
 		b.add(processCount, float64(n), g.service, g.color.String())
-		b.add(problemCount, float64(bad[g]), g.service, g.color.String())
+		b.add(processesWithProblems, float64(bad[g]), g.service, g.color.String())
 	}
 }
 
-// addChannel adds the metrics of a channel.
-func (b *metricList) addChannel(c *channelState, reports []sdk.Report) {
+// addChannelMetrics adds the metrics of a channel.
+func (b *metricList) addChannelMetrics(c *channelState, reports []sdk.Report) {
 	b.addBool(channelReadable, c.status != nil, c.name)
 	if c.status == nil {
 		return
@@ -50,22 +50,22 @@ func (b *metricList) addChannel(c *channelState, reports []sdk.Report) {
 	ch := c.status.Channel
 	b.addBool(channelActive, ch.IsActive(), ch.Name)
 	b.add(channelRevision, float64(ch.Revision), ch.Name)
-	b.addConvergence(c.status)
-	b.addColors(ch, reports)
+	b.addConvergenceMetrics(c.status)
+	b.addColorMetrics(ch, reports)
 	for _, cert := range c.status.Certificates {
 		labels := []string{ch.Name, cert.Color.String()}
 		b.add(certificateTime, unixSeconds(cert.At), labels...)
 		b.addBool(certificateRevoked, cert.Revoked != nil, labels...)
 		b.addBool(certificateForced, len(cert.Forced) > 0, labels...)
 	}
-	b.addHealth(c.name, c.health)
+	b.addHealthMetrics(c.name, c.health)
 	if c.release != nil {
-		b.addRelease(c.release)
+		b.addReleaseMetrics(c.release)
 	}
 }
 
-// addHealth adds the verdict on the new code, while the colours are compared.
-func (b *metricList) addHealth(channel string, h *gate.Health) {
+// addHealthMetrics adds the verdict on the new code, while the colours are compared.
+func (b *metricList) addHealthMetrics(channel string, h *gate.Health) {
 	if h == nil {
 		return
 	}
@@ -75,9 +75,9 @@ func (b *metricList) addHealth(channel string, h *gate.Health) {
 	}
 }
 
-// addConvergence counts the processes that follow the channel's rules, and the blockers of its next
+// addConvergenceMetrics counts the processes that follow the channel's rules, and the blockers of its next
 // step.
-func (b *metricList) addConvergence(st *store.Status) {
+func (b *metricList) addConvergenceMetrics(st *store.Status) {
 	type group struct {
 		service   string
 		color     sdk.Color
@@ -100,8 +100,8 @@ func (b *metricList) addConvergence(st *store.Status) {
 	for g, n := range count {
 		b.add(channelProcesses, float64(n), name, g.service, g.color.String(), boolLabel(g.converged))
 	}
-	b.add(outsideProcesses, float64(st.Converged-inside), name, boolLabel(true))
-	b.add(outsideProcesses, float64(st.Others-st.Converged+inside), name, boolLabel(false))
+	b.add(processesOutsideChannel, float64(st.Converged-inside), name, boolLabel(true))
+	b.add(processesOutsideChannel, float64(st.Others-st.Converged+inside), name, boolLabel(false))
 	countByKind := map[store.BlockerKind]int{}
 	for _, k := range blockerKinds {
 		countByKind[k] = 0
@@ -114,8 +114,8 @@ func (b *metricList) addConvergence(st *store.Status) {
 	}
 }
 
-// addColors adds the share, the stage and the load of each colour.
-func (b *metricList) addColors(ch *sdk.Channel, reports []sdk.Report) {
+// addColorMetrics adds the share, the stage and the load of each colour.
+func (b *metricList) addColorMetrics(ch *sdk.Channel, reports []sdk.Report) {
 	var flight sdk.PerColor[int64]
 	drawn := gate.Drawn(ch, reports)
 	work := map[sdk.Color]map[string]int{sdk.Blue: {}, sdk.Green: {}}
@@ -132,26 +132,26 @@ func (b *metricList) addColors(ch *sdk.Channel, reports []sdk.Report) {
 	}
 	for _, c := range sdk.Colors {
 		labels := []string{ch.Name, c.String()}
-		b.add(wantedShare, gate.Part(ch.Share, c), labels...)
+		b.add(configuredShare, gate.Part(ch.Share, c), labels...)
 		if sum := drawn.Blue + drawn.Green; sum > 0 {
 			b.add(measuredShare, drawn.Of(c)/sum, labels...)
 		}
-		b.addEnum(colorStage, ch.StageOf(c).String(), stages, labels...)
-		b.add(inFlight, float64(flight.Of(c)), labels...)
+		b.addEnum(colorStage, ch.StageOf(c).String(), stageNames, labels...)
+		b.add(requestsInFlight, float64(flight.Of(c)), labels...)
 		for _, kind := range []string{sdk.KindMQ, sdk.KindJob} {
 			b.add(undrainedWork, float64(work[c][kind]), append(labels[:2:2], kind)...)
 		}
 	}
 }
 
-// addRelease adds the progress of a release.
-func (b *metricList) addRelease(r *run.Record) {
+// addReleaseMetrics adds the progress of a release.
+func (b *metricList) addReleaseMetrics(r *run.Record) {
 	step, steps := r.Step(), r.Machine().Steps(r.State)
 	b.add(releaseInfo, 1, r.Channel, r.Release(), string(step.Phase), step.String())
 	b.addEnum(releaseStatus, string(r.State.Status), releaseStatuses, r.Channel)
-	b.add(releaseSince, unixSeconds(r.Since), r.Channel)
-	b.add(releaseStep, float64(min(r.State.At+1, len(steps))), r.Channel)
-	b.add(releaseSteps, float64(len(steps)), r.Channel)
+	b.add(releaseStatusTimestamp, unixSeconds(r.Since), r.Channel)
+	b.add(releaseCurrentStep, float64(min(r.State.At+1, len(steps))), r.Channel)
+	b.add(releaseStepCount, float64(len(steps)), r.Channel)
 	passed, overridden, failed := 0, 0, 0
 	for _, s := range steps[:min(r.State.At, len(steps))] {
 		passed += len(s.Before) + len(s.Gates) + len(s.During)
@@ -164,9 +164,9 @@ func (b *metricList) addRelease(r *run.Record) {
 			overridden++
 		}
 	}
-	b.add(releaseGates, float64(max(0, passed-overridden)), r.Channel, "passed")
-	b.add(releaseGates, float64(overridden), r.Channel, "overridden")
-	b.add(releaseGates, float64(failed), r.Channel, "failed")
+	b.add(releaseGateResults, float64(max(0, passed-overridden)), r.Channel, "passed")
+	b.add(releaseGateResults, float64(overridden), r.Channel, "overridden")
+	b.add(releaseGateResults, float64(failed), r.Channel, "failed")
 }
 
 func unixSeconds(t time.Time) float64 { return float64(t.UnixMilli()) / 1000 }

@@ -53,17 +53,17 @@ type Exporter struct {
 	cfg     config
 	handler http.Handler
 
-	mu       sync.Mutex // locked while Nacos is read, so that concurrent scrapes wait for that reading
-	cachedAt time.Time
-	cached   []prometheus.Metric
-	starts   startCounter
-	monitors map[string]*gate.Monitor // by channel
+	mu              sync.Mutex // locked while Nacos is read, so that concurrent scrapes wait for that reading
+	cachedAt        time.Time
+	cachedMetrics   []prometheus.Metric
+	startedRequests requestCounter
+	monitors        map[string]*gate.Monitor // by channel
 }
 
 // New returns an exporter for the channels in the backend. It returns an error if two collectors
 // have a metric with the same name.
 func New(backend store.Backend, opts ...Option) (*Exporter, error) {
-	e := &Exporter{backend: backend, cfg: config{cacheDuration: 5 * time.Second, readTimeout: 5 * time.Second}, starts: newStartCounter(), monitors: map[string]*gate.Monitor{}}
+	e := &Exporter{backend: backend, cfg: config{cacheDuration: 5 * time.Second, readTimeout: 5 * time.Second}, startedRequests: newRequestCounter(), monitors: map[string]*gate.Monitor{}}
 	for _, o := range opts {
 		o.apply(&e.cfg)
 	}
@@ -99,7 +99,7 @@ func (e *Exporter) currentMetrics() []prometheus.Metric {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if !e.cachedAt.IsZero() && time.Since(e.cachedAt) < e.cfg.cacheDuration {
-		return e.cached
+		return e.cachedMetrics
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), e.cfg.readTimeout)
 	defer cancel()
@@ -110,13 +110,13 @@ func (e *Exporter) currentMetrics() []prometheus.Metric {
 	b.add(readDuration, time.Since(began).Seconds())
 	if err == nil {
 		b.addBool(reportsReadable, !v.hasUnreadableReports)
-		b.addProcesses(v.reports)
-		b.addVersionSets(v.reports)
+		b.addProcessMetrics(v.reports)
+		b.addVersionSetMetrics(v.reports)
 		for i := range v.channels {
-			b.addChannel(&v.channels[i], v.reports)
+			b.addChannelMetrics(&v.channels[i], v.reports)
 		}
-		e.starts.add(&b, v.reports, time.Now())
+		e.startedRequests.addReports(&b, v.reports, time.Now())
 	}
-	e.cachedAt, e.cached = time.Now(), b
+	e.cachedAt, e.cachedMetrics = time.Now(), b
 	return b
 }

@@ -38,12 +38,12 @@ type fakeBackend struct {
 	*sdktest.Cluster
 
 	*store.Memory
-	t     *testing.T
-	reads atomic.Int32
+	t               *testing.T
+	reportReadCount atomic.Int32
 }
 
 func (w *fakeBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
-	w.reads.Add(1)
+	w.reportReadCount.Add(1)
 	return w.Memory.Agents(ctx)
 }
 
@@ -69,7 +69,7 @@ func withCluster(t *testing.T, f func(t *testing.T, w *fakeBackend)) {
 	})
 }
 
-func (w *fakeBackend) exporter(opts ...Option) *Exporter {
+func (w *fakeBackend) newExporter(opts ...Option) *Exporter {
 	w.t.Helper()
 	e, err := New(w, opts...)
 	if err != nil {
@@ -88,8 +88,8 @@ func scrape(t *testing.T, e *Exporter) string {
 	return rec.Body.String()
 }
 
-// wantLines checks that the text contains each line.
-func wantLines(t *testing.T, text string, lines ...string) {
+// wantMetricLines checks that the text contains each line.
+func wantMetricLines(t *testing.T, text string, lines ...string) {
 	t.Helper()
 	for _, l := range lines {
 		if !strings.Contains(text, "\nbluegreen_"+l+"\n") {
@@ -107,8 +107,8 @@ func wantLines(t *testing.T, text string, lines ...string) {
 
 func TestMetricsFollowARelease(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *fakeBackend) {
-		e := w.exporter()
-		wantLines(t, scrape(t, e), `nacos_up 1`, `channel_active{channel="checkout"} 0`, `channel_revision{channel="checkout"} 1`)
+		e := w.newExporter()
+		wantMetricLines(t, scrape(t, e), `nacos_up 1`, `channel_active{channel="checkout"} 0`, `channel_revision{channel="checkout"} 1`)
 
 		ctx, stop := context.WithCancel(t.Context())
 		runner := run.NewRunner(store.New(w), run.WithAuthor("ann"))
@@ -125,7 +125,7 @@ func TestMetricsFollowARelease(t *testing.T) {
 		order.Begin(sdk.Green)
 		time.Sleep(10 * time.Minute)
 		text := scrape(t, e)
-		wantLines(t, text, `channel_active{channel="checkout"} 1`, `channel_share_wanted_ratio{channel="checkout",color="blue"} 0.25`,
+		wantMetricLines(t, text, `channel_active{channel="checkout"} 1`, `channel_share_wanted_ratio{channel="checkout",color="blue"} 0.25`,
 			`channel_stage{channel="checkout",color="blue",stage="full"} 1`, `channel_stage{channel="checkout",color="blue",stage="out"} 0`,
 			`channel_processes{channel="checkout",color="blue",converged="true",service="order"} 1`,
 			`channel_processes{channel="checkout",color="blue",converged="false",service="order"} 0`,
@@ -153,13 +153,13 @@ func TestMetricsShowCertificateAndRevocation(t *testing.T) {
 		if _, err := s.Close(t.Context(), "checkout", sdk.Blue); err != nil {
 			t.Fatal(err)
 		}
-		e := w.exporter()
-		wantLines(t, scrape(t, e), `certificate_revoked{channel="checkout",color="blue"} 0`, `channel_stage{channel="checkout",color="blue",stage="out"} 1`,
+		e := w.newExporter()
+		wantMetricLines(t, scrape(t, e), `certificate_revoked{channel="checkout",color="blue"} 0`, `channel_stage{channel="checkout",color="blue",stage="out"} 1`,
 			`certificate_forced{channel="checkout",color="blue"} 0`)
 		count := w.Clients["payment/blue"].Activity().Counter("checkout")
 		count.Begin(sdk.Blue)
 		time.Sleep(time.Minute)
-		wantLines(t, scrape(t, e), `certificate_revoked{channel="checkout",color="blue"} 1`, `channel_requests_in_flight{channel="checkout",color="blue"} 1`,
+		wantMetricLines(t, scrape(t, e), `certificate_revoked{channel="checkout",color="blue"} 1`, `channel_requests_in_flight{channel="checkout",color="blue"} 1`,
 			`channel_requests_started_total{channel="checkout",color="blue"} 1`)
 		count.End(sdk.Blue)
 	})
@@ -168,7 +168,7 @@ func TestMetricsShowCertificateAndRevocation(t *testing.T) {
 // A channel that is moved by hand has a verdict from the opening of the new code on.
 func TestManualReleaseHasHealthVerdict(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *fakeBackend) {
-		s, e := store.New(w), w.exporter()
+		s, e := store.New(w), w.newExporter()
 		must := func(_ any, err error) {
 			t.Helper()
 			if err != nil {
@@ -183,7 +183,7 @@ func TestManualReleaseHasHealthVerdict(t *testing.T) {
 		must(s.Open(t.Context(), "checkout", sdk.Green))
 		must(s.Share(t.Context(), "checkout", sdk.Both(1)))
 		time.Sleep(time.Minute)
-		wantLines(t, scrape(t, e), `channel_health{channel="checkout",color="green",state="no-evidence"} 1`, `channel_health{channel="checkout",color="green",state="healthy"} 0`)
+		wantMetricLines(t, scrape(t, e), `channel_health{channel="checkout",color="green",state="no-evidence"} 1`, `channel_health{channel="checkout",color="green",state="healthy"} 0`)
 		for range 600 {
 			for _, color := range sdk.Colors {
 				client := w.Clients["payment/"+color.String()]
@@ -196,26 +196,26 @@ func TestManualReleaseHasHealthVerdict(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		wantLines(t, scrape(t, e), `channel_health{channel="checkout",color="green",state="worse"} 1`,
+		wantMetricLines(t, scrape(t, e), `channel_health{channel="checkout",color="green",state="worse"} 1`,
 			`channel_service_health{channel="checkout",service="payment",state="worse"} 1`,
 			`channel_service_health{channel="checkout",service="order",state="no-evidence"} 1`)
 	})
 }
 
-// versionSetPart is a part of a client that reports a version set.
-type versionSetPart sdk.LineReport
+// fakeVersionSetReporter is a part of a client that reports a version set.
+type fakeVersionSetReporter sdk.LineReport
 
-func (versionSetPart) Behind(*sdk.Channel) []string { return nil }
+func (fakeVersionSetReporter) Behind(*sdk.Channel) []string { return nil }
 
-func (s versionSetPart) Lines() []sdk.LineReport { return []sdk.LineReport{sdk.LineReport(s)} }
+func (s fakeVersionSetReporter) Lines() []sdk.LineReport { return []sdk.LineReport{sdk.LineReport(s)} }
 
 func TestMetricsCountProcessesAndUnitsOfVersionSets(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *fakeBackend) {
 		units := []sdk.Units{{Set: "3.4.2", Count: 2}, {Set: "3.5.1", Count: 1}}
-		w.Clients["order/blue"].AddPart("line spark", versionSetPart{Line: "spark", Revision: 7, Open: units})
-		w.Clients["order/green"].AddPart("line spark", versionSetPart{Line: "spark", Revision: 7, Open: units[:1], Problem: "no notes"})
+		w.Clients["order/blue"].AddPart("line spark", fakeVersionSetReporter{Line: "spark", Revision: 7, Open: units})
+		w.Clients["order/green"].AddPart("line spark", fakeVersionSetReporter{Line: "spark", Revision: 7, Open: units[:1], Problem: "no notes"})
 		time.Sleep(time.Minute)
-		wantLines(t, scrape(t, w.exporter()), `line_processes{line="spark",service="order"} 2`, `line_processes_with_problems{line="spark",service="order"} 1`,
+		wantMetricLines(t, scrape(t, w.newExporter()), `line_processes{line="spark",service="order"} 2`, `line_processes_with_problems{line="spark",service="order"} 1`,
 			`line_units{line="spark",set="3.4.2"} 4`, `line_units{line="spark",set="3.5.1"} 1`)
 	})
 }
@@ -223,13 +223,13 @@ func TestMetricsCountProcessesAndUnitsOfVersionSets(t *testing.T) {
 // Several scrapes share one reading. If Nacos or a channel cannot be read, a metric shows it.
 func TestScrapesShareOneReadAndShowFailures(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *fakeBackend) {
-		e := w.exporter(WithEvery(10 * time.Second))
-		w.reads.Store(0)
+		e := w.newExporter(WithEvery(10 * time.Second))
+		w.reportReadCount.Store(0)
 		for range 9 {
 			scrape(t, e)
 			time.Sleep(time.Second)
 		}
-		if n := w.reads.Load(); n != 1 {
+		if n := w.reportReadCount.Load(); n != 1 {
 			t.Errorf("%d readings for 9 scrapes in 9 s, want 1", n)
 		}
 		w.SetError(errors.New("away"))
@@ -237,14 +237,14 @@ func TestScrapesShareOneReadAndShowFailures(t *testing.T) {
 		if text := scrape(t, e); strings.Contains(text, "channel_") {
 			t.Errorf("there are channels without Nacos:\n%s", text)
 		} else {
-			wantLines(t, "\n"+text, `nacos_up 0`)
+			wantMetricLines(t, "\n"+text, `nacos_up 0`)
 		}
 		w.SetError(nil)
 		time.Sleep(10 * time.Second)
-		wantLines(t, scrape(t, e), `nacos_up 1`, `channel_readable{channel="checkout"} 1`)
+		wantMetricLines(t, scrape(t, e), `nacos_up 1`, `channel_readable{channel="checkout"} 1`)
 		w.Put(sdk.ChannelDataID("checkout"), "share: [")
 		time.Sleep(10 * time.Second)
-		wantLines(t, scrape(t, e), `nacos_up 1`, `channel_readable{channel="checkout"} 0`)
+		wantMetricLines(t, scrape(t, e), `nacos_up 1`, `channel_readable{channel="checkout"} 0`)
 	})
 }
 
@@ -253,12 +253,12 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	metertest.Documented(t, e, "../../docs/metrics.md", "Channels and releases")
+	metertest.CheckDocumented(t, e, "../../docs/metrics.md", "Channels and releases")
 }
 
 // The counter never decreases when processes stop, start or report late.
-func TestStartCounterNeverDecreases(t *testing.T) {
-	now, tl := time.Unix(0, 0), newStartCounter()
+func TestRequestCounterNeverDecreases(t *testing.T) {
+	now, tl := time.Unix(0, 0), newRequestCounter()
 	said := func(boot string, n int64) sdk.Report {
 		return sdk.Report{Identity: sdk.Identity{Boot: boot}, Channels: []sdk.ChannelReport{{Channel: "a", Starts: sdk.PerColor[int64]{Blue: n}}}}
 	}
@@ -276,7 +276,7 @@ func TestStartCounterNeverDecreases(t *testing.T) {
 		{time.Second, []sdk.Report{said("x", 14)}, 22},
 	} {
 		now = now.Add(step.after)
-		tl.add(new(metricList), step.reports, now)
+		tl.addReports(new(metricList), step.reports, now)
 		if got := tl.total[channelColor{"a", sdk.Blue}]; got != step.want {
 			t.Errorf("step %d: %d, want %d", i+1, got, step.want)
 		}

@@ -75,7 +75,7 @@ type cachingBackend struct {
 	docs           map[string]string
 	hasReadReports bool
 	reports        []sdk.Report
-	err            error
+	reportsErr     error
 }
 
 // Load implements [store.Backend].
@@ -101,7 +101,7 @@ func (o *cachingBackend) Publish(ctx context.Context, dataID, content, old strin
 func (o *cachingBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 	if !o.hasReadReports {
 		o.hasReadReports = true
-		o.reports, o.err = o.Backend.Agents(ctx)
+		o.reports, o.reportsErr = o.Backend.Agents(ctx)
 	}
-	return o.reports, o.err
+	return o.reports, o.reportsErr
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// startCounter sums the requests that all processes have started. The counter of a process begins at 0
+// requestCounter sums the requests that all processes have started. The counter of a process begins at 0
 // when the process starts, but the sum never decreases.
-type startCounter struct {
+type requestCounter struct {
 	processes map[string]*processCounters // by boot ID
 	total     map[channelColor]int64
 }
@@ -23,32 +23,32 @@ type channelColor struct {
 
 // processCounters contains the last counters of one process.
 type processCounters struct {
-	starts   map[channelColor]int64
-	lastSeen time.Time
+	startedRequests map[channelColor]int64
+	lastSeen        time.Time
 }
 
-func newStartCounter() startCounter {
-	return startCounter{map[string]*processCounters{}, map[channelColor]int64{}}
+func newRequestCounter() requestCounter {
+	return requestCounter{map[string]*processCounters{}, map[channelColor]int64{}}
 }
 
 // counterRetention is how long the counters of a process are kept after its last report. If it reports
 // again within this time, counting continues from them.
 const counterRetention = time.Hour
 
-func (t *startCounter) add(b *metricList, reports []sdk.Report, now time.Time) {
+func (t *requestCounter) addReports(b *metricList, reports []sdk.Report, now time.Time) {
 	for i := range reports {
 		boot := reports[i].Identity.Boot
 		l := t.processes[boot]
 		if l == nil {
-			l = &processCounters{starts: map[channelColor]int64{}}
+			l = &processCounters{startedRequests: map[channelColor]int64{}}
 			t.processes[boot] = l
 		}
 		l.lastSeen = now
 		for _, ch := range reports[i].Channels {
 			for _, c := range sdk.Colors {
 				k, n := channelColor{ch.Channel, c}, ch.Starts.Of(c)
-				t.total[k] += max(0, n-l.starts[k])
-				l.starts[k] = max(n, l.starts[k])
+				t.total[k] += max(0, n-l.startedRequests[k])
+				l.startedRequests[k] = max(n, l.startedRequests[k])
 			}
 		}
 	}
@@ -56,6 +56,6 @@ func (t *startCounter) add(b *metricList, reports []sdk.Report, now time.Time) {
 	for _, k := range slices.SortedFunc(maps.Keys(t.total), func(a, b channelColor) int {
 		return cmp.Or(cmp.Compare(a.channel, b.channel), cmp.Compare(a.color, b.color))
 	}) {
-		b.add(startedTotal, float64(t.total[k]), k.channel, k.color.String())
+		b.add(requestsStartedTotal, float64(t.total[k]), k.channel, k.color.String())
 	}
 }

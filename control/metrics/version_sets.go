@@ -2,8 +2,8 @@ package metrics
 
 import "github.com/bluegreen-go/bluegreen/sdk"
 
-// addVersionSets adds the processes and open units of each series of version sets, see package sdk/line.
-func (b *metricList) addVersionSets(reports []sdk.Report) {
+// addVersionSetMetrics adds the processes and open units of each series of version sets, see package sdk/line.
+func (b *metricList) addVersionSetMetrics(reports []sdk.Report) {
 	type group struct{ line, service string }
 	type set struct{ line, name string }
 	count, bad, units := map[group]int{}, map[group]int{}, map[set]int64{}

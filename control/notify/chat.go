@@ -20,8 +20,8 @@ import (
 type chatService struct {
 	// matchesURL reports whether a URL is that of such a robot.
 	matchesURL func(*url.URL) bool
-	// escape removes the meaning of the characters that the service interprets in plain text.
-	escape *strings.Replacer
+	// markupEscaper removes the meaning of the characters that the service interprets in plain text.
+	markupEscaper *strings.Replacer
 	// buildBody returns the JSON value for a text. If the service signs in the URL, body adds to query.
 	// An empty secret means no signature.
 	buildBody func(text, secret string, now time.Time, query url.Values) any
@@ -42,15 +42,15 @@ type jsonObject = map[string]any
 var fullWidthReplacer = strings.NewReplacer("@", "＠", "<", "＜", "**", "＊＊", "~~", "～～", "](", "]（")
 
 const (
-	adviceURL     = "copy the URL of the robot again"
-	adviceSecret  = "check secretFromEnv and the clock of this machine"
-	adviceKeyword = "add the keyword bluegreen to the robot"
-	adviceAddress = "allow the address of this machine in the robot"
+	adviceCopyURL      = "copy the webhook URL of the chat robot again"
+	adviceCheckSecret  = "check secretFromEnv and the clock of this machine"
+	adviceAddKeyword   = "add the keyword bluegreen to the security settings of the chat robot"
+	adviceAllowAddress = "add the IP address of this machine to the allowlist of the chat robot"
 )
 
 var chatServices = map[plan.Format]*chatService{
 	plan.DingTalk: {
-		matchesURL: func(u *url.URL) bool { return u.Path == "/robot/send" && u.Query().Has("access_token") }, escape: fullWidthReplacer,
+		matchesURL: func(u *url.URL) bool { return u.Path == "/robot/send" && u.Query().Has("access_token") }, markupEscaper: fullWidthReplacer,
 		buildBody: func(text, secret string, now time.Time, query url.Values) any {
 			if stamp := strconv.FormatInt(now.UnixMilli(), 10); secret != "" {
 				query.Set("timestamp", stamp)
@@ -59,10 +59,10 @@ var chatServices = map[plan.Format]*chatService{
 			return jsonObject{"msgtype": "text", "text": jsonObject{"content": text}}
 		},
 		messagesPerMinute: 20, hasResultCode: true, retryableCodes: []int{-1, 130101, 410100},
-		adviceByCode: map[int]string{300001: adviceURL, 300005: adviceURL, 310000: adviceSecret + ", or " + adviceKeyword + ", or " + adviceAddress},
+		adviceByCode: map[int]string{300001: adviceCopyURL, 300005: adviceCopyURL, 310000: adviceCheckSecret + ", or " + adviceAddKeyword + ", or " + adviceAllowAddress},
 	},
 	plan.Feishu: {
-		matchesURL: func(u *url.URL) bool { return strings.HasPrefix(u.Path, "/open-apis/bot/v2/hook/") }, escape: fullWidthReplacer,
+		matchesURL: func(u *url.URL) bool { return strings.HasPrefix(u.Path, "/open-apis/bot/v2/hook/") }, markupEscaper: fullWidthReplacer,
 		buildBody: func(text, secret string, now time.Time, _ url.Values) any {
 			body := jsonObject{"msg_type": "text", "content": jsonObject{"text": text}}
 			if stamp := strconv.FormatInt(now.Unix(), 10); secret != "" {
@@ -71,21 +71,21 @@ var chatServices = map[plan.Format]*chatService{
 			return body
 		},
 		messagesPerMinute: 100, hasResultCode: true, retryableCodes: []int{11232},
-		adviceByCode: map[int]string{19001: adviceURL, 19021: adviceSecret, 19022: adviceAddress, 19024: adviceKeyword},
+		adviceByCode: map[int]string{19001: adviceCopyURL, 19021: adviceCheckSecret, 19022: adviceAllowAddress, 19024: adviceAddKeyword},
 	},
 	plan.WeCom: {
-		matchesURL: func(u *url.URL) bool { return u.Path == "/cgi-bin/webhook/send" }, escape: fullWidthReplacer,
+		matchesURL: func(u *url.URL) bool { return u.Path == "/cgi-bin/webhook/send" }, markupEscaper: fullWidthReplacer,
 		buildBody: func(text, _ string, _ time.Time, _ url.Values) any {
 			return jsonObject{"msgtype": "text", "text": jsonObject{"content": text}}
 		},
 		messagesPerMinute: 20, hasResultCode: true, retryableCodes: []int{-1, 45009, 45033},
-		adviceByCode: map[int]string{93000: adviceURL},
+		adviceByCode: map[int]string{93000: adviceCopyURL},
 	},
 	plan.Slack: {
 		matchesURL: func(u *url.URL) bool {
 			return u.Hostname() == "hooks.slack.com" && strings.HasPrefix(u.Path, "/services/")
 		},
-		escape: strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "@", "＠"),
+		markupEscaper: strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "@", "＠"),
 		buildBody: func(text, _ string, _ time.Time, _ url.Values) any {
 			return jsonObject{"text": text, "mrkdwn": false, "unfurl_links": false}
 		},
@@ -136,11 +136,11 @@ func (c *chatService) checkResponse(answer string) error {
 		case *code == 0:
 			return nil
 		case slices.Contains(c.retryableCodes, *code):
-			return fmt.Errorf("the robot is busy (code %d)", *code)
+			return fmt.Errorf("the chat robot is busy (code %d)", *code)
 		case c.adviceByCode[*code] != "":
-			return permanentError{fmt.Errorf("refused with code %d: %s", *code, c.adviceByCode[*code])}
+			return permanentError{fmt.Errorf("the chat robot refused the message with code %d: %s", *code, c.adviceByCode[*code])}
 		}
-		return permanentError{fmt.Errorf("refused with code %d", *code)}
+		return permanentError{fmt.Errorf("the chat robot refused the message with code %d", *code)}
 	}
 	return permanentError{errors.New("the response does not come from a chat robot: check the URL and the format")}
 }
@@ -152,7 +152,7 @@ const feishuWrongFormatCode = 19002
 // Other receivers use the field code for success, too, so only Feishu's code counts there.
 func checkJSONResponse(answer string) error {
 	if found := parseResultCodes(answer); found.ErrCode != nil && *found.ErrCode != 0 || found.Code != nil && *found.Code == feishuWrongFormatCode {
-		return permanentError{errors.New("refused; if the receiver is a chat robot, set format to dingtalk, feishu or wecom")}
+		return permanentError{errors.New("the message was refused; if the receiver is a chat robot, set format to dingtalk, feishu or wecom")}
 	}
 	return nil
 }

@@ -26,14 +26,14 @@ var robotURLs = map[plan.Format]string{
 
 // fakeRobot is a transport in memory. It gives its answers in order, and repeats the last one.
 type fakeRobot struct {
-	answers      []string
+	responses    []string
 	urls, bodies []string
 	failures     []string
 }
 
 func (f *fakeRobot) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, err := io.ReadAll(r.Body)
-	answer := f.answers[min(len(f.urls), len(f.answers)-1)]
+	answer := f.responses[min(len(f.urls), len(f.responses)-1)]
 	f.urls, f.bodies = append(f.urls, r.URL.String()), append(f.bodies, string(body))
 	return &http.Response{StatusCode: http.StatusOK, Status: "200 OK", Body: io.NopCloser(strings.NewReader(answer)), Request: r}, err
 }
@@ -65,7 +65,7 @@ func TestChatRequestsHaveTheFormatAndSignatureOfTheService(t *testing.T) {
 		plan.Slack:    {"ok", "", `{"mrkdwn":false,"text":` + text + `,"unfurl_links":false}`},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			robot := &fakeRobot{answers: []string{want.answer}}
+			robot := &fakeRobot{responses: []string{want.answer}}
 			robot.send(t, robotURLs[format], plan.Notify{SecretFromEnv: "CHAT_SECRET", Panel: "https://release.example/"}, m)
 			robot.send(t, "https://proxy.example/chat", plan.Notify{Format: format, SecretFromEnv: "CHAT_SECRET", Panel: "https://release.example"}, m)
 			if len(robot.failures) > 0 || robot.urls[0] != robotURLs[format]+want.query || robot.bodies[0] != want.body || robot.bodies[1] != want.body {
@@ -83,19 +83,19 @@ func TestChatRefusalIsReportedWithoutTheToken(t *testing.T) {
 		requests int
 		want     string // in the failure; empty: delivered
 	}{
-		{plan.DingTalk, []string{`{"errcode":310000,"errmsg":"sign not match"}`}, 1, "refused with code 310000: check secretFromEnv"},
+		{plan.DingTalk, []string{`{"errcode":310000,"errmsg":"sign not match"}`}, 1, "refused the message with code 310000: check secretFromEnv"},
 		{plan.DingTalk, []string{`{"errcode":130101,"errmsg":"send too fast"}`, `{"errcode":0}`}, 2, ""},
 		{plan.Feishu, []string{`{"code":19001,"msg":"invalid token ` + token + `"}`}, 1, `"msg":"invalid token …"`},
 		{plan.Feishu, []string{`{"StatusCode":0}`}, 1, ""},
 		{plan.WeCom, []string{`{"errcode":45009,"errmsg":"api freq out of limit"}`}, Attempts, "api freq out of limit"},
-		{plan.WeCom, []string{`{"errcode":7}`}, 1, "refused with code 7"},
+		{plan.WeCom, []string{`{"errcode":7}`}, 1, "refused the message with code 7"},
 		{plan.WeCom, []string{"<html>Sign in to the proxy</html>"}, 1, "does not come from a chat robot"},
 		{plan.JSON, []string{`{"errcode":300001,"errmsg":"msgtype is null"}`}, 1, "set format"},
 		{plan.JSON, []string{`{"code":19002,"msg":"params error, msg_type need"}`}, 1, "set format"},
 		{plan.JSON, []string{`{"code":200}`}, 1, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			robot := &fakeRobot{answers: tt.answers}
+			robot := &fakeRobot{responses: tt.answers}
 			robot.send(t, robotURLs[tt.format], plan.Notify{}, newMessage(plan.GateFailed))
 			got := strings.Join(robot.failures, "\n")
 			if len(robot.urls) != tt.requests || (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) || strings.Contains(got, token) {
@@ -112,13 +112,13 @@ func TestRateLimitSkipsOnlyStepMessages(t *testing.T) {
 		for range 30 {
 			messages = append(messages, newMessage(plan.StepBegun))
 		}
-		robot := &fakeRobot{answers: []string{`{"errcode":0}`}}
+		robot := &fakeRobot{responses: []string{`{"errcode":0}`}}
 		robot.send(t, robotURLs[plan.DingTalk], plan.Notify{}, append(messages, newMessage(plan.NeedsPerson))...)
 		if n := len(robot.bodies); n != 11 || len(robot.failures) != 20 || !strings.Contains(robot.bodies[n-1], "waits for an operator") {
 			t.Errorf("got %d messages and %d failures, want 11 and 20; the last: %s", n, len(robot.failures), robot.bodies[n-1])
 		}
 	})
-	h := receiver{chat: chatServices[plan.DingTalk], recentRequests: make([]time.Time, 20)}
+	h := receiver{chatService: chatServices[plan.DingTalk], recentRequests: make([]time.Time, 20)}
 	if h.shouldSkipForRateLimit(newMessage(plan.StepBegun), time.Time{}.Add(time.Minute)) {
 		t.Error("requests still count after a minute")
 	}
@@ -132,9 +132,9 @@ func TestChatTextShowsTheVerdictOnce(t *testing.T) {
 	const head = "bluegreen: release r1 of checkout "
 	long := strings.Repeat("x", 500)
 	for want, m := range map[string]Message{
-		"waits for an operator.\n" + lastChanceText + "\nHealth: healthy": {Event: plan.NeedsPerson, Health: "healthy", IsLastChanceToAbort: true},
-		"has failed a gate.\nReason: gate health: worse: payment":         {Event: plan.GateFailed, Why: "gate health: worse: payment", Health: "worse: payment"},
-		"has failed a gate.\nReason: " + long + "\nHealth: y" + long:      {Event: plan.GateFailed, Why: long, Health: "y" + long},
+		"waits for an operator.\n" + lastChanceToAbortText + "\nHealth: healthy": {Event: plan.NeedsPerson, Health: "healthy", IsLastChanceToAbort: true},
+		"has failed a gate.\nReason: gate health: worse: payment":                {Event: plan.GateFailed, Why: "gate health: worse: payment", Health: "worse: payment"},
+		"has failed a gate.\nReason: " + long + "\nHealth: y" + long:             {Event: plan.GateFailed, Why: long, Health: "y" + long},
 	} {
 		m.Release, m.Channel = "r1", "checkout"
 		if got := chatServices[plan.WeCom].formatText(m); got != head+want {
@@ -174,7 +174,7 @@ func FuzzChatText(f *testing.F) {
 
 func TestEachEventHasAHeadline(t *testing.T) {
 	for _, e := range plan.Events {
-		if headlines[e] == "" {
+		if eventHeadlines[e] == "" {
 			t.Errorf("%s has no headline", e)
 		}
 	}
@@ -185,10 +185,10 @@ func TestTrySendsOneTestMessagePerReceiver(t *testing.T) {
 	p := &plan.Plan{Channel: "checkout", Release: "r1", Notify: []plan.Notify{
 		{URLFromEnv: "CHAT_URL", Events: []plan.Event{plan.Finished}}, {URLFromEnv: "CHAT_URL"}, {URLFromEnv: "UNSET"}, {URLFromEnv: "ONLY_TOKEN"},
 	}}
-	robot := &fakeRobot{answers: []string{`{"code":0}`, `{"code":11232}`}}
+	robot := &fakeRobot{responses: []string{`{"code":0}`, `{"code":11232}`}}
 	got, err := json.Marshal(Try(t.Context(), p, "ann", func(name string) (string, bool) { return env[name], true }, WithTransport(robot)))
 	const want = `[{"host":"open.feishu.cn","format":"feishu","answer":"200 OK {\"code\":0}"},` +
-		`{"host":"open.feishu.cn","format":"feishu","answer":"200 OK {\"code\":11232}","error":"the robot is busy (code 11232)"},` +
+		`{"host":"open.feishu.cn","format":"feishu","answer":"200 OK {\"code\":11232}","error":"the chat robot is busy (code 11232)"},` +
 		`{"error":"urlFromEnv: the variable UNSET is not set"},` +
 		`{"error":"urlFromEnv: the variable ONLY_TOKEN is not an HTTP URL: give the whole URL, beginning with https://"}]`
 	if err != nil || string(got) != want {

@@ -66,7 +66,7 @@ func Verify(secret string, header http.Header, body []byte, now time.Time, maxAg
 		return fmt.Errorf("%w: %s is %q, want Unix seconds", ErrSignature, HeaderTimestamp, stamp)
 	}
 	if age := now.Sub(time.Unix(seconds, 0)); age.Abs() > maxAge {
-		return fmt.Errorf("%w: signed %s ago, at most %s are allowed", ErrSignature, age, maxAge)
+		return fmt.Errorf("%w: the message was signed %s ago; the limit is %s", ErrSignature, age, maxAge)
 	}
 	if !hmac.Equal([]byte(header.Get(HeaderSignature)), []byte(sign(secret, stamp, body))) {
 		return ErrSignature

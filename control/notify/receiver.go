@@ -23,7 +23,7 @@ type receiver struct {
 	plan.Notify // with the detected format
 
 	url            *url.URL
-	chat           *chatService // nil: the receiver gets the message as JSON
+	chatService    *chatService // nil: the receiver gets the message as JSON
 	header         http.Header
 	secret         string
 	queue          chan Message
@@ -45,7 +45,7 @@ func newReceiver(n plan.Notify, lookup func(string) (string, bool)) (*receiver, 
 	if n.Format == "" {
 		n.Format = detectFormat(u)
 	}
-	h := &receiver{Notify: n, url: u, chat: chatServices[n.Format], header: http.Header{}, queue: make(chan Message, QueueSize)}
+	h := &receiver{Notify: n, url: u, chatService: chatServices[n.Format], header: http.Header{}, queue: make(chan Message, QueueSize)}
 	for name, variable := range n.HeadersFromEnv {
 		value, ok := lookup(variable)
 		if !ok {
@@ -66,7 +66,7 @@ func newReceiver(n plan.Notify, lookup func(string) (string, bool)) (*receiver, 
 func (h *receiver) shouldSkipForRateLimit(m Message, now time.Time) bool {
 	h.recentRequests = slices.DeleteFunc(h.recentRequests, func(at time.Time) bool { return now.Sub(at) >= time.Minute })
 	isRoutine := (m.Event == plan.StepBegun || m.Event == plan.StepEnded) && !m.IsLastChanceToAbort
-	return h.chat != nil && isRoutine && len(h.recentRequests) >= h.chat.messagesPerMinute/2
+	return h.chatService != nil && isRoutine && len(h.recentRequests) >= h.chatService.messagesPerMinute/2
 }
 
 // newRequest returns the signed request for a message.
@@ -75,9 +75,9 @@ func (h *receiver) newRequest(ctx context.Context, m Message, now time.Time) (*h
 		m.Link = strings.TrimSuffix(h.Panel, "/") + "/channels/" + url.PathEscape(m.Channel)
 	}
 	target, content := *h.url, any(m)
-	if h.chat != nil {
+	if h.chatService != nil {
 		query := target.Query()
-		content = h.chat.buildBody(h.chat.formatText(m), h.secret, now, query)
+		content = h.chatService.buildBody(h.chatService.formatText(m), h.secret, now, query)
 		target.RawQuery = query.Encode()
 	}
 	body, err := json.Marshal(content)
@@ -86,13 +86,13 @@ func (h *receiver) newRequest(ctx context.Context, m Message, now time.Time) (*h
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), bytes.NewReader(body))
 	if err != nil {
-		return nil, withoutURL(err)
+		return nil, stripURLFromError(err)
 	}
 	req.Header = h.header.Clone()
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set(HeaderID, m.ID)
 	req.Header.Set(HeaderEvent, string(m.Event))
-	if h.secret != "" && h.chat == nil {
+	if h.secret != "" && h.chatService == nil {
 		stamp := strconv.FormatInt(now.Unix(), 10)
 		req.Header.Set(HeaderTimestamp, stamp)
 		req.Header.Set(HeaderSignature, sign(h.secret, stamp, body))
@@ -113,25 +113,25 @@ func (h *receiver) post(ctx context.Context, client *http.Client, m Message) (an
 	h.recentRequests = append(h.recentRequests, now)
 	resp, err := client.Do(req)
 	if err != nil {
-		return "", withoutURL(err)
+		return "", stripURLFromError(err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
-	answer = truncate(toSingleLine(resp.Status+" "+h.withoutSecrets(string(body))), maxQuotedResponseBytes)
+	answer = truncate(toSingleLine(resp.Status+" "+h.redactSecrets(string(body))), maxQuotedResponseBytes)
 	switch code := resp.StatusCode; {
-	case code/100 == 2 && h.chat == nil:
+	case code/100 == 2 && h.chatService == nil:
 		return answer, checkJSONResponse(string(body))
 	case code/100 == 2 && err != nil:
 		return answer, err
 	case code/100 == 2:
-		return answer, h.chat.checkResponse(string(body))
+		return answer, h.chatService.checkResponse(string(body))
 	case code/100 == 5, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout:
 		return answer, errors.New("the receiver is busy or has failed")
 	}
 	return answer, permanentError{errors.New("the receiver has refused the message")}
 }
 
-func withoutURL(err error) error {
+func stripURLFromError(err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		return wrapped.Err
 	}
@@ -141,8 +141,8 @@ func withoutURL(err error) error {
 // minSecretLength is the length from which a part of a request is taken for a secret, in bytes.
 const minSecretLength = 8
 
-// withoutSecrets hides the tokens of the request, which some receivers repeat in their answers.
-func (h *receiver) withoutSecrets(answer string) string {
+// redactSecrets hides the tokens of the request, which some receivers repeat in their answers.
+func (h *receiver) redactSecrets(answer string) string {
 	secrets := []string{h.secret, path.Base(h.url.Path)}
 	for _, values := range h.url.Query() {
 		secrets = append(secrets, values...)

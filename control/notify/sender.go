@@ -84,7 +84,7 @@ func Open(to []plan.Notify, lookup func(name string) (string, bool), opts ...Opt
 	var err error
 	s.receivers, err = newReceivers(to, lookup)
 	for _, h := range s.receivers {
-		s.workers.Go(func() { s.sendQueued(ctx, h) })
+		s.workers.Go(func() { s.sendQueuedMessages(ctx, h) })
 	}
 	return s, err
 }
@@ -110,7 +110,7 @@ func newReceivers(to []plan.Notify, lookup func(string) (string, bool)) (hooks [
 
 var (
 	errQueueFull   = errors.New("the queue of this receiver is full")
-	errRateLimited = errors.New("skipped, because the chat accepts only a few messages a minute: remove step-begun and step-ended from events")
+	errRateLimited = errors.New("message skipped because of the chat's rate limit: remove step-begun and step-ended from events")
 	errClosed      = errors.New("the sender was closed before the message could be sent")
 )
 
@@ -156,7 +156,7 @@ func (s *Sender) Close(ctx context.Context) {
 	s.client.CloseIdleConnections()
 }
 
-func (s *Sender) sendQueued(ctx context.Context, h *receiver) {
+func (s *Sender) sendQueuedMessages(ctx context.Context, h *receiver) {
 	for m := range h.queue {
 		if err := s.deliver(ctx, h, m); err != nil {
 			s.onFailure(m, h.url.Host, err)
@@ -179,7 +179,7 @@ func (s *Sender) deliver(ctx context.Context, h *receiver, m Message) error {
 			return nil
 		}
 		if answer != "" {
-			err = fmt.Errorf("%w; answer: %s", err, answer)
+			err = fmt.Errorf("%w; response: %s", err, answer)
 		}
 		if _, isPermanent := errors.AsType[permanentError](err); isPermanent {
 			return err

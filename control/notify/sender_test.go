@@ -19,18 +19,18 @@ import (
 
 // fakeNetwork is a network in memory. A function per host determines the response.
 type fakeNetwork struct {
-	mu    sync.Mutex
-	hosts map[string]func(*http.Request) (int, error)
-	got   []string // host, event and attempt, in the order of arrival
-	tries map[string]int
+	mu               sync.Mutex
+	handlerByHost    map[string]func(*http.Request) (int, error)
+	receivedRequests []string // host, event and attempt, in the order of arrival
+	attemptCounts    map[string]int
 }
 
 func (w *fakeNetwork) RoundTrip(r *http.Request) (*http.Response, error) {
 	w.mu.Lock()
 	key := r.URL.Host + " " + r.Header.Get(HeaderEvent)
-	w.tries[key]++
-	w.got = append(w.got, fmt.Sprintf("%s #%d", key, w.tries[key]))
-	answer := w.hosts[r.URL.Host]
+	w.attemptCounts[key]++
+	w.receivedRequests = append(w.receivedRequests, fmt.Sprintf("%s #%d", key, w.attemptCounts[key]))
+	answer := w.handlerByHost[r.URL.Host]
 	w.mu.Unlock()
 	code, err := answer(r)
 	if err != nil {
@@ -39,14 +39,14 @@ func (w *fakeNetwork) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: code, Status: fmt.Sprint(code, " ", http.StatusText(code)), Body: io.NopCloser(strings.NewReader("")), Request: r}, nil
 }
 
-// count returns the number of attempts for a host and event.
-func (w *fakeNetwork) count(key string) int {
+// attemptCount returns the number of attempts for a host and event.
+func (w *fakeNetwork) attemptCount(key string) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.tries[key]
+	return w.attemptCounts[key]
 }
 
-func respondWith(code int) func(*http.Request) (int, error) {
+func respondWithStatus(code int) func(*http.Request) (int, error) {
 	return func(*http.Request) (int, error) { return code, nil }
 }
 
@@ -59,14 +59,14 @@ func neverRespond(r *http.Request) (int, error) {
 
 // failureLog collects the failed messages.
 type failureLog struct {
-	mu     sync.Mutex
-	failed []string
+	mu      sync.Mutex
+	entries []string
 }
 
 func (o *failureLog) add(m Message, host string, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.failed = append(o.failed, fmt.Sprintf("%s %s: %v", host, m.Event, err))
+	o.entries = append(o.entries, fmt.Sprintf("%s %s: %v", host, m.Event, err))
 }
 
 func newMessage(e plan.Event) Message {
@@ -75,7 +75,7 @@ func newMessage(e plan.Event) Message {
 
 func openSender(t *testing.T, hosts map[string]func(*http.Request) (int, error), events ...plan.Event) (*Sender, *fakeNetwork, *failureLog) {
 	t.Helper()
-	w, o := &fakeNetwork{hosts: hosts, tries: map[string]int{}}, &failureLog{}
+	w, o := &fakeNetwork{handlerByHost: hosts, attemptCounts: map[string]int{}}, &failureLog{}
 	var to []plan.Notify
 	for host := range hosts {
 		to = append(to, plan.Notify{URL: "http://" + host + "/secret-path", Events: events})
@@ -99,33 +99,33 @@ func TestRetriesDoNotDelayOtherReceivers(t *testing.T) {
 	}{
 		{"down", refuseConnection, Attempts, "connection refused", 40 * time.Second},
 		{"slow", neverRespond, Attempts, "deadline exceeded", 70 * time.Second},
-		{"500", respondWith(500), Attempts, "500 Internal Server Error", 40 * time.Second},
-		{"429", respondWith(429), Attempts, "429", 40 * time.Second},
-		{"404", respondWith(404), 1, "404 Not Found", 0},
-		{"redirect", respondWith(302), 1, "302", 0},
-		{"fine", respondWith(204), 1, "", 0},
+		{"500", respondWithStatus(500), Attempts, "500 Internal Server Error", 40 * time.Second},
+		{"429", respondWithStatus(429), Attempts, "429", 40 * time.Second},
+		{"404", respondWithStatus(404), 1, "404 Not Found", 0},
+		{"redirect", respondWithStatus(302), 1, "302", 0},
+		{"fine", respondWithStatus(204), 1, "", 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, w, o := openSender(t, map[string]func(*http.Request) (int, error){"one": tt.answer, "two": respondWith(200)})
+				s, w, o := openSender(t, map[string]func(*http.Request) (int, error){"one": tt.answer, "two": respondWithStatus(200)})
 				begin := time.Now()
 				s.Send(newMessage(plan.Begun))
 				if took := time.Since(begin); took != 0 {
 					t.Errorf("Send took %s", took)
 				}
 				synctest.Wait()
-				if w.count("two begun") != 1 {
+				if w.attemptCount("two begun") != 1 {
 					t.Error("the other one was not told at once")
 				}
 				s.Close(t.Context())
 				if took := time.Since(begin); took > tt.within {
 					t.Errorf("took %s, want at most %s", took, tt.within)
 				}
-				if got := w.count("one begun"); got != tt.tries {
+				if got := w.attemptCount("one begun"); got != tt.tries {
 					t.Errorf("got %d attempts, want %d", got, tt.tries)
 				}
-				got := strings.Join(o.failed, "\n")
+				got := strings.Join(o.entries, "\n")
 				if (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) || strings.Contains(got, "secret-path") {
 					t.Errorf("got failures %q, want %q", got, tt.want)
 				}
@@ -149,7 +149,7 @@ func TestMessagesStayInOrderAcrossRetries(t *testing.T) {
 			s.Send(newMessage(e))
 		}
 		s.Close(t.Context())
-		if got, want := strings.Join(w.got, ", "), "one begun #1, one begun #2, one begun #3, one finished #1"; got != want {
+		if got, want := strings.Join(w.receivedRequests, ", "), "one begun #1, one begun #2, one begun #3, one finished #1"; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	})
@@ -172,7 +172,7 @@ func TestCloseReportsUnsentMessages(t *testing.T) {
 		}
 		s.Send(newMessage(plan.Finished))
 		s.Close(ctx)
-		if got := len(o.failed); got != QueueSize+11 {
+		if got := len(o.entries); got != QueueSize+11 {
 			t.Errorf("%d messages are reported, want all %d", got, QueueSize+11)
 		}
 	})
@@ -224,7 +224,7 @@ func TestVerifyAcceptsOnlyTheSignedRequest(t *testing.T) {
 // If a variable is not set, its receiver gets no messages, because they would be unsigned.
 func TestReceiverWithUnsetVariableGetsNoMessages(t *testing.T) {
 	none := func(string) (string, bool) { return "", false }
-	w := &fakeNetwork{hosts: map[string]func(*http.Request) (int, error){"a": respondWith(200), "b": respondWith(200), "c": respondWith(200)}, tries: map[string]int{}}
+	w := &fakeNetwork{handlerByHost: map[string]func(*http.Request) (int, error){"a": respondWithStatus(200), "b": respondWithStatus(200), "c": respondWithStatus(200)}, attemptCounts: map[string]int{}}
 	s, err := Open([]plan.Notify{
 		{URL: "http://a", SecretFromEnv: "HOOK_SECRET"}, {URL: "http://b", HeadersFromEnv: map[string]string{"X-Token": "HOOK_TOKEN"}}, {URL: "http://c"},
 	}, none, WithTransport(w))
@@ -235,7 +235,7 @@ func TestReceiverWithUnsetVariableGetsNoMessages(t *testing.T) {
 	}
 	s.Send(newMessage(plan.Begun))
 	s.Close(t.Context())
-	if got := strings.Join(w.got, ", "); got != "c begun #1" {
+	if got := strings.Join(w.receivedRequests, ", "); got != "c begun #1" {
 		t.Errorf("got %s", got)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-// headlines says for each event what has happened.
-var headlines = map[plan.Event]string{
+// eventHeadlines says for each event what has happened.
+var eventHeadlines = map[plan.Event]string{
 	plan.Begun:       "has begun",
 	plan.StepBegun:   "has begun a step",
 	plan.StepEnded:   "has completed a step",
@@ -23,8 +23,8 @@ var headlines = map[plan.Event]string{
 	testEvent:        "will report here. This is a test",
 }
 
-// lastChanceText is the line for [Message.IsLastChanceToAbort].
-const lastChanceText = "Last chance to abort: no later step asks before the old code is replaced."
+// lastChanceToAbortText is the line for [Message.IsLastChanceToAbort].
+const lastChanceToAbortText = "Last chance to abort: the old code will be replaced without another confirmation."
 
 // Sizes of a text, in bytes.
 const (
@@ -46,14 +46,14 @@ func (c *chatService) formatText(m Message) string {
 // bluegreen, for robots that require a keyword.
 func (c *chatService) formatWithLimit(m Message, most int) string {
 	var b strings.Builder
-	safe := func(text string) string { return truncate(c.escape.Replace(toSingleLine(text)), most) }
+	safe := func(text string) string { return truncate(c.markupEscaper.Replace(toSingleLine(text)), most) }
 	fmt.Fprintf(&b, "bluegreen: release %s of %s", safe(m.Release), safe(m.Channel))
 	if m.Stage != "" {
 		fmt.Fprintf(&b, " (stage %s)", safe(m.Stage))
 	}
-	fmt.Fprintf(&b, " %s.", cmp.Or(headlines[m.Event], "has changed"))
+	fmt.Fprintf(&b, " %s.", cmp.Or(eventHeadlines[m.Event], "has changed"))
 	if m.IsLastChanceToAbort {
-		b.WriteString("\n" + lastChanceText)
+		b.WriteString("\n" + lastChanceToAbortText)
 	}
 	if strings.Contains(m.Why, m.Health) { // the verdict is the reason
 		m.Health = ""

@@ -7,12 +7,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-func TestBatches(t *testing.T) {
+func TestBatchSettingsAreValidated(t *testing.T) {
 	for deploy, want := range map[string]string{
 		"{command: x, batches: {}}":                                  "",
 		"{command: x, batches: {sizes: doubling, alive: 25%}}":       "",
 		"{url: 'http://x', batches: {sizes: [1, 5, 25%], alive: 2}}": "",
-		"{manual: true, batches: {}}":                                "line 5: deploy.batches: invalid document: batches need command or url",
+		"{manual: true, batches: {}}":                                "line 5: deploy.batches: invalid document: batches need deploy.command or deploy.url",
 		"{command: x, batches: {sizes: [1, 0]}}":                     "line 5: deploy.batches: invalid document: sizes: each batch must have at least one process",
 		"{command: x, batches: {sizes: fast}}":                       `line 5: deploy.batches.sizes: invalid document: sizes: "fast" is not a number of processes (for example 3 or 25%), or doubling`,
 		"{command: x, batches: {alive: 120%}}":                       `line 5: deploy.batches.alive: invalid document: "120%" is not a number of processes`,

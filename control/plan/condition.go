@@ -10,39 +10,39 @@ import (
 // [Query], [ErrorLogs], [Headroom], [Split], [Health], [WarmUp] or [Score]. Package gate evaluates
 // it.
 type Condition interface {
-	part
-	// phases returns the phases of a gate that names none.
-	phases() []Phase
-	// timing returns when the gate is checked in a step of its phases. isFirst means that the step
+	settings
+	// defaultPhases returns the phases of a gate that names none.
+	defaultPhases() []Phase
+	// checkSchedule returns when the gate is checked in a step of its phases. isFirst means that the step
 	// begins its phase.
-	timing(g *Gate, s *Step, isFirst bool) timing
+	checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule
 }
 
-// part is a kind of gate or deployment.
-type part interface {
+// settings is a kind of gate or deployment.
+type settings interface {
 	// validate adds the problems of the settings, which are at field in the plan.
-	validate(v *problems, field string)
-	// effects returns the commands and requests of the settings, which are at field in the plan.
-	effects(field string) []Effect
+	validate(v *validationErrors, field string)
+	// sideEffects returns the commands and requests of the settings, which are at field in the plan.
+	sideEffects(field string) []Effect
 }
 
-// timing says when a gate is checked in one step.
-type timing struct {
-	before     bool // the step begins when the gate has passed
-	duringHold bool // during the hold time, until the gate has passed
-	during     bool // for as long as the release is in the step
+// gateSchedule says when a gate is checked in one step.
+type gateSchedule struct {
+	checkBeforeStep   bool // the step begins when the gate has passed
+	checkDuringHold   bool // during the hold time, until the gate has passed
+	checkContinuously bool // for as long as the release is in the step
 }
 
-// choice is one of several fields of which exactly one must be set.
-type choice[T part] struct {
-	field string
+// oneOfField is one of several fields of which exactly one must be set.
+type oneOfField[T settings] struct {
+	name  string
 	isSet bool
 	value T
 }
 
-// conditions lists all kinds of gates.
-func (g *Gate) conditions() []choice[Condition] {
-	return []choice[Condition]{
+// conditionFields lists all kinds of gates.
+func (g *Gate) conditionFields() []oneOfField[Condition] {
+	return []oneOfField[Condition]{
 		{"command", g.Command != "", Command(g.Command)},
 		{"url", g.URL != "", URL(g.URL)},
 		{"prometheus", g.Prometheus != nil, g.Prometheus},
@@ -56,30 +56,30 @@ func (g *Gate) conditions() []choice[Condition] {
 }
 
 // Condition returns what the gate checks. It returns nil if the gate sets no kind, or several.
-func (g *Gate) Condition() Condition { return onlyChoice(g.conditions()) }
+func (g *Gate) Condition() Condition { return oneOfValue(g.conditionFields()) }
 
-// onlyChoice returns the value of the field that is set, or nil unless there is exactly one.
-func onlyChoice[T part](all []choice[T]) (value T) {
-	if set := slices.DeleteFunc(all, func(c choice[T]) bool { return !c.isSet }); len(set) == 1 {
+// oneOfValue returns the value of the field that is set, or nil unless there is exactly one.
+func oneOfValue[T settings](all []oneOfField[T]) (value T) {
+	if set := slices.DeleteFunc(all, func(c oneOfField[T]) bool { return !c.isSet }); len(set) == 1 {
 		return set[0].value
 	}
 	return value
 }
 
-// validateChoice checks that exactly one field is set, and validates each field that is.
-func validateChoice[T part](v *problems, field string, all []choice[T]) {
+// validateOneOf checks that exactly one field is set, and validates each field that is.
+func validateOneOf[T settings](v *validationErrors, field string, all []oneOfField[T]) {
 	var names []string
 	set := 0
 	for _, c := range all {
-		if names = append(names, c.field); c.isSet {
+		if names = append(names, c.name); c.isSet {
 			set++
 		}
 	}
 	last := len(names) - 1
-	v.check(set == 1, field, "want one of %s and %s", strings.Join(names[:last], ", "), names[last])
+	v.require(set == 1, field, "want one of %s and %s", strings.Join(names[:last], ", "), names[last])
 	for _, c := range all {
 		if c.isSet {
-			c.value.validate(v, field+"."+c.field)
+			c.value.validate(v, field+"."+c.name)
 		}
 	}
 }
@@ -87,45 +87,51 @@ func validateChoice[T part](v *problems, field string, all []choice[T]) {
 // newCodePhases returns the phases in which the new code gets traffic and can be aborted.
 func newCodePhases() []Phase { return []Phase{Ramping, Verifying} }
 
-// usualTiming checks a gate after each change of the share and while the new code is accepted.
-func usualTiming(g *Gate, s *Step, isFirst bool) timing {
-	return timing{before: g.Before && isFirst, duringHold: s.Kind == Share || s.Kind == Person && s.Phase == Verifying}
+// defaultCheckSchedule checks a gate after each change of the share and while the new code is accepted.
+func defaultCheckSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
+	return gateSchedule{checkBeforeStep: g.Before && isFirst, checkDuringHold: s.Kind == Share || s.Kind == Person && s.Phase == Verifying}
 }
 
 // Command is a shell command as a [Condition] or a [Method].
 type Command string
 
-func (Command) validate(*problems, string)                   {}
-func (c Command) effects(field string) []Effect              { return []Effect{{Field: field, Command: string(c)}} }
-func (Command) phases() []Phase                              { return newCodePhases() }
-func (Command) timing(g *Gate, s *Step, isFirst bool) timing { return usualTiming(g, s, isFirst) }
+func (Command) validate(*validationErrors, string) {}
+func (c Command) sideEffects(field string) []Effect {
+	return []Effect{{Field: field, Command: string(c)}}
+}
+func (Command) defaultPhases() []Phase { return newCodePhases() }
+func (Command) checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
+	return defaultCheckSchedule(g, s, isFirst)
+}
 
 // URL is an HTTP request as a [Condition] or a [Method].
 type URL string
 
-func (u URL) validate(v *problems, field string) {
-	v.check(isHTTP(string(u)), field, "%q is not an HTTP URL", u)
+func (u URL) validate(v *validationErrors, field string) {
+	v.require(isHTTPURL(string(u)), field, "%q is not an HTTP URL", u)
 }
 
-func (u URL) effects(field string) []Effect              { return []Effect{{Field: field, URL: string(u)}} }
-func (URL) phases() []Phase                              { return newCodePhases() }
-func (URL) timing(g *Gate, s *Step, isFirst bool) timing { return usualTiming(g, s, isFirst) }
+func (u URL) sideEffects(field string) []Effect { return []Effect{{Field: field, URL: string(u)}} }
+func (URL) defaultPhases() []Phase              { return newCodePhases() }
+func (URL) checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
+	return defaultCheckSchedule(g, s, isFirst)
+}
 
-func (g *Gate) validate(v *problems, field string) {
-	validateChoice(v, field, g.conditions())
+func (g *Gate) validate(v *validationErrors, field string) {
+	validateOneOf(v, field, g.conditionFields())
 	for j, phase := range g.In {
-		v.check(slices.Contains(gatedPhases, phase), fmt.Sprintf("%s.in[%d]", field, j), "%q (want one of %v)", phase, gatedPhases)
+		v.require(slices.Contains(phasesWithGates, phase), fmt.Sprintf("%s.in[%d]", field, j), "%q (want one of %v)", phase, phasesWithGates)
 	}
 	if c, ok := g.Condition().(interface {
-		validateGate(v *problems, field string, g *Gate)
+		validateGate(v *validationErrors, field string, g *Gate)
 	}); ok {
 		c.validateGate(v, field, g)
 	}
-	v.check(g.Every >= 0, field+".every", "%s is negative", g.Every)
-	v.check(g.Timeout >= 0, field+".timeout", "%s is negative", g.Timeout)
-	v.check(g.Patience >= 0, field+".patience", "%s is negative", g.Patience)
-	v.check(g.Bear >= 0, field+".bear", "%d is negative", g.Bear)
+	v.require(g.Every >= 0, field+".every", "%s is negative", g.Every)
+	v.require(g.Timeout >= 0, field+".timeout", "%s is negative", g.Timeout)
+	v.require(g.Patience >= 0, field+".patience", "%s is negative", g.Patience)
+	v.require(g.Bear >= 0, field+".bear", "%d is negative", g.Bear)
 	policies := []string{"", Fail, Pass}
-	v.check(slices.Contains(policies, g.NoData), field+".noData", "%q (want fail or pass)", g.NoData)
-	v.check(slices.Contains(policies, g.NoAnswer), field+".noAnswer", "%q (want fail or pass)", g.NoAnswer)
+	v.require(slices.Contains(policies, g.NoData), field+".noData", "%q (want fail or pass)", g.NoData)
+	v.require(slices.Contains(policies, g.NoAnswer), field+".noAnswer", "%q (want fail or pass)", g.NoAnswer)
 }

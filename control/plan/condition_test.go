@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// harmlessFields lists the fields that make the runner execute no command, send no request and read
+// fieldsWithoutSideEffects lists the fields that make the runner execute no command, send no request and read
 // no variable. The panel lets an operator begin a plan that has only these. Each entry is a single
 // field, so that a new one in the same struct needs a decision.
-var harmlessFields = strings.Fields(`
+var fieldsWithoutSideEffects = strings.Fields(`
 	apiVersion channel release note first add remove replicas jitter
 	drain.steps drain.hold drain.manual ramp.steps ramp.hold ramp.manual
 	balance.steps balance.hold balance.manual verify.manual verify.hold
@@ -32,8 +32,8 @@ var harmlessFields = strings.Fields(`
 	gates.score.of.errorLogs.max gates.score.of.errorLogs.perRequest gates.score.of.errorLogs.warnings
 `)
 
-// structOf returns the struct that a field contains, also behind a pointer or in a list or map.
-func structOf(t reflect.Type) (reflect.Type, bool) {
+// underlyingStruct returns the struct that a field contains, also behind a pointer or in a list or map.
+func underlyingStruct(t reflect.Type) (reflect.Type, bool) {
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
 		t = t.Elem()
 	}
@@ -49,7 +49,7 @@ func walkFields(t reflect.Type, prefix string, indices []int, visit func(name st
 			continue
 		}
 		at := append(slices.Clip(indices), f.Index...)
-		if inner, ok := structOf(f.Type); ok {
+		if inner, ok := underlyingStruct(f.Type); ok {
 			walkFields(inner, prefix+name+".", at, visit)
 		} else {
 			visit(prefix+name, at)
@@ -57,23 +57,23 @@ func walkFields(t reflect.Type, prefix string, indices []int, visit func(name st
 	}
 }
 
-// fill gives the field at the indices a value other than zero, and creates what leads to it.
-func fill(v reflect.Value, indices []int) {
+// setNonZeroValue gives the field at the indices a value other than zero, and creates what leads to it.
+func setNonZeroValue(v reflect.Value, indices []int) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		fill(v.Elem(), indices)
+		setNonZeroValue(v.Elem(), indices)
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
-		fill(v.Index(0), indices)
+		setNonZeroValue(v.Index(0), indices)
 	case reflect.Map:
 		item := reflect.New(v.Type().Elem()).Elem()
-		fill(item, indices)
+		setNonZeroValue(item, indices)
 		v.Set(reflect.MakeMap(v.Type()))
 		v.SetMapIndex(reflect.ValueOf("x"), item)
 	case reflect.Struct:
 		if len(indices) > 0 {
-			fill(v.Field(indices[0]), indices[1:])
+			setNonZeroValue(v.Field(indices[0]), indices[1:])
 		}
 	case reflect.String:
 		v.SetString("x")
@@ -84,9 +84,9 @@ func fill(v reflect.Value, indices []int) {
 	}
 }
 
-// completeHarmlessly gives the deployment, each gate and each member of a score a harmless kind if
+// addDefaultsWithoutSideEffects gives the deployment, each gate and each member of a score a harmless kind if
 // it has none.
-func completeHarmlessly(p *Plan) {
+func addDefaultsWithoutSideEffects(p *Plan) {
 	p.Deploy.Manual = p.Deploy.Manual || p.Deploy.Method() == nil
 	for i := range p.Gates {
 		g := &p.Gates[i]
@@ -99,27 +99,27 @@ func completeHarmlessly(p *Plan) {
 	}
 }
 
-// TestOnlyListedFieldsAreHarmless sets each field of a plan alone. A new field fails this test
-// until IsHarmless refuses it or harmlessFields lists it.
-func TestOnlyListedFieldsAreHarmless(t *testing.T) {
+// TestOnlyListedFieldsHaveNoSideEffects sets each field of a plan alone. A new field fails this test
+// until IsHarmless refuses it or fieldsWithoutSideEffects lists it.
+func TestOnlyListedFieldsHaveNoSideEffects(t *testing.T) {
 	var seen []string
 	walkFields(reflect.TypeFor[Plan](), "", nil, func(name string, indices []int) {
 		seen = append(seen, name)
 		p := &Plan{}
-		fill(reflect.ValueOf(p).Elem(), indices)
-		completeHarmlessly(p)
-		if got, want := p.IsHarmless(), slices.Contains(harmlessFields, name); got != want {
+		setNonZeroValue(reflect.ValueOf(p).Elem(), indices)
+		addDefaultsWithoutSideEffects(p)
+		if got, want := p.IsHarmless(), slices.Contains(fieldsWithoutSideEffects, name); got != want {
 			t.Errorf("a plan with %s: IsHarmless is %v, want %v", name, got, want)
 		}
 	})
-	for _, name := range append([]string{"gates.warmUp.command", "gates.score.of.url", "stages.deploy.command"}, harmlessFields...) {
+	for _, name := range append([]string{"gates.warmUp.command", "gates.score.of.url", "stages.deploy.command"}, fieldsWithoutSideEffects...) {
 		if !slices.Contains(seen, name) {
 			t.Errorf("%s was not visited", name)
 		}
 	}
 }
 
-func TestUnclearKindsAreNotHarmless(t *testing.T) {
+func TestAmbiguousPlanIsAssumedToHaveSideEffects(t *testing.T) {
 	byHand := Deploy{Manual: true}
 	for name, p := range map[string]*Plan{
 		"no deployment":         {},

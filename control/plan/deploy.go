@@ -36,13 +36,13 @@ type Deploy struct {
 
 // Method is the kind of a deployment: a [Command], a [URL], [ByHand] or a pointer to a [Controller].
 // Package run executes it.
-type Method interface{ part }
+type Method interface{ settings }
 
 // ByHand is the [Method] in which an operator deploys.
 type ByHand struct{}
 
-func (ByHand) validate(*problems, string) {}
-func (ByHand) effects(string) []Effect    { return nil }
+func (ByHand) validate(*validationErrors, string) {}
+func (ByHand) sideEffects(string) []Effect        { return nil }
 
 // Controller is the [Method] in which a controller deploys the code and scales the colours. Only
 // that controller executes the steps of the release: see run.WithController.
@@ -54,17 +54,17 @@ type Controller struct {
 	To   map[string]string `yaml:"to" json:"to"`
 }
 
-func (c *Controller) validate(v *problems, field string) {
-	v.check(c.Name != "", field+".name", "is missing")
-	v.check(len(c.From) > 0, field+".from", "want the version of at least one service")
-	v.check(len(c.To) > 0, field+".to", "want the version of at least one service")
+func (c *Controller) validate(v *validationErrors, field string) {
+	v.require(c.Name != "", field+".name", "is missing")
+	v.require(len(c.From) > 0, field+".from", "must list the version of at least one service")
+	v.require(len(c.To) > 0, field+".to", "must list the version of at least one service")
 }
 
-func (*Controller) effects(string) []Effect { return nil }
+func (*Controller) sideEffects(string) []Effect { return nil }
 
-// methods lists all kinds of deployments.
-func (d Deploy) methods() []choice[Method] {
-	return []choice[Method]{
+// methodFields lists all kinds of deployments.
+func (d Deploy) methodFields() []oneOfField[Method] {
+	return []oneOfField[Method]{
 		{"command", d.Command != "", Command(d.Command)},
 		{"url", d.URL != "", URL(d.URL)},
 		{"manual", d.Manual, ByHand{}},
@@ -73,15 +73,15 @@ func (d Deploy) methods() []choice[Method] {
 }
 
 // Method returns how the code is deployed. It returns nil if the plan sets no method, or several.
-func (d Deploy) Method() Method { return onlyChoice(d.methods()) }
+func (d Deploy) Method() Method { return oneOfValue(d.methodFields()) }
 
-func (d Deploy) validate(v *problems) {
-	validateChoice(v, "deploy", d.methods())
+func (d Deploy) validate(v *validationErrors) {
+	validateOneOf(v, "deploy", d.methodFields())
 	if b := d.Batches; b != nil {
-		v.check(!d.Manual, "deploy.batches", "batches need command or url; manual has none")
-		v.check(d.Controller == nil, "deploy.batches", "batches need command or url; a controller has none")
+		v.require(!d.Manual, "deploy.batches", "batches need deploy.command or deploy.url, and cannot be used with deploy.manual")
+		v.require(d.Controller == nil, "deploy.batches", "batches need deploy.command or deploy.url, and cannot be used with deploy.controller")
 		if err := b.Sizes.Validate(); err != nil {
-			v.check(false, "deploy.batches", "%v", err)
+			v.require(false, "deploy.batches", "%v", err)
 		}
 	}
 }

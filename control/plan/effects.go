@@ -18,12 +18,12 @@ type Effect struct {
 // Effects returns all effects of the plan. Stages, and an invalid gate or deployment, may have any
 // effect.
 func (p *Plan) Effects() []Effect {
-	all := effectsOf("deploy", p.Deploy.methods())
+	all := oneOfSideEffects("deploy", p.Deploy.methodFields())
 	for i := range p.Gates {
-		all = append(all, effectsOf(fmt.Sprintf("gates[%d]", i), p.Gates[i].conditions())...)
+		all = append(all, oneOfSideEffects(fmt.Sprintf("gates[%d]", i), p.Gates[i].conditionFields())...)
 	}
 	for i := range p.Notify {
-		all = append(all, p.Notify[i].effects(fmt.Sprintf("notify[%d]", i))...)
+		all = append(all, p.Notify[i].sideEffects(fmt.Sprintf("notify[%d]", i))...)
 	}
 	if len(p.Stages) > 0 {
 		all = append(all, Effect{Field: "stages"})
@@ -35,18 +35,18 @@ func (p *Plan) Effects() []Effect {
 // command, sends no request and reads no environment variable for it.
 func (p *Plan) IsHarmless() bool { return len(p.Effects()) == 0 }
 
-// effectsOf returns the effects of the one field that is set.
-func effectsOf[T part](field string, all []choice[T]) []Effect {
-	set := slices.DeleteFunc(all, func(c choice[T]) bool { return !c.isSet })
+// oneOfSideEffects returns the effects of the one field that is set.
+func oneOfSideEffects[T settings](field string, all []oneOfField[T]) []Effect {
+	set := slices.DeleteFunc(all, func(c oneOfField[T]) bool { return !c.isSet })
 	if len(set) != 1 {
 		return []Effect{{Field: field}}
 	}
-	return set[0].value.effects(field + "." + set[0].field)
+	return set[0].value.sideEffects(field + "." + set[0].name)
 }
 
-func (n *Notify) effects(field string) (all []Effect) {
+func (n *Notify) sideEffects(field string) (all []Effect) {
 	if n.URL != "" || n.URLFromEnv == "" {
-		all = URL(n.URL).effects(field + ".url")
+		all = URL(n.URL).sideEffects(field + ".url")
 	}
 	variables := map[string]string{"urlFromEnv": n.URLFromEnv, "secretFromEnv": n.SecretFromEnv}
 	for header, name := range n.HeadersFromEnv {

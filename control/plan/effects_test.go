@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestEffectsNameEveryCommandRequestAndVariable(t *testing.T) {
+func TestEffectsListEveryCommandRequestAndVariable(t *testing.T) {
 	p, err := Parse(`
 apiVersion: bluegreen/v1
 channel: checkout

@@ -77,40 +77,40 @@ const (
 	Pass = "pass"
 )
 
-var gateName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+var gateNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
-// gatedPhases lists the phases that can have gates.
-var gatedPhases = []Phase{Draining, Ramping, Verifying, Balancing, Returning}
+// phasesWithGates lists the phases that can have gates.
+var phasesWithGates = []Phase{Draining, Ramping, Verifying, Balancing, Returning}
 
-// timing returns when the gate is checked in a step.
-func (g *Gate) timing(s *Step, isFirst bool) timing {
+// checkSchedule returns when the gate is checked in a step.
+func (g *Gate) checkSchedule(s *Step, isFirst bool) gateSchedule {
 	c, phases := g.Condition(), g.In
 	if c == nil {
-		return timing{}
+		return gateSchedule{}
 	}
 	if len(phases) == 0 {
-		phases = c.phases()
+		phases = c.defaultPhases()
 	}
 	if !slices.Contains(phases, s.Phase) {
-		return timing{}
+		return gateSchedule{}
 	}
-	return c.timing(g, s, isFirst)
+	return c.checkSchedule(g, s, isFirst)
 }
 
-// assignGates adds the indices of the gates to the steps.
-func (p *Plan) assignGates(steps []Step) []Step {
+// assignGatesToSteps adds the indices of the gates to the steps.
+func (p *Plan) assignGatesToSteps(steps []Step) []Step {
 	last := Phase("")
 	for i := range steps {
 		s := &steps[i]
 		for n := range p.Gates {
-			when := p.Gates[n].timing(s, s.Phase != last)
-			if when.duringHold {
+			when := p.Gates[n].checkSchedule(s, s.Phase != last)
+			if when.checkDuringHold {
 				s.Gates = append(s.Gates, n)
 			}
-			if when.during {
+			if when.checkContinuously {
 				s.During = append(s.During, n)
 			}
-			if when.before {
+			if when.checkBeforeStep {
 				s.Before = append(s.Before, n)
 			}
 		}
@@ -119,8 +119,8 @@ func (p *Plan) assignGates(steps []Step) []Step {
 	return steps
 }
 
-// optional is a kind of gate that every plan has unless it turns the gate off.
-type optional interface {
+// optionalCondition is a kind of gate that every plan has unless it turns the gate off.
+type optionalCondition interface {
 	Condition
 	isOff() bool
 }
@@ -135,8 +135,8 @@ func defaultGates() []Gate {
 	}
 }
 
-// hasKindOf reports whether both gates are of the same kind.
-func (g *Gate) hasKindOf(other *Gate) bool {
+// hasSameKind reports whether both gates are of the same kind.
+func (g *Gate) hasSameKind(other *Gate) bool {
 	return reflect.TypeOf(g.Condition()) == reflect.TypeOf(other.Condition())
 }
 
@@ -144,13 +144,13 @@ func (g *Gate) hasKindOf(other *Gate) bool {
 // gates that are off.
 func (p *Plan) addDefaultGates() {
 	for _, d := range defaultGates() {
-		if !slices.ContainsFunc(p.Gates, func(g Gate) bool { return g.hasKindOf(&d) }) {
+		if !slices.ContainsFunc(p.Gates, func(g Gate) bool { return g.hasSameKind(&d) }) {
 			d.Name = p.unusedGateName(d.Name)
 			p.Gates = append(p.Gates, d)
 		}
 	}
 	p.Gates = slices.DeleteFunc(p.Gates, func(g Gate) bool {
-		c, isOptional := g.Condition().(optional)
+		c, isOptional := g.Condition().(optionalCondition)
 		return isOptional && c.isOff()
 	})
 }
@@ -164,19 +164,19 @@ func (p *Plan) unusedGateName(name string) string {
 	return unused
 }
 
-func isHTTP(text string) bool {
+func isHTTPURL(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-func (p *Plan) validateGates(v *problems) {
+func (p *Plan) validateGates(v *validationErrors) {
 	names := map[string]bool{}
 	for i := range p.Gates {
 		g, field := &p.Gates[i], fmt.Sprintf("gates[%d]", i)
-		v.check(gateName.MatchString(g.Name), field+".name", "bad name %q (want %s)", g.Name, gateName)
-		v.check(!names[g.Name], field+".name", "duplicate gate name %q", g.Name)
-		v.check(g.Name != HeadroomName || g.Headroom != nil, field+".name", "%q is reserved for the headroom gate; choose another name", g.Name)
-		v.check(g.Name != SplitName || g.Split != nil, field+".name", "%q is reserved for the split gate; choose another name", g.Name)
+		v.require(gateNamePattern.MatchString(g.Name), field+".name", "bad name %q (want %s)", g.Name, gateNamePattern)
+		v.require(!names[g.Name], field+".name", "duplicate gate name %q", g.Name)
+		v.require(g.Name != HeadroomName || g.Headroom != nil, field+".name", "%q is reserved for the headroom gate; choose another name", g.Name)
+		v.require(g.Name != SplitName || g.Split != nil, field+".name", "%q is reserved for the split gate; choose another name", g.Name)
 		names[g.Name] = true
 		g.validate(v, field)
 	}

@@ -11,12 +11,14 @@ type ErrorLogs struct {
 	Warnings bool `yaml:"warnings,omitempty" json:"warnings,omitempty"`
 }
 
-func (e *ErrorLogs) validate(v *problems, field string) {
-	v.check(e.Max != nil || e.PerRequest != nil, field, "want max, perRequest or both")
-	v.check(e.Max == nil || *e.Max >= 0, field+".max", "is negative")
-	v.check(e.PerRequest == nil || *e.PerRequest >= 0, field+".perRequest", "is negative")
+func (e *ErrorLogs) validate(v *validationErrors, field string) {
+	v.require(e.Max != nil || e.PerRequest != nil, field, "set max, perRequest or both")
+	v.require(e.Max == nil || *e.Max >= 0, field+".max", "is negative")
+	v.require(e.PerRequest == nil || *e.PerRequest >= 0, field+".perRequest", "is negative")
 }
 
-func (*ErrorLogs) effects(string) []Effect                      { return nil }
-func (*ErrorLogs) phases() []Phase                              { return newCodePhases() }
-func (*ErrorLogs) timing(g *Gate, s *Step, isFirst bool) timing { return usualTiming(g, s, isFirst) }
+func (*ErrorLogs) sideEffects(string) []Effect { return nil }
+func (*ErrorLogs) defaultPhases() []Phase      { return newCodePhases() }
+func (*ErrorLogs) checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
+	return defaultCheckSchedule(g, s, isFirst)
+}

@@ -21,24 +21,24 @@ type Headroom struct {
 	P99 map[string]time.Duration `yaml:"p99,omitempty" json:"p99,omitempty"`
 }
 
-func (h *Headroom) validate(v *problems, field string) {
-	v.check(h.Limit == 0 || h.Limit >= 1, field+".limit", "%g is below 1", h.Limit)
+func (h *Headroom) validate(v *validationErrors, field string) {
+	v.require(h.Limit == 0 || h.Limit >= 1, field+".limit", "%g is below 1", h.Limit)
 	validatePositive(v, field+".capacity", h.Capacity, "a number")
 	validatePositive(v, field+".inFlight", h.InFlight, "a number")
 	validatePositive(v, field+".p99", h.P99, "a time")
 }
 
 // validatePositive checks a map from service or service/colour to a value above 0.
-func validatePositive[V float64 | time.Duration](v *problems, field string, values map[string]V, kind string) {
+func validatePositive[V float64 | time.Duration](v *validationErrors, field string, values map[string]V, kind string) {
 	for who, n := range values {
-		v.check(n > 0 && replicaName.MatchString(who), field+"."+who, "want service or service/colour, and %s above 0", kind)
+		v.require(n > 0 && replicaKeyPattern.MatchString(who), field+"."+who, "want service or service/colour, and %s above 0", kind)
 	}
 }
 
-func (*Headroom) effects(string) []Effect { return nil }
-func (*Headroom) phases() []Phase         { return []Phase{Draining, Verifying} }
-func (h *Headroom) isOff() bool           { return h.Off }
+func (*Headroom) sideEffects(string) []Effect { return nil }
+func (*Headroom) defaultPhases() []Phase      { return []Phase{Draining, Verifying} }
+func (h *Headroom) isOff() bool               { return h.Off }
 
-func (*Headroom) timing(_ *Gate, s *Step, _ bool) timing {
-	return timing{before: s.Kind == Share || s.Kind == Close}
+func (*Headroom) checkSchedule(_ *Gate, s *Step, _ bool) gateSchedule {
+	return gateSchedule{checkBeforeStep: s.Kind == Share || s.Kind == Close}
 }

@@ -65,8 +65,8 @@ func (h *Health) ToleranceOf(service string) Tolerance {
 	return t
 }
 
-func (h *Health) validate(v *problems, field string) {
-	v.check(h.FalseAborts <= 20*unitsPerPercent, field+".falseAborts", "%s%% is above 20%%", h.FalseAborts)
+func (h *Health) validate(v *validationErrors, field string) {
+	v.require(h.FalseAborts <= 20*unitsPerPercent, field+".falseAborts", "%s%% is above 20%%", h.FalseAborts)
 	h.Tolerance.validate(v, field+".tolerance")
 	for _, service := range slices.Sorted(maps.Keys(h.Services)) {
 		h.Services[service].validate(v, field+".services."+service)
@@ -74,30 +74,30 @@ func (h *Health) validate(v *problems, field string) {
 }
 
 // validateGate refuses the fields of a gate that would have no effect.
-func (*Health) validateGate(v *problems, field string, g *Gate) {
-	v.check(!slices.ContainsFunc(g.In, func(p Phase) bool { return !slices.Contains(newCodePhases(), p) }), field+".in",
-		"the colours run different code only in %v", newCodePhases())
-	v.check(!g.Before && g.NoData == "" && g.NoAnswer == "", field,
-		"before, noData and noAnswer do not apply to health, which is checked all the time and passes without evidence; remove them")
+func (*Health) validateGate(v *validationErrors, field string, g *Gate) {
+	v.require(!slices.ContainsFunc(g.In, func(p Phase) bool { return !slices.Contains(newCodePhases(), p) }), field+".in",
+		"the colours run different code only in the phases %v", newCodePhases())
+	v.require(!g.Before && g.NoData == "" && g.NoAnswer == "", field,
+		"remove the fields before, noData and noAnswer: the health gate is checked continuously and passes when there is no data")
 }
 
-// maxRatio limits the ratios of a [Tolerance].
-const maxRatio = 1000
+// maxToleranceRatio limits the ratios of a [Tolerance].
+const maxToleranceRatio = 1000
 
-func (t Tolerance) validate(v *problems, field string) {
-	isRatio := func(r float64) bool { return r == 0 || r >= 1 && r <= maxRatio }
-	v.check(isRatio(t.FailureRatio), field+".failureRatio", "%g is not from 1 to %d", t.FailureRatio, maxRatio)
-	v.check(isRatio(t.LatencyRatio), field+".latencyRatio", "%g is not from 1 to %d", t.LatencyRatio, maxRatio)
-	v.check(t.LatencyMargin == nil || *t.LatencyMargin >= 0, field+".latencyMargin", "is negative")
-	v.check(t.Crashes == nil || *t.Crashes >= 0, field+".crashes", "is negative")
+func (t Tolerance) validate(v *validationErrors, field string) {
+	isRatio := func(r float64) bool { return r == 0 || r >= 1 && r <= maxToleranceRatio }
+	v.require(isRatio(t.FailureRatio), field+".failureRatio", "%g is out of range (want 1 to %d)", t.FailureRatio, maxToleranceRatio)
+	v.require(isRatio(t.LatencyRatio), field+".latencyRatio", "%g is out of range (want 1 to %d)", t.LatencyRatio, maxToleranceRatio)
+	v.require(t.LatencyMargin == nil || *t.LatencyMargin >= 0, field+".latencyMargin", "is negative")
+	v.require(t.Crashes == nil || *t.Crashes >= 0, field+".crashes", "is negative")
 }
 
-func (*Health) effects(string) []Effect { return nil }
-func (*Health) phases() []Phase         { return newCodePhases() }
-func (h *Health) isOff() bool           { return h.Off }
+func (*Health) sideEffects(string) []Effect { return nil }
+func (*Health) defaultPhases() []Phase      { return newCodePhases() }
+func (h *Health) isOff() bool               { return h.Off }
 
-func (*Health) timing(_ *Gate, s *Step, _ bool) timing {
-	return timing{during: s.Kind != Open && slices.Contains(newCodePhases(), s.Phase)}
+func (*Health) checkSchedule(_ *Gate, s *Step, _ bool) gateSchedule {
+	return gateSchedule{checkContinuously: s.Kind != Open && slices.Contains(newCodePhases(), s.Phase)}
 }
 
 // Health returns the settings of the plan's first gate with [Health], or nil if it has none.

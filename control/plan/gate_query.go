@@ -28,31 +28,35 @@ type Comparison struct {
 	Difference *float64 `yaml:"difference,omitempty" json:"difference,omitempty"`
 }
 
-func (q *Query) validate(v *problems, field string) {
-	v.check(isHTTP(q.Address), field+".address", "%q is not an HTTP URL", q.Address)
-	v.check(q.Query != "", field+".query", "is missing")
-	v.check(q.Min != nil || q.Max != nil || q.Compare != nil, field, "want min, max or compare")
+func (q *Query) validate(v *validationErrors, field string) {
+	v.require(isHTTPURL(q.Address), field+".address", "%q is not an HTTP URL", q.Address)
+	v.require(q.Query != "", field+".query", "is missing")
+	v.require(q.Min != nil || q.Max != nil || q.Compare != nil, field, "set min, max or compare")
 	if q.Worst != nil {
 		above := q.Max != nil && *q.Worst > *q.Max && q.Min == nil
 		below := q.Min != nil && *q.Worst < *q.Min && q.Max == nil
-		v.check(above || below, field+".worst", "set either max and a higher worst, or min and a lower worst")
+		v.require(above || below, field+".worst", "the field worst must be above max or below min; set exactly one of max and min")
 	}
-	v.check(q.MinSamples >= 0, field+".minSamples", "%g is negative", q.MinSamples)
-	v.check((q.Samples != "") == (q.MinSamples > 0), field+".minSamples", "want samples and minSamples, or none of them")
+	v.require(q.MinSamples >= 0, field+".minSamples", "%g is negative", q.MinSamples)
+	v.require((q.Samples != "") == (q.MinSamples > 0), field+".minSamples", "samples and minSamples must be set together")
 	if c := q.Compare; c != nil {
-		v.check(c.Ratio != nil || c.Difference != nil, field+".compare", "want ratio, difference or both")
-		v.check(c.Ratio == nil || *c.Ratio > 0, field+".compare.ratio", "is not positive")
-		v.check(c.Difference == nil || *c.Difference >= 0, field+".compare.difference", "is negative")
+		v.require(c.Ratio != nil || c.Difference != nil, field+".compare", "set ratio, difference or both")
+		v.require(c.Ratio == nil || *c.Ratio > 0, field+".compare.ratio", "is not positive")
+		v.require(c.Difference == nil || *c.Difference >= 0, field+".compare.difference", "is negative")
 	}
 }
 
-func (q *Query) effects(field string) []Effect { return URL(q.Address).effects(field + ".address") }
+func (q *Query) sideEffects(field string) []Effect {
+	return URL(q.Address).sideEffects(field + ".address")
+}
 
-func (q *Query) phases() []Phase {
+func (q *Query) defaultPhases() []Phase {
 	if q.Compare != nil { // later, the old code gets no requests
 		return []Phase{Ramping}
 	}
 	return newCodePhases()
 }
 
-func (*Query) timing(g *Gate, s *Step, isFirst bool) timing { return usualTiming(g, s, isFirst) }
+func (*Query) checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
+	return defaultCheckSchedule(g, s, isFirst)
+}

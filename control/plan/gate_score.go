@@ -28,33 +28,35 @@ func (m *Member) Gate() *Gate {
 	return &Gate{Name: m.Name, Command: m.Command, URL: m.URL, Prometheus: m.Prometheus, ErrorLogs: m.ErrorLogs}
 }
 
-// conditions lists the kinds of gates that a member can have.
-func (m *Member) conditions() []choice[Condition] {
-	return slices.DeleteFunc(m.Gate().conditions(), func(c choice[Condition]) bool {
-		return !slices.Contains([]string{"command", "url", "prometheus", "errorLogs"}, c.field)
+// conditionFields lists the kinds of gates that a member can have.
+func (m *Member) conditionFields() []oneOfField[Condition] {
+	return slices.DeleteFunc(m.Gate().conditionFields(), func(c oneOfField[Condition]) bool {
+		return !slices.Contains([]string{"command", "url", "prometheus", "errorLogs"}, c.name)
 	})
 }
 
-func (s *Score) validate(v *problems, field string) {
-	v.check(s.Floor > 0 && s.Floor <= 1, field+".floor", "%g is out of range (want above 0 and at most 1)", s.Floor)
-	v.check(len(s.Of) > 0, field+".of", "is empty")
+func (s *Score) validate(v *validationErrors, field string) {
+	v.require(s.Floor > 0 && s.Floor <= 1, field+".floor", "%g is out of range (want above 0 and at most 1)", s.Floor)
+	v.require(len(s.Of) > 0, field+".of", "is empty")
 	names := map[string]bool{}
 	for i := range s.Of {
 		m, at := &s.Of[i], fmt.Sprintf("%s.of[%d]", field, i)
-		v.check(gateName.MatchString(m.Name) && !names[m.Name], at+".name", "%q is invalid or duplicate (want a unique name)", m.Name)
+		v.require(gateNamePattern.MatchString(m.Name) && !names[m.Name], at+".name", "%q is invalid or duplicate (want a unique name)", m.Name)
 		names[m.Name] = true
-		v.check(m.Weight >= 0, at+".weight", "%g is negative", m.Weight)
-		v.check(m.Floor >= 0 && m.Floor <= 1, at+".floor", "%g is not from 0 to 1", m.Floor)
-		validateChoice(v, at, m.conditions())
+		v.require(m.Weight >= 0, at+".weight", "%g is negative", m.Weight)
+		v.require(m.Floor >= 0 && m.Floor <= 1, at+".floor", "%g is out of range (want 0 to 1)", m.Floor)
+		validateOneOf(v, at, m.conditionFields())
 	}
 }
 
-func (s *Score) effects(field string) (all []Effect) {
+func (s *Score) sideEffects(field string) (all []Effect) {
 	for i := range s.Of {
-		all = append(all, effectsOf(fmt.Sprintf("%s.of[%d]", field, i), s.Of[i].Gate().conditions())...)
+		all = append(all, oneOfSideEffects(fmt.Sprintf("%s.of[%d]", field, i), s.Of[i].Gate().conditionFields())...)
 	}
 	return all
 }
 
-func (*Score) phases() []Phase                              { return newCodePhases() }
-func (*Score) timing(g *Gate, s *Step, isFirst bool) timing { return usualTiming(g, s, isFirst) }
+func (*Score) defaultPhases() []Phase { return newCodePhases() }
+func (*Score) checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
+	return defaultCheckSchedule(g, s, isFirst)
+}

@@ -24,15 +24,15 @@ type Split struct {
 	Arrivals bool `yaml:"arrivals,omitempty" json:"arrivals,omitempty"`
 }
 
-func (s *Split) validate(v *problems, field string) {
-	v.check(s.Tolerance >= 0 && s.Tolerance < 100*unitsPerPercent, field+".tolerance", "%s is not from 0 to below 100", s.Tolerance)
-	v.check(s.MinSamples >= 0, field+".minSamples", "%d is negative", s.MinSamples)
+func (s *Split) validate(v *validationErrors, field string) {
+	v.require(s.Tolerance >= 0 && s.Tolerance < 100*unitsPerPercent, field+".tolerance", "%s is out of range (want at least 0 and below 100)", s.Tolerance)
+	v.require(s.MinSamples >= 0, field+".minSamples", "%d is negative", s.MinSamples)
 }
 
-func (*Split) effects(string) []Effect { return nil }
-func (*Split) phases() []Phase         { return gatedPhases }
-func (s *Split) isOff() bool           { return s.Off }
+func (*Split) sideEffects(string) []Effect { return nil }
+func (*Split) defaultPhases() []Phase      { return phasesWithGates }
+func (s *Split) isOff() bool               { return s.Off }
 
-func (*Split) timing(g *Gate, s *Step, isFirst bool) timing {
-	return timing{before: g.Before && isFirst, duringHold: s.Kind == Share && (s.Hold >= SplitHold || !g.isDefault)}
+func (*Split) checkSchedule(g *Gate, s *Step, isFirst bool) gateSchedule {
+	return gateSchedule{checkBeforeStep: g.Before && isFirst, checkDuringHold: s.Kind == Share && (s.Hold >= SplitHold || !g.isDefault)}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-const bare = "apiVersion: bluegreen/v1\nchannel: c\nrelease: r\nfirst: blue\ndrain: {steps: [25]}\ndeploy: {manual: true}\nramp: {steps: [10]}\n"
+const planWithoutGates = "apiVersion: bluegreen/v1\nchannel: c\nrelease: r\nfirst: blue\ndrain: {steps: [25]}\ndeploy: {manual: true}\nramp: {steps: [10]}\n"
 
 func TestInvalidGatesAreRefused(t *testing.T) {
 	prometheus := func(rest string) string {
@@ -57,7 +57,7 @@ func TestInvalidGatesAreRefused(t *testing.T) {
 		"{name: a, score: {floor: 1, of: [{name: b, prometheus: {address: 'http://p', max: 1}}]}}": "gates[0].score.of[0].prometheus.query: ",
 		"{name: a, command: x}\n- {name: a, command: y}":                                           "line 10: gates[1].name: ",
 	} {
-		if _, err := plan.Parse(bare + "gates:\n- " + text + "\n"); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := plan.Parse(planWithoutGates + "gates:\n- " + text + "\n"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}
@@ -77,7 +77,7 @@ func TestGatesAreAssignedToTheirSteps(t *testing.T) {
 		if text != "" {
 			text = "gates: " + text + "\n"
 		}
-		p, err := plan.Parse(bare + text)
+		p, err := plan.Parse(planWithoutGates + text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,9 +97,9 @@ func TestGatesAreAssignedToTheirSteps(t *testing.T) {
 }
 
 // The default split gate is used only in steps that are long enough to measure the split.
-func TestOwnSplit(t *testing.T) {
+func TestDefaultSplitGateNeedsMinimumHoldTime(t *testing.T) {
 	for hold, want := range map[string]bool{"14s": false, "15s": true} {
-		p, err := plan.Parse(strings.Replace(bare, "{steps: [10]}", "{steps: [10], hold: "+hold+"}", 1))
+		p, err := plan.Parse(strings.Replace(planWithoutGates, "{steps: [10]}", "{steps: [10], hold: "+hold+"}", 1))
 		if err != nil {
 			t.Fatal(err)
 		}

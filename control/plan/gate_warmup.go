@@ -25,18 +25,18 @@ func (w *WarmUp) Target(host, service, color string) string {
 // PerProcess reports whether each process is checked separately.
 func (w *WarmUp) PerProcess() bool { return strings.Contains(w.URL, "{{host}}") }
 
-func (w *WarmUp) validate(v *problems, field string) {
-	v.check(w.Uptime > 0 || w.URL != "" || w.Command != "", field, "want uptime, url, command or several of them")
-	v.check(w.Uptime >= 0, field+".uptime", "%s is negative", w.Uptime)
-	v.check(w.URL == "" || isHTTP(w.Target("h", "s", "c")), field+".url", "%q is not an HTTP URL", w.URL)
+func (w *WarmUp) validate(v *validationErrors, field string) {
+	v.require(w.Uptime > 0 || w.URL != "" || w.Command != "", field, "set at least one of uptime, url and command")
+	v.require(w.Uptime >= 0, field+".uptime", "%s is negative", w.Uptime)
+	v.require(w.URL == "" || isHTTPURL(w.Target("h", "s", "c")), field+".url", "%q is not an HTTP URL", w.URL)
 }
 
-func (w *WarmUp) effects(field string) (all []Effect) {
+func (w *WarmUp) sideEffects(field string) (all []Effect) {
 	if w.URL != "" {
-		all = URL(w.URL).effects(field + ".url")
+		all = URL(w.URL).sideEffects(field + ".url")
 	}
 	if w.Command != "" {
-		all = append(all, Command(w.Command).effects(field+".command")...)
+		all = append(all, Command(w.Command).sideEffects(field+".command")...)
 	}
 	if *w != (WarmUp{Uptime: w.Uptime, URL: w.URL, Command: w.Command}) { // a new field is not harmless by default
 		all = append(all, Effect{Field: field})
@@ -44,5 +44,7 @@ func (w *WarmUp) effects(field string) (all []Effect) {
 	return all
 }
 
-func (*WarmUp) phases() []Phase                        { return []Phase{Ramping, Balancing, Returning} }
-func (*WarmUp) timing(_ *Gate, s *Step, _ bool) timing { return timing{before: s.Kind == Open} }
+func (*WarmUp) defaultPhases() []Phase { return []Phase{Ramping, Balancing, Returning} }
+func (*WarmUp) checkSchedule(_ *Gate, s *Step, _ bool) gateSchedule {
+	return gateSchedule{checkBeforeStep: s.Kind == Open}
+}

@@ -14,8 +14,8 @@ const (
 	AutoMaxHold = 5 * time.Minute
 )
 
-// resolveHold replaces "auto" by its least and longest time.
-func resolveHold(hold, maxHold time.Duration) (least, longest time.Duration) {
+// resolveAutoHold replaces "auto" by its least and longest time.
+func resolveAutoHold(hold, maxHold time.Duration) (least, longest time.Duration) {
 	if hold != fields.Auto {
 		return hold, maxHold
 	}
@@ -23,7 +23,7 @@ func resolveHold(hold, maxHold time.Duration) (least, longest time.Duration) {
 	return min(AutoHold, longest), longest
 }
 
-func (p *Plan) validateHolds(v *problems) {
+func (p *Plan) validateHoldTimes(v *validationErrors) {
 	for _, h := range []struct {
 		field         string
 		phase         Phase
@@ -32,26 +32,26 @@ func (p *Plan) validateHolds(v *problems) {
 		{"drain", Draining, p.Drain.Hold, p.Drain.MaxHold}, {"ramp", Ramping, p.Ramp.Hold, p.Ramp.MaxHold},
 		{"balance", Balancing, p.Balance.Hold, p.Balance.MaxHold}, {"verify", Verifying, p.Verify.Hold, p.Verify.MaxHold},
 	} {
-		least, longest := resolveHold(h.hold, h.maxHold)
+		least, longest := resolveAutoHold(h.hold, h.maxHold)
 		switch {
 		case longest < 0:
-			v.check(false, h.field+".maxHold", "%s is negative", longest)
+			v.require(false, h.field+".maxHold", "%s is negative", longest)
 		case least < 0:
-			v.check(false, h.field+".hold", "%s is negative", least)
+			v.require(false, h.field+".hold", "%s is negative", least)
 		case longest == 0:
 		case !slices.Contains(newCodePhases(), h.phase):
-			v.check(false, h.field+".hold", "auto and maxHold apply to ramp and verify only: here both colours run the same code; set a time, such as 30s")
-		case !p.checksHealthIn(h.phase):
-			v.check(false, h.field+".hold", "auto and maxHold need the gate health in the phase %s; turn it on, or set a time, such as 2m", h.phase)
+			v.require(false, h.field+".hold", "\"hold: auto\" and maxHold apply only to ramp and verify, because both colours run the same code in this phase; set a duration, such as 30s")
+		case !p.phaseHasHealthGate(h.phase):
+			v.require(false, h.field+".hold", "\"hold: auto\" and maxHold need the health gate in phase %s; enable the gate, or set a duration, such as 2m", h.phase)
 		default:
-			v.check(longest >= least, h.field+".maxHold", "%s is shorter than the hold of %s", longest, least)
+			v.require(longest >= least, h.field+".maxHold", "%s is shorter than the hold time of %s", longest, least)
 		}
 	}
 }
 
-// checksHealthIn reports whether a gate with [Health] applies to the phase, after the defaults are added.
-func (p *Plan) checksHealthIn(phase Phase) bool {
+// phaseHasHealthGate reports whether a gate with [Health] applies to the phase, after the defaults are added.
+func (p *Plan) phaseHasHealthGate(phase Phase) bool {
 	complete := Plan{Gates: slices.Clone(p.Gates)}
 	complete.addDefaultGates()
-	return slices.ContainsFunc(complete.Gates, func(g Gate) bool { return g.timing(&Step{Phase: phase, Kind: Share}, false).during })
+	return slices.ContainsFunc(complete.Gates, func(g Gate) bool { return g.checkSchedule(&Step{Phase: phase, Kind: Share}, false).checkContinuously })
 }

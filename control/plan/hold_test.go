@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-const minimal = "apiVersion: bluegreen/v1\nchannel: c\nrelease: r\nfirst: blue\ndeploy: {manual: true}\n"
+const minimalPlan = "apiVersion: bluegreen/v1\nchannel: c\nrelease: r\nfirst: blue\ndeploy: {manual: true}\n"
 
-func TestHolds(t *testing.T) {
+func TestHoldTimesAreResolvedAndValidated(t *testing.T) {
 	for text, want := range map[string]string{
 		"ramp: {steps: [5], hold: 2m}":                      "2m0s to 0s, 0s to 0s",
 		"ramp: {steps: [5], hold: auto}":                    "30s to 5m0s, 0s to 0s",
@@ -19,20 +19,20 @@ func TestHolds(t *testing.T) {
 
 		"ramp: {steps: [5], hold: atuo}":                                       "did you mean auto?",
 		"ramp: {steps: [5], hold: 5}":                                          "has no unit",
-		"ramp: {steps: [5], hold: 2m, maxHold: 1m}":                            "ramp.maxHold: invalid document: 1m0s is shorter than the hold of 2m0s",
+		"ramp: {steps: [5], hold: 2m, maxHold: 1m}":                            "ramp.maxHold: invalid document: 1m0s is shorter than the hold time of 2m0s",
 		"ramp: {steps: [5], hold: auto, maxHold: -1m}":                         "ramp.maxHold: invalid document: -1m0s is negative",
-		"drain: {steps: [5], hold: auto}":                                      "drain.hold: invalid document: auto and maxHold apply to ramp and verify only",
-		"ramp: {hold: auto}\ngates: [{name: h, health: {off: true}}]":          "ramp.hold: invalid document: auto and maxHold need the gate health",
-		"verify: {hold: auto}\ngates: [{name: h, health: {}, in: ramping}]":    "need the gate health in the phase verifying",
+		"drain: {steps: [5], hold: auto}":                                      "drain.hold: invalid document: \"hold: auto\" and maxHold apply only to ramp and verify",
+		"ramp: {hold: auto}\ngates: [{name: h, health: {off: true}}]":          "ramp.hold: invalid document: \"hold: auto\" and maxHold need the health gate",
+		"verify: {hold: auto}\ngates: [{name: h, health: {}, in: ramping}]":    "need the health gate in phase verifying",
 		"gates: [{name: h, health: {}, in: draining}]":                         "gates[0].in: invalid document: the colours run different code only in",
-		"gates: [{name: h, health: {}, noData: fail}]":                         "do not apply to health",
-		"gates: [{name: h, health: {services: {order: {latencyRatio: 0.5}}}}]": "gates[0].health.services.order.latencyRatio: invalid document: 0.5 is not from 1",
+		"gates: [{name: h, health: {}, noData: fail}]":                         "remove the fields before, noData and noAnswer",
+		"gates: [{name: h, health: {services: {order: {latencyRatio: 0.5}}}}]": "gates[0].health.services.order.latencyRatio: invalid document: 0.5 is out of range (want 1 to",
 	} {
 		stage := ""
 		if strings.HasPrefix(text, "stages") {
 			stage = "s"
 		}
-		p, err := ParseStage(minimal+text, stage)
+		p, err := ParseStage(minimalPlan+text, stage)
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = fmt.Sprintf("%v to %v, %v to %v", p.Ramp.Hold, p.Ramp.MaxHold, p.Verify.Hold, p.Verify.MaxHold)
@@ -46,8 +46,8 @@ func TestHolds(t *testing.T) {
 	}
 }
 
-func TestToleranceOf(t *testing.T) {
-	p, err := Parse(minimal + "gates: [{name: h, health: {tolerance: {failureRatio: 2, crashes: 0}, services: {order: {failureMargin: 0, latencyMargin: 1s}}}}]")
+func TestServiceToleranceOverridesDefaults(t *testing.T) {
+	p, err := Parse(minimalPlan + "gates: [{name: h, health: {tolerance: {failureRatio: 2, crashes: 0}, services: {order: {failureMargin: 0, latencyMargin: 1s}}}}]")
 	if err != nil {
 		t.Fatal(err)
 	}

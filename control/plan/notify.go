@@ -72,40 +72,40 @@ var Events = []Event{Begun, StepBegun, StepEnded, StepFailed, GateFailed, AbortB
 func (n *Notify) Wants(e Event) bool { return len(n.Events) == 0 || slices.Contains(n.Events, e) }
 
 var (
-	headerName   = regexp.MustCompile(`^[A-Za-z0-9-]+$`)
-	variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	headerNamePattern   = regexp.MustCompile(`^[A-Za-z0-9-]+$`)
+	variableNamePattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 )
 
-// maxPanelURL is the maximum length of the panel's URL, in bytes. The link must fit into a chat
+// maxPanelURLLength is the maximum length of the panel's URL, in bytes. The link must fit into a chat
 // message.
-const maxPanelURL = 200
+const maxPanelURLLength = 200
 
 func isReceiverURL(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-func (n *Notify) validate(v *problems, field string) {
+func (n *Notify) validate(v *validationErrors, field string) {
 	if n.URLFromEnv == "" {
-		v.check(isReceiverURL(n.URL), field+".url", "%q is not an HTTP URL; urlFromEnv reads the URL from an environment variable", n.URL)
+		v.require(isReceiverURL(n.URL), field+".url", "%q is not an HTTP URL; urlFromEnv reads the URL from an environment variable", n.URL)
 	} else {
-		v.check(n.URL == "", field+".url", "the receiver also has urlFromEnv: remove one of them")
+		v.require(n.URL == "", field+".url", "url and urlFromEnv are both set: remove one of them")
 		// The error omits the value, which may be the secret URL.
-		v.check(variableName.MatchString(n.URLFromEnv), field+".urlFromEnv", "want the name of an environment variable, such as CHAT_URL")
+		v.require(variableNamePattern.MatchString(n.URLFromEnv), field+".urlFromEnv", "want the name of an environment variable, such as CHAT_URL")
 	}
-	v.check(n.Format == "" || slices.Contains(Formats, n.Format), field+".format", "%v", value.Unknown(string(n.Format), "is not a format", toStrings(Formats)...))
-	v.check(n.SecretFromEnv == "" || n.Format != WeCom && n.Format != Slack, field+".secretFromEnv", "%s has no signatures: remove the field", n.Format)
-	v.check(n.Panel == "" || isReceiverURL(n.Panel) && len(n.Panel) <= maxPanelURL && !strings.ContainsAny(n.Panel, " <>?#@"), field+".panel",
-		"%q is not the address of a panel: want one such as https://release.example, of at most %d bytes", n.Panel, maxPanelURL)
+	v.require(n.Format == "" || slices.Contains(Formats, n.Format), field+".format", "%v", value.Unknown(string(n.Format), "is not a format", toStrings(Formats)...))
+	v.require(n.SecretFromEnv == "" || n.Format != WeCom && n.Format != Slack, field+".secretFromEnv", "format %s does not support signatures: remove the field", n.Format)
+	v.require(n.Panel == "" || isReceiverURL(n.Panel) && len(n.Panel) <= maxPanelURLLength && !strings.ContainsAny(n.Panel, " <>?#@"), field+".panel",
+		"invalid panel URL %q: want a URL such as https://release.example, of at most %d bytes", n.Panel, maxPanelURLLength)
 	for i, e := range n.Events {
-		v.check(slices.Contains(Events, e), fmt.Sprintf("%s.events[%d]", field, i), "%q is not an event (want %s)", e, strings.Join(toStrings(Events), ", "))
+		v.require(slices.Contains(Events, e), fmt.Sprintf("%s.events[%d]", field, i), "%q is not an event (want %s)", e, strings.Join(toStrings(Events), ", "))
 	}
 	for name, variable := range n.HeadersFromEnv {
 		where := field + ".headersFromEnv." + name
-		v.check(headerName.MatchString(name) && !strings.HasPrefix(http.CanonicalHeaderKey(name), "Bluegreen-"), where, "%q is not a header that can be set", name)
-		v.check(variableName.MatchString(variable), where, "%q is not the name of an environment variable", variable)
+		v.require(headerNamePattern.MatchString(name) && !strings.HasPrefix(http.CanonicalHeaderKey(name), "Bluegreen-"), where, "%q is not a header that can be set", name)
+		v.require(variableNamePattern.MatchString(variable), where, "%q is not the name of an environment variable", variable)
 	}
-	v.check(n.SecretFromEnv == "" || variableName.MatchString(n.SecretFromEnv), field+".secretFromEnv", "%q is not the name of an environment variable", n.SecretFromEnv)
+	v.require(n.SecretFromEnv == "" || variableNamePattern.MatchString(n.SecretFromEnv), field+".secretFromEnv", "%q is not the name of an environment variable", n.SecretFromEnv)
 }
 
 func toStrings[T ~string](all []T) (names []string) {

@@ -12,14 +12,14 @@ first: blue
 deploy: {manual: true}
 `
 
-func TestNotify(t *testing.T) {
+func TestNotifySettingsAreValidated(t *testing.T) {
 	tests := []struct{ text, want string }{
 		{"notify: [{url: 'https://chat.example/hook', events: [aborted], secretFromEnv: S, headersFromEnv: {X-Token: T}}]", ""},
 		{"notify: [{urlFromEnv: CHAT_URL, format: dingtalk, secretFromEnv: S, panel: 'https://release.example'}]", ""},
 		{"notify: [{url: 'http://x', urlFromEnv: CHAT_URL}]", "notify[0].url: "},
 		{"notify: [{urlFromEnv: 'https://x'}]", "notify[0].urlFromEnv: "},
 		{"notify: [{urlFromEnv: U, format: DingTalk}]", `notify[0].format: invalid document: "DingTalk" is not a format: want json, dingtalk, feishu, wecom or slack; did you mean dingtalk?`},
-		{"notify: [{urlFromEnv: U, format: wecom, secretFromEnv: S}]", "notify[0].secretFromEnv: invalid document: wecom has no signatures"},
+		{"notify: [{urlFromEnv: U, format: wecom, secretFromEnv: S}]", "notify[0].secretFromEnv: invalid document: format wecom does not support signatures"},
 		{"notify: [{urlFromEnv: U, panel: release.example}]", "notify[0].panel: "},
 		{"notify: [{urlFromEnv: U, panel: 'https://x/<!channel>'}]", "notify[0].panel: "},
 		{"notify: [{events: [aborted]}]", "notify[0].url: "},

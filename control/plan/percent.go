@@ -29,7 +29,7 @@ func (p Percent) Part() float64 { return float64(p) / (100 * unitsPerPercent) }
 func (p Percent) Split(color sdk.Color) sdk.PerColor[int] { return weightsForShare(color, int(p)) }
 
 // Doubling returns the shares of the row "doubling": 1, 2, 4 … 64 percent.
-func Doubling() Percents { return slices.Clone(predefinedSeries["doubling"]) }
+func Doubling() Percents { return slices.Clone(predefinedShareSeries["doubling"]) }
 
 // MarshalJSON returns the percentage as a JSON number.
 func (p Percent) MarshalJSON() ([]byte, error) { return []byte(p.String()), nil }
@@ -54,8 +54,8 @@ func (p *Percent) UnmarshalText(text []byte) error {
 // Percents is a series of shares. In a file it is a list or the name of a predefined series.
 type Percents []Percent
 
-// predefinedSeries contains the predefined series.
-var predefinedSeries = map[string]Percents{
+// predefinedShareSeries contains the predefined series.
+var predefinedShareSeries = map[string]Percents{
 	"doubling": {1 * unitsPerPercent, 2 * unitsPerPercent, 4 * unitsPerPercent, 8 * unitsPerPercent, 16 * unitsPerPercent, 32 * unitsPerPercent, 64 * unitsPerPercent},
 	"fifths":   {20 * unitsPerPercent, 40 * unitsPerPercent, 60 * unitsPerPercent, 80 * unitsPerPercent},
 }
@@ -63,7 +63,7 @@ var predefinedSeries = map[string]Percents{
 // UnmarshalYAML implements [yaml.Unmarshaler].
 func (p *Percents) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
-		if row, ok := predefinedSeries[strings.ToLower(n.Value)]; ok {
+		if row, ok := predefinedShareSeries[strings.ToLower(n.Value)]; ok {
 			*p = row
 			return nil
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // The plan in the documentation is valid.
-func TestDocumentedPlan(t *testing.T) {
+func TestPlanInDocsIsValid(t *testing.T) {
 	page, err := os.ReadFile("../../docs/releases.md")
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func TestDocumentedPlan(t *testing.T) {
 }
 
 // The gates in the documentation are valid.
-func TestDocumentedGates(t *testing.T) {
+func TestGatesInDocsAreValid(t *testing.T) {
 	page, err := os.ReadFile("../../docs/gates.md")
 	if err != nil {
 		t.Fatal(err)
@@ -108,7 +108,7 @@ func TestSharesMustBeMonotonic(t *testing.T) {
 	}
 }
 
-func TestWindows(t *testing.T) {
+func TestTimeWindowsLimitWhenStepsBegin(t *testing.T) {
 	at := func(text string) time.Time {
 		v, err := time.Parse("2006-01-02 15:04", text)
 		if err != nil {

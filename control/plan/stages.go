@@ -112,8 +112,8 @@ func overrideIfSet[T any](what, with *T) {
 	}
 }
 
-// setsField reports whether the stage sets the field of a plan.
-func (s *Stage) setsField(field string) bool {
+// overridesField reports whether the stage sets the field of a plan.
+func (s *Stage) overridesField(field string) bool {
 	return map[string]bool{
 		"channel": s.Channel != "", "replicas": s.Replicas != nil, "drain": s.Drain != nil, "deploy": s.Deploy != nil, "ramp": s.Ramp != nil,
 		"verify": s.Verify != nil, "balance": s.Balance != nil, "gates": s.Gates != nil, "jitter": s.Jitter != nil, "waits": s.Waits != nil, "caps": s.Caps != nil, "notify": s.Notify != nil,
@@ -123,25 +123,25 @@ func (s *Stage) setsField(field string) bool {
 // validateStages returns the problems of the stages and of each stage's plan. A problem in a field
 // that the stage does not set belongs to the plan, and is reported once.
 func (p *Plan) validateStages() error {
-	var v problems
+	var v validationErrors
 	names, places := map[string]bool{}, map[string]string{}
 	for i := range p.Stages {
 		s, field := &p.Stages[i], fmt.Sprintf("stages[%d]", i)
-		v.check(gateName.MatchString(s.Name), field+".name", "bad name %q (want %s)", s.Name, gateName)
-		v.check(!names[s.Name], field+".name", "duplicate stage name %q", s.Name)
+		v.require(gateNamePattern.MatchString(s.Name), field+".name", "bad name %q (want %s)", s.Name, gateNamePattern)
+		v.require(!names[s.Name], field+".name", "duplicate stage name %q", s.Name)
 		names[s.Name] = true
 		for variable, from := range s.Nacos.FromEnv {
-			v.check(strings.HasPrefix(variable, "BLUE_GREEN_NACOS_") && from != "", field+".nacos.fromEnv."+variable, "the key must begin with BLUE_GREEN_NACOS_, and the value must be the name of an environment variable")
+			v.require(strings.HasPrefix(variable, "BLUE_GREEN_NACOS_") && from != "", field+".nacos.fromEnv."+variable, "the key must begin with BLUE_GREEN_NACOS_, and the value must be the name of an environment variable")
 		}
 		q := p.mergeStage(s)
 		place := fmt.Sprintf("channel %s, Nacos %q, namespace %q", q.Channel, s.Nacos.Address, s.Nacos.Namespace)
-		v.check(places[place] == "", field, "has the same target as stage %s (%s): give each stage its own channel, Nacos or namespace", places[place], place)
+		v.require(places[place] == "", field, "has the same target as stage %s (%s): give each stage its own channel, Nacos or namespace", places[place], place)
 		places[place] = s.Name
 		for _, err := range unwrapJoined(q.Validate()) {
 			if fe, ok := errors.AsType[*sdk.FieldError](err); ok {
 				top, _, _ := strings.Cut(fe.Field, ".")
 				top, _, _ = strings.Cut(top, "[")
-				if s.setsField(top) {
+				if s.overridesField(top) {
 					err = &sdk.FieldError{Field: field + "." + fe.Field, Line: fe.Line, Err: fe.Err}
 				}
 			}

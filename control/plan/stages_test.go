@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-const staged = `apiVersion: bluegreen/v1
+const planWithStages = `apiVersion: bluegreen/v1
 channel: checkout
 release: r1
 first: blue
@@ -26,8 +26,8 @@ stages:
   deploy: {command: ./deploy-production.sh, timeout: 1h}
 `
 
-func TestStages(t *testing.T) {
-	p, err := plan.Parse(staged)
+func TestStageOverridesPlanFields(t *testing.T) {
+	p, err := plan.Parse(planWithStages)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,11 +62,11 @@ func TestStages(t *testing.T) {
 			t.Errorf("stage %q: %v", name, err)
 		}
 	}
-	one, err := plan.ParseStage(bare, "")
+	one, err := plan.ParseStage(planWithoutGates, "")
 	if err != nil || one.Stage != "" {
 		t.Errorf("without stages: %v", err)
 	}
-	if _, err := plan.ParseStage(bare, "production"); !errors.Is(err, plan.ErrStage) {
+	if _, err := plan.ParseStage(planWithoutGates, "production"); !errors.Is(err, plan.ErrStage) {
 		t.Errorf("without stages: %v", err)
 	}
 }
@@ -84,7 +84,7 @@ func TestInvalidStagesAreRefused(t *testing.T) {
 		{"manual: true", "manul: true", "line 14"},
 		{"name: production", "name: production\n  stages: []", "line 14"},
 	} {
-		_, err := plan.Parse(strings.Replace(staged, tt.from, tt.to, 1))
+		_, err := plan.Parse(strings.Replace(planWithStages, tt.from, tt.to, 1))
 		if err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want %q", tt.to, err, tt.want)
 		}

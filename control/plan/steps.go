@@ -103,7 +103,7 @@ func (p *Plan) Steps() []Step {
 	)
 	steps = append(steps, p.Deploy.steps(Redeploying, second)...)
 	steps = append(steps, Step{Phase: Balancing, Kind: Open, Color: second})
-	return p.assignGates(append(steps, p.balanceSteps(Balancing, second)...))
+	return p.assignGatesToSteps(append(steps, p.balanceSteps(Balancing, second)...))
 }
 
 // Return returns the steps after an abort if the release is given up. At that time, first is out.
@@ -114,7 +114,7 @@ func (p *Plan) Return(deployed bool) []Step {
 		steps = p.Deploy.steps(Restoring, p.First)
 	}
 	steps = append(steps, Step{Phase: Returning, Kind: Open, Color: p.First})
-	return p.assignGates(append(steps, p.balanceSteps(Returning, p.First)...))
+	return p.assignGatesToSteps(append(steps, p.balanceSteps(Returning, p.First)...))
 }
 
 // Rollback returns the steps that bring the old code back after second has lost it. They have no

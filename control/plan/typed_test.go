@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const clean = `apiVersion: bluegreen/v1
+const canonicalPlan = `apiVersion: bluegreen/v1
 channel: checkout
 release: r1
 first: blue
@@ -17,10 +17,10 @@ deploy: {command: ./deploy.sh}
 ramp: {steps: [5, 50], hold: 2m}
 `
 
-// TestTypedPlans checks plans with typical variations and mistakes. Each parses like the clean
+// TestTyposInPlansAreToleratedOrExplained checks plans with typical variations and mistakes. Each parses like the clean
 // plan, or returns an error with the reason.
-func TestTypedPlans(t *testing.T) {
-	want, err := plan.Parse(clean)
+func TestTyposInPlansAreToleratedOrExplained(t *testing.T) {
+	want, err := plan.Parse(canonicalPlan)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,11 +35,11 @@ func TestTypedPlans(t *testing.T) {
 		{"hold: 2m", "hold: 2x", `"2x" has an unknown unit "x": want a duration such as 30s, 5m or 1h30m`},
 		{"hold: 2m", "hodl: 2m", "line 6: ramp.hodl: invalid document: unknown field: want steps, hold, maxHold or manual; did you mean hold?"},
 		{"first: blue", "first: bleu", `line 4: first: invalid document: unknown colour "bleu" (want blue or green); did you mean blue?`},
-		{"[5, 50]", "5, 50", "line 6: ramp.50: invalid document: unknown field: a list has brackets: steps: [5, 50]"},
+		{"[5, 50]", "5, 50", "line 6: ramp.50: invalid document: unknown field: write a list in brackets: steps: [5, 50]"},
 		{"[5, 50]", "dubbling", `"dubbling" is not a list of steps: want a list such as [5, 50], doubling or fifths; did you mean doubling?`},
 		{"[5, 50]", "[5.125]", `line 6: ramp.steps[0]: invalid document: "5.125" is not a percentage: want 0 to 100, with two decimals at most`},
 	} {
-		got, err := plan.Parse(strings.Replace(clean, tt.from, tt.to, 1))
+		got, err := plan.Parse(strings.Replace(canonicalPlan, tt.from, tt.to, 1))
 		switch {
 		case tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)):
 			t.Errorf("%s: got %v, want %s", tt.to, err, tt.want)
@@ -49,9 +49,9 @@ func TestTypedPlans(t *testing.T) {
 	}
 }
 
-// TestPlansAreReadAsWritten checks that a rendered plan parses to the same plan.
-func TestPlansAreReadAsWritten(t *testing.T) {
-	want, err := plan.Parse(clean + "caps: {share: 50.5}\nbalance: {steps: [0.25, 25]}\n")
+// TestPlanSurvivesRenderAndParse checks that a rendered plan parses to the same plan.
+func TestPlanSurvivesRenderAndParse(t *testing.T) {
+	want, err := plan.Parse(canonicalPlan + "caps: {share: 50.5}\nbalance: {steps: [0.25, 25]}\n")
 	if err != nil {
 		t.Fatal(err)
 	}

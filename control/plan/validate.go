@@ -11,13 +11,13 @@ import (
 )
 
 var (
-	releaseName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
-	replicaName = regexp.MustCompile(`^[^/]+(/(blue|green))?$`)
+	releaseNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+	replicaKeyPattern  = regexp.MustCompile(`^[^/]+(/(blue|green))?$`)
 )
 
-type problems []error
+type validationErrors []error
 
-func (p *problems) check(ok bool, field, format string, args ...any) {
+func (p *validationErrors) require(ok bool, field, format string, args ...any) {
 	if !ok {
 		*p = append(*p, &sdk.FieldError{Field: field, Err: fmt.Errorf("%w: "+format, append([]any{sdk.ErrInvalidDocument}, args...)...)})
 	}
@@ -29,20 +29,20 @@ func (p *Plan) Validate() error {
 	if len(p.Stages) > 0 {
 		return p.validateStages()
 	}
-	var v problems
-	v.check(p.APIVersion == sdk.APIVersion, "apiVersion", "%q (want %q)", p.APIVersion, sdk.APIVersion)
-	v.check(p.Channel != "", "channel", "is missing")
-	v.check(releaseName.MatchString(p.Release), "release", "bad name %q (want %s)", p.Release, releaseName)
-	v.check(p.First == sdk.Blue || p.First == sdk.Green, "first", "want blue or green")
+	var v validationErrors
+	v.require(p.APIVersion == sdk.APIVersion, "apiVersion", "%q (want %q)", p.APIVersion, sdk.APIVersion)
+	v.require(p.Channel != "", "channel", "is missing")
+	v.require(releaseNamePattern.MatchString(p.Release), "release", "bad name %q (want %s)", p.Release, releaseNamePattern)
+	v.require(p.First == sdk.Blue || p.First == sdk.Green, "first", "want blue or green")
 	for name, n := range p.Replicas {
-		v.check(n >= 0 && replicaName.MatchString(name), "replicas."+name, "want service or service/colour, and a number that is not negative")
+		v.require(n >= 0 && replicaKeyPattern.MatchString(name), "replicas."+name, "want service or service/colour, and a number that is not negative")
 	}
 	p.Drain.validate(&v, "drain", true, 100*unitsPerPercent)
 	p.Ramp.validate(&v, "ramp", false, 100*unitsPerPercent)
 	p.Balance.validate(&v, "balance", false, 50*unitsPerPercent)
 	p.Deploy.validate(&v)
 	p.validateServices(&v)
-	p.validateHolds(&v)
+	p.validateHoldTimes(&v)
 	for _, d := range []struct {
 		field string
 		value time.Duration
@@ -51,7 +51,7 @@ func (p *Plan) Validate() error {
 		{"waits.clientTimeout", p.Waits.ClientTimeout}, {"waits.quiet", p.Waits.Quiet}, {"waits.linger", p.Waits.Linger},
 		{"waits.abortLimit", p.Waits.AbortLimit}, {"jitter", p.Jitter},
 	} {
-		v.check(d.value >= 0, d.field, "%s is negative", d.value)
+		v.require(d.value >= 0, d.field, "%s is negative", d.value)
 	}
 	p.validateCaps(&v)
 	p.validateGates(&v)
@@ -61,7 +61,7 @@ func (p *Plan) Validate() error {
 	return errors.Join(v...)
 }
 
-func (r *Ramp) validate(v *problems, field string, falling bool, end Percent) {
+func (r *Ramp) validate(v *validationErrors, field string, falling bool, end Percent) {
 	last := Percent(0)
 	if falling {
 		last = end
@@ -70,24 +70,24 @@ func (r *Ramp) validate(v *problems, field string, falling bool, end Percent) {
 		where := fmt.Sprintf("%s.steps[%d]", field, i)
 		switch {
 		case falling:
-			v.check(s > 0 && s < last, where, "%s%% after %s%%: want falling shares above 0", s, last)
+			v.require(s > 0 && s < last, where, "%s%% follows %s%%, but the shares must decrease and stay above 0", s, last)
 		default:
-			v.check(s > last && s < end, where, "%s%% after %s%%: want rising shares below %s%%", s, last, end)
+			v.require(s > last && s < end, where, "%s%% follows %s%%, but the shares must increase and stay below %s%%", s, last, end)
 		}
 		last = s
 	}
 }
 
-func (p *Plan) validateCaps(v *problems) {
-	v.check(p.Caps.Services >= 0, "caps.services", "%d is negative", p.Caps.Services)
+func (p *Plan) validateCaps(v *validationErrors) {
+	v.require(p.Caps.Services >= 0, "caps.services", "%d is negative", p.Caps.Services)
 	if most := p.Caps.Share; most > 0 {
 		for i, s := range p.Ramp.Steps {
-			v.check(s <= most, fmt.Sprintf("ramp.steps[%d]", i), "%s%% is above the cap of %s%%", s, most)
+			v.require(s <= most, fmt.Sprintf("ramp.steps[%d]", i), "%s%% is above the cap of %s%%", s, most)
 		}
 	}
 	for i, w := range p.Caps.Windows {
 		if err := w.Validate(); err != nil {
-			v.check(false, fmt.Sprintf("caps.windows[%d]", i), "%v", err)
+			v.require(false, fmt.Sprintf("caps.windows[%d]", i), "%v", err)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) 
 		if rec.State.Status == Aborting {
 			do = r.abort
 		}
-		in, why, err := r.runUntilChanged(ctx, rec, Done, func(ctx context.Context, rec *Record) error {
+		in, why, err := r.runUntilReleaseChanges(ctx, rec, Done, func(ctx context.Context, rec *Record) error {
 			failure = do(ctx, rec)
 			return failure
 		})
@@ -58,10 +58,10 @@ func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) 
 			return rec, err
 		case in == Fail, in == GateBad:
 			return rec, fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, failure)
-		case in == inputTooLate:
+		case in == inputAbortTooLate:
 			return rec, errors.Join(failure, rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why}))
 		case in != "":
-			r.recordFacts(ctx, rec, in)
+			r.recordVersionsAndDrains(ctx, rec, in)
 			if err := rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why}); err != nil && !errors.Is(err, sdk.ErrConflict) {
 				return rec, err
 			}

@@ -13,13 +13,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ranUntil runs a release until it reaches the status in the step, and then stops the runner.
-func (w *testCluster) ranUntil(text, step string, status Status) {
+// runUntilStep runs a release until it reaches the status in the step, and then stops the runner.
+func (w *testCluster) runUntilStep(text, step string, status Status) {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Hour)
 	defer cancel()
 	there := false
-	r := w.runner(WithObserver(func(c Change) {
+	r := w.newRunner(WithObserver(func(c Change) {
 		if c.Step == step && c.Status == status {
 			there = true
 			cancel()
@@ -37,18 +37,18 @@ func (w *testCluster) ranUntil(text, step string, status Status) {
 // once, and the release is aborted when Abort returns.
 func TestAbortWithoutRunner(t *testing.T) {
 	for step, status := range map[string]Status{"share blue=1 green=3": Running, "share blue=1 green=99": Holding, "promote blue": Running} {
-		inCluster(t, func(t *testing.T, w *testCluster) {
-			w.ranUntil(shopPlan, step, status)
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			w.runUntilStep(shopPlan, step, status)
 			ended := make(chan *Record, 1)
 			go func() {
-				rec, err := w.runner().Abort(t.Context(), "checkout", "payments fail")
+				rec, err := w.newRunner().Abort(t.Context(), "checkout", "payments fail")
 				if err != nil {
 					t.Errorf("%s: %v", step, err)
 				}
 				ended <- rec
 			}()
 			<-time.After(2 * time.Second)
-			doc, err := w.store().Document(t.Context(), "checkout")
+			doc, err := w.newStore().Document(t.Context(), "checkout")
 			if err != nil || doc.Share.Blue != 0 || doc.Stage.Green != sdk.Full {
 				t.Errorf("%s: 2s after the abort: %+v %+v, %v", step, doc.Share, doc.Stage, err)
 			}
@@ -62,12 +62,12 @@ func TestAbortWithoutRunner(t *testing.T) {
 
 // Abort also aborts a release that an operator has paused.
 func TestAbortWhilePaused(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		w.ranUntil(shopPlan, "share blue=1 green=99", Holding)
-		if _, err := w.runner().Submit(t.Context(), "checkout", Pause, ""); err != nil {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilStep(shopPlan, "share blue=1 green=99", Holding)
+		if _, err := w.newRunner().Submit(t.Context(), "checkout", Pause, ""); err != nil {
 			t.Fatal(err)
 		}
-		if rec, err := w.runner().Abort(t.Context(), "checkout", "payments fail"); err != nil || rec.State.Status != Aborted {
+		if rec, err := w.newRunner().Abort(t.Context(), "checkout", "payments fail"); err != nil || rec.State.Status != Aborted {
 			t.Errorf("got %v, %+v, want it aborted", err, rec)
 		}
 		w.checkAborted(0)
@@ -75,39 +75,39 @@ func TestAbortWhilePaused(t *testing.T) {
 }
 
 // If the release has not changed the channel yet, an abort ends the release.
-func TestAbortAtTheBeginning(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		if _, err := w.runner().Begin(t.Context(), shopPlan); err != nil {
+func TestAbortBeforeActivationEndsRelease(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		if _, err := w.newRunner().Begin(t.Context(), shopPlan); err != nil {
 			t.Fatal(err)
 		}
-		rec, err := w.runner().Abort(t.Context(), "checkout", "wrong file")
+		rec, err := w.newRunner().Abort(t.Context(), "checkout", "wrong file")
 		if err != nil || rec.State.Status != GivenUp {
 			t.Errorf("%v, %+v", err, rec)
 		}
 	})
 }
 
-// slowToEnd is a deployer that returns some time after its context ends.
-type slowToEnd struct {
-	began, ended chan struct{}
-	takes        time.Duration
+// slowStoppingDeployer is a deployer that returns some time after its context ends.
+type slowStoppingDeployer struct {
+	started, stopped chan struct{}
+	stopDelay        time.Duration
 }
 
 // Deploy implements [Deployer].
-func (s *slowToEnd) Deploy(ctx context.Context, _ Deployment) error {
-	close(s.began)
+func (s *slowStoppingDeployer) Deploy(ctx context.Context, _ Deployment) error {
+	close(s.started)
 	<-ctx.Done()
-	<-time.After(s.takes)
-	close(s.ended)
+	<-time.After(s.stopDelay)
+	close(s.stopped)
 	return context.Cause(ctx)
 }
 
 // An abort during a deployment takes effect at once and interrupts the deployment. It is complete
 // when the deployment has ended.
 func TestAbortDuringDeployment(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		d := &slowToEnd{make(chan struct{}), make(chan struct{}), 5 * time.Minute}
-		r := w.runner(WithDeployer(d))
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		d := &slowStoppingDeployer{make(chan struct{}), make(chan struct{}), 5 * time.Minute}
+		r := w.newRunner(WithDeployer(d))
 		if _, err := r.Begin(t.Context(), shopPlan); err != nil {
 			t.Fatal(err)
 		}
@@ -117,14 +117,14 @@ func TestAbortDuringDeployment(t *testing.T) {
 			defer close(done)
 			_, _ = r.Run(ctx, "checkout")
 		}()
-		<-d.began
+		<-d.started
 		began := time.Now()
-		rec, err := w.runner().Abort(t.Context(), "checkout", "wrong build")
+		rec, err := w.newRunner().Abort(t.Context(), "checkout", "wrong build")
 		if err != nil || rec.State.Status != Aborted {
 			t.Errorf("%v, %+v", err, rec)
 		}
 		select {
-		case <-d.ended:
+		case <-d.stopped:
 		default:
 			t.Errorf("aborted after %s, and the deployment runs", time.Since(began))
 		}
@@ -133,10 +133,10 @@ func TestAbortDuringDeployment(t *testing.T) {
 	})
 }
 
-// beats edits the heartbeats, to simulate other processes that run the release.
-func (w *testCluster) beats(edit func(d *runnerList)) {
+// editHeartbeats edits the heartbeats, to simulate other processes that run the release.
+func (w *testCluster) editHeartbeats(edit func(d *runnerList)) {
 	w.t.Helper()
-	if err := w.runner().editRunners(w.t.Context(), "checkout", edit); err != nil {
+	if err := w.newRunner().editRunners(w.t.Context(), "checkout", edit); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -144,14 +144,14 @@ func (w *testCluster) beats(edit func(d *runnerList)) {
 // While the owner of a deployment lives, other processes wait for it and do not deploy. When it is
 // dead, another process starts the deployment again.
 func TestDeploymentHasOneOwner(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		w.ranUntil(shopPlan, "close blue", Running)
-		rec, err := w.runner().Get(t.Context(), "checkout")
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilStep(shopPlan, "close blue", Running)
+		rec, err := w.newRunner().Get(t.Context(), "checkout")
 		if err != nil || rec.Step().Kind != plan.DeployTo {
 			t.Fatalf("%v, at %s", err, rec.Step())
 		}
 		beat := Heartbeat{ID: "other", By: "bob", At: time.Now(), Revision: rec.Revision}
-		w.beats(func(d *runnerList) {
+		w.editHeartbeats(func(d *runnerList) {
 			d.Runners, d.Deployment = []Heartbeat{beat}, &deploymentClaim{Owner: "other", By: "bob", Fence: rec.Revision}
 		})
 		ctx, cancel := context.WithCancel(t.Context())
@@ -159,17 +159,17 @@ func TestDeploymentHasOneOwner(t *testing.T) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			_, _ = w.runner().Run(ctx, "checkout")
+			_, _ = w.newRunner().Run(ctx, "checkout")
 		}()
 		for range 20 { // longer than other processes wait for a dead one
 			<-time.After(heartbeatInterval)
-			w.beats(func(d *runnerList) { d.heartbeatOf("other").At = time.Now() })
+			w.editHeartbeats(func(d *runnerList) { d.findHeartbeat("other").At = time.Now() })
 		}
-		if got := w.deployed(); got != "" {
+		if got := w.formatDeployLog(); got != "" {
 			t.Errorf("deployed %q next to the owner", got)
 		}
-		<-time.After(heartbeatLimit + 10*time.Second)
-		if got := w.deployed(); got != "blue v2" {
+		<-time.After(heartbeatTimeout + 10*time.Second)
+		if got := w.formatDeployLog(); got != "blue v2" {
 			t.Errorf("deployed %q after the owner's death, want blue v2", got)
 		}
 		cancel()
@@ -179,29 +179,29 @@ func TestDeploymentHasOneOwner(t *testing.T) {
 
 // If the document with the claim of a deployment is damaged or deleted, no second process starts the
 // same deployment.
-func TestDeploymentOutlivesItsClaim(t *testing.T) {
+func TestLostClaimDoesNotStartSecondDeployment(t *testing.T) {
 	for name, damaged := range map[string]string{"not a document": "runners: [", "empty document": "{}", "deleted": ""} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, func(t *testing.T, w *testCluster) {
-				w.ranUntil(shopPlan, "close blue", Running)
-				d := &slowToEnd{make(chan struct{}), make(chan struct{}), time.Second}
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				w.runUntilStep(shopPlan, "close blue", Running)
+				d := &slowStoppingDeployer{make(chan struct{}), make(chan struct{}), time.Second}
 				ctx, cancel := context.WithCancel(t.Context())
 				defer cancel()
 				var runs sync.WaitGroup
-				runs.Go(func() { _, _ = w.runner(WithDeployer(d)).Run(ctx, "checkout") })
-				<-d.began
-				runs.Go(func() { _, _ = w.runner().Run(ctx, "checkout") })
+				runs.Go(func() { _, _ = w.newRunner(WithDeployer(d)).Run(ctx, "checkout") })
+				<-d.started
+				runs.Go(func() { _, _ = w.newRunner().Run(ctx, "checkout") })
 				<-time.After(time.Minute)
 				for range 3 {
-					if err := w.store().Edit(t.Context(), RunnersPrefix+"checkout", func(string) (string, error) { return damaged, nil }); err != nil {
+					if err := w.newStore().Edit(t.Context(), RunnersPrefix+"checkout", func(string) (string, error) { return damaged, nil }); err != nil {
 						t.Fatal(err)
 					}
 					<-time.After(2 * time.Minute)
 				}
-				if got := w.deployed(); got != "" {
+				if got := w.formatDeployLog(); got != "" {
 					t.Errorf("deployed %q next to the owner", got)
 				}
-				if rec, err := w.runner().Get(t.Context(), "checkout"); err != nil || rec.State.Status != Running {
+				if rec, err := w.newRunner().Get(t.Context(), "checkout"); err != nil || rec.State.Status != Running {
 					t.Errorf("%v, the release is %+v, want it running", err, rec.State)
 				}
 				cancel()
@@ -212,44 +212,44 @@ func TestDeploymentOutlivesItsClaim(t *testing.T) {
 }
 
 // If no process owns the lost claim of a deployment, the release continues.
-func TestLostClaimWithoutOwner(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		w.ranUntil(shopPlan, "close blue", Running)
-		if err := w.store().Edit(t.Context(), RunnersPrefix+"checkout", func(string) (string, error) { return "runners: [", nil }); err != nil {
+func TestReleaseContinuesIfLostClaimHasNoOwner(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilStep(shopPlan, "close blue", Running)
+		if err := w.newStore().Edit(t.Context(), RunnersPrefix+"checkout", func(string) (string, error) { return "runners: [", nil }); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
-		if rec, err := w.runner().Run(ctx, "checkout"); err != nil || rec.State.Status != Completed {
+		if rec, err := w.newRunner().Run(ctx, "checkout"); err != nil || rec.State.Status != Completed {
 			t.Errorf("%v, %+v", err, rec)
 		}
-		if text, err := w.store().Load(t.Context(), RunnersPrefix+"checkout"); err != nil || strings.Contains(text, unknownOwner) {
+		if text, err := w.newStore().Load(t.Context(), RunnersPrefix+"checkout"); err != nil || strings.Contains(text, unknownOwnerID) {
 			t.Errorf("%v, the document still names the unknown process:\n%s", err, text)
 		}
 	})
 }
 
 // The deployer is not called for a release that has changed.
-func TestOutdatedDeployment(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		rec, err := w.runner().Begin(t.Context(), shopPlan)
+func TestDeployerIsNotCalledAfterReleaseChanged(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		rec, err := w.newRunner().Begin(t.Context(), shopPlan)
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := &fencedDeployer{w.runner(), rec, w}
-		if _, err := w.runner().Submit(t.Context(), "checkout", Pause, ""); err != nil {
+		d := &fencedDeployer{w.newRunner(), rec, w}
+		if _, err := w.newRunner().Submit(t.Context(), "checkout", Pause, ""); err != nil {
 			t.Fatal(err)
 		}
-		if err := d.Deploy(t.Context(), Deployment{Color: sdk.Blue}); !errors.Is(err, errReleaseChanged) || w.deployed() != "" {
-			t.Errorf("%v, deployed %q", err, w.deployed())
+		if err := d.Deploy(t.Context(), Deployment{Color: sdk.Blue}); !errors.Is(err, errReleaseChanged) || w.formatDeployLog() != "" {
+			t.Errorf("%v, deployed %q", err, w.formatDeployLog())
 		}
 	})
 }
 
 // Attended and AwaitTaken return an error when no process runs the release.
 func TestMissingRunnerIsDetected(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		r := w.runner()
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		r := w.newRunner()
 		is := func(when string, err error, want string) {
 			t.Helper()
 			if got := errorText(err); (want == "") != (got == "") || !strings.Contains(got, want) {
@@ -267,7 +267,7 @@ func TestMissingRunnerIsDetected(t *testing.T) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			_, _ = w.runner().Run(ctx, "checkout")
+			_, _ = w.newRunner().Run(ctx, "checkout")
 		}()
 		<-time.After(5 * time.Second)
 		is("it runs", r.Attended(t.Context(), rec), "")
@@ -280,9 +280,9 @@ func TestMissingRunnerIsDetected(t *testing.T) {
 		is("it has ended", r.Attended(t.Context(), rec), "no process runs release r1; to continue it: bluegreen run checkout")
 		is("nobody takes it", r.AwaitTaken(t.Context(), rec), "no process runs release r1")
 
-		w.beats(func(d *runnerList) { d.Runners = []Heartbeat{{ID: "other", By: "bob", At: time.Now()}} })
+		w.editHeartbeats(func(d *runnerList) { d.Runners = []Heartbeat{{ID: "other", By: "bob", At: time.Now()}} })
 		is("another one runs it", r.Attended(t.Context(), rec), "")
-		<-time.After(heartbeatLimit + time.Second)
+		<-time.After(heartbeatTimeout + time.Second)
 		is("it was killed", r.Attended(t.Context(), rec), "last heartbeat: bob")
 		synctest.Wait()
 	})

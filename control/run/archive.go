@@ -18,13 +18,13 @@ import (
 // Their records are in documents with the suffix ":" and a number. The numbers are used in turn.
 const archivePrefix = "bluegreen.releases."
 
-// maxReleases is the number of releases that a channel keeps, including the last one.
-const maxReleases = 50
+// maxKeptReleases is the number of releases that a channel keeps, including the last one.
+const maxKeptReleases = 50
 
 // Results of a release in a [Summary], in addition to the values of [Status].
 const (
-	rolledBack = "rolled back"
-	replaced   = "replaced"
+	resultRolledBack = "rolled back"
+	resultReplaced   = "replaced"
 )
 
 // Summary is one line in the list of a channel's releases.
@@ -56,7 +56,7 @@ func (r *Record) Summary() Summary {
 		case Abort, GateBad, Rollback:
 			s.Why = cmp.Or(c.Why, s.Why)
 		case inputReplace:
-			s.Result, s.Ended = replaced, c.At
+			s.Result, s.Ended = resultReplaced, c.At
 		}
 	}
 	return s
@@ -85,7 +85,7 @@ func (s Summary) isSameRelease(other Summary) bool {
 // withRelease returns the list with a release as its newest entry. The release takes the slot of its own
 // earlier entry, or else the next one.
 func (l archiveList) withRelease(s Summary) archiveList {
-	const slots = maxReleases - 1
+	const slots = maxKeptReleases - 1
 	slot := 0
 	if n := len(l.Releases); n > 0 {
 		if slot = l.Releases[n-1].Slot; !l.Releases[n-1].isSameRelease(s) {
@@ -96,7 +96,7 @@ func (l archiveList) withRelease(s Summary) archiveList {
 	return l
 }
 
-func slotID(channel string, slot int) string {
+func archiveSlotDataID(channel string, slot int) string {
 	return archivePrefix + channel + ":" + strconv.Itoa(slot)
 }
 
@@ -108,9 +108,9 @@ func parseArchiveList(channel, text string) (archiveList, error) {
 	return l, nil
 }
 
-// archive stores the last release of a channel before the next one takes its document. It may be
+// archiveRelease stores the last release of a channel before the next one takes its document. It may be
 // called again for the same release.
-func (r *Runner) archive(ctx context.Context, last, next *Record) error {
+func (r *Runner) archiveRelease(ctx context.Context, last, next *Record) error {
 	kept := *last
 	if !kept.State.Over() {
 		kept.Log = append(slices.Clip(kept.Log), Change{
@@ -126,7 +126,7 @@ func (r *Runner) archive(ctx context.Context, last, next *Record) error {
 			}
 			list = list.withRelease(kept.Summary())
 			slot := list.Releases[len(list.Releases)-1].Slot
-			if err := r.store.Edit(ctx, slotID(last.Channel, slot), func(string) (string, error) { return record, nil }); err != nil {
+			if err := r.store.Edit(ctx, archiveSlotDataID(last.Channel, slot), func(string) (string, error) { return record, nil }); err != nil {
 				return "", err
 			}
 			return sdk.Render(list)
@@ -176,7 +176,7 @@ func (r *Runner) Find(ctx context.Context, channel, name string) (*Record, error
 		return last, err
 	}
 	if i := slices.IndexFunc(earlier, func(e archiveEntry) bool { return e.Release == name }); i >= 0 {
-		text, err := r.store.Load(ctx, slotID(channel, earlier[i].Slot))
+		text, err := r.store.Load(ctx, archiveSlotDataID(channel, earlier[i].Slot))
 		if err != nil {
 			return nil, fmt.Errorf("release %s of %s: %w", name, channel, err)
 		}
@@ -184,5 +184,5 @@ func (r *Runner) Find(ctx context.Context, channel, name string) (*Record, error
 			return rec, err
 		}
 	}
-	return nil, fmt.Errorf("channel %s: %w named %q among the last %d; \"bluegreen releases %[1]s\" lists them", channel, ErrNoRelease, name, maxReleases)
+	return nil, fmt.Errorf("channel %s: %w named %q among the last %d; \"bluegreen releases %[1]s\" lists them", channel, ErrNoRelease, name, maxKeptReleases)
 }

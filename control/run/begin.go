@@ -27,19 +27,19 @@ func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*Record, e
 	switch {
 	case err != nil:
 		return nil, err
-	case b.last != nil && !b.last.State.Over():
-		return nil, fmt.Errorf("channel %s: %w: %s", b.doc.Name, ErrRuns, b.last.Release())
-	case b.doc.IsActive():
-		return nil, fmt.Errorf("channel %s: %w: it was activated by hand; finish that first", b.doc.Name, ErrRuns)
+	case b.previousRelease != nil && !b.previousRelease.State.Over():
+		return nil, fmt.Errorf("channel %s: %w: %s", b.channelDoc.Name, ErrRuns, b.previousRelease.Release())
+	case b.channelDoc.IsActive():
+		return nil, fmt.Errorf("channel %s: %w: a manual release is in progress; finish it first", b.channelDoc.Name, ErrRuns)
 	}
 	return r.storeNewRelease(ctx, b)
 }
 
 // pendingRelease is a release that is not stored yet.
 type pendingRelease struct {
-	rec  *Record
-	doc  store.Doc
-	last *Record // nil: the channel has had no release
+	record          *Record
+	channelDoc      store.Doc
+	previousRelease *Record // nil: the channel has had no release
 }
 
 // prepareRelease reads the plan, its channel and the last release, and checks that they fit together.
@@ -48,22 +48,22 @@ func (r *Runner) prepareRelease(ctx context.Context, text, stage string) (b pend
 	if err != nil {
 		return b, err
 	}
-	if b.doc, err = r.store.Document(ctx, p.Channel); err != nil {
+	if b.channelDoc, err = r.store.Document(ctx, p.Channel); err != nil {
 		return b, err
 	}
-	if err := checkServices(p, b.doc.Channel); err != nil {
+	if err := checkServices(p, b.channelDoc.Channel); err != nil {
 		return b, err
 	}
-	switch b.last, err = loadRecord(ctx, r.store, p.Channel, nil); {
+	switch b.previousRelease, err = loadRecord(ctx, r.store, p.Channel, nil); {
 	case errors.Is(err, ErrNoRelease):
 	case err != nil:
 		return b, err
-	case b.last.Release() == p.Release && b.last.State.Over():
-		return b, fmt.Errorf("channel %s: release %s is over (%s): choose a new release name", p.Channel, p.Release, b.last.State.Status)
+	case b.previousRelease.Release() == p.Release && b.previousRelease.State.Over():
+		return b, fmt.Errorf("channel %s: release %s has already ended (%s): choose a new release name", p.Channel, p.Release, b.previousRelease.State.Status)
 	}
-	b.rec = &Record{Channel: p.Channel, Plan: text, Stage: stage, plan: p, machine: New(p)}
-	b.rec.State = b.rec.machine.Begin()
-	return b, r.checkOwnership(b.rec)
+	b.record = &Record{Channel: p.Channel, Plan: text, Stage: stage, plan: p, machine: New(p)}
+	b.record.State = b.record.machine.Begin()
+	return b, r.checkMayExecute(b.record)
 }
 
 // checkServices returns an error if the services that a plan names do not fit its channel.
@@ -90,21 +90,21 @@ func checkServices(p *plan.Plan, ch *sdk.Channel) error {
 
 // storeNewRelease writes the record of a new release, after it has archived the last one.
 func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*Record, error) {
-	rec, now := b.rec, time.Now().UTC().Truncate(time.Millisecond)
-	rec.Revision, rec.Base, rec.Began, rec.Since = b.doc.Release.Fence+1, b.doc.Revision, now, now
-	if b.last != nil {
-		rec.Revision, rec.text = max(rec.Revision, b.last.Revision+1), b.last.text
+	rec, now := b.record, time.Now().UTC().Truncate(time.Millisecond)
+	rec.Revision, rec.Base, rec.Began, rec.Since = b.channelDoc.Release.Fence+1, b.channelDoc.Revision, now, now
+	if b.previousRelease != nil {
+		rec.Revision, rec.storedText = max(rec.Revision, b.previousRelease.Revision+1), b.previousRelease.storedText
 	}
 	rec.Log = []Change{{Revision: rec.Revision, At: now, By: r.author, Input: inputBegin, Why: rec.plan.Note, Step: rec.Step().String(), Status: rec.State.Status}}
 	if err := rec.checkSize(); err != nil {
 		return nil, err
 	}
-	if b.last != nil {
-		if err := r.archive(ctx, b.last, rec); err != nil {
+	if b.previousRelease != nil {
+		if err := r.archiveRelease(ctx, b.previousRelease, rec); err != nil {
 			return nil, err
 		}
 	}
-	if !b.doc.IsActive() && rec.MayBegin(now) { // a release that waits for its window does not block other channels
+	if !b.channelDoc.IsActive() && rec.MayBegin(now) { // a release that waits for its window does not block other channels
 		if err := r.fencedStore(rec).Reserve(ctx, rec.Channel); err != nil {
 			return nil, err
 		}

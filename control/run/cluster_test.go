@@ -31,35 +31,35 @@ balance: {steps: [25], hold: 10s}
 // testCluster is a complete installation in one process, on a fake clock. It has real clients over a
 // backend in memory, and a deployer that restarts them.
 type testCluster struct {
-	t       *testing.T
-	backend *backend
-	mu      sync.Mutex
-	clients map[string]*sdk.Client // by service and colour
-	boots   int
-	deploys []string
-	broken  error // the error of deployments
-	counts  bool  // new processes count their error logs
+	t               *testing.T
+	backend         *fakeBackend
+	mu              sync.Mutex
+	clients         map[string]*sdk.Client // by service and colour
+	bootCount       int
+	deployLog       []string
+	deployErr       error // the error of deployments
+	countsErrorLogs bool  // new processes count their error logs
 }
 
-// backend is a store in memory that calls a function after a number of publishes.
-type backend struct {
+// fakeBackend is a store in memory that calls a function after a number of publishes.
+type fakeBackend struct {
 	*store.Memory
-	mu    sync.Mutex
-	docs  []string // published states of channels: share and stages
-	after int      // publishes until the call of then; < 0: never
-	then  func()
+	mu              sync.Mutex
+	publishedStates []string // published states of channels: share and stages
+	writesUntilHook int      // publishes until the call of then; < 0: never
+	writeHook       func()
 
 	agentsErr atomic.Pointer[error] // of reading the reports
 }
 
-func (b *backend) Agents(ctx context.Context) ([]sdk.Report, error) {
+func (b *fakeBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 	if err := b.agentsErr.Load(); err != nil {
 		return nil, *err
 	}
 	return b.Memory.Agents(ctx)
 }
 
-func (b *backend) Publish(ctx context.Context, id, content, old string) error {
+func (b *fakeBackend) Publish(ctx context.Context, id, content, old string) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -72,85 +72,85 @@ func (b *backend) Publish(ctx context.Context, id, content, old string) error {
 			panic(parseErr)
 		}
 		line := fmt.Sprintf("%s %d:%d %s:%s", ch.State, ch.Share.Blue, ch.Share.Green, ch.Stage.Blue, ch.Stage.Green)
-		if n := len(b.docs); n == 0 || b.docs[n-1] != line {
-			b.docs = append(b.docs, line)
+		if n := len(b.publishedStates); n == 0 || b.publishedStates[n-1] != line {
+			b.publishedStates = append(b.publishedStates, line)
 		}
 	}
 	if strings.HasPrefix(id, RunnersPrefix) { // heartbeats depend on time
 		return err
 	}
-	if b.after--; b.after == -1 {
-		b.then()
+	if b.writesUntilHook--; b.writesUntilHook == -1 {
+		b.writeHook()
 	}
 	return err
 }
 
-// afterWrites calls f directly after write n+1.
-func (b *backend) afterWrites(n int, f func()) {
+// setWriteHook calls f directly after write n+1.
+func (b *fakeBackend) setWriteHook(n int, f func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.after, b.then = n, f
+	b.writesUntilHook, b.writeHook = n, f
 }
 
-func inCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
+func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &testCluster{t: t, backend: &backend{Memory: store.NewMemory(), after: -1}, clients: map[string]*sdk.Client{}}
+		w := &testCluster{t: t, backend: &fakeBackend{Memory: store.NewMemory(), writesUntilHook: -1}, clients: map[string]*sdk.Client{}}
 		for _, svc := range []string{"order", "payment"} {
-			w.start(svc, sdk.Blue, "v1")
-			w.start(svc, sdk.Green, "v1")
+			w.startProcess(svc, sdk.Blue, "v1")
+			w.startProcess(svc, sdk.Green, "v1")
 		}
-		w.start("gateway", sdk.Neutral, "v1")
-		if _, err := w.store().Create(t.Context(), "checkout", []string{"order", "payment"}); err != nil {
+		w.startProcess("gateway", sdk.Neutral, "v1")
+		if _, err := w.newStore().Create(t.Context(), "checkout", []string{"order", "payment"}); err != nil {
 			t.Fatal(err)
 		}
 		<-time.After(time.Minute)
-		w.backend.docs = nil
+		w.backend.publishedStates = nil
 		f(t, w)
 	})
 }
 
-// poll is how often tests read the reports and the release. Each read costs CPU time; the fake time
+// testPollInterval is how often tests read the reports and the release. Each read costs CPU time; the fake time
 // between two reads costs none.
-const poll = 2 * time.Second
+const testPollInterval = 2 * time.Second
 
-func (w *testCluster) store() *store.Store {
-	return store.New(w.backend, store.WithAuthor("ann"), store.WithPoll(poll))
+func (w *testCluster) newStore() *store.Store {
+	return store.New(w.backend, store.WithAuthor("ann"), store.WithPoll(testPollInterval))
 }
 
-func (w *testCluster) runner(opts ...Option) *Runner {
-	return NewRunner(w.store(), append([]Option{WithAuthor("ann"), WithDeployer(w), WithPoll(poll)}, opts...)...)
+func (w *testCluster) newRunner(opts ...Option) *Runner {
+	return NewRunner(w.newStore(), append([]Option{WithAuthor("ann"), WithDeployer(w), WithPoll(testPollInterval)}, opts...)...)
 }
 
-func (w *testCluster) start(service string, c sdk.Color, version string) {
-	w.boots++
-	id := sdk.Identity{Service: service, Color: c, Version: version, Host: "h", PID: w.boots, Boot: fmt.Sprint("b", w.boots), Start: time.Now()}
+func (w *testCluster) startProcess(service string, c sdk.Color, version string) {
+	w.bootCount++
+	id := sdk.Identity{Service: service, Color: c, Version: version, Host: "h", PID: w.bootCount, Boot: fmt.Sprint("b", w.bootCount), Start: time.Now()}
 	client := sdktest.NewClient(w.t, id, w.backend.Memory, sdk.WithReporter(w.backend.Reporter()))
-	if w.counts {
+	if w.countsErrorLogs {
 		client.AddPart(gate.LogsPart, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 	}
 	w.clients[service+"/"+c.String()] = client
 }
 
-// deployed returns the deployments so far, such as "blue v2, green v2".
-func (w *testCluster) deployed() string {
+// formatDeployLog returns the deployments so far, such as "blue v2, green v2".
+func (w *testCluster) formatDeployLog() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return strings.Join(w.deploys, ", ")
+	return strings.Join(w.deployLog, ", ")
 }
 
 // Deploy implements Deployer.
 func (w *testCluster) Deploy(_ context.Context, d Deployment) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.broken != nil {
-		return w.broken
+	if w.deployErr != nil {
+		return w.deployErr
 	}
 	version := "v2"
 	if d.Restore {
 		version = "v1"
 	}
-	w.deploys = append(w.deploys, d.Color.String()+" "+version)
+	w.deployLog = append(w.deployLog, d.Color.String()+" "+version)
 	for _, svc := range slices.Concat(d.Services, d.Remove) {
 		key := svc + "/" + d.Color.String()
 		if old := w.clients[key]; old != nil {
@@ -161,13 +161,13 @@ func (w *testCluster) Deploy(_ context.Context, d Deployment) error {
 		}
 	}
 	for _, svc := range d.Services {
-		w.start(svc, d.Color, version)
+		w.startProcess(svc, d.Color, version)
 	}
 	return nil
 }
 
-// whole lists the states of the channel that an undisturbed release publishes.
-var whole = []string{
+// fullReleaseStates lists the states of the channel that an undisturbed release publishes.
+var fullReleaseStates = []string{
 	"active 1:1 full:full",
 	"active 1:3 full:full",
 	"active 0:3 full:full",
@@ -187,8 +187,8 @@ var whole = []string{
 	"idle 1:1 full:full",
 }
 
-func (w *testCluster) published() string {
+func (w *testCluster) formatPublishedStates() string {
 	w.backend.mu.Lock()
 	defer w.backend.mu.Unlock()
-	return strings.Join(w.backend.docs, "\n")
+	return strings.Join(w.backend.publishedStates, "\n")
 }

@@ -25,14 +25,14 @@ func WithController(c Controller) Option {
 	return optionFunc(func(r *Runner) { r.controller, r.deployer = c, c })
 }
 
-// isLeftToController reports whether a controller, and not this runner, executes the release.
-func (r *Runner) isLeftToController(rec *Record) bool {
+// isRunByController reports whether a controller, and not this runner, executes the release.
+func (r *Runner) isRunByController(rec *Record) bool {
 	return r.controller == nil && rec.plan.Deploy.Controller != nil
 }
 
-// checkOwnership returns an error if this runner must not execute the release.
-func (r *Runner) checkOwnership(rec *Record) error {
-	if r.isLeftToController(rec) {
+// checkMayExecute returns an error if this runner must not execute the release.
+func (r *Runner) checkMayExecute(rec *Record) error {
+	if r.isRunByController(rec) {
 		return fmt.Errorf("release %s: %w: only the controller of %s can run a plan with deploy.controller; change the templates there to begin a release",
 			rec.Release(), ErrIllegal, rec.plan.Deploy.Controller.Name)
 	}
@@ -50,10 +50,10 @@ func (r *Runner) prepareStep(ctx context.Context, rec *Record) error {
 	return r.controller.Prepare(ctx, rec)
 }
 
-// follow reports the changes of a release that a controller executes, until it is over. It writes no
+// watchControllerRelease reports the changes of a release that a controller executes, until it is over. It writes no
 // heartbeat, so that a missing controller is noticed.
-func (r *Runner) follow(ctx context.Context, rec *Record) (*Record, error) {
-	for seen := r.reportChanges(rec, 0); !r.isDoneWith(rec); seen = r.reportChanges(rec, seen) {
+func (r *Runner) watchControllerRelease(ctx context.Context, rec *Record) (*Record, error) {
+	for seen := r.reportChanges(rec, 0); !r.shouldStopRunning(rec); seen = r.reportChanges(rec, seen) {
 		if err := sleep(ctx, r.pollInterval); err != nil {
 			return rec, err
 		}
@@ -63,7 +63,7 @@ func (r *Runner) follow(ctx context.Context, rec *Record) (*Record, error) {
 		}
 		if next.Release() != rec.Release() {
 			return rec, cmp.Or(checkNotReplaced(rec, next),
-				fmt.Errorf("channel %s: release %s is over and %s has begun; \"bluegreen releases %[1]s\" shows the result", rec.Channel, rec.Release(), next.Release()))
+				fmt.Errorf("channel %s: release %s has ended and release %s has begun; \"bluegreen releases %[1]s\" shows the result", rec.Channel, rec.Release(), next.Release()))
 		}
 		rec = next
 	}

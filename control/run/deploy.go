@@ -60,7 +60,7 @@ func deployInBatches(ctx context.Context, s *store.Store, deployer Deployer, d D
 		if err := deployer.Deploy(ctx, change); err != nil {
 			return err
 		}
-		if d.Services, d.Add, d.Remove = without(d.Services, d.Add), nil, nil; len(d.Services) == 0 {
+		if d.Services, d.Add, d.Remove = excludeStrings(d.Services, d.Add), nil, nil; len(d.Services) == 0 {
 			return nil
 		}
 	}
@@ -83,17 +83,17 @@ func deployInBatches(ctx context.Context, s *store.Store, deployer Deployer, d D
 // fencedDeployer returns an error instead of starting a deployment, or its next batch, if the
 // release has changed.
 type fencedDeployer struct {
-	runner *Runner
-	rec    *Record
-	next   Deployer
+	runner   *Runner
+	record   *Record
+	delegate Deployer
 }
 
 // Deploy implements [Deployer].
 func (f *fencedDeployer) Deploy(ctx context.Context, d Deployment) error {
-	if err := f.runner.checkUpToDate(ctx, f.rec); err != nil {
+	if err := f.runner.checkUpToDate(ctx, f.record); err != nil {
 		return err
 	}
-	return f.next.Deploy(ctx, d)
+	return f.delegate.Deploy(ctx, d)
 }
 
 // planDeployer is the default [Deployer]. It deploys as the plan configures.
@@ -108,18 +108,18 @@ func (p planDeployer) Deploy(ctx context.Context, d Deployment) error {
 	case plan.ByHand:
 		return nil
 	case plan.Command:
-		return d.run(ctx, string(method))
+		return d.runCommand(ctx, string(method))
 	case plan.URL:
-		return d.post(ctx, string(method))
+		return d.postToURL(ctx, string(method))
 	}
 	return errors.New("this runner does not support the deployment method of the plan")
 }
 
-// deployGrace is how long the processes of a command may take to exit after SIGTERM.
-const deployGrace = 5 * time.Second
+// deployGracePeriod is how long the processes of a command may take to exit after SIGTERM.
+const deployGracePeriod = 5 * time.Second
 
-// run executes a shell command that deploys.
-func (d Deployment) run(ctx context.Context, command string) error {
+// runCommand executes a shell command that deploys.
+func (d Deployment) runCommand(ctx context.Context, command string) error {
 	restore := ""
 	if d.Restore {
 		restore = "true"
@@ -132,7 +132,7 @@ func (d Deployment) run(ctx context.Context, command string) error {
 	for _, service := range slices.Sorted(maps.Keys(d.Versions)) {
 		versions = append(versions, service+" "+d.Versions[service])
 	}
-	out, err := shell.Command{Line: command, Grace: deployGrace, Env: []string{
+	out, err := shell.Command{Line: command, Grace: deployGracePeriod, Env: []string{
 		"BLUE_GREEN_CHANNEL=" + d.Channel, "BLUE_GREEN_RELEASE=" + d.Release, "BLUE_GREEN_COLOR=" + d.Color.String(),
 		"BLUE_GREEN_SERVICES=" + strings.Join(d.Services, " "), "BLUE_GREEN_RESTORE=" + restore,
 		"BLUE_GREEN_RELEASE_STAGE=" + d.Stage, "BLUE_GREEN_BATCH=" + strings.Join(lines, "\n"),
@@ -145,8 +145,8 @@ func (d Deployment) run(ctx context.Context, command string) error {
 	return nil
 }
 
-// post sends the deployment to an HTTP server.
-func (d Deployment) post(ctx context.Context, url string) error {
+// postToURL sends the deployment to an HTTP server.
+func (d Deployment) postToURL(ctx context.Context, url string) error {
 	body, err := json.Marshal(d)
 	if err != nil {
 		return err

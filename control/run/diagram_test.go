@@ -14,9 +14,9 @@ import (
 var updateDocs = flag.Bool("update", false, "write the diagram of the states into states.md")
 
 const (
-	statesDoc  = "states.md"
-	statesFrom = "<!-- states: written by go test ./control/run -run TestDiagram -update -->"
-	statesTo   = "<!-- end of states -->"
+	stateDiagramFile   = "states.md"
+	diagramStartMarker = "<!-- states: written by go test ./control/run -run TestDiagram -update -->"
+	diagramEndMarker   = "<!-- end of states -->"
 )
 
 // diagramPlan has every kind of step: with a hold time, with a manual start of the next step, and
@@ -38,19 +38,19 @@ type edge struct{ from, to Status }
 
 // exploredStates contains all transitions that a release can make.
 type exploredStates struct {
-	edges map[edge][]Input
-	legal map[plan.Phase][]Input // inputs that an operator may give in some state of the phase
+	edges       map[edge][]Input
+	legalInputs map[plan.Phase][]Input // inputs that an operator may give in some state of the phase
 }
 
-func wander(t *testing.T) exploredStates {
+func exploreStates(t *testing.T) exploredStates {
 	t.Helper()
 	p, err := plan.Parse(diagramPlan)
 	if err != nil {
 		t.Fatal(err)
 	}
 	m := New(p)
-	all := append([]Input{Done, Fail, Elapsed, GateBad, inputTooLate}, OperatorInputs...)
-	x := exploredStates{edges: map[edge][]Input{}, legal: map[plan.Phase][]Input{}}
+	all := append([]Input{Done, Fail, Elapsed, GateBad, inputAbortTooLate}, OperatorInputs...)
+	x := exploredStates{edges: map[edge][]Input{}, legalInputs: map[plan.Phase][]Input{}}
 	seen := map[State]bool{}
 	for queue := []State{m.Begin()}; len(queue) > 0; queue = queue[1:] {
 		s := queue[0]
@@ -71,8 +71,8 @@ func wander(t *testing.T) exploredStates {
 			if !slices.Contains(x.edges[e], in) {
 				x.edges[e] = append(x.edges[e], in)
 			}
-			if slices.Contains(OperatorInputs, in) && s.Status != Aborting && s.Status != Aborted && !slices.Contains(x.legal[phase], in) {
-				x.legal[phase] = append(x.legal[phase], in)
+			if slices.Contains(OperatorInputs, in) && s.Status != Aborting && s.Status != Aborted && !slices.Contains(x.legalInputs[phase], in) {
+				x.legalInputs[phase] = append(x.legalInputs[phase], in)
 			}
 			queue = append(queue, next)
 		}
@@ -80,8 +80,8 @@ func wander(t *testing.T) exploredStates {
 	return x
 }
 
-// mermaid draws the transitions. Inputs from operators are in capitals.
-func (x exploredStates) mermaid() string {
+// renderMermaid draws the transitions. Inputs from operators are in capitals.
+func (x exploredStates) renderMermaid() string {
 	var lines []string
 	for e, inputs := range x.edges {
 		slices.Sort(inputs)
@@ -93,18 +93,18 @@ func (x exploredStates) mermaid() string {
 			}
 			names = append(names, name)
 		}
-		lines = append(lines, fmt.Sprintf("    %s --> %s: %s", node(e.from), node(e.to), strings.Join(names, ", ")))
+		lines = append(lines, fmt.Sprintf("    %s --> %s: %s", mermaidNodeName(e.from), mermaidNodeName(e.to), strings.Join(names, ", ")))
 	}
 	slices.Sort(lines)
 	return "stateDiagram-v2\n    [*] --> running\n" + strings.Join(lines, "\n") +
-		fmt.Sprintf("\n    %s --> [*]\n    %s --> [*]\n", node(Completed), node(GivenUp))
+		fmt.Sprintf("\n    %s --> [*]\n    %s --> [*]\n", mermaidNodeName(Completed), mermaidNodeName(GivenUp))
 }
 
-// node returns the status in the form that mermaid accepts as a name.
-func node(s Status) string { return strings.ReplaceAll(string(s), "-", "_") }
+// mermaidNodeName returns the status in the form that mermaid accepts as a name.
+func mermaidNodeName(s Status) string { return strings.ReplaceAll(string(s), "-", "_") }
 
-// table lists the inputs that operators may give in each phase.
-func (x exploredStates) table() string {
+// renderInputTable lists the inputs that operators may give in each phase.
+func (x exploredStates) renderInputTable() string {
 	var b strings.Builder
 	b.WriteString("| phase |")
 	for _, in := range OperatorInputs {
@@ -117,7 +117,7 @@ func (x exploredStates) table() string {
 		fmt.Fprintf(&b, "| %s |", phase)
 		for _, in := range OperatorInputs {
 			mark := " |"
-			if slices.Contains(x.legal[phase], in) {
+			if slices.Contains(x.legalInputs[phase], in) {
 				mark = " yes |"
 			}
 			b.WriteString(mark)
@@ -129,22 +129,22 @@ func (x exploredStates) table() string {
 
 // TestStateDiagramIsUpToDate checks that the diagram in the documentation matches the machine.
 func TestStateDiagramIsUpToDate(t *testing.T) {
-	x := wander(t)
-	want := statesFrom + "\n\n```mermaid\n" + x.mermaid() + "```\n\n" + x.table() + "\n" + statesTo
-	text, err := os.ReadFile(statesDoc)
+	x := exploreStates(t)
+	want := diagramStartMarker + "\n\n```mermaid\n" + x.renderMermaid() + "```\n\n" + x.renderInputTable() + "\n" + diagramEndMarker
+	text, err := os.ReadFile(stateDiagramFile)
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, rest, ok := strings.Cut(string(text), statesFrom)
-	_, after, closed := strings.Cut(rest, statesTo)
+	before, rest, ok := strings.Cut(string(text), diagramStartMarker)
+	_, after, closed := strings.Cut(rest, diagramEndMarker)
 	if !ok || !closed {
-		t.Fatalf("%s: want the lines %q and %q", statesDoc, statesFrom, statesTo)
+		t.Fatalf("%s: want the lines %q and %q", stateDiagramFile, diagramStartMarker, diagramEndMarker)
 	}
 	if now := before + want + after; now != string(text) {
 		if !*updateDocs {
-			t.Fatalf("%s is out of date: go test ./control/run -run TestDiagram -update", statesDoc)
+			t.Fatalf("%s is out of date: go test ./control/run -run TestDiagram -update", stateDiagramFile)
 		}
-		if err := os.WriteFile(statesDoc, []byte(now), 0o644); err != nil {
+		if err := os.WriteFile(stateDiagramFile, []byte(now), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -24,8 +24,8 @@ type Facts struct {
 
 // Limits of [Facts].
 const (
-	maxDifferences = 100
-	maxDrains      = 20
+	maxDifferences    = 100
+	maxDrainSummaries = 20
 )
 
 // Drain is the summary of a [store.Certificate].
@@ -39,9 +39,9 @@ type Drain struct {
 	Dead      int       `yaml:"dead,omitempty" json:"dead,omitempty"`
 }
 
-// recordFacts adds to the record what the present state has shown, before the record takes the
+// recordVersionsAndDrains adds to the record what the present state has shown, before the record takes the
 // input that ends it. A failure does not stop the release.
-func (r *Runner) recordFacts(ctx context.Context, rec *Record, in Input) {
+func (r *Runner) recordVersionsAndDrains(ctx context.Context, rec *Record, in Input) {
 	step := rec.Step()
 	isStep := rec.State.Status == Running
 	hasDrained := in == Done && (rec.State.Status == Aborting || isStep && (step.Kind == plan.Close || step.Kind == plan.Withdraw))
@@ -51,25 +51,25 @@ func (r *Runner) recordFacts(ctx context.Context, rec *Record, in Input) {
 	}
 	st, err := r.fencedStore(rec).Status(ctx, rec.Channel)
 	if err != nil {
-		r.log.Warn("release: versions and certificates are not recorded for this step", "channel", rec.Channel, "step", step.String(), "error", err)
+		r.log.Warn("release: failed to record the versions and drain certificates of this step", "channel", rec.Channel, "step", step.String(), "error", err)
 		return
 	}
 	f := &rec.Facts
-	if f.Before == nil && !rec.isAccepted() {
-		f.Before = versionsOn(st, rec.First().Other())
+	if f.Before == nil && !rec.hasPassedVerification() {
+		f.Before = serviceVersions(st, rec.First().Other())
 	}
 	if hasOpened {
-		f.After, f.Differences = versionsOn(st, rec.First()), st.Differences[:min(len(st.Differences), maxDifferences)]
+		f.After, f.Differences = serviceVersions(st, rec.First()), st.Differences[:min(len(st.Differences), maxDifferences)]
 		return
 	}
 	for _, c := range st.Certificates {
 		f.Drains = append(slices.Clip(f.Drains), Drain{c.Color, c.At, c.By, c.Revision, c.Drained, len(c.Roster), len(c.Dead)})
 	}
-	f.Drains = f.Drains[max(0, len(f.Drains)-maxDrains):]
+	f.Drains = f.Drains[max(0, len(f.Drains)-maxDrainSummaries):]
 }
 
-// versionsOn returns the versions of the services of a colour, see [Facts].
-func versionsOn(st *store.Status, color sdk.Color) map[string]string {
+// serviceVersions returns the versions of the services of a colour, see [Facts].
+func serviceVersions(st *store.Status, color sdk.Color) map[string]string {
 	versions := map[string]string{}
 	for _, p := range st.Processes {
 		if p.Color != color || p.Lane != "" || p.Version == sdk.Guarded {

@@ -20,16 +20,16 @@ type Checker interface {
 
 // serialChecker calls a [Checker] that need not be safe for concurrent use.
 type serialChecker struct {
-	next Checker
-	turn chan struct{}
+	delegate  Checker
+	semaphore chan struct{}
 }
 
 // Check implements [Checker].
 func (c *serialChecker) Check(ctx context.Context, g *plan.Gate, s gate.Subject) gate.Answer {
 	select {
-	case c.turn <- struct{}{}:
-		defer func() { <-c.turn }()
-		return c.next.Check(ctx, g, s)
+	case c.semaphore <- struct{}{}:
+		defer func() { <-c.semaphore }()
+		return c.delegate.Check(ctx, g, s)
 	case <-ctx.Done():
 		return gate.Answer{Verdict: gate.NoAnswer, Text: "another gate is still being checked"}
 	}
@@ -66,7 +66,7 @@ type GateError struct {
 	// not begun. In addition, no requests go to new code, or the gate checks only headroom.
 	Harmless bool
 
-	headroom bool
+	isHeadroomGate bool
 }
 
 // Error names the gate and includes its last answer.
@@ -80,9 +80,9 @@ func (e *GateError) Error() string {
 	return fmt.Sprintf("gate %s has failed %d times in a row: %s", e.Gate, e.Failures, e.Answer.Text)
 }
 
-// measureDelay is the time after a publish until the processes have reported their traffic under the new
+// trafficReportDelay is the time after a publish until the processes have reported their traffic under the new
 // rules. They measure for 5 s and report within the jitter, which is 5 s by default.
-const measureDelay = 12 * time.Second
+const trafficReportDelay = 12 * time.Second
 
 // checkGatesBeforeStep evaluates the gates that must pass before the record's step begins. If one fails while the
 // first colour runs the old code or has share 0, it is enough not to begin the step. For a headroom
@@ -93,25 +93,25 @@ func (r *Runner) checkGatesBeforeStep(ctx context.Context, rec *Record, doc *sdk
 		return nil
 	}
 	takes := trafficIncrease(&step, doc)
-	headroom := func(i int) bool { return checksLoad(&rec.plan.Gates[i]) }
+	headroom := func(i int) bool { return isHeadroomGate(&rec.plan.Gates[i]) }
 	if takes == nil {
 		step.Before = slices.DeleteFunc(slices.Clone(step.Before), headroom)
 	} else if slices.ContainsFunc(step.Before, headroom) {
 		// The clock of the process that has published may differ from this one.
-		if err := sleep(ctx, min(measureDelay, time.Until(doc.Publish.At.Add(measureDelay)))); err != nil {
+		if err := sleep(ctx, min(trafficReportDelay, time.Until(doc.Publish.At.Add(trafficReportDelay)))); err != nil {
 			return err
 		}
 	}
-	err := r.awaitGates(ctx, rec, step.Before, r.gateSubject(rec, doc, takes), func() time.Time { return time.Time{} })
+	err := r.awaitGates(ctx, rec, step.Before, r.newGateSubject(rec, doc, takes), func() time.Time { return time.Time{} })
 	if g, ok := err.(*GateError); ok { //nolint:errorlint // awaitGates returns it as it is
-		g.Harmless = step.Phase == plan.Draining || doc.Share.Of(rec.plan.First) == 0 || g.headroom
+		g.Harmless = step.Phase == plan.Draining || doc.Share.Of(rec.plan.First) == 0 || g.isHeadroomGate
 		return g
 	}
 	return err
 }
 
-// checksLoad reports whether the gate checks the load that a step adds to a colour.
-func checksLoad(g *plan.Gate) bool {
+// isHeadroomGate reports whether the gate checks the load that a step adds to a colour.
+func isHeadroomGate(g *plan.Gate) bool {
 	_, is := g.Condition().(*plan.Headroom)
 	return is
 }
@@ -125,7 +125,7 @@ func trafficIncrease(step *plan.Step, doc *sdk.Channel) *gate.Takeover {
 	}
 	for _, c := range sdk.Colors {
 		if gate.Part(next, c) > gate.Part(doc.Share, c) {
-			return &gate.Takeover{Channel: doc.Name, Services: without(doc.Services, doc.LackOf(c).Services), Color: c, Share: gate.Part(next, c)}
+			return &gate.Takeover{Channel: doc.Name, Services: excludeStrings(doc.Services, doc.LackOf(c).Services), Color: c, Share: gate.Part(next, c)}
 		}
 	}
 	return nil
@@ -133,12 +133,12 @@ func trafficIncrease(step *plan.Step, doc *sdk.Channel) *gate.Takeover {
 
 // gateProgress is the state of a gate that is evaluated repeatedly.
 type gateProgress struct {
-	gate        *plan.Gate
-	nextCheck   time.Time
-	noDataSince time.Time // start of the period without data or response; zero if there is none
-	failures    int
-	passed      bool
-	lastAnswer  gate.Answer
+	gate                *plan.Gate
+	nextCheck           time.Time
+	noDataStartTime     time.Time // start of the period without data or response; zero if there is none
+	consecutiveFailures int
+	hasPassed           bool
+	lastAnswer          gate.Answer
 }
 
 // awaitGates evaluates the gates with the given indices until all have passed, but at least to the time
@@ -157,7 +157,7 @@ func (r *Runner) awaitGates(ctx context.Context, rec *Record, indices []int, s g
 			}
 		}
 		left := time.Until(until())
-		pending := slices.ContainsFunc(all, func(a *gateProgress) bool { return !a.passed })
+		pending := slices.ContainsFunc(all, func(a *gateProgress) bool { return !a.hasPassed })
 		if left <= 0 && !pending {
 			return nil
 		}
@@ -186,16 +186,16 @@ func (r *Runner) checkGateIfDue(ctx context.Context, a *gateProgress, s gate.Sub
 		r.reportGateResult(GateResult{a.gate.Name, s.Step, answer})
 	}
 	if answer.IsIncomplete != a.lastAnswer.IsIncomplete {
-		a.noDataSince = time.Time{} // the two kinds of wait have limits of their own
+		a.noDataStartTime = time.Time{} // the two kinds of wait have limits of their own
 	}
 	a.lastAnswer = answer
-	a.nextCheck = time.Now().Add(orDefault(a.gate.Every, plan.DefaultGateEvery))
+	a.nextCheck = time.Now().Add(durationOrDefault(a.gate.Every, plan.DefaultGateEvery))
 	return a.applyPolicies(answer)
 }
 
 // checkGate evaluates a gate once. It returns an error if ctx has ended.
 func (r *Runner) checkGate(ctx context.Context, g *plan.Gate, s gate.Subject) (gate.Answer, error) {
-	inner, cancel := context.WithTimeout(ctx, orDefault(g.Timeout, plan.DefaultGateTimeout))
+	inner, cancel := context.WithTimeout(ctx, durationOrDefault(g.Timeout, plan.DefaultGateTimeout))
 	defer cancel()
 	answer := r.checker.Check(inner, g, s)
 	return answer, context.Cause(ctx)
@@ -214,39 +214,39 @@ func (a *gateProgress) applyPolicies(answer gate.Answer) error {
 	policy := a.gate.NoData
 	switch answer.Verdict {
 	case gate.Passes:
-		a.failures, a.passed, a.noDataSince = 0, true, time.Time{}
+		a.consecutiveFailures, a.hasPassed, a.noDataStartTime = 0, true, time.Time{}
 		return nil
 	case gate.Fails:
-		a.passed, a.noDataSince = false, time.Time{}
-		if a.failures++; a.failures > a.gate.Bear {
-			return &GateError{Gate: a.gate.Name, Failures: a.failures, Answer: answer, headroom: checksLoad(a.gate)}
+		a.hasPassed, a.noDataStartTime = false, time.Time{}
+		if a.consecutiveFailures++; a.consecutiveFailures > a.gate.Bear {
+			return &GateError{Gate: a.gate.Name, Failures: a.consecutiveFailures, Answer: answer, isHeadroomGate: isHeadroomGate(a.gate)}
 		}
 		return nil
 	case gate.NoAnswer:
 		policy = a.gate.NoAnswer
 	}
-	if a.noDataSince.IsZero() {
-		a.noDataSince = time.Now()
+	if a.noDataStartTime.IsZero() {
+		a.noDataStartTime = time.Now()
 	}
-	a.passed = false
-	patience := orDefault(a.gate.Patience, plan.DefaultGatePatience)
+	a.hasPassed = false
+	patience := durationOrDefault(a.gate.Patience, plan.DefaultGatePatience)
 	if answer.IsIncomplete {
-		patience = max(patience, outageLimit+documents.ReconnectTime)
+		patience = max(patience, backendOutageTimeout+documents.ReconnectTime)
 	}
-	left := time.Until(a.noDataSince.Add(patience))
+	left := time.Until(a.noDataStartTime.Add(patience))
 	switch {
 	case left > 0:
 		a.nextCheck = time.Now().Add(min(left, time.Until(a.nextCheck)))
 	case policy == plan.Pass:
-		a.passed = true
+		a.hasPassed = true
 	default:
-		return &GateError{Gate: a.gate.Name, Failures: a.failures, Answer: answer, headroom: checksLoad(a.gate)}
+		return &GateError{Gate: a.gate.Name, Failures: a.consecutiveFailures, Answer: answer, isHeadroomGate: isHeadroomGate(a.gate)}
 	}
 	return nil
 }
 
-// gateSubject returns what the gates of the step check. doc and takes may be nil.
-func (r *Runner) gateSubject(rec *Record, doc *sdk.Channel, takes *gate.Takeover) gate.Subject {
+// newGateSubject returns what the gates of the step check. doc and takes may be nil.
+func (r *Runner) newGateSubject(rec *Record, doc *sdk.Channel, takes *gate.Takeover) gate.Subject {
 	step := rec.Step()
 	s := gate.Subject{
 		Channel: rec.Channel, Release: rec.plan.Release, Stage: rec.Stage, Color: rec.plan.First, Step: step.String(), Takeover: takes,
@@ -255,12 +255,12 @@ func (r *Runner) gateSubject(rec *Record, doc *sdk.Channel, takes *gate.Takeover
 		s.Color = step.Color
 	}
 	if doc != nil {
-		s.Services = rec.servicesOn(doc, s.Color)
+		s.Services = rec.servicesOfColor(doc, s.Color)
 	}
 	return s
 }
 
-func orDefault(d, otherwise time.Duration) time.Duration {
+func durationOrDefault(d, otherwise time.Duration) time.Duration {
 	if d <= 0 {
 		return otherwise
 	}

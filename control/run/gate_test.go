@@ -13,15 +13,15 @@ import (
 
 // scriptedChecker is a checker that returns the given verdicts first and passes afterwards.
 type scriptedChecker struct {
-	of    map[string][]gate.Verdict
-	asked []string
+	verdictsByGate map[string][]gate.Verdict
+	checkedGates   []string
 }
 
 func (a *scriptedChecker) Check(_ context.Context, g *plan.Gate, s gate.Subject) gate.Answer {
-	a.asked = append(a.asked, g.Name+" "+s.Step)
+	a.checkedGates = append(a.checkedGates, g.Name+" "+s.Step)
 	next := gate.Passes
-	if left := a.of[g.Name]; len(left) > 0 {
-		next, a.of[g.Name] = left[0], left[1:]
+	if left := a.verdictsByGate[g.Name]; len(left) > 0 {
+		next, a.verdictsByGate[g.Name] = left[0], left[1:]
 	}
 	return gate.Answer{Verdict: next, Text: fmt.Sprint("said ", next)}
 }
@@ -32,12 +32,12 @@ gates:
   - {name: ready, command: none, in: [ramping], before: true}
 `
 
-// released runs a release with the given answers until it ends, fails or is aborted.
-func released(t *testing.T, w *testCluster, a *scriptedChecker) (rec *Record, seen []Change) {
+// runWithChecker runs a release with the given answers until it ends, fails or is aborted.
+func runWithChecker(t *testing.T, w *testCluster, a *scriptedChecker) (rec *Record, seen []Change) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	r := w.runner(WithChecker(a), WithObserver(func(c Change) {
+	r := w.newRunner(WithChecker(a), WithObserver(func(c Change) {
 		seen = append(seen, c)
 		if c.Status == Aborted || c.Status == Failed {
 			cancel()
@@ -53,14 +53,14 @@ func released(t *testing.T, w *testCluster, a *scriptedChecker) (rec *Record, se
 	return rec, seen
 }
 
-func TestGatesPass(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		a := &scriptedChecker{of: map[string][]gate.Verdict{"errors": {gate.Fails, gate.NoData, gate.Passes, gate.Fails}, "ready": {gate.NoData, gate.NoData}}}
-		rec, _ := released(t, w, a)
+func TestReleaseCompletesWhenGatesPass(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		a := &scriptedChecker{verdictsByGate: map[string][]gate.Verdict{"errors": {gate.Fails, gate.NoData, gate.Passes, gate.Fails}, "ready": {gate.NoData, gate.NoData}}}
+		rec, _ := runWithChecker(t, w, a)
 		if rec.State.Status != Completed {
 			t.Errorf("ended as %+v", rec.State)
 		}
-		all := strings.Join(a.asked, "\n")
+		all := strings.Join(a.checkedGates, "\n")
 		for _, want := range []string{"ready open blue", "errors share blue=1 green=99", "errors share blue=1 green=1", "errors share blue=1 green=0", "errors accept blue"} {
 			if !strings.Contains(all, want) {
 				t.Errorf("never asked: %s", want)
@@ -76,10 +76,10 @@ func TestGatesPass(t *testing.T) {
 }
 
 // A gate that fails too often moves all traffic back to green, where it stays.
-func TestGateFails(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		a := &scriptedChecker{of: map[string][]gate.Verdict{"errors": {gate.Passes, gate.Passes, gate.Fails, gate.Passes, gate.Fails, gate.Fails}}}
-		rec, seen := released(t, w, a)
+func TestFailingGateAbortsRelease(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		a := &scriptedChecker{verdictsByGate: map[string][]gate.Verdict{"errors": {gate.Passes, gate.Passes, gate.Fails, gate.Passes, gate.Fails, gate.Fails}}}
+		rec, seen := runWithChecker(t, w, a)
 		if rec.State.Status != Aborting && rec.State.Status != Aborted {
 			t.Fatalf("ended as %+v", rec.State)
 		}
@@ -92,10 +92,10 @@ func TestGateFails(t *testing.T) {
 }
 
 // A gate that fails before a step prevents the step.
-func TestGateFailsBefore(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		_, seen := released(t, w, &scriptedChecker{of: map[string][]gate.Verdict{"ready": {gate.Fails}}})
-		if got := w.published(); strings.Contains(got, "1:99") {
+func TestFailingGatePreventsStep(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		_, seen := runWithChecker(t, w, &scriptedChecker{verdictsByGate: map[string][]gate.Verdict{"ready": {gate.Fails}}})
+		if got := w.formatPublishedStates(); strings.Contains(got, "1:99") {
 			t.Errorf("published\n%s", got)
 		}
 		if last := seen[len(seen)-1]; last.Status != Failed {

@@ -13,17 +13,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// until runs a release until it is over or reaches the status.
-func until(t *testing.T, w *testCluster, text string, at Status, opts ...Option) (*Record, []Change) {
+// runUntilStatus runs a release until it is over or reaches the status.
+func runUntilStatus(t *testing.T, w *testCluster, text string, at Status, opts ...Option) (*Record, []Change) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 12*time.Hour)
 	defer cancel()
 	var seen []Change
 	begun := int64(0) // the last revision that was logged before this call
-	if rec, err := w.runner().Get(t.Context(), "checkout"); err == nil {
+	if rec, err := w.newRunner().Get(t.Context(), "checkout"); err == nil {
 		begun = rec.Revision
 	}
-	r := w.runner(append(opts, WithGateObserver(func(s GateResult) { t.Log(s) }), WithObserver(func(c Change) {
+	r := w.newRunner(append(opts, WithGateObserver(func(s GateResult) { t.Log(s) }), WithObserver(func(c Change) {
 		seen = append(seen, c)
 		if c.Status == at && c.Revision > begun {
 			cancel()
@@ -42,7 +42,7 @@ func until(t *testing.T, w *testCluster, text string, at Status, opts ...Option)
 	return rec, seen
 }
 
-func many(v gate.Verdict, n int) (all []gate.Verdict) {
+func repeatVerdict(v gate.Verdict, n int) (all []gate.Verdict) {
 	for range n {
 		all = append(all, v)
 	}
@@ -51,23 +51,23 @@ func many(v gate.Verdict, n int) (all []gate.Verdict) {
 
 // The runner waits for a gate that does not respond or has no data. After that time, the policy in
 // the plan decides.
-func TestGateWithoutAnswer(t *testing.T) {
+func TestPolicyDecidesWhenGateHasNoAnswer(t *testing.T) {
 	for name, tt := range map[string]struct {
 		policy  string
 		answers []gate.Verdict
 		want    Status
 	}{
-		"back in time":                     {"patience: 2m", many(gate.NoAnswer, 11), Completed},
-		"away for too long":                {"patience: 2m", many(gate.NoAnswer, 100), Aborted},
-		"away for too long, and no matter": {"patience: 2m, noAnswer: pass", many(gate.NoAnswer, 100), Completed},
-		"no data":                          {"patience: 2m", many(gate.NoData, 100), Aborted},
-		"no data, and no matter":           {"patience: 2m, noData: pass", many(gate.NoData, 100), Completed},
-		"no data is not no answer":         {"patience: 2m, noAnswer: pass", many(gate.NoData, 100), Aborted},
-		"by default for a minute":          {"bear: 0", many(gate.NoAnswer, 6), Completed},
+		"back in time":                     {"patience: 2m", repeatVerdict(gate.NoAnswer, 11), Completed},
+		"away for too long":                {"patience: 2m", repeatVerdict(gate.NoAnswer, 100), Aborted},
+		"away for too long, and no matter": {"patience: 2m, noAnswer: pass", repeatVerdict(gate.NoAnswer, 100), Completed},
+		"no data":                          {"patience: 2m", repeatVerdict(gate.NoData, 100), Aborted},
+		"no data, and no matter":           {"patience: 2m, noData: pass", repeatVerdict(gate.NoData, 100), Completed},
+		"no data is not no answer":         {"patience: 2m, noAnswer: pass", repeatVerdict(gate.NoData, 100), Aborted},
+		"by default for a minute":          {"bear: 0", repeatVerdict(gate.NoAnswer, 6), Completed},
 	} {
-		inCluster(t, func(t *testing.T, w *testCluster) {
-			a := &scriptedChecker{of: map[string][]gate.Verdict{"errors": tt.answers}}
-			rec, seen := until(t, w, shopPlan+"gates: [{name: errors, command: none, "+tt.policy+"}]\n", tt.want, WithChecker(a))
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			a := &scriptedChecker{verdictsByGate: map[string][]gate.Verdict{"errors": tt.answers}}
+			rec, seen := runUntilStatus(t, w, shopPlan+"gates: [{name: errors, command: none, "+tt.policy+"}]\n", tt.want, WithChecker(a))
 			if rec.State.Status != tt.want {
 				t.Errorf("%s: ended as %+v, want %s", name, rec.State, tt.want)
 			}
@@ -90,14 +90,14 @@ func (slowChecker) Check(ctx context.Context, g *plan.Gate, _ gate.Subject) gate
 }
 
 // A gate that hangs delays a release no longer than its limits, and does not delay an abort.
-func TestSlowGate(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+func TestSlowGateDoesNotDelayAbort(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		said := make(chan error, 1)
-		r := w.runner(WithChecker(slowChecker{}), WithObserver(func(c Change) {
+		r := w.newRunner(WithChecker(slowChecker{}), WithObserver(func(c Change) {
 			if c.Status == Holding {
 				go func() {
 					<-time.After(time.Second)
-					_, err := w.runner().Submit(t.Context(), "checkout", Abort, "no")
+					_, err := w.newRunner().Submit(t.Context(), "checkout", Abort, "no")
 					said <- err
 				}()
 			}
@@ -122,9 +122,9 @@ func TestSlowGate(t *testing.T) {
 	})
 }
 
-// traffic makes a process start requests.
-func (w *testCluster) traffic(who string, perSecond int, done <-chan struct{}) {
-	w.everySecond(who, done, func(client *sdk.Client) {
+// generateTraffic makes a process start requests.
+func (w *testCluster) generateTraffic(who string, perSecond int, done <-chan struct{}) {
+	w.runEverySecond(who, done, func(client *sdk.Client) {
 		count := client.Activity().Counter("checkout")
 		for range perSecond {
 			count.Begin(sdk.Green)
@@ -133,8 +133,8 @@ func (w *testCluster) traffic(who string, perSecond int, done <-chan struct{}) {
 	})
 }
 
-// everySecond calls f each second with the client that the process has at that time.
-func (w *testCluster) everySecond(who string, done <-chan struct{}, f func(*sdk.Client)) {
+// runEverySecond calls f each second with the client that the process has at that time.
+func (w *testCluster) runEverySecond(who string, done <-chan struct{}, f func(*sdk.Client)) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -152,20 +152,20 @@ func (w *testCluster) everySecond(who string, done <-chan struct{}, f func(*sdk.
 
 // A headroom gate stops a step before it begins, until an operator overrides the gate. The traffic
 // does not move.
-func TestHeadroomRefuses(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+func TestHeadroomGateBlocksStepUntilOverridden(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		done := make(chan struct{})
 		defer close(done)
-		go w.traffic("order/green", 100, done)
+		go w.generateTraffic("order/green", 100, done)
 		text := shopPlan + "gates: [{name: headroom, headroom: {capacity: {order: 40}}}]\n"
-		rec, seen := until(t, w, text, Failed)
-		if why := seen[len(seen)-1].Why; rec.State.Status != Failed || !strings.Contains(why, "gate headroom has failed") || !strings.Contains(why, "of 40.0/s") {
+		rec, seen := runUntilStatus(t, w, text, Failed)
+		if why := seen[len(seen)-1].Why; rec.State.Status != Failed || !strings.Contains(why, "gate headroom has failed") || !strings.Contains(why, "the limit is 40.0/s") {
 			t.Fatalf("ended as %+v: %s", rec.State, why)
 		}
-		if got := w.published(); got != "active 1:1 full:full" {
+		if got := w.formatPublishedStates(); got != "active 1:1 full:full" {
 			t.Errorf("published\n%s", got)
 		}
-		r := w.runner()
+		r := w.newRunner()
 		if _, err := r.Override(t.Context(), "checkout", "headroom", " "); !errors.Is(err, ErrNoReason) {
 			t.Errorf("without a reason: %v", err)
 		}
@@ -183,25 +183,25 @@ func TestHeadroomRefuses(t *testing.T) {
 			t.Fatal(err)
 		}
 		// The next step has the gate again, because an override is valid for one step.
-		rec, _ = until(t, w, text, Failed)
-		if rec.State.Status != Failed || len(rec.Overrides) != 0 || !strings.HasSuffix(w.published(), "active 1:3 full:full") {
-			t.Errorf("then %+v, %+v, published\n%s", rec.State, rec.Overrides, w.published())
+		rec, _ = runUntilStatus(t, w, text, Failed)
+		if rec.State.Status != Failed || len(rec.Overrides) != 0 || !strings.HasSuffix(w.formatPublishedStates(), "active 1:3 full:full") {
+			t.Errorf("then %+v, %+v, published\n%s", rec.State, rec.Overrides, w.formatPublishedStates())
 		}
 		// Nothing has been deployed, so the release can be given up without more traffic on green.
 		if _, err := r.Submit(t.Context(), "checkout", GiveUp, ""); err != nil {
 			t.Fatal(err)
 		}
-		if rec, _ = until(t, w, text, GivenUp); rec.State.Status != GivenUp || strings.Contains(w.published(), "0:") {
-			t.Errorf("ended as %+v, published\n%s", rec.State, w.published())
+		if rec, _ = runUntilStatus(t, w, text, GivenUp); rec.State.Status != GivenUp || strings.Contains(w.formatPublishedStates(), "0:") {
+			t.Errorf("ended as %+v, published\n%s", rec.State, w.formatPublishedStates())
 		}
 	})
 }
 
-// draws simulates a process where requests enter. It assigns a colour to each request, by the share
+// simulateEntryTraffic simulates a process where requests enter. It assigns a colour to each request, by the share
 // in the rules or by another one.
-func (w *testCluster) draws(who string, perSecond int, share func(*sdk.Channel) sdk.PerColor[int], done <-chan struct{}) {
+func (w *testCluster) simulateEntryTraffic(who string, perSecond int, share func(*sdk.Channel) sdk.PerColor[int], done <-chan struct{}) {
 	random := rand.New(rand.NewPCG(1, 2))
-	w.everySecond(who, done, func(client *sdk.Client) {
+	w.runEverySecond(who, done, func(client *sdk.Client) {
 		ch := client.Rules().Channel("checkout")
 		if ch == nil || !ch.IsActive() {
 			return
@@ -221,7 +221,7 @@ func (w *testCluster) draws(who string, perSecond int, share func(*sdk.Channel) 
 
 // A step is complete when the measured split of requests matches the share. If it does not match,
 // the release is aborted once the new code has traffic.
-func TestSplitIsMeasured(t *testing.T) {
+func TestSplitGateChecksMeasuredTraffic(t *testing.T) {
 	for name, tt := range map[string]struct {
 		share func(*sdk.Channel) sdk.PerColor[int]
 		want  Status
@@ -236,11 +236,11 @@ func TestSplitIsMeasured(t *testing.T) {
 		}, Aborted},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				done := make(chan struct{})
 				defer close(done)
-				go w.draws("order/green", 100, tt.share, done)
-				rec, seen := until(t, w, shopPlan+"gates: [{name: headroom, headroom: {off: true}}]\n", tt.want)
+				go w.simulateEntryTraffic("order/green", 100, tt.share, done)
+				rec, seen := runUntilStatus(t, w, shopPlan+"gates: [{name: headroom, headroom: {off: true}}]\n", tt.want)
 				if rec.State.Status != tt.want {
 					t.Fatalf("ended as %+v: %v", rec.State, seen)
 				}
@@ -256,18 +256,18 @@ func TestSplitIsMeasured(t *testing.T) {
 }
 
 // Error logs of processes with the new code abort a release.
-func TestErrorLogsStop(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+func TestErrorLogsAbortRelease(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		done := make(chan struct{})
 		defer close(done)
-		go w.everySecond("payment/blue", done, func(client *sdk.Client) {
+		go w.runEverySecond("payment/blue", done, func(client *sdk.Client) {
 			if client.Identity().Version == "v2" {
 				client.Activity().Counter("checkout").LoggedError(sdk.Blue)
 			}
 		})
-		w.counts = true
-		_, seen := until(t, w, strings.Replace(shopPlan, "hold: 1m", "hold: 3m", 1)+"gates: [{name: logs, errorLogs: {max: 3}}]\n", Aborted)
-		if bad := seen[len(seen)-2]; bad.Input != GateBad || !strings.Contains(bad.Why, "logged in a minute for blue") {
+		w.countsErrorLogs = true
+		_, seen := runUntilStatus(t, w, strings.Replace(shopPlan, "hold: 1m", "hold: 3m", 1)+"gates: [{name: logs, errorLogs: {max: 3}}]\n", Aborted)
+		if bad := seen[len(seen)-2]; bad.Input != GateBad || !strings.Contains(bad.Why, "errors per minute logged for blue") {
 			t.Errorf("got %v", seen)
 		}
 		w.checkAborted(0)
@@ -276,15 +276,15 @@ func TestErrorLogsStop(t *testing.T) {
 
 // New processes get traffic only after they are warm. If they do not become warm, the step fails
 // before any traffic moves, and an operator decides.
-func TestWarmUp(t *testing.T) {
+func TestWarmUpGateDelaysTraffic(t *testing.T) {
 	for outageLimit, want := range map[string]Status{"5m": Completed, "20s": Failed} {
-		inCluster(t, func(t *testing.T, w *testCluster) {
-			rec, _ := until(t, w, shopPlan+"gates: [{name: warm, warmUp: {uptime: 2m}, patience: "+outageLimit+"}]\n", want)
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			rec, _ := runUntilStatus(t, w, shopPlan+"gates: [{name: warm, warmUp: {uptime: 2m}, patience: "+outageLimit+"}]\n", want)
 			if rec.State.Status != want {
 				t.Errorf("%s: ended as %+v", outageLimit, rec.State)
 			}
-			if want == Failed && (rec.Step().String() != "open blue" || !strings.HasSuffix(w.published(), "out:full")) {
-				t.Errorf("%s: at %s, published\n%s", outageLimit, rec.Step(), w.published())
+			if want == Failed && (rec.Step().String() != "open blue" || !strings.HasSuffix(w.formatPublishedStates(), "out:full")) {
+				t.Errorf("%s: at %s, published\n%s", outageLimit, rec.Step(), w.formatPublishedStates())
 			}
 		})
 	}
@@ -293,25 +293,25 @@ func TestWarmUp(t *testing.T) {
 // If a gate fails while both colours run the old code, the release does not move all traffic to one
 // of them.
 func TestGateFailsWhileDraining(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		a := &scriptedChecker{of: map[string][]gate.Verdict{"errors": {gate.Fails}}}
-		rec, _ := until(t, w, shopPlan+"gates: [{name: errors, command: none, in: [draining]}]\n", Failed, WithChecker(a))
-		if rec.State.Status != Failed || !strings.HasSuffix(w.published(), "active 1:3 full:full") {
-			t.Errorf("ended as %+v, published\n%s", rec.State, w.published())
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		a := &scriptedChecker{verdictsByGate: map[string][]gate.Verdict{"errors": {gate.Fails}}}
+		rec, _ := runUntilStatus(t, w, shopPlan+"gates: [{name: errors, command: none, in: [draining]}]\n", Failed, WithChecker(a))
+		if rec.State.Status != Failed || !strings.HasSuffix(w.formatPublishedStates(), "active 1:3 full:full") {
+			t.Errorf("ended as %+v, published\n%s", rec.State, w.formatPublishedStates())
 		}
 	})
 }
 
 // If the new code has no headroom for the next step, the step does not begin. The new code keeps
 // its present traffic, because it is healthy.
-func TestHeadroomRefusesNewCode(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+func TestHeadroomGateStopsRampWithoutAbort(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		done := make(chan struct{})
 		defer close(done)
-		go w.traffic("order/green", 100, done)
-		rec, seen := until(t, w, shopPlan+"gates: [{name: headroom, headroom: {capacity: {order/blue: 40}}}]\n", Failed)
-		if rec.State.Status != Failed || rec.Step().String() != "share blue=1 green=0" || !strings.HasSuffix(w.published(), "active 1:1 consuming:full") {
-			t.Errorf("ended as %+v: %v, published\n%s", rec.State, seen[len(seen)-1], w.published())
+		go w.generateTraffic("order/green", 100, done)
+		rec, seen := runUntilStatus(t, w, shopPlan+"gates: [{name: headroom, headroom: {capacity: {order/blue: 40}}}]\n", Failed)
+		if rec.State.Status != Failed || rec.Step().String() != "share blue=1 green=0" || !strings.HasSuffix(w.formatPublishedStates(), "active 1:1 consuming:full") {
+			t.Errorf("ended as %+v: %v, published\n%s", rec.State, seen[len(seen)-1], w.formatPublishedStates())
 		}
 	})
 }

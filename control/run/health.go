@@ -13,19 +13,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// healthWatch checks the gates in [plan.Step.During] while the runner works on one state of a release.
-type healthWatch struct {
+// healthWatcher checks the gates in [plan.Step.During] while the runner works on one state of a release.
+type healthWatcher struct {
 	runner *Runner
-	rec    *Record
+	record *Record
 	gates  []*plan.Gate // without the overridden ones
 
-	mu      sync.Mutex
-	answers map[*plan.Gate]gate.Answer // the last ones
-	verdict string                     // the last text about the new code
+	mu          sync.Mutex
+	lastAnswers map[*plan.Gate]gate.Answer // the last ones
+	verdictText string                     // the last text about the new code
 }
 
-func (r *Runner) newHealthWatch(rec *Record) *healthWatch {
-	w := &healthWatch{runner: r, rec: rec, answers: map[*plan.Gate]gate.Answer{}}
+func (r *Runner) newHealthWatcher(rec *Record) *healthWatcher {
+	w := &healthWatcher{runner: r, record: rec, lastAnswers: map[*plan.Gate]gate.Answer{}}
 	if status := rec.State.Status; status == Aborting || status == Aborted {
 		return w
 	}
@@ -39,12 +39,12 @@ func (r *Runner) newHealthWatch(rec *Record) *healthWatch {
 
 // withHealthChecks returns a function that calls f and checks the gates until f returns. If a gate fails, it
 // cancels f and returns a *GateError.
-func (w *healthWatch) withHealthChecks(f func(context.Context, *Record) error) func(context.Context, *Record) error {
+func (w *healthWatcher) withHealthChecks(f func(context.Context, *Record) error) func(context.Context, *Record) error {
 	return func(ctx context.Context, rec *Record) error {
 		ctx, cancel := context.WithCancelCause(ctx)
 		var watches sync.WaitGroup
 		for _, g := range w.gates {
-			watches.Go(func() { cancel(w.watch(ctx, g)) })
+			watches.Go(func() { cancel(w.watchGate(ctx, g)) })
 		}
 		err := f(ctx, rec)
 		cancel(nil)
@@ -56,18 +56,18 @@ func (w *healthWatch) withHealthChecks(f func(context.Context, *Record) error) f
 	}
 }
 
-// watch checks a gate until it has failed too often or ctx ends. Missing data stops nothing.
-func (w *healthWatch) watch(ctx context.Context, g *plan.Gate) error {
+// watchGate checks a gate until it has failed too often or ctx ends. Missing data stops nothing.
+func (w *healthWatcher) watchGate(ctx context.Context, g *plan.Gate) error {
 	need := gate.NotWorse
-	if w.rec.State.Status == Holding && w.rec.Step().MaxHold > 0 {
+	if w.record.State.Status == Holding && w.record.Step().MaxHold > 0 {
 		need = gate.Cleared
 	}
-	return w.checkUntil(ctx, g, need, func(gate.Answer) (bool, error) { return false, nil })
+	return w.pollGate(ctx, g, need, func(gate.Answer) (bool, error) { return false, nil })
 }
 
-// checkUntil checks a gate until isDone accepts an answer, the gate has failed too often, or ctx ends.
-func (w *healthWatch) checkUntil(ctx context.Context, g *plan.Gate, need gate.Need, isDone func(gate.Answer) (bool, error)) error {
-	s := w.runner.gateSubject(w.rec, nil, nil)
+// pollGate checks a gate until isDone accepts an answer, the gate has failed too often, or ctx ends.
+func (w *healthWatcher) pollGate(ctx context.Context, g *plan.Gate, need gate.Need, isDone func(gate.Answer) (bool, error)) error {
+	s := w.runner.newGateSubject(w.record, nil, nil)
 	s.Need = need
 	for failures := 0; ; {
 		answer, err := w.runner.checkGate(ctx, g, s)
@@ -83,7 +83,7 @@ func (w *healthWatch) checkUntil(ctx context.Context, g *plan.Gate, need gate.Ne
 		} else if failures++; failures > g.Bear {
 			return &GateError{Gate: g.Name, Failures: failures, Answer: answer}
 		}
-		if err := sleep(ctx, orDefault(g.Every, plan.DefaultHealthEvery)); err != nil {
+		if err := sleep(ctx, durationOrDefault(g.Every, plan.DefaultHealthEvery)); err != nil {
 			return err
 		}
 	}
@@ -91,15 +91,15 @@ func (w *healthWatch) checkUntil(ctx context.Context, g *plan.Gate, need gate.Ne
 
 // recordAnswer keeps an answer. It tells the observer only of a new verdict or state, which is the first word:
 // the figures in the text change with every check.
-func (w *healthWatch) recordAnswer(g *plan.Gate, s gate.Subject, answer gate.Answer) {
+func (w *healthWatcher) recordAnswer(g *plan.Gate, s gate.Subject, answer gate.Answer) {
 	state := func(a gate.Answer) string {
 		word, _, _ := strings.Cut(a.Text, " ")
 		return a.Verdict.String() + word
 	}
 	w.mu.Lock()
-	last, isKnown := w.answers[g]
-	if w.answers[g] = answer; answer.Verdict != gate.NoAnswer {
-		w.verdict = answer.Text
+	last, isKnown := w.lastAnswers[g]
+	if w.lastAnswers[g] = answer; answer.Verdict != gate.NoAnswer {
+		w.verdictText = answer.Text
 	}
 	w.mu.Unlock()
 	if !isKnown || state(last) != state(answer) {
@@ -107,58 +107,58 @@ func (w *healthWatch) recordAnswer(g *plan.Gate, s gate.Subject, answer gate.Ans
 	}
 }
 
-func (w *healthWatch) lastVerdict() string {
+func (w *healthWatcher) lastVerdict() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.verdict
+	return w.verdictText
 }
 
-// holdEnd returns the time at which the hold of the step ends, as far as it is known now. An automatic
+// holdEndTime returns the time at which the hold of the step ends, as far as it is known now. An automatic
 // hold lasts until all gates have enough evidence.
-func (w *healthWatch) holdEnd() time.Time {
-	step := w.rec.Step()
+func (w *healthWatcher) holdEndTime() time.Time {
+	step := w.record.Step()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	isPending := func(g *plan.Gate) bool {
-		a, isKnown := w.answers[g]
+		a, isKnown := w.lastAnswers[g]
 		return !isKnown || a.Verdict != gate.Passes
 	}
 	hold := step.Hold
 	if step.MaxHold > 0 && slices.ContainsFunc(w.gates, isPending) {
-		hold = max(hold, min(step.MaxHold, time.Since(w.rec.Since)+w.runner.pollInterval))
+		hold = max(hold, min(step.MaxHold, time.Since(w.record.Since)+w.runner.pollInterval))
 	}
-	return w.rec.Since.Add(hold)
+	return w.record.Since.Add(hold)
 }
 
 // withFinalVerdicts returns a function that calls f between two final verdicts, if the step is the last one
 // that can be aborted. The first verdict keeps the old code in service while the new code looks worse.
 // The second one rests on the reports that the step has caused, and so includes the last seconds.
-func (w *healthWatch) withFinalVerdicts(f func(context.Context, *Record) error) func(context.Context, *Record) error {
-	if !w.rec.Step().IsLastToAbort() {
+func (w *healthWatcher) withFinalVerdicts(f func(context.Context, *Record) error) func(context.Context, *Record) error {
+	if !w.record.Step().IsLastToAbort() {
 		return f
 	}
 	return func(ctx context.Context, rec *Record) error {
-		if err := w.awaitFinal(ctx); err != nil {
+		if err := w.awaitFinalVerdicts(ctx); err != nil {
 			return err
 		}
 		if err := f(ctx, rec); err != nil {
 			return err
 		}
-		return w.awaitFinal(ctx)
+		return w.awaitFinalVerdicts(ctx)
 	}
 }
 
-// awaitFinal blocks until each gate has a fresh verdict. If the new code looks worse without proof, it
-// waits for the gate's patience and then continues. Without reports, the step fails after outageLimit.
-func (w *healthWatch) awaitFinal(ctx context.Context) error {
+// awaitFinalVerdicts blocks until each gate has a fresh verdict. If the new code looks worse without proof, it
+// waits for the gate's patience and then continues. Without reports, the step fails after backendOutageTimeout.
+func (w *healthWatcher) awaitFinalVerdicts(ctx context.Context) error {
 	for _, g := range w.gates {
 		began, lastAnswer := time.Now(), time.Now()
-		err := w.checkUntil(ctx, g, gate.Final, func(a gate.Answer) (bool, error) {
+		err := w.pollGate(ctx, g, gate.Final, func(a gate.Answer) (bool, error) {
 			if a.Verdict == gate.NoAnswer {
-				return time.Since(lastAnswer) >= outageLimit, &GateError{Gate: g.Name, Answer: a, Harmless: true}
+				return time.Since(lastAnswer) >= backendOutageTimeout, &GateError{Gate: g.Name, Answer: a, Harmless: true}
 			}
 			lastAnswer = time.Now()
-			return a.Verdict == gate.Passes || time.Since(began) >= orDefault(g.Patience, plan.DefaultGatePatience), nil
+			return a.Verdict == gate.Passes || time.Since(began) >= durationOrDefault(g.Patience, plan.DefaultGatePatience), nil
 		})
 		if err != nil {
 			return err
@@ -196,7 +196,7 @@ func lastVerdict(log []Change) string {
 }
 
 // LastChance is the warning for [Record.IsLastChanceToAbort].
-const LastChance = "last chance to abort: no later step asks before the old code is replaced"
+const LastChance = "last chance to abort: the old code will be replaced without another confirmation"
 
 // IsLastChanceToAbort reports whether the release can still be aborted, and no later step waits for an
 // operator before the old code is replaced.

@@ -14,9 +14,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// shoppers sends 20 requests a second from the gateway through order to payment, until the test ends.
+// startShopTraffic sends 20 requests a second from the gateway through order to payment, until the test ends.
 // fails decides whether payment fails a request.
-func (w *testCluster) shoppers(fails func(version string, r *rand.Rand) bool) {
+func (w *testCluster) startShopTraffic(fails func(version string, r *rand.Rand) bool) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var done sync.WaitGroup
 	w.t.Cleanup(func() { cancel(); done.Wait() })
@@ -56,7 +56,7 @@ func (w *testCluster) shoppers(fails func(version string, r *rand.Rand) bool) {
 	})
 }
 
-func newCodeFails(part float64) func(string, *rand.Rand) bool {
+func failNewCodeAtRate(part float64) func(string, *rand.Rand) bool {
 	return func(version string, r *rand.Rand) bool { return version == "v2" && r.Float64() < part }
 }
 
@@ -81,16 +81,16 @@ func TestBadCodeIsAborted(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, func(t *testing.T, w *testCluster) {
-				w.shoppers(newCodeFails(0.4))
-				rec, seen := until(t, w, healthPlan+tt.plan+"\n", Aborted)
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				w.startShopTraffic(failNewCodeAtRate(0.4))
+				rec, seen := runUntilStatus(t, w, healthPlan+tt.plan+"\n", Aborted)
 				if rec.State.Status != Aborted || !strings.Contains(rec.State.Why, "has failed: worse: ") || !strings.Contains(rec.State.Why, "calls failed on blue") {
 					t.Fatalf("ended as %+v", rec.State)
 				}
 				if bad := seen[len(seen)-2]; bad.Input != GateBad || bad.Step != tt.step {
 					t.Errorf("got %v, want a failed gate in the step %s", bad, tt.step)
 				}
-				if got := w.deployed(); got != "blue v2" {
+				if got := w.formatDeployLog(); got != "blue v2" {
 					t.Errorf("deployed %s, want blue alone", got)
 				}
 			})
@@ -98,56 +98,56 @@ func TestBadCodeIsAborted(t *testing.T) {
 	}
 }
 
-func TestBadCodeIsAbortedInAPause(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+func TestBadCodeIsAbortedWhilePaused(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		text := healthPlan + "ramp: {steps: [25], hold: 10m}\n"
-		w.shoppers(newCodeFails(0.4))
-		until(t, w, text, Holding)
-		if _, err := w.runner().Submit(t.Context(), "checkout", Pause, ""); err != nil {
+		w.startShopTraffic(failNewCodeAtRate(0.4))
+		runUntilStatus(t, w, text, Holding)
+		if _, err := w.newRunner().Submit(t.Context(), "checkout", Pause, ""); err != nil {
 			t.Fatal(err)
 		}
-		if rec, _ := until(t, w, text, Aborted); rec.State.Status != Aborted {
+		if rec, _ := runUntilStatus(t, w, text, Aborted); rec.State.Status != Aborted {
 			t.Errorf("ended as %+v", rec.State)
 		}
 	})
 }
 
-// TestBadCodePassesIfThePlanSaysSo also shows that nothing else stops the code of the other tests.
-func TestBadCodePassesIfThePlanSaysSo(t *testing.T) {
+// TestBadCodePassesIfHealthGateIsOffOrTolerant also shows that nothing else stops the code of the other tests.
+func TestBadCodePassesIfHealthGateIsOffOrTolerant(t *testing.T) {
 	for _, health := range []string{"{off: true}", "{tolerance: {failureMargin: 60%}}"} {
-		inCluster(t, func(t *testing.T, w *testCluster) {
-			w.shoppers(newCodeFails(0.4))
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			w.startShopTraffic(failNewCodeAtRate(0.4))
 			text := healthPlan + "ramp: {steps: [25], hold: 2m}\ngates: [{name: health, health: " + health + "}]\n"
-			if rec, _ := until(t, w, text, Aborted); rec.State.Status != Completed {
+			if rec, _ := runUntilStatus(t, w, text, Aborted); rec.State.Status != Completed {
 				t.Errorf("health: %s: ended as %+v", health, rec.State)
 			}
 		})
 	}
 }
 
-// TestHotfixIsJudgedAlone: the failures of the aborted code, which the gateway has counted too, do not
+// TestHotfixVerdictIgnoresEarlierFailures: the failures of the aborted code, which the gateway has counted too, do not
 // count against the code of the next deployment.
-func TestHotfixIsJudgedAlone(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+func TestHotfixVerdictIgnoresEarlierFailures(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		text, isFixed := healthPlan+"ramp: {steps: [25], hold: 2m}\n", false
-		w.shoppers(func(version string, _ *rand.Rand) bool { return version == "v2" && !isFixed })
-		if rec, _ := until(t, w, text, Aborted); rec.State.Status != Aborted {
+		w.startShopTraffic(func(version string, _ *rand.Rand) bool { return version == "v2" && !isFixed })
+		if rec, _ := runUntilStatus(t, w, text, Aborted); rec.State.Status != Aborted {
 			t.Fatalf("ended as %+v", rec.State)
 		}
 		w.mu.Lock()
 		isFixed = true
 		w.mu.Unlock()
-		rec, err := w.runner().Submit(t.Context(), "checkout", Retry, "")
+		rec, err := w.newRunner().Submit(t.Context(), "checkout", Retry, "")
 		if err != nil || rec.LastVerdict() != "" {
 			t.Fatalf("after the retry: %v, verdict %q", err, rec.LastVerdict())
 		}
-		if rec, _ = until(t, w, text, Aborted); rec.State.Status != Completed || !strings.HasPrefix(rec.LastVerdict(), "healthy after ") {
+		if rec, _ = runUntilStatus(t, w, text, Aborted); rec.State.Status != Completed || !strings.HasPrefix(rec.LastVerdict(), "healthy after ") {
 			t.Errorf("ended as %+v with the verdict %q", rec.State, rec.LastVerdict())
 		}
 	})
 }
 
-func TestAutomaticHold(t *testing.T) {
+func TestAutoHoldEndsAfterEnoughRequests(t *testing.T) {
 	for name, tt := range map[string]struct {
 		share         string
 		hasTraffic    bool
@@ -159,11 +159,11 @@ func TestAutomaticHold(t *testing.T) {
 		"no traffic":     {"50", false, plan.AutoMaxHold, plan.AutoMaxHold + 20*time.Second, "no evidence"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				if tt.hasTraffic {
-					w.shoppers(newCodeFails(0))
+					w.startShopTraffic(failNewCodeAtRate(0))
 				}
-				rec, _ := until(t, w, healthPlan+"ramp: {steps: ["+tt.share+"], hold: auto}\n", Aborted)
+				rec, _ := runUntilStatus(t, w, healthPlan+"ramp: {steps: ["+tt.share+"], hold: auto}\n", Aborted)
 				held := SumTimes(rec.Times()).Hold
 				if rec.State.Status != Completed || held < tt.least || held > tt.most || !strings.HasPrefix(rec.LastVerdict(), tt.verdictPrefix) {
 					t.Errorf("%s after holds of %v: %s; want %v to %v: %s", rec.State.Status, held, rec.LastVerdict(), tt.least, tt.most, tt.verdictPrefix)
@@ -173,25 +173,25 @@ func TestAutomaticHold(t *testing.T) {
 	}
 }
 
-// TestOldCodeStaysWithoutReports: reports that cannot be read abort nothing, and the old code is not
+// TestOldCodeIsNotReplacedWhileReportsAreUnreadable: reports that cannot be read abort nothing, and the old code is not
 // replaced without them.
-func TestOldCodeStaysWithoutReports(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+func TestOldCodeIsNotReplacedWhileReportsAreUnreadable(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		text := healthPlan + "verify: {manual: true}\n"
-		until(t, w, text, Waiting)
-		if _, err := w.runner().Submit(t.Context(), "checkout", Continue, ""); err != nil {
+		runUntilStatus(t, w, text, Waiting)
+		if _, err := w.newRunner().Submit(t.Context(), "checkout", Continue, ""); err != nil {
 			t.Fatal(err)
 		}
 		w.backend.agentsErr.Store(new(errors.New("no answer from Nacos")))
-		rec, _ := until(t, w, text, Failed)
-		if rec.State.Status != Failed || !strings.Contains(rec.State.Why, "gate health: no answer for too long") || w.deployed() != "blue v2" {
-			t.Fatalf("ended as %+v, deployed %s", rec.State, w.deployed())
+		rec, _ := runUntilStatus(t, w, text, Failed)
+		if rec.State.Status != Failed || !strings.Contains(rec.State.Why, "gate health: no answer for too long") || w.formatDeployLog() != "blue v2" {
+			t.Fatalf("ended as %+v, deployed %s", rec.State, w.formatDeployLog())
 		}
 		w.backend.agentsErr.Store(nil)
-		if _, err := w.runner().Submit(t.Context(), "checkout", Retry, ""); err != nil {
+		if _, err := w.newRunner().Submit(t.Context(), "checkout", Retry, ""); err != nil {
 			t.Fatal(err)
 		}
-		if rec, _ = until(t, w, text, Aborted); rec.State.Status != Completed {
+		if rec, _ = runUntilStatus(t, w, text, Aborted); rec.State.Status != Completed {
 			t.Errorf("ended as %+v", rec.State)
 		}
 	})

@@ -25,8 +25,8 @@ const RunnersPrefix = "bluegreen.runners."
 const (
 	// heartbeatInterval is the time between two heartbeats of a runner.
 	heartbeatInterval = 10 * time.Second
-	// heartbeatLimit is the age of a heartbeat after which its process counts as dead.
-	heartbeatLimit = 45 * time.Second
+	// heartbeatTimeout is the age of a heartbeat after which its process counts as dead.
+	heartbeatTimeout = 45 * time.Second
 	// heartbeatRetention is how long the heartbeat of a dead process is kept for display.
 	heartbeatRetention = 24 * time.Hour
 )
@@ -64,7 +64,7 @@ var errRunnerListLost = errors.New("the list of the processes that run the relea
 
 func (r *Runner) parseRunners(text string) (*runnerList, error) {
 	d := &runnerList{}
-	if text == "" && !r.claim.hasSeenList() {
+	if text == "" && !r.claimCache.hasSeenRunnerList() {
 		return d, nil
 	}
 	if err := yaml.Unmarshal([]byte(text), d); err != nil {
@@ -73,20 +73,20 @@ func (r *Runner) parseRunners(text string) (*runnerList, error) {
 	if d.APIVersion == "" {
 		return nil, errRunnerListLost
 	}
-	r.claim.markListSeen()
+	r.claimCache.markRunnerListSeen()
 	return d, nil
 }
 
-// heartbeatOf returns the heartbeat of the process with the ID; nil if it has none.
-func (d *runnerList) heartbeatOf(id string) *Heartbeat {
+// findHeartbeat returns the heartbeat of the process with the ID; nil if it has none.
+func (d *runnerList) findHeartbeat(id string) *Heartbeat {
 	if i := slices.IndexFunc(d.Runners, func(h Heartbeat) bool { return h.ID == id }); i >= 0 {
 		return &d.Runners[i]
 	}
 	return nil
 }
 
-// newest returns the newest heartbeat; nil if there is none.
-func (d *runnerList) newest() *Heartbeat {
+// newestHeartbeat returns the newest heartbeat; nil if there is none.
+func (d *runnerList) newestHeartbeat() *Heartbeat {
 	if len(d.Runners) == 0 {
 		return nil
 	}
@@ -116,7 +116,7 @@ func (r *Runner) editRunners(ctx context.Context, channel string, edit func(d *r
 			d = newRunnerListAfterLoss(time.Now())
 		}
 		d.APIVersion, d.Channel = sdk.APIVersion, channel
-		r.claim.restore(d)
+		r.claimCache.restoreLostClaim(d)
 		edit(d)
 		d.removeUnknownOwner()
 		return sdk.Render(d)
@@ -125,20 +125,20 @@ func (r *Runner) editRunners(ctx context.Context, channel string, edit func(d *r
 
 // heartbeater writes the heartbeats of a runner until end is called.
 type heartbeater struct {
-	mu       sync.Mutex
-	release  string
-	revision int64 // revision of the release
-	wait     message.Message
-	until    time.Time
-	changed  wake.Signal
-	stop     context.CancelFunc
-	done     sync.WaitGroup
+	mu           sync.Mutex
+	release      string
+	revision     int64 // revision of the release
+	waitReason   message.Message
+	waitEndTime  time.Time
+	changeSignal wake.Signal
+	stop         context.CancelFunc
+	done         sync.WaitGroup
 }
 
 // startHeartbeats starts the heartbeats of a runner. They continue while the backend is unavailable.
 func (r *Runner) startHeartbeats(ctx context.Context, channel string) *heartbeater {
 	ctx, cancel := context.WithCancel(ctx)
-	p := &heartbeater{changed: wake.NewSignal(), stop: cancel}
+	p := &heartbeater{changeSignal: wake.NewSignal(), stop: cancel}
 	p.done.Go(func() {
 		tick := time.NewTicker(heartbeatInterval)
 		defer tick.Stop()
@@ -147,11 +147,11 @@ func (r *Runner) startHeartbeats(ctx context.Context, channel string) *heartbeat
 			case <-ctx.Done():
 				r.removeHeartbeat(ctx, channel)
 				return
-			case <-p.changed:
+			case <-p.changeSignal:
 			case <-tick.C:
 			}
 			if err := r.writeHeartbeat(ctx, channel, p); err != nil && ctx.Err() == nil {
-				r.log.Warn("release: the heartbeat was not written", "channel", channel, "error", err)
+				r.log.Warn("release: failed to write the runner's heartbeat", "channel", channel, "error", err)
 			}
 		}
 	})
@@ -166,9 +166,9 @@ func (r *Runner) writeHeartbeat(ctx context.Context, channel string, p *heartbea
 		defer p.mu.Unlock()
 		d.Release = p.release
 		h := Heartbeat{ID: r.id, By: r.author, At: now, Revision: p.revision}
-		if p.until.After(now) {
-			h.Wait, h.Until = p.wait.String(), p.until
-			encoded, _ := json.Marshal(p.wait) // a message always encodes
+		if p.waitEndTime.After(now) {
+			h.Wait, h.Until = p.waitReason.String(), p.waitEndTime
+			encoded, _ := json.Marshal(p.waitReason) // a message always encodes
 			d.WaitMessage = string(encoded)
 		}
 		d.Runners = append(d.Runners, h)
@@ -186,7 +186,7 @@ func (r *Runner) removeHeartbeat(ctx context.Context, channel string) {
 		d.Runners = slices.DeleteFunc(d.Runners, func(h Heartbeat) bool { return h.ID == r.id })
 	})
 	if err != nil {
-		r.log.Warn("release: the heartbeat was not removed; other processes treat this runner as alive until it expires", "channel", channel, "error", err)
+		r.log.Warn("release: failed to remove the runner's heartbeat; other processes treat this runner as alive until it expires", "channel", channel, "error", err)
 	}
 }
 
@@ -197,7 +197,7 @@ func (p *heartbeater) setReadRevision(rec *Record) {
 	p.release, p.revision = rec.Release(), rec.Revision
 	p.mu.Unlock()
 	if !same {
-		p.changed.Notify()
+		p.changeSignal.Notify()
 	}
 }
 
@@ -208,9 +208,9 @@ func (p *heartbeater) recordWait(e store.Event) {
 		return
 	}
 	p.mu.Lock()
-	p.wait, p.until = s.Message(), time.Now().Add(s.For).UTC().Truncate(time.Millisecond)
+	p.waitReason, p.waitEndTime = s.Message(), time.Now().Add(s.For).UTC().Truncate(time.Millisecond)
 	p.mu.Unlock()
-	p.changed.Notify()
+	p.changeSignal.Notify()
 }
 
 func (p *heartbeater) stopAndWait() {

@@ -49,11 +49,11 @@ type Input string
 
 // Inputs from the runner.
 const (
-	Done         Input = "done"     // the step or the abort is complete
-	Fail         Input = "fail"     // the step or the abort could not be done
-	Elapsed      Input = "elapsed"  // the step's hold time is over and its gates have passed
-	GateBad      Input = "gate-bad" // a gate has failed
-	inputTooLate Input = "too-late" // the deployment has replaced the old code before the abort could end it
+	Done              Input = "done"     // the step or the abort is complete
+	Fail              Input = "fail"     // the step or the abort could not be done
+	Elapsed           Input = "elapsed"  // the step's hold time is over and its gates have passed
+	GateBad           Input = "gate-bad" // a gate has failed
+	inputAbortTooLate Input = "too-late" // the deployment has replaced the old code before the abort could end it
 )
 
 // Inputs from operators.
@@ -72,7 +72,7 @@ const (
 var OperatorInputs = []Input{Continue, Pause, Resume, Retry, Abort, GiveUp, Rollback}
 
 // ErrIllegal is wrapped by the error for an input that the present state does not accept.
-var ErrIllegal = errors.New("not possible now")
+var ErrIllegal = errors.New("not allowed in the current state")
 
 // Machine defines the legal inputs and the next states of a release. It is immutable.
 type Machine struct {
@@ -128,7 +128,7 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 	}
 	switch in {
 	case Done:
-		return m.done(s, refuse)
+		return m.completeStep(s, refuse)
 	case Fail:
 		if s.Status != Running && s.Status != Holding && s.Status != Aborting {
 			return refuse("no step is in progress")
@@ -137,7 +137,7 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 			s.Status = Failed
 		}
 		return s, nil // the runner retries an abort
-	case inputTooLate:
+	case inputAbortTooLate:
 		if s.Status != Aborting || m.Step(s).Phase != plan.Redeploying {
 			return refuse("no deployment is being aborted")
 		}
@@ -147,13 +147,13 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		if s.Status != Holding {
 			return refuse("the release is %s", s.Status)
 		}
-		return m.advance(s), nil
+		return m.advanceToNextStep(s), nil
 	case Continue:
 		if s.Status != Waiting && s.Status != Holding {
 			return refuse("the release is %s", s.Status)
 		}
 		s.Status = Waiting
-		return m.advance(s), nil
+		return m.advanceToNextStep(s), nil
 	case Pause:
 		switch s.Status {
 		case Running, Holding, Waiting:
@@ -173,7 +173,7 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		return m.abort(s, in, refuse)
 	case GiveUp:
 		if s.Status != Aborted && (s.Status != Failed || m.Step(s).Phase != plan.Draining) {
-			return refuse("abort it first")
+			return refuse("abort the release first")
 		}
 		return State{Status: Running, Back: true, Deployed: s.Deployed}, nil
 	case Override:
@@ -186,9 +186,9 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 	return refuse("unknown input")
 }
 
-type refusal func(format string, args ...any) (State, error)
+type refuseFunc func(format string, args ...any) (State, error)
 
-func (m *Machine) done(s State, refuse refusal) (State, error) {
+func (m *Machine) completeStep(s State, refuse refuseFunc) (State, error) {
 	switch s.Status {
 	case Aborting:
 		s.Status = Aborted
@@ -203,13 +203,13 @@ func (m *Machine) done(s State, refuse refusal) (State, error) {
 	case step.Manual:
 		s.Status = Waiting
 	default:
-		return m.advance(s), nil
+		return m.advanceToNextStep(s), nil
 	}
 	return s, nil
 }
 
-// advance moves the state to the next step, or to Waiting if an operator must start that step.
-func (m *Machine) advance(s State) State {
+// advanceToNextStep moves the state to the next step, or to Waiting if an operator must start that step.
+func (m *Machine) advanceToNextStep(s State) State {
 	if s.Status == Holding && m.Step(s).Manual {
 		s.Status = Waiting
 		return s
@@ -227,7 +227,7 @@ func (m *Machine) advance(s State) State {
 	return s
 }
 
-func (m *Machine) retry(s State, refuse refusal) (State, error) {
+func (m *Machine) retry(s State, refuse refuseFunc) (State, error) {
 	switch s.Status {
 	case Failed:
 		s.Status, s.Why = Running, ""
@@ -244,7 +244,7 @@ func (m *Machine) retry(s State, refuse refusal) (State, error) {
 
 // abort accepts an abort until the second colour has the new code, and on the way back. While that
 // colour is being deployed, [Record.CheckAbort] must agree.
-func (m *Machine) abort(s State, in Input, refuse refusal) (State, error) {
+func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
 	switch {
 	case s.Status == Aborting || s.Status == Aborted:
 		return refuse("the release is %s", s.Status)

@@ -23,56 +23,56 @@ import (
 // modelState is one state of the whole model. It is comparable, because revisions are replaced by their
 // ranks.
 type modelState struct {
-	state   State
-	rev     int8 // of state
-	channel channel
-	runners [2]runner
+	state    State
+	revision int8 // of state
+	channel  modelChannel
+	runners  [2]modelRunner
 }
 
-type channel struct {
-	active       bool
-	blue, green  sdk.Stage
-	shareB, shrG int
-	fence        int8
+type modelChannel struct {
+	isActive              bool
+	blueStage, greenStage sdk.Stage
+	blueShare, greenShare int
+	fence                 int8
 }
 
-// runner is the memory of one runner.
-type runner struct {
-	busy  bool
-	state State
-	rev   int8
+// modelRunner is the memory of one runner.
+type modelRunner struct {
+	isBusy   bool
+	state    State
+	revision int8
 }
 
-func (c channel) document() *sdk.Channel {
+func (c modelChannel) toDocument() *sdk.Channel {
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 1, State: sdk.Idle, Services: []string{"order"}, WhenEmpty: sdk.UseOther,
-		Share: sdk.PerColor[int]{Blue: c.shareB, Green: c.shrG}, Stage: sdk.PerColor[sdk.Stage]{Blue: c.blue, Green: c.green},
+		Share: sdk.PerColor[int]{Blue: c.blueShare, Green: c.greenShare}, Stage: sdk.PerColor[sdk.Stage]{Blue: c.blueStage, Green: c.greenStage},
 	}
-	if c.active {
+	if c.isActive {
 		ch.State = sdk.Active
 	}
 	return ch
 }
 
-func (c channel) of(ch *sdk.Channel) channel {
-	return channel{ch.IsActive(), ch.Stage.Blue, ch.Stage.Green, ch.Share.Blue, ch.Share.Green, c.fence}
+func (c modelChannel) withDocument(ch *sdk.Channel) modelChannel {
+	return modelChannel{ch.IsActive(), ch.Stage.Blue, ch.Stage.Green, ch.Share.Blue, ch.Share.Green, c.fence}
 }
 
-// rules lists the parts of the protocol that a variant omits.
-type rules struct {
-	noFence         bool // publishes ignore the fence
-	lazyAbort       bool // an abort that needs no change publishes nothing
-	bareAbort       bool // an abort does not open the other colour first
-	unguardedWrites bool // a runner writes the state without a compare-and-swap
-	abortAnyAt      bool // an abort is accepted after the second colour has new code
+// injectedFaults lists the parts of the protocol that a variant omits.
+type injectedFaults struct {
+	ignoresFence        bool // publishes ignore the fence
+	skipsFenceOnAbort   bool // an abort that needs no change publishes nothing
+	skipsOpenOnAbort    bool // an abort does not open the other colour first
+	skipsCompareAndSwap bool // a runner writes the state without a compare-and-swap
+	allowsLateAbort     bool // an abort is accepted after the second colour has new code
 }
 
-// publish returns the next document that the store's operation for the step publishes; nil if the
+// nextStepDocument returns the next document that the store's operation for the step publishes; nil if the
 // operation is complete.
-func publish(m *Machine, s State, ch *sdk.Channel, r rules) (*sdk.Channel, error) {
+func nextStepDocument(m *Machine, s State, ch *sdk.Channel, r injectedFaults) (*sdk.Channel, error) {
 	first := m.plan.First
 	if s.Status == Aborting {
-		return publishAbort(ch, first, r)
+		return nextAbortDocument(ch, first, r)
 	}
 	step := m.Step(s)
 	switch c := step.Color; step.Kind {
@@ -98,7 +98,7 @@ func publish(m *Machine, s State, ch *sdk.Channel, r rules) (*sdk.Channel, error
 			return store.TakeOut(ch, c)
 		}
 	case plan.Withdraw:
-		return publishAbort(ch, c, r)
+		return nextAbortDocument(ch, c, r)
 	case plan.Open:
 		if ch.Stage.Of(c) == sdk.Out {
 			return store.Register(ch, c)
@@ -115,12 +115,12 @@ func publish(m *Machine, s State, ch *sdk.Channel, r rules) (*sdk.Channel, error
 	return nil, nil
 }
 
-func publishAbort(ch *sdk.Channel, first sdk.Color, r rules) (*sdk.Channel, error) {
+func nextAbortDocument(ch *sdk.Channel, first sdk.Color, r injectedFaults) (*sdk.Channel, error) {
 	second := first.Other()
 	switch stage := ch.Stage.Of(first); {
 	case !ch.IsActive(), stage == sdk.Out && ch.Stage.Of(second) == sdk.Full:
 		return nil, nil
-	case ch.Stage.Of(second) == sdk.Out && !r.bareAbort:
+	case ch.Stage.Of(second) == sdk.Out && !r.skipsOpenOnAbort:
 		return store.Register(ch, second)
 	case ch.Share.Of(first) > 0 || stage > sdk.Registered || ch.Stage.Of(second) != sdk.Full:
 		return store.Withdraw(ch, first)
@@ -128,155 +128,155 @@ func publishAbort(ch *sdk.Channel, first sdk.Color, r rules) (*sdk.Channel, erro
 	return store.TakeOut(ch, first)
 }
 
-var errBroken = errors.New("broken")
+var errInvariantViolated = errors.New("broken")
 
-// steps returns all possible next worlds.
-func (w modelState) steps(m *Machine, r rules) ([]modelState, error) {
+// nextStates returns all possible next worlds.
+func (w modelState) nextStates(m *Machine, r injectedFaults) ([]modelState, error) {
 	var next []modelState
 	for _, in := range OperatorInputs {
-		if s, ok := m.take(w.state, in, r); ok {
-			next = append(next, w.write(s))
+		if s, ok := m.applyModelInput(w.state, in, r); ok {
+			next = append(next, w.withReleaseState(s))
 		}
 	}
 	for _, in := range []Input{Elapsed, GateBad, Override} { // from an up-to-date runner, and from an operator
-		if s, ok := m.take(w.state, in, r); ok {
-			next = append(next, w.write(s))
+		if s, ok := m.applyModelInput(w.state, in, r); ok {
+			next = append(next, w.withReleaseState(s))
 		}
 	}
 	// All runners of an abort see that the old code is gone, so none of them opens its colour.
-	if s, ok := m.take(w.state, inputTooLate, r); ok && !w.runners[0].busy && !w.runners[1].busy && !serving(w.channel.document(), m.plan.First.Other()) {
-		next = append(next, w.write(s))
+	if s, ok := m.applyModelInput(w.state, inputAbortTooLate, r); ok && !w.runners[0].isBusy && !w.runners[1].isBusy && !isServing(w.channel.toDocument(), m.plan.First.Other()) {
+		next = append(next, w.withReleaseState(s))
 	}
 	for i := range w.runners {
-		if !w.runners[i].busy {
+		if !w.runners[i].isBusy {
 			if w.state.Status == Running || w.state.Status == Aborting {
 				n := w
-				n.runners[i] = runner{true, w.state, w.rev}
+				n.runners[i] = modelRunner{true, w.state, w.revision}
 				next = append(next, n)
 			}
 			continue
 		}
 		dead := w
-		dead.runners[i] = runner{}
+		dead.runners[i] = modelRunner{}
 		next = append(next, dead)
-		moved, err := w.work(m, i, r)
+		moved, err := w.statesAfterRunnerWrite(m, i, r)
 		if err != nil {
 			return nil, err
 		}
 		next = append(next, moved...)
 	}
 	for i := range next {
-		next[i] = next[i].ranked()
+		next[i] = next[i].normalizeRevisions()
 	}
 	return next, nil
 }
 
-func (m *Machine) take(s State, in Input, r rules) (State, bool) {
-	if r.abortAnyAt && in == Abort && !s.Over() && s.Status != Aborting && s.Status != Aborted {
+func (m *Machine) applyModelInput(s State, in Input, r injectedFaults) (State, bool) {
+	if r.allowsLateAbort && in == Abort && !s.Over() && s.Status != Aborting && s.Status != Aborted {
 		return State{Status: Aborting, At: s.At, Deployed: s.Deployed}, true
 	}
 	next, err := m.Next(s, in)
 	return next, err == nil
 }
 
-// work returns the worlds after one write of a runner.
-func (w modelState) work(m *Machine, i int, r rules) ([]modelState, error) {
+// statesAfterRunnerWrite returns the worlds after one write of a runner.
+func (w modelState) statesAfterRunnerWrite(m *Machine, i int, r injectedFaults) ([]modelState, error) {
 	me := w.runners[i]
-	ch := w.channel.document()
-	doc, err := publish(m, me.state, ch, r)
-	stale := me.rev != w.rev
+	ch := w.channel.toDocument()
+	doc, err := nextStepDocument(m, me.state, ch, r)
+	stale := me.revision != w.revision
 	if err != nil {
 		if !stale {
-			return nil, fmt.Errorf("%w: %s at %+v refused: %w", errBroken, m.Step(me.state), w.channel, err)
+			return nil, fmt.Errorf("%w: %s at %+v refused: %w", errInvariantViolated, m.Step(me.state), w.channel, err)
 		}
-		w.runners[i] = runner{}
+		w.runners[i] = modelRunner{}
 		return []modelState{w}, nil
 	}
-	fenced := w.channel.fence > me.rev && !r.noFence
+	fenced := w.channel.fence > me.revision && !r.ignoresFence
 	switch {
 	case fenced:
-		w.runners[i] = runner{}
+		w.runners[i] = modelRunner{}
 		return []modelState{w}, nil
-	case doc == nil && m.Fences(me.state) && w.channel.fence != me.rev && !r.lazyAbort:
+	case doc == nil && m.Fences(me.state) && w.channel.fence != me.revision && !r.skipsFenceOnAbort:
 		doc = ch // the same content again, with the fence
 		fallthrough
 	case doc != nil:
-		if err := store.Check(ch, bump(ch, doc), store.Proof{Serving: sdk.Both[int64](1), Claimed: true}); err != nil {
-			return nil, fmt.Errorf("%w: %s: %w", errBroken, m.Step(me.state), err)
+		if err := store.Check(ch, withNextRevision(ch, doc), store.Proof{Serving: sdk.Both[int64](1), Claimed: true}); err != nil {
+			return nil, fmt.Errorf("%w: %s: %w", errInvariantViolated, m.Step(me.state), err)
 		}
-		if err := w.allowed(m, me, doc); err != nil {
+		if err := w.checkInvariants(m, me, doc); err != nil {
 			return nil, err
 		}
-		w.channel = w.channel.of(doc)
-		w.channel.fence = me.rev
+		w.channel = w.channel.withDocument(doc)
+		w.channel.fence = me.revision
 		return []modelState{w}, nil
 	}
 	// There is nothing left to publish: the state advances.
-	w.runners[i] = runner{}
-	if stale && !r.unguardedWrites {
+	w.runners[i] = modelRunner{}
+	if stale && !r.skipsCompareAndSwap {
 		return []modelState{w}, nil
 	}
-	if step := m.Step(me.state); me.state.Status == Running && step.Kind == plan.DeployTo && w.channel.document().Stage.Of(step.Color) != sdk.Out {
-		return nil, fmt.Errorf("%w: deployed to %s, which is %+v", errBroken, step.Color, w.channel)
+	if step := m.Step(me.state); me.state.Status == Running && step.Kind == plan.DeployTo && w.channel.toDocument().Stage.Of(step.Color) != sdk.Out {
+		return nil, fmt.Errorf("%w: deployed to %s, which is %+v", errInvariantViolated, step.Color, w.channel)
 	}
 	s, err := m.Next(me.state, Done)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errBroken, err)
+		return nil, fmt.Errorf("%w: %w", errInvariantViolated, err)
 	}
 	failed := w
 	if f, err := m.Next(me.state, Fail); err == nil {
-		failed = w.write(f)
+		failed = w.withReleaseState(f)
 	}
-	return []modelState{w.write(s), failed}, nil
+	return []modelState{w.withReleaseState(s), failed}, nil
 }
 
-func bump(from, to *sdk.Channel) *sdk.Channel {
+func withNextRevision(from, to *sdk.Channel) *sdk.Channel {
 	c := to.Clone()
 	c.Revision = from.Revision + 1
 	return c
 }
 
-// allowed checks a publish against the invariants of a release.
-func (w modelState) allowed(m *Machine, me runner, doc *sdk.Channel) error {
+// checkInvariants checks a publish against the invariants of a release.
+func (w modelState) checkInvariants(m *Machine, me modelRunner, doc *sdk.Channel) error {
 	first := m.plan.First
-	now := w.channel.document()
+	now := w.channel.toDocument()
 	switch {
 	case w.state.Status == Aborted && (doc.Share != now.Share || doc.Stage != now.Stage):
-		return fmt.Errorf("%w: %+v was published after the abort, by a runner at %+v", errBroken, doc.Stage, me.state)
+		return fmt.Errorf("%w: %+v was published after the abort, by a runner at %+v", errInvariantViolated, doc.Stage, me.state)
 	case w.state.Status == Running && m.Step(w.state).Kind == plan.DeployTo && doc.Stage.Of(m.Step(w.state).Color) != sdk.Out:
-		return fmt.Errorf("%w: %s comes in while it is deployed", errBroken, m.Step(w.state).Color)
+		return fmt.Errorf("%w: %s comes in while it is deployed", errInvariantViolated, m.Step(w.state).Color)
 	case w.state.Over() && doc.IsActive():
-		return fmt.Errorf("%w: published after the end", errBroken)
-	case me.state.Status == Aborting && serving(now, first.Other()) && doc.Share.Of(first) > 0:
-		return fmt.Errorf("%w: the first publish of an abort leaves %s a share", errBroken, first)
+		return fmt.Errorf("%w: published after the end", errInvariantViolated)
+	case me.state.Status == Aborting && isServing(now, first.Other()) && doc.Share.Of(first) > 0:
+		return fmt.Errorf("%w: the first publish of an abort leaves %s a share", errInvariantViolated, first)
 	}
 	return nil
 }
 
-func serving(ch *sdk.Channel, c sdk.Color) bool { return ch.Stage.Of(c) >= sdk.Registered }
+func isServing(ch *sdk.Channel, c sdk.Color) bool { return ch.Stage.Of(c) >= sdk.Registered }
 
-func (w modelState) write(s State) modelState {
+func (w modelState) withReleaseState(s State) modelState {
 	w.state = s
-	w.rev = 100
+	w.revision = 100
 	return w
 }
 
-// ranked replaces the revisions by their ranks: only their order matters.
-func (w modelState) ranked() modelState {
-	all := []int8{w.rev, w.channel.fence}
+// normalizeRevisions replaces the revisions by their ranks: only their order matters.
+func (w modelState) normalizeRevisions() modelState {
+	all := []int8{w.revision, w.channel.fence}
 	for _, r := range w.runners {
-		if r.busy {
-			all = append(all, r.rev)
+		if r.isBusy {
+			all = append(all, r.revision)
 		}
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
 	rank := func(v *int8) { *v = int8(slices.Index(all, *v)) }
-	rank(&w.rev)
+	rank(&w.revision)
 	rank(&w.channel.fence)
 	for i := range w.runners {
-		if w.runners[i].busy {
-			rank(&w.runners[i].rev)
+		if w.runners[i].isBusy {
+			rank(&w.runners[i].revision)
 		}
 	}
 	if lessRunner(w.runners[1], w.runners[0]) { // the runners are interchangeable
@@ -285,9 +285,9 @@ func (w modelState) ranked() modelState {
 	return w
 }
 
-func lessRunner(a, b runner) bool {
+func lessRunner(a, b modelRunner) bool {
 	return cmp.Or(
-		compareBool(a.busy, b.busy), cmp.Compare(a.rev, b.rev), cmp.Compare(a.state.Status, b.state.Status),
+		compareBool(a.isBusy, b.isBusy), cmp.Compare(a.revision, b.revision), cmp.Compare(a.state.Status, b.state.Status),
 		cmp.Compare(a.state.At, b.state.At), compareBool(a.state.Back, b.state.Back), compareBool(a.state.Deployed, b.state.Deployed),
 		compareBool(a.state.Rollback, b.state.Rollback),
 	) < 0
@@ -303,10 +303,10 @@ func compareBool(a, b bool) int {
 	return 1
 }
 
-// explore visits all reachable states. It returns their number and the first violation, with the
+// exploreModel visits all reachable states. It returns their number and the first violation, with the
 // path to it.
-func explore(m *Machine, r rules) (int, error) {
-	start := modelState{state: m.Begin(), channel: channel{blue: sdk.Full, green: sdk.Full, shareB: 1, shrG: 1}}
+func exploreModel(m *Machine, r injectedFaults) (int, error) {
+	start := modelState{state: m.Begin(), channel: modelChannel{blueStage: sdk.Full, greenStage: sdk.Full, blueShare: 1, greenShare: 1}}
 	from := map[modelState]modelState{start: start}
 	queue := []modelState{start}
 	before := map[modelState][]modelState{}
@@ -316,13 +316,13 @@ func explore(m *Machine, r rules) (int, error) {
 		queue = queue[1:]
 		if w.state.Over() {
 			ends = append(ends, w)
-			if w.channel.active {
-				return len(from), fmt.Errorf("%w: over, and the channel is active", errBroken)
+			if w.channel.isActive {
+				return len(from), fmt.Errorf("%w: over, and the channel is active", errInvariantViolated)
 			}
 		}
-		next, err := w.steps(m, r)
+		next, err := w.nextStates(m, r)
 		if err != nil {
-			return len(from), fmt.Errorf("%w\n%s", err, way(from, w))
+			return len(from), fmt.Errorf("%w\n%s", err, formatPathToState(from, w))
 		}
 		for _, n := range next {
 			before[n] = append(before[n], w)
@@ -344,13 +344,13 @@ func explore(m *Machine, r rules) (int, error) {
 	}
 	for w := range from {
 		if !reach[w] {
-			return len(from), fmt.Errorf("%w: no way to an end\n%s", errBroken, way(from, w))
+			return len(from), fmt.Errorf("%w: no way to an end\n%s", errInvariantViolated, formatPathToState(from, w))
 		}
 	}
 	return len(from), nil
 }
 
-func way(from map[modelState]modelState, w modelState) string {
+func formatPathToState(from map[modelState]modelState, w modelState) string {
 	text := ""
 	for {
 		text = fmt.Sprintf("  %+v\n", w) + text
@@ -361,7 +361,7 @@ func way(from map[modelState]modelState, w modelState) string {
 	}
 }
 
-func small(first sdk.Color) *plan.Plan {
+func newSmallPlan(first sdk.Color) *plan.Plan {
 	return &plan.Plan{
 		Channel: "checkout", Release: "r", First: first,
 		Drain:   plan.Ramp{Steps: plan.Percents{2500}},
@@ -373,8 +373,8 @@ func small(first sdk.Color) *plan.Plan {
 
 func TestModelKeepsInvariants(t *testing.T) {
 	short := &plan.Plan{Channel: "checkout", Release: "r", First: sdk.Green, Deploy: plan.Deploy{Manual: true}}
-	for name, p := range map[string]*plan.Plan{"all kinds of steps": small(sdk.Blue), "the shortest plan": short} {
-		n, err := explore(New(p), rules{})
+	for name, p := range map[string]*plan.Plan{"all kinds of steps": newSmallPlan(sdk.Blue), "the shortest plan": short} {
+		n, err := exploreModel(New(p), injectedFaults{})
 		if err != nil {
 			t.Fatalf("%s: after %d states: %v", name, n, err)
 		}
@@ -384,14 +384,14 @@ func TestModelKeepsInvariants(t *testing.T) {
 
 // The model detects each omission in the protocol.
 func TestModelFindsInjectedFaults(t *testing.T) {
-	for name, r := range map[string]rules{
-		"publishes without the fence":                   {noFence: true},
-		"an abort with nothing to do leaves no fence":   {lazyAbort: true},
-		"an abort does not bring the other colour in":   {bareAbort: true},
-		"the state is written without a comparison":     {unguardedWrites: true},
-		"an abort after the second colour has new code": {abortAnyAt: true},
+	for name, r := range map[string]injectedFaults{
+		"publishes without the fence":                   {ignoresFence: true},
+		"an abort with nothing to do leaves no fence":   {skipsFenceOnAbort: true},
+		"an abort does not bring the other colour in":   {skipsOpenOnAbort: true},
+		"the state is written without a comparison":     {skipsCompareAndSwap: true},
+		"an abort after the second colour has new code": {allowsLateAbort: true},
 	} {
-		if n, err := explore(New(small(sdk.Blue)), r); err == nil {
+		if n, err := exploreModel(New(newSmallPlan(sdk.Blue)), r); err == nil {
 			t.Errorf("%s: nothing found in %d states", name, n)
 		} else {
 			t.Logf("%s: after %d states: %.300v", name, n, err)

@@ -11,7 +11,7 @@ import (
 // Pause and Abort are refused only if something other than the normal progress of the steps has
 // changed it.
 func WithDecidedOn(revision int64) Option {
-	return optionFunc(func(r *Runner) { r.decidedRevision = revision })
+	return optionFunc(func(r *Runner) { r.expectedRevision = revision })
 }
 
 // MovedError reports that an input was refused because it was decided on an earlier revision of the
@@ -31,9 +31,9 @@ func (e *MovedError) Error() string {
 	return fmt.Sprintf("release of %s has changed since revision %d: %s", e.Channel, e.At, strings.Join(texts, "; "))
 }
 
-// checkUnchangedSince returns a [MovedError] if the input was decided on another revision than the record's.
+// checkExpectedRevision returns a [MovedError] if the input was decided on another revision than the record's.
 // If at is 0, it accepts any revision.
-func (r *Record) checkUnchangedSince(at int64, in Input) error {
+func (r *Record) checkExpectedRevision(at int64, in Input) error {
 	if at == 0 || at == r.Revision {
 		return nil
 	}

@@ -26,7 +26,7 @@ func TestInputOnOutdatedRevisionIsRefused(t *testing.T) {
 	}
 	for _, tt := range tests {
 		rec := &Record{Channel: "checkout", Revision: 7, Log: log}
-		err := rec.checkUnchangedSince(tt.at, tt.in)
+		err := rec.checkExpectedRevision(tt.at, tt.in)
 		moved, isMoved := errors.AsType[*MovedError](err)
 		switch {
 		case tt.want == "" && err != nil, tt.want != "" && (!isMoved || !strings.Contains(err.Error(), tt.want)):

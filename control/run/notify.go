@@ -25,16 +25,16 @@ func WithLogger(l *slog.Logger) Option { return optionFunc(func(r *Runner) { r.l
 // receiver has its own [plan.Notify.Panel].
 func WithPanelURL(url string) Option { return optionFunc(func(r *Runner) { r.panelURL = url }) }
 
-// notifyLimit is how long a runner that exits continues to send messages.
-const notifyLimit = 10 * time.Second
+// notifyFlushTimeout is how long a runner that exits continues to send messages.
+const notifyFlushTimeout = 10 * time.Second
 
 // notifier sends the events of one release to the receivers in its plan. It is not safe for concurrent
 // use.
 type notifier struct {
-	log    *slog.Logger
-	panel  string // the default of [plan.Notify.Panel]
-	sender *notify.Sender
-	seen   int64
+	log                  *slog.Logger
+	panelURL             string // the default of [plan.Notify.Panel]
+	sender               *notify.Sender
+	lastNotifiedRevision int64
 }
 
 // notifyChanges sends the changes in the record's log that were not sent yet. A runner that takes over a
@@ -47,7 +47,7 @@ func (n *notifier) notifyChanges(rec *Record) {
 	if n.sender == nil {
 		to := slices.Clone(rec.plan.Notify)
 		for i := range to {
-			to[i].Panel = cmp.Or(to[i].Panel, n.panel)
+			to[i].Panel = cmp.Or(to[i].Panel, n.panelURL)
 		}
 		var err error
 		n.sender, err = notify.Open(to, value.LookupEnv, notify.WithFailed(func(m notify.Message, host string, err error) {
@@ -56,13 +56,13 @@ func (n *notifier) notifyChanges(rec *Record) {
 		if err != nil {
 			n.log.Warn("release: a notification was not delivered", "channel", rec.Channel, "error", err)
 		}
-		n.seen = rec.Log[len(rec.Log)-1].Revision - 1
+		n.lastNotifiedRevision = rec.Log[len(rec.Log)-1].Revision - 1
 	}
 	for i, c := range rec.Log {
-		if c.Revision <= n.seen {
+		if c.Revision <= n.lastNotifiedRevision {
 			continue
 		}
-		n.seen = c.Revision
+		n.lastNotifiedRevision = c.Revision
 		next := rec.Step().String()
 		if i+1 < len(rec.Log) {
 			next = rec.Log[i+1].Step
@@ -79,7 +79,7 @@ func (n *notifier) close() {
 	if n.sender == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), notifyLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), notifyFlushTimeout)
 	defer cancel()
 	n.sender.Close(ctx)
 }
@@ -88,11 +88,11 @@ func (n *notifier) close() {
 // the change.
 func newNotifications(rec *Record, c Change, next string) []notify.Message {
 	var all []notify.Message
-	for _, e := range eventsOf(c) {
+	for _, e := range eventsForChange(c) {
 		m := notify.Message{
 			APIVersion: sdk.APIVersion, Event: e, Channel: rec.Channel, Release: rec.Release(), Stage: rec.Stage, At: c.At, By: c.By,
 			ID:   path.Join(rec.Stage, rec.Channel, rec.Release(), strconv.FormatInt(c.Revision, 10), string(e)),
-			Step: c.Step, Status: string(c.Status), Why: c.Why, Note: rec.plan.Note, Next: nextAction(rec, c),
+			Step: c.Step, Status: string(c.Status), Why: c.Why, Note: rec.plan.Note, Next: suggestOperatorAction(rec, c),
 		}
 		if e == plan.StepBegun {
 			m.Step = next
@@ -117,8 +117,8 @@ func verdictText(m notify.Message) (text string) {
 	return text
 }
 
-// eventsOf returns the events that a change causes, in their order.
-func eventsOf(c Change) []plan.Event {
+// eventsForChange returns the events that a change causes, in their order.
+func eventsForChange(c Change) []plan.Event {
 	var all []plan.Event
 	switch c.Input {
 	case inputBegin:
@@ -129,7 +129,7 @@ func eventsOf(c Change) []plan.Event {
 		} else {
 			all = append(all, plan.StepEnded)
 		}
-	case Fail, inputTooLate:
+	case Fail, inputAbortTooLate:
 		if c.Status != Failed {
 			return nil // the runner retries an abort every few seconds
 		}

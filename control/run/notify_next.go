@@ -8,8 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-// operatorChoices lists what an operator can do with a release that waits or has stopped.
-var operatorChoices = []struct {
+// operatorActions lists what an operator can do with a release that waits or has stopped.
+var operatorActions = []struct {
 	input  Input
 	effect string
 }{
@@ -20,9 +20,9 @@ var operatorChoices = []struct {
 	{Rollback, "to deploy the old code again"},
 }
 
-// nextAction returns what an operator can do after a change. It returns "" if the release needs no
+// suggestOperatorAction returns what an operator can do after a change. It returns "" if the release needs no
 // operator, or has changed again since.
-func nextAction(rec *Record, c Change) string {
+func suggestOperatorAction(rec *Record, c Change) string {
 	switch {
 	case c.Revision != rec.Log[len(rec.Log)-1].Revision:
 		return ""
@@ -34,7 +34,7 @@ func nextAction(rec *Record, c Change) string {
 	}
 	var commands []string
 	legal := rec.Legal()
-	for _, choice := range operatorChoices {
+	for _, choice := range operatorActions {
 		if slices.Contains(legal, choice.input) {
 			commands = append(commands, fmt.Sprintf("\"bluegreen %s %s\" %s", choice.input, rec.Channel, choice.effect))
 		}

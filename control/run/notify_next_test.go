@@ -7,7 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-func TestNextAction(t *testing.T) {
+func TestSuggestedOperatorActionFitsState(t *testing.T) {
 	for _, tt := range []struct {
 		phase  plan.Phase
 		status Status
@@ -19,7 +19,7 @@ func TestNextAction(t *testing.T) {
 		{plan.Verifying, Waiting, `check the services, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code`},
 		{plan.Redeploying, Failed, `find the cause, then run "bluegreen retry checkout" to try again, or "bluegreen abort checkout" to return to the old code, or "bluegreen rollback checkout" to deploy the old code again`},
 	} {
-		rec := begun(t, "")
+		rec := beginRelease(t, "")
 		rec.plan.Deploy = plan.Deploy{Manual: true}
 		rec.plan.Verify.Hold = time.Minute
 		rec.machine = New(rec.plan)
@@ -31,7 +31,7 @@ func TestNextAction(t *testing.T) {
 		if got := newNotifications(rec, Change{Revision: 2, Input: Done, Status: tt.status, IsLastChanceToAbort: rec.IsLastChanceToAbort()}, "")[0].Next; got != tt.want {
 			t.Errorf("%s, %s: got %s\nwant %s", tt.phase, tt.status, got, tt.want)
 		}
-		if got := nextAction(rec, rec.Log[0]); got != "" {
+		if got := suggestOperatorAction(rec, rec.Log[0]); got != "" {
 			t.Errorf("%s, %s: got %s for an older change", tt.phase, tt.status, got)
 		}
 	}

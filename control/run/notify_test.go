@@ -46,7 +46,7 @@ func TestChangesCauseEvents(t *testing.T) {
 	}
 	for _, tt := range tests {
 		var got []string
-		for _, e := range eventsOf(Change{Input: tt.in, Status: tt.then}) {
+		for _, e := range eventsForChange(Change{Input: tt.in, Status: tt.then}) {
 			got = append(got, string(e))
 		}
 		if text := strings.Join(got, " "); text != tt.want {
@@ -55,8 +55,8 @@ func TestChangesCauseEvents(t *testing.T) {
 	}
 }
 
-// begun returns a release that has just begun, from a plan with additional lines.
-func begun(t *testing.T, lines string) *Record {
+// beginRelease returns a release that has just begun, from a plan with additional lines.
+func beginRelease(t *testing.T, lines string) *Record {
 	t.Helper()
 	s := store.New(store.NewMemory())
 	if _, err := s.Create(t.Context(), "checkout", []string{"order"}); err != nil {
@@ -83,7 +83,7 @@ func TestReceiversGetEventsOfRelease(t *testing.T) {
 		got = append(got, m)
 	}))
 	defer srv.Close()
-	rec := begun(t, fmt.Sprintf("note: ticket-7\nnotify: [{url: %q}]\n", srv.URL))
+	rec := beginRelease(t, fmt.Sprintf("note: ticket-7\nnotify: [{url: %q}]\n", srv.URL))
 	rec.Log = nil
 	add := func(in Input, status Status, step string) {
 		rec.Log = append(rec.Log, Change{Revision: int64(len(rec.Log) + 1), By: "ann", Input: in, Status: status, Step: step, Why: "because"})
@@ -112,8 +112,8 @@ func TestReceiversGetEventsOfRelease(t *testing.T) {
 }
 
 // A receiver that cannot be notified does not stop a release.
-func TestNotifyWithoutReceiver(t *testing.T) {
-	rec := begun(t, "notify: [{url: 'http://127.0.0.1:1', events: [finished]}, {url: 'http://127.0.0.1:1', secretFromEnv: BLUEGREEN_TEST_UNSET}]\n")
+func TestUnreachableReceiverDoesNotStopRelease(t *testing.T) {
+	rec := beginRelease(t, "notify: [{url: 'http://127.0.0.1:1', events: [finished]}, {url: 'http://127.0.0.1:1', secretFromEnv: BLUEGREEN_TEST_UNSET}]\n")
 	var log strings.Builder
 	n := notifier{log: slog.New(slog.NewTextHandler(&log, nil))}
 	n.notifyChanges(rec)
@@ -124,7 +124,7 @@ func TestNotifyWithoutReceiver(t *testing.T) {
 }
 
 // A receiver without its own panel gets links to the panel of the runner.
-func TestDefaultLink(t *testing.T) {
+func TestNotificationLinksToRunnerPanelByDefault(t *testing.T) {
 	links := make(chan string, 2)
 	srv := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var m notify.Message

@@ -18,20 +18,20 @@ import (
 // freezingBackend hangs once, as a stopped server does. After the thaw it has lost all reports, and
 // they come back one after the other, green ones last.
 type freezingBackend struct {
-	*backend
-	thaw atomic.Pointer[time.Time]
+	*fakeBackend
+	freezeEndTime atomic.Pointer[time.Time]
 }
 
 func (b *freezingBackend) freeze(d time.Duration) {
-	if b.thaw.CompareAndSwap(nil, new(time.Now().Add(d))) {
+	if b.freezeEndTime.CompareAndSwap(nil, new(time.Now().Add(d))) {
 		b.SetError(errors.New("request timed out"))
 		time.AfterFunc(d, func() { b.SetError(nil) })
 	}
 }
 
 func (b *freezingBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
-	reports, err := b.backend.Agents(ctx)
-	thaw := b.thaw.Load()
+	reports, err := b.fakeBackend.Agents(ctx)
+	thaw := b.freezeEndTime.Load()
 	return slices.DeleteFunc(reports, func(r sdk.Report) bool {
 		return thaw != nil && time.Since(*thaw) < time.Duration(1+r.Identity.Color)*8*time.Second
 	}), err
@@ -39,19 +39,19 @@ func (b *freezingBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 
 // A release completes wherever the backend freezes: for 20 s, and for nearly as long as the manual
 // allows. The freeze begins after a write of the runner; the soak test tries every write.
-func TestFreezeInEveryPhase(t *testing.T) {
-	for length, stride := range map[time.Duration]int{20 * time.Second: soak.Pick(4, 1), outageLimit - 30*time.Second: soak.Pick(13, 1)} {
+func TestReleaseSurvivesBackendFreezeInEveryPhase(t *testing.T) {
+	for length, stride := range map[time.Duration]int{20 * time.Second: soak.Pick(4, 1), backendOutageTimeout - 30*time.Second: soak.Pick(13, 1)} {
 		t.Run(fmt.Sprint(length), func(t *testing.T) {
 			t.Parallel()
 			for n, hasFrozen := 1, true; hasFrozen && !t.Failed(); n += stride { // write 1 stores the release
-				inCluster(t, func(t *testing.T, w *testCluster) {
-					b := &freezingBackend{backend: w.backend}
-					w.backend.afterWrites(n, func() { b.freeze(length) })
-					rec := runUntilStopped(t, NewRunner(store.New(b, store.WithPoll(poll)), WithDeployer(w), WithPoll(poll), WithLogger(slog.New(slog.DiscardHandler))))
+				withCluster(t, func(t *testing.T, w *testCluster) {
+					b := &freezingBackend{fakeBackend: w.backend}
+					w.backend.setWriteHook(n, func() { b.freeze(length) })
+					rec := runUntilStopped(t, NewRunner(store.New(b, store.WithPoll(testPollInterval)), WithDeployer(w), WithPoll(testPollInterval), WithLogger(slog.New(slog.DiscardHandler))))
 					if rec.State.Status != Completed {
 						t.Errorf("freeze after write %d: %s is %s: %s", n, rec.Step(), rec.State.Status, rec.State.Why)
 					}
-					hasFrozen = b.thaw.Load() != nil
+					hasFrozen = b.freezeEndTime.Load() != nil
 					<-time.After(length) // the processes must be able to stop
 				})
 			}
@@ -64,7 +64,7 @@ func runUntilStopped(t *testing.T, r *Runner) *Record {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	r.observe = func(c Change) {
+	r.changeObserver = func(c Change) {
 		if c.Status == Failed || c.Status == Aborting {
 			cancel()
 		}

@@ -67,7 +67,7 @@ func (r *Runner) Override(ctx context.Context, channel, gate, why string) (*Reco
 		if err != nil {
 			return nil, err
 		}
-		if err := rec.checkUnchangedSince(r.decidedRevision, Override); err != nil {
+		if err := rec.checkExpectedRevision(r.expectedRevision, Override); err != nil {
 			return rec, err
 		}
 		if names := rec.Gates(); !slices.Contains(names, gate) {

@@ -25,7 +25,7 @@ type deploymentClaim struct {
 // deployment again.
 func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(context.Context) error) error {
 	mine := deploymentClaim{Owner: r.id, By: r.author, Fence: rec.Revision}
-	for dead := (&deathDetector{}); ; {
+	for dead := (&deadOwnerDetector{}); ; {
 		seen, err := r.loadDeployment(ctx, rec.Channel)
 		if err != nil {
 			return err
@@ -33,7 +33,7 @@ func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(contex
 		lost := dead.isOwnerDead(seen)
 		var now deploymentClaim
 		err = r.editRunners(ctx, rec.Channel, func(d *runnerList) {
-			if d.heartbeatOf(r.id) == nil { // other processes treat an owner without a heartbeat as dead
+			if d.findHeartbeat(r.id) == nil { // other processes treat an owner without a heartbeat as dead
 				d.Runners = append(d.Runners, Heartbeat{ID: r.id, By: r.author, At: time.Now().UTC().Truncate(time.Millisecond), Revision: rec.Revision})
 			}
 			if c := d.Deployment; c == nil || c.Ended && c.Fence != mine.Fence || !c.Ended && (c.Owner == r.id || lost && *c == *seen.Deployment) {
@@ -57,15 +57,15 @@ func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(contex
 			return err
 		}
 	}
-	r.claim.set(&mine)
+	r.claimCache.set(&mine)
 	// An abort changes the release first and then waits for this claim to end. Therefore the
 	// deployer must read the release after the claim is written.
 	err := deploy(ctx)
 	interrupted := ctx.Err() != nil || errors.Is(err, errReleaseChanged) // only then may another process start it again
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), outageLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), backendOutageTimeout)
 	defer cancel()
 	return errors.Join(err, r.editRunners(ctx, rec.Channel, func(d *runnerList) {
-		r.claim.set(nil)
+		r.claimCache.set(nil)
 		if c := d.Deployment; c == nil || c.Owner != r.id || c.Fence != mine.Fence {
 			return
 		}
@@ -80,24 +80,24 @@ func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(contex
 	}))
 }
 
-// unknownOwner is the ID of the owner of a deployment that may be running: the document that named the
+// unknownOwnerID is the ID of the owner of a deployment that may be running: the document that named the
 // owner was lost.
-const unknownOwner = "unknown"
+const unknownOwnerID = "unknown"
 
 // newRunnerListAfterLoss returns the document that replaces a lost one. It claims the deployment for an
 // unknown process. The real owner replaces this claim with its next heartbeat. If there is no
-// owner, the other processes treat the unknown one as dead after [heartbeatLimit].
+// owner, the other processes treat the unknown one as dead after [heartbeatTimeout].
 func newRunnerListAfterLoss(now time.Time) *runnerList {
 	return &runnerList{
-		Runners:    []Heartbeat{{ID: unknownOwner, By: unknownOwner, At: now.UTC().Truncate(time.Millisecond)}},
-		Deployment: &deploymentClaim{Owner: unknownOwner, By: unknownOwner},
+		Runners:    []Heartbeat{{ID: unknownOwnerID, By: unknownOwnerID, At: now.UTC().Truncate(time.Millisecond)}},
+		Deployment: &deploymentClaim{Owner: unknownOwnerID, By: unknownOwnerID},
 	}
 }
 
 // removeUnknownOwner removes the heartbeat of the unknown process when the deployment is not its own.
 func (d *runnerList) removeUnknownOwner() {
-	if d.Deployment == nil || d.Deployment.Owner != unknownOwner {
-		d.Runners = slices.DeleteFunc(d.Runners, func(h Heartbeat) bool { return h.ID == unknownOwner })
+	if d.Deployment == nil || d.Deployment.Owner != unknownOwnerID {
+		d.Runners = slices.DeleteFunc(d.Runners, func(h Heartbeat) bool { return h.ID == unknownOwnerID })
 	}
 }
 
@@ -110,55 +110,55 @@ func (r *Runner) loadDeployment(ctx context.Context, channel string) (*runnerLis
 	return d, err
 }
 
-// ownClaim keeps the claim of this process's deployment in memory, in case the document is lost.
+// localClaimCache keeps the claim of this process's deployment in memory, in case the document is lost.
 // Its methods are safe for concurrent use. They do nothing if it is nil.
-type ownClaim struct {
-	mu      sync.Mutex
-	current *deploymentClaim // nil: this process does not deploy
-	seen    bool             // the document has existed since the process runs the release
+type localClaimCache struct {
+	mu                sync.Mutex
+	claim             *deploymentClaim // nil: this process does not deploy
+	runnerListExisted bool             // the document has existed since the process runs the release
 }
 
-func (c *ownClaim) set(d *deploymentClaim) {
+func (c *localClaimCache) set(d *deploymentClaim) {
 	if c == nil {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.current = nil; d != nil {
+	if c.claim = nil; d != nil {
 		held := *d
-		c.current = &held
+		c.claim = &held
 	}
 }
 
-// restore adds the claim to a document that has lost it.
-func (c *ownClaim) restore(d *runnerList) {
+// restoreLostClaim adds the claim to a document that has lost it.
+func (c *localClaimCache) restoreLostClaim(d *runnerList) {
 	if c == nil {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.current != nil && (d.Deployment == nil || d.Deployment.Owner == unknownOwner) {
-		held := *c.current
+	if c.claim != nil && (d.Deployment == nil || d.Deployment.Owner == unknownOwnerID) {
+		held := *c.claim
 		d.Deployment = &held
 	}
 }
 
-func (c *ownClaim) markListSeen() {
+func (c *localClaimCache) markRunnerListSeen() {
 	if c == nil {
 		return
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.seen = true
+	c.runnerListExisted = true
 }
 
-func (c *ownClaim) hasSeenList() bool {
+func (c *localClaimCache) hasSeenRunnerList() bool {
 	if c == nil {
 		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.seen
+	return c.runnerListExisted
 }
 
 // checkUpToDate returns an error if the release has changed since the record was read.
@@ -173,7 +173,7 @@ func (r *Runner) checkUpToDate(ctx context.Context, rec *Record) error {
 // awaitDeploymentEnded blocks while another process still ends the deployment that an abort has
 // interrupted.
 func (r *Runner) awaitDeploymentEnded(ctx context.Context, channel string) error {
-	dead, reported := &deathDetector{}, false
+	dead, reported := &deadOwnerDetector{}, false
 	for {
 		d, err := r.loadDeployment(ctx, channel)
 		if err != nil {
@@ -191,29 +191,29 @@ func (r *Runner) awaitDeploymentEnded(ctx context.Context, channel string) error
 	}
 }
 
-// deathDetector detects that the owner of a deployment is dead. Clocks of processes may differ, so it
+// deadOwnerDetector detects that the owner of a deployment is dead. Clocks of processes may differ, so it
 // measures with the clock of this process how long the heartbeat has not changed.
-type deathDetector struct {
-	last    Heartbeat
-	since   time.Time
-	checked time.Time
+type deadOwnerDetector struct {
+	lastHeartbeat  Heartbeat
+	lastChangeTime time.Time
+	lastCheckTime  time.Time
 }
 
-// oldHeartbeat is the age at which a heartbeat alone proves that its process is dead. It is longer
+// maxHeartbeatAge is the age at which a heartbeat alone proves that its process is dead. It is longer
 // than the time for which a runner waits for an unavailable backend.
-const oldHeartbeat = outageLimit + 5*time.Minute
+const maxHeartbeatAge = backendOutageTimeout + 5*time.Minute
 
-func (o *deathDetector) isOwnerDead(d *runnerList) bool {
+func (o *deadOwnerDetector) isOwnerDead(d *runnerList) bool {
 	if d.Deployment == nil {
 		return false
 	}
-	h := d.heartbeatOf(d.Deployment.Owner)
+	h := d.findHeartbeat(d.Deployment.Owner)
 	if h == nil {
 		return true // the process has exited cleanly
 	}
-	if *h != o.last || time.Since(o.checked) > heartbeatInterval { // after a gap: the backend was unavailable, for the owner too
-		o.last, o.since = *h, time.Now()
+	if *h != o.lastHeartbeat || time.Since(o.lastCheckTime) > heartbeatInterval { // after a gap: the backend was unavailable, for the owner too
+		o.lastHeartbeat, o.lastChangeTime = *h, time.Now()
 	}
-	o.checked = time.Now()
-	return time.Since(o.since) > heartbeatLimit || time.Since(h.At) > oldHeartbeat
+	o.lastCheckTime = time.Now()
+	return time.Since(o.lastChangeTime) > heartbeatTimeout || time.Since(h.At) > maxHeartbeatAge
 }

@@ -14,14 +14,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/barrier"
 )
 
-// trackInterval is the time between two checks of the processes while no step is in progress.
-const trackInterval = 5 * time.Second
+// processCheckInterval is the time between two checks of the processes while no step is in progress.
+const processCheckInterval = 5 * time.Second
 
-// errFault stops a hold: the release must not continue without an operator.
-var errFault = errors.New("the release cannot continue with these processes")
+// errFaultyProcesses stops a hold: the release must not continue without an operator.
+var errFaultyProcesses = errors.New("the release cannot continue with these processes")
 
-// maxFaults is the number of faults that the reason of a failure names.
-const maxFaults = 3
+// maxListedFaults is the number of faults that the reason of a failure names.
+const maxListedFaults = 3
 
 // withProcessTracking returns a function that calls f, and keeps the roster up to date until f returns. In a
 // hold, a fault of the processes cancels f and becomes the error. In the other states the release
@@ -31,28 +31,28 @@ func (r *Runner) withProcessTracking(f func(context.Context, *Record) error) fun
 		ctx, cancel := context.WithCancelCause(ctx)
 		var tracker sync.WaitGroup
 		tracker.Go(func() {
-			for sleep(ctx, trackInterval) == nil {
+			for sleep(ctx, processCheckInterval) == nil {
 				faults, _ := r.fencedStore(rec).TrackProcesses(ctx, rec.Channel) // the next step reports a channel that cannot be read
 				faults = slices.DeleteFunc(faults, func(h store.Blocker) bool {  // the gate health aborts new code that crashes
 					return h.Kind == store.Down && h.Color == rec.plan.First && len(rec.Step().During) > 0
 				})
 				if len(faults) > 0 && rec.State.Status == Holding {
-					cancel(fmt.Errorf("%w: %s", errFault, strings.Join(barrier.Describe(faults, maxFaults), "; ")))
+					cancel(fmt.Errorf("%w: %s", errFaultyProcesses, strings.Join(barrier.Describe(faults, maxListedFaults), "; ")))
 				}
 			}
 		})
 		err := f(ctx, rec)
 		cancel(nil)
 		tracker.Wait()
-		if fault := context.Cause(ctx); errors.Is(fault, errFault) {
+		if fault := context.Cause(ctx); errors.Is(fault, errFaultyProcesses) {
 			return fault
 		}
 		return err
 	}
 }
 
-// openedCode returns the code that a colour must run when the record's step opens it.
-func openedCode(rec *Record) store.Deployment {
+// expectedDeployment returns the code that a colour must run when the record's step opens it.
+func expectedDeployment(rec *Record) store.Deployment {
 	switch step := rec.Step(); {
 	case step.Phase == plan.Ramping && rec.plan.Deploy.Controller != nil:
 		return store.Deployment{Versions: rec.plan.Deploy.Controller.To}

@@ -16,16 +16,16 @@ import (
 // manualPlan waits for an operator at a share of 50 %.
 var manualPlan = strings.Replace(shopPlan, "ramp: {steps: [1, 50], hold: 1m}", "ramp: {steps: [50], manual: true}", 1)
 
-// runFor runs the release for d, and calls f at the same time.
-func (w *testCluster) runFor(d time.Duration, f func()) *Record {
+// runForDuration runs the release for d, and calls f at the same time.
+func (w *testCluster) runForDuration(d time.Duration, f func()) *Record {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), d)
 	defer cancel()
 	var running sync.WaitGroup
-	running.Go(func() { _, _ = w.runner().Run(ctx, "checkout") })
+	running.Go(func() { _, _ = w.newRunner().Run(ctx, "checkout") })
 	f()
 	running.Wait()
-	rec, err := w.runner().Get(w.t.Context(), "checkout")
+	rec, err := w.newRunner().Get(w.t.Context(), "checkout")
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -34,34 +34,34 @@ func (w *testCluster) runFor(d time.Duration, f func()) *Record {
 
 func (w *testCluster) promote() {
 	w.t.Helper()
-	if _, err := w.runner().Submit(w.t.Context(), "checkout", Continue, ""); err != nil {
+	if _, err := w.newRunner().Submit(w.t.Context(), "checkout", Continue, ""); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func TestProcessThatIsCutOffWhileTheReleaseWaitsIsExpected(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		until(t, w, manualPlan, Waiting)
-		w.runFor(time.Minute, func() {
+func TestProcessDisconnectedDuringWaitBlocksRelease(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		runUntilStatus(t, w, manualPlan, Waiting)
+		w.runForDuration(time.Minute, func() {
 			w.backend.PutAgent(sdk.Report{Identity: sdk.Identity{Service: "order", Color: sdk.Green, Version: "v1", Host: "pod-3", Boot: "late"}})
-			<-time.After(2 * trackInterval)
+			<-time.After(2 * processCheckInterval)
 			w.backend.RemoveAgent("late")
 		})
 		w.promote()
-		rec, _ := until(t, w, manualPlan, Failed) // another runner: it knows only the stored roster
+		rec, _ := runUntilStatus(t, w, manualPlan, Failed) // another runner: it knows only the stored roster
 		if rec.State.Status != Failed || !strings.Contains(rec.State.Why, "[late] missing") {
 			t.Errorf("got %+v, want a step that fails because the process is missing", rec.State)
 		}
 	})
 }
 
-// replace restarts the process of a service and colour with another version, as a GitOps tool does.
-func (w *testCluster) replace(service string, c sdk.Color, version string) {
+// restartWithVersion restarts the process of a service and colour with another version, as a GitOps tool does.
+func (w *testCluster) restartWithVersion(service string, c sdk.Color, version string) {
 	defer func() { <-time.After(10 * time.Second) }() // until it has reported
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	sdktest.Shutdown(w.t, w.clients[service+"/"+c.String()])
-	w.start(service, c, version)
+	w.startProcess(service, c, version)
 }
 
 func TestOldCodeOnTheNewColourStopsTheRelease(t *testing.T) {
@@ -70,24 +70,24 @@ func TestOldCodeOnTheNewColourStopsTheRelease(t *testing.T) {
 		at   Status
 	}{"while it waits": {manualPlan, Waiting}, "in a hold": {shopPlan, Holding}} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, func(t *testing.T, w *testCluster) {
-				rec, _ := until(t, w, tt.plan, tt.at)
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				rec, _ := runUntilStatus(t, w, tt.plan, tt.at)
 				stoppedAt := rec.State.At
-				w.replace("order", sdk.Blue, "v1")
+				w.restartWithVersion("order", sdk.Blue, "v1")
 				if tt.at == Waiting {
 					w.promote()
 					stoppedAt++
 				}
-				before := w.published()
-				rec, _ = until(t, w, tt.plan, Failed)
-				if want := `has version "v1", but blue must have "v2"`; !strings.Contains(rec.State.Why, want) || rec.State.At != stoppedAt || w.published() != before {
+				before := w.formatPublishedStates()
+				rec, _ = runUntilStatus(t, w, tt.plan, Failed)
+				if want := `has version "v1", but this release expects colour blue to have version "v2"`; !strings.Contains(rec.State.Why, want) || rec.State.At != stoppedAt || w.formatPublishedStates() != before {
 					t.Fatalf("got %+v, want a failure at step %d with %q and no publish", rec.State, stoppedAt, want)
 				}
-				w.replace("order", sdk.Blue, "v2")
-				if _, err := w.runner().Submit(t.Context(), "checkout", Retry, ""); err != nil {
+				w.restartWithVersion("order", sdk.Blue, "v2")
+				if _, err := w.newRunner().Submit(t.Context(), "checkout", Retry, ""); err != nil {
 					t.Fatal(err)
 				}
-				if rec, _ = until(t, w, tt.plan, Completed); rec.State.Status != Completed {
+				if rec, _ = runUntilStatus(t, w, tt.plan, Completed); rec.State.Status != Completed {
 					t.Errorf("after the repair: %+v", rec.State)
 				}
 			})
@@ -97,11 +97,11 @@ func TestOldCodeOnTheNewColourStopsTheRelease(t *testing.T) {
 
 // The version of the plan must hold when the colour is opened, not only when it was deployed.
 func TestVersionChangesBetweenDeploymentAndOpen(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		text := strings.Replace(shopPlan, "warm: 10s", "warm: 10s, version: v2", 1) + "gates: [{name: warm, warmUp: {uptime: 1s}}]\n"
-		rec, _ := until(t, w, text, Failed, WithChecker(checkerFunc(func(s gate.Subject) {
+		rec, _ := runUntilStatus(t, w, text, Failed, WithChecker(checkerFunc(func(s gate.Subject) {
 			if s.Step == "open blue" {
-				w.replace("order", sdk.Blue, "v1")
+				w.restartWithVersion("order", sdk.Blue, "v1")
 			}
 		})))
 		if rec.Step().String() != "open blue" || !strings.Contains(rec.State.Why, `has version "v1", not "v2"`) {
@@ -118,25 +118,25 @@ func (f checkerFunc) Check(_ context.Context, _ *plan.Gate, s gate.Subject) gate
 	return gate.Answer{}
 }
 
-func TestDeathOfTheOldColourStopsTheRamp(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+func TestRampStopsWhenOldCodeProcessesDie(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		text := strings.Replace(shopPlan, "hold: 1m", "hold: 5m", 1)
-		until(t, w, text, Holding)
-		before := w.published()
+		runUntilStatus(t, w, text, Holding)
+		before := w.formatPublishedStates()
 		dead := w.clients["order/green"]
 		sdktest.Shutdown(t, dead)
-		rec, _ := until(t, w, text, Failed)
+		rec, _ := runUntilStatus(t, w, text, Failed)
 		if !strings.Contains(rec.State.Why, "order/green down") || rec.Step().String() != "share blue=1 green=99" {
 			t.Fatalf("got %+v at %s, want a failure at 1 %% that names order/green", rec.State, rec.Step())
 		}
-		if _, err := w.runner().Abort(t.Context(), "checkout", ""); err == nil || !strings.Contains(err.Error(), "green cannot take all traffic") {
+		if _, err := w.newRunner().Abort(t.Context(), "checkout", ""); err == nil || !strings.Contains(err.Error(), "green cannot take all traffic") {
 			t.Errorf("abort: got %v, want a refusal", err)
 		}
-		if got := w.published(); got != before {
+		if got := w.formatPublishedStates(); got != before {
 			t.Errorf("published:\n%s\nwant:\n%s", got, before)
 		}
-		w.start("order", sdk.Green, "v1")
-		if rec, _ = until(t, w, text, Aborted); rec.State.Status != Aborted {
+		w.startProcess("order", sdk.Green, "v1")
+		if rec, _ = runUntilStatus(t, w, text, Aborted); rec.State.Status != Aborted {
 			t.Errorf("after the return of green: %+v", rec.State)
 		}
 	})

@@ -20,8 +20,8 @@ const Prefix = "bluegreen.release."
 // Errors to test with [errors.Is].
 var (
 	ErrNoRelease = errors.New("no release")
-	ErrRuns      = errors.New("a release runs already")
-	ErrNotPassed = errors.New("has not passed")
+	ErrRuns      = errors.New("a release is already running")
+	ErrNotPassed = errors.New("the release has not passed this stage")
 )
 
 // Record is the stored state of a release.
@@ -49,9 +49,9 @@ type Record struct {
 	Replaces *Replaced `yaml:"replaces,omitempty" json:"replaces,omitempty"`
 	Facts    Facts     `yaml:"facts,omitempty" json:"facts,omitzero"`
 
-	text    string
-	plan    *plan.Plan
-	machine *Machine
+	storedText string
+	plan       *plan.Plan
+	machine    *Machine
 }
 
 // Change is one input to a release and its result.
@@ -80,22 +80,22 @@ func (c Change) String() string {
 	return text
 }
 
-// maxLog is the number of changes that a record keeps, and maxReasonSize the length of a reason in bytes.
+// maxLogEntries is the number of changes that a record keeps, and maxReasonSize the length of a reason in bytes.
 const (
-	maxLog        = 200
+	maxLogEntries = 200
 	maxReasonSize = 500
 )
 
-// maxFirstRecord is the largest record with which a release begins, in bytes. The rest of
+// maxInitialRecordSize is the largest record with which a release begins, in bytes. The rest of
 // [sdk.MaxDocument] is for later changes: a release whose record is full could not even be aborted.
-const maxFirstRecord = 248 << 10
+const maxInitialRecordSize = 248 << 10
 
 // checkSize returns an error if the record of a new release is too large.
 func (r *Record) checkSize() error {
 	r.APIVersion = r.apiVersion()
 	text, err := sdk.Render(r)
-	if errors.Is(err, sdk.ErrTooLarge) || len(text) > maxFirstRecord {
-		return fmt.Errorf("plan: %w: with the state of its release, it exceeds the limit of %s; shorten it", sdk.ErrTooLarge, value.Size(maxFirstRecord))
+	if errors.Is(err, sdk.ErrTooLarge) || len(text) > maxInitialRecordSize {
+		return fmt.Errorf("plan: %w: the plan and the release state together exceed the limit of %s; shorten the plan", sdk.ErrTooLarge, value.Size(maxInitialRecordSize))
 	}
 	return err
 }
@@ -118,11 +118,11 @@ func (r *Record) Passed(text, stage string) error {
 	why := ""
 	switch {
 	case r.Plan != text && r.Stage == stage:
-		why = "it used another plan: the tested plan must be the released one"
+		why = "the stage ran with a different plan; run it again with this plan"
 	case r.Plan != text || r.Stage != stage:
-		why = fmt.Sprintf("the last release there is %s", r.plan.Release)
+		why = fmt.Sprintf("the last release in that stage is %s", r.plan.Release)
 	case r.State.Status != Completed:
-		why = fmt.Sprintf("release %s is %s there", r.plan.Release, r.State.Status)
+		why = fmt.Sprintf("release %s is %s in that stage", r.plan.Release, r.State.Status)
 	default:
 		return nil
 	}
@@ -159,14 +159,14 @@ func loadRecord(ctx context.Context, s *store.Store, channel string, known *Reco
 	if text == "" {
 		return nil, fmt.Errorf("channel %s: %w", channel, ErrNoRelease)
 	}
-	if known != nil && known.text == text {
+	if known != nil && known.storedText == text {
 		return known, nil
 	}
 	return parseRecord(channel, text)
 }
 
 func parseRecord(channel, text string) (*Record, error) {
-	r := &Record{text: text}
+	r := &Record{storedText: text}
 	if err := yaml.Unmarshal([]byte(text), r); err != nil {
 		return nil, fmt.Errorf("release of %s: %w", channel, err)
 	}
@@ -202,15 +202,15 @@ func (r *Record) apiVersion() string {
 // save writes the record. It returns an error if the stored document has changed since the
 // record was read.
 func (r *Record) save(ctx context.Context, s *store.Store) error {
-	r.Log = r.Log[max(0, len(r.Log)-maxLog):]
+	r.Log = r.Log[max(0, len(r.Log)-maxLogEntries):]
 	text, err := r.render()
 	if err == nil {
-		err = s.Replace(ctx, Prefix+r.Channel, text, r.text)
+		err = s.Replace(ctx, Prefix+r.Channel, text, r.storedText)
 	}
 	if err != nil {
 		return fmt.Errorf("release of %s: %w", r.Channel, err)
 	}
-	r.text = text
+	r.storedText = text
 	return nil
 }
 
@@ -244,7 +244,7 @@ func (r *Record) applyChange(ctx context.Context, s *store.Store, c Change) erro
 	}
 	c.Why, c.Health = truncateReason(c.Why), truncateReason(c.Health)
 	switch in {
-	case Fail, GateBad, inputTooLate, Abort, Rollback:
+	case Fail, GateBad, inputAbortTooLate, Abort, Rollback:
 		next.Why = c.Why
 	}
 	doc, err := s.Document(ctx, r.Channel)

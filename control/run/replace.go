@@ -25,53 +25,53 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, erro
 	if err != nil {
 		return nil, err
 	}
-	if b.last == nil || b.last.State.Over() {
+	if b.previousRelease == nil || b.previousRelease.State.Over() {
 		return r.BeginStage(ctx, text, stage)
 	}
 	if err := checkReplacement(b); err != nil {
 		return nil, err
 	}
-	if b.last.State.Status != Aborted && !b.last.isAccepted() {
-		if _, err := r.Abort(ctx, b.rec.Channel, "replaced by release "+b.rec.Release()); err != nil {
+	if b.previousRelease.State.Status != Aborted && !b.previousRelease.hasPassedVerification() {
+		if _, err := r.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release()); err != nil {
 			return nil, err
 		}
 		return r.Replace(ctx, text, stage)
 	}
-	if b.doc.IsActive() {
-		b.rec.Replaces = &Replaced{Release: b.last.Release(), First: leastInService(b.doc.Channel, b.rec.plan.First)}
-		b.rec.State.Deployed = true // that colour may have the code of the replaced release
-		b.rec.setPlan(b.rec.plan)
+	if b.channelDoc.IsActive() {
+		b.record.Replaces = &Replaced{Release: b.previousRelease.Release(), First: colorWithLowerStage(b.channelDoc.Channel, b.record.plan.First)}
+		b.record.State.Deployed = true // that colour may have the code of the replaced release
+		b.record.setPlan(b.record.plan)
 	}
 	return r.storeNewRelease(ctx, b)
 }
 
 // checkReplacement returns an error if the last release cannot be replaced by the new one.
 func checkReplacement(b pendingRelease) error {
-	last, p := b.last, b.rec.plan
+	last, p := b.previousRelease, b.record.plan
 	if !slices.Contains([]Status{Aborting, Aborted, Paused, Failed}, last.State.Status) {
 		return fmt.Errorf("channel %s: %w: %s is %s; pause or abort it before you replace it", p.Channel, ErrRuns, last.Release(), last.State.Status)
 	}
 	if p.Release == last.Release() {
 		return fmt.Errorf("channel %s: %w: %s; give the new plan another name in the field release", p.Channel, ErrRuns, last.Release())
 	}
-	for _, service := range last.changingServices() {
-		isEverywhere := b.doc.HasOn(service, sdk.Blue) && b.doc.HasOn(service, sdk.Green)
-		if b.doc.IsActive() && !isEverywhere && !slices.Contains(b.rec.changingServices(), service) {
-			return fmt.Errorf("plan: release %s adds or removes service %s and is not over; list %[2]s in add or in remove", last.Release(), service)
+	for _, service := range last.addedOrRemovedServices() {
+		isEverywhere := b.channelDoc.HasOn(service, sdk.Blue) && b.channelDoc.HasOn(service, sdk.Green)
+		if b.channelDoc.IsActive() && !isEverywhere && !slices.Contains(b.record.addedOrRemovedServices(), service) {
+			return fmt.Errorf("plan: release %s adds or removes service %s and has not ended; list %[2]s in add or in remove", last.Release(), service)
 		}
 	}
 	return nil
 }
 
-// isAccepted reports whether the release has passed its verification: the second colour is being
+// hasPassedVerification reports whether the release has passed its verification: the second colour is being
 // replaced, or the release is being rolled back.
-func (r *Record) isAccepted() bool {
+func (r *Record) hasPassedVerification() bool {
 	phase := r.Step().Phase
 	return r.State.Rollback || phase == plan.Redeploying || phase == plan.Balancing
 }
 
-// leastInService returns the colour with the lower stage, or otherwise the preferred one.
-func leastInService(ch *sdk.Channel, preferred sdk.Color) sdk.Color {
+// colorWithLowerStage returns the colour with the lower stage, or otherwise the preferred one.
+func colorWithLowerStage(ch *sdk.Channel, preferred sdk.Color) sdk.Color {
 	if ch.Stage.Of(preferred.Other()) < ch.Stage.Of(preferred) {
 		return preferred.Other()
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestHotfixContinuesWithTheDrainedColor(t *testing.T) {
 	pause := func(w *testCluster) {
-		if _, err := w.runner().Submit(w.t.Context(), "checkout", Pause, ""); err != nil {
+		if _, err := w.newRunner().Submit(w.t.Context(), "checkout", Pause, ""); err != nil {
 			w.t.Fatal(err)
 		}
 	}
@@ -20,34 +20,34 @@ func TestHotfixContinuesWithTheDrainedColor(t *testing.T) {
 		first sdk.Color
 	}{
 		"aborted": {func(w *testCluster) {
-			w.ranUntil(shopPlan, "share blue=1 green=99", Holding)
-			_, _ = w.runner().Abort(w.t.Context(), "checkout", "payments fail")
+			w.runUntilStep(shopPlan, "share blue=1 green=99", Holding)
+			_, _ = w.newRunner().Abort(w.t.Context(), "checkout", "payments fail")
 		}, sdk.Blue},
-		"paused in the ramp":       {func(w *testCluster) { w.ranUntil(shopPlan, "share blue=1 green=99", Holding); pause(w) }, sdk.Blue},
-		"paused after acceptance":  {func(w *testCluster) { w.toRedeployment(); pause(w) }, sdk.Green},
-		"paused while it balances": {func(w *testCluster) { w.ranUntil(shopPlan, "share blue=3 green=1", Holding); pause(w) }, sdk.Green},
+		"paused in the ramp":       {func(w *testCluster) { w.runUntilStep(shopPlan, "share blue=1 green=99", Holding); pause(w) }, sdk.Blue},
+		"paused after acceptance":  {func(w *testCluster) { w.runUntilRedeployment(); pause(w) }, sdk.Green},
+		"paused while it balances": {func(w *testCluster) { w.runUntilStep(shopPlan, "share blue=3 green=1", Holding); pause(w) }, sdk.Green},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				tt.stop(w)
 				ended := make(chan error, 1)
-				go func() { _, err := w.runner().Run(t.Context(), "checkout"); ended <- err }()
+				go func() { _, err := w.newRunner().Run(t.Context(), "checkout"); ended <- err }()
 				<-time.After(time.Minute)
-				if _, err := w.runner().Replace(t.Context(), named(shopPlan, "hotfix"), ""); err != nil {
+				if _, err := w.newRunner().Replace(t.Context(), withReleaseName(shopPlan, "hotfix"), ""); err != nil {
 					t.Fatal(err)
 				}
 				if err := <-ended; !errors.Is(err, sdk.ErrConflict) {
 					t.Errorf("the runner of the replaced release ends with %v", err)
 				}
-				w.deploys, w.backend.docs = nil, nil
-				rec := w.runTo(Completed)
-				if want := tt.first.String() + " v2, " + tt.first.Other().String() + " v2"; w.deployed() != want {
-					t.Errorf("deployed %s, want %s", w.deployed(), want)
+				w.deployLog, w.backend.publishedStates = nil, nil
+				rec := w.runExpectingStatus(Completed)
+				if want := tt.first.String() + " v2, " + tt.first.Other().String() + " v2"; w.formatDeployLog() != want {
+					t.Errorf("deployed %s, want %s", w.formatDeployLog(), want)
 				}
-				if before, _, _ := strings.Cut(w.published(), "out"); strings.Count(before, "full:full") > 0 {
-					t.Errorf("the drained colour came back before its deployment:\n%s", w.published())
+				if before, _, _ := strings.Cut(w.formatPublishedStates(), "out"); strings.Count(before, "full:full") > 0 {
+					t.Errorf("the drained colour came back before its deployment:\n%s", w.formatPublishedStates())
 				}
-				all, err := w.runner().Releases(t.Context(), "checkout")
+				all, err := w.newRunner().Releases(t.Context(), "checkout")
 				if err != nil || len(all) != 2 || all[1].Result != "replaced" || rec.Replaces.Release != "r1" {
 					t.Errorf("got %v, %+v", err, all)
 				}
@@ -59,18 +59,18 @@ func TestHotfixContinuesWithTheDrainedColor(t *testing.T) {
 // The drained colour has the code of the replaced release, so it needs the old code back even if the
 // hotfix was never deployed.
 func TestGivingUpAHotfixRestoresTheOldCode(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		w.ranUntil(shopPlan, "share blue=1 green=99", Holding)
-		if _, err := w.runner().Replace(t.Context(), named(shopPlan, "hotfix"), ""); !errors.Is(err, ErrRuns) || !strings.Contains(err.Error(), "pause or abort it") {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilStep(shopPlan, "share blue=1 green=99", Holding)
+		if _, err := w.newRunner().Replace(t.Context(), withReleaseName(shopPlan, "hotfix"), ""); !errors.Is(err, ErrRuns) || !strings.Contains(err.Error(), "pause or abort it") {
 			t.Errorf("replacing a running release: got %v", err)
 		}
-		_, _ = w.runner().Abort(t.Context(), "checkout", "")
-		if _, err := w.runner().Replace(t.Context(), named(shopPlan, "hotfix"), ""); err != nil {
+		_, _ = w.newRunner().Abort(t.Context(), "checkout", "")
+		if _, err := w.newRunner().Replace(t.Context(), withReleaseName(shopPlan, "hotfix"), ""); err != nil {
 			t.Fatal(err)
 		}
-		w.say(Abort, Aborted)
-		if w.say(GiveUp, GivenUp); w.versions() != allOld {
-			t.Errorf("running %s", w.versions())
+		w.submitAndRun(Abort, Aborted)
+		if w.submitAndRun(GiveUp, GivenUp); w.formatVersions() != allOldVersions {
+			t.Errorf("running %s", w.formatVersions())
 		}
 	})
 }

@@ -8,13 +8,13 @@ import (
 )
 
 // rollback accepts a rollback when it is too late for an abort, also after the release is completed.
-func (m *Machine) rollback(s State, refuse refusal) (State, error) {
+func (m *Machine) rollback(s State, refuse refuseFunc) (State, error) {
 	switch {
 	case s.Status == Completed:
 	case s.Status == GivenUp:
 		return refuse("both colours have the code from before release %s; release an older version with a plan", m.plan.Release)
 	case s.Rollback:
-		return refuse("the release is being rolled back already")
+		return refuse("the release is already being rolled back")
 	case s.Status == Aborting || s.Status == Aborted:
 		return refuse("the release is %s; give-up restores the old code", s.Status)
 	case m.Step(s).Phase != plan.Redeploying && m.Step(s).Phase != plan.Balancing:
@@ -34,9 +34,9 @@ func (r *Runner) reserveForRollback(ctx context.Context, rec *Record) error {
 	case err != nil:
 		return err
 	case doc.IsActive():
-		return fmt.Errorf("channel %s: %w: it was activated by hand; abort that release instead", rec.Channel, ErrRuns)
+		return fmt.Errorf("channel %s: %w: a manual release is in progress; abort that release instead", rec.Channel, ErrRuns)
 	case doc.Release.ID != rec.Release():
-		return fmt.Errorf("%s: %w: channel %s has had a release by hand since %s; release the old version with a plan", Rollback, ErrIllegal, rec.Channel, rec.Release())
+		return fmt.Errorf("%s: %w: channel %s has had a manual release since release %s; release the old version with a plan", Rollback, ErrIllegal, rec.Channel, rec.Release())
 	}
 	return r.fencedStore(rec).Reserve(ctx, rec.Channel)
 }
@@ -45,7 +45,7 @@ func (r *Runner) reserveForRollback(ctx context.Context, rec *Record) error {
 func (s State) StatusText() string {
 	switch {
 	case s.Rollback && s.Over():
-		return rolledBack
+		return resultRolledBack
 	case s.Rollback:
 		return string(s.Status) + " in its rollback"
 	}

@@ -16,49 +16,49 @@ import (
 )
 
 const (
-	quickPlan  = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\ndeploy: {command: none}\n"
-	byHandPlan = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\ndeploy: {manual: true}\n"
+	quickPlan        = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\ndeploy: {command: none}\n"
+	manualDeployPlan = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\ndeploy: {manual: true}\n"
 )
 
-func named(text, release string) string { return strings.Replace(text, "r1", release, 1) }
+func withReleaseName(text, release string) string { return strings.Replace(text, "r1", release, 1) }
 
-// say gives the release an input, and runs it until it has the status.
-func (w *testCluster) say(in Input, status Status) *Record {
+// submitAndRun gives the release an input, and runs it until it has the status.
+func (w *testCluster) submitAndRun(in Input, status Status) *Record {
 	w.t.Helper()
-	if _, err := w.runner().Submit(w.t.Context(), "checkout", in, "ticket-7"); err != nil {
+	if _, err := w.newRunner().Submit(w.t.Context(), "checkout", in, "ticket-7"); err != nil {
 		w.t.Fatal(err)
 	}
-	return w.runTo(status)
+	return w.runExpectingStatus(status)
 }
 
-// runTo runs the release until it stops, and fails the test unless it has the status then.
-func (w *testCluster) runTo(status Status, opts ...Option) *Record {
+// runExpectingStatus runs the release until it stops, and fails the test unless it has the status then.
+func (w *testCluster) runExpectingStatus(status Status, opts ...Option) *Record {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Hour)
 	defer cancel()
-	rec, _ := w.runner().Get(ctx, "checkout")
-	_, _ = w.runner(append(opts, WithFailFast(true), WithObserver(func(c Change) {
+	rec, _ := w.newRunner().Get(ctx, "checkout")
+	_, _ = w.newRunner(append(opts, WithFailFast(true), WithObserver(func(c Change) {
 		if c.Revision > rec.Revision && (c.Status == status || c.Status == Waiting) {
 			cancel()
 		}
 	}))...).Run(ctx, "checkout")
-	rec, err := w.runner().Get(w.t.Context(), "checkout")
+	rec, err := w.newRunner().Get(w.t.Context(), "checkout")
 	if err != nil || rec.State.Status != status {
 		w.t.Fatalf("got %v, %+v at %q; want it %s", err, rec.State, rec.Step(), status)
 	}
 	return rec
 }
 
-func (w *testCluster) release(text string, status Status) *Record {
+func (w *testCluster) beginAndRun(text string, status Status) *Record {
 	w.t.Helper()
-	if _, err := w.runner().Begin(w.t.Context(), text); err != nil {
+	if _, err := w.newRunner().Begin(w.t.Context(), text); err != nil {
 		w.t.Fatal(err)
 	}
-	return w.runTo(status)
+	return w.runExpectingStatus(status)
 }
 
-// versions returns the versions of the processes of the channel, such as "order/blue v2".
-func (w *testCluster) versions() string {
+// formatVersions returns the versions of the processes of the channel, such as "order/blue v2".
+func (w *testCluster) formatVersions() string {
 	var all []string
 	for _, key := range slices.Sorted(maps.Keys(w.clients)) {
 		if id := w.clients[key].Identity(); id.Color != sdk.Neutral {
@@ -68,9 +68,9 @@ func (w *testCluster) versions() string {
 	return strings.Join(all, ", ")
 }
 
-const allOld = "order/blue v1, order/green v1, payment/blue v1, payment/green v1"
+const allOldVersions = "order/blue v1, order/green v1, payment/blue v1, payment/green v1"
 
-func wantIllegal(t *testing.T, err error, words string) {
+func wantIllegalInputError(t *testing.T, err error, words string) {
 	t.Helper()
 	if !errors.Is(err, ErrIllegal) || !strings.Contains(err.Error(), words) {
 		t.Errorf("got %v, want a refusal with %q", err, words)
@@ -78,13 +78,13 @@ func wantIllegal(t *testing.T, err error, words string) {
 }
 
 func TestRollbackAfterCompletion(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		w.release(shopPlan+"caps: {windows: [{from: '00:00', to: '03:00', zone: UTC}]}\n", Completed)
-		_, err := w.runner().Abort(t.Context(), "checkout", "")
-		wantIllegal(t, err, "bluegreen rollback checkout")
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.beginAndRun(shopPlan+"caps: {windows: [{from: '00:00', to: '03:00', zone: UTC}]}\n", Completed)
+		_, err := w.newRunner().Abort(t.Context(), "checkout", "")
+		wantIllegalInputError(t, err, "bluegreen rollback checkout")
 		<-time.After(8 * time.Hour) // the window is closed
-		w.backend.docs = nil
-		rec := w.say(Rollback, GivenUp)
+		w.backend.publishedStates = nil
+		rec := w.submitAndRun(Rollback, GivenUp)
 		want := []string{
 			"active 1:1 full:full", "active 1:0 full:full", "active 1:0 full:registered", "active 1:0 full:out", "active 1:0 full:registered",
 			"active 0:1 registered:full", "active 0:1 out:full", // everything at once
@@ -93,20 +93,20 @@ func TestRollbackAfterCompletion(t *testing.T) {
 		if got := w.publishedShares(); got != strings.Join(want, "\n") {
 			t.Errorf("published\n%s\nwant\n%s", got, strings.Join(want, "\n"))
 		}
-		if w.deployed() != "blue v2, green v2, green v1, blue v1" || w.versions() != allOld || rec.APIVersion != sdk.APIVersion {
-			t.Errorf("deployed %s; running %s; stored as %s", w.deployed(), w.versions(), rec.APIVersion)
+		if w.formatDeployLog() != "blue v2, green v2, green v1, blue v1" || w.formatVersions() != allOldVersions || rec.APIVersion != sdk.APIVersion {
+			t.Errorf("deployed %s; running %s; stored as %s", w.formatDeployLog(), w.formatVersions(), rec.APIVersion)
 		}
 		if s := rec.Summary(); s.Result != "rolled back" || s.Why != "ticket-7" || SumTimes(rec.Times()).Total() > time.Hour {
 			t.Errorf("got %+v after %s", s, SumTimes(rec.Times()).Total())
 		}
-		_, err = w.runner().Submit(t.Context(), "checkout", Rollback, "")
-		wantIllegal(t, err, "both colours have the code from before release r1")
+		_, err = w.newRunner().Submit(t.Context(), "checkout", Rollback, "")
+		wantIllegalInputError(t, err, "both colours have the code from before release r1")
 	})
 }
 
 // publishedShares is like published, without the states in which a colour only joins its groups.
 func (w *testCluster) publishedShares() string {
-	return strings.ReplaceAll(w.published(), "active 0:1 consuming:full\n", "")
+	return strings.ReplaceAll(w.formatPublishedStates(), "active 0:1 consuming:full\n", "")
 }
 
 // A rollback works in every step after the acceptance, and points to abort before.
@@ -118,14 +118,14 @@ func TestRollbackInEveryStep(t *testing.T) {
 	steps := p.Steps()
 	for i, step := range steps[:len(steps)-1] {
 		if next := steps[i+1]; next.Phase != plan.Draining && next.Phase != plan.Deploying && next.Phase != plan.Ramping {
-			inCluster(t, func(t *testing.T, w *testCluster) {
-				w.ranUntil(quickPlan, step.String(), Running)
-				rec, _ := w.runner().Get(t.Context(), "checkout")
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				w.runUntilStep(quickPlan, step.String(), Running)
+				rec, _ := w.newRunner().Get(t.Context(), "checkout")
 				if rec.Step().Phase == plan.Verifying {
-					_, err := w.runner().Submit(t.Context(), "checkout", Rollback, "")
-					wantIllegal(t, err, "bluegreen abort checkout")
-				} else if w.say(Rollback, GivenUp); w.versions() != allOld {
-					t.Errorf("rollback at %q: running %s", rec.Step(), w.versions())
+					_, err := w.newRunner().Submit(t.Context(), "checkout", Rollback, "")
+					wantIllegalInputError(t, err, "bluegreen abort checkout")
+				} else if w.submitAndRun(Rollback, GivenUp); w.formatVersions() != allOldVersions {
+					t.Errorf("rollback at %q: running %s", rec.Step(), w.formatVersions())
 				}
 			})
 		}
@@ -138,13 +138,13 @@ type deployFunc func(Deployment) error
 func (f deployFunc) Deploy(_ context.Context, d Deployment) error { return f(d) }
 
 func TestRollbackWaitsForThePreviousVersions(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		w.release(quickPlan, Completed)
-		rec, err := w.runner().Submit(t.Context(), "checkout", Rollback, "")
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.beginAndRun(quickPlan, Completed)
+		rec, err := w.newRunner().Submit(t.Context(), "checkout", Rollback, "")
 		if err != nil || rec.APIVersion == sdk.APIVersion {
 			t.Fatalf("got %v; an earlier runner must refuse the record, but it has %q", err, rec.APIVersion)
 		}
-		rec = w.runTo(Failed, WithDeployer(deployFunc(func(d Deployment) error { // a script that ignores Restore
+		rec = w.runExpectingStatus(Failed, WithDeployer(deployFunc(func(d Deployment) error { // a script that ignores Restore
 			if want := map[string]string{"order": "v1", "payment": "v1"}; !reflect.DeepEqual(d.Versions, want) {
 				t.Errorf("got the versions %v, want %v", d.Versions, want)
 			}
@@ -154,40 +154,40 @@ func TestRollbackWaitsForThePreviousVersions(t *testing.T) {
 		if !strings.Contains(rec.State.Why, `has version "v2", not "v1"`) {
 			t.Errorf("failed because %s", rec.State.Why)
 		}
-		_, err = w.runner().Abort(t.Context(), "checkout", "")
-		wantIllegal(t, err, "being rolled back")
-		w.say(Retry, GivenUp)
+		_, err = w.newRunner().Abort(t.Context(), "checkout", "")
+		wantIllegalInputError(t, err, "being rolled back")
+		w.submitAndRun(Retry, GivenUp)
 	})
 }
 
-func TestRollbackAfterAReleaseByHandIsRefused(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		w.release(quickPlan, Completed)
-		if _, err := w.store().Activate(t.Context(), "checkout", sdk.Release{ID: "by-hand"}); err != nil {
+func TestRollbackAfterManualReleaseIsRefused(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.beginAndRun(quickPlan, Completed)
+		if _, err := w.newStore().Activate(t.Context(), "checkout", sdk.Release{ID: "by-hand"}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := w.runner().Submit(t.Context(), "checkout", Rollback, ""); !errors.Is(err, ErrRuns) {
+		if _, err := w.newRunner().Submit(t.Context(), "checkout", Rollback, ""); !errors.Is(err, ErrRuns) {
 			t.Errorf("got %v, want %v", err, ErrRuns)
 		}
-		if _, err := w.store().Finish(t.Context(), "checkout"); err != nil {
+		if _, err := w.newStore().Finish(t.Context(), "checkout"); err != nil {
 			t.Fatal(err)
 		}
-		_, err := w.runner().Submit(t.Context(), "checkout", Rollback, "")
-		wantIllegal(t, err, "a release by hand since r1")
+		_, err := w.newRunner().Submit(t.Context(), "checkout", Rollback, "")
+		wantIllegalInputError(t, err, "a manual release since release r1")
 	})
 }
 
-// toRedeployment runs a release until it waits for the manual deployment of green.
-func (w *testCluster) toRedeployment() {
+// runUntilRedeployment runs a release until it waits for the manual deployment of green.
+func (w *testCluster) runUntilRedeployment() {
 	w.t.Helper()
-	w.release(byHandPlan, Waiting)
+	w.beginAndRun(manualDeployPlan, Waiting)
 	_ = w.Deploy(w.t.Context(), Deployment{Color: sdk.Blue, Services: []string{"order", "payment"}})
-	if rec := w.say(Continue, Waiting); rec.Step().Phase != plan.Redeploying {
+	if rec := w.submitAndRun(Continue, Waiting); rec.Step().Phase != plan.Redeploying {
 		w.t.Fatalf("waits at %q", rec.Step())
 	}
 }
 
-func TestAbortWhileOldProcessesAreLeft(t *testing.T) {
+func TestAbortDuringRedeploymentNeedsEnoughOldProcesses(t *testing.T) {
 	for name, tt := range map[string]struct {
 		replaced int    // of the three green processes of order
 		version  string // of their successors; "": there are none
@@ -196,30 +196,30 @@ func TestAbortWhileOldProcessesAreLeft(t *testing.T) {
 		"nothing is deployed yet":   {},
 		"one of three is replaced":  {replaced: 1, version: "v2"},
 		"all have restarted":        {replaced: 3, version: "v1"},
-		"two of three are replaced": {replaced: 2, version: "v2", refusal: "green has 1 processes of order with the old code left and needs 2"},
-		"all are stopped":           {replaced: 3, refusal: "green has 0 processes of order"},
+		"two of three are replaced": {replaced: 2, version: "v2", refusal: "green has only 1 processes of service order with the old code, but needs 2"},
+		"all are stopped":           {replaced: 3, refusal: "green has only 0 processes of service order"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				greens := []*sdk.Client{w.clients["order/green"]}
 				for range 2 {
-					w.start("order", sdk.Green, "v1")
+					w.startProcess("order", sdk.Green, "v1")
 					greens = append(greens, w.clients["order/green"])
 				}
-				w.toRedeployment()
+				w.runUntilRedeployment()
 				for _, c := range greens[:tt.replaced] {
 					if _ = c.Shutdown(t.Context()); tt.version != "" {
-						w.start("order", sdk.Green, tt.version)
+						w.startProcess("order", sdk.Green, tt.version)
 					}
 				}
 				<-time.After(time.Hour)
-				rec, err := w.runner().Abort(t.Context(), "checkout", "next morning")
+				rec, err := w.newRunner().Abort(t.Context(), "checkout", "next morning")
 				if tt.refusal != "" {
-					wantIllegal(t, err, tt.refusal)
-					wantIllegal(t, err, "bluegreen rollback checkout")
+					wantIllegalInputError(t, err, tt.refusal)
+					wantIllegalInputError(t, err, "bluegreen rollback checkout")
 					return
 				}
-				doc, _ := w.store().Document(t.Context(), "checkout")
+				doc, _ := w.newStore().Document(t.Context(), "checkout")
 				if err != nil || rec.State.Status != Aborted || doc.Stage.Blue != sdk.Out || doc.Stage.Green != sdk.Full {
 					t.Errorf("got %v, %+v, %+v", err, rec.State, doc.Stage)
 				}
@@ -229,8 +229,8 @@ func TestAbortWhileOldProcessesAreLeft(t *testing.T) {
 }
 
 // Without versions, callers could not avoid a restarted process.
-func TestAbortNeedsVersionsToTellRestartedProcesses(t *testing.T) {
-	p, _ := plan.Parse(byHandPlan)
+func TestAbortNeedsVersionsToIdentifyRestartedProcesses(t *testing.T) {
+	p, _ := plan.Parse(manualDeployPlan)
 	rec := &Record{Channel: "checkout", State: State{Status: Waiting, At: slices.IndexFunc(p.Steps(), func(s plan.Step) bool { return s.Phase == plan.Redeploying })}}
 	rec.setPlan(p)
 	st := &store.Status{
@@ -238,24 +238,24 @@ func TestAbortNeedsVersionsToTellRestartedProcesses(t *testing.T) {
 		Processes:    []store.Process{{Service: "order", Color: sdk.Green, Boot: "old"}, {Service: "order", Color: sdk.Green, Boot: "new", Host: "h", PID: 7}},
 		Certificates: []*store.Certificate{{Color: sdk.Green, Roster: []store.Evidence{{Boot: "old"}}, Processes: map[string]int{"order": 2}}},
 	}
-	wantIllegal(t, rec.CheckAbort(st), "order/green h:7 may have the new code")
+	wantIllegalInputError(t, rec.CheckAbort(st), "order/green h:7 may have the new code")
 }
 
 // The deployment may replace the last old processes after the abort was accepted.
 func TestAbortKeepsTheNewCodeIfTheOldCodeIsGone(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		w.toRedeployment()
-		if _, err := w.runner().Submit(t.Context(), "checkout", Abort, ""); err != nil {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilRedeployment()
+		if _, err := w.newRunner().Submit(t.Context(), "checkout", Abort, ""); err != nil {
 			t.Fatal(err)
 		}
 		_ = w.Deploy(t.Context(), Deployment{Color: sdk.Green, Services: []string{"order", "payment"}})
 		<-time.After(time.Minute)
-		rec, err := w.runner().Abort(t.Context(), "checkout", "")
-		wantIllegal(t, err, "bluegreen rollback checkout")
-		if doc, _ := w.store().Document(t.Context(), "checkout"); rec.State.Status != Failed || doc.Stage.Green != sdk.Out || doc.Share.Blue == 0 {
+		rec, err := w.newRunner().Abort(t.Context(), "checkout", "")
+		wantIllegalInputError(t, err, "bluegreen rollback checkout")
+		if doc, _ := w.newStore().Document(t.Context(), "checkout"); rec.State.Status != Failed || doc.Stage.Green != sdk.Out || doc.Share.Blue == 0 {
 			t.Errorf("got %+v, %+v", rec.State, doc.Channel)
 		}
-		if rec := w.say(Rollback, Waiting); rec.Step().String() != "deploy to green by hand" {
+		if rec := w.submitAndRun(Rollback, Waiting); rec.Step().String() != "deploy to green by hand" {
 			t.Errorf("the rollback waits at %q", rec.Step())
 		}
 	})

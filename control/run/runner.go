@@ -36,13 +36,13 @@ type Runner struct {
 	gateObserver     func(GateResult)
 	gateObserverLock *sync.Mutex // held while reported runs
 	pollInterval     time.Duration
-	observe          func(Change)
+	changeObserver   func(Change)
 	log              *slog.Logger
 	panelURL         string // see [WithPanelURL]
-	decidedRevision  int64
+	expectedRevision int64
 	failsFast        bool   // see [WithFailFast]
 	id               string // of the heartbeats, in [Runner.Run]
-	claim            *ownClaim
+	claimCache       *localClaimCache
 }
 
 // Option configures a [Runner].
@@ -64,24 +64,24 @@ func WithDeployer(d Deployer) Option { return optionFunc(func(r *Runner) { r.dep
 func WithPoll(d time.Duration) Option { return optionFunc(func(r *Runner) { r.pollInterval = d }) }
 
 // WithObserver sets a function that is called with each change that this runner makes or reads.
-func WithObserver(f func(Change)) Option { return optionFunc(func(r *Runner) { r.observe = f }) }
+func WithObserver(f func(Change)) Option { return optionFunc(func(r *Runner) { r.changeObserver = f }) }
 
 // WithFailFast makes [Runner.Run] return when the release is aborted or has failed, instead of
 // waiting for an operator.
 func WithFailFast(on bool) Option { return optionFunc(func(r *Runner) { r.failsFast = on }) }
 
 const (
-	// outageLimit is how long a runner waits for an unavailable backend.
-	outageLimit = 10 * time.Minute
-	// abortPause is the time between two attempts of an abort.
-	abortPause = 5 * time.Second
+	// backendOutageTimeout is how long a runner waits for an unavailable backend.
+	backendOutageTimeout = 10 * time.Minute
+	// abortRetryInterval is the time between two attempts of an abort.
+	abortRetryInterval = 5 * time.Second
 )
 
 // NewRunner returns a runner over a store.
 func NewRunner(s *store.Store, opts ...Option) *Runner {
 	r := &Runner{
 		store: s, author: store.DefaultAuthor(), pollInterval: 500 * time.Millisecond,
-		observe: func(Change) {}, gateObserver: func(GateResult) {}, log: slog.Default(),
+		changeObserver: func(Change) {}, gateObserver: func(GateResult) {}, log: slog.Default(),
 	}
 	for _, o := range opts {
 		o.apply(r)
@@ -93,10 +93,10 @@ func NewRunner(s *store.Store, opts ...Option) *Runner {
 // the backend.
 func (r *Runner) withOutageRetries() *Runner {
 	p := *r
-	p.id, p.claim = rand.Text()[:8], &ownClaim{}
-	p.store = r.store.With(store.WithRetryTimeout(outageLimit))
+	p.id, p.claimCache = rand.Text()[:8], &localClaimCache{}
+	p.store = r.store.With(store.WithRetryTimeout(backendOutageTimeout))
 	if p.checker == nil {
-		p.checker = &gate.Evaluator{Agents: p.store.Agents, CompleteReports: p.store.CompleteReports, Document: p.document, Load: p.store.Load}
+		p.checker = &gate.Evaluator{Agents: p.store.Agents, CompleteReports: p.store.CompleteReports, Document: p.loadChannel, Load: p.store.Load}
 	} else {
 		p.checker = &serialChecker{p.checker, make(chan struct{}, 1)}
 	}
@@ -120,14 +120,14 @@ func (r *Runner) Submit(ctx context.Context, channel string, in Input, why strin
 		if err != nil {
 			return nil, err
 		}
-		if err := rec.checkUnchangedSince(r.decidedRevision, in); err != nil {
+		if err := rec.checkExpectedRevision(r.expectedRevision, in); err != nil {
 			return rec, err
 		}
 		switch {
 		case in == Rollback:
 			err = r.reserveForRollback(ctx, rec)
 		case in == Abort && slices.Contains(rec.Legal(), Abort):
-			err = r.checkAbort(ctx, rec)
+			err = r.checkAbortPossible(ctx, rec)
 		}
 		if err != nil {
 			return rec, err
@@ -149,32 +149,32 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.isLeftToController(rec) {
-		return r.follow(ctx, rec)
+	if r.isRunByController(rec) {
+		return r.watchControllerRelease(ctx, rec)
 	}
 	alive := r.startHeartbeats(ctx, channel)
 	defer alive.stopAndWait()
 	r.store = r.store.With(store.WithObserver(alive.recordWait))
 	seen := int64(0)
-	notifier := &notifier{log: r.log, panel: r.panelURL}
+	notifier := &notifier{log: r.log, panelURL: r.panelURL}
 	defer notifier.close()
 	for {
 		next, err := loadRecord(ctx, r.store, channel, rec)
 		if err != nil {
 			return nil, err
 		}
-		if err := cmp.Or(checkNotReplaced(rec, next), r.checkOwnership(next)); err != nil {
+		if err := cmp.Or(checkNotReplaced(rec, next), r.checkMayExecute(next)); err != nil {
 			return rec, err
 		}
 		rec = next
 		alive.setReadRevision(rec)
 		seen = r.reportChanges(rec, seen)
 		notifier.notifyChanges(rec)
-		if r.isDoneWith(rec) {
+		if r.shouldStopRunning(rec) {
 			return rec, nil
 		}
-		health := r.newHealthWatch(rec)
-		in, why, err := r.executeState(ctx, rec, health)
+		health := r.newHealthWatcher(rec)
+		in, why, err := r.executeCurrentState(ctx, rec, health)
 		if err != nil {
 			return rec, err
 		}
@@ -182,11 +182,11 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 			continue
 		}
 		if in == Fail && rec.State.Status == Aborting {
-			if err := sleep(ctx, abortPause); err != nil {
+			if err := sleep(ctx, abortRetryInterval); err != nil {
 				return rec, err
 			}
 		}
-		r.recordFacts(ctx, rec, in)
+		r.recordVersionsAndDrains(ctx, rec, in)
 		if err := rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why, Health: health.lastVerdict()}); err != nil && !errors.Is(err, sdk.ErrConflict) {
 			return rec, err
 		}
@@ -201,8 +201,8 @@ func checkNotReplaced(rec, next *Record) error {
 	return nil
 }
 
-// isDoneWith reports whether [Runner.Run] returns in the state of the record.
-func (r *Runner) isDoneWith(rec *Record) bool {
+// shouldStopRunning reports whether [Runner.Run] returns in the state of the record.
+func (r *Runner) shouldStopRunning(rec *Record) bool {
 	return rec.State.Over() || r.failsFast && (rec.State.Status == Failed || rec.State.Status == Aborted)
 }
 
@@ -210,44 +210,44 @@ func (r *Runner) isDoneWith(rec *Record) bool {
 func (r *Runner) reportChanges(rec *Record, seen int64) int64 {
 	for _, c := range rec.Log {
 		if c.Revision > seen {
-			r.observe(c)
+			r.changeObserver(c)
 			seen = c.Revision
 		}
 	}
 	return seen
 }
 
-// executeState does the work for the present state and returns the resulting input. It returns "" if another
+// executeCurrentState does the work for the present state and returns the resulting input. It returns "" if another
 // process has changed the release first, or if there is nothing to do now.
-func (r *Runner) executeState(ctx context.Context, rec *Record, health *healthWatch) (in Input, why string, err error) {
+func (r *Runner) executeCurrentState(ctx context.Context, rec *Record, health *healthWatcher) (in Input, why string, err error) {
 	switch rec.State.Status {
 	case Aborting:
-		return r.runUntilChanged(ctx, rec, Done, r.abort)
+		return r.runUntilReleaseChanges(ctx, rec, Done, r.abort)
 	case Running:
-		if rec.MayBegin(time.Now()) || r.hasBegun(ctx, rec) {
-			return r.runUntilChanged(ctx, rec, Done, health.withHealthChecks(health.withFinalVerdicts(r.executeStep)))
+		if rec.MayBegin(time.Now()) || r.hasStepBegun(ctx, rec) {
+			return r.runUntilReleaseChanges(ctx, rec, Done, health.withHealthChecks(health.withFinalVerdicts(r.executeStep)))
 		}
 	case Holding:
-		return r.runUntilChanged(ctx, rec, Elapsed, health.withHealthChecks(r.withProcessTracking(func(ctx context.Context, rec *Record) error {
-			return r.awaitGates(ctx, rec, rec.Step().Gates, r.gateSubject(rec, nil, nil), health.holdEnd)
+		return r.runUntilReleaseChanges(ctx, rec, Elapsed, health.withHealthChecks(r.withProcessTracking(func(ctx context.Context, rec *Record) error {
+			return r.awaitGates(ctx, rec, rec.Step().Gates, r.newGateSubject(rec, nil, nil), health.holdEndTime)
 		})))
 	}
-	return r.runUntilChanged(ctx, rec, "", health.withHealthChecks(r.withProcessTracking(r.waitForWindowOrCancel)))
+	return r.runUntilReleaseChanges(ctx, rec, "", health.withHealthChecks(r.withProcessTracking(r.waitForWindowOrCancel)))
 }
 
 // waitForWindowOrCancel blocks until ctx ends, or until a time window opens for a step that waits for one.
 func (r *Runner) waitForWindowOrCancel(ctx context.Context, rec *Record) error {
 	for sleep(ctx, r.pollInterval) == nil {
-		if rec.State.Status == Running && (rec.MayBegin(time.Now()) || r.hasBegun(ctx, rec)) {
+		if rec.State.Status == Running && (rec.MayBegin(time.Now()) || r.hasStepBegun(ctx, rec)) {
 			break
 		}
 	}
 	return nil
 }
 
-// runUntilChanged runs f until it returns, or until an operator or another runner changes the release. If f
+// runUntilReleaseChanges runs f until it returns, or until an operator or another runner changes the release. If f
 // succeeds, it returns the input in then.
-func (r *Runner) runUntilChanged(ctx context.Context, rec *Record, then Input, f func(context.Context, *Record) error) (Input, string, error) {
+func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then Input, f func(context.Context, *Record) error) (Input, string, error) {
 	inner, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	done := make(chan error, 1)
@@ -264,7 +264,7 @@ func (r *Runner) runUntilChanged(ctx context.Context, rec *Record, then Input, f
 			case errors.Is(err, sdk.ErrConflict): // another runner or an operator was faster; the next call of do detects which
 				return "", "", sleep(ctx, r.pollInterval)
 			case errors.Is(err, ErrIllegal) && rec.State.Status == Aborting:
-				return inputTooLate, err.Error(), nil
+				return inputAbortTooLate, err.Error(), nil
 			case err != nil:
 				if g, isGate := errors.AsType[*GateError](err); isGate && !g.Harmless {
 					return GateBad, err.Error(), nil
@@ -273,7 +273,7 @@ func (r *Runner) runUntilChanged(ctx context.Context, rec *Record, then Input, f
 			}
 			return then, "", nil
 		case <-time.After(r.pollInterval):
-			if text, err := r.store.Load(inner, Prefix+rec.Channel); err == nil && text != rec.text && !ended {
+			if text, err := r.store.Load(inner, Prefix+rec.Channel); err == nil && text != rec.storedText && !ended {
 				ended = true
 				cancel(errReleaseChanged)
 			}
@@ -304,7 +304,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 	return context.Cause(ctx)
 }
 
-func (r *Runner) document(ctx context.Context, channel string) (*sdk.Channel, error) {
+func (r *Runner) loadChannel(ctx context.Context, channel string) (*sdk.Channel, error) {
 	doc, err := r.store.Document(ctx, channel)
 	return doc.Channel, err
 }

@@ -17,8 +17,8 @@ import (
 )
 
 func TestReleaseRunsToCompletion(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		r := w.runner(WithObserver(func(c Change) { t.Log(c) }))
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		r := w.newRunner(WithObserver(func(c Change) { t.Log(c) }))
 		if _, err := r.Begin(t.Context(), shopPlan); err != nil {
 			t.Fatal(err)
 		}
@@ -31,10 +31,10 @@ func TestReleaseRunsToCompletion(t *testing.T) {
 		if rec.State.Status != Completed {
 			t.Errorf("ended as %+v", rec.State)
 		}
-		if got, want := w.published(), strings.Join(whole, "\n"); got != want {
+		if got, want := w.formatPublishedStates(), strings.Join(fullReleaseStates, "\n"); got != want {
 			t.Errorf("published\n%s\nwant\n%s", got, want)
 		}
-		if got := w.deployed(); got != "blue v2, green v2" {
+		if got := w.formatDeployLog(); got != "blue v2, green v2" {
 			t.Errorf("deployed %s", got)
 		}
 	})
@@ -42,14 +42,14 @@ func TestReleaseRunsToCompletion(t *testing.T) {
 
 // If a runner dies after any single write, another runner completes the release with the same
 // publishes.
-func TestKilledAfterEachWrite(t *testing.T) {
+func TestReleaseSurvivesRunnerKilledAfterEachWrite(t *testing.T) {
 	if !soak.On() {
 		t.Skip("TestKilledOften is the sample of it")
 	}
 	died := true
 	for n := 0; died; n++ {
-		inCluster(t, func(t *testing.T, w *testCluster) {
-			if _, err := w.runner().Begin(t.Context(), shopPlan); err != nil {
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			if _, err := w.newRunner().Begin(t.Context(), shopPlan); err != nil {
 				t.Fatal(err)
 			}
 			if died = w.runUntilKilled(n); died {
@@ -64,8 +64,8 @@ func TestKilledAfterEachWrite(t *testing.T) {
 // the same publishes as one runner that lives.
 func TestReleaseSurvivesKilledRunners(t *testing.T) {
 	for seed := range soak.Pick(uint64(4), 100) {
-		inCluster(t, func(t *testing.T, w *testCluster) {
-			if _, err := w.runner().Begin(t.Context(), shopPlan); err != nil {
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			if _, err := w.newRunner().Begin(t.Context(), shopPlan); err != nil {
 				t.Fatal(err)
 			}
 			random := rand.New(rand.NewPCG(seed, 0))
@@ -85,8 +85,8 @@ func (w *testCluster) runUntilKilled(n int) (killed bool) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Hour)
 	defer cancel()
 	ctx, kill := context.WithCancelCause(ctx)
-	w.backend.afterWrites(n, func() { kill(errKilled) })
-	_, err := w.runner().Run(ctx, "checkout")
+	w.backend.setWriteHook(n, func() { kill(errKilled) })
+	_, err := w.newRunner().Run(ctx, "checkout")
 	if err != nil && !errors.Is(context.Cause(ctx), errKilled) {
 		w.t.Fatalf("killed after %d writes: %v", n, err)
 	}
@@ -98,11 +98,11 @@ var errKilled = errors.New("killed")
 // checkCompleted checks that a release has ended like an undisturbed one.
 func (w *testCluster) checkCompleted(what string) {
 	w.t.Helper()
-	rec, err := w.runner().Get(w.t.Context(), "checkout")
+	rec, err := w.newRunner().Get(w.t.Context(), "checkout")
 	if err != nil || rec.State.Status != Completed {
 		w.t.Fatalf("%s: %v, %+v", what, err, rec)
 	}
-	if got, want := w.published(), strings.Join(whole, "\n"); got != want {
+	if got, want := w.formatPublishedStates(), strings.Join(fullReleaseStates, "\n"); got != want {
 		w.t.Errorf("%s: published\n%s\nwant\n%s", what, got, want)
 	}
 }
@@ -112,23 +112,23 @@ func (w *testCluster) checkCompleted(what string) {
 func TestAbortAfterEachWrite(t *testing.T) {
 	stride := soak.Pick(11, 1)
 	for n, over := 0, false; !over; n += stride {
-		inCluster(t, func(t *testing.T, w *testCluster) {
+		withCluster(t, func(t *testing.T, w *testCluster) {
 			aborted := make(chan *Record, 1)
-			r := w.runner(WithObserver(func(c Change) {
+			r := w.newRunner(WithObserver(func(c Change) {
 				if c.Status == Aborted {
 					aborted <- nil
 				}
-				if c.Input == inputTooLate { // the deployment was faster
-					_, _ = w.runner().Submit(t.Context(), "checkout", Rollback, "") // checkEnd shows the result
+				if c.Input == inputAbortTooLate { // the deployment was faster
+					_, _ = w.newRunner().Submit(t.Context(), "checkout", Rollback, "") // checkFinalState shows the result
 				}
 			}))
 			if _, err := r.Begin(t.Context(), shopPlan); err != nil {
 				t.Fatal(err)
 			}
 			said := make(chan error, 1)
-			w.backend.afterWrites(n, func() {
+			w.backend.setWriteHook(n, func() {
 				go func() {
-					_, err := w.runner().Submit(t.Context(), "checkout", Abort, "looks bad")
+					_, err := w.newRunner().Submit(t.Context(), "checkout", Abort, "looks bad")
 					said <- err
 				}()
 			})
@@ -151,7 +151,7 @@ func TestAbortAfterEachWrite(t *testing.T) {
 				if n/stride%2 == 0 {
 					next = Retry
 				}
-				if _, err := w.runner().Submit(t.Context(), "checkout", next, ""); err != nil {
+				if _, err := w.newRunner().Submit(t.Context(), "checkout", next, ""); err != nil {
 					t.Fatal(err)
 				}
 				rec = <-ended
@@ -164,7 +164,7 @@ func TestAbortAfterEachWrite(t *testing.T) {
 			default:
 				over = true // there are no more writes
 			}
-			w.checkEnd(n, rec)
+			w.checkFinalState(n, rec)
 		})
 	}
 }
@@ -173,7 +173,7 @@ func TestAbortAfterEachWrite(t *testing.T) {
 func (w *testCluster) checkAborted(n int) {
 	w.t.Helper()
 	for range 2 {
-		doc, err := w.store().Document(w.t.Context(), "checkout")
+		doc, err := w.newStore().Document(w.t.Context(), "checkout")
 		if err != nil {
 			w.t.Fatal(err)
 		}
@@ -184,14 +184,14 @@ func (w *testCluster) checkAborted(n int) {
 	}
 }
 
-// checkEnd checks the channel and the processes after a release.
-func (w *testCluster) checkEnd(n int, rec *Record) {
+// checkFinalState checks the channel and the processes after a release.
+func (w *testCluster) checkFinalState(n int, rec *Record) {
 	w.t.Helper()
 	want := "v2"
 	if rec.State.Status == GivenUp {
 		want = "v1"
 	}
-	doc, err := w.store().Document(w.t.Context(), "checkout")
+	doc, err := w.newStore().Document(w.t.Context(), "checkout")
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -209,8 +209,8 @@ func (w *testCluster) checkEnd(n int, rec *Record) {
 // been no outage.
 func TestReleaseSurvivesBackendOutage(t *testing.T) {
 	for seed := range soak.Pick(uint64(2), 100) {
-		inCluster(t, func(t *testing.T, w *testCluster) {
-			r := w.runner()
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			r := w.newRunner()
 			if _, err := r.Begin(t.Context(), shopPlan); err != nil {
 				t.Fatal(err)
 			}
@@ -222,10 +222,10 @@ func TestReleaseSurvivesBackendOutage(t *testing.T) {
 				w.backend.SetError(errors.New("no answer"))
 				time.AfterFunc(time.Minute, func() {
 					w.backend.SetError(nil)
-					w.backend.afterWrites(random.IntN(20), lose)
+					w.backend.setWriteHook(random.IntN(20), lose)
 				})
 			}
-			w.backend.afterWrites(random.IntN(20), lose)
+			w.backend.setWriteHook(random.IntN(20), lose)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
 			if rec, err := r.Run(ctx, "checkout"); err != nil {
@@ -240,9 +240,9 @@ func TestReleaseSurvivesBackendOutage(t *testing.T) {
 // The release does not undo a change that an operator makes by hand. The step fails, and continues
 // after a retry.
 func TestManualChangeFailsTheStep(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		failed := make(chan Change, 9)
-		r := w.runner(WithObserver(func(c Change) {
+		r := w.newRunner(WithObserver(func(c Change) {
 			if c.Status == Failed {
 				failed <- c
 			}
@@ -261,7 +261,7 @@ func TestManualChangeFailsTheStep(t *testing.T) {
 			ended <- rec
 		}()
 		<-time.After(30 * time.Minute) // in the first hold
-		if _, err := w.store().Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 5, Green: 95}); err != nil {
+		if _, err := w.newStore().Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 5, Green: 95}); err != nil {
 			t.Fatal(err)
 		}
 		<-time.After(time.Hour)
@@ -269,12 +269,12 @@ func TestManualChangeFailsTheStep(t *testing.T) {
 		select {
 		case c = <-failed:
 		default:
-			t.Fatalf("the step has not failed; published\n%s", w.published())
+			t.Fatalf("the step has not failed; published\n%s", w.formatPublishedStates())
 		}
-		if !strings.Contains(c.Why, "ann has moved the channel by hand, to revision") {
+		if !strings.Contains(c.Why, "ann changed the channel manually, to revision") {
 			t.Errorf("failed because %q", c.Why)
 		}
-		doc, err := w.store().Document(t.Context(), "checkout")
+		doc, err := w.newStore().Document(t.Context(), "checkout")
 		if err != nil || doc.Share.Blue != 5 {
 			t.Errorf("share %+v, %v: what a person has set is gone", doc.Share, err)
 		}
@@ -288,9 +288,9 @@ func TestManualChangeFailsTheStep(t *testing.T) {
 }
 
 // Several runners of one release publish and deploy no more than one runner.
-func TestSeveralRunners(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		if _, err := w.runner().Begin(t.Context(), shopPlan); err != nil {
+func TestConcurrentRunnersDoNotDuplicateWork(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		if _, err := w.newRunner().Begin(t.Context(), shopPlan); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
@@ -306,10 +306,10 @@ func TestSeveralRunners(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		if got := w.deployed(); got != "blue v2, green v2" {
+		if got := w.formatDeployLog(); got != "blue v2, green v2" {
 			t.Errorf("deployed %s", got)
 		}
-		if got, want := w.published(), strings.Join(whole, "\n"); got != want {
+		if got, want := w.formatPublishedStates(), strings.Join(fullReleaseStates, "\n"); got != want {
 			t.Errorf("published\n%s\nwant\n%s", got, want)
 		}
 	})

@@ -12,35 +12,35 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// changesPlan has the default gates, and one that waits for the processes of each service.
-const changesPlan = quickPlan + "add: [points]\nremove: [payment]\nverify: {manual: true}\ngates: [{name: warm, warmUp: {uptime: 5s}}]\n"
+// serviceChangesPlan has the default gates, and one that waits for the processes of each service.
+const serviceChangesPlan = quickPlan + "add: [points]\nremove: [payment]\nverify: {manual: true}\ngates: [{name: warm, warmUp: {uptime: 5s}}]\n"
 
 func (w *testCluster) wantServices(want ...string) {
 	w.t.Helper()
-	doc, err := w.store().Document(w.t.Context(), "checkout")
-	ix, _ := w.store().Index(w.t.Context())
+	doc, err := w.newStore().Document(w.t.Context(), "checkout")
+	ix, _ := w.newStore().Index(w.t.Context())
 	if err != nil || !slices.Equal(slices.Sorted(slices.Values(doc.Services)), want) || len(ix.Owners) > 0 {
 		w.t.Errorf("got %v, services %q, claims %v; want %q without claims", err, doc.Services, ix.Owners, want)
 	}
 }
 
-func TestChannelFollowsServicesThatComeAndGo(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		rec := w.release(changesPlan, Waiting)
+func TestReleaseAddsAndRemovesChannelServices(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		rec := w.beginAndRun(serviceChangesPlan, Waiting)
 		if got := fmt.Sprint(rec.Facts.Differences, rec.Facts.Before, rec.Facts.After); got != "[payment: removed service payment points: added service points] map[order:v1 payment:v1] map[order:v2 points:v2]" {
 			t.Errorf("got %s", got)
 		}
-		w.say(Abort, Aborted)
-		w.say(GiveUp, GivenUp)
+		w.submitAndRun(Abort, Aborted)
+		w.submitAndRun(GiveUp, GivenUp)
 		w.wantServices("order", "payment")
 
-		w.release(named(changesPlan, "r2"), Waiting)
-		w.say(Continue, Completed)
+		w.beginAndRun(withReleaseName(serviceChangesPlan, "r2"), Waiting)
+		w.submitAndRun(Continue, Completed)
 		w.wantServices("order", "points")
 
-		w.say(Rollback, GivenUp)
-		if w.wantServices("order", "payment"); w.versions() != allOld {
-			t.Errorf("running %s", w.versions())
+		w.submitAndRun(Rollback, GivenUp)
+		if w.wantServices("order", "payment"); w.formatVersions() != allOldVersions {
+			t.Errorf("running %s", w.formatVersions())
 		}
 	})
 }
@@ -50,11 +50,11 @@ func TestDeploymentMustStartAndStopServices(t *testing.T) {
 		"the deployed version does not have this service; stop the process": func(d *Deployment) { d.Remove = nil },
 		"points/blue short 0 of 1 processes":                                func(d *Deployment) { d.Services = []string{"order"} },
 	} {
-		inCluster(t, func(t *testing.T, w *testCluster) {
-			if _, err := w.runner().Begin(t.Context(), changesPlan); err != nil {
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			if _, err := w.newRunner().Begin(t.Context(), serviceChangesPlan); err != nil {
 				t.Fatal(err)
 			}
-			rec := w.runTo(Failed, WithDeployer(deployFunc(func(d Deployment) error { forget(&d); return w.Deploy(t.Context(), d) })))
+			rec := w.runExpectingStatus(Failed, WithDeployer(deployFunc(func(d Deployment) error { forget(&d); return w.Deploy(t.Context(), d) })))
 			if !strings.Contains(rec.State.Why, want) {
 				t.Errorf("failed because %s, want %q", rec.State.Why, want)
 			}
@@ -62,30 +62,30 @@ func TestDeploymentMustStartAndStopServices(t *testing.T) {
 	}
 }
 
-func TestHotfixWithOtherServices(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		w.release(changesPlan, Waiting)
-		w.say(Abort, Aborted)
-		if _, err := w.runner().Replace(t.Context(), named(quickPlan, "hotfix"), ""); !strings.Contains(fmt.Sprint(err), "list points in add or in remove") {
+func TestHotfixMustListAddedAndRemovedServices(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.beginAndRun(serviceChangesPlan, Waiting)
+		w.submitAndRun(Abort, Aborted)
+		if _, err := w.newRunner().Replace(t.Context(), withReleaseName(quickPlan, "hotfix"), ""); !strings.Contains(fmt.Sprint(err), "list points in add or in remove") {
 			t.Errorf("got %v", err)
 		}
-		if _, err := w.runner().Replace(t.Context(), named(quickPlan, "hotfix")+"add: [bonus]\nremove: [points, payment]\n", ""); err != nil {
+		if _, err := w.newRunner().Replace(t.Context(), withReleaseName(quickPlan, "hotfix")+"add: [bonus]\nremove: [points, payment]\n", ""); err != nil {
 			t.Fatal(err)
 		}
-		w.runTo(Completed)
+		w.runExpectingStatus(Completed)
 		w.wantServices("bonus", "order")
 	})
 }
 
 func TestRefusedReleaseIsNotStored(t *testing.T) {
-	inCluster(t, func(t *testing.T, w *testCluster) {
-		if _, err := w.store().Create(t.Context(), "billing", []string{"payment"}); err != nil {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		if _, err := w.newStore().Create(t.Context(), "billing", []string{"payment"}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := w.runner().Begin(t.Context(), strings.Replace(quickPlan, "checkout", "billing", 1)); err != nil {
+		if _, err := w.newRunner().Begin(t.Context(), strings.Replace(quickPlan, "checkout", "billing", 1)); err != nil {
 			t.Fatal(err)
 		}
-		_, err := w.runner().Begin(t.Context(), quickPlan) // before any process runs the other release
+		_, err := w.newRunner().Begin(t.Context(), quickPlan) // before any process runs the other release
 		if rule, ok := errors.AsType[*store.RuleError](err); !ok || !strings.Contains(rule.Error(), "payment is claimed by channel billing") {
 			t.Errorf("got %v", err)
 		}
@@ -94,11 +94,11 @@ func TestRefusedReleaseIsNotStored(t *testing.T) {
 			quickPlan + "remove: [order, payment]\n": "no service left",
 			quickPlan + "add: [a]\nremove: [a]\n":    "a is already listed in add",
 		} {
-			if _, err := w.runner().Begin(t.Context(), text); !strings.Contains(fmt.Sprint(err), want) {
+			if _, err := w.newRunner().Begin(t.Context(), text); !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		}
-		if _, err := w.runner().Get(t.Context(), "checkout"); !errors.Is(err, ErrNoRelease) {
+		if _, err := w.newRunner().Get(t.Context(), "checkout"); !errors.Is(err, ErrNoRelease) {
 			t.Errorf("got %v, want %v", err, ErrNoRelease)
 		}
 	})

@@ -13,7 +13,7 @@ import (
 // fencedStore returns the store with the record's fence and the limits of its plan.
 func (r *Runner) fencedStore(rec *Record) *store.Store {
 	w := rec.plan.Waits
-	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(r.author), store.WithNote(rec.plan.Release), store.WithChangingServices(rec.changingServices()...)}
+	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(r.author), store.WithNote(rec.plan.Release), store.WithChangingServices(rec.addedOrRemovedServices()...)}
 	if rec.plan.Replicas != nil {
 		opts = append(opts, store.WithReplicas(rec.plan.Replicas))
 	}
@@ -39,7 +39,7 @@ func (r *Runner) executeStep(ctx context.Context, rec *Record) error {
 		return err
 	}
 	if doc.Revision != rec.Base && doc.Release.ByHand {
-		return fmt.Errorf("%s has moved the channel by hand, to revision %d (%s)", doc.Publish.By, doc.Revision, doc.Publish.Note)
+		return fmt.Errorf("%s changed the channel manually, to revision %d (%s)", doc.Publish.By, doc.Revision, doc.Publish.Note)
 	}
 	if err := r.prepareStep(ctx, rec); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (r *Runner) executeStep(ctx context.Context, rec *Record) error {
 			_, err = s.Fence(ctx, channel)
 		}
 		if err == nil {
-			_, err = s.OpenDeployed(ctx, channel, step.Color, openedCode(rec))
+			_, err = s.OpenDeployed(ctx, channel, step.Color, expectedDeployment(rec))
 		}
 	case plan.Person:
 		err = s.WaitFaultless(ctx, channel)
@@ -140,7 +140,7 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 	if doc.Stage.Of(step.Color) != sdk.Out {
 		return fmt.Errorf("%s is %s: %w", step.Color, doc.Stage.Of(step.Color), store.ErrNotDrained)
 	}
-	d := rec.deployment(doc)
+	d := rec.currentDeployment(doc)
 	deployer := r.deployer
 	if deployer == nil {
 		deployer = planDeployer(rec.plan.Deploy)

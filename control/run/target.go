@@ -9,11 +9,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// changingServices returns the services that the release adds or removes.
-func (r *Record) changingServices() []string { return slices.Concat(r.plan.Add, r.plan.Remove) }
+// addedOrRemovedServices returns the services that the release adds or removes.
+func (r *Record) addedOrRemovedServices() []string { return slices.Concat(r.plan.Add, r.plan.Remove) }
 
-// deployment returns the deployment of the present step.
-func (r *Record) deployment(ch *sdk.Channel) Deployment {
+// currentDeployment returns the deployment of the present step.
+func (r *Record) currentDeployment(ch *sdk.Channel) Deployment {
 	step := r.Step()
 	d := Deployment{
 		Channel: r.Channel, Release: r.plan.Release, Color: step.Color, Stage: r.Stage, Restore: step.Phase == plan.Restoring, Fence: r.Revision,
@@ -26,7 +26,7 @@ func (r *Record) deployment(ch *sdk.Channel) Deployment {
 	if len(d.Services) == 0 {
 		d.Services = ch.Services
 	}
-	d.Services = append(without(d.Services, r.changingServices()), d.Add...)
+	d.Services = append(excludeStrings(d.Services, r.addedOrRemovedServices()), d.Add...)
 	if c := r.plan.Deploy.Controller; c != nil {
 		if d.Versions = maps.Clone(c.To); d.Restore {
 			d.Versions = maps.Clone(c.From)
@@ -44,7 +44,7 @@ func (r *Record) deploymentTarget(d Deployment) store.Deployment {
 	switch {
 	case r.plan.Deploy.Controller != nil: // the versions show which processes need no restart
 		want.Services, want.Versions = nil, d.Versions
-		want.Absent = without(r.changingServices(), slices.Collect(maps.Keys(d.Versions)))
+		want.Absent = excludeStrings(r.addedOrRemovedServices(), slices.Collect(maps.Keys(d.Versions)))
 	case r.State.Rollback:
 		want.Versions = d.Versions
 		// A service needs new processes unless its version shows that it has the old code.
@@ -62,19 +62,19 @@ func (r *Record) deploymentTarget(d Deployment) store.Deployment {
 	return want
 }
 
-// without returns a copy of a list without some of its elements.
-func without(list, unwanted []string) []string {
+// excludeStrings returns a copy of a list without some of its elements.
+func excludeStrings(list, unwanted []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(s string) bool { return slices.Contains(unwanted, s) })
 }
 
-// servicesOn returns the services that a colour has in the present step.
-func (r *Record) servicesOn(ch *sdk.Channel, color sdk.Color) []string {
+// servicesOfColor returns the services that a colour has in the present step.
+func (r *Record) servicesOfColor(ch *sdk.Channel, color sdk.Color) []string {
 	if ch.StageOf(color) != sdk.Out {
-		return without(ch.Services, ch.LackOf(color).Services)
+		return excludeStrings(ch.Services, ch.LackOf(color).Services)
 	}
 	// The channel describes the code from before the deployment until the colour is opened.
 	if r.State.Back || r.State.Rollback {
-		return without(ch.Services, r.plan.Add)
+		return excludeStrings(ch.Services, r.plan.Add)
 	}
-	return without(ch.Services, r.plan.Remove)
+	return excludeStrings(ch.Services, r.plan.Remove)
 }

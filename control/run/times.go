@@ -37,7 +37,7 @@ func (r *Record) Times() (times []StepTime) {
 		case Waiting, Paused, Failed, Aborted:
 			t.People += took
 		default:
-			if isDeployment(now.Step) {
+			if isDeploymentStep(now.Step) {
 				t.Deployment += took
 			} else {
 				t.Processes += took
@@ -56,7 +56,7 @@ func SumTimes(times []StepTime) StepTime {
 	return sum
 }
 
-func isDeployment(step string) bool {
+func isDeploymentStep(step string) bool {
 	for _, c := range sdk.Colors {
 		if step == (plan.Step{Kind: plan.DeployTo, Color: c}).String() {
 			return true

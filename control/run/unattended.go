@@ -23,11 +23,11 @@ type UnattendedError struct {
 
 // Texts of an [UnattendedError].
 var (
-	runnerNone            = message.Declare("runner.none", "no process runs release %s")
-	runnerUnknown         = message.Declare("runner.unknown", "no process has a heartbeat for release %s, but a process of an earlier version may run it")
-	runnerDead            = message.Declare("runner.dead", "no process runs release %s (last heartbeat: %s, %s)")
-	runnerCheckController = message.Declare("runner.check-controller", "check that the controller of %s is running")
-	runnerStartCommand    = message.Declare("runner.start-command", "to continue it: bluegreen run %s")
+	textNoRunner        = message.Declare("runner.none", "no process runs release %s")
+	textRunnerUnknown   = message.Declare("runner.unknown", "no process has a heartbeat for release %s, but a process of an earlier version may run it")
+	textRunnerDead      = message.Declare("runner.dead", "no process runs release %s (last heartbeat: %s, %s)")
+	hintCheckController = message.Declare("runner.check-controller", "check that the controller of %s is running")
+	hintStartRunner     = message.Declare("runner.start-command", "to continue it: bluegreen run %s")
 )
 
 // Error returns the reason and the command that continues the release.
@@ -35,24 +35,24 @@ func (e *UnattendedError) Error() string { return e.Message().String() }
 
 // Message returns the text of the error in the form that the panel translates.
 func (e *UnattendedError) Message() message.Message {
-	reason := runnerNone.New(e.Release)
+	reason := textNoRunner.New(e.Release)
 	switch {
 	case e.Unknown:
-		reason = runnerUnknown.New(e.Release)
+		reason = textRunnerUnknown.New(e.Release)
 	case e.Last != nil:
-		reason = runnerDead.New(e.Release, e.Last.By, e.Last.At.Format(time.RFC3339))
+		reason = textRunnerDead.New(e.Release, e.Last.By, e.Last.At.Format(time.RFC3339))
 	}
 	if e.Controller != "" {
-		return message.Join(reason, runnerCheckController.New(e.Controller))
+		return message.Join(reason, hintCheckController.New(e.Controller))
 	}
-	return message.Join(reason, runnerStartCommand.New(e.Channel))
+	return message.Join(reason, hintStartRunner.New(e.Channel))
 }
 
 // Attended returns an [UnattendedError] if the process that ran the release is dead or has exited,
 // and no other process has taken over. It returns nil if the release is over, or if a process of an
 // earlier version may run it. The age of a heartbeat is measured with the clock of this process.
 func (r *Runner) Attended(ctx context.Context, rec *Record) error {
-	err := r.checkHasRunner(ctx, rec, isAlive)
+	err := r.checkHasRunner(ctx, rec, isHeartbeatRecent)
 	if unattended, ok := errors.AsType[*UnattendedError](err); ok && unattended.Unknown {
 		return nil
 	}
@@ -62,14 +62,14 @@ func (r *Runner) Attended(ctx context.Context, rec *Record) error {
 // HasRunner reports whether a process with a recent heartbeat runs the release. Processes of earlier
 // versions have no heartbeat.
 func (r *Runner) HasRunner(ctx context.Context, rec *Record) (bool, error) {
-	err := r.checkHasRunner(ctx, rec, isAlive)
+	err := r.checkHasRunner(ctx, rec, isHeartbeatRecent)
 	if _, unattended := errors.AsType[*UnattendedError](err); unattended {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-func isAlive(h *Heartbeat) bool { return time.Since(h.At) <= heartbeatLimit }
+func isHeartbeatRecent(h *Heartbeat) bool { return time.Since(h.At) <= heartbeatTimeout }
 
 func (r *Runner) checkHasRunner(ctx context.Context, rec *Record, lives func(*Heartbeat) bool) error {
 	if rec.State.Over() {
@@ -89,7 +89,7 @@ func (r *Runner) checkHasRunner(ctx context.Context, rec *Record, lives func(*He
 				return nil
 			}
 		}
-		unattended.Last = d.newest()
+		unattended.Last = d.newestHeartbeat()
 	}
 	return unattended
 }

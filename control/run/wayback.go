@@ -30,7 +30,7 @@ func (r *Record) CheckAbort(st *store.Status) error {
 func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string {
 	i := slices.IndexFunc(st.Certificates, func(c *store.Certificate) bool { return c.Color == color })
 	if i < 0 {
-		return fmt.Sprintf("%s has no certificate, so its old processes are unknown", color)
+		return fmt.Sprintf("%s has no drain certificate, which would list its processes with the old code", color)
 	}
 	cert, old := st.Certificates[i], map[string]int{}
 	for _, p := range st.Processes {
@@ -50,7 +50,7 @@ func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string
 			}
 		}
 		if old[service] < need {
-			return fmt.Sprintf("%s has %d processes of %s with the old code left and needs %d", color, old[service], service, need)
+			return fmt.Sprintf("%s has only %d processes of service %s with the old code, but needs %d", color, old[service], service, need)
 		}
 	}
 	return ""
@@ -64,8 +64,8 @@ func (r *Record) hasOldCode(p store.Process, cert *store.Certificate) bool {
 		slices.ContainsFunc(cert.Roster, func(e store.Evidence) bool { return e.Boot == p.Boot })
 }
 
-// checkAbort reads the processes if [Record.CheckAbort] depends on them.
-func (r *Runner) checkAbort(ctx context.Context, rec *Record) error {
+// checkAbortPossible reads the processes if [Record.CheckAbort] depends on them.
+func (r *Runner) checkAbortPossible(ctx context.Context, rec *Record) error {
 	if rec.State.Over() || rec.Step().Phase != plan.Redeploying {
 		return nil
 	}
@@ -88,5 +88,5 @@ func (r *Runner) stopRedeployment(ctx context.Context, rec *Record) error {
 	if err := r.awaitDeploymentEnded(ctx, rec.Channel); err != nil {
 		return err
 	}
-	return r.checkAbort(ctx, rec)
+	return r.checkAbortPossible(ctx, rec)
 }

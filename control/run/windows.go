@@ -14,15 +14,15 @@ func (r *Runner) recordStepBegun(ctx context.Context, rec *Record) error {
 	return r.editRunners(ctx, rec.Channel, func(d *runnerList) { d.Begun = rec.Revision })
 }
 
-// hasBegun reports whether the present step has begun before, in this process or another one.
-func (r *Runner) hasBegun(ctx context.Context, rec *Record) bool {
+// hasStepBegun reports whether the present step has begun before, in this process or another one.
+func (r *Runner) hasStepBegun(ctx context.Context, rec *Record) bool {
 	d, err := r.loadRunners(ctx, rec.Channel)
-	return err == nil && d.Begun > 0 && rec.isSameStepSince(d.Begun)
+	return err == nil && d.Begun > 0 && rec.isStillInSameStep(d.Begun)
 }
 
-// isSameStepSince reports whether the release has stayed in its step since the revision. The step
+// isStillInSameStep reports whether the release has stayed in its step since the revision. The step
 // may have been paused, or may have failed and been repeated.
-func (r *Record) isSameStepSince(revision int64) bool {
+func (r *Record) isStillInSameStep(revision int64) bool {
 	return !slices.ContainsFunc(r.Log, func(c Change) bool {
 		return c.Revision > revision && !slices.Contains([]Input{Pause, Resume, Fail, Retry, Override}, c.Input)
 	})

@@ -11,21 +11,21 @@ import (
 
 // The runner dies in a step, and the time window closes. Another runner ends the step, and begins
 // the next one only when the window opens again. A step that has not begun waits, too.
-func TestStepOutlivesItsWindow(t *testing.T) {
+func TestStartedStepFinishesAfterTimeWindowCloses(t *testing.T) {
 	for name, tt := range map[string]struct {
 		dies time.Duration // after the end of the step before it
 		say  []Input       // after the end of the window
 		want plan.Kind     // the step that waits for the next window
 	}{
-		"in the step":         {measureDelay + 2*time.Second, nil, plan.DeployTo},
-		"in the step, paused": {measureDelay + 2*time.Second, []Input{Pause, Resume}, plan.DeployTo},
-		"in its gates":        {measureDelay / 2, nil, plan.Close},
+		"in the step":         {trafficReportDelay + 2*time.Second, nil, plan.DeployTo},
+		"in the step, paused": {trafficReportDelay + 2*time.Second, []Input{Pause, Resume}, plan.DeployTo},
+		"in its gates":        {trafficReportDelay / 2, nil, plan.Close},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inCluster(t, func(t *testing.T, w *testCluster) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				ctx, kill := context.WithCancel(t.Context())
 				defer kill()
-				r := w.runner(WithObserver(func(c Change) {
+				r := w.newRunner(WithObserver(func(c Change) {
 					if c.Step == "share blue=1 green=3" {
 						time.AfterFunc(tt.dies, kill)
 					}
@@ -36,20 +36,20 @@ func TestStepOutlivesItsWindow(t *testing.T) {
 				_, _ = r.Run(ctx, "checkout")
 				<-time.After(20 * time.Minute)
 				for _, in := range tt.say {
-					if _, err := w.runner().Submit(t.Context(), "checkout", in, ""); err != nil {
+					if _, err := w.newRunner().Submit(t.Context(), "checkout", in, ""); err != nil {
 						t.Fatal(err)
 					}
 				}
 				late, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 				defer cancel()
-				_, _ = w.runner().Run(late, "checkout")
-				rec, err := w.runner().Get(t.Context(), "checkout")
-				if err != nil || rec.Step().Kind != tt.want || rec.State.Status != Running || w.deployed() != "" {
-					t.Errorf("%v, outside of the window the release is %s at %s, deployed %q", err, rec.State.Status, rec.Step(), w.deployed())
+				_, _ = w.newRunner().Run(late, "checkout")
+				rec, err := w.newRunner().Get(t.Context(), "checkout")
+				if err != nil || rec.Step().Kind != tt.want || rec.State.Status != Running || w.formatDeployLog() != "" {
+					t.Errorf("%v, outside of the window the release is %s at %s, deployed %q", err, rec.State.Status, rec.Step(), w.formatDeployLog())
 				}
 				next, cancel := context.WithTimeout(t.Context(), 2*time.Hour)
 				defer cancel()
-				if _, err := w.runner().Run(next, "checkout"); err != nil {
+				if _, err := w.newRunner().Run(next, "checkout"); err != nil {
 					t.Fatal(err)
 				}
 				w.checkCompleted(name)
@@ -58,7 +58,7 @@ func TestStepOutlivesItsWindow(t *testing.T) {
 	}
 }
 
-func TestIsSameStepSince(t *testing.T) {
+func TestIsStillInSameStep(t *testing.T) {
 	for text, want := range map[string]bool{
 		"":                       true,
 		"pause resume":           true,
@@ -72,7 +72,7 @@ func TestIsSameStepSince(t *testing.T) {
 		for i, in := range strings.Fields(text) {
 			rec.Log = append(rec.Log, Change{Revision: int64(8 + i), Input: Input(in)})
 		}
-		if got := rec.isSameStepSince(7); got != want {
+		if got := rec.isStillInSameStep(7); got != want {
 			t.Errorf("after %q: %v, want %v", text, got, want)
 		}
 	}

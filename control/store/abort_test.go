@@ -24,8 +24,8 @@ func TestAbortTakesColorOutWithinItsLimit(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
 				gateway := w.startRelease()
 				if tt.busy {
-					w.counter(gateway).Begin(sdk.Blue)
-					w.runAfter(60*time.Second, func() { w.counter(gateway).End(sdk.Blue) })
+					w.requestCounter(gateway).Begin(sdk.Blue)
+					w.runAfter(60*time.Second, func() { w.requestCounter(gateway).End(sdk.Blue) })
 				}
 				w.events = nil
 				began := time.Now()
@@ -46,7 +46,7 @@ func TestAbortTakesColorOutWithinItsLimit(t *testing.T) {
 				}))
 				cert, err := store.Abort(w.ctx, "checkout", sdk.Blue, tt.hard)
 				if err != nil {
-					t.Fatalf("%v\n%s", err, w.log())
+					t.Fatalf("%v\n%s", err, w.eventLog())
 				}
 				if firstAt != 0 || outAt > max(1, tt.within) {
 					t.Errorf("first publish after %s, out after %s, want 0 and at most %s", firstAt, outAt, tt.within)
@@ -85,7 +85,7 @@ func TestAbortRefusesTheOnlyServingColor(t *testing.T) {
 		}
 		for _, hard := range []bool{false, true} {
 			_, err := w.store.Abort(w.ctx, "checkout", sdk.Blue, hard)
-			if e := mustFail[*RuleError](t, err, "green is out"); e.Rule != S2 {
+			if e := mustFail[*RuleError](t, err, "green is at stage out"); e.Rule != S2 {
 				t.Errorf("got rule %s, want S2", e.Rule)
 			}
 		}
@@ -105,7 +105,7 @@ func TestHardAbortNeedsProofThatOtherColorServes(t *testing.T) {
 		_, err := w.store.Abort(w.ctx, "checkout", sdk.Blue, true)
 		_ = mustFail[*RuleError](t, err, "order/green down")
 		_, err = w.store.With(WithReplicas(map[string]int{"order": 0, "payment": 0})).Abort(w.ctx, "checkout", sdk.Blue, true)
-		if e := mustFail[*RuleError](t, err, "not every process of green"); e.Rule != S2 {
+		if e := mustFail[*RuleError](t, err, "some green processes have not converged"); e.Rule != S2 {
 			t.Errorf("got rule %s, want S2", e.Rule)
 		}
 	})

@@ -7,7 +7,7 @@ import (
 )
 
 // ErrLost means that processes follow a newer revision of a document than the backend has.
-var ErrLost = backup.ErrLost
+var ErrLost = backup.ErrRevisionLost
 
 // ErrOutdated means that [Store.Restore] has left out documents that are or may be outdated.
 var ErrOutdated = backup.ErrOutdated
@@ -15,7 +15,7 @@ var ErrOutdated = backup.ErrOutdated
 // CheckLost returns an error that wraps [ErrLost] if processes follow a revision of the channel that
 // the backend lacks. It returns nil if this cannot be determined.
 func (s *Store) CheckLost(ctx context.Context, channel string) error {
-	return backup.CheckLost(ctx, s.storage, channel)
+	return backup.CheckChannelNotLost(ctx, s.storage, channel)
 }
 
 // Backup returns all documents of the rules by their names, from one revision of the index. The

@@ -91,7 +91,7 @@ func TestNextBatchRefusesUnsafeRestarts(t *testing.T) {
 		_, err := w.nextBatch(Restart{Services: []string{"stock"}})
 		_ = mustFail[*RuleError](t, err, "service stock is not in the channel")
 		_, err = w.nextBatch(Restart{Rule: batch.Rule{Alive: batch.Size{N: 1}}})
-		_ = mustFail[*RuleError](t, err, "payment/blue", "1 processes run and 1 must stay")
+		_ = mustFail[*RuleError](t, err, "payment/blue", "1 are running and 1 must stay")
 
 		n := Restart{Services: []string{"order"}, Version: "v2"}
 		first, err := w.nextBatch(n)
@@ -119,7 +119,7 @@ func TestNextBatchRefusesUnsafeRestarts(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = w.nextBatch(Restart{After: again})
-		_ = mustFail[*RuleError](t, err, "certified again")
+		_ = mustFail[*RuleError](t, err, "has a new drain certificate")
 		n.After = again
 		b, err := w.nextBatch(n)
 		if err != nil || len(b.Processes) != 2 {
@@ -132,8 +132,8 @@ func TestNextBatchRefusesUnsafeRestarts(t *testing.T) {
 		}
 		for boot := range w.Clients {
 			if strings.HasPrefix(boot, "order-blue") {
-				w.counter(boot).Begin(sdk.Blue)
-				defer w.counter(boot).End(sdk.Blue)
+				w.requestCounter(boot).Begin(sdk.Blue)
+				defer w.requestCounter(boot).End(sdk.Blue)
 				break
 			}
 		}

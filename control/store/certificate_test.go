@@ -22,22 +22,22 @@ func TestNewWorkRevokesCertificate(t *testing.T) {
 		<-time.After(time.Minute)
 		for boot, c := range w.Clients {
 			if id := c.Identity(); id.Service == "payment" && id.Color == sdk.Blue {
-				w.counter(boot).Begin(sdk.Blue)
-				w.counter(boot).End(sdk.Blue)
+				w.requestCounter(boot).Begin(sdk.Blue)
+				w.requestCounter(boot).End(sdk.Blue)
 			}
 		}
 		if err := <-watched; !errors.Is(err, ErrRevoked) || !strings.Contains(err.Error(), "payment/blue") {
 			t.Errorf("got %v, want a revocation that names payment/blue", err)
 		}
 		if !w.hasEvent("ALARM", "payment/blue") {
-			t.Errorf("no alarm:\n%s", w.log())
+			t.Errorf("no alarm:\n%s", w.eventLog())
 		}
 		st, err := w.store.Status(w.ctx, "checkout")
 		if err != nil || len(st.Certificates) != 1 || st.Certificates[0].Revoked == nil || st.Certificates[0].Drained {
 			t.Errorf("got status %+v, %v, want a revoked certificate", st, err)
 		}
 		found, err := w.store.Lint(w.ctx)
-		if err != nil || !strings.Contains(fmt.Sprint(found), "has started work") {
+		if err != nil || !strings.Contains(fmt.Sprint(found), "has started new work") {
 			t.Errorf("lint: %v, %v", found, err)
 		}
 		// A new measurement certifies the colour again.

@@ -7,13 +7,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// timeoutPart reports a client timeout like package rpc.
-type timeoutPart struct{ ClientTimeout time.Duration }
+// timeoutReportSection reports a client timeout like package rpc.
+type timeoutReportSection struct{ ClientTimeout time.Duration }
 
-func (timeoutPart) Behind(*sdk.Channel) []string { return nil }
-func (p timeoutPart) Section() any               { return p }
+func (timeoutReportSection) Behind(*sdk.Channel) []string { return nil }
+func (p timeoutReportSection) Section() any               { return p }
 
-func TestWaitsFollowReportedTimeouts(t *testing.T) {
+func TestDelaysUseReportedClientTimeouts(t *testing.T) {
 	for name, tt := range map[string]struct {
 		reported time.Duration
 		opts     []Option
@@ -27,7 +27,7 @@ func TestWaitsFollowReportedTimeouts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
 				gateway := w.startShop()
-				w.Clients[gateway].AddPart("rpc", timeoutPart{tt.reported})
+				w.Clients[gateway].AddPart("rpc", timeoutReportSection{tt.reported})
 				s := w.newController(tt.opts...)
 				if _, err := s.Activate(w.ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 					t.Fatal(err)
@@ -35,8 +35,8 @@ func TestWaitsFollowReportedTimeouts(t *testing.T) {
 				if _, err := s.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 					t.Fatal(err)
 				}
-				if !w.hasEvent("before the release", tt.want) || !w.hasEvent("between the zero rounds", tt.want) {
-					t.Errorf("want two waits of%s, got\n%s", tt.want, w.log())
+				if !w.hasEvent("before the release", tt.want) || !w.hasEvent("between the two drain checks", tt.want) {
+					t.Errorf("want two waits of%s, got\n%s", tt.want, w.eventLog())
 				}
 			})
 		})

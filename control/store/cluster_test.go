@@ -26,7 +26,7 @@ type testCluster struct {
 	store          *Store
 	mu             sync.Mutex // guards events: controllers may run at the same time
 	events         []Event
-	boots          int
+	bootCount      int
 	isDisconnected map[string]*atomic.Bool // by boot id: the process has lost its connection to the backend
 	clockSkew      func(boot string) time.Duration
 }
@@ -37,7 +37,7 @@ func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &testCluster{t: t, ctx: t.Context(), memory: NewMemory(), isDisconnected: map[string]*atomic.Bool{}}
 		w.Cluster = sdktest.NewCluster(t, w.memory)
-		w.store = New(w.memory, WithAuthor("ann@desk"), WithObserver(w.record))
+		w.store = New(w.memory, WithAuthor("ann@desk"), WithObserver(w.recordEvent))
 		f(t, w)
 	})
 }
@@ -45,7 +45,7 @@ func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 // start starts a process and returns its boot id.
 func (w *testCluster) start(service string, color sdk.Color, version string) string {
 	w.t.Helper()
-	boot := fmt.Sprintf("%s-%s-%d", service, color, w.boots+1)
+	boot := fmt.Sprintf("%s-%s-%d", service, color, w.bootCount+1)
 	w.startProcess(sdk.Identity{Service: service, Color: color, Version: version, Host: "h-" + boot, Boot: boot})
 	return boot
 }
@@ -61,8 +61,8 @@ func (w *testCluster) restart(boot string) {
 
 func (w *testCluster) startProcess(id sdk.Identity) {
 	w.t.Helper()
-	w.boots++
-	id.PID = w.boots
+	w.bootCount++
+	id.PID = w.bootCount
 	skew := time.Duration(0)
 	if w.clockSkew != nil {
 		skew = w.clockSkew(id.Boot)
@@ -128,7 +128,7 @@ func (w *testCluster) doc() Doc {
 	return doc
 }
 
-func (w *testCluster) record(e Event) {
+func (w *testCluster) recordEvent(e Event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.events = append(w.events, e)
@@ -150,8 +150,8 @@ func (w *testCluster) hasEvent(words ...string) bool {
 	return false
 }
 
-// log returns all events, one per line.
-func (w *testCluster) log() string {
+// eventLog returns all events, one per line.
+func (w *testCluster) eventLog() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var b strings.Builder
@@ -161,7 +161,7 @@ func (w *testCluster) log() string {
 	return b.String()
 }
 
-func (w *testCluster) counter(boot string) *sdk.Counter {
+func (w *testCluster) requestCounter(boot string) *sdk.Counter {
 	return w.Clients[boot].Activity().Counter("checkout")
 }
 

@@ -39,7 +39,7 @@ func TestWaitDeployedWaitsForWarmProcessesOfOneVersion(t *testing.T) {
 		if err := wait(Deployment{Version: "v2", Services: []string{"order"}}); err != nil {
 			t.Errorf("new code for one of two: %v", err)
 		}
-		_ = mustFail[*WaitError](t, wait(Deployment{Like: sdk.Green}), `order/blue outdated has version "v2", but green has "v1"`)
+		_ = mustFail[*WaitError](t, wait(Deployment{Like: sdk.Green}), `order/blue outdated has version "v2", but colour green has version "v1"`)
 		w.start("payment", sdk.Blue, sdk.Guarded)
 		if err := wait(Deployment{}); err != nil {
 			t.Errorf("with one that speaks for Java: %v", err)
@@ -91,7 +91,7 @@ func TestDeploymentNeedsAsManyProcessesAsCertified(t *testing.T) {
 		}
 		first := w.start("order", sdk.Blue, "v2")
 		w.start("order", sdk.Blue, sdk.Guarded) // does not count, because it represents external instances
-		const half = "order/blue short only 1 of the 2 certified processes are back"
+		const half = "order/blue short only 1 of the 2 drained processes are running again"
 		_ = mustFail[*WaitError](t, wait(s), half)
 		// This certificate is created while processes are missing.
 		if _, err := s.Abort(w.ctx, "checkout", sdk.Blue, false); err != nil {

@@ -9,7 +9,7 @@ import (
 
 // Sign returns the author, time and note for a document that is not a channel's. No two results
 // are the same.
-func (s *Store) Sign(note string) sdk.PublishInfo { return s.storage.Settings.Sign(note) }
+func (s *Store) Sign(note string) sdk.PublishInfo { return s.storage.Settings.NewPublishInfo(note) }
 
 // Load returns a document that is not a channel's, or "" if it does not exist.
 func (s *Store) Load(ctx context.Context, dataID string) (string, error) {
@@ -31,5 +31,5 @@ func (s *Store) Edit(ctx context.Context, dataID string, edit func(text string) 
 
 // Documents returns the wanted documents by their names. The backend must be a [Lister].
 func (s *Store) Documents(ctx context.Context, isWanted func(dataID string) bool) (map[string]string, error) {
-	return backup.Documents(ctx, s.storage, isWanted)
+	return backup.LoadDocuments(ctx, s.storage, isWanted)
 }

@@ -32,7 +32,7 @@ func TestOtherOperatorCannotReverseADrain(t *testing.T) {
 				}
 				bob := w.store.With(WithAuthor("bob@laptop"))
 				for w.doc().Stage.Blue != sdk.Out { // at each stage of the close
-					_ = mustFail[*RuleError](t, step(w, bob), "ann@desk drains blue since", "--force")
+					_ = mustFail[*RuleError](t, step(w, bob), "ann@desk has been draining blue since", "--force")
 					<-time.After(10 * time.Millisecond)
 				}
 				if err := <-closed; err != nil {

@@ -86,7 +86,7 @@ func TestRunningJobBlocksOrRevokesCertificate(t *testing.T) {
 		}
 		j.set(func(j *fakeJobAdapter) { j.work.Starts++ })
 		<-time.After(time.Minute)
-		if _, err := s.Certificate(w.ctx, "checkout", sdk.Blue); !errors.Is(err, ErrRevoked) || !strings.Contains(err.Error(), "1 job shards since the certificate") {
+		if _, err := s.Certificate(w.ctx, "checkout", sdk.Blue); !errors.Is(err, ErrRevoked) || !strings.Contains(err.Error(), "1 job shards since the drain certificate") {
 			t.Errorf("after a start: %v, want it revoked", err)
 		}
 		if !w.hasEvent("ALARM", "payment/blue") {
@@ -128,7 +128,7 @@ func TestClockSkewDoesNotAffectRelease(t *testing.T) {
 				began := time.Now()
 				cert, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
 				if err != nil || !cert.Drained {
-					t.Fatalf("%+v, %v\n%s", cert, err, w.log())
+					t.Fatalf("%+v, %v\n%s", cert, err, w.eventLog())
 				}
 				if took := time.Since(began); took > time.Minute {
 					t.Errorf("closed after %s", took)
@@ -142,7 +142,7 @@ func TestClockSkewDoesNotAffectRelease(t *testing.T) {
 				}
 				began = time.Now()
 				if _, err := w.store.WaitDeployed(w.ctx, "checkout", sdk.Blue, Deployment{Version: "v2", Warm: time.Minute}); err != nil {
-					t.Fatalf("%v\n%s", err, w.log())
+					t.Fatalf("%v\n%s", err, w.eventLog())
 				}
 				if took := time.Since(began); took < 55*time.Second || took > 75*time.Second {
 					t.Errorf("warm after %s, want a minute", took)
@@ -166,7 +166,7 @@ func TestDisconnectedProcessBlocksCertificate(t *testing.T) {
 				boot = b
 			}
 		}
-		w.counter(boot).Begin(sdk.Blue)
+		w.requestCounter(boot).Begin(sdk.Blue)
 		w.runAfter(30*time.Second, func() { w.disconnect(boot) })
 		_, err := w.newController(WithTimeout(time.Minute)).Close(w.ctx, "checkout", sdk.Blue)
 		_ = mustFail[*WaitError](t, err, boot, "missing")
@@ -175,13 +175,13 @@ func TestDisconnectedProcessBlocksCertificate(t *testing.T) {
 		if cert, _ := w.newController().Certificate(w.ctx, "checkout", sdk.Blue); cert != nil {
 			t.Errorf("got %+v", cert)
 		}
-		w.counter(boot).End(sdk.Blue)
+		w.requestCounter(boot).End(sdk.Blue)
 	})
 }
 
 // An instance without a process that reports blocks the close. If the instance appears after the
 // close has begun, it blocks the certificate.
-func TestUnreportedInstancesBlock(t *testing.T) {
+func TestInstancesWithoutReportsBlockRelease(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startRelease()
 		hosts := map[string][]Instance{"order": {{Address: "10.0.0.1:20000", Color: sdk.Blue}, {Address: "10.0.0.1:20001", Color: sdk.Blue}, {Address: "10.0.0.2:20000", Color: sdk.Blue}}}
@@ -206,7 +206,7 @@ func TestUnreportedInstancesBlock(t *testing.T) {
 
 // A registry without any of the registered processes is the wrong one. No step may conclude from
 // it that no instances are left.
-func TestWrongRegistryBlocks(t *testing.T) {
+func TestWrongRegistryBlocksRelease(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startShop()
 		for _, c := range w.Clients {
@@ -275,7 +275,7 @@ func TestWaitDrainedDoesNotDisturbTheDrain(t *testing.T) {
 			}
 		}
 		if !w.hasEvent("59s of 3m0s: blue is full") {
-			t.Errorf("no progress:\n%s", w.log())
+			t.Errorf("no progress:\n%s", w.eventLog())
 		}
 	})
 }
@@ -303,7 +303,7 @@ func TestWaitDrainedCertifiesUnlessRunnerControlsRelease(t *testing.T) {
 					}
 					return
 				}
-				_ = mustFail[*NotDrainedError](t, err, "out, and not certified")
+				_ = mustFail[*NotDrainedError](t, err, "at stage out, but has no drain certificate")
 				if now := w.doc().Revision; now != before {
 					t.Errorf("revision %d was published into a runner's release", now)
 				}

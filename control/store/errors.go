@@ -22,10 +22,10 @@ type Rule = model.Rule
 // The rules of every publish (see the package documentation), and the rule for the order of the
 // steps.
 const (
-	S1    = model.S1
-	S2    = model.S2
-	S3    = model.S3
-	Order = model.Order // the step does not fit the current state of the channel
+	S1    = model.RuleS1
+	S2    = model.RuleS2
+	S3    = model.RuleS3
+	Order = model.RuleStepOrder // the step does not fit the current state of the channel
 )
 
 // RuleError reports a refused step. Nothing was published.

@@ -27,7 +27,7 @@ type Passed = model.Passed
 // Settling reports that the operation waits for a fixed time.
 type Settling = model.Settling
 
-// Restarted reports that a zero round or the quiet time begins again.
+// Restarted reports that a drain check or the quiet time begins again.
 type Restarted = model.Restarted
 
 // Certified reports that a colour has a certificate. It is drained unless a wait was forced.

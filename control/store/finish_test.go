@@ -27,7 +27,7 @@ func TestFinishWaitsForItsOwnChannel(t *testing.T) {
 		if _, err := w.store.Finish(w.ctx, "checkout"); err != nil {
 			t.Errorf("finish: %v", err)
 		}
-		if log := w.log(); strings.Contains(log, "does not know the channel") {
+		if log := w.eventLog(); strings.Contains(log, "does not know the channel") {
 			t.Errorf("want every process to know checkout:\n%s", log)
 		}
 	})

@@ -41,8 +41,8 @@ func TestFirstShareWaitsForTheConsumers(t *testing.T) {
 			_, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
 			must(Doc{}, err)
 			must(w.store.Open(w.ctx, "checkout", sdk.Blue))
-			if !w.hasEvent("blue gets the whole backlog", "stock") {
-				t.Errorf("open does not warn of the backlog:\n%s", w.log())
+			if !w.hasEvent("as soon as blue gets any traffic, it consumes the whole backlog", "stock") {
+				t.Errorf("open does not warn of the backlog:\n%s", w.eventLog())
 			}
 			share := func() (Doc, error) { return w.store.Share(w.ctx, "checkout", sdk.Both(1)) }
 			if name == "undo" { // return to a share that zero has taken

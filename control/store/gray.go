@@ -16,7 +16,7 @@ type Gray = transition.Gray
 
 // GrayOf returns the gray rules of a channel's document.
 func GrayOf(ch *sdk.Channel) Gray {
-	return transition.GrayOf(ch)
+	return transition.ExtractGrayRules(ch)
 }
 
 // ParseGray parses a file with gray rules, as strictly as a channel's document before a publish.
@@ -27,7 +27,7 @@ func ParseGray(text string) (Gray, error) {
 
 // Gray returns the gray rules of a channel.
 func (s *Store) Gray(ctx context.Context, channel string) (Gray, error) {
-	return edit.Gray(ctx, s.storage, channel)
+	return edit.LoadGrayRules(ctx, s.storage, channel)
 }
 
 // SetGray replaces the gray rules of a channel and waits until all processes follow. It does not
@@ -61,10 +61,10 @@ func (s *Store) CheckLists(ctx context.Context, ch *sdk.Channel) error {
 // all processes follow. The colour must be registered. If it has no share, Admit first waits
 // until all processes have converged.
 func (s *Store) Admit(ctx context.Context, channel string, g sdk.Guest, key string, messages bool) (Doc, error) {
-	return edit.Admit(ctx, s.storage, channel, g, key, messages)
+	return edit.AdmitGuest(ctx, s.storage, channel, g, key, messages)
 }
 
 // Dismiss ends all passes of a guest, and waits until all processes follow.
 func (s *Store) Dismiss(ctx context.Context, channel, name string) (Doc, error) {
-	return edit.Dismiss(ctx, s.storage, channel, name)
+	return edit.RemoveGuest(ctx, s.storage, channel, name)
 }

@@ -12,7 +12,7 @@ import (
 const HistoryPrefix = documents.HistoryPrefix
 
 // MaxHistory is the number of documents that the history of a channel keeps.
-const MaxHistory = documents.MaxHistory
+const MaxHistory = documents.MaxHistoryEntries
 
 // Entry is one document of a channel's history.
 type Entry = documents.Entry
@@ -34,11 +34,11 @@ func (s *Store) Remember(ctx context.Context, name string, e Entry) error {
 // The result is true if the stable colour was out and is in again while the other colour stayed
 // in, and if none of the processes that were certified then still reports.
 func (s *Store) Renewed(ctx context.Context, channel string) (renewed bool, err error) {
-	return inspect.IsStableRenewed(ctx, s.storage, channel)
+	return inspect.HasNewCodeOnStableColor(ctx, s.storage, channel)
 }
 
 // Lifted returns when a colour was last released from zero, as far as the history shows. The zero
 // time means never.
 func (s *Store) Lifted(ctx context.Context, channel string) (at time.Time, err error) {
-	return inspect.LastLift(ctx, s.storage, channel)
+	return inspect.LastLiftTime(ctx, s.storage, channel)
 }

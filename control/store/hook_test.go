@@ -12,7 +12,7 @@ import (
 )
 
 // Each publish calls the hooks once, in order, after the document is in force.
-func TestHooksFollowEveryPublish(t *testing.T) {
+func TestHooksRunAfterEveryPublish(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		var progressAt []string
 		w.store = w.store.With(WithHook(time.Second, func(ctx context.Context, p Published) error {
@@ -71,7 +71,7 @@ func TestFailingHookDoesNotStopOperation(t *testing.T) {
 					t.Errorf("took %v", took)
 				}
 				if !w.hasEvent("warning", "the revision stays published", c.want) {
-					t.Errorf("nothing says so:\n%s", w.log())
+					t.Errorf("nothing says so:\n%s", w.eventLog())
 				}
 				if after != 1 {
 					t.Errorf("the next hook was called %d times, want once", after)

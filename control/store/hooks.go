@@ -29,7 +29,7 @@ func WithHook(limit time.Duration, f func(ctx context.Context, p Published) erro
 }
 
 // ErrHookBehind means that a hook has set a split for the channel before, but not the present one.
-var ErrHookBehind = hooks.ErrBehind
+var ErrHookBehind = hooks.ErrProxyOutdated
 
 // SyncHooks calls the hooks with the present rules of the channel, unless this store has done so
 // and no other one has set another split since. Call it repeatedly to follow the publishes of other
@@ -54,5 +54,5 @@ func (s *Store) ForgetHooks(ctx context.Context, channel string) error {
 	if err != nil {
 		return err
 	}
-	return s.storage.Hooks().Forget(ctx, doc.Channel)
+	return s.storage.Hooks().ForgetProxy(ctx, doc.Channel)
 }

@@ -20,13 +20,13 @@ type fakeOrchestrator struct {
 	err      error
 }
 
-func (o *fakeOrchestrator) change(f func()) {
+func (o *fakeOrchestrator) withLock(f func()) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	f()
 }
 
-func (o *fakeOrchestrator) ask(context.Context) (Inventory, error) {
+func (o *fakeOrchestrator) queryInventory(context.Context) (Inventory, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return Inventory{Replicas: map[string]int{"order/green": o.replicas}, Alive: map[string][]string{"order": slices.Clone(o.hosts)}}, o.err
@@ -36,19 +36,19 @@ func (o *fakeOrchestrator) ask(context.Context) (Inventory, error) {
 func startOrchestratedRelease(w *testCluster, replicas int) (*Store, *fakeOrchestrator) {
 	w.startRelease()
 	o := &fakeOrchestrator{hosts: []string{"h-order-blue-1", "h-order-green-2"}, replicas: replicas}
-	s := w.store.With(WithInventory(o.ask))
+	s := w.store.With(WithInventory(o.queryInventory))
 	if _, err := s.Missing(w.ctx, "checkout"); err != nil {
 		w.t.Fatal(err)
 	}
 	return s, o
 }
 
-func TestLateProcessIsDeadOnlyWhenItsHostIsGone(t *testing.T) {
+func TestProcessThatJoinsLateIsDeadOnlyWhenItsHostIsGone(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		s, o := startOrchestratedRelease(w, 1)
 		// It starts, is seen and loses the backend while the first answer is still fresh.
 		w.memory.PutAgent(report("late", "order", sdk.Green, 9, sdk.ChannelReport{}))
-		o.change(func() { o.hosts = append(o.hosts, "host") })
+		o.withLock(func() { o.hosts = append(o.hosts, "host") })
 		if _, err := s.TrackProcesses(w.ctx, "checkout"); err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +60,7 @@ func TestLateProcessIsDeadOnlyWhenItsHostIsGone(t *testing.T) {
 		_, err := s.Close(w.ctx, "checkout", sdk.Green)
 		_ = mustFail[*WaitError](t, err, "[late] missing")
 
-		w.runAfter(time.Minute, func() { o.change(func() { o.hosts = o.hosts[:2] }) })
+		w.runAfter(time.Minute, func() { o.withLock(func() { o.hosts = o.hosts[:2] }) })
 		cert, err := s.Close(w.ctx, "checkout", sdk.Green)
 		if err != nil || len(cert.Dead) != 1 || cert.Dead[0].Boot != "late" {
 			t.Errorf("got %+v, %v; want a certificate that names the process as dead", cert, err)
@@ -68,22 +68,22 @@ func TestLateProcessIsDeadOnlyWhenItsHostIsGone(t *testing.T) {
 	})
 }
 
-func TestWaitFollowsScaleIn(t *testing.T) {
+func TestWaitAcceptsFewerProcessesAfterScaleIn(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		s, o := startOrchestratedRelease(w, 2)
 		_, err := s.WaitConverged(w.ctx, "checkout", 0)
 		_ = mustFail[*WaitError](t, err, "order/green short 1 of 2")
-		w.runAfter(time.Minute, func() { o.change(func() { o.replicas = 1 }) })
+		w.runAfter(time.Minute, func() { o.withLock(func() { o.replicas = 1 }) })
 		if _, err := s.WaitConverged(w.ctx, "checkout", 0); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-func TestFailingOrchestratorBlocksWaitsButNotTheAbortsPublish(t *testing.T) {
+func TestOrchestratorErrorBlocksWaitsButAbortStillPublishes(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		s, o := startOrchestratedRelease(w, 1)
-		o.change(func() { o.err = errors.New("kubectl: forbidden") })
+		o.withLock(func() { o.err = errors.New("kubectl: forbidden") })
 		<-time.After(settings.InventoryMaxAge)
 		_, err := s.Abort(w.ctx, "checkout", sdk.Blue, false)
 		_ = mustFail[*WaitError](t, err, "unreadable kubectl: forbidden")

@@ -11,7 +11,7 @@ import (
 var (
 	ErrNoLane     = lanes.ErrNoLane
 	ErrLaneInUse  = lanes.ErrLaneInUse // a wait that exceeded its limit
-	ErrLaneNeeded = lanes.ErrLaneNeeded
+	ErrLaneNeeded = lanes.ErrLaneNotRemovable
 )
 
 // LaneView is a lane with its processes.

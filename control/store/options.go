@@ -37,14 +37,14 @@ func WithPoll(d time.Duration) Option {
 // Default durations of the waits of a [Store].
 const (
 	DefaultClientTimeout = settings.DefaultClientTimeout // 3 s; see [WithClientTimeout]
-	DefaultQuiet         = settings.DefaultQuiet         // 10 s; see [WithQuiet]
+	DefaultQuiet         = settings.DefaultQuietTime     // 10 s; see [WithQuiet]
 	DefaultAbortLimit    = settings.DefaultAbortLimit    // 30 s; see [WithAbortLimit]
 	DefaultTimeout       = settings.DefaultTimeout       // 2 minutes; see [WithTimeout]
 )
 
 // WithClientTimeout sets the longest time that a caller waits for a response. The default is the
 // longest timeout that processes report, between 3 s and 20 s. The store waits for this time plus 1 s
-// between the two zero rounds of a close, and after an activation.
+// between the two drain checks of a close, and after an activation.
 func WithClientTimeout(d time.Duration) Option { return WithSettle(d + time.Second) }
 
 // WithSettle sets the whole wait that [WithClientTimeout] derives from the client timeout.
@@ -107,7 +107,7 @@ func WithNeutral(on bool) Option {
 // process of them. [Store.Activate] puts them into the channel, and [Store.Finish] removes those that
 // neither colour has.
 func WithChangingServices(services ...string) Option {
-	return optionFunc(func(c *settings.Settings) { c.ChangingServices = services })
+	return optionFunc(func(c *settings.Settings) { c.AddedOrRemovedServices = services })
 }
 
 // WithReplicas sets the least number of processes of each colour that is in, by "service" or
@@ -121,13 +121,13 @@ func WithReplicas(n map[string]int) Option {
 func WithDead(boots ...string) Option {
 	return optionFunc(func(c *settings.Settings) {
 		dead := map[string]bool{}
-		for b := range c.DeadBoots {
+		for b := range c.DeadBootIDs {
 			dead[b] = true
 		}
 		for _, b := range boots {
 			dead[b] = true
 		}
-		c.DeadBoots = dead
+		c.DeadBootIDs = dead
 	})
 }
 
@@ -178,7 +178,7 @@ func WithRegistry(list func(ctx context.Context, services []string) (map[string]
 // group; an ID begins with the host and "@". If some brokers fail, list returns the consumers of the
 // others together with the error.
 func WithPlainConsumers(list func(ctx context.Context) (map[string][]string, error)) Option {
-	return optionFunc(func(c *settings.Settings) { c.ListPlainConsumers = list })
+	return optionFunc(func(c *settings.Settings) { c.ListConsumersWithoutSDK = list })
 }
 
 // WithObserver adds a function that receives each event. The goroutine that runs the operation
@@ -205,5 +205,5 @@ func WithFence(fence int64) Option { return optionFunc(func(c *settings.Settings
 // operation does not begin if the channel has another revision by then. The error wraps
 // sdk.ErrConflict and names the author of the newer revision.
 func WithDecidedOn(revision int64) Option {
-	return optionFunc(func(c *settings.Settings) { c.DecidedRevision = revision })
+	return optionFunc(func(c *settings.Settings) { c.ExpectedRevision = revision })
 }

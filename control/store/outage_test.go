@@ -15,11 +15,11 @@ import (
 // channel's document.
 type indexOutageBackend struct {
 	*Memory
-	until atomic.Pointer[time.Time]
+	outageEnd atomic.Pointer[time.Time]
 }
 
 func (b *indexOutageBackend) outageError(dataID string) error {
-	if until := b.until.Load(); dataID == sdk.IndexDataID && until != nil && time.Now().Before(*until) {
+	if until := b.outageEnd.Load(); dataID == sdk.IndexDataID && until != nil && time.Now().Before(*until) {
 		return errors.New("client not connected")
 	}
 	return nil
@@ -37,9 +37,9 @@ func (b *indexOutageBackend) Publish(ctx context.Context, dataID, content, old s
 		return err
 	}
 	err := b.Memory.Publish(ctx, dataID, content, old)
-	if strings.HasPrefix(dataID, sdk.ChannelPrefix) && b.until.Load() == nil {
+	if strings.HasPrefix(dataID, sdk.ChannelPrefix) && b.outageEnd.Load() == nil {
 		until := time.Now().Add(10 * time.Second)
-		b.until.Store(&until)
+		b.outageEnd.Store(&until)
 	}
 	return err
 }
@@ -50,7 +50,7 @@ func TestOperationSurvivesOutageBeforeIndexUpdate(t *testing.T) {
 		backend := &indexOutageBackend{Memory: w.memory}
 		w.store.storage.Backend = backend
 		if _, err := w.store.Share(w.ctx, "checkout", share(1, 3)); err != nil {
-			t.Fatalf("%v\n%s", err, w.log())
+			t.Fatalf("%v\n%s", err, w.eventLog())
 		}
 		ix, err := w.store.Index(w.ctx)
 		if err != nil || ix.Channels["checkout"] != w.doc().Revision {

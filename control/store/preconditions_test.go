@@ -41,7 +41,7 @@ func TestInstanceWithoutColorBlocksRelease(t *testing.T) {
 			{Service: "order", Address: "10.0.0.1:20880"}, {Service: "legacy", Address: "10.0.0.2:20880"},
 		}})
 		_, err := w.store.Activate(w.ctx, "checkout", sdk.Release{ID: "r1"})
-		_ = mustFail[*RuleError](t, err, "without a colour", "order/neutral", "at 10.0.0.1:20880", "seen by gateway:")
+		_ = mustFail[*RuleError](t, err, "without a colour", "order/neutral", "at 10.0.0.1:20880", "reported by process gateway:")
 		if strings.Contains(err.Error(), "legacy") {
 			t.Errorf("the refusal names a service that is in no channel: %v", err)
 		}
@@ -81,7 +81,7 @@ func TestInterfaceSharedByTwoChannelsBlocksRelease(t *testing.T) {
 		}
 		w.addObserver(gateway, sdk.Sights{Shared: []string{"order,stock", "legacy,mail", "order,payment"}})
 		_, err := w.store.Activate(w.ctx, "goods", sdk.Release{ID: "r2"})
-		refused := mustFail[*RuleError](t, err, "order and stock", "channel checkout", "seen by gateway:")
+		refused := mustFail[*RuleError](t, err, "order and stock", "channel checkout", "reported by process gateway:")
 		if refused.Rule != S3 {
 			t.Errorf("rule %s, want %s", refused.Rule, S3)
 		}

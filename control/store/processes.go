@@ -9,7 +9,7 @@ import (
 )
 
 // RosterPrefix + channel is the name of the document with the roster of the channel's release.
-const RosterPrefix = roster.Prefix
+const RosterPrefix = roster.DataIDPrefix
 
 // Roster lists the processes that have reported since the release of a channel began, except
 // those that ended in good order. With it, a controller that starts later knows which processes
@@ -26,7 +26,7 @@ type Death = roster.Death
 // Roster returns the stored roster of the channel's release. It returns nil if there is none or
 // the release has ended.
 func (s *Store) Roster(ctx context.Context, channel string) (*Roster, error) {
-	return processes.Roster(ctx, s.storage, channel)
+	return processes.LoadRoster(ctx, s.storage, channel)
 }
 
 // Agents returns the newest report of every process.
@@ -39,7 +39,7 @@ func (s *Store) Agents(ctx context.Context) ([]sdk.Report, error) {
 // of the backend and for 45 s after it, for 45 s after a process has disappeared, and while no
 // process reports at all.
 func (s *Store) CompleteReports(ctx context.Context, channel string) ([]sdk.Report, error) {
-	return processes.CompleteReports(ctx, s.storage, channel)
+	return processes.ReadCompleteReports(ctx, s.storage, channel)
 }
 
 // TrackProcesses adds the processes that report now to the stored roster of the channel's release.
@@ -53,7 +53,7 @@ func (s *Store) TrackProcesses(ctx context.Context, channel string) (faults []Bl
 // Missing returns the missing processes of the channel's release. They have reported in this
 // release and then disappeared without a goodbye or a successor, so they may still run.
 func (s *Store) Missing(ctx context.Context, channel string) ([]sdk.Identity, error) {
-	return processes.Missing(ctx, s.storage, channel)
+	return processes.ListMissing(ctx, s.storage, channel)
 }
 
 // ErrNotMissing means that a process cannot be declared dead, because it is not missing.

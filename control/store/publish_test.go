@@ -33,7 +33,7 @@ type publishModel struct {
 	memory             *Memory
 	op                 *operation.Operation
 	docs               []*sdk.Channel // index: revision - 1
-	agents             map[string]*sdk.Report
+	reports            map[string]*sdk.Report
 	convergedRevisions map[string][]int64 // all revisions at which a process has converged
 	bootCount          int
 }
@@ -41,18 +41,18 @@ type publishModel struct {
 func (e *publishModel) startProcess(service string, color sdk.Color) {
 	e.bootCount++
 	boot := fmt.Sprintf("b%d", e.bootCount)
-	e.agents[boot] = &sdk.Report{Identity: sdk.Identity{Service: service, Color: color, Boot: boot, Host: boot}, Origin: sdk.FromSource}
+	e.reports[boot] = &sdk.Report{Identity: sdk.Identity{Service: service, Color: color, Boot: boot, Host: boot}, Origin: sdk.FromSource}
 	e.converge(boot, 0)
 }
 
 // converge makes a process converge at a revision. 0 means at none.
 func (e *publishModel) converge(boot string, revision int64) {
 	e.convergedRevisions[boot] = append(e.convergedRevisions[boot], revision)
-	a := e.agents[boot]
+	a := e.reports[boot]
 	a.Seq++
 	a.Channels = []sdk.ChannelReport{{Channel: "checkout", Revision: revision, Converged: revision}}
 	e.memory.PutAgent(*a)
-	e.op.Observe(context.Background(), nil)
+	e.op.ObserveProcesses(context.Background(), nil)
 }
 
 // step publishes the result of a random pure step in the same way as the operations do.
@@ -103,7 +103,7 @@ func (e *publishModel) checkPublish(prev *sdk.Channel, doc Doc) {
 		}
 		if was && !is {
 			left++
-			e.checkColorLeaves(prev, c)
+			e.checkColorTakenOut(prev, c)
 		}
 	}
 	if in > 0 && left > 0 || left == 2 {
@@ -111,11 +111,11 @@ func (e *publishModel) checkPublish(prev *sdk.Channel, doc Doc) {
 	}
 }
 
-// checkColorLeaves checks each process of the other colour, also those that are gone. It must have
+// checkColorTakenOut checks each process of the other colour, also those that are gone. It must have
 // converged at a revision since which that colour was in without a break.
-func (e *publishModel) checkColorLeaves(prev *sdk.Channel, color sdk.Color) {
+func (e *publishModel) checkColorTakenOut(prev *sdk.Channel, color sdk.Color) {
 	other, found := color.Other(), false
-	for boot, a := range e.agents {
+	for boot, a := range e.reports {
 		if a.Identity.Color != other || !prev.Has(a.Identity.Service) {
 			continue
 		}
@@ -149,7 +149,7 @@ func (e *publishModel) hasServingProof(boot string, upTo int64, color sdk.Color)
 func TestNoSequenceOfStepsBreaksPublishRules(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		ctx := context.Background()
-		e := &publishModel{t: t, memory: NewMemory(), agents: map[string]*sdk.Report{}, convergedRevisions: map[string][]int64{}}
+		e := &publishModel{t: t, memory: NewMemory(), reports: map[string]*sdk.Report{}, convergedRevisions: map[string][]int64{}}
 		s := New(e.memory, WithAuthor("test"))
 		doc, err := s.Create(ctx, "checkout", []string{"order", "payment"})
 		if err != nil {
@@ -167,7 +167,7 @@ func TestNoSequenceOfStepsBreaksPublishRules(t *testing.T) {
 			e.startProcess("payment", c)
 		}
 		for range rapid.IntRange(20, 120).Draw(t, "events") {
-			boots := slices.Sorted(maps.Keys(e.agents))
+			boots := slices.Sorted(maps.Keys(e.reports))
 			boot := rapid.SampledFrom(boots).Draw(t, "boot")
 			top := e.op.Doc.Revision
 			switch rapid.IntRange(0, 11).Draw(t, "event") {
@@ -180,12 +180,12 @@ func TestNoSequenceOfStepsBreaksPublishRules(t *testing.T) {
 				}
 			case 4: // a process starts
 				if len(boots) < 6 {
-					id := e.agents[boot].Identity
+					id := e.reports[boot].Identity
 					e.startProcess(id.Service, id.Color)
 				}
 			case 5: // a process disappears without a goodbye
 				e.memory.RemoveAgent(boot)
-				e.op.Observe(ctx, nil)
+				e.op.ObserveProcesses(ctx, nil)
 			default:
 				e.step()
 			}

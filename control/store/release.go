@@ -24,7 +24,7 @@ func (s *Store) Activate(ctx context.Context, channel string, r sdk.Release) (Do
 // errors for which [Store.Activate] would refuse, and does not wait for processes. The claims end
 // with [Store.Finish].
 func (s *Store) Reserve(ctx context.Context, channel string) error {
-	return release.Reserve(ctx, s.storage, channel)
+	return release.ReserveServices(ctx, s.storage, channel)
 }
 
 // Reactivate lets another release continue in an active channel, with the present shares and
@@ -52,7 +52,7 @@ func (s *Store) OpenDeployed(ctx context.Context, channel string, color sdk.Colo
 // share, Share waits until all processes have converged and the colour's consumers have joined their
 // groups. After the publish it always waits until all processes have converged.
 func (s *Store) Share(ctx context.Context, channel string, share sdk.PerColor[int]) (Doc, error) {
-	return release.Share(ctx, s.storage, channel, share)
+	return release.SetShare(ctx, s.storage, channel, share)
 }
 
 // Promote makes a colour full, so that it also runs the base consumer groups and jobs. It waits
@@ -99,7 +99,7 @@ func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
 // An error after the publish lists the processes that do not follow. The returned document then
 // has the colour at zero.
 func (s *Store) Zero(ctx context.Context, channel string, color sdk.Color, why string) (Doc, error) {
-	return release.Zero(ctx, s.storage, channel, color, why)
+	return release.SetColorToZero(ctx, s.storage, channel, color, why)
 }
 
 // ErrOperatorRequired means that only an operator who gives a reason may make this decision.
@@ -108,7 +108,7 @@ var ErrOperatorRequired = release.ErrOperatorRequired
 // Lift allows the colour at zero to have a share again, and waits until all processes follow. It
 // needs an author and a note (see [WithNote]), and fails for the store of a release runner.
 func (s *Store) Lift(ctx context.Context, channel string) (Doc, error) {
-	return release.Lift(ctx, s.storage, channel)
+	return release.LiftZero(ctx, s.storage, channel)
 }
 
 // Undo publishes the rules of an earlier revision again, with a new revision. Revision 0 stands
@@ -121,7 +121,7 @@ func (s *Store) Undo(ctx context.Context, channel string, revision int64) (Doc, 
 
 // Undone returns the document that [Store.Undo] would publish over doc. It publishes nothing.
 func (s *Store) Undone(ctx context.Context, doc Doc, revision int64) (*sdk.Channel, error) {
-	return release.Undone(ctx, s.storage, doc, revision)
+	return release.PreviewUndo(ctx, s.storage, doc, revision)
 }
 
 // WaitConverged waits until every expected process follows the channel's current document. A
@@ -133,18 +133,18 @@ func (s *Store) WaitConverged(ctx context.Context, channel string, limit time.Du
 // WaitFaultless waits until the colours that serve have processes, and all of them have the version
 // that the release expects. The operations that shift traffic do this by themselves.
 func (s *Store) WaitFaultless(ctx context.Context, channel string) error {
-	return release.WaitFaultless(ctx, s.storage, channel)
+	return release.WaitUntilNoFaults(ctx, s.storage, channel)
 }
 
 // Fence writes the store's fence into the channel's document, if the document has another one.
 // From then on, a runner with a lower fence cannot publish.
 func (s *Store) Fence(ctx context.Context, channel string) (Doc, error) {
-	return release.Fence(ctx, s.storage, channel)
+	return release.WriteFence(ctx, s.storage, channel)
 }
 
 // AdviseJitter returns the upper limit of the random delay that spreads the writes of this number
 // of processes or records, so that the registry can handle them. Each release uses it, unless its
 // plan or the settings for all processes have another limit.
 func AdviseJitter(writers int) time.Duration {
-	return release.AdviseJitter(writers)
+	return release.RecommendedJitter(writers)
 }

@@ -23,7 +23,7 @@ func TestReleaseRunsFromActivateToFinish(t *testing.T) {
 		for round, color := range []sdk.Color{sdk.Blue, sdk.Green} {
 			cert, err := w.store.Close(w.ctx, "checkout", color)
 			if err != nil {
-				t.Fatalf("close %s: %v\n%s", color, err, w.log())
+				t.Fatalf("close %s: %v\n%s", color, err, w.eventLog())
 			}
 			if !cert.Drained || cert.Color != color || len(cert.Roster) != 5 {
 				t.Fatalf("got certificate %+v, want drained %s with 5 processes", cert, color)
@@ -40,7 +40,7 @@ func TestReleaseRunsFromActivateToFinish(t *testing.T) {
 				t.Errorf("after the restart: %v", err)
 			}
 			if _, err := w.store.Open(w.ctx, "checkout", color); err != nil {
-				t.Fatalf("open %s: %v\n%s", color, err, w.log())
+				t.Fatalf("open %s: %v\n%s", color, err, w.eventLog())
 			}
 			for _, n := range []int{1, 50, 100} {
 				split := share(100, 100).With(color, n)
@@ -53,7 +53,7 @@ func TestReleaseRunsFromActivateToFinish(t *testing.T) {
 			}
 			if round == 0 {
 				_, err := w.store.Finish(w.ctx, "checkout")
-				_ = mustFail[*RuleError](t, err, "different versions", "order (v1, v2)")
+				_ = mustFail[*RuleError](t, err, "more than one version", "order (v1, v2)")
 			}
 		}
 		doc, err := w.store.Finish(w.ctx, "checkout")
@@ -103,10 +103,10 @@ func (w *testCluster) checkHistory(doc Doc) {
 func TestCloseWaitsForConvergenceBetweenSteps(t *testing.T) {
 	t.Run("all callers report", func(t *testing.T) { checkCloseSteps(t, func(*testCluster, string) {}) })
 	t.Run("a caller does not report", func(t *testing.T) {
-		checkCloseSteps(t, func(w *testCluster, order string) { w.counter(order).Undecided(w.doc().Revision + 1) }, "10s")
+		checkCloseSteps(t, func(w *testCluster, order string) { w.requestCounter(order).Undecided(w.doc().Revision + 1) }, "10s")
 	})
 	t.Run("a caller did not know the release at first", func(t *testing.T) {
-		checkCloseSteps(t, func(w *testCluster, order string) { w.counter(order).Undecided(w.doc().Revision) })
+		checkCloseSteps(t, func(w *testCluster, order string) { w.requestCounter(order).Undecided(w.doc().Revision) })
 	})
 }
 
@@ -146,18 +146,18 @@ func checkCloseSteps(t *testing.T, before func(w *testCluster, order string), qu
 }
 
 // Work in flight in any process, also outside the channel, keeps a colour in.
-func TestCloseWaitsForWork(t *testing.T) {
+func TestCloseWaitsForInFlightWork(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.startRelease()
-		w.counter(gateway).Begin(sdk.Blue)
+		w.requestCounter(gateway).Begin(sdk.Blue)
 		began, ended := time.Now(), time.Time{}
-		w.runAfter(75*time.Second, func() { ended = time.Now(); w.counter(gateway).End(sdk.Blue) })
+		w.runAfter(75*time.Second, func() { ended = time.Now(); w.requestCounter(gateway).End(sdk.Blue) })
 		cert, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
 		if err != nil {
-			t.Fatalf("%v\n%s", err, w.log())
+			t.Fatalf("%v\n%s", err, w.eventLog())
 		}
 		if ended.IsZero() || !w.hasEvent("waiting for blue silent", "gateway", "busy") {
-			t.Errorf("the close did not wait for the request:\n%s", w.log())
+			t.Errorf("the close did not wait for the request:\n%s", w.eventLog())
 		}
 		entries, _ := w.store.History(w.ctx, "checkout")
 		for _, e := range entries {
@@ -171,8 +171,8 @@ func TestCloseWaitsForWork(t *testing.T) {
 	})
 }
 
-// If a chain of requests continues between the zero rounds, the rounds start again.
-func TestNewRequestRestartsZeroRounds(t *testing.T) {
+// If a chain of requests continues between the drain checks, the rounds start again.
+func TestNewRequestRestartsDrainChecks(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.startRelease()
 		done := make(chan struct{})
@@ -180,8 +180,8 @@ func TestNewRequestRestartsZeroRounds(t *testing.T) {
 			defer close(done)
 			for range 30 {
 				<-time.After(time.Second)
-				w.counter(gateway).Begin(sdk.Blue)
-				w.counter(gateway).End(sdk.Blue)
+				w.requestCounter(gateway).Begin(sdk.Blue)
+				w.requestCounter(gateway).End(sdk.Blue)
 			}
 		}()
 		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
@@ -192,8 +192,8 @@ func TestNewRequestRestartsZeroRounds(t *testing.T) {
 		default:
 			t.Error("closed while requests still came")
 		}
-		if !w.hasEvent("zero rounds of blue starts again", "gateway") {
-			t.Errorf("no repeated round:\n%s", w.log())
+		if !w.hasEvent("drain check of blue starts again", "gateway") {
+			t.Errorf("no repeated round:\n%s", w.eventLog())
 		}
 	})
 }
@@ -235,7 +235,7 @@ func TestBlockedCloseNamesItsBlockers(t *testing.T) {
 			}))
 		}, []string{"gateway/neutral", "blind payment/blue"}},
 		{"by a busy process", func(w *testCluster, gateway string) {
-			w.counter(gateway).Begin(sdk.Blue)
+			w.requestCounter(gateway).Begin(sdk.Blue)
 		}, []string{"gateway/neutral", "busy 1 blue requests in flight"}},
 		{"by unreadable reports", func(w *testCluster, _ string) {
 			w.store.storage.Backend = partialReportsBackend{w.memory}
@@ -336,7 +336,7 @@ func TestInterruptedOperationContinuesAfterConflict(t *testing.T) {
 func TestWaitEndsWhenDocumentIsReplaced(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		gateway := w.startRelease()
-		w.counter(gateway).Begin(sdk.Blue)
+		w.requestCounter(gateway).Begin(sdk.Blue)
 		w.runAfter(40*time.Second+123*time.Millisecond, func() { // not at the same time as a probe
 			if _, err := New(w.memory, WithAuthor("bob@desk")).Share(w.ctx, "checkout", share(0, 2)); err != nil {
 				t.Errorf("second operator: %v", err)
@@ -348,7 +348,7 @@ func TestWaitEndsWhenDocumentIsReplaced(t *testing.T) {
 		if !errors.Is(e, sdk.ErrConflict) || time.Since(began) > 42*time.Second {
 			t.Errorf("got %v after %s, want a conflict at once", e, time.Since(began))
 		}
-		w.counter(gateway).End(sdk.Blue)
+		w.requestCounter(gateway).End(sdk.Blue)
 		<-time.After(time.Minute)
 	})
 }

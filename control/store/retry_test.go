@@ -14,14 +14,14 @@ import (
 // failingBackend is a backend that returns an error until a given time.
 type failingBackend struct {
 	*Memory
-	err   error
-	until time.Time
-	tries int
+	err       error
+	outageEnd time.Time
+	attempts  int
 }
 
 func (b *failingBackend) isFailing() bool {
-	b.tries++
-	return b.err != nil && time.Now().Before(b.until)
+	b.attempts++
+	return b.err != nil && time.Now().Before(b.outageEnd)
 }
 
 func (b *failingBackend) Load(ctx context.Context, dataID string) (string, error) {
@@ -40,7 +40,7 @@ func (b *failingBackend) Publish(ctx context.Context, dataID, content, old strin
 
 // An operation survives a short outage of the backend between two publishes. It fails if the
 // backend was never available, refuses the request, or stays unavailable.
-func TestOperationSurvivesOnlyShortOutage(t *testing.T) {
+func TestOperationRetriesUntilRetryTimeout(t *testing.T) {
 	away := errors.New("client not connected")
 	for _, c := range []struct {
 		name  string
@@ -58,7 +58,7 @@ func TestOperationSurvivesOnlyShortOutage(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
 				w.startRelease()
-				b := &failingBackend{Memory: w.memory, err: c.err, until: time.Now().Add(c.lasts)}
+				b := &failingBackend{Memory: w.memory, err: c.err, outageEnd: time.Now().Add(c.lasts)}
 				s := w.store
 				if c.fresh {
 					s = New(b)
@@ -72,8 +72,8 @@ func TestOperationSurvivesOnlyShortOutage(t *testing.T) {
 				if took := time.Since(began); took > c.took {
 					t.Errorf("took %v, want at most %v", took, c.took)
 				}
-				if warnings := strings.Count(w.log(), "trying again"); c.took > 0 && warnings != 1 {
-					t.Errorf("said %d times that it tries again, want once:\n%s", warnings, w.log())
+				if warnings := strings.Count(w.eventLog(), "trying again"); c.took > 0 && warnings != 1 {
+					t.Errorf("said %d times that it tries again, want once:\n%s", warnings, w.eventLog())
 				}
 			})
 		})
@@ -84,13 +84,13 @@ func TestOperationSurvivesOnlyShortOutage(t *testing.T) {
 // publish.
 type laggingBackend struct {
 	*Memory
-	old   string
-	until time.Time
+	staleText string
+	lagEnd    time.Time
 }
 
 func (b *laggingBackend) Load(ctx context.Context, dataID string) (string, error) {
-	if strings.HasPrefix(dataID, sdk.ChannelPrefix) && time.Now().Before(b.until) {
-		return b.old, nil
+	if strings.HasPrefix(dataID, sdk.ChannelPrefix) && time.Now().Before(b.lagEnd) {
+		return b.staleText, nil
 	}
 	return b.Memory.Load(ctx, dataID)
 }
@@ -98,13 +98,13 @@ func (b *laggingBackend) Load(ctx context.Context, dataID string) (string, error
 func (b *laggingBackend) Publish(ctx context.Context, dataID, content, old string) error {
 	err := b.Memory.Publish(ctx, dataID, content, old)
 	if err == nil && strings.HasPrefix(dataID, sdk.ChannelPrefix) {
-		b.old, b.until = old, time.Now().Add(20*time.Second)
+		b.staleText, b.lagEnd = old, time.Now().Add(20*time.Second)
 	}
 	return err
 }
 
 // An older document from a lagging read does not count as the publish of another author.
-func TestLaggingReadIsNoConflict(t *testing.T) {
+func TestStaleReadIsNotAConflict(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startRelease()
 		lost := w.start("order", sdk.Blue, "v1")
@@ -116,7 +116,7 @@ func TestLaggingReadIsNoConflict(t *testing.T) {
 			w.isDisconnected[lost].Store(false)
 		}()
 		if _, err := w.store.Share(w.ctx, "checkout", share(1, 3)); err != nil {
-			t.Fatalf("%v\n%s", err, w.log())
+			t.Fatalf("%v\n%s", err, w.eventLog())
 		}
 	})
 }

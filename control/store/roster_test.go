@@ -16,12 +16,12 @@ import (
 
 // newController returns a new controller over the same backend, without the memory of the first one.
 func (w *testCluster) newController(opts ...Option) *Store {
-	return New(w.memory, append([]Option{WithAuthor("bob@desk"), WithTimeout(20 * time.Second), WithObserver(w.record)}, opts...)...)
+	return New(w.memory, append([]Option{WithAuthor("bob@desk"), WithTimeout(20 * time.Second), WithObserver(w.recordEvent)}, opts...)...)
 }
 
 // A process that disappears between two commands is missing in the second one, until an operator
 // or a list of hosts declares it dead.
-func TestRosterOutlivesItsController(t *testing.T) {
+func TestStoredRosterSurvivesControllerRestart(t *testing.T) {
 	tests := []struct {
 		name    string
 		resolve func(w *testCluster, boot string) *Store
@@ -118,7 +118,7 @@ func TestRosterForgetsCleanShutdowns(t *testing.T) {
 			t.Fatalf("a later controller misses who was certified: %v", err)
 		}
 		if _, err := w.newController().Open(w.ctx, "checkout", sdk.Blue); err != nil {
-			t.Fatalf("%v\n%s", err, w.log())
+			t.Fatalf("%v\n%s", err, w.eventLog())
 		}
 		r, err := w.store.Roster(w.ctx, "checkout")
 		if err != nil {

@@ -28,7 +28,7 @@ func TestServiceWithoutProcessesBlocksActivation(t *testing.T) {
 		s := createMisspelledChannel(w)
 		const meant = "no process reports as service Greeter; did you mean greeter?"
 		if !w.hasEvent(meant) {
-			t.Errorf("create says nothing of it:\n%s", w.log())
+			t.Errorf("create says nothing of it:\n%s", w.eventLog())
 		}
 		findings, err := s.Lint(w.ctx)
 		if err != nil || len(findings) != 1 || !strings.Contains(findings[0].String(), meant) {
@@ -72,8 +72,8 @@ func TestFinishSkipsServiceThatNeverHadProcesses(t *testing.T) {
 				if ix, _ := s.Index(w.ctx); err != nil || w.doc().IsActive() || len(ix.Owners) != 0 {
 					t.Errorf("finish: %v; active %t, claimed %v", err, w.doc().IsActive(), ix.Owners)
 				}
-				if !w.hasEvent("no process has reported for Greeter") {
-					t.Errorf("nothing is said of it:\n%s", w.log())
+				if !w.hasEvent("no process has sent a report for the services Greeter") {
+					t.Errorf("nothing is said of it:\n%s", w.eventLog())
 				}
 			})
 		})

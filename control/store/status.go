@@ -35,8 +35,8 @@ type Severity = inspect.Severity
 
 // Severities of findings.
 const (
-	Problem = inspect.Problem // must be repaired
-	Notice  = inspect.Notice  // for information; may disappear by itself
+	Problem = inspect.SeverityProblem // must be repaired
+	Notice  = inspect.SeverityNotice  // for information; may disappear by itself
 )
 
 // Finding is a problem in the documents or processes.

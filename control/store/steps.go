@@ -16,13 +16,13 @@ func Activate(cur *sdk.Channel, release sdk.Release) (*sdk.Channel, error) {
 // Register returns the document in which a colour comes in: its instances are enabled in the
 // registry, and it has no share yet.
 func Register(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	return transition.Register(cur, color)
+	return transition.RegisterColor(cur, color)
 }
 
 // Split returns the document with new shares. A colour that gets a share must be registered;
-// Split raises it to consuming.
+// SetShare raises it to consuming.
 func Split(cur *sdk.Channel, share sdk.PerColor[int]) (*sdk.Channel, error) {
-	return transition.Split(cur, share)
+	return transition.SetShare(cur, share)
 }
 
 // Promote returns the document that raises a colour from consuming to full.
@@ -33,13 +33,13 @@ func Promote(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 // Withhold returns the document of the first step of a close: no new request is decided for the
 // colour.
 func Withhold(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	return transition.Withhold(cur, color)
+	return transition.StopNewRequests(cur, color)
 }
 
 // HandOver returns the document of the second step of a close: the other colour takes over the
 // consumer groups and jobs of the colour.
 func HandOver(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	return transition.HandOver(cur, color)
+	return transition.MoveConsumersAndJobs(cur, color)
 }
 
 // TakeOut returns the document of the third step of a close: the instances of the colour are
@@ -51,19 +51,19 @@ func TakeOut(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
 // Withdraw returns the document of the first step of an abort. In one publish, the colour loses
 // its share, its consumer groups and its jobs. The other colour becomes full if it is not.
 func Withdraw(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	return transition.Withdraw(cur, color)
+	return transition.BeginAbort(cur, color)
 }
 
 // WithdrawHard returns a document that does both steps of an abort in one publish. Requests that
 // are in flight on the colour continue as cross-colour calls.
 func WithdrawHard(cur *sdk.Channel, color sdk.Color) (*sdk.Channel, error) {
-	return transition.WithdrawHard(cur, color)
+	return transition.AbortImmediately(cur, color)
 }
 
 // Balance returns the document that ends the work of a release: both colours are full, with
 // shares 1:1.
 func Balance(cur *sdk.Channel) (*sdk.Channel, error) {
-	return transition.Balance(cur)
+	return transition.EqualizeShares(cur)
 }
 
 // Deactivate returns the document that ends a release. Requests do not stay on one colour any
@@ -75,7 +75,7 @@ func Deactivate(cur *sdk.Channel) (*sdk.Channel, error) {
 // Probe returns the document with the same rules and a new revision. It makes every process
 // report its current counters.
 func Probe(cur *sdk.Channel) (*sdk.Channel, error) {
-	return transition.Probe(cur)
+	return transition.RequestReports(cur)
 }
 
 // Republish returns the same document as [Probe], with a revision higher than above. It repairs a
@@ -88,23 +88,23 @@ func Republish(cur *sdk.Channel, above int64) (*sdk.Channel, error) {
 // [Withdraw] does, and keeps its share at 0. Documents with another share for the colour are
 // invalid until [Lift]. ToZero is pure.
 func ToZero(cur *sdk.Channel, zero sdk.Zero) (*sdk.Channel, error) {
-	return transition.ToZero(cur, zero)
+	return transition.SetColorToZero(cur, zero)
 }
 
 // Lift returns the document in which the colour at zero may have a share again. It does not set a
 // share. It is pure.
 func Lift(cur *sdk.Channel) (*sdk.Channel, error) {
-	return transition.Lift(cur)
+	return transition.LiftZero(cur)
 }
 
 // Admit returns the document in which a guest may use a colour with signed passes. key is the
 // public key of the signer. The new permission replaces the guest's earlier one for this colour.
-// Admit also removes guests with an expired permission.
+// AdmitGuest also removes guests with an expired permission.
 //
 // If messages is true, a registered colour begins to consume, so that its own code handles the
-// messages that its guests' requests send. Admit is pure.
+// messages that its guests' requests send. AdmitGuest is pure.
 func Admit(cur *sdk.Channel, g sdk.Guest, key string, messages bool, at time.Time) (*sdk.Channel, error) {
-	return transition.Admit(cur, g, key, messages, at)
+	return transition.AdmitGuest(cur, g, key, messages, at)
 }
 
 // Undo returns the next document with the rules of an earlier one. It is pure.
@@ -126,7 +126,7 @@ func Undo(cur, to *sdk.Channel) (*sdk.Channel, error) {
 
 // SameRules reports whether processes would behave the same with both documents.
 func SameRules(a, b *sdk.Channel) bool {
-	return transition.SameRules(a, b)
+	return transition.HaveSameRules(a, b)
 }
 
 // Proof contains the results of the last wait that [Check] needs.

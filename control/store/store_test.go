@@ -19,19 +19,19 @@ import (
 // flakyBackend is a backend in which publishes fail in a given way.
 type flakyBackend struct {
 	*Memory
-	before func(dataID string) error // after an error the publish does not happen
-	after  func(dataID string) error // after an error the publish has happened
+	beforePublish func(dataID string) error // after an error the publish does not happen
+	afterPublish  func(dataID string) error // after an error the publish has happened
 }
 
 func (f *flakyBackend) Publish(ctx context.Context, dataID, content, old string) error {
-	if f.before != nil {
-		if err := f.before(dataID); err != nil {
+	if f.beforePublish != nil {
+		if err := f.beforePublish(dataID); err != nil {
 			return err
 		}
 	}
 	err := f.Memory.Publish(ctx, dataID, content, old)
-	if err == nil && f.after != nil {
-		return f.after(dataID)
+	if err == nil && f.afterPublish != nil {
+		return f.afterPublish(dataID)
 	}
 	return err
 }
@@ -40,7 +40,7 @@ func (f *flakyBackend) Publish(ctx context.Context, dataID, content, old string)
 // into a conflict.
 func TestLostResponseDoesNotPublishTwice(t *testing.T) {
 	for _, answer := range []error{errors.New("timeout"), fmt.Errorf("md5: %w", sdk.ErrConflict)} {
-		backend := &flakyBackend{Memory: NewMemory(), after: func(string) error { return answer }}
+		backend := &flakyBackend{Memory: NewMemory(), afterPublish: func(string) error { return answer }}
 		s := New(backend, WithAuthor("ann"))
 		if _, err := s.Create(t.Context(), "checkout", []string{"order"}); err != nil {
 			t.Errorf("%v: %v", answer, err)
@@ -55,7 +55,7 @@ func TestLostResponseDoesNotPublishTwice(t *testing.T) {
 func TestFailedPublishIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		failed := map[string]bool{}
-		backend := &flakyBackend{Memory: NewMemory(), before: func(dataID string) error {
+		backend := &flakyBackend{Memory: NewMemory(), beforePublish: func(dataID string) error {
 			if !failed[dataID] {
 				failed[dataID] = true
 				return errors.New("timeout")
@@ -226,21 +226,21 @@ func TestLintFindsProblemsInDocuments(t *testing.T) {
 		spoil func(m *Memory)
 		want  string
 	}{
-		{"a service in two channels", func(*Memory) {}, "notice: payment: is listed by channels billing and checkout"},
+		{"a service in two channels", func(*Memory) {}, "notice: payment: the service is listed by channels billing and checkout"},
 		{"document gone", func(m *Memory) { m.Put(sdk.ChannelDataID("billing"), "") }, "bluegreen.channel.billing: the index lists this channel, but its document is gone"},
 		{"unknown field", func(m *Memory) { replace(m, sdk.ChannelDataID("billing"), "state:", "colour: red\nstate:") }, "colour"},
 		{"no YAML", func(m *Memory) { m.Put(sdk.ChannelDataID("billing"), "{") }, "problem: bluegreen.channel.billing"},
 		{"two active channels", func(m *Memory) {
 			replace(m, sdk.ChannelDataID("billing"), "state: idle", "state: active")
 			replace(m, sdk.ChannelDataID("checkout"), "state: idle", "state: active")
-		}, "problem: payment: is in active channels billing and checkout"},
+		}, "problem: payment: the service is in active channels billing and checkout"},
 		{"active without a claim", func(m *Memory) {
 			replace(m, sdk.ChannelDataID("billing"), "state: idle", "state: active")
-		}, "service payment is in active channel billing, which has not claimed it"},
+		}, "service payment is in active channel billing, but the index does not list that channel as its owner"},
 		{"claim without a channel", func(m *Memory) {
 			replace(m, sdk.IndexDataID, "owners: {}", "owners: {payment: stock}")
 		}, "payment is claimed by channel stock, but that channel has no active release"},
-		{"edited elsewhere", func(m *Memory) { replace(m, sdk.ChannelDataID("billing"), "blue: 1", "blue: 2") }, "edited elsewhere"},
+		{"edited elsewhere", func(m *Memory) { replace(m, sdk.ChannelDataID("billing"), "blue: 1", "blue: 2") }, "edited with another tool"},
 		{"index behind", func(m *Memory) { replace(m, sdk.ChannelDataID("billing"), "revision: 1", "revision: 9") }, "has revision 9, but the index lists revision 1"},
 		{"broken index", func(m *Memory) { m.Put(sdk.IndexDataID, "x: y") }, "problem: bluegreen.index"},
 		{"no index", func(m *Memory) { m.Put(sdk.IndexDataID, "") }, "there is no index"},
@@ -284,7 +284,7 @@ func TestRepairDoesNotTakeOutServingColor(t *testing.T) {
 	text, _ := old.Document()
 	memory.Put(sdk.ChannelDataID("checkout"), text) // as after a restore
 	_, err := s.Repair(t.Context(), "checkout")
-	if e := mustFail[*RuleError](t, err, "takes blue out, but it serves in the newer revision 9"); e.Rule != S2 {
+	if e := mustFail[*RuleError](t, err, "would disable colour blue, which serves traffic in the newer revision 9"); e.Rule != S2 {
 		t.Errorf("got rule %s, want S2", e.Rule)
 	}
 	doc, err := s.With(WithForce(true)).Repair(t.Context(), "checkout")

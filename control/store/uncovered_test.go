@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestCertificateSaysWhatItDoesNotCover(t *testing.T) {
+func TestCertificateListsUncoveredWork(t *testing.T) {
 	brokers := func(err error, ids ...string) Option {
 		return WithPlainConsumers(func(context.Context) (map[string][]string, error) { return map[string][]string{"books": ids}, err })
 	}
@@ -22,7 +22,7 @@ func TestCertificateSaysWhatItDoesNotCover(t *testing.T) {
 		{"no brokers", false, nil, []string{"no broker is configured"}},
 		{"on other hosts", false, []Option{brokers(nil, "h-order-green-2@1", "h-gateway-neutral-5@1", "@1")}, nil},
 		{"on a host of the colour", false, []Option{brokers(nil, "h-order-blue-1@77")}, []string{"consumer h-order-blue-1@77 of group books"}},
-		{"a broker is down", false, []Option{brokers(errors.New("refused"), "h-order-blue-1@77")}, []string{"@77", "could not be asked: refused"}},
+		{"a broker is down", false, []Option{brokers(errors.New("refused"), "h-order-blue-1@77")}, []string{"@77", "could not be queried: refused"}},
 		{"in an external instance", true, []Option{brokers(nil, "10.0.0.1@9", "10.0.0.2@9")}, []string{"external instances of order", "consumer 10.0.0.1@9"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -24,7 +24,7 @@ func TestWrongVersionBlocksEveryStep(t *testing.T) {
 		w.startRelease()
 		w.start("order", sdk.Green, "v2")
 		<-time.After(time.Minute)
-		const want = `outdated has version "v2", but green must have "v1"`
+		const want = `outdated has version "v2", but this release expects colour green to have version "v1"`
 		if !w.hasProblem(want) {
 			t.Error("lint does not name the process")
 		}
@@ -37,7 +37,7 @@ func TestWrongVersionBlocksEveryStep(t *testing.T) {
 			t.Errorf("revision = %d, want %d", got, before)
 		}
 		if _, err := w.store.Abort(w.ctx, "checkout", sdk.Blue, false); err != nil || !w.hasEvent("stop these processes", want) {
-			t.Errorf("abort: %v, want a warning:\n%s", err, w.log())
+			t.Errorf("abort: %v, want a warning:\n%s", err, w.eventLog())
 		}
 		_, err = w.store.Open(w.ctx, "checkout", sdk.Blue)
 		_ = mustFail[*WaitError](t, err, want)

@@ -84,7 +84,7 @@ func must(t *testing.T) func(Doc, error) {
 }
 
 // Renewed reports whether the old code is gone, also in a release with an abort.
-func TestRenewedReportsWhetherOldCodeIsGone(t *testing.T) {
+func TestRenewedIsTrueOnlyAfterOldCodeIsReplaced(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startRelease()
 		closes := func(c sdk.Color) func() error {

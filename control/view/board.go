@@ -34,12 +34,12 @@ type Board struct {
 	// Health compares the new code with the old. It is nil while the colours are not compared.
 	Health *gate.Health `json:"health,omitempty"`
 
-	unattended, waitsFor message.Message // Unattended and WaitsFor with their codes
+	noRunnerMessage, waitMessage message.Message // Unattended and WaitsFor with their codes
 }
 
 // Messages returns Unattended and WaitsFor in the form that the panel translates.
 func (b *Board) Messages() (unattended, waitsFor message.Message) {
-	return b.unattended.OrText(b.Unattended), b.waitsFor.OrText(b.WaitsFor)
+	return b.noRunnerMessage.OrText(b.Unattended), b.waitMessage.OrText(b.WaitsFor)
 }
 
 // Verdict returns the text of Health. While the colours are not compared, it returns the last verdict
@@ -100,14 +100,14 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 		if err := w.runner.Attended(ctx, rec); err != nil {
 			b.Unattended = Line(err)
 			if e, ok := errors.AsType[*run.UnattendedError](err); ok {
-				b.unattended = e.Message()
+				b.noRunnerMessage = e.Message()
 			}
 		}
 		if !rec.State.Over() {
-			if b.waitsFor, b.WaitLeft, err = w.runner.WaitMessage(ctx, w.channel); err != nil {
+			if b.waitMessage, b.WaitLeft, err = w.runner.WaitMessage(ctx, w.channel); err != nil {
 				return nil, err
 			}
-			b.WaitsFor, b.WaitLeft = b.waitsFor.String(), b.WaitLeft.Round(time.Second)
+			b.WaitsFor, b.WaitLeft = b.waitMessage.String(), b.WaitLeft.Round(time.Second)
 		}
 		if rec.State.Status == run.Holding {
 			b.HoldLeft = max(0, time.Until(rec.Since.Add(rec.Step().Hold))).Round(time.Second)

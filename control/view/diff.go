@@ -13,7 +13,7 @@ const contextLines = 1
 // equal.
 func Compare(before, after string) string {
 	a, b := splitLines(before), splitLines(after)
-	marked := markLines(a, b)
+	marked := markDiffLines(a, b)
 	keep := make([]bool, len(marked))
 	changed := false
 	for i, line := range marked {
@@ -46,8 +46,8 @@ func splitLines(text string) []string {
 	return strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 }
 
-// markLines prefixes each line with its kind. It keeps the longest common subsequence of lines.
-func markLines(a, b []string) []string {
+// markDiffLines prefixes each line with its kind. It keeps the longest common subsequence of lines.
+func markDiffLines(a, b []string) []string {
 	common := make([][]int, len(a)+1) // length of the longest common subsequence of a[i:] and b[j:]
 	for i := range common {
 		common[i] = make([]int, len(b)+1)

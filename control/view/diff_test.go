@@ -2,7 +2,7 @@ package view
 
 import "testing"
 
-func TestCompare(t *testing.T) {
+func TestCompareReturnsLineDiff(t *testing.T) {
 	tests := []struct{ before, after, want string }{
 		{"a\n", "a\n", ""},
 		{"", "a\nb\n", "+ a\n+ b\n"},

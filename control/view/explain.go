@@ -15,7 +15,7 @@ import (
 )
 
 // ErrCarried is wrapped by the error for an invalid [Question.Text].
-var ErrCarried = errors.New("what the request carries")
+var ErrCarried = errors.New("invalid trace context of the request")
 
 // Question selects the calls that an [Explainer] explains: the call to one service, or a call to
 // each service of Channel.
@@ -121,7 +121,7 @@ func (x *Explainer) Explain(ctx context.Context, q Question) ([]Explanation, err
 			return nil, err
 		}
 	}
-	rules = withLists(ctx, s, rules)
+	rules = addReferencedLists(ctx, s, rules)
 	var all []Explanation
 	for _, callee := range callees {
 		instances, err := x.Instances(ctx, callee)
@@ -129,7 +129,7 @@ func (x *Explainer) Explain(ctx context.Context, q Question) ([]Explanation, err
 			return nil, err
 		}
 		e := Explanation{Caller: caller, Service: callee, Instances: instances, Behind: old}
-		if err := x.decide(&e, rules, report, q); err != nil {
+		if err := x.explainDecision(&e, rules, report, q); err != nil {
 			return nil, err
 		}
 		all = append(all, e)
@@ -155,7 +155,7 @@ func findCaller(ctx context.Context, s *store.Store, from string) (Caller, *sdk.
 			return Caller{Service: id.Service, Color: id.Color, Lane: id.Lane, Process: fmt.Sprintf("%s:%d [%s]", id.Host, id.PID, id.Boot)}, &reports[i], nil
 		}
 	}
-	return Caller{}, nil, fmt.Errorf("no process of %q reports%s", from, value.Meant(from, known...))
+	return Caller{}, nil, fmt.Errorf("no process of service %q sends reports%s", from, value.Meant(from, known...))
 }
 
 // rulesOfCaller returns the rules at the revisions that the caller reports. It also returns a text for
@@ -176,15 +176,15 @@ func rulesOfCaller(ctx context.Context, s *store.Store, rules *sdk.Rules, report
 		if err != nil {
 			return nil, nil, err
 		}
-		was := channelAt(entries, has.Revision)
-		old = append(old, behindText(ch, has.Revision, was != nil))
+		was := channelAtRevision(entries, has.Revision)
+		old = append(old, describeRevisionMismatch(ch, has.Revision, was != nil))
 		channels = append(channels, cmp.Or(was, ch))
 	}
 	return sdk.NewRules(report.Origin, rules.Index(), channels), old, nil
 }
 
-// channelAt returns the channel at a revision; nil if the history does not contain it.
-func channelAt(entries []store.Entry, revision int64) *sdk.Channel {
+// channelAtRevision returns the channel at a revision; nil if the history does not contain it.
+func channelAtRevision(entries []store.Entry, revision int64) *sdk.Channel {
 	for _, e := range entries {
 		if ch, err := e.Channel(); err == nil && e.Revision == revision {
 			return ch
@@ -193,20 +193,20 @@ func channelAt(entries []store.Entry, revision int64) *sdk.Channel {
 	return nil
 }
 
-// behindText describes a caller that has a channel at another revision than the published one. The
+// describeRevisionMismatch describes a caller that has a channel at another revision than the published one. The
 // revision is 0 if the caller does not report it.
-func behindText(ch *sdk.Channel, revision int64, isKept bool) string {
+func describeRevisionMismatch(ch *sdk.Channel, revision int64, isKept bool) string {
 	switch {
 	case revision == 0:
 		return fmt.Sprintf("%s (reports no revision; explained with the published revision %d)", ch.Name, ch.Revision)
 	case !isKept:
 		return fmt.Sprintf("%s (has revision %d, which is no longer in the history; explained with the published revision %d)", ch.Name, revision, ch.Revision)
 	}
-	return fmt.Sprintf("%s (has revision %d, published is %d)", ch.Name, revision, ch.Revision)
+	return fmt.Sprintf("%s (has revision %d; the published revision is %d)", ch.Name, revision, ch.Revision)
 }
 
-// withLists adds the lists that the rules name. It skips lists that cannot be read.
-func withLists(ctx context.Context, s *store.Store, rules *sdk.Rules) *sdk.Rules {
+// addReferencedLists adds the lists that the rules name. It skips lists that cannot be read.
+func addReferencedLists(ctx context.Context, s *store.Store, rules *sdk.Rules) *sdk.Rules {
 	var lists []*condition.List
 	var names []string
 	for _, ch := range rules.Channels() {
@@ -223,7 +223,7 @@ func withLists(ctx context.Context, s *store.Store, rules *sdk.Rules) *sdk.Rules
 	return rules.WithLists(lists...)
 }
 
-func (x *Explainer) decide(e *Explanation, rules *sdk.Rules, report *sdk.Report, q Question) error {
+func (x *Explainer) explainDecision(e *Explanation, rules *sdk.Rules, report *sdk.Report, q Question) error {
 	seed, carried := q.Seed, []sdk.Decision(nil)
 	if q.Text != "" {
 		own, hasSeed, has, err := x.Parse(q.Text)
@@ -245,9 +245,9 @@ func (x *Explainer) decide(e *Explanation, rules *sdk.Rules, report *sdk.Report,
 		who.Converged = has.Converged == ch.Revision
 	}
 	e.Caller.Converged = who.Converged
-	e.CarriedBy = "what the request carries"
+	e.CarriedBy = "the trace context of the request"
 	if q.Text == "" {
-		e.CarriedBy = fmt.Sprintf("decided here, as by the root of a request with seed %d", seed)
+		e.CarriedBy = fmt.Sprintf("decided as for a new request with seed %d", seed)
 		root := q.Request
 		root.Seed = seed
 		carried = rules.DecideRoot(who, root, nil)
@@ -264,14 +264,14 @@ func (x *Explainer) decide(e *Explanation, rules *sdk.Rules, report *sdk.Report,
 			live |= sdk.LiveOf(i.Color)
 		}
 	}
-	e.Lane = laneOf(e, rules, q)
+	e.Lane = explainLane(e, rules, q)
 	e.Decision = Decision(rules.Decide(who, e.Service, sdk.Request{Carried: carried, Seed: seed}, live))
 	return nil
 }
 
-// laneOf returns the lane of the request and the lane that serves the call. It returns nil if the
+// explainLane returns the lane of the request and the lane that serves the call. It returns nil if the
 // request is in no lane.
-func laneOf(e *Explanation, rules *sdk.Rules, q Question) *Lane {
+func explainLane(e *Explanation, rules *sdk.Rules, q Question) *Lane {
 	request := q.Request
 	request.Lane = q.Lane
 	name, _ := rules.EnterLane(sdk.Caller{Lane: e.Caller.Lane}, request)

@@ -9,9 +9,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// backend returns a backend with the active channel checkout at revision 3, the history of its
+// newBackend returns a backend with the active channel checkout at revision 3, the history of its
 // revisions, and the idle channel shop.
-func backend(t *testing.T) *store.Memory {
+func newBackend(t *testing.T) *store.Memory {
 	t.Helper()
 	memory := store.NewMemory()
 	put := func(dataID string, document any) {
@@ -23,19 +23,19 @@ func backend(t *testing.T) *store.Memory {
 	}
 	var entries []store.Entry
 	for revision := range int64(3) {
-		text := document(t, "checkout", "order", revision+1, sdk.Active)
+		text := renderChannelDocument(t, "checkout", "order", revision+1, sdk.Active)
 		entries = append(entries, store.Entry{Revision: revision + 1, Document: text})
 		memory.Put(sdk.ChannelDataID("checkout"), text)
 	}
 	put(store.HistoryPrefix+"checkout", map[string]any{"channel": "checkout", "entries": entries})
-	memory.Put(sdk.ChannelDataID("shop"), document(t, "shop", "cart", 1, sdk.Idle))
+	memory.Put(sdk.ChannelDataID("shop"), renderChannelDocument(t, "shop", "cart", 1, sdk.Idle))
 	put(sdk.IndexDataID, sdk.Index{
 		APIVersion: sdk.APIVersion, Revision: 4, Channels: map[string]int64{"checkout": 3, "shop": 1}, Owners: map[string]string{"order": "checkout"},
 	})
 	return memory
 }
 
-func document(t *testing.T, name, service string, revision int64, state sdk.State) string {
+func renderChannelDocument(t *testing.T, name, service string, revision int64, state sdk.State) string {
 	t.Helper()
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: name, Revision: revision, State: state, Services: []string{service},
@@ -50,7 +50,7 @@ func document(t *testing.T, name, service string, revision int64, state sdk.Stat
 
 // An explanation uses the rules that the caller has. If they are unknown, it says that it uses the
 // published ones.
-func TestCallerBehind(t *testing.T) {
+func TestExplanationUsesRevisionOfCaller(t *testing.T) {
 	at := func(revision int64) []sdk.ChannelReport {
 		return []sdk.ChannelReport{{Channel: "checkout", Revision: revision}}
 	}
@@ -62,12 +62,12 @@ func TestCallerBehind(t *testing.T) {
 		revision int64 // of the rules in the explanation
 	}{
 		{"up to date", at(3), false, nil, 3},
-		{"behind", at(2), false, []string{"checkout (has revision 2, published is 3)"}, 2},
+		{"behind", at(2), false, []string{"checkout (has revision 2; the published revision is 3)"}, 2},
 		{"behind, not in the history", at(2), true, []string{"checkout (has revision 2, which is no longer in the history; explained with the published revision 3)"}, 3},
 		{"has not reported the active channel", nil, false, []string{"checkout (reports no revision; explained with the published revision 3)"}, 3},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			memory := backend(t)
+			memory := newBackend(t)
 			if tt.forget {
 				memory.Put(store.HistoryPrefix+"checkout", "")
 			}

@@ -29,26 +29,26 @@ type Report struct {
 func NewReport(rec *run.Record) *Report {
 	r := &Report{
 		Summary: rec.Summary(), Facts: rec.Facts, Channel: rec.Channel, Verdict: rec.LastVerdict(),
-		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: withoutSecrets(rec.Plan),
+		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: redactURLs(rec.Plan),
 	}
 	if rec.Replaces != nil {
 		r.Replaces = rec.Replaces.Release
 	}
-	r.Why = withoutSecrets(r.Why)
+	r.Why = redactURLs(r.Why)
 	for i := range r.Log {
-		r.Log[i].Why = withoutSecrets(r.Log[i].Why)
+		r.Log[i].Why = redactURLs(r.Log[i].Why)
 	}
 	return r
 }
 
-// secretURL matches a URL. Its groups are the scheme, the host, and the rest.
-var secretURL = regexp.MustCompile(`(https?://)(?:[^\s/'"]*@)?([^\s/?#'",}]*)([/?#][^\s'",}]*)?`)
+// urlPattern matches a URL. Its groups are the scheme, the host, and the rest.
+var urlPattern = regexp.MustCompile(`(https?://)(?:[^\s/'"]*@)?([^\s/?#'",}]*)([/?#][^\s'",}]*)?`)
 
-// withoutSecrets removes the user, the path and the query from all URLs in a text. Chat robots and
+// redactURLs removes the user, the path and the query from all URLs in a text. Chat robots and
 // deployment hooks have their secrets there.
-func withoutSecrets(text string) string {
-	return secretURL.ReplaceAllStringFunc(text, func(url string) string {
-		parts := secretURL.FindStringSubmatch(url)
+func redactURLs(text string) string {
+	return urlPattern.ReplaceAllStringFunc(text, func(url string) string {
+		parts := urlPattern.FindStringSubmatch(url)
 		if len(parts[3]) > 1 {
 			return parts[1] + parts[2] + "/…"
 		}
@@ -58,17 +58,17 @@ func withoutSecrets(text string) string {
 
 // Markdown returns the report as Markdown. Users' text cannot become markup in it.
 func (r *Report) Markdown() string {
-	var m markdown
-	fmt.Fprintf(&m, "# Release %s of %s\n\n", escape(r.Release), escape(r.Channel))
+	var m markdownWriter
+	fmt.Fprintf(&m, "# Release %s of %s\n\n", escapeMarkdown(r.Release), escapeMarkdown(r.Channel))
 	for _, f := range [][2]string{
 		{"Result", r.Result}, {"Why", r.Why}, {"Stage", r.Stage}, {"Replaces", r.Replaces}, {"Begun by", r.By},
 		{"Began", formatTime(r.Began)}, {"Ended", formatTime(r.Ended)}, {"Last verdict", r.Verdict},
 	} {
 		if f[1] != "" {
-			fmt.Fprintf(&m, "- **%s:** %s\n", f[0], escape(f[1]))
+			fmt.Fprintf(&m, "- **%s:** %s\n", f[0], escapeMarkdown(f[1]))
 		}
 	}
-	m.table("Versions", []string{"service", "before", "after"}, r.versionRows())
+	m.writeTable("Versions", []string{"service", "before", "after"}, r.versionRows())
 	var differences, log, overrides, drains, times [][]string
 	for _, d := range r.Differences {
 		differences = append(differences, []string{d.Service, d.Change, d.Kind + " " + d.Name, d.Old, d.New})
@@ -86,12 +86,12 @@ func (r *Report) Markdown() string {
 	for _, t := range append(slices.Clip(r.Times), run.SumTimes(r.Times)) {
 		times = append(times, []string{t.Step, formatDuration(t.Processes), formatDuration(t.Deployment), formatDuration(t.Hold), formatDuration(t.People), formatDuration(t.Total())})
 	}
-	m.table("What the new code changes", []string{"service", "change", "what", "before", "after"}, differences)
-	m.table("Overrides", []string{"time", "by", "step", "gate and reason"}, overrides)
-	m.table("Certificates", []string{"time", "by", "colour", "result", "revision", "processes that reported", "declared dead"}, drains)
-	m.table("Log", []string{"time", "by", "step", "input", "then", "why", "health"}, log)
-	m.table("Where the time went", []string{"step", "processes", "deployment", "holds", "people", "all"}, times)
-	m.code("Plan", "yaml", r.Plan)
+	m.writeTable("What the new code changes", []string{"service", "change", "what", "before", "after"}, differences)
+	m.writeTable("Overrides", []string{"time", "by", "step", "gate and reason"}, overrides)
+	m.writeTable("Certificates", []string{"time", "by", "colour", "result", "revision", "processes that reported", "declared dead"}, drains)
+	m.writeTable("Log", []string{"time", "by", "step", "input", "then", "why", "health"}, log)
+	m.writeTable("Where the time went", []string{"step", "processes", "deployment", "holds", "people", "all"}, times)
+	m.writeCodeBlock("Plan", "yaml", r.Plan)
 	return m.String()
 }
 
@@ -127,25 +127,25 @@ func formatDuration(d time.Duration) string {
 	return d.Round(time.Second / 10).String()
 }
 
-// markdown writes the sections of a document.
-type markdown struct{ strings.Builder }
+// markdownWriter writes the sections of a document.
+type markdownWriter struct{ strings.Builder }
 
-// table writes a section with a table, unless it has no rows.
-func (m *markdown) table(title string, head []string, rows [][]string) {
+// writeTable writes a section with a table, unless it has no rows.
+func (m *markdownWriter) writeTable(title string, head []string, rows [][]string) {
 	if len(rows) == 0 {
 		return
 	}
 	fmt.Fprintf(m, "\n## %s\n\n| %s |\n|%s\n", title, strings.Join(head, " | "), strings.Repeat("---|", len(head)))
 	for _, row := range rows {
 		for _, cell := range row {
-			fmt.Fprintf(m, "| %s ", escape(cell))
+			fmt.Fprintf(m, "| %s ", escapeMarkdown(cell))
 		}
 		m.WriteString("|\n")
 	}
 }
 
-// code writes a section with a block of code. Its fence is longer than any in the text.
-func (m *markdown) code(title, language, text string) {
+// writeCodeBlock writes a section with a block of code. Its fence is longer than any in the text.
+func (m *markdownWriter) writeCodeBlock(title, language, text string) {
 	fence := "```"
 	for strings.Contains(text, fence) {
 		fence += "`"
@@ -160,7 +160,7 @@ var markupEscaper = strings.NewReplacer(
 	"<", "&lt;", ">", "&gt;", "&", "&amp;", "@", "@&#8288;", "://", ":&#8288;//",
 )
 
-func escape(text string) string { return markupEscaper.Replace(OneLine(text)) }
+func escapeMarkdown(text string) string { return markupEscaper.Replace(OneLine(text)) }
 
 // OneLine returns a user's text with a space in place of each line break and control character.
 func OneLine(text string) string {

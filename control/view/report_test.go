@@ -7,7 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 )
 
-func TestUsersTextStaysTextInReports(t *testing.T) {
+func TestReportEscapesUserText(t *testing.T) {
 	const text = "a|b\n# head <img src=x> [x](http://evil.example) **bold** `code` @all \x1b[2J"
 	r := &Report{Summary: run.Summary{Release: "r_1", Why: text}, Log: []run.Change{{By: text, Why: text, Input: run.Override}}, Plan: "note: |\n  ```\n  # head\n"}
 	report, plan, _ := strings.Cut(r.Markdown(), "## Plan\n\n")
@@ -24,13 +24,13 @@ func TestUsersTextStaysTextInReports(t *testing.T) {
 	}
 }
 
-func TestReportsHaveNoSecretsOfURLs(t *testing.T) {
+func TestReportRedactsSecretsInURLs(t *testing.T) {
 	for text, want := range map[string]string{
 		"notify: [{url: https://oapi.dingtalk.com/robot/send?access_token=s3cret}]": "notify: [{url: https://oapi.dingtalk.com/…}]",
 		`url: "http://ann:s3cret@ci:8080/hook/s3cret" # x`:                          `url: "http://ci:8080/…" # x`,
 		"address: http://prometheus:9090\nnote: a@b":                                "address: http://prometheus:9090\nnote: a@b",
 	} {
-		if got := withoutSecrets(text); got != want {
+		if got := redactURLs(text); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

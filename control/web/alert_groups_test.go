@@ -19,25 +19,25 @@ import (
 // alertCountLimit is the documented number of alerts in one message.
 const alertCountLimit = 20_000
 
-// readCounter counts the reads for requests with the key countedRequest in their context.
+// readCounter counts the reads for requests with the key countReadsKey in their context.
 type readCounter struct {
 	store.Backend
 
 	reads atomic.Int64
 }
 
-type countedRequest struct{}
+type countReadsKey struct{}
 
 // Load implements [store.Backend].
 func (c *readCounter) Load(ctx context.Context, dataID string) (string, error) {
-	if ctx.Value(countedRequest{}) != nil {
+	if ctx.Value(countReadsKey{}) != nil {
 		c.reads.Add(1)
 	}
 	return c.Backend.Load(ctx, dataID)
 }
 
-// alertsOfInstances returns n alerts of the channel checkout, each followed by a comma.
-func alertsOfInstances(n int, color string, starts time.Time) string {
+// formatInstanceAlerts returns n alerts of the channel checkout, each followed by a comma.
+func formatInstanceAlerts(n int, color string, starts time.Time) string {
 	var b strings.Builder
 	for i := range n {
 		fmt.Fprintf(&b, `{"status":"firing","labels":{"channel":"checkout","color":%q,"instance":"i%d"},"startsAt":%q},`, color, i, starts.Format(time.RFC3339))
@@ -56,7 +56,7 @@ func TestGroupedAlertsNeedFewReads(t *testing.T) {
 	send := func(what, list string, status int, answer string, reads int64) {
 		t.Helper()
 		body := strings.NewReader(`{"alerts":[` + strings.TrimSuffix(list, ",") + `]}`)
-		req, rec := httptest.NewRequestWithContext(context.WithValue(t.Context(), countedRequest{}, true), http.MethodPost, "http://localhost"+alerts.Path, body), httptest.NewRecorder()
+		req, rec := httptest.NewRequestWithContext(context.WithValue(t.Context(), countReadsKey{}, true), http.MethodPost, "http://localhost"+alerts.Path, body), httptest.NewRecorder()
 		req.RemoteAddr = "127.0.0.1:1"
 		req.Header.Set("Content-Type", "application/json")
 		p.ServeHTTP(rec, req)
@@ -65,19 +65,19 @@ func TestGroupedAlertsNeedFewReads(t *testing.T) {
 		}
 	}
 	past, future := time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
-	send("no release", alertsOfInstances(100, "", past), http.StatusOK, "no release is in progress", 1)
+	send("no release", formatInstanceAlerts(100, "", past), http.StatusOK, "no release is in progress", 1)
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
 	const toPublish = 12 // the channel, its history and roster, and the index
-	send("the old code", alertsOfInstances(100, "green", past), http.StatusOK, "the new code is on blue", 1)
-	send("the last alert is about the new code", alertsOfInstances(99, "green", past)+alertsOfInstances(1, "blue", past), http.StatusOK, "zeroed", toPublish)
-	send("repeated", alertsOfInstances(100, "blue", past), http.StatusOK, "kept at zero", 1)
+	send("the old code", formatInstanceAlerts(100, "green", past), http.StatusOK, "the new code is on blue", 1)
+	send("the last alert is about the new code", formatInstanceAlerts(99, "green", past)+formatInstanceAlerts(1, "blue", past), http.StatusOK, "zeroed", toPublish)
+	send("repeated", formatInstanceAlerts(100, "blue", past), http.StatusOK, "kept at zero", 1)
 	if _, err := e.store.With(store.WithNote("fixed")).Lift(t.Context(), "checkout"); err != nil {
 		t.Fatal(err)
 	}
-	send("lifted", alertsOfInstances(100, "blue", past), http.StatusOK, "before an operator lifted", 2)
-	send("one alert is new", alertsOfInstances(50, "blue", past)+alertsOfInstances(1, "", future)+alertsOfInstances(49, "blue", past), http.StatusOK, "zeroed", toPublish)
+	send("lifted", formatInstanceAlerts(100, "blue", past), http.StatusOK, "before an operator ran lift", 2)
+	send("one alert is new", formatInstanceAlerts(50, "blue", past)+formatInstanceAlerts(1, "", future)+formatInstanceAlerts(49, "blue", past), http.StatusOK, "zeroed", toPublish)
 	send("the most alerts", strings.Repeat("{},", alertCountLimit), http.StatusOK, "[]", 0)
 	send("too many alerts", strings.Repeat("{},", alertCountLimit+1), http.StatusRequestEntityTooLarge, "max_alerts", 0)
 	send("too many bytes", strings.Repeat("x", alerts.MaxMessageSize), http.StatusRequestEntityTooLarge, "limit of 16 MiB", 0)

@@ -27,9 +27,9 @@ func alertMessage(status, labels string, starts time.Time) string {
 		status, status, labels, starts.Format(time.RFC3339Nano))
 }
 
-func (b *browser) send(body string) (status int, answer string) {
+func (b *browser) postAlerts(body string) (status int, answer string) {
 	b.t.Helper()
-	req, err := http.NewRequestWithContext(b.t.Context(), http.MethodPost, b.base+alerts.Path, strings.NewReader(body))
+	req, err := http.NewRequestWithContext(b.t.Context(), http.MethodPost, b.baseURL+alerts.Path, strings.NewReader(body))
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -51,11 +51,11 @@ func TestFiringAlertSetsShareOfNewCodeToZero(t *testing.T) {
 	with, secrets := newTokens(t)
 	var log bytes.Buffer
 	e := newTestPanel(t, with, WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
-	b := e.browser().with("Authorization", "Bearer "+secrets[Operator])
+	b := e.browser().withHeader("Authorization", "Bearer "+secrets[Operator])
 	began := time.Now()
 	is := func(what, body string, wantStatus int, words ...string) {
 		t.Helper()
-		status, answer := b.send(body)
+		status, answer := b.postAlerts(body)
 		for _, w := range words {
 			if !strings.Contains(answer, w) {
 				t.Errorf("%s: want %q in %s", what, w, answer)
@@ -104,7 +104,7 @@ func TestFiringAlertSetsShareOfNewCodeToZero(t *testing.T) {
 	if _, err := e.store.With(store.WithNote("fixed")).Lift(t.Context(), "checkout"); err != nil {
 		t.Fatal(err)
 	}
-	is("repeated, after somebody before an operator lifted", alertMessage("firing", checkout, began.Add(-time.Minute)), http.StatusOK, "nothing", "before an operator lifted")
+	is("repeated, after somebody before an operator ran lift", alertMessage("firing", checkout, began.Add(-time.Minute)), http.StatusOK, "nothing", "before an operator ran lift")
 	is("anew", alertMessage("firing", checkout, time.Now().Add(time.Minute)), http.StatusOK, "zeroed")
 	for _, want := range []string{"what=alert", "user=the-operator", "channel=checkout", "result=zeroed"} {
 		if !strings.Contains(log.String(), want) {
@@ -121,7 +121,7 @@ func TestAlertCanBeSentAsForm(t *testing.T) {
 	if status, body := e.browser().post(alerts.Path, url.Values{"channel": {"checkout"}, "why": {"payments fail"}}); status != http.StatusOK || !strings.Contains(body, "green is kept at zero") || !strings.Contains(body, "payments fail") {
 		t.Errorf("status %d: %s", status, body)
 	}
-	if status, _ := e.browser().with("Sec-Fetch-Site", "cross-site").post(alerts.Path, url.Values{"channel": {"checkout"}}); status != http.StatusForbidden {
+	if status, _ := e.browser().withHeader("Sec-Fetch-Site", "cross-site").post(alerts.Path, url.Values{"channel": {"checkout"}}); status != http.StatusForbidden {
 		t.Errorf("from another page: status %d", status)
 	}
 }
@@ -130,7 +130,7 @@ func TestAlertsNeedOperatorRole(t *testing.T) {
 	with, secrets := newTokens(t)
 	e := newTestPanel(t, with)
 	for secret, want := range map[string]int{"": http.StatusUnauthorized, "wrong": http.StatusUnauthorized, secrets[Viewer]: http.StatusForbidden} {
-		if status, _ := e.browser().with("Authorization", "Bearer "+secret).send(alertMessage("firing", `"channel":"checkout"`, time.Now())); status != want {
+		if status, _ := e.browser().withHeader("Authorization", "Bearer "+secret).postAlerts(alertMessage("firing", `"channel":"checkout"`, time.Now())); status != want {
 			t.Errorf("%q: status %d, want %d", secret, status, want)
 		}
 	}
@@ -141,12 +141,12 @@ func TestAlertsNeedOperatorRole(t *testing.T) {
 func TestFiringAlertStopsLaterRelease(t *testing.T) {
 	with, secrets := newTokens(t)
 	e := newTestPanel(t, with)
-	b := e.browser().with("Authorization", "Bearer "+secrets[Operator])
+	b := e.browser().withHeader("Authorization", "Bearer "+secrets[Operator])
 	began := time.Now()
 	const over, lasting = `"channel":"checkout","pod":"1"`, `"channel":"checkout","pod":"2"`
 	send := func(status, labels string) {
 		t.Helper()
-		if code, answer := b.send(alertMessage(status, labels, began)); code != http.StatusOK {
+		if code, answer := b.postAlerts(alertMessage(status, labels, began)); code != http.StatusOK {
 			t.Fatalf("status %d: %s", code, answer)
 		}
 	}
@@ -159,7 +159,7 @@ func TestFiringAlertStopsLaterRelease(t *testing.T) {
 	checked := func() *sdk.Zero {
 		t.Helper()
 		for range 2 { // the second round begins after the end of the first
-			e.panel.poller.Await(t.Context(), state.BegunAfter(time.Now()))
+			e.panel.poller.AwaitSnapshot(t.Context(), state.StartedAfterTime(time.Now()))
 		}
 		doc, err := e.store.Document(t.Context(), "checkout")
 		if err != nil {

@@ -11,21 +11,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 )
 
-var sentInput = regexp.MustCompile(`<input (?:type="hidden"|id="release") name="([^"]+)" value="([^"]*)"|<input type="radio" name="([^"]+)" value="([^"]*)" checked`)
+var formInputPattern = regexp.MustCompile(`<input (?:type="hidden"|id="release") name="([^"]+)" value="([^"]*)"|<input type="radio" name="([^"]+)" value="([^"]*)" checked`)
 
-// beginForm returns what a browser sends from the form with the button Begin if the user changes nothing.
-func beginForm(t *testing.T, page string) url.Values {
+// parseBeginForm returns what a browser sends from the form with the button Begin if the user changes nothing.
+func parseBeginForm(t *testing.T, page string) url.Values {
 	t.Helper()
 	_, page, _ = strings.Cut(page, `data-testid="plan">`)
 	page, _, _ = strings.Cut(page, "</form>")
-	form := url.Values{"plan": {strings.ReplaceAll(planOn(t, page), "\n", "\r\n")}, "do": {"begin"}}
-	for _, m := range sentInput.FindAllStringSubmatch(page, -1) {
+	form := url.Values{"plan": {strings.ReplaceAll(extractPlan(t, page), "\n", "\r\n")}, "do": {"begin"}}
+	for _, m := range formInputPattern.FindAllStringSubmatch(page, -1) {
 		form.Set(m[1]+m[3], html.UnescapeString(m[2]+m[4]))
 	}
 	return form
 }
 
-func TestBeginAppliesTheChoices(t *testing.T) {
+func TestBeginFormAppliesChoicesToPlan(t *testing.T) {
 	const own = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: own\nfirst: green # why\ndeploy: {manual: true}\nramp: {steps: [7]}\n"
 	const flow = `{apiVersion: bluegreen/v1, channel: checkout, release: own, first: green, deploy: {manual: true}, ramp: {steps: [7]}}`
 	for name, tt := range map[string]struct {
@@ -56,10 +56,10 @@ func TestBeginAppliesTheChoices(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := newTestPanel(t)
 			if tt.hasLast {
-				e.begin(func(s *run.State) { *s = run.State{Status: run.Completed} })
+				e.beginRelease(func(s *run.State) { *s = run.State{Status: run.Completed} })
 			}
 			b := e.browser()
-			form := beginForm(t, b.get("/channels/checkout/begin"))
+			form := parseBeginForm(t, b.get("/channels/checkout/begin"))
 			for field, value := range tt.changes {
 				if !form.Has(field) {
 					t.Fatalf("the form has no field %s: %v", field, form)
@@ -71,7 +71,7 @@ func TestBeginAppliesTheChoices(t *testing.T) {
 				t.Fatalf("got status %d, want %d\n%s", status, tt.status, got)
 			}
 			if status == http.StatusSeeOther {
-				got = e.record().Plan
+				got = e.releaseRecord().Plan
 			}
 			wantContains(t, got, tt.want...)
 		})
@@ -79,7 +79,7 @@ func TestBeginAppliesTheChoices(t *testing.T) {
 }
 
 // Each size of a plan begins a release, or gets an answer that names a limit.
-func TestLargePlanBeginsOrNamesTheLimit(t *testing.T) {
+func TestLargePlanIsAcceptedOrErrorStatesLimit(t *testing.T) {
 	for _, tt := range []struct {
 		size, status int
 		want         string
@@ -91,7 +91,7 @@ func TestLargePlanBeginsOrNamesTheLimit(t *testing.T) {
 	} {
 		e := newTestPanel(t)
 		b := e.browser()
-		form := beginForm(t, b.get("/channels/checkout/begin"))
+		form := parseBeginForm(t, b.get("/channels/checkout/begin"))
 		form.Set("plan", form.Get("plan")+"# "+strings.Repeat("长", tt.size/3))
 		if status, body := b.post("/channels/checkout/begin", form); status != tt.status || !strings.Contains(body, tt.want) {
 			t.Errorf("%d bytes: got status %d, want %d and %q\n%.3000s", tt.size, status, tt.status, tt.want, body)

@@ -19,21 +19,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const harmlessPlan = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\ndeploy: {manual: true}\n"
+const planWithoutCommands = "apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\ndeploy: {manual: true}\n"
 
-var planText = regexp.MustCompile(`(?s)<textarea[^>]*>(.*?)</textarea>`)
+var planTextareaPattern = regexp.MustCompile(`(?s)<textarea[^>]*>(.*?)</textarea>`)
 
-// planOn returns the plan from the page that begins a release.
-func planOn(t *testing.T, page string) string {
+// extractPlan returns the plan from the page that begins a release.
+func extractPlan(t *testing.T, page string) string {
 	t.Helper()
-	found := planText.FindStringSubmatch(page)
+	found := planTextareaPattern.FindStringSubmatch(page)
 	if found == nil {
 		t.Fatalf("there is no plan\n%s", page)
 	}
 	return html.UnescapeString(found[1])
 }
 
-func (e *testPanel) record() *run.Record {
+func (e *testPanel) releaseRecord() *run.Record {
 	e.t.Helper()
 	rec, err := run.NewRunner(e.store).Get(e.t.Context(), "checkout")
 	if err != nil {
@@ -54,17 +54,17 @@ func TestPanelRunsReleaseAndResumesItAfterRestart(t *testing.T) {
 			t.Errorf("the page does not say %q\n%s", want, page)
 		}
 	}
-	text := planOn(t, page) + "gates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n"
-	form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {strings.ReplaceAll(text, "\n", "\r\n")}, "do": {"begin"}}
+	text := extractPlan(t, page) + "gates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n"
+	form := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "plan": {strings.ReplaceAll(text, "\n", "\r\n")}, "do": {"begin"}}
 	if status, body := b.post("/channels/checkout/begin", form); status != http.StatusSeeOther {
 		t.Fatalf("%d\n%s", status, body)
 	}
-	eventually.True(t, "the release to wait for the deployment", func() bool { return e.record().State.Status == run.Waiting })
-	rec := e.record()
+	eventually.True(t, "the release to wait for the deployment", func() bool { return e.releaseRecord().State.Status == run.Waiting })
+	rec := e.releaseRecord()
 	if rec.Release() != "r7" || rec.First() != sdk.Green || rec.Log[0].By != "local" || rec.Log[len(rec.Log)-1].By != "the-panel" {
 		t.Errorf("got %s, %s first, %v", rec.Release(), rec.First(), rec.Log)
 	}
-	if status, body := b.post("/channels/checkout/begin", form); status != http.StatusConflict || !strings.Contains(body, "a release runs already") {
+	if status, body := b.post("/channels/checkout/begin", form); status != http.StatusConflict || !strings.Contains(body, "a release is already running") {
 		t.Errorf("a second one: %d\n%s", status, body)
 	}
 
@@ -78,16 +78,16 @@ func TestPanelRunsReleaseAndResumesItAfterRestart(t *testing.T) {
 	}
 	defer next.Close()
 	eventually.True(t, "the next panel to run the release", func() bool {
-		alive, err := run.NewRunner(e.store).HasRunner(t.Context(), e.record())
+		alive, err := run.NewRunner(e.store).HasRunner(t.Context(), e.releaseRecord())
 		return alive && err == nil
 	})
 }
 
-// pressRelease presses a button on the page of the release, confirms, and waits until the release stops
+// clickReleaseButton presses a button on the page of the release, confirms, and waits until the release stops
 // again.
-func (e *testPanel) pressRelease(b *browser, in run.Input) {
+func (e *testPanel) clickReleaseButton(b *browser, in run.Input) {
 	e.t.Helper()
-	rec := e.record()
+	rec := e.releaseRecord()
 	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "confirm": {"checkout"}}
 	e.awaitPoll()
 	if page := b.get("/channels/checkout"); !strings.Contains(page, `id="say-`+string(in)+`"`) {
@@ -97,7 +97,7 @@ func (e *testPanel) pressRelease(b *browser, in run.Input) {
 		e.t.Fatalf("%s: %d\n%s", in, status, body)
 	}
 	eventually.True(e.t, fmt.Sprintf("the release to go on after %s at %s", in, rec.Step()), func() bool {
-		now := e.record()
+		now := e.releaseRecord()
 		return now.Revision > rec.Revision && (now.State.Over() || now.State.Status == run.Waiting || now.State.Status == run.Aborted)
 	})
 }
@@ -106,24 +106,24 @@ func (e *testPanel) pressRelease(b *browser, in run.Input) {
 func TestWholeReleaseRunsFromTheBrowser(t *testing.T) {
 	e := newTestPanel(t, WithRuns(run.WithPoll(time.Millisecond)))
 	b := e.browser()
-	text := strings.Replace(planOn(t, b.get("/channels/checkout/begin?pattern=stepped")), "[1, 10, 50]", "[10]", 1) +
+	text := strings.Replace(extractPlan(t, b.get("/channels/checkout/begin?pattern=stepped")), "[1, 10, 50]", "[10]", 1) +
 		"gates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]\n"
-	form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {text}, "do": {"begin"}}
+	form := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "plan": {text}, "do": {"begin"}}
 	if status, body := b.post("/channels/checkout/begin", form); status != http.StatusSeeOther {
 		t.Fatalf("%d\n%s", status, body)
 	}
-	eventually.True(t, "the first stop", func() bool { return e.record().State.Status == run.Waiting })
+	eventually.True(t, "the first stop", func() bool { return e.releaseRecord().State.Status == run.Waiting })
 	aborted := false
-	for stops := 0; !e.record().State.Over(); stops++ {
-		rec := e.record()
+	for stops := 0; !e.releaseRecord().State.Over(); stops++ {
+		rec := e.releaseRecord()
 		switch step := rec.Step(); {
 		case stops > 20:
 			t.Fatalf("the release does not end: %v", rec.Log)
 		case step.Phase == plan.Ramping && !aborted:
 			aborted = true
-			e.pressRelease(b, run.Abort)
+			e.clickReleaseButton(b, run.Abort)
 			eventually.True(t, "the page to show the end of the abort", func() bool { return strings.Contains(b.get("/channels/checkout"), "Abort by local: done") })
-			e.pressRelease(b, run.Retry)
+			e.clickReleaseButton(b, run.Retry)
 			e.awaitPoll()
 			if page := b.get("/channels/checkout"); strings.Contains(page, "Abort by") {
 				t.Errorf("the page still shows the abort after the retry\n%s", page)
@@ -132,10 +132,10 @@ func TestWholeReleaseRunsFromTheBrowser(t *testing.T) {
 		case step.Kind == plan.Person && step.Phase != plan.Verifying:
 			e.deploy(step.Color)
 		}
-		e.pressRelease(b, run.Continue)
+		e.clickReleaseButton(b, run.Continue)
 	}
 	doc, err := e.store.Document(t.Context(), "checkout")
-	if rec := e.record(); err != nil || rec.State.Status != run.Completed || doc.IsActive() || !aborted {
+	if rec := e.releaseRecord(); err != nil || rec.State.Status != run.Completed || doc.IsActive() || !aborted {
 		t.Errorf("the release is %s, the channel %+v, %v", rec.State.Status, doc.Channel, err)
 	}
 }
@@ -143,10 +143,10 @@ func TestWholeReleaseRunsFromTheBrowser(t *testing.T) {
 // The panel does not take over a release that another process may run.
 func TestPanelDoesNotRunReleaseOfOlderRunner(t *testing.T) {
 	e := newTestPanel(t, WithRuns(run.WithPoll(time.Millisecond)))
-	e.begin(nil) // no heartbeat: a process of an earlier version may run it
+	e.beginRelease(nil) // no heartbeat: a process of an earlier version may run it
 	e.awaitPoll()
 	e.awaitPoll()
-	if alive, err := run.NewRunner(e.store).HasRunner(t.Context(), e.record()); alive || err != nil {
+	if alive, err := run.NewRunner(e.store).HasRunner(t.Context(), e.releaseRecord()); alive || err != nil {
 		t.Errorf("the panel has taken it over, %v", err)
 	}
 	if page := e.browser().get("/channels/checkout"); !strings.Contains(page, "<code>bluegreen run checkout</code>") {
@@ -158,16 +158,16 @@ func TestPanelDoesNotRunReleaseOfOlderRunner(t *testing.T) {
 func TestInvalidPlanShowsErrorAndKeepsText(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()
-	good := planOn(t, b.get("/channels/checkout/begin"))
+	good := extractPlan(t, b.get("/channels/checkout/begin"))
 	for name, tt := range map[string]struct{ text, want string }{
 		"a typing error":  {strings.Replace(good, "ramp:", "rampe:", 1), "rampe"},
 		"another channel": {strings.Replace(good, "checkout", "shop", 1), "want checkout"},
-		"a bad value":     {strings.Replace(good, "[5, 25", "[50, 25", 1), "want rising shares"},
+		"a bad value":     {strings.Replace(good, "[5, 25", "[50, 25", 1), "the shares must increase"},
 		"no plan":         {"hello", "plan"},
 	} {
-		form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {tt.text}, "do": {"begin"}}
+		form := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "plan": {tt.text}, "do": {"begin"}}
 		status, body := b.post("/channels/checkout/begin", form)
-		if status != http.StatusUnprocessableEntity || !strings.Contains(html.UnescapeString(body), tt.want) || planOn(t, body) != tt.text {
+		if status != http.StatusUnprocessableEntity || !strings.Contains(html.UnescapeString(body), tt.want) || extractPlan(t, body) != tt.text {
 			t.Errorf("%s: %d, want %q\n%s", name, status, tt.want, body)
 		}
 	}
@@ -177,7 +177,7 @@ func TestInvalidPlanShowsErrorAndKeepsText(t *testing.T) {
 func TestBeginIsRefusedAfterChannelChanged(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()
-	form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {planOn(t, b.get("/channels/checkout/begin"))}, "do": {"begin"}}
+	form := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "plan": {extractPlan(t, b.get("/channels/checkout/begin"))}, "do": {"begin"}}
 	if _, err := e.store.Configure(t.Context(), "checkout", store.Basics{Services: []string{"order"}}); err != nil {
 		t.Fatal(err)
 	}
@@ -205,13 +205,13 @@ func TestCommandsNeedAdmin(t *testing.T) {
 	} {
 		e := newTestPanel(t, tt.opts...)
 		if tt.last {
-			e.begin(func(s *run.State) { *s = run.State{Status: run.Completed} })
+			e.beginRelease(func(s *run.State) { *s = run.State{Status: run.Completed} })
 		}
 		b := e.browser()
 		if tt.role > Nobody {
 			b.signIn(secrets[tt.role])
 		}
-		form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {strings.Replace(planWithCommand, "r1", "r2", 1)}, "do": {"begin"}}
+		form := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "plan": {strings.Replace(planWithCommand, "r1", "r2", 1)}, "do": {"begin"}}
 		if status, body := b.post("/channels/checkout/begin", form); status != tt.want {
 			t.Errorf("%s: %d, want %d\n%s", tt.name, status, tt.want, body)
 		}
@@ -225,8 +225,8 @@ func TestWarmUpCommandsNeedAdmin(t *testing.T) {
 		`{uptime: 1m}`:                http.StatusSeeOther,
 	} {
 		e := newTestPanel(t, WithRuns())
-		text := harmlessPlan + "gates: [{name: warm, warmUp: " + gate + "}]\n"
-		form := url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {text}, "do": {"begin"}}
+		text := planWithoutCommands + "gates: [{name: warm, warmUp: " + gate + "}]\n"
+		form := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "plan": {text}, "do": {"begin"}}
 		if status, body := e.browser().post("/channels/checkout/begin", form); status != want {
 			t.Errorf("warmUp: %s: got %d, want %d\n%s", gate, status, want, body)
 		}
@@ -235,14 +235,14 @@ func TestWarmUpCommandsNeedAdmin(t *testing.T) {
 
 // A receiver reads the panel's environment, so it needs an admin. The panel does not begin a release
 // whose messages it cannot send.
-func TestNotificationsNeedAdminAndTheirVariables(t *testing.T) {
+func TestNotificationsNeedAdminAndEnvironmentVariables(t *testing.T) {
 	with, secrets := newTokens(t)
-	text := harmlessPlan + "notify: [{urlFromEnv: BLUEGREEN_TEST_UNSET}]\n"
+	text := planWithoutCommands + "notify: [{urlFromEnv: BLUEGREEN_TEST_UNSET}]\n"
 	for role, want := range map[Role]int{Operator: http.StatusForbidden, Admin: http.StatusUnprocessableEntity} {
 		e := newTestPanel(t, with, WithRuns())
 		b := e.browser()
 		b.signIn(secrets[role])
-		status, body := b.post("/channels/checkout/begin", url.Values{"at": {fmt.Sprint(e.revision())}, "plan": {text}, "do": {"begin"}})
+		status, body := b.post("/channels/checkout/begin", url.Values{"at": {fmt.Sprint(e.channelRevision())}, "plan": {text}, "do": {"begin"}})
 		if status != want || strings.Contains(body, "BLUEGREEN_TEST_UNSET is not set") != (role == Admin) {
 			t.Errorf("%s: got %d, want %d\n%s", role, status, want, body)
 		}
@@ -252,7 +252,7 @@ func TestNotificationsNeedAdminAndTheirVariables(t *testing.T) {
 // A user creates and changes a channel in the browser. The services come from the registry.
 func TestFormCreatesAndEditsChannel(t *testing.T) {
 	e := newTestPanel(t)
-	e.report()
+	e.reportCurrentRules()
 	b := e.browser()
 	if page := b.get("/create"); !strings.Contains(page, `value="payment"`) || !strings.Contains(page, "also in checkout") {
 		t.Errorf("the services are not offered\n%s", page)
@@ -266,7 +266,7 @@ func TestFormCreatesAndEditsChannel(t *testing.T) {
 	if status, body := b.post("/create", url.Values{"name": {"shop"}, "service": {"order"}, "others": {"cart，ledger"}}); status != http.StatusSeeOther {
 		t.Fatalf("%d\n%s", status, body)
 	}
-	if page := b.get("/channels/shop/begin"); !strings.Contains(page, "no process reports as cart or ledger") {
+	if page := b.get("/channels/shop/begin"); !strings.Contains(page, "no process of service cart or ledger sends reports") {
 		t.Errorf("the page does not warn of services without processes\n%s", page)
 	}
 	doc, err := e.store.Document(t.Context(), "shop")

@@ -20,13 +20,13 @@ import (
 func (e *testPanel) reportFailures() {
 	e.t.Helper()
 	f := fleetsim.New(1, time.Now().Add(-2*time.Minute), 1, "order", "payment")
-	f.Share(50)
+	f.SetBlueShare(50)
 	for range 120 + int(2*eventually.Limit.Seconds()) {
-		f.Second(40, func(c sdk.Color, seed uint32) {
+		f.SimulateSecond(40, func(c sdk.Color, seed uint32) {
 			hasFailed := c == sdk.Blue && seed%5 == 0
-			f.Any("payment", c).Count(counted.Call, "<Charge>", c, seed, hasFailed, 50*time.Millisecond)
-			f.Any("order", c).Count(counted.Attempt, "payment", c, seed, hasFailed, 0)
-			f.Any("order", c).Count(counted.Call, "Place", c, seed, false, 60*time.Millisecond)
+			f.RandomProcess("payment", c).Count(counted.Call, "<Charge>", c, seed, hasFailed, 50*time.Millisecond)
+			f.RandomProcess("order", c).Count(counted.Attempt, "payment", c, seed, hasFailed, 0)
+			f.RandomProcess("order", c).Count(counted.Call, "Place", c, seed, false, 60*time.Millisecond)
 		})
 	}
 	reports, err := e.memory.Agents(e.t.Context())
@@ -48,16 +48,16 @@ func (e *testPanel) reportFailures() {
 func TestPagesShowHealthVerdictFirst(t *testing.T) {
 	e := newTestPanel(t)
 	e.awaitPoll() // a load sample before all reports are stored would delay the next one by loadSampleInterval
-	rec := e.begin(nil)
+	rec := e.beginRelease(nil)
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
 	accept := slices.IndexFunc(rec.Machine().Steps(rec.State), func(s plan.Step) bool { return s.Phase == plan.Verifying && s.Kind == plan.Person })
-	e.move(rec, func(s *run.State) { s.Status, s.At = run.Waiting, accept })
+	e.changeReleaseState(rec, func(s *run.State) { s.Status, s.At = run.Waiting, accept })
 	e.reportFailures()
 	eventually.True(t, "the panel has all reports", func() bool {
-		samples := e.panel.poller.Await(t.Context(), state.BegunAfter(time.Now())).Channels[0].Loads
-		return len(samples) > 0 && samples[len(samples)-1].Rows[0].Blue.Rate > 30 && samples[len(samples)-1].Rows[0].Green.Rate > 30
+		samples := e.panel.poller.AwaitSnapshot(t.Context(), state.StartedAfterTime(time.Now())).Channels[0].Loads
+		return len(samples) > 0 && samples[len(samples)-1].Rows[0].Blue.RequestRate > 30 && samples[len(samples)-1].Rows[0].Green.RequestRate > 30
 	})
 	const verdict, warning = "The new code on blue is worse.</strong> payment &lt;Charge&gt;: ", "This is the last chance to abort."
 	for path, next := range map[string]string{"/": `class="bar"`, "/channels/checkout": `id="now-line"`, "/channels/checkout/say/promote": `id="effect"`} {

@@ -11,10 +11,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// complete stores a completed release.
-func (e *testPanel) complete() *run.Record {
+// storeCompletedRelease stores a completed release.
+func (e *testPanel) storeCompletedRelease() *run.Record {
 	e.t.Helper()
-	rec := e.begin(nil)
+	rec := e.beginRelease(nil)
 	if _, err := e.store.Activate(e.t.Context(), "checkout", sdk.Release{ID: rec.Release()}); err != nil {
 		e.t.Fatal(err)
 	}
@@ -22,12 +22,12 @@ func (e *testPanel) complete() *run.Record {
 		e.t.Fatal(err)
 	}
 	defer e.awaitPoll()
-	return e.move(rec, func(s *run.State) { s.Status, s.At = run.Completed, len(rec.Machine().Steps(*s)) })
+	return e.changeReleaseState(rec, func(s *run.State) { s.Status, s.At = run.Completed, len(rec.Machine().Steps(*s)) })
 }
 
 func TestCompletedReleaseCanBeRolledBackAndHasReport(t *testing.T) {
 	e := newTestPanel(t)
-	rec, b := e.complete(), e.browser()
+	rec, b := e.storeCompletedRelease(), e.browser()
 	wantContains(t, b.get("/channels/checkout"), `data-testid="say-rollback"`)
 	wantContains(t, b.get("/channels/checkout/say/rollback"), "green is drained and gets the old code", `name="confirm"`)
 	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "why": {"<b>slow</b>"}, "confirm": {"checkout"}}
@@ -40,7 +40,7 @@ func TestCompletedReleaseCanBeRolledBackAndHasReport(t *testing.T) {
 	wantContains(t, resp.Header.Get("Content-Disposition")+report, "attachment; filename=checkout-r1.md", "# Release r1 of checkout", "&lt;b&gt;slow")
 }
 
-func TestPanelListsDifferences(t *testing.T) {
+func TestPanelListsDifferencesOfNewCode(t *testing.T) {
 	e := newTestPanel(t)
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestPanelListsDifferences(t *testing.T) {
 	}
 	e.awaitPoll()
 	for language, want := range map[string]string{"en": "adds the consumer group", "zh": "新增 消费组"} {
-		page := e.browser().with("Accept-Language", language).get("/channels/checkout")
+		page := e.browser().withHeader("Accept-Language", language).get("/channels/checkout")
 		if !strings.Contains(page, "<strong>order</strong> "+want+" <code>&lt;points&gt;</code>") {
 			t.Errorf("%s: want %q in\n%s", language, want, page)
 		}

@@ -20,16 +20,16 @@ import (
 
 // The size of a channel that the panel must support.
 const (
-	manyServices = 500
-	perService   = 20
+	largeServiceCount   = 500
+	processesPerService = 20
 )
 
 // newLargePanel returns a panel with 10,000 processes. Its poller reads only on demand.
-func newLargePanel(tb testing.TB) (*Panel, *store.Memory, render.Key) {
+func newLargePanel(tb testing.TB) (*Panel, *store.Memory, render.PageKey) {
 	tb.Helper()
 	memory := store.NewMemory()
 	s := store.New(memory)
-	names := make([]string, manyServices)
+	names := make([]string, largeServiceCount)
 	for i := range names {
 		names[i] = fmt.Sprintf("service-%03d", i)
 	}
@@ -47,7 +47,7 @@ func newLargePanel(tb testing.TB) (*Panel, *store.Memory, render.Key) {
 	}
 	memory.Put(sdk.ChannelDataID("checkout"), text)
 	for _, name := range names {
-		for i := range perService {
+		for i := range processesPerService {
 			memory.PutAgent(newReport(next, sdk.DocumentHash(text), name, sdk.Colors[i%2], i, ""))
 		}
 	}
@@ -56,8 +56,8 @@ func newLargePanel(tb testing.TB) (*Panel, *store.Memory, render.Key) {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(p.Close)
-	k := render.Key{Page: render.PageRelease, Channel: "checkout", Lang: "en", Role: Admin}
-	p.poller.Want(state.SubjectChannel + "checkout")
+	k := render.PageKey{Page: render.PageRelease, Channel: "checkout", Lang: "en", Role: Admin}
+	p.poller.RequestSubjects(state.SubjectChannel + "checkout")
 	return p, memory, k
 }
 
@@ -67,7 +67,7 @@ func BenchmarkFirstPage(b *testing.B) {
 	p, _, k := newLargePanel(b)
 	for b.Loop() {
 		s := p.poller.Poll(b.Context())
-		p.livePages.Fragments(k, s)
+		p.livePages.RenderFragments(k, s)
 	}
 }
 
@@ -78,7 +78,7 @@ func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, memory, k := newLargePanel(t)
 		ctx := t.Context()
-		p.poller.Await(ctx, func(s *state.Snapshot) bool { return !s.Began.IsZero() })
+		p.poller.AwaitSnapshot(ctx, func(s *state.Snapshot) bool { return !s.StartedAt.IsZero() })
 		synctest.Wait() // the poller pauses; from here on, the test reads in its place
 		all, err := memory.Agents(ctx)
 		if err != nil {
@@ -86,7 +86,7 @@ func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
 		}
 		all[1].Identity.Version = "new" // the colours are compared from the first new version on
 		memory.PutAgent(all[1])
-		parts, version := p.livePages.Hub.Render(k, func() []live.Fragment { return p.livePages.Fragments(k, p.poller.Poll(ctx)) })
+		parts, version := p.livePages.Hub.Render(k, func() []live.Fragment { return p.livePages.RenderFragments(k, p.poller.Poll(ctx)) })
 		page := 0
 		for _, f := range parts {
 			page += len(f.HTML)
@@ -94,7 +94,7 @@ func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
 		if page > 1<<20 {
 			t.Errorf("a page of %d bytes", page)
 		}
-		viewer := p.livePages.Hub.Join(k, version, nil)
+		viewer := p.livePages.Hub.AddViewer(k, version, nil)
 		for i := range 2 {
 			r := all[0]
 			r.Seq += int64(i) + 1
@@ -114,22 +114,22 @@ func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
 func TestMemoryDoesNotGrowWithUpdates(t *testing.T) {
 	const slack = 1 << 20 // the runtime's own memory varies; all updates together have 2 MB
 	synctest.Test(t, func(t *testing.T) {
-		e := newUnservedPanel(t)
+		e := newPanelWithoutServer(t)
 		defer e.panel.Close()
 		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 			t.Fatal(err)
 		}
-		k := render.Key{Page: render.PageRelease, Channel: "checkout", Lang: "en", Role: Admin}
-		render := func() []live.Fragment { return e.panel.livePages.Fragments(k, e.panel.poller.Latest()) }
-		reads, sleeps := e.panel.livePages.Hub.Join(k, "", render), e.panel.livePages.Hub.Join(k, "", render)
+		k := render.PageKey{Page: render.PageRelease, Channel: "checkout", Lang: "en", Role: Admin}
+		render := func() []live.Fragment { return e.panel.livePages.RenderFragments(k, e.panel.poller.LatestSnapshot()) }
+		reads, sleeps := e.panel.livePages.Hub.AddViewer(k, "", render), e.panel.livePages.Hub.AddViewer(k, "", render)
 		read, n := 0, 0
 		changes := func(count int) uint64 {
 			for range count {
 				n++
-				e.name = strings.Repeat("x", 500+n%5) // all rows change
-				e.report()
-				e.panel.users.SignIn(httptest.NewRecorder(), &http.Request{}, auth.User{Name: "ann", Role: Viewer})
-				time.Sleep(state.IdleInterval + time.Second) // long enough for one round of the poller
+				e.nameSuffix = strings.Repeat("x", 500+n%5) // all rows change
+				e.reportCurrentRules()
+				e.panel.authenticator.SignIn(httptest.NewRecorder(), &http.Request{}, auth.User{Name: "ann", Role: Viewer})
+				time.Sleep(state.IdlePollInterval + time.Second) // long enough for one round of the poller
 				read += len(reads.TakeEvent())
 			}
 			runtime.GC()

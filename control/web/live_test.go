@@ -16,24 +16,24 @@ import (
 
 // stream reads the live updates of a page.
 type stream struct {
-	t      *testing.T
-	cancel context.CancelFunc
-	lines  *bufio.Scanner
-	body   interface{ Close() error }
-	last   string // id of the last event
+	t           *testing.T
+	cancel      context.CancelFunc
+	lines       *bufio.Scanner
+	body        interface{ Close() error }
+	lastEventID string // id of the last event
 }
 
-var liveAddress = regexp.MustCompile(`data-live="([^"]+)"`)
+var streamURLPattern = regexp.MustCompile(`data-live="([^"]+)"`)
 
-// follow opens the stream of a page. from is the id of the last event that the browser has, or "".
-func (b *browser) follow(page, from string) *stream {
+// openStream opens the stream of a page. from is the id of the last event that the browser has, or "".
+func (b *browser) openStream(page, from string) *stream {
 	b.t.Helper()
-	found := liveAddress.FindStringSubmatch(page)
+	found := streamURLPattern.FindStringSubmatch(page)
 	if found == nil {
 		b.t.Fatalf("the page is not live\n%s", page)
 	}
 	ctx, cancel := context.WithCancel(b.t.Context())
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, b.base+html.UnescapeString(found[1]), nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, b.baseURL+html.UnescapeString(found[1]), nil)
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -58,13 +58,13 @@ func (s *stream) close() {
 	_ = s.body.Close()
 }
 
-// next returns the parts of the next event by their ids. It returns nil at the end of the stream.
-func (s *stream) next() map[string]string {
+// nextEvent returns the parts of the next event by their ids. It returns nil at the end of the stream.
+func (s *stream) nextEvent() map[string]string {
 	s.t.Helper()
 	for s.lines.Scan() {
 		line := s.lines.Text()
 		if id, ok := strings.CutPrefix(line, "id: "); ok {
-			s.last = id
+			s.lastEventID = id
 		}
 		if data, ok := strings.CutPrefix(line, "data: "); ok {
 			var parts []struct{ ID, HTML string }
@@ -81,8 +81,8 @@ func (s *stream) next() map[string]string {
 	return nil
 }
 
-// change makes one process report another version.
-func (e *testPanel) change(version string) {
+// changeReportedVersion makes one process report another version.
+func (e *testPanel) changeReportedVersion(version string) {
 	e.t.Helper()
 	doc, err := e.store.Document(e.t.Context(), "checkout")
 	if err != nil {
@@ -99,21 +99,21 @@ func TestViewersReceiveOnlyChangedFragments(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()
 	page := b.get("/channels/checkout")
-	s := b.follow(page, "")
-	e.change("v7")
-	got := s.next()
+	s := b.openStream(page, "")
+	e.changeReportedVersion("v7")
+	got := s.nextEvent()
 	row := got["process-order-blue-0"]
 	if !strings.Contains(row, "v7") || got["board"] != "" || got["steps"] != "" {
 		t.Errorf("want the process's row and the summary, got %v", got)
 	}
-	seen := s.last
+	seen := s.lastEventID
 	s.close()
-	e.change("v8")
+	e.changeReportedVersion("v8")
 	e.awaitPoll()
-	if got := b.follow(page, seen).next(); !strings.Contains(got["process-order-blue-0"], "v8") || got["steps"] != "" {
+	if got := b.openStream(page, seen).nextEvent(); !strings.Contains(got["process-order-blue-0"], "v8") || got["steps"] != "" {
 		t.Errorf("after a lost connection: got %v, want what came meanwhile", got)
 	}
-	if got := b.follow(page, "another.7").next(); got["steps"] == "" || got["board"] == "" {
+	if got := b.openStream(page, "another.7").nextEvent(); got["steps"] == "" || got["board"] == "" {
 		t.Errorf("after another life of the panel: got %d parts, want all", len(got))
 	}
 }
@@ -124,13 +124,13 @@ func TestStreamsEndWithViewerOrPanel(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()
 	page := b.get("/")
-	gone, stays := b.follow(page, ""), b.follow(page, "")
+	gone, stays := b.openStream(page, ""), b.openStream(page, "")
 	viewers := e.panel.livePages.Hub.ViewerCount
 	eventually.True(t, "two viewers", func() bool { return viewers() == 2 })
 	gone.close()
 	eventually.True(t, "one viewer", func() bool { return viewers() == 1 })
 	e.panel.Close()
-	for stays.next() != nil {
+	for stays.nextEvent() != nil {
 	}
 	eventually.True(t, "no viewer", func() bool { return viewers() == 0 })
 	e.panel.Close() // a second call has no effect

@@ -16,13 +16,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var moveLinks = regexp.MustCompile(`<a id="move-([^"]+)" class="([^"]*)" href="([^"]+)"`)
+var moveLinkPattern = regexp.MustCompile(`<a id="move-([^"]+)" class="([^"]*)" href="([^"]+)"`)
 
-// press presses a button on the channel's page, confirms, and waits until the operation has ended.
-func (e *testPanel) press(b *browser, id string) {
+// clickMoveButton presses a button on the channel's page, confirms, and waits until the operation has ended.
+func (e *testPanel) clickMoveButton(b *browser, id string) {
 	e.t.Helper()
 	e.awaitPoll()
-	for _, m := range moveLinks.FindAllStringSubmatch(b.get("/channels/checkout"), -1) {
+	for _, m := range moveLinkPattern.FindAllStringSubmatch(b.get("/channels/checkout"), -1) {
 		if m[1] != id {
 			continue
 		}
@@ -31,7 +31,7 @@ func (e *testPanel) press(b *browser, id string) {
 			e.t.Fatal(err)
 		}
 		for _, lang := range i18n.Languages {
-			page := b.with("Accept-Language", lang).get(link.String())
+			page := b.withHeader("Accept-Language", lang).get(link.String())
 			if strings.Contains(page, "template:") || strings.Contains(page, "%!") {
 				e.t.Errorf("%s in %s is broken\n%s", id, lang, page)
 			}
@@ -39,8 +39,10 @@ func (e *testPanel) press(b *browser, id string) {
 		if status, body := b.post(link.Path, link.Query()); status != http.StatusSeeOther {
 			e.t.Fatalf("%s: %d\n%s", id, status, body)
 		}
-		eventually.True(e.t, id+" to end", func() bool { return e.panel.background.Operations.Of("checkout").Status != state.Running })
-		if op := e.panel.background.Operations.Of("checkout"); op.Status != state.Done {
+		eventually.True(e.t, id+" to end", func() bool {
+			return e.panel.backgroundRunner.Operations.ForChannel("checkout").Status != state.StatusRunning
+		})
+		if op := e.panel.backgroundRunner.Operations.ForChannel("checkout"); op.Status != state.StatusDone {
 			e.t.Fatalf("%s has %s: %s", id, op.Status, op.Text)
 		}
 		return
@@ -53,14 +55,16 @@ func TestWholeManualReleaseRunsFromTheBrowser(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()
 	for id := range strings.FieldsSeq("activate close-blue open-blue share-1 share-2 share-1 abort-blue open-blue share-1 promote-blue") {
-		e.press(b, id)
+		e.clickMoveButton(b, id)
 	}
-	if status, body := b.post("/channels/checkout/move/share", url.Values{"at": {fmt.Sprint(e.revision())}, "color": {"blue"}, "percent": {"100"}}); status != http.StatusSeeOther {
+	if status, body := b.post("/channels/checkout/move/share", url.Values{"at": {fmt.Sprint(e.channelRevision())}, "color": {"blue"}, "percent": {"100"}}); status != http.StatusSeeOther {
 		t.Fatalf("a typed share: %d\n%s", status, body)
 	}
-	eventually.True(t, "the share", func() bool { return e.panel.background.Operations.Of("checkout").Status == state.Done })
+	eventually.True(t, "the share", func() bool {
+		return e.panel.backgroundRunner.Operations.ForChannel("checkout").Status == state.StatusDone
+	})
 	for id := range strings.FieldsSeq("close-green open-green share-1 finish") {
-		e.press(b, id)
+		e.clickMoveButton(b, id)
 	}
 	doc, err := e.store.Document(t.Context(), "checkout")
 	if err != nil || doc.IsActive() || doc.Release.Stable != sdk.Green || doc.Publish.By != "local" {
@@ -68,7 +72,7 @@ func TestWholeManualReleaseRunsFromTheBrowser(t *testing.T) {
 	}
 }
 
-func (e *testPanel) revision() int64 {
+func (e *testPanel) channelRevision() int64 {
 	e.t.Helper()
 	doc, err := e.store.Document(e.t.Context(), "checkout")
 	if err != nil {
@@ -78,23 +82,23 @@ func (e *testPanel) revision() int64 {
 }
 
 // The panel refuses the same moves as the commands, and shows the reason.
-func TestIllegalMovesAreRefusedWithReason(t *testing.T) {
+func TestIllegalManualStepsAreRefusedWithReason(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()
-	seen := url.Values{"at": {fmt.Sprint(e.revision())}, "color": {"blue"}, "percent": {"5"}}
+	seen := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "color": {"blue"}, "percent": {"5"}}
 	post := func(kind string, status int, want string) {
 		t.Helper()
 		if got, body := b.post("/channels/checkout/move/"+kind, seen); got != status || !strings.Contains(html.UnescapeString(body), want) {
 			t.Errorf("%s: %d, want %d and %q\n%s", kind, got, status, want, body)
 		}
 	}
-	post("close", http.StatusConflict, "not possible now")
-	post("nothing", http.StatusConflict, "not possible now")
+	post("close", http.StatusConflict, "not allowed in the current state")
+	post("nothing", http.StatusConflict, "not allowed in the current state")
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
 	post("share", http.StatusConflict, "by ann (activate)")
-	seen.Set("at", fmt.Sprint(e.revision()))
+	seen.Set("at", fmt.Sprint(e.channelRevision()))
 	seen.Set("percent", "105")
 	post("share", http.StatusUnprocessableEntity, "0 to 100")
 	seen.Set("color", "red")
@@ -103,10 +107,10 @@ func TestIllegalMovesAreRefusedWithReason(t *testing.T) {
 	if _, err := e.store.Finish(t.Context(), "checkout"); err != nil {
 		t.Fatal(err)
 	}
-	e.begin(nil)
+	e.beginRelease(nil)
 	post("abort", http.StatusConflict, "a release with a plan is in progress")
 	e.awaitPoll()
-	if page := b.get("/channels/checkout"); moveLinks.MatchString(page) {
+	if page := b.get("/channels/checkout"); moveLinkPattern.MatchString(page) {
 		t.Error("a release with a plan is offered moves by hand")
 	}
 }
@@ -127,7 +131,7 @@ func TestWaitCanBeStoppedOrReplacedByAbort(t *testing.T) {
 	behind.Channels[0].Converged--
 	e.memory.PutAgent(behind) // until the next publish
 	b := e.browser()
-	form := url.Values{"at": {fmt.Sprint(e.revision())}, "color": {"blue"}}
+	form := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "color": {"blue"}}
 	if status, body := b.post("/channels/checkout/move/close", form); status != http.StatusSeeOther {
 		t.Fatalf("close: %d\n%s", status, body)
 	}
@@ -137,12 +141,14 @@ func TestWaitCanBeStoppedOrReplacedByAbort(t *testing.T) {
 	if status, body := b.post("/channels/checkout/move/close", form); status != http.StatusConflict || !strings.Contains(body, "in progress") {
 		t.Errorf("a second one: %d\n%s", status, body)
 	}
-	stop := url.Values{"at": {fmt.Sprint(e.panel.background.Operations.Of("checkout").Number)}}
+	stop := url.Values{"at": {fmt.Sprint(e.panel.backgroundRunner.Operations.ForChannel("checkout").Number)}}
 	if status, body := b.post("/channels/checkout/stop", stop); status != http.StatusSeeOther {
 		t.Fatalf("stop: %d\n%s", status, body)
 	}
-	eventually.True(t, "the wait to end", func() bool { return e.panel.background.Operations.Of("checkout").Status == state.Failed })
-	if op := e.panel.background.Operations.Of("checkout"); !strings.Contains(op.Text, "stopped by local") {
+	eventually.True(t, "the wait to end", func() bool {
+		return e.panel.backgroundRunner.Operations.ForChannel("checkout").Status == state.StatusFailed
+	})
+	if op := e.panel.backgroundRunner.Operations.ForChannel("checkout"); !strings.Contains(op.Text, "stopped by local") {
 		t.Errorf("the stopped operation says %q", op.Text)
 	}
 	if status, _ := b.post("/channels/checkout/stop", stop); status != http.StatusConflict {
@@ -157,8 +163,10 @@ func TestWaitCanBeStoppedOrReplacedByAbort(t *testing.T) {
 	if doc, err = e.store.Document(t.Context(), "checkout"); err != nil || doc.Share.Blue != 0 {
 		t.Errorf("after the abort: %+v, %v", doc.Channel, err)
 	}
-	eventually.True(t, "the abort to end", func() bool { return e.panel.background.Operations.Of("checkout").Status == state.Done })
-	if op := e.panel.background.Operations.Of("checkout"); !op.IsAbort() {
+	eventually.True(t, "the abort to end", func() bool {
+		return e.panel.backgroundRunner.Operations.ForChannel("checkout").Status == state.StatusDone
+	})
+	if op := e.panel.backgroundRunner.Operations.ForChannel("checkout"); !op.IsAbort() {
 		t.Errorf("the page shows %+v", op)
 	}
 }
@@ -169,7 +177,7 @@ func TestAbortIsAcceptedFromOutdatedPage(t *testing.T) {
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
-	form := url.Values{"at": {fmt.Sprint(e.revision())}, "color": {"blue"}, "release": {"r0"}}
+	form := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "color": {"blue"}, "release": {"r0"}}
 	b := e.browser()
 	if page := b.get("/channels/checkout/move/abort?color=blue"); !strings.Contains(page, `name="release" value="r1"`) {
 		t.Errorf("the form does not name the release\n%s", page)
@@ -192,7 +200,7 @@ func TestAbortIsAcceptedFromOutdatedPage(t *testing.T) {
 // A user lifts a colour that an alert has set to zero, also in a release with a plan.
 func TestOperatorCanLiftZeroShare(t *testing.T) {
 	e := newTestPanel(t)
-	e.begin(func(s *run.State) { s.Status = run.Failed })
+	e.beginRelease(func(s *run.State) { s.Status = run.Failed })
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +212,7 @@ func TestOperatorCanLiftZeroShare(t *testing.T) {
 	if page := b.get("/channels/checkout"); !strings.Contains(page, "blocker-zero") || !strings.Contains(page, "orders fail") || strings.Contains(page, "move-abort") {
 		t.Errorf("want the reason and nothing but a lift\n%s", page)
 	}
-	form := url.Values{"at": {fmt.Sprint(e.revision())}, "color": {"blue"}}
+	form := url.Values{"at": {fmt.Sprint(e.channelRevision())}, "color": {"blue"}}
 	if status, body := b.post("/channels/checkout/move/lift", form); status != http.StatusConflict || !strings.Contains(body, "needs an operator and a reason") {
 		t.Errorf("without a reason: %d\n%s", status, body)
 	}

@@ -19,13 +19,13 @@ type config struct {
 	tokens           []Token
 	login            Login
 	hasSecureCookies bool
-	origins          []string
+	trustedOrigins   []string
 	log              *slog.Logger
 	sources          state.Sources
-	explain          func(context.Context, view.Question) ([]view.Explanation, error)
-	services         func(context.Context) ([]string, error)
-	risks            func([]sdk.Report, []string) []foresight.Risk
-	metrics          http.Handler
+	explainCalls     func(context.Context, view.Question) ([]view.Explanation, error)
+	listServices     func(context.Context) ([]string, error)
+	findExtraRisks   func([]sdk.Report, []string) []foresight.Risk
+	metricsHandler   http.Handler
 	runsReleases     bool
 	runnerOptions    []run.Option
 }
@@ -67,7 +67,7 @@ func WithSecureCookies() Option { return optionFunc(func(c *config) { c.hasSecur
 // is needed only behind a proxy that changes the Host header, for browsers that do not send
 // Sec-Fetch-Site.
 func WithOrigins(origins ...string) Option {
-	return optionFunc(func(c *config) { c.origins = append(c.origins, origins...) })
+	return optionFunc(func(c *config) { c.trustedOrigins = append(c.trustedOrigins, origins...) })
 }
 
 // WithLogger sets the logger for actions of users and errors; the default is slog.Default.
@@ -101,24 +101,24 @@ func WithLoads(f func(context.Context) (map[string]sdk.PerColor[ServiceLoad], er
 
 // WithExplain sets the function that explains calls, such as [view.Explainer.Explain].
 func WithExplain(f func(context.Context, view.Question) ([]view.Explanation, error)) Option {
-	return optionFunc(func(c *config) { c.explain = f })
+	return optionFunc(func(c *config) { c.explainCalls = f })
 }
 
 // WithServices sets the function that returns the services in the registry. The form of a channel
 // offers them in addition to the services that report.
 func WithServices(f func(context.Context) ([]string, error)) Option {
-	return optionFunc(func(c *config) { c.services = f })
+	return optionFunc(func(c *config) { c.listServices = f })
 }
 
 // WithRisks sets a function that finds further risks for the preview of a release. It gets the
 // reports of all processes and the services of the channel.
 func WithRisks(f func(reports []sdk.Report, services []string) []foresight.Risk) Option {
-	return optionFunc(func(c *config) { c.risks = f })
+	return optionFunc(func(c *config) { c.findExtraRisks = f })
 }
 
 // WithMetrics serves h at /metrics. Every role may read it. On a panel without tokens and login,
 // every user of this machine may.
-func WithMetrics(h http.Handler) Option { return optionFunc(func(c *config) { c.metrics = h }) }
+func WithMetrics(h http.Handler) Option { return optionFunc(func(c *config) { c.metricsHandler = h }) }
 
 // WithRuns makes the panel run releases: those that begin on its pages, and those that no longer
 // have a running process. It does not run a release while another process runs it. The commands of

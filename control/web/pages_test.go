@@ -28,8 +28,8 @@ var allPages = []string{
 	"/channels/manual", "/channels/manual/move/share?color=blue", "/channels/manual/move/abort?color=blue", "/channels/manual/move/finish",
 }
 
-// allSources returns options for all data sources. Every name in their data is the argument name.
-func allSources(name string) []Option {
+// allDataSourceOptions returns options for all data sources. Every name in their data is the argument name.
+func allDataSourceOptions(name string) []Option {
 	return []Option{
 		WithMessages(func(context.Context) ([]Subscription, error) {
 			group := ConsumerGroup{Members: sdk.Both(1), Neutral: 1, Strangers: 1, Backlog: 1}
@@ -61,39 +61,39 @@ func allSources(name string) []Option {
 	}
 }
 
-const hostile = `"'><script>alert(1)</script><img src=x onerror=alert(2)>`
+const xssPayload = `"'><script>alert(1)</script><img src=x onerror=alert(2)>`
 
 var (
-	script = regexp.MustCompile(`(?i)<script[^>]*>[^<]`)
-	inline = regexp.MustCompile(`(?i)<[^>]*\s(style|on[a-z]+)\s*=`)
-	quoted = regexp.MustCompile(`="[^"]*"`)
+	inlineScriptPattern    = regexp.MustCompile(`(?i)<script[^>]*>[^<]`)
+	inlineAttributePattern = regexp.MustCompile(`(?i)<[^>]*\s(style|on[a-z]+)\s*=`)
+	quotedValuePattern     = regexp.MustCompile(`="[^"]*"`)
 )
 
 // No page in either language contains anything that the content security policy forbids. Names
 // from outside the panel are always escaped.
 func TestPagesEscapeNamesAndHaveNoInlineCode(t *testing.T) {
-	e := newTestPanel(t, allSources(hostile)...)
-	e.name = hostile
-	e.store = e.store.With(store.WithAuthor(hostile), store.WithNote(hostile))
-	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: hostile}); err != nil {
+	e := newTestPanel(t, allDataSourceOptions(xssPayload)...)
+	e.nameSuffix = xssPayload
+	e.store = e.store.With(store.WithAuthor(xssPayload), store.WithNote(xssPayload))
+	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: xssPayload}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := e.store.Finish(t.Context(), "checkout"); err != nil {
 		t.Fatal(err)
 	}
-	e.begin(func(s *run.State) { s.Status, s.Why = run.Failed, hostile })
+	e.beginRelease(func(s *run.State) { s.Status, s.Why = run.Failed, xssPayload })
 	for _, name := range []string{"idle", "manual"} {
 		if _, err := e.store.Create(t.Context(), name, []string{name}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := e.store.With(store.WithForce(true), store.WithTimeout(0)).Activate(t.Context(), "manual", sdk.Release{ID: hostile}); err != nil {
+	if _, err := e.store.With(store.WithForce(true), store.WithTimeout(0)).Activate(t.Context(), "manual", sdk.Release{ID: xssPayload}); err != nil {
 		t.Fatal(err)
 	}
-	e.panel.background.Operations.Add(&state.Operation{Channel: "manual", By: hostile, Status: state.Running, Text: hostile}) // has the button that stops it
+	e.panel.backgroundRunner.Operations.Add(&state.Operation{Channel: "manual", Author: xssPayload, Status: state.StatusRunning, Text: xssPayload}) // has the button that stops it
 	e.awaitPoll()
 	for _, lang := range i18n.Languages {
-		b := e.browser().with("Accept-Language", lang)
+		b := e.browser().withHeader("Accept-Language", lang)
 		for _, path := range allPages {
 			res, page := b.do(http.MethodGet, path, nil)
 			if strings.Contains(page, `data-testid="failure"`) != strings.HasSuffix(path, "/nothing") {
@@ -105,7 +105,7 @@ func TestPagesEscapeNamesAndHaveNoInlineCode(t *testing.T) {
 			if !strings.Contains(page, `<html lang="`+lang+`"`) {
 				t.Errorf("%s is not in %s", path, lang)
 			}
-			if strings.Contains(page, hostile) || script.MatchString(page) || inline.MatchString(quoted.ReplaceAllString(page, `=""`)) {
+			if strings.Contains(page, xssPayload) || inlineScriptPattern.MatchString(page) || inlineAttributePattern.MatchString(quotedValuePattern.ReplaceAllString(page, `=""`)) {
 				t.Errorf("%s in %s has a script or a style in it\n%s", path, lang, page)
 			}
 			if strings.Contains(page, "template:") || strings.Contains(page, "%!") {
@@ -118,7 +118,7 @@ func TestPagesEscapeNamesAndHaveNoInlineCode(t *testing.T) {
 	}
 }
 
-func TestPageWithoutSourceSaysSo(t *testing.T) {
+func TestPageReportsMissingDataSource(t *testing.T) {
 	e := newTestPanel(t)
 	for path, want := range map[string]string{
 		"/messages": "without RocketMQ", "/jobs": "without jobs", "/explain": "without a registry", "/channels/checkout": "without a source for calls",

@@ -20,13 +20,13 @@ import (
 // Panel is the [http.Handler] of the panel. Create it with [New]. Call [Panel.Close] before you
 // shut down the server that uses it.
 type Panel struct {
-	handler    http.Handler
-	users      *auth.Authenticator
-	poller     *state.Poller
-	livePages  *pages.Live
-	alerts     *alerts.Receiver
-	background *actions.Background
-	releases   *actions.Releases
+	handler          http.Handler
+	authenticator    *auth.Authenticator
+	poller           *state.Poller
+	livePages        *pages.LiveHandler
+	alerts           *alerts.Receiver
+	backgroundRunner *actions.BackgroundRunner
+	releases         *actions.ReleaseRunner
 
 	stop       context.CancelCauseFunc
 	goroutines sync.WaitGroup
@@ -43,34 +43,34 @@ func New(s *store.Store, opts ...Option) (*Panel, error) {
 	}
 	s = s.With(store.WithRetryTimeout(0)) // users see an outage at once and can retry
 	users := auth.NewAuthenticator(auth.Config{
-		Tokens: cfg.tokens, HasProvider: cfg.login != nil, LocalUser: cfg.localUser, Cookies: auth.Cookies{IsBehindTLSProxy: cfg.hasSecureCookies},
+		Tokens: cfg.tokens, HasIdentityProvider: cfg.login != nil, LocalUser: cfg.localUser, Cookies: auth.Cookies{IsBehindTLSProxy: cfg.hasSecureCookies},
 	})
-	writer, err := pages.NewWriter(s, users.IsWithoutLogin())
+	writer, err := pages.NewWriter(s, users.IsLoginDisabled())
 	if err != nil {
 		return nil, fmt.Errorf("panel: %w", err)
 	}
 	ctx, stop := context.WithCancelCause(context.Background())
 	audit, operations := auth.AuditLog{Logger: cfg.log}, state.NewOperations()
-	p := &Panel{users: users, poller: state.NewPoller(s, cfg.pollInterval, cfg.sources), alerts: &alerts.Receiver{Store: s, Audit: audit}, stop: stop}
-	p.livePages = &pages.Live{Writer: writer, Poller: p.poller, Operations: operations, Hub: live.NewHub[render.Key](), Closed: ctx.Done()}
-	p.background = &actions.Background{Store: s, Operations: operations, Poller: p.poller, Context: ctx, Goroutines: &p.goroutines}
-	p.releases = &actions.Releases{IsEnabled: cfg.runsReleases, Store: s, RunnerOptions: cfg.runnerOptions, Logger: cfg.log, Context: ctx, Goroutines: &p.goroutines}
-	routes, err := p.newRoutes(cfg, actions.Form{Store: s, Writer: writer, Poller: p.poller, Audit: audit})
+	p := &Panel{authenticator: users, poller: state.NewPoller(s, cfg.pollInterval, cfg.sources), alerts: &alerts.Receiver{Store: s, Audit: audit}, stop: stop}
+	p.livePages = &pages.LiveHandler{Writer: writer, Poller: p.poller, Operations: operations, Hub: live.NewHub[render.PageKey](), Closed: ctx.Done()}
+	p.backgroundRunner = &actions.BackgroundRunner{Store: s, Operations: operations, Poller: p.poller, Context: ctx, Goroutines: &p.goroutines}
+	p.releases = &actions.ReleaseRunner{IsEnabled: cfg.runsReleases, Store: s, RunnerOptions: cfg.runnerOptions, Logger: cfg.log, Context: ctx, Goroutines: &p.goroutines}
+	routes, err := p.newRoutes(cfg, actions.FormHandler{Store: s, Writer: writer, Poller: p.poller, Audit: audit})
 	if err != nil {
 		stop(err)
 		return nil, fmt.Errorf("panel: %w", err)
 	}
-	p.handler = withProbes(ctx, routes)
+	p.handler = withHealthProbes(ctx, routes)
 	p.goroutines.Go(func() { p.poller.Run(ctx, func(s *state.Snapshot) { p.handleSnapshot(ctx, s) }) })
 	return p, nil
 }
 
 // handleSnapshot does the work that follows each round of the poller.
 func (p *Panel) handleSnapshot(ctx context.Context, s *state.Snapshot) {
-	p.users.RemoveExpiredSessions()
-	p.alerts.ReapplyFiring(ctx, s)
+	p.authenticator.RemoveExpiredSessions()
+	p.alerts.ReapplyFiringAlerts(ctx, s)
 	p.releases.ResumeAbandoned(s)
-	p.livePages.Update(s)
+	p.livePages.UpdateOpenPages(s)
 }
 
 // ServeHTTP implements [http.Handler].

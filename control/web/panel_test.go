@@ -16,14 +16,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var buttons = regexp.MustCompile(`data-testid="say-([a-z-]+)"`)
+var inputButtonPattern = regexp.MustCompile(`data-testid="say-([a-z-]+)"`)
 
 // In every state of a release, the page has one button for each input that the state machine
 // accepts.
 func TestButtonsMatchLegalInputs(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()
-	rec := e.begin(nil)
+	rec := e.beginRelease(nil)
 	statuses := []run.Status{run.Running, run.Holding, run.Waiting, run.Paused, run.Failed, run.Aborting, run.Aborted}
 	seen := map[string]bool{}
 	for at, step := range rec.Machine().Steps(rec.State) {
@@ -31,14 +31,14 @@ func TestButtonsMatchLegalInputs(t *testing.T) {
 			continue // one for each phase
 		}
 		for _, status := range statuses {
-			rec := e.move(rec, func(s *run.State) { *s = run.State{Status: status, At: at, Was: run.Running} })
+			rec := e.changeReleaseState(rec, func(s *run.State) { *s = run.State{Status: status, At: at, Was: run.Running} })
 			var want, got []string
 			for _, in := range rec.Legal() {
 				want = append(want, string(in))
 				seen[string(in)] = true
 			}
 			e.awaitPoll()
-			for _, m := range buttons.FindAllStringSubmatch(b.get("/channels/checkout"), -1) {
+			for _, m := range inputButtonPattern.FindAllStringSubmatch(b.get("/channels/checkout"), -1) {
 				got = append(got, m[1])
 			}
 			slices.Sort(got)
@@ -57,7 +57,7 @@ func TestButtonsMatchLegalInputs(t *testing.T) {
 func TestEachRouteRequiresItsRole(t *testing.T) {
 	with, secrets := newTokens(t)
 	e := newTestPanel(t, with, WithMetrics(http.NotFoundHandler()))
-	rec := e.begin(func(s *run.State) { s.Status = run.Paused; s.Was = run.Running })
+	rec := e.beginRelease(func(s *run.State) { s.Status = run.Paused; s.Was = run.Running })
 	at := url.Values{"at": {fmt.Sprint(rec.Revision)}}
 	tests := []struct {
 		method, path string
@@ -109,13 +109,13 @@ func TestEachRouteRequiresItsRole(t *testing.T) {
 			}
 		}
 	}
-	if page := browsers[Viewer].get("/channels/checkout"); buttons.MatchString(page) || strings.Contains(page, "/override/") {
+	if page := browsers[Viewer].get("/channels/checkout"); inputButtonPattern.MatchString(page) || strings.Contains(page, "/override/") {
 		t.Error("a viewer is shown buttons")
 	}
-	if res, _ := e.browser().with("Authorization", "Bearer "+secrets[Viewer]).do("GET", "/", nil); res.StatusCode != http.StatusOK {
+	if res, _ := e.browser().withHeader("Authorization", "Bearer "+secrets[Viewer]).do("GET", "/", nil); res.StatusCode != http.StatusOK {
 		t.Errorf("a program with a token: %s", res.Status)
 	}
-	if res, _ := e.browser().with("Authorization", "Bearer bgp_").do("GET", "/", nil); res.StatusCode != http.StatusUnauthorized {
+	if res, _ := e.browser().withHeader("Authorization", "Bearer bgp_").do("GET", "/", nil); res.StatusCode != http.StatusUnauthorized {
 		t.Errorf("a program with a wrong token: %s", res.Status)
 	}
 }
@@ -141,7 +141,7 @@ func TestSignOutInvalidatesCookie(t *testing.T) {
 		t.Errorf("wrong token: %d", status)
 	}
 	b.signIn(secrets[Viewer])
-	cookie, _ := url.Parse(b.base)
+	cookie, _ := url.Parse(b.baseURL)
 	kept := b.client.Jar.Cookies(cookie)
 	b.post("/logout", nil)
 	b.client.Jar.SetCookies(cookie, kept)
@@ -153,16 +153,16 @@ func TestSignOutInvalidatesCookie(t *testing.T) {
 // A form from another site has no effect, even with valid cookies.
 func TestCrossOriginFormsAreRefused(t *testing.T) {
 	e := newTestPanel(t)
-	rec := e.begin(nil)
+	rec := e.beginRelease(nil)
 	form := url.Values{"at": {fmt.Sprint(rec.Revision)}}
 	for _, b := range []*browser{
-		e.browser().with("Sec-Fetch-Site", "cross-site"), e.browser().with("Sec-Fetch-Site", "same-site"), e.browser().with("Origin", "https://evil.example"),
+		e.browser().withHeader("Sec-Fetch-Site", "cross-site"), e.browser().withHeader("Sec-Fetch-Site", "same-site"), e.browser().withHeader("Origin", "https://evil.example"),
 	} {
 		if status, _ := b.post("/channels/checkout/say/pause", form); status != http.StatusForbidden {
 			t.Errorf("%v: %d", b.header, status)
 		}
 	}
-	if status, _ := e.browser().with("Sec-Fetch-Site", "same-origin").post("/channels/checkout/say/pause", form); status != http.StatusSeeOther {
+	if status, _ := e.browser().withHeader("Sec-Fetch-Site", "same-origin").post("/channels/checkout/say/pause", form); status != http.StatusSeeOther {
 		t.Errorf("the panel's own form: %d", status)
 	}
 }
@@ -172,13 +172,13 @@ func TestCrossOriginFormsAreRefused(t *testing.T) {
 func TestPanelWithoutLoginServesOnlyLocalRequests(t *testing.T) {
 	e := newTestPanel(t)
 	for header, value := range map[string]string{"Host": "panel.example", "X-Forwarded-For": "10.0.0.1", "Forwarded": "for=10.0.0.1"} {
-		res, _ := e.browser().with(header, value).do("GET", "/", nil)
+		res, _ := e.browser().withHeader(header, value).do("GET", "/", nil)
 		if res.StatusCode != http.StatusForbidden {
 			t.Errorf("%s: %s is answered with %s", header, value, res.Status)
 		}
 	}
 	for _, host := range []string{"localhost:8850", "localhost", "127.0.0.1", "[::1]:8850", "[::1]"} {
-		if res, _ := e.browser().with("Host", host).do("GET", "/", nil); res.StatusCode != http.StatusOK {
+		if res, _ := e.browser().withHeader("Host", host).do("GET", "/", nil); res.StatusCode != http.StatusOK {
 			t.Errorf("%s: %s", host, res.Status)
 		}
 	}
@@ -186,10 +186,10 @@ func TestPanelWithoutLoginServesOnlyLocalRequests(t *testing.T) {
 
 // The panel refuses an action that is based on an older revision, and shows the changes since
 // then.
-func TestSecondOperatorSeesTheFirstOnesChange(t *testing.T) {
+func TestOutdatedActionIsRefusedAndShowsNewerChanges(t *testing.T) {
 	with, secrets := newTokens(t)
 	e := newTestPanel(t, with)
-	rec := e.begin(func(s *run.State) { s.Status, s.At = run.Waiting, 2 })
+	rec := e.beginRelease(func(s *run.State) { s.Status, s.At = run.Waiting, 2 })
 	one, two := e.browser(), e.browser()
 	one.signIn(secrets[Operator])
 	two.signIn(secrets[Admin])
@@ -213,7 +213,7 @@ func TestSecondOperatorSeesTheFirstOnesChange(t *testing.T) {
 // An abort needs only one click on its confirmation page, and acts before the panel answers.
 func TestAbortIsConfirmedWithOneClick(t *testing.T) {
 	e := newTestPanel(t)
-	rec := e.begin(func(s *run.State) { s.At = 2 })
+	rec := e.beginRelease(func(s *run.State) { s.At = 2 })
 	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 		t.Fatal(err)
 	}
@@ -237,7 +237,7 @@ func TestAbortIsConfirmedWithOneClick(t *testing.T) {
 // The operator types the channel's name to give up a release, because nothing continues it later.
 func TestGiveUpRequiresTypedChannelName(t *testing.T) {
 	e := newTestPanel(t)
-	rec := e.begin(func(s *run.State) { s.Status = run.Aborted })
+	rec := e.beginRelease(func(s *run.State) { s.Status = run.Aborted })
 	b := e.browser()
 	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "confirm": {"chekcout"}, "why": {"no fix"}}
 	if status, body := b.post("/channels/checkout/say/give-up", form); status != http.StatusUnprocessableEntity || !strings.Contains(body, `value="no fix"`) {
@@ -251,10 +251,10 @@ func TestGiveUpRequiresTypedChannelName(t *testing.T) {
 
 func TestOverriddenGateIsShown(t *testing.T) {
 	e := newTestPanel(t)
-	rec := e.begin(nil)
+	rec := e.beginRelease(nil)
 	steps := rec.Machine().Steps(rec.State)
 	at := slices.IndexFunc(steps, func(s plan.Step) bool { return s.Phase == plan.Ramping && len(s.Gates) > 0 })
-	rec = e.move(rec, func(s *run.State) { s.Status, s.At = run.Holding, at })
+	rec = e.changeReleaseState(rec, func(s *run.State) { s.Status, s.At = run.Holding, at })
 	b := e.browser()
 	b.get("/channels/checkout/override/errors")
 	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "why": {"known"}}

@@ -6,13 +6,13 @@ import (
 	"net/http"
 )
 
-// withProbes answers the liveness and readiness probes of an orchestrator, and passes all other
+// withHealthProbes answers the liveness and readiness probes of an orchestrator, and passes all other
 // requests to next. A probe needs no login, may name any host and is not rate limited, so its
 // answer contains nothing but the status.
 //
 // The panel is ready until running ends. It stays ready while Nacos is unavailable, because its
 // pages then tell the operators so.
-func withProbes(running context.Context, next http.Handler) http.Handler {
+func withHealthProbes(running context.Context, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		isProbe := r.URL.Path == "/healthz" || r.URL.Path == "/readyz"
 		if !isProbe || r.Method != http.MethodGet && r.Method != http.MethodHead {

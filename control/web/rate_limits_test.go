@@ -23,14 +23,14 @@ func TestRequestsAboveTheBurstAreRefused(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				e := newUnservedPanel(t, with)
+				e := newPanelWithoutServer(t, with)
 				defer e.panel.Close()
 				for i := range 25 {
 					want := tt.passed
 					if i >= 20 {
 						want = tt.refused
 					}
-					if status := e.ask(tt.path, tt.contentType, tt.secret, tt.body); status != want {
+					if status := e.postInProcess(tt.path, tt.contentType, tt.secret, tt.body); status != want {
 						t.Fatalf("request %d: status %d, want %d", i+1, status, want)
 					}
 				}

@@ -18,8 +18,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// wantAbort checks that all pages of the channel have the abort button in its own place.
-func (e *testPanel) wantAbort(id string) {
+// wantAbortButton checks that all pages of the channel have the abort button in its own place.
+func (e *testPanel) wantAbortButton(id string) {
 	e.t.Helper()
 	e.awaitPoll()
 	for _, path := range []string{"", "/services/order", "/history"} {
@@ -31,30 +31,30 @@ func (e *testPanel) wantAbort(id string) {
 func TestAbortNeverDrainsOldCode(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()
-	e.press(b, "activate")
+	e.clickMoveButton(b, "activate")
 	if _, err := e.store.Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 1}); err != nil {
 		t.Fatal(err)
 	}
-	e.press(b, "close-green")
+	e.clickMoveButton(b, "close-green")
 	e.awaitPoll()
 	wantContains(t, b.get("/channels/checkout"), "<button disabled>Abort", "first open green")
-	e.press(b, "open-green")
-	e.wantAbort("move-abort-blue")
-	if status, _ := b.post("/channels/checkout/move/abort", url.Values{"at": {fmt.Sprint(e.revision())}, "color": {"green"}}); status != http.StatusConflict {
+	e.clickMoveButton(b, "open-green")
+	e.wantAbortButton("move-abort-blue")
+	if status, _ := b.post("/channels/checkout/move/abort", url.Values{"at": {fmt.Sprint(e.channelRevision())}, "color": {"green"}}); status != http.StatusConflict {
 		t.Fatalf("abort of the old code: got %d, want a conflict", status)
 	}
-	e.press(b, "close-green")
+	e.clickMoveButton(b, "close-green")
 	e.deploy(sdk.Green)
 	for _, id := range []string{"open-green", "share-1", "promote-green"} {
-		e.press(b, id)
-		e.wantAbort("move-abort-green")
+		e.clickMoveButton(b, id)
+		e.wantAbortButton("move-abort-green")
 	}
 }
 
 func TestServicePageHasAbortAndBlockers(t *testing.T) {
 	e := newTestPanel(t)
-	e.begin(func(s *run.State) { s.Status, s.Was = run.Paused, run.Running })
-	e.wantAbort("say-abort")
+	e.beginRelease(func(s *run.State) { s.Status, s.Was = run.Paused, run.Running })
+	e.wantAbortButton("say-abort")
 	wantContains(t, e.browser().get("/channels/checkout/services/order"), "blocker-paused")
 }
 
@@ -62,15 +62,15 @@ func TestPagesShowWaitsAndStepDurations(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()
 	wantContains(t, b.get("/channels/checkout/begin"), "nothing is in flight for", "an operator has deployed blue")
-	rec := e.begin(nil)
+	rec := e.beginRelease(nil)
 	e.awaitPoll()
-	wantContains(t, b.get("/channels/checkout"), "Waits for: all processes follow")
-	c := *e.panel.poller.Latest().Channel("checkout")
+	wantContains(t, b.get("/channels/checkout"), "Waits for: all processes have applied the rules")
+	c := *e.panel.poller.LatestSnapshot().Channel("checkout")
 	c.Board = &view.Board{Status: &store.Status{Channel: c.Doc}, WaitsFor: "blue stays quiet", WaitLeft: 7 * time.Second}
 	wantContains(t, e.renderChannel(&c, "en"), "blue stays quiet", "at least 7s more")
 	began := rec.Log[0].At
 	rec.Log = append(rec.Log, run.Change{At: began.Add(3 * time.Second), Step: "activate", Status: run.Waiting}, run.Change{At: began.Add(time.Minute), Step: "finish", Status: run.Completed})
-	e.move(rec, func(s *run.State) { s.Status = run.Completed })
+	e.changeReleaseState(rec, func(s *run.State) { s.Status = run.Completed })
 	e.awaitPoll()
 	wantContains(t, b.get("/channels/checkout"), "Where the time went", ">3s<", ">57s<", ">1m0s<")
 }
@@ -82,7 +82,7 @@ func TestPreviewShowsRisksAndInputWarnings(t *testing.T) {
 	}))
 	text := strings.Replace(planWithCommand, "{manual: true}", "{manual: true, services: [order，payment]}", 1)
 	for lang, want := range map[string]string{"en": "the comma is full-width", "zh": "全角逗号"} {
-		_, page := e.browser().with("Accept-Language", lang).post("/channels/checkout/begin", url.Values{"at": {"1"}, "plan": {text}})
+		_, page := e.browser().withHeader("Accept-Language", lang).post("/channels/checkout/begin", url.Values{"at": {"1"}, "plan": {text}})
 		wantContains(t, page, want, "4 [order payment]")
 	}
 }
@@ -99,14 +99,14 @@ func TestChannelFormOffersRegisteredServices(t *testing.T) {
 }
 
 // The page offers the next moves only with rules that were read after the last move.
-func TestNoMovesFromOutdatedRules(t *testing.T) {
+func TestNoManualStepsAreOfferedFromOutdatedRules(t *testing.T) {
 	e := newTestPanel(t)
-	e.press(e.browser(), "activate")
+	e.clickMoveButton(e.browser(), "activate")
 	e.awaitPoll()
-	before := e.panel.poller.Latest()
-	e.press(e.browser(), "close-blue")
-	for _, f := range e.panel.livePages.Fragments(render.Key{Page: render.PageRelease, Channel: "checkout", Lang: "en", Role: Admin}, before) {
-		if f.ID == "now" && moveLinks.MatchString(string(f.HTML)) {
+	before := e.panel.poller.LatestSnapshot()
+	e.clickMoveButton(e.browser(), "close-blue")
+	for _, f := range e.panel.livePages.RenderFragments(render.PageKey{Page: render.PageRelease, Channel: "checkout", Lang: "en", Role: Admin}, before) {
+		if f.ID == "now" && moveLinkPattern.MatchString(string(f.HTML)) {
 			t.Errorf("got outdated moves\n%s", f.HTML)
 		}
 	}

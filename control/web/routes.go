@@ -17,7 +17,7 @@ type router struct {
 }
 
 func (r router) handle(pattern string, minimum Role, h http.HandlerFunc) {
-	r.mux.Handle(pattern, r.access.Require(minimum, h))
+	r.mux.Handle(pattern, r.access.RequireRole(minimum, h))
 }
 
 // handleAction registers a form: GET shows it, and POST executes it.
@@ -27,35 +27,35 @@ func (r router) handleAction(path string, minimum Role, show, execute http.Handl
 }
 
 // newRoutes returns the handler of all routes except the probes.
-func (p *Panel) newRoutes(cfg config, form actions.Form) (http.Handler, error) {
-	r := router{http.NewServeMux(), access.New(p.users, form.Writer, form.Audit)}
-	r.addLogin(&login.Handlers{Users: p.users, Provider: cfg.login, Writer: form.Writer, Audit: form.Audit})
-	p.addPages(r, cfg, form)
-	p.addActions(r, cfg, form)
+func (p *Panel) newRoutes(cfg config, form actions.FormHandler) (http.Handler, error) {
+	r := router{http.NewServeMux(), access.New(p.authenticator, form.Writer, form.Audit)}
+	r.addLoginRoutes(&login.Handlers{Authenticator: p.authenticator, Provider: cfg.login, Writer: form.Writer, Audit: form.Audit})
+	p.addPageRoutes(r, cfg, form)
+	p.addActionRoutes(r, cfg, form)
 	r.handle("POST "+alerts.Path, Operator, r.access.LimitAlerts(p.alerts.ServeHTTP))
-	if cfg.metrics != nil {
-		r.handle("GET /metrics", Viewer, cfg.metrics.ServeHTTP)
+	if cfg.metricsHandler != nil {
+		r.handle("GET /metrics", Viewer, cfg.metricsHandler.ServeHTTP)
 	}
 	r.handle("/", Viewer, form.Writer.NotFound)
-	return r.access.Protect(r.mux, cfg.origins)
+	return r.access.Protect(r.mux, cfg.trustedOrigins)
 }
 
-func (r router) addLogin(h *login.Handlers) {
+func (r router) addLoginRoutes(h *login.Handlers) {
 	r.handle("GET /login", Nobody, h.ShowForm)
 	r.handle("POST /login", Nobody, r.access.LimitSignIns(h.SignInWithToken))
 	r.handle("POST /logout", Nobody, h.SignOut)
 	if h.Provider != nil {
 		r.handle("GET /login/with", Nobody, h.RedirectToProvider)
-		r.handle("GET /login/back", Nobody, r.access.LimitSignIns(h.ReturnFromProvider))
+		r.handle("GET /login/back", Nobody, r.access.LimitSignIns(h.HandleProviderCallback))
 	}
 }
 
-func (p *Panel) addPages(r router, cfg config, form actions.Form) {
-	history := &pages.History{Writer: form.Writer, Store: form.Store, Poller: p.poller, Operations: p.background.Operations}
-	explain := &pages.Explain{Writer: form.Writer, Poller: p.poller, Explain: cfg.explain}
+func (p *Panel) addPageRoutes(r router, cfg config, form actions.FormHandler) {
+	history := &pages.HistoryHandler{Writer: form.Writer, Store: form.Store, Poller: p.poller, Operations: p.backgroundRunner.Operations}
+	explain := &pages.ExplainHandler{Writer: form.Writer, Poller: p.poller, ExplainCalls: cfg.explainCalls}
 
 	r.mux.HandleFunc("GET /static/", pages.ServeStatic)
-	r.handle("GET /preferences", Nobody, pages.SavePreferences(p.users.Cookies))
+	r.handle("GET /preferences", Nobody, pages.SavePreferences(p.authenticator.Cookies))
 	r.handle("GET /{$}", Viewer, p.livePages.ShowChannels)
 	r.handle("GET /live", Viewer, p.livePages.Stream)
 	r.handle("GET /messages", Viewer, p.livePages.ShowMessages)
@@ -67,13 +67,13 @@ func (p *Panel) addPages(r router, cfg config, form actions.Form) {
 	r.handle("GET /channels/{channel}/releases/{release}", Viewer, history.DownloadReport)
 }
 
-func (p *Panel) addActions(r router, cfg config, form actions.Form) {
-	channel := &actions.Channel{Form: form, RegisteredServices: cfg.services}
-	begin := &actions.Begin{Form: form, Releases: p.releases, MoreRisks: cfg.risks, IsWithoutLogin: p.users.IsWithoutLogin()}
-	inputs := &actions.Inputs{Form: form, Background: p.background, Releases: p.releases}
-	moves := &actions.Moves{Form: form, Background: p.background}
-	override := &actions.Override{Form: form}
-	undo := &actions.Undo{Form: form, Background: p.background}
+func (p *Panel) addActionRoutes(r router, cfg config, form actions.FormHandler) {
+	channel := &actions.ChannelHandler{FormHandler: form, RegisteredServices: cfg.listServices}
+	begin := &actions.BeginHandler{FormHandler: form, Releases: p.releases, FindExtraRisks: cfg.findExtraRisks, IsLoginDisabled: p.authenticator.IsLoginDisabled()}
+	inputs := &actions.InputHandler{FormHandler: form, Background: p.backgroundRunner, Releases: p.releases}
+	moves := &actions.MoveHandler{FormHandler: form, Background: p.backgroundRunner}
+	override := &actions.OverrideHandler{FormHandler: form}
+	undo := &actions.UndoHandler{FormHandler: form, Background: p.backgroundRunner}
 
 	r.handleAction("/create", Operator, channel.ShowForm, channel.Save)
 	r.handleAction("/channels/{channel}/edit", Operator, channel.ShowForm, channel.Save)

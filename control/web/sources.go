@@ -22,8 +22,8 @@ type (
 
 // The states of a consumer group migration.
 const (
-	Single   = state.Single   // the base group receives all messages
-	Prepared = state.Prepared // the coloured groups exist, but receive no messages yet
-	Coloured = state.Coloured // each colour's messages go to its group
-	Closing  = state.Closing  // the coloured groups only finish their messages
+	Single   = state.SubscriptionSingle   // the base group receives all messages
+	Prepared = state.SubscriptionPrepared // the coloured groups exist, but receive no messages yet
+	Coloured = state.SubscriptionColoured // each colour's messages go to its group
+	Closing  = state.SubscriptionClosing  // the coloured groups only finish their messages
 )

@@ -45,10 +45,10 @@ func TestPagesDoNotWaitForSlowBroker(t *testing.T) {
 }
 
 // The page shows the source of the values. It does not wait for a slow source.
-func TestComparisonNamesItsSource(t *testing.T) {
+func TestComparisonShowsItsDataSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		answer := make(chan struct{})
-		e := newUnservedPanel(t, WithLoads(func(ctx context.Context) (map[string]sdk.PerColor[ServiceLoad], error) {
+		e := newPanelWithoutServer(t, WithLoads(func(ctx context.Context) (map[string]sdk.PerColor[ServiceLoad], error) {
 			select {
 			case <-answer:
 				return map[string]sdk.PerColor[ServiceLoad]{"order": sdk.Both(ServiceLoad{Requests: 1234})}, errors.New("no histogram")
@@ -57,15 +57,15 @@ func TestComparisonNamesItsSource(t *testing.T) {
 			}
 		}))
 		defer e.panel.Close()
-		e.begin(nil)
+		e.beginRelease(nil)
 		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 			t.Fatal(err)
 		}
-		const round = state.IdleInterval + time.Second // the poller has then read again
+		const round = state.IdlePollInterval + time.Second // the poller has then read again
 		shows := func(service string, texts ...string) {
 			t.Helper()
 			page := ""
-			for _, f := range e.panel.livePages.Fragments(render.Key{Page: render.PageRelease, Channel: "checkout", Service: service, Lang: "en"}, e.panel.poller.Latest()) {
+			for _, f := range e.panel.livePages.RenderFragments(render.PageKey{Page: render.PageRelease, Channel: "checkout", Service: service, Lang: "en"}, e.panel.poller.LatestSnapshot()) {
 				page += string(f.HTML)
 			}
 			for _, want := range texts {

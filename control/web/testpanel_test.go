@@ -33,28 +33,28 @@ gates: [{name: errors, command: "true"}]
 
 // testPanel is a panel with a backend in memory and simulated processes, which only send reports.
 type testPanel struct {
-	t      *testing.T
-	memory *store.Memory
-	store  *store.Store
-	panel  *Panel
-	server *httptest.Server
-	code   [3]atomic.Int64 // deployments, by colour
-	name   string          // suffix of the version and the host that the processes report
+	t                *testing.T
+	memory           *store.Memory
+	store            *store.Store
+	panel            *Panel
+	server           *httptest.Server
+	deploymentCounts [3]atomic.Int64 // deployments, by colour
+	nameSuffix       string          // suffix of the version and the host that the processes report
 
-	reporting sync.Mutex // keeps an older report from replacing a newer one
+	reportMu sync.Mutex // keeps an older report from replacing a newer one
 }
 
 // convergingBackend is a backend whose processes follow each publish at once.
 type convergingBackend struct {
 	*store.Memory
-	e *testPanel
+	panel *testPanel
 }
 
 // Publish implements [store.Backend].
 func (o convergingBackend) Publish(ctx context.Context, dataID, content, old string) error {
 	err := o.Memory.Publish(ctx, dataID, content, old)
 	if err == nil && (dataID == sdk.ChannelDataID("checkout") || dataID == sdk.IndexDataID) {
-		o.e.report()
+		o.panel.reportCurrentRules()
 	}
 	return err
 }
@@ -63,7 +63,7 @@ func (o convergingBackend) Publish(ctx context.Context, dataID, content, old str
 // each, and serves the panel.
 func newTestPanel(t *testing.T, opts ...Option) *testPanel {
 	t.Helper()
-	e := newUnservedPanel(t, opts...)
+	e := newPanelWithoutServer(t, opts...)
 	e.server = httptest.NewServer(e.panel)
 	t.Cleanup(func() {
 		e.panel.Close()
@@ -72,7 +72,7 @@ func newTestPanel(t *testing.T, opts ...Option) *testPanel {
 	return e
 }
 
-func newUnservedPanel(t *testing.T, opts ...Option) *testPanel {
+func newPanelWithoutServer(t *testing.T, opts ...Option) *testPanel {
 	t.Helper()
 	e := &testPanel{t: t, memory: store.NewMemory()}
 	e.store = store.New(convergingBackend{e.memory, e}, store.WithAuthor("ann"), store.WithPoll(time.Millisecond), store.WithSettle(0), store.WithQuiet(0))
@@ -87,10 +87,10 @@ func newUnservedPanel(t *testing.T, opts ...Option) *testPanel {
 	return e
 }
 
-// report makes all processes follow the current rules of the channel.
-func (e *testPanel) report() {
-	e.reporting.Lock()
-	defer e.reporting.Unlock()
+// reportCurrentRules makes all processes follow the current rules of the channel.
+func (e *testPanel) reportCurrentRules() {
+	e.reportMu.Lock()
+	defer e.reportMu.Unlock()
 	ctx := context.Background()
 	text, err := e.memory.Load(ctx, sdk.ChannelDataID("checkout"))
 	if err != nil || text == "" {
@@ -103,8 +103,8 @@ func (e *testPanel) report() {
 	}
 	for i, service := range []string{"order", "payment"} {
 		for _, c := range sdk.Colors {
-			r := newReport(ch, sdk.DocumentHash(text), service, c, i, e.name)
-			if n := e.code[c].Load(); n > 0 {
+			r := newReport(ch, sdk.DocumentHash(text), service, c, i, e.nameSuffix)
+			if n := e.deploymentCounts[c].Load(); n > 0 {
 				r.Identity.Boot += fmt.Sprint("-", n)
 				r.Identity.Version, r.Identity.Start = "v2", time.Now()
 			}
@@ -120,13 +120,13 @@ func (e *testPanel) deploy(c sdk.Color) {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	e.code[c].Add(1)
+	e.deploymentCounts[c].Add(1)
 	for _, r := range old {
 		if r.Identity.Color == c {
 			e.memory.RemoveAgent(r.Identity.Boot)
 		}
 	}
-	e.report()
+	e.reportCurrentRules()
 }
 
 func newReport(ch *sdk.Channel, hash, service string, c sdk.Color, n int, name string) sdk.Report {
@@ -137,18 +137,18 @@ func newReport(ch *sdk.Channel, hash, service string, c sdk.Color, n int, name s
 	}
 }
 
-// begin stores a new release. If change is set, it also changes the state of the release.
-func (e *testPanel) begin(change func(*run.State)) *run.Record {
+// beginRelease stores a new release. If change is set, it also changes the state of the release.
+func (e *testPanel) beginRelease(change func(*run.State)) *run.Record {
 	e.t.Helper()
 	r := run.NewRunner(e.store, run.WithAuthor("ann"))
 	rec, err := r.Begin(e.t.Context(), planWithCommand)
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	return e.move(rec, change)
+	return e.changeReleaseState(rec, change)
 }
 
-func (e *testPanel) move(rec *run.Record, change func(*run.State)) *run.Record {
+func (e *testPanel) changeReleaseState(rec *run.Record, change func(*run.State)) *run.Record {
 	e.t.Helper()
 	if change != nil {
 		change(&rec.State)
@@ -165,14 +165,16 @@ func (e *testPanel) move(rec *run.Record, change func(*run.State)) *run.Record {
 }
 
 // awaitPoll waits until the panel has read all earlier changes.
-func (e *testPanel) awaitPoll() { e.panel.poller.Await(e.t.Context(), state.BegunAfter(time.Now())) }
+func (e *testPanel) awaitPoll() {
+	e.panel.poller.AwaitSnapshot(e.t.Context(), state.StartedAfterTime(time.Now()))
+}
 
 // browser is an HTTP client that keeps cookies and does not follow redirects.
 type browser struct {
-	t      *testing.T
-	base   string
-	client *http.Client
-	header http.Header
+	t       *testing.T
+	baseURL string
+	client  *http.Client
+	header  http.Header
 }
 
 func (e *testPanel) browser() *browser {
@@ -188,8 +190,8 @@ func (e *testPanel) browser() *browser {
 	}, http.Header{}}
 }
 
-// with returns a copy of the browser with an additional header.
-func (b *browser) with(name, value string) *browser {
+// withHeader returns a copy of the browser with an additional header.
+func (b *browser) withHeader(name, value string) *browser {
 	next := *b
 	next.header = b.header.Clone()
 	next.header.Set(name, value)
@@ -198,7 +200,7 @@ func (b *browser) with(name, value string) *browser {
 
 func (b *browser) do(method, path string, form url.Values) (*http.Response, string) {
 	b.t.Helper()
-	req, err := http.NewRequestWithContext(b.t.Context(), method, b.base+path, strings.NewReader(form.Encode()))
+	req, err := http.NewRequestWithContext(b.t.Context(), method, b.baseURL+path, strings.NewReader(form.Encode()))
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -236,9 +238,9 @@ func (b *browser) post(path string, form url.Values) (status int, body string) {
 	return res.StatusCode, body
 }
 
-// ask passes a request to the panel without a network connection and returns the status. Tests on
+// postInProcess passes a request to the panel without a network connection and returns the status. Tests on
 // a fake clock need this.
-func (e *testPanel) ask(path, contentType, secret, body string) int {
+func (e *testPanel) postInProcess(path, contentType, secret, body string) int {
 	e.t.Helper()
 	req := httptest.NewRequestWithContext(e.t.Context(), http.MethodPost, path, strings.NewReader(body))
 	req.Header.Set("Content-Type", contentType)
@@ -277,7 +279,7 @@ func wantContains(t *testing.T, text string, parts ...string) {
 // renderChannel returns the fragments of the page of a channel that the poller has not read.
 func (e *testPanel) renderChannel(c *state.Channel, lang string) string {
 	var page strings.Builder
-	for _, f := range e.panel.livePages.Fragments(render.Key{Page: render.PageRelease, Channel: c.Doc.Name, Lang: lang}, &state.Snapshot{Channels: []*state.Channel{c}}) {
+	for _, f := range e.panel.livePages.RenderFragments(render.PageKey{Page: render.PageRelease, Channel: c.Doc.Name, Lang: lang}, &state.Snapshot{Channels: []*state.Channel{c}}) {
 		page.WriteString(string(f.HTML))
 	}
 	return page.String()

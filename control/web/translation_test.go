@@ -84,15 +84,15 @@ func TestPreviewLogAndWaitsAreTranslated(t *testing.T) {
 	e := newTestPanel(t, WithRisks(func([]sdk.Report, []string) []foresight.Risk {
 		return []foresight.Risk{foresight.UnevenTopicRisk("order", "points", "orders", 1, 2)}
 	}))
-	b := e.browser().with("Accept-Language", "zh")
+	b := e.browser().withHeader("Accept-Language", "zh")
 	_, preview, _ := strings.Cut(b.get("/channels/checkout/begin"), `data-testid="forecast"`)
 	wantContains(t, preview, "实例权重最小是 1/100", "请为它们接入 SDK", "消费组 points 的 2 个实例中有 1 个", "人工部署蓝组")
 	if strings.Contains(preview, `lang="en"`) {
 		t.Errorf("English is left: %s", preview)
 	}
-	rec := e.begin(nil)
+	rec := e.beginRelease(nil)
 	rec.Log = append(rec.Log, run.Change{Input: run.Done, Step: "close blue"}, run.Change{Input: run.Continue, Step: "share blue=1 green=9"}, run.Change{Input: "newer", Step: "newer step"})
-	e.move(rec, nil)
+	e.changeReleaseState(rec, nil)
 	e.awaitPoll()
 	wantContains(t, b.get("/channels/checkout"), "开始 · 开启全链路染色", "完成 · 蓝组摘流", "下一步 · 蓝 1 : 绿 9", "newer · newer step", "规则在所有实例上生效")
 }

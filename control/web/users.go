@@ -12,7 +12,7 @@ type Role = auth.Role
 
 // The roles.
 const (
-	Nobody   = auth.Nobody
+	Nobody   = auth.NoRole
 	Viewer   = auth.Viewer   // reads all pages
 	Operator = auth.Operator // edits channels, begins and controls releases, sends alerts
 	Admin    = auth.Admin    // undoes changes, overrides gates, begins plans with commands
@@ -26,7 +26,7 @@ func ParseRole(text string) (Role, error) { return auth.ParseRole(text) }
 type Token = auth.Token
 
 // ErrToken is wrapped by the errors about invalid tokens.
-var ErrToken = auth.ErrToken
+var ErrToken = auth.ErrInvalidToken
 
 // NewToken returns a new token and its secret. The token keeps only a hash, so the secret cannot
 // be read later.

@@ -21,12 +21,12 @@ func TestReleasesAddAndRemoveAService(t *testing.T) {
 	s, v1 := startAdoptedShop(t, plan)
 
 	s.announce("a release adds points")
-	v2 := v1.edit("stock", func(s *service) { s.Tag, s.Next = "v2", "points" })
+	v2 := v1.withEditedService("stock", func(s *service) { s.Tag, s.Next = "v2", "points" })
 	v2.Services = append(v2.Services, service{Name: "points", Tag: "v2", Replicas: 2, IsPaused: true})
 	s.apply(v2, channelObject(channelName, "order, payment, stock, points", plan))
 	first := s.awaitIdle(v2, "completed").Release
-	for _, now := range s.timeline.all() {
-		if now.serving[podGroup{"points", ""}] > 0 {
+	for _, now := range s.timeline.allSamples() {
+		if now.servingPods[podGroup{"points", ""}] > 0 {
 			t.Fatalf("points has a pod without a colour: %v", now)
 		}
 	}
@@ -46,7 +46,7 @@ func TestReleasesAddAndRemoveAService(t *testing.T) {
 	})
 }
 
-func TestRollbackByCommandLastsWhileGitHasTheNewCode(t *testing.T) {
+func TestManualRollbackPersistsWhileManifestsHaveNewCode(t *testing.T) {
 	skipUnlessSoak(t)
 	s, v1 := startAdoptedShop(t, automaticPlan)
 	v2 := v1.withTag("v2", "order")
@@ -57,7 +57,7 @@ func TestRollbackByCommandLastsWhileGitHasTheNewCode(t *testing.T) {
 	s.announce("bluegreen rollback")
 	s.bluegreen("rollback", channelName)
 	s.awaitState("Idle", "rolled-back", "")
-	s.awaitHalves("order", 4)
+	s.awaitIdleReplicas("order", 4)
 	s.apply(v2)
 	// Three samples take longer than the time for which the controller collects changes.
 	for range 3 {
@@ -98,8 +98,8 @@ func TestAbortAndRetryByAnnotation(t *testing.T) {
 	s.awaitIdle(v3, "completed")
 }
 
-// autoscaler asks for one pod of order for each megabyte that its pods use together.
-const autoscaler = `
+// autoscalerManifest asks for one pod of order for each megabyte that its pods use together.
+const autoscalerManifest = `
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata: {name: order}
@@ -110,21 +110,21 @@ spec:
     - {type: Resource, resource: {name: memory, target: {type: AverageValue, averageValue: 1M}}}
 `
 
-func TestAutoscalerSetsTheTotalAlsoInARelease(t *testing.T) {
+func TestAutoscalerSetsTotalReplicasDuringRelease(t *testing.T) {
 	skipUnlessSoak(t)
-	v1 := firstManifests().edit("order", func(s *service) { s.Replicas = 0 })
+	v1 := initialManifests().withEditedService("order", func(s *service) { s.Replicas = 0 })
 	v2 := v1.withTag("v2", "order")
 	s := startShop(t, v1)
 	var demand atomic.Int64 // in pods
 	demand.Store(2)
 	s.ServeMemoryMetrics(func() int64 { return demand.Load() * 1e6 })
-	s.kubectlApply(autoscaler)
+	s.kubectlApply(autoscalerManifest)
 	s.awaitPods(namespace, client.MatchingLabels{"app": "order"}, 2)
 	s.installChart("--set", "panel.enabled=false,metrics.enabled=false")
 	s.adopt(v1, "{ramp: {steps: [50], manual: true}, "+shortWaits+"}")
-	s.awaitHalves("order", 2)
+	s.awaitIdleReplicas("order", 2)
 	demand.Store(3)
-	s.awaitHalves("order", 3)
+	s.awaitIdleReplicas("order", 3)
 
 	s.apply(v2)
 	s.awaitState("Ramping", "waiting", "blue=50% green=50%")
@@ -134,8 +134,8 @@ func TestAutoscalerSetsTheTotalAlsoInARelease(t *testing.T) {
 	s.awaitPods(namespace, colorLabels("order", "blue"), 3)
 	s.act("promote")
 	s.awaitIdle(v2, "completed")
-	s.awaitHalves("order", 6)
+	s.awaitIdleReplicas("order", 6)
 	s.announce("the load falls")
 	demand.Store(2)
-	s.awaitHalves("order", 2)
+	s.awaitIdleReplicas("order", 2)
 }

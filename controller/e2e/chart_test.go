@@ -10,7 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/e2e/internal/cluster"
 )
 
-func TestChartNamesWrongValues(t *testing.T) {
+func TestChartRejectsInvalidValues(t *testing.T) {
 	skipUnlessEnabled(t)
 	for value, want := range map[string]string{
 		"image.repository=":                            "image.repository is empty",
@@ -27,15 +27,15 @@ func TestChartNamesWrongValues(t *testing.T) {
 		"panel.oidc.roles.release=everything":          "release",
 		"nacos.tls.enabled=true,nacos.tls.mutual=true": "nacos.tls.existingSecret",
 	} {
-		out, err := exec.Command("helm", "template", chart, "--set", requiredValues, "--set", value).CombinedOutput()
+		out, err := exec.Command("helm", "template", chartDir, "--set", requiredValues, "--set", value).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {
 			t.Errorf("%s: got %.300q and the error %v, want a refusal with %q", value, out, err, want)
 		}
 	}
 }
 
-// allValues uses each feature of the chart that the other tests leave at its default.
-const allValues = `
+// allChartValues uses each feature of the chart that the other tests leave at its default.
+const allChartValues = `
 nacos:
   namespace: rules
   group: RULES
@@ -64,7 +64,7 @@ func TestChartWithAllValuesIsAcceptedAndGrantsOnlyTheServedNamespaces(t *testing
 	for _, name := range []string{systemNamespace, "shop", "other"} {
 		c.CreateNamespace(name)
 	}
-	c.MustRun(allValues, "helm", "install", "bluegreen", chart, "-n", systemNamespace, "-f", "-", "--set", requiredValues, "--set", "channels={shop/checkout,other/pay}")
+	c.MustRun(allChartValues, "helm", "install", "bluegreen", chartDir, "-n", systemNamespace, "-f", "-", "--set", requiredValues, "--set", "channels={shop/checkout,other/pay}")
 	c.MustRun("", "kubectl", "wait", "-n", systemNamespace, "--for=jsonpath={.status.replicas}", "--timeout=5m", "deployments", "--all")
 	for question, want := range map[string]bool{
 		"create deployments -n shop": true, "list secrets -n other": true, "list nodes": true,

@@ -36,11 +36,11 @@ func TestPodsThatCannotStartFailTheStepAndAFixReplacesTheRelease(t *testing.T) {
 	s.checkTotalCapacity(v1)
 }
 
-func TestBadObjectsAreRefusedAndTouchNothing(t *testing.T) {
+func TestInvalidChannelsAreRejectedWithoutSideEffects(t *testing.T) {
 	skipUnlessSoak(t)
 	const services = "order, payment, stock"
 	s, v1 := startAdoptedShop(t, automaticPlan)
-	valid, before := channelObject(channelName, services, automaticPlan), s.generations()
+	valid, before := channelObject(channelName, services, automaticPlan), s.deploymentGenerations()
 	for field, object := range map[string]string{
 		"spec.deployments":    channelObject(channelName, "", "{}"),
 		"spec.deployments[1]": channelObject(channelName, "order, other/payment", "{}"),
@@ -70,7 +70,7 @@ func TestBadObjectsAreRefusedAndTouchNothing(t *testing.T) {
 	s.kubectl("delete", "channel", "unlisted", "--timeout=5m")
 	s.kubectlApply(valid)
 	s.awaitIdle(v1, "")
-	if after := s.generations(); !maps.Equal(after, before) {
+	if after := s.deploymentGenerations(); !maps.Equal(after, before) {
 		t.Errorf("the bad objects have changed the generations from %v to %v", before, after)
 	}
 }
@@ -79,7 +79,7 @@ func TestControllerContinuesAfterAKillInEachPhase(t *testing.T) {
 	skipUnlessSoak(t)
 	// Each phase lasts long enough to appear in the status.
 	const plan = "{drain: {steps: [25], hold: 3s}, deploy: {warm: 3s}, ramp: {steps: [25], hold: 3s}, verify: {hold: 3s}, balance: {steps: [25], hold: 3s}, " + shortWaits + "}"
-	v1 := firstManifests()
+	v1 := initialManifests()
 	v2 := v1.withTag("v2", "order", "payment")
 	s := startShop(t, v1)
 	s.installChart("--set", "panel.enabled=false,metrics.enabled=false")

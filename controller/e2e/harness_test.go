@@ -13,7 +13,7 @@ import (
 // or the SDK.
 func TestPlainRollingUpdate(t *testing.T) {
 	skipUnlessSoak(t)
-	v1 := firstManifests()
+	v1 := initialManifests()
 	v2 := v1.withTag("v2", "order")
 	s := startShop(t, v1)
 	s.awaitServed(v1)

@@ -13,7 +13,7 @@ import (
 
 // readBuildCommand returns the shell command with which the Dockerfile builds the programs into $OUT.
 func readBuildCommand() (string, error) {
-	text, err := os.ReadFile(filepath.Join(root, "Dockerfile"))
+	text, err := os.ReadFile(filepath.Join(repositoryRoot, "Dockerfile"))
 	if err != nil {
 		return "", err
 	}
@@ -26,10 +26,10 @@ func readBuildCommand() (string, error) {
 }
 
 func TestDockerignoreKeepsAllPackagesOfThePrograms(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, ".dockerignore"))
+	text, err := os.ReadFile(filepath.Join(repositoryRoot, ".dockerignore"))
 	must(t, err)
 	var packages []byte
-	for dir, program := range map[string]string{root: "./cmd/bluegreen", root + "/controller": "./cmd/bluegreen-controller"} {
+	for dir, program := range map[string]string{repositoryRoot: "./cmd/bluegreen", repositoryRoot + "/controller": "./cmd/bluegreen-controller"} {
 		out, err := exec.Command("go", "list", "-C", dir, "-deps", "-f", "{{.ImportPath}}/", program).CombinedOutput()
 		if err != nil {
 			t.Fatalf("go list %s: %v\n%s", program, err, out)

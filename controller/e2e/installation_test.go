@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	chart           = root + "/deploy/helm/bluegreen"
+	chartDir        = repositoryRoot + "/deploy/helm/bluegreen"
 	systemNamespace = "bluegreen"
 	requiredValues  = "image.repository=registry.example.com/bluegreen,image.tag=test,nacos.address=" + nacosAddress + ",channels={shop/checkout}"
 )
@@ -33,7 +33,7 @@ func (s *shop) installChart(args ...string) {
 	s.t.Helper()
 	s.announce("helm install")
 	s.CreateNamespace(systemNamespace)
-	s.MustRun("", "helm", append([]string{"install", "bluegreen", chart, "-n", systemNamespace, "--set", requiredValues}, args...)...)
+	s.MustRun("", "helm", append([]string{"install", "bluegreen", chartDir, "-n", systemNamespace, "--set", requiredValues}, args...)...)
 	s.awaitPods(systemNamespace, componentLabels("controller"), 2)
 }
 
@@ -135,7 +135,7 @@ func (s *shop) checkMetrics() {
 func (s *shop) checkUpgradeKeepsToken() {
 	s.t.Helper()
 	before := s.readPanelToken()
-	s.MustRun("", "helm", "upgrade", "bluegreen", chart, "-n", systemNamespace, "--reuse-values")
+	s.MustRun("", "helm", "upgrade", "bluegreen", chartDir, "-n", systemNamespace, "--reuse-values")
 	if s.readPanelToken() != before {
 		s.t.Error("helm upgrade has changed the token of the panel")
 	}

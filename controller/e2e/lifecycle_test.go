@@ -21,7 +21,7 @@ import (
 // TestLifecycle is the short pass: it takes three services from plain Deployments through a release,
 // a rollback and an aborted release back to plain Deployments.
 func TestLifecycle(t *testing.T) {
-	v1 := firstManifests()
+	v1 := initialManifests()
 	v2 := v1.withTag("v2", "order", "payment")
 	v2.Setting = "new"
 	s := startShop(t, v1)
@@ -50,7 +50,7 @@ func TestLifecycle(t *testing.T) {
 // service and kills the controller.
 func (s *shop) releaseWithDisturbances(v1, v2 manifests) {
 	s.announce("release of two images and a ConfigMap")
-	stock, greenStock := s.templatesOf("stock"), s.pods(namespace, colorLabels("stock", "green"))
+	stock, greenStock := s.replicaSetNames("stock"), s.pods(namespace, colorLabels("stock", "green"))
 	s.apply(v2)
 	release := s.awaitState("Ramping", "waiting", "blue=25% green=75%").Release
 	s.awaitPods(namespace, colorLabels("order", "blue"), 1)
@@ -61,7 +61,7 @@ func (s *shop) releaseWithDisturbances(v1, v2 manifests) {
 	}
 
 	s.announce("the same manifests again")
-	before := s.generations()
+	before := s.deploymentGenerations()
 	for line := range strings.Lines(s.kubectlApply(v2.render(s.t) + channelObject(channelName, "order, payment, stock", manualPlan))) {
 		// kubectl says "configured" for each PodDisruptionBudget with a selector.
 		if !strings.HasSuffix(line, " unchanged\n") && !strings.HasPrefix(line, "poddisruptionbudget") {
@@ -69,7 +69,7 @@ func (s *shop) releaseWithDisturbances(v1, v2 manifests) {
 		}
 	}
 	s.awaitServed(v1, v2)
-	if after := s.generations(); !maps.Equal(after, before) {
+	if after := s.deploymentGenerations(); !maps.Equal(after, before) {
 		s.t.Errorf("the same manifests have changed the generations from %v to %v", before, after)
 	}
 
@@ -87,11 +87,11 @@ func (s *shop) releaseWithDisturbances(v1, v2 manifests) {
 	s.awaitServed(v2)
 	s.checkNotRestarted(greenStock)
 	s.act("promote")
-	if got := s.awaitIdle(v2.edit("payment", func(s *service) { s.Replicas = 3 }), "completed").Release; got != release {
+	if got := s.awaitIdle(v2.withEditedService("payment", func(s *service) { s.Replicas = 3 }), "completed").Release; got != release {
 		s.t.Errorf("got the release %s at the end, want %s", got, release)
 	}
 	s.checkCapacity(release, v2)
-	if got := s.templatesOf("stock"); !slices.Equal(got, stock) {
+	if got := s.replicaSetNames("stock"); !slices.Equal(got, stock) {
 		s.t.Errorf("stock has not changed, but its ReplicaSets were %q and are %q", stock, got)
 	}
 }
@@ -158,15 +158,15 @@ func (s *shop) checkNotRestarted(pods []corev1.Pod) {
 	}
 }
 
-// templatesOf returns the names of a service's ReplicaSets. Each pod template has its own, so a
+// replicaSetNames returns the names of a service's ReplicaSets. Each pod template has its own, so a
 // restart or a new version adds one.
-func (s *shop) templatesOf(service string) []string {
+func (s *shop) replicaSetNames(service string) []string {
 	s.t.Helper()
 	return strings.Fields(s.kubectl("get", "replicasets", "-l", "app="+service, "-o", "name"))
 }
 
-// generations returns the generation of each Deployment. It grows with each change of the spec.
-func (s *shop) generations() map[string]int64 {
+// deploymentGenerations returns the generation of each Deployment. It grows with each change of the spec.
+func (s *shop) deploymentGenerations() map[string]int64 {
 	s.t.Helper()
 	var list appsv1.DeploymentList
 	must(s.t, s.Client.List(s.t.Context(), &list, client.InNamespace(namespace)))

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	envEnable = "BLUEGREEN_KUBERNETES"
-	root      = "../.." // of the repository
+	envEnableTests = "BLUEGREEN_KUBERNETES"
+	repositoryRoot = "../.." // of the repository
 )
 
 func init() { kubelet.RunContainerIfAsked() }
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 }
 
 func runTests(m *testing.M) (int, error) {
-	if os.Getenv(envEnable) != "1" {
+	if os.Getenv(envEnableTests) != "1" {
 		return m.Run(), nil
 	}
 	if netns.IsInside() {
@@ -52,7 +52,7 @@ func runTests(m *testing.M) (int, error) {
 		missing = errors.Join(missing, err)
 	}
 	if missing != nil {
-		return 0, fmt.Errorf("%s=1 needs the programs of Kubernetes:\n%w", envEnable, missing)
+		return 0, fmt.Errorf("%s=1 needs the programs of Kubernetes:\n%w", envEnableTests, missing)
 	}
 	if err := buildPrograms(); err != nil { // here, because it may download modules
 		return 0, err
@@ -60,10 +60,10 @@ func runTests(m *testing.M) (int, error) {
 	return netns.Rerun()
 }
 
-// programsOf returns the folder with the programs of an image. The folder stays between runs, so
+// imageProgramsDir returns the folder with the programs of an image. The folder stays between runs, so
 // that Go links only the programs that have changed.
-func programsOf(image string) string {
-	dir, _ := filepath.Abs(filepath.Join(root, "bin", "e2e", image)) // fails only without a working directory
+func imageProgramsDir(image string) string {
+	dir, _ := filepath.Abs(filepath.Join(repositoryRoot, "bin", "e2e", image)) // fails only without a working directory
 	return dir
 }
 
@@ -73,8 +73,8 @@ func buildPrograms() error {
 		return err
 	}
 	product := exec.Command("sh", "-c", command)
-	product.Dir, product.Env = root, append(os.Environ(), "OUT="+programsOf("bluegreen"))
-	shop := exec.Command("go", "build", "-ldflags=-s -w", "-o", programsOf("shop")+"/", "./internal/shop")
+	product.Dir, product.Env = repositoryRoot, append(os.Environ(), "OUT="+imageProgramsDir("bluegreen"))
+	shop := exec.Command("go", "build", "-ldflags=-s -w", "-o", imageProgramsDir("shop")+"/", "./internal/shop")
 	for _, cmd := range []*exec.Cmd{product, shop} {
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("%s: %w\n%s", cmd, err, out)
@@ -85,17 +85,17 @@ func buildPrograms() error {
 
 // images returns the images that the node can pull.
 func images() map[string]kubelet.Image {
-	all := map[string]kubelet.Image{"registry.example.com/bluegreen:test": {Programs: programsOf("bluegreen"), Entrypoint: []string{"bluegreen"}}}
+	all := map[string]kubelet.Image{"registry.example.com/bluegreen:test": {Programs: imageProgramsDir("bluegreen"), Entrypoint: []string{"bluegreen"}}}
 	for _, tag := range []string{"v1", "v2", "v3", "v3-failing", "v3-crashing"} {
-		all["registry.example.com/shop:"+tag] = kubelet.Image{Programs: programsOf("shop"), Entrypoint: []string{"shop"}, Env: []string{"IMAGE_TAG=" + tag}}
+		all["registry.example.com/shop:"+tag] = kubelet.Image{Programs: imageProgramsDir("shop"), Entrypoint: []string{"shop"}, Env: []string{"IMAGE_TAG=" + tag}}
 	}
 	return all
 }
 
 func skipUnlessEnabled(t *testing.T) {
 	t.Helper()
-	if os.Getenv(envEnable) != "1" {
-		t.Skipf("set %s=1 to test with the programs of Kubernetes", envEnable)
+	if os.Getenv(envEnableTests) != "1" {
+		t.Skipf("set %s=1 to test with the programs of Kubernetes", envEnableTests)
 	}
 }
 

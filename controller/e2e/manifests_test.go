@@ -24,8 +24,8 @@ type service struct {
 	IsPaused        bool
 }
 
-// firstManifests returns the manifests with which each test begins. The gateway is outside the channel.
-func firstManifests() manifests {
+// initialManifests returns the manifests with which each test begins. The gateway is outside the channel.
+func initialManifests() manifests {
 	return manifests{Setting: "old", Services: []service{
 		{Name: "gateway", Tag: "v1", Next: "order", Replicas: 1},
 		{Name: "order", Tag: "v1", Next: "payment", Replicas: 4},
@@ -34,8 +34,8 @@ func firstManifests() manifests {
 	}}
 }
 
-// edit returns a copy in which one service is changed.
-func (m manifests) edit(name string, change func(*service)) manifests {
+// withEditedService returns a copy in which one service is changed.
+func (m manifests) withEditedService(name string, change func(*service)) manifests {
 	m.Services = slices.Clone(m.Services)
 	change(&m.Services[slices.IndexFunc(m.Services, func(s service) bool { return s.Name == name })])
 	return m
@@ -44,7 +44,7 @@ func (m manifests) edit(name string, change func(*service)) manifests {
 // withTag returns a copy in which the services have another image.
 func (m manifests) withTag(tag string, services ...string) manifests {
 	for _, name := range services {
-		m = m.edit(name, func(s *service) { s.Tag = tag })
+		m = m.withEditedService(name, func(s *service) { s.Tag = tag })
 	}
 	return m
 }
@@ -58,8 +58,8 @@ func (m manifests) render(t *testing.T) string {
 	return text.String()
 }
 
-// code returns the result of [codeOf] for a request that only pods of these manifests handle.
-func (m manifests) code() string {
+// expectedCodeOnPath returns the result of [describeCodeOnPath] for a request that only pods of these manifests handle.
+func (m manifests) expectedCodeOnPath() string {
 	var hops []traffic.Hop
 	for _, s := range m.Services {
 		hop := traffic.Hop{Service: s.Name, Tag: s.Tag}
@@ -68,11 +68,11 @@ func (m manifests) code() string {
 		}
 		hops = append(hops, hop)
 	}
-	return codeOf(hops)
+	return describeCodeOnPath(hops)
 }
 
-// codeOf describes the images and settings on the path of a request.
-func codeOf(hops []traffic.Hop) string {
+// describeCodeOnPath describes the images and settings on the path of a request.
+func describeCodeOnPath(hops []traffic.Hop) string {
 	var parts []string
 	for _, hop := range hops {
 		parts = append(parts, strings.TrimSuffix(hop.Service+":"+hop.Tag+"+"+hop.Setting, "+"))

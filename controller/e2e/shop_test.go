@@ -33,19 +33,19 @@ const (
 // all requests.
 type shop struct {
 	*cluster.Cluster
-	t        *testing.T
-	started  time.Time
-	nacos    *devstack.Server
-	load     *traffic.Load
-	applied  map[string]bool // the code of all manifests that the test has applied
-	timeline *timeline       // nil until the channel exists
+	t           *testing.T
+	startTime   time.Time
+	nacos       *devstack.Server
+	load        *traffic.Load
+	appliedCode map[string]bool // the code of all manifests that the test has applied
+	timeline    *timeline       // nil until the channel exists
 }
 
 // startShop starts the services as plain Deployments.
 func startShop(t *testing.T, m manifests) *shop {
 	t.Helper()
 	skipUnlessEnabled(t)
-	s := &shop{t: t, started: time.Now(), applied: map[string]bool{}}
+	s := &shop{t: t, startTime: time.Now(), appliedCode: map[string]bool{}}
 	s.Cluster = cluster.Start(t, images())
 	s.nacos = devstack.RunT(t, devstack.WithAddr(nacosAddress), devstack.WithPushDelay(devstack.DefaultPushDelay), devstack.WithLogger(s.Logger("nacos")))
 	s.CreateNamespace(namespace)
@@ -68,7 +68,7 @@ func startShop(t *testing.T, m manifests) *shop {
 // startAdoptedShop also installs the chart, and lets the controller adopt the services.
 func startAdoptedShop(t *testing.T, plan string) (*shop, manifests) {
 	t.Helper()
-	m := firstManifests()
+	m := initialManifests()
 	s := startShop(t, m)
 	s.installChart("--set", "panel.enabled=false,metrics.enabled=false")
 	s.adopt(m, plan)
@@ -86,7 +86,7 @@ func (s *shop) adopt(m manifests, plan string) {
 // announce logs the next part of a test.
 func (s *shop) announce(what string) {
 	s.t.Helper()
-	s.t.Logf("%4.0fs ── %s", time.Since(s.started).Seconds(), what)
+	s.t.Logf("%4.0fs ── %s", time.Since(s.startTime).Seconds(), what)
 }
 
 func (s *shop) kubectl(args ...string) string {
@@ -104,7 +104,7 @@ func (s *shop) kubectlApply(text string) string {
 // while kubectl runs.
 func (s *shop) apply(m manifests, further ...string) {
 	s.t.Helper()
-	s.applied[m.code()] = true
+	s.appliedCode[m.expectedCodeOnPath()] = true
 	if s.timeline != nil {
 		s.setCollectTime("1h")
 		defer s.setCollectTime(collectTime)
@@ -121,7 +121,7 @@ func (s *shop) setCollectTime(duration string) {
 // bluegreen runs the command and returns its output.
 func (s *shop) bluegreen(args ...string) string {
 	s.t.Helper()
-	return s.MustRun("", programsOf("bluegreen")+"/bluegreen", append(args, "--nacos", nacosAddress)...)
+	return s.MustRun("", imageProgramsDir("bluegreen")+"/bluegreen", append(args, "--nacos", nacosAddress)...)
 }
 
 // act gives the release an input by annotation, and waits until the controller has taken it.
@@ -167,8 +167,8 @@ func colorLabels(service, color string) client.MatchingLabels {
 	return client.MatchingLabels{"app": service, v1alpha1.LabelChannel: channelName, v1alpha1.LabelDeployment: service, v1alpha1.LabelColor: color}
 }
 
-// awaitHalves waits until a service has its replicas between releases, and no other pods.
-func (s *shop) awaitHalves(service string, total int) {
+// awaitIdleReplicas waits until a service has its replicas between releases, and no other pods.
+func (s *shop) awaitIdleReplicas(service string, total int) {
 	s.t.Helper()
 	blue, green := (total+1)/2, max(total/2, 1)
 	s.awaitPods(namespace, colorLabels(service, "blue"), blue)
@@ -211,7 +211,7 @@ func (s *shop) awaitIdle(m manifests, state string) v1alpha1.ChannelStatus {
 	})
 	for _, service := range m.Services[1:] {
 		if service.Replicas > 0 {
-			s.awaitHalves(service.Name, service.Replicas)
+			s.awaitIdleReplicas(service.Name, service.Replicas)
 		}
 	}
 	s.awaitServed(m)
@@ -234,10 +234,10 @@ func (s *shop) awaitServed(all ...manifests) (requests []traffic.Request) {
 	})
 	got, want := map[string]bool{}, map[string]bool{}
 	for _, r := range requests {
-		got[codeOf(r.Hops)] = true
+		got[describeCodeOnPath(r.Hops)] = true
 	}
 	for _, m := range all {
-		want[m.code()] = true
+		want[m.expectedCodeOnPath()] = true
 	}
 	if !maps.Equal(got, want) {
 		s.t.Fatalf("the requests got the code %q, want %q", slices.Sorted(maps.Keys(got)), slices.Sorted(maps.Keys(want)))
@@ -256,10 +256,10 @@ func (s *shop) checkRequests(requests []traffic.Request) {
 			duringRelease++
 		}
 		var problem string
-		switch code := codeOf(r.Hops); {
+		switch code := describeCodeOnPath(r.Hops); {
 		case r.Error != "" && !strings.HasSuffix(r.Error, "-failing is faulty"):
 			problem = "has failed"
-		case !s.applied[code]:
+		case !s.appliedCode[code]:
 			problem = "has mixed old and new code"
 		case isActive && slices.ContainsFunc(r.Hops[1:], func(h traffic.Hop) bool { return h.Color != r.Hops[1].Color }):
 			problem = "has used both colours"
@@ -270,7 +270,7 @@ func (s *shop) checkRequests(requests []traffic.Request) {
 			continue
 		}
 		if wrong++; wrong <= maxReported {
-			s.t.Errorf("the request at %.1fs (%s) %s: %+v", r.Start.Sub(s.started).Seconds(), r.Start.Format(time.StampMilli), problem, r.Answer)
+			s.t.Errorf("the request at %.1fs (%s) %s: %+v", r.Start.Sub(s.startTime).Seconds(), r.Start.Format(time.StampMilli), problem, r.Answer)
 		}
 	}
 	s.t.Logf("%d requests, %d of them during a release; %d failed in faulty code, %d other problems", len(requests), duringRelease, faulty, wrong)

@@ -24,15 +24,15 @@ type podGroup struct{ service, color string }
 // sample is the state of the channel and of its pods at one moment.
 type sample struct {
 	v1alpha1.ChannelStatus
-	serving map[podGroup]int
+	servingPods map[podGroup]int
 }
 
 // String returns a row with the pods of each service, as blue+green.
 func (s sample) String() string {
 	row := fmt.Sprintf("%-11s %-11s %-21s", s.Phase, s.State, s.Share)
 	for _, service := range []string{"order", "payment", "stock"} {
-		row += fmt.Sprintf("  %s %d+%d", service, s.serving[podGroup{service, "blue"}], s.serving[podGroup{service, "green"}])
-		if plain := s.serving[podGroup{service, ""}]; plain > 0 {
+		row += fmt.Sprintf("  %s %d+%d", service, s.servingPods[podGroup{service, "blue"}], s.servingPods[podGroup{service, "green"}])
+		if plain := s.servingPods[podGroup{service, ""}]; plain > 0 {
 			row += fmt.Sprintf(" (%d plain)", plain)
 		}
 	}
@@ -57,7 +57,7 @@ func startTimeline(s *shop) *timeline {
 				continue
 			}
 			last = now.String()
-			s.t.Logf("%4.0fs %s  %s", time.Since(s.started).Seconds(), last, strings.Join(now.Blockers[:min(1, len(now.Blockers))], ""))
+			s.t.Logf("%4.0fs %s  %s", time.Since(s.startTime).Seconds(), last, strings.Join(now.Blockers[:min(1, len(now.Blockers))], ""))
 			tl.mu.Lock()
 			tl.samples = append(tl.samples, now)
 			tl.mu.Unlock()
@@ -76,13 +76,13 @@ func takeSample(ctx context.Context, cache client.Reader) (sample, error) {
 	now := sample{ch.Status, map[podGroup]int{}}
 	for i := range pods.Items {
 		if pod := &pods.Items[i]; isServing(pod) {
-			now.serving[podGroup{pod.Labels["app"], pod.Labels[v1alpha1.LabelColor]}]++
+			now.servingPods[podGroup{pod.Labels["app"], pod.Labels[v1alpha1.LabelColor]}]++
 		}
 	}
 	return now, err
 }
 
-func (tl *timeline) all() []sample {
+func (tl *timeline) allSamples() []sample {
 	tl.mu.Lock()
 	defer tl.mu.Unlock()
 	return slices.Clone(tl.samples)
@@ -94,7 +94,7 @@ func (tl *timeline) all() []sample {
 func (s *shop) checkCapacity(release string, m manifests) {
 	s.t.Helper()
 	checked := 0
-	for _, now := range s.timeline.all() {
+	for _, now := range s.timeline.allSamples() {
 		// Verifying also drains green after the acceptance. The status may still show that when green shrinks.
 		isDrainingGreen := now.State == "running" && now.Share == "blue=100% green=0%"
 		isBeforeAcceptance := now.Phase == "Deploying" || now.Phase == "Ramping" || now.Phase == "Verifying" && !isDrainingGreen
@@ -104,7 +104,7 @@ func (s *shop) checkCapacity(release string, m manifests) {
 		}
 		checked++
 		for _, service := range m.Services[1:] {
-			blue, green := now.serving[podGroup{service.Name, "blue"}], now.serving[podGroup{service.Name, "green"}]
+			blue, green := now.servingPods[podGroup{service.Name, "blue"}], now.servingPods[podGroup{service.Name, "green"}]
 			if green < service.Replicas || blue*100 < service.Replicas*blueShare {
 				s.t.Errorf("%s has too few pods for %d replicas: %v", service.Name, service.Replicas, now)
 			}
@@ -118,11 +118,11 @@ func (s *shop) checkCapacity(release string, m manifests) {
 // checkTotalCapacity checks that no service has ever had fewer serving pods than the manifests ask for.
 func (s *shop) checkTotalCapacity(m manifests) {
 	s.t.Helper()
-	for _, now := range s.timeline.all() {
+	for _, now := range s.timeline.allSamples() {
 		for _, service := range m.Services[1:] {
 			total := 0
 			for _, color := range []string{"", "blue", "green"} {
-				total += now.serving[podGroup{service.Name, color}]
+				total += now.servingPods[podGroup{service.Name, color}]
 			}
 			if total < service.Replicas {
 				s.t.Errorf("%s has %d serving pods, want at least %d: %v", service.Name, total, service.Replicas, now)

@@ -1,17 +1,17 @@
 #!/bin/sh
 # Sets the weight of a canary ingress of ingress-nginx as a channel's share says,
 # for bluegreen --on-publish. The main ingress leads to green, the canary to blue;
-# see ingress.yaml. It takes what kubectl takes: -n, --context …
+# see ingress.yaml. Further arguments go to kubectl, such as -n and --context.
 #
 #   bluegreen share checkout 1:3 --on-publish 'deploy/edge/ingress.sh checkout web-blue -n shop'
 set -eu
-channel=${1:?which channel?} ingress=${2:?which ingress?}
+channel=${1:?missing argument CHANNEL} ingress=${2:?missing argument INGRESS}
 shift 2
 [ "$BLUE_GREEN_CHANNEL" = "$channel" ] || exit 0 # another channel's publish
 
 blue=$BLUE_GREEN_SHARE_BLUE green=$BLUE_GREEN_SHARE_GREEN
 if [ "$BLUE_GREEN_STATE" != active ]; then
-	blue=1 green=1 # no release: both alike
+	blue=1 green=1 # no release: split evenly
 fi
 # ingress-nginx ignores a total of 100 or less. A colour with a share gets at least 1 of the total.
 total=10000

@@ -6,15 +6,15 @@
 #
 # and proxy_pass uses the variable: proxy_pass http://web_$bluegreen_color;
 set -eu
-channel=${1:?which channel?} file=${2:?which file?}
+channel=${1:?missing argument CHANNEL} file=${2:?missing argument FILE}
 [ "$BLUE_GREEN_CHANNEL" = "$channel" ] || exit 0 # another channel's publish
 
 blue=$BLUE_GREEN_SHARE_BLUE green=$BLUE_GREEN_SHARE_GREEN
 if [ "$BLUE_GREEN_STATE" != active ]; then
-	blue=1 green=1 # no release: both alike
+	blue=1 green=1 # no release: split evenly
 fi
 
-# nginx refuses 0%, and knows two digits after the point.
+# nginx refuses 0%, and accepts at most two decimal places.
 {
 	echo "# $channel, revision $BLUE_GREEN_REVISION. Written by nginx.sh."
 	echo 'split_clients "$request_id" $bluegreen_color {'
@@ -34,7 +34,7 @@ fi
 	echo '}'
 } >"$file.new"
 
-# A file that nginx does not take leaves the old one in force.
+# Restore the old file if nginx rejects the new one.
 if [ -e "$file" ]; then cp "$file" "$file.old"; fi
 mv "$file.new" "$file"
 if ! nginx -t -q; then

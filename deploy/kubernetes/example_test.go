@@ -20,8 +20,8 @@ func TestExampleManifests(t *testing.T) {
 		t.Fatal(err)
 	}
 	var specs []string
-	for _, o := range decode(t, file, raw) {
-		errs, err := validate(o)
+	for _, o := range decodeManifest(t, file, raw) {
+		errs, err := validateObject(o)
 		if err != nil || len(errs) > 0 {
 			t.Errorf("%v, %v", errs, err)
 		}

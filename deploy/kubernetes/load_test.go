@@ -36,15 +36,15 @@ import (
 	policyvalidation "k8s.io/kubernetes/pkg/apis/policy/validation"
 )
 
-// object is one document of a manifest, as the API server would receive it.
-type object struct {
+// manifestObject is one document of a manifest, as the API server would receive it.
+type manifestObject struct {
 	file string
 	runtime.Object
 }
 
-// load reads all manifests and sets the defaults of the API server. Unknown and duplicate fields
+// loadManifests reads all manifests and sets the defaults of the API server. Unknown and duplicate fields
 // are errors.
-func load(t *testing.T) (all []object) {
+func loadManifests(t *testing.T) (all []manifestObject) {
 	t.Helper()
 	files, err := filepath.Glob("*.yaml")
 	if err != nil {
@@ -58,14 +58,14 @@ func load(t *testing.T) (all []object) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, o := range decode(t, file, raw) {
-			all = append(all, object{file, o})
+		for _, o := range decodeManifest(t, file, raw) {
+			all = append(all, manifestObject{file, o})
 		}
 	}
 	return all
 }
 
-func decode(t *testing.T, file string, raw []byte) (all []runtime.Object) {
+func decodeManifest(t *testing.T, file string, raw []byte) (all []runtime.Object) {
 	t.Helper()
 	strict := serializer.NewCodecFactory(legacyscheme.Scheme, serializer.EnableStrict).UniversalDeserializer()
 	docs := yaml.NewDocumentDecoder(io.NopCloser(bytes.NewReader(raw)))
@@ -88,8 +88,8 @@ func decode(t *testing.T, file string, raw []byte) (all []runtime.Object) {
 	}
 }
 
-// validate checks an object as the API server does when it is created.
-func validate(o runtime.Object) (field.ErrorList, error) {
+// validateObject checks an object as the API server does when it is created.
+func validateObject(o runtime.Object) (field.ErrorList, error) {
 	group := o.GetObjectKind().GroupVersionKind().Group
 	internal, err := legacyscheme.Scheme.ConvertToVersion(o, schema.GroupVersion{Group: group, Version: runtime.APIVersionInternal})
 	if err != nil {
@@ -117,8 +117,8 @@ func validate(o runtime.Object) (field.ErrorList, error) {
 	return nil, errors.New("no validation known for this kind")
 }
 
-// of returns the objects of one kind.
-func of[T runtime.Object](all []object) (out []T) {
+// objectsOfType returns the objects of one kind.
+func objectsOfType[T runtime.Object](all []manifestObject) (out []T) {
 	for _, o := range all {
 		if x, ok := o.Object.(T); ok {
 			out = append(out, x)

@@ -17,13 +17,13 @@ import (
 
 // TestManifestsAreValid checks that the API server would accept every manifest.
 func TestManifestsAreValid(t *testing.T) {
-	all := load(t)
+	all := loadManifests(t)
 	if len(all) < 13 {
 		t.Fatalf("%d objects, want all of them", len(all))
 	}
 	for _, o := range all {
 		name := o.Object.(metav1.Object).GetName()
-		errs, err := validate(o.Object)
+		errs, err := validateObject(o.Object)
 		if err != nil {
 			t.Errorf("%s: %s %s: %v", o.file, o.GetObjectKind().GroupVersionKind().Kind, name, err)
 		}
@@ -33,9 +33,9 @@ func TestManifestsAreValid(t *testing.T) {
 	}
 }
 
-// TestInvalidManifestsAreFound checks that TestManifestsAreValid can fail. kubectl accepts each of
+// TestInvalidManifestsAreRejected checks that TestManifestsAreValid can fail. kubectl accepts each of
 // these manifests, but the server refuses it.
-func TestInvalidManifestsAreFound(t *testing.T) {
+func TestInvalidManifestsAreRejected(t *testing.T) {
 	raw, err := os.ReadFile("order-blue.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -52,8 +52,8 @@ func TestInvalidManifestsAreFound(t *testing.T) {
 			continue
 		}
 		found := 0
-		for _, o := range decode(t, c.name, []byte(text)) {
-			errs, err := validate(o)
+		for _, o := range decodeManifest(t, c.name, []byte(text)) {
+			errs, err := validateObject(o)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -65,8 +65,8 @@ func TestInvalidManifestsAreFound(t *testing.T) {
 	}
 }
 
-// TestColorsAreAlike checks that the manifests of a service differ only in the colour.
-func TestColorsAreAlike(t *testing.T) {
+// TestManifestsDifferOnlyInColor checks that the manifests of a service differ only in the colour.
+func TestManifestsDifferOnlyInColor(t *testing.T) {
 	read := func(color, other string) string {
 		raw, err := os.ReadFile("order-" + color + ".yaml")
 		if err != nil {
@@ -80,30 +80,30 @@ func TestColorsAreAlike(t *testing.T) {
 	}
 }
 
-// TestEachColorStandsAlone checks that each Deployment of a colour has a separate autoscaler and
+// TestEachColorHasOwnAutoscalerAndDisruptionBudget checks that each Deployment of a colour has a separate autoscaler and
 // disruption budget, which do not affect the pods of the other colour.
-func TestEachColorStandsAlone(t *testing.T) {
-	all := load(t)
-	deployments := of[*appsv1.Deployment](all)
+func TestEachColorHasOwnAutoscalerAndDisruptionBudget(t *testing.T) {
+	all := loadManifests(t)
+	deployments := objectsOfType[*appsv1.Deployment](all)
 	for _, d := range deployments {
 		pods := labels.Set(d.Spec.Template.Labels)
-		if got := selecting(t, pods, d.Spec.Selector); got != 1 {
+		if got := countSelectorMatch(t, pods, d.Spec.Selector); got != 1 {
 			t.Errorf("%s: its selector selects %d of its pods", d.Name, got)
 		}
 		budgets := 0
-		for _, b := range of[*policyv1.PodDisruptionBudget](all) {
-			budgets += selecting(t, pods, b.Spec.Selector)
+		for _, b := range objectsOfType[*policyv1.PodDisruptionBudget](all) {
+			budgets += countSelectorMatch(t, pods, b.Spec.Selector)
 		}
 		if budgets != 1 {
 			t.Errorf("%s: %d budgets select its pods, want 1", d.Name, budgets)
 		}
 		for _, other := range deployments {
-			if other != d && selecting(t, pods, other.Spec.Selector) != 0 {
+			if other != d && countSelectorMatch(t, pods, other.Spec.Selector) != 0 {
 				t.Errorf("%s selects the pods of %s", other.Name, d.Name)
 			}
 		}
 		scalers := 0
-		for _, h := range of[*autoscalingv2.HorizontalPodAutoscaler](all) {
+		for _, h := range objectsOfType[*autoscalingv2.HorizontalPodAutoscaler](all) {
 			if h.Spec.ScaleTargetRef.Name == d.Name {
 				scalers++
 			}
@@ -114,7 +114,7 @@ func TestEachColorStandsAlone(t *testing.T) {
 	}
 }
 
-func selecting(t *testing.T, pods labels.Set, by *metav1.LabelSelector) int {
+func countSelectorMatch(t *testing.T, pods labels.Set, by *metav1.LabelSelector) int {
 	t.Helper()
 	s, err := metav1.LabelSelectorAsSelector(by)
 	if err != nil {
@@ -126,9 +126,9 @@ func selecting(t *testing.T, pods labels.Set, by *metav1.LabelSelector) int {
 	return 0
 }
 
-// TestPodsSuitTheSDK checks the requirements of the SDK for a pod.
-func TestPodsSuitTheSDK(t *testing.T) {
-	for _, d := range of[*appsv1.Deployment](load(t)) {
+// TestPodsMeetSDKRequirements checks the requirements of the SDK for a pod.
+func TestPodsMeetSDKRequirements(t *testing.T) {
+	for _, d := range objectsOfType[*appsv1.Deployment](loadManifests(t)) {
 		t.Run(d.Name, func(t *testing.T) {
 			pod, c := d.Spec.Template.Spec, d.Spec.Template.Spec.Containers[0]
 			env := map[string]string{}
@@ -142,7 +142,7 @@ func TestPodsSuitTheSDK(t *testing.T) {
 				t.Errorf("BLUE_GREEN_SERVICE is %q, the label %q", got, want)
 			}
 			for _, dir := range []string{"XDG_CACHE_HOME", "BLUE_GREEN_NACOS_CACHE_DIR"} {
-				if !writable(pod, c, env[dir]) {
+				if !isOnWritableVolume(pod, c, env[dir]) {
 					t.Errorf("%s=%q is on no emptyDir, and the root is read-only", dir, env[dir])
 				}
 			}
@@ -165,8 +165,8 @@ func TestPodsSuitTheSDK(t *testing.T) {
 	}
 }
 
-// writable reports whether a directory is on a volume to which the pod can write.
-func writable(pod corev1.PodSpec, c corev1.Container, dir string) bool {
+// isOnWritableVolume reports whether a directory is on a volume to which the pod can write.
+func isOnWritableVolume(pod corev1.PodSpec, c corev1.Container, dir string) bool {
 	for _, m := range c.VolumeMounts {
 		if dir != m.MountPath && !strings.HasPrefix(dir, m.MountPath+"/") {
 			continue
@@ -180,10 +180,10 @@ func writable(pod corev1.PodSpec, c corev1.Container, dir string) bool {
 	return false
 }
 
-// TestDrainJob checks that the command line of the job is valid, and that the job's deadline is
+// TestDrainJobArgumentsAndDeadline checks that the command line of the job is valid, and that the job's deadline is
 // longer than the wait of the command.
-func TestDrainJob(t *testing.T) {
-	jobs := of[*batchv1.Job](load(t))
+func TestDrainJobArgumentsAndDeadline(t *testing.T) {
+	jobs := objectsOfType[*batchv1.Job](loadManifests(t))
 	if len(jobs) != 1 {
 		t.Fatalf("%d jobs, want 1", len(jobs))
 	}
@@ -210,7 +210,7 @@ func TestDrainJob(t *testing.T) {
 		t.Errorf("killed after %v, but may wait for %v", deadline, limit)
 	}
 	for _, e := range c.Env {
-		if e.Name == "BLUE_GREEN_NACOS_CACHE_DIR" && !writable(job.Spec.Template.Spec, c, e.Value) {
+		if e.Name == "BLUE_GREEN_NACOS_CACHE_DIR" && !isOnWritableVolume(job.Spec.Template.Spec, c, e.Value) {
 			t.Errorf("%s=%q is on no emptyDir, and the root is read-only", e.Name, e.Value)
 		}
 	}

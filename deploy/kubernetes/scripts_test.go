@@ -15,9 +15,9 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 )
 
-// run runs a script with a fake program on its PATH. The fake program records its arguments and
+// runScript runs a script with a fake program on its PATH. The fake program records its arguments and
 // input, and exits with the given code.
-func run(t *testing.T, env []string, fake, code, script string, args ...string) (called string, err error) {
+func runScript(t *testing.T, env []string, fake, code, script string, args ...string) (called string, err error) {
 	t.Helper()
 	dir := t.TempDir()
 	log := filepath.Join(dir, "log")
@@ -33,17 +33,17 @@ func run(t *testing.T, env []string, fake, code, script string, args ...string) 
 	return string(raw), err
 }
 
-func published(state, blue, green string) []string {
+func publishHookEnv(state, blue, green string) []string {
 	return []string{
 		"BLUE_GREEN_CHANNEL=checkout", "BLUE_GREEN_REVISION=7", "BLUE_GREEN_STATE=" + state,
 		"BLUE_GREEN_SHARE_BLUE=" + blue, "BLUE_GREEN_SHARE_GREEN=" + green,
 	}
 }
 
-// TestRoster checks that the template of the roster prints lines in the format of bluegreen
+// TestRosterScriptPrintsReplicasAndPods checks that the template of the roster prints lines in the format of bluegreen
 // --replicas-hook.
-func TestRoster(t *testing.T) {
-	called, err := run(t, []string{`NODES=True\nTrue\n`}, "kubectl", "0", "./roster.sh", "checkout", "-n", "shop")
+func TestRosterScriptPrintsReplicasAndPods(t *testing.T) {
+	called, err := runScript(t, []string{`NODES=True\nTrue\n`}, "kubectl", "0", "./roster.sh", "checkout", "-n", "shop")
 	if err != nil || !strings.Contains(called, "<--selector><channel=checkout><-n><shop>") {
 		t.Fatalf("kubectl was called with %s, %v", called, err)
 	}
@@ -51,30 +51,30 @@ func TestRoster(t *testing.T) {
 	if len(template) != 3 {
 		t.Fatalf("want three templates in %s", called)
 	}
-	if got, want := printed(t, template[1][1], nodeList("True", "Unknown")), "True\nUnknown\n"; got != want {
+	if got, want := renderJSONPath(t, template[1][1], nodeList("True", "Unknown")), "True\nUnknown\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got, want := printed(t, template[2][1], podList(t)), "alive order order-blue-5d9f-x\n"; got != want {
+	if got, want := renderJSONPath(t, template[2][1], podList(t)), "alive order order-blue-5d9f-x\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	list := appsv1.DeploymentList{}
-	for _, d := range of[*appsv1.Deployment](load(t)) {
+	for _, d := range objectsOfType[*appsv1.Deployment](loadManifests(t)) {
 		if d.Labels["channel"] == "checkout" {
 			n := int32(3)
 			d.Spec.Replicas = &n
 			list.Items = append(list.Items, *d)
 		}
 	}
-	if got, want := printed(t, template[0][1], list), "order/blue=3\norder/green=3\n"; got != want {
+	if got, want := renderJSONPath(t, template[0][1], list), "order/blue=3\norder/green=3\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-// TestRosterWithUnreachableNodes covers pods that were deleted by force and may still run on an
+// TestRosterScriptOmitsPodsIfANodeIsNotReady covers pods that were deleted by force and may still run on an
 // unreachable node.
-func TestRosterWithUnreachableNodes(t *testing.T) {
+func TestRosterScriptOmitsPodsIfANodeIsNotReady(t *testing.T) {
 	for name, nodes := range map[string]string{"unreachable": `True\nUnknown\n`, "not ready": `False\n`, "not listed": ""} {
-		called, err := run(t, []string{"NODES=" + nodes}, "kubectl", "0", "./roster.sh", "checkout")
+		called, err := runScript(t, []string{"NODES=" + nodes}, "kubectl", "0", "./roster.sh", "checkout")
 		if err != nil || !strings.Contains(called, "<deployments>") || strings.Contains(called, "<pods>") {
 			t.Errorf("%s: kubectl was called with %s, %v; want deployments, but no pods", name, called, err)
 		}
@@ -82,7 +82,7 @@ func TestRosterWithUnreachableNodes(t *testing.T) {
 }
 
 func TestRosterFailsIfNoDeploymentHasTheLabel(t *testing.T) {
-	if called, err := run(t, []string{"DEPLOYMENTS=", `NODES=True\n`}, "kubectl", "0", "./roster.sh", "checkout"); err == nil {
+	if called, err := runScript(t, []string{"DEPLOYMENTS=", `NODES=True\n`}, "kubectl", "0", "./roster.sh", "checkout"); err == nil {
 		t.Errorf("got no error; kubectl was called with %s", called)
 	}
 }
@@ -100,7 +100,7 @@ func nodeList(ready ...corev1.ConditionStatus) (list corev1.NodeList) {
 // podList returns one pod of the manifests.
 func podList(t *testing.T) (list corev1.PodList) {
 	t.Helper()
-	for _, d := range of[*appsv1.Deployment](load(t)) {
+	for _, d := range objectsOfType[*appsv1.Deployment](loadManifests(t)) {
 		if d.Name == "order-blue" {
 			pod := corev1.Pod{ObjectMeta: d.Spec.Template.ObjectMeta}
 			pod.Name = "order-blue-5d9f-x"
@@ -110,8 +110,8 @@ func podList(t *testing.T) (list corev1.PodList) {
 	return list
 }
 
-// printed returns the output of kubectl for objects with a template.
-func printed(t *testing.T, template string, list any) string {
+// renderJSONPath returns the output of kubectl for objects with a template.
+func renderJSONPath(t *testing.T, template string, list any) string {
 	t.Helper()
 	raw, err := json.Marshal(list)
 	if err != nil {
@@ -132,7 +132,7 @@ func printed(t *testing.T, template string, list any) string {
 	return out.String()
 }
 
-func TestNginx(t *testing.T) {
+func TestNginxScriptWritesTrafficSplit(t *testing.T) {
 	for _, c := range []struct{ state, blue, green, want string }{
 		{"active", "1", "3", "25.00% blue; * green;"},
 		{"active", "1", "99999", "0.01% blue; * green;"},
@@ -142,7 +142,7 @@ func TestNginx(t *testing.T) {
 		{"idle", "0", "0", "50.00% blue; * green;"},
 	} {
 		file := filepath.Join(t.TempDir(), "bluegreen.conf")
-		called, err := run(t, published(c.state, c.blue, c.green), "nginx", "0", "../edge/nginx.sh", "checkout", file)
+		called, err := runScript(t, publishHookEnv(c.state, c.blue, c.green), "nginx", "0", "../edge/nginx.sh", "checkout", file)
 		if err != nil || called != "<-t><-q>\n<-s><reload>\n" {
 			t.Errorf("%s:%s: nginx was called with %q, %v", c.blue, c.green, called, err)
 		}
@@ -157,13 +157,13 @@ func TestNginx(t *testing.T) {
 	}
 }
 
-// TestNginxRefuses checks that the script fails and restores the file if nginx refuses the new one.
-func TestNginxRefuses(t *testing.T) {
+// TestNginxScriptRestoresFileIfConfigIsRejected checks that the script fails and restores the file if nginx refuses the new one.
+func TestNginxScriptRestoresFileIfConfigIsRejected(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "bluegreen.conf")
 	if err := os.WriteFile(file, []byte("before"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	called, err := run(t, published("active", "1", "1"), "nginx", "1", "../edge/nginx.sh", "checkout", file)
+	called, err := runScript(t, publishHookEnv("active", "1", "1"), "nginx", "1", "../edge/nginx.sh", "checkout", file)
 	if err == nil || strings.Contains(called, "reload") {
 		t.Errorf("nginx was called with %q, %v; want a failure before the reload", called, err)
 	}
@@ -173,12 +173,12 @@ func TestNginxRefuses(t *testing.T) {
 }
 
 // ingress-nginx uses the total only if it is above 100.
-func TestIngress(t *testing.T) {
+func TestIngressScriptSetsCanaryWeight(t *testing.T) {
 	for _, tt := range []struct{ state, blue, green, weight string }{
 		{"active", "1", "3", "2500"}, {"active", "1", "0", "10000"}, {"active", "0", "1", "0"}, {"idle", "1", "9", "5000"},
 		{"active", "1", "99999", "1"}, {"active", "99999", "1", "9999"},
 	} {
-		called, err := run(t, published(tt.state, tt.blue, tt.green), "kubectl", "0", "../edge/ingress.sh", "checkout", "web-blue", "-n", "shop")
+		called, err := runScript(t, publishHookEnv(tt.state, tt.blue, tt.green), "kubectl", "0", "../edge/ingress.sh", "checkout", "web-blue", "-n", "shop")
 		want := "<annotate><ingress><web-blue><-n><shop><--overwrite><nginx.ingress.kubernetes.io/canary-weight=" + tt.weight + "><nginx.ingress.kubernetes.io/canary-weight-total=10000>\n"
 		if err != nil || called != want {
 			t.Errorf("kubectl was called with %s, %v; want %s", called, err, want)
@@ -186,13 +186,13 @@ func TestIngress(t *testing.T) {
 	}
 }
 
-func TestAPISIX(t *testing.T) {
+func TestAPISIXScriptSetsWeightsAndHidesKey(t *testing.T) {
 	key := filepath.Join(t.TempDir(), "key")
 	if err := os.WriteFile(key, []byte("s3cret\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	env := append(published("active", "1", "3"), "APISIX_ADMIN=http://127.0.0.1:9180", "APISIX_KEY_FILE="+key)
-	called, err := run(t, env, "curl", "0", "../edge/apisix.sh", "checkout", "web")
+	env := append(publishHookEnv("active", "1", "3"), "APISIX_ADMIN=http://127.0.0.1:9180", "APISIX_KEY_FILE="+key)
+	called, err := runScript(t, env, "curl", "0", "../edge/apisix.sh", "checkout", "web")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,10 +206,10 @@ func TestAPISIX(t *testing.T) {
 	}
 }
 
-// TestOtherChannels checks that the scripts ignore publishes of other channels.
-func TestOtherChannels(t *testing.T) {
+// TestEdgeScriptsIgnoreOtherChannels checks that the scripts ignore publishes of other channels.
+func TestEdgeScriptsIgnoreOtherChannels(t *testing.T) {
 	for script, fake := range map[string]string{"nginx.sh": "nginx", "ingress.sh": "kubectl", "apisix.sh": "curl"} {
-		called, err := run(t, published("active", "1", "3"), fake, "0", "../edge/"+script, "money", filepath.Join(t.TempDir(), "x"))
+		called, err := runScript(t, publishHookEnv("active", "1", "3"), fake, "0", "../edge/"+script, "money", filepath.Join(t.TempDir(), "x"))
 		if err != nil || called != "" {
 			t.Errorf("%s: called %q, %v", script, called, err)
 		}

@@ -54,15 +54,15 @@ func fakeKubectl(args []string) error {
 
 // fakeCluster has blue Deployments, and runs set-image.sh on them.
 type fakeCluster struct {
-	t        *testing.T
-	dir      string
-	registry string
-	fence    int
+	t             *testing.T
+	dir           string
+	imageRegistry string
+	lastFence     int
 }
 
 func newFakeCluster(t *testing.T) *fakeCluster {
 	t.Helper()
-	c := &fakeCluster{t: t, dir: t.TempDir(), registry: "r.example"}
+	c := &fakeCluster{t: t, dir: t.TempDir(), imageRegistry: "r.example"}
 	self, err := os.Executable()
 	err = errors.Join(err, os.Symlink(self, filepath.Join(c.dir, "kubectl")),
 		os.WriteFile(filepath.Join(c.dir, "bluegreen"), []byte("#!/bin/sh\n[ \"$1\" = fence ] && [ \"$BLUE_GREEN_FENCE\" != outdated ]\n"), 0o700))
@@ -72,14 +72,14 @@ func newFakeCluster(t *testing.T) *fakeCluster {
 	return c
 }
 
-// add stores a copy of order-blue.yaml with 3 replicas for a service. The tag is also its version.
-func (c *fakeCluster) add(service, image, tag string, edits ...func(*appsv1.DeploymentSpec)) {
+// addDeployment stores a copy of order-blue.yaml with 3 replicas for a service. The tag is also its version.
+func (c *fakeCluster) addDeployment(service, image, tag string, edits ...func(*appsv1.DeploymentSpec)) {
 	c.t.Helper()
 	raw, err := os.ReadFile("order-blue.yaml")
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	d := decode(c.t, service, []byte(strings.ReplaceAll(string(raw), "order", service)))[0].(*appsv1.Deployment)
+	d := decodeManifest(c.t, service, []byte(strings.ReplaceAll(string(raw), "order", service)))[0].(*appsv1.Deployment)
 	*d.Spec.Replicas, d.Spec.Template.Labels["version"], d.Spec.Template.Spec.Containers[0].Image = 3, tag, image+":"+tag
 	for _, edit := range edits {
 		edit(&d.Spec)
@@ -90,7 +90,7 @@ func (c *fakeCluster) add(service, image, tag string, edits ...func(*appsv1.Depl
 	}
 }
 
-func (c *fakeCluster) get(service string) (d appsv1.Deployment) {
+func (c *fakeCluster) getDeployment(service string) (d appsv1.Deployment) {
 	c.t.Helper()
 	raw, err := os.ReadFile(filepath.Join(c.dir, service+"-blue"))
 	if err := errors.Join(err, json.Unmarshal(raw, &d)); err != nil {
@@ -102,10 +102,10 @@ func (c *fakeCluster) get(service string) (d appsv1.Deployment) {
 // deploy runs the script for the release r1 of order, with v1 as OLD. The variables, given without
 // the prefix BLUE_GREEN_, have priority.
 func (c *fakeCluster) deploy(version string, variables ...string) error {
-	c.fence++
-	cmd := exec.CommandContext(c.t.Context(), "./set-image.sh", c.registry, version, "v1", "-n", c.dir)
+	c.lastFence++
+	cmd := exec.CommandContext(c.t.Context(), "./set-image.sh", c.imageRegistry, version, "v1", "-n", c.dir)
 	cmd.Env = []string{"PATH=" + c.dir + ":" + os.Getenv("PATH")}
-	for _, v := range append([]string{"COLOR=blue", "RELEASE=r1", "SERVICES=order", "FENCE=" + strconv.Itoa(c.fence)}, variables...) {
+	for _, v := range append([]string{"COLOR=blue", "RELEASE=r1", "SERVICES=order", "FENCE=" + strconv.Itoa(c.lastFence)}, variables...) {
 		cmd.Env = append(cmd.Env, "BLUE_GREEN_"+v)
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -121,10 +121,10 @@ func (c *fakeCluster) mustDeploy(version string, variables ...string) {
 	}
 }
 
-// check compares the replicas, the label version and the images of a service's Deployment.
-func (c *fakeCluster) check(service, want string) {
+// checkDeployment compares the replicas, the label version and the images of a service's Deployment.
+func (c *fakeCluster) checkDeployment(service, want string) {
 	c.t.Helper()
-	d := c.get(service)
+	d := c.getDeployment(service)
 	got := fmt.Sprint(*d.Spec.Replicas, " ", d.Spec.Template.Labels["version"])
 	for _, container := range d.Spec.Template.Spec.Containers {
 		got += " " + container.Image
@@ -136,43 +136,43 @@ func (c *fakeCluster) check(service, want string) {
 
 func TestSetImageRestoresTheImageOfEachServiceAfterARetry(t *testing.T) {
 	c := newFakeCluster(t)
-	c.add("order", "r.example/order", "v1")
-	c.add("payment", "other.example/pay", "v7")
+	c.addDeployment("order", "r.example/order", "v1")
+	c.addDeployment("payment", "other.example/pay", "v7")
 	for range 2 {
 		c.mustDeploy("v8", "SERVICES=order payment")
 	}
-	c.check("order", "3 v8 r.example/order:v8")
-	c.check("payment", "3 v8 r.example/payment:v8")
+	c.checkDeployment("order", "3 v8 r.example/order:v8")
+	c.checkDeployment("payment", "3 v8 r.example/payment:v8")
 	c.mustDeploy("v8", "SERVICES=order payment", "RESTORE=true", "VERSIONS=order v1\npayment v7")
-	c.check("order", "3 v1 r.example/order:v1")
-	c.check("payment", "3 v7 other.example/pay:v7")
+	c.checkDeployment("order", "3 v1 r.example/order:v1")
+	c.checkDeployment("payment", "3 v7 other.example/pay:v7")
 }
 
 func TestSetImageRestoresTheCodeFromBeforeAReplacedRelease(t *testing.T) {
 	c := newFakeCluster(t)
-	c.add("order", "r.example/order", "v5")
+	c.addDeployment("order", "r.example/order", "v5")
 	c.mustDeploy("v6")
 	c.mustDeploy("v6-fixed", "RELEASE=r2")
 	c.mustDeploy("v6-fixed", "RELEASE=r2", "RESTORE=true", "VERSIONS=order v5")
-	c.check("order", "3 v5 r.example/order:v5")
+	c.checkDeployment("order", "3 v5 r.example/order:v5")
 }
 
 func TestSetImageRestoresWithoutAnnotations(t *testing.T) {
 	c := newFakeCluster(t)
-	c.add("order", "r.example/order", "v8")
-	c.add("payment", "r.example/payment", "v7")
+	c.addDeployment("order", "r.example/order", "v8")
+	c.addDeployment("payment", "r.example/payment", "v7")
 	c.mustDeploy("v8", "SERVICES=order payment", "RESTORE=true")
-	c.check("order", "3 v1 r.example/order:v1")
-	c.check("payment", "3 v7 r.example/payment:v7")
+	c.checkDeployment("order", "3 v1 r.example/order:v1")
+	c.checkDeployment("payment", "3 v7 r.example/payment:v7")
 }
 
 func TestSetImageRestartsUnchangedCode(t *testing.T) {
 	c := newFakeCluster(t)
-	c.add("order", "r.example/order", "v1")
+	c.addDeployment("order", "r.example/order", "v1")
 	for range 2 {
-		before := c.get("order").Spec.Template
+		before := c.getDeployment("order").Spec.Template
 		c.mustDeploy("v1")
-		if after := c.get("order").Spec.Template; after.String() == before.String() {
+		if after := c.getDeployment("order").Spec.Template; after.String() == before.String() {
 			t.Error("the pod template is unchanged, so no pod restarts")
 		}
 	}
@@ -180,10 +180,10 @@ func TestSetImageRestartsUnchangedCode(t *testing.T) {
 
 func TestSetImageKeepsTheNameOfAnImage(t *testing.T) {
 	c := newFakeCluster(t)
-	c.registry = "-"
-	c.add("order", "r.example:5000/team/orders", "v1")
+	c.imageRegistry = "-"
+	c.addDeployment("order", "r.example:5000/team/orders", "v1")
 	c.mustDeploy("v2")
-	c.check("order", "3 v2 r.example:5000/team/orders:v2")
+	c.checkDeployment("order", "3 v2 r.example:5000/team/orders:v2")
 }
 
 func TestSetImageFindsTheContainerOfTheService(t *testing.T) {
@@ -200,47 +200,47 @@ func TestSetImageFindsTheContainerOfTheService(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newFakeCluster(t)
-			c.add("order", "", "v1", func(d *appsv1.DeploymentSpec) { d.Template.Spec.Containers = tt.containers })
+			c.addDeployment("order", "", "v1", func(d *appsv1.DeploymentSpec) { d.Template.Spec.Containers = tt.containers })
 			if err := c.deploy("v2"); (err != nil) != tt.isRefused {
 				t.Errorf("got the error %v, want one: %v", err, tt.isRefused)
 			}
-			c.check("order", tt.want)
+			c.checkDeployment("order", tt.want)
 		})
 	}
 }
 
 func TestSetImageUpdatesALiteralVersion(t *testing.T) {
 	c := newFakeCluster(t)
-	c.add("order", "r.example/order", "v1", func(d *appsv1.DeploymentSpec) {
+	c.addDeployment("order", "r.example/order", "v1", func(d *appsv1.DeploymentSpec) {
 		d.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "BLUE_GREEN_VERSION", Value: "v1"}}
 	})
 	c.mustDeploy("v2")
-	if got := c.get("order").Spec.Template.Spec.Containers[0].Env; len(got) != 1 || got[0].Value != "v2" {
+	if got := c.getDeployment("order").Spec.Template.Spec.Containers[0].Env; len(got) != 1 || got[0].Value != "v2" {
 		t.Errorf("got the variables %v, want the version v2", got)
 	}
 }
 
 func TestSetImageAddsAndRemovesServices(t *testing.T) {
 	c := newFakeCluster(t)
-	c.add("coupons", "r.example/coupons", "v4")
-	c.add("points", "r.example/points", "v0", func(d *appsv1.DeploymentSpec) { *d.Replicas = 0 })
+	c.addDeployment("coupons", "r.example/coupons", "v4")
+	c.addDeployment("points", "r.example/points", "v0", func(d *appsv1.DeploymentSpec) { *d.Replicas = 0 })
 	for range 2 {
 		c.mustDeploy("v2", "SERVICES=points", "ADD=points", "REMOVE=coupons")
 	}
-	c.check("coupons", "0 v4 r.example/coupons:v4")
-	c.check("points", "1 v2 r.example/points:v2")
+	c.checkDeployment("coupons", "0 v4 r.example/coupons:v4")
+	c.checkDeployment("points", "1 v2 r.example/points:v2")
 	c.mustDeploy("v2", "SERVICES=coupons", "ADD=coupons", "REMOVE=points", "RESTORE=true")
-	c.check("coupons", "3 v4 r.example/coupons:v4")
-	c.check("points", "0 v2 r.example/points:v2")
+	c.checkDeployment("coupons", "3 v4 r.example/coupons:v4")
+	c.checkDeployment("points", "0 v2 r.example/points:v2")
 }
 
 func TestSetImageChangesNothingIfTheDeploymentIsOutdated(t *testing.T) {
 	c := newFakeCluster(t)
-	c.add("order", "r.example/order", "v1")
+	c.addDeployment("order", "r.example/order", "v1")
 	for _, variables := range [][]string{{"FENCE=outdated"}, {"FENCE=outdated", "SERVICES=", "REMOVE=order"}} {
 		if err := c.deploy("v2", variables...); err == nil {
 			t.Errorf("%q: got no error", variables)
 		}
-		c.check("order", "3 v1 r.example/order:v1")
+		c.checkDeployment("order", "3 v1 r.example/order:v1")
 	}
 }

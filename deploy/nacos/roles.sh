@@ -32,7 +32,7 @@ post() {
 token=$(printf %s "$NACOS_ADMIN_PASSWORD" |
 	curl --silent --show-error --fail-with-body "$nacos/v3/auth/user/login" --data-urlencode "username=${NACOS_ADMIN:-nacos}" --data-urlencode password@- |
 	sed -n 's/.*"accessToken":"\([^"]*\)".*/\1/p')
-[ -n "$token" ] || { echo "no login at $nacos" >&2; exit 1; }
+[ -n "$token" ] || { echo "failed to log in to Nacos at $nacos; check NACOS_ADMIN and NACOS_ADMIN_PASSWORD" >&2; exit 1; }
 
 may() { # ACTION RESOURCE…, where * stands for any text
 	action=$1
@@ -71,7 +71,7 @@ viewer)
 	may r "$rules:$group:*" "$rules:${group}_JOB:*" "$registry:*:naming/*"
 	;;
 *)
-	echo "$kind: want service, operator or viewer" >&2
+	echo "unknown role $kind: want service, operator or viewer" >&2
 	exit 2
 	;;
 esac

@@ -11,8 +11,8 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: Control cannot read Nacos, or is not scraped
-          description: Services go on with the rules that they have. Releases stand still.
+          summary: The bluegreen exporter cannot read Nacos, or is not scraped
+          description: Services keep their current rules. Releases make no progress.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreennacosdown
       - alert: BluegreenUnreadable
         expr: bluegreen_channel_readable == 0 or bluegreen_reports_readable == 0
@@ -20,13 +20,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ with $labels.channel }}The documents of channel {{ . }}{{ else }}The reports of some processes{{ end }} cannot be read'
-          description: Processes keep the last good rules; control cannot move the channel.
+          description: Processes keep the last good rules; the channel cannot be changed.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenunreadable
       - alert: BluegreenCertificateRevoked
         expr: bluegreen_certificate_revoked == 1
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.color }} of channel {{ $labels.channel }} was certified as drained, and something has started on it'
+          summary: '{{ $labels.color }} of channel {{ $labels.channel }} was certified as drained, but new work has started on it'
           description: Do not restart its processes.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreencertificaterevoked
       - alert: BluegreenColorDown
@@ -35,7 +35,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'A colour of channel {{ $labels.channel }} has lost all processes of {{ $value }} services'
-          description: The other colour does their work if it has a share. The release has stopped.
+          description: The other colour serves these services if it has a share. The release has stopped.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreencolordown
       - alert: BluegreenProcessNotFollowing
         expr: sum by (channel, kind) (bluegreen_channel_holds{kind!~"short|down"}) > 0 and on (channel) bluegreen_channel_active == 1
@@ -57,14 +57,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The release of channel {{ $labels.channel }} is {{ $labels.status }}'
-          description: It stays so until a person says what next.
+          description: The release keeps this status until an operator acts.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenreleaseaborted
       - alert: BluegreenReleaseWaits
         expr: bluegreen_release_status{status=~"waiting|paused"} == 1
         for: 4h
         labels: {severity: info}
         annotations:
-          summary: 'The release of channel {{ $labels.channel }} is {{ $labels.status }}, for hours'
+          summary: 'The release of channel {{ $labels.channel }} has been {{ $labels.status }} for hours'
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenreleasewaits
       - alert: BluegreenNewCodeWorse
         # A plan aborts within seconds. This is for channels that are moved by hand or have no runner.
@@ -74,14 +74,14 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'The new code in channel {{ $labels.channel }} is worse than the old, and nothing has aborted it'
+          summary: 'The new code in channel {{ $labels.channel }} is worse than the old code, and the release was not aborted'
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreennewcodeworse
       - alert: BluegreenShareOff
         expr: abs(bluegreen_channel_share_measured_ratio - bluegreen_channel_share_wanted_ratio) > 0.1 and on (channel) bluegreen_channel_active == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.color }} of channel {{ $labels.channel }} gets another part of the requests than the rules say'
+          summary: '{{ $labels.color }} of channel {{ $labels.channel }} gets a share of the requests that differs from the rules'
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenshareoff
       - alert: BluegreenTraceCrossing
         # A series that was not there ten minutes ago began with its first crossing.
@@ -90,7 +90,7 @@ groups:
           or (bluegreen_trace_crossings_total{allowed="false"} unless bluegreen_trace_crossings_total offset 10m) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'Requests have left their colour in channel {{ $labels.channel }}: {{ $labels.reason }}'
+          summary: 'Requests have crossed to the other colour in channel {{ $labels.channel }}: {{ $labels.reason }}'
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreentracecrossing
 
   - name: bluegreen-services # from the services themselves
@@ -103,30 +103,30 @@ groups:
           ) > 0
         labels: {severity: warning}
         annotations:
-          summary: 'Calls have left their colour{{ with $labels.bluegreen_channel }} in channel {{ . }}{{ end }}: {{ $labels.bluegreen_reason }}'
-          description: After an abort this is to be expected, for as long as its requests last.
+          summary: 'Calls have crossed to the other colour{{ with $labels.bluegreen_channel }} in channel {{ . }}{{ end }}: {{ $labels.bluegreen_reason }}'
+          description: This is expected after an abort, until the in-flight requests have ended.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreencrossing
       - alert: BluegreenRulesRefused
         expr: sum by (job) (increase(bluegreen_rule_updates_total{bluegreen_reason="refused"}[10m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: 'Processes of {{ $labels.job }} refuse a document of the rules'
-          description: They follow the last good one.
+          summary: 'Processes of {{ $labels.job }} reject a rules document'
+          description: The processes follow the last valid rules.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenrulesrefused
       - alert: BluegreenGroupUnattended
         expr: max by (bluegreen_mq_group) (bluegreen_mq_unattended) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'Messages wait in consumer group {{ $labels.bluegreen_mq_group }}, which nobody runs'
+          summary: 'Messages wait in consumer group {{ $labels.bluegreen_mq_group }}, which has no consumers'
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreengroupunattended
       - alert: BluegreenGroupUnreadable
         expr: max by (bluegreen_mq_group) (bluegreen_mq_unreadable) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The broker does not say what waits in consumer group {{ $labels.bluegreen_mq_group }}'
-          description: Until it does, BluegreenGroupUnattended cannot fire for this group.
+          summary: 'The backlog of consumer group {{ $labels.bluegreen_mq_group }} cannot be read from the broker'
+          description: BluegreenGroupUnattended cannot fire for this group until the backlog can be read.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreengroupunreadable
       - alert: BluegreenMetricsWithDots
         expr: count by (job) ({__name__=~"bluegreen[.].+"})
@@ -141,5 +141,5 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Job {{ $labels.bluegreen_job_name }} is {{ $labels.bluegreen_job_state }} in some process'
+          summary: 'Job {{ $labels.bluegreen_job_name }} is {{ $labels.bluegreen_job_state }} in at least one process'
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenjobstuck

@@ -14,9 +14,9 @@ import (
 	"github.com/prometheus/prometheus/util/annotations"
 )
 
-// memory is a storage for a few series. The engine needs no more, and the real storage takes
+// memoryStorage is a storage for a few series. The engine needs no more, and the real storage takes
 // minutes to compile.
-type memory struct {
+type memoryStorage struct {
 	series map[uint64]*series // by the hash of their labels
 }
 
@@ -27,20 +27,20 @@ type series struct {
 
 // sample is a value with its time in milliseconds.
 type sample struct {
-	t int64
-	f float64
+	timeMillis int64
+	value      float64
 }
 
-func (s sample) T() int64                      { return s.t }
-func (s sample) F() float64                    { return s.f }
+func (s sample) T() int64                      { return s.timeMillis }
+func (s sample) F() float64                    { return s.value }
 func (s sample) H() *histogram.Histogram       { return nil }
 func (s sample) FH() *histogram.FloatHistogram { return nil }
 func (s sample) Type() chunkenc.ValueType      { return chunkenc.ValFloat }
 func (s sample) Copy() chunks.Sample           { return s }
 
-func newMemory() *memory { return &memory{series: map[uint64]*series{}} }
+func newMemoryStorage() *memoryStorage { return &memoryStorage{series: map[uint64]*series{}} }
 
-func (m *memory) add(ls labels.Labels, at time.Duration, value float64) {
+func (m *memoryStorage) addSample(ls labels.Labels, at time.Duration, value float64) {
 	s := m.series[ls.Hash()]
 	if s == nil {
 		s = &series{labels: ls}
@@ -50,7 +50,7 @@ func (m *memory) add(ls labels.Labels, at time.Duration, value float64) {
 }
 
 // query evaluates an expression at a time.
-func (m *memory) query(engine *promql.Engine, expr string, at time.Duration) (promql.Vector, error) {
+func (m *memoryStorage) query(engine *promql.Engine, expr string, at time.Duration) (promql.Vector, error) {
 	q, err := engine.NewInstantQuery(context.Background(), m, nil, expr, time.UnixMilli(at.Milliseconds()))
 	if err != nil {
 		return nil, err
@@ -61,25 +61,25 @@ func (m *memory) query(engine *promql.Engine, expr string, at time.Duration) (pr
 }
 
 // Querier implements storage.Queryable.
-func (m *memory) Querier(from, to int64) (storage.Querier, error) {
+func (m *memoryStorage) Querier(from, to int64) (storage.Querier, error) {
 	return &querier{m, from, to}, nil
 }
 
 type querier struct {
-	memory   *memory
-	from, to int64
+	storage          *memoryStorage
+	minTime, maxTime int64
 }
 
 func (q *querier) Select(_ context.Context, _ bool, _ *storage.SelectHints, matchers ...*labels.Matcher) storage.SeriesSet {
-	found := &found{at: -1}
-	for _, s := range q.memory.series {
+	found := &seriesIterator{index: -1}
+	for _, s := range q.storage.series {
 		if slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return !m.Matches(s.labels.Get(m.Name)) }) {
 			continue
 		}
-		in := slices.DeleteFunc(slices.Clone(s.samples), func(x chunks.Sample) bool { return x.T() < q.from || x.T() > q.to })
-		found.list = append(found.list, storage.NewListSeries(s.labels, in))
+		in := slices.DeleteFunc(slices.Clone(s.samples), func(x chunks.Sample) bool { return x.T() < q.minTime || x.T() > q.maxTime })
+		found.series = append(found.series, storage.NewListSeries(s.labels, in))
 	}
-	slices.SortFunc(found.list, func(a, b storage.Series) int { return labels.Compare(a.Labels(), b.Labels()) })
+	slices.SortFunc(found.series, func(a, b storage.Series) int { return labels.Compare(a.Labels(), b.Labels()) })
 	return found
 }
 
@@ -93,12 +93,12 @@ func (q *querier) LabelNames(context.Context, *storage.LabelHints, ...*labels.Ma
 
 func (q *querier) Close() error { return nil }
 
-type found struct {
-	list []storage.Series
-	at   int
+type seriesIterator struct {
+	series []storage.Series
+	index  int
 }
 
-func (f *found) Next() bool                        { f.at++; return f.at < len(f.list) }
-func (f *found) At() storage.Series                { return f.list[f.at] }
-func (f *found) Err() error                        { return nil }
-func (f *found) Warnings() annotations.Annotations { return nil }
+func (f *seriesIterator) Next() bool                        { f.index++; return f.index < len(f.series) }
+func (f *seriesIterator) At() storage.Series                { return f.series[f.index] }
+func (f *seriesIterator) Err() error                        { return nil }
+func (f *seriesIterator) Warnings() annotations.Annotations { return nil }

@@ -11,9 +11,9 @@ import (
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
-// documented returns the labels of each metric in docs/metrics.md, by the metric's name in
+// readDocumentedMetrics returns the labels of each metric in docs/metrics.md, by the metric's name in
 // Prometheus. Other tests compare this page with the code.
-func documented(t *testing.T) map[string][]string {
+func readDocumentedMetrics(t *testing.T) map[string][]string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/metrics.md")
 	if err != nil {
@@ -30,14 +30,14 @@ func documented(t *testing.T) map[string][]string {
 			if l = strings.TrimSpace(l); l != "" && unit != "" {
 				l = "bluegreen." + l
 			}
-			names = append(names, underscored(l))
+			names = append(names, dotsToUnderscores(l))
 		}
 		if kind == "histogram" {
-			name = underscored(name) + "_seconds"
+			name = dotsToUnderscores(name) + "_seconds"
 			all[name+"_bucket"], all[name+"_count"], all[name+"_sum"] = append(names, "le"), names, names
 			continue
 		}
-		all[underscored(name)] = names
+		all[dotsToUnderscores(name)] = names
 	}
 	if len(all) < 40 {
 		t.Fatalf("docs/metrics.md: found %d metrics only", len(all))
@@ -45,13 +45,13 @@ func documented(t *testing.T) map[string][]string {
 	return all
 }
 
-func underscored(s string) string { return strings.ReplaceAll(s, ".", "_") }
+func dotsToUnderscores(s string) string { return strings.ReplaceAll(s, ".", "_") }
 
-// dottedNames selects the metrics of an exporter that does not replace dots.
-const dottedNames = `{__name__=~"bluegreen[.].+"}`
+// dottedNamesSelector selects the metrics of an exporter that does not replace dots.
+const dottedNamesSelector = `{__name__=~"bluegreen[.].+"}`
 
-// check parses an expression and checks that its metrics and label matchers exist.
-func check(t *testing.T, where, expr string, known map[string][]string) {
+// checkExpression parses an expression and checks that its metrics and label matchers exist.
+func checkExpression(t *testing.T, where, expr string, known map[string][]string) {
 	t.Helper()
 	parsed, err := parser.ParseExpr(expr)
 	if err != nil {
@@ -60,7 +60,7 @@ func check(t *testing.T, where, expr string, known map[string][]string) {
 	}
 	parser.Inspect(parsed, func(n parser.Node, _ []parser.Node) error {
 		s, ok := n.(*parser.VectorSelector)
-		if !ok || s.String() == dottedNames {
+		if !ok || s.String() == dottedNamesSelector {
 			return nil
 		}
 		names, found := known[s.Name]
@@ -77,8 +77,8 @@ func check(t *testing.T, where, expr string, known map[string][]string) {
 	})
 }
 
-// TestGatesOfTheManualUseWhatThereIs checks each query and each count of samples in docs/gates.md.
-func TestGatesOfTheManualUseWhatThereIs(t *testing.T) {
+// TestGateExamplesUseExistingMetrics checks each query and each count of samples in docs/gates.md.
+func TestGateExamplesUseExistingMetrics(t *testing.T) {
 	text, err := os.ReadFile("../../docs/gates.md")
 	if err != nil {
 		t.Fatal(err)
@@ -88,18 +88,18 @@ func TestGatesOfTheManualUseWhatThereIs(t *testing.T) {
 		t.Fatalf("docs/gates.md: found %d queries only", len(queries))
 	}
 	for _, q := range queries {
-		check(t, "docs/gates.md", q[1]+q[2], documented(t))
+		checkExpression(t, "docs/gates.md", q[1]+q[2], readDocumentedMetrics(t))
 	}
 }
 
-func TestRulesUseWhatThereIs(t *testing.T) {
-	known := documented(t)
-	for _, r := range rules(t) {
-		check(t, r.Alert, r.Expr, known)
+func TestAlertRulesUseExistingMetrics(t *testing.T) {
+	known := readDocumentedMetrics(t)
+	for _, r := range loadAlertRules(t) {
+		checkExpression(t, r.Alert, r.Expr, known)
 	}
 }
 
-type panel struct {
+type dashboardPanel struct {
 	ID          int
 	Type        string
 	Title       string
@@ -108,24 +108,24 @@ type panel struct {
 	Targets     []struct{ Expr string }
 }
 
-func (p *panel) overlaps(o *panel) bool {
+func (p *dashboardPanel) overlaps(o *dashboardPanel) bool {
 	a, b := p.GridPos, o.GridPos
 	return a.X < b.X+b.W && b.X < a.X+a.W && a.Y < b.Y+b.H && b.Y < a.Y+a.H
 }
 
-// variables replaces Grafana's variables with values, as Grafana does before it sends a query.
-var variables = strings.NewReplacer("$__rate_interval", "1m", "$channel", "checkout")
+// grafanaVariableReplacer replaces Grafana's variables with values, as Grafana does before it sends a query.
+var grafanaVariableReplacer = strings.NewReplacer("$__rate_interval", "1m", "$channel", "checkout")
 
-func TestDashboard(t *testing.T) {
+func TestDashboardPanelsAreValid(t *testing.T) {
 	text, err := os.ReadFile("../grafana/bluegreen.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var board struct{ Panels []panel }
+	var board struct{ Panels []dashboardPanel }
 	if err := json.Unmarshal(text, &board); err != nil {
 		t.Fatal(err)
 	}
-	known := documented(t)
+	known := readDocumentedMetrics(t)
 	for i := range board.Panels {
 		p := &board.Panels[i]
 		for j := range board.Panels[:i] {
@@ -137,7 +137,7 @@ func TestDashboard(t *testing.T) {
 			t.Errorf("panel %d %q has no title, description or query", p.ID, p.Title)
 		}
 		for _, q := range p.Targets {
-			check(t, "panel "+p.Title, variables.Replace(q.Expr), known)
+			checkExpression(t, "panel "+p.Title, grafanaVariableReplacer.Replace(q.Expr), known)
 		}
 	}
 	if n := len(board.Panels); n < 10 {

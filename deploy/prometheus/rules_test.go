@@ -25,7 +25,7 @@ const (
 	testsFile = "bluegreen.test.yaml"
 )
 
-func rules(t *testing.T) (all []rulefmt.Rule) {
+func loadAlertRules(t *testing.T) (all []rulefmt.Rule) {
 	t.Helper()
 	groups, errs := rulefmt.ParseFile(rulesFile, false)
 	for _, err := range errs {
@@ -40,8 +40,8 @@ func rules(t *testing.T) (all []rulefmt.Rule) {
 	return all
 }
 
-// TestRunbook checks that each alert has a section in the runbook and each section an alert.
-func TestRunbook(t *testing.T) {
+// TestEachAlertHasARunbookSection checks that each alert has a section in the runbook and each section an alert.
+func TestEachAlertHasARunbookSection(t *testing.T) {
 	text, err := os.ReadFile("../../docs/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
@@ -50,7 +50,7 @@ func TestRunbook(t *testing.T) {
 	for _, found := range regexp.MustCompile(`(?m)^### (.+)$`).FindAllStringSubmatch(string(text), -1) {
 		sections = append(sections, found[1])
 	}
-	for _, r := range rules(t) {
+	for _, r := range loadAlertRules(t) {
 		at := slices.Index(sections, r.Alert)
 		if at < 0 {
 			t.Errorf("docs/troubleshooting.md says nothing of %s", r.Alert)
@@ -88,7 +88,7 @@ type scenario struct {
 	} `yaml:"promql_expr_test"`
 }
 
-func TestAlerts(t *testing.T) {
+func TestAlertsFireAsExpected(t *testing.T) {
 	text, err := os.Open(testsFile)
 	if err != nil {
 		t.Fatal(err)
@@ -106,16 +106,16 @@ func TestAlerts(t *testing.T) {
 	}
 	engine := promql.NewEngine(promql.EngineOpts{Logger: slog.New(slog.DiscardHandler), MaxSamples: 1e6, Timeout: time.Minute})
 	defer engine.Close()
-	all, fired := rules(t), map[string]bool{}
+	all, fired := loadAlertRules(t), map[string]bool{}
 	for _, s := range file.Tests {
 		t.Run(s.Name, func(t *testing.T) {
-			m := newMemory()
-			s.load(t, m)
+			m := newMemoryStorage()
+			s.loadSeries(t, m)
 			end := time.Duration(0)
 			for _, q := range s.Queries {
 				end = max(end, time.Duration(q.At))
 			}
-			evaluate(t, engine, m, all, time.Duration(file.Interval), end)
+			evaluateAlertRules(t, engine, m, all, time.Duration(file.Interval), end)
 			for _, q := range s.Queries {
 				got, err := m.query(engine, q.Expr, time.Duration(q.At))
 				if err != nil {
@@ -148,7 +148,7 @@ func TestAlerts(t *testing.T) {
 	}
 }
 
-func (s *scenario) load(t *testing.T, m *memory) {
+func (s *scenario) loadSeries(t *testing.T, m *memoryStorage) {
 	t.Helper()
 	for _, in := range s.Series {
 		ls, values, err := parser.ParseSeriesDesc(in.Series + " " + in.Values)
@@ -157,15 +157,15 @@ func (s *scenario) load(t *testing.T, m *memory) {
 		}
 		for i, v := range values {
 			if !v.Omitted {
-				m.add(ls, time.Duration(i)*time.Duration(s.Interval), v.Value)
+				m.addSample(ls, time.Duration(i)*time.Duration(s.Interval), v.Value)
 			}
 		}
 	}
 }
 
-// evaluate evaluates alerting rules as Prometheus does. It writes the series ALERTS, which are
+// evaluateAlertRules evaluates alerting rules as Prometheus does. It writes the series ALERTS, which are
 // pending until a rule has been true for its duration.
-func evaluate(t *testing.T, engine *promql.Engine, m *memory, all []rulefmt.Rule, every, end time.Duration) {
+func evaluateAlertRules(t *testing.T, engine *promql.Engine, m *memoryStorage, all []rulefmt.Rule, every, end time.Duration) {
 	t.Helper()
 	since, last := map[string]time.Duration{}, map[string]labels.Labels{}
 	for at := time.Duration(0); at <= end; at += every {
@@ -191,13 +191,13 @@ func evaluate(t *testing.T, engine *promql.Engine, m *memory, all []rulefmt.Rule
 					state = "firing"
 				}
 				ls := b.Set(labels.MetricName, "ALERTS").Set("alertstate", state).Labels()
-				m.add(ls, at, 1)
+				m.addSample(ls, at, 1)
 				written[ls.String()] = ls
 			}
 		}
 		for name, ls := range last {
 			if _, still := written[name]; !still {
-				m.add(ls, at, math.Float64frombits(value.StaleNaN))
+				m.addSample(ls, at, math.Float64frombits(value.StaleNaN))
 			}
 		}
 		since, last = now, written

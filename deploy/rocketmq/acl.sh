@@ -17,7 +17,7 @@ names=${NAMESRV:-127.0.0.1:9876}
 cluster=${CLUSTER:-DefaultCluster}
 mqadmin=${MQADMIN:-mqadmin}
 
-# mqadmin ends with 0 also where it fails, and gives up after a second or two.
+# mqadmin exits with 0 even if it fails, and times out after a second or two.
 admin() {
 	command=$1
 	shift
@@ -42,7 +42,7 @@ each() { # PREFIX LIST SUFFIX
 	echo "$2" | sed "s/[^,]*/$1&$3/g"
 }
 
-case $kind in service | operator) ;; *) echo "$kind: want service or operator" >&2; exit 2 ;; esac
+case $kind in service | operator) ;; *) echo "unknown role $kind: want service or operator" >&2; exit 2 ;; esac
 admin createUser -u "$user" -p "$password" -t Normal
 if [ "$kind" = service ]; then
 	may Pub,Sub,Get "$(each Topic: "$TOPICS" '')"

@@ -27,35 +27,37 @@ import (
 // suite is one run against one target.
 type suite struct {
 	Target
-	run string // makes names unique
+	runID string // makes names unique
 }
 
-// name returns a name that no other test and no other run uses.
-func (s *suite) name(what string) string { return what + "-" + s.run + "-" + fmt.Sprint(rand.Uint32()) }
+// uniqueName returns a name that no other test and no other run uses.
+func (s *suite) uniqueName(what string) string {
+	return what + "-" + s.runID + "-" + fmt.Sprint(rand.Uint32())
+}
 
-// quiet discards the logs of the client library, which has one logger for each process.
-type quiet struct{}
+// discardLogger discards the logs of the client library, which has one logger for each process.
+type discardLogger struct{}
 
-func (quiet) Info(...any)           {}
-func (quiet) Warn(...any)           {}
-func (quiet) Error(...any)          {}
-func (quiet) Debug(...any)          {}
-func (quiet) Infof(string, ...any)  {}
-func (quiet) Warnf(string, ...any)  {}
-func (quiet) Errorf(string, ...any) {}
-func (quiet) Debugf(string, ...any) {}
-func (quiet) Close() error          { return nil }
+func (discardLogger) Info(...any)           {}
+func (discardLogger) Warn(...any)           {}
+func (discardLogger) Error(...any)          {}
+func (discardLogger) Debug(...any)          {}
+func (discardLogger) Infof(string, ...any)  {}
+func (discardLogger) Warnf(string, ...any)  {}
+func (discardLogger) Errorf(string, ...any) {}
+func (discardLogger) Debugf(string, ...any) {}
+func (discardLogger) Close() error          { return nil }
 
 // SilenceClients disables the logs of nacos-sdk-go in this process. The library creates its only
 // logger, which writes files, with the first client. So call SilenceClients before that. Run calls
 // it too.
-func SilenceClients() { silence() }
+func SilenceClients() { discardClientLogsOnce() }
 
-var silence = sync.OnceFunc(func() { logger.SetLogger(quiet{}) })
+var discardClientLogsOnce = sync.OnceFunc(func() { logger.SetLogger(discardLogger{}) })
 
-func (s *suite) param(t testing.TB, namespace string) vo.NacosClientParam {
+func (s *suite) clientParam(t testing.TB, namespace string) vo.NacosClientParam {
 	t.Helper()
-	silence()
+	discardClientLogsOnce()
 	// This does not use t.TempDir, because the library still writes files while its client is being
 	// closed. With t.TempDir this would fail the test.
 	dir, err := os.MkdirTemp("", "nacos-conformance-")
@@ -73,21 +75,21 @@ func (s *suite) param(t testing.TB, namespace string) vo.NacosClientParam {
 	}
 }
 
-func (s *suite) namingClient(t testing.TB, namespace string) connected {
+func (s *suite) namingClient(t testing.TB, namespace string) retryingNamingClient {
 	t.Helper()
-	c, err := clients.NewNamingClient(s.param(t, namespace))
+	c, err := clients.NewNamingClient(s.clientParam(t, namespace))
 	if err != nil {
 		t.Fatalf("new naming client: %v", err)
 	}
-	t.Cleanup(func() { closeInBackground(connected{c}.CloseClient) })
+	t.Cleanup(func() { closeInBackground(retryingNamingClient{c}.CloseClient) })
 	naming.BreakDeadlocks(c)
-	naming.AwaitRedo(c)
-	return connected{c}
+	naming.AwaitFirstConnect(c)
+	return retryingNamingClient{c}
 }
 
 func (s *suite) configClient(t testing.TB, namespace string) config_client.IConfigClient {
 	t.Helper()
-	c, err := clients.NewConfigClient(s.param(t, namespace))
+	c, err := clients.NewConfigClient(s.clientParam(t, namespace))
 	if err != nil {
 		t.Fatalf("new config client: %v", err)
 	}
@@ -109,9 +111,9 @@ func closeInBackground(closeClient func()) {
 	}
 }
 
-// eventuallyNone blocks until ok returns "", which means success. Otherwise it fails the test with
+// awaitNoProblem blocks until ok returns "", which means success. Otherwise it fails the test with
 // the last result of ok.
-func eventuallyNone(t testing.TB, what string, ok func() string) {
+func awaitNoProblem(t testing.TB, what string, ok func() string) {
 	t.Helper()
 	eventually.NoError(t, what, func() error {
 		if problem := ok(); problem != "" {
@@ -121,16 +123,16 @@ func eventuallyNone(t testing.TB, what string, ok func() string) {
 	})
 }
 
-// watch is a subscription that records all received lists.
-type watch struct {
+// subscription is a subscription that records all received lists.
+type subscription struct {
 	mu    sync.Mutex
 	lists [][]model.Instance
 	errs  []error
 }
 
-func (s *suite) watch(t testing.TB, c naming_client.INamingClient, service Service) *watch {
+func (s *suite) subscribe(t testing.TB, c naming_client.INamingClient, service Service) *subscription {
 	t.Helper()
-	w := &watch{}
+	w := &subscription{}
 	err := c.Subscribe(&vo.SubscribeParam{
 		ServiceName: service.Name, GroupName: service.Group,
 		SubscribeCallback: func(list []model.Instance, err error) {
@@ -149,29 +151,29 @@ func (s *suite) watch(t testing.TB, c naming_client.INamingClient, service Servi
 	return w
 }
 
-func (w *watch) all() [][]model.Instance {
+func (w *subscription) receivedLists() [][]model.Instance {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.lists)
 }
 
-func (w *watch) last() []model.Instance {
-	all := w.all()
+func (w *subscription) lastList() []model.Instance {
+	all := w.receivedLists()
 	if len(all) == 0 {
 		return nil
 	}
 	return all[len(all)-1]
 }
 
-// waitFor waits until the newest list contains exactly the given records.
-func (w *watch) waitFor(t testing.TB, what string, want ...record) {
+// awaitContent waits until the newest list contains exactly the given records.
+func (w *subscription) awaitInstances(t testing.TB, what string, want ...record) {
 	t.Helper()
-	eventuallyNone(t, what, func() string {
-		all := w.all()
+	awaitNoProblem(t, what, func() string {
+		all := w.receivedLists()
 		if len(all) == 0 && len(want) > 0 {
-			return "nothing was pushed"
+			return "no instance list was pushed"
 		}
-		return diff(w.last(), want)
+		return diffInstances(w.lastList(), want)
 	})
 }
 
@@ -192,8 +194,8 @@ func recordOf(in model.Instance) record {
 	return record{addr: fmt.Sprintf("%s:%d", in.Ip, in.Port), weight: in.Weight, disabled: !in.Enable, meta: strings.Join(pairs, ",")}
 }
 
-// diff compares two sets. It returns "" if they are equal.
-func diff(got []model.Instance, want []record) string {
+// diffInstances compares two sets. It returns "" if they are equal.
+func diffInstances(got []model.Instance, want []record) string {
 	var have []record
 	for _, in := range got {
 		have = append(have, recordOf(in))

@@ -16,12 +16,12 @@ import (
 
 const configGroup = "CONFORMANCE"
 
-func digest(content string) string {
+func md5Hex(content string) string {
 	sum := md5.Sum([]byte(content)) //nolint:gosec // as above
 	return hex.EncodeToString(sum[:])
 }
 
-func publish(t testing.TB, c config_client.IConfigClient, group, dataID, content string) {
+func publishConfig(t testing.TB, c config_client.IConfigClient, group, dataID, content string) {
 	t.Helper()
 	ok, err := c.PublishConfig(vo.ConfigParam{DataId: dataID, Group: group, Content: content})
 	if !ok || err != nil {
@@ -33,7 +33,7 @@ func publish(t testing.TB, c config_client.IConfigClient, group, dataID, content
 // a short delay.
 func waitConfig(t testing.TB, c config_client.IConfigClient, group, dataID, want string) {
 	t.Helper()
-	eventuallyNone(t, "content of "+dataID, func() string {
+	awaitNoProblem(t, "content of "+dataID, func() string {
 		got, err := c.GetConfig(vo.ConfigParam{DataId: dataID, Group: group})
 		switch {
 		case err != nil:
@@ -47,19 +47,19 @@ func waitConfig(t testing.TB, c config_client.IConfigClient, group, dataID, want
 
 func quote(s string) string { return `"` + s + `"` }
 
-func (s *suite) configPublish(t *testing.T) {
-	c, id := s.configClient(t, ""), s.name("publish")
-	publish(t, c, configGroup, id, "one: ü 世界\n")
+func (s *suite) testConfigPublish(t *testing.T) {
+	c, id := s.configClient(t, ""), s.uniqueName("publish")
+	publishConfig(t, c, configGroup, id, "one: ü 世界\n")
 	waitConfig(t, c, configGroup, id, "one: ü 世界\n")
-	publish(t, c, configGroup, id, strings.Repeat("two ", 10_000))
+	publishConfig(t, c, configGroup, id, strings.Repeat("two ", 10_000))
 	waitConfig(t, s.configClient(t, ""), configGroup, id, strings.Repeat("two ", 10_000))
 	if got, err := c.GetConfig(vo.ConfigParam{DataId: id, Group: "OTHER"}); got != "" || err != nil {
 		t.Errorf("the same data id in another group: got %q, %v, want nothing", got, err)
 	}
 }
 
-func (s *suite) configMissing(t *testing.T) {
-	c, id := s.configClient(t, ""), s.name("missing")
+func (s *suite) testMissingConfig(t *testing.T) {
+	c, id := s.configClient(t, ""), s.uniqueName("missing")
 	if got, err := c.GetConfig(vo.ConfigParam{DataId: id, Group: configGroup}); got != "" || err != nil {
 		t.Errorf("get: got %q, %v, want an empty content and no error", got, err)
 	}
@@ -70,8 +70,8 @@ func (s *suite) configMissing(t *testing.T) {
 
 // receivedConfigs records the contents that a listener receives.
 type receivedConfigs struct {
-	mu  sync.Mutex
-	all []string
+	mu       sync.Mutex
+	contents []string
 }
 
 func (h *receivedConfigs) listen(t testing.TB, c config_client.IConfigClient, group, dataID string) {
@@ -79,7 +79,7 @@ func (h *receivedConfigs) listen(t testing.TB, c config_client.IConfigClient, gr
 	err := c.ListenConfig(vo.ConfigParam{DataId: dataID, Group: group, OnChange: func(_, _, _, data string) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.all = append(h.all, data)
+		h.contents = append(h.contents, data)
 	}})
 	if err != nil {
 		t.Fatalf("listen: %v", err)
@@ -90,77 +90,77 @@ func (h *receivedConfigs) listen(t testing.TB, c config_client.IConfigClient, gr
 	}
 }
 
-// nudgeAfter is the time after which a publish that did not reach the listener is followed by
+// republishDelay is the time after which a publish that did not reach the listener is followed by
 // another one. This is necessary because nacos-sdk-go ignores a push that arrives while it compares
 // its configs with the server, and checks again only after five minutes.
-const nudgeAfter = 4 * time.Second
+const republishDelay = 4 * time.Second
 
-// nudge is the suffix of the additional contents in between.
-const nudge = " (again)"
+// republishSuffix is the suffix of the additional contents in between.
+const republishSuffix = " (again)"
 
-// waitFor waits until the listener has received want as the newest content. The test has published
+// awaitContent waits until the listener has received want as the newest content. The test has published
 // want with writer. "" stands for a deletion.
-func (h *receivedConfigs) waitFor(t testing.TB, writer config_client.IConfigClient, dataID, want string) {
+func (h *receivedConfigs) awaitContent(t testing.TB, writer config_client.IConfigClient, dataID, want string) {
 	t.Helper()
-	next := time.Now().Add(nudgeAfter)
-	eventuallyNone(t, "listener", func() string {
+	next := time.Now().Add(republishDelay)
+	awaitNoProblem(t, "listener", func() string {
 		if time.Now().After(next) {
-			next = time.Now().Add(nudgeAfter)
-			publish(t, writer, configGroup, dataID, want+nudge)
+			next = time.Now().Add(republishDelay)
+			publishConfig(t, writer, configGroup, dataID, want+republishSuffix)
 			if want != "" {
-				publish(t, writer, configGroup, dataID, want)
+				publishConfig(t, writer, configGroup, dataID, want)
 			} else if ok, err := writer.DeleteConfig(vo.ConfigParam{DataId: dataID, Group: configGroup}); !ok || err != nil {
 				t.Fatalf("delete: got %v, %v", ok, err)
 			}
 		}
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		if len(h.all) > 0 && h.all[len(h.all)-1] == want {
+		if len(h.contents) > 0 && h.contents[len(h.contents)-1] == want {
 			return ""
 		}
-		return "got " + strings.Join(h.all, " | ") + ", want last " + quote(want)
+		return "got " + strings.Join(h.contents, " | ") + ", want last " + quote(want)
 	})
 }
 
-func (s *suite) configListen(t *testing.T) {
-	writer, reader, id := s.configClient(t, ""), s.configClient(t, ""), s.name("listen")
+func (s *suite) testConfigListen(t *testing.T) {
+	writer, reader, id := s.configClient(t, ""), s.configClient(t, ""), s.uniqueName("listen")
 	var h receivedConfigs
 	h.listen(t, reader, configGroup, id)
-	publish(t, writer, configGroup, id, "first")
-	h.waitFor(t, writer, id, "first")
-	publish(t, writer, configGroup, id, "second")
-	h.waitFor(t, writer, id, "second")
+	publishConfig(t, writer, configGroup, id, "first")
+	h.awaitContent(t, writer, id, "first")
+	publishConfig(t, writer, configGroup, id, "second")
+	h.awaitContent(t, writer, id, "second")
 	if ok, err := writer.DeleteConfig(vo.ConfigParam{DataId: id, Group: configGroup}); !ok || err != nil {
 		t.Fatalf("delete: got %v, %v", ok, err)
 	}
-	h.waitFor(t, writer, id, "")
-	publish(t, writer, configGroup, id, "again")
-	h.waitFor(t, writer, id, "again")
+	h.awaitContent(t, writer, id, "")
+	publishConfig(t, writer, configGroup, id, "again")
+	h.awaitContent(t, writer, id, "again")
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	reported := slices.DeleteFunc(slices.Clone(h.all), func(content string) bool { return strings.HasSuffix(content, nudge) })
+	reported := slices.DeleteFunc(slices.Clone(h.contents), func(content string) bool { return strings.HasSuffix(content, republishSuffix) })
 	if want := []string{"first", "second", "", "again"}; !slices.Equal(slices.Compact(reported), want) {
-		t.Errorf("listener: got %q, want %q", h.all, want)
+		t.Errorf("listener: got %q, want %q", h.contents, want)
 	}
 }
 
-func (s *suite) configCAS(t *testing.T) {
-	c, id := s.configClient(t, ""), s.name("cas")
+func (s *suite) testConfigCompareAndSwap(t *testing.T) {
+	c, id := s.configClient(t, ""), s.uniqueName("cas")
 	swap := func(content, md5 string) (bool, error) {
 		return c.PublishConfig(vo.ConfigParam{DataId: id, Group: configGroup, Content: content, CasMd5: md5})
 	}
 	const impossible = "00000000000000000000000000000000"
 	if ok, err := swap("created", impossible); !ok || err != nil {
-		t.Fatalf("create with an md5 that cannot be: got %v, %v, want true: nothing is stored yet", ok, err)
+		t.Fatalf("create with an impossible md5: got %v, %v, want true, because the config does not exist yet", ok, err)
 	}
 	waitConfig(t, c, configGroup, id, "created")
 	if ok, err := swap("created twice", impossible); ok || err == nil {
 		t.Fatalf("create again: got %v, %v, want a refusal", ok, err)
 	}
-	if ok, err := swap("replaced", digest("created")); !ok || err != nil {
+	if ok, err := swap("replaced", md5Hex("created")); !ok || err != nil {
 		t.Fatalf("right md5: got %v, %v, want true", ok, err)
 	}
-	ok, err := swap("lost update", digest("created"))
+	ok, err := swap("lost update", md5Hex("created"))
 	if ok || err == nil || !strings.Contains(err.Error(), "Cas publish fail") {
 		t.Fatalf("stale md5: got %v, %v, want false and an error with %q", ok, err, "Cas publish fail")
 	}
@@ -170,10 +170,10 @@ func (s *suite) configCAS(t *testing.T) {
 	}
 }
 
-func (s *suite) configSearch(t *testing.T) {
-	c, prefix := s.configClient(t, ""), s.name("search")
+func (s *suite) testConfigSearch(t *testing.T) {
+	c, prefix := s.configClient(t, ""), s.uniqueName("search")
 	for _, suffix := range []string{".a", ".b", ".c"} {
-		publish(t, c, configGroup, prefix+suffix, "content"+suffix)
+		publishConfig(t, c, configGroup, prefix+suffix, "content"+suffix)
 	}
 	search := func(kind, dataID string, size, total int) []string {
 		page, err := c.SearchConfig(vo.SearchConfigParam{Search: kind, DataId: dataID, Group: configGroup, PageNo: 1, PageSize: size})
@@ -188,7 +188,7 @@ func (s *suite) configSearch(t *testing.T) {
 			suffix := strings.TrimPrefix(item.DataId, prefix)
 			ids = append(ids, suffix)
 			// With Nacos 3, the client leaves Group, Content and Tenant empty.
-			want := model.ConfigItem{Id: item.Id, DataId: prefix + suffix, Md5: digest("content" + suffix)}
+			want := model.ConfigItem{Id: item.Id, DataId: prefix + suffix, Md5: md5Hex("content" + suffix)}
 			if item != want || item.Id == "" {
 				t.Errorf("search %s %s: got %+v, want %+v with an ID", kind, dataID, item, want)
 			}
@@ -215,30 +215,30 @@ func (s *suite) configSearch(t *testing.T) {
 	}
 }
 
-func (s *suite) configNamespaces(t *testing.T) {
-	public, other, id := s.configClient(t, ""), s.configClient(t, s.Namespace), s.name("namespace")
+func (s *suite) testConfigNamespaces(t *testing.T) {
+	public, other, id := s.configClient(t, ""), s.configClient(t, s.Namespace), s.uniqueName("namespace")
 	var h receivedConfigs
 	h.listen(t, other, configGroup, id)
-	publish(t, public, configGroup, id, "public")
-	publish(t, other, configGroup, id, "other")
-	h.waitFor(t, other, id, "other")
+	publishConfig(t, public, configGroup, id, "public")
+	publishConfig(t, other, configGroup, id, "other")
+	h.awaitContent(t, other, id, "other")
 	waitConfig(t, public, configGroup, id, "public")
 	waitConfig(t, other, configGroup, id, "other")
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if slices.Contains(h.all, "public") {
-		t.Errorf("a listener in another namespace heard %q", h.all)
+	if slices.Contains(h.contents, "public") {
+		t.Errorf("a listener in another namespace received %q", h.contents)
 	}
 }
 
-func (s *suite) configNames(t *testing.T) {
+func (s *suite) testConfigNameValidation(t *testing.T) {
 	c := s.configClient(t, "")
-	for _, id := range []string{s.name("with space") + " x", s.name("slash") + "/x", s.name("star") + "*"} {
+	for _, id := range []string{s.uniqueName("with space") + " x", s.uniqueName("slash") + "/x", s.uniqueName("star") + "*"} {
 		if ok, _ := c.PublishConfig(vo.ConfigParam{DataId: id, Group: configGroup, Content: "x"}); ok {
 			t.Errorf("publish %q: got true, want a refusal", id)
 		}
 	}
-	id := s.name("colon") + ":a.b_c-d"
-	publish(t, c, configGroup, id, "x")
+	id := s.uniqueName("colon") + ":a.b_c-d"
+	publishConfig(t, c, configGroup, id, "x")
 	waitConfig(t, c, configGroup, id, "x")
 }

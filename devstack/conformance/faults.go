@@ -15,117 +15,117 @@ func (s *suite) requireConnectionCuts(t *testing.T) {
 	}
 }
 
-func (s *suite) registersAgainAfterCut(t *testing.T) {
+func (s *suite) testRegistersAgainAfterDisconnect(t *testing.T) {
 	s.requireConnectionCuts(t)
-	svc, owner := s.service("redo"), s.namingClient(t, "")
-	w := s.watch(t, s.namingClient(t, ""), svc)
+	svc, owner := s.uniqueService("redo"), s.namingClient(t, "")
+	w := s.subscribe(t, s.namingClient(t, ""), svc)
 	in := instance{ip: "10.0.0.1", port: 20000, weight: 1, meta: map[string]string{"v": "1"}}
 	register(t, owner, svc, in)
-	w.waitFor(t, "registered", in.record())
+	w.awaitInstances(t, "registered", in.record())
 	in.weight, in.meta = 6, map[string]string{"v": "2"}
-	update(t, owner, svc, in)
-	w.waitFor(t, "updated", in.record())
-	s.Cut(t, func() { s.waitAdmin(t, svc) })
-	s.waitAdmin(t, svc, in.record())
-	w.waitFor(t, "the newest value is registered again", in.record())
+	updateInstance(t, owner, svc, in)
+	w.awaitInstances(t, "updated", in.record())
+	s.Cut(t, func() { s.awaitAdminList(t, svc) })
+	s.awaitAdminList(t, svc, in.record())
+	w.awaitInstances(t, "the latest version of the instance is registered again", in.record())
 	in.weight = 7
-	update(t, owner, svc, in)
-	w.waitFor(t, "both ends work again", in.record())
+	updateInstance(t, owner, svc, in)
+	w.awaitInstances(t, "provider and subscriber work again", in.record())
 }
 
-// staysDisabledAfterCut tests that a disabled instance is registered as disabled after a reconnect and is
+// testStaysDisabledAfterDisconnect tests that a disabled instance is registered as disabled after a reconnect and is
 // never visible in between.
-func (s *suite) staysDisabledAfterCut(t *testing.T) {
+func (s *suite) testStaysDisabledAfterDisconnect(t *testing.T) {
 	s.requireConnectionCuts(t)
-	svc, owner, other := s.service("redo-disabled"), s.namingClient(t, ""), s.namingClient(t, "")
-	w := s.watch(t, s.namingClient(t, ""), svc)
+	svc, owner, other := s.uniqueService("redo-disabled"), s.namingClient(t, ""), s.namingClient(t, "")
+	w := s.subscribe(t, s.namingClient(t, ""), svc)
 	in := instance{ip: "10.0.0.1", port: 20000, weight: 1}
 	mate := instance{ip: "10.0.0.2", port: 20000, weight: 1}
 	register(t, owner, svc, in)
 	register(t, other, svc, mate)
-	w.waitFor(t, "both", in.record(), mate.record())
-	in.off, in.weight = true, 4
-	update(t, owner, svc, in)
-	w.waitFor(t, "disabled", mate.record())
-	before := len(w.all())
-	s.Cut(t, func() { s.waitAdmin(t, svc) })
-	s.waitAdmin(t, svc, in.record(), mate.record())
+	w.awaitInstances(t, "both", in.record(), mate.record())
+	in.isDisabled, in.weight = true, 4
+	updateInstance(t, owner, svc, in)
+	w.awaitInstances(t, "disabled", mate.record())
+	before := len(w.receivedLists())
+	s.Cut(t, func() { s.awaitAdminList(t, svc) })
+	s.awaitAdminList(t, svc, in.record(), mate.record())
 	mate.weight = 2
-	update(t, other, svc, mate)
-	w.waitFor(t, "the mate is back", mate.record())
-	for _, list := range w.all()[before:] {
+	updateInstance(t, other, svc, mate)
+	w.awaitInstances(t, "the other instance is registered again", mate.record())
+	for _, list := range w.receivedLists()[before:] {
 		if slices.ContainsFunc(list, func(i model.Instance) bool { return i.Ip == in.ip }) {
-			t.Errorf("the disabled instance was pushed after the cut: %+v", list)
+			t.Errorf("the disabled instance was pushed after the disconnect: %+v", list)
 		}
 	}
 }
 
-// updateWhileCut tests that the values of an update that failed without a connection are registered
+// testUpdateWhileDisconnected tests that the values of an update that failed without a connection are registered
 // after the reconnect.
-func (s *suite) updateWhileCut(t *testing.T) {
+func (s *suite) testUpdateWhileDisconnected(t *testing.T) {
 	s.requireConnectionCuts(t)
-	svc, owner := s.service("cut-update"), s.namingClient(t, "")
-	w := s.watch(t, s.namingClient(t, ""), svc)
+	svc, owner := s.uniqueService("cut-update"), s.namingClient(t, "")
+	w := s.subscribe(t, s.namingClient(t, ""), svc)
 	in := instance{ip: "10.0.0.1", port: 20000, weight: 1}
 	register(t, owner, svc, in)
-	w.waitFor(t, "registered", in.record())
+	w.awaitInstances(t, "registered", in.record())
 	in.weight = 9
 	s.Cut(t, func() {
-		s.waitAdmin(t, svc)
-		if ok, err := owner.INamingClient.UpdateInstance(vo.UpdateInstanceParam(in.param(svc))); ok || err == nil {
+		s.awaitAdminList(t, svc)
+		if ok, err := owner.INamingClient.UpdateInstance(vo.UpdateInstanceParam(in.registerParam(svc))); ok || err == nil {
 			t.Errorf("update without a connection: got %v, %v, want an error", ok, err)
 		}
 	})
-	w.waitFor(t, "the value of the failed update", in.record())
+	w.awaitInstances(t, "the instance has the value of the failed update", in.record())
 }
 
-func (s *suite) listenAfterCut(t *testing.T) {
+func (s *suite) testListenAfterDisconnect(t *testing.T) {
 	s.requireConnectionCuts(t)
-	writer, reader, id := s.configClient(t, ""), s.configClient(t, ""), s.name("cut-listen")
+	writer, reader, id := s.configClient(t, ""), s.configClient(t, ""), s.uniqueName("cut-listen")
 	var h receivedConfigs
 	h.listen(t, reader, configGroup, id)
-	publish(t, writer, configGroup, id, "before")
-	h.waitFor(t, writer, id, "before")
+	publishConfig(t, writer, configGroup, id, "before")
+	h.awaitContent(t, writer, id, "before")
 	s.Cut(t, func() {})
-	eventuallyNone(t, "publish after the cut", func() string {
+	awaitNoProblem(t, "publish after the disconnect", func() string {
 		if ok, err := writer.PublishConfig(vo.ConfigParam{DataId: id, Group: configGroup, Content: "after"}); !ok || err != nil {
 			return "refused"
 		}
 		return ""
 	})
-	h.waitFor(t, writer, id, "after")
+	h.awaitContent(t, writer, id, "after")
 }
 
-func (s *suite) restart(t *testing.T) {
+func (s *suite) testServerRestart(t *testing.T) {
 	if s.Restart == nil {
 		t.Skip("the target cannot be restarted")
 	}
-	svc, owner := s.service("restart"), s.namingClient(t, "")
-	c, id := s.configClient(t, ""), s.name("restart")
-	w := s.watch(t, s.namingClient(t, ""), svc)
+	svc, owner := s.uniqueService("restart"), s.namingClient(t, "")
+	c, id := s.configClient(t, ""), s.uniqueName("restart")
+	w := s.subscribe(t, s.namingClient(t, ""), svc)
 	var h receivedConfigs
 	h.listen(t, c, configGroup, id)
-	publish(t, c, configGroup, id, "kept")
-	h.waitFor(t, c, id, "kept")
+	publishConfig(t, c, configGroup, id, "kept")
+	h.awaitContent(t, c, id, "kept")
 	in := instance{ip: "10.0.0.1", port: 20000, weight: 1}
 	register(t, owner, svc, in)
-	w.waitFor(t, "registered", in.record())
-	s.edit(t, svc, Edit{IP: in.ip, Port: in.port, Weight: 13, Enabled: true})
+	w.awaitInstances(t, "registered", in.record())
+	s.editInConsole(t, svc, Edit{IP: in.ip, Port: in.port, Weight: 13, Enabled: true})
 	in.weight = 13
-	w.waitFor(t, "edited", in.record())
+	w.awaitInstances(t, "edited", in.record())
 	s.Restart(t)
-	s.waitAdmin(t, svc, in.record())
-	w.waitFor(t, "registered again, the console's edit kept", in.record())
+	s.awaitAdminList(t, svc, in.record())
+	w.awaitInstances(t, "the instance is registered again and keeps the console edit", in.record())
 	waitConfig(t, c, configGroup, id, "kept")
-	eventuallyNone(t, "publish", func() string {
+	awaitNoProblem(t, "publish", func() string {
 		if ok, err := c.PublishConfig(vo.ConfigParam{DataId: id, Group: configGroup, Content: "new"}); !ok || err != nil {
 			return "refused"
 		}
 		return ""
 	})
-	h.waitFor(t, c, id, "new")
-	svc2 := s.service("restart-later")
-	w2 := s.watch(t, s.namingClient(t, ""), svc2)
+	h.awaitContent(t, c, id, "new")
+	svc2 := s.uniqueService("restart-later")
+	w2 := s.subscribe(t, s.namingClient(t, ""), svc2)
 	register(t, owner, svc2, in)
-	w2.waitFor(t, "the old connection's successor works", in.record())
+	w2.awaitInstances(t, "the new connection works", in.record())
 }

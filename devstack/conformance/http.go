@@ -19,33 +19,33 @@ import (
 // replaces these values by a placeholder.
 var volatileFields = []string{"id", "timestamp", "createTime", "modifyTime", "lastRefTime", "createIp"}
 
-const placeholder = "any"
+const volatileValuePlaceholder = "any"
 
 // httpCase is a request with the complete answer of Nacos 3.1.
 type httpCase struct {
 	method, path string
 	form         url.Values
-	compared     string // MD5 for the compare-and-set of a publish
+	casMD5       string // MD5 for the compare-and-set of a publish
 	status       int
 	body         string // JSON or plain text
 }
 
-// httpAnswers compares complete answers of the HTTP API. A program that was tested with one server
+// testHTTPResponses compares complete answers of the HTTP API. A program that was tested with one server
 // could otherwise depend on a field that the other server does not set.
-func (s *suite) httpAnswers(t *testing.T) {
+func (s *suite) testHTTPResponses(t *testing.T) {
 	if s.HTTP == "" {
 		t.Skip("the target has no HTTP API")
 	}
-	id, svc := s.name("http"), s.service("http")
+	id, svc := s.uniqueName("http"), s.uniqueService("http")
 	in := instance{ip: "10.0.0.1", port: 20000, weight: 2, meta: map[string]string{"a": "b"}}
-	svc.Group = s.name("http-group") // the lists of services contain only this one
+	svc.Group = s.uniqueName("http-group") // the lists of services contain only this one
 	register(t, s.namingClient(t, ""), svc, in)
-	s.waitAdmin(t, svc, in.record())
+	s.awaitAdminList(t, svc, in.record())
 	for _, a := range httpCases(id, svc) {
 		want := strings.NewReplacer("SGROUP", svc.Group, "GROUP", configGroup, "SERVICE", svc.Name, "ID", id, "PATH", "/nacos"+a.path).Replace(a.body)
-		eventuallyNone(t, a.method+" "+a.path, func() string { // reads may lag behind writes
+		awaitNoProblem(t, a.method+" "+a.path, func() string { // reads may lag behind writes
 			status, got := s.sendHTTP(t, a)
-			if status != a.status || !sameAnswer(got, want) {
+			if status != a.status || !isSameResponse(got, want) {
 				return fmt.Sprintf("got %d %s\nwant %d %s", status, got, a.status, want)
 			}
 			return ""
@@ -135,8 +135,8 @@ func (s *suite) sendHTTP(t *testing.T, a httpCase) (status int, body string) {
 	}
 	req.Close = true
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	if a.compared != "" {
-		req.Header.Set("casMd5", a.compared)
+	if a.casMD5 != "" {
+		req.Header.Set("casMd5", a.casMD5)
 	}
 	res, err := login.Do(http.DefaultClient, req)
 	if err != nil {
@@ -150,28 +150,28 @@ func (s *suite) sendHTTP(t *testing.T, a httpCase) (status int, body string) {
 	return res.StatusCode, strings.TrimSpace(string(raw))
 }
 
-// sameAnswer compares JSON by its values, and other texts literally.
-func sameAnswer(got, want string) bool {
+// isSameResponse compares JSON by its values, and other texts literally.
+func isSameResponse(got, want string) bool {
 	var a, b any
 	if json.Unmarshal([]byte(want), &b) != nil {
 		return got == want
 	}
-	return json.Unmarshal([]byte(got), &a) == nil && reflect.DeepEqual(normalize(a), normalize(b))
+	return json.Unmarshal([]byte(got), &a) == nil && reflect.DeepEqual(maskVolatileFields(a), maskVolatileFields(b))
 }
 
-// normalize replaces the values of changing fields.
-func normalize(v any) any {
+// maskVolatileFields replaces the values of changing fields.
+func maskVolatileFields(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for k := range v {
-			v[k] = normalize(v[k])
+			v[k] = maskVolatileFields(v[k])
 			if slices.Contains(volatileFields, k) || k == "createUser" && login.IsRequired {
-				v[k] = placeholder
+				v[k] = volatileValuePlaceholder
 			}
 		}
 	case []any:
 		for i := range v {
-			v[i] = normalize(v[i])
+			v[i] = maskVolatileFields(v[i])
 		}
 	}
 	return v

@@ -21,13 +21,13 @@ func Run(t *testing.T, target Target) {
 	if target.PushDelay == 0 {
 		target.PushDelay = 500 * time.Millisecond
 	}
-	s := &suite{Target: target, run: fmt.Sprintf("%08x", rand.Uint32())}
+	s := &suite{Target: target, runID: fmt.Sprintf("%08x", rand.Uint32())}
 	const expiry = "console edits of a batch"
-	calm, stormy := s.stepsWithoutFaults(), s.stepsWithFaults()
+	calm, stormy := s.testsWithoutFaults(), s.testsWithFaults()
 	if s.PassTime == nil {
-		calm[expiry] = s.consoleBatch
+		calm[expiry] = s.testConsoleEditExpiry
 	} else { // the test moves the clock, which would disturb other tests
-		stormy = slices.Insert(stormy, 0, step{expiry, s.consoleBatch})
+		stormy = slices.Insert(stormy, 0, testCase{expiry, s.testConsoleEditExpiry})
 	}
 	t.Run("calm", func(t *testing.T) {
 		for name, test := range calm {
@@ -42,50 +42,50 @@ func Run(t *testing.T, target Target) {
 	}
 }
 
-type step struct {
+type testCase struct {
 	name string
 	test func(*testing.T)
 }
 
-func (s *suite) stepsWithoutFaults() map[string]func(*testing.T) {
+func (s *suite) testsWithoutFaults() map[string]func(*testing.T) {
 	return map[string]func(*testing.T){
-		"config get and publish":         s.configPublish,
-		"config missing":                 s.configMissing,
-		"config listen":                  s.configListen,
-		"config compare and swap":        s.configCAS,
-		"config search":                  s.configSearch,
-		"config namespaces":              s.configNamespaces,
-		"config names":                   s.configNames,
-		"register and update":            s.registerUpdate,
-		"metadata limit":                 s.metadataLimit,
-		"disabled is hidden":             s.disabledHidden,
-		"weights are exact":              s.weights,
-		"one slot per connection":        s.oneInstancePerConnection,
-		"two clients, two records":       s.twoClients,
-		"batch":                          s.batch,
-		"pushes are merged":              s.merged,
-		"identical update":               s.identical,
-		"deregister":                     s.deregister,
-		"client gone":                    s.clientGone,
-		"unsubscribe":                    s.unsubscribe,
-		"groups and namespaces":          s.groupsNamespaces,
-		"empty lists":                    s.emptyLists,
-		"service list":                   s.serviceList,
-		"clusters":                       s.clusters,
-		"console edit wins":              s.consoleEdit,
-		"console edit outlives register": s.consoleEditOutlivesInstance,
-		"console ejects":                 s.consoleEjects,
-		"silent client is ejected":       s.silentClient,
-		"HTTP answers":                   s.httpAnswers,
+		"config get and publish":            s.testConfigPublish,
+		"config missing":                    s.testMissingConfig,
+		"config listen":                     s.testConfigListen,
+		"config compare and swap":           s.testConfigCompareAndSwap,
+		"config search":                     s.testConfigSearch,
+		"config namespaces":                 s.testConfigNamespaces,
+		"config names":                      s.testConfigNameValidation,
+		"register and update":               s.testRegisterAndUpdate,
+		"metadata limit":                    s.testMetadataLimit,
+		"disabled instance is hidden":       s.testDisabledInstanceIsHidden,
+		"weights are exact":                 s.testWeightsAreExact,
+		"one instance per connection":       s.testOneInstancePerConnection,
+		"two clients, two records":          s.testTwoClientsRegisterSameAddress,
+		"batch":                             s.testBatchRegistration,
+		"pushes are merged":                 s.testPushesAreMerged,
+		"identical update":                  s.testIdenticalUpdateIsNotDelivered,
+		"deregister":                        s.testDeregister,
+		"client gone":                       s.testClosedClientIsDeregistered,
+		"unsubscribe":                       s.testUnsubscribe,
+		"groups and namespaces":             s.testGroupAndNamespaceIsolation,
+		"empty lists":                       s.testEmptyInstanceLists,
+		"service list":                      s.testServiceList,
+		"clusters":                          s.testClusterListing,
+		"console edit overrides the client": s.testConsoleEditOverridesClient,
+		"console edit outlives register":    s.testConsoleEditOutlivesInstance,
+		"console ejects":                    s.testConsoleDisablesInstance,
+		"silent client is ejected":          s.testSilentClientIsRemoved,
+		"HTTP answers":                      s.testHTTPResponses,
 	}
 }
 
-func (s *suite) stepsWithFaults() []step {
-	return []step{
-		{"redo after a cut", s.registersAgainAfterCut},
-		{"redo of a disabled instance", s.staysDisabledAfterCut},
-		{"update while cut off", s.updateWhileCut},
-		{"listen after a cut", s.listenAfterCut},
-		{"restart", s.restart},
+func (s *suite) testsWithFaults() []testCase {
+	return []testCase{
+		{"registers again after a disconnect", s.testRegistersAgainAfterDisconnect},
+		{"stays disabled after a disconnect", s.testStaysDisabledAfterDisconnect},
+		{"update while disconnected", s.testUpdateWhileDisconnected},
+		{"listen after a disconnect", s.testListenAfterDisconnect},
+		{"restart", s.testServerRestart},
 	}
 }

@@ -74,17 +74,17 @@ type Edit struct {
 // HTTPAdmin returns an [Admin] for a Nacos 3 server with the given HTTP address (host:port) and
 // without access control.
 func HTTPAdmin(addr string) Admin {
-	return httpAdmin{base: "http://" + addr + "/nacos/v3/admin/ns/instance", client: &http.Client{
+	return httpAdmin{baseURL: "http://" + addr + "/nacos/v3/admin/ns/instance", client: &http.Client{
 		Timeout: eventually.Limit, Transport: &http.Transport{DisableKeepAlives: true},
 	}}
 }
 
 type httpAdmin struct {
-	base   string
-	client *http.Client
+	baseURL string
+	client  *http.Client
 }
 
-func (a httpAdmin) values(s Service) url.Values {
+func (a httpAdmin) queryValues(s Service) url.Values {
 	namespace := s.Namespace
 	if namespace == "" {
 		namespace = "public"
@@ -94,7 +94,7 @@ func (a httpAdmin) values(s Service) url.Values {
 
 // Edit implements [Admin].
 func (a httpAdmin) Edit(ctx context.Context, s Service, e Edit) error {
-	v := a.values(s)
+	v := a.queryValues(s)
 	v.Set("ip", e.IP)
 	v.Set("port", strconv.FormatUint(e.Port, 10))
 	v.Set("weight", strconv.FormatFloat(e.Weight, 'g', -1, 64))
@@ -107,7 +107,7 @@ func (a httpAdmin) Edit(ctx context.Context, s Service, e Edit) error {
 		}
 		v.Set("metadata", string(raw))
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPut, a.base, strings.NewReader(v.Encode()))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPut, a.baseURL, strings.NewReader(v.Encode()))
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (a httpAdmin) Edit(ctx context.Context, s Service, e Edit) error {
 
 // Instances implements [Admin].
 func (a httpAdmin) Instances(ctx context.Context, s Service) ([]model.Instance, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, a.base+"/list?"+a.values(s).Encode(), http.NoBody)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, a.baseURL+"/list?"+a.queryValues(s).Encode(), http.NoBody)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +130,7 @@ func (a httpAdmin) Instances(ctx context.Context, s Service) ([]model.Instance, 
 
 // Clusters returns the names of a service's clusters, sorted.
 func (a httpAdmin) Clusters(ctx context.Context, s Service) ([]string, error) {
-	target := strings.TrimSuffix(a.base, "instance") + "service?" + a.values(s).Encode()
+	target := strings.TrimSuffix(a.baseURL, "instance") + "service?" + a.queryValues(s).Encode()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, http.NoBody)
 	if err != nil {
 		return nil, err

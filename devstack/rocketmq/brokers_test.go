@@ -16,9 +16,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// sendSoon repeats a message until it is stored. The client itself would wait 3 s for a broker that
+// sendWithRetries repeats a message until it is stored. The client itself would wait 3 s for a broker that
 // is gone.
-func sendSoon(t *testing.T, p rocketmq.Producer, body string) {
+func sendWithRetries(t *testing.T, p rocketmq.Producer, body string) {
 	t.Helper()
 	eventually.True(t, "the message is stored", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
@@ -32,13 +32,13 @@ func TestOneBrokerDown(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithBrokers(2), devstack.WithTopic("orders", 1))
 	a, b := srv.Brokers()[0], srv.Brokers()[1]
-	h, _ := consume(t, srv, "g")
+	h, _ := startConsumer(t, srv, "g")
 	p := newProducer(t, srv, waitLimit)
 	all := 0
 	more := func() {
 		t.Helper()
 		for range 4 {
-			sendSoon(t, p, strconv.Itoa(all))
+			sendWithRetries(t, p, strconv.Itoa(all))
 			all++
 		}
 	}
@@ -46,7 +46,7 @@ func TestOneBrokerDown(t *testing.T) {
 	if n, m := len(a.Messages("orders")), len(b.Messages("orders")); n == 0 || m == 0 {
 		t.Fatalf("%s has %d messages and %s %d, want some at each", a.Name(), n, b.Name(), m)
 	}
-	eventually.True(t, "all are handled", func() bool { return h.distinct() == all })
+	eventually.True(t, "all are handled", func() bool { return h.countDistinct() == all })
 
 	names := remoting.NewCluster([]string{srv.NameServerAddr()}, remoting.Options{})
 	defer names.Close()
@@ -63,7 +63,7 @@ func TestOneBrokerDown(t *testing.T) {
 	if n := len(b.Messages("orders")); n != kept {
 		t.Errorf("the broker that is down has stored %d messages", n-kept)
 	}
-	eventually.True(t, "what the other has stored is handled", func() bool { return h.distinct() == all })
+	eventually.True(t, "what the other has stored is handled", func() bool { return h.countDistinct() == all })
 
 	b.Down(false)
 	queues(2)
@@ -72,7 +72,7 @@ func TestOneBrokerDown(t *testing.T) {
 	}
 }
 
-func TestOneClockIsOff(t *testing.T) {
+func TestBrokerClockOffset(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithBrokers(2), devstack.WithTopic("orders", 1))
 	a, b := srv.Brokers()[0], srv.Brokers()[1]
@@ -92,8 +92,8 @@ func TestOneClockIsOff(t *testing.T) {
 	}
 }
 
-// TestCutAfterSomeRequests closes a connection after a number of requests.
-func TestCutAfterSomeRequests(t *testing.T) {
+// TestConnectionClosesAfterRequestLimit closes a connection after a number of requests.
+func TestConnectionClosesAfterRequestLimit(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, time.Second)
@@ -102,25 +102,25 @@ func TestCutAfterSomeRequests(t *testing.T) {
 		return devstack.Verdict{Cut: requests.Add(1) == 3}
 	})
 	for _, body := range []string{"a", "b", "c"} {
-		sendSoon(t, p, body)
+		sendWithRetries(t, p, body)
 	}
 	if got := srv.Messages("orders"); len(got) < 3 || int(requests.Load()) <= len(got) {
 		t.Errorf("%d messages by %d requests, want 3 by more", len(got), requests.Load())
 	}
 }
 
-// TestStateOutlivesTheServer checks that a new server continues with the consumer offsets and the
+// TestStateFileSurvivesRestart checks that a new server continues with the consumer offsets and the
 // delayed message of a closed one.
-func TestStateOutlivesTheServer(t *testing.T) {
+func TestStateFileSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	file := devstack.WithStateFile(filepath.Join(t.TempDir(), "messages"))
 	srv := devstack.RunT(t, file, devstack.WithTopic("orders", 1))
-	h, c := consume(t, srv, "g")
+	h, c := startConsumer(t, srv, "g")
 	p := newProducer(t, srv, waitLimit)
 	if err := send(t.Context(), p, "handled"); err != nil {
 		t.Fatal(err)
 	}
-	eventually.True(t, "handled", func() bool { return h.of("handled") == 1 })
+	eventually.True(t, "handled", func() bool { return h.countFor("handled") == 1 })
 	shutDownAfterCommit(t, srv, c, devstack.Queue{Topic: "orders"})
 	if err := send(t.Context(), p, "left"); err != nil {
 		t.Fatal(err)
@@ -133,9 +133,9 @@ func TestStateOutlivesTheServer(t *testing.T) {
 	}
 
 	srv = devstack.RunT(t, file)
-	h, _ = consume(t, srv, "g")
-	eventually.True(t, "what was left is handled", func() bool { return h.of("left") == 1 && h.of("later") == 1 })
-	if n := h.of("handled"); n != 0 {
+	h, _ = startConsumer(t, srv, "g")
+	eventually.True(t, "what was left is handled", func() bool { return h.countFor("left") == 1 && h.countFor("later") == 1 })
+	if n := h.countFor("handled"); n != 0 {
 		t.Errorf("what was handled before came %d times", n)
 	}
 }

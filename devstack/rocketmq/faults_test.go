@@ -36,26 +36,26 @@ func newProducer(t *testing.T, srv *devstack.Server, timeout time.Duration) rock
 	return p
 }
 
-// handled counts the messages that a consumer has handled, by body.
-type handled struct {
-	mu sync.Mutex
-	n  map[string]int
+// messageCounter counts the messages that a consumer has handled, by body.
+type messageCounter struct {
+	mu           sync.Mutex
+	countsByBody map[string]int
 }
 
-func (h *handled) of(body string) int {
+func (h *messageCounter) countFor(body string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.n[body]
+	return h.countsByBody[body]
 }
 
-// distinct returns the number of different bodies.
-func (h *handled) distinct() int {
+// countDistinct returns the number of different bodies.
+func (h *messageCounter) countDistinct() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return len(h.n)
+	return len(h.countsByBody)
 }
 
-func consume(t *testing.T, srv *devstack.Server, group string) (*handled, rocketmq.PushConsumer) {
+func startConsumer(t *testing.T, srv *devstack.Server, group string) (*messageCounter, rocketmq.PushConsumer) {
 	t.Helper()
 	c, err := rocketmq.NewPushConsumer(
 		consumer.WithNsResolver(primitive.NewPassthroughResolver([]string{srv.NameServerAddr()})),
@@ -65,12 +65,12 @@ func consume(t *testing.T, srv *devstack.Server, group string) (*handled, rocket
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &handled{n: map[string]int{}}
+	h := &messageCounter{countsByBody: map[string]int{}}
 	err = c.Subscribe("orders", consumer.MessageSelector{}, func(_ context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		for _, m := range all {
-			h.n[string(m.Body)]++
+			h.countsByBody[string(m.Body)]++
 		}
 		return consumer.ConsumeSuccess, nil
 	})
@@ -105,19 +105,19 @@ func send(ctx context.Context, p rocketmq.Producer, body string) error {
 	return err
 }
 
-func TestLedger(t *testing.T) {
+func TestServerReportsMessagesAndOffsets(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 2), devstack.WithGroup("idle"))
-	h, c := consume(t, srv, "g")
+	h, c := startConsumer(t, srv, "g")
 	if err := send(t.Context(), newProducer(t, srv, waitLimit), "a"); err != nil {
 		t.Fatal(err)
 	}
-	eventually.True(t, "handled", func() bool { return h.of("a") == 1 })
+	eventually.True(t, "handled", func() bool { return h.countFor("a") == 1 })
 	all := srv.Messages("orders")
 	if len(all) != 1 || string(all[0].Body) != "a" || all[0].Properties["UNIQ_KEY"] == "" {
 		t.Fatalf("stored: %+v", all)
 	}
-	if members := srv.Members("g"); len(members) != 1 || !strings.Contains(members[0].ClientID, "TestLedger") {
+	if members := srv.Members("g"); len(members) != 1 || !strings.Contains(members[0].ClientID, t.Name()) {
 		t.Errorf("members: %+v", members)
 	}
 	if got := srv.Groups(); len(got) != 2 || got[0] != "g" || got[1] != "idle" {
@@ -129,9 +129,9 @@ func TestLedger(t *testing.T) {
 	})
 }
 
-// unanswered sends a message that is stored, but whose producer gets no answer. It repeats the
+// sendWithoutResponse sends a message that is stored, but whose producer gets no answer. It repeats the
 // attempt if the producer was too slow to connect.
-func unanswered(t *testing.T, srv *devstack.Server, p rocketmq.Producer, body string) {
+func sendWithoutResponse(t *testing.T, srv *devstack.Server, p rocketmq.Producer, body string) {
 	t.Helper()
 	eventually.True(t, "it is stored", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
@@ -143,25 +143,25 @@ func unanswered(t *testing.T, srv *devstack.Server, p rocketmq.Producer, body st
 	})
 }
 
-func TestLostAnswer(t *testing.T) {
+func TestLostResponseStillStoresMessage(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, 300*time.Millisecond)
 	srv.LoseAnswers(devstack.Send, -1) // the client makes up to three attempts
-	unanswered(t, srv, p, "a")
+	sendWithoutResponse(t, srv, p, "a")
 	srv.LoseAnswers(devstack.Send, 0)
-	sendSoon(t, p, "a")
+	sendWithRetries(t, p, "a")
 	if n := len(srv.Messages("orders")); n < 2 {
 		t.Errorf("%d messages are stored, want at least 2: the first was applied", n)
 	}
 }
 
-func TestCutOnAnswer(t *testing.T) {
+func TestConnectionClosesInsteadOfResponse(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, 300*time.Millisecond)
 	srv.CutOnAnswer(devstack.Send, 1)
-	unanswered(t, srv, p, "a")
+	sendWithoutResponse(t, srv, p, "a")
 	eventually.True(t, "the client comes back", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -189,7 +189,7 @@ func TestRefusedRequests(t *testing.T) {
 	}
 }
 
-func TestStalledAnswer(t *testing.T) {
+func TestStalledResponse(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, waitLimit)
@@ -208,7 +208,7 @@ func TestStalledAnswer(t *testing.T) {
 	}
 }
 
-func TestControl(t *testing.T) {
+func TestControlInterceptsRequests(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	p := newProducer(t, srv, waitLimit)
@@ -227,7 +227,7 @@ func TestControl(t *testing.T) {
 	}
 }
 
-func TestHiddenGroupIsSilent(t *testing.T) {
+func TestHiddenGroupGetsNoMessages(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
 	srv.HideGroup("g", true)
@@ -238,27 +238,27 @@ func TestHiddenGroupIsSilent(t *testing.T) {
 		once.Do(beats.Done)
 		return devstack.Verdict{}
 	})
-	h, _ := consume(t, srv, "g") // starts without an error
+	h, _ := startConsumer(t, srv, "g") // starts without an error
 	if err := send(t.Context(), newProducer(t, srv, waitLimit), "a"); err != nil {
 		t.Fatal(err)
 	}
 	beats.Wait() // the client has asked for the members and received none
-	if len(srv.Members("g")) != 0 || h.of("a") != 0 {
-		t.Errorf("members %v, handled %d; want none", srv.Members("g"), h.of("a"))
+	if len(srv.Members("g")) != 0 || h.countFor("a") != 0 {
+		t.Errorf("members %v, handled %d; want none", srv.Members("g"), h.countFor("a"))
 	}
 	srv.HideGroup("g", false)
-	eventually.True(t, "with the next heartbeat it works", func() bool { return h.of("a") == 1 })
+	eventually.True(t, "with the next heartbeat it works", func() bool { return h.countFor("a") == 1 })
 }
 
 func TestRestartKeepsMessages(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 2))
-	h, _ := consume(t, srv, "g")
+	h, _ := startConsumer(t, srv, "g")
 	p := newProducer(t, srv, waitLimit)
 	if err := send(t.Context(), p, "before"); err != nil {
 		t.Fatal(err)
 	}
-	eventually.True(t, "handled", func() bool { return h.of("before") == 1 })
+	eventually.True(t, "handled", func() bool { return h.countFor("before") == 1 })
 	addr := srv.BrokerAddr()
 	if err := srv.Restart(50 * time.Millisecond); err != nil {
 		t.Fatal(err)
@@ -270,13 +270,13 @@ func TestRestartKeepsMessages(t *testing.T) {
 	if !soak.On() {
 		return // the next heartbeat can be 30 s away
 	}
-	eventually.True(t, "the consumer is back", func() bool { return h.of("after") >= 1 && len(srv.Members("g")) == 1 })
+	eventually.True(t, "the consumer is back", func() bool { return h.countFor("after") >= 1 && len(srv.Members("g")) == 1 })
 }
 
-func TestCutIsLeaving(t *testing.T) {
+func TestDisconnectRemovesMember(t *testing.T) {
 	t.Parallel()
 	srv := devstack.RunT(t, devstack.WithTopic("orders", 1))
-	consume(t, srv, "g")
+	startConsumer(t, srv, "g")
 	eventually.True(t, "the member is there", func() bool { return len(srv.Members("g")) == 1 })
 	old := srv.Members("g")[0].Addr
 	n := srv.Cut(func(c devstack.Conn) bool { return len(c.Groups) == 1 && c.Groups[0] == "g" && c.ClientID != "" })
@@ -290,7 +290,7 @@ func TestCutIsLeaving(t *testing.T) {
 	}
 }
 
-func TestCloseIsFinal(t *testing.T) {
+func TestClosedServerCannotRestart(t *testing.T) {
 	t.Parallel()
 	srv, err := devstack.Start()
 	if err != nil {

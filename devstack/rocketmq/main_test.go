@@ -12,8 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 )
 
-// ours is a part of the stack trace of every goroutine of a server.
-const ours = "/devstack/internal/rmqwire."
+// serverStackMarker is a part of the stack trace of every goroutine of a server.
+const serverStackMarker = "/devstack/internal/rmqwire."
 
 // TestMain checks for goroutines of closed servers. It cannot check for all remaining goroutines,
 // because rocketmq-client-go leaves many behind, for half a minute, an hour or a month. The tests
@@ -25,18 +25,18 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	code := m.Run()
-	if stacks := left(); code == 0 && stacks != nil {
+	if stacks := leakedGoroutines(); code == 0 && stacks != nil {
 		fmt.Fprintf(os.Stderr, "goroutines of closed servers:\n%s\n", stacks)
 		code = 1
 	}
 	os.Exit(code)
 }
 
-func left() []byte {
+func leakedGoroutines() []byte {
 	for deadline := time.Now().Add(time.Minute); ; runtime.Gosched() {
 		stacks := make([]byte, 16<<20)
 		stacks = stacks[:runtime.Stack(stacks, true)]
-		if !bytes.Contains(stacks, []byte(ours)) {
+		if !bytes.Contains(stacks, []byte(serverStackMarker)) {
 			return nil
 		}
 		if time.Now().After(deadline) {

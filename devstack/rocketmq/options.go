@@ -40,31 +40,31 @@ type optionFunc func(config) config
 
 func (f optionFunc) apply(c config) config { return f(c) }
 
-type topicSeed struct {
+type initialTopic struct {
 	name   string
 	queues int
 }
 
 type config struct {
-	nameAddr, brokerAddr string
-	brokers              int
-	delays               []time.Duration
-	checks               rmqwire.Checks
-	noTopics, noGroups   bool
-	sql, binary          bool
-	expiry               time.Duration
-	stateFile            string
-	tls                  *tls.Config
-	logger               *slog.Logger
-	unknown              func(what string)
-	topics               []topicSeed
-	groups               []string
+	nameServerAddr, brokerAddr               string
+	brokerCount                              int
+	delayLevels                              []time.Duration
+	transactionChecks                        rmqwire.TransactionChecks
+	noAutoCreateTopics, noAutoCreateGroups   bool
+	enablesPropertyFilter, usesBinaryHeaders bool
+	memberExpiry                             time.Duration
+	stateFile                                string
+	tls                                      *tls.Config
+	logger                                   *slog.Logger
+	onUnknownRequest                         func(what string)
+	topics                                   []initialTopic
+	groups                                   []string
 }
 
 func newConfig(opts []Option) config {
 	c := config{
-		brokers: 1, delays: DefaultDelayLevels(), expiry: DefaultMemberExpiry, logger: slog.Default(),
-		checks: rmqwire.Checks{After: 6 * time.Second, Every: 30 * time.Second, Most: 15},
+		brokerCount: 1, delayLevels: DefaultDelayLevels(), memberExpiry: DefaultMemberExpiry, logger: slog.Default(),
+		transactionChecks: rmqwire.TransactionChecks{FirstDelay: 6 * time.Second, Interval: 30 * time.Second, MaxChecks: 15},
 	}
 	for _, o := range opts {
 		c = o.apply(c)
@@ -76,14 +76,14 @@ func newConfig(opts []Option) config {
 // on. Topics and groups of other options are created on each broker, so a topic has its number of
 // queues on each of them.
 func WithBrokers(n int) Option {
-	return optionFunc(func(c config) config { c.brokers = min(max(n, 1), 26); return c })
+	return optionFunc(func(c config) config { c.brokerCount = min(max(n, 1), 26); return c })
 }
 
 // WithAddrs sets the addresses of the name server and of the first broker, such as 127.0.0.1:9876
 // and 127.0.0.1:10911. Only IPv4 loopback addresses are accepted, because clients do not support
 // others. By default, the server uses any free ports.
 func WithAddrs(nameServer, broker string) Option {
-	return optionFunc(func(c config) config { c.nameAddr, c.brokerAddr = nameServer, broker; return c })
+	return optionFunc(func(c config) config { c.nameServerAddr, c.brokerAddr = nameServer, broker; return c })
 }
 
 // WithDelayLevels sets the delay levels. The first one is level 1. A message with a higher level
@@ -91,7 +91,7 @@ func WithAddrs(nameServer, broker string) Option {
 func WithDelayLevels(levels ...time.Duration) Option {
 	return optionFunc(func(c config) config {
 		if len(levels) > 0 {
-			c.delays = slices.Clone(levels)
+			c.delayLevels = slices.Clone(levels)
 		}
 		return c
 	})
@@ -103,7 +103,7 @@ func WithDelayLevels(levels ...time.Duration) Option {
 // s, 30 s and 15.
 func WithTransactionChecks(after, every time.Duration, most int) Option {
 	return optionFunc(func(c config) config {
-		c.checks = rmqwire.Checks{After: after, Every: every, Most: most}
+		c.transactionChecks = rmqwire.TransactionChecks{FirstDelay: after, Interval: every, MaxChecks: most}
 		return c
 	})
 }
@@ -111,7 +111,7 @@ func WithTransactionChecks(after, every time.Duration, most int) Option {
 // WithTopic creates a topic before the first client can connect.
 func WithTopic(name string, queues int) Option {
 	return optionFunc(func(c config) config {
-		c.topics = append(slices.Clip(c.topics), topicSeed{name, queues})
+		c.topics = append(slices.Clip(c.topics), initialTopic{name, queues})
 		return c
 	})
 }
@@ -124,26 +124,26 @@ func WithGroup(name string) Option {
 // WithoutAutoTopics refuses messages to topics that do not exist. By default, the first message
 // creates the topic.
 func WithoutAutoTopics() Option {
-	return optionFunc(func(c config) config { c.noTopics = true; return c })
+	return optionFunc(func(c config) config { c.noAutoCreateTopics = true; return c })
 }
 
 // WithoutAutoGroups disables the automatic creation of consumer groups. The server ignores
 // heartbeats for a missing group, so its consumers get no queues and no error.
 func WithoutAutoGroups() Option {
-	return optionFunc(func(c config) config { c.noGroups = true; return c })
+	return optionFunc(func(c config) config { c.noAutoCreateGroups = true; return c })
 }
 
 // WithPropertyFilter allows consumers to select messages with SQL92 expressions, like the broker's
 // setting enablePropertyFilter=true. By default the server refuses them, as a real broker does.
 func WithPropertyFilter() Option {
-	return optionFunc(func(c config) config { c.sql = true; return c })
+	return optionFunc(func(c config) config { c.enablesPropertyFilter = true; return c })
 }
 
 // WithBinaryHeaders makes the server write the headers of commands in binary form, like brokers
 // with ROCKETMQ_SERIALIZE_TYPE=ROCKETMQ in their environment. The default is JSON. The server
 // always accepts both.
 func WithBinaryHeaders() Option {
-	return optionFunc(func(c config) config { c.binary = true; return c })
+	return optionFunc(func(c config) config { c.usesBinaryHeaders = true; return c })
 }
 
 // WithTLS makes the name server and the brokers require TLS, like tlsServerMode=enforcing.
@@ -163,7 +163,7 @@ func WithStateFile(path string) Option {
 func WithMemberExpiry(d time.Duration) Option {
 	return optionFunc(func(c config) config {
 		if d > 0 {
-			c.expiry = d
+			c.memberExpiry = d
 		}
 		return c
 	})
@@ -184,5 +184,5 @@ func WithLogger(l *slog.Logger) Option {
 // implement. The server also logs these requests. The function may be called concurrently. By
 // default, RunT fails the test on such requests; pass a function that does nothing to allow them.
 func WithUnknownRequests(fn func(what string)) Option {
-	return optionFunc(func(c config) config { c.unknown = fn; return c })
+	return optionFunc(func(c config) config { c.onUnknownRequest = fn; return c })
 }

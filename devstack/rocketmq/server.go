@@ -15,26 +15,26 @@ var ErrClosed = rmqwire.ErrClosed
 type Server struct {
 	*Broker
 
-	wire *rmqwire.Server
+	impl *rmqwire.Server
 }
 
 // Start starts a server on loopback. Call Close after use.
 func Start(opts ...Option) (*Server, error) {
 	c := newConfig(opts)
-	names := make([]string, c.brokers)
+	names := make([]string, c.brokerCount)
 	for i := range names {
 		names[i] = "broker-" + string(rune('a'+i))
 	}
 	wire, err := rmqwire.Start(rmqwire.Options{
-		NameAddr: c.nameAddr, BrokerAddr: c.brokerAddr, BrokerNames: names, Cluster: ClusterName,
-		Queues: DefaultQueues, Delays: c.delays, Checks: c.checks, NoAutoTopics: c.noTopics, NoAutoGroups: c.noGroups,
-		PropertyFilter: c.sql, BinaryHeaders: c.binary, MemberExpiry: c.expiry, StateFile: c.stateFile, Logger: c.logger, Unknown: c.unknown,
+		NameAddr: c.nameServerAddr, BrokerAddr: c.brokerAddr, BrokerNames: names, Cluster: ClusterName,
+		Queues: DefaultQueues, Delays: c.delayLevels, Checks: c.transactionChecks, NoAutoTopics: c.noAutoCreateTopics, NoAutoGroups: c.noAutoCreateGroups,
+		PropertyFilter: c.enablesPropertyFilter, BinaryHeaders: c.usesBinaryHeaders, MemberExpiry: c.memberExpiry, StateFile: c.stateFile, Logger: c.logger, Unknown: c.onUnknownRequest,
 		TLS: c.tls,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start RocketMQ: %w", err)
 	}
-	s := &Server{wire: wire}
+	s := &Server{impl: wire}
 	for _, b := range s.Brokers() {
 		for _, t := range c.topics {
 			b.CreateTopic(t.name, t.queues)
@@ -67,14 +67,14 @@ func RunT(t testing.TB, opts ...Option) *Server {
 
 // NameServerAddr returns the address of the name server as host:port. Clients need no other
 // address.
-func (s *Server) NameServerAddr() string { return s.wire.NameServerAddr() }
+func (s *Server) NameServerAddr() string { return s.impl.NameServerAddr() }
 
 // Brokers returns the brokers, sorted by name.
 func (s *Server) Brokers() []*Broker {
-	return convert(s.wire.Brokers(), func(b *rmqwire.Broker) *Broker { return &Broker{s.wire, b} })
+	return mapSlice(s.impl.Brokers(), func(b *rmqwire.Broker) *Broker { return &Broker{s.impl, b} })
 }
 
 // Close closes all connections, waits until all goroutines of the server have ended, and writes the
 // state file if there is one. It returns an error if the file cannot be written. It may be called
 // more than once. A running function of Control blocks Close until it returns.
-func (s *Server) Close() error { return s.wire.Close() }
+func (s *Server) Close() error { return s.impl.Close() }

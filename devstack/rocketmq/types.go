@@ -102,7 +102,7 @@ func newMessage(m rmqwire.Message) Message {
 	}
 }
 
-func convert[A, B any](all []A, one func(A) B) []B {
+func mapSlice[A, B any](all []A, one func(A) B) []B {
 	out := make([]B, 0, len(all))
 	for _, a := range all {
 		out = append(out, one(a))
@@ -110,7 +110,7 @@ func convert[A, B any](all []A, one func(A) B) []B {
 	return out
 }
 
-func byQueue[V any](all map[rmqwire.Queue]V) map[Queue]V {
+func convertQueueKeys[V any](all map[rmqwire.Queue]V) map[Queue]V {
 	out := make(map[Queue]V, len(all))
 	for q, v := range all {
 		out[Queue(q)] = v

@@ -27,12 +27,12 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	cron.MustAdd(app, "reprice", "*/30 * * * * *", reprice)
+	cron.MustAdd(app, "reprice", "*/30 * * * * *", updatePrices)
 	return app.Serve(nil) // until SIGTERM; a running job finishes first
 }
 
-// reprice is the job. Calls and messages that use its context stay on one colour.
-func reprice(_ context.Context, trigger time.Time) error {
-	log.Println("new prices for", trigger.Format(time.TimeOnly))
+// updatePrices is the job. Calls and messages that use its context stay on one colour.
+func updatePrices(_ context.Context, trigger time.Time) error {
+	log.Println("updating prices for trigger time", trigger.Format(time.TimeOnly))
 	return nil
 }

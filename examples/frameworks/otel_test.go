@@ -33,7 +33,7 @@ func (h handler) UnaryCall(ctx context.Context, _ *pb.SimpleRequest) (*pb.Simple
 // TestServiceWithOnlyOpenTelemetry sends a request from a process with the SDK, through one without, to
 // one with the SDK. The decisions, the trace and the application's baggage must arrive.
 func TestServiceWithOnlyOpenTelemetry(t *testing.T) {
-	rules := rulestest.Active(channel, "stock", sdk.Both(1), sdk.Both(sdk.Full))
+	rules := rulestest.Active(channelName, "stock", sdk.Both(1), sdk.Both(sdk.Full))
 	rules.Revision = 1
 	source := bluegreen.WithSource(must(sdk.NewMemorySource(rules))(t))
 	provider := sdktrace.NewTracerProvider()
@@ -57,8 +57,8 @@ func TestServiceWithOnlyOpenTelemetry(t *testing.T) {
 	}
 	last := connect(handler{handle: func(ctx context.Context) (*pb.SimpleResponse, error) {
 		return &pb.SimpleResponse{ServerId: describe(ctx)}, nil
-	}}, bggrpc.ServerOptions(start(t, "last", source)), nil)
-	first := start(t, "first", source)
+	}}, bggrpc.ServerOptions(startApp(t, "last", source)), nil)
+	first := startApp(t, "first", source)
 	middle := connect(handler{handle: func(ctx context.Context) (*pb.SimpleResponse, error) {
 		return last.UnaryCall(ctx, &pb.SimpleRequest{})
 	}}, nil, bggrpc.DialOptions(first))

@@ -28,7 +28,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-const channel = "checkout"
+const channelName = "checkout"
 
 var (
 	services = []string{"web", "order", "stock"}
@@ -45,7 +45,7 @@ func must[T any](v T, err error) func(*testing.T) T {
 	}
 }
 
-func TestAtMostTenLinesChange(t *testing.T) {
+func TestSDKNeedsAtMostTenChangedLines(t *testing.T) {
 	for _, program := range programs {
 		changed := 0
 		for line := range strings.Lines(string(must(os.ReadFile(program + "/main.go"))(t))) {
@@ -65,25 +65,25 @@ func TestAtMostTenLinesChange(t *testing.T) {
 	}
 }
 
-// fleet runs the programs as processes.
-type fleet struct {
-	t     *testing.T
-	dir   string
-	nacos string
+// processLauncher runs the programs as processes.
+type processLauncher struct {
+	t            *testing.T
+	binaryDir    string
+	nacosAddress string
 }
 
-// start starts one process of each program. stop sends SIGTERM to some of them, and expects them to end
+// startPrograms starts one process of each program. stop sends SIGTERM to some of them, and expects them to end
 // without an error.
-func (f *fleet) start(color sdk.Color, version string) (stop func(programs ...string)) {
+func (f *processLauncher) startPrograms(color sdk.Color, version string) (stop func(programs ...string)) {
 	commands := map[string]*exec.Cmd{}
 	for _, program := range programs {
 		dir := f.t.TempDir()
 		log := must(os.Create(filepath.Join(dir, "log")))(f.t)
-		cmd := exec.CommandContext(f.t.Context(), filepath.Join(f.dir, program))
+		cmd := exec.CommandContext(f.t.Context(), filepath.Join(f.binaryDir, program))
 		cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
 		cmd.Env = []string{
 			"HOME=" + dir, "TMPDIR=" + dir, "LISTEN=" + freeport.Addr(f.t), "NAME=" + color.String() + "/" + version,
-			nacos.EnvAddress + "=" + f.nacos, sdk.EnvColor + "=" + color.String(), sdk.EnvVersion + "=" + version,
+			nacos.EnvAddress + "=" + f.nacosAddress, sdk.EnvColor + "=" + color.String(), sdk.EnvVersion + "=" + version,
 		}
 		if err := cmd.Start(); err != nil {
 			f.t.Fatal(err)
@@ -115,47 +115,47 @@ type gateway struct {
 	client   *kratoshttp.Client
 	isSticky atomic.Bool // all processes know the release
 
-	mu     sync.Mutex
-	routes map[string]int // number of responses, by the processes that they name
+	mu               sync.Mutex
+	responsesByRoute map[string]int // number of responses, by the processes that they name
 }
 
 func newGateway(t *testing.T, address string) *gateway {
-	app := start(t, "gateway", bluegreen.WithNacos(nacos.Config{Address: address}))
+	app := startApp(t, "gateway", bluegreen.WithNacos(nacos.Config{Address: address}))
 	client := must(kratoshttp.NewClient(t.Context(), kratoshttp.WithEndpoint("http://web"), kratoshttp.WithTimeout(time.Minute),
 		kratoshttp.WithTransport(bghttp.Transport(app, nil, "web"))))(t)
-	return &gateway{app: app, client: client, routes: map[string]int{}}
+	return &gateway{app: app, client: client, responsesByRoute: map[string]int{}}
 }
 
-func start(t *testing.T, service string, opts ...bluegreen.Option) *bluegreen.App {
+func startApp(t *testing.T, service string, opts ...bluegreen.Option) *bluegreen.App {
 	app := must(bluegreen.Start(service, append(opts, bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(slog.New(slog.DiscardHandler))))...))(t)
 	t.Cleanup(func() { _ = app.Stop() })
 	return app
 }
 
-func (g *gateway) request(ctx context.Context) error {
+func (g *gateway) sendRequest(ctx context.Context) error {
 	wasSticky, route := g.isSticky.Load(), ""
 	if err := g.client.Invoke(ctx, http.MethodGet, "/order", nil, &route); err != nil {
 		return err
 	}
-	if hops := strings.Fields(route); wasSticky && g.isSticky.Load() && route != routeOf(hops[0]) {
+	if hops := strings.Fields(route); wasSticky && g.isSticky.Load() && route != singleColorRoute(hops[0]) {
 		return fmt.Errorf("a request left its colour: %s", route)
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.routes[route]++
+	g.responsesByRoute[route]++
 	return nil
 }
 
-func routeOf(name string) string { return name + " " + name + " " + name }
+func singleColorRoute(name string) string { return name + " " + name + " " + name }
 
-// load sends requests until stop is called. Every error fails the test.
-func (g *gateway) load(t *testing.T) (stop func()) {
+// startLoad sends requests until stop is called. Every error fails the test.
+func (g *gateway) startLoad(t *testing.T) (stop func()) {
 	var wg sync.WaitGroup
 	var isOver atomic.Bool
 	for range 4 {
 		wg.Go(func() {
 			for pace := time.Tick(20 * time.Millisecond); !isOver.Load(); <-pace {
-				if err := g.request(t.Context()); err != nil {
+				if err := g.sendRequest(t.Context()); err != nil {
 					t.Error(err)
 					return
 				}
@@ -165,72 +165,72 @@ func (g *gateway) load(t *testing.T) (stop func()) {
 	return func() { isOver.Store(true); wg.Wait() }
 }
 
-// served returns the number of requests that processes with the name have handled from end to end.
-func (g *gateway) served(name string) int {
+// servedCount returns the number of requests that processes with the name have handled from end to end.
+func (g *gateway) servedCount(name string) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.routes[routeOf(name)]
+	return g.responsesByRoute[singleColorRoute(name)]
 }
 
 func (g *gateway) awaitRequests(t *testing.T, names ...string) {
 	t.Helper()
 	for _, name := range names {
-		before := g.served(name)
-		eventually.True(t, name+" handles 50 requests", func() bool { return t.Failed() || g.served(name) >= before+50 })
+		before := g.servedCount(name)
+		eventually.True(t, name+" handles 50 requests", func() bool { return t.Failed() || g.servedCount(name) >= before+50 })
 	}
 }
 
-// TestRelease replaces both colours under load. No request may fail or leave its colour.
-func TestRelease(t *testing.T) {
-	f := &fleet{t: t, dir: t.TempDir(), nacos: devstack.RunT(t).Addr()}
+// TestReleaseUnderLoadLosesNoRequests replaces both colours under load. No request may fail or leave its colour.
+func TestReleaseUnderLoadLosesNoRequests(t *testing.T) {
+	f := &processLauncher{t: t, binaryDir: t.TempDir(), nacosAddress: devstack.RunT(t).Addr()}
 	// Without the tag, go-zero links the client of Kubernetes, which takes minutes to compile.
-	build := exec.CommandContext(t.Context(), "go", "build", "-tags=no_k8s", "-buildvcs=false", "-ldflags=-s -w", "-o", f.dir, "./...")
+	build := exec.CommandContext(t.Context(), "go", "build", "-tags=no_k8s", "-buildvcs=false", "-ldflags=-s -w", "-o", f.binaryDir, "./...")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	ctx := t.Context()
-	control := store.New(rulestest.Open(t, f.nacos, sdk.Group), store.WithPoll(50*time.Millisecond), store.WithQuiet(time.Second),
+	control := store.New(rulestest.Open(t, f.nacosAddress, sdk.Group), store.WithPoll(50*time.Millisecond), store.WithQuiet(time.Second),
 		store.WithClientTimeout(time.Second), store.WithTimeout(2*time.Minute))
-	must(control.Create(ctx, channel, services))(t)
+	must(control.Create(ctx, channelName, services))(t)
 	if err := control.SetJitter(ctx, 0); err != nil {
 		t.Fatal(err)
 	}
-	stop := sdk.PerColor[func(...string)]{Blue: f.start(sdk.Blue, "1"), Green: f.start(sdk.Green, "1")}
-	g := newGateway(t, f.nacos)
+	stop := sdk.PerColor[func(...string)]{Blue: f.startPrograms(sdk.Blue, "1"), Green: f.startPrograms(sdk.Green, "1")}
+	g := newGateway(t, f.nacosAddress)
 	eventually.True(t, "both colours answer", func() bool {
-		_ = g.request(ctx) // fails until all services have started
-		return g.served("blue/1") > 0 && g.served("green/1") > 0
+		_ = g.sendRequest(ctx) // fails until all services have started
+		return g.servedCount("blue/1") > 0 && g.servedCount("green/1") > 0
 	})
-	defer g.load(t)()
+	defer g.startLoad(t)()
 
-	must(control.Activate(ctx, channel, sdk.Release{ID: "2", Stable: sdk.Green}))(t)
+	must(control.Activate(ctx, channelName, sdk.Release{ID: "2", Stable: sdk.Green}))(t)
 	g.isSticky.Store(true)
 	g.awaitRequests(t, "blue/1", "green/1")
 	other := "green/1"
 	for _, color := range []sdk.Color{sdk.Blue, sdk.Green} {
-		if certificate := must(control.Close(ctx, channel, color))(t); !certificate.Drained {
+		if certificate := must(control.Close(ctx, channelName, color))(t); !certificate.Drained {
 			t.Fatalf("%s is not drained: %+v", color, certificate)
 		}
-		before, old, next := g.served(color.String()+"/1"), color.String()+"/1", color.String()+"/2"
+		before, old, next := g.servedCount(color.String()+"/1"), color.String()+"/1", color.String()+"/2"
 		g.awaitRequests(t, other)
 		stop.Of(color)(programs...)
-		stop = stop.With(color, f.start(color, "2"))
+		stop = stop.With(color, f.startPrograms(color, "2"))
 		deployment := store.Deployment{Services: services, Version: "2"}
-		must(control.WaitDeployed(ctx, channel, color, deployment))(t)
-		must(control.OpenDeployed(ctx, channel, color, deployment))(t)
-		if n := g.served(old) - before + g.served(next); n != 0 {
+		must(control.WaitDeployed(ctx, channelName, color, deployment))(t)
+		must(control.OpenDeployed(ctx, channelName, color, deployment))(t)
+		if n := g.servedCount(old) - before + g.servedCount(next); n != 0 {
 			t.Errorf("%s handled %d requests without a share", color, n)
 		}
-		must(control.Share(ctx, channel, sdk.Both(1)))(t)
+		must(control.Share(ctx, channelName, sdk.Both(1)))(t)
 		g.awaitRequests(t, next, other)
-		must(control.Promote(ctx, channel, color))(t)
+		must(control.Promote(ctx, channelName, color))(t)
 		other = next
 	}
 	g.isSticky.Store(false)
-	must(control.Finish(ctx, channel))(t)
+	must(control.Finish(ctx, channelName))(t)
 
 	// A gRPC server that stops without a drain loses no request either.
 	stop.Blue("go-zero", "kratos-grpc")
 	g.awaitRequests(t, "green/2")
-	t.Logf("requests: blue/1 %d, green/1 %d, blue/2 %d, green/2 %d", g.served("blue/1"), g.served("green/1"), g.served("blue/2"), g.served("green/2"))
+	t.Logf("requests: blue/1 %d, green/1 %d, blue/2 %d, green/2 %d", g.servedCount("blue/1"), g.servedCount("green/1"), g.servedCount("blue/2"), g.servedCount("green/2"))
 }

@@ -23,18 +23,18 @@ import (
 )
 
 // The rules of the release, in the format of bluegreen gray set.
-const rules = `
-key: x-tenant                # tells the tenants apart
+const grayRules = `
+key: x-tenant                # identifies the tenant
 attributes: [x-tenant, x-user, x-app-version]
 entry:
   - name: old-apps
     comment: the new code cannot serve them yet
     when: [{attribute: x-app-version, version: {below: 2.3.0}}]
     color: green
-rings:                       # opened one after the other, by the share
+rings:                       # the share opens them one after the other
   - {name: G0, upTo: 20, in: [own, demo]}
   - {name: G1, upTo: 40, in: [friend]}
-  - {name: G2, upTo: 100}    # everybody else
+  - {name: G2, upTo: 100}    # all other tenants
 `
 
 func main() {
@@ -48,14 +48,14 @@ func main() {
 
 func run(ctx context.Context, out io.Writer) (err error) {
 	memory := store.NewMemory()
-	shop, err := open(memory)
+	shop, err := startShop(memory)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, shop.close()) }()
 	d := &demo{ctx: ctx, out: out, shop: shop, store: store.New(memory, store.WithAuthor("lead"),
 		store.WithSettle(0), store.WithQuiet(100*time.Millisecond), store.WithPoll(20*time.Millisecond))}
-	for _, part := range []func() error{d.begin, d.tester, d.rings, d.fault} {
+	for _, part := range []func() error{d.startRelease, d.admitTester, d.openRings, d.handleFault} {
 		if err := part(); err != nil {
 			return err
 		}
@@ -70,9 +70,9 @@ type demo struct {
 	store *store.Store
 }
 
-// begin drains blue for the new code and then opens it without a share.
-func (d *demo) begin() error {
-	gray, err := store.ParseGray(rules)
+// startRelease drains blue for the new code and then opens it without a share.
+func (d *demo) startRelease() error {
+	gray, err := store.ParseGray(grayRules)
 	if err != nil {
 		return err
 	}
@@ -91,11 +91,11 @@ func (d *demo) begin() error {
 			return err
 		}
 	}
-	return d.expect("blue has the new code and no share", map[string]sdk.Color{"own": sdk.Green, "friend": sdk.Green, "4711": sdk.Green})
+	return d.expectColors("blue runs the new code, but gets no traffic yet", map[string]sdk.Color{"own": sdk.Green, "friend": sdk.Green, "4711": sdk.Green})
 }
 
-// tester lets ann use the new code before all other users.
-func (d *demo) tester() error {
+// admitTester lets ann use the new code before all other users.
+func (d *demo) admitTester() error {
 	public, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return err
@@ -106,13 +106,13 @@ func (d *demo) tester() error {
 	}
 	pass := sdk.SignPass(private, channel, ann)
 	return errors.Join(
-		d.expect("ann shows her pass", map[string]sdk.Color{"4711": sdk.Blue}, sdk.PassAttribute, pass),
-		d.expect("somebody shows a forged one", map[string]sdk.Color{"4711": sdk.Green}, sdk.PassAttribute, strings.Replace(pass, "ann", "bob", 1)),
+		d.expectColors("the tester ann sends a valid pass", map[string]sdk.Color{"4711": sdk.Blue}, sdk.PassAttribute, pass),
+		d.expectColors("another user sends a forged pass", map[string]sdk.Color{"4711": sdk.Green}, sdk.PassAttribute, strings.Replace(pass, "ann", "bob", 1)),
 	)
 }
 
-// rings opens the rings of tenants one after the other.
-func (d *demo) rings() error {
+// openRings opens the rings of tenants one after the other.
+func (d *demo) openRings() error {
 	for _, step := range []struct {
 		share int
 		want  map[string]sdk.Color
@@ -124,34 +124,34 @@ func (d *demo) rings() error {
 		if _, err := d.store.Share(d.ctx, channel, sdk.PerColor[int]{Blue: step.share, Green: 100 - step.share}); err != nil {
 			return err
 		}
-		if err := d.expect(fmt.Sprintf("blue has %d %%", step.share), step.want); err != nil {
+		if err := d.expectColors(fmt.Sprintf("blue has a share of %d %%", step.share), step.want); err != nil {
 			return err
 		}
 	}
 	_, err := d.store.Share(d.ctx, channel, sdk.PerColor[int]{Blue: 80, Green: 20})
-	return errors.Join(err, d.expect("own has an old app", map[string]sdk.Color{"own": sdk.Green}, "X-App-Version", "2.2.9"))
+	return errors.Join(err, d.expectColors("the tenant \"own\" uses an old app version", map[string]sdk.Color{"own": sdk.Green}, "X-App-Version", "2.2.9"))
 }
 
-// fault moves all users back with one publish. Blue gets no share until an operator allows it
+// handleFault moves all users back with one publish. Blue gets no share until an operator allows it
 // again.
-func (d *demo) fault() error {
+func (d *demo) handleFault() error {
 	if _, err := d.store.Zero(d.ctx, channel, sdk.Blue, "too many errors"); err != nil {
 		return err
 	}
 	all := map[string]sdk.Color{"own": sdk.Green, "demo": sdk.Green, "friend": sdk.Green, "4711": sdk.Green}
-	if err := d.expect("an alert: blue is at zero", all); err != nil {
+	if err := d.expectColors("an alert has triggered the emergency stop of blue", all); err != nil {
 		return err
 	}
 	_, err := d.store.Share(d.ctx, channel, sdk.PerColor[int]{Blue: 1, Green: 99})
 	if err == nil {
-		return errors.New("blue got a share although nobody has lifted it")
+		return errors.New("blue got a share although its emergency stop was not lifted")
 	}
-	_, _ = fmt.Fprintf(d.out, "\nthe ramp goes on by itself? %v\n", err)
+	_, _ = fmt.Fprintf(d.out, "\na new share for blue is refused: %v\n", err)
 	return nil
 }
 
-// expect sends a request for each tenant and compares the colours that have answered.
-func (d *demo) expect(when string, want map[string]sdk.Color, header ...string) error {
+// expectColors sends a request for each tenant and compares the colours that have answered.
+func (d *demo) expectColors(when string, want map[string]sdk.Color, header ...string) error {
 	_, _ = fmt.Fprintf(d.out, "\n%s\n", when)
 	var errs []error
 	for _, tenant := range []string{"own", "demo", "friend", "4711"} {
@@ -159,13 +159,13 @@ func (d *demo) expect(when string, want map[string]sdk.Color, header ...string) 
 		if !ok {
 			continue
 		}
-		got, why, err := d.shop.ask(d.ctx, tenant, header...)
+		got, why, err := d.shop.sendRequest(d.ctx, tenant, header...)
 		if err != nil {
 			return err
 		}
 		_, _ = fmt.Fprintf(d.out, "  %-8s %-6s %s\n", tenant, got, why)
 		if got != color.String() {
-			errs = append(errs, fmt.Errorf("%s: %s was served by %s, want %s", when, tenant, got, color))
+			errs = append(errs, fmt.Errorf("%s: tenant %s was served by %s, want %s", when, tenant, got, color))
 		}
 	}
 	return errors.Join(errs...)

@@ -9,8 +9,8 @@ import (
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// TestRun runs the demonstration, which checks its own results.
-func TestRun(t *testing.T) {
+// TestExampleSucceeds runs the demonstration, which checks its own results.
+func TestExampleSucceeds(t *testing.T) {
 	var out strings.Builder
 	err := run(t.Context(), &out)
 	t.Log(out.String())

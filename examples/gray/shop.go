@@ -20,30 +20,30 @@ const channel = "checkout"
 
 // shop contains a gateway and one service, order, with a process for each colour.
 type shop struct {
-	apps   []*bluegreen.App
-	orders [sdk.Green + 1]*httptest.Server // by colour
-	edge   *httptest.Server
+	apps          []*bluegreen.App
+	orderServers  [sdk.Green + 1]*httptest.Server // by colour
+	gatewayServer *httptest.Server
 }
 
-func open(memory *store.Memory) (*shop, error) {
+func startShop(memory *store.Memory) (*shop, error) {
 	s := &shop{}
 	for _, color := range sdk.Colors {
-		tracer, err := s.start(memory, sdk.Identity{Service: "order", Color: color, Version: "1.0"})
+		tracer, err := s.startProcess(memory, sdk.Identity{Service: "order", Color: color, Version: "1.0"})
 		if err != nil {
 			return nil, errors.Join(err, s.close())
 		}
 		answer := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprint(w, color) })
-		s.orders[color] = httptest.NewServer(tracer.Middleware(tracing.WithTrust())(answer))
+		s.orderServers[color] = httptest.NewServer(tracer.Middleware(tracing.WithTrust())(answer))
 	}
-	tracer, err := s.start(memory, sdk.Identity{Service: "gateway"})
+	tracer, err := s.startProcess(memory, sdk.Identity{Service: "gateway"})
 	if err != nil {
 		return nil, errors.Join(err, s.close())
 	}
-	s.edge = httptest.NewServer(tracer.Middleware()(s.gateway(tracer)))
+	s.gatewayServer = httptest.NewServer(tracer.Middleware()(s.gatewayHandler(tracer)))
 	return s, nil
 }
 
-func (s *shop) start(memory *store.Memory, id sdk.Identity) (*tracing.Tracer, error) {
+func (s *shop) startProcess(memory *store.Memory, id sdk.Identity) (*tracing.Tracer, error) {
 	app, err := bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithSource(memory),
 		bluegreen.WithClient(sdk.WithReporter(memory.Reporter()), sdk.WithLogger(slog.New(slog.DiscardHandler))))
 	if err != nil {
@@ -53,12 +53,12 @@ func (s *shop) start(memory *store.Memory, id sdk.Identity) (*tracing.Tracer, er
 	return app.Tracer(), nil
 }
 
-// gateway calls the colour that was decided for the request. With dubbo-go, package rpc does this.
-func (s *shop) gateway(tracer *tracing.Tracer) http.Handler {
+// gatewayHandler calls the colour that was decided for the request. With dubbo-go, package rpc does this.
+func (s *shop) gatewayHandler(tracer *tracing.Tracer) http.Handler {
 	client := &http.Client{Transport: tracer.Transport(http.DefaultTransport)}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		d, _ := sdk.Find(tracing.FromContext(r.Context()).Decisions(), channel)
-		order := s.orders[max(d.Color, sdk.Blue)]
+		order := s.orderServers[max(d.Color, sdk.Blue)]
 		request, err := http.NewRequestWithContext(r.Context(), http.MethodGet, order.URL, nil)
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -76,10 +76,10 @@ func (s *shop) gateway(tracer *tracing.Tracer) http.Handler {
 	})
 }
 
-// ask sends a request of a tenant. It returns the colour that has answered, and the reason for this
+// sendRequest sends a request of a tenant. It returns the colour that has answered, and the reason for this
 // decision.
-func (s *shop) ask(ctx context.Context, tenant string, header ...string) (color, why string, err error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.edge.URL, nil)
+func (s *shop) sendRequest(ctx context.Context, tenant string, header ...string) (color, why string, err error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.gatewayServer.URL, nil)
 	if err != nil {
 		return "", "", err
 	}
@@ -99,7 +99,7 @@ func (s *shop) ask(ctx context.Context, tenant string, header ...string) (color,
 
 func (s *shop) close() error {
 	http.DefaultClient.CloseIdleConnections()
-	for _, server := range append(s.orders[:], s.edge) {
+	for _, server := range append(s.orderServers[:], s.gatewayServer) {
 		if server != nil {
 			server.Close()
 		}

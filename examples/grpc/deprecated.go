@@ -28,7 +28,7 @@ func Receive(tracer *tracing.Tracer) grpc.ServerOption {
 	return grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 		tracer.Wait(ctx)
 		defer tracer.Client().Activity().Track("", info.FullMethod).End()
-		ctx, trail := begin(ctx, tracer, info.FullMethod)
+		ctx, trail := readIncomingDecisions(ctx, tracer, info.FullMethod)
 		if trail.Open(tracer.Client().Activity()) {
 			defer trail.Close()
 		}
@@ -41,8 +41,8 @@ func Receive(tracer *tracing.Tracer) grpc.ServerOption {
 	})
 }
 
-// begin reads the decisions of a call. A caller with the SDK also names the method that it calls.
-func begin(ctx context.Context, tracer *tracing.Tracer, method string) (context.Context, *tracing.Trail) {
+// readIncomingDecisions reads the decisions of a call. A caller with the SDK also names the method that it calls.
+func readIncomingDecisions(ctx context.Context, tracer *tracing.Tracer, method string) (context.Context, *tracing.Trail) {
 	texts := metadata.ValueFromIncomingContext(ctx, tracing.Key)
 	switch {
 	case len(texts) == 0:
@@ -105,11 +105,11 @@ type Conn struct {
 func (c *Conn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	ctx, call := c.Service.Begin(ctx)
 	defer call.End()
-	conn, err := c.pick(call)
+	conn, err := c.pickConnection(call)
 	if err != nil {
 		return err
 	}
-	err = conn.Invoke(send(ctx, method), method, args, reply, opts...)
+	err = conn.Invoke(addOutgoingDecisions(ctx, method), method, args, reply, opts...)
 	call.Attempted(err != nil)
 	return err
 }
@@ -117,19 +117,19 @@ func (c *Conn) Invoke(ctx context.Context, method string, args, reply any, opts 
 // NewStream opens a stream. The call ends when the stream ends.
 func (c *Conn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	ctx, call := c.Service.Begin(ctx)
-	conn, err := c.pick(call)
+	conn, err := c.pickConnection(call)
 	if err != nil {
 		call.End()
 		return nil, err
 	}
-	stream, err := conn.NewStream(send(ctx, method), desc, method, append(opts, grpc.OnFinish(func(error) { call.End() }))...)
+	stream, err := conn.NewStream(addOutgoingDecisions(ctx, method), desc, method, append(opts, grpc.OnFinish(func(error) { call.End() }))...)
 	if err != nil {
 		call.End()
 	}
 	return stream, err
 }
 
-func (c *Conn) pick(call *pick.Call) (*grpc.ClientConn, error) {
+func (c *Conn) pickConnection(call *pick.Call) (*grpc.ClientConn, error) {
 	in, err := call.Pick()
 	if err != nil {
 		return nil, err
@@ -151,8 +151,8 @@ func (c *Conn) pick(call *pick.Call) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// send adds the decisions to the outgoing metadata. They are complete only after Pick.
-func send(ctx context.Context, method string) context.Context {
+// addOutgoingDecisions adds the decisions to the outgoing metadata. They are complete only after Pick.
+func addOutgoingDecisions(ctx context.Context, method string) context.Context {
 	if text := tracing.FromContext(ctx).Text(); text != "" {
 		return metadata.AppendToOutgoingContext(ctx, tracing.Key, text, tracing.TargetKey, method)
 	}

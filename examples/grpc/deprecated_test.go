@@ -30,14 +30,14 @@ import (
 
 // testEnv contains a Nacos, the rules, and the gRPC servers of the service stock.
 type testEnv struct {
-	t      *testing.T
-	dev    *devstack.Server
-	source *sdk.MemorySource
-	mu     sync.Mutex
-	got    []string // the decisions that the handlers of the servers have seen
+	t             *testing.T
+	nacos         *devstack.Server
+	source        *sdk.MemorySource
+	mu            sync.Mutex
+	seenDecisions []string // the decisions that the handlers of the servers have seen
 }
 
-func (e *testEnv) start(id sdk.Identity) *bluegreen.App {
+func (e *testEnv) startApp(id sdk.Identity) *bluegreen.App {
 	e.t.Helper()
 	app, err := bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithSource(e.source),
 		bluegreen.WithClient(sdk.WithLogger(slog.New(slog.DiscardHandler))))
@@ -52,7 +52,7 @@ func (e *testEnv) start(id sdk.Identity) *bluegreen.App {
 	return app
 }
 
-func (e *testEnv) naming() naming_client.INamingClient {
+func (e *testEnv) newNamingClient() naming_client.INamingClient {
 	e.t.Helper()
 	// The client may still write after it was closed, and TempDir would then fail.
 	dir, err := os.MkdirTemp("", "bluegreen-grpc-")
@@ -62,30 +62,30 @@ func (e *testEnv) naming() naming_client.INamingClient {
 	e.t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	n, err := clients.NewNamingClient(vo.NacosClientParam{
 		ClientConfig:  &constant.ClientConfig{TimeoutMs: 5000, NotLoadCacheAtStart: true, CacheDir: dir, LogDir: dir, LogLevel: "error"},
-		ServerConfigs: []constant.ServerConfig{e.dev.ServerConfig()},
+		ServerConfigs: []constant.ServerConfig{e.nacos.ServerConfig()},
 	})
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	e.t.Cleanup(func() { naming.OneByOne(n.CloseClient) })
+	e.t.Cleanup(func() { naming.CloseExclusively(n.CloseClient) })
 	return n
 }
 
-// serve starts a server of a colour. Its health service knows only the name of the colour.
-func (e *testEnv) serve(color sdk.Color) {
+// startServer starts a server of a colour. Its health service knows only the name of the colour.
+func (e *testEnv) startServer(color sdk.Color) {
 	e.t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	naming := e.naming()
-	app := e.start(sdk.Identity{Service: "stock", Color: color})
+	naming := e.newNamingClient()
+	app := e.startApp(sdk.Identity{Service: "stock", Color: color})
 	srv := grpc.NewServer(Receive(app.Tracer()), grpc.ChainUnaryInterceptor(
 		func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			e.mu.Lock()
 			defer e.mu.Unlock()
 			for _, d := range tracing.FromContext(ctx).Decisions() {
-				e.got = append(e.got, d.Color.String()+" "+string(d.Reason))
+				e.seenDecisions = append(e.seenDecisions, d.Color.String()+" "+string(d.Reason))
 			}
 			return handler(ctx, req)
 		}))
@@ -101,8 +101,8 @@ func (e *testEnv) serve(color sdk.Color) {
 	})
 }
 
-// TestGRPC tests servers and a caller that use Nacos without dubbo-go.
-func TestGRPC(t *testing.T) {
+// TestDeprecatedAPIRoutesCallsByColor tests servers and a caller that use Nacos without dubbo-go.
+func TestDeprecatedAPIRoutesCallsByColor(t *testing.T) {
 	source, err := sdk.NewMemorySource(&sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 1, State: sdk.Active, Services: []string{"stock"},
 		Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
@@ -110,13 +110,13 @@ func TestGRPC(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := &testEnv{t: t, dev: devstack.RunT(t), source: source}
+	e := &testEnv{t: t, nacos: devstack.RunT(t), source: source}
 	for _, c := range sdk.Colors {
-		e.serve(c)
+		e.startServer(c)
 	}
-	eventually.True(t, "both are registered", func() bool { return len(e.dev.Instances("", "stock")) == 2 })
-	naming := e.naming()
-	app := e.start(sdk.Identity{Service: "gateway"})
+	eventually.True(t, "both are registered", func() bool { return len(e.nacos.Instances("", "stock")) == 2 })
+	naming := e.newNamingClient()
+	app := e.startApp(sdk.Identity{Service: "gateway"})
 	client := app.Client()
 	conn, err := Dial(app, registry.Decorate(naming, client), "stock", grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
@@ -131,8 +131,8 @@ func TestGRPC(t *testing.T) {
 		}
 	}
 	e.mu.Lock()
-	if len(e.got) != 50 || slices.ContainsFunc(e.got, func(d string) bool { return d != "green carried" }) {
-		t.Errorf("the servers' handlers have %v, want green, carried, in each call", e.got)
+	if len(e.seenDecisions) != 50 || slices.ContainsFunc(e.seenDecisions, func(d string) bool { return d != "green carried" }) {
+		t.Errorf("the servers' handlers have %v, want green, carried, in each call", e.seenDecisions)
 	}
 	e.mu.Unlock()
 

@@ -21,7 +21,7 @@ import (
 func Example() {
 	// Real services need no options: the address of Nacos is in their environment.
 	dev, err := devstack.Start()
-	check(err)
+	panicOnError(err)
 	defer dev.Close()
 	local := []bluegreen.Option{bluegreen.WithNacos(nacos.Config{Address: dev.Addr()}), bluegreen.WithClient(sdk.WithLastGoodFile(""))}
 
@@ -29,27 +29,27 @@ func Example() {
 	stock := bluegreen.MustStart("stock", local...)
 	defer stock.Stop()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	check(err)
+	panicOnError(err)
 	server := grpc.NewServer(bggrpc.ServerOptions(stock)...)
 	grpc_health_v1.RegisterHealthServer(server, health.NewServer())
-	go func() { check(bggrpc.Serve(stock, server, listener)) }()
+	go func() { panicOnError(bggrpc.Serve(stock, server, listener)) }()
 
 	// The caller.
 	order := bluegreen.MustStart("order", local...)
 	defer order.Stop()
 	conn, err := bggrpc.NewClient(order, "nacos:///stock.grpc", grpc.WithTransportCredentials(insecure.NewCredentials()))
-	check(err)
+	panicOnError(err)
 	defer conn.Close()
 
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	reply, err := grpc_health_v1.NewHealthClient(conn).Check(ctx, &grpc_health_v1.HealthCheckRequest{}, grpc.WaitForReady(true))
-	check(err)
+	panicOnError(err)
 	fmt.Println(reply.GetStatus())
 	// Output: SERVING
 }
 
-func check(err error) {
+func panicOnError(err error) {
 	if err != nil {
 		panic(err)
 	}

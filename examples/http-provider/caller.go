@@ -17,21 +17,21 @@ import (
 
 // caller calls the service by name, from several goroutines at the same time.
 type caller struct {
-	app    *bluegreen.App
-	naming closer
-	http   *http.Client
+	app          *bluegreen.App
+	namingClient clientCloser
+	httpClient   *http.Client
 
-	end  chan struct{}
-	stop sync.Once
-	wg   sync.WaitGroup
+	stopCh   chan struct{}
+	stopOnce sync.Once
+	wg       sync.WaitGroup
 
 	mu     sync.Mutex
 	errors []error
 }
 
-func newCaller(at place) (c *caller, err error) {
-	c = &caller{end: make(chan struct{})}
-	if c.app, err = at.start(sdk.Identity{Service: "gateway"}); err != nil {
+func newCaller(at environment) (c *caller, err error) {
+	c = &caller{stopCh: make(chan struct{})}
+	if c.app, err = at.startApp(sdk.Identity{Service: "gateway"}); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -39,21 +39,21 @@ func newCaller(at place) (c *caller, err error) {
 			c.close(&err)
 		}
 	}()
-	naming, err := at.naming()
+	naming, err := at.newNamingClient()
 	if err != nil {
 		return nil, err
 	}
-	c.naming = naming
+	c.namingClient = naming
 	stock, err := pick.Open(c.app.Tracer(), registry.Decorate(naming, c.app.Client()), "", service)
 	if err != nil {
 		return nil, err
 	}
-	c.http = &http.Client{Transport: stock.Transport(&http.Transport{}), Timeout: 5 * time.Second}
+	c.httpClient = &http.Client{Transport: stock.Transport(&http.Transport{}), Timeout: 5 * time.Second}
 	return c, nil
 }
 
-// load sends calls until stopLoad. Each call belongs to a separate request.
-func (c *caller) load() {
+// startLoad sends calls until stopLoad. Each call belongs to a separate request.
+func (c *caller) startLoad() {
 	for range 4 {
 		c.wg.Go(func() {
 			for {
@@ -63,7 +63,7 @@ func (c *caller) load() {
 					c.mu.Unlock()
 				}
 				select {
-				case <-c.end:
+				case <-c.stopCh:
 					return
 				case <-time.After(10 * time.Millisecond):
 				}
@@ -77,7 +77,7 @@ func (c *caller) call() error {
 	if err != nil {
 		return err
 	}
-	res, err := c.http.Do(req)
+	res, err := c.httpClient.Do(req)
 	if err != nil {
 		return err
 	}
@@ -90,11 +90,11 @@ func (c *caller) call() error {
 
 // stopLoad ends the load and waits for its last calls. It may be called twice.
 func (c *caller) stopLoad() {
-	c.stop.Do(func() { close(c.end) })
+	c.stopOnce.Do(func() { close(c.stopCh) })
 	c.wg.Wait()
 }
 
-func (c *caller) failed() int {
+func (c *caller) failureCount() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.errors)
@@ -108,10 +108,10 @@ func (c *caller) firstError() error {
 
 func (c *caller) close(err *error) {
 	*err = errors.Join(*err, c.app.Stop())
-	if c.http != nil {
-		c.http.CloseIdleConnections()
+	if c.httpClient != nil {
+		c.httpClient.CloseIdleConnections()
 	}
-	if c.naming != nil {
-		registry.CloseClient(c.naming)
+	if c.namingClient != nil {
+		registry.CloseClient(c.namingClient)
 	}
 }

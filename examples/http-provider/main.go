@@ -29,10 +29,10 @@ const (
 
 // Limits of the demonstration.
 const (
-	silence   = time.Second      // how long the drained colour is observed
-	waitLimit = 30 * time.Second // for steps that should take less than a second
-	runLimit  = 2 * time.Minute
-	stopLimit = 20 * time.Second
+	observationTime = time.Second      // how long the drained colour is observed
+	waitTimeout     = 30 * time.Second // for steps that should take less than a second
+	runTimeout      = 2 * time.Minute
+	stopTimeout     = 20 * time.Second
 )
 
 func main() {
@@ -45,7 +45,7 @@ func main() {
 }
 
 func run(ctx context.Context, out io.Writer) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, runLimit)
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()
 	dir, err := os.MkdirTemp("", "http-provider-")
 	if err != nil {
@@ -57,7 +57,7 @@ func run(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, dev.Close()) }()
-	at := place{servers: dev.ServerConfig(), address: dev.Addr(), dir: dir}
+	at := environment{serverConfig: dev.ServerConfig(), nacosAddress: dev.Addr(), dir: dir}
 
 	operator, err := newOperator(ctx, at, out)
 	if err != nil {
@@ -78,63 +78,63 @@ func run(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	defer caller.close(&err)
-	return play(ctx, out, operator, servers, caller)
+	return runRelease(ctx, out, operator, servers, caller)
 }
 
-// play is a release without new code: it drains blue, observes it, and opens it again.
-func play(ctx context.Context, out io.Writer, operator *operator, servers sdk.PerColor[*server], caller *caller) error {
+// runRelease is a release without new code: it drains blue, observes it, and opens it again.
+func runRelease(ctx context.Context, out io.Writer, operator *operator, servers sdk.PerColor[*server], caller *caller) error {
 	say := func(what string) {
-		_, _ = fmt.Fprintf(out, "%-26s answered by blue %5d, by green %5d, failed %d\n", what, servers.Blue.served(), servers.Green.served(), caller.failed())
+		_, _ = fmt.Fprintf(out, "%-26s answered by blue %5d, by green %5d, failed %d\n", what, servers.Blue.requestCount(), servers.Green.requestCount(), caller.failureCount())
 	}
-	caller.load()
+	caller.startLoad()
 	defer caller.stopLoad()
-	if err := reached(ctx, servers.Blue, servers.Green); err != nil {
+	if err := awaitNewRequests(ctx, servers.Blue, servers.Green); err != nil {
 		return err
 	}
 	say("no release")
 	if err := operator.drainBlue(ctx); err != nil {
 		return err
 	}
-	before := servers.Blue.served()
+	before := servers.Blue.requestCount()
 	say("blue is drained")
-	if err := wait(ctx, silence); err != nil {
+	if err := sleep(ctx, observationTime); err != nil {
 		return err
 	}
-	drained := servers.Blue.served() - before
+	drained := servers.Blue.requestCount() - before
 	say("a second later")
-	if err := operator.takeBlueIn(ctx); err != nil {
+	if err := operator.reopenBlue(ctx); err != nil {
 		return err
 	}
-	if err := reached(ctx, servers.Blue, servers.Green); err != nil {
+	if err := awaitNewRequests(ctx, servers.Blue, servers.Green); err != nil {
 		return err
 	}
 	caller.stopLoad()
-	say("blue is back")
-	switch failed := caller.failed(); {
+	say("blue is open again")
+	switch failed := caller.failureCount(); {
 	case failed > 0:
 		return fmt.Errorf("%d requests failed: %w", failed, caller.firstError())
 	case drained > 0:
-		return fmt.Errorf("the drained half was asked %d times", drained)
+		return fmt.Errorf("the drained colour received %d requests", drained)
 	}
-	_, _ = fmt.Fprintln(out, "no request failed, and the drained half was asked for nothing")
+	_, _ = fmt.Fprintln(out, "no request failed, and the drained colour received no requests")
 	return nil
 }
 
-// reached waits until each of the servers has answered another request.
-func reached(ctx context.Context, servers ...*server) error {
-	ctx, cancel := context.WithTimeout(ctx, waitLimit)
+// awaitNewRequests waits until each of the servers has answered another request.
+func awaitNewRequests(ctx context.Context, servers ...*server) error {
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	for _, s := range servers {
-		for before := s.served(); s.served() == before; {
-			if err := wait(ctx, 10*time.Millisecond); err != nil {
-				return fmt.Errorf("%s is not reached: %w", s.color, err)
+		for before := s.requestCount(); s.requestCount() == before; {
+			if err := sleep(ctx, 10*time.Millisecond); err != nil {
+				return fmt.Errorf("no request reached the %s server: %w", s.color, err)
 			}
 		}
 	}
 	return nil
 }
 
-func wait(ctx context.Context, d time.Duration) error {
+func sleep(ctx context.Context, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {

@@ -10,8 +10,8 @@ import (
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// TestRun runs the demonstration and checks its output.
-func TestRun(t *testing.T) {
+// TestDrainedColorGetsNoRequests runs the demonstration and checks its output.
+func TestDrainedColorGetsNoRequests(t *testing.T) {
 	var out strings.Builder
 	if err := run(t.Context(), &out); err != nil {
 		t.Fatalf("%v\n%s", err, out.String())

@@ -20,41 +20,41 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// place contains the address of Nacos and a directory for files.
-type place struct {
-	servers constant.ServerConfig
-	address string
-	dir     string
+// environment contains the address of Nacos and a directory for files.
+type environment struct {
+	serverConfig constant.ServerConfig
+	nacosAddress string
+	dir          string
 }
 
-// quiet discards the logs, so that only the output of the demonstration is visible.
-var quiet = slog.New(slog.DiscardHandler)
+// discardLogger discards the logs, so that only the output of the demonstration is visible.
+var discardLogger = slog.New(slog.DiscardHandler)
 
-func (p place) config() nacos.Config {
-	return nacos.Config{Address: p.address, CacheDir: filepath.Join(p.dir, "rules"), LogDir: p.dir, Logger: quiet}
+func (p environment) nacosConfig() nacos.Config {
+	return nacos.Config{Address: p.nacosAddress, CacheDir: filepath.Join(p.dir, "rules"), LogDir: p.dir, Logger: discardLogger}
 }
 
-// start starts one of the processes with the SDK. A separate process needs no options: its colour
+// startApp starts one of the processes with the SDK. A separate process needs no options: its colour
 // and the address of Nacos are in its environment.
-func (p place) start(id sdk.Identity) (*bluegreen.App, error) {
-	return bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithStopLimit(stopLimit),
-		bluegreen.WithNacos(p.config()), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)))
+func (p environment) startApp(id sdk.Identity) (*bluegreen.App, error) {
+	return bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithStopLimit(stopTimeout),
+		bluegreen.WithNacos(p.nacosConfig()), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(discardLogger)))
 }
 
-func (p place) client() constant.ClientConfig {
+func (p environment) clientConfig() constant.ClientConfig {
 	return constant.ClientConfig{
 		TimeoutMs: 5000, NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, CacheDir: filepath.Join(p.dir, "naming"), LogDir: p.dir, LogLevel: "error",
 	}
 }
 
-// naming returns a registry client, as in any program that uses Nacos.
-func (p place) naming() (naming_client.INamingClient, error) {
-	cfg := p.client()
-	return clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: []constant.ServerConfig{p.servers}})
+// newNamingClient returns a registry client, as in any program that uses Nacos.
+func (p environment) newNamingClient() (naming_client.INamingClient, error) {
+	cfg := p.clientConfig()
+	return clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: []constant.ServerConfig{p.serverConfig}})
 }
 
-// closer is a naming client that only needs to be closed.
-type closer interface{ CloseClient() }
+// clientCloser is a naming client that only needs to be closed.
+type clientCloser interface{ CloseClient() }
 
 // operator releases the channel, as `bluegreen close` and `bluegreen open` do.
 type operator struct {
@@ -62,8 +62,8 @@ type operator struct {
 	nacos *nacos.Nacos
 }
 
-func newOperator(ctx context.Context, at place, out io.Writer) (*operator, error) {
-	n, err := nacos.Open(at.config())
+func newOperator(ctx context.Context, at environment, out io.Writer) (*operator, error) {
+	n, err := nacos.Open(at.nacosConfig())
 	if err != nil {
 		return nil, err
 	}
@@ -96,8 +96,8 @@ func (o *operator) drainBlue(ctx context.Context) error {
 	return err
 }
 
-// takeBlueIn returns blue to service. A real release continues with Promote and ends with Finish.
-func (o *operator) takeBlueIn(ctx context.Context) error {
+// reopenBlue returns blue to service. A real release continues with Promote and ends with Finish.
+func (o *operator) reopenBlue(ctx context.Context) error {
 	if _, err := o.store.Open(ctx, channel, sdk.Blue); err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (o *operator) takeBlueIn(ctx context.Context) error {
 }
 
 func (o *operator) close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), stopLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	return o.nacos.Close(ctx)
 }

@@ -19,16 +19,16 @@ import (
 
 // server represents one process of the service.
 type server struct {
-	color  sdk.Color
-	app    *bluegreen.App
-	naming closer
-	count  atomic.Int64
+	color        sdk.Color
+	app          *bluegreen.App
+	namingClient clientCloser
+	requests     atomic.Int64
 }
 
 // startServer starts to listen and then registers.
-func startServer(at place, color sdk.Color) (s *server, err error) {
+func startServer(at environment, color sdk.Color) (s *server, err error) {
 	s = &server{color: color}
-	if s.app, err = at.start(sdk.Identity{Service: service, Color: color}); err != nil {
+	if s.app, err = at.startApp(sdk.Identity{Service: service, Color: color}); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -45,29 +45,29 @@ func startServer(at place, color sdk.Color) (s *server, err error) {
 	s.app.Client().OnShutdown(sdk.StopRPC, "http", srv.Shutdown)
 
 	// Replaces naming.RegisterInstance(instance):
-	naming, err := at.naming()
+	naming, err := at.newNamingClient()
 	if err != nil {
 		return nil, err
 	}
-	s.naming = naming
+	s.namingClient = naming
 	instance := vo.RegisterInstanceParam{ServiceName: service, Ip: "127.0.0.1", Port: uint64(l.Addr().(*net.TCPAddr).Port)}
-	_, err = registry.Follow(s.app.Client(), naming, []vo.RegisterInstanceParam{instance}, registry.WithServers([]constant.ServerConfig{at.servers}, at.client()))
+	_, err = registry.Follow(s.app.Client(), naming, []vo.RegisterInstanceParam{instance}, registry.WithServers([]constant.ServerConfig{at.serverConfig}, at.clientConfig()))
 	return s, err
 }
 
 // ServeHTTP is the business logic of the service.
 func (s *server) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
-	s.count.Add(1)
+	s.requests.Add(1)
 	_, _ = fmt.Fprintln(w, s.color)
 }
 
-// served returns the number of received requests.
-func (s *server) served() int64 { return s.count.Load() }
+// requestCount returns the number of received requests.
+func (s *server) requestCount() int64 { return s.requests.Load() }
 
 // close deregisters the instance, finishes in-flight requests, and ends.
 func (s *server) close(err *error) {
 	*err = errors.Join(*err, s.app.Stop())
-	if s.naming != nil {
-		registry.CloseClient(s.naming)
+	if s.namingClient != nil {
+		registry.CloseClient(s.namingClient)
 	}
 }

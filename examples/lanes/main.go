@@ -26,19 +26,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// header is the HTTP header by which requests select a lane.
-const header = "x-lane"
+// laneHeader is the HTTP header by which requests select a lane.
+const laneHeader = "x-lane"
 
 // gateway is the service at which requests start.
 const gateway = "gateway"
 
-// chain lists the services in the order of their calls.
-var chain = []string{gateway, "cart", "order", "stock"}
+// callChain lists the services in the order of their calls.
+var callChain = []string{gateway, "cart", "order", "stock"}
 
 const (
-	runLimit  = 2 * time.Minute
-	waitLimit = 30 * time.Second // for steps that should take less than a second
-	stopLimit = 20 * time.Second
+	runTimeout  = 2 * time.Minute
+	waitTimeout = 30 * time.Second // for steps that should take less than a second
+	stopTimeout = 20 * time.Second
 )
 
 func main() {
@@ -51,7 +51,7 @@ func main() {
 }
 
 func run(ctx context.Context, out io.Writer) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, runLimit)
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
 	defer cancel()
 	dir, err := os.MkdirTemp("", "lanes-")
 	if err != nil {
@@ -63,56 +63,56 @@ func run(ctx context.Context, out io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, dev.Close()) }()
-	d := &demo{ctx: ctx, out: out, at: place{servers: dev.ServerConfig(), address: dev.Addr(), dir: dir}, running: map[string]*service{}}
+	d := &demo{ctx: ctx, out: out, env: environment{serverConfig: dev.ServerConfig(), nacosAddress: dev.Addr(), dir: dir}, runningServices: map[string]*service{}}
 	defer func() { err = errors.Join(err, d.close()) }()
-	for _, part := range []func() error{d.baseline, d.features, d.onTop, d.end} {
+	for _, part := range []func() error{d.startBaseline, d.openFeatureLanes, d.openChildLane, d.removeLanes} {
 		if err := part(); err != nil {
 			return err
 		}
 	}
-	_, _ = fmt.Fprintln(out, "each request met the versions that it should have met, and nothing is left of the lanes")
+	_, _ = fmt.Fprintln(out, "every request reached the expected versions, and all lanes were removed")
 	return nil
 }
 
 type demo struct {
-	ctx     context.Context //nolint:containedctx // of the whole program
-	out     io.Writer
-	at      place
-	store   *store.Store
-	running map[string]*service
-	stops   []func(context.Context) error
+	ctx             context.Context //nolint:containedctx // of the whole program
+	out             io.Writer
+	env             environment
+	store           *store.Store
+	runningServices map[string]*service
+	cleanups        []func(context.Context) error
 }
 
 // deploy starts a service in a lane, or in the baseline if lane is "".
 func (d *demo) deploy(name, lane string) error {
-	s, err := startService(d.at, sdk.Identity{Service: name, Lane: lane})
+	s, err := startService(d.env, sdk.Identity{Service: name, Lane: lane})
 	if err == nil {
-		d.running[name+"@"+lane] = s
+		d.runningServices[name+"@"+lane] = s
 	}
 	return err
 }
 
-// baseline starts the shared services.
-func (d *demo) baseline() error {
-	rules, err := nacos.Open(d.at.rules())
+// startBaseline starts the shared services.
+func (d *demo) startBaseline() error {
+	rules, err := nacos.Open(d.env.nacosConfig())
 	if err != nil {
 		return err
 	}
-	d.stops = append(d.stops, rules.Close)
-	d.store = store.New(rules, store.WithAuthor("lead"), store.WithPoll(50*time.Millisecond), store.WithTimeout(waitLimit))
-	if err := errors.Join(d.store.SetJitter(d.ctx, 0), d.store.SetLaneHeader(d.ctx, header)); err != nil {
+	d.cleanups = append(d.cleanups, rules.Close)
+	d.store = store.New(rules, store.WithAuthor("lead"), store.WithPoll(50*time.Millisecond), store.WithTimeout(waitTimeout))
+	if err := errors.Join(d.store.SetJitter(d.ctx, 0), d.store.SetLaneHeader(d.ctx, laneHeader)); err != nil {
 		return err
 	}
-	for _, name := range slices.Backward(chain) { // callees first
+	for _, name := range slices.Backward(callChain) { // callees first
 		if err := d.deploy(name, ""); err != nil {
 			return err
 		}
 	}
-	return d.expect("no lane", "", "cart > order > stock")
+	return d.expectResponse("no lane", "", "cart > order > stock")
 }
 
-// features opens a lane for each feature and deploys the service that the feature changes.
-func (d *demo) features() error {
+// openFeatureLanes opens a lane for each feature and deploys the service that the feature changes.
+func (d *demo) openFeatureLanes() error {
 	for lane, service := range map[string]string{"f-1": "cart", "f-2": "order"} {
 		if _, err := d.store.SetLane(d.ctx, lane, sdk.Lane{Services: []string{service}}); err != nil {
 			return err
@@ -122,51 +122,51 @@ func (d *demo) features() error {
 		}
 	}
 	return errors.Join(
-		d.expect("the cart's feature", "f-1", "cart (f-1) > order > stock"),
-		d.expect("the order's feature", "f-2", "cart > order (f-2) > stock"),
-		d.expect("everybody else", "", "cart > order > stock"))
+		d.expectResponse("lane f-1 changes cart", "f-1", "cart (f-1) > order > stock"),
+		d.expectResponse("lane f-2 changes order", "f-2", "cart > order (f-2) > stock"),
+		d.expectResponse("requests without a lane", "", "cart > order > stock"))
 }
 
-// onTop opens a lane that is based on f-2. It has its own stock and uses the order of f-2.
-func (d *demo) onTop() error {
+// openChildLane opens a lane that is based on f-2. It has its own stock and uses the order of f-2.
+func (d *demo) openChildLane() error {
 	if _, err := d.store.SetLane(d.ctx, "f-3", sdk.Lane{Parent: "f-2", Services: []string{"stock"}}); err != nil {
 		return err
 	}
 	if err := d.deploy("stock", "f-3"); err != nil {
 		return err
 	}
-	return d.expect("a feature on top of f-2", "f-3", "cart > order (f-2) > stock (f-3)")
+	return d.expectResponse("lane f-3 is based on lane f-2", "f-3", "cart > order (f-2) > stock (f-3)")
 }
 
-// end removes the lanes, as bluegreen lane end does.
-func (d *demo) end() error {
+// removeLanes removes the lanes, as bluegreen lane end does.
+func (d *demo) removeLanes() error {
 	for _, one := range [][2]string{{"stock", "f-3"}, {"order", "f-2"}, {"cart", "f-1"}} {
 		if err := d.store.CloseLane(d.ctx, one[1]); err != nil {
 			return err
 		}
 		key := one[0] + "@" + one[1]
-		if err := d.running[key].stop(); err != nil {
+		if err := d.runningServices[key].stop(); err != nil {
 			return err
 		}
-		delete(d.running, key)
+		delete(d.runningServices, key)
 		if err := d.store.RemoveLane(d.ctx, one[1]); err != nil {
 			return err
 		}
 	}
 	lanes, err := d.store.Lanes(d.ctx)
 	if err != nil || len(lanes) > 0 {
-		return errors.Join(err, fmt.Errorf("%d lanes are left", len(lanes)))
+		return errors.Join(err, fmt.Errorf("%d lanes were not removed", len(lanes)))
 	}
-	return d.expect("asking for a lane that has ended", "f-2", "cart > order > stock")
+	return d.expectResponse("request for the removed lane f-2", "f-2", "cart > order > stock")
 }
 
-// expect repeats a request until the answer is as expected, because callers need a moment to see a
+// expectResponse repeats a request until the answer is as expected, because callers need a moment to see a
 // new instance.
-func (d *demo) expect(what, lane, want string) error {
-	ctx, cancel := context.WithTimeout(d.ctx, waitLimit)
+func (d *demo) expectResponse(what, lane, want string) error {
+	ctx, cancel := context.WithTimeout(d.ctx, waitTimeout)
 	defer cancel()
 	for {
-		got, err := d.running[gateway+"@"].ask(ctx, lane)
+		got, err := d.runningServices[gateway+"@"].sendRequest(ctx, lane)
 		switch {
 		case err != nil:
 			return fmt.Errorf("%s: %w", what, err) // no request may fail
@@ -177,18 +177,18 @@ func (d *demo) expect(what, lane, want string) error {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-ctx.Done():
-			return fmt.Errorf("%s: %s, want %s", what, got, want)
+			return fmt.Errorf("%s: got response %q, want %q", what, got, want)
 		}
 	}
 }
 
 func (d *demo) close() (err error) {
-	for _, s := range d.running {
+	for _, s := range d.runningServices {
 		err = errors.Join(err, s.stop())
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.ctx), stopLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.ctx), stopTimeout)
 	defer cancel()
-	for _, stop := range d.stops {
+	for _, stop := range d.cleanups {
 		err = errors.Join(err, stop(ctx))
 	}
 	return err

@@ -28,16 +28,16 @@ import (
 // service represents one process of a service. It answers with its name and those of the services
 // that it calls.
 type service struct {
-	app    *bluegreen.App
-	naming naming_client.INamingClient
-	next   string       // the service that it calls, or ""
-	http   *http.Client // resolves services by name
+	app          *bluegreen.App
+	namingClient naming_client.INamingClient
+	callee       string       // the service that it calls, or ""
+	httpClient   *http.Client // resolves services by name
 }
 
 // startService starts a service.
-func startService(at place, id sdk.Identity) (s *service, err error) {
+func startService(at environment, id sdk.Identity) (s *service, err error) {
 	s = &service{}
-	if s.app, err = at.start(id); err != nil {
+	if s.app, err = at.startApp(id); err != nil {
 		return nil, err
 	}
 	defer func() {
@@ -45,27 +45,27 @@ func startService(at place, id sdk.Identity) (s *service, err error) {
 			err = errors.Join(err, s.stop())
 		}
 	}()
-	if s.naming, err = at.naming(); err != nil {
+	if s.namingClient, err = at.newNamingClient(); err != nil {
 		return nil, err
 	}
 	tracer := s.app.Tracer()
-	naming := registry.Decorate(s.naming, s.app.Client(), registry.WithServers([]constant.ServerConfig{at.servers}, at.config()))
-	if i := slices.Index(chain, id.Service) + 1; i < len(chain) { // subscribe to the callee before registering for callers
-		s.next = chain[i]
-		callee, err := pick.Open(tracer, naming, "", s.next)
+	naming := registry.Decorate(s.namingClient, s.app.Client(), registry.WithServers([]constant.ServerConfig{at.serverConfig}, at.clientConfig()))
+	if i := slices.Index(callChain, id.Service) + 1; i < len(callChain) { // subscribe to the callee before registering for callers
+		s.callee = callChain[i]
+		callee, err := pick.Open(tracer, naming, "", s.callee)
 		if err != nil {
 			return nil, err
 		}
-		s.http = &http.Client{Transport: callee.Transport(&http.Transport{}), Timeout: 5 * time.Second}
+		s.httpClient = &http.Client{Transport: callee.Transport(&http.Transport{}), Timeout: 5 * time.Second}
 	}
 	if id.Service != gateway {
-		err = s.offer(naming, tracer)
+		err = s.listenAndRegister(naming, tracer)
 	}
 	return s, err
 }
 
-// offer starts to listen and then registers.
-func (s *service) offer(naming *registry.Naming, tracer *tracing.Tracer) error {
+// listenAndRegister starts to listen and then registers.
+func (s *service) listenAndRegister(naming *registry.Naming, tracer *tracing.Tracer) error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
@@ -78,10 +78,10 @@ func (s *service) offer(naming *registry.Naming, tracer *tracing.Tracer) error {
 	return err
 }
 
-// ask starts a request in a lane. For requests from outside, the middleware does this with the
+// sendRequest starts a request in a lane. For requests from outside, the middleware does this with the
 // header.
-func (s *service) ask(ctx context.Context, lane string) (string, error) {
-	return s.call(tracing.ContextWithAttributes(ctx, func(name string) (string, bool) { return lane, name == header && lane != "" }))
+func (s *service) sendRequest(ctx context.Context, lane string) (string, error) {
+	return s.callNextService(tracing.ContextWithAttributes(ctx, func(name string) (string, bool) { return lane, name == laneHeader && lane != "" }))
 }
 
 // ServeHTTP answers with the name and lane of this service and the answer of the next one.
@@ -91,8 +91,8 @@ func (s *service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if id.Lane != "" {
 		answer += " (" + id.Lane + ")"
 	}
-	if s.next != "" {
-		rest, err := s.call(r.Context())
+	if s.callee != "" {
+		rest, err := s.callNextService(r.Context())
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusBadGateway)
 			return
@@ -102,62 +102,62 @@ func (s *service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, answer)
 }
 
-func (s *service) call(ctx context.Context) (string, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.next, http.NoBody)
+func (s *service) callNextService(ctx context.Context) (string, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.callee, http.NoBody)
 	if err != nil {
 		return "", err
 	}
-	res, err := s.http.Do(r)
+	res, err := s.httpClient.Do(r)
 	if err != nil {
 		return "", err
 	}
 	text, err := io.ReadAll(res.Body)
 	if err = errors.Join(err, res.Body.Close()); err == nil && res.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s: %s", s.next, res.Status, text)
+		err = fmt.Errorf("%s: %s: %s", s.callee, res.Status, text)
 	}
 	return string(text), err
 }
 
 func (s *service) stop() error {
 	err := s.app.Stop()
-	if s.http != nil {
-		s.http.CloseIdleConnections()
+	if s.httpClient != nil {
+		s.httpClient.CloseIdleConnections()
 	}
-	if s.naming != nil {
-		registry.CloseClient(s.naming)
+	if s.namingClient != nil {
+		registry.CloseClient(s.namingClient)
 	}
 	return err
 }
 
-// place contains the address of Nacos and a directory for files.
-type place struct {
-	servers constant.ServerConfig
-	address string
-	dir     string
+// environment contains the address of Nacos and a directory for files.
+type environment struct {
+	serverConfig constant.ServerConfig
+	nacosAddress string
+	dir          string
 }
 
-// quiet discards the logs, so that only the output of the demonstration is visible.
-var quiet = slog.New(slog.DiscardHandler)
+// discardLogger discards the logs, so that only the output of the demonstration is visible.
+var discardLogger = slog.New(slog.DiscardHandler)
 
-func (p place) rules() nacos.Config {
-	return nacos.Config{Address: p.address, CacheDir: filepath.Join(p.dir, "rules"), LogDir: p.dir, Logger: quiet}
+func (p environment) nacosConfig() nacos.Config {
+	return nacos.Config{Address: p.nacosAddress, CacheDir: filepath.Join(p.dir, "rules"), LogDir: p.dir, Logger: discardLogger}
 }
 
-// start starts one of the processes with the SDK. A separate process needs no options: its lane and
+// startApp starts one of the processes with the SDK. A separate process needs no options: its lane and
 // the address of Nacos are in its environment.
-func (p place) start(id sdk.Identity) (*bluegreen.App, error) {
-	return bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithStopLimit(stopLimit),
-		bluegreen.WithNacos(p.rules()), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)))
+func (p environment) startApp(id sdk.Identity) (*bluegreen.App, error) {
+	return bluegreen.Start(id.Service, bluegreen.WithIdentity(id), bluegreen.WithStopLimit(stopTimeout),
+		bluegreen.WithNacos(p.nacosConfig()), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(discardLogger)))
 }
 
-func (p place) config() constant.ClientConfig {
+func (p environment) clientConfig() constant.ClientConfig {
 	return constant.ClientConfig{
 		TimeoutMs: 5000, NotLoadCacheAtStart: true, UpdateCacheWhenEmpty: true, CacheDir: filepath.Join(p.dir, "naming"), LogDir: p.dir, LogLevel: "error",
 	}
 }
 
-// naming returns a registry client, as in any program that uses Nacos.
-func (p place) naming() (naming_client.INamingClient, error) {
-	cfg := p.config()
-	return clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: []constant.ServerConfig{p.servers}})
+// newNamingClient returns a registry client, as in any program that uses Nacos.
+func (p environment) newNamingClient() (naming_client.INamingClient, error) {
+	cfg := p.clientConfig()
+	return clients.NewNamingClient(vo.NacosClientParam{ClientConfig: &cfg, ServerConfigs: []constant.ServerConfig{p.serverConfig}})
 }

@@ -1,20 +1,20 @@
 #!/bin/sh
-# Brings new code to a drained colour, a few processes at a time: one of each service,
-# then 2, 4, 8 …, each batch once the one before is back with the new code.
+# Deploys new code to a drained colour, a few processes at a time: one of each service,
+# then 2, 4, 8 and so on. A batch starts when the previous one runs the new code.
 #
 #   batches.sh CHANNEL COLOUR COMMAND...
 #   batches.sh checkout blue ./restart.sh
 #
-# COMMAND is called for each process of a batch, for all of them at the same time, with
-# service, host, address, process id and boot id behind its own arguments. It ends when
-# the old process is gone. After a failure, call this again: it goes on from what the
-# processes report. Behind deploy.sh it is the step of a pipeline, and a plan's
-# deploy.command.
+# The script runs COMMAND for all processes of a batch in parallel. It appends the service,
+# host, address, process id and boot id to the arguments. COMMAND must return when the old
+# process has stopped. After a failure, run the script again: it continues from the state
+# that the processes report. Use it as the COMMAND of deploy.sh in a pipeline, or as the
+# deploy.command of a plan.
 #
-# VERSION is what the new code reports as its version; without it, whoever was started
-# since the colour was certified has it. SIZES, ALIVE, WARM and BATCH_LIMIT are the flags
-# --sizes, --alive, --warm and --timeout of `bluegreen batch next`; where Nacos is,
-# BLUE_GREEN_NACOS_ADDR says.
+# VERSION is the version that the new code reports. Without it, every process that started
+# after the colour was certified counts as new. SIZES, ALIVE, WARM and BATCH_LIMIT set the
+# flags --sizes, --alive, --warm and --timeout of `bluegreen batch next`.
+# BLUE_GREEN_NACOS_ADDR is the address of Nacos.
 set -eu
 if [ $# -lt 3 ]; then
 	echo "usage: $0 CHANNEL COLOUR COMMAND..." >&2
@@ -32,12 +32,12 @@ while :; do
 		--version "${VERSION:-}" --sizes "${SIZES:-doubling}" --alive "${ALIVE:-0}" --warm "${WARM:-0s}") || code=$?
 	case $code in
 	0) ;;
-	12) exit 0 ;; # none is left
+	12) exit 0 ;; # all processes have the new code
 	*) exit "$code" ;;
 	esac
 	running=
 	while read -r process; do
-		# shellcheck disable=SC2086 # they are words
+		# shellcheck disable=SC2086 # split the line into arguments
 		"$@" $process </dev/null &
 		running="$running $!"
 	done <<-END

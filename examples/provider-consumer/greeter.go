@@ -25,7 +25,7 @@ type Greeter struct{ name string }
 // Greet answers with the name of the process.
 func (g *Greeter) Greet(_ context.Context, who *wrapperspb.StringValue) (*wrapperspb.StringValue, error) {
 	if who.GetValue() == "" {
-		return nil, errors.New("who asks?")
+		return nil, errors.New("the name is empty")
 	}
 	return wrapperspb.String("hello " + who.GetValue() + ", this is " + g.name), nil
 }

@@ -32,7 +32,7 @@ func main() {
 func run() error {
 	addr := flag.String("nacos", "127.0.0.1:8848", "host:port of Nacos")
 	port := flag.Int("port", 20001, "port of the provider")
-	call := flag.Bool("call", false, "be a consumer")
+	call := flag.Bool("call", false, "run as a consumer instead of a provider")
 	flag.Parse()
 	name := map[bool]string{false: "greeter", true: "caller"}[*call]
 
@@ -47,7 +47,7 @@ func run() error {
 		return err
 	}
 	if *call {
-		return app.Serve(func() error { return consume(ins) }) // blue-green: until SIGTERM, then everything stops in order
+		return app.Serve(func() error { return runConsumer(ins) }) // blue-green: until SIGTERM, then everything stops in order
 	}
 	srv, err := ins.NewServer()
 	if err != nil {
@@ -59,7 +59,7 @@ func run() error {
 	return app.Serve(srv.Serve) // blue-green: until SIGTERM, then everything stops in order
 }
 
-func consume(ins *dubbo.Instance) error {
+func runConsumer(ins *dubbo.Instance) error {
 	cli, err := ins.NewClient()
 	if err != nil {
 		return err

@@ -47,12 +47,12 @@ func run() (err error) {
 	cancel := client.Subscribe(func(rules *sdk.Rules) {
 		stage := rules.StageOf(id.Service, id.Color)
 		paused.Store(rules.Origin() == sdk.NotLoaded || stage < sdk.Full)
-		fmt.Printf("rules (%s): %s of %s is %s\n", rules.Origin(), id.Color, id.Service, stage)
+		fmt.Printf("rules (origin %s): colour %s of service %s is at stage %s\n", rules.Origin(), id.Color, id.Service, stage)
 	})
 	defer cancel()
 
 	for i := range 3 {
-		work(client, &paused)
+		workForOneSecond(client, &paused)
 		next := channel.Clone()
 		next.Revision = int64(i + 2)
 		if i == 0 { // an operator drains blue and then returns it to service
@@ -67,8 +67,8 @@ func run() (err error) {
 	return nil
 }
 
-// work works for a second and pauses when required.
-func work(client *sdk.Client, paused *atomic.Bool) {
+// workForOneSecond works for a second and pauses when required.
+func workForOneSecond(client *sdk.Client, paused *atomic.Bool) {
 	for end := time.Now().Add(time.Second); time.Now().Before(end); time.Sleep(250 * time.Millisecond) {
 		if paused.Load() {
 			fmt.Println("  paused")

@@ -32,25 +32,25 @@ func nacosConfig(address, group, cacheDir string) nacos.Config {
 // backend is the Nacos and the RocketMQ of the demo: those of the devstack, in this process, or
 // real servers. The demo keeps all its documents and registrations in separate groups.
 type backend struct {
-	addr          string
-	rulesGroup    string
-	registryGroup string
-	dev           *devstack.Server // nil with a real server
-	nameServer    string           // of RocketMQ
-	mq            *rocketmq.Server // nil with a real server
-	dir           string
+	nacosAddr        string
+	rulesGroup       string
+	registryGroup    string
+	embeddedNacos    *devstack.Server // nil with a real server
+	nameServer       string           // of RocketMQ
+	embeddedRocketMQ *rocketmq.Server // nil with a real server
+	dir              string
 }
 
 // openBackend starts the Nacos of the devstack if addr is empty, and its RocketMQ if nameServer is
 // empty. id distinguishes this run from others on the same server.
 func openBackend(addr, nameServer, id, dir string) (*backend, error) {
-	b := &backend{addr: addr, nameServer: nameServer, rulesGroup: "BLUE_GREEN_" + id, registryGroup: "SHOP_" + id, dir: dir}
+	b := &backend{nacosAddr: addr, nameServer: nameServer, rulesGroup: "BLUE_GREEN_" + id, registryGroup: "SHOP_" + id, dir: dir}
 	if nameServer == "" {
 		broker, err := rocketmq.Start(rocketmq.WithLogger(slog.New(slog.DiscardHandler)))
 		if err != nil {
 			return nil, err
 		}
-		b.mq, b.nameServer = broker, broker.NameServerAddr()
+		b.embeddedRocketMQ, b.nameServer = broker, broker.NameServerAddr()
 	}
 	if addr != "" {
 		return b, nil
@@ -59,29 +59,29 @@ func openBackend(addr, nameServer, id, dir string) (*backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.dev, b.addr = dev, dev.Addr()
+	b.embeddedNacos, b.nacosAddr = dev, dev.Addr()
 	return b, nil
 }
 
-// name describes the servers for the output.
-func (b *backend) name() string {
-	name := "Nacos at " + b.addr + ", RocketMQ at " + b.nameServer
-	if b.dev != nil {
-		name = "the devstack's " + name
+// describe describes the servers for the output.
+func (b *backend) describe() string {
+	name := "Nacos at " + b.nacosAddr + ", RocketMQ at " + b.nameServer
+	if b.embeddedNacos != nil {
+		name = "embedded " + name
 	}
 	return name
 }
 
-// writes returns the registry writes that the devstack has recorded, by record and connection. A
+// registryWrites returns the registry writes that the devstack has recorded, by record and connection. A
 // lost connection also loses its records, and the next connection must register them again. ok is
 // false with a real server, which has no such journal.
-func (b *backend) writes() (writes []tally.Write, ok bool) {
-	if b.dev == nil {
+func (b *backend) registryWrites() (writes []tally.RegistryWrite, ok bool) {
+	if b.embeddedNacos == nil {
 		return nil, false
 	}
-	for _, w := range b.dev.Writes() {
+	for _, w := range b.embeddedNacos.Writes() {
 		if w.Group == b.registryGroup && w.Type != devstack.WriteDeregister && strings.HasPrefix(w.Service, "providers:") {
-			writes = append(writes, tally.Write{
+			writes = append(writes, tally.RegistryWrite{
 				At: w.Time, Record: fmt.Sprintf("%s %s:%d on %s", w.Service, w.IP, w.Port, w.Conn),
 				Note: fmt.Sprintf("enabled %v, weight %g, applied %v", w.Enabled, w.Weight, w.Applied),
 			})
@@ -95,19 +95,19 @@ func (b *backend) jobsGroup() string { return b.rulesGroup + "_JOB" }
 
 // close stops the devstack, or deletes the demo's documents from a real server.
 func (b *backend) close(ctx context.Context) error {
-	if b.mq != nil {
-		defer func() { _ = b.mq.Close() }()
+	if b.embeddedRocketMQ != nil {
+		defer func() { _ = b.embeddedRocketMQ.Close() }()
 	}
-	if b.dev != nil {
-		return b.dev.Close()
+	if b.embeddedNacos != nil {
+		return b.embeddedNacos.Close()
 	}
-	return b.clean(ctx)
+	return b.deleteDocuments(ctx)
 }
 
-// clean deletes the demo's documents: its rules, and the documents that dubbo-go has published for
+// deleteDocuments deletes the demo's documents: its rules, and the documents that dubbo-go has published for
 // its interfaces. The instances disappear with their processes.
-func (b *backend) clean(ctx context.Context) error {
-	client, err := b.configClient()
+func (b *backend) deleteDocuments(ctx context.Context) error {
+	client, err := b.newConfigClient()
 	if err != nil {
 		return err
 	}
@@ -129,14 +129,14 @@ func (b *backend) clean(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (b *backend) configClient() (config_client.IConfigClient, error) {
-	host, portText, err := net.SplitHostPort(b.addr)
+func (b *backend) newConfigClient() (config_client.IConfigClient, error) {
+	host, portText, err := net.SplitHostPort(b.nacosAddr)
 	if err != nil {
-		return nil, fmt.Errorf("address of Nacos: %w", err)
+		return nil, fmt.Errorf("invalid Nacos address: %w", err)
 	}
 	port, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil {
-		return nil, fmt.Errorf("address of Nacos: %w", err)
+		return nil, fmt.Errorf("invalid Nacos address: %w", err)
 	}
 	return clients.NewConfigClient(vo.NacosClientParam{
 		ClientConfig: constant.NewClientConfig(constant.WithCacheDir(b.dir), constant.WithLogDir(b.dir),

@@ -13,32 +13,32 @@ import (
 
 // The roles of the child processes, which run the same program.
 const (
-	roleService = "service"
-	roleGateway = "gateway"
-	rolePlain   = "plain"
-	roleListen  = "listen" // only handles messages
+	roleService          = "service"
+	roleGateway          = "gateway"
+	roleCallerWithoutSDK = "plain"
+	roleSubscriber       = "listen" // only handles messages
 )
 
 // childSpec is the configuration of a child on its command line. Colour and version are in its
 // environment, as for any process with the SDK.
 type childSpec struct {
-	Role          string        `json:"role"`
-	Service       string        `json:"service"` // name of the application, also for the gateway and the caller without the SDK
-	Port          int           `json:"port"`
-	Nacos         string        `json:"nacos"`
-	NameServer    string        `json:"nameServer"` // of RocketMQ
-	RulesGroup    string        `json:"rulesGroup"`
-	RegistryGroup string        `json:"registryGroup"`
-	Dir           string        `json:"dir"` // for caches and logs
-	Rate          int           `json:"rate,omitempty"`
-	Settle        time.Duration `json:"settle"` // time between two settlements
-	Verbose       bool          `json:"verbose,omitempty"`
+	Role               string        `json:"role"`
+	Service            string        `json:"service"` // name of the application, also for the gateway and the caller without the SDK
+	Port               int           `json:"port"`
+	Nacos              string        `json:"nacos"`
+	NameServer         string        `json:"nameServer"` // of RocketMQ
+	RulesGroup         string        `json:"rulesGroup"`
+	RegistryGroup      string        `json:"registryGroup"`
+	Dir                string        `json:"dir"` // for caches and logs
+	Rate               int           `json:"rate,omitempty"`
+	SettlementInterval time.Duration `json:"settle"` // time between two settlements
+	Verbose            bool          `json:"verbose,omitempty"`
 }
 
 // Timeouts of a child.
 const (
-	startLimit = 60 * time.Second
-	stopLimit  = 10 * time.Second
+	startTimeout = 60 * time.Second
+	stopTimeout  = 10 * time.Second
 )
 
 // runChild is the main function of a child. The child ends when its standard input is closed, by
@@ -65,10 +65,10 @@ func runChild(text string) error {
 		return runService(ctx, spec)
 	case roleGateway:
 		return runGateway(ctx, spec)
-	case rolePlain:
-		return runPlain(ctx, spec)
-	case roleListen:
+	case roleCallerWithoutSDK:
+		return runCallerWithoutSDK(ctx, spec)
+	case roleSubscriber:
 		return runSubscriber(ctx, spec)
 	}
-	return fmt.Errorf("child: unknown role %q", spec.Role)
+	return fmt.Errorf("unknown role %q for a child process", spec.Role)
 }

@@ -19,18 +19,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// plainRate is the number of calls per second of the caller without the SDK.
-const plainRate = 20
+// callRateWithoutSDK is the number of calls per second of the caller without the SDK.
+const callRateWithoutSDK = 20
 
 // demo is one run of the release with all its parts.
 type demo struct {
-	backend *backend
-	fleet   *processGroup
-	collect *tally.Collector
-	view    *view
-	pace    pace
-	counts  counts
-	panel   string // address of the panel, or "" for no panel
+	backend   *backend
+	processes *processGroup
+	collector *tally.Collector
+	view      *view
+	profile   loadProfile
+	counters  sdkCounters
+	panelAddr string // address of the panel, or "" for no panel
 }
 
 // runDemo runs the release and returns the verdict. If it returns an error, there is no verdict.
@@ -47,26 +47,26 @@ func runDemo(ctx context.Context, cancel context.CancelCauseFunc, o options) (v 
 	if err != nil {
 		return v, err
 	}
-	b, err := openBackend(o.nacos, o.rocketmq, o.id, dir)
+	b, err := openBackend(o.nacosAddr, o.nameServerAddr, o.runID, dir)
 	if err != nil {
 		return v, err
 	}
 	defer func() { err = errors.Join(err, b.close(context.WithoutCancel(ctx))) }()
-	d := &demo{backend: b, collect: tally.NewCollector(channelsOf(), price), pace: normal, panel: o.panel}
-	d.collect.Subscribers(subscribers...)
+	d := &demo{backend: b, collector: tally.NewCollector(channelsByService(), correctPrice), profile: normalProfile, panelAddr: o.panelAddr}
+	d.collector.SetSubscribers(subscribers...)
 	if o.fast {
-		d.pace = fast
+		d.profile = fastProfile
 	}
-	if o.nacos != "" {
-		d.pace = d.pace.forRealServers()
+	if o.nacosAddr != "" {
+		d.profile = d.profile.forRealServers()
 	}
 	base := childSpec{
-		Nacos: b.addr, NameServer: b.nameServer, RulesGroup: b.rulesGroup, RegistryGroup: b.registryGroup,
-		Dir: filepath.Join(dir, "children"), Rate: plainRate, Settle: d.pace.settle, Verbose: o.verbose,
+		Nacos: b.nacosAddr, NameServer: b.nameServer, RulesGroup: b.rulesGroup, RegistryGroup: b.registryGroup,
+		Dir: filepath.Join(dir, "children"), Rate: callRateWithoutSDK, SettlementInterval: d.profile.settlementInterval, Verbose: o.verbose,
 	}
-	d.fleet = newFleet(exe, base, d.on, cancel)
+	d.processes = newProcessGroup(exe, base, d.handleChildEvent, cancel)
 	d.view = newView(os.Stdout, d, o.verbose)
-	steps, err := release()
+	steps, err := releaseSteps()
 	if err != nil {
 		return v, err
 	}
@@ -81,20 +81,20 @@ func runDemo(ctx context.Context, cancel context.CancelCauseFunc, o options) (v 
 		if cause := context.Cause(ctx); cause != nil {
 			finished = cause
 		}
-		v = d.collect.Verdict(expect(steps, d.pace), d.writes(), time.Since(began), finished)
-		v.CPUWait = probe.waited()
-		d.view.verdict(v)
+		v = d.collector.Verdict(expectedResults(steps, d.profile), d.registryWrites(), time.Since(began), finished)
+		v.CPUWaitRatio = probe.worstWaitRatio()
+		d.view.showVerdict(v)
 	}
-	judge(d.release(ctx, steps, func() { judge(nil) }))
+	judge(d.runRelease(ctx, steps, func() { judge(nil) }))
 	return v, nil
 }
 
-// release starts the shop and its load, runs the steps, and stops all processes. With the panel, it
+// runRelease starts the shop and its load, runs the steps, and stops all processes. With the panel, it
 // calls over after the steps and keeps the shop running until ctx ends.
-func (d *demo) release(ctx context.Context, steps []step, over func()) (err error) {
+func (d *demo) runRelease(ctx context.Context, steps []step, over func()) (err error) {
 	defer d.view.close()
-	d.view.start(fmt.Sprintf("%s, groups %s and %s", d.backend.name(), d.backend.rulesGroup, d.backend.registryGroup), steps)
-	operator, closeOperator, err := openOperator(d.backend, d.collect.Published, d.event)
+	d.view.start(fmt.Sprintf("%s, groups %s and %s", d.backend.describe(), d.backend.rulesGroup, d.backend.registryGroup), steps)
+	operator, closeOperator, err := openOperator(d.backend, d.collector.RecordPublish, d.handleStoreEvent)
 	if err != nil {
 		return err
 	}
@@ -104,41 +104,41 @@ func (d *demo) release(ctx context.Context, steps []step, over func()) (err erro
 		return err
 	}
 	defer brokers.Close()
-	if d.panel != "" {
-		p, err := openPanel(ctx, d.panel, operator, brokers, d)
+	if d.panelAddr != "" {
+		p, err := openPanel(ctx, d.panelAddr, operator, brokers, d)
 		if err != nil {
 			return err
 		}
 		defer func() { _ = p.close() }()
 		d.view.showMessage("the panel is at " + p.address)
 	}
-	defer func() { err = errors.Join(err, d.fleet.stopAll()) }()
+	defer func() { err = errors.Join(err, d.processes.stopAll()) }()
 	if err := prepareMessages(ctx, brokers); err != nil {
-		return fmt.Errorf("messages: %w", err)
+		return fmt.Errorf("failed to create the topic and consumer groups: %w", err)
 	}
-	if err := d.fleet.startServices(ctx, func(service, sdk.Color) bool { return true }, stable); err != nil {
+	if err := d.processes.startServices(ctx, func(service, sdk.Color) bool { return true }, stableVersion); err != nil {
 		return err
 	}
-	listener, err := d.fleet.start(roleListen, analytics, sdk.Neutral, stable)
+	listener, err := d.processes.start(roleSubscriber, analytics, sdk.Neutral, stableVersion)
 	if err != nil {
 		return err
 	}
 	if err := waitReady(ctx, listener); err != nil {
 		return err
 	}
-	gateway, err := d.fleet.start(roleGateway, "gateway", sdk.Neutral, stable)
+	gateway, err := d.processes.start(roleGateway, "gateway", sdk.Neutral, stableVersion)
 	if err != nil {
 		return err
 	}
 	if err := waitReady(ctx, gateway); err != nil {
 		return err
 	}
-	l := newLoad(gateway.spec.Port, d.pace, d.collect)
+	l := newLoadGenerator(gateway.spec.Port, d.profile, d.collector)
 	if err := l.warmUp(ctx); err != nil {
 		return err
 	}
-	d.collect.Schedule(settlementOf(d.pace.settle))
-	if _, err := d.fleet.start(rolePlain, "plain", sdk.Neutral, stable); err != nil {
+	d.collector.StartJobCheck(describeSettlementJob(d.profile.settlementInterval))
+	if _, err := d.processes.start(roleCallerWithoutSDK, "plain", sdk.Neutral, stableVersion); err != nil {
 		return err
 	}
 	loading, endLoad := context.WithCancel(ctx)
@@ -146,80 +146,80 @@ func (d *demo) release(ctx context.Context, steps []step, over func()) (err erro
 	wg.Go(func() { l.run(loading) })
 	defer wg.Wait()
 	defer endLoad()
-	play := &director{store: operator, fleet: d.fleet, collect: d.collect, pace: d.pace, onStep: d.view.step, onVerdict: d.view.showMessage, fullLoad: l.full.Store}
-	if err := play.prepare(ctx); err != nil {
-		return fmt.Errorf("prepare: %w", err)
+	play := &releaseDriver{store: operator, processes: d.processes, collector: d.collector, profile: d.profile, onStep: d.view.showStep, onVerdict: d.view.showMessage, setFullLoad: l.isAtFullRate.Store}
+	if err := play.prepareChannels(ctx); err != nil {
+		return fmt.Errorf("failed to prepare the channels: %w", err)
 	}
-	if err := handOver(ctx, operator, brokers, d.view.handover); err != nil {
-		return fmt.Errorf("hand over messages: %w", err)
+	if err := migrateConsumerGroups(ctx, operator, brokers, d.view.showMigrationEvent); err != nil {
+		return fmt.Errorf("failed to migrate the consumer groups: %w", err)
 	}
-	if err := play.play(ctx, steps); err != nil {
+	if err := play.runPlan(ctx, steps); err != nil {
 		return err
 	}
 	endLoad()
 	wg.Wait()
 	// Stop the caller without the SDK, too. Its messages must arrive while the subscribers are
 	// still running.
-	if err := d.fleet.stop(func(p *process) bool { return p.spec.Role == rolePlain }); err != nil {
+	if err := d.processes.stop(func(p *process) bool { return p.spec.Role == roleCallerWithoutSDK }); err != nil {
 		return err
 	}
-	if err := play.await(ctx, messageLimit, "the last messages", d.collect.Delivered); err != nil {
+	if err := play.waitUntil(ctx, messageTimeout, "all messages to be handled", d.collector.AreAllMessagesHandled); err != nil {
 		return err
 	}
-	if err := play.await(ctx, settlementLimit, "a last settlement", d.collect.Settled); err != nil || d.panel == "" {
+	if err := play.waitUntil(ctx, settlementTimeout, "the last run of the settlement job", d.collector.HaveAllShardsStarted); err != nil || d.panelAddr == "" {
 		return err
 	}
 	d.view.close()
 	over()
-	d.view.showMessage("the shop stays up for the panel; interrupt to stop")
+	d.view.showMessage("the shop keeps running for the panel; press Ctrl-C to stop it")
 	<-ctx.Done()
 	return nil
 }
 
 // Time limits for the end of the run.
 const (
-	messageLimit    = 60 * time.Second
-	settlementLimit = 30 * time.Second
+	messageTimeout    = 60 * time.Second
+	settlementTimeout = 30 * time.Second
 )
 
-// event shows an event of the operator in the view. It reports aborts to the collector.
-func (d *demo) event(e store.Event) {
-	if p, ok := e.(store.Published); ok && strings.HasPrefix(p.Step, string(abort)) {
-		d.collect.Aborted(time.Now())
+// handleStoreEvent shows an event of the operator in the view. It reports aborts to the collector.
+func (d *demo) handleStoreEvent(e store.Event) {
+	if p, ok := e.(store.Published); ok && strings.HasPrefix(p.Step, string(actionAbort)) {
+		d.collector.RecordAbortPublish(time.Now())
 	}
-	d.view.event(e)
+	d.view.showStoreEvent(e)
 }
 
-// on passes an event of a child to the collector.
-func (d *demo) on(p *process, e event) {
+// handleChildEvent passes an event of a child to the collector.
+func (d *demo) handleChildEvent(p *process, e event) {
 	if len(e.Received) > 0 {
 		times := make([]time.Time, len(e.Received))
 		for i, t := range e.Received {
 			times[i] = time.UnixMicro(t)
 		}
-		p.served.Add(int64(len(times)))
-		d.collect.Received(p.spec.Service, p.color, times)
+		p.callCount.Add(int64(len(times)))
+		d.collector.RecordCalls(p.spec.Service, p.color, times)
 	}
-	d.collect.Sent(e.Sent, p.spec.Role == rolePlain)
-	d.collect.Handled(p.spec.Service, p.color, deliveries(e.Handled))
-	d.collect.Ran(p.name(), p.color, e.Ran)
+	d.collector.RecordSentMessages(e.Sent, p.spec.Role == roleCallerWithoutSDK)
+	d.collector.RecordHandledMessages(p.spec.Service, p.color, toTallyDeliveries(e.Handled))
+	d.collector.RecordShardRuns(p.name(), p.color, e.Ran)
 	if e.Plain != nil {
 		var err error
 		if e.Plain.Err != "" {
 			err = errors.New(e.Plain.Err)
 		}
-		d.collect.End(d.collect.Begin(true), e.Plain.Tree, err)
+		d.collector.EndRequest(d.collector.BeginRequest(true), e.Plain.Tree, err)
 	}
-	if d.counts.add(p, e) {
-		d.collect.Reasons(d.counts.reasons())
+	if d.counters.add(p, e) {
+		d.collector.SetCrossingReasons(d.counters.crossingsByReason())
 	}
 }
 
-// writes returns the registry writes from the journal of the devstack or, with a real server, from
+// registryWrites returns the registry writes from the journal of the devstack or, with a real server, from
 // the counters of the processes.
-func (d *demo) writes() []tally.Write {
-	if seen, ok := d.backend.writes(); ok {
+func (d *demo) registryWrites() []tally.RegistryWrite {
+	if seen, ok := d.backend.registryWrites(); ok {
 		return seen
 	}
-	return d.counts.registryWrites()
+	return d.counters.registryWrites()
 }

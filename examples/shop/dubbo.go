@@ -36,7 +36,7 @@ import (
 // Settings for calls.
 const (
 	callTimeout = 10 * time.Second // high enough for a busy laptop
-	retries     = 2
+	callRetries = 2
 )
 
 // newInstance returns an ordinary dubbo-go application that uses the demo's Nacos.
@@ -63,7 +63,7 @@ func newInstance(spec childSpec, opts ...dubbo.InstanceOption) (*dubbo.Instance,
 
 // newStubs subscribes to the services. They need not exist yet.
 func newStubs(ins *dubbo.Instance, names []string) (map[string]*stub, error) {
-	cli, err := ins.NewClient(client.WithClientNoCheck(), client.WithClientRetries(retries), client.WithClientRequestTimeout(callTimeout))
+	cli, err := ins.NewClient(client.WithClientNoCheck(), client.WithClientRetries(callRetries), client.WithClientRequestTimeout(callTimeout))
 	if err != nil {
 		return nil, err
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// eventMark is the prefix of events on a child's standard output, because dubbo-go also writes
+// eventPrefix is the prefix of events on a child's standard output, because dubbo-go also writes
 // there.
-const eventMark = "@shop "
+const eventPrefix = "@shop "
 
 // event is a message from a child to the parent.
 type event struct {
@@ -22,28 +22,28 @@ type event struct {
 	Received  []int64          `json:"received,omitempty"`  // times of received calls, in Unix microseconds
 	Crossings map[string]int64 `json:"crossings,omitempty"` // crossings that the SDK has counted in this process, by reason
 	Writes    []int64          `json:"writes,omitempty"`    // times of this process's registry writes
-	Plain     *plainCall       `json:"plain,omitempty"`
+	Plain     *callResult      `json:"plain,omitempty"`
 	Sent      []string         `json:"sent,omitempty"`    // keys of messages that the broker has confirmed
 	Handled   []delivery       `json:"handled,omitempty"` // received messages
-	Ran       []tally.Run      `json:"ran,omitempty"`     // shards of the settlement
+	Ran       []tally.ShardRun `json:"ran,omitempty"`     // shards of the settlement
 }
 
-// plainCall is the result of a call by the caller without the SDK.
-type plainCall struct {
-	Tree *tally.Node `json:"tree,omitempty"`
-	Err  string      `json:"err,omitempty"`
+// callResult is the result of a call by the caller without the SDK.
+type callResult struct {
+	Tree *tally.CallNode `json:"tree,omitempty"`
+	Err  string          `json:"err,omitempty"`
 }
 
 // reporter sends events to the parent. Its methods may be called concurrently.
 type reporter struct {
-	mu       sync.Mutex
-	received []int64
-	keys     []string
-	messages []delivery
-	runs     []tally.Run
-	enc      *json.Encoder
-	buf      bytes.Buffer
-	out      io.Writer
+	mu              sync.Mutex
+	callTimes       []int64
+	sentKeys        []string
+	handledMessages []delivery
+	shardRuns       []tally.ShardRun
+	enc             *json.Encoder
+	buf             bytes.Buffer
+	out             io.Writer
 }
 
 func newReporter() *reporter {
@@ -58,39 +58,39 @@ func (r *reporter) send(e event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.buf.Reset()
-	r.buf.WriteString(eventMark)
+	r.buf.WriteString(eventPrefix)
 	if err := r.enc.Encode(e); err == nil {
 		_, _ = r.out.Write(r.buf.Bytes())
 	}
 }
 
-// receive records a received call.
-func (r *reporter) receive() {
+// recordCall records a received call.
+func (r *reporter) recordCall() {
 	now := time.Now().UnixMicro()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.received = append(r.received, now)
+	r.callTimes = append(r.callTimes, now)
 }
 
-// sent records a message that the broker has confirmed.
-func (r *reporter) sent(key string) {
+// recordSentMessage records a message that the broker has confirmed.
+func (r *reporter) recordSentMessage(key string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.keys = append(r.keys, key)
+	r.sentKeys = append(r.sentKeys, key)
 }
 
-// handled records a received message.
-func (r *reporter) handled(d delivery) {
+// recordHandledMessage records a received message.
+func (r *reporter) recordHandledMessage(d delivery) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.messages = append(r.messages, d)
+	r.handledMessages = append(r.handledMessages, d)
 }
 
-// ran records that a shard of the settlement has started or ended.
-func (r *reporter) ran(one tally.Run) {
+// recordShardRun records that a shard of the settlement has started or ended.
+func (r *reporter) recordShardRun(one tally.ShardRun) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.runs = append(r.runs, one)
+	r.shardRuns = append(r.shardRuns, one)
 }
 
 // run sends the recorded data every 100 ms and at the end. more can add data to each event.
@@ -106,10 +106,10 @@ func (r *reporter) run(ctx context.Context, more func(*event)) {
 		}
 		var e event
 		r.mu.Lock()
-		e.Received, r.received = r.received, nil
-		e.Sent, r.keys = r.keys, nil
-		e.Handled, r.messages = r.messages, nil
-		e.Ran, r.runs = r.runs, nil
+		e.Received, r.callTimes = r.callTimes, nil
+		e.Sent, r.sentKeys = r.sentKeys, nil
+		e.Handled, r.handledMessages = r.handledMessages, nil
+		e.Ran, r.shardRuns = r.shardRuns, nil
 		r.mu.Unlock()
 		if more != nil {
 			more(&e)
@@ -125,7 +125,7 @@ func (r *reporter) run(ctx context.Context, more func(*event)) {
 
 // parseEvent parses a line of a child's output. ok is false if the line is not an event.
 func parseEvent(line []byte) (e event, ok bool) {
-	rest, found := bytes.CutPrefix(line, []byte(eventMark))
+	rest, found := bytes.CutPrefix(line, []byte(eventPrefix))
 	if !found {
 		return event{}, false
 	}

@@ -14,32 +14,32 @@ import (
 
 // processGroup contains all children of the demo.
 type processGroup struct {
-	exe    string
-	base   childSpec // common configuration of all children
-	on     func(*process, event)
-	broken context.CancelCauseFunc // called when a child ends unexpectedly
+	executable       string
+	baseSpec         childSpec // common configuration of all children
+	onEvent          func(*process, event)
+	onUnexpectedExit context.CancelCauseFunc // called when a child ends unexpectedly
 
-	mu    sync.Mutex
-	procs []*process
-	port  int
+	mu       sync.Mutex
+	procs    []*process
+	nextPort int
 }
 
-func newFleet(exe string, base childSpec, on func(*process, event), broken context.CancelCauseFunc) *processGroup {
-	return &processGroup{exe: exe, base: base, on: on, broken: broken, port: firstPort}
+func newProcessGroup(exe string, base childSpec, on func(*process, event), broken context.CancelCauseFunc) *processGroup {
+	return &processGroup{executable: exe, baseSpec: base, onEvent: on, onUnexpectedExit: broken, nextPort: firstPort}
 }
 
 // start starts one child on a free port.
 func (f *processGroup) start(role, service string, color sdk.Color, version string) (*process, error) {
-	spec := f.base
+	spec := f.baseSpec
 	spec.Role, spec.Service = role, service
-	if role != rolePlain {
+	if role != roleCallerWithoutSDK {
 		port, err := f.freePort()
 		if err != nil {
 			return nil, err
 		}
 		spec.Port = port
 	}
-	p, err := startProcess(f.exe, spec, color, version, f.on)
+	p, err := startProcess(f.executable, spec, color, version, f.onEvent)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (f *processGroup) start(role, service string, color sdk.Color, version stri
 	go func() {
 		<-p.done
 		if !p.isStopping() {
-			f.broken(p.failure())
+			f.onUnexpectedExit(p.exitError())
 		}
 	}()
 	return p, nil
@@ -60,11 +60,11 @@ func (f *processGroup) start(role, service string, color sdk.Color, version stri
 func (f *processGroup) startServices(ctx context.Context, match func(service, sdk.Color) bool, version string) error {
 	var started []*process
 	for _, s := range services {
-		for _, color := range s.colorsOf() {
+		for _, color := range s.colors() {
 			if !match(s, color) {
 				continue
 			}
-			for range perColor {
+			for range processesPerColor {
 				p, err := f.start(roleService, s.name, color, version)
 				if err != nil {
 					return err
@@ -85,15 +85,15 @@ func (f *processGroup) startServices(ctx context.Context, match func(service, sd
 }
 
 func waitReady(ctx context.Context, procs ...*process) error {
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for _, p := range procs {
 		select {
 		case <-p.ready:
 		case <-p.done:
-			return p.failure()
+			return p.exitError()
 		case <-ctx.Done():
-			return fmt.Errorf("%s is not ready: %w", p.name(), context.Cause(ctx))
+			return fmt.Errorf("process %s did not become ready: %w", p.name(), context.Cause(ctx))
 		}
 	}
 	return nil
@@ -137,14 +137,14 @@ func (f *processGroup) stop(match func(*process) bool) error {
 	case 1:
 		return errs[0]
 	}
-	return fmt.Errorf("%d processes did not stop cleanly; the first: %w", len(errs), errs[0])
+	return fmt.Errorf("%d processes did not stop cleanly; first error: %w", len(errs), errs[0])
 }
 
 // stopAll stops the callers before the services, so that no call fails. The service that runs the
 // job is also a caller.
 func (f *processGroup) stopAll() error {
 	return errors.Join(
-		f.stop(func(p *process) bool { return p.spec.Role != roleService || p.spec.Service == settler }),
+		f.stop(func(p *process) bool { return p.spec.Role != roleService || p.spec.Service == settlementService }),
 		f.stop(func(*process) bool { return true }),
 	)
 }
@@ -167,13 +167,13 @@ const (
 func (f *processGroup) freePort() (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for ; f.port < lastPort; f.port++ {
-		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(f.port)))
+	for ; f.nextPort < lastPort; f.nextPort++ {
+		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(f.nextPort)))
 		if err != nil {
 			continue
 		}
-		f.port++
-		return f.port - 1, l.Close()
+		f.nextPort++
+		return f.nextPort - 1, l.Close()
 	}
 	return 0, errors.New("no free port")
 }

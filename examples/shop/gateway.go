@@ -15,7 +15,7 @@ import (
 // runGateway runs the entry point for requests. It is in no channel. Its middleware makes it the
 // root of all requests, so it decides their colours.
 func runGateway(ctx context.Context, spec childSpec) error {
-	link, err := install(spec)
+	link, err := startSDKWithDubbo(spec)
 	if err != nil {
 		return err
 	}
@@ -34,19 +34,19 @@ func runGateway(ctx context.Context, spec childSpec) error {
 		return errors.Join(err, link.stop())
 	}
 	mux := http.NewServeMux()
-	mux.Handle("GET /{operation}", link.tracer.Middleware()(orders(stubs)))
+	mux.Handle("GET /{operation}", link.tracer.Middleware()(newOrderHandler(stubs)))
 	srv := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
 	served := make(chan error, 1)
 	go func() { served <- srv.Serve(listener) }()
 	report := newReporter()
 	report.send(event{Ready: true})
-	err = untilStopped(ctx, link, report, served)
+	err = reportUntilStopped(ctx, link, report, served)
 	return errors.Join(err, srv.Close())
 }
 
-// orders calls order with the operation in the path. It answers with the tree of the processes that
+// newOrderHandler calls order with the operation in the path. It answers with the tree of the processes that
 // served the request.
-func orders(stubs map[string]*stub) http.Handler {
+func newOrderHandler(stubs map[string]*stub) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answers, err := callAll(r.Context(), stubs, []call{{"order", r.PathValue("operation")}})
 		if err != nil {
@@ -57,7 +57,7 @@ func orders(stubs map[string]*stub) http.Handler {
 	})
 }
 
-func writeTree(w http.ResponseWriter, tree *tally.Node) {
+func writeTree(w http.ResponseWriter, tree *tally.CallNode) {
 	text, err := tree.Encode()
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)

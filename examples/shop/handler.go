@@ -16,30 +16,30 @@ import (
 // and answers with its own identity and their answers. For blue-green releases it only passes its
 // context on. dubbo-go requires an exported type.
 type ShopService struct {
-	name    string
-	color   sdk.Color
-	version string
-	below   map[string]*stub
-	orders  *orderSender // only in the service order; nil if the service sends no messages
-	report  *reporter
-	log     *slog.Logger // counts errors for the gate health
+	name        string
+	color       sdk.Color
+	version     string
+	callees     map[string]*stub
+	orderSender *orderSender // only in the service order; nil if the service sends no messages
+	reporter    *reporter
+	log         *slog.Logger // counts errors for the health gate
 }
 
 // Call implements handler.
 func (s *ShopService) Call(ctx context.Context, operation *wrapperspb.StringValue) (*wrapperspb.StringValue, error) {
-	s.report.receive()
-	me := &tally.Node{Service: s.name, Color: s.color, Version: s.version, PID: os.Getpid()}
+	s.reporter.recordCall()
+	me := &tally.CallNode{Service: s.name, Color: s.color, Version: s.version, PID: os.Getpid()}
 	if s.name == "order" {
-		if me.Total = orderTotal(s.version); me.Total != price {
-			s.log.ErrorContext(ctx, "the total differs from the price list", "total", me.Total, "want", price)
+		if me.Total = orderTotal(s.version); me.Total != correctPrice {
+			s.log.ErrorContext(ctx, "the total differs from the price list", "total", me.Total, "want", correctPrice)
 		}
 	}
-	answers, err := callAll(ctx, s.below, calls[call{s.name, operation.GetValue()}])
+	answers, err := callAll(ctx, s.callees, callGraph[call{s.name, operation.GetValue()}])
 	if err != nil {
 		return nil, err
 	}
-	if operation.GetValue() == purchase {
-		if err := s.orders.send(ctx); err != nil {
+	if operation.GetValue() == operationPurchase {
+		if err := s.orderSender.send(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -53,8 +53,8 @@ func (s *ShopService) Call(ctx context.Context, operation *wrapperspb.StringValu
 
 // callAll makes the calls at the same time. It returns the answers in the order of the calls, or
 // the first error.
-func callAll(ctx context.Context, stubs map[string]*stub, todo []call) ([]*tally.Node, error) {
-	answers := make([]*tally.Node, len(todo))
+func callAll(ctx context.Context, stubs map[string]*stub, todo []call) ([]*tally.CallNode, error) {
+	answers := make([]*tally.CallNode, len(todo))
 	errs := make(chan error, len(todo))
 	for i, c := range todo {
 		go func() {

@@ -18,33 +18,33 @@ import (
 // does not happen in a normal run.
 const maxInFlight = 256
 
-// load sends requests to the gateway at the rate of its pace, without waiting for the answers.
-type load struct {
-	base    string // address of the gateway
-	pace    pace
-	full    atomic.Bool // the rate is pace.rate instead of pace.idle
-	client  *http.Client
-	collect *tally.Collector
+// loadGenerator sends requests to the gateway at the rate of its profile, without waiting for the answers.
+type loadGenerator struct {
+	gatewayURL   string // address of the gateway
+	profile      loadProfile
+	isAtFullRate atomic.Bool // use profile.fullRate instead of profile.idleRate
+	client       *http.Client
+	collector    *tally.Collector
 }
 
-func newLoad(port int, pace pace, collect *tally.Collector) *load {
-	return &load{
-		base: "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) + "/",
-		pace: pace, collect: collect,
+func newLoadGenerator(port int, pace loadProfile, collect *tally.Collector) *loadGenerator {
+	return &loadGenerator{
+		gatewayURL: "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) + "/",
+		profile:    pace, collector: collect,
 		client: &http.Client{
-			Timeout:   (retries + 1) * callTimeout * 2,
+			Timeout:   (callRetries + 1) * callTimeout * 2,
 			Transport: &http.Transport{MaxIdleConnsPerHost: maxInFlight},
 		},
 	}
 }
 
 // run sends requests until ctx ends, and waits for the last answers.
-func (l *load) run(ctx context.Context) {
+func (l *loadGenerator) run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer l.client.CloseIdleConnections()
 	defer wg.Wait()
 	places := make(chan struct{}, maxInFlight)
-	tick := time.NewTicker(max(time.Millisecond, time.Second/time.Duration(l.pace.rate)))
+	tick := time.NewTicker(max(time.Millisecond, time.Second/time.Duration(l.profile.fullRate)))
 	defer tick.Stop()
 	sent, due, last := 0, 0.0, time.Now()
 	for {
@@ -53,9 +53,9 @@ func (l *load) run(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		rate := float64(l.pace.idle)
-		if l.full.Load() {
-			rate = float64(l.pace.rate)
+		rate := float64(l.profile.idleRate)
+		if l.isAtFullRate.Load() {
+			rate = float64(l.profile.fullRate)
 		}
 		now := time.Now()
 		// Limit the requests that are sent at once after the machine was busy.
@@ -63,24 +63,24 @@ func (l *load) run(ctx context.Context) {
 		last = now
 		for ; due >= 1; due-- {
 			places <- struct{}{}
-			operation := quote
-			if sent%l.pace.every == 0 {
-				operation = purchase
+			operation := operationQuote
+			if sent%l.profile.requestsPerPurchase == 0 {
+				operation = operationPurchase
 			}
 			sent++
 			wg.Go(func() {
-				r := l.collect.Begin(false)
-				tree, err := l.ask(operation)
-				l.collect.End(r, tree, err)
+				r := l.collector.BeginRequest(false)
+				tree, err := l.sendRequest(operation)
+				l.collector.EndRequest(r, tree, err)
 				<-places
 			})
 		}
 	}
 }
 
-// ask sends one request. It does not stop when the load ends.
-func (l *load) ask(operation string) (*tally.Node, error) {
-	res, err := l.client.Get(l.base + operation)
+// sendRequest sends one request. It does not stop when the load ends.
+func (l *loadGenerator) sendRequest(operation string) (*tally.CallNode, error) {
+	res, err := l.client.Get(l.gatewayURL + operation)
 	if err != nil {
 		return nil, err
 	}
@@ -95,20 +95,20 @@ func (l *load) ask(operation string) (*tally.Node, error) {
 	return tally.Decode(string(body))
 }
 
-// warmUp waits until 20 consecutive purchases have succeeded. A failure after startLimit is an error.
-func (l *load) warmUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+// warmUp waits until 20 consecutive purchases have succeeded. A failure after startTimeout is an error.
+func (l *loadGenerator) warmUp(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	var last error
 	for good := 0; good < 20; {
-		if _, last = l.ask(purchase); last == nil {
+		if _, last = l.sendRequest(operationPurchase); last == nil {
 			good++
 			continue
 		}
 		good = 0
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("the shop does not answer: %w", last)
+			return fmt.Errorf("warm-up requests to the shop keep failing: %w", last)
 		case <-time.After(100 * time.Millisecond):
 		}
 	}

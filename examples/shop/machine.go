@@ -7,38 +7,38 @@ import (
 )
 
 const (
-	// probeEvery is the duration of each sleep of the probe.
-	probeEvery = 20 * time.Millisecond
+	// probeInterval is the duration of each sleep of the probe.
+	probeInterval = 20 * time.Millisecond
 	// delayWindow is the period over which the delays are added up.
 	delayWindow = 10 * time.Second
 )
 
-// machineProbe measures how late a sleeping goroutine runs again. This shows whether the machine
+// cpuWaitProbe measures how late a sleeping goroutine runs again. This shows whether the machine
 // gives the shop enough CPU time. Its methods may be called concurrently.
-type machineProbe struct {
-	mu     sync.Mutex
-	delays []delay // that ended in the last delayWindow
-	worst  float64
+type cpuWaitProbe struct {
+	mu           sync.Mutex
+	delays       []wakeupDelay // that ended in the last delayWindow
+	maxWaitRatio float64
 }
 
-type delay struct{ begin, end time.Time }
+type wakeupDelay struct{ begin, end time.Time }
 
 // startProbe starts a probe. It measures until stop is called.
-func startProbe() (p *machineProbe, stop func()) {
-	p = &machineProbe{}
+func startProbe() (p *cpuWaitProbe, stop func()) {
+	p = &cpuWaitProbe{}
 	ctx, cancel := context.WithCancel(context.Background())
 	var done sync.WaitGroup
 	done.Go(func() {
 		for ctx.Err() == nil {
-			due := time.Now().Add(probeEvery)
-			time.Sleep(probeEvery)
-			p.add(delay{due, time.Now()})
+			due := time.Now().Add(probeInterval)
+			time.Sleep(probeInterval)
+			p.add(wakeupDelay{due, time.Now()})
 		}
 	})
 	return p, func() { cancel(); done.Wait() }
 }
 
-func (p *machineProbe) add(d delay) {
+func (p *cpuWaitProbe) add(d wakeupDelay) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	from := d.end.Add(-delayWindow)
@@ -50,12 +50,12 @@ func (p *machineProbe) add(d delay) {
 	for _, d := range p.delays {
 		sum += d.end.Sub(d.begin)
 	}
-	p.worst = max(p.worst, sum.Seconds()/delayWindow.Seconds())
+	p.maxWaitRatio = max(p.maxWaitRatio, sum.Seconds()/delayWindow.Seconds())
 }
 
-// waited returns the largest part of a delayWindow, from 0 to 1, in which the probe could not run.
-func (p *machineProbe) waited() float64 {
+// worstWaitRatio returns the largest part of a delayWindow, from 0 to 1, in which the probe could not run.
+func (p *cpuWaitProbe) worstWaitRatio() float64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.worst
+	return p.maxWaitRatio
 }

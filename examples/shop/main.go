@@ -8,18 +8,18 @@
 //
 //	topology.go             the services, their calls, the channels
 //	handler.go, triple.go   the business logic; it does not depend on colours
-//	link.go                 starts the SDK in a process
+//	sdk.go                  starts the SDK in a process
 //	messages.go             orders as messages: producer and subscribers
 //	settlement.go           a timed job with shards on several processes
-//	service.go, gateway.go, plain.go   the processes; dubbo.go: their dubbo-go
+//	service.go, gateway.go, nosdk.go   the processes; dubbo.go: their dubbo-go
 //	script.go               the release, as data
-//	director.go             runs the release with control/store; operator.go opens the store
+//	driver.go               runs the release with control/store; operator.go opens the store
 //	child.go, process.go, fleet.go, events.go   the child processes, which run the same program
 //	load.go                 the load at the gateway
 //	internal/tally          the checks: crossings, shares, drained processes, verdict
 //	machine.go              measures whether the machine is fast enough
 //	backend.go              the Nacos and RocketMQ of the demo
-//	view.go, board.go       the output in the terminal; panel.go: in a browser
+//	view.go, frame.go       the output in the terminal; panel.go: in a browser
 package main
 
 import (
@@ -37,7 +37,7 @@ import (
 )
 
 func main() {
-	switch err := command(os.Args[1:]); {
+	switch err := runCommand(os.Args[1:]); {
 	case errors.Is(err, errTooSlow): // the verdict has explained it
 		os.Exit(exitTooSlow)
 	case err != nil:
@@ -53,25 +53,25 @@ var errTooSlow = errors.New("the machine is too slow")
 
 // options contains the command-line flags.
 type options struct {
-	fast     bool
-	nacos    string
-	rocketmq string
-	id       string
-	json     string
-	verbose  bool
-	panel    string
+	fast           bool
+	nacosAddr      string
+	nameServerAddr string
+	runID          string
+	verdictFile    string
+	verbose        bool
+	panelAddr      string
 }
 
-func parse(args []string) (options, error) {
+func parseFlags(args []string) (options, error) {
 	var o options
 	fs := flag.NewFlagSet("shop", flag.ContinueOnError)
-	fs.BoolVar(&o.fast, "fast", false, "shorter holds, for continuous integration")
-	fs.StringVar(&o.nacos, "nacos", "", "host:port of a real Nacos (login: $BLUE_GREEN_NACOS_USERNAME, $BLUE_GREEN_NACOS_PASSWORD); default: the devstack in this process")
-	fs.StringVar(&o.rocketmq, "rocketmq", "", "host:port of a real RocketMQ name server; default: the devstack in this process")
-	fs.StringVar(&o.id, "run", fmt.Sprintf("%08x", rand.Uint32()), "end of this run's groups in Nacos, BLUE_GREEN_… and SHOP_…")
-	fs.StringVar(&o.json, "json", "", "file that the verdict is written to")
-	fs.BoolVar(&o.verbose, "v", false, "show what the processes log, and no live view")
-	fs.StringVar(&o.panel, "panel", "", "address of the panel, such as 127.0.0.1:8850: shows the release in a browser, and keeps the shop up after it until interrupted")
+	fs.BoolVar(&o.fast, "fast", false, "use shorter release steps, for continuous integration")
+	fs.StringVar(&o.nacosAddr, "nacos", "", "host:port of a real Nacos (login: $BLUE_GREEN_NACOS_USERNAME, $BLUE_GREEN_NACOS_PASSWORD); default: an embedded server")
+	fs.StringVar(&o.nameServerAddr, "rocketmq", "", "host:port of a real RocketMQ name server; default: an embedded server")
+	fs.StringVar(&o.runID, "run", fmt.Sprintf("%08x", rand.Uint32()), "ID of this run, used as the suffix of its Nacos groups BLUE_GREEN_… and SHOP_…")
+	fs.StringVar(&o.verdictFile, "json", "", "write the result as JSON to this file")
+	fs.BoolVar(&o.verbose, "v", false, "print the logs of all processes instead of the live view")
+	fs.StringVar(&o.panelAddr, "panel", "", "serve the web panel on this address, such as 127.0.0.1:8850; the shop then keeps running after the release until you press Ctrl-C")
 	if err := fs.Parse(args); err != nil {
 		return o, err
 	}
@@ -81,11 +81,11 @@ func parse(args []string) (options, error) {
 	return o, nil
 }
 
-func command(args []string) error {
+func runCommand(args []string) error {
 	if len(args) == 2 && args[0] == "-child" {
 		return runChild(args[1])
 	}
-	o, err := parse(args)
+	o, err := parseFlags(args)
 	if errors.Is(err, flag.ErrHelp) {
 		return nil
 	}
@@ -96,33 +96,33 @@ func command(args []string) error {
 	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	go endWithInput(cancel)
+	go cancelWhenStdinCloses(cancel)
 	verdict, err := runDemo(ctx, cancel, o)
-	if err != nil && !verdict.IsTooSlow() { // on a slow machine, the servers may also close too late
+	if err != nil && !verdict.IsMachineTooSlow() { // on a slow machine, the servers may also close too late
 		return err
 	}
-	if o.json != "" {
+	if o.verdictFile != "" {
 		b, err := json.MarshalIndent(verdict, "", "  ")
 		if err != nil {
 			return err
 		}
-		if err := os.WriteFile(o.json, append(b, '\n'), 0o600); err != nil {
+		if err := os.WriteFile(o.verdictFile, append(b, '\n'), 0o600); err != nil {
 			return err
 		}
 	}
-	if verdict.IsTooSlow() {
+	if verdict.IsMachineTooSlow() {
 		return errTooSlow
 	}
 	if !verdict.OK {
-		return errors.New("the release did not keep its promises")
+		return errors.New("the release did not meet its guarantees")
 	}
 	return nil
 }
 
-// endWithInput ends the demo when the pipe at its standard input is closed, so that the demo ends
+// cancelWhenStdinCloses ends the demo when the pipe at its standard input is closed, so that the demo ends
 // with the program that has started it. A pipe that is closed from the start has no effect, because
 // some build servers use one.
-func endWithInput(cancel context.CancelCauseFunc) {
+func cancelWhenStdinCloses(cancel context.CancelCauseFunc) {
 	info, err := os.Stdin.Stat()
 	if err != nil || info.Mode()&os.ModeNamedPipe == 0 {
 		return

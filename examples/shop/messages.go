@@ -27,12 +27,12 @@ import (
 //	plain ─┘                 ├─ notification   in the channel
 //	                         └─ analytics      outside the channel, with a base group only
 const (
-	ordersTopic  = "orders-placed"
-	orderQueues  = 8
-	sendTimeout  = 5 * time.Second
-	sendAttempts = 5
-	sendPause    = 100 * time.Millisecond
-	retriesOfMsg = 2
+	ordersTopic     = "orders-placed"
+	orderQueueCount = 8
+	sendTimeout     = 5 * time.Second
+	sendAttempts    = 5
+	sendRetryDelay  = 100 * time.Millisecond
+	producerRetries = 2
 )
 
 // analytics only receives messages and serves no calls.
@@ -43,7 +43,7 @@ var subscribers = []string{"inventory", "notification", analytics}
 
 // prepareMessages creates the topic and one group for each subscriber.
 func prepareMessages(ctx context.Context, admin *rmq.Admin) error {
-	if err := admin.EnsureTopic(ctx, ordersTopic, orderQueues); err != nil {
+	if err := admin.EnsureTopic(ctx, ordersTopic, orderQueueCount); err != nil {
 		return err
 	}
 	for _, s := range subscribers {
@@ -54,11 +54,11 @@ func prepareMessages(ctx context.Context, admin *rmq.Admin) error {
 	return nil
 }
 
-// handOver migrates the subscribers in the shop's channel to one group for each colour, while
+// migrateConsumerGroups migrates the subscribers in the shop's channel to one group for each colour, while
 // messages are sent. `bluegreen mq prepare shop` and `bluegreen mq commit shop` do the same.
-func handOver(ctx context.Context, rules handover.Estate, brokers handover.Broker, tell func(handover.Event)) error {
-	h := handover.New(rules, brokers, handover.WithTimeout(waitLimit), handover.WithPoll(pollEvery), handover.WithObserver(tell))
-	channel := handover.Target{Channel: shop}
+func migrateConsumerGroups(ctx context.Context, rules handover.Estate, brokers handover.Broker, tell func(handover.Event)) error {
+	h := handover.New(rules, brokers, handover.WithTimeout(waitTimeout), handover.WithPoll(operatorPollInterval), handover.WithObserver(tell))
+	channel := handover.Target{Channel: shopChannel}
 	if _, err := h.Prepare(ctx, channel); err != nil {
 		return err
 	}
@@ -68,23 +68,23 @@ func handOver(ctx context.Context, rules handover.Estate, brokers handover.Broke
 
 // messaging contains the RocketMQ producer of a process. The zero value has none.
 type messaging struct {
-	orders *orderSender // only in the service order
+	orderSender *orderSender // only in the service order
 }
 
 // installMessages adds the producer or consumer of placed orders to a service. The SDK needs one
 // line for each; the other lines belong to the RocketMQ client.
-func installMessages(ctx context.Context, l *link, spec childSpec, report *reporter) (m messaging, err error) {
+func installMessages(ctx context.Context, l *sdkRuntime, spec childSpec, report *reporter) (m messaging, err error) {
 	if spec.Service != "order" && !slices.Contains(subscribers, spec.Service) {
 		return m, nil
 	}
-	quietRocketMQ()
+	reduceRocketMQLogging()
 	if spec.Service == "order" {
 		p, err := newProducer(spec)
 		if err != nil {
 			return m, err
 		}
-		l.atEnd("rocketmq", func(context.Context) error { return p.Shutdown() })
-		m.orders = newOrderSender(rmq.Producer(l.app, p), report)
+		l.onShutdown("rocketmq", func(context.Context) error { return p.Shutdown() })
+		m.orderSender = newOrderSender(rmq.Producer(l.app, p), report)
 	}
 	if !slices.Contains(subscribers, spec.Service) {
 		return m, nil
@@ -100,7 +100,7 @@ func installMessages(ctx context.Context, l *link, spec childSpec, report *repor
 	if err := c.Start(); err != nil {
 		return m, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	return m, c.Ready(ctx)
 }
@@ -111,10 +111,10 @@ func handleOrders(report *reporter) rmq.Handler {
 	return func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		c, ok := primitive.GetConsumerCtx(ctx)
 		if !ok {
-			return consumer.ConsumeRetryLater, errors.New("the client does not say of which group it is")
+			return consumer.ConsumeRetryLater, errors.New("the RocketMQ client did not pass the consumer group in the context")
 		}
 		for _, m := range msgs {
-			report.handled(delivery{Key: m.GetKeys(), Group: c.ConsumerGroup, At: time.Now().UnixMicro()})
+			report.recordHandledMessage(delivery{Key: m.GetKeys(), Group: c.ConsumerGroup, At: time.Now().UnixMicro()})
 		}
 		return consumer.ConsumeSuccess, nil
 	}
@@ -124,7 +124,7 @@ func newProducer(spec childSpec) (rocketmq.Producer, error) {
 	p, err := rocketmq.NewProducer(
 		producer.WithNsResolver(primitive.NewPassthroughResolver([]string{spec.NameServer})),
 		producer.WithGroupName(spec.Service), producer.WithInstanceName(fmt.Sprint(spec.Service, os.Getpid())),
-		producer.WithSendMsgTimeout(sendTimeout), producer.WithRetry(retriesOfMsg))
+		producer.WithSendMsgTimeout(sendTimeout), producer.WithRetry(producerRetries))
 	if err != nil {
 		return nil, err
 	}
@@ -134,12 +134,12 @@ func newProducer(spec childSpec) (rocketmq.Producer, error) {
 // orderSender sends placed orders.
 type orderSender struct {
 	producer rocketmq.Producer
-	report   *reporter
-	n        atomic.Int64
+	reporter *reporter
+	sequence atomic.Int64
 }
 
 func newOrderSender(p rocketmq.Producer, report *reporter) *orderSender {
-	return &orderSender{producer: p, report: report}
+	return &orderSender{producer: p, reporter: report}
 }
 
 // send sends one order in the context of its request.
@@ -147,20 +147,20 @@ func (s *orderSender) send(ctx context.Context) error {
 	if s == nil {
 		return nil
 	}
-	key := fmt.Sprintf("%d-%d", os.Getpid(), s.n.Add(1))
+	key := fmt.Sprintf("%d-%d", os.Getpid(), s.sequence.Add(1))
 	var err error
 	for range sendAttempts {
-		if err = s.try(ctx, key); err == nil {
-			s.report.sent(key)
+		if err = s.sendOnce(ctx, key); err == nil {
+			s.reporter.recordSentMessage(key)
 			return nil
 		}
-		time.Sleep(sendPause)
+		time.Sleep(sendRetryDelay)
 	}
 	return fmt.Errorf("%s: %w", ordersTopic, err)
 }
 
-// try makes one attempt. The client does not retry if a broker reports that it is busy.
-func (s *orderSender) try(ctx context.Context, key string) error {
+// sendOnce makes one attempt. The client does not retry if a broker reports that it is busy.
+func (s *orderSender) sendOnce(ctx context.Context, key string) error {
 	res, err := s.producer.SendSync(ctx, primitive.NewMessage(ordersTopic, []byte("{}")).WithKeys([]string{key}))
 	if err == nil && res.Status != primitive.SendOK {
 		err = errors.New(res.String())
@@ -170,7 +170,7 @@ func (s *orderSender) try(ctx context.Context, key string) error {
 
 // runSubscriber runs a process that only handles messages.
 func runSubscriber(ctx context.Context, spec childSpec) error {
-	link, err := follow(spec)
+	link, err := startSDK(spec)
 	if err != nil {
 		return err
 	}
@@ -179,11 +179,11 @@ func runSubscriber(ctx context.Context, spec childSpec) error {
 		return errors.Join(err, link.stop())
 	}
 	report.send(event{Ready: true})
-	return untilStopped(ctx, link, report, nil)
+	return reportUntilStopped(ctx, link, report, nil)
 }
 
-// quietRocketMQ stops the client from logging the offsets of all queues every few seconds.
-func quietRocketMQ() { rlog.SetLogLevel("error") }
+// reduceRocketMQLogging stops the client from logging the offsets of all queues every few seconds.
+func reduceRocketMQLogging() { rlog.SetLogLevel("error") }
 
 // delivery is one message in a handler.
 type delivery struct {
@@ -192,9 +192,9 @@ type delivery struct {
 	At    int64  `json:"at"` // Unix microseconds
 }
 
-func deliveries(all []delivery) (out []tally.Delivery) {
+func toTallyDeliveries(all []delivery) (out []tally.Delivery) {
 	for _, d := range all {
-		out = append(out, tally.Delivery{Key: d.Key, Group: d.Group, At: time.UnixMicro(d.At)})
+		out = append(out, tally.Delivery{Key: d.Key, Group: d.Group, HandledAt: time.UnixMicro(d.At)})
 	}
 	return out
 }

@@ -17,27 +17,27 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// keptLines is the number of output lines of a child that are kept for error messages.
-const keptLines = 12
+// maxOutputLines is the number of output lines of a child that are kept for error messages.
+const maxOutputLines = 12
 
 // process is a child of the demo. It ends when its standard input is closed, and therefore together
 // with the demo. On Linux, the kernel ensures this, too. Its methods may be called concurrently.
 type process struct {
-	spec    childSpec
-	color   sdk.Color
-	version string
-	born    time.Time
-	cmd     *exec.Cmd
-	stdin   io.WriteCloser
-	ready   chan struct{}
-	done    chan struct{}
-	err     error        // valid after done is closed
-	served  atomic.Int64 // number of received calls
+	spec      childSpec
+	color     sdk.Color
+	version   string
+	startedAt time.Time
+	cmd       *exec.Cmd
+	stdin     io.WriteCloser
+	ready     chan struct{}
+	done      chan struct{}
+	err       error        // valid after done is closed
+	callCount atomic.Int64 // number of received calls
 
-	mu       sync.Mutex
-	stopping bool
-	lines    []string // the last lines, or the first lines of a crash
-	crashed  bool
+	mu              sync.Mutex
+	isStopRequested bool
+	outputLines     []string // the last lines, or the first lines of a crash
+	hasCrashed      bool
 }
 
 // startProcess starts a child. on is called with each of its events, from a single goroutine.
@@ -47,7 +47,7 @@ func startProcess(exe string, spec childSpec, color sdk.Color, version string, o
 		return nil, err
 	}
 	p := &process{
-		spec: spec, color: color, version: version, born: time.Now(),
+		spec: spec, color: color, version: version, startedAt: time.Now(),
 		ready: make(chan struct{}), done: make(chan struct{}),
 	}
 	p.cmd = exec.Command(exe, "-child", string(text))
@@ -65,17 +65,17 @@ func startProcess(exe string, spec childSpec, color sdk.Color, version string, o
 	p.cmd.Stdout, p.cmd.Stderr = writer, writer
 	p.cmd.WaitDelay = time.Second
 	started := make(chan error, 1)
-	go p.wait(started, writer)
-	go p.read(reader, on)
+	go p.startAndWait(started, writer)
+	go p.readOutput(reader, on)
 	if err := <-started; err != nil {
-		return nil, fmt.Errorf("start %s: %w", spec.Service, err)
+		return nil, fmt.Errorf("failed to start service %s: %w", spec.Service, err)
 	}
 	return p, nil
 }
 
-// wait starts the child and waits for its end on the same thread. The kernel sends the signal at
+// startAndWait starts the child and waits for its end on the same thread. The kernel sends the signal at
 // the parent's death when the thread that started the child ends.
-func (p *process) wait(started chan<- error, output io.Closer) {
+func (p *process) startAndWait(started chan<- error, output io.Closer) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	defer func() { _ = output.Close() }()
@@ -91,8 +91,8 @@ func (p *process) wait(started chan<- error, output io.Closer) {
 	close(p.done)
 }
 
-// read separates the events from the other output of the child.
-func (p *process) read(r io.Reader, on func(*process, event)) {
+// readOutput separates the events from the other output of the child.
+func (p *process) readOutput(r io.Reader, on func(*process, event)) {
 	in := bufio.NewReaderSize(r, 1<<16)
 	isReady := false
 	for {
@@ -104,7 +104,7 @@ func (p *process) read(r io.Reader, on func(*process, event)) {
 			}
 			on(p, e)
 		} else if len(line) > 0 {
-			p.keep(strings.TrimSpace(string(line)))
+			p.recordOutputLine(strings.TrimSpace(string(line)))
 		}
 		if err != nil {
 			return
@@ -112,7 +112,7 @@ func (p *process) read(r io.Reader, on func(*process, event)) {
 	}
 }
 
-func (p *process) keep(line string) {
+func (p *process) recordOutputLine(line string) {
 	if p.spec.Verbose {
 		fmt.Fprintf(os.Stderr, "%s: %s\n", p.name(), line)
 	}
@@ -122,34 +122,34 @@ func (p *process) keep(line string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch crash := strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: "); {
-	case crash && !p.crashed:
-		p.crashed, p.lines = true, nil
-	case p.crashed && len(p.lines) == 2*keptLines:
+	case crash && !p.hasCrashed:
+		p.hasCrashed, p.outputLines = true, nil
+	case p.hasCrashed && len(p.outputLines) == 2*maxOutputLines:
 		return // the first lines contain the reason
 	}
-	p.lines = append(p.lines, line)
-	if !p.crashed {
-		p.lines = p.lines[max(0, len(p.lines)-keptLines):]
+	p.outputLines = append(p.outputLines, line)
+	if !p.hasCrashed {
+		p.outputLines = p.outputLines[max(0, len(p.outputLines)-maxOutputLines):]
 	}
 }
 
 // stop stops the child and waits for its end. A child that does not end in time is killed.
 func (p *process) stop() error {
 	p.mu.Lock()
-	p.stopping = true
+	p.isStopRequested = true
 	p.mu.Unlock()
 	_ = p.stdin.Close()
-	limit := time.NewTimer(stopLimit + 2*time.Second)
+	limit := time.NewTimer(stopTimeout + 2*time.Second)
 	defer limit.Stop()
 	select {
 	case <-p.done:
 	case <-limit.C:
 		_ = p.cmd.Process.Kill()
 		<-p.done
-		return fmt.Errorf("%s did not stop in %v: killed", p.name(), stopLimit)
+		return fmt.Errorf("process %s did not stop within %v and was killed", p.name(), stopTimeout)
 	}
 	if p.err != nil {
-		return p.failure()
+		return p.exitError()
 	}
 	return nil
 }
@@ -158,15 +158,15 @@ func (p *process) stop() error {
 func (p *process) isStopping() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.stopping
+	return p.isStopRequested
 }
 
-// failure returns an error with the exit status and the last output lines of the child. The child
+// exitError returns an error with the exit status and the last output lines of the child. The child
 // must have ended.
-func (p *process) failure() error {
+func (p *process) exitError() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return fmt.Errorf("%s ended: %v\n\t%s", p.name(), p.err, strings.Join(p.lines, "\n\t")) //nolint:errorlint // nil if it ended well
+	return fmt.Errorf("process %s exited: %v\n\t%s", p.name(), p.err, strings.Join(p.outputLines, "\n\t")) //nolint:errorlint // nil if it ended well
 }
 
 func (p *process) name() string {

@@ -6,21 +6,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// rates computes calls per second from the counters of the processes, over about the last second.
+// rateTracker computes calls per second from the counters of the processes, over about the last second.
 // The zero value is ready to use.
-type rates struct {
-	seen map[*process]reading
+type rateTracker struct {
+	lastReadings map[*process]rateReading
 }
 
-type reading struct {
-	at   time.Time
-	n    int64
-	rate float64
+type rateReading struct {
+	takenAt        time.Time
+	callCount      int64
+	callsPerSecond float64
 }
 
 // rows returns the rows of the process table.
-func (r *rates) rows(procs []*process, now time.Time) []row {
-	next := map[*process]reading{}
+func (r *rateTracker) rows(procs []*process, now time.Time) []row {
+	next := map[*process]rateReading{}
 	var rows []row
 	for _, s := range services {
 		line := row{service: s.name, channel: s.channel, cells: map[sdk.Color][]cell{}}
@@ -28,24 +28,24 @@ func (r *rates) rows(procs []*process, now time.Time) []row {
 			if p.spec.Role != roleService || p.spec.Service != s.name {
 				continue
 			}
-			last := r.read(p, now)
+			last := r.measureRate(p, now)
 			next[p] = last
-			line.cells[p.color] = append(line.cells[p.color], cell{p.version, last.rate, p.isReady()})
+			line.cells[p.color] = append(line.cells[p.color], cell{p.version, last.callsPerSecond, p.isReady()})
 		}
 		rows = append(rows, line)
 	}
-	r.seen = next
+	r.lastReadings = next
 	return rows
 }
 
-func (r *rates) read(p *process, now time.Time) reading {
-	last, ok := r.seen[p]
-	n := p.served.Load()
-	switch took := now.Sub(last.at); {
+func (r *rateTracker) measureRate(p *process, now time.Time) rateReading {
+	last, ok := r.lastReadings[p]
+	n := p.callCount.Load()
+	switch took := now.Sub(last.takenAt); {
 	case !ok:
-		return reading{now, n, 0}
+		return rateReading{now, n, 0}
 	case took >= time.Second:
-		return reading{now, n, float64(n-last.n) / took.Seconds()}
+		return rateReading{now, n, float64(n-last.callCount) / took.Seconds()}
 	}
 	return last
 }

@@ -8,26 +8,26 @@ import (
 // The channels. The release runs in shop. finance is a second channel with its own share during the
 // whole run.
 const (
-	shop    = "shop"
-	finance = "finance"
+	shopChannel    = "shop"
+	financeChannel = "finance"
 )
 
 // The versions of the shop's services that the release deploys.
 const (
-	stable = "1.0"
-	faulty = "2.0" // applies the discount twice: no request fails, but order logs an error
-	hotfix = "2.1"
+	stableVersion = "1.0"
+	faultyVersion = "2.0" // applies the discount twice: no request fails, but order logs an error
+	hotfixVersion = "2.1"
 )
 
 // Prices of an order in cents.
 const (
-	listPrice = 5000
-	discount  = 800
-	price     = listPrice - discount
+	listPrice    = 5000
+	discount     = 800
+	correctPrice = listPrice - discount
 )
 
-// perColor is the number of processes for each colour of a service.
-const perColor = 2
+// processesPerColor is the number of processes for each colour of a service.
+const processesPerColor = 2
 
 // service is a service that receives calls.
 type service struct {
@@ -37,7 +37,7 @@ type service struct {
 
 // services lists all services, callees first.
 var services = []service{
-	{"ledger", finance}, {"notification", shop}, {"inventory", shop}, {"pricing", ""}, {"payment", shop}, {"order", shop},
+	{"ledger", financeChannel}, {"notification", shopChannel}, {"inventory", shopChannel}, {"pricing", ""}, {"payment", shopChannel}, {"order", shopChannel},
 }
 
 // call is a call to an operation of a service.
@@ -46,11 +46,11 @@ type call struct{ service, operation string }
 // The operations of order that the gateway calls. A quote calls no other service; it measures the
 // share at low cost. A purchase passes through the whole shop.
 const (
-	quote    = "quote"
-	purchase = "purchase"
+	operationQuote    = "quote"
+	operationPurchase = "purchase"
 )
 
-// calls lists the calls that each service makes for an operation. All calls of one operation run in
+// callGraph lists the calls that each service makes for an operation. All calls of one operation run in
 // parallel.
 //
 //	gateway ─ order ─┬─ payment ───┬─ ledger
@@ -59,20 +59,20 @@ const (
 //	                 └─ pricing ───── inventory
 //
 // The settlement is a timed job of order: see settlement.go.
-var calls = map[call][]call{
-	{"order", purchase}:      {{"payment", purchase}, {"inventory", purchase}, {"pricing", purchase}},
-	{"payment", purchase}:    {{"ledger", "book"}, {"notification", "mail"}},
-	{"inventory", purchase}:  {{"notification", "mail"}},
-	{"pricing", purchase}:    {{"inventory", "stock"}},
-	{"notification", "mail"}: {{"ledger", "book"}},
-	{"order", settlement}:    {{"payment", settlement}},
-	{"payment", settlement}:  {{"ledger", "book"}},
+var callGraph = map[call][]call{
+	{"order", operationPurchase}:     {{"payment", operationPurchase}, {"inventory", operationPurchase}, {"pricing", operationPurchase}},
+	{"payment", operationPurchase}:   {{"ledger", "book"}, {"notification", "mail"}},
+	{"inventory", operationPurchase}: {{"notification", "mail"}},
+	{"pricing", operationPurchase}:   {{"inventory", "stock"}},
+	{"notification", "mail"}:         {{"ledger", "book"}},
+	{"order", settlementJob}:         {{"payment", settlementJob}},
+	{"payment", settlementJob}:       {{"ledger", "book"}},
 }
 
 // callees returns the services that a service calls for any operation.
 func callees(caller string) (names []string) {
 	seen := map[string]bool{}
-	for from, to := range calls {
+	for from, to := range callGraph {
 		for _, c := range to {
 			if from.service == caller && !seen[c.service] {
 				seen[c.service] = true
@@ -83,8 +83,8 @@ func callees(caller string) (names []string) {
 	return names
 }
 
-// servicesOf returns the services of a channel.
-func servicesOf(channel string) (names []string) {
+// servicesInChannel returns the services of a channel.
+func servicesInChannel(channel string) (names []string) {
 	for _, s := range services {
 		if s.channel == channel {
 			names = append(names, s.name)
@@ -93,16 +93,16 @@ func servicesOf(channel string) (names []string) {
 	return names
 }
 
-// colorsOf returns the colours of a service's processes.
-func (s service) colorsOf() []sdk.Color {
+// colors returns the colours of a service's processes.
+func (s service) colors() []sdk.Color {
 	if s.channel == "" {
 		return []sdk.Color{sdk.Neutral}
 	}
 	return sdk.Colors[:]
 }
 
-// channelsOf returns the channels of the services for the checks.
-func channelsOf() tally.Channels {
+// channelsByService returns the channels of the services for the checks.
+func channelsByService() tally.Channels {
 	c := tally.Channels{}
 	for _, s := range services {
 		if s.channel != "" {
@@ -114,8 +114,8 @@ func channelsOf() tally.Channels {
 
 // orderTotal returns the total of an order in a version of the service order.
 func orderTotal(version string) int {
-	if version == faulty {
+	if version == faultyVersion {
 		return listPrice - 2*discount
 	}
-	return price
+	return correctPrice
 }

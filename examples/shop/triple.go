@@ -15,10 +15,10 @@ import (
 // protoc-gen-go-triple would generate this code. Here it is written once for all services of the
 // shop: each of them has one method, Call, with a text as argument and reply.
 
-const method = "Call"
+const methodName = "Call"
 
-// interfaceOf returns the name of a service's interface.
-func interfaceOf(service string) string { return "demo.shop." + service }
+// interfaceName returns the name of a service's interface.
+func interfaceName(service string) string { return "demo.shop." + service }
 
 // handler serves the interface of a service.
 type handler interface {
@@ -28,10 +28,10 @@ type handler interface {
 // serviceInfo describes the interface of a service for the server.
 func serviceInfo(service string) *common.ServiceInfo {
 	return &common.ServiceInfo{
-		InterfaceName: interfaceOf(service),
+		InterfaceName: interfaceName(service),
 		ServiceType:   (*handler)(nil),
 		Methods: []common.MethodInfo{{
-			Name:        method,
+			Name:        methodName,
 			Type:        constant.CallUnary,
 			ReqInitFunc: func() any { return new(wrapperspb.StringValue) },
 			MethodFunc: func(ctx context.Context, args []any, impl any) (any, error) {
@@ -50,9 +50,9 @@ type stub struct{ conn *client.Connection }
 
 // newStub subscribes to a service.
 func newStub(cli *client.Client, service string, opts ...client.ReferenceOption) (*stub, error) {
-	info := &client.ClientInfo{InterfaceName: interfaceOf(service), MethodNames: []string{method}}
-	conn, err := dial.Whole(func() (*client.Connection, error) {
-		return cli.DialWithInfo(interfaceOf(service), info, opts...)
+	info := &client.ClientInfo{InterfaceName: interfaceName(service), MethodNames: []string{methodName}}
+	conn, err := dial.WithRetry(func() (*client.Connection, error) {
+		return cli.DialWithInfo(interfaceName(service), info, opts...)
 	})
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func newStub(cli *client.Client, service string, opts ...client.ReferenceOption)
 // Call calls an operation of the service.
 func (s *stub) Call(ctx context.Context, operation string) (string, error) {
 	reply := new(wrapperspb.StringValue)
-	if err := s.conn.CallUnary(ctx, []any{wrapperspb.String(operation)}, reply, method); err != nil {
+	if err := s.conn.CallUnary(ctx, []any{wrapperspb.String(operation)}, reply, methodName); err != nil {
 		return "", err
 	}
 	return reply.GetValue(), nil

@@ -18,28 +18,28 @@ import (
 
 // gateway accepts jobs and runs them.
 type gateway struct {
-	app  *bluegreen.App
-	line *line.Follower
+	app      *bluegreen.App
+	versions *line.Follower
 }
 
 func startGateway(cfg nacos.Config) (*gateway, error) {
-	app, err := bluegreen.Start("submit", bluegreen.WithNacos(cfg), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(quiet)))
+	app, err := bluegreen.Start("submit", bluegreen.WithNacos(cfg), bluegreen.WithClient(sdk.WithLastGoodFile(""), sdk.WithLogger(discardLogger)))
 	if err != nil {
 		return nil, err
 	}
-	return &gateway{app, line.Follow(app.Client(), name)}, nil
+	return &gateway{app, line.Follow(app.Client(), engineName)}, nil
 }
 
 func (g *gateway) close() error { return g.app.Stop() }
 
-// begin selects the version of the engine for a job.
-func (g *gateway) begin(ctx context.Context, tenant string) (*line.Unit, error) {
-	return g.line.Begin(ctx, func(attribute string) (string, bool) { return tenant, attribute == "tenant" })
+// selectVersion selects the version of the engine for a job.
+func (g *gateway) selectVersion(ctx context.Context, tenant string) (*line.Unit, error) {
+	return g.versions.Begin(ctx, func(attribute string) (string, bool) { return tenant, attribute == "tenant" })
 }
 
-// submit runs a job until it is done.
-func (g *gateway) submit(ctx context.Context, tenant string, done <-chan struct{}) error {
-	unit, err := g.begin(ctx, tenant)
+// runJob runs a job until it is done.
+func (g *gateway) runJob(ctx context.Context, tenant string, done <-chan struct{}) error {
+	unit, err := g.selectVersion(ctx, tenant)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (g *gateway) submit(ctx context.Context, tenant string, done <-chan struct{
 	for {
 		version, err := os.ReadFile(filepath.Join(unit.Value("home"), "VERSION"))
 		if err != nil || string(version) != unit.Set {
-			return fmt.Errorf("a job of %s began on %s and finds %q: %w", tenant, unit.Set, version, errors.Join(err, errLost))
+			return fmt.Errorf("a job of tenant %s started on version %s, but now reads version %q: %w", tenant, unit.Set, version, errors.Join(err, errEngineLost))
 		}
 		select {
 		case <-done:
@@ -62,10 +62,10 @@ func (g *gateway) submit(ctx context.Context, tenant string, done <-chan struct{
 	}
 }
 
-var errLost = errors.New("it has lost its engine")
+var errEngineLost = errors.New("the installation of the batch engine was removed or replaced while the job was running")
 
-// load submits short jobs of random tenants until stop is called. stop returns the errors.
-func load(ctx context.Context, gateways []*gateway) (stop func() error) {
+// startLoad submits short jobs of random tenants until stop is called. stop returns the errors.
+func startLoad(ctx context.Context, gateways []*gateway) (stop func() error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	errs := make([]error, 16)
@@ -73,7 +73,7 @@ func load(ctx context.Context, gateways []*gateway) (stop func() error) {
 		wg.Go(func() {
 			for errs[i] == nil && ctx.Err() == nil {
 				job, done := context.WithTimeout(context.WithoutCancel(ctx), rand.N(500*time.Millisecond))
-				errs[i] = gateways[i%len(gateways)].submit(context.WithoutCancel(ctx), fmt.Sprintf("tenant-%03d", rand.N(tenants)), job.Done())
+				errs[i] = gateways[i%len(gateways)].runJob(context.WithoutCancel(ctx), fmt.Sprintf("tenant-%03d", rand.N(tenantCount)), job.Done())
 				done()
 			}
 		})

@@ -27,72 +27,72 @@ func TestMain(m *testing.M) {
 	os.Exit(loopback.Shared(m, nacos.Prepare))
 }
 
-// parallelIfShort runs the default form of a test in parallel with others, because it mostly waits.
+// parallelUnlessSoak runs the default form of a test in parallel with others, because it mostly waits.
 // The long form needs both processors.
-func parallelIfShort(t *testing.T) {
+func parallelUnlessSoak(t *testing.T) {
 	if !soak.On() {
 		t.Parallel()
 	}
 }
 
-// TestEveryProcessFollows measures how fast all processes follow changes of the rules.
-func TestEveryProcessFollows(t *testing.T) {
+// TestAllProcessesFollowRuleChanges measures how fast all processes follow changes of the rules.
+func TestAllProcessesFollowRuleChanges(t *testing.T) {
 	target := soak.Pick(
-		converge.Target{Readers: 10, Callers: 2, Plain: 1, Flips: 2, Aborts: 1},
-		converge.Target{Readers: 50, Callers: 6, Plain: 2, Flips: 2, Aborts: 1})
+		converge.Target{Readers: 10, Callers: 2, PlainCallers: 1, ShareChanges: 2, Aborts: 1},
+		converge.Target{Readers: 50, Callers: 6, PlainCallers: 2, ShareChanges: 2, Aborts: 1})
 	target.Addr = nacos.Shared(t).Addr()
 	shares, aborts := converge.Run(t, target)
 	t.Logf("shares\n%saborts\n%s", shares, aborts)
 }
 
-// TestLeaks makes fewer changes than the long form with the devstack, because a push takes half a
-// second with a real Nacos.
-func TestLeaks(t *testing.T) {
-	parallelIfShort(t)
+// TestRuleChangesDoNotLeak makes fewer changes than the long form with the devstack, because a push
+// takes half a second with a real Nacos.
+func TestRuleChangesDoNotLeak(t *testing.T) {
+	parallelUnlessSoak(t)
 	leaksuite.Run(t, leaksuite.Target{Addr: nacos.Shared(t).Addr(), Changes: 25, Cycles: 3})
 }
 
-// TestRestarts restarts processes under load; no call may fail. The devstack tests both modes in
-// every run.
-func TestRestarts(t *testing.T) {
-	parallelIfShort(t)
+// TestRestartsUnderLoadFailNoCalls restarts processes under load; no call may fail. The devstack
+// tests both modes in every run.
+func TestRestartsUnderLoadFailNoCalls(t *testing.T) {
+	parallelUnlessSoak(t)
 	for _, mode := range soak.Pick([]string{dubbotest.Application}, []string{dubbotest.Interface, dubbotest.Application}) {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			restarts.Run(t, restarts.Target{
 				Addr: nacos.Shared(t).Addr(), Mode: mode, Rounds: soak.Pick(1, 50), Group: "RESTARTS_" + mode,
-				NoticeS: 15, // Nacos may notify callers late while other suites run
+				StopNoticeSeconds: 15, // Nacos may notify callers late while other suites run
 			})
 		})
 	}
 }
 
-// outage is how long the connections are cut.
-const outage = 5 * time.Second
+// outageDuration is how long the connections are cut.
+const outageDuration = 5 * time.Second
 
-// TestRegistration checks that the registrations of processes follow the rules.
-func TestRegistration(t *testing.T) {
-	parallelIfShort(t)
+// TestRegistrationFollowsRules checks that the registrations of processes follow the rules.
+func TestRegistrationFollowsRules(t *testing.T) {
+	parallelUnlessSoak(t)
 	server := nacos.Shared(t)
-	through, port, err := proxy.StartPair(server.Host(), server.Port())
+	through, port, err := proxy.StartForNacos(server.Host(), server.Port())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(through.Close)
 	regsuite.Run(t, regsuite.Target{
-		Addr:     "127.0.0.1:" + strconv.Itoa(port),
-		Server:   constant.ServerConfig{IpAddr: "127.0.0.1", Port: uint64(port)},
-		Restarts: soak.Pick(3, 100), // in each mode
-		Listed:   func(t *testing.T, service string) []model.Instance { return listed(t, server, service) },
-		Cut: func(*testing.T) {
+		Addr:          "127.0.0.1:" + strconv.Itoa(port),
+		Server:        constant.ServerConfig{IpAddr: "127.0.0.1", Port: uint64(port)},
+		Restarts:      soak.Pick(3, 100), // in each mode
+		ListInstances: func(t *testing.T, service string) []model.Instance { return listInstances(t, server, service) },
+		CutConnections: func(*testing.T) {
 			through.Cut()
-			time.Sleep(outage) // real clock: Nacos must notice the outage
+			time.Sleep(outageDuration) // real clock: Nacos must notice the outage
 			through.Resume()
 		},
 	})
 }
 
-func listed(t *testing.T, server *nacos.Server, service string) []model.Instance {
+func listInstances(t *testing.T, server *nacos.Server, service string) []model.Instance {
 	t.Helper()
 	list, err := server.AdminList(t.Context(), "DEFAULT_GROUP", service)
 	if err != nil {

@@ -13,16 +13,16 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	os.Exit(loopback.Main(tidy{m}, zookeeper.Prepare, elasticjob.Prepare))
+	os.Exit(loopback.Main(leakCheckingMain{m}, zookeeper.Prepare, elasticjob.Prepare))
 }
 
-// tidy stops ZooKeeper after the last test and then checks for leaked goroutines.
-type tidy struct{ *testing.M }
+// leakCheckingMain stops ZooKeeper after the last test and then checks for leaked goroutines.
+type leakCheckingMain struct{ *testing.M }
 
-func (t tidy) Run() int {
+func (t leakCheckingMain) Run() int {
 	code := t.M.Run()
-	if zoo != nil {
-		zoo.Stop()
+	if sharedZooKeeper != nil {
+		sharedZooKeeper.Stop()
 	}
 	if code != 0 {
 		return code

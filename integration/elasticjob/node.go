@@ -26,30 +26,30 @@ import (
 const Version = "3.0.4"
 
 //go:embed pom.xml
-var pom []byte
+var mavenPOM []byte
 
 //go:embed artifacts.sha256
-var sums []byte
+var jarChecksums []byte
 
 //go:embed java/Node.java
-var source []byte
+var javaSource []byte
 
-func bundle() javabundle.Bundle {
+func javaBundle() javabundle.Bundle {
 	return javabundle.Bundle{
-		Name: "elasticjob-" + Version, POM: pom, Sums: sums,
-		Sources: map[string][]byte{"bluegreen/integration/Node.java": source},
+		Name: "elasticjob-" + Version, POM: mavenPOM, Checksums: jarChecksums,
+		Sources: map[string][]byte{"bluegreen/integration/Node.java": javaSource},
 	}
 }
 
 // Prepare resolves and checks ElasticJob's artifacts (14 MB, once per machine). Pass it to
 // loopback.Main.
 func Prepare(ctx context.Context) error {
-	_, err := bundle().Resolve(ctx)
+	_, err := javaBundle().Resolve(ctx)
 	return err
 }
 
-// startLimit is the maximum time until a server has scheduled its jobs.
-const startLimit = 5 * time.Minute
+// startTimeout is the maximum time until a server has scheduled its jobs.
+const startTimeout = 5 * time.Minute
 
 // Cluster is the common configuration of several servers.
 type Cluster struct {
@@ -80,7 +80,7 @@ type Node struct {
 // fails it with BLUEGREEN_REQUIRE_REAL=1.
 func New(t testing.TB, c Cluster) *Cluster {
 	t.Helper()
-	if _, err := bundle().Resolve(t.Context()); err != nil {
+	if _, err := javaBundle().Resolve(t.Context()); err != nil {
 		if _, missing := errors.AsType[*javabundle.MissingError](err); missing {
 			Unavailable(t, err)
 		}
@@ -94,10 +94,10 @@ func New(t testing.TB, c Cluster) *Cluster {
 // BLUEGREEN_REQUIRE_REAL=1.
 func Unavailable(t testing.TB, err error) {
 	t.Helper()
-	if javabundle.Required() {
+	if javabundle.IsSkipForbidden() {
 		t.Fatalf("ElasticJob: %v", err)
 	}
-	t.Skipf("ELASTICJOB NOT TESTED: %v\n(install what is missing and run `go test` in the integration folder again; %s=1 makes this a failure)", err, javabundle.RequireEnv)
+	t.Skipf("ELASTICJOB NOT TESTED: %v\n(install the missing requirement and run `go test` in the integration directory again; set %s=1 to fail instead of skipping)", err, javabundle.ForbidSkipEnv)
 }
 
 // Run starts a server with the address of the network interface, and returns when its jobs are
@@ -114,19 +114,19 @@ func (c *Cluster) Launch(t testing.TB, device, ip string) *Node {
 	t.Helper()
 	n := &Node{IP: ip}
 	if err := n.launch(t.Context(), c, device); err != nil {
-		t.Fatalf("start the ElasticJob server %s: %v", ip, err)
+		t.Fatalf("failed to start the ElasticJob server %s: %v", ip, err)
 	}
 	t.Cleanup(n.Stop)
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("last lines of the ElasticJob server %s:\n%s", ip, n.process.Tail(25))
+			t.Logf("last log lines of the ElasticJob server %s:\n%s", ip, n.process.Tail(25))
 		}
 	})
 	return n
 }
 
 func (n *Node) launch(ctx context.Context, c *Cluster, device string) error {
-	files, err := bundle().Resolve(ctx)
+	files, err := javaBundle().Resolve(ctx)
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (n *Node) launch(ctx context.Context, c *Cluster, device string) error {
 	}
 	defer childIn.Close()
 	n.stdin = in
-	args := javabundle.Flags(
+	args := javabundle.JVMFlags(
 		"-Xmx96m",
 		"-Delasticjob.preferred.network.interface="+device, "-Delasticjob.preferred.network.ip="+n.IP,
 	)
@@ -147,8 +147,8 @@ func (n *Node) launch(ctx context.Context, c *Cluster, device string) error {
 		args = append(args, "-Dbluegreen."+name+"="+value)
 	}
 	n.process, err = proc.Start(proc.Config{
-		Path: files.Java, Args: append(args, "-cp", files.ClassPath(), "bluegreen.integration.Node"),
-		Dir: c.dir, Stdin: childIn, Enter: c.Space.Enter,
+		Path: files.JavaPath, Args: append(args, "-cp", files.ClassPath(), "bluegreen.integration.Node"),
+		Dir: c.dir, Stdin: childIn, EnterNamespace: c.Space.Enter,
 	})
 	return err
 }
@@ -156,10 +156,10 @@ func (n *Node) launch(ctx context.Context, c *Cluster, device string) error {
 // Ready waits until the server has scheduled its jobs.
 func (n *Node) Ready(t testing.TB) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), startLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
 	defer cancel()
 	if _, err := n.process.WaitLine(ctx, "node is ready"); err != nil {
-		t.Fatalf("the ElasticJob server %s: %v", n.IP, err)
+		t.Fatalf("the ElasticJob server %s did not become ready: %v", n.IP, err)
 	}
 }
 
@@ -178,14 +178,14 @@ func (n *Node) Pause() (resume func()) {
 	return func() { _ = n.process.Signal(syscall.SIGCONT) }
 }
 
-func (c *Cluster) holdFile(job, ip string) string {
+func (c *Cluster) blockRunsFile(job, ip string) string {
 	return filepath.Join(c.dir, "hold."+job+"."+ip)
 }
 
 // Hold makes the runs of a job on a server continue until Let is called.
 func (c *Cluster) Hold(t testing.TB, job, ip string) {
 	t.Helper()
-	if err := os.WriteFile(c.holdFile(job, ip), nil, 0o600); err != nil {
+	if err := os.WriteFile(c.blockRunsFile(job, ip), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -193,7 +193,7 @@ func (c *Cluster) Hold(t testing.TB, job, ip string) {
 // Let ends the runs that Hold has prolonged.
 func (c *Cluster) Let(t testing.TB, job, ip string) {
 	t.Helper()
-	if err := os.Remove(c.holdFile(job, ip)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(c.blockRunsFile(job, ip)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.Fatal(err)
 	}
 }
@@ -232,7 +232,7 @@ func (c *Cluster) Log(t testing.TB) (lines []Line) {
 		var at int64
 		var what string
 		if _, err := fmt.Fscan(strings.NewReader(text), &at, &what, &l.Job, &l.Item, &l.IP, &l.PID); err != nil {
-			t.Fatalf("log line %q: %v", text, err)
+			t.Fatalf("failed to parse log line %q: %v", text, err)
 		}
 		l.At, l.Start = time.UnixMilli(at), what == "start"
 		lines = append(lines, l)

@@ -16,8 +16,8 @@ import (
 // colour and prints its events. The value contains the address of Nacos.
 const operatorEnv = "BLUEGREEN_FAULTS_OPERATOR"
 
-// operation is the value of operatorEnv.
-type operation struct {
+// operatorConfig is the value of operatorEnv.
+type operatorConfig struct {
 	Address, Dir string
 	Color        sdk.Color
 }
@@ -28,15 +28,15 @@ func operatorMain() {
 	if raw == "" {
 		return
 	}
-	if err := operate(raw); err != nil {
+	if err := runOperator(raw); err != nil {
 		fmt.Fprintln(os.Stderr, "operator:", err)
 		os.Exit(1)
 	}
 	os.Exit(0)
 }
 
-func operate(raw string) error {
-	var o operation
+func runOperator(raw string) error {
+	var o operatorConfig
 	if err := json.Unmarshal([]byte(raw), &o); err != nil {
 		return err
 	}
@@ -44,8 +44,8 @@ func operate(raw string) error {
 	if err != nil {
 		return err
 	}
-	s := store.New(n, append(quick(), store.WithAuthor("faults, the operator that dies"),
+	s := store.New(n, append(shortWaitOptions(), store.WithAuthor("faults, the operator that dies"),
 		store.WithObserver(func(e store.Event) { fmt.Fprintln(os.Stdout, e) }))...)
-	_, err = s.Close(context.Background(), channel, o.Color)
+	_, err = s.Close(context.Background(), channelName, o.Color)
 	return err
 }

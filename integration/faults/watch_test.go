@@ -12,45 +12,45 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 )
 
-// watcher is a plain subscriber of nacos-sdk-go on the operator's wire. It stores all received
+// instanceWatcher is a plain subscriber of nacos-sdk-go on the operator's link. It stores all received
 // lists.
-type watcher struct {
-	mu    sync.Mutex
-	lists []list
+type instanceWatcher struct {
+	mu            sync.Mutex
+	receivedLists []instanceList
 }
 
-// list is a received list, with its ports by colour.
-type list struct {
-	at    time.Time
-	ports map[string][]uint64
+// instanceList is a received list, with its ports by colour.
+type instanceList struct {
+	receivedAt   time.Time
+	portsByColor map[string][]uint64
 }
 
-func watch(t *testing.T, server *nacos.Server, service string) *watcher {
+func watchInstances(t *testing.T, server *nacos.Server, service string) *instanceWatcher {
 	t.Helper()
 	client := namingtest.Open(t, server.Host(), uint64(server.Port()))
-	w := &watcher{}
-	namingtest.Subscribe(t, client, &vo.SubscribeParam{ServiceName: service, GroupName: group, SubscribeCallback: w.on})
+	w := &instanceWatcher{}
+	namingtest.Subscribe(t, client, &vo.SubscribeParam{ServiceName: service, GroupName: registryGroup, SubscribeCallback: w.onInstances})
 	return w
 }
 
-// on stores a list. nacos-sdk-go reports an empty list as an error.
-func (w *watcher) on(instances []model.Instance, _ error) {
-	l := list{at: time.Now(), ports: map[string][]uint64{}}
+// onInstances stores a list. nacos-sdk-go reports an empty list as an error.
+func (w *instanceWatcher) onInstances(instances []model.Instance, _ error) {
+	l := instanceList{receivedAt: time.Now(), portsByColor: map[string][]uint64{}}
 	for _, i := range instances {
 		color := i.Metadata["bg.color"]
-		l.ports[color] = append(l.ports[color], i.Port)
+		l.portsByColor[color] = append(l.portsByColor[color], i.Port)
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.lists = append(w.lists, l)
+	w.receivedLists = append(w.receivedLists, l)
 }
 
-// since returns the lists that were received after a time.
-func (w *watcher) since(from time.Time) (lists []list) {
+// listsReceivedAfterTime returns the lists that were received after a time.
+func (w *instanceWatcher) listsReceivedAfterTime(from time.Time) (lists []instanceList) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, l := range w.lists {
-		if l.at.After(from) {
+	for _, l := range w.receivedLists {
+		if l.receivedAt.After(from) {
 			lists = append(lists, l)
 		}
 	}

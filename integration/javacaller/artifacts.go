@@ -13,16 +13,16 @@ import (
 const DubboVersion = dubbojava.Version
 
 //go:embed java/Caller.java
-var source []byte
+var javaSource []byte
 
-func bundle() javabundle.Bundle { return dubbojava.Bundle("Caller", source) }
+func javaBundle() javabundle.Bundle { return dubbojava.Bundle("Caller", javaSource) }
 
-// resolve returns the files of a caller, which include the interface of its service.
-func resolve(ctx context.Context, cfg Config) (*javabundle.Resolved, error) {
+// resolveBundle returns the files of a caller, which include the interface of its service.
+func resolveBundle(ctx context.Context, cfg Config) (*javabundle.Resolved, error) {
 	if cfg.Interface == "" {
-		return bundle().Resolve(ctx)
+		return javaBundle().Resolve(ctx)
 	}
-	b, err := dubbojava.WithInterface(bundle(), cfg.Interface, cfg.Methods)
+	b, err := dubbojava.WithInterface(javaBundle(), cfg.Interface, cfg.Methods)
 	if err != nil {
 		return nil, fmt.Errorf("javacaller: %w", err)
 	}
@@ -32,6 +32,6 @@ func resolve(ctx context.Context, cfg Config) (*javabundle.Resolved, error) {
 // Prepare downloads and checks the caller's artifacts (about 30 MB, once per machine), so that a
 // later Start needs no network. Pass it to loopback.Main.
 func Prepare(ctx context.Context) error {
-	_, err := bundle().Resolve(ctx)
+	_, err := javaBundle().Resolve(ctx)
 	return err
 }

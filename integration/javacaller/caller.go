@@ -55,8 +55,8 @@ const (
 	Application = "application"
 )
 
-// migration contains Dubbo's names for the modes.
-var migration = map[string]string{Interface: "FORCE_INTERFACE", Application: "FORCE_APPLICATION"}
+// dubboDiscoveryModes contains Dubbo's names for the modes.
+var dubboDiscoveryModes = map[string]string{Interface: "FORCE_INTERFACE", Application: "FORCE_APPLICATION"}
 
 // startTimeout is the maximum time until a caller accepts commands.
 const startTimeout = 5 * time.Minute
@@ -67,7 +67,7 @@ type Caller struct {
 	cfg     Config
 	dir     string
 	process *proc.Process
-	link    *link
+	pipes   *processPipes
 }
 
 // Start starts a caller and stops it when the test ends. If the machine has no JDK or Maven, it
@@ -76,16 +76,16 @@ func Start(t testing.TB, cfg Config) *Caller {
 	t.Helper()
 	c, err := Run(context.Background(), cfg)
 	var missing *javabundle.MissingError
-	if errors.As(err, &missing) && !javabundle.Required() {
-		t.Skipf("JAVA CALLER NOT TESTED: %v\n(install what is missing and run `go test` in the integration folder again; %s=1 makes this a failure)", err, javabundle.RequireEnv)
+	if errors.As(err, &missing) && !javabundle.IsSkipForbidden() {
+		t.Skipf("JAVA CALLER NOT TESTED: %v\n(install the missing requirement and run `go test` in the integration directory again; set %s=1 to fail instead of skipping)", err, javabundle.ForbidSkipEnv)
 	}
 	if err != nil {
-		t.Fatalf("start the Java caller: %v", err)
+		t.Fatalf("failed to start the Java caller: %v", err)
 	}
 	t.Cleanup(c.Stop)
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("last lines of the Java caller:\n%s", c.process.Tail(25))
+			t.Logf("last log lines of the Java caller:\n%s", c.process.Tail(25))
 		}
 	})
 	return c
@@ -97,7 +97,7 @@ func Run(ctx context.Context, cfg Config) (*Caller, error) {
 	cfg = withDefaults(cfg)
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	files, err := resolve(ctx, cfg)
+	files, err := resolveBundle(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -136,33 +136,33 @@ func withDefaults(cfg Config) Config {
 }
 
 func (c *Caller) launch(ctx context.Context, files *javabundle.Resolved) error {
-	l, ends, err := newLink()
+	l, ends, err := newProcessPipes()
 	if err != nil {
 		return fmt.Errorf("javacaller: %w", err)
 	}
-	c.link = l
+	c.pipes = l
 	defer ends.close()
 	c.process, err = proc.Start(proc.Config{
-		Path: files.Java, Args: c.javaArgs(files), Dir: c.dir, Env: []string{"DUBBO_IP_TO_BIND=127.0.0.1"},
+		Path: files.JavaPath, Args: c.javaArgs(files), Dir: c.dir, Env: []string{"DUBBO_IP_TO_BIND=127.0.0.1"},
 		Stdin: ends.stdin, Stdout: ends.stdout, Output: c.cfg.Output,
 	})
 	if err != nil {
 		return fmt.Errorf("javacaller: %w", err)
 	}
-	if _, err := l.answer(ctx, 0, c.process.Done()); err != nil {
+	if _, err := l.awaitResponse(ctx, 0, c.process.Done()); err != nil {
 		return fmt.Errorf("javacaller: %w\n%s", err, c.process.Tail(40))
 	}
 	return nil
 }
 
 func (c *Caller) javaArgs(files *javabundle.Resolved) []string {
-	args := javabundle.Flags(
+	args := javabundle.JVMFlags(
 		"-Xmx192m",
 		"-Duser.home="+c.dir,
 		"-Djava.io.tmpdir="+c.dir,
 		"-DJM.LOG.PATH="+filepath.Join(c.dir, "logs"),
 		"-DJM.SNAPSHOT.PATH="+c.dir,
-		"-Ddubbo.application.service-discovery.migration="+migration[c.cfg.Mode],
+		"-Ddubbo.application.service-discovery.migration="+dubboDiscoveryModes[c.cfg.Mode],
 	)
 	for name, value := range map[string]string{
 		"registry": c.cfg.Registry, "group": c.cfg.Group, "interface": c.cfg.Interface, "application": c.cfg.Application, "mode": c.cfg.Mode,
@@ -176,14 +176,14 @@ func (c *Caller) javaArgs(files *javabundle.Resolved) []string {
 
 // Stop ends the process and deletes its files. It may be called twice.
 func (c *Caller) Stop() {
-	if c.link != nil {
-		c.link.hangUp()
+	if c.pipes != nil {
+		c.pipes.closeStdin()
 	}
 	if c.process != nil {
 		c.process.Stop(3 * time.Second)
 	}
-	if c.link != nil {
-		c.link.wait()
+	if c.pipes != nil {
+		c.pipes.awaitReaderDone()
 	}
 	_ = os.RemoveAll(c.dir)
 }

@@ -15,7 +15,7 @@ import (
 // load, and the received lists.
 func TestMain(m *testing.M) { os.Exit(loopback.Shared(m, nacos.Prepare, javacaller.Prepare)) }
 
-func TestProvidersGoneIsAnErrorNotAHang(t *testing.T) {
+func TestCallFailsWithoutProviders(t *testing.T) {
 	s := nacos.Shared(t)
 	c := javacaller.Start(t, javacaller.Config{
 		Registry: s.Addr(), Interface: "bluegreen.integration.Nobody", Methods: []string{"Ask"}, Timeout: time.Second,
@@ -28,7 +28,7 @@ func TestProvidersGoneIsAnErrorNotAHang(t *testing.T) {
 	}
 }
 
-func TestConfigIsChecked(t *testing.T) {
+func TestInvalidConfigIsRejected(t *testing.T) {
 	for name, cfg := range map[string]javacaller.Config{
 		"interface":  {Interface: "a b", Methods: []string{"M"}},
 		"method":     {Interface: "a.B", Methods: []string{"M();"}},

@@ -64,19 +64,21 @@ func (t Tally) String() string {
 
 // Call makes n calls of the first method one after another, with a pause after each, and returns
 // their results. Failed calls are counted and do not cause an error.
-func (c *Caller) Call(n int, gap time.Duration) (Tally, error) { return c.CallBy(c.balancer(), n, gap) }
+func (c *Caller) Call(n int, gap time.Duration) (Tally, error) {
+	return c.CallBy(c.defaultBalancer(), n, gap)
+}
 
 // CallBy is like Call, with the given load balancer.
 func (c *Caller) CallBy(balancer string, n int, gap time.Duration) (Tally, error) {
-	if err := c.callable(); err != nil {
+	if err := c.requireInterface(); err != nil {
 		return Tally{}, err
 	}
 	limit := time.Duration(n)*(gap+c.cfg.Timeout*time.Duration(c.cfg.Retries+1)) + commandTimeout
-	return c.do(limit, "call %s %d %d %s", c.cfg.Methods[0], n, gap.Milliseconds(), balancer)
+	return c.runCommand(limit, "call %s %d %d %s", c.cfg.Methods[0], n, gap.Milliseconds(), balancer)
 }
 
-// balancer returns the first load balancer.
-func (c *Caller) balancer() string {
+// defaultBalancer returns the first load balancer.
+func (c *Caller) defaultBalancer() string {
 	first, _, _ := strings.Cut(c.cfg.LoadBalance, ",")
 	return first
 }
@@ -84,57 +86,57 @@ func (c *Caller) balancer() string {
 // Load starts calls of the first method in the background until StopLoad. The given number of
 // threads send calls, with a pause after each.
 func (c *Caller) Load(threads int, gap time.Duration) error {
-	if err := c.callable(); err != nil {
+	if err := c.requireInterface(); err != nil {
 		return err
 	}
-	_, err := c.do(commandTimeout, "load %s %d %d %s", c.cfg.Methods[0], gap.Milliseconds(), threads, c.balancer())
+	_, err := c.runCommand(commandTimeout, "load %s %d %d %s", c.cfg.Methods[0], gap.Milliseconds(), threads, c.defaultBalancer())
 	return err
 }
 
 // LoadStats returns the results of the load so far.
-func (c *Caller) LoadStats() (Tally, error) { return c.do(commandTimeout, "stats") }
+func (c *Caller) LoadStats() (Tally, error) { return c.runCommand(commandTimeout, "stats") }
 
 // StopLoad ends the load, waits for its last calls, and returns the results.
 func (c *Caller) StopLoad() (Tally, error) {
-	return c.do(commandTimeout+c.cfg.Timeout*time.Duration(c.cfg.Retries+1), "stop")
+	return c.runCommand(commandTimeout+c.cfg.Timeout*time.Duration(c.cfg.Retries+1), "stop")
 }
 
 // Watch subscribes to a Nacos service with the plain Java Nacos client. Pushes returns the received
 // lists.
 func (c *Caller) Watch(service, group string) error {
 	if strings.ContainsAny(service+group, " \n") {
-		return fmt.Errorf("javacaller: service %q or group %q holds a space", service, group)
+		return fmt.Errorf("javacaller: service %q or group %q contains whitespace", service, group)
 	}
-	_, err := c.do(commandTimeout, "watch %s %s", service, group)
+	_, err := c.runCommand(commandTimeout, "watch %s %s", service, group)
 	return err
 }
 
 // Pushes returns the lists that the Java client has received for a watched service, oldest first.
 func (c *Caller) Pushes(service, group string) []Push {
-	return c.link.pushesOf(service, group)
+	return c.pipes.pushesForService(service, group)
 }
 
 // commandTimeout is the time limit of a command, in addition to the time for its calls.
 const commandTimeout = 30 * time.Second
 
-func (c *Caller) callable() error {
+func (c *Caller) requireInterface() error {
 	if c.cfg.Interface == "" {
-		return errors.New("javacaller: started without an interface, it can only watch")
+		return errors.New("javacaller: cannot make calls because Config.Interface is empty; only Watch is available")
 	}
 	return nil
 }
 
-func (c *Caller) do(limit time.Duration, format string, args ...any) (Tally, error) {
+func (c *Caller) runCommand(limit time.Duration, format string, args ...any) (Tally, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	a, err := c.link.command(ctx, c.process.Done(), fmt.Sprintf(format, args...))
+	a, err := c.pipes.sendCommand(ctx, c.process.Done(), fmt.Sprintf(format, args...))
 	if err != nil {
 		return Tally{}, fmt.Errorf("javacaller: %w\n%s", err, c.process.Tail(20))
 	}
-	return Tally{Replies: counts(a.Replies), Errors: counts(a.Errors)}, nil
+	return Tally{Replies: countsFromWire(a.Replies), Errors: countsFromWire(a.Errors)}, nil
 }
 
-func counts(wire map[string]wireCount) map[string]Count {
+func countsFromWire(wire map[string]wireCount) map[string]Count {
 	out := make(map[string]Count, len(wire))
 	for text, c := range wire {
 		out[text] = Count{N: c.N, First: time.UnixMilli(c.FirstMs), Last: time.UnixMilli(c.LastMs)}

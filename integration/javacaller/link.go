@@ -39,8 +39,8 @@ type wireCount struct {
 	LastMs  int64 `json:"lastMs"`
 }
 
-// message is one line of output of the Java process: an answer, or a push without an ID.
-type message struct {
+// outputMessage is one line of output of the Java process: an answer, or a push without an ID.
+type outputMessage struct {
 	ID      int                  `json:"id"`
 	OK      bool                 `json:"ok"`
 	Error   string               `json:"error"`
@@ -49,51 +49,51 @@ type message struct {
 	Push    *Push                `json:"push"`
 }
 
-// link implements the line protocol with the Java process.
-type link struct {
-	in, out *os.File // the ends of the pipes in this process
-	answers chan message
-	ended   chan struct{} // closed when the reader has ended
+// processPipes implements the line protocol with the Java process.
+type processPipes struct {
+	stdin, stdout *os.File // the ends of the pipes in this process
+	responses     chan outputMessage
+	readerDone    chan struct{} // closed when the reader has ended
 
-	turn   sync.Mutex // allows one command at a time
-	lastID int
+	commandMu     sync.Mutex // allows one command at a time
+	lastCommandID int
 
 	mu     sync.Mutex
 	pushes []Push
 }
 
-// childEnds contains the ends of the pipes in the Java process.
-type childEnds struct{ stdin, stdout *os.File }
+// childPipeEnds contains the ends of the pipes in the Java process.
+type childPipeEnds struct{ stdin, stdout *os.File }
 
-func (e childEnds) close() {
+func (e childPipeEnds) close() {
 	_ = e.stdin.Close()
 	_ = e.stdout.Close()
 }
 
-func newLink() (*link, childEnds, error) {
+func newProcessPipes() (*processPipes, childPipeEnds, error) {
 	childIn, in, err := os.Pipe()
 	if err != nil {
-		return nil, childEnds{}, err
+		return nil, childPipeEnds{}, err
 	}
 	out, childOut, err := os.Pipe()
 	if err != nil {
 		_, _ = childIn.Close(), in.Close()
-		return nil, childEnds{}, err
+		return nil, childPipeEnds{}, err
 	}
-	l := &link{in: in, out: out, answers: make(chan message, 16), ended: make(chan struct{})}
-	go l.read()
-	return l, childEnds{childIn, childOut}, nil
+	l := &processPipes{stdin: in, stdout: out, responses: make(chan outputMessage, 16), readerDone: make(chan struct{})}
+	go l.readLoop()
+	return l, childPipeEnds{childIn, childOut}, nil
 }
 
-func (l *link) read() {
-	defer close(l.ended)
-	defer l.out.Close()
-	lines := bufio.NewScanner(l.out)
+func (l *processPipes) readLoop() {
+	defer close(l.readerDone)
+	defer l.stdout.Close()
+	lines := bufio.NewScanner(l.stdout)
 	lines.Buffer(nil, 16<<20)
 	for lines.Scan() {
-		var m message
+		var m outputMessage
 		if err := json.Unmarshal(lines.Bytes(), &m); err != nil {
-			m = message{ID: -1, Error: fmt.Sprintf("unreadable line %q: %v", lines.Text(), err)}
+			m = outputMessage{ID: -1, Error: fmt.Sprintf("failed to parse output line %q: %v", lines.Text(), err)}
 		}
 		if m.Push != nil {
 			l.mu.Lock()
@@ -102,13 +102,13 @@ func (l *link) read() {
 			continue
 		}
 		select {
-		case l.answers <- m:
+		case l.responses <- m:
 		default: // commands are sent one at a time, so there cannot be that many answers
 		}
 	}
 }
 
-func (l *link) pushesOf(service, group string) []Push {
+func (l *processPipes) pushesForService(service, group string) []Push {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var out []Push
@@ -120,43 +120,43 @@ func (l *link) pushesOf(service, group string) []Push {
 	return slices.Clip(out)
 }
 
-// command sends one line and waits for its answer.
-func (l *link) command(ctx context.Context, died <-chan struct{}, text string) (message, error) {
-	l.turn.Lock()
-	defer l.turn.Unlock()
-	l.lastID++
-	if _, err := fmt.Fprintf(l.in, "%d %s\n", l.lastID, text); err != nil {
-		return message{}, fmt.Errorf("%q: %w", text, err)
+// sendCommand sends one line and waits for its answer.
+func (l *processPipes) sendCommand(ctx context.Context, died <-chan struct{}, text string) (outputMessage, error) {
+	l.commandMu.Lock()
+	defer l.commandMu.Unlock()
+	l.lastCommandID++
+	if _, err := fmt.Fprintf(l.stdin, "%d %s\n", l.lastCommandID, text); err != nil {
+		return outputMessage{}, fmt.Errorf("%q: %w", text, err)
 	}
-	m, err := l.answer(ctx, l.lastID, died)
+	m, err := l.awaitResponse(ctx, l.lastCommandID, died)
 	if err != nil {
-		return message{}, fmt.Errorf("%q: %w", text, err)
+		return outputMessage{}, fmt.Errorf("%q: %w", text, err)
 	}
 	return m, nil
 }
 
-// answer waits for the answer with the given ID. It ignores late answers to earlier commands.
-func (l *link) answer(ctx context.Context, id int, died <-chan struct{}) (message, error) {
+// awaitResponse waits for the answer with the given ID. It ignores late answers to earlier commands.
+func (l *processPipes) awaitResponse(ctx context.Context, id int, died <-chan struct{}) (outputMessage, error) {
 	for {
 		select {
-		case m := <-l.answers:
+		case m := <-l.responses:
 			switch {
 			case m.ID >= 0 && m.ID < id:
 				continue
 			case !m.OK:
-				return message{}, errors.New(m.Error)
+				return outputMessage{}, errors.New(m.Error)
 			}
 			return m, nil
 		case <-died:
-			return message{}, errors.New("the Java process has ended")
+			return outputMessage{}, errors.New("the Java process has exited")
 		case <-ctx.Done():
-			return message{}, context.Cause(ctx)
+			return outputMessage{}, context.Cause(ctx)
 		}
 	}
 }
 
-// hangUp closes the standard input of the Java process, which ends the process.
-func (l *link) hangUp() { _ = l.in.Close() }
+// closeStdin closes the standard input of the Java process, which ends the process.
+func (l *processPipes) closeStdin() { _ = l.stdin.Close() }
 
-// wait waits until the reader has ended.
-func (l *link) wait() { <-l.ended }
+// awaitReaderDone waits until the reader has ended.
+func (l *processPipes) awaitReaderDone() { <-l.readerDone }

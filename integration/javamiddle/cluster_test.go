@@ -18,24 +18,24 @@ import (
 )
 
 const (
-	rulesGroup = "BG_JAVA_MIDDLE"
-	checkout   = "checkout"
-	billing    = "billing.eu" // Dubbo cannot match an attachment with a dot in its name
+	rulesGroup      = "BG_JAVA_MIDDLE"
+	checkoutChannel = "checkout"
+	billingChannel  = "billing.eu" // Dubbo cannot match an attachment with a dot in its name
 
-	order  = "middle-order"
-	stock  = "middle-stock"
-	ledger = "middle-ledger"
+	orderService  = "middle-order"
+	stockService  = "middle-stock"
+	ledgerService = "middle-ledger"
 
-	javaByInterface   = "middle-java-a"
-	javaByApplication = "middle-java-b"
+	interfaceDiscoveryApp   = "middle-java-a"
+	applicationDiscoveryApp = "middle-java-b"
 )
 
 var (
-	servicesOf = map[string][]string{checkout: {order, stock}, billing: {ledger}}
-	javaApps   = []string{javaByInterface, javaByApplication}
-	ifaceOf    = map[string]string{
-		order: "bluegreen.middle.Order", stock: "bluegreen.middle.Stock", ledger: "bluegreen.middle.Ledger",
-		javaByInterface: "bluegreen.middle.JavaA", javaByApplication: "bluegreen.middle.JavaB",
+	servicesByChannel  = map[string][]string{checkoutChannel: {orderService, stockService}, billingChannel: {ledgerService}}
+	javaApps           = []string{interfaceDiscoveryApp, applicationDiscoveryApp}
+	interfaceByService = map[string]string{
+		orderService: "bluegreen.middle.Order", stockService: "bluegreen.middle.Stock", ledgerService: "bluegreen.middle.Ledger",
+		interfaceDiscoveryApp: "bluegreen.middle.JavaA", applicationDiscoveryApp: "bluegreen.middle.JavaB",
 	}
 )
 
@@ -57,35 +57,35 @@ func newCluster(t *testing.T) *cluster {
 	c := &cluster{t: t, server: nacos.Shared(t), nodes: map[string]*dubbotest.Node{}}
 	c.store = store.New(rulestest.Open(t, c.server.Addr(), rulesGroup), store.WithPoll(250*time.Millisecond), store.WithSettle(500*time.Millisecond),
 		store.WithQuiet(time.Second), store.WithTimeout(eventually.Limit), store.WithAbortLimit(eventually.Limit))
-	for channel, services := range servicesOf {
-		c.must(c.store.Create(t.Context(), channel, services))
+	for channel, services := range servicesByChannel {
+		c.failOnError(c.store.Create(t.Context(), channel, services))
 	}
-	c.must(nil, c.store.SetJitter(t.Context(), 0))
+	c.failOnError(nil, c.store.SetJitter(t.Context(), 0))
 	for _, color := range sdk.Colors {
-		c.deploy(color, "v1", stock, ledger)
+		c.deployColor(color, "v1", stockService, ledgerService)
 	}
 	java := make([]*javaprovider.Provider, 0, len(javaApps))
-	for app, discovery := range map[string]string{javaByInterface: javaprovider.Interface, javaByApplication: javaprovider.Application} {
+	for app, discovery := range map[string]string{interfaceDiscoveryApp: javaprovider.Interface, applicationDiscoveryApp: javaprovider.Application} {
 		java = append(java, javaprovider.Spawn(t, javaprovider.Config{
-			Registry: c.server.Addr(), Application: app, Interface: ifaceOf[app], Methods: []string{dubbotest.Method}, Port: freeport.New(t),
-			Reply: app, Calls: []string{ifaceOf[stock], ifaceOf[ledger]}, Discovery: discovery,
+			Registry: c.server.Addr(), Application: app, Interface: interfaceByService[app], Methods: []string{dubbotest.Method}, Port: freeport.New(t),
+			Reply: app, Calls: []string{interfaceByService[stockService], interfaceByService[ledgerService]}, Discovery: discovery,
 		}))
 	}
 	for _, p := range java {
 		p.Ready(t)
 	}
 	for _, color := range sdk.Colors {
-		c.deploy(color, "v1", order)
+		c.deployColor(color, "v1", orderService)
 	}
 	c.gateway = dubbotest.Start(t, dubbotest.Config{
-		App: "middle-gateway", Registry: c.server.Addr(), RulesGroup: rulesGroup, Quick: true,
-		Consume: []string{ifaceOf[order], ifaceOf[javaByInterface], ifaceOf[javaByApplication]},
+		App: "middle-gateway", Registry: c.server.Addr(), RulesGroup: rulesGroup, SkipStopNotice: true,
+		Consume: []string{interfaceByService[orderService], interfaceByService[interfaceDiscoveryApp], interfaceByService[applicationDiscoveryApp]},
 	})
 	return c
 }
 
-// deploy starts the processes of a colour, after it has stopped the previous ones.
-func (c *cluster) deploy(color sdk.Color, version string, services ...string) {
+// deployColor starts the processes of a colour, after it has stopped the previous ones.
+func (c *cluster) deployColor(color sdk.Color, version string, services ...string) {
 	c.t.Helper()
 	started := make([]*dubbotest.Node, 0, len(services))
 	for _, service := range services {
@@ -95,19 +95,20 @@ func (c *cluster) deploy(color sdk.Color, version string, services ...string) {
 		}
 		cfg := dubbotest.Config{
 			App: service, Color: color.String(), Version: version, Registry: c.server.Addr(), RulesGroup: rulesGroup,
-			Mode: dubbotest.All, Provide: []string{ifaceOf[service]}, Quick: true,
+			Mode: dubbotest.All, Provide: []string{interfaceByService[service]}, SkipStopNotice: true,
 		}
-		if service == order {
-			cfg.Mode, cfg.Consume = dubbotest.Interface, []string{ifaceOf[ledger], ifaceOf[javaByInterface], ifaceOf[javaByApplication]}
-			cfg.Then = strings.Join(cfg.Consume, ";")
+		if service == orderService {
+			cfg.Mode, cfg.Consume = dubbotest.Interface, []string{interfaceByService[ledgerService], interfaceByService[interfaceDiscoveryApp], interfaceByService[applicationDiscoveryApp]}
+			cfg.DefaultCalls = strings.Join(cfg.Consume, ";")
 		}
 		c.nodes[key] = dubbotest.Spawn(c.t, cfg)
 		started = append(started, c.nodes[key])
 	}
 	for _, n := range started {
-		n.Ready()
+		n.AwaitReady()
 	}
-	// Open records the version that control sees, and the report of a stopped process stays for a moment.
+	// Open records the version that control sees, and the report of a stopped process stays for a
+	// moment.
 	eventually.True(c.t, "control sees only "+version+" on "+color.String(), func() bool {
 		reports, err := c.store.Agents(c.t.Context())
 		current := 0
@@ -123,16 +124,16 @@ func (c *cluster) deploy(color sdk.Color, version string, services ...string) {
 	})
 }
 
-func (c *cluster) must(_ any, err error) {
+func (c *cluster) failOnError(_ any, err error) {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-// registryJava runs `bluegreen registry java` and returns its output.
-func (c *cluster) registryJava(args ...string) (string, error) {
-	exe, err := bluegreen.Path()
+// runRegistryJavaCommand runs `bluegreen registry java` and returns its output.
+func (c *cluster) runRegistryJavaCommand(args ...string) (string, error) {
+	exe, err := bluegreenCommand.Path()
 	if err != nil {
 		return "", err
 	}
@@ -141,9 +142,9 @@ func (c *cluster) registryJava(args ...string) (string, error) {
 	return string(out), err
 }
 
-func (c *cluster) mustRegistryJava(args ...string) {
+func (c *cluster) mustRunRegistryJavaCommand(args ...string) {
 	c.t.Helper()
-	if out, err := c.registryJava(args...); err != nil {
+	if out, err := c.runRegistryJavaCommand(args...); err != nil {
 		c.t.Fatalf("registry java %q: %v\n%s", args, err, out)
 	}
 }
@@ -157,7 +158,7 @@ func (c *cluster) awaitJavaRoutes(attachment, service string, want sdk.Color) {
 	for _, app := range javaApps {
 		eventually.True(c.t, app+" calls "+want.String()+" for "+attachment, func() bool {
 			got := 0
-			for reply, n := range c.gateway.Call(ifaceOf[app], attachment, calls, 1).Replies {
+			for reply, n := range c.gateway.Call(interfaceByService[app], attachment, calls, 1).Replies {
 				if strings.Contains(reply, service+"/"+want.String()+"/") {
 					got += n
 				}
@@ -167,34 +168,34 @@ func (c *cluster) awaitJavaRoutes(attachment, service string, want sdk.Color) {
 	}
 }
 
-// tally counts requests.
-type tally struct {
-	all, mixed int
-	on         map[string]sdk.PerColor[int] // by channel: requests that have reached the colour
+// requestCounts counts requests.
+type requestCounts struct {
+	total, mixedColor int
+	byChannel         map[string]sdk.PerColor[int] // by channel: requests that have reached the colour
 }
 
-func tallyOf(replies map[string]int) tally {
-	sum := tally{on: map[string]sdk.PerColor[int]{}}
+func countRequests(replies map[string]int) requestCounts {
+	sum := requestCounts{byChannel: map[string]sdk.PerColor[int]{}}
 	for reply, n := range replies {
 		isMixed := false
-		for channel, services := range servicesOf {
+		for channel, services := range servicesByChannel {
 			colors := 0
 			for _, color := range sdk.Colors {
-				if hasReached(reply, services, color) {
+				if hasReachedColor(reply, services, color) {
 					colors++
-					sum.on[channel] = sum.on[channel].With(color, sum.on[channel].Of(color)+n)
+					sum.byChannel[channel] = sum.byChannel[channel].With(color, sum.byChannel[channel].Of(color)+n)
 				}
 			}
 			isMixed = isMixed || colors != 1
 		}
-		if sum.all += n; isMixed {
-			sum.mixed += n
+		if sum.total += n; isMixed {
+			sum.mixedColor += n
 		}
 	}
 	return sum
 }
 
-func hasReached(reply string, services []string, color sdk.Color) bool {
+func hasReachedColor(reply string, services []string, color sdk.Color) bool {
 	for _, service := range services {
 		if strings.Contains(reply, service+"/"+color.String()+"/") {
 			return true

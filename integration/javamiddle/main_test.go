@@ -11,9 +11,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
-const bluegreen program.Command = "cmd/bluegreen"
+const bluegreenCommand program.Command = "cmd/bluegreen"
 
 func TestMain(m *testing.M) {
 	dubbotest.Main()
-	os.Exit(loopback.Shared(m, nacos.Prepare, javaprovider.Prepare, bluegreen.Build))
+	os.Exit(loopback.Shared(m, nacos.Prepare, javaprovider.Prepare, bluegreenCommand.Build))
 }

@@ -19,23 +19,23 @@ import (
 )
 
 const (
-	channel    = "checkout"
-	order      = "shop-order" // with the SDK
-	stock      = "java-stock" // without the SDK
-	orderIface = "bluegreen.java.Order"
-	stockIface = "bluegreen.java.Stock"
-	byIface    = "providers:" + stockIface + "::"
-	group      = "DEFAULT_GROUP"
-	rulesGroup = "BG_JAVA"
-	bluePort   = 21101
-	greenPort  = 21102
+	channelName          = "checkout"
+	orderService         = "shop-order" // with the SDK
+	stockService         = "java-stock" // without the SDK
+	orderInterface       = "bluegreen.java.Order"
+	stockInterface       = "bluegreen.java.Stock"
+	stockInterfaceRecord = "providers:" + stockInterface + "::"
+	registryGroup        = "DEFAULT_GROUP"
+	rulesGroup           = "BG_JAVA"
+	bluePort             = 21101
+	greenPort            = 21102
 )
 
-// modes lists the modes of discovery.
-var modes = []string{dubbotest.Interface, dubbotest.Application}
+// discoveryModes lists the modes of discovery.
+var discoveryModes = []string{dubbotest.Interface, dubbotest.Application}
 
-// testCluster contains a Java service with two colours, a service with the SDK that calls it, and callers
-// of all kinds.
+// testCluster contains a Java service with two colours, a service with the SDK that calls it, and
+// callers of all kinds.
 type testCluster struct {
 	server  *nacos.Server
 	store   *store.Store
@@ -45,9 +45,9 @@ type testCluster struct {
 
 // caller calls the Java service directly or through order.
 type caller struct {
-	name string
-	call func(n int) (byReply map[string]int, failed int)
-	sdk  *dubbotest.Node // nil for a caller without the SDK
+	name       string
+	makeCalls  func(n int) (byReply map[string]int, failed int)
+	sdkProcess *dubbotest.Node // nil for a caller without the SDK
 }
 
 func newTestCluster(t *testing.T) *testCluster {
@@ -56,49 +56,49 @@ func newTestCluster(t *testing.T) *testCluster {
 	s.openStore(t)
 	for color, port := range map[string]int{"blue": bluePort, "green": greenPort} {
 		javaprovider.Spawn(t, javaprovider.Config{
-			Registry: s.server.Addr(), Application: stock, Interface: stockIface, Methods: []string{dubbotest.Method}, Port: port,
-			Reply: fmt.Sprintf("%s/%s/%d/", stock, color, port), Parameters: map[string]string{"zone": color},
+			Registry: s.server.Addr(), Application: stockService, Interface: stockInterface, Methods: []string{dubbotest.Method}, Port: port,
+			Reply: fmt.Sprintf("%s/%s/%d/", stockService, color, port), Parameters: map[string]string{"zone": color},
 		})
 	}
-	for _, name := range []string{byIface, stock} {
+	for _, name := range []string{stockInterfaceRecord, stockService} {
 		eventually.True(t, name+" has both", func() bool {
-			list, err := s.server.AdminList(t.Context(), group, name)
+			list, err := s.server.AdminList(t.Context(), registryGroup, name)
 			return err == nil && len(list) == 2
 		})
 	}
-	nodes := make([]*dubbotest.Node, 0, 2+2*len(modes))
+	nodes := make([]*dubbotest.Node, 0, 2+2*len(discoveryModes))
 	for _, color := range sdk.Colors {
 		nodes = append(nodes, dubbotest.Spawn(t, dubbotest.Config{
-			App: order, Color: color.String(), Registry: s.server.Addr(), RulesGroup: rulesGroup, Mode: dubbotest.All,
-			Provide: []string{orderIface}, Consume: []string{stockIface}, Quick: true,
+			App: orderService, Color: color.String(), Registry: s.server.Addr(), RulesGroup: rulesGroup, Mode: dubbotest.All,
+			Provide: []string{orderInterface}, Consume: []string{stockInterface}, SkipStopNotice: true,
 		}))
 	}
 	dubbotest.AwaitListed(t, nodes...)
-	for _, mode := range modes {
-		nodes = append(nodes, s.goCaller(t, mode, false), s.goCaller(t, mode, true))
+	for _, mode := range discoveryModes {
+		nodes = append(nodes, s.startGoCaller(t, mode, false), s.startGoCaller(t, mode, true))
 	}
-	for _, mode := range modes {
-		s.javaCaller(t, mode)
+	for _, mode := range discoveryModes {
+		s.startJavaCaller(t, mode)
 	}
 	for _, n := range nodes {
-		n.Ready()
+		n.AwaitReady()
 	}
 	return s
 }
 
-// goCaller starts a caller without waiting for it.
-func (s *testCluster) goCaller(t *testing.T, mode string, plain bool) *dubbotest.Node {
+// startGoCaller starts a caller without waiting for it.
+func (s *testCluster) startGoCaller(t *testing.T, mode string, plain bool) *dubbotest.Node {
 	t.Helper()
 	c := &caller{name: "Go with the SDK by " + mode}
 	n := dubbotest.Spawn(t, dubbotest.Config{
-		App: "gateway-" + mode, Registry: s.server.Addr(), RulesGroup: rulesGroup, Mode: mode, Plain: plain,
-		Consume: []string{orderIface, stockIface}, Quick: true,
+		App: "gateway-" + mode, Registry: s.server.Addr(), RulesGroup: rulesGroup, Mode: mode, WithoutSDK: plain,
+		Consume: []string{orderInterface, stockInterface}, SkipStopNotice: true,
 	})
-	if c.sdk = n; plain {
-		c.name, c.sdk = "plain Go by "+mode, nil
+	if c.sdkProcess = n; plain {
+		c.name, c.sdkProcess = "plain Go by "+mode, nil
 	}
-	c.call = func(times int) (map[string]int, int) {
-		got, failed := n.Call(stockIface, "", times, 1), 0
+	c.makeCalls = func(times int) (map[string]int, int) {
+		got, failed := n.Call(stockInterface, "", times, 1), 0
 		for text, x := range got.Errors {
 			t.Logf("%s: %s", c.name, text)
 			failed += x
@@ -109,13 +109,13 @@ func (s *testCluster) goCaller(t *testing.T, mode string, plain bool) *dubbotest
 	return n
 }
 
-func (s *testCluster) javaCaller(t *testing.T, mode string) {
+func (s *testCluster) startJavaCaller(t *testing.T, mode string) {
 	t.Helper()
 	c := &caller{name: "Java by " + mode}
 	java := javacaller.Start(t, javacaller.Config{
-		Registry: s.server.Addr(), Interface: stockIface, Methods: []string{dubbotest.Method}, Request: ";", Mode: mode,
+		Registry: s.server.Addr(), Interface: stockInterface, Methods: []string{dubbotest.Method}, Request: ";", Mode: mode,
 	})
-	c.call = func(times int) (map[string]int, int) {
+	c.makeCalls = func(times int) (map[string]int, int) {
 		tally, err := java.Call(times, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -139,7 +139,7 @@ func (s *testCluster) openStore(t *testing.T) {
 			t.Logf("%6.2f s  %s", time.Since(began).Seconds(), e)
 			s.events = append(s.events, e.String())
 		}))
-	if _, err := s.store.Create(t.Context(), channel, []string{order, stock}); err != nil {
+	if _, err := s.store.Create(t.Context(), channelName, []string{orderService, stockService}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.store.SetJitter(t.Context(), 0); err != nil {
@@ -147,15 +147,15 @@ func (s *testCluster) openStore(t *testing.T) {
 	}
 }
 
-// said reports whether an event of control contains all these words.
-func (s *testCluster) said(words ...string) bool {
+// hasEventWithWords reports whether an event of control contains all these words.
+func (s *testCluster) hasEventWithWords(words ...string) bool {
 	return slices.ContainsFunc(s.events, func(e string) bool {
 		return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(e, w) })
 	})
 }
 
-// answered returns the number of answers from each colour of a service.
-func answered(service string, replies map[string]int) (by sdk.PerColor[int]) {
+// countRepliesByColor returns the number of answers from each colour of a service.
+func countRepliesByColor(service string, replies map[string]int) (by sdk.PerColor[int]) {
 	for text, n := range replies {
 		for _, c := range sdk.Colors {
 			if strings.Contains(text, service+"/"+c.String()+"/") {
@@ -168,11 +168,11 @@ func answered(service string, replies map[string]int) (by sdk.PerColor[int]) {
 
 type instance = nacos.Instance
 
-// all reports whether a condition is true for both instances under both names.
-func (s *testCluster) all(t *testing.T, ok func(instance) bool) bool {
+// allInstancesMatch reports whether a condition is true for both instances under both names.
+func (s *testCluster) allInstancesMatch(t *testing.T, ok func(instance) bool) bool {
 	t.Helper()
-	for _, name := range []string{byIface, stock} {
-		list, err := s.server.AdminList(t.Context(), group, name)
+	for _, name := range []string{stockInterfaceRecord, stockService} {
+		list, err := s.server.AdminList(t.Context(), registryGroup, name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -183,17 +183,17 @@ func (s *testCluster) all(t *testing.T, ok func(instance) bool) bool {
 	return true
 }
 
-// guard runs `bluegreen registry guard` for the Java service.
-func (s *testCluster) guard(t *testing.T) *proc.Process {
+// startGuard runs `bluegreen registry guard` for the Java service.
+func (s *testCluster) startGuard(t *testing.T) *proc.Process {
 	t.Helper()
-	return s.command(t, "registry", "guard", stock, "--poll", "250ms", "--record", byIface, "--record", stock,
+	return s.startCommand(t, "registry", "guard", stockService, "--poll", "250ms", "--record", stockInterfaceRecord, "--record", stockService,
 		"--blue", fmt.Sprint("127.0.0.1:", bluePort), "--green", fmt.Sprint("127.0.0.1:", greenPort))
 }
 
-// command starts the bluegreen command with the address of the stage's Nacos.
-func (s *testCluster) command(t *testing.T, args ...string) *proc.Process {
+// startCommand starts the bluegreen command with the address of the shared Nacos.
+func (s *testCluster) startCommand(t *testing.T, args ...string) *proc.Process {
 	t.Helper()
-	exe, err := bluegreen.Path()
+	exe, err := bluegreenCommand.Path()
 	if err != nil {
 		t.Fatal(err)
 	}

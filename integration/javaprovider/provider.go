@@ -33,8 +33,8 @@ const (
 	All         = "all"
 )
 
-// migration contains Dubbo's names for the modes of discovery.
-var migration = map[string]string{Interface: "FORCE_INTERFACE", Application: "FORCE_APPLICATION"}
+// dubboDiscoveryModes contains Dubbo's names for the modes of discovery.
+var dubboDiscoveryModes = map[string]string{Interface: "FORCE_INTERFACE", Application: "FORCE_APPLICATION"}
 
 // Config configures a provider.
 type Config struct {
@@ -74,14 +74,14 @@ type Config struct {
 const startTimeout = 5 * time.Minute
 
 //go:embed java/Provider.java
-var source []byte
+var javaSource []byte
 
-func bundle() javabundle.Bundle { return dubbojava.Bundle("Provider", source) }
+func javaBundle() javabundle.Bundle { return dubbojava.Bundle("Provider", javaSource) }
 
 // Prepare downloads and checks the provider's artifacts, which are those of the Java caller. Pass
 // it to loopback.Main.
 func Prepare(ctx context.Context) error {
-	_, err := bundle().Resolve(ctx)
+	_, err := javaBundle().Resolve(ctx)
 	return err
 }
 
@@ -101,30 +101,30 @@ type Provider struct {
 func Spawn(t testing.TB, cfg Config) *Provider {
 	t.Helper()
 	if !loopback.Private() {
-		unavailable(t, errors.New("no private network, and Dubbo listens on all interfaces"))
+		skipOrFail(t, errors.New("a private network is required, because Dubbo listens on all interfaces"))
 	}
 	p, err := Run(context.Background(), cfg)
 	if _, missing := errors.AsType[*javabundle.MissingError](err); missing {
-		unavailable(t, err)
+		skipOrFail(t, err)
 	}
 	if err != nil {
-		t.Fatalf("start the Java provider: %v", err)
+		t.Fatalf("failed to start the Java provider: %v", err)
 	}
 	t.Cleanup(p.Stop)
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("last lines of the Java provider at %d:\n%s", cfg.Port, p.process.Tail(25))
+			t.Logf("last log lines of the Java provider on port %d:\n%s", cfg.Port, p.process.Tail(25))
 		}
 	})
 	return p
 }
 
-func unavailable(t testing.TB, err error) {
+func skipOrFail(t testing.TB, err error) {
 	t.Helper()
-	if javabundle.Required() {
-		t.Fatalf("start the Java provider: %v", err)
+	if javabundle.IsSkipForbidden() {
+		t.Fatalf("failed to start the Java provider: %v", err)
 	}
-	t.Skipf("JAVA PROVIDER NOT TESTED: %v\n(install what is missing and run `go test` in the integration folder again; %s=1 makes this a failure)", err, javabundle.RequireEnv)
+	t.Skipf("JAVA PROVIDER NOT TESTED: %v\n(install the missing requirement and run `go test` in the integration directory again; set %s=1 to fail instead of skipping)", err, javabundle.ForbidSkipEnv)
 }
 
 // Run starts a provider. Stop must be called at the end.
@@ -137,7 +137,7 @@ func Run(ctx context.Context, cfg Config) (*Provider, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	b := bundle()
+	b := javaBundle()
 	for _, name := range append([]string{cfg.Interface}, cfg.Calls...) {
 		var err error
 		if b, err = dubbojava.WithInterface(b, name, cfg.Methods); err != nil {
@@ -168,20 +168,20 @@ func (p *Provider) launch(files *javabundle.Resolved) error {
 	defer childIn.Close()
 	p.stdin = in
 	p.process, err = proc.Start(proc.Config{
-		Path: files.Java, Args: p.args(files), Dir: p.dir, Stdin: childIn, Output: p.Cfg.Output,
+		Path: files.JavaPath, Args: p.javaArgs(files), Dir: p.dir, Stdin: childIn, Output: p.Cfg.Output,
 	})
 	return err
 }
 
-func (p *Provider) args(files *javabundle.Resolved) []string {
-	args := javabundle.Flags(
+func (p *Provider) javaArgs(files *javabundle.Resolved) []string {
+	args := javabundle.JVMFlags(
 		"-Xmx192m",
 		"-Duser.home="+p.dir,
 		"-Djava.io.tmpdir="+p.dir,
 		"-DJM.LOG.PATH="+filepath.Join(p.dir, "logs"),
 		"-DJM.SNAPSHOT.PATH="+p.dir,
 	)
-	if step := migration[p.Cfg.Discovery]; step != "" {
+	if step := dubboDiscoveryModes[p.Cfg.Discovery]; step != "" {
 		args = append(args, "-Ddubbo.application.service-discovery.migration="+step)
 	}
 	metadata := ""
@@ -190,7 +190,7 @@ func (p *Provider) args(files *javabundle.Resolved) []string {
 	}
 	for name, value := range map[string]string{
 		"registry": p.Cfg.Registry, "group": p.Cfg.Group, "application": p.Cfg.Application, "mode": p.Cfg.Mode, "interface": p.Cfg.Interface,
-		"port": strconv.Itoa(p.Cfg.Port), "reply": p.Cfg.Reply, "parameters": pairs(p.Cfg.Parameters), "metadata": metadata,
+		"port": strconv.Itoa(p.Cfg.Port), "reply": p.Cfg.Reply, "parameters": formatKeyValuePairs(p.Cfg.Parameters), "metadata": metadata,
 		"calls": strings.Join(p.Cfg.Calls, ","),
 	} {
 		args = append(args, "-Dbluegreen."+name+"="+value)
@@ -198,8 +198,8 @@ func (p *Provider) args(files *javabundle.Resolved) []string {
 	return append(args, "-cp", files.ClassPath(), "bluegreen.integration.Provider")
 }
 
-// pairs returns the entries as key=value, separated by commas.
-func pairs(m map[string]string) string {
+// formatKeyValuePairs returns the entries as key=value, separated by commas.
+func formatKeyValuePairs(m map[string]string) string {
 	var all []string
 	for _, k := range slices.Sorted(maps.Keys(m)) {
 		all = append(all, k+"="+m[k])
@@ -213,7 +213,7 @@ func (p *Provider) Ready(t testing.TB) {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	if _, err := p.process.WaitLine(ctx, "provider is ready"); err != nil {
-		t.Fatalf("the Java provider at %d: %v", p.Cfg.Port, err)
+		t.Fatalf("the Java provider on port %d did not become ready: %v", p.Cfg.Port, err)
 	}
 }
 

@@ -9,53 +9,53 @@ import (
 	"github.com/bluegreen-go/bluegreen/job"
 )
 
-// starts returns the starts of all matching runs.
-func starts(all []joblog.Entry, match func(joblog.Entry) bool) (found []joblog.Entry) {
+// matchingRunStarts returns the starts of all matching runs.
+func matchingRunStarts(all []joblog.Entry, match func(joblog.Entry) bool) (found []joblog.Entry) {
 	for _, e := range all {
-		if !e.End && match(e) {
+		if !e.IsEnd && match(e) {
 			found = append(found, e)
 		}
 	}
 	return found
 }
 
-// by returns a function that matches the entries of a process.
-func by(process string) func(joblog.Entry) bool {
+// matchProcess returns a function that matches the entries of a process.
+func matchProcess(process string) func(joblog.Entry) bool {
 	return func(e joblog.Entry) bool { return e.Process == process }
 }
 
-func anybody(joblog.Entry) bool { return true }
+func matchAnyEntry(joblog.Entry) bool { return true }
 
-// endOf returns the end of a run, if the log contains it.
-func endOf(all []joblog.Entry, start joblog.Entry) (joblog.Entry, bool) {
-	i := slices.IndexFunc(all, func(e joblog.Entry) bool { return e.End && e.Item == start.Item && e.Token == start.Token })
+// findRunEnd returns the end of a run, if the log contains it.
+func findRunEnd(all []joblog.Entry, start joblog.Entry) (joblog.Entry, bool) {
+	i := slices.IndexFunc(all, func(e joblog.Entry) bool { return e.IsEnd && e.Shard == start.Shard && e.Token == start.Token })
 	if i < 0 {
 		return joblog.Entry{}, false
 	}
 	return all[i], true
 }
 
-// running returns the matching runs that have started and not ended.
-func running(all []joblog.Entry, match func(joblog.Entry) bool) []joblog.Entry {
-	return slices.DeleteFunc(starts(all, match), func(s joblog.Entry) bool {
-		_, ended := endOf(all, s)
+// unfinishedRuns returns the matching runs that have started and not ended.
+func unfinishedRuns(all []joblog.Entry, match func(joblog.Entry) bool) []joblog.Entry {
+	return slices.DeleteFunc(matchingRunStarts(all, match), func(s joblog.Entry) bool {
+		_, ended := findRunEnd(all, s)
 		return ended
 	})
 }
 
-// delays contains the delays between trigger times and starts.
-type delays []time.Duration
+// startDelays contains the delays between trigger times and starts.
+type startDelays []time.Duration
 
-// lateness returns the sorted delays of the runs with cause [job.Scheduled].
-func lateness(all []joblog.Entry) (d delays) {
-	for _, e := range starts(all, func(e joblog.Entry) bool { return e.Cause == string(job.Scheduled) }) {
-		d = append(d, e.At.Sub(e.Fire))
+// scheduledStartDelays returns the sorted delays of the runs with cause [job.Scheduled].
+func scheduledStartDelays(all []joblog.Entry) (d startDelays) {
+	for _, e := range matchingRunStarts(all, func(e joblog.Entry) bool { return e.Cause == string(job.Scheduled) }) {
+		d = append(d, e.At.Sub(e.TriggerTime))
 	}
 	slices.Sort(d)
 	return d
 }
 
-func (d delays) String() string {
+func (d startDelays) String() string {
 	if len(d) == 0 {
 		return "none by the schedule"
 	}

@@ -20,17 +20,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// programEnv makes this binary run a job as a separate process. Its value is a program.
-const programEnv = "BLUEGREEN_JOBS_PROGRAM"
+// workerConfigEnv makes this binary run a job as a separate process. Its value is a workerConfig.
+const workerConfigEnv = "BLUEGREEN_JOBS_PROGRAM"
 
 // jobName is the name of the only job of each service.
 const jobName = "settle"
 
-// readyLine is the line that a process prints when it knows its shards.
-const readyLine = "READY"
+// readyLogLine is the line that a process prints when it knows its shards.
+const readyLogLine = "READY"
 
-// program configures a process. Its colour is in the environment, as in any process with the SDK.
-type program struct {
+// workerConfig configures a process. Its colour is in the environment, as in any process with the SDK.
+type workerConfig struct {
 	Name     string // name in the log
 	Service  string
 	Address  string // address of Nacos
@@ -42,21 +42,21 @@ type program struct {
 	Failover bool
 }
 
-// group returns the group of the service's rules. Each service has a separate group.
-func (p *program) group() string { return "JOBS_" + p.Service }
+// rulesGroup returns the group of the service's rules. Each service has a separate group.
+func (p *workerConfig) rulesGroup() string { return "JOBS_" + p.Service }
 
-func (p *program) nacos() sdknacos.Config {
-	return sdknacos.Config{Address: p.Address, Group: p.group(), CacheDir: p.Dir, Username: login.User, Password: login.Password}
+func (p *workerConfig) nacosConfig() sdknacos.Config {
+	return sdknacos.Config{Address: p.Address, Group: p.rulesGroup(), CacheDir: p.Dir, Username: login.User, Password: login.Password}
 }
 
-func (p *program) schedule() job.Schedule {
+func (p *workerConfig) schedule() job.Schedule {
 	if p.Every == 0 {
 		return job.Cron("CRON_TZ=UTC 0 0 29 2 *") // triggers only in leap years
 	}
 	return job.Every(p.Every)
 }
 
-func (p *program) options(shared job.Coordinator) []job.Option {
+func (p *workerConfig) jobOptions(shared job.Coordinator) []job.Option {
 	opts := []job.Option{job.WithCoordinator(shared), job.WithClock(func() time.Time { return time.Now().Add(p.Ahead) })}
 	if p.Every == 0 { // without a trigger time within the deadline, a process would not check for requested runs
 		opts = append(opts, job.WithStartingDeadline(10*365*24*time.Hour))
@@ -69,16 +69,16 @@ func (p *program) options(shared job.Coordinator) []job.Option {
 	return opts
 }
 
-// programMain runs a program until SIGTERM and then exits, if the process was started as one.
-func programMain() {
-	raw := os.Getenv(programEnv)
+// workerMain runs a worker until SIGTERM and then exits, if the process was started as one.
+func workerMain() {
+	raw := os.Getenv(workerConfigEnv)
 	if raw == "" {
 		return
 	}
-	var p program
+	var p workerConfig
 	err := json.Unmarshal([]byte(raw), &p)
 	if err == nil {
-		err = p.main()
+		err = p.runWorker()
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "program:", err)
@@ -87,7 +87,7 @@ func programMain() {
 	os.Exit(0)
 }
 
-func (p *program) main() error {
+func (p *workerConfig) runWorker() error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	log, err := joblog.Open(p.Log)
@@ -95,31 +95,31 @@ func (p *program) main() error {
 		return err
 	}
 	lastGood := sdk.WithLastGoodFile(filepath.Join(p.Dir, os.Getenv(sdk.EnvColor)+".yaml"))
-	client, err := sdknacos.Start(p.Service, p.nacos(), lastGood)
+	client, err := sdknacos.Start(p.Service, p.nacosConfig(), lastGood)
 	if err != nil {
 		return err
 	}
-	shared, err := jobnacos.Open(p.nacos())
+	shared, err := jobnacos.Open(p.nacosConfig())
 	if err != nil {
 		return err
 	}
 	client.OnShutdown(sdk.StopClients, "jobs", shared.Close)
-	run := func(it context.Context, item job.Shard) error { return p.run(it, ctx.Done(), log, item) }
-	j, err := job.New(tracing.New(client), jobName, p.schedule(), p.Items, run, p.options(shared)...)
+	run := func(it context.Context, item job.Shard) error { return p.runShard(it, ctx.Done(), log, item) }
+	j, err := job.New(tracing.New(client), jobName, p.schedule(), p.Items, run, p.jobOptions(shared)...)
 	if err != nil {
 		return err
 	}
-	if ready(ctx, j) {
-		fmt.Println(readyLine)
+	if awaitJobReady(ctx, j) {
+		fmt.Println(readyLogLine)
 	}
 	<-ctx.Done()
-	end, cancel := context.WithTimeout(context.Background(), stopLimit)
+	end, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	return errors.Join(client.Shutdown(end), log.Close())
 }
 
-// ready waits until the process knows whether it runs shards.
-func ready(ctx context.Context, j *job.Job) bool {
+// awaitJobReady waits until the process knows whether it runs shards.
+func awaitJobReady(ctx context.Context, j *job.Job) bool {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -134,10 +134,10 @@ func ready(ctx context.Context, j *job.Job) bool {
 	}
 }
 
-// run is the function of the job. It returns early when the process stops.
-func (p *program) run(ctx context.Context, leaving <-chan struct{}, log *joblog.File, it job.Shard) error {
+// runShard is the function of the job. It returns early when the process stops.
+func (p *workerConfig) runShard(ctx context.Context, leaving <-chan struct{}, log *joblog.File, it job.Shard) error {
 	e := joblog.Entry{
-		At: time.Now(), Job: it.Job, Item: it.Number, Fire: it.Fire, Token: it.Token, Process: p.Name,
+		At: time.Now(), Job: it.Job, Shard: it.Number, TriggerTime: it.Fire, Token: it.Token, Process: p.Name,
 		Color: it.Color.String(), Cause: string(it.Cause),
 	}
 	if err := log.Add(e); err != nil {
@@ -149,8 +149,8 @@ func (p *program) run(ctx context.Context, leaving <-chan struct{}, log *joblog.
 	case <-work.C:
 	case <-leaving:
 	case <-ctx.Done():
-		e.Stopped = true
+		e.WasCanceled = true
 	}
-	e.At, e.End = time.Now(), true
+	e.At, e.IsEnd = time.Now(), true
 	return log.Add(e)
 }

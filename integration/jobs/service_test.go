@@ -17,55 +17,55 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// stopLimit is the maximum time for a process to end. It is shorter than patience.
-const stopLimit = time.Minute
+// stopTimeout is the maximum time for a process to end. It is shorter than leaseWaitTimeout.
+const stopTimeout = time.Minute
 
 // testService is a service with its processes and the log that they write.
 type testService struct {
-	t     *testing.T
-	base  program // common configuration of all processes
-	began time.Time
-	rules joblog.Rules
+	t               *testing.T
+	baseConfig      workerConfig // common configuration of all processes
+	startTime       time.Time
+	logExpectations joblog.Rules
 
-	shared *jobnacos.Coordinator // coordinator for admin
-	admin  *job.Admin
+	coordinator *jobnacos.Coordinator // coordinator for admin
+	admin       *job.Admin
 
 	processes map[string]*proc.Process
 }
 
 // newTestService returns a service without processes.
-func newTestService(t *testing.T, base program) *testService {
+func newTestService(t *testing.T, base workerConfig) *testService {
 	t.Helper()
 	base.Dir = t.TempDir()
 	base.Log = filepath.Join(base.Dir, "log")
 	w := &testService{
-		t: t, base: base, began: time.Now(), processes: map[string]*proc.Process{},
-		rules: joblog.Rules{Items: map[string]int{jobName: base.Items}, Fires: map[string][]time.Time{}, Dead: map[string]time.Time{}},
+		t: t, baseConfig: base, startTime: time.Now(), processes: map[string]*proc.Process{},
+		logExpectations: joblog.Rules{ShardCounts: map[string]int{jobName: base.Items}, TriggerTimes: map[string][]time.Time{}, KillTimes: map[string]time.Time{}},
 	}
 	log, err := joblog.Open(base.Log) // creates the log
 	if err != nil {
 		t.Fatal(err)
 	}
 	log.Close()
-	if w.shared, err = jobnacos.Open(base.nacos()); err != nil {
+	if w.coordinator, err = jobnacos.Open(base.nacosConfig()); err != nil {
 		t.Fatal(err)
 	}
-	w.admin = job.NewAdmin(w.shared, base.Service)
+	w.admin = job.NewAdmin(w.coordinator, base.Service)
 	t.Cleanup(func() {
-		w.stopAll()
-		ctx, cancel := context.WithTimeout(context.Background(), stopLimit)
+		w.stopAllProcesses()
+		ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 		defer cancel()
-		if err := w.shared.Close(ctx); err != nil {
+		if err := w.coordinator.Close(ctx); err != nil {
 			t.Errorf("close: %v", err)
 		}
 	})
 	return w
 }
 
-// start starts a process. change modifies its configuration.
-func (w *testService) start(name string, color sdk.Color, change ...func(*program)) {
+// startProcess starts a process. change modifies its configuration.
+func (w *testService) startProcess(name string, color sdk.Color, change ...func(*workerConfig)) {
 	w.t.Helper()
-	p := w.base
+	p := w.baseConfig
 	p.Name = name
 	for _, f := range change {
 		f(&p)
@@ -78,7 +78,7 @@ func (w *testService) start(name string, color sdk.Color, change ...func(*progra
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	env := []string{programEnv + "=" + string(raw), sdk.EnvColor + "="}
+	env := []string{workerConfigEnv + "=" + string(raw), sdk.EnvColor + "="}
 	if color != sdk.Neutral {
 		env[1] += color.String()
 	}
@@ -87,32 +87,32 @@ func (w *testService) start(name string, color sdk.Color, change ...func(*progra
 	}
 }
 
-// ready waits until all processes know their shards and the other processes.
-func (w *testService) ready() {
+// awaitProcessesReady waits until all processes know their shards and the other processes.
+func (w *testService) awaitProcessesReady() {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), waitLimit)
+	ctx, cancel := context.WithTimeout(w.t.Context(), leaseWaitTimeout)
 	defer cancel()
 	for name, p := range w.processes {
-		if _, err := p.WaitLine(ctx, readyLine); err != nil {
+		if _, err := p.WaitLine(ctx, readyLogLine); err != nil {
 			w.t.Fatalf("%s: %v", name, err)
 		}
 	}
-	w.eventually("all are on the list", func([]joblog.Entry) bool {
-		members, err := w.shared.Members(ctx, job.DataID(w.base.Service, jobName))
+	w.awaitLogCondition("all are on the list", func([]joblog.Entry) bool {
+		members, err := w.coordinator.Members(ctx, job.DataID(w.baseConfig.Service, jobName))
 		return err == nil && len(members) == len(w.processes)
 	})
 	w.logf("%d processes are ready", len(w.processes))
 }
 
-// stop stops processes like a deployment platform does.
-func (w *testService) stop(names ...string) {
+// stopProcesses stops processes like a deployment platform does.
+func (w *testService) stopProcesses(names ...string) {
 	w.t.Helper()
 	var all sync.WaitGroup
 	for _, name := range names {
 		p := w.processes[name]
 		delete(w.processes, name)
 		all.Go(func() {
-			if p.Stop(stopLimit + 5*time.Second); p.Err() != nil {
+			if p.Stop(stopTimeout + 5*time.Second); p.Err() != nil {
 				w.t.Errorf("%s ended with %v:\n%s", name, p.Err(), p.Tail(20))
 			} else if w.t.Failed() {
 				w.t.Logf("%s:\n%s", name, p.Tail(20))
@@ -122,53 +122,54 @@ func (w *testService) stop(names ...string) {
 	all.Wait()
 }
 
-func (w *testService) stopAll() {
+func (w *testService) stopAllProcesses() {
 	var names []string
 	for name := range w.processes {
 		names = append(names, name)
 	}
-	w.stop(names...)
+	w.stopProcesses(names...)
 }
 
-// kill kills a process, like a crash.
-func (w *testService) kill(name string) {
+// killProcess kills a process, like a crash.
+func (w *testService) killProcess(name string) {
 	w.processes[name].Kill()
 	delete(w.processes, name)
-	w.rules.Dead[name] = time.Now()
+	w.logExpectations.KillTimes[name] = time.Now()
 }
 
 // logf logs a message with the time since the start of the test.
 func (w *testService) logf(format string, args ...any) {
 	w.t.Helper()
-	w.t.Logf("%5.1f s  "+format, append([]any{time.Since(w.began).Seconds()}, args...)...)
+	w.t.Logf("%5.1f s  "+format, append([]any{time.Since(w.startTime).Seconds()}, args...)...)
 }
 
-// entries returns the current entries of the log.
-func (w *testService) entries() []joblog.Entry {
-	all, _ := joblog.Read(w.base.Log) // ignore an incomplete last line
+// logEntries returns the current entries of the log.
+func (w *testService) logEntries() []joblog.Entry {
+	all, _ := joblog.Read(w.baseConfig.Log) // ignore an incomplete last line
 	return all
 }
 
-// eventually polls until a condition holds.
-func (w *testService) eventually(what string, ok func([]joblog.Entry) bool) {
+// awaitLogCondition polls until a condition holds.
+func (w *testService) awaitLogCondition(what string, ok func([]joblog.Entry) bool) {
 	w.t.Helper()
-	limit := time.NewTimer(waitLimit)
+	limit := time.NewTimer(leaseWaitTimeout)
 	defer limit.Stop()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
-	for !ok(w.entries()) {
+	for !ok(w.logEntries()) {
 		select {
 		case <-limit.C:
-			w.t.Fatalf("not within %v: %s\nit would be said: %q", waitLimit, what, w.judge().Problems)
+			w.t.Fatalf("timed out after %v waiting until: %s\nproblems in the log so far: %q", leaseWaitTimeout, what, w.checkLog().Problems)
 		case <-tick.C:
 		}
 	}
 }
 
-// ask requests a run of all shards in addition to the schedule, and returns its trigger time.
-func (w *testService) ask() time.Time {
+// requestManualRun requests a run of all shards in addition to the schedule, and returns its
+// trigger time.
+func (w *testService) requestManualRun() time.Time {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), waitLimit)
+	ctx, cancel := context.WithTimeout(w.t.Context(), leaseWaitTimeout)
 	defer cancel()
 	note := job.NoteOf("test", "") // a repeated request for the same time starts only one run
 	for err := w.admin.Run(ctx, jobName, note); err != nil; err = w.admin.Run(ctx, jobName, note) {
@@ -180,43 +181,45 @@ func (w *testService) ask() time.Time {
 	return note.At
 }
 
-// next returns the first trigger time after the given duration from now.
-func (w *testService) next(after time.Duration) time.Time {
-	s := w.base.schedule()
+// nextTriggerTime returns the first trigger time after the given duration from now.
+func (w *testService) nextTriggerTime(after time.Duration) time.Time {
+	s := w.baseConfig.schedule()
 	return s.Next(time.Now().Add(after))
 }
 
-// begun waits until every shard has started for the trigger times. The final check also requires
-// these runs.
-func (w *testService) begun(fires ...time.Time) {
+// awaitAllShardsStarted waits until every shard has started for the trigger times. The final check
+// also requires these runs.
+func (w *testService) awaitAllShardsStarted(fires ...time.Time) {
 	w.t.Helper()
-	w.rules.Fires[jobName] = append(w.rules.Fires[jobName], fires...)
+	w.logExpectations.TriggerTimes[jobName] = append(w.logExpectations.TriggerTimes[jobName], fires...)
 	if last := slices.MaxFunc(fires, time.Time.Compare); time.Until(last) > 0 {
 		time.Sleep(time.Until(last)) // real clock: the processes start their shards at this time
 	}
-	w.eventually("every item begins", func([]joblog.Entry) bool { return w.judge().Misses == 0 })
+	w.awaitLogCondition("every item begins", func([]joblog.Entry) bool { return w.checkLog().MissedRuns == 0 })
 }
 
-func (w *testService) judge() joblog.Verdict { return joblog.Check(w.entries(), w.rules) }
+func (w *testService) checkLog() joblog.Verdict {
+	return joblog.Check(w.logEntries(), w.logExpectations)
+}
 
-// end stops all processes and checks the log.
-func (w *testService) end() joblog.Verdict {
+// stopAndCheckLog stops all processes and checks the log.
+func (w *testService) stopAndCheckLog() joblog.Verdict {
 	w.t.Helper()
-	w.stopAll()
-	all, err := joblog.Read(w.base.Log)
+	w.stopAllProcesses()
+	all, err := joblog.Read(w.baseConfig.Log)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	v := joblog.Check(all, w.rules)
+	v := joblog.Check(all, w.logExpectations)
 	w.logf("%d runs; of %d that had to be: %d missing; %d doubled, %d on a drained colour, %d tokens did not grow; %v",
-		v.Starts, v.Fires, v.Misses, v.Doubles, v.Drained, v.Tokens, lateness(all))
+		v.Starts, v.RequiredRuns, v.MissedRuns, v.DuplicateRuns, v.DrainedStarts, v.StaleTokens, scheduledStartDelays(all))
 	return v
 }
 
-// fine ends the service and fails the test if the log contains a problem.
-func (w *testService) fine() {
+// stopAndRequireCleanLog ends the service and fails the test if the log contains a problem.
+func (w *testService) stopAndRequireCleanLog() {
 	w.t.Helper()
-	for _, p := range w.end().Problems {
+	for _, p := range w.stopAndCheckLog().Problems {
 		w.t.Error(p)
 	}
 }

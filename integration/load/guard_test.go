@@ -22,19 +22,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const guarded = "load-guarded"
+const guardedService = "load-guarded"
 
-// plain registers an instance with a client that does not follow the rules, like a Java provider.
-func (f *processGroup) plain(ip string, metadata map[string]string) (deregister func(), register func()) {
+// registerPlainInstance registers an instance with a client that does not follow the rules, like a
+// Java provider.
+func (f *processGroup) registerPlainInstance(ip string, metadata map[string]string) (deregister func(), register func()) {
 	f.t.Helper()
-	c, err := f.open(f.config())
+	c, err := f.openNamingClient(f.nacosClientConfig())
 	if err != nil {
 		f.t.Fatal(err)
 	}
 	register = func() {
 		f.t.Helper()
 		if ok, err := c.RegisterInstance(vo.RegisterInstanceParam{
-			ServiceName: guarded, Ip: ip, Port: 20880, Weight: 2.5, Enable: true, Healthy: true, Ephemeral: true, Metadata: metadata,
+			ServiceName: guardedService, Ip: ip, Port: 20880, Weight: 2.5, Enable: true, Healthy: true, Ephemeral: true, Metadata: metadata,
 		}); !ok || err != nil {
 			f.t.Fatalf("register %s: %t, %v", ip, ok, err)
 		}
@@ -42,23 +43,23 @@ func (f *processGroup) plain(ip string, metadata map[string]string) (deregister 
 	register()
 	return func() {
 		f.t.Helper()
-		if ok, err := c.DeregisterInstance(vo.DeregisterInstanceParam{ServiceName: guarded, Ip: ip, Port: 20880, Ephemeral: true}); !ok || err != nil {
+		if ok, err := c.DeregisterInstance(vo.DeregisterInstanceParam{ServiceName: guardedService, Ip: ip, Port: 20880, Ephemeral: true}); !ok || err != nil {
 			f.t.Fatalf("deregister %s: %t, %v", ip, ok, err)
 		}
 	}, register
 }
 
-// batch registers two blue ports in one request, in another cluster than DEFAULT. The returned
+// registerBatch registers two blue ports in one request, in another cluster than DEFAULT. The returned
 // function registers them again with another weight.
-func (f *processGroup) batch(ip string) (register func(weight float64)) {
+func (f *processGroup) registerBatch(ip string) (register func(weight float64)) {
 	f.t.Helper()
-	c, err := f.open(f.config())
+	c, err := f.openNamingClient(f.nacosClientConfig())
 	if err != nil {
 		f.t.Fatal(err)
 	}
 	register = func(weight float64) {
 		f.t.Helper()
-		p := vo.BatchRegisterInstanceParam{ServiceName: guarded}
+		p := vo.BatchRegisterInstanceParam{ServiceName: guardedService}
 		for _, port := range []uint64{20880, 20881} {
 			p.Instances = append(p.Instances, vo.RegisterInstanceParam{
 				Ip: ip, Port: port, ClusterName: "east", Weight: weight, Enable: true, Healthy: true, Ephemeral: true,
@@ -73,8 +74,8 @@ func (f *processGroup) batch(ip string) (register func(weight float64)) {
 	return register
 }
 
-// seen returns the addresses that a caller receives.
-func (f *processGroup) seen(watch func() ([]model.Instance, error)) (ips []string) {
+// visibleIPs returns the addresses that a caller receives.
+func (f *processGroup) visibleIPs(watch func() ([]model.Instance, error)) (ips []string) {
 	list, err := watch()
 	if err != nil {
 		return nil
@@ -86,24 +87,24 @@ func (f *processGroup) seen(watch func() ([]model.Instance, error)) (ips []strin
 	return ips
 }
 
-// TestGuardedServiceFollows drains one colour of a service without the SDK. Then it checks that a
+// TestGuardedServiceFollowsRules drains one colour of a service without the SDK. Then it checks that a
 // release of the service removes all changes of the guards. Blue includes a batch registration in a
 // second cluster.
-func TestGuardedServiceFollows(t *testing.T) {
+func TestGuardedServiceFollowsRules(t *testing.T) {
 	t.Parallel()
 	f := &processGroup{t: t, server: nacos.Shared(t)}
-	deregister, register := f.plain("10.0.0.1", map[string]string{"side": "blue", "weight": "0"})
-	f.plain("10.0.0.2", map[string]string{"side": "green", "weight": "0"})
-	registerBatch := f.batch("10.0.0.3")
-	caller, err := naming.Open(f.config())
+	deregister, register := f.registerPlainInstance("10.0.0.1", map[string]string{"side": "blue", "weight": "0"})
+	f.registerPlainInstance("10.0.0.2", map[string]string{"side": "green", "weight": "0"})
+	registerBatch := f.registerBatch("10.0.0.3")
+	caller, err := naming.Open(f.nacosClientConfig())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(caller.Close)
-	watch := func() ([]model.Instance, error) { return caller.Instances("", guarded) }
+	watch := func() ([]model.Instance, error) { return caller.Instances("", guardedService) }
 	sees := func(what string, ips ...string) {
 		t.Helper()
-		eventually.True(f.t, what, func() bool { return slices.Equal(f.seen(watch), ips) })
+		eventually.True(f.t, what, func() bool { return slices.Equal(f.visibleIPs(watch), ips) })
 	}
 	sees("all are there", "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.3")
 	source, err := sdk.NewMemorySource()
@@ -116,7 +117,7 @@ func TestGuardedServiceFollows(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.publishStage(sdk.Full, 1)
-	guards := f.guard(api)
+	guards := f.startGuards(api)
 	eventually.True(f.t, "all are coloured and weighted", func() bool {
 		list, _ := watch()
 		return len(list) == 4 && !slices.ContainsFunc(list, func(i model.Instance) bool {
@@ -128,7 +129,7 @@ func TestGuardedServiceFollows(t *testing.T) {
 	deregister()
 	register()
 	eventually.True(f.t, "an instance that returns within a minute is born drained", func() bool {
-		list, err := api.List(t.Context(), "", guarded)
+		list, err := api.List(t.Context(), "", guardedService)
 		return err == nil && len(list) == 4 && !slices.ContainsFunc(list, func(i guard.Instance) bool { return i.IP == "10.0.0.1" && i.Enabled })
 	})
 	for i, g := range guards {
@@ -139,7 +140,7 @@ func TestGuardedServiceFollows(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	f.release(api)
+	f.releaseGuardedInstances(api)
 	eventually.True(f.t, "handed back", func() bool {
 		list, _ := watch()
 		return len(list) == 4 && !slices.ContainsFunc(list, func(i model.Instance) bool {
@@ -156,17 +157,17 @@ func TestGuardedServiceFollows(t *testing.T) {
 	}
 }
 
-// release restores the instances. The long form uses the command, which also waits until Nacos has
-// forgotten the edits.
-func (f *processGroup) release(api *guard.Admin) {
+// releaseGuardedInstances restores the instances. The long form uses the command, which also waits
+// until Nacos has forgotten the edits.
+func (f *processGroup) releaseGuardedInstances(api *guard.Admin) {
 	t := f.t
 	t.Helper()
 	if soak.On() {
-		exe, err := command.Path()
+		exe, err := bluegreenCommand.Path()
 		if err != nil {
 			t.Fatal(err)
 		}
-		cmd := exec.CommandContext(t.Context(), exe, "registry", "guard", guarded, "--release", "--wait", "70s", "--nacos", f.server.Addr())
+		cmd := exec.CommandContext(t.Context(), exe, "registry", "guard", guardedService, "--release", "--wait", "70s", "--nacos", f.server.Addr())
 		cmd.Env = login.Environ()
 		out, err := cmd.CombinedOutput()
 		if err != nil {
@@ -174,22 +175,22 @@ func (f *processGroup) release(api *guard.Admin) {
 		}
 		return
 	}
-	list, err := api.List(t.Context(), "", guarded)
+	list, err := api.List(t.Context(), "", guardedService)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, e := range guard.Release(list) {
-		if err := api.Edit(t.Context(), "", guarded, e); err != nil {
+		if err := api.Edit(t.Context(), "", guardedService, e); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-// guard starts one guard for each colour.
-func (f *processGroup) guard(api *guard.Admin) (guards []*guard.Guard) {
+// startGuards starts one guard for each colour.
+func (f *processGroup) startGuards(api *guard.Admin) (guards []*guard.Guard) {
 	f.t.Helper()
 	for _, color := range sdk.Colors {
-		c := sdktest.NewClient(f.t, sdk.Identity{Service: guarded, Color: color}, f.rules)
+		c := sdktest.NewClient(f.t, sdk.Identity{Service: guardedService, Color: color}, f.rules)
 		g := guard.Start(c, api, guard.Config{
 			Poll: 200 * time.Millisecond, Jitter: func(time.Duration) time.Duration { return 0 },
 			ColorOf: func(i guard.Instance) sdk.Color {
@@ -206,8 +207,8 @@ func (f *processGroup) guard(api *guard.Admin) (guards []*guard.Guard) {
 // publishStage publishes the stage and the share of blue.
 func (f *processGroup) publishStage(blue sdk.Stage, share int) {
 	f.t.Helper()
-	f.put(&sdk.Channel{
-		Name: "guarded", Services: []string{guarded}, Share: sdk.PerColor[int]{Blue: share, Green: 1},
+	f.publishChannel(&sdk.Channel{
+		Name: "guarded", Services: []string{guardedService}, Share: sdk.PerColor[int]{Blue: share, Green: 1},
 		Stage: sdk.PerColor[sdk.Stage]{Blue: blue, Green: sdk.Full},
 	}, 0)
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-const command = program.Command("cmd/bluegreen")
+const bluegreenCommand = program.Command("cmd/bluegreen")
 
 func TestMain(m *testing.M) {
 	if soak.On() {
-		os.Exit(loopback.Shared(m, nacos.Prepare, command.Build))
+		os.Exit(loopback.Shared(m, nacos.Prepare, bluegreenCommand.Build))
 	}
 	os.Exit(loopback.Shared(m, nacos.Prepare))
 }

@@ -25,8 +25,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-// insideEnv marks the process that runs in the private network.
-const insideEnv = "BLUEGREEN_LOOPBACK_INSIDE"
+// privateNetworkEnv marks the process that runs in the private network.
+const privateNetworkEnv = "BLUEGREEN_LOOPBACK_INSIDE"
 
 // Main runs the tests and returns the exit code for os.Exit.
 //
@@ -37,18 +37,18 @@ const insideEnv = "BLUEGREEN_LOOPBACK_INSIDE"
 // are deleted at the end, even after a crash. If the machine does not support namespaces, Main
 // prints a message and runs the tests without them.
 func Main(m interface{ Run() int }, prepare ...func(context.Context) error) int {
-	if os.Getenv(insideEnv) != "" {
-		if err := loopbackUp(); err != nil {
+	if os.Getenv(privateNetworkEnv) != "" {
+		if err := enableLoopbackInterface(); err != nil {
 			fmt.Fprintln(os.Stderr, "loopback:", err)
 			return 1
 		}
-		return run(m)
+		return runTests(m)
 	}
-	doFirst(prepare)
-	code, err := inside()
+	runPrepareFuncs(prepare)
+	code, err := reexecInPrivateNetwork()
 	if err != nil {
-		fmt.Fprintf(os.Stderr, "loopback: NO PRIVATE NETWORK (%v): tests use this host's own loopback, and a port each of Nacos and RocketMQ listens on all its interfaces\n", err)
-		return run(m)
+		fmt.Fprintf(os.Stderr, "loopback: NO PRIVATE NETWORK (%v): the tests run in the host's network, where Nacos and RocketMQ each open one port on all interfaces\n", err)
+		return runTests(m)
 	}
 	return code
 }
@@ -57,31 +57,33 @@ func Main(m interface{ Run() int }, prepare ...func(context.Context) error) int 
 // servers that can use any port. Under cmd/suites, these tests run in the network of the shared
 // servers.
 func Shared(m interface{ Run() int }, prepare ...func(context.Context) error) int {
-	if os.Getenv(shared.Env) == "" {
+	if os.Getenv(shared.ServersDirEnv) == "" {
 		return Main(m, prepare...)
 	}
-	doFirst(prepare)
-	return run(m)
+	runPrepareFuncs(prepare)
+	return runTests(m)
 }
 
-func doFirst(prepare []func(context.Context) error) {
+func runPrepareFuncs(prepare []func(context.Context) error) {
 	for _, p := range prepare {
 		if err := p(context.Background()); err != nil {
-			fmt.Fprintln(os.Stderr, "loopback: preparing:", err)
+			fmt.Fprintln(os.Stderr, "loopback: a prepare function failed:", err)
 		}
 	}
 }
 
 // Private reports whether this process runs in a private network.
-func Private() bool { return os.Getenv(insideEnv) != "" || os.Getenv(shared.Env) != "" }
+func Private() bool {
+	return os.Getenv(privateNetworkEnv) != "" || os.Getenv(shared.ServersDirEnv) != ""
+}
 
 // Outside returns the environment for a test binary that must create a new private network,
 // although this process already runs in one.
 func Outside(env []string) []string {
-	return slices.DeleteFunc(slices.Clone(env), func(v string) bool { return strings.HasPrefix(v, insideEnv+"=") })
+	return slices.DeleteFunc(slices.Clone(env), func(v string) bool { return strings.HasPrefix(v, privateNetworkEnv+"=") })
 }
 
-var atExit struct {
+var exitHooks struct {
 	sync.Mutex
 	funcs []func()
 }
@@ -89,36 +91,36 @@ var atExit struct {
 // AtExit registers a function that runs after the last test, in the process that has run the tests
 // under Main. The functions run in reverse order of their registration.
 func AtExit(f func()) {
-	atExit.Lock()
-	defer atExit.Unlock()
-	atExit.funcs = append(atExit.funcs, f)
+	exitHooks.Lock()
+	defer exitHooks.Unlock()
+	exitHooks.funcs = append(exitHooks.funcs, f)
 }
 
 // pollInterval is longer than in other tests, because most conditions query a server, a browser or
 // another process. More frequent queries take CPU time from the work that the test waits for.
 const pollInterval = 50 * time.Millisecond
 
-func run(m interface{ Run() int }) int {
+func runTests(m interface{ Run() int }) int {
 	if !soak.On() { // the long form measures times
 		eventually.PollInterval = pollInterval
 	}
 	code := m.Run()
-	atExit.Lock()
-	defer atExit.Unlock()
-	for _, f := range slices.Backward(atExit.funcs) {
+	exitHooks.Lock()
+	defer exitHooks.Unlock()
+	for _, f := range slices.Backward(exitHooks.funcs) {
 		f()
 	}
-	atExit.funcs = nil
+	exitHooks.funcs = nil
 	return code
 }
 
-// inside runs this binary again in a new network. An error means that it did not start.
-func inside() (int, error) {
+// reexecInPrivateNetwork runs this binary again in a new network. An error means that it did not start.
+func reexecInPrivateNetwork() (int, error) {
 	exe, err := os.Executable()
 	if err != nil {
 		return 0, err
 	}
-	attr, err := newNetwork()
+	attr, err := newNetworkNamespaceAttr()
 	if err != nil {
 		return 0, err
 	}
@@ -132,7 +134,7 @@ func inside() (int, error) {
 		return 0, err
 	}
 	defer os.RemoveAll(tmp)
-	cmd.Env = append(os.Environ(), insideEnv+"=1", "TMPDIR="+tmp, shared.Env+"=")
+	cmd.Env = append(os.Environ(), privateNetworkEnv+"=1", "TMPDIR="+tmp, shared.ServersDirEnv+"=")
 	cmd.SysProcAttr = attr
 	// An interrupt is sent to the whole process group, so the child handles it itself. Other
 	// signals are sent only to this process, which forwards them.
@@ -146,7 +148,7 @@ func inside() (int, error) {
 	forwarded := make(chan struct{})
 	go func() {
 		defer close(forwarded)
-		forward(signals, cmd.Process, done)
+		forwardSignals(signals, cmd.Process, done)
 	}()
 	err = cmd.Wait()
 	close(done)
@@ -154,11 +156,11 @@ func inside() (int, error) {
 	if code := cmd.ProcessState.ExitCode(); code >= 0 {
 		return code, nil
 	}
-	fmt.Fprintln(os.Stderr, "loopback: the test process ended:", err)
+	fmt.Fprintln(os.Stderr, "loopback: the test process was terminated:", err)
 	return 1, nil
 }
 
-func forward(signals <-chan os.Signal, child *os.Process, done <-chan struct{}) {
+func forwardSignals(signals <-chan os.Signal, child *os.Process, done <-chan struct{}) {
 	for {
 		select {
 		case sig := <-signals:

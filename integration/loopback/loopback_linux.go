@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// newNetwork returns the attributes that start a child in a new network namespace. Without root
-// privileges it also needs a user namespace, in which the user is root.
-func newNetwork() (*syscall.SysProcAttr, error) {
+// newNetworkNamespaceAttr returns the attributes that start a child in a new network namespace.
+// Without root privileges it also needs a user namespace, in which the user is root.
+func newNetworkNamespaceAttr() (*syscall.SysProcAttr, error) {
 	attr := &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
 	if os.Geteuid() != 0 {
 		attr.Cloneflags |= syscall.CLONE_NEWUSER
@@ -20,8 +20,8 @@ func newNetwork() (*syscall.SysProcAttr, error) {
 	return attr, nil
 }
 
-// loopbackUp activates the loopback interface of the namespace.
-func loopbackUp() error {
+// enableLoopbackInterface activates the loopback interface of the namespace.
+func enableLoopbackInterface() error {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return fmt.Errorf("socket: %w", err)
@@ -33,7 +33,7 @@ func loopbackUp() error {
 	}
 	lo.SetUint16(unix.IFF_UP | unix.IFF_LOOPBACK | unix.IFF_RUNNING)
 	if err := unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo); err != nil {
-		return fmt.Errorf("switch lo on: %w", err)
+		return fmt.Errorf("failed to bring up the loopback interface: %w", err)
 	}
 	return nil
 }

@@ -7,10 +7,10 @@ import (
 	"syscall"
 )
 
-// newNetwork returns an error, because only Linux has network namespaces.
-func newNetwork() (*syscall.SysProcAttr, error) {
+// newNetworkNamespaceAttr returns an error, because only Linux has network namespaces.
+func newNetworkNamespaceAttr() (*syscall.SysProcAttr, error) {
 	return nil, errors.New("network namespaces need Linux")
 }
 
-// loopbackUp has no effect.
-func loopbackUp() error { return nil }
+// enableLoopbackInterface has no effect.
+func enableLoopbackInterface() error { return nil }

@@ -18,7 +18,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-func TestOnlyLoopbackIsThereAndWorks(t *testing.T) {
+func TestPrivateNetworkHasOnlyLoopback(t *testing.T) {
 	if !loopback.Private() {
 		t.Skip("no network namespaces here")
 	}

@@ -14,113 +14,113 @@ import (
 // A router, which is a third network, connects the two. It drops packets or answers them with a
 // reset, so that the programs at both ends see the behaviour of a real network.
 type Space struct {
-	inside, router *os.File
+	serverNamespace, routerNamespace *os.File
 
 	mu    sync.Mutex
-	lines []*Line
+	links []*Line
 }
 
 // Line is a connection to a Space. Its methods may be called concurrently.
 type Line struct {
-	space *Space
-	n     int
+	space        *Space
+	subnetNumber int
 
 	mu    sync.Mutex
-	state lineState
+	state linkState
 }
 
-type lineState int
+type linkState int
 
 const (
-	open lineState = iota
-	blackhole
-	reset
+	linkOpen linkState = iota
+	linkBlackhole
+	linkReset
 )
 
 // ErrNoSpace reports that this machine or user cannot create further networks.
-var ErrNoSpace = errors.New("loopback: no further network to be had")
+var ErrNoSpace = errors.New("loopback: cannot create an additional network namespace")
 
-// maxLines is the maximum number of lines of a space. The addresses contain the number of the line.
-const maxLines = 200
+// maxLinks is the maximum number of lines of a space. The addresses contain the number of the line.
+const maxLinks = 200
 
 // Run runs f on a thread in the space. If f listens on a port, the port is in the space.
-func (s *Space) Run(f func() error) error { return within(s.inside, f) }
+func (s *Space) Run(f func() error) error { return runInNamespace(s.serverNamespace, f) }
 
 // Enter moves the calling thread into the space. Its goroutine must be locked to the thread. A
 // process that the thread starts runs in the space. leave moves the thread back.
-func (s *Space) Enter() (leave func() error, err error) { return enter(s.inside) }
+func (s *Space) Enter() (leave func() error, err error) { return enterNamespace(s.serverNamespace) }
 
 // Join adds a line.
 func (s *Space) Join() (*Line, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.lines) == maxLines {
-		return nil, fmt.Errorf("loopback: more than %d lines", maxLines)
+	if len(s.links) == maxLinks {
+		return nil, fmt.Errorf("loopback: a space supports at most %d network links", maxLinks)
 	}
-	l := &Line{space: s, n: len(s.lines) + 1}
-	if err := l.lay(); err != nil {
+	l := &Line{space: s, subnetNumber: len(s.links) + 1}
+	if err := l.createInterfaces(); err != nil {
 		return nil, err
 	}
-	s.lines = append(s.lines, l)
+	s.links = append(s.links, l)
 	return l, nil
 }
 
 // Addr returns the address of the space on the line, without a port.
-func (l *Line) Addr() string { return fmt.Sprintf("10.77.%d.6", l.n) }
+func (l *Line) Addr() string { return fmt.Sprintf("10.77.%d.6", l.subnetNumber) }
 
-// near returns the address of the tests on the line.
-func (l *Line) near() string { return fmt.Sprintf("10.77.%d.1", l.n) }
+// clientAddr returns the address of the tests on the line.
+func (l *Line) clientAddr() string { return fmt.Sprintf("10.77.%d.1", l.subnetNumber) }
 
 // Blackhole drops all packets in both directions until Resume.
-func (l *Line) Blackhole() error { return l.turn(blackhole) }
+func (l *Line) Blackhole() error { return l.setState(linkBlackhole) }
 
 // Cut answers all packets to the space with a reset until Resume. Existing connections break with
 // their next packet, and new ones are refused immediately.
-func (l *Line) Cut() error { return l.turn(reset) }
+func (l *Line) Cut() error { return l.setState(linkReset) }
 
 // Resume forwards packets again.
-func (l *Line) Resume() error { return l.turn(open) }
+func (l *Line) Resume() error { return l.setState(linkOpen) }
 
-func (l *Line) turn(to lineState) error {
+func (l *Line) setState(to linkState) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.state == to {
 		return nil
 	}
-	if err := l.apply(l.state, "del"); err != nil {
+	if err := l.configureRouter(l.state, "del"); err != nil {
 		return err
 	}
-	l.state = open
-	if err := l.apply(to, "add"); err != nil {
+	l.state = linkOpen
+	if err := l.configureRouter(to, "add"); err != nil {
 		return err
 	}
 	l.state = to
 	return nil
 }
 
-// apply adds or removes the settings of a state in the router.
-func (l *Line) apply(state lineState, verb string) error {
+// configureRouter adds or removes the settings of a state in the router.
+func (l *Line) configureRouter(state linkState, verb string) error {
 	switch state {
-	case blackhole: // these routes drop packets without an answer
-		for _, addr := range []string{l.Addr(), l.near()} {
-			if err := ip(l.space.router, "route", verb, "blackhole", addr+"/32"); err != nil {
+	case linkBlackhole: // these routes drop packets without an answer
+		for _, addr := range []string{l.Addr(), l.clientAddr()} {
+			if err := runIPCommand(l.space.routerNamespace, "route", verb, "blackhole", addr+"/32"); err != nil {
 				return err
 			}
 		}
-	case reset: // the router takes over the address and has no such connection
-		return ip(l.space.router, "addr", verb, l.Addr()+"/32", "dev", "lo")
-	case open:
+	case linkReset: // the router takes over the address and has no such connection
+		return runIPCommand(l.space.routerNamespace, "addr", verb, l.Addr()+"/32", "dev", "lo")
+	case linkOpen:
 	}
 	return nil
 }
 
-// lay creates the line: two pairs of interfaces with the router between them.
-func (l *Line) lay() error {
-	near, far := fmt.Sprintf("near%d", l.n), fmt.Sprintf("far%d", l.n)
-	a, b := fmt.Sprintf("a%d", l.n), fmt.Sprintf("b%d", l.n)
-	net := func(host int) string { return fmt.Sprintf("10.77.%d.%d", l.n, host) }
+// createInterfaces creates the line: two pairs of interfaces with the router between them.
+func (l *Line) createInterfaces() error {
+	near, far := fmt.Sprintf("near%d", l.subnetNumber), fmt.Sprintf("far%d", l.subnetNumber)
+	a, b := fmt.Sprintf("a%d", l.subnetNumber), fmt.Sprintf("b%d", l.subnetNumber)
+	net := func(host int) string { return fmt.Sprintf("10.77.%d.%d", l.subnetNumber, host) }
 	path := func(f *os.File) string { return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), f.Fd()) }
-	router, inside := l.space.router, l.space.inside
+	router, inside := l.space.routerNamespace, l.space.serverNamespace
 	for _, c := range []struct {
 		where *os.File
 		args  []string
@@ -138,7 +138,7 @@ func (l *Line) lay() error {
 		{nil, []string{"route", "add", net(4) + "/30", "via", net(2)}},
 		{inside, []string{"route", "add", net(0) + "/30", "via", net(5)}},
 	} {
-		if err := ip(c.where, c.args...); err != nil {
+		if err := runIPCommand(c.where, c.args...); err != nil {
 			return err
 		}
 	}
@@ -147,6 +147,6 @@ func (l *Line) lay() error {
 
 // Close releases the networks. They disappear with the last process inside them.
 func (s *Space) Close() {
-	_ = s.inside.Close()
-	_ = s.router.Close()
+	_ = s.serverNamespace.Close()
+	_ = s.routerNamespace.Close()
 }

@@ -16,16 +16,16 @@ import (
 // [ErrNoSpace].
 func NewSpace() (*Space, error) {
 	if !Private() {
-		return nil, fmt.Errorf("%w: the tests are in the host's own", ErrNoSpace)
+		return nil, fmt.Errorf("%w: the tests run in the host's network instead of a private network", ErrNoSpace)
 	}
 	if _, err := exec.LookPath("ip"); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoSpace, err)
 	}
-	inside, err := newSpace(nil)
+	inside, err := newNetworkNamespace(nil)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoSpace, err)
 	}
-	router, err := newSpace(map[string]string{
+	router, err := newNetworkNamespace(map[string]string{
 		"ip_forward": "1",
 		// During a reset, the router also has the address of the far end. It must still accept
 		// packets from there.
@@ -36,14 +36,16 @@ func NewSpace() (*Space, error) {
 		_ = inside.Close()
 		return nil, fmt.Errorf("%w: %w", ErrNoSpace, err)
 	}
-	return &Space{inside: inside, router: router}, nil
+	return &Space{serverNamespace: inside, routerNamespace: router}, nil
 }
 
-// newSpace creates a network with the given settings. It exists as long as the returned file is
-// open.
-func newSpace(settings map[string]string) (f *os.File, err error) {
-	err = onThread(func() (func() error, error) { return move(func() error { return unix.Unshare(unix.CLONE_NEWNET) }) }, func() error {
-		if err := loopbackUp(); err != nil {
+// newNetworkNamespace creates a network with the given settings. It exists as long as the returned
+// file is open.
+func newNetworkNamespace(settings map[string]string) (f *os.File, err error) {
+	err = runOnLockedThread(func() (func() error, error) {
+		return switchNamespace(func() error { return unix.Unshare(unix.CLONE_NEWNET) })
+	}, func() error {
+		if err := enableLoopbackInterface(); err != nil {
 			return err
 		}
 		for name, value := range settings {
@@ -51,50 +53,50 @@ func newSpace(settings map[string]string) (f *os.File, err error) {
 				return err
 			}
 		}
-		f, err = os.Open(ownNetwork)
+		f, err = os.Open(threadNamespacePath)
 		return err
 	})
 	return f, err
 }
 
-// within runs f on a thread in a network; nil stands for the network of the tests.
-func within(network *os.File, f func() error) error {
+// runInNamespace runs f on a thread in a network; nil stands for the network of the tests.
+func runInNamespace(network *os.File, f func() error) error {
 	if network == nil {
 		return f()
 	}
-	return onThread(func() (func() error, error) { return enter(network) }, f)
+	return runOnLockedThread(func() (func() error, error) { return enterNamespace(network) }, f)
 }
 
-// enter moves the calling thread into a network.
-func enter(network *os.File) (leave func() error, err error) {
-	return move(func() error { return unix.Setns(int(network.Fd()), unix.CLONE_NEWNET) })
+// enterNamespace moves the calling thread into a network.
+func enterNamespace(network *os.File) (leave func() error, err error) {
+	return switchNamespace(func() error { return unix.Setns(int(network.Fd()), unix.CLONE_NEWNET) })
 }
 
-const ownNetwork = "/proc/thread-self/ns/net"
+const threadNamespacePath = "/proc/thread-self/ns/net"
 
-// move changes the network of the calling thread and returns a function that reverts this. If the
-// thread could not return, it would have to end. The kernel would then kill all children that were
-// started on this thread.
-func move(change func() error) (back func() error, err error) {
-	before, err := os.Open(ownNetwork)
+// switchNamespace changes the network of the calling thread and returns a function that reverts
+// this. If the thread could not return, it would have to end. The kernel would then kill all
+// children that were started on this thread.
+func switchNamespace(change func() error) (back func() error, err error) {
+	before, err := os.Open(threadNamespacePath)
 	if err != nil {
 		return nil, fmt.Errorf("loopback: %w", err)
 	}
 	if err := change(); err != nil {
 		_ = before.Close()
-		return nil, fmt.Errorf("loopback: change of network: %w", err)
+		return nil, fmt.Errorf("loopback: failed to switch the network namespace: %w", err)
 	}
 	return func() error {
 		defer before.Close()
 		if err := unix.Setns(int(before.Fd()), unix.CLONE_NEWNET); err != nil {
-			return fmt.Errorf("loopback: way back: %w", err)
+			return fmt.Errorf("loopback: failed to return to the previous network namespace: %w", err)
 		}
 		return nil
 	}, nil
 }
 
-// onThread runs f on a separate thread between enter and leave.
-func onThread(enter func() (leave func() error, err error), f func() error) error {
+// runOnLockedThread runs f on a separate thread between enter and leave.
+func runOnLockedThread(enter func() (leave func() error, err error), f func() error) error {
 	done := make(chan error, 1)
 	go func() {
 		runtime.LockOSThread()
@@ -112,14 +114,14 @@ func onThread(enter func() (leave func() error, err error), f func() error) erro
 	return <-done
 }
 
-// ip runs the ip command in a network.
-func ip(network *os.File, args ...string) error {
-	return within(network, func() error {
+// runIPCommand runs the ip command in a network.
+func runIPCommand(network *os.File, args ...string) error {
+	return runInNamespace(network, func() error {
 		var out bytes.Buffer
 		cmd := exec.Command("ip", args...)
 		cmd.Stdout, cmd.Stderr = &out, &out
 		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("loopback: ip %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(out.String()))
+			return fmt.Errorf("loopback: command `ip %s` failed: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(out.String()))
 		}
 		return nil
 	})

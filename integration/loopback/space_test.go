@@ -13,11 +13,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// short is longer than the delay of a packet, even on a busy machine.
-const short = 300 * time.Millisecond
+// noResponseTimeout is longer than the delay of a packet, even on a busy machine.
+const noResponseTimeout = 300 * time.Millisecond
 
-// echo starts a server in the space that returns all received bytes.
-func echo(t *testing.T, s *loopback.Space) (port string) {
+// startEchoServer starts a server in the space that returns all received bytes.
+func startEchoServer(t *testing.T, s *loopback.Space) (port string) {
 	t.Helper()
 	var l net.Listener
 	err := s.Run(func() (err error) {
@@ -47,24 +47,24 @@ func echo(t *testing.T, s *loopback.Space) (port string) {
 	return port
 }
 
-// peer is a connection into the space.
-type peer struct {
+// echoConn is a connection into the space.
+type echoConn struct {
 	t *testing.T
 	net.Conn
 }
 
-func dial(t *testing.T, line *loopback.Line, port string) peer {
+func dial(t *testing.T, line *loopback.Line, port string) echoConn {
 	t.Helper()
 	c, err := net.DialTimeout("tcp", net.JoinHostPort(line.Addr(), port), eventually.Limit)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { c.Close() })
-	return peer{t, c}
+	return echoConn{t, c}
 }
 
-// says sends a byte and returns the error from waiting for the answer.
-func (p peer) says(limit time.Duration) error {
+// ping sends a byte and returns the error from waiting for the answer.
+func (p echoConn) ping(limit time.Duration) error {
 	p.t.Helper()
 	_ = p.SetDeadline(time.Now().Add(limit))
 	if _, err := p.Write([]byte{1}); err != nil {
@@ -74,7 +74,7 @@ func (p peer) says(limit time.Duration) error {
 	return err
 }
 
-func TestLinesOfASpaceAreCutOneByOne(t *testing.T) {
+func TestLinksAreCutIndependently(t *testing.T) {
 	s, err := loopback.NewSpace()
 	if err != nil {
 		t.Skip(err)
@@ -86,51 +86,51 @@ func TestLinesOfASpaceAreCutOneByOne(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	port := echo(t, s)
+	port := startEchoServer(t, s)
 	held, other := dial(t, lines[0], port), dial(t, lines[1], port)
-	works := func(p peer) {
+	works := func(p echoConn) {
 		t.Helper()
-		if err := p.says(eventually.Limit); err != nil {
+		if err := p.ping(eventually.Limit); err != nil {
 			t.Fatalf("echo: %v", err)
 		}
 	}
 	works(held)
 
-	do(t, lines[0].Blackhole)
-	if err := held.says(short); !errors.Is(err, os.ErrDeadlineExceeded) {
+	mustRun(t, lines[0].Blackhole)
+	if err := held.ping(noResponseTimeout); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("in the black hole: %v, want no answer and no error before the deadline", err)
 	}
-	if c, err := net.DialTimeout("tcp", net.JoinHostPort(lines[0].Addr(), port), short); !timedOut(err) {
+	if c, err := net.DialTimeout("tcp", net.JoinHostPort(lines[0].Addr(), port), noResponseTimeout); !isTimeout(err) {
 		t.Errorf("dial into the black hole: %v, %v, want no answer", c, err)
 	}
 	works(other)
-	do(t, lines[0].Resume)
+	mustRun(t, lines[0].Resume)
 	_ = held.SetDeadline(time.Now().Add(eventually.Limit))
 	if _, err := io.ReadFull(held, make([]byte, 1)); err != nil {
 		t.Errorf("after the black hole: %v, want what was sent in it", err)
 	}
 	works(held)
 
-	do(t, lines[0].Cut)
-	if err := held.says(eventually.Limit); !errors.Is(err, syscall.ECONNRESET) {
+	mustRun(t, lines[0].Cut)
+	if err := held.ping(eventually.Limit); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("on a cut line: %v, want a reset", err)
 	}
 	if c, err := net.DialTimeout("tcp", net.JoinHostPort(lines[0].Addr(), port), eventually.Limit); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("dial on a cut line: %v, %v, want it refused", c, err)
 	}
 	works(other)
-	do(t, lines[0].Resume)
+	mustRun(t, lines[0].Resume)
 	works(dial(t, lines[0], port))
 }
 
-func do(t *testing.T, f func() error) {
+func mustRun(t *testing.T, f func() error) {
 	t.Helper()
 	if err := f(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func timedOut(err error) bool {
+func isTimeout(err error) bool {
 	var n net.Error
 	return errors.As(err, &n) && n.Timeout()
 }

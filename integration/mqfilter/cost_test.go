@@ -24,63 +24,63 @@ import (
 
 // The kinds of subscribers that are compared. The first of each list is the reference.
 var (
-	remotingArms = []string{plain, locked, filtered, lockedOnly, neither}
-	proxyArms    = []string{plainByProxy, byProxy}
+	remotingSubscriberKinds = []string{kindPlain, kindLocksAndFilter, kindFilterOnly, kindLocksOnly, kindNoLocksNoFilter}
+	grpcSubscriberKinds     = []string{kindPlainGRPC, kindGRPC}
 )
 
-// scenario is a way in which messages arrive.
-type scenario struct {
-	name    string
-	idle    bool // no release is running, so messages have no colour
-	backlog bool // all messages are sent before the subscriber starts; the result includes its start
+// loadScenario is a way in which messages arrive.
+type loadScenario struct {
+	name              string
+	isChannelIdle     bool // no release is running, so messages have no colour
+	startsWithBacklog bool // all messages are sent before the subscriber starts; the result includes its start
 }
 
-// testCost measures the CPU time that a subscriber needs for a message. Each subscriber runs in a
-// separate process on the same broker, one kind after the other in each round. Only the long form
-// has enough messages to measure the time. The sample checks that each kind of subscriber receives
-// all its messages and does not fetch too many.
-func testCost(t *testing.T, s *rocketmq.Server) {
-	all := []scenario{{"idle-singly", true, false}, {"release-singly", false, false}, {"idle-backlog", true, true}, {"release-backlog", false, true}}
+// testCPUCostPerMessage measures the CPU time that a subscriber needs for a message. Each
+// subscriber runs in a separate process on the same broker, one kind after the other in each round.
+// Only the long form has enough messages to measure the time. The sample checks that each kind of
+// subscriber receives all its messages and does not fetch too many.
+func testCPUCostPerMessage(t *testing.T, s *rocketmq.Server) {
+	all := []loadScenario{{"idle-singly", true, false}, {"release-singly", false, false}, {"idle-backlog", true, true}, {"release-backlog", false, true}}
 	for _, sc := range all[:soak.Pick(2, 4)] {
-		t.Run(sc.name, func(t *testing.T) { compare(t, s, sc, remotingArms) })
+		t.Run(sc.name, func(t *testing.T) { compareSubscriberKinds(t, s, sc, remotingSubscriberKinds) })
 		if soak.On() {
 			sc.name = "proxy-" + sc.name
-			t.Run(sc.name, func(t *testing.T) { compare(t, s, sc, proxyArms) })
+			t.Run(sc.name, func(t *testing.T) { compareSubscriberKinds(t, s, sc, grpcSubscriberKinds) })
 		}
 	}
 }
 
-// compare measures each kind in each round, in a different order each time.
-func compare(t *testing.T, s *rocketmq.Server, sc scenario, arms []string) {
+// compareSubscriberKinds measures each kind in each round, in a different order each time.
+func compareSubscriberKinds(t *testing.T, s *rocketmq.Server, sc loadScenario, arms []string) {
 	t.Helper()
 	own, broker, fetched := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
 	for round := range soak.Pick(1, 5) {
 		for i := range arms {
-			kind, before := arms[(i+round)%len(arms)], ticksOf(s.Broker().PID())
-			got := measure(t, s, fmt.Sprintf("%s-%d-%d", sc.name, round, i), kind, sc)
+			kind, before := arms[(i+round)%len(arms)], processCPUTicks(s.Broker().PID())
+			got := measureSubscriber(t, s, fmt.Sprintf("%s-%d-%d", sc.name, round, i), kind, sc)
 			own[kind] = append(own[kind], float64(got.CPU.Microseconds())/float64(got.Handled))
-			broker[kind] = append(broker[kind], ticksOf(s.Broker().PID())-before)
+			broker[kind] = append(broker[kind], processCPUTicks(s.Broker().PID())-before)
 			fetched[kind] = append(fetched[kind], float64(got.Fetched)/float64(got.Handled))
 		}
 	}
 	for _, kind := range arms {
 		t.Logf("%-20s %s µs of CPU a message, %s times plain; the broker, with the sends, %s times; fetched %.2f for each handled", kind,
-			spread(own[kind]), spread(ratios(own[kind], own[arms[0]])), spread(ratios(broker[kind], broker[arms[0]])), median(fetched[kind]))
-		if got, want := median(fetched[kind]), (spec{Kind: kind, Idle: sc.idle}).fetches(); math.Abs(got-float64(want)) > 0.05 {
+			formatMedianAndRange(own[kind]), formatMedianAndRange(elementwiseRatios(own[kind], own[arms[0]])), formatMedianAndRange(elementwiseRatios(broker[kind], broker[arms[0]])), median(fetched[kind]))
+		if got, want := median(fetched[kind]), (subscriberConfig{Kind: kind, Idle: sc.isChannelIdle}).expectedFetchesPerMessage(); math.Abs(got-float64(want)) > 0.05 {
 			t.Errorf("%s: %.3f messages are fetched for each that is handled, want %v", kind, got, want)
 		}
 	}
 }
 
-func ratios(a, b []float64) (all []float64) {
+func elementwiseRatios(a, b []float64) (all []float64) {
 	for i := range a {
 		all = append(all, a[i]/b[i])
 	}
 	return all
 }
 
-// ticksOf returns the CPU time of a process in clock ticks, or NaN if /proc does not have it.
-func ticksOf(pid int) float64 {
+// processCPUTicks returns the CPU time of a process in clock ticks, or NaN if /proc does not have it.
+func processCPUTicks(pid int) float64 {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return math.NaN()
@@ -90,62 +90,62 @@ func ticksOf(pid int) float64 {
 	return user + system
 }
 
-// profilesEnv is the environment variable with the directory for CPU profiles of the subscribers.
-const profilesEnv = "BLUEGREEN_FILTER_PROFILES"
+// profileDirEnv is the environment variable with the directory for CPU profiles of the subscribers.
+const profileDirEnv = "BLUEGREEN_FILTER_PROFILES"
 
-// profileOf returns the path for a CPU profile, or "" if none is required.
-func profileOf(name, kind string) string {
-	if dir := os.Getenv(profilesEnv); dir != "" {
+// cpuProfilePath returns the path for a CPU profile, or "" if none is required.
+func cpuProfilePath(name, kind string) string {
+	if dir := os.Getenv(profileDirEnv); dir != "" {
 		return dir + "/" + name + "-" + kind
 	}
 	return ""
 }
 
-// measure sends messages to one subscriber.
-func measure(t *testing.T, s *rocketmq.Server, name, kind string, sc scenario) taken {
+// measureSubscriber sends messages to one subscriber.
+func measureSubscriber(t *testing.T, s *rocketmq.Server, name, kind string, sc loadScenario) subscriberCounters {
 	t.Helper()
 	backlog, single, rate := 60_000, 6000, 2000
-	if slices.Contains(proxyArms, kind) { // the plain consumer needs a request for each confirmation
+	if slices.Contains(grpcSubscriberKinds, kind) { // the plain consumer needs a request for each confirmation
 		backlog, single, rate = 6000, 1500, 500
 	}
 	_, proxy := s.Proxy()
 	w := newTestSubscription(t, s, name)
-	h := w.history(3)
+	h := w.newHistory(3)
 	doc, err := h.Document()
-	do(t, err)
-	if w.idle = sc.idle; sc.backlog {
-		w.offer(h, backlog, backlog, inRequest)
+	mustSucceed(t, err)
+	if w.isChannelIdle = sc.isChannelIdle; sc.startsWithBacklog {
+		w.sendAtRate(h, backlog, backlog, messagesPerRequest)
 	}
-	c := startSubscriber(t, spec{Kind: kind, Idle: sc.idle, NameServer: w.names[0], Proxy: proxy, Sub: w.sub, History: doc, Profile: profileOf(name, kind)})
+	c := startSubscriber(t, subscriberConfig{Kind: kind, Idle: sc.isChannelIdle, NameServer: w.nameServers[0], Proxy: proxy, Sub: w.subscription, History: doc, Profile: cpuProfilePath(name, kind)})
 	defer c.stop()
-	if sc.backlog {
-		return c.await(int64(backlog))
+	if sc.startsWithBacklog {
+		return c.awaitHandledCount(int64(backlog))
 	}
 	warm, n := soak.Pick(0, 300), soak.Pick(120, single)
-	w.offer(h, warm, rate, 1)
-	before := c.await(int64(warm))
-	w.offer(h, n, rate, 1)
-	at := c.await(int64(warm + n))
-	return taken{Handled: at.Handled - before.Handled, Fetched: at.Fetched - before.Fetched, CPU: at.CPU - before.CPU}
+	w.sendAtRate(h, warm, rate, 1)
+	before := c.awaitHandledCount(int64(warm))
+	w.sendAtRate(h, n, rate, 1)
+	at := c.awaitHandledCount(int64(warm + n))
+	return subscriberCounters{Handled: at.Handled - before.Handled, Fetched: at.Fetched - before.Fetched, CPU: at.CPU - before.CPU}
 }
 
-// senders is the number of concurrent senders.
-const senders = 4
+// concurrentSenders is the number of concurrent senders.
+const concurrentSenders = 4
 
-// offer sends n messages at a rate per second, in requests of batch messages, and returns when all
+// sendAtRate sends n messages at a rate per second, in requests of batch messages, and returns when all
 // are sent.
-func (w *testSubscription) offer(h *mq.History, n, rate, batch int) {
+func (w *testSubscription) sendAtRate(h *mq.History, n, rate, batch int) {
 	w.t.Helper()
-	w.offerCounting(h, n, rate, batch, &atomic.Int64{})
+	w.sendAtRateAndCount(h, n, rate, batch, &atomic.Int64{})
 }
 
-func (w *testSubscription) offerCounting(h *mq.History, n, rate, batch int, done *atomic.Int64) {
+func (w *testSubscription) sendAtRateAndCount(h *mq.History, n, rate, batch int, done *atomic.Int64) {
 	w.t.Helper()
 	var sent atomic.Int64
 	var all sync.WaitGroup
-	errs := make(chan error, senders)
+	errs := make(chan error, concurrentSenders)
 	begin := time.Now()
-	for range senders {
+	for range concurrentSenders {
 		all.Go(func() {
 			for {
 				i := int(sent.Add(int64(batch))) - batch
@@ -154,7 +154,7 @@ func (w *testSubscription) offerCounting(h *mq.History, n, rate, batch int, done
 				}
 				due := time.NewTimer(time.Until(begin.Add(time.Duration(i) * time.Second / time.Duration(rate))))
 				<-due.C
-				if err := sendBatch(w.t.Context(), w.send, w.batch(h, i, min(batch, n-i))); err != nil {
+				if err := sendBatch(w.t.Context(), w.producer, w.newMessageBatch(h, i, min(batch, n-i))); err != nil {
 					errs <- err
 					return
 				}
@@ -164,7 +164,7 @@ func (w *testSubscription) offerCounting(h *mq.History, n, rate, batch int, done
 	}
 	all.Wait()
 	close(errs)
-	do(w.t, <-errs)
+	mustSucceed(w.t, <-errs)
 }
 
 // sendBatch sends messages in one request. It retries with pauses: while one sender stores the
@@ -179,20 +179,21 @@ func sendBatch(ctx context.Context, p client.Producer, msgs []*primitive.Message
 	}
 }
 
-var body = string(make([]byte, 100))
+var messageBody = string(make([]byte, 100))
 
-// batch returns messages of all three owners in turn, or of the base group if no release runs.
-func (w *testSubscription) batch(h *mq.History, from, n int) []*primitive.Message {
+// newMessageBatch returns messages of all three owners in turn, or of the base group if no release
+// runs.
+func (w *testSubscription) newMessageBatch(h *mq.History, from, n int) []*primitive.Message {
 	msgs := make([]*primitive.Message, n)
 	for i := range msgs {
-		text := []string{"", "#4711~" + channel + ":b:17", "#4711~" + channel + ":g:17"}[(from+i)%3]
+		text := []string{"", "#4711~" + channelName + ":b:17", "#4711~" + channelName + ":g:17"}[(from+i)%3]
 		epoch := ""
-		if w.idle {
+		if w.isChannelIdle {
 			text = ""
 		} else if text != "" {
 			epoch = h.Stamp("").Property()
 		}
-		msgs[i] = w.message(body, epoch, text, "")
+		msgs[i] = w.newMessage(messageBody, epoch, text, "")
 	}
 	return msgs
 }
@@ -202,7 +203,7 @@ func median(all []float64) float64 {
 	return s[len(s)/2]
 }
 
-// spread returns the median, the minimum and the maximum.
-func spread(all []float64) string {
+// formatMedianAndRange returns the median, the minimum and the maximum.
+func formatMedianAndRange(all []float64) string {
 	return fmt.Sprintf("%.2f (%.2f … %.2f)", median(all), slices.Min(all), slices.Max(all))
 }

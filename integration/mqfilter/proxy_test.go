@@ -15,15 +15,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// subscribePlainlyByProxy runs a simple consumer of the gRPC client until the process ends. It
+// startPlainGRPCConsumer runs a simple consumer of the gRPC client until the process ends. It
 // handles as many messages at the same time as package rmq5 does.
-func subscribePlainlyByProxy(s spec, handle handler) (fetched func() int64, err error) {
+func startPlainGRPCConsumer(s subscriberConfig, handle bodyHandler) (fetched func() int64, err error) {
 	if err := os.Setenv(golang.CLIENT_LOG_ROOT, os.TempDir()); err != nil { // instead of /logs
 		return nil, err
 	}
 	golang.ResetLogger()
 	c, err := golang.NewSimpleConsumer(
-		&golang.Config{Endpoint: s.Proxy, ConsumerGroup: s.Sub.Group + plainSuffix, Credentials: &credentials.SessionCredentials{}},
+		&golang.Config{Endpoint: s.Proxy, ConsumerGroup: s.Sub.Group + plainGroupSuffix, Credentials: &credentials.SessionCredentials{}},
 		golang.WithAwaitDuration(5*time.Second),
 		golang.WithSubscriptionExpressions(map[string]*golang.FilterExpression{s.Sub.Topic: golang.SUB_ALL}))
 	if err == nil {
@@ -48,7 +48,7 @@ func subscribePlainlyByProxy(s spec, handle handler) (fetched func() int64, err 
 	return nil, nil
 }
 
-func runByProxy(s spec, tracer *tracing.Tracer, history *mq.Follower, handle handler) (*mq.Runner, error) {
+func startGRPCRunner(s subscriberConfig, tracer *tracing.Tracer, history *mq.Follower, handle bodyHandler) (*mq.Runner, error) {
 	d, err := rmq5.New(tracer, rmq5.WithHistory(history.History)).Driver(rmq5.Config{Group: s.Sub.Group, Endpoint: s.Proxy, NameServers: s.NameServer})
 	if err == nil {
 		err = d.Subscribe(s.Sub.Topic, nil, func(_ context.Context, m *v2.Message) error {

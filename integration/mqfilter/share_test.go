@@ -18,42 +18,43 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// by identifies the process and the group that have handled a message.
-type by struct {
-	process sdk.Color
-	group   string
+// processAndGroup identifies the process and the group that have handled a message.
+type processAndGroup struct {
+	processColor sdk.Color
+	group        string
 }
 
-// testShare covers a colour with a share of 1:99 at stage consuming. It must handle its share of
-// the messages that start a request and none of the base group, and must not fetch others.
-func testShare(t *testing.T, s *rocketmq.Server) {
+// testSmallShareFetchesFewMessages covers a colour with a share of 1:99 at stage consuming. It must
+// handle its share of the messages that start a request and none of the base group, and must not
+// fetch others.
+func testSmallShareFetchesFewMessages(t *testing.T, s *rocketmq.Server) {
 	const coloured, base = 3000, 300
 	w := newTestSubscription(t, s, "share")
 	source, err := sdk.NewMemorySource(&sdk.Channel{
-		APIVersion: sdk.APIVersion, Name: channel, Revision: 17, State: sdk.Active, Services: []string{"shop"},
+		APIVersion: sdk.APIVersion, Name: channelName, Revision: 17, State: sdk.Active, Services: []string{"shop"},
 		Share: sdk.PerColor[int]{Blue: 1, Green: 99}, Stage: sdk.PerColor[sdk.Stage]{Blue: sdk.Consuming, Green: sdk.Full}, WhenEmpty: sdk.UseOther,
 	})
-	do(t, err)
-	doc, err := w.history(2).Document()
-	do(t, err)
+	mustSucceed(t, err)
+	doc, err := w.newHistory(2).Document()
+	mustSucceed(t, err)
 	source.Put(mq.DataID, doc)
 
 	var mu sync.Mutex
-	handled, counts := map[string]by{}, map[by]int{}
+	handled, counts := map[string]processAndGroup{}, map[processAndGroup]int{}
 	runners := map[sdk.Color]*mq.Runner{}
 	for _, c := range sdk.Colors {
 		of := newClient(t, source, sdk.Identity{Service: "shop", Color: c})
 		d, err := rmq.New(tracing.New(of)).Driver(rmq.Config{
-			Group: w.sub.Group, NameServers: w.names, BrokerFilter: true,
+			Group: w.subscription.Group, NameServers: w.nameServers, BrokerFilter: true,
 			Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 		})
-		do(t, err)
-		do(t, d.Subscribe(w.sub.Topic, consumer.MessageSelector{}, func(ctx context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+		mustSucceed(t, err)
+		mustSucceed(t, d.Subscribe(w.subscription.Topic, consumer.MessageSelector{}, func(ctx context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			from, _ := primitive.GetConsumerCtx(ctx)
 			mu.Lock()
 			defer mu.Unlock()
 			for _, m := range all {
-				who := by{c, from.ConsumerGroup}
+				who := processAndGroup{c, from.ConsumerGroup}
 				if was, again := handled[string(m.Body)]; !again {
 					counts[who]++
 				} else if was.group != who.group {
@@ -64,24 +65,24 @@ func testShare(t *testing.T, s *rocketmq.Server) {
 			return consumer.ConsumeSuccess, nil
 		}))
 		runners[c], err = d.Run(mq.Follow(of))
-		do(t, err)
-		do(t, runners[c].Ready(t.Context()))
+		mustSucceed(t, err)
+		mustSucceed(t, runners[c].Ready(t.Context()))
 	}
 	shop := newClient(t, source, sdk.Identity{Service: "web"})
 	history := mq.Follow(shop)
-	do(t, history.Loaded(t.Context()))
-	do(t, shop.WaitLoaded(t.Context()))
-	stamping := rmq.New(tracing.New(shop), rmq.WithHistory(history.History)).Producer(w.send)
-	for i := range coloured / inRequest {
+	mustSucceed(t, history.Loaded(t.Context()))
+	mustSucceed(t, shop.WaitLoaded(t.Context()))
+	stamping := rmq.New(tracing.New(shop), rmq.WithHistory(history.History)).Producer(w.producer)
+	for i := range coloured / messagesPerRequest {
 		var batch []*primitive.Message // each message begins its own request
-		for j := range inRequest {
-			batch = append(batch, primitive.NewMessage(w.sub.Topic, fmt.Appendf(nil, "coloured %d %d", i, j)))
+		for j := range messagesPerRequest {
+			batch = append(batch, primitive.NewMessage(w.subscription.Topic, fmt.Appendf(nil, "coloured %d %d", i, j)))
 		}
 		_, err := stamping.SendSync(t.Context(), batch...)
-		do(t, err)
+		mustSucceed(t, err)
 	}
 	for i := range base {
-		w.put(w.message(fmt.Sprint("base ", i), "", "", ""))
+		w.sendMessages(w.newMessage(fmt.Sprint("base ", i), "", "", ""))
 	}
 	eventually.True(t, "all are handled", func() bool {
 		mu.Lock()
@@ -97,10 +98,10 @@ func testShare(t *testing.T, s *rocketmq.Server) {
 		}
 	}
 	t.Logf("%d coloured messages, %d of base: handled %v, fetched %v", coloured, base, counts, fetched)
-	if n := counts[by{sdk.Blue, w.sub.Group}]; n > 0 {
+	if n := counts[processAndGroup{sdk.Blue, w.subscription.Group}]; n > 0 {
 		t.Errorf("blue handled %d messages of base", n)
 	}
-	got := counts[by{sdk.Blue, w.sub.Group + "__blue"}]
+	got := counts[processAndGroup{sdk.Blue, w.subscription.Group + "__blue"}]
 	if got < 6 || got > 62 { // binomial with a mean of 30: fails in about one of ten million correct runs
 		t.Errorf("blue handled %d of %d, want 6 to 62", got, coloured)
 	}
@@ -115,7 +116,7 @@ func newClient(t testing.TB, source sdk.Source, id sdk.Identity) *sdk.Client {
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 		defer cancel()
-		do(t, c.Shutdown(ctx))
+		mustSucceed(t, c.Shutdown(ctx))
 	})
 	return c
 }

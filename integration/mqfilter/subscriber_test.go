@@ -30,23 +30,23 @@ import (
 
 // Kinds of subscribers: a plain consumer of one group, and processes of a migrated subscription.
 const (
-	plain      = "plain"
-	locked     = "locks, filter" // the default of rmq.NewPushConsumer
-	filtered   = "no locks, filter"
-	lockedOnly = "locks, no filter"
-	neither    = "no locks, no filter"
+	kindPlain           = "plain"
+	kindLocksAndFilter  = "locks, filter" // the default of rmq.NewPushConsumer
+	kindFilterOnly      = "no locks, filter"
+	kindLocksOnly       = "locks, no filter"
+	kindNoLocksNoFilter = "no locks, no filter"
 
-	plainByProxy = "plain, gRPC"
-	byProxy      = "gRPC" // the default of package rmq5
+	kindPlainGRPC = "plain, gRPC"
+	kindGRPC      = "gRPC" // the default of package rmq5
 )
 
-// plainSuffix follows the name of the subscription in the group of a plain consumer.
-const plainSuffix = "-plain"
+// plainGroupSuffix follows the name of the subscription in the group of a plain consumer.
+const plainGroupSuffix = "-plain"
 
-// envSubscriber makes this binary run as a subscriber. Its value is a spec.
-const envSubscriber = "BLUEGREEN_FILTER_SUBSCRIBER"
+// subscriberConfigEnv makes this binary run as a subscriber. Its value is a subscriberConfig.
+const subscriberConfigEnv = "BLUEGREEN_FILTER_SUBSCRIBER"
 
-type spec struct {
+type subscriberConfig struct {
 	Kind       string
 	Idle       bool // no release is running
 	NameServer string
@@ -54,13 +54,13 @@ type spec struct {
 	Sub        mq.Subscription
 	History    string // the document
 	Profile    string // file for a CPU profile, or "" for none
-	Work       int    // amount of work in the handler, see work
+	Work       int    // amount of work in the handler, see burnCPU
 }
 
-// fetches returns how often the subscriber must fetch each message.
-func (s spec) fetches() int64 {
+// expectedFetchesPerMessage returns how often the subscriber must fetch each message.
+func (s subscriberConfig) expectedFetchesPerMessage() int64 {
 	switch {
-	case s.Kind != lockedOnly && s.Kind != neither:
+	case s.Kind != kindLocksOnly && s.Kind != kindNoLocksNoFilter:
 		return 1
 	case s.Idle:
 		return 2
@@ -68,8 +68,9 @@ func (s spec) fetches() int64 {
 	return 3
 }
 
-// taken contains the counters of a subscriber. It sends them when it is ready, and on each request.
-type taken struct {
+// subscriberCounters contains the counters of a subscriber. It sends them when it is ready, and on
+// each request.
+type subscriberCounters struct {
 	Handled, Fetched int64
 	CPU              time.Duration // of the process since its start
 	Err              string
@@ -77,36 +78,36 @@ type taken struct {
 
 // subscriberMain runs a subscriber and exits if this process was started as one.
 func subscriberMain() {
-	text := os.Getenv(envSubscriber)
+	text := os.Getenv(subscriberConfigEnv)
 	if text == "" {
 		return
 	}
-	var s spec
+	var s subscriberConfig
 	err := json.Unmarshal([]byte(text), &s)
 	if err == nil {
-		err = subscribe(s)
+		err = runSubscriber(s)
 	}
 	if err != nil {
-		_ = json.NewEncoder(os.Stdout).Encode(taken{Err: err.Error()})
+		_ = json.NewEncoder(os.Stdout).Encode(subscriberCounters{Err: err.Error()})
 		os.Exit(1)
 	}
 	os.Exit(0)
 }
 
-// subscribe runs until standard input is closed. It answers each line from there with the current
+// runSubscriber runs until standard input is closed. It answers each line from there with the current
 // counters.
-func subscribe(s spec) error {
+func runSubscriber(s subscriberConfig) error {
 	var handled atomic.Int64
 	handle := func(body []byte) {
-		work(s.Work, body)
+		burnCPU(s.Work, body)
 		handled.Add(1)
 	}
-	run := subscribeByColor
+	run := startColoredConsumers
 	switch s.Kind {
-	case plain:
-		run = subscribePlainly
-	case plainByProxy:
-		run = subscribePlainlyByProxy
+	case kindPlain:
+		run = startPlainConsumer
+	case kindPlainGRPC:
+		run = startPlainGRPCConsumer
 	}
 	fetched, err := run(s, handle)
 	if err != nil {
@@ -124,7 +125,7 @@ func subscribe(s spec) error {
 	}
 	out := json.NewEncoder(os.Stdout)
 	for in := bufio.NewScanner(os.Stdin); ; {
-		n := taken{Handled: handled.Load(), CPU: processCPU()}
+		n := subscriberCounters{Handled: handled.Load(), CPU: processCPUTime()}
 		if n.Fetched = n.Handled; fetched != nil {
 			n.Fetched = fetched()
 		}
@@ -137,28 +138,28 @@ func subscribe(s spec) error {
 	}
 }
 
-// handler handles the body of a message.
-type handler func(body []byte)
+// bodyHandler handles the body of a message.
+type bodyHandler func(body []byte)
 
 // consume is the handler in the form of rocketmq-client-go.
-func (h handler) consume(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+func (h bodyHandler) consume(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 	for _, m := range msgs {
 		h(m.Body)
 	}
 	return consumer.ConsumeSuccess, nil
 }
 
-// work needs about 0.1 µs of CPU time for each of times, with a body of 100 bytes.
-func work(times int, body []byte) {
+// burnCPU needs about 0.1 µs of CPU time for each of times, with a body of 100 bytes.
+func burnCPU(times int, body []byte) {
 	h := fnv.New32a()
 	for range times {
 		_, _ = h.Write(body)
 	}
 }
 
-func subscribePlainly(s spec, handle handler) (fetched func() int64, err error) {
+func startPlainConsumer(s subscriberConfig, handle bodyHandler) (fetched func() int64, err error) {
 	c, err := client.NewPushConsumer(consumer.WithNsResolver(primitive.NewPassthroughResolver([]string{s.NameServer})),
-		consumer.WithGroupName(s.Sub.Group+plainSuffix), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
+		consumer.WithGroupName(s.Sub.Group+plainGroupSuffix), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
 	if err == nil {
 		err = c.Subscribe(s.Sub.Topic, consumer.MessageSelector{}, handle.consume)
 	}
@@ -168,11 +169,11 @@ func subscribePlainly(s spec, handle handler) (fetched func() int64, err error) 
 	return nil, c.Start()
 }
 
-// subscribeByColor runs the groups of a green process: two without a release, and all three during
+// startColoredConsumers runs the groups of a green process: two without a release, and all three during
 // a release in which blue is drained.
-func subscribeByColor(s spec, handle handler) (fetched func() int64, err error) {
+func startColoredConsumers(s subscriberConfig, handle bodyHandler) (fetched func() int64, err error) {
 	ch := &sdk.Channel{
-		APIVersion: sdk.APIVersion, Name: channel, Revision: 1, State: sdk.Active, Services: []string{"shop"},
+		APIVersion: sdk.APIVersion, Name: channelName, Revision: 1, State: sdk.Active, Services: []string{"shop"},
 		Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.PerColor[sdk.Stage]{Blue: sdk.Out, Green: sdk.Full}, WhenEmpty: sdk.UseOther,
 	}
 	if s.Idle {
@@ -188,9 +189,9 @@ func subscribeByColor(s spec, handle handler) (fetched func() int64, err error) 
 		return nil, err
 	}
 	history := mq.Follow(of)
-	run := runByRemoting
-	if s.Kind == byProxy {
-		run = runByProxy
+	run := startRemotingRunner
+	if s.Kind == kindGRPC {
+		run = startGRPCRunner
 	}
 	runner, err := run(s, tracing.New(of), history, handle)
 	if err != nil {
@@ -206,10 +207,10 @@ func subscribeByColor(s spec, handle handler) (fetched func() int64, err error) 
 	}, runner.Ready(ctx)
 }
 
-func runByRemoting(s spec, tracer *tracing.Tracer, history *mq.Follower, handle handler) (*mq.Runner, error) {
+func startRemotingRunner(s subscriberConfig, tracer *tracing.Tracer, history *mq.Follower, handle bodyHandler) (*mq.Runner, error) {
 	d, err := rmq.New(tracer, rmq.WithHistory(history.History)).Driver(rmq.Config{
-		Group: s.Sub.Group, NameServers: []string{s.NameServer}, NoBrokerFilter: s.fetches() > 1,
-		QueueLock: s.Kind == locked || s.Kind == lockedOnly,
+		Group: s.Sub.Group, NameServers: []string{s.NameServer}, NoBrokerFilter: s.expectedFetchesPerMessage() > 1,
+		QueueLock: s.Kind == kindLocksAndFilter || s.Kind == kindLocksOnly,
 		Options:   []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 	})
 	if err == nil {
@@ -221,81 +222,81 @@ func runByRemoting(s spec, tracer *tracing.Tracer, history *mq.Follower, handle 
 	return d.Run(history)
 }
 
-func processCPU() time.Duration {
+func processCPUTime() time.Duration {
 	var r syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r)
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
-// subscriber is a child process.
-type subscriber struct {
-	t    testing.TB
-	spec spec
-	cmd  *exec.Cmd
-	in   io.WriteCloser
-	out  *bufio.Scanner
+// subscriberProcess is a child process.
+type subscriberProcess struct {
+	t      testing.TB
+	config subscriberConfig
+	cmd    *exec.Cmd
+	stdin  io.WriteCloser
+	stdout *bufio.Scanner
 }
 
-func startSubscriber(t testing.TB, s spec) *subscriber {
+func startSubscriber(t testing.TB, s subscriberConfig) *subscriberProcess {
 	t.Helper()
 	text, err := json.Marshal(s)
-	do(t, err)
-	c := &subscriber{t: t, spec: s, cmd: exec.CommandContext(t.Context(), os.Args[0])}
-	c.cmd.Env = append(os.Environ(), envSubscriber+"="+string(text))
+	mustSucceed(t, err)
+	c := &subscriberProcess{t: t, config: s, cmd: exec.CommandContext(t.Context(), os.Args[0])}
+	c.cmd.Env = append(os.Environ(), subscriberConfigEnv+"="+string(text))
 	c.cmd.Stderr = os.Stderr
-	c.in, err = c.cmd.StdinPipe()
-	do(t, err)
+	c.stdin, err = c.cmd.StdinPipe()
+	mustSucceed(t, err)
 	stdout, err := c.cmd.StdoutPipe()
-	do(t, err)
-	c.out = bufio.NewScanner(stdout)
-	do(t, c.cmd.Start())
-	c.read()
+	mustSucceed(t, err)
+	c.stdout = bufio.NewScanner(stdout)
+	mustSucceed(t, c.cmd.Start())
+	c.readCounters()
 	return c
 }
 
-func (c *subscriber) read() (n taken) {
+func (c *subscriberProcess) readCounters() (n subscriberCounters) {
 	c.t.Helper()
-	for c.out.Scan() {
-		if json.Unmarshal(c.out.Bytes(), &n) == nil {
+	for c.stdout.Scan() {
+		if json.Unmarshal(c.stdout.Bytes(), &n) == nil {
 			break
 		}
 	}
-	if err := errors.Join(c.out.Err(), failure(n.Err)); err != nil {
-		c.t.Fatalf("%s: %v", c.spec.Kind, err)
+	if err := errors.Join(c.stdout.Err(), errorFromText(n.Err)); err != nil {
+		c.t.Fatalf("%s: %v", c.config.Kind, err)
 	}
 	return n
 }
 
-func failure(text string) error {
+func errorFromText(text string) error {
 	if text == "" {
 		return nil
 	}
 	return errors.New(text)
 }
 
-// now returns the current counters.
-func (c *subscriber) now() taken {
+// queryCounters returns the current counters.
+func (c *subscriberProcess) queryCounters() subscriberCounters {
 	c.t.Helper()
-	_, err := fmt.Fprintln(c.in)
-	do(c.t, err)
-	return c.read()
+	_, err := fmt.Fprintln(c.stdin)
+	mustSucceed(c.t, err)
+	return c.readCounters()
 }
 
-// await waits until the subscriber has handled n messages, and all its groups have fetched them if
-// the broker does not filter.
-func (c *subscriber) await(n int64) (at taken) {
+// awaitHandledCount waits until the subscriber has handled n messages, and all its groups have
+// fetched them if the broker does not filter.
+func (c *subscriberProcess) awaitHandledCount(n int64) (at subscriberCounters) {
 	c.t.Helper()
-	eventually.True(c.t, fmt.Sprintf("%s: %d handled", c.spec.Kind, n), func() bool {
-		at = c.now()
-		return at.Handled >= n && at.Fetched >= n*c.spec.fetches()
+	eventually.True(c.t, fmt.Sprintf("%s: %d handled", c.config.Kind, n), func() bool {
+		at = c.queryCounters()
+		return at.Handled >= n && at.Fetched >= n*c.config.expectedFetchesPerMessage()
 	})
 	return at
 }
 
-func (c *subscriber) stop() {
+func (c *subscriberProcess) stop() {
 	c.t.Helper()
-	do(c.t, c.in.Close())
+	mustSucceed(c.t, c.stdin.Close())
 	if err := c.cmd.Wait(); err != nil {
-		c.t.Errorf("%s: %v", c.spec.Kind, err)
+		c.t.Errorf("%s: %v", c.config.Kind, err)
 	}
 }

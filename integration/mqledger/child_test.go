@@ -18,8 +18,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// envNode makes this binary run as a subscriber. Its value is a childConfig.
-const envNode = "BLUEGREEN_LEDGER_NODE"
+// childConfigEnv makes this binary run as a subscriber. Its value is a childConfig.
+const childConfigEnv = "BLUEGREEN_LEDGER_NODE"
 
 type childConfig struct {
 	Color     sdk.Color
@@ -28,41 +28,41 @@ type childConfig struct {
 	Documents map[string]string
 }
 
-// command and answer are the lines between parent and child. A command contains a document, or asks
-// whether the child is ready. An answer contains a handled message, a report of the process, or the
-// reply to a command.
-type command struct {
+// childCommand and childResponse are the lines between parent and child. A command contains a
+// document, or asks whether the child is ready. A response contains a handled message, a report of
+// the process, or the reply to a command.
+type childCommand struct {
 	ID              int
 	DataID, Content string
-	Position        position
+	Position        documentVersion
 }
 
-type answer struct {
+type childResponse struct {
 	ID      int
 	Err     string
-	Handled *handling
+	Handled *handledMessage
 	Report  *sdk.Report
 }
 
-// tell sends an answer to the parent. It is also the reporter of the child.
-type tell func(answer)
+// responseWriter sends an answer to the parent. It is also the reporter of the child.
+type responseWriter func(childResponse)
 
-var _ sdk.Reporter = tell(nil)
+var _ sdk.Reporter = responseWriter(nil)
 
 // Report implements [sdk.Reporter].
-func (t tell) Report(_ context.Context, r sdk.Report) error {
-	t(answer{Report: &r})
+func (t responseWriter) Report(_ context.Context, r sdk.Report) error {
+	t(childResponse{Report: &r})
 	return nil
 }
 
 // Close implements [sdk.Reporter]. It has no effect, because the parent detects the end of the
 // process.
-func (tell) Close(context.Context) error { return nil }
+func (responseWriter) Close(context.Context) error { return nil }
 
 // childMain runs a subscriber until standard input is closed, and then exits, if the process was
 // started as one.
 func childMain() {
-	raw := os.Getenv(envNode)
+	raw := os.Getenv(childConfigEnv)
 	if raw == "" {
 		return
 	}
@@ -87,17 +87,17 @@ func runChild(raw string) error {
 	}
 	var mu sync.Mutex
 	out := json.NewEncoder(os.Stdout)
-	say := tell(func(a answer) {
+	say := responseWriter(func(a childResponse) {
 		mu.Lock()
 		defer mu.Unlock()
 		_ = out.Encode(a) // a single write, so that a crash cannot truncate it
 	})
-	s, err := startSubscriber(cfg.Color, cfg.Names, source, say, func(h handling) { say(answer{Handled: &h}) })
+	s, err := startSubscriber(cfg.Color, cfg.Names, source, say, func(h handledMessage) { say(childResponse{Handled: &h}) })
 	if err != nil {
 		return err
 	}
 	for in := json.NewDecoder(os.Stdin); ; {
-		var c command
+		var c childCommand
 		if err := in.Decode(&c); err != nil {
 			return s.stop()
 		}
@@ -111,8 +111,8 @@ func runChild(raw string) error {
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 			defer cancel()
-			a := answer{ID: c.ID}
-			if err := s.ready(ctx, c.Position); err != nil {
+			a := childResponse{ID: c.ID}
+			if err := s.awaitReady(ctx, c.Position); err != nil {
 				a.Err = err.Error()
 			}
 			say(a)
@@ -120,21 +120,21 @@ func runChild(raw string) error {
 	}
 }
 
-// child is a subscriber in a separate process.
-type child struct {
-	cmd  *exec.Cmd
-	in   io.WriteCloser
-	gone chan struct{} // closed when the process has ended and all its answers have been read
+// childProcess is a subscriber in a separate process.
+type childProcess struct {
+	cmd    *exec.Cmd
+	stdin  io.WriteCloser
+	exited chan struct{} // closed when the process has ended and all its answers have been read
 
-	mu   sync.Mutex
-	last int
-	wait map[int]chan answer
+	mu               sync.Mutex
+	lastCommandID    int
+	pendingResponses map[int]chan childResponse
 }
 
-var _ node = (*child)(nil)
+var _ subscriberNode = (*childProcess)(nil)
 
 // startChild starts a process. Its reports go to reports.
-func startChild(cfg childConfig, reports *store.Memory, handled func(handling)) (*child, error) {
+func startChild(cfg childConfig, reports *store.Memory, handled func(handledMessage)) (*childProcess, error) {
 	raw, err := json.Marshal(cfg)
 	if err != nil {
 		return nil, err
@@ -143,10 +143,10 @@ func startChild(cfg childConfig, reports *store.Memory, handled func(handling)) 
 	if err != nil {
 		return nil, err
 	}
-	c := &child{cmd: exec.Command(exe), gone: make(chan struct{}), wait: map[int]chan answer{}}
-	c.cmd.Env = append(os.Environ(), envNode+"="+string(raw))
+	c := &childProcess{cmd: exec.Command(exe), exited: make(chan struct{}), pendingResponses: map[int]chan childResponse{}}
+	c.cmd.Env = append(os.Environ(), childConfigEnv+"="+string(raw))
 	c.cmd.Stderr = os.Stderr
-	if c.in, err = c.cmd.StdinPipe(); err != nil {
+	if c.stdin, err = c.cmd.StdinPipe(); err != nil {
 		return nil, err
 	}
 	out, err := c.cmd.StdoutPipe()
@@ -156,16 +156,16 @@ func startChild(cfg childConfig, reports *store.Memory, handled func(handling)) 
 	if err := c.cmd.Start(); err != nil {
 		return nil, err
 	}
-	go c.hear(out, reports, handled)
+	go c.readResponses(out, reports, handled)
 	return c, nil
 }
 
-// hear processes the answers of the child until it ends.
-func (c *child) hear(out io.Reader, reports *store.Memory, handled func(handling)) {
-	defer close(c.gone)
+// readResponses processes the answers of the child until it ends.
+func (c *childProcess) readResponses(out io.Reader, reports *store.Memory, handled func(handledMessage)) {
+	defer close(c.exited)
 	boot := ""
 	for in := json.NewDecoder(out); ; {
-		var a answer
+		var a childResponse
 		if err := in.Decode(&a); err != nil {
 			_ = c.cmd.Wait()
 			reports.RemoveAgent(boot)
@@ -181,24 +181,24 @@ func (c *child) hear(out io.Reader, reports *store.Memory, handled func(handling
 			continue
 		}
 		c.mu.Lock()
-		c.wait[a.ID] <- a
+		c.pendingResponses[a.ID] <- a
 		c.mu.Unlock()
 	}
 }
 
-// put sends a document. Errors are ignored, because a child that has ended needs no documents.
-func (c *child) put(dataID, content string) {
+// sendDocument sends a document. Errors are ignored, because a child that has ended needs no documents.
+func (c *childProcess) sendDocument(dataID, content string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	_ = json.NewEncoder(c.in).Encode(command{DataID: dataID, Content: content})
+	_ = json.NewEncoder(c.stdin).Encode(childCommand{DataID: dataID, Content: content})
 }
 
-func (c *child) ready(ctx context.Context, p position) error {
+func (c *childProcess) awaitReady(ctx context.Context, p documentVersion) error {
 	c.mu.Lock()
-	c.last++
-	heard := make(chan answer, 1)
-	c.wait[c.last] = heard
-	err := json.NewEncoder(c.in).Encode(command{ID: c.last, Position: p})
+	c.lastCommandID++
+	heard := make(chan childResponse, 1)
+	c.pendingResponses[c.lastCommandID] = heard
+	err := json.NewEncoder(c.stdin).Encode(childCommand{ID: c.lastCommandID, Position: p})
 	c.mu.Unlock()
 	if err != nil {
 		return err
@@ -209,7 +209,7 @@ func (c *child) ready(ctx context.Context, p position) error {
 			return errors.New(a.Err)
 		}
 		return nil
-	case <-c.gone:
+	case <-c.exited:
 		return errors.New("the process has ended")
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -217,17 +217,17 @@ func (c *child) ready(ctx context.Context, p position) error {
 }
 
 // kill kills the process, like a crash.
-func (c *child) kill() {
+func (c *childProcess) kill() {
 	_ = c.cmd.Process.Signal(syscall.SIGKILL)
-	<-c.gone
+	<-c.exited
 }
 
-func (c *child) stop() error {
-	_ = c.in.Close()
+func (c *childProcess) stop() error {
+	_ = c.stdin.Close()
 	limit := time.NewTimer(eventually.Limit)
 	defer limit.Stop()
 	select {
-	case <-c.gone:
+	case <-c.exited:
 	case <-limit.C:
 		c.kill()
 		return errors.New("the process does not end")

@@ -25,61 +25,61 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// testCycles tests members with and without locks that repeatedly join and leave.
-func testCycles(t *testing.T, names []string) {
-	t.Run("queue lock", func(t *testing.T) { cycleMembers(t, names, "cycles-lock", true) })
-	t.Run("no lock", func(t *testing.T) { cycleMembers(t, names, "cycles-no-lock", false) })
+// testJoinLeaveCycles tests members with and without locks that repeatedly join and leave.
+func testJoinLeaveCycles(t *testing.T, names []string) {
+	t.Run("queue lock", func(t *testing.T) { testCyclingMember(t, names, "cycles-lock", true) })
+	t.Run("no lock", func(t *testing.T) { testCyclingMember(t, names, "cycles-no-lock", false) })
 }
 
-// turn records that a member has handled a message.
-type turn struct {
-	member, queue int // member 0 never leaves
-	began, ended  time.Time
+// handlerCall records that a member has handled a message.
+type handlerCall struct {
+	memberID, queueID  int // member 0 never leaves
+	startTime, endTime time.Time
 }
 
-// turns contains all turns by message.
-type turns struct {
-	mu      sync.Mutex
-	by      map[string][]turn
-	handled map[int]int
-	leaving map[int]time.Time // time of the call to Leave
+// handlerCallLog contains all handler calls by message.
+type handlerCallLog struct {
+	mu            sync.Mutex
+	callsByKey    map[string][]handlerCall
+	countByMember map[int]int
+	leaveTimes    map[int]time.Time // time of the call to Leave
 }
 
-func (b *turns) handler(member func() int) rmq.Handler {
+func (b *handlerCallLog) newHandler(member func() int) rmq.Handler {
 	return func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		key := string(msgs[0].Body)
-		n := turn{member: member(), queue: msgs[0].Queue.QueueId, began: time.Now()}
-		work := time.NewTimer(time.Duration(hash(key)%8) * time.Millisecond)
+		n := handlerCall{memberID: member(), queueID: msgs[0].Queue.QueueId, startTime: time.Now()}
+		work := time.NewTimer(time.Duration(hashKey(key)%8) * time.Millisecond)
 		<-work.C
-		n.ended = time.Now()
+		n.endTime = time.Now()
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.by[key] = append(b.by[key], n)
-		b.handled[n.member]++
+		b.callsByKey[key] = append(b.callsByKey[key], n)
+		b.countByMember[n.memberID]++
 		return consumer.ConsumeSuccess, nil
 	}
 }
 
-func (b *turns) count(member int) int {
+func (b *handlerCallLog) handledCount(member int) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.handled[member]
+	return b.countByMember[member]
 }
 
-// missing returns the keys that were never handled.
-func (b *turns) missing(keys []string) []string {
+// unhandledKeys returns the keys that were never handled.
+func (b *handlerCallLog) unhandledKeys(keys []string) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.DeleteFunc(keys, func(k string) bool { return len(b.by[k]) > 0 })
+	return slices.DeleteFunc(keys, func(k string) bool { return len(b.callsByKey[k]) > 0 })
 }
 
-// repeated counts the messages that were handled more than once. leaves counts the cases after the
-// previous member started to leave; joins counts all others.
-func (b *turns) repeated() (leaves, joins int) {
-	for _, all := range b.by {
-		slices.SortFunc(all, func(x, y turn) int { return x.began.Compare(y.began) })
+// countRedeliveries counts the messages that were handled more than once. leaves counts the cases
+// after the previous member started to leave; joins counts all others.
+func (b *handlerCallLog) countRedeliveries() (leaves, joins int) {
+	for _, all := range b.callsByKey {
+		slices.SortFunc(all, func(x, y handlerCall) int { return x.startTime.Compare(y.startTime) })
 		for i := 1; i < len(all); i++ {
-			if left, gone := b.leaving[all[i-1].member]; gone && all[i].began.After(left) {
+			if left, gone := b.leaveTimes[all[i-1].memberID]; gone && all[i].startTime.After(left) {
 				leaves++
 			} else {
 				joins++
@@ -89,117 +89,117 @@ func (b *turns) repeated() (leaves, joins int) {
 	return leaves, joins
 }
 
-// takeOvers returns, for each change of a queue's owner after a leave, the time from the last
-// message of the old member to the first one of the new member.
-func (b *turns) takeOvers() (took []time.Duration) {
-	queues := map[int][]turn{}
-	for _, all := range b.by {
+// queueReassignmentDelays returns, for each change of a queue's owner after a leave, the time from
+// the last message of the old member to the first one of the new member.
+func (b *handlerCallLog) queueReassignmentDelays() (took []time.Duration) {
+	queues := map[int][]handlerCall{}
+	for _, all := range b.callsByKey {
 		for _, n := range all {
-			queues[n.queue] = append(queues[n.queue], n)
+			queues[n.queueID] = append(queues[n.queueID], n)
 		}
 	}
 	for _, all := range queues {
-		slices.SortFunc(all, func(x, y turn) int { return x.began.Compare(y.began) })
+		slices.SortFunc(all, func(x, y handlerCall) int { return x.startTime.Compare(y.startTime) })
 		for i := 1; i < len(all); i++ {
-			if all[i-1].member != 0 && all[i].member != all[i-1].member {
-				took = append(took, max(0, all[i].began.Sub(all[i-1].ended)))
+			if all[i-1].memberID != 0 && all[i].memberID != all[i-1].memberID {
+				took = append(took, max(0, all[i].startTime.Sub(all[i-1].endTime)))
 			}
 		}
 	}
 	return took
 }
 
-// cycleMembers tests one member that repeatedly joins and leaves.
-func cycleMembers(t *testing.T, names []string, name string, queueLock bool) {
+// testCyclingMember tests one member that repeatedly joins and leaves.
+func testCyclingMember(t *testing.T, names []string, name string, queueLock bool) {
 	cycles := soak.Pick(4, 50)
 	admin := newAdmin(t, names)
-	do(t, admin.EnsureTopic(t.Context(), name, queues))
-	do(t, admin.EnsureGroup(t.Context(), name))
+	mustSucceed(t, admin.EnsureTopic(t.Context(), name, initialQueueCount))
+	mustSucceed(t, admin.EnsureGroup(t.Context(), name))
 	source, err := sdk.NewMemorySource()
-	do(t, err)
-	client := sdktest.NewClient(t, sdk.Identity{Service: service}, source)
-	messages, book := rmq.New(tracing.New(client)), &turns{by: map[string][]turn{}, handled: map[int]int{}, leaving: map[int]time.Time{}}
+	mustSucceed(t, err)
+	client := sdktest.NewClient(t, sdk.Identity{Service: serviceName}, source)
+	messages, book := rmq.New(tracing.New(client)), &handlerCallLog{callsByKey: map[string][]handlerCall{}, countByMember: map[int]int{}, leaveTimes: map[int]time.Time{}}
 	driver := func(member func() int) *rmq.Driver {
 		d, err := messages.Driver(rmq.Config{
 			Group: name, NameServers: names, QueueLock: queueLock,
 			Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 		})
-		do(t, err)
+		mustSucceed(t, err)
 		t.Cleanup(func() { _ = d.Close() })
-		do(t, d.Subscribe(name, consumer.MessageSelector{}, book.handler(member)))
+		mustSucceed(t, d.Subscribe(name, consumer.MessageSelector{}, book.newHandler(member)))
 		return d
 	}
-	stays, err := driver(func() int { return 0 }).Join(t.Context(), name, ownAll)
-	do(t, err)
-	defer leaveAtEnd(stays)
+	stays, err := driver(func() int { return 0 }).Join(t.Context(), name, ownEveryMessage)
+	mustSucceed(t, err)
+	defer leaveWithTimeout(stays)
 	var number atomic.Int64
 	d := driver(func() int { return int(number.Load()) })
-	sent, stop := offer(t, names, name)
+	sent, stop := startSendingMessages(t, names, name)
 	defer stop()
-	joins, leaves, leaks := cycle(t, d, name, book, &number, cycles)
+	joins, leaves, leaks := runJoinLeaveCycles(t, d, name, book, &number, cycles)
 	stop()
-	eventually.True(t, "all are handled", func() bool { return len(book.missing(sent.list())) == 0 })
-	stored := sent.list()
-	byLeave, byJoin := book.repeated()
+	eventually.True(t, "all are handled", func() bool { return len(book.unhandledKeys(sent.copyKeys())) == 0 })
+	stored := sent.copyKeys()
+	byLeave, byJoin := book.countRedeliveries()
 	total := 0
-	for _, n := range book.handled {
+	for _, n := range book.countByMember {
 		total += n
 	}
 	t.Logf("%d cycles, %d sent, %d handled, lost %d, repeated: %d since a leave, %d others; join to first messages %s; leave %s; take-over %s; %s",
-		cycles, len(stored), total, len(book.missing(stored)), byLeave, byJoin, spread(joins), spread(leaves), spread(book.takeOvers()), leaks)
+		cycles, len(stored), total, len(book.unhandledKeys(stored)), byLeave, byJoin, formatPercentiles(joins), formatPercentiles(leaves), formatPercentiles(book.queueReassignmentDelays()), leaks)
 	if queueLock && byLeave+byJoin > 0 {
 		t.Errorf("%d messages were handled again", byLeave+byJoin)
 	}
 }
 
-// cycle repeatedly adds and removes a member.
-func cycle(t *testing.T, d *rmq.Driver, group string, book *turns, number *atomic.Int64, cycles int) (joins, leaves []time.Duration, leaks string) {
+// runJoinLeaveCycles repeatedly adds and removes a member.
+func runJoinLeaveCycles(t *testing.T, d *rmq.Driver, group string, book *handlerCallLog, number *atomic.Int64, cycles int) (joins, leaves []time.Duration, leaks string) {
 	t.Helper()
 	begin, all := runtime.NumGoroutine(), []string{}
 	for i := 1; i <= cycles; i++ {
 		number.Store(int64(i))
 		joining := time.Now()
-		m, err := d.Join(t.Context(), group, ownAll)
-		do(t, err)
-		eventually.True(t, "the newcomer has messages", func() bool { return book.count(i) > 0 })
+		m, err := d.Join(t.Context(), group, ownEveryMessage)
+		mustSucceed(t, err)
+		eventually.True(t, "the newcomer has messages", func() bool { return book.handledCount(i) > 0 })
 		joins = append(joins, time.Since(joining))
-		eventually.True(t, "the newcomer has some more", func() bool { return book.count(i) >= 20 })
+		eventually.True(t, "the newcomer has some more", func() bool { return book.handledCount(i) >= 20 })
 		leaving := time.Now()
 		book.mu.Lock()
-		book.leaving[i] = leaving
+		book.leaveTimes[i] = leaving
 		book.mu.Unlock()
 		ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
-		do(t, m.Leave(ctx))
+		mustSucceed(t, m.Leave(ctx))
 		cancel()
 		leaves = append(leaves, time.Since(leaving))
 		if i%max(1, cycles/5) == 0 {
-			all = append(all, fmt.Sprintf("%d/%d", runtime.NumGoroutine()-begin, sockets()))
+			all = append(all, fmt.Sprintf("%d/%d", runtime.NumGoroutine()-begin, countOpenSockets()))
 		}
 	}
 	return joins, leaves, "goroutines more/sockets at each fifth: " + strings.Join(all, " ")
 }
 
-func ownAll(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
+func ownEveryMessage(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
 
-// offered contains the messages that the broker has accepted.
-type offered struct {
-	mu  sync.Mutex
-	all []string
+// sentMessages contains the messages that the broker has accepted.
+type sentMessages struct {
+	mu   sync.Mutex
+	keys []string
 }
 
-func (o *offered) list() []string {
+func (o *sentMessages) copyKeys() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return slices.Clone(o.all)
+	return slices.Clone(o.keys)
 }
 
-// offer sends about 400 messages per second until stop is called.
-func offer(t *testing.T, names []string, topic string) (sent *offered, stop func()) {
+// startSendingMessages sends about 400 messages per second until stop is called.
+func startSendingMessages(t *testing.T, names []string, topic string) (sent *sentMessages, stop func()) {
 	t.Helper()
 	p := startProducer(t, names, topic)
 	ctx, cancel := context.WithCancel(context.Background())
 	var load sync.WaitGroup
-	sent = &offered{}
+	sent = &sentMessages{}
 	load.Go(func() {
 		tick := time.NewTicker(5 * time.Millisecond)
 		defer tick.Stop()
@@ -207,7 +207,7 @@ func offer(t *testing.T, names []string, topic string) (sent *offered, stop func
 			key := strconv.Itoa(n)
 			if _, err := p.SendSync(context.Background(), primitive.NewMessage(topic, []byte(key))); err == nil { // otherwise the broker was busy
 				sent.mu.Lock()
-				sent.all = append(sent.all, key)
+				sent.keys = append(sent.keys, key)
 				sent.mu.Unlock()
 			}
 			if n%2 == 1 {
@@ -221,7 +221,7 @@ func offer(t *testing.T, names []string, topic string) (sent *offered, stop func
 	}
 }
 
-func spread(all []time.Duration) string {
+func formatPercentiles(all []time.Duration) string {
 	if len(all) == 0 {
 		return "none"
 	}
@@ -230,8 +230,9 @@ func spread(all []time.Duration) string {
 	return fmt.Sprintf("p50 %v, p90 %v, max %v (%d)", at(50), at(90), at(100), len(all))
 }
 
-// sockets returns the number of open sockets of the process, or 0 if the system does not show them.
-func sockets() (n int) {
+// countOpenSockets returns the number of open sockets of the process, or 0 if the system does not
+// show them.
+func countOpenSockets() (n int) {
 	files, _ := os.ReadDir("/proc/self/fd")
 	for _, f := range files {
 		if to, err := os.Readlink("/proc/self/fd/" + f.Name()); err == nil && strings.HasPrefix(to, "socket:") {

@@ -28,40 +28,40 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// later is a subscription with delayed messages.
-var later = mq.Subscription{Group: "later", Topic: "later"}
+// delayedSubscription is a subscription with delayed messages.
+var delayedSubscription = mq.Subscription{Group: "later", Topic: "later"}
 
-// arrivals records the groups that have handled each message, by key.
-type arrivals struct {
-	mu     sync.Mutex
-	groups map[string][]string
-	failed int
+// deliveryLog records the groups that have handled each message, by key.
+type deliveryLog struct {
+	mu             sync.Mutex
+	groupsByKey    map[string][]string
+	failedAttempts int
 }
 
-func (a *arrivals) handle(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+func (a *deliveryLog) handleMessages(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 	of, _ := primitive.GetConsumerCtx(ctx)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, m := range msgs {
 		key := string(m.Body)
 		if key == "retry" && m.ReconsumeTimes == 0 {
-			a.failed++
+			a.failedAttempts++
 			if how, ok := primitive.GetConcurrentlyCtx(ctx); ok {
 				how.DelayLevelWhenNextConsume = rocketmq.CommonDelayLevel
 			}
 			return consumer.ConsumeRetryLater, nil
 		}
-		a.groups[key] = append(a.groups[key], of.ConsumerGroup)
+		a.groupsByKey[key] = append(a.groupsByKey[key], of.ConsumerGroup)
 	}
 	return consumer.ConsumeSuccess, nil
 }
 
-// testDelayed migrates back to the base group while messages of a coloured group are delayed, in
-// each way that RocketMQ supports. The migration must wait for them, and the owner of each message
-// must handle it.
-func testDelayed(t *testing.T, names []string) {
-	got := &arrivals{groups: map[string][]string{}}
-	admin, rules := newAdmin(t, names), startLater(t, names, got)
+// testMigrationWaitsForDelayedMessages migrates back to the base group while messages of a coloured
+// group are delayed, in each way that RocketMQ supports. The migration must wait for them, and the
+// owner of each message must handle it.
+func testMigrationWaitsForDelayedMessages(t *testing.T, names []string) {
+	got := &deliveryLog{groupsByKey: map[string][]string{}}
+	admin, rules := newAdmin(t, names), startDelayedConsumers(t, names, got)
 	var held atomic.Bool
 	desk := handover.New(store.New(rules), admin, handover.WithTimeout(eventually.Limit), handover.WithPoll(200*time.Millisecond), handover.WithSettle(time.Second),
 		handover.WithObserver(func(e handover.Event) {
@@ -71,22 +71,22 @@ func testDelayed(t *testing.T, names []string) {
 				}
 			}
 		}))
-	for _, step := range []step{desk.Prepare, desk.Commit} {
-		_, err := step(t.Context(), all)
-		do(t, err)
+	for _, step := range []migrationStep{desk.Prepare, desk.Commit} {
+		_, err := step(t.Context(), allSubscriptions)
+		mustSucceed(t, err)
 	}
 	commit := make(chan struct{})
 	begun, begin := context.WithCancel(t.Context())
 	defer begin()
-	ended := sendLater(t, names, rules, transaction{begin, commit})
+	ended := sendDelayedMessages(t, names, rules, blockingTransaction{begin, commit})
 	eventually.True(t, "the transaction has begun", func() bool { return begun.Err() != nil })
 
 	retired := make(chan error, 1)
 	go func() {
-		_, err := desk.Retire(t.Context(), all)
+		_, err := desk.Retire(t.Context(), allSubscriptions)
 		retired <- err
 	}()
-	eventually.True(t, "all are handled but that of the transaction", func() bool { return got.count() == 4 })
+	eventually.True(t, "all are handled but that of the transaction", func() bool { return got.handledCount() == 4 })
 	held.Store(false)
 	eventually.True(t, "the way back waits for the transaction", held.Load)
 	select {
@@ -95,21 +95,21 @@ func testDelayed(t *testing.T, names []string) {
 	default:
 	}
 	close(commit)
-	do(t, <-ended)
-	do(t, <-retired)
-	got.check(t)
+	mustSucceed(t, <-ended)
+	mustSucceed(t, <-retired)
+	got.checkOwnerGroups(t)
 }
 
-// startLater starts a blue and a green process. It returns the store of their reports.
-func startLater(t *testing.T, names []string, got *arrivals) *store.Memory {
+// startDelayedConsumers starts a blue and a green process. It returns the store of their reports.
+func startDelayedConsumers(t *testing.T, names []string, got *deliveryLog) *store.Memory {
 	t.Helper()
 	admin, rules := newAdmin(t, names), store.NewMemory()
-	_, err := store.New(rules).Create(t.Context(), release, []string{service})
-	do(t, err)
-	do(t, admin.EnsureTopic(t.Context(), later.Topic, queues))
-	do(t, admin.EnsureGroup(t.Context(), later.Group))
+	_, err := store.New(rules).Create(t.Context(), channelName, []string{serviceName})
+	mustSucceed(t, err)
+	mustSucceed(t, admin.EnsureTopic(t.Context(), delayedSubscription.Topic, initialQueueCount))
+	mustSucceed(t, admin.EnsureGroup(t.Context(), delayedSubscription.Group))
 	for _, c := range sdk.Colors {
-		startProcess(t, names, rules, sdk.Identity{Service: service, Color: c}, got.handle, later)
+		startProcess(t, names, rules, sdk.Identity{Service: serviceName, Color: c}, got.handleMessages, delayedSubscription)
 	}
 	eventually.True(t, "both processes have reported", func() bool {
 		all, err := rules.Agents(t.Context())
@@ -118,55 +118,56 @@ func startLater(t *testing.T, names []string, got *arrivals) *store.Memory {
 	return rules
 }
 
-func (a *arrivals) count() int {
+func (a *deliveryLog) handledCount() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return len(a.groups)
+	return len(a.groupsByKey)
 }
 
-func (a *arrivals) check(t *testing.T) {
+func (a *deliveryLog) checkOwnerGroups(t *testing.T) {
 	t.Helper()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for key, want := range map[string]string{
 		"level": "later__blue", "timer": "later__blue", "retry": "later__blue", "transaction": "later__blue", "base": "later",
 	} {
-		if got := a.groups[key]; !slices.Equal(got, []string{want}) {
+		if got := a.groupsByKey[key]; !slices.Equal(got, []string{want}) {
 			t.Errorf("%s was handled by %v, want %s", key, got, want)
 		}
 	}
-	if a.failed != 1 {
-		t.Errorf("%d messages failed, want 1", a.failed)
+	if a.failedAttempts != 1 {
+		t.Errorf("%d messages failed, want 1", a.failedAttempts)
 	}
 }
 
-// transaction calls begin when the broker has its message. It is committed when commit is closed.
-type transaction struct {
-	begin  func()
-	commit <-chan struct{}
+// blockingTransaction calls begin when the broker has its message. It is committed when commit is
+// closed.
+type blockingTransaction struct {
+	onBegin      func()
+	commitSignal <-chan struct{}
 }
 
-func (tr transaction) ExecuteLocalTransaction(*primitive.Message) primitive.LocalTransactionState {
-	tr.begin()
-	<-tr.commit
+func (tr blockingTransaction) ExecuteLocalTransaction(*primitive.Message) primitive.LocalTransactionState {
+	tr.onBegin()
+	<-tr.commitSignal
 	return primitive.CommitMessageState
 }
 
-func (transaction) CheckLocalTransaction(*primitive.MessageExt) primitive.LocalTransactionState {
+func (blockingTransaction) CheckLocalTransaction(*primitive.MessageExt) primitive.LocalTransactionState {
 	return primitive.UnknowState
 }
 
-// sendLater sends one message of each kind, including one of the base group. The transaction ends
-// later.
-func sendLater(t *testing.T, names []string, rules *store.Memory, tr transaction) (ended <-chan error) {
+// sendDelayedMessages sends one message of each kind, including one of the base group. The
+// transaction ends later.
+func sendDelayedMessages(t *testing.T, names []string, rules *store.Memory, tr blockingTransaction) (ended <-chan error) {
 	t.Helper()
 	doc, err := rules.Load(t.Context(), mq.DataID)
-	do(t, err)
+	mustSucceed(t, err)
 	history, err := mq.ParseHistory(doc)
-	do(t, err)
-	const blue, base = "#11~" + release + ":b:1", "#13~"
+	mustSucceed(t, err)
+	const blue, base = "#11~" + channelName + ":b:1", "#13~"
 	message := func(key, text string) *primitive.Message {
-		m := primitive.NewMessage(later.Topic, []byte(key))
+		m := primitive.NewMessage(delayedSubscription.Topic, []byte(key))
 		m.WithProperty(mq.KeyEpoch, history.Stamp("").Property())
 		m.WithProperty(tracing.Key, text)
 		return m
@@ -182,12 +183,12 @@ func sendLater(t *testing.T, names []string, rules *store.Memory, tr transaction
 		if m.property != "" {
 			msg.WithProperty(m.property, m.value)
 		}
-		send(t, p, msg)
+		sendWithRetry(t, p, msg)
 	}
 	transactions, err := client.NewTransactionProducer(tr, producer.WithNsResolver(primitive.NewPassthroughResolver(names)),
 		producer.WithGroupName("p-transactions"), producer.WithInstanceName("p-transactions"))
-	do(t, err)
-	do(t, transactions.Start())
+	mustSucceed(t, err)
+	mustSucceed(t, transactions.Start())
 	t.Cleanup(func() { _ = transactions.Shutdown() })
 	done := make(chan error, 1)
 	go func() {
@@ -199,28 +200,28 @@ func sendLater(t *testing.T, names []string, rules *store.Memory, tr transaction
 	return done
 }
 
-// testDelayedListed checks that the broker lists each kind of delayed message with its stamp, also
-// at a delay level above 18.
-func testDelayedListed(t *testing.T, names []string) {
+// testBrokerListsDelayedMessages checks that the broker lists each kind of delayed message with its
+// stamp, also at a delay level above 18.
+func testBrokerListsDelayedMessages(t *testing.T, names []string) {
 	const name = "listed"
 	admin, cluster := newAdmin(t, names), remoting.NewCluster(names, remoting.Options{Timeout: eventually.Limit})
 	defer cluster.Close()
-	do(t, admin.EnsureTopic(t.Context(), name, 1))
-	do(t, admin.EnsureGroup(t.Context(), name))
+	mustSucceed(t, admin.EnsureTopic(t.Context(), name, 1))
+	mustSucceed(t, admin.EnsureGroup(t.Context(), name))
 	p := startProducer(t, names, name)
 	put := func(text, property string, value int) *primitive.SendResult {
 		m := primitive.NewMessage(name, []byte(text))
 		m.WithProperty(tracing.Key, text)
 		m.WithProperty(property, strconv.Itoa(value))
-		return send(t, p, m)
+		return sendWithRetry(t, p, m)
 	}
 	put("#18", primitive.PropertyDelayTimeLevel, rocketmq.CommonHourLevel)
 	put("#19", primitive.PropertyDelayTimeLevel, rocketmq.CommonHourLevel+1)
 	put("#1", "TIMER_DELAY_SEC", 3600)
 	position, err := strconv.ParseInt(put("#2", "", 0).OffsetMsgID[16:], 16, 64) // after the broker's address
-	do(t, err)
-	do(t, cluster.SendBack(t.Context(), remoting.Returned{
-		Group: name, Broker: rocketmq.BrokerName, Topic: name, LogOffset: position, Level: rocketmq.CommonHourLevel, MaxTries: 1,
+	mustSucceed(t, err)
+	mustSucceed(t, cluster.SendBack(t.Context(), remoting.FailedMessage{
+		Group: name, Broker: rocketmq.BrokerName, Topic: name, CommitLogOffset: position, DelayLevel: rocketmq.CommonHourLevel, MaxTries: 1,
 	}))
 	want := map[string]int64{"listed#18": 1, "listed#19": 1, "listed": 1, "%RETRY%listed#2": 1}
 	if rocketmq.IsVersion4 {

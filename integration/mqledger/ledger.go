@@ -13,32 +13,32 @@ import (
 	"time"
 )
 
-// maxExamples is the maximum number of keys that are stored for each kind of problem.
-const maxExamples = 5
+// maxExampleKeys is the maximum number of keys that are stored for each kind of problem.
+const maxExampleKeys = 5
 
 // Ledger records all messages by key. The zero value is ready to use. Its methods may be called
 // concurrently and in any order, because a message may be handled before its send returns.
 type Ledger struct {
-	mu      sync.Mutex
-	entries map[string]*entry
-	open    int   // number of messages that were sent but not handled yet
-	handled int64 // number of handler calls
+	mu                sync.Mutex
+	records           map[string]*messageRecord
+	unhandledMessages int   // number of messages that were sent but not handled yet
+	handlerCalls      int64 // number of handler calls
 }
 
-type entry struct {
-	sent, doubtful bool
-	owner          string
-	groups         map[string]int // number of times that each group has handled it
+type messageRecord struct {
+	isSent, hasSendFailed bool
+	ownerGroup            string
+	handlerCallsByGroup   map[string]int // number of times that each group has handled it
 }
 
-func (l *Ledger) entry(key string) *entry {
-	e := l.entries[key]
+func (l *Ledger) getOrCreateRecord(key string) *messageRecord {
+	e := l.records[key]
 	if e == nil {
-		if l.entries == nil {
-			l.entries = map[string]*entry{}
+		if l.records == nil {
+			l.records = map[string]*messageRecord{}
 		}
-		e = &entry{}
-		l.entries[key] = e
+		e = &messageRecord{}
+		l.records[key] = e
 	}
 	return e
 }
@@ -48,11 +48,11 @@ func (l *Ledger) entry(key string) *entry {
 func (l *Ledger) Sent(key, owner string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	e := l.entry(key)
-	if !e.sent && len(e.groups) == 0 {
-		l.open++
+	e := l.getOrCreateRecord(key)
+	if !e.isSent && len(e.handlerCallsByGroup) == 0 {
+		l.unhandledMessages++
 	}
-	e.sent, e.owner = true, owner
+	e.isSent, e.ownerGroup = true, owner
 }
 
 // Doubtful records that a send has failed. The broker may have accepted the message in spite of
@@ -60,29 +60,29 @@ func (l *Ledger) Sent(key, owner string) {
 func (l *Ledger) Doubtful(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.entry(key).doubtful = true
+	l.getOrCreateRecord(key).hasSendFailed = true
 }
 
 // Handled records that a group has handled a message.
 func (l *Ledger) Handled(key, group string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	e := l.entry(key)
-	if e.sent && len(e.groups) == 0 {
-		l.open--
+	e := l.getOrCreateRecord(key)
+	if e.isSent && len(e.handlerCallsByGroup) == 0 {
+		l.unhandledMessages--
 	}
-	if e.groups == nil {
-		e.groups = make(map[string]int, 1)
+	if e.handlerCallsByGroup == nil {
+		e.handlerCallsByGroup = make(map[string]int, 1)
 	}
-	e.groups[group]++
-	l.handled++
+	e.handlerCallsByGroup[group]++
+	l.handlerCalls++
 }
 
 // Await waits until all sent messages have been handled. It also returns nil if no message was
 // handled for the duration of quiet; the missing messages then count as lost. It returns an error
 // if ctx ends first.
 func (l *Ledger) Await(ctx context.Context, quiet time.Duration) error {
-	tick := time.NewTicker(askEvery)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	last, since := int64(-1), time.Now()
 	for {
@@ -108,7 +108,7 @@ func (l *Ledger) Await(ctx context.Context, quiet time.Duration) error {
 func (l *Ledger) progress() (open int, handled int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.open, l.handled
+	return l.unhandledMessages, l.handlerCalls
 }
 
 // Counts contains the results for all messages.
@@ -133,44 +133,44 @@ func (l *Ledger) Count() Counts {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := Counts{ByGroup: map[string]int{}}
-	for _, key := range slices.Sorted(maps.Keys(l.entries)) {
-		c.add(key, l.entries[key])
+	for _, key := range slices.Sorted(maps.Keys(l.records)) {
+		c.addMessage(key, l.records[key])
 	}
 	return c
 }
 
-func (c *Counts) add(key string, e *entry) {
+func (c *Counts) addMessage(key string, e *messageRecord) {
 	switch {
-	case e.sent:
+	case e.isSent:
 		c.Sent++
-	case e.doubtful:
+	case e.hasSendFailed:
 		c.Doubtful++
 	default:
-		c.note(&c.Unknown, "unknown", key)
+		c.countProblem(&c.Unknown, "unknown", key)
 	}
-	for group, times := range e.groups {
+	for group, times := range e.handlerCallsByGroup {
 		c.ByGroup[group]++
 		c.Duplicates += times - 1
 	}
-	switch len(e.groups) {
+	switch len(e.handlerCallsByGroup) {
 	case 0:
-		if e.sent {
-			c.note(&c.Lost, "lost", key)
+		if e.isSent {
+			c.countProblem(&c.Lost, "lost", key)
 		}
 		return
 	case 1:
-		if e.owner != "" && e.groups[e.owner] == 0 {
-			c.note(&c.WrongGroup, "wrong group", key)
+		if e.ownerGroup != "" && e.handlerCallsByGroup[e.ownerGroup] == 0 {
+			c.countProblem(&c.WrongGroup, "wrong group", key)
 		}
 	default:
-		c.note(&c.TwoGroups, "two groups", key)
+		c.countProblem(&c.TwoGroups, "two groups", key)
 	}
 	c.Handled++
 }
 
-// note counts a problem and stores its key if there are not too many.
-func (c *Counts) note(n *int, what, key string) {
-	if *n++; *n <= maxExamples {
+// countProblem counts a problem and stores its key if there are not too many.
+func (c *Counts) countProblem(n *int, what, key string) {
+	if *n++; *n <= maxExampleKeys {
 		c.Examples = append(c.Examples, what+" "+key)
 	}
 }
@@ -181,11 +181,11 @@ func (c Counts) Err() error {
 	if c.Lost+c.TwoGroups+c.WrongGroup+c.Unknown == 0 {
 		return nil
 	}
-	return fmt.Errorf("mqledger: %s: %s", c, strings.Join(c.Examples, ", "))
+	return fmt.Errorf("mqledger: messages were not delivered correctly: %s; examples: %s", c, strings.Join(c.Examples, ", "))
 }
 
 // String returns all counts as one line.
 func (c Counts) String() string {
-	return fmt.Sprintf("%d sent, %d doubtful, %d handled, %d lost, %d by two groups, %d by the wrong group, %d unknown, %d duplicates",
+	return fmt.Sprintf("messages: %d sent, %d failed sends, %d handled, %d lost, %d handled by two groups, %d handled by the wrong group, %d handled but never sent, %d duplicates",
 		c.Sent, c.Doubtful, c.Handled, c.Lost, c.TwoGroups, c.WrongGroup, c.Unknown, c.Duplicates)
 }

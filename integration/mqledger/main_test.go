@@ -33,20 +33,20 @@ func TestMain(m *testing.M) {
 // second node uses them, as during an upgrade.
 const queueLockEnv = "BLUEGREEN_LEDGER_QUEUELOCK"
 
-func withQueueLock(node int) bool {
+func usesQueueLock(node int) bool {
 	return cmp.Or(os.Getenv(queueLockEnv), strconv.Itoa(node%2)) == "1"
 }
 
-// queues is the initial number of queues of a topic.
-const queues = 4
+// initialQueueCount is the initial number of queues of a topic.
+const initialQueueCount = 4
 
-// TestOnTheRealBroker tests the consumers of the module with a real RocketMQ.
-func TestOnTheRealBroker(t *testing.T) {
+// TestConsumersOnRealBroker tests the consumers of the module with a real RocketMQ.
+func TestConsumersOnRealBroker(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, []string){
-		"cycles": testCycles, "memberships": testMemberships, "rules": testRules, "delayed": testDelayed, "many": testMany, "lane": testLane,
-		"retries": testRetries, "long group": testLongGroup, "delayed are listed": testDelayedListed, "ordered": testOrdered,
-		"new tag": different(differences.NewTag), "new group": different(differences.NewGroup),
+		"cycles": testJoinLeaveCycles, "memberships": testMembershipChurn, "rules": testOwnershipRules, "delayed": testMigrationWaitsForDelayedMessages, "many": testMigrateManySubscriptions, "lane": testLaneHandlesItsMessagesOnce,
+		"retries": testRetriesWithSeveralRetryQueues, "long group": testRetriesWithLongGroupName, "delayed are listed": testBrokerListsDelayedMessages, "ordered": testOrderedConsumersKeepOrder,
+		"new tag": changedSubscriptionTest(differences.NewTag), "new group": changedSubscriptionTest(differences.NewGroup),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -55,27 +55,27 @@ func TestOnTheRealBroker(t *testing.T) {
 	}
 }
 
-// different returns a test that releases code with other subscriptions.
-func different(c differences.Case) func(*testing.T, []string) {
+// changedSubscriptionTest returns a test that releases code with other subscriptions.
+func changedSubscriptionTest(c differences.Case) func(*testing.T, []string) {
 	return func(t *testing.T, names []string) { differences.Run(t, c, names[0]) }
 }
 
-// TestReleases uses a separate broker, because it restarts it. The broker answers with binary
-// headers; RocketMQ 4 answers in the format of the request.
-func TestReleases(t *testing.T) {
+// TestReleasesWithBrokerRestarts uses a separate broker, because it restarts it. The broker answers
+// with binary headers; RocketMQ 4 answers in the format of the request.
+func TestReleasesWithBrokerRestarts(t *testing.T) {
 	t.Parallel()
 	opts := rocketmq.Common()
 	opts.Proxy, opts.Env = false, []string{"ROCKETMQ_SERIALIZE_TYPE=ROCKETMQ"}
-	opts.Properties["enablePropertyFilter"] = strconv.FormatBool(withQueueLock(0)) // off by default, unlike on the shared broker
+	opts.Properties["enablePropertyFilter"] = strconv.FormatBool(usesQueueLock(0)) // off by default, unlike on the shared broker
 	s := rocketmq.RunT(t, opts)
 	raw := remoting.NewClient(remoting.Options{Timeout: eventually.Limit})
 	defer raw.Close()
 	if answer, err := raw.Call(t.Context(), s.Broker().Addr(), remoting.ReqGetAllGroups, nil, nil); err != nil || !answer.Binary && !rocketmq.IsVersion4 {
 		t.Fatalf("the broker does not answer with a binary header: %v", err)
 	}
-	testReleases(t, broker{
-		names: s.NameServer().Addr(),
-		grow:  func(topic string, queues int) error { return s.CreateTopic(t.Context(), topic, queues) },
+	testReleasesUnderLoad(t, restartableBroker{
+		nameServerAddr: s.NameServer().Addr(),
+		setQueueCount:  func(topic string, queues int) error { return s.CreateTopic(t.Context(), topic, queues) },
 		restart: func(clean bool) error {
 			if !clean {
 				s.Broker().Kill()
@@ -85,34 +85,34 @@ func TestReleases(t *testing.T) {
 	})
 }
 
-// open returns a history with a single epoch, in which the subscription is migrated.
-func open(t *testing.T, sub mq.Subscription) *mq.History {
+// newMigratedHistory returns a history with a single epoch, in which the subscription is migrated.
+func newMigratedHistory(t *testing.T, sub mq.Subscription) *mq.History {
 	t.Helper()
 	start, err := mq.ParseHistory("")
-	do(t, err)
-	h, err := start.Open(mq.NewMark(), mq.Entry{Service: service, Subscription: sub, Channel: release})
-	do(t, err)
+	mustSucceed(t, err)
+	h, err := start.Open(mq.NewMark(), mq.Entry{Service: serviceName, Subscription: sub, Channel: channelName})
+	mustSucceed(t, err)
 	return h
 }
 
-// owner returns the group that owns a message.
-func owner(h *mq.History, sub mq.Subscription, s mq.Stamp) string {
+// ownerGroup returns the group that owns a message.
+func ownerGroup(h *mq.History, sub mq.Subscription, s mq.Stamp) string {
 	return mq.GroupOf(sub.Group, mq.Owner(h, sub, s).Color)
 }
 
-// colors identifies the groups of a subscription; neutral is the base group.
-var colors = []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
+// groupColors identifies the groups of a subscription; neutral is the base group.
+var groupColors = []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
 
-func groupsOf(sub mq.Subscription) (all []string) {
-	for _, c := range colors {
+func consumerGroups(sub mq.Subscription) (all []string) {
+	for _, c := range groupColors {
 		all = append(all, mq.GroupOf(sub.Group, c))
 	}
 	return all
 }
 
-// leaveAtEnd ends a membership at the end of a test. After a failure, the member may have messages
-// that it never completes.
-func leaveAtEnd(m mq.Member) {
+// leaveWithTimeout ends a membership at the end of a test. After a failure, the member may have
+// messages that it never completes.
+func leaveWithTimeout(m mq.Member) {
 	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	defer cancel()
 	_ = m.Leave(ctx)
@@ -121,7 +121,7 @@ func leaveAtEnd(m mq.Member) {
 func newAdmin(t *testing.T, names []string) *rmq.Admin {
 	t.Helper()
 	a, err := rmq.NewAdmin(names, primitive.Credentials{})
-	do(t, err)
+	mustSucceed(t, err)
 	t.Cleanup(a.Close)
 	return a
 }
@@ -130,15 +130,15 @@ func startProducer(t *testing.T, names []string, name string) client.Producer {
 	t.Helper()
 	p, err := client.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver(names)),
 		producer.WithGroupName("p-"+name), producer.WithInstanceName("p-"+name), producer.WithRetry(0))
-	do(t, err)
-	do(t, p.Start())
+	mustSucceed(t, err)
+	mustSucceed(t, p.Start())
 	t.Cleanup(func() { _ = p.Shutdown() })
 	return p
 }
 
-// send sends a message. It retries while the broker is too busy, which the broker reports if a
+// sendWithRetry sends a message. It retries while the broker is too busy, which the broker reports if a
 // request has waited for more than 200 ms.
-func send(t *testing.T, p client.Producer, m *primitive.Message) (result *primitive.SendResult) {
+func sendWithRetry(t *testing.T, p client.Producer, m *primitive.Message) (result *primitive.SendResult) {
 	t.Helper()
 	eventually.True(t, "the broker is not too busy", func() bool {
 		var err error
@@ -146,13 +146,13 @@ func send(t *testing.T, p client.Producer, m *primitive.Message) (result *primit
 		if err != nil && strings.Contains(err.Error(), "CODE: 2,") {
 			return false
 		}
-		do(t, err)
+		mustSucceed(t, err)
 		return true
 	})
 	return result
 }
 
-func do(t *testing.T, err error) {
+func mustSucceed(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

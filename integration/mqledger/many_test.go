@@ -20,9 +20,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// testMany migrates all subscriptions of several services. Each service has a blue and a green
-// process.
-func testMany(t *testing.T, names []string) {
+// testMigrateManySubscriptions migrates all subscriptions of several services. Each service has a
+// blue and a green process.
+func testMigrateManySubscriptions(t *testing.T, names []string) {
 	services, each := soak.Pick(3, 5), soak.Pick(4, 10)
 	admin := newAdmin(t, names)
 	rules := store.NewMemory()
@@ -31,18 +31,18 @@ func testMany(t *testing.T, names []string) {
 	for i := range services {
 		called = append(called, fmt.Sprintf("service-%d", i))
 	}
-	_, err := control.Create(t.Context(), release, called)
-	do(t, err)
+	_, err := control.Create(t.Context(), channelName, called)
+	mustSucceed(t, err)
 	for _, name := range called {
 		var subs []mq.Subscription
 		for i := range each {
 			sub := mq.Subscription{Group: fmt.Sprintf("%s-%d", name, i), Topic: fmt.Sprintf("%s-%d", name, i)}
-			do(t, admin.EnsureTopic(t.Context(), sub.Topic, queues))
-			do(t, admin.EnsureGroup(t.Context(), sub.Group))
+			mustSucceed(t, admin.EnsureTopic(t.Context(), sub.Topic, initialQueueCount))
+			mustSucceed(t, admin.EnsureGroup(t.Context(), sub.Group))
 			subs = append(subs, sub)
 		}
 		for _, c := range sdk.Colors {
-			startProcess(t, names, rules, sdk.Identity{Service: name, Color: c}, succeed, subs...)
+			startProcess(t, names, rules, sdk.Identity{Service: name, Color: c}, consumeSuccessfully, subs...)
 		}
 	}
 	eventually.True(t, "all processes have reported all their consumers", func() bool {
@@ -55,11 +55,11 @@ func testMany(t *testing.T, names []string) {
 	})
 	desk := handover.New(control, admin, handover.WithTimeout(eventually.Limit))
 	begin := time.Now()
-	_, err = desk.Prepare(t.Context(), all)
-	do(t, err)
+	_, err = desk.Prepare(t.Context(), allSubscriptions)
+	mustSucceed(t, err)
 	prepared := time.Since(begin)
-	got, err := desk.Commit(t.Context(), all)
-	do(t, err)
+	got, err := desk.Commit(t.Context(), allSubscriptions)
+	mustSucceed(t, err)
 	t.Logf("%d subscriptions handed over in %v, prepared after %v", len(got), time.Since(begin), prepared)
 	if len(got) != services*each {
 		t.Errorf("%d subscriptions were handed over, want %d", len(got), services*each)
@@ -74,18 +74,18 @@ func testMany(t *testing.T, names []string) {
 // startProcess starts a process with several subscribers.
 func startProcess(t *testing.T, names []string, rules *store.Memory, id sdk.Identity, handle rmq.Handler, subs ...mq.Subscription) {
 	t.Helper()
-	c := sdktest.NewClient(t, id, rules, sdk.WithReporter(rules.Reporter()), sdk.WithJitter(soon))
+	c := sdktest.NewClient(t, id, rules, sdk.WithReporter(rules.Reporter()), sdk.WithJitter(shortJitter))
 	history := mq.Follow(c)
 	messages := rmq.New(tracing.New(c), rmq.WithHistory(history.History))
 	for _, sub := range subs {
 		d, err := messages.Driver(rmq.Config{Group: sub.Group, NameServers: names, QueueLock: true})
-		do(t, err)
-		do(t, d.Subscribe(sub.Topic, consumer.MessageSelector{}, handle))
+		mustSucceed(t, err)
+		mustSucceed(t, d.Subscribe(sub.Topic, consumer.MessageSelector{}, handle))
 		_, err = d.Run(history)
-		do(t, err)
+		mustSucceed(t, err)
 	}
 }
 
-func succeed(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+func consumeSuccessfully(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 	return consumer.ConsumeSuccess, nil
 }

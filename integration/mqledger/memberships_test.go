@@ -16,35 +16,35 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// members is a subscription with members that leave and join all the time.
-var members = mq.Subscription{Group: "members", Topic: "members"}
+// churnSubscription is a subscription with members that leave and join all the time.
+var churnSubscription = mq.Subscription{Group: "members", Topic: "members"}
 
-// testMemberships covers groups with two members each, which leave and join in turn under load. The
+// testMembershipChurn covers groups with two members each, which leave and join in turn under load. The
 // group that owns a message must handle it.
-func testMemberships(t *testing.T, names []string) {
-	groups := groupsOf(members)
+func testMembershipChurn(t *testing.T, names []string) {
+	groups := consumerGroups(churnSubscription)
 	admin := newAdmin(t, names)
-	do(t, admin.EnsureTopic(t.Context(), members.Topic, queues))
+	mustSucceed(t, admin.EnsureTopic(t.Context(), churnSubscription.Topic, initialQueueCount))
 	for _, g := range groups {
-		do(t, admin.EnsureGroup(t.Context(), g))
+		mustSucceed(t, admin.EnsureGroup(t.Context(), g))
 	}
-	history := open(t, members)
+	history := newMigratedHistory(t, churnSubscription)
 	source, err := sdk.NewMemorySource()
-	do(t, err)
-	c := sdktest.NewClient(t, sdk.Identity{Service: service}, source)
+	mustSucceed(t, err)
+	c := sdktest.NewClient(t, sdk.Identity{Service: serviceName}, source)
 	messages, p := rmq.New(tracing.New(c)), startProducer(t, names, "memberships")
 	report, err := mqledger.Run(t.Context(), mqledger.Config{
 		Nodes: 2, Groups: groups, Producers: 4, Messages: 2000, Pause: 5 * time.Millisecond, Churn: 300 * time.Millisecond,
 		Driver: func(node int, _ string, handled func(string)) (mq.Driver, error) {
 			d, err := messages.Driver(rmq.Config{
-				Group: members.Group, NameServers: names, QueueLock: withQueueLock(node),
+				Group: churnSubscription.Group, NameServers: names, QueueLock: usesQueueLock(node),
 				Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 			})
 			if err != nil {
 				return nil, err
 			}
 			t.Cleanup(func() { _ = d.Close() })
-			return d, d.Subscribe(members.Topic, consumer.MessageSelector{}, func(_ context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+			return d, d.Subscribe(churnSubscription.Topic, consumer.MessageSelector{}, func(_ context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 				for _, m := range all {
 					handled(string(m.Body))
 				}
@@ -53,25 +53,25 @@ func testMemberships(t *testing.T, names []string) {
 		},
 		Judge: func(group string) mq.Judge {
 			return func(_ context.Context, _ string, s mq.Stamp) (bool, error) {
-				return owner(history, members, s) == group, nil
+				return ownerGroup(history, churnSubscription, s) == group, nil
 			}
 		},
 		Send: func(ctx context.Context, key string) (string, error) {
-			stamp := history.Stamp(textOf(key))
-			m := primitive.NewMessage(members.Topic, []byte(key))
+			stamp := history.Stamp(decisionTextForKey(key))
+			m := primitive.NewMessage(churnSubscription.Topic, []byte(key))
 			m.WithProperty(mq.KeyEpoch, stamp.Property())
 			m.WithProperty(tracing.Key, stamp.Text)
 			_, err := p.SendSync(ctx, m)
-			return owner(history, members, stamp), err
+			return ownerGroup(history, churnSubscription, stamp), err
 		},
 	})
-	do(t, err)
+	mustSucceed(t, err)
 	t.Logf("%s, in %v; %d joins, the longest leave %v; by group: %v", report, report.Took.Round(time.Millisecond), report.Joins,
 		report.LongestLeave.Round(time.Millisecond), report.ByGroup)
 	if err := report.Err(); err != nil {
 		t.Error(err)
 	}
-	if withQueueLock(0) && report.Duplicates > 0 {
+	if usesQueueLock(0) && report.Duplicates > 0 {
 		t.Errorf("%d messages were repeated although all members lock their queues", report.Duplicates)
 	}
 	if report.Forced > 0 {
@@ -84,12 +84,12 @@ func testMemberships(t *testing.T, names []string) {
 	}
 }
 
-// textOf returns the decision of a message, which depends only on its key.
-func textOf(key string) string {
-	n := hash(key)
-	c := colors[n%3]
+// decisionTextForKey returns the decision of a message, which depends only on its key.
+func decisionTextForKey(key string) string {
+	n := hashKey(key)
+	c := groupColors[n%3]
 	if c == sdk.Neutral {
 		return "#13~"
 	}
-	return string(tracing.Append(nil, "", sdk.Seed(n), []sdk.Decision{{Channel: release, Color: c, Revision: 1}}))
+	return string(tracing.Append(nil, "", sdk.Seed(n), []sdk.Decision{{Channel: channelName, Color: c, Revision: 1}}))
 }

@@ -20,72 +20,72 @@ import (
 
 // Names of the subscriber.
 const (
-	service = "shop"
-	release = "release" // its channel
+	serviceName = "shop"
+	channelName = "release" // its channel
 )
 
-// handling records that a handler has finished a message.
-type handling struct {
+// handledMessage records that a handler has finished a message.
+type handledMessage struct {
 	Key, Group string
 	Color      sdk.Color // colour of the process
 	Began      time.Time
 }
 
-// position is a version of the documents.
-type position struct{ Revision, Epoch int64 }
+// documentVersion is a version of the documents.
+type documentVersion struct{ Revision, Epoch int64 }
 
-// node is a process of the subscriber, either in this process or as a child.
-type node interface {
-	// ready waits until the process follows the documents of a position.
-	ready(ctx context.Context, p position) error
+// subscriberNode is a process of the subscriber, either in this process or as a child.
+type subscriberNode interface {
+	// awaitReady waits until the process follows the documents of a position.
+	awaitReady(ctx context.Context, p documentVersion) error
 	stop() error
 }
 
-// subscriber is a process with the consumers of the module.
-type subscriber struct {
+// inProcessSubscriber is a process with the consumers of the module.
+type inProcessSubscriber struct {
 	client  *sdk.Client
 	history *mq.Follower
 	runner  *mq.Runner
 }
 
-var _ node = (*subscriber)(nil)
+var _ subscriberNode = (*inProcessSubscriber)(nil)
 
-func startSubscriber(color sdk.Color, names string, source sdk.Source, reports sdk.Reporter, handled func(handling)) (*subscriber, error) {
+func startSubscriber(color sdk.Color, names string, source sdk.Source, reports sdk.Reporter, handled func(handledMessage)) (*inProcessSubscriber, error) {
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError})).With("color", color)
-	client, err := sdk.NewClient(sdk.Identity{Service: service, Color: color}, source,
-		sdk.WithLastGoodFile(""), sdk.WithLogger(log), sdk.WithReporter(reports), sdk.WithJitter(soon))
+	client, err := sdk.NewClient(sdk.Identity{Service: serviceName, Color: color}, source,
+		sdk.WithLastGoodFile(""), sdk.WithLogger(log), sdk.WithReporter(reports), sdk.WithJitter(shortJitter))
 	if err != nil {
 		return nil, err
 	}
 	history := mq.Follow(client)
 	d, err := rmq.New(tracing.New(client), rmq.WithHistory(history.History)).Driver(rmq.Config{
-		Group: orders.Group, NameServers: []string{names}, QueueLock: withQueueLock(int(color)),
+		Group: ordersSubscription.Group, NameServers: []string{names}, QueueLock: usesQueueLock(int(color)),
 		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 	})
 	if err != nil {
 		return nil, errors.Join(err, client.Shutdown(context.Background()))
 	}
-	if err := d.Subscribe(orders.Topic, consumer.MessageSelector{}, handler(color, handled)); err != nil {
+	if err := d.Subscribe(ordersSubscription.Topic, consumer.MessageSelector{}, newFlakyHandler(color, handled)); err != nil {
 		return nil, errors.Join(err, client.Shutdown(context.Background()))
 	}
 	runner, err := d.Run(history)
 	if err != nil {
 		return nil, errors.Join(err, client.Shutdown(context.Background()))
 	}
-	return &subscriber{client, history, runner}, nil
+	return &inProcessSubscriber{client, history, runner}, nil
 }
 
-// soon returns a short delay for reports.
-func soon(limit time.Duration) time.Duration { return limit / 100 }
+// shortJitter returns a short delay for reports.
+func shortJitter(limit time.Duration) time.Duration { return limit / 100 }
 
-// handler returns a handler that needs some milliseconds for each message. For some messages the
-// first attempt fails.
-func handler(color sdk.Color, handled func(handling)) rmq.Handler {
+// newFlakyHandler returns a handler that needs some milliseconds for each message. For some
+// messages the first attempt fails.
+func newFlakyHandler(color sdk.Color, handled func(handledMessage)) rmq.Handler {
 	return func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		of, _ := primitive.GetConsumerCtx(ctx)
 		for _, m := range msgs {
-			h := handling{Key: string(m.Body), Group: of.ConsumerGroup, Color: color, Began: time.Now()}
-			n := hash(h.Key)
+			h := handledMessage{Key: string(m.Body), Group: of.ConsumerGroup, Color: color, Began: time.Now()}
+			n := hashKey(h.Key)
 			work := time.NewTimer(time.Duration(n%5) * time.Millisecond)
 			<-work.C
 			if n%97 == 0 && m.ReconsumeTimes == 0 {
@@ -97,14 +97,14 @@ func handler(color sdk.Color, handled func(handling)) rmq.Handler {
 	}
 }
 
-func hash(key string) uint32 {
+func hashKey(key string) uint32 {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(key))
 	return h.Sum32()
 }
 
-func (s *subscriber) ready(ctx context.Context, p position) error {
-	if !s.client.WaitFor(ctx, release, p.Revision) {
+func (s *inProcessSubscriber) awaitReady(ctx context.Context, p documentVersion) error {
+	if !s.client.WaitFor(ctx, channelName, p.Revision) {
 		return errors.New("the rules have not come")
 	}
 	tick := time.NewTicker(10 * time.Millisecond)
@@ -119,7 +119,7 @@ func (s *subscriber) ready(ctx context.Context, p position) error {
 	return s.runner.Ready(ctx)
 }
 
-func (s *subscriber) stop() error {
+func (s *inProcessSubscriber) stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	defer cancel()
 	return s.client.Shutdown(ctx)

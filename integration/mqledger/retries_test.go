@@ -21,55 +21,55 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// testRetries covers a base group with retries in four queues. If the handler of a message fails
-// once, the coloured group must receive the message again, even if an earlier release has created
-// the retry topic of the group with one queue.
-func testRetries(t *testing.T, names []string) {
+// testRetriesWithSeveralRetryQueues covers a base group with retries in four queues. If the handler
+// of a message fails once, the coloured group must receive the message again, even if an earlier
+// release has created the retry topic of the group with one queue.
+func testRetriesWithSeveralRetryQueues(t *testing.T, names []string) {
 	for name, queueLock := range map[string]bool{"retries-no-lock": false, "retries-lock": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			sub := mq.Subscription{Group: name, Topic: name}
 			admin := newAdmin(t, names)
-			do(t, admin.EnsureTopic(t.Context(), sub.Topic, queues))
+			mustSucceed(t, admin.EnsureTopic(t.Context(), sub.Topic, initialQueueCount))
 			cluster := remoting.NewCluster(names, remoting.Options{})
 			defer cluster.Close()
 			brokers, err := cluster.Brokers(t.Context(), "")
-			do(t, err)
-			withRetryQueues(t, brokers[0], sub.Group, 4)
-			do(t, cluster.EnsureTopic(t.Context(), brokers, remoting.RetryTopic(mq.GroupOf(sub.Group, sdk.Blue)), 1))
-			do(t, admin.Prepare(t.Context(), sub))
-			sendSome(t, names, sub.Topic, 40)
-			failOnce(t, names, sub, queueLock, 40)
+			mustSucceed(t, err)
+			createGroupWithRetryQueues(t, brokers[0], sub.Group, 4)
+			mustSucceed(t, cluster.EnsureTopic(t.Context(), brokers, remoting.RetryTopic(mq.GroupOf(sub.Group, sdk.Blue)), 1))
+			mustSucceed(t, admin.Prepare(t.Context(), sub))
+			sendMessages(t, names, sub.Topic, 40)
+			checkFailedMessagesAreRetried(t, names, sub, queueLock, 40)
 		})
 	}
 }
 
-// withRetryQueues creates a group with the given retryQueueNums.
-func withRetryQueues(t *testing.T, b remoting.Broker, group string, queues int) {
+// createGroupWithRetryQueues creates a group with the given retryQueueNums.
+func createGroupWithRetryQueues(t *testing.T, b remoting.Broker, group string, queues int) {
 	t.Helper()
 	body, err := json.Marshal(map[string]any{"groupName": group, "retryQueueNums": queues})
-	do(t, err)
+	mustSucceed(t, err)
 	c := remoting.NewClient(remoting.Options{})
 	defer c.Close()
 	_, err = c.Call(t.Context(), b.Addr, remoting.ReqUpdateGroup, nil, body)
-	do(t, err)
+	mustSucceed(t, err)
 }
 
-// testLongGroup covers an existing group whose name is too long for a retry topic.
-func testLongGroup(t *testing.T, names []string) {
+// testRetriesWithLongGroupName covers an existing group whose name is too long for a retry topic.
+func testRetriesWithLongGroupName(t *testing.T, names []string) {
 	sub := mq.Subscription{Group: strings.Repeat("g", 115), Topic: "long-group"}
 	admin := newAdmin(t, names)
-	do(t, admin.EnsureTopic(t.Context(), sub.Topic, queues))
-	do(t, admin.EnsureGroup(t.Context(), mq.GroupOf(sub.Group, sdk.Blue)))
-	sendSome(t, names, sub.Topic, 12)
-	failOnce(t, names, sub, false, 12)
+	mustSucceed(t, admin.EnsureTopic(t.Context(), sub.Topic, initialQueueCount))
+	mustSucceed(t, admin.EnsureGroup(t.Context(), mq.GroupOf(sub.Group, sdk.Blue)))
+	sendMessages(t, names, sub.Topic, 12)
+	checkFailedMessagesAreRetried(t, names, sub, false, 12)
 }
 
-// TestReadOnlyBroker covers a broker with brokerPermission=4 next to a writable one. It refuses to
-// take failed messages back, and each of them must still be retried.
-func TestReadOnlyBroker(t *testing.T) {
+// TestRetriesOnReadOnlyBroker covers a broker with brokerPermission=4 next to a writable one. It
+// refuses to take failed messages back, and each of them must still be retried.
+func TestRetriesOnReadOnlyBroker(t *testing.T) {
 	if !soak.On() {
-		t.Skipf("of the long form, %s=1: needs two separate brokers", soak.Env)
+		t.Skipf("runs only with %s=1: needs two separate brokers", soak.Env)
 	}
 	opts := rocketmq.Common()
 	opts.Proxy = false
@@ -79,49 +79,51 @@ func TestReadOnlyBroker(t *testing.T) {
 	rocketmq.RunT(t, opts)
 	const topic = "read-only"
 	admin := newAdmin(t, names)
-	do(t, admin.EnsureTopic(t.Context(), topic, queues))
+	mustSucceed(t, admin.EnsureTopic(t.Context(), topic, initialQueueCount))
 	groups := map[string]bool{"no-lock": false, "lock": true}
 	for group := range groups {
-		do(t, admin.EnsureGroup(t.Context(), group))
-		do(t, admin.Prepare(t.Context(), mq.Subscription{Group: group, Topic: topic}))
+		mustSucceed(t, admin.EnsureGroup(t.Context(), group))
+		mustSucceed(t, admin.Prepare(t.Context(), mq.Subscription{Group: group, Topic: topic}))
 	}
-	if stored := sendSome(t, names, topic, 40); len(stored) != 2 {
+	if stored := sendMessages(t, names, topic, 40); len(stored) != 2 {
 		t.Fatalf("the messages are on %v, want both brokers", stored)
 	}
-	do(t, first.SetPermission(t.Context(), "4"))
+	mustSucceed(t, first.SetPermission(t.Context(), "4"))
 	cluster := remoting.NewCluster(names, remoting.Options{Timeout: eventually.Limit})
 	defer cluster.Close()
-	if err := cluster.SendBack(t.Context(), remoting.Returned{Group: "no-lock", Broker: rocketmq.BrokerName, Topic: topic}); !remoting.IsForbidden(err) {
+	if err := cluster.SendBack(t.Context(), remoting.FailedMessage{Group: "no-lock", Broker: rocketmq.BrokerName, Topic: topic}); !remoting.IsForbidden(err) {
 		t.Fatalf("got %v, want the send-back refused", err)
 	}
 	for group, queueLock := range groups {
-		t.Run(group, func(t *testing.T) { failOnce(t, names, mq.Subscription{Group: group, Topic: topic}, queueLock, 40) })
+		t.Run(group, func(t *testing.T) {
+			checkFailedMessagesAreRetried(t, names, mq.Subscription{Group: group, Topic: topic}, queueLock, 40)
+		})
 	}
 }
 
-// sendSome sends different messages and returns their number by broker.
-func sendSome(t *testing.T, names []string, topic string, messages int) map[string]int {
+// sendMessages sends different messages and returns their number by broker.
+func sendMessages(t *testing.T, names []string, topic string, messages int) map[string]int {
 	t.Helper()
 	p, stored := startProducer(t, names, topic), map[string]int{}
 	for i := range messages {
-		stored[send(t, p, primitive.NewMessage(topic, []byte{'a' + byte(i)})).MessageQueue.BrokerName]++
+		stored[sendWithRetry(t, p, primitive.NewMessage(topic, []byte{'a' + byte(i)})).MessageQueue.BrokerName]++
 	}
 	return stored
 }
 
-// failOnce lets each message of the topic fail once in the blue group, and waits until all have
-// been delivered again.
-func failOnce(t *testing.T, names []string, sub mq.Subscription, queueLock bool, messages int) {
+// checkFailedMessagesAreRetried lets each message of the topic fail once in the blue group, and
+// waits until all have been delivered again.
+func checkFailedMessagesAreRetried(t *testing.T, names []string, sub mq.Subscription, queueLock bool, messages int) {
 	t.Helper()
 	source, err := sdk.NewMemorySource()
-	do(t, err)
-	client := sdktest.NewClient(t, sdk.Identity{Service: service, Color: sdk.Blue}, source)
+	mustSucceed(t, err)
+	client := sdktest.NewClient(t, sdk.Identity{Service: serviceName, Color: sdk.Blue}, source)
 	d, err := rmq.New(tracing.New(client)).Driver(rmq.Config{Group: sub.Group, NameServers: names, QueueLock: queueLock})
-	do(t, err)
+	mustSucceed(t, err)
 	defer d.Close()
 	var mu sync.Mutex
 	again := map[string]bool{}
-	do(t, d.Subscribe(sub.Topic, consumer.MessageSelector{}, func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	mustSucceed(t, d.Subscribe(sub.Topic, consumer.MessageSelector{}, func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		if msgs[0].ReconsumeTimes == 0 {
 			return consumer.ConsumeRetryLater, nil
 		}
@@ -131,8 +133,8 @@ func failOnce(t *testing.T, names []string, sub mq.Subscription, queueLock bool,
 		return consumer.ConsumeSuccess, nil
 	}))
 	m, err := d.Join(t.Context(), mq.GroupOf(sub.Group, sdk.Blue), func(context.Context, string, mq.Stamp) (bool, error) { return true, nil })
-	do(t, err)
-	defer leaveAtEnd(m)
+	mustSucceed(t, err)
+	defer leaveWithTimeout(m)
 	eventually.True(t, "all messages come again", func() bool {
 		mu.Lock()
 		defer mu.Unlock()

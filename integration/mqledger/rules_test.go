@@ -17,24 +17,24 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// testRules shows why the ownership of messages depends on the history. It runs the same load and
-// the same migrations with two simpler rules, which must fail.
-func testRules(t *testing.T, names []string) {
+// testOwnershipRules shows why the ownership of messages depends on the history. It runs the same
+// load and the same migrations with two simpler rules, which must fail.
+func testOwnershipRules(t *testing.T, names []string) {
 	for _, r := range []struct {
 		name string
-		rule rule
+		rule ownershipRule
 		ok   bool
 		// quiet is the time without messages after which missing ones count as lost; 0 means a long
 		// time.
 		quiet time.Duration
 	}{
-		{"history", byHistory, true, 0},
-		{"present-rules", byPresentRules, false, 5 * time.Second},
-		{"store-time", byStoreTime, false, 5 * time.Second},
+		{"history", ownerByHistory, true, 0},
+		{"present-rules", ownerByCurrentRules, false, 5 * time.Second},
+		{"store-time", ownerByStoreTime, false, 5 * time.Second},
 	} {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			report := newContest(t, names, "rule-"+r.name, r.rule).run(r.quiet)
+			report := newOwnershipRuleTest(t, names, "rule-"+r.name, r.rule).runLoad(r.quiet)
 			t.Logf("%s, in %v; by group: %v", report, report.Took.Round(time.Millisecond), report.ByGroup)
 			if err := report.Err(); r.ok && err != nil {
 				t.Error(err)
@@ -46,31 +46,31 @@ func testRules(t *testing.T, names []string) {
 	}
 }
 
-// rule returns the colour of the group that owns a message. known contains the migrations that the
-// process knows.
-type rule func(ctx context.Context, c *contest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error)
+// ownershipRule returns the colour of the group that owns a message. known contains the migrations
+// that the process knows.
+type ownershipRule func(ctx context.Context, c *ownershipRuleTest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error)
 
-// byHistory is the rule of the module.
-func byHistory(ctx context.Context, c *contest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error) {
-	o, err := known.Owner(ctx, c.sub, stampOf(m))
+// ownerByHistory is the rule of the module.
+func ownerByHistory(ctx context.Context, c *ownershipRuleTest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error) {
+	o, err := known.Owner(ctx, c.subscription, readMessageStamp(m))
 	return o.Color, err
 }
 
-// byPresentRules uses the rules that the process has when it receives the message.
-func byPresentRules(_ context.Context, c *contest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error) {
-	if !known.History().IsOpen(c.sub) {
+// ownerByCurrentRules uses the rules that the process has when it receives the message.
+func ownerByCurrentRules(_ context.Context, c *ownershipRuleTest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error) {
+	if !known.History().IsOpen(c.subscription) {
 		return sdk.Neutral, nil
 	}
-	return mq.Decision(stampOf(m).Text, release), nil
+	return mq.Decision(readMessageStamp(m).Text, channelName), nil
 }
 
-// byStoreTime compares the time at which the broker has stored the message with the times of the
+// ownerByStoreTime compares the time at which the broker has stored the message with the times of the
 // migrations.
-func byStoreTime(_ context.Context, c *contest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error) {
+func ownerByStoreTime(_ context.Context, c *ownershipRuleTest, known *mq.Follower, m *primitive.MessageExt) (sdk.Color, error) {
 	before := 0 // number of known migrations before the message
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, at := range c.handovers[:known.History().Epoch] {
+	for _, at := range c.migrationTimes[:known.History().Epoch] {
 		if m.StoreTimestamp >= at.UnixMilli() {
 			before++
 		}
@@ -78,85 +78,85 @@ func byStoreTime(_ context.Context, c *contest, known *mq.Follower, m *primitive
 	if before%2 == 0 {
 		return sdk.Neutral, nil
 	}
-	return mq.Decision(stampOf(m).Text, release), nil
+	return mq.Decision(readMessageStamp(m).Text, channelName), nil
 }
 
-func stampOf(m *primitive.MessageExt) mq.Stamp {
+func readMessageStamp(m *primitive.MessageExt) mq.Stamp {
 	s, _ := mq.ReadStamp(m.GetProperty(mq.KeyEpoch), m.GetProperty(tracing.Key))
 	return s
 }
 
-// contest is a run with one rule.
-type contest struct {
-	t       *testing.T
-	names   []string
-	sub     mq.Subscription
-	rule    rule
-	parties [3]lateProcess // two consumers and one producer
+// ownershipRuleTest is a run with one rule.
+type ownershipRuleTest struct {
+	t            *testing.T
+	nameServers  []string
+	subscription mq.Subscription
+	rule         ownershipRule
+	processes    [3]laggingProcess // two consumers and one producer
 
-	mu        sync.Mutex
-	handovers []time.Time
+	mu             sync.Mutex
+	migrationTimes []time.Time
 }
 
-// lateProcess learns of a migration later than the previous one.
-type lateProcess struct {
-	source  *sdk.MemorySource
-	history *mq.Follower
-	rmq     *rmq.Messages
+// laggingProcess learns of a migration later than the previous one.
+type laggingProcess struct {
+	source   *sdk.MemorySource
+	history  *mq.Follower
+	messages *rmq.Messages
 }
 
-// apart is the delay between two parties.
-const apart = 200 * time.Millisecond
+// lagBetweenProcesses is the delay between two processes.
+const lagBetweenProcesses = 200 * time.Millisecond
 
-func newContest(t *testing.T, names []string, name string, r rule) *contest {
+func newOwnershipRuleTest(t *testing.T, names []string, name string, r ownershipRule) *ownershipRuleTest {
 	t.Helper()
-	c := &contest{t: t, names: names, sub: mq.Subscription{Group: name, Topic: name}, rule: r}
-	admin := newAdmin(t, c.names)
-	do(t, admin.EnsureTopic(t.Context(), name, queues))
-	for _, g := range groupsOf(c.sub) {
-		do(t, admin.EnsureGroup(t.Context(), g))
+	c := &ownershipRuleTest{t: t, nameServers: names, subscription: mq.Subscription{Group: name, Topic: name}, rule: r}
+	admin := newAdmin(t, c.nameServers)
+	mustSucceed(t, admin.EnsureTopic(t.Context(), name, initialQueueCount))
+	for _, g := range consumerGroups(c.subscription) {
+		mustSucceed(t, admin.EnsureGroup(t.Context(), g))
 	}
-	for i := range c.parties {
+	for i := range c.processes {
 		source, err := sdk.NewMemorySource()
-		do(t, err)
-		of := sdktest.NewClient(t, sdk.Identity{Service: service}, source)
-		c.parties[i] = lateProcess{source, mq.Follow(of), rmq.New(tracing.New(of))}
-		do(t, c.parties[i].history.Loaded(t.Context()))
+		mustSucceed(t, err)
+		of := sdktest.NewClient(t, sdk.Identity{Service: serviceName}, source)
+		c.processes[i] = laggingProcess{source, mq.Follow(of), rmq.New(tracing.New(of))}
+		mustSucceed(t, c.processes[i].history.Loaded(t.Context()))
 	}
 	return c
 }
 
-// run sends messages while the subscription is migrated back and forth.
-func (c *contest) run(quiet time.Duration) mqledger.Report {
+// runLoad sends messages while the subscription is migrated back and forth.
+func (c *ownershipRuleTest) runLoad(quiet time.Duration) mqledger.Report {
 	c.t.Helper()
-	p := startProducer(c.t, c.names, c.sub.Group)
+	p := startProducer(c.t, c.nameServers, c.subscription.Group)
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var operator sync.WaitGroup
 	defer operator.Wait()
 	defer cancel()
 	var once sync.Once
 	report, err := mqledger.Run(ctx, mqledger.Config{
-		Nodes: 2, Groups: groupsOf(c.sub), Producers: 4, Messages: 1500, Pause: 8 * time.Millisecond, Quiet: quiet,
-		Driver: c.driver,
-		Judge:  func(string) mq.Judge { return ownAll }, // the handler applies the rule
+		Nodes: 2, Groups: consumerGroups(c.subscription), Producers: 4, Messages: 1500, Pause: 8 * time.Millisecond, Quiet: quiet,
+		Driver: c.newDriver,
+		Judge:  func(string) mq.Judge { return ownEveryMessage }, // the handler applies the rule
 		Send: func(ctx context.Context, key string) (string, error) {
-			once.Do(func() { operator.Go(func() { c.handOver(ctx) }) })
-			history := c.parties[2].history.History()
-			stamp := history.Stamp(textOf(key))
-			m := primitive.NewMessage(c.sub.Topic, []byte(key))
+			once.Do(func() { operator.Go(func() { c.migrateBackAndForth(ctx) }) })
+			history := c.processes[2].history.History()
+			stamp := history.Stamp(decisionTextForKey(key))
+			m := primitive.NewMessage(c.subscription.Topic, []byte(key))
 			m.WithProperty(mq.KeyEpoch, stamp.Property())
 			m.WithProperty(tracing.Key, stamp.Text)
 			_, err := p.SendSync(ctx, m)
 			return "", err
 		},
 	})
-	do(c.t, err)
+	mustSucceed(c.t, err)
 	return report
 }
 
-// handOver repeatedly migrates the subscription and reverts this, until ctx ends.
-func (c *contest) handOver(ctx context.Context) {
-	tick := time.NewTicker(3 * apart)
+// migrateBackAndForth repeatedly migrates the subscription and reverts this, until ctx ends.
+func (c *ownershipRuleTest) migrateBackAndForth(ctx context.Context) {
+	tick := time.NewTicker(3 * lagBetweenProcesses)
 	defer tick.Stop()
 	history, err := mq.ParseHistory("")
 	for i := 0; err == nil; i++ {
@@ -166,47 +166,47 @@ func (c *contest) handOver(ctx context.Context) {
 			return
 		}
 		if i%2 == 0 {
-			history, err = history.Open(mq.NewMark(), mq.Entry{Service: service, Subscription: c.sub, Channel: release})
+			history, err = history.Open(mq.NewMark(), mq.Entry{Service: serviceName, Subscription: c.subscription, Channel: channelName})
 		} else {
-			history, err = history.Close(mq.NewMark(), c.sub)
+			history, err = history.Close(mq.NewMark(), c.subscription)
 		}
 		if err == nil {
-			err = c.publish(history)
+			err = c.publishHistory(history)
 		}
 	}
 	c.t.Error(err)
 }
 
-func (c *contest) publish(h *mq.History) error {
+func (c *ownershipRuleTest) publishHistory(h *mq.History) error {
 	doc, err := h.Document()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.handovers = append(c.handovers, time.Now())
-	for i, p := range c.parties {
-		time.AfterFunc(time.Duration(i)*apart, func() { p.source.Put(mq.DataID, doc) })
+	c.migrationTimes = append(c.migrationTimes, time.Now())
+	for i, p := range c.processes {
+		time.AfterFunc(time.Duration(i)*lagBetweenProcesses, func() { p.source.Put(mq.DataID, doc) })
 	}
 	return err
 }
 
-func (c *contest) driver(node int, group string, handled func(string)) (mq.Driver, error) {
-	d, err := c.parties[node].rmq.Driver(rmq.Config{
-		Group: c.sub.Group, NameServers: c.names, QueueLock: withQueueLock(node),
+func (c *ownershipRuleTest) newDriver(node int, group string, handled func(string)) (mq.Driver, error) {
+	d, err := c.processes[node].messages.Driver(rmq.Config{
+		Group: c.subscription.Group, NameServers: c.nameServers, QueueLock: usesQueueLock(node),
 		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 	})
 	if err != nil {
 		return nil, err
 	}
 	c.t.Cleanup(func() { _ = d.Close() })
-	return d, d.Subscribe(c.sub.Topic, consumer.MessageSelector{}, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	return d, d.Subscribe(c.subscription.Topic, consumer.MessageSelector{}, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		for _, m := range msgs {
-			color, err := c.rule(ctx, c, c.parties[node].history, m)
+			color, err := c.rule(ctx, c, c.processes[node].history, m)
 			if err != nil {
 				return consumer.ConsumeRetryLater, err
 			}
-			if mq.GroupOf(c.sub.Group, color) != group {
+			if mq.GroupOf(c.subscription.Group, color) != group {
 				continue
 			}
-			if hash(string(m.Body))%20 == 0 && m.ReconsumeTimes == 0 {
+			if hashKey(string(m.Body))%20 == 0 && m.ReconsumeTimes == 0 {
 				return consumer.ConsumeRetryLater, nil
 			}
 			handled(string(m.Body))

@@ -55,11 +55,11 @@ type Report struct {
 	Took time.Duration
 }
 
-// askEvery is the interval at which the ledger is checked.
-const askEvery = 20 * time.Millisecond
+// pollInterval is the interval at which the ledger is checked.
+const pollInterval = 20 * time.Millisecond
 
-// run is the state of one run.
-type run struct {
+// loadRun is the state of one run.
+type loadRun struct {
 	cfg    Config
 	ledger Ledger
 
@@ -67,8 +67,8 @@ type run struct {
 	report Report
 }
 
-// seat is one membership of a node, which may be vacant.
-type seat struct {
+// membership is one membership of a node, which may be vacant.
+type membership struct {
 	group  string
 	driver mq.Driver
 	member mq.Member
@@ -79,7 +79,7 @@ type seat struct {
 // results of the messages in both cases.
 func Run(ctx context.Context, cfg Config) (Report, error) {
 	if cfg.Nodes < 1 || len(cfg.Groups) == 0 || cfg.Producers < 1 || cfg.Messages < 1 {
-		return Report{}, errors.New("mqledger: nodes, groups, producers and messages must be at least one")
+		return Report{}, errors.New("mqledger: the configuration needs at least one node, group, producer and message")
 	}
 	if cfg.LeaveLimit <= 0 {
 		cfg.LeaveLimit = 2 * time.Minute
@@ -87,21 +87,21 @@ func Run(ctx context.Context, cfg Config) (Report, error) {
 	if cfg.Quiet <= 0 {
 		cfg.Quiet = 2 * time.Minute
 	}
-	r := &run{cfg: cfg}
-	err := r.all(ctx)
+	r := &loadRun{cfg: cfg}
+	err := r.execute(ctx)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.report.Counts = r.ledger.Count()
 	return r.report, err
 }
 
-func (r *run) all(ctx context.Context) error {
-	seats, err := r.seats(ctx)
+func (r *loadRun) execute(ctx context.Context) error {
+	seats, err := r.joinAllMembers(ctx)
 	defer func() {
 		for node := range slices.Chunk(seats, len(r.cfg.Groups)) {
 			var all sync.WaitGroup
 			for _, s := range node {
-				all.Go(func() { r.leave(ctx, s) })
+				all.Go(func() { r.leaveGroup(ctx, s) })
 			}
 			all.Wait()
 		}
@@ -112,8 +112,8 @@ func (r *run) all(ctx context.Context) error {
 	begin := time.Now()
 	sending, done := context.WithCancel(ctx)
 	churned := make(chan error, 1)
-	go func() { churned <- r.churn(sending, seats) }()
-	r.produce(ctx)
+	go func() { churned <- r.churnMembers(sending, seats) }()
+	r.sendAllMessages(ctx)
 	done()
 	if err := <-churned; err != nil {
 		return err
@@ -125,18 +125,19 @@ func (r *run) all(ctx context.Context) error {
 	return err
 }
 
-// seats joins all members. If it returns an error, it also returns the members that have joined.
-func (r *run) seats(ctx context.Context) ([]*seat, error) {
-	var seats []*seat
+// joinAllMembers joins all members. If it returns an error, it also returns the members that have
+// joined.
+func (r *loadRun) joinAllMembers(ctx context.Context) ([]*membership, error) {
+	var seats []*membership
 	for node := range r.cfg.Nodes {
 		for _, group := range r.cfg.Groups {
 			driver, err := r.cfg.Driver(node, group, func(key string) { r.ledger.Handled(key, group) })
 			if err != nil {
-				return seats, fmt.Errorf("mqledger: driver of node %d for %q: %w", node, group, err)
+				return seats, fmt.Errorf("mqledger: failed to create the driver of node %d for group %q: %w", node, group, err)
 			}
-			s := &seat{group: group, driver: driver}
-			if err := r.join(ctx, s); err != nil {
-				return seats, fmt.Errorf("mqledger: node %d joins %q: %w", node, group, err)
+			s := &membership{group: group, driver: driver}
+			if err := r.joinGroup(ctx, s); err != nil {
+				return seats, fmt.Errorf("mqledger: node %d failed to join group %q: %w", node, group, err)
 			}
 			seats = append(seats, s)
 		}
@@ -144,7 +145,7 @@ func (r *run) seats(ctx context.Context) ([]*seat, error) {
 	return seats, nil
 }
 
-func (r *run) join(ctx context.Context, s *seat) error {
+func (r *loadRun) joinGroup(ctx context.Context, s *membership) error {
 	member, err := s.driver.Join(ctx, s.group, r.cfg.Judge(s.group))
 	if err != nil {
 		return err
@@ -156,8 +157,8 @@ func (r *run) join(ctx context.Context, s *seat) error {
 	return nil
 }
 
-// leave ends a membership, even after the end of ctx.
-func (r *run) leave(ctx context.Context, s *seat) {
+// leaveGroup ends a membership, even after the end of ctx.
+func (r *loadRun) leaveGroup(ctx context.Context, s *membership) {
 	if s.member == nil {
 		return
 	}
@@ -177,9 +178,9 @@ func (r *run) leave(ctx context.Context, s *seat) {
 	s.member = nil
 }
 
-// churn makes the members leave and join again, one after the other, until ctx ends. It retries
+// churnMembers makes the members leave and join again, one after the other, until ctx ends. It retries
 // failed joins, for example while the broker is down.
-func (r *run) churn(ctx context.Context, seats []*seat) error {
+func (r *loadRun) churnMembers(ctx context.Context, seats []*membership) error {
 	if r.cfg.Churn <= 0 {
 		return nil
 	}
@@ -192,34 +193,34 @@ func (r *run) churn(ctx context.Context, seats []*seat) error {
 			return nil
 		}
 		s := seats[i%len(seats)]
-		r.leave(ctx, s)
-		if err := r.rejoin(ctx, s); err != nil {
+		r.leaveGroup(ctx, s)
+		if err := r.rejoinWithRetry(ctx, s); err != nil {
 			return err
 		}
 	}
 }
 
-// rejoin joins again, with retries. It returns an error only after the duration of Quiet.
-func (r *run) rejoin(ctx context.Context, s *seat) error {
+// rejoinWithRetry joins again, with retries. It returns an error only after the duration of Quiet.
+func (r *loadRun) rejoinWithRetry(ctx context.Context, s *membership) error {
 	limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.cfg.Quiet)
 	defer cancel()
-	tick := time.NewTicker(askEvery)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for {
-		err := r.join(limited, s)
+		err := r.joinGroup(limited, s)
 		if err == nil {
 			return nil
 		}
 		select {
 		case <-tick.C:
 		case <-limited.Done():
-			return fmt.Errorf("mqledger: joining %q again: %w", s.group, err)
+			return fmt.Errorf("mqledger: failed to rejoin group %q: %w", s.group, err)
 		}
 	}
 }
 
-// produce sends all messages, each with a unique key.
-func (r *run) produce(ctx context.Context) {
+// sendAllMessages sends all messages, each with a unique key.
+func (r *loadRun) sendAllMessages(ctx context.Context) {
 	var next atomic.Int64
 	var all sync.WaitGroup
 	for range r.cfg.Producers {
@@ -229,15 +230,15 @@ func (r *run) produce(ctx context.Context) {
 				if n > int64(r.cfg.Messages) {
 					return
 				}
-				r.send(ctx, fmt.Sprintf("m%07d", n))
-				pause(ctx, r.cfg.Pause)
+				r.sendMessage(ctx, fmt.Sprintf("m%07d", n))
+				sleepWithContext(ctx, r.cfg.Pause)
 			}
 		})
 	}
 	all.Wait()
 }
 
-func (r *run) send(ctx context.Context, key string) {
+func (r *loadRun) sendMessage(ctx context.Context, key string) {
 	owner, err := r.cfg.Send(ctx, key)
 	if err != nil {
 		r.ledger.Doubtful(key)
@@ -246,7 +247,7 @@ func (r *run) send(ctx context.Context, key string) {
 	r.ledger.Sent(key, owner)
 }
 
-func pause(ctx context.Context, d time.Duration) {
+func sleepWithContext(ctx context.Context, d time.Duration) {
 	if d <= 0 {
 		return
 	}

@@ -14,55 +14,55 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// memory is an in-memory broker. Each group gets every message, and the first member that asks
+// fakeBroker is an in-memory broker. Each group gets every message, and the first member that asks
 // receives it.
-type memory struct {
-	mu     sync.Mutex
-	groups map[string][]string
+type fakeBroker struct {
+	mu                sync.Mutex
+	queuedKeysByGroup map[string][]string
 }
 
-func (m *memory) put(key string) {
+func (m *fakeBroker) enqueue(key string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for g := range m.groups {
-		m.groups[g] = append(m.groups[g], key)
+	for g := range m.queuedKeysByGroup {
+		m.queuedKeysByGroup[g] = append(m.queuedKeysByGroup[g], key)
 	}
 }
 
-func (m *memory) take(group string) (string, bool) {
+func (m *fakeBroker) dequeue(group string) (string, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	waiting := m.groups[group]
+	waiting := m.queuedKeysByGroup[group]
 	if len(waiting) == 0 {
 		return "", false
 	}
-	m.groups[group] = waiting[1:]
+	m.queuedKeysByGroup[group] = waiting[1:]
 	return waiting[0], true
 }
 
-// driver is the membership of one node in a group of the broker.
-type driver struct {
-	broker  *memory
-	handled func(key string)
+// fakeDriver is the membership of one node in a group of the broker.
+type fakeDriver struct {
+	broker    *fakeBroker
+	onHandled func(key string)
 }
 
-func (d *driver) Members(context.Context, string) ([]sdk.Caller, int, error) { return nil, 0, nil }
-func (d *driver) Backlog(context.Context, string) (int64, error)             { return 0, nil }
+func (d *fakeDriver) Members(context.Context, string) ([]sdk.Caller, int, error) { return nil, 0, nil }
+func (d *fakeDriver) Backlog(context.Context, string) (int64, error)             { return 0, nil }
 
-func (d *driver) Join(_ context.Context, group string, judge mq.Judge) (mq.Member, error) {
+func (d *fakeDriver) Join(_ context.Context, group string, judge mq.Judge) (mq.Member, error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	m := &member{cancel: cancel, done: make(chan struct{})}
-	go m.work(ctx, d, group, judge)
+	m := &fakeMember{cancel: cancel, done: make(chan struct{})}
+	go m.consumeLoop(ctx, d, group, judge)
 	return m, nil
 }
 
-type member struct {
+type fakeMember struct {
 	cancel context.CancelFunc
 	done   chan struct{}
 	stats  mq.MemberStats // read only after done is closed
 }
 
-func (m *member) work(ctx context.Context, d *driver, group string, judge mq.Judge) {
+func (m *fakeMember) consumeLoop(ctx context.Context, d *fakeDriver, group string, judge mq.Judge) {
 	defer close(m.done)
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
@@ -72,37 +72,37 @@ func (m *member) work(ctx context.Context, d *driver, group string, judge mq.Jud
 		case <-ctx.Done():
 			return
 		}
-		key, ok := d.broker.take(group)
+		key, ok := d.broker.dequeue(group)
 		if !ok {
 			continue
 		}
 		// In this test, the key takes the place of the producer's decision.
 		if own, _ := judge(ctx, "topic", mq.Stamp{Text: key}); own {
 			m.stats.Owned++
-			d.handled(key)
+			d.onHandled(key)
 		} else {
 			m.stats.Skipped++
 		}
 	}
 }
 
-func (m *member) Leave(context.Context) error {
+func (m *fakeMember) Leave(context.Context) error {
 	m.cancel()
 	<-m.done
 	return nil
 }
 
-func (m *member) Stats() mq.MemberStats { return m.stats }
+func (m *fakeMember) Stats() mq.MemberStats { return m.stats }
 
-// ownerOf is the rule of these tests: blue owns odd keys.
-func ownerOf(key string) string {
+// ownerGroupForKey is the rule of these tests: blue owns odd keys.
+func ownerGroupForKey(key string) string {
 	if strings.ContainsAny(key[len(key)-1:], "13579") {
 		return "g__blue"
 	}
 	return "g"
 }
 
-func TestRunCounts(t *testing.T) {
+func TestRunCountsDeliveryProblems(t *testing.T) {
 	const messages = 500
 	tests := []struct {
 		name    string
@@ -124,12 +124,12 @@ func TestRunCounts(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				broker := &memory{groups: map[string][]string{"g": nil, "g__blue": nil}}
+				broker := &fakeBroker{queuedKeysByGroup: map[string][]string{"g": nil, "g__blue": nil}}
 				tenth := func(key string) bool { return strings.HasSuffix(key, "0") }
 				report, err := mqledger.Run(t.Context(), mqledger.Config{
 					Nodes: 3, Groups: []string{"g", "g__blue"}, Producers: 4, Messages: messages, Pause: time.Millisecond, Churn: 20 * time.Millisecond,
 					Driver: func(_ int, _ string, handled func(string)) (mq.Driver, error) {
-						return &driver{broker: broker, handled: func(key string) {
+						return &fakeDriver{broker: broker, onHandled: func(key string) {
 							handled(key)
 							if tt.again && tenth(key) {
 								handled(key)
@@ -138,17 +138,17 @@ func TestRunCounts(t *testing.T) {
 					},
 					Judge: func(group string) mq.Judge {
 						return func(_ context.Context, _ string, s mq.Stamp) (bool, error) {
-							return tt.all || (ownerOf(s.Text) == group) != tt.swapped, nil
+							return tt.all || (ownerGroupForKey(s.Text) == group) != tt.swapped, nil
 						}
 					},
 					Send: func(_ context.Context, key string) (string, error) {
 						if !tt.drop || !tenth(key) {
-							broker.put(key)
+							broker.enqueue(key)
 						}
 						if tt.fail && tenth(key) {
 							return "", errors.New("no answer")
 						}
-						return ownerOf(key), nil
+						return ownerGroupForKey(key), nil
 					},
 				})
 				if err != nil {
@@ -176,7 +176,7 @@ func checkReport(t *testing.T, r mqledger.Report, want mqledger.Counts, wantErr 
 	}
 }
 
-func TestRunRefuses(t *testing.T) {
+func TestRunReportsSetupErrors(t *testing.T) {
 	if _, err := mqledger.Run(t.Context(), mqledger.Config{Nodes: 1, Groups: []string{"g"}, Producers: 1}); err == nil {
 		t.Error("Run without messages = nil, want an error")
 	}

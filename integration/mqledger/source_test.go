@@ -8,42 +8,42 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// gated is a source that can freeze the history of consumer group migrations.
-type gated struct {
+// freezableSource is a source that can freeze the history of consumer group migrations.
+type freezableSource struct {
 	sdk.Source
 
-	mu       sync.Mutex
-	still    *string // the frozen history; nil if the gate is open
-	watchers []func(string)
+	mu            sync.Mutex
+	frozenHistory *string // the frozen history; nil if it is not frozen
+	watchers      []func(string)
 }
 
-func (g *gated) shut(ctx context.Context) error {
+func (g *freezableSource) freeze(ctx context.Context) error {
 	doc, err := g.Source.Load(ctx, mq.DataID)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.still = &doc
+	g.frozenHistory = &doc
 	return err
 }
 
-func (g *gated) open(ctx context.Context) error {
+func (g *freezableSource) unfreeze(ctx context.Context) error {
 	g.mu.Lock()
-	g.still = nil
+	g.frozenHistory = nil
 	g.mu.Unlock()
 	doc, err := g.Source.Load(ctx, mq.DataID)
-	g.push(doc)
+	g.notifyWatchers(doc)
 	return err
 }
 
-func (g *gated) isShut() bool {
+func (g *freezableSource) isFrozen() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.still != nil
+	return g.frozenHistory != nil
 }
 
-func (g *gated) push(doc string) {
+func (g *freezableSource) notifyWatchers(doc string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.still != nil {
+	if g.frozenHistory != nil {
 		return
 	}
 	for _, w := range g.watchers {
@@ -52,9 +52,9 @@ func (g *gated) push(doc string) {
 }
 
 // Load implements sdk.Source.
-func (g *gated) Load(ctx context.Context, dataID string) (string, error) {
+func (g *freezableSource) Load(ctx context.Context, dataID string) (string, error) {
 	g.mu.Lock()
-	still := g.still
+	still := g.frozenHistory
 	g.mu.Unlock()
 	if dataID == mq.DataID && still != nil {
 		return *still, nil
@@ -63,12 +63,12 @@ func (g *gated) Load(ctx context.Context, dataID string) (string, error) {
 }
 
 // Watch implements sdk.Source. It never removes watchers of the history.
-func (g *gated) Watch(dataID string, changed func(string)) (stop func(), err error) {
+func (g *freezableSource) Watch(dataID string, changed func(string)) (stop func(), err error) {
 	if dataID != mq.DataID {
 		return g.Source.Watch(dataID, changed)
 	}
 	g.mu.Lock()
 	g.watchers = append(g.watchers, changed)
 	g.mu.Unlock()
-	return g.Source.Watch(dataID, g.push)
+	return g.Source.Watch(dataID, g.notifyWatchers)
 }

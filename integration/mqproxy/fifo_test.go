@@ -23,57 +23,58 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// sequences records the messages of each message group in the order of their handlers.
-type sequences struct {
-	mu      sync.Mutex
-	running map[string]bool
-	done    map[string][]int
-	by      map[sdk.Color]int
+// orderChecker records the messages of each message group in the order of their handlers.
+type orderChecker struct {
+	mu                    sync.Mutex
+	isHandlerRunning      map[string]bool
+	handledByMessageGroup map[string][]int
+	countByColor          map[sdk.Color]int
 }
 
-func (s *sequences) handler(t *testing.T, c sdk.Color) rmq5.Handler {
+func (s *orderChecker) newHandler(t *testing.T, c sdk.Color) rmq5.Handler {
 	return func(_ context.Context, msg *v2.Message) error {
 		group := msg.GetSystemProperties().GetMessageGroup()
 		n, _ := strconv.Atoi(string(msg.GetBody()))
 		s.mu.Lock()
-		if s.running[group] {
+		if s.isHandlerRunning[group] {
 			t.Errorf("message %d of %s began while another one was in its handler", n, group)
 		}
-		s.running[group] = true
+		s.isHandlerRunning[group] = true
 		s.mu.Unlock()
-		work(fmt.Sprint(group, n))
+		simulateWork(fmt.Sprint(group, n))
 		if soak.On() && n == 250 {
 			time.Sleep(40 * time.Second) // real clock: longer than the leave limit and the proxy's invisibility time
 		}
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.running[group] = false
+		s.isHandlerRunning[group] = false
 		if n%200 == 7 && msg.GetSystemProperties().GetDeliveryAttempt() == 1 {
 			return errors.New("the first attempt fails")
 		}
-		s.done[group] = append(s.done[group], n)
-		s.by[c]++
+		s.handledByMessageGroup[group] = append(s.handledByMessageGroup[group], n)
+		s.countByColor[c]++
 		return nil
 	}
 }
 
-// testFIFO checks that each message group keeps its order while the colours are drained in turn.
-func testFIFO(t *testing.T, s *rocketmq.Server) {
+// testFIFOOrderSurvivesDrains checks that each message group keeps its order while the colours are
+// drained in turn.
+func testFIFOOrderSurvivesDrains(t *testing.T, s *rocketmq.Server) {
 	const messages, groups = 500, 10
 	sub := mq.Subscription{Group: "proxy-fifo", Topic: "proxy-fifo"}
-	createFIFO(t, s, sub)
-	w, seen := newChannel(t), &sequences{running: map[string]bool{}, done: map[string][]int{}, by: map[sdk.Color]int{}}
-	w.start(s, sub, func(c sdk.Color) rmq5.Handler { return seen.handler(t, c) })
+	createFIFOTopicAndGroup(t, s, sub)
+	w, seen := newSubscriberWithoutProcesses(t), &orderChecker{isHandlerRunning: map[string]bool{}, handledByMessageGroup: map[string][]int{}, countByColor: map[sdk.Color]int{}}
+	w.startProcesses(s, sub, func(c sdk.Color) rmq5.Handler { return seen.newHandler(t, c) })
 	defer w.shutdown()
 	p, want := startProducer(t, s, sub.Topic), map[string][]int{}
 	for n := range messages {
 		switch n {
 		case 100, 300: // with a backlog
 			c := sdk.Colors[n/300]
-			w.publish(sdk.Both(0).With(c.Other(), 100), sdk.Both(sdk.Full).With(c, sdk.Registered))
+			w.publishRules(sdk.Both(0).With(c.Other(), 100), sdk.Both(sdk.Full).With(c, sdk.Registered))
 		case 200, 400:
-			w.ready()
-			w.publish(sdk.Both(50), sdk.Both(sdk.Full))
+			w.awaitProcessesReady()
+			w.publishRules(sdk.Both(50), sdk.Both(sdk.Full))
 		}
 		group := fmt.Sprint("order-", n%groups)
 		msg := &golang.Message{Topic: sub.Topic, Body: []byte(strconv.Itoa(n))}
@@ -85,21 +86,21 @@ func testFIFO(t *testing.T, s *rocketmq.Server) {
 		seen.mu.Lock()
 		defer seen.mu.Unlock()
 		// A send that timed out may have stored its message twice.
-		return maps.EqualFunc(seen.done, want, func(got, want []int) bool { return slices.Contains(got, want[len(want)-1]) })
+		return maps.EqualFunc(seen.handledByMessageGroup, want, func(got, want []int) bool { return slices.Contains(got, want[len(want)-1]) })
 	})
 	seen.mu.Lock()
 	defer seen.mu.Unlock()
-	for group, got := range seen.done {
+	for group, got := range seen.handledByMessageGroup {
 		if !slices.Equal(slices.Compact(slices.Clone(got)), want[group]) {
 			t.Errorf("%s: got %v, want %v", group, got, want[group])
 		}
 	}
-	if t.Logf("handled by colour: %v", seen.by); len(seen.by) != 2 {
+	if t.Logf("handled by colour: %v", seen.countByColor); len(seen.countByColor) != 2 {
 		t.Error("want messages for both colours")
 	}
 }
 
-func createFIFO(t *testing.T, s *rocketmq.Server, sub mq.Subscription) {
+func createFIFOTopicAndGroup(t *testing.T, s *rocketmq.Server, sub mq.Subscription) {
 	t.Helper()
 	raw := remoting.NewClient(remoting.Options{Timeout: eventually.Limit})
 	defer raw.Close()
@@ -107,10 +108,10 @@ func createFIFO(t *testing.T, s *rocketmq.Server, sub mq.Subscription) {
 		"topic": sub.Topic, "defaultTopic": "TBW102", "readQueueNums": "4", "writeQueueNums": "4", "perm": "6",
 		"topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "true", "attributes": "+message.type=FIFO",
 	}, nil)
-	do(t, err)
+	mustSucceed(t, err)
 	_, err = raw.Call(t.Context(), s.Broker().Addr(), remoting.ReqUpdateGroup, nil, fmt.Appendf(nil,
 		`{"groupName":%q,"consumeMessageOrderly":true,"groupRetryPolicy":{"type":"CUSTOMIZED","customizedRetryPolicy":{"next":[1000]}}}`, sub.Group))
-	do(t, err)
+	mustSucceed(t, err)
 	names := remoting.NewCluster([]string{s.NameServer().Addr()}, remoting.Options{})
 	defer names.Close()
 	eventually.NoError(t, "the route", func() error { _, err := names.Route(t.Context(), sub.Topic); return err })

@@ -28,22 +28,22 @@ func TestMain(m *testing.M) {
 }
 
 const (
-	service = "shop"
-	release = "release" // its channel
-	queues  = 4
+	serviceName = "shop"
+	channelName = "release" // its channel
+	queueCount  = 4
 )
 
-// colors identifies the groups of a subscription; neutral is the base group.
-var colors = []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
+// groupColors identifies the groups of a subscription; neutral is the base group.
+var groupColors = []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
 
-func TestOnTheRealProxy(t *testing.T) {
+func TestConsumersOnRealProxy(t *testing.T) {
 	if rocketmq.IsVersion4 {
 		t.Skip("RocketMQ 4 has no proxy")
 	}
 	s := rocketmq.Shared(t)
 	for name, test := range map[string]func(*testing.T, *rocketmq.Server){
-		"memberships": testMemberships, "release": testRelease, "lane": testLane, "retry topic": testRetryTopic, "waiting retry": testWaitingRetry,
-		"version": testVersion, "fifo": testFIFO,
+		"memberships": testMembershipChurn, "release": testReleaseUnderLoad, "lane": testLaneFallsBackToBaseline, "retry topic": testRetryTopicCountsAsBacklog, "waiting retry": testPendingRetryCountsAsDelayed,
+		"version": testBrokerVersionViaProxy, "fifo": testFIFOOrderSurvivesDrains,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // a member without messages needs seconds to leave
@@ -52,15 +52,15 @@ func TestOnTheRealProxy(t *testing.T) {
 	}
 }
 
-// prepare creates the topic and the three groups of a subscription.
-func prepare(t *testing.T, s *rocketmq.Server, sub mq.Subscription) {
+// createTopicAndGroups creates the topic and the three groups of a subscription.
+func createTopicAndGroups(t *testing.T, s *rocketmq.Server, sub mq.Subscription) {
 	t.Helper()
 	a, err := rmq.NewAdmin([]string{s.NameServer().Addr()}, primitive.Credentials{})
-	do(t, err)
+	mustSucceed(t, err)
 	defer a.Close()
-	do(t, a.EnsureTopic(t.Context(), sub.Topic, queues))
-	do(t, a.EnsureGroup(t.Context(), sub.Group))
-	do(t, a.Prepare(t.Context(), sub))
+	mustSucceed(t, a.EnsureTopic(t.Context(), sub.Topic, queueCount))
+	mustSucceed(t, a.EnsureGroup(t.Context(), sub.Group))
+	mustSucceed(t, a.Prepare(t.Context(), sub))
 }
 
 // startProducer starts a producer. It retries, because the client waits only three seconds for the
@@ -71,7 +71,7 @@ func startProducer(t *testing.T, s *rocketmq.Server, topic string) golang.Produc
 	var p golang.Producer
 	eventually.NoError(t, "the producer starts", func() (err error) {
 		p, err = golang.NewProducer(&golang.Config{Endpoint: endpoint, Credentials: &credentials.SessionCredentials{}}, golang.WithTopics(topic))
-		do(t, err)
+		mustSucceed(t, err)
 		return p.Start()
 	})
 	t.Cleanup(func() { _ = p.GracefulStop() })
@@ -84,13 +84,13 @@ func newClient(t *testing.T, id sdk.Identity, source sdk.Source) *sdk.Client {
 	return sdktest.NewClient(t, id, source, sdk.WithLogger(log))
 }
 
-func hash(key string) uint32 {
+func hashKey(key string) uint32 {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(key))
 	return h.Sum32()
 }
 
-func do(t *testing.T, err error) {
+func mustSucceed(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

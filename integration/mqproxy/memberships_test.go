@@ -17,22 +17,22 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// testMemberships covers groups with two members each, which leave and join in turn under load. The
+// testMembershipChurn covers groups with two members each, which leave and join in turn under load. The
 // group that owns a message must handle it exactly once.
-func testMemberships(t *testing.T, s *rocketmq.Server) {
+func testMembershipChurn(t *testing.T, s *rocketmq.Server) {
 	sub := mq.Subscription{Group: "proxy-members", Topic: "proxy-members"}
-	prepare(t, s, sub)
+	createTopicAndGroups(t, s, sub)
 	start, err := mq.ParseHistory("")
-	do(t, err)
-	history, err := start.Open(mq.NewMark(), mq.Entry{Service: service, Subscription: sub, Channel: release})
-	do(t, err)
+	mustSucceed(t, err)
+	history, err := start.Open(mq.NewMark(), mq.Entry{Service: serviceName, Subscription: sub, Channel: channelName})
+	mustSucceed(t, err)
 	source, err := sdk.NewMemorySource()
-	do(t, err)
+	mustSucceed(t, err)
 	endpoint, remoting := s.Proxy()
-	all := rmq5.New(tracing.New(newClient(t, sdk.Identity{Service: service}, source)))
+	all := rmq5.New(tracing.New(newClient(t, sdk.Identity{Service: serviceName}, source)))
 	p := startProducer(t, s, sub.Topic)
 	var groups []string
-	for _, c := range colors {
+	for _, c := range groupColors {
 		groups = append(groups, mq.GroupOf(sub.Group, c))
 	}
 	owner := func(s mq.Stamp) string { return mq.GroupOf(sub.Group, mq.Owner(history, sub, s).Color) }
@@ -45,7 +45,7 @@ func testMemberships(t *testing.T, s *rocketmq.Server) {
 			}
 			t.Cleanup(func() { _ = d.Close() })
 			return d, d.Subscribe(sub.Topic, nil, func(_ context.Context, msg *v2.Message) error {
-				work(string(msg.GetBody()))
+				simulateWork(string(msg.GetBody()))
 				handled(string(msg.GetBody()))
 				return nil
 			})
@@ -54,7 +54,7 @@ func testMemberships(t *testing.T, s *rocketmq.Server) {
 			return func(_ context.Context, _ string, s mq.Stamp) (bool, error) { return owner(s) == group, nil }
 		},
 		Send: func(ctx context.Context, key string) (string, error) {
-			stamp := history.Stamp(textOf(key))
+			stamp := history.Stamp(decisionTextForKey(key))
 			msg := &golang.Message{Topic: sub.Topic, Body: []byte(key)}
 			msg.AddProperty(mq.KeyEpoch, stamp.Property())
 			msg.AddProperty(tracing.Key, stamp.Text)
@@ -62,7 +62,7 @@ func testMemberships(t *testing.T, s *rocketmq.Server) {
 			return owner(stamp), err
 		},
 	})
-	do(t, err)
+	mustSucceed(t, err)
 	t.Logf("%s, in %v; %d joins, the longest leave %v; by group: %v", report, report.Took.Round(time.Millisecond), report.Joins,
 		report.LongestLeave.Round(time.Millisecond), report.ByGroup)
 	if err := report.Err(); err != nil {
@@ -73,18 +73,18 @@ func testMemberships(t *testing.T, s *rocketmq.Server) {
 	}
 }
 
-// work needs some milliseconds.
-func work(key string) {
-	timer := time.NewTimer(time.Duration(hash(key)%8) * time.Millisecond)
+// simulateWork needs some milliseconds.
+func simulateWork(key string) {
+	timer := time.NewTimer(time.Duration(hashKey(key)%8) * time.Millisecond)
 	<-timer.C
 }
 
-// textOf returns the decision of a message, which depends only on its key.
-func textOf(key string) string {
-	n := hash(key)
+// decisionTextForKey returns the decision of a message, which depends only on its key.
+func decisionTextForKey(key string) string {
+	n := hashKey(key)
 	var ds []sdk.Decision
-	if c := colors[n%3]; c != sdk.Neutral {
-		ds = append(ds, sdk.Decision{Channel: release, Color: c, Revision: 1})
+	if c := groupColors[n%3]; c != sdk.Neutral {
+		ds = append(ds, sdk.Decision{Channel: channelName, Color: c, Revision: 1})
 	}
 	return string(tracing.Append(nil, "", sdk.Seed(n), ds))
 }

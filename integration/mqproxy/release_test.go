@@ -21,65 +21,65 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// orders is the subscription of the release.
-var orders = mq.Subscription{Group: "proxy-stock", Topic: "proxy-orders"}
+// ordersSubscription is the subscription of the release.
+var ordersSubscription = mq.Subscription{Group: "proxy-stock", Topic: "proxy-orders"}
 
 // testSubscriber is a subscriber with a process of each colour, and producers.
 type testSubscriber struct {
-	t       *testing.T
-	source  *sdk.MemorySource
-	channel *sdk.Channel
-	clients map[sdk.Color]*sdk.Client
-	runners map[sdk.Color]*mq.Runner
-	ledger  mqledger.Ledger
+	t          *testing.T
+	ruleSource *sdk.MemorySource
+	channel    *sdk.Channel
+	clients    map[sdk.Color]*sdk.Client
+	runners    map[sdk.Color]*mq.Runner
+	ledger     mqledger.Ledger
 
-	mu    sync.Mutex
-	began map[sdk.Color][]time.Time // start times of all handler calls
+	mu                sync.Mutex
+	handlerStartTimes map[sdk.Color][]time.Time // start times of all handler calls
 }
 
-// testRelease drains and reopens each colour under load. The group that owns a message must handle
-// it, and no drained process may handle messages.
-func testRelease(t *testing.T, s *rocketmq.Server) {
-	prepare(t, s, orders)
+// testReleaseUnderLoad drains and reopens each colour under load. The group that owns a message
+// must handle it, and no drained process may handle messages.
+func testReleaseUnderLoad(t *testing.T, s *rocketmq.Server) {
+	createTopicAndGroups(t, s, ordersSubscription)
 	w := newTestSubscriber(t, s)
-	stop := w.load(s)
+	stop := w.startLoad(s)
 	defer stop()
 	for _, c := range sdk.Colors {
-		w.publish(sdk.Both(0).With(c.Other(), 100), sdk.Both(sdk.Full).With(c, sdk.Registered))
-		w.ready()
+		w.publishRules(sdk.Both(0).With(c.Other(), 100), sdk.Both(sdk.Full).With(c, sdk.Registered))
+		w.awaitProcessesReady()
 		drained := time.Now()
-		w.flow(c.Other(), 50)
+		w.awaitMoreMessages(c.Other(), 50)
 		back := time.Now()
-		w.publish(sdk.Both(50), sdk.Both(sdk.Full))
-		w.ready()
-		w.flow(c, 20)
+		w.publishRules(sdk.Both(50), sdk.Both(sdk.Full))
+		w.awaitProcessesReady()
+		w.awaitMoreMessages(c, 20)
 		w.mu.Lock()
-		if n := len(slices.DeleteFunc(slices.Clone(w.began[c]), func(at time.Time) bool { return at.Before(drained) || at.After(back) })); n > 0 {
+		if n := len(slices.DeleteFunc(slices.Clone(w.handlerStartTimes[c]), func(at time.Time) bool { return at.Before(drained) || at.After(back) })); n > 0 {
 			t.Errorf("%v has begun %d messages while it was drained", c, n)
 		}
 		w.mu.Unlock()
 	}
 	stop()
-	do(t, w.ledger.Await(t.Context(), eventually.Limit))
+	mustSucceed(t, w.ledger.Await(t.Context(), eventually.Limit))
 	defer w.shutdown()
 	counts := w.ledger.Count()
 	t.Logf("%s; by group: %v", counts, counts.ByGroup)
 	if err := counts.Err(); err != nil {
 		t.Error(err)
 	}
-	for _, c := range colors {
-		if counts.ByGroup[mq.GroupOf(orders.Group, c)] == 0 {
+	for _, c := range groupColors {
+		if counts.ByGroup[mq.GroupOf(ordersSubscription.Group, c)] == 0 {
 			t.Errorf("the group of %v has handled nothing", c)
 		}
 	}
-	w.checkFilter()
+	w.checkBrokerFilter()
 }
 
-// testVersion reads the broker's version through a proxy in the broker's process.
-func testVersion(t *testing.T, s *rocketmq.Server) {
-	do(t, s.CreateTopic(t.Context(), "proxy-version", 1))
+// testBrokerVersionViaProxy reads the broker's version through a proxy in the broker's process.
+func testBrokerVersionViaProxy(t *testing.T, s *rocketmq.Server) {
+	mustSucceed(t, s.CreateTopic(t.Context(), "proxy-version", 1))
 	_, both := s.Proxy()
-	proxied := remoting.NewProxied([]string{both}, remoting.Options{})
+	proxied := remoting.NewProxiedCluster([]string{both}, remoting.Options{})
 	defer proxied.Close()
 	var got int
 	eventually.NoError(t, "read the version", func() error {
@@ -89,13 +89,13 @@ func testVersion(t *testing.T, s *rocketmq.Server) {
 		}
 		return err
 	})
-	if want := remoting.Version531 + 4; got != want { // each release and each snapshot has a number
+	if want := remoting.BrokerVersion531 + 4; got != want { // each release and each snapshot has a number
 		t.Errorf("RocketMQ %s has the version number %d, want %d", rocketmq.Version, got, want)
 	}
 }
 
-// checkFilter checks that the broker did not deliver messages to groups that do not own them.
-func (w *testSubscriber) checkFilter() {
+// checkBrokerFilter checks that the broker did not deliver messages to groups that do not own them.
+func (w *testSubscriber) checkBrokerFilter() {
 	for _, c := range sdk.Colors {
 		for _, g := range w.runners[c].Status().Groups {
 			w.t.Logf("%v in %s: %+v, backlog %d", c, g.Name, g.Stats, g.Backlog)
@@ -106,52 +106,52 @@ func (w *testSubscriber) checkFilter() {
 	}
 }
 
-// newChannel returns a subscriber without processes, in an active channel.
-func newChannel(t *testing.T) *testSubscriber {
+// newSubscriberWithoutProcesses returns a subscriber without processes, in an active channel.
+func newSubscriberWithoutProcesses(t *testing.T) *testSubscriber {
 	t.Helper()
-	w := &testSubscriber{t: t, clients: map[sdk.Color]*sdk.Client{}, runners: map[sdk.Color]*mq.Runner{}, began: map[sdk.Color][]time.Time{}}
+	w := &testSubscriber{t: t, clients: map[sdk.Color]*sdk.Client{}, runners: map[sdk.Color]*mq.Runner{}, handlerStartTimes: map[sdk.Color][]time.Time{}}
 	w.channel = &sdk.Channel{
-		APIVersion: sdk.APIVersion, Name: release, Revision: 1, State: sdk.Active, Services: []string{service},
+		APIVersion: sdk.APIVersion, Name: channelName, Revision: 1, State: sdk.Active, Services: []string{serviceName},
 		Share: sdk.Both(50), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	}
 	var err error
-	w.source, err = sdk.NewMemorySource(w.channel)
-	do(t, err)
+	w.ruleSource, err = sdk.NewMemorySource(w.channel)
+	mustSucceed(t, err)
 	return w
 }
 
 func newTestSubscriber(t *testing.T, s *rocketmq.Server) *testSubscriber {
 	t.Helper()
-	w := newChannel(t)
+	w := newSubscriberWithoutProcesses(t)
 	history, err := mq.ParseHistory("")
-	do(t, err)
-	history, err = history.Open(mq.NewMark(), mq.Entry{Service: service, Subscription: orders, Channel: release})
-	do(t, err)
+	mustSucceed(t, err)
+	history, err = history.Open(mq.NewMark(), mq.Entry{Service: serviceName, Subscription: ordersSubscription, Channel: channelName})
+	mustSucceed(t, err)
 	text, err := history.Document()
-	do(t, err)
-	w.source.Put(mq.DataID, text)
-	w.start(s, orders, w.handler)
+	mustSucceed(t, err)
+	w.ruleSource.Put(mq.DataID, text)
+	w.startProcesses(s, ordersSubscription, w.newFlakyHandler)
 	return w
 }
 
-// start starts a process of each colour.
-func (w *testSubscriber) start(s *rocketmq.Server, sub mq.Subscription, handler func(sdk.Color) rmq5.Handler) {
+// startProcesses starts a process of each colour.
+func (w *testSubscriber) startProcesses(s *rocketmq.Server, sub mq.Subscription, handler func(sdk.Color) rmq5.Handler) {
 	t := w.t
 	t.Helper()
 	_, both := s.Proxy() // accepts both protocols
 	for _, c := range sdk.Colors {
-		client := newClient(t, sdk.Identity{Service: service, Color: c}, w.source)
+		client := newClient(t, sdk.Identity{Service: serviceName, Color: c}, w.ruleSource)
 		follower := mq.Follow(client)
 		d, err := rmq5.New(tracing.New(client), rmq5.WithHistory(follower.History)).Driver(rmq5.Config{
 			Group: sub.Group, Endpoint: both, NameServers: s.NameServer().Addr(),
 		})
-		do(t, err)
-		do(t, d.Subscribe(sub.Topic, nil, handler(c)))
+		mustSucceed(t, err)
+		mustSucceed(t, d.Subscribe(sub.Topic, nil, handler(c)))
 		w.clients[c] = client
 		w.runners[c], err = d.Run(follower)
-		do(t, err)
+		mustSucceed(t, err)
 	}
-	w.ready()
+	w.awaitProcessesReady()
 }
 
 // shutdown stops both processes at the same time, because each needs some seconds without messages.
@@ -163,15 +163,15 @@ func (w *testSubscriber) shutdown() {
 	all.Wait()
 }
 
-// handler returns a handler that fails at the first attempt for some messages.
-func (w *testSubscriber) handler(c sdk.Color) rmq5.Handler {
+// newFlakyHandler returns a handler that fails at the first attempt for some messages.
+func (w *testSubscriber) newFlakyHandler(c sdk.Color) rmq5.Handler {
 	return func(ctx context.Context, msg *v2.Message) error {
 		key := string(msg.GetBody())
 		w.mu.Lock()
-		w.began[c] = append(w.began[c], time.Now())
+		w.handlerStartTimes[c] = append(w.handlerStartTimes[c], time.Now())
 		w.mu.Unlock()
-		work(key)
-		if hash(key)%97 == 0 && msg.GetSystemProperties().GetDeliveryAttempt() == 1 {
+		simulateWork(key)
+		if hashKey(key)%97 == 0 && msg.GetSystemProperties().GetDeliveryAttempt() == 1 {
 			return fmt.Errorf("%s fails the first time", key)
 		}
 		w.ledger.Handled(key, rmq5.GroupOf(ctx))
@@ -179,52 +179,52 @@ func (w *testSubscriber) handler(c sdk.Color) rmq5.Handler {
 	}
 }
 
-func (w *testSubscriber) publish(share sdk.PerColor[int], stage sdk.PerColor[sdk.Stage]) {
+func (w *testSubscriber) publishRules(share sdk.PerColor[int], stage sdk.PerColor[sdk.Stage]) {
 	w.t.Helper()
 	w.channel = w.channel.Clone()
 	w.channel.Share, w.channel.Stage = share, stage
 	w.channel.Revision++
 	text, err := w.channel.Document()
-	do(w.t, err)
-	w.source.Put(sdk.ChannelDataID(release), text)
+	mustSucceed(w.t, err)
+	w.ruleSource.Put(sdk.ChannelDataID(channelName), text)
 }
 
-// ready waits until both processes run exactly the required groups.
-func (w *testSubscriber) ready() {
+// awaitProcessesReady waits until both processes run exactly the required groups.
+func (w *testSubscriber) awaitProcessesReady() {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), eventually.Limit)
 	defer cancel()
 	begin := time.Now()
 	for _, c := range sdk.Colors {
-		if !w.clients[c].WaitFor(ctx, release, w.channel.Revision) {
-			w.t.Fatalf("not within %v: %v has the rules", eventually.Limit, c)
+		if !w.clients[c].WaitFor(ctx, channelName, w.channel.Revision) {
+			w.t.Fatalf("timed out after %v waiting until: %v has the rules", eventually.Limit, c)
 		}
-		do(w.t, w.runners[c].Ready(ctx))
+		mustSucceed(w.t, w.runners[c].Ready(ctx))
 	}
 	w.t.Logf("ready for revision %d after %v", w.channel.Revision, time.Since(begin).Round(time.Millisecond))
 }
 
-// flow waits until a colour has started to handle a number of further messages.
-func (w *testSubscriber) flow(c sdk.Color, some int) {
+// awaitMoreMessages waits until a colour has started to handle a number of further messages.
+func (w *testSubscriber) awaitMoreMessages(c sdk.Color, some int) {
 	w.t.Helper()
 	count := func() int {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		return len(w.began[c])
+		return len(w.handlerStartTimes[c])
 	}
 	before := count()
 	eventually.True(w.t, c.String()+" handles messages", func() bool { return count() >= before+some })
 }
 
-// load sends messages until stop is called. Some start a request, others come from a producer
+// startLoad sends messages until stop is called. Some start a request, others come from a producer
 // without the SDK.
-func (w *testSubscriber) load(s *rocketmq.Server) (stop func()) {
+func (w *testSubscriber) startLoad(s *rocketmq.Server) (stop func()) {
 	w.t.Helper()
-	web := newClient(w.t, sdk.Identity{Service: "web"}, w.source)
+	web := newClient(w.t, sdk.Identity{Service: "web"}, w.ruleSource)
 	history := mq.Follow(web)
-	do(w.t, history.Loaded(w.t.Context()))
-	do(w.t, web.WaitLoaded(w.t.Context()))
-	plain := startProducer(w.t, s, orders.Topic)
+	mustSucceed(w.t, history.Loaded(w.t.Context()))
+	mustSucceed(w.t, web.WaitLoaded(w.t.Context()))
+	plain := startProducer(w.t, s, ordersSubscription.Topic)
 	stamped := rmq5.New(tracing.New(web), rmq5.WithHistory(history.History)).Producer(plain)
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
@@ -233,7 +233,7 @@ func (w *testSubscriber) load(s *rocketmq.Server) (stop func()) {
 			tick := time.NewTicker(10 * time.Millisecond)
 			defer tick.Stop()
 			for n := 0; ctx.Err() == nil; n++ {
-				w.send(p, history.History(), fmt.Sprintf("%s-%d", name, n))
+				w.sendMessage(p, history.History(), fmt.Sprintf("%s-%d", name, n))
 				<-tick.C
 			}
 		})
@@ -244,12 +244,12 @@ func (w *testSubscriber) load(s *rocketmq.Server) (stop func()) {
 	}
 }
 
-func (w *testSubscriber) send(p golang.Producer, h *mq.History, key string) {
-	msg := &golang.Message{Topic: orders.Topic, Body: []byte(key)}
+func (w *testSubscriber) sendMessage(p golang.Producer, h *mq.History, key string) {
+	msg := &golang.Message{Topic: ordersSubscription.Topic, Body: []byte(key)}
 	if _, err := p.Send(context.Background(), msg); err != nil {
 		w.ledger.Doubtful(key)
 		return
 	}
 	written, _ := mq.ReadStamp(msg.GetProperties()[mq.KeyEpoch], msg.GetProperties()[tracing.Key])
-	w.ledger.Sent(key, mq.GroupOf(orders.Group, mq.Owner(h, orders, written).Color))
+	w.ledger.Sent(key, mq.GroupOf(ordersSubscription.Group, mq.Owner(h, ordersSubscription, written).Color))
 }

@@ -26,25 +26,25 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-func TestRetryTopicV2(t *testing.T) {
+func TestRetryTopicV2CountsAsBacklog(t *testing.T) {
 	if !soak.On() {
-		t.Skipf("of the long form, %s=1: needs a separate broker", soak.Env)
+		t.Skipf("runs only with %s=1: needs a separate broker", soak.Env)
 	}
 	opts := rocketmq.Common()
 	opts.Properties["enableRetryTopicV2"] = "true"
 	checkRetryTopic(t, rocketmq.RunT(t, opts), "+")
 }
 
-func testRetryTopic(t *testing.T, s *rocketmq.Server) { checkRetryTopic(t, s, "_") }
+func testRetryTopicCountsAsBacklog(t *testing.T, s *rocketmq.Server) { checkRetryTopic(t, s, "_") }
 
 // checkRetryTopic checks that a retry that is due counts as backlog, and blocks the end of a group.
 func checkRetryTopic(t *testing.T, s *rocketmq.Server, separator string) {
 	t.Helper()
 	sub := mq.Subscription{Group: "proxy-due", Topic: "proxy-due"}
 	begin := time.Now()
-	admin, d := failOne(t, s, sub, 1000)
+	admin, d := consumeWithOneFailure(t, s, sub, 1000)
 	var delayed int64
-	do(t, admin.Delayed(t.Context(), func(topic string, _ *mq.Stamp, n int64) {
+	mustSucceed(t, admin.Delayed(t.Context(), func(topic string, _ *mq.Stamp, n int64) {
 		if topic == "%RETRY%proxy-due__blue" {
 			delayed += n
 		}
@@ -66,10 +66,10 @@ func checkRetryTopic(t *testing.T, s *rocketmq.Server, separator string) {
 	})
 }
 
-// testWaitingRetry checks that a message counts as delayed while it waits for a retry, and that
-// confirmed messages do not. No offset shows such a message.
-func testWaitingRetry(t *testing.T, s *rocketmq.Server) {
-	admin, _ := failOne(t, s, mq.Subscription{Group: "proxy-waits", Topic: "proxy-waits"}, 3_600_000)
+// testPendingRetryCountsAsDelayed checks that a message counts as delayed while it waits for a
+// retry, and that confirmed messages do not. No offset shows such a message.
+func testPendingRetryCountsAsDelayed(t *testing.T, s *rocketmq.Server) {
+	admin, _ := consumeWithOneFailure(t, s, mq.Subscription{Group: "proxy-waits", Topic: "proxy-waits"}, 3_600_000)
 	eventually.NoError(t, "the message counts as delayed", func() error {
 		delayed := map[string]int64{}
 		err := admin.Delayed(t.Context(), func(topic string, _ *mq.Stamp, n int64) { delayed[topic] += n })
@@ -80,26 +80,26 @@ func testWaitingRetry(t *testing.T, s *rocketmq.Server) {
 	})
 }
 
-// failOne lets a member of the blue group handle three messages and leave. One of them fails. The
-// group retries after the given number of milliseconds.
-func failOne(t *testing.T, s *rocketmq.Server, sub mq.Subscription, delay int) (*rmq.Admin, *rmq5.Driver) {
+// consumeWithOneFailure lets a member of the blue group handle three messages and leave. One of
+// them fails. The group retries after the given number of milliseconds.
+func consumeWithOneFailure(t *testing.T, s *rocketmq.Server, sub mq.Subscription, delay int) (*rmq.Admin, *rmq5.Driver) {
 	t.Helper()
 	raw := remoting.NewClient(remoting.Options{Timeout: eventually.Limit})
 	defer raw.Close()
 	_, err := raw.Call(t.Context(), s.Broker().Addr(), remoting.ReqUpdateGroup, nil,
 		fmt.Appendf(nil, `{"groupName":%q,"groupRetryPolicy":{"type":"CUSTOMIZED","customizedRetryPolicy":{"next":[%d]}}}`, sub.Group, delay))
-	do(t, err)
-	prepare(t, s, sub)
+	mustSucceed(t, err)
+	createTopicAndGroups(t, s, sub)
 	source, err := sdk.NewMemorySource()
-	do(t, err)
+	mustSucceed(t, err)
 	_, both := s.Proxy()
-	d, err := rmq5.New(tracing.New(newClient(t, sdk.Identity{Service: service}, source))).Driver(rmq5.Config{
+	d, err := rmq5.New(tracing.New(newClient(t, sdk.Identity{Service: serviceName}, source))).Driver(rmq5.Config{
 		Group: sub.Group, Endpoint: both, NameServers: s.NameServer().Addr(),
 	})
-	do(t, err)
+	mustSucceed(t, err)
 	t.Cleanup(func() { _ = d.Close() })
 	var handled, failed atomic.Int64
-	do(t, d.Subscribe(sub.Topic, nil, func(_ context.Context, msg *v2.Message) error {
+	mustSucceed(t, d.Subscribe(sub.Topic, nil, func(_ context.Context, msg *v2.Message) error {
 		if string(msg.GetBody()) == "bad" {
 			failed.Add(1)
 			return errors.New("bad")
@@ -110,14 +110,14 @@ func failOne(t *testing.T, s *rocketmq.Server, sub mq.Subscription, delay int) (
 	p := startProducer(t, s, sub.Topic)
 	for _, body := range []string{"good", "bad", "good"} {
 		_, err := p.Send(t.Context(), &golang.Message{Topic: sub.Topic, Body: []byte(body)})
-		do(t, err)
+		mustSucceed(t, err)
 	}
 	m, err := d.Join(t.Context(), mq.GroupOf(sub.Group, sdk.Blue), func(context.Context, string, mq.Stamp) (bool, error) { return true, nil })
-	do(t, err)
+	mustSucceed(t, err)
 	eventually.True(t, "all are delivered", func() bool { return handled.Load() >= 2 && failed.Load() > 0 })
-	do(t, m.Leave(t.Context()))
+	mustSucceed(t, m.Leave(t.Context()))
 	admin, err := rmq.NewAdmin([]string{s.NameServer().Addr()}, primitive.Credentials{})
-	do(t, err)
+	mustSucceed(t, err)
 	t.Cleanup(admin.Close)
 	return admin, d
 }

@@ -32,7 +32,7 @@ var errNotFound = errors.New("not found")
 // the path, the body contains no such code.
 const codeServerError = 30000
 
-const adminPath = "/nacos/v3/admin/ns/instance"
+const instanceAdminPath = "/nacos/v3/admin/ns/instance"
 
 // AdminList returns all instances of a service from the server's admin API, including disabled
 // ones, which subscribers do not receive. If the service has no instances, the server answers "not
@@ -40,7 +40,7 @@ const adminPath = "/nacos/v3/admin/ns/instance"
 func (s *Server) AdminList(ctx context.Context, group, service string) ([]Instance, error) {
 	var list []Instance
 	query := url.Values{"groupName": {group}, "serviceName": {service}}
-	err := s.admin(ctx, http.MethodGet, adminPath+"/list?"+query.Encode(), nil, &list)
+	err := s.callAdminAPI(ctx, http.MethodGet, instanceAdminPath+"/list?"+query.Encode(), nil, &list)
 	if errors.Is(err, errNotFound) {
 		return nil, nil
 	}
@@ -52,7 +52,7 @@ func (s *Server) AdminList(ctx context.Context, group, service string) ([]Instan
 func (s *Server) AdminUpdate(ctx context.Context, group, service string, i Instance) error {
 	metadata, err := json.Marshal(i.Metadata)
 	if err != nil {
-		return fmt.Errorf("nacos: admin: %w", err)
+		return fmt.Errorf("nacos: admin API request failed: %w", err)
 	}
 	form := url.Values{
 		"groupName": {group}, "serviceName": {service},
@@ -66,14 +66,14 @@ func (s *Server) AdminUpdate(ctx context.Context, group, service string, i Insta
 	if i.Cluster != "" {
 		form.Set("clusterName", i.Cluster)
 	}
-	return s.admin(ctx, http.MethodPut, adminPath, form, nil)
+	return s.callAdminAPI(ctx, http.MethodPut, instanceAdminPath, form, nil)
 }
 
-// admin calls the admin API and decodes the data of its answer.
-func (s *Server) admin(ctx context.Context, method, path string, form url.Values, data any) error {
+// callAdminAPI calls the admin API and decodes the data of its answer.
+func (s *Server) callAdminAPI(ctx context.Context, method, path string, form url.Values, data any) error {
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.Addr()+path, strings.NewReader(form.Encode()))
 	if err != nil {
-		return fmt.Errorf("nacos: admin: %w", err)
+		return fmt.Errorf("nacos: admin API request failed: %w", err)
 	}
 	if form != nil {
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -81,12 +81,12 @@ func (s *Server) admin(ctx context.Context, method, path string, form url.Values
 	req.Close = true
 	res, err := login.Do(http.DefaultClient, req)
 	if err != nil {
-		return fmt.Errorf("nacos: admin: %w", err)
+		return fmt.Errorf("nacos: admin API request failed: %w", err)
 	}
 	defer res.Body.Close()
 	body, err := io.ReadAll(res.Body)
 	if err != nil {
-		return fmt.Errorf("nacos: admin: %w", err)
+		return fmt.Errorf("nacos: admin API request failed: %w", err)
 	}
 	var answer struct {
 		Code    int             `json:"code"`
@@ -95,16 +95,16 @@ func (s *Server) admin(ctx context.Context, method, path string, form url.Values
 	}
 	err = json.Unmarshal(body, &answer)
 	if err == nil && res.StatusCode == http.StatusNotFound && answer.Code == codeServerError {
-		return fmt.Errorf("nacos: admin: %w: %s", errNotFound, answer.Data)
+		return fmt.Errorf("nacos: admin API request failed: %w: %s", errNotFound, answer.Data)
 	}
 	if err != nil || res.StatusCode != http.StatusOK || answer.Code != 0 {
-		return fmt.Errorf("nacos: admin: %s %s: %s: %s", method, path, res.Status, body)
+		return fmt.Errorf("nacos: admin API request %s %s returned status %s: %s", method, path, res.Status, body)
 	}
 	if data == nil {
 		return nil
 	}
 	if err := json.Unmarshal(answer.Data, data); err != nil {
-		return fmt.Errorf("nacos: admin: %s: %w: %s", path, err, body)
+		return fmt.Errorf("nacos: failed to decode the admin API response of %s: %w: %s", path, err, body)
 	}
 	return nil
 }

@@ -12,30 +12,30 @@ import (
 const Version = "3.1.0"
 
 //go:embed pom.xml
-var pom []byte
+var mavenPOM []byte
 
 //go:embed artifacts.sha256
-var sums []byte
+var jarChecksums []byte
 
 //go:embed java/NacosMain.java
-var launcher []byte
+var launcherSource []byte
 
 //go:embed java/LostRegistration.java
-var lostRegistration []byte
+var lostRegistrationFixSource []byte
 
 //go:embed java/SafeBcryptPasswordEncoder.java
-var passwordEncoder []byte
+var passwordEncoderSource []byte
 
-func bundle() javabundle.Bundle {
+func javaBundle() javabundle.Bundle {
 	return javabundle.Bundle{
-		Name: "nacos-" + Version,
-		POM:  pom,
-		Sums: sums,
+		Name:      "nacos-" + Version,
+		POM:       mavenPOM,
+		Checksums: jarChecksums,
 		Sources: map[string][]byte{
-			"bluegreen/integration/NacosMain.java":        launcher,
-			"bluegreen/integration/LostRegistration.java": lostRegistration,
+			"bluegreen/integration/NacosMain.java":        launcherSource,
+			"bluegreen/integration/LostRegistration.java": lostRegistrationFixSource,
 
-			"com/alibaba/nacos/plugin/auth/impl/SafeBcryptPasswordEncoder.java": passwordEncoder,
+			"com/alibaba/nacos/plugin/auth/impl/SafeBcryptPasswordEncoder.java": passwordEncoderSource,
 		},
 	}
 }
@@ -43,6 +43,6 @@ func bundle() javabundle.Bundle {
 // Prepare downloads and checks the server's artifacts (about 150 MB, once per machine), so that a
 // later Start needs no network. Pass it to loopback.Main.
 func Prepare(ctx context.Context) error {
-	_, err := bundle().Resolve(ctx)
+	_, err := javaBundle().Resolve(ctx)
 	return err
 }

@@ -35,11 +35,11 @@ func (o Options) WithLogin(tokenTTL time.Duration) Options {
 	o.Properties = p
 	o.Launched = func(ctx context.Context, s *Server) error {
 		for { // a cluster first elects a leader, and servers cache users and roles for 15 s
-			err := s.auth(ctx, http.MethodPost, "/v3/auth/user/admin", url.Values{"password": {AdminPassword}})
+			err := s.callUserAPI(ctx, http.MethodPost, "/v3/auth/user/admin", url.Values{"password": {AdminPassword}})
 			if err == nil && login.IsRequired {
 				_, err = s.AdminList(ctx, probeGroup, probeName)
 			}
-			if err == nil || !pause.For(ctx, probeEvery) {
+			if err == nil || !pause.For(ctx, probeInterval) {
 				return err
 			}
 		}
@@ -54,8 +54,8 @@ func (o Options) WithLogin(tokenTTL time.Duration) Options {
 	return o
 }
 
-// auth calls the user API. It accepts status 409, which means that the user already exists.
-func (s *Server) auth(ctx context.Context, method, path string, form url.Values) error {
+// callUserAPI calls the user API. It accepts status 409, which means that the user already exists.
+func (s *Server) callUserAPI(ctx context.Context, method, path string, form url.Values) error {
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.Addr()+"/nacos"+path, strings.NewReader(form.Encode()))
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (s *Server) auth(ctx context.Context, method, path string, form url.Values)
 		return err
 	}
 	if res.StatusCode != http.StatusOK && res.StatusCode != http.StatusConflict {
-		return fmt.Errorf("%s %s: %s: %s", method, path, res.Status, body)
+		return fmt.Errorf("user API request %s %s returned status %s: %s", method, path, res.Status, body)
 	}
 	return nil
 }

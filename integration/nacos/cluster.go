@@ -14,21 +14,21 @@ import (
 func StartCluster(ctx context.Context, members int, opts Options) (cluster []*Server, err error) {
 	defer func() {
 		if err != nil {
-			stopAll(cluster)
+			stopServers(cluster)
 			cluster = nil
 		}
 	}()
-	opts.secret = newSecret() // members refuse requests from servers without the common secret
-	claims := make([]claim, members)
+	opts.clusterSecret = newSecret() // members refuse requests from servers without the common secret
+	claims := make([]portReservation, members)
 	for i := range claims {
-		if claims[i], err = opts.claimPort(); err != nil {
+		if claims[i], err = opts.reservePort(); err != nil {
 			return nil, err // the claims of the other members end with the process
 		}
-		opts.Members = append(opts.Members, net.JoinHostPort(self, strconv.Itoa(claims[i].port)))
+		opts.Members = append(opts.Members, net.JoinHostPort(loopbackIP, strconv.Itoa(claims[i].port)))
 	}
 	for _, c := range claims {
-		opts.claimed = &c
-		s, err := prepare(ctx, opts)
+		opts.reservedPort = &c
+		s, err := prepareServer(ctx, opts)
 		if err != nil {
 			return cluster, err
 		}
@@ -38,22 +38,22 @@ func StartCluster(ctx context.Context, members int, opts Options) (cluster []*Se
 	var wg sync.WaitGroup
 	for i, s := range cluster {
 		wg.Go(func() {
-			errs[i] = s.join(ctx)
+			errs[i] = s.launchClusterMember(ctx)
 		})
 	}
 	wg.Wait()
 	return cluster, errors.Join(errs...)
 }
 
-// joins is how often a member is launched. A member that waits too long for the election of a
-// leader ends by itself.
-const joins = 3
+// maxLaunchAttempts is how often a member is launched. A member that waits too long for the
+// election of a leader ends by itself.
+const maxLaunchAttempts = 3
 
-// join launches a member.
-func (s *Server) join(ctx context.Context) (err error) {
+// launchClusterMember launches a member.
+func (s *Server) launchClusterMember(ctx context.Context) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for range joins {
+	for range maxLaunchAttempts {
 		if err = s.launch(ctx); err == nil || ctx.Err() != nil {
 			return err
 		}
@@ -64,8 +64,8 @@ func (s *Server) join(ctx context.Context) (err error) {
 	return err
 }
 
-// stopAll stops servers at the same time.
-func stopAll(servers []*Server) {
+// stopServers stops servers at the same time.
+func stopServers(servers []*Server) {
 	var wg sync.WaitGroup
 	for _, s := range servers {
 		wg.Go(s.Stop)
@@ -78,9 +78,9 @@ func RunClusterT(t testing.TB, members int, opts Options) []*Server {
 	t.Helper()
 	cluster, err := StartCluster(context.Background(), members, opts)
 	if err != nil {
-		unavailable(t, err)
+		skipOrFail(t, err)
 	}
-	t.Cleanup(func() { stopAll(cluster) })
+	t.Cleanup(func() { stopServers(cluster) })
 	for _, s := range cluster {
 		logOnFailure(t, s)
 	}

@@ -10,16 +10,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
-// TestClusterOutlivesAMember checks that the members share their data, and that clients move to
+// TestClusterSurvivesMemberCrash checks that the members share their data, and that clients move to
 // another member when one dies. It belongs to the long form, because three servers need a minute to
 // start.
-func TestClusterOutlivesAMember(t *testing.T) {
+func TestClusterSurvivesMemberCrash(t *testing.T) {
 	if !soak.On() {
-		t.Skipf("of the long form: %s=1", soak.Env)
+		t.Skipf("runs only with %s=1", soak.Env)
 	}
 	members := nacos.RunClusterT(t, 3, nacos.Options{HeapMB: 384})
-	writer, reader := namingClient(t, members[0]), namingClient(t, members[1])
-	if _, err := writer.RegisterInstance(instance("clustered", 1)); err != nil {
+	writer, reader := newNamingClient(t, members[0]), newNamingClient(t, members[1])
+	if _, err := writer.RegisterInstance(newRegisterParam("clustered", 1)); err != nil {
 		t.Fatal(err)
 	}
 	sees := func(want int) func() bool {
@@ -30,7 +30,7 @@ func TestClusterOutlivesAMember(t *testing.T) {
 	}
 	eventually.True(t, "another member shows the record", sees(1))
 	members[2].Kill()
-	if _, err := namingClient(t, members[0]).RegisterInstance(instance("clustered", 2)); err != nil {
+	if _, err := newNamingClient(t, members[0]).RegisterInstance(newRegisterParam("clustered", 2)); err != nil {
 		t.Fatal(err)
 	}
 	eventually.True(t, "a record made without the third", sees(2))

@@ -16,26 +16,26 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/ports"
 )
 
-// firstJars must come first on the class path. Two required jars contain the same classes, and
-// those of this jar must be used.
-var firstJars = []string{"hessian-4.0.63.jar"}
+// classPathPrefixJars must come first on the class path. Two required jars contain the same
+// classes, and those of this jar must be used.
+var classPathPrefixJars = []string{"hessian-4.0.63.jar"}
 
-// opens lists the packages to which the server needs reflective access.
-var opens = []string{"java.io", "java.lang", "java.util", "java.lang.reflect"}
+// reflectiveAccessPackages lists the packages to which the server needs reflective access.
+var reflectiveAccessPackages = []string{"java.io", "java.lang", "java.util", "java.lang.reflect"}
 
-// self is the server's own address.
-const self = "127.0.0.1"
+// loopbackIP is the server's own address.
+const loopbackIP = "127.0.0.1"
 
 // writeConfig creates the server's directories and its configuration file. The file is also on the
 // class path, because the server reads it before Spring does.
 func (s *Server) writeConfig() error {
-	key := cmp.Or(s.opts.secret, newSecret())
+	key := cmp.Or(s.opts.clusterSecret, newSecret())
 	properties := map[string]string{
-		"server.address":                                s.listen(),
+		"server.address":                                s.listenHost(),
 		"server.tomcat.basedir":                         "file:.",
 		"nacos.server.main.port":                        fmt.Sprint(s.port),
 		"nacos.server.contextPath":                      "/nacos",
-		"nacos.inetutils.ip-address":                    self,
+		"nacos.inetutils.ip-address":                    loopbackIP,
 		"nacos.core.auth.enabled":                       "false",
 		"nacos.core.auth.admin.enabled":                 "false",
 		"nacos.core.auth.console.enabled":               "false",
@@ -63,11 +63,11 @@ func (s *Server) writeConfig() error {
 		fmt.Fprintf(&text, "%s=%s\n", name, properties[name])
 	}
 	for _, dir := range []string{"conf", "logs", "tmp"} {
-		if err := os.MkdirAll(filepath.Join(s.home, dir), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Join(s.homeDir, dir), 0o755); err != nil {
 			return err
 		}
 	}
-	return os.WriteFile(filepath.Join(s.home, "conf", "application.properties"), []byte(text.String()), 0o600)
+	return os.WriteFile(filepath.Join(s.homeDir, "conf", "application.properties"), []byte(text.String()), 0o600)
 }
 
 // newSecret returns a random secret for the authentication between servers.
@@ -78,32 +78,32 @@ func newSecret() string {
 }
 
 func (s *Server) javaArgs() []string {
-	conf := filepath.Join(s.home, "conf")
-	args := javabundle.Flags(
+	conf := filepath.Join(s.homeDir, "conf")
+	args := javabundle.JVMFlags(
 		"-Xms256m", fmt.Sprintf("-Xmx%dm", s.opts.HeapMB), "-XX:MaxMetaspaceSize=256m",
-		"-Djava.io.tmpdir="+filepath.Join(s.home, "tmp"),
-		"-Duser.home="+s.home,
-		s.mode(),
-		"-Dnacos.home="+s.home,
-		"-Dnacos.logs.path="+filepath.Join(s.home, "logs"),
-		"-Dnacos.server.ip="+self,
-		"-Dnacos.remote.grpc.listen.ip="+s.listen(),
+		"-Djava.io.tmpdir="+filepath.Join(s.homeDir, "tmp"),
+		"-Duser.home="+s.homeDir,
+		s.clusterModeFlag(),
+		"-Dnacos.home="+s.homeDir,
+		"-Dnacos.logs.path="+filepath.Join(s.homeDir, "logs"),
+		"-Dnacos.server.ip="+loopbackIP,
+		"-Dnacos.remote.grpc.listen.ip="+s.listenHost(),
 	)
-	for _, pkg := range opens {
+	for _, pkg := range reflectiveAccessPackages {
 		args = append(args, "--add-opens", "java.base/"+pkg+"=ALL-UNNAMED")
 	}
 	args = append(args, "--add-opens", "java.base/sun.net.util=ALL-UNNAMED")
 	return append(args,
-		"-cp", conf+string(os.PathListSeparator)+s.files.ClassPath(firstJars...),
+		"-cp", conf+string(os.PathListSeparator)+s.javaFiles.ClassPath(classPathPrefixJars...),
 		"bluegreen.integration.NacosMain",
 		"--spring.config.additional-location=optional:file:"+conf+"/",
 		fmt.Sprintf("--nacos.server.main.port=%d", s.port),
 	)
 }
 
-// mode returns the option that selects standalone or cluster mode. In both modes the server stores
-// its data itself, not in an external database.
-func (s *Server) mode() string {
+// clusterModeFlag returns the option that selects standalone or cluster mode. In both modes the
+// server stores its data itself, not in an external database.
+func (s *Server) clusterModeFlag() string {
 	if len(s.opts.Members) > 0 {
 		return "-DembeddedStorage=true"
 	}
@@ -113,34 +113,34 @@ func (s *Server) mode() string {
 // defaultPort is the default HTTP port of Nacos.
 const defaultPort = 8848
 
-// block contains the HTTP port and the ports for the cluster and for gRPC.
-var block = ports.Block{Usual: defaultPort, Also: []int{-1000, 1000, 1001}}
+// portBlock contains the HTTP port and the ports for the cluster and for gRPC.
+var portBlock = ports.Block{DefaultPort: defaultPort, ExtraPortOffsets: []int{-1000, 1000, 1001}}
 
-// claim is a reserved HTTP port. No other server in the network gets it until Close.
-type claim struct {
+// portReservation is a reserved HTTP port. No other server in the network gets it until Close.
+type portReservation struct {
 	port int
 	io.Closer
 }
 
-// claimPort reserves the HTTP port. In a private network all ports are free.
-func (o Options) claimPort() (claim, error) {
-	if o.claimed != nil {
-		return *o.claimed, nil
+// reservePort reserves the HTTP port. In a private network all ports are free.
+func (o Options) reservePort() (portReservation, error) {
+	if o.reservedPort != nil {
+		return *o.reservedPort, nil
 	}
 	if o.Space != nil {
-		return claim{cmp.Or(o.Port, defaultPort), io.NopCloser(nil)}, nil
+		return portReservation{cmp.Or(o.Port, defaultPort), io.NopCloser(nil)}, nil
 	}
-	port, held, err := block.Claim(o.Port)
+	port, held, err := portBlock.Claim(o.Port)
 	if err != nil {
-		return claim{}, fmt.Errorf("nacos: %w", err)
+		return portReservation{}, fmt.Errorf("nacos: %w", err)
 	}
-	return claim{port, held}, nil
+	return portReservation{port, held}, nil
 }
 
 // Configure changes a property while the server runs. Nacos applies only some properties without a
 // restart.
 func (s *Server) Configure(name, value string) error {
-	file := filepath.Join(s.home, "conf", "application.properties")
+	file := filepath.Join(s.homeDir, "conf", "application.properties")
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return fmt.Errorf("nacos: %w", err)

@@ -25,12 +25,12 @@ const (
 	probeName  = "readiness-probe"
 )
 
-// probeEvery is the interval between two writes while the probe waits for a push.
-const probeEvery = time.Second
+// probeInterval is the interval between two writes while the probe waits for a push.
+const probeInterval = time.Second
 
-// awaitPush waits until a naming push and a config push have arrived.
-func (s *Server) awaitPush(ctx context.Context) error {
-	dir, err := os.MkdirTemp(s.home, "probe-")
+// awaitProbePushes waits until a naming push and a config push have arrived.
+func (s *Server) awaitProbePushes(ctx context.Context) error {
+	dir, err := os.MkdirTemp(s.homeDir, "probe-")
 	if err != nil {
 		return err
 	}
@@ -56,17 +56,17 @@ func (s *Server) awaitNamingPush(ctx context.Context, param vo.NacosClientParam)
 	if err != nil {
 		return err
 	}
-	defer naming.OneByOne(watcher.CloseClient)
+	defer naming.CloseExclusively(watcher.CloseClient)
 	writer, err := clients.NewNamingClient(param)
 	if err != nil {
 		return err
 	}
-	defer naming.OneByOne(writer.CloseClient)
+	defer naming.CloseExclusively(writer.CloseClient)
 	pushed := make(chan struct{}, 1)
 	var subscribing atomic.Bool // the answer to a subscription is not a push
 	subscription := &vo.SubscribeParam{ServiceName: probeName, GroupName: probeGroup, SubscribeCallback: func(list []model.Instance, _ error) {
 		if len(list) > 0 && !subscribing.Load() {
-			signal(pushed)
+			notifyNonBlocking(pushed)
 		}
 	}}
 	defer func() { _ = watcher.Unsubscribe(subscription) }()
@@ -76,18 +76,18 @@ func (s *Server) awaitNamingPush(ctx context.Context, param vo.NacosClientParam)
 		subscribing.Store(true)
 		_ = watcher.Subscribe(subscription)
 		subscribing.Store(false)
-		return register(writer, i)
+		return registerProbeInstance(writer, i)
 	}
 	defer func() {
 		_, _ = writer.DeregisterInstance(vo.DeregisterInstanceParam{Ip: s.Host(), Port: 1, ServiceName: probeName, GroupName: probeGroup, Ephemeral: true})
 	}()
-	if err := until(ctx, pushed, write); err != nil {
-		return fmt.Errorf("no naming push: %w", err)
+	if err := writeUntilPushed(ctx, pushed, write); err != nil {
+		return fmt.Errorf("the readiness probe received no naming push: %w", err)
 	}
 	return nil
 }
 
-func register(writer naming_client.INamingClient, i int) error {
+func registerProbeInstance(writer naming_client.INamingClient, i int) error {
 	_, err := writer.RegisterInstance(vo.RegisterInstanceParam{
 		Ip: "127.0.0.1", Port: 1, ServiceName: probeName, GroupName: probeGroup,
 		Weight: float64(i + 1), Enable: true, Healthy: true, Ephemeral: true,
@@ -104,7 +104,7 @@ func (s *Server) awaitConfigPush(ctx context.Context, param vo.NacosClientParam)
 	pushed := make(chan struct{}, 1)
 	key := vo.ConfigParam{DataId: probeName, Group: probeGroup}
 	listen := key
-	listen.OnChange = func(_, _, _, _ string) { signal(pushed) }
+	listen.OnChange = func(_, _, _, _ string) { notifyNonBlocking(pushed) }
 	if err := client.ListenConfig(listen); err != nil {
 		return err
 	}
@@ -112,21 +112,21 @@ func (s *Server) awaitConfigPush(ctx context.Context, param vo.NacosClientParam)
 		_ = client.CancelListenConfig(key)
 		_, _ = client.DeleteConfig(key)
 	}()
-	if err := until(ctx, pushed, func(i int) error { return publish(client, key, i) }); err != nil {
-		return fmt.Errorf("no config push: %w", err)
+	if err := writeUntilPushed(ctx, pushed, func(i int) error { return publishProbeConfig(client, key, i) }); err != nil {
+		return fmt.Errorf("the readiness probe received no config push: %w", err)
 	}
 	return nil
 }
 
-func publish(client config_client.IConfigClient, key vo.ConfigParam, i int) error {
-	key.Content = fmt.Sprintf("probe %d at %d", i, time.Now().UnixNano())
+func publishProbeConfig(client config_client.IConfigClient, key vo.ConfigParam, i int) error {
+	key.Content = fmt.Sprintf("readiness probe %d at Unix time %d ns", i, time.Now().UnixNano())
 	_, err := client.PublishConfig(key)
 	return err
 }
 
-// until repeats write until a push arrives.
-func until(ctx context.Context, pushed <-chan struct{}, write func(i int) error) error {
-	tick := time.NewTicker(probeEvery)
+// writeUntilPushed repeats write until a push arrives.
+func writeUntilPushed(ctx context.Context, pushed <-chan struct{}, write func(i int) error) error {
+	tick := time.NewTicker(probeInterval)
 	defer tick.Stop()
 	for i := 0; ; i++ {
 		last := write(i)
@@ -140,7 +140,7 @@ func until(ctx context.Context, pushed <-chan struct{}, write func(i int) error)
 	}
 }
 
-func signal(c chan<- struct{}) {
+func notifyNonBlocking(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

@@ -52,9 +52,10 @@ type Options struct {
 	// Members, if set, contains the addresses of all servers in the cluster, including this one;
 	// see StartCluster.
 	Members []string
-	// secret is common to all members of a cluster. claimed is the reserved port of the next one.
-	secret  string
-	claimed *claim
+	// clusterSecret is common to all members of a cluster. reservedPort is the reserved port of the
+	// next one.
+	clusterSecret string
+	reservedPort  *portReservation
 	// Launched, if set, runs after each start of the server's process, before the check whether the
 	// server serves. If the server requires a login, it creates the first user.
 	Launched func(ctx context.Context, s *Server) error
@@ -69,22 +70,22 @@ type Options struct {
 
 // Server is a running Nacos. Its methods may be called concurrently.
 type Server struct {
-	opts  Options
-	port  int
-	claim io.Closer // of the ports; nil if another process has started the server
-	home  string
-	files *javabundle.Resolved
+	opts          Options
+	port          int
+	reservedPorts io.Closer // of the ports; nil if another process has started the server
+	homeDir       string
+	javaFiles     *javabundle.Resolved
 
-	mu      sync.Mutex // serializes Stop, Restart and Kill
-	process *proc.Process
-	stopped bool
+	mu        sync.Mutex // serializes Stop, Restart and Kill
+	process   *proc.Process
+	isStopped bool
 }
 
-// launchedLine is the line that the launcher prints when both parts of Nacos run.
-const launchedLine = "BLUEGREEN_NACOS_UP"
+// startedLogLine is the line that the launcher prints when both parts of Nacos run.
+const startedLogLine = "BLUEGREEN_NACOS_UP"
 
-// stopGrace is how long a server may take to stop before it is killed.
-const stopGrace = 15 * time.Second
+// stopGracePeriod is how long a server may take to stop before it is killed.
+const stopGracePeriod = 15 * time.Second
 
 // Start starts a server and returns when it serves. This means that a subscriber has received a
 // push for a naming change and one for a config change. An open port is not enough, because a wrong
@@ -93,7 +94,7 @@ const stopGrace = 15 * time.Second
 // If this machine lacks Java or Maven, the error is a *javabundle.MissingError. RunT and Shared
 // then skip the test.
 func Start(ctx context.Context, opts Options) (*Server, error) {
-	s, err := prepare(ctx, opts)
+	s, err := prepareServer(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -104,8 +105,8 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 	return s, nil
 }
 
-// prepare creates the home directory of a server.
-func prepare(ctx context.Context, opts Options) (*Server, error) {
+// prepareServer creates the home directory of a server.
+func prepareServer(ctx context.Context, opts Options) (*Server, error) {
 	if login.IsRequired && opts.Launched == nil {
 		opts = opts.WithLogin(5 * time.Hour)
 	}
@@ -115,14 +116,14 @@ func prepare(ctx context.Context, opts Options) (*Server, error) {
 	if opts.StartTimeout == 0 {
 		opts.StartTimeout = 10 * time.Minute
 	}
-	files, err := bundle().Resolve(ctx)
+	files, err := javaBundle().Resolve(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if opts.Host == "" {
 		opts.Host = "127.0.0.1"
 	}
-	claim, err := opts.claimPort()
+	claim, err := opts.reservePort()
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +132,7 @@ func prepare(ctx context.Context, opts Options) (*Server, error) {
 		_ = claim.Close()
 		return nil, fmt.Errorf("nacos: %w", err)
 	}
-	s := &Server{opts: opts, port: claim.port, claim: claim, home: home, files: files}
+	s := &Server{opts: opts, port: claim.port, reservedPorts: claim, homeDir: home, javaFiles: files}
 	if err := s.writeConfig(); err != nil {
 		s.Stop()
 		return nil, fmt.Errorf("nacos: %w", err)
@@ -145,8 +146,8 @@ func (s *Server) Addr() string { return net.JoinHostPort(s.Host(), strconv.Itoa(
 // Host returns the address without the port.
 func (s *Server) Host() string { return s.opts.Host }
 
-// listen returns the address on which the server listens.
-func (s *Server) listen() string {
+// listenHost returns the address on which the server listens.
+func (s *Server) listenHost() string {
 	if s.opts.Space != nil {
 		return "0.0.0.0"
 	}
@@ -157,7 +158,7 @@ func (s *Server) listen() string {
 func (s *Server) Port() int { return s.port }
 
 // Home returns the directory with the server's data, logs and configuration. It exists until Stop.
-func (s *Server) Home() string { return s.home }
+func (s *Server) Home() string { return s.homeDir }
 
 // Done returns a channel that is closed when the current server process has ended for any reason.
 // Restart starts a new process with a new channel.
@@ -174,10 +175,10 @@ func (s *Server) Stop() {
 	if s.process != nil {
 		s.process.Kill()
 	}
-	s.stopped = true
+	s.isStopped = true
 	login.Forget(s.Addr())
-	_ = os.RemoveAll(s.home)
-	_ = s.claim.Close()
+	_ = os.RemoveAll(s.homeDir)
+	_ = s.reservedPorts.Close()
 }
 
 // Kill kills the server, like a crash. Its data and its ports remain for Restart.
@@ -201,13 +202,13 @@ func (s *Server) Signal(sig os.Signal) error {
 func (s *Server) Restart(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.stopped {
-		return errors.New("nacos: restart after Stop")
+	if s.isStopped {
+		return errors.New("nacos: cannot restart the server after Stop")
 	}
-	if s.claim == nil {
-		return errors.New("nacos: restart of a server that other tests use as well; take RunT")
+	if s.reservedPorts == nil {
+		return errors.New("nacos: cannot restart a shared server; use RunT to start a separate server")
 	}
-	s.process.Stop(stopGrace)
+	s.process.Stop(stopGracePeriod)
 	return s.launch(ctx)
 }
 
@@ -217,9 +218,9 @@ func (s *Server) Logs(lines int) string {
 	if s.process != nil {
 		text += s.process.Tail(lines)
 	}
-	main, err := os.ReadFile(filepath.Join(s.home, "logs", "nacos.log"))
+	main, err := os.ReadFile(filepath.Join(s.homeDir, "logs", "nacos.log"))
 	if err != nil {
-		return text + "\nno main log: " + err.Error()
+		return text + "\nfailed to read nacos.log: " + err.Error()
 	}
 	all := strings.Split(strings.TrimRight(string(main), "\n"), "\n")
 	return text + "\nnacos.log:\n" + strings.Join(all[max(len(all)-lines, 0):], "\n")
@@ -229,16 +230,16 @@ func (s *Server) Logs(lines int) string {
 func (s *Server) launch(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.opts.StartTimeout)
 	defer cancel()
-	cfg := proc.Config{Path: s.files.Java, Args: s.javaArgs(), Dir: s.home, Output: s.opts.Output}
+	cfg := proc.Config{Path: s.javaFiles.JavaPath, Args: s.javaArgs(), Dir: s.homeDir, Output: s.opts.Output}
 	if s.opts.Space != nil {
-		cfg.Enter = s.opts.Space.Enter
+		cfg.EnterNamespace = s.opts.Space.Enter
 	}
 	p, err := proc.Start(cfg)
 	if err != nil {
 		return fmt.Errorf("nacos: %w", err)
 	}
 	s.process = p
-	if _, err := p.WaitLine(ctx, launchedLine); err != nil {
+	if _, err := p.WaitLine(ctx, startedLogLine); err != nil {
 		return fmt.Errorf("nacos: %w\n%s", err, s.Logs(40))
 	}
 	if s.opts.Launched != nil {
@@ -246,8 +247,8 @@ func (s *Server) launch(ctx context.Context) error {
 			return fmt.Errorf("nacos: %w\n%s", err, s.Logs(40))
 		}
 	}
-	if err := s.awaitPush(ctx); err != nil {
-		return fmt.Errorf("nacos: the server runs but does not serve: %w\n%s", err, s.Logs(40))
+	if err := s.awaitProbePushes(ctx); err != nil {
+		return fmt.Errorf("nacos: the server started but failed the readiness probe: %w\n%s", err, s.Logs(40))
 	}
 	return nil
 }

@@ -17,22 +17,22 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(loopback.Shared(m, nacos.Prepare)) }
 
-func namingClient(t *testing.T, s *nacos.Server) naming_client.INamingClient {
+func newNamingClient(t *testing.T, s *nacos.Server) naming_client.INamingClient {
 	t.Helper()
 	return namingtest.Open(t, s.Host(), uint64(s.Port()))
 }
 
-func instance(service string, port uint64) vo.RegisterInstanceParam {
+func newRegisterParam(service string, port uint64) vo.RegisterInstanceParam {
 	return vo.RegisterInstanceParam{
 		Ip: "127.0.0.1", Port: port, ServiceName: service, GroupName: "G",
 		Weight: 1, Enable: true, Healthy: true, Ephemeral: true, Metadata: map[string]string{"colour": "blue"},
 	}
 }
 
-func TestAdminSeesAndChangesWhatClientsDoNotSee(t *testing.T) {
+func TestAdminListsAndEditsDisabledInstance(t *testing.T) {
 	s := nacos.Shared(t)
-	client := namingClient(t, s)
-	hidden := instance("admin", 7001)
+	client := newNamingClient(t, s)
+	hidden := newRegisterParam("admin", 7001)
 	hidden.Enable = false
 	if ok, err := client.RegisterInstance(hidden); !ok || err != nil {
 		t.Fatalf("register: %v, %v", ok, err)
@@ -59,9 +59,9 @@ func TestAdminSeesAndChangesWhatClientsDoNotSee(t *testing.T) {
 	})
 }
 
-func TestMetadataLimit(t *testing.T) {
+func TestMetadataSizeLimit(t *testing.T) {
 	s := nacos.Shared(t)
-	client := namingClient(t, s)
+	client := newNamingClient(t, s)
 	for i, tc := range []struct {
 		name  string
 		value string
@@ -72,7 +72,7 @@ func TestMetadataLimit(t *testing.T) {
 		{"characters, not bytes", strings.Repeat("蓝", 1023), true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			p := instance(fmt.Sprint("limit-", i), 7002)
+			p := newRegisterParam(fmt.Sprint("limit-", i), 7002)
 			p.Metadata = map[string]string{"k": tc.value}
 			got, err := client.RegisterInstance(p)
 			if err != nil || got != tc.want {
@@ -82,7 +82,7 @@ func TestMetadataLimit(t *testing.T) {
 	}
 }
 
-func TestPortTakenIsRefused(t *testing.T) {
+func TestStartFailsIfPortIsInUse(t *testing.T) {
 	s := nacos.Shared(t)
 	if other, err := nacos.Start(t.Context(), nacos.Options{Port: s.Port() + 1}); err == nil {
 		other.Stop()

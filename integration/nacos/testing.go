@@ -22,14 +22,14 @@ func RunT(t testing.TB, opts ...Options) *Server {
 	}
 	s, err := Start(context.Background(), o)
 	if err != nil {
-		unavailable(t, err)
+		skipOrFail(t, err)
 	}
 	t.Cleanup(s.Stop)
 	logOnFailure(t, s)
 	return s
 }
 
-var shared struct {
+var sharedServer struct {
 	once   sync.Once
 	server *Server
 	err    error
@@ -42,56 +42,56 @@ var shared struct {
 // RunT.
 func Shared(t testing.TB) *Server {
 	t.Helper()
-	shared.once.Do(func() {
-		if shared.server, shared.err = find(); shared.server != nil || shared.err != nil {
+	sharedServer.once.Do(func() {
+		if sharedServer.server, sharedServer.err = findSharedServer(); sharedServer.server != nil || sharedServer.err != nil {
 			return
 		}
-		shared.server, shared.err = Start(context.Background(), Options{})
-		if shared.err == nil {
-			loopback.AtExit(shared.server.Stop)
+		sharedServer.server, sharedServer.err = Start(context.Background(), Options{})
+		if sharedServer.err == nil {
+			loopback.AtExit(sharedServer.server.Stop)
 		}
 	})
-	if shared.err != nil {
-		unavailable(t, shared.err)
+	if sharedServer.err != nil {
+		skipOrFail(t, sharedServer.err)
 	}
-	logOnFailure(t, shared.server)
-	return shared.server
+	logOnFailure(t, sharedServer.server)
+	return sharedServer.server
 }
 
-// description contains the data by which other processes find a server.
-type description struct {
+// sharedServerInfo contains the data by which other processes find a server.
+type sharedServerInfo struct {
 	Port int
 	Home string
 }
 
 // Describe writes the description of the server into a directory of package shared.
 func (s *Server) Describe(folder string) error {
-	return servers.Describe(folder, "nacos", description{s.port, s.home})
+	return servers.WriteServerInfo(folder, "nacos", sharedServerInfo{s.port, s.homeDir})
 }
 
-// find returns the server that another process has started, or nil if there is none.
-func find() (*Server, error) {
-	var d description
-	found, err := servers.Find("nacos", &d)
+// findSharedServer returns the server that another process has started, or nil if there is none.
+func findSharedServer() (*Server, error) {
+	var d sharedServerInfo
+	found, err := servers.ReadServerInfo("nacos", &d)
 	if !found {
 		return nil, err
 	}
-	return &Server{opts: Options{Host: self}, port: d.Port, home: d.Home}, nil
+	return &Server{opts: Options{Host: loopbackIP}, port: d.Port, homeDir: d.Home}, nil
 }
 
-func unavailable(t testing.TB, err error) {
+func skipOrFail(t testing.TB, err error) {
 	t.Helper()
 	var missing *javabundle.MissingError
-	if errors.As(err, &missing) && !javabundle.Required() {
-		t.Skipf("REAL NACOS NOT TESTED: %v\n(install what is missing and run `go test` in the integration folder again; %s=1 makes this a failure)", err, javabundle.RequireEnv)
+	if errors.As(err, &missing) && !javabundle.IsSkipForbidden() {
+		t.Skipf("REAL NACOS NOT TESTED: %v\n(install the missing requirement and run `go test` in the integration directory again; set %s=1 to fail instead of skipping)", err, javabundle.ForbidSkipEnv)
 	}
-	t.Fatalf("start Nacos: %v", err)
+	t.Fatalf("failed to start Nacos: %v", err)
 }
 
 func logOnFailure(t testing.TB, s *Server) {
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("last lines of Nacos:\n%s", s.Logs(25))
+			t.Logf("last log lines of Nacos:\n%s", s.Logs(25))
 		}
 	})
 }

@@ -14,27 +14,27 @@ import (
 )
 
 //go:embed pom.xml
-var pom []byte
+var mavenPOM []byte
 
 //go:embed artifacts.sha256
-var sums []byte
+var jarChecksums []byte
 
 // axeJar is the Maven artifact that contains axe-core.
 const axeJar = "selenium-4.10.2.jar"
 
 // Prepare downloads axe-core (once per machine). Pass it to loopback.Main.
 func Prepare(ctx context.Context) error {
-	_, err := javabundle.Bundle{Name: "axe", POM: pom, Sums: sums}.Resolve(ctx)
+	_, err := javabundle.Bundle{Name: "axe", POM: mavenPOM, Checksums: jarChecksums}.Resolve(ctx)
 	return err
 }
 
-// loadAxe returns the script of axe-core, which checks the accessibility of a page.
-var loadAxe = sync.OnceValues(func() (string, error) {
-	r, err := javabundle.Bundle{Name: "axe", POM: pom, Sums: sums}.Resolve(context.Background())
+// loadAxeScript returns the script of axe-core, which checks the accessibility of a page.
+var loadAxeScript = sync.OnceValues(func() (string, error) {
+	r, err := javabundle.Bundle{Name: "axe", POM: mavenPOM, Checksums: jarChecksums}.Resolve(context.Background())
 	if err != nil {
 		return "", err
 	}
-	jar, err := zip.OpenReader(filepath.Join(r.Lib, axeJar))
+	jar, err := zip.OpenReader(filepath.Join(r.JarDir, axeJar))
 	if err != nil {
 		return "", err
 	}
@@ -48,8 +48,8 @@ var loadAxe = sync.OnceValues(func() (string, error) {
 	return string(text), err
 })
 
-// finding is a problem that axe-core has found.
-type finding struct {
+// accessibilityViolation is a problem that axe-core has found.
+type accessibilityViolation struct {
 	ID, Impact, Help string
 	Nodes            []struct {
 		HTML           string
@@ -57,7 +57,7 @@ type finding struct {
 	}
 }
 
-func (f finding) String() string {
+func (f accessibilityViolation) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s (%s): %s", f.ID, f.Impact, f.Help)
 	for _, n := range f.Nodes {

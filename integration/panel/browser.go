@@ -10,14 +10,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 )
 
-// chromiumEnv is the environment variable with the path of the browser. It is needed if the browser
+// chromiumPathEnv is the environment variable with the path of the browser. It is needed if the browser
 // is not on the PATH.
-const chromiumEnv = "BLUEGREEN_CHROMIUM"
+const chromiumPathEnv = "BLUEGREEN_CHROMIUM"
 
 // FindChromium returns the path of the browser. It prefers the headless shell, which renders in the
 // same way and needs less than half of the CPU time. The error is a *javabundle.MissingError.
 func FindChromium() (string, error) {
-	if named := os.Getenv(chromiumEnv); named != "" {
+	if named := os.Getenv(chromiumPathEnv); named != "" {
 		return exec.LookPath(named)
 	}
 	for _, name := range []string{"chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"} {
@@ -25,5 +25,5 @@ func FindChromium() (string, error) {
 			return path, nil
 		}
 	}
-	return "", &javabundle.MissingError{What: "Chromium on the PATH or in " + chromiumEnv, Err: exec.ErrNotFound}
+	return "", &javabundle.MissingError{Requirement: "a Chromium browser on the PATH or at the path in $" + chromiumPathEnv, Err: exec.ErrNotFound}
 }

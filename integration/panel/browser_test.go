@@ -21,20 +21,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// shared is the browser of all tests. Each page has separate cookies.
-type shared struct {
-	once sync.Once
-	ctx  context.Context
-	end  context.CancelFunc
-	err  error
+// sharedBrowser is the browser of all tests. Each page has separate cookies.
+type sharedBrowser struct {
+	startOnce sync.Once
+	ctx       context.Context
+	shutdown  context.CancelFunc
+	startErr  error
 }
 
-var chromium shared
+var chromium sharedBrowser
 
-func (s *shared) start() {
+func (s *sharedBrowser) start() {
 	path, err := FindChromium()
 	if err != nil {
-		s.err = err
+		s.startErr = err
 		return
 	}
 	// Without explicit options for the user data directory and the sandbox, the library creates a
@@ -48,23 +48,23 @@ func (s *shared) start() {
 	)
 	quiet := func(string, ...any) {} // the library does not know all events of a newer browser
 	ctx, closed := chromedp.NewContext(allocator, chromedp.WithErrorf(quiet), chromedp.WithLogf(quiet))
-	s.ctx, s.end = ctx, sync.OnceFunc(func() {
+	s.ctx, s.shutdown = ctx, sync.OnceFunc(func() {
 		// Ask the browser to exit. The library only kills the program that it has started, and on
 		// Debian that is a script with the browser as its child.
 		limited, cancel := context.WithTimeout(ctx, eventually.Limit)
 		defer cancel()
-		if s.err == nil {
+		if s.startErr == nil {
 			_ = chromedp.Cancel(limited) // the kill follows in any case
 		}
 		closed()
 		freed()
 	})
-	s.err = chromedp.Run(ctx)
+	s.startErr = chromedp.Run(ctx)
 }
 
-// window opens a window with a separate browser context. The library itself would open a tab, which
+// openWindow opens a window with a separate browser context. The library itself would open a tab, which
 // needs an existing window.
-func (s *shared) window() (target.ID, error) {
+func (s *sharedBrowser) openWindow() (target.ID, error) {
 	ctx := cdp.WithExecutor(s.ctx, chromedp.FromContext(s.ctx).Browser)
 	own, err := target.CreateBrowserContext().Do(ctx)
 	if err != nil {
@@ -73,46 +73,46 @@ func (s *shared) window() (target.ID, error) {
 	return target.CreateTarget("about:blank").WithBrowserContextID(own).WithNewWindow(true).Do(ctx)
 }
 
-func (s *shared) close() {
-	if s.end != nil {
-		s.end()
+func (s *sharedBrowser) close() {
+	if s.shutdown != nil {
+		s.shutdown()
 	}
 }
 
-// missing skips the test if this machine lacks a requirement, unless the requirements are
+// skipOrFail skips the test if this machine lacks a requirement, unless the requirements are
 // mandatory.
-func missing(t *testing.T, what string, err error) {
+func skipOrFail(t *testing.T, what string, err error) {
 	t.Helper()
-	if _, lacks := errors.AsType[*javabundle.MissingError](err); lacks && !javabundle.Required() {
-		t.Skipf("%s NOT TESTED: %v\n(%s=1 makes this a failure)", what, err, javabundle.RequireEnv)
+	if _, lacks := errors.AsType[*javabundle.MissingError](err); lacks && !javabundle.IsSkipForbidden() {
+		t.Skipf("%s NOT TESTED: %v\n(set %s=1 to fail instead of skipping)", what, err, javabundle.ForbidSkipEnv)
 	}
 	t.Fatal(err)
 }
 
 // page is a browser window with separate cookies.
 type page struct {
-	t    *testing.T
-	base string
-	ctx  context.Context
+	t       *testing.T
+	baseURL string
+	ctx     context.Context
 
-	mu      sync.Mutex
-	errors  []string
-	allowed []string
+	mu            sync.Mutex
+	loggedErrors  []string
+	allowedErrors []string
 }
 
-// open opens a window with a path of the panel.
-func (e *testPanel) open(path string) *page {
+// openPage opens a window with a path of the panel.
+func (e *testPanel) openPage(path string) *page {
 	e.t.Helper()
-	chromium.once.Do(chromium.start)
-	if chromium.err != nil {
-		missing(e.t, "THE PANEL IN A BROWSER", chromium.err)
+	chromium.startOnce.Do(chromium.start)
+	if chromium.startErr != nil {
+		skipOrFail(e.t, "THE PANEL IN A BROWSER", chromium.startErr)
 	}
-	id, err := chromium.window()
+	id, err := chromium.openWindow()
 	if err != nil {
 		e.t.Fatalf("a new window: %v", err)
 	}
 	ctx, cancel := chromedp.NewContext(chromium.ctx, chromedp.WithTargetID(id))
-	p := &page{t: e.t, base: e.address, ctx: ctx}
+	p := &page{t: e.t, baseURL: e.address, ctx: ctx}
 	e.t.Cleanup(func() {
 		p.checkErrors()
 		cancel()
@@ -121,13 +121,13 @@ func (e *testPanel) open(path string) *page {
 	if err := chromedp.Run(ctx); err != nil { // the window exists as long as the context of its first run
 		e.t.Fatalf("a new window: %v", err)
 	}
-	p.run(emulation.SetFocusEmulationEnabled(true), emulation.SetLocaleOverride().WithLocale("en-GB"))
-	p.size(wide)
+	p.runActions(emulation.SetFocusEmulationEnabled(true), emulation.SetLocaleOverride().WithLocale("en-GB"))
+	p.setWidth(desktopWidth)
 	p.visit(path)
 	return p
 }
 
-func (p *page) run(actions ...chromedp.Action) {
+func (p *page) runActions(actions ...chromedp.Action) {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, eventually.Limit)
 	defer cancel()
@@ -138,18 +138,18 @@ func (p *page) run(actions ...chromedp.Action) {
 
 func (p *page) visit(path string) {
 	p.t.Helper()
-	p.run(chromedp.Navigate(p.base + path))
+	p.runActions(chromedp.Navigate(p.baseURL + path))
 }
 
 // Widths of windows on a desktop and on a phone.
 const (
-	wide   = 1400
-	narrow = 390
+	desktopWidth = 1400
+	phoneWidth   = 390
 )
 
-func (p *page) size(width int64) {
+func (p *page) setWidth(width int64) {
 	p.t.Helper()
-	p.run(emulation.SetDeviceMetricsOverride(width, 900, 1, false))
+	p.runActions(emulation.SetDeviceMetricsOverride(width, 900, 1, false))
 }
 
 // recordError stores the errors that the page logs.
@@ -172,29 +172,29 @@ func (p *page) recordError(ev any) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.errors = append(p.errors, text)
+	p.loggedErrors = append(p.loggedErrors, text)
 }
 
 // allowError allows the page to log errors that contain the text.
 func (p *page) allowError(text string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.allowed = append(p.allowed, text)
+	p.allowedErrors = append(p.allowedErrors, text)
 }
 
 // checkErrors fails the test for all errors that were not allowed.
 func (p *page) checkErrors() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, text := range p.errors {
-		if !slices.ContainsFunc(p.allowed, func(b string) bool { return strings.Contains(text, b) }) {
+	for _, text := range p.loggedErrors {
+		if !slices.ContainsFunc(p.allowedErrors, func(b string) bool { return strings.Contains(text, b) }) {
 			p.t.Errorf("the browser has logged an error: %s", text)
 		}
 	}
 }
 
-// try evaluates an expression, which may be a promise. It returns an error while the page changes.
-func (p *page) try(js string, result any) error {
+// tryEval evaluates an expression, which may be a promise. It returns an error while the page changes.
+func (p *page) tryEval(js string, result any) error {
 	ctx, cancel := context.WithTimeout(p.ctx, eventually.Limit)
 	defer cancel()
 	return chromedp.Run(ctx, chromedp.Evaluate(js, result, func(e *runtime.EvaluateParams) *runtime.EvaluateParams { return e.WithAwaitPromise(true) }))
@@ -202,28 +202,28 @@ func (p *page) try(js string, result any) error {
 
 func (p *page) eval(js string, result any) {
 	p.t.Helper()
-	if err := p.try(js, result); err != nil {
+	if err := p.tryEval(js, result); err != nil {
 		p.t.Fatalf("%.200s: %v", js, err)
 	}
 }
 
-// wait polls an expression until it is true.
-func (p *page) wait(what, js string) {
+// awaitExpression polls an expression until it is true.
+func (p *page) awaitExpression(what, js string) {
 	p.t.Helper()
-	p.until(what, func() (holds bool) {
-		err := p.try("Boolean("+js+")", &holds)
+	p.awaitCondition(what, func() (holds bool) {
+		err := p.tryEval("Boolean("+js+")", &holds)
 		return err == nil && holds
 	})
 }
 
-// until polls a condition.
-func (p *page) until(what string, holds func() bool) {
+// awaitCondition polls a condition.
+func (p *page) awaitCondition(what string, holds func() bool) {
 	p.t.Helper()
 	met := false
 	defer func() {
 		if !met {
 			text := ""
-			_ = p.try("location.href + '\\n' + document.body.innerText", &text)
+			_ = p.tryEval("location.href + '\\n' + document.body.innerText", &text)
 			p.t.Logf("the page when the test ended: %s", text)
 		}
 	}()
@@ -231,13 +231,15 @@ func (p *page) until(what string, holds func() bool) {
 	met = true
 }
 
-// at returns a JavaScript expression for the element with a test ID.
-func at(id string) string { return fmt.Sprintf(`document.querySelector('[data-testid="%s"]')`, id) }
+// elementByTestID returns a JavaScript expression for the element with a test ID.
+func elementByTestID(id string) string {
+	return fmt.Sprintf(`document.querySelector('[data-testid="%s"]')`, id)
+}
 
-// text returns the text of the element with a test ID.
-func (p *page) text(id string) (text string) {
+// elementText returns the text of the element with a test ID.
+func (p *page) elementText(id string) (text string) {
 	p.t.Helper()
-	p.eval("("+at(id)+"?.innerText ?? '')", &text)
+	p.eval("("+elementByTestID(id)+"?.innerText ?? '')", &text)
 	return text
 }
 
@@ -245,7 +247,7 @@ func (p *page) text(id string) (text string) {
 // script, because the page changes by itself.
 func (p *page) click(id string) {
 	p.t.Helper()
-	p.wait("something to click on as "+id, `((e) => {
+	p.awaitExpression("something to click on as "+id, `((e) => {
 		if (!e || document.readyState !== "complete") return false;
 		e.scrollIntoView({block: "center"});
 		const box = e.getBoundingClientRect();
@@ -253,13 +255,13 @@ func (p *page) click(id string) {
 		if (!there || !e.contains(there)) return false;
 		setTimeout(() => e.click());
 		return true;
-	})(`+at(id)+")")
+	})(`+elementByTestID(id)+")")
 }
 
-// fill types a text into a field.
-func (p *page) fill(id, text string) {
+// fillField types a text into a field.
+func (p *page) fillField(id, text string) {
 	p.t.Helper()
-	p.wait("the field "+id, at(id))
-	p.eval(at(id)+".focus()", nil)
-	p.run(chromedp.KeyEvent(text))
+	p.awaitExpression("the field "+id, elementByTestID(id))
+	p.eval(elementByTestID(id)+".focus()", nil)
+	p.runActions(chromedp.KeyEvent(text))
 }

@@ -11,17 +11,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 )
 
-func TestMain(m *testing.M) { os.Exit(loopback.Shared(tidy{m}, Prepare, nacos.Prepare)) }
+func TestMain(m *testing.M) { os.Exit(loopback.Shared(leakCheckingMain{m}, Prepare, nacos.Prepare)) }
 
-const nacosSDK = "github.com/nacos-group/nacos-sdk-go/v2/"
+const nacosSDKImportPath = "github.com/nacos-group/nacos-sdk-go/v2/"
 
-// thirdParty lists the goroutines that nacos-sdk-go leaves behind (see internal/test/leakcheck), and
-// those that serve a Nacos server of this binary, which stops after the check.
-var thirdParty = []string{
-	nacosSDK + "clients/naming_client/naming_http.(*PushReceiver).startServer.func1",
-	nacosSDK + "clients/config_client.(*ConfigClient).asyncNotifyListenConfig.func1",
-	nacosSDK + "common/remote/rpc.(*RpcClient).reconnect",
-	nacosSDK + "common/remote/rpc.(*RpcClient).notifyConnectionChange",
+// ignoredGoroutines lists the goroutines that nacos-sdk-go leaves behind (see
+// internal/test/leakcheck), and those that serve a Nacos server of this binary, which stops after
+// the check.
+var ignoredGoroutines = []string{
+	nacosSDKImportPath + "clients/naming_client/naming_http.(*PushReceiver).startServer.func1",
+	nacosSDKImportPath + "clients/config_client.(*ConfigClient).asyncNotifyListenConfig.func1",
+	nacosSDKImportPath + "common/remote/rpc.(*RpcClient).reconnect",
+	nacosSDKImportPath + "common/remote/rpc.(*RpcClient).notifyConnectionChange",
 	"gopkg.in/natefinch/lumberjack%2ev2.(*Logger).millRun",
 	"google.golang.org/grpc/internal/grpcsync.(*CallbackSerializer).run",
 	"google.golang.org/grpc.(*addrConn).resetTransportAndUnlock",
@@ -29,12 +30,12 @@ var thirdParty = []string{
 	"os/exec.(*Cmd).writerDescriptor.func1",
 }
 
-// tidy closes the browser after the last test and then checks for leaked goroutines.
-type tidy struct{ *testing.M }
+// leakCheckingMain closes the browser after the last test and then checks for leaked goroutines.
+type leakCheckingMain struct{ *testing.M }
 
-func (t tidy) Run() int {
+func (t leakCheckingMain) Run() int {
 	ignore := []goleak.Option{goleak.IgnoreCurrent()}
-	for _, function := range thirdParty {
+	for _, function := range ignoredGoroutines {
 		ignore = append(ignore, goleak.IgnoreAnyFunction(function))
 	}
 	code := t.M.Run()

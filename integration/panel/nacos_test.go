@@ -53,7 +53,7 @@ func newNacosPanel(t *testing.T, opts ...web.Option) *testPanel {
 		closers = append(closers, n.Close)
 		return n, n.Reporter(), nil
 	}, append(opts, web.WithServices(records.Services), web.WithPoll(web.DefaultPoll))...)
-	registerLedger(t, records)
+	registerLedgerService(t, records)
 	eventually.True(t, "all processes report", func() bool {
 		reports, err := e.store.Agents(t.Context())
 		return err == nil && len(reports) == len(e.clients)
@@ -61,8 +61,8 @@ func newNacosPanel(t *testing.T, opts ...web.Option) *testPanel {
 	return e
 }
 
-// registerLedger writes the records of a dubbo provider and of its consumer.
-func registerLedger(t *testing.T, records *sources.Registry) {
+// registerLedgerService writes the records of a dubbo provider and of its consumer.
+func registerLedgerService(t *testing.T, records *sources.Registry) {
 	t.Helper()
 	client, end, err := records.Open()
 	if err != nil {

@@ -21,11 +21,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// screenshotsEnv is the environment variable with the directory for screenshots of all pages.
-const screenshotsEnv = "BLUEGREEN_SCREENSHOTS"
+// screenshotDirEnv is the environment variable with the directory for screenshots of all pages.
+const screenshotDirEnv = "BLUEGREEN_SCREENSHOTS"
 
-// connected returns options with sample data for messages, jobs and calls.
-func connected() []web.Option {
+// sampleDataOptions returns options with sample data for messages, jobs and calls.
+func sampleDataOptions() []web.Option {
 	return []web.Option{
 		web.WithMessages(func(context.Context) ([]web.Subscription, error) {
 			return []web.Subscription{
@@ -57,25 +57,25 @@ func connected() []web.Option {
 	}
 }
 
-// TestPages checks the usability of each page during a release: it must fit into the width of the
-// window, and axe-core must find no problem.
-func TestPages(t *testing.T) {
-	e := newTestPanel(t, connected()...)
-	e.release(strings.Replace(byHand, "gates: [", "gates: [{name: health, health: {off: true}}, ", 1)) // the pages show the verdict all the same
-	p := e.open("/channels/checkout")
-	for seen := int64(0); e.record().State.At < 5; { // until the share is 10
-		p.stop(seen)
-		seen = e.record().Revision
+// TestPageLayoutAndAccessibility checks the usability of each page during a release: it must fit
+// into the width of the window, and axe-core must find no problem.
+func TestPageLayoutAndAccessibility(t *testing.T) {
+	e := newTestPanel(t, sampleDataOptions()...)
+	e.startRelease(strings.Replace(manualPlan, "gates: [", "gates: [{name: health, health: {off: true}}, ", 1)) // the pages show the verdict all the same
+	p := e.openPage("/channels/checkout")
+	for seen := int64(0); e.releaseRecord().State.At < 5; { // until the share is 10
+		p.awaitOperatorPromptOrEnd(seen)
+		seen = e.releaseRecord().Revision
 		p.click("say-promote")
 		p.click("go")
-		p.stop(seen)
+		p.awaitOperatorPromptOrEnd(seen)
 	}
 	e.sendTraffic()
-	e.others()
+	e.createExtraChannels()
 	pages := []struct{ name, path string }{
 		{"channels", "/"}, {"history", "/channels/checkout/history"},
 		{"abort", "/channels/checkout/say/abort"}, {"messages", "/messages"}, {"jobs", "/jobs"}, {"explain", "/explain?channel=checkout&to=payment"},
-		{"undo", fmt.Sprintf("/channels/checkout/undo/%d", e.undoable())},
+		{"undo", fmt.Sprintf("/channels/checkout/undo/%d", e.lastUndoableRevision())},
 		{"create", "/create"}, {"edit", "/channels/idle/edit"}, {"begin", "/channels/idle/begin"}, {"idle", "/channels/idle"},
 		{"by-hand", "/channels/shop"}, {"move-share", "/channels/shop/move/share?color=blue"}, {"move-abort", "/channels/shop/move/abort?color=blue"},
 	}
@@ -92,13 +92,13 @@ func TestPages(t *testing.T) {
 			{"release", "/channels/checkout"}, {"service", "/channels/checkout/services/order"}, {"worse", "/"}, {"promote", "/channels/checkout/say/promote"},
 		} {
 			p.visit(l.path)
-			p.wait("the verdict finds the failing colour", at("health")+`?.classList.contains("worse")`)
+			p.awaitExpression("the verdict finds the failing colour", elementByTestID("health")+`?.classList.contains("worse")`)
 			if l.name == "release" || l.name == "service" {
-				p.wait("the charts have durations", at("chart-p99"))
+				p.awaitExpression("the charts have durations", elementByTestID("chart-p99"))
 			}
 			p.checkLayouts(l.name, lang)
-			p.size(narrow)
-			p.wait(l.name+": a phone shows the verdict without scrolling", fmt.Sprintf("%s.getBoundingClientRect().bottom + scrollY < %d", at("health"), phoneHeight))
+			p.setWidth(phoneWidth)
+			p.awaitExpression(l.name+": a phone shows the verdict without scrolling", fmt.Sprintf("%s.getBoundingClientRect().bottom + scrollY < %d", elementByTestID("health"), phoneHeight))
 		}
 	}
 }
@@ -132,15 +132,15 @@ func (e *testPanel) sendTraffic() {
 	}
 }
 
-// others creates an idle channel, and one that is moved by hand.
-func (e *testPanel) others() {
+// createExtraChannels creates an idle channel, and one that is moved by hand.
+func (e *testPanel) createExtraChannels() {
 	e.t.Helper()
 	for _, c := range sdk.Colors {
-		if err := e.start("cart", c, "v1"); err != nil {
+		if err := e.startProcess("cart", c, "v1"); err != nil {
 			e.t.Fatal(err)
 		}
 	}
-	for name, services := range map[string][]string{"idle": services, "shop": {"cart"}} {
+	for name, services := range map[string][]string{"idle": serviceNames, "shop": {"cart"}} {
 		if _, err := e.store.Create(e.t.Context(), name, services); err != nil {
 			e.t.Fatal(err)
 		}
@@ -154,31 +154,32 @@ func (e *testPanel) others() {
 // theme.
 func (p *page) checkLayouts(name, lang string) {
 	p.t.Helper()
-	for _, width := range []int64{narrow, wide} {
-		p.size(width)
+	for _, width := range []int64{phoneWidth, desktopWidth} {
+		p.setWidth(width)
 		wider := 0
 		if p.eval("document.documentElement.scrollWidth - innerWidth", &wider); wider > 0 {
 			p.t.Errorf("%s in %s is %d pixels wider than a window of %d", name, lang, wider, width)
 		}
-		p.checkAbortPlace(name)
+		p.checkAbortButtonPosition(name)
 		for _, theme := range []string{"light", "dark"} {
-			p.theme(theme)
+			p.setTheme(theme)
 			variant := fmt.Sprintf("%s-%s-%d-%s", name, lang, width, theme)
-			p.picture(variant + ".png")
-			if lang == "en" && (width == wide || theme == "light") { // the colours do not depend on the width
-				p.accessible(variant)
+			p.saveScreenshot(variant + ".png")
+			if lang == "en" && (width == desktopWidth || theme == "light") { // the colours do not depend on the width
+				p.checkAccessibility(variant)
 			}
 		}
 	}
 }
 
-// checkAbortPlace checks that the abort button is at the top right, also at the end of the page.
-func (p *page) checkAbortPlace(name string) {
+// checkAbortButtonPosition checks that the abort button is at the top right, also at the end of the
+// page.
+func (p *page) checkAbortButtonPosition(name string) {
 	p.t.Helper()
 	if !slices.Contains([]string{"release", "service", "history", "by-hand"}, name) {
 		return
 	}
-	p.wait(name+": the abort button is at the top right", `(() => {
+	p.awaitExpression(name+": the abort button is at the top right", `(() => {
 		scrollTo(0, document.body.scrollHeight);
 		const box = document.querySelector("#abort a").getBoundingClientRect();
 		scrollTo(0, 0);
@@ -186,22 +187,22 @@ func (p *page) checkAbortPlace(name string) {
 	})()`)
 }
 
-// TestViolationsAreSeen checks that a violation of the panel's content security policy counts as an
-// error of the page.
-func TestViolationsAreSeen(t *testing.T) {
+// TestCSPViolationsAreDetected checks that a violation of the panel's content security policy
+// counts as an error of the page.
+func TestCSPViolationsAreDetected(t *testing.T) {
 	const refusal = "Content Security Policy"
-	p := newTestPanel(t).open("/")
+	p := newTestPanel(t).openPage("/")
 	p.allowError(refusal)
 	p.eval(`document.body.append(Object.assign(document.createElement("script"), {textContent: "window.ran = true"}))`, nil)
-	p.until("the browser refuses a script in the page", func() bool {
+	p.awaitCondition("the browser refuses a script in the page", func() bool {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		return slices.ContainsFunc(p.errors, func(text string) bool { return strings.Contains(text, refusal) })
+		return slices.ContainsFunc(p.loggedErrors, func(text string) bool { return strings.Contains(text, refusal) })
 	})
 }
 
-// undoable returns the last revision with rules that differ from the current ones.
-func (e *testPanel) undoable() int64 {
+// lastUndoableRevision returns the last revision with rules that differ from the current ones.
+func (e *testPanel) lastUndoableRevision() int64 {
 	e.t.Helper()
 	all, err := view.History(e.t.Context(), e.store, "checkout")
 	if err != nil {
@@ -220,34 +221,34 @@ func (e *testPanel) undoable() int64 {
 	return 0
 }
 
-// theme sets the colour scheme that the system of the reader prefers.
-func (p *page) theme(name string) {
+// setTheme sets the colour scheme that the system of the reader prefers.
+func (p *page) setTheme(name string) {
 	p.t.Helper()
-	p.run(emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}))
+	p.runActions(emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: name}}))
 }
 
-// picture saves a screenshot if the environment requests it.
-func (p *page) picture(name string) {
+// saveScreenshot saves a screenshot if the environment requests it.
+func (p *page) saveScreenshot(name string) {
 	p.t.Helper()
-	folder := os.Getenv(screenshotsEnv)
+	folder := os.Getenv(screenshotDirEnv)
 	if folder == "" {
 		return
 	}
 	var png []byte
-	p.run(chromedp.FullScreenshot(&png, 100))
+	p.runActions(chromedp.FullScreenshot(&png, 100))
 	if err := os.WriteFile(filepath.Join(folder, name), png, 0o600); err != nil {
 		p.t.Error(err)
 	}
 }
 
-// accessible fails the test for all problems that axe-core finds.
-func (p *page) accessible(what string) {
+// checkAccessibility fails the test for all problems that axe-core finds.
+func (p *page) checkAccessibility(what string) {
 	p.t.Helper()
-	script, err := loadAxe()
+	script, err := loadAxeScript()
 	if err != nil {
-		missing(p.t, "ACCESSIBILITY", err)
+		skipOrFail(p.t, "ACCESSIBILITY", err)
 	}
-	var found []finding
+	var found []accessibilityViolation
 	p.eval("window.axe !== undefined || (() => {"+script+"})() || true", nil)
 	p.eval(`axe.run({resultTypes: ["violations"]}).then((r) => r.violations)`, &found)
 	for _, f := range found {

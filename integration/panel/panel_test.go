@@ -18,9 +18,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// byHand is a plan in which an operator ends each phase. It switches off the default gates, because
+// manualPlan is a plan in which an operator ends each phase. It switches off the default gates, because
 // they observe the services for several seconds before they return a result.
-const byHand = `apiVersion: bluegreen/v1
+const manualPlan = `apiVersion: bluegreen/v1
 channel: checkout
 release: r1
 first: blue
@@ -32,33 +32,33 @@ balance: {steps: [25], manual: true}
 gates: [{name: headroom, headroom: {off: true}}, {name: split, split: {off: true}}]
 `
 
-var services = []string{"order", "payment"}
+var serviceNames = []string{"order", "payment"}
 
 // testPanel contains the panel, SDK clients that follow the rules like
 // services, and a runner for releases.
 type testPanel struct {
-	t       *testing.T
-	connect connector
-	store   *store.Store
-	options []web.Option
-	address string
-	panel   *web.Panel
-	server  *http.Server
-	served  chan error
+	t              *testing.T
+	connectBackend backendConnector
+	store          *store.Store
+	options        []web.Option
+	address        string
+	panel          *web.Panel
+	server         *http.Server
+	serveErr       chan error
 
-	mu      sync.Mutex
-	clients map[string]*sdk.Client // by service and colour
-	boots   int
+	mu                  sync.Mutex
+	clients             map[string]*sdk.Client // by service and colour
+	startedProcessCount int
 }
 
-// connector connects a new process to the backend.
-type connector func() (sdk.Source, sdk.Reporter, error)
+// backendConnector connects a new process to the backend.
+type backendConnector func() (sdk.Source, sdk.Reporter, error)
 
 // newTestPanel returns a panel with a backend in memory and the channel checkout.
 func newTestPanel(t *testing.T, opts ...web.Option) *testPanel {
 	t.Helper()
 	e := newMemoryPanel(t, opts...)
-	if _, err := e.store.Create(t.Context(), "checkout", services); err != nil {
+	if _, err := e.store.Create(t.Context(), "checkout", serviceNames); err != nil {
 		t.Fatal(err)
 	}
 	return e
@@ -73,9 +73,9 @@ func newMemoryPanel(t *testing.T, opts ...web.Option) *testPanel {
 }
 
 // newEmptyPanel returns a panel without channels. The services are running.
-func newEmptyPanel(t *testing.T, s *store.Store, connect connector, opts ...web.Option) *testPanel {
+func newEmptyPanel(t *testing.T, s *store.Store, connect backendConnector, opts ...web.Option) *testPanel {
 	t.Helper()
-	e := &testPanel{t: t, connect: connect, clients: map[string]*sdk.Client{}}
+	e := &testPanel{t: t, connectBackend: connect, clients: map[string]*sdk.Client{}}
 	e.options = append([]web.Option{web.WithPoll(50 * time.Millisecond), web.WithLogger(slog.New(slog.DiscardHandler))}, opts...)
 	e.store = s.With(store.WithAuthor("ann"), store.WithSettle(0), store.WithQuiet(0))
 	t.Cleanup(func() {
@@ -85,20 +85,20 @@ func newEmptyPanel(t *testing.T, s *store.Store, connect connector, opts ...web.
 			}
 		}
 	})
-	for _, service := range services {
+	for _, service := range serviceNames {
 		for _, c := range sdk.Colors {
-			if err := e.start(service, c, "v1"); err != nil {
+			if err := e.startProcess(service, c, "v1"); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	e.serve("127.0.0.1:0")
-	t.Cleanup(func() { e.stop() })
+	e.startServer("127.0.0.1:0")
+	t.Cleanup(func() { e.stopServer() })
 	return e
 }
 
-// serve starts the server of the panel.
-func (e *testPanel) serve(address string) {
+// startServer starts the server of the panel.
+func (e *testPanel) startServer(address string) {
 	e.t.Helper()
 	l, err := new(net.ListenConfig).Listen(e.t.Context(), "tcp", address)
 	if err != nil {
@@ -109,24 +109,24 @@ func (e *testPanel) serve(address string) {
 	}
 	e.address = "http://" + l.Addr().String()
 	server, served := &http.Server{Handler: e.panel, ReadHeaderTimeout: time.Minute}, make(chan error, 1)
-	e.server, e.served = server, served
+	e.server, e.serveErr = server, served
 	go func() { served <- server.Serve(l) }()
 }
 
-func (e *testPanel) stop() {
+func (e *testPanel) stopServer() {
 	e.panel.Close()
 	if err := e.server.Close(); err != nil {
 		e.t.Error(err)
 	}
-	if err := <-e.served; !errors.Is(err, http.ErrServerClosed) {
+	if err := <-e.serveErr; !errors.Is(err, http.ErrServerClosed) {
 		e.t.Error(err)
 	}
 }
 
-func (e *testPanel) start(service string, c sdk.Color, version string) error {
-	e.boots++
-	id := sdk.Identity{Service: service, Color: c, Version: version, Host: "host-" + fmt.Sprint(e.boots%3), PID: 100 + e.boots, Boot: fmt.Sprint("b", e.boots), Start: time.Now()}
-	source, reporter, err := e.connect()
+func (e *testPanel) startProcess(service string, c sdk.Color, version string) error {
+	e.startedProcessCount++
+	id := sdk.Identity{Service: service, Color: c, Version: version, Host: "host-" + fmt.Sprint(e.startedProcessCount%3), PID: 100 + e.startedProcessCount, Boot: fmt.Sprint("b", e.startedProcessCount), Start: time.Now()}
+	source, reporter, err := e.connectBackend()
 	if err != nil {
 		return err
 	}
@@ -150,15 +150,15 @@ func (e *testPanel) Deploy(ctx context.Context, d run.Deployment) error {
 		if err := e.clients[service+"/"+d.Color.String()].Shutdown(ctx); err != nil {
 			return err
 		}
-		if err := e.start(service, d.Color, version); err != nil {
+		if err := e.startProcess(service, d.Color, version); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// release starts a release by a plan and runs it until the test ends.
-func (e *testPanel) release(plan string) {
+// startRelease starts a release by a plan and runs it until the test ends.
+func (e *testPanel) startRelease(plan string) {
 	e.t.Helper()
 	r := run.NewRunner(e.store, run.WithAuthor("ann"), run.WithDeployer(e), run.WithPoll(20*time.Millisecond))
 	if _, err := r.Begin(e.t.Context(), plan); err != nil {
@@ -178,8 +178,8 @@ func (e *testPanel) release(plan string) {
 	})
 }
 
-// record returns the current state of the release.
-func (e *testPanel) record() *run.Record {
+// releaseRecord returns the current state of the release.
+func (e *testPanel) releaseRecord() *run.Record {
 	e.t.Helper()
 	rec, err := run.NewRunner(e.store).Get(e.t.Context(), "checkout")
 	if err != nil {
@@ -188,8 +188,9 @@ func (e *testPanel) record() *run.Record {
 	return rec
 }
 
-// legal returns the inputs that an operator may currently give to the release, as names of buttons.
-func legal(rec *run.Record) (all []string) {
+// expectedButtons returns the inputs that an operator may currently give to the release, as names
+// of buttons.
+func expectedButtons(rec *run.Record) (all []string) {
 	for _, in := range rec.Legal() {
 		all = append(all, "say-"+string(in))
 	}

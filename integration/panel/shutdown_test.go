@@ -14,11 +14,11 @@ import (
 
 // TestBrowserExits checks that the suite leaves no browser running.
 func TestBrowserExits(t *testing.T) {
-	var s shared
+	var s sharedBrowser
 	s.start()
 	defer s.close()
-	if s.err != nil {
-		missing(t, "THE PANEL IN A BROWSER", s.err)
+	if s.startErr != nil {
+		skipOrFail(t, "THE PANEL IN A BROWSER", s.startErr)
 	}
 	processes, err := systeminfo.GetProcessInfo().Do(cdp.WithExecutor(s.ctx, chromedp.FromContext(s.ctx).Browser))
 	if err != nil {

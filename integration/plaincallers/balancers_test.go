@@ -14,30 +14,30 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
-// TestWhichBalancersFollow needs no server, because load balancers read the weight from the URL of
-// the instance.
-func TestWhichBalancersFollow(t *testing.T) {
-	table := newTable("balancers", "dubbo-go 3.3.2, balancer")
+// TestWhichBalancersFollowWeights needs no server, because load balancers read the weight from the
+// URL of the instance.
+func TestWhichBalancersFollowWeights(t *testing.T) {
+	table := newResultTable("balancers", "dubbo-go 3.3.2, balancer")
 	for _, name := range []string{
 		constant.LoadBalanceKeyRandom, constant.LoadBalanceKeyRoundRobin, constant.LoadBalanceKeyLeastActive,
 		constant.LoadBalanceKeyAliasMethod, constant.LoadBalanceKeyInterleavedWeightedRoundRobin,
 		constant.LoadBalanceKeyConsistentHashing, constant.LoadBalanceKeyP2C,
 	} {
-		high, low := firstOfTwo(name, 900, 100), firstOfTwo(name, 100, 900)
-		text := ignores
+		high, low := firstInstanceFraction(name, 900, 100), firstInstanceFraction(name, 100, 900)
+		text := resultIgnores
 		if math.Abs(high-0.9) < 0.03 && math.Abs(low-0.1) < 0.03 { // ten standard deviations
-			text = follows
+			text = resultFollows
 		}
 		t.Logf("%s: %.3f at 9:1, %.3f at 1:9", name, high, low)
-		table.set("`"+name+"`", "weights", text)
+		table.setCell("`"+name+"`", "weights", text)
 	}
-	table.check(t)
+	table.compareWithDocs(t)
 }
 
-const picks = 10_000
+const balancerSampleSize = 10_000
 
-// firstOfTwo returns the fraction of the calls that the first of two instances gets.
-func firstOfTwo(balancer string, first, second int) float64 {
+// firstInstanceFraction returns the fraction of the calls that the first of two instances gets.
+func firstInstanceFraction(balancer string, first, second int) float64 {
 	const iface = "bluegreen.plain.Order"
 	b := extension.GetLoadbalance(balancer)
 	var list []base.Invoker
@@ -49,11 +49,11 @@ func firstOfTwo(balancer string, first, second int) float64 {
 		)))
 	}
 	n := 0
-	for i := range picks {
+	for i := range balancerSampleSize {
 		inv := invocation.NewRPCInvocation(dubbotest.Method, []any{fmt.Sprint(i)}, nil)
 		if b.Select(list, inv) == list[0] {
 			n++
 		}
 	}
-	return float64(n) / picks
+	return float64(n) / balancerSampleSize
 }

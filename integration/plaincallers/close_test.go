@@ -12,9 +12,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// closeUnderLoad opens blue and drains it as an operator does, while all callers make calls. One
+// drainBlueUnderLoad opens blue and drains it as an operator does, while all callers make calls. One
 // more caller ignores the weights, so blue gets calls until it is disabled.
-func (f *processGroup) closeUnderLoad(t *testing.T) {
+func (f *processGroup) drainBlueUnderLoad(t *testing.T) {
 	t.Helper()
 	const channel = "release"
 	s := store.New(rulestest.Open(t, f.server.Addr(), f.service), store.WithAuthor("ann"), store.WithTimeout(eventually.Limit))
@@ -25,10 +25,10 @@ func (f *processGroup) closeUnderLoad(t *testing.T) {
 		t.Fatal(err)
 	}
 	even := &caller{"dubbo-go 3.3.2", dubbotest.Interface, "interleavedweightedroundrobin", nil}
-	even.call = goCalls(dubbotest.Start(t, dubbotest.Config{
-		App: "plain-caller", Plain: true, Registry: f.server.Addr(), Mode: even.mode, Balancer: even.balancer, Consume: []string{f.iface},
+	even.makeCalls = goCallFunc(dubbotest.Start(t, dubbotest.Config{
+		App: "plain-caller", WithoutSDK: true, Registry: f.server.Addr(), Mode: even.discoveryMode, Balancer: even.balancer, Consume: []string{f.interfaceName},
 	}))
-	eventually.True(t, even.name()+" calls blue", func() bool { return f.count(t, even, 10)[0] > 0 })
+	eventually.True(t, even.name()+" calls blue", func() bool { return f.countCallsByProvider(t, even, 10)[0] > 0 })
 	callers := append([]*caller{even}, f.callers...)
 
 	closing, closed := context.WithCancel(t.Context())
@@ -43,11 +43,11 @@ func (f *processGroup) closeUnderLoad(t *testing.T) {
 	})
 	for closing.Err() == nil {
 		for _, c := range callers {
-			f.count(t, c, 10)
+			f.countCallsByProvider(t, c, 10)
 		}
 	}
 	for _, c := range callers {
-		if n := f.count(t, c, 100)[0]; n > 0 {
+		if n := f.countCallsByProvider(t, c, 100)[0]; n > 0 {
 			t.Errorf("%s: got %d calls on blue after the certificate, want none", c.name(), n)
 		}
 	}

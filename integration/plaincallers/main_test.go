@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/performance.md anew")
+var updateDocs = flag.Bool("update", false, "rewrite the tables in docs/performance.md")
 
 func TestMain(m *testing.M) {
 	dubbotest.Main()

@@ -16,26 +16,26 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const healthGroup = "BG_HEALTH"
+const healthRulesGroup = "BG_HEALTH"
 
-// chain is three services in a row, with one process of each colour.
-type chain struct {
-	t      *testing.T
-	server *nacos.Server
-	blue   []*dubbotest.Node
+// serviceChain is three services in a row, with one process of each colour.
+type serviceChain struct {
+	t             *testing.T
+	server        *nacos.Server
+	blueProcesses []*dubbotest.Node
 }
 
 var chainServices = []string{"cart", "billing", "bank"}
 
 func chainInterface(service string) string { return "bluegreen.health." + service }
 
-// start starts a colour, callees first. Version v2 of the last service fails every tenth call.
-func (c *chain) start(color sdk.Color, version string) (nodes []*dubbotest.Node) {
+// startColor starts a colour, callees first. Version v2 of the last service fails every tenth call.
+func (c *serviceChain) startColor(color sdk.Color, version string) (nodes []*dubbotest.Node) {
 	var below []string
 	for _, name := range slices.Backward(chainServices) {
 		cfg := dubbotest.Config{
-			App: name, Color: color.String(), Version: version, Registry: c.server.Addr(), RulesGroup: healthGroup,
-			Provide: []string{chainInterface(name)}, Consume: below, Quick: true,
+			App: name, Color: color.String(), Version: version, Registry: c.server.Addr(), RulesGroup: healthRulesGroup,
+			Provide: []string{chainInterface(name)}, Consume: below, SkipStopNotice: true,
 		}
 		if version == "v2" && below == nil {
 			cfg.FailEvery = 10
@@ -45,23 +45,23 @@ func (c *chain) start(color sdk.Color, version string) (nodes []*dubbotest.Node)
 	return nodes
 }
 
-// TestBadCodeIsAborted runs a plan without any gate. The deployment is manual, because only the test's
-// goroutine may start processes.
-func TestBadCodeIsAborted(t *testing.T) {
+// TestFailingVersionAbortsRelease runs a plan without any gate. The deployment is manual, because
+// only the test's goroutine may start processes.
+func TestFailingVersionAbortsRelease(t *testing.T) {
 	t.Parallel()
-	c := &chain{t: t, server: nacos.Shared(t)}
-	s := store.New(rulestest.Open(t, c.server.Addr(), healthGroup), store.WithQuiet(time.Second), store.WithTimeout(eventually.Limit))
+	c := &serviceChain{t: t, server: nacos.Shared(t)}
+	s := store.New(rulestest.Open(t, c.server.Addr(), healthRulesGroup), store.WithQuiet(time.Second), store.WithTimeout(eventually.Limit))
 	if _, err := s.Create(t.Context(), "chain", chainServices); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.SetJitter(t.Context(), jitter); err != nil {
+	if err := s.SetJitter(t.Context(), maxWriteJitter); err != nil {
 		t.Fatal(err)
 	}
-	c.start(sdk.Green, "v1")
-	c.blue = c.start(sdk.Blue, "v1")
+	c.startColor(sdk.Green, "v1")
+	c.blueProcesses = c.startColor(sdk.Blue, "v1")
 	first := chainInterface("cart")
 	gateway := dubbotest.Start(t, dubbotest.Config{
-		App: "door", Registry: c.server.Addr(), RulesGroup: healthGroup, Consume: []string{first}, StreamPause: 50 * time.Millisecond,
+		App: "door", Registry: c.server.Addr(), RulesGroup: healthRulesGroup, Consume: []string{first}, StreamPause: 50 * time.Millisecond,
 	})
 	gateway.Stream(first, chainInterface("billing")+"("+chainInterface("bank")+")", 2)
 	r := run.NewRunner(s, run.WithObserver(func(c run.Change) { t.Log(c) }))
@@ -84,15 +84,15 @@ func TestBadCodeIsAborted(t *testing.T) {
 		})
 	}
 	await(run.Waiting)
-	for _, n := range c.blue {
+	for _, n := range c.blueProcesses {
 		n.Stop()
 	}
-	c.start(sdk.Blue, "v2")
+	c.startColor(sdk.Blue, "v2")
 	if _, err := r.Submit(t.Context(), "chain", run.Continue, ""); err != nil {
 		t.Fatal(err)
 	}
 	await(run.Aborted)
-	want := regexp.MustCompile(`^gate health has failed: worse: bank Who: \d+ of \d+ calls failed on blue, \d+ of [\d,]+ on green; passed on by billing, cart, door$`)
+	want := regexp.MustCompile(`^gate health has failed: worse: bank Who: \d+ of \d+ calls failed on blue, \d+ of [\d,]+ on green; failures propagated by the callers billing, cart, door$`)
 	if share := rec.Step().Share; !want.MatchString(rec.State.Why) || share.Blue*3 > share.Green {
 		t.Errorf("%s in the step %s: %s\nwant an abort in the first or second step: %s", rec.State.Status, rec.Step(), rec.State.Why, want)
 	}

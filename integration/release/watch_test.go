@@ -12,69 +12,69 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 )
 
-// view contains the lists that a subscriber has received, oldest first.
-type view struct {
+// subscriberHistory contains the lists that a subscriber has received, oldest first.
+type subscriberHistory struct {
 	name  string
-	lists []list
+	lists []instanceList
 }
 
-// list is one received list.
-type list struct {
-	at    time.Time
-	ports []int
+// instanceList is one received list.
+type instanceList struct {
+	receivedAt time.Time
+	ports      []int
 }
 
-// ports returns the list that was valid at a time.
-func (v view) ports(at time.Time) (ports []int) {
+// portsAtTime returns the list that was valid at a time.
+func (v subscriberHistory) portsAtTime(at time.Time) (ports []int) {
 	for _, l := range v.lists {
-		if !l.at.After(at) {
+		if !l.receivedAt.After(at) {
 			ports = l.ports
 		}
 	}
 	return ports
 }
 
-// watchers returns the lists that the plain nacos-sdk-go subscriber and the Java subscriber have
-// received so far.
-func (s *testCluster) watchers() []view {
-	java := view{name: "Java"}
-	for _, p := range s.java.Pushes(registered, group) {
-		l := list{at: p.At()}
+// subscriberHistories returns the lists that the plain nacos-sdk-go subscriber and the Java
+// subscriber have received so far.
+func (s *testCluster) subscriberHistories() []subscriberHistory {
+	java := subscriberHistory{name: "Java"}
+	for _, p := range s.javaCaller.Pushes(providerRecordName, registryGroup) {
+		l := instanceList{receivedAt: p.At()}
 		for _, i := range p.Instances {
 			l.ports = append(l.ports, i.Port)
 		}
 		java.lists = append(java.lists, l)
 	}
-	return []view{s.plain.view(), java}
+	return []subscriberHistory{s.plainWatcher.history(), java}
 }
 
-// watcher is a plain subscriber of nacos-sdk-go that stores all received lists.
-type watcher struct {
-	mu    sync.Mutex
-	lists []list
+// instanceWatcher is a plain subscriber of nacos-sdk-go that stores all received lists.
+type instanceWatcher struct {
+	mu            sync.Mutex
+	receivedLists []instanceList
 }
 
-func watchPlainly(t *testing.T, server *nacos.Server) *watcher {
+func watchWithoutSDK(t *testing.T, server *nacos.Server) *instanceWatcher {
 	t.Helper()
 	client := namingtest.Open(t, server.Host(), uint64(server.Port()))
-	w := &watcher{}
-	namingtest.Subscribe(t, client, &vo.SubscribeParam{ServiceName: registered, GroupName: group, SubscribeCallback: w.on})
+	w := &instanceWatcher{}
+	namingtest.Subscribe(t, client, &vo.SubscribeParam{ServiceName: providerRecordName, GroupName: registryGroup, SubscribeCallback: w.onInstances})
 	return w
 }
 
-// on stores a list. nacos-sdk-go reports an empty list as an error.
-func (w *watcher) on(instances []model.Instance, _ error) {
-	l := list{at: time.Now()}
+// onInstances stores a list. nacos-sdk-go reports an empty list as an error.
+func (w *instanceWatcher) onInstances(instances []model.Instance, _ error) {
+	l := instanceList{receivedAt: time.Now()}
 	for _, i := range instances {
 		l.ports = append(l.ports, int(i.Port))
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.lists = append(w.lists, l)
+	w.receivedLists = append(w.receivedLists, l)
 }
 
-func (w *watcher) view() view {
+func (w *instanceWatcher) history() subscriberHistory {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return view{name: "nacos-sdk-go", lists: append([]list(nil), w.lists...)}
+	return subscriberHistory{name: "nacos-sdk-go", lists: append([]instanceList(nil), w.receivedLists...)}
 }

@@ -11,25 +11,25 @@ import (
 
 // Request codes of RocketMQ's remoting protocol. The client library does not export them.
 const (
-	codeCreateTopic = 17
-	codeConfigure   = 25
-	codeRoute       = 105
-	codeCreateGroup = 200
+	codeCreateTopic        = 17
+	codeUpdateBrokerConfig = 25
+	codeGetRoute           = 105
+	codeCreateGroup        = 200
 )
 
-// readAndWrite is the permission of an ordinary topic.
-const readAndWrite = "6"
+// readWritePermission is the permission of an ordinary topic.
+const readWritePermission = "6"
 
 // CreateTopic creates a topic at the broker, or changes the number of its queues, also while the
 // topic is in use. It returns when the name server knows the topic.
 func (s *Server) CreateTopic(ctx context.Context, topic string, queues int) error {
 	n := strconv.Itoa(queues)
 	fields := map[string]string{
-		"topic": topic, "defaultTopic": "TBW102", "readQueueNums": n, "writeQueueNums": n, "perm": readAndWrite,
+		"topic": topic, "defaultTopic": "TBW102", "readQueueNums": n, "writeQueueNums": n, "perm": readWritePermission,
 		"topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false",
 	}
-	if err := s.call(ctx, s.broker.Addr(), codeCreateTopic, fields, nil); err != nil {
-		return fmt.Errorf("rocketmq: create topic %q: %w", topic, err)
+	if err := s.sendRequest(ctx, s.broker.Addr(), codeCreateTopic, fields, nil); err != nil {
+		return fmt.Errorf("rocketmq: failed to create topic %q: %w", topic, err)
 	}
 	return s.awaitRoute(ctx, topic)
 }
@@ -45,10 +45,10 @@ func (s *Server) CreateGroup(ctx context.Context, group string) error {
 		"notifyConsumerIdsChangedEnable": true,
 	})
 	if err != nil {
-		return fmt.Errorf("rocketmq: create group %q: %w", group, err)
+		return fmt.Errorf("rocketmq: failed to create group %q: %w", group, err)
 	}
-	if err := s.call(ctx, s.broker.Addr(), codeCreateGroup, nil, body); err != nil {
-		return fmt.Errorf("rocketmq: create group %q: %w", group, err)
+	if err := s.sendRequest(ctx, s.broker.Addr(), codeCreateGroup, nil, body); err != nil {
+		return fmt.Errorf("rocketmq: failed to create group %q: %w", group, err)
 	}
 	return s.CreateTopic(ctx, "%RETRY%"+group, 1)
 }
@@ -56,14 +56,14 @@ func (s *Server) CreateGroup(ctx context.Context, group string) error {
 // SetPermission sets the brokerPermission of the running broker: 6 allows reads and writes, 4 only
 // reads. The broker then registers with the name server.
 func (s *Server) SetPermission(ctx context.Context, permission string) error {
-	return s.call(ctx, s.broker.Addr(), codeConfigure, nil, []byte("brokerPermission="+permission))
+	return s.sendRequest(ctx, s.broker.Addr(), codeUpdateBrokerConfig, nil, []byte("brokerPermission="+permission))
 }
 
-// call sends one request on a new connection. If the broker requires a login, it uses the account
-// of the first user.
-func (s *Server) call(ctx context.Context, addr string, code int, fields map[string]string, body []byte) error {
+// sendRequest sends one request on a new connection. If the broker requires a login, it uses the
+// account of the first user.
+func (s *Server) sendRequest(ctx context.Context, addr string, code int, fields map[string]string, body []byte) error {
 	admin := remoting.Credentials{AccessKey: s.opts.Admin.AccessKey, SecretKey: s.opts.Admin.SecretKey}
-	client := remoting.NewClient(remoting.Options{Credentials: admin, Timeout: probeLimit})
+	client := remoting.NewClient(remoting.Options{Credentials: admin, Timeout: probeTimeout})
 	defer client.Close()
 	_, err := client.Call(ctx, addr, code, fields, body)
 	return err

@@ -16,27 +16,27 @@ const Version = "5.3.3"
 var IsVersion4 = os.Getenv("BLUEGREEN_ROCKETMQ") == "4"
 
 //go:embed v4/pom.xml
-var pom4 []byte
+var mavenPOMVersion4 []byte
 
 //go:embed v4/artifacts.sha256
-var sums4 []byte
+var jarChecksumsVersion4 []byte
 
 //go:embed pom.xml
-var pom []byte
+var mavenPOM []byte
 
 //go:embed artifacts.sha256
-var sums []byte
+var jarChecksums []byte
 
-func bundle() javabundle.Bundle {
+func javaBundle() javabundle.Bundle {
 	if IsVersion4 {
-		return javabundle.Bundle{Name: "rocketmq-4.9.7", POM: pom4, Sums: sums4}
+		return javabundle.Bundle{Name: "rocketmq-4.9.7", POM: mavenPOMVersion4, Checksums: jarChecksumsVersion4}
 	}
-	return javabundle.Bundle{Name: "rocketmq-" + Version, POM: pom, Sums: sums}
+	return javabundle.Bundle{Name: "rocketmq-" + Version, POM: mavenPOM, Checksums: jarChecksums}
 }
 
 // Prepare downloads and checks the artifacts of both programs (about 85 MB, once per machine), so
 // that a later Start needs no network. Pass it to loopback.Main.
 func Prepare(ctx context.Context) error {
-	_, err := bundle().Resolve(ctx)
+	_, err := javaBundle().Resolve(ctx)
 	return err
 }

@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-func (s *Server) certFile() string { return filepath.Join(s.home, "server.crt") }
-func (s *Server) keyFile() string  { return filepath.Join(s.home, "server.key") }
+func (s *Server) certFile() string { return filepath.Join(s.homeDir, "server.crt") }
+func (s *Server) keyFile() string  { return filepath.Join(s.homeDir, "server.key") }
 
 // ClientTLS returns the settings of a client that uses TLS and trusts only this server.
 func (s *Server) ClientTLS() (*tls.Config, error) {
@@ -40,7 +40,7 @@ func (s *Server) writeCertificate() error {
 	}
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "localhost"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
-		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.ParseIP(host)},
+		DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.ParseIP(listenHost)},
 	}
 	cert, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {

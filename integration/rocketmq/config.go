@@ -15,31 +15,31 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/ports"
 )
 
-// writeNames writes the configuration of the name server.
-func (s *Server) writeNames() error {
-	return s.names.write(map[string]string{
-		"listenPort":  strconv.Itoa(s.names.port),
-		"bindAddress": host,
+// writeNameServerConfig writes the configuration of the name server.
+func (s *Server) writeNameServerConfig() error {
+	return s.nameServer.writeConfig(map[string]string{
+		"listenPort":  strconv.Itoa(s.nameServer.port),
+		"bindAddress": listenHost,
 	})
 }
 
-// writeBroker writes the configuration of the broker. It changes only paths, sizes and internal
+// writeBrokerConfig writes the configuration of the broker. It changes only paths, sizes and internal
 // intervals, which clients cannot notice.
-func (s *Server) writeBroker() error {
-	levels, err := delayLevels(s.opts.DelayLevels)
+func (s *Server) writeBrokerConfig() error {
+	levels, err := formatDelayLevels(s.opts.DelayLevels)
 	if err != nil {
 		return err
 	}
-	store := filepath.Join(s.broker.home(), "store")
+	store := filepath.Join(s.broker.homeDir(), "store")
 	properties := map[string]string{
 		"brokerClusterName":           ClusterName,
 		"brokerName":                  BrokerName,
 		"brokerId":                    "0",
-		"brokerIP1":                   host,
-		"bindAddress":                 host,
+		"brokerIP1":                   listenHost,
+		"bindAddress":                 listenHost,
 		"listenPort":                  strconv.Itoa(s.broker.port),
 		"haListenPort":                strconv.Itoa(s.broker.port + 1),
-		"namesrvAddr":                 strings.Join(append([]string{s.names.Addr()}, s.opts.OtherNameServers...), ";"),
+		"namesrvAddr":                 strings.Join(append([]string{s.nameServer.Addr()}, s.opts.OtherNameServers...), ";"),
 		"autoCreateTopicEnable":       strconv.FormatBool(!s.opts.NoAutoTopics),
 		"autoCreateSubscriptionGroup": strconv.FormatBool(!s.opts.NoAutoGroups),
 		// The minimum that the broker accepts. A restarted name server has no data until the next
@@ -64,13 +64,13 @@ func (s *Server) writeBroker() error {
 	if levels != "" {
 		properties["messageDelayLevel"] = levels
 	}
-	maps.Copy(properties, s.accessControl())
+	maps.Copy(properties, s.accessControlProperties())
 	maps.Copy(properties, s.opts.Properties)
-	return s.broker.write(properties)
+	return s.broker.writeConfig(properties)
 }
 
-// accessControl returns the settings that enable ACL 2.0.
-func (s *Server) accessControl() map[string]string {
+// accessControlProperties returns the settings that enable ACL 2.0.
+func (s *Server) accessControlProperties() map[string]string {
 	admin := s.opts.Admin
 	if admin.AccessKey == "" {
 		return nil
@@ -88,43 +88,43 @@ func (s *Server) accessControl() map[string]string {
 	}
 }
 
-// writeProxy writes the configuration of the proxy, which runs in the process of the broker.
-func (s *Server) writeProxy() error {
-	if s.proxy == 0 {
+// writeProxyConfig writes the configuration of the proxy, which runs in the process of the broker.
+func (s *Server) writeProxyConfig() error {
+	if s.proxyPort == 0 {
 		return nil
 	}
 	text, err := json.Marshal(map[string]any{
-		"rocketMQClusterName": ClusterName, "namesrvAddr": s.names.Addr(), "localServeAddr": host, "remotingAccessAddr": host,
-		"grpcServerPort": s.proxy, "remotingListenPort": s.proxy - 1,
+		"rocketMQClusterName": ClusterName, "namesrvAddr": s.nameServer.Addr(), "localServeAddr": listenHost, "remotingAccessAddr": listenHost,
+		"grpcServerPort": s.proxyPort, "remotingListenPort": s.proxyPort - 1,
 		"tlsTestModeEnable": false, "tlsCertPath": s.certFile(), "tlsKeyPath": s.keyFile(),
 	})
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(s.proxyFile(), text, 0o600)
+	return os.WriteFile(s.proxyConfigFile(), text, 0o600)
 }
 
-func (s *Server) proxyFile() string { return filepath.Join(s.broker.home(), "rmq-proxy.json") }
+func (s *Server) proxyConfigFile() string { return filepath.Join(s.broker.homeDir(), "rmq-proxy.json") }
 
-// delayLevels returns the levels in the format of the broker.
-func delayLevels(levels []time.Duration) (string, error) {
+// formatDelayLevels returns the levels in the format of the broker.
+func formatDelayLevels(levels []time.Duration) (string, error) {
 	var words []string
 	for i, level := range levels {
 		if level < time.Second || level%time.Second != 0 {
-			return "", fmt.Errorf("delay level %d is %v, want whole seconds", i+1, level)
+			return "", fmt.Errorf("delay level %d is %v; it must be a positive whole number of seconds", i+1, level)
 		}
 		words = append(words, strconv.Itoa(int(level/time.Second))+"s")
 	}
 	return strings.Join(words, " "), nil
 }
 
-// write creates the directories and the configuration file of the part.
-func (p *Part) write(properties map[string]string) error {
+// writeConfig creates the directories and the configuration file of the part.
+func (p *Part) writeConfig(properties map[string]string) error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		fmt.Fprintf(&text, "%s=%s\n", name, properties[name])
 	}
-	if err := os.MkdirAll(filepath.Join(p.home(), "tmp"), 0o750); err != nil {
+	if err := os.MkdirAll(filepath.Join(p.homeDir(), "tmp"), 0o750); err != nil {
 		return err
 	}
 	if IsVersion4 {
@@ -141,23 +141,23 @@ func (p *Part) writeLogConfig() error {
   <appender name="out" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>%d %p %m%n</pattern></encoder></appender>
   <root level="WARN"><appender-ref ref="out"/></root>
 </configuration>`
-	dir := filepath.Join(p.home(), "conf")
+	dir := filepath.Join(p.homeDir(), "conf")
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, "logback_"+p.folder+".xml"), []byte(text), 0o600)
+	return os.WriteFile(filepath.Join(dir, "logback_"+p.dirName+".xml"), []byte(text), 0o600)
 }
 
-func (p *Part) configFile() string { return filepath.Join(p.home(), p.folder+".conf") }
+func (p *Part) configFile() string { return filepath.Join(p.homeDir(), p.dirName+".conf") }
 
 // javaArgs returns the arguments that start the part. The part writes all its files below its own
 // directory.
 func (p *Part) javaArgs() []string {
-	args := javabundle.Flags(
+	args := javabundle.JVMFlags(
 		"-XX:MaxMetaspaceSize=128m",
-		"-Djava.io.tmpdir="+filepath.Join(p.home(), "tmp"),
-		"-Duser.home="+p.home(),
-		"-Drocketmq.client.logRoot="+filepath.Join(p.home(), "logs"),
+		"-Djava.io.tmpdir="+filepath.Join(p.homeDir(), "tmp"),
+		"-Duser.home="+p.homeDir(),
+		"-Drocketmq.client.logRoot="+filepath.Join(p.homeDir(), "logs"),
 		"-Dtls.test.mode.enable=false", "-Dtls.server.certPath="+p.server.certFile(), "-Dtls.server.keyPath="+p.server.keyFile(),
 	)
 	for _, pkg := range []string{"java.lang", "java.nio", "sun.nio.ch", "jdk.internal.ref"} {
@@ -174,25 +174,25 @@ func (p *Part) javaArgs() []string {
 	options := []string{"-c", p.configFile()}
 	if p.hasProxy() {
 		main = "org.apache.rocketmq.proxy.ProxyStartup"
-		options = []string{"-pm", "local", "-n", p.server.names.Addr(), "-bc", p.configFile(), "-pc", p.server.proxyFile()}
+		options = []string{"-pm", "local", "-n", p.server.nameServer.Addr(), "-bc", p.configFile(), "-pc", p.server.proxyConfigFile()}
 	}
-	return slices.Concat(heap, args, []string{"-cp", p.server.files.ClassPath(), main}, options)
+	return slices.Concat(heap, args, []string{"-cp", p.server.javaFiles.ClassPath(), main}, options)
 }
 
 // The ports of the parts. The broker needs an additional port for some clients and one for
 // replicas, the proxy one for the remoting protocol.
 var (
-	namePorts   = ports.Block{Usual: 9876}
-	brokerPorts = ports.Block{Usual: 10911, Also: []int{-2, 1}}
-	proxyPorts  = ports.Block{Usual: 8081, Also: []int{-1}}
+	nameServerPorts = ports.Block{DefaultPort: 9876}
+	brokerPorts     = ports.Block{DefaultPort: 10911, ExtraPortOffsets: []int{-2, 1}}
+	proxyPorts      = ports.Block{DefaultPort: 8081, ExtraPortOffsets: []int{-1}}
 )
 
-// claim reserves a port for the server until Stop.
-func (s *Server) claim(b ports.Block, want int) (int, error) {
+// reservePort reserves a port for the server until Stop.
+func (s *Server) reservePort(b ports.Block, want int) (int, error) {
 	port, held, err := b.Claim(want)
 	if err != nil {
 		return 0, fmt.Errorf("rocketmq: %w", err)
 	}
-	s.claims = append(s.claims, held)
+	s.reservedPorts = append(s.reservedPorts, held)
 	return port, nil
 }

@@ -13,7 +13,7 @@ import (
 // directory that the script needs as ROCKETMQ_HOME. The directory contains the account of the first
 // user.
 func (s *Server) MQAdmin() (script, home string, err error) {
-	home = filepath.Join(s.home, "mqadmin")
+	home = filepath.Join(s.homeDir, "mqadmin")
 	if err := os.MkdirAll(filepath.Join(home, "conf"), 0o750); err != nil {
 		return "", "", fmt.Errorf("rocketmq: %w", err)
 	}
@@ -23,7 +23,7 @@ func (s *Server) MQAdmin() (script, home string, err error) {
 	}
 	script = filepath.Join(home, "mqadmin")
 	text := fmt.Sprintf("#!/bin/sh\nexec java %s -Duser.home='%s' -Drocketmq.home.dir='%s' -cp '%s' org.apache.rocketmq.tools.command.MQAdminStartup \"$@\"\n",
-		strings.Join(javabundle.Flags(), " "), home, home, s.files.ClassPath())
+		strings.Join(javabundle.JVMFlags(), " "), home, home, s.javaFiles.ClassPath())
 	if err := os.WriteFile(script, []byte(text), 0o700); err != nil {
 		return "", "", fmt.Errorf("rocketmq: %w", err)
 	}

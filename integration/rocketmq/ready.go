@@ -18,16 +18,16 @@ import (
 const probeName = "bluegreen-readiness"
 
 const (
-	// askEvery is the interval between two checks of a condition.
-	askEvery = 100 * time.Millisecond
-	// sendEvery is the interval between two messages of the probe.
-	sendEvery = time.Second
-	// probeLimit is how long the probe waits for a consumer before it tries another one.
-	probeLimit = 45 * time.Second
+	// pollInterval is the interval between two checks of a condition.
+	pollInterval = 100 * time.Millisecond
+	// probeSendInterval is the interval between two messages of the probe.
+	probeSendInterval = time.Second
+	// probeTimeout is how long the probe waits for a consumer before it tries another one.
+	probeTimeout = 45 * time.Second
 )
 
-// awaitMessage waits until the broker has delivered a message to a push consumer.
-func (s *Server) awaitMessage(ctx context.Context) error {
+// awaitProbeDelivery waits until the broker has delivered a message to a push consumer.
+func (s *Server) awaitProbeDelivery(ctx context.Context) error {
 	// The broker registers this topic together with all others. A topic that is created in the
 	// meantime would not prove that the others are registered.
 	if err := s.awaitRoute(ctx, cmp.Or(s.opts.Properties["brokerName"], BrokerName)); err != nil {
@@ -36,30 +36,30 @@ func (s *Server) awaitMessage(ctx context.Context) error {
 	create := func() error {
 		return errors.Join(s.CreateTopic(ctx, probeName, 1), s.CreateGroup(ctx, probeName))
 	}
-	if err := again(ctx, create); err != nil {
+	if err := retryUntilSuccess(ctx, create); err != nil {
 		return err
 	}
-	return again(ctx, func() error {
-		once, cancel := context.WithTimeout(ctx, probeLimit)
+	return retryUntilSuccess(ctx, func() error {
+		once, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
-		return s.probe(once)
+		return s.sendAndReceiveProbe(once)
 	})
 }
 
 // awaitRoute waits until the name server knows the route of a topic.
 func (s *Server) awaitRoute(ctx context.Context, topic string) error {
-	err := again(ctx, func() error {
-		return s.call(ctx, s.names.Addr(), codeRoute, map[string]string{"topic": topic}, nil)
+	err := retryUntilSuccess(ctx, func() error {
+		return s.sendRequest(ctx, s.nameServer.Addr(), codeGetRoute, map[string]string{"topic": topic}, nil)
 	})
 	if err != nil {
-		return fmt.Errorf("rocketmq: no route of %q: %w", topic, err)
+		return fmt.Errorf("rocketmq: the name server has no route for topic %q: %w", topic, err)
 	}
 	return nil
 }
 
-// again repeats f until it returns no error.
-func again(ctx context.Context, f func() error) error {
-	tick := time.NewTicker(askEvery)
+// retryUntilSuccess repeats f until it returns no error.
+func retryUntilSuccess(ctx context.Context, f func() error) error {
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for {
 		err := f()
@@ -74,12 +74,12 @@ func again(ctx context.Context, f func() error) error {
 	}
 }
 
-// probe sends messages until a push consumer has received one of them.
-func (s *Server) probe(ctx context.Context) error {
-	resolver := primitive.NewPassthroughResolver([]string{s.names.Addr()})
+// sendAndReceiveProbe sends messages until a push consumer has received one of them.
+func (s *Server) sendAndReceiveProbe(ctx context.Context) error {
+	resolver := primitive.NewPassthroughResolver([]string{s.nameServer.Addr()})
 	id := fmt.Sprintf("%s-%08x", probeName, rand.Uint32())
 	came := make(chan struct{}, 1)
-	stop, err := probeConsumer(resolver, s.opts.Admin, id, came)
+	stop, err := startProbeConsumer(resolver, s.opts.Admin, id, came)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (s *Server) probe(ctx context.Context) error {
 		return err
 	}
 	defer func() { _ = p.Shutdown() }()
-	tick := time.NewTicker(sendEvery)
+	tick := time.NewTicker(probeSendInterval)
 	defer tick.Stop()
 	for {
 		_, last := p.SendSync(ctx, primitive.NewMessage(probeName, []byte(id)))
@@ -107,8 +107,8 @@ func (s *Server) probe(ctx context.Context) error {
 	}
 }
 
-// probeConsumer starts a push consumer that signals each message with the given body.
-func probeConsumer(resolver primitive.NsResolver, user primitive.Credentials, body string, came chan<- struct{}) (stop func(), err error) {
+// startProbeConsumer starts a push consumer that signals each message with the given body.
+func startProbeConsumer(resolver primitive.NsResolver, user primitive.Credentials, body string, came chan<- struct{}) (stop func(), err error) {
 	c, err := client.NewPushConsumer(consumer.WithNsResolver(resolver), consumer.WithGroupName(probeName),
 		consumer.WithInstance(body+"-c"), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
 		consumer.WithConsumeTimeout(time.Minute), consumer.WithCredentials(user))

@@ -81,13 +81,13 @@ type Options struct {
 
 // Server is a running RocketMQ. Its methods may be called concurrently.
 type Server struct {
-	opts   Options
-	home   string
-	files  *javabundle.Resolved
-	names  *Part
-	broker *Part
-	proxy  int // gRPC port; 0 without a proxy
-	claims []io.Closer
+	opts          Options
+	homeDir       string
+	javaFiles     *javabundle.Resolved
+	nameServer    *Part
+	broker        *Part
+	proxyPort     int // gRPC port; 0 without a proxy
+	reservedPorts []io.Closer
 }
 
 // Start starts a name server and a broker and returns when they serve. This means that a push
@@ -98,11 +98,11 @@ type Server struct {
 // If this machine lacks Java or Maven, the error is a *javabundle.MissingError. RunT and Shared
 // then skip the test.
 func Start(ctx context.Context, opts Options) (*Server, error) {
-	s, err := prepare(ctx, opts)
+	s, err := prepareServer(ctx, opts)
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range []*Part{s.names, s.broker} {
+	for _, p := range []*Part{s.nameServer, s.broker} {
 		if err := p.Start(ctx); err != nil {
 			s.Stop()
 			return nil, err
@@ -111,8 +111,8 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 	return s, nil
 }
 
-// prepare creates the home directory of a server.
-func prepare(ctx context.Context, opts Options) (*Server, error) {
+// prepareServer creates the home directory of a server.
+func prepareServer(ctx context.Context, opts Options) (*Server, error) {
 	if IsVersion4 && !loopback.Private() {
 		return nil, errors.New("rocketmq: version 4 listens on all interfaces; start it in a private network, as cmd/suites does")
 	}
@@ -122,7 +122,7 @@ func prepare(ctx context.Context, opts Options) (*Server, error) {
 	if opts.StartTimeout == 0 {
 		opts.StartTimeout = 10 * time.Minute
 	}
-	files, err := bundle().Resolve(ctx)
+	files, err := javaBundle().Resolve(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -131,12 +131,12 @@ func prepare(ctx context.Context, opts Options) (*Server, error) {
 		return nil, fmt.Errorf("rocketmq: %w", err)
 	}
 	s := newServer(home)
-	s.opts, s.files = opts, files
-	if err := s.claimPorts(); err != nil {
+	s.opts, s.javaFiles = opts, files
+	if err := s.reservePorts(); err != nil {
 		s.Stop()
 		return nil, err
 	}
-	if err := errors.Join(s.writeNames(), s.writeBroker(), s.writeProxy(), s.writeCertificate()); err != nil {
+	if err := errors.Join(s.writeNameServerConfig(), s.writeBrokerConfig(), s.writeProxyConfig(), s.writeCertificate()); err != nil {
 		s.Stop()
 		return nil, fmt.Errorf("rocketmq: %w", err)
 	}
@@ -145,26 +145,26 @@ func prepare(ctx context.Context, opts Options) (*Server, error) {
 
 // newServer returns a server without ports.
 func newServer(home string) *Server {
-	s := &Server{home: home}
-	s.names, s.broker = newPart(s, "name server", "namesrv"), newPart(s, "broker", "broker")
+	s := &Server{homeDir: home}
+	s.nameServer, s.broker = newPart(s, "name server", "namesrv"), newPart(s, "broker", "broker")
 	return s
 }
 
-func (s *Server) claimPorts() (err error) {
-	if s.names.port, err = s.claim(namePorts, s.opts.NamePort); err != nil {
+func (s *Server) reservePorts() (err error) {
+	if s.nameServer.port, err = s.reservePort(nameServerPorts, s.opts.NamePort); err != nil {
 		return err
 	}
-	if s.broker.port, err = s.claim(brokerPorts, s.opts.BrokerPort); err != nil {
+	if s.broker.port, err = s.reservePort(brokerPorts, s.opts.BrokerPort); err != nil {
 		return err
 	}
 	if s.opts.Proxy {
-		s.proxy, err = s.claim(proxyPorts, 0)
+		s.proxyPort, err = s.reservePort(proxyPorts, 0)
 	}
 	return err
 }
 
 // NameServer returns the part from which clients get routes. Clients need only its address.
-func (s *Server) NameServer() *Part { return s.names }
+func (s *Server) NameServer() *Part { return s.nameServer }
 
 // Broker returns the part that stores the messages.
 func (s *Server) Broker() *Part { return s.broker }
@@ -172,37 +172,37 @@ func (s *Server) Broker() *Part { return s.broker }
 // Proxy returns the addresses at which the broker's process accepts gRPC, and the remoting protocol
 // through the proxy. Both are empty without Options.Proxy. The proxy listens on all interfaces.
 func (s *Server) Proxy() (grpc, remoting string) {
-	if s.proxy == 0 {
+	if s.proxyPort == 0 {
 		return "", ""
 	}
-	return net.JoinHostPort(host, strconv.Itoa(s.proxy)), net.JoinHostPort(host, strconv.Itoa(s.proxy-1))
+	return net.JoinHostPort(listenHost, strconv.Itoa(s.proxyPort)), net.JoinHostPort(listenHost, strconv.Itoa(s.proxyPort-1))
 }
 
 // Home returns the directory with the data, logs and configuration of both parts. It exists until
 // Stop.
-func (s *Server) Home() string { return s.home }
+func (s *Server) Home() string { return s.homeDir }
 
 // Stop kills both programs and deletes their data. It may be called twice.
 func (s *Server) Stop() {
-	for _, p := range []*Part{s.broker, s.names} {
+	for _, p := range []*Part{s.broker, s.nameServer} {
 		p.close()
 	}
-	_ = os.RemoveAll(s.home)
-	for _, c := range s.claims {
+	_ = os.RemoveAll(s.homeDir)
+	for _, c := range s.reservedPorts {
 		_ = c.Close()
 	}
 }
 
 // Logs returns the last lines of the output and of the logs of both programs.
 func (s *Server) Logs(lines int) string {
-	return s.names.Logs(lines) + "\n" + s.broker.Logs(lines)
+	return s.nameServer.Logs(lines) + "\n" + s.broker.Logs(lines)
 }
 
-// tailOf returns the last lines of a file.
-func tailOf(path string, lines int) string {
+// readLastLines returns the last lines of a file.
+func readLastLines(path string, lines int) string {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return "no log: " + err.Error()
+		return "failed to read the log file: " + err.Error()
 	}
 	all := strings.Split(strings.TrimRight(string(text), "\n"), "\n")
 	return filepath.Base(path) + ":\n" + strings.Join(all[max(len(all)-lines, 0):], "\n")

@@ -30,19 +30,19 @@ func TestMain(m *testing.M) {
 	os.Exit(loopback.Shared(m, rocketmq.Prepare))
 }
 
-func TestCrashesKeepMessagesAndStopRemovesThem(t *testing.T) {
+func TestMessagesSurviveCrashAndStopDeletesData(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.Options{
 		NoAutoTopics: true, NoAutoGroups: true,
 		Properties: map[string]string{"flushConsumerOffsetInterval": "500"},
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*eventually.Limit)
 	defer cancel()
-	do(t, s.CreateTopic(ctx, "kept", 1))
-	do(t, s.CreateGroup(ctx, "readers"))
+	mustSucceed(t, s.CreateTopic(ctx, "kept", 1))
+	mustSucceed(t, s.CreateGroup(ctx, "readers"))
 	p := startProducer(t, s, "before")
-	send(t, p, "kept", "a", "b", "c")
+	sendMessages(t, p, "kept", "a", "b", "c")
 	first := startConsumer(t, s, "kept", "first")
-	eventually.True(t, "the first consumer has them", func() bool { return slices.Equal(first.bodies(), []string{"a", "b", "c"}) })
+	eventually.True(t, "the first consumer has them", func() bool { return slices.Equal(first.copyHandledBodies(), []string{"a", "b", "c"}) })
 	cluster := remoting.NewCluster([]string{s.NameServer().Addr()}, remoting.Options{})
 	defer cluster.Close()
 	first.stop()
@@ -50,7 +50,7 @@ func TestCrashesKeepMessagesAndStopRemovesThem(t *testing.T) {
 	commit := func() error {
 		return cluster.CommitOffset(ctx, "readers", remoting.Queue{Topic: "kept", Broker: rocketmq.BrokerName}, 3)
 	}
-	send(t, p, "kept", "d", "e")
+	sendMessages(t, p, "kept", "d", "e")
 	offsets := filepath.Join(s.Home(), "broker", "store", "config", "consumerOffset.json")
 	eventually.True(t, "the offset is on the disk", func() bool {
 		text, err := os.ReadFile(offsets)
@@ -58,45 +58,45 @@ func TestCrashesKeepMessagesAndStopRemovesThem(t *testing.T) {
 	})
 
 	addr, pid := s.Broker().Addr(), s.Broker().PID()
-	if !alive(pid) || !answers(addr) {
+	if !isProcessAlive(pid) || !acceptsConnections(addr) {
 		t.Errorf("process %d at %s is not there", pid, addr)
 	}
 	s.Broker().Kill()
-	if answers(addr) || alive(pid) {
+	if acceptsConnections(addr) || isProcessAlive(pid) {
 		t.Fatal("the broker is there after Kill")
 	}
-	do(t, s.Broker().Start(ctx))
+	mustSucceed(t, s.Broker().Start(ctx))
 	if got := s.Broker().Addr(); got != addr {
 		t.Errorf("address after Start %s, want %s", got, addr)
 	}
 	second := startConsumer(t, s, "kept", "second")
-	eventually.True(t, "the second consumer has the rest", func() bool { return len(second.bodies()) >= 2 })
-	if got, want := second.bodies(), []string{"d", "e"}; !slices.Equal(got, want) {
+	eventually.True(t, "the second consumer has the rest", func() bool { return len(second.copyHandledBodies()) >= 2 })
+	if got, want := second.copyHandledBodies(), []string{"d", "e"}; !slices.Equal(got, want) {
 		t.Errorf("after the crash came %q, want %q", got, want)
 	}
 
 	s.NameServer().Kill()
-	send(t, p, "kept", "f") // the producer already knows the route
-	eventually.True(t, "it came", func() bool { return slices.Contains(second.bodies(), "f") })
-	do(t, s.NameServer().Start(ctx))
-	send(t, startProducer(t, s, "after"), "kept", "g") // uses the new name server
-	eventually.True(t, "it came", func() bool { return slices.Contains(second.bodies(), "g") })
+	sendMessages(t, p, "kept", "f") // the producer already knows the route
+	eventually.True(t, "it came", func() bool { return slices.Contains(second.copyHandledBodies(), "f") })
+	mustSucceed(t, s.NameServer().Start(ctx))
+	sendMessages(t, startProducer(t, s, "after"), "kept", "g") // uses the new name server
+	eventually.True(t, "it came", func() bool { return slices.Contains(second.copyHandledBodies(), "g") })
 
 	if _, err := p.SendSync(ctx, primitive.NewMessage("nobody-made-this", []byte("x"))); err == nil {
 		t.Error("a topic was created by a message, want it refused")
 	}
-	do(t, s.NameServer().Restart(ctx)) // restart while it is running
-	testStop(t, s)
+	mustSucceed(t, s.NameServer().Restart(ctx)) // restart while it is running
+	testStopLeavesNoProcessOrFiles(t, s)
 }
 
-// testStop checks that a stopped server leaves no processes or files behind.
-func testStop(t *testing.T, s *rocketmq.Server) {
+// testStopLeavesNoProcessOrFiles checks that a stopped server leaves no processes or files behind.
+func testStopLeavesNoProcessOrFiles(t *testing.T, s *rocketmq.Server) {
 	t.Helper()
 	parts := []*rocketmq.Part{s.NameServer(), s.Broker()}
 	s.Stop()
 	s.Stop()
 	for _, p := range parts {
-		if alive(p.PID()) || answers(p.Addr()) || p.Running() {
+		if isProcessAlive(p.PID()) || acceptsConnections(p.Addr()) || p.Running() {
 			t.Errorf("process %d at %s is there after Stop", p.PID(), p.Addr())
 		}
 		if err := p.Start(t.Context()); err == nil {
@@ -108,9 +108,9 @@ func testStop(t *testing.T, s *rocketmq.Server) {
 	}
 }
 
-func TestPortTakenIsRefused(t *testing.T) {
+func TestStartRejectsBusyPortsAndInvalidOptions(t *testing.T) {
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	do(t, err)
+	mustSucceed(t, err)
 	defer l.Close()
 	taken := l.Addr().(*net.TCPAddr).Port
 	for name, opts := range map[string]rocketmq.Options{
@@ -129,19 +129,19 @@ func TestPortTakenIsRefused(t *testing.T) {
 
 func startProducer(t *testing.T, s *rocketmq.Server, name string) client.Producer {
 	t.Helper()
-	p, err := client.NewProducer(producer.WithNsResolver(names(s)), producer.WithGroupName("p-"+name),
+	p, err := client.NewProducer(producer.WithNsResolver(newNameServerResolver(s)), producer.WithGroupName("p-"+name),
 		producer.WithInstanceName("p-"+name), producer.WithRetry(5))
-	do(t, err)
-	do(t, p.Start())
+	mustSucceed(t, err)
+	mustSucceed(t, p.Start())
 	t.Cleanup(func() { _ = p.Shutdown() })
 	return p
 }
 
-func names(s *rocketmq.Server) primitive.NsResolver {
+func newNameServerResolver(s *rocketmq.Server) primitive.NsResolver {
 	return primitive.NewPassthroughResolver([]string{s.NameServer().Addr()})
 }
 
-func send(t *testing.T, p client.Producer, topic string, bodies ...string) {
+func sendMessages(t *testing.T, p client.Producer, topic string, bodies ...string) {
 	t.Helper()
 	for _, body := range bodies {
 		eventually.True(t, "the broker takes "+body, func() bool {
@@ -151,52 +151,52 @@ func send(t *testing.T, p client.Producer, topic string, bodies ...string) {
 	}
 }
 
-// reader is a consumer that stores the messages that it has handled.
-type reader struct {
-	mu   sync.Mutex
-	seen []string
-	stop func()
+// recordingConsumer is a consumer that stores the messages that it has handled.
+type recordingConsumer struct {
+	mu            sync.Mutex
+	handledBodies []string
+	stop          func()
 }
 
-func (r *reader) bodies() []string {
+func (r *recordingConsumer) copyHandledBodies() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.seen)
+	return slices.Clone(r.handledBodies)
 }
 
 // startConsumer starts a consumer in the group readers. It handles one message at a time.
-func startConsumer(t *testing.T, s *rocketmq.Server, topic, name string) *reader {
+func startConsumer(t *testing.T, s *rocketmq.Server, topic, name string) *recordingConsumer {
 	t.Helper()
-	c, err := client.NewPushConsumer(consumer.WithNsResolver(names(s)), consumer.WithGroupName("readers"),
+	c, err := client.NewPushConsumer(consumer.WithNsResolver(newNameServerResolver(s)), consumer.WithGroupName("readers"),
 		consumer.WithInstance(fmt.Sprintf("c-%s-%s", topic, name)), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
 		consumer.WithConsumeGoroutineNums(1), consumer.WithConsumeTimeout(time.Minute))
-	do(t, err)
-	r := &reader{}
-	do(t, c.Subscribe(topic, consumer.MessageSelector{}, func(_ context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	mustSucceed(t, err)
+	r := &recordingConsumer{}
+	mustSucceed(t, c.Subscribe(topic, consumer.MessageSelector{}, func(_ context.Context, all ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		for _, m := range all {
-			r.seen = append(r.seen, string(m.Body))
+			r.handledBodies = append(r.handledBodies, string(m.Body))
 		}
 		return consumer.ConsumeSuccess, nil
 	}))
-	do(t, c.Start())
+	mustSucceed(t, c.Start())
 	var once sync.Once
 	r.stop = func() { once.Do(func() { _ = c.Shutdown() }) }
 	t.Cleanup(r.stop)
 	return r
 }
 
-func do(t *testing.T, err error) {
+func mustSucceed(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func alive(pid int) bool { return syscall.Kill(pid, 0) == nil }
+func isProcessAlive(pid int) bool { return syscall.Kill(pid, 0) == nil }
 
-func answers(addr string) bool {
+func acceptsConnections(addr string) bool {
 	c, err := net.DialTimeout("tcp", addr, time.Second)
 	if err != nil {
 		return false

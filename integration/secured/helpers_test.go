@@ -14,28 +14,28 @@ import (
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-type log struct {
+type logBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (l *log) Write(p []byte) (int, error) {
+func (l *logBuffer) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.buf.Write(p)
 }
 
-func (l *log) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.buf.String()
 }
 
-func (l *log) logger() *slog.Logger {
+func (l *logBuffer) logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(l, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-func open(t *testing.T, cfg sdknacos.Config) *sdknacos.Nacos {
+func openNacos(t *testing.T, cfg sdknacos.Config) *sdknacos.Nacos {
 	t.Helper()
 	cfg.CacheDir = tempdir.New(t)
 	n, err := sdknacos.Open(cfg)
@@ -52,15 +52,15 @@ func open(t *testing.T, cfg sdknacos.Config) *sdknacos.Nacos {
 	return n
 }
 
-func checkout(revision int64, services ...string) *sdk.Channel {
+func newCheckoutChannel(revision int64, services ...string) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: revision, State: sdk.Active, Services: services,
 		Share: sdk.PerColor[int]{Blue: 1, Green: 1}, Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
 	}
 }
 
-// publish publishes the rules.
-func publish(t *testing.T, n *sdknacos.Nacos, ch *sdk.Channel) {
+// publishRules publishes the rules.
+func publishRules(t *testing.T, n *sdknacos.Nacos, ch *sdk.Channel) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
@@ -72,12 +72,12 @@ func publish(t *testing.T, n *sdknacos.Nacos, ch *sdk.Channel) {
 	if err := n.SelfTest(ctx); err != nil {
 		t.Fatalf("self test: %v", err)
 	}
-	put(ctx, t, n, sdk.ChannelDataID(ch.Name), ch)
-	put(ctx, t, n, sdk.IndexDataID, ix)
+	replaceDocument(ctx, t, n, sdk.ChannelDataID(ch.Name), ch)
+	replaceDocument(ctx, t, n, sdk.IndexDataID, ix)
 }
 
-// put replaces a document.
-func put(ctx context.Context, t *testing.T, n *sdknacos.Nacos, dataID string, v interface{ Document() (string, error) }) {
+// replaceDocument replaces a document.
+func replaceDocument(ctx context.Context, t *testing.T, n *sdknacos.Nacos, dataID string, v interface{ Document() (string, error) }) {
 	t.Helper()
 	doc, err := v.Document()
 	if err != nil {
@@ -92,7 +92,7 @@ func put(ctx context.Context, t *testing.T, n *sdknacos.Nacos, dataID string, v 
 	}
 }
 
-func follow(t *testing.T, cfg sdknacos.Config, opts ...sdk.Option) *sdk.Client {
+func startSDKClient(t *testing.T, cfg sdknacos.Config, opts ...sdk.Option) *sdk.Client {
 	t.Helper()
 	cfg.CacheDir = tempdir.New(t)
 	all := append([]sdk.Option{sdk.WithLastGoodFile(""), sdk.WithLogger(cfg.Logger), sdk.WithPollInterval(time.Second)}, opts...)

@@ -21,9 +21,9 @@ import (
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// releases runs a release of a dubbo-go service and a timed job, with only the permissions of their
-// roles. The short form ends with the first share.
-func releases(t *testing.T, service, operator sdknacos.Config) {
+// testReleaseWithRolePermissions runs a release of a dubbo-go service and a timed job, with only
+// the permissions of their roles. The short form ends with the first share.
+func testReleaseWithRolePermissions(t *testing.T, service, operator sdknacos.Config) {
 	const channel = "trips"
 	ctx := t.Context()
 	must := func(_ any, err error) {
@@ -33,14 +33,14 @@ func releases(t *testing.T, service, operator sdknacos.Config) {
 		}
 	}
 	records := &sources.Registry{Nacos: operator, Group: "DEFAULT_GROUP"}
-	desk := store.New(open(t, operator), store.WithRegistry(records.InstancesByService), store.WithReplicas(map[string]int{"seat": 1, "fare": 1}),
+	desk := store.New(openNacos(t, operator), store.WithRegistry(records.InstancesByService), store.WithReplicas(map[string]int{"seat": 1, "fare": 1}),
 		store.WithPoll(250*time.Millisecond), store.WithSettle(200*time.Millisecond), store.WithQuiet(200*time.Millisecond), store.WithTimeout(eventually.Limit))
 	must(desk.Create(ctx, channel, []string{"seat", "fare"}))
 	seats, runs := map[sdk.Color]*dubbotest.Node{}, map[sdk.Color]*atomic.Int64{}
 	for _, color := range sdk.Colors {
-		seats[color], runs[color] = startDubbo(t, service, "seat", color.String(), "v1"), startJob(t, service, color)
+		seats[color], runs[color] = startDubboProcess(t, service, "seat", color.String(), "v1"), startJob(t, service, color)
 	}
-	gateway := startDubbo(t, service, "gateway", "", "v1")
+	gateway := startDubboProcess(t, service, "gateway", "", "v1")
 	awaitReports := func() {
 		eventually.True(t, "all processes report", func() bool {
 			all, _ := desk.Agents(ctx)
@@ -50,7 +50,7 @@ func releases(t *testing.T, service, operator sdknacos.Config) {
 	awaitReports()
 	must(desk.Activate(ctx, channel, sdk.Release{ID: "r1", Stable: sdk.Green}))
 	must(desk.Share(ctx, channel, sdk.PerColor[int]{Green: 1}))
-	wantCallsOn(t, gateway, sdk.Green)
+	checkCallsReachColor(t, gateway, sdk.Green)
 	eventually.True(t, "the job runs", func() bool { return runs[sdk.Blue].Load()+runs[sdk.Green].Load() > 0 })
 	if !soak.On() {
 		return
@@ -59,8 +59,8 @@ func releases(t *testing.T, service, operator sdknacos.Config) {
 		must(desk.Close(ctx, channel, color))
 		drained, other := runs[color].Load(), runs[color.Other()].Load()
 		seats[color].Stop()
-		startDubbo(t, service, "seat", color.String(), "v2")
-		wantCallsOn(t, gateway, color.Other())
+		startDubboProcess(t, service, "seat", color.String(), "v2")
+		checkCallsReachColor(t, gateway, color.Other())
 		eventually.True(t, "the other colour runs the job", func() bool { return runs[color.Other()].Load() >= other+2 })
 		if n := runs[color].Load() - drained; n > 0 {
 			t.Errorf("%d runs on %s after its certificate", n, color)
@@ -68,14 +68,14 @@ func releases(t *testing.T, service, operator sdknacos.Config) {
 		awaitReports()
 		must(desk.Open(ctx, channel, color))
 		must(desk.Share(ctx, channel, map[sdk.Color]sdk.PerColor[int]{sdk.Blue: {Blue: 1}, sdk.Green: {Green: 1}}[color]))
-		wantCallsOn(t, gateway, color)
+		checkCallsReachColor(t, gateway, color)
 		must(desk.Promote(ctx, channel, color))
 	}
 	must(desk.Share(ctx, channel, sdk.Both(1)))
 	must(desk.Finish(ctx, channel))
 }
 
-func wantCallsOn(t *testing.T, caller *dubbotest.Node, color sdk.Color) {
+func checkCallsReachColor(t *testing.T, caller *dubbotest.Node, color sdk.Color) {
 	t.Helper()
 	got := caller.Call("x.seat", "", 30, 1)
 	if len(got.Errors) > 0 {
@@ -88,12 +88,12 @@ func wantCallsOn(t *testing.T, caller *dubbotest.Node, color sdk.Color) {
 	}
 }
 
-// startDubbo starts a provider, or a caller if it has no colour. Only dubbo-go's configuration
+// startDubboProcess starts a provider, or a caller if it has no colour. Only dubbo-go's configuration
 // contains the address and the login. Providers register in both modes; the caller finds them by
 // application, which needs the most permissions.
-func startDubbo(t *testing.T, login sdknacos.Config, app, color, version string) *dubbotest.Node {
+func startDubboProcess(t *testing.T, login sdknacos.Config, app, color, version string) *dubbotest.Node {
 	t.Helper()
-	cfg := dubbotest.Config{App: app, Color: color, Version: version, Short: true, Env: []string{sdknacos.EnvGroup + "=" + login.Group}}
+	cfg := dubbotest.Config{App: app, Color: color, Version: version, UseAppStart: true, Env: []string{sdknacos.EnvGroup + "=" + login.Group}}
 	mode, role := "service", "consumer: {check: false, request-timeout: 2m, references: {x.seat: {interface: x.seat, check: false}}}"
 	if color == "" {
 		cfg.Consume = []string{"x.seat"}

@@ -24,8 +24,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// account creates a user of a broker with the script from the documentation.
-func account(t *testing.T, s *rocketmq.Server, kind, user string, env ...string) primitive.Credentials {
+// createBrokerAccount creates a user of a broker with the script from the documentation.
+func createBrokerAccount(t *testing.T, s *rocketmq.Server, kind, user string, env ...string) primitive.Credentials {
 	t.Helper()
 	const password = "a-password"
 	mqadmin, home, err := s.MQAdmin()
@@ -46,12 +46,12 @@ func account(t *testing.T, s *rocketmq.Server, kind, user string, env ...string)
 func TestBrokerWithACL(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.Options{
-		NoAutoTopics: true, NoAutoGroups: true, Admin: brokerRoot, DelayLevels: []time.Duration{time.Second},
+		NoAutoTopics: true, NoAutoGroups: true, Admin: brokerRootCredentials, DelayLevels: []time.Duration{time.Second},
 		Properties: map[string]string{"waitTimeMillsInSendQueue": "60000"},
 	})
 	sub := mq.Subscription{Group: "stock", Topic: "orders"}
-	operator := account(t, s, "operator", "ann")
-	service := account(t, s, "service", "shop", "TOPICS="+sub.Topic, "GROUPS_READ="+sub.Group)
+	operator := createBrokerAccount(t, s, "operator", "ann")
+	service := createBrokerAccount(t, s, "service", "shop", "TOPICS="+sub.Topic, "GROUPS_READ="+sub.Group)
 	names := []string{s.NameServer().Addr()}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*eventually.Limit)
 	defer cancel()
@@ -77,11 +77,11 @@ func TestBrokerWithACL(t *testing.T) {
 	}
 	for name, c := range map[string]rmq.Config{
 		"locks": {Credentials: service, QueueLock: true}, "no locks": {Credentials: service},
-		"without Get": {Credentials: accountWithoutGet(t, s, sub), QueueLock: true},
+		"without Get": {Credentials: createAccountWithoutGetPermission(t, s, sub), QueueLock: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.Group, c.NameServers = sub.Group, names
-			runner := consumes(ctx, t, c, sub.Topic)
+			runner := checkConsumeAndRetry(ctx, t, c, sub.Topic)
 			eventually.NoError(t, "the state of the group is read, or the refusal is reported", func() error {
 				g, mayGet := runner.Status().Groups[0], c.Credentials == service
 				if mayGet && g.Members == 1 && g.Unreadable == nil || !mayGet && remoting.IsForbidden(g.Unreadable) {
@@ -93,13 +93,14 @@ func TestBrokerWithACL(t *testing.T) {
 	}
 }
 
-var brokerRoot = primitive.Credentials{AccessKey: "root", SecretKey: "root-password"}
+var brokerRootCredentials = primitive.Credentials{AccessKey: "root", SecretKey: "root-password"}
 
-// accountWithoutGet creates a user with only the permissions that a plain consumer needs.
-func accountWithoutGet(t *testing.T, s *rocketmq.Server, sub mq.Subscription) primitive.Credentials {
+// createAccountWithoutGetPermission creates a user with only the permissions that a plain consumer
+// needs.
+func createAccountWithoutGetPermission(t *testing.T, s *rocketmq.Server, sub mq.Subscription) primitive.Credentials {
 	t.Helper()
 	const createUser, createACL = 3001, 3006
-	c := remoting.NewClient(remoting.Options{Credentials: remoting.Credentials(brokerRoot), Timeout: eventually.Limit})
+	c := remoting.NewClient(remoting.Options{Credentials: remoting.Credentials(brokerRootCredentials), Timeout: eventually.Limit})
 	defer c.Close()
 	_, err := c.Call(t.Context(), s.Broker().Addr(), createUser, map[string]string{"username": "plain"},
 		[]byte(`{"username":"plain","password":"a-password","userType":"Normal"}`))
@@ -114,9 +115,9 @@ func accountWithoutGet(t *testing.T, s *rocketmq.Server, sub mq.Subscription) pr
 	return primitive.Credentials{AccessKey: "plain", SecretKey: "a-password"}
 }
 
-// consumes checks that a service receives its own messages, also after its handler has failed once.
-// The consumer runs until the test ends.
-func consumes(ctx context.Context, t *testing.T, config rmq.Config, topic string) *mq.Runner {
+// checkConsumeAndRetry checks that a service receives its own messages, also after its handler has
+// failed once. The consumer runs until the test ends.
+func checkConsumeAndRetry(ctx context.Context, t *testing.T, config rmq.Config, topic string) *mq.Runner {
 	t.Helper()
 	source, err := sdk.NewMemorySource()
 	if err != nil {

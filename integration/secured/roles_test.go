@@ -20,30 +20,30 @@ import (
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// rolesGroup is the group of the rules in this test.
-const rolesGroup = "WITH_ROLES"
+// roleTestRulesGroup is the group of the rules in this test.
+const roleTestRulesGroup = "WITH_ROLES"
 
-// grant creates a user with the script from the documentation, and returns the configuration with
-// which it connects.
-func grant(t *testing.T, s *nacos.Server, kind, user string) sdknacos.Config {
+// createNacosUser creates a user with the script from the documentation, and returns the
+// configuration with which it connects.
+func createNacosUser(t *testing.T, s *nacos.Server, kind, user string) sdknacos.Config {
 	t.Helper()
 	const password = "a pass&word"
 	cmd := exec.CommandContext(t.Context(), "sh", filepath.Join("..", "..", "deploy", "nacos", "roles.sh"), kind, user, password)
-	cmd.Env = append(os.Environ(), "NACOS=http://"+s.Addr()+"/nacos", "NACOS_ADMIN="+nacos.Admin, "NACOS_ADMIN_PASSWORD="+nacos.AdminPassword, "GROUP="+rolesGroup)
+	cmd.Env = append(os.Environ(), "NACOS=http://"+s.Addr()+"/nacos", "NACOS_ADMIN="+nacos.Admin, "NACOS_ADMIN_PASSWORD="+nacos.AdminPassword, "GROUP="+roleTestRulesGroup)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v\n%s", cmd.Args, err, out)
 	}
-	return sdknacos.Config{Address: s.Addr(), Group: rolesGroup, Username: user, Password: password, Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler)}
+	return sdknacos.Config{Address: s.Addr(), Group: roleTestRulesGroup, Username: user, Password: password, Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler)}
 }
 
-// roles checks that each role of deploy/nacos/roles.sh has the permissions that it needs, and
-// that a service cannot change the rules.
-func roles(t *testing.T, w *securedServer) {
+// testRolePermissions checks that each role of deploy/nacos/roles.sh has the permissions that it
+// needs, and that a service cannot change the rules.
+func testRolePermissions(t *testing.T, w *securedServer) {
 	s := w.server
-	operator, service, viewer := grant(t, s, "operator", "ann"), grant(t, s, "service", "order"), grant(t, s, "viewer", "grafana")
-	desk, process, checks := open(t, operator), open(t, service), open(t, viewer)
-	publish(t, desk, checkout(1, "order"))
-	client := reads(t, service)
+	operator, service, viewer := createNacosUser(t, s, "operator", "ann"), createNacosUser(t, s, "service", "order"), createNacosUser(t, s, "viewer", "grafana")
+	desk, process, checks := openNacos(t, operator), openNacos(t, service), openNacos(t, viewer)
+	publishRules(t, desk, newCheckoutChannel(1, "order"))
+	client := startClientAndAwaitRules(t, service)
 	eventually.True(t, "the operator sees the report of the process", func() bool {
 		all, err := desk.Agents(t.Context())
 		if err != nil {
@@ -71,15 +71,17 @@ func roles(t *testing.T, w *securedServer) {
 			t.Errorf("a %s can change the rules", name)
 		}
 	}
-	t.Run("registry", func(t *testing.T) { registers(t, service, operator) })
-	t.Run("jobs", func(t *testing.T) { runsJobs(t, service, operator) })
-	t.Run("release", func(t *testing.T) { releases(t, grant(t, s, "service", "seat"), operator) })
+	t.Run("registry", func(t *testing.T) { testRegistryPermissions(t, service, operator) })
+	t.Run("jobs", func(t *testing.T) { testJobPermissions(t, service, operator) })
+	t.Run("release", func(t *testing.T) {
+		testReleaseWithRolePermissions(t, createNacosUser(t, s, "service", "seat"), operator)
+	})
 }
 
-// runsJobs checks that two processes can share members and claims, and receive notifications.
-func runsJobs(t *testing.T, service, operator sdknacos.Config) {
-	a, b := coordinator(t, service), coordinator(t, service)
-	coordtest.Together(t, a, b, job.Member{ID: "a"}, job.Member{ID: "b"})
+// testJobPermissions checks that two processes can share members and claims, and receive notifications.
+func testJobPermissions(t *testing.T, service, operator sdknacos.Config) {
+	a, b := openCoordinator(t, service), openCoordinator(t, service)
+	coordtest.CheckSharedMemberList(t, a, b, job.Member{ID: "a"}, job.Member{ID: "b"})
 	ctx, cancel := context.WithTimeout(t.Context(), eventually.Limit)
 	defer cancel()
 	const claim = "job.billing.settle.0"
@@ -98,13 +100,14 @@ func runsJobs(t *testing.T, service, operator sdknacos.Config) {
 	if got := eventually.Received(t, "the other process is told of the claim", reported); got != "taken" {
 		t.Errorf("told of %q", got)
 	}
-	if _, err := coordinator(t, operator).Jobs(ctx); err != nil {
+	if _, err := openCoordinator(t, operator).Jobs(ctx); err != nil {
 		t.Errorf("the operator lists jobs: %v", err)
 	}
 }
 
-// registers checks that a service can register instances and that the operator can list them.
-func registers(t *testing.T, service, operator sdknacos.Config) {
+// testRegistryPermissions checks that a service can register instances and that the operator can
+// list them.
+func testRegistryPermissions(t *testing.T, service, operator sdknacos.Config) {
 	connect := func(cfg sdknacos.Config) *naming.Client {
 		p, err := cfg.ClientParam(t.TempDir())
 		if err != nil {
@@ -135,7 +138,7 @@ func registers(t *testing.T, service, operator sdknacos.Config) {
 	}
 }
 
-func coordinator(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {
+func openCoordinator(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {
 	t.Helper()
 	c, err := jobnacos.Open(cfg)
 	if err != nil {

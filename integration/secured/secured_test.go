@@ -29,31 +29,31 @@ const tokenTTL = 12 * time.Second
 
 // securedServer contains a server that requires a login. Its gRPC port also supports TLS.
 type securedServer struct {
-	server *nacos.Server
-	files  tlstest.Files
-	admin  sdknacos.Config
-	nacos  *sdknacos.Nacos
+	server      *nacos.Server
+	tlsFiles    tlstest.Files
+	adminConfig sdknacos.Config
+	adminClient *sdknacos.Nacos
 }
 
 func newSecuredServer(t *testing.T, ttl time.Duration) *securedServer {
 	t.Helper()
-	w := &securedServer{files: tlstest.New(t)}
+	w := &securedServer{tlsFiles: tlstest.New(t)}
 	const tls = "nacos.remote.server.rpc.tls."
 	w.server = nacos.RunT(t, nacos.Options{Properties: map[string]string{
 		tls + "enableTls": "true", tls + "compatibility": "true",
-		tls + "certChainFile": "file:" + w.files.ServerCert, tls + "certPrivateKey": "file:" + w.files.ServerKey,
+		tls + "certChainFile": "file:" + w.tlsFiles.ServerCert, tls + "certPrivateKey": "file:" + w.tlsFiles.ServerKey,
 		"nacos.core.auth.caching.enabled": "false", // so that new roles apply at once
 	}}.WithLogin(ttl))
-	w.admin = sdknacos.Config{
+	w.adminConfig = sdknacos.Config{
 		Address: w.server.Addr(), Username: nacos.Admin, Password: nacos.AdminPassword, Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler),
 	}
-	w.nacos = open(t, w.admin)
-	publish(t, w.nacos, checkout(1, "order"))
+	w.adminClient = openNacos(t, w.adminConfig)
+	publishRules(t, w.adminClient, newCheckoutChannel(1, "order"))
 	return w
 }
 
-// front puts mutual TLS in front of both ports and returns the address.
-func (w *securedServer) front(t *testing.T) string {
+// startTLSProxy puts mutual TLS in front of both ports and returns the address.
+func (w *securedServer) startTLSProxy(t *testing.T) string {
 	t.Helper()
 	host, text, err := net.SplitHostPort(w.server.Addr())
 	if err != nil {
@@ -63,20 +63,20 @@ func (w *securedServer) front(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return net.JoinHostPort("127.0.0.1", strconv.Itoa(tlstest.FrontNacos(t, w.files.Server(t, true), host, port)))
+	return net.JoinHostPort("127.0.0.1", strconv.Itoa(tlstest.FrontNacos(t, w.tlsFiles.Server(t, true), host, port)))
 }
 
-// own returns a TLS configuration with a client certificate.
-func (w *securedServer) own() constant.TLSConfig {
-	return constant.TLSConfig{Enable: true, CaFile: w.files.CA, CertFile: w.files.ClientCert, KeyFile: w.files.ClientKey}
+// clientTLSConfig returns a TLS configuration with a client certificate.
+func (w *securedServer) clientTLSConfig() constant.TLSConfig {
+	return constant.TLSConfig{Enable: true, CaFile: w.tlsFiles.CA, CertFile: w.tlsFiles.ClientCert, KeyFile: w.tlsFiles.ClientKey}
 }
 
-func TestSecured(t *testing.T) {
+func TestNacosLoginAndTLS(t *testing.T) {
 	t.Parallel()
 	w := newSecuredServer(t, time.Hour)
 	for name, test := range map[string]func(*testing.T, *securedServer){
-		"wrong password": wrongPassword, "no user": noUser, "wrong namespace": wrongNamespace,
-		"TLS of the server": tlsOfServer, "TLS before the server": tlsBefore, "another CA": anotherCA, "roles": roles,
+		"wrong password": testWrongPassword, "no user": testMissingUser, "wrong namespace": testWrongNamespace,
+		"TLS of the server": testServerTLS, "TLS before the server": testTLSProxy, "another CA": testUntrustedCA, "roles": testRolePermissions,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -85,8 +85,9 @@ func TestSecured(t *testing.T) {
 	}
 }
 
-// saidOnce waits until the log contains a line with all texts, and checks that there is only one.
-func saidOnce(t *testing.T, l *log, texts ...string) {
+// checkLoggedOnce waits until the log contains a line with all texts, and checks that there is only
+// one.
+func checkLoggedOnce(t *testing.T, l *logBuffer, texts ...string) {
 	t.Helper()
 	count := func() (n int) {
 		for line := range strings.Lines(l.String()) {
@@ -111,16 +112,16 @@ func saidOnce(t *testing.T, l *log, texts ...string) {
 	}
 }
 
-func wrongPassword(t *testing.T, w *securedServer) {
-	var l log
-	cfg := w.admin
+func testWrongPassword(t *testing.T, w *securedServer) {
+	var l logBuffer
+	cfg := w.adminConfig
 	cfg.Password, cfg.Logger = "wrong-secret", l.logger()
-	client := follow(t, cfg, sdk.WithStartTimeout(time.Hour))
+	client := startSDKClient(t, cfg, sdk.WithStartTimeout(time.Hour))
 	eventually.True(t, "the source was asked", func() bool { return client.Stats().LoadErrors > 3 })
 	if got := client.Rules().Origin(); got != sdk.NotLoaded {
 		t.Errorf("origin %v, want not-loaded: the process stays closed", got)
 	}
-	saidOnce(t, &l, "the rules cannot be read", `login of user \"nacos\"`, "user exist or password is right", w.server.Addr())
+	checkLoggedOnce(t, &l, "the rules cannot be read", `login of user \"nacos\"`, "user exist or password is right", w.server.Addr())
 	err := client.Links().Source.Err
 	if err == nil || !strings.Contains(err.Error(), "login of user") {
 		t.Errorf("source %v, want a refused login", err)
@@ -130,36 +131,36 @@ func wrongPassword(t *testing.T, w *securedServer) {
 	}
 }
 
-func noUser(t *testing.T, w *securedServer) {
-	cfg := w.admin
+func testMissingUser(t *testing.T, w *securedServer) {
+	cfg := w.adminConfig
 	cfg.Username, cfg.Password = "", ""
-	_, err := open(t, cfg).Load(t.Context(), sdk.IndexDataID)
+	_, err := openNacos(t, cfg).Load(t.Context(), sdk.IndexDataID)
 	if err == nil || !strings.Contains(err.Error(), "check user exist or password is right") || !strings.Contains(err.Error(), w.server.Addr()) {
 		t.Fatalf("Load: error %v, want what the server says, and the address", err)
 	}
-	if list, err := open(t, cfg).Agents(t.Context()); err == nil {
+	if list, err := openNacos(t, cfg).Agents(t.Context()); err == nil {
 		t.Errorf("Agents = %v without an error, though the server refuses to list them", list)
 	}
-	if list, err := coordinator(t, cfg).Members(t.Context(), "billing"); err == nil {
+	if list, err := openCoordinator(t, cfg).Members(t.Context(), "billing"); err == nil {
 		t.Errorf("Members = %v without an error, though the server refuses to list them", list)
 	}
 }
 
-// wrongNamespace covers a namespace that does not exist. Nacos does not report this and returns no
+// testWrongNamespace covers a namespace that does not exist. Nacos does not report this and returns no
 // documents.
-func wrongNamespace(t *testing.T, w *securedServer) {
-	var l log
-	cfg := w.admin
+func testWrongNamespace(t *testing.T, w *securedServer) {
+	var l logBuffer
+	cfg := w.adminConfig
 	cfg.Namespace, cfg.Logger = "nowhere", l.logger()
-	client := follow(t, cfg)
+	client := startSDKClient(t, cfg)
 	eventually.True(t, "it is empty", func() bool { return client.Links().Empty })
-	saidOnce(t, &l, "no index of rules", `namespace \"nowhere\"`, w.server.Addr())
+	checkLoggedOnce(t, &l, "has no index document", `namespace \"nowhere\"`, w.server.Addr())
 }
 
-// reads waits until a client follows the rules and has sent a report.
-func reads(t *testing.T, cfg sdknacos.Config) *sdk.Client {
+// startClientAndAwaitRules waits until a client follows the rules and has sent a report.
+func startClientAndAwaitRules(t *testing.T, cfg sdknacos.Config) *sdk.Client {
 	t.Helper()
-	client := follow(t, cfg)
+	client := startSDKClient(t, cfg)
 	eventually.True(t, "the rules are read", func() bool { return client.Rules().Channel("checkout") != nil })
 	eventually.True(t, "it has reported", func() bool { return client.Stats().Reports > 0 })
 	eventually.NoError(t, "both links work", func() error {
@@ -169,26 +170,26 @@ func reads(t *testing.T, cfg sdknacos.Config) *sdk.Client {
 	return client
 }
 
-// tlsOfServer covers Nacos' own TLS for gRPC. The login is not encrypted.
-func tlsOfServer(t *testing.T, w *securedServer) {
-	cfg := w.admin
-	cfg.TLS, cfg.Scheme = constant.TLSConfig{Enable: true, CaFile: w.files.CA}, "http"
-	reads(t, cfg)
+// testServerTLS covers Nacos' own TLS for gRPC. The login is not encrypted.
+func testServerTLS(t *testing.T, w *securedServer) {
+	cfg := w.adminConfig
+	cfg.TLS, cfg.Scheme = constant.TLSConfig{Enable: true, CaFile: w.tlsFiles.CA}, "http"
+	startClientAndAwaitRules(t, cfg)
 }
 
-// tlsBefore covers a TLS proxy in front of Nacos, for gRPC and for the login.
-func tlsBefore(t *testing.T, w *securedServer) {
-	cfg := w.admin
-	cfg.Address, cfg.TLS = w.front(t), w.own()
-	reads(t, cfg)
+// testTLSProxy covers a TLS proxy in front of Nacos, for gRPC and for the login.
+func testTLSProxy(t *testing.T, w *securedServer) {
+	cfg := w.adminConfig
+	cfg.Address, cfg.TLS = w.startTLSProxy(t), w.clientTLSConfig()
+	startClientAndAwaitRules(t, cfg)
 }
 
-func anotherCA(t *testing.T, w *securedServer) {
-	var l log
-	cfg := w.admin
+func testUntrustedCA(t *testing.T, w *securedServer) {
+	var l logBuffer
+	cfg := w.adminConfig
 	cfg.TLS, cfg.Scheme, cfg.Logger = constant.TLSConfig{Enable: true, CaFile: tlstest.New(t).CA}, "http", l.logger()
-	client := follow(t, cfg)
-	saidOnce(t, &l, "the rules cannot be read", "certificate signed by unknown authority", w.server.Addr())
+	client := startSDKClient(t, cfg)
+	checkLoggedOnce(t, &l, "the rules cannot be read", "certificate signed by unknown authority", w.server.Addr())
 	if got := client.Rules().Origin(); got == sdk.FromSource {
 		t.Errorf("origin %v, want nothing read", got)
 	}
@@ -201,18 +202,18 @@ func TestTokenIsRenewed(t *testing.T) {
 	}
 	t.Parallel()
 	w := newSecuredServer(t, tokenTTL)
-	client := reads(t, w.admin)
+	client := startClientAndAwaitRules(t, w.adminConfig)
 	var token string
 	eventually.True(t, "a new token is valid", func() bool {
-		token = login(t, w)
-		return ask(t, w, token) == http.StatusOK
+		token = fetchAccessToken(t, w)
+		return readIndexStatusCode(t, w, token) == http.StatusOK
 	})
 	began := time.Now()
 	eventually.True(t, "two lifetimes have passed", func() bool { return time.Since(began) > 2*tokenTTL+2*time.Second })
-	if code := ask(t, w, token); code != http.StatusForbidden {
+	if code := readIndexStatusCode(t, w, token); code != http.StatusForbidden {
 		t.Errorf("status %d with the old token, want 403: does it expire at all?", code)
 	}
-	publish(t, w.nacos, checkout(2, "order", "payment"))
+	publishRules(t, w.adminClient, newCheckoutChannel(2, "order", "payment"))
 	eventually.True(t, "the next revision", func() bool {
 		ch := client.Rules().Channel("checkout")
 		return ch != nil && ch.Revision == 2
@@ -220,8 +221,8 @@ func TestTokenIsRenewed(t *testing.T) {
 	t.Logf("%d load errors, %d report errors in %v", client.Stats().LoadErrors, client.Stats().ReportErrors, time.Since(began).Round(time.Second))
 }
 
-// login returns a token.
-func login(t *testing.T, w *securedServer) string {
+// fetchAccessToken returns a token.
+func fetchAccessToken(t *testing.T, w *securedServer) string {
 	t.Helper()
 	res, err := http.PostForm("http://"+w.server.Addr()+"/nacos/v3/auth/user/login", url.Values{"username": {nacos.Admin}, "password": {nacos.AdminPassword}})
 	if err != nil {
@@ -241,8 +242,8 @@ func login(t *testing.T, w *securedServer) string {
 	return answer.AccessToken
 }
 
-// ask reads the index over HTTP and returns the status code.
-func ask(t *testing.T, w *securedServer, token string) int {
+// readIndexStatusCode reads the index over HTTP and returns the status code.
+func readIndexStatusCode(t *testing.T, w *securedServer, token string) int {
 	t.Helper()
 	v := url.Values{"dataId": {sdk.IndexDataID}, "groupName": {sdk.Group}, "namespaceId": {"public"}, "accessToken": {token}}
 	res, err := http.Get("http://" + w.server.Addr() + "/nacos/v3/client/cs/config?" + v.Encode())

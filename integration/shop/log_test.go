@@ -17,41 +17,41 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// checkInterval is the interval between two checks of a condition.
-const checkInterval = 100 * time.Millisecond
+// pollInterval is the interval between two checks of a condition.
+const pollInterval = 100 * time.Millisecond
 
 // releaseLog collects the release's documents from Nacos, because the shop deletes them at its end.
 // Each version of the history contains all earlier entries, so a late update loses nothing.
 type releaseLog struct {
-	mu      sync.Mutex
-	history map[int64]*sdk.Channel       // by revision
-	drained map[sdk.Color]map[int64]bool // times of the certificates in milliseconds
+	mu               sync.Mutex
+	history          map[int64]*sdk.Channel       // by revision
+	certificateTimes map[sdk.Color]map[int64]bool // times of the certificates in milliseconds
 }
 
 // watchRelease collects the release's documents until the test ends.
 func watchRelease(t *testing.T, addr string) *releaseLog {
 	t.Helper()
 	n := rulestest.Open(t, addr, rulesGroup)
-	l := &releaseLog{history: map[int64]*sdk.Channel{}, drained: map[sdk.Color]map[int64]bool{sdk.Blue: {}, sdk.Green: {}}}
+	l := &releaseLog{history: map[int64]*sdk.Channel{}, certificateTimes: map[sdk.Color]map[int64]bool{sdk.Blue: {}, sdk.Green: {}}}
 	watch := func(dataID string, changed func(string)) {
 		if _, err := n.Watch(dataID, changed); err != nil {
 			t.Fatal(err)
 		}
 	}
-	watch(store.HistoryPrefix+channel, l.published)
+	watch(store.HistoryPrefix+channelName, l.onHistory)
 	for _, color := range sdk.Colors {
-		watch(store.CertificatePrefix+channel+"."+color.String(), func(text string) { l.certified(color, text) })
+		watch(store.CertificatePrefix+channelName+"."+color.String(), func(text string) { l.onCertificate(color, text) })
 	}
 	return l
 }
 
-// published processes the channel's history.
-func (l *releaseLog) published(text string) {
+// onHistory processes the channel's history.
+func (l *releaseLog) onHistory(text string) {
 	var history struct {
 		Entries []store.Entry `yaml:"entries"`
 	}
 	if err := yaml.Unmarshal([]byte(text), &history); err != nil {
-		return // judge will detect the missing entries
+		return // checkJavaCalls will detect the missing entries
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -62,19 +62,19 @@ func (l *releaseLog) published(text string) {
 	}
 }
 
-// certified processes a certificate.
-func (l *releaseLog) certified(color sdk.Color, text string) {
+// onCertificate processes a certificate.
+func (l *releaseLog) onCertificate(color sdk.Color, text string) {
 	var c store.Certificate
 	if err := json.Unmarshal([]byte(text), &c); err != nil || !c.Drained {
-		return // judge will detect the missing certificate
+		return // checkJavaCalls will detect the missing certificate
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.drained[color][c.At.UnixMilli()] = true
+	l.certificateTimes[color][c.At.UnixMilli()] = true
 }
 
-// revisions returns the channel's documents, sorted by revision.
-func (l *releaseLog) revisions() []*sdk.Channel {
+// sortedRevisions returns the channel's documents, sorted by revision.
+func (l *releaseLog) sortedRevisions() []*sdk.Channel {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var all []*sdk.Channel
@@ -85,45 +85,47 @@ func (l *releaseLog) revisions() []*sdk.Channel {
 	return all
 }
 
-// finished reports whether the channel is idle again.
-func (l *releaseLog) finished() bool {
-	all := l.revisions()
+// isFinished reports whether the channel is idle again.
+func (l *releaseLog) isFinished() bool {
+	all := l.sortedRevisions()
 	was := slices.ContainsFunc(all, (*sdk.Channel).IsActive)
 	return was && !all[len(all)-1].IsActive()
 }
 
-// await waits for the condition while the shop runs.
-func (l *releaseLog) await(t *testing.T, shop *proc.Process, limit time.Duration, what string, ok func() bool) {
+// awaitCondition waits for the condition while the shop runs.
+func (l *releaseLog) awaitCondition(t *testing.T, shop *proc.Process, limit time.Duration, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(limit)
 	for !ok() {
 		select {
 		case <-shop.Done():
 			t.Fatalf("the shop has ended (%v) before %s", shop.Err(), what)
-		case <-time.After(checkInterval):
+		case <-time.After(pollInterval):
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", limit, what)
+			t.Fatalf("timed out after %v waiting until: %s", limit, what)
 		}
 	}
 }
 
-// span is a period of time.
-type span struct{ begin, end time.Time }
+// timeRange is a period of time.
+type timeRange struct{ begin, end time.Time }
 
-// meets reports whether the span overlaps the period between from and to.
-func (s span) meets(from, to time.Time) bool { return !to.Before(s.begin) && !from.After(s.end) }
+// overlaps reports whether the span overlaps the period between from and to.
+func (s timeRange) overlaps(from, to time.Time) bool {
+	return !to.Before(s.begin) && !from.After(s.end)
+}
 
-// drains returns the periods in which each colour was drained: from its certificate until the next
-// document that returns the colour to service.
-func (l *releaseLog) drains() map[sdk.Color][]span {
-	all := l.revisions()
+// drainedPeriods returns the periods in which each colour was drained: from its certificate until
+// the next document that returns the colour to service.
+func (l *releaseLog) drainedPeriods() map[sdk.Color][]timeRange {
+	all := l.sortedRevisions()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	spans := map[sdk.Color][]span{}
-	for color, seen := range l.drained {
+	spans := map[sdk.Color][]timeRange{}
+	for color, seen := range l.certificateTimes {
 		for ms := range seen {
-			s := span{begin: time.UnixMilli(ms)}
+			s := timeRange{begin: time.UnixMilli(ms)}
 			for _, ch := range all {
 				if s.end.IsZero() && ch.Publish.At.After(s.begin) && ch.Stage.Of(color) != sdk.Out {
 					s.end = ch.Publish.At
@@ -135,24 +137,24 @@ func (l *releaseLog) drains() map[sdk.Color][]span {
 	return spans
 }
 
-// aborts returns the periods in which requests may cross. The shop has one abort. This is the only
-// step that removes the share and the consumers of a colour in the same publish.
-func (l *releaseLog) aborts() (spans []span) {
-	all := l.revisions()
+// abortPeriods returns the periods in which requests may cross. The shop has one abort. This is the
+// only step that removes the share and the consumers of a colour in the same publish.
+func (l *releaseLog) abortPeriods() (spans []timeRange) {
+	all := l.sortedRevisions()
 	for i := 1; i < len(all); i++ {
 		for _, color := range sdk.Colors {
 			if all[i-1].Share.Of(color) > 0 && all[i].Share.Of(color) == 0 && all[i].Stage.Of(color) < sdk.Consuming && all[i].IsActive() {
 				at := all[i].Publish.At // whole seconds
-				spans = append(spans, span{at, at.Add(time.Second + abortWindow)})
+				spans = append(spans, timeRange{at, at.Add(time.Second + abortWindow)})
 			}
 		}
 	}
 	return spans
 }
 
-// active returns the period in which requests stay on one colour.
-func (l *releaseLog) active() (s span) {
-	for _, ch := range l.revisions() {
+// activePeriod returns the period in which requests stay on one colour.
+func (l *releaseLog) activePeriod() (s timeRange) {
+	for _, ch := range l.sortedRevisions() {
 		switch {
 		case ch.IsActive() && s.begin.IsZero():
 			s.begin = ch.Publish.At
@@ -163,52 +165,52 @@ func (l *releaseLog) active() (s span) {
 	return s
 }
 
-// node is one process in the tree of calls in a reply.
-type node struct {
-	Service string    `json:"s"`
-	Color   sdk.Color `json:"c"`
-	Version string    `json:"v"`
-	PID     int       `json:"p"`
-	Calls   []*node   `json:"k"`
+// callNode is one process in the tree of calls in a reply.
+type callNode struct {
+	Service string      `json:"s"`
+	Color   sdk.Color   `json:"c"`
+	Version string      `json:"v"`
+	PID     int         `json:"p"`
+	Calls   []*callNode `json:"k"`
 }
 
-// colors adds the colours of the channel in the tree to seen.
-func (n *node) colors(seen map[sdk.Color]bool) {
+// collectColors adds the colours of the channel in the tree to seen.
+func (n *callNode) collectColors(seen map[sdk.Color]bool) {
 	if n.Service != "ledger" && n.Color != sdk.Neutral { // ledger is in the other channel
 		seen[n.Color] = true
 	}
 	for _, c := range n.Calls {
-		c.colors(seen)
+		c.collectColors(seen)
 	}
 }
 
-// judge checks the results of the Java caller. A reply contains the IDs of the processes that have
-// served it. Each of these processes runs either before or after a drain, so there must be no drain
-// between the first and the last occurrence of a reply.
-func (l *releaseLog) judge(t *testing.T, loaded time.Time, load javacaller.Tally) {
+// checkJavaCalls checks the results of the Java caller. A reply contains the IDs of the processes
+// that have served it. Each of these processes runs either before or after a drain, so there must
+// be no drain between the first and the last occurrence of a reply.
+func (l *releaseLog) checkJavaCalls(t *testing.T, loaded time.Time, load javacaller.Tally) {
 	t.Helper()
-	drains, active, aborts := l.drains(), l.active(), l.aborts()
-	if n := len(drains[sdk.Blue]) + len(drains[sdk.Green]); n != certificates || len(aborts) != 1 {
-		t.Errorf("drained: %v, aborted: %v, want %d drains and 1 abort", drains, aborts, certificates)
+	drains, active, aborts := l.drainedPeriods(), l.activePeriod(), l.abortPeriods()
+	if n := len(drains[sdk.Blue]) + len(drains[sdk.Green]); n != expectedCertificates || len(aborts) != 1 {
+		t.Errorf("drained: %v, aborted: %v, want %d drains and 1 abort", drains, aborts, expectedCertificates)
 	}
 	if loaded.After(active.begin.Add(time.Second)) {
 		t.Errorf("the load began %v after the release, want before it", loaded.Sub(active.begin))
 	}
-	if load.Failed() > load.GivenUp() || load.Total() < leastCalls {
-		t.Errorf("%d of %d Java calls failed, want none of at least %d: %v", load.Failed(), load.Total(), leastCalls, load.Errors)
+	if load.Failed() > load.GivenUp() || load.Total() < minCalls {
+		t.Errorf("%d of %d Java calls failed, want none of at least %d: %v", load.Failed(), load.Total(), minCalls, load.Errors)
 	}
 	crossed, inAbort := 0, 0
 	for text, c := range load.Replies {
-		var tree node
+		var tree callNode
 		if err := json.Unmarshal([]byte(text), &tree); err != nil || tree.Service != "order" {
 			t.Fatalf("reply %q: %v", text, err)
 		}
 		seen := map[sdk.Color]bool{}
-		tree.colors(seen)
+		tree.collectColors(seen)
 		for color := range seen {
 			for _, s := range drains[color] {
-				if s.meets(c.First, c.Last) {
-					t.Errorf("%d Java calls at %s reached %s, which was drained from %s: %s", c.N, at(c.First), color, at(s.begin), text)
+				if s.overlaps(c.First, c.Last) {
+					t.Errorf("%d Java calls at %s reached %s, which was drained from %s: %s", c.N, formatTime(c.First), color, formatTime(s.begin), text)
 				}
 			}
 		}
@@ -216,27 +218,28 @@ func (l *releaseLog) judge(t *testing.T, loaded time.Time, load javacaller.Tally
 			continue
 		}
 		switch {
-		case slices.ContainsFunc(aborts, func(s span) bool { return s.meets(c.First, c.Last) }):
+		case slices.ContainsFunc(aborts, func(s timeRange) bool { return s.overlaps(c.First, c.Last) }):
 			inAbort += c.N
-		case c.First.After(active.begin.Add(settled)) && c.Last.Before(active.end.Add(-told)):
+		case c.First.After(active.begin.Add(activationGracePeriod)) && c.Last.Before(active.end.Add(-maxPublishReportDelay)):
 			crossed += c.N
-			t.Errorf("%d Java calls at %s were served by both colours: %s", c.N, at(c.First), text)
+			t.Errorf("%d Java calls at %s were served by both colours: %s", c.N, formatTime(c.First), text)
 		}
 	}
-	t.Logf("Java caller: %d calls, %d failed, %d crossed (%d in the abort window); drained: %s", load.Total(), load.Failed(), crossed, inAbort, describe(drains))
+	t.Logf("Java caller: %d calls, %d failed, %d crossed (%d in the abort window); drained: %s", load.Total(), load.Failed(), crossed, inAbort, describeDrains(drains))
 }
 
-// settled is how long after the activation requests may still use both colours: the processes must
-// read the document, and earlier requests must end.
-const settled = 5 * time.Second
+// activationGracePeriod is how long after the activation requests may still use both colours: the
+// processes must read the document, and earlier requests must end.
+const activationGracePeriod = 5 * time.Second
 
-// told is the maximum delay with which the shop reports a publish, because it reads the document
-// once more first. After the end of the release, requests need not stay on one colour.
-const told = 5 * time.Second
+// maxPublishReportDelay is the maximum delay with which the shop reports a publish, because it
+// reads the document once more first. After the end of the release, requests need not stay on one
+// colour.
+const maxPublishReportDelay = 5 * time.Second
 
-func at(t time.Time) string { return t.Format("15:04:05.000") }
+func formatTime(t time.Time) string { return t.Format("15:04:05.000") }
 
-func describe(drains map[sdk.Color][]span) (text string) {
+func describeDrains(drains map[sdk.Color][]timeRange) (text string) {
 	for _, color := range sdk.Colors {
 		for _, s := range drains[color] {
 			text += fmt.Sprintf("%s for %.0f s; ", color, s.end.Sub(s.begin).Seconds())

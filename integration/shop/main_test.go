@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 )
 
-const shop program.Command = "examples/shop"
+const shopCommand program.Command = "examples/shop"
 
 func TestMain(m *testing.M) {
-	os.Exit(loopback.Shared(m, nacos.Prepare, javacaller.Prepare, rocketmq.Prepare, shop.Build))
+	os.Exit(loopback.Shared(m, nacos.Prepare, javacaller.Prepare, rocketmq.Prepare, shopCommand.Build))
 }

@@ -20,24 +20,24 @@ const (
 	runID         = "integration"
 	rulesGroup    = "BLUE_GREEN_" + runID
 	registryGroup = "SHOP_" + runID
-	// channel is the channel of the release.
-	channel = "shop"
-	// certificates is the number of drains in the release: blue twice, green once.
-	certificates = 3
-	// startLimit and releaseLimit are the time limits of the run.
-	startLimit   = 2 * eventually.Limit
-	releaseLimit = 10 * time.Minute
+	// channelName is the channel of the release.
+	channelName = "shop"
+	// expectedCertificates is the number of drains in the release: blue twice, green once.
+	expectedCertificates = 3
+	// startTimeout and releaseTimeout are the time limits of the run.
+	startTimeout   = 2 * eventually.Limit
+	releaseTimeout = 10 * time.Minute
 	// abortWindow is how long after an abort requests may cross.
 	abortWindow = 3 * time.Second
-	// threads and gap define the load of the Java caller: about 4 purchases per second with a
+	// loadThreads and gap define the load of the Java caller: about 4 purchases per second with a
 	// dozen calls each. The shop has its own load on the same machine.
-	threads = 2
-	gap     = 500 * time.Millisecond
+	loadThreads  = 2
+	callInterval = 500 * time.Millisecond
 	// callTimeout is long enough for a call to order in which one of its own calls times out after
 	// 3 s and is retried. A slow machine must not cause a failure.
 	callTimeout = 10 * time.Second
-	// leastCalls is less than the number of calls in any complete release.
-	leastCalls = 100
+	// minCalls is less than the number of calls in any complete release.
+	minCalls = 100
 )
 
 // TestReleaseWithAJavaCaller runs examples/shop with a real Nacos. It must exit with code 0, as
@@ -52,14 +52,14 @@ func TestReleaseWithAJavaCaller(t *testing.T) {
 	})
 	log := watchRelease(t, server.Addr())
 	verdictFile := filepath.Join(t.TempDir(), "verdict.json")
-	run := start(t, "-fast", "-nacos", server.Addr(), "-rocketmq", messages.NameServer().Addr(), "-run", runID, "-json", verdictFile)
+	run := startShop(t, "-fast", "-nacos", server.Addr(), "-rocketmq", messages.NameServer().Addr(), "-run", runID, "-json", verdictFile)
 
-	log.await(t, run, startLimit, "the Java caller reaches order", func() bool { return reaches(t, java) })
-	if err := java.Load(threads, gap); err != nil {
+	log.awaitCondition(t, run, startTimeout, "the Java caller reaches order", func() bool { return javaCallsSucceed(t, java) })
+	if err := java.Load(loadThreads, callInterval); err != nil {
 		t.Fatal(err)
 	}
 	loaded := time.Now()
-	log.await(t, run, releaseLimit, "the release ends", log.finished)
+	log.awaitCondition(t, run, releaseTimeout, "the release ends", log.isFinished)
 	load, err := java.StopLoad()
 	if err != nil {
 		t.Fatal(err)
@@ -70,14 +70,14 @@ func TestReleaseWithAJavaCaller(t *testing.T) {
 		t.Fatal("the shop does not end after its release")
 	}
 	t.Logf("%s", run.Tail(200))
-	judgeVerdict(t, run, verdictFile)
-	log.judge(t, loaded, load)
+	checkVerdict(t, run, verdictFile)
+	log.checkJavaCalls(t, loaded, load)
 }
 
-// start starts the demonstration.
-func start(t *testing.T, args ...string) *proc.Process {
+// startShop starts the demonstration.
+func startShop(t *testing.T, args ...string) *proc.Process {
 	t.Helper()
-	exe, err := shop.Path()
+	exe, err := shopCommand.Path()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,8 +94,8 @@ func start(t *testing.T, args ...string) *proc.Process {
 	return p
 }
 
-// reaches reports whether several consecutive Java calls are answered.
-func reaches(t *testing.T, java *javacaller.Caller) bool {
+// javaCallsSucceed reports whether several consecutive Java calls are answered.
+func javaCallsSucceed(t *testing.T, java *javacaller.Caller) bool {
 	t.Helper()
 	tally, err := java.Call(1, 0)
 	if err == nil && tally.Failed() == 0 {
@@ -107,9 +107,9 @@ func reaches(t *testing.T, java *javacaller.Caller) bool {
 	return tally.Failed() == 0
 }
 
-// judgeVerdict checks the verdict of the shop. The processes also count calls of the Java caller
+// checkVerdict checks the verdict of the shop. The processes also count calls of the Java caller
 // that they receive while they are drained.
-func judgeVerdict(t *testing.T, shop *proc.Process, file string) {
+func checkVerdict(t *testing.T, shop *proc.Process, file string) {
 	t.Helper()
 	if err := shop.Err(); err != nil {
 		t.Errorf("the shop ended with %v, want exit code 0", err)
@@ -129,7 +129,7 @@ func judgeVerdict(t *testing.T, shop *proc.Process, file string) {
 	if err := json.Unmarshal(text, &v); err != nil {
 		t.Fatal(err)
 	}
-	if !v.OK || v.Failed != 0 || v.OnDrained == nil || *v.OnDrained != 0 || v.Certificates != certificates || v.Roots == 0 {
-		t.Errorf("verdict %s, want ok with %d certificates", text, certificates)
+	if !v.OK || v.Failed != 0 || v.OnDrained == nil || *v.OnDrained != 0 || v.Certificates != expectedCertificates || v.Roots == 0 {
+		t.Errorf("verdict %s, want ok with %d certificates", text, expectedCertificates)
 	}
 }

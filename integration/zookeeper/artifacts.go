@@ -11,20 +11,20 @@ import (
 const Version = "3.8.4"
 
 //go:embed pom.xml
-var pom []byte
+var mavenPOM []byte
 
 //go:embed artifacts.sha256
-var sums []byte
+var jarChecksums []byte
 
-func bundle() javabundle.Bundle {
+func javaBundle() javabundle.Bundle {
 	return javabundle.Bundle{
-		Name: "zookeeper-" + Version, POM: pom, Sums: sums,
-		Resources: map[string][]byte{"logback.xml": []byte(logging)},
+		Name: "zookeeper-" + Version, POM: mavenPOM, Checksums: jarChecksums,
+		Resources: map[string][]byte{"logback.xml": []byte(logbackConfig)},
 	}
 }
 
-// logging limits the output of the server to messages that are useful for errors.
-const logging = `<configuration>
+// logbackConfig limits the output of the server to messages that are useful for errors.
+const logbackConfig = `<configuration>
   <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
     <encoder><pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} %msg%n</pattern></encoder>
   </appender>
@@ -35,6 +35,6 @@ const logging = `<configuration>
 // Prepare downloads and checks the server's artifacts (8 MB, once per machine), so that a later
 // Start needs no network. Pass it to loopback.Main.
 func Prepare(ctx context.Context) error {
-	_, err := bundle().Resolve(ctx)
+	_, err := javaBundle().Resolve(ctx)
 	return err
 }

@@ -41,17 +41,17 @@ type Options struct {
 
 // Server is a running ZooKeeper. Its methods may be called concurrently.
 type Server struct {
-	opts  Options
-	home  string
-	files *javabundle.Resolved
+	opts      Options
+	homeDir   string
+	javaFiles *javabundle.Resolved
 
 	mu      sync.Mutex // serializes Stop, Kill and Restart
 	process *proc.Process
 }
 
 const (
-	startLimit = 5 * time.Minute // a second is normal, but a busy machine is slow
-	stopGrace  = 5 * time.Second
+	startTimeout    = 5 * time.Minute // a second is normal, but a busy machine is slow
+	stopGracePeriod = 5 * time.Second
 )
 
 // Start starts a server and returns when it answers. Stop must be called at the end; the end of ctx
@@ -67,7 +67,7 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 	if opts.Tick == 0 {
 		opts.Tick = 500 * time.Millisecond
 	}
-	files, err := bundle().Resolve(ctx)
+	files, err := javaBundle().Resolve(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -75,8 +75,8 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("zookeeper: %w", err)
 	}
-	s := &Server{opts: opts, home: home, files: files}
-	if err := errors.Join(os.WriteFile(s.config(), []byte(s.settings()), 0o600), s.launch(ctx)); err != nil {
+	s := &Server{opts: opts, homeDir: home, javaFiles: files}
+	if err := errors.Join(os.WriteFile(s.configPath(), []byte(s.configText()), 0o600), s.launch(ctx)); err != nil {
 		s.Stop()
 		return nil, fmt.Errorf("zookeeper: %w", err)
 	}
@@ -86,9 +86,9 @@ func Start(ctx context.Context, opts Options) (*Server, error) {
 // Addr returns the address for clients, such as "127.0.0.1:2181".
 func (s *Server) Addr() string { return net.JoinHostPort(s.opts.Host, strconv.Itoa(s.opts.Port)) }
 
-func (s *Server) config() string { return filepath.Join(s.home, "zoo.cfg") }
+func (s *Server) configPath() string { return filepath.Join(s.homeDir, "zoo.cfg") }
 
-func (s *Server) settings() string {
+func (s *Server) configText() string {
 	listen := s.opts.Host
 	if s.opts.Space != nil {
 		listen = "0.0.0.0"
@@ -101,22 +101,22 @@ admin.enableServer=false
 maxClientCnxns=0
 forceSync=no
 4lw.commands.whitelist=srvr
-`, s.opts.Tick.Milliseconds(), filepath.Join(s.home, "data"), s.opts.Port, listen)
+`, s.opts.Tick.Milliseconds(), filepath.Join(s.homeDir, "data"), s.opts.Port, listen)
 }
 
 // launch starts the process and waits until it answers.
 func (s *Server) launch(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	cfg := proc.Config{
-		Path: s.files.Java, Dir: s.home, Output: s.opts.Output,
-		Args: javabundle.Flags(
+		Path: s.javaFiles.JavaPath, Dir: s.homeDir, Output: s.opts.Output,
+		Args: javabundle.JVMFlags(
 			"-Xmx128m",
-			"-cp", s.files.ClassPath(), "org.apache.zookeeper.server.ZooKeeperServerMain", s.config(),
+			"-cp", s.javaFiles.ClassPath(), "org.apache.zookeeper.server.ZooKeeperServerMain", s.configPath(),
 		),
 	}
 	if s.opts.Space != nil {
-		cfg.Enter = s.opts.Space.Enter
+		cfg.EnterNamespace = s.opts.Space.Enter
 	}
 	p, err := proc.Start(cfg)
 	if err != nil {
@@ -124,22 +124,22 @@ func (s *Server) launch(ctx context.Context) error {
 	}
 	s.process = p
 	for {
-		err := s.ask(ctx)
+		err := s.probeReadiness(ctx)
 		if err == nil {
 			return nil
 		}
 		select {
 		case <-p.Done():
-			return fmt.Errorf("ended (%w) before it answered; last lines:\n%s", p.Err(), p.Tail(40))
+			return fmt.Errorf("the server exited (%w) before it became ready; last output:\n%s", p.Err(), p.Tail(40))
 		case <-ctx.Done():
-			return fmt.Errorf("no answer: %w; last lines:\n%s", err, p.Tail(40))
+			return fmt.Errorf("the server did not become ready: %w; last output:\n%s", err, p.Tail(40))
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }
 
-// ask sends a request to the server, because the server listens before it can serve.
-func (s *Server) ask(ctx context.Context) error {
+// probeReadiness sends a request to the server, because the server listens before it can serve.
+func (s *Server) probeReadiness(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", s.Addr())
@@ -153,7 +153,7 @@ func (s *Server) ask(ctx context.Context) error {
 	}
 	answer, err := io.ReadAll(c)
 	if err == nil && !strings.Contains(string(answer), "Mode: ") {
-		err = fmt.Errorf("it says %q", answer)
+		err = fmt.Errorf("unexpected response to the srvr command: %q", answer)
 	}
 	return err
 }
@@ -171,7 +171,7 @@ func (s *Server) Kill() {
 func (s *Server) Restart(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.process.Stop(stopGrace)
+	s.process.Stop(stopGracePeriod)
 	return s.launch(ctx)
 }
 
@@ -182,7 +182,7 @@ func (s *Server) Stop() {
 	if s.process != nil {
 		s.process.Kill()
 	}
-	_ = os.RemoveAll(s.home)
+	_ = os.RemoveAll(s.homeDir)
 }
 
 // Logs returns the last lines of the server's output.

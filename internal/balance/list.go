@@ -14,25 +14,25 @@ func (l *Load) Begin() { l.calls.Add(1) }
 // End removes a call that was added by Begin.
 func (l *Load) End() { l.calls.Add(-1) }
 
-// Calls returns the number of calls in flight.
-func (l *Load) Calls() int64 { return l.calls.Load() }
+// InFlight returns the number of calls in flight.
+func (l *Load) InFlight() int64 { return l.calls.Load() }
 
 // Instance contains the properties of an instance that the choice depends on.
 type Instance struct {
-	Weight int64
-	Since  time.Time     // when it started; zero: long ago
-	Warmup time.Duration // duration after the start in which its weight grows
-	Load   *Load         // shared by all lists that contain the instance
+	Weight    int64
+	StartedAt time.Time     // when it started; zero: long ago
+	Warmup    time.Duration // duration after the start in which its weight grows
+	Load      *Load         // shared by all lists that contain the instance
 }
 
 // WeightAt returns the weight at the given time, and whether it is still growing. During the
 // warm-up it grows from 1 in proportion to the time since the start. A start that is further in the
 // future than the duration of the warm-up means a wrong clock; WeightAt ignores it.
 func (i Instance) WeightAt(now time.Time) (weight int64, warming bool) {
-	if i.Weight <= 0 || i.Since.IsZero() {
+	if i.Weight <= 0 || i.StartedAt.IsZero() {
 		return max(0, i.Weight), false
 	}
-	age := now.Sub(i.Since)
+	age := now.Sub(i.StartedAt)
 	if age >= i.Warmup || age <= -i.Warmup {
 		return i.Weight, false
 	}
@@ -77,9 +77,9 @@ func (l *List) Refresh(now time.Time) {
 	l.snapshot.Store(w)
 }
 
-// Growing reports whether an instance was still warming up at the last calculation. The weights
+// IsWarmingUp reports whether an instance was still warming up at the last calculation. The weights
 // must then be refreshed later.
-func (l *List) Growing() bool { return l.snapshot.Load().isWarmingUp }
+func (l *List) IsWarmingUp() bool { return l.snapshot.Load().isWarmingUp }
 
 // Pick returns the position of the instance for the next call. It picks a random instance by
 // weight. If this instance has calls in flight, Pick picks a second one, and returns the one with
@@ -87,12 +87,12 @@ func (l *List) Growing() bool { return l.snapshot.Load().isWarmingUp }
 func (l *List) Pick() int {
 	w := l.snapshot.Load()
 	first := w.table.Pick()
-	busy := l.loads[first].Calls()
+	busy := l.loads[first].InFlight()
 	if busy <= 0 {
 		return first
 	}
 	second := w.table.Pick()
-	if l.loads[second].Calls()*w.weights[first] < busy*w.weights[second] {
+	if l.loads[second].InFlight()*w.weights[first] < busy*w.weights[second] {
 		return second
 	}
 	return first

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-var start = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
+var startTime = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 
 // instances returns idle instances without a warm-up. Their weights are between 50 and 250.
 func instances(n int) []Instance {
@@ -17,7 +17,7 @@ func instances(n int) []Instance {
 	return out
 }
 
-func TestWeightGrows(t *testing.T) {
+func TestWeightGrowsDuringWarmUp(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		of      Instance
@@ -25,23 +25,23 @@ func TestWeightGrows(t *testing.T) {
 		want    int64
 		warming bool
 	}{
-		{"just started", Instance{Weight: 100, Since: start, Warmup: 10 * time.Minute}, 0, 1, true},
-		{"halfway", Instance{Weight: 100, Since: start, Warmup: 10 * time.Minute}, 5 * time.Minute, 50, true},
-		{"warm", Instance{Weight: 100, Since: start, Warmup: 10 * time.Minute}, 10 * time.Minute, 100, false},
-		{"started a little later than now", Instance{Weight: 100, Since: start, Warmup: 10 * time.Minute}, -time.Minute, 1, true},
-		{"a clock in another time zone", Instance{Weight: 100, Since: start, Warmup: 10 * time.Minute}, -8 * time.Hour, 100, false},
+		{"just started", Instance{Weight: 100, StartedAt: startTime, Warmup: 10 * time.Minute}, 0, 1, true},
+		{"halfway", Instance{Weight: 100, StartedAt: startTime, Warmup: 10 * time.Minute}, 5 * time.Minute, 50, true},
+		{"warm", Instance{Weight: 100, StartedAt: startTime, Warmup: 10 * time.Minute}, 10 * time.Minute, 100, false},
+		{"started a little later than now", Instance{Weight: 100, StartedAt: startTime, Warmup: 10 * time.Minute}, -time.Minute, 1, true},
+		{"a clock in another time zone", Instance{Weight: 100, StartedAt: startTime, Warmup: 10 * time.Minute}, -8 * time.Hour, 100, false},
 		{"no start known", Instance{Weight: 100, Warmup: 10 * time.Minute}, 0, 100, false},
-		{"no warm-up", Instance{Weight: 100, Since: start}, 0, 100, false},
-		{"no weight", Instance{Since: start, Warmup: 10 * time.Minute}, 0, 0, false},
+		{"no warm-up", Instance{Weight: 100, StartedAt: startTime}, 0, 100, false},
+		{"no weight", Instance{StartedAt: startTime, Warmup: 10 * time.Minute}, 0, 0, false},
 	} {
-		if got, warming := c.of.WeightAt(start.Add(c.after)); got != c.want || warming != c.warming {
+		if got, warming := c.of.WeightAt(startTime.Add(c.after)); got != c.want || warming != c.warming {
 			t.Errorf("%s: weight %d, growing %t; want %d, %t", c.name, got, warming, c.want, c.warming)
 		}
 	}
 }
 
-// share picks many times and returns the fraction of picks for the first of two instances.
-func share(l *List) float64 {
+// firstInstanceShare picks many times and returns the fraction of picks for the first of two instances.
+func firstInstanceShare(l *List) float64 {
 	const picks = 100_000
 	first := 0
 	for range picks {
@@ -52,26 +52,26 @@ func share(l *List) float64 {
 	return float64(first) / picks
 }
 
-func TestListRefreshes(t *testing.T) {
+func TestRefreshRecalculatesWeights(t *testing.T) {
 	l := NewList([]Instance{
-		{Weight: 100, Since: start, Warmup: 10 * time.Minute, Load: &Load{}}, {Weight: 100, Load: &Load{}},
-	}, start)
-	if got := share(l); got > 0.02 {
+		{Weight: 100, StartedAt: startTime, Warmup: 10 * time.Minute, Load: &Load{}}, {Weight: 100, Load: &Load{}},
+	}, startTime)
+	if got := firstInstanceShare(l); got > 0.02 {
 		t.Errorf("an instance that has just started gets %.3f of the calls, want about 0.01", got)
 	}
-	if !l.Growing() {
+	if !l.IsWarmingUp() {
 		t.Error("the weights do not grow, although an instance has just started")
 	}
-	l.Refresh(start.Add(time.Hour))
-	if l.Growing() {
+	l.Refresh(startTime.Add(time.Hour))
+	if l.IsWarmingUp() {
 		t.Error("the weights grow, although all instances are warm")
 	}
-	if got := share(l); got < 0.48 || got > 0.52 {
+	if got := firstInstanceShare(l); got < 0.48 || got > 0.52 {
 		t.Errorf("once warm it gets %.3f, want about 0.5", got)
 	}
 }
 
-func TestBusyInstancesGetLess(t *testing.T) {
+func TestBusyInstancesGetFewerCalls(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		weights       [2]int64
@@ -84,21 +84,21 @@ func TestBusyInstancesGetLess(t *testing.T) {
 		{"busy alike for their weights", [2]int64{300, 100}, 6, 2, 0.73, 0.77},
 		{"no weights", [2]int64{0, 0}, 5, 1, 0.23, 0.27},
 	} {
-		l := NewList([]Instance{{Weight: c.weights[0], Load: &Load{}}, {Weight: c.weights[1], Load: &Load{}}}, start)
+		l := NewList([]Instance{{Weight: c.weights[0], Load: &Load{}}, {Weight: c.weights[1], Load: &Load{}}}, startTime)
 		for range c.first {
 			l.instances[0].Load.Begin()
 		}
 		for range c.second {
 			l.instances[1].Load.Begin()
 		}
-		if got := share(l); got < c.low || got > c.high {
+		if got := firstInstanceShare(l); got < c.low || got > c.high {
 			t.Errorf("%s: the first gets %.3f of the calls, want between %.2f and %.2f", c.name, got, c.low, c.high)
 		}
 	}
 }
 
 func TestPicksWhileWeightsChange(t *testing.T) {
-	l := NewList(instances(50), start)
+	l := NewList(instances(50), startTime)
 	var wg sync.WaitGroup
 	for range 4 {
 		wg.Go(func() {
@@ -110,18 +110,18 @@ func TestPicksWhileWeightsChange(t *testing.T) {
 		})
 	}
 	for range 200 {
-		l.Refresh(start)
+		l.Refresh(startTime)
 	}
 	wg.Wait()
 	for i := range l.instances {
-		if n := l.instances[i].Load.Calls(); n != 0 {
+		if n := l.instances[i].Load.InFlight(); n != 0 {
 			t.Errorf("instance %d has %d calls under way, want none", i, n)
 		}
 	}
 }
 
 func TestPickAllocatesNothing(t *testing.T) {
-	l := NewList(instances(100), start)
+	l := NewList(instances(100), startTime)
 	l.instances[3].Load.Begin()
 	if n := testing.AllocsPerRun(1000, func() { l.Pick() }); n != 0 {
 		t.Errorf("a pick allocates %v times, want 0", n)

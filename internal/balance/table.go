@@ -76,11 +76,11 @@ func NewTable(weights []int64) *Table {
 }
 
 // Pick returns a random position.
-func (t *Table) Pick() int { return t.positionFor(rand.Uint64()) }
+func (t *Table) Pick() int { return t.indexForRandom(rand.Uint64()) }
 
-// positionFor converts a random number into a position. The high part selects the cell, and the rest selects
+// indexForRandom converts a random number into a position. The high part selects the cell, and the rest selects
 // one of its two positions.
-func (t *Table) positionFor(random uint64) int {
+func (t *Table) indexForRandom(random uint64) int {
 	i, rest := bits.Mul64(random, uint64(len(t.cells)))
 	if c := t.cells[i]; uint32(rest>>32) >= c.ownProbability {
 		return int(c.alias)

@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
-// odds returns the probability of each position according to the cells of the table.
-func (t *Table) odds() []float64 {
+// probabilities returns the probability of each position according to the cells of the table.
+func (t *Table) probabilities() []float64 {
 	out := make([]float64, len(t.cells))
 	for i, c := range t.cells {
 		own := float64(c.ownProbability) / (1 << 32)
@@ -22,14 +22,14 @@ func (t *Table) odds() []float64 {
 	return out
 }
 
-func TestOddsAreTheWeights(t *testing.T) {
+func TestProbabilitiesMatchWeights(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.OneOf(rapid.Int64Range(-1, 3), rapid.Int64Range(0, 10_000), rapid.Just(int64(math.MaxInt64))), 1, 200).Draw(t, "weights")
 		counted, total := effectiveWeights(weights), 0.0
 		for _, w := range counted {
 			total += float64(w)
 		}
-		for i, got := range NewTable(weights).odds() {
+		for i, got := range NewTable(weights).probabilities() {
 			want := float64(counted[i]) / total
 			if math.Abs(got-want) > 1e-9 {
 				t.Errorf("position %d of weight %d: picked %.12f of the time, want %.12f", i, weights[i], got, want)
@@ -54,7 +54,7 @@ func TestPicksFollowTheWeights(t *testing.T) {
 		}
 		table, count := NewTable(weights), make([]int, n)
 		for range picks {
-			count[table.positionFor(source.Uint64())]++
+			count[table.indexForRandom(source.Uint64())]++
 		}
 		chi := 0.0
 		for i, got := range count {
@@ -70,7 +70,7 @@ func TestPicksFollowTheWeights(t *testing.T) {
 	}
 }
 
-func TestPickReachesEverything(t *testing.T) {
+func TestPickReturnsEveryIndexWithPositiveWeight(t *testing.T) {
 	table, seen := NewTable([]int64{1, 0, 5, 5}), map[int]bool{}
 	for range 10_000 {
 		seen[table.Pick()] = true
@@ -82,7 +82,7 @@ func TestPickReachesEverything(t *testing.T) {
 
 func BenchmarkPick(b *testing.B) {
 	for _, n := range []int{10, 100, 1000, 10_000} {
-		l := NewList(instances(n), start)
+		l := NewList(instances(n), startTime)
 		b.Run(fmt.Sprintf("%d instances", n), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
@@ -97,7 +97,7 @@ func BenchmarkNewList(b *testing.B) {
 		of := instances(n)
 		b.Run(fmt.Sprintf("%d instances", n), func(b *testing.B) {
 			for b.Loop() {
-				NewList(of, start)
+				NewList(of, startTime)
 			}
 		})
 	}

@@ -65,8 +65,8 @@ func (b Barrier[B]) Wait(ctx context.Context) (s State[B], err error) {
 	}
 }
 
-// Every returns an Interval of fixed length.
-func Every[B Blocker](d time.Duration) func(State[B]) time.Duration {
+// FixedInterval returns an Interval of fixed length.
+func FixedInterval[B Blocker](d time.Duration) func(State[B]) time.Duration {
 	return func(State[B]) time.Duration { return d }
 }
 

@@ -38,7 +38,7 @@ func TestWait(t *testing.T) {
 				began, changes := time.Now(), 0
 				bySecond := [][]process{{"a", "b"}, {"a", "b"}, {"b"}, nil}
 				got, err := Barrier[process]{
-					Limit: tt.limit, Interval: Every[process](time.Second),
+					Limit: tt.limit, Interval: FixedInterval[process](time.Second),
 					Check: func(context.Context) ([]process, error) { return bySecond[time.Since(began)/time.Second], tt.check },
 					Blocked: func(s State[process]) error {
 						if s.Changed {

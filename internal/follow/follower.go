@@ -20,8 +20,8 @@ import (
 const PollInterval = 30 * time.Second
 
 const (
-	loadTimeout = 10 * time.Second
-	maxPushes   = 16 // pushes of one document that wait to be applied; older ones are dropped
+	loadTimeout     = 10 * time.Second
+	maxQueuedPushes = 16 // pushes of one document that wait to be applied; older ones are dropped
 )
 
 // Source provides documents. See sdk.Source.
@@ -56,12 +56,12 @@ type Follower struct {
 	cfg  Config
 	wake wake.Signal
 
-	mu         sync.Mutex
-	pushed     map[string][]string
-	pollWanted bool
+	mu              sync.Mutex
+	queuedPushes    map[string][]string
+	isPollRequested bool
 
-	watches     map[string]func() // stop functions by data ID
-	watchErrors map[string]string // last logged error by data ID
+	stopWatchByID map[string]func() // stop functions by data ID
+	watchErrors   map[string]string // last logged error by data ID
 }
 
 // New returns a follower that does nothing until [Follower.Run].
@@ -69,7 +69,7 @@ func New(cfg Config) *Follower {
 	if cfg.Interval == nil {
 		cfg.Interval = func() time.Duration { return PollInterval + rand.N(PollInterval/10) }
 	}
-	return &Follower{cfg: cfg, wake: wake.NewSignal(), watches: map[string]func(){}, watchErrors: map[string]string{}}
+	return &Follower{cfg: cfg, wake: wake.NewSignal(), stopWatchByID: map[string]func(){}, watchErrors: map[string]string{}}
 }
 
 // Run begins with a poll and follows the documents until ctx ends. Then it stops all watches.
@@ -107,8 +107,8 @@ func (f *Follower) Run(ctx context.Context) {
 // applyPushes applies the waiting pushes and reports whether a poll was requested.
 func (f *Follower) applyPushes() (poll bool) {
 	f.mu.Lock()
-	pushed, poll := f.pushed, f.pollWanted
-	f.pushed, f.pollWanted = nil, false
+	pushed, poll := f.queuedPushes, f.isPollRequested
+	f.queuedPushes, f.isPollRequested = nil, false
 	f.mu.Unlock()
 	return len(pushed) > 0 && f.cfg.Apply(pushed) || poll
 }
@@ -121,7 +121,7 @@ func (f *Follower) Wake() {
 // Poll requests a round with a poll, even during a backoff. It does not block.
 func (f *Follower) Poll() {
 	f.mu.Lock()
-	f.pollWanted = true
+	f.isPollRequested = true
 	f.mu.Unlock()
 	f.Wake()
 }
@@ -136,22 +136,22 @@ func (f *Follower) Load(ctx context.Context, dataID string) (string, error) {
 // Watch subscribes to the pushes of a document, unless it is watched already. If the source
 // refuses, Watch logs the error once, and the next call tries again.
 func (f *Follower) Watch(dataID string) {
-	if f.watches[dataID] != nil {
+	if f.stopWatchByID[dataID] != nil {
 		return
 	}
 	stop, err := f.cfg.Source.Watch(dataID, func(content string) {
 		f.mu.Lock()
-		if f.pushed == nil {
-			f.pushed = map[string][]string{}
+		if f.queuedPushes == nil {
+			f.queuedPushes = map[string][]string{}
 		}
-		waiting := f.pushed[dataID]
-		f.pushed[dataID] = append(waiting[max(0, len(waiting)-maxPushes+1):], content)
+		waiting := f.queuedPushes[dataID]
+		f.queuedPushes[dataID] = append(waiting[max(0, len(waiting)-maxQueuedPushes+1):], content)
 		f.mu.Unlock()
 		f.Wake()
 	})
 	if err == nil {
 		delete(f.watchErrors, dataID)
-		f.watches[dataID] = stop
+		f.stopWatchByID[dataID] = stop
 	} else if text := err.Error(); f.watchErrors[dataID] != text {
 		f.watchErrors[dataID] = text
 		f.cfg.Logger.Warn("bluegreen: cannot watch a document for changes", "document", dataID, "error", err)
@@ -160,10 +160,10 @@ func (f *Follower) Watch(dataID string) {
 
 // Retain stops the watches of all documents for which keep returns false.
 func (f *Follower) Retain(keep func(dataID string) bool) {
-	for dataID, stop := range f.watches {
+	for dataID, stop := range f.stopWatchByID {
 		if !keep(dataID) {
 			stop()
-			delete(f.watches, dataID)
+			delete(f.stopWatchByID, dataID)
 		}
 	}
 }

@@ -8,9 +8,9 @@ import (
 
 // Errors of documents that must not replace the last good one. Package sdk exports them.
 var (
-	ErrOlderRevision = errors.New("the revision is older than the present one")
-	ErrSameRevision  = errors.New("the content differs although the revision is the same")
-	ErrGone          = errors.New("document is gone")
+	ErrOlderRevision = errors.New("the document's revision is older than the revision in use")
+	ErrSameRevision  = errors.New("the document has changed without a new revision")
+	ErrGone          = errors.New("the document is missing")
 )
 
 // Next returns the version to follow after a document has changed to text. good is the last good
@@ -38,9 +38,9 @@ func Next[T any](good *T, goodText, text string, parse func(string) (*T, error),
 func CheckRevision(have, got int64) error {
 	switch {
 	case got < have:
-		return fmt.Errorf("%w: %d after %d", ErrOlderRevision, got, have)
+		return fmt.Errorf("%w (got %d, using %d); publish it again with a higher revision", ErrOlderRevision, got, have)
 	case got == have:
-		return fmt.Errorf("%w: %d", ErrSameRevision, got)
+		return fmt.Errorf("%w (still %d); publish it again with a higher revision", ErrSameRevision, got)
 	}
 	return nil
 }
@@ -51,9 +51,9 @@ const MaxLag = 30 * time.Second
 // Lag records since when the source delivers outdated versions, by data ID.
 type Lag map[string]time.Time
 
-// Tolerates records the arrival of a version, and reports whether it is outdated and can be
+// IsWithinGracePeriod records the arrival of a version, and reports whether it is outdated and can be
 // ignored. A push may always arrive late. Outdated reads are a problem after [MaxLag].
-func (l Lag) Tolerates(dataID string, outdated, read bool) bool {
+func (l Lag) IsWithinGracePeriod(dataID string, outdated, read bool) bool {
 	if !outdated {
 		delete(l, dataID)
 		return false

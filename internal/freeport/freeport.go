@@ -17,7 +17,7 @@ import (
 // port to a process that asks for any free port.
 func New(t testing.TB) int {
 	t.Helper()
-	port, release, err := hold()
+	port, release, err := reservePort()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // A server can listen at the port with any form of the address, and again after a restart.
-func TestServerListens(t *testing.T) {
+func TestServerCanListenOnReservedPort(t *testing.T) {
 	addr := Addr(t)
 	_, port, _ := net.SplitHostPort(addr)
 	for _, a := range []string{addr, ":" + port, addr} {
@@ -25,7 +25,7 @@ func TestServerListens(t *testing.T) {
 }
 
 // A server that chooses its own port does not get one that a test has reserved.
-func TestPairLeavesHeldPorts(t *testing.T) {
+func TestListenPairSkipsReservedPorts(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("ports are held on Linux only")
 	}

@@ -47,28 +47,28 @@ type Subscription struct {
 
 // Part returns the function for an sdk.SectionFunc that reports the result of current.
 func Part(current func() Inventory) func() any {
-	return func() any { return current().fitted() }
+	return func() any { return current().truncatedToSizeLimit() }
 }
 
-// fitted returns an inventory that fits into a section. One that is too large first loses methods
+// truncatedToSizeLimit returns an inventory that fits into a section. One that is too large first loses methods
 // and the text of selectors, and then interfaces and references.
-func (in Inventory) fitted() Inventory {
-	if in.fits() {
+func (in Inventory) truncatedToSizeLimit() Inventory {
+	if in.isWithinSizeLimit() {
 		return in
 	}
-	if in = in.shortened(); in.fits() {
+	if in = in.withoutDetails(); in.isWithinSizeLimit() {
 		return in
 	}
 	return Inventory{IsCut: len(in.Interfaces)+len(in.References) > 0}
 }
 
-func (in Inventory) fits() bool {
+func (in Inventory) isWithinSizeLimit() bool {
 	text, err := json.Marshal(in)
 	return err == nil && len(text) <= maxBytes
 }
 
-// shortened returns a copy without methods, and with digests in place of selectors.
-func (in Inventory) shortened() Inventory {
+// withoutDetails returns a copy without methods, and with digests in place of selectors.
+func (in Inventory) withoutDetails() Inventory {
 	short := Inventory{Interfaces: map[string][]string{}, References: in.References, Groups: map[string]Group{}, Jobs: in.Jobs}
 	for name := range in.Interfaces {
 		short.Interfaces[name] = nil

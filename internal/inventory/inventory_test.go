@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 )
 
-func TestSelectorsIgnoreSpelling(t *testing.T) {
+func TestSelectorsAreNormalized(t *testing.T) {
 	for expression, want := range map[string]Selector{"": All, "*": All, "b||a": "tags a || b", " a || b || a ||": "tags a || b", "||": "tags "} {
 		if got := NewSelector(expression, false); got != want {
 			t.Errorf("%q: got %q, want %q", expression, got, want)
@@ -35,8 +35,8 @@ func TestTagsCoverTheirSubsets(t *testing.T) {
 	})
 }
 
-// reported returns what a reader gets from a part with the inventory.
-func reported(t *testing.T, in Inventory) Inventory {
+// roundTripThroughReport returns what a reader gets from a part with the inventory.
+func roundTripThroughReport(t *testing.T, in Inventory) Inventory {
 	t.Helper()
 	text, err := json.Marshal(Part(func() Inventory { return in })())
 	if err != nil || len(text) > maxBytes {
@@ -58,14 +58,14 @@ func TestLargeInventoryLosesDetailsFirst(t *testing.T) {
 		return in
 	}
 	for _, tt := range []struct{ n, wantInterfaces, wantMethods int }{{20, 20, 10}, {100, 100, 0}, {1000, 0, 0}} {
-		got := reported(t, interfaces(tt.n))
+		got := roundTripThroughReport(t, interfaces(tt.n))
 		if len(got.Interfaces) != tt.wantInterfaces || len(got.Interfaces["com.example.Service0"]) != tt.wantMethods || got.IsCut != (tt.wantInterfaces == 0) {
 			t.Errorf("%d interfaces: got %d, cut: %v", tt.n, len(got.Interfaces), got.IsCut)
 		}
 	}
 	selector := func(end string) Selector {
 		long := Subscription{Selector: NewSelector(strings.Repeat("a > 1 AND ", 500)+end, true)}
-		return reported(t, Inventory{Groups: map[string]Group{"g": {Topics: map[string]Subscription{"t": long}}}}).Groups["g"].Topics["t"].Selector
+		return roundTripThroughReport(t, Inventory{Groups: map[string]Group{"g": {Topics: map[string]Subscription{"t": long}}}}).Groups["g"].Topics["t"].Selector
 	}
 	if a, b := selector("b > 1"), selector("b > 2"); a == "" || a == b {
 		t.Errorf("two long selectors are reported as %q and %q", a, b)

@@ -29,37 +29,37 @@ func DataID(application string) string { return application + ".condition-router
 
 // Java Dubbo cuts the name of an attachment at the first dot. dubbo-go also reads the rule of an
 // application that it calls, and accepts only letters, digits and underscores in the name.
-var toWord = strings.NewReplacer("-", "__", "_", "_u", ".", "_d")
+var attachmentNameEscaper = strings.NewReplacer("-", "__", "_", "_u", ".", "_d")
 
 // Attachment returns the name of the attachment with the colour of a channel. Different channels
 // have different names.
-func Attachment(channel string) string { return "bg_color_" + toWord.Replace(channel) }
+func Attachment(channel string) string { return "bg_color_" + attachmentNameEscaper.Replace(channel) }
 
 var (
 	// A colon would make the data ID that of an interface's rule.
-	applicationName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+	applicationNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 	// These characters have no meaning in a condition or in a quoted YAML string.
-	literal       = regexp.MustCompile(`^[A-Za-z0-9._/:-]+$`)
-	blueCondition = regexp.MustCompile(`(?m)^  - "attachments\[([^\]]+)\] = blue => bg\.color = blue & bg\.service = ([^"]+)"$`)
+	safeLiteralPattern   = regexp.MustCompile(`^[A-Za-z0-9._/:-]+$`)
+	blueConditionPattern = regexp.MustCompile(`(?m)^  - "attachments\[([^\]]+)\] = blue => bg\.color = blue & bg\.service = ([^"]+)"$`)
 )
 
 // Edit returns the rule of an application with the conditions for the services of a channel. rule
 // is the current one; "" stands for no rule, also in the result. Without services, Edit removes the
 // channel's conditions. Those of other channels stay.
 func Edit(rule, application, channel string, services []string) (string, error) {
-	if !applicationName.MatchString(application) {
-		return "", fmt.Errorf("bad application name %q: want %s", application, applicationName)
+	if !applicationNamePattern.MatchString(application) {
+		return "", fmt.Errorf("bad application name %q: want %s", application, applicationNamePattern)
 	}
 	for _, name := range append([]string{Attachment(channel)}, services...) {
-		if !literal.MatchString(name) {
-			return "", fmt.Errorf("name %q: a condition of Dubbo cannot contain it (want %s)", name, literal)
+		if !safeLiteralPattern.MatchString(name) {
+			return "", fmt.Errorf("name %q is not valid in a Dubbo condition rule (want %s)", name, safeLiteralPattern)
 		}
 		if strings.Contains(name, "consumer.") || strings.Contains(name, "provider.") {
 			return "", fmt.Errorf(`service %q: Dubbo removes "consumer." and "provider." from conditions; give the service another name`, name)
 		}
 	}
 	byAttachment := map[string]string{}
-	for _, m := range blueCondition.FindAllStringSubmatch(rule, -1) {
+	for _, m := range blueConditionPattern.FindAllStringSubmatch(rule, -1) {
 		byAttachment[m[1]] = m[2]
 	}
 	if render(application, byAttachment) != rule {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-const stored = `# Written by "bluegreen registry java". The command refuses a rule that was edited.
+const storedRule = `# Written by "bluegreen registry java". The command refuses a rule that was edited.
 configVersion: v3.0
 scope: application
 key: "cart"
@@ -28,33 +28,33 @@ func edit(t *testing.T, rule, channel string, services ...string) string {
 }
 
 func TestChannelsShareTheRule(t *testing.T) {
-	if got := edit(t, "", "checkout", "stock", "order"); got != stored {
-		t.Fatalf("got\n%s\nwant\n%s", got, stored)
+	if got := edit(t, "", "checkout", "stock", "order"); got != storedRule {
+		t.Fatalf("got\n%s\nwant\n%s", got, storedRule)
 	}
-	both := edit(t, stored, "pay.eu", "ledger:")
-	if want := stored + `  - "attachments[bg_color_pay_deu] = blue => bg.color = blue & bg.service = ledger:"
+	both := edit(t, storedRule, "pay.eu", "ledger:")
+	if want := storedRule + `  - "attachments[bg_color_pay_deu] = blue => bg.color = blue & bg.service = ledger:"
   - "attachments[bg_color_pay_deu] = green => bg.color = green & bg.service = ledger:"
 `; both != want {
 		t.Errorf("two channels: got\n%s\nwant\n%s", both, want)
 	}
-	if got := edit(t, both, "pay.eu"); got != stored {
-		t.Errorf("without the second channel: got\n%s\nwant\n%s", got, stored)
+	if got := edit(t, both, "pay.eu"); got != storedRule {
+		t.Errorf("without the second channel: got\n%s\nwant\n%s", got, storedRule)
 	}
-	if got, want := edit(t, stored, "checkout", "stock"), strings.ReplaceAll(stored, "order,", ""); got != want {
+	if got, want := edit(t, storedRule, "checkout", "stock"), strings.ReplaceAll(storedRule, "order,", ""); got != want {
 		t.Errorf("other services: got\n%s\nwant\n%s", got, want)
 	}
-	if got := edit(t, stored, "checkout"); got != "" {
+	if got := edit(t, storedRule, "checkout"); got != "" {
 		t.Errorf("without any channel: got\n%s\nwant no rule", got)
 	}
 }
 
-func TestRulesOfUsersAreRefused(t *testing.T) {
+func TestUserWrittenRulesAreNotEdited(t *testing.T) {
 	for name, rule := range map[string]string{
 		"their own":           "configVersion: v3.0\nkey: cart\nconditions:\n  - => zone = a\n",
 		"only a comment":      "# reserved\n",
-		"an added condition":  stored + "  - => zone = a\n",
-		"disabled":            strings.Replace(stored, "enabled: true", "enabled: false", 1),
-		"another application": strings.Replace(stored, `"cart"`, `"shop"`, 1),
+		"an added condition":  storedRule + "  - => zone = a\n",
+		"disabled":            strings.Replace(storedRule, "enabled: true", "enabled: false", 1),
+		"another application": strings.Replace(storedRule, `"cart"`, `"shop"`, 1),
 	} {
 		for _, services := range [][]string{nil, {"stock"}} {
 			if _, err := Edit(rule, "cart", "checkout", services); !errors.Is(err, ErrForeign) {
@@ -64,7 +64,7 @@ func TestRulesOfUsersAreRefused(t *testing.T) {
 	}
 }
 
-func TestNamesCannotChangeTheRule(t *testing.T) {
+func TestNamesWithRuleSyntaxAreRejected(t *testing.T) {
 	for _, name := range []string{"", "a,b", "a*", "$host", "1~9", "a => b", "a&b", `a"`, "a\n", "my-provider.v2", "consumer.a"} {
 		if rule, err := Edit("", "cart", "checkout", []string{name}); err == nil {
 			t.Errorf("service %q: got\n%s\nwant an error", name, rule)

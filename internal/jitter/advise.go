@@ -11,10 +11,10 @@ import (
 const WritesPerSecond = 200
 
 const (
-	adviseStep = 100 * time.Millisecond // the result is a multiple of this
-	adviseMax  = 24 * time.Hour
-	// adviseRisk is the maximum probability that one change of the rules still exceeds the limit.
-	adviseRisk = 0.01
+	delayGranularity = 100 * time.Millisecond // the result is a multiple of this
+	maxAdvisedDelay  = 24 * time.Hour
+	// maxOverloadProbability is the maximum probability that one change of the rules still exceeds the limit.
+	maxOverloadProbability = 0.01
 )
 
 // Advise returns the smallest upper limit of the random write delay that protects the registry.
@@ -38,9 +38,9 @@ func Advise(records int, maxWritesPerSecond float64) time.Duration {
 		return 0
 	}
 	safe := func(steps int64) bool {
-		return overloadProbability(records, int(most), float64(window)/float64(time.Duration(steps)*adviseStep)) <= adviseRisk
+		return overloadProbability(records, int(most), float64(window)/float64(time.Duration(steps)*delayGranularity)) <= maxOverloadProbability
 	}
-	low, high := int64(0), int64(adviseMax/adviseStep) // low is too short; high is sufficient, or the maximum
+	low, high := int64(0), int64(maxAdvisedDelay/delayGranularity) // low is too short; high is sufficient, or the maximum
 	for high-low > 1 {
 		if mid := (low + high) / 2; safe(mid) {
 			high = mid
@@ -48,7 +48,7 @@ func Advise(records int, maxWritesPerSecond float64) time.Duration {
 			low = mid
 		}
 	}
-	return time.Duration(high) * adviseStep
+	return time.Duration(high) * delayGranularity
 }
 
 // overloadProbability returns an upper bound of the probability that more than most of n writes fall into one

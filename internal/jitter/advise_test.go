@@ -28,7 +28,7 @@ func TestAdvise(t *testing.T) {
 		{10000, 1000, 10 * time.Second, 13 * time.Second},
 		{2, 1, 100 * time.Second, 400 * time.Second},
 		{2, 0.5, 200 * time.Second, 800 * time.Second},
-		{1_000_000, 1e-9, adviseMax, adviseMax},
+		{1_000_000, 1e-9, maxAdvisedDelay, maxAdvisedDelay},
 		{1000, 0, 0, 0},
 		{1000, -1, 0, 0},
 		{1000, math.NaN(), 0, 0},
@@ -57,7 +57,7 @@ func TestAdviseJitterIsMonotone(t *testing.T) {
 }
 
 // The advised delay keeps the limit, and is not much longer than necessary.
-func TestAdviceHoldsInSimulation(t *testing.T) {
+func TestAdvisedDelayKeepsWriteLimitInSimulation(t *testing.T) {
 	const rounds = 100
 	for _, c := range []struct {
 		records int
@@ -66,10 +66,10 @@ func TestAdviceHoldsInSimulation(t *testing.T) {
 		jitter := Advise(c.records, float64(c.limit))
 		over, overThird := 0, 0
 		for seed := range uint64(rounds) {
-			if peak(c.records, jitter, seed) > c.limit {
+			if peakWritesPerSecond(c.records, jitter, seed) > c.limit {
 				over++
 			}
-			if peak(c.records, jitter/3, seed) > c.limit {
+			if peakWritesPerSecond(c.records, jitter/3, seed) > c.limit {
 				overThird++
 			}
 		}
@@ -82,8 +82,8 @@ func TestAdviceHoldsInSimulation(t *testing.T) {
 	}
 }
 
-// peak returns the highest number of writes in any second.
-func peak(records int, jitter time.Duration, seed uint64) (most int) {
+// peakWritesPerSecond returns the highest number of writes in any second.
+func peakWritesPerSecond(records int, jitter time.Duration, seed uint64) (most int) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	at := make([]time.Duration, records)
 	for i := range at {

@@ -34,14 +34,14 @@ type Copy struct {
 func (c Copy) Text() (string, error) {
 	r, err := gzip.NewReader(bytes.NewReader(c.Packed))
 	if err != nil {
-		return "", fmt.Errorf("copy of %s: %w", c.ID, err)
+		return "", fmt.Errorf("failed to decompress the copy of document %s: %w", c.ID, err)
 	}
 	text, err := io.ReadAll(io.LimitReader(r, maxDocumentBytes+1))
 	if err == nil && len(text) > maxDocumentBytes {
-		err = fmt.Errorf("it has more than %d bytes", maxDocumentBytes)
+		err = fmt.Errorf("the document is larger than %d bytes", maxDocumentBytes)
 	}
 	if err != nil {
-		return "", fmt.Errorf("copy of %s: %w", c.ID, err)
+		return "", fmt.Errorf("failed to decompress the copy of document %s: %w", c.ID, err)
 	}
 	return string(text), nil
 }
@@ -51,40 +51,40 @@ type SharedKey struct{}
 
 // Documents has the kept documents of one process. Its methods may be called concurrently.
 type Documents struct {
-	// FromFile returns the adapters' documents in the last-good file, if it is of the present source.
-	FromFile func() map[string]string
+	// ReadLastGoodFile returns the adapters' documents in the last-good file, if it is of the present source.
+	ReadLastGoodFile func() map[string]string
 
-	mu        sync.Mutex
-	lastValid map[string]string
-	isDirty   bool
-	lost      map[string]Copy
+	mu             sync.Mutex
+	lastValidTexts map[string]string
+	isDirty        bool
+	lostDocuments  map[string]Copy
 }
 
 // Save sets the last good text of an adapter's document, for the last-good file.
 func (d *Documents) Save(id, text string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.lastValid[id] == text {
+	if d.lastValidTexts[id] == text {
 		return
 	}
-	if d.lastValid == nil {
-		d.lastValid = map[string]string{}
+	if d.lastValidTexts == nil {
+		d.lastValidTexts = map[string]string{}
 	}
-	d.lastValid[id], d.isDirty = text, true
+	d.lastValidTexts[id], d.isDirty = text, true
 }
 
-// Saved returns the last good texts of the adapters' documents, also those from before the start.
-func (d *Documents) Saved() map[string]string {
+// SavedTexts returns the last good texts of the adapters' documents, also those from before the start.
+func (d *Documents) SavedTexts() map[string]string {
 	all := map[string]string{}
-	maps.Copy(all, d.FromFile())
+	maps.Copy(all, d.ReadLastGoodFile())
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	maps.Copy(all, d.lastValid)
+	maps.Copy(all, d.lastValidTexts)
 	return all
 }
 
-// TakeChange reports whether Save has changed a document since the last call.
-func (d *Documents) TakeChange() (hasChanged bool) {
+// ClearDirty reports whether Save has changed a document since the last call.
+func (d *Documents) ClearDirty() (hasChanged bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	hasChanged, d.isDirty = d.isDirty, false
@@ -96,27 +96,27 @@ func (d *Documents) SetLost(id string, isLost bool, revision int64, text string)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if !isLost {
-		delete(d.lost, id)
+		delete(d.lostDocuments, id)
 		return
 	}
-	if was, isKnown := d.lost[id]; isKnown && was.Revision == revision {
+	if was, isKnown := d.lostDocuments[id]; isKnown && was.Revision == revision {
 		return
 	}
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, _ = io.WriteString(w, text) // a buffer does not fail
 	_ = w.Close()
-	if d.lost == nil {
-		d.lost = map[string]Copy{}
+	if d.lostDocuments == nil {
+		d.lostDocuments = map[string]Copy{}
 	}
-	d.lost[id] = Copy{id, revision, packed.Bytes()}
+	d.lostDocuments[id] = Copy{id, revision, packed.Bytes()}
 }
 
-// Lost returns the copies for a report, sorted by ID. The largest ones have no text if there is no
+// LostCopies returns the copies for a report, sorted by ID. The largest ones have no text if there is no
 // room for all.
-func (d *Documents) Lost() []Copy {
+func (d *Documents) LostCopies() []Copy {
 	d.mu.Lock()
-	copies := slices.Collect(maps.Values(d.lost))
+	copies := slices.Collect(maps.Values(d.lostDocuments))
 	d.mu.Unlock()
 	slices.SortFunc(copies, func(a, b Copy) int { return len(a.Packed) - len(b.Packed) })
 	size := 0

@@ -14,7 +14,7 @@ func TestLargeCopyKeepsOnlyItsRevision(t *testing.T) {
 	var d Documents
 	d.SetLost("a", true, 7, large.String())
 	d.SetLost("b", true, 2, "small")
-	copies := d.Lost()
+	copies := d.LostCopies()
 	if _, err := copies[0].Text(); err == nil || copies[0].Revision != 7 {
 		t.Errorf("the large copy has revision %d and error %v, want 7 and no text", copies[0].Revision, err)
 	}
@@ -23,10 +23,10 @@ func TestLargeCopyKeepsOnlyItsRevision(t *testing.T) {
 	}
 }
 
-func TestCopyIsBounded(t *testing.T) {
+func TestOversizedCopyIsRejected(t *testing.T) {
 	var d Documents
 	d.SetLost("a", true, 1, strings.Repeat("x", maxDocumentBytes+1))
-	if text, err := d.Lost()[0].Text(); err == nil {
+	if text, err := d.LostCopies()[0].Text(); err == nil {
 		t.Errorf("got %d bytes, want an error", len(text))
 	}
 }

@@ -16,38 +16,38 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// EnvTrusted is the environment variable that lists modules whose version counts as known, whatever
+// EnvTrustedModules is the environment variable that lists modules whose version counts as known, whatever
 // it is. It is for forks, and for builds that record no versions.
-const EnvTrusted = "BLUE_GREEN_TRUSTED_MODULES"
+const EnvTrustedModules = "BLUE_GREEN_TRUSTED_MODULES"
 
 // Library describes a library with private parts. Declare one as a package variable. A test of the
-// fallback replaces the variable with a Library that has no Versions.
+// fallback replaces the variable with a Library that has no KnownVersions.
 type Library struct {
 	// Module is the module path.
 	Module string
-	// Versions lists the versions whose private parts are known, such as "v2.3.5".
-	Versions []string
-	// Func is any top-level function of the module. The path of its source file reveals the version
+	// KnownVersions lists the versions whose private parts are known, such as "v2.3.5".
+	KnownVersions []string
+	// SampleFunc is any top-level function of the module. The path of its source file reveals the version
 	// in binaries whose build information lists no modules, such as test binaries.
-	Func any
-	// Lost says, for the warning, what does not work with an unknown version.
-	Lost string
+	SampleFunc any
+	// UnknownVersionImpact says, for the warning, what does not work with an unknown version.
+	UnknownVersionImpact string
 
-	check, warn sync.Once
-	linked      string
-	isTrusted   bool
+	checkOnce, warnOnce sync.Once
+	linkedVersion       string
+	isTrusted           bool
 }
 
-// IsKnown reports whether the linked version is one of Versions. A fork, a local directory and a
-// version that cannot be determined are unknown, unless [EnvTrusted] names the module.
+// IsKnown reports whether the linked version is one of KnownVersions. A fork, a local directory and a
+// version that cannot be determined are unknown, unless [EnvTrustedModules] names the module.
 // IsKnown may be called concurrently, and from init.
 func (l *Library) IsKnown() bool {
-	l.check.Do(func() {
+	l.checkOnce.Do(func() {
 		info, _ := debug.ReadBuildInfo()
-		l.linked = linkedVersion(l.Module, info, sourceFile(l.Func))
-		l.isTrusted = slices.Contains(value.List(value.Getenv(EnvTrusted)), l.Module)
+		l.linkedVersion = linkedVersion(l.Module, info, sourceFile(l.SampleFunc))
+		l.isTrusted = slices.Contains(value.List(value.Getenv(EnvTrustedModules)), l.Module)
 	})
-	return l.isTrusted || slices.Contains(l.Versions, l.linked)
+	return l.isTrusted || slices.Contains(l.KnownVersions, l.linkedVersion)
 }
 
 // IsKnownOrWarn is like IsKnown, but logs a warning the first time that it returns false. A nil log
@@ -56,12 +56,12 @@ func (l *Library) IsKnownOrWarn(log *slog.Logger) bool {
 	if l.IsKnown() {
 		return true
 	}
-	l.warn.Do(func() {
+	l.warnOnce.Do(func() {
 		if log == nil {
 			log = slog.Default()
 		}
-		log.Warn("bluegreen: untested library version; workarounds that use its private parts are off (see docs/compatibility.md)",
-			"module", l.Module, "version", l.linked, "tested", strings.Join(l.Versions, ", "), "effect", l.Lost)
+		log.Warn("bluegreen: untested library version; workarounds that depend on the library's internals are disabled (see docs/compatibility.md)",
+			"module", l.Module, "version", l.linkedVersion, "tested", strings.Join(l.KnownVersions, ", "), "effect", l.UnknownVersionImpact)
 	})
 	return false
 }
@@ -78,7 +78,7 @@ func linkedVersion(module string, info *debug.BuildInfo, file string) string {
 			case dep.Replace.Path == module:
 				return dep.Replace.Version
 			default:
-				return fmt.Sprintf("replaced by %s %s", dep.Replace.Path, dep.Replace.Version)
+				return fmt.Sprintf("replaced by module %s %s", dep.Replace.Path, dep.Replace.Version)
 			}
 		}
 	}
@@ -87,7 +87,7 @@ func linkedVersion(module string, info *debug.BuildInfo, file string) string {
 		version, _, _ := strings.Cut(rest, "/")
 		return version
 	}
-	return "not recorded in the binary"
+	return "unknown (not recorded in the binary)"
 }
 
 // sourceFile returns the path of the file that defines fn, or "" if fn is not a function.

@@ -10,7 +10,7 @@ import (
 )
 
 func TestLinkedVersionHonoursReplaceAndFallsBackToSourcePath(t *testing.T) {
-	const module, unrecorded = "example.com/lib/v2", "not recorded in the binary"
+	const module, unrecorded = "example.com/lib/v2", "unknown (not recorded in the binary)"
 	replacedBy := func(m *debug.Module) *debug.BuildInfo {
 		return &debug.BuildInfo{Deps: []*debug.Module{{Path: "example.com/other", Version: "v9.0.0"}, {Path: module, Version: "v2.1.0", Replace: m}}}
 	}
@@ -21,8 +21,8 @@ func TestLinkedVersionHonoursReplaceAndFallsBackToSourcePath(t *testing.T) {
 	}{
 		{"required version", replacedBy(nil), "", "v2.1.0"},
 		{"replaced by another version", replacedBy(&debug.Module{Path: module, Version: "v2.0.1"}), "", "v2.0.1"},
-		{"replaced by a fork", replacedBy(&debug.Module{Path: "example.com/fork", Version: "v2.1.0"}), "", "replaced by example.com/fork v2.1.0"},
-		{"replaced by a directory", replacedBy(&debug.Module{Path: "../lib", Version: "(devel)"}), module + "@v2.1.0/a.go", "replaced by ../lib (devel)"},
+		{"replaced by a fork", replacedBy(&debug.Module{Path: "example.com/fork", Version: "v2.1.0"}), "", "replaced by module example.com/fork v2.1.0"},
+		{"replaced by a directory", replacedBy(&debug.Module{Path: "../lib", Version: "(devel)"}), module + "@v2.1.0/a.go", "replaced by module ../lib (devel)"},
 		{"test binary", &debug.BuildInfo{}, "/go/pkg/mod/" + module + "@v2.1.0/a/b.go", "v2.1.0"},
 		{"test binary with -trimpath", &debug.BuildInfo{}, module + "@v2.1.0/a.go", "v2.1.0"},
 		{"test binary with a fork", &debug.BuildInfo{}, "/go/pkg/mod/my." + module + "@v2.1.0/a.go", unrecorded},
@@ -39,7 +39,7 @@ func TestOnlyUnknownVersionWarnsAndOnlyOnce(t *testing.T) {
 	for version, wantWarnings := range map[string]int{"v3.0.1": 0, "v3.0.0": 1} {
 		var out strings.Builder
 		log := slog.New(slog.NewTextHandler(&out, nil))
-		lib := &Library{Module: "gopkg.in/yaml.v3", Versions: []string{version}, Func: yaml.Marshal}
+		lib := &Library{Module: "gopkg.in/yaml.v3", KnownVersions: []string{version}, SampleFunc: yaml.Marshal}
 		for range 2 {
 			if got, want := lib.IsKnownOrWarn(log), wantWarnings == 0; got != want {
 				t.Errorf("tested version %s: got known=%t, want %t", version, got, want)
@@ -52,7 +52,7 @@ func TestOnlyUnknownVersionWarnsAndOnlyOnce(t *testing.T) {
 }
 
 func TestTrustedModuleIsKnownInAnyVersion(t *testing.T) {
-	t.Setenv(EnvTrusted, "example.com/a, example.com/b")
+	t.Setenv(EnvTrustedModules, "example.com/a, example.com/b")
 	for module, want := range map[string]bool{"example.com/b": true, "example.com/c": false} {
 		if got := (&Library{Module: module}).IsKnown(); got != want {
 			t.Errorf("%s: got %t, want %t", module, got, want)

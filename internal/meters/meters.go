@@ -20,11 +20,11 @@ type Set struct {
 
 	mu            sync.Mutex
 	meters        []metric.Meter
-	parts         []Register
+	registerFuncs []Register
 	registrations []metric.Registration
 }
 
-type key struct{}
+type sharedKey struct{}
 
 // Client is the part of sdk.Client that this package needs.
 type Client interface {
@@ -34,7 +34,7 @@ type Client interface {
 
 // Of returns the set of the process that the client belongs to.
 func Of(client Client) *Set {
-	return client.Shared(key{}, func() any { return &Set{log: client.Logger()} }).(*Set)
+	return client.Shared(sharedKey{}, func() any { return &Set{log: client.Logger()} }).(*Set)
 }
 
 // Use registers all parts with a meter, including parts that are added later.
@@ -43,7 +43,7 @@ func (s *Set) Use(meter metric.Meter) error {
 	defer s.mu.Unlock()
 	s.meters = append(s.meters, meter)
 	var errs []error
-	for _, p := range s.parts {
+	for _, p := range s.registerFuncs {
 		errs = append(errs, s.register(meter, p))
 	}
 	return errors.Join(errs...)
@@ -53,10 +53,10 @@ func (s *Set) Use(meter metric.Meter) error {
 func (s *Set) Add(part Register) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.parts = append(s.parts, part)
+	s.registerFuncs = append(s.registerFuncs, part)
 	for _, m := range s.meters {
 		if err := s.register(m, part); err != nil {
-			s.log.Warn("bluegreen: metrics are missing", "error", err)
+			s.log.Warn("bluegreen: failed to register metrics", "error", err)
 		}
 	}
 }

@@ -21,20 +21,20 @@ const (
 
 // Channel counts the outcomes of one release. All methods may be called concurrently.
 type Channel struct {
-	recorder      *Recorder
-	name, release string
-	isMember      bool
+	recorder        *Recorder
+	name, releaseID string
+	isMember        bool
 
-	streams  atomic.Pointer[streams]
-	total    atomic.Int64
-	failures [1024]atomic.Uint64 // recent failures: stream and seed
+	streams        atomic.Pointer[streams]
+	requestCount   atomic.Int64
+	recentFailures [1024]atomic.Uint64 // recent failures: stream and seed
 
-	mu      sync.Mutex // held to add a stream and to change or read the fields below
-	sampled time.Time
-	isOut   [colorCount]bool
-	opened  [colorCount]Slot
-	isCold  [colorCount]bool      // the next request begins a cold start
-	warmAt  [colorCount]time.Time // end of the cold start
+	mu                 sync.Mutex // held to add a stream and to change or read the fields below
+	lastSampleAt       time.Time
+	isColorAtStageOut  [colorCount]bool
+	reopenedSlot       [colorCount]Slot
+	isColdStartPending [colorCount]bool      // the next request begins a cold start
+	coldStartEnd       [colorCount]time.Time // end of the cold start
 }
 
 // streams is immutable after it was published.
@@ -47,13 +47,13 @@ type streams struct {
 type stream struct {
 	id                uint64
 	succeeded, failed atomic.Int64
-	latencies         [Bins]atomic.Int32
+	latencies         [BinCount]atomic.Int32
 	intervals         []Interval // guarded by Channel.mu
 }
 
 func newChannel(recorder *Recorder, now time.Time, r Release) *Channel {
-	isCold := recorder.Received.Load() == 0
-	c := &Channel{recorder: recorder, name: r.Channel, release: r.ID, isMember: r.IsMember, sampled: now, isCold: [colorCount]bool{isCold, isCold, isCold}}
+	isCold := recorder.ReceivedRequests.Load() == 0
+	c := &Channel{recorder: recorder, name: r.Channel, releaseID: r.ID, isMember: r.IsMember, lastSampleAt: now, isColdStartPending: [colorCount]bool{isCold, isCold, isCold}}
 	c.streams.Store(&streams{byKey: map[Key]*stream{}})
 	return c
 }
@@ -68,7 +68,7 @@ func (c *Channel) Count(k Key, seed uint32, hasFailed bool, took time.Duration) 
 	s := c.stream(k)
 	if hasFailed {
 		failure := s.id<<32 | uint64(seed)
-		if c.failures[(s.id*31+uint64(seed))%uint64(len(c.failures))].Swap(failure) != failure {
+		if c.recentFailures[(s.id*31+uint64(seed))%uint64(len(c.recentFailures))].Swap(failure) != failure {
 			s.failed.Add(1)
 		}
 		return
@@ -112,39 +112,39 @@ func (c *Channel) stream(k Key) *stream {
 func (c *Channel) sample(now time.Time, isOut [colorCount]bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.collect(now)
+	c.collectNewCounts(now)
 	for color := range Color(colorCount) {
-		if !c.isOut[color] || isOut[color] {
+		if !c.isColorAtStageOut[color] || isOut[color] {
 			continue
 		}
-		c.opened[color], c.isCold[color] = SlotOf(now), true
+		c.reopenedSlot[color], c.isColdStartPending[color] = SlotOf(now), true
 		for k, s := range c.streams.Load().byKey {
 			if k.Color == color {
 				s.intervals = nil
 			}
 		}
 	}
-	c.isOut = isOut
+	c.isColorAtStageOut = isOut
 }
 
-// collect adds the counts since the last call to the slot of that call.
-func (c *Channel) collect(now time.Time) {
-	slot := SlotOf(c.sampled)
+// collectNewCounts adds the counts since the last call to the slot of that call.
+func (c *Channel) collectNewCounts(now time.Time) {
+	slot := SlotOf(c.lastSampleAt)
 	for k, s := range c.streams.Load().byKey {
 		counts := s.takeCounts()
 		if counts.Ended == 0 {
 			continue
 		}
-		if c.isCold[k.Color] && k.Kind != Log {
-			c.isCold[k.Color], c.warmAt[k.Color] = false, now.Add(ColdStart)
+		if c.isColdStartPending[k.Color] && k.Kind != Log {
+			c.isColdStartPending[k.Color], c.coldStartEnd[k.Color] = false, now.Add(ColdStart)
 		}
-		if now.Before(c.warmAt[k.Color]) {
-			counts.Took = Histogram{}
+		if now.Before(c.coldStartEnd[k.Color]) {
+			counts.Latencies = Histogram{}
 		}
 		s.intervals = mergeOldIntervals(append(s.intervals, Interval{slot, slot + 1, counts}), slot)
-		c.total.Add(counts.Ended)
+		c.requestCount.Add(counts.Ended)
 	}
-	c.sampled = now
+	c.lastSampleAt = now
 }
 
 // takeCounts returns the counts since its last call.
@@ -155,22 +155,22 @@ func (s *stream) takeCounts() (c Counts) {
 	}
 	for bin := range s.latencies {
 		if s.latencies[bin].Load() != 0 {
-			c.Took.Add(Histogram{bin, []int64{int64(s.latencies[bin].Swap(0))}})
+			c.Latencies.Add(Histogram{bin, []int64{int64(s.latencies[bin].Swap(0))}})
 		}
 	}
 	return c
 }
 
-// Text returns the history up to now in the form of the agent report. pace is [History.Pace].
+// Text returns the history up to now in the form of the agent report. pace is [History.MaxReportInterval].
 func (c *Channel) Text(now time.Time, pace time.Duration) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.collect(now)
-	h := History{Until: now, Pace: pace, Opened: c.opened}
+	c.collectNewCounts(now)
+	h := History{CompleteUntil: now, MaxReportInterval: pace, ReopenedSlot: c.reopenedSlot}
 	for k, s := range c.streams.Load().byKey {
 		if s.intervals = mergeOldIntervals(s.intervals, SlotOf(now)); len(s.intervals) > 0 {
 			h.Streams = append(h.Streams, Stream{k, s.intervals})
 		}
 	}
-	return h.limitedText(min(MaxText, MaxTexts/max(1, len(c.recorder.all()))))
+	return h.encodeWithinLimit(min(MaxHistoryBytes, MaxAllHistoriesBytes/max(1, len(c.recorder.all()))))
 }

@@ -6,27 +6,27 @@ import (
 	"time"
 )
 
-// Bins is the number of bins of a [Histogram]. There are four for each power of two of
+// BinCount is the number of bins of a [Histogram]. There are four for each power of two of
 // microseconds, so a duration that is read from them is up to a quarter too long.
-const Bins = 128
+const BinCount = 128
 
 // Bin returns the bin of a duration.
 func Bin(d time.Duration) int {
 	us := uint64(max(d.Microseconds(), 4))
 	n := bits.Len64(us)
-	return min(4*(n-3)+int(us>>(n-3))&3, Bins-1)
+	return min(4*(n-3)+int(us>>(n-3))&3, BinCount-1)
 }
 
-// Bound returns the shortest duration that is longer than all durations in the bin.
-func Bound(bin int) time.Duration {
+// BinUpperBound returns the shortest duration that is longer than all durations in the bin.
+func BinUpperBound(bin int) time.Duration {
 	return time.Duration((5+bin%4)<<(bin/4)) * time.Microsecond
 }
 
 // Histogram counts durations. All histograms have the same bins, so they can be added. The zero
 // Histogram is empty.
 type Histogram struct {
-	First  int     // bin of Counts[0]
-	Counts []int64 // of consecutive bins
+	FirstBin int     // bin of Counts[0]
+	Counts   []int64 // of consecutive bins
 }
 
 // Add adds the counts of another histogram. It does not keep or change their memory.
@@ -35,29 +35,29 @@ func (h *Histogram) Add(other Histogram) {
 		return
 	}
 	if len(h.Counts) == 0 {
-		h.First = other.First
+		h.FirstBin = other.FirstBin
 	}
-	first, end := min(h.First, other.First), max(h.First+len(h.Counts), other.First+len(other.Counts))
+	first, end := min(h.FirstBin, other.FirstBin), max(h.FirstBin+len(h.Counts), other.FirstBin+len(other.Counts))
 	if end-first > len(h.Counts) {
 		wider := make([]int64, end-first)
-		copy(wider[h.First-first:], h.Counts)
-		h.First, h.Counts = first, wider
+		copy(wider[h.FirstBin-first:], h.Counts)
+		h.FirstBin, h.Counts = first, wider
 	}
 	for i, n := range other.Counts {
-		h.Counts[other.First-h.First+i] += n
+		h.Counts[other.FirstBin-h.FirstBin+i] += n
 	}
 }
 
 // Total returns the number of durations.
-func (h Histogram) Total() int64 { return h.AtLeast(0) }
+func (h Histogram) Total() int64 { return h.CountAtLeast(0) }
 
-// AtLeast returns the number of durations that are known to be d or longer.
-func (h Histogram) AtLeast(d time.Duration) (n int64) {
+// CountAtLeast returns the number of durations that are known to be d or longer.
+func (h Histogram) CountAtLeast(d time.Duration) (n int64) {
 	first := 0
 	if d > 0 {
 		first = Bin(d-1) + 1
 	}
-	for _, count := range h.Counts[min(len(h.Counts), max(0, first-h.First)):] {
+	for _, count := range h.Counts[min(len(h.Counts), max(0, first-h.FirstBin)):] {
 		n += count
 	}
 	return n
@@ -69,7 +69,7 @@ func (h Histogram) Percentile(percent int64) time.Duration {
 	beyond := h.Total() * (100 - percent) / 100
 	for i, n := range slices.Backward(h.Counts) {
 		if beyond -= n; beyond < 0 {
-			return Bound(h.First + i)
+			return BinUpperBound(h.FirstBin + i)
 		}
 	}
 	return 0

@@ -13,16 +13,16 @@ import (
 func TestBins(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		d := time.Duration(rapid.Int64Range(0, int64(time.Hour)).Draw(t, "d"))
-		if b := Bound(Bin(d)); b <= d || b > d+d/4+5*time.Microsecond {
+		if b := BinUpperBound(Bin(d)); b <= d || b > d+d/4+5*time.Microsecond {
 			t.Fatalf("%v is in the bin below %v", d, b)
 		}
 	})
-	for i := 1; i < Bins; i++ {
-		if Bound(i) <= Bound(i-1) || Bin(Bound(i-1)) != i {
-			t.Errorf("bin %d is below %v, the one before below %v", i, Bound(i), Bound(i-1))
+	for i := 1; i < BinCount; i++ {
+		if BinUpperBound(i) <= BinUpperBound(i-1) || Bin(BinUpperBound(i-1)) != i {
+			t.Errorf("bin %d is below %v, the one before below %v", i, BinUpperBound(i), BinUpperBound(i-1))
 		}
 	}
-	if got := Bin(1 << 62); got != Bins-1 {
+	if got := Bin(1 << 62); got != BinCount-1 {
 		t.Errorf("a century is in bin %d", got)
 	}
 }
@@ -41,12 +41,12 @@ func TestHistogramsAddUp(t *testing.T) {
 			sum.Add(h)
 		}
 		slices.Sort(all)
-		if got, want := sum.Percentile(90), Bound(Bin(all[len(all)-1-len(all)/10])); got != want {
+		if got, want := sum.Percentile(90), BinUpperBound(Bin(all[len(all)-1-len(all)/10])); got != want {
 			t.Fatalf("p90: got %v, want %v", got, want)
 		}
-		limit := Bound(rapid.IntRange(0, 90).Draw(t, "limit"))
+		limit := BinUpperBound(rapid.IntRange(0, 90).Draw(t, "limit"))
 		below, _ := slices.BinarySearch(all, limit)
-		if got := sum.AtLeast(limit); got != int64(len(all)-below) {
+		if got := sum.CountAtLeast(limit); got != int64(len(all)-below) {
 			t.Fatalf("at least %v: got %d, want %d", limit, got, len(all)-below)
 		}
 	})

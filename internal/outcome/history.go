@@ -52,15 +52,15 @@ type Key struct {
 
 // Counts describes a set of requests.
 type Counts struct {
-	Ended  int64     // all requests
-	Failed int64     // the part of Ended that has failed
-	Took   Histogram // a sample of the requests that have not failed
+	Ended     int64     // all requests
+	Failed    int64     // the part of Ended that has failed
+	Latencies Histogram // a sample of the requests that have not failed
 }
 
 // Add adds other counts. It does not keep or change their memory.
 func (c *Counts) Add(other Counts) {
 	c.Ended, c.Failed = c.Ended+other.Ended, c.Failed+other.Failed
-	c.Took.Add(other.Took)
+	c.Latencies.Add(other.Latencies)
 }
 
 // Interval contains the requests that have ended from the slot From until before the slot To. Its
@@ -79,23 +79,23 @@ type Stream struct {
 
 // History is what one process has counted in one channel since the release began.
 type History struct {
-	// Until is the time up to which the history is complete.
-	Until time.Time
-	// Pace is the longest time between two reports of a process that has new counts.
-	Pace time.Duration
-	// Opened is the slot in which the process last saw a colour return from the stage out; 0 if it
+	// CompleteUntil is the time up to which the history is complete.
+	CompleteUntil time.Time
+	// MaxReportInterval is the longest time between two reports of a process that has new counts.
+	MaxReportInterval time.Duration
+	// ReopenedSlot is the slot in which the process last saw a colour return from the stage out; 0 if it
 	// has not seen that. The history has no earlier counts of the colour.
-	Opened  [colorCount]Slot
-	Streams []Stream
+	ReopenedSlot [colorCount]Slot
+	Streams      []Stream
 }
 
-// minAgeInLengths is the least age of an interval, as a multiple of its length.
-const minAgeInLengths = 4
+// minIntervalAgeFactor is the least age of an interval, as a multiple of its length.
+const minIntervalAgeFactor = 4
 
 // intervalOf returns the interval that contains a slot while now is the present one.
 func intervalOf(s, now Slot) (from, to Slot) {
 	length := Slot(1)
-	for next := 2 * length; now-(s-s%next+next) >= minAgeInLengths*next; next *= 2 {
+	for next := 2 * length; now-(s-s%next+next) >= minIntervalAgeFactor*next; next *= 2 {
 		length = next
 	}
 	return s - s%length, s - s%length + length

@@ -8,33 +8,33 @@ import (
 
 // Limits of a history in a report.
 const (
-	// MaxText is the size in bytes above which a history leaves out operations. MaxTexts is the same
+	// MaxHistoryBytes is the size in bytes above which a history leaves out operations. MaxAllHistoriesBytes is the same
 	// for the histories of all channels together: a report that is too large could not be written.
-	MaxText  = 16 << 10
-	MaxTexts = 48 << 10
-	// MaxNamed is the number of operations of each kind and colour that keep their names.
-	MaxNamed = 32
-	// MaxTimed is the number of those that also keep their durations.
-	MaxTimed = 8
+	MaxHistoryBytes      = 16 << 10
+	MaxAllHistoriesBytes = 48 << 10
+	// MaxNamedOperations is the number of operations of each kind and colour that keep their names.
+	MaxNamedOperations = 32
+	// MaxTimedOperations is the number of those that also keep their durations.
+	MaxTimedOperations = 8
 )
 
-// limitedText returns the text of the history with as many operations as fit into most bytes. If
+// encodeWithinLimit returns the text of the history with as many operations as fit into most bytes. If
 // even their sums are too large, it leaves out the durations, and then everything.
-func (h History) limitedText(most int) string {
+func (h History) encodeWithinLimit(most int) string {
 	all := h.Streams
 	slices.SortFunc(all, func(a, b Stream) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Color, b.Color), cmp.Compare(b.endedCount(), a.endedCount()), strings.Compare(a.Name, b.Name))
 	})
-	for named, timed := 2*MaxNamed, 2*MaxTimed; named > 0; {
+	for named, timed := 2*MaxNamedOperations, 2*MaxTimedOperations; named > 0; {
 		named, timed = named/2, timed/2
-		h.Streams = mergeRareOperations(all, named, timed, SlotOf(h.Until))
+		h.Streams = mergeRareOperations(all, named, timed, SlotOf(h.CompleteUntil))
 		if text := h.Text(); len(text) <= most {
 			return text
 		}
 	}
 	for _, s := range h.Streams { // these are sums with memory of their own
 		for i := range s.Intervals {
-			s.Intervals[i].Took = Histogram{}
+			s.Intervals[i].Latencies = Histogram{}
 		}
 	}
 	if text := h.Text(); len(text) <= most {
@@ -65,9 +65,9 @@ func mergeRareOperations(streams []Stream, named, timed int, now Slot) (kept []S
 		if *n++; *n > timed {
 			s.Intervals = slices.Clone(s.Intervals)
 			for i, in := range s.Intervals {
-				s.Intervals[i].Took = Histogram{}
-				if len(in.Took.Counts) > 0 {
-					*others = append(*others, Interval{in.From, in.To, Counts{Took: in.Took}})
+				s.Intervals[i].Latencies = Histogram{}
+				if len(in.Latencies.Counts) > 0 {
+					*others = append(*others, Interval{in.From, in.To, Counts{Latencies: in.Latencies}})
 				}
 			}
 		}
@@ -87,7 +87,7 @@ func mergeRareOperations(streams []Stream, named, timed int, now Slot) (kept []S
 func sumIntervals(intervals []Interval, now Slot) []Interval {
 	slices.SortFunc(intervals, func(a, b Interval) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(b.To, a.To)) })
 	for i, in := range intervals {
-		intervals[i].Took = Histogram{in.Took.First, slices.Clone(in.Took.Counts)}
+		intervals[i].Latencies = Histogram{in.Latencies.FirstBin, slices.Clone(in.Latencies.Counts)}
 	}
 	return mergeOldIntervals(intervals, now)
 }

@@ -19,10 +19,10 @@ func RecorderOf(client interface {
 // Recorder counts the outcomes in one process. The zero Recorder is ready to use, and counts nothing
 // before the first call of [Recorder.Sample]. Its methods may be called concurrently.
 type Recorder struct {
-	// Received is the number of requests that the process has received, also outside of releases.
-	Received atomic.Int64
-	// Testers is the number of in-flight requests of testers.
-	Testers atomic.Int64
+	// ReceivedRequests is the number of requests that the process has received, also outside of releases.
+	ReceivedRequests atomic.Int64
+	// TesterRequestsInFlight is the number of in-flight requests of testers.
+	TesterRequestsInFlight atomic.Int64
 
 	channels     atomic.Pointer[[]*Channel]
 	timingBudget atomic.Int64 // how many more requests [Recorder.ShouldTime] selects until the next sample
@@ -35,9 +35,9 @@ type Release struct {
 	IsOut       [colorCount]bool // the colour is at the stage out
 }
 
-// timedPerSample is the number of requests between two samples that are always timed. With little
+// alwaysTimedRequestsPerSample is the number of requests between two samples that are always timed. With little
 // traffic every duration matters, and reading the clock costs nothing measurable.
-const timedPerSample = 20
+const alwaysTimedRequestsPerSample = 20
 
 // ShouldTime reports whether the caller should time a request that its own sample leaves out.
 func (r *Recorder) ShouldTime() bool { return r.timingBudget.Load() > 0 && r.timingBudget.Add(-1) >= 0 }
@@ -66,7 +66,7 @@ func (r *Recorder) Sample(now time.Time, releases []Release) {
 	next := make([]*Channel, len(releases))
 	for i, release := range releases {
 		c := r.Channel(release.Channel)
-		if c == nil || c.release != release.ID || c.isMember != release.IsMember {
+		if c == nil || c.releaseID != release.ID || c.isMember != release.IsMember {
 			c = newChannel(r, now, release)
 		}
 		c.sample(now, release.IsOut)
@@ -75,14 +75,14 @@ func (r *Recorder) Sample(now time.Time, releases []Release) {
 	if !slices.Equal(next, r.all()) {
 		r.channels.Store(&next)
 	}
-	r.timingBudget.Store(timedPerSample)
+	r.timingBudget.Store(alwaysTimedRequestsPerSample)
 }
 
 // Total returns the number of requests in all histories. It changes when there is something new to
 // report.
 func (r *Recorder) Total() (n int64) {
 	for _, c := range r.all() {
-		n += c.total.Load()
+		n += c.requestCount.Load()
 	}
 	return n
 }

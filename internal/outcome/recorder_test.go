@@ -24,12 +24,12 @@ type process struct {
 
 func newProcess() *process {
 	p := &process{now: time.Unix(1_800_000_003, 0), release: Release{Channel: "shop", ID: "r1", IsMember: true}}
-	p.Received.Add(1)
-	p.wait(0)
+	p.ReceivedRequests.Add(1)
+	p.advanceAndSample(0)
 	return p
 }
 
-func (p *process) wait(d time.Duration) {
+func (p *process) advanceAndSample(d time.Duration) {
 	p.now = p.now.Add(d)
 	p.Sample(p.now, []Release{p.release})
 }
@@ -58,9 +58,9 @@ func total(h History, matches func(Key) bool) (c Counts) {
 	return c
 }
 
-// TestHistoryLosesNothing: counts only grow, however long the release takes, however many operations it
+// TestHistoryCountsNeverDecrease: counts only grow, however long the release takes, however many operations it
 // has and wherever the clock jumps. The intervals are aligned, and few.
-func TestHistoryLosesNothing(t *testing.T) {
+func TestHistoryCountsNeverDecrease(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		p, want := newProcess(), Counts{}
 		operations := rapid.SampledFrom([]int{1, 5, 100}).Draw(t, "operations")
@@ -70,10 +70,10 @@ func TestHistoryLosesNothing(t *testing.T) {
 			if want.Ended++; hasFailed {
 				want.Failed++
 			}
-			p.wait(time.Duration(rapid.SampledFrom([]int{0, 1, 1, 4, 7, 60, 4000, -30}).Draw(t, "seconds")) * time.Second)
+			p.advanceAndSample(time.Duration(rapid.SampledFrom([]int{0, 1, 1, 4, 7, 60, 4000, -30}).Draw(t, "seconds")) * time.Second)
 		}
 		h := p.history(t)
-		if got := total(h, nil); got.Ended != want.Ended || got.Failed != want.Failed || got.Took.Total() != want.Ended-want.Failed {
+		if got := total(h, nil); got.Ended != want.Ended || got.Failed != want.Failed || got.Latencies.Total() != want.Ended-want.Failed {
 			t.Fatalf("got %+v, want %+v", got, want)
 		}
 		for _, s := range h.Streams {
@@ -86,14 +86,14 @@ func TestHistoryLosesNothing(t *testing.T) {
 	})
 }
 
-func TestTextIsSmall(t *testing.T) {
-	for operations, most := range map[int]int{1: 2 << 10, 300: MaxText} {
+func TestEncodedHistoryIsSmall(t *testing.T) {
+	for operations, most := range map[int]int{1: 2 << 10, 300: MaxHistoryBytes} {
 		p := newProcess()
 		for second := range 3600 / 20 {
 			for n := range operations * 20 {
 				p.count(Key{Call, blue, fmt.Sprint("Method", n%operations)}, n%97 == 0, time.Duration(10+(n*7+second)%90)*time.Millisecond)
 			}
-			p.wait(20 * time.Second)
+			p.advanceAndSample(20 * time.Second)
 		}
 		if got := len(p.Channel("shop").Text(p.now, time.Second)); got > most {
 			t.Errorf("an hour of %d operations: got %d bytes, want %d at most", operations, got, most)
@@ -115,7 +115,7 @@ func TestManyChannelsFitIntoAReport(t *testing.T) {
 		r.Sample(now, releases)
 		for _, c := range r.all() {
 			for bin := 30; bin < 80; bin += 7 {
-				c.Count(Key{Entry, Color(1 + bin%2), ""}, 0, false, Bound(bin))
+				c.Count(Key{Entry, Color(1 + bin%2), ""}, 0, false, BinUpperBound(bin))
 			}
 		}
 		now = now.Add(SlotLength)
@@ -128,12 +128,12 @@ func TestManyChannelsFitIntoAReport(t *testing.T) {
 		}
 		size += len(text)
 	}
-	if size > MaxTexts {
-		t.Errorf("got %d bytes, want %d at most", size, MaxTexts)
+	if size > MaxAllHistoriesBytes {
+		t.Errorf("got %d bytes, want %d at most", size, MaxAllHistoriesBytes)
 	}
 }
 
-func TestOneRequestFailsOnce(t *testing.T) {
+func TestRepeatedFailuresOfOneRequestCountOnce(t *testing.T) {
 	p := newProcess()
 	for range 3 {
 		p.Channel("shop").Count(Key{Call, blue, "Charge"}, 7, true, Untimed)
@@ -145,33 +145,33 @@ func TestOneRequestFailsOnce(t *testing.T) {
 	}
 }
 
-func TestReopenedColorBeginsAgain(t *testing.T) {
+func TestCountsResetWhenColorReopens(t *testing.T) {
 	p := newProcess()
 	p.count(Key{Entry, blue, ""}, true, Untimed)
 	p.count(Key{Entry, green, ""}, false, time.Second)
 	p.release.IsOut[blue] = true
-	p.wait(time.Minute)
+	p.advanceAndSample(time.Minute)
 	if got := total(p.history(t), nil); got.Failed != 1 {
 		t.Errorf("while blue is out: got %+v, want its failure", got)
 	}
 	p.release.IsOut[blue] = false
-	p.wait(time.Second)
+	p.advanceAndSample(time.Second)
 	opened := SlotOf(p.now)
-	p.wait(time.Hour)
+	p.advanceAndSample(time.Hour)
 	for range 40 {
 		p.count(Key{Entry, blue, ""}, false, time.Second)
-		p.wait(time.Second)
+		p.advanceAndSample(time.Second)
 	}
 	h := p.history(t)
 	got := total(h, func(k Key) bool { return k.Color == blue })
-	if got.Ended != 40 || got.Failed != 0 || got.Took.Total() != 10 || h.Opened != [colorCount]Slot{blue: opened} {
-		t.Errorf("got %+v, opened %v; want 40 requests, and the durations after the cold start", got, h.Opened)
+	if got.Ended != 40 || got.Failed != 0 || got.Latencies.Total() != 10 || h.ReopenedSlot != [colorCount]Slot{blue: opened} {
+		t.Errorf("got %+v, opened %v; want 40 requests, and the durations after the cold start", got, h.ReopenedSlot)
 	}
-	if got := total(h, func(k Key) bool { return k.Color == green }); got.Took.Total() != 1 {
+	if got := total(h, func(k Key) bool { return k.Color == green }); got.Latencies.Total() != 1 {
 		t.Errorf("green: got %+v", got)
 	}
 	p.release.ID = "r2"
-	if p.wait(time.Second); len(p.history(t).Streams) > 0 {
+	if p.advanceAndSample(time.Second); len(p.history(t).Streams) > 0 {
 		t.Errorf("in the next release: got %+v", p.history(t))
 	}
 }
@@ -187,7 +187,7 @@ func TestCountConcurrentSafe(t *testing.T) {
 		})
 	}
 	for range 50 {
-		p.wait(time.Second)
+		p.advanceAndSample(time.Second)
 	}
 	wg.Wait()
 	if got := total(p.history(t), nil); got.Ended != 4000 || got.Failed != 2000 {

@@ -20,7 +20,7 @@ import (
 // until and pace are milliseconds. gap is the number of slots since the end of the previous
 // interval, or since 1970. head is 4 times the binary logarithm of the length, plus 1 if failed
 // follows, plus 2 if a histogram follows. A reader skips streams of kinds that it does not know.
-const version = 1
+const formatVersion = 1
 
 const (
 	hasFailed = 1 << iota
@@ -39,7 +39,7 @@ func (h History) Text() string {
 			b = binary.AppendUvarint(b, uint64(max(0, n)))
 		}
 	}
-	put(version, h.Until.UnixMilli(), h.Pace.Milliseconds(), int64(h.Opened[1]), int64(h.Opened[2]))
+	put(formatVersion, h.CompleteUntil.UnixMilli(), h.MaxReportInterval.Milliseconds(), int64(h.ReopenedSlot[1]), int64(h.ReopenedSlot[2]))
 	for _, s := range h.Streams {
 		name := s.Name[:min(len(s.Name), maxNameBytes)]
 		put(int64(s.Kind), int64(s.Color), int64(len(name)))
@@ -51,7 +51,7 @@ func (h History) Text() string {
 			if in.Failed > 0 {
 				head |= hasFailed
 			}
-			if len(in.Took.Counts) > 0 {
+			if len(in.Latencies.Counts) > 0 {
 				head |= hasLatencies
 			}
 			put(int64(in.From-end), head, in.Ended)
@@ -59,8 +59,8 @@ func (h History) Text() string {
 				put(in.Failed)
 			}
 			if head&hasLatencies != 0 {
-				put(int64(in.Took.First), int64(len(in.Took.Counts)))
-				put(in.Took.Counts...)
+				put(int64(in.Latencies.FirstBin), int64(len(in.Latencies.Counts)))
+				put(in.Latencies.Counts...)
 			}
 			end = in.To
 		}
@@ -68,37 +68,37 @@ func (h History) Text() string {
 	return base64.RawStdEncoding.EncodeToString(b)
 }
 
-// ErrText is wrapped by the errors of [Parse].
-var ErrText = errors.New("unreadable counts of requests")
+// ErrMalformed is wrapped by the errors of [Parse].
+var ErrMalformed = errors.New("malformed request statistics")
 
 // Upper limits of the numbers in a text. They keep sums far from an overflow.
 const (
-	maxSlot   = 1 << 36
-	maxLevel  = 30
-	maxCount  = 1 << 40
-	maxMillis = 1 << 48
-	maxPace   = int64(24 * time.Hour / time.Millisecond)
+	maxSlot                 = 1 << 36
+	maxLog2IntervalLength   = 30
+	maxCount                = 1 << 40
+	maxMillis               = 1 << 48
+	maxReportIntervalMillis = int64(24 * time.Hour / time.Millisecond)
 )
 
 // Parse reads the result of [History.Text].
 func Parse(text string) (History, error) {
 	data, err := base64.RawStdEncoding.DecodeString(text)
 	if err != nil {
-		return History{}, fmt.Errorf("%w: %w", ErrText, err)
+		return History{}, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
 	r := &reader{data: data}
-	if v := r.readNumber(maxCount); v != version {
-		return History{}, fmt.Errorf("%w: version %d, want %d", ErrText, v, version)
+	if v := r.readNumber(maxCount); v != formatVersion {
+		return History{}, fmt.Errorf("%w: unsupported format version %d, want %d", ErrMalformed, v, formatVersion)
 	}
-	h := History{Until: time.UnixMilli(r.readNumber(maxMillis)), Pace: time.Duration(r.readNumber(maxPace)) * time.Millisecond}
-	h.Opened[1], h.Opened[2] = Slot(r.readNumber(maxSlot)), Slot(r.readNumber(maxSlot))
+	h := History{CompleteUntil: time.UnixMilli(r.readNumber(maxMillis)), MaxReportInterval: time.Duration(r.readNumber(maxReportIntervalMillis)) * time.Millisecond}
+	h.ReopenedSlot[1], h.ReopenedSlot[2] = Slot(r.readNumber(maxSlot)), Slot(r.readNumber(maxSlot))
 	for len(r.data) > 0 {
 		if s := r.readStream(); s.Kind < kindCount {
 			h.Streams = append(h.Streams, s)
 		}
 	}
-	if r.isBroken {
-		return History{}, fmt.Errorf("%w: a number is missing or out of range", ErrText)
+	if r.hasError {
+		return History{}, fmt.Errorf("%w: a number is missing or out of range", ErrMalformed)
 	}
 	return h, nil
 }
@@ -106,13 +106,13 @@ func Parse(text string) (History, error) {
 // reader reads a text. After an error, it has no data and returns zeros.
 type reader struct {
 	data     []byte
-	isBroken bool
+	hasError bool
 }
 
 func (r *reader) readNumber(most int64) int64 {
 	n, size := binary.Uvarint(r.data)
 	if size <= 0 || n > uint64(most) {
-		r.data, r.isBroken = nil, true
+		r.data, r.hasError = nil, true
 		return 0
 	}
 	r.data = r.data[size:]
@@ -133,16 +133,16 @@ func (r *reader) readStream() (s Stream) {
 	for i := range s.Intervals {
 		in := &s.Intervals[i]
 		in.From = end + Slot(r.readNumber(maxSlot))
-		head := r.readNumber(maxLevel<<flagBits | hasFailed | hasLatencies)
+		head := r.readNumber(maxLog2IntervalLength<<flagBits | hasFailed | hasLatencies)
 		in.To, in.Ended = in.From+1<<(head>>flagBits), r.readNumber(maxCount)
 		if head&hasFailed != 0 {
 			in.Failed = r.readNumber(in.Ended)
 		}
 		if head&hasLatencies != 0 {
-			in.Took.First = int(r.readNumber(Bins - 1))
-			in.Took.Counts = make([]int64, r.readCount(Bins-in.Took.First))
-			for bin := range in.Took.Counts {
-				in.Took.Counts[bin] = r.readNumber(maxCount)
+			in.Latencies.FirstBin = int(r.readNumber(BinCount - 1))
+			in.Latencies.Counts = make([]int64, r.readCount(BinCount-in.Latencies.FirstBin))
+			for bin := range in.Latencies.Counts {
+				in.Latencies.Counts[bin] = r.readNumber(maxCount)
 			}
 		}
 		end = in.To

@@ -10,7 +10,7 @@ import (
 
 var (
 	sampleHistory = History{
-		Until: time.UnixMilli(1_800_000_042_500), Pace: 11 * time.Second, Opened: [colorCount]Slot{blue: 360_000_000},
+		CompleteUntil: time.UnixMilli(1_800_000_042_500), MaxReportInterval: 11 * time.Second, ReopenedSlot: [colorCount]Slot{blue: 360_000_000},
 		Streams: []Stream{
 			{Key{Call, blue, "扣款"}, []Interval{{360_000_000, 360_000_004, Counts{200, 3, Histogram{48, []int64{5, 0, 44}}}}, {360_000_008, 360_000_009, Counts{Ended: 1}}}},
 			{Key{Attempt, green, "stock"}, []Interval{{360_000_007, 360_000_008, Counts{Ended: 2, Failed: 2}}}},
@@ -37,13 +37,13 @@ func TestParseSkipsUnknownKindsAndCleansNames(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejectsMalformedInput(t *testing.T) {
 	for name, text := range map[string]string{
 		"nothing": "", "no base64": "!", "a later version": "Ag", "a cut text": sampleText[:len(sampleText)-4],
 		"more failures than requests": History{Streams: []Stream{{Key{}, []Interval{{0, 1, Counts{Ended: 1, Failed: 2}}}}}}.Text(),
 	} {
-		if _, err := Parse(text); !errors.Is(err, ErrText) {
-			t.Errorf("%s: got %v, want %v", name, err, ErrText)
+		if _, err := Parse(text); !errors.Is(err, ErrMalformed) {
+			t.Errorf("%s: got %v, want %v", name, err, ErrMalformed)
 		}
 	}
 }

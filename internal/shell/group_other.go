@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-func inGroup(*exec.Cmd, time.Duration) (release func(), err error) { return func() {}, nil }
+func setUpProcessGroup(*exec.Cmd, time.Duration) (release func(), err error) { return func() {}, nil }
 
-func endGroup(cmd *exec.Cmd, _ bool) error { return cmd.Process.Kill() }
+func signalProcessGroup(cmd *exec.Cmd, _ bool) error { return cmd.Process.Kill() }
 
-func killGroup(*exec.Cmd) {}
+func killProcessGroup(*exec.Cmd) {}

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// watchdog is a script that reads the ID of a process group and then waits for another line. If its
+// watchdogScript is a script that reads the ID of a process group and then waits for another line. If its
 // input ends before that line, this process has died. The script then sends SIGTERM to the group,
 // and SIGKILL after $1 seconds.
-const watchdog = `read -r group && [ -n "$group" ] && ! read -r _ || exit 0
+const watchdogScript = `read -r group && [ -n "$group" ] && ! read -r _ || exit 0
 left=$1 signal=TERM
 while [ "$left" -gt 0 ]; do
 	kill -s $signal -- "-$group" || exit 0
@@ -24,27 +24,27 @@ while [ "$left" -gt 0 ]; do
 done
 kill -s KILL -- "-$group"`
 
-// announce is a script that sends its process ID to the watchdog and then becomes the command. The
+// reportPIDScript is a script that sends its process ID to the watchdog and then becomes the command. The
 // command thus never runs unwatched.
-const announce = `echo $$ >&3 && exec "$@" 3>&-`
+const reportPIDScript = `echo $$ >&3 && exec "$@" 3>&-`
 
-// inGroup makes the command start in its own session, so that all its processes can be ended
+// setUpProcessGroup makes the command start in its own session, so that all its processes can be ended
 // together. They have no terminal: a program that asks for a password there fails at once.
 //
 // A watchdog process ends the group if this process dies before it calls release. Pdeathsig would
 // end only the shell, and only on Linux.
-func inGroup(cmd *exec.Cmd, grace time.Duration) (release func(), err error) {
+func setUpProcessGroup(cmd *exec.Cmd, grace time.Duration) (release func(), err error) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = r.Close() }()
-	dog := exec.Command("sh", "-c", watchdog, "bluegreen-watchdog", strconv.Itoa(int(math.Ceil(grace.Seconds()))))
+	dog := exec.Command("sh", "-c", watchdogScript, "bluegreen-watchdog", strconv.Itoa(int(math.Ceil(grace.Seconds()))))
 	dog.Stdin, dog.SysProcAttr = r, &syscall.SysProcAttr{Setsid: true}
 	if err := dog.Start(); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}
-	cmd.Args = append([]string{"sh", "-c", announce, "sh"}, cmd.Args...)
+	cmd.Args = append([]string{"sh", "-c", reportPIDScript, "sh"}, cmd.Args...)
 	cmd.ExtraFiles, cmd.SysProcAttr = []*os.File{w}, &syscall.SysProcAttr{Setsid: true}
 	return func() {
 		// An error means that the watchdog has already ended.
@@ -54,9 +54,9 @@ func inGroup(cmd *exec.Cmd, grace time.Duration) (release func(), err error) {
 	}, nil
 }
 
-// endGroup sends a signal to all processes of the command: SIGTERM if gently is true, and otherwise
+// signalProcessGroup sends a signal to all processes of the command: SIGTERM if gently is true, and otherwise
 // SIGKILL.
-func endGroup(cmd *exec.Cmd, gently bool) error {
+func signalProcessGroup(cmd *exec.Cmd, gently bool) error {
 	signal := syscall.SIGKILL
 	if gently {
 		signal = syscall.SIGTERM
@@ -68,17 +68,17 @@ func endGroup(cmd *exec.Cmd, gently bool) error {
 	return err
 }
 
-// killPoll is the time between two checks whether the killed processes have ended.
-const killPoll = 10 * time.Millisecond
+// killPollInterval is the time between two checks whether the killed processes have ended.
+const killPollInterval = 10 * time.Millisecond
 
-// killLimit is the maximum time to wait for killed processes. If the first process of a container
+// killTimeout is the maximum time to wait for killed processes. If the first process of a container
 // does not wait for its children, dead processes stay in the process table.
-const killLimit = 500 * time.Millisecond
+const killTimeout = 500 * time.Millisecond
 
-// killGroup kills the remaining processes of the command, and returns when they have ended or after
-// killLimit.
-func killGroup(cmd *exec.Cmd) {
-	for began := time.Now(); time.Since(began) < killLimit; time.Sleep(killPoll) {
+// killProcessGroup kills the remaining processes of the command, and returns when they have ended or after
+// killTimeout.
+func killProcessGroup(cmd *exec.Cmd) {
+	for began := time.Now(); time.Since(began) < killTimeout; time.Sleep(killPollInterval) {
 		if syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) != nil {
 			return
 		}

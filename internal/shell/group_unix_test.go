@@ -20,7 +20,7 @@ import (
 
 // When the context ends, all processes that the command has started end, even if they ignore
 // SIGTERM.
-func TestEndsWithItsChildren(t *testing.T) {
+func TestCancelKillsChildProcesses(t *testing.T) {
 	const child = "sh -c 'echo ready; exec sleep 1000' & wait"
 	for name, tt := range map[string]struct {
 		line  string
@@ -41,7 +41,7 @@ func TestEndsWithItsChildren(t *testing.T) {
 			stop := errors.New("aborted")
 			ended := make(chan error, 1)
 			go func() {
-				ended <- Command{Line: tt.line, Out: w, Grace: tt.grace}.Run(ctx)
+				ended <- Command{Line: tt.line, Stdout: w, Grace: tt.grace}.Run(ctx)
 				_ = w.Close()
 			}()
 			// The output ends when the last process that can write to it has ended.
@@ -66,10 +66,10 @@ func TestEndsWithItsChildren(t *testing.T) {
 }
 
 // The processes of a command end when the process that runs the command dies.
-func TestEndsWithItsRunner(t *testing.T) {
+func TestCommandEndsWhenParentDies(t *testing.T) {
 	const lineEnv = "BLUEGREEN_TEST_LINE"
 	if line := os.Getenv(lineEnv); line != "" {
-		t.Fatal(Command{Line: line, Out: os.Stdout, Grace: time.Second}.Run(t.Context()))
+		t.Fatal(Command{Line: line, Stdout: os.Stdout, Grace: time.Second}.Run(t.Context()))
 	}
 	for sig, line := range map[syscall.Signal]string{
 		syscall.SIGKILL: `sh -c 'trap "" TERM; echo ready; sleep 1000' & wait`,
@@ -80,7 +80,7 @@ func TestEndsWithItsRunner(t *testing.T) {
 			hangups := make(chan os.Signal, 1)
 			signal.Notify(hangups, syscall.SIGHUP)
 			defer signal.Stop(hangups)
-			runner := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestEndsWithItsRunner$")
+			runner := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestCommandEndsWhenParentDies$")
 			runner.Env, runner.SysProcAttr = append(os.Environ(), lineEnv+"="+line), &syscall.SysProcAttr{Setpgid: true}
 			out, err := runner.StdoutPipe()
 			if err = errors.Join(err, runner.Start()); err != nil {
@@ -110,7 +110,7 @@ func TestBackgroundProcessSurvives(t *testing.T) {
 	}
 	defer func() { _ = r.Close() }()
 	file := t.TempDir() + "/continue"
-	err = Command{Line: `(until [ -e "$FILE" ]; do sleep 0.05; done; echo alive) &`, Env: []string{"FILE=" + file}, Out: w}.Run(t.Context())
+	err = Command{Line: `(until [ -e "$FILE" ]; do sleep 0.05; done; echo alive) &`, Env: []string{"FILE=" + file}, Stdout: w}.Run(t.Context())
 	if err = errors.Join(err, w.Close(), os.WriteFile(file, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}

@@ -12,18 +12,18 @@ import (
 	"time"
 )
 
-// grace is the time to wait for a command after it was killed, or after it has ended while a child
+// minWaitDelay is the time to wait for a command after it was killed, or after it has ended while a child
 // process keeps its output open.
-const grace = time.Second
+const minWaitDelay = time.Second
 
 // Command is one execution of a command line.
 type Command struct {
 	Line  string
 	Env   []string // added to the environment of this process, as "NAME=value"
 	Stdin []byte
-	// Out and Diag receive the standard output and the standard error output; nil discards one. If
+	// Stdout and Diag receive the standard output and the standard error output; nil discards one. If
 	// both are the same writer, only one goroutine writes to it at a time.
-	Out, Diag io.Writer
+	Stdout, Stderr io.Writer
 	// Grace is the time that the processes of the command have to end after ctx is done. Then they
 	// are killed. 0 kills them at once.
 	Grace time.Duration
@@ -35,19 +35,19 @@ type Command struct {
 // continue to run.
 func (c Command) Run(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, "sh", "-c", c.Line)
-	release, err := inGroup(cmd, c.Grace)
+	release, err := setUpProcessGroup(cmd, c.Grace)
 	if err != nil {
 		return fmt.Errorf("%q: %w", c.Line, err)
 	}
 	defer release()
 	cmd.Env = append(os.Environ(), c.Env...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), c.Out, c.Diag
-	cmd.WaitDelay = max(grace, c.Grace)
-	cmd.Cancel = func() error { return endGroup(cmd, c.Grace > 0) }
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), c.Stdout, c.Stderr
+	cmd.WaitDelay = max(minWaitDelay, c.Grace)
+	cmd.Cancel = func() error { return signalProcessGroup(cmd, c.Grace > 0) }
 	err = cmd.Run()
 	if ctx.Err() != nil {
 		if cmd.Process != nil {
-			killGroup(cmd)
+			killProcessGroup(cmd)
 		}
 		err = context.Cause(ctx)
 	}
@@ -57,29 +57,29 @@ func (c Command) Run(ctx context.Context) error {
 	return nil
 }
 
-// tail is the number of bytes of a command's output that an error quotes.
-const tail = 400
+// maxTailBytes is the number of bytes of a command's output that an error quotes.
+const maxTailBytes = 400
 
 // Output runs the command and returns the end of both outputs, which usually contains the reason
 // for a failure.
 func (c Command) Output(ctx context.Context) (string, error) {
-	var b Tail
-	c.Out, c.Diag = &b, &b
+	var b TailBuffer
+	c.Stdout, c.Stderr = &b, &b
 	err := c.Run(ctx)
 	return b.String(), err
 }
 
-// Tail keeps the last bytes that were written to it.
-type Tail struct{ end []byte }
+// TailBuffer keeps the last bytes that were written to it.
+type TailBuffer struct{ lastBytes []byte }
 
 // Write implements [io.Writer].
-func (t *Tail) Write(p []byte) (int, error) {
-	t.end = append(t.end, p[max(0, len(p)-tail):]...)
-	t.end = t.end[max(0, len(t.end)-tail):]
+func (t *TailBuffer) Write(p []byte) (int, error) {
+	t.lastBytes = append(t.lastBytes, p[max(0, len(p)-maxTailBytes):]...)
+	t.lastBytes = t.lastBytes[max(0, len(t.lastBytes)-maxTailBytes):]
 	return len(p), nil
 }
 
 // String returns the stored text, without surrounding space and invalid runes.
-func (t *Tail) String() string {
-	return strings.TrimSpace(strings.ToValidUTF8(string(t.end), ""))
+func (t *TailBuffer) String() string {
+	return strings.TrimSpace(strings.ToValidUTF8(string(t.lastBytes), ""))
 }

@@ -14,24 +14,24 @@ func TestMain(m *testing.M) { leakcheck.Main(m) }
 
 func TestRun(t *testing.T) {
 	var out, diag bytes.Buffer
-	err := Command{Line: `cat; echo " $A"; echo no >&2`, Env: []string{"A=1"}, Stdin: []byte("in"), Out: &out, Diag: &diag}.Run(t.Context())
+	err := Command{Line: `cat; echo " $A"; echo no >&2`, Env: []string{"A=1"}, Stdin: []byte("in"), Stdout: &out, Stderr: &diag}.Run(t.Context())
 	if err != nil || out.String() != "in 1\n" || diag.String() != "no\n" {
 		t.Errorf("%v, %q, %q", err, out.String(), diag.String())
 	}
 }
 
-func TestOutputIsTheEnd(t *testing.T) {
+func TestOutputReturnsLastBytes(t *testing.T) {
 	text, err := Command{Line: `i=0; while [ $i -lt 300 ]; do echo line $i; i=$((i+1)); done; echo over >&2; exit 3`}.Output(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "exit status 3") {
 		t.Errorf("error %v", err)
 	}
-	if len(text) > tail || !strings.HasSuffix(text, "line 299\nover") || strings.Contains(text, "line 1\n") {
+	if len(text) > maxTailBytes || !strings.HasSuffix(text, "line 299\nover") || strings.Contains(text, "line 1\n") {
 		t.Errorf("output %q", text)
 	}
 }
 
 // If a child process keeps the output open, Output still returns soon after the command has ended.
-func TestChildKeepsOutput(t *testing.T) {
+func TestOutputReturnsIfChildKeepsPipeOpen(t *testing.T) {
 	if _, err := (Command{Line: "sleep 5 & echo gone"}).Output(t.Context()); !errors.Is(err, exec.ErrWaitDelay) {
 		t.Errorf("%v", err)
 	}

@@ -7,17 +7,17 @@ package standin
 import "time"
 
 const (
-	// After is how long work must have had no process. It is longer than the 30 s between two
+	// MinVacancyDuration is how long work must have had no process. It is longer than the 30 s between two
 	// heartbeats of a RocketMQ client.
-	After = 45 * time.Second
+	MinVacancyDuration = 45 * time.Second
 	// CheckInterval is the time between two reads of the members.
 	CheckInterval = 10 * time.Second
 )
 
 // Vacancy measures how long work has had no process. The zero Vacancy means that it has one.
 type Vacancy struct {
-	since     time.Time
-	isLasting bool
+	vacantSince  time.Time
+	needsStandIn bool
 }
 
 // Observe records a read of the members and reports whether the process must stand in. A read that
@@ -25,13 +25,13 @@ type Vacancy struct {
 func (v *Vacancy) Observe(now time.Time, isVacant bool, err error) bool {
 	switch {
 	case err != nil:
-		v.since = time.Time{}
+		v.vacantSince = time.Time{}
 	case !isVacant:
 		*v = Vacancy{}
-	case v.since.IsZero():
-		v.since = now
-	case now.Sub(v.since) >= After:
-		v.isLasting = true
+	case v.vacantSince.IsZero():
+		v.vacantSince = now
+	case now.Sub(v.vacantSince) >= MinVacancyDuration:
+		v.needsStandIn = true
 	}
-	return v.isLasting
+	return v.needsStandIn
 }

@@ -7,15 +7,15 @@ import "strings"
 
 // Texts without an argument.
 const (
-	RegistryDeferred   = "registry: held"
-	RegistryPending    = "registry: pending"
-	RegistryOverridden = "registry: overridden"
-	RegistryNotOwned   = "registry: not owned"
-	GuardPending       = "guard: pending"
-	GuardNotChecked    = "guard: has not looked yet"
-	GuardUnread        = "guard: registry unread"
-	MigrationsUnread   = "mq: history of handovers"
-	ElasticJobUnread   = "job: ElasticJob's tree unread"
+	RegistryDeferred          = "registry: held"
+	RegistryPending           = "registry: pending"
+	RegistryOverridden        = "registry: overridden"
+	RegistryNotOwned          = "registry: not owned"
+	GuardPending              = "guard: pending"
+	GuardNotChecked           = "guard: has not looked yet"
+	GuardRegistryUnreadable   = "guard: registry unread"
+	MigrationHistoryNotLoaded = "mq: history of handovers"
+	ElasticJobTreeNotLoaded   = "job: ElasticJob's tree unread"
 )
 
 // Texts in which %s stands for one name.
@@ -29,8 +29,8 @@ const (
 	PartPanicked      = "%s: panicked"                   // a part of the process
 )
 
-// With returns a text with its %s replaced by name.
-func With(format, name string) string { return strings.Replace(format, "%s", name, 1) }
+// Format returns a text with its %s replaced by name.
+func Format(format, name string) string { return strings.Replace(format, "%s", name, 1) }
 
 // Match reports whether text has the format. It returns the name, if the format has one.
 func Match(format, text string) (names []string, ok bool) {

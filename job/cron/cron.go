@@ -43,7 +43,7 @@ func Add(app App, name, schedule string, run func(ctx context.Context, fire time
 		return err
 	}
 	client := app.Tracer().Client()
-	c := client.Shared(coordinatorKey{}, func() any { return new(coordinator) }).(*coordinator)
+	c := client.Shared(coordinatorKey{}, func() any { return new(sharedCoordinator) }).(*sharedCoordinator)
 	app.OnNacos(func(cfg nacos.Config) error {
 		shared, err := c.open(client, cfg)
 		if err != nil {
@@ -68,19 +68,19 @@ func MustAdd(app App, name, schedule string, run func(ctx context.Context, fire 
 
 type coordinatorKey struct{}
 
-// coordinator is the coordinator that all jobs of the process share, so that they use the same
+// sharedCoordinator is the coordinator that all jobs of the process share, so that they use the same
 // connections.
-type coordinator struct {
-	once   sync.Once
-	shared *jobnacos.Coordinator
-	err    error
+type sharedCoordinator struct {
+	once     sync.Once
+	instance *jobnacos.Coordinator
+	err      error
 }
 
-func (c *coordinator) open(client *sdk.Client, cfg nacos.Config) (*jobnacos.Coordinator, error) {
+func (c *sharedCoordinator) open(client *sdk.Client, cfg nacos.Config) (*jobnacos.Coordinator, error) {
 	c.once.Do(func() {
-		if c.shared, c.err = jobnacos.Open(cfg); c.err == nil {
-			client.OnShutdown(sdk.StopClients, "jobs", c.shared.Close)
+		if c.instance, c.err = jobnacos.Open(cfg); c.err == nil {
+			client.OnShutdown(sdk.StopClients, "jobs", c.instance.Close)
 		}
 	})
-	return c.shared, c.err
+	return c.instance, c.err
 }

@@ -19,9 +19,9 @@ import (
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// TestOneProcessRunsEachTime adds the same job in several processes and checks that only one of
+// TestOneProcessRunsEachTrigger adds the same job in several processes and checks that only one of
 // them runs it at each trigger time.
-func TestOneProcessRunsEachTime(t *testing.T) {
+func TestOneProcessRunsEachTrigger(t *testing.T) {
 	dev := devstack.RunT(t)
 	var mu sync.Mutex
 	runs := map[time.Time]int{}
@@ -77,7 +77,7 @@ func TestAddErrors(t *testing.T) {
 	}{
 		{"re price", "* * * * *", run, "re price"},
 		{"reprice", "every day", run, "every day"},
-		{"reprice", "* * * * *", nil, "no function"},
+		{"reprice", "* * * * *", nil, "function is nil"},
 	} {
 		if err := cron.Add(app, c.name, c.schedule, c.run); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("Add(%q, %q) = %v, want an error with %q", c.name, c.schedule, err, c.want)

@@ -16,8 +16,8 @@ func TestCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestCluster(t)
 		defer w.close()
-		w.zk.join(job, green1, "1")
-		blue := w.zk.join(job, blue1, "1")
+		w.zk.startInstance(jobPath, green1, "1")
+		blue := w.zk.startInstance(jobPath, blue1, "1")
 		s := store.New(w.source, store.WithTimeout(time.Hour))
 		ctx := t.Context()
 		if _, err := s.Create(ctx, "checkout", []string{"order"}); err != nil {
@@ -26,9 +26,9 @@ func TestCertificate(t *testing.T) {
 		if _, err := s.Activate(ctx, "checkout", sdk.Release{ID: "r1"}); err != nil {
 			t.Fatal(err)
 		}
-		blue.begin("0", false)
+		blue.startShard("0", false)
 		ended := time.Now().Add(2 * time.Minute)
-		time.AfterFunc(time.Until(ended), func() { blue.end("0") })
+		time.AfterFunc(time.Until(ended), func() { blue.finishShard("0") })
 		cert, err := s.Close(ctx, "checkout", sdk.Blue)
 		if err != nil {
 			t.Fatal(err)
@@ -46,18 +46,18 @@ func TestCertificate(t *testing.T) {
 			t.Errorf("the job is not in the evidence: %+v", cert.Roster)
 		}
 
-		blue.die()
+		blue.endSession()
 		time.Sleep(time.Minute)
-		blue = w.zk.join(job, blue1, "2")
+		blue = w.zk.startInstance(jobPath, blue1, "2")
 		time.Sleep(time.Minute)
 		if _, err := s.Certificate(ctx, "checkout", sdk.Blue); err != nil {
 			t.Errorf("after a deployment: %v", err)
 		}
-		blue.begin("0", false)
+		blue.startShard("0", false)
 		time.Sleep(time.Minute)
 		if _, err := s.Certificate(ctx, "checkout", sdk.Blue); !errors.Is(err, store.ErrRevoked) {
 			t.Errorf("something runs: got %v, want the certificate revoked", err)
 		}
-		blue.end("0")
+		blue.finishShard("0")
 	})
 }

@@ -37,8 +37,8 @@ func (l *logBuffer) Write(b []byte) (int, error) {
 	return l.text.Write(b)
 }
 
-// take returns the log since the last call.
-func (l *logBuffer) take() string {
+// readAndReset returns the log since the last call.
+func (l *logBuffer) readAndReset() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	defer l.text.Reset()
@@ -113,7 +113,7 @@ func (w *testCluster) publish(blue, green sdk.Stage) {
 func (w *testCluster) checkServer(what, job, ip, want string) {
 	w.t.Helper()
 	synctest.Wait()
-	if got := w.zk.text("/ns/" + job + "/servers/" + ip); got != want {
+	if got := w.zk.nodeData("/ns/" + job + "/servers/" + ip); got != want {
 		w.t.Errorf("%s: server %s of %s is %s, want %s", what, ip, job, got, want)
 	}
 }
@@ -131,7 +131,7 @@ func (w *testCluster) status(job string) JobStatus {
 	return JobStatus{}
 }
 
-func (w *testCluster) wantState(what, job string, want State) JobStatus {
+func (w *testCluster) checkState(what, job string, want State) JobStatus {
 	w.t.Helper()
 	got := w.status(job)
 	if got.State != want {

@@ -64,15 +64,15 @@ func (c Config) withDefaults() (*Config, error) {
 	c.Namespace = strings.Trim(c.Namespace, "/")
 	switch {
 	case len(c.Servers) == 0:
-		return nil, errors.New("elasticjob: no ZooKeeper servers")
+		return nil, errors.New("elasticjob: no ZooKeeper servers are configured")
 	case c.Namespace == "":
-		return nil, errors.New("elasticjob: no namespace")
+		return nil, errors.New("elasticjob: no namespace is configured")
 	case c.ColorOf == nil:
 		return nil, errors.New("elasticjob: Config.ColorOf is nil; it must return the colour of a server")
 	}
 	for _, p := range c.Jobs {
 		if _, err := path.Match(p, ""); err != nil {
-			return nil, fmt.Errorf("elasticjob: pattern %q for jobs: %w", p, err)
+			return nil, fmt.Errorf("elasticjob: invalid job name pattern %q: %w", p, err)
 		}
 	}
 	for _, d := range []struct {

@@ -16,20 +16,20 @@ import (
 // zkConnection is a connection to ZooKeeper that can be closed without delay.
 type zkConnection struct {
 	*zk.Conn
-	ended <-chan zk.Event // closed when the client has ended
-	tls   *tls.Config
-	limit time.Duration // timeout for a response
+	events          <-chan zk.Event // closed when the client has ended
+	tls             *tls.Config
+	responseTimeout time.Duration // timeout for a response
 
-	mu     sync.Mutex
-	raw    net.Conn
-	closed bool
-	err    error // why the last dial failed
+	mu      sync.Mutex
+	netConn net.Conn
+	closed  bool
+	err     error // why the last dial failed
 }
 
 // connect connects to ZooKeeper and waits for a session. It fails if ctx ends or the session
 // timeout expires first.
 func connect(ctx context.Context, cfg *Config, event func(zk.Event)) (*zkConnection, error) {
-	l := &zkConnection{tls: cfg.TLS, limit: cfg.SessionTimeout}
+	l := &zkConnection{tls: cfg.TLS, responseTimeout: cfg.SessionTimeout}
 	up := make(chan struct{})
 	var once sync.Once
 	conn, ended, err := zk.Connect(cfg.Servers, cfg.SessionTimeout,
@@ -41,9 +41,9 @@ func connect(ctx context.Context, cfg *Config, event func(zk.Event)) (*zkConnect
 			event(e)
 		}))
 	if err != nil {
-		return nil, fmt.Errorf("elasticjob: ZooKeeper at %v: %w", cfg.Servers, err)
+		return nil, fmt.Errorf("elasticjob: connect to ZooKeeper at %v: %w", cfg.Servers, err)
 	}
-	l.Conn, l.ended = conn, ended
+	l.Conn, l.events = conn, ended
 	ctx, cancel := context.WithTimeout(ctx, cfg.SessionTimeout)
 	defer cancel()
 	select {
@@ -81,8 +81,8 @@ func (l *zkConnection) dial(network, address string, timeout time.Duration) (net
 	if l.closed {
 		return nil, errors.Join(net.ErrClosed, c.Close())
 	}
-	l.raw = timeoutConn{c, l.limit}
-	return l.raw, nil
+	l.netConn = timeoutConn{c, l.responseTimeout}
+	return l.netConn, nil
 }
 
 // close ends the session and waits for the client's goroutines, until ctx ends.
@@ -90,13 +90,13 @@ func (l *zkConnection) close(ctx context.Context) error {
 	l.Close()
 	l.mu.Lock()
 	l.closed = true
-	if l.raw != nil {
-		_ = l.raw.Close() // the client may be waiting for a response that never comes
+	if l.netConn != nil {
+		_ = l.netConn.Close() // the client may be waiting for a response that never comes
 	}
 	l.mu.Unlock()
 	for {
 		select {
-		case _, more := <-l.ended:
+		case _, more := <-l.events:
 			if !more {
 				return nil
 			}
@@ -110,12 +110,12 @@ func (l *zkConnection) close(ctx context.Context) error {
 // wait ten times as long.
 type timeoutConn struct {
 	net.Conn
-	limit time.Duration
+	readTimeout time.Duration
 }
 
 // SetReadDeadline implements [net.Conn].
 func (p timeoutConn) SetReadDeadline(t time.Time) error {
-	if latest := time.Now().Add(p.limit); t.After(latest) {
+	if latest := time.Now().Add(p.readTimeout); t.After(latest) {
 		t = latest
 	}
 	return p.Conn.SetReadDeadline(t)
@@ -124,36 +124,36 @@ func (p timeoutConn) SetReadDeadline(t time.Time) error {
 // hostProvider returns the servers by name, in turn. The host provider of the client would resolve their
 // addresses only once.
 type hostProvider struct {
-	mu    sync.Mutex
-	names []string
-	next  int
-	tried int // since the last connection
+	mu           sync.Mutex
+	hosts        []string
+	nextIndex    int
+	attemptCount int // since the last connection
 }
 
 // Init implements [zk.HostProvider].
 func (h *hostProvider) Init(names []string) error {
-	h.names = names
+	h.hosts = names
 	return nil
 }
 
 // Len implements [zk.HostProvider].
-func (h *hostProvider) Len() int { return len(h.names) }
+func (h *hostProvider) Len() int { return len(h.hosts) }
 
 // Next implements [zk.HostProvider].
 func (h *hostProvider) Next() (name string, all bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	name = h.names[h.next%len(h.names)]
-	h.next++
-	h.tried++
-	return name, h.tried > len(h.names)
+	name = h.hosts[h.nextIndex%len(h.hosts)]
+	h.nextIndex++
+	h.attemptCount++
+	return name, h.attemptCount > len(h.hosts)
 }
 
 // Connected implements [zk.HostProvider].
 func (h *hostProvider) Connected() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.tried = 0
+	h.attemptCount = 0
 }
 
 // logger writes the messages of the ZooKeeper client to the log, at level debug.

@@ -21,23 +21,23 @@ import (
 // It keeps no essential state in memory. It can therefore be killed and started again at any time,
 // and two Drainers can run at the same time.
 type Drainer struct {
-	cfg    *Config
-	log    *slog.Logger
-	tree   *tree
-	conn   *zkConnection // nil in tests
-	ctx    context.Context
-	cancel context.CancelFunc
-	wg     sync.WaitGroup
-	relist wake.Signal // signals that the list of jobs must be read
+	cfg            *Config
+	log            *slog.Logger
+	tree           *jobTree
+	conn           *zkConnection // nil in tests
+	ctx            context.Context
+	cancel         context.CancelFunc
+	wg             sync.WaitGroup
+	refreshJobList wake.Signal // signals that the list of jobs must be read
 
-	mu               sync.Mutex
-	followers        sdk.PerColor[*colorFollower]
-	reconcilers      map[string]*reconciler
-	deletedJobStarts sdk.PerColor[int64] // starts of jobs that no longer exist
-	hasListed        bool                // the namespace has been read at least once
-	err              error               // why the last read of the namespace failed
-	isUnreachable    bool                // ZooKeeper has not responded within the session timeout
-	unreachableTimer *time.Timer
+	mu                  sync.Mutex
+	followers           sdk.PerColor[*colorFollower]
+	reconcilers         map[string]*reconciler
+	deletedJobRunCounts sdk.PerColor[int64] // starts of jobs that no longer exist
+	hasListedJobs       bool                // the namespace has been read at least once
+	err                 error               // why the last read of the namespace failed
+	isUnreachable       bool                // ZooKeeper has not responded within the session timeout
+	unreachableTimer    *time.Timer
 }
 
 // Open connects to ZooKeeper. It waits until ctx ends or the session timeout expires. A Drainer
@@ -57,7 +57,7 @@ func Open(ctx context.Context, cfg Config) (*Drainer, error) {
 }
 
 // dialTree connects a tree and checks that the namespace exists.
-func dialTree(ctx context.Context, cfg *Config, t *tree) (*zkConnection, error) {
+func dialTree(ctx context.Context, cfg *Config, t *jobTree) (*zkConnection, error) {
 	l, err := connect(ctx, cfg, t.handleEvent)
 	if err != nil {
 		return nil, err
@@ -67,15 +67,15 @@ func dialTree(ctx context.Context, cfg *Config, t *tree) (*zkConnection, error) 
 		return l, nil
 	}
 	if errors.Is(err, zk.ErrNoNode) {
-		err = fmt.Errorf("%w; there are: %s", errNoNamespace, t.namespaces())
+		err = fmt.Errorf("%w; existing namespaces: %s", errNoNamespace, t.namespaces())
 	}
 	return nil, errors.Join(fmt.Errorf("elasticjob: namespace %q: %w", cfg.Namespace, err), l.close(context.WithoutCancel(ctx)))
 }
 
 func newDrainer(cfg *Config) *Drainer {
-	d := &Drainer{cfg: cfg, log: cfg.Logger, relist: wake.NewSignal(), reconcilers: map[string]*reconciler{}}
+	d := &Drainer{cfg: cfg, log: cfg.Logger, refreshJobList: wake.NewSignal(), reconcilers: map[string]*reconciler{}}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
-	d.tree = newTree(cfg, d.wake)
+	d.tree = newTree(cfg, d.wakeReconcilers)
 	return d
 }
 
@@ -118,7 +118,7 @@ func (d *Drainer) run() {
 			return
 		}
 		d.syncReconcilers(names, err)
-		pause.Until(d.ctx, d.relist, d.cfg.Poll)
+		pause.Until(d.ctx, d.refreshJobList, d.cfg.Poll)
 	}
 }
 
@@ -133,14 +133,14 @@ func (d *Drainer) syncReconcilers(names []string, err error) {
 	defer d.mu.Unlock()
 	if err != nil {
 		if d.err == nil {
-			d.log.Warn("bluegreen: ElasticJob's namespace cannot be read", "namespace", d.cfg.Namespace, "error", err)
-			d.recheck()
+			d.log.Warn("bluegreen: cannot read the ElasticJob namespace", "namespace", d.cfg.Namespace, "error", err)
+			d.refreshReports()
 		}
 		d.err = fmt.Errorf("namespace %q: %w", d.cfg.Namespace, err)
 		return
 	}
 	there := map[string]bool{}
-	changed := !d.hasListed || d.err != nil
+	changed := !d.hasListedJobs || d.err != nil
 	d.err = nil
 	for _, name := range names {
 		if !d.cfg.selectsJob(name) {
@@ -155,26 +155,26 @@ func (d *Drainer) syncReconcilers(names []string, err error) {
 	for name, k := range d.reconcilers {
 		if !there[name] {
 			for _, c := range sdk.Colors {
-				d.deletedJobStarts = d.deletedJobStarts.With(c, d.deletedJobStarts.Of(c)+k.current.Status.Of(c).Starts)
+				d.deletedJobRunCounts = d.deletedJobRunCounts.With(c, d.deletedJobRunCounts.Of(c)+k.lastEvaluation.Status.Of(c).Starts)
 			}
 			k.cancel()
 			delete(d.reconcilers, name)
 			changed = true
 		}
 	}
-	d.hasListed = true
+	d.hasListedJobs = true
 	if changed {
-		d.recheck()
+		d.refreshReports()
 	}
 }
 
-// wake triggers a reconciliation after a change in ZooKeeper or in the rules. An empty job stands
+// wakeReconcilers triggers a reconciliation after a change in ZooKeeper or in the rules. An empty job stands
 // for all jobs.
-func (d *Drainer) wake(job string) {
+func (d *Drainer) wakeReconcilers(job string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if job == "" {
-		d.relist.Notify()
+		d.refreshJobList.Notify()
 		for _, k := range d.reconcilers {
 			k.wake.Notify()
 		}
@@ -190,8 +190,8 @@ func (d *Drainer) markReachable() {
 	d.unreachableTimer.Reset(d.cfg.SessionTimeout)
 	if d.isUnreachable {
 		d.isUnreachable = false
-		d.log.Info("bluegreen: ZooKeeper answers again")
-		d.recheck()
+		d.log.Info("bluegreen: ZooKeeper is reachable again")
+		d.refreshReports()
 	}
 }
 
@@ -204,12 +204,12 @@ func (d *Drainer) markUnreachable() {
 		return
 	}
 	d.isUnreachable = true
-	d.log.Warn("bluegreen: ZooKeeper is unavailable: running ElasticJob shards are unknown", "for", d.cfg.SessionTimeout)
-	d.recheck()
+	d.log.Warn("bluegreen: ZooKeeper is unavailable; cannot tell which ElasticJob shards are running", "for", d.cfg.SessionTimeout)
+	d.refreshReports()
 }
 
-// recheck makes the clients query their parts again.
-func (d *Drainer) recheck() {
+// refreshReports makes the clients query their parts again.
+func (d *Drainer) refreshReports() {
 	for _, c := range sdk.Colors {
 		if f := d.followers.Of(c); f != nil {
 			f.client.Recheck()

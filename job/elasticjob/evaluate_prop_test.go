@@ -23,13 +23,13 @@ type model struct {
 
 var addresses = []string{blue1, blue2, green1, green2, uncolouredIP}
 
-func (m *model) tick() int64 { m.zxid++; return m.zxid }
+func (m *model) nextZxid() int64 { m.zxid++; return m.zxid }
 
 // clone returns a deep copy.
 func clone(s *snapshot) *snapshot {
 	c := *s
 	c.Servers, c.Instances, c.Records = maps.Clone(s.Servers), maps.Clone(s.Instances), maps.Clone(s.Records)
-	c.Items = map[int]item{}
+	c.Items = map[int]shardState{}
 	for k, v := range s.Items {
 		v.Marks = slices.Clone(v.Marks)
 		c.Items[k] = v
@@ -41,19 +41,19 @@ func clone(s *snapshot) *snapshot {
 	return &c
 }
 
-// applyWrites changes the model as tree.apply changes ZooKeeper.
+// applyWrites changes the model as jobTree.applyWrite changes ZooKeeper.
 func (m *model) applyWrites(w write) {
-	switch srv := m.snapshot.Servers[w.ip]; w.do {
-	case disable:
-		at := m.tick()
+	switch srv := m.snapshot.Servers[w.ip]; w.action {
+	case actionDisable:
+		at := m.nextZxid()
 		m.snapshot.Servers[w.ip] = server{statusDisabled, srv.Version + 1, srv.CreatedZxid, at}
 		m.snapshot.Records[w.ip] = disableRecord{srv.CreatedZxid, at}
-	case enable:
-		m.snapshot.Servers[w.ip] = server{statusEnabled, srv.Version + 1, srv.CreatedZxid, m.tick()}
+	case actionEnable:
+		m.snapshot.Servers[w.ip] = server{statusEnabled, srv.Version + 1, srv.CreatedZxid, m.nextZxid()}
 		delete(m.snapshot.Records, w.ip)
-	case deleteRecord:
+	case actionDeleteRecord:
 		delete(m.snapshot.Records, w.ip)
-	case reshard:
+	case actionReshard:
 		m.snapshot.Resharding = true
 	}
 }
@@ -69,10 +69,10 @@ func (m *model) applyRandomEvent(t *rapid.T, reconnects bool) {
 	switch rapid.IntRange(0, 8).Draw(t, "what") {
 	case 0, 1: // an instance starts
 		if !there {
-			srv.CreatedZxid = m.tick()
+			srv.CreatedZxid = m.nextZxid()
 		}
-		m.snapshot.Servers[ip] = server{statusEnabled, srv.Version + 1, srv.CreatedZxid, m.tick()}
-		m.snapshot.Instances[id] = instance{ip, m.tick()}
+		m.snapshot.Servers[ip] = server{statusEnabled, srv.Version + 1, srv.CreatedZxid, m.nextZxid()}
+		m.snapshot.Instances[id] = instance{ip, m.nextZxid()}
 		delete(m.disabledByOperator, ip)
 	case 2: // an instance ends
 		delete(m.snapshot.Instances, id)
@@ -80,22 +80,22 @@ func (m *model) applyRandomEvent(t *rapid.T, reconnects bool) {
 		m.snapshot.Items[n] = it
 	case 3: // an operator disables the server
 		if _, recorded := m.snapshot.Records[ip]; there && (!recorded || !reconnects) {
-			m.snapshot.Servers[ip] = server{statusDisabled, srv.Version + 1, srv.CreatedZxid, m.tick()}
+			m.snapshot.Servers[ip] = server{statusDisabled, srv.Version + 1, srv.CreatedZxid, m.nextZxid()}
 			m.disabledByOperator[ip] = true
 		}
 	case 8: // the instance loses its session and joins again
 		if lives && reconnects {
-			m.snapshot.Servers[ip] = server{srv.Status, srv.Version + 1, srv.CreatedZxid, m.tick()}
-			m.snapshot.Instances[id] = instance{ip, m.tick()}
+			m.snapshot.Servers[ip] = server{srv.Status, srv.Version + 1, srv.CreatedZxid, m.nextZxid()}
+			m.snapshot.Instances[id] = instance{ip, m.nextZxid()}
 		}
 	case 4: // the instance starts an item
 		if lives && !srv.isDisabled() && len(it.Marks) == 0 {
-			m.snapshot.Items[n] = item{Owner: id, Changes: it.Changes + 1, Marks: []runMark{{running, id, m.tick(), m.snapshot.Config.Failover}}}
+			m.snapshot.Items[n] = shardState{Owner: id, Changes: it.Changes + 1, Marks: []runMark{{markRunningNode, id, m.nextZxid(), m.snapshot.Config.Failover}}}
 		}
 	case 5: // an item ends
-		m.snapshot.Items[n] = item{Owner: it.Owner, Changes: it.Changes + 1}
+		m.snapshot.Items[n] = shardState{Owner: it.Owner, Changes: it.Changes + 1}
 	case 6: // the items are assigned again
-		m.snapshot.Items[n] = item{Owner: id, Changes: it.Changes + 2, Marks: it.Marks}
+		m.snapshot.Items[n] = shardState{Owner: id, Changes: it.Changes + 2, Marks: it.Marks}
 		m.snapshot.Resharding = false
 	case 7: // the server's node is deleted
 		if !lives {
@@ -105,8 +105,8 @@ func (m *model) applyRandomEvent(t *rapid.T, reconnects bool) {
 	}
 }
 
-// countAvailable returns the number of enabled servers with a live instance.
-func (m *model) countAvailable() (n int) {
+// countAvailableServers returns the number of enabled servers with a live instance.
+func (m *model) countAvailableServers() (n int) {
 	for ip, srv := range m.snapshot.Servers {
 		if !srv.isDisabled() && m.snapshot.hasInstance(ip) {
 			n++
@@ -120,17 +120,17 @@ func TestEvaluateProperties(t *testing.T) {
 		cfg := testConfig(t)
 		m := &model{disabledByOperator: map[string]bool{}, snapshot: &snapshot{
 			Config:  &jobConfig{MonitorExecution: true, Failover: rapid.Bool().Draw(t, "failover")},
-			Servers: map[string]server{}, Instances: map[string]instance{}, Items: map[int]item{}, Records: map[string]disableRecord{},
+			Servers: map[string]server{}, Instances: map[string]instance{}, Items: map[int]shardState{}, Records: map[string]disableRecord{},
 		}}
 		// If an operator disables a drained server, this looks the same as an instance that
 		// reconnects after the drain. Each test case therefore contains only one of the two.
 		reconnects := rapid.Bool().Draw(t, "reconnects")
 		wants := bothColorsFull
 		var past checkHistory
-		at := start
+		at := startTime
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
 			if rapid.IntRange(0, 5).Draw(t, "rules") == 0 {
-				wants = rapid.SampledFrom([]sdk.PerColor[desiredState]{bothColorsFull, closeBlue, {Green: desiredState{Known: true, Closed: true}}, {}}).Draw(t, "wants")
+				wants = rapid.SampledFrom([]sdk.PerColor[desiredState]{bothColorsFull, blueDrained, {Green: desiredState{Known: true, Closed: true}}, {}}).Draw(t, "wants")
 			} else {
 				m.applyRandomEvent(t, reconnects)
 			}
@@ -158,7 +158,7 @@ func applyUntilStable(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk
 		if round > 3 {
 			t.Fatal("it does not come to rest")
 		}
-		seen, before := clone(m.snapshot), m.countAvailable()
+		seen, before := clone(m.snapshot), m.countAvailableServers()
 		j, next := evaluate(cfg, at, seen, wants, past)
 		if !reflect.DeepEqual(seen, m.snapshot) {
 			t.Fatal("judging has changed what was seen")
@@ -172,15 +172,15 @@ func applyUntilStable(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk
 			return past
 		}
 		for _, w := range j.Writes {
-			if c := colorOf(w.ip); w.do != reshard && !wants.Of(c).Known {
+			if c := colorOf(w.ip); w.action != actionReshard && !wants.Of(c).Known {
 				t.Fatalf("%s is nobody's business: %+v", w.ip, w)
 			}
-			if w.do == enable && m.snapshot.Records[w.ip].ServerZxid != m.snapshot.Servers[w.ip].CreatedZxid {
+			if w.action == actionEnable && m.snapshot.Records[w.ip].ServerZxid != m.snapshot.Servers[w.ip].CreatedZxid {
 				t.Fatalf("%s was disabled by others: %+v", w.ip, w)
 			}
 			m.applyWrites(w)
 		}
-		if before > 0 && m.countAvailable() == 0 {
+		if before > 0 && m.countAvailableServers() == 0 {
 			t.Fatalf("nobody runs the job any more after %+v", j.Writes)
 		}
 	}
@@ -196,7 +196,7 @@ func checkDrained(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.Per
 		if st.State != Drained {
 			continue
 		}
-		if quiet := past.idleSince.Of(c); quiet.IsZero() || at.Sub(quiet) < cfg.Window {
+		if quiet := past.idleStartedAt.Of(c); quiet.IsZero() || at.Sub(quiet) < cfg.Window {
 			t.Fatalf("%s is drained, and quiet only since %s", c, quiet)
 		}
 		for ip, srv := range m.snapshot.Servers {
@@ -206,7 +206,7 @@ func checkDrained(t *rapid.T, cfg *Config, m *model, at time.Time, wants sdk.Per
 		}
 		for n, it := range m.snapshot.Items {
 			for _, x := range it.Marks {
-				if ip, _ := addressOf(x.Instance); colorOf(ip) == c {
+				if ip, _ := parseInstanceIP(x.Instance); colorOf(ip) == c {
 					t.Fatalf("%s is drained, and item %d is marked by %s", c, n, x.Instance)
 				}
 			}

@@ -39,8 +39,8 @@ func testConfig(t interface{ Fatal(...any) }, change ...func(*Config)) *Config {
 }
 
 var (
-	start          = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	closeBlue      = sdk.PerColor[desiredState]{Blue: desiredState{Known: true, Closed: true, Revision: 7}, Green: desiredState{Known: true, Revision: 7}}
+	startTime      = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	blueDrained    = sdk.PerColor[desiredState]{Blue: desiredState{Known: true, Closed: true, Revision: 7}, Green: desiredState{Known: true, Revision: 7}}
 	bothColorsFull = sdk.PerColor[desiredState]{Blue: desiredState{Known: true}, Green: desiredState{Known: true}}
 )
 
@@ -53,26 +53,26 @@ func drainedJob() *snapshot {
 			blue1 + "@-@7": {blue1, 20}, green1 + "@-@7": {green1, 21},
 		},
 		Leader:  green1 + "@-@7",
-		Items:   map[int]item{0: {Owner: green1 + "@-@7", Changes: 5}, 1: {Owner: green1 + "@-@7", Changes: 5}},
+		Items:   map[int]shardState{0: {Owner: green1 + "@-@7", Changes: 5}, 1: {Owner: green1 + "@-@7", Changes: 5}},
 		Records: map[string]disableRecord{blue1: {10, 30}},
 	}
 }
 
 // checkStep is one check in a test: how the job has changed after a time.
 type checkStep struct {
-	after  time.Duration
-	change func(*snapshot)
+	elapsed time.Duration
+	change  func(*snapshot)
 }
 
 // Changes of the job.
 var (
-	noChange = func(*snapshot) {}
-	noBlue   = func(s *snapshot) { delete(s.Instances, blue1+"@-@7") }
+	noChange           = func(*snapshot) {}
+	removeBlueInstance = func(s *snapshot) { delete(s.Instances, blue1+"@-@7") }
 )
 
 func markRunning(by string, lasting bool) func(*snapshot) {
 	return func(s *snapshot) {
-		s.Items[1] = item{Owner: by, Changes: 6, Marks: []runMark{{running, by, 40, lasting}}}
+		s.Items[1] = shardState{Owner: by, Changes: 6, Marks: []runMark{{markRunningNode, by, 40, lasting}}}
 	}
 }
 
@@ -84,7 +84,7 @@ func applyAll(fs ...func(*snapshot)) func(*snapshot) {
 	}
 }
 
-func configured(c jobConfig) func(*snapshot) { return func(s *snapshot) { s.Config = &c } }
+func withJobConfig(c jobConfig) func(*snapshot) { return func(s *snapshot) { s.Config = &c } }
 
 var statusTests = []struct {
 	name   string
@@ -93,35 +93,35 @@ var statusTests = []struct {
 	want   State
 	reason string // part of the first reason
 }{
-	{"quiet, but just now", nil, []checkStep{{0, noChange}}, Draining, "nothing runs"},
-	{"quiet for the window", nil, []checkStep{{0, noChange}, {10 * time.Second, noChange}}, Drained, ""},
-	{"green works on", nil, []checkStep{{0, noChange}, {10 * time.Second, markRunning(green1+"@-@7", false)}}, Drained, ""},
-	{"blue still runs an item", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Minute, markRunning(blue1+"@-@7", false)}}, Draining, "item 1 on 10.0.0.1@-@7 runs"},
-	{"the item ends, and the window begins", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Minute, noChange}}, Draining, "nothing runs"},
-	{"an item that does not end", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {10 * time.Minute, markRunning(blue1+"@-@7", false)}}, Stuck, "item 1 on 10.0.0.1@-@7 runs for longer than 10m0s"},
-	{"killed in a run with failover", nil, []checkStep{{0, markRunning(blue1+"@-@7", true)}, {time.Second, applyAll(markRunning(blue1+"@-@7", true), noBlue)}}, Draining, "the instance is gone"},
-	{"it stays so", nil, []checkStep{{0, markRunning(blue1+"@-@7", true)}, {time.Second, applyAll(markRunning(blue1+"@-@7", true), noBlue)}, {11 * time.Second, applyAll(markRunning(blue1+"@-@7", true), noBlue)}}, Stuck, "item 1 on 10.0.0.1@-@7 is marked as running"},
-	{"its successor has the same number", nil, []checkStep{{0, func(s *snapshot) {
+	{"idle for less than the window", nil, []checkStep{{0, noChange}}, Draining, "has been idle for less than"},
+	{"idle for the whole window", nil, []checkStep{{0, noChange}, {10 * time.Second, noChange}}, Drained, ""},
+	{"green keeps running", nil, []checkStep{{0, noChange}, {10 * time.Second, markRunning(green1+"@-@7", false)}}, Drained, ""},
+	{"blue still runs an item", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Minute, markRunning(blue1+"@-@7", false)}}, Draining, "shard 1 on 10.0.0.1@-@7: the shard is running"},
+	{"the item ends, and the window begins", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Minute, noChange}}, Draining, "has been idle for less than"},
+	{"an item that does not end", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {10 * time.Minute, markRunning(blue1+"@-@7", false)}}, Stuck, "shard 1 on 10.0.0.1@-@7: the shard has been running for more than 10m0s"},
+	{"killed in a run with failover", nil, []checkStep{{0, markRunning(blue1+"@-@7", true)}, {time.Second, applyAll(markRunning(blue1+"@-@7", true), removeBlueInstance)}}, Draining, "the instance is gone"},
+	{"mark remains after the window", nil, []checkStep{{0, markRunning(blue1+"@-@7", true)}, {time.Second, applyAll(markRunning(blue1+"@-@7", true), removeBlueInstance)}, {11 * time.Second, applyAll(markRunning(blue1+"@-@7", true), removeBlueInstance)}}, Stuck, "shard 1 on 10.0.0.1@-@7: the shard is marked as running"},
+	{"restarted instance has the same ID", nil, []checkStep{{0, func(s *snapshot) {
 		markRunning(blue1+"@-@7", true)(s)
 		s.Instances[blue1+"@-@7"] = instance{blue1, 50}
-	}}}, Unknown, "from before the instance has joined"},
-	{"session lost in a run", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Second, noBlue}, {time.Minute, noBlue}}, Unknown, "item 1 on 10.0.0.1@-@7 ran when the instance lost its session"},
-	{"session lost between the marks and the instances", nil, []checkStep{{0, applyAll(markRunning(blue1+"@-@7", false), noBlue)}, {time.Second, noBlue}}, Unknown, "it may still run"},
-	{"reconnected in a run", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Second, func(s *snapshot) { s.Instances[blue1+"@-@7"] = instance{blue1, 50} }}}, Unknown, "it may still run"},
-	{"that long no run takes", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Second, noBlue}, {10*time.Minute + time.Second, noBlue}}, Drained, ""},
+	}}}, Unknown, "before the instance joined"},
+	{"session lost in a run", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Second, removeBlueInstance}, {time.Minute, removeBlueInstance}}, Unknown, "shard 1 on 10.0.0.1@-@7: the instance lost its session"},
+	{"session lost between the marks and the instances", nil, []checkStep{{0, applyAll(markRunning(blue1+"@-@7", false), removeBlueInstance)}, {time.Second, removeBlueInstance}}, Unknown, "may still be running"},
+	{"reconnected in a run", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Second, func(s *snapshot) { s.Instances[blue1+"@-@7"] = instance{blue1, 50} }}}, Unknown, "may still be running"},
+	{"interrupted run expires after the run limit", nil, []checkStep{{0, markRunning(blue1+"@-@7", false)}, {time.Second, removeBlueInstance}, {10*time.Minute + time.Second, removeBlueInstance}}, Drained, ""},
 	{"marks before 3.0.2", nil, []checkStep{{0, markRunning("", false)}}, Unknown, "before 3.0.2"},
-	{"a mark nobody can read", nil, []checkStep{{0, markRunning("hostname-7", false)}}, Unknown, "no valid server address"},
-	{"an instance nobody can read", nil, []checkStep{{0, func(s *snapshot) { s.Instances["hostname-7"] = instance{"", 50} }}}, Unknown, "without a known address"},
-	{"an odd id with an address", nil, []checkStep{{0, func(s *snapshot) { s.Instances["hostname-7"] = instance{green2, 50} }}, {time.Minute, noChange}}, Drained, ""},
+	{"mark without an address", nil, []checkStep{{0, markRunning("hostname-7", false)}}, Unknown, "no valid server address"},
+	{"instance without an address", nil, []checkStep{{0, func(s *snapshot) { s.Instances["hostname-7"] = instance{"", 50} }}}, Unknown, "the address of the instance is unknown"},
+	{"unusual instance ID with an address", nil, []checkStep{{0, func(s *snapshot) { s.Instances["hostname-7"] = instance{green2, 50} }}, {time.Minute, noChange}}, Drained, ""},
 	{"taken over after a crash", nil, []checkStep{{0, func(s *snapshot) {
-		s.Items[0] = item{Marks: []runMark{{failover, blue1 + "@-@7", 40, false}, {failovering, blue1 + "@-@7", 41, true}}}
-	}}}, Draining, "item 0 on 10.0.0.1@-@7 is taken over"},
-	{"the leader is blue", nil, []checkStep{{0, noChange}, {time.Minute, func(s *snapshot) { s.Leader = blue1 + "@-@7" }}}, Draining, "is still the leader that assigns the items"},
-	{"not monitored", nil, []checkStep{{0, configured(jobConfig{})}, {time.Hour, configured(jobConfig{})}}, Unknown, "monitorExecution is off"},
-	{"not monitored, and assumed", func(c *Config) { c.Assume = time.Hour }, []checkStep{{0, configured(jobConfig{})}, {time.Hour, configured(jobConfig{})}}, Drained, ""},
+		s.Items[0] = shardState{Marks: []runMark{{markFailoverNode, blue1 + "@-@7", 40, false}, {markFailoveringNode, blue1 + "@-@7", 41, true}}}
+	}}}, Draining, "shard 0 on 10.0.0.1@-@7: the shard is failing over"},
+	{"the leader is blue", nil, []checkStep{{0, noChange}, {time.Minute, func(s *snapshot) { s.Leader = blue1 + "@-@7" }}}, Draining, "is still the leader that assigns the shards"},
+	{"not monitored", nil, []checkStep{{0, withJobConfig(jobConfig{})}, {time.Hour, withJobConfig(jobConfig{})}}, Unknown, "monitorExecution is off"},
+	{"not monitored, and assumed", func(c *Config) { c.Assume = time.Hour }, []checkStep{{0, withJobConfig(jobConfig{})}, {time.Hour, withJobConfig(jobConfig{})}}, Drained, ""},
 	{"no config node", nil, []checkStep{{0, func(s *snapshot) { s.Config = nil }}}, Unknown, "has no config node"},
 	{"what is left of a deleted job", nil, []checkStep{{0, func(s *snapshot) { *s = snapshot{} }}, {time.Minute, func(s *snapshot) { *s = snapshot{} }}}, Drained, ""},
-	{"nobody else would run it", nil, []checkStep{{0, func(s *snapshot) {
+	{"no other server would run the job", nil, []checkStep{{0, func(s *snapshot) {
 		s.Servers[blue1] = server{statusEnabled, 4, 10, 59}
 		delete(s.Instances, green1+"@-@7")
 	}}}, Held, "no other server would run the job"},
@@ -139,7 +139,7 @@ func TestStatus(t *testing.T) {
 			for _, look := range tt.looks {
 				s := drainedJob()
 				look.change(s)
-				j, past = evaluate(cfg, start.Add(look.after), s, closeBlue, past)
+				j, past = evaluate(cfg, startTime.Add(look.elapsed), s, blueDrained, past)
 			}
 			got := j.Status.Blue
 			if got.State != tt.want {
@@ -174,11 +174,11 @@ func TestServerRestartsDuringDrain(t *testing.T) {
 	evaluated := func(checks ...func(*snapshot)) JobStatus {
 		var past checkHistory
 		var j evaluation
-		_, past = evaluate(cfg, start, drainedJob(), closeBlue, past)
+		_, past = evaluate(cfg, startTime, drainedJob(), blueDrained, past)
 		for n, change := range checks {
 			s := drainedJob()
 			change(s)
-			j, past = evaluate(cfg, start.Add(time.Minute+time.Duration(n)*time.Millisecond), s, closeBlue, past)
+			j, past = evaluate(cfg, startTime.Add(time.Minute+time.Duration(n)*time.Millisecond), s, blueDrained, past)
 		}
 		return j.Status.Blue
 	}
@@ -190,16 +190,16 @@ func TestServerRestartsDuringDrain(t *testing.T) {
 	}
 	short := func(s *snapshot) {
 		again(s)
-		s.Items[1] = item{Owner: blue1 + "@-@9", Changes: 9}
+		s.Items[1] = shardState{Owner: blue1 + "@-@9", Changes: 9}
 	}
 	if got := evaluated(restarted, short); got.State != Draining || got.Starts != 1 {
 		t.Errorf("an item was given to it, and something happened to that: got %s with %d starts, want a start", got, got.Starts)
 	}
-	spread := func(s *snapshot) { s.Items[1] = item{Owner: green2 + "@-@1", Changes: 9} }
+	spread := func(s *snapshot) { s.Items[1] = shardState{Owner: green2 + "@-@1", Changes: 9} }
 	if got := evaluated(spread); got.State != Drained || got.Starts != 0 {
 		t.Errorf("items were divided anew among green: got %s with %d starts", got, got.Starts)
 	}
-	old := func(s *snapshot) { s.Items[1] = item{Owner: blue1 + "@-@7", Changes: 5} }
+	old := func(s *snapshot) { s.Items[1] = shardState{Owner: blue1 + "@-@7", Changes: 5} }
 	if got := evaluated(old, spread); got.State != Drained || got.Starts != 0 {
 		t.Errorf("items have left the disabled server: got %s with %d starts", got, got.Starts)
 	}
@@ -208,7 +208,7 @@ func TestServerRestartsDuringDrain(t *testing.T) {
 func TestWarnings(t *testing.T) {
 	s := drainedJob()
 	s.Config = &jobConfig{Failover: true, StaticSharding: true, Strategy: "SINGLE_SHARDING_BALANCE"}
-	j, _ := evaluate(testConfig(t), start, s, closeBlue, checkHistory{})
+	j, _ := evaluate(testConfig(t), startTime, s, blueDrained, checkHistory{})
 	text := strings.Join(j.Status.Blue.Warnings, "\n")
 	for _, want := range []string{"monitorExecution", "failover", "SINGLE_SHARDING_BALANCE", "staticSharding"} {
 		if !strings.Contains(text, want) {
@@ -217,24 +217,24 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-// TestForgottenResharding covers a change of the leader in which all servers check for the leader
+// TestRequestsReshardingWhenNoServerDoes covers a change of the leader in which all servers check for the leader
 // too early, so that none requests resharding.
-func TestForgottenResharding(t *testing.T) {
+func TestRequestsReshardingWhenNoServerDoes(t *testing.T) {
 	cfg := testConfig(t)
 	forgotten := func(change ...func(*snapshot)) []write {
 		var past checkHistory
 		var j evaluation
 		for _, after := range []time.Duration{0, reshardRequestDelay} {
 			s := drainedJob()
-			s.Items[0] = item{Owner: blue1 + "@-@7", Changes: 1}
+			s.Items[0] = shardState{Owner: blue1 + "@-@7", Changes: 1}
 			for _, f := range change {
 				f(s)
 			}
-			j, past = evaluate(cfg, start.Add(after), s, closeBlue, past)
+			j, past = evaluate(cfg, startTime.Add(after), s, blueDrained, past)
 		}
 		return j.Writes
 	}
-	if got := forgotten(); len(got) != 1 || got[0].do != reshard {
+	if got := forgotten(); len(got) != 1 || got[0].action != actionReshard {
 		t.Errorf("items stay with a disabled server: got %v, want them to be divided anew", got)
 	}
 	if got := forgotten(func(s *snapshot) { s.Resharding = true }); len(got) != 0 {
@@ -245,9 +245,9 @@ func TestForgottenResharding(t *testing.T) {
 	}
 }
 
-// TestEnabledServerGetsItems covers a server that is enabled during a change of the leader. It gets
+// TestEnabledServerGetsShards covers a server that is enabled during a change of the leader. It gets
 // no items unless this program requests resharding.
-func TestEnabledServerGetsItems(t *testing.T) {
+func TestEnabledServerGetsShards(t *testing.T) {
 	open := sdk.PerColor[desiredState]{Blue: desiredState{Known: true}, Green: desiredState{Known: true}}
 	for name, tt := range map[string]struct {
 		change func(*snapshot)
@@ -260,15 +260,15 @@ func TestEnabledServerGetsItems(t *testing.T) {
 	} {
 		s := drainedJob()
 		tt.change(s)
-		j, _ := evaluate(testConfig(t), start, s, open, checkHistory{})
-		if got := slices.ContainsFunc(j.Writes, func(w write) bool { return w.do == reshard }); got != tt.want {
+		j, _ := evaluate(testConfig(t), startTime, s, open, checkHistory{})
+		if got := slices.ContainsFunc(j.Writes, func(w write) bool { return w.action == actionReshard }); got != tt.want {
 			t.Errorf("%s: writes %v, want resharding %t", name, j.Writes, tt.want)
 		}
 	}
 }
 
-// TestEnabledDuringResharding covers a leader that has read the servers just before one is enabled.
-func TestEnabledDuringResharding(t *testing.T) {
+// TestServerEnabledDuringResharding covers a leader that has read the servers just before one is enabled.
+func TestServerEnabledDuringResharding(t *testing.T) {
 	cfg := testConfig(t)
 	for name, tt := range map[string]struct {
 		owner string // of shard 0 after the resharding
@@ -279,7 +279,7 @@ func TestEnabledDuringResharding(t *testing.T) {
 	} {
 		s := drainedJob()
 		s.Resharding = true
-		j, past := evaluate(cfg, start, s, bothColorsFull, checkHistory{})
+		j, past := evaluate(cfg, startTime, s, bothColorsFull, checkHistory{})
 		if !enablesServer(j.Writes) {
 			t.Fatalf("%s: writes %v, want blue to be enabled", name, j.Writes)
 		}
@@ -287,11 +287,11 @@ func TestEnabledDuringResharding(t *testing.T) {
 		for i := range 5 {
 			s := drainedJob()
 			s.Servers[blue1], s.Records, s.Resharding = server{statusEnabled, 4, 10, 31}, nil, i < 2
-			s.Items[0] = item{Owner: tt.owner + "@-@7", Changes: 7}
-			j, past = evaluate(cfg, start.Add(time.Duration(i)*reshardRequestDelay), s, bothColorsFull, past)
+			s.Items[0] = shardState{Owner: tt.owner + "@-@7", Changes: 7}
+			j, past = evaluate(cfg, startTime.Add(time.Duration(i)*reshardRequestDelay), s, bothColorsFull, past)
 			writes = append(writes, j.Writes...)
 		}
-		if want := slices.Repeat([]write{{do: reshard}}, tt.want); !slices.Equal(writes, want) {
+		if want := slices.Repeat([]write{{action: actionReshard}}, tt.want); !slices.Equal(writes, want) {
 			t.Errorf("%s: writes %v, want %v", name, writes, want)
 		}
 	}

@@ -17,11 +17,11 @@ type fakeZooKeeper struct {
 	nodes            map[string]*znode
 	zxid             int64
 	watches          map[string]bool
-	event            func(zk.Event)
-	fault            error         // returned by every call
+	onEvent          func(zk.Event)
+	callErr          error         // returned by every call
 	writeErr         error         // returned by every write
-	hang             chan struct{} // every call waits until it is closed
-	reads            int
+	unblockCalls     chan struct{} // every call waits until it is closed
+	readCount        int
 	duplicateWatches int               // watches that were set twice; the real client would keep both
 	beforeRead       func(path string) // called before each read
 	beforeWrite      func()            // called once, before the next write
@@ -33,14 +33,14 @@ type znode struct {
 }
 
 func newFakeZooKeeper() *fakeZooKeeper {
-	return &fakeZooKeeper{nodes: map[string]*znode{"/": {}}, watches: map[string]bool{}, event: func(zk.Event) {}, beforeRead: func(string) {}}
+	return &fakeZooKeeper{nodes: map[string]*znode{"/": {}}, watches: map[string]bool{}, onEvent: func(zk.Event) {}, beforeRead: func(string) {}}
 }
 
-// call starts a call and returns the configured fault.
-func (z *fakeZooKeeper) call() error {
+// beginCall starts a call and returns the configured fault.
+func (z *fakeZooKeeper) beginCall() error {
 	z.mu.Lock()
-	hang, fault := z.hang, z.fault
-	z.reads++
+	hang, fault := z.unblockCalls, z.callErr
+	z.readCount++
 	z.mu.Unlock()
 	if hang != nil {
 		<-hang
@@ -48,10 +48,10 @@ func (z *fakeZooKeeper) call() error {
 	return fault
 }
 
-func (z *fakeZooKeeper) calls() int {
+func (z *fakeZooKeeper) countReads() int {
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	return z.reads
+	return z.readCount
 }
 
 func (z *fakeZooKeeper) onRead(f func(path string)) {
@@ -60,10 +60,10 @@ func (z *fakeZooKeeper) onRead(f func(path string)) {
 	z.beforeRead = f
 }
 
-func (z *fakeZooKeeper) fail(err error) {
+func (z *fakeZooKeeper) failCalls(err error) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	z.fault = err
+	z.callErr = err
 }
 
 func (z *fakeZooKeeper) failWrites(err error) {
@@ -85,7 +85,7 @@ func (z *fakeZooKeeper) ChildrenW(p string) ([]string, *zk.Stat, <-chan zk.Event
 func (z *fakeZooKeeper) connect(event func(zk.Event)) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
-	z.event, z.watches = event, map[string]bool{}
+	z.onEvent, z.watches = event, map[string]bool{}
 }
 
 func (z *fakeZooKeeper) watch(key string) {
@@ -96,7 +96,7 @@ func (z *fakeZooKeeper) watch(key string) {
 }
 
 func (z *fakeZooKeeper) children(p string, watch bool) ([]string, *zk.Stat, <-chan zk.Event, error) {
-	if err := z.call(); err != nil {
+	if err := z.beginCall(); err != nil {
 		return nil, nil, nil, err
 	}
 	z.mu.Lock()
@@ -132,7 +132,7 @@ func (z *fakeZooKeeper) GetW(p string) ([]byte, *zk.Stat, <-chan zk.Event, error
 }
 
 func (z *fakeZooKeeper) get(p string, watch bool) ([]byte, *zk.Stat, <-chan zk.Event, error) {
-	if err := z.call(); err != nil {
+	if err := z.beginCall(); err != nil {
 		return nil, nil, nil, err
 	}
 	z.mu.Lock()
@@ -153,7 +153,7 @@ func (z *fakeZooKeeper) get(p string, watch bool) ([]byte, *zk.Stat, <-chan zk.E
 }
 
 func (z *fakeZooKeeper) Multi(ops ...any) ([]zk.MultiResponse, error) {
-	if err := z.call(); err != nil {
+	if err := z.beginCall(); err != nil {
 		return nil, err
 	}
 	z.mu.Lock()
@@ -186,7 +186,7 @@ func (z *fakeZooKeeper) Multi(ops ...any) ([]zk.MultiResponse, error) {
 	events = slices.DeleteFunc(events, func(e zk.Event) bool { return !z.triggerWatches(e) })
 	z.mu.Unlock()
 	for _, e := range events {
-		z.event(e)
+		z.onEvent(e)
 	}
 	return nil, nil
 }
@@ -265,7 +265,7 @@ func (z *fakeZooKeeper) has(p string) bool {
 	return z.nodes[p] != nil
 }
 
-func (z *fakeZooKeeper) text(p string) string {
+func (z *fakeZooKeeper) nodeData(p string) string {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	if n := z.nodes[p]; n != nil {
@@ -296,8 +296,8 @@ type javaInstance struct {
 	session int64
 }
 
-// join starts an instance. This enables its server, whatever the previous status was.
-func (z *fakeZooKeeper) join(job, ip, pid string) *javaInstance {
+// startInstance starts an instance. This enables its server, whatever the previous status was.
+func (z *fakeZooKeeper) startInstance(job, ip, pid string) *javaInstance {
 	z.mu.Lock()
 	session := z.zxid + 1
 	z.mu.Unlock()
@@ -310,8 +310,8 @@ func (z *fakeZooKeeper) join(job, ip, pid string) *javaInstance {
 	return j
 }
 
-// begin marks an item as running. With failover, the mark remains after the end of the session.
-func (j *javaInstance) begin(item string, failover bool) {
+// startShard marks an item as running. With failover, the mark remains after the end of the session.
+func (j *javaInstance) startShard(item string, failover bool) {
 	session := j.session
 	if failover {
 		session = 0
@@ -319,10 +319,12 @@ func (j *javaInstance) begin(item string, failover bool) {
 	j.zk.put(j.job+"/sharding/"+item+"/running", j.id, session)
 }
 
-func (j *javaInstance) end(item string) { j.zk.remove(j.job + "/sharding/" + item + "/running") }
+func (j *javaInstance) finishShard(item string) {
+	j.zk.remove(j.job + "/sharding/" + item + "/running")
+}
 
-// die ends the session of the instance.
-func (j *javaInstance) die() {
+// endSession ends the session of the instance.
+func (j *javaInstance) endSession() {
 	j.zk.mu.Lock()
 	var gone []string
 	for p, n := range j.zk.nodes {

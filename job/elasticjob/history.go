@@ -11,34 +11,34 @@ import (
 // updateHistory updates the history with the changes since the last check. open lists the servers that
 // are not in the required state yet.
 func (r *jobCheck) updateHistory(open sdk.PerColor[[]Reason]) {
-	r.next.markSeenAt, r.next.missingSince = map[int64]time.Time{}, map[string]time.Time{}
+	r.newHistory.markSeenAt, r.newHistory.instanceLostAt = map[int64]time.Time{}, map[string]time.Time{}
 	busy := sdk.PerColor[bool]{}
 	for _, it := range r.snapshot.Items {
 		for _, m := range it.Marks {
-			r.recordMark(m)
+			r.recordRunMark(m)
 			for _, c := range sdk.Colors {
-				busy = busy.With(c, busy.Of(c) || r.mayBelongTo(c, m))
+				busy = busy.With(c, busy.Of(c) || r.mayBelongToColor(c, m))
 			}
 		}
 	}
 	r.recordInterruptedRuns()
 	for _, c := range sdk.Colors {
-		quiet := r.before.idleSince.Of(c)
+		quiet := r.oldHistory.idleStartedAt.Of(c)
 		switch {
-		case !r.wants.Of(c).Closed || busy.Of(c):
+		case !r.desired.Of(c).Closed || busy.Of(c):
 			quiet = time.Time{}
 		case quiet.IsZero():
 			if len(open.Of(c)) == 0 {
-				quiet = r.at
+				quiet = r.now
 			}
-		case r.mayHaveStarted(c):
-			r.next.starts = r.next.starts.With(c, r.next.starts.Of(c)+1)
-			quiet = r.at
+		case r.mayHaveStartedRun(c):
+			r.newHistory.runCounts = r.newHistory.runCounts.With(c, r.newHistory.runCounts.Of(c)+1)
+			quiet = r.now
 		}
-		r.next.idleSince = r.next.idleSince.With(c, quiet)
+		r.newHistory.idleStartedAt = r.newHistory.idleStartedAt.With(c, quiet)
 	}
-	if r.hasMisassignedItems() {
-		r.next.misassignedSince = timeOrDefault(r.before.misassignedSince, r.at)
+	if r.hasMisassignedShards() {
+		r.newHistory.misassignmentSeenAt = timeOrDefault(r.oldHistory.misassignmentSeenAt, r.now)
 	}
 }
 
@@ -49,27 +49,27 @@ func timeOrDefault(before, now time.Time) time.Time {
 	return before
 }
 
-// recordMark records when a mark was first seen and when its instance was first missing. It counts a new
+// recordRunMark records when a mark was first seen and when its instance was first missing. It counts a new
 // run.
-func (r *jobCheck) recordMark(m runMark) {
-	first, known := r.before.markSeenAt[m.Zxid]
+func (r *jobCheck) recordRunMark(m runMark) {
+	first, known := r.oldHistory.markSeenAt[m.Zxid]
 	if !known {
-		first = r.at
-		if c, ok := r.colorOf(m.Instance); ok && m.Kind == running {
-			r.next.starts = r.next.starts.With(c, r.next.starts.Of(c)+1)
+		first = r.now
+		if c, ok := r.instanceColor(m.Instance); ok && m.Kind == markRunningNode {
+			r.newHistory.runCounts = r.newHistory.runCounts.With(c, r.newHistory.runCounts.Of(c)+1)
 		}
 	}
-	r.next.markSeenAt[m.Zxid] = first
+	r.newHistory.markSeenAt[m.Zxid] = first
 	if _, there := r.snapshot.Instances[m.Instance]; !there && m.Instance != "" {
-		r.next.missingSince[m.Instance] = timeOrDefault(r.before.missingSince[m.Instance], r.at)
+		r.newHistory.instanceLostAt[m.Instance] = timeOrDefault(r.oldHistory.instanceLostAt[m.Instance], r.now)
 	}
 }
 
-// mayHaveStarted reports whether an item may have started and ended on the colour since the last
+// mayHaveStartedRun reports whether an item may have started and ended on the colour since the last
 // check. This is the case if a server was enabled for a moment, as at each start, and one of its
 // items has changed. If no server was enabled, the items were only assigned again.
-func (r *jobCheck) mayHaveStarted(c sdk.Color) bool {
-	last := r.before.last
+func (r *jobCheck) mayHaveStartedRun(c sdk.Color) bool {
+	last := r.oldHistory.lastSnapshot
 	if last == nil {
 		return false
 	}
@@ -79,7 +79,7 @@ func (r *jobCheck) mayHaveStarted(c sdk.Color) bool {
 			continue
 		}
 		for _, id := range []string{was.Owner, is.Owner} {
-			if ip, ok := r.snapshot.address(id); ok && r.cfg.ColorOf(ip) == c && r.couldStartRun(ip) {
+			if ip, ok := r.snapshot.instanceIP(id); ok && r.cfg.ColorOf(ip) == c && r.couldStartRun(ip) {
 				return true
 			}
 		}
@@ -90,7 +90,7 @@ func (r *jobCheck) mayHaveStarted(c sdk.Color) bool {
 // couldStartRun reports whether a process at the address could start a run since the last check, because
 // its server is or was enabled.
 func (r *jobCheck) couldStartRun(ip string) bool {
-	last := r.before.last
+	last := r.oldHistory.lastSnapshot
 	was, before := last.Servers[ip]
 	is, now := r.snapshot.Servers[ip]
 	if !last.hasInstance(ip) && !r.snapshot.hasInstance(ip) {
@@ -102,19 +102,19 @@ func (r *jobCheck) couldStartRun(ip string) bool {
 // recordInterruptedRuns records runs that lost their marks together with the session of their instance. It
 // drops those that must have ended: their server has started again, or RunLimit has passed.
 func (r *jobCheck) recordInterruptedRuns() {
-	for _, run := range r.before.interrupted {
-		ip, _ := r.snapshot.address(run.node)
-		if r.wants.Of(r.cfg.ColorOf(ip)).Closed && !r.hasRestarted(ip) && r.at.Sub(run.at) < r.cfg.RunLimit {
-			r.next.interrupted = append(r.next.interrupted, run)
+	for _, run := range r.oldHistory.interruptedRuns {
+		ip, _ := r.snapshot.instanceIP(run.instanceID)
+		if r.desired.Of(r.cfg.ColorOf(ip)).Closed && !r.hasRestarted(ip) && r.now.Sub(run.interruptedAt) < r.cfg.RunLimit {
+			r.newHistory.interruptedRuns = append(r.newHistory.interruptedRuns, run)
 		}
 	}
-	if r.before.last == nil {
+	if r.oldHistory.lastSnapshot == nil {
 		return
 	}
-	for _, n := range sortedKeys(r.before.last.Items) {
-		for _, m := range r.before.last.Items[n].Marks {
-			if m.Kind == running && r.wasInterrupted(m) {
-				r.next.interrupted = append(r.next.interrupted, interruptedRun{n, m.Instance, r.at})
+	for _, n := range sortedKeys(r.oldHistory.lastSnapshot.Items) {
+		for _, m := range r.oldHistory.lastSnapshot.Items[n].Marks {
+			if m.Kind == markRunningNode && r.wasInterrupted(m) {
+				r.newHistory.interruptedRuns = append(r.newHistory.interruptedRuns, interruptedRun{n, m.Instance, r.now})
 			}
 		}
 	}
@@ -131,27 +131,27 @@ func (r *jobCheck) hasRestarted(ip string) bool {
 // session. When a run ends normally, the instance is unchanged. A lasting mark of an instance that
 // was already gone must have been cleared by an operator.
 func (r *jobCheck) wasInterrupted(m runMark) bool {
-	if _, still := r.next.markSeenAt[m.Zxid]; still {
+	if _, still := r.newHistory.markSeenAt[m.Zxid]; still {
 		return false
 	}
-	ip, ok := r.snapshot.address(m.Instance)
-	if !ok || !r.wants.Of(r.cfg.ColorOf(ip)).Closed || r.hasRestarted(ip) {
+	ip, ok := r.snapshot.instanceIP(m.Instance)
+	if !ok || !r.desired.Of(r.cfg.ColorOf(ip)).Closed || r.hasRestarted(ip) {
 		return false
 	}
-	was, there := r.before.last.Instances[m.Instance]
+	was, there := r.oldHistory.lastSnapshot.Instances[m.Instance]
 	is, remains := r.snapshot.Instances[m.Instance]
 	return there && (!remains || is.CreatedZxid != was.CreatedZxid) || !there && !m.IsPersistent
 }
 
-// hasMisassignedItems reports whether items are assigned to disabled servers and no resharding has been
+// hasMisassignedShards reports whether items are assigned to disabled servers and no resharding has been
 // requested.
-func (r *jobCheck) hasMisassignedItems() bool {
-	if !r.mayReshard() || !r.snapshot.hasOtherServer(r.cfg, r.wants) {
+func (r *jobCheck) hasMisassignedShards() bool {
+	if !r.mayReshard() || !r.snapshot.hasOtherServer(r.cfg, r.desired) {
 		return false
 	}
-	return slices.ContainsFunc(slices.Collect(maps.Values(r.snapshot.Items)), func(i item) bool {
-		ip, ok := r.snapshot.address(i.Owner)
-		return ok && r.wants.Of(r.cfg.ColorOf(ip)).Closed && r.snapshot.Servers[ip].isDisabled()
+	return slices.ContainsFunc(slices.Collect(maps.Values(r.snapshot.Items)), func(i shardState) bool {
+		ip, ok := r.snapshot.instanceIP(i.Owner)
+		return ok && r.desired.Of(r.cfg.ColorOf(ip)).Closed && r.snapshot.Servers[ip].isDisabled()
 	})
 }
 
@@ -171,27 +171,27 @@ const reshardRequestDelay = 3 * time.Second
 // An enabled server gets items only by resharding. During a change of the leader, no server
 // requests it, so this program requests it for each server that it enables.
 func (r *jobCheck) needsResharding(writes []write) bool {
-	if !r.next.misassignedSince.IsZero() && r.at.Sub(r.next.misassignedSince) >= reshardRequestDelay {
+	if !r.newHistory.misassignmentSeenAt.IsZero() && r.now.Sub(r.newHistory.misassignmentSeenAt) >= reshardRequestDelay {
 		return true
 	}
 	return r.mayReshard() && enablesServer(writes)
 }
 
 func enablesServer(writes []write) bool {
-	return slices.ContainsFunc(writes, func(w write) bool { return w.do == enable })
+	return slices.ContainsFunc(writes, func(w write) bool { return w.action == actionEnable })
 }
 
-// missedEnabledServer reports whether the resharding after an enabling has left out an instance. The
+// didReshardingMissServer reports whether the resharding after an enabling has left out an instance. The
 // leader reads the servers first and deletes the request last, so it misses a server that is enabled
-// in between. missedEnabledServer checks once for each enabling, because a job may have fewer shards than
+// in between. didReshardingMissServer checks once for each enabling, because a job may have fewer shards than
 // instances.
-func (r *jobCheck) missedEnabledServer(writes []write) bool {
+func (r *jobCheck) didReshardingMissServer(writes []write) bool {
 	switch {
 	case enablesServer(writes):
-		r.next.enabledAt = r.at
-	case r.before.enabledAt.IsZero():
-	case r.at.Sub(r.before.enabledAt) < reshardRequestDelay || r.snapshot.Resharding:
-		r.next.enabledAt = r.before.enabledAt
+		r.newHistory.serverEnabledAt = r.now
+	case r.oldHistory.serverEnabledAt.IsZero():
+	case r.now.Sub(r.oldHistory.serverEnabledAt) < reshardRequestDelay || r.snapshot.Resharding:
+		r.newHistory.serverEnabledAt = r.oldHistory.serverEnabledAt
 	default:
 		return r.mayReshard() && r.hasIdleInstance()
 	}
@@ -205,7 +205,7 @@ func (r *jobCheck) hasIdleInstance() bool {
 		delete(idle, i.Owner)
 	}
 	for id := range idle {
-		if ip, ok := r.snapshot.address(id); ok && !r.snapshot.Servers[ip].isDisabled() {
+		if ip, ok := r.snapshot.instanceIP(id); ok && !r.snapshot.Servers[ip].isDisabled() {
 			return true
 		}
 	}

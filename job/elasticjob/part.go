@@ -19,8 +19,8 @@ type colorFollower struct {
 var _ sdk.Worker = (*colorFollower)(nil)
 
 var (
-	// errAlreadyFollowed reports that Follow was called with a second client of the same colour.
-	errAlreadyFollowed = errors.New("is followed already")
+	// errDuplicateColor reports that Follow was called with a second client of the same colour.
+	errDuplicateColor = errors.New("the Drainer already has a client of this colour; pass one client for each colour")
 	// errClosed reports that Follow was called on a closed Drainer.
 	errClosed = errors.New("the Drainer is closed")
 )
@@ -32,27 +32,27 @@ var (
 func (d *Drainer) Follow(client *sdk.Client) error {
 	id := client.Identity()
 	if id.Color == sdk.Neutral {
-		return fmt.Errorf("elasticjob: follow %s: the client has no colour", id.Service)
+		return fmt.Errorf("elasticjob: the client of service %s has no colour; pass a blue or a green client", id.Service)
 	}
 	f := &colorFollower{drainer: d, client: client}
 	d.mu.Lock()
 	if d.followers.Of(id.Color) != nil {
 		d.mu.Unlock()
-		return fmt.Errorf("elasticjob: follow: %s %w", id.Color, errAlreadyFollowed)
+		return fmt.Errorf("elasticjob: follow the rules for colour %s: %w", id.Color, errDuplicateColor)
 	}
 	if other := d.followers.Of(id.Color.Other()); other != nil && other.client.Identity().Service != id.Service {
 		d.mu.Unlock()
-		return fmt.Errorf("elasticjob: follow %s: %s follows %s", id.Service, other.client.Identity().Color, other.client.Identity().Service)
+		return fmt.Errorf("elasticjob: the client belongs to service %s, but the %s client belongs to service %s; use the same service for both", id.Service, other.client.Identity().Color, other.client.Identity().Service)
 	}
 	d.followers = d.followers.With(id.Color, f)
 	d.mu.Unlock()
-	cancel := client.Subscribe(func(*sdk.Rules) { d.wake("") })
+	cancel := client.Subscribe(func(*sdk.Rules) { d.wakeReconcilers("") })
 	d.mu.Lock()
 	f.cancel = cancel
 	d.mu.Unlock()
 	if d.ctx.Err() != nil { // Close may have looked for the subscription before it was there
 		d.unfollow(f)
-		return fmt.Errorf("elasticjob: follow %s: %w", id.Service, errClosed)
+		return fmt.Errorf("elasticjob: follow the rules of service %s: %w", id.Service, errClosed)
 	}
 	client.AddPart(sdk.KindJob, f)
 	client.OnShutdown(sdk.StopClients, "elasticjob", func(context.Context) error { // after the last report
@@ -115,16 +115,16 @@ func (f *colorFollower) Behind(ch *sdk.Channel) (blind []string) {
 	d, now := f.drainer, f.desiredState()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.hasListed || d.isUnreachable || d.err != nil {
-		return []string{wiretext.ElasticJobUnread}
+	if !d.hasListedJobs || d.isUnreachable || d.err != nil {
+		return []string{wiretext.ElasticJobTreeNotLoaded}
 	}
 	for _, name := range sortedKeys(d.reconcilers) {
 		k := d.reconcilers[name]
-		if !k.checked || k.desired.Of(id.Color) != now {
-			blind = append(blind, wiretext.With(wiretext.JobPending, name))
+		if !k.hasChecked || k.desired.Of(id.Color) != now {
+			blind = append(blind, wiretext.Format(wiretext.JobPending, name))
 			continue
 		}
-		for _, text := range k.current.Blockers.Of(id.Color) {
+		for _, text := range k.lastEvaluation.Blockers.Of(id.Color) {
 			blind = append(blind, "job: "+name+": "+text)
 		}
 	}
@@ -136,19 +136,19 @@ func (f *colorFollower) Work(*sdk.Channel) (all []sdk.Work) {
 	color, d := f.client.Identity().Color, f.drainer
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.hasListed {
+	if !d.hasListedJobs {
 		return []sdk.Work{{Name: d.cfg.Namespace}}
 	}
 	lost := d.isUnreachable || d.err != nil
 	for _, name := range sortedKeys(d.reconcilers) {
 		k := d.reconcilers[name]
-		st := k.current.Status.Of(color)
+		st := k.lastEvaluation.Status.Of(color)
 		all = append(all, sdk.Work{
-			Name: name, Drained: st.State == Drained && !lost, Running: int64(st.Running), Pending: int64(st.failingOver),
+			Name: name, Drained: st.State == Drained && !lost, Running: int64(st.Running), Pending: int64(st.failoverCount),
 			Starts: st.Starts, Revision: k.desired.Of(color).Revision, State: st.State.String(),
 		})
 	}
-	if n := d.deletedJobStarts.Of(color); n > 0 { // so that the sum of the starts never decreases
+	if n := d.deletedJobRunCounts.Of(color); n > 0 { // so that the sum of the starts never decreases
 		all = append(all, sdk.Work{Name: "deleted jobs", Drained: true, Starts: n, Revision: f.desiredState().Revision})
 	}
 	return all
@@ -160,7 +160,7 @@ func (d *Drainer) Status() Status {
 	defer d.mu.Unlock()
 	s := Status{Err: d.err}
 	if d.isUnreachable {
-		s.Err = errors.Join(fmt.Errorf("ZooKeeper at %v does not answer", d.cfg.Servers), d.err)
+		s.Err = errors.Join(fmt.Errorf("ZooKeeper at %v is unreachable", d.cfg.Servers), d.err)
 	}
 	for _, name := range sortedKeys(d.reconcilers) {
 		k := d.reconcilers[name]
@@ -168,9 +168,9 @@ func (d *Drainer) Status() Status {
 			if d.followers.Of(c) == nil {
 				continue
 			}
-			st := k.current.Status.Of(c)
+			st := k.lastEvaluation.Status.Of(c)
 			st.Job, st.Color = name, c
-			if !k.checked || s.Err != nil {
+			if !k.hasChecked || s.Err != nil {
 				st.State = Unknown
 			}
 			s.Jobs = append(s.Jobs, st)

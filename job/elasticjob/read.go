@@ -18,16 +18,16 @@ const maxConcurrentReads = 8
 //
 // It reads the instances last. If a mark is gone because its instance is gone, the snapshot
 // therefore does not contain the instance either.
-func (t *tree) readJob(name string, watch bool) (*snapshot, error) {
-	s := &snapshot{Servers: map[string]server{}, Instances: map[string]instance{}, Items: map[int]item{}, Records: map[string]disableRecord{}}
+func (t *jobTree) readJob(name string, watch bool) (*snapshot, error) {
+	s := &snapshot{Servers: map[string]server{}, Instances: map[string]instance{}, Items: map[int]shardState{}, Records: map[string]disableRecord{}}
 	base := t.root + "/" + name
 	parts := []func() error{
 		func() error { return t.watchForFirstServer(base, watch) },
 		func() error { return t.readServers(s, base+"/servers", watch) },
-		func() error { return t.readRecords(s, t.recordsPath(name)) },
+		func() error { return t.readDisableRecords(s, t.recordsPath(name)) },
 		func() error { return t.readConfig(s, base+"/config") },
 		func() error { return t.readLeader(s, base+"/leader", watch) },
-		func() error { return t.readItems(s, base+"/sharding") },
+		func() error { return t.readShards(s, base+"/sharding") },
 	}
 	if err := runConcurrently(len(parts), func(i int) error { return parts[i]() }); err != nil {
 		return nil, err
@@ -35,12 +35,12 @@ func (t *tree) readJob(name string, watch bool) (*snapshot, error) {
 	if err := t.readInstances(s, base+"/instances", watch); err != nil {
 		return nil, err
 	}
-	return s, t.readLateServers(s, base+"/servers", watch)
+	return s, t.readNewlyJoinedServers(s, base+"/servers", watch)
 }
 
 // watchForFirstServer detects when the first server of a job joins. A node that does not exist yet cannot be
 // watched itself.
-func (t *tree) watchForFirstServer(base string, watch bool) error {
+func (t *jobTree) watchForFirstServer(base string, watch bool) error {
 	if !watch {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (t *tree) watchForFirstServer(base string, watch bool) error {
 	return err
 }
 
-// runConcurrently calls f for 0 to n-1, up to readers calls at the same time.
+// runConcurrently calls f for 0 to n-1, up to maxConcurrentReads calls at the same time.
 func runConcurrently(n int, f func(i int) error) error {
 	errs := make([]error, n)
 	slots := make(chan struct{}, maxConcurrentReads)
@@ -70,7 +70,7 @@ func runConcurrently(n int, f func(i int) error) error {
 }
 
 // forEachChild calls f for the name of each child of a node.
-func (t *tree) forEachChild(path string, watch bool, f func(name string) error) error {
+func (t *jobTree) forEachChild(path string, watch bool, f func(name string) error) error {
 	names, _, err := t.children(path, watch)
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func (t *tree) forEachChild(path string, watch bool, f func(name string) error) 
 	return runConcurrently(len(names), func(i int) error { return f(names[i]) })
 }
 
-func (t *tree) readServers(s *snapshot, path string, watch bool) error {
+func (t *jobTree) readServers(s *snapshot, path string, watch bool) error {
 	var mu sync.Mutex
 	return t.forEachChild(path, false, func(ip string) error {
 		srv, ok, err := t.readServer(path+"/"+ip, watch)
@@ -91,14 +91,14 @@ func (t *tree) readServers(s *snapshot, path string, watch bool) error {
 	})
 }
 
-func (t *tree) readServer(path string, watch bool) (srv server, ok bool, err error) {
+func (t *jobTree) readServer(path string, watch bool) (srv server, ok bool, err error) {
 	text, stat, ok, err := t.get(path, watch)
 	return server{Status: text, Version: stat.Version, CreatedZxid: stat.Czxid, ModifiedZxid: stat.Mzxid}, ok, err
 }
 
-// readLateServers reads the servers that have joined since the servers were listed. Once their
+// readNewlyJoinedServers reads the servers that have joined since the servers were listed. Once their
 // instances are known, no watch would report them.
-func (t *tree) readLateServers(s *snapshot, path string, watch bool) error {
+func (t *jobTree) readNewlyJoinedServers(s *snapshot, path string, watch bool) error {
 	for _, i := range s.Instances {
 		if _, there := s.Servers[i.IP]; there || i.IP == "" {
 			continue
@@ -114,12 +114,12 @@ func (t *tree) readLateServers(s *snapshot, path string, watch bool) error {
 	return nil
 }
 
-func (t *tree) readRecords(s *snapshot, path string) error {
+func (t *jobTree) readDisableRecords(s *snapshot, path string) error {
 	var mu sync.Mutex
 	return t.forEachChild(path, false, func(ip string) error {
 		text, stat, ok, err := t.get(path+"/"+ip, false)
 		if ok {
-			var r recordJSON
+			var r disableRecordJSON
 			_ = json.Unmarshal([]byte(text), &r) // an unreadable record matches no server
 			mu.Lock()
 			defer mu.Unlock()
@@ -129,7 +129,7 @@ func (t *tree) readRecords(s *snapshot, path string) error {
 	})
 }
 
-func (t *tree) readConfig(s *snapshot, path string) error {
+func (t *jobTree) readConfig(s *snapshot, path string) error {
 	text, _, ok, err := t.get(path, false)
 	if ok {
 		config, bad := parseConfig(text)
@@ -140,7 +140,7 @@ func (t *tree) readConfig(s *snapshot, path string) error {
 	return err
 }
 
-func (t *tree) readLeader(s *snapshot, path string, watch bool) (err error) {
+func (t *jobTree) readLeader(s *snapshot, path string, watch bool) (err error) {
 	if s.Leader, _, _, err = t.get(path+"/election/instance", false); err != nil {
 		return err
 	}
@@ -149,14 +149,14 @@ func (t *tree) readLeader(s *snapshot, path string, watch bool) (err error) {
 	return err
 }
 
-func (t *tree) readItems(s *snapshot, path string) error {
+func (t *jobTree) readShards(s *snapshot, path string) error {
 	var mu sync.Mutex
 	return t.forEachChild(path, false, func(name string) error {
 		n, err := strconv.Atoi(name)
 		if err != nil {
 			return nil // not an item
 		}
-		i, err := t.readItem(path + "/" + name)
+		i, err := t.readShard(path + "/" + name)
 		mu.Lock()
 		defer mu.Unlock()
 		s.Items[n] = i
@@ -164,7 +164,7 @@ func (t *tree) readItems(s *snapshot, path string) error {
 	})
 }
 
-func (t *tree) readItem(path string) (i item, err error) {
+func (t *jobTree) readShard(path string) (i shardState, err error) {
 	names, stat, err := t.children(path, false)
 	if err != nil {
 		return i, err
@@ -172,7 +172,7 @@ func (t *tree) readItem(path string) (i item, err error) {
 	i.Changes = stat.Cversion
 	for _, kind := range names {
 		switch kind {
-		case "instance", running, failover, failovering:
+		case "instance", markRunningNode, markFailoverNode, markFailoveringNode:
 		default:
 			continue
 		}
@@ -191,12 +191,12 @@ func (t *tree) readItem(path string) (i item, err error) {
 	return i, nil
 }
 
-func (t *tree) readInstances(s *snapshot, path string, watch bool) error {
+func (t *jobTree) readInstances(s *snapshot, path string, watch bool) error {
 	var mu sync.Mutex
 	return t.forEachChild(path, watch, func(id string) error {
 		text, stat, ok, err := t.get(path+"/"+id, false)
 		if ok {
-			ip, known := addressOf(id)
+			ip, known := parseInstanceIP(id)
 			if !known {
 				ip = serverIP(text)
 			}
@@ -212,7 +212,7 @@ func (t *tree) readInstances(s *snapshot, path string, watch bool) error {
 func serverIP(text string) string {
 	for line := range strings.Lines(text) {
 		if ip, found := strings.CutPrefix(strings.TrimSpace(line), "serverIp: "); found {
-			if ip, ok := addressOf(ip + "@-@"); ok {
+			if ip, ok := parseInstanceIP(ip + "@-@"); ok {
 				return ip
 			}
 		}
@@ -221,7 +221,7 @@ func serverIP(text string) string {
 }
 
 // listJobs lists the jobs of the namespace.
-func (t *tree) listJobs() ([]string, error) {
+func (t *jobTree) listJobs() ([]string, error) {
 	if _, _, err := t.Get(t.root); err != nil {
 		return nil, err
 	}
@@ -230,14 +230,14 @@ func (t *tree) listJobs() ([]string, error) {
 }
 
 // errNoNamespace is returned by Open for a namespace that does not exist.
-var errNoNamespace = errors.New("there is no such namespace")
+var errNoNamespace = errors.New("no such namespace")
 
 // namespaces lists the existing namespaces for an error message.
-func (t *tree) namespaces() string {
+func (t *jobTree) namespaces() string {
 	names, _, _ := t.Children("/")
 	var all []string
 	for _, n := range names {
-		if n != "zookeeper" && "/"+n != recordsRoot {
+		if n != "zookeeper" && "/"+n != disableRecordsRoot {
 			all = append(all, n)
 		}
 	}

@@ -21,9 +21,9 @@ type reconciler struct {
 	history checkHistory // only used by the goroutine
 
 	// Guarded by the drainer's mu.
-	checked bool
-	desired sdk.PerColor[desiredState] // the requirements on which now is based
-	current evaluation
+	hasChecked     bool
+	desired        sdk.PerColor[desiredState] // the requirements on which lastEvaluation is based
+	lastEvaluation evaluation
 }
 
 func (d *Drainer) startReconciler(name string) *reconciler {
@@ -77,11 +77,11 @@ func (k *reconciler) reconcile() (wait time.Duration) {
 			k.publishStatus(wants, j)
 			return k.recheckDelay(closed || !watch && k.needsWatches(), j)
 		}
-		if err := k.write(j.Writes); err != nil {
-			k.history.enabledAt = timeOrDefault(k.history.enabledAt, before.enabledAt) // repeat the check of the shards
-			k.drainer.log.Warn("bluegreen: cannot write to ElasticJob's tree", "job", k.name, "error", err)
+		if err := k.applyWrites(j.Writes); err != nil {
+			k.history.serverEnabledAt = timeOrDefault(k.history.serverEnabledAt, before.serverEnabledAt) // repeat the check of the shards
+			k.drainer.log.Warn("bluegreen: cannot write the nodes of an ElasticJob job in ZooKeeper", "job", k.name, "error", err)
 			if isPermanent(err) {
-				k.publishStatus(wants, j.withReason(wants, Reason{State: Stuck, Item: -1, Text: "cannot be written: " + err.Error()}))
+				k.publishStatus(wants, j.withReason(wants, Reason{State: Stuck, Item: -1, Text: "cannot write to ZooKeeper: " + err.Error()}))
 			}
 			return k.drainer.cfg.Poll
 		}
@@ -92,7 +92,7 @@ func (k *reconciler) reconcile() (wait time.Duration) {
 // recheckDelay returns the delay until the next check of a job that is in the required state.
 func (k *reconciler) recheckDelay(more bool, j evaluation) time.Duration {
 	switch {
-	case k.awaitsShards() && !k.history.last.Resharding: // a watch reports the end of a resharding
+	case k.isAwaitingShards() && !k.history.lastSnapshot.Resharding: // a watch reports the end of a resharding
 		return k.drainer.cfg.Poll
 	case !more:
 		return 0
@@ -106,29 +106,29 @@ func (k *reconciler) recheckDelay(more bool, j evaluation) time.Duration {
 // needsWatches reports whether the job must be watched even if no colour is drained: it has records
 // of disabled servers, or an enabled server waits for shards.
 func (k *reconciler) needsWatches() bool {
-	return k.awaitsShards() || k.history.last != nil && len(k.history.last.Records) > 0
+	return k.isAwaitingShards() || k.history.lastSnapshot != nil && len(k.history.lastSnapshot.Records) > 0
 }
 
-// awaitsShards reports whether a server was enabled and its shards have not been checked yet.
-func (k *reconciler) awaitsShards() bool { return !k.history.enabledAt.IsZero() }
+// isAwaitingShards reports whether a server was enabled and its shards have not been checked yet.
+func (k *reconciler) isAwaitingShards() bool { return !k.history.serverEnabledAt.IsZero() }
 
-func (k *reconciler) write(writes []write) error {
+func (k *reconciler) applyWrites(writes []write) error {
 	for _, w := range writes {
-		err := k.drainer.tree.apply(k.name, w)
+		err := k.drainer.tree.applyWrite(k.name, w)
 		if isConflict(err) {
 			continue // the next check reads the current state
 		}
 		if err != nil {
 			return err
 		}
-		switch w.do {
-		case disable:
+		switch w.action {
+		case actionDisable:
 			k.drainer.log.Info("bluegreen: ElasticJob server disabled", "job", k.name, "server", w.ip)
-		case enable:
+		case actionEnable:
 			k.drainer.log.Info("bluegreen: ElasticJob server enabled", "job", k.name, "server", w.ip)
-		case reshard:
+		case actionReshard:
 			k.drainer.log.Info("bluegreen: resharding requested", "job", k.name)
-		case deleteRecord:
+		case actionDeleteRecord:
 		}
 	}
 	return nil
@@ -158,25 +158,25 @@ func (j evaluation) withReason(wants sdk.PerColor[desiredState], r Reason) evalu
 func (k *reconciler) publishStatus(wants sdk.PerColor[desiredState], j evaluation) {
 	k.drainer.mu.Lock()
 	defer k.drainer.mu.Unlock()
-	changed := !k.checked || k.desired != wants
+	changed := !k.hasChecked || k.desired != wants
 	for _, c := range sdk.Colors {
-		was, is := k.current.Status.Of(c), j.Status.Of(c)
+		was, is := k.lastEvaluation.Status.Of(c), j.Status.Of(c)
 		is.Job = k.name
 		j.Status = j.Status.With(c, is)
-		if !was.equal(is) || !slices.Equal(k.current.Blockers.Of(c), j.Blockers.Of(c)) {
+		if !was.equal(is) || !slices.Equal(k.lastEvaluation.Blockers.Of(c), j.Blockers.Of(c)) {
 			changed = true
 		}
 		if was.State != is.State {
-			k.log(is)
+			k.logStatus(is)
 		}
 	}
-	k.checked, k.desired, k.current = true, wants, j
+	k.hasChecked, k.desired, k.lastEvaluation = true, wants, j
 	if changed {
-		k.drainer.recheck()
+		k.drainer.refreshReports()
 	}
 }
 
-func (k *reconciler) log(s JobStatus) {
+func (k *reconciler) logStatus(s JobStatus) {
 	reported := k.drainer.log.Info
 	if s.State >= Held {
 		reported = k.drainer.log.Warn

@@ -11,14 +11,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const reshardRequest = job + "/leader/sharding/necessary"
+const reshardRequest = jobPath + "/leader/sharding/necessary"
 
 // enableDuringResharding ends the drain of blue while the leader assigns the only shard to green.
 func (w *testCluster) enableDuringResharding() {
 	w.t.Helper()
-	green := w.zk.join(job, green1, "1")
-	w.zk.join(job, blue1, "1")
-	w.zk.put(job+"/sharding/0/instance", green.id, 0)
+	green := w.zk.startInstance(jobPath, green1, "1")
+	w.zk.startInstance(jobPath, blue1, "1")
+	w.zk.put(jobPath+"/sharding/0/instance", green.id, 0)
 	w.publish(sdk.Out, sdk.Full)
 	w.zk.put(reshardRequest, "", 0)
 	w.publish(sdk.Full, sdk.Full)
@@ -27,25 +27,25 @@ func (w *testCluster) enableDuringResharding() {
 
 // finishResharding takes the steps of the leader, and leaves the shards as they are.
 func (w *testCluster) finishResharding() {
-	w.zk.put(job+"/leader/sharding/processing", "", 0)
+	w.zk.put(jobPath+"/leader/sharding/processing", "", 0)
 	synctest.Wait()
 	w.zk.remove(reshardRequest)
-	w.zk.remove(job + "/leader/sharding/processing")
+	w.zk.remove(jobPath + "/leader/sharding/processing")
 }
 
-// wantIdle fails the test if the drainer still polls a job.
-func (w *testCluster) wantIdle(what string) {
+// checkNotPolling fails the test if the drainer still polls a job.
+func (w *testCluster) checkNotPolling(what string) {
 	w.t.Helper()
-	reads := w.zk.calls()
+	reads := w.zk.countReads()
 	time.Sleep(time.Minute)
-	if n := w.zk.calls() - reads; n > 130 {
+	if n := w.zk.countReads() - reads; n > 130 {
 		w.t.Errorf("%s: %d reads in a minute, want no more than the list of jobs", what, n)
 	}
 }
 
-// TestReshardsAfterMissedEnabling checks that the drainer returns to a job although no colour is
+// TestReshardsWhenLeaderMissesEnabledServer checks that the drainer returns to a job although no colour is
 // drained. The leader finishes a resharding only at the next trigger time, which may be hours away.
-func TestReshardsAfterMissedEnabling(t *testing.T) {
+func TestReshardsWhenLeaderMissesEnabledServer(t *testing.T) {
 	for _, lasts := range []time.Duration{0, time.Hour} {
 		t.Run(fmt.Sprint("resharding lasts ", lasts), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -54,7 +54,7 @@ func TestReshardsAfterMissedEnabling(t *testing.T) {
 				w.enableDuringResharding()
 				if lasts > 0 {
 					time.Sleep(lasts)
-					w.wantIdle("during the resharding")
+					w.checkNotPolling("during the resharding")
 				}
 				w.finishResharding()
 				time.Sleep(2 * reshardRequestDelay)
@@ -63,7 +63,7 @@ func TestReshardsAfterMissedEnabling(t *testing.T) {
 				}
 				w.finishResharding()
 				time.Sleep(2 * reshardRequestDelay)
-				w.wantIdle("after the second resharding")
+				w.checkNotPolling("after the second resharding")
 				if w.zk.has(reshardRequest) {
 					t.Error("resharding is requested again for a job with fewer shards than instances")
 				}
@@ -92,11 +92,11 @@ func TestIdleAfterEnablingWithStaticSharding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestCluster(t)
 		defer w.close()
-		w.zk.put(job+"/config", "monitorExecution: true\nstaticSharding: true\n", 0)
+		w.zk.put(jobPath+"/config", "monitorExecution: true\nstaticSharding: true\n", 0)
 		w.enableDuringResharding()
 		w.finishResharding()
 		time.Sleep(2 * reshardRequestDelay)
-		w.wantIdle("after the drain")
+		w.checkNotPolling("after the drain")
 		if w.zk.has(reshardRequest) {
 			t.Error("resharding is requested for a job with static sharding")
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrLive is returned by [Drainer.Clear] if the instance that runs the item still exists.
-var ErrLive = errors.New("the instance that runs the item is still registered")
+var ErrLive = errors.New("the instance that runs the shard is still registered")
 
 // Clear removes the marks that a dead instance has left on an item. The item then counts as not
 // running, and ElasticJob may start it on another server. Use Clear for a job that is [Stuck] or
@@ -20,13 +20,13 @@ var ErrLive = errors.New("the instance that runs the item is still registered")
 func (d *Drainer) Clear(job string, item int) error {
 	s, err := d.tree.readJob(job, false)
 	if err != nil {
-		return fmt.Errorf("elasticjob: clear %s item %d: %w", job, item, err)
+		return fmt.Errorf("elasticjob: clear the running marks of job %s, shard %d: %w", job, item, err)
 	}
 	path := fmt.Sprintf("%s/%s/sharding/%d/", d.tree.root, job, item)
 	var ops []any
 	for _, m := range s.Items[item].Marks {
 		if by, there := s.Instances[m.Instance]; there && by.CreatedZxid < m.Zxid {
-			return fmt.Errorf("elasticjob: clear %s item %d on %s: %w", job, item, m.Instance, ErrLive)
+			return fmt.Errorf("elasticjob: clear the running marks of job %s, shard %d on instance %s: %w", job, item, m.Instance, ErrLive)
 		}
 		ops = append(ops, &zk.DeleteRequest{Path: path + m.Kind, Version: -1})
 	}
@@ -34,10 +34,10 @@ func (d *Drainer) Clear(job string, item int) error {
 		return nil
 	}
 	if _, err := d.tree.Multi(ops...); err != nil {
-		return fmt.Errorf("elasticjob: clear %s item %d: %w", job, item, err)
+		return fmt.Errorf("elasticjob: clear the running marks of job %s, shard %d: %w", job, item, err)
 	}
-	d.log.Warn("bluegreen: ElasticJob: marks cleared", "job", job, "item", item)
-	d.wake(job)
+	d.log.Warn("bluegreen: cleared the running marks of an ElasticJob shard", "job", job, "item", item)
+	d.wakeReconcilers(job)
 	return nil
 }
 
@@ -56,14 +56,14 @@ func Release(ctx context.Context, cfg Config) (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	n, err = t.release(&everybody)
+	n, err = t.reenableServers(&everybody)
 	return n, errors.Join(err, l.close(ctx))
 }
 
-func (t *tree) release(cfg *Config) (n int, err error) {
+func (t *jobTree) reenableServers(cfg *Config) (n int, err error) {
 	names, err := t.listJobs()
 	if err != nil {
-		return 0, fmt.Errorf("elasticjob: release: %w", err)
+		return 0, fmt.Errorf("elasticjob: list jobs: %w", err)
 	}
 	for _, job := range names {
 		if !cfg.selectsJob(job) {
@@ -71,14 +71,14 @@ func (t *tree) release(cfg *Config) (n int, err error) {
 		}
 		s, err := t.readJob(job, false)
 		if err != nil {
-			return n, fmt.Errorf("elasticjob: release %s: %w", job, err)
+			return n, fmt.Errorf("elasticjob: read job %s: %w", job, err)
 		}
 		writes, _ := planServerWrites(cfg, s, sdk.PerColor[desiredState]{Blue: desiredState{Known: true}})
 		for _, w := range writes {
-			if err := t.apply(job, w); err != nil {
-				return n, fmt.Errorf("elasticjob: release %s on %s: %w", job, w.ip, err)
+			if err := t.applyWrite(job, w); err != nil {
+				return n, fmt.Errorf("elasticjob: job %s: re-enable server %s: %w", job, w.ip, err)
 			}
-			if w.do == enable {
+			if w.action == actionEnable {
 				n++
 			}
 		}

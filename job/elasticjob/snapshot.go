@@ -19,7 +19,7 @@ type snapshot struct {
 	Instances  map[string]instance
 	Leader     string // the instance that assigns the items, or ""
 	Resharding bool   // resharding was requested or is in progress
-	Items      map[int]item
+	Items      map[int]shardState
 	Records    map[string]disableRecord // servers that this program has disabled
 }
 
@@ -46,8 +46,8 @@ type instance struct {
 	CreatedZxid int64
 }
 
-// item is one sharding item of the job.
-type item struct {
+// shardState is one sharding item of the job.
+type shardState struct {
 	Owner   string // the instance to which the item is assigned
 	Marks   []runMark
 	Changes int32 // number of children created or deleted
@@ -63,15 +63,15 @@ type runMark struct {
 
 // The kinds of marks, which are the names of their nodes.
 const (
-	running     = "running"
-	failover    = "failover"    // taken over after a crash
-	failovering = "failovering" // the same, as a lasting mark
+	markRunningNode     = "running"
+	markFailoverNode    = "failover"    // taken over after a crash
+	markFailoveringNode = "failovering" // the same, as a lasting mark
 )
 
 // disableRecord is this program's record that it has disabled a server.
 type disableRecord struct {
-	ServerZxid int64 // Born of the server's node
-	Zxid       int64 // zxid that disabled the server; equal to the server's At until another program writes it
+	ServerZxid int64 // CreatedZxid of the server's node
+	Zxid       int64 // zxid that disabled the server; equal to the server's ModifiedZxid until another program writes it
 }
 
 // jobConfig contains the relevant settings of a job. Missing settings are false, as in ElasticJob.
@@ -96,8 +96,8 @@ func parseConfig(text string) (c *jobConfig, err error) {
 	return c, nil
 }
 
-// addressOf returns the address in the ID of an instance. ElasticJob supports only IPv4.
-func addressOf(id string) (ip string, ok bool) {
+// parseInstanceIP returns the address in the ID of an instance. ElasticJob supports only IPv4.
+func parseInstanceIP(id string) (ip string, ok bool) {
 	ip, _, found := strings.Cut(id, "@-@")
 	if !found {
 		return "", false
@@ -106,19 +106,19 @@ func addressOf(id string) (ip string, ok bool) {
 	return ip, err == nil && a.Is4()
 }
 
-// address returns the address of an instance. The instance need not exist any more.
-func (s *snapshot) address(id string) (ip string, ok bool) {
+// instanceIP returns the address of an instance. The instance need not exist any more.
+func (s *snapshot) instanceIP(id string) (ip string, ok bool) {
 	if i, there := s.Instances[id]; there && i.IP != "" {
 		return i.IP, true
 	}
-	return addressOf(id)
+	return parseInstanceIP(id)
 }
 
 // hasInstance reports whether an instance at the address is registered.
-func (s *snapshot) hasInstance(ip string) bool { return s.hasJoinedAfter(ip, 0) }
+func (s *snapshot) hasInstance(ip string) bool { return s.hasNewerInstance(ip, 0) }
 
-// hasJoinedAfter reports whether an instance at the address has registered after the given zxid.
-func (s *snapshot) hasJoinedAfter(ip string, after int64) bool {
+// hasNewerInstance reports whether an instance at the address has registered after the given zxid.
+func (s *snapshot) hasNewerInstance(ip string, after int64) bool {
 	for _, i := range s.Instances {
 		if i.IP == ip && i.CreatedZxid > after {
 			return true

@@ -39,7 +39,7 @@ func FuzzParse(f *testing.F) {
 		if c, err := parseConfig(text); (c == nil) == (err == nil) {
 			t.Errorf("config: %v, %v", c, err)
 		}
-		if ip, ok := addressOf(text); ok && (ip == "" || len(ip) > 15) {
+		if ip, ok := parseInstanceIP(text); ok && (ip == "" || len(ip) > 15) {
 			t.Errorf("address: %q", ip)
 		}
 		if ip := serverIP(text); len(ip) > 15 {

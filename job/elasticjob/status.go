@@ -58,7 +58,7 @@ type JobStatus struct {
 	// Warnings name limits of the guarantees that a drain of the job gives.
 	Warnings []string `json:"warnings,omitempty"`
 
-	failingOver int // items that are being taken over and do not run yet
+	failoverCount int // items that are being taken over and do not run yet
 }
 
 // Reason is one cause that prevents a job from being drained.
@@ -70,14 +70,16 @@ type Reason struct {
 	Since time.Time `json:"since,omitzero"` // when this program first saw it
 }
 
-// String returns one line with item, server, text and time.
+// String returns one line with shard, server, text and time.
 func (r Reason) String() string {
 	var b strings.Builder
-	if r.Item >= 0 {
-		fmt.Fprintf(&b, "item %d ", r.Item)
-	}
-	if r.Node != "" {
-		fmt.Fprintf(&b, "on %s ", r.Node)
+	switch {
+	case r.Item >= 0 && r.Node != "":
+		fmt.Fprintf(&b, "shard %d on %s: ", r.Item, r.Node)
+	case r.Item >= 0:
+		fmt.Fprintf(&b, "shard %d: ", r.Item)
+	case r.Node != "":
+		b.WriteString(r.Node + ": ")
 	}
 	b.WriteString(r.Text)
 	if !r.Since.IsZero() {
@@ -101,6 +103,6 @@ func (s JobStatus) String() string {
 
 // equal reports whether two statuses have the same content.
 func (s JobStatus) equal(o JobStatus) bool {
-	return s.State == o.State && s.Running == o.Running && s.failingOver == o.failingOver && s.Starts == o.Starts &&
+	return s.State == o.State && s.Running == o.Running && s.failoverCount == o.failoverCount && s.Starts == o.Starts &&
 		slices.Equal(s.Reasons, o.Reasons) && slices.Equal(s.Warnings, o.Warnings)
 }

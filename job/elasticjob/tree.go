@@ -22,23 +22,23 @@ type conn interface {
 	Multi(ops ...any) ([]zk.MultiResponse, error)
 }
 
-// recordsRoot is the parent node of this program's records. It is outside the namespaces, because
+// disableRecordsRoot is the parent node of this program's records. It is outside the namespaces, because
 // ElasticJob and its console treat every node in a namespace as a job.
-const recordsRoot = "/bluegreen-elasticjob"
+const disableRecordsRoot = "/bluegreen-elasticjob"
 
-// tree reads and writes the jobs of a namespace. Its methods may be called concurrently.
-type tree struct {
+// jobTree reads and writes the jobs of a namespace. Its methods may be called concurrently.
+type jobTree struct {
 	conn
-	root string // parent node of the jobs
-	acl  []zk.ACL
-	wake func(job string) // called after a change of a job; "" stands for all jobs
+	root        string // parent node of the jobs
+	acl         []zk.ACL
+	onJobChange func(job string) // called after a change of a job; "" stands for all jobs
 
-	mu      sync.Mutex
-	watched map[string]bool // active watches, by kind and path
+	mu            sync.Mutex
+	activeWatches map[string]bool // active watches, by kind and path
 }
 
-func newTree(cfg *Config, wake func(job string)) *tree {
-	t := &tree{root: "/" + cfg.Namespace, acl: zk.WorldACL(zk.PermAll), wake: wake, watched: map[string]bool{}}
+func newTree(cfg *Config, wake func(job string)) *jobTree {
+	t := &jobTree{root: "/" + cfg.Namespace, acl: zk.WorldACL(zk.PermAll), onJobChange: wake, activeWatches: map[string]bool{}}
 	if cfg.Digest != "" {
 		t.acl = zk.AuthACL(zk.PermAll) // as the Java programs do if they have a digest
 	}
@@ -46,41 +46,41 @@ func newTree(cfg *Config, wake func(job string)) *tree {
 }
 
 // handleEvent handles an event of the ZooKeeper client, on the goroutine of the client.
-func (t *tree) handleEvent(e zk.Event) {
+func (t *jobTree) handleEvent(e zk.Event) {
 	if e.Path == "" {
 		if e.State == zk.StateHasSession {
-			t.wake("")
+			t.onJobChange("")
 		}
 		return
 	}
 	t.mu.Lock()
-	delete(t.watched, "children "+e.Path)
-	delete(t.watched, "data "+e.Path)
+	delete(t.activeWatches, "children "+e.Path)
+	delete(t.activeWatches, "data "+e.Path)
 	t.mu.Unlock()
 	job, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(e.Path, t.root), "/"), "/")
-	t.wake(job)
+	t.onJobChange(job)
 }
 
 // reserveWatch reports whether a watch must be set. The client keeps each watch until it fires, so a node
 // must not get a second one.
-func (t *tree) reserveWatch(watch bool, key string) bool {
+func (t *jobTree) reserveWatch(watch bool, key string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !watch || t.watched[key] {
+	if !watch || t.activeWatches[key] {
 		return false
 	}
-	t.watched[key] = true
+	t.activeWatches[key] = true
 	return true
 }
 
-func (t *tree) releaseWatch(key string) {
+func (t *jobTree) releaseWatch(key string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.watched, key)
+	delete(t.activeWatches, key)
 }
 
 // children returns the names of a node's children. A node that does not exist has none.
-func (t *tree) children(path string, watch bool) (names []string, stat zk.Stat, err error) {
+func (t *jobTree) children(path string, watch bool) (names []string, stat zk.Stat, err error) {
 	var s *zk.Stat
 	if key := "children " + path; t.reserveWatch(watch, key) {
 		if names, s, _, err = t.ChildrenW(path); err != nil {
@@ -89,11 +89,11 @@ func (t *tree) children(path string, watch bool) (names []string, stat zk.Stat, 
 	} else {
 		names, s, err = t.Children(path)
 	}
-	return names, statOf(s), unlessMissing(path, err)
+	return names, statOrZero(s), ignoreMissingNode(path, err)
 }
 
 // get reads a node; ok is false if it does not exist.
-func (t *tree) get(path string, watch bool) (data string, stat zk.Stat, ok bool, err error) {
+func (t *jobTree) get(path string, watch bool) (data string, stat zk.Stat, ok bool, err error) {
 	var text []byte
 	var s *zk.Stat
 	if key := "data " + path; t.reserveWatch(watch, key) {
@@ -103,58 +103,58 @@ func (t *tree) get(path string, watch bool) (data string, stat zk.Stat, ok bool,
 	} else {
 		text, s, err = t.Get(path)
 	}
-	return string(text), statOf(s), err == nil, unlessMissing(path, err)
+	return string(text), statOrZero(s), err == nil, ignoreMissingNode(path, err)
 }
 
-func statOf(s *zk.Stat) zk.Stat {
+func statOrZero(s *zk.Stat) zk.Stat {
 	if s == nil {
 		return zk.Stat{}
 	}
 	return *s
 }
 
-func unlessMissing(path string, err error) error {
+func ignoreMissingNode(path string, err error) error {
 	if err == nil || errors.Is(err, zk.ErrNoNode) {
 		return nil
 	}
-	return fmt.Errorf("read %s: %w", path, err)
+	return fmt.Errorf("read node %s: %w", path, err)
 }
 
-// recordJSON is the content of a record. At and By are for operators.
-type recordJSON struct {
+// disableRecordJSON is the content of a record. At and By are for operators.
+type disableRecordJSON struct {
 	Server int64  `json:"server"`
 	At     string `json:"at"`
 	By     string `json:"by"`
 }
 
-func (t *tree) recordsPath(job string) string { return recordsRoot + t.root + "/" + job }
+func (t *jobTree) recordsPath(job string) string { return disableRecordsRoot + t.root + "/" + job }
 
-// apply performs a write in one transaction. It changes a server only if its status has not changed
+// applyWrite performs a write in one transaction. It changes a server only if its status has not changed
 // since it was read. A disabled server is recorded in the same transaction.
-func (t *tree) apply(job string, w write) error {
+func (t *jobTree) applyWrite(job string, w write) error {
 	path := t.recordsPath(job) + "/" + w.ip
 	set := func(status string) any {
 		return &zk.SetDataRequest{Path: t.root + "/" + job + "/servers/" + w.ip, Data: []byte(status), Version: w.server.Version}
 	}
 	var ops []any
-	switch w.do {
-	case disable:
+	switch w.action {
+	case actionDisable:
 		ops = append(ops, set(statusDisabled))
-		text := recordData(w.server)
+		text := encodeDisableRecord(w.server)
 		if w.record == (disableRecord{}) {
 			ops = append(ops, &zk.CreateRequest{Path: path, Data: text, Acl: t.acl})
 		} else {
 			ops = append(ops, &zk.SetDataRequest{Path: path, Data: text, Version: -1})
 		}
-	case enable:
+	case actionEnable:
 		ops = append(ops, set(statusEnabled), &zk.DeleteRequest{Path: path, Version: -1})
-	case deleteRecord:
+	case actionDeleteRecord:
 		ops = append(ops, &zk.DeleteRequest{Path: path, Version: -1})
-	case reshard:
+	case actionReshard:
 		ops = append(ops, &zk.CreateRequest{Path: t.root + "/" + job + "/leader/sharding/necessary", Acl: t.acl})
 	}
 	_, err := t.Multi(ops...)
-	if errors.Is(err, zk.ErrNoNode) && w.do == disable {
+	if errors.Is(err, zk.ErrNoNode) && w.action == actionDisable {
 		if err := t.createRecordsNode(job); err != nil {
 			return err
 		}
@@ -163,19 +163,19 @@ func (t *tree) apply(job string, w write) error {
 	return err
 }
 
-func recordData(s server) []byte {
+func encodeDisableRecord(s server) []byte {
 	host, _ := os.Hostname() // the host is only for operators
-	text, _ := json.Marshal(recordJSON{Server: s.CreatedZxid, At: time.Now().UTC().Format(time.RFC3339), By: host + ":" + strconv.Itoa(os.Getpid())})
+	text, _ := json.Marshal(disableRecordJSON{Server: s.CreatedZxid, At: time.Now().UTC().Format(time.RFC3339), By: host + ":" + strconv.Itoa(os.Getpid())})
 	return text
 }
 
 // createRecordsNode creates the parent node of a job's records.
-func (t *tree) createRecordsNode(job string) error {
+func (t *jobTree) createRecordsNode(job string) error {
 	parts := strings.Split(t.recordsPath(job), "/")
 	for n := 2; n <= len(parts); n++ {
 		path := strings.Join(parts[:n], "/")
 		if _, err := t.Multi(&zk.CreateRequest{Path: path, Acl: t.acl}); err != nil && !errors.Is(err, zk.ErrNodeExists) {
-			return fmt.Errorf("make %s: %w", path, err)
+			return fmt.Errorf("create node %s: %w", path, err)
 		}
 	}
 	return nil

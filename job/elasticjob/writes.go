@@ -13,14 +13,14 @@ type desiredState struct {
 type action int
 
 const (
-	disable      action = iota
-	enable              // also deletes the record
-	deleteRecord        // deletes the record that this program has disabled a server
-	reshard             // requests resharding
+	actionDisable      action = iota
+	actionEnable              // also deletes the record
+	actionDeleteRecord        // deletes the record that this program has disabled a server
+	actionReshard             // requests resharding
 )
 
 type write struct {
-	do     action
+	action action
 	ip     string
 	server server
 	record disableRecord // zero if there is none yet
@@ -42,22 +42,22 @@ func planServerWrites(cfg *Config, s *snapshot, wants sdk.PerColor[desiredState]
 		switch wanted := wants.Of(cfg.ColorOf(ip)); {
 		case !wanted.Known:
 		case wanted.Closed && !srv.isDisabled() && (recorded || s.hasInstance(ip)):
-			w.do = disable
+			w.action = actionDisable
 			closing = append(closing, w)
-		case !wanted.Closed && recorded && s.isDisabledByUs(ip):
-			w.do = enable
+		case !wanted.Closed && recorded && s.isDisabledByDrainer(ip):
+			w.action = actionEnable
 			writes = append(writes, w)
 		// Keep the record: an instance that joins will show whether this program has disabled the
 		// server.
 		case !wanted.Closed && recorded && srv.isDisabled() && !s.hasInstance(ip):
 		case rec != (disableRecord{}) && (!recorded || !wanted.Closed):
-			w.do = deleteRecord
+			w.action = actionDeleteRecord
 			writes = append(writes, w)
 		}
 	}
 	for _, ip := range sortedKeys(s.Records) {
 		if _, there := s.Servers[ip]; !there && wants.Of(cfg.ColorOf(ip)).Known {
-			writes = append(writes, write{do: deleteRecord, ip: ip})
+			writes = append(writes, write{action: actionDeleteRecord, ip: ip})
 		}
 	}
 	if !cfg.DisableAll && !s.hasOtherServer(cfg, wants) {
@@ -69,16 +69,16 @@ func planServerWrites(cfg *Config, s *snapshot, wants sdk.PerColor[desiredState]
 	return append(writes, closing...), nil
 }
 
-// isDisabledByUs reports whether a recorded server is disabled because of this program. An instance that has
+// isDisabledByDrainer reports whether a recorded server is disabled because of this program. An instance that has
 // lost its session writes the same status again and then joins. If the status was written but no
 // instance joins, an operator has written it. The result is also false if the configuration of the
 // job makes new servers start disabled until an operator enables them.
-func (s *snapshot) isDisabledByUs(ip string) bool {
+func (s *snapshot) isDisabledByDrainer(ip string) bool {
 	srv, rec := s.Servers[ip], s.Records[ip]
-	if !srv.isDisabled() || s.Config != nil && s.Config.Disabled && s.hasJoinedAfter(ip, rec.Zxid) {
+	if !srv.isDisabled() || s.Config != nil && s.Config.Disabled && s.hasNewerInstance(ip, rec.Zxid) {
 		return false
 	}
-	return srv.ModifiedZxid == rec.Zxid || s.hasJoinedAfter(ip, srv.ModifiedZxid)
+	return srv.ModifiedZxid == rec.Zxid || s.hasNewerInstance(ip, srv.ModifiedZxid)
 }
 
 // hasOtherServer reports whether a server that must not be drained runs the job.

@@ -24,10 +24,10 @@ func TestPlanServerWrites(t *testing.T) {
 		want   string // action and address
 		held   string
 	}{
-		{"as wanted", closeBlue, false, nil, "[]", "[]"},
-		{"started again", closeBlue, false, []func(*snapshot){status(blue1, statusEnabled)}, "[0 10.0.0.1]", "[]"},
-		{"enabled, and not joined yet", closeBlue, false, []func(*snapshot){status(blue1, statusEnabled), func(s *snapshot) { delete(s.Instances, blue1+"@-@7") }}, "[0 10.0.0.1]", "[]"},
-		{"a server of an earlier life", closeBlue, false, []func(*snapshot){func(s *snapshot) { s.Servers[blue2] = server{statusEnabled, 0, 12, 12} }}, "[]", "[]"},
+		{"as wanted", blueDrained, false, nil, "[]", "[]"},
+		{"started again", blueDrained, false, []func(*snapshot){status(blue1, statusEnabled)}, "[0 10.0.0.1]", "[]"},
+		{"enabled, and not joined yet", blueDrained, false, []func(*snapshot){status(blue1, statusEnabled), func(s *snapshot) { delete(s.Instances, blue1+"@-@7") }}, "[0 10.0.0.1]", "[]"},
+		{"a server of an earlier life", blueDrained, false, []func(*snapshot){func(s *snapshot) { s.Servers[blue2] = server{statusEnabled, 0, 12, 12} }}, "[]", "[]"},
 		{"back at full", bothColorsFull, false, nil, "[1 10.0.0.1]", "[]"},
 		{"back at full, and somebody was faster", bothColorsFull, false, []func(*snapshot){status(blue1, statusEnabled)}, "[2 10.0.0.1]", "[]"},
 		{"disabled by a person before", bothColorsFull, false, []func(*snapshot){func(s *snapshot) { s.Records = nil }}, "[]", "[]"},
@@ -57,7 +57,7 @@ func TestPlanServerWrites(t *testing.T) {
 			writes, held := planServerWrites(testConfig(t, func(c *Config) { c.DisableAll = tt.all }), s, tt.wants)
 			var got []string
 			for _, w := range writes {
-				got = append(got, fmt.Sprint(int(w.do)), w.ip)
+				got = append(got, fmt.Sprint(int(w.action)), w.ip)
 			}
 			if text := fmt.Sprint(got); text != tt.want {
 				t.Errorf("writes: got %s, want %s", text, tt.want)

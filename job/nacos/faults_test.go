@@ -91,7 +91,7 @@ func TestServerUnreachable(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.Refuse(true)
 	c := open(t, testConfig(t, srv))
-	if _, connected := c.namingClient.Ready(); connected {
+	if _, connected := c.namingClient.GetIfReady(); connected {
 		t.Error("there is a connection before anything was asked")
 	}
 	var reported atomic.Int32
@@ -175,8 +175,8 @@ func TestRejoinsAfterRefusal(t *testing.T) {
 	})
 }
 
-// TestLeftMemberIsNotRegisteredAgain covers nacos-sdk-go registering a process again that leaves during a reconnect.
-func TestLeftMemberIsNotRegisteredAgain(t *testing.T) {
+// TestDepartedMemberIsNotRegisteredAgain covers nacos-sdk-go registering a process again that leaves during a reconnect.
+func TestDepartedMemberIsNotRegisteredAgain(t *testing.T) {
 	srv := devstack.RunT(t)
 	c, ctx := open(t, testConfig(t, srv)), testContext(t)
 	c.visibilityDelay = 200 * time.Millisecond
@@ -192,7 +192,7 @@ func TestLeftMemberIsNotRegisteredAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := client.BatchRegisterInstance("settle", Group, []model.Instance{c.instance(&m)}); err != nil {
+	if _, err := client.BatchRegisterInstance("settle", Group, []model.Instance{c.newInstance(&m)}); err != nil {
 		t.Fatal(err)
 	}
 	eventually.True(t, "it has left again", func() bool { return len(srv.Instances(Group, "settle")) == 0 })

@@ -28,22 +28,22 @@ const (
 // memberList is the state of one member list in this process.
 type memberList struct {
 	name      string
-	writeLock attempt.Turn // serializes the writes
+	writeLock attempt.Serializer // serializes the writes
 
 	// Guarded by the coordinator's mu.
-	joined        []*job.Member   // members of this process; more than one only in tests
-	knownIDs      map[string]bool // IDs of all members of this process, including those that have left
-	repairAfter   time.Time       // until then, Nacos may still show an older state
-	watchers      map[int]func()
-	nextWatcherID int
+	localMembers   []*job.Member   // members of this process; more than one only in tests
+	knownIDs       map[string]bool // IDs of all members of this process, including those that have left
+	nextRepairTime time.Time       // until then, Nacos may still show an older state
+	watchers       map[int]func()
+	nextWatcherID  int
 }
 
-// list returns the list with the given name and creates it if necessary. The caller holds c.mu.
-func (c *Coordinator) list(name string) *memberList {
-	l := c.lists[name]
+// getOrCreateList returns the list with the given name and creates it if necessary. The caller holds c.mu.
+func (c *Coordinator) getOrCreateList(name string) *memberList {
+	l := c.memberLists[name]
 	if l == nil {
-		l = &memberList{name: name, writeLock: attempt.NewTurn(), knownIDs: map[string]bool{}, watchers: map[int]func(){}}
-		c.lists[name] = l
+		l = &memberList{name: name, writeLock: attempt.NewSerializer(), knownIDs: map[string]bool{}, watchers: map[int]func(){}}
+		c.memberLists[name] = l
 	}
 	return l
 }
@@ -52,48 +52,48 @@ func (c *Coordinator) list(name string) *memberList {
 // automatically. Closing the coordinator leaves all lists.
 func (c *Coordinator) Join(ctx context.Context, name string, m job.Member) (func(context.Context) error, error) {
 	if m.ID == "" {
-		return nil, fmt.Errorf("join %s: a member without an ID", name)
+		return nil, fmt.Errorf("join member list %s: the member has no ID", name)
 	}
 	client, err := c.namingClient.Get(ctx)
 	if err != nil {
 		return nil, c.wrapError(ctx, "join "+name, err)
 	}
 	c.mu.Lock()
-	l := c.list(name)
+	l := c.getOrCreateList(name)
 	c.mu.Unlock()
 	leave := func(ctx context.Context) error {
 		if c.ctx.Err() != nil {
 			return nil // closing the connection has removed the process
 		}
-		err := c.write(ctx, client, l, func() {
-			l.joined = slices.DeleteFunc(l.joined, func(other *job.Member) bool { return other == &m })
+		err := c.updateRegistration(ctx, client, l, func() {
+			l.localMembers = slices.DeleteFunc(l.localMembers, func(other *job.Member) bool { return other == &m })
 		})
 		if err != nil {
 			return c.wrapError(ctx, "leave "+name, err)
 		}
 		return nil
 	}
-	err = c.write(ctx, client, l, func() { l.joined = append(l.joined, &m) })
+	err = c.updateRegistration(ctx, client, l, func() { l.localMembers = append(l.localMembers, &m) })
 	if err != nil {
 		// The process may be on the list in spite of the error. Remove it.
 		c.mu.Lock()
-		c.inBackground(func() { _ = leave(c.ctx) })
+		c.runInBackground(func() { _ = leave(c.ctx) })
 		c.mu.Unlock()
 		return nil, c.wrapError(ctx, "join "+name, err)
 	}
 	return leave, nil
 }
 
-// write changes the members of this process and sends them to the server. If the caller of an
+// updateRegistration changes the members of this process and sends them to the server. If the caller of an
 // earlier write has given up, that write still finishes first.
-func (c *Coordinator) write(ctx context.Context, client *naming.Client, l *memberList, change func()) error {
+func (c *Coordinator) updateRegistration(ctx context.Context, client *naming.Client, l *memberList, change func()) error {
 	return l.writeLock.Run(ctx, func() error {
 		defer c.scheduleReread(l)
 		c.mu.Lock()
 		change()
-		instances := make([]model.Instance, len(l.joined))
-		for i, m := range l.joined {
-			instances[i] = c.instance(m)
+		instances := make([]model.Instance, len(l.localMembers))
+		for i, m := range l.localMembers {
+			instances[i] = c.newInstance(m)
 			l.knownIDs[m.ID] = true
 		}
 		c.mu.Unlock()
@@ -103,7 +103,7 @@ func (c *Coordinator) write(ctx context.Context, client *naming.Client, l *membe
 		}
 		ok, err := client.BatchRegisterInstance(l.name, c.group, instances)
 		if err == nil && !ok {
-			return fmt.Errorf("refused by the server without a reason; metadata may have %d characters", metadataLimit)
+			return fmt.Errorf("the server rejected the registration without a reason; check that the metadata has at most %d characters", metadataLimit)
 		}
 		return err
 	})
@@ -113,10 +113,10 @@ func (c *Coordinator) write(ctx context.Context, client *naming.Client, l *membe
 func (c *Coordinator) scheduleReread(l *memberList) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if calm := time.Now().Add(c.visibilityDelay); calm.After(l.repairAfter) {
-		l.repairAfter = calm
+	if calm := time.Now().Add(c.visibilityDelay); calm.After(l.nextRepairTime) {
+		l.nextRepairTime = calm
 	}
-	c.inBackground(func() {
+	c.runInBackground(func() {
 		if pause.For(c.ctx, c.visibilityDelay) {
 			_, _ = c.Members(c.ctx, l.name)
 		}
@@ -127,39 +127,39 @@ func (c *Coordinator) scheduleReread(l *memberList) {
 func (c *Coordinator) Members(ctx context.Context, name string) ([]job.Member, error) {
 	client, err := c.namingClient.Get(ctx)
 	if err != nil {
-		return nil, c.wrapError(ctx, "members of "+name, err)
+		return nil, c.wrapError(ctx, "list members of "+name, err)
 	}
 	hosts, err := attempt.Run(ctx, func() ([]model.Instance, error) { return client.Instances(c.group, name) })
 	if err != nil {
-		return nil, c.wrapError(ctx, "members of "+name, err)
+		return nil, c.wrapError(ctx, "list members of "+name, err)
 	}
-	members := membersOf(hosts)
-	c.repair(client, name, members)
+	members := instancesToMembers(hosts)
+	c.repairRegistration(client, name, members)
 	return members, nil
 }
 
-// repair writes the members of this process again if the list differs from them. After a reconnect,
+// repairRegistration writes the members of this process again if the list differs from them. After a reconnect,
 // nacos-sdk-go registers the instances only once: it gives up if the server refuses, for example
 // because it is still starting. It may also register a process again that is leaving at the same
 // time.
-func (c *Coordinator) repair(client *naming.Client, name string, found []job.Member) {
+func (c *Coordinator) repairRegistration(client *naming.Client, name string, found []job.Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l := c.lists[name]
-	if l == nil || len(l.writeLock) > 0 || time.Now().Before(l.repairAfter) {
+	l := c.memberLists[name]
+	if l == nil || len(l.writeLock) > 0 || time.Now().Before(l.nextRepairTime) {
 		return
 	}
 	wrong := slices.ContainsFunc(found, func(f job.Member) bool {
-		return l.knownIDs[f.ID] && !slices.ContainsFunc(l.joined, func(m *job.Member) bool { return m.ID == f.ID })
-	}) || slices.ContainsFunc(l.joined, func(m *job.Member) bool {
+		return l.knownIDs[f.ID] && !slices.ContainsFunc(l.localMembers, func(m *job.Member) bool { return m.ID == f.ID })
+	}) || slices.ContainsFunc(l.localMembers, func(m *job.Member) bool {
 		return !slices.ContainsFunc(found, func(f job.Member) bool { return f.ID == m.ID })
 	})
 	if !wrong {
 		return
 	}
-	l.repairAfter = time.Now().Add(repairInterval)
+	l.nextRepairTime = time.Now().Add(repairInterval)
 	c.log.Warn("bluegreen: the member list in Nacos differs from what this process registered; registering again", "job", name)
-	c.inBackground(func() { _ = c.write(c.ctx, client, l, func() {}) })
+	c.runInBackground(func() { _ = c.updateRegistration(c.ctx, client, l, func() {}) })
 }
 
 // Jobs returns the names of the lists that have members, sorted.
@@ -174,7 +174,7 @@ func (c *Coordinator) Jobs(ctx context.Context) ([]string, error) {
 		for i := 0; i < len(names) && err == nil; i++ {
 			// Nacos lists a service for a while after its last instance has left.
 			var hosts []model.Instance
-			if hosts, err = client.Instances(c.group, names[i]); len(membersOf(hosts)) > 0 {
+			if hosts, err = client.Instances(c.group, names[i]); len(instancesToMembers(hosts)) > 0 {
 				jobs = append(jobs, names[i])
 			}
 			err = errors.Join(err, ctx.Err())
@@ -202,9 +202,9 @@ const (
 	maxTextBytes  = 160  // maximum bytes of a text that is only for operators
 )
 
-// instance returns the Nacos instance of a member. Its address has no meaning, but differs between
+// newInstance returns the Nacos instance of a member. Its address has no meaning, but differs between
 // the processes of a host.
-func (c *Coordinator) instance(m *job.Member) model.Instance {
+func (c *Coordinator) newInstance(m *job.Member) model.Instance {
 	metadata := map[string]string{
 		keyID: m.ID, keyVersion: truncate(m.Version), keyHost: truncate(m.Host), keyDefinition: m.Definition,
 	}
@@ -225,9 +225,9 @@ func truncate(s string) string {
 	return strings.ToValidUTF8(s[:maxTextBytes-len("…")], "") + "…"
 }
 
-// membersOf returns the members in a list of instances, sorted by ID. A process that has just
+// instancesToMembers returns the members in a list of instances, sorted by ID. A process that has just
 // reconnected may be listed twice; it is returned once.
-func membersOf(hosts []model.Instance) []job.Member {
+func instancesToMembers(hosts []model.Instance) []job.Member {
 	var members []job.Member
 	for _, h := range hosts {
 		color, err := sdk.ParseColor(h.Metadata[keyColor])

@@ -25,7 +25,7 @@ func TestGroup(t *testing.T) {
 	for rules, want := range map[string]string{
 		"": "BLUE_GREEN_JOB", sdk.Group: "BLUE_GREEN_JOB", "SHOP": "SHOP_JOB", Group: Group, "SHOP_JOB": "SHOP_JOB",
 	} {
-		if got := groupOf(rules); got != want {
+		if got := jobGroupName(rules); got != want {
 			t.Errorf("rules in %q: claims in %q, want %q", rules, got, want)
 		}
 	}
@@ -57,7 +57,7 @@ func TestWritesNothingToRulesGroup(t *testing.T) {
 	}
 }
 
-func TestLongTexts(t *testing.T) {
+func TestLongMetadataIsTruncated(t *testing.T) {
 	srv := devstack.RunT(t)
 	c, ctx := open(t, testConfig(t, srv)), testContext(t)
 	long := strings.Repeat("é", 1000)
@@ -78,7 +78,7 @@ func TestLongTexts(t *testing.T) {
 	if got.Version, got.Host = long, long; got != m {
 		t.Errorf("got %+v, want %+v", got, m)
 	}
-	for _, m := range []job.Member{{ID: "x", Definition: long + long}, {Host: "without an ID"}} {
+	for _, m := range []job.Member{{ID: "x", Definition: long + long}, {Host: "has no ID"}} {
 		if _, err := c.Join(ctx, "settle", m); err == nil {
 			t.Errorf("%.20v is accepted", m)
 		}
@@ -95,7 +95,7 @@ func TestTwoMembersWithSameAddress(t *testing.T) {
 	if a, b := naming.Port(first, 1), naming.Port(second, 1); a != b {
 		t.Fatalf("ports %d and %d, want two IDs with the same", a, b)
 	}
-	coordtest.Together(t, open(t, testConfig(t, srv)), open(t, testConfig(t, srv)), job.Member{ID: first}, job.Member{ID: second})
+	coordtest.CheckSharedMemberList(t, open(t, testConfig(t, srv)), open(t, testConfig(t, srv)), job.Member{ID: first}, job.Member{ID: second})
 }
 
 func TestJobs(t *testing.T) {

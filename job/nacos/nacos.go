@@ -34,13 +34,13 @@ const maxConcurrentRequests = 16
 // [Coordinator.Close] after the jobs have stopped.
 type Coordinator struct {
 	docs         *nacos.Nacos
-	slots        chan struct{} // see maxConcurrentRequests
+	requestSlots chan struct{} // see maxConcurrentRequests
 	namingClient *attempt.Lazy[*naming.Client]
 	probe        *nacosprobe.Prober
 	log          *slog.Logger
 	group        string
 	ip           string
-	dir          string // temporary directory of names
+	cacheDir     string // temporary directory of names
 
 	ctx        context.Context // ends with Close
 	stop       context.CancelFunc
@@ -48,8 +48,8 @@ type Coordinator struct {
 
 	visibilityDelay time.Duration
 
-	mu    sync.Mutex
-	lists map[string]*memberList
+	mu          sync.Mutex
+	memberLists map[string]*memberList
 }
 
 var _ job.Coordinator = (*Coordinator)(nil)
@@ -57,7 +57,7 @@ var _ job.Coordinator = (*Coordinator)(nil)
 // Open returns a coordinator. It does not wait for the server: the coordinator connects when it is
 // first used. Use the same configuration as for the rules; see [Group].
 func Open(cfg nacos.Config) (*Coordinator, error) {
-	cfg.Group = groupOf(cfg.Group)
+	cfg.Group = jobGroupName(cfg.Group)
 	param, err := cfg.ClientParam("")
 	if err != nil {
 		return nil, err
@@ -73,20 +73,20 @@ func Open(cfg nacos.Config) (*Coordinator, error) {
 	client, servers := *param.ClientConfig, param.ServerConfigs
 	client.CacheDir = dir
 	c := &Coordinator{
-		docs: docs, slots: make(chan struct{}, maxConcurrentRequests), log: cmp.Or(cfg.Logger, slog.Default()),
-		group: cfg.Group, ip: naming.HostIP(), dir: dir, visibilityDelay: visibilityDelay, lists: map[string]*memberList{},
+		docs: docs, requestSlots: make(chan struct{}, maxConcurrentRequests), log: cmp.Or(cfg.Logger, slog.Default()),
+		group: cfg.Group, ip: naming.HostIP(), cacheDir: dir, visibilityDelay: visibilityDelay, memberLists: map[string]*memberList{},
 		probe: nacosprobe.New(nacosprobe.Target{Servers: servers, TLS: client.TLSCfg, Username: client.Username, Password: client.Password}),
 		namingClient: &attempt.Lazy[*naming.Client]{
 			Open:  func() (*naming.Client, error) { return naming.Open(servers, client) },
-			Close: (*naming.Client).Close, Closed: nacos.ErrClosed,
+			Close: (*naming.Client).Close, ClosedErr: nacos.ErrClosed,
 		},
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c, nil
 }
 
-// groupOf returns the group for jobs that belongs to the group of the rules.
-func groupOf(rules string) string {
+// jobGroupName returns the group for jobs that belongs to the group of the rules.
+func jobGroupName(rules string) string {
 	if rules == "" {
 		return Group
 	}
@@ -115,11 +115,11 @@ func (c *Coordinator) Publish(ctx context.Context, id, content, old string) erro
 
 func (c *Coordinator) withRequestSlot(ctx context.Context, f func() error) error {
 	select {
-	case c.slots <- struct{}{}:
-		defer func() { <-c.slots }()
+	case c.requestSlots <- struct{}{}:
+		defer func() { <-c.requestSlots }()
 		return f()
 	case <-ctx.Done():
-		return fmt.Errorf("nacos: %d requests are in flight: %w", maxConcurrentRequests, context.Cause(ctx))
+		return fmt.Errorf("nacos: gave up waiting for one of %d in-flight requests to finish: %w", maxConcurrentRequests, context.Cause(ctx))
 	}
 }
 
@@ -130,16 +130,16 @@ func (c *Coordinator) Close(ctx context.Context) error {
 	c.stop()
 	c.mu.Unlock()
 	c.probe.Close()
-	err := errors.Join(c.namingClient.Shut(ctx), c.docs.Close(ctx))
+	err := errors.Join(c.namingClient.Shutdown(ctx), c.docs.Close(ctx))
 	_, late := attempt.Run(ctx, func() (struct{}, error) {
 		c.background.Wait()
 		return struct{}{}, nil
 	})
-	return errors.Join(err, late, naming.RemoveAll(c.dir))
+	return errors.Join(err, late, naming.RemoveAll(c.cacheDir))
 }
 
-// inBackground runs f in the background. Close waits for it. The caller holds c.mu.
-func (c *Coordinator) inBackground(f func()) {
+// runInBackground runs f in the background. Close waits for it. The caller holds c.mu.
+func (c *Coordinator) runInBackground(f func()) {
 	if c.ctx.Err() == nil {
 		c.background.Go(f)
 	}

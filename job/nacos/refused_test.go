@@ -11,7 +11,7 @@ import (
 )
 
 // An empty list would tell a process that the other members are gone.
-func TestRefusedListIsNotEmptyList(t *testing.T) {
+func TestRefusedMemberQueryReturnsError(t *testing.T) {
 	srv := devstack.RunT(t)
 	cfg := testConfig(t, srv)
 	cfg.Timeout = eventually.Limit

@@ -21,9 +21,9 @@ func (c *Coordinator) WatchMembers(name string, changed func()) (stop func(), er
 	if c.ctx.Err() != nil {
 		return nil, nacos.ErrClosed
 	}
-	l := c.list(name)
+	l := c.getOrCreateList(name)
 	if l.nextWatcherID == 0 {
-		c.inBackground(func() { c.follow(l) })
+		c.runInBackground(func() { c.subscribeToMembers(l) })
 	}
 	id := l.nextWatcherID
 	l.nextWatcherID++
@@ -35,18 +35,18 @@ func (c *Coordinator) WatchMembers(name string, changed func()) (stop func(), er
 	}, nil
 }
 
-// follow subscribes to changes of the list and retries until it succeeds or the coordinator is
+// subscribeToMembers subscribes to changes of the list and retries until it succeeds or the coordinator is
 // closed. nacos-sdk-go subscribes again after a reconnect.
-func (c *Coordinator) follow(l *memberList) {
+func (c *Coordinator) subscribeToMembers(l *memberList) {
 	for {
 		client, err := c.namingClient.Get(c.ctx)
 		if err == nil {
 			_, err = attempt.Run(c.ctx, func() (func(), error) {
-				return client.Follow(c.group, l.name, func() { c.notify(l) })
+				return client.Follow(c.group, l.name, func() { c.notifyWatchers(l) })
 			})
 		}
 		if err == nil {
-			c.notify(l) // report changes from before the subscription
+			c.notifyWatchers(l) // report changes from before the subscription
 			return
 		}
 		if !pause.For(c.ctx, subscribeRetryDelay) {
@@ -55,7 +55,7 @@ func (c *Coordinator) follow(l *memberList) {
 	}
 }
 
-func (c *Coordinator) notify(l *memberList) {
+func (c *Coordinator) notifyWatchers(l *memberList) {
 	c.mu.Lock()
 	calls := slices.Collect(maps.Values(l.watchers))
 	c.mu.Unlock()

@@ -34,13 +34,13 @@ func unreadyGroups(it subscription, groups []Group) (blockers []Hold) {
 		}
 		switch {
 		case len(g.Missing) > 0:
-			block("the group does not exist on %s", strings.Join(g.Missing, ", "))
+			block("the group does not exist on broker %s", strings.Join(g.Missing, ", "))
 		case g.Color == sdk.Neutral:
 		case !hasOffsets(g.Queues):
-			block("no offset is committed for %s", it.sub.Topic)
+			block("no offset is committed for topic %s", it.key.Topic)
 		}
 		if len(g.Members) == g.Strangers() {
-			block("no process runs it%s", explainNoMembers(it, g.Color))
+			block("no process consumes in this group%s", explainNoMembers(it, g.Color))
 		}
 	}
 	return blockers
@@ -67,7 +67,7 @@ func explainNoMembers(it subscription, color sdk.Color) string {
 			return ""
 		}
 	}
-	return fmt.Sprintf(": %s has no %s process", it.service, color)
+	return fmt.Sprintf(": service %s has no %s process", it.service, color)
 }
 
 // outdatedProcesses returns a blocker for each process that does not follow the given revision of the history.
@@ -84,16 +84,16 @@ func outdatedProcess(p sdk.Report, revision int64) []Hold {
 	}
 	return []Hold{{
 		Service: p.Identity.Service, Host: p.Identity.Host, Process: p.Identity.Boot,
-		Detail: fmt.Sprintf("follows revision %d of the migration history, not %d yet", p.Messages.Revision, revision),
+		Detail: fmt.Sprintf("the process has revision %d of the migration history and needs revision %d", p.Messages.Revision, revision),
 	}}
 }
 
 // backlog tracks the messages that the groups of a subscription still have to handle before they end.
 // No new message may belong to the groups when it starts.
 type backlog struct {
-	ends        map[string]int64 // ends of the topic's queues at the first check, by group and queue
-	retryEndSum int64            // sum of the ends of the retry queues at the last check
-	emptyChecks int              // number of consecutive checks that found no message
+	initialQueueEnds       map[string]int64 // ends of the topic's queues at the first check, by group and queue
+	retryQueueEndSum       int64            // sum of the ends of the retry queues at the last check
+	consecutiveEmptyChecks int              // number of consecutive checks that found no message
 }
 
 // requiredEmptyChecks is the number of consecutive checks that must find no message. A message that fails
@@ -106,9 +106,9 @@ const requiredEmptyChecks = 3
 // delayed messages by group. It returns the unavailable brokers and the messages that remain.
 func (r *backlog) check(it subscription, groups []Group, delayed map[string]int64, unavailable []Hold) []Hold {
 	blockers := unavailable
-	first := r.ends == nil
+	first := r.initialQueueEnds == nil
 	if first {
-		r.ends = map[string]int64{}
+		r.initialQueueEnds = map[string]int64{}
 	}
 	moved := int64(0)
 	for _, g := range groups {
@@ -122,60 +122,60 @@ func (r *backlog) check(it subscription, groups []Group, delayed map[string]int6
 		}
 		for _, q := range g.Queues {
 			key := g.Name + " " + q.Name
-			if _, known := r.ends[key]; !known {
-				r.ends[key] = q.End
+			if _, known := r.initialQueueEnds[key]; !known {
+				r.initialQueueEnds[key] = q.End
 			}
-			block(r.ends[key]-q.Next, "to read in %s", q.Name)
+			block(r.initialQueueEnds[key]-q.Next, "unconsumed messages in %s", q.Name)
 		}
 		for _, q := range g.Retries {
 			moved += q.End
-			block(q.waiting(), "to try again in %s", q.Name)
+			block(q.backlog(), "messages to retry in %s", q.Name)
 		}
-		block(delayed[g.Name], "delayed, waiting to be tried again, or of a transaction that has not ended")
+		block(delayed[g.Name], "messages are delayed, waiting for a retry, or in an open transaction")
 	}
-	if len(blockers) > 0 || first || moved != r.retryEndSum {
-		r.emptyChecks = 0
+	if len(blockers) > 0 || first || moved != r.retryQueueEndSum {
+		r.consecutiveEmptyChecks = 0
 	}
 	if len(blockers) == 0 {
-		r.emptyChecks++
+		r.consecutiveEmptyChecks++
 	}
-	r.retryEndSum = moved
+	r.retryQueueEndSum = moved
 	return blockers
 }
 
-func (r *backlog) isEmpty() bool { return r.emptyChecks >= requiredEmptyChecks }
+func (r *backlog) isEmpty() bool { return r.consecutiveEmptyChecks >= requiredEmptyChecks }
 
-// delayedCounter adds up the delayed messages by the group that will receive them. Retries return to the
+// delayedMessageCounter adds up the delayed messages by the group that will receive them. Retries return to the
 // group that they come from. Other messages go to their owner; if the stamp cannot be read, they
 // count for both coloured groups.
-type delayedCounter struct {
+type delayedMessageCounter struct {
 	history       *mq.History
 	subscriptions []subscription
 	lane          string // count for the groups of this lane instead of the coloured groups
-	delayed       map[string]int64
+	countsByGroup map[string]int64
 }
 
 // RetryPrefix and the name of a group form the name of the topic for its retries.
 const RetryPrefix = remoting.RetryPrefix
 
-func (c *delayedCounter) add(topic string, s *mq.Stamp, n int64) {
+func (c *delayedMessageCounter) add(topic string, s *mq.Stamp, n int64) {
 	if group, ok := strings.CutPrefix(topic, RetryPrefix); ok {
-		c.delayed[group] += n
+		c.countsByGroup[group] += n
 		return
 	}
 	for _, it := range c.subscriptions {
-		if it.sub.Topic != topic {
+		if it.key.Topic != topic {
 			continue
 		}
 		if c.lane != "" {
-			if s == nil || mq.Owner(c.history, it.sub, *s).Lane == c.lane {
-				c.delayed[mq.GroupOfLane(it.sub.Group, c.lane)] += n
+			if s == nil || mq.Owner(c.history, it.key, *s).Lane == c.lane {
+				c.countsByGroup[mq.GroupOfLane(it.key.Group, c.lane)] += n
 			}
 			continue
 		}
 		for _, color := range sdk.Colors {
-			if s == nil || mq.Owner(c.history, it.sub, *s).Color == color {
-				c.delayed[mq.GroupOf(it.sub.Group, color)] += n
+			if s == nil || mq.Owner(c.history, it.key, *s).Color == color {
+				c.countsByGroup[mq.GroupOf(it.key.Group, color)] += n
 			}
 		}
 	}

@@ -17,8 +17,8 @@ type Inventory interface {
 	DelayedAt(ctx context.Context, brokers []string, each func(topic string, s *mq.Stamp, n int64)) error
 }
 
-// brokersOf returns the brokers that the state of the groups covers.
-func brokersOf(groups ...[]Group) (names []string) {
+// brokerNames returns the brokers that the state of the groups covers.
+func brokerNames(groups ...[]Group) (names []string) {
 	for _, g := range slices.Concat(groups...) {
 		names = append(names, g.Brokers...)
 	}
@@ -29,9 +29,9 @@ func brokersOf(groups ...[]Group) (names []string) {
 // expectedBrokers returns the brokers that may have messages of a subscription: those in the
 // history and those that its processes have seen, unless they are gone. It is a pure function.
 func expectedBrokers(v *snapshot, it subscription, gone []string) []string {
-	names := slices.Clone(v.history.Brokers[it.sub.Group])
+	names := slices.Clone(v.history.Brokers[it.key.Group])
 	for i := range v.reports {
-		names = append(names, mq.SubscriberOf(&v.reports[i], it.sub.Group).Brokers...)
+		names = append(names, mq.SubscriberOf(&v.reports[i], it.key.Group).Brokers...)
 	}
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
@@ -46,11 +46,11 @@ func (h *Handover) unavailableBrokers(ctx context.Context, v *snapshot, it subsc
 	if !ok {
 		return nil
 	}
-	seen := brokersOf(groups)
+	seen := brokerNames(groups)
 	for _, name := range expectedBrokers(v, it, h.cfg.goneBrokers) {
-		if !slices.Contains(seen, name) && !inventory.LacksTopic(ctx, name, it.sub.Topic) {
+		if !slices.Contains(seen, name) && !inventory.LacksTopic(ctx, name, it.key.Topic) {
 			blockers = append(blockers, Hold{
-				Service: it.service, Group: it.sub.Group,
+				Service: it.service, Group: it.key.Group,
 				Detail: "broker " + name + " is unavailable and may have messages; if it will not return, add --gone-broker " + name,
 			})
 		}
@@ -63,7 +63,7 @@ func (h *Handover) unavailableBrokers(ctx context.Context, v *snapshot, it subsc
 func (h *Handover) recordBrokers(ctx context.Context, v *snapshot, items []subscription, groups [][]Group) error {
 	seen := map[string][]string{}
 	for i, it := range items {
-		seen[it.sub.Group] = append(seen[it.sub.Group], brokersOf(groups[i])...)
+		seen[it.key.Group] = append(seen[it.key.Group], brokerNames(groups[i])...)
 	}
 	if v.history.WithBrokers(seen, h.cfg.goneBrokers) == v.history {
 		return nil
@@ -77,10 +77,10 @@ func (h *Handover) recordBrokers(ctx context.Context, v *snapshot, items []subsc
 	return err
 }
 
-// readDelayed counts the delayed messages on all brokers, which include those of the groups.
-func (h *Handover) readDelayed(ctx context.Context, groups [][]Group, c *delayedCounter) error {
+// countDelayedMessages counts the delayed messages on all brokers, which include those of the groups.
+func (h *Handover) countDelayedMessages(ctx context.Context, groups [][]Group, c *delayedMessageCounter) error {
 	if inventory, ok := h.broker.(Inventory); ok {
-		return inventory.DelayedAt(ctx, brokersOf(groups...), c.add)
+		return inventory.DelayedAt(ctx, brokerNames(groups...), c.add)
 	}
 	return h.broker.Delayed(ctx, c.add)
 }

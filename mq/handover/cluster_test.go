@@ -18,25 +18,25 @@ import (
 // fakeBrokers contains the groups of all subscriptions, with one queue each. It also implements the
 // driver of the processes.
 type fakeBrokers struct {
-	mu          sync.Mutex
-	created     map[string]bool
-	members     map[string][]handover.Member
-	next        map[string]int64 // by group
-	end         int64
-	retries     map[string]int64 // number of waiting retries by group
-	delayed     []string         // topics of delayed messages for blue, sent in the first epoch
-	stamp       *mq.Stamp
-	down        error
-	endLaneErr  error // error of EndLane
-	skipped     []string
-	deadLetters int64 // dead letters of each group
+	mu            sync.Mutex
+	createdGroups map[string]bool
+	members       map[string][]handover.Member
+	nextOffsets   map[string]int64 // by group
+	endOffset     int64
+	retries       map[string]int64 // number of waiting retries by group
+	delayedTopics []string         // topics of delayed messages for blue, sent in the first epoch
+	stamp         *mq.Stamp
+	outageErr     error
+	endLaneErr    error // error of EndLane
+	skippedGroups []string
+	deadLetters   int64 // dead letters of each group
 }
 
 func newBrokers() *fakeBrokers {
-	return &fakeBrokers{created: map[string]bool{"stock": true, "mail": true}, members: map[string][]handover.Member{}, next: map[string]int64{}, retries: map[string]int64{}, end: 100}
+	return &fakeBrokers{createdGroups: map[string]bool{"stock": true, "mail": true}, members: map[string][]handover.Member{}, nextOffsets: map[string]int64{}, retries: map[string]int64{}, endOffset: 100}
 }
 
-func (b *fakeBrokers) set(change func()) {
+func (b *fakeBrokers) update(change func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	change()
@@ -47,24 +47,24 @@ func (b *fakeBrokers) Prepare(_ context.Context, subs ...mq.Subscription) error 
 	defer b.mu.Unlock()
 	for _, sub := range subs {
 		for _, c := range sdk.Colors {
-			if g := mq.GroupOf(sub.Group, c); !b.created[g] {
-				b.created[g], b.next[g] = true, b.end
+			if g := mq.GroupOf(sub.Group, c); !b.createdGroups[g] {
+				b.createdGroups[g], b.nextOffsets[g] = true, b.endOffset
 			}
 		}
 	}
-	return b.down
+	return b.outageErr
 }
 
 func (b *fakeBrokers) Skip(_ context.Context, subs ...mq.Subscription) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, sub := range subs {
-		b.skipped = append(b.skipped, sub.String())
+		b.skippedGroups = append(b.skippedGroups, sub.String())
 		for _, c := range sdk.Colors {
-			b.next[mq.GroupOf(sub.Group, c)] = b.end
+			b.nextOffsets[mq.GroupOf(sub.Group, c)] = b.endOffset
 		}
 	}
-	return b.down
+	return b.outageErr
 }
 
 func (b *fakeBrokers) Look(_ context.Context, sub mq.Subscription) ([]handover.Group, error) {
@@ -76,18 +76,18 @@ func (b *fakeBrokers) Look(_ context.Context, sub mq.Subscription) ([]handover.G
 		g.Color = c
 		all = append(all, g)
 	}
-	return all, b.down
+	return all, b.outageErr
 }
 
 // groupState returns the state of a group. The caller holds b.mu.
 func (b *fakeBrokers) groupState(name string, sub mq.Subscription) handover.Group {
-	next, read := b.next[name]
+	next, read := b.nextOffsets[name]
 	g := handover.Group{
 		Name: name, Members: slices.Clone(b.members[name]), DeadLetters: b.deadLetters,
-		Queues:  []handover.Queue{{Name: "queue 0 of " + sub.Topic + " on broker-a", Next: next, End: b.end, Unread: !read}},
+		Queues:  []handover.Queue{{Name: "queue 0 of " + sub.Topic + " on broker-a", Next: next, End: b.endOffset, Unread: !read}},
 		Retries: []handover.Queue{{Name: "queue 0 of %RETRY%" + name + " on broker-a", End: b.retries[name]}},
 	}
-	if !b.created[name] {
+	if !b.createdGroups[name] {
 		g.Missing = []string{"broker-a"}
 	}
 	return g
@@ -97,11 +97,11 @@ func (b *fakeBrokers) PrepareLane(_ context.Context, lane string, subs ...mq.Sub
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, sub := range subs {
-		if g := mq.GroupOfLane(sub.Group, lane); !b.created[g] {
-			b.created[g], b.next[g] = true, b.end
+		if g := mq.GroupOfLane(sub.Group, lane); !b.createdGroups[g] {
+			b.createdGroups[g], b.nextOffsets[g] = true, b.endOffset
 		}
 	}
-	return b.down
+	return b.outageErr
 }
 
 func (b *fakeBrokers) LookLane(_ context.Context, lane string, sub mq.Subscription) (handover.Group, error) {
@@ -109,7 +109,7 @@ func (b *fakeBrokers) LookLane(_ context.Context, lane string, sub mq.Subscripti
 	defer b.mu.Unlock()
 	g := b.groupState(mq.GroupOfLane(sub.Group, lane), sub)
 	g.Lane = lane
-	return g, b.down
+	return g, b.outageErr
 }
 
 func (b *fakeBrokers) EndLane(_ context.Context, lane string, subs ...mq.Subscription) error {
@@ -119,16 +119,16 @@ func (b *fakeBrokers) EndLane(_ context.Context, lane string, subs ...mq.Subscri
 		return b.endLaneErr
 	}
 	for _, sub := range subs {
-		delete(b.created, mq.GroupOfLane(sub.Group, lane))
-		delete(b.next, mq.GroupOfLane(sub.Group, lane))
+		delete(b.createdGroups, mq.GroupOfLane(sub.Group, lane))
+		delete(b.nextOffsets, mq.GroupOfLane(sub.Group, lane))
 	}
-	return b.down
+	return b.outageErr
 }
 
 func (b *fakeBrokers) Delayed(_ context.Context, each func(topic string, s *mq.Stamp, n int64)) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, topic := range b.delayed {
+	for _, topic := range b.delayedTopics {
 		each(topic, b.stamp, 1)
 	}
 	return nil
@@ -144,14 +144,14 @@ type driver struct {
 func (d driver) Describe() mq.Subscriber { return mq.Subscriber{Group: d.id.Service, Mode: d.mode} }
 
 func (d driver) Join(_ context.Context, group string, _ mq.Judge) (mq.Member, error) {
-	d.set(func() {
+	d.update(func() {
 		d.members[group] = append(d.members[group], handover.Member{Client: d.id.Boot, Color: d.id.Color, Lane: d.id.Lane})
 	})
 	return membership{d, group}, nil
 }
 
 func (d driver) Members(_ context.Context, group string) (members []sdk.Caller, _ int, _ error) {
-	d.set(func() {
+	d.update(func() {
 		for _, m := range d.members[group] {
 			members = append(members, sdk.Caller{Color: m.Color, Lane: m.Lane})
 		}
@@ -168,7 +168,7 @@ type membership struct {
 }
 
 func (m membership) Leave(context.Context) error {
-	m.set(func() {
+	m.update(func() {
 		m.members[m.group] = slices.DeleteFunc(m.members[m.group], func(o handover.Member) bool { return o.Client == m.id.Boot })
 	})
 	return nil
@@ -214,15 +214,15 @@ func withCluster(t *testing.T, f func(t *testing.T, w *testCluster)) {
 
 func (w *testCluster) start(service string, color sdk.Color) {
 	w.t.Helper()
-	w.run(sdk.Identity{Service: service, Color: color, Boot: service + "-" + color.String(), Host: "host"})
+	w.startProcess(sdk.Identity{Service: service, Color: color, Boot: service + "-" + color.String(), Host: "host"})
 }
 
-func (w *testCluster) run(id sdk.Identity) {
+func (w *testCluster) startProcess(id sdk.Identity) {
 	w.t.Helper()
-	w.runAs(id, "")
+	w.startProcessInMode(id, "")
 }
 
-func (w *testCluster) runAs(id sdk.Identity, mode mq.Mode) {
+func (w *testCluster) startProcessInMode(id sdk.Identity, mode mq.Mode) {
 	w.t.Helper()
 	client := w.Start(id)
 	mq.Run(client, mq.Follow(client), id.Service, []string{"orders"}, driver{w.brokers, id, mode})

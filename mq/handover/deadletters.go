@@ -20,13 +20,13 @@ func (h *Handover) checkDeadLetters(groups [][]Group) error {
 	var found []string
 	for _, g := range slices.Concat(groups...) {
 		if g.DeadLetters > 0 && (g.Color != sdk.Neutral || g.Lane != "") {
-			found = append(found, fmt.Sprintf("%s has %d", g.Name, g.DeadLetters))
+			found = append(found, fmt.Sprintf("group %s has %d messages", g.Name, g.DeadLetters))
 		}
 	}
 	if len(found) == 0 || h.cfg.ignoresDeadLetters {
 		return nil
 	}
 	slices.Sort(found)
-	return fmt.Errorf("%w: %s; after the end of a group, its messages are skipped unless they are sent without the property %s; "+
-		"send them again now if you need them, then add --ignore-dead-letters", ErrDeadLetters, strings.Join(slices.Compact(found), ", "), mq.KeyEpoch)
+	return fmt.Errorf("%w: %s; after a group is retired, its messages are skipped unless they are resent without the property %s; "+
+		"resend the dead letters now if you need them, then add --ignore-dead-letters", ErrDeadLetters, strings.Join(slices.Compact(found), ", "), mq.KeyEpoch)
 }

@@ -23,13 +23,13 @@ type Target struct {
 	Services []string // services of the channel; empty: all
 	Groups   []string // base groups of these services; empty: all
 
-	lanes bool // select the services of all lanes instead
+	selectsLaneServices bool // select the services of all lanes instead
 }
 
 // subscription is a subscription with the processes that consume it.
 type subscription struct {
 	service   string
-	sub       mq.Subscription
+	key       mq.Subscription
 	processes []sdk.Report
 	mode      mq.Mode // not empty if one of the processes has a mode
 }
@@ -45,11 +45,11 @@ func findSubscriptions(target Target, rules *sdk.Rules, reports []sdk.Report, h 
 	add := func(service string, sub mq.Subscription) (*subscription, error) {
 		it := byName[sub]
 		if it == nil {
-			it = &subscription{service: service, sub: sub}
+			it = &subscription{service: service, key: sub}
 			byName[sub] = it
 		}
 		if it.service != service && (slices.Contains(services, service) || slices.Contains(services, it.service)) {
-			return nil, fmt.Errorf("%w: the group %s is used by the services %s and %s: give each its own", ErrTarget, sub.Group, it.service, service)
+			return nil, fmt.Errorf("%w: group %s is used by both service %s and service %s; give each service its own group", ErrTarget, sub.Group, it.service, service)
 		}
 		return it, nil
 	}
@@ -77,7 +77,7 @@ func findSubscriptions(target Target, rules *sdk.Rules, reports []sdk.Report, h 
 
 // services returns the selected services.
 func (t Target) services(rules *sdk.Rules) ([]string, error) {
-	if t.lanes {
+	if t.selectsLaneServices {
 		var all []string
 		for _, l := range rules.Index().Lanes {
 			all = append(all, l.Services...)
@@ -107,18 +107,18 @@ func (t Target) selectSubscriptions(services []string, all map[mq.Subscription]*
 		if !slices.Contains(services, it.service) {
 			continue
 		}
-		groups[it.sub.Group] = true
-		if len(t.Groups) == 0 || slices.Contains(t.Groups, it.sub.Group) {
+		groups[it.key.Group] = true
+		if len(t.Groups) == 0 || slices.Contains(t.Groups, it.key.Group) {
 			items = append(items, *it)
 		}
 	}
 	for _, g := range t.Groups {
 		if !groups[g] {
-			return nil, fmt.Errorf("%w: no process of %s consumes in group %s", ErrTarget, strings.Join(services, ", "), g)
+			return nil, fmt.Errorf("%w: no process of the selected services (%s) consumes in group %s", ErrTarget, strings.Join(services, ", "), g)
 		}
 	}
 	slices.SortFunc(items, func(a, b subscription) int {
-		return cmp.Or(cmp.Compare(a.service, b.service), cmp.Compare(a.sub.Group, b.sub.Group), cmp.Compare(a.sub.Topic, b.sub.Topic))
+		return cmp.Or(cmp.Compare(a.service, b.service), cmp.Compare(a.key.Group, b.key.Group), cmp.Compare(a.key.Topic, b.key.Topic))
 	})
 	return items, nil
 }

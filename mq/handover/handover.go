@@ -70,7 +70,7 @@ func New(rules Estate, broker Broker, opts ...Option) *Handover {
 	return &Handover{rules, broker, newConfig(opts)}
 }
 
-// snapshot is a snapshot of the rules, the history and the reports.
+// snapshot contains the rules, the history and the reports as they were read.
 type snapshot struct {
 	target        Target
 	rules         *sdk.Rules
@@ -80,15 +80,15 @@ type snapshot struct {
 	subscriptions []subscription
 }
 
-// readView reads a new view. It does not ask the brokers.
-func (h *Handover) readView(ctx context.Context, target Target) (*snapshot, error) {
+// readSnapshot reads a new snapshot. It does not ask the brokers.
+func (h *Handover) readSnapshot(ctx context.Context, target Target) (*snapshot, error) {
 	rules, err := h.backend.Rules(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("rules: %w", err)
+		return nil, fmt.Errorf("read the rules: %w", err)
 	}
 	v := &snapshot{target: target, rules: rules}
 	if v.reports, err = h.backend.Agents(ctx); err != nil {
-		return nil, fmt.Errorf("reports of processes: %w", err)
+		return nil, fmt.Errorf("read the reports of the processes: %w", err)
 	}
 	if v.doc, err = h.backend.Load(ctx, mq.DataID); err != nil {
 		return nil, fmt.Errorf("document %s: %w", mq.DataID, err)
@@ -100,24 +100,24 @@ func (h *Handover) readView(ctx context.Context, target Target) (*snapshot, erro
 	return v, err
 }
 
-// inState returns the subscriptions that are in one of the states.
-func (v *snapshot) inState(states ...State) (items []subscription) {
+// subscriptionsInState returns the subscriptions that are in one of the states.
+func (v *snapshot) subscriptionsInState(states ...State) (items []subscription) {
 	for _, it := range v.subscriptions {
-		if slices.Contains(states, StateOf(v.history, it.sub)) {
+		if slices.Contains(states, StateOf(v.history, it.key)) {
 			items = append(items, it)
 		}
 	}
 	return items
 }
 
-// migratable returns the subscriptions that may have groups for colours and lanes, see [mq.Mode].
-func migratable(items []subscription) []subscription {
+// filterMigratable returns the subscriptions that may have groups for colours and lanes, see [mq.Mode].
+func filterMigratable(items []subscription) []subscription {
 	return slices.DeleteFunc(slices.Clone(items), func(it subscription) bool { return it.mode != "" })
 }
 
 func subscriptionKeys(items []subscription) (all []mq.Subscription) {
 	for _, it := range items {
-		all = append(all, it.sub)
+		all = append(all, it.key)
 	}
 	return all
 }
@@ -126,9 +126,9 @@ func subscriptionKeys(items []subscription) (all []mq.Subscription) {
 func (v *snapshot) status() []Status {
 	all := make([]Status, 0, len(v.subscriptions))
 	for _, it := range v.subscriptions {
-		s := Status{Service: it.service, Group: it.sub.Group, Topic: it.sub.Topic, State: StateOf(v.history, it.sub), Mode: it.mode}
+		s := Status{Service: it.service, Group: it.key.Group, Topic: it.key.Topic, State: StateOf(v.history, it.key), Mode: it.mode}
 		for _, e := range v.history.Entries {
-			if e.Subscription == it.sub && e.Lane == "" && e.To == 0 {
+			if e.Subscription == it.key && e.Lane == "" && e.To == 0 {
 				s.Channel = e.Channel
 			}
 		}
@@ -137,12 +137,12 @@ func (v *snapshot) status() []Status {
 	return all
 }
 
-// updateHistory calls edit with a new view and publishes the history that edit returns; nil means that
-// there is nothing to publish. It returns the view, with the new history. If another process has
-// changed the document in the meantime, change starts again.
+// updateHistory calls edit with a new snapshot and publishes the history that edit returns; nil means that
+// there is nothing to publish. It returns the snapshot, with the new history. If another process has
+// changed the document in the meantime, updateHistory starts again.
 func (h *Handover) updateHistory(ctx context.Context, target Target, edit func(v *snapshot) (*mq.History, error)) (*snapshot, error) {
 	for {
-		v, err := h.readView(ctx, target)
+		v, err := h.readSnapshot(ctx, target)
 		if err != nil {
 			return nil, err
 		}
@@ -169,7 +169,7 @@ func (h *Handover) updateHistory(ctx context.Context, target Target, edit func(v
 // Status returns the status of each subscription, including its groups on the brokers and
 // everything that blocks a commit.
 func (h *Handover) Status(ctx context.Context, target Target) ([]Status, error) {
-	v, err := h.readView(ctx, target)
+	v, err := h.readSnapshot(ctx, target)
 	if err != nil {
 		return nil, err
 	}
@@ -186,8 +186,8 @@ func (h *Handover) Status(ctx context.Context, target Target) ([]Status, error) 
 		case s.State == Single:
 		case it.mode != "":
 			s.Holds = append(s.Holds, Hold{
-				Service: it.service, Group: it.sub.Group,
-				Detail: fmt.Sprintf("its consumer is %s, which needs one group; run mq retire with --consumer-group %s", it.mode, it.sub.Group),
+				Service: it.service, Group: it.key.Group,
+				Detail: fmt.Sprintf("the consumer is in %s mode, which needs a single group; run mq retire with --consumer-group %s", it.mode, it.key.Group),
 			})
 		default:
 			s.Holds = slices.Concat(s.Holds, unreadyGroups(it, s.Groups), outdatedProcesses(it, v.history.Revision))
@@ -201,22 +201,22 @@ func (h *Handover) Status(ctx context.Context, target Target) ([]Status, error) 
 // without the SDK, because such a consumer would continue to handle every message. It leaves out
 // subscriptions with a [mq.Mode].
 func (h *Handover) Prepare(ctx context.Context, target Target) ([]Status, error) {
-	err := h.await(ctx, "the consumers without the SDK to end", func(ctx context.Context) ([]Hold, error) {
-		v, err := h.readView(ctx, target)
+	err := h.await(ctx, "the consumers without the SDK to stop", func(ctx context.Context) ([]Hold, error) {
+		v, err := h.readSnapshot(ctx, target)
 		if err == nil {
-			err = v.checkNames()
+			err = v.checkGroupNames()
 		}
 		if err != nil {
 			return nil, err
 		}
-		return h.findBlockers(ctx, v, migratable(v.subscriptions), membersWithoutSDK)
+		return h.findBlockers(ctx, v, filterMigratable(v.subscriptions), membersWithoutSDK)
 	})
 	if err != nil {
 		return nil, err
 	}
 	v, err := h.updateHistory(ctx, target, func(v *snapshot) (*mq.History, error) {
-		single := subscriptionKeys(migratable(v.inState(Single)))
-		if err := h.broker.Prepare(ctx, subscriptionKeys(migratable(v.subscriptions))...); err != nil || len(single) == 0 {
+		single := subscriptionKeys(filterMigratable(v.subscriptionsInState(Single)))
+		if err := h.broker.Prepare(ctx, subscriptionKeys(filterMigratable(v.subscriptions))...); err != nil || len(single) == 0 {
 			return nil, err
 		}
 		if err := h.broker.Skip(ctx, single...); err != nil { // the groups may exist since an earlier migration
@@ -230,11 +230,11 @@ func (h *Handover) Prepare(ctx context.Context, target Target) ([]Status, error)
 	return v.status(), h.awaitReady(ctx, target, v.history.Revision)
 }
 
-// checkNames returns an error if brokers would refuse the name of a coloured group.
-func (v *snapshot) checkNames() error {
-	for _, it := range migratable(v.subscriptions) {
+// checkGroupNames returns an error if brokers would refuse the name of a coloured group.
+func (v *snapshot) checkGroupNames() error {
+	for _, it := range filterMigratable(v.subscriptions) {
 		for _, c := range sdk.Colors {
-			if err := remoting.CheckGroupName(mq.GroupOf(it.sub.Group, c)); err != nil {
+			if err := remoting.CheckGroupName(mq.GroupOf(it.key.Group, c)); err != nil {
 				return fmt.Errorf("%w: %s: %w", ErrTarget, it.service, err)
 			}
 		}
@@ -244,12 +244,12 @@ func (v *snapshot) checkNames() error {
 
 // awaitReady waits until all groups have members and all consumers follow the history.
 func (h *Handover) awaitReady(ctx context.Context, target Target, revision int64) error {
-	return h.await(ctx, "the processes to run the coloured groups", func(ctx context.Context) ([]Hold, error) {
-		v, err := h.readView(ctx, target)
+	return h.await(ctx, "the processes to join the coloured groups", func(ctx context.Context) ([]Hold, error) {
+		v, err := h.readSnapshot(ctx, target)
 		if err != nil {
 			return nil, err
 		}
-		return h.findBlockers(ctx, v, migratable(v.subscriptions), func(it subscription, groups []Group) []Hold {
+		return h.findBlockers(ctx, v, filterMigratable(v.subscriptions), func(it subscription, groups []Group) []Hold {
 			return slices.Concat(membersWithoutSDK(it, groups), unreadyGroups(it, groups), outdatedProcesses(it, revision))
 		})
 	})
@@ -260,14 +260,14 @@ func (h *Handover) awaitReady(ctx context.Context, target Target, revision int64
 // ready, and afterwards until all consumers follow the new epoch. All subscriptions without
 // a [mq.Mode] must be prepared.
 func (h *Handover) Commit(ctx context.Context, target Target) ([]Status, error) {
-	v, err := h.readView(ctx, target)
+	v, err := h.readSnapshot(ctx, target)
 	if err != nil {
 		return nil, err
 	}
 	if err := v.checkPrepared(target.Channel); err != nil {
 		return nil, err
 	}
-	if len(migratable(v.inState(Prepared, Returning))) > 0 {
+	if len(filterMigratable(v.subscriptionsInState(Prepared, Returning))) > 0 {
 		if err := h.awaitReady(ctx, target, v.history.Revision); err != nil {
 			return nil, err
 		}
@@ -277,8 +277,8 @@ func (h *Handover) Commit(ctx context.Context, target Target) ([]Status, error) 
 			return nil, err
 		}
 		var entries []mq.Entry
-		for _, it := range migratable(v.inState(Prepared, Returning)) {
-			entries = append(entries, mq.Entry{Service: it.service, Subscription: it.sub, Channel: target.Channel})
+		for _, it := range filterMigratable(v.subscriptionsInState(Prepared, Returning)) {
+			entries = append(entries, mq.Entry{Service: it.service, Subscription: it.key, Channel: target.Channel})
 		}
 		if len(entries) == 0 {
 			return nil, nil
@@ -293,12 +293,12 @@ func (h *Handover) Commit(ctx context.Context, target Target) ([]Status, error) 
 
 // checkPrepared returns an error if a subscription cannot be committed.
 func (v *snapshot) checkPrepared(channel string) error {
-	if single := migratable(v.inState(Single)); len(single) > 0 {
-		return fmt.Errorf("%w: %s of service %s: prepare it first", ErrNotPrepared, single[0].sub, single[0].service)
+	if single := filterMigratable(v.subscriptionsInState(Single)); len(single) > 0 {
+		return fmt.Errorf("%w: subscription %s of service %s; run mq prepare first", ErrNotPrepared, single[0].key, single[0].service)
 	}
 	for _, s := range v.status() {
 		if s.Channel != "" && s.Channel != channel {
-			return fmt.Errorf("%w: %s of service %s uses the colours of channel %s; run mq rekey %s", ErrTarget, s.Subscription(), s.Service, s.Channel, channel)
+			return fmt.Errorf("%w: subscription %s of service %s uses the colours of channel %s; run mq rekey %s", ErrTarget, s.Subscription(), s.Service, s.Channel, channel)
 		}
 	}
 	return nil
@@ -306,8 +306,8 @@ func (v *snapshot) checkPrepared(channel string) error {
 
 // awaitConverged waits until the processes of the subscriptions know the history.
 func (h *Handover) awaitConverged(ctx context.Context, target Target, revision int64) error {
-	return h.await(ctx, "the processes to follow the migration", func(ctx context.Context) (blockers []Hold, err error) {
-		v, err := h.readView(ctx, target)
+	return h.await(ctx, "the processes to apply the new migration history", func(ctx context.Context) (blockers []Hold, err error) {
+		v, err := h.readSnapshot(ctx, target)
 		if err != nil {
 			return nil, err
 		}

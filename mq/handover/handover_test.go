@@ -40,9 +40,9 @@ func TestMigrateRetireAndMigrateAgain(t *testing.T) {
 			if h := w.history(); h.Epoch != 2*round+2 || mq.Owner(h, stock, h.Stamp("checkout:b:1")).Color != sdk.Neutral {
 				t.Errorf("epoch %d, want %d, in which messages belong to base", h.Epoch, 2*round+2)
 			}
-			w.brokers.set(func() { w.brokers.end += 1000 })
+			w.brokers.update(func() { w.brokers.endOffset += 1000 })
 		}
-		if n := len(w.brokers.skipped); n != 4 {
+		if n := len(w.brokers.skippedGroups); n != 4 {
 			t.Errorf("groups were moved to the ends of their queues %d times, want 4: what came while there was one group is not theirs", n)
 		}
 	})
@@ -51,10 +51,10 @@ func TestMigrateRetireAndMigrateAgain(t *testing.T) {
 // blockedCase is a step that is blocked for one reason and succeeds after the reason is removed.
 type blockedCase struct {
 	name     string
-	before   func(w *testCluster)
+	block    func(w *testCluster)
 	step     func(w *testCluster) ([]handover.Status, error)
 	wantText string
-	after    func(w *testCluster)
+	unblock  func(w *testCluster)
 }
 
 func prepare(w *testCluster) ([]handover.Status, error) {
@@ -81,48 +81,48 @@ func blockedCases() []blockedCase {
 	return []blockedCase{
 		{
 			"a consumer without the SDK", func(w *testCluster) {
-				w.brokers.set(func() { w.brokers.members["stock"] = append(w.brokers.members["stock"], old) })
+				w.brokers.update(func() { w.brokers.members["stock"] = append(w.brokers.members["stock"], old) })
 			}, prepare, "group stock: member 10.0.0.9@4711 runs without the SDK", func(w *testCluster) {
-				w.brokers.set(func() { w.brokers.members["stock"] = w.brokers.members["stock"][:2] })
+				w.brokers.update(func() { w.brokers.members["stock"] = w.brokers.members["stock"][:2] })
 			},
 		},
 		{
 			"an old binary that came after prepare", func(w *testCluster) {
 				must(w, prepare)
-				w.brokers.set(func() { w.brokers.members["stock"] = append(w.brokers.members["stock"], old) })
+				w.brokers.update(func() { w.brokers.members["stock"] = append(w.brokers.members["stock"], old) })
 			}, commit, "10.0.0.9@4711", func(w *testCluster) {
-				w.brokers.set(func() { w.brokers.members["stock"] = w.brokers.members["stock"][:2] })
+				w.brokers.update(func() { w.brokers.members["stock"] = w.brokers.members["stock"][:2] })
 			},
 		},
-		{"no green process", func(w *testCluster) { w.Stop("mail-green") }, prepare, "group mail__green: no process runs it: mail has no green process", func(w *testCluster) { w.start("mail", sdk.Green) }},
+		{"no green process", func(w *testCluster) { w.Stop("mail-green") }, prepare, "group mail__green: no process consumes in this group: service mail has no green process", func(w *testCluster) { w.start("mail", sdk.Green) }},
 		{"messages to read", func(w *testCluster) {
 			must(w, prepare, commit)
-			w.brokers.set(func() { w.brokers.end += 7 })
-		}, retire, "stock__blue: 7 to read in queue 0 of orders on broker-a", func(w *testCluster) {
-			w.brokers.set(func() {
-				for g := range w.brokers.next {
-					w.brokers.next[g] = w.brokers.end
+			w.brokers.update(func() { w.brokers.endOffset += 7 })
+		}, retire, "stock__blue: 7 unconsumed messages in queue 0 of orders on broker-a", func(w *testCluster) {
+			w.brokers.update(func() {
+				for g := range w.brokers.nextOffsets {
+					w.brokers.nextOffsets[g] = w.brokers.endOffset
 				}
 			})
 		}},
 		{"retries", func(w *testCluster) {
 			must(w, prepare, commit)
-			w.brokers.set(func() { w.brokers.retries["mail__green"] = 2 })
-		}, retire, "mail__green: 2 to try again", func(w *testCluster) {
-			w.brokers.set(func() { w.brokers.retries["mail__green"] = 0 })
+			w.brokers.update(func() { w.brokers.retries["mail__green"] = 2 })
+		}, retire, "mail__green: 2 messages to retry", func(w *testCluster) {
+			w.brokers.update(func() { w.brokers.retries["mail__green"] = 0 })
 		}},
 		{"delayed messages", func(w *testCluster) {
 			must(w, prepare, commit)
 			stamp := w.history().Stamp("checkout:b:1")
-			w.brokers.set(func() {
-				w.brokers.delayed, w.brokers.stamp = []string{"orders", "%RETRY%mail__green", "%RETRY%stock"}, &stamp
+			w.brokers.update(func() {
+				w.brokers.delayedTopics, w.brokers.stamp = []string{"orders", "%RETRY%mail__green", "%RETRY%stock"}, &stamp
 			})
-		}, retire, "mail__green: 1 delayed", func(w *testCluster) {
-			w.brokers.set(func() { w.brokers.delayed = nil })
+		}, retire, "mail__green: 1 messages are delayed", func(w *testCluster) {
+			w.brokers.update(func() { w.brokers.delayedTopics = nil })
 		}},
 		{"a broker that is down", func(w *testCluster) {
-			w.brokers.set(func() { w.brokers.down = errors.New("broker-a is away") })
-		}, prepare, "broker-a is away", func(w *testCluster) { w.brokers.set(func() { w.brokers.down = nil }) }},
+			w.brokers.update(func() { w.brokers.outageErr = errors.New("broker-a is away") })
+		}, prepare, "broker-a is away", func(w *testCluster) { w.brokers.update(func() { w.brokers.outageErr = nil }) }},
 	}
 }
 
@@ -132,7 +132,7 @@ func TestEachBlockerIsReported(t *testing.T) {
 		t.Run(r.name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
 				time.Sleep(10 * time.Second)
-				r.before(w)
+				r.block(w)
 				_, err := r.step(w)
 				if held := (*handover.HeldError)(nil); !errors.As(err, &held) || !strings.Contains(err.Error(), r.wantText) {
 					t.Fatalf("got %v, want it held by %q", err, r.wantText)
@@ -140,7 +140,7 @@ func TestEachBlockerIsReported(t *testing.T) {
 				if w.history().IsOpen(stock) {
 					t.Error("messages belong to coloured groups although it was held")
 				}
-				r.after(w)
+				r.unblock(w)
 				if _, err := r.step(w); err != nil {
 					t.Errorf("afterwards: %v", err)
 				}
@@ -157,7 +157,7 @@ func TestOutdatedProcessBlocksCommit(t *testing.T) {
 		report := sdk.Report{Identity: sdk.Identity{Service: "stock", Color: sdk.Blue, Boot: "far-away", Host: "h7"}}
 		report.Messages = sdk.Messages{Consumers: []sdk.Consumer{{Group: "stock", Topics: []string{"orders"}}}}
 		w.memory.PutAgent(report)
-		if _, err := commit(w); err == nil || !strings.Contains(err.Error(), "stock on h7 [far-away]: follows revision 0 of the migration history, not 1 yet") {
+		if _, err := commit(w); err == nil || !strings.Contains(err.Error(), "stock on h7 [far-away]: the process has revision 0 of the migration history and needs revision 1") {
 			t.Errorf("got %v, want the process that is behind", err)
 		}
 	})
@@ -192,7 +192,7 @@ func TestTargetSelectsSubscriptions(t *testing.T) {
 		}{
 			{handover.Target{Channel: "chekout"}, `no channel "chekout"`},
 			{handover.Target{Channel: "nightly", Services: []string{"mail"}}, "nightly has no service mail; its services are stock"},
-			{handover.Target{Channel: "checkout", Groups: []string{"stok"}}, "no process of stock, mail consumes in group stok"},
+			{handover.Target{Channel: "checkout", Groups: []string{"stok"}}, "no process of the selected services (stock, mail) consumes in group stok"},
 		} {
 			if _, err := w.migrator.Status(t.Context(), c.target); !errors.Is(err, handover.ErrTarget) || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%+v: %v, want %q", c.target, err, c.says)
@@ -214,9 +214,9 @@ func TestTargetSelectsSubscriptions(t *testing.T) {
 }
 
 // A subscription with an ordered consumer gets no groups for colours or lanes.
-func TestOrderedKeepsOneGroup(t *testing.T) {
+func TestOrderedConsumerKeepsOneGroup(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
-		w.runAs(sdk.Identity{Service: "stock", Color: sdk.Green, Boot: "new code", Host: "host"}, mq.Ordered)
+		w.startProcessInMode(sdk.Identity{Service: "stock", Color: sdk.Green, Boot: "new code", Host: "host"}, mq.Ordered)
 		time.Sleep(10 * time.Second)
 		target := handover.Target{Channel: "checkout"}
 		got, err := w.migrator.Prepare(t.Context(), target)
@@ -228,7 +228,7 @@ func TestOrderedKeepsOneGroup(t *testing.T) {
 			t.Errorf("got %v and the groups %q, want only that of mail", err, w.laneGroups())
 		}
 
-		w.runAs(sdk.Identity{Service: "mail", Color: sdk.Green, Boot: "new mail", Host: "host"}, mq.Ordered)
+		w.startProcessInMode(sdk.Identity{Service: "mail", Color: sdk.Green, Boot: "new mail", Host: "host"}, mq.Ordered)
 		time.Sleep(10 * time.Second)
 		got, err = w.migrator.Status(t.Context(), target)
 		if err != nil || len(got[0].Holds) != 1 || !strings.Contains(got[0].Holds[0].Detail, "run mq retire") || got[1].Mode != mq.Ordered || len(got[1].Holds) > 0 {

@@ -16,7 +16,7 @@ import (
 // see [Handover.Lanes]. If the timeout ends EndLane first, the next call continues. If a group
 // has dead letters, EndLane returns [ErrDeadLetters].
 func (h *Handover) EndLane(ctx context.Context, lane string) error {
-	v, err := h.readView(ctx, allLanesTarget)
+	v, err := h.readSnapshot(ctx, allLanesTarget)
 	if err != nil {
 		return err
 	}
@@ -27,11 +27,11 @@ func (h *Handover) EndLane(ctx context.Context, lane string) error {
 			continue
 		}
 		if e.To == 0 {
-			return fmt.Errorf("%w: new messages of %s still belong to lane %s", ErrTarget, e.Subscription, lane)
+			return fmt.Errorf("%w: new messages of subscription %s are still assigned to lane %s", ErrTarget, e.Subscription, lane)
 		}
 		running = running || !e.Retired
 		if !slices.Contains(subscriptionKeys(items), e.Subscription) {
-			items = append(items, subscription{service: e.Service, sub: e.Subscription})
+			items = append(items, subscription{service: e.Service, key: e.Subscription})
 		}
 	}
 	if len(items) == 0 {
@@ -60,7 +60,7 @@ func (h *Handover) EndLane(ctx context.Context, lane string) error {
 type endedLanes struct {
 	entries    []mq.Entry
 	queueEnds  map[string]int64
-	isComplete bool // ends includes all brokers
+	isComplete bool // queueEnds includes all brokers
 }
 
 // readEndedLanes returns the lanes whose groups are already retired, with the current ends of the
@@ -73,7 +73,7 @@ func (h *Handover) readEndedLanes(ctx context.Context, v *snapshot) (map[mq.Subs
 		}
 		p := all[e.Subscription]
 		if p == nil {
-			groups, isComplete, err := h.readIfExists(ctx, v, e.Subscription)
+			groups, isComplete, err := h.readGroupsIfTopicExists(ctx, v, e.Subscription)
 			if err != nil {
 				return nil, err
 			}
@@ -90,20 +90,20 @@ func (h *Handover) readEndedLanes(ctx context.Context, v *snapshot) (map[mq.Subs
 	return all, nil
 }
 
-// readIfExists returns the state of a subscription's groups, or none if the topic no longer exists.
+// readGroupsIfTopicExists returns the state of a subscription's groups, or none if the topic no longer exists.
 // isComplete is false if a broker is unavailable.
-func (h *Handover) readIfExists(ctx context.Context, v *snapshot, sub mq.Subscription) (groups []Group, isComplete bool, err error) {
+func (h *Handover) readGroupsIfTopicExists(ctx context.Context, v *snapshot, sub mq.Subscription) (groups []Group, isComplete bool, err error) {
 	groups, err = h.broker.Look(ctx, sub)
 	if err != nil && !errors.Is(err, remoting.ErrNoTopic) {
 		return nil, false, err
 	}
-	return groups, len(h.unavailableBrokers(ctx, v, subscription{sub: sub}, groups)) == 0, nil
+	return groups, len(h.unavailableBrokers(ctx, v, subscription{key: sub}, groups)) == 0, nil
 }
 
-// areReadBy reports whether the groups of a subscription have confirmed all messages up to the
+// isFullyConsumed reports whether the groups of a subscription have confirmed all messages up to the
 // recorded ends. Coloured groups that are not in use do not count, because they begin at the end of
 // the queues when they are used again.
-func (p *endedLanes) areReadBy(groups []Group, inUse bool) bool {
+func (p *endedLanes) isFullyConsumed(groups []Group, inUse bool) bool {
 	for _, g := range groups {
 		if len(g.Missing) > 0 || g.Color != sdk.Neutral && !inUse {
 			continue
@@ -125,11 +125,11 @@ func (h *Handover) forgetEndedLanes(ctx context.Context, earlier map[mq.Subscrip
 	_, err := h.updateHistory(ctx, allLanesTarget, func(v *snapshot) (*mq.History, error) {
 		var done []mq.Entry
 		for sub, then := range earlier {
-			groups, isComplete, err := h.readIfExists(ctx, v, sub)
+			groups, isComplete, err := h.readGroupsIfTopicExists(ctx, v, sub)
 			if err != nil {
 				return nil, err
 			}
-			if then.isComplete && isComplete && then.areReadBy(groups, v.history.IsOpen(sub) || v.history.IsPrepared(sub)) {
+			if then.isComplete && isComplete && then.isFullyConsumed(groups, v.history.IsOpen(sub) || v.history.IsPrepared(sub)) {
 				done = append(done, then.entries...)
 			}
 		}
@@ -146,23 +146,23 @@ func (h *Handover) forgetEndedLanes(ctx context.Context, earlier map[mq.Subscrip
 func (h *Handover) awaitEmptyLane(ctx context.Context, lane string, items []subscription) error {
 	empty := backlogs{}
 	return h.await(ctx, "the groups of lane "+lane+" to be empty", func(ctx context.Context) (blockers []Hold, err error) {
-		v, err := h.readView(ctx, allLanesTarget)
+		v, err := h.readSnapshot(ctx, allLanesTarget)
 		if err != nil {
 			return nil, err
 		}
-		open := slices.DeleteFunc(slices.Clone(items), func(it subscription) bool { return empty[it.sub] != nil && empty[it.sub].isEmpty() })
+		open := slices.DeleteFunc(slices.Clone(items), func(it subscription) bool { return empty[it.key] != nil && empty[it.key].isEmpty() })
 		groups, err := h.readLaneGroups(ctx, lane, open)
 		if err != nil {
 			return nil, err
 		}
-		return h.findRemaining(ctx, v, empty, groups, &delayedCounter{history: v.history, subscriptions: open, lane: lane, delayed: map[string]int64{}})
+		return h.findRemainingMessages(ctx, v, empty, groups, &delayedMessageCounter{history: v.history, subscriptions: open, lane: lane, countsByGroup: map[string]int64{}})
 	})
 }
 
 // readLaneGroups reads the lane's group of each subscription from the brokers.
 func (h *Handover) readLaneGroups(ctx context.Context, lane string, items []subscription) (all [][]Group, err error) {
 	for _, it := range items {
-		group, err := h.broker.LookLane(ctx, lane, it.sub)
+		group, err := h.broker.LookLane(ctx, lane, it.key)
 		if err != nil {
 			return nil, err
 		}
@@ -176,8 +176,8 @@ func (h *Handover) deleteLane(ctx context.Context, lane string, items []subscrip
 	v, err := h.updateHistory(ctx, allLanesTarget, func(v *snapshot) (next *mq.History, err error) {
 		next = v.history
 		for _, it := range items {
-			if err == nil && hasLane(next, it.sub, lane) {
-				next, err = next.RetireLane(it.sub.Group, lane)
+			if err == nil && hasLane(next, it.key, lane) {
+				next, err = next.RetireLane(it.key.Group, lane)
 			}
 		}
 		if next == v.history {
@@ -190,12 +190,12 @@ func (h *Handover) deleteLane(ctx context.Context, lane string, items []subscrip
 	}
 	err = h.await(ctx, "the consumers to leave the groups of lane "+lane, func(ctx context.Context) (blockers []Hold, err error) {
 		for _, it := range items {
-			group, err := h.broker.LookLane(ctx, lane, it.sub)
+			group, err := h.broker.LookLane(ctx, lane, it.key)
 			if err != nil {
 				return nil, err
 			}
 			for _, m := range group.Members {
-				blockers = append(blockers, Hold{Service: it.service, Group: group.Name, Detail: "member " + m.Client + " has not left yet"})
+				blockers = append(blockers, Hold{Service: it.service, Group: group.Name, Detail: "member " + m.Client + " has not left the consumer group yet"})
 			}
 			blockers = append(blockers, h.unavailableBrokers(ctx, v, it, []Group{group})...) // they would keep the group
 		}
@@ -204,11 +204,11 @@ func (h *Handover) deleteLane(ctx context.Context, lane string, items []subscrip
 	if err != nil {
 		return err
 	}
-	if v, err = h.readView(ctx, allLanesTarget); err != nil {
+	if v, err = h.readSnapshot(ctx, allLanesTarget); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(items, func(it subscription) bool { return hasLane(v.history, it.sub, lane) }) {
-		return fmt.Errorf("%w: lane %s was opened again", ErrTarget, lane)
+	if slices.ContainsFunc(items, func(it subscription) bool { return hasLane(v.history, it.key, lane) }) {
+		return fmt.Errorf("%w: lane %s was reopened while its groups were being deleted", ErrTarget, lane)
 	}
 	err = h.broker.EndLane(ctx, lane, subscriptionKeys(items)...)
 	if _, refused := errors.AsType[*remoting.AnswerError](err); refused {

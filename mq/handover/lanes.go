@@ -12,7 +12,7 @@ import (
 )
 
 // allLanesTarget selects the subscriptions of all services that are in a lane.
-var allLanesTarget = Target{lanes: true}
+var allLanesTarget = Target{selectsLaneServices: true}
 
 // Lanes assigns messages in lanes to separate groups, as the lanes are currently defined. This
 // applies to each subscription of a service that belongs to a lane or to one of its parents. If the
@@ -54,7 +54,7 @@ type LaneStatus struct {
 
 // LaneStatus returns the groups of all lanes with their state on the brokers, sorted by lane.
 func (h *Handover) LaneStatus(ctx context.Context) ([]LaneStatus, error) {
-	v, err := h.readView(ctx, allLanesTarget)
+	v, err := h.readSnapshot(ctx, allLanesTarget)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func CheckLane(reports []sdk.Report, lane string, services ...string) error {
 		}
 		for _, c := range r.Messages.Consumers {
 			if err := remoting.CheckGroupName(mq.GroupOfLane(c.Group, lane)); err != nil {
-				return fmt.Errorf("%w: lane %s of %s: %w", ErrTarget, lane, r.Identity.Service, err)
+				return fmt.Errorf("%w: lane %s of service %s: %w", ErrTarget, lane, r.Identity.Service, err)
 			}
 		}
 	}
@@ -119,7 +119,7 @@ func (h *Handover) enableLanes(ctx context.Context) error {
 	}
 	revision := v.history.Revision
 	return h.await(ctx, "the consumers to confirm that they support lanes", func(ctx context.Context) (blockers []Hold, err error) {
-		v, err := h.readView(ctx, allLanesTarget)
+		v, err := h.readSnapshot(ctx, allLanesTarget)
 		if err != nil {
 			return nil, err
 		}
@@ -146,9 +146,9 @@ func (h *Handover) prepareLanes(ctx context.Context, v *snapshot, next *mq.Histo
 	fresh := map[string][]mq.Subscription{}
 	var items []subscription
 	for _, it := range v.subscriptions {
-		for _, l := range next.Lanes(it.sub) {
-			if !hasLane(v.history, it.sub, l.Name) {
-				fresh[l.Name] = append(fresh[l.Name], it.sub)
+		for _, l := range next.Lanes(it.key) {
+			if !hasLane(v.history, it.key, l.Name) {
+				fresh[l.Name] = append(fresh[l.Name], it.key)
 				items = append(items, it)
 			}
 		}
@@ -156,7 +156,7 @@ func (h *Handover) prepareLanes(ctx context.Context, v *snapshot, next *mq.Histo
 	if len(items) == 0 {
 		return nil
 	}
-	err := h.await(ctx, "the consumers without the SDK to end", func(ctx context.Context) ([]Hold, error) {
+	err := h.await(ctx, "the consumers without the SDK to stop", func(ctx context.Context) ([]Hold, error) {
 		return h.findBlockers(ctx, v, items, membersWithoutSDK)
 	})
 	for _, lane := range slices.Sorted(maps.Keys(fresh)) {
@@ -174,9 +174,9 @@ func laneEntries(v *snapshot) (all []mq.Entry) {
 		if lanes[name].Closing {
 			continue
 		}
-		for _, it := range migratable(v.subscriptions) {
+		for _, it := range filterMigratable(v.subscriptions) {
 			if by := servingLanes(lanes, name, it.service); len(by) > 0 {
-				all = append(all, mq.Entry{Service: it.service, Subscription: it.sub, Lane: name, By: by})
+				all = append(all, mq.Entry{Service: it.service, Subscription: it.key, Lane: name, By: by})
 			}
 		}
 	}

@@ -35,8 +35,8 @@ func (w *testCluster) endLane(name string) {
 	}
 }
 
-// lanes returns the owners of new messages in a lane, for two subscriptions.
-func (w *testCluster) lanes(lane string) string {
+// laneMessageOwners returns the owners of new messages in a lane, for two subscriptions.
+func (w *testCluster) laneMessageOwners(lane string) string {
 	w.t.Helper()
 	h := w.history()
 	stamp := h.Stamp("@" + lane + "#7")
@@ -45,8 +45,8 @@ func (w *testCluster) lanes(lane string) string {
 
 // laneGroups returns the names of the lanes' groups that exist on the brokers.
 func (w *testCluster) laneGroups() (names []string) {
-	w.brokers.set(func() {
-		for _, name := range slices.Sorted(maps.Keys(w.brokers.created)) {
+	w.brokers.update(func() {
+		for _, name := range slices.Sorted(maps.Keys(w.brokers.createdGroups)) {
 			if strings.Contains(name, "__lane_") {
 				names = append(names, name)
 			}
@@ -64,10 +64,10 @@ func TestNestedLanesBeginAndEnd(t *testing.T) {
 			if err := w.migrator.Lanes(t.Context()); err != nil {
 				t.Fatalf("%s: %v", what, err)
 			}
-			if got := w.lanes("f-1"); got != f1 {
+			if got := w.laneMessageOwners("f-1"); got != f1 {
 				t.Errorf("%s: messages in f-1 belong to %q, want %q", what, got, f1)
 			}
-			if got := w.lanes("f-2"); got != f2 {
+			if got := w.laneMessageOwners("f-2"); got != f2 {
 				t.Errorf("%s: messages in f-2 belong to %q, want %q", what, got, f2)
 			}
 			if got := w.laneGroups(); !slices.Equal(got, groups) {
@@ -99,12 +99,12 @@ func TestNestedLanesBeginAndEnd(t *testing.T) {
 		}
 		w.setLane("f-1", "", "stock")
 		lanes("the first anew", "f-1 ", " ", "stock__lane_f-1")
-		w.brokers.set(func() { w.brokers.next["mail"], w.brokers.next["stock"] = 100, 99 })
+		w.brokers.update(func() { w.brokers.nextOffsets["mail"], w.brokers.nextOffsets["stock"] = 100, 99 })
 		w.endLane("f-1")
 		if h := w.history(); len(h.Entries) != 3 || slices.ContainsFunc(h.Entries, func(e mq.Entry) bool { return e.Group == "mail" }) {
 			t.Errorf("got %+v, want the lane of mail forgotten, which has read on", h.Entries)
 		}
-		w.brokers.set(func() { w.brokers.next["stock"] = 100 })
+		w.brokers.update(func() { w.brokers.nextOffsets["stock"] = 100 })
 		w.setLane("f-1", "", "stock")
 		lanes("the first once more", "f-1 ", " ", "stock__lane_f-1")
 		w.endLane("f-1")
@@ -118,7 +118,7 @@ func TestNestedLanesBeginAndEnd(t *testing.T) {
 func TestEndLaneWaitsForMessages(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		id := sdk.Identity{Service: "stock", Lane: "f-1", Boot: "feature", Host: "host"}
-		w.run(id)
+		w.startProcess(id)
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
 		if err := w.migrator.Lanes(t.Context()); err != nil {
@@ -127,7 +127,7 @@ func TestEndLaneWaitsForMessages(t *testing.T) {
 		run := func(want ...string) {
 			t.Helper()
 			time.Sleep(20 * time.Second)
-			w.brokers.set(func() {
+			w.brokers.update(func() {
 				var got []string
 				for _, m := range w.brokers.members["stock__lane_f-1"] {
 					got = append(got, m.Client)
@@ -151,24 +151,24 @@ func TestEndLaneWaitsForMessages(t *testing.T) {
 			set  func()
 			says string
 		}{
-			{func() { w.brokers.end++ }, "stock, group stock__lane_f-1: 1 to read in queue 0 of orders"},
-			{func() { w.brokers.next["stock__lane_f-1"]++; w.brokers.retries["stock__lane_f-1"]++ }, "to try again"},
+			{func() { w.brokers.endOffset++ }, "stock, group stock__lane_f-1: 1 unconsumed messages in queue 0 of orders"},
+			{func() { w.brokers.nextOffsets["stock__lane_f-1"]++; w.brokers.retries["stock__lane_f-1"]++ }, "messages to retry"},
 			{func() {
 				w.brokers.retries["stock__lane_f-1"]--
-				w.brokers.delayed = []string{"%RETRY%stock__lane_f-1"}
-			}, "1 delayed"},
+				w.brokers.delayedTopics = []string{"%RETRY%stock__lane_f-1"}
+			}, "1 messages are delayed"},
 			{func() {
 				stamp := mq.Stamp{Epoch: sent.Epoch - 1, Mark: sent.Marks[sent.Epoch-2], Text: "@f-1#7"}
-				w.brokers.delayed, w.brokers.stamp = []string{"orders"}, &stamp
-			}, "1 delayed"},
+				w.brokers.delayedTopics, w.brokers.stamp = []string{"orders"}, &stamp
+			}, "1 messages are delayed"},
 		} {
-			w.brokers.set(left.set)
+			w.brokers.update(left.set)
 			if err := w.migrator.EndLane(t.Context(), "f-1"); err == nil || !strings.Contains(err.Error(), left.says) {
 				t.Errorf("got %v, want %q", err, left.says)
 			}
 		}
 		run("stock-blue", "stock-green")
-		w.brokers.set(func() { w.brokers.delayed = nil })
+		w.brokers.update(func() { w.brokers.delayedTopics = nil })
 		if err := w.migrator.EndLane(t.Context(), "f-1"); err != nil {
 			t.Error(err)
 		}
@@ -181,7 +181,7 @@ func TestLaneWithDeadLetters(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
-		w.brokers.set(func() { w.brokers.deadLetters = 2 })
+		w.brokers.update(func() { w.brokers.deadLetters = 2 })
 		if err := errors.Join(w.migrator.Lanes(t.Context()), w.store.CloseLane(t.Context(), "f-1"), w.migrator.Lanes(t.Context())); err != nil {
 			t.Fatal(err)
 		}
@@ -195,14 +195,14 @@ func TestLaneWithDeadLetters(t *testing.T) {
 }
 
 // If the brokers refuse to delete the groups, the operator is notified.
-func TestLaneGroupsAreKept(t *testing.T) {
+func TestUndeletableLaneGroupsAreReported(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
 		if err := w.migrator.Lanes(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		w.brokers.set(func() { w.brokers.endLaneErr = &remoting.AnswerError{Code: 1, Remark: "ask the console"} })
+		w.brokers.update(func() { w.brokers.endLaneErr = &remoting.AnswerError{Code: 1, Remark: "ask the console"} })
 		w.endLane("f-1")
 		last := w.events[len(w.events)-1]
 		if kept, ok := last.(handover.Kept); !ok || kept.Lane != "f-1" || !strings.Contains(last.String(), "ask the console") {
@@ -223,7 +223,7 @@ func TestLaneWaitsForOldConsumers(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.setLane("f-1", "", "stock")
-		if err := w.migrator.Lanes(t.Context()); err == nil || !strings.Contains(err.Error(), "audit on host9 [old]: follows revision 0 of the migration history, not 1 yet") {
+		if err := w.migrator.Lanes(t.Context()); err == nil || !strings.Contains(err.Error(), "audit on host9 [old]: the process has revision 0 of the migration history and needs revision 1") {
 			t.Errorf("got %v, want the process named", err)
 		}
 		if h := w.history(); h.Epoch != 0 || !h.KnowsLanes() {
@@ -237,13 +237,13 @@ func TestLaneWaitsForMembersWithoutSDK(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		time.Sleep(10 * time.Second)
 		w.setLane("f-1", "", "stock")
-		w.brokers.set(func() {
+		w.brokers.update(func() {
 			w.brokers.members["stock"] = append(w.brokers.members["stock"], handover.Member{Client: "10.0.0.7@4711", Stranger: true})
 		})
 		if err := w.migrator.Lanes(t.Context()); err == nil || !strings.Contains(err.Error(), "10.0.0.7@4711 runs without the SDK") {
 			t.Errorf("got %v, want the member named", err)
 		}
-		if got := w.lanes("f-1"); got != " " {
+		if got := w.laneMessageOwners("f-1"); got != " " {
 			t.Errorf("messages belong to %q already", got)
 		}
 	})

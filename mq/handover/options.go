@@ -19,14 +19,14 @@ type optionFunc func(*config)
 func (f optionFunc) apply(c *config) { f(c) }
 
 type config struct {
-	timeout, pollInterval, settleTime time.Duration
-	emit                              func(Event)
-	isDryRun, ignoresDeadLetters      bool
-	goneBrokers                       []string
+	timeout, pollInterval, sendGracePeriod time.Duration
+	emit                                   func(Event)
+	isDryRun, ignoresDeadLetters           bool
+	goneBrokers                            []string
 }
 
 func newConfig(opts []Option) config {
-	c := config{timeout: 2 * time.Minute, pollInterval: 500 * time.Millisecond, settleTime: DefaultSettle, emit: func(Event) {}}
+	c := config{timeout: 2 * time.Minute, pollInterval: 500 * time.Millisecond, sendGracePeriod: DefaultSettle, emit: func(Event) {}}
 	for _, o := range opts {
 		o.apply(&c)
 	}
@@ -41,7 +41,7 @@ func WithPoll(d time.Duration) Option { return optionFunc(func(c *config) { c.po
 
 // WithSettle sets the maximum time that a message may take from the producer to the broker,
 // including the producer's retries. The default is [DefaultSettle].
-func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.settleTime = d }) }
+func WithSettle(d time.Duration) Option { return optionFunc(func(c *config) { c.sendGracePeriod = d }) }
 
 // WithGoneBrokers declares that brokers will not return. The steps do not wait for them and record
 // this in the history. If such a broker does return, messages of retired groups on it are lost.
@@ -58,7 +58,7 @@ func WithoutDeadLetterCheck() Option {
 // reports the blockers as [Waiting] and continues. Use it for rehearsals in which nothing is
 // written.
 func WithoutWaiting() Option {
-	return optionFunc(func(c *config) { c.isDryRun, c.settleTime = true, 0 })
+	return optionFunc(func(c *config) { c.isDryRun, c.sendGracePeriod = true, 0 })
 }
 
 // WithObserver sets a function that receives the events of each step. The goroutine that runs the

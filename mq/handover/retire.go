@@ -17,7 +17,7 @@ import (
 // If a coloured group has dead letters, Retire returns [ErrDeadLetters] and no group ends.
 func (h *Handover) Retire(ctx context.Context, target Target) ([]Status, error) {
 	v, err := h.updateHistory(ctx, target, func(v *snapshot) (*mq.History, error) {
-		open := subscriptionKeys(v.inState(Colored))
+		open := subscriptionKeys(v.subscriptionsInState(Colored))
 		if len(open) == 0 {
 			return nil, nil
 		}
@@ -26,7 +26,7 @@ func (h *Handover) Retire(ctx context.Context, target Target) ([]Status, error) 
 	if err != nil {
 		return nil, err
 	}
-	if len(v.inState(Returning)) > 0 {
+	if len(v.subscriptionsInState(Returning)) > 0 {
 		if err := h.awaitProducers(ctx, target, v.history.Epoch); err != nil {
 			return nil, err
 		}
@@ -38,9 +38,9 @@ func (h *Handover) Retire(ctx context.Context, target Target) ([]Status, error) 
 	}
 	v, err = h.updateHistory(context.WithoutCancel(ctx), target, func(v *snapshot) (*mq.History, error) {
 		var done []mq.Subscription
-		for _, it := range v.inState(Prepared, Returning) {
+		for _, it := range v.subscriptionsInState(Prepared, Returning) {
 			if empty.isEmpty(v, it) {
-				done = append(done, it.sub)
+				done = append(done, it.key)
 			}
 		}
 		if len(done) == 0 {
@@ -57,8 +57,8 @@ func (h *Handover) Retire(ctx context.Context, target Target) ([]Status, error) 
 // awaitProducers waits until all processes send messages with at least the given epoch, and until
 // earlier messages have arrived at the brokers.
 func (h *Handover) awaitProducers(ctx context.Context, target Target, epoch int64) error {
-	err := h.await(ctx, "the producers to follow the new migration history", func(ctx context.Context) (blockers []Hold, err error) {
-		v, err := h.readView(ctx, target)
+	err := h.await(ctx, "the producers to apply the new migration history", func(ctx context.Context) (blockers []Hold, err error) {
+		v, err := h.readSnapshot(ctx, target)
 		if err != nil {
 			return nil, err
 		}
@@ -69,7 +69,7 @@ func (h *Handover) awaitProducers(ctx context.Context, target Target, epoch int6
 		}
 		return blockers, nil
 	})
-	if err == nil && !pause.For(ctx, h.cfg.settleTime) {
+	if err == nil && !pause.For(ctx, h.cfg.sendGracePeriod) {
 		err = context.Cause(ctx)
 	}
 	return err
@@ -80,17 +80,17 @@ type backlogs map[mq.Subscription]*backlog
 
 // isEmpty reports whether the coloured groups of a subscription no longer own any messages.
 func (e backlogs) isEmpty(v *snapshot, it subscription) bool {
-	r := e[it.sub]
-	return StateOf(v.history, it.sub) == Prepared || r != nil && r.isEmpty()
+	r := e[it.key]
+	return StateOf(v.history, it.key) == Prepared || r != nil && r.isEmpty()
 }
 
 // checkBacklogs runs one check for remaining messages.
 func (h *Handover) checkBacklogs(ctx context.Context, target Target, empty backlogs) (blockers []Hold, err error) {
-	v, err := h.readView(ctx, target)
+	v, err := h.readSnapshot(ctx, target)
 	if err != nil {
 		return nil, err
 	}
-	items := slices.DeleteFunc(v.inState(Returning), func(it subscription) bool { return empty.isEmpty(v, it) })
+	items := slices.DeleteFunc(v.subscriptionsInState(Returning), func(it subscription) bool { return empty.isEmpty(v, it) })
 	if len(items) == 0 {
 		return nil, nil
 	}
@@ -98,23 +98,23 @@ func (h *Handover) checkBacklogs(ctx context.Context, target Target, empty backl
 	if err != nil {
 		return nil, err
 	}
-	return h.findRemaining(ctx, v, empty, groups, &delayedCounter{history: v.history, subscriptions: items, delayed: map[string]int64{}})
+	return h.findRemainingMessages(ctx, v, empty, groups, &delayedMessageCounter{history: v.history, subscriptions: items, countsByGroup: map[string]int64{}})
 }
 
-// findRemaining returns the messages that remain in the groups of the subscriptions delayed.items.
+// findRemainingMessages returns the messages that remain in the groups of the subscriptions delayed.subscriptions.
 // groups contains their state.
-func (h *Handover) findRemaining(ctx context.Context, v *snapshot, empty backlogs, groups [][]Group, delayed *delayedCounter) (blockers []Hold, err error) {
+func (h *Handover) findRemainingMessages(ctx context.Context, v *snapshot, empty backlogs, groups [][]Group, delayed *delayedMessageCounter) (blockers []Hold, err error) {
 	if err := h.recordBrokers(ctx, v, delayed.subscriptions, groups); err != nil {
 		return nil, err
 	}
 	if err := h.checkDeadLetters(groups); err != nil {
 		return nil, err
 	}
-	if err := h.readDelayed(ctx, groups, delayed); err != nil {
+	if err := h.countDelayedMessages(ctx, groups, delayed); err != nil {
 		return nil, err
 	}
 	for i, it := range delayed.subscriptions {
-		blockers = append(blockers, empty.check(it, groups[i], delayed.delayed, h.unavailableBrokers(ctx, v, it, groups[i]))...)
+		blockers = append(blockers, empty.check(it, groups[i], delayed.countsByGroup, h.unavailableBrokers(ctx, v, it, groups[i]))...)
 	}
 	return uniqueBlockers(blockers), nil
 }
@@ -122,14 +122,14 @@ func (h *Handover) findRemaining(ctx context.Context, v *snapshot, empty backlog
 // check evaluates one check of a subscription's groups and returns the messages that remain.
 // unavailable contains the brokers that the check could not read.
 func (e backlogs) check(it subscription, groups []Group, delayed map[string]int64, unavailable []Hold) []Hold {
-	r := e[it.sub]
+	r := e[it.key]
 	if r == nil {
 		r = &backlog{}
-		e[it.sub] = r
+		e[it.key] = r
 	}
 	left := r.check(it, groups, delayed, unavailable)
 	if len(left) == 0 && !r.isEmpty() {
-		left = []Hold{{Service: it.service, Group: it.sub.Group, Detail: "the groups of " + it.sub.Topic + " are empty; checking again before they are retired"}}
+		left = []Hold{{Service: it.service, Group: it.key.Group, Detail: "the groups of " + it.key.Topic + " are empty; checking again before they are retired"}}
 	}
 	return left
 }

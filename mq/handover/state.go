@@ -95,14 +95,14 @@ type Queue struct {
 	Unread bool `json:"unread,omitempty" yaml:"unread,omitempty"`
 }
 
-func (q *Queue) waiting() int64 { return max(0, q.End-q.Next) }
+func (q *Queue) backlog() int64 { return max(0, q.End-q.Next) }
 
 // Waiting returns the number of unconfirmed messages in the group's queues, including retries and
 // messages that the group does not own.
 func (g *Group) Waiting() (n int64) {
 	for _, queues := range [][]Queue{g.Queues, g.Retries} {
 		for _, q := range queues {
-			n += q.waiting()
+			n += q.backlog()
 		}
 	}
 	return n

@@ -24,7 +24,7 @@ type Uneven struct {
 
 // String describes the problem as one line of text.
 func (u Uneven) String() string {
-	return fmt.Sprintf("%d of %d processes in group %s do not subscribe to topic %s, but are assigned queues of it; messages in these queues wait until these processes have ended",
+	return fmt.Sprintf("%d of %d processes in group %s do not subscribe to topic %s, but are assigned some of its queues; messages in those queues wait until these processes stop",
 		u.Without, u.Processes, u.Group, u.Topic)
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestFindUneven(t *testing.T) {
+func TestFindUnevenSubscriptions(t *testing.T) {
 	report := func(id sdk.Identity, group string, topics ...string) sdk.Report {
 		return sdk.Report{Identity: id, Messages: sdk.Messages{Consumers: []sdk.Consumer{{Group: group, Topics: topics}}}}
 	}

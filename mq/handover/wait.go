@@ -36,7 +36,7 @@ func (h *Handover) await(ctx context.Context, what string, check func(context.Co
 	defer cancel()
 	last := Waiting{What: what} // keeps the blockers of the last successful check
 	b := barrier.Barrier[Hold]{
-		Limit: h.cfg.timeout, Interval: barrier.Every[Hold](h.cfg.pollInterval),
+		Limit: h.cfg.timeout, Interval: barrier.FixedInterval[Hold](h.cfg.pollInterval),
 		Check: func(ctx context.Context) ([]Hold, error) {
 			blockers, err := check(ctx)
 			if last.Err = err; err != nil && !isPermanent(err) {
@@ -57,25 +57,25 @@ func (h *Handover) await(ctx context.Context, what string, check func(context.Co
 	return &HeldError{What: what, After: end.After, Holds: last.Holds, Cause: cmp.Or(context.Cause(ctx), last.Err)}
 }
 
-// maxReaders is the maximum number of subscriptions that are read from the brokers at the same time.
-const maxReaders = 8
+// maxConcurrentReads is the maximum number of subscriptions that are read from the brokers at the same time.
+const maxConcurrentReads = 8
 
 // readGroups reads the groups of each subscription from the brokers.
 func (h *Handover) readGroups(ctx context.Context, items []subscription) ([][]Group, error) {
 	all, errs := make([][]Group, len(items)), make([]error, len(items))
 	var wg sync.WaitGroup
-	turns := make(chan struct{}, maxReaders)
+	turns := make(chan struct{}, maxConcurrentReads)
 	for i, it := range items {
 		wg.Go(func() {
 			turns <- struct{}{}
 			defer func() { <-turns }()
-			all[i], errs[i] = h.broker.Look(ctx, it.sub)
+			all[i], errs[i] = h.broker.Look(ctx, it.key)
 		})
 	}
 	wg.Wait()
 	for i, err := range errs {
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", items[i].sub, err)
+			return nil, fmt.Errorf("%s: %w", items[i].key, err)
 		}
 	}
 	return all, nil

@@ -93,7 +93,7 @@ func (a *Admin) EnsureGroup(ctx context.Context, group string) error {
 func (a *Admin) Prepare(ctx context.Context, subs ...mq.Subscription) error {
 	for _, sub := range subs {
 		if err := a.prepare(ctx, sub); err != nil {
-			return fmt.Errorf("prepare %s: %w", sub, err)
+			return fmt.Errorf("prepare subscription %s: %w", sub, err)
 		}
 	}
 	return nil
@@ -109,8 +109,8 @@ func (a *Admin) prepare(ctx context.Context, sub mq.Subscription) error {
 	if err != nil {
 		return err
 	}
-	if missing, err := a.cluster.MissingGroup(ctx, route.Brokers, sub.Group); err == nil && len(missing) > 0 {
-		return fmt.Errorf("%w: %s on broker %s: start its consumers first, or create the group", mq.ErrNoGroup, sub.Group, missing[0].Name)
+	if missing, err := a.cluster.BrokersWithoutGroup(ctx, route.Brokers, sub.Group); err == nil && len(missing) > 0 {
+		return fmt.Errorf("%w: %s on broker %s; start the consumers of the group first, or create the group", mq.ErrNoGroup, sub.Group, missing[0].Name)
 	}
 	for _, color := range sdk.Colors {
 		group := mq.GroupOf(sub.Group, color)
@@ -141,7 +141,7 @@ func (a *Admin) ensureGroup(ctx context.Context, brokers []remoting.Broker, grou
 		return nil, err
 	}
 	err = a.cluster.EnsureRetryTopic(ctx, brokers, group)
-	if remoting.IsForbidden(err) && !errors.Is(err, remoting.ErrRetriesUnread) {
+	if remoting.IsForbidden(err) && !errors.Is(err, remoting.ErrTooFewRetryQueues) {
 		return errors.Join(forbidden, err), nil
 	}
 	return forbidden, err
@@ -178,14 +178,14 @@ func (a *Admin) Skip(ctx context.Context, subs ...mq.Subscription) error {
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("skip the existing messages of %s: %w", sub, err)
+			return fmt.Errorf("skip the existing messages of subscription %s: %w", sub, err)
 		}
 	}
 	return nil
 }
 
 func (a *Admin) skipToEnd(ctx context.Context, group string, route *remoting.Route) error {
-	ends, err := a.readQueueEnds(ctx, route.Queues) // before the check, as in begin
+	ends, err := a.readQueueEnds(ctx, route.Queues) // before the check, as in initOffsets
 	if err != nil {
 		return err
 	}

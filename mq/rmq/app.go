@@ -21,7 +21,7 @@ type processState struct {
 
 type processStateKey struct{}
 
-func processStateOf(app App) *processState {
+func sharedProcessState(app App) *processState {
 	tracer := app.Tracer()
 	s := tracer.Client().Shared(processStateKey{}, func() any { return new(processState) }).(*processState)
 	s.Do(func() {
@@ -34,11 +34,11 @@ func processStateOf(app App) *processState {
 // Producer returns a producer that adds the decisions of the current request to each message. Use
 // it in place of p.
 func Producer(app App, p rocketmq.Producer) rocketmq.Producer {
-	return processStateOf(app).messages.Producer(p)
+	return sharedProcessState(app).messages.Producer(p)
 }
 
 // TransactionProducer is [Producer] for messages in transactions. A drained colour does not decide
 // open transactions, see [Messages.TransactionProducer].
 func TransactionProducer(app App, p rocketmq.TransactionProducer) rocketmq.TransactionProducer {
-	return processStateOf(app).messages.TransactionProducer(p)
+	return sharedProcessState(app).messages.TransactionProducer(p)
 }

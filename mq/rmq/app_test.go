@@ -106,7 +106,7 @@ func startConsumer(t *testing.T, s *rocketmq.Server, h rmq.Handler, opts ...cons
 
 // Consumers lock their queues by default. A group changes to queue locks and back under load, one
 // process at a time. Both kinds of members get messages, and none is lost.
-func TestQueueLockByDefault(t *testing.T) {
+func TestConsumersLockQueuesByDefault(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
 	b := newCallLog()

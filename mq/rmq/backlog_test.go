@@ -21,10 +21,10 @@ import (
 // colorCounter counts the colours of messages: the colour that each message carries and the colour that
 // the calls of its handler use.
 type colorCounter struct {
-	mu             sync.Mutex
-	handled        int
-	carried, calls map[sdk.Color]int
-	wrong          []string // messages that the wrong process or group handled
+	mu                        sync.Mutex
+	handledCount              int
+	messageColors, callColors map[sdk.Color]int
+	misroutedMessages         []string // messages that the wrong process or group handled
 }
 
 func (y *colorCounter) handler(process sdk.Color) rmq.Handler {
@@ -33,19 +33,19 @@ func (y *colorCounter) handler(process sdk.Color) rmq.Handler {
 		y.mu.Lock()
 		defer y.mu.Unlock()
 		for _, m := range msgs {
-			y.handled++
+			y.handledCount++
 			if process != sdk.Green || from.ConsumerGroup != "stock__blue" {
-				y.wrong = append(y.wrong, fmt.Sprintf("%s: %v in %s", m.Body, process, from.ConsumerGroup))
+				y.misroutedMessages = append(y.misroutedMessages, fmt.Sprintf("%s: %v in %s", m.Body, process, from.ConsumerGroup))
 			}
 			_, _, carried, err := tracing.Parse(m.GetProperty(tracing.Key), nil)
 			if err != nil {
 				return consumer.ConsumeRetryLater, err
 			}
 			for _, d := range carried {
-				y.carried[d.Color]++
+				y.messageColors[d.Color]++
 			}
 			for _, d := range tracing.FromContext(ctx).Decisions() {
-				y.calls[d.Color]++
+				y.callColors[d.Color]++
 			}
 		}
 		return consumer.ConsumeSuccess, nil
@@ -64,32 +64,32 @@ func testBacklogOfDrainedColor(t *testing.T, k memberKind) {
 	}
 	drained := channel("a", 0, "stock", "mail")
 	drained.Revision = 18
-	source, open := openedSource(t, drained)
-	queueBlue(t, s, open, messages)
+	source, open := newMigratedSource(t, drained)
+	sendBlueMessages(t, s, open, messages)
 
-	y := &colorCounter{carried: map[sdk.Color]int{}, calls: map[sdk.Color]int{}}
+	y := &colorCounter{messageColors: map[sdk.Color]int{}, callColors: map[sdk.Color]int{}}
 	awaitReady(t, 18, startProcess(t, k, s, source, sdk.Blue, y.handler(sdk.Blue)), startProcess(t, k, s, source, sdk.Green, y.handler(sdk.Green)))
 	eventually.True(t, "the backlog is handled", func() bool {
 		y.mu.Lock()
 		defer y.mu.Unlock()
-		return y.handled >= messages
+		return y.handledCount >= messages
 	})
 	y.mu.Lock()
 	defer y.mu.Unlock()
-	t.Logf("%d handled; carried %v, calls %v", y.handled, y.carried, y.calls)
-	if len(y.wrong) > 0 {
-		t.Errorf("%d handled by others than green for the blue group: %q", len(y.wrong), y.wrong[:min(3, len(y.wrong))])
+	t.Logf("%d handled; carried %v, calls %v", y.handledCount, y.messageColors, y.callColors)
+	if len(y.misroutedMessages) > 0 {
+		t.Errorf("%d handled by others than green for the blue group: %q", len(y.misroutedMessages), y.misroutedMessages[:min(3, len(y.misroutedMessages))])
 	}
-	if y.carried[sdk.Blue] < messages || y.carried[sdk.Green] != 0 {
-		t.Errorf("the messages carry %v, want blue each", y.carried)
+	if y.messageColors[sdk.Blue] < messages || y.messageColors[sdk.Green] != 0 {
+		t.Errorf("the messages carry %v, want blue each", y.messageColors)
 	}
-	if y.calls[sdk.Blue] != 0 || y.calls[sdk.Green] != y.handled {
-		t.Errorf("their handlers' calls go by %v, want green each", y.calls)
+	if y.callColors[sdk.Blue] != 0 || y.callColors[sdk.Green] != y.handledCount {
+		t.Errorf("their handlers' calls go by %v, want green each", y.callColors)
 	}
 }
 
-// queueBlue sends messages of requests that were decided for blue while blue was in service.
-func queueBlue(t *testing.T, s *rocketmq.Server, h *mq.History, n int) {
+// sendBlueMessages sends messages of requests that were decided for blue while blue was in service.
+func sendBlueMessages(t *testing.T, s *rocketmq.Server, h *mq.History, n int) {
 	t.Helper()
 	tracer := newTracer(t, "mail", channel("a", 50, "stock", "mail"))
 	p := rmq.New(tracer, withHistory(h)).Producer(newSender(t, s).Producer)

@@ -15,23 +15,23 @@ import (
 // returns "" without the option WithInstance: the name of the file then contains the ID of the
 // process, so no later process would read it.
 func (s *settings) offsetPath(group string) string {
-	if s.instance == "" || s.instance == "DEFAULT" {
+	if s.instanceName == "" || s.instanceName == "DEFAULT" {
 		return ""
 	}
 	dir := cmp.Or(os.Getenv("rocketmq.client.localOffsetStoreDir"), filepath.Join(os.Getenv("HOME"), ".rocketmq_client_go"))
-	return filepath.Join(dir, group, clientID(s.instance, s.unit), "offset.json")
+	return filepath.Join(dir, group, clientID(s.instanceName, s.unitName), "offset.json")
 }
 
-// fixBroadcastStart fixes the start of a broadcasting consumer that begins at the end of the queues. A
+// pinBroadcastStartOffsets records the start offsets of a broadcasting consumer that begins at the end of the queues. A
 // process of a drained colour joins later, and must not miss the messages in between. For a queue
 // whose end cannot be read now, the time of the first call applies.
-func (d *Driver) fixBroadcastStart() {
-	if d.offsets == nil || d.settings.startPosition.Where != pullloop.FromLast {
+func (d *Driver) pinBroadcastStartOffsets() {
+	if d.offsets == nil || d.settings.startPosition.Kind != pullloop.FromLastOffset {
 		return
 	}
 	d.mu.Lock()
-	if d.startPosition.Where == pullloop.FromLast {
-		d.startPosition = pullloop.From{Where: pullloop.FromTimestamp, At: time.Now()}
+	if d.startPosition.Kind == pullloop.FromLastOffset {
+		d.startPosition = pullloop.StartPosition{Kind: pullloop.FromTimestamp, Timestamp: time.Now()}
 	}
 	d.mu.Unlock()
 	ctx, cancel := context.WithTimeout(d.ctx, remoting.DefaultTimeout)

@@ -23,32 +23,32 @@ import (
 
 // handledMessage contains the values that a handler saw for one message.
 type handledMessage struct {
-	epoch, sentAs, decisions string
-	span                     trace.SpanContext
+	epoch, sendForm, decisions string
+	span                       trace.SpanContext
 }
 
-// inbox contains the messages handled since the last call of empty.
+// inbox contains the messages handled since the last call of reset.
 type inbox struct {
-	mu  sync.Mutex
-	all []handledMessage
+	mu       sync.Mutex
+	messages []handledMessage
 }
 
 func (b *inbox) add(h handledMessage) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.all = append(b.all, h)
+	b.messages = append(b.messages, h)
 }
 
 func (b *inbox) list() []handledMessage {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.all
+	return b.messages
 }
 
-func (b *inbox) empty() {
+func (b *inbox) reset() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.all = nil
+	b.messages = nil
 }
 
 // committingListener is a transaction listener that commits.
@@ -95,19 +95,19 @@ func TestAllSendFormsDeliverDecisionsAndTrace(t *testing.T) {
 	defer func() { _ = c.Shutdown() }()
 
 	tracer := newTracer(t, "web", channel("a", 50, "stock"))
-	sender := rmq.New(tracer, withHistory(history(t, oneEpoch)), rmq.WithPropagator(standardPropagator))
+	sender := rmq.New(tracer, withHistory(history(t, historyWithOneEpoch)), rmq.WithPropagator(standardPropagator))
 	ctx, _ := tracer.Receive(tracedContext(t.Context(), 7), "#7~a:b:16", true)
 	for _, form := range sendForms {
 		t.Run(form.name, func(t *testing.T) {
-			box.empty()
+			box.reset()
 			p := startProducers(t, sender, names, form.name)
 			if err := form.send(ctx, p); err != nil && !strings.HasPrefix(form.call, "request") {
 				t.Fatal(err) // a request gets no reply and times out
 			}
 			eventually.True(t, fmt.Sprintf("%d messages", form.messages), func() bool { return len(box.list()) >= form.messages })
 			for _, got := range box.list() {
-				if got.epoch != "1.aaaaaaaa" || got.sentAs != "#7~a:b:16" || got.decisions != "#7~a:g:17" {
-					t.Errorf("epoch %q, sent as %q, holds %q", got.epoch, got.sentAs, got.decisions)
+				if got.epoch != "1.aaaaaaaa" || got.sendForm != "#7~a:b:16" || got.decisions != "#7~a:g:17" {
+					t.Errorf("epoch %q, sent as %q, holds %q", got.epoch, got.sendForm, got.decisions)
 				}
 				if got.span.TraceID() != (trace.TraceID{1, 2, 3, 7}) || got.span.SpanID() != (trace.SpanID{7}) {
 					t.Errorf("the handler is in trace %v, below span %v", got.span.TraceID(), got.span.SpanID())

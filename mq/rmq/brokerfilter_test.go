@@ -24,8 +24,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// judgeOf returns the judge of a group.
-func judgeOf(h *mq.History, group string) mq.Judge {
+// newOwnershipCheck returns the judge of a group.
+func newOwnershipCheck(h *mq.History, group string) mq.Judge {
 	return func(_ context.Context, _ string, s mq.Stamp) (bool, error) {
 		return mq.GroupOf("stock", mq.Owner(h, stockOrders, s).Color) == group, nil
 	}
@@ -42,7 +42,7 @@ func stampedMessages(h *mq.History, texts ...string) (all []*primitive.Message) 
 	return all
 }
 
-func repeatTexts(n int, texts ...string) []string { return slices.Repeat(texts, n) }
+func repeatStrings(n int, texts ...string) []string { return slices.Repeat(texts, n) }
 
 // With the filter, each group fetches only the messages that it owns and confirms the others.
 // Without the filter, it fetches all messages. If the broker does not support the filter, the
@@ -64,15 +64,15 @@ func testBrokerFilter(t *testing.T, k memberKind) {
 		t.Run(tt.name, func(t *testing.T) {
 			s := rocketmq.RunT(t, append(tt.options, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"),
 				rocketmq.WithGroup("stock__blue"), rocketmq.WithGroup("stock__green"))...)
-			h, box, log := history(t, oneEpoch), &ledger{}, &logBuffer{}
+			h, box, log := history(t, historyWithOneEpoch), &messageRecorder{}, &logBuffer{}
 			c := rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}, BrokerFilter: tt.on}
-			d := k.newDriverOf(t, rmq.New(newLoggingTracer(t, log), withHistory(h)), c, box.handle)
+			d := k.newDriverWithConfig(t, rmq.New(newLoggingTracer(t, log), withHistory(h)), c, box.handle)
 			var members []mq.Member
 			for _, g := range []string{"stock", "stock__blue", "stock__green"} {
-				members = append(members, join(t, d, g, judgeOf(h, g)))
+				members = append(members, join(t, d, g, newOwnershipCheck(h, g)))
 			}
 			p := newSender(t, s)
-			for _, m := range stampedMessages(h, repeatTexts(30, "#7~b:b:1", "#7~a:b:1", "#7~a:g:1")...) {
+			for _, m := range stampedMessages(h, repeatStrings(30, "#7~b:b:1", "#7~a:b:1", "#7~a:g:1")...) {
 				// These belong to base: the decision is invalid.
 				m.WithProperty(tracing.Key, strings.Replace(m.GetProperty(tracing.Key), "b:b:1", "c:r:1", 1))
 				if _, err := p.SendSync(t.Context(), m); err != nil {
@@ -87,7 +87,7 @@ func testBrokerFilter(t *testing.T, k memberKind) {
 					t.Errorf("%+v, want %+v", got, want)
 				}
 			}
-			if got := log.count("no filter on the broker"); got != tt.warned {
+			if got := log.count("the broker does not filter messages"); got != tt.warned {
 				t.Errorf("%d warnings, want %d", got, tt.warned)
 			}
 			if groups, err := newAdmin(t, s).Look(t.Context(), stockOrders); err != nil || len(groups[0].Unfiltered) != tt.warned {
@@ -103,16 +103,16 @@ func TestBrokerFilterOffsets(t *testing.T) { forEachMemberKind(t, testBrokerFilt
 
 func testBrokerFilterOffsets(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithPropertyFilter(), rocketmq.WithTopic("orders", 2), rocketmq.WithGroup("stock__blue"))
-	h, box := history(t, oneEpoch), &ledger{}
-	d := k.newDriverOf(t, rmq.New(newTracer(t, "mail"), withHistory(h)),
+	h, box := history(t, historyWithOneEpoch), &messageRecorder{}
+	d := k.newDriverWithConfig(t, rmq.New(newTracer(t, "mail"), withHistory(h)),
 		rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}, BrokerFilter: true}, box.handle)
 	p := newSender(t, s)
-	for _, m := range stampedMessages(h, append(repeatTexts(100, "#7~a:g:1"), "#7~a:b:1", "#7~a:b:1")...) {
+	for _, m := range stampedMessages(h, append(repeatStrings(100, "#7~a:g:1"), "#7~a:b:1", "#7~a:b:1")...) {
 		if _, err := p.SendSync(t.Context(), m); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, m := range stampedMessages(h, repeatTexts(100, "#7~a:g:1")...) {
+	for _, m := range stampedMessages(h, repeatStrings(100, "#7~a:g:1")...) {
 		if _, err := p.SendSync(t.Context(), m); err != nil {
 			t.Fatal(err)
 		}
@@ -126,7 +126,7 @@ func testBrokerFilterOffsets(t *testing.T, k memberKind) {
 			}
 			return rocketmq.Verdict{}
 		})
-		m := join(t, d, "stock__blue", judgeOf(h, "stock__blue"))
+		m := join(t, d, "stock__blue", newOwnershipCheck(h, "stock__blue"))
 		eventually.True(t, "both queues are read", func() bool { n, _ := box.count(); return n == 2 && pulls.Load() >= 2 })
 		leave(t, m)
 		if m.Stats().Skipped > 0 {
@@ -145,17 +145,17 @@ func TestBrokerStopsFiltering(t *testing.T) { forEachMemberKind(t, testBrokerSto
 
 func testBrokerStopsFiltering(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithPropertyFilter(), rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock__green"))
-	source, h := openedSource(t, channel("a", 50, "stock"))
-	box, p := &ledger{}, newSender(t, s)
+	source, h := newMigratedSource(t, channel("a", 50, "stock"))
+	box, p := &messageRecorder{}, newSender(t, s)
 	var filters, refuses atomic.Bool
 	s.Control(rocketmq.AnyRequest, func(r rocketmq.Request) rocketmq.Verdict {
 		filtered := r.Code == rocketmq.Pull && r.Fields["expressionType"] == "SQL92"
 		filters.CompareAndSwap(false, filtered)
 		return rocketmq.Verdict{Refuse: refuses.Load() && (filtered || r.Code == remoting.ReqCheckClientConfig), Code: rocketmq.SystemError}
 	})
-	awaitReady(t, 17, startProcessOf(t, k, s, source, sdk.Identity{Service: "stock", Color: sdk.Green}, box.handle, mq.WithWatchInterval(50*time.Millisecond)))
+	awaitReady(t, 17, startProcessWithIdentity(t, k, s, source, sdk.Identity{Service: "stock", Color: sdk.Green}, box.handle, mq.WithWatchInterval(50*time.Millisecond)))
 	eventually.True(t, "the filter is on by default", filters.Load)
-	for i, m := range stampedMessages(h, repeatTexts(3, "#7~a:g:17")...) { // a pull that already waits gets the second one
+	for i, m := range stampedMessages(h, repeatStrings(3, "#7~a:g:17")...) { // a pull that already waits gets the second one
 		if _, err := p.SendSync(t.Context(), m); err != nil {
 			t.Fatal(err)
 		}
@@ -169,9 +169,9 @@ func TestBrokerFilterFollowsHistory(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithPropertyFilter(), rocketmq.WithTopic("orders", 1))
 	var known atomic.Pointer[mq.History]
-	h, box, p := history(t, oneEpoch), &ledger{}, newSender(t, s)
+	h, box, p := history(t, historyWithOneEpoch), &messageRecorder{}, newSender(t, s)
 	c := rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}, BrokerFilter: true}
-	m := join(t, memberKind{queueLock: true}.newDriverOf(t, rmq.New(newTracer(t, "mail"), rmq.WithHistory(known.Load)), c, box.handle), "stock", judgeOf(h, "stock"))
+	m := join(t, memberKind{usesQueueLock: true}.newDriverWithConfig(t, rmq.New(newTracer(t, "mail"), rmq.WithHistory(known.Load)), c, box.handle), "stock", newOwnershipCheck(h, "stock"))
 	for i, texts := range [][]string{{"#1"}, {"#2"}, {"#7~a:b:1", "#7~a:g:1", "#3"}} {
 		if _, err := p.SendSync(t.Context(), stampedMessages(h, texts...)...); err != nil {
 			t.Fatal(err)
@@ -187,19 +187,19 @@ func TestBrokerFilterFollowsHistory(t *testing.T) {
 // logBuffer is a log.
 type logBuffer struct {
 	mu  sync.Mutex
-	all bytes.Buffer
+	buf bytes.Buffer
 }
 
 func (l *logBuffer) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.all.Write(b)
+	return l.buf.Write(b)
 }
 
 func (l *logBuffer) count(what string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return strings.Count(l.all.String(), what)
+	return strings.Count(l.buf.String(), what)
 }
 
 func newLoggingTracer(t *testing.T, to *logBuffer) *tracing.Tracer {

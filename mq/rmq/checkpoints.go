@@ -19,12 +19,12 @@ import (
 // Limits for the age of a checkpoint whose messages still wait. With the default policy, the first
 // retry waits for up to 10 s and the last one for 2 h.
 const (
-	firstRetryAge = 5 * time.Minute
-	lastRetryAge  = 2*time.Hour + firstRetryAge
+	maxFirstRetryAge = 5 * time.Minute
+	maxLastRetryAge  = 2*time.Hour + maxFirstRetryAge
 )
 
-// proxyRetryTopic matches the retry topics of coloured groups and lanes with gRPC members.
-var proxyRetryTopic = regexp.MustCompile(`^%RETRY%.*__(blue|green|lane_[^_+]+)[_+]`)
+// proxyRetryTopicPattern matches the retry topics of coloured groups and lanes with gRPC members.
+var proxyRetryTopicPattern = regexp.MustCompile(`^%RETRY%.*__(blue|green|lane_[^_+]+)[_+]`)
 
 // checkpoints contains the checkpoints that an Admin has read from each broker.
 type checkpoints struct {
@@ -32,18 +32,18 @@ type checkpoints struct {
 	byBroker map[remoting.Broker]*remoting.Checkpoints
 }
 
-// countUnconfirmed returns, by group, the number of messages of a broker that gRPC consumers are
+// countUnackedMessages returns, by group, the number of messages of a broker that gRPC consumers are
 // handling, or that wait for a retry. Offsets do not show these messages.
-func (a *Admin) countUnconfirmed(ctx context.Context, b remoting.Broker) (map[string]int64, error) {
+func (a *Admin) countUnackedMessages(ctx context.Context, b remoting.Broker) (map[string]int64, error) {
 	a.checkpoints.mu.Lock()
 	defer a.checkpoints.mu.Unlock()
-	age, points := lastRetryAge, a.checkpoints.byBroker[b]
+	age, points := maxLastRetryAge, a.checkpoints.byBroker[b]
 	if points == nil {
 		points = &remoting.Checkpoints{}
 		// Checkpoints of all groups share one queue, so read as few as possible. The first retry of
 		// a group creates its retry topic.
-		if topics, err := a.cluster.Topics(ctx); err == nil && !slices.ContainsFunc(topics, proxyRetryTopic.MatchString) {
-			age = firstRetryAge
+		if topics, err := a.cluster.Topics(ctx); err == nil && !slices.ContainsFunc(topics, proxyRetryTopicPattern.MatchString) {
+			age = maxFirstRetryAge
 		}
 	}
 	now := time.Now()
@@ -58,8 +58,8 @@ func (a *Admin) countUnconfirmed(ctx context.Context, b remoting.Broker) (map[st
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("retries of gRPC consumers: %w", err)
+		return nil, fmt.Errorf("count the pending retries of gRPC consumers: %w", err)
 	}
 	a.checkpoints.byBroker[b] = points
-	return points.Waiting(now), nil
+	return points.CountPending(now), nil
 }

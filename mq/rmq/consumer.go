@@ -32,7 +32,7 @@ var _ rocketmq.PushConsumer = (*Consumer)(nil)
 // [Config.Options]. The consumer uses [Config.QueueLock] unless the options contain
 // [WithoutQueueLock].
 func NewPushConsumer(app App, opts ...consumer.Option) (*Consumer, error) {
-	s := processStateOf(app)
+	s := sharedProcessState(app)
 	driver, err := s.messages.Driver(Config{Options: opts, QueueLock: true})
 	if err != nil {
 		return nil, err
@@ -65,13 +65,13 @@ func (c *Consumer) changeTopics(change func() error) error {
 	if err := change(); err != nil || c.runner == nil {
 		return err
 	}
-	c.driver.fixBroadcastStart()
+	c.driver.pinBroadcastStartOffsets()
 	c.runner.SetTopics(c.driver.Topics())
 	return nil
 }
 
 func (c *Consumer) errShutDown() error {
-	return fmt.Errorf("RocketMQ consumer %s: it was shut down; create a new one", c.driver.config.Group)
+	return fmt.Errorf("RocketMQ consumer %s was shut down; create a new consumer", c.driver.config.Group)
 }
 
 // Start starts the consumer, which runs until Shutdown or until the process stops. Start does not
@@ -97,7 +97,7 @@ func (c *Consumer) Ready(ctx context.Context) error {
 	runner := c.runner
 	c.mu.Unlock()
 	if runner == nil {
-		return fmt.Errorf("RocketMQ consumer %s: it was not started", c.driver.config.Group)
+		return fmt.Errorf("RocketMQ consumer %s was not started; call Start first", c.driver.config.Group)
 	}
 	return runner.Ready(ctx)
 }
@@ -124,12 +124,12 @@ func (c *Consumer) SetCredentials(user primitive.Credentials) { c.driver.SetCred
 // continue. As in the client, the consumer keeps its queues, so their messages wait.
 func (c *Consumer) Suspend() {
 	resumed := make(chan struct{})
-	c.driver.resumed.CompareAndSwap(nil, &resumed)
+	c.driver.resumeSignal.CompareAndSwap(nil, &resumed)
 }
 
 // Resume ends a suspension.
 func (c *Consumer) Resume() {
-	if resumed := c.driver.resumed.Swap(nil); resumed != nil {
+	if resumed := c.driver.resumeSignal.Swap(nil); resumed != nil {
 		close(*resumed)
 	}
 }

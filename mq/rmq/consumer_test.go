@@ -34,10 +34,10 @@ func newScenarioRun(t *testing.T, opts ...rocketmq.Option) *scenarioRun {
 // consumer, and a release does not wait for it.
 func TestShutdown(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, rocketmq.WithTopic("orders", 1))
+	f := newTestService(t, rocketmq.WithTopic("orders", 1))
 	r := &scenarioRun{t: t, server: f.server}
 	passed, open := r.newLatch()
-	c := f.start(sdk.Blue, r.recordingHandler(blockOn("m0", passed)))
+	c := f.start(sdk.Blue, r.recordingHandler(blockOnBody("m0", passed)))
 	r.send(1)
 	r.awaitRecords(1)
 	ended := make(chan error, 1)
@@ -67,7 +67,7 @@ func TestShutdownWaitsOnlyForLeaveLimit(t *testing.T) {
 	t.Parallel()
 	r := newScenarioRun(t)
 	passed, _ := r.newLatch()
-	c := r.start(r.recordingHandler(blockOn("m0", passed)), rmq.WithLeaveLimit(time.Millisecond))
+	c := r.start(r.recordingHandler(blockOnBody("m0", passed)), rmq.WithLeaveLimit(time.Millisecond))
 	r.send(1)
 	r.awaitRecords(1)
 	if err := c.Shutdown(); err == nil || !strings.Contains(err.Error(), "stock") {
@@ -122,7 +122,7 @@ func TestSuspend(t *testing.T) {
 func TestSubscribeWhileRunning(t *testing.T) {
 	t.Parallel()
 	r := newScenarioRun(t)
-	c := r.create().(*rmq.Consumer)
+	c := r.createConsumer().(*rmq.Consumer)
 	must(t, errors.Join(c.Start(), c.Ready(t.Context())))
 	for _, topic := range []string{"orders", "refunds"} {
 		must(t, errors.Join(c.Subscribe(topic, consumer.MessageSelector{}, r.recordingHandler(nil)), c.Ready(t.Context())))
@@ -243,7 +243,7 @@ func TestOrderedConsumerRepeatsFailedMessage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newScenarioRun(t)
 			r.send(4)
-			r.start(r.recordingHandler(once(c.result)), ordered(consumer.WithAutoCommit(!c.isManual))...)
+			r.start(r.recordingHandler(once(c.result)), orderedConsumerOptions(consumer.WithAutoCommit(!c.isManual))...)
 			if got := r.awaitRecords(strings.Count(c.want, "m")); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}

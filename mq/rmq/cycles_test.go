@@ -34,14 +34,14 @@ type handlerCall struct {
 
 // callLog records the calls of all handlers and the offsets with which each member left.
 type callLog struct {
-	mu      sync.Mutex
-	runs    map[string][]handlerCall
-	handled map[int]int
-	commits map[int]map[rocketmq.Queue]int64 // offsets of the group when a member had left
+	mu             sync.Mutex
+	callsByBody    map[string][]handlerCall
+	countsByMember map[int]int
+	offsetsAtLeave map[int]map[rocketmq.Queue]int64 // offsets of the group when a member had left
 }
 
 func newCallLog() *callLog {
-	return &callLog{runs: map[string][]handlerCall{}, handled: map[int]int{}, commits: map[int]map[rocketmq.Queue]int64{}}
+	return &callLog{callsByBody: map[string][]handlerCall{}, countsByMember: map[int]int{}, offsetsAtLeave: map[int]map[rocketmq.Queue]int64{}}
 }
 
 // leave ends a membership and returns the duration of Leave.
@@ -66,20 +66,20 @@ func (b *callLog) leave(t *testing.T, s *rocketmq.Server, number int, m mq.Membe
 	for q, offset := range s.Offsets("stock") {
 		committed[q] = max(committed[q], before[q], offset)
 	}
-	b.commits[number] = maps.Clone(committed)
+	b.offsetsAtLeave[number] = maps.Clone(committed)
 	return time.Since(begin)
 }
 
 func (b *callLog) countByMember(member int) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.handled[member]
+	return b.countsByMember[member]
 }
 
 func (b *callLog) countDistinct() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.runs)
+	return len(b.callsByBody)
 }
 
 // handler returns a handler that takes up to 8 ms. member returns the number of the current member.
@@ -94,8 +94,8 @@ func (b *callLog) handler(member func() int) rmq.Handler {
 		r.end = time.Now()
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.runs[string(msgs[0].Body)] = append(b.runs[string(msgs[0].Body)], r)
-		b.handled[r.member]++
+		b.callsByBody[string(msgs[0].Body)] = append(b.callsByBody[string(msgs[0].Body)], r)
+		b.countsByMember[r.member]++
 		return consumer.ConsumeSuccess, nil
 	}
 }
@@ -106,10 +106,10 @@ func (b *callLog) handler(member func() int) rmq.Handler {
 func (b *callLog) countRepeated() (joins, leaves int, which []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for body, runs := range b.runs {
+	for body, runs := range b.callsByBody {
 		slices.SortFunc(runs, func(x, y handlerCall) int { return x.start.Compare(y.start) })
 		for _, before := range runs[:len(runs)-1] {
-			committed, hasLeft := b.commits[before.member]
+			committed, hasLeft := b.offsetsAtLeave[before.member]
 			if next := committed[rocketmq.Queue{Topic: "orders", ID: before.queue}]; hasLeft && before.offset >= next {
 				leaves++
 			} else {
@@ -132,7 +132,7 @@ func testJoinsAndLeavesUnderLoadLoseNothing(t *testing.T, k memberKind) {
 	cycles := soak.Pick(10, 200)
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
 	b := newCallLog()
-	join(t, k.newDriver(t, s, b.handler(func() int { return 0 })), "stock", ownsAll)
+	join(t, k.newDriver(t, s, b.handler(func() int { return 0 })), "stock", ownsAllMessages)
 	var number atomic.Int64
 	d := k.newDriver(t, s, b.handler(func() int { return int(number.Load()) }))
 
@@ -141,7 +141,7 @@ func testJoinsAndLeavesUnderLoadLoseNothing(t *testing.T, k memberKind) {
 	begin := runtime.NumGoroutine()
 	for i := 1; i <= cycles; i++ {
 		number.Store(int64(i))
-		m := join(t, d, "stock", ownsAll)
+		m := join(t, d, "stock", ownsAllMessages)
 		eventually.True(t, "messages for the newcomer", func() bool { return b.countByMember(i) >= 10 })
 		took = append(took, b.leave(t, s, i, m))
 		if i%20 == 0 {
@@ -154,7 +154,7 @@ func testJoinsAndLeavesUnderLoadLoseNothing(t *testing.T, k memberKind) {
 		t.Errorf("%d different messages handled of %d sent", got, *sent)
 	}
 	joins, leaves, which := b.countRepeated()
-	if leaves > 0 || k.queueLock && joins > 0 {
+	if leaves > 0 || k.usesQueueLock && joins > 0 {
 		t.Errorf("%d messages handled again after a leave, %d others: %q", leaves, joins, which[:min(3, len(which))])
 	}
 	slices.Sort(took)

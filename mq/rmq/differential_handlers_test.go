@@ -17,16 +17,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-func failFirst(_ context.Context, m *primitive.MessageExt) consumer.ConsumeResult {
+func failFirstAttempt(_ context.Context, m *primitive.MessageExt) consumer.ConsumeResult {
 	if m.ReconsumeTimes == 0 {
 		return consumer.ConsumeRetryLater
 	}
 	return consumer.ConsumeSuccess
 }
 
-// resultOn returns a decision with the given result for the first attempts at a message, and success
+// returnResultForBody returns a decision with the given result for the first attempts at a message, and success
 // otherwise.
-func resultOn(body string, attempts int32, result consumer.ConsumeResult) func(context.Context, *primitive.MessageExt) consumer.ConsumeResult {
+func returnResultForBody(body string, attempts int32, result consumer.ConsumeResult) func(context.Context, *primitive.MessageExt) consumer.ConsumeResult {
 	return func(_ context.Context, m *primitive.MessageExt) consumer.ConsumeResult {
 		if string(m.Body) == body && m.ReconsumeTimes < attempts {
 			return result
@@ -35,8 +35,8 @@ func resultOn(body string, attempts int32, result consumer.ConsumeResult) func(c
 	}
 }
 
-// blockOn returns a decision that blocks at the first attempt at a message until passed is closed.
-func blockOn(body string, passed <-chan struct{}) func(context.Context, *primitive.MessageExt) consumer.ConsumeResult {
+// blockOnBody returns a decision that blocks at the first attempt at a message until passed is closed.
+func blockOnBody(body string, passed <-chan struct{}) func(context.Context, *primitive.MessageExt) consumer.ConsumeResult {
 	return func(_ context.Context, m *primitive.MessageExt) consumer.ConsumeResult {
 		if string(m.Body) == body && m.ReconsumeTimes == 0 {
 			<-passed
@@ -48,7 +48,7 @@ func blockOn(body string, passed <-chan struct{}) func(context.Context, *primiti
 var handlerScenarios = []scenario{
 	{name: "retries and dead letters", want: "m0, m1, m1', m1''; dead: m1", run: func(r *scenarioRun) string {
 		r.send(2)
-		r.start(r.recordingHandler(resultOn("m1", 99, consumer.ConsumeRetryLater)), consumer.WithMaxReconsumeTimes(2))
+		r.start(r.recordingHandler(returnResultForBody("m1", 99, consumer.ConsumeRetryLater)), consumer.WithMaxReconsumeTimes(2))
 		dead := r.awaitDeadLetters(1)
 		return r.awaitSortedRecords(4) + dead
 	}},
@@ -78,14 +78,14 @@ var handlerScenarios = []scenario{
 	}},
 	{name: "failed batch", want: "m0+m1, m2+m3; dead: m2, m3", run: func(r *scenarioRun) string {
 		r.send(4)
-		r.start(r.recordingHandler(resultOn("m2", 1, consumer.ConsumeRetryLater)), consumer.WithConsumeMessageBatchMaxSize(2), consumer.WithMaxReconsumeTimes(0))
+		r.start(r.recordingHandler(returnResultForBody("m2", 1, consumer.ConsumeRetryLater)), consumer.WithConsumeMessageBatchMaxSize(2), consumer.WithMaxReconsumeTimes(0))
 		dead := r.awaitDeadLetters(2)
 		return r.awaitSortedRecords(2) + dead
 	}},
 	{name: "slow handler", want: "1200 messages", run: func(r *scenarioRun) string {
 		r.send(1200) // more than ConsumeConcurrentlyMaxSpan
 		passed, _ := r.newLatch()
-		r.start(r.recordingHandler(blockOn("m0", passed)))
+		r.start(r.recordingHandler(blockOnBody("m0", passed)))
 		return r.awaitDistinct(1200)
 	}},
 	{name: "wait at the limiter", want: "0 retries while it waits", run: func(r *scenarioRun) string {
@@ -99,7 +99,7 @@ var handlerScenarios = []scenario{
 	}},
 }
 
-func ordered(opts ...consumer.Option) []consumer.Option {
+func orderedConsumerOptions(opts ...consumer.Option) []consumer.Option {
 	return append(opts, consumer.WithConsumerOrder(true), consumer.WithRebalanceLockInterval(time.Second),
 		consumer.WithSuspendCurrentQueueTimeMillis(10*time.Millisecond))
 }
@@ -107,22 +107,22 @@ func ordered(opts ...consumer.Option) []consumer.Option {
 var orderedScenarios = []scenario{
 	{name: "ordered", want: "m0, m1, m1', m1'', m2, m3", run: func(r *scenarioRun) string {
 		r.send(4)
-		r.start(r.recordingHandler(resultOn("m1", 2, consumer.SuspendCurrentQueueAMoment)), ordered()...)
+		r.start(r.recordingHandler(returnResultForBody("m1", 2, consumer.SuspendCurrentQueueAMoment)), orderedConsumerOptions()...)
 		return r.awaitRecords(6)
 	}},
 	{name: "ordered with a dead letter", want: "m0, m0', m0'', m1; dead: m0", run: func(r *scenarioRun) string {
 		r.send(2)
-		r.start(r.recordingHandler(resultOn("m0", 99, consumer.SuspendCurrentQueueAMoment)), ordered(consumer.WithMaxReconsumeTimes(1))...)
+		r.start(r.recordingHandler(returnResultForBody("m0", 99, consumer.SuspendCurrentQueueAMoment)), orderedConsumerOptions(consumer.WithMaxReconsumeTimes(1))...)
 		return r.awaitRecords(4) + r.awaitDeadLetters(1)
 	}},
 	{name: "ordered batches", want: "m0+m1, m2+m3, m2'+m3', m4", run: func(r *scenarioRun) string {
 		r.send(5)
-		r.start(r.recordingHandler(resultOn("m2", 1, consumer.SuspendCurrentQueueAMoment)), ordered(consumer.WithConsumeMessageBatchMaxSize(2))...)
+		r.start(r.recordingHandler(returnResultForBody("m2", 1, consumer.SuspendCurrentQueueAMoment)), orderedConsumerOptions(consumer.WithConsumeMessageBatchMaxSize(2))...)
 		return r.awaitRecords(4)
 	}},
 	{name: "ordered with manual commits", want: "m0, m1, m2, m3; 2 are not committed", run: func(r *scenarioRun) string {
 		r.send(4)
-		c := r.start(r.recordingHandler(resultOn("m1", 1, consumer.Commit)), ordered(consumer.WithAutoCommit(false))...)
+		c := r.start(r.recordingHandler(returnResultForBody("m1", 1, consumer.Commit)), orderedConsumerOptions(consumer.WithAutoCommit(false))...)
 		return fmt.Sprintf("%s; %d are not committed", r.awaitRecords(4), c.GetOffsetDiffMap()["orders"])
 	}},
 	{name: "ordered context", want: "queue 0, concurrent false", run: func(r *scenarioRun) string {
@@ -132,15 +132,15 @@ var orderedScenarios = []scenario{
 			_, isConcurrent := primitive.GetConcurrentlyCtx(ctx)
 			r.record(fmt.Sprintf("queue %d, concurrent %t", how.MQ.QueueId, isConcurrent))
 			return consumer.ConsumeSuccess, nil
-		}, ordered()...)
+		}, orderedConsumerOptions()...)
 		return r.awaitRecords(1)
 	}},
 }
 
 var faultScenarios = []scenario{
 	{name: "join with a slow handler", queues: 2, want: "12 messages", run: func(r *scenarioRun) string {
-		sendTo(r.t, r.server, 0, "slow")
-		sendTo(r.t, r.server, 1, "slow too")
+		sendToQueue(r.t, r.server, 0, "slow")
+		sendToQueue(r.t, r.server, 1, "slow too")
 		passed, _ := r.newLatch()
 		h := r.recordingHandler(func(_ context.Context, m *primitive.MessageExt) consumer.ConsumeResult {
 			if m.QueueOffset == 0 {

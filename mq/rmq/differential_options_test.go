@@ -56,7 +56,7 @@ func selectorScenario(selector consumer.MessageSelector) func(*scenarioRun) stri
 			_, err := p.SendSync(r.t.Context(), primitive.NewMessage("orders", []byte(tag)).WithTag(tag))
 			must(r.t, err)
 		}
-		r.startWith(selector, r.recordingHandler(nil))
+		r.startWithSelector(selector, r.recordingHandler(nil))
 		return r.awaitSortedRecords(2)
 	}
 }
@@ -116,8 +116,8 @@ var optionScenarios = []scenario{
 		return r.awaitSortedRecords(2)
 	}},
 	{name: "strategy", queues: 2, want: "second", run: func(r *scenarioRun) string {
-		sendTo(r.t, r.server, 0, "first")
-		sendTo(r.t, r.server, 1, "second")
+		sendToQueue(r.t, r.server, 0, "first")
+		sendToQueue(r.t, r.server, 1, "second")
 		r.start(r.recordingHandler(nil), consumer.WithStrategy(func(_, _ string, queues []*primitive.MessageQueue, _ []string) []*primitive.MessageQueue {
 			return queues[len(queues)-1:]
 		}))
@@ -140,7 +140,7 @@ var optionScenarios = []scenario{
 			r.start(func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 				of, _ := primitive.GetConsumerCtx(ctx)
 				r.record(msgs[0].Topic, "in", of.ConsumerGroup, msgs[0].ReconsumeTimes)
-				return failFirst(ctx, msgs[0]), nil
+				return failFirstAttempt(ctx, msgs[0]), nil
 			}, consumer.WithNamespace("shop"), consumer.WithLimiter(func(topic string) { r.record("limit", topic) }))
 			return r.awaitSortedRecords(4)
 		},
@@ -163,7 +163,7 @@ var optionScenarios = []scenario{
 		r.send(3)
 		removeOffsetFiles(r.t, "stock")
 		for range 2 {
-			r.start(r.recordingHandler(failFirst), consumer.WithConsumerModel(consumer.BroadCasting))
+			r.start(r.recordingHandler(failFirstAttempt), consumer.WithConsumerModel(consumer.BroadCasting))
 		}
 		return fmt.Sprintf("%s; %d retries, %d offsets", r.awaitSortedRecords(6), len(r.server.Messages("%RETRY%stock")), len(r.server.Offsets("stock")))
 	}},
@@ -203,7 +203,7 @@ func TestBroadcastOffsetFile(t *testing.T) {
 	removeOffsetFiles(t, group)
 	instance, p := clientInstance(), newSender(t, s)
 	for i, isClient := range []bool{true, false, true} {
-		r, body := &scenarioRun{t: t, server: s, isClient: isClient}, fmt.Sprint("m", i)
+		r, body := &scenarioRun{t: t, server: s, usesUpstreamConsumer: isClient}, fmt.Sprint("m", i)
 		p.send(t, "", body)
 		c := r.start(r.recordingHandler(nil), consumer.WithConsumerModel(consumer.BroadCasting), consumer.WithGroupName(group), consumer.WithInstance(instance))
 		eventually.True(t, "the message is finished", func() bool {

@@ -38,15 +38,15 @@ type scenario struct {
 
 // scenarioRun is one run of a scenario.
 type scenarioRun struct {
-	t        *testing.T
-	server   *rocketmq.Server
-	isClient bool
+	t                    *testing.T
+	server               *rocketmq.Server
+	usesUpstreamConsumer bool
 
-	mu       sync.Mutex
-	recorded []string
+	mu            sync.Mutex
+	recordedLines []string
 }
 
-func TestConsumerBehavesLikeTheClient(t *testing.T) {
+func TestConsumerBehavesLikeUpstreamConsumer(t *testing.T) {
 	t.Parallel()
 	for _, s := range slices.Concat(optionScenarios, handlerScenarios, orderedScenarios, faultScenarios) {
 		for name, isClient := range map[string]bool{"client": true, "ours": false} {
@@ -57,7 +57,7 @@ func TestConsumerBehavesLikeTheClient(t *testing.T) {
 					rocketmq.WithTopic("%RETRY%stock", 1), // the client finds a new one only after half a minute
 					rocketmq.WithDelayLevels(time.Millisecond, time.Millisecond, time.Millisecond),
 				}, s.server...)...)
-				if got := s.run(&scenarioRun{t: t, server: server, isClient: isClient}); got != s.want {
+				if got := s.run(&scenarioRun{t: t, server: server, usesUpstreamConsumer: isClient}); got != s.want {
 					t.Errorf("got  %s\nwant %s", got, s.want)
 				}
 			})
@@ -90,18 +90,18 @@ func TestEveryOptionIsCompared(t *testing.T) {
 	}
 }
 
-var instances atomic.Int64
+var instanceCounter atomic.Int64
 
-func clientInstance() string { return fmt.Sprintf("client%d-%d", os.Getpid(), instances.Add(1)) }
+func clientInstance() string { return fmt.Sprintf("client%d-%d", os.Getpid(), instanceCounter.Add(1)) }
 
-// create returns a consumer of the group stock that begins at the first message.
-func (r *scenarioRun) create(opts ...consumer.Option) rocketmqclient.PushConsumer {
+// createConsumer returns a consumer of the group stock that begins at the first message.
+func (r *scenarioRun) createConsumer(opts ...consumer.Option) rocketmqclient.PushConsumer {
 	r.t.Helper()
 	opts = append([]consumer.Option{
 		consumer.WithNameServer([]string{r.server.NameServerAddr()}), consumer.WithGroupName("stock"),
 		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
 	}, opts...)
-	if r.isClient { // consumers with the same instance share their connections
+	if r.usesUpstreamConsumer { // consumers with the same instance share their connections
 		c, err := rocketmqclient.NewPushConsumer(append([]consumer.Option{consumer.WithInstance(clientInstance())}, opts...)...)
 		must(r.t, err)
 		return c
@@ -114,12 +114,12 @@ func (r *scenarioRun) create(opts ...consumer.Option) rocketmqclient.PushConsume
 
 func (r *scenarioRun) start(h rmq.Handler, opts ...consumer.Option) rocketmqclient.PushConsumer {
 	r.t.Helper()
-	return r.startWith(consumer.MessageSelector{}, h, opts...)
+	return r.startWithSelector(consumer.MessageSelector{}, h, opts...)
 }
 
-func (r *scenarioRun) startWith(selector consumer.MessageSelector, h rmq.Handler, opts ...consumer.Option) rocketmqclient.PushConsumer {
+func (r *scenarioRun) startWithSelector(selector consumer.MessageSelector, h rmq.Handler, opts ...consumer.Option) rocketmqclient.PushConsumer {
 	r.t.Helper()
-	c := r.create(opts...)
+	c := r.createConsumer(opts...)
 	must(r.t, errors.Join(c.Subscribe("orders", selector, h), c.Start()))
 	r.t.Cleanup(func() { _ = c.Shutdown() })
 	return c
@@ -131,7 +131,7 @@ func (r *scenarioRun) send(n int) { newSender(r.t, r.server).send(r.t, "", numbe
 func (r *scenarioRun) record(values ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.recorded = append(r.recorded, strings.TrimSpace(fmt.Sprintln(values...)))
+	r.recordedLines = append(r.recordedLines, strings.TrimSpace(fmt.Sprintln(values...)))
 }
 
 // recordingHandler returns a handler that notes the bodies and attempts of each call. It returns the result of
@@ -153,7 +153,7 @@ func (r *scenarioRun) recordingHandler(decide func(context.Context, *primitive.M
 func (r *scenarioRun) records() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.recorded)
+	return slices.Clone(r.recordedLines)
 }
 
 // awaitRecords waits for n notes and returns all notes.
@@ -195,8 +195,8 @@ func (r *scenarioRun) newLatch() (passed <-chan struct{}, open func()) {
 	return ctx.Done(), cancel
 }
 
-// seenMessage returns all values of a message and its context that a handler can read.
-func seenMessage(ctx context.Context, m *primitive.MessageExt) string {
+// describeMessage returns all values of a message and its context that a handler can read.
+func describeMessage(ctx context.Context, m *primitive.MessageExt) string {
 	of, _ := primitive.GetConsumerCtx(ctx)
 	concurrently, _ := primitive.GetConcurrentlyCtx(ctx)
 	properties := m.GetProperties()
@@ -206,22 +206,22 @@ func seenMessage(ctx context.Context, m *primitive.MessageExt) string {
 		"%q; method %v, group %s, queue %v, messages %d, by %v",
 		m.Topic, len(m.Body), m.Body[:3], m.Flag, m.TransactionId, m.Batch, m.Queue, m.MsgId, m.OffsetMsgId, m.StoreSize, m.QueueOffset, m.SysFlag,
 		m.BornTimestamp, m.BornHost, m.StoreTimestamp, m.StoreHost, m.CommitLogOffset, m.BodyCRC, m.ReconsumeTimes, m.PreparedTransactionOffset,
-		sorted(properties), primitive.GetMethod(ctx), of.ConsumerGroup[:5], of.MQ, len(of.Msgs), concurrently.MQ)
+		sortedProperties(properties), primitive.GetMethod(ctx), of.ConsumerGroup[:5], of.MQ, len(of.Msgs), concurrently.MQ)
 }
 
-// hasTraced is set by the first test that uses WithTrace. The client binds all traces of a process
+// hasUsedTraceOption is set by the first test that uses WithTrace. The client binds all traces of a process
 // to the name server of that test, and panics if a later one names another.
-var hasTraced atomic.Bool
+var hasUsedTraceOption atomic.Bool
 
 // Both consumers read one broker. Their handlers see the same values for plain, batched, compressed
 // and tagged messages, and after a failure. Both write message traces.
-func TestHandlerGetsSameMessageAsWithClient(t *testing.T) {
+func TestHandlerGetsSameMessageAsUpstreamHandler(t *testing.T) {
 	t.Parallel()
 	const traces = "RMQ_SYS_TRACE_TOPIC"
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithTopic(traces, 1), rocketmq.WithDelayLevels(time.Millisecond, time.Millisecond, time.Millisecond))
-	trials := map[string]*scenarioRun{"stock-client": {t: t, server: s, isClient: true}, "stock-ours": {t: t, server: s}}
+	trials := map[string]*scenarioRun{"stock-client": {t: t, server: s, usesUpstreamConsumer: true}, "stock-ours": {t: t, server: s}}
 	var options []consumer.Option
-	if !hasTraced.Swap(true) {
+	if !hasUsedTraceOption.Swap(true) {
 		options = append(options, consumer.WithTrace(&primitive.TraceConfig{Access: primitive.Local, NamesrvAddrs: []string{s.NameServerAddr()}}))
 	}
 	for group, r := range trials {
@@ -233,7 +233,7 @@ func TestHandlerGetsSameMessageAsWithClient(t *testing.T) {
 				r.record(m.Topic, m.MsgId, m.ReconsumeTimes, m.GetKeys(), m.GetTags())
 				return consumer.ConsumeSuccess, nil
 			}
-			if r.record(seenMessage(ctx, m)); string(m.Body) == "bad" {
+			if r.record(describeMessage(ctx, m)); string(m.Body) == "bad" {
 				return consumer.ConsumeRetryLater, nil
 			}
 			return consumer.ConsumeSuccess, nil

@@ -79,13 +79,13 @@ type Driver struct {
 	config        Config // completed from the options
 	settings      *settings
 	account       remoting.Account
-	connection    remoting.Options
+	connOptions   remoting.Options
 	cluster       *remoting.Cluster
 	offsets       *pullloop.Offsets // nil unless it is broadcasting
-	instanceNames *clientid.Instances
+	instanceNames *clientid.InstanceNamer
 	log           *slog.Logger
 
-	times           pullloop.Times
+	timings         pullloop.Timings
 	resolveInterval time.Duration
 
 	ctx        context.Context // ends with Close
@@ -93,16 +93,16 @@ type Driver struct {
 	background sync.WaitGroup
 	closeOnce  sync.Once
 
-	logUnfilteredOnce sync.Once                     // for the warning that the brokers do not filter
-	follower          atomic.Pointer[mq.Follower]   // set by Run
-	resumed           atomic.Pointer[chan struct{}] // not nil while the consumer is suspended
+	logNoBrokerFilterOnce sync.Once                     // for the warning that the brokers do not filter
+	follower              atomic.Pointer[mq.Follower]   // set by Run
+	resumeSignal          atomic.Pointer[chan struct{}] // not nil while the consumer is suspended
 
 	mu             sync.Mutex
 	hasJoined      bool // a join has begun; Subscribe accepts no more topics
 	subscriptions  []subscription
 	handlers       map[string]Handler // by topic, also after the end of its subscription
 	optionalTopics map[string]bool    // topics whose missing route does not prevent a join
-	startPosition  pullloop.From
+	startPosition  pullloop.StartPosition
 	members        []*member
 }
 
@@ -130,7 +130,7 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	workaround.LogPanics(client.Logger())
 	d := &Driver{
 		messages: m, settings: set, log: client.Logger(), instanceNames: clientid.New(client.Identity()), startPosition: set.startPosition,
-		times: pullloop.Times{Renew: set.lockRenewal}, resolveInterval: resolveInterval, handlers: map[string]Handler{}, optionalTopics: map[string]bool{},
+		timings: pullloop.Timings{LockRenewInterval: set.lockRenewInterval}, resolveInterval: resolveInterval, handlers: map[string]Handler{}, optionalTopics: map[string]bool{},
 	}
 	if d.config, err = set.merge(c); err == nil && set.isBroadcasting {
 		d.offsets, err = pullloop.OpenOffsets(set.offsetPath(d.config.Group), d.log)
@@ -140,8 +140,8 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 		return nil, fmt.Errorf("RocketMQ consumer %s: %w", cmp.Or(d.config.Group, "options"), err)
 	}
 	d.SetCredentials(d.config.Credentials)
-	d.connection = remoting.Options{Credentials: &d.account, TLS: set.tls}
-	d.cluster = remoting.NewCluster(d.config.NameServers, d.connection)
+	d.connOptions = remoting.Options{Credentials: &d.account, TLS: set.tls}
+	d.cluster = remoting.NewCluster(d.config.NameServers, d.connOptions)
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	return d, nil
 }
@@ -154,9 +154,9 @@ func (d *Driver) SetCredentials(c primitive.Credentials) { d.account.Set(remotin
 func (s *settings) merge(c Config) (_ Config, err error) {
 	c.Group, c.Credentials = s.withNamespace(cmp.Or(c.Group, s.group)), cmp.Or(c.Credentials, s.credentials)
 	c.Hooks = slices.Concat(s.hooks, c.Hooks)
-	c.QueueLock, c.NoBrokerFilter = c.QueueLock && !s.noLocks, c.NoBrokerFilter || s.noFilter || s.isBroadcasting
+	c.QueueLock, c.NoBrokerFilter = c.QueueLock && !s.disablesQueueLocks, c.NoBrokerFilter || s.disablesBrokerFilter || s.isBroadcasting
 	if c.Group == "" {
-		return c, errors.New("the group is missing")
+		return c, errors.New("no consumer group is configured; set Config.Group or use consumer.WithGroupName")
 	}
 	switch {
 	case len(c.NameServers) > 0:
@@ -179,7 +179,7 @@ func (d *Driver) Subscribe(topic string, selector consumer.MessageSelector, h Ha
 	joined := d.hasJoined
 	d.mu.Unlock()
 	if joined {
-		return fmt.Errorf("group %s already runs: subscribe to %s before you call Run", d.config.Group, topic)
+		return fmt.Errorf("the driver of group %s is already running; subscribe to topic %s before you call Run", d.config.Group, topic)
 	}
 	return d.subscribe(topic, selector, h)
 }
@@ -192,7 +192,7 @@ func (d *Driver) subscribe(topic string, selector consumer.MessageSelector, h Ha
 	case topic == "" || h == nil:
 		return errors.New("a subscription needs a topic and a handler")
 	case slices.ContainsFunc(d.subscriptions, func(s subscription) bool { return s.topic == topic }):
-		return fmt.Errorf("group %s already subscribes to %s: a second handler of a topic needs a group of its own", d.config.Group, topic)
+		return fmt.Errorf("group %s already subscribes to topic %s; use a separate group for a second handler", d.config.Group, topic)
 	}
 	d.subscriptions, d.handlers[topic] = append(d.subscriptions, subscription{topic, selector}), h
 	d.optionalTopics[topic] = d.hasJoined // a later topic must not stop the running ones

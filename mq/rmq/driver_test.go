@@ -29,13 +29,13 @@ func TestJoinAndLeave(t *testing.T) { forEachMemberKind(t, testJoinAndLeave) }
 
 func testJoinAndLeave(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
-	box := &ledger{}
+	box := &messageRecorder{}
 	d := k.newDriver(t, s, box.handle)
 	p := newSender(t, s)
 	p.send(t, "mine", numberedBodies("mine", 40)...)
 	p.send(t, "other", numberedBodies("other", 60)...)
 
-	m := join(t, d, "stock", ownsDecisions("mine"))
+	m := join(t, d, "stock", ownsMessagesWithDecisions("mine"))
 	if got := s.Members("stock"); len(got) != 1 || !strings.Contains(got[0].ClientID, "@bg1-none-unknown-") {
 		t.Errorf("members after Join: %v", got)
 	}
@@ -49,7 +49,7 @@ func testJoinAndLeave(t *testing.T, k memberKind) {
 	if want := (mq.MemberStats{Owned: 40, Skipped: 60}); m.Stats() != want {
 		t.Errorf("stats %+v, want %+v", m.Stats(), want)
 	}
-	for body := range box.seen {
+	for body := range box.countsByBody {
 		if !strings.HasPrefix(body, "mine") {
 			t.Errorf("handled %s, which the group does not own", body)
 		}
@@ -78,14 +78,14 @@ func TestSkippedMessagesAreCommitted(t *testing.T) {
 
 func testSkippedMessagesAreCommitted(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 2), rocketmq.WithGroup("stock__blue"))
-	box := &ledger{}
+	box := &messageRecorder{}
 	d := k.newDriver(t, s, box.handle)
 	newSender(t, s).send(t, "", numberedBodies("other", 300)...)
 	committed := func() int64 { return sumOffsets(s.Offsets("stock__blue"), "orders") }
 	// A member that leaves during a pull leaves its messages to the next member.
 	eventually.True(t, "all committed", func() bool {
 		left := 300 - committed()
-		m := join(t, d, "stock__blue", ownsDecisions("mine"))
+		m := join(t, d, "stock__blue", ownsMessagesWithDecisions("mine"))
 		eventually.True(t, "the rest skipped", func() bool { return m.Stats().Skipped >= left })
 		leave(t, m)
 		if m.Stats().Owned != 0 {
@@ -112,7 +112,7 @@ func testGroupMissing(t *testing.T, k memberKind) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			_, err := k.newDriver(t, tt.server, (&ledger{}).handle).Join(t.Context(), tt.group, ownsAll)
+			_, err := k.newDriver(t, tt.server, (&messageRecorder{}).handle).Join(t.Context(), tt.group, ownsAllMessages)
 			if !errors.Is(err, mq.ErrNoGroup) || !strings.Contains(err.Error(), tt.group) || !strings.Contains(err.Error(), rocketmq.BrokerName) {
 				t.Errorf("got %v, want %v with the names of group and broker", err, mq.ErrNoGroup)
 			}
@@ -123,7 +123,7 @@ func testGroupMissing(t *testing.T, k memberKind) {
 	}
 	t.Run("base, where groups come by themselves", func(t *testing.T) {
 		fresh := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1))
-		join(t, k.newDriver(t, fresh, (&ledger{}).handle), "stock", ownsAll)
+		join(t, k.newDriver(t, fresh, (&messageRecorder{}).handle), "stock", ownsAllMessages)
 	})
 }
 
@@ -131,9 +131,9 @@ func TestNameServerDownThenUp(t *testing.T) { forEachMemberKind(t, testNameServe
 
 func testNameServerDownThenUp(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
-	d := k.newDriver(t, s, (&ledger{}).handle)
+	d := k.newDriver(t, s, (&messageRecorder{}).handle)
 	s.Refuse(true)
-	if _, err := d.Join(t.Context(), "stock", ownsAll); err == nil || !strings.Contains(err.Error(), s.NameServerAddr()) {
+	if _, err := d.Join(t.Context(), "stock", ownsAllMessages); err == nil || !strings.Contains(err.Error(), s.NameServerAddr()) {
 		t.Errorf("got %v, want an error that names %s", err, s.NameServerAddr())
 	}
 	if _, _, err := d.Members(t.Context(), "stock"); err == nil {
@@ -143,14 +143,14 @@ func testNameServerDownThenUp(t *testing.T, k memberKind) {
 		t.Error("the backlog of a group behind a name server that is away")
 	}
 	s.Refuse(false)
-	join(t, d, "stock", ownsAll)
+	join(t, d, "stock", ownsAllMessages)
 }
 
 func TestTopicMissing(t *testing.T) { forEachMemberKind(t, testTopicMissing) }
 
 func testTopicMissing(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithGroup("stock"))
-	if _, err := k.newDriver(t, s, (&ledger{}).handle).Join(t.Context(), "stock", ownsAll); err == nil || !strings.Contains(err.Error(), "topic orders") {
+	if _, err := k.newDriver(t, s, (&messageRecorder{}).handle).Join(t.Context(), "stock", ownsAllMessages); err == nil || !strings.Contains(err.Error(), "topic orders") {
 		t.Errorf("got %v, want an error that names the topic", err)
 	}
 }
@@ -164,9 +164,9 @@ func testFailedMessageIsRetried(t *testing.T, k memberKind) {
 	messages := rmq.New(newTracer(t, "mail", channel("a", 0, "stock")))
 	box := &inbox{}
 	var calls atomic.Int64
-	d := k.newDriverOf(t, messages, rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}},
+	d := k.newDriverWithConfig(t, messages, rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}},
 		func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
-			box.add(handledMessage{decisions: tracing.FromContext(ctx).Text(), sentAs: msgs[0].Topic})
+			box.add(handledMessage{decisions: tracing.FromContext(ctx).Text(), sendForm: msgs[0].Topic})
 			switch calls.Add(1) {
 			case 1:
 				panic("first")
@@ -175,7 +175,7 @@ func testFailedMessageIsRetried(t *testing.T, k memberKind) {
 			}
 			return consumer.ConsumeSuccess, nil
 		})
-	m := join(t, d, "stock", ownsDecisions("#7~a:b:16"))
+	m := join(t, d, "stock", ownsMessagesWithDecisions("#7~a:b:16"))
 	newSender(t, s).send(t, "#7~a:b:16", "order")
 	eventually.True(t, "the third try", func() bool { return calls.Load() == 3 && m.Stats().InFlight == 0 })
 	leave(t, m)
@@ -183,8 +183,8 @@ func testFailedMessageIsRetried(t *testing.T, k memberKind) {
 		t.Errorf("stats %+v, want %+v", m.Stats(), want)
 	}
 	for _, h := range box.list() {
-		if h.decisions != "#7~a:g:17" || h.sentAs != "orders" {
-			t.Errorf("handled with decisions %q, as of topic %q", h.decisions, h.sentAs)
+		if h.decisions != "#7~a:g:17" || h.sendForm != "orders" {
+			t.Errorf("handled with decisions %q, as of topic %q", h.decisions, h.sendForm)
 		}
 	}
 	if n, err := d.Backlog(t.Context(), "stock"); n != 0 || err != nil {
@@ -201,13 +201,13 @@ func testRunningHandlerCountsAsInFlight(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
 	tracer := newTracer(t, "mail", channel("a", 0, "stock"))
 	entered, proceed := make(chan struct{}), make(chan struct{})
-	d := k.newDriverOf(t, rmq.New(tracer), rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}},
+	d := k.newDriverWithConfig(t, rmq.New(tracer), rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}},
 		func(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			entered <- struct{}{}
 			<-proceed
 			return consumer.ConsumeSuccess, nil
 		})
-	m := join(t, d, "stock", ownsAll)
+	m := join(t, d, "stock", ownsAllMessages)
 	newSender(t, s).send(t, "#7~a:b:16", "order")
 	<-entered
 	counter := tracer.Client().Activity().Counter("a")
@@ -231,7 +231,7 @@ func testHandlerOutlivesLeave(t *testing.T, k memberKind) {
 		return consumer.ConsumeSuccess, nil
 	})
 	newSender(t, s).send(t, "", numberedBodies("order", 10)...)
-	m, err := slow.Join(t.Context(), "stock", ownsAll)
+	m, err := slow.Join(t.Context(), "stock", ownsAllMessages)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -248,8 +248,8 @@ func testHandlerOutlivesLeave(t *testing.T, k memberKind) {
 	if err := <-left; !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
-	box := &ledger{}
-	join(t, k.newDriver(t, s, box.handle), "stock", ownsAll)
+	box := &messageRecorder{}
+	join(t, k.newDriver(t, s, box.handle), "stock", ownsAllMessages)
 	eventually.True(t, "all ten at another member", func() bool { n, _ := box.count(); return n == 10 })
 	close(proceed)
 	eventually.True(t, "no handler", func() bool { return m.Stats().InFlight == 0 })
@@ -262,7 +262,7 @@ func TestMessageWithUnknownOwnerDoesNotDelayLeave(t *testing.T) {
 
 func testMessageWithUnknownOwnerDoesNotDelayLeave(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
-	box := &ledger{}
+	box := &messageRecorder{}
 	d := k.newDriver(t, s, box.handle)
 	m := join(t, d, "stock", func(ctx context.Context, _ string, _ mq.Stamp) (bool, error) {
 		<-ctx.Done()
@@ -277,7 +277,7 @@ func testMessageWithUnknownOwnerDoesNotDelayLeave(t *testing.T, k memberKind) {
 	if got := sumOffsets(s.Offsets("stock"), "orders"); got != 0 {
 		t.Errorf("committed up to %d", got)
 	}
-	join(t, d, "stock", ownsAll)
+	join(t, d, "stock", ownsAllMessages)
 	eventually.True(t, "handled by the next member", func() bool { n, _ := box.count(); return n == 1 })
 }
 
@@ -289,18 +289,18 @@ func testUserHooks(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
 	newSender(t, s).send(t, "mine", "a1", "b1", "a2", "b2")
 	newSender(t, s).send(t, "", "a3", "b3")
-	box := &ledger{}
+	box := &messageRecorder{}
 	odd := func(c *hooks.FilterMessageContext) ([]*primitive.MessageExt, error) {
 		return slices.DeleteFunc(slices.Clone(c.Msg), func(m *primitive.MessageExt) bool { return m.Body[0] == 'b' }), nil
 	}
-	d := k.newDriverOf(t, rmq.New(newTracer(t, "mail")), rmq.Config{
+	d := k.newDriverWithConfig(t, rmq.New(newTracer(t, "mail")), rmq.Config{
 		Group: "stock", NameServers: []string{s.NameServerAddr()}, Hooks: []hooks.FilterMessageHook{odd},
 	}, box.handle)
-	m := join(t, d, "stock", ownsDecisions("mine"))
+	m := join(t, d, "stock", ownsMessagesWithDecisions("mine"))
 	eventually.True(t, "two", func() bool { n, _ := box.count(); return n == 2 })
 	eventually.True(t, "all looked at", func() bool { return m.Stats().Skipped == 2 })
 	leave(t, m)
-	if got := slices.Sorted(maps.Keys(box.seen)); !slices.Equal(got, []string{"a1", "a2"}) {
+	if got := slices.Sorted(maps.Keys(box.countsByBody)); !slices.Equal(got, []string{"a1", "a2"}) {
 		t.Errorf("handled %q", got)
 	}
 	if got := sumOffsets(s.Offsets("stock"), "orders"); got != 6 {
@@ -308,7 +308,7 @@ func testUserHooks(t *testing.T, k memberKind) {
 	}
 }
 
-func TestConfigRefused(t *testing.T) {
+func TestInvalidConfigIsRejected(t *testing.T) {
 	t.Setenv("NAMESRV_ADDR", "")
 	tests := []struct {
 		name, want string
@@ -316,8 +316,8 @@ func TestConfigRefused(t *testing.T) {
 	}{
 		{"no group", "group", rmq.Config{NameServers: []string{"x"}}},
 		{"no name server", "name server", rmq.Config{Group: "g"}},
-		{"no strategy", "strategy", options(consumer.WithStrategy(nil))},
-		{"nil", "nil", options(nil)},
+		{"no strategy", "strategy", configWithOptions(consumer.WithStrategy(nil))},
+		{"nil", "nil", configWithOptions(nil)},
 	}
 	messages := rmq.New(newTracer(t, "mail"))
 	for _, tt := range tests {
@@ -325,18 +325,18 @@ func TestConfigRefused(t *testing.T) {
 			t.Errorf("%s: got %v, want an error with %q", tt.name, err, tt.want)
 		}
 	}
-	d, err := messages.Driver(options(consumer.WithPullBatchSize(8), consumer.WithConsumeMessageBatchMaxSize(1)))
+	d, err := messages.Driver(configWithOptions(consumer.WithPullBatchSize(8), consumer.WithConsumeMessageBatchMaxSize(1)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer d.Close()
-	h := (&ledger{}).handle
+	h := (&messageRecorder{}).handle
 	for _, topic := range []string{"a", "b"} {
 		if err := d.Subscribe(topic, consumer.MessageSelector{}, h); err != nil {
 			t.Error(err)
 		}
 	}
-	if err := d.Subscribe("a", consumer.MessageSelector{}, h); err == nil || !strings.Contains(err.Error(), "already subscribes to a") {
+	if err := d.Subscribe("a", consumer.MessageSelector{}, h); err == nil || !strings.Contains(err.Error(), "already subscribes to topic a") {
 		t.Errorf("a topic for the second time: %v", err)
 	}
 	if err := d.Subscribe("c", consumer.MessageSelector{}, nil); err == nil {
@@ -347,7 +347,7 @@ func TestConfigRefused(t *testing.T) {
 	}
 }
 
-func options(o ...consumer.Option) rmq.Config {
+func configWithOptions(o ...consumer.Option) rmq.Config {
 	return rmq.Config{Group: "stock", NameServers: []string{"127.0.0.1:1"}, Options: o}
 }
 
@@ -356,14 +356,14 @@ func TestSelectorUnsupported(t *testing.T) { forEachMemberKind(t, testSelectorUn
 
 func testSelectorUnsupported(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithTopic("refunds", 1), rocketmq.WithGroup("stock"))
-	d := k.newDriver(t, s, (&ledger{}).handle)
-	if err := d.Subscribe("refunds", consumer.MessageSelector{Type: consumer.SQL92, Expression: "a > 1"}, (&ledger{}).handle); err != nil {
+	d := k.newDriver(t, s, (&messageRecorder{}).handle)
+	if err := d.Subscribe("refunds", consumer.MessageSelector{Type: consumer.SQL92, Expression: "a > 1"}, (&messageRecorder{}).handle); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.Join(t.Context(), "stock", ownsAll); err == nil || !strings.Contains(err.Error(), "refunds") || !strings.Contains(err.Error(), "enablePropertyFilter") {
+	if _, err := d.Join(t.Context(), "stock", ownsAllMessages); err == nil || !strings.Contains(err.Error(), "refunds") || !strings.Contains(err.Error(), "enablePropertyFilter") {
 		t.Errorf("got %v", err)
 	}
-	if err := d.Subscribe("late", consumer.MessageSelector{}, (&ledger{}).handle); err == nil || !strings.Contains(err.Error(), "already runs") {
+	if err := d.Subscribe("late", consumer.MessageSelector{}, (&messageRecorder{}).handle); err == nil || !strings.Contains(err.Error(), "is already running") {
 		t.Errorf("a subscription after the first Join: %v", err)
 	}
 }
@@ -373,9 +373,9 @@ func TestLeaveReportsRefusedCommit(t *testing.T) { forEachMemberKind(t, testLeav
 
 func testLeaveReportsRefusedCommit(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
-	box := &ledger{}
+	box := &messageRecorder{}
 	d := k.newDriver(t, s, box.handle)
-	m, err := d.Join(t.Context(), "stock", ownsAll)
+	m, err := d.Join(t.Context(), "stock", ownsAllMessages)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 
 // ShortenRetryDelay shortens the pause before a message is handled again if the broker does not take it
 // back.
-func ShortenRetryDelay(d *Driver) { d.times.RetryDelay = 20 * time.Millisecond }
+func ShortenRetryDelay(d *Driver) { d.timings.RetryDelay = 20 * time.Millisecond }
 
 // IsLeaving reports whether a member no longer accepts messages.
 func IsLeaving(m mq.Member) bool { return m.(*member).loop.IsLeaving() }
@@ -26,4 +26,4 @@ func (c *Consumer) ShortenDelays() {
 }
 
 // Timeout returns the time after which the message of a running handler is delivered again.
-func (c *Consumer) Timeout() time.Duration { return c.driver.settings.limits.Timeout }
+func (c *Consumer) Timeout() time.Duration { return c.driver.settings.limits.HandlerTimeout }

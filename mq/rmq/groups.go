@@ -30,7 +30,7 @@ func (a *Admin) Look(ctx context.Context, sub mq.Subscription) ([]handover.Group
 		return nil, err
 	}
 	var unfiltered []string
-	probe := selector.Owned(nil, sub.Group, mq.GroupOf(sub.Group, sdk.Blue), sub.Topic)
+	probe := selector.ForOwnedMessages(nil, sub.Group, mq.GroupOf(sub.Group, sdk.Blue), sub.Topic)
 	for _, b := range route.Brokers {
 		if remoting.IsRefusal(a.cluster.CheckSQL(ctx, []remoting.Broker{b}, sub.Group, sub.Topic, probe)) {
 			unfiltered = append(unfiltered, b.Name)
@@ -76,13 +76,13 @@ func (a *Admin) addBrokerState(ctx context.Context, route *remoting.Route, group
 			return err
 		}
 	}
-	return a.addMissingBrokers(ctx, route.Brokers, groups)
+	return a.recordBrokersWithoutGroup(ctx, route.Brokers, groups)
 }
 
 func (a *Admin) readMembers(ctx context.Context, brokers []remoting.Broker, group string) (all []handover.Member, err error) {
 	ids, err := a.cluster.Members(ctx, brokers, group)
 	for _, id := range ids {
-		p, own := clientid.Process(id)
+		p, own := clientid.Parse(id)
 		all = append(all, handover.Member{Client: id, Color: p.Color, Lane: p.Lane, Stranger: !own})
 	}
 	return all, err
@@ -134,9 +134,9 @@ func retryTopics(group, topic string) []string {
 	return append(remoting.ProxyRetryTopics(group, topic), remoting.RetryTopic(group))
 }
 
-// addMissingBrokers records for each group the brokers that do not have it. A broker that refuses the request
+// recordBrokersWithoutGroup records for each group the brokers that do not have it. A broker that refuses the request
 // is assumed to have all groups.
-func (a *Admin) addMissingBrokers(ctx context.Context, brokers []remoting.Broker, groups []handover.Group) error {
+func (a *Admin) recordBrokersWithoutGroup(ctx context.Context, brokers []remoting.Broker, groups []handover.Group) error {
 	for _, b := range brokers {
 		known, err := a.cluster.GroupNames(ctx, b)
 		if remoting.IsForbidden(err) {
@@ -173,7 +173,7 @@ func (a *Admin) DelayedAt(ctx context.Context, required []string, each func(topi
 	}
 	for _, name := range required {
 		if !slices.ContainsFunc(brokers, func(b remoting.Broker) bool { return b.Name == name }) {
-			return fmt.Errorf("delayed messages on %s: the name server does not list the broker", name)
+			return fmt.Errorf("read delayed messages on broker %s: the name server does not list the broker", name)
 		}
 	}
 	stored := func(body []byte) error {
@@ -185,20 +185,20 @@ func (a *Admin) DelayedAt(ctx context.Context, required []string, each func(topi
 		return err
 	}
 	for _, b := range brokers {
-		if err := a.cluster.Delayed(ctx, b, stored); err != nil {
+		if err := a.cluster.ScanDelayedMessages(ctx, b, stored); err != nil {
 			return err
 		}
-		if err := a.cluster.Undecided(ctx, b, stored); err != nil {
+		if err := a.cluster.ScanOpenTransactions(ctx, b, stored); err != nil {
 			return err
 		}
-		timers, err := a.cluster.Timers(ctx, b)
+		timers, err := a.cluster.CountTimerMessages(ctx, b)
 		if err != nil {
 			return err
 		}
 		for topic, n := range timers {
 			each(topic, nil, n)
 		}
-		unconfirmed, err := a.countUnconfirmed(ctx, b)
+		unconfirmed, err := a.countUnackedMessages(ctx, b)
 		if err != nil {
 			return err
 		}

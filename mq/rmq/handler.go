@@ -31,16 +31,16 @@ func (m *member) handle(queue *primitive.MessageQueue, msgs []*primitive.Message
 		how := primitive.NewConsumeConcurrentlyContext()
 		how.MQ = *queue
 		result := m.runHandler(primitive.WithConcurrentlyCtx(ctx, how), msgs)
-		return pullloop.Result{Failed: !set.isSuccess(result), Level: how.DelayLevelWhenNextConsume}
+		return pullloop.Result{Failed: !set.isSuccess(result), DelayLevel: how.DelayLevelWhenNextConsume}
 	}
 	how := primitive.NewConsumeOrderlyContext()
 	how.MQ = *queue
 	result := m.runHandler(primitive.WithOrderlyCtx(ctx, how), msgs)
-	r := pullloop.Result{Failed: !set.isSuccess(result), Pause: set.suspendPause}
+	r := pullloop.Result{Failed: !set.isSuccess(result), RetryDelay: set.suspendDuration}
 	if how.SuspendCurrentQueueTimeMillis >= 0 {
-		r.Pause = time.Duration(how.SuspendCurrentQueueTimeMillis) * time.Millisecond
+		r.RetryDelay = time.Duration(how.SuspendCurrentQueueTimeMillis) * time.Millisecond
 	}
-	r.Pause = min(max(r.Pause, shortestSuspension), longestSuspension)
+	r.RetryDelay = min(max(r.RetryDelay, shortestSuspension), longestSuspension)
 	switch {
 	case set.commitsManually && result == consumer.ConsumeSuccess:
 		r.Commit = pullloop.CommitLater
@@ -62,24 +62,24 @@ func (m *member) runHandler(ctx context.Context, msgs []*primitive.MessageExt) c
 	d := mq.Delivery{Topic: msgs[0].Topic, ID: msgs[0].MsgId, Messages: len(msgs)}
 	ctx, trail := m.driver.messages.Receive(ctx, &msgs[0].Message)
 	result := consumer.ConsumeRetryLater
-	m.calls.Handle(ctx, trail, d, func(ctx context.Context) bool {
+	m.handlerCalls.Handle(ctx, trail, d, func(ctx context.Context) bool {
 		var err error
-		result, err = m.intercept(ctx, msgs)
+		result, err = m.callInterceptors(ctx, msgs)
 		isSuccess := m.driver.settings.isSuccess(result)
 		switch {
 		case err != nil && isSuccess:
 			m.driver.log.WarnContext(ctx, "bluegreen: a handler returned an error with ConsumeSuccess, so its message is not retried; return ConsumeRetryLater for a retry",
 				"group", m.group, "topic", d.Topic, "message", d.ID, "error", err)
 		case err != nil:
-			m.driver.log.WarnContext(ctx, "bluegreen: a handler of messages failed", "group", m.group, "topic", d.Topic, "message", d.ID, "error", err)
+			m.driver.log.WarnContext(ctx, "bluegreen: a message handler failed", "group", m.group, "topic", d.Topic, "message", d.ID, "error", err)
 		}
 		return err == nil && isSuccess
 	})
 	return result
 }
 
-// intercept calls the handler through the user's interceptors.
-func (m *member) intercept(ctx context.Context, msgs []*primitive.MessageExt) (consumer.ConsumeResult, error) {
+// callInterceptors calls the handler through the user's interceptors.
+func (m *member) callInterceptors(ctx context.Context, msgs []*primitive.MessageExt) (consumer.ConsumeResult, error) {
 	h, interceptor := m.handlers[msgs[0].Topic], m.driver.settings.interceptor
 	switch {
 	case h == nil:

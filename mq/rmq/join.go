@@ -58,7 +58,7 @@ func (d *Driver) join(ctx context.Context, group string, judge mq.Judge) (*membe
 		_ = m.Leave(ended)
 		return nil, err
 	}
-	close(m.joined)
+	close(m.joinDone)
 	return m, nil
 }
 
@@ -88,14 +88,14 @@ func (d *Driver) checkBrokers(ctx context.Context, brokers []remoting.Broker, gr
 	if err := errors.Join(errs...); len(working) == 0 {
 		return nil, err
 	} else if err != nil {
-		d.log.Warn("bluegreen: a broker is unavailable; its messages wait", "group", group, "error", err)
+		d.log.Warn("bluegreen: a broker is unavailable; its messages are delayed until it returns", "group", group, "error", err)
 	}
 	return working, nil
 }
 
 // checkGroup returns an error if a broker does not have the group and will not create it.
 func (d *Driver) checkGroup(ctx context.Context, b remoting.Broker, group string) error {
-	missing, err := d.cluster.MissingGroup(ctx, []remoting.Broker{b}, group)
+	missing, err := d.cluster.BrokersWithoutGroup(ctx, []remoting.Broker{b}, group)
 	switch {
 	case remoting.IsForbidden(err):
 		d.log.Warn("bluegreen: a RocketMQ broker refuses to list its consumer groups; joining without this check", "group", group, "error", err)
@@ -103,10 +103,10 @@ func (d *Driver) checkGroup(ctx context.Context, b remoting.Broker, group string
 	case err != nil || len(missing) == 0:
 		return err
 	case group != d.config.Group:
-		return fmt.Errorf("%w: %s on broker %s: create it with bluegreen mq prepare or Admin.Prepare", mq.ErrNoGroup, group, b.Name)
+		return fmt.Errorf("%w: %s on broker %s; create the group with bluegreen mq prepare or Admin.Prepare", mq.ErrNoGroup, group, b.Name)
 	}
-	if auto, err := d.cluster.Setting(ctx, b, "autoCreateSubscriptionGroup"); err != nil || auto != "true" {
-		return errors.Join(fmt.Errorf("%w: %s on broker %s: create it there (mqadmin updateSubGroup)", mq.ErrNoGroup, group, b.Name), err)
+	if auto, err := d.cluster.BrokerSetting(ctx, b, "autoCreateSubscriptionGroup"); err != nil || auto != "true" {
+		return errors.Join(fmt.Errorf("%w: %s on broker %s; create the group on that broker (mqadmin updateSubGroup)", mq.ErrNoGroup, group, b.Name), err)
 	}
 	return nil
 }
@@ -119,7 +119,7 @@ func (d *Driver) checkSelectors(ctx context.Context, b remoting.Broker, group st
 			continue
 		}
 		if err := d.cluster.CheckSQL(ctx, []remoting.Broker{b}, group, s.topic, s.selector.Expression); err != nil {
-			return fmt.Errorf("%w; it must be valid, and the broker needs enablePropertyFilter=true", err)
+			return fmt.Errorf("%w; check that the selector is valid and that the broker has enablePropertyFilter=true", err)
 		}
 	}
 	return nil
@@ -129,12 +129,12 @@ func (d *Driver) checkSelectors(ctx context.Context, b remoting.Broker, group st
 // created with too few.
 func (d *Driver) ensureRetryTopic(ctx context.Context, brokers []remoting.Broker, group string) {
 	if err := remoting.CheckGroupName(group); err != nil {
-		d.log.Error("bluegreen: a consumer group cannot have a retry topic; this process repeats failed messages itself", "group", group, "error", err)
+		d.log.Error("bluegreen: the name of a consumer group is too long for a retry topic; this process retries failed messages itself", "group", group, "error", err)
 		return
 	}
 	err := d.cluster.EnsureRetryTopic(ctx, brokers, group)
 	switch {
-	case errors.Is(err, remoting.ErrRetriesUnread):
+	case errors.Is(err, remoting.ErrTooFewRetryQueues):
 		d.log.Error("bluegreen: messages whose handler fails may be lost", "group", group, "error", err)
 	case err != nil:
 		d.log.Warn("bluegreen: cannot check or create a retry topic; retries are lost if it has fewer queues than the group's retryQueueNums",
@@ -150,13 +150,13 @@ func (d *Driver) awaitMembership(ctx context.Context, m *member, brokers []remot
 		var failed, missing error
 		isListed := false
 		for _, b := range brokers {
-			switch ids, err := d.cluster.MembersAt(ctx, b, m.group); {
+			switch ids, err := d.cluster.MembersOnBroker(ctx, b, m.group); {
 			case err != nil:
 				failed = err
 			case slices.Contains(ids, m.id):
 				isListed = true
 			default:
-				missing = fmt.Errorf("not listed as a member by broker %s", b.Name)
+				missing = fmt.Errorf("broker %s does not list this process as a member of the group", b.Name)
 			}
 		}
 		if isListed && missing == nil && ctx.Err() == nil {

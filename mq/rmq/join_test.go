@@ -33,8 +33,8 @@ func testNameServerAddressesAreNormalized(t *testing.T, k memberKind) {
 		if err != nil {
 			t.Fatalf("%q: %v", names, err)
 		}
-		d := k.newDriverOf(t, rmq.New(newTracer(t, "mail")), rmq.Config{Group: "stock", NameServers: names}, (&ledger{}).handle)
-		leave(t, join(t, d, "stock", ownsAll))
+		d := k.newDriverWithConfig(t, rmq.New(newTracer(t, "mail")), rmq.Config{Group: "stock", NameServers: names}, (&messageRecorder{}).handle)
+		leave(t, join(t, d, "stock", ownsAllMessages))
 	}
 	if _, err := rmq.NewAdmin([]string{"127.0.0.1:98760"}, primitive.Credentials{}); err == nil || !strings.Contains(err.Error(), "98760") {
 		t.Errorf("got %v, want an error with the invalid address", err)
@@ -49,7 +49,7 @@ func TestJoinWarnsOfRetryTopic(t *testing.T) {
 		withRetryQueues(t, s, "stock", 4)
 		s.RefuseRequests(request, -1, rocketmq.NoPermission)
 		c := rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}}
-		join(t, memberKind{queueLock: true}.newDriverOf(t, rmq.New(newLoggingTracer(t, log)), c, (&ledger{}).handle), "stock", ownsAll)
+		join(t, memberKind{usesQueueLock: true}.newDriverWithConfig(t, rmq.New(newLoggingTracer(t, log)), c, (&messageRecorder{}).handle), "stock", ownsAllMessages)
 		if got := log.count("retryQueueNums"); got != 1 {
 			t.Errorf("%v refused: %d warnings, want 1", request, got)
 		}
@@ -63,12 +63,12 @@ func TestJoinWithTooLongGroupName(t *testing.T) { forEachMemberKind(t, testJoinW
 func testJoinWithTooLongGroupName(t *testing.T, k memberKind) {
 	base := strings.Repeat("g", 114)
 	group := base + "__green"
-	s, log, box := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup(group)), &logBuffer{}, &ledger{}
+	s, log, box := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup(group)), &logBuffer{}, &messageRecorder{}
 	c := rmq.Config{Group: base, NameServers: []string{s.NameServerAddr()}, Options: []consumer.Option{consumer.WithMaxReconsumeTimes(2)}}
-	join(t, k.newDriverOf(t, rmq.New(newLoggingTracer(t, log)), c, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	join(t, k.newDriverWithConfig(t, rmq.New(newLoggingTracer(t, log)), c, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		_, err := box.handle(ctx, msgs...)
 		return consumer.ConsumeRetryLater, err
-	}), group, ownsAll)
+	}), group, ownsAllMessages)
 	if log.count("level=ERROR") != 1 || log.count("RocketMQ allows 120") != 1 {
 		t.Fatal("the join logged no error with the limit")
 	}

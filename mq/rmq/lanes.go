@@ -16,7 +16,7 @@ import (
 func (a *Admin) PrepareLane(ctx context.Context, lane string, subs ...mq.Subscription) error {
 	for _, sub := range subs {
 		if err := a.prepareLane(ctx, mq.GroupOfLane(sub.Group, lane), sub); err != nil {
-			return fmt.Errorf("prepare %s for lane %s: %w", sub, lane, err)
+			return fmt.Errorf("prepare subscription %s for lane %s: %w", sub, lane, err)
 		}
 	}
 	return nil
@@ -36,7 +36,7 @@ func (a *Admin) prepareLane(ctx context.Context, group string, sub mq.Subscripti
 	if err != nil {
 		return err
 	}
-	ends, err := a.readQueueEnds(ctx, slices.Concat(route.Queues, retries)) // before the check, as in begin
+	ends, err := a.readQueueEnds(ctx, slices.Concat(route.Queues, retries)) // before the check, as in initOffsets
 	if err != nil {
 		return err
 	}

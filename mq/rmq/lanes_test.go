@@ -21,7 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-const inLane = "stock__lane_f-1"
+const laneGroup = "stock__lane_f-1"
 
 // laneCluster contains the subscription stock with two colours and the lane f-1.
 type laneCluster struct {
@@ -30,20 +30,20 @@ type laneCluster struct {
 	broker *rocketmq.Server
 	source *sdk.MemorySource
 
-	mu      sync.Mutex
-	handled map[string][]string // process, group and lane of the request for each message
+	mu             sync.Mutex
+	handlersByBody map[string][]string // process, group and lane of the request for each message
 }
 
 func (w *laneCluster) start(id sdk.Identity) process {
 	w.t.Helper()
 	id.Service = "stock"
 	name := cmp.Or(id.Lane, id.Color.String())
-	return startProcessOf(w.t, w.kind, w.broker, w.source, id, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	return startProcessWithIdentity(w.t, w.kind, w.broker, w.source, id, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		c, _ := primitive.GetConsumerCtx(ctx)
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		for _, m := range msgs {
-			w.handled[string(m.Body)] = append(w.handled[string(m.Body)], fmt.Sprintf("%s %s %s", name, c.ConsumerGroup, tracing.FromContext(ctx).Lane()))
+			w.handlersByBody[string(m.Body)] = append(w.handlersByBody[string(m.Body)], fmt.Sprintf("%s %s %s", name, c.ConsumerGroup, tracing.FromContext(ctx).Lane()))
 		}
 		return consumer.ConsumeSuccess, nil
 	}, mq.WithWatchInterval(50*time.Millisecond))
@@ -52,7 +52,7 @@ func (w *laneCluster) start(id sdk.Identity) process {
 // members returns the number of members of the lane's group, by process of the lane and other
 // processes.
 func (w *laneCluster) members() (lane, others int) {
-	for _, m := range w.broker.Members(inLane) {
+	for _, m := range w.broker.Members(laneGroup) {
 		if strings.Contains(m.ClientID, "@bg1-lane.f.1-") {
 			lane++
 		} else {
@@ -62,7 +62,7 @@ func (w *laneCluster) members() (lane, others int) {
 	return lane, others
 }
 
-func (w *laneCluster) await(what string, lane, others int) {
+func (w *laneCluster) awaitMembers(what string, lane, others int) {
 	w.t.Helper()
 	eventually.True(w.t, what, func() bool { l, o := w.members(); return l == lane && o == others })
 }
@@ -83,7 +83,7 @@ func (w *laneCluster) sendBatch(p sender, name, text string, h *mq.History, proc
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		for i := range 20 {
-			if len(w.handled[fmt.Sprintf("%s %d", name, i)]) == 0 {
+			if len(w.handlersByBody[fmt.Sprintf("%s %d", name, i)]) == 0 {
 				return false
 			}
 		}
@@ -92,7 +92,7 @@ func (w *laneCluster) sendBatch(p sender, name, text string, h *mq.History, proc
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for i := range 20 {
-		for _, got := range w.handled[fmt.Sprintf("%s %d", name, i)] {
+		for _, got := range w.handlersByBody[fmt.Sprintf("%s %d", name, i)] {
 			process, where, _ := strings.Cut(got, " ")
 			if !slices.Contains(strings.Fields(processes), process) || where != group+" "+lane {
 				w.t.Errorf("%s %d was handled by %q, want %s in %q", name, i, got, processes, group+" "+lane)
@@ -120,7 +120,7 @@ func testLaneProcessHandlesLaneMessages(t *testing.T, k memberKind) {
 			t.Fatal(err)
 		}
 	}
-	source, colored := openedSource(t, channel("a", 50, "stock"))
+	source, colored := newMigratedSource(t, channel("a", 50, "stock"))
 	allowed, err := colored.WithLanes()
 	if err != nil {
 		t.Fatal(err)
@@ -129,15 +129,15 @@ func testLaneProcessHandlesLaneMessages(t *testing.T, k memberKind) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	put(t, source, mq.DataID, open)
-	w := &laneCluster{t: t, kind: k, broker: s, source: source, handled: map[string][]string{}}
+	putDocument(t, source, mq.DataID, open)
+	w := &laneCluster{t: t, kind: k, broker: s, source: source, handlersByBody: map[string][]string{}}
 	lane := w.start(sdk.Identity{Lane: "f-1"})
-	w.await("the lane's process runs its group", 1, 0)
+	w.awaitMembers("the lane's process runs its group", 1, 0)
 	// They start later, and run the groups that have no member.
 	blue, green := w.start(sdk.Identity{Color: sdk.Blue}), w.start(sdk.Identity{Color: sdk.Green})
 	awaitReady(t, 17, blue, green, lane)
-	w.await("the lane's process alone runs its group", 1, 0)
-	w.sendBatch(p, "lane", "@f-1#7~a:b:17", open, "f-1", inLane, "f-1")
+	w.awaitMembers("the lane's process alone runs its group", 1, 0)
+	w.sendBatch(p, "lane", "@f-1#7~a:b:17", open, "f-1", laneGroup, "f-1")
 	w.sendBatch(p, "blue", "#7~a:b:17", open, "blue", "stock__blue", "")
 	w.sendBatch(p, "other lane", "@f-2#7~a:g:17", open, "green", "stock__green", "f-2")
 	w.sendBatch(p, "nothing", "#7", open, "blue green", "stock", "")
@@ -145,40 +145,40 @@ func testLaneProcessHandlesLaneMessages(t *testing.T, k memberKind) {
 	if err := lane.client.Shutdown(t.Context()); err != nil {
 		t.Error(err)
 	}
-	w.sendBatch(p, "orphaned", "@f-1#7~a:b:17", open, "blue green", inLane, "f-1")
-	w.await("the baseline has taken over", 0, 2)
+	w.sendBatch(p, "orphaned", "@f-1#7~a:b:17", open, "blue green", laneGroup, "f-1")
+	w.awaitMembers("the baseline has taken over", 0, 2)
 	lane = w.start(sdk.Identity{Lane: "f-1"})
-	w.await("the lane is back", 1, 0)
-	w.sendBatch(p, "back", "@f-1#7~a:b:17", open, "f-1", inLane, "f-1")
+	w.awaitMembers("the lane is back", 1, 0)
+	w.sendBatch(p, "back", "@f-1#7~a:b:17", open, "f-1", laneGroup, "f-1")
 
 	closed, err := open.SetLanes(mq.NewMark())
 	if err != nil {
 		t.Fatal(err)
 	}
-	put(t, source, mq.DataID, closed)
-	w.sendBatch(p, "late", "@f-1#7~a:b:17", open, "f-1", inLane, "f-1")
+	putDocument(t, source, mq.DataID, closed)
+	w.sendBatch(p, "late", "@f-1#7~a:b:17", open, "f-1", laneGroup, "f-1")
 	retired, err := closed.RetireLane("stock", "f-1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	put(t, source, mq.DataID, retired)
-	w.await("nobody runs it", 0, 0)
+	putDocument(t, source, mq.DataID, retired)
+	w.awaitMembers("nobody runs it", 0, 0)
 	if g, err := admin.LookLane(t.Context(), "f-1", stockOrders); err != nil || g.Waiting() != 0 {
 		t.Errorf("%d messages wait, %v", g.Waiting(), err)
 	}
 	w.sendBatch(p, "after", "@f-1#7~a:b:17", closed, "blue", "stock__blue", "f-1")
-	w.end(admin)
+	w.deleteLaneGroup(admin)
 }
 
-// end deletes the lane's group and checks that nothing remains.
-func (w *laneCluster) end(admin *rmq.Admin) {
+// deleteLaneGroup deletes the lane's group and checks that nothing remains.
+func (w *laneCluster) deleteLaneGroup(admin *rmq.Admin) {
 	w.t.Helper()
 	for range 2 {
 		if err := admin.EndLane(w.t.Context(), "f-1", stockOrders); err != nil {
 			w.t.Fatal(err)
 		}
 	}
-	if groups := w.broker.Groups(); slices.Contains(groups, inLane) || slices.Contains(w.broker.Topics(), "%RETRY%"+inLane) || len(w.broker.Offsets(inLane)) > 0 {
-		w.t.Errorf("left are groups %q, topics %q, offsets %v", groups, w.broker.Topics(), w.broker.Offsets(inLane))
+	if groups := w.broker.Groups(); slices.Contains(groups, laneGroup) || slices.Contains(w.broker.Topics(), "%RETRY%"+laneGroup) || len(w.broker.Offsets(laneGroup)) > 0 {
+		w.t.Errorf("left are groups %q, topics %q, offsets %v", groups, w.broker.Topics(), w.broker.Offsets(laneGroup))
 	}
 }

@@ -19,11 +19,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 )
 
-// sendTo sends messages to one queue of the topic orders.
-func sendTo(t *testing.T, s *rocketmq.Server, queue int, bodies ...string) {
+// sendToQueue sends messages to one queue of the topic orders.
+func sendToQueue(t *testing.T, s *rocketmq.Server, queue int, bodies ...string) {
 	t.Helper()
 	p, err := rocketmqclient.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver([]string{s.NameServerAddr()})),
-		producer.WithGroupName("senders"), producer.WithInstanceName(fmt.Sprint("sender", senders.Add(1))),
+		producer.WithGroupName("senders"), producer.WithInstanceName(fmt.Sprint("sender", senderCounter.Add(1))),
 		producer.WithQueueSelector(producer.NewManualQueueSelector()))
 	if err != nil {
 		t.Fatal(err)
@@ -51,13 +51,13 @@ func testLeaveReturnsUnstartedMessages(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
 	newSender(t, s).send(t, "", numberedBodies("order", 30)...)
 	entered, proceed := make(chan struct{}, 30), make(chan struct{})
-	first := &ledger{}
+	first := &messageRecorder{}
 	d := k.newDriver(t, s, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		entered <- struct{}{}
 		<-proceed
 		return first.handle(ctx, msgs...)
 	}, consumer.WithConsumeGoroutineNums(3))
-	m := join(t, d, "stock", ownsAll)
+	m := join(t, d, "stock", ownsAllMessages)
 	for range 3 {
 		<-entered
 	}
@@ -74,8 +74,8 @@ func testLeaveReturnsUnstartedMessages(t *testing.T, k memberKind) {
 	if got := sumOffsets(s.Offsets("stock"), "orders"); got != 3 {
 		t.Errorf("committed up to %d, want 3", got)
 	}
-	rest := &ledger{}
-	join(t, k.newDriver(t, s, rest.handle), "stock", ownsAll)
+	rest := &messageRecorder{}
+	join(t, k.newDriver(t, s, rest.handle), "stock", ownsAllMessages)
 	eventually.True(t, "the rest at the next member", func() bool { n, _ := rest.count(); return n == 27 })
 	if _, n := rest.count(); n != 27 {
 		t.Errorf("%d handled by the next member, want 27", n)
@@ -83,10 +83,10 @@ func testLeaveReturnsUnstartedMessages(t *testing.T, k memberKind) {
 }
 
 // A join that fails begins no message, because nothing would wait for its handler.
-func TestFailedJoinBeginsNothing(t *testing.T) { forEachMemberKind(t, testFailedJoinBeginsNothing) }
+func TestFailedJoinStartsNoHandler(t *testing.T) { forEachMemberKind(t, testFailedJoinStartsNoHandler) }
 
-func testFailedJoinBeginsNothing(t *testing.T, k memberKind) {
-	s, box := rocketmq.RunT(t, rocketmq.WithBrokers(2), rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock")), &ledger{}
+func testFailedJoinStartsNoHandler(t *testing.T, k memberKind) {
+	s, box := rocketmq.RunT(t, rocketmq.WithBrokers(2), rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock")), &messageRecorder{}
 	newSender(t, s).send(t, "", numberedBodies("order", 2)...)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -114,21 +114,21 @@ func testLeaveAfterAnotherJoined(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
 	b := newCallLog()
 	const first, second = 1, 2
-	a := join(t, k.newDriver(t, s, b.handler(func() int { return first })), "stock", ownsAll)
+	a := join(t, k.newDriver(t, s, b.handler(func() int { return first })), "stock", ownsAllMessages)
 	for q := range 4 {
-		sendTo(t, s, q, numberedBodies(fmt.Sprint("queue", q, "-"), 5)...)
+		sendToQueue(t, s, q, numberedBodies(fmt.Sprint("queue", q, "-"), 5)...)
 	}
 	eventually.True(t, "20 handled", func() bool { return b.countByMember(first) == 20 && a.Stats().InFlight == 0 })
-	other := join(t, k.newDriver(t, s, b.handler(func() int { return second })), "stock", ownsAll)
+	other := join(t, k.newDriver(t, s, b.handler(func() int { return second })), "stock", ownsAllMessages)
 	// One at a time, so that no message is in transit when the first member leaves.
 	for sent := 20; b.countByMember(second) == 0; sent++ {
-		sendTo(t, s, sent%4, fmt.Sprint("more", sent))
+		sendToQueue(t, s, sent%4, fmt.Sprint("more", sent))
 		eventually.True(t, "handled", func() bool { return b.countDistinct() == sent+1 })
 	}
 	b.leave(t, s, first, a)
 	before := b.countDistinct()
 	for q := range 4 {
-		sendTo(t, s, q, fmt.Sprint("last", q))
+		sendToQueue(t, s, q, fmt.Sprint("last", q))
 	}
 	eventually.True(t, "all queues at the second", func() bool { return b.countDistinct() == before+4 })
 	leave(t, other)
@@ -145,15 +145,15 @@ func TestNoHandlerStartsAfterLeaveBegins(t *testing.T) {
 
 func testNoHandlerStartsAfterLeaveBegins(t *testing.T, k memberKind) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 2), rocketmq.WithGroup("stock"))
-	sendTo(t, s, 0, "slow")
+	sendToQueue(t, s, 0, "slow")
 	entered, proceed := make(chan struct{}), make(chan struct{})
-	first := &ledger{}
+	first := &messageRecorder{}
 	d := k.newDriver(t, s, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		close(entered)
 		<-proceed
 		return first.handle(ctx, msgs...)
 	})
-	m, err := d.Join(t.Context(), "stock", ownsAll)
+	m, err := d.Join(t.Context(), "stock", ownsAllMessages)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,18 +162,18 @@ func testNoHandlerStartsAfterLeaveBegins(t *testing.T, k memberKind) {
 	left := make(chan error)
 	go func() { left <- m.Leave(ctx) }()
 	eventually.True(t, "the gate is closed", func() bool { return rmq.IsLeaving(m) })
-	sendTo(t, s, 1, numberedBodies("late", 5)...)
+	sendToQueue(t, s, 1, numberedBodies("late", 5)...)
 	s.StepClock(30e9) // ends long polls, because an empty poll would advance offsets
 	cancel()
 	if err := <-left; err == nil {
 		t.Error("left in time, with a handler that runs")
 	}
-	second := &ledger{}
-	join(t, k.newDriver(t, s, second.handle), "stock", ownsAll)
+	second := &messageRecorder{}
+	join(t, k.newDriver(t, s, second.handle), "stock", ownsAllMessages)
 	eventually.True(t, "all at the next member", func() bool { n, _ := second.count(); return n == 6 })
 	close(proceed)
 	eventually.True(t, "no handler", func() bool { return m.Stats().InFlight == 0 })
-	if !slices.Contains(second.order, "slow") {
+	if !slices.Contains(second.bodiesInOrder, "slow") {
 		t.Error("what was not confirmed did not come again")
 	}
 }

@@ -50,7 +50,7 @@ func channel(name string, blue int, services ...string) *sdk.Channel {
 	return ch
 }
 
-func idle(name string, services ...string) *sdk.Channel {
+func idleChannel(name string, services ...string) *sdk.Channel {
 	ch := channel(name, 50, services...)
 	ch.State = sdk.Idle
 	return ch
@@ -59,19 +59,19 @@ func idle(name string, services ...string) *sdk.Channel {
 // newTracer returns the tracer of a process without a colour that has read the channels.
 func newTracer(t testing.TB, service string, channels ...*sdk.Channel) *tracing.Tracer {
 	t.Helper()
-	return newTracerOf(t, sdk.Identity{Service: service}, channels...)
+	return newTracerWithIdentity(t, sdk.Identity{Service: service}, channels...)
 }
 
-func newTracerOf(t testing.TB, id sdk.Identity, channels ...*sdk.Channel) *tracing.Tracer {
+func newTracerWithIdentity(t testing.TB, id sdk.Identity, channels ...*sdk.Channel) *tracing.Tracer {
 	t.Helper()
 	source, err := sdk.NewMemorySource(channels...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newTracerFrom(t, id, source)
+	return newTracerWithSource(t, id, source)
 }
 
-func newTracerFrom(t testing.TB, id sdk.Identity, source sdk.Source) *tracing.Tracer {
+func newTracerWithSource(t testing.TB, id sdk.Identity, source sdk.Source) *tracing.Tracer {
 	t.Helper()
 	client := sdktest.NewClient(t, id, source)
 	if err := client.WaitLoaded(t.Context()); err != nil {
@@ -90,8 +90,8 @@ func history(t testing.TB, doc string) *mq.History {
 }
 
 const (
-	oneEpoch  = "apiVersion: bluegreen/v1\nepoch: 1\nmarks: [aaaaaaaa]\nentries: [{service: stock, group: stock, topic: orders, channel: a, from: 1}]\n"
-	twoEpochs = "apiVersion: bluegreen/v1\nepoch: 2\nmarks: [aaaaaaaa, bbbbbbbb]\nentries: [{service: stock, group: stock, topic: orders, channel: a, from: 1}]\n"
+	historyWithOneEpoch  = "apiVersion: bluegreen/v1\nepoch: 1\nmarks: [aaaaaaaa]\nentries: [{service: stock, group: stock, topic: orders, channel: a, from: 1}]\n"
+	historyWithTwoEpochs = "apiVersion: bluegreen/v1\nepoch: 2\nmarks: [aaaaaaaa, bbbbbbbb]\nentries: [{service: stock, group: stock, topic: orders, channel: a, from: 1}]\n"
 )
 
 func withHistory(h *mq.History) rmq.Option { return rmq.WithHistory(func() *mq.History { return h }) }
@@ -107,7 +107,7 @@ func tracedContext(ctx context.Context, span byte) context.Context {
 
 // sendCall is one call that a fake producer received.
 type sendCall struct {
-	form     string
+	sendForm string
 	ctx      context.Context
 	messages []map[string]string // properties of each message
 }
@@ -130,7 +130,7 @@ func newFakeProducer[Callback any](func(rocketmq.Producer, context.Context, time
 }
 
 func (f *fakeProducer[_]) record(ctx context.Context, form string, msgs ...*primitive.Message) error {
-	s := sendCall{form: form, ctx: ctx}
+	s := sendCall{sendForm: form, ctx: ctx}
 	for _, m := range msgs {
 		s.messages = append(s.messages, m.GetProperties())
 	}
@@ -176,8 +176,8 @@ func (f *fakeProducer[_]) properties() (list []map[string]string) {
 	return list
 }
 
-// color returns the colour that a message was decided for in channel a.
-func color(t testing.TB, properties map[string]string) sdk.Color {
+// messageColor returns the colour that a message was decided for in channel a.
+func messageColor(t testing.TB, properties map[string]string) sdk.Color {
 	t.Helper()
 	_, _, ds, err := tracing.Parse(properties[tracing.Key], nil)
 	if err != nil {
@@ -190,7 +190,7 @@ func color(t testing.TB, properties map[string]string) sdk.Color {
 	return d.Color
 }
 
-func sorted(properties map[string]string) (list []string) {
+func sortedProperties(properties map[string]string) (list []string) {
 	for k, v := range properties {
 		list = append(list, k+"="+v)
 	}

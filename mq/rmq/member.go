@@ -24,8 +24,8 @@ type member struct {
 	id            string // client ID in the brokers' member lists
 	subscriptions []subscription
 	handlers      map[string]Handler // by topic
-	joined        chan struct{}      // closed when the join has succeeded
-	calls         *mq.Calls
+	joinDone      chan struct{}      // closed when the join has succeeded
+	handlerCalls  *mq.Calls
 	loop          *pullloop.Loop
 	filters       atomic.Pointer[filterCache]
 }
@@ -36,33 +36,33 @@ var _ mq.Member = (*member)(nil)
 func (d *Driver) startMember(group string, subs []subscription, brokers []remoting.Broker, judge mq.Judge) *member {
 	set := d.settings
 	m := &member{
-		driver: d, group: group, id: clientID(d.instanceNames.Next(), set.unit), subscriptions: subs,
-		joined: make(chan struct{}), calls: mq.NewCalls(d.messages.client(), group, judge),
+		driver: d, group: group, id: clientID(d.instanceNames.Next(), set.unitName), subscriptions: subs,
+		joinDone: make(chan struct{}), handlerCalls: mq.NewCalls(d.messages.client(), group, judge),
 	}
 	c := pullloop.Config{
-		Group: group, ClientID: m.id, Brokers: brokers, Connection: d.connection, Route: d.cluster.Route, Allocate: m.allocate,
-		Locks: !set.isBroadcasting && (d.config.QueueLock || set.isOrdered), Ordered: set.isOrdered, Offsets: d.offsets, Limits: set.limits,
-		Owns: m.ownsMessage, CanBatch: m.haveSameDecisions, Suspended: m.resumeSignal, Handle: m.handle, Log: d.log, Times: d.times,
+		Group: group, ClientID: m.id, Brokers: brokers, Connection: d.connOptions, LookupRoute: d.cluster.Route, AllocateQueues: m.allocateQueues,
+		UsesQueueLocks: !set.isBroadcasting && (d.config.QueueLock || set.isOrdered), IsOrdered: set.isOrdered, LocalOffsets: d.offsets, Limits: set.limits,
+		OwnsMessage: m.ownsMessage, CanBatch: m.haveSameDecisions, ResumeSignal: m.resumeSignal, Handle: m.handle, Log: d.log, Timings: d.timings,
 	}
 	if d.usesFilter() {
-		c.Filter, c.OnFilterRefused = m.filter, d.logUnfiltered
+		c.BrokerFilter, c.OnFilterRefused = m.filter, d.logNoBrokerFilter
 	}
 	if len(d.config.Hooks) > 0 {
-		c.Select = m.applyHooks
+		c.SelectMessages = m.applyHooks
 	}
 	if set.limiter != nil {
-		c.Limit = func(topic string) { set.limiter(withoutNamespace(topic)) }
+		c.WaitForRateLimit = func(topic string) { set.limiter(withoutNamespace(topic)) }
 	}
 	for _, s := range subs {
-		c.Subscriptions = append(c.Subscriptions, pullloop.Subscribe(s.topic, string(s.selector.Type), s.selector.Expression))
+		c.Subscriptions = append(c.Subscriptions, pullloop.NewSubscription(s.topic, string(s.selector.Type), s.selector.Expression))
 	}
 	if !set.isBroadcasting {
-		c.Subscriptions = append(c.Subscriptions, pullloop.Subscribe(remoting.RetryTopic(group), "", ""))
+		c.Subscriptions = append(c.Subscriptions, pullloop.NewSubscription(remoting.RetryTopic(group), "", ""))
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if c.From = d.startPosition; group != d.config.Group {
-		c.From = pullloop.From{Where: pullloop.FromFirst}
+	if c.StartPosition = d.startPosition; group != d.config.Group {
+		c.StartPosition = pullloop.StartPosition{Kind: pullloop.FromFirstOffset}
 	}
 	m.handlers, m.loop = maps.Clone(d.handlers), pullloop.Start(c)
 	d.members = append(d.members, m)
@@ -85,24 +85,24 @@ func (m *member) Leave(ctx context.Context) error {
 }
 
 // Stats implements [mq.Member].
-func (m *member) Stats() mq.MemberStats { return m.calls.Stats() }
+func (m *member) Stats() mq.MemberStats { return m.handlerCalls.Stats() }
 
-func (m *member) allocate(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
+func (m *member) allocateQueues(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
 	if m.driver.settings.isBroadcasting {
 		return queues
 	}
 	return m.driver.settings.strategy(m.group, m.id, queues, members)
 }
 
-// resumeSignal implements Suspended of [pullloop.Config]. A join that fails waits for no handler, so
+// resumeSignal implements ResumeSignal of [pullloop.Config]. A join that fails waits for no handler, so
 // none begins before the join has succeeded.
 func (m *member) resumeSignal() <-chan struct{} {
 	select {
-	case <-m.joined:
+	case <-m.joinDone:
 	default:
-		return m.joined
+		return m.joinDone
 	}
-	if resumed := m.driver.resumed.Load(); resumed != nil {
+	if resumed := m.driver.resumeSignal.Load(); resumed != nil {
 		return *resumed
 	}
 	return nil
@@ -111,7 +111,7 @@ func (m *member) resumeSignal() <-chan struct{} {
 // ownsMessage reports whether the group owns the message. It may block until ctx ends.
 func (m *member) ownsMessage(ctx context.Context, msg *primitive.MessageExt) (bool, error) {
 	stamp, _ := mq.ReadStamp(msg.GetProperty(mq.KeyEpoch), msg.GetProperty(tracing.Key))
-	return m.calls.Owns(ctx, pullloop.OriginalTopic(msg), stamp)
+	return m.handlerCalls.Owns(ctx, pullloop.OriginalTopic(msg), stamp)
 }
 
 // applyHooks returns the messages that the user's hooks accept. As the client does, it ignores
@@ -125,7 +125,7 @@ func (m *member) applyHooks(queue *primitive.MessageQueue, msgs []*primitive.Mes
 
 // haveSameDecisions reports whether two messages can be handled in one context.
 func (m *member) haveSameDecisions(a, b *primitive.MessageExt) bool {
-	return m.driver.messages.stamper.SameDecisions(a.GetProperty(tracing.Key), b.GetProperty(tracing.Key))
+	return m.driver.messages.stamper.HaveSameDecisions(a.GetProperty(tracing.Key), b.GetProperty(tracing.Key))
 }
 
 // clientID returns a client ID in the client's format.

@@ -12,7 +12,7 @@ import (
 
 // Without the broker's filter, a member skips most messages. That does not allocate.
 func TestSkippingAllocatesNothing(t *testing.T) {
-	m := &member{calls: mq.NewCalls(nil, "stock", func(_ context.Context, topic string, s mq.Stamp) (bool, error) {
+	m := &member{handlerCalls: mq.NewCalls(nil, "stock", func(_ context.Context, topic string, s mq.Stamp) (bool, error) {
 		return topic != "orders" || s.Epoch != 1, nil
 	})}
 	msg := &primitive.MessageExt{Message: primitive.Message{Topic: "orders"}}

@@ -19,44 +19,44 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// ownsAll is a judge that owns every message.
-func ownsAll(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
+// ownsAllMessages is a judge that owns every message.
+func ownsAllMessages(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
 
-// ownsDecisions returns a judge that owns the messages with the given decisions.
-func ownsDecisions(text string) mq.Judge {
+// ownsMessagesWithDecisions returns a judge that owns the messages with the given decisions.
+func ownsMessagesWithDecisions(text string) mq.Judge {
 	return func(_ context.Context, _ string, s mq.Stamp) (bool, error) { return s.Text == text, nil }
 }
 
-// ledger records the bodies of the messages that a handler received, in order.
-type ledger struct {
-	mu    sync.Mutex
-	seen  map[string]int
-	order []string
+// messageRecorder records the bodies of the messages that a handler received, in order.
+type messageRecorder struct {
+	mu            sync.Mutex
+	countsByBody  map[string]int
+	bodiesInOrder []string
 }
 
-func (l *ledger) handle(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+func (l *messageRecorder) handle(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.seen == nil {
-		l.seen = map[string]int{}
+	if l.countsByBody == nil {
+		l.countsByBody = map[string]int{}
 	}
 	for _, m := range msgs {
-		l.seen[string(m.Body)]++
-		l.order = append(l.order, string(m.Body))
+		l.countsByBody[string(m.Body)]++
+		l.bodiesInOrder = append(l.bodiesInOrder, string(m.Body))
 	}
 	return consumer.ConsumeSuccess, nil
 }
 
-func (l *ledger) count() (different, handled int) {
+func (l *messageRecorder) count() (different, handled int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.seen), len(l.order)
+	return len(l.countsByBody), len(l.bodiesInOrder)
 }
 
 // memberKind is one of the two kinds of members.
 type memberKind struct {
-	name      string
-	queueLock bool
+	name          string
+	usesQueueLock bool
 }
 
 var memberKinds = []memberKind{{name: "no lock"}, {"queue lock", true}}
@@ -75,15 +75,15 @@ func forEachMemberKind(t *testing.T, test func(*testing.T, memberKind)) {
 // newDriver returns a driver of the group stock for the topic orders.
 func (k memberKind) newDriver(t *testing.T, s *rocketmq.Server, h rmq.Handler, options ...consumer.Option) *rmq.Driver {
 	t.Helper()
-	return k.newDriverOf(t, rmq.New(newTracer(t, "mail")), rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}, Options: options}, h)
+	return k.newDriverWithConfig(t, rmq.New(newTracer(t, "mail")), rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}, Options: options}, h)
 }
 
-func (k memberKind) newDriverOf(t *testing.T, m *rmq.Messages, c rmq.Config, h rmq.Handler) *rmq.Driver {
+func (k memberKind) newDriverWithConfig(t *testing.T, m *rmq.Messages, c rmq.Config, h rmq.Handler) *rmq.Driver {
 	t.Helper()
 	// The group is new. By default it would begin at the end of the queue and could miss messages
 	// that are sent while it looks up that offset.
 	c.Options = append([]consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)}, c.Options...)
-	c.QueueLock = k.queueLock
+	c.QueueLock = k.usesQueueLock
 	d, err := m.Driver(c)
 	if err != nil {
 		t.Fatal(err)
@@ -119,12 +119,12 @@ func leave(t *testing.T, m mq.Member) {
 // sender sends messages to the topic orders.
 type sender struct{ rocketmqclient.Producer }
 
-var senders atomic.Int64
+var senderCounter atomic.Int64
 
 func newSender(t *testing.T, s *rocketmq.Server) sender {
 	t.Helper()
 	p, err := rocketmqclient.NewProducer(producer.WithNsResolver(primitive.NewPassthroughResolver([]string{s.NameServerAddr()})),
-		producer.WithSendMsgTimeout(eventually.Limit), producer.WithGroupName("senders"), producer.WithInstanceName(fmt.Sprint("sender", senders.Add(1))))
+		producer.WithSendMsgTimeout(eventually.Limit), producer.WithGroupName("senders"), producer.WithInstanceName(fmt.Sprint("sender", senderCounter.Add(1))))
 	if err != nil {
 		t.Fatal(err)
 	}

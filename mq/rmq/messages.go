@@ -48,9 +48,9 @@ func WithHistory(history func() *mq.History) Option {
 // applies.
 func WithPropagator(p propagation.TextMapPropagator) Option {
 	return option(func(c config) config {
-		c.stamp.Propagator, c.stamp.Fields = p, nil
+		c.stamp.Propagator, c.stamp.PropagatorFields = p, nil
 		if p != nil {
-			c.stamp.Fields = p.Fields()
+			c.stamp.PropagatorFields = p.Fields()
 		}
 		return c
 	})
@@ -97,9 +97,9 @@ func (m *Messages) Stamp(ctx context.Context, msg *primitive.Message) context.Co
 		return ctx
 	}
 	if m.attributes == nil {
-		return m.stamper.Stamp(ctx, msg.Topic, carrier{msg}, nil)
+		return m.stamper.Stamp(ctx, msg.Topic, propertyCarrier{msg}, nil)
 	}
-	return m.stamper.Stamp(ctx, msg.Topic, carrier{msg}, func() sdk.Attributes { return m.attributes(msg) })
+	return m.stamper.Stamp(ctx, msg.Topic, propertyCarrier{msg}, func() sdk.Attributes { return m.attributes(msg) })
 }
 
 // Receive continues the request of a received message, or begins one. Call it before you handle the
@@ -109,7 +109,7 @@ func (m *Messages) Stamp(ctx context.Context, msg *primitive.Message) context.Co
 //
 // A transaction listener receives no context. It can get one from the message in the same way.
 func (m *Messages) Receive(ctx context.Context, msg *primitive.Message) (context.Context, *tracing.Trail) {
-	return m.stamper.Receive(ctx, carrier{msg})
+	return m.stamper.Receive(ctx, propertyCarrier{msg})
 }
 
 func (m *Messages) client() *sdk.Client { return m.stamper.Tracer().Client() }

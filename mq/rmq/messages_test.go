@@ -21,15 +21,15 @@ import (
 // A message that is sent again gets the current properties and keeps none of the previous ones.
 func TestMessageSentAgain(t *testing.T) {
 	busy := newTracer(t, "web", channel("a", 0, "stock"))
-	quiet := newTracer(t, "web", idle("a", "stock"))
-	now := history(t, oneEpoch)
+	quiet := newTracer(t, "web", idleChannel("a", "stock"))
+	now := history(t, historyWithOneEpoch)
 	newest := rmq.WithHistory(func() *mq.History { return now })
 	inBusy, inQuiet := rmq.New(busy, newest, rmq.WithPropagator(standardPropagator)), rmq.New(quiet, newest, rmq.WithPropagator(standardPropagator))
 	request, _ := busy.Receive(tracedContext(t.Context(), 7), "#7~a:b:16", true)
 	request = tracing.ContextWithBaggage(request, "#7~a:b:16")
 
 	msg := message()
-	own := sorted(msg.GetProperties())
+	own := sortedProperties(msg.GetProperties())
 	for range 3 {
 		inBusy.Stamp(request, msg)
 	}
@@ -37,10 +37,10 @@ func TestMessageSentAgain(t *testing.T) {
 		"baggage=bluegreen=#7~a:b:16", "bg_e=1.aaaaaaaa", "bluegreen=#7~a:b:16", "order=4711",
 		"traceparent=00-01020307000000000000000000000000-0700000000000000-01",
 	}
-	if got := sorted(msg.GetProperties()); !slices.Equal(got, want) {
+	if got := sortedProperties(msg.GetProperties()); !slices.Equal(got, want) {
 		t.Errorf("in a request: %q, want %q", got, want)
 	}
-	now = history(t, twoEpochs)
+	now = history(t, historyWithTwoEpochs)
 	inBusy.Stamp(request, msg)
 	if got := msg.GetProperty(mq.KeyEpoch); got != "2.bbbbbbbb" {
 		t.Errorf("epoch %q, want the newest", got)
@@ -50,9 +50,9 @@ func TestMessageSentAgain(t *testing.T) {
 	if got := msg.GetProperty(mq.KeyEpoch); got != "" {
 		t.Errorf("epoch %q without a history", got)
 	}
-	now = history(t, twoEpochs)
+	now = history(t, historyWithTwoEpochs)
 	inQuiet.Stamp(t.Context(), msg)
-	if got := sorted(msg.GetProperties()); !slices.Equal(got, own) {
+	if got := sortedProperties(msg.GetProperties()); !slices.Equal(got, own) {
 		t.Errorf("outside of a request, no channel active: %q, want %q", got, own)
 	}
 }
@@ -94,7 +94,7 @@ func (o fixedPropagator) Fields() (keys []string) {
 // properties arrive unchanged.
 func TestInvalidOrOversizedPropertiesAreOmitted(t *testing.T) {
 	messages := func(p propagation.TextMapPropagator) *rmq.Messages {
-		return rmq.New(newTracer(t, "web", channel("a", 0, "stock")), withHistory(history(t, oneEpoch)), rmq.WithPropagator(p))
+		return rmq.New(newTracer(t, "web", channel("a", 0, "stock")), withHistory(history(t, historyWithOneEpoch)), rmq.WithPropagator(p))
 	}
 	const limit = 1<<15 - 1 - 2048
 	for _, c := range []struct {
@@ -143,7 +143,7 @@ func receivedProperties(msg *primitive.Message) map[string]string {
 // For every propagator, the message's own properties arrive, and there are no properties that were
 // not set.
 func TestOwnPropertiesArriveUnchanged(t *testing.T) {
-	tracer, h := newTracer(t, "web", channel("a", 50, "stock")), history(t, oneEpoch)
+	tracer, h := newTracer(t, "web", channel("a", 50, "stock")), history(t, historyWithOneEpoch)
 	property.Check(t, func(t *rapid.T) {
 		set := fixedPropagator(rapid.MapOfN(rapid.StringMatching(`[a-z\x01\x02-]{1,8}`), rapid.StringMatching(`[a-z\x01\x02 =%-]{0,20}`), 0, 5).Draw(t, "set"))
 		delete(set, tracing.Key)
@@ -165,7 +165,7 @@ func TestOwnPropertiesArriveUnchanged(t *testing.T) {
 // The consumer continues the producer's trace and decisions.
 func TestReceive(t *testing.T) {
 	sender := rmq.New(newTracer(t, "web", channel("a", 50, "stock"), channel("b", 50, "pay")), rmq.WithPropagator(standardPropagator))
-	drained := []*sdk.Channel{channel("a", 0, "stock"), channel("b", 50, "pay"), idle("c", "old")}
+	drained := []*sdk.Channel{channel("a", 0, "stock"), channel("b", 50, "pay"), idleChannel("c", "old")}
 	for i := range drained {
 		drained[i].Revision = 20
 	}
@@ -182,7 +182,7 @@ func TestReceive(t *testing.T) {
 		{"own colour", sdk.Identity{Service: "pay", Color: sdk.Green}, "#7~a:g:17~b:b:17", "#7~a:g:17~b:g:17", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			tracer := newTracerOf(t, c.self, drained...)
+			tracer := newTracerWithIdentity(t, c.self, drained...)
 			receiver := rmq.New(tracer, rmq.WithPropagator(standardPropagator))
 			msg := message()
 			request, _ := tracing.New(newTracer(t, "web").Client()).Receive(tracedContext(t.Context(), 7), c.text, true)
@@ -229,11 +229,11 @@ func TestReceiveUnreadableMessage(t *testing.T) {
 
 // The owner of a message depends only on the producer's stamp, not on the decisions in the handler.
 func TestReceiveDoesNotChangeTheStamp(t *testing.T) {
-	h := history(t, oneEpoch)
+	h := history(t, historyWithOneEpoch)
 	msg := message()
 	ctx, _ := newTracer(t, "web", channel("a", 50, "stock")).Receive(t.Context(), "#7~a:b:17", true)
 	rmq.New(newTracer(t, "web", channel("a", 50, "stock")), withHistory(h)).Stamp(ctx, msg)
-	_, trail := rmq.New(newTracerOf(t, sdk.Identity{Service: "stock", Color: sdk.Green}, channel("a", 0, "stock"))).Receive(t.Context(), msg)
+	_, trail := rmq.New(newTracerWithIdentity(t, sdk.Identity{Service: "stock", Color: sdk.Green}, channel("a", 0, "stock"))).Receive(t.Context(), msg)
 	if d, _ := sdk.Find(trail.Decisions(), "a"); d.Color != sdk.Green {
 		t.Errorf("the handler is decided %v, want green", d.Color)
 	}
@@ -245,9 +245,9 @@ func TestReceiveDoesNotChangeTheStamp(t *testing.T) {
 
 // A send allocates a limited number of times, in addition to the client's allocations.
 func TestSendStaysWithinAllocationBudget(t *testing.T) {
-	busy, quiet := newTracer(t, "web", channel("a", 50, "stock")), newTracer(t, "web", idle("a", "stock"))
+	busy, quiet := newTracer(t, "web", channel("a", 50, "stock")), newTracer(t, "web", idleChannel("a", "stock"))
 	request, _ := busy.Start(t.Context(), nil)
-	epochs := withHistory(history(t, oneEpoch))
+	epochs := withHistory(history(t, historyWithOneEpoch))
 	for _, c := range []struct {
 		name     string
 		messages *rmq.Messages
@@ -272,8 +272,8 @@ func BenchmarkStamp(b *testing.B) {
 	tracer := newTracer(b, "web", channel("a", 50, "stock"))
 	ctx, _ := tracer.Start(b.Context(), nil)
 	for name, m := range map[string]*rmq.Messages{
-		"decided": rmq.New(tracer, withHistory(history(b, oneEpoch)), rmq.WithPropagator(nil)),
-		"traced":  rmq.New(tracer, withHistory(history(b, oneEpoch)), rmq.WithPropagator(standardPropagator)),
+		"decided": rmq.New(tracer, withHistory(history(b, historyWithOneEpoch)), rmq.WithPropagator(nil)),
+		"traced":  rmq.New(tracer, withHistory(history(b, historyWithOneEpoch)), rmq.WithPropagator(standardPropagator)),
 	} {
 		b.Run(name, func(b *testing.B) {
 			msg, ctx := message(), tracedContext(ctx, 7)

@@ -20,30 +20,30 @@ import (
 
 // orderChecker checks that each queue is handled in order, by one handler at a time.
 type orderChecker struct {
-	t       *testing.T
-	mu      sync.Mutex
-	next    map[int]int64
-	running map[int]bool
-	by      map[sdk.Color]int
+	t             *testing.T
+	mu            sync.Mutex
+	nextOffsets   map[int]int64
+	isQueueBusy   map[int]bool
+	countsByColor map[sdk.Color]int
 }
 
 func (s *orderChecker) handler(c sdk.Color, before func(sdk.Color)) rmq.Handler {
 	return func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		queue, offset := msgs[0].Queue.QueueId, msgs[0].QueueOffset
 		s.mu.Lock()
-		if s.running[queue] || offset != s.next[queue] {
-			s.t.Errorf("%v begins message %d of queue %d; want %d, and another handler runs: %t", c, offset, queue, s.next[queue], s.running[queue])
+		if s.isQueueBusy[queue] || offset != s.nextOffsets[queue] {
+			s.t.Errorf("%v begins message %d of queue %d; want %d, and another handler runs: %t", c, offset, queue, s.nextOffsets[queue], s.isQueueBusy[queue])
 		}
-		s.running[queue] = true
+		s.isQueueBusy[queue] = true
 		s.mu.Unlock()
 		before(c)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.running[queue] = false; offset%20 == 7 && msgs[0].ReconsumeTimes == 0 {
+		if s.isQueueBusy[queue] = false; offset%20 == 7 && msgs[0].ReconsumeTimes == 0 {
 			return consumer.SuspendCurrentQueueAMoment, nil
 		}
-		s.next[queue] = offset + 1
-		s.by[c]++
+		s.nextOffsets[queue] = offset + 1
+		s.countsByColor[c]++
 		return consumer.ConsumeSuccess, nil
 	}
 }
@@ -52,7 +52,7 @@ func (s *orderChecker) countHandledBy(colors ...sdk.Color) (n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range colors {
-		n += s.by[c]
+		n += s.countsByColor[c]
 	}
 	return n
 }
@@ -66,10 +66,10 @@ func (s *orderChecker) awaitProgress(c sdk.Color) {
 
 // The order of each queue holds through a migration, a release and an abort. The subscription keeps
 // its group, and the certificate waits for its handlers.
-func TestOrderThroughRelease(t *testing.T) {
+func TestOrderIsKeptDuringRelease(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, rocketmq.WithTopic("orders", 4))
-	seen := &orderChecker{t: t, next: map[int]int64{}, running: map[int]bool{}, by: map[sdk.Color]int{}}
+	f := newTestService(t, rocketmq.WithTopic("orders", 4))
+	seen := &orderChecker{t: t, nextOffsets: map[int]int64{}, isQueueBusy: map[int]bool{}, countsByColor: map[sdk.Color]int{}}
 	var stuck sync.RWMutex // locked while the handlers of blue block
 	var blue *rmq.Consumer
 	for _, c := range []sdk.Color{sdk.Green, sdk.Blue} {
@@ -116,15 +116,15 @@ func TestOrderThroughRelease(t *testing.T) {
 
 // A broadcasting consumer handles messages of all colours. It pauses while its colour is drained
 // and then catches up, also in a process that was started during that time.
-func TestBroadcastThroughRelease(t *testing.T) {
+func TestBroadcastCatchesUpAfterDrain(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 2), rocketmq.WithGroup("stock"), rocketmq.WithPropertyFilter())
-	source, h := openedSource(t, channel("a", 50, "stock")) // as if the subscription had been migrated before
+	source, h := newMigratedSource(t, channel("a", 50, "stock")) // as if the subscription had been migrated before
 	p, revision := newSender(t, s), int64(17)
 	var all []process
-	start := func(id sdk.Identity) *ledger {
+	start := func(id sdk.Identity) *messageRecorder {
 		id.Service = "stock"
-		tracer, box := newTracerFrom(t, id, source), &ledger{}
+		tracer, box := newTracerWithSource(t, id, source), &messageRecorder{}
 		c, err := rmq.NewPushConsumer(app{tracer}, consumer.WithGroupName("stock"), consumer.WithNameServer([]string{s.NameServerAddr()}),
 			consumer.WithConsumerModel(consumer.BroadCasting))
 		must(t, err)
@@ -136,14 +136,14 @@ func TestBroadcastThroughRelease(t *testing.T) {
 		ch := channel("a", 0, "stock")
 		revision++
 		ch.Revision, ch.Stage.Blue = revision, stage
-		put(t, source, sdk.ChannelDataID("a"), ch)
+		putDocument(t, source, sdk.ChannelDataID("a"), ch)
 		awaitReady(t, revision, all...)
 	}
 	send := func(seed int) {
 		_, err := p.SendSync(t.Context(), stampedMessages(h, fmt.Sprintf("#%d~a:b:17", seed), fmt.Sprintf("#%d~a:g:17", seed))...)
 		must(t, err)
 	}
-	await := func(want int, boxes ...*ledger) {
+	await := func(want int, boxes ...*messageRecorder) {
 		t.Helper()
 		for _, box := range boxes {
 			eventually.True(t, fmt.Sprint(want, " messages"), func() bool { n, _ := box.count(); return n >= want })

@@ -21,10 +21,14 @@ func newOption(apply func(*settings)) consumer.Option {
 }
 
 // WithoutQueueLock is an option of [NewPushConsumer] that turns [Config.QueueLock] off.
-func WithoutQueueLock() consumer.Option { return newOption(func(s *settings) { s.noLocks = true }) }
+func WithoutQueueLock() consumer.Option {
+	return newOption(func(s *settings) { s.disablesQueueLocks = true })
+}
 
 // WithoutBrokerFilter is an option of [NewPushConsumer] that sets [Config.NoBrokerFilter].
-func WithoutBrokerFilter() consumer.Option { return newOption(func(s *settings) { s.noFilter = true }) }
+func WithoutBrokerFilter() consumer.Option {
+	return newOption(func(s *settings) { s.disablesBrokerFilter = true })
+}
 
 // WithTLS is an option of [NewPushConsumer] and [Config.Options] that uses TLS with name servers and
 // brokers. The client's own option WithTls also does, but does not verify certificates.

@@ -13,7 +13,7 @@ func TestDriverHandlesPanicsOfTheClient(t *testing.T) {
 	own := 0
 	for _, handler := range []func(any){nil, func(any) { own++ }} {
 		primitive.PanicHandler = handler
-		d, err := rmq.New(newTracer(t, "mail")).Driver(options())
+		d, err := rmq.New(newTracer(t, "mail")).Driver(configWithOptions())
 		if err != nil {
 			t.Fatal(err)
 		}

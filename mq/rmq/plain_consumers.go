@@ -22,7 +22,7 @@ func (a *Admin) PlainConsumers(ctx context.Context) (map[string][]string, error)
 	found, errs := make([]map[string][]string, len(brokers)), make([]error, len(brokers))
 	var requests sync.WaitGroup
 	for i, b := range brokers {
-		requests.Go(func() { found[i], errs[i] = a.plainConsumersAt(ctx, b) })
+		requests.Go(func() { found[i], errs[i] = a.consumersWithoutSDK(ctx, b) })
 	}
 	requests.Wait()
 	all := map[string][]string{}
@@ -34,20 +34,20 @@ func (a *Admin) PlainConsumers(ctx context.Context) (map[string][]string, error)
 	return all, errors.Join(errs...)
 }
 
-func (a *Admin) plainConsumersAt(ctx context.Context, b remoting.Broker) (map[string][]string, error) {
+func (a *Admin) consumersWithoutSDK(ctx context.Context, b remoting.Broker) (map[string][]string, error) {
 	groups, err := a.cluster.GroupNames(ctx, b)
 	if err != nil {
 		return nil, err
 	}
 	found, firstErr := map[string][]string{}, error(nil)
 	for group := range groups {
-		ids, err := a.cluster.MembersAt(ctx, b, group)
+		ids, err := a.cluster.MembersOnBroker(ctx, b, group)
 		if err != nil && !remoting.IsRefusal(err) {
 			return found, err
 		}
 		firstErr = cmp.Or(firstErr, err) // the user may lack the right for single groups
 		for _, id := range ids {
-			if _, hasSDK := clientid.Process(id); !hasSDK {
+			if _, hasSDK := clientid.Parse(id); !hasSDK {
 				found[group] = append(found[group], id)
 			}
 		}

@@ -46,7 +46,7 @@ func TestConcurrentPrepare(t *testing.T) {
 }
 
 // A group with members is not moved, because it may already own messages.
-func TestSkipWithMembers(t *testing.T) {
+func TestSkipLeavesGroupsWithMembersUnchanged(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 4), rocketmq.WithGroup("stock"))
 	a := newAdmin(t, s)
@@ -56,8 +56,8 @@ func TestSkipWithMembers(t *testing.T) {
 	newSender(t, s).send(t, "a:b:17", numberedBodies("after", 20)...)
 	member := remoting.NewCluster([]string{s.NameServerAddr()}, remoting.Options{})
 	defer member.Close()
-	beat := remoting.Heartbeat{ClientID: "10.0.0.7@one", Group: "stock__blue", FromWhere: "CONSUME_FROM_FIRST_OFFSET"}
-	if err := member.Beat(t.Context(), remoting.Broker{Name: "broker-a", Addr: s.BrokerAddr()}, beat); err != nil {
+	beat := remoting.Heartbeat{ClientID: "10.0.0.7@one", Group: "stock__blue", ConsumeFromWhere: "CONSUME_FROM_FIRST_OFFSET"}
+	if err := member.SendHeartbeat(t.Context(), remoting.Broker{Name: "broker-a", Addr: s.BrokerAddr()}, beat); err != nil {
 		t.Fatal(err)
 	}
 	if err := a.Skip(t.Context(), stockOrders); err != nil {
@@ -82,7 +82,7 @@ func TestPrepareCopiesAttributes(t *testing.T) {
 }
 
 // RocketMQ 4 refuses the name of the newer retry topic, and has its own flag to delete offsets.
-func TestEndLaneOnVersion4(t *testing.T) {
+func TestEndLaneOnRocketMQ4(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock__lane_f-1"))
 	s.Control(remoting.ReqDeleteTopicBroker, func(r rocketmq.Request) rocketmq.Verdict {
 		return rocketmq.Verdict{Refuse: strings.Contains(r.Fields["topic"], "+"), Code: 1, Remark: "The specified topic contains illegal characters"}

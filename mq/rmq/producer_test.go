@@ -23,12 +23,12 @@ type producers struct {
 	transaction rocketmq.TransactionProducer
 }
 
-var errOther = errors.New("another result than the client's")
+var errUnexpectedResult = errors.New("another result than the client's")
 
-// resultOf returns the client's error, or errOther if the client's result did not arrive.
-func resultOf(came bool, err error) error {
+// checkSendResult returns the client's error, or errUnexpectedResult if the client's result did not arrive.
+func checkSendResult(came bool, err error) error {
 	if err == nil && !came {
-		return errOther
+		return errUnexpectedResult
 	}
 	return err
 }
@@ -37,7 +37,7 @@ func resultOf(came bool, err error) error {
 func sendAsync(ctx context.Context, p producers, msgs ...*primitive.Message) error {
 	done := make(chan error, 1)
 	err := p.plain.SendAsync(ctx, func(_ context.Context, got *primitive.SendResult, err error) {
-		done <- resultOf(got != nil, err)
+		done <- checkSendResult(got != nil, err)
 	}, msgs...)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ var sendForms = []struct {
 }{
 	{"sync", "sync", 1, func(ctx context.Context, p producers) error {
 		got, err := p.plain.SendSync(ctx, message())
-		return resultOf(got.MsgID != "", err)
+		return checkSendResult(got.MsgID != "", err)
 	}},
 	{"batch", "sync", 3, func(ctx context.Context, p producers) error {
 		_, err := p.plain.SendSync(ctx, message(), message(), message())
@@ -80,12 +80,12 @@ var sendForms = []struct {
 	{"one-way batch", "one-way", 2, func(ctx context.Context, p producers) error { return p.plain.SendOneWay(ctx, message(), message()) }},
 	{"request", "request", 1, func(ctx context.Context, p producers) error {
 		got, err := p.plain.Request(ctx, time.Second, message())
-		return resultOf(got == reply, err)
+		return checkSendResult(got == reply, err)
 	}},
 	{"request async", "request-async", 1, func(ctx context.Context, p producers) error {
 		done := make(chan error, 1)
 		err := p.plain.RequestAsync(ctx, time.Second, func(_ context.Context, got *primitive.Message, err error) {
-			done <- resultOf(got == reply, err)
+			done <- checkSendResult(got == reply, err)
 		}, message())
 		if err != nil {
 			return err
@@ -94,12 +94,12 @@ var sendForms = []struct {
 		case err := <-done:
 			return err
 		default:
-			return errOther // a real client reports a missing reply after up to 10 minutes
+			return errUnexpectedResult // a real client reports a missing reply after up to 10 minutes
 		}
 	}},
 	{"transaction", "transaction", 1, func(ctx context.Context, p producers) error {
 		got, err := p.transaction.SendMessageInTransaction(ctx, message())
-		return resultOf(got != nil && got.State == primitive.CommitMessageState, err)
+		return checkSendResult(got != nil && got.State == primitive.CommitMessageState, err)
 	}},
 }
 
@@ -109,7 +109,7 @@ func TestEverySendFormCarriesTheRequest(t *testing.T) {
 	for _, form := range sendForms {
 		t.Run(form.name, func(t *testing.T) {
 			f := newFakeProducer(rocketmq.Producer.RequestAsync)
-			messages := rmq.New(tracer, withHistory(history(t, oneEpoch)), rmq.WithPropagator(standardPropagator))
+			messages := rmq.New(tracer, withHistory(history(t, historyWithOneEpoch)), rmq.WithPropagator(standardPropagator))
 			p := producers{messages.Producer(f), messages.TransactionProducer(f)}
 
 			ctx, trail := tracer.Receive(tracedContext(t.Context(), 7), "#7~a:b:16", true)
@@ -119,14 +119,14 @@ func TestEverySendFormCarriesTheRequest(t *testing.T) {
 			if err := form.send(t.Context(), p); err != nil {
 				t.Fatal(err)
 			}
-			if len(f.calls) != 2 || f.calls[0].form != form.call || len(f.calls[0].messages) != form.messages {
+			if len(f.calls) != 2 || f.calls[0].sendForm != form.call || len(f.calls[0].messages) != form.messages {
 				t.Fatalf("the client got %+v", f.calls)
 			}
 			for _, got := range f.calls[0].messages {
 				checkSent(t, got, trail.Text(), "1.aaaaaaaa", "00-01020307000000000000000000000000-0700000000000000-01")
 			}
 			for _, got := range f.calls[1].messages {
-				if color(t, got) != sdk.Green || got[mq.KeyEpoch] != "1.aaaaaaaa" || got["traceparent"] != "" {
+				if messageColor(t, got) != sdk.Green || got[mq.KeyEpoch] != "1.aaaaaaaa" || got["traceparent"] != "" {
 					t.Errorf("outside of a request: %v", got)
 				}
 			}
@@ -193,7 +193,7 @@ func TestNewRequestsFollowTheShare(t *testing.T) {
 	}
 	blue := 0
 	for _, got := range f.properties() {
-		if color(t, got) == sdk.Blue {
+		if messageColor(t, got) == sdk.Blue {
 			blue++
 		}
 	}
@@ -228,11 +228,11 @@ func TestMessagesOfOneTraceGetOneColour(t *testing.T) {
 
 // A producer of a service in the channel sends messages in its own colour.
 func TestProducerInChannelUsesItsOwnColour(t *testing.T) {
-	messages := rmq.New(newTracerOf(t, sdk.Identity{Service: "stock", Color: sdk.Blue}, channel("a", 50, "stock")))
+	messages := rmq.New(newTracerWithIdentity(t, sdk.Identity{Service: "stock", Color: sdk.Blue}, channel("a", 50, "stock")))
 	for range 20 {
 		msg := message()
 		messages.Stamp(t.Context(), msg)
-		if got := color(t, msg.GetProperties()); got != sdk.Blue {
+		if got := messageColor(t, msg.GetProperties()); got != sdk.Blue {
 			t.Fatalf("decided %v", got)
 		}
 	}
@@ -252,7 +252,7 @@ func TestNewRequestIsDecidedByAttributes(t *testing.T) {
 	for range 20 {
 		msg := message()
 		messages.Stamp(t.Context(), msg)
-		if got := color(t, msg.GetProperties()); got != sdk.Blue {
+		if got := messageColor(t, msg.GetProperties()); got != sdk.Blue {
 			t.Fatalf("decided %v, want the entry rule's blue", got)
 		}
 	}
@@ -275,7 +275,7 @@ func TestMissingDecisionIsAddedOnSend(t *testing.T) {
 	if !ok || d.Reason != sdk.Late {
 		t.Errorf("decided %+v, want late", d)
 	}
-	if got := color(t, first.GetProperties()); got != d.Color || first.GetProperty(tracing.Key) != second.GetProperty(tracing.Key) {
+	if got := messageColor(t, first.GetProperties()); got != d.Color || first.GetProperty(tracing.Key) != second.GetProperty(tracing.Key) {
 		t.Errorf("sent as %q and %q, the request is %v", first.GetProperty(tracing.Key), second.GetProperty(tracing.Key), d.Color)
 	}
 }

@@ -17,22 +17,22 @@ const (
 	maxPropertyBytes      = maxWirePropertyBytes - reservedPropertyBytes
 )
 
-// separators are the bytes between names, values and properties. Names and values cannot contain
+// propertySeparators are the bytes between names, values and properties. Names and values cannot contain
 // them.
-const separators = "\x01\x02"
+const propertySeparators = "\x01\x02"
 
-// carrier adapts a message to [stamp.Message].
-type carrier struct{ *primitive.Message }
+// propertyCarrier adapts a message to [stamp.Message].
+type propertyCarrier struct{ *primitive.Message }
 
-var _ stamp.Message = carrier{}
+var _ stamp.Message = propertyCarrier{}
 
 // Get implements propagation.TextMapCarrier.
-func (c carrier) Get(key string) string { return c.GetProperty(key) }
+func (c propertyCarrier) Get(key string) string { return c.GetProperty(key) }
 
 // Set implements propagation.TextMapCarrier. It removes the property if the value is empty or if
 // the key or the value contains a separator. So no property of an earlier send remains.
-func (c carrier) Set(key, value string) {
-	if value == "" || strings.ContainsAny(value, separators) || strings.ContainsAny(key, separators) {
+func (c propertyCarrier) Set(key, value string) {
+	if value == "" || strings.ContainsAny(value, propertySeparators) || strings.ContainsAny(key, propertySeparators) {
 		c.RemoveProperty(key)
 		return
 	}
@@ -40,7 +40,7 @@ func (c carrier) Set(key, value string) {
 }
 
 // Keys implements propagation.TextMapCarrier.
-func (c carrier) Keys() []string {
+func (c propertyCarrier) Keys() []string {
 	properties := c.GetProperties()
 	keys := make([]string, 0, len(properties))
 	for k := range properties {
@@ -49,11 +49,11 @@ func (c carrier) Keys() []string {
 	return keys
 }
 
-// Excess implements [stamp.Message]. It returns the excess in encoded bytes.
-func (c carrier) Excess() int {
+// SizeOverLimit implements [stamp.Message]. It returns the excess in encoded bytes.
+func (c propertyCarrier) SizeOverLimit() int {
 	size := -maxPropertyBytes
 	for k, v := range c.GetProperties() {
-		size += len(k) + len(v) + len(separators)
+		size += len(k) + len(v) + len(propertySeparators)
 	}
 	return max(0, size)
 }

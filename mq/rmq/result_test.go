@@ -29,9 +29,9 @@ func testErrorWithConsumeSuccessIsNotRetried(t *testing.T, k memberKind) {
 		return next(ctx, req, reply)
 	})
 	c := rmq.Config{Group: "stock", NameServers: []string{s.NameServerAddr()}, Options: []consumer.Option{intercept}}
-	m := join(t, k.newDriverOf(t, rmq.New(newLoggingTracer(t, log)), c, func(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	m := join(t, k.newDriverWithConfig(t, rmq.New(newLoggingTracer(t, log)), c, func(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		return consumer.ConsumeSuccess, errors.New("the handler failed")
-	}), "stock", ownsAll)
+	}), "stock", ownsAllMessages)
 	newSender(t, s).send(t, "", "intercepted", "handled")
 	eventually.True(t, "both have failed", func() bool { return m.Stats() == mq.MemberStats{Owned: 2, Failed: 2} })
 	leave(t, m)

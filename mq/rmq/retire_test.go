@@ -26,8 +26,8 @@ import (
 
 var checkout = handover.Target{Channel: "a"}
 
-// fleet is the service stock in the channel a, with an operator.
-type fleet struct {
+// testService is the service stock in the channel a, with an operator.
+type testService struct {
 	t        *testing.T
 	server   *rocketmq.Server
 	memory   *store.Memory
@@ -36,9 +36,9 @@ type fleet struct {
 	log      logBuffer
 }
 
-func newFleet(t *testing.T, opts ...rocketmq.Option) *fleet {
+func newTestService(t *testing.T, opts ...rocketmq.Option) *testService {
 	t.Helper()
-	f := &fleet{t: t, server: rocketmq.RunT(t, append(opts, rocketmq.WithGroup("stock"))...), memory: store.NewMemory()}
+	f := &testService{t: t, server: rocketmq.RunT(t, append(opts, rocketmq.WithGroup("stock"))...), memory: store.NewMemory()}
 	f.operator = store.New(f.memory, store.WithSettle(0), store.WithQuiet(0), store.WithPoll(10*time.Millisecond))
 	_, err := f.operator.Create(t.Context(), "a", []string{"stock"})
 	must(t, errors.Join(err, f.operator.SetJitter(t.Context(), time.Millisecond)))
@@ -53,7 +53,7 @@ func must(t *testing.T, err error) {
 }
 
 // start starts a process and waits until it has reported its consumer.
-func (f *fleet) start(color sdk.Color, h rmq.Handler, opts ...consumer.Option) *rmq.Consumer {
+func (f *testService) start(color sdk.Color, h rmq.Handler, opts ...consumer.Option) *rmq.Consumer {
 	f.t.Helper()
 	client := sdktest.NewClient(f.t, sdk.Identity{Service: "stock", Color: color}, f.memory,
 		sdk.WithLogger(slog.New(slog.NewTextHandler(&f.log, nil))), sdk.WithReporter(f.memory.Reporter()), sdk.WithJitter(func(time.Duration) time.Duration { return 0 }))
@@ -71,19 +71,19 @@ func (f *fleet) start(color sdk.Color, h rmq.Handler, opts ...consumer.Option) *
 	return c
 }
 
-func (f *fleet) stopAll() {
+func (f *testService) stopAll() {
 	for _, c := range f.clients {
 		sdktest.Shutdown(f.t, c)
 	}
 	f.clients = nil
 }
 
-func (f *fleet) handover(opts ...handover.Option) *handover.Handover {
+func (f *testService) handover(opts ...handover.Option) *handover.Handover {
 	return handover.New(f.operator, newAdmin(f.t, f.server),
 		append([]handover.Option{handover.WithSettle(0), handover.WithPoll(5 * time.Millisecond), handover.WithTimeout(eventually.Limit)}, opts...)...)
 }
 
-func (f *fleet) migrate() {
+func (f *testService) migrate() {
 	f.t.Helper()
 	_, err := f.handover().Prepare(f.t.Context(), checkout)
 	must(f.t, err)
@@ -91,7 +91,7 @@ func (f *fleet) migrate() {
 	must(f.t, err)
 }
 
-func (f *fleet) history() *mq.History {
+func (f *testService) history() *mq.History {
 	f.t.Helper()
 	doc, err := f.memory.Load(f.t.Context(), mq.DataID)
 	must(f.t, err)
@@ -100,7 +100,7 @@ func (f *fleet) history() *mq.History {
 
 // runUntilBlocked runs a step until ten of its checks have named the unavailable broker-b. It calls unblock
 // and returns the result of the step.
-func (f *fleet) runUntilBlocked(step func(*handover.Handover) error, unblock func()) error {
+func (f *testService) runUntilBlocked(step func(*handover.Handover) error, unblock func()) error {
 	f.t.Helper()
 	checks := 0
 	err := step(f.handover(handover.WithObserver(func(e handover.Event) {
@@ -117,7 +117,7 @@ func (f *fleet) runUntilBlocked(step func(*handover.Handover) error, unblock fun
 	return err
 }
 
-func (f *fleet) retire(h *handover.Handover) error {
+func (f *testService) retire(h *handover.Handover) error {
 	_, err := h.Retire(f.t.Context(), checkout)
 	return err
 }
@@ -126,14 +126,14 @@ func (f *fleet) retire(h *handover.Handover) error {
 // history or the reports of the processes know the broker.
 func TestRetireWaitsForBroker(t *testing.T) {
 	t.Parallel()
-	for name, forget := range map[string]func(*fleet, rmq.Handler){
-		"known from the history": func(f *fleet, h rmq.Handler) {
+	for name, forget := range map[string]func(*testService, rmq.Handler){
+		"known from the history": func(f *testService, h rmq.Handler) {
 			f.stopAll()
 			f.server.Brokers()[1].Down(true)
 			f.start(sdk.Blue, h)
 			f.start(sdk.Green, h)
 		},
-		"known from reports": func(f *fleet, _ rmq.Handler) {
+		"known from reports": func(f *testService, _ rmq.Handler) {
 			old := f.history()
 			old.Brokers = nil // as an earlier release writes it
 			doc, err := old.Document()
@@ -144,12 +144,12 @@ func TestRetireWaitsForBroker(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f, box := newFleet(t, rocketmq.WithBrokers(2), rocketmq.WithTopic("orders", 1), rocketmq.WithDelayLevels(time.Hour)), &ledger{}
+			f, box := newTestService(t, rocketmq.WithBrokers(2), rocketmq.WithTopic("orders", 1), rocketmq.WithDelayLevels(time.Hour)), &messageRecorder{}
 			f.start(sdk.Blue, box.handle)
 			f.start(sdk.Green, box.handle)
 			f.migrate()
 			p := newSender(t, f.server)
-			for _, m := range stampedMessages(f.history(), repeatTexts(10, "#7~a:b:1")...) {
+			for _, m := range stampedMessages(f.history(), repeatStrings(10, "#7~a:b:1")...) {
 				_, err := p.SendSync(t.Context(), m.WithDelayTimeLevel(1))
 				must(t, err)
 			}
@@ -171,11 +171,11 @@ func TestRetireWaitsForBroker(t *testing.T) {
 }
 
 // The operator declares a broker gone, once for all later steps.
-func TestGoneBrokerNoLongerBlocks(t *testing.T) {
+func TestBrokerDeclaredGoneDoesNotBlock(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, rocketmq.WithBrokers(2), rocketmq.WithTopic("orders", 1))
-	f.start(sdk.Blue, (&ledger{}).handle)
-	f.start(sdk.Green, (&ledger{}).handle)
+	f := newTestService(t, rocketmq.WithBrokers(2), rocketmq.WithTopic("orders", 1))
+	f.start(sdk.Blue, (&messageRecorder{}).handle)
+	f.start(sdk.Green, (&messageRecorder{}).handle)
 	f.migrate()
 	f.server.Brokers()[1].Down(true)
 	status, err := f.handover().Status(t.Context(), checkout)
@@ -192,10 +192,10 @@ func TestGoneBrokerNoLongerBlocks(t *testing.T) {
 // topic does not exist. It does not wait for a broker on which the topic was deleted.
 func TestEndLaneWaitsForBroker(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, rocketmq.WithBrokers(2))
+	f := newTestService(t, rocketmq.WithBrokers(2))
 	b := f.server.Brokers()[1]
 	b.CreateTopic("orders", 1)
-	f.start(sdk.Blue, (&ledger{}).handle)
+	f.start(sdk.Blue, (&messageRecorder{}).handle)
 	_, err := f.operator.SetLane(t.Context(), "f-1", sdk.Lane{Services: []string{"stock"}})
 	must(t, errors.Join(err, f.handover().Lanes(t.Context())))
 	must(t, errors.Join(f.operator.CloseLane(t.Context(), "f-1"), f.handover().Lanes(t.Context())))
@@ -208,13 +208,13 @@ func TestEndLaneWaitsForBroker(t *testing.T) {
 		_, err := c.Call(t.Context(), b.BrokerAddr(), remoting.ReqDeleteTopicBroker, map[string]string{"topic": "orders"}, nil)
 		must(t, err)
 	}))
-	if slices.Contains(b.Groups(), inLane) {
-		t.Errorf("broker-b still has the group %s", inLane)
+	if slices.Contains(b.Groups(), laneGroup) {
+		t.Errorf("broker-b still has the group %s", laneGroup)
 	}
 }
 
 // A broker that becomes unavailable between two requests of a check does not count as empty.
-func TestDelayedAtUnlistedBroker(t *testing.T) {
+func TestDelayedFailsForUnlistedBroker(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithBrokers(2))
 	s.Brokers()[1].Down(true)
@@ -225,7 +225,7 @@ func TestDelayedAtUnlistedBroker(t *testing.T) {
 }
 
 // Messages wait in queues that cannot be read at the moment.
-func TestLookAtUnreadableQueues(t *testing.T) {
+func TestBacklogIncludesUnreadableQueues(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 2), rocketmq.WithGroup("stock"))
 	newSender(t, s).send(t, "", numberedBodies("order", 4)...)
@@ -239,7 +239,7 @@ func TestLookAtUnreadableQueues(t *testing.T) {
 // afterwards, the base group logs it; without the epoch, the base group handles it.
 func TestRetireWithDeadLetters(t *testing.T) {
 	t.Parallel()
-	f, box := newFleet(t, rocketmq.WithTopic("orders", 1), rocketmq.WithPropertyFilter()), &ledger{}
+	f, box := newTestService(t, rocketmq.WithTopic("orders", 1), rocketmq.WithPropertyFilter()), &messageRecorder{}
 	for _, c := range sdk.Colors {
 		f.start(c, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 			if of, _ := primitive.GetConsumerCtx(ctx); of.ConsumerGroup != "stock" {
@@ -265,7 +265,7 @@ func TestRetireWithDeadLetters(t *testing.T) {
 	must(t, f.retire(f.handover(handover.WithoutDeadLetterCheck())))
 	eventually.True(t, "the warning", func() bool {
 		send()
-		return f.log.count("has ended; to send a dead letter again") > 0
+		return f.log.count("retired consumer group; to resend a dead letter") > 0
 	})
 	letter.RemoveProperty(mq.KeyEpoch)
 	send()

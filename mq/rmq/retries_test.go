@@ -60,14 +60,14 @@ func testRetriesInSeveralQueues(t *testing.T, k memberKind) {
 			if narrow {
 				s.CreateTopic("%RETRY%stock__blue", 1)
 			}
-			again := &ledger{}
+			again := &messageRecorder{}
 			d := k.newDriver(t, s, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 				if msgs[0].ReconsumeTimes == 0 {
 					return consumer.ConsumeRetryLater, nil
 				}
 				return again.handle(ctx, msgs...)
 			})
-			join(t, d, "stock__blue", ownsAll)
+			join(t, d, "stock__blue", ownsAllMessages)
 			newSender(t, s).send(t, "", numberedBodies("order", messages)...)
 			eventually.True(t, "all come again", func() bool { n, _ := again.count(); return n == messages })
 		})
@@ -75,7 +75,7 @@ func testRetriesInSeveralQueues(t *testing.T, k memberKind) {
 }
 
 // A group with gRPC members has its retries in separate topics, with one of two names.
-func TestRetriesOfProxies(t *testing.T) {
+func TestProxyRetryTopicsAreCounted(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"))
 	a := newAdmin(t, s)
@@ -102,8 +102,8 @@ func testBinaryHeaders(t *testing.T, k memberKind) {
 	if err := newAdmin(t, s).Prepare(t.Context(), stockOrders); err != nil {
 		t.Fatal(err)
 	}
-	box := &ledger{}
-	join(t, k.newDriver(t, s, box.handle), "stock__blue", ownsAll)
+	box := &messageRecorder{}
+	join(t, k.newDriver(t, s, box.handle), "stock__blue", ownsAllMessages)
 	newSender(t, s).send(t, "", numberedBodies("order", 20)...)
 	eventually.True(t, "all are handled", func() bool { n, _ := box.count(); return n == 20 })
 }
@@ -152,7 +152,7 @@ func TestLongGroupNames(t *testing.T) {
 
 // If a broker refuses to create a group for another reason than missing permissions, Prepare does
 // not assume that the group exists.
-func TestPrepareRefused(t *testing.T) {
+func TestPrepareFailsIfBrokerRefusesGroup(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name    string

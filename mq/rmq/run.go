@@ -20,9 +20,9 @@ const resolveInterval = 30 * time.Second
 func (d *Driver) Run(history *mq.Follower, opts ...mq.RunnerOption) (*mq.Runner, error) {
 	switch {
 	case len(d.Topics()) == 0:
-		return nil, fmt.Errorf("group %s runs without a subscription", d.config.Group)
+		return nil, fmt.Errorf("group %s has no subscription; call Subscribe before Run", d.config.Group)
 	case !d.follower.CompareAndSwap(nil, history):
-		return nil, fmt.Errorf("group %s already runs", d.config.Group)
+		return nil, fmt.Errorf("the driver of group %s is already running; call Run only once", d.config.Group)
 	}
 	return d.run(history, opts), nil
 }
@@ -32,7 +32,7 @@ func (d *Driver) run(history *mq.Follower, opts []mq.RunnerOption) *mq.Runner {
 	d.mu.Lock()
 	d.hasJoined = true
 	d.mu.Unlock()
-	d.fixBroadcastStart()
+	d.pinBroadcastStartOffsets()
 	if d.settings.resolver != nil {
 		d.background.Go(d.followResolver)
 	}

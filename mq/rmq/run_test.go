@@ -86,17 +86,17 @@ func TestPrepareAfterMoreQueues(t *testing.T) {
 	}
 }
 
-// handledBy contains the process and the group that handled a message.
-type handledBy struct {
+// handlerIdentity contains the process and the group that handled a message.
+type handlerIdentity struct {
 	process sdk.Color
 	group   string
 }
 
-// journal records which processes handled each message.
-type journal struct {
-	mu  sync.Mutex
-	all map[string][]handledBy
-	rpc map[string]sdk.Color // colour that the handler's own calls would use
+// handlerLog records which processes handled each message.
+type handlerLog struct {
+	mu             sync.Mutex
+	handlersByBody map[string][]handlerIdentity
+	callColors     map[string]sdk.Color // colour that the handler's own calls would use
 }
 
 // process is one consumer of the topic orders.
@@ -105,16 +105,16 @@ type process struct {
 	runner *mq.Runner
 }
 
-func (j *journal) start(t *testing.T, k memberKind, s *rocketmq.Server, source sdk.Source, color sdk.Color) process {
+func (j *handlerLog) start(t *testing.T, k memberKind, s *rocketmq.Server, source sdk.Source, color sdk.Color) process {
 	t.Helper()
 	return startProcess(t, k, s, source, color, func(ctx context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		c, _ := primitive.GetConsumerCtx(ctx)
 		j.mu.Lock()
 		defer j.mu.Unlock()
 		for _, m := range msgs {
-			j.all[string(m.Body)] = append(j.all[string(m.Body)], handledBy{color, c.ConsumerGroup})
+			j.handlersByBody[string(m.Body)] = append(j.handlersByBody[string(m.Body)], handlerIdentity{color, c.ConsumerGroup})
 			for _, d := range tracing.FromContext(ctx).Decisions() {
-				j.rpc[string(m.Body)] = d.Color
+				j.callColors[string(m.Body)] = d.Color
 			}
 		}
 		return consumer.ConsumeSuccess, nil
@@ -123,16 +123,16 @@ func (j *journal) start(t *testing.T, k memberKind, s *rocketmq.Server, source s
 
 func startProcess(t *testing.T, k memberKind, s *rocketmq.Server, source sdk.Source, color sdk.Color, handle rmq.Handler) process {
 	t.Helper()
-	return startProcessOf(t, k, s, source, sdk.Identity{Service: "stock", Color: color}, handle)
+	return startProcessWithIdentity(t, k, s, source, sdk.Identity{Service: "stock", Color: color}, handle)
 }
 
-func startProcessOf(t *testing.T, k memberKind, s *rocketmq.Server, source sdk.Source, id sdk.Identity, handle rmq.Handler, opts ...mq.RunnerOption) process {
+func startProcessWithIdentity(t *testing.T, k memberKind, s *rocketmq.Server, source sdk.Source, id sdk.Identity, handle rmq.Handler, opts ...mq.RunnerOption) process {
 	t.Helper()
 	client := sdktest.NewClient(t, id, source)
 	history := mq.Follow(client)
 	messages := rmq.New(tracing.New(client), rmq.WithHistory(history.History))
 	d, err := messages.Driver(rmq.Config{
-		Group: "stock", NameServers: []string{s.NameServerAddr()}, QueueLock: k.queueLock,
+		Group: "stock", NameServers: []string{s.NameServerAddr()}, QueueLock: k.usesQueueLock,
 		// The base group is new too.
 		Options: []consumer.Option{consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)},
 	})
@@ -158,10 +158,10 @@ func startProcessOf(t *testing.T, k memberKind, s *rocketmq.Server, source sdk.S
 	return p
 }
 
-func (j *journal) count() (n int) {
+func (j *handlerLog) count() (n int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return len(j.all)
+	return len(j.handlersByBody)
 }
 
 // Blue is drained while messages arrive. Each message is handled by the group of its colour, and
@@ -175,8 +175,8 @@ func testBlueIsDrainedWhileMessagesArrive(t *testing.T, k memberKind) {
 	if err := newAdmin(t, s).Prepare(t.Context(), stockOrders); err != nil {
 		t.Fatal(err)
 	}
-	source, history := openedSource(t, channel("a", 50, "stock"))
-	j := &journal{all: map[string][]handledBy{}, rpc: map[string]sdk.Color{}}
+	source, history := newMigratedSource(t, channel("a", 50, "stock"))
+	j := &handlerLog{handlersByBody: map[string][]handlerIdentity{}, callColors: map[string]sdk.Color{}}
 	blue, green := j.start(t, k, s, source, sdk.Blue), j.start(t, k, s, source, sdk.Green)
 	awaitReady(t, 17, blue, green)
 
@@ -202,7 +202,7 @@ func testBlueIsDrainedWhileMessagesArrive(t *testing.T, k memberKind) {
 	eventually.True(t, "the first are handled", func() bool { return j.count() == sent })
 	drained := channel("a", 0, "stock")
 	drained.Revision = 18
-	put(t, source, sdk.ChannelDataID("a"), drained)
+	putDocument(t, source, sdk.ChannelDataID("a"), drained)
 	send(40) // while green takes over the groups
 	awaitReady(t, 18, blue, green)
 	began := sent
@@ -210,7 +210,7 @@ func testBlueIsDrainedWhileMessagesArrive(t *testing.T, k memberKind) {
 	eventually.True(t, "all are handled", func() bool { return j.count() == sent })
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	for body, by := range j.all {
+	for body, by := range j.handlersByBody {
 		var color string
 		var n int
 		if _, err := fmt.Sscan(body, &color, &n); err != nil {
@@ -228,13 +228,13 @@ func testBlueIsDrainedWhileMessagesArrive(t *testing.T, k memberKind) {
 				t.Errorf("%s was handled by blue, which is drained", body)
 			}
 		}
-		if n >= began && color != "neutral" && j.rpc[body] != sdk.Green {
-			t.Errorf("calls of the handler of %s go to %v, want green", body, j.rpc[body])
+		if n >= began && color != "neutral" && j.callColors[body] != sdk.Green {
+			t.Errorf("calls of the handler of %s go to %v, want green", body, j.callColors[body])
 		}
 	}
 }
 
-func put(t *testing.T, source *sdk.MemorySource, dataID string, d interface{ Document() (string, error) }) {
+func putDocument(t *testing.T, source *sdk.MemorySource, dataID string, d interface{ Document() (string, error) }) {
 	t.Helper()
 	doc, err := d.Document()
 	if err != nil {

@@ -22,7 +22,7 @@ func (m *member) filter(topic string) string {
 	if history := d.history(); e == nil || e.history != history {
 		e = &filterCache{history, map[string]string{}}
 		for _, s := range m.subscriptions {
-			e.byTopic[s.topic] = combineSelectors(s.selector, selector.Owned(history, d.config.Group, m.group, s.topic))
+			e.byTopic[s.topic] = combineSelectors(s.selector, selector.ForOwnedMessages(history, d.config.Group, m.group, s.topic))
 		}
 		m.filters.Store(e)
 	}
@@ -35,15 +35,15 @@ func (d *Driver) usesFilter() bool {
 	return !d.config.NoBrokerFilter && (d.config.BrokerFilter || d.follower.Load() != nil)
 }
 
-// logUnfiltered logs once that a broker does not filter. It is a warning only if the user has asked
+// logNoBrokerFilter logs once that a broker does not filter. It is a warning only if the user has asked
 // for the filter.
-func (d *Driver) logUnfiltered(err error) {
+func (d *Driver) logNoBrokerFilter(err error) {
 	level := slog.LevelInfo
 	if d.config.BrokerFilter {
 		level = slog.LevelWarn
 	}
-	d.logUnfilteredOnce.Do(func() {
-		d.log.Log(context.Background(), level, "bluegreen: no filter on the broker, all messages are fetched: it needs RocketMQ 5.1.3 and the setting enablePropertyFilter=true",
+	d.logNoBrokerFilterOnce.Do(func() {
+		d.log.Log(context.Background(), level, "bluegreen: the broker does not filter messages, so the consumer fetches all of them; filtering needs RocketMQ 5.1.3 and the setting enablePropertyFilter=true",
 			"group", d.config.Group, "error", err)
 	})
 }
@@ -62,9 +62,9 @@ func combineSelectors(user consumer.MessageSelector, owned string) (expression s
 	switch {
 	case owned == "":
 	case user.Type == consumer.SQL92:
-		expression = selector.And(user.Expression, owned)
+		expression = selector.CombineWithSQL(user.Expression, owned)
 	case user.Type == consumer.TAG, user.Type == "":
-		expression = selector.AndTags(user.Expression, owned)
+		expression = selector.CombineWithTags(user.Expression, owned)
 	}
 	return expression
 }

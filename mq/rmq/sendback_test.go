@@ -23,7 +23,7 @@ func TestRetrySurvivesBusyBroker(t *testing.T) { forEachMemberKind(t, testRetryS
 func testRetrySurvivesBusyBroker(t *testing.T, k memberKind) {
 	const busy = 2 // the answer code
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock"), rocketmq.WithDelayLevels(time.Millisecond, time.Millisecond, time.Millisecond))
-	source, err := sdk.NewMemorySource(idle("a", "stock"))
+	source, err := sdk.NewMemorySource(idleChannel("a", "stock"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func testSendBackRefusedPermanently(t *testing.T, k memberKind) {
 		}
 		return consumer.ConsumeSuccess, nil
 	}, consumer.WithMaxReconsumeTimes(1))
-	join(t, d, "stock", ownsAll)
+	join(t, d, "stock", ownsAllMessages)
 	p := newSender(t, s)
 	for _, body := range []string{"once", "hopeless"} {
 		m := primitive.NewMessage("orders", []byte(body))

@@ -32,17 +32,17 @@ const (
 
 // settings contains the values of the options.
 type settings struct {
-	group, namespace, instance, unit string
-	resolver                         primitive.NsResolver // nil: none
-	credentials                      primitive.Credentials
-	tls                              *tls.Config
+	group, namespace, instanceName, unitName string
+	resolver                                 primitive.NsResolver // nil: none
+	credentials                              primitive.Credentials
+	tls                                      *tls.Config
 
 	isOrdered, isBroadcasting, commitsManually bool
-	noLocks, noFilter                          bool
+	disablesQueueLocks, disablesBrokerFilter   bool
 
-	startPosition                         pullloop.From
-	limits                                pullloop.Limits
-	lockRenewal, suspendPause, leaveLimit time.Duration
+	startPosition                                  pullloop.StartPosition
+	limits                                         pullloop.Limits
+	lockRenewInterval, suspendDuration, leaveLimit time.Duration
 
 	strategy    consumer.AllocateStrategy
 	hooks       []hooks.FilterMessageHook
@@ -56,7 +56,7 @@ func readSettings(options []consumer.Option, log *slog.Logger) (*settings, error
 	if slices.ContainsFunc(options, func(o consumer.Option) bool { return o == nil }) {
 		return nil, errors.New("a consumer option is nil; remove it from the list")
 	}
-	s, set := &settings{close: func() {}}, newOptionsFor(consumer.WithGroupName(""))
+	s, set := &settings{close: func() {}}, newClientOptions(consumer.WithGroupName(""))
 	set.RemotingClientConfig = newOfSameType(set.RemotingClientConfig)
 	set.ConsumerModel, set.Strategy, set.AutoCommit = consumer.Clustering, consumer.AllocateByAveragely, true
 	set.MaxReconsumeTimes, set.ConsumeTimeout = -1, defaultTimeout
@@ -72,10 +72,10 @@ func readSettings(options []consumer.Option, log *slog.Logger) (*settings, error
 	if set.TraceDispatcher != nil {
 		s.close = set.TraceDispatcher.Close
 	}
-	s.group, s.namespace, s.instance, s.unit = set.GroupName, set.Namespace, set.InstanceName, set.UnitName
+	s.group, s.namespace, s.instanceName, s.unitName = set.GroupName, set.Namespace, set.InstanceName, set.UnitName
 	s.resolver, s.credentials, s.strategy = set.Resolver, set.Credentials, set.Strategy
 	s.isOrdered, s.isBroadcasting, s.commitsManually = set.ConsumeOrderly, set.ConsumerModel == consumer.BroadCasting, !set.AutoCommit
-	s.lockRenewal, s.suspendPause = min(set.RebalanceLockInterval, defaultLockRenewal), set.SuspendCurrentQueueTimeMillis
+	s.lockRenewInterval, s.suspendDuration = min(set.RebalanceLockInterval, defaultLockRenewal), set.SuspendCurrentQueueTimeMillis
 	s.hooks, s.interceptor = workaround.FilterHooks(set, log), primitive.ChainInterceptors(set.Interceptors...)
 	if !s.isOrdered { // as in the client
 		s.limiter = set.Limiter
@@ -84,9 +84,9 @@ func readSettings(options []consumer.Option, log *slog.Logger) (*settings, error
 		s.tls = &tls.Config{InsecureSkipVerify: true} //nolint:gosec // the meaning of the client's option
 	}
 	s.limits = pullloop.Limits{
-		PerPull: int(numericOption(&set.PullBatchSize)), PerCall: set.ConsumeMessageBatchMaxSize, Handlers: set.ConsumeGoroutineNums,
-		Messages: int(numericOption(&set.PullThresholdForQueue)), Bytes: int(numericOption(&set.PullThresholdSizeForQueue)), MaxOffsetSpan: set.ConsumeConcurrentlyMaxSpan,
-		Interval: time.Duration(numericOption(&set.PullInterval)), Timeout: set.ConsumeTimeout, MaxTries: int(set.MaxReconsumeTimes),
+		MessagesPerPull: int(numericOption(&set.PullBatchSize)), MessagesPerCall: set.ConsumeMessageBatchMaxSize, MaxHandlers: set.ConsumeGoroutineNums,
+		MaxInFlightMessages: int(numericOption(&set.PullThresholdForQueue)), MaxInFlightBytes: int(numericOption(&set.PullThresholdSizeForQueue)), MaxOffsetSpan: set.ConsumeConcurrentlyMaxSpan,
+		PullInterval: time.Duration(numericOption(&set.PullInterval)), HandlerTimeout: set.ConsumeTimeout, MaxTries: int(set.MaxReconsumeTimes),
 	}
 	var err error
 	s.startPosition, err = startPosition(set.FromWhere, set.ConsumeTimestamp)
@@ -97,9 +97,9 @@ func readSettings(options []consumer.Option, log *slog.Logger) (*settings, error
 	return s, nil
 }
 
-// newOptionsFor returns a value to which options of the client can be applied. Its type is not exported and
+// newClientOptions returns a value to which options of the client can be applied. Its type is not exported and
 // can only be inferred.
-func newOptionsFor[Options any](func(*Options)) *Options { return new(Options) }
+func newClientOptions[Options any](func(*Options)) *Options { return new(Options) }
 
 func newOfSameType[T any](*T) *T { return new(T) }
 
@@ -125,53 +125,53 @@ func usesTLS(config any) bool {
 // applyDefaults sets missing values to the client's defaults, and returns an error for values that the
 // client would refuse.
 func (s *settings) applyDefaults() error {
-	const outOfRange, mostInterval = "%s is %v, out of [%v, %v]", 65535 * time.Millisecond
+	const outOfRange, mostInterval = "option %s is %v, outside the range [%v, %v]", 65535 * time.Millisecond
 	l := &s.limits
 	for _, n := range []struct {
 		name     string
 		of       *int
 		is, most int
 	}{
-		{"PullBatchSize", &l.PerPull, 32, 1024},
-		{"ConsumeMessageBatchMaxSize", &l.PerCall, 1, 1024},
-		{"ConsumeGoroutineNums", &l.Handlers, 20, 100_000},
-		{"PullThresholdForQueue", &l.Messages, 1024, 65535},
-		{"PullThresholdSizeForQueue", &l.Bytes, 512, 1024}, // MiB
+		{"PullBatchSize", &l.MessagesPerPull, 32, 1024},
+		{"ConsumeMessageBatchMaxSize", &l.MessagesPerCall, 1, 1024},
+		{"ConsumeGoroutineNums", &l.MaxHandlers, 20, 100_000},
+		{"PullThresholdForQueue", &l.MaxInFlightMessages, 1024, 65535},
+		{"PullThresholdSizeForQueue", &l.MaxInFlightBytes, 512, 1024}, // MiB
 		{"ConsumeConcurrentlyMaxSpan", &l.MaxOffsetSpan, 1000, 65535},
 	} {
 		if *n.of = cmp.Or(*n.of, n.is); *n.of < 1 || *n.of > n.most {
 			return fmt.Errorf(outOfRange, n.name, *n.of, 1, n.most)
 		}
 	}
-	l.Bytes <<= 20
+	l.MaxInFlightBytes <<= 20
 	if l.MaxTries == -1 {
 		if l.MaxTries = defaultMaxRetries; s.isOrdered {
 			l.MaxTries = math.MaxInt32
 		}
 	}
 	switch {
-	case l.Interval < 0 || l.Interval > mostInterval:
-		return fmt.Errorf(outOfRange, "PullInterval", l.Interval, 0, mostInterval)
+	case l.PullInterval < 0 || l.PullInterval > mostInterval:
+		return fmt.Errorf(outOfRange, "PullInterval", l.PullInterval, 0, mostInterval)
 	case s.strategy == nil:
 		return errors.New("the queue allocation strategy is nil; pass one to consumer.WithStrategy, or leave that option out")
 	}
 	return nil
 }
 
-func startPosition(where consumer.ConsumeFromWhere, timestamp string) (pullloop.From, error) {
+func startPosition(where consumer.ConsumeFromWhere, timestamp string) (pullloop.StartPosition, error) {
 	switch where {
 	case consumer.ConsumeFromLastOffset:
-		return pullloop.From{Where: pullloop.FromLast}, nil
+		return pullloop.StartPosition{Kind: pullloop.FromLastOffset}, nil
 	case consumer.ConsumeFromFirstOffset:
-		return pullloop.From{Where: pullloop.FromFirst}, nil
+		return pullloop.StartPosition{Kind: pullloop.FromFirstOffset}, nil
 	case consumer.ConsumeFromTimestamp:
 		at, err := time.Parse(timestampLayout, timestamp)
 		if err != nil {
-			return pullloop.From{}, fmt.Errorf("ConsumeTimestamp: %w", err)
+			return pullloop.StartPosition{}, fmt.Errorf("ConsumeTimestamp: %w", err)
 		}
-		return pullloop.From{Where: pullloop.FromTimestamp, At: at}, nil
+		return pullloop.StartPosition{Kind: pullloop.FromTimestamp, Timestamp: at}, nil
 	}
-	return pullloop.From{}, fmt.Errorf("ConsumeFromWhere %d is not known", where)
+	return pullloop.StartPosition{}, fmt.Errorf("unknown ConsumeFromWhere value %d", where)
 }
 
 // withNamespace returns the name of a group or a topic on the brokers.

@@ -12,7 +12,7 @@ import (
 
 // Driver returns an error with the name of each option that the client would refuse or that cannot
 // be parsed.
-func TestOptionsRefused(t *testing.T) {
+func TestInvalidOptionsAreRejected(t *testing.T) {
 	messages := rmq.New(newTracer(t, "mail"))
 	for want, o := range map[string]consumer.Option{
 		"PullBatchSize":              consumer.WithPullBatchSize(2000),
@@ -24,11 +24,11 @@ func TestOptionsRefused(t *testing.T) {
 		"ConsumeConcurrentlyMaxSpan": consumer.WithConsumeConcurrentlyMaxSpan(-1),
 		"PullThresholdSizeForQueue":  consumer.WithPullThresholdSizeForQueue(2000),
 	} {
-		if _, err := messages.Driver(options(o)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := messages.Driver(configWithOptions(o)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)
 		}
 	}
-	at := options(consumer.WithConsumeFromWhere(consumer.ConsumeFromTimestamp))
+	at := configWithOptions(consumer.WithConsumeFromWhere(consumer.ConsumeFromTimestamp))
 	at.Options = append(at.Options, consumer.WithConsumeTimestamp("tomorrow"))
 	if _, err := messages.Driver(at); err == nil || !strings.Contains(err.Error(), "ConsumeTimestamp") {
 		t.Errorf("got %v", err)

@@ -17,8 +17,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// openedSource returns a source with the channel, and a history in which the subscription is open.
-func openedSource(t *testing.T, ch *sdk.Channel) (*sdk.MemorySource, *mq.History) {
+// newMigratedSource returns a source with the channel, and a history in which the subscription is open.
+func newMigratedSource(t *testing.T, ch *sdk.Channel) (*sdk.MemorySource, *mq.History) {
 	t.Helper()
 	source, err := sdk.NewMemorySource(ch)
 	if err != nil {
@@ -32,7 +32,7 @@ func openedSource(t *testing.T, ch *sdk.Channel) (*sdk.MemorySource, *mq.History
 	if err != nil {
 		t.Fatal(err)
 	}
-	put(t, source, mq.DataID, history)
+	putDocument(t, source, mq.DataID, history)
 	return source, history
 }
 
@@ -50,12 +50,12 @@ func testColourHandlesItsShareOfMessages(t *testing.T, k memberKind) {
 	}
 	ch := channel("a", share, "stock")
 	ch.Stage = sdk.PerColor[sdk.Stage]{Blue: sdk.Consuming, Green: sdk.Full}
-	source, _ := openedSource(t, ch)
-	j := &journal{all: map[string][]handledBy{}, rpc: map[string]sdk.Color{}}
+	source, _ := newMigratedSource(t, ch)
+	j := &handlerLog{handlersByBody: map[string][]handlerIdentity{}, callColors: map[string]sdk.Color{}}
 	blue, green := j.start(t, k, s, source, sdk.Blue), j.start(t, k, s, source, sdk.Green)
 	awaitReady(t, 17, blue, green)
 
-	shop := newTracerFrom(t, sdk.Identity{Service: "shop"}, source)
+	shop := newTracerWithSource(t, sdk.Identity{Service: "shop"}, source)
 	plain := newSender(t, s)
 	history := mq.Follow(shop.Client())
 	if err := history.Loaded(t.Context()); err != nil {
@@ -70,24 +70,24 @@ func testColourHandlesItsShareOfMessages(t *testing.T, k memberKind) {
 	plain.send(t, "", numberedBodies("base", base)...)
 	eventually.True(t, "all are handled", func() bool { return j.count() == coloured+base })
 
-	want := map[handledBy]int{}
+	want := map[handlerIdentity]int{}
 	for _, m := range s.Messages("orders") {
 		switch mq.Decision(m.Properties[tracing.Key], "a") {
 		case sdk.Blue:
-			want[handledBy{sdk.Blue, "stock__blue"}]++
+			want[handlerIdentity{sdk.Blue, "stock__blue"}]++
 		case sdk.Green:
-			want[handledBy{sdk.Green, "stock__green"}]++
+			want[handlerIdentity{sdk.Green, "stock__green"}]++
 		default:
-			want[handledBy{sdk.Green, "stock"}]++
+			want[handlerIdentity{sdk.Green, "stock"}]++
 		}
 	}
-	if n := want[handledBy{sdk.Blue, "stock__blue"}]; n == 0 || n > coloured/2 {
+	if n := want[handlerIdentity{sdk.Blue, "stock__blue"}]; n == 0 || n > coloured/2 {
 		t.Errorf("%d of %d messages are decided for blue, which has a share of %d%%", n, coloured, share)
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	got := map[handledBy]int{}
-	for _, all := range j.all {
+	got := map[handlerIdentity]int{}
+	for _, all := range j.handlersByBody {
 		got[all[0]]++
 	}
 	if !maps.Equal(got, want) {
@@ -106,14 +106,14 @@ func testGreenTakesGroupOfDrainedBlue(t *testing.T, k memberKind) {
 	if err := newAdmin(t, s).Prepare(t.Context(), stockOrders); err != nil {
 		t.Fatal(err)
 	}
-	source, _ := openedSource(t, channel("a", 50, "stock"))
-	j := &journal{all: map[string][]handledBy{}, rpc: map[string]sdk.Color{}}
+	source, _ := newMigratedSource(t, channel("a", 50, "stock"))
+	j := &handlerLog{handlersByBody: map[string][]handlerIdentity{}, callColors: map[string]sdk.Color{}}
 	blue, green := j.start(t, k, s, source, sdk.Blue), j.start(t, k, s, source, sdk.Green)
 	awaitReady(t, 17, blue, green)
 	drained := channel("a", 0, "stock")
 	drained.Revision = 18
 	begin := time.Now()
-	put(t, source, sdk.ChannelDataID("a"), drained)
+	putDocument(t, source, sdk.ChannelDataID("a"), drained)
 	awaitReady(t, 18, blue, green)
 	took := time.Since(begin)
 	if got := s.Members("stock__blue"); len(got) != 1 || !strings.Contains(got[0].ClientID, "-green-") {

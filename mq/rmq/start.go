@@ -15,7 +15,7 @@ func (d *Driver) storeStartOffsets(ctx context.Context, group string) error {
 	client := d.messages.client()
 	id := client.Identity()
 	isNew := slices.Contains(client.Rules().ActiveChannel(id.Service).LackOf(id.Color.Other()).Groups, group)
-	if !isNew || group != d.config.Group || d.settings.startPosition.Where != pullloop.FromLast {
+	if !isNew || group != d.config.Group || d.settings.startPosition.Kind != pullloop.FromLastOffset {
 		return nil
 	}
 	for _, topic := range d.Topics() {
@@ -33,7 +33,7 @@ func (d *Driver) storeStartOffsets(ctx context.Context, group string) error {
 				err = d.cluster.CommitOffset(ctx, group, q, end)
 			}
 			if err != nil {
-				return fmt.Errorf("store the start in queue %d of %s: %w", q.ID, topic, err)
+				return fmt.Errorf("store the start offset of queue %d of topic %s: %w", q.ID, topic, err)
 			}
 		}
 	}

@@ -46,7 +46,7 @@ func (d *Driver) topicBrokers(ctx context.Context) (brokers []remoting.Broker, e
 
 // Describe implements [mq.Describer].
 func (d *Driver) Describe() mq.Subscriber {
-	s := mq.Subscriber{Group: d.config.Group, Brokers: d.cluster.Known(), Selectors: map[string]mq.Selector{}}
+	s := mq.Subscriber{Group: d.config.Group, Brokers: d.cluster.BrokerNames(), Selectors: map[string]mq.Selector{}}
 	d.mu.Lock()
 	for _, sub := range d.subscriptions {
 		s.Selectors[sub.topic] = mq.Selector{Expression: sub.selector.Expression, IsSQL: sub.selector.Type == consumer.SQL92}
@@ -65,13 +65,13 @@ func (d *Driver) Describe() mq.Subscriber {
 func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Caller, foreign int, err error) {
 	brokers, err := d.topicBrokers(ctx)
 	if err != nil {
-		return nil, 0, fmt.Errorf("members of group %s: %w", group, err)
+		return nil, 0, fmt.Errorf("list members of group %s: %w", group, err)
 	}
 	ids, err := d.cluster.Members(ctx, brokers, group)
 	if err != nil && len(ids) == 0 {
 		return nil, 0, err
 	}
-	members, foreign = clientid.Processes(ids)
+	members, foreign = clientid.ParseAll(ids)
 	return members, foreign, nil
 }
 
@@ -93,7 +93,7 @@ func (d *Driver) backlogByTopic() map[string]int64 {
 	d.mu.Unlock()
 	byQueue, byTopic := map[remoting.Queue]int64{}, map[string]int64{}
 	for _, m := range members {
-		for q, n := range m.loop.Lags() {
+		for q, n := range m.loop.LagByQueue() {
 			byQueue[q] = max(byQueue[q], n)
 		}
 	}

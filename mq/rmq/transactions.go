@@ -21,11 +21,11 @@ import (
 // with another one, p answers all checks, and the process logs a warning.
 func (m *Messages) TransactionProducer(p rocketmq.TransactionProducer) rocketmq.TransactionProducer {
 	t := &transactionProducer{TransactionProducer: p, messages: m, unsubscribe: func() {}}
-	if t.private = workaround.OpenTransactionProducer(p, m.client().Logger()); t.private == nil {
+	if t.internals = workaround.OpenTransactionProducer(p, m.client().Logger()); t.internals == nil {
 		return t
 	}
-	*t.private.Listener = gatedListener{*t.private.Listener, t}
-	t.unsubscribe = m.client().Subscribe(func(*sdk.Rules) { t.addSends(0) })
+	*t.internals.Listener = drainAwareListener{*t.internals.Listener, t}
+	t.unsubscribe = m.client().Subscribe(func(*sdk.Rules) { t.addActiveSends(0) })
 	return t
 }
 
@@ -33,15 +33,15 @@ func (m *Messages) TransactionProducer(p rocketmq.TransactionProducer) rocketmq.
 type transactionProducer struct {
 	rocketmq.TransactionProducer
 	messages    *Messages
-	private     *workaround.TransactionProducer // nil: the type or the version of the producer is unknown
+	internals   *workaround.TransactionProducer // nil: the type or the version of the producer is unknown
 	unsubscribe func()
 
-	mu    sync.Mutex
-	sends int // running calls of SendMessageInTransaction
+	mu          sync.Mutex
+	activeSends int // running calls of SendMessageInTransaction
 }
 
 func (p *transactionProducer) Start() error {
-	defer p.addSends(0)
+	defer p.addActiveSends(0)
 	return p.TransactionProducer.Start()
 }
 
@@ -51,8 +51,8 @@ func (p *transactionProducer) Shutdown() error {
 }
 
 func (p *transactionProducer) SendMessageInTransaction(ctx context.Context, msg *primitive.Message) (*primitive.TransactionSendResult, error) {
-	p.addSends(1)
-	defer p.addSends(-1)
+	p.addActiveSends(1)
+	defer p.addActiveSends(-1)
 	return p.TransactionProducer.SendMessageInTransaction(p.messages.Stamp(ctx, msg), msg)
 }
 
@@ -63,33 +63,33 @@ func (p *transactionProducer) mayDecideTransactions() bool {
 	return client.Rules().StageOf(id.Service, id.Color) >= sdk.Consuming
 }
 
-// addSends changes the number of running sends, and then joins or leaves the group. The client finds
+// addActiveSends changes the number of running sends, and then joins or leaves the group. The client finds
 // the route of a topic only for a producer that is in its group.
-func (p *transactionProducer) addSends(n int) {
-	if p.private == nil {
+func (p *transactionProducer) addActiveSends(n int) {
+	if p.internals == nil {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.sends += n
-	p.private.SetMember(p.sends > 0 || p.mayDecideTransactions())
+	p.activeSends += n
+	p.internals.SetGroupMembership(p.activeSends > 0 || p.mayDecideTransactions())
 }
 
-// gatedListener calls the user's listener for a check only if the rules allow it.
-type gatedListener struct {
+// drainAwareListener calls the user's listener for a check only if the rules allow it.
+type drainAwareListener struct {
 	primitive.TransactionListener
 	producer *transactionProducer
 }
 
 // CheckLocalTransaction implements [primitive.TransactionListener]. After an unknown state, the
 // broker asks again later.
-func (l gatedListener) CheckLocalTransaction(msg *primitive.MessageExt) primitive.LocalTransactionState {
+func (l drainAwareListener) CheckLocalTransaction(msg *primitive.MessageExt) primitive.LocalTransactionState {
 	if p := l.producer; p.mayDecideTransactions() {
-		defer p.messages.client().Activity().Track("transaction check", p.private.Group).End()
+		defer p.messages.client().Activity().Track("transaction check", p.internals.Group).End()
 		if p.mayDecideTransactions() { // again: a report for newer rules may have missed the task
 			return l.TransactionListener.CheckLocalTransaction(msg)
 		}
 	}
-	l.producer.addSends(0) // the producer may have started after the last change of the rules
+	l.producer.addActiveSends(0) // the producer may have started after the last change of the rules
 	return primitive.UnknowState
 }

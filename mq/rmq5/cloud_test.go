@@ -22,18 +22,20 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq/rmq5"
 )
 
-// instanceCheck is a gRPC stats handler. It fails the test if a request or one of its topics and
+// namespaceChecker is a gRPC stats handler. It fails the test if a request or one of its topics and
 // groups lacks the namespace, and records the credentials by request type.
-type instanceCheck struct {
-	t    *testing.T
-	seen sync.Map // "type access-key token" → true
+type namespaceChecker struct {
+	t               *testing.T
+	seenCredentials sync.Map // "type access-key token" → true
 }
 
-func (*instanceCheck) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }
-func (*instanceCheck) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
-func (*instanceCheck) HandleConn(context.Context, stats.ConnStats)                       {}
+func (*namespaceChecker) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
+func (*namespaceChecker) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
+	return ctx
+}
+func (*namespaceChecker) HandleConn(context.Context, stats.ConnStats) {}
 
-func (c *instanceCheck) HandleRPC(ctx context.Context, s stats.RPCStats) {
+func (c *namespaceChecker) HandleRPC(ctx context.Context, s stats.RPCStats) {
 	in, ok := s.(*stats.InPayload)
 	if !ok {
 		return
@@ -54,7 +56,7 @@ func (c *instanceCheck) HandleRPC(ctx context.Context, s stats.RPCStats) {
 	}
 	_, key, _ := strings.Cut(header("authorization"), "Credential=")
 	key, _, _ = strings.Cut(key, ",")
-	c.seen.Store(fmt.Sprint(request.Descriptor().Name(), " ", key, " ", header("x-mq-session-token")), true)
+	c.seenCredentials.Store(fmt.Sprint(request.Descriptor().Name(), " ", key, " ", header("x-mq-session-token")), true)
 }
 
 func temporaryCredentials(token string) credentials.SessionCredentials {
@@ -62,15 +64,15 @@ func temporaryCredentials(token string) credentials.SessionCredentials {
 }
 
 func TestNamespaceAndRenewedCredentials(t *testing.T) {
-	check := &instanceCheck{t: t}
-	p := startProxyOn(t, grpc.NewServer(grpc.StatsHandler(check)), "stock")
+	check := &namespaceChecker{t: t}
+	p := startProxyWithServer(t, grpc.NewServer(grpc.StatsHandler(check)), "stock")
 	d := newDriver(t, p, rmq5.Config{Namespace: "rmq-1", Credentials: temporaryCredentials("first")}, func(_ context.Context, msg *v2.Message) error {
 		if msg.GetSystemProperties().GetDeliveryAttempt() == 1 {
 			return errors.New("the first attempt fails")
 		}
 		return nil
 	})
-	m, err := d.Join(t.Context(), "stock", ownsAll)
+	m, err := d.Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	d.SetCredentials(temporaryCredentials("second"))
 	p.put("m0", nil)
@@ -80,7 +82,7 @@ func TestNamespaceAndRenewedCredentials(t *testing.T) {
 		"QueryRouteRequest key-first first", "TelemetryCommand key-first first", "ReceiveMessageRequest key-second second",
 		"ChangeInvisibleDurationRequest key-second second", "AckMessageRequest key-second second", "NotifyClientTerminationRequest key-second second",
 	} {
-		if _, ok := check.seen.Load(want); !ok {
+		if _, ok := check.seenCredentials.Load(want); !ok {
 			t.Errorf("the proxy has not seen %s", want)
 		}
 	}

@@ -78,7 +78,7 @@ type Driver struct {
 	proxies        *proxyPool
 	remoting       *remoting.Cluster
 	backlogCluster *remoting.Cluster // for the backlog; may be the same as remoting
-	instanceNames  *clientid.Instances
+	instanceNames  *clientid.InstanceNamer
 	log            *slog.Logger
 
 	isFIFO           atomic.Bool // a proxy has reported that the group has consumeMessageOrderly
@@ -112,7 +112,7 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	proxied, err := parseProxies(cmp.Or(strings.TrimSpace(c.Remoting), c.Endpoint))
 	addrs, invalid := parseProxies(c.Endpoint)
 	if err := cmp.Or(invalid, err); err != nil {
-		return nil, fmt.Errorf("RocketMQ consumer %s: address of a proxy: %w", c.Group, err)
+		return nil, fmt.Errorf("RocketMQ consumer %s: invalid proxy address: %w", c.Group, err)
 	}
 	endpoints, err := utils.ParseTarget(strings.Join(addrs, ";"))
 	if err != nil {
@@ -131,7 +131,7 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	}
 	d.SetCredentials(c.Credentials)
 	connection := remoting.Options{Credentials: &d.proxies.account, Namespace: c.Namespace}
-	d.remoting = remoting.NewProxied(proxied, connection)
+	d.remoting = remoting.NewProxiedCluster(proxied, connection)
 	if d.backlogCluster = d.remoting; c.NameServers != "" {
 		names, err := remoting.ParseNameServers(c.NameServers)
 		if err != nil {
@@ -157,7 +157,7 @@ func (d *Driver) resource(name string) *v2.Resource {
 func parseProxies(text string) ([]string, error) {
 	all, err := address.HostPorts(text, 0)
 	if err == nil && (len(all) == 0 || slices.ContainsFunc(all, func(a string) bool { return strings.HasSuffix(a, ":0") })) {
-		err = fmt.Errorf("%q lacks a port; want host:port, such as 10.0.0.1:8081", text)
+		err = fmt.Errorf("address %q has no port; want host:port, such as 10.0.0.1:8081", text)
 	}
 	return all, err
 }
@@ -174,9 +174,9 @@ func (d *Driver) Subscribe(topic string, filter *v2.FilterExpression, h Handler)
 	case topic == "" || h == nil:
 		return errors.New("a subscription needs a topic and a handler")
 	case d.hasJoined:
-		return fmt.Errorf("group %s already runs: subscribe to %s before you call Run", d.config.Group, topic)
+		return fmt.Errorf("the driver of group %s is already running; subscribe to topic %s before you call Run", d.config.Group, topic)
 	case slices.ContainsFunc(d.subscriptions, func(s subscription) bool { return s.topic == topic }):
-		return fmt.Errorf("group %s already subscribes to %s: a second handler of a topic needs a group of its own", d.config.Group, topic)
+		return fmt.Errorf("group %s already subscribes to topic %s; use a separate group for a second handler", d.config.Group, topic)
 	}
 	d.subscriptions = append(d.subscriptions, subscription{topic, filter, h})
 	return nil
@@ -196,7 +196,7 @@ func (d *Driver) freezeSubscriptions() []subscription {
 func (d *Driver) Run(history *mq.Follower, opts ...mq.RunnerOption) (*mq.Runner, error) {
 	topics, err := d.markRunning(history)
 	if err != nil {
-		return nil, fmt.Errorf("group %s %w", d.config.Group, err)
+		return nil, fmt.Errorf("run group %s: %w", d.config.Group, err)
 	}
 	client := d.messages.client()
 	client.OnShutdown(sdk.StopClients, "rocketmq "+d.config.Group, func(context.Context) error { return d.Close() })
@@ -204,8 +204,8 @@ func (d *Driver) Run(history *mq.Follower, opts ...mq.RunnerOption) (*mq.Runner,
 }
 
 var (
-	errAlreadyRunning = errors.New("already runs")
-	errNoSubscription = errors.New("runs without a subscription")
+	errAlreadyRunning = errors.New("the driver is already running; call Run only once")
+	errNoSubscription = errors.New("the driver has no subscription; call Subscribe before Run")
 )
 
 // markRunning ends the time for subscriptions and returns their topics. It returns an error if the driver
@@ -236,9 +236,9 @@ func (d *Driver) history() *mq.History {
 	return d.messages.stamper.History()
 }
 
-func (d *Driver) logUnfiltered(group, topic string, why error) {
+func (d *Driver) logNoBrokerFilter(group, topic string, why error) {
 	d.logOnce.Do(func() {
-		d.log.Warn("bluegreen: no filter on the broker, all messages are fetched",
+		d.log.Warn("bluegreen: the broker does not filter messages, so the consumer fetches all of them",
 			"group", group, "topic", topic, "error", why)
 	})
 }

@@ -40,7 +40,7 @@ func newDriver(t *testing.T, p *fakeProxy, c rmq5.Config, h rmq5.Handler) *rmq5.
 	return d
 }
 
-func ownsAll(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
+func ownsAllMessages(context.Context, string, mq.Stamp) (bool, error) { return true, nil }
 
 // callLog records the messages that handlers received.
 type callLog struct {
@@ -55,7 +55,7 @@ func (b *callLog) handle(_ context.Context, msg *v2.Message) error {
 	return nil
 }
 
-func (b *callLog) sorted() []string {
+func (b *callLog) sortedBodies() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Sorted(slices.Values(b.bodies))
@@ -79,7 +79,7 @@ func TestMessagesOfOtherGroupsAreSkipped(t *testing.T) {
 	}
 	awaitCondition(t, "all are confirmed", func() bool { return p.countUnfinished("stock") == 0 })
 	must(t, m.Leave(t.Context()))
-	if got := b.sorted(); !slices.Equal(got, []string{"1", "2", "3"}) {
+	if got := b.sortedBodies(); !slices.Equal(got, []string{"1", "2", "3"}) {
 		t.Errorf("handled %q", got)
 	}
 	if got := m.Stats(); got != (mq.MemberStats{Owned: 3, Skipped: 3}) {
@@ -91,13 +91,13 @@ func TestMessagesOfOtherGroupsAreSkipped(t *testing.T) {
 }
 
 // A join that fails at its second topic takes no message of the first one.
-func TestFailedJoinTakesNothing(t *testing.T) {
+func TestFailedJoinReceivesNoMessage(t *testing.T) {
 	p, b := startProxy(t, "stock"), &callLog{}
 	d := newDriver(t, p, rmq5.Config{}, b.handle)
 	must(t, d.Subscribe("refunds", nil, b.handle))
 	p.put("waits", nil)
 	for range 20 {
-		if _, err := d.Join(t.Context(), "stock", ownsAll); err == nil {
+		if _, err := d.Join(t.Context(), "stock", ownsAllMessages); err == nil {
 			t.Fatal("got no error for a topic that does not exist")
 		}
 	}
@@ -117,14 +117,14 @@ func TestSecondRunFails(t *testing.T) {
 	d, err := newMessages(t).Driver(rmq5.Config{Group: "stock", Endpoint: p.addr})
 	must(t, err)
 	history := mq.Follow(client)
-	if _, err := d.Run(history); err == nil || err.Error() != "group stock runs without a subscription" {
+	if _, err := d.Run(history); err == nil || err.Error() != "run group stock: the driver has no subscription; call Subscribe before Run" {
 		t.Errorf("without a subscription: %v", err)
 	}
 	must(t, d.Subscribe("orders", nil, new(callLog).handle))
 	if _, err := d.Run(history); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.Run(history); err == nil || err.Error() != "group stock already runs" {
+	if _, err := d.Run(history); err == nil || err.Error() != "run group stock: the driver is already running; call Run only once" {
 		t.Errorf("second Run: %v", err)
 	}
 }
@@ -132,15 +132,15 @@ func TestSecondRunFails(t *testing.T) {
 // Join returns when its context ends, even if the broker does not answer.
 func TestJoinEndsWithItsContext(t *testing.T) {
 	p := startProxy(t, "stock")
-	p.stalled = make(chan struct{}, 1)
+	p.stalledChecks = make(chan struct{}, 1)
 	d := newDriver(t, p, rmq5.Config{}, new(callLog).handle)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	joined := make(chan error, 1)
 	go func() {
-		_, err := d.Join(ctx, "stock", ownsAll)
+		_, err := d.Join(ctx, "stock", ownsAllMessages)
 		joined <- err
 	}()
-	<-p.stalled
+	<-p.stalledChecks
 	late := errors.New("too late")
 	cancel(late)
 	if err := <-joined; !errors.Is(err, late) {
@@ -160,13 +160,13 @@ func TestFailedMessageIsDeliveredAgain(t *testing.T) {
 		}
 		return b.handle(ctx, msg)
 	})
-	m, err := d.Join(t.Context(), "stock", ownsAll)
+	m, err := d.Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	p.put("1", nil)
 	awaitCondition(t, "it is confirmed", func() bool { return p.countUnfinished("stock") == 0 })
 	must(t, m.Leave(t.Context()))
-	if got := m.Stats(); got != (mq.MemberStats{Owned: 3, Failed: 2}) || len(b.sorted()) != 1 {
-		t.Errorf("stats %+v, handled %q", got, b.sorted())
+	if got := m.Stats(); got != (mq.MemberStats{Owned: 3, Failed: 2}) || len(b.sortedBodies()) != 1 {
+		t.Errorf("stats %+v, handled %q", got, b.sortedBodies())
 	}
 }
 
@@ -180,7 +180,7 @@ func TestLeaveWaitsForHandlers(t *testing.T) {
 		<-release
 		return b.handle(ctx, msg)
 	})
-	leaves, err := d.Join(t.Context(), "stock", ownsAll)
+	leaves, err := d.Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	for _, body := range []string{"1", "2", "3"} {
 		p.put(body, nil)
@@ -195,21 +195,21 @@ func TestLeaveWaitsForHandlers(t *testing.T) {
 	}
 	close(release)
 	must(t, <-left)
-	handled := b.sorted()
+	handled := b.sortedBodies()
 	if got := p.countUnfinished("stock"); len(handled)+got != 3 {
 		t.Errorf("%q are handled and %d messages are left, want 3 together", handled, got)
 	}
-	stays, err := d.Join(t.Context(), "stock", ownsAll)
+	stays, err := d.Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	awaitCondition(t, "the next member has the rest", func() bool { return p.countUnfinished("stock") == 0 })
 	must(t, stays.Leave(t.Context()))
-	if got := b.sorted(); !slices.Equal(got, []string{"1", "2", "3"}) {
+	if got := b.sortedBodies(); !slices.Equal(got, []string{"1", "2", "3"}) {
 		t.Errorf("handled %q", got)
 	}
 }
 
 // A handler that does not end does not block Leave. Its message is delivered to another member.
-func TestLeaveHasALimit(t *testing.T) {
+func TestLeaveDoesNotWaitForStuckHandler(t *testing.T) {
 	p := startProxy(t, "stock")
 	begun, release := make(chan struct{}, 9), make(chan struct{})
 	d := newDriver(t, p, rmq5.Config{}, func(context.Context, *v2.Message) error {
@@ -217,7 +217,7 @@ func TestLeaveHasALimit(t *testing.T) {
 		<-release
 		return nil
 	})
-	m, err := d.Join(t.Context(), "stock", ownsAll)
+	m, err := d.Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	p.put("1", nil)
 	<-begun
@@ -237,12 +237,12 @@ func TestLeaveHasALimit(t *testing.T) {
 func TestAcksAreRetried(t *testing.T) {
 	p, b := startProxy(t, "stock"), &callLog{}
 	p.unansweredAcks = 2
-	m, err := newDriver(t, p, rmq5.Config{}, b.handle).Join(t.Context(), "stock", ownsAll)
+	m, err := newDriver(t, p, rmq5.Config{}, b.handle).Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	p.put("1", nil)
 	awaitCondition(t, "it is confirmed", func() bool { return p.countUnfinished("stock") == 0 })
 	must(t, m.Leave(t.Context()))
-	if got := b.sorted(); len(got) != 1 {
+	if got := b.sortedBodies(); len(got) != 1 {
 		t.Errorf("handled %q", got)
 	}
 }
@@ -265,13 +265,13 @@ func TestBrokerFilter(t *testing.T) {
 			must(t, err)
 			defer func() { must(t, d.Close()) }()
 			must(t, d.Subscribe("orders", &v2.FilterExpression{Type: v2.FilterType_TAG, Expression: "x"}, b.handle))
-			m, err := d.Join(t.Context(), "stock__blue", ownsAll)
+			m, err := d.Join(t.Context(), "stock__blue", ownsAllMessages)
 			must(t, err)
 			p.put("1", nil)
 			awaitCondition(t, "it is confirmed, and the next is asked for", func() bool {
 				p.mu.Lock()
 				defer p.mu.Unlock()
-				return len(b.sorted()) == 1 && len(p.filters) > len(tt.want)
+				return len(b.sortedBodies()) == 1 && len(p.filters) > len(tt.want)
 			})
 			must(t, m.Leave(t.Context()))
 			if got := slices.Compact(p.filters); !slices.Equal(got, tt.want) {
@@ -281,7 +281,7 @@ func TestBrokerFilter(t *testing.T) {
 	}
 }
 
-func TestRefusedConfigs(t *testing.T) {
+func TestInvalidConfigsAreRejected(t *testing.T) {
 	m := newMessages(t)
 	for name, c := range map[string]rmq5.Config{
 		"no group": {Endpoint: "127.0.0.1:1"}, "no endpoint": {Group: "stock"}, "no port": {Group: "stock", Endpoint: "127.0.0.1"},
@@ -299,7 +299,7 @@ func TestSubscriptions(t *testing.T) {
 	if d.Subscribe("orders", nil, b.handle) == nil || d.Subscribe("", nil, b.handle) == nil || d.Subscribe("more", nil, nil) == nil {
 		t.Error("a subscription that makes no sense is taken")
 	}
-	m, err := d.Join(t.Context(), "stock", ownsAll)
+	m, err := d.Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	must(t, m.Leave(t.Context()))
 	if d.Subscribe("more", nil, b.handle) == nil {
@@ -313,11 +313,11 @@ func TestJoinFailsWithoutGroupOrTopic(t *testing.T) {
 	p, b := startProxy(t, "stock"), &callLog{}
 	d := newDriver(t, p, rmq5.Config{}, b.handle)
 	must(t, d.Subscribe("payments", nil, b.handle))
-	if _, err := d.Join(t.Context(), "stock", ownsAll); err == nil || !strings.Contains(err.Error(), "payments") {
+	if _, err := d.Join(t.Context(), "stock", ownsAllMessages); err == nil || !strings.Contains(err.Error(), "payments") {
 		t.Errorf("joined without a topic that is not there: %v", err)
 	}
 	d = newDriver(t, p, rmq5.Config{}, b.handle)
-	if _, err := d.Join(t.Context(), "stock__blue", ownsAll); !errors.Is(err, mq.ErrNoGroup) {
+	if _, err := d.Join(t.Context(), "stock__blue", ownsAllMessages); !errors.Is(err, mq.ErrNoGroup) {
 		t.Errorf("joined a group that is not there: %v", err)
 	}
 }
@@ -329,7 +329,7 @@ func TestLargestMessage(t *testing.T) {
 	m, err := newDriver(t, p, rmq5.Config{}, func(_ context.Context, msg *v2.Message) error {
 		sizes <- len(msg.GetUserProperties()["large"])
 		return nil
-	}).Join(t.Context(), "stock", ownsAll)
+	}).Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	p.put("1", map[string]string{"large": strings.Repeat("x", 4<<20)})
 	if got := eventually.Received(t, "the message", sizes); got != 4<<20 {
@@ -344,9 +344,9 @@ func TestJoinWithDeadBroker(t *testing.T) {
 	p.mu.Lock()
 	p.hasDeadBroker = true
 	p.mu.Unlock()
-	m, err := newDriver(t, p, rmq5.Config{}, b.handle).Join(t.Context(), "stock", ownsAll)
+	m, err := newDriver(t, p, rmq5.Config{}, b.handle).Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	p.put("1", nil)
-	awaitCondition(t, "the message of the other broker", func() bool { return len(b.sorted()) == 1 })
+	awaitCondition(t, "the message of the other broker", func() bool { return len(b.sortedBodies()) == 1 })
 	must(t, m.Leave(t.Context()))
 }

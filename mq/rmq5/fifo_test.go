@@ -37,7 +37,7 @@ func TestFIFO(t *testing.T) {
 			}
 			return b.handle(ctx, msg)
 		})
-		m, err := d.Join(t.Context(), "stock", ownsAll)
+		m, err := d.Join(t.Context(), "stock", ownsAllMessages)
 		must(t, err)
 		defer func() { must(t, m.Leave(t.Context())) }()
 		if got := d.Describe().Mode; got != mq.Ordered {
@@ -59,7 +59,7 @@ func TestFIFOHandlerOutlastsLeave(t *testing.T) {
 		entered <- struct{}{}
 		<-proceed
 		return nil
-	}).Join(t.Context(), "stock", ownsAll)
+	}).Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	eventually.Received(t, "the first message", entered)
 	ended, cancel := context.WithCancel(t.Context())
@@ -68,12 +68,12 @@ func TestFIFOHandlerOutlastsLeave(t *testing.T) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 	b := &callLog{}
-	next, err := newDriver(t, p, rmq5.Config{}, b.handle).Join(t.Context(), "stock", ownsAll)
+	next, err := newDriver(t, p, rmq5.Config{}, b.handle).Join(t.Context(), "stock", ownsAllMessages)
 	must(t, err)
 	close(proceed)
 	awaitCondition(t, "all are confirmed, and the first member has left", func() bool { return p.countUnfinished("stock") == 0 && len(p.members("stock")) == 1 })
 	must(t, next.Leave(t.Context()))
-	if got := b.sorted(); !slices.Equal(got, []string{"1"}) {
+	if got := b.sortedBodies(); !slices.Equal(got, []string{"1"}) {
 		t.Errorf("the next member got %q, want only the second message", got)
 	}
 }

@@ -18,10 +18,10 @@ func (d *Driver) usesFilter(broker string) bool {
 	return !d.config.NoBrokerFilter && (d.config.BrokerFilter || ok)
 }
 
-// detectFilters finds the brokers that filter by default. After an error, a broker stays without
+// detectFilterSupport finds the brokers that filter by default. After an error, a broker stays without
 // the filter until the next call. A caller of Join passes its own judge, which may own other
 // messages, so the default applies only after Run.
-func (d *Driver) detectFilters(ctx context.Context) {
+func (d *Driver) detectFilterSupport(ctx context.Context) {
 	d.mu.Lock()
 	isRunning := d.isRunning
 	d.mu.Unlock()
@@ -39,10 +39,10 @@ func (d *Driver) detectFilters(ctx context.Context) {
 			}
 			switch version, err := d.backlogCluster.BrokerVersion(ctx, b, s.topic); {
 			case err != nil:
-			case version >= remoting.Version531:
+			case version >= remoting.BrokerVersion531:
 				d.filteringBrokers.Store(b.Name, true)
 			default:
-				d.logUnfiltered(d.config.Group, s.topic, fmt.Errorf("broker %s is older than RocketMQ 5.3.1", b.Name))
+				d.logNoBrokerFilter(d.config.Group, s.topic, fmt.Errorf("broker %s is older than RocketMQ 5.3.1", b.Name))
 			}
 		}
 	}
@@ -55,13 +55,13 @@ func (l *receiver) filter() *v2.FilterExpression {
 	if !d.usesFilter(l.source.broker) || l.isUnfiltered {
 		return user
 	}
-	owned := selector.Owned(d.history(), d.config.Group, l.member.group, l.source.topic)
+	owned := selector.ForOwnedMessages(d.history(), d.config.Group, l.member.group, l.source.topic)
 	if owned == "" {
 		return user
 	}
-	expression := selector.And(user.GetExpression(), owned)
+	expression := selector.CombineWithSQL(user.GetExpression(), owned)
 	if user.GetType() != v2.FilterType_SQL {
-		expression = selector.AndTags(user.GetExpression(), owned)
+		expression = selector.CombineWithTags(user.GetExpression(), owned)
 	}
 	if expression == "" {
 		return user

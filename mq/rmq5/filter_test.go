@@ -62,7 +62,7 @@ func TestDefaultFilter(t *testing.T) {
 			defer d.Close()
 			d.isRunning = tt.isRunning
 			eventually.True(t, fmt.Sprint("usesFilter is ", tt.want), func() bool {
-				d.detectFilters(t.Context())
+				d.detectFilterSupport(t.Context())
 				return d.usesFilter("a") == tt.want
 			})
 		})

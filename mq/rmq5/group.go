@@ -25,7 +25,7 @@ func (d *Driver) queryBrokers(ctx context.Context, topic string) (brokers []*v2.
 	defer cancel()
 	answer, err := checkStatus(proxy.QueryRoute(ctx, &v2.QueryRouteRequest{Topic: d.resource(topic), Endpoints: d.endpoints}))
 	if err != nil {
-		return nil, fmt.Errorf("route of topic %s: %w", topic, err)
+		return nil, fmt.Errorf("get the route of topic %s: %w", topic, err)
 	}
 	for _, q := range answer.GetMessageQueues() {
 		readable := q.GetPermission() == v2.Permission_READ || q.GetPermission() == v2.Permission_READ_WRITE
@@ -38,7 +38,7 @@ func (d *Driver) queryBrokers(ctx context.Context, topic string) (brokers []*v2.
 
 // Describe implements [mq.Describer].
 func (d *Driver) Describe() mq.Subscriber {
-	s := mq.Subscriber{Group: d.config.Group, Brokers: d.remoting.Known(), Selectors: map[string]mq.Selector{}}
+	s := mq.Subscriber{Group: d.config.Group, Brokers: d.remoting.BrokerNames(), Selectors: map[string]mq.Selector{}}
 	d.mu.Lock()
 	for _, sub := range d.subscriptions {
 		s.Selectors[sub.topic] = mq.Selector{Expression: sub.filter.GetExpression(), IsSQL: sub.filter.GetType() == v2.FilterType_SQL}
@@ -54,7 +54,7 @@ func (d *Driver) Describe() mq.Subscriber {
 func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Caller, foreign int, err error) {
 	routes, err := d.readRoutes(ctx)
 	if err != nil {
-		return nil, 0, fmt.Errorf("members of group %s: %w", group, err)
+		return nil, 0, fmt.Errorf("list members of group %s: %w", group, err)
 	}
 	var brokers []remoting.Broker
 	for _, r := range routes {
@@ -64,7 +64,7 @@ func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Calle
 	if err != nil && len(ids) == 0 { // one broker that lists members is enough
 		return nil, 0, err
 	}
-	members, foreign = clientid.Processes(ids)
+	members, foreign = clientid.ParseAll(ids)
 	return members, foreign, nil
 }
 
@@ -97,7 +97,7 @@ func (d *Driver) Backlog(ctx context.Context, group string) (int64, error) {
 const invalidExpression = "("
 
 // checkGroup returns an error if the broker does not have the group and will not create it. Proxies
-// accept clients that join such a group without an error. So check requests messages with an
+// accept clients that join such a group without an error. So checkGroup requests messages with an
 // invalid filter: the broker refuses the request either because of the filter or because the group
 // is missing. The request ends with ctx, but does not have its deadline: proxies refuse short ones.
 func (l *receiver) checkGroup(ctx context.Context) error {
@@ -106,7 +106,7 @@ func (l *receiver) checkGroup(ctx context.Context) error {
 	defer context.AfterFunc(ctx, cancel)()
 	msgs, err := l.receive(call, 1, &v2.FilterExpression{Type: v2.FilterType_SQL, Expression: invalidExpression})
 	for _, msg := range msgs {
-		l.setInvisibleDuration(receiptOf(msg), 0)
+		l.setInvisibleDuration(newReceipt(msg), 0)
 	}
 	if isRefusal(err, v2.Code_CONSUMER_GROUP_NOT_FOUND) {
 		return fmt.Errorf("%w: %s on broker %s: %w", mq.ErrNoGroup, l.member.group, l.source.broker, err)

@@ -26,7 +26,7 @@ type member struct {
 	id           string // client ID
 	handlerCalls *mq.Calls
 
-	joined      chan struct{}   // closed when the join has succeeded
+	joinDone    chan struct{}   // closed when the join has succeeded
 	receiveCtx  context.Context // ends when no more messages may be requested
 	stop        context.CancelFunc
 	callCtx     context.Context // ends with the membership or at the deadline of Leave
@@ -42,7 +42,7 @@ type member struct {
 	leaveOnce sync.Once
 	leaveErr  error
 
-	unconfirmed atomic.Int64 // number of handled messages that could not be confirmed
+	unackedMessages atomic.Int64 // number of handled messages that could not be confirmed
 }
 
 // topicBroker is a topic on a broker.
@@ -53,7 +53,7 @@ func (d *Driver) Join(ctx context.Context, group string, judge mq.Judge) (mq.Mem
 	m := &member{
 		driver: d, group: group, id: "@" + d.instanceNames.Next(), handlerSlots: make(chan struct{}, d.config.Handlers),
 		handlerCalls: mq.NewCalls(d.messages.client(), group, judge),
-		sessions:     map[string]*proxySession{}, receivers: map[topicBroker]*receiver{}, joined: make(chan struct{}),
+		sessions:     map[string]*proxySession{}, receivers: map[topicBroker]*receiver{}, joinDone: make(chan struct{}),
 	}
 	m.callCtx, m.cancelCalls = context.WithCancel(context.Background())
 	m.receiveCtx, m.stop = context.WithCancel(m.callCtx)
@@ -62,7 +62,7 @@ func (d *Driver) Join(ctx context.Context, group string, judge mq.Judge) (mq.Mem
 		_ = m.unregister()
 		return nil, fmt.Errorf("join group %s: %w", group, err)
 	}
-	close(m.joined)
+	close(m.joinDone)
 	return m, nil
 }
 
@@ -74,14 +74,14 @@ func (m *member) join(ctx context.Context) error {
 		tick := time.NewTicker(routeInterval)
 		defer tick.Stop()
 		for {
-			m.driver.detectFilters(m.receiveCtx)
+			m.driver.detectFilterSupport(m.receiveCtx)
 			select {
 			case <-tick.C:
 			case <-m.receiveCtx.Done():
 				return
 			}
 			if err := m.syncReceivers(m.receiveCtx); err != nil && m.receiveCtx.Err() == nil {
-				m.driver.log.Warn("bluegreen: routes of a consumer group could not be refreshed", "group", m.group, "error", err)
+				m.driver.log.Warn("bluegreen: cannot refresh the topic routes of a consumer group", "group", m.group, "error", err)
 			}
 		}
 	})
@@ -121,7 +121,7 @@ func (m *member) syncReceivers(ctx context.Context) error {
 		return failed
 	}
 	if failed != nil {
-		m.driver.log.Warn("bluegreen: a broker is unavailable; its messages wait", "group", m.group, "error", failed)
+		m.driver.log.Warn("bluegreen: a broker is unavailable; its messages are delayed until it returns", "group", m.group, "error", failed)
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (m *member) startReceiver(ctx context.Context, at topicBroker, s subscripti
 	if err != nil {
 		return err
 	}
-	name := fmt.Sprint(addressesOf(b.GetEndpoints()))
+	name := fmt.Sprint(endpointAddresses(b.GetEndpoints()))
 	if m.sessions[name] == nil {
 		p, err := m.openSession(ctx, proxy)
 		if err != nil {
@@ -191,7 +191,7 @@ func (m *member) leave(ctx context.Context) (err error) {
 	select {
 	case <-done:
 	case <-ctx.Done():
-		err = fmt.Errorf("%d handlers still run: %w", m.Stats().InFlight, context.Cause(ctx))
+		err = fmt.Errorf("%d handlers are still running: %w", m.Stats().InFlight, context.Cause(ctx))
 		if m.driver.isFIFO.Load() {
 			go func() {
 				<-done
@@ -200,8 +200,8 @@ func (m *member) leave(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if n := m.unconfirmed.Load(); n > 0 {
-		err = errors.Join(err, fmt.Errorf("%d messages were handled and not confirmed", n))
+	if n := m.unackedMessages.Load(); n > 0 {
+		err = errors.Join(err, fmt.Errorf("%d messages were handled but not acknowledged", n))
 	}
 	return errors.Join(err, m.unregister())
 }

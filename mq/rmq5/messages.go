@@ -42,9 +42,9 @@ func WithHistory(history func() *mq.History) Option {
 // no trace. The default is the global propagator.
 func WithPropagator(p propagation.TextMapPropagator) Option {
 	return option(func(c stamp.Config) stamp.Config {
-		c.Propagator, c.Fields = p, nil
+		c.Propagator, c.PropagatorFields = p, nil
 		if p != nil {
-			c.Fields = p.Fields()
+			c.PropagatorFields = p.Fields()
 		}
 		return c
 	})
@@ -105,8 +105,8 @@ func (p producer) SendWithTransaction(ctx context.Context, msg *golang.Message, 
 
 // Default limits of proxies for the user properties of a message.
 const (
-	maxBytes      = 16 << 10
-	maxProperties = 128
+	maxPropertyBytes = 16 << 10
+	maxProperties    = 128
 )
 
 // properties adapts the user properties of a message to [stamp.Message].
@@ -136,9 +136,9 @@ func (p properties) Keys() []string {
 	return keys
 }
 
-// Excess implements [stamp.Message].
-func (p properties) Excess() int {
-	size := -maxBytes
+// SizeOverLimit implements [stamp.Message].
+func (p properties) SizeOverLimit() int {
+	size := -maxPropertyBytes
 	for k, v := range p {
 		size += len(k) + len(v)
 	}

@@ -43,7 +43,7 @@ type proxyPool struct {
 // clientFor returns a client for the proxy with the given endpoints. It uses any of the addresses that
 // answers.
 func (p *proxyPool) clientFor(endpoints *v2.Endpoints) (v2.MessagingServiceClient, error) {
-	addresses := addressesOf(endpoints)
+	addresses := endpointAddresses(endpoints)
 	name := strings.Join(addresses, ";")
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -80,7 +80,7 @@ func (p *proxyPool) dial(addresses []string) (*grpc.ClientConn, error) {
 	return grpc.NewClient(list.Scheme()+":///", append(options, grpc.WithResolvers(list))...)
 }
 
-func addressesOf(endpoints *v2.Endpoints) (all []string) {
+func endpointAddresses(endpoints *v2.Endpoints) (all []string) {
 	for _, a := range endpoints.GetAddresses() {
 		all = append(all, utils.ParseAddress(a))
 	}

@@ -30,24 +30,24 @@ type fakeProxy struct {
 	isFIFO            bool          // the groups have one queue, which waits while a message is delivered
 	hasDeadBroker     bool          // the route has another broker, whose requests fail
 	unansweredAcks    int           // number of confirmations that are not answered
-	stalled           chan struct{} // receives an element for each check of a group; nil: they are answered
+	stalledChecks     chan struct{} // receives an element for each check of a group; nil: they are answered
 }
 
 type group struct {
-	waiting        []*v2.Message
-	inFlight       map[string]*v2.Message // by receipt handle
-	memberByHandle map[string]string      // the member, by receipt handle
-	members        []string
-	last           int
+	waitingMessages []*v2.Message
+	inFlight        map[string]*v2.Message // by receipt handle
+	memberByHandle  map[string]string      // the member, by receipt handle
+	members         []string
+	lastHandle      int
 }
 
 // startProxy starts a proxy that has the given groups.
 func startProxy(t *testing.T, groups ...string) *fakeProxy {
 	t.Helper()
-	return startProxyOn(t, grpc.NewServer(), groups...)
+	return startProxyWithServer(t, grpc.NewServer(), groups...)
 }
 
-func startProxyOn(t *testing.T, server *grpc.Server, groups ...string) *fakeProxy {
+func startProxyWithServer(t *testing.T, server *grpc.Server, groups ...string) *fakeProxy {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
@@ -70,7 +70,7 @@ const longPollTimeout = 50 * time.Millisecond
 
 var statusOK = &v2.Status{Code: v2.Code_OK}
 
-func caller(ctx context.Context) string {
+func callerClientID(ctx context.Context) string {
 	md, _ := metadata.FromIncomingContext(ctx)
 	return md.Get("x-mq-client-id")[0]
 }
@@ -80,7 +80,7 @@ func (p *fakeProxy) put(body string, properties map[string]string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, g := range p.groups {
-		g.waiting = append(g.waiting, &v2.Message{
+		g.waitingMessages = append(g.waitingMessages, &v2.Message{
 			Topic: &v2.Resource{Name: "orders"}, Body: []byte(body), UserProperties: properties,
 			SystemProperties: &v2.SystemProperties{MessageId: body, DeliveryAttempt: proto.Int32(1)},
 		})
@@ -104,7 +104,7 @@ func (p *fakeProxy) members(name string) []string {
 func (p *fakeProxy) countUnfinished(name string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.groups[name].waiting) + len(p.groups[name].inFlight)
+	return len(p.groups[name].waitingMessages) + len(p.groups[name].inFlight)
 }
 
 func (p *fakeProxy) QueryRoute(_ context.Context, r *v2.QueryRouteRequest) (*v2.QueryRouteResponse, error) {
@@ -136,7 +136,7 @@ func (p *fakeProxy) Telemetry(s v2.MessagingService_TelemetryServer) error {
 		settings := said.GetSettings()
 		p.mu.Lock()
 		g := p.groups[settings.GetSubscription().GetGroup().GetName()]
-		if id := caller(s.Context()); g != nil && !slices.Contains(g.members, id) {
+		if id := callerClientID(s.Context()); g != nil && !slices.Contains(g.members, id) {
 			g.members = append(g.members, id)
 		}
 		settings.GetSubscription().Fifo = new(p.isFIFO)
@@ -153,7 +153,7 @@ func (p *fakeProxy) Telemetry(s v2.MessagingService_TelemetryServer) error {
 func (p *fakeProxy) NotifyClientTermination(ctx context.Context, r *v2.NotifyClientTerminationRequest) (*v2.NotifyClientTerminationResponse, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	g, id := p.groups[r.GetGroup().GetName()], caller(ctx)
+	g, id := p.groups[r.GetGroup().GetName()], callerClientID(ctx)
 	if g == nil {
 		return &v2.NotifyClientTerminationResponse{Status: statusOK}, nil
 	}
@@ -173,7 +173,7 @@ func (g *group) redeliver(handle string) {
 	delete(g.inFlight, handle)
 	delete(g.memberByHandle, handle)
 	msg.SystemProperties.DeliveryAttempt = new(msg.SystemProperties.GetDeliveryAttempt() + 1)
-	g.waiting = slices.Insert(g.waiting, 0, msg)
+	g.waitingMessages = slices.Insert(g.waitingMessages, 0, msg)
 }
 
 func (p *fakeProxy) ReceiveMessage(r *v2.ReceiveMessageRequest, s v2.MessagingService_ReceiveMessageServer) error {
@@ -189,10 +189,10 @@ func (p *fakeProxy) ReceiveMessage(r *v2.ReceiveMessageRequest, s v2.MessagingSe
 	if p.groups[r.GetGroup().GetName()] == nil {
 		return refuse(v2.Code_CONSUMER_GROUP_NOT_FOUND)
 	}
-	if expression == "(" && p.stalled != nil {
+	if expression == "(" && p.stalledChecks != nil {
 		p.mu.Unlock()
 		defer p.mu.Lock()
-		p.stalled <- struct{}{}
+		p.stalledChecks <- struct{}{}
 		<-s.Context().Done()
 		return nil
 	}
@@ -203,9 +203,9 @@ func (p *fakeProxy) ReceiveMessage(r *v2.ReceiveMessageRequest, s v2.MessagingSe
 	if p.filterRefusalCode != 0 && r.GetFilterExpression().GetType() == v2.FilterType_SQL {
 		return refuse(p.filterRefusalCode)
 	}
-	g, id := p.groups[r.GetGroup().GetName()], caller(s.Context())
+	g, id := p.groups[r.GetGroup().GetName()], callerClientID(s.Context())
 	late := time.After(longPollTimeout)
-	for over := false; len(g.waiting) == 0 || p.isFIFO && len(g.inFlight) > 0; {
+	for over := false; len(g.waitingMessages) == 0 || p.isFIFO && len(g.inFlight) > 0; {
 		if over {
 			return refuse(v2.Code_MESSAGE_NOT_FOUND)
 		}
@@ -222,12 +222,12 @@ func (p *fakeProxy) ReceiveMessage(r *v2.ReceiveMessageRequest, s v2.MessagingSe
 			return nil
 		}
 	}
-	n := min(len(g.waiting), int(r.GetBatchSize()))
-	msgs := slices.Clone(g.waiting[:n])
-	g.waiting = slices.Clone(g.waiting[n:])
+	n := min(len(g.waitingMessages), int(r.GetBatchSize()))
+	msgs := slices.Clone(g.waitingMessages[:n])
+	g.waitingMessages = slices.Clone(g.waitingMessages[n:])
 	for _, msg := range msgs {
-		g.last++
-		handle := fmt.Sprint(g.last)
+		g.lastHandle++
+		handle := fmt.Sprint(g.lastHandle)
 		msg.SystemProperties.ReceiptHandle = &handle
 		g.inFlight[handle], g.memberByHandle[handle] = msg, id
 		if err := s.Send(&v2.ReceiveMessageResponse{Content: &v2.ReceiveMessageResponse_Message{Message: msg}}); err != nil {

@@ -19,9 +19,9 @@ const (
 	// longPollTimeout is how long a proxy waits for a message. It is the shortest time that proxies allow.
 	// During the wait, a proxy does not notice messages that are due for a retry, and a member that
 	// leaves has to wait for the answer.
-	longPollTimeout = 5 * time.Second
-	pollMargin      = 5 * time.Second // a proxy answers when this much of the call's timeout is left
-	maxBatchSize    = 32              // maximum number of messages in one answer and in one confirmation
+	longPollTimeout   = 5 * time.Second
+	pollTimeoutMargin = 5 * time.Second // a proxy answers when this much of the call's timeout is left
+	maxBatchSize      = 32              // maximum number of messages in one answer and in one confirmation
 
 	// invisibleDuration is the time for which a delivered message belongs to this member. If the member
 	// does not extend it, another member gets the message.
@@ -56,7 +56,7 @@ type receiver struct {
 func (l *receiver) run() {
 	defer l.stop()
 	select {
-	case <-l.member.joined: // a join that fails waits for no handler
+	case <-l.member.joinDone: // a join that fails waits for no handler
 	case <-l.receiveCtx.Done():
 	}
 	l.acks = make(chan *receipt, maxBatchSize)
@@ -108,14 +108,14 @@ func (l *receiver) reserveHandler(ctx context.Context) bool {
 // receipt identifies the delivery of a message to this member.
 type receipt = v2.AckMessageEntry
 
-func receiptOf(msg *v2.Message) *receipt {
+func newReceipt(msg *v2.Message) *receipt {
 	s := msg.GetSystemProperties()
 	return &receipt{MessageId: s.GetMessageId(), ReceiptHandle: s.GetReceiptHandle()}
 }
 
 // handleAndAck handles a message and reports the result to the proxy.
 func (l *receiver) handleAndAck(msg *v2.Message) {
-	r := receiptOf(msg)
+	r := newReceipt(msg)
 	release := l.keepInvisible(r)
 	v := l.member.handleIfOwned(msg, l.subscription.handler)
 	<-l.member.handlerSlots
@@ -156,7 +156,7 @@ func (l *receiver) keepInvisible(r *receipt) (release func()) {
 
 // receive requests messages that match the filter and waits for them.
 func (l *receiver) receive(ctx context.Context, most int, filter *v2.FilterExpression) (msgs []*v2.Message, err error) {
-	ctx, cancel := context.WithTimeout(l.member.withClientID(ctx), longPollTimeout+pollMargin)
+	ctx, cancel := context.WithTimeout(l.member.withClientID(ctx), longPollTimeout+pollTimeoutMargin)
 	defer cancel()
 	stream, err := l.proxy.ReceiveMessage(ctx, &v2.ReceiveMessageRequest{
 		Group:        l.member.driver.resource(l.member.group),
@@ -187,14 +187,14 @@ func (l *receiver) handleReceiveResult(err error) {
 	if err == nil {
 		l.lastError = ""
 		if l.filterErr != nil {
-			l.member.driver.logUnfiltered(l.member.group, l.source.topic, l.filterErr)
+			l.member.driver.logNoBrokerFilter(l.member.group, l.source.topic, l.filterErr)
 			l.filterErr = nil
 		}
 		return
 	}
 	if err.Error() != l.lastError {
 		l.lastError = err.Error()
-		l.member.driver.log.Warn("bluegreen: cannot receive messages from a broker; trying again", "group", l.member.group, "topic", l.source.topic,
+		l.member.driver.log.Warn("bluegreen: cannot receive messages from a broker; retrying", "group", l.member.group, "topic", l.source.topic,
 			"broker", l.source.broker, "error", err)
 	}
 	pause.For(l.receiveCtx, errorRetryDelay)
@@ -250,7 +250,7 @@ func (l *receiver) ackBatch(all []*receipt) {
 		lost += len(all)
 	}
 	if lost > 0 {
-		m.unconfirmed.Add(int64(lost))
+		m.unackedMessages.Add(int64(lost))
 		m.driver.log.Warn("bluegreen: cannot acknowledge handled messages; the broker will deliver them again", "group", m.group, "topic", l.source.topic,
 			"count", lost, "error", err)
 	}

@@ -32,7 +32,7 @@ func awaitCondition(t *testing.T, what string, holds func() bool) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			t.Fatalf("not within %v: %s", waitLimit, what)
+			t.Fatalf("timed out after %v waiting until: %s", waitLimit, what)
 		}
 	}
 }

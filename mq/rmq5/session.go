@@ -24,7 +24,7 @@ type proxySession struct {
 	member      *member
 	proxy       v2.MessagingServiceClient
 	retryPolicy atomic.Pointer[v2.RetryPolicy] // delays before a failed message is delivered again
-	ended       chan struct{}
+	done        chan struct{}
 }
 
 // telemetryStream is a stream on which the proxy and the member exchange settings. It stays open while the
@@ -36,7 +36,7 @@ type telemetryStream struct {
 
 // openSession registers the member at a proxy. When it returns, the proxy lists the member.
 func (m *member) openSession(ctx context.Context, proxy v2.MessagingServiceClient) (*proxySession, error) {
-	p := &proxySession{member: m, proxy: proxy, ended: make(chan struct{})}
+	p := &proxySession{member: m, proxy: proxy, done: make(chan struct{})}
 	t, err := p.register(ctx)
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (m *member) settings() *v2.Settings {
 		entries = append(entries, &v2.SubscriptionEntry{Topic: m.driver.resource(s.topic), Expression: s.filter})
 	}
 	return &v2.Settings{
-		ClientType: v2.ClientType_PUSH_CONSUMER.Enum(), AccessPoint: m.driver.endpoints, RequestTimeout: durationpb.New(2 * pollMargin),
+		ClientType: v2.ClientType_PUSH_CONSUMER.Enum(), AccessPoint: m.driver.endpoints, RequestTimeout: durationpb.New(2 * pollTimeoutMargin),
 		PubSub: &v2.Settings_Subscription{Subscription: &v2.Subscription{
 			Group: m.driver.resource(m.group), Subscriptions: entries, LongPollingTimeout: durationpb.New(longPollTimeout),
 		}},
@@ -99,10 +99,10 @@ func (m *member) settings() *v2.Settings {
 // sendHeartbeats sends heartbeats until the membership ends, and registers the member again after the proxy
 // was unreachable.
 func (p *proxySession) sendHeartbeats(t *telemetryStream) {
-	defer close(p.ended)
+	defer close(p.done)
 	for calls := p.member.callCtx; ; {
 		if t != nil {
-			p.heartbeatUntilBroken(t)
+			p.heartbeatUntilDisconnected(t)
 		}
 		pause.For(calls, reconnectDelay)
 		if calls.Err() != nil {
@@ -112,9 +112,9 @@ func (p *proxySession) sendHeartbeats(t *telemetryStream) {
 	}
 }
 
-// heartbeatUntilBroken sends heartbeats. It returns when the proxy no longer knows the member, or when the
+// heartbeatUntilDisconnected sends heartbeats. It returns when the proxy no longer knows the member, or when the
 // membership ends.
-func (p *proxySession) heartbeatUntilBroken(t *telemetryStream) {
+func (p *proxySession) heartbeatUntilDisconnected(t *telemetryStream) {
 	broken := make(chan struct{})
 	go func() {
 		defer close(broken)
@@ -146,7 +146,7 @@ func (p *proxySession) heartbeatUntilBroken(t *telemetryStream) {
 
 // unregister unregisters the member after the last heartbeat. The proxy then removes it from its list.
 func (p *proxySession) unregister() error {
-	<-p.ended
+	<-p.done
 	ctx, cancel := context.WithTimeout(p.member.withClientID(context.Background()), callTimeout)
 	defer cancel()
 	_, err := checkStatus(p.proxy.NotifyClientTermination(ctx, &v2.NotifyClientTerminationRequest{Group: p.member.driver.resource(p.member.group)}))

@@ -44,7 +44,7 @@ type Admin struct {
 // NewAdmin returns a client of the admin API. It connects at the first call.
 func NewAdmin(cfg AdminConfig) (*Admin, error) {
 	if len(cfg.Addresses) == 0 {
-		return nil, errors.New("guard: no address of Nacos")
+		return nil, errors.New("guard: no Nacos address is configured")
 	}
 	var bases []string
 	for _, a := range cfg.Addresses {
@@ -81,8 +81,8 @@ const (
 
 // Errors that distinguish the responses.
 var (
-	errNoInstances = errors.New("not found") // the service has no instance
-	errLogin       = errors.New("not allowed")
+	errNoInstances  = errors.New("not found") // the service has no instance
+	errUnauthorized = errors.New("not allowed")
 )
 
 // List implements [Registry]. For a service that does not exist it returns no instances.
@@ -127,7 +127,7 @@ func (a *Admin) Edit(ctx context.Context, group, service string, e Edit) error {
 	}
 	raw, err := json.Marshal(metadata)
 	if err != nil {
-		return fmt.Errorf("nacos: metadata: %w", err)
+		return fmt.Errorf("nacos: failed to encode the instance metadata: %w", err)
 	}
 	v := a.queryValues(group, service)
 	v.Set("ip", e.IP)
@@ -156,7 +156,7 @@ func (a *Admin) callAnyServer(ctx context.Context, method, path string, v url.Va
 	var errs []error
 	for _, base := range a.cfg.Addresses {
 		err := a.callServer(ctx, method, base, path, v, data)
-		if errors.Is(err, errLogin) && a.cfg.Username != "" {
+		if errors.Is(err, errUnauthorized) && a.cfg.Username != "" {
 			if err = a.login(ctx, base); err == nil {
 				err = a.callServer(ctx, method, base, path, v, data)
 			}
@@ -184,7 +184,7 @@ func (a *Admin) login(ctx context.Context, base string) error {
 		return err
 	}
 	if err := json.Unmarshal(body, &answer); err != nil || status != http.StatusOK || answer.AccessToken == "" {
-		return fmt.Errorf("nacos: login as %s: status %d", a.cfg.Username, status)
+		return fmt.Errorf("nacos: login as user %s failed: status %d", a.cfg.Username, status)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -253,7 +253,7 @@ func decodeResponse(what string, body []byte, status int, data any) error {
 	err := json.Unmarshal(body, &answer)
 	switch {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		return fmt.Errorf("nacos: %s: %w: %.200s", what, errLogin, body)
+		return fmt.Errorf("nacos: %s: %w: %.200s", what, errUnauthorized, body)
 	case err == nil && (status == http.StatusNotFound && answer.Code == codeNotFound || answer.Code == codeNoService):
 		return fmt.Errorf("nacos: %s: %w: %.200s", what, errNoInstances, answer.Data)
 	case status == http.StatusNotFound || status == http.StatusGone || status == http.StatusNotImplemented:

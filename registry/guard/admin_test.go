@@ -78,7 +78,7 @@ func TestAdmin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := wrong.List(t.Context(), "", "order"); err == nil || !strings.Contains(err.Error(), "login as ann") {
+	if _, err := wrong.List(t.Context(), "", "order"); err == nil || !strings.Contains(err.Error(), "login as user ann failed: status 403") {
 		t.Errorf("a wrong password: %v", err)
 	}
 }
@@ -88,7 +88,7 @@ func TestNewAdminErrors(t *testing.T) {
 		addresses []string
 		want      string
 	}{
-		{nil, "guard: no address of Nacos"},
+		{nil, "guard: no Nacos address is configured"},
 		{[]string{"http://"}, `guard: address "http://" has no host; use host:port or a URL`},
 		{[]string{"nacos:8848", "nacos:port"}, `guard: address "http://nacos:port": parse "http://nacos:port": invalid port ":port" after host`},
 	} {

@@ -52,34 +52,34 @@ type Config struct {
 // Guard keeps the external instances of one colour of one service in the state that the rules
 // require. All methods may be called concurrently.
 type Guard struct {
-	client *sdk.Client
-	id     sdk.Identity
-	reg    Registry
-	cfg    Config
-	log    *slog.Logger
+	client   *sdk.Client
+	id       sdk.Identity
+	registry Registry
+	cfg      Config
+	log      *slog.Logger
 
-	wake   wake.Signal
-	cancel context.CancelFunc
-	done   chan struct{}
-	unsub  func()
+	wake        wake.Signal
+	cancel      context.CancelFunc
+	done        chan struct{}
+	unsubscribe func()
 
-	mu             sync.Mutex // guards the following fields
-	applied        registry.State
-	pendingReasons []string // reasons why the instances differ from applied
-	writes         int64
+	mu               sync.Mutex // guards the following fields
+	lastAppliedState registry.State
+	pendingReasons   []string // reasons why the instances differ from applied
+	writeCount       int64
 
 	usesRuleWeights atomic.Bool // the weights follow the rules, even while no channel is active
 
 	edits            map[string]*instanceEdit // by record and address; used only by the loop
 	deferredDisables map[string]bool          // by record and address
-	warned           map[string]bool          // addresses without a colour for which a warning was logged
+	warnedAddresses  map[string]bool          // addresses without a colour for which a warning was logged
 }
 
 // instanceEdit is the state that this process has set for one instance.
 type instanceEdit struct {
-	sent                 Edit
+	sentEdit             Edit
 	editedAt             time.Time // time of the edit
-	repaired             bool      // another client changed the instance again after a repair
+	wasRepaired          bool      // another client changed the instance again after a repair
 	isDisabledExternally bool      // another client has disabled the instance
 }
 
@@ -101,11 +101,11 @@ func Start(client *sdk.Client, reg Registry, cfg Config) *Guard {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	g := &Guard{
-		client: client, id: id, reg: reg, cfg: cfg, log: client.Logger(), wake: wake.NewSignal(), cancel: cancel, done: make(chan struct{}),
-		pendingReasons: []string{wiretext.GuardNotChecked}, edits: map[string]*instanceEdit{}, deferredDisables: map[string]bool{}, warned: map[string]bool{},
+		client: client, id: id, registry: reg, cfg: cfg, log: client.Logger(), wake: wake.NewSignal(), cancel: cancel, done: make(chan struct{}),
+		pendingReasons: []string{wiretext.GuardNotChecked}, edits: map[string]*instanceEdit{}, deferredDisables: map[string]bool{}, warnedAddresses: map[string]bool{},
 	}
 	go g.loop(ctx)
-	g.unsub = client.Subscribe(func(*sdk.Rules) { g.wake.Notify() })
+	g.unsubscribe = client.Subscribe(func(*sdk.Rules) { g.wake.Notify() })
 	client.AddPart("guard", sdk.PartFunc(g.blockers))
 	client.OnShutdown(sdk.StopRPC, "guard", g.Shutdown)
 	return g
@@ -115,12 +115,12 @@ func Start(client *sdk.Client, reg Registry, cfg Config) *Guard {
 func (g *Guard) Writes() int64 {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.writes
+	return g.writeCount
 }
 
 // Shutdown stops the guard and waits for the current edit. The instances keep their state.
 func (g *Guard) Shutdown(ctx context.Context) error {
-	g.unsub()
+	g.unsubscribe()
 	g.cancel()
 	select {
 	case <-g.done:
@@ -146,7 +146,7 @@ func (g *Guard) loop(ctx context.Context) {
 		case <-g.wake:
 			if want, _ := g.wantedState(); !pending && want != g.appliedState() {
 				pending = true
-				due.Reset(g.cfg.Jitter(g.delayLimit(want)))
+				due.Reset(g.cfg.Jitter(g.maxEditDelay(want)))
 			}
 			continue
 		case <-tick.C:
@@ -169,15 +169,15 @@ func (g *Guard) wantedState() (want registry.State, ok bool) {
 	return want, origin == sdk.FromSource || origin == sdk.FromFile
 }
 
-// maxFirstWeightsDelay limits the random delay before the first weights are set. Until a caller knows the
+// maxInitialWeightWriteDelay limits the random delay before the first weights are set. Until a caller knows the
 // weights of all instances, it sends all calls to those whose weights it knows.
-const maxFirstWeightsDelay = 200 * time.Millisecond
+const maxInitialWeightWriteDelay = 200 * time.Millisecond
 
-// delayLimit returns the upper limit of the random delay before the next edits.
-func (g *Guard) delayLimit(want registry.State) time.Duration {
+// maxEditDelay returns the upper limit of the random delay before the next edits.
+func (g *Guard) maxEditDelay(want registry.State) time.Duration {
 	limit := g.client.Rules().Jitter(g.id.Service)
 	if want.Weight > 0 && !g.usesRuleWeights.Load() {
-		return min(limit, maxFirstWeightsDelay)
+		return min(limit, maxInitialWeightWriteDelay)
 	}
 	return limit
 }
@@ -185,7 +185,7 @@ func (g *Guard) delayLimit(want registry.State) time.Duration {
 // addWeightsIfInUse adds the weights to the wanted state if one of the listed instances already has a weight
 // from the rules. Weights stay set, and also apply to instances that start later.
 func (g *Guard) addWeightsIfInUse(want registry.State, lists [][]Instance) registry.State {
-	if want.Weight == 0 && slices.ContainsFunc(slices.Concat(lists...), Instance.isWeighted) {
+	if want.Weight == 0 && slices.ContainsFunc(slices.Concat(lists...), Instance.hasModifiedWeight) {
 		want.Weight, want.MetaWeight = g.cfg.FullWeight, g.cfg.FullWeight
 	}
 	if want.Weight > 0 {
@@ -197,11 +197,11 @@ func (g *Guard) addWeightsIfInUse(want registry.State, lists [][]Instance) regis
 func (g *Guard) appliedState() registry.State {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.applied
+	return g.lastAppliedState
 }
 
 // reconcile reads every record and edits the instances that differ from the wanted state. follow is
-// false during the random delay after a change of the rules. In this case round edits only
+// false during the random delay after a change of the rules. In this case reconcile edits only
 // instances that are new or that another client has changed, and applies the previous rules.
 func (g *Guard) reconcile(ctx context.Context, follow bool) {
 	want, ok := g.wantedState()
@@ -215,13 +215,13 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 	}
 	lists := make([][]Instance, len(g.cfg.Records))
 	for n, record := range g.cfg.Records {
-		list, err := g.reg.List(ctx, g.cfg.Group, record)
+		list, err := g.registry.List(ctx, g.cfg.Group, record)
 		if err != nil {
 			if ctx.Err() != nil {
 				return
 			}
 			g.log.Warn("bluegreen: cannot list the external instances", "record", record, "error", err)
-			g.recordResult(want, []string{wiretext.GuardUnread})
+			g.recordResult(want, []string{wiretext.GuardRegistryUnreadable})
 			return
 		}
 		lists[n] = list
@@ -242,21 +242,21 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 		for _, address := range plan.Uncoloured {
 			seen[address] = true
 		}
-		open = append(open, g.warnUncolored(plan)...)
+		open = append(open, g.warnAboutUncoloredInstances(plan)...)
 	}
-	g.forgetMissing(seen)
+	g.forgetMissingInstances(seen)
 	if own == 0 && want.Enabled {
 		open = append(open, "guard: no "+g.id.Color.String()+" instance")
 	}
 	g.recordResult(want, open)
 }
 
-// forgetMissing deletes the state of all instances whose keys are not in seen. An instance that returns
+// forgetMissingInstances deletes the state of all instances whose keys are not in seen. An instance that returns
 // counts as new, because Nacos may have deleted the edit.
-func (g *Guard) forgetMissing(seen map[string]bool) {
+func (g *Guard) forgetMissingInstances(seen map[string]bool) {
 	maps.DeleteFunc(g.edits, func(key string, _ *instanceEdit) bool { return !seen[key] })
 	maps.DeleteFunc(g.deferredDisables, func(key string, _ bool) bool { return !seen[key] })
-	maps.DeleteFunc(g.warned, func(address string, _ bool) bool { return !seen[address] })
+	maps.DeleteFunc(g.warnedAddresses, func(address string, _ bool) bool { return !seen[address] })
 }
 
 // reconcileInstance edits one instance according to the plan if necessary. It returns the reason why the
@@ -272,23 +272,23 @@ func (g *Guard) reconcileInstance(ctx context.Context, record string, s Step) (o
 		return "held"
 	}
 	switch {
-	case s.Edit.isAppliedTo(s.Instance):
+	case s.Edit.matchesInstance(s.Instance):
 		takenOut := t != nil && t.isDisabledExternally
-		g.edits[key] = &instanceEdit{sent: s.Edit, isDisabledExternally: takenOut}
+		g.edits[key] = &instanceEdit{sentEdit: s.Edit, isDisabledExternally: takenOut}
 		if takenOut {
 			return disabledExternallyText
 		}
 		return ""
-	case t != nil && t.sent.equal(s.Edit):
+	case t != nil && t.sentEdit.equal(s.Edit):
 		if time.Since(t.editedAt) < visibilityDelay {
 			return "pending"
 		}
-		if t.sent.Enabled && !s.Instance.Enabled {
+		if t.sentEdit.Enabled && !s.Instance.Enabled {
 			g.log.Warn("bluegreen: an external instance was disabled by another client", "record", record, "instance", s.Instance.Address())
 			t.isDisabledExternally = true
 			return disabledExternallyText
 		}
-		if t.repaired {
+		if t.wasRepaired {
 			return "overridden"
 		}
 	}
@@ -297,7 +297,7 @@ func (g *Guard) reconcileInstance(ctx context.Context, record string, s Step) (o
 
 const disabledExternallyText = "disabled by another client:"
 
-// setDisableDeferred stores whether an instance is held, and returns held.
+// setDisableDeferred stores whether disabling an instance is deferred, and returns that value.
 func (g *Guard) setDisableDeferred(key string, held bool) bool {
 	if held && !g.deferredDisables[key] {
 		g.log.Error("bluegreen: an external instance stays enabled: the other colour has no live instance", "service", g.id.Service, "color", g.id.Color, "instance", key)
@@ -308,17 +308,17 @@ func (g *Guard) setDisableDeferred(key string, held bool) bool {
 
 func (g *Guard) write(ctx context.Context, record string, e Edit, before *instanceEdit) (open string) {
 	g.mu.Lock()
-	g.writes++
+	g.writeCount++
 	g.mu.Unlock()
 	key := record + " " + e.Address()
-	if err := g.reg.Edit(ctx, g.cfg.Group, record, e); err != nil {
+	if err := g.registry.Edit(ctx, g.cfg.Group, record, e); err != nil {
 		g.log.Warn("bluegreen: cannot edit an external instance", "record", record, "instance", e.Address(), "error", err)
 		delete(g.edits, key)
 		return "edit failed"
 	}
-	t := &instanceEdit{sent: e, editedAt: time.Now()}
+	t := &instanceEdit{sentEdit: e, editedAt: time.Now()}
 	if before != nil {
-		t.repaired = before.sent.equal(e)
+		t.wasRepaired = before.sentEdit.equal(e)
 		t.isDisabledExternally = before.isDisabledExternally && !e.Enabled
 	}
 	g.edits[key] = t
@@ -328,11 +328,11 @@ func (g *Guard) write(ctx context.Context, record string, e Edit, before *instan
 	return "pending"
 }
 
-// warnUncolored logs a warning for each instance without a colour, once.
-func (g *Guard) warnUncolored(p Plan) (open []string) {
+// warnAboutUncoloredInstances logs a warning for each instance without a colour, once.
+func (g *Guard) warnAboutUncoloredInstances(p Plan) (open []string) {
 	for _, address := range p.Uncoloured {
-		if !g.warned[address] {
-			g.warned[address] = true
+		if !g.warnedAddresses[address] {
+			g.warnedAddresses[address] = true
 			g.log.Warn("bluegreen: an instance has no colour, so it is never drained", "service", g.id.Service, "instance", address)
 		}
 		if !g.cfg.AllowNeutral {
@@ -345,8 +345,8 @@ func (g *Guard) warnUncolored(p Plan) (open []string) {
 func (g *Guard) recordResult(want registry.State, open []string) {
 	slices.Sort(open)
 	g.mu.Lock()
-	changed := g.applied != want || !slices.Equal(g.pendingReasons, open)
-	g.applied, g.pendingReasons = want, open
+	changed := g.lastAppliedState != want || !slices.Equal(g.pendingReasons, open)
+	g.lastAppliedState, g.pendingReasons = want, open
 	g.mu.Unlock()
 	if changed {
 		g.client.Recheck()
@@ -361,7 +361,7 @@ func (g *Guard) blockers(ch *sdk.Channel) []string {
 	want, ok := g.wantedState()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !ok || g.applied != want {
+	if !ok || g.lastAppliedState != want {
 		return []string{wiretext.GuardPending}
 	}
 	return g.pendingReasons

@@ -24,22 +24,22 @@ func TestMain(m *testing.M) { leakcheck.Main(m) }
 
 // fakeRegistry is a registry with the instances that their owners register, and edits that override them.
 type fakeRegistry struct {
-	mu     sync.Mutex
-	owners map[string]Instance // by address
-	edits  map[string]Edit
-	writes []string
-	fail   error
+	mu                  sync.Mutex
+	registeredInstances map[string]Instance // by address
+	edits               map[string]Edit
+	writes              []string
+	err                 error
 }
 
 func (f *fakeRegistry) List(context.Context, string, string) ([]Instance, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.fail != nil {
-		return nil, f.fail
+	if f.err != nil {
+		return nil, f.err
 	}
 	var list []Instance
-	for _, address := range slices.Sorted(maps.Keys(f.owners)) {
-		i := f.owners[address]
+	for _, address := range slices.Sorted(maps.Keys(f.registeredInstances)) {
+		i := f.registeredInstances[address]
 		i.Metadata = maps.Clone(i.Metadata)
 		if e, ok := f.edits[address]; ok {
 			i.Enabled, i.Weight = e.Enabled, e.Weight
@@ -53,8 +53,8 @@ func (f *fakeRegistry) List(context.Context, string, string) ([]Instance, error)
 func (f *fakeRegistry) Edit(_ context.Context, _, _ string, e Edit) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.fail != nil {
-		return f.fail
+	if f.err != nil {
+		return f.err
 	}
 	f.edits[e.Address()] = e
 	f.writes = append(f.writes, fmt.Sprintf("%s %t %g", e.Address(), e.Enabled, e.Weight))
@@ -67,34 +67,34 @@ func (f *fakeRegistry) set(change func(*fakeRegistry)) {
 	change(f)
 }
 
-// java returns an instance as its own client registers it.
-func java(ip, side string) Instance {
+// javaInstance returns an instance as its own client registers it.
+func javaInstance(ip, side string) Instance {
 	return Instance{IP: ip, Port: 20880, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Metadata: map[string]string{"side": side}}
 }
 
-func bySide(i Instance) sdk.Color {
+func colorFromMetadata(i Instance) sdk.Color {
 	c, _ := sdk.ParseColor(i.Metadata["side"])
 	return c
 }
 
 // testGuard is a guard of blue in a synctest bubble.
 type testGuard struct {
-	t      *testing.T
-	fake   *fakeRegistry
-	source *sdk.MemorySource
-	client *sdk.Client
-	guard  *Guard
-	log    bytes.Buffer
-	rev    int64
+	t        *testing.T
+	fake     *fakeRegistry
+	source   *sdk.MemorySource
+	client   *sdk.Client
+	guard    *Guard
+	log      bytes.Buffer
+	revision int64
 }
 
 const jitter = 5 * time.Second
 
-func inBubble(t *testing.T, list []Instance, first *sdk.Channel, test func(*testGuard)) {
+func runWithFakeClock(t *testing.T, list []Instance, first *sdk.Channel, test func(*testGuard)) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &testGuard{t: t, fake: &fakeRegistry{owners: map[string]Instance{}, edits: map[string]Edit{}}}
+		b := &testGuard{t: t, fake: &fakeRegistry{registeredInstances: map[string]Instance{}, edits: map[string]Edit{}}}
 		for _, i := range list {
-			b.fake.owners[i.Address()] = i
+			b.fake.registeredInstances[i.Address()] = i
 		}
 		var err error
 		if b.source, err = sdk.NewMemorySource(); err != nil {
@@ -106,7 +106,7 @@ func inBubble(t *testing.T, list []Instance, first *sdk.Channel, test func(*test
 			b.source.SetError(errors.New("down"))
 		}
 		b.client = sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, b.source, sdk.WithLogger(slog.New(slog.NewTextHandler(&b.log, nil))))
-		b.guard = Start(b.client, b.fake, Config{ColorOf: bySide})
+		b.guard = Start(b.client, b.fake, Config{ColorOf: colorFromMetadata})
 		defer func() {
 			if err := b.client.Shutdown(context.Background()); err != nil {
 				t.Errorf("shutdown: %v", err)
@@ -119,13 +119,13 @@ func inBubble(t *testing.T, list []Instance, first *sdk.Channel, test func(*test
 
 func (b *testGuard) publish(ch *sdk.Channel) {
 	b.t.Helper()
-	b.rev++
-	ch.Revision = b.rev
+	b.revision++
+	ch.Revision = b.revision
 	doc, err := ch.Document()
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	ix := sdk.Index{APIVersion: sdk.APIVersion, Revision: b.rev + 1, Channels: map[string]int64{ch.Name: ch.Revision}}
+	ix := sdk.Index{APIVersion: sdk.APIVersion, Revision: b.revision + 1, Channels: map[string]int64{ch.Name: ch.Revision}}
 	index, err := ix.Document()
 	if err != nil {
 		b.t.Fatal(err)
@@ -134,13 +134,13 @@ func (b *testGuard) publish(ch *sdk.Channel) {
 	b.source.Put(sdk.IndexDataID, index)
 }
 
-func (b *testGuard) after(d time.Duration) {
+func (b *testGuard) advanceClock(d time.Duration) {
 	time.Sleep(d) // in the bubble
 	synctest.Wait()
 }
 
-// writes returns the edits since the last call.
-func (b *testGuard) writes() []string {
+// takeEdits returns the edits since the last call.
+func (b *testGuard) takeEdits() []string {
 	b.fake.mu.Lock()
 	defer b.fake.mu.Unlock()
 	w := b.fake.writes
@@ -148,15 +148,15 @@ func (b *testGuard) writes() []string {
 	return w
 }
 
-func (b *testGuard) want(what string, writes ...string) {
+func (b *testGuard) wantEdits(what string, writes ...string) {
 	b.t.Helper()
-	if got := b.writes(); !slices.Equal(got, writes) {
+	if got := b.takeEdits(); !slices.Equal(got, writes) {
 		b.t.Errorf("%s: edits %q, want %q", what, got, writes)
 	}
 }
 
-// logged checks how many records since the last call contain text.
-func (b *testGuard) logged(what, text string, want int) {
+// wantLogCount checks how many records since the last call contain text.
+func (b *testGuard) wantLogCount(what, text string, want int) {
 	b.t.Helper()
 	if got := bytes.Count(b.log.Bytes(), []byte(text)); got != want {
 		b.t.Errorf("%s: %d records with %q, want %d:\n%s", what, got, text, want, b.log.String())
@@ -164,8 +164,8 @@ func (b *testGuard) logged(what, text string, want int) {
 	b.log.Reset()
 }
 
-// blockers checks which colours and instances the process reports as not converged.
-func (b *testGuard) blockers(what string, want ...string) {
+// wantBlockers checks which colours and instances the process reports as not converged.
+func (b *testGuard) wantBlockers(what string, want ...string) {
 	b.t.Helper()
 	s := b.client.State()
 	c, _ := s.Of("checkout")
@@ -174,31 +174,31 @@ func (b *testGuard) blockers(what string, want ...string) {
 	}
 }
 
-func split(blue, green int, stageBlue, stageGreen sdk.Stage) *sdk.Channel {
+func channelWithShares(blue, green int, stageBlue, stageGreen sdk.Stage) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 1, State: sdk.Active, Services: []string{"order"},
 		Share: sdk.PerColor[int]{Blue: blue, Green: green}, Stage: sdk.PerColor[sdk.Stage]{Blue: stageBlue, Green: stageGreen}, WhenEmpty: sdk.UseOther,
 	}
 }
 
-func serving() *sdk.Channel { return split(1, 1, sdk.Full, sdk.Full) }
-func drained() *sdk.Channel { return split(0, 1, sdk.Out, sdk.Full) }
+func bothColorsServing() *sdk.Channel { return channelWithShares(1, 1, sdk.Full, sdk.Full) }
+func blueDrained() *sdk.Channel       { return channelWithShares(0, 1, sdk.Out, sdk.Full) }
 
 var (
-	pair = []Instance{java("10.0.0.1", "blue"), java("10.0.0.2", "green")}
-	blue = registry.State{Enabled: true, Weight: 100, MetaWeight: 100, Governed: true}
-	out  = registry.State{Weight: 1, Governed: true}
+	blueAndGreenInstances = []Instance{javaInstance("10.0.0.1", "blue"), javaInstance("10.0.0.2", "green")}
+	enabledState          = registry.State{Enabled: true, Weight: 100, MetaWeight: 100, Governed: true}
+	disabledState         = registry.State{Weight: 1, Governed: true}
 )
 
 func TestNewPlans(t *testing.T) {
 	id := sdk.Identity{Service: "order", Color: sdk.Blue}
-	off := java("10.0.0.2", "green")
+	off := javaInstance("10.0.0.2", "green")
 	off.Enabled = false
-	ill := java("10.0.0.2", "green")
+	ill := javaInstance("10.0.0.2", "green")
 	ill.Healthy = false
-	takenOut := java("10.0.0.1", "blue")
+	takenOut := javaInstance("10.0.0.1", "blue")
 	takenOut.Enabled = false
-	guarded := java("10.0.0.1", "blue")
+	guarded := javaInstance("10.0.0.1", "blue")
 	guarded.Enabled, guarded.Weight = false, 1
 	guarded.Metadata[KeyGuard] = "2.5/true"
 	type result struct {
@@ -213,20 +213,20 @@ func TestNewPlans(t *testing.T) {
 		list []Instance
 		is   []result
 	}{
-		{"serving", blue, pair, []result{{true, 100, "1/true", false}}},
-		{"drained", out, pair, []result{{false, 1, "1/true", false}}},
-		{"alone", out, pair[:1], []result{{false, 1, "1/true", true}}},
-		{"the other is disabled", out, []Instance{pair[0], off}, []result{{false, 1, "1/true", true}}},
-		{"the other is unhealthy", out, []Instance{pair[0], ill}, []result{{false, 1, "1/true", true}}},
-		{"only one without a colour is left", out, []Instance{pair[0], java("10.0.0.3", "")}, []result{{false, 1, "1/true", true}}},
-		{"disabled already", out, []Instance{guarded}, []result{{false, 1, "2.5/true", false}}},
-		{"back again", blue, []Instance{guarded}, []result{{true, 100, "2.5/true", false}}},
-		{"was disabled before it was guarded", blue, []Instance{takenOut, off}, []result{{false, 100, "1/false", false}}},
-		{"nobody of ours", blue, pair[1:], nil},
+		{"serving", enabledState, blueAndGreenInstances, []result{{true, 100, "1/true", false}}},
+		{"drained", disabledState, blueAndGreenInstances, []result{{false, 1, "1/true", false}}},
+		{"alone", disabledState, blueAndGreenInstances[:1], []result{{false, 1, "1/true", true}}},
+		{"the other is disabled", disabledState, []Instance{blueAndGreenInstances[0], off}, []result{{false, 1, "1/true", true}}},
+		{"the other is unhealthy", disabledState, []Instance{blueAndGreenInstances[0], ill}, []result{{false, 1, "1/true", true}}},
+		{"only one without a colour is left", disabledState, []Instance{blueAndGreenInstances[0], javaInstance("10.0.0.3", "")}, []result{{false, 1, "1/true", true}}},
+		{"disabled already", disabledState, []Instance{guarded}, []result{{false, 1, "2.5/true", false}}},
+		{"back again", enabledState, []Instance{guarded}, []result{{true, 100, "2.5/true", false}}},
+		{"was disabled before it was guarded", enabledState, []Instance{takenOut, off}, []result{{false, 100, "1/false", false}}},
+		{"nobody of ours", enabledState, blueAndGreenInstances[1:], nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got []result
-			for _, s := range NewPlans(c.want, id, [][]Instance{c.list}, bySide)[0].Steps {
+			for _, s := range NewPlans(c.want, id, [][]Instance{c.list}, colorFromMetadata)[0].Steps {
 				got = append(got, result{s.Edit.Enabled, s.Edit.Weight, s.Edit.Metadata[KeyGuard], s.Held})
 				if s.Edit.Metadata[registry.KeyColor] != "blue" || s.Edit.Metadata[registry.KeyService] != "order" {
 					t.Errorf("metadata %v, want blue of order", s.Edit.Metadata)
@@ -240,21 +240,21 @@ func TestNewPlans(t *testing.T) {
 }
 
 // An interface that only one colour offers is drained together with this colour.
-func TestInterfaceOfOneColor(t *testing.T) {
-	for _, p := range NewPlans(out, sdk.Identity{Service: "order", Color: sdk.Blue}, [][]Instance{pair[:1], pair}, bySide) {
+func TestInterfaceOfOnlyOneColorIsDrained(t *testing.T) {
+	for _, p := range NewPlans(disabledState, sdk.Identity{Service: "order", Color: sdk.Blue}, [][]Instance{blueAndGreenInstances[:1], blueAndGreenInstances}, colorFromMetadata) {
 		if len(p.Steps) != 1 || p.Steps[0].Held {
 			t.Errorf("got %+v, want it disabled", p.Steps)
 		}
 	}
 }
 
-func TestRelease(t *testing.T) {
-	guarded := java("10.0.0.1", "blue")
+func TestReleaseRestoresOriginalValues(t *testing.T) {
+	guarded := javaInstance("10.0.0.1", "blue")
 	guarded.Weight, guarded.Enabled = 100, false
 	guarded.Metadata[KeyGuard] = "2.5/true"
-	broken := java("10.0.0.3", "blue")
+	broken := javaInstance("10.0.0.3", "blue")
 	broken.Metadata[KeyGuard] = "?"
-	got := Release([]Instance{guarded, java("10.0.0.2", "green"), broken})
+	got := Release([]Instance{guarded, javaInstance("10.0.0.2", "green"), broken})
 	want := []Edit{
 		{IP: "10.0.0.1", Port: 20880, Cluster: "DEFAULT", Weight: 2.5, Enabled: true},
 		{IP: "10.0.0.3", Port: 20880, Cluster: "DEFAULT", Weight: 1, Enabled: true},
@@ -265,130 +265,132 @@ func TestRelease(t *testing.T) {
 }
 
 func TestOneEditPerInstanceAndChange(t *testing.T) {
-	list := append([]Instance{java("10.0.0.3", "blue")}, pair...)
-	inBubble(t, list, serving(), func(b *testGuard) {
-		b.after(jitter + time.Second)
-		b.want("at the start", "10.0.0.1:20880 true 100", "10.0.0.3:20880 true 100")
-		b.blockers("at the start")
-		b.publish(drained())
-		b.after(2 * jitter)
-		b.want("drained", "10.0.0.1:20880 false 1", "10.0.0.3:20880 false 1")
-		b.blockers("drained")
-		b.publish(drained())
-		b.after(time.Hour)
-		b.want("a change that changes nothing")
-		b.publish(serving())
-		b.after(2 * jitter)
-		b.want("back", "10.0.0.1:20880 true 100", "10.0.0.3:20880 true 100")
+	list := append([]Instance{javaInstance("10.0.0.3", "blue")}, blueAndGreenInstances...)
+	runWithFakeClock(t, list, bothColorsServing(), func(b *testGuard) {
+		b.advanceClock(jitter + time.Second)
+		b.wantEdits("at the start", "10.0.0.1:20880 true 100", "10.0.0.3:20880 true 100")
+		b.wantBlockers("at the start")
+		b.publish(blueDrained())
+		b.advanceClock(2 * jitter)
+		b.wantEdits("drained", "10.0.0.1:20880 false 1", "10.0.0.3:20880 false 1")
+		b.wantBlockers("drained")
+		b.publish(blueDrained())
+		b.advanceClock(time.Hour)
+		b.wantEdits("a change that changes nothing")
+		b.publish(bothColorsServing())
+		b.advanceClock(2 * jitter)
+		b.wantEdits("back", "10.0.0.1:20880 true 100", "10.0.0.3:20880 true 100")
 	})
 }
 
-func TestNothingBeforeRules(t *testing.T) {
-	inBubble(t, pair, nil, func(b *testGuard) {
-		b.after(time.Hour)
-		b.want("without rules")
-		b.publish(drained()) // pushed, but the source cannot be read yet
+func TestNoEditsBeforeRulesAreRead(t *testing.T) {
+	runWithFakeClock(t, blueAndGreenInstances, nil, func(b *testGuard) {
+		b.advanceClock(time.Hour)
+		b.wantEdits("without rules")
+		b.publish(blueDrained()) // pushed, but the source cannot be read yet
 		b.source.SetError(nil)
-		b.after(time.Minute)
-		b.want("with rules", "10.0.0.1:20880 false 1")
+		b.advanceClock(time.Minute)
+		b.wantEdits("with rules", "10.0.0.1:20880 false 1")
 	})
 }
 
 func TestNewInstanceOfDrainedColor(t *testing.T) {
-	inBubble(t, pair, drained(), func(b *testGuard) {
-		b.after(2 * jitter)
-		b.want("at the start", "10.0.0.1:20880 false 1")
-		late := java("10.0.0.9", "blue")
-		b.fake.set(func(f *fakeRegistry) { f.owners[late.Address()] = late })
-		b.after(time.Second)
-		b.want("a second after it has come", "10.0.0.9:20880 false 1")
-		b.fake.set(func(f *fakeRegistry) { delete(f.owners, late.Address()); delete(f.edits, late.Address()) })
-		b.after(time.Minute)
-		b.fake.set(func(f *fakeRegistry) { f.owners[late.Address()] = late })
-		b.after(time.Second)
-		b.want("when it is back", "10.0.0.9:20880 false 1")
+	runWithFakeClock(t, blueAndGreenInstances, blueDrained(), func(b *testGuard) {
+		b.advanceClock(2 * jitter)
+		b.wantEdits("at the start", "10.0.0.1:20880 false 1")
+		late := javaInstance("10.0.0.9", "blue")
+		b.fake.set(func(f *fakeRegistry) { f.registeredInstances[late.Address()] = late })
+		b.advanceClock(time.Second)
+		b.wantEdits("a second after it has come", "10.0.0.9:20880 false 1")
+		b.fake.set(func(f *fakeRegistry) { delete(f.registeredInstances, late.Address()); delete(f.edits, late.Address()) })
+		b.advanceClock(time.Minute)
+		b.fake.set(func(f *fakeRegistry) { f.registeredInstances[late.Address()] = late })
+		b.advanceClock(time.Second)
+		b.wantEdits("when it is back", "10.0.0.9:20880 false 1")
 	})
 }
 
 func TestNeverDisablesTheLastColor(t *testing.T) {
-	inBubble(t, pair[:1], serving(), func(b *testGuard) {
-		b.after(2 * jitter)
-		b.writes()
-		b.publish(drained())
-		b.after(time.Minute)
-		b.want("alone")
-		b.blockers("alone", "guard: held 10.0.0.1:20880")
-		b.fake.set(func(f *fakeRegistry) { f.owners[pair[1].Address()] = pair[1] })
-		b.after(2 * time.Second)
-		b.want("once green lives", "10.0.0.1:20880 false 1")
-		b.after(2 * time.Second)
-		b.blockers("once green lives")
+	runWithFakeClock(t, blueAndGreenInstances[:1], bothColorsServing(), func(b *testGuard) {
+		b.advanceClock(2 * jitter)
+		b.takeEdits()
+		b.publish(blueDrained())
+		b.advanceClock(time.Minute)
+		b.wantEdits("alone")
+		b.wantBlockers("alone", "guard: held 10.0.0.1:20880")
+		b.fake.set(func(f *fakeRegistry) {
+			f.registeredInstances[blueAndGreenInstances[1].Address()] = blueAndGreenInstances[1]
+		})
+		b.advanceClock(2 * time.Second)
+		b.wantEdits("once green lives", "10.0.0.1:20880 false 1")
+		b.advanceClock(2 * time.Second)
+		b.wantBlockers("once green lives")
 	})
 }
 
 func TestExternalChanges(t *testing.T) {
-	at := pair[0].Address()
-	inBubble(t, pair, serving(), func(b *testGuard) {
-		b.after(2 * jitter)
-		b.writes()
+	at := blueAndGreenInstances[0].Address()
+	runWithFakeClock(t, blueAndGreenInstances, bothColorsServing(), func(b *testGuard) {
+		b.advanceClock(2 * jitter)
+		b.takeEdits()
 		change := func(f func(*Edit)) {
 			b.fake.set(func(k *fakeRegistry) { e := k.edits[at]; f(&e); k.edits[at] = e })
 		}
 		change(func(e *Edit) { e.Weight = 7 })
-		b.after(time.Minute)
-		b.want("a weight is repaired", at+" true 100")
+		b.advanceClock(time.Minute)
+		b.wantEdits("a weight is repaired", at+" true 100")
 		change(func(e *Edit) { e.Enabled = false })
-		b.after(time.Minute)
-		b.want("who was taken out stays out")
-		b.blockers("taken out", "guard: disabled by another client: "+at)
-		b.publish(split(1, 4, sdk.Full, sdk.Full))
-		b.after(time.Minute)
-		b.want("also when rules change", at+" false 25")
+		b.advanceClock(time.Minute)
+		b.wantEdits("who was taken out stays out")
+		b.wantBlockers("taken out", "guard: disabled by another client: "+at)
+		b.publish(channelWithShares(1, 4, sdk.Full, sdk.Full))
+		b.advanceClock(time.Minute)
+		b.wantEdits("also when rules change", at+" false 25")
 		change(func(e *Edit) { e.Enabled = true })
-		b.after(time.Minute)
-		b.want("back by whoever took it out")
-		b.blockers("back")
+		b.advanceClock(time.Minute)
+		b.wantEdits("back by whoever took it out")
+		b.wantBlockers("back")
 	})
 }
 
 // If another client edits an instance repeatedly, the guard repairs it only once.
-func TestOverridden(t *testing.T) {
-	at := pair[0].Address()
-	inBubble(t, pair, serving(), func(b *testGuard) {
-		b.after(2 * jitter)
-		b.writes()
+func TestRepeatedExternalEditIsRepairedOnlyOnce(t *testing.T) {
+	at := blueAndGreenInstances[0].Address()
+	runWithFakeClock(t, blueAndGreenInstances, bothColorsServing(), func(b *testGuard) {
+		b.advanceClock(2 * jitter)
+		b.takeEdits()
 		for range 20 {
 			b.fake.set(func(f *fakeRegistry) { e := f.edits[at]; e.Weight = 7; f.edits[at] = e })
-			b.after(time.Second)
+			b.advanceClock(time.Second)
 		}
-		b.after(time.Minute)
-		if got := b.writes(); len(got) != 1 {
+		b.advanceClock(time.Minute)
+		if got := b.takeEdits(); len(got) != 1 {
 			t.Errorf("%d edits, want 1: %q", len(got), got)
 		}
-		b.blockers("overridden", "guard: overridden "+at)
+		b.wantBlockers("overridden", "guard: overridden "+at)
 	})
 }
 
 func TestReadAndWriteErrors(t *testing.T) {
-	inBubble(t, pair, serving(), func(b *testGuard) {
-		b.after(2 * jitter)
-		b.writes()
-		b.fake.set(func(f *fakeRegistry) { f.fail = errors.New("down") })
-		b.publish(drained())
-		b.after(time.Minute)
-		b.blockers("down", "guard: registry unread")
-		b.fake.set(func(f *fakeRegistry) { f.fail = nil })
-		b.after(3 * time.Second)
-		b.want("up again", "10.0.0.1:20880 false 1")
-		b.blockers("up again")
+	runWithFakeClock(t, blueAndGreenInstances, bothColorsServing(), func(b *testGuard) {
+		b.advanceClock(2 * jitter)
+		b.takeEdits()
+		b.fake.set(func(f *fakeRegistry) { f.err = errors.New("down") })
+		b.publish(blueDrained())
+		b.advanceClock(time.Minute)
+		b.wantBlockers("down", "guard: registry unread")
+		b.fake.set(func(f *fakeRegistry) { f.err = nil })
+		b.advanceClock(3 * time.Second)
+		b.wantEdits("up again", "10.0.0.1:20880 false 1")
+		b.wantBlockers("up again")
 	})
 }
 
-func TestMissingOrUnownedInstances(t *testing.T) {
-	inBubble(t, []Instance{pair[1], java("10.0.0.3", "")}, serving(), func(b *testGuard) {
-		b.after(2 * jitter)
-		b.blockers("", "guard: no blue instance", "guard: no colour 10.0.0.3:20880")
-		b.want("nobody's instance is left alone")
+func TestMissingOrUncoloredInstancesAreBlockers(t *testing.T) {
+	runWithFakeClock(t, []Instance{blueAndGreenInstances[1], javaInstance("10.0.0.3", "")}, bothColorsServing(), func(b *testGuard) {
+		b.advanceClock(2 * jitter)
+		b.wantBlockers("", "guard: no blue instance", "guard: no colour 10.0.0.3:20880")
+		b.wantEdits("nobody's instance is left alone")
 	})
 }
 
@@ -400,35 +402,35 @@ func TestForgetsInstancesThatHaveLeft(t *testing.T) {
 		is   Instance
 		text string
 	}{
-		{"held from the start", java("10.0.0.1", "blue"), "an external instance stays enabled"},
-		{"without a colour", java("10.0.0.3", ""), "an instance has no colour"},
+		{"held from the start", javaInstance("10.0.0.1", "blue"), "an external instance stays enabled"},
+		{"without a colour", javaInstance("10.0.0.3", ""), "an instance has no colour"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, []Instance{c.is}, drained(), func(b *testGuard) {
-				b.after(time.Minute)
-				b.logged("at the start", c.text, 1)
-				b.fake.set(func(f *fakeRegistry) { delete(f.owners, c.is.Address()) })
-				b.after(time.Minute)
-				if g := b.guard; len(g.edits)+len(g.deferredDisables)+len(g.warned) > 0 {
-					t.Errorf("kept targets %v, held %v, warned %v; want none", g.edits, g.deferredDisables, g.warned)
+			runWithFakeClock(t, []Instance{c.is}, blueDrained(), func(b *testGuard) {
+				b.advanceClock(time.Minute)
+				b.wantLogCount("at the start", c.text, 1)
+				b.fake.set(func(f *fakeRegistry) { delete(f.registeredInstances, c.is.Address()) })
+				b.advanceClock(time.Minute)
+				if g := b.guard; len(g.edits)+len(g.deferredDisables)+len(g.warnedAddresses) > 0 {
+					t.Errorf("kept targets %v, held %v, warned %v; want none", g.edits, g.deferredDisables, g.warnedAddresses)
 				}
-				b.fake.set(func(f *fakeRegistry) { f.owners[c.is.Address()] = c.is })
-				b.after(time.Minute)
-				b.logged("the next instance at the address", c.text, 1)
+				b.fake.set(func(f *fakeRegistry) { f.registeredInstances[c.is.Address()] = c.is })
+				b.advanceClock(time.Minute)
+				b.wantLogCount("the next instance at the address", c.text, 1)
 			})
 		})
 	}
 }
 
-func TestShutdownLeavesThemAsTheyAre(t *testing.T) {
-	inBubble(t, pair, drained(), func(b *testGuard) {
-		b.after(2 * jitter)
-		b.writes()
+func TestShutdownLeavesInstancesUnchanged(t *testing.T) {
+	runWithFakeClock(t, blueAndGreenInstances, blueDrained(), func(b *testGuard) {
+		b.advanceClock(2 * jitter)
+		b.takeEdits()
 		if err := b.guard.Shutdown(context.Background()); err != nil {
 			t.Fatal(err)
 		}
-		b.publish(serving())
-		b.after(time.Hour)
-		b.want("after the shutdown")
+		b.publish(bothColorsServing())
+		b.advanceClock(time.Hour)
+		b.wantEdits("after the shutdown")
 	})
 }

@@ -14,7 +14,7 @@ import (
 // previous weight and enabled flag, as in "1/true".
 const KeyGuard = "bg.guard"
 
-const keyWeight = "weight" // Dubbo's key
+const weightMetadataKey = "weight" // Dubbo's key
 
 // Instance is one instance in a list of the admin API, which also contains disabled ones.
 type Instance struct {
@@ -48,8 +48,8 @@ func (e Edit) equal(o Edit) bool {
 	return e.Enabled == o.Enabled && e.Weight == o.Weight && maps.Equal(e.Metadata, o.Metadata)
 }
 
-// isAppliedTo reports whether the instance has the values of the edit.
-func (e Edit) isAppliedTo(i Instance) bool {
+// matchesInstance reports whether the instance has the values of the edit.
+func (e Edit) matchesInstance(i Instance) bool {
 	for k, v := range e.Metadata {
 		if i.Metadata[k] != v {
 			return false
@@ -115,14 +115,14 @@ func planEdit(want registry.State, id sdk.Identity, i Instance) Edit {
 		},
 	}
 	if want.Weight > 0 {
-		e.Weight, e.Metadata[keyWeight] = float64(want.Weight), strconv.Itoa(want.MetaWeight)
+		e.Weight, e.Metadata[weightMetadataKey] = float64(want.Weight), strconv.Itoa(want.MetaWeight)
 	}
 	return e
 }
 
-// isWeighted reports whether an instance with a colour has another weight than the one it
+// hasModifiedWeight reports whether an instance with a colour has another weight than the one it
 // registered with.
-func (i Instance) isWeighted() bool {
+func (i Instance) hasModifiedWeight() bool {
 	before, _ := parseOriginalValues(i.Metadata[KeyGuard])
 	return i.Metadata[registry.KeyColor] != "" && i.Enabled && i.Weight > 1 && i.Weight != before
 }

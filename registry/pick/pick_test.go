@@ -97,7 +97,7 @@ func setup(t *testing.T, f *fakeNaming, channels ...*sdk.Channel) (*Service, *sd
 	return s, client
 }
 
-func checkout(blue, green int) *sdk.Channel {
+func checkoutChannel(blue, green int) *sdk.Channel {
 	return &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 1, State: sdk.Active, Services: []string{"order"},
 		Share: sdk.PerColor[int]{Blue: blue, Green: green}, Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
@@ -116,11 +116,11 @@ func TestPick(t *testing.T) {
 		err     error
 	}{
 		{"idle: all", nil, both, map[string]bool{"blue": true, "green": true}, nil},
-		{"all to blue", []*sdk.Channel{checkout(1, 0)}, both, map[string]bool{"blue": true}, nil},
-		{"all to green", []*sdk.Channel{checkout(0, 1)}, both, map[string]bool{"green": true}, nil},
-		{"no blue", []*sdk.Channel{checkout(1, 0)}, both[1:], map[string]bool{"green": true}, nil},
-		{"an unhealthy blue", []*sdk.Channel{checkout(1, 0)}, []model.Instance{ill, both[1]}, map[string]bool{"green": true}, nil},
-		{"nobody", []*sdk.Channel{checkout(1, 0)}, nil, nil, ErrNoInstance},
+		{"all to blue", []*sdk.Channel{checkoutChannel(1, 0)}, both, map[string]bool{"blue": true}, nil},
+		{"all to green", []*sdk.Channel{checkoutChannel(0, 1)}, both, map[string]bool{"green": true}, nil},
+		{"no blue", []*sdk.Channel{checkoutChannel(1, 0)}, both[1:], map[string]bool{"green": true}, nil},
+		{"an unhealthy blue", []*sdk.Channel{checkoutChannel(1, 0)}, []model.Instance{ill, both[1]}, map[string]bool{"green": true}, nil},
+		{"nobody", []*sdk.Channel{checkoutChannel(1, 0)}, nil, nil, ErrNoInstance},
 		{"nobody while idle", nil, nil, nil, ErrNoInstance},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -149,7 +149,7 @@ func TestPickIsSticky(t *testing.T) {
 	f := &fakeNaming{list: []model.Instance{
 		instance("blue", 1, "blue", 100), instance("blue", 2, "blue", 100), instance("green", 1, "green", 100), instance("green", 2, "green", 100),
 	}}
-	s, client := setup(t, f, checkout(1, 1))
+	s, client := setup(t, f, checkoutChannel(1, 1))
 	seen := map[string]int{}
 	for range 100 {
 		ctx, trail := s.tracer.Start(t.Context(), nil)
@@ -182,9 +182,9 @@ func TestPickIsSticky(t *testing.T) {
 	}
 }
 
-func TestWhenEmptyFails(t *testing.T) {
+func TestPickFailsForEmptyColorWithPolicyFail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ch := checkout(1, 0)
+		ch := checkoutChannel(1, 0)
 		ch.WhenEmpty = sdk.Fail
 		f := &fakeNaming{list: []model.Instance{instance("blue", 1, "blue", 1), instance("green", 1, "green", 1)}}
 		s, client := setup(t, f, ch)
@@ -208,7 +208,7 @@ func TestWhenEmptyFails(t *testing.T) {
 	})
 }
 
-func TestDraw(t *testing.T) {
+func TestPickByWeight(t *testing.T) {
 	a, b, c := instance("a", 1, "", 1), instance("b", 1, "", 0), instance("c", 1, "", 3)
 	weighted := []*model.Instance{&a, &b, &c}
 	zero := []*model.Instance{&b, &b}
@@ -250,7 +250,7 @@ func serve(t *testing.T, color string) model.Instance {
 
 func TestTransport(t *testing.T) {
 	f := &fakeNaming{list: []model.Instance{serve(t, "blue"), serve(t, "green")}}
-	s, client := setup(t, f, checkout(0, 1))
+	s, client := setup(t, f, checkoutChannel(0, 1))
 	c := &http.Client{Transport: s.Transport(&http.Transport{})}
 	t.Cleanup(c.CloseIdleConnections)
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://order/path", http.NoBody)
@@ -285,11 +285,11 @@ func TestTransport(t *testing.T) {
 
 // A caller counts what it sees of a service, and the whole request if it has begun it.
 func TestTransportCountsFailures(t *testing.T) {
-	s, client := setup(t, &fakeNaming{list: []model.Instance{instance("10.0.0.1", 80, "green", 100)}}, checkout(0, 1))
+	s, client := setup(t, &fakeNaming{list: []model.Instance{instance("10.0.0.1", 80, "green", 100)}}, checkoutChannel(0, 1))
 	sdktest.Outcomes(t, client, "checkout")
 	for i, status := range []int{http.StatusOK, http.StatusNotFound, http.StatusBadGateway, 0} {
 		ctx := trace.ContextWithSpanContext(t.Context(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{byte(i + 1)}}))
-		res, err := s.Transport(answering(status)).RoundTrip(httptest.NewRequestWithContext(ctx, http.MethodGet, "http://order/", nil))
+		res, err := s.Transport(fixedStatusTransport(status)).RoundTrip(httptest.NewRequestWithContext(ctx, http.MethodGet, "http://order/", nil))
 		if err == nil {
 			_ = res.Body.Close()
 		}
@@ -299,10 +299,10 @@ func TestTransportCountsFailures(t *testing.T) {
 	}
 }
 
-// answering is a transport that answers with a status; 0 is an error.
-type answering int
+// fixedStatusTransport is a transport that answers with a status; 0 is an error.
+type fixedStatusTransport int
 
-func (status answering) RoundTrip(*http.Request) (*http.Response, error) {
+func (status fixedStatusTransport) RoundTrip(*http.Request) (*http.Response, error) {
 	if status == 0 {
 		return nil, io.ErrUnexpectedEOF
 	}
@@ -311,12 +311,12 @@ func (status answering) RoundTrip(*http.Request) (*http.Response, error) {
 
 func TestReportsInvisibleColors(t *testing.T) {
 	f := &fakeNaming{list: []model.Instance{instance("green", 1, "green", 100)}}
-	s, client := setup(t, f, checkout(1, 1))
-	if got := s.list.Blind(client.Rules().Channel("checkout")); len(got) != 1 || got[0] != "order/blue" {
+	s, client := setup(t, f, checkoutChannel(1, 1))
+	if got := s.instanceList.Blind(client.Rules().Channel("checkout")); len(got) != 1 || got[0] != "order/blue" {
 		t.Errorf("blind to %v, want order/blue", got)
 	}
 	f.push([]model.Instance{instance("blue", 1, "blue", 100), instance("green", 1, "green", 100)}, nil)
-	if got := s.list.Blind(client.Rules().Channel("checkout")); len(got) != 0 {
+	if got := s.instanceList.Blind(client.Rules().Channel("checkout")); len(got) != 0 {
 		t.Errorf("blind to %v, want nothing", got)
 	}
 }
@@ -324,7 +324,7 @@ func TestReportsInvisibleColors(t *testing.T) {
 // Callers report instances without a colour to control.
 func TestReportsUncolouredInstances(t *testing.T) {
 	f := &fakeNaming{list: []model.Instance{instance("10.0.0.1", 80, "", 100), instance("10.0.0.2", 80, "green", 100)}}
-	_, client := setup(t, f, checkout(1, 1))
+	_, client := setup(t, f, checkoutChannel(1, 1))
 	want := []sdk.Sighting{{Service: "order", Address: "10.0.0.1:80"}}
 	sees := func(want []sdk.Sighting) func() bool {
 		return func() bool { return slices.Equal(client.State().Uncoloured, want) }
@@ -336,13 +336,13 @@ func TestReportsUncolouredInstances(t *testing.T) {
 	eventually.True(t, "it has a colour now", sees(nil))
 }
 
-// slow is a registry that does not answer the first subscriptions in time.
-type slow struct {
+// slowNaming is a registry that does not answer the first subscriptions in time.
+type slowNaming struct {
 	*fakeNaming
 	timeouts atomic.Int64
 }
 
-func (s *slow) Subscribe(p *vo.SubscribeParam) error {
+func (s *slowNaming) Subscribe(p *vo.SubscribeParam) error {
 	if s.timeouts.Add(-1) >= 0 {
 		return status.Error(codes.DeadlineExceeded, "context deadline exceeded")
 	}
@@ -351,12 +351,12 @@ func (s *slow) Subscribe(p *vo.SubscribeParam) error {
 
 func TestOpenWhileNacosIsSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		source, err := sdk.NewMemorySource(checkout(1, 1))
+		source, err := sdk.NewMemorySource(checkoutChannel(1, 1))
 		if err != nil {
 			t.Fatal(err)
 		}
 		client := sdktest.NewClient(t, sdk.Identity{Service: "gateway"}, source)
-		nacos := &slow{fakeNaming: &fakeNaming{list: []model.Instance{instance("blue", 1, "blue", 100), instance("green", 1, "green", 100)}}}
+		nacos := &slowNaming{fakeNaming: &fakeNaming{list: []model.Instance{instance("blue", 1, "blue", 100), instance("green", 1, "green", 100)}}}
 		nacos.timeouts.Store(3)
 		s, err := Open(tracing.New(client), registry.Decorate(nacos, client), "", "order")
 		if err != nil {

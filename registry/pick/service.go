@@ -25,16 +25,16 @@ var (
 	// ErrEmptyColor is returned by [Call.Pick] if the decided colour has no live instance and the
 	// channel has whenEmpty: fail. The wrapping error contains the service, channel, colour and
 	// revision.
-	ErrEmptyColor = errors.New("no live instance of the colour")
+	ErrEmptyColor = errors.New("the request's colour has no live instance")
 )
 
 // Service is one service with the instances that this process sees. All methods may be called
 // concurrently.
 type Service struct {
-	name   string
-	tracer *tracing.Tracer
-	list   route.List[*model.Instance]
-	calls  route.Starter
+	name         string
+	tracer       *tracing.Tracer
+	instanceList route.List[*model.Instance]
+	callStarter  route.Starter
 }
 
 // Open watches a service in Nacos until the client's Shutdown. An empty group is the default group.
@@ -48,7 +48,7 @@ func Open(tracer *tracing.Tracer, naming *registry.Naming, group, name string) (
 	s := &Service{name: name, tracer: tracer}
 	param := &vo.SubscribeParam{ServiceName: name, GroupName: group, SubscribeCallback: s.setInstances}
 	if err := naming.Subscribe(param); err != nil {
-		return nil, fmt.Errorf("bluegreen: watch %s: %w", name, err)
+		return nil, fmt.Errorf("bluegreen: failed to watch service %s: %w", name, err)
 	}
 	client := tracer.Client()
 	client.AddPart("pick", servicePart{s})
@@ -66,11 +66,11 @@ type servicePart struct{ *Service }
 var _ sdk.Observer = servicePart{}
 
 // Behind implements sdk.Part.
-func (p servicePart) Behind(ch *sdk.Channel) []string { return p.list.Blind(ch) }
+func (p servicePart) Behind(ch *sdk.Channel) []string { return p.instanceList.Blind(ch) }
 
 // Observe implements sdk.Observer.
 func (p servicePart) Observe() (seen sdk.Sights) {
-	if v := p.list.View(); v != nil {
+	if v := p.instanceList.View(); v != nil {
 		v.Sights(&seen, func(in *model.Instance) (string, bool) { return addressOf(in), true })
 	}
 	return seen
@@ -92,7 +92,7 @@ func (s *Service) setInstances(list []model.Instance, err error) {
 			instances = append(instances, &in)
 		}
 	}
-	s.list.Set(instances, s.classify)
+	s.instanceList.Set(instances, s.classify)
 	s.tracer.Client().Recheck()
 }
 
@@ -119,7 +119,7 @@ func (s *Service) Begin(ctx context.Context) (context.Context, *Call) {
 	ctx, trail := s.tracer.Start(ctx, nil)
 	c := &Call{service: s}
 	if trail != nil {
-		c.call = s.calls.Start(ctx, s.tracer, trail)
+		c.call = s.callStarter.Start(ctx, s.tracer, trail)
 	}
 	return ctx, c
 }
@@ -132,8 +132,8 @@ func (c *Call) Attempted(hasFailed bool) {
 	}
 }
 
-// fail marks the request as failed if the call is the whole request.
-func (c *Call) fail() {
+// markRequestFailed marks the request as failed if the call is the whole request.
+func (c *Call) markRequestFailed() {
 	if c.call != nil {
 		c.call.Fail()
 	}
@@ -154,11 +154,11 @@ func (c *Call) End() {
 // therefore complete only after Pick.
 func (c *Call) Pick() (model.Instance, error) {
 	s := c.service
-	instances := s.list.Baseline(s.list.All(), s.classify)
+	instances := s.instanceList.Baseline(s.instanceList.All(), s.classify)
 	if c.call != nil {
-		p := route.Pick(c.call, s.list.Among(s.list.All(), s.classify))
+		p := route.Pick(c.call, s.instanceList.Among(s.instanceList.All(), s.classify))
 		if d := p.Decision; d.Refused {
-			return model.Instance{}, fmt.Errorf("bluegreen: service %s, channel %s: %s, decided at revision %d: %w", p.Service, d.Channel, d.From, d.Revision, ErrEmptyColor)
+			return model.Instance{}, fmt.Errorf("bluegreen: service %s, channel %s: colour %s, decided at revision %d: %w", p.Service, d.Channel, d.From, d.Revision, ErrEmptyColor)
 		}
 		instances = p.Instances
 	}

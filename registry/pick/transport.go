@@ -33,7 +33,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, call := t.service.Begin(r.Context())
 	in, err := call.Pick()
 	if err != nil {
-		call.fail()
+		call.markRequestFailed()
 		call.End()
 		if r.Body != nil {
 			_ = r.Body.Close() // required of a RoundTripper
@@ -43,7 +43,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	res, err := t.next.RoundTrip(r.WithContext(context.WithValue(ctx, addressKey{}, addressOf(&in))))
 	hasFailed := err != nil || res.StatusCode >= http.StatusInternalServerError
 	if call.Attempted(hasFailed); hasFailed {
-		call.fail()
+		call.markRequestFailed()
 	}
 	if err != nil {
 		call.End()
@@ -89,7 +89,7 @@ func (t *redirectTransport) CloseIdleConnections() { closeIdleConnections(t.base
 // trackedBody ends a call when the response is over.
 type trackedBody struct {
 	io.ReadCloser
-	end func()
+	endCall func()
 }
 
 // endCallWithBody wraps the body of a response. The result is still an io.Writer if the body is one (an
@@ -109,13 +109,13 @@ func endCallWithBody(b io.ReadCloser, c *Call) io.ReadCloser {
 func (b *trackedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if err != nil {
-		b.end()
+		b.endCall()
 	}
 	return n, err
 }
 
 // Close implements [io.Closer].
 func (b *trackedBody) Close() error {
-	defer b.end()
+	defer b.endCall()
 	return b.ReadCloser.Close()
 }

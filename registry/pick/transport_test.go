@@ -12,9 +12,9 @@ import (
 )
 
 // WithMesh receives the names of services, not the addresses of their instances.
-func TestTransportKnowsTheMeshByName(t *testing.T) {
+func TestMeshFilterReceivesServiceNames(t *testing.T) {
 	f := &fakeNaming{list: []model.Instance{serve(t, "blue"), serve(t, "green")}}
-	s, _ := setup(t, f, checkout(0, 1))
+	s, _ := setup(t, f, checkoutChannel(0, 1))
 	c := &http.Client{Transport: s.Transport(&http.Transport{}, tracing.WithMesh(func(host string) bool { return host == "order.internal" }))}
 	t.Cleanup(c.CloseIdleConnections)
 	for _, tt := range []struct {

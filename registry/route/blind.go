@@ -8,9 +8,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// minPresence is how long a colour must have been present before a list without it counts as complete.
+// registrationGracePeriod is how long a colour must have been present before a list without it counts as complete.
 // A process registers its interfaces one after the other.
-const minPresence = 10 * time.Second
+const registrationGracePeriod = 10 * time.Second
 
 // serviceColor is one colour of a service.
 type serviceColor struct {
@@ -51,7 +51,7 @@ func Blind[T comparable](ch *sdk.Channel, caller sdk.Caller, lists []*List[T], p
 				if at < 0 || color == callerColor(ch, caller) {
 					continue
 				}
-				complete := !since.IsZero() && time.Since(since) >= minPresence && confirmed(i, service, since.Add(minPresence))
+				complete := !since.IsZero() && time.Since(since) >= registrationGracePeriod && confirmed(i, service, since.Add(registrationGracePeriod))
 				if complete || l.hasRequiredInstances(ch, caller, service) {
 					lacks = slices.Delete(lacks, at, at+1)
 				} else if !since.IsZero() {
@@ -88,24 +88,24 @@ func (l *List[T]) hasRequiredInstances(ch *sdk.Channel, caller sdk.Caller, servi
 func (l *List[T]) recordMissingColor(s serviceColor, stage sdk.Stage, lacks, elsewhere, partial bool) (since time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.lacks == nil {
-		l.lacks, l.workingColors = map[serviceColor]time.Time{}, map[serviceColor]bool{}
+	if l.colorMissingSince == nil {
+		l.colorMissingSince, l.colorsAllowedToServe = map[serviceColor]time.Time{}, map[serviceColor]bool{}
 	}
 	switch {
 	case stage < sdk.Registered:
 		delete(l.listedColors, s) // the colour is out: it was not lost
-		delete(l.workingColors, s)
+		delete(l.colorsAllowedToServe, s)
 	case stage >= sdk.Consuming:
-		l.workingColors[s] = true
+		l.colorsAllowedToServe[s] = true
 	}
-	if !lacks || !elsewhere && (partial || l.listedColors[s] || !l.workingColors[s]) {
-		delete(l.lacks, s)
+	if !lacks || !elsewhere && (partial || l.listedColors[s] || !l.colorsAllowedToServe[s]) {
+		delete(l.colorMissingSince, s)
 		return time.Time{}
 	}
-	if l.lacks[s].IsZero() {
-		l.lacks[s] = time.Now()
+	if l.colorMissingSince[s].IsZero() {
+		l.colorMissingSince[s] = time.Now()
 	}
-	return l.lacks[s]
+	return l.colorMissingSince[s]
 }
 
 // forEachServiceColor calls f for every colour of every service in a view.

@@ -22,8 +22,8 @@ const maxRefreshWait = 200 * time.Millisecond
 // Starter starts the calls of one process. The zero Starter is ready to use. Its methods may be
 // called concurrently.
 type Starter struct {
-	spareSlabs sync.Pool                        // of *slab
-	outcomes   atomic.Pointer[outcome.Recorder] // of the process; nil before the first call
+	slabPool sync.Pool                        // of *callSlab
+	outcomes atomic.Pointer[outcome.Recorder] // of the process; nil before the first call
 
 	mu               sync.Mutex
 	awaitedRevisions map[string]int64 // by channel: the newest revision that a call has waited for
@@ -36,19 +36,19 @@ const maxAwaitedChannels = 256
 // callSlab is memory for several calls, which is allocated at once. Each element is used for one call
 // only and never reused, because an attempt can outlive its call (forking and failback clusters).
 type callSlab struct {
-	calls [16]Call
-	used  int
+	calls     [16]Call
+	usedCount int
 }
 
 // allocate returns a zero Call.
 func (s *Starter) allocate() *Call {
-	b, _ := s.spareSlabs.Get().(*callSlab)
+	b, _ := s.slabPool.Get().(*callSlab)
 	if b == nil {
 		b = &callSlab{}
 	}
-	c := &b.calls[b.used]
-	if b.used++; b.used < len(b.calls) {
-		s.spareSlabs.Put(b)
+	c := &b.calls[b.usedCount]
+	if b.usedCount++; b.usedCount < len(b.calls) {
+		s.slabPool.Put(b)
 	}
 	return c
 }
@@ -56,23 +56,23 @@ func (s *Starter) allocate() *Call {
 // Call is one call with all its attempts. Its methods may be called concurrently, because forking
 // clusters make attempts in parallel.
 type Call struct {
-	ctx          context.Context // of the request; crossings are recorded in its span
-	tracer       *tracing.Tracer
-	trail        *tracing.Trail
-	rules        *sdk.Rules // one snapshot for all attempts
-	outcomes     *outcome.Recorder
-	ownsTrail    bool   // the call has opened the trail: it is itself a request
-	endLateCount func() // ends the count of a call that began after its request had ended; nil otherwise
-	isEnded      atomic.Bool
-	hasReply     atomic.Bool // the callback has received the reply
+	ctx                        context.Context // of the request; crossings are recorded in its span
+	tracer                     *tracing.Tracer
+	trail                      *tracing.Trail
+	rules                      *sdk.Rules // one snapshot for all attempts
+	outcomes                   *outcome.Recorder
+	ownsTrail                  bool   // the call has opened the trail: it is itself a request
+	endStandaloneInFlightCount func() // ends the count of a call that began after its request had ended; nil otherwise
+	isEnded                    atomic.Bool
+	hasReply                   atomic.Bool // the callback has received the reply
 
 	isLaneEmpty atomic.Bool // the lane is known to have no instance
 
-	mu            sync.Mutex
-	decision      sdk.Decision
-	service       string
-	release       func() // releases a trail that another part of the process has opened; nil: not held
-	endRetryCount func() // stops counting the next attempt; nil: none is expected
+	mu                   sync.Mutex
+	decision             sdk.Decision
+	service              string
+	releaseTrail         func() // releases a trail that another part of the process has opened; nil: not retained
+	endPendingRetryCount func() // stops counting the next attempt; nil: none is expected
 }
 
 // Start starts a call of the request that trail belongs to. The caller must end it with End.
@@ -85,7 +85,7 @@ func (s *Starter) Start(ctx context.Context, tracer *tracing.Tracer, trail *trac
 	}
 	activity := tracer.Client().Activity()
 	if c.ownsTrail = trail.Open(activity); !c.ownsTrail && trail.Ended() {
-		c.endLateCount = countDecisions(activity, trail.Decisions())
+		c.endStandaloneInFlightCount = countDecisions(activity, trail.Decisions())
 	}
 	c.rules = s.rulesForCall(ctx, tracer.Client(), trail)
 	return c
@@ -113,8 +113,8 @@ func (c *Call) Fail() {
 func (c *Call) End() {
 	c.isEnded.Store(true)
 	c.mu.Lock()
-	release := c.release
-	c.release = nil
+	release := c.releaseTrail
+	c.releaseTrail = nil
 	c.mu.Unlock()
 	if release != nil {
 		release()
@@ -122,13 +122,13 @@ func (c *Call) End() {
 	if c.ownsTrail {
 		c.trail.Close()
 	}
-	if c.endLateCount != nil {
-		c.endLateCount()
+	if c.endStandaloneInFlightCount != nil {
+		c.endStandaloneInFlightCount()
 	}
 }
 
 // rulesForCall returns the rules for the call. If newer rules than those of this process have decided the
-// request, and their channel is unknown here, rules waits a short time for them, once per revision.
+// request, and their channel is unknown here, rulesForCall waits a short time for them, once per revision.
 func (s *Starter) rulesForCall(ctx context.Context, client *sdk.Client, trail *tracing.Trail) *sdk.Rules {
 	rules := client.Rules()
 	channel, revision, newer := rules.Newer(trail.Decisions())

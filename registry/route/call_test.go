@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestEachCallHasMemoryOfItsOwn(t *testing.T) {
+func TestCallsDoNotShareMemory(t *testing.T) {
 	var s Starter
 	var mu sync.Mutex
 	seen := map[*Call]bool{}
@@ -14,7 +14,7 @@ func TestEachCallHasMemoryOfItsOwn(t *testing.T) {
 		wg.Go(func() {
 			for range 100 {
 				c := s.allocate()
-				if c.trail != nil || c.service != "" || c.endLateCount != nil {
+				if c.trail != nil || c.service != "" || c.endStandaloneInFlightCount != nil {
 					t.Error("a call was used before")
 				}
 				c.service = "order"

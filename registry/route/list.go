@@ -14,11 +14,11 @@ import (
 type List[T comparable] struct {
 	view atomic.Pointer[view.View[T]]
 
-	mu            sync.Mutex
-	seenServices  map[string]bool       // services that have had an instance; true: one of them had a colour
-	listedColors  map[serviceColor]bool // colours that the list has contained since they were last out
-	workingColors map[serviceColor]bool // colours that the rules have allowed to take work since then
-	lacks         map[serviceColor]time.Time
+	mu                   sync.Mutex
+	seenServices         map[string]bool       // services that have had an instance; true: one of them had a colour
+	listedColors         map[serviceColor]bool // colours that the list has contained since they were last out
+	colorsAllowedToServe map[serviceColor]bool // colours that the rules have allowed to take work since then
+	colorMissingSince    map[serviceColor]time.Time
 }
 
 // Set replaces the instances. It keeps the slice.

@@ -59,7 +59,7 @@ func (b slogBridge) Fatalf(format string, args ...any) {
 }
 
 // callerDepth is the number of stack frames between runtime.Callers and the code that logs: log, the
-// method of bridge, and the function of the same name in gost.
+// method of slogBridge, and the function of the same name in gost.
 const callerDepth = 4
 
 func (b slogBridge) log(level slog.Level, format string, args []any) {
@@ -71,7 +71,7 @@ func (b slogBridge) log(level slog.Level, format string, args []any) {
 	if format != "" {
 		text = fmt.Sprintf(format, args...)
 	}
-	if falsewarning.Is(text) {
+	if falsewarning.Matches(text) {
 		return
 	}
 	var pc [1]uintptr

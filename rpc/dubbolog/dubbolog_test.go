@@ -17,11 +17,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/rpc/dubbolog"
 )
 
-// endVariable makes this binary log a fatal error instead of running tests.
-const endVariable = "DUBBOLOG_TEST_END"
+// envLogFatal makes this binary log a fatal error instead of running tests.
+const envLogFatal = "DUBBOLOG_TEST_END"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(endVariable) != "" {
+	if os.Getenv(envLogFatal) != "" {
 		dubbolog.Register(slog.New(slog.NewTextHandler(os.Stdout, nil)))
 		gostlogger.Fatalf("the %s", "end")
 		os.Exit(0)
@@ -71,7 +71,7 @@ func TestRegister(t *testing.T) {
 
 func TestFatalEndsTheProcess(t *testing.T) {
 	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), endVariable+"=1")
+	cmd.Env = append(os.Environ(), envLogFatal+"=1")
 	out, err := cmd.Output()
 	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), `level=ERROR msg="the end"`) {
 		t.Errorf("exit %d, %v: %s, want 1 and the reason", cmd.ProcessState.ExitCode(), err, out)

@@ -24,8 +24,8 @@ import (
 // ErrNoNacos is returned if the configuration contains no Nacos registry.
 var ErrNoNacos = errors.New("dubboyaml: the configuration names no Nacos registry")
 
-// entry holds the relevant settings of a registry in the file.
-type entry struct {
+// registryEntry holds the relevant settings of a registry in the file.
+type registryEntry struct {
 	Protocol  string            `yaml:"protocol"`
 	Address   string            `yaml:"address"`
 	Namespace string            `yaml:"namespace"`
@@ -51,7 +51,7 @@ func Registries(opts ...dubbo.LoaderConfOption) (list []rpc.Registry, err error)
 	if err != nil {
 		return nil, fmt.Errorf("dubboyaml: %w", err)
 	}
-	var entries map[string]entry
+	var entries map[string]registryEntry
 	if err := yaml.Unmarshal(text, &entries); err != nil {
 		return nil, fmt.Errorf("dubboyaml: dubbo.registries: %w", err)
 	}
@@ -72,7 +72,7 @@ func Registries(opts ...dubbo.LoaderConfOption) (list []rpc.Registry, err error)
 	return list, nil
 }
 
-func (e entry) isNacos() bool {
+func (e registryEntry) isNacos() bool {
 	scheme, _, found := strings.Cut(e.Address, "://")
 	if found {
 		return scheme == "nacos"
@@ -80,9 +80,9 @@ func (e entry) isNacos() bool {
 	return e.Protocol == "nacos" && e.Address != "" && e.Address != "N/A"
 }
 
-func (e entry) registry() (rpc.Registry, error) {
+func (e registryEntry) registry() (rpc.Registry, error) {
 	if name := e.Params["remote-client-name"]; name != "" {
-		return rpc.Registry{}, fmt.Errorf("params.remote-client-name is %q: Install cannot find a connection of another name", name)
+		return rpc.Registry{}, fmt.Errorf("params.remote-client-name is %q: Install does not support a custom connection name; remove the parameter", name)
 	}
 	r := rpc.Registry{
 		Address: e.Address, Namespace: e.Namespace, Username: e.Username, Password: e.Password,

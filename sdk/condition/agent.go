@@ -34,11 +34,11 @@ func newAgentClasses(names []string) (leaf, error) {
 }
 
 const (
-	mobile = iota
-	tablet
-	desktop
-	bot
-	program
+	agentMobile = iota
+	agentTablet
+	agentDesktop
+	agentBot
+	agentProgram
 )
 
 func classifyUserAgent(agent string) int {
@@ -47,13 +47,13 @@ func classifyUserAgent(agent string) int {
 	}
 	switch {
 	case has("bot", "Bot", "crawler", "Crawler", "spider", "Spider"):
-		return bot
+		return agentBot
 	case has("iPad", "Tablet"), has("Android") && !has("Mobi"):
-		return tablet
+		return agentTablet
 	case has("Mobi", "iPhone", "Android"):
-		return mobile
+		return agentMobile
 	case strings.HasPrefix(agent, "Mozilla/"), strings.HasPrefix(agent, "Opera/"):
-		return desktop
+		return agentDesktop
 	}
-	return program
+	return agentProgram
 }

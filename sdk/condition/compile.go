@@ -13,7 +13,7 @@ type Compiler struct {
 	// Lists returns the list with the name, or nil if it does not exist.
 	Lists func(name string) *List
 
-	slots map[string]int
+	slotByAttribute map[string]int
 }
 
 func (c *Compiler) list(name string) *List {
@@ -26,17 +26,17 @@ func (c *Compiler) list(name string) *List {
 // cacheSlot returns the index at which the value of an attribute is cached, or -1 if the cache is
 // full.
 func (c *Compiler) cacheSlot(attribute string) int {
-	if i, ok := c.slots[attribute]; ok {
+	if i, ok := c.slotByAttribute[attribute]; ok {
 		return i
 	}
-	if len(c.slots) == maxCachedAttributes {
+	if len(c.slotByAttribute) == maxCachedAttributes {
 		return -1
 	}
-	if c.slots == nil {
-		c.slots = map[string]int{}
+	if c.slotByAttribute == nil {
+		c.slotByAttribute = map[string]int{}
 	}
-	c.slots[attribute] = len(c.slots)
-	return len(c.slots) - 1
+	c.slotByAttribute[attribute] = len(c.slotByAttribute)
+	return len(c.slotByAttribute) - 1
 }
 
 // Attribute returns a handle to read an attribute. It shares the cached value with conditions.
@@ -44,8 +44,8 @@ func (c *Compiler) Attribute(name string) Attribute { return Attribute{name, c.c
 
 // Attribute is a handle to read an attribute of a request; see [Compiler.Attribute].
 type Attribute struct {
-	name string
-	slot int
+	name       string
+	cacheIndex int
 }
 
 // maxCachedAttributes is the number of cached attributes per request. Further attributes are read each time.
@@ -62,59 +62,61 @@ type Request struct {
 // Values caches the attributes that the conditions of one [Compiler] have read from one request.
 // Start with the zero value. Values is not part of Request, so that a Request can stay on the
 // stack.
-type Values struct{ slots [maxCachedAttributes]slot }
+type Values struct {
+	slots [maxCachedAttributes]attributeSlot
+}
 
-type slot struct {
+type attributeSlot struct {
 	value string
 	state uint8 // one of the constants below
 }
 
 const (
-	unread = iota
-	found
-	missing
+	slotUnread = iota
+	slotFound
+	slotMissing
 )
 
 // Read returns an attribute of the request and caches it.
 func (v *Values) Read(r *Request, a Attribute) (string, bool) {
-	if a.slot >= 0 && v.slots[a.slot].state != unread {
-		return v.slots[a.slot].value, v.slots[a.slot].state == found
+	if a.cacheIndex >= 0 && v.slots[a.cacheIndex].state != slotUnread {
+		return v.slots[a.cacheIndex].value, v.slots[a.cacheIndex].state == slotFound
 	}
 	if r.Attributes == nil {
 		return "", false
 	}
 	value, ok := r.Attributes(a.name)
-	if a.slot >= 0 {
-		s := slot{value, missing}
+	if a.cacheIndex >= 0 {
+		s := attributeSlot{value, slotMissing}
 		if ok {
-			s.state = found
+			s.state = slotFound
 		}
-		v.slots[a.slot] = s
+		v.slots[a.cacheIndex] = s
 	}
 	return value, ok
 }
 
-type kind uint8
+type testKind uint8
 
 const (
-	isLeaf kind = iota
-	isAll
-	isAny
-	isNot
-	isChance
-	isTime
+	kindLeaf testKind = iota
+	kindAll
+	kindAny
+	kindNot
+	kindChance
+	kindTime
 )
 
 // Test is a compiled condition, or several conditions that must all match. It is immutable.
 type Test struct {
-	kind      kind
-	attribute Attribute
-	leaf      leaf
-	children  []Test
-	until     time.Time // expiry of the list that the test uses; zero: never
-	chance    percentLeaf
-	hours     *compiledWindow
-	text      string // for display
+	kind          testKind
+	attribute     Attribute
+	leaf          leaf
+	children      []Test
+	listExpiresAt time.Time // expiry of the list that the test uses; zero: never
+	chance        percentLeaf
+	timeWindow    *compiledWindow
+	text          string // for display
 }
 
 // Compile compiles conditions that must all match. The conditions must be valid.
@@ -122,10 +124,10 @@ func (c *Compiler) Compile(when []Condition) (Test, error) {
 	if len(when) == 1 {
 		return c.compile(&when[0])
 	}
-	return c.compileGroup(isAll, "all of", when)
+	return c.compileGroup(kindAll, "all of", when)
 }
 
-func (c *Compiler) compileGroup(k kind, text string, of []Condition) (Test, error) {
+func (c *Compiler) compileGroup(k testKind, text string, of []Condition) (Test, error) {
 	t := Test{kind: k, text: text, children: make([]Test, len(of))}
 	for i := range of {
 		var err error
@@ -139,26 +141,26 @@ func (c *Compiler) compileGroup(k kind, text string, of []Condition) (Test, erro
 func (c *Compiler) compile(q *Condition) (Test, error) {
 	switch {
 	case len(q.All) > 0:
-		return c.compileGroup(isAll, "all of", q.All)
+		return c.compileGroup(kindAll, "all of", q.All)
 	case len(q.Any) > 0:
-		return c.compileGroup(isAny, "any of", q.Any)
+		return c.compileGroup(kindAny, "any of", q.Any)
 	case q.Not != nil:
-		return c.compileGroup(isNot, "not", []Condition{*q.Not})
+		return c.compileGroup(kindNot, "not", []Condition{*q.Not})
 	}
 	t := Test{text: q.String()}
 	var err error
 	switch {
 	case q.Chance != 0:
-		t.kind, t.chance.salt = isChance, Salt(c.Salt)
-		t.chance.below, err = basisPoints(q.Chance)
+		t.kind, t.chance.salt = kindChance, Salt(c.Salt)
+		t.chance.upperBound, err = basisPoints(q.Chance)
 	case q.Time != nil:
-		t.kind = isTime
-		t.hours, err = q.Time.compile()
+		t.kind = kindTime
+		t.timeWindow, err = q.Time.compile()
 	default:
 		t.attribute = c.Attribute(q.Attribute)
 		t.leaf, err = c.compileLeaf(q)
-		if in, ok := t.leaf.(inList); ok && in.list != nil {
-			t.until = in.list.Expires
+		if in, ok := t.leaf.(listLeaf); ok && in.list != nil {
+			t.listExpiresAt = in.list.Expires
 		}
 	}
 	return t, err
@@ -168,9 +170,9 @@ func (c *Compiler) compile(q *Condition) (Test, error) {
 // IP address although the condition needs one, and for a version of more than 31 characters.
 func (t *Test) Ask(r *Request, v *Values) Answer {
 	switch t.kind {
-	case isAll, isAny:
+	case kindAll, kindAny:
 		return t.evaluateChildren(r, v)
-	case isNot:
+	case kindNot:
 		switch t.children[0].Ask(r, v) {
 		case Yes:
 			return No
@@ -178,13 +180,13 @@ func (t *Test) Ask(r *Request, v *Values) Answer {
 			return Yes
 		}
 		return Unknown
-	case isChance:
-		return answerOf(t.chance.hashPosition(r.Seed) < t.chance.below)
-	case isTime:
+	case kindChance:
+		return answerOf(t.chance.hashPosition(r.Seed) < t.chance.upperBound)
+	case kindTime:
 		if r.Now == nil {
 			return Unknown
 		}
-		return t.hours.contains(r.Now())
+		return t.timeWindow.contains(r.Now())
 	}
 	value, ok := v.Read(r, t.attribute)
 	if !ok || t.usesExpiredList(r) {
@@ -196,13 +198,13 @@ func (t *Test) Ask(r *Request, v *Values) Answer {
 // usesExpiredList reports whether the test uses an expired list, which counts as missing. If the time is
 // unknown, a list with an expiry counts as expired.
 func (t *Test) usesExpiredList(r *Request) bool {
-	return !t.until.IsZero() && (r.Now == nil || !r.Now().Before(t.until))
+	return !t.listExpiresAt.IsZero() && (r.Now == nil || !r.Now().Before(t.listExpiresAt))
 }
 
 // evaluateChildren stops at the first decisive answer: no for all, yes for any.
 func (t *Test) evaluateChildren(r *Request, v *Values) Answer {
 	decides, result := No, Yes
-	if t.kind == isAny {
+	if t.kind == kindAny {
 		decides, result = Yes, No
 	}
 	for i := range t.children {
@@ -242,7 +244,7 @@ func (t *Test) Explain(r *Request) []Line { return t.explain(r, &Values{}, 0, ni
 func (t *Test) explain(r *Request, v *Values, depth int, into []Line) []Line {
 	l := Line{Depth: depth, Text: t.text, Attribute: t.attribute.name, Answer: t.Ask(r, v).String()}
 	if t.usesExpiredList(r) {
-		l.Text += ", which expired at " + t.until.Format(time.RFC3339)
+		l.Text += ", which expired at " + t.listExpiresAt.Format(time.RFC3339)
 	}
 	if l.Attribute != "" {
 		l.Value, l.Found = v.Read(r, t.attribute)

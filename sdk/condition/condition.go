@@ -75,10 +75,10 @@ func (c *Condition) operators() (set []operator) {
 		{operator{"number", "is a number " + c.Number.String(), true}, c.Number != nil},
 		{operator{"version", "is a version " + c.Version.String(), true}, c.Version != nil},
 		{operator{"network", "is an address in " + formatValues(c.Network), true}, len(c.Network) > 0},
-		{operator{"agent", "is the agent of a " + strings.Join(c.Agent, " or "), true}, len(c.Agent) > 0},
-		{operator{"percent", fmt.Sprintf("is among %v%%", c.Percent), true}, c.Percent != 0},
+		{operator{"agent", "is a user agent of class " + strings.Join(c.Agent, " or "), true}, len(c.Agent) > 0},
+		{operator{"percent", fmt.Sprintf("is in a fixed %v%% of values", c.Percent), true}, c.Percent != 0},
 		{operator{"thousandths", fmt.Sprintf("mod 1000 is below %d", c.Thousandths), true}, c.Thousandths != 0},
-		{operator{"chance", fmt.Sprintf("the request is among %v%%", c.Chance), false}, c.Chance != 0},
+		{operator{"chance", fmt.Sprintf("the request is in a random %v%% sample", c.Chance), false}, c.Chance != 0},
 		{operator{"time", "it is " + c.Time.String(), false}, c.Time != nil},
 		{operator{"all", "all of", false}, len(c.All) > 0},
 		{operator{"any", "any of", false}, len(c.Any) > 0},
@@ -178,18 +178,18 @@ func (c *Condition) validate(at string, depth int, report Report) {
 	}
 	switch {
 	case depth > maxDepth:
-		report(at, fmt.Errorf("nested deeper than %d", maxDepth))
+		report(at, fmt.Errorf("conditions are nested more than %d levels deep", maxDepth))
 		return
 	case len(set) == 0:
-		report(at, fmt.Errorf("has no test: want one of in, list, prefix, glob, match, number, version, network, agent, percent, thousandths, chance, time, all, any, not"))
+		report(at, fmt.Errorf("the condition has no operator: want one of in, list, prefix, glob, match, number, version, network, agent, percent, thousandths, chance, time, all, any, not"))
 		return
 	case len(set) > 1:
-		report(at, fmt.Errorf("has several tests (%s): want one of them, or all: [{…}, {…}]", strings.Join(names, " and ")))
+		report(at, fmt.Errorf("the condition has several operators (%s): use only one, or combine them with all: [{…}, {…}]", strings.Join(names, " and ")))
 		return
 	case set[0].needsAttribute && c.Attribute == "":
-		report(joinFieldPath(at, "attribute"), fmt.Errorf("is missing: %s needs an attribute to test", set[0].name))
+		report(joinFieldPath(at, "attribute"), fmt.Errorf("operator %s requires an attribute", set[0].name))
 	case !set[0].needsAttribute && c.Attribute != "":
-		report(joinFieldPath(at, "attribute"), fmt.Errorf("%s takes no attribute", set[0].name))
+		report(joinFieldPath(at, "attribute"), fmt.Errorf("operator %s takes no attribute", set[0].name))
 	}
 	if _, err := (&Compiler{}).compileLeaf(c); err != nil {
 		report(joinFieldPath(at, set[0].name), err)

@@ -9,8 +9,8 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// read parses one condition from YAML.
-func read(t testing.TB, text string) Condition {
+// parseCondition parses one condition from YAML.
+func parseCondition(t testing.TB, text string) Condition {
 	t.Helper()
 	var c Condition
 	if err := yaml.Unmarshal([]byte(text), &c); err != nil {
@@ -19,14 +19,14 @@ func read(t testing.TB, text string) Condition {
 	return c
 }
 
-// problems returns the errors of Validate, one per line.
-func problems(c Condition) string {
+// validationErrors returns the errors of Validate, one per line.
+func validationErrors(c Condition) string {
 	var all []string
 	c.Validate(func(field string, err error) { all = append(all, field+": "+err.Error()) })
 	return strings.Join(all, "\n")
 }
 
-var christmas = time.Date(2126, 12, 24, 0, 0, 0, 0, time.UTC)
+var listExpiry = time.Date(2126, 12, 24, 0, 0, 0, 0, time.UTC)
 
 func compile(t testing.TB, salt string, when ...Condition) Test {
 	t.Helper()
@@ -35,7 +35,7 @@ func compile(t testing.TB, salt string, when ...Condition) Test {
 		t.Fatal(err)
 	}
 	guests := *friends
-	guests.Expires = christmas
+	guests.Expires = listExpiry
 	c := &Compiler{Salt: salt, Lists: func(name string) *List {
 		return map[string]*List{"friends": friends, "guests": &guests}[name]
 	}}
@@ -58,7 +58,7 @@ func request(kv ...string) *Request {
 	}}
 }
 
-func TestAsk(t *testing.T) {
+func TestAskEvaluatesConditions(t *testing.T) {
 	const chrome = "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/120.0 Safari/537.36"
 	tests := []struct{ condition, yes, no, unknown string }{
 		{"{attribute: a, in: [x, y]}", "x|y", "z||X", ""},
@@ -84,8 +84,8 @@ func TestAsk(t *testing.T) {
 		{"{all: [{attribute: a, in: [x]}, {attribute: b, in: [x]}]}", "", "y", "x"},
 	}
 	for _, tt := range tests {
-		c := read(t, tt.condition)
-		if p := problems(c); p != "" {
+		c := parseCondition(t, tt.condition)
+		if p := validationErrors(c); p != "" {
 			t.Errorf("%s: %s", tt.condition, p)
 			continue
 		}
@@ -107,7 +107,7 @@ func TestAsk(t *testing.T) {
 }
 
 func TestTime(t *testing.T) {
-	weekend := read(t, "{time: {days: [sat], from: '22:00', to: '02:00', zone: Asia/Shanghai}}")
+	weekend := parseCondition(t, "{time: {days: [sat], from: '22:00', to: '02:00', zone: Asia/Shanghai}}")
 	test := compile(t, "", weekend)
 	if got := test.Ask(request(), &Values{}); got != Unknown {
 		t.Errorf("without a clock: %v, want unknown", got)
@@ -128,18 +128,18 @@ func TestTime(t *testing.T) {
 	}
 	weekend.Time.Zone = "Nowhere/Land" // a machine without the zone still accepts the document
 	test = compile(t, "", weekend)
-	if got := test.Ask(&Request{Now: time.Now}, &Values{}); got != Unknown || problems(weekend) != "" || weekend.Time.Validate() == nil {
-		t.Errorf("unknown zone: %v, %q, want unknown, and an error of the window only", got, problems(weekend))
+	if got := test.Ask(&Request{Now: time.Now}, &Values{}); got != Unknown || validationErrors(weekend) != "" || weekend.Time.Validate() == nil {
+		t.Errorf("unknown zone: %v, %q, want unknown, and an error of the window only", got, validationErrors(weekend))
 	}
 }
 
 func TestValidate(t *testing.T) {
 	for text, want := range map[string]string{
-		"{}":                                             ": has no test: want one of in, list",
-		"{attribute: a}":                                 ": has no test",
-		"{in: [x]}":                                      "attribute: is missing: in needs an attribute to test",
-		"{attribute: a, chance: 5}":                      "attribute: chance takes no attribute",
-		"{attribute: a, in: [x], prefix: y}":             ": has several tests (in and prefix)",
+		"{}":                                             ": the condition has no operator: want one of in, list",
+		"{attribute: a}":                                 ": the condition has no operator",
+		"{in: [x]}":                                      "attribute: operator in requires an attribute",
+		"{attribute: a, chance: 5}":                      "attribute: operator chance takes no attribute",
+		"{attribute: a, in: [x], prefix: y}":             ": the condition has several operators (in and prefix)",
 		"{attribute: a, glob: '[x'}":                     "glob: syntax error in pattern",
 		"{attribute: a, match: '(?=x)'}":                 "match: error parsing regexp: invalid or unsupported Perl syntax: `(?=` (only RE2",
 		"{attribute: a, number: {from: x}}":              `number: "x" is not a number`,
@@ -150,24 +150,24 @@ func TestValidate(t *testing.T) {
 		"{attribute: a, network: [10.0.0.1/8]}":          "network: 10.0.0.1/8 has bits set beyond its prefix length: want 10.0.0.0/8",
 		"{attribute: a, network: [10.0.0.1]}":            "network: netip.ParsePrefix",
 		"{attribute: a, agent: [phone]}":                 `agent: "phone" is not a known class of user agents`,
-		"{attribute: a, percent: 101}":                   "percent: 101 is not a percentage",
-		"{attribute: a, percent: -1}":                    "percent: -1 is not a percentage",
-		"{attribute: a, percent: 0.001}":                 "percent: 0.001 is not a percentage",
-		"{attribute: a, thousandths: 1001}":              "thousandths: 1001 is not in 1 to 1000",
-		"{chance: .nan}":                                 "chance: NaN is not a percentage",
+		"{attribute: a, percent: 101}":                   "percent: invalid percentage 101",
+		"{attribute: a, percent: -1}":                    "percent: invalid percentage -1",
+		"{attribute: a, percent: 0.001}":                 "percent: invalid percentage 0.001",
+		"{attribute: a, thousandths: 1001}":              "thousandths: 1001 is out of range (want 1 to 1000)",
+		"{chance: .nan}":                                 "chance: invalid percentage NaN",
 		"{attribute: a, list: No Name}":                  `list: bad name "No Name"`,
 		"{time: {from: '9', to: '10:00'}}":               `time: "9" is not a time of day`,
-		"{not: {any: [{chance: 1}, {attribute: a}]}}":    "not.any[1]: has no test",
-		strings.Repeat("{not: ", 10) + "{chance: 1}" + strings.Repeat("}", 10): "nested deeper than 8",
+		"{not: {any: [{chance: 1}, {attribute: a}]}}":    "not.any[1]: the condition has no operator",
+		strings.Repeat("{not: ", 10) + "{chance: 1}" + strings.Repeat("}", 10): "nested more than 8 levels deep",
 	} {
-		if got := problems(read(t, text)); !strings.Contains(got, want) || strings.Count(got, "\n") > 0 {
+		if got := validationErrors(parseCondition(t, text)); !strings.Contains(got, want) || strings.Count(got, "\n") > 0 {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
 	}
 }
 
 func TestExplain(t *testing.T) {
-	test := compile(t, "", read(t, "{any: [{attribute: city, in: [bj, sh]}, {not: {attribute: age, number: {from: 18}}}]}"))
+	test := compile(t, "", parseCondition(t, "{any: [{attribute: city, in: [bj, sh]}, {not: {attribute: age, number: {from: 18}}}]}"))
 	var b strings.Builder
 	for _, l := range test.Explain(request("city", "sh")) {
 		fmt.Fprintf(&b, "%d|%s|%s %v|%s\n", l.Depth, l.Text, l.Value, l.Found, l.Answer)
@@ -205,13 +205,13 @@ func TestAttributeIsReadOnce(t *testing.T) {
 
 // An expired list matches no request, and the negated condition does not match either.
 func TestExpiredList(t *testing.T) {
-	in, out := read(t, "{attribute: a, list: guests}"), read(t, "{not: {attribute: a, list: guests}}")
+	in, out := parseCondition(t, "{attribute: a, list: guests}"), parseCondition(t, "{not: {attribute: a, list: guests}}")
 	for _, tt := range []struct {
 		now          func() time.Time
 		listed, rest Answer
 	}{
-		{func() time.Time { return christmas.Add(-1) }, Yes, No},
-		{func() time.Time { return christmas }, Unknown, Unknown},
+		{func() time.Time { return listExpiry.Add(-1) }, Yes, No},
+		{func() time.Time { return listExpiry }, Unknown, Unknown},
 		{nil, Unknown, Unknown},
 	} {
 		r := request("a", "ann")
@@ -234,7 +234,7 @@ func TestNoAllocations(t *testing.T) {
 		"{attribute: a, percent: 99}", "{attribute: n, thousandths: 999}", "{chance: 99}", "{attribute: a, agent: [program]}",
 		"{time: {from: '00:00', to: '23:59', zone: Asia/Shanghai}}", "{attribute: missing, in: [x]}", "{not: {attribute: a, prefix: x}}",
 	} {
-		many = append(many, read(t, text))
+		many = append(many, parseCondition(t, text))
 	}
 	all := compile(t, "", Condition{Any: []Condition{{Not: &Condition{All: many}}}}) // evaluates all conditions
 	attributes := request("a", "127.0.0.1", "v", "1.20.0-beta.20260101+build", "n", "12.5").Attributes

@@ -11,14 +11,14 @@ import (
 // Implies reports whether every request that matches all of these conditions also matches all of
 // the others. It handles the common cases and returns false if it cannot decide.
 func Implies(these, others []Condition) bool {
-	return prover{}.implies(&Condition{All: these}, &Condition{All: others})
+	return implicationChecker{}.implies(&Condition{All: these}, &Condition{All: others})
 }
 
-// prover compares conditions. It contains the compiled form of each condition that it has seen.
-type prover map[*Condition]leaf
+// implicationChecker compares conditions. It contains the compiled form of each condition that it has seen.
+type implicationChecker map[*Condition]leaf
 
 // compileLeaf returns the compiled condition; nil if it is invalid or does not check a value.
-func (p prover) compileLeaf(c *Condition) leaf {
+func (p implicationChecker) compileLeaf(c *Condition) leaf {
 	l, known := p[c]
 	if !known {
 		var err error
@@ -40,7 +40,7 @@ func anyCondition(all []Condition, f func(*Condition) bool) bool {
 	return false
 }
 
-func (p prover) implies(b, a *Condition) bool {
+func (p implicationChecker) implies(b, a *Condition) bool {
 	switch {
 	case len(a.All) > 0:
 		return !anyCondition(a.All, func(k *Condition) bool { return !p.implies(b, k) })
@@ -63,10 +63,10 @@ func (p prover) implies(b, a *Condition) bool {
 func sameAttributes(a, b *Condition) bool { return a.Attribute != "" && a.Attribute == b.Attribute }
 
 // impliesValue compares two conditions on the same attribute.
-func (p prover) impliesValue(b, a *Condition) bool {
+func (p implicationChecker) impliesValue(b, a *Condition) bool {
 	switch {
 	case a.Percent != 0: // each rule uses its own salt
-		return a.Percent == 100 && !p.matchesEmpty(b)
+		return a.Percent == 100 && !p.matchesEmptyValue(b)
 	case a.List != "":
 		return a.List == b.List
 	case len(b.In) > 0:
@@ -79,17 +79,17 @@ func (p prover) impliesValue(b, a *Condition) bool {
 	case a.Number != nil && b.Number != nil:
 		outer, okOuter := p.compileLeaf(a).(numberRange)
 		inner, okInner := p.compileLeaf(b).(numberRange)
-		return okOuter && okInner && outer.from <= inner.from && inner.below <= outer.below
+		return okOuter && okInner && outer.lowerBound <= inner.lowerBound && inner.upperBound <= outer.upperBound
 	case len(a.Network) > 0 && len(b.Network) > 0:
 		return !slices.ContainsFunc(b.Network, func(inner string) bool {
-			return !slices.ContainsFunc(a.Network, func(outer string) bool { return inNetwork(inner, outer) })
+			return !slices.ContainsFunc(a.Network, func(outer string) bool { return isSubnet(inner, outer) })
 		})
 	}
 	return reflect.DeepEqual(a, b)
 }
 
-// matchesEmpty reports whether an empty value can match a condition on one attribute.
-func (p prover) matchesEmpty(c *Condition) bool {
+// matchesEmptyValue reports whether an empty value can match a condition on one attribute.
+func (p implicationChecker) matchesEmptyValue(c *Condition) bool {
 	if c.List != "" || c.Percent != 0 {
 		return false
 	}
@@ -97,7 +97,7 @@ func (p prover) matchesEmpty(c *Condition) bool {
 	return !ok || yes > 0
 }
 
-func inNetwork(inner, outer string) bool {
+func isSubnet(inner, outer string) bool {
 	i, errI := netip.ParsePrefix(inner)
 	o, errO := netip.ParsePrefix(outer)
 	return errI == nil && errO == nil && o.Contains(i.Addr()) && i.Bits() >= o.Bits()
@@ -105,7 +105,7 @@ func inNetwork(inner, outer string) bool {
 
 // countMatches returns how many of the values match the condition; ok is false if this cannot be
 // decided.
-func (p prover) countMatches(c *Condition, values []string) (yes int, ok bool) {
+func (p implicationChecker) countMatches(c *Condition, values []string) (yes int, ok bool) {
 	l := p.compileLeaf(c)
 	if l == nil || c.List != "" || c.Percent != 0 {
 		return 0, false
@@ -121,18 +121,18 @@ func (p prover) countMatches(c *Condition, values []string) (yes int, ok bool) {
 // Never returns the reason why no request can match all of these conditions. It returns "" if a
 // request may match, or if Never cannot decide.
 func Never(when []Condition) string {
-	p, flat := prover{}, []*Condition(nil)
+	p, flat := implicationChecker{}, []*Condition(nil)
 	for i := range when {
 		flat = conjuncts(&when[i], flat)
 	}
 	for i, a := range flat {
 		for _, b := range flat[i+1:] {
 			if p.excludes(a, b) || p.excludes(b, a) {
-				return fmt.Sprintf("%q and %q cannot both be true", a, b)
+				return fmt.Sprintf("conditions %q and %q cannot both be true", a, b)
 			}
 		}
 		if len(a.Any) > 0 && !slices.ContainsFunc(a.Any, func(k Condition) bool { return Never([]Condition{k}) == "" }) {
-			return fmt.Sprintf("none of %q can be true", a.Any)
+			return fmt.Sprintf("none of the conditions %q can be true", a.Any)
 		}
 	}
 	return ""
@@ -150,7 +150,7 @@ func conjuncts(c *Condition, into []*Condition) []*Condition {
 }
 
 // excludes reports whether a never matches a request that matches b.
-func (p prover) excludes(a, b *Condition) bool {
+func (p implicationChecker) excludes(a, b *Condition) bool {
 	if a.Not != nil {
 		return p.implies(b, a.Not)
 	}
@@ -166,7 +166,7 @@ func (p prover) excludes(a, b *Condition) bool {
 	case a.Number != nil && b.Number != nil:
 		x, okX := p.compileLeaf(a).(numberRange)
 		y, okY := p.compileLeaf(b).(numberRange)
-		return okX && okY && (x.below <= y.from || y.below <= x.from)
+		return okX && okY && (x.upperBound <= y.lowerBound || y.upperBound <= x.lowerBound)
 	}
 	return false
 }

@@ -41,13 +41,13 @@ func TestImplies(t *testing.T) {
 		{"{any: [{attribute: a, in: [x]}, {attribute: a, in: [y]}]}", "{attribute: a, in: [x, y]}", true},
 		{"{not: {attribute: a, in: [x, y]}}", "{not: {attribute: a, in: [x]}}", true},
 	} {
-		if got := Implies([]Condition{read(t, tt.these)}, []Condition{read(t, tt.others)}); got != tt.want {
+		if got := Implies([]Condition{parseCondition(t, tt.these)}, []Condition{parseCondition(t, tt.others)}); got != tt.want {
 			t.Errorf("%s implies %s: %v, want %v", tt.these, tt.others, got, tt.want)
 		}
 	}
 }
 
-func TestNever(t *testing.T) {
+func TestNeverDetectsUnsatisfiableConditions(t *testing.T) {
 	for text, never := range map[string]bool{
 		"{all: [{attribute: a, in: [x]}, {attribute: a, in: [y]}]}":                               true,
 		"{all: [{attribute: a, in: [x]}, {attribute: b, in: [y]}]}":                               false,
@@ -59,14 +59,14 @@ func TestNever(t *testing.T) {
 		"{all: [{attribute: a, in: [x]}, {attribute: a, list: friends}, {chance: 1}]}":            false,
 		"{all: [{attribute: a, percent: 1}, {attribute: a, in: [x]}, {attribute: a, glob: '*'}]}": false,
 	} {
-		if got := Never([]Condition{read(t, text)}); (got != "") != never {
+		if got := Never([]Condition{parseCondition(t, text)}); (got != "") != never {
 			t.Errorf("%s: %q, want one: %v", text, got, never)
 		}
 	}
 }
 
-// small returns conditions over few values, so that they often overlap.
-func small(depth int) *rapid.Generator[Condition] {
+// genSmallCondition returns conditions over few values, so that they often overlap.
+func genSmallCondition(depth int) *rapid.Generator[Condition] {
 	return rapid.Custom(func(t *rapid.T) Condition {
 		kinds := 6
 		if depth > 0 {
@@ -75,12 +75,12 @@ func small(depth int) *rapid.Generator[Condition] {
 		c := Condition{Attribute: rapid.SampledFrom([]string{"a", "b"}).Draw(t, "attribute")}
 		kind := rapid.IntRange(0, kinds-1).Draw(t, "kind")
 		if kind > 5 {
-			kids := rapid.SliceOfN(small(depth-1), 1, 3).Draw(t, "kids")
+			kids := rapid.SliceOfN(genSmallCondition(depth-1), 1, 3).Draw(t, "kids")
 			return []Condition{{All: kids}, {Any: kids}, {Not: &kids[0]}}[kind-6]
 		}
 		switch kind {
 		case 0:
-			c.In = rapid.SliceOfNDistinct(rapid.SampledFrom(universe), 1, 3, rapid.ID).Draw(t, "in")
+			c.In = rapid.SliceOfNDistinct(rapid.SampledFrom(allTestValues), 1, 3, rapid.ID).Draw(t, "in")
 		case 1:
 			c.Prefix = rapid.SampledFrom([]string{"1", "2", "10", "x"}).Draw(t, "prefix")
 		case 2:
@@ -97,13 +97,13 @@ func small(depth int) *rapid.Generator[Condition] {
 	})
 }
 
-var universe = []string{"", "0", "1", "2", "10", "11", "20", "100", "x", "xy"}
+var allTestValues = []string{"", "0", "1", "2", "10", "11", "20", "100", "x", "xy"}
 
 // TestImpliesAndNeverAreSound: the results are correct for every request.
 func TestImpliesAndNeverAreSound(t *testing.T) {
 	var requests []*Request
-	for _, a := range append(slices.Clip(universe), "absent") {
-		for _, b := range append(slices.Clip(universe), "absent") {
+	for _, a := range append(slices.Clip(allTestValues), "absent") {
+		for _, b := range append(slices.Clip(allTestValues), "absent") {
 			kv := []string{"a", a, "b", b}
 			if a == "absent" {
 				kv[0] = ""
@@ -124,7 +124,7 @@ func TestImpliesAndNeverAreSound(t *testing.T) {
 	}
 	implied, never := 0, 0
 	property.Check(t, func(t *rapid.T) {
-		conditions := rapid.SliceOfN(small(1), 20, 20).Draw(t, "conditions")
+		conditions := rapid.SliceOfN(genSmallCondition(1), 20, 20).Draw(t, "conditions")
 		these, others := make([][]bool, len(conditions)), make([][]bool, len(conditions))
 		for i, c := range conditions {
 			these[i], others[i] = meets(c, "one rule"), meets(c, "another")
@@ -168,7 +168,7 @@ func FuzzCondition(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text, value string) {
 		var c Condition
-		if err := unmarshal(text, &c); err != nil || problems(c) != "" {
+		if err := unmarshal(text, &c); err != nil || validationErrors(c) != "" {
 			return
 		}
 		test := compile(t, "", c)

@@ -43,11 +43,11 @@ type leaf interface{ evaluate(value string) Answer }
 func (c *Compiler) compileLeaf(q *Condition) (leaf, error) {
 	switch {
 	case len(q.In) > 0:
-		return newOneOf(q.In), nil
+		return newValuesLeaf(q.In), nil
 	case q.List != "":
-		return inList{c.list(q.List)}, checkName(q.List)
+		return listLeaf{c.list(q.List)}, checkName(q.List)
 	case q.Prefix != "":
-		return hasPrefix(q.Prefix), nil
+		return prefixLeaf(q.Prefix), nil
 	case q.Glob != "":
 		_, err := path.Match(q.Glob, "")
 		return globLeaf(q.Glob), err
@@ -58,14 +58,14 @@ func (c *Compiler) compileLeaf(q *Condition) (leaf, error) {
 	case q.Version != nil:
 		return newVersionRange(q.Version)
 	case len(q.Network) > 0:
-		return newNetworks(q.Network)
+		return newNetworksLeaf(q.Network)
 	case len(q.Agent) > 0:
 		return newAgentClasses(q.Agent)
 	case q.Percent != 0:
 		below, err := basisPoints(q.Percent)
 		return percentLeaf{murmur3.StringSum32(c.Salt), below}, err
 	case q.Thousandths != 0:
-		return thousandths(q.Thousandths), checkRange(q.Thousandths, 1000)
+		return thousandthsLeaf(q.Thousandths), checkRange(q.Thousandths, 1000)
 	case q.Chance != 0:
 		_, err := basisPoints(q.Chance)
 		return nil, err
@@ -78,7 +78,7 @@ func (c *Compiler) compileLeaf(q *Condition) (leaf, error) {
 
 func checkRange(n, most int) error {
 	if n < 1 || n > most {
-		return fmt.Errorf("%d is not in 1 to %d", n, most)
+		return fmt.Errorf("%d is out of range (want 1 to %d)", n, most)
 	}
 	return nil
 }
@@ -97,23 +97,23 @@ func Salt(text string) uint32 { return murmur3.StringSum32(text) }
 func basisPoints(percent float64) (uint32, error) {
 	exact := math.Round(percent * 100)
 	if !(percent > 0 && percent <= 100) || math.Abs(percent*100-exact) > 1e-6 {
-		return 0, fmt.Errorf("%v is not a percentage (above 0, at most 100, two decimals)", percent)
+		return 0, fmt.Errorf("invalid percentage %v: want more than 0 and at most 100, with at most two decimals", percent)
 	}
 	return uint32(exact), nil
 }
 
-type percentLeaf struct{ salt, below uint32 }
+type percentLeaf struct{ salt, upperBound uint32 }
 
 func (h percentLeaf) evaluate(v string) Answer {
 	if v == "" {
 		return Unknown
 	}
-	return answerOf(Point(h.salt, v) < h.below)
+	return answerOf(Point(h.salt, v) < h.upperBound)
 }
 
-type thousandths int
+type thousandthsLeaf int
 
-func (n thousandths) evaluate(v string) Answer {
+func (n thousandthsLeaf) evaluate(v string) Answer {
 	if v == "" {
 		return Unknown
 	}
@@ -132,40 +132,40 @@ func (n thousandths) evaluate(v string) Answer {
 // maxLinearSearch is the maximum number of values that are compared one by one.
 const maxLinearSearch = 8
 
-type oneOf []string
+type valueSliceLeaf []string
 
-func (o oneOf) evaluate(v string) Answer { return answerOf(slices.Contains(o, v)) }
+func (o valueSliceLeaf) evaluate(v string) Answer { return answerOf(slices.Contains(o, v)) }
 
-type inSet map[string]struct{}
+type valueSetLeaf map[string]struct{}
 
-func (s inSet) evaluate(v string) Answer {
+func (s valueSetLeaf) evaluate(v string) Answer {
 	_, ok := s[v]
 	return answerOf(ok)
 }
 
-func newOneOf(values []string) leaf {
+func newValuesLeaf(values []string) leaf {
 	if len(values) <= maxLinearSearch {
-		return oneOf(values)
+		return valueSliceLeaf(values)
 	}
-	s := make(inSet, len(values))
+	s := make(valueSetLeaf, len(values))
 	for _, v := range values {
 		s[v] = struct{}{}
 	}
 	return s
 }
 
-type inList struct{ list *List }
+type listLeaf struct{ list *List }
 
-func (l inList) evaluate(v string) Answer {
+func (l listLeaf) evaluate(v string) Answer {
 	if l.list == nil {
 		return Unknown
 	}
 	return answerOf(l.list.Has(v))
 }
 
-type hasPrefix string
+type prefixLeaf string
 
-func (p hasPrefix) evaluate(v string) Answer { return answerOf(strings.HasPrefix(v, string(p))) }
+func (p prefixLeaf) evaluate(v string) Answer { return answerOf(strings.HasPrefix(v, string(p))) }
 
 type globLeaf string
 
@@ -181,20 +181,20 @@ func (p regexpLeaf) evaluate(v string) Answer { return answerOf(p.MatchString(v)
 func newRegexpLeaf(text string) (leaf, error) {
 	re, err := regexp.Compile(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w (only RE2: no look-around, no back-references)", err)
+		return nil, fmt.Errorf("%w (only RE2 syntax is supported: no look-around or back-references)", err)
 	}
 	return regexpLeaf{re}, nil
 }
 
 // numberRange matches from ≤ value < below.
-type numberRange struct{ from, below float64 }
+type numberRange struct{ lowerBound, upperBound float64 }
 
 func (n numberRange) evaluate(v string) Answer {
 	if !isNumber(v) { // ParseFloat would allocate an error
 		return Unknown
 	}
 	f, _ := strconv.ParseFloat(v, 64)
-	return answerOf(n.from <= f && f < n.below)
+	return answerOf(n.lowerBound <= f && f < n.upperBound)
 }
 
 // isNumber reports whether v consists of digits, with an optional minus sign and at most one
@@ -215,14 +215,14 @@ func isNumber(v string) bool {
 	return digits > 0 && digits <= 64 && points <= 1
 }
 
-var errEmptyRange = errors.New("the range is empty: set from, below or both, with from less than below")
+var errEmptyRange = errors.New("the range is empty: set 'from', 'below' or both; 'from' must be less than 'below'")
 
 func newNumberRange(b *Between) (leaf, error) {
 	n := numberRange{math.Inf(-1), math.Inf(1)}
 	for _, end := range []struct {
 		text string
 		into *float64
-	}{{b.From, &n.from}, {b.Below, &n.below}} {
+	}{{b.From, &n.lowerBound}, {b.Below, &n.upperBound}} {
 		if end.text == "" {
 			continue
 		}
@@ -231,7 +231,7 @@ func newNumberRange(b *Between) (leaf, error) {
 		}
 		*end.into, _ = strconv.ParseFloat(end.text, 64)
 	}
-	if *b == (Between{}) || n.from >= n.below {
+	if *b == (Between{}) || n.lowerBound >= n.upperBound {
 		return nil, errEmptyRange
 	}
 	return n, nil
@@ -239,7 +239,7 @@ func newNumberRange(b *Between) (leaf, error) {
 
 // versionRange matches from ≤ value < below. The limits have the form of package semver; "" means no
 // limit.
-type versionRange struct{ from, below string }
+type versionRange struct{ lowerBound, upperBound string }
 
 func (n versionRange) evaluate(v string) Answer {
 	if v != "" && v[0] != 'v' {
@@ -249,12 +249,12 @@ func (n versionRange) evaluate(v string) Answer {
 	if !semver.IsValid(v) {
 		return Unknown
 	}
-	return answerOf((n.from == "" || semver.Compare(v, n.from) >= 0) && (n.below == "" || semver.Compare(v, n.below) < 0))
+	return answerOf((n.lowerBound == "" || semver.Compare(v, n.lowerBound) >= 0) && (n.upperBound == "" || semver.Compare(v, n.upperBound) < 0))
 }
 
 func newVersionRange(b *Between) (leaf, error) {
 	n := versionRange{b.From, b.Below}
-	for _, end := range []*string{&n.from, &n.below} {
+	for _, end := range []*string{&n.lowerBound, &n.upperBound} {
 		if *end == "" {
 			continue
 		}
@@ -265,15 +265,15 @@ func newVersionRange(b *Between) (leaf, error) {
 			return nil, fmt.Errorf("%q is not a version such as 2.3.0", strings.TrimPrefix(*end, "v"))
 		}
 	}
-	if *b == (Between{}) || n.from != "" && n.below != "" && semver.Compare(n.from, n.below) >= 0 {
+	if *b == (Between{}) || n.lowerBound != "" && n.upperBound != "" && semver.Compare(n.lowerBound, n.upperBound) >= 0 {
 		return nil, errEmptyRange
 	}
 	return n, nil
 }
 
-type networks []netip.Prefix
+type networksLeaf []netip.Prefix
 
-func (n networks) evaluate(v string) Answer {
+func (n networksLeaf) evaluate(v string) Answer {
 	addr, err := netip.ParseAddr(v)
 	if err != nil {
 		return Unknown
@@ -282,8 +282,8 @@ func (n networks) evaluate(v string) Answer {
 	return answerOf(slices.ContainsFunc(n, func(p netip.Prefix) bool { return p.Contains(addr) }))
 }
 
-func newNetworks(texts []string) (leaf, error) {
-	var all networks
+func newNetworksLeaf(texts []string) (leaf, error) {
+	var all networksLeaf
 	for _, text := range texts {
 		p, err := netip.ParsePrefix(text)
 		if err != nil {

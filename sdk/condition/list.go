@@ -51,8 +51,8 @@ type Header struct {
 // characters take about 19 MB; see [List.Bytes].
 type List struct {
 	Header
-	text  string   // the IDs, each followed by a line feed
-	table []uint32 // hash table: position of an ID in text, plus 1
+	text      string   // the IDs, each followed by a line feed
+	hashTable []uint32 // hash table: position of an ID in text, plus 1
 }
 
 var listNamePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
@@ -68,15 +68,15 @@ func checkName(s string) error {
 // with # at the beginning of a line or after white space. An ID cannot contain a #. An error contains
 // the line number.
 func NewList(h Header, ids string) (*List, error) {
-	if n := lineWithHashInID(ids); n > 0 {
-		return nil, fmt.Errorf("%w: line %d: an id with a #; put a space before a comment", ErrList, n)
+	if n := firstLineWithHashSignInID(ids); n > 0 {
+		return nil, fmt.Errorf("%w: line %d: an id must not contain #; to start a comment, put a space before the #", ErrList, n)
 	}
 	return newList(h, ids)
 }
 
-// lineWithHashInID returns the number of the first line in which a # follows an ID without white space
+// firstLineWithHashSignInID returns the number of the first line in which a # follows an ID without white space
 // in between; 0: there is none.
-func lineWithHashInID(ids string) (n int) {
+func firstLineWithHashSignInID(ids string) (n int) {
 	if !strings.Contains(ids, "#") {
 		return 0
 	}
@@ -103,7 +103,7 @@ func newList(h Header, ids string) (*List, error) {
 	for size < 2*strings.Count(ids, "\n") && size < 2*MaxIDs {
 		size *= 2
 	}
-	l := &List{Header: h, table: make([]uint32, size)}
+	l := &List{Header: h, hashTable: make([]uint32, size)}
 	l.IDs = 0
 	var text strings.Builder
 	text.Grow(len(ids) + 1)
@@ -116,16 +116,16 @@ func newList(h Header, ids string) (*List, error) {
 			continue
 		}
 		if len(line) > maxIDBytes {
-			return nil, fmt.Errorf("%w: line %d: an id of %d bytes (limit %d)", ErrList, n, len(line), maxIDBytes)
+			return nil, fmt.Errorf("%w: line %d: the id is %d bytes long (limit %d)", ErrList, n, len(line), maxIDBytes)
 		}
 		at := l.find(text.String(), line)
-		if l.table[at] != 0 {
+		if l.hashTable[at] != 0 {
 			continue
 		}
 		if l.IDs == MaxIDs {
 			return nil, fmt.Errorf("%w: line %d: more than %d ids", ErrTooLarge, n, MaxIDs)
 		}
-		l.table[at] = uint32(text.Len()) + 1
+		l.hashTable[at] = uint32(text.Len()) + 1
 		l.IDs++
 		text.WriteString(line)
 		text.WriteByte('\n')
@@ -136,9 +136,9 @@ func newList(h Header, ids string) (*List, error) {
 
 // find returns the index of an ID in the table, or the free index where it belongs.
 func (l *List) find(text, id string) uint32 {
-	mask := uint32(len(l.table) - 1)
+	mask := uint32(len(l.hashTable) - 1)
 	for i := murmur3.StringSum32(id) & mask; ; i = (i + 1) & mask {
-		at := l.table[i]
+		at := l.hashTable[i]
 		if at == 0 {
 			return i
 		}
@@ -149,7 +149,7 @@ func (l *List) find(text, id string) uint32 {
 }
 
 // Has reports whether the list contains the ID. It is exact and does not allocate.
-func (l *List) Has(id string) bool { return id != "" && l.table[l.find(l.text, id)] != 0 }
+func (l *List) Has(id string) bool { return id != "" && l.hashTable[l.find(l.text, id)] != 0 }
 
 // Equal reports whether two lists have the same metadata and the same IDs in the same order.
 func (l *List) Equal(other *List) bool {
@@ -160,7 +160,7 @@ func (l *List) Equal(other *List) bool {
 }
 
 // Bytes returns the memory size of the list.
-func (l *List) Bytes() int { return len(l.text) + 4*len(l.table) }
+func (l *List) Bytes() int { return len(l.text) + 4*len(l.hashTable) }
 
 // Each calls f for every ID until f returns false.
 func (l *List) Each(f func(id string) bool) {
@@ -171,8 +171,8 @@ func (l *List) Each(f func(id string) bool) {
 	}
 }
 
-// separator separates the header from the IDs.
-const separator = "---\n"
+// headerSeparator separates the header from the IDs.
+const headerSeparator = "---\n"
 
 // Document returns the list as a document for publishing: the header as YAML, followed by the
 // compressed IDs. The error wraps [ErrTooLarge] if the document is longer than [MaxDocument].
@@ -185,7 +185,7 @@ func (l *List) Document() (string, error) {
 	}
 	var b bytes.Buffer
 	b.Write(head)
-	b.WriteString(separator)
+	b.WriteString(headerSeparator)
 	text := base64.NewEncoder(base64.StdEncoding, &b)
 	pack := gzip.NewWriter(text)
 	_, err = io.WriteString(pack, l.text)
@@ -208,16 +208,16 @@ func ParseList(doc string) (_ *List, err error) {
 	if len(doc) > MaxDocument {
 		return nil, fmt.Errorf("%w: %d bytes (limit %d)", ErrTooLarge, len(doc), MaxDocument)
 	}
-	head, packed, ok := strings.Cut(doc, "\n"+separator)
+	head, packed, ok := strings.Cut(doc, "\n"+headerSeparator)
 	if !ok || len(head) > 4<<10 {
-		return nil, fmt.Errorf("%w: no line --- after its header", ErrList)
+		return nil, fmt.Errorf("%w: the separator line --- is missing after the header", ErrList)
 	}
 	var h Header
 	if err := yaml.Unmarshal([]byte(head), &h); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrList, err)
 	}
 	if h.APIVersion != APIVersion || h.Revision <= 0 {
-		return nil, fmt.Errorf("%w: apiVersion %q, revision %d (want %s, and above 0)", ErrList, h.APIVersion, h.Revision, APIVersion)
+		return nil, fmt.Errorf("%w: got apiVersion %q and revision %d, want apiVersion %s and a revision above 0", ErrList, h.APIVersion, h.Revision, APIVersion)
 	}
 	unpack, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(packed)))
 	if err != nil {

@@ -57,12 +57,12 @@ func TestMillionIDs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := heap()
+	before := heapBytes()
 	l, err := ParseList(doc)
 	if err != nil {
 		t.Fatal(err)
 	}
-	grown := heap() - before
+	grown := heapBytes() - before
 	t.Logf("a document of %.1f MB, %.1f MB in memory", float64(len(doc))/1e6, float64(grown)/1e6)
 	if grown > 30e6 || l.IDs != million {
 		t.Errorf("%d ids take %d bytes, want at most 30 MB", l.IDs, grown)
@@ -78,21 +78,21 @@ func TestMillionIDs(t *testing.T) {
 	runtime.KeepAlive(made)
 }
 
-func heap() int64 {
+func heapBytes() int64 {
 	var m runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
 }
 
-func TestListRefuses(t *testing.T) {
+func TestInvalidListsAreRejected(t *testing.T) {
 	if _, err := NewList(Header{Name: "A"}, ""); !errors.Is(err, ErrList) {
 		t.Errorf("bad name: %v", err)
 	}
 	if _, err := NewList(Header{Name: "a"}, "x\n"+strings.Repeat("y", 300)); err == nil || !strings.Contains(err.Error(), "line 2") {
 		t.Errorf("long id: %v", err)
 	}
-	if _, err := NewList(Header{Name: "a"}, "# all\nann # the boss\nuser#1"); err == nil || !strings.Contains(err.Error(), "line 3: an id with a #") {
+	if _, err := NewList(Header{Name: "a"}, "# all\nann # the boss\nuser#1"); err == nil || !strings.Contains(err.Error(), "line 3: an id must not contain #") {
 		t.Errorf("id with a #: %v", err)
 	}
 	var b strings.Builder

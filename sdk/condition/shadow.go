@@ -12,7 +12,7 @@ import (
 // for rules with values, lists, prefixes or patterns of their own. Ranges and negations are compared
 // in pairs.
 func Shadows(rules [][]Condition, applies func(earlier, later int) bool) []int {
-	p, index, first := prover{}, ruleIndex{}, make([]int, len(rules))
+	p, index, first := implicationChecker{}, ruleIndex{}, make([]int, len(rules))
 	for i, when := range rules {
 		rule := &Condition{All: when}
 		first[i] = -1
@@ -39,11 +39,11 @@ type indexKey struct {
 type keyKind uint8
 
 const (
-	hasAttribute   keyKind = iota + 1 // any condition on the attribute
-	hasValues                         // any list of values
-	hasValue                          // a list of values that begins with this one
-	hasTextPrefix                     // a value or a prefix that begins with this text
-	hasSameLiteral                    // the same list, pattern or range of versions
+	keyAttribute    keyKind = iota + 1 // any condition on the attribute
+	keyAnyValueList                    // any list of values
+	keyFirstValue                      // a list of values that begins with this one
+	keyTextPrefix                      // a value or a prefix that begins with this text
+	keyLiteral                         // the same list, pattern or range of versions
 )
 
 // ruleIndex contains the numbers of the rules by their keys, in ascending order.
@@ -56,8 +56,8 @@ func (x ruleIndex) keys(c *Condition) (keys []indexKey) {
 	case len(c.All) > 0:
 		least := 0
 		for i := range c.All {
-			if own := x.keys(&c.All[i]); i == 0 || x.cost(own) < least {
-				keys, least = own, x.cost(own)
+			if own := x.keys(&c.All[i]); i == 0 || x.countRules(own) < least {
+				keys, least = own, x.countRules(own)
 			}
 		}
 	case len(c.Any) > 0:
@@ -68,16 +68,16 @@ func (x ruleIndex) keys(c *Condition) (keys []indexKey) {
 		keys = []indexKey{{}}
 	case len(c.In) > 0:
 		for _, v := range c.In {
-			keys = append(keys, indexKey{hasValue, c.Attribute, v})
+			keys = append(keys, indexKey{keyFirstValue, c.Attribute, v})
 		}
 	case c.Prefix != "":
-		keys = []indexKey{{hasTextPrefix, c.Attribute, c.Prefix}}
+		keys = []indexKey{{keyTextPrefix, c.Attribute, c.Prefix}}
 	case c.List != "":
-		keys = []indexKey{{hasSameLiteral, c.Attribute, c.List}}
+		keys = []indexKey{{keyLiteral, c.Attribute, c.List}}
 	case literalOf(c) != "":
-		keys = []indexKey{{hasSameLiteral, c.Attribute, literalOf(c)}, {hasValues, c.Attribute, ""}}
+		keys = []indexKey{{keyLiteral, c.Attribute, literalOf(c)}, {keyAnyValueList, c.Attribute, ""}}
 	default:
-		keys = []indexKey{{hasAttribute, c.Attribute, ""}}
+		keys = []indexKey{{keyAttribute, c.Attribute, ""}}
 	}
 	return keys
 }
@@ -85,11 +85,11 @@ func (x ruleIndex) keys(c *Condition) (keys []indexKey) {
 // literalOf returns the text of a condition that is compared only as a whole; "" for others.
 func literalOf(c *Condition) string { return cmp.Or(c.List, c.Glob, c.Match, c.Version.String()) }
 
-// cost returns the number of rules with the keys. hasValues does not count: only rules of another kind
+// countRules returns the number of rules with the keys. keyAnyValueList does not count: only rules of another kind
 // are compared with those that have it.
-func (x ruleIndex) cost(keys []indexKey) (rules int) {
+func (x ruleIndex) countRules(keys []indexKey) (rules int) {
 	for _, k := range keys {
-		if k.kind != hasValues {
+		if k.kind != keyAnyValueList {
 			rules += len(x[k])
 		}
 	}
@@ -105,16 +105,16 @@ func (x ruleIndex) candidates(c *Condition) []int {
 		}
 	}
 	c.Walk(func(q *Condition) {
-		add(indexKey{hasAttribute, q.Attribute, ""})
-		add(indexKey{hasSameLiteral, q.Attribute, literalOf(q)})
+		add(indexKey{keyAttribute, q.Attribute, ""})
+		add(indexKey{keyLiteral, q.Attribute, literalOf(q)})
 		text := q.Prefix
 		if len(q.In) > 0 {
 			text = q.In[0]
-			add(indexKey{hasValues, q.Attribute, ""})
-			add(indexKey{hasValue, q.Attribute, text})
+			add(indexKey{keyAnyValueList, q.Attribute, ""})
+			add(indexKey{keyFirstValue, q.Attribute, text})
 		}
 		for end := range len(text) {
-			add(indexKey{hasTextPrefix, q.Attribute, text[:end+1]})
+			add(indexKey{keyTextPrefix, q.Attribute, text[:end+1]})
 		}
 	})
 	slices.Sort(found)

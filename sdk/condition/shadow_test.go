@@ -11,14 +11,14 @@ import (
 )
 
 // Shadows finds what a comparison of all pairs finds.
-func TestShadowsEqualAllPairs(t *testing.T) {
+func TestShadowsMatchesPairwiseComparison(t *testing.T) {
 	patterns := rapid.SampledFrom([]Condition{
 		{Attribute: "a", Glob: "1*"}, {Attribute: "a", Match: "^x"}, {Attribute: "a", List: "staff"}, {Attribute: "b", List: "staff"},
 		{Attribute: "a", Version: &Between{From: "2"}}, {Attribute: "a", Network: []string{"10.0.0.0/8"}}, {Chance: 100},
 	})
 	found := 0
 	property.Check(t, func(t *rapid.T) {
-		rules := rapid.SliceOfN(rapid.SliceOfN(rapid.OneOf(small(1), patterns), 1, 2), 12, 12).Draw(t, "rules")
+		rules := rapid.SliceOfN(rapid.SliceOfN(rapid.OneOf(genSmallCondition(1), patterns), 1, 2), 12, 12).Draw(t, "rules")
 		applies := func(earlier, later int) bool { return (earlier+later)%5 != 0 }
 		for i, got := range Shadows(rules, applies) {
 			want := -1
@@ -38,7 +38,7 @@ func TestShadowsEqualAllPairs(t *testing.T) {
 }
 
 // Rules with values of their own are not compared with each other.
-func TestShadowsAreLinear(t *testing.T) {
+func TestShadowsRunsInLinearTime(t *testing.T) {
 	const n = 500
 	for name, own := range map[string]func(v string) Condition{
 		"in":     func(v string) Condition { return Condition{Attribute: "user", In: []string{v, v + "b"}} },

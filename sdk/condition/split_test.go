@@ -43,7 +43,7 @@ func chiSquare(counts []int, expected float64) float64 {
 	return 0.5 * math.Erfc(z/math.Sqrt2)
 }
 
-const leastP = 0.001
+const minPValue = 0.001
 
 // TestSplitIsEven: values of many kinds, and requests, are evenly distributed on the scale.
 func TestSplitIsEven(t *testing.T) {
@@ -59,8 +59,8 @@ func TestSplitIsEven(t *testing.T) {
 		for i := range n {
 			counts[Point(Salt("checkout\n2026-11-21-a"), id(i))*cells/Points]++
 		}
-		if p := chiSquare(counts, n/cells); p < leastP {
-			t.Errorf("%s: p = %g, want %g or more", name, p, leastP)
+		if p := chiSquare(counts, n/cells); p < minPValue {
+			t.Errorf("%s: p = %g, want %g or more", name, p, minPValue)
 		}
 	}
 	for name, seed := range map[string]func(i int) uint32{
@@ -71,15 +71,15 @@ func TestSplitIsEven(t *testing.T) {
 		for i := range n {
 			counts[percentLeaf{salt: Salt("x")}.hashPosition(seed(i))*cells/Points]++
 		}
-		if p := chiSquare(counts, n/cells); p < leastP {
-			t.Errorf("%s: p = %g, want %g or more", name, p, leastP)
+		if p := chiSquare(counts, n/cells); p < minPValue {
+			t.Errorf("%s: p = %g, want %g or more", name, p, minPValue)
 		}
 	}
 }
 
 // TestChiSquare: the test itself can detect a deviation, and returns the value from a table.
 func TestChiSquare(t *testing.T) {
-	if p := chiSquare([]int{1100, 900}, 1000); p > leastP {
+	if p := chiSquare([]int{1100, 900}, 1000); p > minPValue {
 		t.Errorf("1100 to 900: p = %g", p)
 	}
 	skewed := make([]int, 10) // a sum of 16.92 with 9 degrees of freedom is p = 0.05
@@ -93,8 +93,8 @@ func TestChiSquare(t *testing.T) {
 	}
 }
 
-// TestGrowthKeepsMembers: a larger percentage contains all members of a smaller one.
-func TestGrowthKeepsMembers(t *testing.T) {
+// TestLargerPercentageKeepsAllMembers: a larger percentage contains all members of a smaller one.
+func TestLargerPercentageKeepsAllMembers(t *testing.T) {
 	steps := []float64{0.5, 1, 5, 20, 40, 60, 80, 100}
 	tests := make([]Test, len(steps))
 	for i, p := range steps {
@@ -132,7 +132,7 @@ func TestSaltsAreIndependent(t *testing.T) {
 		id := strconv.Itoa(u)
 		counts[Point(a, id)*cells/Points*cells+Point(b, id)*cells/Points]++
 	}
-	if p := chiSquare(counts, users/cells/cells); p < leastP {
-		t.Errorf("p = %g, want %g or more", p, leastP)
+	if p := chiSquare(counts, users/cells/cells); p < minPValue {
+		t.Errorf("p = %g, want %g or more", p, minPValue)
 	}
 }

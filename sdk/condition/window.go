@@ -36,9 +36,9 @@ func (w *Window) String() string {
 
 // compiledWindow is a compiled [Window].
 type compiledWindow struct {
-	zone     *time.Location // nil: this process does not know the zone
-	from, to int            // minutes of the day
-	days     [7]bool
+	zone                   *time.Location // nil: this process does not know the zone
+	startMinute, endMinute int            // minutes of the day
+	days                   [7]bool
 }
 
 // Validate returns an error if the window is invalid or this process does not know the time zone.
@@ -58,19 +58,19 @@ func (w *Window) compile() (*compiledWindow, error) {
 	for _, d := range w.Days {
 		i := slices.Index(Days, strings.ToLower(d))
 		if i < 0 {
-			return nil, fmt.Errorf("day %q (want %s)", d, strings.Join(Days, ", "))
+			return nil, fmt.Errorf("unknown day %q (want %s)", d, strings.Join(Days, ", "))
 		}
 		h.days[i] = true
 	}
 	var err error
-	if h.from, err = parseTimeOfDay(w.From); err != nil {
+	if h.startMinute, err = parseTimeOfDay(w.From); err != nil {
 		return nil, err
 	}
-	if h.to, err = parseTimeOfDay(w.To); err != nil {
+	if h.endMinute, err = parseTimeOfDay(w.To); err != nil {
 		return nil, err
 	}
-	if h.from == h.to {
-		return nil, fmt.Errorf("from and to are both %s", w.From)
+	if h.startMinute == h.endMinute {
+		return nil, fmt.Errorf("the time window is empty: 'from' and 'to' are both %s", w.From)
 	}
 	if zone, err := time.LoadLocation(w.Zone); err == nil {
 		h.zone = zone
@@ -99,8 +99,8 @@ func (h *compiledWindow) contains(t time.Time) Answer {
 	}
 	t = t.In(h.zone)
 	day, now := t.Weekday(), t.Hour()*60+t.Minute()
-	if h.from < h.to {
-		return answerOf(h.days[day] && h.from <= now && now < h.to)
+	if h.startMinute < h.endMinute {
+		return answerOf(h.days[day] && h.startMinute <= now && now < h.endMinute)
 	}
-	return answerOf(h.days[day] && now >= h.from || h.days[(day+6)%7] && now < h.to)
+	return answerOf(h.days[day] && now >= h.startMinute || h.days[(day+6)%7] && now < h.endMinute)
 }

@@ -43,7 +43,7 @@ func Ready(client *sdk.Client) (ok bool, why string) {
 	}
 	origin := client.Rules().Origin()
 	if origin == sdk.NotLoaded {
-		why := "the rules were not read yet"
+		why := "the rules have not been loaded yet"
 		if err := client.Links().Source.Err; err != nil {
 			why += ": " + err.Error()
 		}

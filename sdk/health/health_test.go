@@ -34,7 +34,7 @@ func start(t testing.TB, source sdk.Source, id sdk.Identity) *sdk.Client {
 	return sdktest.NewClient(t, id, source)
 }
 
-func ask(h http.Handler, method, path string) *httptest.ResponseRecorder {
+func sendRequest(h http.Handler, method, path string) *httptest.ResponseRecorder {
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest(method, path, nil))
 	return w
@@ -53,15 +53,15 @@ func TestReadiness(t *testing.T) {
 		want := func(when string, code int, text string) {
 			t.Helper()
 			synctest.Wait()
-			got := ask(h, http.MethodGet, health.PathReady)
+			got := sendRequest(h, http.MethodGet, health.PathReady)
 			if got.Code != code || !strings.Contains(got.Body.String(), text) {
 				t.Errorf("%s: %d %q, want %d with %q", when, got.Code, got.Body, code, text)
 			}
-			if got := ask(h, http.MethodGet, health.PathAlive); got.Code != http.StatusOK {
+			if got := sendRequest(h, http.MethodGet, health.PathAlive); got.Code != http.StatusOK {
 				t.Errorf("%s: alive %d, want 200", when, got.Code)
 			}
 		}
-		want("source away", http.StatusServiceUnavailable, "not read yet: away")
+		want("source away", http.StatusServiceUnavailable, "not been loaded yet: away")
 		source.SetError(nil)
 		time.Sleep(10 * time.Second)
 		want("drained", http.StatusOK, "source")
@@ -165,7 +165,7 @@ func TestMethodsAndPaths(t *testing.T) {
 	h := health.Handler(client)
 	for _, path := range []string{health.PathAlive, health.PathReady, health.PathState} {
 		for _, method := range []string{http.MethodPost, http.MethodPut, http.MethodDelete} {
-			if got := ask(h, method, path); got.Code != http.StatusMethodNotAllowed || got.Header().Get("Allow") == "" {
+			if got := sendRequest(h, method, path); got.Code != http.StatusMethodNotAllowed || got.Header().Get("Allow") == "" {
 				t.Errorf("%s %s: %d, want 405 with Allow", method, path, got.Code)
 			}
 		}
@@ -177,7 +177,7 @@ func TestMethodsAndPaths(t *testing.T) {
 		t.Errorf("HEAD: %v, %v, want 200 with a length", res, err)
 	}
 	for _, path := range []string{"/", "/state/x", "/healthz/"} {
-		if got := ask(h, http.MethodGet, path); got.Code != http.StatusNotFound {
+		if got := sendRequest(h, http.MethodGet, path); got.Code != http.StatusNotFound {
 			t.Errorf("GET %s: %d, want 404", path, got.Code)
 		}
 	}

@@ -15,7 +15,7 @@ type Chooser struct {
 // NewChooser returns a Chooser for a valid line and the lists that its rules name. The line must
 // not change afterwards.
 func NewChooser(l *Line, lists ...*condition.List) *Chooser {
-	ch := l.Gray.channel(l.Name, l.Current, l.Percent)
+	ch := l.Gray.toChannel(l.Name, l.Current, l.Percent)
 	return &Chooser{l, sdk.NewRules(sdk.FromSource, sdk.Index{}, []*sdk.Channel{ch}).WithLists(lists...)}
 }
 
@@ -35,7 +35,7 @@ func (c *Chooser) Choose(req sdk.Request) Choice {
 	var room [1]sdk.Decision
 	d := c.rules.DecideRoot(sdk.Caller{}, req, room[:0])[0]
 	set := c.document.Current
-	if pointerOf(d.Color) == Previous {
+	if setRoleOfColor(d.Color) == Previous {
 		set = c.document.Previous
 	}
 	return Choice{set, d.Reason, c.document.Revision}
@@ -55,9 +55,9 @@ type View struct {
 func (c *Chooser) Explain(req sdk.Request) []View {
 	views := []View{}
 	for _, e := range c.rules.ExplainEntry(c.document.Name, req) {
-		v := View{e.Rule, pointerOf(e.Color), e.Answer, e.Skipped, e.Lines}
+		v := View{e.Rule, setRoleOfColor(e.Color), e.Answer, e.Skipped, e.Lines}
 		if v.Skipped != "" && c.rules.Channels()[0].Share.Of(e.Color) == 0 {
-			v.Skipped = "nothing takes the " + string(v.Take) + " set"
+			v.Skipped = "no new unit of work uses the " + string(v.Take) + " set"
 		}
 		views = append(views, v)
 	}

@@ -13,13 +13,13 @@ import (
 
 // documentSet is the newest valid document of a line, with the lists that it names.
 type documentSet struct {
-	name       string
-	document   *Line // nil: no line yet
-	text       string
-	lists      map[string]*condition.List // nil value: the list was read but does not exist
-	problems   map[string]error           // by data ID
-	lag        follow.Lag
-	hasChanged bool // the data that selects sets for new units has changed
+	name             string
+	document         *Line // nil: no line yet
+	text             string
+	lists            map[string]*condition.List // nil value: the list was read but does not exist
+	problems         map[string]error           // by data ID
+	stalenessTracker follow.Lag
+	hasChanged       bool // the data that selects sets for new units has changed
 }
 
 // neededDataIDs returns the data IDs of the documents to read.
@@ -70,7 +70,7 @@ func (h *documentSet) apply(dataID, text string, read bool) {
 	} else {
 		err = h.applyDocument(text)
 	}
-	if !h.lag.Tolerates(dataID, errors.Is(err, sdk.ErrGoesBack), read) {
+	if !h.stalenessTracker.IsWithinGracePeriod(dataID, errors.Is(err, sdk.ErrGoesBack), read) {
 		h.problems[dataID] = err
 	}
 }
@@ -82,7 +82,7 @@ func (h *documentSet) applyDocument(text string) error {
 	parse := func(text string) (*Line, error) {
 		l, err := Parse(text)
 		if err == nil && l.Name != h.name {
-			err = fmt.Errorf("the document belongs to version sets %q", l.Name)
+			err = fmt.Errorf("the document belongs to a different series of version sets, %q", l.Name)
 		}
 		return l, err
 	}
@@ -100,7 +100,7 @@ func (h *documentSet) applyList(name, text string) error {
 		err = errors.New("no such list")
 	}
 	if err == nil && l.Name != name {
-		err = fmt.Errorf("the document belongs to list %q", l.Name)
+		err = fmt.Errorf("the document belongs to a different list, %q", l.Name)
 	}
 	if err == nil && have != nil {
 		if l.Revision == have.Revision && l.Equal(have) {

@@ -32,14 +32,14 @@ type Follower struct {
 
 	mu                sync.Mutex
 	runningUnits      map[string]int64 // units in progress by set
-	done              bool
+	isShuttingDown    bool
 	usage             usageRecorder
 	hasSourceAnswered bool          // the source has answered at least once
 	problem           error         // reason why the newest document is not followed
 	readErr           error         // error of the last read
 	changed           chan struct{} // closed when one of the fields above changes
 
-	idle wake.Signal // signals that a closed set may have no more units
+	setIdleSignal wake.Signal // signals that a closed set may have no more units
 
 	docs documentSet // owned by loop
 }
@@ -56,7 +56,7 @@ func (f optionFunc) apply(to *Follower) { f(to) }
 // production traffic. A service that must not have it needs a separate group for its notes; pass
 // the name of that group to the command bluegreen line with --notes-group.
 func WithNotes(notes Notes) Option {
-	return optionFunc(func(f *Follower) { f.usage.notes = notes })
+	return optionFunc(func(f *Follower) { f.usage.store = notes })
 }
 
 // Follow reads a line from the source of the client's rules and follows it until the client shuts
@@ -65,8 +65,8 @@ func WithNotes(notes Notes) Option {
 func Follow(client *sdk.Client, name string, opts ...Option) *Follower {
 	notes, _ := client.Source().(Notes)
 	f := &Follower{
-		client: client, name: name, runningUnits: map[string]int64{}, changed: make(chan struct{}), idle: wake.NewSignal(), usage: newUsageRecorder(client, notes),
-		docs: documentSet{name: name, lists: map[string]*condition.List{}, problems: map[string]error{}, lag: follow.Lag{}},
+		client: client, name: name, runningUnits: map[string]int64{}, changed: make(chan struct{}), setIdleSignal: wake.NewSignal(), usage: newUsageRecorder(client, notes),
+		docs: documentSet{name: name, lists: map[string]*condition.List{}, problems: map[string]error{}, stalenessTracker: follow.Lag{}},
 	}
 	for _, o := range opts {
 		o.apply(f)
@@ -127,19 +127,19 @@ func (f *Follower) Loaded(ctx context.Context) error {
 func (f *Follower) rejectNewUnits() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.done = true
+	f.isShuttingDown = true
 	f.client.Recheck()
 }
 
 // followerPart is the Follower in its role as a part of the client.
-type followerPart struct{ f *Follower }
+type followerPart struct{ follower *Follower }
 
 // Behind implements [sdk.Part]. A line never delays the convergence of a channel.
 func (followerPart) Behind(*sdk.Channel) []string { return nil }
 
 // Section implements [sdk.SectionPart].
 func (p followerPart) Section() any {
-	f := p.f
+	f := p.follower
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	r := sdk.LineReport{Line: f.name}
@@ -198,13 +198,13 @@ func (f *Follower) installDocuments(failed error) {
 	if f.docs.document != nil && f.docs.hasChanged && f.docs.isComplete() {
 		f.docs.hasChanged = false
 		f.chooser.Store(f.docs.chooser())
-		f.idle.Notify() // the new revision may have closed sets
+		f.setIdleSignal.Notify() // the new revision may have closed sets
 		if l := f.docs.document; before == nil || before.document != l {
 			f.client.Logger().Info("bluegreen: line", "line", l.Name, "revision", l.Revision, "current", l.Current, "previous", l.Previous, "percent", l.Percent)
 		}
 	}
 	if problem != nil && (f.problem == nil || f.problem.Error() != problem.Error()) {
-		f.client.Logger().Warn("bluegreen: a document of version sets was refused", "line", f.name, "error", problem)
+		f.client.Logger().Warn("bluegreen: a version set document was refused", "line", f.name, "error", problem)
 	}
 	f.problem, f.readErr, f.hasSourceAnswered = problem, failed, f.hasSourceAnswered || failed == nil
 	close(f.changed)

@@ -21,24 +21,24 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// reports is a reporter that stores the last report.
-type reports struct {
-	mu   sync.Mutex
-	last sdk.Report
-	n    int
+// recordingReporter is a reporter that stores the last report.
+type recordingReporter struct {
+	mu    sync.Mutex
+	last  sdk.Report
+	count int
 }
 
-func (r *reports) Report(_ context.Context, report sdk.Report) error {
+func (r *recordingReporter) Report(_ context.Context, report sdk.Report) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.last, r.n = report, r.n+1
+	r.last, r.count = report, r.count+1
 	return nil
 }
 
-func (r *reports) Close(context.Context) error { return nil }
+func (r *recordingReporter) Close(context.Context) error { return nil }
 
 // summary returns a short form of the line's entry in the last report.
-func (r *reports) summary() string {
+func (r *recordingReporter) summary() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(r.last.Lines) == 0 {
@@ -54,18 +54,18 @@ func (r *reports) summary() string {
 
 // testProcess is a process that follows a line, together with the publisher of the line.
 type testProcess struct {
-	t      *testing.T
-	source *store.Memory
-	sent   *reports
-	client *sdk.Client
+	t        *testing.T
+	source   *store.Memory
+	reporter *recordingReporter
+	client   *sdk.Client
 	*Follower
 }
 
 func withTestProcess(t *testing.T, f func(t *testing.T, d *testProcess)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		d := &testProcess{t: t, source: store.NewMemory(), sent: &reports{}}
-		d.client = sdktest.NewClient(t, sdk.Identity{Service: "submit", Boot: "b1"}, d.source, sdk.WithReporter(d.sent))
+		d := &testProcess{t: t, source: store.NewMemory(), reporter: &recordingReporter{}}
+		d.client = sdktest.NewClient(t, sdk.Identity{Service: "submit", Boot: "b1"}, d.source, sdk.WithReporter(d.reporter))
 		d.Follower = Follow(d.client, "spark")
 		f(t, d)
 		if err := d.client.Shutdown(context.Background()); err != nil {
@@ -87,41 +87,41 @@ func (d *testProcess) publish(l *Line) {
 
 func (d *testProcess) begin(tenant string) *Unit {
 	d.t.Helper()
-	u, err := d.Begin(d.t.Context(), of("tenant", tenant))
+	u, err := d.Begin(d.t.Context(), attributesFromPairs("tenant", tenant))
 	if err != nil {
 		d.t.Fatal(err)
 	}
 	return u
 }
 
-// rest waits until pending reports have been sent.
-func (d *testProcess) rest() { time.Sleep(time.Minute); synctest.Wait() }
+// awaitReports waits until pending reports have been sent.
+func (d *testProcess) awaitReports() { time.Sleep(time.Minute); synctest.Wait() }
 
 func TestUnitKeepsItsSet(t *testing.T) {
 	withTestProcess(t, func(t *testing.T, d *testProcess) {
-		d.publish(engine(1, 0))
+		d.publish(engineVersionSets(1, 0))
 		old := d.begin("ann")
-		d.publish(engine(2, 100))
+		d.publish(engineVersionSets(2, 100))
 		if old.Set != "3.4" || old.Value("home") != "/opt/spark-3.4" || d.begin("ann").Set != "3.5" {
 			t.Errorf("the old unit has %s, %s", old.Set, old.Value("home"))
 		}
-		d.rest()
-		if got := d.sent.summary(); got != "revision 2, 3.4: 1, 3.5: 1" {
+		d.awaitReports()
+		if got := d.reporter.summary(); got != "revision 2, 3.4: 1, 3.5: 1" {
 			t.Errorf("reported: %s", got)
 		}
-		before := d.sent.n
+		before := d.reporter.count
 		old.End()
 		old.End()
-		d.rest()
-		if got := d.sent.summary(); got != "revision 2, 3.5: 1" || d.sent.n != before+1 {
-			t.Errorf("reported: %s in %d reports, want one that says that the old set has none", got, d.sent.n-before)
+		d.awaitReports()
+		if got := d.reporter.summary(); got != "revision 2, 3.5: 1" || d.reporter.count != before+1 {
+			t.Errorf("reported: %s in %d reports, want one that says that the old set has none", got, d.reporter.count-before)
 		}
 		for range 3 { // control does not wait for units of an open set
 			d.begin("bob").End()
-			d.rest()
+			d.awaitReports()
 		}
-		if d.sent.n != before+1 {
-			t.Errorf("%d reports of units that come and go", d.sent.n-before-1)
+		if d.reporter.count != before+1 {
+			t.Errorf("%d reports of units that come and go", d.reporter.count-before-1)
 		}
 	})
 }
@@ -132,18 +132,18 @@ func TestFollowsTheLastGoodDocument(t *testing.T) {
 		if _, err := d.Begin(t.Context(), nil); !errors.Is(err, ErrNoLine) {
 			t.Errorf("without a document: %v", err)
 		}
-		d.publish(engine(5, 100))
+		d.publish(engineVersionSets(5, 100))
 		gone := func(text string) func() { return func() { d.source.Put(DataID("spark"), text) } }
 		for _, tt := range []struct {
 			name string
 			do   func()
 			want string
 		}{
-			{"deleted", gone(""), "gone; keeping revision 5"},
+			{"deleted", gone(""), "the document is missing; keeping revision 5"},
 			{"broken", gone("line: [spark"), "invalid document"},
-			{"of another line", gone(strings.Replace(document(t, engine(9, 0)), "spark", "sql", 1)), `belongs to version sets "sql"`},
-			{"edited under the same revision", gone(document(t, engine(5, 0))), sdk.ErrSameRev.Error()},
-			{"set back", gone(document(t, engine(4, 0))), "the revision is older than the present one: 4 after 5"},
+			{"of another line", gone(strings.Replace(document(t, engineVersionSets(9, 0)), "spark", "sql", 1)), `belongs to a different series of version sets, "sql"`},
+			{"edited under the same revision", gone(document(t, engineVersionSets(5, 0))), sdk.ErrSameRev.Error()},
+			{"set back", gone(document(t, engineVersionSets(4, 0))), "the document's revision is older than the revision in use (got 4, using 5)"},
 			{"the server is away", func() { d.source.SetError(errors.New("away")) }, ""},
 		} {
 			tt.do()
@@ -152,18 +152,18 @@ func TestFollowsTheLastGoodDocument(t *testing.T) {
 			if u := d.begin("ann"); u.Set != "3.5" || u.Revision != 5 {
 				t.Errorf("%s: a unit takes %+v, want 3.5 at revision 5", tt.name, u.Choice)
 			}
-			if got := d.sent.last.Lines[0].Problem; !strings.Contains(got, tt.want) {
+			if got := d.reporter.last.Lines[0].Problem; !strings.Contains(got, tt.want) {
 				t.Errorf("%s: reported as %q, want %q", tt.name, got, tt.want)
 			}
 		}
 		d.source.SetError(nil)
-		d.publish(engine(6, 0))
+		d.publish(engineVersionSets(6, 0))
 		if u := d.begin("ann"); u.Set != "3.4" {
 			t.Errorf("after all that a unit takes %+v", u.Choice)
 		}
-		d.source.Put(DataID("spark"), document(t, engine(5, 100))) // a push that arrives late
+		d.source.Put(DataID("spark"), document(t, engineVersionSets(5, 100))) // a push that arrives late
 		synctest.Wait()
-		d.source.Put(DataID("spark"), document(t, engine(6, 0)))
+		d.source.Put(DataID("spark"), document(t, engineVersionSets(6, 0)))
 		if u := d.begin("ann"); u.Set != "3.4" || d.section().Problem != "" {
 			t.Errorf("after a late push a unit takes %+v, %+v", u.Choice, d.section())
 		}
@@ -173,7 +173,7 @@ func TestFollowsTheLastGoodDocument(t *testing.T) {
 // A rule takes effect only when its list is available.
 func TestWaitsForLists(t *testing.T) {
 	withTestProcess(t, func(t *testing.T, d *testProcess) {
-		d.publish(engine(1, 0))
+		d.publish(engineVersionSets(1, 0))
 		list := func(revision int64, ids string) {
 			l, err := condition.NewList(condition.Header{Name: "friends", Revision: revision}, ids)
 			if err != nil {
@@ -186,7 +186,7 @@ func TestWaitsForLists(t *testing.T) {
 			d.source.Put(sdk.ListDataID("friends"), text)
 		}
 		list(1, "ann")
-		d.publish(engine(2, 0.01, func(l *Line) {
+		d.publish(engineVersionSets(2, 0.01, func(l *Line) {
 			l.Gray.Entry = []Rule{{Name: "friends", When: []sdk.Condition{{Attribute: "tenant", List: "friends"}}, Take: Current}}
 		}))
 		if u := d.begin("ann"); u.Reason != "entry:friends" {
@@ -209,7 +209,7 @@ func TestWaitsForLists(t *testing.T) {
 			list(tt.revision, tt.ids)
 			time.Sleep(2*follow.MaxLag + 2*follow.PollInterval)
 			synctest.Wait()
-			if u, got := d.begin("bob"), d.sent.last.Lines[0].Problem; u.Reason != "entry:friends" || !strings.Contains(got, tt.want) || (tt.want == "") != (got == "") {
+			if u, got := d.begin("bob"), d.reporter.last.Lines[0].Problem; u.Reason != "entry:friends" || !strings.Contains(got, tt.want) || (tt.want == "") != (got == "") {
 				t.Errorf("list at revision %d with %q: %+v, reported as %q, want %q", tt.revision, tt.ids, u.Choice, got, tt.want)
 			}
 		}
@@ -221,8 +221,8 @@ func TestWaitsForLists(t *testing.T) {
 	})
 }
 
-// isRecorded returns a short form of the recorded units of all processes.
-func (d *testProcess) isRecorded() string {
+// recordedUnits returns a short form of the recorded units of all processes.
+func (d *testProcess) recordedUnits() string {
 	d.t.Helper()
 	holders, err := Holders(d.t.Context(), d.source, "spark")
 	if err != nil {
@@ -238,34 +238,34 @@ func (d *testProcess) isRecorded() string {
 
 // Units are recorded before they begin. The record is removed when the set is closed and empty.
 // So the units of a lost process are known.
-func TestNotes(t *testing.T) {
+func TestUnitsAreRecordedBeforeTheyBegin(t *testing.T) {
 	withTestProcess(t, func(t *testing.T, d *testProcess) {
-		d.publish(engine(1, 0))
-		if got := d.isRecorded(); got != "" {
+		d.publish(engineVersionSets(1, 0))
+		if got := d.recordedUnits(); got != "" {
 			t.Errorf("before the first unit: %s", got)
 		}
 		first := d.begin("ann")
 		second := d.begin("bob")
-		if got := d.isRecorded(); got != "b1 map[3.4:0]" {
+		if got := d.recordedUnits(); got != "b1 map[3.4:0]" {
 			t.Errorf("at the first unit: %s", got)
 		}
 		first.End()
-		d.publish(engine(2, 100))
+		d.publish(engineVersionSets(2, 100))
 		d.begin("ann")
-		d.rest()
-		if got := d.isRecorded(); got != "b1 map[3.4:1 3.5:0]" {
+		d.awaitReports()
+		if got := d.recordedUnits(); got != "b1 map[3.4:1 3.5:0]" {
 			t.Errorf("with one unit on each: %s", got)
 		}
 		second.End()
-		d.rest()
-		if got := d.isRecorded(); got != "b1 map[3.5:1]" {
+		d.awaitReports()
+		if got := d.recordedUnits(); got != "b1 map[3.5:1]" {
 			t.Errorf("after the last unit on the old set: %s", got)
 		}
 		d.begin("bob")
 		if err := d.client.Shutdown(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if got := d.isRecorded(); got != "b1 map[3.5:2]" {
+		if got := d.recordedUnits(); got != "b1 map[3.5:2]" {
 			t.Errorf("of a unit that outlives the process: %s", got)
 		}
 		if _, err := d.Begin(t.Context(), nil); !errors.Is(err, ErrLeaving) {
@@ -275,9 +275,9 @@ func TestNotes(t *testing.T) {
 }
 
 // A unit begins even if its set cannot be recorded. The write is repeated later.
-func TestFailedNotesAreRetried(t *testing.T) {
+func TestFailedUsageWriteIsRetried(t *testing.T) {
 	withTestProcess(t, func(t *testing.T, d *testProcess) {
-		d.publish(engine(1, 0))
+		d.publish(engineVersionSets(1, 0))
 		d.source.SetError(errors.New("away"))
 		began := time.Now()
 		for range 3 {
@@ -286,48 +286,48 @@ func TestFailedNotesAreRetried(t *testing.T) {
 		if took := time.Since(began); took > recordTimeout {
 			t.Errorf("three units began within %v", took)
 		}
-		d.rest()
-		if got := d.sent.last.Lines[0].Problem; got != "away" {
+		d.awaitReports()
+		if got := d.reporter.last.Lines[0].Problem; got != "away" {
 			t.Errorf("reported: %q", got)
 		}
 		d.source.SetError(nil)
-		d.rest()
-		if got := d.isRecorded(); got != "b1 map[3.4:3]" || d.sent.last.Lines[0].Problem != "" {
-			t.Errorf("later: %s, %q", got, d.sent.last.Lines[0].Problem)
+		d.awaitReports()
+		if got := d.recordedUnits(); got != "b1 map[3.4:3]" || d.reporter.last.Lines[0].Problem != "" {
+			t.Errorf("later: %s, %q", got, d.reporter.last.Lines[0].Problem)
 		}
 	})
 }
 
-// slowNotes delays each publish until the test releases it.
-type slowNotes struct {
+// slowUsageStore delays each publish until the test releases it.
+type slowUsageStore struct {
 	*store.Memory
 
-	answer chan struct{}
+	unblock chan struct{}
 }
 
-func (s slowNotes) Publish(ctx context.Context, dataID, content, old string) error {
-	<-s.answer
+func (s slowUsageStore) Publish(ctx context.Context, dataID, content, old string) error {
+	<-s.unblock
 	return s.Memory.Publish(ctx, dataID, content, old)
 }
 
 // Units that are resumed during another write are recorded too.
-func TestResumeWhileNotesAreWritten(t *testing.T) {
+func TestResumeDuringUsageWrite(t *testing.T) {
 	withTestProcess(t, func(t *testing.T, d *testProcess) {
-		slow := slowNotes{d.source, make(chan struct{})}
+		slow := slowUsageStore{d.source, make(chan struct{})}
 		d.mu.Lock()
-		d.usage.notes = slow
+		d.usage.store = slow
 		d.mu.Unlock()
-		d.publish(engine(1, 0))
+		d.publish(engineVersionSets(1, 0))
 		began := make(chan *Unit)
 		go func() { began <- d.begin("ann") }()
 		synctest.Wait()
 		if _, err := d.Resume(t.Context(), "3.5@b0"); err != nil {
 			t.Fatal(err)
 		}
-		close(slow.answer)
+		close(slow.unblock)
 		<-began
-		d.rest()
-		if got := d.isRecorded(); got != "b1 map[3.4:1 3.5:1]" {
+		d.awaitReports()
+		if got := d.recordedUnits(); got != "b1 map[3.4:1 3.5:1]" {
 			t.Errorf("noted: %s", got)
 		}
 	})
@@ -336,8 +336,8 @@ func TestResumeWhileNotesAreWritten(t *testing.T) {
 // Units outlive their process. After Resume, they belong to the new process.
 func TestResume(t *testing.T) {
 	withTestProcess(t, func(t *testing.T, d *testProcess) {
-		d.publish(engine(1, 0))
-		d.publish(engine(2, 100))
+		d.publish(engineVersionSets(1, 0))
+		d.publish(engineVersionSets(2, 100))
 		for _, o := range []Holder{{Boot: "b0", Units: map[string]int64{"3.4": 2, "3.5": 1}}, {Boot: "b9", Units: map[string]int64{"3.4": 1}}} {
 			if err := EditHolder(t.Context(), d.source, "spark", o.Boot, func(*Holder) *Holder { return &o }); err != nil {
 				t.Fatal(err)
@@ -347,14 +347,14 @@ func TestResume(t *testing.T) {
 		if err != nil || len(units) != 3 || units[0].Value("home") != "/opt/spark-3.4" || units[0].Pin() != "3.4@b1" {
 			t.Fatalf("got %v, %v", units, err)
 		}
-		if got := d.isRecorded(); got != "b1 map[3.4:2 3.5:1], b9 map[3.4:1]" {
+		if got := d.recordedUnits(); got != "b1 map[3.4:2 3.5:1], b9 map[3.4:1]" {
 			t.Errorf("noted: %s", got)
 		}
-		d.rest()
-		if got := d.sent.summary(); got != "revision 2, 3.4: 2, 3.5: 1" {
+		d.awaitReports()
+		if got := d.reporter.summary(); got != "revision 2, 3.4: 2, 3.5: 1" {
 			t.Errorf("reported: %s", got)
 		}
-		if _, err := d.Resume(t.Context(), "3.4@b2", "3.3@b2", "3.4"); !errors.Is(err, ErrNoSet) || !strings.Contains(err.Error(), `"3.4" is not a valid pin`) {
+		if _, err := d.Resume(t.Context(), "3.4@b2", "3.3@b2", "3.4"); !errors.Is(err, ErrNoSet) || !strings.Contains(err.Error(), `invalid version set pin "3.4"`) {
 			t.Errorf("a set that is gone: %v", err)
 		}
 		if len(d.section().Open) != 2 || d.section().Open[0].Count != 2 {
@@ -367,11 +367,11 @@ func TestResume(t *testing.T) {
 // changes while a unit begins, the unit chooses its set again.
 func TestSwapWhileAUnitBegins(t *testing.T) {
 	withTestProcess(t, func(t *testing.T, d *testProcess) {
-		d.publish(engine(1, 0))
+		d.publish(engineVersionSets(1, 0))
 		answered := 0
 		u, err := d.Begin(t.Context(), func(string) (string, bool) {
 			if answered++; answered == 1 {
-				d.publish(engine(2, 100))
+				d.publish(engineVersionSets(2, 100))
 			}
 			return "ann", true
 		})
@@ -385,13 +385,13 @@ func TestSwapWhileAUnitBegins(t *testing.T) {
 func TestSwapsConcurrentSafe(t *testing.T) {
 	withTestProcess(t, func(t *testing.T, d *testProcess) {
 		swaps := soak.Pick[int64](40, 200)
-		d.publish(engine(1, 0))
+		d.publish(engineVersionSets(1, 0))
 		var began atomic.Int64
 		var wg sync.WaitGroup
 		for range 4 {
 			wg.Go(func() {
 				for d.Line().Revision < swaps {
-					u, err := d.Begin(t.Context(), of("tenant", "ann"))
+					u, err := d.Begin(t.Context(), attributesFromPairs("tenant", "ann"))
 					if err != nil {
 						t.Error(err)
 						return
@@ -405,7 +405,7 @@ func TestSwapsConcurrentSafe(t *testing.T) {
 			})
 		}
 		for r := int64(2); r <= swaps; r++ {
-			d.source.Put(DataID("spark"), document(t, engine(r, float64(100*((r+1)%2)))))
+			d.source.Put(DataID("spark"), document(t, engineVersionSets(r, float64(100*((r+1)%2)))))
 			for d.Line().Revision < r { // the fake clock stands still while other goroutines are running
 				runtime.Gosched()
 			}

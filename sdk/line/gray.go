@@ -41,18 +41,18 @@ const (
 	Previous Pointer = "previous"
 )
 
-// colorOfPointer maps each pointer to its colour in [sdk.Rules].
-var colorOfPointer = map[Pointer]sdk.Color{Current: sdk.Blue, Previous: sdk.Green}
+// colorBySetRole maps each pointer to its colour in [sdk.Rules].
+var colorBySetRole = map[Pointer]sdk.Color{Current: sdk.Blue, Previous: sdk.Green}
 
-func pointerOf(c sdk.Color) Pointer {
+func setRoleOfColor(c sdk.Color) Pointer {
 	if c == sdk.Green {
 		return Previous
 	}
 	return Current
 }
 
-// channel returns a channel with the same rules, so that [sdk.Rules] can decide for units.
-func (g *Gray) channel(name, release string, percent float64) *sdk.Channel {
+// toChannel returns a channel with the same rules, so that [sdk.Rules] can decide for units.
+func (g *Gray) toChannel(name, release string, percent float64) *sdk.Channel {
 	share := int(math.Round(percent * 100))
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: name, Revision: 1, State: sdk.Active, Services: []string{name}, WhenEmpty: sdk.UseOther,
@@ -60,7 +60,7 @@ func (g *Gray) channel(name, release string, percent float64) *sdk.Channel {
 		Key: g.Key, Salt: g.Salt, Attributes: g.Attributes, Rings: g.Rings,
 	}
 	for _, r := range g.Entry {
-		ch.Entry = append(ch.Entry, sdk.EntryRule{Name: r.Name, Comment: r.Comment, When: r.When, Color: colorOfPointer[r.Take], Owner: r.Owner, Expires: r.Expires})
+		ch.Entry = append(ch.Entry, sdk.EntryRule{Name: r.Name, Comment: r.Comment, When: r.When, Color: colorBySetRole[r.Take], Owner: r.Owner, Expires: r.Expires})
 	}
 	ch.Requires = ch.Needs()
 	return ch
@@ -72,7 +72,7 @@ func (g *Gray) Validate() error { return errors.Join(g.validateAsField("")...) }
 // validateAsField validates Gray as a field of another document.
 func (g *Gray) validateAsField(prefix string) (p problems) {
 	for i, r := range g.Entry {
-		p.check(colorOfPointer[r.Take] != sdk.Neutral, fmt.Sprintf("%sentry[%d].take", prefix, i), "%q (want current or previous)", r.Take)
+		p.check(colorBySetRole[r.Take] != sdk.Neutral, fmt.Sprintf("%sentry[%d].take", prefix, i), "unknown value %q (want current or previous)", r.Take)
 	}
 	if len(p) == 0 {
 		p = prefixFields(prefix, g.Channel().Validate())
@@ -82,7 +82,7 @@ func (g *Gray) validateAsField(prefix string) (p problems) {
 
 // Channel returns a channel with the same rules, in which blue stands for current. Use it to call
 // functions that need an [sdk.Channel].
-func (g *Gray) Channel() *sdk.Channel { return g.channel("line", "", 50) }
+func (g *Gray) Channel() *sdk.Channel { return g.toChannel("line", "", 50) }
 
 // prefixFields adds a prefix to the field names in joined errors.
 func prefixFields(prefix string, err error) (p problems) {

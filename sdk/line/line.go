@@ -70,9 +70,9 @@ func (z *Zero) String() string {
 
 // Errors of documents and units.
 var (
-	ErrNoLine  = errors.New("no such line")
-	ErrNoSet   = errors.New("the line has no such set")
-	ErrLeaving = errors.New("the process is shutting down and starts no new unit")
+	ErrNoLine  = errors.New("no such series of version sets")
+	ErrNoSet   = errors.New("no such version set")
+	ErrLeaving = errors.New("the process is shutting down and starts no new unit of work")
 )
 
 // Parse reads a line's document in the way a process does. It ignores unknown fields, but returns
@@ -144,33 +144,33 @@ func (p *problems) check(ok bool, field, format string, args ...any) {
 // Validate returns all errors in the line. Each is an [*sdk.FieldError]; several are joined.
 func (l *Line) Validate() error {
 	var p problems
-	p.check(l.APIVersion == sdk.APIVersion, "apiVersion", "%q (want %q)", l.APIVersion, sdk.APIVersion)
-	p.check(len(l.Requires) == 0, "requires", "this version does not know %q", l.Requires)
+	p.check(l.APIVersion == sdk.APIVersion, "apiVersion", "unsupported version %q (want %q)", l.APIVersion, sdk.APIVersion)
+	p.check(len(l.Requires) == 0, "requires", "this version does not support the features %q", l.Requires)
 	p.check(namePattern.MatchString(l.Name), "line", "bad name %q: %v (want %s)", l.Name, value.FlawOf(l.Name, namePattern), namePattern)
-	p.check(l.Revision > 0, "revision", "%d is not positive", l.Revision)
-	p.check(l.Set(l.Current) != nil, "current", "there is no set %q", l.Current)
-	p.check(l.Previous == "" || l.Set(l.Previous) != nil, "previous", "there is no set %q", l.Previous)
-	p.check(l.Previous != l.Current, "previous", "%q is the current set", l.Previous)
-	p.check(isPercent(l.Percent), "percent", "%v is not a percentage of at most two decimals", l.Percent)
-	p.check(l.Percent == 100 || l.Previous != "", "percent", "%v, but there is no previous set for the others", l.Percent)
+	p.check(l.Revision > 0, "revision", "must be positive, got %d", l.Revision)
+	p.check(l.Set(l.Current) != nil, "current", "there is no version set %q", l.Current)
+	p.check(l.Previous == "" || l.Set(l.Previous) != nil, "previous", "there is no version set %q", l.Previous)
+	p.check(l.Previous != l.Current, "previous", "version set %q cannot be both previous and current", l.Previous)
+	p.check(isPercent(l.Percent), "percent", "invalid percentage %v: want 0 to 100, with at most two decimals", l.Percent)
+	p.check(l.Percent == 100 || l.Previous != "", "percent", "must be 100 when there is no previous version set, got %v", l.Percent)
 	p = append(p, l.Gray.validateAsField("gray.")...)
 	if l.Zero != nil {
-		p.check(l.Zero.By != "", "zero.by", "is missing: name the author")
-		p.check(l.PercentOf(l.Zero.Set) == 0, "percent", "%v, but %s; an operator must lift it first", l.Percent, l.Zero)
+		p.check(l.Zero.By != "", "zero.by", "the operator's name is required")
+		p.check(l.PercentOf(l.Zero.Set) == 0, "percent", "the percentage is %v, but %s; an operator must lift it first", l.Percent, l.Zero)
 	}
 	l.validateSets(&p)
 	return errors.Join(p...)
 }
 
 func (l *Line) validateSets(p *problems) {
-	p.check(len(l.Sets) <= maxSets, "sets", "%d sets (at most %d): retire some", len(l.Sets), maxSets)
+	p.check(len(l.Sets) <= maxSets, "sets", "too many version sets: %d (limit %d); retire unused sets", len(l.Sets), maxSets)
 	for i := range l.Sets {
 		s, field := &l.Sets[i], fmt.Sprintf("sets[%d]", i)
 		p.check(setNamePattern.MatchString(s.Name), field+".name", "bad name %q: %v (want %s)", s.Name, value.FlawOf(s.Name, setNamePattern), setNamePattern)
 		p.check(l.Set(s.Name) == s, field+".name", "duplicate name %q", s.Name)
-		p.check(!slices.Contains(l.Retired, s.Name), field+".name", "%q was retired: its name cannot be used again", s.Name)
+		p.check(!slices.Contains(l.Retired, s.Name), field+".name", "version set %q was retired: its name cannot be used again", s.Name)
 		p.check(s.Closed >= 0 && s.Closed <= l.Revision && (s.Closed == 0) == (l.PercentOf(s.Name) > 0), field+".closed",
-			"%d, but %v %% of units take it at revision %d", s.Closed, l.PercentOf(s.Name), l.Revision)
+			"value %d is inconsistent: %v %% of new units of work use this version set at revision %d", s.Closed, l.PercentOf(s.Name), l.Revision)
 		for _, name := range slices.Sorted(maps.Keys(s.Values)) {
 			p.check(valueNamePattern.MatchString(name), field+".values", "bad name %q: %v (want %s)", name, value.FlawOf(name, valueNamePattern), valueNamePattern)
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// engine returns a valid line in which a percentage of units takes the new engine.
-func engine(revision int64, percent float64, edit ...func(*Line)) *Line {
+// engineVersionSets returns a valid line in which a percentage of units takes the new engine.
+func engineVersionSets(revision int64, percent float64, edit ...func(*Line)) *Line {
 	l := &Line{
 		APIVersion: sdk.APIVersion, Name: "spark", Revision: revision, Current: "3.5", Previous: "3.4", Percent: percent, Gray: Gray{Key: "tenant"},
 		Sets: []Set{{Name: "3.4", Values: map[string]string{"home": "/opt/spark-3.4"}}, {Name: "3.5", Values: map[string]string{"home": "/opt/spark-3.5"}}},
@@ -35,7 +35,7 @@ func document(t testing.TB, l *Line) string {
 }
 
 func TestDocument(t *testing.T) {
-	want := engine(7, 20, func(l *Line) {
+	want := engineVersionSets(7, 20, func(l *Line) {
 		l.Gray.Entry = []Rule{{Name: "own", When: []sdk.Condition{{Attribute: "tenant", In: []string{"own"}}}, Take: Current}}
 		l.Retired = []string{"3.3"}
 	})
@@ -57,30 +57,30 @@ func TestValidate(t *testing.T) {
 		edit func(*Line)
 		want string
 	}{
-		"no such set":        {func(l *Line) { l.Current = "4" }, `current: invalid document: there is no set "4"`},
-		"one set twice":      {func(l *Line) { l.Previous = l.Current }, `previous: invalid document: "3.5" is the current set`},
-		"too much":           {func(l *Line) { l.Percent = 101 }, "percent: invalid document: 101 is not a percentage"},
-		"three decimals":     {func(l *Line) { l.Percent = 0.001 }, "percent: invalid document: 0.001 is not a percentage"},
-		"nothing to go back": {func(l *Line) { l.Previous = "" }, "percent: invalid document: 20, but there is no previous set"},
+		"no such set":        {func(l *Line) { l.Current = "4" }, `current: invalid document: there is no version set "4"`},
+		"one set twice":      {func(l *Line) { l.Previous = l.Current }, `previous: invalid document: version set "3.5" cannot be both previous and current`},
+		"too much":           {func(l *Line) { l.Percent = 101 }, "percent: invalid document: invalid percentage 101"},
+		"three decimals":     {func(l *Line) { l.Percent = 0.001 }, "percent: invalid document: invalid percentage 0.001"},
+		"nothing to go back": {func(l *Line) { l.Previous = "" }, "percent: invalid document: must be 100 when there is no previous version set, got 20"},
 		"a fault":            {func(l *Line) { l.Zero = &Zero{Set: "3.5", By: "ann", Why: "wrong sums"} }, "by ann: wrong sums; an operator must lift it first"},
-		"a name again":       {func(l *Line) { l.Retired = []string{"3.4"} }, `sets[0].name: invalid document: "3.4" was retired`},
+		"a name again":       {func(l *Line) { l.Retired = []string{"3.4"} }, `sets[0].name: invalid document: version set "3.4" was retired`},
 		"two of a name":      {func(l *Line) { l.Sets = append(l.Sets, l.Sets[0]) }, `sets[2].name: invalid document: duplicate name "3.4"`},
-		"open, but closed":   {func(l *Line) { l.Sets[0].Closed = 1 }, "sets[0].closed: invalid document: 1, but 80 % of units take it"},
+		"open, but closed":   {func(l *Line) { l.Sets[0].Closed = 1 }, "sets[0].closed: invalid document: value 1 is inconsistent: 80 % of new units of work use this version set"},
 		"bad value":          {func(l *Line) { l.Sets[0].Values = map[string]string{"a b": ""} }, `sets[0].values: invalid document: bad name "a b"`},
-		"bad rule":           {func(l *Line) { l.Gray.Entry = []Rule{{Name: "x", Take: "blue"}} }, `gray.entry[0].take: invalid document: "blue" (want current or previous)`},
+		"bad rule":           {func(l *Line) { l.Gray.Entry = []Rule{{Name: "x", Take: "blue"}} }, `gray.entry[0].take: invalid document: unknown value "blue" (want current or previous)`},
 		"bad condition": {func(l *Line) {
 			l.Gray.Entry = []Rule{{Name: "x", Take: Current, When: []sdk.Condition{{Attribute: "a"}}}}
 		},
-			"gray.entry[0].when[0]: invalid document: has no test"},
-		"bad ring": {func(l *Line) { l.Gray.Rings = []sdk.Ring{{Name: "G0", UpTo: 20}} }, "gray.rings[0].upTo: invalid document: 20: the last ring"},
+			"gray.entry[0].when[0]: invalid document: the condition has no operator"},
+		"bad ring": {func(l *Line) { l.Gray.Rings = []sdk.Ring{{Name: "G0", UpTo: 20}} }, "gray.rings[0].upTo: invalid document: must be 100 for the last tenant ring, got 20"},
 	} {
-		l := engine(7, 20)
+		l := engineVersionSets(7, 20)
 		tt.edit(l)
 		if err := l.Validate(); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want %q", name, err, tt.want)
 		}
 	}
-	if err := engine(7, 20).Validate(); err != nil {
+	if err := engineVersionSets(7, 20).Validate(); err != nil {
 		t.Errorf("the line that all of them change: %v", err)
 	}
 }

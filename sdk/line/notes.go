@@ -149,27 +149,27 @@ func (h *usageDocument) updateEntry(boot string, edit func(*Holder) *Holder) boo
 	return true
 }
 
-// usageRecorder manages the entry of this process. Only the holder of turn writes.
+// usageRecorder manages the entry of this process. Only the holder of writeLock writes.
 type usageRecorder struct {
-	notes     Notes // nil: no place to write
+	store     Notes // nil: no place to write
 	writeLock chan struct{}
-	self      Holder
+	ownEntry  Holder
 
 	// Guarded by the follower's mu.
 	usableSets     map[string]bool // sets on which units may begin: they are recorded, or the write failed
-	written        map[string]bool // sets in the stored entry
+	storedSets     map[string]bool // sets in the stored entry
 	resumedBootIDs []string        // boot IDs of processes with resumed units; not written yet
 	err            error           // error of the last write
 }
 
 // isOutdated reports whether the stored entry is outdated.
 func (b *usageRecorder) isOutdated() bool {
-	return len(b.resumedBootIDs) > 0 || !maps.Equal(b.usableSets, b.written)
+	return len(b.resumedBootIDs) > 0 || !maps.Equal(b.usableSets, b.storedSets)
 }
 
 func newUsageRecorder(client *sdk.Client, notes Notes) usageRecorder {
 	id := client.Identity()
-	return usageRecorder{notes: notes, writeLock: make(chan struct{}, 1), self: Holder{Boot: id.Boot, Service: id.Service, Host: id.Host, PID: id.PID}, usableSets: map[string]bool{}, written: map[string]bool{}}
+	return usageRecorder{store: notes, writeLock: make(chan struct{}, 1), ownEntry: Holder{Boot: id.Boot, Service: id.Service, Host: id.Host, PID: id.PID}, usableSets: map[string]bool{}, storedSets: map[string]bool{}}
 }
 
 // recordTimeout is how long a unit waits until its set is recorded. After that, the unit begins
@@ -195,7 +195,7 @@ func (f *Follower) recordSets(ctx context.Context, sets ...string) {
 		}
 		return
 	}
-	if !f.isRecorded(sets) { // the previous holder of turn may have recorded them
+	if !f.isRecorded(sets) { // the previous holder of writeLock may have recorded them
 		f.updateUsage(ctx, sets...)
 	}
 }
@@ -230,10 +230,10 @@ func (f *Follower) flushUsage(ctx context.Context, end bool) {
 	}
 }
 
-// updateUsage updates the entry of this process and adds the sets in more. The caller must hold turn.
+// updateUsage updates the entry of this process and adds the sets in more. The caller must hold writeLock.
 func (f *Follower) updateUsage(ctx context.Context, more ...string) {
 	f.mu.Lock()
-	me, heir := f.usage.self, f.usage.resumedBootIDs
+	me, heir := f.usage.ownEntry, f.usage.resumedBootIDs
 	me.Since, me.Units = time.Now().UTC().Truncate(time.Second), map[string]int64{}
 	for _, name := range slices.AppendSeq(more, maps.Keys(f.usage.usableSets)) {
 		me.Units[name] = f.runningUnits[name]
@@ -243,15 +243,15 @@ func (f *Follower) updateUsage(ctx context.Context, more ...string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err != nil && f.usage.err == nil {
-		f.client.Logger().Warn("bluegreen: running units could not be recorded; they would be unknown if this process vanished", "line", f.name, "error", err)
+		f.client.Logger().Warn("bluegreen: failed to record which version sets this process uses; if it crashes, its running units of work will be untracked", "line", f.name, "error", err)
 	}
 	if f.usage.err = err; err == nil {
-		f.usage.resumedBootIDs, f.usage.written = f.usage.resumedBootIDs[len(heir):], map[string]bool{}
+		f.usage.resumedBootIDs, f.usage.storedSets = f.usage.resumedBootIDs[len(heir):], map[string]bool{}
 	}
 	for name := range me.Units {
 		f.usage.usableSets[name] = true
 		if err == nil {
-			f.usage.written[name] = true
+			f.usage.storedSets[name] = true
 		}
 	}
 	f.client.Recheck()
@@ -260,10 +260,10 @@ func (f *Follower) updateUsage(ctx context.Context, more ...string) {
 // publishUsage writes the entry of this process. It then deletes the entries of the processes from
 // which units were resumed.
 func (f *Follower) publishUsage(ctx context.Context, me *Holder, heir []string) error {
-	if f.usage.notes == nil {
-		return errNoNotes
+	if f.usage.store == nil {
+		return errNoUsageStore
 	}
-	err := EditHolder(ctx, f.usage.notes, f.name, me.Boot, func(*Holder) *Holder {
+	err := EditHolder(ctx, f.usage.store, f.name, me.Boot, func(*Holder) *Holder {
 		if len(me.Units) == 0 {
 			return nil
 		}
@@ -271,17 +271,17 @@ func (f *Follower) publishUsage(ctx context.Context, me *Holder, heir []string) 
 	})
 	for _, boot := range heir {
 		if err == nil {
-			err = EditHolder(ctx, f.usage.notes, f.name, boot, func(*Holder) *Holder { return nil })
+			err = EditHolder(ctx, f.usage.store, f.name, boot, func(*Holder) *Holder { return nil })
 		}
 	}
 	return err
 }
 
-// usageSyncLoop calls tidy after a closed set may have become empty, and at least every 30 s. It
+// usageSyncLoop calls flushUsage after a closed set may have become empty, and at least every 30 s. It
 // waits for a random delay first, because many processes share a document.
 func (f *Follower) usageSyncLoop(ctx context.Context) {
 	for {
-		pause.Until(ctx, f.idle, follow.PollInterval)
+		pause.Until(ctx, f.setIdleSignal, follow.PollInterval)
 		if !pause.For(ctx, sdk.RandomDelay(f.client.Rules().Settings().Jitter())) {
 			return
 		}
@@ -291,4 +291,4 @@ func (f *Follower) usageSyncLoop(ctx context.Context) {
 	}
 }
 
-var errNoNotes = errors.New("the rules' source cannot be written, and no other place is given: see WithNotes")
+var errNoUsageStore = errors.New("cannot record version set usage: the rule source is read-only; set a writable store with WithNotes")

@@ -18,7 +18,7 @@ type Unit struct {
 	Choice
 
 	values   map[string]string
-	boot     string
+	bootID   string
 	follower *Follower
 	isEnded  atomic.Bool
 }
@@ -31,7 +31,7 @@ const pinSeparator = "@"
 
 // Pin returns a text that identifies the set and the process of the unit. Store it with the job,
 // so that another process can resume the unit; see [Follower.Resume].
-func (u *Unit) Pin() string { return u.Set + pinSeparator + u.boot }
+func (u *Unit) Pin() string { return u.Set + pinSeparator + u.bootID }
 
 // End reports that no part of the unit runs any more, in any process. Further calls do nothing.
 // Do not call End when the process stops while the unit continues elsewhere.
@@ -69,7 +69,7 @@ func (f *Follower) admitUnit(by *Chooser, choice Choice) (*Unit, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case f.done:
+	case f.isShuttingDown:
 		return nil, f.errorf("%w", ErrLeaving)
 	case f.chooser.Load() != by:
 		return nil, nil
@@ -80,7 +80,7 @@ func (f *Follower) admitUnit(by *Chooser, choice Choice) (*Unit, error) {
 // newUnit creates and counts a unit. The caller must hold f.mu.
 func (f *Follower) newUnit(set *Set, choice Choice) *Unit {
 	f.addRunningUnits(set.Name, 1)
-	return &Unit{Choice: choice, values: set.Values, boot: f.client.Identity().Boot, follower: f}
+	return &Unit{Choice: choice, values: set.Values, bootID: f.client.Identity().Boot, follower: f}
 }
 
 // ByPin is the reason of a resumed unit.
@@ -99,7 +99,7 @@ func (f *Follower) Resume(ctx context.Context, pins ...string) ([]*Unit, error) 
 	for _, pin := range pins {
 		name, boot, ok := strings.Cut(pin, pinSeparator)
 		if !ok || boot == "" {
-			errs = append(errs, f.errorf("%q is not a valid pin of a unit (want set%sprocess)", pin, pinSeparator))
+			errs = append(errs, f.errorf("invalid version set pin %q (want set%sprocess)", pin, pinSeparator))
 		}
 		names = append(names, name)
 		if boot != f.client.Identity().Boot {
@@ -108,14 +108,14 @@ func (f *Follower) Resume(ctx context.Context, pins ...string) ([]*Unit, error) 
 	}
 	units, err := f.resume(names, boots, errs)
 	if err == nil {
-		f.recordResumed(ctx)
+		f.recordResumedUnits(ctx)
 	}
 	return units, err
 }
 
-// recordResumed records that the units of other processes were resumed. A failed write is repeated
+// recordResumedUnits records that the units of other processes were resumed. A failed write is repeated
 // later.
-func (f *Follower) recordResumed(ctx context.Context) {
+func (f *Follower) recordResumedUnits(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()
 	f.flushUsage(ctx, false)
@@ -125,7 +125,7 @@ func (f *Follower) resume(names, boots []string, errs []error) ([]*Unit, error) 
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	l := f.Line()
-	if f.done {
+	if f.isShuttingDown {
 		errs = append(errs, f.errorf("%w", ErrLeaving))
 	}
 	for _, name := range names {
@@ -152,7 +152,7 @@ func (f *Follower) errorf(format string, args ...any) error {
 }
 
 // addRunningUnits adds n to the number of units on a set. The caller must hold f.mu. If a closed set
-// becomes empty or gets a first unit again, count triggers a report, because control waits for
+// becomes empty or gets a first unit again, it triggers a report, because control waits for
 // the last unit.
 func (f *Follower) addRunningUnits(set string, n int64) {
 	f.runningUnits[set] += n
@@ -162,6 +162,6 @@ func (f *Follower) addRunningUnits(set string, n int64) {
 	}
 	if s := f.chooser.Load().document.Set(set); (left == 0 || left == n) && (s == nil || s.Closed > 0) {
 		f.client.Recheck()
-		f.idle.Notify()
+		f.setIdleSignal.Notify()
 	}
 }

@@ -17,13 +17,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const queries = 8 // concurrent requests
+const maxConcurrentQueries = 8 // concurrent requests
 
-// reportServices returns the Nacos services that contain reports.
-func (n *Nacos) reportServices(ctx context.Context, r *naming.Client) ([]string, error) {
+// listServicesWithReports returns the Nacos services that contain reports.
+func (n *Nacos) listServicesWithReports(ctx context.Context, r *naming.Client) ([]string, error) {
 	names, err := attempt.Run(ctx, func() ([]string, error) { return r.Services(n.cfg.Group) })
 	if err != nil {
-		return nil, fmt.Errorf("nacos: list services from %s: %w", n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
+		return nil, fmt.Errorf("nacos: failed to list services from %s: %w", n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
 	}
 	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, AgentPrefix) }), nil
 }
@@ -36,32 +36,32 @@ func (n *Nacos) reportServices(ctx context.Context, r *naming.Client) ([]string,
 func (n *Nacos) Agents(ctx context.Context) ([]sdk.Report, error) {
 	if len(n.members) > 0 {
 		v, err := n.queryMembers(ctx, n.members)
-		return v.reports, errors.Join(err, v.unreadable)
+		return v.reports, errors.Join(err, v.decodeErr)
 	}
-	r, err := n.reader.Get(ctx)
+	r, err := n.reportReader.Get(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("nacos: agents from %s: %w", n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
+		return nil, fmt.Errorf("nacos: failed to read agent reports from %s: %w", n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
 	}
 	v, err := n.queryServices(ctx, r)
-	return v.reports, errors.Join(err, v.unreadable)
+	return v.reports, errors.Join(err, v.decodeErr)
 }
 
 // registrySnapshot is the result of one query of the registry.
 type registrySnapshot struct {
-	services   []string // names of the Nacos services
-	reports    []sdk.Report
-	unreadable error // names the processes with unreadable reports
+	services  []string // names of the Nacos services
+	reports   []sdk.Report
+	decodeErr error // names the processes with unreadable reports
 }
 
-// queryServices queries all services. If it returns an error, the view lacks the processes of some
+// queryServices queries all services. If it returns an error, the snapshot lacks the processes of some
 // services.
 func (n *Nacos) queryServices(ctx context.Context, r *naming.Client) (registrySnapshot, error) {
-	names, err := n.reportServices(ctx, r)
+	names, err := n.listServicesWithReports(ctx, r)
 	if err != nil {
 		return registrySnapshot{}, err
 	}
 	hosts, errs := make([][]model.Instance, len(names)), make([]error, len(names))
-	slots := make(chan struct{}, queries)
+	slots := make(chan struct{}, maxConcurrentQueries)
 	var wg sync.WaitGroup
 	for i, name := range names {
 		slots <- struct{}{}
@@ -78,14 +78,14 @@ func (n *Nacos) queryServices(ctx context.Context, r *naming.Client) (registrySn
 		v.reports = append(v.reports, reports...)
 		broken = append(broken, err)
 	}
-	v.unreadable = errors.Join(broken...)
+	v.decodeErr = errors.Join(broken...)
 	return v, errors.Join(errs...)
 }
 
 func (n *Nacos) instances(ctx context.Context, r *naming.Client, name string) ([]model.Instance, error) {
 	hosts, err := attempt.Run(ctx, func() ([]model.Instance, error) { return r.Instances(n.cfg.Group, name) })
 	if err != nil {
-		return nil, fmt.Errorf("nacos: agents of %s: %w", strings.TrimPrefix(name, AgentPrefix), err)
+		return nil, fmt.Errorf("nacos: failed to read the agent reports of service %s: %w", strings.TrimPrefix(name, AgentPrefix), err)
 	}
 	return hosts, nil
 }
@@ -95,7 +95,7 @@ func decodeReports(service string, hosts []model.Instance) ([]sdk.Report, error)
 	processes := map[string][]map[string]string{}
 	where := map[string]string{}
 	for _, h := range hosts {
-		boot := h.Metadata[keyBoot]
+		boot := h.Metadata[bootIDKey]
 		processes[boot] = append(processes[boot], h.Metadata)
 		where[boot] = h.Ip
 	}
@@ -104,7 +104,7 @@ func decodeReports(service string, hosts []model.Instance) ([]sdk.Report, error)
 	for _, boot := range slices.Sorted(maps.Keys(processes)) {
 		report, err := decodeParts(processes[boot])
 		if err == nil && (report.Identity.Service != service || report.Identity.Boot != boot) {
-			err = errors.New("report of another process")
+			err = errors.New("the report belongs to a different process")
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("nacos: agent %s/%s at %s: %w", service, boot, where[boot], err))

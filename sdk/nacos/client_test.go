@@ -17,8 +17,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// rulesAt puts channel "checkout" at a revision and the index into the server.
-func rulesAt(t testing.TB, srv *devstack.Server, revision int64) {
+// publishRules puts channel "checkout" at a revision and the index into the server.
+func publishRules(t testing.TB, srv *devstack.Server, revision int64) {
 	t.Helper()
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: revision, State: sdk.Active, Services: []string{"order"},
@@ -68,7 +68,7 @@ func revision(c *sdk.Client) int64 {
 
 func TestStart(t *testing.T) {
 	srv := devstack.RunT(t)
-	rulesAt(t, srv, 1)
+	publishRules(t, srv, 1)
 	control := open(t, testConfig(t, srv))
 	c := startClient(t, testConfig(t, srv))
 	ctx := testContext(t)
@@ -81,7 +81,7 @@ func TestStart(t *testing.T) {
 		ch, _ := agents[0].Of("checkout")
 		return agents[0].Identity.Boot == c.Identity().Boot && agents[0].Identity.Color == sdk.Green && ch.Converged == 1
 	})
-	rulesAt(t, srv, 2)
+	publishRules(t, srv, 2)
 	eventually.True(t, "revision 2", func() bool { return revision(c) == 2 })
 	if err := c.Shutdown(ctx); err != nil {
 		t.Fatal(err)
@@ -92,11 +92,11 @@ func TestStart(t *testing.T) {
 	})
 }
 
-// TestFirstRulesAreRead: a starting process reads the rules directly. It does not wait for a push
+// TestInitialRulesAreReadWithoutWaitingForPush: a starting process reads the rules directly. It does not wait for a push
 // from nacos-sdk-go, which listens every 5 s.
-func TestFirstRulesAreRead(t *testing.T) {
+func TestInitialRulesAreReadWithoutWaitingForPush(t *testing.T) {
 	srv := devstack.RunT(t)
-	rulesAt(t, srv, 1)
+	publishRules(t, srv, 1)
 	srv.LosePushes(-1)
 	srv.Stall("ConfigBatchListenRequest", time.Hour)
 	defer srv.Stall("ConfigBatchListenRequest", 0)
@@ -104,7 +104,7 @@ func TestFirstRulesAreRead(t *testing.T) {
 	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
 }
 
-func TestStartRefuses(t *testing.T) {
+func TestStartRejectsInvalidSettings(t *testing.T) {
 	cfg := Config{Address: "127.0.0.1:1", CacheDir: tempdir.New(t)}
 	t.Setenv(sdk.EnvColor, "red")
 	if _, err := Start("order", cfg); err == nil {
@@ -123,11 +123,11 @@ func TestStartRefuses(t *testing.T) {
 	}
 }
 
-func TestServerAwayAtStart(t *testing.T) {
+func TestServerUnreachableAtStart(t *testing.T) {
 	srv := devstack.RunT(t)
 	srv.Refuse(true)
 	c := startClient(t, testConfig(t, srv))
-	rulesAt(t, srv, 1)
+	publishRules(t, srv, 1)
 	eventually.True(t, "loads fail", func() bool { return c.Stats().LoadErrors > 0 })
 	srv.Refuse(false)
 	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
@@ -136,30 +136,30 @@ func TestServerAwayAtStart(t *testing.T) {
 
 func TestServerRestart(t *testing.T) {
 	srv := devstack.RunT(t)
-	rulesAt(t, srv, 1)
+	publishRules(t, srv, 1)
 	c := startClient(t, testConfig(t, srv))
 	eventually.True(t, "a report of revision 1", func() bool { return revision(c) == 1 && len(srv.Instances(sdk.Group, "agent.order")) > 0 })
 	if err := srv.Restart(300 * time.Millisecond); err != nil {
 		t.Fatal(err)
 	}
-	rulesAt(t, srv, 2)
+	publishRules(t, srv, 2)
 	eventually.True(t, "the report is back", func() bool { return len(srv.Instances(sdk.Group, "agent.order")) > 0 })
 	eventually.True(t, "revision 2", func() bool { return revision(c) == 2 })
 }
 
 func TestLostPushesAreHealedByPolling(t *testing.T) {
 	srv := devstack.RunT(t)
-	rulesAt(t, srv, 1)
+	publishRules(t, srv, 1)
 	c := startClient(t, testConfig(t, srv), sdk.WithPollInterval(300*time.Millisecond))
 	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
 	srv.LosePushes(-1)
-	rulesAt(t, srv, 2)
+	publishRules(t, srv, 2)
 	eventually.True(t, "revision 2", func() bool { return revision(c) == 2 })
 }
 
 func TestManyPublishes(t *testing.T) {
 	srv := devstack.RunT(t)
-	rulesAt(t, srv, 1)
+	publishRules(t, srv, 1)
 	c := startClient(t, testConfig(t, srv), sdk.WithPollInterval(500*time.Millisecond))
 	eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
 	var mu sync.Mutex
@@ -175,7 +175,7 @@ func TestManyPublishes(t *testing.T) {
 	defer tick.Stop()
 	for rev := int64(2); rev <= last; rev++ {
 		<-tick.C
-		rulesAt(t, srv, rev)
+		publishRules(t, srv, rev)
 	}
 	eventually.True(t, "the last revision", func() bool {
 		mu.Lock()
@@ -254,7 +254,7 @@ func TestWatchAgentsIsPushed(t *testing.T) {
 	}
 }
 
-func TestCoreLinksNoNacos(t *testing.T) {
+func TestSDKPackageDoesNotDependOnNacos(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", "github.com/bluegreen-go/bluegreen/sdk").Output()
 	if err != nil {
 		t.Skipf("no go command: %v", err)

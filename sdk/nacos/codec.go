@@ -16,7 +16,7 @@ import (
 )
 
 // Limits for the content of a report. A list or text that was cut is marked,
-// except for sightings.
+// except for observations.
 const (
 	maxListEntries = 16  // entries per list: blind spots of a channel, problems, adapters
 	maxTextBytes   = 160 // bytes per text
@@ -50,7 +50,7 @@ type wireReport struct {
 	Uncoloured []wireObservation `json:"u,omitempty"`
 	Shared     []string          `json:"sh,omitempty"`
 	Messages   *wireMessages     `json:"m,omitempty"`
-	Lines      []wireLine        `json:"vl,omitempty"`
+	Lines      []wireVersionSets `json:"vl,omitempty"`
 	InLanes    []string          `json:"il,omitempty"`
 
 	Sections map[string][]json.RawMessage `json:"x,omitempty"`
@@ -176,7 +176,7 @@ func marshal(r *sdk.Report) (string, error) {
 		w.Uncoloured = append(w.Uncoloured, wireObservation{truncateText(x.Service), truncateText(x.Address)})
 	}
 	w.Shared, w.Messages = truncateList(r.Shared), toWireMessages(r.Messages)
-	w.Lines = toWireLines(r.Lines)
+	w.Lines = toWireVersionSets(r.Lines)
 	w.Sections, w.Traffic = r.Sections, math.Round(r.Traffic*100)/100
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -194,10 +194,10 @@ func unmarshal(text string) (sdk.Report, error) {
 		return sdk.Report{}, fmt.Errorf("report: %w", err)
 	}
 	if w.Version < 1 {
-		return sdk.Report{}, fmt.Errorf("report: version %d", w.Version)
+		return sdk.Report{}, fmt.Errorf("report: invalid format version %d", w.Version)
 	}
 	if w.Service == "" || w.Boot == "" {
-		return sdk.Report{}, errors.New("report: it has no identity")
+		return sdk.Report{}, errors.New("report: the service name or the boot id is missing")
 	}
 	color, err := sdk.ParseColor(w.Color)
 	if err != nil {
@@ -220,7 +220,7 @@ func unmarshal(text string) (sdk.Report, error) {
 		r.Uncoloured = append(r.Uncoloured, sdk.Sighting{Service: x[0], Address: x[1]})
 	}
 	r.Shared, r.Messages = w.Shared, w.Messages.messages()
-	r.Lines = fromWireLines(w.Lines)
+	r.Lines = fromWireVersionSets(w.Lines)
 	r.Sections, r.Traffic = w.Sections, w.Traffic
 	return r, nil
 }

@@ -2,9 +2,9 @@ package nacos
 
 import "github.com/bluegreen-go/bluegreen/sdk"
 
-// wireLine is an [sdk.LineReport] with all of its version sets: a set that is missing here counts
+// wireVersionSets is an [sdk.LineReport] with all of its version sets: a set that is missing here counts
 // as unused and may be deleted.
-type wireLine struct {
+type wireVersionSets struct {
 	Name     string      `json:"n"`
 	Revision int64       `json:"r,omitempty"`
 	Problem  string      `json:"p,omitempty"`
@@ -18,9 +18,9 @@ type wireUnits struct {
 	Closed bool   `json:"c,omitempty"`
 }
 
-func toWireLines(all []sdk.LineReport) (out []wireLine) {
+func toWireVersionSets(all []sdk.LineReport) (out []wireVersionSets) {
 	for _, l := range all {
-		w := wireLine{Name: l.Line, Revision: l.Revision, Problem: truncateText(l.Problem)}
+		w := wireVersionSets{Name: l.Line, Revision: l.Revision, Problem: truncateText(l.Problem)}
 		for _, u := range l.Open {
 			w.Open = append(w.Open, wireUnits(u))
 		}
@@ -29,7 +29,7 @@ func toWireLines(all []sdk.LineReport) (out []wireLine) {
 	return out
 }
 
-func fromWireLines(all []wireLine) (out []sdk.LineReport) {
+func fromWireVersionSets(all []wireVersionSets) (out []sdk.LineReport) {
 	for _, w := range all {
 		l := sdk.LineReport{Line: w.Name, Revision: w.Revision, Problem: w.Problem}
 		for _, u := range w.Open {

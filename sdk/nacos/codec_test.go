@@ -96,8 +96,8 @@ func drawReport(t *rapid.T) sdk.Report {
 
 const nacosLimit = 1024
 
-// metadataUnits counts the length like the server.
-func metadataUnits(m map[string]string) (n int) {
+// metadataLength counts the length like the server.
+func metadataLength(m map[string]string) (n int) {
 	for k, v := range m {
 		n += len(utf16.Encode([]rune(k))) + len(utf16.Encode([]rune(v)))
 	}
@@ -116,7 +116,7 @@ func TestReportRoundTrip(t *testing.T) {
 			t.Errorf("%d parts, want at least %d", len(parts), least)
 		}
 		for i, p := range parts {
-			if n := metadataUnits(p); n > nacosLimit {
+			if n := metadataLength(p); n > nacosLimit {
 				t.Errorf("part %d has %d units, want at most %d", i, n, nacosLimit)
 			}
 		}
@@ -189,7 +189,7 @@ func TestLongListsAreCut(t *testing.T) {
 	}
 }
 
-func TestDecodePartsThatDoNotFit(t *testing.T) {
+func TestDecodeInconsistentParts(t *testing.T) {
 	encoded := func(seq int64) []map[string]string {
 		r := bigReport(seq)
 		parts, err := encodeParts(&r, 0)
@@ -219,12 +219,12 @@ func TestDecodePartsThatDoNotFit(t *testing.T) {
 		{"a part missing", now[1:], false},
 		{"newest incomplete, older whole", append(slices.Clone(old), now[0]), false},
 		{"nothing", nil, false},
-		{"other count", with(keyParts, "2"), false},
-		{"part beyond the count", with(keyPart, "999"), false},
-		{"no part number", with(keyPart, ""), false},
-		{"negative sequence", with(keySeq, "-1"), false},
-		{"huge count", with(keyParts, "1000000000"), false},
-		{"other data", with(keyData, "}"), false},
+		{"other count", with(partCountKey, "2"), false},
+		{"part beyond the count", with(partNumberKey, "999"), false},
+		{"no part number", with(partNumberKey, ""), false},
+		{"negative sequence", with(sequenceKey, "-1"), false},
+		{"huge count", with(partCountKey, "1000000000"), false},
+		{"other data", with(dataKey, "}"), false},
 		{"not ours", []map[string]string{{"dubbo.metadata.revision": "1"}}, false},
 	}
 	for _, tt := range tests {
@@ -240,7 +240,7 @@ func TestDecodePartsThatDoNotFit(t *testing.T) {
 	}
 }
 
-func TestCollectRefusesReportsOfOthers(t *testing.T) {
+func TestReportsOfOtherProcessesAreRejected(t *testing.T) {
 	r := bigReport(1)
 	parts, err := encodeParts(&r, 0)
 	if err != nil {
@@ -258,14 +258,14 @@ func TestCollectRefusesReportsOfOthers(t *testing.T) {
 	}
 	for i := range parts {
 		hosts[i].Metadata = maps.Clone(parts[i])
-		hosts[i].Metadata[keyBoot] = "other"
+		hosts[i].Metadata[bootIDKey] = "other"
 	}
 	if got, err := decodeReports("order", hosts); len(got) != 0 || err == nil {
 		t.Errorf("collect with another boot id = %d reports, %v, want an error", len(got), err)
 	}
 }
 
-func TestUnmarshalRefuses(t *testing.T) {
+func TestUnmarshalRejectsInvalidReports(t *testing.T) {
 	for _, text := range []string{
 		``, `{}`, `[]`, `{"v":1}`, `{"v":1,"s":"order"}`, `{"v":0,"s":"order","b":"x"}`, `{"v":1,"s":"order","b":"x","c":"red"}`,
 		`{"v":1,"s":"order","b":"x","o":300}`, `{"v":1,"s":"order","b":"x"} x`,
@@ -315,7 +315,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add("1", "2", "3", `{"v":1,"s":"order","b":"x","q":3}`, "2", "2", "3", "")
 	f.Fuzz(func(t *testing.T, p, n, s, d, p2, n2, s2, d2 string) {
 		parts := []map[string]string{
-			{keyPart: p, keyParts: n, keySeq: s, keyData: d}, {keyPart: p2, keyParts: n2, keySeq: s2, keyData: d2},
+			{partNumberKey: p, partCountKey: n, sequenceKey: s, dataKey: d}, {partNumberKey: p2, partCountKey: n2, sequenceKey: s2, dataKey: d2},
 		}
 		r, err := decodeParts(parts)
 		if err == nil && r.Identity.Boot == "" {
@@ -324,7 +324,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func TestEncodeRefuses(t *testing.T) {
+func TestEncodeRejectsOversizedReports(t *testing.T) {
 	long := sdk.Report{Identity: sdk.Identity{Service: "order", Boot: strings.Repeat("b", 600)}}
 	if _, err := encodeParts(&long, 0); err == nil {
 		t.Error("a boot id of 600 characters is accepted")
@@ -340,7 +340,7 @@ func TestEncodeRefuses(t *testing.T) {
 
 // The work of many jobs is shortened to the limit of a report. All work that is not quiet stays
 // visible, and the sums stay correct.
-func TestManyWorks(t *testing.T) {
+func TestExcessWorkEntriesAreSummed(t *testing.T) {
 	var list []sdk.Work
 	for i := range 3 * maxWorkEntries {
 		kind := []string{sdk.KindMQ, sdk.KindJob}[i%2]

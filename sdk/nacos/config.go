@@ -21,8 +21,8 @@ import (
 const DefaultTimeout = 3 * time.Second
 
 const (
-	defaultPort = 8848
-	grpcOffset  = 1000 // offset of the gRPC port from the configured port
+	defaultPort    = 8848
+	grpcPortOffset = 1000 // offset of the gRPC port from the configured port
 )
 
 // Config configures the connection to Nacos. Address or Endpoint must be set. Printing a Config
@@ -100,7 +100,7 @@ func (c Config) withDefaults() (Config, error) {
 		return c, err
 	}
 	if c.Address == "" && c.Endpoint == "" {
-		return c, newFieldError("Address", "it is missing; set it or Endpoint")
+		return c, newFieldError("Address", "required unless Endpoint is set")
 	}
 	if strings.Contains(c.Endpoint, "/") {
 		return c, newFieldError("Endpoint", "%q is not host:port", c.Endpoint)
@@ -121,7 +121,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.Timeout = DefaultTimeout
 	}
 	if c.Timeout < time.Millisecond {
-		return c, newFieldError("Timeout", "%v is less than a millisecond", c.Timeout)
+		return c, newFieldError("Timeout", "must be at least 1ms, got %v", c.Timeout)
 	}
 	if c.Logger == nil {
 		c.Logger = slog.Default()
@@ -129,7 +129,7 @@ func (c Config) withDefaults() (Config, error) {
 	if err := c.checkLogin(); err != nil {
 		return c, err
 	}
-	if c.RAM, err = naming.CompleteRAM(c.RAM, c.AccessKey); err != nil {
+	if c.RAM, err = naming.RAMConfigWithDefaults(c.RAM, c.AccessKey); err != nil {
 		return c, &ConfigError{Field: "RAM", Err: err}
 	}
 	return c.withTLS()
@@ -146,7 +146,7 @@ func (c Config) normalizeAddress() (Config, error) {
 	for i, a := range all {
 		names[i] = a.String()
 		if a.Scheme == nacostls.HTTPS && !c.TLS.Enable {
-			return c, newFieldError("Address", "%s has https, but TLS is not set: set it, or write http", a.Scheme+"://"+names[i])
+			return c, newFieldError("Address", "address %s uses https, but TLS is not enabled; enable TLS or use http", a.Scheme+"://"+names[i])
 		}
 		c.Scheme = cmp.Or(c.Scheme, a.Scheme)
 		c.ContextPath = cmp.Or(c.ContextPath, a.Path)
@@ -158,19 +158,19 @@ func (c Config) normalizeAddress() (Config, error) {
 func (c Config) checkLogin() error {
 	switch {
 	case c.Username == "" && c.Password != "":
-		return newFieldError("Username", "it is missing although Password is set")
+		return newFieldError("Username", "required when Password is set")
 	case c.AccessKey == "" && c.SecretKey != "":
-		return newFieldError("AccessKey", "it is missing although SecretKey is set")
+		return newFieldError("AccessKey", "required when SecretKey is set")
 	case c.AccessKey != "" && c.SecretKey == "":
-		return newFieldError("SecretKey", "it is missing although AccessKey is set")
+		return newFieldError("SecretKey", "required when AccessKey is set")
 	}
 	return nil
 }
 
 func (c Config) withTLS() (Config, error) {
 	s, err := nacostls.Setting{
-		TLS: c.TLS, Scheme: c.Scheme, Login: c.Username != "", Endpoint: c.Address == "",
-	}.Settle()
+		TLS: c.TLS, Scheme: c.Scheme, HasUsername: c.Username != "", UsesAddressServer: c.Address == "",
+	}.Resolve()
 	if e, ok := errors.AsType[*nacostls.Error](err); ok {
 		return c, &ConfigError{Field: e.Field, Err: e.Err}
 	}
@@ -190,14 +190,14 @@ func (c Config) parseServers() ([]constant.ServerConfig, error) {
 	}
 	for _, a := range all {
 		host, port := a.Host, uint64(cmp.Or(a.Port, defaultPort))
-		if port+grpcOffset > 65535 {
-			return nil, newFieldError("Address", "%s: port %d is too high, because gRPC uses the port that is %d higher", a, port, grpcOffset)
+		if port+grpcPortOffset > 65535 {
+			return nil, newFieldError("Address", "%s: port %d is too high, because gRPC uses the port that is %d higher", a, port, grpcPortOffset)
 		}
 		if strings.Contains(host, ":") {
 			host = "[" + host + "]"
 		}
 		servers = append(servers, constant.ServerConfig{
-			Scheme: c.Scheme, IpAddr: host, Port: port, GrpcPort: port + grpcOffset, ContextPath: c.ContextPath,
+			Scheme: c.Scheme, IpAddr: host, Port: port, GrpcPort: port + grpcPortOffset, ContextPath: c.ContextPath,
 		})
 	}
 	return servers, nil

@@ -16,13 +16,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func utoa(n uint64) string { return strconv.FormatUint(n, 10) }
+func formatUint(n uint64) string { return strconv.FormatUint(n, 10) }
 
-func discard() *slog.Logger { return slog.New(slog.DiscardHandler) }
+func discardLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
 func contains(err error, text string) bool { return strings.Contains(err.Error(), text) }
 
-func TestServers(t *testing.T) {
+func TestParseServers(t *testing.T) {
 	tests := []struct {
 		address string
 		want    string // host:port:grpcPort of each
@@ -44,7 +44,7 @@ func TestServers(t *testing.T) {
 		}
 		var got []string
 		for _, s := range servers {
-			got = append(got, s.IpAddr+":"+utoa(s.Port)+":"+utoa(s.GrpcPort))
+			got = append(got, s.IpAddr+":"+formatUint(s.Port)+":"+formatUint(s.GrpcPort))
 		}
 		if strings.Join(got, " ") != tt.want {
 			t.Errorf("%q: %v, want %s", tt.address, got, tt.want)
@@ -83,7 +83,7 @@ func TestConfigPassesThrough(t *testing.T) {
 	}
 }
 
-func TestWarnings(t *testing.T) {
+func TestLibraryLoggerForwardsWarnings(t *testing.T) {
 	var b bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&b, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	w := newLibraryLogger(Config{Logger: log, Password: "geheim", SecretKey: "verborgen"})
@@ -130,23 +130,23 @@ func TestWarnings(t *testing.T) {
 
 // A message that is logged again after a minute does not make the others count as new, also when as
 // many messages are remembered as possible.
-func TestWarningsRemembered(t *testing.T) {
+func TestLibraryLoggerKeepsDeduplicatingWhenFull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newLibraryLogger(Config{Logger: discard()})
+		w := newLibraryLogger(Config{Logger: discardLogger()})
 		w.shouldLog("first")
-		<-time.After(repeatInterval / 2)
+		<-time.After(minLogRepeatInterval / 2)
 		for i := range maxRememberedMessages - 1 {
 			w.shouldLog(strconv.Itoa(i))
 		}
-		<-time.After(repeatInterval / 2)
+		<-time.After(minLogRepeatInterval / 2)
 		if !w.shouldLog("first") {
 			t.Error("the first message is not logged again after a minute")
 		}
 		if w.shouldLog("0") {
 			t.Error("another message is logged twice within a minute")
 		}
-		if !w.shouldLog("new") || len(w.lastLogged) > maxRememberedMessages {
-			t.Errorf("a new message is not logged, or %d are remembered", len(w.lastLogged))
+		if !w.shouldLog("new") || len(w.lastLoggedAt) > maxRememberedMessages {
+			t.Errorf("a new message is not logged, or %d are remembered", len(w.lastLoggedAt))
 		}
 	})
 }
@@ -168,7 +168,7 @@ func TestClientParam(t *testing.T) {
 
 // An outage adds no warnings of nacos-sdk-go. At level debug, its retries are one line without a stack
 // trace.
-func TestWarningsInAnOutage(t *testing.T) {
+func TestOutageLogsNoLibraryWarnings(t *testing.T) {
 	var b bytes.Buffer
 	w := newLibraryLogger(Config{Logger: slog.New(slog.NewTextHandler(&b, &slog.HandlerOptions{Level: slog.LevelDebug}))})
 	for i := range 100 {

@@ -26,7 +26,7 @@ func (n *Nacos) Location() string {
 // displayAddress returns the configured address.
 func (c Config) displayAddress() string {
 	if c.Address == "" {
-		return "the servers of " + c.Endpoint
+		return "the servers listed by " + c.Endpoint
 	}
 	return c.Address
 }

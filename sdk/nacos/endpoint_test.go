@@ -51,7 +51,7 @@ func TestAddressServerUnavailableAtStart(t *testing.T) {
 	})
 }
 
-func TestRefusedReportsAreNotNoReports(t *testing.T) {
+func TestRefusedReportQueryIsAnError(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	report := sdk.Report{Identity: sdk.Identity{Service: "order", Boot: "b1"}, Seq: 1}
@@ -75,7 +75,7 @@ func TestAddressNeedsNoAddressServer(t *testing.T) {
 	t.Cleanup(addresses.Close)
 	cfg := testConfig(t, devstack.RunT(t))
 	cfg.Endpoint = addresses.Listener.Addr().String()
-	if _, err := open(t, cfg).config.Get(testContext(t)); err != nil {
+	if _, err := open(t, cfg).configClient.Get(testContext(t)); err != nil {
 		t.Error(err)
 	}
 }

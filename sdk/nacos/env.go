@@ -93,7 +93,7 @@ func (e *envReader) readDuration(field, name string, to *time.Duration) {
 	}
 	d, err := value.Duration(v)
 	if err != nil {
-		e.fail(field, name, err)
+		e.recordError(field, name, err)
 		return
 	}
 	*to = d
@@ -106,14 +106,14 @@ func (e *envReader) readBool(field, name string, to *bool) bool {
 	}
 	b, err := value.Bool(v)
 	if err != nil {
-		e.fail(field, name, err)
+		e.recordError(field, name, err)
 		return false
 	}
 	*to = b
 	return true
 }
 
-func (e *envReader) fail(field, name string, err error) {
+func (e *envReader) recordError(field, name string, err error) {
 	if e.err == nil {
 		e.err = &ConfigError{Field: field, Env: name, Err: err}
 	}
@@ -159,7 +159,7 @@ func (e *envReader) validate(c Config) error {
 	if wrong, ok := errors.AsType[*ConfigError](err); ok {
 		wrong.Env = e.variableByField[wrong.Field]
 		if wrong.Field == "Address" && c.Address == "" {
-			wrong.Err = errors.New("it is missing: set " + EnvAddress)
+			wrong.Err = errors.New("no address is configured: set " + EnvAddress)
 		}
 	}
 	return err

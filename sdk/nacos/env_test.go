@@ -61,14 +61,14 @@ func TestConfigFromEnv(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got != tt.want {
-				t.Errorf("got  %#v\nwant %#v", plain(got), plain(tt.want))
+				t.Errorf("got  %#v\nwant %#v", withAllFieldsPrinted(got), withAllFieldsPrinted(tt.want))
 			}
 		})
 	}
 }
 
-// plain prints all fields.
-func plain(c Config) any {
+// withAllFieldsPrinted prints all fields.
+func withAllFieldsPrinted(c Config) any {
 	type config Config
 	return config(c)
 }
@@ -86,16 +86,16 @@ func TestConfigErrorsNameTheKey(t *testing.T) {
 		want []string
 	}{
 		{"nothing", nil, []string{"Address", EnvAddress}},
-		{"no host:port", map[string]string{EnvAddress: "a:x"}, []string{"Address (from " + EnvAddress, `"a:x" has no port from 1 to 65535: want host:port`}},
+		{"no host:port", map[string]string{EnvAddress: "a:x"}, []string{"Address (from " + EnvAddress, `"a:x" has an invalid port (the range is 1 to 65535): want host:port`}},
 		{"endpoint with a scheme", map[string]string{EnvEndpoint: "http://e"}, []string{"Endpoint (from " + EnvEndpoint}},
-		{"https without TLS in the address", map[string]string{EnvAddress: "https://a"}, []string{"Address (from " + EnvAddress, "TLS is not set"}},
+		{"https without TLS in the address", map[string]string{EnvAddress: "https://a"}, []string{"Address (from " + EnvAddress, "TLS is not enabled"}},
 		{"no duration", map[string]string{EnvAddress: "a:1", EnvTimeout: "3"}, []string{"Timeout (from " + EnvTimeout, `"3"`}},
 		{"too short", map[string]string{EnvAddress: "a:1", EnvTimeout: "1us"}, []string{"Timeout (from " + EnvTimeout, "1µs"}},
 		{"no bool", map[string]string{EnvAddress: "a:1", EnvTLS: "ture"}, []string{"TLS.Enable (from " + EnvTLS, `"ture"`, "did you mean true?"}},
 		{"no CA file", map[string]string{EnvAddress: "a:1", EnvTLSCA: "/nowhere"}, []string{"TLS.CaFile (from " + EnvTLSCA, "/nowhere"}},
 		{"no CA in it", map[string]string{EnvAddress: "a:1", EnvTLSCA: junk}, []string{"TLS.CaFile (from " + EnvTLSCA, junk}},
 		{"no key", map[string]string{EnvAddress: "a:1", EnvTLSCA: files.CA, EnvTLSCert: files.ClientCert}, []string{"TLS.KeyFile"}},
-		{"no certificate", map[string]string{EnvAddress: "a:1", EnvTLSCA: files.CA, EnvTLSKey: files.ClientKey}, []string{"TLS.CertFile"}},
+		{"no PEM certificate", map[string]string{EnvAddress: "a:1", EnvTLSCA: files.CA, EnvTLSKey: files.ClientKey}, []string{"TLS.CertFile"}},
 		{"another's key", map[string]string{EnvAddress: "a:1", EnvTLSCA: files.CA, EnvTLSCert: files.ClientCert, EnvTLSKey: other.ClientKey},
 			[]string{"TLS.KeyFile (from " + EnvTLSKey, "private key does not match"}},
 		{"CA and insecure", map[string]string{EnvAddress: "a:1", EnvTLSCA: files.CA, EnvTLSInsecure: "1"}, []string{"TLS.TrustAll (from " + EnvTLSInsecure}},
@@ -153,11 +153,11 @@ func TestVariablesOfNacosSDK(t *testing.T) {
 	t.Setenv("nacos_remote_client_rpc_tls_trustCollectionChainPath", files.CA)
 	c, err := Config{Address: "a:1"}.withDefaults()
 	if err != nil || !c.TLS.Enable || c.TLS.CaFile != files.CA || c.Scheme != "http" {
-		t.Errorf("got %#v, %v, want TLS on the gRPC port", plain(c), err)
+		t.Errorf("got %#v, %v, want TLS on the gRPC port", withAllFieldsPrinted(c), err)
 	}
 	c, err = Config{Address: "a:1", TLS: constant.TLSConfig{Appointed: true}}.withDefaults()
 	if err != nil || c.TLS.Enable {
-		t.Errorf("got %#v, %v, want no TLS", plain(c), err)
+		t.Errorf("got %#v, %v, want no TLS", withAllFieldsPrinted(c), err)
 	}
 	t.Setenv("nacos_remote_client_rpc_tls_certChainFile", "/nowhere")
 	t.Setenv("nacos_remote_client_rpc_tls_certPrivateKey", "/nowhere")
@@ -167,7 +167,7 @@ func TestVariablesOfNacosSDK(t *testing.T) {
 }
 
 func TestConfigPrintsNoSecrets(t *testing.T) {
-	cfg := Config{Address: "a:1", Username: "u", Password: "geheim", AccessKey: "ak", SecretKey: "verborgen", CacheDir: tempdir.New(t), Logger: discard()}
+	cfg := Config{Address: "a:1", Username: "u", Password: "geheim", AccessKey: "ak", SecretKey: "verborgen", CacheDir: tempdir.New(t), Logger: discardLogger()}
 	n, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)

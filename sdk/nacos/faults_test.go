@@ -43,9 +43,9 @@ func TestSelfTestFindsServerWithoutCAS(t *testing.T) {
 	}
 }
 
-// clustered makes a server reject a wrong comparison like a Nacos 3.1.0 cluster that stores its
+// simulateClusterCAS makes a server reject a wrong comparison like a Nacos 3.1.0 cluster that stores its
 // data itself, or publish in spite of it.
-func clustered(srv *devstack.Server, compares bool) {
+func simulateClusterCAS(srv *devstack.Server, compares bool) {
 	srv.Control("ConfigPublishRequest", func(r devstack.Request) (bool, error) {
 		var body struct{ DataID, Group, Content, CasMd5 string }
 		if err := json.Unmarshal(r.Body, &body); err != nil {
@@ -65,7 +65,7 @@ func clustered(srv *devstack.Server, compares bool) {
 
 func TestPublishToCluster(t *testing.T) {
 	srv := devstack.RunT(t)
-	clustered(srv, true)
+	simulateClusterCAS(srv, true)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := n.Publish(ctx, "doc", "one", ""); err != nil {
 		t.Fatal(err)
@@ -101,13 +101,13 @@ func TestRemoveDeletesOnlyTheExpectedDocument(t *testing.T) {
 
 func TestSelfTestFindsClusterWithoutCAS(t *testing.T) {
 	srv := devstack.RunT(t)
-	clustered(srv, false)
+	simulateClusterCAS(srv, false)
 	if err := open(t, testConfig(t, srv)).SelfTest(testContext(t)); !errors.Is(err, ErrNoCAS) {
 		t.Errorf("SelfTest = %v, want %v", err, ErrNoCAS)
 	}
 }
 
-func TestSelfTestAtOnce(t *testing.T) {
+func TestConcurrentSelfTests(t *testing.T) {
 	srv := devstack.RunT(t)
 	ctx := testContext(t)
 	var wg sync.WaitGroup
@@ -127,7 +127,7 @@ func TestSelfTestAtOnce(t *testing.T) {
 	}
 }
 
-func TestSelfTestServerAway(t *testing.T) {
+func TestSelfTestWithUnreachableServer(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	srv.Refuse(true)
@@ -138,9 +138,9 @@ func TestSelfTestServerAway(t *testing.T) {
 	eventually.True(t, "the test passes", func() bool { return n.SelfTest(ctx) == nil })
 }
 
-// TestPublishRefusedWrongly: the server reports a conflict although the document is the one to be
+// TestFalseConflictIsNotReportedAsConflict: the server reports a conflict although the document is the one to be
 // replaced. Publish does not report a conflict with another publisher.
-func TestPublishRefusedWrongly(t *testing.T) {
+func TestFalseConflictIsNotReportedAsConflict(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := n.Publish(ctx, "doc", "one", ""); err != nil {
@@ -205,8 +205,8 @@ func TestSwapWithLostAnswer(t *testing.T) {
 	}
 }
 
-// TestSwapAsksNothing counts the requests to the server.
-func TestSwapAsksNothing(t *testing.T) {
+// TestSwapSendsOneRequest counts the requests to the server.
+func TestSwapSendsOneRequest(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := n.SelfTest(ctx); err != nil {
@@ -249,7 +249,7 @@ func TestPublishUncertain(t *testing.T) {
 	}
 }
 
-func TestLoadIsLimitedNotFailed(t *testing.T) {
+func TestRateLimitedLoadIsRetried(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := srv.Publish(sdk.Group, "limited", "x"); err != nil {
@@ -270,7 +270,7 @@ func TestLoadIsLimitedNotFailed(t *testing.T) {
 	t.Error("no load failed though there was no time to wait")
 }
 
-func TestLoadDoesNotAnswerFromDisk(t *testing.T) {
+func TestLoadDoesNotUseDiskCache(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := srv.Publish(sdk.Group, "ondisk", "x"); err != nil {
@@ -295,7 +295,7 @@ func TestReportIsBoundedAndInOrder(t *testing.T) {
 	var writes atomic.Int32
 	release := make(chan struct{})
 	reports := func(r devstack.Request, seq string) bool {
-		return bytes.Contains(r.Body, []byte(fmt.Sprintf("%q:%q", keySeq, seq)))
+		return bytes.Contains(r.Body, []byte(fmt.Sprintf("%q:%q", sequenceKey, seq)))
 	}
 	srv.Control("BatchInstanceRequest", func(r devstack.Request) (bool, error) {
 		// After the first connect, nacos-sdk-go repeats the newest report that it has received.
@@ -346,7 +346,7 @@ func TestAgentsNameUnreadableReports(t *testing.T) {
 	if err := bad.Report(ctx, sdk.Report{Identity: sdk.Identity{Service: "order", Boot: "bad"}}); err != nil {
 		t.Fatal(err)
 	}
-	edit := devstack.Overlay{Metadata: map[string]string{keyData: "{"}}
+	edit := devstack.Overlay{Metadata: map[string]string{dataKey: "{"}}
 	if err := srv.UpdateInstance(sdk.Group, "agent.order", naming.HostIP(), naming.Port("bad", maxParts), edit); err != nil {
 		t.Fatal(err)
 	}
@@ -381,11 +381,11 @@ func TestHungServer(t *testing.T) {
 		}
 	}()
 	port := uint64(l.Addr().(*net.TCPAddr).Port)
-	if port <= grpcOffset {
+	if port <= grpcPortOffset {
 		t.Skip("no room below the port")
 	}
 	dir := t.TempDir()
-	n, err := Open(Config{Address: net.JoinHostPort("127.0.0.1", utoa(port-grpcOffset)), CacheDir: dir, Timeout: 500 * time.Millisecond, Logger: discard()})
+	n, err := Open(Config{Address: net.JoinHostPort("127.0.0.1", formatUint(port-grpcPortOffset)), CacheDir: dir, Timeout: 500 * time.Millisecond, Logger: discardLogger()})
 	if err != nil {
 		t.Fatal(err)
 	}

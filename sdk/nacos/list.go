@@ -16,7 +16,7 @@ const listPageSize = 100
 // List returns the names of all documents of the group, sorted. It uses the HTTP port of Nacos, and
 // needs the right to list configurations.
 func (n *Nacos) List(ctx context.Context) (ids []string, err error) {
-	client, err := n.config.Get(ctx)
+	client, err := n.configClient.Get(ctx)
 	for number, pages := 1, 1; err == nil && number <= pages; number++ {
 		var page *model.ConfigPage
 		page, err = attempt.Run(ctx, func() (*model.ConfigPage, error) {
@@ -30,7 +30,7 @@ func (n *Nacos) List(ctx context.Context) (ids []string, err error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("nacos: list the documents of %s: %w", n.Location(), n.addDiagnosis(ctx, err))
+		return nil, fmt.Errorf("nacos: failed to list the documents at %s: %w", n.Location(), n.addDiagnosis(ctx, err))
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids), nil

@@ -18,17 +18,17 @@ type libraryLogger struct {
 	logger  *slog.Logger
 	secrets []string
 
-	mu         sync.Mutex
-	lastLogged map[string]time.Time
+	mu           sync.Mutex
+	lastLoggedAt map[string]time.Time
 }
 
 const (
-	repeatInterval        = time.Minute
+	minLogRepeatInterval  = time.Minute
 	maxRememberedMessages = 256 // number of messages that are remembered
 )
 
 func newLibraryLogger(c Config) *libraryLogger {
-	w := &libraryLogger{logger: c.Logger, lastLogged: map[string]time.Time{}}
+	w := &libraryLogger{logger: c.Logger, lastLoggedAt: map[string]time.Time{}}
 	for _, s := range []string{c.Password, c.SecretKey, c.securityToken()} {
 		if s != "" {
 			w.secrets = append(w.secrets, s)
@@ -103,13 +103,13 @@ func (w *libraryLogger) shouldLog(text string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := time.Now()
-	at, known := w.lastLogged[text]
-	if known && now.Sub(at) < repeatInterval {
+	at, known := w.lastLoggedAt[text]
+	if known && now.Sub(at) < minLogRepeatInterval {
 		return false
 	}
-	if !known && len(w.lastLogged) >= maxRememberedMessages {
-		clear(w.lastLogged)
+	if !known && len(w.lastLoggedAt) >= maxRememberedMessages {
+		clear(w.lastLoggedAt)
 	}
-	w.lastLogged[text] = now
+	w.lastLoggedAt[text] = now
 	return true
 }

@@ -39,7 +39,7 @@ func (n *Nacos) newMembers(servers []constant.ServerConfig) (m clusterMembers) {
 func (m clusterMembers) close(ctx context.Context) error {
 	var errs []error
 	for _, l := range m {
-		errs = append(errs, l.Shut(ctx))
+		errs = append(errs, l.Shutdown(ctx))
 	}
 	return errors.Join(errs...)
 }
@@ -80,9 +80,9 @@ func mergeNewestReports(views []registrySnapshot) registrySnapshot {
 				newest[r.Identity.Boot] = r
 			}
 		}
-		broken = append(broken, v.unreadable)
+		broken = append(broken, v.decodeErr)
 	}
 	reports := slices.Collect(maps.Values(newest))
 	sortReports(reports)
-	return registrySnapshot{services: slices.Sorted(maps.Keys(services)), reports: reports, unreadable: errors.Join(broken...)}
+	return registrySnapshot{services: slices.Sorted(maps.Keys(services)), reports: reports, decodeErr: errors.Join(broken...)}
 }

@@ -38,17 +38,17 @@ func (permanentError) Is(target error) bool { return target == sdk.ErrPermanent 
 // Nacos is a connection to a Nacos server or cluster. Its methods may be called concurrently. It
 // implements [sdk.Source]. Control also publishes rules and reads reports with it.
 type Nacos struct {
-	cfg            Config
-	dir            string // files of nacos-sdk-go; used only by this value
-	config         *attempt.Lazy[config_client.IConfigClient]
-	servers        []constant.ServerConfig
-	reader         *attempt.Lazy[*naming.Client]
-	members        clusterMembers
-	reporter       *Reporter
-	watch          watchers
-	selfTestResult selfTestState
-	versions       replacedVersions
-	probe          *nacosprobe.Prober
+	cfg              Config
+	dir              string // files of nacos-sdk-go; used only by this value
+	configClient     *attempt.Lazy[config_client.IConfigClient]
+	servers          []constant.ServerConfig
+	reportReader     *attempt.Lazy[*naming.Client]
+	members          clusterMembers
+	reporter         *Reporter
+	watchers         watchers
+	selfTestResult   selfTestState
+	replacedVersions replacedVersions
+	probe            *nacosprobe.Prober
 
 	hasReadLag atomic.Bool // a read after a publish has returned the previous document
 }
@@ -86,10 +86,10 @@ func Open(cfg Config) (*Nacos, error) {
 	}
 	n := &Nacos{cfg: cfg, dir: dir, selfTestResult: newSelfTestState(), probe: probe, servers: servers}
 	n.members = n.newMembers(servers)
-	n.config = &attempt.Lazy[config_client.IConfigClient]{
-		Open: n.openConfig, Close: func(c config_client.IConfigClient) { naming.CloseConfig(c) }, Closed: ErrClosed,
+	n.configClient = &attempt.Lazy[config_client.IConfigClient]{
+		Open: n.openConfig, Close: func(c config_client.IConfigClient) { naming.CloseConfig(c) }, ClosedErr: ErrClosed,
 	}
-	n.reader = n.newNaming("agents", servers)
+	n.reportReader = n.newNaming("agents", servers)
 	n.reporter = newReporter(n)
 	return n, nil
 }
@@ -106,7 +106,7 @@ func (n *Nacos) openConfig() (config_client.IConfigClient, error) {
 	if err != nil {
 		return nil, fmt.Errorf("nacos: %w", err)
 	}
-	if err := n.watch.connect(n.cfg.Group, c); err != nil {
+	if err := n.watchers.connect(n.cfg.Group, c); err != nil {
 		naming.CloseConfig(c)
 		return nil, err
 	}
@@ -120,7 +120,7 @@ const rateLimitDelay = 200 * time.Millisecond
 // Load returns the current content of a document; "" if it does not exist. In the whole process,
 // it can read each document at most five times a second. Further calls wait.
 func (n *Nacos) Load(ctx context.Context, dataID string) (string, error) {
-	client, err := n.config.Get(ctx)
+	client, err := n.configClient.Get(ctx)
 	if err != nil {
 		return "", n.loadError(ctx, dataID, err)
 	}
@@ -138,7 +138,7 @@ func (n *Nacos) Load(ctx context.Context, dataID string) (string, error) {
 }
 
 func (n *Nacos) loadError(ctx context.Context, dataID string, err error) error {
-	return fmt.Errorf("nacos: load %s from %s: %w", dataID, n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
+	return fmt.Errorf("nacos: failed to load %s from %s: %w", dataID, n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
 }
 
 // isTransient reports whether an error disappears after a moment: the read limit of nacos-sdk-go, or
@@ -152,11 +152,11 @@ func isTransient(err error) bool {
 // error. If nacos-sdk-go reconnects at that moment, the new connection can stay open until the
 // process ends. Further calls do nothing.
 func (n *Nacos) Close(ctx context.Context) error {
-	n.watch.close()
+	n.watchers.close()
 	n.probe.Close()
-	err := errors.Join(n.reporter.Close(ctx), n.config.Shut(ctx), n.reader.Shut(ctx), n.members.close(ctx))
+	err := errors.Join(n.reporter.Close(ctx), n.configClient.Shutdown(ctx), n.reportReader.Shutdown(ctx), n.members.close(ctx))
 	if err != nil {
-		err = fmt.Errorf("nacos: close: %w", err)
+		err = fmt.Errorf("nacos: failed to close the connection: %w", err)
 	}
 	return errors.Join(err, naming.RemoveAll(n.dir))
 }

@@ -45,19 +45,19 @@ func open(t testing.TB, cfg Config) *Nacos {
 	return n
 }
 
-// seen collects the contents that a watcher receives.
-type seen struct {
+// contentRecorder collects the contents that a watcher receives.
+type contentRecorder struct {
 	mu  sync.Mutex
 	all []string
 }
 
-func (s *seen) add(content string) {
+func (s *contentRecorder) add(content string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.all = append(s.all, content)
 }
 
-func (s *seen) has(content string) bool {
+func (s *contentRecorder) has(content string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Contains(s.all, content)
@@ -88,7 +88,7 @@ func awaitPush(t *testing.T, srv *devstack.Server, content string, received func
 func TestPublishLoadWatch(t *testing.T) {
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
-	var first, second seen
+	var first, second contentRecorder
 	stop, err := n.Watch("doc", first.add)
 	if err != nil {
 		t.Fatal(err)
@@ -157,7 +157,7 @@ func TestPublishConflicts(t *testing.T) {
 	}
 }
 
-func TestTwoOperators(t *testing.T) {
+func TestOneOfTwoConcurrentPublishesWins(t *testing.T) {
 	srv := devstack.RunT(t)
 	ctx := testContext(t)
 	operators := []*Nacos{open(t, testConfig(t, srv)), open(t, testConfig(t, srv))}

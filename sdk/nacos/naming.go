@@ -16,16 +16,16 @@ func (n *Nacos) newNaming(name string, servers []constant.ServerConfig) *attempt
 		Open: func() (*naming.Client, error) {
 			c, err := naming.Open(servers, n.cfg.clientConfig(filepath.Join(n.dir, name)))
 			if err == nil {
-				c.ReconnectAfter(n.isReachable)
+				c.ReconnectOnlyWhenPeerConnected(n.isReachable)
 			}
 			return c, err
 		},
-		Close: (*naming.Client).Close, Closed: ErrClosed,
+		Close: (*naming.Client).Close, ClosedErr: ErrClosed,
 	}
 }
 
 // isReachable reports false while the connection for the rules tries to reconnect.
 func (n *Nacos) isReachable() bool {
-	client, exists := n.config.Ready()
+	client, exists := n.configClient.GetIfReady()
 	return !exists || !naming.IsConfigDisconnected(client)
 }

@@ -19,15 +19,15 @@ const (
 
 // Metadata keys of a part.
 const (
-	keyPart  = "p" // number of the part, from 1
-	keyParts = "n"
-	keySeq   = "s"
-	keyBoot  = "b"
-	keyData  = "d" // piece of the text; missing in a part that only keeps the count
+	partNumberKey = "p" // number of the part, from 1
+	partCountKey  = "n"
+	sequenceKey   = "s"
+	bootIDKey     = "b"
+	dataKey       = "d" // piece of the text; missing in a part that only keeps the count
 )
 
 // errIncompleteParts means that the parts of a process do not form one complete report.
-var errIncompleteParts = errors.New("parts are missing or do not belong together")
+var errIncompleteParts = errors.New("the report's parts are incomplete or inconsistent")
 
 // encodeParts splits a report into parts, but into no fewer than least. The count never decreases, so
 // that no part of an older report remains.
@@ -37,9 +37,9 @@ func encodeParts(r *sdk.Report, least int) ([]map[string]string, error) {
 		return nil, err
 	}
 	seq := strconv.FormatInt(r.Seq, 10)
-	head := len(keyPart+keyParts+keySeq+keyBoot+keyData) + 2*len(strconv.Itoa(maxParts)) + len(seq) + utf16Length(r.Identity.Boot)
+	head := len(partNumberKey+partCountKey+sequenceKey+bootIDKey+dataKey) + 2*len(strconv.Itoa(maxParts)) + len(seq) + utf16Length(r.Identity.Boot)
 	if head > maxPartLength/2 {
-		return nil, fmt.Errorf("boot id of %d characters", len(r.Identity.Boot))
+		return nil, fmt.Errorf("the boot id is too long: %d characters", len(r.Identity.Boot))
 	}
 	pieces := splitByUTF16Length(text, maxPartLength-head)
 	count := max(len(pieces), least)
@@ -49,10 +49,10 @@ func encodeParts(r *sdk.Report, least int) ([]map[string]string, error) {
 	parts := make([]map[string]string, count)
 	for i := range parts {
 		parts[i] = map[string]string{
-			keyPart: strconv.Itoa(i + 1), keyParts: strconv.Itoa(count), keySeq: seq, keyBoot: r.Identity.Boot,
+			partNumberKey: strconv.Itoa(i + 1), partCountKey: strconv.Itoa(count), sequenceKey: seq, bootIDKey: r.Identity.Boot,
 		}
 		if i < len(pieces) {
-			parts[i][keyData] = pieces[i]
+			parts[i][dataKey] = pieces[i]
 		}
 	}
 	return parts, nil
@@ -83,15 +83,15 @@ func splitByUTF16Length(s string, limit int) []string {
 }
 
 // decodeParts returns the report in the parts that one process has published. After a reconnect, the
-// parts of two reports can be present. decode uses only the newest report, and only if it is
+// parts of two reports can be present. decodeParts uses only the newest report, and only if it is
 // complete.
 func decodeParts(parts []map[string]string) (sdk.Report, error) {
 	newest := int64(-1)
 	var pieces []string
 	for _, p := range parts {
-		seq, err := strconv.ParseInt(p[keySeq], 10, 64)
-		count, err2 := strconv.Atoi(p[keyParts])
-		part, err3 := strconv.Atoi(p[keyPart])
+		seq, err := strconv.ParseInt(p[sequenceKey], 10, 64)
+		count, err2 := strconv.Atoi(p[partCountKey])
+		part, err3 := strconv.Atoi(p[partNumberKey])
 		if err := errors.Join(err, err2, err3); err != nil || count < 1 || count > maxParts || part < 1 || part > count || seq < 0 {
 			return sdk.Report{}, errIncompleteParts
 		}
@@ -104,7 +104,7 @@ func decodeParts(parts []map[string]string) (sdk.Report, error) {
 		if count != len(pieces) {
 			return sdk.Report{}, errIncompleteParts
 		}
-		pieces[part-1] = "+" + p[keyData]
+		pieces[part-1] = "+" + p[dataKey]
 	}
 	var text strings.Builder
 	for _, piece := range pieces {

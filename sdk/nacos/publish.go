@@ -30,10 +30,10 @@ var (
 )
 
 const (
-	checksumOfAbsent = "absent"               // never equals an MD5 sum, so the publish succeeds only if the document does not exist
-	confirmTimeout   = 2 * time.Second        // maximum delay until a read returns a publish
-	readLag          = 110 * time.Millisecond // usual delay: Nacos makes publishes readable every 100 ms
-	confirmInterval  = 250 * time.Millisecond
+	missingDocumentChecksum = "absent"               // never equals an MD5 sum, so the publish succeeds only if the document does not exist
+	confirmTimeout          = 2 * time.Second        // maximum delay until a read returns a publish
+	typicalReadLag          = 110 * time.Millisecond // usual delay: Nacos makes publishes readable every 100 ms
+	confirmInterval         = 250 * time.Millisecond
 )
 
 // Publish replaces the document old with content. If old is "", the document must not exist yet.
@@ -52,12 +52,12 @@ func (n *Nacos) Publish(ctx context.Context, dataID, content, old string) error 
 	}
 	if old != "" {
 		// For a missing document, the server ignores the comparison and creates it.
-		now, err := n.readUntil(ctx, dataID, func(now string) bool { return now != "" })
+		now, err := n.pollDocument(ctx, dataID, func(now string) bool { return now != "" })
 		if err != nil {
 			return err
 		}
 		if now == "" {
-			return fmt.Errorf("publish %s: %w: the document was deleted", dataID, ErrConflict)
+			return fmt.Errorf("publish document %s: %w: the document was deleted", dataID, ErrConflict)
 		}
 	}
 	if err := n.Swap(ctx, dataID, content, old); err != nil {
@@ -73,7 +73,7 @@ func (n *Nacos) Remove(ctx context.Context, dataID, old string) error {
 	if err := n.Swap(ctx, dataID, old, old); err != nil { // unlike a read, the comparison does not lag
 		return err
 	}
-	client, err := n.config.Get(ctx)
+	client, err := n.configClient.Get(ctx)
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (n *Nacos) Remove(ctx context.Context, dataID, old string) error {
 		err = errRefused
 	}
 	if err != nil {
-		return fmt.Errorf("remove %s: %w", dataID, err)
+		return fmt.Errorf("failed to remove document %s: %w", dataID, err)
 	}
 	n.awaitReadable(ctx, dataID, old)
 	return nil
@@ -93,10 +93,10 @@ func (n *Nacos) Remove(ctx context.Context, dataID, old string) error {
 // awaitReadable waits until reads no longer return the replaced document old. If the server has
 // lagged before, it skips the immediate read, which would only use up the read limit.
 func (n *Nacos) awaitReadable(ctx context.Context, dataID, old string) {
-	if n.hasReadLag.Load() && !pause.For(ctx, readLag) {
+	if n.hasReadLag.Load() && !pause.For(ctx, typicalReadLag) {
 		return
 	}
-	_, _ = n.readUntil(ctx, dataID, func(now string) bool {
+	_, _ = n.pollDocument(ctx, dataID, func(now string) bool {
 		if now == old {
 			n.hasReadLag.Store(true)
 		}
@@ -110,12 +110,12 @@ func (n *Nacos) awaitReadable(ctx context.Context, dataID, old string) {
 // again.
 func (n *Nacos) Swap(ctx context.Context, dataID, content, old string) error {
 	if content == "" {
-		return fmt.Errorf("nacos: publish %s: no content", dataID)
+		return fmt.Errorf("nacos: cannot publish document %s: the content is empty", dataID)
 	}
 	if err := n.SelfTest(ctx); err != nil {
 		return err
 	}
-	sum := checksumOfAbsent
+	sum := missingDocumentChecksum
 	if old != "" {
 		sum = checksumOf(old)
 	}
@@ -124,7 +124,7 @@ func (n *Nacos) Swap(ctx context.Context, dataID, content, old string) error {
 		err = n.confirmPublish(ctx, dataID, content, old, err)
 	}
 	if err == nil && old != "" && n.mayStoreDuplicates() {
-		n.versions.add(dataID, sum)
+		n.replacedVersions.add(dataID, sum)
 	}
 	return err
 }
@@ -137,13 +137,13 @@ func (n *Nacos) confirmPublish(ctx context.Context, dataID, content, old string,
 	var now string
 	var err error
 	if isConflict(cause) {
-		now, err = n.readUntil(ctx, dataID, func(now string) bool { return now != old })
+		now, err = n.pollDocument(ctx, dataID, func(now string) bool { return now != old })
 	} else {
 		now, err = n.Load(ctx, dataID)
 	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("publish %s: %w: %w", dataID, ErrUncertain, cause)
+		return fmt.Errorf("publish document %s: %w: %w", dataID, ErrUncertain, cause)
 	case now == content:
 		return nil
 	case now != old:
@@ -152,13 +152,13 @@ func (n *Nacos) confirmPublish(ctx context.Context, dataID, content, old string,
 		if n.put(ctx, dataID, content, checksumOf(content)) == nil {
 			return nil
 		}
-		return fmt.Errorf("publish %s: %w", dataID, ErrConflict)
+		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
 	case errors.Is(cause, errRefused):
-		return fmt.Errorf("publish %s: %w", dataID, cause)
+		return fmt.Errorf("publish document %s: %w", dataID, cause)
 	case isConflict(cause) && n.publishOverDuplicate(ctx, dataID, content, old):
 		return nil
 	}
-	return fmt.Errorf("publish %s: %w: %w", dataID, ErrUncertain, cause)
+	return fmt.Errorf("publish document %s: %w: %w", dataID, ErrUncertain, cause)
 }
 
 // isConflict reports whether the server has rejected the comparison, or two publishers have
@@ -175,9 +175,9 @@ func isClusterFailure(err error) bool {
 	return strings.Contains(err.Error(), "ConsistencyException")
 }
 
-// readUntil reads the document until ok returns true or the maximum read delay has passed. It returns
+// pollDocument reads the document until ok returns true or the maximum read delay has passed. It returns
 // the last content.
-func (n *Nacos) readUntil(ctx context.Context, dataID string, ok func(string) bool) (string, error) {
+func (n *Nacos) pollDocument(ctx context.Context, dataID string, ok func(string) bool) (string, error) {
 	limit := time.Now().Add(confirmTimeout)
 	for {
 		now, err := n.Load(ctx, dataID)
@@ -189,7 +189,7 @@ func (n *Nacos) readUntil(ctx context.Context, dataID string, ok func(string) bo
 
 // put publishes the content. If sum is "", the server does not compare.
 func (n *Nacos) put(ctx context.Context, dataID, content, sum string) error {
-	client, err := n.config.Get(ctx)
+	client, err := n.configClient.Get(ctx)
 	if err != nil {
 		return err
 	}

@@ -30,10 +30,10 @@ type Reporter struct {
 
 	// writeLock is held by the running write, even if its caller has stopped waiting. So an older
 	// report never overwrites a newer one.
-	writeLock attempt.Turn
-	parts     int    // highest number of parts so far; guarded by turn
-	service   string // registered Nacos service; guarded by turn
-	port      uint64
+	writeLock    attempt.Serializer
+	maxPartCount int    // highest number of parts so far; guarded by writeLock
+	service      string // registered Nacos service; guarded by writeLock
+	port         uint64
 }
 
 var _ sdk.Reporter = (*Reporter)(nil)
@@ -46,7 +46,7 @@ func (n *Nacos) Reporter() *Reporter { return n.reporter }
 func (n *Nacos) Report(ctx context.Context, r sdk.Report) error { return n.reporter.Report(ctx, r) }
 
 func newReporter(n *Nacos) *Reporter {
-	return &Reporter{nacos: n, client: n.newNaming("report", n.servers), ip: naming.HostIP(), writeLock: attempt.NewTurn()}
+	return &Reporter{nacos: n, client: n.newNaming("report", n.servers), ip: naming.HostIP(), writeLock: attempt.NewSerializer()}
 }
 
 // Report writes the report atomically. It returns when ctx ends. The write may still complete
@@ -57,14 +57,14 @@ func (r *Reporter) Report(ctx context.Context, report sdk.Report) error {
 	defer cancel()
 	client, err := r.client.Get(ctx)
 	if err != nil {
-		return fmt.Errorf("nacos: report to %s: %w", r.nacos.cfg.displayAddress(), r.nacos.addDiagnosis(ctx, err))
+		return fmt.Errorf("nacos: failed to send the agent report to %s: %w", r.nacos.cfg.displayAddress(), r.nacos.addDiagnosis(ctx, err))
 	}
 	err = r.writeLock.Run(ctx, func() error {
-		texts, err := encodeParts(&report, r.parts)
+		texts, err := encodeParts(&report, r.maxPartCount)
 		if err != nil {
 			return err
 		}
-		r.parts, r.service, r.port = len(texts), AgentPrefix+report.Identity.Service, naming.Port(report.Identity.Boot, maxParts)
+		r.maxPartCount, r.service, r.port = len(texts), AgentPrefix+report.Identity.Service, naming.Port(report.Identity.Boot, maxParts)
 		ok, err := client.BatchRegisterInstance(r.service, r.nacos.cfg.Group, r.instances(texts))
 		if err == nil && !ok {
 			return errRefused
@@ -72,7 +72,7 @@ func (r *Reporter) Report(ctx context.Context, report sdk.Report) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("nacos: report to %s: %w", r.nacos.cfg.displayAddress(), r.nacos.addDiagnosis(ctx, err))
+		return fmt.Errorf("nacos: failed to send the agent report to %s: %w", r.nacos.cfg.displayAddress(), r.nacos.addDiagnosis(ctx, err))
 	}
 	return nil
 }
@@ -94,18 +94,18 @@ func (r *Reporter) instances(parts []map[string]string) []model.Instance {
 // the report by itself after the connection is lost.
 func (r *Reporter) Close(ctx context.Context) error {
 	var err error
-	if client, ok := r.client.Ready(); ok {
+	if client, ok := r.client.GetIfReady(); ok {
 		err = r.writeLock.Run(ctx, func() error {
 			if r.service == "" {
 				return nil
 			}
 			_, err := client.DeregisterInstance(r.service, r.nacos.cfg.Group, model.Instance{Ip: r.ip, Port: r.port, Ephemeral: true})
 			r.service = ""
-			if naming.NotConnected(err) {
+			if naming.IsNotConnected(err) {
 				return nil // the report was removed with the connection
 			}
 			return err
 		})
 	}
-	return errors.Join(err, r.client.Shut(ctx))
+	return errors.Join(err, r.client.Shutdown(ctx))
 }

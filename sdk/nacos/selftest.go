@@ -54,7 +54,7 @@ func (n *Nacos) selfTest(ctx context.Context) error {
 		if err := n.put(ctx, SelfTestDataID, selfTestContent, ""); err != nil && !isConflict(err) {
 			return err
 		}
-		content, err = n.readUntil(ctx, SelfTestDataID, func(now string) bool { return now != "" })
+		content, err = n.pollDocument(ctx, SelfTestDataID, func(now string) bool { return now != "" })
 		if err != nil {
 			return err
 		}

@@ -65,12 +65,12 @@ func TestTLS(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			srv := devstack.RunT(t)
-			rulesAt(t, srv, 1)
+			publishRules(t, srv, 1)
 			cfg := testConfig(t, srv)
 			cfg.Address, cfg.TLS = tlsProxy(t, srv, files, tt.mutual), tt.tls
 			c := startClient(t, cfg, sdk.WithPollInterval(time.Second))
 			eventually.True(t, "revision 1", func() bool { return revision(c) == 1 })
-			rulesAt(t, srv, 2)
+			publishRules(t, srv, 2)
 			eventually.True(t, "revision 2", func() bool { return revision(c) == 2 })
 			eventually.True(t, "a report", func() bool { return len(srv.Instances(sdk.Group, "agent.order")) > 0 })
 			if l := c.Links(); l.Source.Err != nil || !strings.HasPrefix(l.Source.Location, cfg.Address) {
@@ -85,7 +85,7 @@ func TestTLS(t *testing.T) {
 func TestRefusedConnections(t *testing.T) {
 	files, other := tlstest.New(t), tlstest.New(t)
 	srv := devstack.RunT(t)
-	rulesAt(t, srv, 1)
+	publishRules(t, srv, 1)
 	secured, mutual := tlsProxy(t, srv, files, false), tlsProxy(t, srv, files, true)
 	for _, tt := range []struct {
 		name, address string

@@ -11,12 +11,12 @@ import (
 // callback per document and cannot replace it; it may even restore a cancelled one. So watchers
 // listens to each document once and never stops.
 type watchers struct {
-	mu     sync.Mutex
-	group  string
-	client config_client.IConfigClient // nil until connected
-	docs   map[string]map[int]func(string)
-	next   int
-	closed bool
+	mu                sync.Mutex
+	group             string
+	client            config_client.IConfigClient // nil until connected
+	callbacksByDataID map[string]map[int]func(string)
+	nextWatcherID     int
+	closed            bool
 }
 
 // Watch implements [sdk.Source]. It calls changed from any goroutine, possibly with an older
@@ -24,11 +24,11 @@ type watchers struct {
 // nacos-sdk-go can lose a change and delivers it only after five minutes; [sdk.Client] detects it
 // earlier.
 func (n *Nacos) Watch(dataID string, changed func(content string)) (func(), error) {
-	stop, err := n.watch.add(dataID, changed)
+	stop, err := n.watchers.add(dataID, changed)
 	if err != nil {
 		return nil, err
 	}
-	if err := n.config.Start(); err != nil {
+	if err := n.configClient.Start(); err != nil {
 		stop()
 		return nil, err
 	}
@@ -41,22 +41,22 @@ func (w *watchers) add(dataID string, changed func(string)) (stop func(), err er
 	if w.closed {
 		return nil, ErrClosed
 	}
-	if w.docs == nil {
-		w.docs = map[string]map[int]func(string){}
+	if w.callbacksByDataID == nil {
+		w.callbacksByDataID = map[string]map[int]func(string){}
 	}
-	if w.docs[dataID] == nil {
+	if w.callbacksByDataID[dataID] == nil {
 		if err := w.listen(dataID); err != nil {
 			return nil, err
 		}
-		w.docs[dataID] = map[int]func(string){}
+		w.callbacksByDataID[dataID] = map[int]func(string){}
 	}
-	id := w.next
-	w.next++
-	w.docs[dataID][id] = changed
+	id := w.nextWatcherID
+	w.nextWatcherID++
+	w.callbacksByDataID[dataID][id] = changed
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		delete(w.docs[dataID], id)
+		delete(w.callbacksByDataID[dataID], id)
 	}, nil
 }
 
@@ -68,7 +68,7 @@ func (w *watchers) listen(dataID string) error {
 	}
 	return w.client.ListenConfig(vo.ConfigParam{
 		DataId: dataID, Group: w.group,
-		OnChange: func(_, _, dataID, content string) { w.changed(dataID, content) },
+		OnChange: func(_, _, dataID, content string) { w.notifyCallbacks(dataID, content) },
 	})
 }
 
@@ -77,7 +77,7 @@ func (w *watchers) connect(group string, client config_client.IConfigClient) err
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.group, w.client = group, client
-	for dataID := range w.docs {
+	for dataID := range w.callbacksByDataID {
 		if err := w.listen(dataID); err != nil {
 			w.client = nil
 			return err
@@ -86,10 +86,10 @@ func (w *watchers) connect(group string, client config_client.IConfigClient) err
 	return nil
 }
 
-func (w *watchers) changed(dataID, content string) {
+func (w *watchers) notifyCallbacks(dataID, content string) {
 	w.mu.Lock()
-	calls := make([]func(string), 0, len(w.docs[dataID]))
-	for _, c := range w.docs[dataID] {
+	calls := make([]func(string), 0, len(w.callbacksByDataID[dataID]))
+	for _, c := range w.callbacksByDataID[dataID] {
 		calls = append(calls, c)
 	}
 	closed := w.closed

@@ -32,7 +32,7 @@ func (n *Nacos) watchAgents(ctx context.Context, poll time.Duration, changed fun
 	if err != nil {
 		return err
 	}
-	w := &agentWatch{nacos: n, reader: r, wake: wake.NewSignal(), subscribed: map[string]func(){}}
+	w := &agentWatch{nacos: n, reader: r, wake: wake.NewSignal(), unsubscribeByService: map[string]func(){}}
 	defer w.unsubscribeAll()
 	tick := time.NewTicker(poll)
 	defer tick.Stop()
@@ -54,12 +54,12 @@ func (n *Nacos) watchAgents(ctx context.Context, poll time.Duration, changed fun
 // connection is closed.
 func (n *Nacos) connectReader(ctx context.Context) (*naming.Client, error) {
 	for isFirst := true; ; isFirst = false {
-		r, err := n.reader.Get(ctx)
+		r, err := n.reportReader.Get(ctx)
 		if err == nil {
 			return r, nil
 		}
 		if errors.Is(err, ErrClosed) || !pause.For(ctx, agentPollInterval) {
-			return nil, fmt.Errorf("nacos: agents: %w", err)
+			return nil, fmt.Errorf("nacos: failed to watch agent reports: %w", err)
 		}
 		if isFirst {
 			n.cfg.Logger.Warn("bluegreen: cannot read the process reports", "error", err)
@@ -70,13 +70,13 @@ func (n *Nacos) connectReader(ctx context.Context) (*naming.Client, error) {
 // agentWatch is the state of one call of WatchAgents. Pushes only trigger a new query, because
 // nacos-sdk-go can lose and merge them.
 type agentWatch struct {
-	nacos      *Nacos
-	reader     *naming.Client
-	wake       wake.Signal
-	subscribed map[string]func() // service → function that ends the subscription
-	delivered  bool
-	last       []sdk.Report
-	lastError  string
+	nacos                *Nacos
+	reader               *naming.Client
+	wake                 wake.Signal
+	unsubscribeByService map[string]func() // service → function that ends the subscription
+	hasDelivered         bool
+	lastReports          []sdk.Report
+	lastError            string
 }
 
 func (w *agentWatch) refresh(ctx context.Context, changed func([]sdk.Report)) {
@@ -88,16 +88,16 @@ func (w *agentWatch) refresh(ctx context.Context, changed func([]sdk.Report)) {
 		w.logErrorOnce(err)
 		return
 	}
-	w.logErrorOnce(v.unreadable)
+	w.logErrorOnce(v.decodeErr)
 	for _, name := range v.services {
-		if w.subscribed[name] == nil {
+		if w.unsubscribeByService[name] == nil {
 			w.subscribe(ctx, name)
 		}
 	}
-	if w.delivered && reflect.DeepEqual(w.last, v.reports) {
+	if w.hasDelivered && reflect.DeepEqual(w.lastReports, v.reports) {
 		return
 	}
-	w.delivered, w.last = true, v.reports
+	w.hasDelivered, w.lastReports = true, v.reports
 	changed(append([]sdk.Report(nil), v.reports...))
 }
 
@@ -122,7 +122,7 @@ func (w *agentWatch) subscribe(ctx context.Context, name string) {
 		})
 	})
 	if err == nil {
-		w.subscribed[name] = end
+		w.unsubscribeByService[name] = end
 	}
 }
 
@@ -133,7 +133,7 @@ func (w *agentWatch) unsubscribeAll() {
 	ctx, cancel := context.WithTimeout(context.Background(), unsubscribeTimeout)
 	defer cancel()
 	_, _ = attempt.Run(ctx, func() (struct{}, error) {
-		for _, end := range w.subscribed {
+		for _, end := range w.unsubscribeByService {
 			end()
 		}
 		return struct{}{}, nil

@@ -33,38 +33,38 @@ func TestWireReports(t *testing.T) {
 				}
 				utc := got
 				utc.At, utc.Identity.Start = got.At.UTC(), got.Identity.Start.UTC()
-				for _, diff := range wiretest.Missing(c.Want, wiretest.Generic(t, utc)) {
+				for _, diff := range wiretest.DiffSubset(c.Want, wiretest.ToJSONValue(t, utc)) {
 					t.Error(diff)
 				}
 				if folder == "v1" {
-					sameOnTheWire(t, parts, got)
+					wantSameWireFormat(t, parts, got)
 				}
 			})
 		}
 	}
 }
 
-// sameOnTheWire compares the current output with the output of version 1 for the same report.
-func sameOnTheWire(t *testing.T, before []map[string]string, r sdk.Report) {
+// wantSameWireFormat compares the current output with the output of version 1 for the same report.
+func wantSameWireFormat(t *testing.T, before []map[string]string, r sdk.Report) {
 	t.Helper()
 	now, err := encodeParts(&r, len(before))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, part := range now {
-		for _, key := range []string{keyPart, keyParts, keySeq, keyBoot} {
+		for _, key := range []string{partNumberKey, partCountKey, sequenceKey, bootIDKey} {
 			if part[key] == "" {
 				t.Errorf("a part lacks %q: %v", key, part)
 			}
 		}
 	}
-	for _, diff := range wiretest.Missing(joined(t, before), joined(t, now)) {
+	for _, diff := range wiretest.DiffSubset(joinParts(t, before), joinParts(t, now)) {
 		t.Errorf("written today: %s", diff)
 	}
 }
 
-// joined returns the text of the parts, in the order in which version 1 wrote them.
-func joined(t *testing.T, parts []map[string]string) any {
+// joinParts returns the text of the parts, in the order in which version 1 wrote them.
+func joinParts(t *testing.T, parts []map[string]string) any {
 	t.Helper()
 	var text strings.Builder
 	for _, p := range parts {

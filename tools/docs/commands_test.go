@@ -10,23 +10,23 @@ import (
 	"testing"
 )
 
-// foreign lists commands of other projects that the documents may contain.
-var foreign = []string{"helm", "cd", "curl", "docker", "export", "git", "java", "kubectl"}
+// thirdPartyCommands lists commands of other projects that the documents may contain.
+var thirdPartyCommands = []string{"helm", "cd", "curl", "docker", "export", "git", "java", "kubectl"}
 
-// shell lists the languages of code blocks that contain commands.
-var shell = []string{"sh", "bash", "shell", "console"}
+// shellLanguages lists the languages of code blocks that contain commands.
+var shellLanguages = []string{"sh", "bash", "shell", "console"}
 
-var assignment = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*=`)
+var assignmentPattern = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*=`)
 
 // command is one command line of a document, without its prompt, variable assignments and comment.
 type command struct {
-	line int
-	argv []string
+	lineNumber int
+	argv       []string
 }
 
-func commands(d *document) (out []command) {
-	for _, b := range d.blocks {
-		if !slices.Contains(shell, b.lang) {
+func extractCommands(d *document) (out []command) {
+	for _, b := range d.codeBlocks {
+		if !slices.Contains(shellLanguages, b.lang) {
 			continue
 		}
 		pending := "" // the lines before this one that end with a backslash
@@ -43,59 +43,59 @@ func commands(d *document) (out []command) {
 				text = text[:at]
 			}
 			argv := strings.Fields(text)
-			for len(argv) > 0 && assignment.MatchString(argv[0]) {
+			for len(argv) > 0 && assignmentPattern.MatchString(argv[0]) {
 				argv = argv[1:]
 			}
 			if len(argv) > 0 && !strings.HasPrefix(argv[0], "#") {
-				out = append(out, command{b.line + 1 + i, argv})
+				out = append(out, command{b.lineNumber + 1 + i, argv})
 			}
 		}
 	}
 	return out
 }
 
-func TestCommands(t *testing.T) {
-	cli := &cli{t: t}
+func TestDocumentedCommandsExist(t *testing.T) {
+	cli := &cliChecker{t: t}
 	untried := 0
-	for _, d := range documents(t) {
-		for _, c := range commands(d) {
+	for _, d := range readDocuments(t) {
+		for _, c := range extractCommands(d) {
 			argv := c.argv
-			if argv[0] == "go" && otherModule(d.path) && !slices.Contains(argv, "-C") {
+			if argv[0] == "go" && isInOtherModule(d.path) && !slices.Contains(argv, "-C") {
 				module, _, _ := strings.Cut(d.path, "/") // the commands of this document run in its module
 				argv = append([]string{"go", "-C", module}, argv[1:]...)
 			}
-			switch problem := try(argv, cli); problem {
+			switch problem := checkCommand(argv, cli); problem {
 			case "":
-			case cli.err:
+			case cli.buildError:
 				untried++
 			default:
-				t.Errorf("%s:%d: %s: %s", d.path, c.line, strings.Join(c.argv, " "), problem)
+				t.Errorf("%s:%d: %s: %s", d.path, c.lineNumber, strings.Join(c.argv, " "), problem)
 			}
 		}
 	}
 	if untried > 0 {
-		t.Errorf("%d bluegreen commands in the documents: %s", untried, cli.err)
+		t.Errorf("%d bluegreen commands in the documents: %s", untried, cli.buildError)
 	}
 }
 
-// try returns the reason why a command would not work, or "".
-func try(argv []string, cli *cli) string {
+// checkCommand returns the reason why a command would not work, or "".
+func checkCommand(argv []string, cli *cliChecker) string {
 	switch name := argv[0]; {
 	case name == "make":
-		return tryMake(argv[1:])
+		return checkMakeTargets(argv[1:])
 	case name == "bluegreen":
-		return cli.try(argv[1:])
+		return cli.checkArgs(argv[1:])
 	case name == "go":
-		return tryGo(argv[1:], cli)
+		return checkGoCommand(argv[1:], cli)
 	case name == "sh" && len(argv) > 1:
-		if _, err := os.Stat(filepath.Join(root, argv[1])); err != nil {
+		if _, err := os.Stat(filepath.Join(repositoryRoot, argv[1])); err != nil {
 			return "no such script"
 		}
 		return ""
-	case slices.Contains(foreign, name):
+	case slices.Contains(thirdPartyCommands, name):
 		return ""
 	case strings.Contains(name, "/"):
-		info, err := os.Stat(filepath.Join(root, name))
+		info, err := os.Stat(filepath.Join(repositoryRoot, name))
 		if err != nil {
 			return "no such file"
 		}
@@ -107,13 +107,13 @@ func try(argv []string, cli *cli) string {
 	return "unknown command"
 }
 
-func tryMake(args []string) string {
-	b, err := os.ReadFile(filepath.Join(root, "Makefile"))
+func checkMakeTargets(args []string) string {
+	b, err := os.ReadFile(filepath.Join(repositoryRoot, "Makefile"))
 	if err != nil {
 		return err.Error()
 	}
 	for _, target := range args {
-		if assignment.MatchString(target) {
+		if assignmentPattern.MatchString(target) {
 			continue
 		}
 		if !regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(target) + `:`).Match(b) {
@@ -123,8 +123,8 @@ func tryMake(args []string) string {
 	return ""
 }
 
-// tryGo checks `go run` and `go install` with programs of this module.
-func tryGo(args []string, cli *cli) string {
+// checkGoCommand checks `go run` and `go install` with programs of this module.
+func checkGoCommand(args []string, cli *cliChecker) string {
 	module := ""
 	if len(args) > 2 && args[0] == "-C" {
 		module, args = args[1], args[2:]
@@ -142,16 +142,16 @@ func tryGo(args []string, cli *cli) string {
 			continue
 		}
 		if dir == "cmd/bluegreen" && args[0] == "run" {
-			return cli.try(args[i+2:])
+			return cli.checkArgs(args[i+2:])
 		}
-		return tryProgram(filepath.Join(module, dir), args[i+2:])
+		return checkProgramFlags(filepath.Join(module, dir), args[i+2:])
 	}
 	return "no program of this module"
 }
 
-// tryProgram checks that the program exists and that its source contains the flags.
-func tryProgram(dir string, args []string) string {
-	files, err := filepath.Glob(filepath.Join(root, dir, "*.go"))
+// checkProgramFlags checks that the program exists and that its source contains the flags.
+func checkProgramFlags(dir string, args []string) string {
+	files, err := filepath.Glob(filepath.Join(repositoryRoot, dir, "*.go"))
 	if err != nil || len(files) == 0 {
 		return "no program in " + dir
 	}
@@ -184,34 +184,34 @@ func flagName(arg string) string {
 	return name
 }
 
-// cli runs the bluegreen command, which is built once.
-type cli struct {
-	t    *testing.T
-	path string
-	err  string
+// cliChecker runs the bluegreen command, which is built once.
+type cliChecker struct {
+	t          *testing.T
+	binaryPath string
+	buildError string
 }
 
-func (c *cli) build() {
-	if c.path != "" || c.err != "" {
+func (c *cliChecker) buildOnce() {
+	if c.binaryPath != "" || c.buildError != "" {
 		return
 	}
-	if _, err := os.Stat(filepath.Join(root, "cmd", "bluegreen")); err != nil {
-		c.err = "there is no cmd/bluegreen"
+	if _, err := os.Stat(filepath.Join(repositoryRoot, "cmd", "bluegreen")); err != nil {
+		c.buildError = "there is no cmd/bluegreen"
 		return
 	}
-	c.path = filepath.Join(c.t.TempDir(), "bluegreen")
-	cmd := exec.Command("go", "build", "-o", c.path, "./cmd/bluegreen")
-	cmd.Dir = root
+	c.binaryPath = filepath.Join(c.t.TempDir(), "bluegreen")
+	cmd := exec.Command("go", "build", "-o", c.binaryPath, "./cmd/bluegreen")
+	cmd.Dir = repositoryRoot
 	if out, err := cmd.CombinedOutput(); err != nil {
-		c.err = "bluegreen does not build: " + string(out)
+		c.buildError = "bluegreen does not build: " + string(out)
 	}
 }
 
-// try checks that the help of the subcommand contains the flags.
-func (c *cli) try(args []string) string {
-	c.build()
-	if c.err != "" {
-		return c.err
+// checkArgs checks that the help of the subcommand contains the flags.
+func (c *cliChecker) checkArgs(args []string) string {
+	c.buildOnce()
+	if c.buildError != "" {
+		return c.buildError
 	}
 	var words, flags []string
 	for _, a := range args {
@@ -221,7 +221,7 @@ func (c *cli) try(args []string) string {
 			words = append(words, a)
 		}
 	}
-	out, err := exec.Command(c.path, append(slices.Clone(words), "--help")...).CombinedOutput()
+	out, err := exec.Command(c.binaryPath, append(slices.Clone(words), "--help")...).CombinedOutput()
 	if err != nil {
 		return "no such sub-command: " + string(out)
 	}
@@ -245,8 +245,8 @@ func usageLine(help string) string {
 	return strings.TrimSpace(first)
 }
 
-func TestTryCanFail(t *testing.T) {
-	none := &cli{err: "not built"}
+func TestCheckCommandRejectsUnknownCommands(t *testing.T) {
+	none := &cliChecker{buildError: "not built"}
 	tests := []struct {
 		line string
 		ok   bool
@@ -256,7 +256,7 @@ func TestTryCanFail(t *testing.T) {
 		{".ci/nothing", false}, {"README.md/x", false}, {"bluegreen get", false},
 	}
 	for _, tt := range tests {
-		if got := try(strings.Fields(tt.line), none) == ""; got != tt.ok {
+		if got := checkCommand(strings.Fields(tt.line), none) == ""; got != tt.ok {
 			t.Errorf("try(%q) good = %v, want %v", tt.line, got, tt.ok)
 		}
 	}

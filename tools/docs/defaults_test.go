@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// defaults maps a row of the configuration page to the place of its default in the code: a package,
+// defaultLocations maps a row of the configuration page to the place of its default in the code: a package,
 // and a constant, variable or field in it.
-var defaults = map[string][2]string{
+var defaultLocations = map[string][2]string{
 	"`BLUE_GREEN_STOP_LIMIT`":       {".", "DefaultStopLimit"},
 	"`BLUE_GREEN_NACOS_ADDR`":       {"cmd/bluegreen/internal/connect", "defaultAddress"},
 	"`BLUE_GREEN_NACOS_GROUP`":      {"sdk", "Group"},
@@ -30,11 +30,11 @@ var defaults = map[string][2]string{
 	"`WithStartingDeadline`":        {"job", "DefaultStartingDeadline"},
 }
 
-// TestConfigurationDefaults compares the defaults on the page with the code. Each default with a
-// number other than 0 must have an entry in [defaults].
-func TestConfigurationDefaults(t *testing.T) {
+// TestDocumentedDefaultsMatchCode compares the defaults on the page with the code. Each default with a
+// number other than 0 must have an entry in [defaultLocations].
+func TestDocumentedDefaultsMatchCode(t *testing.T) {
 	hasDefaults, checked := false, map[string]bool{}
-	for line := range strings.Lines(page(t)) {
+	for line := range strings.Lines(readConfigurationPage(t)) {
 		cells := strings.Split(line, "|")
 		if len(cells) < 4 {
 			hasDefaults = false
@@ -44,40 +44,40 @@ func TestConfigurationDefaults(t *testing.T) {
 		if hasDefaults = hasDefaults || last == "default" || last == "if unset"; !hasDefaults {
 			continue
 		}
-		name := cmp.Or(option.FindString(cells[2]), codeSpan.FindString(line))
-		place, ok := defaults[name]
+		name := cmp.Or(optionPattern.FindString(cells[2]), codeSpanPattern.FindString(line))
+		place, ok := defaultLocations[name]
 		if !ok {
 			if strings.ContainsAny(last, "123456789") {
-				t.Errorf("the default %q of %s is not checked: add it to defaults", last, name)
+				t.Errorf("the default %q of %s is not checked: add it to defaultLocations", last, name)
 			}
 			continue
 		}
 		checked[name] = true
-		values := constantsOf(t, place[0], place[1])
+		values := constantValuePatterns(t, place[0], place[1])
 		if !slices.ContainsFunc(values, func(v string) bool { return regexp.MustCompile(`\b` + v + `\b`).MatchString(last) }) {
 			t.Errorf("%s: the page says %q; %s in %s is %q", name, last, place[1], place[0], values)
 		}
 	}
-	if len(checked) != len(defaults) {
-		t.Errorf("the page has %d of %d defaults", len(checked), len(defaults))
+	if len(checked) != len(defaultLocations) {
+		t.Errorf("the page has %d of %d defaults", len(checked), len(defaultLocations))
 	}
 }
 
 var (
-	constant = regexp.MustCompile(`^(\d|"[^"]|time\.(Second|Minute)$)`)
-	// asProse converts a constant to a pattern for its text on the page.
-	asProse = strings.NewReplacer(" * time.Second", " ?s", " * time.Minute", " min", "time.Second", "1 ?s", "time.Minute", "1 min", `"`, "")
+	constantPattern = regexp.MustCompile(`^(\d|"[^"]|time\.(Second|Minute)$)`)
+	// constantToPagePattern converts a constant to a pattern for its text on the page.
+	constantToPagePattern = strings.NewReplacer(" * time.Second", " ?s", " * time.Minute", " min", "time.Second", "1 ?s", "time.Minute", "1 min", `"`, "")
 )
 
-// constantsOf returns patterns for the constants that a package assigns to a name.
-func constantsOf(t *testing.T, pkg, name string) (values []string) {
+// constantValuePatterns returns patterns for the constants that a package assigns to a name.
+func constantValuePatterns(t *testing.T, pkg, name string) (values []string) {
 	t.Helper()
 	add := func(to, from ast.Expr) {
-		if value := types.ExprString(from); types.ExprString(to) == name && constant.MatchString(value) {
-			values = append(values, asProse.Replace(value))
+		if value := types.ExprString(from); types.ExprString(to) == name && constantPattern.MatchString(value) {
+			values = append(values, constantToPagePattern.Replace(value))
 		}
 	}
-	for _, f := range files(t, pkg) {
+	for _, f := range parsePackageFiles(t, pkg) {
 		for n := range ast.Preorder(f) {
 			switch n := n.(type) {
 			case *ast.ValueSpec:

@@ -10,26 +10,26 @@ import (
 	"testing"
 )
 
-// limits maps the beginning of each row of docs/limits.md to the package and the name of its constant.
-var limits = map[string][2]string{
+// limitLocations maps the beginning of each row of docs/limits.md to the package and the name of its constant.
+var limitLocations = map[string][2]string{
 	"plan, gray rules":          {"internal/input/fields", "MaxSize"},
 	"nesting of YAML":           {"internal/input/fields", "maxDepth"},
 	"nesting of `all`":          {"sdk/condition", "maxDepth"},
 	"sets of":                   {"sdk/line", "maxSets"},
 	"shards":                    {"job", "MaxItems"},
-	"file of ids":               {"internal/input/text", "MaxFile"},
+	"file of ids":               {"internal/input/text", "MaxDataFileSize"},
 	"lines in":                  {"internal/input/ids", "maxLines"},
 	"cells in":                  {"internal/input/ids", "maxCells"},
-	"Excel workbook":            {"internal/input/ids", "maxUnpacked"},
+	"Excel workbook":            {"internal/input/ids", "maxUnpackedBytes"},
 	"ids in a list":             {"sdk/condition", "MaxIDs"},
 	"list in Nacos":             {"sdk/condition", "MaxDocument"},
 	"one id":                    {"sdk/condition", "maxIDBytes"},
-	"file of tokens":            {"internal/input/text", "MaxSettings"},
+	"file of tokens":            {"internal/input/text", "MaxSettingsFileSize"},
 	"requests for":              {"control/foresight", "maxRequests"},
 	"one recorded request":      {"control/foresight", "maxRequestSize"},
 	"form of the panel":         {"control/web/internal/access", "maxPlanFormSize"},
 	"any other form":            {"control/web/internal/access", "maxFormSize"},
-	"plan as its release":       {"control/run", "maxFirstRecord"},
+	"plan as its release":       {"control/run", "maxInitialRecordSize"},
 	"message of Alertmanager":   {"control/web/internal/alerts", "MaxMessageSize"},
 	"alerts in one message":     {"control/web/internal/alerts", "maxAlertCount"},
 	"one alert":                 {"control/web/internal/alerts", "maxAlertSize"},
@@ -44,16 +44,16 @@ var limits = map[string][2]string{
 	"messages that wait":        {"control/notify", "QueueSize"},
 }
 
-// TestLimits compares each row of the table with its constant.
-func TestLimits(t *testing.T) {
-	text, err := os.ReadFile(root + "/docs/limits.md")
+// TestDocumentedLimitsMatchCode compares each row of the table with its constant.
+func TestDocumentedLimitsMatchCode(t *testing.T) {
+	text, err := os.ReadFile(repositoryRoot + "/docs/limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if rows := strings.Count(string(text), "\n| ") - 1; rows != len(limits) {
-		t.Errorf("the table has %d rows, want %d", rows, len(limits))
+	if rows := strings.Count(string(text), "\n| ") - 1; rows != len(limitLocations) {
+		t.Errorf("the table has %d rows, want %d", rows, len(limitLocations))
 	}
-	for row, place := range limits {
+	for row, place := range limitLocations {
 		_, rest, found := strings.Cut(string(text), "\n| "+row)
 		if !found {
 			t.Errorf("no row begins with %q", row)
@@ -62,16 +62,16 @@ func TestLimits(t *testing.T) {
 		cell := strings.TrimSpace(strings.Split(rest, "|")[1])
 		number, unit, _ := strings.Cut(strings.ReplaceAll(cell, ",", ""), " ")
 		n, _ := strconv.Atoi(number)
-		if got, want := strconv.Itoa(n<<map[string]int{"KiB": 10, "MiB": 20}[unit]), numberOf(t, place[0], place[1]); got != want {
+		if got, want := strconv.Itoa(n<<map[string]int{"KiB": 10, "MiB": 20}[unit]), evaluateConstant(t, place[0], place[1]); got != want {
 			t.Errorf("%s: the page says %s; %s in %s is %s", row, cell, place[1], place[0], want)
 		}
 	}
 }
 
-// numberOf returns the value of a constant that consists of numbers; "" if there is none.
-func numberOf(t *testing.T, pkg, name string) string {
+// evaluateConstant returns the value of a constant that consists of numbers; "" if there is none.
+func evaluateConstant(t *testing.T, pkg, name string) string {
 	t.Helper()
-	for _, f := range files(t, pkg) {
+	for _, f := range parsePackageFiles(t, pkg) {
 		for n := range ast.Preorder(f) {
 			if spec, ok := n.(*ast.ValueSpec); ok && spec.Names[0].Name == name && len(spec.Values) > 0 {
 				if v, err := types.Eval(token.NewFileSet(), nil, token.NoPos, types.ExprString(spec.Values[0])); err == nil {

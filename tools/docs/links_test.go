@@ -12,24 +12,24 @@ import (
 	"unicode"
 )
 
-func TestLinks(t *testing.T) {
-	docs := documents(t)
+func TestLinksHaveTargets(t *testing.T) {
+	docs := readDocuments(t)
 	byPath := map[string]*document{}
 	for _, d := range docs {
 		byPath[d.path] = d
 	}
 	for _, d := range docs {
 		for _, l := range d.links {
-			if problem := follow(d, l.target, byPath); problem != "" {
-				t.Errorf("%s:%d: link %q: %s", d.path, l.line, l.target, problem)
+			if problem := checkLink(d, l.target, byPath); problem != "" {
+				t.Errorf("%s:%d: link %q: %s", d.path, l.lineNumber, l.target, problem)
 			}
 		}
 	}
 }
 
-// follow returns the reason why a link is broken. It returns "" if the link is valid or leads out
+// checkLink returns the reason why a link is broken. It returns "" if the link is valid or leads out
 // of the repository.
-func follow(d *document, target string, byPath map[string]*document) string {
+func checkLink(d *document, target string, byPath map[string]*document) string {
 	u, err := url.Parse(target)
 	switch {
 	case err != nil:
@@ -45,7 +45,7 @@ func follow(d *document, target string, byPath map[string]*document) string {
 		if strings.HasPrefix(to, "..") {
 			return "leads out of the repository"
 		}
-		if _, err := os.Stat(filepath.Join(root, to)); err != nil {
+		if _, err := os.Stat(filepath.Join(repositoryRoot, to)); err != nil {
 			return "no such file"
 		}
 	}
@@ -62,8 +62,8 @@ func follow(d *document, target string, byPath map[string]*document) string {
 	return ""
 }
 
-func TestFollowCanFail(t *testing.T) {
-	d := parse("docs/a.md", "# One `two`\n## One two\n## 如何 发布？\n<a id=\"x\"></a>\n```go\n[not](a-link.md)\n```\n[y](b.md) `[no](c.md)`\n[ref]: d.md\n")
+func TestCheckLinkRejectsBrokenLinks(t *testing.T) {
+	d := parseMarkdown("docs/a.md", "# One `two`\n## One two\n## 如何 发布？\n<a id=\"x\"></a>\n```go\n[not](a-link.md)\n```\n[y](b.md) `[no](c.md)`\n[ref]: d.md\n")
 	byPath := map[string]*document{d.path: d}
 	tests := []struct {
 		target string
@@ -73,7 +73,7 @@ func TestFollowCanFail(t *testing.T) {
 		{"missing.md", false}, {"../../out", false}, {"/etc", false}, {"https://example.org/x", true},
 	}
 	for _, tt := range tests {
-		if got := follow(d, tt.target, byPath) == ""; got != tt.ok {
+		if got := checkLink(d, tt.target, byPath) == ""; got != tt.ok {
 			t.Errorf("follow(%q) good = %v, want %v", tt.target, got, tt.ok)
 		}
 	}
@@ -86,11 +86,11 @@ func TestFollowCanFail(t *testing.T) {
 	}
 }
 
-// TestSameShape compares the translated README with the original. Both must have the same heading
+// TestTranslatedReadmeMatchesOriginal compares the translated README with the original. Both must have the same heading
 // levels, the same code, and the same links, except for the links to the other language.
-func TestSameShape(t *testing.T) {
+func TestTranslatedReadmeMatchesOriginal(t *testing.T) {
 	var en, zh *document
-	for _, d := range documents(t) {
+	for _, d := range readDocuments(t) {
 		switch d.path {
 		case "README.md":
 			en = d
@@ -101,18 +101,18 @@ func TestSameShape(t *testing.T) {
 	if en == nil || zh == nil {
 		t.Fatal("README.md and README.zh-CN.md must both be there")
 	}
-	if !slices.Equal(en.levels, zh.levels) {
-		t.Errorf("heading levels: README.md %v, README.zh-CN.md %v", en.levels, zh.levels)
+	if !slices.Equal(en.headingLevels, zh.headingLevels) {
+		t.Errorf("heading levels: README.md %v, README.zh-CN.md %v", en.headingLevels, zh.headingLevels)
 	}
-	if len(en.blocks) != len(zh.blocks) {
-		t.Fatalf("code blocks: README.md %d, README.zh-CN.md %d", len(en.blocks), len(zh.blocks))
+	if len(en.codeBlocks) != len(zh.codeBlocks) {
+		t.Fatalf("code blocks: README.md %d, README.zh-CN.md %d", len(en.codeBlocks), len(zh.codeBlocks))
 	}
-	for i := range en.blocks {
-		if withoutComments(en.blocks[i].text) != withoutComments(zh.blocks[i].text) {
-			t.Errorf("README.zh-CN.md:%d: code differs from README.md:%d", zh.blocks[i].line, en.blocks[i].line)
+	for i := range en.codeBlocks {
+		if stripComments(en.codeBlocks[i].text) != stripComments(zh.codeBlocks[i].text) {
+			t.Errorf("README.zh-CN.md:%d: code differs from README.md:%d", zh.codeBlocks[i].lineNumber, en.codeBlocks[i].lineNumber)
 		}
 	}
-	for _, text := range append(trailingComment.FindAllString(zh.text, -1), tableHeader.FindAllString(zh.text, -1)...) {
+	for _, text := range append(trailingCommentPattern.FindAllString(zh.text, -1), tableHeaderPattern.FindAllString(zh.text, -1)...) {
 		if !strings.ContainsFunc(text, func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
 			t.Errorf("README.zh-CN.md: write %q in Chinese", text)
 		}
@@ -120,9 +120,9 @@ func TestSameShape(t *testing.T) {
 }
 
 var (
-	trailingComment = regexp.MustCompile(` (//|#) .*`)
-	tableHeader     = regexp.MustCompile(`\|.*\n\|--`)
+	trailingCommentPattern = regexp.MustCompile(` (//|#) .*`)
+	tableHeaderPattern     = regexp.MustCompile(`\|.*\n\|--`)
 )
 
-// withoutComments removes the text of the comments at the ends of lines, and keeps their marks.
-func withoutComments(code string) string { return trailingComment.ReplaceAllString(code, " $1") }
+// stripComments removes the text of the comments at the ends of lines, and keeps their marks.
+func stripComments(code string) string { return trailingCommentPattern.ReplaceAllString(code, " $1") }

@@ -12,50 +12,50 @@ import (
 	"unicode"
 )
 
-// root is the path of the module's root from this directory.
-const root = "../.."
+// repositoryRoot is the path of the module's root from this directory.
+const repositoryRoot = "../.."
 
 // document is a parsed Markdown file.
 type document struct {
-	path    string // relative to the root, with slashes
-	links   []link
-	anchors map[string]bool
-	levels  []int // levels of the headings, in the order of the document
-	blocks  []block
-	text    string
+	path          string // relative to the root, with slashes
+	links         []link
+	anchors       map[string]bool
+	headingLevels []int // levels of the headings, in the order of the document
+	codeBlocks    []codeBlock
+	text          string
 }
 
 type link struct {
-	line   int
-	target string
+	lineNumber int
+	target     string
 }
 
-// block is a fenced code block.
-type block struct {
-	line int
-	lang string
-	text string
+// codeBlock is a fenced code block.
+type codeBlock struct {
+	lineNumber int
+	lang       string
+	text       string
 }
 
 var (
-	inlineLink = regexp.MustCompile(`!?\[(?:[^\[\]]|\[[^\]]*\])*\]\(\s*<?([^)<>\s]+)>?(?:\s+"[^"]*")?\s*\)`)
-	refLink    = regexp.MustCompile(`^\s{0,3}\[[^\]]+\]:\s*<?(\S+?)>?(?:\s+"[^"]*")?\s*$`)
-	codeSpan   = regexp.MustCompile("`[^`]*`")
-	heading    = regexp.MustCompile(`^(#{1,6})\s+(.*?)\s*#*\s*$`)
-	fence      = regexp.MustCompile("^\\s*(```+|~~~+)\\s*(\\S*)")
-	htmlAnchor = regexp.MustCompile(`<a\s+(?:id|name)="([^"]+)"`)
+	inlineLinkPattern    = regexp.MustCompile(`!?\[(?:[^\[\]]|\[[^\]]*\])*\]\(\s*<?([^)<>\s]+)>?(?:\s+"[^"]*")?\s*\)`)
+	referenceLinkPattern = regexp.MustCompile(`^\s{0,3}\[[^\]]+\]:\s*<?(\S+?)>?(?:\s+"[^"]*")?\s*$`)
+	codeSpanPattern      = regexp.MustCompile("`[^`]*`")
+	headingPattern       = regexp.MustCompile(`^(#{1,6})\s+(.*?)\s*#*\s*$`)
+	codeFencePattern     = regexp.MustCompile("^\\s*(```+|~~~+)\\s*(\\S*)")
+	htmlAnchorPattern    = regexp.MustCompile(`<a\s+(?:id|name)="([^"]+)"`)
 )
 
-// documents reads all Markdown files of the repository.
-func documents(t *testing.T) []*document {
+// readDocuments reads all Markdown files of the repository.
+func readDocuments(t *testing.T) []*document {
 	t.Helper()
 	var docs []*document
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(repositoryRoot, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
 		name := d.Name()
-		if d.IsDir() && path != root && (strings.HasPrefix(name, ".") || name == "node_modules" || name == "testdata" || name == "bin") {
+		if d.IsDir() && path != repositoryRoot && (strings.HasPrefix(name, ".") || name == "node_modules" || name == "testdata" || name == "bin") {
 			return fs.SkipDir
 		}
 		if d.IsDir() || filepath.Ext(name) != ".md" {
@@ -65,11 +65,11 @@ func documents(t *testing.T) []*document {
 		if err != nil {
 			return err
 		}
-		rel, err := filepath.Rel(root, path)
+		rel, err := filepath.Rel(repositoryRoot, path)
 		if err != nil {
 			return err
 		}
-		docs = append(docs, parse(filepath.ToSlash(rel), string(b)))
+		docs = append(docs, parseMarkdown(filepath.ToSlash(rel), string(b)))
 		return nil
 	})
 	if err != nil {
@@ -78,7 +78,7 @@ func documents(t *testing.T) []*document {
 	return docs
 }
 
-func parse(path, text string) *document {
+func parseMarkdown(path, text string) *document {
 	d := &document{path: path, anchors: map[string]bool{}, text: text}
 	used := map[string]int{}
 	var open string // the fence that ends the current block
@@ -86,11 +86,11 @@ func parse(path, text string) *document {
 	scan.Buffer(nil, 1<<20)
 	for n := 1; scan.Scan(); n++ {
 		line := scan.Text()
-		if m := fence.FindStringSubmatch(line); m != nil {
+		if m := codeFencePattern.FindStringSubmatch(line); m != nil {
 			switch {
 			case open == "":
 				open = m[1]
-				d.blocks = append(d.blocks, block{line: n, lang: m[2]})
+				d.codeBlocks = append(d.codeBlocks, codeBlock{lineNumber: n, lang: m[2]})
 				continue
 			case strings.HasPrefix(m[1], open) && m[2] == "":
 				open = ""
@@ -98,22 +98,22 @@ func parse(path, text string) *document {
 			}
 		}
 		if open != "" {
-			d.blocks[len(d.blocks)-1].text += line + "\n"
+			d.codeBlocks[len(d.codeBlocks)-1].text += line + "\n"
 			continue
 		}
-		d.prose(n, line, used)
+		d.parseProseLine(n, line, used)
 	}
 	return d
 }
 
-// prose parses a line outside code blocks.
-func (d *document) prose(n int, line string, used map[string]int) {
-	for _, m := range htmlAnchor.FindAllStringSubmatch(line, -1) {
+// parseProseLine parses a line outside code blocks.
+func (d *document) parseProseLine(n int, line string, used map[string]int) {
+	for _, m := range htmlAnchorPattern.FindAllStringSubmatch(line, -1) {
 		d.anchors[m[1]] = true
 	}
-	if m := heading.FindStringSubmatch(line); m != nil {
-		d.levels = append(d.levels, len(m[1]))
-		s := slug(m[2])
+	if m := headingPattern.FindStringSubmatch(line); m != nil {
+		d.headingLevels = append(d.headingLevels, len(m[1]))
+		s := headingAnchor(m[2])
 		if i := used[s]; i > 0 {
 			d.anchors[s+"-"+strconv.Itoa(i)] = true
 		} else {
@@ -121,18 +121,18 @@ func (d *document) prose(n int, line string, used map[string]int) {
 		}
 		used[s]++
 	}
-	line = codeSpan.ReplaceAllString(line, "")
-	for _, m := range inlineLink.FindAllStringSubmatch(line, -1) {
+	line = codeSpanPattern.ReplaceAllString(line, "")
+	for _, m := range inlineLinkPattern.FindAllStringSubmatch(line, -1) {
 		d.links = append(d.links, link{n, m[1]})
 	}
-	if m := refLink.FindStringSubmatch(line); m != nil {
+	if m := referenceLinkPattern.FindStringSubmatch(line); m != nil {
 		d.links = append(d.links, link{n, m[1]})
 	}
 }
 
-// slug returns the anchor of a heading in the format of code hosts: lower case, with hyphens for
+// headingAnchor returns the anchor of a heading in the format of code hosts: lower case, with hyphens for
 // spaces, and without all characters other than letters, digits, hyphens and underscores.
-func slug(title string) string {
+func headingAnchor(title string) string {
 	title = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`).ReplaceAllString(title, "$1")
 	var b strings.Builder
 	for _, r := range strings.ToLower(title) {

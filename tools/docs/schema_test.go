@@ -11,10 +11,10 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// schema compiles one of the JSON Schemas for editors.
-func schema(t *testing.T, name string) *jsonschema.Schema {
+// compileSchema compiles one of the JSON Schemas for editors.
+func compileSchema(t *testing.T, name string) *jsonschema.Schema {
 	t.Helper()
-	path, err := filepath.Abs(filepath.Join(root, "docs", "schema", name+".json"))
+	path, err := filepath.Abs(filepath.Join(repositoryRoot, "docs", "schema", name+".json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,16 +25,16 @@ func schema(t *testing.T, name string) *jsonschema.Schema {
 	return s
 }
 
-// plain converts decoded YAML to the types of decoded JSON.
-func plain(v any) any {
+// toJSONTypes converts decoded YAML to the types of decoded JSON.
+func toJSONTypes(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
 		for k := range v {
-			v[k] = plain(v[k])
+			v[k] = toJSONTypes(v[k])
 		}
 	case []any:
 		for i := range v {
-			v[i] = plain(v[i])
+			v[i] = toJSONTypes(v[i])
 		}
 	case time.Time:
 		return v.Format(time.RFC3339)
@@ -42,9 +42,9 @@ func plain(v any) any {
 	return v
 }
 
-// kindOf returns the schema for a file in the manual, or "" if there is none. It completes
+// detectSchema returns the schema for a file in the manual, or "" if there is none. It completes
 // fragments of plans.
-func kindOf(text string) (kind, file string) {
+func detectSchema(text string) (kind, file string) {
 	first, _, _ := strings.Cut(strings.TrimSpace(text), ":")
 	switch {
 	case strings.HasPrefix(text, "apiVersion: bluegreen/v1\nchannel:"):
@@ -59,31 +59,31 @@ func kindOf(text string) (kind, file string) {
 	return "", ""
 }
 
-func validate(s *jsonschema.Schema, text string) error {
+func validateYAML(s *jsonschema.Schema, text string) error {
 	var v any
 	if err := yaml.Unmarshal([]byte(text), &v); err != nil {
 		return err
 	}
-	return s.Validate(plain(v))
+	return s.Validate(toJSONTypes(v))
 }
 
-// TestSchemas checks the files in the manual against the schemas for editors, and checks that the
+// TestSchemasAcceptExamplesAndRejectInvalidPlans checks the files in the manual against the schemas for editors, and checks that the
 // schemas refuse invalid files like the command does.
-func TestSchemas(t *testing.T) {
+func TestSchemasAcceptExamplesAndRejectInvalidPlans(t *testing.T) {
 	schemas := map[string]*jsonschema.Schema{}
 	for _, name := range []string{"plan", "gray", "lane", "version-sets"} {
-		schemas[name] = schema(t, name)
+		schemas[name] = compileSchema(t, name)
 	}
 	seen := map[string]int{}
-	for _, d := range documents(t) {
-		for _, b := range d.blocks {
-			kind, file := kindOf(b.text)
+	for _, d := range readDocuments(t) {
+		for _, b := range d.codeBlocks {
+			kind, file := detectSchema(b.text)
 			if b.lang != "yaml" || kind == "" {
 				continue
 			}
 			seen[kind]++
-			if err := validate(schemas[kind], file); err != nil {
-				t.Errorf("%s:%d: %v", d.path, b.line, err)
+			if err := validateYAML(schemas[kind], file); err != nil {
+				t.Errorf("%s:%d: %v", d.path, b.lineNumber, err)
 			}
 		}
 	}
@@ -98,13 +98,13 @@ func TestSchemas(t *testing.T) {
 		if strings.HasPrefix(line, "first") {
 			text = strings.Replace(whole, "first: blue\n", "", 1)
 		}
-		if err := validate(schemas["plan"], text+line); !isRefusal(err) {
+		if err := validateYAML(schemas["plan"], text+line); !isValidationError(err) {
 			t.Errorf("%s: %v, want a refusal", line, err)
 		}
 	}
 }
 
-func isRefusal(err error) bool {
+func isValidationError(err error) bool {
 	var refused *jsonschema.ValidationError
 	return errors.As(err, &refused)
 }

@@ -11,26 +11,26 @@ import (
 
 // snippetDir contains the code in the documents. A snippet is the text between a line
 // "// snippet: name" and a line "// end snippet".
-const snippetDir = root + "/internal/test/readme"
+const snippetDir = repositoryRoot + "/internal/test/readme"
 
-// TestSnippets checks that every Go block in the documents is a snippet from code that compiles.
-func TestSnippets(t *testing.T) {
-	known := snippets(t)
+// TestGoBlocksAreCompiledSnippets checks that every Go block in the documents is a snippet from code that compiles.
+func TestGoBlocksAreCompiledSnippets(t *testing.T) {
+	known := readSnippets(t)
 	used := map[string]bool{}
-	for _, d := range documents(t) {
-		if otherModule(d.path) {
+	for _, d := range readDocuments(t) {
+		if isInOtherModule(d.path) {
 			continue // its snippets would not compile here
 		}
 		if d.path == "README.zh-CN.md" {
-			continue // TestSameShape compares its code with that of README.md
+			continue // TestTranslatedReadmeMatchesOriginal compares its code with that of README.md
 		}
-		for _, b := range d.blocks {
+		for _, b := range d.codeBlocks {
 			if b.lang != "go" {
 				continue
 			}
 			name, ok := known[strings.TrimSpace(b.text)]
 			if !ok {
-				t.Errorf("%s:%d: Go code that is not a snippet of internal/test/readme", d.path, b.line)
+				t.Errorf("%s:%d: Go code that is not a snippet of internal/test/readme", d.path, b.lineNumber)
 				continue
 			}
 			used[name] = true
@@ -43,18 +43,18 @@ func TestSnippets(t *testing.T) {
 	}
 }
 
-// otherModule reports whether a document is in another module.
-func otherModule(path string) bool {
+// isInOtherModule reports whether a document is in another module.
+func isInOtherModule(path string) bool {
 	dir, _, nested := strings.Cut(path, "/")
 	if !nested {
 		return false
 	}
-	_, err := os.Stat(filepath.Join(root, dir, "go.mod"))
+	_, err := os.Stat(filepath.Join(repositoryRoot, dir, "go.mod"))
 	return err == nil
 }
 
-// snippets returns the names of all snippets by their text.
-func snippets(t *testing.T) map[string]string {
+// readSnippets returns the names of all snippets by their text.
+func readSnippets(t *testing.T) map[string]string {
 	t.Helper()
 	out := map[string]string{}
 	err := filepath.WalkDir(snippetDir, func(path string, d fs.DirEntry, err error) error {
@@ -65,7 +65,7 @@ func snippets(t *testing.T) map[string]string {
 		if err != nil {
 			return err
 		}
-		for name, text := range cut(string(b)) {
+		for name, text := range extractSnippets(string(b)) {
 			out[text] = name
 		}
 		return nil
@@ -76,8 +76,8 @@ func snippets(t *testing.T) map[string]string {
 	return out
 }
 
-// cut returns the snippets of a source file by name.
-func cut(source string) map[string]string {
+// extractSnippets returns the snippets of a source file by name.
+func extractSnippets(source string) map[string]string {
 	out := map[string]string{}
 	name := ""
 	var lines []string
@@ -110,19 +110,19 @@ func dedent(lines []string) string {
 	return strings.TrimSpace(strings.Join(lines, "\n"))
 }
 
-func TestCut(t *testing.T) {
-	got := cut("package x\n\n\t// snippet: one\n\tif a {\n\t\tb()\n\t}\n\t// end snippet\n")
+func TestExtractSnippets(t *testing.T) {
+	got := extractSnippets("package x\n\n\t// snippet: one\n\tif a {\n\t\tb()\n\t}\n\t// end snippet\n")
 	if want := "if a {\n\tb()\n}"; got["one"] != want {
 		t.Errorf("cut = %q, want %q", got["one"], want)
 	}
 }
 
-var environment = regexp.MustCompile(`\bBLUE_?GREEN_[A-Z_]+\b`)
+var envVariablePattern = regexp.MustCompile(`\bBLUE_?GREEN_[A-Z_]+\b`)
 
-// TestEnvironment checks that the code reads or sets every environment variable in the documents.
-func TestEnvironment(t *testing.T) {
+// TestDocumentedVariablesExistInCode checks that the code reads or sets every environment variable in the documents.
+func TestDocumentedVariablesExistInCode(t *testing.T) {
 	var code strings.Builder
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(repositoryRoot, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || filepath.Ext(path) != ".go" || strings.Contains(filepath.ToSlash(path), "/tools/docs/") {
 			return err
 		}
@@ -133,8 +133,8 @@ func TestEnvironment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, d := range documents(t) {
-		for _, name := range environment.FindAllString(d.text, -1) {
+	for _, d := range readDocuments(t) {
+		for _, name := range envVariablePattern.FindAllString(d.text, -1) {
 			if !strings.Contains(code.String(), `"`+name+`"`) && !strings.Contains(code.String(), `"`+name+`=`) {
 				t.Errorf("%s names %s, which no code reads or sets", d.path, name)
 			}

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-var audience = regexp.MustCompile(`^Package \w+ is for (services|adapters|tools)\b`)
+var audiencePattern = regexp.MustCompile(`^Package \w+ is for (services|adapters|tools)\b`)
 
-func TestPublicPackagesSayWhomTheyAreFor(t *testing.T) {
+func TestPublicPackageDocsNameTheirAudience(t *testing.T) {
 	cmd := exec.Command("go", "list", "-e", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}/ {{.Doc}}{{end}}`, "./...")
 	cmd.Dir = "../.."
 	out, err := cmd.Output()
@@ -18,8 +18,8 @@ func TestPublicPackagesSayWhomTheyAreFor(t *testing.T) {
 	}
 	for line := range strings.Lines(string(out)) {
 		path, doc, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if !strings.Contains(path, "/internal/") && !audience.MatchString(doc) {
-			t.Errorf("%s: got the comment %q, want one that begins like %q", path, doc, audience)
+		if !strings.Contains(path, "/internal/") && !audiencePattern.MatchString(doc) {
+			t.Errorf("%s: got the comment %q, want one that begins like %q", path, doc, audiencePattern)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-const module = "github.com/bluegreen-go/bluegreen"
+const modulePath = "github.com/bluegreen-go/bluegreen"
 
 // pkg is one package of the module with the packages that it links. Test files are not included,
 // because tests may use any package.
@@ -21,9 +21,9 @@ type pkg struct {
 	deps    []string // all dependencies, including transitive ones
 }
 
-// graph returns the packages of the module. For a package that does not compile, it contains the
+// loadImportGraph returns the packages of the module. For a package that does not compile, it contains the
 // available data.
-func graph(t *testing.T) []pkg {
+func loadImportGraph(t *testing.T) []pkg {
 	t.Helper()
 	cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Imports,Deps", "./...")
 	cmd.Dir = "../.."
@@ -46,34 +46,34 @@ func graph(t *testing.T) []pkg {
 		if err != nil {
 			t.Fatalf("go list: %v", err)
 		}
-		pkgs = append(pkgs, pkg{ours(p.ImportPath), short(p.Imports), short(p.Deps)})
+		pkgs = append(pkgs, pkg{trimModulePath(p.ImportPath), trimModulePaths(p.Imports), trimModulePaths(p.Deps)})
 	}
 }
 
-// ours removes the module's path from an import path. It returns "/sdk" for a package of this
+// trimModulePath removes the module's path from an import path. It returns "/sdk" for a package of this
 // module and "/" for the module's root package. Import paths of other modules never begin with a
 // slash.
-func ours(path string) string {
-	if path == module {
+func trimModulePath(path string) string {
+	if path == modulePath {
 		return "/"
 	}
-	if rest, ok := strings.CutPrefix(path, module+"/"); ok {
+	if rest, ok := strings.CutPrefix(path, modulePath+"/"); ok {
 		return "/" + rest
 	}
 	return path
 }
 
-func short(paths []string) []string {
+func trimModulePaths(paths []string) []string {
 	out := make([]string, len(paths))
 	for i, p := range paths {
-		out[i] = ours(p)
+		out[i] = trimModulePath(p)
 	}
 	return out
 }
 
-// within reports whether path is one of the roots or below one. A root that ends in $ matches only
+// isUnderAnyRoot reports whether path is one of the roots or below one. A root that ends in $ matches only
 // the package itself.
-func within(path string, roots []string) bool {
+func isUnderAnyRoot(path string, roots []string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool {
 		return path == strings.TrimSuffix(root, "$") || strings.HasPrefix(path, root+"/")
 	})

@@ -8,305 +8,305 @@ import (
 
 // External libraries, by the prefix of their import paths.
 var (
-	nacosClient = []string{"github.com/nacos-group/nacos-sdk-go"}
-	dubbo       = []string{"dubbo.apache.org/dubbo-go", "github.com/apache/dubbo-getty", "github.com/apache/dubbo-go-hessian2", "github.com/dubbogo/gost"}
-	rocketmq    = []string{"github.com/apache/rocketmq-client-go", "github.com/apache/rocketmq-clients"}
-	zookeeper   = []string{"github.com/dubbogo/go-zookeeper", "github.com/go-zookeeper/zk", "github.com/samuel/go-zookeeper"}
-	otelSDK     = []string{"go.opentelemetry.io/otel/sdk", "go.opentelemetry.io/otel/exporters"}
+	nacosClientModules = []string{"github.com/nacos-group/nacos-sdk-go"}
+	dubboModules       = []string{"dubbo.apache.org/dubbo-go", "github.com/apache/dubbo-getty", "github.com/apache/dubbo-go-hessian2", "github.com/dubbogo/gost"}
+	rocketmqModules    = []string{"github.com/apache/rocketmq-client-go", "github.com/apache/rocketmq-clients"}
+	zookeeperModules   = []string{"github.com/dubbogo/go-zookeeper", "github.com/go-zookeeper/zk", "github.com/samuel/go-zookeeper"}
+	otelSDKModules     = []string{"go.opentelemetry.io/otel/sdk", "go.opentelemetry.io/otel/exporters"}
 )
 
-// product lists the packages that are linked into services or into the operator's programs.
-var product = []string{"/", "/bggrpc", "/bghttp", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
+// productPackages lists the packages that are linked into services or into the operator's programs.
+var productPackages = []string{"/", "/bggrpc", "/bghttp", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
 
-// core lists the packages of sdk that work without a server.
-var core = []string{"/sdk$", "/sdk/condition", "/sdk/health", "/sdk/line"}
+// coreSDKPackages lists the packages of sdk that work without a server.
+var coreSDKPackages = []string{"/sdk$", "/sdk/condition", "/sdk/health", "/sdk/line"}
 
-// rule is one rule for the import graph.
-type rule struct {
-	name   string
-	from   []string // packages to which the rule applies
-	except []string // packages within from to which it does not apply
-	only   []string // if set: the only packages of this module that may be linked, in addition to the package itself and /internal
-	never  []string // packages and libraries that must not be linked
-	direct bool     // never applies only to direct imports
-	why    string
+// importRule is one rule for the import graph.
+type importRule struct {
+	name                    string
+	packages                []string // packages to which the rule applies
+	exemptPackages          []string // packages within packages to which the rule does not apply
+	allowedDeps             []string // if set: the only packages of this module that may be linked, in addition to the package itself and /internal
+	forbiddenDeps           []string // packages and libraries that must not be linked
+	checksOnlyDirectImports bool     // forbiddenDeps applies only to direct imports
+	reason                  string
 
-	breaks pkg // an example that the rule must refuse
+	violatingExample pkg // an example that the rule must refuse
 }
 
-var rules = []rule{
+var importRules = []importRule{
 	{
-		name: "the module's own package knows no adapter", from: []string{"/"}, only: []string{"/sdk", "/tracing"},
-		never:  slices.Concat(dubbo, rocketmq, zookeeper, otelSDK),
-		why:    "adapters attach from their own packages: a service links the middleware that it uses",
-		breaks: pkg{path: "/", deps: []string{"/sdk", "/rpc"}},
+		name: "the module's own package knows no adapter", packages: []string{"/"}, allowedDeps: []string{"/sdk", "/tracing"},
+		forbiddenDeps:    slices.Concat(dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
+		reason:           "adapters attach from their own packages: a service links the middleware that it uses",
+		violatingExample: pkg{path: "/", deps: []string{"/sdk", "/rpc"}},
 	},
 	{
-		name: "sdk imports nothing of ours", from: core, only: []string{},
-		why:    "everything else stands on it",
-		breaks: pkg{path: "/sdk", deps: []string{"/tracing"}},
+		name: "sdk imports nothing of ours", packages: coreSDKPackages, allowedDeps: []string{},
+		reason:           "everything else stands on it",
+		violatingExample: pkg{path: "/sdk", deps: []string{"/tracing"}},
 	},
 	{
-		name: "sdk/condition knows nothing of ours", from: []string{"/sdk/condition"}, only: []string{},
-		why:    "sdk is made of it, and other rules may be",
-		breaks: pkg{path: "/sdk/condition", deps: []string{"/sdk"}},
+		name: "sdk/condition knows nothing of ours", packages: []string{"/sdk/condition"}, allowedDeps: []string{},
+		reason:           "sdk is made of it, and other rules may be",
+		violatingExample: pkg{path: "/sdk/condition", deps: []string{"/sdk"}},
 	},
 	{
-		name: "sdk/line knows sdk only", from: []string{"/sdk/line"}, only: []string{"/sdk"},
-		why:    "a service that submits jobs to a batch engine needs no middleware of ours",
-		breaks: pkg{path: "/sdk/line", deps: []string{"/sdk", "/tracing"}},
+		name: "sdk/line knows sdk only", packages: []string{"/sdk/line"}, allowedDeps: []string{"/sdk"},
+		reason:           "a service that submits jobs to a batch engine needs no middleware of ours",
+		violatingExample: pkg{path: "/sdk/line", deps: []string{"/sdk", "/tracing"}},
 	},
 	{
-		name: "sdk/nacos knows sdk only", from: []string{"/sdk/nacos"}, only: []string{"/sdk"},
-		why:    "it is a source and a reporter, nothing more",
-		breaks: pkg{path: "/sdk/nacos", deps: []string{"/sdk", "/registry"}},
+		name: "sdk/nacos knows sdk only", packages: []string{"/sdk/nacos"}, allowedDeps: []string{"/sdk"},
+		reason:           "it is a source and a reporter, nothing more",
+		violatingExample: pkg{path: "/sdk/nacos", deps: []string{"/sdk", "/registry"}},
 	},
 	{
-		name: "tracing knows sdk only", from: []string{"/tracing"}, only: []string{"/sdk"},
-		why:    "decisions travel the same way whatever the middleware",
-		breaks: pkg{path: "/tracing", deps: []string{"/sdk", "/registry"}},
+		name: "tracing knows sdk only", packages: []string{"/tracing"}, allowedDeps: []string{"/sdk"},
+		reason:           "decisions travel the same way whatever the middleware",
+		violatingExample: pkg{path: "/tracing", deps: []string{"/sdk", "/registry"}},
 	},
 	{
-		name: "registry never knows another adapter", from: []string{"/registry"}, only: []string{"/sdk", "/tracing"},
-		why:    "adapters are chosen one by one",
-		breaks: pkg{path: "/registry", deps: []string{"/sdk", "/rpc"}},
+		name: "registry never knows another adapter", packages: []string{"/registry"}, allowedDeps: []string{"/sdk", "/tracing"},
+		reason:           "adapters are chosen one by one",
+		violatingExample: pkg{path: "/registry", deps: []string{"/sdk", "/rpc"}},
 	},
 	{
-		name: "mq never knows another adapter", from: []string{"/mq"}, only: []string{"/sdk", "/tracing"},
-		why:    "adapters are chosen one by one",
-		breaks: pkg{path: "/mq", deps: []string{"/sdk", "/registry"}},
+		name: "mq never knows another adapter", packages: []string{"/mq"}, allowedDeps: []string{"/sdk", "/tracing"},
+		reason:           "adapters are chosen one by one",
+		violatingExample: pkg{path: "/mq", deps: []string{"/sdk", "/registry"}},
 	},
 	{
-		name: "bghttp knows registry, and no other adapter", from: []string{"/bghttp"}, only: []string{"/sdk", "/tracing", "/registry"},
-		why:    "adapters are chosen one by one",
-		breaks: pkg{path: "/bghttp", deps: []string{"/sdk", "/rpc"}},
+		name: "bghttp knows registry, and no other adapter", packages: []string{"/bghttp"}, allowedDeps: []string{"/sdk", "/tracing", "/registry"},
+		reason:           "adapters are chosen one by one",
+		violatingExample: pkg{path: "/bghttp", deps: []string{"/sdk", "/rpc"}},
 	},
 	{
-		name: "job never knows another adapter", from: []string{"/job"}, only: []string{"/sdk", "/tracing"},
-		why:    "adapters are chosen one by one",
-		breaks: pkg{path: "/job/nacos", deps: []string{"/sdk", "/mq"}},
+		name: "job never knows another adapter", packages: []string{"/job"}, allowedDeps: []string{"/sdk", "/tracing"},
+		reason:           "adapters are chosen one by one",
+		violatingExample: pkg{path: "/job/nacos", deps: []string{"/sdk", "/mq"}},
 	},
 	{
-		name: "rpc knows no adapter but registry", from: []string{"/rpc"}, only: []string{"/sdk", "/tracing", "/registry"},
-		why:    "adapters are chosen one by one",
-		breaks: pkg{path: "/rpc", deps: []string{"/sdk", "/job"}},
+		name: "rpc knows no adapter but registry", packages: []string{"/rpc"}, allowedDeps: []string{"/sdk", "/tracing", "/registry"},
+		reason:           "adapters are chosen one by one",
+		violatingExample: pkg{path: "/rpc", deps: []string{"/sdk", "/job"}},
 	},
 	{
-		name: "bggrpc knows no adapter but registry", from: []string{"/bggrpc"}, only: []string{"/sdk", "/tracing", "/registry"},
-		never:  slices.Concat(dubbo, rocketmq, zookeeper, otelSDK),
-		why:    "a service with grpc-go links no other middleware",
-		breaks: pkg{path: "/bggrpc", deps: []string{"/sdk", "dubbo.apache.org/dubbo-go/v3/common"}},
+		name: "bggrpc knows no adapter but registry", packages: []string{"/bggrpc"}, allowedDeps: []string{"/sdk", "/tracing", "/registry"},
+		forbiddenDeps:    slices.Concat(dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
+		reason:           "a service with grpc-go links no other middleware",
+		violatingExample: pkg{path: "/bggrpc", deps: []string{"/sdk", "dubbo.apache.org/dubbo-go/v3/common"}},
 	},
 	{
-		name: "workarounds know sdk only", from: []string{"/rpc/internal/workaround"}, only: []string{"/sdk", "/rpc/internal/private"},
-		why:    "when dubbo-go has fixed a defect, its file goes without changes to the others",
-		breaks: pkg{path: "/rpc/internal/workaround", deps: []string{"/rpc"}},
+		name: "workarounds know sdk only", packages: []string{"/rpc/internal/workaround"}, allowedDeps: []string{"/sdk", "/rpc/internal/private"},
+		reason:           "when dubbo-go has fixed a defect, its file goes without changes to the others",
+		violatingExample: pkg{path: "/rpc/internal/workaround", deps: []string{"/rpc"}},
 	},
 	{
-		name: "control/batch knows nothing of ours", from: []string{"/control/batch"}, only: []string{},
-		why:    "plans are written by it, and the store asks it",
-		breaks: pkg{path: "/control/batch", deps: []string{"/control/store"}},
+		name: "control/batch knows nothing of ours", packages: []string{"/control/batch"}, allowedDeps: []string{},
+		reason:           "plans are written by it, and the store asks it",
+		violatingExample: pkg{path: "/control/batch", deps: []string{"/control/store"}},
 	},
 	{
-		name: "documents know sdk only", from: []string{"/control/internal/documents"}, only: []string{"/sdk"},
-		why:    "each package of control may have documents of its own",
-		breaks: pkg{path: "/control/internal/documents", deps: []string{"/control/store"}},
+		name: "documents know sdk only", packages: []string{"/control/internal/documents"}, allowedDeps: []string{"/sdk"},
+		reason:           "each package of control may have documents of its own",
+		violatingExample: pkg{path: "/control/internal/documents", deps: []string{"/control/store"}},
 	},
 	{
-		name: "messages know sdk only", from: []string{"/control/internal/message"}, only: []string{"/sdk"},
-		why:    "each package of control may declare messages",
-		breaks: pkg{path: "/control/internal/message", deps: []string{"/control/store"}},
+		name: "messages know sdk only", packages: []string{"/control/internal/message"}, allowedDeps: []string{"/sdk"},
+		reason:           "each package of control may declare messages",
+		violatingExample: pkg{path: "/control/internal/message", deps: []string{"/control/store"}},
 	},
 	{
-		name: "the fleet knows sdk and messages only", from: []string{"/control/internal/fleet"}, only: []string{"/sdk", "/control/internal/message"},
-		why:    "it checks process reports, whatever is done with the result",
-		breaks: pkg{path: "/control/internal/fleet", deps: []string{"/control/store"}},
+		name: "the fleet knows sdk and messages only", packages: []string{"/control/internal/fleet"}, allowedDeps: []string{"/sdk", "/control/internal/message"},
+		reason:           "it checks process reports, whatever is done with the result",
+		violatingExample: pkg{path: "/control/internal/fleet", deps: []string{"/control/store"}},
 	},
 	{
-		name: "the certificate knows the fleet only", from: []string{"/control/internal/certificate"}, only: []string{"/sdk", "/control/internal/message", "/control/internal/fleet"},
-		why:    "its evidence is in the process reports",
-		breaks: pkg{path: "/control/internal/certificate", deps: []string{"/control/internal/fleet", "/control/store"}},
+		name: "the certificate knows the fleet only", packages: []string{"/control/internal/certificate"}, allowedDeps: []string{"/sdk", "/control/internal/message", "/control/internal/fleet"},
+		reason:           "its evidence is in the process reports",
+		violatingExample: pkg{path: "/control/internal/certificate", deps: []string{"/control/internal/fleet", "/control/store"}},
 	},
 	{
-		name: "the roster knows the fleet and documents only", from: []string{"/control/internal/roster"},
-		only:   []string{"/sdk", "/control/internal/message", "/control/internal/fleet", "/control/internal/documents"},
-		why:    "it stores the fleet, whichever operation waits for it",
-		breaks: pkg{path: "/control/internal/roster", deps: []string{"/control/internal/certificate"}},
+		name: "the roster knows the fleet and documents only", packages: []string{"/control/internal/roster"},
+		allowedDeps:      []string{"/sdk", "/control/internal/message", "/control/internal/fleet", "/control/internal/documents"},
+		reason:           "it stores the fleet, whichever operation waits for it",
+		violatingExample: pkg{path: "/control/internal/roster", deps: []string{"/control/internal/certificate"}},
 	},
 	{
-		name: "internal imports no top-level package", from: []string{"/internal"}, except: []string{"/internal/test"}, only: []string{},
-		why:    "every top-level package may import it, so an import in the other direction makes a cycle between folders",
-		breaks: pkg{path: "/internal/barrier", deps: []string{"/sdk"}},
+		name: "internal imports no top-level package", packages: []string{"/internal"}, exemptPackages: []string{"/internal/test"}, allowedDeps: []string{},
+		reason:           "every top-level package may import it, so an import in the other direction makes a cycle between folders",
+		violatingExample: pkg{path: "/internal/barrier", deps: []string{"/sdk"}},
 	},
 	{
-		name: "routing links no middleware", from: []string{"/registry/route"}, only: []string{"/sdk", "/tracing"},
-		never:  slices.Concat(nacosClient, dubbo, rocketmq, zookeeper, otelSDK),
-		why:    "the adapters of all RPC frameworks and the simulation share it",
-		breaks: pkg{path: "/registry/route/view", deps: []string{"/registry"}},
+		name: "routing links no middleware", packages: []string{"/registry/route"}, allowedDeps: []string{"/sdk", "/tracing"},
+		forbiddenDeps:    slices.Concat(nacosClientModules, dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
+		reason:           "the adapters of all RPC frameworks and the simulation share it",
+		violatingExample: pkg{path: "/registry/route/view", deps: []string{"/registry"}},
 	},
 	{
-		name: "control knows sdk only", from: []string{"/control"}, only: []string{"/sdk"},
-		why:    "the operator's side needs no middleware",
-		breaks: pkg{path: "/control/run", deps: []string{"/sdk", "/rpc"}},
+		name: "control knows sdk only", packages: []string{"/control"}, allowedDeps: []string{"/sdk"},
+		reason:           "the operator's side needs no middleware",
+		violatingExample: pkg{path: "/control/run", deps: []string{"/sdk", "/rpc"}},
 	},
 	{
-		name: "product packages never import devstack", from: product, never: []string{"/devstack"},
-		why:    "test servers do not belong in a service",
-		breaks: pkg{path: "/rpc", deps: []string{"/sdk", "/devstack"}},
+		name: "product packages never import devstack", packages: productPackages, forbiddenDeps: []string{"/devstack"},
+		reason:           "test servers do not belong in a service",
+		violatingExample: pkg{path: "/rpc", deps: []string{"/sdk", "/devstack"}},
 	},
 	{
-		name: "devstack knows nothing of the product but sdk", from: []string{"/devstack"}, only: []string{"/sdk"},
-		why:    "a server that shares code with its client agrees with its bugs",
-		breaks: pkg{path: "/devstack", deps: []string{"/registry"}},
+		name: "devstack knows nothing of the product but sdk", packages: []string{"/devstack"}, allowedDeps: []string{"/sdk"},
+		reason:           "a server that shares code with its client agrees with its bugs",
+		violatingExample: pkg{path: "/devstack", deps: []string{"/registry"}},
 	},
 	{
-		name: "product packages never import the tests' helpers", from: append([]string{"/cmd"}, product...), never: []string{"/internal/test"},
-		why:    "internal holds what ships, and internal/test what does not",
-		breaks: pkg{path: "/control/store", deps: []string{"/internal/test/sim"}},
+		name: "product packages never import the tests' helpers", packages: append([]string{"/cmd"}, productPackages...), forbiddenDeps: []string{"/internal/test"},
+		reason:           "internal holds what ships, and internal/test what does not",
+		violatingExample: pkg{path: "/control/store", deps: []string{"/internal/test/sim"}},
 	},
 	{
-		name: "no library imports programs", from: append([]string{"/devstack"}, product...),
-		never:  []string{"/cmd", "/examples", "/integration", "/benchmarks"},
-		why:    "they are ends, not parts",
-		breaks: pkg{path: "/control/web", deps: []string{"/cmd/bluegreen/view"}},
+		name: "no library imports programs", packages: append([]string{"/devstack"}, productPackages...),
+		forbiddenDeps:    []string{"/cmd", "/examples", "/integration", "/benchmarks"},
+		reason:           "they are ends, not parts",
+		violatingExample: pkg{path: "/control/web", deps: []string{"/cmd/bluegreen/view"}},
 	},
 	{
-		name: "sdk links no middleware", from: core,
-		never:  slices.Concat(nacosClient, dubbo, rocketmq, zookeeper, otelSDK),
-		why:    "a process that only reads the rules stays small",
-		breaks: pkg{path: "/sdk", deps: []string{"github.com/nacos-group/nacos-sdk-go/v2/vo"}},
+		name: "sdk links no middleware", packages: coreSDKPackages,
+		forbiddenDeps:    slices.Concat(nacosClientModules, dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
+		reason:           "a process that only reads the rules stays small",
+		violatingExample: pkg{path: "/sdk", deps: []string{"github.com/nacos-group/nacos-sdk-go/v2/vo"}},
 	},
 	{
-		name: "sdk/nacos links the Nacos client only", from: []string{"/sdk/nacos"},
-		never:  slices.Concat(dubbo, rocketmq, zookeeper, otelSDK),
-		why:    "control and every adapter use it",
-		breaks: pkg{path: "/sdk/nacos", deps: []string{"github.com/dubbogo/gost/log/logger"}},
+		name: "sdk/nacos links the Nacos client only", packages: []string{"/sdk/nacos"},
+		forbiddenDeps:    slices.Concat(dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
+		reason:           "control and every adapter use it",
+		violatingExample: pkg{path: "/sdk/nacos", deps: []string{"github.com/dubbogo/gost/log/logger"}},
 	},
 	{
-		name: "tracing links the OpenTelemetry API and no middleware", from: []string{"/tracing"},
-		never:  slices.Concat(nacosClient, dubbo, rocketmq, zookeeper, otelSDK),
-		why:    "the application chooses its OpenTelemetry SDK",
-		breaks: pkg{path: "/tracing", deps: []string{"go.opentelemetry.io/otel/sdk/trace"}},
+		name: "tracing links the OpenTelemetry API and no middleware", packages: []string{"/tracing"},
+		forbiddenDeps:    slices.Concat(nacosClientModules, dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
+		reason:           "the application chooses its OpenTelemetry SDK",
+		violatingExample: pkg{path: "/tracing", deps: []string{"go.opentelemetry.io/otel/sdk/trace"}},
 	},
 	{
-		name: "registry, mq and job link no dubbo-go", from: []string{"/registry", "/mq", "/job"}, never: dubbo,
-		why:    "they serve programs that use another RPC framework",
-		breaks: pkg{path: "/registry", deps: []string{"dubbo.apache.org/dubbo-go/v3/common"}},
+		name: "registry, mq and job link no dubbo-go", packages: []string{"/registry", "/mq", "/job"}, forbiddenDeps: dubboModules,
+		reason:           "they serve programs that use another RPC framework",
+		violatingExample: pkg{path: "/registry", deps: []string{"dubbo.apache.org/dubbo-go/v3/common"}},
 	},
 	{
-		name: "rpc links no RocketMQ and no ZooKeeper", from: []string{"/rpc"}, never: slices.Concat(rocketmq, zookeeper),
-		why:    "a service pays for what it uses",
-		breaks: pkg{path: "/rpc", deps: []string{"github.com/dubbogo/go-zookeeper/zk"}},
+		name: "rpc links no RocketMQ and no ZooKeeper", packages: []string{"/rpc"}, forbiddenDeps: slices.Concat(rocketmqModules, zookeeperModules),
+		reason:           "a service pays for what it uses",
+		violatingExample: pkg{path: "/rpc", deps: []string{"github.com/dubbogo/go-zookeeper/zk"}},
 	},
 	{
-		name: "only the adapter of a logger links it", from: []string{"/tracing$", "/tracing/errlog$"},
-		never:  []string{"go.uber.org/zap", "github.com/sirupsen/logrus"},
-		why:    "a service links the logger that it uses",
-		breaks: pkg{path: "/tracing/errlog", deps: []string{"go.uber.org/zap"}},
+		name: "only the adapter of a logger links it", packages: []string{"/tracing$", "/tracing/errlog$"},
+		forbiddenDeps:    []string{"go.uber.org/zap", "github.com/sirupsen/logrus"},
+		reason:           "a service links the logger that it uses",
+		violatingExample: pkg{path: "/tracing/errlog", deps: []string{"go.uber.org/zap"}},
 	},
 	{
-		name: "choosing an instance is arithmetic", from: []string{"/internal/balance"}, only: []string{},
-		never:  slices.Concat(nacosClient, dubbo, rocketmq, zookeeper, otelSDK),
-		why:    "every adapter may balance with it, and its tests run with the race detector",
-		breaks: pkg{path: "/internal/balance", deps: []string{"/rpc"}},
+		name: "choosing an instance is arithmetic", packages: []string{"/internal/balance"}, allowedDeps: []string{},
+		forbiddenDeps:    slices.Concat(nacosClientModules, dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
+		reason:           "every adapter may balance with it, and its tests run with the race detector",
+		violatingExample: pkg{path: "/internal/balance", deps: []string{"/rpc"}},
 	},
 	{
-		name: "reading input knows nothing of ours", from: []string{"/internal/input"}, only: []string{},
-		never:  slices.Concat(nacosClient, dubbo, rocketmq, zookeeper, otelSDK),
-		why:    "every package reads its input with it",
-		breaks: pkg{path: "/internal/input/fields", deps: []string{"/sdk"}},
+		name: "reading input knows nothing of ours", packages: []string{"/internal/input"}, allowedDeps: []string{},
+		forbiddenDeps:    slices.Concat(nacosClientModules, dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
+		reason:           "every package reads its input with it",
+		violatingExample: pkg{path: "/internal/input/fields", deps: []string{"/sdk"}},
 	},
 	{
-		name: "only the command reads workbooks", from: append([]string{"/devstack"}, product...), never: []string{"github.com/xuri/excelize"},
-		why:    "no service reads a spreadsheet",
-		breaks: pkg{path: "/control/web", deps: []string{"/internal/input/ids", "github.com/xuri/excelize/v2"}},
+		name: "only the command reads workbooks", packages: append([]string{"/devstack"}, productPackages...), forbiddenDeps: []string{"github.com/xuri/excelize"},
+		reason:           "no service reads a spreadsheet",
+		violatingExample: pkg{path: "/control/web", deps: []string{"/internal/input/ids", "github.com/xuri/excelize/v2"}},
 	},
 	{
-		name: "control links no dubbo-go and no RocketMQ", from: []string{"/control"}, never: slices.Concat(dubbo, rocketmq),
-		why:    "the command starts in milliseconds",
-		breaks: pkg{path: "/control/store", deps: []string{"github.com/apache/rocketmq-client-go/v2"}},
+		name: "control links no dubbo-go and no RocketMQ", packages: []string{"/control"}, forbiddenDeps: slices.Concat(dubboModules, rocketmqModules),
+		reason:           "the command starts in milliseconds",
+		violatingExample: pkg{path: "/control/store", deps: []string{"github.com/apache/rocketmq-client-go/v2"}},
 	},
 	{
-		name: "product packages do not import testing", from: product, never: []string{"testing"}, direct: true,
-		why:    "it registers flags in the service's binary",
-		breaks: pkg{path: "/sdk", imports: []string{"testing"}},
+		name: "product packages do not import testing", packages: productPackages, forbiddenDeps: []string{"testing"}, checksOnlyDirectImports: true,
+		reason:           "it registers flags in the service's binary",
+		violatingExample: pkg{path: "/sdk", imports: []string{"testing"}},
 	},
 	{
-		name: "libraries log with slog", from: append([]string{"/devstack"}, product...), never: []string{"log"}, direct: true,
-		why:    "one logger, the application's",
-		breaks: pkg{path: "/rpc", imports: []string{"log"}},
+		name: "libraries log with slog", packages: append([]string{"/devstack"}, productPackages...), forbiddenDeps: []string{"log"}, checksOnlyDirectImports: true,
+		reason:           "one logger, the application's",
+		violatingExample: pkg{path: "/rpc", imports: []string{"log"}},
 	},
 }
 
-// check returns the dependencies of p that violate the rule.
-func (r *rule) check(p pkg) (bad []string) {
-	if !within(p.path, r.from) || within(p.path, r.except) {
+// findViolations returns the dependencies of p that violate the rule.
+func (r *importRule) findViolations(p pkg) (bad []string) {
+	if !isUnderAnyRoot(p.path, r.packages) || isUnderAnyRoot(p.path, r.exemptPackages) {
 		return nil
 	}
 	links := p.deps
-	if r.direct {
+	if r.checksOnlyDirectImports {
 		links = p.imports
 	}
 	for _, d := range links {
-		if r.forbids(d) {
+		if r.forbidsImport(d) {
 			bad = append(bad, d)
 		}
-		if r.only != nil && strings.HasPrefix(d, "/") && !r.allows(d) {
+		if r.allowedDeps != nil && strings.HasPrefix(d, "/") && !r.allowsImport(d) {
 			bad = append(bad, d)
 		}
 	}
 	return bad
 }
 
-func (r *rule) forbids(d string) bool {
-	if r.direct { // "log" does not include "log/slog"
-		return slices.Contains(r.never, d)
+func (r *importRule) forbidsImport(d string) bool {
+	if r.checksOnlyDirectImports { // "log" does not include "log/slog"
+		return slices.Contains(r.forbiddenDeps, d)
 	}
-	return within(d, r.never)
+	return isUnderAnyRoot(d, r.forbiddenDeps)
 }
 
-func (r *rule) allows(d string) bool {
-	if within(d, []string{"/internal"}) {
+func (r *importRule) allowsImport(d string) bool {
+	if isUnderAnyRoot(d, []string{"/internal"}) {
 		return true
 	}
-	if within(d, r.from) {
+	if isUnderAnyRoot(d, r.packages) {
 		return true
 	}
-	return within(d, r.only)
+	return isUnderAnyRoot(d, r.allowedDeps)
 }
 
-func TestArrows(t *testing.T) {
-	pkgs := graph(t)
-	for _, r := range rules {
+func TestPackagesFollowImportRules(t *testing.T) {
+	pkgs := loadImportGraph(t)
+	for _, r := range importRules {
 		t.Run(r.name, func(t *testing.T) {
 			seen := false
 			for _, p := range pkgs {
-				seen = seen || within(p.path, r.from)
-				for _, d := range r.check(p) {
-					t.Errorf("%s links %s: %s", strings.TrimPrefix(p.path, "/"), strings.TrimPrefix(d, "/"), r.why)
+				seen = seen || isUnderAnyRoot(p.path, r.packages)
+				for _, d := range r.findViolations(p) {
+					t.Errorf("%s links %s: %s", strings.TrimPrefix(p.path, "/"), strings.TrimPrefix(d, "/"), r.reason)
 				}
 			}
 			if !seen {
-				t.Errorf("no package in %v", r.from)
+				t.Errorf("no package in %v", r.packages)
 			}
 		})
 	}
 }
 
-func TestEachRuleCanFail(t *testing.T) {
+func TestEachRuleRejectsItsViolatingExample(t *testing.T) {
 	names := map[string]bool{}
-	for _, r := range rules {
+	for _, r := range importRules {
 		if names[r.name] {
 			t.Errorf("two rules are named %q", r.name)
 		}
 		names[r.name] = true
-		if len(r.check(r.breaks)) == 0 {
-			t.Errorf("%s: lets %+v pass", r.name, r.breaks)
+		if len(r.findViolations(r.violatingExample)) == 0 {
+			t.Errorf("%s: lets %+v pass", r.name, r.violatingExample)
 		}
 	}
 }
 
-func TestRulesAllow(t *testing.T) {
+func TestRulesAcceptAllowedImports(t *testing.T) {
 	tests := []struct {
 		name string
 		p    pkg
@@ -318,8 +318,8 @@ func TestRulesAllow(t *testing.T) {
 		{"devstack in tests", pkg{path: "/devstack", imports: []string{"testing"}}},
 	}
 	for _, tt := range tests {
-		for _, r := range rules {
-			if bad := r.check(tt.p); len(bad) != 0 {
+		for _, r := range importRules {
+			if bad := r.findViolations(tt.p); len(bad) != 0 {
 				t.Errorf("%s: rule %q refuses %v", tt.name, r.name, bad)
 			}
 		}
@@ -328,10 +328,10 @@ func TestRulesAllow(t *testing.T) {
 
 // TestEveryPackageHasARule fails if there is a top-level directory without a rule.
 func TestEveryPackageHasARule(t *testing.T) {
-	known := append([]string{"/devstack", "/cmd", "/examples", "/internal", "/sdk/nacos"}, slices.Concat(core, product)...)
+	known := append([]string{"/devstack", "/cmd", "/examples", "/internal", "/sdk/nacos"}, slices.Concat(coreSDKPackages, productPackages)...)
 	known = slices.DeleteFunc(known, func(root string) bool { return root == "/sdk" }) // its packages have different rules
-	for _, p := range graph(t) {
-		if strings.HasPrefix(p.path, "/") && !within(p.path, known) {
+	for _, p := range loadImportGraph(t) {
+		if strings.HasPrefix(p.path, "/") && !isUnderAnyRoot(p.path, known) {
 			t.Errorf("package %s has no rule: add it here and its line to ARCHITECTURE.md", p.path)
 		}
 	}

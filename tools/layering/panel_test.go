@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-const panelInternals = "/control/web/internal/"
+const panelInternalPrefix = "/control/web/internal/"
 
-// panelImports lists the internal packages of the panel, each with those of them that it may import.
-var panelImports = map[string][]string{
+// allowedPanelImports lists the internal packages of the panel, each with those of them that it may import.
+var allowedPanelImports = map[string][]string{
 	"auth": {}, "i18n": {}, "live": {}, "manual": {},
 	"state":   {"manual"},
 	"render":  {"state", "manual", "live", "i18n", "auth"},
@@ -20,25 +20,25 @@ var panelImports = map[string][]string{
 	"actions": {"pages", "render", "state", "manual", "auth"},
 }
 
-func TestPanelPackagesImportOnlyLowerOnes(t *testing.T) {
+func TestPanelPackagesImportOnlyLowerLayers(t *testing.T) {
 	found := 0
-	for _, p := range graph(t) {
-		name, isInternal := strings.CutPrefix(p.path, panelInternals)
+	for _, p := range loadImportGraph(t) {
+		name, isInternal := strings.CutPrefix(p.path, panelInternalPrefix)
 		if !isInternal {
 			continue
 		}
 		found++
-		allowed, isListed := panelImports[name]
+		allowed, isListed := allowedPanelImports[name]
 		if !isListed {
 			t.Errorf("package %s has no rule: add it here and to ARCHITECTURE.md", p.path)
 		}
 		for _, path := range p.imports {
-			if imported, ok := strings.CutPrefix(path, panelInternals); ok && !slices.Contains(allowed, imported) {
+			if imported, ok := strings.CutPrefix(path, panelInternalPrefix); ok && !slices.Contains(allowed, imported) {
 				t.Errorf("%s imports %s, want only %q", name, imported, allowed)
 			}
 		}
 	}
-	if found != len(panelImports) {
-		t.Errorf("got %d internal packages of the panel, want %d", found, len(panelImports))
+	if found != len(allowedPanelImports) {
+		t.Errorf("got %d internal packages of the panel, want %d", found, len(allowedPanelImports))
 	}
 }

@@ -11,14 +11,14 @@ import (
 	"testing"
 )
 
-// privateFolders lists, for each library, the one folder that may use its private parts.
-var privateFolders = []string{"internal/nacos/private", "rpc/internal/private", "mq/rmq/internal/workaround"}
+// foldersWithPrivateAccess lists, for each library, the one folder that may use its private parts.
+var foldersWithPrivateAccess = []string{"internal/nacos/private", "rpc/internal/private", "mq/rmq/internal/workaround"}
 
 // systemCallFile needs unsafe only to pass a pointer to the operating system.
 const systemCallFile = "terminal_unix.go"
 
-// privateAccess returns the means by which a file can reach unexported parts of other packages.
-func privateAccess(file *ast.File) (found []string) {
+// findPrivateAccess returns the means by which a file can reach unexported parts of other packages.
+func findPrivateAccess(file *ast.File) (found []string) {
 	ast.Inspect(file, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.ImportSpec:
@@ -42,7 +42,7 @@ func TestPrivatePartsOfLibrariesAreUsedOnlyInTheirFolders(t *testing.T) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && path != root && (strings.HasPrefix(d.Name(), ".") || slices.Contains(privateFolders, name)):
+		case d.IsDir() && path != root && (strings.HasPrefix(d.Name(), ".") || slices.Contains(foldersWithPrivateAccess, name)):
 			return fs.SkipDir
 		case !strings.HasSuffix(name, ".go") || d.Name() == systemCallFile:
 			return nil
@@ -51,8 +51,8 @@ func TestPrivatePartsOfLibrariesAreUsedOnlyInTheirFolders(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		for _, means := range privateAccess(file) {
-			t.Errorf("%s uses %s: move that code to one of %v, and list it in docs/compatibility.md", name, means, privateFolders)
+		for _, means := range findPrivateAccess(file) {
+			t.Errorf("%s uses %s: move that code to one of %v, and list it in docs/compatibility.md", name, means, foldersWithPrivateAccess)
 		}
 		return nil
 	})
@@ -71,7 +71,7 @@ func TestPrivateAccessIsDetected(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := privateAccess(file); len(got) != want {
+		if got := findPrivateAccess(file); len(got) != want {
 			t.Errorf("%s: got %q, want %d findings", source, got, want)
 		}
 	}

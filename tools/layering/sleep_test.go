@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-// realClockMark begins the comment that allows a sleep on the real clock, on its line or the line
+// realClockCommentPrefix begins the comment that allows a sleep on the real clock, on its line or the line
 // above. It is for real servers and processes, such as an outage that must last for some time.
-const realClockMark = "// real clock: "
+const realClockCommentPrefix = "// real clock: "
 
 // TestTestsDoNotSleep finds tests that sleep on the real clock, directly or through a helper in their
 // package. A test that calls synctest.Test may sleep, because that advances its fake time.
@@ -47,17 +47,17 @@ func TestTestsDoNotSleep(t *testing.T) {
 		for pos, test := range findRealSleeps(fset, files) {
 			p := fset.Position(pos)
 			t.Errorf("%s:%d: %s sleeps on the real clock: use testing/synctest or internal/test/eventually; if a real server needs the time, say why after %q",
-				strings.TrimPrefix(filepath.ToSlash(p.Filename), root+"/"), p.Line, test, realClockMark)
+				strings.TrimPrefix(filepath.ToSlash(p.Filename), root+"/"), p.Line, test, realClockCommentPrefix)
 		}
 	}
 }
 
 // declaration is a function, type or variable at the top level of a test file.
 type declaration struct {
-	isTest       bool
-	usesFakeTime bool
-	sleeps       []token.Pos
-	uses         []types.Object
+	isTest         bool
+	usesFakeTime   bool
+	sleepPositions []token.Pos
+	usedObjects    []types.Object
 }
 
 // findRealSleeps returns each sleep that a test without fake time can reach, with the name of that
@@ -69,12 +69,12 @@ func findRealSleeps(fset *token.FileSet, files []*ast.File) map[token.Pos]string
 		if !d.isTest {
 			continue
 		}
-		reached := reachableFrom(d, declarations)
+		reached := reachableDeclarations(d, declarations)
 		if slices.ContainsFunc(reached, func(d *declaration) bool { return d.usesFakeTime }) {
 			continue
 		}
 		for _, helper := range reached {
-			for _, pos := range helper.sleeps {
+			for _, pos := range helper.sleepPositions {
 				found[pos] = max(found[pos], object.Name())
 			}
 		}
@@ -82,11 +82,11 @@ func findRealSleeps(fset *token.FileSet, files []*ast.File) map[token.Pos]string
 	return found
 }
 
-// reachableFrom returns start and all declarations that it uses, directly or indirectly.
-func reachableFrom(start *declaration, all map[types.Object]*declaration) []*declaration {
+// reachableDeclarations returns start and all declarations that it uses, directly or indirectly.
+func reachableDeclarations(start *declaration, all map[types.Object]*declaration) []*declaration {
 	reached := []*declaration{start}
 	for i := 0; i < len(reached); i++ {
-		for _, object := range reached[i].uses {
+		for _, object := range reached[i].usedObjects {
 			if d := all[object]; d != nil && !slices.Contains(reached, d) {
 				reached = append(reached, d)
 			}
@@ -102,10 +102,10 @@ func readDeclarations(fset *token.FileSet, files []*ast.File) map[types.Object]*
 	_, _ = (&types.Config{Error: func(error) {}}).Check("p", fset, files, info)
 	all := map[types.Object]*declaration{}
 	for _, file := range files {
-		allowed := allowedLines(fset, file)
+		allowed := linesWithAllowedSleep(fset, file)
 		add := func(name *ast.Ident, node ast.Node) *declaration {
 			d := readDeclaration(node, info)
-			d.sleeps = slices.DeleteFunc(d.sleeps, func(pos token.Pos) bool { return allowed[fset.Position(pos).Line] })
+			d.sleepPositions = slices.DeleteFunc(d.sleepPositions, func(pos token.Pos) bool { return allowed[fset.Position(pos).Line] })
 			all[info.Defs[name]] = d
 			return d
 		}
@@ -138,7 +138,7 @@ func addExportedMethods(all map[types.Object]*declaration) {
 			if named, ok := name.Type().(*types.Named); ok {
 				for method := range named.Methods() {
 					if method.Exported() {
-						d.uses = append(d.uses, method)
+						d.usedObjects = append(d.usedObjects, method)
 					}
 				}
 			}
@@ -146,11 +146,11 @@ func addExportedMethods(all map[types.Object]*declaration) {
 	}
 }
 
-// allowedLines returns the numbers of the lines on which a comment allows a sleep.
-func allowedLines(fset *token.FileSet, file *ast.File) map[int]bool {
+// linesWithAllowedSleep returns the numbers of the lines on which a comment allows a sleep.
+func linesWithAllowedSleep(fset *token.FileSet, file *ast.File) map[int]bool {
 	allowed := map[int]bool{}
 	for _, group := range file.Comments {
-		if strings.HasPrefix(group.List[0].Text, realClockMark) {
+		if strings.HasPrefix(group.List[0].Text, realClockCommentPrefix) {
 			last := fset.Position(group.End()).Line
 			allowed[last], allowed[last+1] = true, true
 		}
@@ -164,7 +164,7 @@ func readDeclaration(node ast.Node, info *types.Info) *declaration {
 	ast.Inspect(node, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.Ident:
-			d.uses = append(d.uses, info.Uses[n])
+			d.usedObjects = append(d.usedObjects, info.Uses[n])
 		case *ast.SelectStmt:
 			for _, clause := range n.Body.List {
 				if receive, ok := clause.(*ast.CommClause).Comm.(*ast.ExprStmt); ok && len(n.Body.List) > 1 {
@@ -173,12 +173,12 @@ func readDeclaration(node ast.Node, info *types.Info) *declaration {
 			}
 		case *ast.UnaryExpr:
 			if call, ok := n.X.(*ast.CallExpr); ok && n.Op == token.ARROW && isSelector(call.Fun, "time", "After") && !deadlines[n] {
-				d.sleeps = append(d.sleeps, n.Pos())
+				d.sleepPositions = append(d.sleepPositions, n.Pos())
 			}
 		case *ast.SelectorExpr:
 			d.usesFakeTime = d.usesFakeTime || isSelector(n, "synctest", "Test")
 			if isSelector(n, "time", "Sleep") {
-				d.sleeps = append(d.sleeps, n.Pos())
+				d.sleepPositions = append(d.sleepPositions, n.Pos())
 			}
 		}
 		return true
@@ -213,7 +213,7 @@ func TestFindRealSleeps(t *testing.T) {
 		{"helper of both kinds of tests", inFakeTime + "func TestA() { wait() }", 1},
 		{"method", "type s struct{}\nfunc (s) wait() { time.Sleep(1) }\nfunc TestA() { s{}.wait() }", 1},
 		{"method behind an interface", "type s struct{}\nfunc (s) Read() { time.Sleep(1) }\nfunc TestA() { io.ReadAll(s{}) }", 1},
-		{"with a reason", "func TestA() {\ntime.Sleep(1) " + realClockMark + "the outage\n\ntime.Sleep(1)\n}", 1},
+		{"with a reason", "func TestA() {\ntime.Sleep(1) " + realClockCommentPrefix + "the outage\n\ntime.Sleep(1)\n}", 1},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

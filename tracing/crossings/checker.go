@@ -26,7 +26,7 @@ func (f optionFunc) apply(c *Checker) { f(c) }
 
 // WithAllowed sets the reasons that are allowed; the default is [Allowed].
 func WithAllowed(reasons ...sdk.Reason) Option {
-	return optionFunc(func(c *Checker) { c.allow = reasons })
+	return optionFunc(func(c *Checker) { c.allowedReasons = reasons })
 }
 
 // DefaultWindow is the default for [WithWindow].
@@ -35,30 +35,32 @@ const DefaultWindow = 500_000
 // WithWindow sets the maximum number of spans that the checker keeps while it waits for more
 // spans of their traces. Beyond it, the traces that have waited longest for a new span are
 // checked first. A trace with more spans than half of the window is checked in parts.
-func WithWindow(spans int) Option { return optionFunc(func(c *Checker) { c.window = max(1, spans) }) }
+func WithWindow(spans int) Option {
+	return optionFunc(func(c *Checker) { c.maxBufferedSpans = max(1, spans) })
+}
 
 // WithFound sets a function that is called for each crossing when its trace is checked.
 func WithFound(f func(Crossing)) Option { return optionFunc(func(c *Checker) { c.onCrossing = f }) }
 
 // Checker groups spans by trace and checks the traces. It is not safe for concurrent use.
 type Checker struct {
-	allow      []sdk.Reason
-	window     int
-	onCrossing func(Crossing)
+	allowedReasons   []sdk.Reason
+	maxBufferedSpans int
+	onCrossing       func(Crossing)
 
-	traces          map[TraceID]*list.Element
-	order           list.List // of *held, sorted by the time of the last span, oldest first
-	spanCount       int
-	recentlyChecked [2]map[TraceID]struct{} // traces checked recently: the newer half and the older half
-	summary         Summary
-	counts          map[Count]int // the key has Count 0
+	traces                map[TraceID]*list.Element
+	tracesByLastSpan      list.List // of *pendingTrace, sorted by the time of the last span, oldest first
+	spanCount             int
+	recentlyCheckedTraces [2]map[TraceID]struct{} // traces checked recently: the newer half and the older half
+	summary               Summary
+	counts                map[Count]int // the key has Count 0
 }
 
 // pendingTrace is a trace that has not been checked yet.
 type pendingTrace struct {
-	id    TraceID
-	last  time.Time
-	nodes []spanNode
+	id         TraceID
+	lastSpanAt time.Time
+	nodes      []spanNode
 }
 
 // Summary contains the counts of a [Checker].
@@ -80,8 +82,8 @@ type Count struct {
 
 // New returns a checker.
 func New(opts ...Option) *Checker {
-	c := &Checker{allow: allowedReasons, window: DefaultWindow, onCrossing: func(Crossing) {}, traces: map[TraceID]*list.Element{}, counts: map[Count]int{}}
-	c.recentlyChecked[0] = map[TraceID]struct{}{}
+	c := &Checker{allowedReasons: allowedReasons, maxBufferedSpans: DefaultWindow, onCrossing: func(Crossing) {}, traces: map[TraceID]*list.Element{}, counts: map[Count]int{}}
+	c.recentlyCheckedTraces[0] = map[TraceID]struct{}{}
 	for _, o := range opts {
 		o.apply(c)
 	}
@@ -94,27 +96,27 @@ func (c *Checker) Add(s Span, at time.Time) {
 	e := c.traces[s.Trace]
 	if e == nil {
 		c.countSplitTrace(s.Trace)
-		e = c.order.PushBack(&pendingTrace{id: s.Trace})
+		e = c.tracesByLastSpan.PushBack(&pendingTrace{id: s.Trace})
 		c.traces[s.Trace] = e
 	} else {
-		c.order.MoveToBack(e)
+		c.tracesByLastSpan.MoveToBack(e)
 	}
 	h, _ := e.Value.(*pendingTrace)
-	h.last = at
+	h.lastSpanAt = at
 	s = s.truncated()
 	h.nodes = append(h.nodes, newSpanNode(&s))
 	c.spanCount++
-	if len(h.nodes) > c.window/2 { // an endless trace must leave room for the others
+	if len(h.nodes) > c.maxBufferedSpans/2 { // an endless trace must leave room for the others
 		c.checkTrace(e)
 	}
-	for c.spanCount > c.window {
-		c.checkTrace(c.order.Front())
+	for c.spanCount > c.maxBufferedSpans {
+		c.checkTrace(c.tracesByLastSpan.Front())
 	}
 }
 
 // countSplitTrace counts a trace that was already checked, because another span has arrived.
 func (c *Checker) countSplitTrace(id TraceID) {
-	for _, gone := range c.recentlyChecked {
+	for _, gone := range c.recentlyCheckedTraces {
 		if _, was := gone[id]; was {
 			c.summary.Split++
 			return
@@ -123,16 +125,16 @@ func (c *Checker) countSplitTrace(id TraceID) {
 }
 
 func (c *Checker) checkTrace(e *list.Element) {
-	h, _ := c.order.Remove(e).(*pendingTrace)
+	h, _ := c.tracesByLastSpan.Remove(e).(*pendingTrace)
 	delete(c.traces, h.id)
-	if len(c.recentlyChecked[0]) > c.window/8 {
-		c.recentlyChecked = [2]map[TraceID]struct{}{{}, c.recentlyChecked[0]}
+	if len(c.recentlyCheckedTraces[0]) > c.maxBufferedSpans/8 {
+		c.recentlyCheckedTraces = [2]map[TraceID]struct{}{{}, c.recentlyCheckedTraces[0]}
 	}
-	c.recentlyChecked[0][h.id] = struct{}{}
+	c.recentlyCheckedTraces[0][h.id] = struct{}{}
 	c.spanCount -= len(h.nodes)
 	c.summary.Traces++
 	marked := findCrossings(h.id, h.nodes, func(x Crossing) {
-		x.Allowed = slices.Contains(c.allow, x.Reason)
+		x.Allowed = slices.Contains(c.allowedReasons, x.Reason)
 		c.count(Count{Channel: x.Channel, Reason: x.Reason, Allowed: x.Allowed})
 		c.onCrossing(x)
 	})
@@ -141,12 +143,12 @@ func (c *Checker) checkTrace(e *list.Element) {
 	}
 }
 
-// maxCounts limits the number of counts, because the names of channels and reasons come from
+// maxCrossingKinds limits the number of counts, because the names of channels and reasons come from
 // spans.
-const maxCounts = 1000
+const maxCrossingKinds = 1000
 
 func (c *Checker) count(k Count) {
-	if _, known := c.counts[k]; !known && len(c.counts) >= maxCounts {
+	if _, known := c.counts[k]; !known && len(c.counts) >= maxCrossingKinds {
 		k.Channel, k.Reason = "(others)", Unexplained
 	}
 	c.counts[k]++
@@ -154,8 +156,8 @@ func (c *Checker) count(k Count) {
 
 // Settle checks the traces that received their last span before the given time.
 func (c *Checker) Settle(before time.Time) {
-	for e := c.order.Front(); e != nil; e = c.order.Front() {
-		if h, _ := e.Value.(*pendingTrace); !h.last.Before(before) {
+	for e := c.tracesByLastSpan.Front(); e != nil; e = c.tracesByLastSpan.Front() {
+		if h, _ := e.Value.(*pendingTrace); !h.lastSpanAt.Before(before) {
 			return
 		}
 		c.checkTrace(e)
@@ -164,8 +166,8 @@ func (c *Checker) Settle(before time.Time) {
 
 // End checks all remaining traces.
 func (c *Checker) End() {
-	for c.order.Len() > 0 {
-		c.checkTrace(c.order.Front())
+	for c.tracesByLastSpan.Len() > 0 {
+		c.checkTrace(c.tracesByLastSpan.Front())
 	}
 }
 

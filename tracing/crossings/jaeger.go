@@ -45,11 +45,11 @@ func (d *decoder) readJaegerTrace() error {
 	err := d.readFields(func(name string) error {
 		switch name {
 		case "processes":
-			return d.in.Decode(&processes)
+			return d.input.Decode(&processes)
 		case "spans":
-			return d.in.List(func() error {
+			return d.input.List(func() error {
 				var from jaegerSpan
-				if err := d.in.Decode(&from); err != nil {
+				if err := d.input.Decode(&from); err != nil {
 					return err
 				}
 				s, err := from.toSpan()
@@ -59,7 +59,7 @@ func (d *decoder) readJaegerTrace() error {
 				return err
 			})
 		}
-		return d.in.Skip()
+		return d.input.Skip()
 	})
 	if err != nil {
 		return err

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// readAhead is the size of the reader's buffer.
-	readAhead = 64 << 10
+	// readBufferSize is the size of the reader's buffer.
+	readBufferSize = 64 << 10
 	// maxSpanSize is the maximum size of a span or a resource, in bytes.
 	maxSpanSize = 4 << 20
 	// maxSpansWithoutService is the maximum number of spans that wait for the name of their service, which may
@@ -38,7 +38,7 @@ const (
 // If the input is truncated, for example because its writer was killed, Read reads it up to the
 // end; the error then wraps [io.ErrUnexpectedEOF].
 func Read(r io.Reader, each func(Span)) error {
-	in := bufio.NewReaderSize(r, readAhead)
+	in := bufio.NewReaderSize(r, readBufferSize)
 	magic, err := in.Peek(8)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
@@ -52,9 +52,9 @@ func Read(r io.Reader, each func(Span)) error {
 		return readJSON(zipped, each)
 	case bytes.HasPrefix(magic, zstdMagic):
 		return readZstd(in, each)
-	case len(magic) == 8 && bytes.Equal(magic[lengthSize:], zstdMagic):
-		return readZstd(&recordReader{in: in}, each)
-	case len(magic) > lengthSize && magic[0] == 0 && magic[lengthSize] == resourceSpansTag:
+	case len(magic) == 8 && bytes.Equal(magic[lengthPrefixBytes:], zstdMagic):
+		return readZstd(&recordReader{input: in}, each)
+	case len(magic) > lengthPrefixBytes && magic[0] == 0 && magic[lengthPrefixBytes] == resourceSpansTag:
 		return ErrProtobuf
 	}
 	return readJSON(in, each)
@@ -65,20 +65,20 @@ func readJSON(r io.Reader, each func(Span)) error {
 	if mark, _ := ahead.Peek(3); string(mark) == "\ufeff" {
 		_, _ = ahead.Discard(len(mark)) // cannot fail after Peek
 	}
-	d := &decoder{in: jsonstream.New(ahead, maxSpanSize), onSpan: each}
+	d := &decoder{input: jsonstream.New(ahead, maxSpanSize), onSpan: each}
 	var err error
 	for err == nil {
-		if d.in.Next() == '[' {
-			err = d.in.List(d.readObject)
+		if d.input.Next() == '[' {
+			err = d.input.List(d.readObject)
 		} else {
 			err = d.readObject()
 		}
 	}
 	switch {
 	case errors.Is(err, jsonstream.ErrTooLarge):
-		return fmt.Errorf("object %d: a span or another value is %w", d.objects+1, err)
+		return fmt.Errorf("object %d: a span or other JSON value is %w; shorten its attributes or remove it from the file", d.objectCount+1, err)
 	case !errors.Is(err, io.EOF):
-		return fmt.Errorf("object %d: %w", d.objects+1, err)
+		return fmt.Errorf("object %d: %w", d.objectCount+1, err)
 	case d.hasKnownFormat:
 		return nil
 	}
@@ -90,16 +90,16 @@ var ErrNoSpans = errors.New("unknown trace format: want OTLP JSON, or a trace as
 
 // decoder reads spans from JSON.
 type decoder struct {
-	in             *jsonstream.Decoder
+	input          *jsonstream.Decoder
 	onSpan         func(Span)
-	objects        int   // number of objects that were read completely
+	objectCount    int   // number of objects that were read completely
 	hasKnownFormat bool  // an object had a supported format
 	formatError    error // why the first object in an unknown format has no spans
 }
 
 // readFields calls read for each field of the next object, with its name in lower case.
 func (d *decoder) readFields(read func(name string) error) error {
-	return d.in.Object(func(key string) error { return read(strings.ToLower(key)) })
+	return d.input.Object(func(key string) error { return read(strings.ToLower(key)) })
 }
 
 // readObject reads an object that may contain spans.
@@ -111,7 +111,7 @@ func (d *decoder) readObject() error {
 			return d.readFields(d.readOTLPField)
 		case "data": // Jaeger's API
 			isKnown = true
-			return d.in.List(d.readJaegerTrace)
+			return d.input.List(d.readJaegerTrace)
 		case "resourcespans", "resourcelogs", "resourcemetrics", "resourceprofiles":
 			isKnown = true
 		case "localendpoint":
@@ -122,7 +122,7 @@ func (d *decoder) readObject() error {
 	if err != nil {
 		return err
 	}
-	if d.objects++; isZipkin {
+	if d.objectCount++; isZipkin {
 		d.formatError = cmp.Or(d.formatError, fmt.Errorf("%w: this is Zipkin's format", ErrNoSpans))
 	} else if !isKnown {
 		d.formatError = cmp.Or(d.formatError, ErrNoSpans)
@@ -133,12 +133,12 @@ func (d *decoder) readObject() error {
 // readOTLPField reads a field of OTLP's ExportTraceServiceRequest or of Tempo's response.
 func (d *decoder) readOTLPField(name string) error {
 	if name == "resourcespans" || name == "batches" {
-		return d.in.List(d.readResourceSpans)
+		return d.input.List(d.readResourceSpans)
 	}
-	return d.in.Skip()
+	return d.input.Skip()
 }
 
-var errSpansWithoutService = fmt.Errorf("more than the limit of %d spans come before the name of their service: split the file", maxSpansWithoutService)
+var errSpansWithoutService = fmt.Errorf("too many spans precede their service name (limit %d): split the file", maxSpansWithoutService)
 
 // readResourceSpans reads the spans of one service.
 func (d *decoder) readResourceSpans() error {
@@ -157,7 +157,7 @@ func (d *decoder) readResourceSpans() error {
 	}
 	next := func() error {
 		var from otlpSpan
-		if err := d.in.Decode(&from); err != nil {
+		if err := d.input.Decode(&from); err != nil {
 			return err
 		}
 		s, err := from.toSpan()
@@ -174,15 +174,15 @@ func (d *decoder) readResourceSpans() error {
 	err := d.readFields(func(name string) error {
 		switch name {
 		case "resource":
-			if err := d.in.Decode(&resource); err != nil || resource == nil {
+			if err := d.input.Decode(&resource); err != nil || resource == nil {
 				return err
 			}
 			service = resource.Attributes.get(ServiceName)
 			return nil
 		case "scopespans", "instrumentationlibraryspans": // the name before OTLP 0.15, and in older versions of Tempo
-			return d.in.List(func() error { return d.readScopeSpans(next) })
+			return d.input.List(func() error { return d.readScopeSpans(next) })
 		}
-		return d.in.Skip()
+		return d.input.Skip()
 	})
 	if err == nil {
 		flush()
@@ -194,9 +194,9 @@ func (d *decoder) readResourceSpans() error {
 func (d *decoder) readScopeSpans(next func() error) error {
 	return d.readFields(func(name string) error {
 		if name == "spans" {
-			return d.in.List(next)
+			return d.input.List(next)
 		}
-		return d.in.Skip()
+		return d.input.Skip()
 	})
 }
 

@@ -33,8 +33,8 @@ func read(t *testing.T, in io.Reader) (spans []Span, err error) {
 	return spans, err
 }
 
-// frame compresses a text with zstd.
-func frame(text string) string {
+// zstdFrame compresses a text with zstd.
+func zstdFrame(text string) string {
 	w, err := zstd.NewWriter(nil)
 	if err != nil {
 		panic(err)
@@ -42,8 +42,8 @@ func frame(text string) string {
 	return string(w.EncodeAll([]byte(text), nil))
 }
 
-// record adds the length before the content, like the Collector's file exporter.
-func record(content string) string {
+// withLengthPrefix adds the length before the content, like the Collector's file exporter.
+func withLengthPrefix(content string) string {
 	return string(binary.BigEndian.AppendUint32(nil, uint32(len(content)))) + content
 }
 
@@ -85,11 +85,11 @@ func TestRead(t *testing.T) {
 		{"something else", `{"items":[]}`, 0, ErrNoSpans.Error()},
 		{"gzip, cut", zipped.String()[:zipped.Len()-12], 2, "unexpected EOF"},
 		{"cut", batch + batch[:500], 1, "object 2: unexpected EOF"},
-		{"zstd", frame(batch + batch), 2, ""},
-		{"the Collector's compressed records", record(frame(batch)) + record(frame(batch)), 2, ""},
-		{"compressed records, cut", record(frame(batch)) + record(frame(batch))[:100], 1, "unexpected EOF"},
-		{"a broken frame", frame(batch)[:20] + "x", 0, "unexpected EOF"},
-		{"protobuf", record("\x0a\x02\x08\x01"), 0, ErrProtobuf.Error()},
+		{"zstd", zstdFrame(batch + batch), 2, ""},
+		{"the Collector's compressed records", withLengthPrefix(zstdFrame(batch)) + withLengthPrefix(zstdFrame(batch)), 2, ""},
+		{"compressed records, cut", withLengthPrefix(zstdFrame(batch)) + withLengthPrefix(zstdFrame(batch))[:100], 1, "unexpected EOF"},
+		{"a broken frame", zstdFrame(batch)[:20] + "x", 0, "unexpected EOF"},
+		{"protobuf", withLengthPrefix("\x0a\x02\x08\x01"), 0, ErrProtobuf.Error()},
 		{"another id", strings.Replace(batch, "eee19b7ec3c1b174", "x", 1), 0, `object 1: spanId "x": want 16 hexadecimal digits`},
 		{"no JSON", "spans", 0, "object 1: invalid character 's' looking for beginning of value"},
 	} {
@@ -113,7 +113,7 @@ func TestRead(t *testing.T) {
 
 // Read passes on each span of an object before it reads the rest, and stops at a span that is too
 // large. The input has no end.
-func TestReadKeepsOneSpan(t *testing.T) {
+func TestReadBuffersOnlyOneSpan(t *testing.T) {
 	head, rest, _ := strings.Cut(batch, `"spans":[`)
 	one := strings.TrimSuffix(rest, "]}]}]}\n") + ","
 	size := 0
@@ -124,7 +124,8 @@ func TestReadKeepsOneSpan(t *testing.T) {
 		return copy(p, bytes.Repeat([]byte("x"), len(p))), nil
 	})
 	spans, err := read(t, io.MultiReader(strings.NewReader(head+`"spans":[`+one+one+`{"name":"`), endless))
-	if want := "object 1: a span or another value is larger than the limit of 4 MiB"; len(spans) != 2 || fmt.Sprint(err) != want {
+	const want = "object 1: a span or other JSON value is larger than the limit of 4 MiB; shorten its attributes or remove it from the file"
+	if len(spans) != 2 || fmt.Sprint(err) != want {
 		t.Errorf("got %d spans and %v, want 2 and %s", len(spans), err, want)
 	}
 }

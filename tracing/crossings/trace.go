@@ -63,7 +63,7 @@ func (c *Crossing) String() string {
 type spanNode struct {
 	id, parent        SpanID
 	service, name     unique.Handle[string]
-	consumer          bool
+	isConsumer        bool
 	marks             []colorMark
 	reportedCrossings []Left
 }
@@ -76,7 +76,7 @@ type colorMark struct {
 }
 
 func newSpanNode(s *Span) spanNode {
-	n := spanNode{id: s.ID, parent: s.Parent, service: unique.Make(s.Service), name: unique.Make(s.Name), consumer: s.Consumer, reportedCrossings: s.Left}
+	n := spanNode{id: s.ID, parent: s.Parent, service: unique.Make(s.Service), name: unique.Make(s.Name), isConsumer: s.Consumer, reportedCrossings: s.Left}
 	if s.Trail == "" && s.Channel == "" {
 		return n
 	}
@@ -95,7 +95,7 @@ func newSpanNode(s *Span) spanNode {
 	return n
 }
 
-func (n *spanNode) markFor(channel unique.Handle[string]) (colorMark, bool) {
+func (n *spanNode) colorMarkForChannel(channel unique.Handle[string]) (colorMark, bool) {
 	for _, m := range n.marks {
 		if m.channel == channel {
 			return m, true
@@ -106,18 +106,18 @@ func (n *spanNode) markFor(channel unique.Handle[string]) (colorMark, bool) {
 
 // traceCheck is the state while one trace is checked.
 type traceCheck struct {
-	trace         TraceID
-	nodes         []spanNode
-	byID          map[SpanID]*spanNode
-	rootByChannel map[unique.Handle[string]]*spanNode // by channel: reference for spans without a decision above them
-	stepsLeft     int                                 // remaining steps, so that spans from other systems cannot take too much time
+	trace          TraceID
+	nodes          []spanNode
+	byID           map[SpanID]*spanNode
+	rootByChannel  map[unique.Handle[string]]*spanNode // by channel: reference for spans without a decision above them
+	remainingSteps int                                 // remaining steps, so that spans from other systems cannot take too much time
 }
 
-// The number of steps from spans to their parents in one trace is limited to minSteps, and
-// stepsPerSpan more for each span.
+// The number of steps from spans to their parents in one trace is limited to baseStepBudget, and
+// stepBudgetPerSpan more for each span.
 const (
-	minSteps     = 1_000_000
-	stepsPerSpan = 100
+	baseStepBudget    = 1_000_000
+	stepBudgetPerSpan = 100
 )
 
 // findCrossings calls found for each crossing of a trace; marked is false if no span has a decision. The result
@@ -133,7 +133,7 @@ func findCrossings(trace TraceID, nodes []spanNode, found func(Crossing)) (marke
 	if !marked {
 		return false
 	}
-	j := &traceCheck{trace, slices.Clone(nodes), map[SpanID]*spanNode{}, map[unique.Handle[string]]*spanNode{}, minSteps + stepsPerSpan*len(nodes)}
+	j := &traceCheck{trace, slices.Clone(nodes), map[SpanID]*spanNode{}, map[unique.Handle[string]]*spanNode{}, baseStepBudget + stepBudgetPerSpan*len(nodes)}
 	slices.SortStableFunc(j.nodes, func(a, b spanNode) int {
 		return cmp.Or(bytes.Compare(a.id[:], b.id[:]), cmp.Compare(len(b.marks), len(a.marks)))
 	})
@@ -153,7 +153,7 @@ func findCrossings(trace TraceID, nodes []spanNode, found func(Crossing)) (marke
 				continue
 			}
 			for _, m := range n.marks {
-				if c, ok := j.crossingAt(n, m, complete); ok {
+				if c, ok := j.crossingAtSpan(n, m, complete); ok {
 					found(c)
 				}
 			}
@@ -162,9 +162,9 @@ func findCrossings(trace TraceID, nodes []spanNode, found func(Crossing)) (marke
 	return true
 }
 
-// crossingAt returns the crossing that led to a span, if there is one. If complete is true, it
+// crossingAtSpan returns the crossing that led to a span, if there is one. If complete is true, it
 // handles only spans with a known path to the root, otherwise only the other spans.
-func (j *traceCheck) crossingAt(n *spanNode, m colorMark, complete bool) (Crossing, bool) {
+func (j *traceCheck) crossingAtSpan(n *spanNode, m colorMark, complete bool) (Crossing, bool) {
 	above, whole := j.nearestColoredAncestor(n, m.channel)
 	if whole != complete {
 		return Crossing{}, false
@@ -178,7 +178,7 @@ func (j *traceCheck) crossingAt(n *spanNode, m colorMark, complete bool) (Crossi
 	if from == nil {
 		from = first
 	}
-	was, _ := from.markFor(m.channel)
+	was, _ := from.colorMarkForChannel(m.channel)
 	if was.color == m.color {
 		return Crossing{}, false
 	}
@@ -196,7 +196,7 @@ func (j *traceCheck) crossingAt(n *spanNode, m colorMark, complete bool) (Crossi
 // to that span, or otherwise to the root, is complete.
 func (j *traceCheck) nearestColoredAncestor(n *spanNode, channel unique.Handle[string]) (above *spanNode, whole bool) {
 	for range j.nodes {
-		if j.stepsLeft--; j.stepsLeft < 0 {
+		if j.remainingSteps--; j.remainingSteps < 0 {
 			break
 		}
 		if n.parent == (SpanID{}) {
@@ -205,7 +205,7 @@ func (j *traceCheck) nearestColoredAncestor(n *spanNode, channel unique.Handle[s
 		if n = j.byID[n.parent]; n == nil {
 			return nil, false
 		}
-		if _, ok := n.markFor(channel); ok {
+		if _, ok := n.colorMarkForChannel(channel); ok {
 			return n, true
 		}
 	}
@@ -215,9 +215,9 @@ func (j *traceCheck) nearestColoredAncestor(n *spanNode, channel unique.Handle[s
 // crossingReason returns why n has another colour than above: the reason that the caller reported, or
 // otherwise the one that follows from the spans in between.
 func (j *traceCheck) crossingReason(n, above *spanNode, m colorMark) sdk.Reason {
-	message, formatError, caller := n.consumer, false, n.service
-	for at, steps := j.byID[n.parent], 0; at != nil && steps < len(j.nodes) && j.stepsLeft > 0; at, steps = j.byID[at.parent], steps+1 {
-		j.stepsLeft -= 1 + len(at.reportedCrossings)
+	message, formatError, caller := n.isConsumer, false, n.service
+	for at, steps := j.byID[n.parent], 0; at != nil && steps < len(j.nodes) && j.remainingSteps > 0; at, steps = j.byID[at.parent], steps+1 {
+		j.remainingSteps -= 1 + len(at.reportedCrossings)
 		if caller == n.service {
 			caller = at.service
 		}
@@ -229,7 +229,7 @@ func (j *traceCheck) crossingReason(n, above *spanNode, m colorMark) sdk.Reason 
 		if at == above {
 			break
 		}
-		message = message || at.consumer
+		message = message || at.isConsumer
 		formatError = formatError || above != nil && at.service != above.service && at.service != n.service
 	}
 	switch source := m.source.Value(); {
@@ -252,7 +252,7 @@ const maxPathSpans = 32
 func (j *traceCheck) path(n *spanNode, channel unique.Handle[string]) []Hop {
 	var hops []Hop
 	for ; n != nil && len(hops) < maxPathSpans; n = j.byID[n.parent] {
-		m, _ := n.markFor(channel)
+		m, _ := n.colorMarkForChannel(channel)
 		hops = append(hops, Hop{n.service.Value(), n.name.Value(), m.color})
 	}
 	slices.Reverse(hops)

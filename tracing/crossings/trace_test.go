@@ -13,8 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// at returns a span of a service that used the trail for its further calls.
-func at(id, parent byte, service, trail string, source sdk.Reason) Span {
+// newSpan returns a span of a service that used the trail for its further calls.
+func newSpan(id, parent byte, service, trail string, source sdk.Reason) Span {
 	s := Span{Trace: TraceID{1}, ID: SpanID{id}, Parent: SpanID{parent}, Service: service, Name: "get", Trail: trail}
 	if source != "" {
 		s.Channel, s.Source = "checkout", source
@@ -22,12 +22,12 @@ func at(id, parent byte, service, trail string, source sdk.Reason) Span {
 	return s
 }
 
-func left(s Span, c sdk.Color, why sdk.Reason) Span {
+func withReportedCrossing(s Span, c sdk.Color, why sdk.Reason) Span {
 	s.Left = append(s.Left, Left{"checkout", c, why})
 	return s
 }
 
-func received(s Span) Span {
+func asConsumerSpan(s Span) Span {
 	s.Consumer = true
 	return s
 }
@@ -47,41 +47,41 @@ const (
 )
 
 func TestCrossings(t *testing.T) {
-	gateway := at(1, 0, "gateway", blue, sdk.ByShare)
+	gateway := newSpan(1, 0, "gateway", blue, sdk.ByShare)
 	for _, tt := range []struct {
 		name  string
 		spans []Span
 		want  string
 	}{
-		{"one colour", []Span{gateway, at(2, 1, "order", blue, sdk.Carried), at(3, 2, "payment", blue, sdk.Carried)}, "[]"},
-		{"no colours", []Span{at(1, 0, "a", "", ""), at(2, 1, "b", "", "")}, "[]"},
+		{"one colour", []Span{gateway, newSpan(2, 1, "order", blue, sdk.Carried), newSpan(3, 2, "payment", blue, sdk.Carried)}, "[]"},
+		{"no colours", []Span{newSpan(1, 0, "a", "", ""), newSpan(2, 1, "b", "", "")}, "[]"},
 		{
-			"no instance", []Span{left(gateway, sdk.Green, sdk.Corrected), at(2, 1, "order", green, sdk.Arrived), at(3, 2, "payment", green, sdk.Carried)},
+			"no instance", []Span{withReportedCrossing(gateway, sdk.Green, sdk.Corrected), newSpan(2, 1, "order", green, sdk.Arrived), newSpan(3, 2, "payment", green, sdk.Carried)},
 			"[checkout: blue → green, corrected: gateway/blue get → order/green get]",
 		},
 		{
-			"another call was corrected", []Span{left(gateway, sdk.Blue, sdk.Corrected), at(2, 1, "order", green, sdk.Arrived)},
+			"another call was corrected", []Span{withReportedCrossing(gateway, sdk.Blue, sdk.Corrected), newSpan(2, 1, "order", green, sdk.Arrived)},
 			"[checkout: blue → green, unexplained: gateway/blue get → order/green get]",
 		},
-		{"nobody says why", []Span{gateway, at(2, 1, "order", green, sdk.Arrived)}, "[checkout: blue → green, unexplained: gateway/blue get → order/green get]"},
+		{"nobody says why", []Span{gateway, newSpan(2, 1, "order", green, sdk.Arrived)}, "[checkout: blue → green, unexplained: gateway/blue get → order/green get]"},
 		{
-			"a service without the SDK between", []Span{gateway, at(2, 1, "java", "", ""), at(3, 2, "order", green, sdk.Arrived)},
+			"a service without the SDK between", []Span{gateway, newSpan(2, 1, "java", "", ""), newSpan(3, 2, "order", green, sdk.Arrived)},
 			"[checkout: blue → green, plain: gateway/blue get → java get → order/green get]",
 		},
-		{"decisions lost on the way", []Span{gateway, at(2, 1, "order", green, sdk.OwnColor)}, "[checkout: blue → green, plain: gateway/blue get → order/green get]"},
+		{"decisions lost on the way", []Span{gateway, newSpan(2, 1, "order", green, sdk.OwnColor)}, "[checkout: blue → green, plain: gateway/blue get → order/green get]"},
 		{
-			"a span of its own between", []Span{gateway, at(2, 1, "gateway", "", ""), at(3, 2, "order", green, sdk.Arrived)},
+			"a span of its own between", []Span{gateway, newSpan(2, 1, "gateway", "", ""), newSpan(3, 2, "order", green, sdk.Arrived)},
 			"[checkout: blue → green, unexplained: gateway/blue get → gateway get → order/green get]",
 		},
-		{"a message", []Span{gateway, received(at(2, 1, "stock", green, sdk.Carried))}, "[checkout: blue → green, message: gateway/blue get → stock/green get]"},
-		{"a span is missing", []Span{gateway, at(3, 2, "order", green, sdk.Arrived)}, "[checkout: blue → green, gap: order/green get]"},
+		{"a message", []Span{gateway, asConsumerSpan(newSpan(2, 1, "stock", green, sdk.Carried))}, "[checkout: blue → green, message: gateway/blue get → stock/green get]"},
+		{"a span is missing", []Span{gateway, newSpan(3, 2, "order", green, sdk.Arrived)}, "[checkout: blue → green, gap: order/green get]"},
 		{
-			"the root does not know the channel", []Span{at(1, 0, "gateway", "#7", ""), at(2, 1, "order", blue, sdk.Late), at(3, 1, "order", green, sdk.Late)},
+			"the root does not know the channel", []Span{newSpan(1, 0, "gateway", "#7", ""), newSpan(2, 1, "order", blue, sdk.Late), newSpan(3, 1, "order", green, sdk.Late)},
 			"[checkout: blue → green, late: gateway get → order/green get]",
 		},
-		{"two channels", []Span{at(1, 0, "gateway", "#7~checkout:b:3~stock:g:1", ""), at(2, 1, "order", "#7~checkout:b:3~stock:b:1", "")}, "[stock: green → blue, unexplained: gateway/green get → order/blue get]"},
-		{"a text that cannot be read", []Span{gateway, at(2, 1, "order", "#~~", sdk.Carried)}, "[]"},
-		{"its own parent", []Span{at(1, 1, "order", blue, ""), at(2, 2, "order", green, "")}, "[]"},
+		{"two channels", []Span{newSpan(1, 0, "gateway", "#7~checkout:b:3~stock:g:1", ""), newSpan(2, 1, "order", "#7~checkout:b:3~stock:b:1", "")}, "[stock: green → blue, unexplained: gateway/green get → order/blue get]"},
+		{"a text that cannot be read", []Span{gateway, newSpan(2, 1, "order", "#~~", sdk.Carried)}, "[]"},
+		{"its own parent", []Span{newSpan(1, 1, "order", blue, ""), newSpan(2, 2, "order", green, "")}, "[]"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			for range 5 {
@@ -108,11 +108,11 @@ func lines(found []Crossing) []string {
 func request(t *rapid.T) (spans []Span, corrected int) {
 	for id := byte(1); id <= byte(rapid.IntRange(1, 30).Draw(t, "spans")); id++ {
 		if id == 1 {
-			spans = append(spans, at(1, 0, "gateway", blue, sdk.ByShare))
+			spans = append(spans, newSpan(1, 0, "gateway", blue, sdk.ByShare))
 			continue
 		}
 		parent := &spans[rapid.IntRange(0, len(spans)-1).Draw(t, "parent")]
-		s := at(id, parent.ID[0], fmt.Sprint("service", id), parent.Trail, sdk.Carried)
+		s := newSpan(id, parent.ID[0], fmt.Sprint("service", id), parent.Trail, sdk.Carried)
 		switch rapid.IntRange(0, 5).Draw(t, "kind") {
 		case 0: // a service without the SDK; its calls have no decisions either
 			s.Trail, s.Channel = "", ""
@@ -136,7 +136,7 @@ func request(t *rapid.T) (spans []Span, corrected int) {
 
 // Any order of spans, and missing spans, cause no crossing without a reason. If all spans are
 // present, each corrected call is found.
-func TestOrderAndLoss(t *testing.T) {
+func TestReorderedOrMissingSpansCauseNoFalseCrossings(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		spans, corrected := request(t)
 		found, s := check(spans)
@@ -162,10 +162,10 @@ func TestOrderAndLoss(t *testing.T) {
 	})
 }
 
-func TestWindow(t *testing.T) {
+func TestWindowLimitsBufferedSpans(t *testing.T) {
 	c := New(WithWindow(10))
 	for i := range 100 {
-		s := at(1, 0, "gateway", blue, sdk.ByShare)
+		s := newSpan(1, 0, "gateway", blue, sdk.ByShare)
 		s.Trace = TraceID{2, byte(i)}
 		c.Add(s, time.Unix(int64(i), 0))
 		if c.spanCount > 10 {
@@ -181,7 +181,7 @@ func TestWindow(t *testing.T) {
 	if c.End(); c.Summary().Traces != 100 || c.spanCount != 0 {
 		t.Errorf("got %+v, %d kept, want all judged", c.Summary(), c.spanCount)
 	}
-	late := at(2, 1, "order", green, sdk.Carried)
+	late := newSpan(2, 1, "order", green, sdk.Carried)
 	late.Trace = TraceID{2, 99}
 	if c.Add(late, time.Time{}); c.Summary().Split != 1 {
 		t.Errorf("got %+v, want one trace that went on after it was judged", c.Summary())
@@ -193,7 +193,7 @@ func TestEndlessTrace(t *testing.T) {
 	const part = 10_000
 	c := New(WithWindow(2*part - 1))
 	for i := range 3 * part {
-		s := at(0, 0, "order", "#7~stock:b:1", "")
+		s := newSpan(0, 0, "order", "#7~stock:b:1", "")
 		s.ID, s.Parent = SpanID{1, byte(i >> 16), byte(i >> 8), byte(i)}, SpanID{1, byte((i + 1) >> 16), byte((i + 1) >> 8), byte(i + 1)}
 		if i%2 == 0 {
 			s.Trail = ""
@@ -207,20 +207,20 @@ func TestEndlessTrace(t *testing.T) {
 
 // The window alone limits the size of a trace: its last span is still compared with its root.
 func TestLongTrace(t *testing.T) {
-	spans := []Span{at(1, 0, "gateway", blue, sdk.ByShare)}
+	spans := []Span{newSpan(1, 0, "gateway", blue, sdk.ByShare)}
 	for i := range 10_100 {
-		s := at(2, 1, "order", blue, sdk.Carried)
+		s := newSpan(2, 1, "order", blue, sdk.Carried)
 		s.ID = SpanID{2, 0, byte(i >> 8), byte(i)}
 		spans = append(spans, s)
 	}
-	found, s := check(append(spans, at(3, 1, "stock", green, sdk.Arrived)))
+	found, s := check(append(spans, newSpan(3, 1, "stock", green, sdk.Arrived)))
 	if s.Traces != 1 || s.Split != 0 || len(found) != 1 || found[0].Reason != Unexplained {
 		t.Errorf("got %+v and %v, want one trace with an unexplained crossing", s, found)
 	}
 }
 
-func TestAllowed(t *testing.T) {
-	spans := []Span{left(at(1, 0, "gateway", blue, ""), sdk.Green, sdk.Corrected), at(2, 1, "order", green, sdk.Arrived)}
+func TestAllowedReasons(t *testing.T) {
+	spans := []Span{withReportedCrossing(newSpan(1, 0, "gateway", blue, ""), sdk.Green, sdk.Corrected), newSpan(2, 1, "order", green, sdk.Arrived)}
 	if found, _ := check(spans); !found[0].Allowed {
 		t.Errorf("%s is not allowed", &found[0])
 	}

@@ -10,14 +10,14 @@ import (
 )
 
 // ErrProtobuf means that a file contains OTLP as protobuf.
-var ErrProtobuf = errors.New("this is protobuf: set format: json in the Collector's file exporter")
+var ErrProtobuf = errors.New("the input is protobuf, not JSON: set format: json in the Collector's file exporter")
 
 var zstdMagic = []byte{0x28, 0xb5, 0x2f, 0xfd}
 
 const (
-	lengthSize       = 4    // length of a record, big endian
-	resourceSpansTag = 0x0a // first byte of an export request in protobuf
-	maxZstdWindow    = 128 << 20
+	lengthPrefixBytes = 4    // length of a record, big endian
+	resourceSpansTag  = 0x0a // first byte of an export request in protobuf
+	maxZstdWindow     = 128 << 20
 )
 
 func readZstd(r io.Reader, each func(Span)) error {
@@ -32,20 +32,20 @@ func readZstd(r io.Reader, each func(Span)) error {
 // recordReader reads the content of records that begin with their length. The Collector's file
 // exporter writes this format if it compresses; each record is a zstd frame.
 type recordReader struct {
-	in        io.Reader
+	input     io.Reader
 	bytesLeft uint32 // remaining bytes of the current record
 }
 
 // Read implements [io.Reader].
 func (r *recordReader) Read(p []byte) (int, error) {
 	for r.bytesLeft == 0 {
-		var length [lengthSize]byte
-		if _, err := io.ReadFull(r.in, length[:]); err != nil {
+		var length [lengthPrefixBytes]byte
+		if _, err := io.ReadFull(r.input, length[:]); err != nil {
 			return 0, err
 		}
 		r.bytesLeft = binary.BigEndian.Uint32(length[:])
 	}
-	n, err := r.in.Read(p[:min(len(p), int(r.bytesLeft))])
+	n, err := r.input.Read(p[:min(len(p), int(r.bytesLeft))])
 	r.bytesLeft -= uint32(n)
 	if errors.Is(err, io.EOF) && r.bytesLeft > 0 {
 		err = io.ErrUnexpectedEOF

@@ -47,7 +47,7 @@ func (c *Counter) Count(ctx context.Context, level slog.Level) {
 	if ch := c.client.Rules().ActiveChannel(id.Service); ch != nil {
 		c.add(ch.Name, id.Color, isError)
 		// The record may belong to a tester. In doubt, it does not count against the new code.
-		if isError && (id.Color != ch.Gray() || c.outcomes.Testers.Load() == 0) {
+		if isError && (id.Color != ch.Gray() || c.outcomes.TesterRequestsInFlight.Load() == 0) {
 			c.addOutcome(ch.Name, id.Color, rand.Uint32())
 		}
 	}

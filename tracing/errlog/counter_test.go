@@ -18,7 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing/errlog/errzap"
 )
 
-func countingProcess(t *testing.T, service string, c sdk.Color) *sdk.Client {
+func newCountingClient(t *testing.T, service string, c sdk.Color) *sdk.Client {
 	t.Helper()
 	client, stop, err := process(service, c)
 	if err != nil {
@@ -37,7 +37,7 @@ func wantLogged(t *testing.T, client *sdk.Client, c sdk.Color, errors, warnings 
 }
 
 func TestZap(t *testing.T) {
-	client := countingProcess(t, "order", sdk.Blue)
+	client := newCountingClient(t, "order", sdk.Blue)
 	core := zapcore.NewCore(zapcore.NewJSONEncoder(zapcore.EncoderConfig{}), zapcore.AddSync(io.Discard), zapcore.InfoLevel)
 	logger := zap.New(core, errzap.Option(client)).With(zap.Int("a", 1))
 	logger.Info("i")
@@ -51,7 +51,7 @@ func TestZap(t *testing.T) {
 }
 
 func TestLogrus(t *testing.T) {
-	client := countingProcess(t, "order", sdk.Blue)
+	client := newCountingClient(t, "order", sdk.Blue)
 	logger := logrus.New()
 	logger.SetOutput(io.Discard)
 	logger.AddHook(errlogrus.Hook(client))
@@ -60,16 +60,16 @@ func TestLogrus(t *testing.T) {
 	logger.Error("e")
 	wantLogged(t, client, sdk.Blue, 1, 1)
 
-	gateway := countingProcess(t, "gateway", sdk.Neutral)
+	gateway := newCountingClient(t, "gateway", sdk.Neutral)
 	logger.AddHook(errlogrus.Hook(gateway))
 	ctx, _ := tracing.New(gateway).Start(t.Context(), nil)
 	logger.WithContext(ctx).Error("e")
 	wantLogged(t, gateway, sdk.Green, 1, 0)
 }
 
-// TestHealthCountsEachRequestOnceAndNoTester: the logs of a tester do not count even without a context.
-func TestHealthCountsEachRequestOnceAndNoTester(t *testing.T) {
-	client := countingProcess(t, "order", sdk.Blue)
+// TestErrorsCountOncePerRequestExceptForTesters: the logs of a tester do not count even without a context.
+func TestErrorsCountOncePerRequestExceptForTesters(t *testing.T) {
+	client := newCountingClient(t, "order", sdk.Blue)
 	counter, tracer := errlog.NewCounter(client), tracing.New(client)
 	ctx, _ := tracer.Receive(t.Context(), "#7~shop:b:1", true)
 	counter.Count(ctx, slog.LevelError)

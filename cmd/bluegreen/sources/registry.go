@@ -62,12 +62,12 @@ func (r *Registry) Services(context.Context) ([]string, error) {
 func (r *Registry) enabledInstances(isWanted func(service string) bool) (map[string][]view.Instance, error) {
 	proxy, end, err := r.Open()
 	if err != nil {
-		return nil, fmt.Errorf("connect to the registry: %w", err)
+		return nil, fmt.Errorf("failed to connect to the registry: %w", err)
 	}
 	defer end()
 	names, err := proxy.Services(r.Group)
 	if err != nil {
-		return nil, fmt.Errorf("list the services in the registry: %w", err)
+		return nil, fmt.Errorf("failed to list the services in the registry: %w", err)
 	}
 	found := map[string][]view.Instance{}
 	for _, name := range names {
@@ -76,10 +76,10 @@ func (r *Registry) enabledInstances(isWanted func(service string) bool) (map[str
 		}
 		list, err := proxy.Instances(r.Group, name)
 		if err != nil {
-			return nil, fmt.Errorf("list the instances of %s in the registry: %w", name, err)
+			return nil, fmt.Errorf("failed to list the instances of service %s in the registry: %w", name, err)
 		}
 		for _, h := range list {
-			if service := serviceOf(name, h); isWanted(service) && h.Enable {
+			if service := serviceOfInstance(name, h); isWanted(service) && h.Enable {
 				found[service] = append(found[service], newInstance(name, h))
 			}
 		}
@@ -90,9 +90,9 @@ func (r *Registry) enabledInstances(isWanted func(service string) bool) (map[str
 	return found, nil
 }
 
-// serviceOf returns the service that an instance belongs to. It uses the instance's own metadata if
+// serviceOfInstance returns the service that an instance belongs to. It uses the instance's own metadata if
 // present, and otherwise the names that dubbo sets.
-func serviceOf(record string, h model.Instance) string {
+func serviceOfInstance(record string, h model.Instance) string {
 	if s := h.Metadata[registry.KeyService]; s != "" {
 		return s
 	}

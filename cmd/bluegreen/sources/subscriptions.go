@@ -19,7 +19,7 @@ import (
 // others together with an error.
 func Subscriptions(rules handover.Estate, brokers handover.Broker) func(context.Context) ([]web.Subscription, error) {
 	return func(ctx context.Context) ([]web.Subscription, error) {
-		once := readOnce(ctx, rules)
+		once := newCachedStore(ctx, rules)
 		r, err := once.Rules(ctx)
 		if err != nil {
 			return nil, err
@@ -37,7 +37,7 @@ type cachedStore struct {
 	history func() (string, error)
 }
 
-func readOnce(ctx context.Context, e handover.Estate) *cachedStore {
+func newCachedStore(ctx context.Context, e handover.Estate) *cachedStore {
 	return &cachedStore{
 		Estate:  e,
 		rules:   sync.OnceValues(func() (*sdk.Rules, error) { return e.Rules(ctx) }),

@@ -40,36 +40,36 @@ func TestSubscriptionIsConvertedForThePanel(t *testing.T) {
 	}
 }
 
-// counted counts how often a store is read.
-type counted struct {
+// readCountingStore counts how often a store is read.
+type readCountingStore struct {
 	*store.Store
 
 	reads int
 }
 
-func (c *counted) Agents(ctx context.Context) ([]sdk.Report, error) {
+func (c *readCountingStore) Agents(ctx context.Context) ([]sdk.Report, error) {
 	c.reads++
 	return c.Store.Agents(ctx)
 }
 
-func (c *counted) Load(ctx context.Context, dataID string) (string, error) {
+func (c *readCountingStore) Load(ctx context.Context, dataID string) (string, error) {
 	c.reads++
 	return c.Store.Load(ctx, dataID)
 }
 
-// brokers returns no groups for any subscription.
-type brokers struct{ handover.Broker }
+// emptyBroker returns no groups for any subscription.
+type emptyBroker struct{ handover.Broker }
 
-func (brokers) Look(context.Context, mq.Subscription) ([]handover.Group, error) { return nil, nil }
+func (emptyBroker) Look(context.Context, mq.Subscription) ([]handover.Group, error) { return nil, nil }
 
-// failing returns an error for the subscriptions of one group.
-type failing struct {
-	brokers
+// failingBroker returns an error for the subscriptions of one group.
+type failingBroker struct {
+	emptyBroker
 
 	group string
 }
 
-func (f failing) Look(_ context.Context, s mq.Subscription) ([]handover.Group, error) {
+func (f failingBroker) Look(_ context.Context, s mq.Subscription) ([]handover.Group, error) {
 	if s.Group == f.group {
 		return nil, errors.New("no answer")
 	}
@@ -90,7 +90,7 @@ func TestSubscriptionsSurviveAnUnreadableChannel(t *testing.T) {
 			Messages: sdk.Messages{Consumers: []sdk.Consumer{{Group: service, Topics: []string{"orders"}}}},
 		})
 	}
-	got, err := Subscriptions(e, failing{group: "payment"})(t.Context())
+	got, err := Subscriptions(e, failingBroker{group: "payment"})(t.Context())
 	if len(got) != 1 || got[0].Service != "stock" {
 		t.Errorf("got %+v, want the subscription of stock", got)
 	}
@@ -103,7 +103,7 @@ func TestSubscriptionsSurviveAnUnreadableChannel(t *testing.T) {
 // channels has each of its subscriptions only once in the result.
 func TestSubscriptionsReadTheStoreOnce(t *testing.T) {
 	memory := store.NewMemory()
-	e := &counted{Store: store.New(memory)}
+	e := &readCountingStore{Store: store.New(memory)}
 	for _, channel := range []string{"checkout", "nightly", "refunds"} {
 		if _, err := e.Create(t.Context(), channel, []string{"stock"}); err != nil {
 			t.Fatal(err)
@@ -113,7 +113,7 @@ func TestSubscriptionsReadTheStoreOnce(t *testing.T) {
 		Identity: sdk.Identity{Service: "stock", Boot: "b1"},
 		Messages: sdk.Messages{Consumers: []sdk.Consumer{{Group: "stock", Topics: []string{"orders"}}}},
 	})
-	got, err := Subscriptions(e, brokers{})(t.Context())
+	got, err := Subscriptions(e, emptyBroker{})(t.Context())
 	if err != nil || len(got) != 1 || got[0].Service != "stock" {
 		t.Errorf("got %+v, %v; want one subscription", got, err)
 	}

@@ -15,11 +15,11 @@ import (
 
 // processState is the real state of a process and its report.
 type processState struct {
-	rep     sdk.Report
-	before  sdk.Report // the report at the start of the quiet time
-	known   bool       // the process existed at the start of the quiet time
-	listed  bool
-	excused bool
+	report         sdk.Report
+	earlierReport  sdk.Report // the report at the start of the quiet time
+	existedEarlier bool       // the process existed at the start of the quiet time
+	isReporting    bool
+	mayDisappear   bool
 }
 
 // drawCluster draws a cluster and a document with blue out. Each process may have any fault, and the
@@ -57,11 +57,11 @@ func drawCluster(t *rapid.T, doc fleet.Document) []processState {
 		if wrong("other document") {
 			ch.Hash = "other"
 		}
-		tr := processState{known: !wrong("new"), listed: !wrong("gone"), excused: wrong("excused")}
-		tr.rep = sdk.Report{Identity: id, Seq: 3, At: id.Start.Add(time.Hour), Origin: sdk.FromSource, Leaving: wrong("leaving")}
+		tr := processState{existedEarlier: !wrong("new"), isReporting: !wrong("gone"), mayDisappear: wrong("excused")}
+		tr.report = sdk.Report{Identity: id, Seq: 3, At: id.Start.Add(time.Hour), Origin: sdk.FromSource, Leaving: wrong("leaving")}
 		for _, kind := range []string{sdk.KindMQ, sdk.KindJob} {
 			if rapid.Bool().Draw(t, "declares "+kind) {
-				tr.rep.Caps = append(tr.rep.Caps, kind)
+				tr.report.Caps = append(tr.report.Caps, kind)
 				if !wrong("says nothing") {
 					w := sdk.Work{Kind: kind, Name: "w", Drained: !wrong("not left"), Starts: 4, Revision: doc.Revision}
 					if wrong("old rules") {
@@ -77,10 +77,10 @@ func drawCluster(t *rapid.T, doc fleet.Document) []processState {
 				}
 			}
 		}
-		tr.before = tr.rep
+		tr.earlierReport = tr.report
 		was := ch
 		was.Work = append([]sdk.Work(nil), ch.Work...)
-		tr.before.Channels = []sdk.ChannelReport{was}
+		tr.earlierReport.Channels = []sdk.ChannelReport{was}
 		if wrong("in flight") {
 			ch.InFlight.Blue = 1
 		}
@@ -91,20 +91,20 @@ func drawCluster(t *rapid.T, doc fleet.Document) []processState {
 			ch.Work[0].Starts++
 		}
 		ch.Starts.Green += 5 // work of the other colour is allowed
-		tr.rep.Channels = []sdk.ChannelReport{ch}
+		tr.report.Channels = []sdk.ChannelReport{ch}
 		all = append(all, tr)
 	}
 	return all
 }
 
-// mayCertify is a second implementation of the conditions for a certificate. It checks each
+// mayCertifyAsDrained is a second implementation of the conditions for a certificate. It checks each
 // process and does not use the roster.
-func mayCertify(doc fleet.Document, out int64, all []processState) bool {
+func mayCertifyAsDrained(doc fleet.Document, out int64, all []processState) bool {
 	ok, count := true, map[string]int{}
 	for _, tr := range all {
-		ch, id := tr.rep.Channels[0], tr.rep.Identity
-		if !tr.listed {
-			ok = ok && (tr.excused || tr.rep.Leaving)
+		ch, id := tr.report.Channels[0], tr.report.Identity
+		if !tr.isReporting {
+			ok = ok && (tr.mayDisappear || tr.report.Leaving)
 			continue
 		}
 		if id.Color == sdk.Green {
@@ -114,13 +114,13 @@ func mayCertify(doc fleet.Document, out int64, all []processState) bool {
 		if id.Color != sdk.Blue || id.Service == "gateway" {
 			continue
 		}
-		ok = ok && tr.known && ch.Starts.Blue == tr.before.Channels[0].Starts.Blue
+		ok = ok && tr.existedEarlier && ch.Starts.Blue == tr.earlierReport.Channels[0].Starts.Blue
 		reported := map[string]bool{}
 		for i, w := range ch.Work {
 			reported[w.Kind] = true
-			ok = ok && w.Drained && w.Running == 0 && w.Pending == 0 && w.Revision >= out && w.Starts == tr.before.Channels[0].Work[i].Starts
+			ok = ok && w.Drained && w.Running == 0 && w.Pending == 0 && w.Revision >= out && w.Starts == tr.earlierReport.Channels[0].Work[i].Starts
 		}
-		for _, kind := range tr.rep.Caps {
+		for _, kind := range tr.report.Caps {
 			ok = ok && reported[kind]
 		}
 	}
@@ -132,20 +132,20 @@ func findBlockers(doc fleet.Document, out int64, all []processState) []fleet.Blo
 	r := fleet.NewRoster()
 	var first, second []sdk.Report
 	for _, tr := range all {
-		if tr.known || !tr.listed { // processes that are gone now have reported before
-			first = append(first, tr.before)
+		if tr.existedEarlier || !tr.isReporting { // processes that are gone now have reported before
+			first = append(first, tr.earlierReport)
 		}
-		if tr.listed {
-			second = append(second, tr.rep)
+		if tr.isReporting {
+			second = append(second, tr.report)
 		}
 	}
 	now := time.Unix(2e9, 0) // far from the clock of every process
 	r.Observe(now, first)
-	before := Count(r, doc.Name, sdk.Blue, fleet.MatchColor(doc.Channel, sdk.Blue))
+	before := CollectStartCounts(r, doc.Name, sdk.Blue, fleet.MatchColor(doc.Channel, sdk.Blue))
 	r.Observe(now.Add(time.Second), second)
 	excused := map[string]bool{}
 	for _, tr := range all {
-		excused[tr.rep.Identity.Boot] = tr.excused
+		excused[tr.report.Identity.Boot] = tr.mayDisappear
 	}
 	r.AllowToDisappear(func(id sdk.Identity) bool { return excused[id.Boot] })
 	return Check(r, doc, sdk.Blue, out, before, func(string, sdk.Color) int { return 1 })
@@ -172,7 +172,7 @@ func TestCheckPassesOnlyIfEveryProcessIsDrained(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		all := drawCluster(t, doc)
 		blockers := findBlockers(doc, out, all)
-		may := mayCertify(doc, out, all)
+		may := mayCertifyAsDrained(doc, out, all)
 		if may != (len(blockers) == 0) {
 			t.Fatalf("may be certified: %v; the judgement: %v", may, blockers)
 		}
@@ -198,13 +198,13 @@ func TestEachFaultBlocksAndNamesItsProcess(t *testing.T) {
 			id := sdk.Identity{Service: svc, Color: color, Host: fmt.Sprint("h", i), Boot: fmt.Sprint("b", i)}
 			ch := sdk.ChannelReport{Channel: doc.Name, Revision: doc.Revision, Hash: doc.Hash, Converged: doc.Revision}
 			rep := sdk.Report{Identity: id, Seq: 3, Origin: sdk.FromSource, Channels: []sdk.ChannelReport{ch}}
-			all = append(all, processState{rep: rep, before: rep, known: true, listed: true})
+			all = append(all, processState{report: rep, earlierReport: rep, existedEarlier: true, isReporting: true})
 		}
 		return all
 	}
 	own := func(all []processState) *sdk.ChannelReport {
-		all[0].rep.Channels = append([]sdk.ChannelReport(nil), all[0].rep.Channels...)
-		return &all[0].rep.Channels[0]
+		all[0].report.Channels = append([]sdk.ChannelReport(nil), all[0].report.Channels...)
+		return &all[0].report.Channels[0]
 	}
 	work := func(w sdk.Work) func([]processState) {
 		return func(all []processState) {
@@ -216,29 +216,29 @@ func TestEachFaultBlocksAndNamesItsProcess(t *testing.T) {
 		name  string
 		spoil func(all []processState)
 		boot  string
-		want  fleet.Kind // "": no blocker
+		want  fleet.BlockerKind // "": no blocker
 	}{
 		{"no fault", func([]processState) {}, "", ""},
-		{"a request in flight", func(all []processState) { own(all).InFlight.Blue = 1 }, "b0", fleet.Busy},
-		{"a start", func(all []processState) { own(all).Starts.Blue = 1 }, "b0", Started},
-		{"a new process", func(all []processState) { all[0].known = false }, "b0", Started},
+		{"a request in flight", func(all []processState) { own(all).InFlight.Blue = 1 }, "b0", fleet.KindBusy},
+		{"a start", func(all []processState) { own(all).Starts.Blue = 1 }, "b0", KindStarted},
+		{"a new process", func(all []processState) { all[0].existedEarlier = false }, "b0", KindStarted},
 		{"a caller at an old revision", func(all []processState) {
-			all[3].rep.Channels = []sdk.ChannelReport{{Channel: doc.Name, Revision: 8, Converged: 8}}
-		}, "b3", fleet.Behind},
-		{"an own process at an old revision", func(all []processState) { own(all).Revision, own(all).Converged = 8, 8 }, "b0", fleet.Behind},
-		{"a caller that is gone", func(all []processState) { all[3].listed = false }, "b3", fleet.Missing},
-		{"an own process that is gone", func(all []processState) { all[0].listed = false }, "b0", fleet.Missing},
+			all[3].report.Channels = []sdk.ChannelReport{{Channel: doc.Name, Revision: 8, Converged: 8}}
+		}, "b3", fleet.KindBehind},
+		{"an own process at an old revision", func(all []processState) { own(all).Revision, own(all).Converged = 8, 8 }, "b0", fleet.KindBehind},
+		{"a caller that is gone", func(all []processState) { all[3].isReporting = false }, "b3", fleet.KindMissing},
+		{"an own process that is gone", func(all []processState) { all[0].isReporting = false }, "b0", fleet.KindMissing},
 		{"a job that is drained", work(sdk.Work{Drained: true, Starts: 0, Revision: 8}), "", ""},
-		{"a job that runs", work(sdk.Work{Drained: true, Running: 1, Revision: 8}), "b0", Undrained},
-		{"a job with a pending claim", work(sdk.Work{Drained: true, Pending: 1, Revision: 8}), "b0", Undrained},
-		{"a job whose gate is open", work(sdk.Work{Revision: 8}), "b0", Undrained},
-		{"a job at an old revision", work(sdk.Work{Drained: true, Revision: 7}), "b0", Undrained},
-		{"a job that has started", work(sdk.Work{Drained: true, Starts: 1, Revision: 8}), "b0", Started},
-		{"jobs without a reported state", func(all []processState) { all[0].rep.Caps = []string{"rpc", sdk.KindJob} }, "b0", Silent},
+		{"a job that runs", work(sdk.Work{Drained: true, Running: 1, Revision: 8}), "b0", KindUndrained},
+		{"a job with a pending claim", work(sdk.Work{Drained: true, Pending: 1, Revision: 8}), "b0", KindUndrained},
+		{"a job whose gate is open", work(sdk.Work{Revision: 8}), "b0", KindUndrained},
+		{"a job at an old revision", work(sdk.Work{Drained: true, Revision: 7}), "b0", KindUndrained},
+		{"a job that has started", work(sdk.Work{Drained: true, Starts: 1, Revision: 8}), "b0", KindStarted},
+		{"jobs without a reported state", func(all []processState) { all[0].report.Caps = []string{"rpc", sdk.KindJob} }, "b0", KindSilent},
 		{"the other colour's jobs", func(all []processState) {
-			all[1].rep.Caps = []string{sdk.KindJob}
-			all[1].rep.Channels = []sdk.ChannelReport{all[1].rep.Channels[0]}
-			all[1].rep.Channels[0].Work = []sdk.Work{{Kind: sdk.KindJob, Running: 3}}
+			all[1].report.Caps = []string{sdk.KindJob}
+			all[1].report.Channels = []sdk.ChannelReport{all[1].report.Channels[0]}
+			all[1].report.Channels[0].Work = []sdk.Work{{Kind: sdk.KindJob, Running: 3}}
 		}, "", ""},
 	}
 	for _, tt := range tests {
@@ -279,8 +279,8 @@ func TestRegisteredInstanceWithoutReportBlocks(t *testing.T) {
 	for _, tt := range tests {
 		r := fleet.NewRoster()
 		r.Observe(time.Unix(1, 0), []sdk.Report{tt.rep})
-		r.SetInstances(map[string]int{"order/blue": tt.hosts})
-		if got := WithoutReports(r, tt.ch, sdk.Blue); (len(got) > 0) != tt.want {
+		r.SetRegisteredHosts(map[string]int{"order/blue": tt.hosts})
+		if got := UnreportedInstanceBlockers(r, tt.ch, sdk.Blue); (len(got) > 0) != tt.want {
 			t.Errorf("%s: got %v", tt.name, got)
 		}
 	}

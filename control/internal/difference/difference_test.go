@@ -27,8 +27,8 @@ func report(service string, color sdk.Color, in inventory.Inventory) sdk.Report 
 	}
 }
 
-// olderReport returns the report of a process whose SDK has no inventory.
-func olderReport(color sdk.Color, groups ...string) sdk.Report {
+// reportOfOlderSDK returns the report of a process whose SDK has no inventory.
+func reportOfOlderSDK(color sdk.Color, groups ...string) sdk.Report {
 	r := sdk.Report{Identity: sdk.Identity{Service: "order", Color: color, Boot: color.String()}, Caps: []string{"rpc"}}
 	for _, g := range groups {
 		r.Messages.Consumers = append(r.Messages.Consumers, sdk.Consumer{Group: g, Topics: []string{"orders"}})
@@ -36,11 +36,11 @@ func olderReport(color sdk.Color, groups ...string) sdk.Report {
 	return r
 }
 
-func inventoryProviding(name string, methods ...string) inventory.Inventory {
+func providerInventory(name string, methods ...string) inventory.Inventory {
 	return inventory.Inventory{Interfaces: map[string][]string{name: methods}}
 }
 
-func inventoryConsuming(tags string, hasColors, isBroadcast bool) inventory.Inventory {
+func consumerInventory(tags string, hasColors, isBroadcast bool) inventory.Inventory {
 	sub := inventory.Subscription{Selector: inventory.NewSelector(tags, false), HasColors: hasColors}
 	return inventory.Inventory{Groups: map[string]inventory.Group{"books": {IsBroadcast: isBroadcast, Topics: map[string]inventory.Subscription{"orders": sub}}}}
 }
@@ -49,7 +49,7 @@ func reportsOfBothColors(now, old inventory.Inventory, more ...sdk.Report) []sdk
 	return append(more, report("order", sdk.Blue, now), report("order", sdk.Green, old))
 }
 
-func describe(list []Difference) string {
+func describeDifferences(list []Difference) string {
 	var lines []string
 	for _, d := range list {
 		line := d.Change + " " + d.Kind + " " + d.Name
@@ -69,30 +69,30 @@ func TestCompareListsDifferencesAndRefusesUnsafeOnes(t *testing.T) {
 		want        string
 		blue, green sdk.Lack
 	}{
-		"methods":         {reports: reportsOfBothColors(inventoryProviding("I", "a", "c"), inventoryProviding("I", "a", "b")), want: "removed method I.b, added method I.c"},
-		"unknown methods": {reports: reportsOfBothColors(inventoryProviding("I"), inventoryProviding("I", "a"))},
+		"methods":         {reports: reportsOfBothColors(providerInventory("I", "a", "c"), providerInventory("I", "a", "b")), want: "removed method I.b, added method I.c"},
+		"unknown methods": {reports: reportsOfBothColors(providerInventory("I"), providerInventory("I", "a"))},
 		"an interface that an outside caller uses": {
-			reports: reportsOfBothColors(none, inventoryProviding("Old"), report("gateway", sdk.Neutral, refers)), want: "removed interface Old (refused)", blue: sdk.Lack{Interfaces: []string{"Old"}},
+			reports: reportsOfBothColors(none, providerInventory("Old"), report("gateway", sdk.Neutral, refers)), want: "removed interface Old (refused)", blue: sdk.Lack{Interfaces: []string{"Old"}},
 		},
-		"an interface that the new code uses": {reports: reportsOfBothColors(refers, inventoryProviding("Old")), want: "removed interface Old (refused)", blue: sdk.Lack{Interfaces: []string{"Old"}}},
-		"interfaces that were cut":            {reports: reportsOfBothColors(inventory.Inventory{IsCut: true}, inventoryProviding("Old"))},
-		"a tag in a shared group":             {reports: reportsOfBothColors(inventoryConsuming("a||b", false, false), inventoryConsuming("a", false, false)), want: tag + " (refused)", green: sdk.Lack{Groups: []string{"books__blue"}}},
-		"a tag in coloured groups":            {reports: reportsOfBothColors(inventoryConsuming("a", true, false), inventoryConsuming("*", true, false)), want: tag, blue: sdk.Lack{Groups: []string{"books__green"}}},
-		"a tag in a broadcast":                {reports: reportsOfBothColors(inventoryConsuming("a||b", false, true), inventoryConsuming("a", false, true)), want: tag},
-		"a new group":                         {reports: reportsOfBothColors(inventoryConsuming("a", false, false), none), want: "added group books", green: sdk.Lack{Groups: []string{"books"}}},
+		"an interface that the new code uses": {reports: reportsOfBothColors(refers, providerInventory("Old")), want: "removed interface Old (refused)", blue: sdk.Lack{Interfaces: []string{"Old"}}},
+		"interfaces that were cut":            {reports: reportsOfBothColors(inventory.Inventory{IsCut: true}, providerInventory("Old"))},
+		"a tag in a shared group":             {reports: reportsOfBothColors(consumerInventory("a||b", false, false), consumerInventory("a", false, false)), want: tag + " (refused)", green: sdk.Lack{Groups: []string{"books__blue"}}},
+		"a tag in coloured groups":            {reports: reportsOfBothColors(consumerInventory("a", true, false), consumerInventory("*", true, false)), want: tag, blue: sdk.Lack{Groups: []string{"books__green"}}},
+		"a tag in a broadcast":                {reports: reportsOfBothColors(consumerInventory("a||b", false, true), consumerInventory("a", false, true)), want: tag},
+		"a new group":                         {reports: reportsOfBothColors(consumerInventory("a", false, false), none), want: "added group books", green: sdk.Lack{Groups: []string{"books"}}},
 		"old code with an older SDK": {
-			reports: []sdk.Report{report("order", sdk.Blue, inventory.Inventory{Interfaces: map[string][]string{"I": nil}, Groups: inventoryConsuming("a", false, false).Groups}), olderReport(sdk.Green, "books", "legacy")},
+			reports: []sdk.Report{report("order", sdk.Blue, inventory.Inventory{Interfaces: map[string][]string{"I": nil}, Groups: consumerInventory("a", false, false).Groups}), reportOfOlderSDK(sdk.Green, "books", "legacy")},
 			want:    "unknown subscription orders in group books, removed group legacy (refused)", blue: sdk.Lack{Groups: []string{"legacy"}},
 		},
 		"a new job":                {reports: reportsOfBothColors(inventory.Inventory{Jobs: map[string]string{"remind": "hourly"}}, none), want: "added job remind", green: sdk.Lack{Jobs: []string{"order/remind"}}},
-		"a colour without reports": {reports: reportsOfBothColors(inventoryConsuming("a", false, false), none)[:1]},
+		"a colour without reports": {reports: reportsOfBothColors(consumerInventory("a", false, false), none)[:1]},
 	} {
 		c := Compare(channel("order"), tt.reports, nil)
-		if got := describe(c.List(sdk.Blue)); got != tt.want {
+		if got := describeDifferences(c.List(sdk.Blue)); got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 		ch := channel("order")
-		if ch.Lacks = c.Lacks(); !reflect.DeepEqual(ch.LackOf(sdk.Blue), tt.blue) || !reflect.DeepEqual(ch.LackOf(sdk.Green), tt.green) {
+		if ch.Lacks = c.MissingParts(); !reflect.DeepEqual(ch.LackOf(sdk.Blue), tt.blue) || !reflect.DeepEqual(ch.LackOf(sdk.Green), tt.green) {
 			t.Errorf("%s: got %+v, want %+v and %+v", name, ch.Lacks, tt.blue, tt.green)
 		}
 	}
@@ -100,19 +100,19 @@ func TestCompareListsDifferencesAndRefusesUnsafeOnes(t *testing.T) {
 
 func TestServiceCountsAsRemovedOnlyIfDeclared(t *testing.T) {
 	ch, none := channel("order", "coupons"), inventory.Inventory{}
-	reports := reportsOfBothColors(none, none, report("coupons", sdk.Green, inventoryConsuming("*", false, false)))
-	if c := Compare(ch, reports, nil); c.Lacks() != nil || len(c.List(sdk.Blue)) > 0 {
-		t.Errorf("a service whose processes have not come: got %+v, %+v", c.Lacks(), c.List(sdk.Blue))
+	reports := reportsOfBothColors(none, none, report("coupons", sdk.Green, consumerInventory("*", false, false)))
+	if c := Compare(ch, reports, nil); c.MissingParts() != nil || len(c.List(sdk.Blue)) > 0 {
+		t.Errorf("a service whose processes have not come: got %+v, %+v", c.MissingParts(), c.List(sdk.Blue))
 	}
-	ch.Lacks = Compare(ch, reports, func(service string, _ sdk.Color) bool { return service == "coupons" }).Lacks()
+	ch.Lacks = Compare(ch, reports, func(service string, _ sdk.Color) bool { return service == "coupons" }).MissingParts()
 	want := &sdk.PerColor[sdk.Lack]{Blue: sdk.Lack{Services: []string{"coupons"}, Groups: []string{"books"}}}
 	for what, seen := range map[string][]sdk.Report{"all reports": reports, "no reports": nil} {
-		if got := Compare(ch, seen, nil).Lacks(); !reflect.DeepEqual(got, want) {
+		if got := Compare(ch, seen, nil).MissingParts(); !reflect.DeepEqual(got, want) {
 			t.Errorf("later, with %s: got %+v, want %+v", what, got, want)
 		}
 	}
 	caller := report("gateway", sdk.Neutral, inventory.Inventory{References: []string{"coupons"}})
-	if got := describe(Compare(ch, append(reports, caller), nil).List(sdk.Blue)); got != "removed service coupons (refused), removed group books" {
+	if got := describeDifferences(Compare(ch, append(reports, caller), nil).List(sdk.Blue)); got != "removed service coupons (refused), removed group books" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -125,18 +125,18 @@ func TestComparisonIsSymmetric(t *testing.T) {
 			for _, name := range names.Draw(t, label) {
 				parts := names.Draw(t, "parts")
 				in.Interfaces[name], in.Jobs[name] = parts, fmt.Sprint(len(parts))
-				in.Groups[name] = inventoryConsuming(strings.Join(parts, "||"), true, false).Groups["books"]
+				in.Groups[name] = consumerInventory(strings.Join(parts, "||"), true, false).Groups["books"]
 			}
 			return in
 		}
 		now, old := code("new"), code("old")
-		if same := Compare(channel("order"), reportsOfBothColors(now, now), nil); same.Lacks() != nil || len(same.List(sdk.Blue)) > 0 {
+		if same := Compare(channel("order"), reportsOfBothColors(now, now), nil); same.MissingParts() != nil || len(same.List(sdk.Blue)) > 0 {
 			t.Fatalf("equal code differs: %+v", same.List(sdk.Blue))
 		}
 		c := Compare(channel("order"), reportsOfBothColors(now, old), nil)
 		words := func(text string) []string { return slices.Sorted(strings.SplitSeq(text, ", ")) }
-		reversed := strings.NewReplacer(added, removed, removed, added).Replace(describe(c.List(sdk.Green)))
-		if got := describe(c.List(sdk.Blue)); !slices.Equal(words(got), words(reversed)) {
+		reversed := strings.NewReplacer(changeAdded, changeRemoved, changeRemoved, changeAdded).Replace(describeDifferences(c.List(sdk.Green)))
+		if got := describeDifferences(c.List(sdk.Blue)); !slices.Equal(words(got), words(reversed)) {
 			t.Fatalf("blue: %s\ngreen, reversed: %s", got, reversed)
 		}
 	})

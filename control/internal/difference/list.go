@@ -30,7 +30,7 @@ func (d Difference) String() string {
 	text := fmt.Sprintf("%s: %s %s %s", d.Service, d.Change, d.Kind, d.Name)
 	switch {
 	case d.Change == "unknown":
-		text = fmt.Sprintf("%s: %s %s is not compared: one colour has an older SDK that does not report its selector", d.Service, d.Kind, d.Name)
+		text = fmt.Sprintf("%s: cannot compare %s %s: one colour has an older SDK that does not report the message selector", d.Service, d.Kind, d.Name)
 	case d.Old != "" && d.New != "":
 		text += fmt.Sprintf(" from (%s) to (%s)", d.Old, d.New)
 	case d.Old+d.New != "":
@@ -53,10 +53,10 @@ func Join(list []Difference, sep string) string {
 
 // The values of Change.
 const (
-	added   = "added"
-	removed = "removed"
-	changed = "changed"
-	unknown = "unknown"
+	changeAdded    = "added"
+	changeRemoved  = "removed"
+	changeModified = "changed"
+	changeUnknown  = "unknown"
 )
 
 // List returns the differences of a colour from the other one, by service.
@@ -69,9 +69,9 @@ func (c *Comparison) List(color sdk.Color) []Difference {
 // addedOrRemoved returns the change of something that only one side has.
 func addedOrRemoved(isNew bool) string {
 	if isNew {
-		return added
+		return changeAdded
 	}
-	return removed
+	return changeRemoved
 }
 
 func (c *Comparison) diffServices(color sdk.Color) (all []Difference) {
@@ -90,10 +90,10 @@ func (c *Comparison) diffServices(color sdk.Color) (all []Difference) {
 func (c *Comparison) diffInterfaces(color sdk.Color) (all []Difference) {
 	now, old := c.inventories.Of(color).interfaces, c.inventories.Of(color.Other()).interfaces
 	for _, name := range c.exclusiveInterfaces(color) {
-		all = append(all, Difference{Service: now[name].service, Change: added, Kind: "interface", Name: name})
+		all = append(all, Difference{Service: now[name].service, Change: changeAdded, Kind: "interface", Name: name})
 	}
 	for _, name := range c.exclusiveInterfaces(color.Other()) {
-		all = append(all, Difference{Service: old[name].service, Change: removed, Kind: "interface", Name: name, Refusal: c.refusalIfStillCalled(name, color)})
+		all = append(all, Difference{Service: old[name].service, Change: changeRemoved, Kind: "interface", Name: name, Refusal: c.refusalIfStillCalled(name, color)})
 	}
 	for _, name := range unionOfKeys(now, old) {
 		is, was := now[name], old[name]
@@ -113,8 +113,8 @@ func (c *Comparison) diffInterfaces(color sdk.Color) (all []Difference) {
 // colour does not have. Its calls would go to the other colour, which could then never be drained.
 func (c *Comparison) refusalIfStillCalled(name string, color sdk.Color) string {
 	for _, id := range c.callers[name] {
-		if !c.isMember(id) || id.Color == color {
-			return fmt.Sprintf("service %s still refers to it; release %[1]s without this reference first", id.Service)
+		if !c.belongsToChannel(id) || id.Color == color {
+			return fmt.Sprintf("service %s still refers to %s; first release a version of %[1]s without this reference", id.Service, name)
 		}
 	}
 	return ""
@@ -133,8 +133,8 @@ func (c *Comparison) diffGroups(color sdk.Color) (all []Difference) {
 			is = was
 		}
 		d := Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "group", Name: name}
-		if !is.membersFollowLacks && !is.IsBroadcast {
-			d.Refusal = "its members have an older SDK and would never leave the group; release this version of the SDK first, with the same groups on both colours"
+		if !is.allMembersHaveCurrentSDK && !is.IsBroadcast {
+			d.Refusal = "the consumers have an older SDK and would never leave the group; first release the current SDK with the same consumer groups on both colours"
 		}
 		all = append(all, d)
 	}
@@ -147,16 +147,16 @@ func (c *Comparison) diffSubscriptions(group string, now, old consumerGroup) (al
 	for _, topic := range unionOfKeys(now.Topics, old.Topics) {
 		is, isNew := now.Topics[topic]
 		was, isOld := old.Topics[topic]
-		d := Difference{Service: now.service, Change: changed, Kind: "subscription", Name: topic + " in group " + group, Old: string(was.Selector), New: string(is.Selector)}
+		d := Difference{Service: now.service, Change: changeModified, Kind: "subscription", Name: topic + " in group " + group, Old: string(was.Selector), New: string(is.Selector)}
 		switch {
 		case !isNew || !isOld:
 			d.Change = addedOrRemoved(isNew)
 		case is.Selector == was.Selector:
 			continue
 		case is.Selector == "" || was.Selector == "":
-			d.Change = unknown
+			d.Change = changeUnknown
 		}
-		if d.Change != removed && d.Change != unknown && !now.IsBroadcast && !hasColors(is, was) {
+		if d.Change != changeRemoved && d.Change != changeUnknown && !now.IsBroadcast && !eitherHasColoredGroups(is, was) {
 			d.Refusal = fmt.Sprintf("both colours share this consumer group, so messages would be lost; run \"bluegreen mq prepare %s\" and \"bluegreen mq commit %[1]s\", or use a new consumer group for the new messages", c.channel.Name)
 		}
 		all = append(all, d)
@@ -164,20 +164,20 @@ func (c *Comparison) diffSubscriptions(group string, now, old consumerGroup) (al
 	return all
 }
 
-func hasColors(a, b inventory.Subscription) bool { return a.HasColors || b.HasColors }
+func eitherHasColoredGroups(a, b inventory.Subscription) bool { return a.HasColors || b.HasColors }
 
 func (c *Comparison) diffJobs(color sdk.Color) (all []Difference) {
 	now, old := c.inventories.Of(color).jobs, c.inventories.Of(color.Other()).jobs
 	for j, is := range now {
 		if was, isOld := old[j]; !isOld {
-			all = append(all, Difference{Service: j.service, Change: added, Kind: "job", Name: j.name, New: is})
+			all = append(all, Difference{Service: j.service, Change: changeAdded, Kind: "job", Name: j.name, New: is})
 		} else if is != was && is != "" && was != "" {
-			all = append(all, Difference{Service: j.service, Change: changed, Kind: "job", Name: j.name, Old: was, New: is})
+			all = append(all, Difference{Service: j.service, Change: changeModified, Kind: "job", Name: j.name, Old: was, New: is})
 		}
 	}
 	for j, was := range old {
 		if _, isNew := now[j]; !isNew {
-			all = append(all, Difference{Service: j.service, Change: removed, Kind: "job", Name: j.name, Old: was})
+			all = append(all, Difference{Service: j.service, Change: changeRemoved, Kind: "job", Name: j.name, Old: was})
 		}
 	}
 	slices.SortFunc(all, func(a, b Difference) int { return cmp.Compare(a.Name, b.Name) })

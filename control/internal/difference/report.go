@@ -37,6 +37,6 @@ func readInventory(r *sdk.Report) inventory.Inventory {
 	return all
 }
 
-// reportsInventory reports whether the SDK of a process writes the section. Such an SDK also follows
+// hasInventorySection reports whether the SDK of a process writes the section. Such an SDK also follows
 // [sdk.Channel.Lacks].
-func reportsInventory(r *sdk.Report) bool { return slices.Contains(r.Caps, inventory.Section) }
+func hasInventorySection(r *sdk.Report) bool { return slices.Contains(r.Caps, inventory.Section) }

@@ -27,8 +27,8 @@ type consumerGroup struct {
 	inventory.Group
 
 	service string
-	// membersFollowLacks means that all members follow [sdk.Channel.Lacks].
-	membersFollowLacks bool
+	// allMembersHaveCurrentSDK means that all members follow [sdk.Channel.Lacks].
+	allMembersHaveCurrentSDK bool
 }
 
 type jobKey struct{ service, name string }
@@ -42,21 +42,21 @@ type Comparison struct {
 	// absentServices has the services without a process of a colour that should have one. Their parts are
 	// unknown, so they are not compared.
 	absentServices map[string]bool
-	// partlyReported has the services with a process that may not report all its interfaces.
-	partlyReported map[string]bool
+	// partlyReportedServices has the services with a process that may not report all its interfaces.
+	partlyReportedServices map[string]bool
 }
 
 // Compare compares the colours of a channel. A service without a process of a colour counts as
 // lacking only if the channel says so, or if mayLack returns true for it. mayLack may be nil.
 func Compare(ch *sdk.Channel, reports []sdk.Report, mayLack func(service string, color sdk.Color) bool) *Comparison {
-	c := &Comparison{channel: ch, callers: map[string][]sdk.Identity{}, absentServices: map[string]bool{}, partlyReported: map[string]bool{}}
+	c := &Comparison{channel: ch, callers: map[string][]sdk.Identity{}, absentServices: map[string]bool{}, partlyReportedServices: map[string]bool{}}
 	for _, color := range sdk.Colors {
 		c.inventories = c.inventories.With(color, &colorInventory{map[string]bool{}, map[string]providedInterface{}, map[string]consumerGroup{}, map[jobKey]string{}})
 	}
 	reports = slices.DeleteFunc(slices.Clone(reports), func(r sdk.Report) bool { return r.Leaving || r.Identity.Lane != "" })
 	slices.SortFunc(reports, func(a, b sdk.Report) int { return cmp.Compare(a.Identity.Boot, b.Identity.Boot) })
 	for i := range reports {
-		if id := reports[i].Identity; c.isMember(id) {
+		if id := reports[i].Identity; c.belongsToChannel(id) {
 			c.inventories.Of(id.Color).services[id.Service] = true
 		}
 	}
@@ -73,7 +73,7 @@ func Compare(ch *sdk.Channel, reports []sdk.Report, mayLack func(service string,
 	return c
 }
 
-func (c *Comparison) isMember(id sdk.Identity) bool {
+func (c *Comparison) belongsToChannel(id sdk.Identity) bool {
 	return id.Color != sdk.Neutral && c.channel.Has(id.Service)
 }
 
@@ -83,11 +83,11 @@ func (c *Comparison) addReport(r *sdk.Report) {
 	for _, name := range in.References {
 		c.callers[name] = append(c.callers[name], id)
 	}
-	if !c.isMember(id) || c.absentServices[id.Service] {
+	if !c.belongsToChannel(id) || c.absentServices[id.Service] {
 		return
 	}
-	if in.IsCut || id.Version == sdk.Guarded || slices.Contains(r.Caps, "rpc") && !reportsInventory(r) {
-		c.partlyReported[id.Service] = true
+	if in.IsCut || id.Version == sdk.Guarded || slices.Contains(r.Caps, "rpc") && !hasInventorySection(r) {
+		c.partlyReportedServices[id.Service] = true
 	}
 	s := c.inventories.Of(id.Color)
 	for name, methods := range in.Interfaces {
@@ -99,7 +99,7 @@ func (c *Comparison) addReport(r *sdk.Report) {
 			all = consumerGroup{inventory.Group{IsBroadcast: g.IsBroadcast, Topics: map[string]inventory.Subscription{}}, id.Service, true}
 		}
 		maps.Copy(all.Topics, g.Topics)
-		all.membersFollowLacks = all.membersFollowLacks && reportsInventory(r)
+		all.allMembersHaveCurrentSDK = all.allMembersHaveCurrentSDK && hasInventorySection(r)
 		s.groups[name] = all
 	}
 	maps.Copy(s.jobs, jobsOf(id.Service, in))
@@ -128,7 +128,7 @@ func unionOfKeys[V any](a, b map[string]V) []string {
 // exclusiveInterfaces returns the interfaces that a colour provides and the other one certainly does not.
 func (c *Comparison) exclusiveInterfaces(color sdk.Color) (names []string) {
 	for name, p := range c.inventories.Of(color).interfaces {
-		if _, isShared := c.inventories.Of(color.Other()).interfaces[name]; !isShared && !c.partlyReported[p.service] {
+		if _, isShared := c.inventories.Of(color.Other()).interfaces[name]; !isShared && !c.partlyReportedServices[p.service] {
 			names = append(names, name)
 		}
 	}
@@ -136,9 +136,9 @@ func (c *Comparison) exclusiveInterfaces(color sdk.Color) (names []string) {
 	return names
 }
 
-// Lacks returns the value for [sdk.Channel.Lacks]; nil if the colours lack nothing. For services
+// MissingParts returns the value for [sdk.Channel.Lacks]; nil if the colours lack nothing. For services
 // that cannot be compared now, the entries of the channel stay.
-func (c *Comparison) Lacks() *sdk.PerColor[sdk.Lack] {
+func (c *Comparison) MissingParts() *sdk.PerColor[sdk.Lack] {
 	var all sdk.PerColor[sdk.Lack]
 	for _, color := range sdk.Colors {
 		own, was := c.inventories.Of(color), c.channel.LackOf(color)

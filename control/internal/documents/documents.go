@@ -23,22 +23,22 @@ type Backend interface {
 	Publish(ctx context.Context, dataID, content, old string) error
 }
 
-// State is the state that clients of the same backend share. The zero value is ready for use.
-type State struct {
-	revisions revisionQueue
-	outages   outages
+// SharedState is the state that clients of the same backend share. The zero value is ready for use.
+type SharedState struct {
+	revisionQueue revisionQueue
+	outages       outageLog
 
-	hasAnswered atomic.Bool // the backend has answered a request
-	lastWritten sync.Map    // document → the content that a client has published last
+	hasBackendResponded atomic.Bool // the backend has answered a request
+	lastWrittenContent  sync.Map    // document → the content that a client has published last
 }
 
 // Client reads and replaces documents. Its methods are safe for concurrent use.
 type Client struct {
 	Backend Backend
-	State   *State
-	// RetryFor limits how long a request is repeated. A request is not repeated if the backend has
+	State   *SharedState
+	// RetryTimeout limits how long a request is repeated. A request is not repeated if the backend has
 	// never answered, or refuses it.
-	RetryFor time.Duration
+	RetryTimeout time.Duration
 	// Warn receives one text for each request that is repeated.
 	Warn func(text string)
 }
@@ -53,14 +53,14 @@ func (c Client) Retry(ctx context.Context, subject string, f func() error) error
 	for began := time.Now(); ; {
 		err := f()
 		if err == nil {
-			c.State.hasAnswered.Store(true)
+			c.State.hasBackendResponded.Store(true)
 			return nil
 		}
 		if errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) || ctx.Err() != nil {
 			return err
 		}
 		c.State.RecordOutage()
-		if !c.State.hasAnswered.Load() || time.Since(began) >= c.RetryFor {
+		if !c.State.hasBackendResponded.Load() || time.Since(began) >= c.RetryTimeout {
 			return err
 		}
 		if !warned {
@@ -99,8 +99,8 @@ func (c Client) Replace(ctx context.Context, dataID, content, old string) error 
 	})
 }
 
-// Attempts limits how often a change is tried again after a conflict.
-const Attempts = 10
+// MaxAttempts limits how often a change is tried again after a conflict.
+const MaxAttempts = 10
 
 // Edit replaces a document that has several writers with the result of edit. It starts again after
 // a conflict.
@@ -109,7 +109,7 @@ const Attempts = 10
 // which saves a read. If edit then fails or changes nothing, Edit reads the document and calls
 // edit again.
 func (c Client) Edit(ctx context.Context, dataID string, edit func(text string) (string, error)) error {
-	last, _ := c.State.lastWritten.Load(dataID)
+	last, _ := c.State.lastWrittenContent.Load(dataID)
 	if text, _ := last.(string); text != "" {
 		if next, err := edit(text); err == nil && next != text {
 			if err = c.write(ctx, dataID, next, text); !errors.Is(err, sdk.ErrConflict) {
@@ -126,7 +126,7 @@ func (c Client) Edit(ctx context.Context, dataID string, edit func(text string) 
 		if err != nil || next == text {
 			return err
 		}
-		if err = c.write(ctx, dataID, next, text); !errors.Is(err, sdk.ErrConflict) || i == Attempts {
+		if err = c.write(ctx, dataID, next, text); !errors.Is(err, sdk.ErrConflict) || i == MaxAttempts {
 			return err
 		}
 		if !pause.For(ctx, sdk.RandomDelay(time.Duration(i)*10*time.Millisecond)) {
@@ -141,6 +141,6 @@ func (c Client) write(ctx context.Context, dataID, content, old string) error {
 	if err != nil {
 		content = "" // unknown
 	}
-	c.State.lastWritten.Store(dataID, content)
+	c.State.lastWrittenContent.Store(dataID, content)
 	return err
 }

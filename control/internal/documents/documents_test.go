@@ -17,20 +17,20 @@ type fakeBackend struct {
 	loads, writes int
 	beforePublish func() // called before each publish; may be nil
 	publishErr    error  // returned after the document was replaced: the response was lost
-	unavailable   error
+	outageErr     error
 	availableAt   time.Time
 }
 
-func (b *fakeBackend) err() error {
+func (b *fakeBackend) currentErr() error {
 	if time.Now().Before(b.availableAt) {
-		return b.unavailable
+		return b.outageErr
 	}
 	return nil
 }
 
 func (b *fakeBackend) Load(context.Context, string) (string, error) {
 	b.loads++
-	return b.text, b.err()
+	return b.text, b.currentErr()
 }
 
 func (b *fakeBackend) Publish(_ context.Context, _, content, old string) error {
@@ -38,7 +38,7 @@ func (b *fakeBackend) Publish(_ context.Context, _, content, old string) error {
 	if b.beforePublish != nil {
 		b.beforePublish()
 	}
-	if err := b.err(); err != nil {
+	if err := b.currentErr(); err != nil {
 		return err
 	}
 	if b.text != old {
@@ -50,7 +50,7 @@ func (b *fakeBackend) Publish(_ context.Context, _, content, old string) error {
 
 func newClient(b Backend) (c Client, warnings *int) {
 	warnings = new(int)
-	return Client{Backend: b, State: &State{}, RetryFor: 30 * time.Second, Warn: func(string) { *warnings++ }}, warnings
+	return Client{Backend: b, State: &SharedState{}, RetryTimeout: 30 * time.Second, Warn: func(string) { *warnings++ }}, warnings
 }
 
 func TestRetryRepeatsOnlyTemporaryFailures(t *testing.T) {
@@ -80,7 +80,7 @@ func TestRetryRepeatsOnlyTemporaryFailures(t *testing.T) {
 					}
 				}
 				began := time.Now()
-				b.unavailable, b.availableAt = tt.err, began.Add(tt.lasts)
+				b.outageErr, b.availableAt = tt.err, began.Add(tt.lasts)
 				text, err := c.Load(t.Context(), "x")
 				if (err != nil) != tt.fails || tt.fails && !errors.Is(err, tt.err) || !tt.fails && text != "a" {
 					t.Errorf("got %q, %v, want an error: %t", text, err, tt.fails)

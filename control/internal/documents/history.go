@@ -15,8 +15,8 @@ import (
 
 // Name and length of a history.
 const (
-	HistoryPrefix = "bluegreen.history."
-	MaxHistory    = 50
+	HistoryPrefix     = "bluegreen.history."
+	MaxHistoryEntries = 50
 )
 
 // maxHistoryBytes limits the size of a history, so that the backend accepts it.
@@ -44,7 +44,7 @@ type history struct {
 func (c Client) History(ctx context.Context, channel string) ([]Entry, error) {
 	text, err := c.Load(ctx, HistoryPrefix+channel)
 	if err != nil {
-		return nil, fmt.Errorf("history of %s: %w", channel, err)
+		return nil, fmt.Errorf("failed to read the history of channel %s: %w", channel, err)
 	}
 	h, err := readHistory(channel, text)
 	return h.Entries, err
@@ -53,7 +53,7 @@ func (c Client) History(ctx context.Context, channel string) ([]Entry, error) {
 func readHistory(channel, text string) (history, error) {
 	h := history{APIVersion: sdk.APIVersion, Channel: channel}
 	if err := yaml.Unmarshal([]byte(text), &h); err != nil {
-		return h, fmt.Errorf("history of %s: %w", channel, err)
+		return h, fmt.Errorf("failed to read the history of channel %s: %w", channel, err)
 	}
 	return h, nil
 }
@@ -70,7 +70,7 @@ func (c Client) AddToHistory(ctx context.Context, name string, entry Entry) erro
 		}
 		h.Entries = append(h.Entries, entry)
 		slices.SortStableFunc(h.Entries, func(a, b Entry) int { return cmp.Compare(a.Revision, b.Revision) })
-		h.Entries = h.Entries[max(0, len(h.Entries)-MaxHistory):]
+		h.Entries = h.Entries[max(0, len(h.Entries)-MaxHistoryEntries):]
 		return renderHistory(h)
 	})
 }

@@ -23,8 +23,8 @@ type pendingRevision struct {
 	channel  string
 	revision int64
 	// guarded by revisionQueue.mu
-	isRecorded bool
-	index      int64 // revision of the index that has it
+	isRecorded    bool
+	indexRevision int64 // revision of the index that has it
 }
 
 // maxQueueWait is how long a caller waits for the updates of others. One of them may retry for much
@@ -33,11 +33,11 @@ const maxQueueWait = 2 * time.Second
 
 // RecordRevision records a channel's revision in the index, and returns the revision of the index.
 func (c Client) RecordRevision(ctx context.Context, channel string, revision int64) (int64, error) {
-	q, own := &c.State.revisions, &pendingRevision{channel: channel, revision: revision}
+	q, own := &c.State.revisionQueue, &pendingRevision{channel: channel, revision: revision}
 	release := q.acquireSlot(ctx, own)
 	defer release()
 	q.mu.Lock()
-	batch, isRecorded, index := slices.Collect(maps.Keys(q.pending)), own.isRecorded, own.index
+	batch, isRecorded, index := slices.Collect(maps.Keys(q.pending)), own.isRecorded, own.indexRevision
 	delete(q.pending, own)
 	q.mu.Unlock()
 	if isRecorded {
@@ -57,7 +57,7 @@ func (c Client) RecordRevision(ctx context.Context, channel string, revision int
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, p := range batch {
-		p.isRecorded, p.index = true, ix.Revision
+		p.isRecorded, p.indexRevision = true, ix.Revision
 		delete(q.pending, p)
 	}
 	return ix.Revision, nil

@@ -38,7 +38,7 @@ func (b *slowBackend) Publish(ctx context.Context, dataID, content, old string) 
 func TestConcurrentRevisionsShareOneIndexUpdate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &slowBackend{delay: time.Second}
-		c := Client{Backend: b, State: &State{}}
+		c := Client{Backend: b, State: &SharedState{}}
 		var all sync.WaitGroup
 		for i := range 20 {
 			all.Go(func() {
@@ -58,7 +58,7 @@ func TestConcurrentRevisionsShareOneIndexUpdate(t *testing.T) {
 // An update that hangs delays another caller only for maxQueueWait.
 func TestHangingIndexUpdateDelaysOthersOnlyBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := Client{Backend: &slowBackend{delay: time.Hour}, State: &State{}}
+		c := Client{Backend: &slowBackend{delay: time.Hour}, State: &SharedState{}}
 		first := make(chan error)
 		go func() { _, err := c.RecordRevision(t.Context(), "a", 1); first <- err }()
 		synctest.Wait()

@@ -11,37 +11,37 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Kind is the kind of a [Blocker].
-type Kind string
+// BlockerKind is the kind of a [Blocker].
+type BlockerKind string
 
 // Blockers of a wait until the processes have converged and have no work.
 const (
-	Missing Kind = "missing" // has reported in this release, and disappeared without a goodbye or a successor
-	Short   Kind = "short"   // there are fewer processes than required
-	Behind  Kind = "behind"  // does not follow the revision yet
-	Blind   Kind = "blind"   // follows the revision, but does not see all required instances yet
-	Differs Kind = "differs" // has another document with the same revision
-	Busy    Kind = "busy"    // has work of the colour in flight
+	KindMissing BlockerKind = "missing" // has reported in this release, and disappeared without a goodbye or a successor
+	KindShort   BlockerKind = "short"   // there are fewer processes than required
+	KindBehind  BlockerKind = "behind"  // does not follow the revision yet
+	KindBlind   BlockerKind = "blind"   // follows the revision, but does not see all required instances yet
+	KindDiffers BlockerKind = "differs" // has another document with the same revision
+	KindBusy    BlockerKind = "busy"    // has work of the colour in flight
 
-	Unreadable Kind = "unreadable" // the process reports could not be read
+	KindUnreadable BlockerKind = "unreadable" // the process reports could not be read
 )
 
 // Blocker is one reason why a wait is not over. Host, PID and Boot are empty if it is not about a
 // single process.
 type Blocker struct {
-	Kind    Kind      `json:"kind"`
-	Service string    `json:"service,omitempty"`
-	Color   sdk.Color `json:"color,omitempty"`
-	Host    string    `json:"host,omitempty"`
-	PID     int       `json:"pid,omitempty"`
-	Boot    string    `json:"boot,omitempty"`
-	Detail  string    `json:"detail,omitempty"`
+	Kind    BlockerKind `json:"kind"`
+	Service string      `json:"service,omitempty"`
+	Color   sdk.Color   `json:"color,omitempty"`
+	Host    string      `json:"host,omitempty"`
+	PID     int         `json:"pid,omitempty"`
+	Boot    string      `json:"boot,omitempty"`
+	Detail  string      `json:"detail,omitempty"`
 
 	detail message.Message // Detail with its code
 }
 
 // NewBlocker returns a blocker about a process, or about a colour of a service.
-func NewBlocker(id sdk.Identity, kind Kind, details ...message.Message) Blocker {
+func NewBlocker(id sdk.Identity, kind BlockerKind, details ...message.Message) Blocker {
 	detail := message.Join(details...)
 	return Blocker{kind, id.Service, id.Color, id.Host, id.PID, id.Boot, detail.String(), detail}
 }
@@ -63,8 +63,8 @@ func (b Blocker) String() string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " ")
 }
 
-// Sorted sorts the blockers in place by process and kind, and returns them.
-func Sorted(blockers []Blocker) []Blocker {
+// SortBlockers sorts the blockers in place by process and kind, and returns them.
+func SortBlockers(blockers []Blocker) []Blocker {
 	slices.SortFunc(blockers, func(a, b Blocker) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Color, b.Color),
 			cmp.Compare(a.Boot, b.Boot), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Detail, b.Detail))

@@ -13,27 +13,27 @@ import (
 // Document is the document of a channel that processes must follow.
 type Document struct {
 	*sdk.Channel
-	Hash  string // as processes report it
-	Index int64  // revision of an index that has the channel's revision; 0: there is none
+	Hash          string // as processes report it
+	IndexRevision int64  // revision of an index that has the channel's revision; 0: there is none
 }
 
-// Unconverged returns the blockers of a wait until all expected processes have converged at the
+// ConvergenceBlockers returns the blockers of a wait until all expected processes have converged at the
 // document. need returns the least number of processes of a colour.
-func (r *Roster) Unconverged(doc Document, need func(service string, color sdk.Color) int) (blockers []Blocker) {
-	present, missing := r.Present()
+func (r *Roster) ConvergenceBlockers(doc Document, need func(service string, color sdk.Color) int) (blockers []Blocker) {
+	present, missing := r.PresentAndMissing()
 	for _, m := range missing {
 		seen := msgSeenEarlier.New()
 		if !m.lastSeen.IsZero() {
 			seen = msgLastSeen.New(m.lastSeen.UTC().Format(time.TimeOnly))
 		}
-		blockers = append(blockers, NewBlocker(m.Report.Identity, Missing, message.Join(seen, msgStateUnknown.New())))
+		blockers = append(blockers, NewBlocker(m.Report.Identity, KindMissing, message.Join(seen, msgStateUnknown.New())))
 	}
 	for _, m := range present {
 		if b, blocks := CheckConverged(doc, &m.Report); blocks {
 			blockers = append(blockers, b)
 		}
 	}
-	return append(blockers, r.ShortServices(doc.Channel, need)...)
+	return append(blockers, r.TooFewProcessesBlockers(doc.Channel, need)...)
 }
 
 // CheckConverged reports whether a process blocks a wait for the document, and returns the
@@ -42,46 +42,46 @@ func CheckConverged(doc Document, rep *sdk.Report) (b Blocker, blocks bool) {
 	id := rep.Identity
 	c, named := rep.Of(doc.Name)
 	switch {
-	case !named && !doc.IsActive() && doc.Index > 0 && rep.Index >= doc.Index:
+	case !named && !doc.IsActive() && doc.IndexRevision > 0 && rep.Index >= doc.IndexRevision:
 		return Blocker{}, false // the process does not need this idle channel
 	case !named:
-		return NewBlocker(id, Behind, withProblems(msgUnknownChannel.New(), rep)), true
+		return NewBlocker(id, KindBehind, appendProblems(msgUnknownChannel.New(), rep)), true
 	case c.Revision == doc.Revision && c.Hash != doc.Hash:
-		return NewBlocker(id, Differs, msgOtherDocument.New(c.Hash, doc.Hash)), true
+		return NewBlocker(id, KindDiffers, msgDocumentDiffers.New(c.Hash, doc.Hash)), true
 	case c.Converged >= doc.Revision:
 		return Blocker{}, false
 	case c.Revision < doc.Revision:
-		return NewBlocker(id, Behind, withProblems(msgAtRevision.New(c.Revision), rep)), true
+		return NewBlocker(id, KindBehind, appendProblems(msgAtRevision.New(c.Revision), rep)), true
 	case len(c.Blind) > 0:
-		return NewBlocker(id, Blind, ReportedReasons(c.Blind)), true
+		return NewBlocker(id, KindBlind, DescribeReportedReasons(c.Blind)), true
 	}
-	return NewBlocker(id, Behind, withProblems(msgNotConverged.New(rep.Origin), rep)), true
+	return NewBlocker(id, KindBehind, appendProblems(msgNotConverged.New(rep.Origin), rep)), true
 }
 
-// withProblems adds the problems that the process reports to a detail.
-func withProblems(detail message.Message, rep *sdk.Report) message.Message {
+// appendProblems adds the problems that the process reports to a detail.
+func appendProblems(detail message.Message, rep *sdk.Report) message.Message {
 	if len(rep.Problems) == 0 {
 		return detail
 	}
 	return msgWithProblems.New(detail, strings.Join(rep.Problems, "; "))
 }
 
-// InFlight returns the processes that have requests of the colour in flight.
-func (r *Roster) InFlight(channel string, color sdk.Color) []Blocker {
-	return r.findBusy(channel, color, func(c *sdk.ChannelReport) int64 { return c.InFlight.Of(color) })
+// InFlightBlockers returns the processes that have requests of the colour in flight.
+func (r *Roster) InFlightBlockers(channel string, color sdk.Color) []Blocker {
+	return r.findBusyProcesses(channel, color, func(c *sdk.ChannelReport) int64 { return c.InFlight.Of(color) })
 }
 
-// RoutedInFlight works like InFlight, but ignores stray requests.
-func (r *Roster) RoutedInFlight(channel string, color sdk.Color) []Blocker {
-	return r.findBusy(channel, color, func(c *sdk.ChannelReport) int64 { return c.InFlight.Of(color) - c.StrayInFlight.Of(color) })
+// RoutedInFlightBlockers works like InFlightBlockers, but ignores stray requests.
+func (r *Roster) RoutedInFlightBlockers(channel string, color sdk.Color) []Blocker {
+	return r.findBusyProcesses(channel, color, func(c *sdk.ChannelReport) int64 { return c.InFlight.Of(color) - c.StrayInFlight.Of(color) })
 }
 
-func (r *Roster) findBusy(channel string, color sdk.Color, count func(*sdk.ChannelReport) int64) (blockers []Blocker) {
-	present, _ := r.Present()
+func (r *Roster) findBusyProcesses(channel string, color sdk.Color, count func(*sdk.ChannelReport) int64) (blockers []Blocker) {
+	present, _ := r.PresentAndMissing()
 	for _, m := range present {
 		c, _ := m.Report.Of(channel)
 		if n := count(&c); n != 0 {
-			blockers = append(blockers, NewBlocker(m.Report.Identity, Busy, describeInFlight(&m.Report, channel, color, n)))
+			blockers = append(blockers, NewBlocker(m.Report.Identity, KindBusy, describeInFlight(&m.Report, channel, color, n)))
 		}
 	}
 	return blockers
@@ -90,34 +90,34 @@ func (r *Roster) findBusy(channel string, color sdk.Color, count func(*sdk.Chann
 // describeInFlight returns the text for n requests in flight, with the names that the process has
 // reported.
 func describeInFlight(rep *sdk.Report, channel string, color sdk.Color, n int64) message.Message {
-	text := MsgInFlight.New(n, message.Color(color))
+	text := MsgRequestsInFlight.New(n, message.Color(color))
 	if c, _ := rep.Of(channel); rep.Identity.Color == color && len(c.Tasks) > 0 {
 		return msgWithTasks.New(text, strings.Join(c.Tasks, ", "))
 	}
 	return text
 }
 
-// ShortServices returns the colours for which fewer processes report than required.
-func (r *Roster) ShortServices(ch *sdk.Channel, need func(service string, color sdk.Color) int) (blockers []Blocker) {
-	present, _ := r.Present()
+// TooFewProcessesBlockers returns the colours for which fewer processes report than required.
+func (r *Roster) TooFewProcessesBlockers(ch *sdk.Channel, need func(service string, color sdk.Color) int) (blockers []Blocker) {
+	present, _ := r.PresentAndMissing()
 	reports, count := make([]sdk.Report, len(present)), map[string]int{}
 	for i, m := range present {
 		reports[i] = m.Report
-		count[Key(m.Report.Identity)]++
+		count[ServiceColorKey(m.Report.Identity)]++
 	}
 	others, absent := CompareServices(ch, reports)
 	for _, s := range ch.Services {
 		for _, c := range sdk.Colors {
 			of := sdk.Identity{Service: s, Color: c}
-			want, have := need(s, c), count[Key(of)]
-			if !Serves(ch, c) || !ch.HasOn(s, c) || have >= want {
+			want, have := need(s, c), count[ServiceColorKey(of)]
+			if !IsColorServing(ch, c) || !ch.HasOn(s, c) || have >= want {
 				continue
 			}
-			detail := MsgTooFew.New(have, want)
+			detail := MsgTooFewProcesses.New(have, want)
 			if near := value.Nearest(s, others...); near != "" && slices.Contains(absent, s) {
 				detail = message.Join(detail, msgDidYouMean.New(near))
 			}
-			blockers = append(blockers, NewBlocker(of, Short, detail))
+			blockers = append(blockers, NewBlocker(of, KindShort, detail))
 		}
 	}
 	return blockers
@@ -143,8 +143,10 @@ func CompareServices(ch *sdk.Channel, reports []sdk.Report) (others, absent []st
 	return others, absent
 }
 
-// Serves reports whether a colour gets calls according to the document.
-func Serves(ch *sdk.Channel, color sdk.Color) bool { return ch.StageOf(color) >= sdk.Registered }
+// IsColorServing reports whether a colour gets calls according to the document.
+func IsColorServing(ch *sdk.Channel, color sdk.Color) bool {
+	return ch.StageOf(color) >= sdk.Registered
+}
 
 // MatchColor returns a function that matches the processes of a colour that belong to the channel.
 func MatchColor(ch *sdk.Channel, color sdk.Color) func(sdk.Identity) bool {

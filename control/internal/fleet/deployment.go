@@ -10,19 +10,19 @@ import (
 
 // Blockers of a deployment.
 const (
-	Outdated Kind = "outdated" // does not report the version that it must have
-	Cold     Kind = "cold"     // has not been up for long enough
+	KindOutdated BlockerKind = "outdated" // does not report the version that it must have
+	KindCold     BlockerKind = "cold"     // has not been up for long enough
 )
 
 // Deployment has the conditions for the end of a deployment. See store.Deployment.
 type Deployment struct {
-	Services []string
-	Version  string
-	Like     sdk.Color
-	Warm     time.Duration
-	Versions map[string]string
-	Absent   []string
-	OldBoots map[string]bool // boot ids of the processes from before the deployment
+	Services        []string
+	Version         string
+	ColorToMatch    sdk.Color
+	MinUptime       time.Duration
+	Versions        map[string]string
+	RemovedServices []string
+	OldBootIDs      map[string]bool // boot ids of the processes from before the deployment
 	// DescribeShortage describes the missing processes of a service, or returns the zero message if there are
 	// enough.
 	DescribeShortage func(service string, count, external int) message.Message
@@ -30,7 +30,7 @@ type Deployment struct {
 
 // DeploymentBlockers returns the processes and services that block the end of a deployment to the colour.
 func (r *Roster) DeploymentBlockers(ch *sdk.Channel, color sdk.Color, d Deployment, now time.Time) []Blocker {
-	present, _ := r.Present()
+	present, _ := r.PresentAndMissing()
 	versions := sdk.PerColor[map[string]string]{Blue: map[string]string{}, Green: map[string]string{}}
 	count, external := map[string]int{}, map[string]int{}
 	var blockers []Blocker
@@ -55,34 +55,34 @@ func (r *Roster) DeploymentBlockers(ch *sdk.Channel, color sdk.Color, d Deployme
 		count[id.Service]++
 		up, renewed := m.Uptime(now), slices.Contains(d.Services, id.Service)
 		switch want := d.Versions[id.Service]; {
-		case slices.Contains(d.Absent, id.Service):
-			blockers = append(blockers, NewBlocker(id, Outdated, msgServiceRemoved.New()))
+		case slices.Contains(d.RemovedServices, id.Service):
+			blockers = append(blockers, NewBlocker(id, KindOutdated, msgServiceRemoved.New()))
 		case want != "" && id.Version != want:
-			blockers = append(blockers, NewBlocker(id, Outdated, msgWrongVersion.New(id.Version, want)))
-		case renewed && d.OldBoots[id.Boot]:
-			blockers = append(blockers, NewBlocker(id, Outdated, MsgNotRestarted.New()))
+			blockers = append(blockers, NewBlocker(id, KindOutdated, msgWrongVersion.New(id.Version, want)))
+		case renewed && d.OldBootIDs[id.Boot]:
+			blockers = append(blockers, NewBlocker(id, KindOutdated, MsgNotRestarted.New()))
 		case want == "" && d.Version != "" && (renewed || len(d.Services) == 0) && id.Version != d.Version:
-			blockers = append(blockers, NewBlocker(id, Outdated, msgWrongVersion.New(id.Version, d.Version)))
+			blockers = append(blockers, NewBlocker(id, KindOutdated, msgWrongVersion.New(id.Version, d.Version)))
 		case known && id.Version != first:
-			blockers = append(blockers, NewBlocker(id, Outdated, MsgMixedVersions.New(id.Version, first)))
-		case up < d.Warm:
-			blockers = append(blockers, NewBlocker(id, Cold, MsgWarmingUp.New(up.Round(time.Second), d.Warm)))
+			blockers = append(blockers, NewBlocker(id, KindOutdated, MsgMixedVersions.New(id.Version, first)))
+		case up < d.MinUptime:
+			blockers = append(blockers, NewBlocker(id, KindCold, MsgWarmingUp.New(up.Round(time.Second), d.MinUptime)))
 		}
 	}
 	for _, svc := range ch.Services {
-		if slices.Contains(d.Absent, svc) {
+		if slices.Contains(d.RemovedServices, svc) {
 			continue
 		}
 		if detail := d.DescribeShortage(svc, count[svc], external[svc]); !detail.IsZero() {
-			blockers = append(blockers, NewBlocker(sdk.Identity{Service: svc, Color: color}, Short, detail))
+			blockers = append(blockers, NewBlocker(sdk.Identity{Service: svc, Color: color}, KindShort, detail))
 			continue
 		}
 		is, like := versions.Of(color)[svc], ""
-		if d.Like != sdk.Neutral {
-			like = versions.Of(d.Like)[svc]
+		if d.ColorToMatch != sdk.Neutral {
+			like = versions.Of(d.ColorToMatch)[svc]
 		}
 		if like != "" && is != like {
-			blockers = append(blockers, NewBlocker(sdk.Identity{Service: svc, Color: color}, Outdated, msgVersionDiffersFromOtherColor.New(is, message.Color(d.Like), like)))
+			blockers = append(blockers, NewBlocker(sdk.Identity{Service: svc, Color: color}, KindOutdated, msgVersionDiffersFromOtherColor.New(is, message.Color(d.ColorToMatch), like)))
 		}
 	}
 	return blockers

@@ -5,14 +5,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Down is the kind of blocker for a colour that is in, and has lost all processes of a service.
-const Down Kind = "down"
+// KindDown is the kind of blocker for a colour that is in, and has lost all processes of a service.
+const KindDown BlockerKind = "down"
 
-// DownServices returns the services that have no process of the colour any more, but one of the other
+// DownServiceBlockers returns the services that have no process of the colour any more, but one of the other
 // colour. If neither reports, the state of both is unknown. need returns the least number of
 // processes of a colour.
-func (r *Roster) DownServices(ch *sdk.Channel, color sdk.Color, need func(service string, color sdk.Color) int) (blockers []Blocker) {
-	if !ch.IsActive() || !Serves(ch, color) {
+func (r *Roster) DownServiceBlockers(ch *sdk.Channel, color sdk.Color, need func(service string, color sdk.Color) int) (blockers []Blocker) {
+	if !ch.IsActive() || !IsColorServing(ch, color) {
 		return nil
 	}
 	own, other := r.Versions(ch, color), r.Versions(ch, color.Other())
@@ -24,7 +24,7 @@ func (r *Roster) DownServices(ch *sdk.Channel, color sdk.Color, need func(servic
 			_, wasUp = ch.Versions.Of(color)[service]
 		}
 		if wasUp && ch.HasOn(service, color) && !isUp && isOtherUp && need(service, color) > 0 {
-			blockers = append(blockers, NewBlocker(sdk.Identity{Service: service, Color: color}, Down, msgColorDown.New(message.Color(color.Other()))))
+			blockers = append(blockers, NewBlocker(sdk.Identity{Service: service, Color: color}, KindDown, msgColorDown.New(message.Color(color.Other()))))
 		}
 	}
 	return blockers

@@ -10,23 +10,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Uncoloured is the kind of blocker for an instance of the channel without a colour.
-const Uncoloured Kind = "uncoloured"
+// KindUncoloured is the kind of blocker for an instance of the channel without a colour.
+const KindUncoloured BlockerKind = "uncoloured"
 
-// WithoutColor returns the processes of the channel that report no colour, and the instances without
+// UncoloredInstanceBlockers returns the processes of the channel that report no colour, and the instances without
 // a colour that callers see, each one once.
-func (r *Roster) WithoutColor(ch *sdk.Channel) (blockers []Blocker) {
+func (r *Roster) UncoloredInstanceBlockers(ch *sdk.Channel) (blockers []Blocker) {
 	seen := map[sdk.Sighting]bool{}
-	present, _ := r.Present()
+	present, _ := r.PresentAndMissing()
 	for _, m := range present {
 		id := m.Report.Identity
 		if id.Color == sdk.Neutral && id.Lane == "" && ch.Has(id.Service) {
-			blockers = append(blockers, NewBlocker(id, Uncoloured))
+			blockers = append(blockers, NewBlocker(id, KindUncoloured))
 		}
 		for _, x := range m.Report.Uncoloured {
 			if ch.Has(x.Service) && !seen[x] {
 				seen[x] = true
-				blockers = append(blockers, NewBlocker(sdk.Identity{Service: x.Service}, Uncoloured, msgSeenByCaller.New(x.Address, id.Service, id.PID)))
+				blockers = append(blockers, NewBlocker(sdk.Identity{Service: x.Service}, KindUncoloured, msgSeenByCaller.New(x.Address, id.Service, id.PID)))
 			}
 		}
 	}
@@ -36,11 +36,11 @@ func (r *Roster) WithoutColor(ch *sdk.Channel) (blockers []Blocker) {
 // SharedInterfaces describes the interfaces that a service of this channel and a service of another
 // active channel both provide. The result is sorted.
 func (r *Roster) SharedInterfaces(ix *sdk.Index, ch *sdk.Channel) (found []string) {
-	present, _ := r.Present()
+	present, _ := r.PresentAndMissing()
 	for _, m := range present {
 		for _, group := range m.Report.Shared {
 			if other := otherOwningChannel(ix, ch, strings.Split(group, ",")); other != "" {
-				found = append(found, fmt.Sprintf("%s (channel %s; seen by %s:%d)", strings.ReplaceAll(group, ",", " and "), other, m.Report.Identity.Service, m.Report.Identity.PID))
+				found = append(found, fmt.Sprintf("%s (channel %s; reported by process %s:%d)", strings.ReplaceAll(group, ",", " and "), other, m.Report.Identity.Service, m.Report.Identity.PID))
 			}
 		}
 	}
@@ -67,7 +67,7 @@ func otherOwningChannel(ix *sdk.Index, ch *sdk.Channel, services []string) (othe
 
 // MixedVersions describes the services of the channel that run in more than one version.
 func (r *Roster) MixedVersions(ch *sdk.Channel) (mixed []string) {
-	present, _ := r.Present()
+	present, _ := r.PresentAndMissing()
 	for _, service := range ch.Services {
 		versions := map[string]bool{}
 		for _, m := range present {
@@ -106,11 +106,11 @@ func DescribeAbsentServices(ch *sdk.Channel, reports []sdk.Report) (lines []stri
 func AbsentColors(ch *sdk.Channel, reports []sdk.Report) (absent []sdk.Identity) {
 	seen := map[string]bool{}
 	for i := range reports {
-		seen[Key(reports[i].Identity)] = true
+		seen[ServiceColorKey(reports[i].Identity)] = true
 	}
 	for _, service := range ch.Services {
 		for _, c := range sdk.Colors {
-			if id := (sdk.Identity{Service: service, Color: c}); !seen[Key(id)] && seen[Key(sdk.Identity{Service: service, Color: c.Other()})] {
+			if id := (sdk.Identity{Service: service, Color: c}); !seen[ServiceColorKey(id)] && seen[ServiceColorKey(sdk.Identity{Service: service, Color: c.Other()})] {
 				absent = append(absent, id)
 			}
 		}

@@ -14,9 +14,9 @@ var reportedFormats = []message.Format{
 	message.Declare("reported.registry-not-owned", wiretext.RegistryNotOwned),
 	message.Declare("reported.guard-pending", wiretext.GuardPending),
 	message.Declare("reported.guard-not-checked", wiretext.GuardNotChecked),
-	message.Declare("reported.guard-unread", wiretext.GuardUnread),
-	message.Declare("reported.migrations-unread", wiretext.MigrationsUnread),
-	message.Declare("reported.elasticjob-unread", wiretext.ElasticJobUnread),
+	message.Declare("reported.guard-unread", wiretext.GuardRegistryUnreadable),
+	message.Declare("reported.migrations-unread", wiretext.MigrationHistoryNotLoaded),
+	message.Declare("reported.elasticjob-unread", wiretext.ElasticJobTreeNotLoaded),
 	message.Declare("reported.not-subscribed", wiretext.NotSubscribed),
 	message.Declare("reported.group-not-joined", wiretext.GroupNotJoined),
 	message.Declare("reported.group-not-left", wiretext.GroupNotLeft),
@@ -26,14 +26,14 @@ var reportedFormats = []message.Format{
 	message.Declare("reported.part-panicked", wiretext.PartPanicked),
 }
 
-// ReportedReasons returns one message for the reasons that a process reports for not having
+// DescribeReportedReasons returns one message for the reasons that a process reports for not having
 // converged. An unknown text has no code, and so stays English.
-func ReportedReasons(texts []string) message.Message {
+func DescribeReportedReasons(texts []string) message.Message {
 	reasons := make([]message.Message, len(texts))
 	for i, text := range texts {
 		reasons[i] = recognizeReason(text)
 	}
-	return message.Enumerate(reasons...)
+	return message.JoinWithCommas(reasons...)
 }
 
 func recognizeReason(text string) message.Message {

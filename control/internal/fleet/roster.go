@@ -15,8 +15,8 @@ import (
 // use.
 type Roster struct {
 	members         map[string]*Member // by boot id
-	removedBoots    map[string]bool    // boot ids that are forgotten for good
-	registeredHosts map[string]int     // see [Roster.SetInstances]
+	removedBootIDs  map[string]bool    // boot ids that are forgotten for good
+	registeredHosts map[string]int     // see [Roster.SetRegisteredHosts]
 }
 
 // Member is a process of a [Roster].
@@ -25,7 +25,7 @@ type Member struct {
 	// AbsentSince is when the reports first lacked the process; zero while it reports.
 	AbsentSince time.Time
 
-	reportedAt         time.Time // when Report arrived, by the local clock
+	reportReceivedAt   time.Time // when Report arrived, by the local clock
 	firstSeen          time.Time
 	lastSeen           time.Time
 	isReporting        bool
@@ -37,18 +37,18 @@ type Member struct {
 // measured until its last report and the time since then by the local clock. So a difference
 // between the two clocks has no effect.
 func (m *Member) Uptime(now time.Time) time.Duration {
-	return max(0, m.Report.At.Sub(m.Report.Identity.Start)) + now.Sub(m.reportedAt)
+	return max(0, m.Report.At.Sub(m.Report.Identity.Start)) + now.Sub(m.reportReceivedAt)
 }
 
 // NewRoster returns an empty roster.
 func NewRoster() *Roster {
-	return &Roster{members: map[string]*Member{}, removedBoots: map[string]bool{}}
+	return &Roster{members: map[string]*Member{}, removedBootIDs: map[string]bool{}}
 }
 
-// Begin starts a release. Processes that do not report now are not expected.
-func (r *Roster) Begin() {
+// Reset starts a release. Processes that do not report now are not expected.
+func (r *Roster) Reset() {
 	maps.DeleteFunc(r.members, func(_ string, m *Member) bool { return !m.isReporting })
-	r.removedBoots, r.registeredHosts = map[string]bool{}, nil
+	r.removedBootIDs, r.registeredHosts = map[string]bool{}, nil
 }
 
 // Observe updates the members from the current reports. An older report does not replace a newer
@@ -64,8 +64,8 @@ func (r *Roster) Observe(now time.Time, reports []sdk.Report) {
 			r.members[rep.Identity.Boot] = m
 		}
 		m.isReporting, m.lastSeen = true, now
-		if m.reportedAt.IsZero() || rep.Seq > m.Report.Seq {
-			m.reportedAt = now
+		if m.reportReceivedAt.IsZero() || rep.Seq > m.Report.Seq {
+			m.reportReceivedAt = now
 		}
 		if rep.Seq >= m.Report.Seq {
 			m.Report = rep
@@ -85,7 +85,7 @@ func (r *Roster) Observe(now time.Time, reports []sdk.Report) {
 
 // LastDisappearance returns when the last missing process disappeared; zero if none is missing.
 func (r *Roster) LastDisappearance() (at time.Time) {
-	_, missing := r.Present()
+	_, missing := r.PresentAndMissing()
 	for _, m := range missing {
 		if m.AbsentSince.After(at) {
 			at = m.AbsentSince
@@ -94,9 +94,9 @@ func (r *Roster) LastDisappearance() (at time.Time) {
 	return at
 }
 
-// Disappeared returns the boot ids of members that are not in the reports, without those that are
+// DisappearedBootIDs returns the boot ids of members that are not in the reports, without those that are
 // excused or have shut down cleanly.
-func (r *Roster) Disappeared(reports []sdk.Report) (boots []string) {
+func (r *Roster) DisappearedBootIDs(reports []sdk.Report) (boots []string) {
 	there := map[string]bool{}
 	for i := range reports {
 		there[reports[i].Identity.Boot] = true
@@ -109,9 +109,9 @@ func (r *Roster) Disappeared(reports []sdk.Report) (boots []string) {
 	return boots
 }
 
-// MarkLeaving marks processes that have shut down cleanly. They do not count as missing after their
+// MarkCleanShutdown marks processes that have shut down cleanly. They do not count as missing after their
 // reports end.
-func (r *Roster) MarkLeaving(boots []string) {
+func (r *Roster) MarkCleanShutdown(boots []string) {
 	for _, boot := range boots {
 		if m := r.members[boot]; m != nil && !m.isReporting {
 			m.Report.Leaving = true
@@ -146,7 +146,7 @@ func (r *Roster) ExpectAgain(match func(sdk.Identity) bool) {
 		}
 		if !m.isReporting {
 			delete(r.members, boot)
-			r.removedBoots[boot] = true
+			r.removedBootIDs[boot] = true
 			continue
 		}
 		m.mayDisappear = false
@@ -161,10 +161,10 @@ func (r *Roster) sortedMembers() []*Member {
 	})
 }
 
-// Present returns the members that report now, and the missing ones. A member is not missing if
+// PresentAndMissing returns the members that report now, and the missing ones. A member is not missing if
 // it is excused, has shut down cleanly, or was replaced. A successor has the same service, colour and
 // host, and was first seen after its predecessor had disappeared. It replaces only one member.
-func (r *Roster) Present() (present, missing []*Member) {
+func (r *Roster) PresentAndMissing() (present, missing []*Member) {
 	successors := map[*Member]bool{}
 	all := r.sortedMembers()
 	for _, m := range all {
@@ -191,11 +191,11 @@ func isReplaced(gone *Member, all []*Member, taken map[*Member]bool) bool {
 	return false
 }
 
-// ConvergedAt returns the lowest revision at which an expected process of the colour has
+// LowestConvergedRevision returns the lowest revision at which an expected process of the colour has
 // converged. It returns 0 if the colour has no such process, or if one of them has never
 // converged.
-func (r *Roster) ConvergedAt(ch *sdk.Channel, color sdk.Color) int64 {
-	present, missing := r.Present()
+func (r *Roster) LowestConvergedRevision(ch *sdk.Channel, color sdk.Color) int64 {
+	present, missing := r.PresentAndMissing()
 	lowest := int64(0)
 	for _, m := range append(present, missing...) {
 		id := m.Report.Identity
@@ -213,38 +213,38 @@ func (r *Roster) ConvergedAt(ch *sdk.Channel, color sdk.Color) int64 {
 	return lowest
 }
 
-// SetInstances sets the result of the last read of the registry: the number of hosts with enabled
-// instances, by service/colour (see [Key]).
-func (r *Roster) SetInstances(hosts map[string]int) { r.registeredHosts = hosts }
+// SetRegisteredHosts sets the result of the last read of the registry: the number of hosts with enabled
+// instances, by service/colour (see [ServiceColorKey]).
+func (r *Roster) SetRegisteredHosts(hosts map[string]int) { r.registeredHosts = hosts }
 
-// Instances returns the result of the last read of the registry. It returns nil if the registry
+// RegisteredHosts returns the result of the last read of the registry. It returns nil if the registry
 // was not read in this release.
-func (r *Roster) Instances() map[string]int { return r.registeredHosts }
+func (r *Roster) RegisteredHosts() map[string]int { return r.registeredHosts }
 
-// Key returns the service and colour of a process as service/colour.
-func Key(id sdk.Identity) string { return id.Service + "/" + id.Color.String() }
+// ServiceColorKey returns the service and colour of a process as service/colour.
+func ServiceColorKey(id sdk.Identity) string { return id.Service + "/" + id.Color.String() }
 
-// Expected is an expected process in a stored roster.
-type Expected struct {
+// ExpectedProcess is an expected process in a stored roster.
+type ExpectedProcess struct {
 	sdk.Identity
-	Excused bool // the process may disappear
+	MayDisappear bool // the process may disappear
 }
 
 // Snapshot returns the present and the missing processes, for storage. [Roster.Restore] does not
 // bring back the other members: they have shut down cleanly, were replaced, or were excused and have
 // disappeared.
-func (r *Roster) Snapshot() (expected []Expected) {
-	present, missing := r.Present()
+func (r *Roster) Snapshot() (expected []ExpectedProcess) {
+	present, missing := r.PresentAndMissing()
 	kept := map[string]bool{}
 	for _, m := range slices.Concat(present, missing) {
 		kept[m.Report.Identity.Boot] = true
-		expected = append(expected, Expected{m.Report.Identity, m.mayDisappear && m.isReporting})
+		expected = append(expected, ExpectedProcess{m.Report.Identity, m.mayDisappear && m.isReporting})
 	}
 	for boot := range r.members {
 		if kept[boot] {
-			delete(r.removedBoots, boot)
+			delete(r.removedBootIDs, boot)
 		} else {
-			r.removedBoots[boot] = true
+			r.removedBootIDs[boot] = true
 		}
 	}
 	return expected
@@ -252,18 +252,18 @@ func (r *Roster) Snapshot() (expected []Expected) {
 
 // Restore adds the processes of a snapshot, which another roster may have created. newer means
 // that the excuses in the snapshot are newer than those of known members.
-func (r *Roster) Restore(snapshot []Expected, newer bool) {
+func (r *Roster) Restore(snapshot []ExpectedProcess, newer bool) {
 	for _, p := range snapshot {
 		m := r.members[p.Boot]
 		if m == nil {
-			if r.removedBoots[p.Boot] {
+			if r.removedBootIDs[p.Boot] {
 				continue
 			}
-			m = &Member{convergedRevisions: map[string]int64{}, mayDisappear: p.Excused, Report: sdk.Report{Identity: p.Identity}}
+			m = &Member{convergedRevisions: map[string]int64{}, mayDisappear: p.MayDisappear, Report: sdk.Report{Identity: p.Identity}}
 			r.members[p.Boot] = m
 		}
 		if newer {
-			m.mayDisappear = p.Excused
+			m.mayDisappear = p.MayDisappear
 		}
 	}
 }

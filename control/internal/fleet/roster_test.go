@@ -51,7 +51,7 @@ func TestSuccessorReplacesOneMissingProcess(t *testing.T) {
 			for i, reports := range tt.observations {
 				r.Observe(time.Unix(int64(i), 0), reports)
 			}
-			if _, missing := r.Present(); len(missing) != tt.want {
+			if _, missing := r.PresentAndMissing(); len(missing) != tt.want {
 				t.Errorf("got %d missing, want %d", len(missing), tt.want)
 			}
 		})
@@ -83,7 +83,7 @@ func TestConvergedAtReturnsLowestRevisionOfColor(t *testing.T) {
 			for i, reports := range tt.observations {
 				r.Observe(time.Unix(int64(i), 0), reports)
 			}
-			if got := r.ConvergedAt(ch, sdk.Green); got != tt.want {
+			if got := r.LowestConvergedRevision(ch, sdk.Green); got != tt.want {
 				t.Errorf("got %d, want %d", got, tt.want)
 			}
 		})
@@ -91,8 +91,8 @@ func TestConvergedAtReturnsLowestRevisionOfColor(t *testing.T) {
 }
 
 func TestCheckConvergedNamesWhyAProcessBlocks(t *testing.T) {
-	active := Document{Channel: channel(), Hash: "aa", Index: 20}
-	idle := Document{Channel: active.Clone(), Hash: "aa", Index: 20}
+	active := Document{Channel: channel(), Hash: "aa", IndexRevision: 20}
+	idle := Document{Channel: active.Clone(), Hash: "aa", IndexRevision: 20}
 	idle.State = sdk.Idle
 	unnamed := func(index int64) sdk.Report { return sdk.Report{Index: index, Origin: sdk.FromSource} }
 	is := func(c sdk.ChannelReport) sdk.Report { return report("a", "order", sdk.Blue, 1, c) }
@@ -100,17 +100,17 @@ func TestCheckConvergedNamesWhyAProcessBlocks(t *testing.T) {
 		name string
 		doc  Document
 		rep  sdk.Report
-		want Kind // "": not behind
+		want BlockerKind // "": not behind
 	}{
 		{"converged", active, is(sdk.ChannelReport{Revision: 7, Hash: "aa", Converged: 7}), ""},
 		{"ahead", active, is(sdk.ChannelReport{Revision: 8, Hash: "bb", Converged: 8}), ""},
-		{"older", active, is(sdk.ChannelReport{Revision: 6, Hash: "bb", Converged: 6}), Behind},
-		{"blind", active, is(sdk.ChannelReport{Revision: 7, Hash: "aa", Blind: []string{"payment/blue"}}), Blind},
-		{"not yet", active, is(sdk.ChannelReport{Revision: 7, Hash: "aa"}), Behind},
-		{"other content", active, is(sdk.ChannelReport{Revision: 7, Hash: "bb", Converged: 7}), Differs},
-		{"does not know an active channel", active, unnamed(20), Behind},
+		{"older", active, is(sdk.ChannelReport{Revision: 6, Hash: "bb", Converged: 6}), KindBehind},
+		{"blind", active, is(sdk.ChannelReport{Revision: 7, Hash: "aa", Blind: []string{"payment/blue"}}), KindBlind},
+		{"not yet", active, is(sdk.ChannelReport{Revision: 7, Hash: "aa"}), KindBehind},
+		{"other content", active, is(sdk.ChannelReport{Revision: 7, Hash: "bb", Converged: 7}), KindDiffers},
+		{"does not know an active channel", active, unnamed(20), KindBehind},
 		{"does not name an idle one", idle, unnamed(20), ""},
-		{"has not seen the index of an idle one", idle, unnamed(19), Behind},
+		{"has not seen the index of an idle one", idle, unnamed(19), KindBehind},
 	}
 	for _, tt := range tests {
 		b, blocks := CheckConverged(tt.doc, &tt.rep)
@@ -128,11 +128,11 @@ func TestCleanShutdownIsNotMissing(t *testing.T) {
 			r.Observe(time.Unix(1, 0), []sdk.Report{rep})
 			rep.Seq, rep.Leaving = 2, leaving
 			r.Observe(time.Unix(2, 0), []sdk.Report{rep})
-			if present, _ := r.Present(); len(present) != 1 {
+			if present, _ := r.PresentAndMissing(); len(present) != 1 {
 				t.Errorf("%d present while it is leaving, want 1: it may still be calling", len(present))
 			}
 			r.Observe(time.Unix(3, 0), nil)
-			if _, missing := r.Present(); (len(missing) == 0) != leaving {
+			if _, missing := r.PresentAndMissing(); (len(missing) == 0) != leaving {
 				t.Errorf("%d missing once it is gone", len(missing))
 			}
 		})
@@ -153,12 +153,12 @@ func TestOldSnapshotDoesNotRestoreStoppedProcess(t *testing.T) {
 	}
 	clear(r.members) // as Expect does for processes that are gone
 	r.Restore(before, false)
-	if _, missing := r.Present(); len(missing) != 0 {
+	if _, missing := r.PresentAndMissing(); len(missing) != 0 {
 		t.Errorf("%d are missed again", len(missing))
 	}
 	fresh := NewRoster()
 	fresh.Restore(before, true)
-	if _, missing := fresh.Present(); len(missing) != 1 {
+	if _, missing := fresh.PresentAndMissing(); len(missing) != 1 {
 		t.Errorf("who has not seen the goodbye misses %d, want 1", len(missing))
 	}
 }

@@ -24,16 +24,16 @@ func (r *Roster) Versions(ch *sdk.Channel, color sdk.Color) map[string]string {
 	return versions
 }
 
-// WrongVersions returns the processes of a colour that is in whose version is not the one that the
+// WrongVersionBlockers returns the processes of a colour that is in whose version is not the one that the
 // channel names.
-func (r *Roster) WrongVersions(ch *sdk.Channel, color sdk.Color) (blockers []Blocker) {
-	if !Serves(ch, color) {
+func (r *Roster) WrongVersionBlockers(ch *sdk.Channel, color sdk.Color) (blockers []Blocker) {
+	if !IsColorServing(ch, color) {
 		return nil
 	}
 	for _, id := range r.runningProcesses(ch, color) {
 		if !ch.IsExpectedVersion(id.Service, color, id.Version) {
 			detail := msgUnexpectedVersion.New(id.Version, message.Color(color), ch.Versions.Of(color)[id.Service])
-			blockers = append(blockers, NewBlocker(id, Outdated, detail))
+			blockers = append(blockers, NewBlocker(id, KindOutdated, detail))
 		}
 	}
 	return blockers
@@ -52,7 +52,7 @@ func (r *Roster) HasExpectedVersion(ch *sdk.Channel, service string, color sdk.C
 
 // runningProcesses returns the processes of a colour of the channel that report and are not shutting down.
 func (r *Roster) runningProcesses(ch *sdk.Channel, color sdk.Color) (ids []sdk.Identity) {
-	present, _ := r.Present()
+	present, _ := r.PresentAndMissing()
 	isOwn := MatchColor(ch, color)
 	for _, m := range present {
 		if isOwn(m.Report.Identity) && !m.Report.Leaving {

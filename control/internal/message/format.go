@@ -14,7 +14,7 @@ type Format struct {
 	English string // format for fmt.Sprintf, without argument indexes
 }
 
-var declared struct {
+var formatRegistry struct {
 	sync.Mutex
 	formats []Format
 }
@@ -22,19 +22,19 @@ var declared struct {
 // Declare returns a format, and adds it to [Declared]. Call it to initialise a package-level
 // variable. Codes have the form "topic.what", and each is declared once.
 func Declare(code, english string) Format {
-	declared.Lock()
-	defer declared.Unlock()
+	formatRegistry.Lock()
+	defer formatRegistry.Unlock()
 	f := Format{code, english}
-	declared.formats = append(declared.formats, f)
+	formatRegistry.formats = append(formatRegistry.formats, f)
 	return f
 }
 
 // Declared returns the formats of all linked packages, sorted by code. A code that is declared
 // twice appears twice.
 func Declared() []Format {
-	declared.Lock()
-	defer declared.Unlock()
-	return slices.SortedFunc(slices.Values(declared.formats), func(a, b Format) int { return cmp.Compare(a.Code, b.Code) })
+	formatRegistry.Lock()
+	defer formatRegistry.Unlock()
+	return slices.SortedFunc(slices.Values(formatRegistry.formats), func(a, b Format) int { return cmp.Compare(a.Code, b.Code) })
 }
 
 var verbPattern = regexp.MustCompile(`%[-+# \d.]*[a-zA-Z%]`)

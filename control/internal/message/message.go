@@ -66,9 +66,9 @@ func (m Message) Translate(formats map[string]string) (text string, ok bool) {
 	return fmt.Sprintf(format, args...), true
 }
 
-// encoded is the JSON form of a message with a code. It includes the English text, for readers that
+// messageJSON is the JSON form of a message with a code. It includes the English text, for readers that
 // do not know the code.
-type encoded struct {
+type messageJSON struct {
 	Code string    `json:"code"`
 	Args []Message `json:"args,omitempty"`
 	Text string    `json:"text"`
@@ -79,7 +79,7 @@ func (m Message) MarshalJSON() ([]byte, error) {
 	if m.code == "" {
 		return json.Marshal(m.text)
 	}
-	return json.Marshal(encoded{m.code, m.Args(), m.text})
+	return json.Marshal(messageJSON{m.code, m.Args(), m.text})
 }
 
 // UnmarshalJSON reads the output of [Message.MarshalJSON]. It accepts codes that are not declared.
@@ -89,7 +89,7 @@ func (m *Message) UnmarshalJSON(data []byte) error {
 		*m = Text(text)
 		return nil
 	}
-	var e encoded
+	var e messageJSON
 	if err := json.Unmarshal(data, &e); err != nil {
 		return err
 	}
@@ -106,34 +106,34 @@ func encodeArgs(args []Message) string {
 }
 
 var (
-	blue        = Declare("blue", "blue")
-	green       = Declare("green", "green")
-	list        = Declare("list", "%s; %s")
-	enumeration = Declare("enumeration", "%s, %s")
+	blueFormat      = Declare("blue", "blue")
+	greenFormat     = Declare("green", "green")
+	semicolonFormat = Declare("list", "%s; %s")
+	commaFormat     = Declare("enumeration", "%s, %s")
 )
 
 // Color returns the name of a colour as a message.
 func Color(c sdk.Color) Message {
 	switch c {
 	case sdk.Blue:
-		return blue.New()
+		return blueFormat.New()
 	case sdk.Green:
-		return green.New()
+		return greenFormat.New()
 	default:
 		return Text(c.String())
 	}
 }
 
 // Join returns the messages as one, separated by semicolons. It skips zero messages.
-func Join(messages ...Message) Message { return joinWith(list, messages) }
+func Join(messages ...Message) Message { return joinMessages(semicolonFormat, messages) }
 
-// Enumerate is like [Join], but separates the messages by commas.
-func Enumerate(messages ...Message) Message { return joinWith(enumeration, messages) }
+// JoinWithCommas is like [Join], but separates the messages by commas.
+func JoinWithCommas(messages ...Message) Message { return joinMessages(commaFormat, messages) }
 
-func joinWith(pair Format, messages []Message) (joined Message) {
+func joinMessages(pair Format, messages []Message) (joined Message) {
 	if len(messages) > 2 { // in halves, because each level of nesting is encoded again
 		half := len(messages) / 2
-		messages = []Message{joinWith(pair, messages[:half]), joinWith(pair, messages[half:])}
+		messages = []Message{joinMessages(pair, messages[:half]), joinMessages(pair, messages[half:])}
 	}
 	for _, m := range messages {
 		switch {

@@ -9,12 +9,12 @@ import (
 )
 
 var (
-	load    = Declare("test.load", "%s has %.1f %% of %q")
-	chinese = map[string]string{"test.load": "%[3]s：%[1]s %[2]s%%", "blue": "蓝组", "list": "%s；%s"}
+	loadFormat     = Declare("test.load", "%s has %.1f %% of %q")
+	chineseFormats = map[string]string{"test.load": "%[3]s：%[1]s %[2]s%%", "blue": "蓝组", "list": "%s；%s"}
 )
 
 func TestTranslateUsesCodesAndKeepsOtherTextInEnglish(t *testing.T) {
-	blueLoad := load.New(Color(sdk.Blue), 12.34, "order")
+	blueLoad := loadFormat.New(Color(sdk.Blue), 12.34, "order")
 	tests := []struct {
 		name                     string
 		message                  Message
@@ -22,7 +22,7 @@ func TestTranslateUsesCodesAndKeepsOtherTextInEnglish(t *testing.T) {
 		wantOK                   bool
 	}{
 		{"nested message", blueLoad, `blue has 12.3 % of "order"`, `"order"：蓝组 12.3%`, true},
-		{"argument that looks like a code", load.New("blue", 1.0, "%s"), `blue has 1.0 % of "%s"`, `"%s"：blue 1.0%`, true},
+		{"argument that looks like a code", loadFormat.New("blue", 1.0, "%s"), `blue has 1.0 % of "%s"`, `"%s"：blue 1.0%`, true},
 		{"code without a translation", Color(sdk.Green), "green", "green", false},
 		{"plain text", Text("blue"), "blue", "blue", false},
 		{"list", Join(Message{}, Color(sdk.Blue), Message{}, Text("x"), Color(sdk.Green)), "blue; x; green", "蓝组；x；green", true},
@@ -33,7 +33,7 @@ func TestTranslateUsesCodesAndKeepsOtherTextInEnglish(t *testing.T) {
 			if got := tt.message.String(); got != tt.wantEnglish {
 				t.Errorf("English: got %q, want %q", got, tt.wantEnglish)
 			}
-			if got, ok := tt.message.Translate(chinese); got != tt.wantChinese || ok != tt.wantOK {
+			if got, ok := tt.message.Translate(chineseFormats); got != tt.wantChinese || ok != tt.wantOK {
 				t.Errorf("Chinese: got %q, %v, want %q, %v", got, ok, tt.wantChinese, tt.wantOK)
 			}
 		})
@@ -42,7 +42,7 @@ func TestTranslateUsesCodesAndKeepsOtherTextInEnglish(t *testing.T) {
 
 func TestMessageIsEqualAfterJSONRoundTrip(t *testing.T) {
 	undeclared := Format{"test.newer", "from a newer release: %d"}
-	for _, want := range []Message{{}, Text("<a>"), Color(sdk.Blue), undeclared.New(1), Join(load.New(Color(sdk.Green), 1.0, "<"), Text("x"))} {
+	for _, want := range []Message{{}, Text("<a>"), Color(sdk.Blue), undeclared.New(1), Join(loadFormat.New(Color(sdk.Green), 1.0, "<"), Text("x"))} {
 		data, err := json.Marshal(want)
 		if err != nil {
 			t.Fatal(err)
@@ -55,10 +55,10 @@ func TestMessageIsEqualAfterJSONRoundTrip(t *testing.T) {
 }
 
 func TestDeclaredListsFormatsWithTheirArguments(t *testing.T) {
-	if got, want := Declared(), []Format{blue, enumeration, green, list, load}; !slices.Equal(got, want) {
+	if got, want := Declared(), []Format{blueFormat, commaFormat, greenFormat, semicolonFormat, loadFormat}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if got := load.NumArgs(); got != 3 {
+	if got := loadFormat.NumArgs(); got != 3 {
 		t.Errorf("got %d arguments, want 3", got)
 	}
 }

@@ -15,20 +15,20 @@ import (
 
 // Names of documents whose packages control/store must not import.
 const (
-	migrationsID     = "bluegreen.mq"    // mq.DataID
+	migrationsDataID = "bluegreen.mq"    // mq.DataID
 	versionSetPrefix = "bluegreen.line." // line.Prefix
 )
 
 // Evidence is what the processes know about the documents.
 type Evidence struct {
-	Revisions  map[string]int64  // by document: the highest revision that a process follows
-	Copies     map[string]string // by document: the newest text that a process offers
-	HasReports bool
+	Revisions      map[string]int64  // by document: the highest revision that a process follows
+	DocumentCopies map[string]string // by document: the newest text that a process offers
+	HasReports     bool
 }
 
-// Collect reads the evidence from reports. It ignores copies that cannot be read.
-func Collect(reports []sdk.Report) Evidence {
-	e := Evidence{Revisions: map[string]int64{}, Copies: map[string]string{}, HasReports: len(reports) > 0}
+// CollectEvidence reads the evidence from reports. It ignores copies that cannot be read.
+func CollectEvidence(reports []sdk.Report) Evidence {
+	e := Evidence{Revisions: map[string]int64{}, DocumentCopies: map[string]string{}, HasReports: len(reports) > 0}
 	follows := func(id string, revision int64) {
 		if revision > e.Revisions[id] {
 			e.Revisions[id] = revision
@@ -38,7 +38,7 @@ func Collect(reports []sdk.Report) Evidence {
 	for i := range reports {
 		r := &reports[i]
 		follows(sdk.IndexDataID, r.Index)
-		follows(migrationsID, r.Messages.Revision)
+		follows(migrationsDataID, r.Messages.Revision)
 		for _, c := range r.Channels {
 			follows(sdk.ChannelDataID(c.Channel), c.Revision)
 		}
@@ -47,22 +47,22 @@ func Collect(reports []sdk.Report) Evidence {
 		}
 		copies, _ := sdk.ReadSections[kept.Copy](r, kept.Section)
 		for _, c := range copies {
-			if c.ID != sdk.IndexDataID && c.ID != migrationsID && !strings.HasPrefix(c.ID, sdk.ChannelPrefix) {
+			if c.ID != sdk.IndexDataID && c.ID != migrationsDataID && !strings.HasPrefix(c.ID, sdk.ChannelPrefix) {
 				continue // a report must not make control write a plan, which has commands
 			}
 			if follows(c.ID, c.Revision); c.Revision <= copied[c.ID] {
 				continue
 			}
-			if text, err := c.Text(); err == nil && Revision(text) == c.Revision && Check(c.ID, text) == nil {
-				e.Copies[c.ID], copied[c.ID] = text, c.Revision
+			if text, err := c.Text(); err == nil && ParseRevision(text) == c.Revision && Check(c.ID, text) == nil {
+				e.DocumentCopies[c.ID], copied[c.ID] = text, c.Revision
 			}
 		}
 	}
 	return e
 }
 
-// Revision returns the revision of a document; 0 if it has none or cannot be read.
-func Revision(text string) int64 {
+// ParseRevision returns the revision of a document; 0 if it has none or cannot be read.
+func ParseRevision(text string) int64 {
 	var doc struct {
 		Revision int64 `yaml:"revision"`
 	}
@@ -93,12 +93,12 @@ type Action string
 
 // The actions.
 const (
-	FromBackup    Action = "from the backup"
-	FromProcesses Action = "from the processes"
-	Kept          Action = "kept"      // the backend has it, in this or a newer revision
-	Skipped       Action = "skipped"   // it describes an earlier state of a release
-	Outdated      Action = "outdated"  // a newer revision is known, but no source has its text
-	Unchecked     Action = "unchecked" // it has a release, and no process can confirm that it is current
+	ActionFromBackup    Action = "from the backup"
+	ActionFromProcesses Action = "from the processes"
+	ActionKept          Action = "kept"      // the backend has it, in this or a newer revision
+	ActionSkipped       Action = "skipped"   // it describes an earlier state of a release
+	ActionOutdated      Action = "outdated"  // a newer revision is known, but no source has its text
+	ActionUnchecked     Action = "unchecked" // it has a release, and no process can confirm that it is current
 )
 
 // Decision says what happens to one document. Text is empty unless the document is to be written.
@@ -110,7 +110,7 @@ type Decision struct {
 
 // Input has the documents of each source by their IDs.
 type Input struct {
-	Stored, Backup map[string]string
+	StoredDocuments, Backup map[string]string
 	Evidence
 	IsForced bool // write outdated and unchecked documents too
 }
@@ -119,12 +119,12 @@ type Input struct {
 // replaces a document by one that is not newer.
 func Decide(in Input) (decisions []Decision) {
 	in.Revisions = in.revisionsIncludingIndexes()
-	ids := slices.Concat(slices.Collect(maps.Keys(in.Backup)), slices.Collect(maps.Keys(in.Copies)))
+	ids := slices.Concat(slices.Collect(maps.Keys(in.Backup)), slices.Collect(maps.Keys(in.DocumentCopies)))
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
 		d := in.decide(id)
 		if channel, ok := channelOfReleaseDocument(id); ok && d.Text != "" && !in.isBackupCurrent(sdk.ChannelDataID(channel)) {
-			d = Decision{ID: id, Action: Skipped}
+			d = Decision{ID: id, Action: ActionSkipped}
 		}
 		decisions = append(decisions, d)
 	}
@@ -135,7 +135,7 @@ func Decide(in Input) (decisions []Decision) {
 func (in *Input) revisionsIncludingIndexes() map[string]int64 {
 	known := map[string]int64{}
 	maps.Copy(known, in.Revisions)
-	for _, docs := range []map[string]string{in.Stored, in.Backup, in.Copies} {
+	for _, docs := range []map[string]string{in.StoredDocuments, in.Backup, in.DocumentCopies} {
 		ix, err := sdk.ParseIndex(docs[sdk.IndexDataID])
 		if err != nil {
 			continue
@@ -150,19 +150,19 @@ func (in *Input) revisionsIncludingIndexes() map[string]int64 {
 }
 
 func (in *Input) decide(id string) Decision {
-	d := Decision{id, FromBackup, in.Backup[id]}
-	if text := in.Copies[id]; Revision(text) > Revision(d.Text) {
-		d = Decision{id, FromProcesses, text}
+	d := Decision{id, ActionFromBackup, in.Backup[id]}
+	if text := in.DocumentCopies[id]; ParseRevision(text) > ParseRevision(d.Text) {
+		d = Decision{id, ActionFromProcesses, text}
 	}
-	stored := in.Stored[id]
+	stored := in.StoredDocuments[id]
 	switch {
-	case stored != "" && Revision(stored) >= Revision(d.Text):
-		return Decision{ID: id, Action: Kept}
+	case stored != "" && ParseRevision(stored) >= ParseRevision(d.Text):
+		return Decision{ID: id, Action: ActionKept}
 	case in.IsForced || id == sdk.IndexDataID: // the index is merged with the documents
-	case Revision(d.Text) < in.Revisions[id]:
-		return Decision{ID: id, Action: Outdated}
-	case !in.HasReports && isActive(id, d.Text):
-		return Decision{ID: id, Action: Unchecked}
+	case ParseRevision(d.Text) < in.Revisions[id]:
+		return Decision{ID: id, Action: ActionOutdated}
+	case !in.HasReports && isActiveChannel(id, d.Text):
+		return Decision{ID: id, Action: ActionUnchecked}
 	}
 	return d
 }
@@ -170,10 +170,10 @@ func (in *Input) decide(id string) Decision {
 // isBackupCurrent reports whether the backup has the document of a channel that will be in force.
 func (in *Input) isBackupCurrent(id string) bool {
 	d := in.decide(id)
-	return d.Action == FromBackup || d.Action == Kept && in.Stored[id] == in.Backup[id]
+	return d.Action == ActionFromBackup || d.Action == ActionKept && in.StoredDocuments[id] == in.Backup[id]
 }
 
-func isActive(id, text string) bool {
+func isActiveChannel(id, text string) bool {
 	if !strings.HasPrefix(id, sdk.ChannelPrefix) {
 		return false
 	}

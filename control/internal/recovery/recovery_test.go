@@ -23,21 +23,21 @@ func channel(t *testing.T, revision int64) map[string]string {
 // The backup has the channel at revision 5, and its release.
 func TestDecideRestoresOnlyCurrentDocuments(t *testing.T) {
 	following := func(revision int64, copies map[string]string) Evidence {
-		return Evidence{Revisions: map[string]int64{channelID: revision}, Copies: copies, HasReports: true}
+		return Evidence{Revisions: map[string]int64{channelID: revision}, DocumentCopies: copies, HasReports: true}
 	}
 	for name, tt := range map[string]struct {
 		in               Input
 		channel, release Action
 	}{
-		"current":                  {Input{Evidence: following(5, channel(t, 5))}, FromBackup, FromBackup},
-		"a process has a copy":     {Input{Evidence: following(9, channel(t, 9))}, FromProcesses, Skipped},
-		"the copy is outdated too": {Input{Evidence: following(9, channel(t, 7))}, Outdated, Skipped},
-		"no copy":                  {Input{Evidence: following(9, nil)}, Outdated, Skipped},
-		"forced":                   {Input{Evidence: following(9, nil), IsForced: true}, FromBackup, FromBackup},
-		"no process":               {Input{}, Unchecked, Skipped},
-		"stored is newer":          {Input{Stored: channel(t, 6)}, Kept, Skipped},
-		"stored is the same":       {Input{Stored: channel(t, 5)}, Kept, FromBackup},
-		"stored is older":          {Input{Stored: channel(t, 4), Evidence: following(5, nil)}, FromBackup, FromBackup},
+		"current":                  {Input{Evidence: following(5, channel(t, 5))}, ActionFromBackup, ActionFromBackup},
+		"a process has a copy":     {Input{Evidence: following(9, channel(t, 9))}, ActionFromProcesses, ActionSkipped},
+		"the copy is outdated too": {Input{Evidence: following(9, channel(t, 7))}, ActionOutdated, ActionSkipped},
+		"no copy":                  {Input{Evidence: following(9, nil)}, ActionOutdated, ActionSkipped},
+		"forced":                   {Input{Evidence: following(9, nil), IsForced: true}, ActionFromBackup, ActionFromBackup},
+		"no process":               {Input{}, ActionUnchecked, ActionSkipped},
+		"stored is newer":          {Input{StoredDocuments: channel(t, 6)}, ActionKept, ActionSkipped},
+		"stored is the same":       {Input{StoredDocuments: channel(t, 5)}, ActionKept, ActionFromBackup},
+		"stored is older":          {Input{StoredDocuments: channel(t, 4), Evidence: following(5, nil)}, ActionFromBackup, ActionFromBackup},
 	} {
 		tt.in.Backup = channel(t, 5)
 		tt.in.Backup[releaseID] = "revision: 3\n"
@@ -46,7 +46,7 @@ func TestDecideRestoresOnlyCurrentDocuments(t *testing.T) {
 			t.Errorf("%s: got %q and %q, want %q and %q", name, got[0].Action, got[1].Action, tt.channel, tt.release)
 		}
 		for _, d := range got {
-			if isWritten := d.Action == FromBackup || d.Action == FromProcesses; isWritten != (d.Text != "") {
+			if isWritten := d.Action == ActionFromBackup || d.Action == ActionFromProcesses; isWritten != (d.Text != "") {
 				t.Errorf("%s: %s is %q with text %q", name, d.ID, d.Action, d.Text)
 			}
 		}
@@ -59,11 +59,11 @@ func TestCollectTakesOnlyValidRules(t *testing.T) {
 	docs.SetLost(sdk.ChannelPrefix+"other", true, 5, channel(t, 5)[channelID])
 	docs.SetLost(releaseID, true, 3, "revision: 3\n")
 	report := sdk.Report{Sections: map[string][]json.RawMessage{}}
-	for _, c := range docs.Lost() {
+	for _, c := range docs.LostCopies() {
 		data, _ := json.Marshal(c)
 		report.Sections[kept.Section] = append(report.Sections[kept.Section], data)
 	}
-	if got := Collect([]sdk.Report{report}).Copies; len(got) != 1 || got[channelID] == "" {
+	if got := CollectEvidence([]sdk.Report{report}).DocumentCopies; len(got) != 1 || got[channelID] == "" {
 		t.Errorf("got %v, want only the channel shop", got)
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Prefix + channel is the data ID of a stored roster.
-const Prefix = "bluegreen.roster."
+// DataIDPrefix + channel is the data ID of a stored roster.
+const DataIDPrefix = "bluegreen.roster."
 
 // Document is a stored roster.
 type Document struct {
@@ -91,13 +91,13 @@ func (d *Document) Validate() error {
 		errs = append(errs, &sdk.FieldError{Field: field, Err: fmt.Errorf(format, args...)})
 	}
 	if d.APIVersion != sdk.APIVersion {
-		bad("apiVersion", "%q: want %s", d.APIVersion, sdk.APIVersion)
+		bad("apiVersion", "unsupported version %q; expected %s", d.APIVersion, sdk.APIVersion)
 	}
 	if d.Channel == "" {
-		bad("channel", "is missing: want the channel's name")
+		bad("channel", "the channel name is required")
 	}
 	if d.Revision < 1 || d.Began < 1 {
-		bad("revision", "revision is %d and began is %d: both must be positive", d.Revision, d.Began)
+		bad("revision", "the fields revision (%d) and began (%d) must be positive", d.Revision, d.Began)
 	}
 	for key, list := range d.Processes {
 		if _, _, err := splitKey(key); err != nil {
@@ -121,7 +121,7 @@ func (d *Document) Validate() error {
 func splitKey(key string) (service string, color sdk.Color, err error) {
 	i := strings.LastIndexByte(key, '/')
 	if i < 1 {
-		return "", 0, errors.New("want service/colour")
+		return "", 0, errors.New("expected the form SERVICE/COLOUR")
 	}
 	if key[i+1:] == sdk.Neutral.String() {
 		return key[:i], sdk.Neutral, nil
@@ -135,9 +135,9 @@ func Load(ctx context.Context, docs documents.Client, ch *sdk.Channel) (*Documen
 	if !ch.IsActive() {
 		return nil, nil
 	}
-	text, err := docs.Load(ctx, Prefix+ch.Name)
+	text, err := docs.Load(ctx, DataIDPrefix+ch.Name)
 	if err != nil {
-		return nil, fmt.Errorf("roster of %s: %w", ch.Name, err)
+		return nil, fmt.Errorf("failed to read the roster of channel %s: %w", ch.Name, err)
 	}
 	kept, err := parse(ch.Name, text)
 	if err != nil || kept == nil || kept.Began > ch.Revision {
@@ -152,10 +152,10 @@ func parse(channel, text string) (*Document, error) {
 	}
 	d := &Document{}
 	if err := sdk.ReadStrict(text, d); err != nil {
-		return nil, fmt.Errorf("roster of %s: %w", channel, err)
+		return nil, fmt.Errorf("invalid roster of channel %s: %w", channel, err)
 	}
 	if d.Channel != channel {
-		return nil, fmt.Errorf("roster of %s: %w: %q", channel, sdk.ErrWrongName, d.Channel)
+		return nil, fmt.Errorf("invalid roster of channel %s: %w: %q", channel, sdk.ErrWrongName, d.Channel)
 	}
 	return d, nil
 }

@@ -41,7 +41,7 @@ func TestParseRejectsInvalidRoster(t *testing.T) {
 	}
 	for _, tt := range []struct{ old, bad, want string }{
 		{"bluegreen/v1", "v2", "apiVersion"},
-		{"order/blue", "order", "service/colour"},
+		{"order/blue", "order", "SERVICE/COLOUR"},
 		{"order/blue", "order/red", "red"},
 		{"boot: a, ", "", "boot id"},
 		{"began: 2", "began: 0", "positive"},

@@ -17,28 +17,28 @@ const maxGoodbyes = 10_000
 
 // goodbye records whether a process that does not report any more has ended in good order.
 type goodbye struct {
-	hasLeft bool
-	readAt  time.Time
+	isRecorded bool
+	readAt     time.Time
 }
 
-// Goodbyes caches the goodbyes of processes. The zero value is ready for concurrent use.
-type Goodbyes struct {
-	mu     sync.Mutex
-	byBoot map[string]goodbye
+// GoodbyeCache caches the goodbyes of processes. The zero value is ready for concurrent use.
+type GoodbyeCache struct {
+	mu       sync.Mutex
+	byBootID map[string]goodbye
 }
 
 // Read returns the given processes that have recorded a goodbye, which means that they
 // ended in good order. If a process has none, Read reads it again after
 // goodbyeReadInterval.
-func (c *Goodbyes) Read(ctx context.Context, backend documents.Backend, boots []string) []string {
+func (c *GoodbyeCache) Read(ctx context.Context, backend documents.Backend, boots []string) []string {
 	var ask, left []string
 	c.mu.Lock()
-	if c.byBoot == nil || len(c.byBoot) > maxGoodbyes {
-		c.byBoot = map[string]goodbye{}
+	if c.byBootID == nil || len(c.byBootID) > maxGoodbyes {
+		c.byBootID = map[string]goodbye{}
 	}
 	for _, boot := range boots {
-		switch g, known := c.byBoot[boot]; {
-		case g.hasLeft:
+		switch g, known := c.byBootID[boot]; {
+		case g.isRecorded:
 			left = append(left, boot)
 		case !known || time.Since(g.readAt) >= goodbyeReadInterval:
 			ask = append(ask, boot)
@@ -53,11 +53,11 @@ func (c *Goodbyes) Read(ctx context.Context, backend documents.Backend, boots []
 	defer c.mu.Unlock()
 	if err == nil {
 		for _, boot := range ask {
-			c.byBoot[boot] = goodbye{readAt: time.Now()}
+			c.byBootID[boot] = goodbye{readAt: time.Now()}
 		}
 	}
 	for _, boot := range found {
-		c.byBoot[boot] = goodbye{hasLeft: true}
+		c.byBootID[boot] = goodbye{isRecorded: true}
 	}
 	return append(left, found...)
 }

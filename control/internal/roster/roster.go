@@ -23,22 +23,22 @@ import (
 const saveInterval = 5 * time.Second
 
 // Roster has the processes of a channel's release, and the state of its stored document. Users that
-// share it access it inside [Roster.With]; only [Roster.Save] and SaveFailed do not need that.
+// share it access it inside [Roster.WithLock]; only [Roster.Save] and HasSaveFailed do not need that.
 type Roster struct {
 	*fleet.Roster
-	Began           int64       // revision of the channel at which the release began; 0: no release is known
-	RegistryRecords int         // instances of the channel's services at the last read of the registry
-	SaveFailed      atomic.Bool // lets users warn only once about a series of failures
+	StartRevision           int64       // revision of the channel at which the release began; 0: no release is known
+	RegisteredInstanceCount int         // instances of the channel's services at the last read of the registry
+	HasSaveFailed           atomic.Bool // lets users warn only once about a series of failures
 
-	mu       sync.Mutex
-	dead     map[string]Death // by boot id
-	revision int64            // of the stored roster
-	saved    *Document        // the roster that was stored or read last
-	savedAt  time.Time        // when saved was stored
+	mu             sync.Mutex
+	deathsByBootID map[string]Death // by boot id
+	revision       int64            // of the stored roster
+	lastSaved      *Document        // the roster that was stored or read last
+	savedAt        time.Time        // when saved was stored
 }
 
 // New returns an empty roster.
-func New() *Roster { return &Roster{Roster: fleet.NewRoster(), dead: map[string]Death{}} }
+func New() *Roster { return &Roster{Roster: fleet.NewRoster(), deathsByBootID: map[string]Death{}} }
 
 // WithLock calls f under the roster's lock.
 func (r *Roster) WithLock(f func(*Roster)) {
@@ -50,44 +50,44 @@ func (r *Roster) WithLock(f func(*Roster)) {
 // MergeStored merges the result of [Load].
 func (r *Roster) MergeStored(d *Document) {
 	r.merge(d, true)
-	if d != nil && r.Began == d.Began {
-		r.saved = d
+	if d != nil && r.StartRevision == d.Began {
+		r.lastSaved = d
 	}
 }
 
 // Deaths returns the processes that were declared dead, sorted by boot id.
 func (r *Roster) Deaths() []Death {
-	return slices.SortedFunc(maps.Values(r.dead), func(a, b Death) int { return cmp.Compare(a.Boot, b.Boot) })
+	return slices.SortedFunc(maps.Values(r.deathsByBootID), func(a, b Death) int { return cmp.Compare(a.Boot, b.Boot) })
 }
 
 // BeginRelease starts a release. Processes that do not report now are not expected.
 func (r *Roster) BeginRelease(revision int64) {
-	r.Begin()
-	r.Began, r.dead = revision, map[string]Death{}
+	r.Reset()
+	r.StartRevision, r.deathsByBootID = revision, map[string]Death{}
 }
 
 // merge adds the processes and deaths of a stored roster, which another controller may have
 // written. newer means that the stored excuses are newer than those of known members.
 func (r *Roster) merge(d *Document, newer bool) {
-	if d == nil || d.Began < r.Began {
+	if d == nil || d.Began < r.StartRevision {
 		return
 	}
-	if d.Began > r.Began { // another release than the one in memory
+	if d.Began > r.StartRevision { // another release than the one in memory
 		r.Roster = fleet.NewRoster() // the next reports have the current processes
 		r.BeginRelease(d.Began)
 	}
-	var expected []fleet.Expected
+	var expected []fleet.ExpectedProcess
 	for _, key := range slices.Sorted(maps.Keys(d.Processes)) {
 		service, color, _ := splitKey(key) // d is valid
 		for _, p := range d.Processes[key] {
 			id := sdk.Identity{Service: service, Color: color, Boot: p.Boot, Host: p.Host, PID: p.PID, Start: p.Start}
-			expected = append(expected, fleet.Expected{Identity: id, Excused: p.Excused})
+			expected = append(expected, fleet.ExpectedProcess{Identity: id, MayDisappear: p.Excused})
 		}
 	}
 	r.Restore(expected, newer)
 	for _, death := range d.Dead {
-		if _, known := r.dead[death.Boot]; !known {
-			r.dead[death.Boot] = death
+		if _, known := r.deathsByBootID[death.Boot]; !known {
+			r.deathsByBootID[death.Boot] = death
 		}
 	}
 	r.revision = max(r.revision, d.Revision)
@@ -95,11 +95,11 @@ func (r *Roster) merge(d *Document, newer bool) {
 
 // toDocument returns the roster to store.
 func (r *Roster) toDocument(channel string) *Document {
-	d := &Document{APIVersion: sdk.APIVersion, Channel: channel, Revision: r.revision + 1, Began: r.Began, Processes: map[string][]Process{}}
+	d := &Document{APIVersion: sdk.APIVersion, Channel: channel, Revision: r.revision + 1, Began: r.StartRevision, Processes: map[string][]Process{}}
 	for _, p := range r.Snapshot() {
-		key := fleet.Key(p.Identity)
+		key := fleet.ServiceColorKey(p.Identity)
 		d.Processes[key] = append(d.Processes[key], Process{
-			Boot: p.Boot, Host: p.Host, PID: p.PID, Start: p.Start.UTC().Truncate(time.Second), Excused: p.Excused,
+			Boot: p.Boot, Host: p.Host, PID: p.PID, Start: p.Start.UTC().Truncate(time.Second), Excused: p.MayDisappear,
 		})
 	}
 	for _, list := range d.Processes {
@@ -111,23 +111,23 @@ func (r *Roster) toDocument(channel string) *Document {
 
 // DeclareDead records a death. The first declaration for a process stays.
 func (r *Roster) DeclareDead(boot, by, reason string) {
-	if _, known := r.dead[boot]; !known {
-		r.dead[boot] = Death{Boot: boot, By: by, At: time.Now().UTC().Truncate(time.Second), Reason: reason}
+	if _, known := r.deathsByBootID[boot]; !known {
+		r.deathsByBootID[boot] = Death{Boot: boot, By: by, At: time.Now().UTC().Truncate(time.Second), Reason: reason}
 	}
 }
 
 // AllowDeclaredDeadToDisappear lets members disappear that were declared dead, or are in dead.
 func (r *Roster) AllowDeclaredDeadToDisappear(dead map[string]bool) {
 	r.AllowDeadToDisappear(func(boot string) bool {
-		_, declared := r.dead[boot]
+		_, declared := r.deathsByBootID[boot]
 		return declared || dead[boot]
 	})
 }
 
 // UnexplainedAbsences returns the boot ids of members that have stopped reporting without a known reason.
 func (r *Roster) UnexplainedAbsences(reports []sdk.Report) []string {
-	return slices.DeleteFunc(r.Disappeared(reports), func(boot string) bool {
-		_, dead := r.dead[boot]
+	return slices.DeleteFunc(r.DisappearedBootIDs(reports), func(boot string) bool {
+		_, dead := r.deathsByBootID[boot]
 		return dead
 	})
 }
@@ -136,28 +136,28 @@ func (r *Roster) UnexplainedAbsences(reports []sdk.Report) []string {
 // saveInterval. It calls warn if it replaces a damaged document.
 func (r *Roster) Save(ctx context.Context, docs documents.Client, ch *sdk.Channel, now bool, warn func(string)) error {
 	r.mu.Lock()
-	if r.Began == 0 || !now && time.Since(r.savedAt) < saveInterval {
+	if r.StartRevision == 0 || !now && time.Since(r.savedAt) < saveInterval {
 		r.mu.Unlock()
 		return nil
 	}
 	next := r.toDocument(ch.Name)
-	same := r.saved != nil && next.equal(r.saved)
+	same := r.lastSaved != nil && next.equal(r.lastSaved)
 	r.mu.Unlock()
 	if same {
 		return nil
 	}
 	overtaken := false
-	err := docs.Edit(ctx, Prefix+ch.Name, func(text string) (string, error) {
+	err := docs.Edit(ctx, DataIDPrefix+ch.Name, func(text string) (string, error) {
 		stored, err := parse(ch.Name, text)
 		if err != nil {
-			warn(err.Error() + "; the damaged roster is replaced")
+			warn(err.Error() + "; replacing the invalid roster")
 		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if overtaken = stored != nil && stored.Began > r.Began && stored.Began <= ch.Revision; overtaken {
+		if overtaken = stored != nil && stored.Began > r.StartRevision && stored.Began <= ch.Revision; overtaken {
 			return text, nil // another operator has started a newer release
 		}
-		if stored != nil && stored.Began == r.Began {
+		if stored != nil && stored.Began == r.StartRevision {
 			r.merge(stored, false)
 		} else if stored != nil {
 			r.revision = max(r.revision, stored.Revision)
@@ -172,10 +172,10 @@ func (r *Roster) Save(ctx context.Context, docs documents.Client, ch *sdk.Channe
 	defer r.mu.Unlock()
 	r.savedAt = time.Now()
 	if err != nil {
-		return fmt.Errorf("roster of %s was not stored: %w", ch.Name, err)
+		return fmt.Errorf("failed to store the roster of channel %s: %w", ch.Name, err)
 	}
 	if !overtaken {
-		r.saved = next
+		r.lastSaved = next
 	}
 	return nil
 }

@@ -53,8 +53,8 @@ var ErrRefused = errors.New("sign-in refused")
 
 // Provider implements [web.Login]. Create one with [New].
 type Provider struct {
-	cfg   Config
-	found atomic.Pointer[oidc.Provider] // nil until the provider responds once
+	cfg            Config
+	discoveryCache atomic.Pointer[oidc.Provider] // nil until the provider responds once
 }
 
 // New returns a provider. It sends no request yet.
@@ -65,7 +65,7 @@ func New(cfg Config) (*Provider, error) {
 	case errors.Join(err, backErr) != nil:
 		return nil, fmt.Errorf("oidc: %w", errors.Join(err, backErr))
 	case issuer.Host == "" || back.Host == "":
-		return nil, fmt.Errorf("oidc: issuer %q, panel %q: want the whole address of both", cfg.Issuer, cfg.URL)
+		return nil, fmt.Errorf("oidc: issuer %q and panel %q must both be absolute URLs", cfg.Issuer, cfg.URL)
 	case cfg.ClientID == "":
 		return nil, errors.New("oidc: no client id")
 	case len(cfg.Roles) == 0 && cfg.Others == web.Nobody:
@@ -84,18 +84,18 @@ func (p *Provider) Name() string { return p.cfg.Name }
 // discover returns the provider's addresses. It requests them until the provider responds once.
 // While the provider is unavailable, each sign-in waits only for its own request.
 func (p *Provider) discover(ctx context.Context) (*oidc.Provider, error) {
-	if found := p.found.Load(); found != nil {
+	if found := p.discoveryCache.Load(); found != nil {
 		return found, nil
 	}
 	found, err := oidc.NewProvider(oidc.ClientContext(ctx, p.cfg.Client), p.cfg.Issuer)
 	if err != nil {
 		return nil, fmt.Errorf("oidc: %w", err)
 	}
-	p.found.Store(found)
+	p.discoveryCache.Store(found)
 	return found, nil
 }
 
-func (p *Provider) oauth(from *oidc.Provider) *oauth2.Config {
+func (p *Provider) oauthConfig(from *oidc.Provider) *oauth2.Config {
 	return &oauth2.Config{
 		ClientID: p.cfg.ClientID, ClientSecret: p.cfg.ClientSecret, Endpoint: from.Endpoint(),
 		RedirectURL: strings.TrimSuffix(p.cfg.URL, "/") + "/login/back", Scopes: append([]string{oidc.ScopeOpenID, "profile", "email"}, p.cfg.Scopes...),
@@ -111,7 +111,7 @@ func (p *Provider) Begin(ctx context.Context) (address, state string, err error)
 		return "", "", err
 	}
 	request, nonce, verifier := rand.Text(), rand.Text(), oauth2.GenerateVerifier()
-	address = p.oauth(from).AuthCodeURL(request, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier))
+	address = p.oauthConfig(from).AuthCodeURL(request, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier))
 	return address, request + " " + nonce + " " + verifier, nil
 }
 
@@ -119,7 +119,7 @@ func (p *Provider) Begin(ctx context.Context) (address, state string, err error)
 func (p *Provider) End(ctx context.Context, query url.Values, state string) (name string, role web.Role, err error) {
 	secrets := strings.Fields(state)
 	if len(secrets) != 3 || subtle.ConstantTimeCompare([]byte(secrets[0]), []byte(query.Get("state"))) != 1 {
-		return "", web.Nobody, fmt.Errorf("%w: it was not begun in this browser, or too long ago", ErrRefused)
+		return "", web.Nobody, fmt.Errorf("%w: the sign-in has expired or was started in another browser", ErrRefused)
 	}
 	if said := query.Get("error"); said != "" {
 		return "", web.Nobody, fmt.Errorf("%w by %s: %s", ErrRefused, p.cfg.Name, strings.TrimSpace(said+" "+query.Get("error_description")))
@@ -129,7 +129,7 @@ func (p *Provider) End(ctx context.Context, query url.Values, state string) (nam
 		return "", web.Nobody, err
 	}
 	ctx = oidc.ClientContext(ctx, p.cfg.Client)
-	token, err := p.oauth(from).Exchange(ctx, query.Get("code"), oauth2.VerifierOption(secrets[2]))
+	token, err := p.oauthConfig(from).Exchange(ctx, query.Get("code"), oauth2.VerifierOption(secrets[2]))
 	if err != nil {
 		return "", web.Nobody, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
@@ -139,28 +139,28 @@ func (p *Provider) End(ctx context.Context, query url.Values, state string) (nam
 		return "", web.Nobody, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	if subtle.ConstantTimeCompare([]byte(proof.Nonce), []byte(secrets[1])) != 1 {
-		return "", web.Nobody, fmt.Errorf("%w: the token is of another sign-in", ErrRefused)
+		return "", web.Nobody, fmt.Errorf("%w: the token belongs to another sign-in", ErrRefused)
 	}
 	var claims map[string]any
 	if err := proof.Claims(&claims); err != nil {
 		return "", web.Nobody, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	name, role = nameOf(proof.Subject, claims), p.roleOf(claims)
+	name, role = userName(proof.Subject, claims), p.roleFromClaims(claims)
 	if verifiedEmail(claims) != "" && claims[p.cfg.Claim] != nil {
 		return name, role, nil
 	}
-	more, err := userInfo(ctx, from, token, proof.Subject)
+	more, err := fetchUserInfo(ctx, from, token, proof.Subject)
 	if err != nil && role == web.Nobody {
-		return "", web.Nobody, fmt.Errorf("%w: the token has no role, and %s does not say more: %w", ErrRefused, p.cfg.Name, err)
+		return "", web.Nobody, fmt.Errorf("%w: the token has no role, and the request to %s for more claims failed: %w", ErrRefused, p.cfg.Name, err)
 	}
 	maps.Copy(more, claims) // the token is signed, so it wins
-	return nameOf(proof.Subject, more), p.roleOf(more), nil
+	return userName(proof.Subject, more), p.roleFromClaims(more), nil
 }
 
-// userInfo returns the claims from the provider's UserInfo endpoint. Some providers keep the token
+// fetchUserInfo returns the claims from the provider's UserInfo endpoint. Some providers keep the token
 // small and return groups and e-mail addresses only there. The result is never nil. It is empty if
 // the provider has no such endpoint.
-func userInfo(ctx context.Context, from *oidc.Provider, token *oauth2.Token, subject string) (map[string]any, error) {
+func fetchUserInfo(ctx context.Context, from *oidc.Provider, token *oauth2.Token, subject string) (map[string]any, error) {
 	claims := map[string]any{}
 	if from.UserInfoEndpoint() == "" {
 		return claims, nil
@@ -170,7 +170,7 @@ func userInfo(ctx context.Context, from *oidc.Provider, token *oauth2.Token, sub
 		return claims, err
 	}
 	if info.Subject != subject {
-		return claims, errors.New("the UserInfo endpoint answers for another person")
+		return claims, errors.New("the UserInfo endpoint returned a different user")
 	}
 	if err := info.Claims(&claims); err != nil {
 		return map[string]any{}, err
@@ -178,9 +178,9 @@ func userInfo(ctx context.Context, from *oidc.Provider, token *oauth2.Token, sub
 	return claims, nil
 }
 
-// nameOf returns the name of the user in the panel: the e-mail address if the provider has
+// userName returns the name of the user in the panel: the e-mail address if the provider has
 // verified it, otherwise the subject. Users cannot choose their subject.
-func nameOf(subject string, claims map[string]any) string {
+func userName(subject string, claims map[string]any) string {
 	return cmp.Or(verifiedEmail(claims), subject)
 }
 
@@ -194,7 +194,7 @@ func verifiedEmail(claims map[string]any) string {
 	return email
 }
 
-func (p *Provider) roleOf(claims map[string]any) web.Role {
+func (p *Provider) roleFromClaims(claims map[string]any) web.Role {
 	role := p.cfg.Others
 	values, isList := claims[p.cfg.Claim].([]any)
 	if !isList {

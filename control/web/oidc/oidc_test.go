@@ -31,24 +31,24 @@ import (
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// provider is an OpenID Connect provider that accepts each sign-in at once.
-type provider struct {
+// fakeProvider is an OpenID Connect provider that accepts each sign-in at once.
+type fakeProvider struct {
 	*oidctest.Server
-	t      *testing.T
-	key    *rsa.PrivateKey
-	server *httptest.Server
-	claims map[string]any // in the signed token
-	info   map[string]any // at the UserInfo endpoint; nil: there is none
-	asked  url.Values     // parameters of the last authorization request
+	t               *testing.T
+	key             *rsa.PrivateKey
+	server          *httptest.Server
+	claims          map[string]any // in the signed token
+	userInfo        map[string]any // at the UserInfo endpoint; nil: there is none
+	lastAuthRequest url.Values     // parameters of the last authorization request
 }
 
-func newProvider(t *testing.T) *provider {
+func newFakeProvider(t *testing.T) *fakeProvider {
 	t.Helper()
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &provider{t: t, key: key, Server: &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: key.Public(), KeyID: "k", Algorithm: "RS256"}}}}
+	p := &fakeProvider{t: t, key: key, Server: &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: key.Public(), KeyID: "k", Algorithm: "RS256"}}}}
 	p.server = httptest.NewServer(p)
 	p.SetIssuer(p.server.URL)
 	t.Cleanup(p.server.Close)
@@ -56,27 +56,27 @@ func newProvider(t *testing.T) *provider {
 }
 
 // ServeHTTP adds the endpoints for the sign-in to those of the test server.
-func (p *provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (p *fakeProvider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Path {
 	case "/.well-known/openid-configuration":
-		p.discovery(w, r)
+		p.serveDiscovery(w, r)
 	case "/userinfo":
 		if r.Header.Get("Authorization") != "Bearer a" {
 			http.Error(w, "no token", http.StatusUnauthorized)
 			return
 		}
-		_ = json.NewEncoder(w).Encode(p.info)
+		_ = json.NewEncoder(w).Encode(p.userInfo)
 	case "/auth":
-		p.asked = r.URL.Query()
-		http.Redirect(w, r, p.asked.Get("redirect_uri")+"?"+url.Values{"code": {"c"}, "state": {p.asked.Get("state")}}.Encode(), http.StatusFound)
+		p.lastAuthRequest = r.URL.Query()
+		http.Redirect(w, r, p.lastAuthRequest.Get("redirect_uri")+"?"+url.Values{"code": {"c"}, "state": {p.lastAuthRequest.Get("state")}}.Encode(), http.StatusFound)
 	case "/token":
 		proof := sha256.Sum256([]byte(r.PostFormValue("code_verifier")))
-		if base64.RawURLEncoding.EncodeToString(proof[:]) != p.asked.Get("code_challenge") {
+		if base64.RawURLEncoding.EncodeToString(proof[:]) != p.lastAuthRequest.Get("code_challenge") {
 			http.Error(w, `{"error": "invalid_grant"}`, http.StatusBadRequest)
 			return
 		}
 		claims := map[string]any{
-			"iss": p.server.URL, "aud": "panel", "sub": "4711", "exp": time.Now().Add(time.Hour).Unix(), "nonce": p.asked.Get("nonce"),
+			"iss": p.server.URL, "aud": "panel", "sub": "4711", "exp": time.Now().Add(time.Hour).Unix(), "nonce": p.lastAuthRequest.Get("nonce"),
 		}
 		maps.Copy(claims, p.claims)
 		text, err := json.Marshal(claims)
@@ -90,23 +90,23 @@ func (p *provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// discovery adds the UserInfo endpoint to the server's own document.
-func (p *provider) discovery(w http.ResponseWriter, r *http.Request) {
+// serveDiscovery adds the UserInfo endpoint to the server's own document.
+func (p *fakeProvider) serveDiscovery(w http.ResponseWriter, r *http.Request) {
 	answer := httptest.NewRecorder()
 	p.Server.ServeHTTP(answer, r)
 	document := map[string]any{}
 	if err := json.Unmarshal(answer.Body.Bytes(), &document); err != nil {
 		p.t.Error(err)
 	}
-	if p.info != nil {
+	if p.userInfo != nil {
 		document["userinfo_endpoint"] = p.server.URL + "/userinfo"
 	}
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(document)
 }
 
-// panel serves a panel with a login through the provider.
-func (p *provider) panel(t *testing.T) (address string, client *http.Client) {
+// startPanel serves a panel with a login through the provider.
+func (p *fakeProvider) startPanel(t *testing.T) (address string, client *http.Client) {
 	t.Helper()
 	var handler http.Handler
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { handler.ServeHTTP(w, r) }))
@@ -149,8 +149,8 @@ func get(t *testing.T, client *http.Client, address string) (status int, page st
 	return res.StatusCode, string(body)
 }
 
-// cookies returns the names of the cookies that the browser has for an address.
-func cookies(t *testing.T, client *http.Client, address string) (names []string) {
+// cookieNames returns the names of the cookies that the browser has for an address.
+func cookieNames(t *testing.T, client *http.Client, address string) (names []string) {
 	t.Helper()
 	to, err := url.Parse(address)
 	if err != nil {
@@ -173,14 +173,14 @@ func TestSignIn(t *testing.T) {
 		{"the highest role", map[string]any{"groups": []string{"platform", "release"}}, 200, `title="may do everything" data-testid="user">4711<`},
 		{"one group as a text", map[string]any{"groups": "release", "email": "boss@example.com"}, 200, `data-testid="user">4711<`},
 		{"no group", nil, 403, "have no role here"},
-		{"a token of another sign-in", map[string]any{"groups": "release", "nonce": "x"}, 403, "of another sign-in"},
+		{"a token belongs to another sign-in", map[string]any{"groups": "release", "nonce": "x"}, 403, "belongs to another sign-in"},
 		{"a token for another program", map[string]any{"groups": "release", "aud": "shop"}, 403, "audience"},
 		{"an old token", map[string]any{"groups": "release", "exp": 1}, 403, "expired"},
 	}
-	p := newProvider(t)
+	p := newFakeProvider(t)
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			address, client := p.panel(t)
+			address, client := p.startPanel(t)
 			p.claims = tt.claims
 			if _, page := get(t, client, address+"/jobs"); !strings.Contains(page, "Sign in with Example") {
 				t.Fatalf("no way to sign in\n%s", page)
@@ -189,7 +189,7 @@ func TestSignIn(t *testing.T) {
 			if status != tt.status {
 				t.Errorf("status %d, want %d\n%s", status, tt.status, page)
 			}
-			if left := cookies(t, client, address); slices.Contains(left, "bluegreen_login") {
+			if left := cookieNames(t, client, address); slices.Contains(left, "bluegreen_login") {
 				t.Errorf("the secrets of the sign-in stay in the browser: %q", left)
 			}
 			if status == http.StatusOK {
@@ -206,7 +206,7 @@ func TestSignIn(t *testing.T) {
 }
 
 // Some providers return groups and e-mail addresses only at their UserInfo endpoint.
-func TestUserInfo(t *testing.T) {
+func TestClaimsAreReadFromUserInfoEndpoint(t *testing.T) {
 	person := func(more map[string]any) map[string]any {
 		info := map[string]any{"sub": "4711"}
 		maps.Copy(info, more)
@@ -221,15 +221,15 @@ func TestUserInfo(t *testing.T) {
 		{"groups and address", nil, person(map[string]any{"groups": []string{"release"}, "email": "ann@example.com", "email_verified": "true"}),
 			200, `title="may move releases" data-testid="user">ann@example.com<`},
 		{"the token wins", map[string]any{"groups": "release"}, person(map[string]any{"groups": "platform"}), 200, `title="may move releases"`},
-		{"another person", nil, map[string]any{"sub": "1", "groups": "release"}, 403, "another person"},
-		{"another person, but the token has a role", map[string]any{"groups": "release"}, map[string]any{"sub": "1", "groups": "platform"},
+		{"a different user", nil, map[string]any{"sub": "1", "groups": "release"}, 403, "a different user"},
+		{"a different user, but the token has a role", map[string]any{"groups": "release"}, map[string]any{"sub": "1", "groups": "platform"},
 			200, `title="may move releases" data-testid="user">4711<`},
 		{"no group there either", nil, person(nil), 403, "have no role here"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p := newProvider(t)
-			p.claims, p.info = tt.claims, tt.info
-			address, client := p.panel(t)
+			p := newFakeProvider(t)
+			p.claims, p.userInfo = tt.claims, tt.info
+			address, client := p.startPanel(t)
 			status, page := get(t, client, address+"/login/with?back=/jobs")
 			if status != tt.status {
 				t.Errorf("status %d, want %d\n%s", status, tt.status, page)
@@ -245,20 +245,20 @@ func TestUserInfo(t *testing.T) {
 }
 
 // The panel refuses a redirect from the provider if the sign-in did not begin in this browser.
-func TestForeignAnswer(t *testing.T) {
-	p := newProvider(t)
+func TestCallbackFromAnotherBrowserIsRefused(t *testing.T) {
+	p := newFakeProvider(t)
 	p.claims = map[string]any{"groups": "release"}
-	address, client := p.panel(t)
-	if status, page := get(t, client, address+"/login/back?code=c&state=s"); status != http.StatusForbidden || !strings.Contains(page, "not begun in this browser") {
+	address, client := p.startPanel(t)
+	if status, page := get(t, client, address+"/login/back?code=c&state=s"); status != http.StatusForbidden || !strings.Contains(page, "started in another browser") {
 		t.Errorf("status %d\n%s", status, page)
 	}
 }
 
-// silent is a connection to a provider that never responds.
-type silent struct{ requests atomic.Int64 }
+// hangingTransport is a connection to a provider that never responds.
+type hangingTransport struct{ requests atomic.Int64 }
 
 // RoundTrip implements [http.RoundTripper].
-func (s *silent) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s *hangingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	s.requests.Add(1)
 	<-r.Context().Done()
 	return nil, r.Context().Err()
@@ -266,8 +266,8 @@ func (s *silent) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // While the provider does not respond, a sign-in does not wait for the others. It ends when its
 // browser disconnects.
-func TestSignInsDoNotQueue(t *testing.T) {
-	connection := &silent{}
+func TestSignInsDoNotBlockEachOther(t *testing.T) {
+	connection := &hangingTransport{}
 	p, err := New(Config{Issuer: "https://id.example", ClientID: "panel", URL: "https://release.example", Others: web.Viewer, Client: &http.Client{Transport: connection}})
 	if err != nil {
 		t.Fatal(err)
@@ -291,7 +291,7 @@ func TestSignInsDoNotQueue(t *testing.T) {
 	}
 }
 
-func TestNew(t *testing.T) {
+func TestNewValidatesConfig(t *testing.T) {
 	good := Config{Issuer: "https://id.example", ClientID: "panel", URL: "https://release.example", Others: web.Viewer}
 	if p, err := New(good); err != nil || p.Name() != "id.example" {
 		t.Errorf("got %v, %v", p, err)

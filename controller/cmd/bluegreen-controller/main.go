@@ -106,7 +106,7 @@ func newManager(s *settings) (manager.Manager, error) {
 		},
 		Metrics:                metrics.Options{BindAddress: s.metricsAddress},
 		HealthProbeBindAddress: s.probeAddress,
-		LeaderElection:         s.electsLeader, LeaderElectionID: "bluegreen-controller", LeaderElectionReleaseOnCancel: true,
+		LeaderElection:         s.usesLeaderElection, LeaderElectionID: "bluegreen-controller", LeaderElectionReleaseOnCancel: true,
 	})
 }
 

@@ -17,7 +17,7 @@ import (
 // settings has the values of the flags.
 type settings struct {
 	policy                       policy.Policy
-	electsLeader                 bool
+	usesLeaderElection           bool
 	metricsAddress, probeAddress string
 	panelURL                     string
 
@@ -32,16 +32,16 @@ func addFlags(f *flag.FlagSet) *settings {
 			return nil
 		})
 	}
-	list(&s.policy.Channels, "channels", "Channel objects to serve, as namespace/name with commas; namespace/* if there is one namespace")
+	list(&s.policy.Channels, "channels", "comma-separated list of the Channel objects to manage, as namespace/name; namespace/* is allowed if only one namespace is listed")
 	list(&s.policy.Origins, "allow-urls", "servers that plans may send requests to, such as http://prometheus:9090")
 	list(&s.policy.Variables, "allow-variables", "environment variables that plans may use for notifications, as namespace/NAME")
-	f.BoolVar(&s.policy.AllowsCommands, "allow-commands", false, "let plans run shell commands; their authors then have all rights of the controller")
-	f.BoolVar(&s.electsLeader, "leader-elect", true, "work only as the elected leader, so that several replicas can run")
-	f.StringVar(&s.metricsAddress, "metrics-address", "127.0.0.1:8080", "address of /metrics; 0 turns it off")
-	f.StringVar(&s.probeAddress, "probe-address", "127.0.0.1:8081", "address of /healthz and /readyz")
+	f.BoolVar(&s.policy.AllowsCommands, "allow-commands", false, "let plans run shell commands; the author of a plan then has all permissions of the controller")
+	f.BoolVar(&s.usesLeaderElection, "leader-elect", true, "enable leader election, so that only one of several replicas is active")
+	f.StringVar(&s.metricsAddress, "metrics-address", "127.0.0.1:8080", "listen address for /metrics; 0 disables the endpoint")
+	f.StringVar(&s.probeAddress, "probe-address", "127.0.0.1:8081", "listen address for /healthz and /readyz")
 	f.StringVar(&s.panelURL, "panel-url", "", "external URL of the panel, for links in notifications")
-	f.StringVar(&s.registryAddress, "registry", "", "host:port[,host:port] of the Nacos where services register (default: the Nacos of the rules)")
-	f.StringVar(&s.registryNamespace, "registry-namespace", os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE"), "id of the namespace where services register (default: the namespace of the rules)")
+	f.StringVar(&s.registryAddress, "registry", "", "host:port[,host:port] of the Nacos server where services register (default: the server that stores the rules)")
+	f.StringVar(&s.registryNamespace, "registry-namespace", os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE"), "ID of the Nacos namespace where services register (default: the namespace that stores the rules)")
 	f.StringVar(&s.registryGroup, "registry-group", "DEFAULT_GROUP", "Nacos group where services register")
 	return s
 }

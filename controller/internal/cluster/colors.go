@@ -36,13 +36,13 @@ func (s *Scope) Apply(ctx context.Context, v *View, t Target) error {
 	if service == nil {
 		service = &Service{Template: v.Deployments[t.Revision.Deployment]}
 	}
-	total := service.total()
+	total := service.totalReplicas()
 	if service.Template == nil && service.Colors == (sdk.PerColor[*Deployment]{}) && t.Revision.Spec.Replicas != nil {
 		total = *t.Revision.Spec.Replicas // a rollback restores a service whose template is deleted
 	}
-	want, have := s.render(t, service.Template, total), service.Colors.Of(t.Color)
+	want, have := s.renderDeployment(t, service.Template, total), service.Colors.Of(t.Color)
 	if have == nil {
-		return describeWrite("create", want, client.IgnoreAlreadyExists(s.Client.Create(ctx, want)))
+		return wrapWriteError("create", want, client.IgnoreAlreadyExists(s.Client.Create(ctx, want)))
 	}
 	if !equality.Semantic.DeepEqual(want.Spec.Selector, have.Spec.Selector) { // a selector cannot be changed
 		return s.Delete(ctx, have)
@@ -58,11 +58,11 @@ func (s *Scope) Apply(ctx context.Context, v *View, t Target) error {
 	if equality.Semantic.DeepEqual(next, have.Deployment) {
 		return nil
 	}
-	return describeWrite("change", next, s.Client.Patch(ctx, next, client.MergeFrom(have.Deployment)))
+	return wrapWriteError("change", next, s.Client.Patch(ctx, next, client.MergeFrom(have.Deployment)))
 }
 
-// render returns the Deployment of a colour. template is nil if it is deleted.
-func (s *Scope) render(t Target, template *Deployment, total int32) *appsv1.Deployment {
+// renderDeployment returns the Deployment of a colour. template is nil if it is deleted.
+func (s *Scope) renderDeployment(t Target, template *Deployment, total int32) *appsv1.Deployment {
 	r := t.Revision
 	labels := map[string]string{v1alpha1.LabelChannel: s.Channel, v1alpha1.LabelColor: t.Color.String(), v1alpha1.LabelDeployment: r.Deployment}
 	d := &appsv1.Deployment{
@@ -86,15 +86,15 @@ func (s *Scope) render(t Target, template *Deployment, total int32) *appsv1.Depl
 	}
 	d.Spec.Replicas = new(release.Replicas(total, t.Scale.Capacity, t.Scale.IsIdle).Of(t.Color))
 	d.Spec.RevisionHistoryLimit = new(int32(0))
-	d.Spec.Selector.MatchLabels = withLabels(d.Spec.Selector.MatchLabels, labels)
-	d.Spec.Template.Labels = withLabels(d.Spec.Template.Labels, labels)
+	d.Spec.Selector.MatchLabels = mergeLabels(d.Spec.Selector.MatchLabels, labels)
+	d.Spec.Template.Labels = mergeLabels(d.Spec.Template.Labels, labels)
 	for _, c := range revision.Containers(&d.Spec.Template.Spec) {
-		c.Env = s.environment(c.Env, t.Color, r.Version)
+		c.Env = s.containerEnv(c.Env, t.Color, r.Version)
 	}
 	return d
 }
 
-func withLabels(labels, more map[string]string) map[string]string {
+func mergeLabels(labels, more map[string]string) map[string]string {
 	all := maps.Clone(more)
 	for key, value := range labels {
 		if _, isOurs := all[key]; !isOurs {
@@ -104,9 +104,9 @@ func withLabels(labels, more map[string]string) map[string]string {
 	return all
 }
 
-// environment returns the variables of a container. Those of the controller come first, so that the
+// containerEnv returns the variables of a container. Those of the controller come first, so that the
 // others can refer to them.
-func (s *Scope) environment(own []corev1.EnvVar, color sdk.Color, version string) []corev1.EnvVar {
+func (s *Scope) containerEnv(own []corev1.EnvVar, color sdk.Color, version string) []corev1.EnvVar {
 	env := []corev1.EnvVar{{Name: sdk.EnvColor, Value: color.String()}, {Name: sdk.EnvVersion, Value: version}}
 	for _, v := range s.Env {
 		if !slices.ContainsFunc(own, func(o corev1.EnvVar) bool { return o.Name == v.Name }) {
@@ -150,17 +150,17 @@ func (s *Scope) ResumeTemplate(ctx context.Context, d *Deployment) error {
 func (s *Scope) setPaused(ctx context.Context, d *Deployment, isPaused bool) error {
 	next := d.DeepCopy()
 	next.Spec.Paused = isPaused
-	return describeWrite("change", next, s.Client.Patch(ctx, next, client.MergeFrom(d.Deployment)))
+	return wrapWriteError("change", next, s.Client.Patch(ctx, next, client.MergeFrom(d.Deployment)))
 }
 
 func (s *Scope) deleteObject(ctx context.Context, o client.Object) error {
 	err := s.Client.Delete(ctx, o, client.Preconditions{UID: new(o.GetUID())}, client.PropagationPolicy(metav1.DeletePropagationBackground))
-	return describeWrite("delete", o, client.IgnoreNotFound(err))
+	return wrapWriteError("delete", o, client.IgnoreNotFound(err))
 }
 
-func describeWrite(verb string, o client.Object, err error) error {
+func wrapWriteError(verb string, o client.Object, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s %s: %w", verb, o.GetName(), err)
+	return fmt.Errorf("failed to %s object %s: %w", verb, o.GetName(), err)
 }

@@ -43,7 +43,7 @@ func (d *Deployment) Shortage(want int32, version string, readyFor time.Duration
 	if ready >= want && outdated == 0 {
 		return nil
 	}
-	s := &Shortage{Text: fmt.Sprintf("%s has %d of %d pods ready", d.Name, ready, want)}
+	s := &Shortage{Text: fmt.Sprintf("Deployment %s has %d of %d pods ready", d.Name, ready, want)}
 	refusal := slices.IndexFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
 		return c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue
 	})
@@ -53,7 +53,7 @@ func (d *Deployment) Shortage(want int32, version string, readyFor time.Duration
 	case refusal >= 0 && d.Status.ObservedGeneration >= d.Generation: // by a quota or by Pod Security
 		s.Text, s.IsStuck = s.Text+": "+d.Status.Conditions[refusal].Message, true
 	case outdated > 0:
-		s.Text += fmt.Sprintf(", and %d with another version", outdated)
+		s.Text += fmt.Sprintf(", and %d pods run another version", outdated)
 	}
 	return s
 }
@@ -66,7 +66,7 @@ func (v *View) Shortages(color sdk.Color, code release.Code, scale Scale) (all [
 		switch {
 		case d == nil || s.IsAdopting():
 		case code != nil && code[s.Name] != d.Version():
-			all = append(all, Shortage{Text: d.Name + " is not updated yet"})
+			all = append(all, Shortage{Text: "Deployment " + d.Name + " is not updated yet"})
 		default:
 			if shortage := d.Shortage(s.Replicas(scale).Of(color), d.Version(), 0); shortage != nil {
 				all = append(all, *shortage)
@@ -75,7 +75,7 @@ func (v *View) Shortages(color sdk.Color, code release.Code, scale Scale) (all [
 	}
 	for service := range code {
 		if s := v.Services[service]; s == nil || s.Colors.Of(color) == nil {
-			all = append(all, Shortage{Text: fmt.Sprintf("%s has no Deployment of service %s yet", color, service)})
+			all = append(all, Shortage{Text: fmt.Sprintf("colour %s has no Deployment for service %s yet", color, service)})
 		}
 	}
 	return all
@@ -98,13 +98,13 @@ func (v *View) Inventory() store.Inventory {
 			}
 			inv.Replicas[s.Name+"/"+color.String()] = int(min(max(started, 1), wanted))
 		}
-		inv.Alive[s.Name] = s.hosts(func(p pods.Pod) bool { return p.MayRun })
+		inv.Alive[s.Name] = s.podHostNames(func(p pods.Pod) bool { return p.MayRun })
 	}
 	return inv
 }
 
-// hosts returns the host names of the matching pods.
-func (s *Service) hosts(matches func(pods.Pod) bool) (hosts []string) {
+// podHostNames returns the host names of the matching pods.
+func (s *Service) podHostNames(matches func(pods.Pod) bool) (hosts []string) {
 	for _, d := range []*Deployment{s.Template, s.Colors.Blue, s.Colors.Green} {
 		if d == nil {
 			continue
@@ -121,11 +121,11 @@ func (s *Service) hosts(matches func(pods.Pod) bool) (hosts []string) {
 // CheckOwnership returns an error if a process of the service runs outside of its Deployments. The
 // channel would control that process although it may belong to another team.
 func (s *Service) CheckOwnership(reports []sdk.Report) error {
-	hosts := s.hosts(func(pods.Pod) bool { return true })
+	hosts := s.podHostNames(func(pods.Pod) bool { return true })
 	for i := range reports {
 		id := reports[i].Identity
 		if id.Service == s.Name && id.Lane == "" && !reports[i].Leaving && !slices.Contains(hosts, id.Host) {
-			return fmt.Errorf("service %s also runs on host %s, which is no pod of Deployment %s; stop that process, or rename the service", s.Name, id.Host, s.TemplateName)
+			return fmt.Errorf("service %s also runs on host %s, which is not a pod of Deployment %s; stop that process, or rename the service", s.Name, id.Host, s.TemplateName)
 		}
 	}
 	return nil
@@ -145,7 +145,7 @@ func (s *Service) Unreported(color sdk.Color, reports []sdk.Report, accepts func
 		switch {
 		case !p.IsReady:
 		case i < 0:
-			all = append(all, Shortage{Text: fmt.Sprintf("pod %s does not report to Nacos as service %s; it needs the SDK, and %s if its service has another name", p.Name, s.Name, sdk.EnvService)})
+			all = append(all, Shortage{Text: fmt.Sprintf("pod %s does not report to Nacos as service %s; add the SDK to the program, or set %s if the service has another name", p.Name, s.Name, sdk.EnvService)})
 		case !accepts(&reports[i]):
 			all = append(all, Shortage{Text: "pod " + p.Name + " does not follow the rules yet"})
 		}
@@ -157,7 +157,7 @@ func (s *Service) Unreported(color sdk.Color, reports []sdk.Report, accepts func
 func (v *View) AreAllReportsMissing(reports []sdk.Report) bool {
 	var ready []string
 	for _, s := range v.Services {
-		ready = append(ready, s.hosts(func(p pods.Pod) bool { return p.IsReady })...)
+		ready = append(ready, s.podHostNames(func(p pods.Pod) bool { return p.IsReady })...)
 	}
 	return len(ready) > 0 && !slices.ContainsFunc(reports, func(r sdk.Report) bool { return slices.Contains(ready, r.Identity.Host) })
 }

@@ -20,10 +20,10 @@ import (
 
 // Snapshot returns the present revision of a template.
 func (s *Scope) Snapshot(ctx context.Context, template *Deployment) (revision.Snapshot, error) {
-	return revision.Take(s.Channel, template.Deployment, func(name string, into client.Object) error { return s.get(ctx, name, into) })
+	return revision.Take(s.Channel, template.Deployment, func(name string, into client.Object) error { return s.getObject(ctx, name, into) })
 }
 
-func (s *Scope) get(ctx context.Context, name string, into client.Object) error {
+func (s *Scope) getObject(ctx context.Context, name string, into client.Object) error {
 	return s.Client.Get(ctx, client.ObjectKey{Namespace: s.Namespace, Name: name}, into)
 }
 
@@ -31,7 +31,7 @@ func (s *Scope) get(ctx context.Context, name string, into client.Object) error 
 // proves that the copies exist.
 func (s *Scope) Save(ctx context.Context, snapshot *revision.Snapshot) error {
 	name := revision.ObjectName(s.Channel, snapshot.Version)
-	if err := s.get(ctx, name, &appsv1.ControllerRevision{}); !apierrors.IsNotFound(err) {
+	if err := s.getObject(ctx, name, &appsv1.ControllerRevision{}); !apierrors.IsNotFound(err) {
 		return err
 	}
 	data, err := json.Marshal(snapshot.Revision)
@@ -44,7 +44,7 @@ func (s *Scope) Save(ctx context.Context, snapshot *revision.Snapshot) error {
 	}
 	for _, o := range append(slices.Clip(snapshot.Objects), stored) {
 		if err := client.IgnoreAlreadyExists(s.Client.Create(ctx, o)); err != nil {
-			return describeWrite("create", o, err)
+			return wrapWriteError("create", o, err)
 		}
 	}
 	return nil
@@ -55,15 +55,15 @@ func (s *Scope) Load(ctx context.Context, service, version string) (*revision.Re
 	var stored appsv1.ControllerRevision
 	var r revision.Revision
 	name := revision.ObjectName(s.Channel, version)
-	err := s.get(ctx, name, &stored)
+	err := s.getObject(ctx, name, &stored)
 	if err == nil {
 		err = json.Unmarshal(stored.Data.Raw, &r)
 	}
 	if err == nil && (r.Service != service || r.Version != version || r.Spec.Selector == nil) {
-		err = fmt.Errorf("ControllerRevision %s has other content", name)
+		err = fmt.Errorf("ControllerRevision %s does not contain the expected service and version", name)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("version %s of service %s: %w", version, service, err)
+		return nil, fmt.Errorf("failed to load version %s of service %s: %w", version, service, err)
 	}
 	return &r, nil
 }
@@ -81,7 +81,7 @@ func (s *Scope) Prune(ctx context.Context, versions []string) error {
 	for i := range stored.Items {
 		var r revision.Revision
 		if err := json.Unmarshal(stored.Items[i].Data.Raw, &r); err != nil {
-			return fmt.Errorf("ControllerRevision %s: %w", stored.Items[i].Name, err)
+			return fmt.Errorf("failed to decode ControllerRevision %s: %w", stored.Items[i].Name, err)
 		}
 		copies := isUsed
 		if !slices.Contains(versions, r.Version) {

@@ -19,7 +19,7 @@ func ScaleOf(ch *sdk.Channel, p *release.Progress) Scale {
 
 // Replicas returns the number of pods that each colour of the service must have.
 func (s *Service) Replicas(scale Scale) sdk.PerColor[int32] {
-	return release.Replicas(s.total(), scale.Capacity, scale.IsIdle)
+	return release.Replicas(s.totalReplicas(), scale.Capacity, scale.IsIdle)
 }
 
 // LastScale returns the scale with which the service was applied last. A colour that does not show

@@ -79,11 +79,11 @@ func (s *Scope) Read(ctx context.Context) (*View, error) {
 	var nodes corev1.NodeList
 	for _, list := range []client.ObjectList{&deployments, &replicaSets, &podList} {
 		if err := s.Client.List(ctx, list, client.InNamespace(s.Namespace), client.UnsafeDisableDeepCopy); err != nil {
-			return nil, fmt.Errorf("read namespace %s: %w", s.Namespace, err)
+			return nil, fmt.Errorf("failed to list the objects in namespace %s: %w", s.Namespace, err)
 		}
 	}
 	if err := s.Client.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {
-		return nil, fmt.Errorf("read the nodes: %w", err)
+		return nil, fmt.Errorf("failed to list the nodes: %w", err)
 	}
 	v := &View{Deployments: map[string]*Deployment{}, Services: map[string]*Service{}}
 	for i := range deployments.Items {
@@ -188,8 +188,8 @@ func (s *Service) IsAdopting() bool {
 	return s.Colors.Blue.annotation(annotationAdopting) != "" || s.Colors.Green.annotation(annotationAdopting) != ""
 }
 
-// total returns the number of pods that the whole load needs.
-func (s *Service) total() int32 {
+// totalReplicas returns the number of pods that the whole load needs.
+func (s *Service) totalReplicas() int32 {
 	if s.Template != nil {
 		return s.Template.Replicas()
 	}

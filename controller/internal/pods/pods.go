@@ -40,10 +40,10 @@ type Pod struct {
 // schedulingGracePeriod is the time that a cluster autoscaler gets to add a node.
 const schedulingGracePeriod = 3 * time.Minute
 
-const crashLoop = "CrashLoopBackOff"
+const reasonCrashLoop = "CrashLoopBackOff"
 
 // stuckReasons lists the reasons of a waiting container that do not end by themselves.
-var stuckReasons = []string{crashLoop, "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "CreateContainerConfigError", "CreateContainerError"}
+var stuckReasons = []string{reasonCrashLoop, "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "CreateContainerConfigError", "CreateContainerError"}
 
 // Describe returns the state of a pod of the Deployment with the name.
 func Describe(p *corev1.Pod, deployment string, isNodeUnreachable bool, now time.Time) Pod {
@@ -64,21 +64,21 @@ func Describe(p *corev1.Pod, deployment string, isNodeUnreachable bool, now time
 		}
 	}
 	if isNodeUnreachable { // the status is outdated
-		out.MayRun, out.Problem = true, "its node "+p.Spec.NodeName+" is unreachable, so it may still run"
+		out.MayRun, out.Problem = true, "node "+p.Spec.NodeName+" is unreachable, so the pod may still be running"
 		return out
 	}
-	if ready := condition(p, corev1.PodReady); ready.Status == corev1.ConditionTrue && !out.IsTerminating {
+	if ready := findPodCondition(p, corev1.PodReady); ready.Status == corev1.ConditionTrue && !out.IsTerminating {
 		out.IsReady, out.ReadyFor = true, now.Sub(ready.LastTransitionTime.Time)
 		return out
 	}
-	out.explain(p, now)
+	out.setNotReadyProblem(p, now)
 	return out
 }
 
-// explain sets why the pod is not ready.
-func (out *Pod) explain(p *corev1.Pod, now time.Time) {
-	if c := condition(p, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
-		out.Problem, out.IsStuck = join(c.Reason, c.Message), now.Sub(c.LastTransitionTime.Time) > schedulingGracePeriod
+// setNotReadyProblem sets why the pod is not ready.
+func (out *Pod) setNotReadyProblem(p *corev1.Pod, now time.Time) {
+	if c := findPodCondition(p, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
+		out.Problem, out.IsStuck = joinReasonAndMessage(c.Reason, c.Message), now.Sub(c.LastTransitionTime.Time) > schedulingGracePeriod
 		return
 	}
 	out.Problem = "starting"
@@ -87,18 +87,20 @@ func (out *Pod) explain(p *corev1.Pod, now time.Time) {
 	}
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		if w := c.State.Waiting; w != nil && w.Reason != "PodInitializing" && !out.IsStuck {
-			out.Problem = "container " + c.Name + ": " + join(cmp.Or(w.Reason, "waiting"), w.Message)
-			out.IsStuck, out.IsCrashing = slices.Contains(stuckReasons, w.Reason), w.Reason == crashLoop
+			out.Problem = "container " + c.Name + ": " + joinReasonAndMessage(cmp.Or(w.Reason, "waiting"), w.Message)
+			out.IsStuck, out.IsCrashing = slices.Contains(stuckReasons, w.Reason), w.Reason == reasonCrashLoop
 		} else if t := c.State.Terminated; t != nil && t.ExitCode != 0 && !out.IsStuck {
-			out.Problem = "container " + c.Name + " has exited: " + join(t.Reason, t.Message)
+			out.Problem = "container " + c.Name + " has exited: " + joinReasonAndMessage(t.Reason, t.Message)
 			out.IsStuck, out.IsCrashing = c.RestartCount > 0, c.RestartCount > 0
 		}
 	}
 }
 
-func join(reason, message string) string { return strings.TrimSuffix(reason+": "+message, ": ") }
+func joinReasonAndMessage(reason, message string) string {
+	return strings.TrimSuffix(reason+": "+message, ": ")
+}
 
-func condition(p *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
+func findPodCondition(p *corev1.Pod, kind corev1.PodConditionType) corev1.PodCondition {
 	for _, c := range p.Status.Conditions {
 		if c.Type == kind {
 			return c

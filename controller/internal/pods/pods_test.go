@@ -21,7 +21,7 @@ func TestDescribeSaysWhyAPodIsMissingAndWhetherItMayRun(t *testing.T) {
 			Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", LastTransitionTime: metav1.NewTime(now.Add(-d)),
 		}}}
 	}
-	crashing := waiting(crashLoop, &corev1.ContainerStateTerminated{ExitCode: 1})
+	crashing := waiting(reasonCrashLoop, &corev1.ContainerStateTerminated{ExitCode: 1})
 	running := corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{Name: "app", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}}
 	for _, c := range []struct {
 		status                         corev1.PodStatus
@@ -30,7 +30,7 @@ func TestDescribeSaysWhyAPodIsMissingAndWhetherItMayRun(t *testing.T) {
 	}{
 		{waiting("ImagePullBackOff", nil), false, true, true, "container app: ImagePullBackOff"},
 		{crashing, false, true, false, "container app: CrashLoopBackOff"},
-		{crashing, true, false, true, "its node n1 is unreachable, so it may still run"},
+		{crashing, true, false, true, "node n1 is unreachable, so the pod may still be running"},
 		{unscheduled(time.Second), false, false, true, "Unschedulable"},
 		{unscheduled(time.Hour), false, true, true, "Unschedulable"},
 		{running, false, false, true, "running, but not ready"},

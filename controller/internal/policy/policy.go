@@ -29,7 +29,7 @@ type Policy struct {
 // so two objects must not be able to name the same channel.
 func (p *Policy) Validate() error {
 	if len(p.Channels) == 0 {
-		return errors.New("--channels is missing; list the objects to serve, such as shop/checkout")
+		return errors.New("--channels is missing; list the Channel objects to manage, such as shop/checkout")
 	}
 	namespaceOf := map[string]string{}
 	for _, entry := range p.Channels {
@@ -37,22 +37,22 @@ func (p *Policy) Validate() error {
 		other, isTaken := namespaceOf[name]
 		switch {
 		case namespace == "" || namespace == "*" || name == "":
-			return fmt.Errorf("--channels: %q: want namespace/name", entry)
+			return fmt.Errorf("--channels: invalid entry %q: want namespace/name", entry)
 		case name == "*" && len(p.Namespaces()) > 1:
-			return fmt.Errorf("--channels: %q could name a channel of another namespace; list its channels by name", entry)
+			return fmt.Errorf("--channels: the wildcard %q is not allowed with several namespaces; list each channel by name", entry)
 		case isTaken && other != namespace:
-			return fmt.Errorf("--channels: the namespaces %s and %s both have the channel %s, but they share one Nacos; rename one", other, namespace, name)
+			return fmt.Errorf("--channels: the namespaces %s and %s both have the channel %s, but they share one Nacos server; rename one of the channels", other, namespace, name)
 		}
 		namespaceOf[name] = namespace
 	}
 	for _, origin := range p.Origins {
 		if originOf(origin) != strings.ToLower(strings.TrimSuffix(origin, "/")) || origin == "" {
-			return fmt.Errorf("--allow-urls: %q: want scheme and host without a path, such as http://prometheus:9090", origin)
+			return fmt.Errorf("--allow-urls: invalid URL %q: want scheme and host without a path, such as http://prometheus:9090", origin)
 		}
 	}
 	for _, entry := range p.Variables {
 		if namespace, name, _ := strings.Cut(entry, "/"); namespace == "" || name == "" {
-			return fmt.Errorf("--allow-variables: %q: want namespace/NAME", entry)
+			return fmt.Errorf("--allow-variables: invalid entry %q: want namespace/NAME", entry)
 		}
 	}
 	return nil
@@ -73,7 +73,7 @@ func (p *Policy) CheckChannel(namespace, name string) error {
 	if slices.Contains(p.Channels, namespace+"/"+name) || slices.Contains(p.Channels, namespace+"/*") {
 		return nil
 	}
-	return fmt.Errorf("metadata.name: the installation does not serve %s/%s; an administrator can add it to the Helm value channels", namespace, name)
+	return fmt.Errorf("metadata.name: the controller does not manage Channel %s/%s; an administrator can add it to the Helm value \"channels\"", namespace, name)
 }
 
 // CheckPlan returns an error for the first effect of the plan that objects in the namespace must not

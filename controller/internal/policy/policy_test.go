@@ -7,7 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-func TestPlansMayUseOnlyWhatIsAllowed(t *testing.T) {
+func TestCheckPlanRejectsForbiddenURLsVariablesAndCommands(t *testing.T) {
 	p := &Policy{Origins: []string{"http://prometheus.test:9090"}, Variables: []string{"shop/CHAT", "other/PAGER"}}
 	for fields, refused := range map[string]string{
 		`gates: [{name: a, prometheus: {address: "http://prometheus.test:9090", query: up, max: 1}}]`: "",
@@ -34,7 +34,7 @@ func TestPlansMayUseOnlyWhatIsAllowed(t *testing.T) {
 	}
 }
 
-func TestTwoNamespacesCannotNameOneChannel(t *testing.T) {
+func TestTwoNamespacesCannotShareAChannelName(t *testing.T) {
 	for channels, isValid := range map[string]bool{"shop/*": true, "shop/a pay/b": true, "shop/a pay/a": false, "shop/* pay/b": false, "shop": false, "": false} {
 		if err := (&Policy{Channels: strings.Fields(channels)}).Validate(); (err == nil) != isValid {
 			t.Errorf("%q: got %v, want valid = %v", channels, err, isValid)

@@ -26,16 +26,16 @@ func CapacityOf(ch *sdk.Channel, p *Progress) Capacity {
 	default:
 		return sdk.Both(Half)
 	}
-	need, steps := TrafficOf(ch), p.steps()
+	need, steps := TrafficOf(ch), p.startedSteps()
 	if p.isStepUnfinished() { // processes may still follow the rules from before the step
-		need = larger(need, p.trafficAfter(steps[:len(steps)-1]))
+		need = maxCapacity(need, p.trafficAfterSteps(steps[:len(steps)-1]))
 	}
-	need = larger(need, p.trafficAfter(steps))
+	need = maxCapacity(need, p.trafficAfterSteps(steps))
 	first, second := p.Plan.First, p.Plan.First.Other()
 	if p.State.Status == run.Aborted {
 		need = TrafficOf(ch)
 	}
-	if !p.isAccepted() {
+	if !p.isNewCodeAccepted() {
 		need = need.With(second, Whole)
 	}
 	if ch != nil && len(ch.Entry)+len(ch.Rings) > 0 && p.Step().Phase == plan.Ramping && !p.IsAborted() {
@@ -49,12 +49,12 @@ func (p *Progress) isStepUnfinished() bool {
 	return slices.Contains(unfinished, p.State.Status) || p.State.Was == run.Running
 }
 
-// trafficAfter returns the split of the traffic after the steps. It is zero if they do not show it.
-func (p *Progress) trafficAfter(steps []plan.Step) Capacity {
+// trafficAfterSteps returns the split of the traffic after the steps. It is zero if they do not show it.
+func (p *Progress) trafficAfterSteps(steps []plan.Step) Capacity {
 	for _, step := range slices.Backward(steps) {
 		switch step.Kind {
 		case plan.Share:
-			return percentOf(step.Share)
+			return shareToPercent(step.Share)
 		case plan.Close, plan.Withdraw:
 			return Capacity{}.With(step.Color.Other(), Whole)
 		case plan.Finish:
@@ -72,11 +72,11 @@ func TrafficOf(ch *sdk.Channel) Capacity {
 	if ch == nil || !ch.IsActive() {
 		return sdk.Both(Half)
 	}
-	return percentOf(ch.Share)
+	return shareToPercent(ch.Share)
 }
 
-// percentOf rounds up.
-func percentOf(share sdk.PerColor[int]) (c Capacity) {
+// shareToPercent converts traffic weights to percentages, rounded up.
+func shareToPercent(share sdk.PerColor[int]) (c Capacity) {
 	sum := max(1, int64(share.Blue)+int64(share.Green))
 	for _, color := range sdk.Colors {
 		c = c.With(color, plan.Percent((int64(share.Of(color))*int64(Whole)+sum-1)/sum))
@@ -84,7 +84,7 @@ func percentOf(share sdk.PerColor[int]) (c Capacity) {
 	return c
 }
 
-func larger(a, b Capacity) Capacity {
+func maxCapacity(a, b Capacity) Capacity {
 	return Capacity{Blue: max(a.Blue, b.Blue), Green: max(a.Green, b.Green)}
 }
 
@@ -114,7 +114,7 @@ func (p *Progress) AwaitedColors(ch *sdk.Channel) (colors []sdk.Color) {
 		return []sdk.Color{step.Color}
 	case plan.Share, plan.Close, plan.Withdraw:
 		for _, c := range sdk.Colors {
-			if p.trafficAfter(p.steps()).Of(c) > TrafficOf(ch).Of(c) {
+			if p.trafficAfterSteps(p.startedSteps()).Of(c) > TrafficOf(ch).Of(c) {
 				colors = append(colors, c)
 			}
 		}

@@ -51,13 +51,13 @@ func decideInRelease(templates Code, p *Progress) Decision {
 	case maps.Equal(templates, p.New()):
 	case maps.Equal(templates, p.Old()):
 		for _, in := range []run.Input{run.GiveUp, run.Rollback, run.Abort} {
-			if !p.IsGoingBack() && p.accepts(in) {
+			if !p.IsGoingBack() && p.acceptsInput(in) {
 				return Decision{Input: in}
 			}
 		}
-	case p.State.Status == run.Aborted, p.State.Status == run.Failed && p.isAccepted():
+	case p.State.Status == run.Aborted, p.State.Status == run.Failed && p.isNewCodeAccepted():
 		return Decision{Begin: true}
-	case p.State.Status == run.Failed && p.accepts(run.Abort):
+	case p.State.Status == run.Failed && p.acceptsInput(run.Abort):
 		return Decision{Input: run.Abort} // the release is replaced when the abort is complete
 	}
 	return Decision{}

@@ -19,15 +19,15 @@ func ObjectName(ch *v1alpha1.Channel) string { return ch.Namespace + "/" + ch.Na
 
 // reservedFields lists the fields of a plan that an object must not have, with the reason.
 var reservedFields = []struct{ path, reason string }{
-	{"channel", "the channel has the name of the object"},
+	{"channel", "the channel name comes from metadata.name"},
 	{"release", "the controller names each release"},
 	{"add", "add the Deployment to spec.deployments"},
 	{"remove", "delete the Deployment, and remove it from spec.deployments"},
 	{"replicas", "set the replicas in the Deployment"},
-	{"stages", "write one object for each environment"},
-	{"deploy.command", "the controller deploys"},
-	{"deploy.url", "the controller deploys"},
-	{"deploy.manual", "the controller deploys"},
+	{"stages", "create one Channel object for each environment"},
+	{"deploy.command", "the controller deploys the services itself"},
+	{"deploy.url", "the controller deploys the services itself"},
+	{"deploy.manual", "the controller deploys the services itself"},
 	{"deploy.controller", "the controller writes this field"},
 	{"deploy.services", "the controller deploys the templates that have changed"},
 	{"deploy.version", "the controller derives the versions from the templates"},
@@ -77,14 +77,14 @@ func PlanText(ch *v1alpha1.Channel, name string, c Change) (string, error) {
 	if raw := ch.Spec.Plan; raw != nil && len(raw.Raw) > 0 {
 		var given map[string]any
 		if err := json.Unmarshal(raw.Raw, &given); err != nil {
-			return "", fmt.Errorf("spec.plan: want the fields of a plan: %w", err)
+			return "", fmt.Errorf("spec.plan: must be an object with the fields of a plan: %w", err)
 		}
 		restoreOffKeys(given)
 		maps.Copy(fields, given)
 	}
 	deploy, isMap := fields["deploy"].(map[string]any)
 	if !isMap && fields["deploy"] != nil {
-		return "", errors.New("spec.plan.deploy: want fields, such as {warm: 30s}")
+		return "", errors.New("spec.plan.deploy: must be an object, such as {warm: 30s}")
 	}
 	for _, f := range reservedFields {
 		_, isSet := fields[f.path]
@@ -100,14 +100,14 @@ func PlanText(ch *v1alpha1.Channel, name string, c Change) (string, error) {
 	}
 	fields["channel"], fields["release"], fields["deploy"] = ch.Name, name, deploy
 	deploy["controller"] = plan.Controller{Name: ObjectName(ch), From: c.From, To: c.To}
-	setList(deploy, "services", c.Services)
-	setList(fields, "add", c.Add)
-	setList(fields, "remove", c.Remove)
+	setListIfNotEmpty(deploy, "services", c.Services)
+	setListIfNotEmpty(fields, "add", c.Add)
+	setListIfNotEmpty(fields, "remove", c.Remove)
 	text, err := yaml.Marshal(fields)
 	return string(text), err
 }
 
-func setList(fields map[string]any, name string, list []string) {
+func setListIfNotEmpty(fields map[string]any, name string, list []string) {
 	if len(list) > 0 {
 		fields[name] = list
 	}

@@ -40,15 +40,15 @@ func (p *Progress) Old() Code { return p.Plan.Deploy.Controller.From }
 // New returns the code that the release deploys.
 func (p *Progress) New() Code { return p.Plan.Deploy.Controller.To }
 
-// steps returns the steps that have begun. The last one is the present step.
-func (p *Progress) steps() []plan.Step {
+// startedSteps returns the steps that have begun. The last one is the present step.
+func (p *Progress) startedSteps() []plan.Step {
 	all := run.New(p.Plan).Steps(p.State)
 	return all[:min(p.State.At+1, len(all))]
 }
 
 // Step returns the present step, or the last one if the release is over.
 func (p *Progress) Step() plan.Step {
-	steps := p.steps()
+	steps := p.startedSteps()
 	return steps[len(steps)-1]
 }
 
@@ -60,12 +60,12 @@ func (p *Progress) IsAborted() bool {
 // IsGoingBack reports whether the release restores the old code, or has restored it.
 func (p *Progress) IsGoingBack() bool { return p.State.Back || p.State.Rollback }
 
-// isAccepted reports whether the new code has passed its verification.
-func (p *Progress) isAccepted() bool {
+// isNewCodeAccepted reports whether the new code has passed its verification.
+func (p *Progress) isNewCodeAccepted() bool {
 	return p.State.Rollback || !p.IsAborted() && slices.Contains([]plan.Phase{plan.Redeploying, plan.Balancing}, p.Step().Phase)
 }
 
-func (p *Progress) accepts(in run.Input) bool {
+func (p *Progress) acceptsInput(in run.Input) bool {
 	_, err := run.New(p.Plan).Next(p.State, in)
 	return err == nil
 }
@@ -75,7 +75,7 @@ func (p *Progress) CodeOf(color sdk.Color) Code {
 	if p.IsAborted() && color != p.Plan.First {
 		return p.Old() // an abort also takes back a deployment to the second colour
 	}
-	for _, step := range slices.Backward(p.steps()) {
+	for _, step := range slices.Backward(p.startedSteps()) {
 		switch {
 		case step.Kind != plan.DeployTo || step.Color != color:
 		case step.Phase == plan.Restoring:

@@ -23,7 +23,7 @@ var (
 	fixedCode = Code{"order": "v3", "stock": "v1"}
 )
 
-func objectWith(planJSON string) *v1alpha1.Channel {
+func newChannelWithPlan(planJSON string) *v1alpha1.Channel {
 	return &v1alpha1.Channel{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout"},
 		Spec:       v1alpha1.ChannelSpec{Plan: &runtime.RawExtension{Raw: []byte(planJSON)}},
@@ -32,7 +32,7 @@ func objectWith(planJSON string) *v1alpha1.Channel {
 
 func newProgress(t *testing.T) *Progress {
 	t.Helper()
-	text, err := PlanText(objectWith(`{"ramp": {"steps": [10, 50], "hold": "1m"}}`), "r1", Change{From: oldCode, To: newCode})
+	text, err := PlanText(newChannelWithPlan(`{"ramp": {"steps": [10, 50], "hold": "1m"}}`), "r1", Change{From: oldCode, To: newCode})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,46 +43,46 @@ func newProgress(t *testing.T) *Progress {
 	return &Progress{p, run.New(p).Begin()}
 }
 
-func (p *Progress) take(in run.Input) {
+func (p *Progress) applyInput(in run.Input) {
 	if next, err := run.New(p.Plan).Next(p.State, in); err == nil {
 		p.State = next
 	}
 }
 
-// progressAt returns a release at the start of a phase, or a completed one for "", after the inputs.
-func progressAt(t *testing.T, phase plan.Phase, inputs ...run.Input) *Progress {
+// newProgressInPhase returns a release at the start of a phase, or a completed one for "", after the inputs.
+func newProgressInPhase(t *testing.T, phase plan.Phase, inputs ...run.Input) *Progress {
 	t.Helper()
 	p := newProgress(t)
 	for p.IsRunning() && p.Step().Phase != phase {
 		if p.State.Status == run.Running {
-			p.take(run.Done)
+			p.applyInput(run.Done)
 		} else {
-			p.take(run.Continue)
+			p.applyInput(run.Continue)
 		}
 	}
 	for _, in := range inputs {
-		p.take(in)
+		p.applyInput(in)
 	}
 	return p
 }
 
 func TestDecide(t *testing.T) {
-	givenUp := progressAt(t, plan.Draining, run.Abort, run.Done)
+	givenUp := newProgressInPhase(t, plan.Draining, run.Abort, run.Done)
 	for name, c := range map[string]struct {
 		situation Situation
 		want      Decision
 	}{
 		"unchanged":              {Situation{oldCode, sdk.Both(oldCode), nil, false}, Decision{}},
 		"changed":                {Situation{newCode, sdk.Both(oldCode), nil, false}, Decision{Begin: true}},
-		"applied again":          {Situation{Templates: newCode, Last: progressAt(t, plan.Ramping)}, Decision{}},
-		"changed in a release":   {Situation{Templates: fixedCode, Last: progressAt(t, plan.Ramping)}, Decision{}},
-		"reverted in the ramp":   {Situation{Templates: oldCode, Last: progressAt(t, plan.Ramping)}, Decision{Input: run.Abort}},
-		"reverted when accepted": {Situation{Templates: oldCode, Last: progressAt(t, plan.Redeploying)}, Decision{Input: run.Rollback}},
-		"reverted when aborted":  {Situation{Templates: oldCode, Last: progressAt(t, plan.Ramping, run.Abort, run.Done)}, Decision{Input: run.GiveUp}},
-		"still going back":       {Situation{Templates: oldCode, Last: progressAt(t, "", run.Rollback)}, Decision{}},
-		"fixed when aborted":     {Situation{Templates: fixedCode, Last: progressAt(t, plan.Ramping, run.Abort, run.Done)}, Decision{Begin: true}},
-		"fixed when failed":      {Situation{Templates: fixedCode, Last: progressAt(t, plan.Deploying, run.Fail)}, Decision{Input: run.Abort}},
-		"reverted after the end": {Situation{oldCode, sdk.Both(newCode), progressAt(t, ""), false}, Decision{Input: run.Rollback}},
+		"applied again":          {Situation{Templates: newCode, Last: newProgressInPhase(t, plan.Ramping)}, Decision{}},
+		"changed in a release":   {Situation{Templates: fixedCode, Last: newProgressInPhase(t, plan.Ramping)}, Decision{}},
+		"reverted in the ramp":   {Situation{Templates: oldCode, Last: newProgressInPhase(t, plan.Ramping)}, Decision{Input: run.Abort}},
+		"reverted when accepted": {Situation{Templates: oldCode, Last: newProgressInPhase(t, plan.Redeploying)}, Decision{Input: run.Rollback}},
+		"reverted when aborted":  {Situation{Templates: oldCode, Last: newProgressInPhase(t, plan.Ramping, run.Abort, run.Done)}, Decision{Input: run.GiveUp}},
+		"still going back":       {Situation{Templates: oldCode, Last: newProgressInPhase(t, "", run.Rollback)}, Decision{}},
+		"fixed when aborted":     {Situation{Templates: fixedCode, Last: newProgressInPhase(t, plan.Ramping, run.Abort, run.Done)}, Decision{Begin: true}},
+		"fixed when failed":      {Situation{Templates: fixedCode, Last: newProgressInPhase(t, plan.Deploying, run.Fail)}, Decision{Input: run.Abort}},
+		"reverted after the end": {Situation{oldCode, sdk.Both(newCode), newProgressInPhase(t, ""), false}, Decision{Input: run.Rollback}},
 		"given up by command":    {Situation{newCode, sdk.Both(oldCode), givenUp, false}, Decision{IsRejected: true}},
 		"back after a revert":    {Situation{newCode, sdk.Both(oldCode), givenUp, true}, Decision{Begin: true}},
 	} {
@@ -100,8 +100,8 @@ func TestChangeListsChangedAddedAndRemovedServices(t *testing.T) {
 	}
 }
 
-// publish changes the channel as the present step, or an abort, does.
-func (p *Progress) publish(ch *sdk.Channel) {
+// applyStepToChannel changes the channel as the present step, or an abort, does.
+func (p *Progress) applyStepToChannel(ch *sdk.Channel) {
 	switch step := p.Step(); {
 	case p.State.Status == run.Aborting:
 		ch.Share = sdk.PerColor[int]{Green: 1}
@@ -123,18 +123,18 @@ func TestCapacityCoversTheTrafficBeforeAndAfterEachPublish(t *testing.T) {
 		ch := &sdk.Channel{State: sdk.Idle, Share: sdk.Both(1)}
 		for i := 0; i < 200 && p.IsRunning(); i++ {
 			if s := p.State.Status; s != run.Running && s != run.Aborting || random.IntN(12) == 0 {
-				p.take(inputs[random.IntN(len(inputs))])
+				p.applyInput(inputs[random.IntN(len(inputs))])
 				continue
 			}
 			before, capacity := TrafficOf(ch), CapacityOf(ch, p)
-			p.publish(ch)
-			if larger(capacity, larger(before, TrafficOf(ch))) != capacity {
+			p.applyStepToChannel(ch)
+			if maxCapacity(capacity, maxCapacity(before, TrafficOf(ch))) != capacity {
 				t.Fatalf("seed %d, %+v: capacity %v does not cover the change from %v to %v", seed, p.State, capacity, before, TrafficOf(ch))
 			}
 			if maps.Equal(p.CodeOf(sdk.Green), oldCode) && !p.State.Rollback && capacity.Green != Whole {
 				t.Fatalf("seed %d, %+v: the old code has %v and cannot take everything back", seed, p.State, capacity.Green)
 			}
-			p.take(run.Done)
+			p.applyInput(run.Done)
 		}
 	}
 }
@@ -142,20 +142,20 @@ func TestCapacityCoversTheTrafficBeforeAndAfterEachPublish(t *testing.T) {
 func TestReplicasFollowTheTraffic(t *testing.T) {
 	p, ch := newProgress(t), &sdk.Channel{State: sdk.Idle, Share: sdk.Both(1)}
 	var got []string
-	for ; p.IsRunning(); p.take(run.Done) {
+	for ; p.IsRunning(); p.applyInput(run.Done) {
 		n := Replicas(10, CapacityOf(ch, p), false)
 		if pods := fmt.Sprintf("%d+%d", n.Blue, n.Green); len(got) == 0 || got[len(got)-1] != pods {
 			got = append(got, pods)
 		}
-		p.publish(ch)
-		p.take(run.Continue)
+		p.applyStepToChannel(ch)
+		p.applyInput(run.Continue)
 	}
 	if got, want := strings.Join(got, " "), "5+10 1+10 5+10 10+10 10+1 10+5 5+5"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
-func TestIdleColorsHaveTheTotalTogether(t *testing.T) {
+func TestIdleColorsSplitTheTotalReplicas(t *testing.T) {
 	for total, want := range map[int32]sdk.PerColor[int32]{0: {}, 1: sdk.Both[int32](1), 2: sdk.Both[int32](1), 5: {Blue: 3, Green: 2}} {
 		if got := Replicas(total, CapacityOf(nil, nil), true); got != want {
 			t.Errorf("%d replicas: got %v, want %v", total, got, want)
@@ -163,21 +163,21 @@ func TestIdleColorsHaveTheTotalTogether(t *testing.T) {
 	}
 }
 
-func TestErrorsOfAPlanNameTheFieldOfTheObject(t *testing.T) {
+func TestPlanErrorsNameTheChannelField(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"ramp": {"steps": [50, 10]}}`:  "spec.plan.ramp.steps[1]: ",
 		`{"deploy": {"command": "env"}}`: "spec.plan.deploy.command: remove this field",
 		`{"channel": "other"}`:           "spec.plan.channel: remove this field",
 		`{"deploy": 1}`:                  "spec.plan.deploy: ",
 	} {
-		if _, err := ParsePlan(objectWith(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if _, err := ParsePlan(newChannelWithPlan(text)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s…", text, err, want)
 		}
 	}
 }
 
-func TestOffAsKubectlSendsItTurnsAGateOff(t *testing.T) {
-	p, err := ParsePlan(objectWith(`{"ramp": {"steps": [50]}, "gates": [{"name": "split", "split": {"false": true}}]}`))
+func TestOffKeyConvertedByKubectlDisablesGate(t *testing.T) {
+	p, err := ParsePlan(newChannelWithPlan(`{"ramp": {"steps": [50]}, "gates": [{"name": "split", "split": {"false": true}}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}

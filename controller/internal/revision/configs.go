@@ -17,44 +17,44 @@ import (
 // NotFound of the API if there is none.
 type Configs func(name string, into client.Object) error
 
-// reference is a place in a pod that names a ConfigMap or a Secret.
-type reference struct {
+// configReference is a place in a pod that names a ConfigMap or a Secret.
+type configReference struct {
 	name       *string
 	isSecret   bool
 	isOptional *bool
 }
 
-// references returns the references in the environment and the volumes of a pod. Secrets for
+// findConfigReferences returns the references in the environment and the volumes of a pod. Secrets for
 // pulling images or mounting storage are not part of the code, and are left out.
-func references(pod *corev1.PodSpec) (all []reference) {
+func findConfigReferences(pod *corev1.PodSpec) (all []configReference) {
 	for _, c := range Containers(pod) {
 		for _, v := range c.Env {
 			if from := v.ValueFrom; from != nil && from.ConfigMapKeyRef != nil {
-				all = append(all, reference{&from.ConfigMapKeyRef.Name, false, from.ConfigMapKeyRef.Optional})
+				all = append(all, configReference{&from.ConfigMapKeyRef.Name, false, from.ConfigMapKeyRef.Optional})
 			} else if from != nil && from.SecretKeyRef != nil {
-				all = append(all, reference{&from.SecretKeyRef.Name, true, from.SecretKeyRef.Optional})
+				all = append(all, configReference{&from.SecretKeyRef.Name, true, from.SecretKeyRef.Optional})
 			}
 		}
 		for _, from := range c.EnvFrom {
 			if from.ConfigMapRef != nil {
-				all = append(all, reference{&from.ConfigMapRef.Name, false, from.ConfigMapRef.Optional})
+				all = append(all, configReference{&from.ConfigMapRef.Name, false, from.ConfigMapRef.Optional})
 			} else if from.SecretRef != nil {
-				all = append(all, reference{&from.SecretRef.Name, true, from.SecretRef.Optional})
+				all = append(all, configReference{&from.SecretRef.Name, true, from.SecretRef.Optional})
 			}
 		}
 	}
 	for _, v := range pod.Volumes {
 		switch {
 		case v.ConfigMap != nil:
-			all = append(all, reference{&v.ConfigMap.Name, false, v.ConfigMap.Optional})
+			all = append(all, configReference{&v.ConfigMap.Name, false, v.ConfigMap.Optional})
 		case v.Secret != nil:
-			all = append(all, reference{&v.Secret.SecretName, true, v.Secret.Optional})
+			all = append(all, configReference{&v.Secret.SecretName, true, v.Secret.Optional})
 		case v.Projected != nil:
 			for _, from := range v.Projected.Sources {
 				if from.ConfigMap != nil {
-					all = append(all, reference{&from.ConfigMap.Name, false, from.ConfigMap.Optional})
+					all = append(all, configReference{&from.ConfigMap.Name, false, from.ConfigMap.Optional})
 				} else if from.Secret != nil {
-					all = append(all, reference{&from.Secret.Name, true, from.Secret.Optional})
+					all = append(all, configReference{&from.Secret.Name, true, from.Secret.Optional})
 				}
 			}
 		}
@@ -64,7 +64,7 @@ func references(pod *corev1.PodSpec) (all []reference) {
 
 // copyConfigs makes the pod refer to copies of its ConfigMaps and Secrets, and returns the copies.
 func copyConfigs(channel string, pod *corev1.PodSpec, configs Configs) (copies []client.Object, err error) {
-	for _, ref := range references(pod) {
+	for _, ref := range findConfigReferences(pod) {
 		kind, copyOf := "ConfigMap", copyConfigMap
 		if ref.isSecret {
 			kind, copyOf = "Secret", copySecret
@@ -75,7 +75,7 @@ func copyConfigs(channel string, pod *corev1.PodSpec, configs Configs) (copies [
 		case apierrors.IsNotFound(err):
 			return nil, fmt.Errorf("%s %s does not exist; create it, or mark the reference as optional", kind, *ref.name)
 		case err != nil:
-			return nil, fmt.Errorf("%s %s: %w", kind, *ref.name, err)
+			return nil, fmt.Errorf("failed to copy %s %s: %w", kind, *ref.name, err)
 		case c != nil:
 			*ref.name = c.GetName()
 			if !slices.ContainsFunc(copies, func(o client.Object) bool { return o.GetName() == c.GetName() }) {
@@ -93,7 +93,7 @@ func copyConfigMap(channel, name string, configs Configs) (client.Object, error)
 	if err := configs(name, &from); err != nil || !isTracked(&from) || name == "kube-root-ca.crt" {
 		return nil, err
 	}
-	meta, err := copyMeta(channel, &from, from.Data, from.BinaryData)
+	meta, err := metadataForCopy(channel, &from, from.Data, from.BinaryData)
 	return &corev1.ConfigMap{ObjectMeta: meta, Data: from.Data, BinaryData: from.BinaryData, Immutable: new(true)}, err
 }
 
@@ -104,20 +104,20 @@ func copySecret(channel, name string, configs Configs) (client.Object, error) {
 		return nil, err
 	}
 	// The hash is public. The UID keeps its readers from testing guesses of the content.
-	meta, err := copyMeta(channel, &from, from.UID, from.Type, from.Data)
+	meta, err := metadataForCopy(channel, &from, from.UID, from.Type, from.Data)
 	return &corev1.Secret{ObjectMeta: meta, Type: from.Type, Data: from.Data, Immutable: new(true)}, err
 }
 
 func isTracked(o client.Object) bool { return o.GetAnnotations()[v1alpha1.AnnotationTrack] != "false" }
 
-// maxCopyPrefix leaves room for the hash in the longest name of an object.
-const maxCopyPrefix = 253 - len("-") - hashLength
+// maxCopyPrefixLength leaves room for the hash in the longest name of an object.
+const maxCopyPrefixLength = 253 - len("-") - hashLength
 
-func copyMeta(channel string, from client.Object, content ...any) (metav1.ObjectMeta, error) {
+func metadataForCopy(channel string, from client.Object, content ...any) (metav1.ObjectMeta, error) {
 	name := from.GetName()
 	sum, err := hash(channel, name, content)
 	return metav1.ObjectMeta{
-		Name:      strings.TrimRight(name[:min(len(name), maxCopyPrefix)], ".") + "-" + sum,
+		Name:      strings.TrimRight(name[:min(len(name), maxCopyPrefixLength)], ".") + "-" + sum,
 		Namespace: from.GetNamespace(),
 		Labels:    map[string]string{v1alpha1.LabelChannel: channel},
 	}, err

@@ -89,7 +89,7 @@ func checkVariables(pod *corev1.PodSpec) error {
 	for _, c := range Containers(pod) {
 		for _, v := range c.Env {
 			if v.Name == sdk.EnvColor || v.Name == sdk.EnvLane {
-				return fmt.Errorf("container %s sets %s; remove it, because the controller makes both colours from this template", c.Name, v.Name)
+				return fmt.Errorf("container %s sets %s; remove it, because the controller creates the Deployments of both colours from this template", c.Name, v.Name)
 			}
 		}
 	}
@@ -106,8 +106,8 @@ func Containers(pod *corev1.PodSpec) (all []*corev1.Container) {
 	return all
 }
 
-// maxTag is the number of characters of an image tag that a version contains.
-const maxTag = 40
+// maxTagLength is the number of characters of an image tag that a version contains.
+const maxTagLength = 40
 
 func imageTag(image string) string {
 	image, _, _ = strings.Cut(image, "@")
@@ -115,7 +115,7 @@ func imageTag(image string) string {
 	if tag == "" {
 		return "untagged"
 	}
-	return tag[:min(len(tag), maxTag)]
+	return tag[:min(len(tag), maxTagLength)]
 }
 
 // hashLength is the number of hexadecimal digits in a hash.

@@ -17,7 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-func startT(t testing.TB, opts Options) *Server {
+func startTestServer(t testing.TB, opts Options) *Server {
 	t.Helper()
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
@@ -32,11 +32,11 @@ func startT(t testing.TB, opts Options) *Server {
 
 // rawClient uses the protocol without the client library.
 type rawClient struct {
-	conn   *grpc.ClientConn
-	t      testing.TB
-	unary  nacosgrpc.RequestClient
-	stream grpc.BidiStreamingClient[nacosgrpc.Payload, nacosgrpc.Payload]
-	ended  chan struct{} // closed when the stream has ended
+	conn        *grpc.ClientConn
+	t           testing.TB
+	unary       nacosgrpc.RequestClient
+	stream      grpc.BidiStreamingClient[nacosgrpc.Payload, nacosgrpc.Payload]
+	streamEnded chan struct{} // closed when the stream has ended
 
 	mu     sync.Mutex
 	pushes []*nacosgrpc.Payload
@@ -51,7 +51,7 @@ func dial(t testing.TB, addr string, setup map[string]any, read bool) *rawClient
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &rawClient{t: t, conn: cc, unary: nacosgrpc.NewRequestClient(cc), ended: make(chan struct{})}
+	c := &rawClient{t: t, conn: cc, unary: nacosgrpc.NewRequestClient(cc), streamEnded: make(chan struct{})}
 	if c.stream, err = nacosgrpc.NewBiRequestStreamClient(cc).RequestBiStream(ctx); err != nil {
 		cancel()
 		t.Fatal(err)
@@ -59,24 +59,24 @@ func dial(t testing.TB, addr string, setup map[string]any, read bool) *rawClient
 	if read {
 		go c.receive()
 	} else {
-		close(c.ended)
+		close(c.streamEnded)
 	}
 	t.Cleanup(func() {
 		cancel()
 		_ = cc.Close()
-		<-c.ended
+		<-c.streamEnded
 	})
 	if setup != nil {
 		body := map[string]any{"clientVersion": "test", "labels": map[string]string{"module": "naming"}}
 		maps.Copy(body, setup)
 		c.send("ConnectionSetupRequest", body)
-		eventually.True(t, "setup", func() bool { return c.ask("HealthCheckRequest", nil)["success"] == true })
+		eventually.True(t, "setup", func() bool { return c.request("HealthCheckRequest", nil)["success"] == true })
 	}
 	return c
 }
 
 func (c *rawClient) receive() {
-	defer close(c.ended)
+	defer close(c.streamEnded)
 	for {
 		p, err := c.stream.Recv()
 		if err != nil {
@@ -90,7 +90,7 @@ func (c *rawClient) receive() {
 
 func (c *rawClient) send(typ string, body any) {
 	c.t.Helper()
-	p, err := payload(typ, body)
+	p, err := encodePayload(typ, body)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -99,23 +99,23 @@ func (c *rawClient) send(typ string, body any) {
 	}
 }
 
-// ask returns the fields of the answer. The field "type" contains the type of the answer.
-func (c *rawClient) ask(typ string, body map[string]any) map[string]any {
+// request returns the fields of the answer. The field "type" contains the type of the answer.
+func (c *rawClient) request(typ string, body map[string]any) map[string]any {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	answer, err := c.tryAsk(ctx, typ, body)
+	answer, err := c.tryRequest(ctx, typ, body)
 	if err != nil {
 		c.t.Fatalf("%s: %v", typ, err)
 	}
 	return answer
 }
 
-func (c *rawClient) tryAsk(ctx context.Context, typ string, body map[string]any) (map[string]any, error) {
+func (c *rawClient) tryRequest(ctx context.Context, typ string, body map[string]any) (map[string]any, error) {
 	if body == nil {
 		body = map[string]any{}
 	}
-	p, err := payload(typ, body)
+	p, err := encodePayload(typ, body)
 	if err != nil {
 		return nil, err
 	}
@@ -132,25 +132,25 @@ func (c *rawClient) tryAsk(ctx context.Context, typ string, body map[string]any)
 }
 
 func (c *rawClient) register(service string, in model.Instance) map[string]any {
-	return c.ask("InstanceRequest", map[string]any{
+	return c.request("InstanceRequest", map[string]any{
 		"namespace": "public", "groupName": "G", "serviceName": service, "type": actionRegister, "instance": in,
 	})
 }
 
 func (c *rawClient) registerAll(service string, all []model.Instance) map[string]any {
-	return c.ask("BatchInstanceRequest", map[string]any{
+	return c.request("BatchInstanceRequest", map[string]any{
 		"namespace": "public", "groupName": "G", "serviceName": service, "type": actionBatch, "instances": all,
 	})
 }
 
 func (c *rawClient) watch(service string) map[string]any {
-	return c.ask("SubscribeServiceRequest", map[string]any{
+	return c.request("SubscribeServiceRequest", map[string]any{
 		"namespace": "public", "groupName": "G", "serviceName": service, "subscribe": true,
 	})
 }
 
-// pushed returns the pushes of a type.
-func (c *rawClient) pushed(typ string) []*nacosgrpc.Payload {
+// pushesOfType returns the pushes of a type.
+func (c *rawClient) pushesOfType(typ string) []*nacosgrpc.Payload {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var found []*nacosgrpc.Payload
@@ -162,10 +162,10 @@ func (c *rawClient) pushed(typ string) []*nacosgrpc.Payload {
 	return found
 }
 
-// shown returns the hosts of each naming push and their reference times.
-func (c *rawClient) shown() (lists [][]model.Instance, refs []uint64) {
+// pushedLists returns the hosts of each naming push and their reference times.
+func (c *rawClient) pushedLists() (lists [][]model.Instance, refs []uint64) {
 	c.t.Helper()
-	for _, p := range c.pushed("NotifySubscriberRequest") {
+	for _, p := range c.pushesOfType("NotifySubscriberRequest") {
 		var push struct {
 			ServiceInfo model.Service `json:"serviceInfo"`
 		}
@@ -177,10 +177,10 @@ func (c *rawClient) shown() (lists [][]model.Instance, refs []uint64) {
 	return lists, refs
 }
 
-// sees returns the hosts of the newest naming push. ok is false if there was none.
-func (c *rawClient) sees() (hosts []model.Instance, ok bool) {
+// lastPushedHosts returns the hosts of the newest naming push. ok is false if there was none.
+func (c *rawClient) lastPushedHosts() (hosts []model.Instance, ok bool) {
 	c.t.Helper()
-	all := c.pushed("NotifySubscriberRequest")
+	all := c.pushesOfType("NotifySubscriberRequest")
 	if len(all) == 0 {
 		return nil, false
 	}
@@ -193,8 +193,8 @@ func (c *rawClient) sees() (hosts []model.Instance, ok bool) {
 	return push.ServiceInfo.Hosts, true
 }
 
-func host(port uint64, enabled bool, weight float64) model.Instance {
+func newInstance(port uint64, enabled bool, weight float64) model.Instance {
 	return model.Instance{Ip: "10.0.0.1", Port: port, Enable: enabled, Weight: weight, Healthy: true, Ephemeral: true}
 }
 
-func startLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }
+func newDiscardLogger() *slog.Logger { return slog.New(slog.DiscardHandler) }

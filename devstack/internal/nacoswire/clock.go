@@ -10,4 +10,4 @@ type clock struct{ offset atomic.Int64 }
 
 func (c *clock) now() time.Time { return time.Now().Add(time.Duration(c.offset.Load())) }
 
-func (c *clock) step(d time.Duration) { c.offset.Add(int64(d)) }
+func (c *clock) advance(d time.Duration) { c.offset.Add(int64(d)) }

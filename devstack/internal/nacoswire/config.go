@@ -13,9 +13,9 @@ import (
 )
 
 var (
-	errCAS      = errors.New("Cas publish fail, server md5 may have changed.") //nolint:revive,staticcheck // the text clients match
-	errBadName  = errors.New("invalid dataId or group")
-	errNoConfig = errors.New("config data not exist")
+	errCASConflict = errors.New("Cas publish fail, server md5 may have changed.") //nolint:revive,staticcheck // the text clients match
+	errBadName     = errors.New("invalid dataId or group")
+	errNoConfig    = errors.New("config data not exist")
 )
 
 // Config is a stored config.
@@ -43,7 +43,7 @@ func newConfigStore(c *clock) *configStore {
 	return &configStore{clock: c, items: map[ConfigKey]*Config{}, listeners: map[ConfigKey]map[*conn]string{}}
 }
 
-func digest(content string) string {
+func md5Hex(content string) string {
 	sum := md5.Sum([]byte(content)) //nolint:gosec // as above
 	return hex.EncodeToString(sum[:])
 }
@@ -61,16 +61,16 @@ func (s *configStore) get(k ConfigKey) (Config, bool) {
 // the stored content. As in Nacos, casMD5 is ignored if no config exists, so an impossible MD5
 // means "create, never replace".
 func (s *configStore) publish(c Config, casMD5 string) error {
-	if !validName(c.Key.DataID) || !validName(c.Key.Group) {
+	if !isValidName(c.Key.DataID) || !isValidName(c.Key.Group) {
 		return errBadName
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old, exists := s.items[c.Key]
 	if exists && casMD5 != "" && casMD5 != old.MD5 {
-		return errCAS
+		return errCASConflict
 	}
-	c.MD5, c.Modified = digest(c.Content), s.clock.now()
+	c.MD5, c.Modified = md5Hex(c.Content), s.clock.now()
 	if exists {
 		c.id = old.id
 	} else {
@@ -96,16 +96,16 @@ func (s *configStore) remove(k ConfigKey) {
 
 func (s *configStore) notifyListenersLocked(k ConfigKey) {
 	for c, tenant := range s.listeners[k] {
-		c.markConfig(k, tenant)
+		c.queueConfigPush(k, tenant)
 	}
 }
 
-// listen registers c as a listener of the config. It reports whether the client's content is
+// addListener registers c as a listener of the config. It reports whether the client's content is
 // outdated, by its MD5 ("" if the client has no content).
-func (s *configStore) listen(c *conn, k ConfigKey, tenant, md5 string) (changed bool) {
+func (s *configStore) addListener(c *conn, k ConfigKey, tenant, md5 string) (changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !c.gone.Load() {
+	if !c.isClosed.Load() {
 		if s.listeners[k] == nil {
 			s.listeners[k] = map[*conn]string{}
 		}
@@ -118,44 +118,44 @@ func (s *configStore) listen(c *conn, k ConfigKey, tenant, md5 string) (changed 
 	return stored != md5
 }
 
-func (s *configStore) unlisten(c *conn, k ConfigKey) {
+func (s *configStore) removeListener(c *conn, k ConfigKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.dropLocked(c, k)
+	s.removeListenerLocked(c, k)
 }
 
-func (s *configStore) dropLocked(c *conn, k ConfigKey) {
+func (s *configStore) removeListenerLocked(c *conn, k ConfigKey) {
 	delete(s.listeners[k], c)
 	if len(s.listeners[k]) == 0 {
 		delete(s.listeners, k)
 	}
 }
 
-// forget removes a closed connection from all listeners.
-func (s *configStore) forget(c *conn) {
+// removeConn removes a closed connection from all listeners.
+func (s *configStore) removeConn(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for k := range s.listeners {
-		s.dropLocked(c, k)
+		s.removeListenerLocked(c, k)
 	}
 }
 
-// configQuery selects configs. Empty fields match all values. If blur is true, an asterisk matches
+// handleConfigQuery selects configs. Empty fields match all values. If blur is true, an asterisk matches
 // any text.
 type configQuery struct {
 	namespace, group, dataID string
-	blur                     bool
+	allowsWildcards          bool
 }
 
 func (q configQuery) matches(k ConfigKey) bool {
-	return k.Namespace == normalNamespace(q.namespace) && q.matchText(q.group, k.Group) && q.matchText(q.dataID, k.DataID)
+	return k.Namespace == namespaceOrDefault(q.namespace) && q.matchText(q.group, k.Group) && q.matchText(q.dataID, k.DataID)
 }
 
 func (q configQuery) matchText(pattern, s string) bool {
 	if pattern == "" || pattern == s {
 		return true
 	}
-	if !q.blur || !strings.Contains(pattern, "*") {
+	if !q.allowsWildcards || !strings.Contains(pattern, "*") {
 		return false
 	}
 	matched, err := path.Match(pattern, s) // names contain no slash, so an asterisk matches any text

@@ -34,57 +34,57 @@ type Conn struct {
 // conn is the server's state of a connection. A client has one connection for naming and one or
 // more for configs.
 type conn struct {
-	id     string
-	remote string
-	gone   atomic.Bool // set once; no data is stored for the connection afterwards
-	wake   wake.Signal
-	active atomic.Int64 // time of the client's last message, in unix nanoseconds
-	probed atomic.Int64 // time of the server's request for a sign of life; zero: none is pending
+	id              string
+	remoteAddr      string
+	isClosed        atomic.Bool // set once; no data is stored for the connection afterwards
+	wakeWriter      wake.Signal
+	lastActiveNanos atomic.Int64 // time of the client's last message, in unix nanoseconds
+	probeSentNanos  atomic.Int64 // time of the server's request for a sign of life; zero: none is pending
 
-	mu       sync.Mutex
-	ready    bool // the setup request has arrived
-	app      string
-	version  string
-	tenant   string
-	labels   map[string]string
-	services map[ServiceKey]struct{} // services with a pending push
-	configs  map[ConfigKey]string    // configs with a pending notification, with the namespace as the client wrote it
-	outbox   []*nacosgrpc.Payload    // other messages to send
+	mu              sync.Mutex
+	isSetUp         bool // the setup request has arrived
+	app             string
+	version         string
+	tenant          string
+	labels          map[string]string
+	pendingServices map[ServiceKey]struct{} // services with a pending push
+	pendingConfigs  map[ConfigKey]string    // configs with a pending notification, with the namespace as the client wrote it
+	outbox          []*nacosgrpc.Payload    // other messages to send
 }
 
 func newConn(id, remote string) *conn {
 	c := &conn{
-		id: id, remote: remote, wake: wake.NewSignal(),
-		services: map[ServiceKey]struct{}{}, configs: map[ConfigKey]string{},
+		id: id, remoteAddr: remote, wakeWriter: wake.NewSignal(),
+		pendingServices: map[ServiceKey]struct{}{}, pendingConfigs: map[ConfigKey]string{},
 	}
-	c.touch()
+	c.markActive()
 	return c
 }
 
-// touch records that the client is alive.
-func (c *conn) touch() { c.active.Store(time.Now().UnixNano()) }
+// markActive records that the client is alive.
+func (c *conn) markActive() { c.lastActiveNanos.Store(time.Now().UnixNano()) }
 
-func (c *conn) lastActive() time.Time { return time.Unix(0, c.active.Load()) }
+func (c *conn) lastActive() time.Time { return time.Unix(0, c.lastActiveNanos.Load()) }
 
-func (c *conn) markService(k ServiceKey) {
+func (c *conn) queueServicePush(k ServiceKey) {
 	c.mu.Lock()
-	c.services[k] = struct{}{}
+	c.pendingServices[k] = struct{}{}
 	c.mu.Unlock()
-	c.wake.Notify()
+	c.wakeWriter.Notify()
 }
 
-func (c *conn) markConfig(k ConfigKey, tenant string) {
+func (c *conn) queueConfigPush(k ConfigKey, tenant string) {
 	c.mu.Lock()
-	c.configs[k] = tenant
+	c.pendingConfigs[k] = tenant
 	c.mu.Unlock()
-	c.wake.Notify()
+	c.wakeWriter.Notify()
 }
 
 func (c *conn) enqueuePush(p *nacosgrpc.Payload) {
 	c.mu.Lock()
 	c.outbox = append(c.outbox, p)
 	c.mu.Unlock()
-	c.wake.Notify()
+	c.wakeWriter.Notify()
 }
 
 // pendingPushes contains the messages and pushes that a writer sends in one round.
@@ -94,8 +94,8 @@ type pendingPushes struct {
 	configs  map[ConfigKey]string
 }
 
-// takePending returns and clears the pending work. If hold is true, the pushes remain pending.
-func (c *conn) takePending(hold bool) pendingPushes {
+// takePendingPushes returns and clears the pending work. If hold is true, the pushes remain pending.
+func (c *conn) takePendingPushes(hold bool) pendingPushes {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if hold {
@@ -103,16 +103,16 @@ func (c *conn) takePending(hold bool) pendingPushes {
 		c.outbox = nil
 		return w
 	}
-	w := pendingPushes{outbox: c.outbox, services: slices.Collect(maps.Keys(c.services)), configs: c.configs}
-	c.outbox, c.configs = nil, map[ConfigKey]string{}
-	clear(c.services)
+	w := pendingPushes{outbox: c.outbox, services: slices.Collect(maps.Keys(c.pendingServices)), configs: c.pendingConfigs}
+	c.outbox, c.pendingConfigs = nil, map[ConfigKey]string{}
+	clear(c.pendingServices)
 	return w
 }
 
 func (c *conn) isReady() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.ready && !c.gone.Load()
+	return c.isSetUp && !c.isClosed.Load()
 }
 
 // describe returns the description without the published and subscribed services, which the naming
@@ -121,7 +121,7 @@ func (c *conn) describe() Conn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return Conn{
-		ID: c.id, RemoteAddr: c.remote, App: c.app, Version: c.version, Namespace: c.tenant,
+		ID: c.id, RemoteAddr: c.remoteAddr, App: c.app, Version: c.version, Namespace: c.tenant,
 		Labels: maps.Clone(c.labels),
 	}
 }

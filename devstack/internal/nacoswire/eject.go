@@ -2,19 +2,19 @@ package nacoswire
 
 import "time"
 
-// After a silence of idleAfter, the server sends a request to the client. If the client sends
-// nothing within answerWithin, it is removed. A working client sends a health check every five
+// After a silence of defaultIdleTimeout, the server sends a request to the client. If the client sends
+// nothing within defaultProbeTimeout, it is removed. A working client sends a health check every five
 // seconds.
 const (
-	idleAfter    = 20 * time.Second
-	answerWithin = 5 * time.Second
+	defaultIdleTimeout  = 20 * time.Second
+	defaultProbeTimeout = 5 * time.Second
 )
 
 // ejectIdleClients removes clients that no longer answer although their transport is open, such as suspended
 // processes.
 func (s *Server) ejectIdleClients() {
-	defer s.running.Done()
-	tick := time.NewTicker(max(s.opts.IdleAfter/10, time.Millisecond))
+	defer s.goroutines.Done()
+	tick := time.NewTicker(max(s.opts.IdleTimeout/10, time.Millisecond))
 	defer tick.Stop()
 	for {
 		select {
@@ -29,21 +29,21 @@ func (s *Server) ejectIdleClients() {
 }
 
 func (s *Server) ejectIfSilent(c *conn, now time.Time) {
-	if !c.isReady() || now.Sub(c.lastActive()) < s.opts.IdleAfter {
-		c.probed.Store(0)
+	if !c.isReady() || now.Sub(c.lastActive()) < s.opts.IdleTimeout {
+		c.probeSentNanos.Store(0)
 		return
 	}
-	asked := c.probed.Load()
+	asked := c.probeSentNanos.Load()
 	switch {
 	case asked == 0:
-		p, err := payload("ClientDetectionRequest", map[string]string{"module": "internal", "requestId": c.id})
+		p, err := encodePayload("ClientDetectionRequest", map[string]string{"module": "internal", "requestId": c.id})
 		if err != nil {
 			return
 		}
-		c.probed.Store(now.UnixNano())
+		c.probeSentNanos.Store(now.UnixNano())
 		c.enqueuePush(p)
-	case now.Sub(time.Unix(0, asked)) > s.opts.AnswerWithin:
-		s.opts.Logger.Warn("a silent client was removed", "connection", c.id)
-		s.cut(c)
+	case now.Sub(time.Unix(0, asked)) > s.opts.ProbeTimeout:
+		s.opts.Logger.Warn("removed a client that sent no heartbeats", "connection", c.id)
+		s.closeConn(c)
 	}
 }

@@ -32,47 +32,47 @@ type ControlFunc func(Request) (handled bool, err error)
 // faults contains the faults that a test has requested. The empty request type stands for all
 // types.
 type faults struct {
-	mu               sync.Mutex
-	stall            map[string]time.Duration
-	stallEnd         chan struct{} // closed when a stall changes, to wake waiting answers
-	fail             map[string]int
-	controls         map[string]ControlFunc
-	pushesToLose     int // number of pushes to drop; negative: all
-	exclude          []func(Conn) bool
-	arePushesDelayed func(Conn) bool // selects the connections without pushes; nil: none
+	mu                sync.Mutex
+	responseDelays    map[string]time.Duration
+	delayChanged      chan struct{} // closed when a stall changes, to wake waiting answers
+	failuresLeft      map[string]int
+	controlFuncs      map[string]ControlFunc
+	pushesToLose      int // number of pushes to drop; negative: all
+	exclusionMatchers []func(Conn) bool
+	pushDelayMatcher  func(Conn) bool // selects the connections without pushes; nil: none
 }
 
 func newFaults() *faults {
 	return &faults{
-		stall: map[string]time.Duration{}, stallEnd: make(chan struct{}), fail: map[string]int{},
-		controls: map[string]ControlFunc{},
+		responseDelays: map[string]time.Duration{}, delayChanged: make(chan struct{}), failuresLeft: map[string]int{},
+		controlFuncs: map[string]ControlFunc{},
 	}
 }
 
-func (f *faults) setStall(typ string, d time.Duration) {
+func (f *faults) setResponseDelay(typ string, d time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if d > 0 {
-		f.stall[typ] = d
+		f.responseDelays[typ] = d
 	} else {
-		delete(f.stall, typ)
+		delete(f.responseDelays, typ)
 	}
-	close(f.stallEnd)
-	f.stallEnd = make(chan struct{})
+	close(f.delayChanged)
+	f.delayChanged = make(chan struct{})
 }
 
-func (f *faults) stallOf(typ string) (time.Duration, <-chan struct{}) {
+func (f *faults) responseDelay(typ string) (time.Duration, <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return max(f.stall[typ], f.stall[""]), f.stallEnd
+	return max(f.responseDelays[typ], f.responseDelays[""]), f.delayChanged
 }
 
-// stalled delays an answer for the requested time, but not beyond the end of the call or of the
+// delayResponse delays an answer for the requested time, but not beyond the end of the call or of the
 // server.
-func (f *faults) stalled(call, server context.Context, typ string) error {
+func (f *faults) delayResponse(call, server context.Context, typ string) error {
 	begin := time.Now()
 	for {
-		d, changed := f.stallOf(typ)
+		d, changed := f.responseDelay(typ)
 		rest := d - time.Since(begin)
 		if rest <= 0 {
 			return nil
@@ -93,18 +93,18 @@ func (f *faults) stalled(call, server context.Context, typ string) error {
 	}
 }
 
-func (f *faults) setFail(typ string, n int) {
+func (f *faults) setFailureCount(typ string, n int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.fail[typ] = n
+	f.failuresLeft[typ] = n
 }
 
-func (f *faults) failing(typ string) bool {
+func (f *faults) shouldFail(typ string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, key := range []string{typ, ""} {
-		if f.fail[key] > 0 {
-			f.fail[key]--
+		if f.failuresLeft[key] > 0 {
+			f.failuresLeft[key]--
 			return true
 		}
 	}
@@ -115,19 +115,19 @@ func (f *faults) setControl(typ string, fn ControlFunc) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if fn == nil {
-		delete(f.controls, typ)
+		delete(f.controlFuncs, typ)
 		return
 	}
-	f.controls[typ] = fn
+	f.controlFuncs[typ] = fn
 }
 
-func (f *faults) control(typ string) ControlFunc {
+func (f *faults) controlFunc(typ string) ControlFunc {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if fn, ok := f.controls[typ]; ok {
+	if fn, ok := f.controlFuncs[typ]; ok {
 		return fn
 	}
-	return f.controls[""]
+	return f.controlFuncs[""]
 }
 
 func (f *faults) setPushesToLose(n int) {
@@ -136,8 +136,8 @@ func (f *faults) setPushesToLose(n int) {
 	f.pushesToLose = n
 }
 
-// losePush reports whether to drop the current push.
-func (f *faults) losePush() bool {
+// shouldDropPush reports whether to drop the current push.
+func (f *faults) shouldDropPush() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.pushesToLose > 0 {
@@ -150,29 +150,29 @@ func (f *faults) losePush() bool {
 func (f *faults) addExclusion(match func(Conn) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.exclude = append(f.exclude, match)
+	f.exclusionMatchers = append(f.exclusionMatchers, match)
 }
 
 func (f *faults) clearExclusions() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.exclude = nil
+	f.exclusionMatchers = nil
 }
 
 func (f *faults) exclusions() []func(Conn) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.Clone(f.exclude)
+	return slices.Clone(f.exclusionMatchers)
 }
 
-func (f *faults) setPushesDelayed(match func(Conn) bool) {
+func (f *faults) setPushDelayMatcher(match func(Conn) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.arePushesDelayed = match
+	f.pushDelayMatcher = match
 }
 
-func (f *faults) delaysPushes() func(Conn) bool {
+func (f *faults) currentPushDelayMatcher() func(Conn) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.arePushesDelayed
+	return f.pushDelayMatcher
 }

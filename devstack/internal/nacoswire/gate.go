@@ -19,17 +19,17 @@ const grpcOffset = 1000
 type controlledListener struct {
 	net.Listener
 
-	mu     sync.Mutex
-	closed bool
-	conns  map[string]*controlledConn // by remote address
+	mu         sync.Mutex
+	isRefusing bool
+	conns      map[string]*controlledConn // by remote address
 }
 
 type controlledConn struct {
 	net.Conn
-	listener *controlledListener
-	once     sync.Once
-	err      error
-	isMuted  atomic.Bool
+	listener       *controlledListener
+	closeOnce      sync.Once
+	closeErr       error
+	discardsWrites atomic.Bool
 }
 
 func newControlledListener(l net.Listener) *controlledListener {
@@ -43,17 +43,17 @@ func (g *controlledListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if gc := g.admit(c); gc != nil {
+		if gc := g.trackConn(c); gc != nil {
 			return gc, nil
 		}
-		reset(c)
+		resetConnection(c)
 	}
 }
 
-func (g *controlledListener) admit(c net.Conn) *controlledConn {
+func (g *controlledListener) trackConn(c net.Conn) *controlledConn {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.closed {
+	if g.isRefusing {
 		return nil
 	}
 	gc := &controlledConn{Conn: c, listener: g}
@@ -61,25 +61,25 @@ func (g *controlledListener) admit(c net.Conn) *controlledConn {
 	return gc
 }
 
-// refuse refuses new connections while on is true.
-func (g *controlledListener) refuse(on bool) {
+// setRefusing refuses new connections while on is true.
+func (g *controlledListener) setRefusing(on bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.closed = on
+	g.isRefusing = on
 }
 
-// mute makes all current connections discard their output.
-func (g *controlledListener) mute() {
+// discardWrites makes all current connections discard their output.
+func (g *controlledListener) discardWrites() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, c := range g.conns {
-		c.isMuted.Store(true)
+		c.discardsWrites.Store(true)
 	}
 }
 
 // Write sends p, unless the connection is muted.
 func (c *controlledConn) Write(p []byte) (int, error) {
-	if c.isMuted.Load() {
+	if c.discardsWrites.Load() {
 		return len(p), nil
 	}
 	return c.Conn.Write(p)
@@ -97,38 +97,38 @@ func (g *controlledListener) closeConnections(remote string) {
 	}
 	g.mu.Unlock()
 	for _, c := range victims {
-		reset(c.Conn)
+		resetConnection(c.Conn)
 		_ = c.Close()
 	}
 }
 
 // Close closes the connection once and removes it from the gate.
 func (c *controlledConn) Close() error {
-	c.once.Do(func() {
+	c.closeOnce.Do(func() {
 		c.listener.mu.Lock()
 		addr := c.RemoteAddr().String()
 		if c.listener.conns[addr] == c {
 			delete(c.listener.conns, addr)
 		}
 		c.listener.mu.Unlock()
-		c.err = c.Conn.Close()
+		c.closeErr = c.Conn.Close()
 	})
-	return c.err
+	return c.closeErr
 }
 
-// reset closes a connection as if the server was killed.
-func reset(c net.Conn) {
+// resetConnection closes a connection as if the server was killed.
+func resetConnection(c net.Conn) {
 	if tcp, ok := c.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0)
 	}
 	_ = c.Close()
 }
 
-// listenPair opens the HTTP and the gRPC listener. An empty address selects any free pair of ports
+// listenHTTPAndGRPC opens the HTTP and the gRPC listener. An empty address selects any free pair of ports
 // on loopback.
-func listenPair(addr string) (httpGate, grpcGate *controlledListener, err error) {
+func listenHTTPAndGRPC(addr string) (httpGate, grpcGate *controlledListener, err error) {
 	if addr != "" {
-		return listenAt(addr)
+		return listenOnAddr(addr)
 	}
 	h, g, err := freeport.ListenPair(grpcOffset)
 	if err != nil {
@@ -137,13 +137,13 @@ func listenPair(addr string) (httpGate, grpcGate *controlledListener, err error)
 	return newControlledListener(h), newControlledListener(g), nil
 }
 
-func listenAt(addr string) (httpGate, grpcGate *controlledListener, err error) {
+func listenOnAddr(addr string) (httpGate, grpcGate *controlledListener, err error) {
 	host, portText, err := net.SplitHostPort(addr)
 	if err != nil {
 		return nil, nil, fmt.Errorf("address %q: %w", addr, err)
 	}
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return nil, nil, fmt.Errorf("address %q: only loopback addresses are served, there is no access control", addr)
+		return nil, nil, fmt.Errorf("address %q: use a loopback address, because the server has no access control", addr)
 	}
 	port, err := strconv.Atoi(portText)
 	if err != nil || port < 1 || port+grpcOffset > 65535 {

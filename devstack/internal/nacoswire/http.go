@@ -13,15 +13,15 @@ const Version = "dev-embedded"
 func (s *Server) routes() http.Handler {
 	mux := http.NewServeMux()
 	for pattern, h := range map[string]http.HandlerFunc{
-		"GET /nacos/v1/cs/configs":           s.httpConfigs,
-		"POST /nacos/v1/cs/configs":          s.httpPublish,
-		"DELETE /nacos/v1/cs/configs":        s.httpRemove,
+		"GET /nacos/v1/cs/configs":           s.httpGetConfig,
+		"POST /nacos/v1/cs/configs":          s.httpPublishConfig,
+		"DELETE /nacos/v1/cs/configs":        s.httpRemoveConfig,
 		"GET /nacos/v3/admin/cs/config/list": s.httpConfigList,
 
-		"PUT /nacos/v1/ns/instance":            s.httpGone,
+		"PUT /nacos/v1/ns/instance":            s.writeGone,
 		"GET /nacos/v1/ns/instance/list":       s.httpInstances,
 		"GET /nacos/v1/ns/service/list":        s.httpServices,
-		"PUT /nacos/v3/admin/ns/instance":      s.httpAdminEdit,
+		"PUT /nacos/v3/admin/ns/instance":      s.httpAdminEditInstance,
 		"GET /nacos/v3/admin/ns/instance/list": s.httpAdminInstances,
 		"GET /nacos/v3/admin/ns/service":       s.httpAdminService,
 
@@ -31,12 +31,12 @@ func (s *Server) routes() http.Handler {
 
 		"GET /nacos/v1/console/health/readiness":   writeOK,
 		"GET /nacos/v1/console/health/liveness":    writeOK,
-		"GET /nacos/v2/console/health/readiness":   adminOK,
-		"GET /nacos/v2/console/health/liveness":    adminOK,
-		"GET /nacos/v3/admin/core/state/readiness": adminOK,
-		"GET /nacos/v3/admin/core/state/liveness":  adminOK,
-		"GET /nacos/v3/console/health/readiness":   adminOK,
-		"GET /nacos/v3/console/health/liveness":    adminOK,
+		"GET /nacos/v2/console/health/readiness":   writeAdminOK,
+		"GET /nacos/v2/console/health/liveness":    writeAdminOK,
+		"GET /nacos/v3/admin/core/state/readiness": writeAdminOK,
+		"GET /nacos/v3/admin/core/state/liveness":  writeAdminOK,
+		"GET /nacos/v3/console/health/readiness":   writeAdminOK,
+		"GET /nacos/v3/console/health/liveness":    writeAdminOK,
 		"GET /nacos/v1/console/server/state":       s.httpState,
 		"GET /nacos/v3/console/server/state":       s.httpState,
 		"GET /nacos/v3/admin/core/state":           s.httpAdminState,
@@ -51,14 +51,14 @@ func (s *Server) routes() http.Handler {
 	}
 	mux.HandleFunc("/", http.NotFound) // as in Nacos, there is nothing outside of the context path
 	mux.HandleFunc("/nacos/", func(w http.ResponseWriter, r *http.Request) {
-		s.unknown("HTTP " + r.Method + " " + r.URL.Path)
+		s.reportUnknownRequest("HTTP " + r.Method + " " + r.URL.Path)
 		http.Error(w, "not implemented in the embedded server", http.StatusNotImplemented)
 	})
-	return http.MaxBytesHandler(mux, maxMessage)
+	return http.MaxBytesHandler(mux, maxMessageSize)
 }
 
-// result is the envelope of answers in the v3 API.
-type result struct {
+// adminResponse is the envelope of answers in the v3 API.
+type adminResponse struct {
 	Code    int    `json:"code"`
 	Message string `json:"message"`
 	Data    any    `json:"data"`
@@ -66,18 +66,18 @@ type result struct {
 
 // Codes of the v3 API.
 const (
-	adminNotFound    = 20004
-	adminInvalid     = 10000
-	adminConflict    = 20005
-	adminServerError = 30000 // also for a service or a cluster without instances
-	adminNoService   = 21008
-	adminWeight      = 21001
-	adminInstance    = 21004
+	adminCodeNotFound         = 20004
+	adminCodeInvalidParameter = 10000
+	adminCodeConflict         = 20005
+	adminCodeServerError      = 30000 // also for a service or a cluster without instances
+	adminCodeNoService        = 21008
+	adminCodeInvalidWeight    = 21001
+	adminCodeInstanceError    = 21004
 )
 
-// httpGone answers requests that exist only in the newer API. Nacos 3 answers in the same way,
+// writeGone answers requests that exist only in the newer API. Nacos 3 answers in the same way,
 // unless it is configured to support older clients.
-func (s *Server) httpGone(w http.ResponseWriter, r *http.Request) {
+func (s *Server) writeGone(w http.ResponseWriter, r *http.Request) {
 	s.writeStatus(w, r, http.StatusGone)
 }
 
@@ -91,7 +91,7 @@ func (s *Server) writeStatus(w http.ResponseWriter, r *http.Request, status int)
 
 func writeOK(w http.ResponseWriter, _ *http.Request) { writeText(w, "OK") }
 
-func adminOK(w http.ResponseWriter, _ *http.Request) { writeAdminResult(w, "ok") }
+func writeAdminOK(w http.ResponseWriter, _ *http.Request) { writeAdminResult(w, "ok") }
 
 func writeText(w http.ResponseWriter, s string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -99,11 +99,11 @@ func writeText(w http.ResponseWriter, s string) {
 }
 
 func writeAdminResult(w http.ResponseWriter, data any) {
-	writeJSON(w, http.StatusOK, result{Message: "success", Data: data})
+	writeJSON(w, http.StatusOK, adminResponse{Message: "success", Data: data})
 }
 
-func adminError(w http.ResponseWriter, status, code int, err error) {
-	writeJSON(w, status, result{Code: code, Message: err.Error()})
+func writeAdminError(w http.ResponseWriter, status, code int, err error) {
+	writeJSON(w, status, adminResponse{Code: code, Message: err.Error()})
 }
 
 func writeJSON(w http.ResponseWriter, status int, v any) {
@@ -119,7 +119,7 @@ func (s *Server) httpLogin(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-func (s *Server) state() map[string]string {
+func (s *Server) stateFields() map[string]string {
 	return map[string]string{
 		"version": Version, "standalone_mode": "standalone", "startup_mode": "standalone",
 		"function_mode": "All", "auth_enabled": "false",
@@ -127,11 +127,11 @@ func (s *Server) state() map[string]string {
 }
 
 func (s *Server) httpState(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, s.state())
+	writeJSON(w, http.StatusOK, s.stateFields())
 }
 
 func (s *Server) httpAdminState(w http.ResponseWriter, _ *http.Request) {
-	writeAdminResult(w, s.state())
+	writeAdminResult(w, s.stateFields())
 }
 
 // metrics returns the metrics. They contain numbers only if the request asks for them.

@@ -48,13 +48,13 @@ func newConfigItem(c Config) configItem {
 
 func newConfigDetail(c Config) configDetail {
 	d := configDetail{configItem: newConfigItem(c), Content: c.Content, CreateIP: "127.0.0.1"}
-	d.CreateTime, d.ModifyTime = millis(c.Modified), millis(c.Modified)
+	d.CreateTime, d.ModifyTime = unixMillis(c.Modified), unixMillis(c.Modified)
 	return d
 }
 
-// firstValue returns the first non-empty parameter. The names of a parameter differ between versions of
+// firstFormValue returns the first non-empty parameter. The names of a parameter differ between versions of
 // the API.
-func firstValue(r *http.Request, names ...string) string {
+func firstFormValue(r *http.Request, names ...string) string {
 	for _, name := range names {
 		if v := r.FormValue(name); v != "" {
 			return v
@@ -71,33 +71,33 @@ func numberParameter(r *http.Request, name string, otherwise int) int {
 	return n
 }
 
-func configKeyOf(r *http.Request) ConfigKey {
-	return NewConfigKey(firstValue(r, "namespaceId", "tenant"), firstValue(r, "groupName", "group"), r.FormValue("dataId"))
+func configKeyFromRequest(r *http.Request) ConfigKey {
+	return NewConfigKey(firstFormValue(r, "namespaceId", "tenant"), firstFormValue(r, "groupName", "group"), r.FormValue("dataId"))
 }
 
-func (s *Server) searchPage(r *http.Request) configPage {
+func (s *Server) searchConfigs(r *http.Request) configPage {
 	found := s.configs.search(configQuery{
-		namespace: firstValue(r, "namespaceId", "tenant"), group: firstValue(r, "groupName", "group"),
-		dataID: r.FormValue("dataId"), blur: r.FormValue("search") != "accurate",
+		namespace: firstFormValue(r, "namespaceId", "tenant"), group: firstFormValue(r, "groupName", "group"),
+		dataID: r.FormValue("dataId"), allowsWildcards: r.FormValue("search") != "accurate",
 	})
 	no, size := numberParameter(r, "pageNo", 1), numberParameter(r, "pageSize", 100)
 	p := configPage{
 		TotalCount: len(found), PageNumber: no, PagesAvailable: (len(found) + size - 1) / size, PageItems: []configItem{},
 	}
-	for _, c := range page(found, no, size) {
+	for _, c := range paginate(found, no, size) {
 		p.PageItems = append(p.PageItems, newConfigItem(c))
 	}
 	return p
 }
 
-// httpConfigs returns the content of a config. It does not support searches, which Nacos 3 offers
+// httpGetConfig returns the content of a config. It does not support searches, which Nacos 3 offers
 // only in its newer API.
-func (s *Server) httpConfigs(w http.ResponseWriter, r *http.Request) {
+func (s *Server) httpGetConfig(w http.ResponseWriter, r *http.Request) {
 	if r.FormValue("search") != "" {
-		s.httpGone(w, r)
+		s.writeGone(w, r)
 		return
 	}
-	c, ok := s.configs.get(configKeyOf(r))
+	c, ok := s.configs.get(configKeyFromRequest(r))
 	if !ok {
 		http.Error(w, errNoConfig.Error(), http.StatusNotFound)
 		return
@@ -107,24 +107,24 @@ func (s *Server) httpConfigs(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) httpConfigList(w http.ResponseWriter, r *http.Request) {
-	writeAdminResult(w, s.searchPage(r))
+	writeAdminResult(w, s.searchConfigs(r))
 }
 
 var errNoContent = errors.New("content is empty")
 
-func (s *Server) publishForm(r *http.Request) error {
+func (s *Server) publishConfigFromForm(r *http.Request) error {
 	content := r.FormValue("content")
 	if content == "" {
 		return errNoContent
 	}
 	return s.configs.publish(Config{
-		Key: configKeyOf(r), Content: content, Type: contentType(r.FormValue("type")), App: r.FormValue("appName"),
+		Key: configKeyFromRequest(r), Content: content, Type: contentType(r.FormValue("type")), App: r.FormValue("appName"),
 	}, r.Header.Get("casMd5"))
 }
 
-func (s *Server) httpPublish(w http.ResponseWriter, r *http.Request) {
-	switch err := s.publishForm(r); {
-	case errors.Is(err, errCAS):
+func (s *Server) httpPublishConfig(w http.ResponseWriter, r *http.Request) {
+	switch err := s.publishConfigFromForm(r); {
+	case errors.Is(err, errCASConflict):
 		http.Error(w, "false", http.StatusInternalServerError)
 	case errors.Is(err, errNoContent):
 		s.writeStatus(w, r, http.StatusBadRequest)
@@ -135,34 +135,34 @@ func (s *Server) httpPublish(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (s *Server) httpRemove(w http.ResponseWriter, r *http.Request) {
-	s.configs.remove(configKeyOf(r))
+func (s *Server) httpRemoveConfig(w http.ResponseWriter, r *http.Request) {
+	s.configs.remove(configKeyFromRequest(r))
 	writeText(w, "true")
 }
 
 func (s *Server) httpAdminConfig(w http.ResponseWriter, r *http.Request) {
-	c, ok := s.configs.get(configKeyOf(r))
+	c, ok := s.configs.get(configKeyFromRequest(r))
 	if !ok {
-		writeJSON(w, http.StatusNotFound, result{Code: adminNotFound, Message: "resource not found", Data: "Config not exist, please publish Config first."})
+		writeJSON(w, http.StatusNotFound, adminResponse{Code: adminCodeNotFound, Message: "resource not found", Data: "Config not exist, please publish Config first."})
 		return
 	}
 	writeAdminResult(w, newConfigDetail(c))
 }
 
 func (s *Server) httpAdminPublish(w http.ResponseWriter, r *http.Request) {
-	switch err := s.publishForm(r); {
-	case errors.Is(err, errCAS):
-		writeJSON(w, http.StatusInternalServerError, result{Code: adminConflict, Message: "resource conflict", Data: err.Error()})
+	switch err := s.publishConfigFromForm(r); {
+	case errors.Is(err, errCASConflict):
+		writeJSON(w, http.StatusInternalServerError, adminResponse{Code: adminCodeConflict, Message: "resource conflict", Data: err.Error()})
 	case errors.Is(err, errNoContent):
-		writeJSON(w, http.StatusBadRequest, result{Code: adminInvalid, Message: "parameter missing", Data: "Required parameter 'content' type String is not present"})
+		writeJSON(w, http.StatusBadRequest, adminResponse{Code: adminCodeInvalidParameter, Message: "parameter missing", Data: "Required parameter 'content' type String is not present"})
 	case err != nil:
-		adminError(w, http.StatusBadRequest, adminInvalid, err)
+		writeAdminError(w, http.StatusBadRequest, adminCodeInvalidParameter, err)
 	default:
 		writeAdminResult(w, true)
 	}
 }
 
 func (s *Server) httpAdminRemove(w http.ResponseWriter, r *http.Request) {
-	s.configs.remove(configKeyOf(r))
+	s.configs.remove(configKeyFromRequest(r))
 	writeAdminResult(w, true)
 }

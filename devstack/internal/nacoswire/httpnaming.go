@@ -15,16 +15,16 @@ import (
 // maxWeight is the maximum weight in the HTTP API. Clients may register higher ones.
 const maxWeight = 10_000
 
-var errWeight = errors.New("instance format invalid: The weights range from 0.0 to 10000.0")
+var errWeightOutOfRange = errors.New("instance format invalid: The weights range from 0.0 to 10000.0")
 
-func serviceKeyOf(r *http.Request) ServiceKey {
+func serviceKeyFromRequest(r *http.Request) ServiceKey {
 	return NewServiceKey(r.FormValue("namespaceId"), r.FormValue("groupName"), r.FormValue("serviceName"))
 }
 
-// edit applies an edit of the console to an instance. As in Nacos, it sets weight, enabled and
+// applyConsoleEdit applies an edit of the console to an instance. As in Nacos, it sets weight, enabled and
 // metadata together: missing parameters get their defaults, and later values of the owner for
 // weight and enabled are ignored.
-func (s *Server) edit(r *http.Request) error {
+func (s *Server) applyConsoleEdit(r *http.Request) error {
 	if err := r.ParseForm(); err != nil {
 		return fmt.Errorf("parameters: %w", err)
 	}
@@ -35,10 +35,10 @@ func (s *Server) edit(r *http.Request) error {
 	o := &overlay{weight: 1, enabled: true, metadata: map[string]string{}}
 	if v := r.FormValue("weight"); v != "" {
 		if o.weight, err = strconv.ParseFloat(v, 64); err != nil || o.weight < 0 || o.weight > maxWeight {
-			return errWeight
+			return errWeightOutOfRange
 		}
 	}
-	if v := firstValue(r, "enabled", "enable"); v != "" {
+	if v := firstFormValue(r, "enabled", "enable"); v != "" {
 		if o.enabled, err = strconv.ParseBool(v); err != nil {
 			return fmt.Errorf("enabled %q is not a boolean", v)
 		}
@@ -48,20 +48,20 @@ func (s *Server) edit(r *http.Request) error {
 			return fmt.Errorf("metadata is not an object of strings: %w", err)
 		}
 	}
-	cluster := firstValue(r, "clusterName", "cluster")
-	return s.naming.replaceOverlay(serviceKeyOf(r), overlayKey(r.FormValue("ip"), port, cluster), o)
+	cluster := firstFormValue(r, "clusterName", "cluster")
+	return s.naming.replaceOverlay(serviceKeyFromRequest(r), overlayKey(r.FormValue("ip"), port, cluster), o)
 }
 
-func (s *Server) httpAdminEdit(w http.ResponseWriter, r *http.Request) {
-	switch err := s.edit(r); {
+func (s *Server) httpAdminEditInstance(w http.ResponseWriter, r *http.Request) {
+	switch err := s.applyConsoleEdit(r); {
 	case errors.Is(err, errNoService):
-		k := serviceKeyOf(r)
+		k := serviceKeyFromRequest(r)
 		data := fmt.Sprintf("service not found, namespace: %s, service: Service{namespace='%s', group='%s', name='%s', ephemeral=true, revision=0}", k.Namespace, k.Namespace, k.Group, k.Name)
-		writeJSON(w, http.StatusBadRequest, result{Code: adminInstance, Message: "instance error", Data: data})
-	case errors.Is(err, errWeight):
-		writeJSON(w, http.StatusBadRequest, result{Code: adminWeight, Message: "weight error", Data: err.Error()})
+		writeJSON(w, http.StatusBadRequest, adminResponse{Code: adminCodeInstanceError, Message: "instance error", Data: data})
+	case errors.Is(err, errWeightOutOfRange):
+		writeJSON(w, http.StatusBadRequest, adminResponse{Code: adminCodeInvalidWeight, Message: "weight error", Data: err.Error()})
 	case err != nil:
-		adminError(w, http.StatusBadRequest, adminInvalid, err)
+		writeAdminError(w, http.StatusBadRequest, adminCodeInvalidParameter, err)
 	default:
 		writeAdminResult(w, "ok")
 	}
@@ -70,7 +70,7 @@ func (s *Server) httpAdminEdit(w http.ResponseWriter, r *http.Request) {
 // httpInstances returns the instances that subscribers see.
 func (s *Server) httpInstances(w http.ResponseWriter, r *http.Request) {
 	healthyOnly := r.FormValue("healthyOnly") == "true"
-	info := s.naming.query(serviceKeyOf(r), r.FormValue("clusters"), healthyOnly)
+	info := s.naming.query(serviceKeyFromRequest(r), r.FormValue("clusters"), healthyOnly)
 	writeJSON(w, http.StatusOK, map[string]any{
 		"name": info.GroupName + groupSeparator + info.Name, "groupName": info.GroupName, "clusters": info.Clusters,
 		"cacheMillis": info.CacheMillis, "hosts": info.Hosts, "lastRefTime": info.LastRefTime, "checksum": info.Checksum,
@@ -81,14 +81,14 @@ func (s *Server) httpInstances(w http.ResponseWriter, r *http.Request) {
 // httpAdminInstances returns all instances of one cluster, including disabled ones. Without a
 // cluster in the request, it uses DEFAULT, as Nacos 3 does.
 func (s *Server) httpAdminInstances(w http.ResponseWriter, r *http.Request) {
-	k, cluster := serviceKeyOf(r), cmp.Or(r.FormValue("clusterName"), defaultCluster)
+	k, cluster := serviceKeyFromRequest(r), cmp.Or(r.FormValue("clusterName"), defaultCluster)
 	if s.naming.instances(k) == nil {
-		writeJSON(w, http.StatusNotFound, result{Code: adminServerError, Message: "server error", Data: "service " + k.grouped() + " is not found!"})
+		writeJSON(w, http.StatusNotFound, adminResponse{Code: adminCodeServerError, Message: "server error", Data: "service " + k.nameWithGroup() + " is not found!"})
 		return
 	}
 	all := slices.DeleteFunc(s.naming.instances(k), func(in model.Instance) bool { return in.ClusterName != cluster })
 	if len(all) == 0 {
-		writeJSON(w, http.StatusNotFound, result{Code: adminServerError, Message: "server error", Data: "cluster " + cluster + " is not found!"})
+		writeJSON(w, http.StatusNotFound, adminResponse{Code: adminCodeServerError, Message: "server error", Data: "cluster " + cluster + " is not found!"})
 		return
 	}
 	writeAdminResult(w, all)
@@ -96,11 +96,11 @@ func (s *Server) httpAdminInstances(w http.ResponseWriter, r *http.Request) {
 
 // httpAdminService returns the description of a service and its clusters.
 func (s *Server) httpAdminService(w http.ResponseWriter, r *http.Request) {
-	k := serviceKeyOf(r)
+	k := serviceKeyFromRequest(r)
 	all := s.naming.instances(k)
 	if all == nil {
-		text := "service not found, namespace: " + k.Namespace + ", serviceName: " + k.grouped()
-		writeJSON(w, http.StatusBadRequest, result{Code: adminNoService, Message: "service not exist", Data: text})
+		text := "service not found, namespace: " + k.Namespace + ", serviceName: " + k.nameWithGroup()
+		writeJSON(w, http.StatusBadRequest, adminResponse{Code: adminCodeNoService, Message: "service not exist", Data: text})
 		return
 	}
 	clusters := map[string]any{}
@@ -118,12 +118,12 @@ func (s *Server) httpAdminService(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) httpServices(w http.ResponseWriter, r *http.Request) {
-	names := s.naming.names(r.FormValue("namespaceId"), r.FormValue("groupName"))
+	names := s.naming.serviceNames(r.FormValue("namespaceId"), r.FormValue("groupName"))
 	if names == nil {
 		names = []string{}
 	}
 	writeJSON(w, http.StatusOK, map[string]any{
-		"count": len(names), "doms": page(names, numberParameter(r, "pageNo", 1), numberParameter(r, "pageSize", 0)),
+		"count": len(names), "doms": paginate(names, numberParameter(r, "pageNo", 1), numberParameter(r, "pageSize", 0)),
 	})
 }
 
@@ -131,7 +131,7 @@ func (s *Server) httpAdminServices(w http.ResponseWriter, r *http.Request) {
 	names := s.naming.search(r.FormValue("namespaceId"), r.FormValue("groupNameParam"), r.FormValue("serviceNameParam"))
 	no, size := numberParameter(r, "pageNo", 1), numberParameter(r, "pageSize", 100)
 	items := []map[string]any{}
-	for _, key := range page(names, no, size) {
+	for _, key := range paginate(names, no, size) {
 		all := s.naming.instances(key)
 		clusters, healthy := map[string]bool{}, 0
 		for _, in := range all {

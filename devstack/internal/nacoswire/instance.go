@@ -40,10 +40,10 @@ type Overlay struct {
 // overlay is a stored console edit. It overrides the owner's weight, enabled and individual
 // metadata keys.
 type overlay struct {
-	weight   float64
-	enabled  bool
-	metadata map[string]string
-	absent   time.Time // time of the last deregistration of such an instance; zero: none, or it was registered again
+	weight         float64
+	enabled        bool
+	metadata       map[string]string
+	deregisteredAt time.Time // time of the last deregistration of such an instance; zero: none, or it was registered again
 }
 
 func overlayKey(ip string, port uint64, cluster string) string {
@@ -57,7 +57,7 @@ func overlayKey(ip string, port uint64, cluster string) string {
 // As in Nacos, this considers only instances that were registered individually: a batch neither
 // ends an edit nor keeps it.
 func (s *namingStore) markOverlaysLocked(svc *service, p *publication, present bool) {
-	if p.batch {
+	if p.isBatch {
 		return
 	}
 	for _, in := range p.instances {
@@ -65,9 +65,9 @@ func (s *namingStore) markOverlaysLocked(svc *service, p *publication, present b
 		switch {
 		case o == nil:
 		case present:
-			o.absent = time.Time{}
+			o.deregisteredAt = time.Time{}
 		default:
-			o.absent = s.clock.now()
+			o.deregisteredAt = s.clock.now()
 		}
 	}
 }
@@ -77,17 +77,17 @@ func (s *namingStore) markOverlaysLocked(svc *service, p *publication, present b
 func (s *namingStore) expireOverlaysLocked(svc *service) {
 	now := s.clock.now()
 	maps.DeleteFunc(svc.overlays, func(_ string, o *overlay) bool {
-		return !o.absent.IsZero() && now.Sub(o.absent) > overlayLifetime
+		return !o.deregisteredAt.IsZero() && now.Sub(o.deregisteredAt) > overlayLifetime
 	})
 }
 
-// effective returns all instances with the console edits applied. Equal records from two
+// effectiveInstances returns all instances with the console edits applied. Equal records from two
 // connections count as one instance.
-func (v *service) effective() []model.Instance {
+func (v *service) effectiveInstances() []model.Instance {
 	all := make([]model.Instance, 0, len(v.publications))
 	for _, p := range v.publications {
 		for _, in := range p.instances {
-			in = v.complete(in)
+			in = v.applyDefaultsAndOverlay(in)
 			twin := func(other model.Instance) bool {
 				return other.InstanceId == in.InstanceId && reflect.DeepEqual(other, in)
 			}
@@ -99,8 +99,8 @@ func (v *service) effective() []model.Instance {
 	return all
 }
 
-func (v *service) complete(in model.Instance) model.Instance {
-	in.ServiceName = v.key.grouped()
+func (v *service) applyDefaultsAndOverlay(in model.Instance) model.Instance {
+	in.ServiceName = v.key.nameWithGroup()
 	if in.InstanceId == "" { // with the cluster as the client sent it, which may be empty
 		in.InstanceId = fmt.Sprintf("%s#%d#%s#%s", in.Ip, in.Port, in.ClusterName, in.ServiceName)
 	}
@@ -118,38 +118,38 @@ func (v *service) complete(in model.Instance) model.Instance {
 	return in
 }
 
-// info returns the service as subscribers see it. Its hosts share their metadata with the store, so
+// subscriberView returns the service as subscribers see it. Its hosts share their metadata with the store, so
 // callers must only encode them. The store never changes an existing list.
-func (v *service) info(clusters string, healthyOnly bool) model.Service {
-	hosts := make([]model.Instance, 0, len(v.visible))
-	for _, in := range v.visible {
+func (v *service) subscriberView(clusters string, healthyOnly bool) model.Service {
+	hosts := make([]model.Instance, 0, len(v.enabledInstances))
+	for _, in := range v.enabledInstances {
 		if (clusters == "" || slices.Contains(strings.Split(clusters, ","), in.ClusterName)) && (in.Healthy || !healthyOnly) {
 			hosts = append(hosts, in)
 		}
 	}
 	return model.Service{
 		Name: v.key.Name, GroupName: v.key.Group, Clusters: clusters, CacheMillis: cacheMillis,
-		Hosts: hosts, LastRefTime: v.lastRef, Valid: true,
+		Hosts: hosts, LastRefTime: v.lastRefTime, Valid: true,
 	}
 }
 
-// edit applies a console edit to a registered instance.
-func (s *namingStore) edit(k ServiceKey, ip string, port uint64, cluster string, o Overlay) error {
+// editInstance applies a console edit to a registered instance.
+func (s *namingStore) editInstance(k ServiceKey, ip string, port uint64, cluster string, o Overlay) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	svc, ok := s.services[k]
 	if !ok {
-		return fmt.Errorf("%s: %w", k.grouped(), errNoService)
+		return fmt.Errorf("%s: %w", k.nameWithGroup(), errNoService)
 	}
 	key := overlayKey(ip, port, cluster)
-	i := slices.IndexFunc(svc.all, func(in model.Instance) bool { return overlayKey(in.Ip, in.Port, in.ClusterName) == key })
+	i := slices.IndexFunc(svc.allInstances, func(in model.Instance) bool { return overlayKey(in.Ip, in.Port, in.ClusterName) == key })
 	if i < 0 {
-		return fmt.Errorf("%s of %s: %w", key, k.grouped(), errNoInstance)
+		return fmt.Errorf("%s of %s: %w", key, k.nameWithGroup(), errNoInstance)
 	}
-	next := &overlay{weight: svc.all[i].Weight, enabled: svc.all[i].Enable, metadata: map[string]string{}}
+	next := &overlay{weight: svc.allInstances[i].Weight, enabled: svc.allInstances[i].Enable, metadata: map[string]string{}}
 	if old, ok := svc.overlays[key]; ok {
 		maps.Copy(next.metadata, old.metadata)
-		next.absent = old.absent
+		next.deregisteredAt = old.deregisteredAt
 	}
 	if o.Weight != nil {
 		next.weight = *o.Weight
@@ -170,10 +170,10 @@ func (s *namingStore) replaceOverlay(k ServiceKey, key string, o *overlay) error
 	defer s.mu.Unlock()
 	svc, ok := s.services[k]
 	if !ok {
-		return fmt.Errorf("%s: %w", k.grouped(), errNoService)
+		return fmt.Errorf("%s: %w", k.nameWithGroup(), errNoService)
 	}
 	if old, ok := svc.overlays[key]; ok {
-		o.absent = old.absent
+		o.deregisteredAt = old.deregisteredAt
 	}
 	svc.overlays[key] = o
 	s.refreshLocked(svc)

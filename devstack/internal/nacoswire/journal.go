@@ -44,16 +44,16 @@ type journal struct {
 	writes []Write
 }
 
-// apply calls serve and adds the write in one step. So a reader that has seen the effect of a write
+// applyAndRecord calls serve and adds the write in one step. So a reader that has seen the effect of a write
 // also finds the write in the journal.
-func (j *journal) apply(w Write, serve func() (applied bool)) {
+func (j *journal) applyAndRecord(w Write, serve func() (applied bool)) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	w.Applied = serve()
 	j.writes = appendBounded(j.writes, w)
 }
 
-func (j *journal) all() []Write {
+func (j *journal) snapshot() []Write {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	all := slices.Clone(j.writes)
@@ -63,12 +63,12 @@ func (j *journal) all() []Write {
 	return all
 }
 
-// writeOf returns the naming write in a request. ok is false for all other requests.
-func writeOf(c *conn, typ string, body []byte) (w Write, ok bool) {
+// parseNamingWrite returns the naming write in a request. ok is false for all other requests.
+func parseNamingWrite(c *conn, typ string, body []byte) (w Write, ok bool) {
 	if typ != "InstanceRequest" && typ != "BatchInstanceRequest" {
 		return Write{}, false
 	}
-	req, k, err := readService[instanceRequest](body)
+	req, k, err := decodeServiceRequest[instanceRequest](body)
 	if err != nil {
 		return Write{}, false
 	}

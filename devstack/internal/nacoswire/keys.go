@@ -24,10 +24,10 @@ func NewServiceKey(namespace, group, name string) ServiceKey {
 	if g, n, found := strings.Cut(name, groupSeparator); found {
 		group, name = g, n
 	}
-	return ServiceKey{Namespace: normalNamespace(namespace), Group: normalGroup(group), Name: name}
+	return ServiceKey{Namespace: namespaceOrDefault(namespace), Group: groupOrDefault(group), Name: name}
 }
 
-func (k ServiceKey) grouped() string { return k.Group + groupSeparator + k.Name }
+func (k ServiceKey) nameWithGroup() string { return k.Group + groupSeparator + k.Name }
 
 // ConfigKey identifies a config.
 type ConfigKey struct {
@@ -36,25 +36,25 @@ type ConfigKey struct {
 
 // NewConfigKey returns a key in which defaults replace empty values.
 func NewConfigKey(namespace, group, dataID string) ConfigKey {
-	return ConfigKey{Namespace: normalNamespace(namespace), Group: normalGroup(group), DataID: dataID}
+	return ConfigKey{Namespace: namespaceOrDefault(namespace), Group: groupOrDefault(group), DataID: dataID}
 }
 
-func normalNamespace(namespace string) string {
+func namespaceOrDefault(namespace string) string {
 	if namespace == "" {
 		return PublicNamespace
 	}
 	return namespace
 }
 
-func normalGroup(group string) string {
+func groupOrDefault(group string) string {
 	if group == "" {
 		return DefaultGroup
 	}
 	return group
 }
 
-// validName reports whether a data ID or a group contains only characters that Nacos accepts.
-func validName(s string) bool {
+// isValidName reports whether a data ID or a group contains only characters that Nacos accepts.
+func isValidName(s string) bool {
 	if s == "" {
 		return false
 	}

@@ -28,45 +28,45 @@ type Visibility struct {
 // namingStore contains the services. Under its lock it only marks connections; it never writes to
 // them.
 type namingStore struct {
-	clock *clock
-	delay time.Duration
+	clock     *clock
+	pushDelay time.Duration
 
-	mu       sync.Mutex
-	closed   bool
-	timers   sync.WaitGroup
-	services map[ServiceKey]*service
-	history  []Visibility
+	mu            sync.Mutex
+	closed        bool
+	timers        sync.WaitGroup
+	services      map[ServiceKey]*service
+	visibilityLog []Visibility
 }
 
 // service is the state of a service. It is never removed, so that its reference time survives
 // restarts.
 type service struct {
-	key          ServiceKey
-	publications []*publication // in the order of the first publication
-	overlays     map[string]*overlay
-	subscribers  map[*conn]string // requested clusters
-	all          []model.Instance // with console edits applied
-	visible      []model.Instance // enabled instances
-	lastRef      uint64           // in milliseconds; strictly increasing
-	pending      *time.Timer      // waits for the end of the push delay
+	key              ServiceKey
+	publications     []*publication // in the order of the first publication
+	overlays         map[string]*overlay
+	subscribers      map[*conn]string // requested clusters
+	allInstances     []model.Instance // with console edits applied
+	enabledInstances []model.Instance // enabled instances
+	lastRefTime      uint64           // in milliseconds; strictly increasing
+	pushTimer        *time.Timer      // waits for the end of the push delay
 }
 
 // publication contains the instances that a connection has registered for a service.
 type publication struct {
 	owner     *conn
 	instances []model.Instance
-	batch     bool // registered as a batch
+	isBatch   bool // registered as a batch
 }
 
 func newNamingStore(c *clock, delay time.Duration) *namingStore {
-	return &namingStore{clock: c, delay: delay, services: map[ServiceKey]*service{}}
+	return &namingStore{clock: c, pushDelay: delay, services: map[ServiceKey]*service{}}
 }
 
-func (s *namingStore) getLocked(k ServiceKey) *service {
+func (s *namingStore) getOrCreateServiceLocked(k ServiceKey) *service {
 	svc, ok := s.services[k]
 	if !ok {
 		svc = &service{key: k, overlays: map[string]*overlay{}, subscribers: map[*conn]string{}}
-		svc.lastRef = s.nowMillis()
+		svc.lastRefTime = s.nowMillis()
 		s.services[k] = svc
 	}
 	return svc
@@ -74,15 +74,15 @@ func (s *namingStore) getLocked(k ServiceKey) *service {
 
 func (s *namingStore) nowMillis() uint64 { return uint64(max(s.clock.now().UnixMilli(), 1)) }
 
-// put replaces the connection's publication for the service.
-func (s *namingStore) put(c *conn, k ServiceKey, instances []model.Instance, batch bool) {
+// putPublication replaces the connection's publication for the service.
+func (s *namingStore) putPublication(c *conn, k ServiceKey, instances []model.Instance, batch bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if c.gone.Load() {
+	if c.isClosed.Load() {
 		return
 	}
-	svc := s.getLocked(k)
-	p := &publication{owner: c, instances: instances, batch: batch}
+	svc := s.getOrCreateServiceLocked(k)
+	p := &publication{owner: c, instances: instances, isBatch: batch}
 	if i := slices.IndexFunc(svc.publications, func(p *publication) bool { return p.owner == c }); i < 0 {
 		svc.publications = append(svc.publications, p)
 	} else {
@@ -93,17 +93,17 @@ func (s *namingStore) put(c *conn, k ServiceKey, instances []model.Instance, bat
 	s.refreshLocked(svc)
 }
 
-// drop removes the connection's publication for the service, regardless of the instance in the
+// removePublication removes the connection's publication for the service, regardless of the instance in the
 // request.
-func (s *namingStore) drop(c *conn, k ServiceKey) {
+func (s *namingStore) removePublication(c *conn, k ServiceKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if svc, ok := s.services[k]; ok {
-		s.dropLocked(c, svc)
+		s.removePublicationLocked(c, svc)
 	}
 }
 
-func (s *namingStore) dropLocked(c *conn, svc *service) {
+func (s *namingStore) removePublicationLocked(c *conn, svc *service) {
 	i := slices.IndexFunc(svc.publications, func(p *publication) bool { return p.owner == c })
 	if i < 0 {
 		return
@@ -114,13 +114,13 @@ func (s *namingStore) dropLocked(c *conn, svc *service) {
 	s.refreshLocked(svc)
 }
 
-// forget removes all publications and subscriptions of a closed connection.
-func (s *namingStore) forget(c *conn) {
+// removeConn removes all publications and subscriptions of a closed connection.
+func (s *namingStore) removeConn(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, svc := range s.services {
 		delete(svc.subscribers, c)
-		s.dropLocked(c, svc)
+		s.removePublicationLocked(c, svc)
 	}
 }
 
@@ -128,47 +128,47 @@ func (s *namingStore) forget(c *conn) {
 // updates the reference time and starts a push.
 func (s *namingStore) refreshLocked(svc *service) {
 	s.expireOverlaysLocked(svc)
-	svc.all = svc.effective()
-	visible := make([]model.Instance, 0, len(svc.all))
-	for _, in := range svc.all {
+	svc.allInstances = svc.effectiveInstances()
+	visible := make([]model.Instance, 0, len(svc.allInstances))
+	for _, in := range svc.allInstances {
 		if in.Enable {
 			visible = append(visible, in)
 		}
 	}
-	if len(visible) == len(svc.visible) && (len(visible) == 0 || reflect.DeepEqual(visible, svc.visible)) {
+	if len(visible) == len(svc.enabledInstances) && (len(visible) == 0 || reflect.DeepEqual(visible, svc.enabledInstances)) {
 		return
 	}
-	svc.visible = visible
-	svc.lastRef = max(svc.lastRef+1, s.nowMillis())
-	s.history = appendBounded(s.history, Visibility{Time: time.Now(), Service: svc.key, Instances: visible})
-	s.pushLocked(svc)
+	svc.enabledInstances = visible
+	svc.lastRefTime = max(svc.lastRefTime+1, s.nowMillis())
+	s.visibilityLog = appendBounded(s.visibilityLog, Visibility{Time: time.Now(), Service: svc.key, Instances: visible})
+	s.schedulePushLocked(svc)
 }
 
-// pushLocked marks the subscribers for a push. With a push delay it does so when the delay has
+// schedulePushLocked marks the subscribers for a push. With a push delay it does so when the delay has
 // passed since the first change that was not pushed.
-func (s *namingStore) pushLocked(svc *service) {
-	if s.closed || svc.pending != nil {
+func (s *namingStore) schedulePushLocked(svc *service) {
+	if s.closed || svc.pushTimer != nil {
 		return
 	}
-	if s.delay <= 0 {
-		svc.markSubscribers()
+	if s.pushDelay <= 0 {
+		svc.queuePushToSubscribers()
 		return
 	}
 	s.timers.Add(1)
-	svc.pending = time.AfterFunc(s.delay, func() {
+	svc.pushTimer = time.AfterFunc(s.pushDelay, func() {
 		defer s.timers.Done()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		svc.pending = nil
+		svc.pushTimer = nil
 		if !s.closed {
-			svc.markSubscribers()
+			svc.queuePushToSubscribers()
 		}
 	})
 }
 
-func (v *service) markSubscribers() {
+func (v *service) queuePushToSubscribers() {
 	for c := range v.subscribers {
-		c.markService(v.key)
+		c.queueServicePush(v.key)
 	}
 }
 
@@ -176,39 +176,39 @@ func (v *service) markSubscribers() {
 func (s *namingStore) subscribe(c *conn, k ServiceKey, clusters string) model.Service {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	svc := s.getLocked(k)
-	if !c.gone.Load() {
+	svc := s.getOrCreateServiceLocked(k)
+	if !c.isClosed.Load() {
 		svc.subscribers[c] = clusters
 	}
-	return svc.info(clusters, false)
+	return svc.subscriberView(clusters, false)
 }
 
 func (s *namingStore) unsubscribe(c *conn, k ServiceKey, clusters string) model.Service {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	svc := s.getLocked(k)
+	svc := s.getOrCreateServiceLocked(k)
 	delete(svc.subscribers, c)
-	return svc.info(clusters, false)
+	return svc.subscriberView(clusters, false)
 }
 
 // query returns the enabled instances.
 func (s *namingStore) query(k ServiceKey, clusters string, healthyOnly bool) model.Service {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.getLocked(k).info(clusters, healthyOnly)
+	return s.getOrCreateServiceLocked(k).subscriberView(clusters, healthyOnly)
 }
 
-// render returns the content of a push to the connection. ok is false if the connection no longer
+// pushContent returns the content of a push to the connection. ok is false if the connection no longer
 // watches the service.
-func (s *namingStore) render(c *conn, k ServiceKey) (info model.Service, ok bool) {
+func (s *namingStore) pushContent(c *conn, k ServiceKey) (info model.Service, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	svc := s.getLocked(k)
+	svc := s.getOrCreateServiceLocked(k)
 	clusters, ok := svc.subscribers[c]
 	if !ok {
 		return model.Service{}, false
 	}
-	return svc.info(clusters, false), true
+	return svc.subscriberView(clusters, false), true
 }
 
 // instances returns all instances with their current values, including disabled ones.
@@ -216,18 +216,18 @@ func (s *namingStore) instances(k ServiceKey) []model.Instance {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if svc, ok := s.services[k]; ok {
-		return cloneInstances(svc.all)
+		return cloneInstances(svc.allInstances)
 	}
 	return nil
 }
 
-// names returns the services of a group that have an instance, sorted.
-func (s *namingStore) names(namespace, group string) []string {
+// serviceNames returns the services of a group that have an instance, sorted.
+func (s *namingStore) serviceNames(namespace, group string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var names []string
 	for k, svc := range s.services {
-		if k.Namespace == normalNamespace(namespace) && k.Group == normalGroup(group) && len(svc.all) > 0 {
+		if k.Namespace == namespaceOrDefault(namespace) && k.Group == groupOrDefault(group) && len(svc.allInstances) > 0 {
 			names = append(names, k.Name)
 		}
 	}
@@ -241,7 +241,7 @@ func (s *namingStore) search(namespace, group, name string) (found []ServiceKey)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for k, svc := range s.services {
-		if k.Namespace == normalNamespace(namespace) && strings.Contains(k.Group, group) && strings.Contains(k.Name, name) && len(svc.all) > 0 {
+		if k.Namespace == namespaceOrDefault(namespace) && strings.Contains(k.Group, group) && strings.Contains(k.Name, name) && len(svc.allInstances) > 0 {
 			found = append(found, k)
 		}
 	}
@@ -249,7 +249,7 @@ func (s *namingStore) search(namespace, group, name string) (found []ServiceKey)
 	return found
 }
 
-func (s *namingStore) subscribers(k ServiceKey) int {
+func (s *namingStore) countSubscribers(k ServiceKey) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if svc, ok := s.services[k]; ok {
@@ -258,11 +258,11 @@ func (s *namingStore) subscribers(k ServiceKey) int {
 	return 0
 }
 
-func (s *namingStore) visibility(k ServiceKey) []Visibility {
+func (s *namingStore) visibilityHistory(k ServiceKey) []Visibility {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var found []Visibility
-	for _, v := range s.history {
+	for _, v := range s.visibilityLog {
 		if v.Service == k {
 			v.Instances = cloneInstances(v.Instances)
 			found = append(found, v)
@@ -271,8 +271,8 @@ func (s *namingStore) visibility(k ServiceKey) []Visibility {
 	return found
 }
 
-// tie adds the published and subscribed services to the description of a connection.
-func (s *namingStore) tie(c *conn, d *Conn) {
+// addConnServices adds the published and subscribed services to the description of a connection.
+func (s *namingStore) addConnServices(c *conn, d *Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for k, svc := range s.services {
@@ -290,8 +290,8 @@ func (s *namingStore) close() {
 	s.mu.Lock()
 	s.closed = true
 	for _, svc := range s.services {
-		if svc.pending != nil && svc.pending.Stop() {
-			svc.pending = nil
+		if svc.pushTimer != nil && svc.pushTimer.Stop() {
+			svc.pushTimer = nil
 			s.timers.Done()
 		}
 	}

@@ -7,46 +7,46 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 )
 
-// describe returns the complete description of a connection.
-func (s *Server) describe(c *conn) Conn {
+// describeConn returns the complete description of a connection.
+func (s *Server) describeConn(c *conn) Conn {
 	d := c.describe()
-	s.naming.tie(c, &d)
+	s.naming.addConnServices(c, &d)
 	return d
 }
 
-// excluded reports whether the client is excluded, and closes its connection if so. writing is the
+// closeIfExcluded reports whether the client is excluded, and closes its connection if so. writing is the
 // service that the client is about to write, or nil.
-func (s *Server) excluded(c *conn, writing *ServiceKey) bool {
+func (s *Server) closeIfExcluded(c *conn, writing *ServiceKey) bool {
 	rules := s.faults.exclusions()
 	if len(rules) == 0 {
 		return false
 	}
-	d := s.describe(c)
+	d := s.describeConn(c)
 	if writing != nil && !slices.Contains(d.Published, *writing) {
 		d.Published = append(d.Published, *writing)
 	}
 	if !slices.ContainsFunc(rules, func(match func(Conn) bool) bool { return match(d) }) {
 		return false
 	}
-	s.cut(c)
+	s.closeConn(c)
 	return true
 }
 
-func (s *Server) cut(c *conn) {
+func (s *Server) closeConn(c *conn) {
 	s.disconnect(c)
-	s.grpcGate.closeConnections(c.remote)
+	s.grpcListener.closeConnections(c.remoteAddr)
 }
 
 // DropConnections closes all connections. Clients may reconnect at once.
-func (s *Server) DropConnections() { s.cutAll() }
+func (s *Server) DropConnections() { s.closeAllConns() }
 
 // DropClient closes the connections for which match returns true, and returns their number. Their
 // clients may reconnect at once.
 func (s *Server) DropClient(match func(Conn) bool) int {
 	n := 0
 	for _, c := range s.connections() {
-		if match(s.describe(c)) {
-			s.cut(c)
+		if match(s.describeConn(c)) {
+			s.closeConn(c)
 			n++
 		}
 	}
@@ -70,16 +70,16 @@ func (s *Server) Refuse(on bool) {
 	if s.ctx.Err() != nil {
 		return
 	}
-	s.refused = on
-	s.gates(on)
+	s.isRefusing = on
+	s.setListenersRefusing(on)
 	if on {
-		s.cutAll()
+		s.closeAllConns()
 	}
 }
 
-func (s *Server) gates(closed bool) {
-	s.httpGate.refuse(closed)
-	s.grpcGate.refuse(closed)
+func (s *Server) setListenersRefusing(closed bool) {
+	s.httpListener.setRefusing(closed)
+	s.grpcListener.setRefusing(closed)
 }
 
 // Restart closes all connections, refuses new ones for the given time and then works again on the
@@ -91,8 +91,8 @@ func (s *Server) Restart(down time.Duration) error {
 	if s.ctx.Err() != nil {
 		return ErrClosed
 	}
-	s.gates(true)
-	s.cutAll()
+	s.setListenersRefusing(true)
+	s.closeAllConns()
 	timer := time.NewTimer(down)
 	defer timer.Stop()
 	select {
@@ -100,16 +100,18 @@ func (s *Server) Restart(down time.Duration) error {
 	case <-s.ctx.Done():
 		return ErrClosed
 	}
-	s.gates(s.refused)
+	s.setListenersRefusing(s.isRefusing)
 	return nil
 }
 
 // Stall delays the answers to a type of request. The requests themselves take effect at once. Zero
 // ends the delay, also for answers that are already waiting.
-func (s *Server) Stall(requestType string, d time.Duration) { s.faults.setStall(requestType, d) }
+func (s *Server) Stall(requestType string, d time.Duration) {
+	s.faults.setResponseDelay(requestType, d)
+}
 
 // FailNext answers the next n requests of a type with an error and does not apply them.
-func (s *Server) FailNext(requestType string, n int) { s.faults.setFail(requestType, n) }
+func (s *Server) FailNext(requestType string, n int) { s.faults.setFailureCount(requestType, n) }
 
 // LosePushes drops the next n pushes. A negative n drops all pushes until the next call with zero.
 func (s *Server) LosePushes(n int) { s.faults.setPushesToLose(n) }
@@ -117,9 +119,9 @@ func (s *Server) LosePushes(n int) { s.faults.setPushesToLose(n) }
 // HoldPushes holds back the pushes to the connections for which match returns true. The next call
 // ends this, and the server then sends the newest state. A nil function holds back no pushes.
 func (s *Server) HoldPushes(match func(Conn) bool) {
-	s.faults.setPushesDelayed(match)
+	s.faults.setPushDelayMatcher(match)
 	for _, c := range s.connections() {
-		c.wake.Notify()
+		c.wakeWriter.Notify()
 	}
 }
 
@@ -128,7 +130,7 @@ func (s *Server) HoldPushes(match func(Conn) bool) {
 func (s *Server) Control(requestType string, fn ControlFunc) { s.faults.setControl(requestType, fn) }
 
 // StepClock moves the server's clock forward, or back if d is negative.
-func (s *Server) StepClock(d time.Duration) { s.clock.step(d) }
+func (s *Server) StepClock(d time.Duration) { s.clock.advance(d) }
 
 // Config returns the content of a config. The result is false if the config does not exist.
 func (s *Server) Config(k ConfigKey) (string, bool) {
@@ -148,28 +150,30 @@ func (s *Server) RemoveConfig(k ConfigKey) { s.configs.remove(k) }
 func (s *Server) Instances(k ServiceKey) []model.Instance { return s.naming.instances(k) }
 
 // Services returns the names of the services of a group that have an instance, sorted.
-func (s *Server) Services(namespace, group string) []string { return s.naming.names(namespace, group) }
+func (s *Server) Services(namespace, group string) []string {
+	return s.naming.serviceNames(namespace, group)
+}
 
 // Subscribers returns the number of connections that watch a service.
-func (s *Server) Subscribers(k ServiceKey) int { return s.naming.subscribers(k) }
+func (s *Server) Subscribers(k ServiceKey) int { return s.naming.countSubscribers(k) }
 
 // UpdateInstance edits an instance as the console does.
 func (s *Server) UpdateInstance(k ServiceKey, ip string, port uint64, cluster string, o Overlay) error {
-	return s.naming.edit(k, ip, port, cluster, o)
+	return s.naming.editInstance(k, ip, port, cluster, o)
 }
 
 // Writes returns the received naming writes in the order of arrival.
-func (s *Server) Writes() []Write { return s.journal.all() }
+func (s *Server) Writes() []Write { return s.journal.snapshot() }
 
 // Visible returns the history of the instance lists that watchers of a service could see.
-func (s *Server) Visible(k ServiceKey) []Visibility { return s.naming.visibility(k) }
+func (s *Server) Visible(k ServiceKey) []Visibility { return s.naming.visibilityHistory(k) }
 
 // Clients returns the connections that have completed their setup.
 func (s *Server) Clients() []Conn {
 	var all []Conn
 	for _, c := range s.connections() {
 		if c.isReady() {
-			all = append(all, s.describe(c))
+			all = append(all, s.describeConn(c))
 		}
 	}
 	return all

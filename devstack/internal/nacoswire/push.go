@@ -15,17 +15,17 @@ func (s *Server) writePushes(ctx context.Context, c *conn, send func(*nacosgrpc.
 		select {
 		case <-ctx.Done():
 			return
-		case <-c.wake:
+		case <-c.wakeWriter:
 		}
-		hold := s.faults.delaysPushes()
-		w := c.takePending(hold != nil && hold(s.describe(c)))
+		hold := s.faults.currentPushDelayMatcher()
+		w := c.takePendingPushes(hold != nil && hold(s.describeConn(c)))
 		for _, p := range w.outbox {
 			if send(p) != nil {
 				return
 			}
 		}
-		for _, p := range s.pushesFor(c, w, &n) {
-			if s.faults.losePush() {
+		for _, p := range s.encodePushes(c, w, &n) {
+			if s.faults.shouldDropPush() {
 				continue
 			}
 			if send(p) != nil {
@@ -35,13 +35,13 @@ func (s *Server) writePushes(ctx context.Context, c *conn, send func(*nacosgrpc.
 	}
 }
 
-// pushesFor encodes the pushes of one round. n is the number of pushes on the connection so far.
-func (s *Server) pushesFor(c *conn, w pendingPushes, n *int) []*nacosgrpc.Payload {
+// encodePushes encodes the pushes of one round. n is the number of pushes on the connection so far.
+func (s *Server) encodePushes(c *conn, w pendingPushes, n *int) []*nacosgrpc.Payload {
 	var all []*nacosgrpc.Payload
 	add := func(typ string, body any) {
-		p, err := payload(typ, body)
+		p, err := encodePayload(typ, body)
 		if err != nil {
-			s.opts.Logger.Error("a push could not be encoded", "type", typ, "error", err)
+			s.opts.Logger.Error("failed to encode a push request", "type", typ, "error", err)
 			return
 		}
 		all = append(all, p)
@@ -51,7 +51,7 @@ func (s *Server) pushesFor(c *conn, w pendingPushes, n *int) []*nacosgrpc.Payloa
 		return &rpc_request.Request{RequestId: strconv.Itoa(*n)}
 	}
 	for _, k := range w.services {
-		info, ok := s.naming.render(c, k)
+		info, ok := s.naming.pushContent(c, k)
 		if !ok {
 			continue
 		}

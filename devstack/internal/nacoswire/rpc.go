@@ -16,13 +16,13 @@ import (
 
 // Codes of the protocol.
 const (
-	resultOK        = 200
-	resultFail      = 500
-	codeNotFound    = 300
-	codeUnregister  = 301 // the client reconnects
-	codeNoHandler   = 302
-	codeBadRequest  = 400
-	codeServerError = 500
+	resultOK                   = 200
+	resultFail                 = 500
+	codeNotFound               = 300
+	codeConnectionUnregistered = 301 // the client reconnects
+	codeNoHandler              = 302
+	codeBadRequest             = 400
+	codeServerError            = 500
 )
 
 // The types of general requests, which concern neither configs nor naming.
@@ -36,28 +36,30 @@ const (
 
 // response is a response with its type.
 type response struct {
-	typ  string
-	body any
-	head *rpc_response.Response // embedded in body
+	typ    string
+	body   any
+	header *rpc_response.Response // embedded in body
 }
 
 func newResponse(typ string, head *rpc_response.Response, body any) response {
-	return response{typ: typ, body: body, head: head}
+	return response{typ: typ, body: body, header: head}
 }
 
-func success() *rpc_response.Response {
+func successHeader() *rpc_response.Response {
 	return &rpc_response.Response{ResultCode: resultOK, Success: true}
 }
 
-func failure(code int, message string) *rpc_response.Response {
+func failureHeader(code int, message string) *rpc_response.Response {
 	return &rpc_response.Response{ResultCode: resultFail, ErrorCode: code, Message: message}
 }
 
-// plain returns an answer without additional fields. Most write requests get one.
-func plain(typ string, head *rpc_response.Response) response { return newResponse(typ, head, head) }
+// emptyResponse returns an answer without additional fields. Most write requests get one.
+func emptyResponse(typ string, head *rpc_response.Response) response {
+	return newResponse(typ, head, head)
+}
 
 func errorResponse(code int, message string) response {
-	return plain(typeError, failure(code, message))
+	return emptyResponse(typeError, failureHeader(code, message))
 }
 
 // handler handles one type of unary request.
@@ -66,54 +68,54 @@ type handler struct {
 	serve        func(s *Server, c *conn, body []byte) (response, error)
 }
 
-func handlers() map[string]handler {
+func newRequestHandlers() map[string]handler {
 	return map[string]handler{
-		typeHealthCheck:            {"HealthCheckResponse", (*Server).health},
-		"ConfigQueryRequest":       {"ConfigQueryResponse", (*Server).configQuery},
-		"ConfigPublishRequest":     {"ConfigPublishResponse", (*Server).configPublish},
-		"ConfigRemoveRequest":      {"ConfigRemoveResponse", (*Server).configRemove},
-		"ConfigBatchListenRequest": {"ConfigChangeBatchListenResponse", (*Server).configListen},
-		"InstanceRequest":          {"InstanceResponse", (*Server).instance},
-		"BatchInstanceRequest":     {"BatchInstanceResponse", (*Server).batch},
-		"SubscribeServiceRequest":  {"SubscribeServiceResponse", (*Server).subscribe},
-		"ServiceQueryRequest":      {"QueryServiceResponse", (*Server).serviceQuery},
-		"ServiceListRequest":       {"ServiceListResponse", (*Server).serviceList},
+		typeHealthCheck:            {"HealthCheckResponse", (*Server).handleHealthCheck},
+		"ConfigQueryRequest":       {"ConfigQueryResponse", (*Server).handleConfigQuery},
+		"ConfigPublishRequest":     {"ConfigPublishResponse", (*Server).handleConfigPublish},
+		"ConfigRemoveRequest":      {"ConfigRemoveResponse", (*Server).handleConfigRemove},
+		"ConfigBatchListenRequest": {"ConfigChangeBatchListenResponse", (*Server).handleConfigListen},
+		"InstanceRequest":          {"InstanceResponse", (*Server).handleInstanceRequest},
+		"BatchInstanceRequest":     {"BatchInstanceResponse", (*Server).handleBatchRegistration},
+		"SubscribeServiceRequest":  {"SubscribeServiceResponse", (*Server).handleSubscribe},
+		"ServiceQueryRequest":      {"QueryServiceResponse", (*Server).handleServiceQuery},
+		"ServiceListRequest":       {"ServiceListResponse", (*Server).handleServiceList},
 	}
 }
 
 // requestHandlers is read-only.
-var requestHandlers = handlers()
+var requestHandlers = newRequestHandlers()
 
 // Request implements the unary method of the protocol.
 func (s *Server) Request(ctx context.Context, p *nacosgrpc.Payload) (*nacosgrpc.Payload, error) {
-	c := connOf(ctx)
+	c := connFromContext(ctx)
 	if c == nil {
-		return nil, status.Error(codes.Internal, "the transport has no identity")
+		return nil, status.Error(codes.Internal, "the connection has no id")
 	}
-	c.touch()
+	c.markActive()
 	typ, body := p.GetMetadata().GetType(), p.GetBody().GetValue()
 	a := s.respond(c, typ, body, p.GetMetadata().GetHeaders())
-	if err := s.faults.stalled(ctx, s.ctx, typ); err != nil {
+	if err := s.faults.delayResponse(ctx, s.ctx, typ); err != nil {
 		return nil, status.FromContextError(err).Err()
 	}
-	a.head.RequestId = requestID(body)
-	return payload(a.typ, a.body)
+	a.header.RequestId = requestID(body)
+	return encodePayload(a.typ, a.body)
 }
 
 // respond applies the faults and then handles the request.
 func (s *Server) respond(c *conn, typ string, body []byte, headers map[string]string) response {
 	if typ != typeServerCheck && !c.isReady() {
-		return errorResponse(codeUnregister, "Connection is unregistered.")
+		return errorResponse(codeConnectionUnregistered, "Connection is unregistered.")
 	}
 	h, known := requestHandlers[typ]
 	if !known && typ != typeServerCheck {
-		s.unknown("gRPC " + typ)
+		s.reportUnknownRequest("gRPC " + typ)
 		return errorResponse(codeNoHandler, "not implemented in the embedded server: "+typ)
 	}
 	if typ == typeServerCheck {
-		h = handler{"ServerCheckResponse", (*Server).serverCheck}
+		h = handler{"ServerCheckResponse", (*Server).handleServerCheck}
 	}
-	write, isWrite := writeOf(c, typ, body)
+	write, isWrite := parseNamingWrite(c, typ, body)
 	a, replaced := s.applyFaults(c, typ, body, headers, write, h)
 	serve := func() (applied bool) {
 		if replaced {
@@ -121,12 +123,12 @@ func (s *Server) respond(c *conn, typ string, body []byte, headers map[string]st
 		}
 		var err error
 		if a, err = h.serve(s, c, body); err != nil {
-			a = plain(h.responseType, failure(codeServerError, err.Error()))
+			a = emptyResponse(h.responseType, failureHeader(codeServerError, err.Error()))
 		}
-		return a.head.Success
+		return a.header.Success
 	}
 	if isWrite {
-		s.journal.apply(write, serve)
+		s.journal.applyAndRecord(write, serve)
 	} else {
 		serve()
 	}
@@ -135,55 +137,55 @@ func (s *Server) respond(c *conn, typ string, body []byte, headers map[string]st
 
 // applyFaults returns the answer of the fault that replaces the handler, if there is one.
 func (s *Server) applyFaults(c *conn, typ string, body []byte, headers map[string]string, w Write, h handler) (a response, replaced bool) {
-	if s.faults.failing(typ) {
+	if s.faults.shouldFail(typ) {
 		if typ == typeServerCheck {
-			return plain(h.responseType, failure(codeNotFound, "server is starting now, please try again later")), true
+			return emptyResponse(h.responseType, failureHeader(codeNotFound, "server is starting now, please try again later")), true
 		}
-		return errorResponse(codeServerError, "failed on request of the test"), true
+		return errorResponse(codeServerError, "failure injected by the test"), true
 	}
-	if w.Type != "" && s.excluded(c, &w.Service) {
-		return errorResponse(codeUnregister, "Connection is unregistered."), true
+	if w.Type != "" && s.closeIfExcluded(c, &w.Service) {
+		return errorResponse(codeConnectionUnregistered, "Connection is unregistered."), true
 	}
-	if control := s.faults.control(typ); control != nil {
-		handled, err := control(Request{Type: typ, Conn: s.describe(c), Body: body, Headers: headers})
+	if control := s.faults.controlFunc(typ); control != nil {
+		handled, err := control(Request{Type: typ, Conn: s.describeConn(c), Body: body, Headers: headers})
 		if errors.Is(err, ErrForbidden) {
-			return plain(h.responseType, failure(codeForbidden, err.Error())), true
+			return emptyResponse(h.responseType, failureHeader(codeForbidden, err.Error())), true
 		}
 		if err != nil {
 			return errorResponse(codeServerError, err.Error()), true
 		}
 		if handled {
-			return plain(h.responseType, success()), true
+			return emptyResponse(h.responseType, successHeader()), true
 		}
 	}
 	return response{}, false
 }
 
-func (s *Server) unknown(what string) {
+func (s *Server) reportUnknownRequest(what string) {
 	s.opts.Logger.Error("not implemented in the embedded Nacos", "request", what)
-	if s.opts.Unknown != nil {
-		s.opts.Unknown(what)
+	if s.opts.OnUnknownRequest != nil {
+		s.opts.OnUnknownRequest(what)
 	}
 }
 
-func (s *Server) serverCheck(c *conn, _ []byte) (response, error) {
-	head := success()
+func (s *Server) handleServerCheck(c *conn, _ []byte) (response, error) {
+	head := successHeader()
 	return newResponse("ServerCheckResponse", head, struct {
 		*rpc_response.ServerCheckResponse
 		SupportAbilityNegotiation bool `json:"supportAbilityNegotiation"`
 	}{&rpc_response.ServerCheckResponse{Response: head, ConnectionId: c.id}, true}), nil
 }
 
-func (s *Server) health(*conn, []byte) (response, error) {
-	return plain("HealthCheckResponse", success()), nil
+func (s *Server) handleHealthCheck(*conn, []byte) (response, error) {
+	return emptyResponse("HealthCheckResponse", successHeader()), nil
 }
 
 // RequestBiStream implements the bidirectional stream of the protocol. The client sends its setup
 // request and acknowledgements, and the server sends pushes.
 func (s *Server) RequestBiStream(stream grpc.BidiStreamingServer[nacosgrpc.Payload, nacosgrpc.Payload]) error {
-	c := connOf(stream.Context())
+	c := connFromContext(stream.Context())
 	if c == nil {
-		return status.Error(codes.Internal, "the transport has no identity")
+		return status.Error(codes.Internal, "the connection has no id")
 	}
 	ctx, cancel := context.WithCancel(stream.Context())
 	written := make(chan struct{})
@@ -192,7 +194,7 @@ func (s *Server) RequestBiStream(stream grpc.BidiStreamingServer[nacosgrpc.Paylo
 		s.writePushes(ctx, c, stream.Send)
 	}()
 	defer func() {
-		s.cut(c) // also unblocks a writer whose client does not read
+		s.closeConn(c) // also unblocks a writer whose client does not read
 		cancel()
 		<-written
 	}()
@@ -201,9 +203,9 @@ func (s *Server) RequestBiStream(stream grpc.BidiStreamingServer[nacosgrpc.Paylo
 		if err != nil {
 			return nil //nolint:nilerr // the client has gone, which is how streams end
 		}
-		c.touch()
+		c.markActive()
 		if p.GetMetadata().GetType() == typeSetup {
-			if err := s.setup(c, p.GetBody().GetValue()); err != nil {
+			if err := s.handleConnectionSetup(c, p.GetBody().GetValue()); err != nil {
 				return status.Error(codes.InvalidArgument, err.Error())
 			}
 		}
@@ -211,26 +213,26 @@ func (s *Server) RequestBiStream(stream grpc.BidiStreamingServer[nacosgrpc.Paylo
 	}
 }
 
-// setup completes the setup of a connection. A client that sends an ability table waits for the
+// handleConnectionSetup completes the setup of a connection. A client that sends an ability table waits for the
 // acknowledgement.
-func (s *Server) setup(c *conn, body []byte) error {
+func (s *Server) handleConnectionSetup(c *conn, body []byte) error {
 	req, err := decode[setupRequest](body)
 	if err != nil {
 		return err
 	}
 	c.mu.Lock()
-	c.ready, c.version, c.tenant, c.labels = true, req.ClientVersion, req.Tenant, req.Labels
+	c.isSetUp, c.version, c.tenant, c.labels = true, req.ClientVersion, req.Tenant, req.Labels
 	for _, label := range []string{"AppName", "Client-AppName"} {
 		if c.app == "" {
 			c.app = req.Labels[label]
 		}
 	}
 	c.mu.Unlock()
-	if s.excluded(c, nil) {
+	if s.closeIfExcluded(c, nil) {
 		return nil
 	}
 	if req.AbilityTable != nil {
-		p, err := payload(typeSetupAck, map[string]any{"module": "internal", "requestId": c.id, "abilityTable": map[string]bool{}})
+		p, err := encodePayload(typeSetupAck, map[string]any{"module": "internal", "requestId": c.id, "abilityTable": map[string]bool{}})
 		if err != nil {
 			return err
 		}
@@ -239,9 +241,9 @@ func (s *Server) setup(c *conn, body []byte) error {
 	return nil
 }
 
-// payload encodes a message. The protocol requires an address of the server, which is always the
+// encodePayload encodes a message. The protocol requires an address of the server, which is always the
 // loopback address here.
-func payload(typ string, body any) (*nacosgrpc.Payload, error) {
+func encodePayload(typ string, body any) (*nacosgrpc.Payload, error) {
 	raw, err := json.Marshal(body)
 	if err != nil {
 		return nil, status.Errorf(codes.Internal, "encode %s: %v", typ, err)
@@ -262,5 +264,5 @@ func requestID(body []byte) string {
 	return head.RequestID
 }
 
-// millis returns a time in the format of the protocol.
-func millis(t time.Time) int64 { return t.UnixMilli() }
+// unixMillis returns a time in the format of the protocol.
+func unixMillis(t time.Time) int64 { return t.UnixMilli() }

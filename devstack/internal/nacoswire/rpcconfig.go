@@ -17,23 +17,23 @@ type configResponse struct {
 	LastModified int64  `json:"lastModified"`
 }
 
-func (s *Server) configQuery(_ *conn, body []byte) (response, error) {
+func (s *Server) handleConfigQuery(_ *conn, body []byte) (response, error) {
 	req, err := decode[configRequest](body)
 	if err != nil {
 		return response{}, err
 	}
 	found, ok := s.configs.get(req.key())
 	if !ok {
-		head := failure(codeNotFound, errNoConfig.Error())
+		head := failureHeader(codeNotFound, errNoConfig.Error())
 		return newResponse("ConfigQueryResponse", head, configResponse{Response: head}), nil
 	}
-	head := success()
+	head := successHeader()
 	return newResponse("ConfigQueryResponse", head, configResponse{
-		Response: head, Content: found.Content, ContentType: found.Type, MD5: found.MD5, LastModified: millis(found.Modified),
+		Response: head, Content: found.Content, ContentType: found.Type, MD5: found.MD5, LastModified: unixMillis(found.Modified),
 	}), nil
 }
 
-func (s *Server) configPublish(_ *conn, body []byte) (response, error) {
+func (s *Server) handleConfigPublish(_ *conn, body []byte) (response, error) {
 	req, err := decode[configRequest](body)
 	if err != nil {
 		return response{}, err
@@ -48,7 +48,7 @@ func (s *Server) configPublish(_ *conn, body []byte) (response, error) {
 	if err := s.configs.publish(c, req.CasMD5); err != nil {
 		return response{}, err
 	}
-	return plain("ConfigPublishResponse", success()), nil
+	return emptyResponse("ConfigPublishResponse", successHeader()), nil
 }
 
 func contentType(named string) string {
@@ -58,16 +58,16 @@ func contentType(named string) string {
 	return named
 }
 
-func (s *Server) configRemove(_ *conn, body []byte) (response, error) {
+func (s *Server) handleConfigRemove(_ *conn, body []byte) (response, error) {
 	req, err := decode[configRequest](body)
 	if err != nil {
 		return response{}, err
 	}
 	s.configs.remove(req.key())
-	return plain("ConfigRemoveResponse", success()), nil
+	return emptyResponse("ConfigRemoveResponse", successHeader()), nil
 }
 
-func (s *Server) configListen(c *conn, body []byte) (response, error) {
+func (s *Server) handleConfigListen(c *conn, body []byte) (response, error) {
 	req, err := decode[listenRequest](body)
 	if err != nil {
 		return response{}, err
@@ -76,14 +76,14 @@ func (s *Server) configListen(c *conn, body []byte) (response, error) {
 	for _, l := range req.Contexts {
 		k := NewConfigKey(l.Tenant, l.Group, l.DataId)
 		if !req.Listen {
-			s.configs.unlisten(c, k)
+			s.configs.removeListener(c, k)
 			continue
 		}
-		if s.configs.listen(c, k, l.Tenant, l.Md5) {
+		if s.configs.addListener(c, k, l.Tenant, l.Md5) {
 			changed = append(changed, model.ConfigContext{Group: l.Group, DataId: l.DataId, Tenant: l.Tenant})
 		}
 	}
-	head := success()
+	head := successHeader()
 	return newResponse("ConfigChangeBatchListenResponse", head,
 		rpc_response.ConfigChangeBatchListenResponse{Response: head, ChangedConfigs: changed}), nil
 }

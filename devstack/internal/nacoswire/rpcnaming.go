@@ -15,8 +15,8 @@ const (
 	actionBatch      = "batchRegisterInstance"
 )
 
-func (s *Server) instance(c *conn, body []byte) (response, error) {
-	req, k, err := readService[instanceRequest](body)
+func (s *Server) handleInstanceRequest(c *conn, body []byte) (response, error) {
+	req, k, err := decodeServiceRequest[instanceRequest](body)
 	if err != nil {
 		return response{}, err
 	}
@@ -26,15 +26,15 @@ func (s *Server) instance(c *conn, body []byte) (response, error) {
 			return response{}, err
 		}
 	case actionDeregister:
-		s.naming.drop(c, k)
+		s.naming.removePublication(c, k)
 	default:
 		return response{}, fmt.Errorf("unsupported request type %q", req.Type)
 	}
-	return plain("InstanceResponse", success()), nil
+	return emptyResponse("InstanceResponse", successHeader()), nil
 }
 
-func (s *Server) batch(c *conn, body []byte) (response, error) {
-	req, k, err := readService[instanceRequest](body)
+func (s *Server) handleBatchRegistration(c *conn, body []byte) (response, error) {
+	req, k, err := decodeServiceRequest[instanceRequest](body)
 	if err != nil {
 		return response{}, err
 	}
@@ -44,23 +44,23 @@ func (s *Server) batch(c *conn, body []byte) (response, error) {
 	if err := s.register(c, k, req.Instances, true); err != nil {
 		return response{}, err
 	}
-	return plain("BatchInstanceResponse", success()), nil
+	return emptyResponse("BatchInstanceResponse", successHeader()), nil
 }
 
 // register accepts only ephemeral instances, because persistent ones do not belong to a connection.
 func (s *Server) register(c *conn, k ServiceKey, instances []model.Instance, batch bool) error {
 	for _, in := range instances {
 		if in.Ip == "" {
-			return fmt.Errorf("an instance of %s has no ip", k.grouped())
+			return fmt.Errorf("an instance of %s has no ip", k.nameWithGroup())
 		}
 		if !in.Ephemeral {
-			return fmt.Errorf("%s:%d of %s: persistent instances are not implemented in the embedded server", in.Ip, in.Port, k.grouped())
+			return fmt.Errorf("%s:%d of %s: persistent instances are not implemented in the embedded server", in.Ip, in.Port, k.nameWithGroup())
 		}
 		if metadataLength(in.Metadata) > maxMetadataLength {
 			return fmt.Errorf("param check invalid: param 'Metadata' is illegal, the param length should not exceed %d", maxMetadataLength)
 		}
 	}
-	s.naming.put(c, k, instances, batch)
+	s.naming.putPublication(c, k, instances, batch)
 	return nil
 }
 
@@ -77,8 +77,8 @@ func metadataLength(metadata map[string]string) int {
 	return n
 }
 
-func (s *Server) subscribe(c *conn, body []byte) (response, error) {
-	req, k, err := readService[subscribeRequest](body)
+func (s *Server) handleSubscribe(c *conn, body []byte) (response, error) {
+	req, k, err := decodeServiceRequest[subscribeRequest](body)
 	if err != nil {
 		return response{}, err
 	}
@@ -86,35 +86,35 @@ func (s *Server) subscribe(c *conn, body []byte) (response, error) {
 	if req.Subscribe {
 		change = s.naming.subscribe
 	}
-	head := success()
+	head := successHeader()
 	return newResponse("SubscribeServiceResponse", head,
 		rpc_response.SubscribeServiceResponse{Response: head, ServiceInfo: change(c, k, req.Clusters)}), nil
 }
 
-func (s *Server) serviceQuery(_ *conn, body []byte) (response, error) {
-	req, k, err := readService[queryRequest](body)
+func (s *Server) handleServiceQuery(_ *conn, body []byte) (response, error) {
+	req, k, err := decodeServiceRequest[queryRequest](body)
 	if err != nil {
 		return response{}, err
 	}
 	info := s.naming.query(k, req.Cluster, req.HealthyOnly)
-	head := success()
+	head := successHeader()
 	return newResponse("QueryServiceResponse", head, rpc_response.QueryServiceResponse{Response: head, ServiceInfo: info}), nil
 }
 
-func (s *Server) serviceList(_ *conn, body []byte) (response, error) {
+func (s *Server) handleServiceList(_ *conn, body []byte) (response, error) {
 	req, err := decode[listRequest](body)
 	if err != nil {
 		return response{}, err
 	}
-	names := s.naming.names(req.Namespace, req.GroupName)
-	head := success()
+	names := s.naming.serviceNames(req.Namespace, req.GroupName)
+	head := successHeader()
 	return newResponse("ServiceListResponse", head, rpc_response.ServiceListResponse{
-		Response: head, Count: len(names), ServiceNames: append([]string{}, page(names, req.PageNo, req.PageSize)...), // never null
+		Response: head, Count: len(names), ServiceNames: append([]string{}, paginate(names, req.PageNo, req.PageSize)...), // never null
 	}), nil
 }
 
-// readService decodes a request for a service.
-func readService[T interface{ key() (ServiceKey, error) }](body []byte) (T, ServiceKey, error) {
+// decodeServiceRequest decodes a request for a service.
+func decodeServiceRequest[T interface{ key() (ServiceKey, error) }](body []byte) (T, ServiceKey, error) {
 	req, err := decode[T](body)
 	if err != nil {
 		return req, ServiceKey{}, err
@@ -123,9 +123,9 @@ func readService[T interface{ key() (ServiceKey, error) }](body []byte) (T, Serv
 	return req, k, err
 }
 
-// page returns one page of a list. The first page has the number 1. A size below 1 selects the
+// paginate returns one page of a list. The first page has the number 1. A size below 1 selects the
 // whole list.
-func page[T any](all []T, no, size int) []T {
+func paginate[T any](all []T, no, size int) []T {
 	if size < 1 {
 		return all
 	}

@@ -17,8 +17,8 @@ import (
 	"google.golang.org/grpc/stats"
 )
 
-// maxMessage is the maximum size of a gRPC message, as in Nacos.
-const maxMessage = 10 << 20
+// maxMessageSize is the maximum size of a gRPC message, as in Nacos.
+const maxMessageSize = 10 << 20
 
 // ErrClosed is returned by operations on a closed server.
 var ErrClosed = errors.New("the development Nacos is closed")
@@ -31,12 +31,12 @@ type Options struct {
 	PushDelay time.Duration
 	// Logger is the logger for errors. It must not be nil.
 	Logger *slog.Logger
-	// Unknown is called for every request that is not implemented, possibly concurrently. It may be
+	// OnUnknownRequest is called for every request that is not implemented, possibly concurrently. It may be
 	// nil.
-	Unknown func(what string)
-	// IdleAfter and AnswerWithin control the removal of silent clients. Zero selects the values of
+	OnUnknownRequest func(what string)
+	// IdleTimeout and ProbeTimeout control the removal of silent clients. Zero selects the values of
 	// Nacos.
-	IdleAfter, AnswerWithin time.Duration
+	IdleTimeout, ProbeTimeout time.Duration
 }
 
 // Server is a running development Nacos. All methods may be called concurrently.
@@ -51,35 +51,35 @@ type Server struct {
 	faults  *faults
 	journal journal
 
-	httpGate, grpcGate *controlledListener
-	http               *http.Server
-	grpc               *grpc.Server
-	ctx                context.Context // ends with Close
-	cancel             context.CancelFunc
-	running            sync.WaitGroup // the serve loops and the ejector
-	closing            sync.Once
+	httpListener, grpcListener *controlledListener
+	http                       *http.Server
+	grpc                       *grpc.Server
+	ctx                        context.Context // ends with Close
+	cancel                     context.CancelFunc
+	goroutines                 sync.WaitGroup // the serve loops and the ejector
+	closeOnce                  sync.Once
 
 	lifecycleMu sync.Mutex // serializes Restart, Refuse and Close
-	refused     bool       // set by Refuse
+	isRefusing  bool       // set by Refuse
 
-	nextConn atomic.Uint64
-	connsMu  sync.Mutex
-	conns    map[*conn]struct{}
+	nextConnID atomic.Uint64
+	connsMu    sync.Mutex
+	conns      map[*conn]struct{}
 }
 
 // Start starts a server.
 func Start(opts Options) (*Server, error) {
-	if opts.IdleAfter <= 0 {
-		opts.IdleAfter = idleAfter
+	if opts.IdleTimeout <= 0 {
+		opts.IdleTimeout = defaultIdleTimeout
 	}
-	if opts.AnswerWithin <= 0 {
-		opts.AnswerWithin = answerWithin
+	if opts.ProbeTimeout <= 0 {
+		opts.ProbeTimeout = defaultProbeTimeout
 	}
-	httpGate, grpcGate, err := listenPair(opts.Addr)
+	httpGate, grpcGate, err := listenHTTPAndGRPC(opts.Addr)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{opts: opts, httpGate: httpGate, grpcGate: grpcGate, conns: map[*conn]struct{}{}}
+	s := &Server{opts: opts, httpListener: httpGate, grpcListener: grpcGate, conns: map[*conn]struct{}{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.configs, s.naming, s.faults = newConfigStore(&s.clock), newNamingStore(&s.clock, opts.PushDelay), newFaults()
 	s.http = &http.Server{
@@ -87,8 +87,8 @@ func Start(opts Options) (*Server, error) {
 		ErrorLog: slog.NewLogLogger(opts.Logger.Handler(), slog.LevelDebug),
 	}
 	s.grpc = grpc.NewServer(
-		grpc.StatsHandler(transportTags{s}),
-		grpc.MaxRecvMsgSize(maxMessage), grpc.MaxSendMsgSize(maxMessage),
+		grpc.StatsHandler(connStatsHandler{s}),
+		grpc.MaxRecvMsgSize(maxMessageSize), grpc.MaxSendMsgSize(maxMessageSize),
 		grpc.WaitForHandlers(true),
 		// Clients ping every minute without a stream. The default policy would close their
 		// connections.
@@ -96,7 +96,7 @@ func Start(opts Options) (*Server, error) {
 	)
 	nacosgrpc.RegisterRequestServer(s.grpc, s)
 	nacosgrpc.RegisterBiRequestStreamServer(s.grpc, s)
-	s.running.Add(3)
+	s.goroutines.Add(3)
 	go s.serve("gRPC", func() error { return s.grpc.Serve(grpcGate) })
 	go s.ejectIdleClients()
 	go s.serve("HTTP", func() error { return s.http.Serve(httpGate) })
@@ -104,7 +104,7 @@ func Start(opts Options) (*Server, error) {
 }
 
 func (s *Server) serve(what string, serve func() error) {
-	defer s.running.Done()
+	defer s.goroutines.Done()
 	err := serve()
 	if s.ctx.Err() == nil {
 		s.opts.Logger.Error("the development Nacos stopped serving", "protocol", what, "error", err)
@@ -112,10 +112,10 @@ func (s *Server) serve(what string, serve func() error) {
 }
 
 // Addr returns the HTTP address.
-func (s *Server) Addr() string { return s.httpGate.Addr().String() }
+func (s *Server) Addr() string { return s.httpListener.Addr().String() }
 
 // GRPCAddr returns the gRPC address. Its port is the port of Addr plus 1000.
-func (s *Server) GRPCAddr() string { return s.grpcGate.Addr().String() }
+func (s *Server) GRPCAddr() string { return s.grpcListener.Addr().String() }
 
 // HostPort returns the host and port of Addr.
 func (s *Server) HostPort() (string, uint64) {
@@ -133,16 +133,16 @@ func (s *Server) HostPort() (string, uint64) {
 // Close closes all connections and waits until all goroutines have ended. Further calls have no
 // effect.
 func (s *Server) Close() error {
-	s.closing.Do(func() {
+	s.closeOnce.Do(func() {
 		s.cancel()
 		s.lifecycleMu.Lock()
 		defer s.lifecycleMu.Unlock()
-		s.httpGate.refuse(true)
-		s.grpcGate.refuse(true)
-		s.cutAll()
+		s.httpListener.setRefusing(true)
+		s.grpcListener.setRefusing(true)
+		s.closeAllConns()
 		s.grpc.Stop()
 		s.stopHTTP()
-		s.running.Wait()
+		s.goroutines.Wait()
 		s.naming.close()
 	})
 	return nil
@@ -156,14 +156,14 @@ func (s *Server) stopHTTP() {
 	_ = s.http.Close()
 }
 
-// cutAll resets all connections and removes their publications at once.
-func (s *Server) cutAll() {
-	s.grpcGate.mute() // the end of one connection must not be pushed to the others
+// closeAllConns resets all connections and removes their publications at once.
+func (s *Server) closeAllConns() {
+	s.grpcListener.discardWrites() // the end of one connection must not be pushed to the others
 	for _, c := range s.connections() {
 		s.disconnect(c)
 	}
-	s.grpcGate.closeConnections("")
-	s.httpGate.closeConnections("")
+	s.grpcListener.closeConnections("")
+	s.httpListener.closeConnections("")
 }
 
 func (s *Server) connections() []*conn {
@@ -179,30 +179,30 @@ func (s *Server) connections() []*conn {
 // disconnect removes a connection. It sets the flag before it cleans the stores, so that a request
 // in progress cannot store data afterwards.
 func (s *Server) disconnect(c *conn) {
-	if c.gone.Swap(true) {
+	if c.isClosed.Swap(true) {
 		return
 	}
 	s.connsMu.Lock()
 	delete(s.conns, c)
 	s.connsMu.Unlock()
-	s.naming.forget(c)
-	s.configs.forget(c)
+	s.naming.removeConn(c)
+	s.configs.removeConn(c)
 }
 
-// transportTags assigns an identity to each transport. Nothing else connects the unary requests of
+// connStatsHandler assigns an identity to each transport. Nothing else connects the unary requests of
 // a client.
-type transportTags struct{ s *Server }
+type connStatsHandler struct{ s *Server }
 
 type connKey struct{}
 
-func connOf(ctx context.Context) *conn {
+func connFromContext(ctx context.Context) *conn {
 	c, _ := ctx.Value(connKey{}).(*conn)
 	return c
 }
 
 // TagConn implements [stats.Handler].
-func (t transportTags) TagConn(ctx context.Context, info *stats.ConnTagInfo) context.Context {
-	n := t.s.nextConn.Add(1)
+func (t connStatsHandler) TagConn(ctx context.Context, info *stats.ConnTagInfo) context.Context {
+	n := t.s.nextConnID.Add(1)
 	c := newConn(strconv.FormatInt(time.Now().UnixMilli(), 10)+"_"+info.RemoteAddr.String()+"_"+strconv.FormatUint(n, 10),
 		info.RemoteAddr.String())
 	t.s.connsMu.Lock()
@@ -212,16 +212,16 @@ func (t transportTags) TagConn(ctx context.Context, info *stats.ConnTagInfo) con
 }
 
 // HandleConn implements [stats.Handler]. The end of the transport ends the client's connection.
-func (t transportTags) HandleConn(ctx context.Context, st stats.ConnStats) {
+func (t connStatsHandler) HandleConn(ctx context.Context, st stats.ConnStats) {
 	if _, ended := st.(*stats.ConnEnd); ended {
-		if c := connOf(ctx); c != nil {
+		if c := connFromContext(ctx); c != nil {
 			t.s.disconnect(c)
 		}
 	}
 }
 
 // TagRPC implements [stats.Handler].
-func (transportTags) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
+func (connStatsHandler) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
 
 // HandleRPC implements [stats.Handler].
-func (transportTags) HandleRPC(context.Context, stats.RPCStats) {}
+func (connStatsHandler) HandleRPC(context.Context, stats.RPCStats) {}

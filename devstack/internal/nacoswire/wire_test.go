@@ -18,14 +18,14 @@ import (
 )
 
 func TestRequestsBeforeSetupAreRefused(t *testing.T) {
-	s := startT(t, Options{})
+	s := startTestServer(t, Options{})
 	c := dial(t, s.GRPCAddr(), nil, true)
-	if got := c.ask("ServerCheckRequest", nil); got["success"] != true || got["connectionId"] == "" {
+	if got := c.request("ServerCheckRequest", nil); got["success"] != true || got["connectionId"] == "" {
 		t.Errorf("server check: got %v, want success and a connection id", got)
 	}
-	got := c.register("svc", host(1, true, 1))
-	if got["type"] != typeError || got["errorCode"] != float64(codeUnregister) {
-		t.Errorf("register before the setup: got %v, want an error with code %d", got, codeUnregister)
+	got := c.register("svc", newInstance(1, true, 1))
+	if got["type"] != typeError || got["errorCode"] != float64(codeConnectionUnregistered) {
+		t.Errorf("register before the setup: got %v, want an error with code %d", got, codeConnectionUnregistered)
 	}
 	if got := s.Instances(NewServiceKey("", "G", "svc")); len(got) != 0 {
 		t.Errorf("instances: got %v, want none", got)
@@ -33,11 +33,11 @@ func TestRequestsBeforeSetupAreRefused(t *testing.T) {
 }
 
 func TestSetupIsAcknowledgedOnRequest(t *testing.T) {
-	s := startT(t, Options{})
+	s := startTestServer(t, Options{})
 	table := dial(t, s.GRPCAddr(), map[string]any{"abilityTable": map[string]bool{"x": true}}, true)
 	plain := dial(t, s.GRPCAddr(), map[string]any{}, true)
-	eventually.True(t, "acknowledgement", func() bool { return len(table.pushed(typeSetupAck)) == 1 })
-	if got := plain.pushed(typeSetupAck); len(got) != 0 {
+	eventually.True(t, "acknowledgement", func() bool { return len(table.pushesOfType(typeSetupAck)) == 1 })
+	if got := plain.pushesOfType(typeSetupAck); len(got) != 0 {
 		t.Errorf("a client without an ability table got %d acknowledgements, want none", len(got))
 	}
 }
@@ -45,13 +45,13 @@ func TestSetupIsAcknowledgedOnRequest(t *testing.T) {
 func TestUnknownRequest(t *testing.T) {
 	var mu sync.Mutex
 	var seen []string
-	s := startT(t, Options{Unknown: func(what string) {
+	s := startTestServer(t, Options{OnUnknownRequest: func(what string) {
 		mu.Lock()
 		defer mu.Unlock()
 		seen = append(seen, what)
 	}})
 	c := dial(t, s.GRPCAddr(), map[string]any{}, true)
-	got := c.ask("LockOperationRequest", map[string]any{"requestId": "r-1"})
+	got := c.request("LockOperationRequest", map[string]any{"requestId": "r-1"})
 	if got["type"] != typeError || got["errorCode"] != float64(codeNoHandler) || got["requestId"] != "r-1" {
 		t.Errorf("got %v, want an error with code %d and the request's id", got, codeNoHandler)
 	}
@@ -63,14 +63,14 @@ func TestUnknownRequest(t *testing.T) {
 }
 
 func TestMalformedRequests(t *testing.T) {
-	s := startT(t, Options{})
+	s := startTestServer(t, Options{})
 	c := dial(t, s.GRPCAddr(), map[string]any{}, true)
 	for typ := range requestHandlers {
 		if typ == typeHealthCheck {
 			continue
 		}
 		for _, body := range []string{``, `{`, `[]`, `"x"`, `null`, `{}`, `{"instance":7}`, `{"configListenContexts":{}}`} {
-			p, err := payload(typ, nil)
+			p, err := encodePayload(typ, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -80,22 +80,22 @@ func TestMalformedRequests(t *testing.T) {
 			}
 		}
 	}
-	if got := c.ask("HealthCheckRequest", nil); got["success"] != true {
+	if got := c.request("HealthCheckRequest", nil); got["success"] != true {
 		t.Errorf("health after malformed requests: got %v", got)
 	}
 }
 
-// TestMany connects 200 clients. Each registers an instance of the same service and watches it.
-func TestMany(t *testing.T) {
+// TestManyClients connects 200 clients. Each registers an instance of the same service and watches it.
+func TestManyClients(t *testing.T) {
 	const n = 200
-	s := startT(t, Options{PushDelay: 50 * time.Millisecond})
+	s := startTestServer(t, Options{PushDelay: 50 * time.Millisecond})
 	all := make([]*rawClient, n)
 	var wg sync.WaitGroup
 	for i := range all {
 		wg.Go(func() {
 			c := dial(t, s.GRPCAddr(), map[string]any{}, true)
 			c.watch("svc")
-			c.register("svc", host(uint64(i+1), true, 1))
+			c.register("svc", newInstance(uint64(i+1), true, 1))
 			all[i] = c
 		})
 	}
@@ -108,10 +108,10 @@ func TestMany(t *testing.T) {
 		t.Fatalf("subscribers: got %d, want %d", got, n)
 	}
 	begin := time.Now()
-	all[0].register("svc", host(1, false, 1))
+	all[0].register("svc", newInstance(1, false, 1))
 	for i, c := range all {
 		eventually.True(t, fmt.Sprintf("push to client %d", i), func() bool {
-			hosts, ok := c.sees()
+			hosts, ok := c.lastPushedHosts()
 			return ok && len(hosts) == n-1
 		})
 	}
@@ -125,9 +125,9 @@ func TestMany(t *testing.T) {
 	}
 }
 
-// TestSlowWatcher checks that a watcher which never reads does not affect others.
-func TestSlowWatcher(t *testing.T) {
-	s := startT(t, Options{})
+// TestSlowWatcherDoesNotBlockOthers checks that a watcher which never reads does not affect others.
+func TestSlowWatcherDoesNotBlockOthers(t *testing.T) {
+	s := startTestServer(t, Options{})
 	slow := dial(t, s.GRPCAddr(), map[string]any{}, false)
 	slow.watch("svc")
 	quick := dial(t, s.GRPCAddr(), map[string]any{}, true)
@@ -136,12 +136,12 @@ func TestSlowWatcher(t *testing.T) {
 	bulk := make([]model.Instance, 100)
 	for i := range 50 { // far more than a connection buffers
 		for n := range bulk {
-			bulk[n] = host(uint64(n+1), true, float64(i+1))
+			bulk[n] = newInstance(uint64(n+1), true, float64(i+1))
 			bulk[n].Metadata = map[string]string{"bulk": strings.Repeat("x", 1000)}
 		}
 		owner.registerAll("svc", bulk)
 		eventually.True(t, "push to the quick watcher", func() bool {
-			hosts, ok := quick.sees()
+			hosts, ok := quick.lastPushedHosts()
 			return ok && len(hosts) == len(bulk) && hosts[0].Weight == float64(i+1)
 		})
 	}
@@ -151,23 +151,23 @@ func TestSlowWatcher(t *testing.T) {
 }
 
 func TestSilentClientIsEjected(t *testing.T) {
-	s := startT(t, Options{IdleAfter: 100 * time.Millisecond, AnswerWithin: 100 * time.Millisecond})
+	s := startTestServer(t, Options{IdleTimeout: 100 * time.Millisecond, ProbeTimeout: 100 * time.Millisecond})
 	silent := dial(t, s.GRPCAddr(), map[string]any{}, true)
-	silent.register("svc", host(1, true, 1))
+	silent.register("svc", newInstance(1, true, 1))
 	k := NewServiceKey("", "G", "svc")
 	eventually.True(t, "ejection", func() bool { return len(s.Instances(k)) == 0 })
-	<-silent.ended
-	if len(silent.pushed("ClientDetectionRequest")) == 0 {
+	<-silent.streamEnded
+	if len(silent.pushesOfType("ClientDetectionRequest")) == 0 {
 		t.Error("the client was removed without being asked")
 	}
 }
 
 func TestAnsweringClientIsNotEjected(t *testing.T) {
-	s := startT(t, Options{IdleAfter: 50 * time.Millisecond, AnswerWithin: 30 * time.Second})
+	s := startTestServer(t, Options{IdleTimeout: 50 * time.Millisecond, ProbeTimeout: 30 * time.Second})
 	c := dial(t, s.GRPCAddr(), map[string]any{}, true)
-	c.register("svc", host(1, true, 1))
+	c.register("svc", newInstance(1, true, 1))
 	for asked := 1; asked <= 3; asked++ {
-		eventually.True(t, "detection", func() bool { return len(c.pushed("ClientDetectionRequest")) >= asked })
+		eventually.True(t, "detection", func() bool { return len(c.pushesOfType("ClientDetectionRequest")) >= asked })
 		c.send("ClientDetectionResponse", map[string]any{"resultCode": 200})
 	}
 	if got := s.Instances(NewServiceKey("", "G", "svc")); len(got) != 1 {
@@ -175,10 +175,10 @@ func TestAnsweringClientIsNotEjected(t *testing.T) {
 	}
 }
 
-func TestStreamEndIsClientEnd(t *testing.T) {
-	s := startT(t, Options{})
+func TestClosingStreamDisconnectsClient(t *testing.T) {
+	s := startTestServer(t, Options{})
 	c := dial(t, s.GRPCAddr(), map[string]any{}, true)
-	c.register("svc", host(1, true, 1))
+	c.register("svc", newInstance(1, true, 1))
 	if err := c.stream.CloseSend(); err != nil {
 		t.Fatal(err)
 	}
@@ -186,17 +186,17 @@ func TestStreamEndIsClientEnd(t *testing.T) {
 }
 
 func TestReferenceTimeGrows(t *testing.T) {
-	s := startT(t, Options{})
+	s := startTestServer(t, Options{})
 	c := dial(t, s.GRPCAddr(), map[string]any{}, true)
 	c.watch("svc")
-	c.register("svc", host(1, true, 1))
-	eventually.True(t, "first push", func() bool { lists, _ := c.shown(); return len(lists) >= 1 })
+	c.register("svc", newInstance(1, true, 1))
+	eventually.True(t, "first push", func() bool { lists, _ := c.pushedLists(); return len(lists) >= 1 })
 	for i, d := range []time.Duration{-time.Hour, 0, 2 * time.Hour, -3 * time.Hour} {
 		s.StepClock(d)
-		c.register("svc", host(1, true, float64(i+2)))
-		eventually.True(t, "push", func() bool { lists, _ := c.shown(); return len(lists) >= i+2 })
+		c.register("svc", newInstance(1, true, float64(i+2)))
+		eventually.True(t, "push", func() bool { lists, _ := c.pushedLists(); return len(lists) >= i+2 })
 	}
-	_, refs := c.shown()
+	_, refs := c.pushedLists()
 	for i := 1; i < len(refs); i++ {
 		if refs[i] <= refs[i-1] {
 			t.Errorf("reference times: got %v, want them to grow", refs)
@@ -221,7 +221,7 @@ func TestReferenceTimeGrows(t *testing.T) {
 
 func TestCloseEndsEverything(t *testing.T) {
 	before := goleak.IgnoreCurrent()
-	s, err := Start(Options{Logger: startLogger(), PushDelay: time.Hour})
+	s, err := Start(Options{Logger: newDiscardLogger(), PushDelay: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -229,13 +229,13 @@ func TestCloseEndsEverything(t *testing.T) {
 	for i := range 5 {
 		c := dial(t, s.GRPCAddr(), map[string]any{}, true)
 		c.watch("svc")
-		c.register("svc", host(uint64(i+1), true, 1)) // a push remains pending for an hour
+		c.register("svc", newInstance(uint64(i+1), true, 1)) // a push remains pending for an hour
 		clients = append(clients, c)
 	}
 	s.Stall("", time.Hour)
 	done := make(chan error)
 	go func() {
-		_, err := clients[0].tryAsk(context.Background(), "HealthCheckRequest", nil)
+		_, err := clients[0].tryRequest(context.Background(), "HealthCheckRequest", nil)
 		done <- err
 	}()
 	for range 2 {
@@ -247,7 +247,7 @@ func TestCloseEndsEverything(t *testing.T) {
 		t.Error("a stalled request outlived the server: got an answer, want an error")
 	}
 	for _, c := range clients {
-		<-c.ended
+		<-c.streamEnded
 		_ = c.conn.Close() // otherwise the client may try to connect again
 	}
 	if err := s.Restart(0); err != ErrClosed { //nolint:errorlint // the value itself is promised
@@ -257,13 +257,13 @@ func TestCloseEndsEverything(t *testing.T) {
 		_ = c.Close()
 		t.Error("the port is still open after Close")
 	}
-	leakcheck.None(t, before)
+	leakcheck.VerifyNone(t, before)
 }
 
-func TestWritesThatFailAreJournaled(t *testing.T) {
-	s := startT(t, Options{})
+func TestFailedWritesAreJournaled(t *testing.T) {
+	s := startTestServer(t, Options{})
 	c := dial(t, s.GRPCAddr(), map[string]any{}, true)
-	persistent := host(1, true, 1)
+	persistent := newInstance(1, true, 1)
 	persistent.Ephemeral = false
 	for _, step := range []struct {
 		what    string
@@ -271,11 +271,11 @@ func TestWritesThatFailAreJournaled(t *testing.T) {
 		in      model.Instance
 		applied bool
 	}{
-		{"plain", func() {}, host(1, true, 1), true},
-		{"failed", func() { s.FailNext("InstanceRequest", 1) }, host(1, true, 2), false},
+		{"plain", func() {}, newInstance(1, true, 1), true},
+		{"failed", func() { s.FailNext("InstanceRequest", 1) }, newInstance(1, true, 2), false},
 		{"handled by the test", func() {
 			s.Control("InstanceRequest", func(Request) (bool, error) { return true, nil })
-		}, host(1, true, 3), false},
+		}, newInstance(1, true, 3), false},
 		{"persistent", func() { s.Control("InstanceRequest", nil) }, persistent, false},
 	} {
 		step.arrange()

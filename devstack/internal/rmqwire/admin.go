@@ -14,21 +14,21 @@ import (
 // updateTopic creates a topic or changes its queues.
 func (b *Broker) updateTopic(_ peer, c *Command) *Command {
 	name := c.Fields["topic"]
-	if !validName(name) {
-		return failure(remoting.CodeInvalidParameter, "the topic[%s] has an illegal name", name)
+	if !isValidName(name) {
+		return errorAnswer(remoting.CodeInvalidParameter, "the topic[%s] has an illegal name", name)
 	}
-	if isSystem(name) {
-		return failure(remoting.CodeSystemError, "the topic[%s] is illegal", name)
+	if isSystemTopic(name) {
+		return errorAnswer(remoting.CodeSystemError, "the topic[%s] is illegal", name)
 	}
 	read, write, perm := int(c.Number("readQueueNums")), int(c.Number("writeQueueNums")), int(c.Number("perm"))
 	if read < 1 || write < 1 || read > 1024 || write > 1024 {
-		return failure(remoting.CodeSystemError, "topic[%s]: %d read and %d write queues", name, read, write)
+		return errorAnswer(remoting.CodeSystemError, "topic[%s]: %d read and %d write queues", name, read, write)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	t := b.setTopic(name, max(read, write), perm)
-	t.read, t.write = read, write
-	return answer(remoting.CodeSuccess)
+	t.readQueueCount, t.writeQueueCount = read, write
+	return newAnswer(remoting.CodeSuccess)
 }
 
 // deleteTopic deletes a topic with its queues and the offsets for them.
@@ -36,35 +36,35 @@ func (b *Broker) deleteTopic(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name := c.Fields["topic"]
-	if isSystem(name) {
-		return failure(remoting.CodeSystemError, "the topic[%s] is the broker's own", name)
+	if isSystemTopic(name) {
+		return errorAnswer(remoting.CodeSystemError, "the topic[%s] is a system topic", name)
 	}
 	delete(b.topics, name)
 	for _, g := range b.groups {
 		gone := func(key queueKey, _ int64) bool { return key.topic == name }
 		maps.DeleteFunc(g.offsets, gone)
-		maps.DeleteFunc(g.reset, gone)
+		maps.DeleteFunc(g.resetOffsets, gone)
 	}
-	return answer(remoting.CodeSuccess)
+	return newAnswer(remoting.CodeSuccess)
 }
 
-// checkClient returns an error for a subscription with which pulls would be refused.
-func (b *Broker) checkClient(_ peer, c *Command) *Command {
+// checkClientSubscription returns an error for a subscription with which pulls would be refused.
+func (b *Broker) checkClientSubscription(_ peer, c *Command) *Command {
 	var req struct {
 		Subscription subscription `json:"subscriptionData"`
 	}
 	if err := json.Unmarshal(c.Body, &req); err != nil {
-		return failure(remoting.CodeSystemError, "check: %v", err)
+		return errorAnswer(remoting.CodeSystemError, "check: %v", err)
 	}
 	if bad := b.checkSelector(req.Subscription.compile(), remoting.CodeSubscriptionIllegal); bad != nil {
 		return bad
 	}
-	return answer(remoting.CodeSuccess)
+	return newAnswer(remoting.CodeSuccess)
 }
 
 // getConfig returns the settings that clients may read.
 func (b *Broker) getConfig(peer, *Command) *Command {
-	a := answer(remoting.CodeSuccess)
+	a := newAnswer(remoting.CodeSuccess)
 	var levels []string
 	for _, d := range b.opts.Delays {
 		levels = append(levels, fmt.Sprintf("%ds", int(d.Round(time.Second).Seconds())))
@@ -79,9 +79,9 @@ func (b *Broker) getConfig(peer, *Command) *Command {
 func (b *Broker) runtimeInfo(peer, *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	put, earliest := strconv.Itoa(len(b.log)), b.clock.now().UnixMilli()
-	if len(b.log) > 0 {
-		earliest = b.log[0].stored
+	put, earliest := strconv.Itoa(len(b.commitLog)), b.clock.now().UnixMilli()
+	if len(b.commitLog) > 0 {
+		earliest = b.commitLog[0].storeTimestamp
 	}
 	return jsonAnswer(map[string]any{"table": map[string]string{
 		"brokerActive": "true", "brokerVersion": strconv.Itoa(remoting.Version), "brokerVersionDesc": "devstack",
@@ -95,27 +95,27 @@ func (b *Broker) runtimeInfo(peer, *Command) *Command {
 	}})
 }
 
-// noStats answers requests for rates with an error. The server measures none. A real broker gives
+// answerNoStats answers requests for rates with an error. The server measures none. A real broker gives
 // the same answer for unused items.
-func noStats(_ peer, c *Command) *Command {
-	return failure(remoting.CodeSystemError, "The stats <%s> <%s> not exist", c.Fields["statsName"], c.Fields["statsKey"])
+func answerNoStats(_ peer, c *Command) *Command {
+	return errorAnswer(remoting.CodeSystemError, "The stats <%s> <%s> not exist", c.Fields["statsName"], c.Fields["statsKey"])
 }
 
 // topicSettings contains the settings of a topic in the broker's answers.
 type topicSettings struct {
-	Attributes map[string]string `json:"attributes"`
-	Order      bool              `json:"order"`
-	Perm       int               `json:"perm"`
-	Read       int               `json:"readQueueNums"`
-	Filter     string            `json:"topicFilterType"`
-	Name       string            `json:"topicName"`
-	SysFlag    int               `json:"topicSysFlag"`
-	Write      int               `json:"writeQueueNums"`
+	Attributes      map[string]string `json:"attributes"`
+	IsOrdered       bool              `json:"order"`
+	Perm            int               `json:"perm"`
+	ReadQueueCount  int               `json:"readQueueNums"`
+	FilterType      string            `json:"topicFilterType"`
+	Name            string            `json:"topicName"`
+	SysFlag         int               `json:"topicSysFlag"`
+	WriteQueueCount int               `json:"writeQueueNums"`
 }
 
 func (t *topic) settings() topicSettings {
 	return topicSettings{
-		Attributes: map[string]string{}, Perm: t.perm, Read: t.read, Filter: "SINGLE_TAG", Name: t.name, Write: t.write,
+		Attributes: map[string]string{}, Perm: t.perm, ReadQueueCount: t.readQueueCount, FilterType: "SINGLE_TAG", Name: t.name, WriteQueueCount: t.writeQueueCount,
 	}
 }
 
@@ -124,7 +124,7 @@ func (b *Broker) getTopic(_ peer, c *Command) *Command {
 	defer b.mu.Unlock()
 	t := b.topics[c.Fields["topic"]]
 	if t == nil {
-		return failure(remoting.CodeTopicMissing, "No topic in this broker. topic: %s", c.Fields["topic"])
+		return errorAnswer(remoting.CodeTopicMissing, "No topic in this broker. topic: %s", c.Fields["topic"])
 	}
 	return jsonAnswer(t.settings())
 }

@@ -14,16 +14,16 @@ type Command = remoting.Command
 // known.
 func RequestName(code int) string { return remoting.RequestName(code) }
 
-// answer returns an empty answer with the given code.
-func answer(code int) *Command {
+// newAnswer returns an empty answer with the given code.
+func newAnswer(code int) *Command {
 	return &Command{
 		Code: code, Language: remoting.Language, Version: remoting.Version, Flag: remoting.FlagResponse, Fields: map[string]string{},
 	}
 }
 
-// failure returns an answer with an error code and a text.
-func failure(code int, format string, args ...any) *Command {
-	a := answer(code)
+// errorAnswer returns an answer with an error code and a text.
+func errorAnswer(code int, format string, args ...any) *Command {
+	a := newAnswer(code)
 	a.Remark = fmt.Sprintf(format, args...)
 	return a
 }
@@ -32,9 +32,9 @@ func failure(code int, format string, args ...any) *Command {
 func jsonAnswer(body any) *Command {
 	raw, err := json.Marshal(body)
 	if err != nil {
-		return failure(remoting.CodeSystemError, "encode the answer: %v", err)
+		return errorAnswer(remoting.CodeSystemError, "failed to encode the response: %v", err)
 	}
-	a := answer(remoting.CodeSuccess)
+	a := newAnswer(remoting.CodeSuccess)
 	a.Body = raw
 	return a
 }

@@ -10,35 +10,37 @@ import (
 // clientRequestTimeout is the maximum time for the answer of a client to a request that the broker forwards.
 const clientRequestTimeout = 10 * time.Second
 
-// runningInfo requests status information from a consumer.
-func (b *Broker) runningInfo(p peer, c *Command) *Command { return b.askMember(p, c, nil) }
+// getConsumerRunningInfo requests status information from a consumer.
+func (b *Broker) getConsumerRunningInfo(p peer, c *Command) *Command {
+	return b.forwardToMember(p, c, nil)
+}
 
 // consumeDirectly makes a consumer handle a stored message at once. Consoles use this to test a
 // consumer or to deliver a message again. The answer contains the consumer's result.
 func (b *Broker) consumeDirectly(p peer, c *Command) *Command {
-	m := b.byID(c.Fields["msgId"])
+	m := b.messageByID(c.Fields["msgId"])
 	if m == nil {
-		return failure(remoting.CodeSystemError, "no message %s", c.Fields["msgId"])
+		return errorAnswer(remoting.CodeSystemError, "no message %s", c.Fields["msgId"])
 	}
-	return b.askMember(p, c, m.append(nil))
+	return b.forwardToMember(p, c, m.appendEncoded(nil))
 }
 
-// askMember forwards a request to the group member that it names, and returns the member's answer.
-func (b *Broker) askMember(p peer, c *Command, body []byte) *Command {
+// forwardToMember forwards a request to the group member that it names, and returns the member's answer.
+func (b *Broker) forwardToMember(p peer, c *Command, body []byte) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	group, client := c.Fields["consumerGroup"], c.Fields["clientId"]
 	to := b.memberByID(group, client)
 	if to == nil {
-		return failure(remoting.CodeSystemError, "The Consumer <%s> <%s> not online", group, client)
+		return errorAnswer(remoting.CodeSystemError, "The Consumer <%s> <%s> not online", group, client)
 	}
 	fields := maps.Clone(c.Fields)
 	fields["brokerName"] = b.name
 	request := &Command{Code: c.Code, Language: remoting.Language, Version: remoting.Version, Fields: fields, Body: body}
-	forget := to.ask(request, func(a *Command) { p.reply(c, a) })
+	forget := to.request(request, func(a *Command) { p.reply(c, a) })
 	b.clock.schedule(b.clock.now().Add(clientRequestTimeout), func() {
 		if forget() {
-			p.reply(c, failure(remoting.CodeConsumeTimeout, "consumer <%s> <%s> Timeout", group, client))
+			p.reply(c, errorAnswer(remoting.CodeConsumeTimeout, "consumer <%s> <%s> Timeout", group, client))
 		}
 	})
 	return nil
@@ -46,7 +48,7 @@ func (b *Broker) askMember(p peer, c *Command, body []byte) *Command {
 
 func (b *Broker) memberByID(group, client string) peer {
 	if g := b.groups[group]; g != nil {
-		for _, p := range g.order {
+		for _, p := range g.membersInJoinOrder {
 			if g.members[p].clientID == client {
 				return p
 			}

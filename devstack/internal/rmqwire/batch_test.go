@@ -6,7 +6,7 @@ import (
 )
 
 func FuzzSplitBatch(f *testing.F) {
-	f.Add(batchOf("a", "bb"))
+	f.Add(encodeBatch("a", "bb"))
 	f.Add([]byte{0, 0, 0, 22})
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		all, err := splitBatch(raw)
@@ -23,12 +23,12 @@ func FuzzSplitBatch(f *testing.F) {
 	})
 }
 
-// batchOf returns a batch as clients encode it. Each message has its body as its tag.
-func batchOf(bodies ...string) []byte {
+// encodeBatch returns a batch as clients encode it. Each message has its body as its tag.
+func encodeBatch(bodies ...string) []byte {
 	var all []byte
 	e := binary.BigEndian
 	for _, body := range bodies {
-		props := propTags + nameEnd + body + propertyEnd
+		props := propTags + propertyNameSeparator + body + propertySeparator
 		all = e.AppendUint32(all, uint32(batchHeaderSize+len(body)+len(props)))
 		all = append(all, make([]byte, 8)...)
 		all = e.AppendUint32(all, 5)
@@ -41,7 +41,7 @@ func batchOf(bodies ...string) []byte {
 }
 
 func TestSplitBatch(t *testing.T) {
-	all, err := splitBatch(batchOf("a", "bb"))
+	all, err := splitBatch(encodeBatch("a", "bb"))
 	if err != nil || len(all) != 2 {
 		t.Fatalf("got %d messages, %v", len(all), err)
 	}
@@ -50,7 +50,7 @@ func TestSplitBatch(t *testing.T) {
 			t.Errorf("message %d: %q, flag %d, %v", i, m.body, m.flag, m.properties)
 		}
 	}
-	whole := batchOf("a", "bb")
+	whole := encodeBatch("a", "bb")
 	for n := range whole {
 		if all, err := splitBatch(whole[:n]); err == nil && len(all) != 1 {
 			t.Errorf("%d of %d bytes are %d messages", n, len(whole), len(all))
@@ -63,7 +63,7 @@ func TestProperties(t *testing.T) {
 	if got := p.encode(); got != "b\x01"+"2\x02"+"a\x01"+"3\x02" {
 		t.Errorf("got %q", got)
 	}
-	q := p.with("b", "9").without("a")
+	q := p.withProperty("b", "9").withoutProperty("a")
 	if p.get("b") != "2" || p.get("a") != "3" || q.get("b") != "9" || q.get("a") != "" {
 		t.Errorf("%v became %v", p, q)
 	}

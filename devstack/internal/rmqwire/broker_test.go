@@ -16,30 +16,30 @@ import (
 
 // fakePeer records the requests and answers that it receives.
 type fakePeer struct {
-	dead bool
+	isClosed bool
 
-	mu      sync.Mutex
-	notices int
-	replies []*Command
+	mu            sync.Mutex
+	notifications int
+	replies       []*Command
 }
 
-func (p *fakePeer) alive() bool  { return !p.dead }
-func (p *fakePeer) addr() string { return "127.0.0.1:1" }
-func (p *fakePeer) cut()         {}
+func (p *fakePeer) isAlive() bool { return !p.isClosed }
+func (p *fakePeer) addr() string  { return "127.0.0.1:1" }
+func (p *fakePeer) disconnect()   {}
 
-func (p *fakePeer) ask(*Command, func(*Command)) func() bool { return func() bool { return false } }
+func (p *fakePeer) request(*Command, func(*Command)) func() bool { return func() bool { return false } }
 
 func (p *fakePeer) send(*Command) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.notices++
+	p.notifications++
 }
 
-// noticed returns the number of received requests.
-func (p *fakePeer) noticed() int {
+// countNotifications returns the number of received requests.
+func (p *fakePeer) countNotifications() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.notices
+	return p.notifications
 }
 
 func (p *fakePeer) reply(_, a *Command) {
@@ -62,8 +62,8 @@ type testBroker struct {
 	*Broker
 }
 
-// inBubble runs a test with a broker in a synctest bubble.
-func inBubble(t *testing.T, opts Options, test func(testBroker)) {
+// withTestBroker runs a test with a broker in a synctest bubble.
+func withTestBroker(t *testing.T, opts Options, test func(testBroker)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		if opts.Delays == nil {
@@ -96,11 +96,11 @@ func (b testBroker) send(topic, body, properties string) *Command {
 	}, []byte(body))
 }
 
-func (b testBroker) beat(p peer, client, group string, topics ...string) {
+func (b testBroker) sendHeartbeat(p peer, client, group string, topics ...string) {
 	b.t.Helper()
 	var subs []subscription
 	for _, topic := range topics {
-		subs = append(subs, subscription{Topic: topic, Text: "*"})
+		subs = append(subs, subscription{Topic: topic, Expression: "*"})
 	}
 	body, err := json.Marshal(map[string]any{"clientID": client, "consumerDataSet": []any{
 		map[string]any{"groupName": group, "subscriptionDataSet": subs},
@@ -113,16 +113,16 @@ func (b testBroker) beat(p peer, client, group string, topics ...string) {
 	}
 }
 
-func (b testBroker) pullFrom(p peer, offset int64, flags int, subscription string) *Command {
+func (b testBroker) pullAtOffset(p peer, offset int64, flags int, subscription string) *Command {
 	b.t.Helper()
 	return b.call(p, remoting.ReqPullMessage, map[string]string{
 		"consumerGroup": "g", "topic": "orders", "queueId": "0", "queueOffset": strconv.FormatInt(offset, 10),
-		"maxMsgNums": "32", "sysFlag": strconv.Itoa(flags | pullSubscription), "suspendTimeoutMillis": "20000",
+		"maxMsgNums": "32", "sysFlag": strconv.Itoa(flags | pullFlagHasSubscription), "suspendTimeoutMillis": "20000",
 		"subscription": subscription, "expressionType": "TAG",
 	}, nil)
 }
 
-func (b testBroker) bodies(topic string) []string {
+func (b testBroker) messageBodies(topic string) []string {
 	var all []string
 	for _, m := range b.Messages(topic) {
 		all = append(all, string(m.Body))
@@ -130,11 +130,11 @@ func (b testBroker) bodies(topic string) []string {
 	return all
 }
 
-func TestStoredForm(t *testing.T) {
-	inBubble(t, Options{}, func(b testBroker) {
+func TestStoredMessageEncoding(t *testing.T) {
+	withTestBroker(t, Options{}, func(b testBroker) {
 		b.send("orders", "one", "a\x01"+"1\x02")
 		b.send("orders", "two", "")
-		a := b.pullFrom(&fakePeer{}, 0, 0, "*")
+		a := b.pullAtOffset(&fakePeer{}, 0, 0, "*")
 		got := primitive.DecodeMessage(a.Body)
 		if len(got) != 2 {
 			t.Fatalf("got %d messages, want 2", len(got))
@@ -152,10 +152,10 @@ func TestStoredForm(t *testing.T) {
 	})
 }
 
-func TestHeldPull(t *testing.T) {
-	inBubble(t, Options{}, func(b testBroker) {
+func TestLongPollWaitsForMessage(t *testing.T) {
+	withTestBroker(t, Options{}, func(b testBroker) {
 		p := &fakePeer{}
-		if a := b.pullFrom(p, 0, pullWaits, "yes"); a != nil {
+		if a := b.pullAtOffset(p, 0, pullFlagSuspend, "yes"); a != nil {
 			t.Fatalf("answered %d at once", a.Code)
 		}
 		b.send("orders", "x", "TAGS\x01no\x02")
@@ -173,13 +173,13 @@ func TestHeldPull(t *testing.T) {
 	})
 }
 
-func TestHeldPullEnds(t *testing.T) {
-	inBubble(t, Options{}, func(b testBroker) {
+func TestLongPollEnds(t *testing.T) {
+	withTestBroker(t, Options{}, func(b testBroker) {
 		p, gone := &fakePeer{}, &fakePeer{}
-		b.pullFrom(p, 0, pullWaits, "yes")
-		b.pullFrom(gone, 0, pullWaits, "yes")
-		gone.dead = true
-		b.leave(gone)
+		b.pullAtOffset(p, 0, pullFlagSuspend, "yes")
+		b.pullAtOffset(gone, 0, pullFlagSuspend, "yes")
+		gone.isClosed = true
+		b.removePeer(gone)
 		b.send("orders", "x", "TAGS\x01no\x02")
 		time.Sleep(20*time.Second - time.Millisecond)
 		if len(p.answers()) != 0 {
@@ -197,7 +197,7 @@ func TestHeldPullEnds(t *testing.T) {
 }
 
 func TestPullLimits(t *testing.T) {
-	inBubble(t, Options{}, func(b testBroker) {
+	withTestBroker(t, Options{}, func(b testBroker) {
 		for i := range 900 {
 			b.send("orders", strconv.Itoa(i), "TAGS\x01t"+strconv.Itoa(i%2)+"\x02")
 		}
@@ -207,39 +207,39 @@ func TestPullLimits(t *testing.T) {
 			next string
 			code int
 		}{
-			{"*", pullMessages, "32", remoting.CodeSuccess},
-			{"t1", pullMessages, "64", remoting.CodeSuccess},
+			{"*", maxPullMessages, "32", remoting.CodeSuccess},
+			{"t1", maxPullMessages, "64", remoting.CodeSuccess},
 			{"none", 0, "800", remoting.CodePullRetry},
 		}
 		for _, tt := range tests {
-			a := b.pullFrom(&fakePeer{}, 0, 0, tt.sub)
+			a := b.pullAtOffset(&fakePeer{}, 0, 0, tt.sub)
 			if n := len(primitive.DecodeMessage(a.Body)); n != tt.n || a.Fields["nextBeginOffset"] != tt.next || a.Code != tt.code {
 				t.Errorf("%s: %d messages, next %s, code %d; want %+v", tt.sub, n, a.Fields["nextBeginOffset"], a.Code, tt)
 			}
 		}
 		b.Trim("orders", 100)
-		if a := b.pullFrom(&fakePeer{}, 5, 0, "*"); a.Code != remoting.CodePullOffsetMoved || a.Fields["nextBeginOffset"] != "800" {
+		if a := b.pullAtOffset(&fakePeer{}, 5, 0, "*"); a.Code != remoting.CodePullOffsetMoved || a.Fields["nextBeginOffset"] != "800" {
 			t.Errorf("a pull of what is trimmed: code %d, next %s; want %d and 800", a.Code, a.Fields["nextBeginOffset"], remoting.CodePullOffsetMoved)
 		}
-		if a := b.pullFrom(&fakePeer{}, 899, 0, "*"); a.Code != remoting.CodeSuccess {
+		if a := b.pullAtOffset(&fakePeer{}, 899, 0, "*"); a.Code != remoting.CodeSuccess {
 			t.Errorf("a pull of the last: code %d", a.Code)
 		}
 	})
 }
 
 func TestPullOfLargeMessages(t *testing.T) {
-	inBubble(t, Options{}, func(b testBroker) {
-		big := string(make([]byte, pullBytes))
+	withTestBroker(t, Options{}, func(b testBroker) {
+		big := string(make([]byte, maxPullBytes))
 		b.send("orders", big, "")
 		b.send("orders", big, "")
-		if a := b.pullFrom(&fakePeer{}, 0, 0, "*"); a.Fields["nextBeginOffset"] != "1" {
+		if a := b.pullAtOffset(&fakePeer{}, 0, 0, "*"); a.Fields["nextBeginOffset"] != "1" {
 			t.Errorf("next %s, want one message at a time", a.Fields["nextBeginOffset"])
 		}
 	})
 }
 
 func TestDelayLevels(t *testing.T) {
-	inBubble(t, Options{}, func(b testBroker) {
+	withTestBroker(t, Options{}, func(b testBroker) {
 		for _, level := range []string{"2", "1", "9", "0", "-3"} {
 			b.send("orders", "level "+level, "DELAY\x01"+level+"\x02")
 		}
@@ -257,7 +257,7 @@ func TestDelayLevels(t *testing.T) {
 		for _, step := range steps {
 			time.Sleep(step.sleep)
 			synctest.Wait()
-			if got := b.bodies("orders"); !slices.Equal(got, step.want) {
+			if got := b.messageBodies("orders"); !slices.Equal(got, step.want) {
 				t.Errorf("after another %v: %q, want %q", step.sleep, got, step.want)
 			}
 		}
@@ -265,11 +265,11 @@ func TestDelayLevels(t *testing.T) {
 }
 
 func TestStepClock(t *testing.T) {
-	inBubble(t, Options{}, func(b testBroker) {
+	withTestBroker(t, Options{}, func(b testBroker) {
 		b.send("orders", "later", "DELAY\x01"+"4\x02")
 		b.StepClock(30 * time.Second)
 		synctest.Wait()
-		if got := b.bodies("orders"); len(got) != 1 {
+		if got := b.messageBodies("orders"); len(got) != 1 {
 			t.Errorf("the step has delivered %q", got)
 		}
 		if got, want := b.Messages("orders")[0].Stored, time.Now().Add(30*time.Second).UnixMilli(); got != want {
@@ -278,8 +278,8 @@ func TestStepClock(t *testing.T) {
 	})
 }
 
-func TestSendBack(t *testing.T) {
-	inBubble(t, Options{}, func(b testBroker) {
+func TestSendBackSchedulesRetry(t *testing.T) {
+	withTestBroker(t, Options{}, func(b testBroker) {
 		b.send("orders", "again", "colour\x01"+"blue\x02")
 		back := func(m Message, level int) {
 			t.Helper()
@@ -321,8 +321,8 @@ func TestSendBack(t *testing.T) {
 	})
 }
 
-func TestNewTopicByFirstMessage(t *testing.T) {
-	inBubble(t, Options{}, func(b testBroker) {
+func TestFirstMessageCreatesTopic(t *testing.T) {
+	withTestBroker(t, Options{}, func(b testBroker) {
 		if a := b.send("fresh", "x", ""); a.Code != remoting.CodeSuccess {
 			t.Fatalf("%d %s", a.Code, a.Remark)
 		}

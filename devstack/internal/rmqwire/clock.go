@@ -12,11 +12,11 @@ import (
 // clock is the server's own clock: the machine's clock plus an offset that tests can change. Its
 // agenda contains functions to call at a later time. A change of the offset also affects them.
 type clock struct {
-	mu     sync.Mutex
-	offset time.Duration
-	due    taskHeap
-	serial uint64
-	wake   wake.Signal // signals that the agenda or the offset has changed
+	mu           sync.Mutex
+	offset       time.Duration
+	tasks        taskHeap
+	lastSequence uint64
+	wake         wake.Signal // signals that the agenda or the offset has changed
 }
 
 func newClock() *clock { return &clock{wake: wake.NewSignal()} }
@@ -27,7 +27,7 @@ func (c *clock) now() time.Time {
 	return time.Now().Add(c.offset)
 }
 
-func (c *clock) step(d time.Duration) {
+func (c *clock) advance(d time.Duration) {
 	c.mu.Lock()
 	c.offset += d
 	c.mu.Unlock()
@@ -38,8 +38,8 @@ func (c *clock) step(d time.Duration) {
 // in which they were scheduled.
 func (c *clock) schedule(t time.Time, do func()) {
 	c.mu.Lock()
-	c.serial++
-	heap.Push(&c.due, scheduledTask{t, c.serial, do})
+	c.lastSequence++
+	heap.Push(&c.tasks, scheduledTask{t, c.lastSequence, do})
 	c.mu.Unlock()
 	c.wake.Notify()
 }
@@ -49,7 +49,7 @@ func (c *clock) run(ctx context.Context) {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	for {
-		do, wait := c.next()
+		do, wait := c.popDueTask()
 		if do != nil {
 			do()
 			continue
@@ -64,24 +64,24 @@ func (c *clock) run(ctx context.Context) {
 	}
 }
 
-// next removes and returns the first function of the agenda if it is due. Otherwise it returns the
+// popDueTask removes and returns the first function of the agenda if it is due. Otherwise it returns the
 // time to wait.
-func (c *clock) next() (do func(), wait time.Duration) {
+func (c *clock) popDueTask() (do func(), wait time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.due) == 0 {
+	if len(c.tasks) == 0 {
 		return nil, time.Hour
 	}
-	if wait := c.due[0].at.Sub(time.Now().Add(c.offset)); wait > 0 {
+	if wait := c.tasks[0].dueAt.Sub(time.Now().Add(c.offset)); wait > 0 {
 		return nil, wait
 	}
-	return heap.Pop(&c.due).(scheduledTask).do, 0
+	return heap.Pop(&c.tasks).(scheduledTask).run, 0
 }
 
 type scheduledTask struct {
-	at     time.Time
-	serial uint64
-	do     func()
+	dueAt    time.Time
+	sequence uint64
+	run      func()
 }
 
 // taskHeap implements [heap.Interface].
@@ -89,10 +89,10 @@ type taskHeap []scheduledTask
 
 func (a taskHeap) Len() int { return len(a) }
 func (a taskHeap) Less(i, j int) bool {
-	if a[i].at.Equal(a[j].at) {
-		return a[i].serial < a[j].serial
+	if a[i].dueAt.Equal(a[j].dueAt) {
+		return a[i].sequence < a[j].sequence
 	}
-	return a[i].at.Before(a[j].at)
+	return a[i].dueAt.Before(a[j].dueAt)
 }
 func (a taskHeap) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
 func (a *taskHeap) Push(x any)   { *a = append(*a, x.(scheduledTask)) }

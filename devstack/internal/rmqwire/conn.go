@@ -16,48 +16,48 @@ import (
 // writeTimeout is the time after which a connection is closed if the client does not read.
 const writeTimeout = 30 * time.Second
 
-// tlsHandshake is the first byte of a TLS connection. A frame begins with 0, because its length is
+// tlsHandshakeByte is the first byte of a TLS connection. A frame begins with 0, because its length is
 // below 16 MB.
-const tlsHandshake = 0x16
+const tlsHandshakeByte = 0x16
 
 // peer is the client's end of a connection, as handlers see it.
 type peer interface {
 	// send queues a request of the broker. It never blocks, and it does not report whether the
 	// client is still connected.
 	send(c *Command)
-	// ask queues a request that expects an answer, and passes the answer to answered. The request
+	// request queues a request that expects an answer, and passes the answer to answered. The request
 	// ends without an answer if the connection ends or if the caller calls forget. forget reports
 	// whether the request was still pending.
-	ask(c *Command, answered func(*Command)) (forget func() bool)
+	request(c *Command, answered func(*Command)) (forget func() bool)
 	// reply queues the answer to a request, in the same way as send.
 	reply(request, answer *Command)
-	// alive reports whether the connection is open.
-	alive() bool
+	// isAlive reports whether the connection is open.
+	isAlive() bool
 	// addr returns the client's address.
 	addr() string
-	// cut closes the connection.
-	cut()
+	// disconnect closes the connection.
+	disconnect()
 }
 
 // listener accepts connections for one set of handlers. It can refuse connections while it keeps
 // its port.
 type listener struct {
-	s        *Server
+	server   *Server
 	broker   *Broker // nil for the name server
 	socket   net.Listener
 	handlers map[int]handler
 
-	mu      sync.Mutex
-	refused bool
-	closed  bool
-	conns   map[*conn]struct{}
+	mu           sync.Mutex
+	refusesConns bool
+	closed       bool
+	conns        map[*conn]struct{}
 }
 
 func newListener(s *Server, socket net.Listener, b *Broker, handlers map[int]handler) *listener {
 	if s.opts.TLS != nil {
 		socket = tls.NewListener(socket, s.opts.TLS)
 	}
-	return &listener{s: s, broker: b, socket: socket, handlers: handlers, conns: map[*conn]struct{}{}}
+	return &listener{server: s, broker: b, socket: socket, handlers: handlers, conns: map[*conn]struct{}{}}
 }
 
 func (l *listener) serve() {
@@ -67,42 +67,42 @@ func (l *listener) serve() {
 			return
 		}
 		if err != nil {
-			l.s.opts.Logger.Error("the development RocketMQ cannot accept", "error", err)
+			l.server.opts.Logger.Error("the development RocketMQ failed to accept a connection", "error", err)
 			return
 		}
-		c := &conn{listener: l, socket: socket, wake: wake.NewSignal(), gone: make(chan struct{})}
-		if !l.admit(c) {
-			c.cut()
+		c := &conn{listener: l, socket: socket, wake: wake.NewSignal(), closed: make(chan struct{})}
+		if !l.trackConn(c) {
+			c.disconnect()
 		}
 	}
 }
 
-func (l *listener) admit(c *conn) bool {
+func (l *listener) trackConn(c *conn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.refused || l.closed {
+	if l.refusesConns || l.closed {
 		return false
 	}
 	l.conns[c] = struct{}{}
-	l.s.running.Go(c.read)
-	l.s.running.Go(c.write)
+	l.server.goroutines.Go(c.readLoop)
+	l.server.goroutines.Go(c.writeLoop)
 	return true
 }
 
-func (l *listener) refuse(on bool) {
+func (l *listener) setRefusing(on bool) {
 	l.mu.Lock()
-	l.refused = on
+	l.refusesConns = on
 	l.mu.Unlock()
 	if on {
-		l.cut(func(*conn) bool { return true })
+		l.disconnectMatching(func(*conn) bool { return true })
 	}
 }
 
-// refusing reports whether connections are refused.
-func (l *listener) refusing() bool {
+// isRefusing reports whether connections are refused.
+func (l *listener) isRefusing() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.refused
+	return l.refusesConns
 }
 
 func (l *listener) close() {
@@ -110,21 +110,21 @@ func (l *listener) close() {
 	l.closed = true
 	l.mu.Unlock()
 	_ = l.socket.Close()
-	l.cut(func(*conn) bool { return true })
+	l.disconnectMatching(func(*conn) bool { return true })
 }
 
-// cut resets the connections for which match returns true, and returns their number.
-func (l *listener) cut(match func(*conn) bool) (n int) {
-	for _, c := range l.open() {
+// disconnectMatching resets the connections for which match returns true, and returns their number.
+func (l *listener) disconnectMatching(match func(*conn) bool) (n int) {
+	for _, c := range l.openConns() {
 		if match(c) {
-			c.cut()
+			c.disconnect()
 			n++
 		}
 	}
 	return n
 }
 
-func (l *listener) open() []*conn {
+func (l *listener) openConns() []*conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := make([]*conn, 0, len(l.conns))
@@ -141,19 +141,19 @@ type conn struct {
 	socket   net.Conn
 
 	mu              sync.Mutex
-	queue           []*Command
+	sendQueue       []*Command
 	pendingRequests map[int32]func(*Command) // requests that the client has not answered yet
-	opaque          int32
+	lastRequestID   int32
 	wake            wake.Signal // signals that the queue has changed
-	once            sync.Once
-	gone            chan struct{} // closed by cut
+	closeOnce       sync.Once
+	closed          chan struct{} // closed by cut
 }
 
 func (c *conn) addr() string { return c.socket.RemoteAddr().String() }
 
-func (c *conn) alive() bool {
+func (c *conn) isAlive() bool {
 	select {
-	case <-c.gone:
+	case <-c.closed:
 		return false
 	default:
 		return true
@@ -162,69 +162,69 @@ func (c *conn) alive() bool {
 
 func (c *conn) send(cmd *Command) {
 	c.mu.Lock()
-	c.queue = append(c.queue, cmd)
+	c.sendQueue = append(c.sendQueue, cmd)
 	c.mu.Unlock()
 	c.wake.Notify()
 }
 
-// cut resets the connection, as for a killed process, and removes the client's data from the
+// disconnect resets the connection, as for a killed process, and removes the client's data from the
 // broker.
-func (c *conn) cut() { c.end(true) }
+func (c *conn) disconnect() { c.close(true) }
 
-func (c *conn) end(reset bool) {
-	c.once.Do(func() {
+func (c *conn) close(reset bool) {
+	c.closeOnce.Do(func() {
 		if tcp, ok := c.socket.(*net.TCPConn); ok && reset {
 			_ = tcp.SetLinger(0)
 		}
-		close(c.gone)
+		close(c.closed)
 		_ = c.socket.Close()
 		c.listener.mu.Lock()
 		delete(c.listener.conns, c)
 		c.listener.mu.Unlock()
 		if b := c.listener.broker; b != nil {
-			b.leave(c)
+			b.removePeer(c)
 		}
 	})
 }
 
-func (c *conn) read() {
-	defer c.end(false)
+func (c *conn) readLoop() {
+	defer c.close(false)
 	r := bufio.NewReader(c.socket)
-	if first, err := r.Peek(1); err == nil && first[0] == tlsHandshake {
-		c.listener.s.opts.Logger.Warn("the development RocketMQ has no TLS, which a client wants", "client", c.addr())
+	if first, err := r.Peek(1); err == nil && first[0] == tlsHandshakeByte {
+		c.listener.server.opts.Logger.Warn("a client uses TLS, which the development RocketMQ does not support", "client", c.addr())
 		return
 	}
 	for {
 		cmd, err := remoting.ReadCommand(r)
 		if err != nil {
 			if errors.Is(err, remoting.ErrFrame) && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, net.ErrClosed) {
-				c.listener.s.opts.Logger.Warn("the development RocketMQ cannot read a client", "client", c.addr(), "error", err)
+				c.listener.server.opts.Logger.Warn("the development RocketMQ failed to read a request", "client", c.addr(), "error", err)
 			}
 			return
 		}
 		if !cmd.IsResponse() {
-			c.listener.s.dispatch(c, cmd)
-		} else if answered := c.take(cmd.Opaque); answered != nil {
+			c.listener.server.dispatch(c, cmd)
+		} else if answered := c.takeAnswerCallback(cmd.Opaque); answered != nil {
 			answered(cmd)
 		}
 	}
 }
 
-func (c *conn) write() {
-	defer c.end(false)
+func (c *conn) writeLoop() {
+	defer c.close(false)
 	w := bufio.NewWriter(c.socket)
 	for {
 		select {
 		case <-c.wake:
-		case <-c.gone:
+		case <-c.closed:
 			return
 		}
 		_ = c.socket.SetWriteDeadline(time.Now().Add(writeTimeout))
-		for _, cmd := range c.outbound() {
-			cmd.Binary = c.listener.s.opts.BinaryHeaders
+		for _, cmd := range c.takeSendQueue() {
+			cmd.Binary = c.listener.server.opts.BinaryHeaders
 			frame, err := cmd.Encode()
 			if err != nil {
-				c.listener.s.opts.Logger.Error("the development RocketMQ cannot answer", "client", c.addr(), "error", err)
+				c.listener.server.opts.Logger.Error("the development RocketMQ failed to send a response", "client", c.addr(), "error", err)
 				continue
 			}
 			if _, err := w.Write(frame); err != nil {
@@ -237,21 +237,21 @@ func (c *conn) write() {
 	}
 }
 
-func (c *conn) ask(cmd *Command, answered func(*Command)) (forget func() bool) {
+func (c *conn) request(cmd *Command, answered func(*Command)) (forget func() bool) {
 	c.mu.Lock()
-	c.opaque++
-	cmd.Opaque = c.opaque
+	c.lastRequestID++
+	cmd.Opaque = c.lastRequestID
 	if c.pendingRequests == nil {
 		c.pendingRequests = map[int32]func(*Command){}
 	}
 	c.pendingRequests[cmd.Opaque] = answered
 	c.mu.Unlock()
 	c.send(cmd)
-	return func() bool { return c.take(cmd.Opaque) != nil }
+	return func() bool { return c.takeAnswerCallback(cmd.Opaque) != nil }
 }
 
-// take removes and returns the function that waits for the answer to a request.
-func (c *conn) take(opaque int32) func(*Command) {
+// takeAnswerCallback removes and returns the function that waits for the answer to a request.
+func (c *conn) takeAnswerCallback(opaque int32) func(*Command) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	answered := c.pendingRequests[opaque]
@@ -259,10 +259,10 @@ func (c *conn) take(opaque int32) func(*Command) {
 	return answered
 }
 
-func (c *conn) outbound() []*Command {
+func (c *conn) takeSendQueue() []*Command {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	queue := c.queue
-	c.queue = nil
+	queue := c.sendQueue
+	c.sendQueue = nil
 	return queue
 }

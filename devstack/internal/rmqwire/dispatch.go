@@ -11,7 +11,7 @@ func (s *Server) dispatch(c *conn, cmd *Command) {
 	a, cut := s.faults.intercept(cmd, c.describe)
 	switch {
 	case cut:
-		c.cut()
+		c.disconnect()
 		return
 	case a != nil:
 		c.reply(cmd, a)
@@ -20,11 +20,11 @@ func (s *Server) dispatch(c *conn, cmd *Command) {
 	h := c.listener.handlers[cmd.Code]
 	if h == nil {
 		what := RequestName(cmd.Code)
-		s.opts.Logger.Warn("the development RocketMQ has no such request", "code", what)
+		s.opts.Logger.Warn("the development RocketMQ does not support this request type", "code", what)
 		if s.opts.Unknown != nil {
 			s.opts.Unknown(what)
 		}
-		c.reply(cmd, failure(remoting.CodeNotSupported, "request type %s is not supported by the development broker", what))
+		c.reply(cmd, errorAnswer(remoting.CodeNotSupported, "request type %s is not supported by the development broker", what))
 		return
 	}
 	if a := h(c, cmd); a != nil {
@@ -35,7 +35,7 @@ func (s *Server) dispatch(c *conn, cmd *Command) {
 // describe returns the description of the connection.
 func (c *conn) describe() Conn {
 	if b := c.listener.broker; b != nil {
-		return b.describe(c)
+		return b.describeConn(c)
 	}
 	return Conn{Addr: c.addr()}
 }
@@ -46,23 +46,23 @@ func (c *conn) reply(request, a *Command) {
 		return
 	}
 	a.Opaque = request.Opaque
-	s := c.listener.s
-	switch s.faults.answerFaultFor(request.Code) {
+	s := c.listener.server
+	switch s.faults.nextAnswerFault(request.Code) {
 	case loseAnswer:
 	case closeInsteadOfAnswer:
-		s.running.Go(c.cut) // in a goroutine: the caller may hold the broker's lock, which cut needs
+		s.goroutines.Go(c.disconnect) // in a goroutine: the caller may hold the broker's lock, which cut needs
 	case answerLate:
-		s.running.Go(func() { s.respondLate(c, request.Code, a) })
+		s.goroutines.Go(func() { s.sendDelayedAnswer(c, request.Code, a) })
 	default:
 		c.send(a)
 	}
 }
 
-// respondLate sends an answer after its delay, or when the test ends the delay.
-func (s *Server) respondLate(c *conn, code int, a *Command) {
+// sendDelayedAnswer sends an answer after its delay, or when the test ends the delay.
+func (s *Server) sendDelayedAnswer(c *conn, code int, a *Command) {
 	begin := time.Now()
 	for {
-		d, changed := s.faults.stallFor(code)
+		d, changed := s.faults.answerDelay(code)
 		rest := d - time.Since(begin)
 		if rest <= 0 {
 			c.send(a)
@@ -72,7 +72,7 @@ func (s *Server) respondLate(c *conn, code int, a *Command) {
 		select {
 		case <-timer.C:
 		case <-changed:
-		case <-c.gone:
+		case <-c.closed:
 			timer.Stop()
 			return
 		}

@@ -45,84 +45,84 @@ const (
 	answerLate
 )
 
-// anyCode stands for all request codes.
-const anyCode = 0
+// anyRequestCode stands for all request codes.
+const anyRequestCode = 0
 
 // faults contains the faults that a test has requested, by request code.
 type faults struct {
-	mu       sync.Mutex
-	refuse   map[int]*refusal
-	lose     map[int]int
-	cut      map[int]int
-	stall    map[int]time.Duration
-	changed  chan struct{} // closed when a stall changes, to wake waiting answers
-	controls map[int]func(Request) Verdict
-	hidden   map[string]bool // hidden groups
-	notices  int             // number of notifications to drop; negative: all
+	mu                  sync.Mutex
+	refusals            map[int]*refusal
+	answersToLose       map[int]int
+	disconnectsOnAnswer map[int]int
+	answerDelays        map[int]time.Duration
+	delayChanged        chan struct{} // closed when a stall changes, to wake waiting answers
+	controlFuncs        map[int]func(Request) Verdict
+	hiddenGroups        map[string]bool // hidden groups
+	notificationsToDrop int             // number of notifications to drop; negative: all
 }
 
 type refusal struct {
-	left int // number of requests to refuse; negative: all
-	code int
+	remainingRequests int // number of requests to refuse; negative: all
+	answerCode        int
 }
 
 func newFaults() *faults {
 	return &faults{
-		refuse: map[int]*refusal{}, lose: map[int]int{}, cut: map[int]int{}, stall: map[int]time.Duration{},
-		changed: make(chan struct{}), controls: map[int]func(Request) Verdict{}, hidden: map[string]bool{},
+		refusals: map[int]*refusal{}, answersToLose: map[int]int{}, disconnectsOnAnswer: map[int]int{}, answerDelays: map[int]time.Duration{},
+		delayChanged: make(chan struct{}), controlFuncs: map[int]func(Request) Verdict{}, hiddenGroups: map[string]bool{},
 	}
 }
 
 // intercept returns the answer if a fault replaces the handler. cut reports whether to close the
 // connection instead.
 func (f *faults) intercept(c *Command, from func() Conn) (a *Command, cut bool) {
-	if control := f.control(c.Code); control != nil {
+	if control := f.controlFunc(c.Code); control != nil {
 		v := control(Request{Code: c.Code, Conn: from(), Fields: maps.Clone(c.Fields), Body: c.Body})
 		if v.Cut {
 			return nil, true
 		}
 		if v.Refuse {
-			return failure(v.Code, "%s", v.Remark), false
+			return errorAnswer(v.Code, "%s", v.Remark), false
 		}
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for _, code := range []int{c.Code, anyCode} {
-		if x := f.refuse[code]; x != nil && x.left != 0 {
-			x.left = max(x.left-1, -1)
-			return failure(x.code, "refused for a test"), false
+	for _, code := range []int{c.Code, anyRequestCode} {
+		if x := f.refusals[code]; x != nil && x.remainingRequests != 0 {
+			x.remainingRequests = max(x.remainingRequests-1, -1)
+			return errorAnswer(x.answerCode, "failure injected by the test"), false
 		}
 	}
 	return nil, false
 }
 
-func (f *faults) control(code int) func(Request) Verdict {
+func (f *faults) controlFunc(code int) func(Request) Verdict {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if fn := f.controls[code]; fn != nil {
+	if fn := f.controlFuncs[code]; fn != nil {
 		return fn
 	}
-	return f.controls[anyCode]
+	return f.controlFuncs[anyRequestCode]
 }
 
-// answerFaultFor returns the fault for an answer and updates its counter.
-func (f *faults) answerFaultFor(code int) answerFault {
+// nextAnswerFault returns the fault for an answer and updates its counter.
+func (f *faults) nextAnswerFault(code int) answerFault {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
-	case consumeFault(f.lose, code) || consumeFault(f.lose, anyCode):
+	case decrementFaultCount(f.answersToLose, code) || decrementFaultCount(f.answersToLose, anyRequestCode):
 		return loseAnswer
-	case consumeFault(f.cut, code) || consumeFault(f.cut, anyCode):
+	case decrementFaultCount(f.disconnectsOnAnswer, code) || decrementFaultCount(f.disconnectsOnAnswer, anyRequestCode):
 		return closeInsteadOfAnswer
-	case max(f.stall[code], f.stall[anyCode]) > 0:
+	case max(f.answerDelays[code], f.answerDelays[anyRequestCode]) > 0:
 		return answerLate
 	}
 	return answerNow
 }
 
-// consumeFault decrements a positive counter and reports whether the fault applies. A negative counter
+// decrementFaultCount decrements a positive counter and reports whether the fault applies. A negative counter
 // applies without limit.
-func consumeFault(counts map[int]int, code int) bool {
+func decrementFaultCount(counts map[int]int, code int) bool {
 	n := counts[code]
 	if n > 0 {
 		counts[code]--
@@ -130,27 +130,27 @@ func consumeFault(counts map[int]int, code int) bool {
 	return n != 0
 }
 
-func (f *faults) stallFor(code int) (d time.Duration, changed <-chan struct{}) {
+func (f *faults) answerDelay(code int) (d time.Duration, changed <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return max(f.stall[code], f.stall[anyCode]), f.changed
+	return max(f.answerDelays[code], f.answerDelays[anyRequestCode]), f.delayChanged
 }
 
-func (f *faults) isHidden(group string) bool {
+func (f *faults) isGroupHidden(group string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.hidden[group]
+	return f.hiddenGroups[group]
 }
 
-// loseNotice reports whether to drop the current notification.
-func (f *faults) loseNotice() bool {
+// shouldDropNotification reports whether to drop the current notification.
+func (f *faults) shouldDropNotification() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.notices > 0 {
-		f.notices--
+	if f.notificationsToDrop > 0 {
+		f.notificationsToDrop--
 		return true
 	}
-	return f.notices < 0
+	return f.notificationsToDrop < 0
 }
 
 // RefuseRequests answers the next n requests with the given code (0: any) with an error code and
@@ -158,18 +158,18 @@ func (f *faults) loseNotice() bool {
 func (s *Server) RefuseRequests(code, n, answerCode int) {
 	s.faults.mu.Lock()
 	defer s.faults.mu.Unlock()
-	s.faults.refuse[code] = &refusal{n, answerCode}
+	s.faults.refusals[code] = &refusal{n, answerCode}
 }
 
 // LoseAnswers applies the next n requests with the given code (0: any) but does not answer them. A
 // negative n applies until the next call with n = 0.
-func (s *Server) LoseAnswers(code, n int) { s.faults.set(s.faults.lose, code, n) }
+func (s *Server) LoseAnswers(code, n int) { s.faults.setCount(s.faults.answersToLose, code, n) }
 
 // CutOnAnswer applies the next n requests with the given code (0: any) and closes the connection
 // instead of answering.
-func (s *Server) CutOnAnswer(code, n int) { s.faults.set(s.faults.cut, code, n) }
+func (s *Server) CutOnAnswer(code, n int) { s.faults.setCount(s.faults.disconnectsOnAnswer, code, n) }
 
-func (f *faults) set(counts map[int]int, code, n int) {
+func (f *faults) setCount(counts map[int]int, code, n int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	counts[code] = n
@@ -181,9 +181,9 @@ func (s *Server) Stall(code int, d time.Duration) {
 	f := s.faults
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.stall[code] = d
-	close(f.changed)
-	f.changed = make(chan struct{})
+	f.answerDelays[code] = d
+	close(f.delayChanged)
+	f.delayChanged = make(chan struct{})
 }
 
 // Control sets a function that the server calls before it handles a request with the given code. 0
@@ -192,18 +192,18 @@ func (s *Server) Stall(code int, d time.Duration) {
 func (s *Server) Control(code int, fn func(Request) Verdict) {
 	s.faults.mu.Lock()
 	defer s.faults.mu.Unlock()
-	s.faults.controls[code] = fn
+	s.faults.controlFuncs[code] = fn
 }
 
 // HideGroup makes the brokers behave as if a group had never been created and could not be created,
 // while on is true. Heartbeats for it are ignored, pulls are refused, and its members are removed.
 func (s *Server) HideGroup(group string, on bool) {
 	s.faults.mu.Lock()
-	s.faults.hidden[group] = on
+	s.faults.hiddenGroups[group] = on
 	s.faults.mu.Unlock()
 	if on {
 		for _, b := range s.brokers {
-			b.dropGroup(group)
+			b.removeAllMembers(group)
 		}
 	}
 }
@@ -213,5 +213,5 @@ func (s *Server) HideGroup(group string, on bool) {
 func (s *Server) LoseNotices(n int) {
 	s.faults.mu.Lock()
 	defer s.faults.mu.Unlock()
-	s.faults.notices = n
+	s.faults.notificationsToDrop = n
 }

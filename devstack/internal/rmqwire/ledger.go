@@ -34,12 +34,12 @@ type Member struct {
 func (b *Broker) Name() string { return b.name }
 
 // Addr returns the broker's address as host:port.
-func (b *Broker) Addr() string { return b.host }
+func (b *Broker) Addr() string { return b.addr }
 
 func newMessage(m *message) Message {
 	return Message{
 		Queue: Queue{m.topic, m.queue}, Offset: m.queueOffset, ID: m.id(), Body: slices.Clone(m.body),
-		Properties: m.properties.toMap(), Reconsumed: int(m.reconsumed), Born: m.born, Stored: m.stored,
+		Properties: m.properties.toMap(), Reconsumed: int(m.reconsumeCount), Born: m.bornTimestamp, Stored: m.storeTimestamp,
 	}
 }
 
@@ -64,7 +64,7 @@ func (b *Broker) Messages(topic string) []Message {
 func (b *Broker) Topics() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(b.topics)), isSystem)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(b.topics)), isSystemTopic)
 }
 
 // Groups returns the names of all consumer groups, sorted.
@@ -97,7 +97,7 @@ func (b *Broker) MaxOffsets(topic string) map[Queue]int64 {
 	all := map[Queue]int64{}
 	if t := b.topics[topic]; t != nil {
 		for i, q := range t.queues {
-			all[Queue{topic, i}] = q.end()
+			all[Queue{topic, i}] = q.endOffset()
 		}
 	}
 	return all
@@ -109,7 +109,7 @@ func (b *Broker) Members(group string) []Member {
 	defer b.mu.Unlock()
 	var all []Member
 	if g := b.groups[group]; g != nil {
-		for _, p := range g.order {
+		for _, p := range g.membersInJoinOrder {
 			all = append(all, Member{g.members[p].clientID, p.addr()})
 		}
 	}
@@ -123,7 +123,7 @@ func (b *Broker) Locks(group string) map[Queue]string {
 	all := map[Queue]string{}
 	now := b.clock.now()
 	for key, l := range b.locks {
-		if key.group == group && now.Sub(l.last) <= lockLifetime {
+		if key.group == group && now.Sub(l.renewedAt) <= lockLifetime {
 			all[Queue{key.queue.topic, key.queue.queue}] = l.clientID
 		}
 	}
@@ -141,7 +141,7 @@ func (b *Broker) CreateTopic(name string, queues int) {
 func (b *Broker) CreateGroup(name string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.setGroup(name)
+	b.ensureGroup(name)
 }
 
 // Trim removes the messages of a topic except for the newest keep ones of each queue, as a broker
@@ -151,16 +151,16 @@ func (b *Broker) Trim(topic string, keep int) {
 	defer b.mu.Unlock()
 	if t := b.topics[topic]; t != nil {
 		for _, q := range t.queues {
-			q.trim(q.end() - int64(keep))
+			q.trim(q.endOffset() - int64(keep))
 		}
 	}
 }
 
-// describe returns the description of a connection.
-func (b *Broker) describe(p peer) Conn {
+// describeConn returns the description of a connection.
+func (b *Broker) describeConn(p peer) Conn {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	c := Conn{Broker: b.name, Addr: p.addr(), ClientID: b.clients[p]}
+	c := Conn{Broker: b.name, Addr: p.addr(), ClientID: b.clientIDs[p]}
 	for name, g := range b.groups {
 		if g.members[p] != nil {
 			c.Groups = append(c.Groups, name)

@@ -16,8 +16,8 @@ type lockKey struct {
 }
 
 type queueLock struct {
-	clientID string
-	last     time.Time // on the server's clock
+	clientID  string
+	renewedAt time.Time // on the server's clock
 }
 
 // lockedQueue identifies a queue in requests and answers.
@@ -38,7 +38,7 @@ type lockRequest struct {
 func (b *Broker) lockQueues(_ peer, c *Command) *Command {
 	var req lockRequest
 	if err := json.Unmarshal(c.Body, &req); err != nil {
-		return failure(remoting.CodeSystemError, "lock: %v", err)
+		return errorAnswer(remoting.CodeSystemError, "lock: %v", err)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -47,7 +47,7 @@ func (b *Broker) lockQueues(_ peer, c *Command) *Command {
 	for _, q := range req.Queues {
 		key := lockKey{req.Group, queueKey{q.Topic, q.Queue}}
 		held, locked := b.locks[key]
-		if locked && held.clientID != req.ClientID && now.Sub(held.last) <= lockLifetime {
+		if locked && held.clientID != req.ClientID && now.Sub(held.renewedAt) <= lockLifetime {
 			continue
 		}
 		b.locks[key] = queueLock{req.ClientID, now}
@@ -60,7 +60,7 @@ func (b *Broker) lockQueues(_ peer, c *Command) *Command {
 func (b *Broker) hasLocks(group string) bool {
 	now := b.clock.now()
 	for key, lock := range b.locks {
-		if key.group == group && now.Sub(lock.last) <= lockLifetime {
+		if key.group == group && now.Sub(lock.renewedAt) <= lockLifetime {
 			return true
 		}
 	}
@@ -70,7 +70,7 @@ func (b *Broker) hasLocks(group string) bool {
 func (b *Broker) unlockQueues(_ peer, c *Command) *Command {
 	var req lockRequest
 	if err := json.Unmarshal(c.Body, &req); err != nil {
-		return failure(remoting.CodeSystemError, "unlock: %v", err)
+		return errorAnswer(remoting.CodeSystemError, "unlock: %v", err)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -80,7 +80,7 @@ func (b *Broker) unlockQueues(_ peer, c *Command) *Command {
 			delete(b.locks, key)
 		}
 	}
-	return answer(remoting.CodeSuccess)
+	return newAnswer(remoting.CodeSuccess)
 }
 
 // dropLocks removes all locks. A restarted broker has none, because it keeps them only in memory.

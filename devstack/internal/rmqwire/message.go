@@ -14,62 +14,62 @@ import (
 
 // Separators in the encoded properties, as used by clients and brokers.
 const (
-	nameEnd     = "\x01"
-	propertyEnd = "\x02"
+	propertyNameSeparator = "\x01"
+	propertySeparator     = "\x02"
 )
 
 // Properties that the broker reads or writes.
 const (
-	propDelay         = "DELAY"
-	propTags          = "TAGS"
-	propRealTopic     = "REAL_TOPIC"
-	propRealQueue     = "REAL_QID"
-	propRetryTopic    = "RETRY_TOPIC"
-	propOriginID      = "ORIGIN_MESSAGE_ID"
-	propRegion        = "MSG_REGION"
-	propTrace         = "TRACE_ON"
-	propCluster       = "CLUSTER"
-	propUniqueKey     = "UNIQ_KEY"
-	propTransactionID = "__transactionId__"
-	propWait          = "WAIT"
-	propKeys          = "KEYS"
-	propProducerGroup = "PGROUP"
-	propChecks        = "TRANSACTION_CHECK_TIMES"
-	propImmunity      = "CHECK_IMMUNITY_TIME_IN_SECONDS"
+	propDelay                 = "DELAY"
+	propTags                  = "TAGS"
+	propRealTopic             = "REAL_TOPIC"
+	propRealQueue             = "REAL_QID"
+	propRetryTopic            = "RETRY_TOPIC"
+	propOriginID              = "ORIGIN_MESSAGE_ID"
+	propRegion                = "MSG_REGION"
+	propTrace                 = "TRACE_ON"
+	propCluster               = "CLUSTER"
+	propUniqueKey             = "UNIQ_KEY"
+	propTransactionID         = "__transactionId__"
+	propWait                  = "WAIT"
+	propKeys                  = "KEYS"
+	propProducerGroup         = "PGROUP"
+	propTransactionCheckCount = "TRANSACTION_CHECK_TIMES"
+	propFirstCheckDelay       = "CHECK_IMMUNITY_TIME_IN_SECONDS"
 )
 
 const (
 	messageMagic = 0xDAA320A7 // of a message in the log
-	// maxStored is an upper limit for the size of a stored message. No message that arrived in a
+	// maxStoredMessageSize is an upper limit for the size of a stored message. No message that arrived in a
 	// frame can be larger.
-	maxStored = 32 << 20
-	// maxProperties is the maximum length of the encoded properties, whose length has two bytes.
-	maxProperties = 1<<15 - 1
+	maxStoredMessageSize = 32 << 20
+	// maxPropertiesSize is the maximum length of the encoded properties, whose length has two bytes.
+	maxPropertiesSize = 1<<15 - 1
 	// messageHeaderSize is the size of a stored message without body, topic and properties.
 	messageHeaderSize = 4 + 4 + 4 + 4 + 4 + 8 + 8 + 4 + 8 + 8 + 8 + 8 + 4 + 8 + 4 + 1 + 2
 )
 
 // message is a stored message. It is immutable once it is in the log.
 type message struct {
-	topic       string
-	queue       int
-	queueOffset int64
-	logOffset   int64
-	flag        int32
-	sysFlag     int32
-	born        int64 // milliseconds
-	bornHost    string
-	stored      int64 // milliseconds
-	storeHost   string
-	reconsumed  int32
-	prepared    int64
-	body        []byte
-	properties  properties
-	text        string // the encoded properties, set when the message is stored
+	topic                     string
+	queue                     int
+	queueOffset               int64
+	logOffset                 int64
+	flag                      int32
+	sysFlag                   int32
+	bornTimestamp             int64 // milliseconds
+	bornHost                  string
+	storeTimestamp            int64 // milliseconds
+	storeHost                 string
+	reconsumeCount            int32
+	preparedTransactionOffset int64
+	body                      []byte
+	properties                properties
+	encodedProperties         string // the encoded properties, set when the message is stored
 }
 
 func (m *message) size() int {
-	return messageHeaderSize + len(m.body) + len(m.topic) + len(m.text)
+	return messageHeaderSize + len(m.body) + len(m.topic) + len(m.encodedProperties)
 }
 
 // id returns the message's ID, which contains the address of the broker and the log offset.
@@ -78,8 +78,8 @@ func (m *message) id() string {
 	return strings.ToUpper(hex.EncodeToString(raw))
 }
 
-// append appends the message to b in its stored form, as used in the answers to pulls.
-func (m *message) append(b []byte) []byte {
+// appendEncoded appends the message to b in its stored form, as used in the answers to pulls.
+func (m *message) appendEncoded(b []byte) []byte {
 	e := binary.BigEndian
 	b = e.AppendUint32(b, uint32(m.size()))
 	b = e.AppendUint32(b, messageMagic)
@@ -89,17 +89,17 @@ func (m *message) append(b []byte) []byte {
 	b = e.AppendUint64(b, uint64(m.queueOffset))
 	b = e.AppendUint64(b, uint64(m.logOffset))
 	b = e.AppendUint32(b, uint32(m.sysFlag))
-	b = e.AppendUint64(b, uint64(m.born))
+	b = e.AppendUint64(b, uint64(m.bornTimestamp))
 	b = appendHost(b, m.bornHost)
-	b = e.AppendUint64(b, uint64(m.stored))
+	b = e.AppendUint64(b, uint64(m.storeTimestamp))
 	b = appendHost(b, m.storeHost)
-	b = e.AppendUint32(b, uint32(m.reconsumed))
-	b = e.AppendUint64(b, uint64(m.prepared))
+	b = e.AppendUint32(b, uint32(m.reconsumeCount))
+	b = e.AppendUint64(b, uint64(m.preparedTransactionOffset))
 	b = e.AppendUint32(b, uint32(len(m.body)))
 	b = append(b, m.body...)
 	b = append(append(b, byte(len(m.topic))), m.topic...)
-	b = e.AppendUint16(b, uint16(len(m.text)))
-	return append(b, m.text...)
+	b = e.AppendUint16(b, uint16(len(m.encodedProperties)))
+	return append(b, m.encodedProperties...)
 }
 
 // readMessage reads a message in its stored form.
@@ -110,8 +110,8 @@ func readMessage(r io.Reader) (*message, error) {
 	}
 	e := binary.BigEndian
 	n := int(e.Uint32(size[:]))
-	if n < messageHeaderSize || n > maxStored {
-		return nil, fmt.Errorf("%w: a size of %d", errMessage, n)
+	if n < messageHeaderSize || n > maxStoredMessageSize {
+		return nil, fmt.Errorf("%w: invalid size %d", errMalformedMessage, n)
 	}
 	raw := make([]byte, n-4)
 	if _, err := io.ReadFull(r, raw); err != nil {
@@ -127,14 +127,14 @@ func readMessage(r io.Reader) (*message, error) {
 	host := func() string { return net.JoinHostPort(net.IP(next(4)).String(), strconv.Itoa(int(number()))) }
 	magic, sum := e.Uint32(next(4)), e.Uint32(next(4))
 	m := &message{queue: int(number()), flag: number(), queueOffset: long(), logOffset: long(), sysFlag: number()}
-	m.born, m.bornHost, m.stored, m.storeHost = long(), host(), long(), host()
-	m.reconsumed, m.prepared = number(), long()
+	m.bornTimestamp, m.bornHost, m.storeTimestamp, m.storeHost = long(), host(), long(), host()
+	m.reconsumeCount, m.preparedTransactionOffset = number(), long()
 	m.body = next(min(int(e.Uint32(next(4))), n))
 	m.topic = string(next(int(next(1)[0])))
-	m.text = string(next(int(e.Uint16(next(2)))))
-	m.properties = parseProperties(m.text)
+	m.encodedProperties = string(next(int(e.Uint16(next(2)))))
+	m.properties = parseProperties(m.encodedProperties)
 	if magic != messageMagic || sum != crc32.ChecksumIEEE(m.body)&0x7FFFFFFF || len(raw) != 0 || m.size() != n {
-		return nil, errMessage
+		return nil, errMalformedMessage
 	}
 	return m, nil
 }
@@ -159,9 +159,9 @@ type property struct{ name, value string }
 // parseProperties parses encoded properties. Like clients, it ignores invalid pairs.
 func parseProperties(text string) properties {
 	var all properties
-	for item := range strings.SplitSeq(text, propertyEnd) {
-		if name, value, ok := strings.Cut(item, nameEnd); ok && !strings.Contains(value, nameEnd) {
-			all = all.with(name, value)
+	for item := range strings.SplitSeq(text, propertySeparator) {
+		if name, value, ok := strings.Cut(item, propertyNameSeparator); ok && !strings.Contains(value, propertyNameSeparator) {
+			all = all.withProperty(name, value)
 		}
 	}
 	return all
@@ -170,7 +170,7 @@ func parseProperties(text string) properties {
 func (p properties) encode() string {
 	var b strings.Builder
 	for _, x := range p {
-		b.WriteString(x.name + nameEnd + x.value + propertyEnd)
+		b.WriteString(x.name + propertyNameSeparator + x.value + propertySeparator)
 	}
 	return b.String()
 }
@@ -184,13 +184,13 @@ func (p properties) get(name string) string {
 	return ""
 }
 
-// with returns a copy in which the property name has the value.
-func (p properties) with(name, value string) properties {
-	return append(p.without(name), property{name, value})
+// withProperty returns a copy in which the property name has the value.
+func (p properties) withProperty(name, value string) properties {
+	return append(p.withoutProperty(name), property{name, value})
 }
 
-// without returns a copy without the property name.
-func (p properties) without(name string) properties {
+// withoutProperty returns a copy without the property name.
+func (p properties) withoutProperty(name string) properties {
 	out := make(properties, 0, len(p)+1)
 	for _, x := range p {
 		if x.name != name {
@@ -209,8 +209,8 @@ func (p properties) toMap() map[string]string {
 }
 
 var (
-	errBatch   = errors.New("malformed batch")
-	errMessage = errors.New("malformed message")
+	errMalformedBatch   = errors.New("malformed batch")
+	errMalformedMessage = errors.New("malformed message")
 )
 
 // batchHeaderSize is the size of a message in a batch without its body and properties.
@@ -221,21 +221,21 @@ func splitBatch(raw []byte) ([]message, error) {
 	var all []message
 	for len(raw) > 0 {
 		if len(raw) < batchHeaderSize {
-			return nil, errBatch
+			return nil, errMalformedBatch
 		}
 		size := int(binary.BigEndian.Uint32(raw))
 		if size < batchHeaderSize || size > len(raw) {
-			return nil, errBatch
+			return nil, errMalformedBatch
 		}
 		one := raw[:size]
 		raw = raw[size:]
 		n := int(binary.BigEndian.Uint32(one[16:]))
 		if n > size-batchHeaderSize {
-			return nil, errBatch
+			return nil, errMalformedBatch
 		}
 		rest := one[20+n:]
 		if int(binary.BigEndian.Uint16(rest)) != len(rest)-2 {
-			return nil, errBatch
+			return nil, errMalformedBatch
 		}
 		all = append(all, message{
 			flag: int32(binary.BigEndian.Uint32(one[12:])), body: one[20 : 20+n],
@@ -243,7 +243,7 @@ func splitBatch(raw []byte) ([]message, error) {
 		})
 	}
 	if len(all) == 0 {
-		return nil, errBatch
+		return nil, errMalformedBatch
 	}
 	return all, nil
 }

@@ -8,11 +8,11 @@ import (
 )
 
 type queueData struct {
-	Broker string `json:"brokerName"`
-	Read   int    `json:"readQueueNums"`
-	Write  int    `json:"writeQueueNums"`
-	Perm   int    `json:"perm"`
-	Flag   int    `json:"topicSysFlag"`
+	Broker          string `json:"brokerName"`
+	ReadQueueCount  int    `json:"readQueueNums"`
+	WriteQueueCount int    `json:"writeQueueNums"`
+	Perm            int    `json:"perm"`
+	SysFlag         int    `json:"topicSysFlag"`
 }
 
 type brokerData struct {
@@ -21,9 +21,9 @@ type brokerData struct {
 	Addrs   map[string]string `json:"brokerAddrs"`
 }
 
-// nameHandlers returns the handlers of the name server. The name server has no data of its own: it
+// nameServerHandlers returns the handlers of the name server. The name server has no data of its own: it
 // reads the data of the brokers that are not down.
-func (s *Server) nameHandlers() map[int]handler {
+func (s *Server) nameServerHandlers() map[int]handler {
 	return map[int]handler{
 		remoting.ReqGetRoute: s.getRoute, remoting.ReqGetCluster: s.getCluster, remoting.ReqGetAllTopics: s.getTopics,
 		remoting.ReqGetClusterTopics: s.getTopics, remoting.ReqGetSystemTopics: s.getSystemTopics,
@@ -34,7 +34,7 @@ func (s *Server) nameHandlers() map[int]handler {
 
 // runningBrokers returns the brokers that are not down.
 func (s *Server) runningBrokers() []*Broker {
-	return slices.DeleteFunc(s.Brokers(), func(b *Broker) bool { return b.at.refusing() })
+	return slices.DeleteFunc(s.Brokers(), func(b *Broker) bool { return b.listener.isRefusing() })
 }
 
 // getRoute returns the queues and brokers of a topic.
@@ -43,12 +43,12 @@ func (s *Server) getRoute(_ peer, c *Command) *Command {
 	var queues []queueData
 	var brokers []brokerData
 	for _, b := range s.runningBrokers() {
-		if q, ok := b.route(name); ok {
-			queues, brokers = append(queues, q), append(brokers, b.self())
+		if q, ok := b.topicRoute(name); ok {
+			queues, brokers = append(queues, q), append(brokers, b.brokerData())
 		}
 	}
 	if queues == nil {
-		return failure(remoting.CodeTopicMissing, "No topic route info in name server for the topic: %s", name)
+		return errorAnswer(remoting.CodeTopicMissing, "No topic route info in name server for the topic: %s", name)
 	}
 	return jsonAnswer(map[string]any{"queueDatas": queues, "brokerDatas": brokers})
 }
@@ -56,7 +56,7 @@ func (s *Server) getRoute(_ peer, c *Command) *Command {
 func (s *Server) getCluster(peer, *Command) *Command {
 	brokers, names := map[string]brokerData{}, []string{}
 	for _, b := range s.runningBrokers() {
-		brokers[b.name], names = b.self(), append(names, b.name)
+		brokers[b.name], names = b.brokerData(), append(names, b.name)
 	}
 	return jsonAnswer(map[string]any{
 		"brokerAddrTable": brokers, "clusterAddrTable": map[string][]string{s.opts.Cluster: names},
@@ -85,24 +85,24 @@ func (s *Server) getSystemTopics(peer, *Command) *Command {
 
 // answerSuccess answers requests that would change or read the name server's own data, of which there
 // is none. A deleted topic would be registered again by the brokers that have it.
-func answerSuccess(peer, *Command) *Command { return answer(remoting.CodeSuccess) }
+func answerSuccess(peer, *Command) *Command { return newAnswer(remoting.CodeSuccess) }
 
 func answerNotFound(_ peer, c *Command) *Command {
-	return failure(remoting.CodeQueryNotFound, "No config item, Namespace: %s Key: %s", c.Fields["namespace"], c.Fields["key"])
+	return errorAnswer(remoting.CodeQueryNotFound, "No config item, Namespace: %s Key: %s", c.Fields["namespace"], c.Fields["key"])
 }
 
-func (b *Broker) self() brokerData {
-	return brokerData{b.opts.Cluster, b.name, map[string]string{"0": b.host}}
+func (b *Broker) brokerData() brokerData {
+	return brokerData{b.opts.Cluster, b.name, map[string]string{"0": b.addr}}
 }
 
-func (b *Broker) route(topic string) (queueData, bool) {
+func (b *Broker) topicRoute(topic string) (queueData, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	t := b.topics[topic]
 	if t == nil {
 		return queueData{}, false
 	}
-	return queueData{b.name, t.read, t.write, t.perm, 0}, true
+	return queueData{b.name, t.readQueueCount, t.writeQueueCount, t.perm, 0}, true
 }
 
 func (b *Broker) topicNames() []string {

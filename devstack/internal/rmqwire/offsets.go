@@ -12,63 +12,63 @@ import (
 func (b *Broker) queryOffset(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	q, key := b.queueOf(c)
-	if c.Fields["consumerGroup"] == halfGroup && key.topic == halfTopic {
-		return offsetAnswer(b.undecidedHalves())
+	q, key := b.findQueue(c)
+	if c.Fields["consumerGroup"] == halfMessageGroup && key.topic == halfMessageTopic {
+		return offsetAnswer(b.firstOpenTransactionOffset())
 	}
 	// Clients commit -1 if they do not know an offset.
-	if offset := b.groups[c.Fields["consumerGroup"]].offset(key); offset >= 0 {
+	if offset := b.groups[c.Fields["consumerGroup"]].committedOffset(key); offset >= 0 {
 		return offsetAnswer(offset)
 	}
-	if c.Fields["setZeroIfNotFound"] != "false" && q != nil && q.low() == 0 && q.end() > 0 {
+	if c.Fields["setZeroIfNotFound"] != "false" && q != nil && q.minOffset() == 0 && q.endOffset() > 0 {
 		return offsetAnswer(0)
 	}
-	return failure(remoting.CodeQueryNotFound, "Not found, maybe this group consumer boot first")
+	return errorAnswer(remoting.CodeQueryNotFound, "Not found, maybe this group consumer boot first")
 }
 
 // updateOffset commits an offset. The group must exist, but the queue need not.
 func (b *Broker) updateOffset(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	_, key := b.queueOf(c)
+	_, key := b.findQueue(c)
 	if b.topics[key.topic] == nil {
-		return failure(remoting.CodeTopicMissing, "Topic %s not exist!", key.topic)
+		return errorAnswer(remoting.CodeTopicMissing, "Topic %s not exist!", key.topic)
 	}
 	name := c.Fields["consumerGroup"]
 	g := b.groups[name]
-	if g == nil || g.settings == nil || b.faults.isHidden(name) {
-		return failure(remoting.CodeGroupMissing, "Group %s not exist!", name)
+	if g == nil || g.settings == nil || b.faults.isGroupHidden(name) {
+		return errorAnswer(remoting.CodeGroupMissing, "Group %s not exist!", name)
 	}
-	if _, reset := g.reset[key]; reset {
-		return answer(remoting.CodeSuccess)
+	if _, reset := g.resetOffsets[key]; reset {
+		return newAnswer(remoting.CodeSuccess)
 	}
 	g.offsets[key] = c.Number("commitOffset")
-	return answer(remoting.CodeSuccess)
+	return newAnswer(remoting.CodeSuccess)
 }
 
 func (b *Broker) maxOffset(_ peer, c *Command) *Command {
-	return b.answerQueueOffset(c, func(q *queue) int64 { return q.end() })
+	return b.answerQueueOffset(c, func(q *queue) int64 { return q.endOffset() })
 }
 
 func (b *Broker) minOffset(_ peer, c *Command) *Command {
-	return b.answerQueueOffset(c, func(q *queue) int64 { return q.low() })
+	return b.answerQueueOffset(c, func(q *queue) int64 { return q.minOffset() })
 }
 
 // searchOffset returns the offset of the first message that was stored at the given time or later.
 func (b *Broker) searchOffset(_ peer, c *Command) *Command {
 	at := c.Number("timestamp")
-	return b.answerQueueOffset(c, func(q *queue) int64 { return q.searchTime(at) })
+	return b.answerQueueOffset(c, func(q *queue) int64 { return q.offsetAtTime(at) })
 }
 
-func (q *queue) searchTime(at int64) int64 {
-	return q.first + int64(sort.Search(len(q.messages), func(i int) bool { return q.messages[i].stored >= at }))
+func (q *queue) offsetAtTime(at int64) int64 {
+	return q.firstOffset + int64(sort.Search(len(q.messages), func(i int) bool { return q.messages[i].storeTimestamp >= at }))
 }
 
 // answerQueueOffset returns an offset of a queue. A missing queue counts as empty.
 func (b *Broker) answerQueueOffset(c *Command, offset func(*queue) int64) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	q, _ := b.queueOf(c)
+	q, _ := b.findQueue(c)
 	if q == nil {
 		q = &queue{}
 	}
@@ -76,7 +76,7 @@ func (b *Broker) answerQueueOffset(c *Command, offset func(*queue) int64) *Comma
 }
 
 func offsetAnswer(offset int64) *Command {
-	a := answer(remoting.CodeSuccess)
+	a := newAnswer(remoting.CodeSuccess)
 	a.SetNumber("offset", offset)
 	return a
 }

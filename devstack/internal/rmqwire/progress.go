@@ -26,18 +26,18 @@ func (t *queueTable) add(broker string, key queueKey, value any) {
 
 // answer returns an answer with the table in the field offsetTable. more is inserted before it.
 func (t *queueTable) answer(more string) *Command {
-	a := answer(remoting.CodeSuccess)
+	a := newAnswer(remoting.CodeSuccess)
 	a.Body = fmt.Appendf(nil, `{%s"offsetTable":{%s}}`, more, (*strings.Builder)(t))
 	return a
 }
 
-// storedAt returns the time at which the message at an offset was stored, or 0 if it does not
+// storeTime returns the time at which the message at an offset was stored, or 0 if it does not
 // exist.
-func (q *queue) storedAt(offset int64) int64 {
-	if offset < q.first || offset >= q.end() {
+func (q *queue) storeTime(offset int64) int64 {
+	if offset < q.firstOffset || offset >= q.endOffset() {
 		return 0
 	}
-	return q.messages[offset-q.first].stored
+	return q.messages[offset-q.firstOffset].storeTimestamp
 }
 
 // topicStats returns the offsets of a topic's queues.
@@ -47,15 +47,15 @@ func (b *Broker) topicStats(_ peer, c *Command) *Command {
 	name := c.Fields["topic"]
 	t := b.topics[name]
 	if t == nil {
-		return failure(remoting.CodeTopicMissing, "topic[%s] not exist", name)
+		return errorAnswer(remoting.CodeTopicMissing, "topic[%s] not exist", name)
 	}
 	table := &queueTable{}
-	for i, q := range t.queues[:max(t.read, t.write)] {
+	for i, q := range t.queues[:max(t.readQueueCount, t.writeQueueCount)] {
 		table.add(b.name, queueKey{name, i}, struct {
 			Updated int64 `json:"lastUpdateTimestamp"`
 			Max     int64 `json:"maxOffset"`
 			Min     int64 `json:"minOffset"`
-		}{q.storedAt(q.end() - 1), q.end(), q.low()})
+		}{q.storeTime(q.endOffset() - 1), q.endOffset(), q.minOffset()})
 	}
 	return table.answer("")
 }
@@ -67,30 +67,30 @@ func (b *Broker) consumeStats(_ peer, c *Command) *Command {
 	name, only := c.Fields["consumerGroup"], c.Fields["topic"]
 	topics := []string{only}
 	if only == "" {
-		topics = b.consumedBy(name)
+		topics = b.topicsWithOffsets(name)
 	}
 	g, table := b.groups[name], &queueTable{}
 	for _, topic := range topics {
 		t := b.topics[topic]
-		if t == nil || g != nil && len(g.subs) > 0 && g.subs[topic].Topic == "" {
+		if t == nil || g != nil && len(g.subscriptions) > 0 && g.subscriptions[topic].Topic == "" {
 			continue
 		}
-		for i, q := range t.queues[:t.read] {
+		for i, q := range t.queues[:t.readQueueCount] {
 			key := queueKey{topic, i}
-			offset := max(g.offset(key), 0)
+			offset := max(g.committedOffset(key), 0)
 			table.add(b.name, key, struct {
 				End       int64 `json:"brokerOffset"`
 				Committed int64 `json:"consumerOffset"`
 				Last      int64 `json:"lastTimestamp"`
 				Pulled    int64 `json:"pullOffset"`
-			}{q.end(), offset, q.storedAt(offset - 1), offset})
+			}{q.endOffset(), offset, q.storeTime(offset - 1), offset})
 		}
 	}
 	return table.answer(`"consumeTps":0.0,`)
 }
 
-// consumedBy returns the topics in which a group has committed offsets.
-func (b *Broker) consumedBy(group string) []string {
+// topicsWithOffsets returns the topics in which a group has committed offsets.
+func (b *Broker) topicsWithOffsets(group string) []string {
 	all := map[string]bool{}
 	if g := b.groups[group]; g != nil {
 		for key := range g.offsets {
@@ -100,19 +100,19 @@ func (b *Broker) consumedBy(group string) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-func (b *Broker) groupTopics(_ peer, c *Command) *Command {
+func (b *Broker) getTopicsOfGroup(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return jsonAnswer(map[string]any{"topicList": orEmpty(b.consumedBy(c.Fields["group"])), "brokerAddr": b.host})
+	return jsonAnswer(map[string]any{"topicList": emptyIfNil(b.topicsWithOffsets(c.Fields["group"])), "brokerAddr": b.addr})
 }
 
-// topicGroups returns the groups that subscribe to a topic or have committed offsets in it.
-func (b *Broker) topicGroups(_ peer, c *Command) *Command {
+// getGroupsOfTopic returns the groups that subscribe to a topic or have committed offsets in it.
+func (b *Broker) getGroupsOfTopic(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	topic, all := c.Fields["topic"], []string{}
 	for name, g := range b.groups {
-		if _, subscribed := g.subs[topic]; subscribed || slices.Contains(b.consumedBy(name), topic) {
+		if _, subscribed := g.subscriptions[topic]; subscribed || slices.Contains(b.topicsWithOffsets(name), topic) {
 			all = append(all, name)
 		}
 	}
@@ -143,7 +143,7 @@ func (b *Broker) delayOffsets(peer, *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	table := map[int]int64{}
-	for i, n := range b.delivered {
+	for i, n := range b.deliveredByDelayLevel {
 		if n > 0 {
 			table[i+1] = n
 		}
@@ -165,17 +165,17 @@ func (b *Broker) resetOffset(_ peer, c *Command) *Command {
 	topic, group := c.Fields["topic"], c.Fields["group"]
 	t := b.topics[topic]
 	if t == nil {
-		return failure(remoting.CodeTopicMissing, "Topic %s does not exist", topic)
+		return errorAnswer(remoting.CodeTopicMissing, "Topic %s does not exist", topic)
 	}
-	g := b.groupFor(group)
+	g := b.getOrAutoCreateGroup(group)
 	if g == nil {
-		return failure(remoting.CodeGroupMissing, "Group %s does not exist", group)
+		return errorAnswer(remoting.CodeGroupMissing, "Group %s does not exist", group)
 	}
 	table := &queueTable{}
-	for i, q := range t.queues[:t.read] {
-		offset := q.end()
+	for i, q := range t.queues[:t.readQueueCount] {
+		offset := q.endOffset()
 		if at := c.Number("timestamp"); at >= 0 {
-			offset = q.searchTime(at)
+			offset = q.offsetAtTime(at)
 		}
 		if only, err := strconv.Atoi(c.Fields["queueId"]); err == nil && only >= 0 {
 			if only != i {
@@ -184,12 +184,12 @@ func (b *Broker) resetOffset(_ peer, c *Command) *Command {
 			if c.Fields["offset"] != "" && c.Number("offset") != -1 {
 				offset = c.Number("offset")
 			}
-			if offset < q.low() || offset > q.end()+1 {
-				return failure(remoting.CodeSystemError, "Target offset %d not in consume queue range [%d-%d]", offset, q.low(), q.end())
+			if offset < q.minOffset() || offset > q.endOffset()+1 {
+				return errorAnswer(remoting.CodeSystemError, "Target offset %d not in consume queue range [%d-%d]", offset, q.minOffset(), q.endOffset())
 			}
 		}
 		key := queueKey{topic, i}
-		g.offsets[key], g.reset[key] = offset, offset
+		g.offsets[key], g.resetOffsets[key] = offset, offset
 		table.add(b.name, key, offset)
 	}
 	return table.answer("")
@@ -200,18 +200,18 @@ func (b *Broker) cloneOffsets(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if from := b.groups[c.Fields["srcGroup"]]; from != nil {
-		to := b.group(c.Fields["destGroup"])
+		to := b.groupData(c.Fields["destGroup"])
 		for key, offset := range from.offsets {
 			if key.topic == c.Fields["topic"] {
 				to.offsets[key] = offset
 			}
 		}
 	}
-	return answer(remoting.CodeSuccess)
+	return newAnswer(remoting.CodeSuccess)
 }
 
-// orEmpty replaces nil by an empty slice, so that JSON contains an empty list.
-func orEmpty(all []string) []string {
+// emptyIfNil replaces nil by an empty slice, so that JSON contains an empty list.
+func emptyIfNil(all []string) []string {
 	if all == nil {
 		return []string{}
 	}

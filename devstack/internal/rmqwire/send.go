@@ -14,14 +14,14 @@ const region = "DefaultRegion"
 // sendHeader contains the parameters of a send, from either form of the header.
 type sendHeader struct {
 	topic, defaultTopic string
-	queues              int
-	queue               int
-	batch               bool
+	defaultQueueCount   int
+	queueID             int
+	isBatch             bool
 	message             message
 	// Number of retries after which the message becomes a dead letter; "": the group's setting
 	// applies.
-	tries string
-	dead  bool // the message is a retry that has become a dead letter
+	maxRetries   string
+	isDeadLetter bool // the message is a retry that has become a dead letter
 }
 
 var longFieldNames = [...]string{
@@ -29,56 +29,56 @@ var longFieldNames = [...]string{
 	"properties", "reconsumeTimes", "unitMode", "maxReconsumeTimes", "batch",
 }
 
-// sendShort handles sends with one-letter header names: a stands for the first of longFieldNames, b for
+// handleSendShortHeader handles sends with one-letter header names: a stands for the first of longFieldNames, b for
 // the second, and so on.
-func (b *Broker) sendShort(p peer, c *Command) *Command {
+func (b *Broker) handleSendShortHeader(p peer, c *Command) *Command {
 	long := &Command{Code: c.Code, Fields: map[string]string{}, Body: c.Body}
 	for i, name := range longFieldNames {
 		long.Fields[name] = c.Fields[string(rune('a'+i))]
 	}
-	return b.sendLong(p, long)
+	return b.handleSendLongHeader(p, long)
 }
 
-func (b *Broker) sendLong(p peer, c *Command) *Command {
+func (b *Broker) handleSendLongHeader(p peer, c *Command) *Command {
 	h := sendHeader{
-		topic: c.Fields["topic"], defaultTopic: c.Fields["defaultTopic"], queues: int(c.Number("defaultTopicQueueNums")),
-		queue: int(c.Number("queueId")), batch: c.Code == remoting.ReqSendBatch || c.Fields["batch"] == "true",
+		topic: c.Fields["topic"], defaultTopic: c.Fields["defaultTopic"], defaultQueueCount: int(c.Number("defaultTopicQueueNums")),
+		queueID: int(c.Number("queueId")), isBatch: c.Code == remoting.ReqSendBatch || c.Fields["batch"] == "true",
 		message: message{
-			flag: int32(c.Number("flag")), sysFlag: int32(c.Number("sysFlag")), born: c.Number("bornTimestamp"),
-			bornHost: p.addr(), reconsumed: int32(c.Number("reconsumeTimes")), body: c.Body,
+			flag: int32(c.Number("flag")), sysFlag: int32(c.Number("sysFlag")), bornTimestamp: c.Number("bornTimestamp"),
+			bornHost: p.addr(), reconsumeCount: int32(c.Number("reconsumeTimes")), body: c.Body,
 			properties: parseProperties(c.Fields["properties"]),
 		},
 	}
-	h.tries = c.Fields["maxReconsumeTimes"]
+	h.maxRetries = c.Fields["maxReconsumeTimes"]
 	messages := []message{h.message}
-	if h.batch {
+	if h.isBatch {
 		var err error
 		if messages, err = splitBatch(c.Body); err != nil {
-			return failure(remoting.CodeSystemError, "%v", err)
+			return errorAnswer(remoting.CodeSystemError, "%v", err)
 		}
 	}
 	if len(c.Body) == 0 {
-		return failure(remoting.CodeSystemError, "the message has no body") // a real broker reports a null pointer here
+		return errorAnswer(remoting.CodeSystemError, "the message has no body") // a real broker reports a null pointer here
 	}
-	if len(c.Fields["properties"]) > maxProperties {
-		return failure(remoting.CodeMessageIllegal, "the properties are longer than %d bytes", maxProperties)
+	if len(c.Fields["properties"]) > maxPropertiesSize {
+		return errorAnswer(remoting.CodeMessageIllegal, "the properties are longer than %d bytes", maxPropertiesSize)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if bad := b.target(&h); bad != nil {
+	if bad := b.resolveTopicAndQueue(&h); bad != nil {
 		return bad
 	}
-	return b.storeSent(&h, messages)
+	return b.storeSentMessages(&h, messages)
 }
 
-// target determines the topic and the queue of a message. It creates the topic if the broker is
+// resolveTopicAndQueue determines the topic and the queue of a message. It creates the topic if the broker is
 // configured to do so, and chooses a queue if the client has not.
-func (b *Broker) target(h *sendHeader) *Command {
-	if !validName(h.topic) {
-		return failure(remoting.CodeInvalidParameter, "the topic[%s] has an illegal name", h.topic)
+func (b *Broker) resolveTopicAndQueue(h *sendHeader) *Command {
+	if !isValidName(h.topic) {
+		return errorAnswer(remoting.CodeInvalidParameter, "the topic[%s] has an illegal name", h.topic)
 	}
-	if h.topic == scheduleTopic || h.topic == halfTopic {
-		return failure(remoting.CodeNoPermission, "the topic[%s] is the broker's own", h.topic)
+	if h.topic == scheduleTopic || h.topic == halfMessageTopic {
+		return errorAnswer(remoting.CodeNoPermission, "the topic[%s] is a system topic", h.topic)
 	}
 	if group, ok := strings.CutPrefix(h.topic, retryPrefix); ok {
 		if bad := b.redirectRetry(h, group); bad != nil {
@@ -88,40 +88,40 @@ func (b *Broker) target(h *sendHeader) *Command {
 	t := b.topics[h.topic]
 	if t == nil {
 		if b.opts.NoAutoTopics || b.topics[h.defaultTopic] == nil {
-			return failure(remoting.CodeTopicMissing, "topic[%s] not exist, apply first please!", h.topic)
+			return errorAnswer(remoting.CodeTopicMissing, "topic[%s] not exist, apply first please!", h.topic)
 		}
 		n := b.opts.Queues
-		if h.queues > 0 {
-			n = min(h.queues, defaultQueues)
+		if h.defaultQueueCount > 0 {
+			n = min(h.defaultQueueCount, defaultQueueCount)
 		}
 		t = b.setTopic(h.topic, n, permReadWrite)
 	}
-	if h.queue < 0 {
-		h.queue = rand.IntN(t.write)
+	if h.queueID < 0 {
+		h.queueID = rand.IntN(t.writeQueueCount)
 	}
-	if h.queue >= t.write {
-		return failure(remoting.CodeInvalidParameter, "request queueId[%d] is illegal, topic[%s] has %d queues", h.queue, h.topic, t.write)
+	if h.queueID >= t.writeQueueCount {
+		return errorAnswer(remoting.CodeInvalidParameter, "request queueId[%d] is illegal, topic[%s] has %d queues", h.queueID, h.topic, t.writeQueueCount)
 	}
 	return nil
 }
 
-// storeSent stores the messages and returns their positions. For a batch, these are the IDs of all
+// storeSentMessages stores the messages and returns their positions. For a batch, these are the IDs of all
 // messages and the offset of the first one.
-func (b *Broker) storeSent(h *sendHeader, messages []message) *Command {
-	a := answer(remoting.CodeSuccess)
+func (b *Broker) storeSentMessages(h *sendHeader, messages []message) *Command {
+	a := newAnswer(remoting.CodeSuccess)
 	ids := make([]string, 0, len(messages))
 	for i := range messages {
 		m := &messages[i]
-		m.topic, m.queue = h.topic, h.queue
-		if h.batch {
-			m.born, m.bornHost, m.sysFlag = h.message.born, h.message.bornHost, h.message.sysFlag
+		m.topic, m.queue = h.topic, h.queueID
+		if h.isBatch {
+			m.bornTimestamp, m.bornHost, m.sysFlag = h.message.bornTimestamp, h.message.bornHost, h.message.sysFlag
 		}
-		m.properties = m.properties.with(propRegion, region).with(propTrace, "true").with(propCluster, b.opts.Cluster)
-		if h.dead {
-			m.properties = m.properties.with(propDelay, "-1")
+		m.properties = m.properties.withProperty(propRegion, region).withProperty(propTrace, "true").withProperty(propCluster, b.opts.Cluster)
+		if h.isDeadLetter {
+			m.properties = m.properties.withProperty(propDelay, "-1")
 		}
 		if m.sysFlag&transactionMask == transactionPrepared {
-			b.storeHalf(m)
+			b.storeHalfMessage(m)
 		} else {
 			b.storeOrDelay(m)
 		}
@@ -131,7 +131,7 @@ func (b *Broker) storeSent(h *sendHeader, messages []message) *Command {
 		ids = append(ids, m.id())
 	}
 	a.Fields["msgId"] = strings.Join(ids, ",")
-	a.Fields["queueId"] = strconv.Itoa(h.queue)
+	a.Fields["queueId"] = strconv.Itoa(h.queueID)
 	a.Fields["transactionId"] = messages[0].properties.get(propUniqueKey)
 	a.Fields[propRegion], a.Fields[propTrace] = region, "true"
 	return a

@@ -29,7 +29,7 @@ type Options struct {
 	// Delays contains the delay levels. The first one is level 1.
 	Delays []time.Duration
 	// Checks configures the checks of open transactions.
-	Checks Checks
+	Checks TransactionChecks
 	// NoAutoTopics and NoAutoGroups disable the automatic creation of topics and groups.
 	NoAutoTopics, NoAutoGroups bool
 	// PropertyFilter allows subscriptions with SQL92 expressions.
@@ -59,10 +59,10 @@ type Server struct {
 	faults  *faults
 	brokers []*Broker
 
-	ctx     context.Context // ends with Close
-	cancel  context.CancelFunc
-	running sync.WaitGroup // all goroutines of the server; only they and Start may start further ones
-	closing sync.Once
+	ctx        context.Context // ends with Close
+	cancel     context.CancelFunc
+	goroutines sync.WaitGroup // all goroutines of the server; only they and Start may start further ones
+	closeOnce  sync.Once
 
 	lifecycleMu        sync.Mutex // serializes Restart, Refuse, Down and Close
 	nameServerListener *listener
@@ -79,16 +79,16 @@ func Start(opts Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("name server: %w", err)
 	}
-	s.nameServerListener = newListener(s, names, nil, s.nameHandlers())
+	s.nameServerListener = newListener(s, names, nil, s.nameServerHandlers())
 	for i, name := range opts.BrokerNames {
-		old := kept.of(name)
+		old := kept.findBroker(name)
 		socket, err := s.listenBroker(i, old)
 		if err != nil {
 			s.closeSockets()
 			return nil, fmt.Errorf("broker %s: %w", name, err)
 		}
 		b := newBroker(opts, name, newClock(), s.faults, socket.Addr().String())
-		b.at = newListener(s, socket, b, b.handlers())
+		b.listener = newListener(s, socket, b, b.handlers())
 		s.brokers = append(s.brokers, b)
 		if old != nil {
 			if err := b.restore(old); err != nil {
@@ -99,11 +99,11 @@ func Start(opts Options) (*Server, error) {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	for _, b := range s.brokers {
-		s.running.Go(b.at.serve)
-		s.running.Go(func() { b.clock.run(s.ctx) })
+		s.goroutines.Go(b.listener.serve)
+		s.goroutines.Go(func() { b.clock.run(s.ctx) })
 	}
-	s.running.Go(s.nameServerListener.serve)
-	s.running.Go(s.expire)
+	s.goroutines.Go(s.nameServerListener.serve)
+	s.goroutines.Go(s.expireSilentMembers)
 	return s, nil
 }
 
@@ -132,7 +132,7 @@ func (s *Server) closeSockets() {
 func (s *Server) listeners() []*listener {
 	all := make([]*listener, 0, len(s.brokers)+1)
 	for _, b := range s.brokers {
-		all = append(all, b.at)
+		all = append(all, b.listener)
 	}
 	return append(all, s.nameServerListener)
 }
@@ -146,16 +146,16 @@ func (s *Server) Brokers() []*Broker { return slices.Clone(s.brokers) }
 // Close closes all connections, waits until all goroutines have ended, and writes the state file.
 // Further calls have no effect.
 func (s *Server) Close() (err error) {
-	s.closing.Do(func() {
+	s.closeOnce.Do(func() {
 		s.cancel()
 		s.lifecycleMu.Lock()
 		defer s.lifecycleMu.Unlock()
 		for _, l := range s.listeners() {
 			l.close()
 		}
-		s.running.Wait()
+		s.goroutines.Wait()
 		if s.opts.StateFile != "" {
-			err = s.save()
+			err = s.saveState()
 		}
 	})
 	return err
@@ -165,18 +165,18 @@ func (s *Server) Close() (err error) {
 func (s *Server) Refuse(on bool) {
 	s.lifecycleMu.Lock()
 	defer s.lifecycleMu.Unlock()
-	s.refuse(on)
+	s.setRefusing(on)
 }
 
-// refuse changes the state of all listeners. It opens those of the brokers first, so that the name
+// setRefusing changes the state of all listeners. It opens those of the brokers first, so that the name
 // server never lacks a broker.
-func (s *Server) refuse(on bool) {
+func (s *Server) setRefusing(on bool) {
 	all := s.listeners()
 	if on {
 		slices.Reverse(all)
 	}
 	for _, l := range all {
-		l.refuse(on)
+		l.setRefusing(on)
 	}
 }
 
@@ -185,7 +185,7 @@ func (s *Server) refuse(on bool) {
 func (s *Server) Down(b *Broker, on bool) {
 	s.lifecycleMu.Lock()
 	defer s.lifecycleMu.Unlock()
-	b.at.refuse(on)
+	b.listener.setRefusing(on)
 	b.dropLocks()
 }
 
@@ -197,7 +197,7 @@ func (s *Server) Restart(down time.Duration) error {
 	if s.ctx.Err() != nil {
 		return ErrClosed
 	}
-	s.refuse(true)
+	s.setRefusing(true)
 	for _, b := range s.brokers {
 		b.dropLocks()
 	}
@@ -206,7 +206,7 @@ func (s *Server) Restart(down time.Duration) error {
 	case <-s.ctx.Done():
 		return ErrClosed
 	}
-	s.refuse(false)
+	s.setRefusing(false)
 	return nil
 }
 
@@ -214,13 +214,13 @@ func (s *Server) Restart(down time.Duration) error {
 // clients may reconnect at once.
 func (s *Server) Cut(match func(Conn) bool) (n int) {
 	for _, b := range s.brokers {
-		n += b.at.cut(func(c *conn) bool { return match(b.describe(c)) })
+		n += b.listener.disconnectMatching(func(c *conn) bool { return match(b.describeConn(c)) })
 	}
 	return n
 }
 
-// expire closes the connections of members that no longer send heartbeats.
-func (s *Server) expire() {
+// expireSilentMembers closes the connections of members that no longer send heartbeats.
+func (s *Server) expireSilentMembers() {
 	tick := time.NewTicker(max(s.opts.MemberExpiry/12, time.Millisecond))
 	defer tick.Stop()
 	for {
@@ -228,7 +228,7 @@ func (s *Server) expire() {
 		case <-tick.C:
 			for _, b := range s.brokers {
 				for _, p := range b.silentMembers(s.opts.MemberExpiry) {
-					p.cut()
+					p.disconnect()
 				}
 			}
 		case <-s.ctx.Done():
@@ -246,7 +246,7 @@ func listen(addr string) (net.Listener, error) {
 		return nil, fmt.Errorf("address %q: %w", addr, err)
 	}
 	if ip := net.ParseIP(host).To4(); ip == nil || !ip.IsLoopback() {
-		return nil, fmt.Errorf("address %q: only IPv4 loopback addresses are served, there is no access control", addr)
+		return nil, fmt.Errorf("address %q: use an IPv4 loopback address, because the server has no access control", addr)
 	}
 	return net.Listen("tcp", addr)
 }

@@ -28,24 +28,24 @@ func start(t *testing.T, opts Options) *Server {
 	return s
 }
 
-// line is the connection of a client.
-type line struct {
+// clientConn is the connection of a client.
+type clientConn struct {
 	t    *testing.T
 	conn net.Conn
 	r    *bufio.Reader
 }
 
-func connect(t *testing.T, addr string) line {
+func connect(t *testing.T, addr string) clientConn {
 	t.Helper()
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	return line{t, conn, bufio.NewReader(conn)}
+	return clientConn{t, conn, bufio.NewReader(conn)}
 }
 
-func (l line) post(c *Command) {
+func (l clientConn) send(c *Command) {
 	l.t.Helper()
 	frame, err := c.Encode()
 	if err != nil {
@@ -56,7 +56,7 @@ func (l line) post(c *Command) {
 	}
 }
 
-func (l line) next() *Command {
+func (l clientConn) receive() *Command {
 	l.t.Helper()
 	_ = l.conn.SetReadDeadline(time.Now().Add(time.Minute))
 	c, err := remoting.ReadCommand(l.r)
@@ -66,23 +66,23 @@ func (l line) next() *Command {
 	return c
 }
 
-func TestAnswersAreTied(t *testing.T) {
+func TestAnswersMatchTheirRequests(t *testing.T) {
 	s := start(t, Options{})
 	l := connect(t, s.NameServerAddr())
 	// One-way, so it gets no answer.
-	l.post(&Command{Code: remoting.ReqGetAllTopics, Opaque: 1, Flag: remoting.FlagOneWay})
-	l.post(&Command{Code: remoting.ReqGetAllTopics, Opaque: 7, Flag: remoting.FlagResponse})
-	l.post(&Command{Code: remoting.ReqGetAllTopics, Opaque: 42})
-	if a := l.next(); a.Opaque != 42 || !a.IsResponse() || a.Code != remoting.CodeSuccess {
+	l.send(&Command{Code: remoting.ReqGetAllTopics, Opaque: 1, Flag: remoting.FlagOneWay})
+	l.send(&Command{Code: remoting.ReqGetAllTopics, Opaque: 7, Flag: remoting.FlagResponse})
+	l.send(&Command{Code: remoting.ReqGetAllTopics, Opaque: 42})
+	if a := l.receive(); a.Opaque != 42 || !a.IsResponse() || a.Code != remoting.CodeSuccess {
 		t.Errorf("got %+v, want the answer to the last", a)
 	}
-	l.post(&Command{Code: remoting.ReqPullMessage, Opaque: 43}) // a request for the broker, not for the name server
-	if a := l.next(); a.Opaque != 43 || a.Code != remoting.CodeNotSupported {
+	l.send(&Command{Code: remoting.ReqPullMessage, Opaque: 43}) // a request for the broker, not for the name server
+	if a := l.receive(); a.Opaque != 43 || a.Code != remoting.CodeNotSupported {
 		t.Errorf("got %+v, want that it is not supported", a)
 	}
 }
 
-func TestUnreadableClientIsCut(t *testing.T) {
+func TestMalformedFrameClosesConnection(t *testing.T) {
 	s := start(t, Options{})
 	l := connect(t, s.Brokers()[0].Addr())
 	if _, err := l.conn.Write([]byte("GET / HTTP/1.1\r\n\r\n")); err != nil {
@@ -95,11 +95,11 @@ func TestUnreadableClientIsCut(t *testing.T) {
 	}
 }
 
-func TestSilentMemberIsCut(t *testing.T) {
+func TestSilentMemberIsDisconnected(t *testing.T) {
 	s := start(t, Options{MemberExpiry: 500 * time.Millisecond})
 	l := connect(t, s.Brokers()[0].Addr())
-	l.post(&Command{Code: remoting.ReqHeartbeat, Body: []byte(`{"clientID":"c","consumerDataSet":[{"groupName":"g"}]}`)})
-	for l.next().Code != remoting.CodeSuccess { // the notification about its own membership may arrive first
+	l.send(&Command{Code: remoting.ReqHeartbeat, Body: []byte(`{"clientID":"c","consumerDataSet":[{"groupName":"g"}]}`)})
+	for l.receive().Code != remoting.CodeSuccess { // the notification about its own membership may arrive first
 	}
 	_ = l.conn.SetReadDeadline(time.Now().Add(time.Minute))
 	for {
@@ -115,18 +115,18 @@ func TestSilentMemberIsCut(t *testing.T) {
 	}
 }
 
-func TestCloseWithHeldPullsAndStalledAnswers(t *testing.T) {
+func TestCloseWithWaitingPullsAndDelayedAnswers(t *testing.T) {
 	s := start(t, Options{})
 	s.Brokers()[0].CreateTopic("orders", 1)
 	s.Stall(remoting.ReqGetMaxOffset, time.Hour)
 	l := connect(t, s.Brokers()[0].Addr())
-	l.post(&Command{Code: remoting.ReqGetMaxOffset, Opaque: 1, Fields: map[string]string{"topic": "orders", "queueId": "0"}})
-	l.post(&Command{Code: remoting.ReqPullMessage, Opaque: 2, Fields: map[string]string{
+	l.send(&Command{Code: remoting.ReqGetMaxOffset, Opaque: 1, Fields: map[string]string{"topic": "orders", "queueId": "0"}})
+	l.send(&Command{Code: remoting.ReqPullMessage, Opaque: 2, Fields: map[string]string{
 		"consumerGroup": "g", "topic": "orders", "queueId": "0", "queueOffset": "0", "maxMsgNums": "1", "sysFlag": "6",
 		"suspendTimeoutMillis": "3600000", "subscription": "*", "expressionType": "TAG",
 	}})
-	l.post(&Command{Code: remoting.ReqGetMinOffset, Opaque: 3, Fields: map[string]string{"topic": "orders", "queueId": "0"}})
-	if a := l.next(); a.Opaque != 3 {
+	l.send(&Command{Code: remoting.ReqGetMinOffset, Opaque: 3, Fields: map[string]string{"topic": "orders", "queueId": "0"}})
+	if a := l.receive(); a.Opaque != 3 {
 		t.Errorf("got %+v, want the third: the others wait", a)
 	}
 	if err := s.Close(); err != nil {
@@ -146,7 +146,7 @@ func TestTLSIsRefused(t *testing.T) {
 		t.Error("a TLS connection was accepted")
 	}
 	_ = s.Close() // the server logs nothing after this
-	if !strings.Contains(said.String(), "has no TLS") {
+	if !strings.Contains(said.String(), "a client uses TLS, which the development RocketMQ does not support") {
 		t.Errorf("the log says %q", said.String())
 	}
 }

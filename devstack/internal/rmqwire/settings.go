@@ -11,48 +11,48 @@ import (
 // groupSettings contains the settings of a consumer group, in the order of a real broker. The
 // server stores settings without an effect here too, and returns them on request.
 type groupSettings struct {
-	Attributes    map[string]string `json:"attributes"`
-	BrokerID      int64             `json:"brokerId"`
-	Broadcast     bool              `json:"consumeBroadcastEnable"`
-	Enabled       bool              `json:"consumeEnable"`
-	FromMin       bool              `json:"consumeFromMinEnable"`
-	Orderly       bool              `json:"consumeMessageOrderly"`
-	TimeoutMin    int               `json:"consumeTimeoutMinute"`
-	Name          string            `json:"groupName"`
-	RetryPolicy   json.RawMessage   `json:"groupRetryPolicy"`
-	SysFlag       int               `json:"groupSysFlag"`
-	NotifyChanges bool              `json:"notifyConsumerIdsChangedEnable"`
+	Attributes           map[string]string `json:"attributes"`
+	BrokerID             int64             `json:"brokerId"`
+	Broadcast            bool              `json:"consumeBroadcastEnable"`
+	Enabled              bool              `json:"consumeEnable"`
+	ConsumeFromMinOffset bool              `json:"consumeFromMinEnable"`
+	Orderly              bool              `json:"consumeMessageOrderly"`
+	TimeoutMinutes       int               `json:"consumeTimeoutMinute"`
+	Name                 string            `json:"groupName"`
+	RetryPolicy          json.RawMessage   `json:"groupRetryPolicy"`
+	SysFlag              int               `json:"groupSysFlag"`
+	NotifyChanges        bool              `json:"notifyConsumerIdsChangedEnable"`
 	// Number of retries after which a message becomes a dead letter.
-	RetryMax      int             `json:"retryMaxTimes"`
-	RetryQueues   int             `json:"retryQueueNums"`
-	Subscriptions json.RawMessage `json:"subscriptionDataSet,omitempty"`
-	SlowBrokerID  int64           `json:"whichBrokerWhenConsumeSlowly"`
+	MaxRetries       int             `json:"retryMaxTimes"`
+	RetryQueueCount  int             `json:"retryQueueNums"`
+	Subscriptions    json.RawMessage `json:"subscriptionDataSet,omitempty"`
+	BrokerIDWhenSlow int64           `json:"whichBrokerWhenConsumeSlowly"`
 }
 
 // newGroupSettings returns the default settings of a group.
 func newGroupSettings(name string) *groupSettings {
 	return &groupSettings{
-		Attributes: map[string]string{}, Broadcast: true, Enabled: true, FromMin: true, TimeoutMin: 15, Name: name,
-		RetryPolicy: json.RawMessage(`{"type":"CUSTOMIZED"}`), NotifyChanges: true, RetryMax: 16, RetryQueues: 1, SlowBrokerID: 1,
+		Attributes: map[string]string{}, Broadcast: true, Enabled: true, ConsumeFromMinOffset: true, TimeoutMinutes: 15, Name: name,
+		RetryPolicy: json.RawMessage(`{"type":"CUSTOMIZED"}`), NotifyChanges: true, MaxRetries: 16, RetryQueueCount: 1, BrokerIDWhenSlow: 1,
 	}
 }
 
 func (b *Broker) updateGroup(_ peer, c *Command) *Command {
 	settings := newGroupSettings("")
 	if err := json.Unmarshal(c.Body, settings); err != nil {
-		return failure(remoting.CodeSystemError, "group: %v", err)
+		return errorAnswer(remoting.CodeSystemError, "group: %v", err)
 	}
-	if !validName(settings.Name) {
-		return failure(remoting.CodeSystemError, "the group[%s] is illegal", settings.Name)
+	if !isValidName(settings.Name) {
+		return errorAnswer(remoting.CodeSystemError, "the group[%s] is illegal", settings.Name)
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	g := b.group(settings.Name)
+	g := b.groupData(settings.Name)
 	if bad := settings.applyAttributes(g.settings); bad != nil {
 		return bad
 	}
 	g.settings = settings
-	return answer(remoting.CodeSuccess)
+	return newAnswer(remoting.CodeSuccess)
 }
 
 // applyAttributes replaces the changes in s, "+name" and "-name", with the resulting attributes.
@@ -67,11 +67,11 @@ func (s *groupSettings) applyAttributes(old *groupSettings) *Command {
 		case strings.HasPrefix(key, "+"):
 			result[key[1:]] = value
 		case old == nil:
-			return failure(remoting.CodeSystemError, "only add attribute is supported while creating topic. key: %s", key)
+			return errorAnswer(remoting.CodeSystemError, "only add attribute is supported while creating topic. key: %s", key)
 		case strings.HasPrefix(key, "-"):
 			delete(result, key[1:])
 		default:
-			return failure(remoting.CodeSystemError, "wrong format key: %s", key)
+			return errorAnswer(remoting.CodeSystemError, "wrong format key: %s", key)
 		}
 	}
 	s.Attributes = result
@@ -87,10 +87,10 @@ func (b *Broker) deleteGroup(_ peer, c *Command) *Command {
 		g.settings = nil
 		if c.Fields["cleanOffset"] == "true" {
 			clear(g.offsets)
-			clear(g.reset)
+			clear(g.resetOffsets)
 		}
 	}
-	return answer(remoting.CodeSuccess)
+	return newAnswer(remoting.CodeSuccess)
 }
 
 func (b *Broker) getGroups(peer, *Command) *Command {
@@ -110,9 +110,9 @@ func (b *Broker) getGroups(peer, *Command) *Command {
 func (b *Broker) getGroup(_ peer, c *Command) *Command {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	g := b.groupFor(c.Fields["group"])
+	g := b.getOrAutoCreateGroup(c.Fields["group"])
 	if g == nil {
-		return failure(remoting.CodeGroupMissing, "No group in this broker")
+		return errorAnswer(remoting.CodeGroupMissing, "No group in this broker")
 	}
 	return jsonAnswer(g.settings)
 }
@@ -120,7 +120,7 @@ func (b *Broker) getGroup(_ peer, c *Command) *Command {
 // dataVersion is the version of settings, which real brokers use to synchronize them. Here it is
 // always zero.
 type dataVersion struct {
-	Counter   int64 `json:"counter"`
-	State     int64 `json:"stateVersion"`
-	Timestamp int64 `json:"timestamp"`
+	Counter      int64 `json:"counter"`
+	StateVersion int64 `json:"stateVersion"`
+	Timestamp    int64 `json:"timestamp"`
 }

@@ -11,9 +11,9 @@ import (
 	"time"
 )
 
-// state is the content of the state file: a line of JSON, followed by the messages of each broker
+// savedState is the content of the state file: a line of JSON, followed by the messages of each broker
 // in the format of pull answers. Messages that no queue contains any more are omitted.
-type state struct {
+type savedState struct {
 	Version int            `json:"version"`
 	Brokers []*brokerState `json:"brokers"`
 }
@@ -22,24 +22,24 @@ type state struct {
 const stateVersion = 1
 
 type brokerState struct {
-	Name      string                `json:"name"`
-	Addr      string                `json:"addr"`
-	Topics    []topicState          `json:"topics"`
-	Groups    map[string]groupState `json:"groups"`
-	Delivered []int64               `json:"delivered"` // by delay level
-	Halves    map[int64]time.Time   `json:"halves"`    // by log offset: time of the next check
-	LogEnd    int64                 `json:"logEnd"`
-	Messages  int                   `json:"messages"`
+	Name                  string                `json:"name"`
+	Addr                  string                `json:"addr"`
+	Topics                []topicState          `json:"topics"`
+	Groups                map[string]groupState `json:"groups"`
+	DeliveredByDelayLevel []int64               `json:"delivered"` // by delay level
+	NextTransactionChecks map[int64]time.Time   `json:"halves"`    // by log offset: time of the next check
+	CommitLogEnd          int64                 `json:"logEnd"`
+	MessageCount          int                   `json:"messages"`
 
-	log []*message
+	commitLog []*message
 }
 
 type topicState struct {
-	Name  string  `json:"name"`
-	Read  int     `json:"read"`
-	Write int     `json:"write"`
-	Perm  int     `json:"perm"`
-	First []int64 `json:"first"` // by queue: offset of the first message
+	Name            string  `json:"name"`
+	ReadQueueCount  int     `json:"read"`
+	WriteQueueCount int     `json:"write"`
+	Perm            int     `json:"perm"`
+	FirstOffsets    []int64 `json:"first"` // by queue: offset of the first message
 }
 
 type groupState struct {
@@ -48,16 +48,16 @@ type groupState struct {
 }
 
 // readState reads the state file. It returns an empty state if the file does not exist.
-func readState(path string) (*state, error) {
+func readState(path string) (*savedState, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) || path == "" {
-		return &state{}, nil
+		return &savedState{}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }()
-	s := &state{}
+	s := &savedState{}
 	r := bufio.NewReader(f)
 	head, err := r.ReadBytes('\n')
 	if err == nil {
@@ -70,19 +70,19 @@ func readState(path string) (*state, error) {
 		return nil, fmt.Errorf("state in %s: %w", path, err)
 	}
 	for _, b := range s.Brokers {
-		for range b.Messages {
+		for range b.MessageCount {
 			m, err := readMessage(r)
 			if err != nil {
-				return nil, fmt.Errorf("state in %s: message %d of %s: %w", path, len(b.log), b.Name, err)
+				return nil, fmt.Errorf("state in %s: message %d of %s: %w", path, len(b.commitLog), b.Name, err)
 			}
-			b.log = append(b.log, m)
+			b.commitLog = append(b.commitLog, m)
 		}
 	}
 	return s, nil
 }
 
-// of returns the state of a broker, or nil if there is none.
-func (s *state) of(name string) *brokerState {
+// findBroker returns the state of a broker, or nil if there is none.
+func (s *savedState) findBroker(name string) *brokerState {
 	for _, b := range s.Brokers {
 		if b.Name == name {
 			return b
@@ -91,11 +91,11 @@ func (s *state) of(name string) *brokerState {
 	return nil
 }
 
-// save writes the state file. It replaces the old file atomically.
-func (s *Server) save() error {
-	all := state{Version: stateVersion}
+// saveState writes the state file. It replaces the old file atomically.
+func (s *Server) saveState() error {
+	all := savedState{Version: stateVersion}
 	for _, b := range s.brokers {
-		all.Brokers = append(all.Brokers, b.state())
+		all.Brokers = append(all.Brokers, b.snapshotState())
 	}
 	f, err := os.CreateTemp(filepath.Dir(s.opts.StateFile), filepath.Base(s.opts.StateFile)+".*")
 	if err != nil {
@@ -105,8 +105,8 @@ func (s *Server) save() error {
 	w := bufio.NewWriter(f)
 	err = json.NewEncoder(w).Encode(all)
 	for _, b := range all.Brokers {
-		for _, m := range b.log {
-			_, writeErr := w.Write(m.append(nil))
+		for _, m := range b.commitLog {
+			_, writeErr := w.Write(m.appendEncoded(nil))
 			err = errors.Join(err, writeErr)
 		}
 	}
@@ -116,18 +116,18 @@ func (s *Server) save() error {
 	return os.Rename(f.Name(), s.opts.StateFile)
 }
 
-// state returns the data of the broker for the state file.
-func (b *Broker) state() *brokerState {
+// snapshotState returns the data of the broker for the state file.
+func (b *Broker) snapshotState() *brokerState {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.removeDelivered()
+	b.removeDeliveredMessages()
 	s := &brokerState{
-		Name: b.name, Addr: b.host, Groups: map[string]groupState{}, Delivered: b.delivered, Halves: map[int64]time.Time{}, LogEnd: b.logEnd,
+		Name: b.name, Addr: b.addr, Groups: map[string]groupState{}, DeliveredByDelayLevel: b.deliveredByDelayLevel, NextTransactionChecks: map[int64]time.Time{}, CommitLogEnd: b.commitLogEnd,
 	}
 	for name, t := range b.topics {
-		saved := topicState{Name: name, Read: t.read, Write: t.write, Perm: t.perm}
+		saved := topicState{Name: name, ReadQueueCount: t.readQueueCount, WriteQueueCount: t.writeQueueCount, Perm: t.perm}
 		for _, q := range t.queues {
-			saved.First = append(saved.First, q.first)
+			saved.FirstOffsets = append(saved.FirstOffsets, q.firstOffset)
 		}
 		s.Topics = append(s.Topics, saved)
 	}
@@ -142,24 +142,24 @@ func (b *Broker) state() *brokerState {
 		s.Groups[name] = groupState{g.settings, offsets}
 	}
 	for _, h := range b.halfMessages {
-		s.Halves[h.logOffset] = h.due
+		s.NextTransactionChecks[h.logOffset] = h.nextCheckAt
 	}
-	for _, m := range b.log {
-		if t := b.topics[m.topic]; t != nil && t.queues[m.queue].has(m) {
-			s.log = append(s.log, m)
+	for _, m := range b.commitLog {
+		if t := b.topics[m.topic]; t != nil && t.queues[m.queue].contains(m) {
+			s.commitLog = append(s.commitLog, m)
 		}
 	}
-	s.Messages = len(s.log)
+	s.MessageCount = len(s.commitLog)
 	return s
 }
 
-// removeDelivered removes delayed messages that have been delivered, and half messages whose transactions have
+// removeDeliveredMessages removes delayed messages that have been delivered, and half messages whose transactions have
 // ended.
-func (b *Broker) removeDelivered() {
-	for level, n := range b.delivered {
-		b.topics[scheduleTopic].at(level).trim(n)
+func (b *Broker) removeDeliveredMessages() {
+	for level, n := range b.deliveredByDelayLevel {
+		b.topics[scheduleTopic].getOrCreateQueue(level).trim(n)
 	}
-	b.topics[halfTopic].queues[0].trim(b.undecidedHalves())
+	b.topics[halfMessageTopic].queues[0].trim(b.firstOpenTransactionOffset())
 }
 
 // restore loads the saved state into a new broker that has not handled any request yet.
@@ -167,14 +167,14 @@ func (b *Broker) restore(s *brokerState) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, saved := range s.Topics {
-		t := b.setTopic(saved.Name, max(len(saved.First), saved.Read, saved.Write), saved.Perm)
-		t.read, t.write = saved.Read, saved.Write
-		for i, first := range saved.First {
-			t.queues[i].first = first
+		t := b.setTopic(saved.Name, max(len(saved.FirstOffsets), saved.ReadQueueCount, saved.WriteQueueCount), saved.Perm)
+		t.readQueueCount, t.writeQueueCount = saved.ReadQueueCount, saved.WriteQueueCount
+		for i, first := range saved.FirstOffsets {
+			t.queues[i].firstOffset = first
 		}
 	}
 	for name, saved := range s.Groups {
-		g := b.group(name)
+		g := b.groupData(name)
 		g.settings = saved.Settings
 		for topic, queues := range saved.Offsets {
 			for id, offset := range queues {
@@ -182,19 +182,19 @@ func (b *Broker) restore(s *brokerState) error {
 			}
 		}
 	}
-	b.log, b.logEnd = s.log, s.LogEnd
-	for _, m := range s.log {
+	b.commitLog, b.commitLogEnd = s.commitLog, s.CommitLogEnd
+	for _, m := range s.commitLog {
 		t := b.topics[m.topic]
-		if t == nil || m.queue < 0 || m.queue >= len(t.queues) || m.queueOffset != t.queues[m.queue].end() {
-			return fmt.Errorf("message %s has no place in queue %d of topic %q", m.id(), m.queue, m.topic)
+		if t == nil || m.queue < 0 || m.queue >= len(t.queues) || m.queueOffset != t.queues[m.queue].endOffset() {
+			return fmt.Errorf("message %s does not fit into queue %d of topic %q", m.id(), m.queue, m.topic)
 		}
 		t.queues[m.queue].messages = append(t.queues[m.queue].messages, m)
-		if due, open := s.Halves[m.logOffset]; open {
+		if due, open := s.NextTransactionChecks[m.logOffset]; open {
 			b.halfMessages = append(b.halfMessages, halfMessage{m, due})
 		}
 	}
-	b.delivered = make([]int64, max(len(b.delivered), len(s.Delivered)))
-	copy(b.delivered, s.Delivered)
+	b.deliveredByDelayLevel = make([]int64, max(len(b.deliveredByDelayLevel), len(s.DeliveredByDelayLevel)))
+	copy(b.deliveredByDelayLevel, s.DeliveredByDelayLevel)
 	b.runScheduledWork()
 	b.scheduleWork()
 	return nil

@@ -13,13 +13,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 )
 
-func TestStoredFormIsRead(t *testing.T) {
+func TestStoredMessageDecoding(t *testing.T) {
 	m := &message{
-		topic: "orders", queue: 3, queueOffset: 4, logOffset: 5, flag: 6, sysFlag: 7, born: 8, bornHost: "10.0.0.1:9", stored: 10,
-		storeHost: "127.0.0.1:11", reconsumed: 12, prepared: 13, body: []byte("body"), properties: properties{{"a", "b"}, {"c", ""}},
+		topic: "orders", queue: 3, queueOffset: 4, logOffset: 5, flag: 6, sysFlag: 7, bornTimestamp: 8, bornHost: "10.0.0.1:9", storeTimestamp: 10,
+		storeHost: "127.0.0.1:11", reconsumeCount: 12, preparedTransactionOffset: 13, body: []byte("body"), properties: properties{{"a", "b"}, {"c", ""}},
 	}
-	m.text = m.properties.encode()
-	raw := m.append(nil)
+	m.encodedProperties = m.properties.encode()
+	raw := m.appendEncoded(nil)
 	got, err := readMessage(bytes.NewReader(raw))
 	if err != nil || !reflect.DeepEqual(got, m) {
 		t.Errorf("got %+v, %v; want %+v", got, err, m)
@@ -29,7 +29,7 @@ func TestStoredFormIsRead(t *testing.T) {
 			t.Errorf("%d of %d bytes are a message", i, len(raw))
 		}
 	}
-	for _, i := range []int{0, 3, 4, 8, len(raw) - 1 - len(m.text), 84, 87} { // lengths, magic, sum
+	for _, i := range []int{0, 3, 4, 8, len(raw) - 1 - len(m.encodedProperties), 84, 87} { // lengths, magic, sum
 		bad := bytes.Clone(raw)
 		bad[i] ^= 0x7F
 		if _, err := readMessage(bytes.NewReader(bad)); err == nil {
@@ -38,25 +38,25 @@ func TestStoredFormIsRead(t *testing.T) {
 	}
 }
 
-// again returns a broker that starts from the state of another one.
-func (b testBroker) again() testBroker {
+// restartFromState returns a broker that starts from the state of another one.
+func (b testBroker) restartFromState() testBroker {
 	b.t.Helper()
-	old := b.state()
-	for i, m := range old.log {
+	old := b.snapshotState()
+	for i, m := range old.commitLog {
 		var err error
-		if old.log[i], err = readMessage(bytes.NewReader(m.append(nil))); err != nil {
+		if old.commitLog[i], err = readMessage(bytes.NewReader(m.appendEncoded(nil))); err != nil {
 			b.t.Fatal(err)
 		}
 	}
-	next := testBroker{b.t, newBroker(b.opts, b.name, b.clock, newFaults(), b.host)}
+	next := testBroker{b.t, newBroker(b.opts, b.name, b.clock, newFaults(), b.addr)}
 	if err := next.restore(old); err != nil {
 		b.t.Fatal(err)
 	}
 	return next
 }
 
-func TestStateIsKept(t *testing.T) {
-	inBubble(t, Options{Checks: Checks{After: time.Minute, Every: time.Minute, Most: 3}}, func(b testBroker) {
+func TestStateSurvivesRestart(t *testing.T) {
+	withTestBroker(t, Options{Checks: TransactionChecks{FirstDelay: time.Minute, Interval: time.Minute, MaxChecks: 3}}, func(b testBroker) {
 		for _, body := range []string{"one", "two", "three"} {
 			b.send("orders", body, "")
 		}
@@ -69,30 +69,30 @@ func TestStateIsKept(t *testing.T) {
 		b.call(&fakePeer{}, remoting.ReqUpdateConsumerOffset, map[string]string{
 			"topic": "orders", "queueId": "0", "consumerGroup": "g", "commitOffset": "2",
 		}, nil)
-		b.half("undecided")
+		b.sendHalfMessage("undecided")
 		time.Sleep(time.Second)
 		synctest.Wait()
 		messages, offsets := b.Messages("orders"), b.Offsets("g")
 
-		b = b.again()
+		b = b.restartFromState()
 		if got := b.Messages("orders"); len(got) != 3 || !reflect.DeepEqual(got, messages) {
 			t.Errorf("messages %+v, want %+v", got, messages)
 		}
 		if got := b.Offsets("g"); !reflect.DeepEqual(got, offsets) || len(b.Groups()) != 1 {
 			t.Errorf("groups %q with %v, want g with %v", b.Groups(), got, offsets)
 		}
-		if got := strings.Join(b.Topics(), " "); got != "orders" || len(b.log) != 5 {
-			t.Errorf("topics %s with %d messages in the log, want orders with 5", got, len(b.log))
+		if got := strings.Join(b.Topics(), " "); got != "orders" || len(b.commitLog) != 5 {
+			t.Errorf("topics %s with %d messages in the log, want orders with 5", got, len(b.commitLog))
 		}
 		p := &fakePeer{}
-		b.produce(p, "p")
+		b.registerProducer(p, "p")
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if got := b.bodies("orders"); len(got) != 4 || got[3] != "later" {
+		if got := b.messageBodies("orders"); len(got) != 4 || got[3] != "later" {
 			t.Errorf("after a minute %q, want the delayed message as well", got)
 		}
-		if p.noticed() != 1 {
-			t.Errorf("the producer was asked %d times about its transaction, want once", p.noticed())
+		if p.countNotifications() != 1 {
+			t.Errorf("the producer was asked %d times about its transaction, want once", p.countNotifications())
 		}
 	})
 }

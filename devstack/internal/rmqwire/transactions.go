@@ -15,72 +15,72 @@ const (
 	transactionRollback = 3 << 2
 )
 
-// givenUpTopic contains the half messages that were dropped after the maximum number of checks.
-const givenUpTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
+// discardedTransactionTopic contains the half messages that were dropped after the maximum number of checks.
+const discardedTransactionTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
 
-// Checks configures the checks of open transactions.
-type Checks struct {
-	// After is the age of a half message at the first check. Every is the interval between checks.
-	After, Every time.Duration
-	// Most is the number of checks after which the message is dropped.
-	Most int
+// TransactionChecks configures the checks of open transactions.
+type TransactionChecks struct {
+	// FirstDelay is the age of a half message at the first check. Every is the interval between checks.
+	FirstDelay, Interval time.Duration
+	// MaxChecks is the number of checks after which the message is dropped.
+	MaxChecks int
 }
 
 // halfMessage is a message whose transaction is open.
 type halfMessage struct {
 	*message
-	due time.Time // time of the next check
+	nextCheckAt time.Time // time of the next check
 }
 
-func (b *Broker) storeHalf(m *message) {
-	m.properties = m.properties.with(propRealTopic, m.topic).with(propRealQueue, strconv.Itoa(m.queue))
+func (b *Broker) storeHalfMessage(m *message) {
+	m.properties = m.properties.withProperty(propRealTopic, m.topic).withProperty(propRealQueue, strconv.Itoa(m.queue))
 	m.sysFlag &^= transactionMask
-	m.topic, m.queue = halfTopic, 0
-	b.store(m)
-	b.halfMessages = append(b.halfMessages, halfMessage{m, b.firstCheck(m)})
+	m.topic, m.queue = halfMessageTopic, 0
+	b.storeMessage(m)
+	b.halfMessages = append(b.halfMessages, halfMessage{m, b.firstCheckTime(m)})
 	b.scheduleWork()
 }
 
-// firstCheck returns the time of the first check of a half message. The message can have its own
+// firstCheckTime returns the time of the first check of a half message. The message can have its own
 // delay in seconds.
-func (b *Broker) firstCheck(m *message) time.Time {
-	after := b.opts.Checks.After
-	if s, err := strconv.Atoi(m.properties.get(propImmunity)); err == nil && s >= 0 {
+func (b *Broker) firstCheckTime(m *message) time.Time {
+	after := b.opts.Checks.FirstDelay
+	if s, err := strconv.Atoi(m.properties.get(propFirstCheckDelay)); err == nil && s >= 0 {
 		after = time.Duration(s) * time.Second
 	}
-	return time.UnixMilli(m.stored).Add(after)
+	return time.UnixMilli(m.storeTimestamp).Add(after)
 }
 
-// checkHalves sends the checks that are due to the producers. Each check stores the message again,
+// checkOpenTransactions sends the checks that are due to the producers. Each check stores the message again,
 // with the number of checks.
-func (b *Broker) checkHalves(now time.Time) {
+func (b *Broker) checkOpenTransactions(now time.Time) {
 	waiting := b.halfMessages[:0:0]
 	for _, h := range b.halfMessages {
-		if h.due.After(now) && !time.UnixMilli(h.stored).After(now) {
+		if h.nextCheckAt.After(now) && !time.UnixMilli(h.storeTimestamp).After(now) {
 			waiting = append(waiting, h)
 			continue
 		}
 		m := *h.message
-		times, _ := strconv.Atoi(m.properties.get(propChecks))
-		if times >= b.opts.Checks.Most {
-			if b.topics[givenUpTopic] == nil {
-				b.setTopic(givenUpTopic, 1, permReadWrite)
+		times, _ := strconv.Atoi(m.properties.get(propTransactionCheckCount))
+		if times >= b.opts.Checks.MaxChecks {
+			if b.topics[discardedTransactionTopic] == nil {
+				b.setTopic(discardedTransactionTopic, 1, permReadWrite)
 			}
-			m.topic = givenUpTopic
-			b.store(&m)
+			m.topic = discardedTransactionTopic
+			b.storeMessage(&m)
 			continue
 		}
-		m.properties = m.properties.with(propChecks, strconv.Itoa(times+1))
-		b.store(&m)
-		waiting = append(waiting, halfMessage{&m, now.Add(b.opts.Checks.Every)})
-		b.askProducer(&m)
+		m.properties = m.properties.withProperty(propTransactionCheckCount, strconv.Itoa(times+1))
+		b.storeMessage(&m)
+		waiting = append(waiting, halfMessage{&m, now.Add(b.opts.Checks.Interval)})
+		b.sendTransactionCheck(&m)
 	}
 	b.halfMessages = waiting
 }
 
-// askProducer sends the check to one of the producers of the message's group, in turn. It does
+// sendTransactionCheck sends the check to one of the producers of the message's group, in turn. It does
 // nothing if there is no producer.
-func (b *Broker) askProducer(h *message) {
+func (b *Broker) sendTransactionCheck(h *message) {
 	group := h.properties.get(propProducerGroup)
 	all := b.producers[group]
 	if len(all) == 0 {
@@ -95,19 +95,19 @@ func (b *Broker) askProducer(h *message) {
 	c := &Command{
 		Code: remoting.ReqCheckTransaction, Language: remoting.Language, Version: remoting.Version, Flag: remoting.FlagOneWay,
 		Fields: map[string]string{
-			"topic": halfTopic, "msgId": key, "transactionId": key, "offsetMsgId": h.id(), "brokerName": b.name, "bname": b.name,
+			"topic": halfMessageTopic, "msgId": key, "transactionId": key, "offsetMsgId": h.id(), "brokerName": b.name, "bname": b.name,
 		},
-		Body: m.append(nil),
+		Body: m.appendEncoded(nil),
 	}
 	c.SetNumber("commitLogOffset", h.logOffset)
 	c.SetNumber("tranStateTableOffset", h.queueOffset)
 	p.send(c)
 }
 
-// undecidedHalves returns the offset of the first half message whose transaction is open, or the end of
+// firstOpenTransactionOffset returns the offset of the first half message whose transaction is open, or the end of
 // the queue.
-func (b *Broker) undecidedHalves() int64 {
-	first := b.topics[halfTopic].queues[0].end()
+func (b *Broker) firstOpenTransactionOffset() int64 {
+	first := b.topics[halfMessageTopic].queues[0].endOffset()
 	for _, h := range b.halfMessages {
 		first = min(first, h.queueOffset)
 	}
@@ -123,21 +123,21 @@ func (b *Broker) endTransaction(_ peer, c *Command) *Command {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	h := b.lookUp(c.Number("commitLogOffset"))
+	h := b.messageAtOffset(c.Number("commitLogOffset"))
 	switch {
-	case h == nil || h.topic != halfTopic:
-		return failure(remoting.CodeSystemError, "find prepared transaction message failed")
+	case h == nil || h.topic != halfMessageTopic:
+		return errorAnswer(remoting.CodeSystemError, "find prepared transaction message failed")
 	case h.properties.get(propProducerGroup) != c.Fields["producerGroup"]:
-		return failure(remoting.CodeSystemError, "the producer group is wrong")
+		return errorAnswer(remoting.CodeSystemError, "the producer group is wrong")
 	case h.queueOffset != c.Number("tranStateTableOffset"):
-		return failure(remoting.CodeSystemError, "the transaction state table offset is wrong")
+		return errorAnswer(remoting.CodeSystemError, "the transaction state table offset is wrong")
 	}
 	if state == transactionCommit {
 		m := *h
 		m.sysFlag |= transactionCommit
-		m.prepared = h.logOffset
-		m.properties = m.properties.with(propTransactionID, m.properties.get(propUniqueKey))
-		b.deliver(&m)
+		m.preparedTransactionOffset = h.logOffset
+		m.properties = m.properties.withProperty(propTransactionID, m.properties.get(propUniqueKey))
+		b.storeInOriginalQueue(&m)
 	}
 	for i, waiting := range b.halfMessages {
 		if waiting.message == h {
@@ -145,5 +145,5 @@ func (b *Broker) endTransaction(_ peer, c *Command) *Command {
 			break
 		}
 	}
-	return answer(remoting.CodeSuccess)
+	return newAnswer(remoting.CodeSuccess)
 }

@@ -15,43 +15,43 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// put sends messages with the given bodies to queue 0 of a topic.
-func (s *suite) put(t testing.TB, w *rawConn, topic string, bodies ...string) {
+// sendRaw sends messages with the given bodies to queue 0 of a topic.
+func (s *suite) sendRaw(t testing.TB, w *rawConn, topic string, bodies ...string) {
 	t.Helper()
 	for _, body := range bodies {
 		var a frame
-		eventually.True(t, "the broker is not too busy", func() bool {
+		eventually.True(t, "the broker accepts the request", func() bool {
 			a = w.call(t, 310, map[string]string{
-				"a": s.name("p-raw"), "b": topic, "c": "TBW102", "d": "4", "e": "0", "f": "0",
+				"a": s.uniqueName("p-raw"), "b": topic, "c": "TBW102", "d": "4", "e": "0", "f": "0",
 				"g": strconv.FormatInt(time.Now().UnixMilli(), 10), "h": "0", "i": "TAGS\x01" + body + "\x02", "j": "0", "k": "false", "m": "false",
 			}, []byte(body))
-			return a.Code != isBrokerBusy
+			return a.Code != codeBrokerBusy
 		})
 		if a.Code != 0 {
-			t.Fatalf("send: %d %s", a.Code, a.Remark)
+			t.Fatalf("send failed with code %d: %s", a.Code, a.Remark)
 		}
 	}
 }
 
-func want(t testing.TB, what string, a frame, code int) {
+func checkResponseCode(t testing.TB, what string, a frame, code int) {
 	t.Helper()
 	if a.Code != code {
-		t.Errorf("%s: answer %d (%s), want %d", what, a.Code, a.Remark, code)
+		t.Errorf("%s: got response code %d (%s), want %d", what, a.Code, a.Remark, code)
 	}
 }
 
-func wantNumber(t testing.TB, what string, a frame, field string, n int64) {
+func checkNumberField(t testing.TB, what string, a frame, field string, n int64) {
 	t.Helper()
-	if got := a.number(field); a.Code != 0 && got < 0 || got != n {
-		t.Errorf("%s: answer %d (%s), %s is %d, want %d", what, a.Code, a.Remark, field, got, n)
+	if got := a.intField(field); a.Code != 0 && got < 0 || got != n {
+		t.Errorf("%s: response code %d (%s): field %s is %d, want %d", what, a.Code, a.Remark, field, got, n)
 	}
 }
 
-func (s *suite) route(t *testing.T) {
-	topic := s.topic(t, "route", 3)
+func (s *suite) testRoute(t *testing.T) {
+	topic := s.createTopic(t, "route", 3)
 	w := dial(t, s.NameServer)
 	a := w.call(t, 105, map[string]string{"topic": topic}, nil)
-	want(t, "route", a, 0)
+	checkResponseCode(t, "route", a, 0)
 	var got struct {
 		Queues []struct {
 			Read  int `json:"readQueueNums"`
@@ -62,58 +62,58 @@ func (s *suite) route(t *testing.T) {
 	// The broker's addresses have numeric keys without quotes, which is not valid JSON. The order
 	// of the other parts varies.
 	if i := slices.Index(a.body, '{'); i < 0 {
-		t.Fatalf("the route is %q", a.body)
+		t.Fatalf("the route is not a JSON object: %q", a.body)
 	}
 	if err := json.Unmarshal(a.body, &got); err == nil {
 		if len(got.Queues) != 1 || got.Queues[0].Read != 3 || got.Queues[0].Write != 3 || got.Queues[0].Perm != 6 {
-			t.Errorf("the route of a topic with 3 queues is %s", a.body)
+			t.Errorf("unexpected route for a topic with 3 queues: %s", a.body)
 		}
 	}
-	want(t, "route of a topic that is not there", w.call(t, 105, map[string]string{"topic": s.name("nowhere")}, nil), 17)
+	checkResponseCode(t, "route of a topic that does not exist", w.call(t, 105, map[string]string{"topic": s.uniqueName("nowhere")}, nil), 17)
 }
 
-func (s *suite) offsets(t *testing.T) {
-	topic, group := s.topic(t, "offsets", 2), s.group(t, "offsets")
+func (s *suite) testOffsets(t *testing.T) {
+	topic, group := s.createTopic(t, "offsets", 2), s.createGroup(t, "offsets")
 	w := dial(t, s.Broker)
-	wantNumber(t, "max of an empty queue", w.call(t, 30, of(topic, 0), nil), "offset", 0)
-	s.put(t, w, topic, "a", "b", "c")
-	eventually.True(t, "max is 3", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 3 })
-	wantNumber(t, "min", w.call(t, 31, of(topic, 0), nil), "offset", 0)
-	wantNumber(t, "max of the other queue", w.call(t, 30, of(topic, 1), nil), "offset", 0)
+	checkNumberField(t, "maximum offset of an empty queue", w.call(t, 30, queueFields(topic, 0), nil), "offset", 0)
+	s.sendRaw(t, w, topic, "a", "b", "c")
+	eventually.True(t, "the maximum offset of the queue is 3", func() bool { return w.call(t, 30, queueFields(topic, 0), nil).intField("offset") == 3 })
+	checkNumberField(t, "min", w.call(t, 31, queueFields(topic, 0), nil), "offset", 0)
+	checkNumberField(t, "maximum offset of the queue without messages", w.call(t, 30, queueFields(topic, 1), nil), "offset", 0)
 	for _, n := range []int64{2, 1} { // an offset may also decrease
-		want(t, "commit", w.call(t, 15, of(topic, 0, "consumerGroup", group, "commitOffset", strconv.FormatInt(n, 10)), nil), 0)
-		wantNumber(t, "committed", w.call(t, 14, of(topic, 0, "consumerGroup", group), nil), "offset", n)
+		checkResponseCode(t, "commit", w.call(t, 15, queueFields(topic, 0, "consumerGroup", group, "commitOffset", strconv.FormatInt(n, 10)), nil), 0)
+		checkNumberField(t, "committed", w.call(t, 14, queueFields(topic, 0, "consumerGroup", group), nil), "offset", n)
 	}
 	const absent, large = 1 << 20, math.MaxInt64 // members record the holder of a lock in this way
-	want(t, "commit for a queue that does not exist", w.call(t, 15, of(topic, absent, "consumerGroup", group, "commitOffset", strconv.FormatInt(large, 10)), nil), 0)
-	wantNumber(t, "committed there", w.call(t, 14, of(topic, absent, "consumerGroup", group), nil), "offset", large)
+	checkResponseCode(t, "commit for a queue that does not exist", w.call(t, 15, queueFields(topic, absent, "consumerGroup", group, "commitOffset", strconv.FormatInt(large, 10)), nil), 0)
+	checkNumberField(t, "committed there", w.call(t, 14, queueFields(topic, absent, "consumerGroup", group), nil), "offset", large)
 }
 
-func (s *suite) offsetsMissing(t *testing.T) {
-	topic, group := s.topic(t, "young", 2), s.group(t, "young")
+func (s *suite) testMissingOffsets(t *testing.T) {
+	topic, group := s.createTopic(t, "young", 2), s.createGroup(t, "young")
 	w := dial(t, s.Broker)
-	s.put(t, w, topic, "a", "b")
-	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
-	wantNumber(t, "a group that has committed nothing, on a young queue", w.call(t, 14, of(topic, 0, "consumerGroup", group), nil), "offset", 0)
-	want(t, "the same, told that zero is no answer",
-		w.call(t, 14, of(topic, 0, "consumerGroup", group, "setZeroIfNotFound", "false"), nil), 22)
+	s.sendRaw(t, w, topic, "a", "b")
+	eventually.True(t, "the maximum offset of the queue is 2", func() bool { return w.call(t, 30, queueFields(topic, 0), nil).intField("offset") == 2 })
+	checkNumberField(t, "offset of a group without commits, while the first message of the queue still exists", w.call(t, 14, queueFields(topic, 0, "consumerGroup", group), nil), "offset", 0)
+	checkResponseCode(t, "offset of a group without commits, with setZeroIfNotFound=false",
+		w.call(t, 14, queueFields(topic, 0, "consumerGroup", group, "setZeroIfNotFound", "false"), nil), 22)
 }
 
-func (s *suite) searchByTime(t *testing.T) {
-	topic := s.topic(t, "search", 1)
+func (s *suite) testSearchOffsetByTime(t *testing.T) {
+	topic := s.createTopic(t, "search", 1)
 	w := dial(t, s.Broker)
-	s.put(t, w, topic, "a", "b")
-	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
+	s.sendRaw(t, w, topic, "a", "b")
+	eventually.True(t, "the maximum offset of the queue is 2", func() bool { return w.call(t, 30, queueFields(topic, 0), nil).intField("offset") == 2 })
 	at := func(d time.Duration) map[string]string {
-		return of(topic, 0, "timestamp", strconv.FormatInt(time.Now().Add(d).UnixMilli(), 10))
+		return queueFields(topic, 0, "timestamp", strconv.FormatInt(time.Now().Add(d).UnixMilli(), 10))
 	}
-	wantNumber(t, "an hour ago", w.call(t, 29, at(-time.Hour), nil), "offset", 0)
-	wantNumber(t, "in an hour", w.call(t, 29, at(time.Hour), nil), "offset", 2)
+	checkNumberField(t, "offset search for a time one hour ago", w.call(t, 29, at(-time.Hour), nil), "offset", 0)
+	checkNumberField(t, "offset search for a time one hour from now", w.call(t, 29, at(time.Hour), nil), "offset", 2)
 }
 
 // pullFields returns the fields of a pull for up to 10 messages. more contains further fields.
 func pullFields(topic, group string, offset int64, sysFlag int, more ...string) map[string]string {
-	return of(topic, 0, append([]string{
+	return queueFields(topic, 0, append([]string{
 		"consumerGroup", group, "queueOffset", strconv.FormatInt(offset, 10), "maxMsgNums", "10",
 		"sysFlag", strconv.Itoa(sysFlag), "commitOffset", "0", "suspendTimeoutMillis", "20000", "subscription", "*",
 		"subVersion", "0", "expressionType", "TAG",
@@ -122,11 +122,11 @@ func pullFields(topic, group string, offset int64, sysFlag int, more ...string) 
 
 const (
 	flagCommit       = 1
-	flagWait         = 2
+	flagLongPoll     = 2
 	flagSubscription = 4
 )
 
-func bodies(a frame) []string {
+func messageBodies(a frame) []string {
 	var all []string
 	for _, m := range primitive.DecodeMessage(a.body) {
 		all = append(all, string(m.Body))
@@ -134,85 +134,85 @@ func bodies(a frame) []string {
 	return all
 }
 
-func (s *suite) pull(t *testing.T) {
-	topic, group := s.topic(t, "pull", 1), s.group(t, "pull")
+func (s *suite) testPull(t *testing.T) {
+	topic, group := s.createTopic(t, "pull", 1), s.createGroup(t, "pull")
 	w := dial(t, s.Broker)
-	s.put(t, w, topic, "a", "b", "c", "d")
-	eventually.True(t, "max is 4", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 4 })
+	s.sendRaw(t, w, topic, "a", "b", "c", "d")
+	eventually.True(t, "the maximum offset of the queue is 4", func() bool { return w.call(t, 30, queueFields(topic, 0), nil).intField("offset") == 4 })
 	a := w.call(t, 11, pullFields(topic, group, 1, flagSubscription, "maxMsgNums", "2"), nil)
-	want(t, "pull", a, 0)
-	if got := bodies(a); !slices.Equal(got, []string{"b", "c"}) {
-		t.Errorf("got %q, want b and c", got)
+	checkResponseCode(t, "pull", a, 0)
+	if got := messageBodies(a); !slices.Equal(got, []string{"b", "c"}) {
+		t.Errorf("got messages %q, want b and c", got)
 	}
-	wantNumber(t, "pull", a, "nextBeginOffset", 3)
-	wantNumber(t, "pull", a, "minOffset", 0)
-	wantNumber(t, "pull", a, "maxOffset", 4)
+	checkNumberField(t, "pull", a, "nextBeginOffset", 3)
+	checkNumberField(t, "pull", a, "minOffset", 0)
+	checkNumberField(t, "pull", a, "maxOffset", 4)
 
 	a = w.call(t, 11, pullFields(topic, group, 0, flagSubscription, "subscription", "b || d"), nil)
-	if got := bodies(a); a.Code != 0 || !slices.Equal(got, []string{"b", "d"}) {
-		t.Errorf("answer %d (%s) with %q, want b and d", a.Code, a.Remark, got)
+	if got := messageBodies(a); a.Code != 0 || !slices.Equal(got, []string{"b", "d"}) {
+		t.Errorf("got response code %d (%s) and messages %q, want b and d", a.Code, a.Remark, got)
 	}
 	a = w.call(t, 11, pullFields(topic, group, 0, flagSubscription, "subscription", "x"), nil)
-	want(t, "a pull that nothing matches", a, 20)
-	if got := a.number("nextBeginOffset"); got != 4 {
-		t.Errorf("after a pull that nothing matches the next offset is %d, want 4", got)
+	checkResponseCode(t, "pull with a tag that matches no message", a, 20)
+	if got := a.intField("nextBeginOffset"); got != 4 {
+		t.Errorf("the next offset after a pull without a match is %d, want 4", got)
 	}
 }
 
-func (s *suite) pullWaits(t *testing.T) {
-	topic, group := s.topic(t, "waits", 1), s.group(t, "waits")
+func (s *suite) testLongPoll(t *testing.T) {
+	topic, group := s.createTopic(t, "waits", 1), s.createGroup(t, "waits")
 	w, other := dial(t, s.Broker), dial(t, s.Broker)
-	want(t, "a pull at the end that does not wait", w.call(t, 11, pullFields(topic, group, 0, flagSubscription), nil), 19)
+	checkResponseCode(t, "pull at the end of the queue without long polling", w.call(t, 11, pullFields(topic, group, 0, flagSubscription), nil), 19)
 
 	begin := time.Now()
-	a := w.call(t, 11, pullFields(topic, group, 0, flagSubscription|flagWait, "suspendTimeoutMillis", "300"), nil)
-	want(t, "a pull whose time is over", a, 19)
+	a := w.call(t, 11, pullFields(topic, group, 0, flagSubscription|flagLongPoll, "suspendTimeoutMillis", "300"), nil)
+	checkResponseCode(t, "long poll that times out", a, 19)
 	if waited := time.Since(begin); waited < 250*time.Millisecond {
-		t.Errorf("it waited %v", waited)
+		t.Errorf("the long poll returned after %v, before its timeout", waited)
 	}
 	// The message that does not match is skipped. If the pull is already waiting, this happens
 	// without an answer; otherwise the pull gets a separate answer.
-	id := w.post(t, 11, pullFields(topic, group, 0, flagSubscription|flagWait, "subscription", "yes"), nil)
-	s.put(t, other, topic, "no", "yes")
-	a = w.await(t, waitLimit, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
+	id := w.sendRequest(t, 11, pullFields(topic, group, 0, flagSubscription|flagLongPoll, "subscription", "yes"), nil)
+	s.sendRaw(t, other, topic, "no", "yes")
+	a = w.awaitFrame(t, waitLimit, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
 	if a.Code == 20 {
-		a = w.call(t, 11, pullFields(topic, group, 1, flagSubscription|flagWait, "subscription", "yes"), nil)
+		a = w.call(t, 11, pullFields(topic, group, 1, flagSubscription|flagLongPoll, "subscription", "yes"), nil)
 	}
-	if got := bodies(a); !slices.Equal(got, []string{"yes"}) {
-		t.Errorf("a waiting pull got %q, want yes", got)
+	if got := messageBodies(a); !slices.Equal(got, []string{"yes"}) {
+		t.Errorf(`the long poll returned messages %q, want "yes"`, got)
 	}
-	wantNumber(t, "a waiting pull", a, "nextBeginOffset", 2)
+	checkNumberField(t, "long poll that receives a message", a, "nextBeginOffset", 2)
 }
 
-func (s *suite) pullOutside(t *testing.T) {
-	topic, group := s.topic(t, "outside", 1), s.group(t, "outside")
+func (s *suite) testPullOutOfRange(t *testing.T) {
+	topic, group := s.createTopic(t, "outside", 1), s.createGroup(t, "outside")
 	w := dial(t, s.Broker)
-	s.put(t, w, topic, "a", "b")
-	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
-	a := w.call(t, 11, pullFields(topic, group, 7, flagSubscription|flagWait), nil)
-	want(t, "a pull beyond the end", a, 21)
-	if got := a.number("nextBeginOffset"); got != 2 {
+	s.sendRaw(t, w, topic, "a", "b")
+	eventually.True(t, "the maximum offset of the queue is 2", func() bool { return w.call(t, 30, queueFields(topic, 0), nil).intField("offset") == 2 })
+	a := w.call(t, 11, pullFields(topic, group, 7, flagSubscription|flagLongPoll), nil)
+	checkResponseCode(t, "pull beyond the end of the queue", a, 21)
+	if got := a.intField("nextBeginOffset"); got != 2 {
 		t.Errorf("the next offset is %d, want 2", got)
 	}
-	want(t, "a pull of a topic that is not there", w.call(t, 11, pullFields(s.name("nowhere"), group, 0, flagSubscription), nil), 17)
+	checkResponseCode(t, "pull from a topic that does not exist", w.call(t, 11, pullFields(s.uniqueName("nowhere"), group, 0, flagSubscription), nil), 17)
 }
 
-func (s *suite) pullCommits(t *testing.T) {
-	topic, group := s.topic(t, "commits", 1), s.group(t, "commits")
+func (s *suite) testPullCommitsOffset(t *testing.T) {
+	topic, group := s.createTopic(t, "commits", 1), s.createGroup(t, "commits")
 	w := dial(t, s.Broker)
-	s.put(t, w, topic, "a", "b")
-	eventually.True(t, "max is 2", func() bool { return w.call(t, 30, of(topic, 0), nil).number("offset") == 2 })
-	fields := pullFields(topic, group, 1, flagSubscription|flagWait|flagCommit, "commitOffset", "1")
-	want(t, "pull", w.call(t, 11, fields, nil), 0)
-	wantNumber(t, "committed", w.call(t, 14, of(topic, 0, "consumerGroup", group), nil), "offset", 1)
+	s.sendRaw(t, w, topic, "a", "b")
+	eventually.True(t, "the maximum offset of the queue is 2", func() bool { return w.call(t, 30, queueFields(topic, 0), nil).intField("offset") == 2 })
+	fields := pullFields(topic, group, 1, flagSubscription|flagLongPoll|flagCommit, "commitOffset", "1")
+	checkResponseCode(t, "pull", w.call(t, 11, fields, nil), 0)
+	checkNumberField(t, "committed", w.call(t, 14, queueFields(topic, 0, "consumerGroup", group), nil), "offset", 1)
 }
 
-func (s *suite) pullByUnknownGroup(t *testing.T) {
-	topic, group := s.topic(t, "stranger", 1), s.group(t, "stranger")
+func (s *suite) testPullWithoutSubscription(t *testing.T) {
+	topic, group := s.createTopic(t, "stranger", 1), s.createGroup(t, "stranger")
 	w := dial(t, s.Broker)
-	want(t, "a pull by the group's subscription without a member", w.call(t, 11, pullFields(topic, group, 0, 0), nil), 24)
-	want(t, "heartbeat", w.call(t, 34, nil, heartbeatBody("me", group, topic)), 0)
-	want(t, "a pull by the group's subscription", w.call(t, 11, pullFields(topic, group, 0, 0), nil), 19)
+	checkResponseCode(t, "pull without a subscription, before any member has registered one", w.call(t, 11, pullFields(topic, group, 0, 0), nil), 24)
+	checkResponseCode(t, "heartbeat", w.call(t, 34, nil, heartbeatBody("me", group, topic)), 0)
+	checkResponseCode(t, "pull that uses the subscription from the heartbeat", w.call(t, 11, pullFields(topic, group, 0, 0), nil), 19)
 }
 
 // groupMembers returns the members of a group.
@@ -234,69 +234,69 @@ func groupMembers(t testing.TB, w *rawConn, group string) []string {
 // awaitRebalanceNotice waits for the notification that the members of a group have changed.
 func awaitRebalanceNotice(t testing.TB, w *rawConn, group string) {
 	t.Helper()
-	w.await(t, waitLimit, func(f frame) bool { return f.Flag&1 == 0 && f.Code == 40 && f.Fields["consumerGroup"] == group })
+	w.awaitFrame(t, waitLimit, func(f frame) bool { return f.Flag&1 == 0 && f.Code == 40 && f.Fields["consumerGroup"] == group })
 }
 
-func (s *suite) members(t *testing.T) {
-	topic, group := s.topic(t, "members", 1), s.group(t, "members")
+func (s *suite) testGroupMembers(t *testing.T) {
+	topic, group := s.createTopic(t, "members", 1), s.createGroup(t, "members")
 	a, b := dial(t, s.Broker), dial(t, s.Broker)
-	want(t, "members of an empty group", a.call(t, 38, map[string]string{"consumerGroup": group}, nil), 1)
-	want(t, "heartbeat", a.call(t, 34, nil, heartbeatBody("one", group, topic)), 0)
+	checkResponseCode(t, "members of an empty group", a.call(t, 38, map[string]string{"consumerGroup": group}, nil), 1)
+	checkResponseCode(t, "heartbeat", a.call(t, 34, nil, heartbeatBody("one", group, topic)), 0)
 	awaitRebalanceNotice(t, a, group)
-	want(t, "heartbeat", b.call(t, 34, nil, heartbeatBody("two", group, topic)), 0)
+	checkResponseCode(t, "heartbeat", b.call(t, 34, nil, heartbeatBody("two", group, topic)), 0)
 	awaitRebalanceNotice(t, a, group)
 	if got := groupMembers(t, a, group); !slices.Equal(got, []string{"one", "two"}) {
-		t.Errorf("members %q, want one and two", got)
+		t.Errorf(`got members %q, want clients "one" and "two"`, got)
 	}
 	if err := b.conn.Close(); err != nil {
 		t.Fatal(err)
 	}
 	awaitRebalanceNotice(t, a, group) // the end of the connection ends the membership
-	eventually.True(t, "one is left", func() bool { return slices.Equal(groupMembers(t, a, group), []string{"one"}) })
+	eventually.True(t, "only the connected client remains a member", func() bool { return slices.Equal(groupMembers(t, a, group), []string{"one"}) })
 }
 
-func (s *suite) unregister(t *testing.T) {
-	topic, group := s.topic(t, "unregister", 1), s.group(t, "unregister")
+func (s *suite) testUnregister(t *testing.T) {
+	topic, group := s.createTopic(t, "unregister", 1), s.createGroup(t, "unregister")
 	a, b := dial(t, s.Broker), dial(t, s.Broker)
-	want(t, "heartbeat", a.call(t, 34, nil, heartbeatBody("one", group, topic)), 0)
-	want(t, "heartbeat", b.call(t, 34, nil, heartbeatBody("two", group, topic)), 0)
+	checkResponseCode(t, "heartbeat", a.call(t, 34, nil, heartbeatBody("one", group, topic)), 0)
+	checkResponseCode(t, "heartbeat", b.call(t, 34, nil, heartbeatBody("two", group, topic)), 0)
 	awaitRebalanceNotice(t, a, group)
 	awaitRebalanceNotice(t, a, group)
 	gone := map[string]string{"clientID": "two", "consumerGroup": group}
-	want(t, "unregister from a connection that is not the member's", dial(t, s.Broker).call(t, 35, gone, nil), 0)
+	checkResponseCode(t, "unregister a member over another client's connection", dial(t, s.Broker).call(t, 35, gone, nil), 0)
 	if got := groupMembers(t, a, group); !slices.Equal(got, []string{"one", "two"}) {
-		t.Errorf("members %q, want one and two still", got)
+		t.Errorf(`got members %q, want clients "one" and "two" to remain`, got)
 	}
-	want(t, "unregister", b.call(t, 35, gone, nil), 0)
+	checkResponseCode(t, "unregister", b.call(t, 35, gone, nil), 0)
 	awaitRebalanceNotice(t, a, group)
 	if got := groupMembers(t, a, group); !slices.Equal(got, []string{"one"}) {
-		t.Errorf("members %q, want one", got)
+		t.Errorf(`got members %q, want only client "one"`, got)
 	}
 }
 
-func (s *suite) sendRefused(t *testing.T) {
-	topic := s.topic(t, "refused", 2)
+func (s *suite) testInvalidSends(t *testing.T) {
+	topic := s.createTopic(t, "refused", 2)
 	w := dial(t, s.Broker)
-	fields := of(topic, 2, "producerGroup", s.name("p-raw"), "defaultTopic", "nowhere", "defaultTopicQueueNums", "4",
+	fields := queueFields(topic, 2, "producerGroup", s.uniqueName("p-raw"), "defaultTopic", "nowhere", "defaultTopicQueueNums", "4",
 		"sysFlag", "0", "bornTimestamp", "1", "flag", "0", "properties", "", "reconsumeTimes", "0")
-	want(t, "a queue that is not there", w.call(t, 10, fields, []byte("x")), 29)
+	checkResponseCode(t, "send to a queue that does not exist", w.call(t, 10, fields, []byte("x")), 29)
 	fields["queueId"] = "0"
-	want(t, "a message without a body", w.call(t, 10, fields, nil), 1)
-	fields["topic"] = s.name("nowhere")
-	want(t, "a topic that is not there", w.call(t, 10, fields, []byte("x")), 17)
+	checkResponseCode(t, "send a message without a body", w.call(t, 10, fields, nil), 1)
+	fields["topic"] = s.uniqueName("nowhere")
+	checkResponseCode(t, "send to a topic that does not exist", w.call(t, 10, fields, []byte("x")), 17)
 	fields["topic"] = "no good"
-	want(t, "a topic with a space in its name", w.call(t, 10, fields, []byte("x")), 29)
+	checkResponseCode(t, "send to a topic with a space in its name", w.call(t, 10, fields, []byte("x")), 29)
 	fields["topic"] = "SCHEDULE_TOPIC_XXXX"
-	want(t, "a topic of the broker's own", w.call(t, 10, fields, []byte("x")), 16)
+	checkResponseCode(t, "send to a system topic of the broker", w.call(t, 10, fields, []byte("x")), 16)
 	fields["topic"], fields["properties"] = topic, "k\x01"+strings.Repeat("v", 1<<15)+"\x02"
-	want(t, "properties that are too long", w.call(t, 10, fields, []byte("x")), 13)
+	checkResponseCode(t, "send a message whose properties are too long", w.call(t, 10, fields, []byte("x")), 13)
 }
 
-func (s *suite) queuesAdded(t *testing.T) {
-	topic := s.topic(t, "added", 1)
-	s.setQueues(t, topic, 3)
-	p, err := producer.NewDefaultProducer(producer.WithNsResolver(s.names()), producer.WithGroupName(s.name("p-added")),
-		producer.WithInstanceName(s.name("p-added")), producer.WithQueueSelector(producer.NewManualQueueSelector()))
+func (s *suite) testAddedQueues(t *testing.T) {
+	topic := s.createTopic(t, "added", 1)
+	s.setQueueCount(t, topic, 3)
+	p, err := producer.NewDefaultProducer(producer.WithNsResolver(s.nameServerResolver()), producer.WithGroupName(s.uniqueName("p-added")),
+		producer.WithInstanceName(s.uniqueName("p-added")), producer.WithQueueSelector(producer.NewManualQueueSelector()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -304,7 +304,7 @@ func (s *suite) queuesAdded(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = p.Shutdown() })
-	m := texts(topic, "x")[0]
+	m := newMessages(topic, "x")[0]
 	m.Queue = &primitive.MessageQueue{Topic: topic, BrokerName: "broker-a", QueueId: 2}
 	if r := send(t, p, m)[0]; r.MessageQueue.QueueId != 2 {
 		t.Errorf("the message went to queue %d, want 2", r.MessageQueue.QueueId)

@@ -20,15 +20,15 @@ import (
 // SilenceClients disables the logs of the client library on standard output. Call it in TestMain.
 func SilenceClients() { rlog.SetLogLevel("fatal") }
 
-func (s *suite) names() primitive.NsResolver {
+func (s *suite) nameServerResolver() primitive.NsResolver {
 	return primitive.NewPassthroughResolver([]string{s.NameServer})
 }
 
-// topic creates a topic and returns its name.
-func (s *suite) topic(t testing.TB, what string, queues int) string {
+// createTopic creates a topic and returns its name.
+func (s *suite) createTopic(t testing.TB, what string, queues int) string {
 	t.Helper()
-	name := s.name(what)
-	s.setQueues(t, name, queues)
+	name := s.uniqueName(what)
+	s.setQueueCount(t, name, queues)
 	w := dial(t, s.NameServer)
 	eventually.True(t, "the name server knows the topic", func() bool {
 		return w.call(t, 105, map[string]string{"topic": name}, nil).Code == 0
@@ -36,7 +36,7 @@ func (s *suite) topic(t testing.TB, what string, queues int) string {
 	return name
 }
 
-func (s *suite) setQueues(t testing.TB, topic string, queues int) {
+func (s *suite) setQueueCount(t testing.TB, topic string, queues int) {
 	t.Helper()
 	n := strconv.Itoa(queues)
 	a := dial(t, s.Broker).call(t, 17, map[string]string{
@@ -44,29 +44,29 @@ func (s *suite) setQueues(t testing.TB, topic string, queues int) {
 		"topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false",
 	}, nil)
 	if a.Code != 0 {
-		t.Fatalf("create topic: %d %s", a.Code, a.Remark)
+		t.Fatalf("create topic failed with code %d: %s", a.Code, a.Remark)
 	}
 }
 
-// group creates a consumer group with its retry topic. Otherwise the first heartbeat would create
+// createGroup creates a consumer group with its retry topic. Otherwise the first heartbeat would create
 // the topic, and consumers would read retries only after their next rebalance, 20 s later.
-func (s *suite) group(t testing.TB, what string) string {
+func (s *suite) createGroup(t testing.TB, what string) string {
 	t.Helper()
-	name := s.name("g-" + what)
+	name := s.uniqueName("g-" + what)
 	body := `{"groupName":"` + name + `","consumeEnable":true,"consumeFromMinEnable":true,"consumeBroadcastEnable":true,` +
 		`"retryQueueNums":1,"retryMaxTimes":16,"brokerId":0,"whichBrokerWhenConsumeSlowly":1,"notifyConsumerIdsChangedEnable":true}`
 	if a := dial(t, s.Broker).call(t, 200, nil, []byte(body)); a.Code != 0 {
-		t.Fatalf("create group: %d %s", a.Code, a.Remark)
+		t.Fatalf("create group failed with code %d: %s", a.Code, a.Remark)
 	}
-	s.setQueues(t, "%RETRY%"+name, 1)
+	s.setQueueCount(t, "%RETRY%"+name, 1)
 	return name
 }
 
-func (s *suite) producer(t testing.TB, what string) rocketmq.Producer {
+func (s *suite) startProducer(t testing.TB, what string) rocketmq.Producer {
 	t.Helper()
 	p, err := rocketmq.NewProducer(
-		producer.WithNsResolver(s.names()), producer.WithGroupName(s.name("p-"+what)),
-		producer.WithInstanceName(s.name("p-"+what)), producer.WithRetry(2), producer.WithSendMsgTimeout(waitLimit),
+		producer.WithNsResolver(s.nameServerResolver()), producer.WithGroupName(s.uniqueName("p-"+what)),
+		producer.WithInstanceName(s.uniqueName("p-"+what)), producer.WithRetry(2), producer.WithSendMsgTimeout(waitLimit),
 	)
 	if err != nil {
 		t.Fatal(err)
@@ -78,9 +78,9 @@ func (s *suite) producer(t testing.TB, what string) rocketmq.Producer {
 	return p
 }
 
-// isBrokerBusy is the answer code of a real broker on a busy machine that did not process a request within
+// codeBrokerBusy is the answer code of a real broker on a busy machine that did not process a request within
 // 200 ms. The broker then stores nothing.
-const isBrokerBusy = 2
+const codeBrokerBusy = 2
 
 // send sends messages one by one and returns their positions. It repeats a message while the broker
 // is busy.
@@ -90,9 +90,9 @@ func send(t testing.TB, p rocketmq.Producer, all ...*primitive.Message) []*primi
 	for _, m := range all {
 		var r *primitive.SendResult
 		var err error
-		eventually.True(t, "the broker is not too busy", func() bool {
+		eventually.True(t, "the broker accepts the request", func() bool {
 			r, err = p.SendSync(t.Context(), m)
-			return err == nil || !strings.Contains(err.Error(), "CODE: "+strconv.Itoa(isBrokerBusy)+",")
+			return err == nil || !strings.Contains(err.Error(), "CODE: "+strconv.Itoa(codeBrokerBusy)+",")
 		})
 		if err != nil {
 			t.Fatalf("send: %v", err)
@@ -105,7 +105,7 @@ func send(t testing.TB, p rocketmq.Producer, all ...*primitive.Message) []*primi
 	return results
 }
 
-func texts(topic string, bodies ...string) []*primitive.Message {
+func newMessages(topic string, bodies ...string) []*primitive.Message {
 	var all []*primitive.Message
 	for _, body := range bodies {
 		all = append(all, primitive.NewMessage(topic, []byte(body)))
@@ -115,24 +115,24 @@ func texts(topic string, bodies ...string) []*primitive.Message {
 
 // inbox contains the messages that a consumer has received.
 type inbox struct {
-	mu  sync.Mutex
-	all []*primitive.MessageExt
+	mu       sync.Mutex
+	messages []*primitive.MessageExt
 }
 
 func (b *inbox) add(m *primitive.MessageExt) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.all = append(b.all, m)
+	b.messages = append(b.messages, m)
 }
 
 func (b *inbox) list() []*primitive.MessageExt {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return append([]*primitive.MessageExt(nil), b.all...)
+	return append([]*primitive.MessageExt(nil), b.messages...)
 }
 
-// counts returns the number of calls of the handler by body.
-func (b *inbox) counts() map[string]int {
+// countsByBody returns the number of calls of the handler by body.
+func (b *inbox) countsByBody() map[string]int {
 	n := map[string]int{}
 	for _, m := range b.list() {
 		n[string(m.Body)]++
@@ -140,14 +140,14 @@ func (b *inbox) counts() map[string]int {
 	return n
 }
 
-// consume starts a push consumer of a topic. The consumer records each message and returns the
+// startConsumer starts a push consumer of a topic. The consumer records each message and returns the
 // result of handle.
-func (s *suite) consume(t testing.TB, group, instance, topic string, sel consumer.MessageSelector,
+func (s *suite) startConsumer(t testing.TB, group, instance, topic string, sel consumer.MessageSelector,
 	handle func(*primitive.MessageExt) consumer.ConsumeResult, opts ...consumer.Option,
 ) (*inbox, func()) {
 	t.Helper()
 	c, err := rocketmq.NewPushConsumer(append([]consumer.Option{
-		consumer.WithNsResolver(s.names()), consumer.WithGroupName(group), consumer.WithInstance(s.name("c-" + instance)),
+		consumer.WithNsResolver(s.nameServerResolver()), consumer.WithGroupName(group), consumer.WithInstance(s.uniqueName("c-" + instance)),
 		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset), consumer.WithConsumeTimeout(time.Minute),
 	}, opts...)...)
 	if err != nil {

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// lock locks (41) or unlocks (42) queues for a client. It returns the queues for which the client
+// sendLockRequest locks (41) or unlocks (42) queues for a client. It returns the queues for which the client
 // got the lock.
-func (s *suite) lock(t *testing.T, w *rawConn, code int, group, topic, client string, ids ...int) []int {
+func (s *suite) sendLockRequest(t *testing.T, w *rawConn, code int, group, topic, client string, ids ...int) []int {
 	t.Helper()
 	type queue struct {
 		Topic  string `json:"topic"`
@@ -24,7 +24,7 @@ func (s *suite) lock(t *testing.T, w *rawConn, code int, group, topic, client st
 		t.Fatal(err)
 	}
 	a := w.call(t, code, nil, body)
-	want(t, "lock or unlock", a, 0)
+	checkResponseCode(t, "request to lock or unlock queues", a, 0)
 	var got struct {
 		OK []queue `json:"lockOKMQSet"`
 	}
@@ -41,8 +41,8 @@ func (s *suite) lock(t *testing.T, w *rawConn, code int, group, topic, client st
 	return granted
 }
 
-func (s *suite) locks(t *testing.T) {
-	topic, group := s.topic(t, "locks", 2), s.group(t, "locks")
+func (s *suite) testQueueLocks(t *testing.T) {
+	topic, group := s.createTopic(t, "locks", 2), s.createGroup(t, "locks")
 	w := dial(t, s.Broker)
 	steps := []struct {
 		code   int
@@ -59,8 +59,8 @@ func (s *suite) locks(t *testing.T) {
 		{41, "two", []int{0}, []int{0}},
 	}
 	for i, step := range steps {
-		if got := s.lock(t, w, step.code, group, topic, step.client, step.ids...); !slices.Equal(got, step.want) {
-			t.Errorf("step %d, %+v: got %v", i, step, got)
+		if got := s.sendLockRequest(t, w, step.code, group, topic, step.client, step.ids...); !slices.Equal(got, step.want) {
+			t.Errorf("step %d (%+v): unexpected locked queues %v", i, step, got)
 		}
 	}
 }

@@ -29,10 +29,10 @@ type frame struct {
 
 // rawConn is one connection.
 type rawConn struct {
-	conn   net.Conn
-	r      *bufio.Reader
-	opaque int
-	inbox  []frame // requests of the server, and answers that arrived while the test waited for another one
+	conn          net.Conn
+	reader        *bufio.Reader
+	lastRequestID int
+	unreadFrames  []frame // requests of the server, and answers that arrived while the test waited for another one
 }
 
 const waitLimit = eventually.Limit
@@ -44,14 +44,14 @@ func dial(t testing.TB, addr string) *rawConn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	return &rawConn{conn: conn, r: bufio.NewReader(conn)}
+	return &rawConn{conn: conn, reader: bufio.NewReader(conn)}
 }
 
-// post sends a request and returns the number that its answer will contain.
-func (w *rawConn) post(t testing.TB, code int, fields map[string]string, body []byte) int {
+// sendRequest sends a request and returns the number that its answer will contain.
+func (w *rawConn) sendRequest(t testing.TB, code int, fields map[string]string, body []byte) int {
 	t.Helper()
-	w.opaque++
-	header, err := json.Marshal(frame{Code: code, Language: "GO", Version: 317, Opaque: w.opaque, Fields: fields})
+	w.lastRequestID++
+	header, err := json.Marshal(frame{Code: code, Language: "GO", Version: 317, Opaque: w.lastRequestID, Fields: fields})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,23 +61,23 @@ func (w *rawConn) post(t testing.TB, code int, fields map[string]string, body []
 	if _, err := w.conn.Write(out); err != nil {
 		t.Fatal(err)
 	}
-	return w.opaque
+	return w.lastRequestID
 }
 
 // call sends a request and waits for its answer.
 func (w *rawConn) call(t testing.TB, code int, fields map[string]string, body []byte) frame {
 	t.Helper()
-	id := w.post(t, code, fields, body)
-	return w.await(t, waitLimit, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
+	id := w.sendRequest(t, code, fields, body)
+	return w.awaitFrame(t, waitLimit, func(f frame) bool { return f.Flag&1 == 1 && f.Opaque == id })
 }
 
-// await returns the first frame that matches. It checks the frames that have already arrived, and
+// awaitFrame returns the first frame that matches. It checks the frames that have already arrived, and
 // then waits for new ones until the limit.
-func (w *rawConn) await(t testing.TB, limit time.Duration, match func(frame) bool) frame {
+func (w *rawConn) awaitFrame(t testing.TB, limit time.Duration, match func(frame) bool) frame {
 	t.Helper()
-	for i, f := range w.inbox {
+	for i, f := range w.unreadFrames {
 		if match(f) {
-			w.inbox = append(w.inbox[:i:i], w.inbox[i+1:]...)
+			w.unreadFrames = append(w.unreadFrames[:i:i], w.unreadFrames[i+1:]...)
 			return f
 		}
 	}
@@ -85,28 +85,28 @@ func (w *rawConn) await(t testing.TB, limit time.Duration, match func(frame) boo
 		t.Fatal(err)
 	}
 	for {
-		f, err := w.read()
+		f, err := w.readFrame()
 		if err != nil {
 			t.Fatalf("waiting for a frame: %v", err)
 		}
 		if match(f) {
 			return f
 		}
-		w.inbox = append(w.inbox, f)
+		w.unreadFrames = append(w.unreadFrames, f)
 	}
 }
 
-func (w *rawConn) read() (f frame, err error) {
+func (w *rawConn) readFrame() (f frame, err error) {
 	var words [8]byte
-	if _, err := io.ReadFull(w.r, words[:]); err != nil {
+	if _, err := io.ReadFull(w.reader, words[:]); err != nil {
 		return f, err
 	}
 	length, header := binary.BigEndian.Uint32(words[:]), binary.BigEndian.Uint32(words[4:])
 	if header >= 1<<24 || length < 4+header || length > 16<<20 {
-		return f, fmt.Errorf("a frame of %d bytes with a header of %#x", length, header)
+		return f, fmt.Errorf("invalid frame: length %d, header length field %#x", length, header)
 	}
 	raw := make([]byte, length-4)
-	if _, err := io.ReadFull(w.r, raw); err != nil {
+	if _, err := io.ReadFull(w.reader, raw); err != nil {
 		return f, err
 	}
 	err = json.Unmarshal(raw[:header], &f)
@@ -114,8 +114,8 @@ func (w *rawConn) read() (f frame, err error) {
 	return f, err
 }
 
-// number returns the value of a numeric field, or -1 if it is missing or invalid.
-func (f frame) number(name string) int64 {
+// intField returns the value of a numeric field, or -1 if it is missing or invalid.
+func (f frame) intField(name string) int64 {
 	n, err := strconv.ParseInt(f.Fields[name], 10, 64)
 	if err != nil {
 		return -1
@@ -123,8 +123,8 @@ func (f frame) number(name string) int64 {
 	return n
 }
 
-// of returns request fields that identify a queue. more contains further fields.
-func of(topic string, queue int, more ...string) map[string]string {
+// queueFields returns request fields that identify a queue. more contains further fields.
+func queueFields(topic string, queue int, more ...string) map[string]string {
 	fields := map[string]string{"topic": topic, "queueId": strconv.Itoa(queue)}
 	for i := 0; i+1 < len(more); i += 2 {
 		fields[more[i]] = more[i+1]

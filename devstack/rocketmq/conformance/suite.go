@@ -30,7 +30,7 @@ type Target struct {
 func Run(t *testing.T, target Target) {
 	t.Helper()
 	if target.NameServer == "" || target.Broker == "" {
-		t.Fatal("the target has no name server or no broker")
+		t.Fatal("Target.NameServer and Target.Broker are required")
 	}
 	if target.FirstDelay <= 0 {
 		target.FirstDelay = time.Second
@@ -38,7 +38,7 @@ func Run(t *testing.T, target Target) {
 	if target.Checks <= 0 {
 		target.Checks = 15
 	}
-	s := &suite{Target: target, run: fmt.Sprintf("%08x", rand.Uint32())}
+	s := &suite{Target: target, runID: fmt.Sprintf("%08x", rand.Uint32())}
 	for name, test := range s.tests() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -49,52 +49,52 @@ func Run(t *testing.T, target Target) {
 
 type suite struct {
 	Target
-	run string
+	runID string
 }
 
 func (s *suite) tests() map[string]func(*testing.T) {
 	return map[string]func(*testing.T){
-		"send and receive":      s.sendReceive,
-		"every way to send":     s.sendModes,
-		"tags":                  s.tags,
-		"delayed":               s.delayed,
-		"retries":               s.retries,
-		"narrow retry topic":    s.retryQueues,
-		"long names":            s.longNames,
-		"dead letters":          s.deadLetters,
-		"transactions":          s.transactions,
-		"endings":               s.transactionResults,
-		"orderly":               s.orderly,
-		"two members":           s.twoMembers,
-		"groups":                s.groups,
-		"subscribers":           s.subscribers,
-		"progress":              s.progress,
-		"move offsets":          s.moveOffsets,
-		"delay offsets":         s.delayOffsets,
-		"high delay level":      s.highDelayLevel,
-		"group attributes":      s.groupAttributes,
-		"keys":                  s.keys,
-		"permissions":           s.permissions,
-		"route":                 s.route,
-		"offsets":               s.offsets,
-		"offsets never written": s.offsetsMissing,
-		"search by time":        s.searchByTime,
-		"pull":                  s.pull,
-		"pull waits":            s.pullWaits,
-		"selectors":             s.selectors,
-		"pull outside":          s.pullOutside,
-		"commit with a pull":    s.pullCommits,
-		"pull without group":    s.pullByUnknownGroup,
-		"members":               s.members,
-		"unregister":            s.unregister,
-		"queue locks":           s.locks,
-		"send refused":          s.sendRefused,
-		"queues added":          s.queuesAdded,
-		"nothing there":         s.missingTopicsAndGroups,
-		"properties":            s.properties,
-		"odd requests":          s.unusualRequests,
+		"send and receive":                       s.testSendAndReceive,
+		"all send modes":                         s.testSendModes,
+		"tags":                                   s.testTagFilter,
+		"delayed":                                s.testDelayedMessages,
+		"retries":                                s.testRetries,
+		"retry topic with too few queues":        s.testRetryQueues,
+		"long names":                             s.testLongNames,
+		"dead letters":                           s.testDeadLetters,
+		"transactions":                           s.testTransactions,
+		"transaction results":                    s.testTransactionResults,
+		"orderly":                                s.testOrderedConsumer,
+		"two members":                            s.testTwoMembersShareQueues,
+		"groups":                                 s.testGroupSettings,
+		"subscribers":                            s.testGroupSubscriptions,
+		"progress":                               s.testConsumerProgress,
+		"move offsets":                           s.testResetOffsets,
+		"delay offsets":                          s.testDelayOffsets,
+		"high delay level":                       s.testHighDelayLevel,
+		"group attributes":                       s.testGroupAttributes,
+		"keys":                                   s.testQueryByKey,
+		"permissions":                            s.testTopicPermissions,
+		"route":                                  s.testRoute,
+		"offsets":                                s.testOffsets,
+		"group without committed offsets":        s.testMissingOffsets,
+		"offset search by time":                  s.testSearchOffsetByTime,
+		"pull":                                   s.testPull,
+		"pull waits":                             s.testLongPoll,
+		"selectors":                              s.testSQLSelectors,
+		"pull outside the queue":                 s.testPullOutOfRange,
+		"commit with a pull":                     s.testPullCommitsOffset,
+		"pull without a registered subscription": s.testPullWithoutSubscription,
+		"members":                                s.testGroupMembers,
+		"unregister":                             s.testUnregister,
+		"queue locks":                            s.testQueueLocks,
+		"send refused":                           s.testInvalidSends,
+		"queues added":                           s.testAddedQueues,
+		"missing topics and groups":              s.testMissingTopicsAndGroups,
+		"properties":                             s.testBrokerProperties,
+		"unusual requests":                       s.testUnusualRequests,
 	}
 }
 
-// name returns a name that is unique to this run.
-func (s *suite) name(what string) string { return "conf-" + s.run + "-" + what }
+// uniqueName returns a name that is unique to this run.
+func (s *suite) uniqueName(what string) string { return "conf-" + s.runID + "-" + what }

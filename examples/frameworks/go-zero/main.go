@@ -15,7 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/bggrpc" // bluegreen
 )
 
-const settings = `
+const configYAML = `
 Name: order
 ListenOn: ${LISTEN}
 Timeout: 60000
@@ -27,12 +27,12 @@ Stock:
   Target: nacos:///stock.grpc # bluegreen
 `
 
-type order struct {
+type orderServer struct {
 	pb.UnimplementedTestServiceServer
 	stock pb.TestServiceClient
 }
 
-func (o order) UnaryCall(ctx context.Context, r *pb.SimpleRequest) (*pb.SimpleResponse, error) {
+func (o orderServer) UnaryCall(ctx context.Context, r *pb.SimpleRequest) (*pb.SimpleResponse, error) {
 	reply, err := o.stock.UnaryCall(ctx, r)
 	if err != nil {
 		return nil, err
@@ -45,11 +45,11 @@ func main() {
 		zrpc.RpcServerConf
 		Stock zrpc.RpcClientConf
 	}
-	logx.Must(conf.LoadFromYamlBytes([]byte(os.ExpandEnv(settings)), &c))
+	logx.Must(conf.LoadFromYamlBytes([]byte(os.ExpandEnv(configYAML)), &c))
 	app := bluegreen.MustStart("order")                                                     // bluegreen
 	stock := zrpc.MustNewClient(c.Stock, bggrpc.DialOptionsAs(app, zrpc.WithDialOption)...) // bluegreen
 	server := zrpc.MustNewServer(c.RpcServerConf, func(s *grpc.Server) {
-		pb.RegisterTestServiceServer(s, order{stock: pb.NewTestServiceClient(stock.Conn())})
+		pb.RegisterTestServiceServer(s, orderServer{stock: pb.NewTestServiceClient(stock.Conn())})
 		logx.Must(bggrpc.Register(app, s, c.ListenOn)) // bluegreen
 	})
 	server.AddOptions(bggrpc.ServerOptions(app)...)                   // bluegreen

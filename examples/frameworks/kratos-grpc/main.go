@@ -15,11 +15,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/bggrpc" // bluegreen
 )
 
-type stock struct {
+type stockServer struct {
 	pb.UnimplementedTestServiceServer
 }
 
-func (stock) UnaryCall(context.Context, *pb.SimpleRequest) (*pb.SimpleResponse, error) {
+func (stockServer) UnaryCall(context.Context, *pb.SimpleRequest) (*pb.SimpleResponse, error) {
 	return &pb.SimpleResponse{ServerId: os.Getenv("NAME")}, nil
 }
 
@@ -31,7 +31,7 @@ func main() {
 		grpc.Timeout(time.Minute),
 		grpc.Options(bggrpc.ServerOptions(app)...), // bluegreen
 	)
-	pb.RegisterTestServiceServer(server, stock{})
+	pb.RegisterTestServiceServer(server, stockServer{})
 	service := kratos.New(
 		kratos.Name("stock"),
 		kratos.Server(server),

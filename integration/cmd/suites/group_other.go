@@ -7,6 +7,6 @@ import (
 	"syscall"
 )
 
-func group() *syscall.SysProcAttr { return nil }
+func newProcessGroupAttr() *syscall.SysProcAttr { return nil }
 
-func interrupt(p *os.Process) error { return p.Kill() }
+func interruptProcessGroup(p *os.Process) error { return p.Kill() }

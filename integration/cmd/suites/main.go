@@ -39,39 +39,39 @@ import (
 
 func main() {
 	rlog.SetLogLevel("error") // otherwise the client prints every connection on standard output
-	os.Exit(loopback.Main(suites(os.Args[1:]), modules,
+	os.Exit(loopback.Main(goTestArgs(os.Args[1:]), downloadModules,
 		nacos.Prepare, rocketmq.Prepare, zookeeper.Prepare, javacaller.Prepare, javaprovider.Prepare, elasticjob.Prepare, panel.Prepare))
 }
 
-// modules downloads the modules that the tests and their commands need, because the private network
-// has no connection to the outside.
-func modules(ctx context.Context) error {
+// downloadModules downloads the modules that the tests and their commands need, because the private
+// network has no connection to the outside.
+func downloadModules(ctx context.Context) error {
 	for _, dir := range []string{".", ".."} {
 		cmd := exec.CommandContext(ctx, "go", "list", "-test", "-deps", "./...")
 		cmd.Dir, cmd.Stderr = dir, os.Stderr
 		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("go list in %s: %w", dir, err)
+			return fmt.Errorf("failed to run go list in directory %s: %w", dir, err)
 		}
 	}
 	return nil
 }
 
-// flags are the flags for go test. Three packages keep two processors busy. With more packages,
+// goTestFlags are the flags for go test. Three packages keep two processors busy. With more packages,
 // clients would lose their connections to an overloaded server. The long form measures costs, so it
 // runs one package at a time.
-var flags = []string{"test", "-vet=off", "-count=1", "-timeout", soak.Pick("40m", "5h"), "-p", soak.Pick("3", "1"), "-parallel", "8"}
+var goTestFlags = []string{"test", "-vet=off", "-count=1", "-timeout", soak.Pick("40m", "5h"), "-p", soak.Pick("3", "1"), "-parallel", "8"}
 
-// suites contains further arguments of go test.
-type suites []string
+// goTestArgs contains further arguments of go test.
+type goTestArgs []string
 
-// everything selects all packages. The slowest ones start first.
-var everything = suites{
+// allPackages selects all packages. The slowest ones start first.
+var allPackages = goTestArgs{
 	"./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
 	"./release", "./mqledger", "./rocketmq", "./mqproxy", "./...",
 }
 
 // Run returns the exit code of go test.
-func (s suites) Run() int {
+func (s goTestArgs) Run() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	folder, err := os.MkdirTemp("", "bluegreen-servers-")
@@ -80,45 +80,45 @@ func (s suites) Run() int {
 		return 1
 	}
 	began := time.Now()
-	end, err := start(ctx, folder)
+	end, err := startSharedServers(ctx, folder)
 	defer end()
 	_, missing := errors.AsType[*javabundle.MissingError](err)
-	if err != nil && (!missing || javabundle.Required()) {
+	if err != nil && (!missing || javabundle.IsSkipForbidden()) {
 		fmt.Fprintln(os.Stderr, "suites:", err)
 		return 1
 	}
 	if err == nil {
 		fmt.Printf("the shared servers started in %.0f s\n", time.Since(began).Seconds())
 	}
-	code := s.test(ctx, folder)
+	code := s.runGoTest(ctx, folder)
 	if missing {
-		warn("SKIPPED: the suites against real servers", err)
+		printSkipWarning("SKIPPED: the test suites that need real servers", err)
 	}
-	if _, err := panel.FindChromium(); err != nil && !javabundle.Required() {
-		warn("SKIPPED: the panel in a browser", err)
+	if _, err := panel.FindChromium(); err != nil && !javabundle.IsSkipForbidden() {
+		printSkipWarning("SKIPPED: the browser tests of the panel", err)
 	}
 	return code
 }
 
-// warn prints why tests were skipped, because go test does not show it.
-func warn(what string, why error) {
+// printSkipWarning prints why tests were skipped, because go test does not show it.
+func printSkipWarning(what string, why error) {
 	rule := strings.Repeat("!", 78)
-	fmt.Printf("%s\n!! %s\n!! %v\n!! %s=1 makes this a failure.\n%s\n", rule, what, why, javabundle.RequireEnv, rule)
+	fmt.Printf("%s\n!! %s\n!! %v\n!! Set %s=1 to fail instead of skipping.\n%s\n", rule, what, why, javabundle.ForbidSkipEnv, rule)
 }
 
-// server is a server that the packages share.
-type server interface {
+// sharedServer is a server that the packages share.
+type sharedServer interface {
 	Describe(folder string) error
 	Stop()
 }
 
-// start starts the servers at the same time. end stops those that have started.
-func start(ctx context.Context, folder string) (end func(), err error) {
-	starts := []func() (server, error){
-		func() (server, error) { return nacos.Start(ctx, nacos.Options{}) },
-		func() (server, error) { return rocketmq.Start(ctx, rocketmq.Common()) },
+// startSharedServers starts the servers at the same time. end stops those that have started.
+func startSharedServers(ctx context.Context, folder string) (end func(), err error) {
+	starts := []func() (sharedServer, error){
+		func() (sharedServer, error) { return nacos.Start(ctx, nacos.Options{}) },
+		func() (sharedServer, error) { return rocketmq.Start(ctx, rocketmq.Common()) },
 	}
-	started, errs := make([]server, len(starts)), make([]error, len(starts))
+	started, errs := make([]sharedServer, len(starts)), make([]error, len(starts))
 	var all sync.WaitGroup
 	for i, f := range starts {
 		all.Go(func() {
@@ -139,25 +139,25 @@ func start(ctx context.Context, folder string) (end func(), err error) {
 	}, errors.Join(errs...)
 }
 
-func (s suites) test(ctx context.Context, folder string) int {
+func (s goTestArgs) runGoTest(ctx context.Context, folder string) int {
 	if len(s) == 0 {
-		s = everything
+		s = allPackages
 	}
-	cmd := exec.CommandContext(ctx, "go", slices.Concat(flags, s)...)
+	cmd := exec.CommandContext(ctx, "go", slices.Concat(goTestFlags, s)...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	cmd.Env = append(loopback.Outside(os.Environ()), shared.Env+"="+folder)
+	cmd.Env = append(loopback.Outside(os.Environ()), shared.ServersDirEnv+"="+folder)
 	if !soak.On() { // the long form measures costs with the default
 		cmd.Env = append(cmd.Env, "GOGC=400") // saves CPU time; the processes are small
 	}
-	cmd.SysProcAttr = group() // so that an interrupt also reaches the test binaries
-	cmd.Cancel = func() error { return interrupt(cmd.Process) }
+	cmd.SysProcAttr = newProcessGroupAttr() // so that an interrupt also reaches the test binaries
+	cmd.Cancel = func() error { return interruptProcessGroup(cmd.Process) }
 	cmd.WaitDelay = time.Minute
 	err := cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() > 0 {
 		return exit.ExitCode()
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "suites: go test:", err)
+		fmt.Fprintln(os.Stderr, "suites: failed to run go test:", err)
 		return 1
 	}
 	return 0

@@ -16,25 +16,25 @@ import (
 const Version = "3.3.2"
 
 //go:embed pom.xml
-var pom []byte
+var mavenPOM []byte
 
 //go:embed artifacts.sha256
-var sums []byte
+var jarChecksums []byte
 
 // Bundle returns a bundle of Dubbo and one program of package bluegreen.integration, given by its
 // class name and source.
 func Bundle(class string, source []byte) javabundle.Bundle {
 	return javabundle.Bundle{
-		Name:    "dubbo-java-" + Version,
-		POM:     pom,
-		Sums:    sums,
-		Sources: map[string][]byte{"bluegreen/integration/" + class + ".java": source},
+		Name:      "dubbo-java-" + Version,
+		POM:       mavenPOM,
+		Checksums: jarChecksums,
+		Sources:   map[string][]byte{"bluegreen/integration/" + class + ".java": source},
 	}
 }
 
 var (
-	typePattern   = regexp.MustCompile(`^([A-Za-z_]\w*\.)*[A-Za-z_]\w*$`)
-	methodPattern = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+	javaTypeNamePattern   = regexp.MustCompile(`^([A-Za-z_]\w*\.)*[A-Za-z_]\w*$`)
+	javaMethodNamePattern = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 )
 
 // WithInterface returns the bundle with the Java interface of a service. The methods of the
@@ -51,11 +51,11 @@ func WithInterface(b javabundle.Bundle, name string, methods []string) (javabund
 
 // interfaceSource returns the path and the source text of an interface.
 func interfaceSource(name string, methods []string) (string, []byte, error) {
-	if !typePattern.MatchString(name) {
+	if !javaTypeNamePattern.MatchString(name) {
 		return "", nil, fmt.Errorf("dubbojava: %q is not a Java type name", name)
 	}
 	if len(methods) == 0 {
-		return "", nil, fmt.Errorf("dubbojava: %s has no methods", name)
+		return "", nil, fmt.Errorf("dubbojava: interface %s has no methods", name)
 	}
 	var text strings.Builder
 	pkg, simple := "", name
@@ -65,7 +65,7 @@ func interfaceSource(name string, methods []string) (string, []byte, error) {
 	}
 	fmt.Fprintf(&text, "public interface %s {\n", simple)
 	for _, m := range methods {
-		if !methodPattern.MatchString(m) {
+		if !javaMethodNamePattern.MatchString(m) {
 			return "", nil, fmt.Errorf("dubbojava: %q is not a Java method name", m)
 		}
 		fmt.Fprintf(&text, "    com.google.protobuf.StringValue %s(com.google.protobuf.StringValue request);\n", m)

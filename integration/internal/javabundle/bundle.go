@@ -21,9 +21,9 @@ type Bundle struct {
 	// POM is the Maven project. Its runtime dependencies are the jars. It must fix all versions,
 	// including that of the Maven plug-in.
 	POM []byte
-	// Sums lists the jars, one "<sha256 in hex> <file name>" per line. Additional, missing or
+	// Checksums lists the jars, one "<sha256 in hex> <file name>" per line. Additional, missing or
 	// different jars are an error.
-	Sums []byte
+	Checksums []byte
 	// Sources are the Java files to compile: path below the source root → text. They are optional.
 	Sources map[string][]byte
 	// Resources are copied to the directory of the compiled classes.
@@ -32,19 +32,19 @@ type Bundle struct {
 
 // Resolved is a bundle that is ready to run on this machine.
 type Resolved struct {
-	Java    string // path of the java program
-	Lib     string // directory of the jars
-	Classes string // directory of the compiled classes and resources
+	JavaPath string // path of the java program
+	JarDir   string // directory of the jars
+	ClassDir string // directory of the compiled classes and resources
 }
 
 // ClassPath returns a class path with the classes first, then the named jars in the given order,
 // and then all others.
 func (r *Resolved) ClassPath(first ...string) string {
-	parts := []string{r.Classes}
+	parts := []string{r.ClassDir}
 	for _, jar := range first {
-		parts = append(parts, filepath.Join(r.Lib, jar))
+		parts = append(parts, filepath.Join(r.JarDir, jar))
 	}
-	parts = append(parts, filepath.Join(r.Lib, "*"))
+	parts = append(parts, filepath.Join(r.JarDir, "*"))
 	return strings.Join(parts, string(os.PathListSeparator))
 }
 
@@ -52,58 +52,58 @@ func (r *Resolved) ClassPath(first ...string) string {
 // MissingError means that this machine lacks a requirement; all other errors are faults. Processes
 // that resolve the same bundle at the same time wait for each other.
 func (b Bundle) Resolve(ctx context.Context) (*Resolved, error) {
-	tools, err := findTools(ctx)
+	tools, err := findJava(ctx)
 	if err != nil {
 		return nil, err
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return nil, &MissingError{What: "a cache folder", Err: err}
+		return nil, &MissingError{Requirement: "a user cache directory", Err: err}
 	}
-	dir := filepath.Join(cache, "bluegreen-integration", b.Name+"-"+digest(b.POM, b.Sums)[:12])
+	dir := filepath.Join(cache, "bluegreen-integration", b.Name+"-"+hashParts(b.POM, b.Checksums)[:12])
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("javabundle: %w", err)
 	}
-	unlock, err := lock(ctx, filepath.Join(dir, "lock"))
+	unlock, err := lockFile(ctx, filepath.Join(dir, "lock"))
 	if err != nil {
-		return nil, fmt.Errorf("javabundle: lock %s: %w", dir, err)
+		return nil, fmt.Errorf("javabundle: failed to lock directory %s: %w", dir, err)
 	}
 	defer unlock()
-	r := &Resolved{Java: tools.java, Lib: filepath.Join(dir, "lib")}
-	if err := b.jars(ctx, dir, r.Lib); err != nil {
+	r := &Resolved{JavaPath: tools.path, JarDir: filepath.Join(dir, "lib")}
+	if err := b.ensureJars(ctx, dir, r.JarDir); err != nil {
 		return nil, err
 	}
-	if r.Classes, err = b.classes(ctx, tools, dir, r); err != nil {
+	if r.ClassDir, err = b.ensureCompiledClasses(ctx, tools, dir, r); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-// jars fills lib if it does not exist, and always checks it.
-func (b Bundle) jars(ctx context.Context, dir, lib string) error {
+// ensureJars fills lib if it does not exist, and always checks it.
+func (b Bundle) ensureJars(ctx context.Context, dir, lib string) error {
 	if _, err := os.Stat(lib); errors.Is(err, os.ErrNotExist) {
-		if err := b.download(ctx, dir, lib); err != nil {
+		if err := b.downloadJars(ctx, dir, lib); err != nil {
 			return err
 		}
 	}
-	if err := checkOnce(lib, b.Sums); err != nil {
-		return fmt.Errorf("javabundle: %s: %w\n(remove %s to resolve it again)", b.Name, err, dir)
+	if err := verifyChecksumsIfChanged(lib, b.Checksums); err != nil {
+		return fmt.Errorf("javabundle: failed to verify bundle %s: %w\n(delete directory %s to download the jars again)", b.Name, err, dir)
 	}
 	return nil
 }
 
-// downloads is the maximum number of attempts with Maven, because a connection can fail.
-const downloads = 3
+// maxDownloadAttempts is the maximum number of attempts with Maven, because a connection can fail.
+const maxDownloadAttempts = 3
 
-// download makes Maven copy the jars into a temporary directory, and then moves that directory to
+// downloadJars makes Maven copy the jars into a temporary directory, and then moves that directory to
 // lib.
-func (b Bundle) download(ctx context.Context, dir, lib string) error {
+func (b Bundle) downloadJars(ctx context.Context, dir, lib string) error {
 	mvn, err := exec.LookPath("mvn")
 	if err != nil {
-		return &MissingError{What: "Maven (mvn on the PATH) to resolve " + b.Name, Err: err}
+		return &MissingError{Requirement: "Maven (mvn on the PATH), needed to download bundle " + b.Name, Err: err}
 	}
 	// Maven's local repository supports only one writer at a time.
-	unlock, err := lock(ctx, filepath.Join(filepath.Dir(dir), "maven.lock"))
+	unlock, err := lockFile(ctx, filepath.Join(filepath.Dir(dir), "maven.lock"))
 	if err != nil {
 		return fmt.Errorf("javabundle: %w", err)
 	}
@@ -117,7 +117,7 @@ func (b Bundle) download(ctx context.Context, dir, lib string) error {
 		return fmt.Errorf("javabundle: %w", err)
 	}
 	var out []byte
-	for range downloads {
+	for range maxDownloadAttempts {
 		cmd := exec.CommandContext(ctx, mvn, "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=lib", "-DincludeScope=runtime")
 		cmd.Dir = work
 		if out, err = cmd.CombinedOutput(); err == nil || ctx.Err() != nil {
@@ -125,7 +125,7 @@ func (b Bundle) download(ctx context.Context, dir, lib string) error {
 		}
 	}
 	if err != nil {
-		return &MissingError{What: "the jars of " + b.Name + " (Maven could not resolve them)", Err: fmt.Errorf("%w\n%s", err, out)}
+		return &MissingError{Requirement: "the jars of bundle " + b.Name + " (the Maven download failed)", Err: fmt.Errorf("%w\n%s", err, out)}
 	}
 	if err := os.Rename(filepath.Join(work, "lib"), lib); err != nil {
 		return fmt.Errorf("javabundle: %w", err)
@@ -133,15 +133,16 @@ func (b Bundle) download(ctx context.Context, dir, lib string) error {
 	return nil
 }
 
-// classes compiles the sources into a directory with a name that depends on their contents.
-func (b Bundle) classes(ctx context.Context, tools tools, dir string, r *Resolved) (string, error) {
+// ensureCompiledClasses compiles the sources into a directory with a name that depends on their
+// contents.
+func (b Bundle) ensureCompiledClasses(ctx context.Context, tools javaInstallation, dir string, r *Resolved) (string, error) {
 	parts := [][]byte{[]byte(tools.version)}
 	for _, files := range []map[string][]byte{b.Sources, b.Resources} {
 		for _, name := range sortedKeys(files) {
 			parts = append(parts, []byte(name), files[name])
 		}
 	}
-	classes := filepath.Join(dir, "classes-"+digest(parts...)[:12])
+	classes := filepath.Join(dir, "classes-"+hashParts(parts...)[:12])
 	if _, err := os.Stat(classes); err == nil {
 		return classes, nil
 	}
@@ -152,8 +153,8 @@ func (b Bundle) classes(ctx context.Context, tools tools, dir string, r *Resolve
 	defer os.RemoveAll(work)
 	out := filepath.Join(work, "classes")
 	if len(b.Sources) > 0 {
-		if err := compile(ctx, r.Lib, b.Sources, filepath.Join(work, "src"), out); err != nil {
-			return "", fmt.Errorf("javabundle: %s: %w", b.Name, err)
+		if err := compileSources(ctx, r.JarDir, b.Sources, filepath.Join(work, "src"), out); err != nil {
+			return "", fmt.Errorf("javabundle: failed to compile bundle %s: %w", b.Name, err)
 		}
 	}
 	if err := errors.Join(os.MkdirAll(out, 0o755), writeFiles(out, b.Resources)); err != nil {
@@ -165,11 +166,11 @@ func (b Bundle) classes(ctx context.Context, tools tools, dir string, r *Resolve
 	return classes, nil
 }
 
-// compile writes the sources below src and compiles them into out. The class path is lib.
-func compile(ctx context.Context, lib string, sources map[string][]byte, src, out string) error {
+// compileSources writes the sources below src and compiles them into out. The class path is lib.
+func compileSources(ctx context.Context, lib string, sources map[string][]byte, src, out string) error {
 	javac, err := exec.LookPath("javac")
 	if err != nil {
-		return &MissingError{What: "a JDK (javac on the PATH, not only java)", Err: err}
+		return &MissingError{Requirement: "a full JDK with javac on the PATH", Err: err}
 	}
 	if err := errors.Join(os.MkdirAll(out, 0o755), writeFiles(src, sources)); err != nil {
 		return err
@@ -179,13 +180,13 @@ func compile(ctx context.Context, lib string, sources map[string][]byte, src, ou
 		args = append(args, filepath.Join(src, filepath.FromSlash(name)))
 	}
 	if output, err := exec.CommandContext(ctx, javac, args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("javac: %w\n%s", err, output)
+		return fmt.Errorf("javac failed: %w\n%s", err, output)
 	}
 	return nil
 }
 
-// digest returns a hash of the parts that also depends on their boundaries.
-func digest(parts ...[]byte) string {
+// hashParts returns a hash of the parts that also depends on their boundaries.
+func hashParts(parts ...[]byte) string {
 	h := sha256.New()
 	for _, p := range parts {
 		fmt.Fprintf(h, "%d:", len(p))

@@ -14,13 +14,13 @@ import (
 	"strings"
 )
 
-// maxProblems is the maximum number of jars in an error message.
-const maxProblems = 5
+// maxReportedJars is the maximum number of jars in an error message.
+const maxReportedJars = 5
 
-// checkOnce calls checkSums, unless a file next to the directory shows that the jars were checked
-// before and have not changed.
-func checkOnce(lib string, sums []byte) error {
-	now, err := fingerprint(lib, sums)
+// verifyChecksumsIfChanged calls verifyChecksums, unless a file next to the directory shows that
+// the jars were checked before and have not changed.
+func verifyChecksumsIfChanged(lib string, sums []byte) error {
+	now, err := fingerprintJars(lib, sums)
 	if err != nil {
 		return err
 	}
@@ -28,15 +28,15 @@ func checkOnce(lib string, sums []byte) error {
 	if before, err := os.ReadFile(checked); err == nil && string(before) == now {
 		return nil
 	}
-	if err := checkSums(lib, sums); err != nil {
+	if err := verifyChecksums(lib, sums); err != nil {
 		return err
 	}
 	return os.WriteFile(checked, []byte(now), 0o600)
 }
 
-// fingerprint returns a value that depends on the list and on the names, sizes and times of the
+// fingerprintJars returns a value that depends on the list and on the names, sizes and times of the
 // jars.
-func fingerprint(lib string, sums []byte) (string, error) {
+func fingerprintJars(lib string, sums []byte) (string, error) {
 	entries, err := os.ReadDir(lib)
 	if err != nil {
 		return "", err
@@ -49,12 +49,12 @@ func fingerprint(lib string, sums []byte) (string, error) {
 		}
 		parts = append(parts, fmt.Appendf(nil, "%s %d %d", e.Name(), info.Size(), info.ModTime().UnixNano()))
 	}
-	return digest(parts...), nil
+	return hashParts(parts...), nil
 }
 
-// checkSums compares the jars in a directory with a list of checksums, in both directions.
-func checkSums(lib string, sums []byte) error {
-	want, err := parseSums(sums)
+// verifyChecksums compares the jars in a directory with a list of checksums, in both directions.
+func verifyChecksums(lib string, sums []byte) error {
+	want, err := parseChecksums(sums)
 	if err != nil {
 		return err
 	}
@@ -67,15 +67,15 @@ func checkSums(lib string, sums []byte) error {
 		sum, listed := want[e.Name()]
 		delete(want, e.Name())
 		if !listed {
-			problems = append(problems, e.Name()+": not in the list")
+			problems = append(problems, e.Name()+": not in the checksum list")
 			continue
 		}
-		got, err := sumFile(filepath.Join(lib, e.Name()))
+		got, err := fileChecksum(filepath.Join(lib, e.Name()))
 		if err != nil {
 			return err
 		}
 		if got != sum {
-			problems = append(problems, fmt.Sprintf("%s: checksum %s, want %s", e.Name(), got, sum))
+			problems = append(problems, fmt.Sprintf("%s: checksum is %s, want %s", e.Name(), got, sum))
 		}
 	}
 	for name := range want {
@@ -85,13 +85,13 @@ func checkSums(lib string, sums []byte) error {
 		return nil
 	}
 	slices.Sort(problems)
-	if more := len(problems) - maxProblems; more > 0 {
-		problems = append(problems[:maxProblems], fmt.Sprintf("and %d more", more))
+	if more := len(problems) - maxReportedJars; more > 0 {
+		problems = append(problems[:maxReportedJars], fmt.Sprintf("and %d more", more))
 	}
-	return fmt.Errorf("jars differ from the pinned ones: %s", strings.Join(problems, "; "))
+	return fmt.Errorf("jars do not match the pinned checksums: %s", strings.Join(problems, "; "))
 }
 
-func parseSums(sums []byte) (map[string]string, error) {
+func parseChecksums(sums []byte) (map[string]string, error) {
 	want := map[string]string{}
 	lines := bufio.NewScanner(bytes.NewReader(sums))
 	for lines.Scan() {
@@ -104,7 +104,7 @@ func parseSums(sums []byte) (map[string]string, error) {
 	return want, lines.Err()
 }
 
-func sumFile(path string) (string, error) {
+func fileChecksum(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return "", err

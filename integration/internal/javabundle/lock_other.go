@@ -4,5 +4,5 @@ package javabundle
 
 import "context"
 
-// lock has no effect on systems without advisory locks. Run only one test binary at a time there.
-func lock(context.Context, string) (unlock func(), err error) { return func() {}, nil }
+// lockFile has no effect on systems without advisory locks. Run only one test binary at a time there.
+func lockFile(context.Context, string) (unlock func(), err error) { return func() {}, nil }

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// lock waits for an advisory lock between processes. The system releases it when this process dies.
-func lock(ctx context.Context, path string) (unlock func(), err error) {
+// lockFile waits for an advisory lock between processes. The system releases it when this process dies.
+func lockFile(ctx context.Context, path string) (unlock func(), err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return nil, err

@@ -8,8 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/ports"
 )
 
-func TestClaim(t *testing.T) {
-	b := ports.Block{Usual: 15400, Also: []int{-2, 1}}
+func TestClaimReservesAllPortsOfBlock(t *testing.T) {
+	b := ports.Block{DefaultPort: 15400, ExtraPortOffsets: []int{-2, 1}}
 	first, held, err := b.Claim(0)
 	if err != nil {
 		t.Fatal(err)

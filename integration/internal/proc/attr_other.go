@@ -4,8 +4,8 @@ package proc
 
 import "syscall"
 
-// terminate is the signal that asks a child to end.
-const terminate = syscall.SIGTERM
+// terminateSignal is the signal that asks a child to end.
+const terminateSignal = syscall.SIGTERM
 
-// childAttr returns nil, because this kernel cannot kill a child together with its parent.
-func childAttr() *syscall.SysProcAttr { return nil }
+// childProcAttr returns nil, because this kernel cannot kill a child together with its parent.
+func childProcAttr() *syscall.SysProcAttr { return nil }

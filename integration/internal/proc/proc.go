@@ -32,19 +32,19 @@ type Config struct {
 	// Stdout, if set, receives the standard output of the child. The log then contains only the
 	// standard error output.
 	Stdout io.Writer
-	// Enter, if set, is called on the thread that starts the child, directly before the start. It
-	// returns a function that is called directly after the start. The two can change properties
-	// that a child inherits from the thread, such as its network.
-	Enter func() (leave func() error, err error)
+	// EnterNamespace, if set, is called on the thread that starts the child, directly before the
+	// start. It returns a function that is called directly after the start. The two can change
+	// properties that a child inherits from the thread, such as its network.
+	EnterNamespace func() (leave func() error, err error)
 }
 
 // Process is a started child. Its methods may be called concurrently.
 type Process struct {
-	cmd  *exec.Cmd
-	prep func() (leave func() error, err error)
-	log  *Log
-	done chan struct{}
-	err  error // valid after done is closed
+	cmd            *exec.Cmd
+	enterNamespace func() (leave func() error, err error)
+	log            *Log
+	done           chan struct{}
+	exitErr        error // valid after done is closed
 }
 
 // Start starts the child. If the operating system supports it, the child is killed when the parent
@@ -54,25 +54,25 @@ func Start(cfg Config) (*Process, error) {
 	cmd.Dir = cfg.Dir
 	cmd.Env = append(login.Environ(), cfg.Env...)
 	cmd.Stdin = cfg.Stdin
-	p := &Process{cmd: cmd, prep: cfg.Enter, log: newLog(cfg.Output), done: make(chan struct{})}
+	p := &Process{cmd: cmd, enterNamespace: cfg.EnterNamespace, log: newLog(cfg.Output), done: make(chan struct{})}
 	cmd.Stdout, cmd.Stderr = p.log, p.log
 	if cfg.Stdout != nil {
 		cmd.Stdout = cfg.Stdout
 	}
 	// Wait must return even if a descendant of the child keeps the pipes open.
 	cmd.WaitDelay = 2 * time.Second
-	cmd.SysProcAttr = childAttr()
+	cmd.SysProcAttr = childProcAttr()
 	started := make(chan error, 1)
-	go p.run(started)
+	go p.startAndWait(started)
 	if err := <-started; err != nil {
-		return nil, fmt.Errorf("proc: start %s: %w", cfg.Path, err)
+		return nil, fmt.Errorf("proc: failed to start program %s: %w", cfg.Path, err)
 	}
 	return p, nil
 }
 
-// run starts the child and waits for its end on the same thread. The kernel sends the signal at the
-// parent's death when the thread that started the child ends.
-func (p *Process) run(started chan<- error) {
+// startAndWait starts the child and waits for its end on the same thread. The kernel sends the
+// signal at the parent's death when the thread that started the child ends.
+func (p *Process) startAndWait(started chan<- error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	err := p.start()
@@ -80,17 +80,17 @@ func (p *Process) run(started chan<- error) {
 	if err != nil {
 		return
 	}
-	p.err = p.cmd.Wait()
-	p.log.close()
+	p.exitErr = p.cmd.Wait()
+	p.log.flushPartialLine()
 	close(p.done)
 }
 
-// start starts the child between the two functions of Config.Enter.
+// start starts the child between the two functions of Config.EnterNamespace.
 func (p *Process) start() error {
-	if p.prep == nil {
+	if p.enterNamespace == nil {
 		return p.cmd.Start()
 	}
-	leave, err := p.prep()
+	leave, err := p.enterNamespace()
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (p *Process) Done() <-chan struct{} { return p.done }
 func (p *Process) Err() error {
 	select {
 	case <-p.done:
-		return p.err
+		return p.exitErr
 	default:
 		return nil
 	}
@@ -136,7 +136,7 @@ func (p *Process) Kill() {
 
 // Stop asks the child to end, and kills it after the grace period.
 func (p *Process) Stop(grace time.Duration) {
-	_ = p.Signal(terminate)
+	_ = p.Signal(terminateSignal)
 	timer := time.NewTimer(grace)
 	defer timer.Stop()
 	select {
@@ -153,8 +153,8 @@ func (p *Process) Tail(lines int) string { return p.log.tail(lines) }
 // an error if ctx or the child ends first.
 func (p *Process) WaitLine(ctx context.Context, text string) (string, error) {
 	for from := 0; ; {
-		changed := p.log.changed()
-		line, next, found := p.log.find(text, from)
+		changed := p.log.lineAddedSignal()
+		line, next, found := p.log.findLine(text, from)
 		if found {
 			return line, nil
 		}
@@ -162,20 +162,20 @@ func (p *Process) WaitLine(ctx context.Context, text string) (string, error) {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return "", fmt.Errorf("proc: waiting for %q: %w", text, context.Cause(ctx))
+			return "", fmt.Errorf("proc: stopped waiting for output %q: %w", text, context.Cause(ctx))
 		case <-p.done:
-			if line, _, found := p.log.find(text, from); found {
+			if line, _, found := p.log.findLine(text, from); found {
 				return line, nil
 			}
-			ended := p.err
+			ended := p.exitErr
 			if ended == nil {
-				ended = errors.New("without an error")
+				ended = errors.New("exit status 0")
 			}
-			return "", fmt.Errorf("proc: ended (%w) before printing %q; last lines:\n%s", ended, text, indent(p.Tail(40)))
+			return "", fmt.Errorf("proc: the process exited (%w) before it printed %q; last output:\n%s", ended, text, indentLines(p.Tail(40)))
 		}
 	}
 }
 
-func indent(text string) string {
+func indentLines(text string) string {
 	return "    " + strings.ReplaceAll(strings.TrimRight(text, "\n"), "\n", "\n    ")
 }

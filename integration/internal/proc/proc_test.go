@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 		fmt.Println("cannot bind")
 		os.Exit(3)
 	case "many":
-		for i := range keepLines + 500 {
+		for i := range maxLogLines + 500 {
 			fmt.Println("line", i)
 		}
 		os.Exit(0)
@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	leakcheck.Main(m)
 }
 
-func start(t *testing.T, kind string) *Process {
+func startChild(t *testing.T, kind string) *Process {
 	t.Helper()
 	exe, err := os.Executable()
 	if err != nil {
@@ -44,7 +44,7 @@ func start(t *testing.T, kind string) *Process {
 	return p
 }
 
-func deadline(t *testing.T) context.Context {
+func contextWithTimeout(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	t.Cleanup(cancel)
@@ -52,8 +52,8 @@ func deadline(t *testing.T) context.Context {
 }
 
 func TestWaitLineReturnsTheLine(t *testing.T) {
-	p := start(t, "talk")
-	got, err := p.WaitLine(deadline(t), "ready")
+	p := startChild(t, "talk")
+	got, err := p.WaitLine(contextWithTimeout(t), "ready")
 	if err != nil || got != "ready now" {
 		t.Fatalf("WaitLine = %q, %v, want %q", got, err, "ready now")
 	}
@@ -63,20 +63,20 @@ func TestWaitLineReturnsTheLine(t *testing.T) {
 	}
 }
 
-func TestWaitLineSaysWhyAChildEnded(t *testing.T) {
-	_, err := start(t, "die").WaitLine(deadline(t), "ready")
+func TestWaitLineReportsChildExit(t *testing.T) {
+	_, err := startChild(t, "die").WaitLine(contextWithTimeout(t), "ready")
 	if err == nil || !strings.Contains(err.Error(), "cannot bind") || !strings.Contains(err.Error(), "exit status 3") {
 		t.Fatalf("WaitLine error = %v, want exit status and last lines", err)
 	}
 }
 
-func TestLogForgetsOldLines(t *testing.T) {
-	p := start(t, "many")
+func TestLogDropsOldLines(t *testing.T) {
+	p := startChild(t, "many")
 	<-p.Done()
-	if got := strings.Count(p.Tail(keepLines*2), "\n") + 1; got != keepLines {
-		t.Errorf("remembered %d lines, want %d", got, keepLines)
+	if got := strings.Count(p.Tail(maxLogLines*2), "\n") + 1; got != maxLogLines {
+		t.Errorf("remembered %d lines, want %d", got, maxLogLines)
 	}
-	if got, want := p.Tail(1), fmt.Sprint("line ", keepLines+499); got != want {
+	if got, want := p.Tail(1), fmt.Sprint("line ", maxLogLines+499); got != want {
 		t.Errorf("Tail(1) = %q, want %q", got, want)
 	}
 }

@@ -21,14 +21,14 @@ func (c Command) Path() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("program: %w", err)
 	}
-	dir, err := filepath.Abs(c.dir())
+	dir, err := filepath.Abs(c.sourceDir())
 	if err != nil {
 		return "", fmt.Errorf("program: %w", err)
 	}
 	return filepath.Join(cache, "bluegreen-integration", "bin", fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:12], filepath.Base(dir)), nil
 }
 
-func (c Command) dir() string { return filepath.Join("..", "..", filepath.FromSlash(string(c))) }
+func (c Command) sourceDir() string { return filepath.Join("..", "..", filepath.FromSlash(string(c))) }
 
 // Build compiles the command if the last build is outdated. Pass it to loopback.Main.
 func (c Command) Build(ctx context.Context) error {
@@ -37,9 +37,9 @@ func (c Command) Build(ctx context.Context) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, "go", "build", "-o", exe, ".")
-	cmd.Dir = c.dir()
+	cmd.Dir = c.sourceDir()
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("build %s: %w\n%s", c, err, out)
+		return fmt.Errorf("failed to build command %s: %w\n%s", c, err, out)
 	}
 	return nil
 }

@@ -14,8 +14,8 @@ import (
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-// echo starts a server that returns every byte until the client closes the connection.
-func echo(t *testing.T) string {
+// startEchoServer starts a server that returns every byte until the client closes the connection.
+func startEchoServer(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -37,9 +37,9 @@ func echo(t *testing.T) string {
 	return l.Addr().String()
 }
 
-func proxied(t *testing.T) *Proxy {
+func startProxiedEchoServer(t *testing.T) *Proxy {
 	t.Helper()
-	p, err := Start(Route{"127.0.0.1:0", echo(t)})
+	p, err := Start(Route{"127.0.0.1:0", startEchoServer(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,8 +57,8 @@ func dial(t *testing.T, p *Proxy) net.Conn {
 	return c
 }
 
-// talk sends one word and returns the error from waiting for its echo.
-func talk(c net.Conn, gracePeriod time.Duration) error {
+// pingEchoServer sends one word and returns the error from waiting for its echo.
+func pingEchoServer(c net.Conn, gracePeriod time.Duration) error {
 	if _, err := c.Write([]byte("ping")); err != nil {
 		return err
 	}
@@ -67,15 +67,15 @@ func talk(c net.Conn, gracePeriod time.Duration) error {
 	return err
 }
 
-func TestForwards(t *testing.T) {
-	c := dial(t, proxied(t))
-	if err := talk(c, eventually.Limit); err != nil {
+func TestProxyForwardsData(t *testing.T) {
+	c := dial(t, startProxiedEchoServer(t))
+	if err := pingEchoServer(c, eventually.Limit); err != nil {
 		t.Fatalf("talk = %v, want an echo", err)
 	}
 }
 
-func TestHalfClosePasses(t *testing.T) {
-	c := dial(t, proxied(t)).(*net.TCPConn)
+func TestHalfCloseIsForwarded(t *testing.T) {
+	c := dial(t, startProxiedEchoServer(t)).(*net.TCPConn)
 	if _, err := c.Write([]byte("bye")); err != nil {
 		t.Fatal(err)
 	}
@@ -89,35 +89,35 @@ func TestHalfClosePasses(t *testing.T) {
 }
 
 func TestCutResetsOldAndNewConnections(t *testing.T) {
-	p := proxied(t)
+	p := startProxiedEchoServer(t)
 	old := dial(t, p)
-	if err := talk(old, eventually.Limit); err != nil {
+	if err := pingEchoServer(old, eventually.Limit); err != nil {
 		t.Fatal(err)
 	}
 	p.Cut()
-	if err := talk(old, eventually.Limit); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := pingEchoServer(old, eventually.Limit); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("old connection: %v, want it ended", err)
 	}
 	if c, err := net.Dial("tcp", p.Addr(0)); err == nil {
-		if err := talk(c, eventually.Limit); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		if err := pingEchoServer(c, eventually.Limit); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("new connection: %v, want it ended", err)
 		}
 		c.Close()
 	}
 	p.Resume()
-	if err := talk(dial(t, p), eventually.Limit); err != nil {
+	if err := pingEchoServer(dial(t, p), eventually.Limit); err != nil {
 		t.Errorf("after Resume: %v, want an echo", err)
 	}
 }
 
-func TestBlackholeHoldsAndResumeDelivers(t *testing.T) {
-	p := proxied(t)
+func TestBlackholeDelaysDataUntilResume(t *testing.T) {
+	p := startProxiedEchoServer(t)
 	c := dial(t, p)
-	if err := talk(c, eventually.Limit); err != nil {
+	if err := pingEchoServer(c, eventually.Limit); err != nil {
 		t.Fatal(err)
 	}
 	p.Blackhole()
-	if err := talk(c, 100*time.Millisecond); !errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := pingEchoServer(c, 100*time.Millisecond); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Fatalf("in the hole: %v, want silence", err)
 	}
 	p.Resume()
@@ -127,8 +127,8 @@ func TestBlackholeHoldsAndResumeDelivers(t *testing.T) {
 	}
 }
 
-func TestCloseEndsAHeldConnection(t *testing.T) {
-	p := proxied(t)
+func TestCloseEndsBlackholedConnection(t *testing.T) {
+	p := startProxiedEchoServer(t)
 	c := dial(t, p)
 	p.Blackhole()
 	_, _ = c.Write([]byte("held"))
@@ -136,13 +136,13 @@ func TestCloseEndsAHeldConnection(t *testing.T) {
 	p.Close()
 }
 
-func TestStartPairIsAThousandApart(t *testing.T) {
-	p, port, err := StartPair("127.0.0.1", 1)
+func TestNacosProxyKeepsGRPCPortOffset(t *testing.T) {
+	p, port, err := StartForNacos("127.0.0.1", 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	if got, want := p.Addr(1), addr("127.0.0.1", port+1000); got != want {
+	if got, want := p.Addr(1), joinHostPort("127.0.0.1", port+1000); got != want {
 		t.Errorf("gRPC address %s, want %s", got, want)
 	}
 }

@@ -11,26 +11,26 @@ import (
 	"path/filepath"
 )
 
-// Env is the environment variable with the directory that describes the servers.
-const Env = "BLUEGREEN_SERVERS"
+// ServersDirEnv is the environment variable with the directory that describes the servers.
+const ServersDirEnv = "BLUEGREEN_SERVERS"
 
-// Describe writes the description of a server into the directory.
-func Describe(folder, name string, server any) error {
+// WriteServerInfo writes the description of a server into the directory.
+func WriteServerInfo(folder, name string, server any) error {
 	text, err := json.Marshal(server)
 	if err != nil {
-		return fmt.Errorf("shared: describe %s: %w", name, err)
+		return fmt.Errorf("shared: failed to encode the description of server %s: %w", name, err)
 	}
-	return os.WriteFile(file(folder, name), text, 0o600)
+	return os.WriteFile(serverInfoPath(folder, name), text, 0o600)
 }
 
-// Find reads the description of a server. It returns false if this process must start its own
+// ReadServerInfo reads the description of a server. It returns false if this process must start its own
 // server.
-func Find(name string, server any) (bool, error) {
-	folder := os.Getenv(Env)
+func ReadServerInfo(name string, server any) (bool, error) {
+	folder := os.Getenv(ServersDirEnv)
 	if folder == "" {
 		return false, nil
 	}
-	text, err := os.ReadFile(file(folder, name))
+	text, err := os.ReadFile(serverInfoPath(folder, name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
@@ -38,9 +38,9 @@ func Find(name string, server any) (bool, error) {
 		err = json.Unmarshal(text, server)
 	}
 	if err != nil {
-		return false, fmt.Errorf("shared: find %s: %w", name, err)
+		return false, fmt.Errorf("shared: failed to read the description of server %s: %w", name, err)
 	}
 	return true, nil
 }
 
-func file(folder, name string) string { return filepath.Join(folder, name+".json") }
+func serverInfoPath(folder, name string) string { return filepath.Join(folder, name+".json") }

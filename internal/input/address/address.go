@@ -21,12 +21,12 @@ type Address struct {
 	Path   string // such as /nacos; empty if missing in the text
 }
 
-const want = "host:port, such as 10.0.0.1:8848"
+const expectedFormat = "host:port, such as 10.0.0.1:8848"
 
 // Parse parses one address.
 func Parse(text string) (Address, error) {
 	refuse := func(cause string) (Address, error) {
-		return Address{}, &value.Error{Value: text, Cause: cause, Want: want}
+		return Address{}, &value.Error{Value: text, Cause: cause, Want: expectedFormat}
 	}
 	a, rest := Address{}, strings.TrimSpace(text)
 	if scheme, after, found := strings.Cut(rest, "://"); found {
@@ -42,7 +42,7 @@ func Parse(text string) (Address, error) {
 	rest, a.Path, _ = strings.Cut(rest, "/")
 	if a.Path = strings.Trim(a.Path, "/"); a.Path != "" {
 		if !strings.Contains(text, "://") {
-			return refuse("is not host:port")
+			return refuse("is not a valid address")
 		}
 		a.Path = "/" + a.Path
 	}
@@ -57,14 +57,14 @@ func Parse(text string) (Address, error) {
 	if port != "" {
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil || n == 0 {
-			return refuse("has no port from 1 to 65535")
+			return refuse("has an invalid port (the range is 1 to 65535)")
 		}
 		a.Port = uint16(n)
 	} else if strings.HasSuffix(rest, ":") {
 		return refuse("has no port after the colon")
 	}
 	if u, err := url.Parse("//" + net.JoinHostPort(host, "1")); err != nil || host == "" || u.Hostname() != host || strings.ContainsAny(host, " ,;@?") {
-		return refuse("is not host:port")
+		return refuse("is not a valid address")
 	}
 	a.Host = host
 	return a, nil

@@ -14,7 +14,7 @@ import (
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
-func TestHostPorts(t *testing.T) {
+func TestParseHostPorts(t *testing.T) {
 	for text, want := range map[string]string{
 		"127.0.0.1:9876":              "127.0.0.1:9876",
 		"10.0.0.1:9876;10.0.0.2:9876": "10.0.0.1:9876 10.0.0.2:9876",
@@ -23,11 +23,11 @@ func TestHostPorts(t *testing.T) {
 		"http://a:8848/nacos/#/login": "a:8848",
 		"[::1]:9876;::2;[::3]":        "[::1]:9876 [::2]:9876 [::3]:9876",
 		"":                            "",
-		"a:99999":                     `"a:99999" has no port from 1 to 65535: want host:port, such as 10.0.0.1:8848`,
+		"a:99999":                     `"a:99999" has an invalid port (the range is 1 to 65535): want host:port, such as 10.0.0.1:8848`,
 		"a:":                          `"a:" has no port after the colon: want host:port, such as 10.0.0.1:8848`,
-		":9876":                       `":9876" is not host:port: want host:port, such as 10.0.0.1:8848`,
-		"a/b":                         `"a/b" is not host:port: want host:port, such as 10.0.0.1:8848`,
-		"a b":                         `"a b" is not host:port: want host:port, such as 10.0.0.1:8848`,
+		":9876":                       `":9876" is not a valid address: want host:port, such as 10.0.0.1:8848`,
+		"a/b":                         `"a/b" is not a valid address: want host:port, such as 10.0.0.1:8848`,
+		"a b":                         `"a b" is not a valid address: want host:port, such as 10.0.0.1:8848`,
 		"ftp://a":                     `"ftp://a" has the unknown scheme "ftp": want host:port, such as 10.0.0.1:8848`,
 	} {
 		all, err := HostPorts(text, 9876)
@@ -41,8 +41,8 @@ func TestHostPorts(t *testing.T) {
 	}
 }
 
-// TestReadsPrintedForm: parsing a printed address returns the same address.
-func TestReadsPrintedForm(t *testing.T) {
+// TestAddressRoundTripsThroughString: parsing a printed address returns the same address.
+func TestAddressRoundTripsThroughString(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		var want []Address
 		var texts []string

@@ -8,14 +8,14 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// maxDoubts is the maximum number of doubts that are reported for one document.
-const maxDoubts = 5
+// maxWarnings is the maximum number of doubts that are reported for one document.
+const maxWarnings = 5
 
 // The values of [Doubt.Format]. The panel translates them, so their arguments keep their order.
 const (
-	EmptyListItem  = "an empty list item is ignored: give it a value or remove it"
-	FullWidthComma = "%q is one value: the comma is full-width; for %d values write %s, else put it in quotes"
-	FullWidthName  = "%q has full-width letters or digits: type ordinary ones, or put it in quotes"
+	EmptyListItem  = "an empty list item is ignored: add a value or remove the item"
+	FullWidthComma = "%q is read as one value because the comma is full-width; for %d values write %s, or quote the value"
+	FullWidthName  = "%q has full-width letters or digits: use ASCII characters, or quote the value"
 )
 
 // Doubt is the error in each result of [Doubts].
@@ -30,14 +30,14 @@ func (d *Doubt) Error() string { return fmt.Sprintf(d.Format, d.Args...) }
 // Doubts returns parts of a document that are valid but probably a mistake. They are not errors,
 // because stored plans may contain them.
 func Doubts(text string) (found []*Problem) {
-	root, problem := Tree(text)
+	root, problem := ParseTree(text)
 	if problem != nil {
 		return nil // the reader of the document reports it
 	}
 	var visit func(n *yaml.Node)
 	visit = func(n *yaml.Node) {
 		for _, item := range n.Content {
-			if err := doubtOf(item, n.Kind == yaml.SequenceNode); err != nil && len(found) < maxDoubts {
+			if err := detectLikelyMistake(item, n.Kind == yaml.SequenceNode); err != nil && len(found) < maxWarnings {
 				found = append(found, &Problem{Line: item.Line, Err: err})
 			}
 			visit(item)
@@ -47,11 +47,11 @@ func Doubts(text string) (found []*Problem) {
 	return found
 }
 
-// fullWidthName matches a name with full-width letters or digits, but no Chinese text.
-var fullWidthName = regexp.MustCompile(`^[!-~]*[０-９Ａ-Ｚａ-ｚ][!-~！-～]*$`)
+// fullWidthNamePattern matches a name with full-width letters or digits, but no Chinese text.
+var fullWidthNamePattern = regexp.MustCompile(`^[!-~]*[０-９Ａ-Ｚａ-ｚ][!-~！-～]*$`)
 
-// doubtOf returns the probable mistake in a value without quotes, or nil.
-func doubtOf(n *yaml.Node, isListItem bool) error {
+// detectLikelyMistake returns the probable mistake in a value without quotes, or nil.
+func detectLikelyMistake(n *yaml.Node, isListItem bool) error {
 	switch {
 	case n.Kind != yaml.ScalarNode || n.Style != 0:
 	case isListItem && n.ShortTag() == "!!null":
@@ -59,7 +59,7 @@ func doubtOf(n *yaml.Node, isListItem bool) error {
 	case isListItem && strings.ContainsAny(n.Value, "，、"):
 		parts := strings.FieldsFunc(n.Value, func(r rune) bool { return r == '，' || r == '、' })
 		return &Doubt{FullWidthComma, []any{n.Value, len(parts), strings.Join(parts, ", ")}}
-	case fullWidthName.MatchString(n.Value):
+	case fullWidthNamePattern.MatchString(n.Value):
 		return &Doubt{FullWidthName, []any{n.Value}}
 	}
 	return nil

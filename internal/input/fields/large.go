@@ -6,16 +6,16 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// maxKeys is the number of keys of a mapping that the YAML reader gets at once.
-const maxKeys = 64
+// maxKeysPerChunk is the number of keys of a mapping that the YAML reader gets at once.
+const maxKeysPerChunk = 64
 
-// decodeInParts decodes a tree. The YAML reader compares all pairs of keys in a mapping, which takes
+// decodeInChunks decodes a tree. The YAML reader compares all pairs of keys in a mapping, which takes
 // quadratic time. The keys of the large mappings are known to be unique, so the reader gets each of
 // them as a merge of small mappings. The tree is unchanged afterwards.
-func decodeInParts(root *yaml.Node, into any, large []*yaml.Node) error {
+func decodeInChunks(root *yaml.Node, into any, large []*yaml.Node) error {
 	for _, n := range large {
 		parts := &yaml.Node{Kind: yaml.SequenceNode}
-		for entries := range slices.Chunk(n.Content, 2*maxKeys) {
+		for entries := range slices.Chunk(n.Content, 2*maxKeysPerChunk) {
 			parts.Content = append(parts.Content, &yaml.Node{Kind: yaml.MappingNode, Content: entries})
 		}
 		whole := n.Content

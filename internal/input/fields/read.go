@@ -58,9 +58,9 @@ func (p *Problem) Unwrap() error { return p.Err }
 // maxProblems is the maximum number of problems that are reported for one document.
 const maxProblems = 10
 
-var errNoValue = errors.New("has no value: want name: value, and no comma inside a number")
+var errNoValue = errors.New("missing value: write name: value, and do not use commas inside numbers")
 
-var errSeveral = errors.New("has more than one YAML document: want one, without a line --- in the middle")
+var errMultipleDocuments = errors.New("found more than one YAML document: remove the --- separator")
 
 // Read decodes a document into a pointer and returns its tree. If the text is not exactly one
 // YAML document, Read returns no tree and one problem.
@@ -70,16 +70,16 @@ func Read(text string, into any, mode Mode) (root *yaml.Node, problems []*Proble
 			root, problems = nil, []*Problem{{Err: fmt.Errorf("%v", p)}}
 		}
 	}()
-	root, problem := Tree(text)
+	root, problem := ParseTree(text)
 	if problem != nil {
 		return nil, []*Problem{problem}
 	}
-	w := walk{mode: mode, seen: map[visit]bool{}}
-	w.value(root, reflect.TypeOf(into).Elem(), place{})
+	w := validator{mode: mode, checkedNodes: map[nodeTypePair]bool{}}
+	w.checkNode(root, reflect.TypeOf(into).Elem(), fieldPosition{})
 	if len(w.problems) > 0 {
 		return root, w.problems
 	}
-	if err := decodeInParts(root, into, w.large); err != nil {
+	if err := decodeInChunks(root, into, w.largeMappings); err != nil {
 		return root, []*Problem{{Err: err}}
 	}
 	return root, nil
@@ -91,11 +91,11 @@ const (
 	maxDepth = 64        // levels of mappings and lists
 )
 
-// Tree parses one YAML document without checking it against a type. It refuses a text that is larger
+// ParseTree parses one YAML document without checking it against a type. It refuses a text that is larger
 // than [MaxSize] before it parses it.
-func Tree(text string) (root *yaml.Node, problem *Problem) {
+func ParseTree(text string) (root *yaml.Node, problem *Problem) {
 	if len(text) > MaxSize {
-		return nil, &Problem{Err: fmt.Errorf("the document has %s, more than the limit of %s", value.Size(int64(len(text))), value.Size(MaxSize))}
+		return nil, &Problem{Err: fmt.Errorf("document size %s exceeds the limit of %s", value.Size(int64(len(text))), value.Size(MaxSize))}
 	}
 	defer func() {
 		if p := recover(); p != nil { // unusual input can make the YAML reader panic
@@ -105,79 +105,81 @@ func Tree(text string) (root *yaml.Node, problem *Problem) {
 	dec := yaml.NewDecoder(strings.NewReader(text))
 	root = &yaml.Node{}
 	if err := dec.Decode(root); err != nil {
-		return nil, syntax(text, err)
+		return nil, explainSyntaxError(text, err)
 	}
 	switch err := dec.Decode(&yaml.Node{}); {
 	case err == nil:
-		return nil, &Problem{Err: errSeveral}
+		return nil, &Problem{Err: errMultipleDocuments}
 	case !errors.Is(err, io.EOF):
-		return nil, syntax(text, err)
+		return nil, explainSyntaxError(text, err)
 	}
-	if deep := nodeBelow(root, maxDepth+1); deep != nil {
-		return nil, &Problem{Line: deep.Line, Err: fmt.Errorf("nested deeper than the limit of %d levels", maxDepth)}
+	if deep := findTooDeepNode(root, maxDepth+1); deep != nil {
+		return nil, &Problem{Line: deep.Line, Err: fmt.Errorf("nesting exceeds the limit of %d levels", maxDepth)}
 	}
 	return root, nil
 }
 
-// nodeBelow returns the first node that is more than the given number of levels below n, or nil.
-func nodeBelow(n *yaml.Node, levels int) *yaml.Node {
+// findTooDeepNode returns the first node that is more than the given number of levels below n, or nil.
+func findTooDeepNode(n *yaml.Node, levels int) *yaml.Node {
 	if levels < 0 {
 		return n
 	}
 	for _, item := range n.Content {
-		if deep := nodeBelow(item, levels-1); deep != nil {
+		if deep := findTooDeepNode(item, levels-1); deep != nil {
 			return deep
 		}
 	}
 	return nil
 }
 
-// place is the position of a value in the document.
-type place struct {
-	path string
-	tag  string // input tag of the field
+// fieldPosition is the position of a value in the document.
+type fieldPosition struct {
+	path     string
+	inputTag string // input tag of the field
 }
 
-func (p place) field(name, tag string) place {
+func (p fieldPosition) withField(name, tag string) fieldPosition {
 	if p.path != "" {
 		name = p.path + "." + name
 	}
-	return place{name, tag}
+	return fieldPosition{name, tag}
 }
 
-func (p place) item(i int) place { return place{fmt.Sprintf("%s[%d]", p.path, i), p.tag} }
-
-// visit is a node that is checked against a type. Each anchor is checked only once per type.
-type visit struct {
-	node *yaml.Node
-	kind reflect.Type
+func (p fieldPosition) withIndex(i int) fieldPosition {
+	return fieldPosition{fmt.Sprintf("%s[%d]", p.path, i), p.inputTag}
 }
 
-// walk checks the tree against the types.
-type walk struct {
-	mode     Mode
-	seen     map[visit]bool
-	problems []*Problem
-	large    []*yaml.Node // mappings with more than maxKeys keys
+// nodeTypePair is a node that is checked against a type. Each anchor is checked only once per type.
+type nodeTypePair struct {
+	node   *yaml.Node
+	goType reflect.Type
 }
 
-func (w *walk) refuse(n *yaml.Node, at place, err error) {
+// validator checks the tree against the types.
+type validator struct {
+	mode          Mode
+	checkedNodes  map[nodeTypePair]bool
+	problems      []*Problem
+	largeMappings []*yaml.Node // mappings with more than maxKeysPerChunk keys
+}
+
+func (w *validator) addProblem(n *yaml.Node, at fieldPosition, err error) {
 	switch {
 	case len(w.problems) < maxProblems:
 		w.problems = append(w.problems, &Problem{Line: n.Line, Field: at.path, Err: err})
 	case len(w.problems) == maxProblems:
-		w.problems = append(w.problems, &Problem{Err: errors.New("and more")})
+		w.problems = append(w.problems, &Problem{Err: errors.New("too many errors")})
 	}
 }
 
 var (
-	textType = reflect.TypeFor[interface{ UnmarshalText([]byte) error }]()
-	yamlType = reflect.TypeFor[yaml.Unmarshaler]()
+	textUnmarshalerType = reflect.TypeFor[interface{ UnmarshalText([]byte) error }]()
+	yamlUnmarshalerType = reflect.TypeFor[yaml.Unmarshaler]()
 )
 
-// value checks a node. It also rewrites values that were typed by hand into the form that the
+// checkNode checks a node. It also rewrites values that were typed by hand into the form that the
 // decoder expects.
-func (w *walk) value(n *yaml.Node, t reflect.Type, at place) {
+func (w *validator) checkNode(n *yaml.Node, t reflect.Type, at fieldPosition) {
 	switch n.Kind {
 	case yaml.DocumentNode:
 		n = n.Content[0]
@@ -187,34 +189,34 @@ func (w *walk) value(n *yaml.Node, t reflect.Type, at place) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	v := visit{n, t}
-	if w.seen[v] {
+	v := nodeTypePair{n, t}
+	if w.checkedNodes[v] {
 		return
 	}
-	w.seen[v] = true
+	w.checkedNodes[v] = true
 	if n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" {
 		return // an empty value: the field keeps its default
 	}
 	pointer := reflect.PointerTo(t)
 	switch {
-	case pointer.Implements(yamlType):
-		w.custom(n, t, at)
-	case pointer.Implements(textType) || t.Kind() != reflect.Struct && t.Kind() != reflect.Map && t.Kind() != reflect.Slice:
-		w.scalar(n, t, at)
+	case pointer.Implements(yamlUnmarshalerType):
+		w.checkCustomType(n, t, at)
+	case pointer.Implements(textUnmarshalerType) || t.Kind() != reflect.Struct && t.Kind() != reflect.Map && t.Kind() != reflect.Slice:
+		w.checkScalar(n, t, at)
 	case t.Kind() == reflect.Struct:
-		w.fields(n, t, at)
+		w.checkStruct(n, t, at)
 	case t.Kind() == reflect.Map:
-		w.entries(n, t, at)
+		w.checkMap(n, t, at)
 	default:
-		w.items(n, t, at)
+		w.checkList(n, t, at)
 	}
 }
 
-// custom checks a type with its own YAML decoding.
-func (w *walk) custom(n *yaml.Node, t reflect.Type, at place) {
+// checkCustomType checks a type with its own YAML decoding.
+func (w *validator) checkCustomType(n *yaml.Node, t reflect.Type, at fieldPosition) {
 	if n.Kind == yaml.SequenceNode && t.Kind() == reflect.Slice {
 		before := len(w.problems)
-		if w.items(n, t, at); len(w.problems) > before {
+		if w.checkList(n, t, at); len(w.problems) > before {
 			return
 		}
 	}
@@ -222,68 +224,68 @@ func (w *walk) custom(n *yaml.Node, t reflect.Type, at place) {
 		n.Value = strings.TrimSpace(n.Value)
 	}
 	if err := n.Decode(reflect.New(t).Interface()); err != nil {
-		w.refuse(n, at, err)
+		w.addProblem(n, at, err)
 	}
 }
 
-// items checks a list. In typed mode, a single value without brackets is a list with one item.
-func (w *walk) items(n *yaml.Node, t reflect.Type, at place) {
+// checkList checks a list. In typed mode, a single value without brackets is a list with one item.
+func (w *validator) checkList(n *yaml.Node, t reflect.Type, at fieldPosition) {
 	if w.mode.Typed && n.Kind == yaml.ScalarNode && !strings.ContainsAny(n.Value, ",，、") {
 		item := *n
 		item.Anchor = ""
 		*n = yaml.Node{Kind: yaml.SequenceNode, Tag: "!!seq", Line: n.Line, Column: n.Column, Anchor: n.Anchor, Content: []*yaml.Node{&item}}
 	}
 	if n.Kind != yaml.SequenceNode {
-		w.refuse(n, at, misfit(n, "a list, such as "+listOf(n)))
+		w.addProblem(n, at, newWrongKindError(n, "a list, such as "+suggestListSyntax(n)))
 		return
 	}
 	for i, item := range n.Content {
-		w.value(item, t.Elem(), at.item(i))
+		w.checkNode(item, t.Elem(), at.withIndex(i))
 	}
 }
 
-// entries checks a mapping with arbitrary names as keys.
-func (w *walk) entries(n *yaml.Node, t reflect.Type, at place) {
+// checkMap checks a mapping with arbitrary names as keys.
+func (w *validator) checkMap(n *yaml.Node, t reflect.Type, at fieldPosition) {
 	if n.Kind != yaml.MappingNode {
-		w.refuse(n, at, misfit(n, "a mapping, such as {name: value}"))
+		w.addProblem(n, at, newWrongKindError(n, "a mapping, such as {name: value}"))
 		return
 	}
-	if !w.unique(n, at) {
+	if !w.checkUniqueKeys(n, at) {
 		return
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]
-		if isMerge(key) {
-			w.value(n.Content[i+1], t, at)
+		if isMergeKey(key) {
+			w.checkNode(n.Content[i+1], t, at)
 			continue
 		}
-		if isGlued(key, n.Content[i+1]) {
-			w.refuse(key, at.field(key.Value, ""), glued(key.Value))
+		if lacksSpaceAfterColon(key, n.Content[i+1]) {
+			w.addProblem(key, at.withField(key.Value, ""), newMissingSpaceError(key.Value))
 			continue
 		}
-		if w.mode.Strict && isBare(n, i) {
-			w.refuse(key, at.field(key.Value, ""), errNoValue)
+		if w.mode.Strict && isKeyWithoutValue(n, i) {
+			w.addProblem(key, at.withField(key.Value, ""), errNoValue)
 			continue
 		}
-		w.value(n.Content[i+1], t.Elem(), at.field(key.Value, at.tag))
+		w.checkNode(n.Content[i+1], t.Elem(), at.withField(key.Value, at.inputTag))
 	}
 }
 
-// unique rejects duplicate keys.
-func (w *walk) unique(n *yaml.Node, at place) bool {
+// checkUniqueKeys rejects duplicate keys.
+func (w *validator) checkUniqueKeys(n *yaml.Node, at fieldPosition) bool {
 	lines := map[string]int{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key := n.Content[i]
-		if first, twice := lines[key.Value]; twice && key.Kind == yaml.ScalarNode && !isMerge(key) {
-			w.refuse(key, at.field(key.Value, ""), fmt.Errorf("stands twice, first on line %d: remove one of them", first))
+		if first, twice := lines[key.Value]; twice && key.Kind == yaml.ScalarNode && !isMergeKey(key) {
+			w.addProblem(key, at.withField(key.Value, ""), fmt.Errorf("duplicate key, first defined on line %d", first))
 			return false
 		}
 		lines[key.Value] = key.Line
 	}
-	if _, hasMerge := lines["<<"]; len(lines) > maxKeys && !hasMerge {
-		w.large = append(w.large, n)
+	if _, hasMerge := lines["<<"]; len(lines) > maxKeysPerChunk && !hasMerge {
+		w.largeMappings = append(w.largeMappings, n)
 	}
 	return true
 }
 
-func isMerge(key *yaml.Node) bool { return key.Value == "<<" && key.ShortTag() == "!!merge" }
+func isMergeKey(key *yaml.Node) bool { return key.Value == "<<" && key.ShortTag() == "!!merge" }

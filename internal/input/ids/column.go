@@ -11,45 +11,45 @@ import (
 )
 
 const (
-	// everyCell is the column name that selects all cells, for several IDs per line.
-	everyCell = "all"
-	// allColumns is the index that stands for it.
-	allColumns = -1
+	// allColumnsKeyword is the column name that selects all cells, for several IDs per line.
+	allColumnsKeyword = "all"
+	// allColumnsIndex is the index that stands for it.
+	allColumnsIndex = -1
 )
 
-// selectColumn returns the index of the column with the IDs, or allColumns.
+// selectColumn returns the index of the column with the IDs, or allColumnsIndex.
 func (t *table) selectColumn(column string) (int, error) {
 	switch {
-	case strings.EqualFold(column, everyCell) && !slices.Contains(t.header, column):
-		return allColumns, nil
+	case strings.EqualFold(column, allColumnsKeyword) && !slices.Contains(t.header, column):
+		return allColumnsIndex, nil
 	case column != "":
-		return t.find(column)
-	case !t.isTable():
-		return allColumns, nil
+		return t.findColumn(column)
+	case !t.hasDistinctColumns():
+		return allColumnsIndex, nil
 	}
-	detect := t.byName
+	detect := t.detectIDColumnByName
 	if t.header == nil {
-		detect = t.byContent
+		detect = t.detectIDColumnByContent
 	}
 	if at, ok := detect(); ok {
 		return at, nil
 	}
-	return 0, t.candidates()
+	return 0, t.newAmbiguousColumnError()
 }
 
-// isGrid reports whether there are several rows that all have the same number of cells.
-func (t *table) isGrid() bool {
+// hasUniformRows reports whether there are several rows that all have the same number of cells.
+func (t *table) hasUniformRows() bool {
 	first := t.rows[0]
-	return len(t.rows) > 1 && t.width() > 1 && (!slices.ContainsFunc(t.rows, func(r row) bool { return r.width != first.width }) ||
+	return len(t.rows) > 1 && t.columnCount() > 1 && (!slices.ContainsFunc(t.rows, func(r row) bool { return r.rawCellCount != first.rawCellCount }) ||
 		!slices.ContainsFunc(t.rows, func(r row) bool { return len(r.cells) != len(first.cells) }))
 }
 
-// isTable reports whether the cells of a row have different meanings.
-func (t *table) isTable() bool {
+// hasDistinctColumns reports whether the cells of a row have different meanings.
+func (t *table) hasDistinctColumns() bool {
 	switch {
-	case t.width() == 1:
+	case t.columnCount() == 1:
 		return false
-	case len(t.header) > 1, t.hasColumns, t.isGrid():
+	case len(t.header) > 1, t.isTabularFormat, t.hasUniformRows():
 		return true
 	}
 	ids, others := false, false
@@ -62,8 +62,8 @@ func (t *table) isTable() bool {
 	return len(t.rows) > 1 && ids && others
 }
 
-// width returns the number of columns.
-func (t *table) width() int {
+// columnCount returns the number of columns.
+func (t *table) columnCount() int {
 	n := len(t.header)
 	for _, r := range t.rows {
 		n = max(n, len(r.cells))
@@ -71,19 +71,19 @@ func (t *table) width() int {
 	return n
 }
 
-// name returns the name of a column, or its number if it has no name.
-func (t *table) name(i int) string {
+// columnName returns the name of a column, or its number if it has no name.
+func (t *table) columnName(i int) string {
 	if i < len(t.header) && t.header[i] != "" {
 		return t.header[i]
 	}
 	return strconv.Itoa(i + 1)
 }
 
-// find returns the index of the column that the operator has named.
-func (t *table) find(column string) (int, error) {
-	names := make([]string, t.width())
+// findColumn returns the index of the column that the operator has named.
+func (t *table) findColumn(column string) (int, error) {
+	names := make([]string, t.columnCount())
 	for i := range names {
-		names[i] = t.name(i)
+		names[i] = t.columnName(i)
 	}
 	if i := slices.IndexFunc(names, func(n string) bool { return strings.EqualFold(n, column) }); i >= 0 {
 		return i, nil
@@ -91,65 +91,67 @@ func (t *table) find(column string) (int, error) {
 	if n, err := strconv.Atoi(column); err == nil && 1 <= n && n <= len(names) {
 		return n - 1, nil
 	}
-	return 0, value.Unknown(column, "is no column of the file", names...)
+	return 0, value.Unknown(column, "is not a column of the file", names...)
 }
 
-// byName returns the column whose name says that it has the IDs, if there is exactly one.
-func (t *table) byName() (int, bool) {
+// detectIDColumnByName returns the column whose name says that it has the IDs, if there is exactly one.
+func (t *table) detectIDColumnByName() (int, bool) {
 	var named, contacts, rest []int
 	for i, name := range t.header {
 		switch {
-		case isIDName(name):
+		case isIDColumnName(name):
 			named = append(named, i)
-		case isContactName(name):
+		case isContactColumnName(name):
 			contacts = append(contacts, i)
-		case name != "" && !rowNumber.MatchString(normal(name)):
+		case name != "" && !rowNumberHeaderPattern.MatchString(normalizeColumnName(name)):
 			rest = append(rest, i)
 		}
 	}
 	switch {
 	case len(named) == 1:
 		// Next to phone numbers, city_id is not clearly the ID, and neither is an id that counts the rows.
-		name := normal(t.header[named[0]])
-		return named[0], len(contacts) == 0 || subjectID.MatchString(name) || plainID.MatchString(name) && !t.countsRows(named[0])
+		name := normalizeColumnName(t.header[named[0]])
+		return named[0], len(contacts) == 0 || userIDHeaderPattern.MatchString(name) || genericIDHeaderPattern.MatchString(name) && !t.isRowNumberColumn(named[0])
 	case len(named) == 0 && len(contacts) == 1:
 		// A column with an unknown name can contain the IDs, too.
-		return contacts[0], !slices.ContainsFunc(rest, func(i int) bool { return !isColumnName(t.header[i]) && t.hasIDs(i) })
+		return contacts[0], !slices.ContainsFunc(rest, func(i int) bool { return !isTypicalColumnName(t.header[i]) && t.columnHasOnlyIDs(i) })
 	}
 	return 0, false
 }
 
-// byContent returns the first column with values if it is the only one whose values look like IDs.
-func (t *table) byContent() (int, bool) {
-	first := t.width()
+// detectIDColumnByContent returns the first column with values if it is the only one whose values look like IDs.
+func (t *table) detectIDColumnByContent() (int, bool) {
+	first := t.columnCount()
 	for _, r := range t.rows {
 		first = min(first, slices.IndexFunc(r.cells, func(c string) bool { return c != "" }))
 	}
-	if !t.hasIDs(first) || t.countsRows(first) {
+	if !t.columnHasOnlyIDs(first) || t.isRowNumberColumn(first) {
 		return 0, false
 	}
 	for _, r := range t.rows {
-		if slices.ContainsFunc(r.cells[first+1:], func(c string) bool { return isIDLike(c) && formOf(c) != decimal && formOf(c) != date }) {
+		if slices.ContainsFunc(r.cells[first+1:], func(c string) bool {
+			return isIDLike(c) && classifyValue(c) != kindDecimal && classifyValue(c) != kindDate
+		}) {
 			return 0, false
 		}
 	}
 	return first, true
 }
 
-// hasIDs reports whether all values in a column look like IDs.
-func (t *table) hasIDs(column int) bool {
+// columnHasOnlyIDs reports whether all values in a column look like IDs.
+func (t *table) columnHasOnlyIDs(column int) bool {
 	return !slices.ContainsFunc(t.rows, func(r row) bool {
 		c := r.cell(column)
-		return !isMissing(c) && (!isIDLike(c) || formOf(c) == decimal || formOf(c) == date)
+		return !isEmptyOrNull(c) && (!isIDLike(c) || classifyValue(c) == kindDecimal || classifyValue(c) == kindDate)
 	})
 }
 
-// maxSmallNumber is the largest number that can be a row's number if other rows were filtered out.
-const maxSmallNumber = 999
+// maxPlausibleRowNumber is the largest number that can be a row's number if other rows were filtered out.
+const maxPlausibleRowNumber = 999
 
-// countsRows reports whether a column can contain the numbers of the rows: they count from 0 or 1,
+// isRowNumberColumn reports whether a column can contain the numbers of the rows: they count from 0 or 1,
 // or are small and ascending.
-func (t *table) countsRows(column int) bool {
+func (t *table) isRowNumberColumn(column int) bool {
 	last, isCounting := -1, true
 	for i, r := range t.rows {
 		n, err := strconv.Atoi(strings.TrimSuffix(r.cell(column), "."))
@@ -159,30 +161,30 @@ func (t *table) countsRows(column int) bool {
 		isCounting = isCounting && (n == last+1 || i == 0 && n == 1)
 		last = n
 	}
-	return isCounting || last <= maxSmallNumber
+	return isCounting || last <= maxPlausibleRowNumber
 }
 
-// maxCandidates is the number of columns that an error shows.
-const maxCandidates = 12
+// maxSuggestedColumns is the number of columns that an error shows.
+const maxSuggestedColumns = 12
 
-// candidates returns the error for a table without a clear ID column. It shows the first values of
+// newAmbiguousColumnError returns the error for a table without a clear ID column. It shows the first values of
 // each column.
-func (t *table) candidates() error {
+func (t *table) newAmbiguousColumnError() error {
 	var b strings.Builder
-	b.WriteString("it is not clear which column has the ids; add one of these flags:")
-	width := t.width()
-	for i := range min(width, maxCandidates) {
+	b.WriteString("cannot tell which column has the ids; add one of these flags:")
+	width := t.columnCount()
+	for i := range min(width, maxSuggestedColumns) {
 		first := make([]string, min(len(t.rows), maxExamples))
 		for j := range first {
-			first[j] = quote(t.rows[j].cell(i))
+			first[j] = truncateAndQuote(t.rows[j].cell(i))
 		}
-		fmt.Fprintf(&b, "\n  --column %s for %s", shellWord(t.name(i)), strings.Join(first, ", "))
+		fmt.Fprintf(&b, "\n  --column %s for %s", quoteForShell(t.columnName(i)), strings.Join(first, ", "))
 	}
-	if width > maxCandidates {
-		fmt.Fprintf(&b, "\n  --column with a number up to %d for another column", width)
+	if width > maxSuggestedColumns {
+		fmt.Fprintf(&b, "\n  --column N for any other column (1 to %d)", width)
 	}
 	b.WriteString("\n  --column all for every cell")
-	if t.atSpaces {
+	if t.isSplitAtSpaces {
 		b.WriteString("\nif each line is one id with spaces, put the ids in double quotes")
 	}
 	return errors.New(b.String())

@@ -10,54 +10,54 @@ import (
 	"unicode/utf8"
 )
 
-// form is what a value looks like.
-type form int
+// valueKind is what a value looks like.
+type valueKind int
 
 const (
-	number form = iota
-	email
-	uuid
-	decimal
-	date
-	code    // letters and digits
-	word    // no digits
-	chinese // with Chinese characters
-	phrase  // with spaces or unusual punctuation
-	forms   // the number of forms
+	kindNumber valueKind = iota
+	kindEmail
+	kindUUID
+	kindDecimal
+	kindDate
+	kindAlphanumeric // letters and digits
+	kindWord         // no digits
+	kindChinese      // with Chinese characters
+	kindPhrase       // with spaces or unusual punctuation
+	kindCount        // the number of forms
 )
 
-var formNames = [forms]string{"numbers", "e-mail addresses", "UUIDs", "decimal numbers", "dates", "letters and digits", "single words", "Chinese names", "several words"}
+var kindNames = [kindCount]string{"numbers", "e-mail addresses", "UUIDs", "decimal numbers", "dates", "letters and digits", "single words", "Chinese names", "several words"}
 
 var (
-	uuidForm = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
-	dateForm = regexp.MustCompile(`^(\d{4}[-/.]\d{1,2}[-/.]\d{1,2}|\d{1,2}[-/.]\d{1,2}[-/.](\d{2}|\d{4}))($|[ T])`)
+	uuidPattern = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
+	datePattern = regexp.MustCompile(`^(\d{4}[-/.]\d{1,2}[-/.]\d{1,2}|\d{1,2}[-/.]\d{1,2}[-/.](\d{2}|\d{4}))($|[ T])`)
 )
 
-func formOf(v string) form {
+func classifyValue(v string) valueKind {
 	whole, fraction, _ := strings.Cut(v, ".")
 	switch {
 	case isNumber(strings.TrimPrefix(v, "+")):
-		return number
+		return kindNumber
 	case isNumber(whole) && isNumber(fraction):
-		return decimal
-	case len(v) == 36 && uuidForm.MatchString(v):
-		return uuid
-	case v != "" && isNumber(v[:1]) && dateForm.MatchString(v):
-		return date
-	case strings.ContainsFunc(v, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(separators+"()<>", r) }):
-		return phrase
+		return kindDecimal
+	case len(v) == 36 && uuidPattern.MatchString(v):
+		return kindUUID
+	case v != "" && isNumber(v[:1]) && datePattern.MatchString(v):
+		return kindDate
+	case strings.ContainsFunc(v, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(cellSeparators+"()<>", r) }):
+		return kindPhrase
 	case strings.Contains(v, "@"):
-		return email
-	case isNotASCII(v) && isChinese(v):
-		return chinese
+		return kindEmail
+	case containsNonASCII(v) && containsChinese(v):
+		return kindChinese
 	case strings.ContainsAny(v, "0123456789"):
-		return code
+		return kindAlphanumeric
 	}
-	return word
+	return kindWord
 }
 
-// hasFixedForm reports whether a value has a form that no name of a column has.
-func hasFixedForm(v string) bool { return formOf(v) <= uuid }
+// isNumberEmailOrUUID reports whether a value has a form that no name of a column has.
+func isNumberEmailOrUUID(v string) bool { return classifyValue(v) <= kindUUID }
 
 func isNumber(s string) bool {
 	for i := range len(s) {
@@ -83,9 +83,9 @@ func isIDLike(cell string) bool {
 	return found
 }
 
-// isMissing reports whether a cell is empty, or contains what programs write for no value. Some
+// isEmptyOrNull reports whether a cell is empty, or contains what programs write for no value. Some
 // clients send these words as their ID, so a list with them would match the wrong requests.
-func isMissing(cell string) bool {
+func isEmptyOrNull(cell string) bool {
 	switch cell {
 	case "", "-", "NULL", "null", "(null)", "<null>", `\N`, "NaN", "N/A", "n/a", "None":
 		return true
@@ -93,18 +93,18 @@ func isMissing(cell string) bool {
 	return false
 }
 
-// minFixedLength is the number of digits from which numbers usually have a fixed length, as phone
+// minFixedLengthDigits is the number of digits from which numbers usually have a fixed length, as phone
 // numbers do.
-const minFixedLength = 8
+const minFixedLengthDigits = 8
 
-// unusual returns warnings for the IDs that do not look like most others. lines contains the line
+// warnAboutUnusualIDs returns warnings for the IDs that do not look like most others. lines contains the line
 // of each ID.
-func unusual(all []string, lines []int) (warnings []string) {
-	var counts [forms]int
-	found, lengths := make([]form, len(all)), map[int]int{}
+func warnAboutUnusualIDs(all []string, lines []int) (warnings []string) {
+	var counts [kindCount]int
+	found, lengths := make([]valueKind, len(all)), map[int]int{}
 	for i, id := range all {
-		found[i] = formOf(id)
-		if counts[found[i]]++; found[i] == number {
+		found[i] = classifyValue(id)
+		if counts[found[i]]++; found[i] == kindNumber {
 			lengths[len(id)]++
 		}
 	}
@@ -116,35 +116,37 @@ func unusual(all []string, lines []int) (warnings []string) {
 			}
 		}
 		if len(at) > 0 {
-			shown := examples(len(at), func(i int) string { return fmt.Sprintf("line %d %s", lines[at[i]], quote(all[at[i]])) })
-			warnings = append(warnings, fmt.Sprintf("taken as ids, but unlike the others, which are %s: %s", others, shown))
+			shown := formatExamples(len(at), func(i int) string { return fmt.Sprintf("line %d %s", lines[at[i]], truncateAndQuote(all[at[i]])) })
+			warnings = append(warnings, fmt.Sprintf("most ids are %s; these differ, but were kept: %s", others, shown))
 		}
 	}
-	common := form(slices.Index(counts[:], slices.Max(counts[:])))
-	warn(formNames[common], func(i int) bool { return !resembles(found[i], common, len(all)-counts[common] > few(len(all))) })
+	common := valueKind(slices.Index(counts[:], slices.Max(counts[:])))
+	warn(kindNames[common], func(i int) bool {
+		return !isCompatibleKind(found[i], common, len(all)-counts[common] > maxOutlierCount(len(all)))
+	})
 	for length, n := range lengths {
-		if length >= minFixedLength && 2*n > counts[number] && counts[number]-n <= few(counts[number]) {
-			warn(fmt.Sprintf("numbers of %d digits", length), func(i int) bool { return found[i] == number && len(all[i]) != length })
+		if length >= minFixedLengthDigits && 2*n > counts[kindNumber] && counts[kindNumber]-n <= maxOutlierCount(counts[kindNumber]) {
+			warn(fmt.Sprintf("numbers of %d digits", length), func(i int) bool { return found[i] == kindNumber && len(all[i]) != length })
 		}
 	}
 	return warnings
 }
 
-// few returns how many of n values can be exceptions.
-func few(n int) int { return max(2, n/100) }
+// maxOutlierCount returns how many of n values can be exceptions.
+func maxOutlierCount(n int) int { return max(2, n/100) }
 
-// resembles reports whether a form is usual in a list in which another one is the most common. Some
+// isCompatibleKind reports whether a form is usual in a list in which another one is the most common. Some
 // names contain digits. Many random codes contain only digits or only letters.
-func resembles(f, common form, isVaried bool) bool {
-	return f == common || common == word && f == code || common == code && isVaried && (f == word || f == number)
+func isCompatibleKind(f, common valueKind, isVaried bool) bool {
+	return f == common || common == kindWord && f == kindAlphanumeric || common == kindAlphanumeric && isVaried && (f == kindWord || f == kindNumber)
 }
 
-// maxQuoted is the maximum number of characters of a value in a message.
-const maxQuoted = 40
+// maxQuotedLength is the maximum number of characters of a value in a message.
+const maxQuotedLength = 40
 
-func quote(v string) string {
-	if utf8.RuneCountInString(v) > maxQuoted {
-		v = string([]rune(v)[:maxQuoted]) + "…"
+func truncateAndQuote(v string) string {
+	if utf8.RuneCountInString(v) > maxQuotedLength {
+		v = string([]rune(v)[:maxQuotedLength]) + "…"
 	}
 	return strconv.Quote(v)
 }

@@ -5,16 +5,16 @@ import (
 	"testing"
 )
 
-// outcome returns the IDs, followed by each warning, or the error.
-func outcome(l *List, err error) string {
+// formatReadResult returns the IDs, followed by each warning, or the error.
+func formatReadResult(l *List, err error) string {
 	if err != nil {
 		return "error: " + err.Error()
 	}
 	return strings.Join(append([]string{strings.Join(l.IDs, "|")}, l.Warnings...), "\nwarning: ")
 }
 
-// TestClearForms: each of these files has exactly one meaning, and gives no warning.
-func TestClearForms(t *testing.T) {
+// TestUnambiguousFilesGiveNoWarning: each of these files has exactly one meaning, and gives no warning.
+func TestUnambiguousFilesGiveNoWarning(t *testing.T) {
 	for want, files := range map[string]map[string]string{
 		"10086|10010": {
 			"single quotes":         "'10086','10010'\n",
@@ -64,15 +64,15 @@ func TestClearForms(t *testing.T) {
 		"9|10|11|100":                     {"short numbers": "9\n10\n11\n100\n"},
 	} {
 		for name, text := range files {
-			if got := outcome(Read([]byte(text), Selection{})); got != want {
+			if got := formatReadResult(Read([]byte(text), Selection{})); got != want {
 				t.Errorf("%s: got %s\nwant %s", name, got, want)
 			}
 		}
 	}
 }
 
-// TestUnclearForms: the error names a flag, and with that flag the file is read.
-func TestUnclearForms(t *testing.T) {
+// TestAmbiguousFilesNeedColumnFlag: the error names a flag, and with that flag the file is read.
+func TestAmbiguousFilesNeedColumnFlag(t *testing.T) {
 	for _, tt := range []struct{ name, text, column, want string }{
 		{"row numbers and names", "No.,company,city\n1,acme,Bern\n2,globex,Rome\n", "company", "acme|globex"},
 		{"row numbers without a header", "1,acme\n2,globex\n", "2", "acme|globex"},
@@ -88,42 +88,42 @@ func TestUnclearForms(t *testing.T) {
 		{"a name before the id", "Ann 10086\nBob 10010\n", "2", "10086|10010"},
 		{"an unknown header", "Kundennummer\n10086\n10010\n", "Kundennummer", "10086|10010"},
 	} {
-		if got := outcome(Read([]byte(tt.text), Selection{})); !strings.HasPrefix(got, "error: ") || !strings.Contains(got, "--column "+tt.column+" ") {
+		if got := formatReadResult(Read([]byte(tt.text), Selection{})); !strings.HasPrefix(got, "error: ") || !strings.Contains(got, "--column "+tt.column+" ") {
 			t.Errorf("%s: got %s\nwant an error with --column %s", tt.name, got, tt.column)
 		}
-		if got := outcome(Read([]byte(tt.text), Selection{Column: tt.column})); got != tt.want {
+		if got := formatReadResult(Read([]byte(tt.text), Selection{Column: tt.column})); got != tt.want {
 			t.Errorf("%s, --column %s: got %s\nwant %s", tt.name, tt.column, got, tt.want)
 		}
 	}
 }
 
-// TestNothingInSilence: a skipped row and an unusual value give a warning or an error.
-func TestNothingInSilence(t *testing.T) {
-	const unlike = "\nwarning: taken as ids, but unlike the others, which are "
+// TestSkippedRowsAndUnusualIDsAreReported: a skipped row and an unusual value give a warning or an error.
+func TestSkippedRowsAndUnusualIDsAreReported(t *testing.T) {
+	const unlike = "\nwarning: most ids are "
 	for text, want := range map[string]string{
 		"user_id,spent\n10086,1.50\n10010,2.50\nTotal,4.00\n": "10086|10010\nwarning: skipped rows with totals: line 4 \"Total 4.00\"",
 		"姓名,用户编号\n张三,10086\n李四,10010\n合计,2\n":                 "10086|10010\nwarning: skipped rows with totals: line 4 \"合计 2\"",
 		"10086\n10010\n共2条\n":                                 "10086|10010\nwarning: skipped rows with totals: line 3 \"共2条\"",
-		"acme\ntotal\n":                                       "acme|total\nwarning: taken as an id, but may be the label of a total: line 2 \"total\"",
+		"acme\ntotal\n":                                       "acme|total\nwarning: kept as an id, but may be the label of a total: line 2 \"total\"",
 		"user_id,name\n10086,Ann\nNULL,Bob\n,Carl\n":          "10086\nwarning: skipped rows without an id: line 3, line 4",
-		"10086\n1OO10\n10020\n":                               "10086|1OO10|10020" + unlike + "numbers: line 2 \"1OO10\"",
-		"10086\n10010 Bob\n10020\n":                           "10086|10010 Bob|10020" + unlike + "numbers: line 2 \"10010 Bob\"",
-		"13800000001\n1380000002\n13800000003\n":              "13800000001|1380000002|13800000003" + unlike + "numbers of 11 digits: line 2 \"1380000002\"",
-		"u1\nu2\nend\n":                                       "u1|u2|end" + unlike + "letters and digits: line 3 \"end\"",
-		"tenant\nacme\n":                                      "tenant|acme\nwarning: line 1: \"tenant\" is taken as an id; if it is a header, add --column tenant",
-		"\"10,086\"\n":                                        `error: line 1: "10,086" is a number with its digits in groups: want only the digits, as requests send them`,
-		"138 0000 0001\n":                                     `error: line 1: "138 0000 0001" is a number with its digits in groups: want only the digits, as requests send them`,
-		"ann'\nbob\n":                                         `error: line 1: "ann'" has a quote or a bracket that is not around the whole id: want one id a line, or a table`,
+		"10086\n1OO10\n10020\n":                               "10086|1OO10|10020" + unlike + "numbers; these differ, but were kept: line 2 \"1OO10\"",
+		"10086\n10010 Bob\n10020\n":                           "10086|10010 Bob|10020" + unlike + "numbers; these differ, but were kept: line 2 \"10010 Bob\"",
+		"13800000001\n1380000002\n13800000003\n":              "13800000001|1380000002|13800000003" + unlike + "numbers of 11 digits; these differ, but were kept: line 2 \"1380000002\"",
+		"u1\nu2\nend\n":                                       "u1|u2|end" + unlike + "letters and digits; these differ, but were kept: line 3 \"end\"",
+		"tenant\nacme\n":                                      "tenant|acme\nwarning: line 1: \"tenant\" was read as an id; if it is a header, add --column tenant",
+		"\"10,086\"\n":                                        `error: line 1: "10,086" contains digit group separators: want only the digits, as requests send them`,
+		"138 0000 0001\n":                                     `error: line 1: "138 0000 0001" contains digit group separators: want only the digits, as requests send them`,
+		"ann'\nbob\n":                                         `error: line 1: "ann'" contains a stray quote or bracket: want one id per line, or a table`,
 	} {
-		if got := outcome(Read([]byte(text), Selection{})); got != want {
+		if got := formatReadResult(Read([]byte(text), Selection{})); got != want {
 			t.Errorf("%q: got %s\nwant %s", text, got, want)
 		}
 	}
 }
 
-func TestLimits(t *testing.T) {
+func TestLineAndCellLimits(t *testing.T) {
 	for want, text := range map[string]string{"limit of 4000000": strings.Repeat("\n", maxLines+1), "limit of 20000000 cells": strings.Repeat(",", maxCells+1)} {
-		if got := outcome(Read([]byte(text), Selection{})); !strings.Contains(got, want) {
+		if got := formatReadResult(Read([]byte(text), Selection{})); !strings.Contains(got, want) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

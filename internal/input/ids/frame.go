@@ -5,19 +5,19 @@ import (
 	"strings"
 )
 
-// footer matches the line in which a database client counts the rows of its table.
-var footer = regexp.MustCompile(`^(\(\d+ (rows?( affected)?|行记录|行受影响)\)|\d+ rows? (in set|selected).*|Time: [0-9.]+ ms.*)$`)
+// rowCountFooterPattern matches the line in which a database client counts the rows of its table.
+var rowCountFooterPattern = regexp.MustCompile(`^(\(\d+ (rows?( affected)?|行记录|行受影响)\)|\d+ rows? (in set|selected).*|Time: [0-9.]+ ms.*)$`)
 
-// isRuler reports whether a line, without white space around it, only draws a horizontal line.
-func isRuler(line string) bool {
+// isHorizontalRule reports whether a line, without white space around it, only draws a horizontal line.
+func isHorizontalRule(line string) bool {
 	return strings.Trim(line, "-=+|: ─━═┼├┤┌┐└┘┬┴│") == "" &&
 		(strings.Contains(line, "--") || strings.Contains(line, "==") || strings.ContainsAny(line, "─━═"))
 }
 
-// withoutFrame removes what database clients and Markdown draw around a table: rulers, the bars at
+// stripTableBorders removes what database clients and Markdown draw around a table: rulers, the bars at
 // both ends of each line, and the count of rows. Line numbers stay the same. header is the number
 // of the line that a ruler separates from all other rows; 0: there is none.
-func withoutFrame(content string) (_ string, header int) {
+func stripTableBorders(content string) (_ string, header int) {
 	var b strings.Builder
 	b.Grow(len(content))
 	n, rows, last, isQuoted := 0, 0, 0, false
@@ -26,12 +26,12 @@ func withoutFrame(content string) (_ string, header int) {
 		trimmed := strings.TrimSpace(line)
 		switch {
 		case isQuoted || trimmed == "" || trimmed[0] == '#':
-		case isRuler(trimmed):
+		case isHorizontalRule(trimmed):
 			if rows == 1 && last == n-1 {
 				header = last
 			}
 			line = "\n"
-		case strings.Contains(trimmed, " ") && footer.MatchString(trimmed):
+		case strings.Contains(trimmed, " ") && rowCountFooterPattern.MatchString(trimmed):
 			line = "\n"
 		default:
 			rows, last = rows+1, n
@@ -47,9 +47,9 @@ func withoutFrame(content string) (_ string, header int) {
 	return b.String(), header
 }
 
-// withoutBrackets removes the brackets around a text that is one list in JSON, Python or SQL. Line
+// stripListBrackets removes the brackets around a text that is one list in JSON, Python or SQL. Line
 // numbers stay the same.
-func withoutBrackets(content string) (_ string, isList bool) {
+func stripListBrackets(content string) (_ string, isList bool) {
 	trimmed := strings.TrimSuffix(strings.TrimSpace(content), ";")
 	for _, pair := range []string{"[]", "()"} {
 		if len(trimmed) < 2 || trimmed[0] != pair[0] || trimmed[len(trimmed)-1] != pair[1] {

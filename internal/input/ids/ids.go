@@ -34,8 +34,8 @@ type List struct {
 	Column string
 	// Header is the first line if it is the header of the only column. It is not part of IDs.
 	Header string
-	// Above is the number of skipped lines above the header of a table.
-	Above int
+	// LinesAboveHeader is the number of skipped lines above the header of a table.
+	LinesAboveHeader int
 	// Warnings names skipped rows, and IDs that do not look like the others.
 	Warnings []string
 }
@@ -60,45 +60,45 @@ func Read(raw []byte, in Selection) (*List, error) {
 		return readWorkbook(raw, in)
 	}
 	if in.Sheet != "" {
-		return nil, errors.New("--sheet is for Excel workbooks, and the file is not one")
+		return nil, errors.New("--sheet applies only to Excel workbooks, but the file is not a workbook")
 	}
 	content, err := text.Decode(raw)
 	guess, guessed := errors.AsType[*text.EncodingError](err)
-	if guessed && guess.Guess != "" {
-		content = guess.Guess
+	if guessed && guess.DecodedText != "" {
+		content = guess.DecodedText
 	} else if err != nil {
 		return nil, err
 	}
-	t, err := parse(content)
+	t, err := parseTable(content)
 	if err != nil {
 		return nil, err
 	}
-	l, err := t.list(in.Column)
+	l, err := t.extractIDs(in.Column)
 	if err != nil {
 		return nil, err
 	}
-	if guessed && slices.ContainsFunc(l.IDs, isNotASCII) {
+	if guessed && slices.ContainsFunc(l.IDs, containsNonASCII) {
 		return nil, guess // most files contain only ASCII IDs, for which the guessed encoding does not matter
 	}
 	return l, nil
 }
 
-func isNotASCII(s string) bool {
+func containsNonASCII(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool { return r >= utf8.RuneSelf })
 }
 
 // row is a line with at least one value.
 type row struct {
-	line  int
-	cells []string // without empty cells at the end
-	width int      // number of cells, with empty ones at the end
+	lineNumber   int
+	cells        []string // without empty cells at the end
+	rawCellCount int      // number of cells, with empty ones at the end
 }
 
 // newRow cleans the cells of a line. The row has no cells if the line has no values.
 func newRow(line int, cells []string) row {
-	r := row{line: line, width: len(cells)}
+	r := row{lineNumber: line, rawCellCount: len(cells)}
 	for i, c := range cells {
-		if cells[i] = clean(c); cells[i] != "" {
+		if cells[i] = cleanCell(c); cells[i] != "" {
 			r.cells = cells[:i+1]
 		}
 	}
@@ -115,23 +115,23 @@ func (r row) cell(column int) string {
 
 // table contains the rows and cells of a file.
 type table struct {
-	rows   []row
-	header []string // names of the columns; nil: no header
-	above  int      // number of rows above the header, such as a title
-	cut    []int    // numbers of the lines that end in a comment
-	ruled  int      // number of the line that a ruler marks as the header; 0: none
-	// hasColumns is true if the format shows that the cells of a row have different meanings.
-	hasColumns bool
-	// atSpaces is true if the cells are the words of lines that could also be whole IDs.
-	atSpaces bool
+	rows                     []row
+	header                   []string // names of the columns; nil: no header
+	rowsAboveHeader          int      // number of rows above the header, such as a title
+	linesWithTrailingComment []int    // numbers of the lines that end in a comment
+	underlinedHeaderLine     int      // number of the line that a ruler marks as the header; 0: none
+	// isTabularFormat is true if the format shows that the cells of a row have different meanings.
+	isTabularFormat bool
+	// isSplitAtSpaces is true if the cells are the words of lines that could also be whole IDs.
+	isSplitAtSpaces bool
 }
 
-// list selects the column and returns its IDs.
-func (t *table) list(column string) (*List, error) {
-	if err := t.takeHeader(strings.TrimSpace(column)); err != nil {
+// extractIDs selects the column and returns its IDs.
+func (t *table) extractIDs(column string) (*List, error) {
+	if err := t.extractHeader(strings.TrimSpace(column)); err != nil {
 		return nil, err
 	}
-	l := &List{Above: t.above, Warnings: t.dropSummaries()}
+	l := &List{LinesAboveHeader: t.rowsAboveHeader, Warnings: t.dropTotalRows()}
 	if len(t.rows) == 0 {
 		return l, nil
 	}
@@ -139,49 +139,49 @@ func (t *table) list(column string) (*List, error) {
 	if err != nil {
 		return nil, err
 	}
-	if at != allColumns {
-		l.Column = t.name(at)
+	if at != allColumnsIndex {
+		l.Column = t.columnName(at)
 	} else if len(t.header) == 1 {
 		l.Header = t.header[0]
 	}
-	lines, empty, err := t.collect(l, at)
+	lines, empty, err := t.collectColumnIDs(l, at)
 	if err != nil {
 		return nil, err
 	}
 	if len(empty) > 0 {
-		l.Warnings = append(l.Warnings, "skipped rows without an id: "+examples(len(empty), func(i int) string { return fmt.Sprint("line ", empty[i]) }))
+		l.Warnings = append(l.Warnings, "skipped rows without an id: "+formatExamples(len(empty), func(i int) string { return fmt.Sprint("line ", empty[i]) }))
 	}
-	l.Warnings = append(l.Warnings, unusual(l.IDs, lines)...)
-	if t.header == nil && len(l.IDs) > 1 && isColumnName(l.IDs[0]) {
-		l.Warnings = append(l.Warnings, fmt.Sprintf("line %d: %q is taken as an id; if it is a header, add --column %s", lines[0], l.IDs[0], shellWord(l.IDs[0])))
+	l.Warnings = append(l.Warnings, warnAboutUnusualIDs(l.IDs, lines)...)
+	if t.header == nil && len(l.IDs) > 1 && isTypicalColumnName(l.IDs[0]) {
+		l.Warnings = append(l.Warnings, fmt.Sprintf("line %d: %q was read as an id; if it is a header, add --column %s", lines[0], l.IDs[0], quoteForShell(l.IDs[0])))
 	}
-	return l, zeros(l.IDs)
+	return l, checkNotRoundedToZeros(l.IDs)
 }
 
-// collect adds the IDs in a column to the list. It returns the line of each ID, and the lines of
+// collectColumnIDs adds the IDs in a column to the list. It returns the line of each ID, and the lines of
 // the rows without one.
-func (t *table) collect(l *List, at int) (lines, empty []int, err error) {
+func (t *table) collectColumnIDs(l *List, at int) (lines, empty []int, err error) {
 	l.IDs, lines = make([]string, 0, len(t.rows)), make([]int, 0, len(t.rows))
 	for _, r := range t.rows {
 		cells := r.cells
-		if at != allColumns {
-			if _, isCut := slices.BinarySearch(t.cut, r.line); isCut && at >= len(cells) {
-				return nil, nil, fmt.Errorf("line %d: %w", r.line, &value.Error{Value: "#", Cause: "begins a comment before the column with the ids", Want: "quotes around the cell with it"})
+		if at != allColumnsIndex {
+			if _, isCut := slices.BinarySearch(t.linesWithTrailingComment, r.lineNumber); isCut && at >= len(cells) {
+				return nil, nil, fmt.Errorf("line %d: %w", r.lineNumber, &value.Error{Value: "#", Cause: "begins a comment before the column with the ids", Want: "quotes around the cell that contains the #"})
 			}
 			cells = cells[min(at, len(cells)):min(at+1, len(cells))]
 		}
 		before := len(lines)
 		for _, id := range cells {
-			if isMissing(id) {
+			if isEmptyOrNull(id) {
 				continue
 			}
-			if err := check(id); err != nil {
-				return nil, nil, fmt.Errorf("line %d: %w", r.line, err)
+			if err := validateID(id); err != nil {
+				return nil, nil, fmt.Errorf("line %d: %w", r.lineNumber, err)
 			}
-			l.IDs, lines = append(l.IDs, id), append(lines, r.line)
+			l.IDs, lines = append(l.IDs, id), append(lines, r.lineNumber)
 		}
 		if len(lines) == before {
-			empty = append(empty, r.line)
+			empty = append(empty, r.lineNumber)
 		}
 	}
 	return lines, empty, nil
@@ -190,8 +190,8 @@ func (t *table) collect(l *List, at int) (lines, empty []int, err error) {
 // maxExamples is the number of lines or values that a message names.
 const maxExamples = 3
 
-// examples joins the first of n items and counts the others.
-func examples(n int, item func(i int) string) string {
+// formatExamples joins the first of n items and counts the others.
+func formatExamples(n int, item func(i int) string) string {
 	shown := make([]string, min(n, maxExamples))
 	for i := range shown {
 		shown[i] = item(i)

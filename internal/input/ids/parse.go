@@ -12,38 +12,38 @@ import (
 	"unicode/utf8"
 )
 
-// separators are the characters that can separate the cells of a line.
-const separators = "\t;,|，；、│"
+// cellSeparators are the characters that can separate the cells of a line.
+const cellSeparators = "\t;,|，；、│"
 
-// parse splits a text into rows. It uses the separator that occurs in most lines.
-func parse(content string) (*table, error) {
+// parseTable splits a text into rows. It uses the separator that occurs in most lines.
+func parseTable(content string) (*table, error) {
 	if strings.HasPrefix(content, "```") {
-		return nil, errors.New("line 1 is a code fence of Markdown: remove it and the closing one")
+		return nil, errors.New("line 1 is a Markdown code fence: remove the opening and closing fences")
 	}
 	if err := checkSize(content); err != nil {
 		return nil, err
 	}
 	t := &table{}
-	content, t.ruled = withoutFrame(content)
-	content, isList := withoutBrackets(content)
-	content, cut, err := withoutComments(content)
+	content, t.underlinedHeaderLine = stripTableBorders(content)
+	content, isList := stripListBrackets(content)
+	content, cut, err := stripComments(content)
 	if err != nil {
 		return nil, err
 	}
-	t.cut = cut
-	separator := separatorOf(content)
+	t.linesWithTrailingComment = cut
+	separator := detectSeparator(content)
 	if after, ok := strings.CutPrefix(content, "sep="); ok { // this line sets the separator for Excel
 		s, size := utf8.DecodeRuneInString(after)
 		content, separator = after[size:], s
 	}
 	if separator == 0 && !strings.Contains(content, `"`) {
-		return t, t.addLines(content)
+		return t, t.addPlainTextRows(content)
 	}
-	if err := t.addRecords(content, separator); err != nil {
+	if err := t.addCSVRows(content, separator); err != nil {
 		return nil, err
 	}
 	if isList { // the line breaks in a list have no meaning
-		t.flatten()
+		t.splitCellsIntoRows()
 	}
 	return t, nil
 }
@@ -52,22 +52,22 @@ func parse(content string) (*table, error) {
 func checkSize(content string) error {
 	lines := strings.Count(content, "\n")
 	if lines > maxLines {
-		return fmt.Errorf("%d lines are more than the limit of %d: split the file into several lists", lines, maxLines)
+		return fmt.Errorf("the file has %d lines, which exceeds the limit of %d: split the file into several lists", lines, maxLines)
 	}
 	most := 0
-	for _, s := range separators {
+	for _, s := range cellSeparators {
 		most = max(most, strings.Count(content, string(s)))
 	}
 	if lines+most > maxCells {
-		return errCells
+		return errTooManyCells
 	}
 	return nil
 }
 
-var errCells = fmt.Errorf("the file has more than the limit of %d cells: save only the column with the ids", maxCells)
+var errTooManyCells = fmt.Errorf("the file exceeds the limit of %d cells: save only the column with the ids", maxCells)
 
-// addRecords adds the rows of a text in CSV format.
-func (t *table) addRecords(content string, separator rune) error {
+// addCSVRows adds the rows of a text in CSV format.
+func (t *table) addCSVRows(content string, separator rune) error {
 	in := csv.NewReader(strings.NewReader(content))
 	in.FieldsPerRecord, in.LazyQuotes, in.TrimLeadingSpace = -1, true, separator != '\t'
 	if separator != 0 {
@@ -82,30 +82,30 @@ func (t *table) addRecords(content string, separator rune) error {
 			return err
 		}
 		line, _ := in.FieldPos(0)
-		t.add(line, cells)
+		t.addRow(line, cells)
 	}
 }
 
-func (t *table) add(line int, cells []string) {
+func (t *table) addRow(line int, cells []string) {
 	if r := newRow(line, cells); len(r.cells) > 0 {
 		t.rows = append(t.rows, r)
 	}
 }
 
-// flatten gives each cell its own row.
-func (t *table) flatten() {
+// splitCellsIntoRows gives each cell its own row.
+func (t *table) splitCellsIntoRows() {
 	rows := t.rows
 	t.rows = nil
 	for _, r := range rows {
 		for i := range r.cells {
-			t.add(r.line, r.cells[i:i+1])
+			t.addRow(r.lineNumber, r.cells[i:i+1])
 		}
 	}
 }
 
-// addLines adds the rows of a text without separators. An ID may contain spaces, so the words of a
+// addPlainTextRows adds the rows of a text without separators. An ID may contain spaces, so the words of a
 // line become cells only if most lines have several words and one of them looks like an ID.
-func (t *table) addLines(content string) error {
+func (t *table) addPlainTextRows(content string) error {
 	t.rows = make([]row, 0, strings.Count(content, "\n")+1)
 	n, spaced, words, onlyIDs := 0, 0, 0, true
 	for line := range strings.Lines(content) {
@@ -114,7 +114,7 @@ func (t *table) addLines(content string) error {
 		for _, bullet := range []string{"- ", "* ", "• "} {
 			line = strings.TrimPrefix(line, bullet)
 		}
-		t.add(n, []string{line})
+		t.addRow(n, []string{line})
 		count, ids := countWords(line)
 		if words += count; count > 1 && ids > 0 {
 			spaced++
@@ -125,32 +125,32 @@ func (t *table) addLines(content string) error {
 		return nil
 	}
 	if words > maxCells {
-		return errCells
+		return errTooManyCells
 	}
 	for i, r := range t.rows {
-		if !groupedPhone.MatchString(r.cells[0]) {
-			t.rows[i] = newRow(r.line, strings.Fields(r.cells[0]))
+		if !groupedPhonePattern.MatchString(r.cells[0]) {
+			t.rows[i] = newRow(r.lineNumber, strings.Fields(r.cells[0]))
 		}
 	}
 	t.rows = slices.DeleteFunc(t.rows, func(r row) bool { return len(r.cells) == 0 })
-	t.hasColumns, t.atSpaces = !onlyIDs, true
+	t.isTabularFormat, t.isSplitAtSpaces = !onlyIDs, true
 	return nil
 }
 
 // countWords returns the number of words in a line, and how many of them look like IDs.
 func countWords(line string) (words, ids int) {
 	for w := range strings.FieldsSeq(line) {
-		if words++; isIDLike(clean(w)) {
+		if words++; isIDLike(cleanCell(w)) {
 			ids++
 		}
 	}
 	return words, ids
 }
 
-// separatorOf returns the separator that occurs outside of quotes in most lines; 0: none.
-func separatorOf(content string) rune {
+// detectSeparator returns the separator that occurs outside of quotes in most lines; 0: none.
+func detectSeparator(content string) rune {
 	best, most := rune(0), 0
-	for _, s := range separators {
+	for _, s := range cellSeparators {
 		if !strings.ContainsRune(content, s) {
 			continue
 		}
@@ -174,18 +174,18 @@ func separatorOf(content string) rune {
 	return best
 }
 
-// quotes contains the pairs of quotes that programs and keyboards put around a value. Exported
+// quotePairs contains the pairs of quotes that programs and keyboards put around a value. Exported
 // tables use ="…" to prevent rounding in a spreadsheet.
-var quotes = [][2]string{{`="`, `"`}, {"'", "'"}, {"`", "`"}, {"“", "”"}, {"‘", "’"}}
+var quotePairs = [][2]string{{`="`, `"`}, {"'", "'"}, {"`", "`"}, {"“", "”"}, {"‘", "’"}}
 
-// fullWidthNumber matches a number that was typed with a Chinese keyboard.
-var fullWidthNumber = regexp.MustCompile(`^[0-9０-９]+$`)
+// fullWidthNumberPattern matches a number that was typed with a Chinese keyboard.
+var fullWidthNumberPattern = regexp.MustCompile(`^[0-9０-９]+$`)
 
-// clean returns the value of a cell, without white space, quotes and invisible characters around
+// cleanCell returns the value of a cell, without white space, quotes and invisible characters around
 // it.
-func clean(cell string) string {
+func cleanCell(cell string) string {
 	cell = strings.TrimFunc(cell, func(r rune) bool { return unicode.IsSpace(r) || r >= utf8.RuneSelf && unicode.Is(unicode.Cf, r) })
-	for _, q := range quotes {
+	for _, q := range quotePairs {
 		if inner, ok := strings.CutPrefix(cell, q[0]); ok && strings.HasSuffix(inner, q[1]) {
 			return strings.TrimSpace(strings.TrimSuffix(inner, q[1]))
 		}
@@ -193,7 +193,7 @@ func clean(cell string) string {
 	if len(cell) > 1 && (cell[0] == '\'' || cell[0] == '`') && isNumber(cell[1:]) { // marks a number as text in a spreadsheet
 		return cell[1:]
 	}
-	if isNotASCII(cell) && fullWidthNumber.MatchString(cell) {
+	if containsNonASCII(cell) && fullWidthNumberPattern.MatchString(cell) {
 		return strings.Map(func(r rune) rune {
 			if r >= '０' {
 				return r - '０' + '0'

@@ -16,23 +16,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// maxUnpacked is the maximum size of a workbook after decompression, in bytes.
-const maxUnpacked = 256 << 20
+// maxUnpackedBytes is the maximum size of a workbook after decompression, in bytes.
+const maxUnpackedBytes = 256 << 20
 
 // readWorkbook reads the IDs from a sheet of an xlsx file.
 func readWorkbook(raw []byte, in Selection) (l *List, err error) {
 	defer func() {
 		if p := recover(); p != nil { // a damaged file can make the library panic
-			l, err = nil, damaged(fmt.Errorf("%v", p))
+			l, err = nil, newUnreadableWorkbookError(fmt.Errorf("%v", p))
 		}
 	}()
-	if err := checkUnpacked(raw); err != nil {
+	if err := checkUnpackedSize(raw); err != nil {
 		return nil, err
 	}
 	// With equal limits, the library writes no temporary files.
-	book, err := excelize.OpenReader(bytes.NewReader(raw), excelize.Options{UnzipSizeLimit: maxUnpacked, UnzipXMLSizeLimit: maxUnpacked})
+	book, err := excelize.OpenReader(bytes.NewReader(raw), excelize.Options{UnzipSizeLimit: maxUnpackedBytes, UnzipXMLSizeLimit: maxUnpackedBytes})
 	if err != nil {
-		return nil, damaged(err)
+		return nil, newUnreadableWorkbookError(err)
 	}
 	defer func() { _ = book.Close() }() // the workbook was only read
 	sheet, err := selectSheet(book, in.Sheet)
@@ -41,7 +41,7 @@ func readWorkbook(raw []byte, in Selection) (l *List, err error) {
 	}
 	t, err := readSheet(book, sheet, math.MaxInt)
 	if err == nil {
-		l, err = t.list(in.Column)
+		l, err = t.extractIDs(in.Column)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("sheet %s: %w", sheet, err)
@@ -50,20 +50,20 @@ func readWorkbook(raw []byte, in Selection) (l *List, err error) {
 	return l, nil
 }
 
-func damaged(err error) error {
-	return fmt.Errorf("the workbook cannot be read (%w): save it again as xlsx or as CSV UTF-8", err)
+func newUnreadableWorkbookError(err error) error {
+	return fmt.Errorf("cannot read the workbook (%w): save it again as xlsx or as CSV UTF-8", err)
 }
 
-// checkUnpacked returns an error if the parts of a workbook are too large. It unpacks none of them.
-func checkUnpacked(raw []byte) error {
+// checkUnpackedSize returns an error if the parts of a workbook are too large. It unpacks none of them.
+func checkUnpackedSize(raw []byte) error {
 	archive, err := zip.NewReader(bytes.NewReader(raw), int64(len(raw)))
 	if err != nil {
-		return damaged(err)
+		return newUnreadableWorkbookError(err)
 	}
 	size := uint64(0)
 	for _, part := range archive.File {
-		if size += min(part.UncompressedSize64, maxUnpacked+1); size > maxUnpacked {
-			return fmt.Errorf("the unpacked workbook is larger than the limit of %d MiB: save the column with the ids as CSV UTF-8", maxUnpacked>>20)
+		if size += min(part.UncompressedSize64, maxUnpackedBytes+1); size > maxUnpackedBytes {
+			return fmt.Errorf("the unpacked workbook is larger than the limit of %d MiB: save the column with the ids as CSV UTF-8", maxUnpackedBytes>>20)
 		}
 	}
 	return nil
@@ -79,7 +79,7 @@ func selectSheet(book *excelize.File, name string) (string, error) {
 		return "", value.Unknown(name, "is not a sheet of the workbook", sheets...)
 	}
 	if len(sheets) == 0 {
-		return "", damaged(errors.New("it has no sheets"))
+		return "", newUnreadableWorkbookError(errors.New("no sheets found"))
 	}
 	selected, flags := sheets[0], []string(nil)
 	for _, sheet := range sheets {
@@ -87,11 +87,11 @@ func selectSheet(book *excelize.File, name string) (string, error) {
 			continue
 		}
 		if t, err := readSheet(book, sheet, 1); err != nil || len(t.rows) > 0 {
-			selected, flags = sheet, append(flags, "--sheet "+shellWord(sheet))
+			selected, flags = sheet, append(flags, "--sheet "+quoteForShell(sheet))
 		}
 	}
 	if len(flags) > 1 {
-		return "", fmt.Errorf("several sheets have values; add %s", value.Or(flags...))
+		return "", fmt.Errorf("several sheets contain data; select one with %s", value.Or(flags...))
 	}
 	return selected, nil
 }
@@ -101,46 +101,46 @@ func readSheet(book *excelize.File, sheet string, rows int) (*table, error) {
 	// The library returns either the shown or the stored values of a row, so two readers are needed.
 	shown, err := book.Rows(sheet)
 	if err != nil {
-		return nil, damaged(err)
+		return nil, newUnreadableWorkbookError(err)
 	}
 	stored, err := book.Rows(sheet)
 	if err != nil {
-		return nil, damaged(err)
+		return nil, newUnreadableWorkbookError(err)
 	}
-	t, total := &table{hasColumns: true}, 0
+	t, total := &table{isTabularFormat: true}, 0
 	for line := 1; len(t.rows) < rows && shown.Next() && stored.Next(); line++ {
 		cells, errShown := shown.Columns()
 		values, errStored := stored.Columns(excelize.Options{RawCellValue: true})
 		if err := errors.Join(errShown, errStored); err != nil {
-			return nil, damaged(err)
+			return nil, newUnreadableWorkbookError(err)
 		}
 		if total += len(cells); total > maxCells {
-			return nil, errCells
+			return nil, errTooManyCells
 		}
 		if len(cells) > 0 && shown.GetRowOpts().Hidden {
-			return nil, fmt.Errorf("row %d is hidden, for example by a filter, so it is not clear whether its id is meant: show all rows, or copy the visible ones to a new sheet", line)
+			return nil, fmt.Errorf("row %d is hidden, for example by a filter, so it is unclear whether to include its id: unhide all rows, or copy the visible rows to a new sheet", line)
 		}
 		for i := range min(len(cells), len(values)) {
 			cells[i] = cellValue(cells[i], values[i])
 		}
-		t.add(line, cells)
+		t.addRow(line, cells)
 	}
 	if err := errors.Join(shown.Close(), stored.Close()); err != nil {
-		return nil, damaged(err)
+		return nil, newUnreadableWorkbookError(err)
 	}
 	return t, nil
 }
 
-// shownNumber matches a number in a format with groups of digits, decimals or an exponent.
-var shownNumber = regexp.MustCompile(`^[0-9][0-9, ]*(\.[0-9]+)?(E\+?[0-9]+)?$`)
+// formattedNumberPattern matches a number in a format with groups of digits, decimals or an exponent.
+var formattedNumberPattern = regexp.MustCompile(`^[0-9][0-9, ]*(\.[0-9]+)?(E\+?[0-9]+)?$`)
 
 // cellValue returns the value that the spreadsheet shows, such as 00042 or a date. If the format
 // rounds a whole number or groups its digits, cellValue returns the stored number.
 func cellValue(shown, stored string) string {
-	if shown == stored || isNumber(shown) && strings.TrimLeft(shown, "0") == stored || !shownNumber.MatchString(strings.TrimSpace(shown)) {
+	if shown == stored || isNumber(shown) && strings.TrimLeft(shown, "0") == stored || !formattedNumberPattern.MatchString(strings.TrimSpace(shown)) {
 		return shown
 	}
-	if n, err := strconv.ParseFloat(stored, 64); err == nil && n == math.Trunc(n) && n < math.Pow10(kept) {
+	if n, err := strconv.ParseFloat(stored, 64); err == nil && n == math.Trunc(n) && n < math.Pow10(spreadsheetPrecisionDigits) {
 		return strconv.FormatFloat(n, 'f', 0, 64)
 	}
 	return stored

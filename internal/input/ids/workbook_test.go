@@ -12,8 +12,8 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// workbook returns an xlsx file with the rows in its first sheet, after edit has changed it.
-func workbook(t *testing.T, rows [][]any, edit func(*excelize.File) error) []byte {
+// buildWorkbook returns an xlsx file with the rows in its first sheet, after edit has changed it.
+func buildWorkbook(t *testing.T, rows [][]any, edit func(*excelize.File) error) []byte {
 	t.Helper()
 	book := excelize.NewFile()
 	defer book.Close()
@@ -61,27 +61,27 @@ func TestWorkbook(t *testing.T) {
 		{"long ids as numbers", [][]any{{6.22202123456789e18}}, nil, "", "is an id that a spreadsheet has rounded"},
 		{"an empty second sheet", two, second(nil, true), "", "10086|10010"},
 		{"a hidden second sheet", two, second(7, false), "", "10086|10010"},
-		{"two sheets", two, second(7, true), "", "several sheets have values; add --sheet Sheet1 or --sheet 'Old list'"},
+		{"two sheets", two, second(7, true), "", "several sheets contain data; select one with --sheet Sheet1 or --sheet 'Old list'"},
 		{"the named sheet", two, second(7, true), "old list", "7"},
 		{"an unknown sheet", two, nil, "Sheet2", "did you mean Sheet1?"},
 		{"a filter", two, func(b *excelize.File) error { return b.SetRowVisible("Sheet1", 2, false) }, "", "sheet Sheet1: row 2 is hidden"},
 	} {
-		l, err := Read(workbook(t, tt.rows, tt.edit), Selection{Sheet: tt.sheet})
-		if got := outcome(l, err); got != tt.want && (err == nil || !strings.Contains(got, tt.want)) {
+		l, err := Read(buildWorkbook(t, tt.rows, tt.edit), Selection{Sheet: tt.sheet})
+		if got := formatReadResult(l, err); got != tt.want && (err == nil || !strings.Contains(got, tt.want)) {
 			t.Errorf("%s: got %s\nwant %s", tt.name, got, tt.want)
 		}
 	}
 }
 
 // The part of this workbook has no content, so only a check before unpacking can name its size.
-func TestWorkbookLimit(t *testing.T) {
+func TestOversizedWorkbookIsRejected(t *testing.T) {
 	var b bytes.Buffer
 	archive := zip.NewWriter(&b)
-	_, err := archive.CreateRaw(&zip.FileHeader{Name: "xl/worksheets/sheet1.xml", Method: zip.Deflate, UncompressedSize64: maxUnpacked + 1})
+	_, err := archive.CreateRaw(&zip.FileHeader{Name: "xl/worksheets/sheet1.xml", Method: zip.Deflate, UncompressedSize64: maxUnpackedBytes + 1})
 	if err = errors.Join(err, archive.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if got := outcome(Read(b.Bytes(), Selection{})); !strings.Contains(got, "larger than the limit of 256 MiB") {
+	if got := formatReadResult(Read(b.Bytes(), Selection{})); !strings.Contains(got, "larger than the limit of 256 MiB") {
 		t.Errorf("got %s", got)
 	}
 }

@@ -19,50 +19,50 @@ var ErrTooLarge = errors.New("larger than the limit")
 type Decoder struct {
 	*json.Decoder
 
-	in     io.Reader
-	limit  int64
-	read   int64   // number of bytes that were read from in
-	line   int     // line of the bytes before breaks[0]
-	breaks []int64 // offsets of the line feeds that were read and may lie ahead
+	input          io.Reader
+	maxValueBytes  int64
+	bytesRead      int64   // number of bytes that were read from in
+	lineNumber     int     // line of the bytes before breaks[0]
+	newlineOffsets []int64 // offsets of the line feeds that were read and may lie ahead
 }
 
 // New returns a decoder. limit is the maximum size of one value with the white space before it, in
 // bytes.
 func New(in io.Reader, limit int) *Decoder {
-	d := &Decoder{in: in, limit: int64(limit), line: 1}
-	d.Decoder = json.NewDecoder(source{d})
+	d := &Decoder{input: in, maxValueBytes: int64(limit), lineNumber: 1}
+	d.Decoder = json.NewDecoder(limitedInput{d})
 	return d
 }
 
-// source is the input of the JSON decoder.
-type source struct{ *Decoder }
+// limitedInput is the input of the JSON decoder.
+type limitedInput struct{ *Decoder }
 
 // Read implements [io.Reader].
-func (s source) Read(p []byte) (int, error) {
-	room := s.limit + 1 - (s.read - s.InputOffset())
+func (s limitedInput) Read(p []byte) (int, error) {
+	room := s.maxValueBytes + 1 - (s.bytesRead - s.InputOffset())
 	if room <= 0 {
-		return 0, fmt.Errorf("%w of %s", ErrTooLarge, value.Size(s.limit))
+		return 0, fmt.Errorf("%w of %s", ErrTooLarge, value.Size(s.maxValueBytes))
 	}
 	s.Line(s.InputOffset())
-	n, err := s.in.Read(p[:min(int64(len(p)), room)])
+	n, err := s.input.Read(p[:min(int64(len(p)), room)])
 	for at := 0; ; at++ {
 		i := bytes.IndexByte(p[at:n], '\n')
 		if i < 0 {
 			break
 		}
 		at += i
-		s.breaks = append(s.breaks, s.read+int64(at))
+		s.newlineOffsets = append(s.newlineOffsets, s.bytesRead+int64(at))
 	}
-	s.read += int64(n)
+	s.bytesRead += int64(n)
 	return n, err
 }
 
 // Line returns the line of a byte, from 1. The offset must not lie before the last value.
 func (d *Decoder) Line(offset int64) int {
-	for len(d.breaks) > 0 && d.breaks[0] < offset {
-		d.line, d.breaks = d.line+1, d.breaks[1:]
+	for len(d.newlineOffsets) > 0 && d.newlineOffsets[0] < offset {
+		d.lineNumber, d.newlineOffsets = d.lineNumber+1, d.newlineOffsets[1:]
 	}
-	return d.line
+	return d.lineNumber
 }
 
 // NextLine returns the line at which the next value begins. After an error, that is the value that
@@ -85,7 +85,7 @@ func (d *Decoder) Next() byte {
 // Object calls field for each key of the next object. field must consume the value. null is an
 // empty object.
 func (d *Decoder) Object(field func(key string) error) error {
-	return d.container('{', "an object", func() error {
+	return d.decodeContainer('{', "an object", func() error {
 		key, err := d.Token()
 		if err != nil {
 			return err
@@ -97,10 +97,10 @@ func (d *Decoder) Object(field func(key string) error) error {
 
 // List calls item for each value of the next list. item must consume the value. null is an empty
 // list.
-func (d *Decoder) List(item func() error) error { return d.container('[', "a list", item) }
+func (d *Decoder) List(item func() error) error { return d.decodeContainer('[', "a list", item) }
 
-// container returns [io.EOF] only if the input ends before the container.
-func (d *Decoder) container(open json.Delim, kind string, each func() error) error {
+// decodeContainer returns [io.EOF] only if the input ends before the container.
+func (d *Decoder) decodeContainer(open json.Delim, kind string, each func() error) error {
 	first, err := d.Token()
 	switch {
 	case err != nil || first == nil:
@@ -137,7 +137,7 @@ func (d *Decoder) Skip() error {
 		case err != nil || depth == 0:
 			return err
 		case depth > maxDepth:
-			return fmt.Errorf("nested deeper than the limit of %d levels", maxDepth)
+			return fmt.Errorf("nesting exceeds the limit of %d levels", maxDepth)
 		}
 	}
 }

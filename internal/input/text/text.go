@@ -24,39 +24,39 @@ import (
 
 // EncodingError means that the encoding of a text is unknown.
 type EncodingError struct {
-	Line  int    // 1-based; the first line that is not UTF-8
-	Name  string // probable encoding, such as GBK
-	Guess string // the whole text in the probable encoding; empty if there is no guess
-	shown string // the line in the probable encoding
+	Line           int    // 1-based; the first line that is not UTF-8
+	LikelyEncoding string // probable encoding, such as GBK
+	DecodedText    string // the whole text in the probable encoding; empty if there is no guess
+	decodedLine    string // the line in the probable encoding
 }
 
 func (e *EncodingError) Error() string {
-	if e.Name == "" {
+	if e.LikelyEncoding == "" {
 		return fmt.Sprintf("line %d is not UTF-8, and its encoding is unknown: save the file as UTF-8", e.Line)
 	}
-	return fmt.Sprintf("line %d is not UTF-8 but seems to be %s (%q): save the file as UTF-8", e.Line, e.Name, e.shown)
+	return fmt.Sprintf("line %d is not UTF-8 but seems to be %s (%q): save the file as UTF-8", e.Line, e.LikelyEncoding, e.decodedLine)
 }
 
 // BinaryError means that a file is not a text file.
 type BinaryError struct {
-	Kind string // kind of file, with an article
-	Mend string // how to fix it
+	Kind   string // kind of file, with an article
+	Remedy string // how to fix it
 }
 
-func (e *BinaryError) Error() string { return "is " + e.Kind + ", not text: " + e.Mend }
+func (e *BinaryError) Error() string { return "the file is " + e.Kind + ", not text: " + e.Remedy }
 
-// kinds contains the first bytes of binary files that are often used in place of a text file.
-var kinds = []struct {
+// binaryFileSignatures contains the first bytes of binary files that are often used in place of a text file.
+var binaryFileSignatures = []struct {
 	magic string
 	is    BinaryError
 }{
-	{"\xd0\xcf\x11\xe0", BinaryError{"an Excel workbook (xls, or one with a password)", saveCSV}},
-	{"\x1f\x8b", BinaryError{"compressed by gzip", "decompress it first, such as by gunzip"}},
-	{"\x28\xb5\x2f\xfd", BinaryError{"compressed by zstd", "decompress it first, such as by zstd -d"}},
-	{"%PDF", BinaryError{"a PDF", "copy its text into a file"}},
+	{"\xd0\xcf\x11\xe0", BinaryError{"an Excel workbook (xls or password-protected)", saveAsCSVAdvice}},
+	{"\x1f\x8b", BinaryError{"compressed by gzip", "decompress the file first, for example with gunzip"}},
+	{"\x28\xb5\x2f\xfd", BinaryError{"compressed by zstd", "decompress the file first, for example with zstd -d"}},
+	{"%PDF", BinaryError{"a PDF", "copy the text into a plain text file"}},
 }
 
-const saveCSV = "in Excel, choose Save As and CSV UTF-8"
+const saveAsCSVAdvice = "in Excel, choose Save As and CSV UTF-8"
 
 const zipMagic = "PK\x03\x04"
 
@@ -65,16 +65,16 @@ func IsWorkbook(raw []byte) bool {
 	return bytes.HasPrefix(raw, []byte(zipMagic)) && bytes.Contains(raw, []byte("xl/"))
 }
 
-func binaryKind(raw []byte) *BinaryError {
+func detectBinaryFormat(raw []byte) *BinaryError {
 	if IsWorkbook(raw) {
-		return &BinaryError{"an Excel workbook (xlsx)", saveCSV}
+		return &BinaryError{"an Excel workbook (xlsx)", saveAsCSVAdvice}
 	}
 	if bytes.HasPrefix(raw, []byte(zipMagic)) {
-		return &BinaryError{"a zip archive", "unpack it first"}
+		return &BinaryError{"a zip archive", "extract the archive first"}
 	}
-	for i := range kinds {
-		if bytes.HasPrefix(raw, []byte(kinds[i].magic)) {
-			return &kinds[i].is
+	for i := range binaryFileSignatures {
+		if bytes.HasPrefix(raw, []byte(binaryFileSignatures[i].magic)) {
+			return &binaryFileSignatures[i].is
 		}
 	}
 	return nil
@@ -83,10 +83,10 @@ func binaryKind(raw []byte) *BinaryError {
 // Decode returns the text of a file, without a byte order mark. The error is a [*BinaryError] or
 // an [*EncodingError].
 func Decode(raw []byte) (string, error) {
-	if kind := binaryKind(raw); kind != nil {
+	if kind := detectBinaryFormat(raw); kind != nil {
 		return "", kind
 	}
-	if e := utf16(raw); e != nil {
+	if e := detectUTF16(raw); e != nil {
 		decoded, err := e.NewDecoder().Bytes(raw)
 		return strings.TrimPrefix(string(decoded), "\ufeff"), err
 	}
@@ -99,11 +99,11 @@ func Decode(raw []byte) (string, error) {
 	case utf8.Valid(raw):
 		return string(raw), nil
 	}
-	return "", guess(raw)
+	return "", newEncodingError(raw)
 }
 
-// utf16 detects UTF-16 by its byte order mark, or by zeros in every other byte.
-func utf16(raw []byte) encoding.Encoding {
+// detectUTF16 detects UTF-16 by its byte order mark, or by zeros in every other byte.
+func detectUTF16(raw []byte) encoding.Encoding {
 	switch {
 	case bytes.HasPrefix(raw, []byte{0xff, 0xfe}):
 		return utf.UTF16(utf.LittleEndian, utf.UseBOM)
@@ -119,9 +119,9 @@ func utf16(raw []byte) encoding.Encoding {
 	return nil
 }
 
-// guess returns an error with the probable encoding. It suggests GBK if the text is valid GBK,
+// newEncodingError returns an error with the probable encoding. It suggests GBK if the text is valid GBK,
 // because few other texts are.
-func guess(raw []byte) error {
+func newEncodingError(raw []byte) error {
 	e, bad := &EncodingError{}, []byte(nil)
 	for line := range bytes.Lines(raw) {
 		e.Line++
@@ -134,23 +134,23 @@ func guess(raw []byte) error {
 	if err != nil || strings.ContainsFunc(string(decoded), func(r rune) bool { return r == utf8.RuneError || !unicode.IsGraphic(r) && !unicode.IsSpace(r) }) {
 		return e
 	}
-	e.Name, e.Guess = "GBK", string(decoded)
+	e.LikelyEncoding, e.DecodedText = "GBK", string(decoded)
 	shown, _ := simplifiedchinese.GB18030.NewDecoder().Bytes(bad) // cannot fail: the whole text was decoded before
-	e.shown = string([]rune(string(shown))[:min(40, utf8.RuneCount(shown))])
+	e.decodedLine = string([]rune(string(shown))[:min(40, utf8.RuneCount(shown))])
 	return e
 }
 
 // Limits of files, in bytes.
 const (
-	MaxFile     = 128 << 20 // for data, such as a list of IDs
-	MaxSettings = 1 << 20   // for keys, tokens and similar small files
+	MaxDataFileSize     = 128 << 20 // for data, such as a list of IDs
+	MaxSettingsFileSize = 1 << 20   // for keys, tokens and similar small files
 )
 
-// Raw reads a file of at most limit bytes, or the standard input for "-".
-func Raw(name string, limit int64) ([]byte, error) { return read(name, limit, limit) }
+// ReadBytes reads a file of at most limit bytes, or the standard input for "-".
+func ReadBytes(name string, limit int64) ([]byte, error) { return readLimited(name, limit, limit) }
 
-// read reads at most the given number of bytes. If there are more, the error names the limit.
-func read(name string, most, limit int64) ([]byte, error) {
+// readLimited reads at most the given number of bytes. If there are more, the error names the limit.
+func readLimited(name string, most, limit int64) ([]byte, error) {
 	in := os.Stdin
 	if name != "-" {
 		file, err := os.Open(name)
@@ -163,26 +163,26 @@ func read(name string, most, limit int64) ([]byte, error) {
 	var raw bytes.Buffer
 	if info, err := in.Stat(); err == nil && info.Mode().IsRegular() {
 		if info.Size() > most {
-			return nil, tooLarge(name, limit)
+			return nil, newTooLargeError(name, limit)
 		}
 		raw.Grow(int(info.Size()) + bytes.MinRead)
 	}
 	if n, err := raw.ReadFrom(io.LimitReader(in, most+1)); err != nil {
 		return nil, err
 	} else if n > most {
-		return nil, tooLarge(name, limit)
+		return nil, newTooLargeError(name, limit)
 	}
 	return raw.Bytes(), nil
 }
 
-func tooLarge(name string, limit int64) error {
+func newTooLargeError(name string, limit int64) error {
 	return fmt.Errorf("%s: the file is larger than the limit of %s", name, value.Size(limit))
 }
 
-// File reads a text file, or the standard input for "-". limit is the maximum size of the text in
+// ReadFile reads a text file, or the standard input for "-". limit is the maximum size of the text in
 // UTF-8, in bytes. Errors contain the name of the file.
-func File(name string, limit int64) (string, error) {
-	raw, err := read(name, 2*limit+2, limit) // UTF-16 has up to twice the size, and a byte order mark
+func ReadFile(name string, limit int64) (string, error) {
+	raw, err := readLimited(name, 2*limit+2, limit) // UTF-16 has up to twice the size, and a byte order mark
 	if err != nil {
 		return "", err
 	}
@@ -191,27 +191,27 @@ func File(name string, limit int64) (string, error) {
 		return "", fmt.Errorf("%s: %w", name, err)
 	}
 	if int64(len(decoded)) > limit {
-		return "", tooLarge(name, limit)
+		return "", newTooLargeError(name, limit)
 	}
 	return decoded, nil
 }
 
-// Reader decodes a stream in UTF-8 or UTF-16, which it detects by the byte order mark. Other
+// NewReader decodes a stream in UTF-8 or UTF-16, which it detects by the byte order mark. Other
 // encodings cause an error. Compressed streams are returned unchanged.
-func Reader(r io.Reader) io.Reader {
+func NewReader(r io.Reader) io.Reader {
 	ahead := bufio.NewReader(r)
-	if first, _ := ahead.Peek(4); binaryKind(first) != nil {
+	if first, _ := ahead.Peek(4); detectBinaryFormat(first) != nil {
 		return ahead
 	}
-	return named{transform.NewReader(ahead, utf.BOMOverride(encoding.UTF8Validator))}
+	return utf8ErrorReader{transform.NewReader(ahead, utf.BOMOverride(encoding.UTF8Validator))}
 }
 
 var errNotUTF8 = errors.New("the text is not UTF-8: save the file as UTF-8")
 
-// named is a reader that returns an error with instructions if the text is not UTF-8.
-type named struct{ io.Reader }
+// utf8ErrorReader is a reader that returns an error with instructions if the text is not UTF-8.
+type utf8ErrorReader struct{ io.Reader }
 
-func (r named) Read(p []byte) (int, error) {
+func (r utf8ErrorReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	if errors.Is(err, encoding.ErrInvalidUTF8) {
 		err = errNotUTF8

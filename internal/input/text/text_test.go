@@ -38,9 +38,9 @@ func TestDecode(t *testing.T) {
 		{"lines of an old Mac", "a\rb\r", "a\nb\n"},
 		{"GBK", encoded(simplifiedchinese.GBK.NewEncoder().String("a: b\nfirst: blue # 先发布蓝\n")), `error: line 2 is not UTF-8 but seems to be GBK ("first: blue # 先发布蓝"): save the file as UTF-8`},
 		{"Windows-1252", encoded(charmap.Windows1252.NewEncoder().String("note: é\n")), "error: line 1 is not UTF-8, and its encoding is unknown: save the file as UTF-8"},
-		{"gzip", "\x1f\x8b\x08\x00", "error: is compressed by gzip, not text: decompress it first, such as by gunzip"},
-		{"a workbook", "\xd0\xcf\x11\xe0\xa1", "error: is an Excel workbook (xls, or one with a password), not text: " + saveCSV},
-		{"binary", "ab\x00\x01\x02cd", "error: is binary, not text: want a text file"},
+		{"gzip", "\x1f\x8b\x08\x00", "error: the file is compressed by gzip, not text: decompress the file first, for example with gunzip"},
+		{"a workbook", "\xd0\xcf\x11\xe0\xa1", "error: the file is an Excel workbook (xls or password-protected), not text: " + saveAsCSVAdvice},
+		{"binary", "ab\x00\x01\x02cd", "error: the file is binary, not text: want a text file"},
 	} {
 		got, err := Decode([]byte(tt.raw))
 		if err != nil {
@@ -57,16 +57,16 @@ func TestFile(t *testing.T) {
 	if err := os.WriteFile(name, []byte("\ufefffirst: blue\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := File(name, MaxFile); got != "first: blue\n" || err != nil {
+	if got, err := ReadFile(name, MaxDataFileSize); got != "first: blue\n" || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
-	if _, err := File(name+"x", MaxFile); !os.IsNotExist(err) {
+	if _, err := ReadFile(name+"x", MaxDataFileSize); !os.IsNotExist(err) {
 		t.Errorf("a file that does not exist: %v", err)
 	}
 	if err := os.WriteFile(name, []byte("PK\x03\x04"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := File(name, MaxFile); err == nil || !strings.HasPrefix(err.Error(), name+": is a zip archive") {
+	if _, err := ReadFile(name, MaxDataFileSize); err == nil || !strings.HasPrefix(err.Error(), name+": the file is a zip archive") {
 		t.Errorf("an archive: %v", err)
 	}
 }
@@ -77,14 +77,14 @@ func TestReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, raw := range []string{"{}\n", "\ufeff{}\n", wide} {
-		if got, err := io.ReadAll(Reader(strings.NewReader(raw))); string(got) != "{}\n" || err != nil {
+		if got, err := io.ReadAll(NewReader(strings.NewReader(raw))); string(got) != "{}\n" || err != nil {
 			t.Errorf("%q: got %q, %v", raw, got, err)
 		}
 	}
-	if got, err := io.ReadAll(Reader(strings.NewReader("\x1f\x8b\x08\xff"))); string(got) != "\x1f\x8b\x08\xff" || err != nil {
+	if got, err := io.ReadAll(NewReader(strings.NewReader("\x1f\x8b\x08\xff"))); string(got) != "\x1f\x8b\x08\xff" || err != nil {
 		t.Errorf("compressed: got %q, %v", got, err)
 	}
-	if _, err := io.ReadAll(Reader(strings.NewReader("{}\n\xcf\xc8\n"))); !errors.Is(err, errNotUTF8) {
+	if _, err := io.ReadAll(NewReader(strings.NewReader("{}\n\xcf\xc8\n"))); !errors.Is(err, errNotUTF8) {
 		t.Errorf("GBK: got %v, want %v", err, errNotUTF8)
 	}
 }
@@ -99,7 +99,7 @@ func TestFileLimit(t *testing.T) {
 		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := File(name, 8); (err == nil) != fits || !fits && !strings.HasSuffix(err.Error(), "larger than the limit of 8 bytes") {
+		if _, err := ReadFile(name, 8); (err == nil) != fits || !fits && !strings.HasSuffix(err.Error(), "larger than the limit of 8 bytes") {
 			t.Errorf("%q: got %v, want that it fits: %v", content, err, fits)
 		}
 	}

@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Env cleans the text of an environment variable. Secrets, ConfigMaps and files often add line
+// CleanEnvValue cleans the text of an environment variable. Secrets, ConfigMaps and files often add line
 // feeds and spaces around the value, and docker run --env-file keeps quotes. Env removes them,
 // and one pair of quotes. The text inside of the quotes stays unchanged.
-func Env(text string) string {
+func CleanEnvValue(text string) string {
 	text = strings.TrimSpace(strings.Trim(text, "\ufeff\x00"))
 	if n := len(text); n >= 2 && (text[0] == '"' || text[0] == '\'') && text[n-1] == text[0] {
 		return text[1 : n-1]
@@ -16,11 +16,11 @@ func Env(text string) string {
 	return text
 }
 
-// Getenv calls [os.Getenv] and cleans the value with [Env].
-func Getenv(name string) string { return Env(os.Getenv(name)) }
+// Getenv calls [os.Getenv] and cleans the value with [CleanEnvValue].
+func Getenv(name string) string { return CleanEnvValue(os.Getenv(name)) }
 
-// LookupEnv calls [os.LookupEnv] and cleans the value with [Env].
+// LookupEnv calls [os.LookupEnv] and cleans the value with [CleanEnvValue].
 func LookupEnv(name string) (string, bool) {
 	text, ok := os.LookupEnv(name)
-	return Env(text), ok
+	return CleanEnvValue(text), ok
 }

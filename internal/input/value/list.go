@@ -15,15 +15,15 @@ func List(text string) []string {
 // Names works like [List] for items without spaces, such as names of services: spaces and
 // semicolons also separate them.
 func Names(text string) []string {
-	return split(text, func(r rune) bool { return strings.ContainsRune(",，、;；", r) || unicode.IsSpace(r) })
+	return splitOutsideQuotes(text, func(r rune) bool { return strings.ContainsRune(",，、;；", r) || unicode.IsSpace(r) })
 }
 
 // Split works like [List] with other separators. Each character in separators is one.
 func Split(text, separators string) []string {
-	return split(text, func(r rune) bool { return strings.ContainsRune(separators, r) })
+	return splitOutsideQuotes(text, func(r rune) bool { return strings.ContainsRune(separators, r) })
 }
 
-func split(text string, separates func(rune) bool) []string {
+func splitOutsideQuotes(text string, separates func(rune) bool) []string {
 	items := []string{}
 	var item strings.Builder
 	quoted, was := false, false // quoted: inside quotes; was: the item had quotes

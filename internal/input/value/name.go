@@ -10,8 +10,8 @@ import (
 // Flaw describes an error in a name, such as "character 6 is '‐' (U+2010)". The text is created
 // only when it is printed, so creating a Flaw for a valid name is cheap.
 type Flaw struct {
-	name string
-	rule *regexp.Regexp
+	name    string
+	pattern *regexp.Regexp
 }
 
 // FlawOf returns the flaw of a name under a rule. If the rule accepts a name, it must also accept
@@ -22,17 +22,17 @@ func FlawOf(name string, rule *regexp.Regexp) Flaw { return Flaw{name, rule} }
 // code, because many of them look like a hyphen, and some are invisible.
 func (f Flaw) String() string {
 	if f.name == "" {
-		return "it is empty"
+		return "the name is empty"
 	}
 	n := 0
 	for i := 0; i < len(f.name); {
 		r, size := utf8.DecodeRuneInString(f.name[i:])
 		n++
-		if i += size; f.rule.MatchString(f.name[:i]) {
+		if i += size; f.pattern.MatchString(f.name[:i]) {
 			continue
 		}
-		if n > 1 && f.rule.MatchString(f.name[:1]+string(r)) {
-			return fmt.Sprintf("it has %d characters, at most %d are allowed", utf8.RuneCountInString(f.name), n-1)
+		if n > 1 && f.pattern.MatchString(f.name[:1]+string(r)) {
+			return fmt.Sprintf("the name has %d characters, but at most %d are allowed", utf8.RuneCountInString(f.name), n-1)
 		}
 		text := fmt.Sprintf("character %d is %s", n, strconv.QuoteRune(r))
 		if r >= utf8.RuneSelf {
@@ -40,5 +40,5 @@ func (f Flaw) String() string {
 		}
 		return text
 	}
-	return "it is reserved"
+	return "the name is reserved"
 }

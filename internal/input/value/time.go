@@ -9,10 +9,10 @@ import (
 	"unicode"
 )
 
-const wantDuration = "a duration such as 30s, 5m or 1h30m"
+const expectedDurationFormat = "a duration such as 30s, 5m or 1h30m"
 
-// units contains additional names for the units of [time.ParseDuration], and days.
-var units = map[string]struct {
+// durationUnits contains additional names for the units of [time.ParseDuration], and days.
+var durationUnits = map[string]struct {
 	unit  string
 	times time.Duration
 }{
@@ -45,24 +45,24 @@ func Duration(text string) (time.Duration, error) {
 			end = len(after)
 		}
 		name := after[:end]
-		u, known := units[name]
+		u, known := durationUnits[name]
 		if !known && len(name) > 1 {
-			u, known = units[strings.ToLower(name)]
+			u, known = durationUnits[strings.ToLower(name)]
 		}
 		if number == "" || name == "" {
-			return 0, &Error{Value: text, Cause: "is not a duration", Want: wantDuration}
+			return 0, &Error{Value: text, Cause: "is not a duration", Want: expectedDurationFormat}
 		}
 		if !known {
-			return 0, &Error{Value: text, Cause: "has an unknown unit " + quote(name), Want: wantDuration}
+			return 0, &Error{Value: text, Cause: "has an unknown unit " + truncateAndQuote(name), Want: expectedDurationFormat}
 		}
 		part, err := time.ParseDuration(number + u.unit)
 		if err != nil || part > (math.MaxInt64-sum)/u.times {
-			return 0, &Error{Value: text, Cause: "is not a duration", Want: wantDuration}
+			return 0, &Error{Value: text, Cause: "is not a duration", Want: expectedDurationFormat}
 		}
 		sum, rest = sum+part*u.times, strings.TrimSpace(after[end:])
 	}
 	if typed == "" || typed == "-" {
-		return 0, &Error{Value: text, Cause: "is not a duration", Want: wantDuration}
+		return 0, &Error{Value: text, Cause: "is not a duration", Want: expectedDurationFormat}
 	}
 	if negative {
 		sum = -sum
@@ -70,9 +70,9 @@ func Duration(text string) (time.Duration, error) {
 	return sum, nil
 }
 
-// layouts are the unambiguous formats of a time. Without a zone, the time is in UTC. Names of zones
+// timeLayouts are the unambiguous formats of a time. Without a zone, the time is in UTC. Names of zones
 // are ambiguous, so the only ones are UTC and GMT.
-var layouts = func() []string {
+var timeLayouts = func() []string {
 	all := []string{time.RFC3339Nano}
 	for _, local := range []string{
 		"2006-1-2 15:4:5", "2006-1-2T15:4:5", "2006/1/2 15:4:5", "2006-1-2 15:4", "2006-1-2T15:4", "2006/1/2 15:4",
@@ -86,10 +86,10 @@ var layouts = func() []string {
 		"2006年1月2日15时4分5秒", "20060102", "20060102150405", "2 Jan 2006", "2-Jan-2006", "Jan 2, 2006", "2 January 2006", "January 2, 2006")
 }()
 
-// dayAndMonth matches dates such as 01/02/2026, in which countries put day and month differently.
-var dayAndMonth = regexp.MustCompile(`^[0-9]{1,2}[-/.][0-9]{1,2}[-/.][0-9]{2,4}($|[ T,])`)
+// ambiguousDatePattern matches dates such as 01/02/2026, in which countries put day and month differently.
+var ambiguousDatePattern = regexp.MustCompile(`^[0-9]{1,2}[-/.][0-9]{1,2}[-/.][0-9]{2,4}($|[ T,])`)
 
-const wantTime = "a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z"
+const expectedTimeFormat = "a date such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z"
 
 // Time parses a date or a time: as in RFC 3339, as logs, databases and HTTP write it, or as Unix
 // time.
@@ -97,35 +97,35 @@ func Time(text string) (time.Time, error) { return new(Times).Parse(text) }
 
 // Times parses many times that usually have the same format. The zero value is ready for use by one
 // goroutine.
-type Times struct{ last int } // index of the layout that is tried first
+type Times struct{ lastLayoutIndex int } // index of the layout that is tried first
 
 // Parse works like [Time].
 func (p *Times) Parse(text string) (time.Time, error) {
 	typed := strings.TrimSpace(text)
-	if t, ok := unixTime(typed); ok {
+	if t, ok := parseUnixTime(typed); ok {
 		if strings.HasPrefix(typed, "20") {
 			if _, err := time.Parse("2006010215", typed); err == nil {
-				return time.Time{}, &Error{Value: text, Cause: "can be a day with an hour, or Unix time", Want: wantTime}
+				return time.Time{}, &Error{Value: text, Cause: "is ambiguous (a date with an hour, or a Unix time)", Want: expectedTimeFormat}
 			}
 		}
 		return t, nil
 	}
-	for i := range layouts {
-		at := (p.last + i) % len(layouts)
-		if t, err := time.Parse(layouts[at], typed); err == nil {
-			p.last = at
+	for i := range timeLayouts {
+		at := (p.lastLayoutIndex + i) % len(timeLayouts)
+		if t, err := time.Parse(timeLayouts[at], typed); err == nil {
+			p.lastLayoutIndex = at
 			return t, nil
 		}
 	}
-	if dayAndMonth.MatchString(typed) {
-		return time.Time{}, &Error{Value: text, Cause: "does not begin with the year, so day and month can be mixed up", Want: wantTime}
+	if ambiguousDatePattern.MatchString(typed) {
+		return time.Time{}, &Error{Value: text, Cause: "does not begin with the year, so the order of day and month is ambiguous", Want: expectedTimeFormat}
 	}
-	return time.Time{}, &Error{Value: text, Cause: "is not a time", Want: wantTime}
+	return time.Time{}, &Error{Value: text, Cause: "is not a time", Want: expectedTimeFormat}
 }
 
-// unixTime parses seconds, milliseconds, microseconds or nanoseconds since 1970. The number of
+// parseUnixTime parses seconds, milliseconds, microseconds or nanoseconds since 1970. The number of
 // digits shows the unit for all times from 2001 to 2262.
-func unixTime(text string) (time.Time, bool) {
+func parseUnixTime(text string) (time.Time, bool) {
 	const secondDigits, nanoDigits = 10, 19
 	whole, fraction, _ := strings.Cut(text, ".")
 	if len(whole) < secondDigits || len(whole) > nanoDigits || (len(whole)-secondDigits)%3 != 0 || whole[0] == '0' || strings.Trim(whole+fraction, "0123456789") != "" {

@@ -23,20 +23,20 @@ type Error struct {
 // Error returns one sentence with the value, the cause, the expected form and the most similar
 // valid word.
 func (e *Error) Error() string {
-	text := quote(e.Value) + " " + e.Cause
+	text := truncateAndQuote(e.Value) + " " + e.Cause
 	if e.Want != "" {
 		text += ": want " + e.Want
 	}
 	return text + Meant(e.Nearest, e.Nearest)
 }
 
-// maxShown is the maximum number of characters of a value in an error.
-const maxShown = 60
+// maxQuotedLength is the maximum number of characters of a value in an error.
+const maxQuotedLength = 60
 
-// quote makes white space and unusual characters visible. Chinese text stays readable.
-func quote(text string) string {
-	if utf8.RuneCountInString(text) > maxShown {
-		text = string([]rune(text)[:maxShown]) + "…"
+// truncateAndQuote makes white space and unusual characters visible. Chinese text stays readable.
+func truncateAndQuote(text string) string {
+	if utf8.RuneCountInString(text) > maxQuotedLength {
+		text = string([]rune(text)[:maxQuotedLength]) + "…"
 	}
 	return strconv.Quote(text)
 }
@@ -53,15 +53,15 @@ func Word(text, kind string, known ...string) (string, error) {
 	return "", Unknown(text, "is not "+kind, known...)
 }
 
-// maxListed is the maximum number of words that an error lists.
-const maxListed = 12
+// maxListedWords is the maximum number of words that an error lists.
+const maxListedWords = 12
 
 // Unknown returns the error for a text that is not one of the known words. cause describes the
 // error, such as "is not a colour".
 func Unknown(text, cause string, known ...string) error {
 	want := Or(known...)
-	if len(known) > maxListed {
-		want = fmt.Sprintf("%s, … (%d)", strings.Join(known[:maxListed], ", "), len(known))
+	if len(known) > maxListedWords {
+		want = fmt.Sprintf("%s, … (%d)", strings.Join(known[:maxListedWords], ", "), len(known))
 	}
 	return &Error{Value: text, Cause: cause, Want: want, Nearest: Nearest(text, known...)}
 }
@@ -88,11 +88,11 @@ func Or(words ...string) string {
 func Nearest(text string, words ...string) string {
 	typed, best, least := strings.ToLower(strings.TrimSpace(text)), "", -1
 	length := utf8.RuneCountInString(typed)
-	if length > maxShown {
+	if length > maxQuotedLength {
 		return ""
 	}
 	for _, w := range words {
-		d := Distance(typed, strings.ToLower(w))
+		d := EditDistance(typed, strings.ToLower(w))
 		if d <= max(1, length/3) && d < max(length, 2) && (least < 0 || d < least) {
 			best, least = w, d
 		}
@@ -100,9 +100,9 @@ func Nearest(text string, words ...string) string {
 	return best
 }
 
-// Distance returns the edit distance of two words: the number of letters to insert, remove,
+// EditDistance returns the edit distance of two words: the number of letters to insert, remove,
 // replace, or swap with the next letter.
-func Distance(from, to string) int {
+func EditDistance(from, to string) int {
 	a, b := []rune(from), []rune(to)
 	before, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range last {

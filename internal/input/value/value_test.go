@@ -23,7 +23,7 @@ func TestDuration(t *testing.T) {
 		"1,5h":         `"1,5h" is not a duration: want a duration such as 30s, 5m or 1h30m`,
 		"99999999999d": `"99999999999d" is not a duration: want a duration such as 30s, 5m or 1h30m`,
 	} {
-		check(t, text, want, Duration)
+		checkParsed(t, text, want, Duration)
 	}
 }
 
@@ -35,34 +35,34 @@ func TestTime(t *testing.T) {
 	for text, want := range map[string]string{
 		"2027-12-24": "2027-12-24T00:00:00Z", " 2027-12-24 ": "2027-12-24T00:00:00Z", "2027/1/2": "2027-01-02T00:00:00Z", "2027-12-24 08:00": "2027-12-24T08:00:00Z",
 		"2027-12-24T08:00:00+08:00": "2027-12-24T08:00:00+08:00",
-		"24.12.2027":                `"24.12.2027" does not begin with the year, so day and month can be mixed up: want a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
-		"01/02/2027":                `"01/02/2027" does not begin with the year, so day and month can be mixed up: want a day such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
+		"24.12.2027":                `"24.12.2027" does not begin with the year, so the order of day and month is ambiguous: want a date such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
+		"01/02/2027":                `"01/02/2027" does not begin with the year, so the order of day and month is ambiguous: want a date such as 2026-12-24, or a time such as 2026-12-24T08:00:00Z`,
 	} {
-		check(t, text, want, at)
+		checkParsed(t, text, want, at)
 	}
 }
 
 func TestNumbers(t *testing.T) {
 	for text, want := range map[string]string{
 		"12": "12", " 12 ": "12", "12.0": "12", "1e3": "1000",
-		"12.5": `"12.5" is not a whole number: want one such as 12`, "many": `"many" is not a number: want a whole number such as 12`,
-		"1,000":       `"1,000" is not a number that has one meaning: want a whole number such as 12, without commas`,
+		"12.5": `"12.5" is not a whole number: want an integer such as 12`, "many": `"many" is not a number: want a whole number such as 12`,
+		"1,000":       `"1,000" is an ambiguous number: want a whole number such as 12, without commas`,
 		"6.22202E+18": `"6.22202E+18" is too large, or was rounded: want a whole number such as 12`,
 	} {
-		check(t, text, want, Whole)
+		checkParsed(t, text, want, Whole)
 	}
-	for text, want := range map[string]string{"5": "5", "5 %": "5", "0.5%": "0.5", "5％": "5", "x%": `"x%" is not a percentage: want one such as 5 or 0.5`} {
-		check(t, text, want, Percent)
+	for text, want := range map[string]string{"5": "5", "5 %": "5", "0.5%": "0.5", "5％": "5", "x%": `"x%" is not a percentage: want a number such as 5 or 0.5`} {
+		checkParsed(t, text, want, Percent)
 	}
-	for text, want := range map[string]string{"2.5": "2.5", "2,5": `"2,5" has a comma: want a point, as in 2.5`, "NaN": `"NaN" is not a number: want one such as 2.5`} {
-		check(t, text, want, Number)
+	for text, want := range map[string]string{"2.5": "2.5", "2,5": `"2,5" has a comma: want a decimal point, as in 2.5`, "NaN": `"NaN" is not a number: want a number such as 2.5`} {
+		checkParsed(t, text, want, Number)
 	}
 	for text, want := range map[string]string{"True": "true", " yes": "true", "off": "false", "0": "false", "ture": `"ture" is neither true nor false: want true or false; did you mean true?`} {
-		check(t, text, want, Bool)
+		checkParsed(t, text, want, Bool)
 	}
 }
 
-func check[T any](t *testing.T, text, want string, read func(string) (T, error)) {
+func checkParsed[T any](t *testing.T, text, want string, read func(string) (T, error)) {
 	t.Helper()
 	v, err := read(text)
 	got := fmt.Sprint(v)
@@ -74,7 +74,7 @@ func check[T any](t *testing.T, text, want string, read func(string) (T, error))
 	}
 }
 
-func TestNearest(t *testing.T) {
+func TestNearestWord(t *testing.T) {
 	for text, want := range map[string]string{
 		"bleu": "blue", "Gren": "green", "paymnet": "payment", "red": "", "x": "", "": "", strings.Repeat("long", 100): "",
 	} {
@@ -107,8 +107,8 @@ func TestLists(t *testing.T) {
 	}
 }
 
-// TestListKeepsItems: quoted items stay unchanged, for any content.
-func TestListKeepsItems(t *testing.T) {
+// TestListKeepsQuotedItems: quoted items stay unchanged, for any content.
+func TestListKeepsQuotedItems(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		items := rapid.SliceOf(rapid.StringN(1, 8, -1)).Draw(t, "items")
 		quoted := make([]string, len(items))
@@ -122,12 +122,12 @@ func TestListKeepsItems(t *testing.T) {
 	})
 }
 
-func TestEnv(t *testing.T) {
+func TestEnvValueIsCleaned(t *testing.T) {
 	for text, want := range map[string]string{
 		"public\n": "public", " BLUE_GREEN ": "BLUE_GREEN", "cart\r\n": "cart", `"cart"`: "cart", "'s3cret'\n": "s3cret", `" secret "`: " secret ",
 		`""quoted""`: `"quoted"`, `"`: `"`, "": "", `it"s`: `it"s`,
 	} {
-		if got := Env(text); got != want {
+		if got := CleanEnvValue(text); got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
@@ -138,17 +138,17 @@ func TestEnv(t *testing.T) {
 }
 
 // The format of the previous time does not change a result.
-func TestTimesInAnyOrder(t *testing.T) {
+func TestPreviousLayoutDoesNotAffectResult(t *testing.T) {
 	at := time.Date(2026, 3, 4, 5, 6, 7, 0, time.FixedZone("CST", 8*3600))
-	for _, layout := range layouts {
+	for _, layout := range timeLayouts {
 		text := at.Format(layout)
 		want, err := Time(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for last := range layouts {
+		for last := range timeLayouts {
 			if got, err := (&Times{last}).Parse(text); err != nil || !got.Equal(want) {
-				t.Errorf("%s after %s: got %s, %v, want %s", text, layouts[last], got, err, want)
+				t.Errorf("%s after %s: got %s, %v, want %s", text, timeLayouts[last], got, err, want)
 			}
 		}
 	}
@@ -160,7 +160,7 @@ func TestDistanceCountsEditsAndSwaps(t *testing.T) {
 		want int
 	}{{"", "abc", 3}, {"abc", "abc", 0}, {"abc", "acb", 1}, {"kitten", "sitting", 3}, {"grün", "gruen", 2}}
 	for _, tt := range tests {
-		if got := Distance(tt.a, tt.b); got != tt.want || Distance(tt.b, tt.a) != got {
+		if got := EditDistance(tt.a, tt.b); got != tt.want || EditDistance(tt.b, tt.a) != got {
 			t.Errorf("Distance(%q, %q) = %d, want %d", tt.a, tt.b, got, tt.want)
 		}
 	}

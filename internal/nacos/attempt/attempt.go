@@ -29,7 +29,7 @@ func startAttempt[T any](f func() (T, error)) *attempt[T] {
 	a := &attempt[T]{done: make(chan struct{})}
 	go func() {
 		defer close(a.done)
-		a.value, a.err = callRecovering(f)
+		a.value, a.err = callWithRecover(f)
 	}()
 	return a
 }
@@ -44,27 +44,27 @@ func (a *attempt[T]) wait(ctx context.Context) (T, error) {
 	}
 }
 
-// callRecovering converts a panic of f into an error. nacos-sdk-go can panic because it asserts the types of
+// callWithRecover converts a panic of f into an error. nacos-sdk-go can panic because it asserts the types of
 // responses.
-func callRecovering[T any](f func() (T, error)) (v T, err error) {
+func callWithRecover[T any](f func() (T, error)) (v T, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("it panicked: %v", p)
+			err = fmt.Errorf("the Nacos client panicked: %v", p)
 		}
 	}()
 	return f()
 }
 
-// Turn runs one function at a time. This includes functions for which the caller no longer waits,
+// Serializer runs one function at a time. This includes functions for which the caller no longer waits,
 // so that an earlier write never overtakes a later one.
-type Turn chan struct{}
+type Serializer chan struct{}
 
-// NewTurn returns a free turn.
-func NewTurn() Turn { return make(Turn, 1) }
+// NewSerializer returns a free turn.
+func NewSerializer() Serializer { return make(Serializer, 1) }
 
 // Run runs f after the functions before it, and waits for all of them until ctx ends at most. If f
 // has not started by then, it never runs.
-func (t Turn) Run(ctx context.Context, f func() error) error {
+func (t Serializer) Run(ctx context.Context, f func() error) error {
 	select {
 	case t <- struct{}{}:
 	case <-ctx.Done():

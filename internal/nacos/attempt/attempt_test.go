@@ -31,9 +31,9 @@ func TestRun(t *testing.T) {
 }
 
 // A write for which the caller no longer waits still comes before the next one.
-func TestTurn(t *testing.T) {
+func TestSerializerKeepsOrderAfterCallerTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		turn, written := NewTurn(), ""
+		turn, written := NewSerializer(), ""
 		write := func(text string) error {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
@@ -66,12 +66,12 @@ func TestLazy(t *testing.T) {
 			}
 			return opens, nil
 		},
-		Close:  func(int) { closes++ },
-		Closed: over,
+		Close:     func(int) { closes++ },
+		ClosedErr: over,
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if _, ok := l.Ready(); ok {
+	if _, ok := l.GetIfReady(); ok {
 		t.Error("ready before it was opened")
 	}
 	if _, err := l.Get(ctx); err == nil {
@@ -83,11 +83,11 @@ func TestLazy(t *testing.T) {
 			t.Errorf("Get = %d, %v, want the client of the second try", got, err)
 		}
 	}
-	if got, ok := l.Ready(); got != 2 || !ok {
+	if got, ok := l.GetIfReady(); got != 2 || !ok {
 		t.Errorf("Ready = %d, %v, want the client", got, ok)
 	}
 	for range 2 {
-		if err := l.Shut(ctx); err != nil || closes != 1 {
+		if err := l.Shutdown(ctx); err != nil || closes != 1 {
 			t.Errorf("Shut = %v, %d closes, want 1", err, closes)
 		}
 	}

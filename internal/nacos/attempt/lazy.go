@@ -8,13 +8,13 @@ import (
 // Lazy is a client that is created at the first use, because this may have to wait for the server.
 // After a failure, the next use creates it again. Its methods may be called concurrently.
 type Lazy[T any] struct {
-	Open   func() (T, error)
-	Close  func(T)
-	Closed error // the error that replaces the client after Shut
+	Open      func() (T, error)
+	Close     func(T)
+	ClosedErr error // the error that replaces the client after Shutdown
 
-	mu      sync.Mutex
-	current *attempt[T]
-	closed  bool
+	mu          sync.Mutex
+	openAttempt *attempt[T]
+	closed      bool
 }
 
 // Start starts to create the client, unless it exists or is being created.
@@ -27,20 +27,20 @@ func (l *Lazy[T]) start() (*attempt[T], error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
-		return nil, l.Closed
+		return nil, l.ClosedErr
 	}
-	if l.current != nil {
+	if l.openAttempt != nil {
 		select {
-		case <-l.current.done:
-			if l.current.err == nil {
-				return l.current, nil
+		case <-l.openAttempt.done:
+			if l.openAttempt.err == nil {
+				return l.openAttempt, nil
 			}
 		default:
-			return l.current, nil
+			return l.openAttempt, nil
 		}
 	}
-	l.current = startAttempt(l.Open)
-	return l.current, nil
+	l.openAttempt = startAttempt(l.Open)
+	return l.openAttempt, nil
 }
 
 // Get returns the client. It waits until the client is created or ctx ends, and returns an error if
@@ -54,10 +54,10 @@ func (l *Lazy[T]) Get(ctx context.Context) (T, error) {
 	return a.wait(ctx)
 }
 
-// Ready returns the client if it exists. It does not create one.
-func (l *Lazy[T]) Ready() (T, bool) {
+// GetIfReady returns the client if it exists. It does not create one.
+func (l *Lazy[T]) GetIfReady() (T, bool) {
 	l.mu.Lock()
-	a, closed := l.current, l.closed
+	a, closed := l.openAttempt, l.closed
 	l.mu.Unlock()
 	var zero T
 	if a == nil || closed {
@@ -71,11 +71,11 @@ func (l *Lazy[T]) Ready() (T, bool) {
 	}
 }
 
-// Shut closes the client permanently if it exists. It waits until ctx ends at most; closing then
+// Shutdown closes the client permanently if it exists. It waits until ctx ends at most; closing then
 // continues in the background.
-func (l *Lazy[T]) Shut(ctx context.Context) error {
+func (l *Lazy[T]) Shutdown(ctx context.Context) error {
 	l.mu.Lock()
-	a := l.current
+	a := l.openAttempt
 	done := l.closed
 	l.closed = true
 	l.mu.Unlock()

@@ -27,20 +27,20 @@ type Client struct {
 func Open(parentDir string, paramFor func(dir string) (vo.NacosClientParam, error)) (*Client, error) {
 	dir, err := os.MkdirTemp(parentDir, "bluegreen-naming-")
 	if err != nil {
-		return nil, fmt.Errorf("connect to the registry: %w", err)
+		return nil, fmt.Errorf("failed to connect to the registry: %w", err)
 	}
 	c := &Client{dir: dir}
 	if c.Param, err = paramFor(dir); err == nil {
 		c.Client, err = clients.NewNamingClient(c.Param)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("connect to the registry: %w", err), naming.RemoveAll(dir))
+		return nil, errors.Join(fmt.Errorf("failed to connect to the registry: %w", err), naming.RemoveAll(dir))
 	}
 	return c, nil
 }
 
 // Close closes the client and removes its directory.
 func (c *Client) Close() error {
-	naming.OneByOne(c.Client.CloseClient)
+	naming.CloseExclusively(c.Client.CloseClient)
 	return naming.RemoveAll(c.dir)
 }

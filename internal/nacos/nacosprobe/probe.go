@@ -32,8 +32,8 @@ type Target struct {
 }
 
 const (
-	grpcOffset       = 1000
-	alertWait        = 300 * time.Millisecond // time for a server to refuse the client's certificate
+	grpcPortOffset   = 1000
+	tlsAlertTimeout  = 300 * time.Millisecond // time for a server to refuse the client's certificate
 	maxResponseBytes = 4096                   // bytes that are read of a response
 	maxQuotedBytes   = 200                    // bytes of a response without a known format that an error quotes
 )
@@ -69,7 +69,7 @@ func Diagnose(ctx context.Context, t Target) error {
 func grpcAddress(s constant.ServerConfig) string {
 	port := s.GrpcPort
 	if port == 0 {
-		port = s.Port + grpcOffset
+		port = s.Port + grpcPortOffset
 	}
 	return hostPort(s.IpAddr, port)
 }
@@ -84,7 +84,7 @@ func dial(ctx context.Context, address string, config *tls.Config) error {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
-		return fmt.Errorf("%s: %w", address, withoutAddresses(err))
+		return fmt.Errorf("%s: %w", address, stripAddresses(err))
 	}
 	defer func() { _ = conn.Close() }()
 	if config == nil {
@@ -95,14 +95,14 @@ func dial(ctx context.Context, address string, config *tls.Config) error {
 	config.ServerName, _, _ = net.SplitHostPort(address)
 	secured := tls.Client(conn, config)
 	if err := secured.HandshakeContext(ctx); err != nil {
-		return fmt.Errorf("%s: TLS: %w", address, withoutAddresses(err))
+		return fmt.Errorf("%s: TLS: %w", address, stripAddresses(err))
 	}
 	// With TLS 1.3, a server refuses the client's certificate only after the handshake.
-	if err := secured.SetReadDeadline(time.Now().Add(alertWait)); err != nil {
+	if err := secured.SetReadDeadline(time.Now().Add(tlsAlertTimeout)); err != nil {
 		return err
 	}
 	if _, err := secured.Read(make([]byte, 1)); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
-		return fmt.Errorf("%s: TLS: %w", address, withoutAddresses(err))
+		return fmt.Errorf("%s: TLS: %w", address, stripAddresses(err))
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func login(ctx context.Context, s constant.ServerConfig, config *tls.Config, t T
 		if e, ok := errors.AsType[*url.Error](err); ok {
 			err = e.Err
 		}
-		return fmt.Errorf("login of user %q at %s: %w", t.Username, place, withoutAddresses(err))
+		return fmt.Errorf("login of user %q at %s failed: %w", t.Username, place, stripAddresses(err))
 	}
 	defer func() { _ = res.Body.Close() }()
 	text, err := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes))
@@ -138,7 +138,7 @@ func login(ctx context.Context, s constant.ServerConfig, config *tls.Config, t T
 	if t.Password != "" {
 		said = strings.ReplaceAll(said, t.Password, "***")
 	}
-	return fmt.Errorf("login of user %q at %s: status %d: %s", t.Username, place, res.StatusCode, said)
+	return fmt.Errorf("login of user %q at %s failed: status %d: %s", t.Username, place, res.StatusCode, said)
 }
 
 // responseMessage returns the message in a response body. It omits parts that differ in each attempt.
@@ -154,9 +154,9 @@ func responseMessage(body []byte) string {
 	return text[:min(len(text), maxQuotedBytes)]
 }
 
-// withoutAddresses removes the addresses from a network error, because the local address differs in each
+// stripAddresses removes the addresses from a network error, because the local address differs in each
 // attempt.
-func withoutAddresses(err error) error {
+func stripAddresses(err error) error {
 	if e, ok := errors.AsType[*net.OpError](err); ok && e.Err != nil {
 		return e.Err
 	}

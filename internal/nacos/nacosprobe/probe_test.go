@@ -54,15 +54,15 @@ func serve(t *testing.T, config *tls.Config) constant.ServerConfig {
 	return constant.ServerConfig{Scheme: scheme, IpAddr: host, Port: n, GrpcPort: n, ContextPath: "/nacos"}
 }
 
-// closed returns the configuration of a server that does not listen.
-func closed(t *testing.T) constant.ServerConfig {
+// unreachableServer returns the configuration of a server that does not listen.
+func unreachableServer(t *testing.T) constant.ServerConfig {
 	t.Helper()
 	return constant.ServerConfig{IpAddr: "127.0.0.1", Port: 1, GrpcPort: uint64(freeport.New(t))}
 }
 
-func TestWhy(t *testing.T) {
+func TestDiagnose(t *testing.T) {
 	files, other := tlstest.New(t), tlstest.New(t)
-	plain, secured, mutual, away := serve(t, nil), serve(t, files.Server(t, false)), serve(t, files.Server(t, true)), closed(t)
+	plain, secured, mutual, away := serve(t, nil), serve(t, files.Server(t, false)), serve(t, files.Server(t, true)), unreachableServer(t)
 	mixed := secured
 	mixed.Scheme = "http"
 	trusting := constant.TLSConfig{Enable: true, CaFile: files.CA}
@@ -112,7 +112,7 @@ func TestWhy(t *testing.T) {
 	}
 }
 
-func TestAnswer(t *testing.T) {
+func TestResponseMessage(t *testing.T) {
 	for body, want := range map[string]string{
 		`{"timestamp":"2026-11-21T16:07:16.008+00:00","status":500,"error":"Internal Server Error","path":"/x"}`: "Internal Server Error",
 		`{"code":403,"message":"unknown user!"}`: "unknown user!",

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	probeTimeout   = 2 * time.Second  // of one check
-	resultLifetime = 10 * time.Second // how long a result is valid, and the minimum time between two checks
+	probeTimeout = 2 * time.Second  // of one check
+	resultTTL    = 10 * time.Second // how long a result is valid, and the minimum time between two checks
 )
 
 // Prober checks why servers are unavailable, one check at a time. Its methods may be called
@@ -21,10 +21,10 @@ type Prober struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
-	mu       sync.Mutex
-	closed   bool
-	probedAt time.Time
-	current  *probeResult
+	mu         sync.Mutex
+	closed     bool
+	probedAt   time.Time
+	lastResult *probeResult
 }
 
 // probeResult is one check with its result.
@@ -52,7 +52,7 @@ func (e *diagnosedError) Error() string {
 
 // errNoResponse is for servers that accept connections, because their operating system does, but do not
 // respond to requests.
-var errNoResponse = errors.New("the server takes connections but does not answer; it may hang or be starting")
+var errNoResponse = errors.New("the server accepts connections but does not respond; it may be hung or still starting")
 
 // isNotConnected reports whether err is nacos-sdk-go's error for a client without a connection. Its
 // text contains no information about the server.
@@ -60,13 +60,15 @@ func isNotConnected(err error) bool { return strings.Contains(err.Error(), "clie
 
 func (e *diagnosedError) Unwrap() []error { return []error{e.cause, e.diagnosis} }
 
-// localFileText precedes the reason of each failed read of nacos-sdk-go. No local file is involved.
-const localFileText = "get config from remote nacos server fail, and is not allowed to read local file, err:"
+// misleadingReadErrorPrefix precedes the reason of each failed read of nacos-sdk-go. No local file is involved.
+const misleadingReadErrorPrefix = "get config from remote nacos server fail, and is not allowed to read local file, err:"
 
-// readError is a failed read without localFileText.
+// readError is a failed read without misleadingReadErrorPrefix.
 type readError struct{ error }
 
-func (e readError) Error() string { return strings.Replace(e.error.Error(), localFileText, "", 1) }
+func (e readError) Error() string {
+	return strings.Replace(e.error.Error(), misleadingReadErrorPrefix, "", 1)
+}
 func (e readError) Unwrap() error { return e.error }
 
 // Explain adds the result of a check to an error. It waits for the check until ctx ends at most. A
@@ -75,7 +77,7 @@ func (p *Prober) Explain(ctx context.Context, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
-	if strings.Contains(err.Error(), localFileText) {
+	if strings.Contains(err.Error(), misleadingReadErrorPrefix) {
 		err = readError{err}
 	}
 	l := p.latestProbe()
@@ -107,11 +109,11 @@ func (p *Prober) latestProbe() *probeResult {
 	if p.closed || len(p.target.Servers) == 0 {
 		return nil
 	}
-	if p.current != nil && time.Since(p.probedAt) < resultLifetime {
-		return p.current
+	if p.lastResult != nil && time.Since(p.probedAt) < resultTTL {
+		return p.lastResult
 	}
 	l := &probeResult{done: make(chan struct{})}
-	p.current, p.probedAt = l, time.Now()
+	p.lastResult, p.probedAt = l, time.Now()
 	p.wg.Go(func() {
 		defer close(l.done)
 		ctx, cancel := context.WithTimeout(p.ctx, probeTimeout)

@@ -13,7 +13,7 @@ import (
 )
 
 // A Nacos that hangs still accepts connections, because its operating system does.
-func TestExplainSilentServer(t *testing.T) {
+func TestExplainDetectsUnresponsiveServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -24,8 +24,8 @@ func TestExplainSilentServer(t *testing.T) {
 	defer p.Close()
 	cause := errors.New("get config from remote nacos server fail, and is not allowed to read local file, err:client not connected, current status:STARTING")
 	got := p.Explain(t.Context(), cause)
-	if !errors.Is(got, cause) || !strings.Contains(got.Error(), "does not answer") || strings.Contains(got.Error(), "local file") {
-		t.Errorf("got %q, want that the server does not answer, and no word of local files", got)
+	if !errors.Is(got, cause) || !strings.Contains(got.Error(), "does not respond") || strings.Contains(got.Error(), "local file") {
+		t.Errorf("got %q, want that the server does not respond, and no word of local files", got)
 	}
 	if !naming.IsConnectionError(fmt.Errorf("register: %w", got)) {
 		t.Errorf("%q is not recognised as a connection error", got)

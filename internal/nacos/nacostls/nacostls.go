@@ -22,10 +22,10 @@ const (
 
 // Setting contains the settings that must be consistent.
 type Setting struct {
-	TLS      constant.TLSConfig
-	Scheme   string // of the HTTP port: HTTP, HTTPS or "" for the default
-	Login    bool   // a user name is set
-	Endpoint bool   // the servers come from an address server
+	TLS               constant.TLSConfig
+	Scheme            string // of the HTTP port: HTTP, HTTPS or "" for the default
+	HasUsername       bool   // a user name is set
+	UsesAddressServer bool   // the servers come from an address server
 }
 
 // Error contains the name of the wrong setting: "TLS." with a field of [constant.TLSConfig], or
@@ -42,21 +42,21 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // Environment variables of nacos-sdk-go. They apply if TLS is not configured.
 const (
-	envEnable = "nacos_remote_client_rpc_tls_enable"
-	envTrust  = "nacos_remote_client_rpc_tls_trustAll"
-	envCA     = "nacos_remote_client_rpc_tls_trustCollectionChainPath"
-	envCert   = "nacos_remote_client_rpc_tls_certChainFile"
-	envKey    = "nacos_remote_client_rpc_tls_certPrivateKey"
+	envEnable   = "nacos_remote_client_rpc_tls_enable"
+	envTrustAll = "nacos_remote_client_rpc_tls_trustAll"
+	envCA       = "nacos_remote_client_rpc_tls_trustCollectionChainPath"
+	envCert     = "nacos_remote_client_rpc_tls_certChainFile"
+	envKey      = "nacos_remote_client_rpc_tls_certPrivateKey"
 )
 
-// Settle returns the setting with its scheme, or an [*Error]. If the setting does not configure
-// TLS, Settle uses the environment variables of nacos-sdk-go, which apply only to the gRPC port.
-func (s Setting) Settle() (Setting, error) {
+// Resolve returns the setting with its scheme, or an [*Error]. If the setting does not configure
+// TLS, Resolve uses the environment variables of nacos-sdk-go, which apply only to the gRPC port.
+func (s Setting) Resolve() (Setting, error) {
 	if !s.TLS.Enable && !s.TLS.Appointed {
 		if files := s.TLS.CaFile + s.TLS.CertFile + s.TLS.KeyFile; files != "" || s.TLS.TrustAll {
-			return s, newFieldError("TLS.Enable", "it is false although other TLS settings are set")
+			return s, newFieldError("TLS.Enable", "must be true when other TLS settings are set")
 		}
-		s.fromEnvironment()
+		s.readEnvironment()
 	}
 	s.TLS.Appointed = true
 	switch s.Scheme {
@@ -68,7 +68,7 @@ func (s Setting) Settle() (Setting, error) {
 	case HTTP:
 	case HTTPS:
 		if !s.TLS.Enable {
-			return s, newFieldError("Scheme", "https without TLS")
+			return s, newFieldError("Scheme", "https requires TLS; enable TLS or use http")
 		}
 	default:
 		return s, newFieldError("Scheme", "%q is neither http nor https", s.Scheme)
@@ -79,11 +79,11 @@ func (s Setting) Settle() (Setting, error) {
 	return s, s.check()
 }
 
-func (s *Setting) fromEnvironment() {
+func (s *Setting) readEnvironment() {
 	if on, err := strconv.ParseBool(os.Getenv(envEnable)); err != nil || !on {
 		return
 	}
-	trust, _ := strconv.ParseBool(os.Getenv(envTrust))
+	trust, _ := strconv.ParseBool(os.Getenv(envTrustAll))
 	s.TLS = constant.TLSConfig{
 		Enable: true, TrustAll: trust, CaFile: os.Getenv(envCA), CertFile: os.Getenv(envCert), KeyFile: os.Getenv(envKey),
 	}
@@ -95,10 +95,10 @@ func (s *Setting) fromEnvironment() {
 func (s *Setting) check() error {
 	c := &s.TLS
 	if c.ServerNameOverride != "" {
-		return newFieldError("TLS.ServerNameOverride", "nacos-sdk-go ignores it; write the name that is in the server's certificate as the host of the address")
+		return newFieldError("TLS.ServerNameOverride", "nacos-sdk-go ignores this setting; use the name in the server's certificate as the host of the address")
 	}
 	if c.CaFile != "" && c.TrustAll {
-		return newFieldError("TLS.TrustAll", "it contradicts a CA file")
+		return newFieldError("TLS.TrustAll", "cannot be combined with a CA file; unset one of them")
 	}
 	if c.CaFile != "" {
 		if err := checkCA(c.CaFile); err != nil {
@@ -108,14 +108,14 @@ func (s *Setting) check() error {
 	if err := checkKeyPair(c.CertFile, c.KeyFile); err != nil {
 		return err
 	}
-	if !s.Login || s.Scheme != HTTPS {
+	if !s.HasUsername || s.Scheme != HTTPS {
 		return nil
 	}
 	if c.CaFile == "" && !c.TrustAll {
-		return newFieldError("TLS.CaFile", "nacos-sdk-go would send the password without verifying the server; name the file of the CA")
+		return newFieldError("TLS.CaFile", "nacos-sdk-go would send the password without verifying the server; set the CA file")
 	}
-	if s.Endpoint {
-		return newFieldError("Scheme", "nacos-sdk-go logs in by http at the servers of an address server; say http to accept that, or name the servers")
+	if s.UsesAddressServer {
+		return newFieldError("Scheme", "with an address server, nacos-sdk-go always logs in over http; set the scheme to http to accept that, or list the Nacos servers directly")
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func checkCA(file string) error {
 		return err
 	}
 	if !x509.NewCertPool().AppendCertsFromPEM(text) {
-		return fmt.Errorf("%s has no certificate in PEM form", file)
+		return fmt.Errorf("file %s contains no PEM certificate", file)
 	}
 	return nil
 }
@@ -136,9 +136,9 @@ func checkKeyPair(cert, key string) error {
 	case cert == "" && key == "":
 		return nil
 	case cert == "":
-		return newFieldError("TLS.CertFile", "it is missing, TLS.KeyFile is there")
+		return newFieldError("TLS.CertFile", "required when TLS.KeyFile is set")
 	case key == "":
-		return newFieldError("TLS.KeyFile", "it is missing, TLS.CertFile is there")
+		return newFieldError("TLS.KeyFile", "required when TLS.CertFile is set")
 	}
 	if _, err := os.ReadFile(cert); err != nil {
 		return &Error{"TLS.CertFile", err}

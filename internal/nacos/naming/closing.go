@@ -20,9 +20,9 @@ var fallbackMu sync.Mutex
 // maxCloseLockTime is the maximum time for which a client that hangs while it closes blocks the others.
 const maxCloseLockTime = 2 * time.Second
 
-// OneByOne calls shut, which closes a naming client, while no other client uses the map of
+// CloseExclusively calls shut, which closes a naming client, while no other client uses the map of
 // connections. Config clients need [CloseConfig].
-func OneByOne(shut func()) {
+func CloseExclusively(shut func()) {
 	mu := &fallbackMu
 	if pool := private.ConnectionPool(); pool != nil {
 		mu = pool.Mutex
@@ -34,16 +34,16 @@ func OneByOne(shut func()) {
 	shut()
 }
 
-// CloseConfig closes a client from clients.NewConfigClient like [OneByOne].
+// CloseConfig closes a client from clients.NewConfigClient like [CloseExclusively].
 func CloseConfig(client interface{ CloseClient() }) {
 	pool := private.ConnectionPool()
 	if pool == nil {
-		OneByOne(client.CloseClient)
+		CloseExclusively(client.CloseClient)
 		return
 	}
 	// These are the steps of CloseClient. That method cannot run under the lock, because it takes
 	// the lock to find its connection.
-	OneByOne(func() {
+	CloseExclusively(func() {
 		defer pool.CancelConfig(client)
 		if connection := pool.ConfigConnection(client); connection != nil {
 			connection.GetRpcClient().Shutdown()

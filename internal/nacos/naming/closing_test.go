@@ -10,12 +10,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/private"
 )
 
-func TestOneByOne(t *testing.T) {
+func TestClientsCloseOneAtATime(t *testing.T) {
 	var now, most atomic.Int32
 	var all sync.WaitGroup
 	for range 50 {
 		all.Go(func() {
-			OneByOne(func() {
+			CloseExclusively(func() {
 				if n := now.Add(1); n > most.Load() {
 					most.Store(n)
 				}
@@ -30,27 +30,27 @@ func TestOneByOne(t *testing.T) {
 	}
 }
 
-func TestOneThatHangs(t *testing.T) {
+func TestHangingCloseDoesNotBlockOtherClients(t *testing.T) {
 	hung, end := make(chan struct{}), make(chan struct{})
 	var all sync.WaitGroup
 	all.Go(func() {
-		OneByOne(func() {
+		CloseExclusively(func() {
 			close(hung)
 			<-end
 		})
 	})
 	<-hung
-	OneByOne(func() { close(end) }) // would otherwise wait forever
+	CloseExclusively(func() { close(end) }) // would otherwise wait forever
 	all.Wait()
 }
 
-func TestClosingHoldsTheLockOfTheLibrary(t *testing.T) {
+func TestCloseLocksLibraryConnectionMap(t *testing.T) {
 	pool := private.ConnectionPool()
 	if pool == nil {
 		t.Fatal("nacos-sdk-go has changed; check whether RpcClient.Shutdown locks the map now")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		OneByOne(func() {
+		CloseExclusively(func() {
 			if pool.TryLock() {
 				pool.Unlock()
 				t.Error("the map of connections is not locked")

@@ -36,7 +36,7 @@ func (c *Client) ForgetEdits(group, service string, instances []model.Instance) 
 			err = gone
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("forget the edit of %s:%d of %s: %w", i.Ip, i.Port, service, err))
+			errs = append(errs, fmt.Errorf("failed to delete the metadata override for instance %s:%d of service %s: %w", i.Ip, i.Port, service, err))
 		}
 	}
 	return errors.Join(errs...)

@@ -13,9 +13,9 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 )
 
-const maxServerList = 1 << 20 // limit for the response of an address server, in bytes
+const maxServerListBytes = 1 << 20 // limit for the response of an address server, in bytes
 
-var errNoServers = errors.New("it lists no servers")
+var errNoServers = errors.New("the list of Nacos servers is empty")
 
 // CheckEndpoint returns an error while the address server of the client lists no servers. It
 // returns nil if the client has fixed servers or no address server. A client of nacos-sdk-go
@@ -56,6 +56,6 @@ func readServers(address string, limit time.Duration) (string, error) {
 	if res.StatusCode != http.StatusOK {
 		return "", fmt.Errorf("status %s", res.Status)
 	}
-	body, err := io.ReadAll(io.LimitReader(res.Body, maxServerList))
+	body, err := io.ReadAll(io.LimitReader(res.Body, maxServerListBytes))
 	return string(body), err
 }

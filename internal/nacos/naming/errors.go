@@ -8,15 +8,15 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// NotConnected reports whether a client has refused a request because it has no connection.
-// nacos-sdk-go has no error type for this, so NotConnected checks the text.
-func NotConnected(err error) bool { return containsText(err, "client not connected") }
+// IsNotConnected reports whether a client has refused a request because it has no connection.
+// nacos-sdk-go has no error type for this, so IsNotConnected checks the text.
+func IsNotConnected(err error) bool { return containsText(err, "client not connected") }
 
 // IsConnectionError reports whether a request has failed because of the connection, and not because
 // of its content. The client then reconnects, so the same request can succeed later.
 func IsConnectionError(err error) bool {
 	// A busy server can receive the first request before it has registered the connection.
-	return NotConnected(err) || containsText(err, "Connection is unregistered") ||
+	return IsNotConnected(err) || containsText(err, "Connection is unregistered") ||
 		slices.Contains([]codes.Code{codes.DeadlineExceeded, codes.Unavailable, codes.Canceled}, status.Code(err))
 }
 

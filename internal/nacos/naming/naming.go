@@ -21,10 +21,10 @@ import (
 // Client is one connection. Its methods may be called concurrently.
 type Client struct {
 	*naming_grpc.NamingGrpcProxy
-	holder        *naming_cache.ServiceInfoHolder // contains the pushed lists
-	namespace     string
-	cancel        context.CancelFunc
-	reconnectGate reconnectGate
+	serviceInfoCache *naming_cache.ServiceInfoHolder // contains the pushed lists
+	namespace        string
+	cancel           context.CancelFunc
+	reconnectGate    reconnectGate
 }
 
 // Open connects to the registry. It may wait for the server. It returns an error while an address
@@ -51,14 +51,14 @@ func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Clien
 		return nil, fmt.Errorf("nacos: %w", err)
 	}
 	BreakDeadlocks(proxy)
-	AwaitRedo(proxy)
-	return &Client{NamingGrpcProxy: proxy, holder: holder, namespace: client.NamespaceId, cancel: cancel}, nil
+	AwaitFirstConnect(proxy)
+	return &Client{NamingGrpcProxy: proxy, serviceInfoCache: holder, namespace: client.NamespaceId, cancel: cancel}, nil
 }
 
 // ErrRefused is returned if the server refuses to list services or instances, for instance because
 // the user has no permission to read them. nacos-sdk-go (v2.3.5) returns an empty list in this
 // case.
-var ErrRefused = errors.New("refused by Nacos; the user may have no right to read it")
+var ErrRefused = errors.New("refused by Nacos; check that the Nacos user has read permission")
 
 // Instances requests the enabled instances of a service from the server. An empty group is the
 // default group. The error wraps [ErrRefused] if the server refuses the request.
@@ -71,7 +71,7 @@ func (c *Client) Instances(group, service string) ([]model.Instance, error) {
 		return nil, err
 	}
 	if info.Name == "" { // every list contains the name of its service, a refusal does not
-		return nil, fmt.Errorf("list instances of %s: %w", service, ErrRefused)
+		return nil, fmt.Errorf("failed to list instances of service %s: %w", service, ErrRefused)
 	}
 	return info.Hosts, nil
 }
@@ -89,7 +89,7 @@ func (c *Client) Services(group string) ([]string, error) {
 			return nil, err
 		}
 		if list.Doms == nil { // an empty list is not nil, but that of a refusal is
-			return nil, fmt.Errorf("list services of group %s: %w", group, ErrRefused)
+			return nil, fmt.Errorf("failed to list services of group %s: %w", group, ErrRefused)
 		}
 		names = append(names, list.Doms...)
 		seen += int64(len(list.Doms))
@@ -107,18 +107,18 @@ func (c *Client) Follow(group, service string, changed func()) (stop func(), err
 	full := util.GetGroupName(service, group)
 	pushed := func([]model.Instance, error) { changed() }
 	callback := naming_cache.NewSubscribeCallbackFuncWrapper(naming_cache.NewClusterSelector(nil), &pushed)
-	c.holder.RegisterCallback(full, "", callback)
+	c.serviceInfoCache.RegisterCallback(full, "", callback)
 	info, err := c.Subscribe(service, group, "")
 	if err == nil && info.Name == "" {
-		err = fmt.Errorf("subscribe to %s: %w", service, ErrRefused)
+		err = fmt.Errorf("failed to subscribe to service %s: %w", service, ErrRefused)
 	}
 	if err != nil {
-		c.holder.DeregisterCallback(full, "", callback)
+		c.serviceInfoCache.DeregisterCallback(full, "", callback)
 		return nil, err
 	}
 	return func() {
-		c.holder.DeregisterCallback(full, "", callback)
-		if !c.holder.IsSubscribed(full, "") {
+		c.serviceInfoCache.DeregisterCallback(full, "", callback)
+		if !c.serviceInfoCache.IsSubscribed(full, "") {
 			_ = c.Unsubscribe(service, group, "")
 		}
 	}, nil
@@ -127,6 +127,6 @@ func (c *Client) Follow(group, service string, changed func()) (stop func(), err
 // Close ends the connection. It may hang if the server is unreachable.
 func (c *Client) Close() {
 	c.reconnectGate.close()
-	OneByOne(c.CloseClient)
+	CloseExclusively(c.CloseClient)
 	c.cancel()
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/security"
 )
 
-// sessionName is the default name of a session with a role. Kubernetes on Alibaba Cloud sets the
+// defaultRoleSessionName is the default name of a session with a role. Kubernetes on Alibaba Cloud sets the
 // other variables of a role but not this one, and nacos-sdk-go then ignores the role.
-const sessionName = "bluegreen"
+const defaultRoleSessionName = "bluegreen"
 
-// CompleteRAM returns a copy of Alibaba Cloud's credentials with the defaults; nil for nil. It returns
+// RAMConfigWithDefaults returns a copy of Alibaba Cloud's credentials with the defaults; nil for nil. It returns
 // an error for settings that nacos-sdk-go v2.3.5 would ignore. It sends no requests.
-func CompleteRAM(given *constant.RamConfig, accessKey string) (*constant.RamConfig, error) {
+func RAMConfigWithDefaults(given *constant.RamConfig, accessKey string) (*constant.RamConfig, error) {
 	if given == nil {
 		return nil, nil
 	}
@@ -24,10 +24,10 @@ func CompleteRAM(given *constant.RamConfig, accessKey string) (*constant.RamConf
 	hasRole := has(ram.RoleArn, security.ROLE_ARN_KEY)
 	switch {
 	case hasRole && (!has(ram.OIDCProviderArn, security.OIDC_PROVIDER_ARN_KEY) || !has(ram.OIDCTokenFilePath, security.OIDC_TOKEN_FILE_KEY)):
-		return nil, errors.New("the Nacos client assumes a role only by OIDC: set " + security.OIDC_PROVIDER_ARN_KEY + " and " +
+		return nil, errors.New("the Nacos client can assume a RAM role only through OIDC: set " + security.OIDC_PROVIDER_ARN_KEY + " and " +
 			security.OIDC_TOKEN_FILE_KEY + ", or unset " + security.ROLE_ARN_KEY)
 	case hasRole:
-		ram.RoleSessionName = cmp.Or(ram.RoleSessionName, os.Getenv(security.ROLE_SESSION_NAME_KEY), sessionName)
+		ram.RoleSessionName = cmp.Or(ram.RoleSessionName, os.Getenv(security.ROLE_SESSION_NAME_KEY), defaultRoleSessionName)
 	case !has(accessKey, security.ACCESS_KEY_ID_KEY) && !has(ram.RamRoleName, security.RAM_ROLE_NAME_KEY) &&
 		!has(ram.CredentialsURI, security.CREDENTIALS_URI_KEY) && !has(ram.SecretName, security.SECRET_NAME_KEY):
 		return nil, errors.New("there are no credentials: set an access key, " + security.RAM_ROLE_NAME_KEY + ", " + security.ROLE_ARN_KEY + ", " +

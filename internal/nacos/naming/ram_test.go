@@ -8,13 +8,13 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 )
 
-// CompleteRAM creates no client, so this test reaches no cloud.
-func TestCompleteRAM(t *testing.T) {
+// RAMConfigWithDefaults creates no client, so this test reaches no cloud.
+func TestRAMConfigWithDefaults(t *testing.T) {
 	for variables, want := range map[string]string{
 		"":              "there are no credentials",
 		"ACCESS_KEY_ID": "session ",
 		"RAM_ROLE_NAME": "session ",
-		"ROLE_ARN":      "assumes a role only by OIDC",
+		"ROLE_ARN":      "can assume a RAM role only through OIDC",
 		"ROLE_ARN OIDC_PROVIDER_ARN OIDC_TOKEN_FILE":                   "session bluegreen",
 		"ROLE_ARN OIDC_PROVIDER_ARN OIDC_TOKEN_FILE ROLE_SESSION_NAME": "session given",
 	} {
@@ -24,7 +24,7 @@ func TestCompleteRAM(t *testing.T) {
 		for name := range strings.FieldsSeq(variables) {
 			t.Setenv("ALIBABA_CLOUD_"+name, "given")
 		}
-		ram, err := CompleteRAM(&constant.RamConfig{}, "")
+		ram, err := RAMConfigWithDefaults(&constant.RamConfig{}, "")
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = "session " + ram.RoleSessionName

@@ -17,8 +17,8 @@ import (
 const (
 	activeCheckInterval    = time.Second            // between two checks of a connection that is not suspended
 	suspendedCheckInterval = 200 * time.Millisecond // between two checks of a suspended one
-	// maxSuspended limits a suspension, in case the leading connection fails for a reason of its own.
-	maxSuspended = time.Minute
+	// maxSuspendDuration limits a suspension, in case the leading connection fails for a reason of its own.
+	maxSuspendDuration = time.Minute
 )
 
 // reconnectGate suspends the reconnects of a connection. The library's loop ends while the status is
@@ -31,11 +31,11 @@ type reconnectGate struct {
 	previousStatus int32     // the status before the suspension
 }
 
-// ReconnectAfter makes the client wait with its reconnects while isConnected returns false. That
+// ReconnectOnlyWhenPeerConnected makes the client wait with its reconnects while isConnected returns false. That
 // function reports the state of another connection to the same servers, which finds the end of an
-// outage for both. Call ReconnectAfter at most once. It has no effect with an unknown version of
+// outage for both. Call ReconnectOnlyWhenPeerConnected at most once. It has no effect with an unknown version of
 // nacos-sdk-go.
-func (c *Client) ReconnectAfter(isConnected func() bool) {
+func (c *Client) ReconnectOnlyWhenPeerConnected(isConnected func() bool) {
 	connection := private.ConnectionOf(c.NamingGrpcProxy)
 	if connection == nil {
 		return
@@ -62,7 +62,7 @@ func (g *reconnectGate) reconcile(connection *private.Connection, mayReconnect b
 			return activeCheckInterval
 		}
 		g.suspendedAt, g.previousStatus = time.Now(), now
-	case mayReconnect || time.Since(g.suspendedAt) >= maxSuspended:
+	case mayReconnect || time.Since(g.suspendedAt) >= maxSuspendDuration:
 		g.suspendedAt = time.Time{}
 		if atomic.CompareAndSwapInt32(status, int32(rpc.SHUTDOWN), g.previousStatus) { // an attempt in progress may have succeeded
 			connection.RequestReconnect()

@@ -21,7 +21,7 @@ import (
 
 // A client suspends its reconnects while the leading connection is down. After that it reconnects and
 // registers again.
-func TestReconnectAfter(t *testing.T) {
+func TestReconnectsAreSuspendedWhilePeerIsDown(t *testing.T) {
 	server := devstack.RunT(t)
 	c, err := Open([]constant.ServerConfig{server.ServerConfig()}, constant.ClientConfig{TimeoutMs: 30_000, CacheDir: tempdir.New(t), NotLoadCacheAtStart: true})
 	if err != nil {
@@ -29,7 +29,7 @@ func TestReconnectAfter(t *testing.T) {
 	}
 	defer c.Close()
 	var isUp atomic.Bool
-	c.ReconnectAfter(isUp.Load)
+	c.ReconnectOnlyWhenPeerConnected(isUp.Load)
 	eventually.True(t, "the client registers", func() bool {
 		ok, _ := c.RegisterInstance("order", "g", model.Instance{Ip: "127.0.0.1", Port: 1, Weight: 1, Enable: true, Healthy: true, Ephemeral: true})
 		return ok
@@ -57,7 +57,7 @@ func TestIsConnectedSendsNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer OneByOne(c.CloseClient)
+	defer CloseExclusively(c.CloseClient)
 	server.Refuse(true)
 	eventually.True(t, "the client has lost its connection", func() bool { return !IsConnected(c) })
 	if n := requests.Load(); n != 0 {

@@ -6,13 +6,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/private"
 )
 
-// AwaitRedo blocks until a new client has handled its first connect. The client comes from
+// AwaitFirstConnect blocks until a new client has handled its first connect. The client comes from
 // clients.NewNamingClient or naming_grpc.NewNamingGrpcProxy.
 //
 // After each connect, nacos-sdk-go v2.3.5 repeats all registrations in the background. If that
 // goroutine is late, it restores a value that the caller has already replaced. The library has no
-// signal for its end, so AwaitRedo queues events without an effect behind the connect.
-func AwaitRedo(client any) {
+// signal for its end, so AwaitFirstConnect queues events without an effect behind the connect.
+func AwaitFirstConnect(client any) {
 	connection := private.ConnectionOf(client)
 	if connection == nil || !connection.IsRunning() {
 		return

@@ -20,7 +20,7 @@ import (
 func TestClientsWorkWithoutPrivatePartsOfUnknownVersion(t *testing.T) {
 	known, logger := private.Library, slog.Default()
 	defer func() { private.Library = known; slog.SetDefault(logger) }()
-	private.Library = &libversion.Library{Module: known.Module, Func: known.Func}
+	private.Library = &libversion.Library{Module: known.Module, SampleFunc: known.SampleFunc}
 	var log strings.Builder
 	slog.SetDefault(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn})))
 
@@ -30,7 +30,7 @@ func TestClientsWorkWithoutPrivatePartsOfUnknownVersion(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.ReconnectAfter(func() bool { return false })
+	c.ReconnectOnlyWhenPeerConnected(func() bool { return false })
 	eventually.True(t, "the client registers", func() bool {
 		ok, _ := c.RegisterInstance("order", "g", model.Instance{Ip: "127.0.0.1", Port: 1, Weight: 1, Ephemeral: true})
 		return ok && IsConnected(c.NamingGrpcProxy)

@@ -13,10 +13,10 @@ import (
 
 // Library lists the versions that this package knows. Only tests replace it.
 var Library = &libversion.Library{
-	Module:   "github.com/nacos-group/nacos-sdk-go/v2",
-	Versions: []string{"v2.3.5"},
-	Func:     rpc.NewGrpcClient,
-	Lost:     "closing a client can crash the process, and a client can hang after a restart of Nacos",
+	Module:               "github.com/nacos-group/nacos-sdk-go/v2",
+	KnownVersions:        []string{"v2.3.5"},
+	SampleFunc:           rpc.NewGrpcClient,
+	UnknownVersionImpact: "closing a client can crash the process, and a client can hang after a restart of Nacos",
 }
 
 func isKnownVersion() bool { return Library.IsKnownOrWarn(nil) }

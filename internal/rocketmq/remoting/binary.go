@@ -36,27 +36,27 @@ func (c *Command) binaryHeader() []byte {
 	return h
 }
 
-var errTruncatedHeader = errors.New("it ends too early")
+var errTruncatedHeader = errors.New("unexpected end of data")
 
 // readBinaryHeader parses a header that binaryHeader has encoded.
 func (c *Command) readBinaryHeader(raw []byte) error {
-	r := headerReader{rest: raw}
+	r := headerReader{unread: raw}
 	c.Binary = true
-	c.Code = int(int16(r.number(2)))
-	if language := r.number(1); language < len(languages) {
+	c.Code = int(int16(r.readInt(2)))
+	if language := r.readInt(1); language < len(languages) {
 		c.Language = languages[language]
 	}
-	c.Version = r.number(2)
-	c.Opaque = int32(r.number(4))
-	c.Flag = int(int32(r.number(4)))
-	c.Remark = r.text(4)
-	fields := headerReader{rest: []byte(r.text(4)), isTruncated: r.isTruncated}
-	for len(fields.rest) > 0 && !fields.isTruncated {
+	c.Version = r.readInt(2)
+	c.Opaque = int32(r.readInt(4))
+	c.Flag = int(int32(r.readInt(4)))
+	c.Remark = r.readString(4)
+	fields := headerReader{unread: []byte(r.readString(4)), isTruncated: r.isTruncated}
+	for len(fields.unread) > 0 && !fields.isTruncated {
 		if c.Fields == nil {
 			c.Fields = map[string]string{}
 		}
-		name := fields.text(2)
-		c.Fields[name] = fields.text(4)
+		name := fields.readString(2)
+		c.Fields[name] = fields.readString(4)
 	}
 	if fields.isTruncated {
 		return errTruncatedHeader
@@ -64,28 +64,28 @@ func (c *Command) readBinaryHeader(raw []byte) error {
 	return nil
 }
 
-// headerReader reads numbers and texts. short is set if data was missing.
+// headerReader reads numbers and strings. isTruncated is set if data was missing.
 type headerReader struct {
-	rest        []byte
+	unread      []byte
 	isTruncated bool
 }
 
-func (r *headerReader) number(size int) (n int) {
-	for _, b := range []byte(r.take(size)) {
+func (r *headerReader) readInt(size int) (n int) {
+	for _, b := range []byte(r.readBytes(size)) {
 		n = n<<8 | int(b)
 	}
 	return n
 }
 
-// text reads a text with its length in front. The length has the given size in bytes.
-func (r *headerReader) text(size int) string { return r.take(r.number(size)) }
+// readString reads a length-prefixed string. The length has the given size in bytes.
+func (r *headerReader) readString(size int) string { return r.readBytes(r.readInt(size)) }
 
-func (r *headerReader) take(n int) string {
-	if n < 0 || n > len(r.rest) { // a 32-bit int may overflow
-		r.isTruncated, r.rest = true, nil
+func (r *headerReader) readBytes(n int) string {
+	if n < 0 || n > len(r.unread) { // a 32-bit int may overflow
+		r.isTruncated, r.unread = true, nil
 		return ""
 	}
-	part := r.rest[:n]
-	r.rest = r.rest[n:]
+	part := r.unread[:n]
+	r.unread = r.unread[n:]
 	return string(part)
 }

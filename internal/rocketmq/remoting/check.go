@@ -12,14 +12,14 @@ import (
 func (c *Cluster) CheckSQL(ctx context.Context, brokers []Broker, group, topic, expression string) error {
 	body, err := json.Marshal(map[string]any{
 		"clientId": "bluegreen", "group": group,
-		"subscriptionData": Subscription{Topic: topic, Text: expression, Kind: "SQL92", Tags: []string{}, Codes: []int32{}},
+		"subscriptionData": Subscription{Topic: topic, Expression: expression, ExpressionType: "SQL92", Tags: []string{}, TagHashes: []int32{}},
 	})
 	if err != nil {
 		return err
 	}
 	for _, b := range brokers {
 		if _, err := c.client.Call(ctx, b.Addr, ReqCheckClientConfig, nil, body); err != nil {
-			return fmt.Errorf("SQL selector of topic %s on broker %s: %w", topic, b.Name, err)
+			return fmt.Errorf("check the SQL92 selector of topic %s on broker %s: %w", topic, b.Name, err)
 		}
 	}
 	return nil

@@ -14,30 +14,30 @@ import (
 // checkpoint is due, the broker moves its unconfirmed messages to the group's retry topic. A
 // checkpoint that is due within a second is stored in the revive topic at once.
 const (
-	timerTopic   = "rmq_sys_wheel_timer"
-	revivePrefix = "rmq_sys_REVIVE_LOG_"
+	timerTopic        = "rmq_sys_wheel_timer"
+	reviveTopicPrefix = "rmq_sys_REVIVE_LOG_"
 	// reviveGracePeriod is how long a message still counts after it is due. It covers the time that the
 	// broker needs to move it, and the difference between the clocks.
 	reviveGracePeriod = time.Minute
 )
 
 // IsReviveTopic reports whether timer messages for the topic are checkpoints and confirmations.
-func IsReviveTopic(topic string) bool { return strings.HasPrefix(topic, revivePrefix) }
+func IsReviveTopic(topic string) bool { return strings.HasPrefix(topic, reviveTopicPrefix) }
 
 // Checkpoints tracks the messages of one broker that gRPC consumers have received and not
 // confirmed. The zero value is empty. It is not safe for concurrent use.
 type Checkpoints struct {
-	next map[Queue]int64 // offsets up to which the queues are read
-	due  map[delivery]time.Time
+	nextOffsets     map[Queue]int64 // offsets up to which the queues are read
+	redeliveryTimes map[delivery]time.Time
 }
 
 // checkpoint identifies one delivery of messages. The names are those of the broker.
 type checkpoint struct {
-	Group string `json:"c"`
-	Topic string `json:"t"`
-	Queue int    `json:"q"`
-	Start int64  `json:"so"`
-	Time  int64  `json:"pt"` // milliseconds since 1970
+	Group        string `json:"c"`
+	Topic        string `json:"t"`
+	Queue        int    `json:"q"`
+	StartOffset  int64  `json:"so"`
+	DeliveryTime int64  `json:"pt"` // milliseconds since 1970
 }
 
 // delivery is one message of a checkpoint.
@@ -51,40 +51,40 @@ func (p *Checkpoints) Add(tag string, body []byte) error {
 	var r struct {
 		checkpoint
 		Invisible int64   `json:"it"` // milliseconds
-		Distances []int64 `json:"d"`  // of the messages from Start
+		Distances []int64 `json:"d"`  // of the messages from StartOffset
 		Confirmed int32   `json:"bm"` // one bit for each message
 		Offset    int64   `json:"ao"`
 		Offsets   []int64 `json:"aol"`
 	}
 	if err := json.Unmarshal(body, &r); err != nil {
-		return fmt.Errorf("checkpoint %q: %w", body, err)
+		return fmt.Errorf("parse checkpoint %q: %w", body, err)
 	}
-	if p.due == nil {
-		p.due = map[delivery]time.Time{}
+	if p.redeliveryTimes == nil {
+		p.redeliveryTimes = map[delivery]time.Time{}
 	}
 	switch tag {
 	case "ck":
 		for i, d := range r.Distances {
 			if r.Confirmed>>i&1 == 0 {
-				p.due[delivery{r.checkpoint, r.Start + d}] = time.UnixMilli(r.Time + r.Invisible)
+				p.redeliveryTimes[delivery{r.checkpoint, r.StartOffset + d}] = time.UnixMilli(r.DeliveryTime + r.Invisible)
 			}
 		}
 	case "ack":
-		delete(p.due, delivery{r.checkpoint, r.Offset})
+		delete(p.redeliveryTimes, delivery{r.checkpoint, r.Offset})
 	case "bAck":
 		for _, offset := range r.Offsets {
-			delete(p.due, delivery{r.checkpoint, offset})
+			delete(p.redeliveryTimes, delivery{r.checkpoint, offset})
 		}
 	}
 	return nil
 }
 
-// Waiting returns, by group, the number of messages that the broker may still deliver again.
-func (p *Checkpoints) Waiting(now time.Time) map[string]int64 {
+// CountPending returns, by group, the number of messages that the broker may still deliver again.
+func (p *Checkpoints) CountPending(now time.Time) map[string]int64 {
 	counts := map[string]int64{}
-	for d, due := range p.due {
+	for d, due := range p.redeliveryTimes {
 		if now.Sub(due) > reviveGracePeriod {
-			delete(p.due, d)
+			delete(p.redeliveryTimes, d)
 		} else {
 			counts[d.Group]++
 		}
@@ -95,48 +95,48 @@ func (p *Checkpoints) Waiting(now time.Time) map[string]int64 {
 // ReadCheckpoints calls each with the timer messages of a broker up to the given age, and with the
 // recent messages of its revive topic. It omits those that an earlier call with p has read.
 func (c *Cluster) ReadCheckpoints(ctx context.Context, b Broker, p *Checkpoints, age time.Duration, each func(stored []byte) error) error {
-	revive, err := c.Route(ctx, revivePrefix+b.Cluster)
+	revive, err := c.Route(ctx, reviveTopicPrefix+b.Cluster)
 	if errors.Is(err, ErrNoTopic) { // before RocketMQ 5
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if p.next == nil {
-		p.next = map[Queue]int64{}
+	if p.nextOffsets == nil {
+		p.nextOffsets = map[Queue]int64{}
 	}
 	now := time.Now()
-	err = c.readSince(ctx, Queue{Topic: timerTopic, Broker: b.Name}, p, now.Add(-age), each)
+	err = c.readMessagesSince(ctx, Queue{Topic: timerTopic, Broker: b.Name}, p, now.Add(-age), each)
 	for _, q := range revive.Queues {
 		if err == nil && q.Broker == b.Name {
-			err = c.readSince(ctx, q, p, now.Add(-reviveGracePeriod), each)
+			err = c.readMessagesSince(ctx, q, p, now.Add(-reviveGracePeriod), each)
 		}
 	}
 	return err
 }
 
-func (c *Cluster) readSince(ctx context.Context, q Queue, p *Checkpoints, since time.Time, each func(stored []byte) error) error {
+func (c *Cluster) readMessagesSince(ctx context.Context, q Queue, p *Checkpoints, since time.Time, each func(stored []byte) error) error {
 	end, err := c.MaxOffset(ctx, q)
-	if err != nil || end == p.next[q] {
+	if err != nil || end == p.nextOffsets[q] {
 		return err
 	}
 	first, err := c.SearchOffset(ctx, q, since)
 	if err != nil {
 		return err
 	}
-	first = max(first, p.next[q])
-	if err = c.browse(ctx, q, first, each); HasCode(err, CodeTopicMissing) { // older brokers hide the topic
-		err = c.browseIndex(ctx, q, first, each)
+	first = max(first, p.nextOffsets[q])
+	if err = c.scanQueue(ctx, q, first, each); HasCode(err, CodeTopicMissing) { // older brokers hide the topic
+		err = c.scanQueueByIndex(ctx, q, first, each)
 	}
 	if err == nil {
-		p.next[q] = end // the next call may read later messages again, with the same result
+		p.nextOffsets[q] = end // the next call may read later messages again, with the same result
 	}
 	return err
 }
 
 // Topics returns the names of all topics.
 func (c *Cluster) Topics(ctx context.Context) ([]string, error) {
-	answer, _, err := c.askNameServers(ctx, ReqGetAllTopics, nil)
+	answer, _, err := c.callNameServers(ctx, ReqGetAllTopics, nil)
 	var body struct {
 		Topics []string `json:"topicList"`
 	}

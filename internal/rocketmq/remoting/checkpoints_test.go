@@ -21,12 +21,12 @@ func TestCheckpoints(t *testing.T) {
 		if err := p.Add(step.tag, []byte("{"+of+step.body+"}")); err != nil {
 			t.Fatal(err)
 		}
-		if got := p.Waiting(time.Unix(3, 0))["stock"]; got != step.want {
+		if got := p.CountPending(time.Unix(3, 0))["stock"]; got != step.want {
 			t.Errorf("%s: %d wait, want %d", step.name, got, step.want)
 		}
 	}
 	due := time.Unix(3602, 0)
-	if during, after := p.Waiting(due.Add(reviveGracePeriod)), p.Waiting(due.Add(2*reviveGracePeriod)); len(during) != 1 || len(after) != 0 {
+	if during, after := p.CountPending(due.Add(reviveGracePeriod)), p.CountPending(due.Add(2*reviveGracePeriod)); len(during) != 1 || len(after) != 0 {
 		t.Errorf("%v wait during the grace period and %v after it, want one and none", during, after)
 	}
 }

@@ -15,9 +15,9 @@ import (
 // DefaultTimeout is the default timeout of a request, including the time to connect.
 const DefaultTimeout = 3 * time.Second
 
-// changeTimeout is the least timeout of a request that changes a topic or a group. The broker
+// adminRequestTimeout is the minimum timeout of a request that changes a topic or a group. The broker
 // rewrites a file and contacts the name servers before it answers.
-const changeTimeout = 20 * time.Second
+const adminRequestTimeout = 20 * time.Second
 
 // ErrClosed is returned by requests after the client was closed.
 var ErrClosed = errors.New("the RocketMQ client is closed")
@@ -32,7 +32,7 @@ type AnswerError struct {
 
 // Error implements error.
 func (e *AnswerError) Error() string {
-	return fmt.Sprintf("%s at %s: answer %d: %s", RequestName(e.Request), e.Addr, e.Code, e.Remark)
+	return fmt.Sprintf("request %s to %s failed with code %d: %s", RequestName(e.Request), e.Addr, e.Code, e.Remark)
 }
 
 // HasCode reports whether err is an answer with the given code.
@@ -52,19 +52,19 @@ type Options struct {
 	TLS *tls.Config
 	// Timeout is the timeout of a request; zero: [DefaultTimeout].
 	Timeout time.Duration
-	// Asked is called for each request of a server, such as the notification that the members of a
-	// group have changed. The client sends no answer. Lost is called when a connection ended for
+	// OnServerRequest is called for each request of a server, such as the notification that the members of a
+	// group have changed. The client sends no answer. OnDisconnect is called when a connection ended for
 	// another reason than Close. Both may be nil. The goroutine that reads the connection calls
 	// them, so they must return at once.
-	Asked func(addr string, request *Command)
-	Lost  func(addr string)
+	OnServerRequest func(addr string, request *Command)
+	OnDisconnect    func(addr string)
 }
 
 // Client keeps one connection to each address. It opens connections on demand, and again after they
 // were lost. Its methods may be called concurrently.
 type Client struct {
-	options Options
-	readers sync.WaitGroup
+	options   Options
+	readLoops sync.WaitGroup
 
 	mu     sync.Mutex
 	closed bool
@@ -73,23 +73,23 @@ type Client struct {
 
 // brokerConn is the connection to one address, or the attempt to open it.
 type brokerConn struct {
-	dialing chan struct{} // capacity 1; locked while a goroutine connects
-	conn    *conn         // guarded by Client.mu; nil: not connected
+	dialLock chan struct{} // capacity 1; locked while a goroutine connects
+	conn     *conn         // guarded by Client.mu; nil: not connected
 
-	binaryAnswered, binaryFailed atomic.Bool // results of requests with a binary header
+	hasBinarySucceeded, hasBinaryFailed atomic.Bool // results of requests with a binary header
 }
 
-// call sends a request on a connection of the link. Pulls are the most frequent requests, so they
+// call sends a request on the given connection. Pulls are the most frequent requests, so they
 // use the binary header, which needs less CPU time. If the server closes the connection and has
 // never answered that form, they use JSON: older versions of `bluegreen dev` read nothing else.
 func (l *brokerConn) call(ctx context.Context, to *conn, request *Command) (*Command, error) {
-	request.Binary = request.Code == ReqPullMessage && (l.binaryAnswered.Load() || !l.binaryFailed.Load())
+	request.Binary = request.Code == ReqPullMessage && (l.hasBinarySucceeded.Load() || !l.hasBinaryFailed.Load())
 	answer, err := to.call(ctx, request)
 	switch {
 	case request.Binary && err == nil:
-		l.binaryAnswered.Store(true)
-	case request.Binary && errors.Is(err, errBroken):
-		l.binaryFailed.Store(true)
+		l.hasBinarySucceeded.Store(true)
+	case request.Binary && errors.Is(err, errConnectionLost):
+		l.hasBinaryFailed.Store(true)
 	}
 	return answer, err
 }
@@ -112,7 +112,7 @@ func (c *Client) Close() {
 		}
 	}
 	c.mu.Unlock()
-	c.readers.Wait()
+	c.readLoops.Wait()
 }
 
 // Call sends a request and returns its answer. If the answer's code is not [CodeSuccess], it
@@ -122,9 +122,9 @@ func (c *Client) Call(ctx context.Context, addr string, code int, fields map[str
 	timeout := c.options.Timeout
 	switch code {
 	case ReqUpdateTopic, ReqUpdateGroup, ReqDeleteTopicBroker, ReqDeleteGroup:
-		timeout = max(timeout, changeTimeout)
+		timeout = max(timeout, adminRequestTimeout)
 	}
-	answer, err := c.ask(ctx, timeout, addr, code, maps.Clone(fields), body)
+	answer, err := c.callWithTimeout(ctx, timeout, addr, code, maps.Clone(fields), body)
 	if err != nil {
 		return nil, err
 	}
@@ -134,9 +134,9 @@ func (c *Client) Call(ctx context.Context, addr string, code int, fields map[str
 	return answer, nil
 }
 
-// ask does the same as Call, but with its own timeout, and it returns answers with any code. It
+// callWithTimeout does the same as Call, but with its own timeout, and it returns answers with any code. It
 // may change fields.
-func (c *Client) ask(ctx context.Context, limit time.Duration, addr string, code int, fields map[string]string, body []byte) (*Command, error) {
+func (c *Client) callWithTimeout(ctx context.Context, limit time.Duration, addr string, code int, fields map[string]string, body []byte) (*Command, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	request := &Command{Code: code, Language: Language, Version: Version, Fields: fields, Body: body}
@@ -149,15 +149,15 @@ func (c *Client) ask(ctx context.Context, limit time.Duration, addr string, code
 	if c.options.Credentials != nil {
 		c.options.Credentials.sign(request)
 	}
-	answer, err := c.exchange(ctx, addr, request)
+	answer, err := c.roundTrip(ctx, addr, request)
 	if err != nil {
-		return nil, fmt.Errorf("%s at %s: %w", RequestName(code), addr, err)
+		return nil, fmt.Errorf("request %s to %s: %w", RequestName(code), addr, err)
 	}
 	return answer, nil
 }
 
-func (c *Client) exchange(ctx context.Context, addr string, request *Command) (*Command, error) {
-	l, err := c.connTo(addr)
+func (c *Client) roundTrip(ctx context.Context, addr string, request *Command) (*Command, error) {
+	l, err := c.connForAddr(addr)
 	if err != nil {
 		return nil, err
 	}
@@ -167,8 +167,8 @@ func (c *Client) exchange(ctx context.Context, addr string, request *Command) (*
 			return nil, err
 		}
 		answer, err := l.call(ctx, to, request)
-		if errors.Is(err, errBroken) {
-			if request.Code == ReqPullMessage && request.Number("sysFlag")&pullCommits != 0 {
+		if errors.Is(err, errConnectionLost) {
+			if request.Code == ReqPullMessage && request.Number("sysFlag")&pullFlagCommit != 0 {
 				return nil, err // another member may have the queue by now
 			}
 			if !again {
@@ -185,15 +185,15 @@ func (c *Client) exchange(ctx context.Context, addr string, request *Command) (*
 // connect returns the connection to an address and opens it if necessary.
 func (c *Client) connect(ctx context.Context, l *brokerConn, addr string) (*conn, error) {
 	select {
-	case l.dialing <- struct{}{}:
-		defer func() { <-l.dialing }()
+	case l.dialLock <- struct{}{}:
+		defer func() { <-l.dialLock }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 	c.mu.Lock()
 	to := l.conn
 	c.mu.Unlock()
-	if to != nil && to.alive() {
+	if to != nil && to.isOpen() {
 		return to, nil
 	}
 	to, err := dial(ctx, addr, c.options.TLS)
@@ -207,23 +207,23 @@ func (c *Client) connect(ctx context.Context, l *brokerConn, addr string) (*conn
 		return nil, ErrClosed
 	}
 	l.conn = to
-	c.readers.Go(func() { c.read(addr, to) })
+	c.readLoops.Go(func() { c.readLoop(addr, to) })
 	return to, nil
 }
 
-// read reads from a connection until it ends.
-func (c *Client) read(addr string, from *conn) {
-	from.read(func(request *Command) {
-		if c.options.Asked != nil {
-			c.options.Asked(addr, request)
+// readLoop reads from a connection until it ends.
+func (c *Client) readLoop(addr string, from *conn) {
+	from.readLoop(func(request *Command) {
+		if c.options.OnServerRequest != nil {
+			c.options.OnServerRequest(addr, request)
 		}
 	})
-	if c.options.Lost != nil && !errors.Is(from.closeReason(), ErrClosed) {
-		c.options.Lost(addr)
+	if c.options.OnDisconnect != nil && !errors.Is(from.closeReason(), ErrClosed) {
+		c.options.OnDisconnect(addr)
 	}
 }
 
-func (c *Client) connTo(addr string) (*brokerConn, error) {
+func (c *Client) connForAddr(addr string) (*brokerConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -231,7 +231,7 @@ func (c *Client) connTo(addr string) (*brokerConn, error) {
 	}
 	l := c.conns[addr]
 	if l == nil {
-		l = &brokerConn{dialing: make(chan struct{}, 1)}
+		l = &brokerConn{dialLock: make(chan struct{}, 1)}
 		c.conns[addr] = l
 	}
 	return l, nil
@@ -243,7 +243,7 @@ func (c *Client) Addrs() []string {
 	defer c.mu.Unlock()
 	var all []string
 	for addr, l := range c.conns {
-		if l.conn != nil && l.conn.alive() {
+		if l.conn != nil && l.conn.isOpen() {
 			all = append(all, addr)
 		}
 	}

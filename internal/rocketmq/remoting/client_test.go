@@ -9,9 +9,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
-// serveWhile answers requests on one connection after the other, until the listener is closed. It
+// serveRequests answers requests on one connection after the other, until the listener is closed. It
 // closes a connection when accept returns false.
-func serveWhile(l net.Listener, accept func(*Command) bool) {
+func serveRequests(l net.Listener, accept func(*Command) bool) {
 	for {
 		c, err := l.Accept()
 		if err != nil {
@@ -29,7 +29,7 @@ func serveWhile(l net.Listener, accept func(*Command) bool) {
 	}
 }
 
-func TestHeaderOfPulls(t *testing.T) {
+func TestPullFallsBackToJSONHeader(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		closeAt int    // the server closes the connection at this request
@@ -45,7 +45,7 @@ func TestHeaderOfPulls(t *testing.T) {
 		var got []bool
 		var server sync.WaitGroup
 		server.Go(func() {
-			serveWhile(l, func(r *Command) bool { got = append(got, r.Binary); return len(got) != tt.closeAt })
+			serveRequests(l, func(r *Command) bool { got = append(got, r.Binary); return len(got) != tt.closeAt })
 		})
 		c := NewClient(Options{Timeout: eventually.Limit})
 		for range 3 {

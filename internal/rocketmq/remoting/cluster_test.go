@@ -43,7 +43,7 @@ func TestRoute(t *testing.T) {
 	if got, err := c.Brokers(t.Context(), "elsewhere"); err != nil || len(got) != 0 {
 		t.Errorf("brokers of another cluster: %v, %v", got, err)
 	}
-	proxied := remoting.NewProxied([]string{s.NameServerAddr()}, remoting.Options{})
+	proxied := remoting.NewProxiedCluster([]string{s.NameServerAddr()}, remoting.Options{})
 	defer proxied.Close()
 	if got, err := proxied.Route(t.Context(), "orders"); err != nil || got.Brokers[0].Addr != s.NameServerAddr() {
 		t.Errorf("through a proxy: %+v, %v; want it to answer for the broker", got, err)
@@ -70,7 +70,7 @@ func TestOffsets(t *testing.T) {
 	if !errors.Is(err, remoting.ErrNoGroup) {
 		t.Errorf("got %v, want %v", err, remoting.ErrNoGroup)
 	}
-	for _, want := range []string{"nobody", "queue 0 of orders on " + rocketmq.BrokerName, s.BrokerAddr()} {
+	for _, want := range []string{"nobody", "queue 0 of topic orders on broker " + rocketmq.BrokerName, s.BrokerAddr()} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q does not name %q", err, want)
 		}
@@ -91,7 +91,7 @@ func TestGroupsAndTopics(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if missing, err := c.MissingGroup(t.Context(), brokers, "stock"); err != nil || !slices.Equal(missing, brokers) {
+	if missing, err := c.BrokersWithoutGroup(t.Context(), brokers, "stock"); err != nil || !slices.Equal(missing, brokers) {
 		t.Errorf("missing at %v, %v; want %v", missing, err, brokers)
 	}
 	for range 2 {
@@ -111,14 +111,14 @@ func TestGroupsAndTopics(t *testing.T) {
 	if got, want := s.Topics(), "%RETRY%stock"; !slices.Contains(got, want) {
 		t.Errorf("topics %q, want %q among them", got, want)
 	}
-	if missing, err := c.MissingGroup(t.Context(), brokers, "stock__blue"); err != nil || len(missing) != 0 {
+	if missing, err := c.BrokersWithoutGroup(t.Context(), brokers, "stock__blue"); err != nil || len(missing) != 0 {
 		t.Errorf("missing at %v, %v", missing, err)
 	}
 	if ids, err := c.Members(t.Context(), brokers, "stock"); err != nil || len(ids) != 0 {
 		t.Errorf("members %q, %v; want none", ids, err)
 	}
 	for name, want := range map[string]string{"autoCreateSubscriptionGroup": "false", "brokerName": rocketmq.BrokerName, "noSuch": ""} {
-		if got, err := c.Setting(t.Context(), brokers[0], name); got != want || err != nil {
+		if got, err := c.BrokerSetting(t.Context(), brokers[0], name); got != want || err != nil {
 			t.Errorf("%s is %q, %v; want %q", name, got, err, want)
 		}
 	}
@@ -134,7 +134,7 @@ func TestGroupsAndTopics(t *testing.T) {
 
 // If a name server is unreachable, the next one is asked. If there is no other one, the error names
 // it.
-func TestNameServerAway(t *testing.T) {
+func TestUnreachableNameServerIsSkipped(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1))
 	gone := freeport.Addr(t)
 	c := newCluster(t, gone, s.NameServerAddr())
@@ -245,13 +245,13 @@ func TestAnswerError(t *testing.T) {
 	if !remoting.HasCode(err, rocketmq.SystemBusy) || remoting.HasCode(err, rocketmq.SystemError) {
 		t.Errorf("got %v", err)
 	}
-	if want := fmt.Sprintf("HEART_BEAT at %s: answer 2", s.BrokerAddr()); !strings.Contains(err.Error(), want) {
+	if want := fmt.Sprintf("request HEART_BEAT to %s failed with code 2", s.BrokerAddr()); !strings.Contains(err.Error(), want) {
 		t.Errorf("got %q, want %q in it", err, want)
 	}
 }
 
 // Brokers that require TLS close a plain connection without an answer.
-func TestBrokerWantsTLS(t *testing.T) {
+func TestErrorHintsAtTLS(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

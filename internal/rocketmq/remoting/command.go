@@ -16,14 +16,14 @@ const (
 )
 
 const (
-	// maxFrame is the maximum size of a frame, as on the broker.
-	maxFrame = 16 << 20
-	// headerBits is the number of bits of the length in the header's length word. The other bits
+	// maxFrameSize is the maximum size of a frame, as on the broker.
+	maxFrameSize = 16 << 20
+	// headerLengthBits is the number of bits of the length in the header's length word. The other bits
 	// contain the serialisation of the header.
-	headerBits = 24
+	headerLengthBits = 24
 	// The serialisations of a header: JSON, and RocketMQ's binary form.
-	serialJSON   = 0
-	serialBinary = 1
+	serializationJSON   = 0
+	serializationBinary = 1
 )
 
 // Language and version of this implementation. Clients need a version in the answer to a heartbeat.
@@ -70,26 +70,26 @@ func (c *Command) SetNumber(field string, n int64) { c.Fields[field] = strconv.F
 
 // Encode returns the encoded frame of a command, including its length.
 func (c *Command) Encode() ([]byte, error) {
-	header, serial, err := c.header()
+	header, serial, err := c.encodeHeader()
 	if err != nil {
-		return nil, fmt.Errorf("header of command %d: %w", c.Code, err)
+		return nil, fmt.Errorf("encode the header of command %d: %w", c.Code, err)
 	}
-	if len(header) >= 1<<headerBits {
-		return nil, fmt.Errorf("header of command %d: %d bytes are too many", c.Code, len(header))
+	if len(header) >= 1<<headerLengthBits {
+		return nil, fmt.Errorf("the header of command %d is too large: %d bytes", c.Code, len(header))
 	}
 	frame := make([]byte, 0, 8+len(header)+len(c.Body))
 	frame = binary.BigEndian.AppendUint32(frame, uint32(4+len(header)+len(c.Body)))
-	frame = binary.BigEndian.AppendUint32(frame, serial<<headerBits|uint32(len(header)))
+	frame = binary.BigEndian.AppendUint32(frame, serial<<headerLengthBits|uint32(len(header)))
 	frame = append(frame, header...)
 	return append(frame, c.Body...), nil
 }
 
-func (c *Command) header() (header []byte, serial uint32, err error) {
+func (c *Command) encodeHeader() (header []byte, serial uint32, err error) {
 	if c.Binary {
-		return c.binaryHeader(), serialBinary, nil
+		return c.binaryHeader(), serializationBinary, nil
 	}
 	header, err = json.Marshal(c)
-	return header, serialJSON, err
+	return header, serializationJSON, err
 }
 
 // ReadCommand reads the next frame. It returns io.EOF only if the stream ends between two frames.
@@ -99,8 +99,8 @@ func ReadCommand(r io.Reader) (*Command, error) {
 		return nil, err
 	}
 	n := binary.BigEndian.Uint32(length[:])
-	if n < 4 || n > maxFrame {
-		return nil, fmt.Errorf("%w: length %d", ErrFrame, n)
+	if n < 4 || n > maxFrameSize {
+		return nil, fmt.Errorf("%w: invalid frame length %d", ErrFrame, n)
 	}
 	frame := make([]byte, n)
 	if _, err := io.ReadFull(r, frame); err != nil {
@@ -112,25 +112,25 @@ func ReadCommand(r io.Reader) (*Command, error) {
 // Decode parses a frame without its length. The command's body refers to the memory of frame.
 func Decode(frame []byte) (*Command, error) {
 	if len(frame) < 4 {
-		return nil, fmt.Errorf("%w: %d bytes", ErrFrame, len(frame))
+		return nil, fmt.Errorf("%w: the frame is too short: %d bytes", ErrFrame, len(frame))
 	}
 	word := binary.BigEndian.Uint32(frame)
-	serial, n := word>>headerBits, int(word&(1<<headerBits-1))
+	serial, n := word>>headerLengthBits, int(word&(1<<headerLengthBits-1))
 	if n > len(frame)-4 {
-		return nil, fmt.Errorf("%w: a header of %d bytes in %d", ErrFrame, n, len(frame)-4)
+		return nil, fmt.Errorf("%w: header length %d exceeds the remaining %d bytes", ErrFrame, n, len(frame)-4)
 	}
 	c := &Command{}
 	var err error
 	switch serial {
-	case serialJSON:
+	case serializationJSON:
 		err = c.readJSONHeader(frame[4 : 4+n])
-	case serialBinary:
+	case serializationBinary:
 		err = c.readBinaryHeader(frame[4 : 4+n])
 	default:
-		err = fmt.Errorf("serialised as %d, want JSON (%d) or binary (%d)", serial, serialJSON, serialBinary)
+		err = fmt.Errorf("unknown serialization type %d, want JSON (%d) or binary (%d)", serial, serializationJSON, serializationBinary)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: header: %w", ErrFrame, err)
+		return nil, fmt.Errorf("%w: parse the header: %w", ErrFrame, err)
 	}
 	c.Body = frame[4+n:]
 	return c, nil

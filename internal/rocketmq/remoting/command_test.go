@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestCommandThereAndBack(t *testing.T) {
+func TestCommandRoundTrip(t *testing.T) {
 	tests := []struct {
 		name string
 		c    Command
@@ -58,12 +58,12 @@ func TestMalformedFrames(t *testing.T) {
 		want string
 	}{
 		{"too short", frame(3, 0, ""), "length 3"},
-		{"too long", frame(maxFrame+1, 0, ""), "length"},
+		{"too long", frame(maxFrameSize+1, 0, ""), "length"},
 		{"cut off", frame(100, 2, "{}"), "EOF"},
-		{"header longer than the frame", frame(6, 3, "{}"), "a header of 3 bytes in 2"},
-		{"another serialisation", frame(6, 2<<headerBits|2, "{}"), "serialised as 2"},
-		{"half a binary header", frame(6, 1<<headerBits|2, "{}"), "ends too early"},
-		{"a binary field without an end", frame(34, 1<<headerBits|30, strings.Repeat("\x00", 20)+"\x05\x00\x01a\x00\x00\x00\x00\x09b"), "ends too early"},
+		{"header longer than the frame", frame(6, 3, "{}"), "header length 3 exceeds the remaining 2 bytes"},
+		{"another serialisation", frame(6, 2<<headerLengthBits|2, "{}"), "unknown serialization type 2"},
+		{"half a binary header", frame(6, 1<<headerLengthBits|2, "{}"), "unexpected end of data"},
+		{"a truncated binary field", frame(34, 1<<headerLengthBits|30, strings.Repeat("\x00", 20)+"\x05\x00\x01a\x00\x00\x00\x00\x09b"), "unexpected end of data"},
 		{"no JSON", frame(6, 2, "{["), "header"},
 		{"a number where a string must be", frame(25, 21, `{"extFields":{"a":1}}`), "header"},
 	}

@@ -11,19 +11,19 @@ import (
 	"time"
 )
 
-// errBroken means that the connection was lost before the answer arrived.
-var errBroken = errors.New("the connection broke")
+// errConnectionLost means that the connection was lost before the answer arrived.
+var errConnectionLost = errors.New("connection lost")
 
 // conn is a connection with its pending requests.
 type conn struct {
 	socket  net.Conn
-	writing sync.Mutex
+	writeMu sync.Mutex
 
-	mu      sync.Mutex
-	opaque  int32
-	waiting map[int32]chan *Command
-	err     error         // why the connection ended
-	ended   chan struct{} // closed when the connection ends
+	mu              sync.Mutex
+	lastRequestID   int32
+	pendingRequests map[int32]chan *Command
+	err             error         // why the connection ended
+	done            chan struct{} // closed when the connection ends
 }
 
 func dial(ctx context.Context, addr string, secure *tls.Config) (*conn, error) {
@@ -35,12 +35,12 @@ func dial(ctx context.Context, addr string, secure *tls.Config) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &conn{socket: socket, waiting: map[int32]chan *Command{}, ended: make(chan struct{})}, nil
+	return &conn{socket: socket, pendingRequests: map[int32]chan *Command{}, done: make(chan struct{})}, nil
 }
 
-func (c *conn) alive() bool {
+func (c *conn) isOpen() bool {
 	select {
-	case <-c.ended:
+	case <-c.done:
 		return false
 	default:
 		return true
@@ -53,7 +53,7 @@ func (c *conn) closeWithError(why error) {
 	defer c.mu.Unlock()
 	if c.err == nil {
 		c.err = why
-		close(c.ended)
+		close(c.done)
 		socket := c.socket
 		if secure, ok := socket.(*tls.Conn); ok {
 			socket = secure.NetConn() // the Close of TLS may wait for the server
@@ -62,31 +62,31 @@ func (c *conn) closeWithError(why error) {
 	}
 }
 
-// read passes answers to their requests, and requests of the server to asked, until the connection
+// readLoop passes answers to their requests, and requests of the server to asked, until the connection
 // ends.
-func (c *conn) read(asked func(*Command)) {
+func (c *conn) readLoop(asked func(*Command)) {
 	r := bufio.NewReader(c.socket)
 	for {
 		answer, err := ReadCommand(r)
 		if err != nil {
-			c.closeWithError(fmt.Errorf("%w: %w", errBroken, err))
+			c.closeWithError(fmt.Errorf("%w: %w", errConnectionLost, err))
 			return
 		}
 		if !answer.IsResponse() {
 			asked(answer)
 			continue
 		}
-		if to := c.deliverResponse(answer.Opaque); to != nil {
+		if to := c.removePendingRequest(answer.Opaque); to != nil {
 			to <- answer
 		}
 	}
 }
 
-func (c *conn) deliverResponse(opaque int32) chan *Command {
+func (c *conn) removePendingRequest(opaque int32) chan *Command {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	to := c.waiting[opaque]
-	delete(c.waiting, opaque)
+	to := c.pendingRequests[opaque]
+	delete(c.pendingRequests, opaque)
 	return to
 }
 
@@ -94,12 +94,12 @@ func (c *conn) deliverResponse(opaque int32) chan *Command {
 func (c *conn) call(ctx context.Context, request *Command) (*Command, error) {
 	answered := make(chan *Command, 1)
 	c.mu.Lock()
-	c.opaque++
+	c.lastRequestID++
 	sent := *request
-	sent.Opaque = c.opaque
-	c.waiting[sent.Opaque] = answered
+	sent.Opaque = c.lastRequestID
+	c.pendingRequests[sent.Opaque] = answered
 	c.mu.Unlock()
-	defer c.deliverResponse(sent.Opaque)
+	defer c.removePendingRequest(sent.Opaque)
 
 	frame, err := sent.Encode()
 	if err != nil {
@@ -111,7 +111,7 @@ func (c *conn) call(ctx context.Context, request *Command) (*Command, error) {
 	select {
 	case answer := <-answered:
 		return answer, nil
-	case <-c.ended:
+	case <-c.done:
 		return nil, c.closeReason()
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -120,15 +120,15 @@ func (c *conn) call(ctx context.Context, request *Command) (*Command, error) {
 
 // write writes a frame. If it cannot write the whole frame in time, it closes the connection.
 func (c *conn) write(ctx context.Context, frame []byte) error {
-	c.writing.Lock()
-	defer c.writing.Unlock()
+	c.writeMu.Lock()
+	defer c.writeMu.Unlock()
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		deadline = time.Now().Add(DefaultTimeout)
 	}
 	_ = c.socket.SetWriteDeadline(deadline)
 	if _, err := c.socket.Write(frame); err != nil {
-		c.closeWithError(fmt.Errorf("%w: %w", errBroken, err))
+		c.closeWithError(fmt.Errorf("%w: %w", errConnectionLost, err))
 		return c.closeReason()
 	}
 	return nil

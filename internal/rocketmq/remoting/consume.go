@@ -10,26 +10,26 @@ import (
 
 // Subscription is a consumer's subscription to a topic, in the brokers' format.
 type Subscription struct {
-	Topic   string   `json:"topic"`
-	Text    string   `json:"subString"`
-	Kind    string   `json:"expressionType"`
-	Version int64    `json:"subVersion"`
-	Tags    []string `json:"tagsSet"`
-	Codes   []int32  `json:"codeSet"` // hashes of the tags
-	Class   bool     `json:"classFilterMode"`
+	Topic           string   `json:"topic"`
+	Expression      string   `json:"subString"`
+	ExpressionType  string   `json:"expressionType"`
+	Version         int64    `json:"subVersion"`
+	Tags            []string `json:"tagsSet"`
+	TagHashes       []int32  `json:"codeSet"` // hashes of the tags
+	ClassFilterMode bool     `json:"classFilterMode"`
 }
 
 // Heartbeat contains the data that a consumer sends in its heartbeats.
 type Heartbeat struct {
-	ClientID, Group, FromWhere string
-	Subscriptions              []Subscription
-	Broadcasting               bool
+	ClientID, Group, ConsumeFromWhere string
+	Subscriptions                     []Subscription
+	Broadcasting                      bool
 }
 
-// Beat registers a client as a member of a group on a broker, or renews its membership. The broker
+// SendHeartbeat registers a client as a member of a group on a broker, or renews its membership. The broker
 // identifies members by their connection, so other requests of the member must use the same
 // Cluster. If the group does not exist, the broker does not return an error.
-func (c *Cluster) Beat(ctx context.Context, b Broker, h Heartbeat) error {
+func (c *Cluster) SendHeartbeat(ctx context.Context, b Broker, h Heartbeat) error {
 	type consumer struct {
 		Group         string         `json:"groupName"`
 		Kind          string         `json:"consumeType"`
@@ -45,14 +45,14 @@ func (c *Cluster) Beat(ctx context.Context, b Broker, h Heartbeat) error {
 	body, err := json.Marshal(map[string]any{
 		"clientID": h.ClientID, "producerDataSet": []string{},
 		"consumerDataSet": []consumer{{
-			Group: h.Group, Kind: "CONSUME_PASSIVELY", Model: model, FromWhere: h.FromWhere, Subscriptions: h.Subscriptions,
+			Group: h.Group, Kind: "CONSUME_PASSIVELY", Model: model, FromWhere: h.ConsumeFromWhere, Subscriptions: h.Subscriptions,
 		}},
 	})
 	if err != nil {
 		return err
 	}
 	if _, err = c.client.Call(ctx, b.Addr, ReqHeartbeat, nil, body); err != nil {
-		return fmt.Errorf("heartbeat to %s: %w", b.Name, err)
+		return fmt.Errorf("send a heartbeat to broker %s: %w", b.Name, err)
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func (c *Cluster) Beat(ctx context.Context, b Broker, h Heartbeat) error {
 func (c *Cluster) Unregister(ctx context.Context, b Broker, clientID, group string) error {
 	_, err := c.client.Call(ctx, b.Addr, ReqUnregisterClient, map[string]string{"clientID": clientID, "consumerGroup": group}, nil)
 	if err != nil {
-		return fmt.Errorf("unregister at %s: %w", b.Name, err)
+		return fmt.Errorf("unregister from broker %s: %w", b.Name, err)
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ type wireQueue struct {
 // Lock locks queues of one broker for a client, or renews its locks. It returns the queues that the
 // client then holds. A lock expires after a minute unless it is renewed.
 func (c *Cluster) Lock(ctx context.Context, b Broker, group, clientID string, queues []Queue) ([]Queue, error) {
-	answer, err := c.locks(ctx, b, ReqLockBatch, group, clientID, queues)
+	answer, err := c.sendLockRequest(ctx, b, ReqLockBatch, group, clientID, queues)
 	var body struct {
 		Held []wireQueue `json:"lockOKMQSet"`
 	}
@@ -83,7 +83,7 @@ func (c *Cluster) Lock(ctx context.Context, b Broker, group, clientID string, qu
 		err = json.Unmarshal(answer.Body, &body)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("lock queues of group %s on %s: %w", group, b.Name, err)
+		return nil, fmt.Errorf("lock queues of group %s on broker %s: %w", group, b.Name, err)
 	}
 	held := make([]Queue, 0, len(body.Held))
 	for _, q := range body.Held {
@@ -95,13 +95,13 @@ func (c *Cluster) Lock(ctx context.Context, b Broker, group, clientID string, qu
 // Unlock releases the locks that a client holds on queues of one broker. Any client may send this
 // request for another client's ID.
 func (c *Cluster) Unlock(ctx context.Context, b Broker, group, clientID string, queues []Queue) error {
-	if _, err := c.locks(ctx, b, ReqUnlockBatch, group, clientID, queues); err != nil {
-		return fmt.Errorf("unlock queues of group %s on %s: %w", group, b.Name, err)
+	if _, err := c.sendLockRequest(ctx, b, ReqUnlockBatch, group, clientID, queues); err != nil {
+		return fmt.Errorf("unlock queues of group %s on broker %s: %w", group, b.Name, err)
 	}
 	return nil
 }
 
-func (c *Cluster) locks(ctx context.Context, b Broker, code int, group, clientID string, queues []Queue) (*Command, error) {
+func (c *Cluster) sendLockRequest(ctx context.Context, b Broker, code int, group, clientID string, queues []Queue) (*Command, error) {
 	set := make([]wireQueue, 0, len(queues))
 	for _, q := range queues {
 		set = append(set, wireQueue(q))
@@ -115,9 +115,9 @@ func (c *Cluster) locks(ctx context.Context, b Broker, code int, group, clientID
 
 // Bits of a pull's system flag.
 const (
-	pullCommits      = 1 << 0
-	pullWaits        = 1 << 1
-	pullSubscription = 1 << 2
+	pullFlagCommit       = 1 << 0
+	pullFlagLongPoll     = 1 << 1
+	pullFlagSubscription = 1 << 2
 )
 
 // pullTimeoutMargin is the additional time for the answer to a pull, beyond its wait. Brokers check only
@@ -126,57 +126,57 @@ const pullTimeoutMargin = 10 * time.Second
 
 // PullRequest requests messages of a queue, beginning at an offset.
 type PullRequest struct {
-	Group        string
-	Queue        Queue
-	Offset       int64
-	Most         int          // maximum number of messages
-	Subscription Subscription // sent with the pull, so that no earlier heartbeat is necessary
-	Wait         time.Duration
-	Commit       int64 // offset that the broker commits when the request arrives; 0: none
+	Group           string
+	Queue           Queue
+	Offset          int64
+	MaxMessages     int          // maximum number of messages
+	Subscription    Subscription // sent with the pull, so that no earlier heartbeat is necessary
+	LongPollTimeout time.Duration
+	CommitOffset    int64 // offset that the broker commits when the request arrives; 0: none
 }
 
-// Pulled is the answer to a pull.
-type Pulled struct {
+// PullResult is the answer to a pull.
+type PullResult struct {
 	// Code is one of these:
 	//
 	//   - CodeSuccess: Body contains messages.
 	//   - CodePullNotFound: there are no new messages.
 	//   - CodePullRetry: none of the checked messages matched the subscription.
 	//   - CodePullOffsetMoved: the offset does not exist.
-	Code     int
-	Next     int64 // offset of the next pull
-	Min, Max int64 // offsets of the queue
-	Body     []byte
+	Code                 int
+	NextOffset           int64 // offset of the next pull
+	MinOffset, MaxOffset int64 // offsets of the queue
+	Body                 []byte
 }
 
-// Pull requests messages. If there are none, the broker holds the request for up to r.Wait. Answers
-// with other codes than those of [Pulled] are returned as an [AnswerError].
-func (c *Cluster) Pull(ctx context.Context, r PullRequest) (Pulled, error) {
-	addr, err := c.master(ctx, r.Queue)
+// Pull requests messages. If there are none, the broker holds the request for up to r.LongPollTimeout. Answers
+// with other codes than those of [PullResult] are returned as an [AnswerError].
+func (c *Cluster) Pull(ctx context.Context, r PullRequest) (PullResult, error) {
+	addr, err := c.masterAddr(ctx, r.Queue)
 	if err != nil {
-		return Pulled{}, err
+		return PullResult{}, err
 	}
-	flags := pullSubscription
-	if r.Wait > 0 {
-		flags |= pullWaits
+	flags := pullFlagSubscription
+	if r.LongPollTimeout > 0 {
+		flags |= pullFlagLongPoll
 	}
-	if r.Commit > 0 {
-		flags |= pullCommits
+	if r.CommitOffset > 0 {
+		flags |= pullFlagCommit
 	}
-	a, err := c.client.ask(ctx, r.Wait+pullTimeoutMargin, addr, ReqPullMessage, map[string]string{
+	a, err := c.client.callWithTimeout(ctx, r.LongPollTimeout+pullTimeoutMargin, addr, ReqPullMessage, map[string]string{
 		"consumerGroup": r.Group, "topic": r.Queue.Topic, "queueId": strconv.Itoa(r.Queue.ID),
-		"queueOffset": strconv.FormatInt(r.Offset, 10), "maxMsgNums": strconv.Itoa(r.Most), "sysFlag": strconv.Itoa(flags),
-		"commitOffset": strconv.FormatInt(r.Commit, 10), "suspendTimeoutMillis": strconv.FormatInt(r.Wait.Milliseconds(), 10),
-		"subscription": r.Subscription.Text, "expressionType": r.Subscription.Kind,
+		"queueOffset": strconv.FormatInt(r.Offset, 10), "maxMsgNums": strconv.Itoa(r.MaxMessages), "sysFlag": strconv.Itoa(flags),
+		"commitOffset": strconv.FormatInt(r.CommitOffset, 10), "suspendTimeoutMillis": strconv.FormatInt(r.LongPollTimeout.Milliseconds(), 10),
+		"subscription": r.Subscription.Expression, "expressionType": r.Subscription.ExpressionType,
 		"subVersion": strconv.FormatInt(r.Subscription.Version, 10), "bname": r.Queue.Broker,
 	}, nil)
 	if err != nil {
-		return Pulled{}, fmt.Errorf("queue %d of %s on %s: %w", r.Queue.ID, r.Queue.Topic, r.Queue.Broker, err)
+		return PullResult{}, fmt.Errorf("queue %d of topic %s on broker %s: %w", r.Queue.ID, r.Queue.Topic, r.Queue.Broker, err)
 	}
 	switch a.Code {
 	case CodeSuccess, CodePullNotFound, CodePullRetry, CodePullOffsetMoved:
-		return Pulled{a.Code, a.Number("nextBeginOffset"), a.Number("minOffset"), a.Number("maxOffset"), a.Body}, nil
+		return PullResult{a.Code, a.Number("nextBeginOffset"), a.Number("minOffset"), a.Number("maxOffset"), a.Body}, nil
 	}
-	return Pulled{}, fmt.Errorf("queue %d of %s on %s: %w", r.Queue.ID, r.Queue.Topic, r.Queue.Broker,
+	return PullResult{}, fmt.Errorf("queue %d of topic %s on broker %s: %w", r.Queue.ID, r.Queue.Topic, r.Queue.Broker,
 		&AnswerError{Addr: addr, Request: ReqPullMessage, Code: a.Code, Remark: a.Remark})
 }

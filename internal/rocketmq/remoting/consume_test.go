@@ -11,11 +11,11 @@ import (
 
 // The test covers the requests that a consumer sends to a broker, and those that the broker sends
 // to the consumer.
-func TestConsumer(t *testing.T) {
+func TestConsumerRequests(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic("orders", 2), rocketmq.WithGroup("stock"))
 	asked, lost := make(chan int, 10), make(chan string, 10)
 	c := remoting.NewCluster([]string{s.NameServerAddr()}, remoting.Options{
-		Asked: func(_ string, r *remoting.Command) { asked <- r.Code }, Lost: func(addr string) { lost <- addr },
+		OnServerRequest: func(_ string, r *remoting.Command) { asked <- r.Code }, OnDisconnect: func(addr string) { lost <- addr },
 	})
 	defer c.Close()
 	route, err := c.Route(t.Context(), "orders")
@@ -23,8 +23,8 @@ func TestConsumer(t *testing.T) {
 		t.Fatal(err)
 	}
 	b, queues := route.Brokers[0], route.Queues
-	all := remoting.Subscription{Topic: "orders", Text: "*", Kind: "TAG", Version: 1, Tags: []string{}, Codes: []int32{}}
-	err = c.Beat(t.Context(), b, remoting.Heartbeat{ClientID: "me", Group: "stock", Subscriptions: []remoting.Subscription{all}})
+	all := remoting.Subscription{Topic: "orders", Expression: "*", ExpressionType: "TAG", Version: 1, Tags: []string{}, TagHashes: []int32{}}
+	err = c.SendHeartbeat(t.Context(), b, remoting.Heartbeat{ClientID: "me", Group: "stock", Subscriptions: []remoting.Subscription{all}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,19 +40,19 @@ func TestConsumer(t *testing.T) {
 	if err := c.Unlock(t.Context(), b, "stock", "me", queues); err != nil || len(s.Locks("stock")) != 0 {
 		t.Errorf("locks %v, %v", s.Locks("stock"), err)
 	}
-	p, err := c.Pull(t.Context(), remoting.PullRequest{Group: "stock", Queue: queues[0], Most: 1, Subscription: all, Wait: time.Millisecond})
-	if err != nil || p.Code != remoting.CodePullNotFound || p.Next != 0 {
+	p, err := c.Pull(t.Context(), remoting.PullRequest{Group: "stock", Queue: queues[0], MaxMessages: 1, Subscription: all, LongPollTimeout: time.Millisecond})
+	if err != nil || p.Code != remoting.CodePullNotFound || p.NextOffset != 0 {
 		t.Errorf("pulled %+v, %v", p, err)
 	}
-	p, err = c.Pull(t.Context(), remoting.PullRequest{Group: "stock", Queue: queues[0], Offset: 7, Most: 1, Subscription: all})
-	if err != nil || p.Code != remoting.CodePullOffsetMoved || p.Next != 0 {
+	p, err = c.Pull(t.Context(), remoting.PullRequest{Group: "stock", Queue: queues[0], Offset: 7, MaxMessages: 1, Subscription: all})
+	if err != nil || p.Code != remoting.CodePullOffsetMoved || p.NextOffset != 0 {
 		t.Errorf("pulled beyond the end: %+v, %v", p, err)
 	}
 	s.HideGroup("other", true)
-	if _, err = c.Pull(t.Context(), remoting.PullRequest{Group: "other", Queue: queues[0], Most: 1, Subscription: all}); !remoting.HasCode(err, remoting.CodeGroupMissing) {
+	if _, err = c.Pull(t.Context(), remoting.PullRequest{Group: "other", Queue: queues[0], MaxMessages: 1, Subscription: all}); !remoting.HasCode(err, remoting.CodeGroupMissing) {
 		t.Errorf("pulled for a group that is not there: %v", err)
 	}
-	if err := c.SendBack(t.Context(), remoting.Returned{Group: "stock", Broker: b.Name, Topic: "orders", ID: "x", LogOffset: 9}); !remoting.HasCode(err, remoting.CodeSystemError) {
+	if err := c.SendBack(t.Context(), remoting.FailedMessage{Group: "stock", Broker: b.Name, Topic: "orders", ID: "x", CommitLogOffset: 9}); !remoting.HasCode(err, remoting.CodeSystemError) {
 		t.Errorf("sent back what is not there: %v", err)
 	}
 	if err := c.Unregister(t.Context(), b, "me", "stock"); err != nil || len(s.Members("stock")) != 0 {
@@ -65,7 +65,7 @@ func TestConsumer(t *testing.T) {
 }
 
 // The timeout of other requests does not apply to the creation of a topic.
-func TestChangesMayTakeLonger(t *testing.T) {
+func TestAdminRequestsHaveLongerTimeout(t *testing.T) {
 	s := rocketmq.RunT(t)
 	c := remoting.NewClient(remoting.Options{Timeout: time.Nanosecond})
 	defer c.Close()

@@ -14,38 +14,38 @@ import (
 // delay level: level 1 is queue 0.
 const ScheduleTopic = "SCHEDULE_TOPIC_XXXX"
 
-// HalfTopic is the topic in which brokers store messages of open transactions, in queue 0.
-// halfGroup is the group with which a broker reads them.
+// HalfMessageTopic is the topic in which brokers store messages of open transactions, in queue 0.
+// halfMessageGroup is the group with which a broker reads them.
 const (
-	HalfTopic = "RMQ_SYS_TRANS_HALF_TOPIC"
-	halfGroup = "CID_RMQ_SYS_TRANS"
+	HalfMessageTopic = "RMQ_SYS_TRANS_HALF_TOPIC"
+	halfMessageGroup = "CID_RMQ_SYS_TRANS"
 )
 
 // toolsGroup is the group of RocketMQ's own tools. It exists on every broker.
 const toolsGroup = "TOOLS_CONSUMER"
 
 const (
-	delayLevels    = 18 // default number of levels of a broker; clients can read their queues
-	maxDelayLevels = 64 // number of levels to check if a broker does not return its settings
-	delayedPull    = 32 // messages in one pull
+	defaultDelayLevels = 18 // default number of levels of a broker; clients can read their queues
+	maxDelayLevels     = 64 // number of levels to check if a broker does not return its settings
+	scanBatchSize      = 32 // messages in one pull
 )
 
-// Delayed calls each with the stored messages that a broker will deliver later because of a delay
+// ScanDelayedMessages calls each with the stored messages that a broker will deliver later because of a delay
 // level. They include retries.
-func (c *Cluster) Delayed(ctx context.Context, b Broker, each func(stored []byte) error) error {
+func (c *Cluster) ScanDelayedMessages(ctx context.Context, b Broker, each func(stored []byte) error) error {
 	answer, err := c.client.Call(ctx, b.Addr, ReqGetDelayOffsets, nil, nil)
 	var body struct {
 		Offsets map[int]int64 `json:"offsetTable"` // by level: offset of the next message to deliver
 	}
 	if err == nil && len(answer.Body) > 0 {
-		err = json.Unmarshal(standardJSON(answer.Body), &body)
+		err = json.Unmarshal(quoteNumericKeys(answer.Body), &body)
 	}
 	if err != nil {
-		return fmt.Errorf("delayed messages on %s: %w", b.Name, err)
+		return fmt.Errorf("read delayed messages on broker %s: %w", b.Name, err)
 	}
-	levels, err := c.levelsOf(ctx, b)
+	levels, err := c.countDelayLevels(ctx, b)
 	if err != nil {
-		return fmt.Errorf("delayed messages on %s: %w", b.Name, err)
+		return fmt.Errorf("read delayed messages on broker %s: %w", b.Name, err)
 	}
 	for level := range body.Offsets {
 		levels = max(levels, level)
@@ -53,64 +53,64 @@ func (c *Cluster) Delayed(ctx context.Context, b Broker, each func(stored []byte
 	for level := 1; level <= levels; level++ {
 		next := body.Offsets[level] // 0 until the first message was delivered
 		q := Queue{Topic: ScheduleTopic, Broker: b.Name, ID: level - 1}
-		read := c.browse
-		if level > delayLevels {
-			read = c.browseIndex
+		read := c.scanQueue
+		if level > defaultDelayLevels {
+			read = c.scanQueueByIndex
 		}
 		if err := read(ctx, q, next, each); err != nil {
-			return fmt.Errorf("messages with delay level %d: %w", level, err)
+			return fmt.Errorf("read messages with delay level %d: %w", level, err)
 		}
 	}
 	return nil
 }
 
-// levelsOf returns the number of delay levels of a broker.
-func (c *Cluster) levelsOf(ctx context.Context, b Broker) (int, error) {
-	levels, err := c.Setting(ctx, b, "messageDelayLevel")
+// countDelayLevels returns the number of delay levels of a broker.
+func (c *Cluster) countDelayLevels(ctx context.Context, b Broker) (int, error) {
+	levels, err := c.BrokerSetting(ctx, b, "messageDelayLevel")
 	if IsForbidden(err) {
 		return maxDelayLevels, nil
 	}
-	return max(delayLevels, len(strings.Fields(levels))), err
+	return max(defaultDelayLevels, len(strings.Fields(levels))), err
 }
 
-// Undecided calls each with the stored messages of transactions that the broker considers open.
+// ScanOpenTransactions calls each with the stored messages of transactions that the broker considers open.
 // Some of these may already be committed or rolled back, because the broker updates its record only
 // periodically: by default every 30 s, and before version 5.1.4 every 60 s.
-func (c *Cluster) Undecided(ctx context.Context, b Broker, each func(stored []byte) error) error {
-	q := Queue{Topic: HalfTopic, Broker: b.Name}
-	next, _, err := c.NextOffset(ctx, halfGroup, q)
+func (c *Cluster) ScanOpenTransactions(ctx context.Context, b Broker, each func(stored []byte) error) error {
+	q := Queue{Topic: HalfMessageTopic, Broker: b.Name}
+	next, _, err := c.NextOffset(ctx, halfMessageGroup, q)
 	if err == nil {
-		err = c.browse(ctx, q, next, each)
+		err = c.scanQueue(ctx, q, next, each)
 	}
 	if err != nil {
-		return fmt.Errorf("messages of transactions: %w", err)
+		return fmt.Errorf("read messages of open transactions: %w", err)
 	}
 	return nil
 }
 
-// browse reads a queue from an offset to its end.
-func (c *Cluster) browse(ctx context.Context, q Queue, next int64, each func(stored []byte) error) error {
+// scanQueue reads a queue from an offset to its end.
+func (c *Cluster) scanQueue(ctx context.Context, q Queue, next int64, each func(stored []byte) error) error {
 	end, err := c.MaxOffset(ctx, q)
 	for err == nil && next < end {
-		var got Pulled
+		var got PullResult
 		got, err = c.Pull(ctx, PullRequest{
-			Group: toolsGroup, Queue: q, Offset: next, Most: delayedPull,
-			Subscription: Subscription{Topic: q.Topic, Text: "*", Kind: "TAG", Version: time.Now().UnixMilli()},
+			Group: toolsGroup, Queue: q, Offset: next, MaxMessages: scanBatchSize,
+			Subscription: Subscription{Topic: q.Topic, Expression: "*", ExpressionType: "TAG", Version: time.Now().UnixMilli()},
 		})
-		if err == nil && got.Next <= next {
-			return errors.New("the broker does not go on")
+		if err == nil && got.NextOffset <= next {
+			return errors.New("cannot read the queue to its end: the broker returned no further messages")
 		}
 		if err == nil && got.Code == CodeSuccess {
 			err = each(got.Body)
 		}
-		next = got.Next
+		next = got.NextOffset
 	}
 	return err
 }
 
-// browseIndex does the same as browse for a queue that clients must not read. It looks up the
+// scanQueueByIndex does the same as browse for a queue that clients must not read. It looks up the
 // position of each message in the commit log and requests the message by this position.
-func (c *Cluster) browseIndex(ctx context.Context, q Queue, next int64, each func(stored []byte) error) error {
+func (c *Cluster) scanQueueByIndex(ctx context.Context, q Queue, next int64, each func(stored []byte) error) error {
 	end, err := c.MaxOffset(ctx, q)
 	for err == nil && next < end {
 		var index struct {
@@ -118,7 +118,7 @@ func (c *Cluster) browseIndex(ctx context.Context, q Queue, next int64, each fun
 				Offset int64 `json:"physicOffset"`
 			} `json:"queueData"`
 		}
-		answer, failed := c.ofQueue(ctx, q, ReqQueryConsumeQueue, map[string]string{"index": strconv.FormatInt(next, 10), "count": strconv.Itoa(delayedPull)})
+		answer, failed := c.callForQueue(ctx, q, ReqQueryConsumeQueue, map[string]string{"index": strconv.FormatInt(next, 10), "count": strconv.Itoa(scanBatchSize)})
 		if failed == nil {
 			failed = json.Unmarshal(answer.Body, &index)
 		}
@@ -126,11 +126,11 @@ func (c *Cluster) browseIndex(ctx context.Context, q Queue, next int64, each fun
 			return failed
 		}
 		if len(index.Places) == 0 {
-			return errors.New("the broker does not go on")
+			return errors.New("cannot read the queue to its end: the broker returned no further messages")
 		}
 		for _, place := range index.Places {
 			var stored *Command
-			if stored, err = c.ofQueue(ctx, q, ReqViewMessage, map[string]string{"offset": strconv.FormatInt(place.Offset, 10)}); err == nil {
+			if stored, err = c.callForQueue(ctx, q, ReqViewMessage, map[string]string{"offset": strconv.FormatInt(place.Offset, 10)}); err == nil {
 				err = each(stored.Body)
 			}
 			if err != nil {
@@ -142,9 +142,9 @@ func (c *Cluster) browseIndex(ctx context.Context, q Queue, next int64, each fun
 	return err
 }
 
-// Timers returns, for each topic, the number of messages that a broker will deliver at an
+// CountTimerMessages returns, for each topic, the number of messages that a broker will deliver at an
 // individually set time. Brokers before RocketMQ 5 do not support this and have none.
-func (c *Cluster) Timers(ctx context.Context, b Broker) (map[string]int64, error) {
+func (c *Cluster) CountTimerMessages(ctx context.Context, b Broker) (map[string]int64, error) {
 	answer, err := c.client.Call(ctx, b.Addr, ReqGetTimerMetrics, nil, nil)
 	if HasCode(err, CodeNotSupported) {
 		return nil, nil
@@ -155,10 +155,10 @@ func (c *Cluster) Timers(ctx context.Context, b Broker) (map[string]int64, error
 		} `json:"timingCount"`
 	}
 	if err == nil && len(answer.Body) > 0 {
-		err = json.Unmarshal(standardJSON(answer.Body), &body)
+		err = json.Unmarshal(quoteNumericKeys(answer.Body), &body)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("timers on %s: %w", b.Name, err)
+		return nil, fmt.Errorf("count timer messages on broker %s: %w", b.Name, err)
 	}
 	counts := map[string]int64{}
 	for topic, t := range body.Topics {

@@ -18,16 +18,16 @@ func (c *Cluster) Members(ctx context.Context, brokers []Broker, group string) (
 	ids, errs := make([][]string, len(brokers)), make([]error, len(brokers))
 	var all sync.WaitGroup
 	for i, b := range brokers {
-		all.Go(func() { ids[i], errs[i] = c.MembersAt(ctx, b, group) })
+		all.Go(func() { ids[i], errs[i] = c.MembersOnBroker(ctx, b, group) })
 	}
 	all.Wait()
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(ids...)))), errors.Join(errs...)
 }
 
-// meansNoMembers reports whether an answer means that a group has no members. The protocol has no code
+// isNoMembersError reports whether an answer means that a group has no members. The protocol has no code
 // for this. Brokers answer with a text. Proxies (5.3.3) answer with a null pointer exception, whose
 // text is empty up to Java 14.
-func meansNoMembers(err error, proxy bool) bool {
+func isNoMembersError(err error, proxy bool) bool {
 	answer, ok := errors.AsType[*AnswerError](err)
 	switch {
 	case !ok || answer.Code != CodeSystemError:
@@ -38,10 +38,10 @@ func meansNoMembers(err error, proxy bool) bool {
 	return strings.Contains(answer.Remark, "no consumer for this group")
 }
 
-// MembersAt returns the client IDs of a group's members on one broker.
-func (c *Cluster) MembersAt(ctx context.Context, b Broker, group string) ([]string, error) {
+// MembersOnBroker returns the client IDs of a group's members on one broker.
+func (c *Cluster) MembersOnBroker(ctx context.Context, b Broker, group string) ([]string, error) {
 	answer, err := c.client.Call(ctx, b.Addr, ReqGetConsumerList, map[string]string{"consumerGroup": group}, nil)
-	if meansNoMembers(err, c.proxies) {
+	if isNoMembersError(err, c.usesProxies) {
 		return nil, nil
 	}
 	var body struct {
@@ -51,17 +51,17 @@ func (c *Cluster) MembersAt(ctx context.Context, b Broker, group string) ([]stri
 		err = json.Unmarshal(answer.Body, &body)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("members of group %s on %s: %w", group, b.Name, err)
+		return nil, fmt.Errorf("list members of group %s on broker %s: %w", group, b.Name, err)
 	}
 	return body.IDs, nil
 }
 
-// MissingGroup returns the brokers that do not have the group.
-func (c *Cluster) MissingGroup(ctx context.Context, brokers []Broker, group string) (missing []Broker, err error) {
+// BrokersWithoutGroup returns the brokers that do not have the group.
+func (c *Cluster) BrokersWithoutGroup(ctx context.Context, brokers []Broker, group string) (missing []Broker, err error) {
 	for _, b := range brokers {
-		groups, err := c.groupsAt(ctx, b)
+		groups, err := c.readGroupSettings(ctx, b)
 		if err != nil {
-			return nil, fmt.Errorf("group %s on %s: %w", group, b.Name, err)
+			return nil, fmt.Errorf("look up group %s on broker %s: %w", group, b.Name, err)
 		}
 		if _, ok := groups[group]; !ok {
 			missing = append(missing, b)
@@ -72,9 +72,9 @@ func (c *Cluster) MissingGroup(ctx context.Context, brokers []Broker, group stri
 
 // GroupNames returns the names of all groups of a broker.
 func (c *Cluster) GroupNames(ctx context.Context, b Broker) (map[string]bool, error) {
-	groups, err := c.groupsAt(ctx, b)
+	groups, err := c.readGroupSettings(ctx, b)
 	if err != nil {
-		return nil, fmt.Errorf("groups of broker %s: %w", b.Name, err)
+		return nil, fmt.Errorf("list groups of broker %s: %w", b.Name, err)
 	}
 	names := make(map[string]bool, len(groups))
 	for name := range groups {
@@ -83,9 +83,9 @@ func (c *Cluster) GroupNames(ctx context.Context, b Broker) (map[string]bool, er
 	return names, nil
 }
 
-// groupsAt returns the settings of all groups of a broker. Brokers before version 5.0 have no
+// readGroupSettings returns the settings of all groups of a broker. Brokers before version 5.0 have no
 // request for a single group.
-func (c *Cluster) groupsAt(ctx context.Context, b Broker) (map[string]json.RawMessage, error) {
+func (c *Cluster) readGroupSettings(ctx context.Context, b Broker) (map[string]json.RawMessage, error) {
 	answer, err := c.client.Call(ctx, b.Addr, ReqGetAllGroups, nil, nil)
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (c *Cluster) groupsAt(ctx context.Context, b Broker) (map[string]json.RawMe
 	var body struct {
 		Groups map[string]json.RawMessage `json:"subscriptionGroupTable"`
 	}
-	if err := json.Unmarshal(standardJSON(answer.Body), &body); err != nil {
+	if err := json.Unmarshal(quoteNumericKeys(answer.Body), &body); err != nil {
 		return nil, err
 	}
 	return body.Groups, nil
@@ -103,15 +103,15 @@ func (c *Cluster) groupsAt(ctx context.Context, b Broker) (map[string]json.RawMe
 // of the group like on that broker, or uses default settings if that group does not exist.
 func (c *Cluster) EnsureGroup(ctx context.Context, brokers []Broker, group, like string) error {
 	for _, b := range brokers {
-		if err := c.ensureGroupAt(ctx, b, group, like); err != nil {
-			return fmt.Errorf("create group %s on %s: %w", group, b.Name, err)
+		if err := c.ensureGroupOnBroker(ctx, b, group, like); err != nil {
+			return fmt.Errorf("create group %s on broker %s: %w", group, b.Name, err)
 		}
 	}
 	return nil
 }
 
-func (c *Cluster) ensureGroupAt(ctx context.Context, b Broker, group, like string) error {
-	groups, err := c.groupsAt(ctx, b)
+func (c *Cluster) ensureGroupOnBroker(ctx context.Context, b Broker, group, like string) error {
+	groups, err := c.readGroupSettings(ctx, b)
 	if err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (c *Cluster) ensureGroupAt(ctx context.Context, b Broker, group, like strin
 	if model, ok := groups[like]; ok {
 		clear(settings)
 		if err := json.Unmarshal(model, &settings); err != nil {
-			return fmt.Errorf("settings of group %s: %w", like, err)
+			return fmt.Errorf("parse the settings of group %s: %w", like, err)
 		}
 	}
 	settings["groupName"] = group
@@ -151,7 +151,7 @@ func (c *Cluster) DeleteGroup(ctx context.Context, brokers []Broker, group strin
 		fields := map[string]string{"groupName": group, "cleanOffset": "true", "removeOffset": "true"} // the second name is that of RocketMQ 4
 		_, err := c.client.Call(ctx, b.Addr, ReqDeleteGroup, fields, nil)
 		if err != nil {
-			return fmt.Errorf("delete group %s on %s: %w", group, b.Name, err)
+			return fmt.Errorf("delete group %s on broker %s: %w", group, b.Name, err)
 		}
 	}
 	return nil
@@ -162,10 +162,10 @@ func (c *Cluster) DeleteTopic(ctx context.Context, brokers []Broker, topic strin
 	fields := map[string]string{"topic": topic}
 	for _, b := range brokers {
 		if _, err := c.client.Call(ctx, b.Addr, ReqDeleteTopicBroker, fields, nil); err != nil && !isInvalidName(err) {
-			return fmt.Errorf("delete topic %s on %s: %w", topic, b.Name, err)
+			return fmt.Errorf("delete topic %s on broker %s: %w", topic, b.Name, err)
 		}
 	}
-	if c.proxies {
+	if c.usesProxies {
 		return nil
 	}
 	for _, addr := range c.nameServers() {
@@ -183,13 +183,13 @@ func isInvalidName(err error) bool {
 	return ok && (strings.Contains(answer.Remark, "illegal characters") || strings.Contains(answer.Remark, "longer than topic max length"))
 }
 
-// Setting returns the value of a broker's setting, or "" if the setting does not exist.
-func (c *Cluster) Setting(ctx context.Context, b Broker, name string) (string, error) {
+// BrokerSetting returns the value of a broker's setting, or "" if the setting does not exist.
+func (c *Cluster) BrokerSetting(ctx context.Context, b Broker, name string) (string, error) {
 	answer, err := c.client.Call(ctx, b.Addr, ReqGetBrokerConfig, nil, nil)
 	if err != nil {
-		return "", fmt.Errorf("setting %s of broker %s: %w", name, b.Name, err)
+		return "", fmt.Errorf("read setting %s of broker %s: %w", name, b.Name, err)
 	}
-	return setting(string(answer.Body), name), nil
+	return parseSetting(string(answer.Body), name), nil
 }
 
 // LacksTopic reports whether a broker answers that it does not have the topic.
@@ -205,30 +205,30 @@ func (c *Cluster) EnsureTopic(ctx context.Context, brokers []Broker, topic strin
 		return err
 	}
 	for _, b := range brokers {
-		if route.queuesAt(b.Name) > 0 {
+		if route.countQueuesOnBroker(b.Name) > 0 {
 			continue
 		}
-		if err := c.setTopicAt(ctx, b, topic, queues); err != nil {
+		if err := c.createOrUpdateTopic(ctx, b, topic, queues); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// setTopicAt creates a topic on a broker, or changes its number of queues.
-func (c *Cluster) setTopicAt(ctx context.Context, b Broker, topic string, queues int) error {
+// createOrUpdateTopic creates a topic on a broker, or changes its number of queues.
+func (c *Cluster) createOrUpdateTopic(ctx context.Context, b Broker, topic string, queues int) error {
 	_, err := c.client.Call(ctx, b.Addr, ReqUpdateTopic, map[string]string{
 		"topic": topic, "defaultTopic": "TBW102", "readQueueNums": strconv.Itoa(queues), "writeQueueNums": strconv.Itoa(queues),
 		"perm": "6", "topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false",
 	}, nil)
 	if err != nil {
-		return fmt.Errorf("create topic %s on %s: %w", topic, b.Name, err)
+		return fmt.Errorf("create topic %s on broker %s: %w", topic, b.Name, err)
 	}
 	return nil
 }
 
-// setting returns the value from the line name=value.
-func setting(text, name string) string {
+// parseSetting returns the value from the line name=value.
+func parseSetting(text, name string) string {
 	for line := range strings.Lines(text) {
 		if k, v, ok := strings.Cut(strings.TrimSpace(line), "="); ok && k == name {
 			return v

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestMeansNoMembers(t *testing.T) {
+func TestIsNoMembersError(t *testing.T) {
 	const (
 		words = "no consumer for this group, stock"
 		null  = `Cannot invoke "org.apache.rocketmq.broker.client.ConsumerGroupInfo.getAllClientId()" because "consumerGroupInfo" is null`
@@ -28,7 +28,7 @@ func TestMeansNoMembers(t *testing.T) {
 			err = fmt.Errorf("asked: %w", err)
 		}
 		for proxy, want := range map[bool]bool{false: tt.broker, true: tt.proxy} {
-			if got := meansNoMembers(err, proxy); got != want {
+			if got := isNoMembersError(err, proxy); got != want {
 				t.Errorf("%v, of a proxy: %t: got %t, want %t", err, proxy, got, want)
 			}
 		}

@@ -19,85 +19,85 @@ func (c *Command) readJSONHeader(raw []byte) error {
 // readCompactJSON parses a header of known fields in ASCII, without white space and escapes. It
 // returns false for any other text.
 func (c *Command) readCompactJSON(text string) bool {
-	r := compactReader{rest: text}
-	for more := r.expect('{'); more; more = r.next() {
-		switch r.key() {
+	r := compactJSONReader{unread: text}
+	for more := r.expect('{'); more; more = r.nextMember() {
+		switch r.readKey() {
 		case "code":
-			c.Code = r.number()
+			c.Code = r.readInt()
 		case "flag":
-			c.Flag = r.number()
+			c.Flag = r.readInt()
 		case "opaque":
-			c.Opaque = int32(r.number())
+			c.Opaque = int32(r.readInt())
 		case "version":
-			c.Version = r.number()
+			c.Version = r.readInt()
 		case "language":
-			c.Language = r.text()
+			c.Language = r.readString()
 		case "remark":
-			c.Remark = r.text()
+			c.Remark = r.readString()
 		case "serializeTypeCurrentRPC":
-			r.text()
+			r.readString()
 		case "extFields":
 			if c.Fields == nil {
 				c.Fields = map[string]string{}
 			}
-			for more := r.expect('{'); more; more = r.next() {
-				name := r.key()
-				c.Fields[name] = r.text()
+			for more := r.expect('{'); more; more = r.nextMember() {
+				name := r.readKey()
+				c.Fields[name] = r.readString()
 			}
 		default:
 			return false
 		}
 	}
-	return !r.failed && r.rest == ""
+	return !r.hasFailed && r.unread == ""
 }
 
-// compactReader reads the tokens of readCompactJSON. failed is set at the first unexpected one.
-type compactReader struct {
-	rest   string
-	failed bool
+// compactJSONReader reads the tokens of readCompactJSON. hasFailed is set at the first unexpected one.
+type compactJSONReader struct {
+	unread    string
+	hasFailed bool
 }
 
-func (r *compactReader) expect(b byte) bool {
-	if r.failed = r.failed || r.rest == "" || r.rest[0] != b; !r.failed {
-		r.rest = r.rest[1:]
+func (r *compactJSONReader) expect(b byte) bool {
+	if r.hasFailed = r.hasFailed || r.unread == "" || r.unread[0] != b; !r.hasFailed {
+		r.unread = r.unread[1:]
 	}
-	return !r.failed
+	return !r.hasFailed
 }
 
-// next reads the byte after a member of an object, and reports whether another member follows.
-func (r *compactReader) next() bool {
-	if strings.HasPrefix(r.rest, ",") {
+// nextMember reads the byte after a member of an object, and reports whether another member follows.
+func (r *compactJSONReader) nextMember() bool {
+	if strings.HasPrefix(r.unread, ",") {
 		return r.expect(',')
 	}
 	r.expect('}')
 	return false
 }
 
-func (r *compactReader) key() string {
-	name := r.text()
+func (r *compactJSONReader) readKey() string {
+	name := r.readString()
 	r.expect(':')
 	return name
 }
 
-func (r *compactReader) text() string {
+func (r *compactJSONReader) readString() string {
 	r.expect('"')
 	text := r.readWhile(func(b byte) bool { return b >= ' ' && b <= '~' && b != '"' && b != '\\' })
 	r.expect('"')
 	return text
 }
 
-func (r *compactReader) number() int {
+func (r *compactJSONReader) readInt() int {
 	text := r.readWhile(func(b byte) bool { return b >= '0' && b <= '9' })
 	n, err := strconv.ParseInt(text, 10, 32)
-	r.failed = r.failed || err != nil || len(text) > 1 && text[0] == '0'
+	r.hasFailed = r.hasFailed || err != nil || len(text) > 1 && text[0] == '0'
 	return int(n)
 }
 
-func (r *compactReader) readWhile(accept func(byte) bool) (text string) {
+func (r *compactJSONReader) readWhile(accept func(byte) bool) (text string) {
 	n := 0
-	for n < len(r.rest) && accept(r.rest[n]) {
+	for n < len(r.unread) && accept(r.unread[n]) {
 		n++
 	}
-	text, r.rest = r.rest[:n], r.rest[n:]
+	text, r.unread = r.unread[:n], r.unread[n:]
 	return text
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-const pullAnswer = `{"code":0,"extFields":{"nextBeginOffset":"7","maxOffset":"9"},"flag":1,"language":"JAVA",` +
+const pullResponseHeader = `{"code":0,"extFields":{"nextBeginOffset":"7","maxOffset":"9"},"flag":1,"language":"JAVA",` +
 	`"opaque":12,"remark":"FOUND","serializeTypeCurrentRPC":"JSON","version":479}`
 
 func checkHeader(t *testing.T, text string) {
@@ -20,19 +20,19 @@ func checkHeader(t *testing.T, text string) {
 
 // The fast parser accepts the answer to a pull, and agrees with package json after any small edit.
 func TestCompactJSON(t *testing.T) {
-	if !new(Command).readCompactJSON(pullAnswer) {
+	if !new(Command).readCompactJSON(pullResponseHeader) {
 		t.Error("the fast parser refuses the answer to a pull")
 	}
-	for i := range len(pullAnswer) {
-		checkHeader(t, pullAnswer[:i])
+	for i := range len(pullResponseHeader) {
+		checkHeader(t, pullResponseHeader[:i])
 		for _, insert := range []string{"", " ", `"`, `\n`, ",", "}", "0", "-", ".5", "9999999999", "\xff", "\n"} {
-			checkHeader(t, pullAnswer[:i]+insert+pullAnswer[i:])
-			checkHeader(t, pullAnswer[:i]+insert+pullAnswer[i+1:])
+			checkHeader(t, pullResponseHeader[:i]+insert+pullResponseHeader[i:])
+			checkHeader(t, pullResponseHeader[:i]+insert+pullResponseHeader[i+1:])
 		}
 	}
 }
 
 func FuzzJSONHeader(f *testing.F) {
-	f.Add(pullAnswer)
+	f.Add(pullResponseHeader)
 	f.Fuzz(checkHeader)
 }

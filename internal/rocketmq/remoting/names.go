@@ -15,7 +15,7 @@ const nameServerPort = 9876
 func ParseNameServers(texts ...string) ([]string, error) {
 	all, err := address.HostPorts(strings.Join(texts, ";"), nameServerPort)
 	if err == nil && len(all) == 0 {
-		err = errors.New("there is none")
+		err = errors.New("no address is configured")
 	}
 	return all, err
 }

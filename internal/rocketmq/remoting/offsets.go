@@ -25,10 +25,10 @@ func (c *Cluster) HasOffset(ctx context.Context, group string, q Queue) (bool, e
 	if err != nil || !ok || offset > 0 {
 		return ok, err
 	}
-	if version, err := c.BrokerVersion(ctx, Broker{Name: q.Broker}, q.Topic); err != nil || version >= version500 {
+	if version, err := c.BrokerVersion(ctx, Broker{Name: q.Broker}, q.Topic); err != nil || version >= brokerVersion500 {
 		return true, err
 	}
-	answer, err := c.ofQueue(ctx, q, ReqGetAllOffsets, nil)
+	answer, err := c.callForQueue(ctx, q, ReqGetAllOffsets, nil)
 	if IsRefusal(err) || IsForbidden(err) {
 		return true, nil
 	}
@@ -36,10 +36,10 @@ func (c *Cluster) HasOffset(ctx context.Context, group string, q Queue) (bool, e
 		Offsets map[string]map[int]int64 `json:"offsetTable"`
 	}
 	if err == nil {
-		err = json.Unmarshal(standardJSON(answer.Body), &body)
+		err = json.Unmarshal(quoteNumericKeys(answer.Body), &body)
 	}
 	if err != nil {
-		return false, fmt.Errorf("offsets of group %s: %w", group, err)
+		return false, fmt.Errorf("read the offsets of group %s: %w", group, err)
 	}
 	_, ok = body.Offsets[q.Topic+"@"+group][q.ID]
 	return ok, nil
@@ -53,12 +53,12 @@ func (c *Cluster) StartOffset(ctx context.Context, group string, q Queue) (offse
 }
 
 func (c *Cluster) queryOffset(ctx context.Context, group string, q Queue, fields map[string]string) (offset int64, ok bool, err error) {
-	answer, err := c.ofQueue(ctx, q, ReqQueryConsumerOffset, fields)
+	answer, err := c.callForQueue(ctx, q, ReqQueryConsumerOffset, fields)
 	if HasCode(err, CodeQueryNotFound) {
 		return 0, false, nil
 	}
 	if err != nil {
-		return 0, false, fmt.Errorf("offset of group %s: %w", group, err)
+		return 0, false, fmt.Errorf("read the offset of group %s: %w", group, err)
 	}
 	return answer.Number("offset"), true, nil
 }
@@ -67,7 +67,7 @@ func (c *Cluster) queryOffset(ctx context.Context, group string, q Queue, fields
 // waits for the broker's confirmation. The error wraps [ErrNoGroup] if the broker does not have the
 // group.
 func (c *Cluster) CommitOffset(ctx context.Context, group string, q Queue, offset int64) error {
-	_, err := c.ofQueue(ctx, q, ReqUpdateConsumerOffset, map[string]string{"consumerGroup": group, "commitOffset": strconv.FormatInt(offset, 10)})
+	_, err := c.callForQueue(ctx, q, ReqUpdateConsumerOffset, map[string]string{"consumerGroup": group, "commitOffset": strconv.FormatInt(offset, 10)})
 	if HasCode(err, CodeGroupMissing) {
 		err = fmt.Errorf("%w: %w", ErrNoGroup, err)
 	}
@@ -80,7 +80,7 @@ func (c *Cluster) CommitOffset(ctx context.Context, group string, q Queue, offse
 // MinOffset returns the offset of the first existing message of a queue. It returns 0 if the queue
 // does not exist.
 func (c *Cluster) MinOffset(ctx context.Context, q Queue) (int64, error) {
-	answer, err := c.ofQueue(ctx, q, ReqGetMinOffset, nil)
+	answer, err := c.callForQueue(ctx, q, ReqGetMinOffset, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -90,7 +90,7 @@ func (c *Cluster) MinOffset(ctx context.Context, q Queue) (int64, error) {
 // MaxOffset returns the offset after the last message of a queue. It returns 0 if the queue does
 // not exist.
 func (c *Cluster) MaxOffset(ctx context.Context, q Queue) (int64, error) {
-	answer, err := c.ofQueue(ctx, q, ReqGetMaxOffset, nil)
+	answer, err := c.callForQueue(ctx, q, ReqGetMaxOffset, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -108,12 +108,12 @@ func (c *Cluster) Backlog(ctx context.Context, group string, topics ...string) (
 			continue
 		}
 		if err != nil {
-			return 0, fmt.Errorf("backlog of group %s: %w", group, err)
+			return 0, fmt.Errorf("read the backlog of group %s: %w", group, err)
 		}
 		for _, q := range route.Queues {
-			n, err := c.backlogOf(ctx, group, q)
+			n, err := c.queueBacklog(ctx, group, q)
 			if err != nil {
-				return 0, fmt.Errorf("backlog of group %s: %w", group, err)
+				return 0, fmt.Errorf("read the backlog of group %s: %w", group, err)
 			}
 			sum += n
 		}
@@ -157,7 +157,7 @@ func (c *Cluster) NextOffset(ctx context.Context, group string, q Queue) (next i
 	return next, read, err
 }
 
-func (c *Cluster) backlogOf(ctx context.Context, group string, q Queue) (int64, error) {
+func (c *Cluster) queueBacklog(ctx context.Context, group string, q Queue) (int64, error) {
 	done, _, err := c.NextOffset(ctx, group, q)
 	if err != nil {
 		return 0, err
@@ -169,7 +169,7 @@ func (c *Cluster) backlogOf(ctx context.Context, group string, q Queue) (int64, 
 // SearchOffset returns the offset of the first message of a queue that was stored at the given time
 // or later.
 func (c *Cluster) SearchOffset(ctx context.Context, q Queue, at time.Time) (int64, error) {
-	answer, err := c.ofQueue(ctx, q, ReqSearchOffset, map[string]string{"timestamp": strconv.FormatInt(at.UnixMilli(), 10)})
+	answer, err := c.callForQueue(ctx, q, ReqSearchOffset, map[string]string{"timestamp": strconv.FormatInt(at.UnixMilli(), 10)})
 	if err != nil {
 		return 0, err
 	}

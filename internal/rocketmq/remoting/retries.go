@@ -14,12 +14,12 @@ import (
 const MaxGroupName = 127 - len(RetryPrefix)
 
 // ErrGroupName means that brokers do not accept the name of a consumer group.
-var ErrGroupName = errors.New("invalid name of a consumer group")
+var ErrGroupName = errors.New("invalid consumer group name")
 
 // CheckGroupName returns an error that wraps [ErrGroupName] if the name is too long.
 func CheckGroupName(group string) error {
 	if len(group) > MaxGroupName {
-		return fmt.Errorf("%w: %q has %d characters, RocketMQ allows %d; choose a shorter base group or lane", ErrGroupName, group, len(group), MaxGroupName)
+		return fmt.Errorf("%w: %q has %d characters, RocketMQ allows %d; choose a shorter name for the base group or the lane", ErrGroupName, group, len(group), MaxGroupName)
 	}
 	return nil
 }
@@ -31,9 +31,9 @@ func IsForbidden(err error) bool {
 	return ok && (answer.Code == CodeNoPermission || answer.Code == CodeNotSupported || strings.Contains(answer.Remark, "AclException"))
 }
 
-// ErrRetriesUnread means that the retry topic of a group has fewer queues than the broker uses for
+// ErrTooFewRetryQueues means that the retry topic of a group has fewer queues than the broker uses for
 // retries, and that the missing queues could not be added.
-var ErrRetriesUnread = errors.New("some retries would never be read")
+var ErrTooFewRetryQueues = errors.New("the retry topic has too few queues, so some retried messages would never be consumed")
 
 // RetryTopic returns the topic for the retries of a group.
 func RetryTopic(group string) string { return RetryPrefix + group }
@@ -48,7 +48,7 @@ func ProxyRetryTopics(group, topic string) []string {
 // many queues as the group's retryQueueNums. A broker distributes retries over that number of
 // queues even if the topic has fewer, and it never adds queues to an existing topic. Consumers
 // would not read the retries in the missing queues. If queues remain missing, the error wraps
-// [ErrRetriesUnread].
+// [ErrTooFewRetryQueues].
 func (c *Cluster) EnsureRetryTopic(ctx context.Context, brokers []Broker, group string) error {
 	topic := RetryTopic(group)
 	route, err := c.Route(ctx, topic)
@@ -57,18 +57,18 @@ func (c *Cluster) EnsureRetryTopic(ctx context.Context, brokers []Broker, group 
 	}
 	var failed []error
 	for _, b := range brokers {
-		queues, err := c.retryQueues(ctx, b, group)
-		has := route.queuesAt(b.Name)
+		queues, err := c.countRetryQueues(ctx, b, group)
+		has := route.countQueuesOnBroker(b.Name)
 		if err != nil {
-			failed = append(failed, fmt.Errorf("settings of group %s on %s: %w", group, b.Name, err))
+			failed = append(failed, fmt.Errorf("read the settings of group %s on broker %s: %w", group, b.Name, err))
 		}
 		if err != nil || has >= queues {
 			continue
 		}
-		err = c.setTopicAt(ctx, b, topic, queues)
+		err = c.createOrUpdateTopic(ctx, b, topic, queues)
 		if err != nil && has > 0 {
-			err = fmt.Errorf("%w: topic %s has %d of %d queues on broker %s; widen it there (mqadmin updateTopic -r %d -w %d): %w",
-				ErrRetriesUnread, topic, has, queues, b.Name, queues, queues, err)
+			err = fmt.Errorf("%w: topic %s has %d of %d queues on broker %s; add the missing queues on that broker (mqadmin updateTopic -r %d -w %d): %w",
+				ErrTooFewRetryQueues, topic, has, queues, b.Name, queues, queues, err)
 		}
 		if err != nil {
 			failed = append(failed, err)
@@ -77,10 +77,10 @@ func (c *Cluster) EnsureRetryTopic(ctx context.Context, brokers []Broker, group 
 	return errors.Join(failed...)
 }
 
-// retryQueues returns the number of queues over which a broker distributes the retries of a group.
+// countRetryQueues returns the number of queues over which a broker distributes the retries of a group.
 // It returns 1 for a group that the broker will create later.
-func (c *Cluster) retryQueues(ctx context.Context, b Broker, group string) (int, error) {
-	groups, err := c.groupsAt(ctx, b)
+func (c *Cluster) countRetryQueues(ctx context.Context, b Broker, group string) (int, error) {
+	groups, err := c.readGroupSettings(ctx, b)
 	if err != nil || groups[group] == nil {
 		return 1, err
 	}

@@ -21,16 +21,16 @@ type Queue struct {
 
 // Route contains the queues of a topic and their brokers.
 type Route struct {
-	Topic   string
-	Queues  []Queue  // readable queues, sorted
-	Writes  []Queue  // writable queues, sorted
-	Brokers []Broker // their brokers, sorted by name; those without a live master are omitted
+	Topic          string
+	Queues         []Queue  // readable queues, sorted
+	WritableQueues []Queue  // writable queues, sorted
+	Brokers        []Broker // their brokers, sorted by name; those without a live master are omitted
 }
 
 // AllQueues returns the queues that can be read or written, sorted. A queue that cannot be read now
 // still keeps its messages.
 func (r *Route) AllQueues() []Queue {
-	all := slices.Concat(r.Queues, r.Writes)
+	all := slices.Concat(r.Queues, r.WritableQueues)
 	slices.SortFunc(all, compareQueues)
 	return slices.Compact(all)
 }
@@ -39,8 +39,8 @@ func compareQueues(a, b Queue) int {
 	return cmp.Or(cmp.Compare(a.Broker, b.Broker), cmp.Compare(a.ID, b.ID))
 }
 
-// queuesAt returns the number of readable queues on a broker. A nil route has none.
-func (r *Route) queuesAt(broker string) (n int) {
+// countQueuesOnBroker returns the number of readable queues on a broker. A nil route has none.
+func (r *Route) countQueuesOnBroker(broker string) (n int) {
 	if r == nil {
 		return 0
 	}
@@ -60,14 +60,14 @@ const (
 
 type routeBody struct {
 	Queues []struct {
-		Broker string `json:"brokerName"`
-		Read   int    `json:"readQueueNums"`
-		Write  int    `json:"writeQueueNums"`
-		Perm   int    `json:"perm"`
+		Broker          string `json:"brokerName"`
+		ReadQueueCount  int    `json:"readQueueNums"`
+		WriteQueueCount int    `json:"writeQueueNums"`
+		Perm            int    `json:"perm"`
 	} `json:"queueDatas"`
 	Brokers []brokerBody `json:"brokerDatas"`
-	// Mapping contains, by broker, the queues to which the queues of a static topic are mapped.
-	Mapping map[string]json.RawMessage `json:"topicQueueMappingByBroker"`
+	// StaticQueueMapping contains, by broker, the queues to which the queues of a static topic are mapped.
+	StaticQueueMapping map[string]json.RawMessage `json:"topicQueueMappingByBroker"`
 }
 
 type brokerBody struct {
@@ -82,15 +82,15 @@ const masterID = "0"
 // ErrStaticTopic means that the topic is static: its queues have logical numbers and can move
 // between brokers. Go clients treat the numbers as those of the brokers' queues, and miss messages
 // when a queue moves.
-var ErrStaticTopic = errors.New("it is a static topic, which clients in Go cannot follow; use an ordinary one")
+var ErrStaticTopic = errors.New("static topics are not supported by Go clients; use an ordinary topic")
 
 // parseRoute parses the answer of a name server.
 func parseRoute(topic string, body []byte) (*Route, error) {
 	var raw routeBody
-	if err := json.Unmarshal(standardJSON(body), &raw); err != nil {
+	if err := json.Unmarshal(quoteNumericKeys(body), &raw); err != nil {
 		return nil, err
 	}
-	if len(raw.Mapping) > 0 {
+	if len(raw.StaticQueueMapping) > 0 {
 		return nil, ErrStaticTopic
 	}
 	r := &Route{Topic: topic}
@@ -101,19 +101,19 @@ func parseRoute(topic string, body []byte) (*Route, error) {
 	}
 	for _, q := range raw.Queues {
 		if q.Perm&permRead != 0 {
-			add(&r.Queues, q.Broker, q.Read)
+			add(&r.Queues, q.Broker, q.ReadQueueCount)
 		}
 		if q.Perm&permWrite != 0 {
-			add(&r.Writes, q.Broker, q.Write)
+			add(&r.WritableQueues, q.Broker, q.WriteQueueCount)
 		}
 	}
 	slices.SortFunc(r.Queues, compareQueues)
-	slices.SortFunc(r.Writes, compareQueues)
-	r.Brokers = masters(raw.Brokers)
+	slices.SortFunc(r.WritableQueues, compareQueues)
+	r.Brokers = masterBrokers(raw.Brokers)
 	return r, nil
 }
 
-func masters(raw []brokerBody) []Broker {
+func masterBrokers(raw []brokerBody) []Broker {
 	var all []Broker
 	for _, b := range raw {
 		if addr := b.Addrs[masterID]; addr != "" {
@@ -124,9 +124,9 @@ func masters(raw []brokerBody) []Broker {
 	return all
 }
 
-// standardJSON adds the missing quotes to numeric keys. Older brokers and name servers write
+// quoteNumericKeys adds the missing quotes to numeric keys. Older brokers and name servers write
 // {0:"127.0.0.1:10911"}.
-func standardJSON(body []byte) []byte {
+func quoteNumericKeys(body []byte) []byte {
 	out := make([]byte, 0, len(body)+8)
 	inText := false
 	for i := 0; i < len(body); i++ {
@@ -139,7 +139,7 @@ func standardJSON(body []byte) []byte {
 		case c == '"':
 			inText = !inText
 		case !inText && (c == '{' || c == ','):
-			n := digits(body[i+1:])
+			n := countLeadingDigits(body[i+1:])
 			if n > 0 && i+1+n < len(body) && body[i+1+n] == ':' {
 				out = append(append(append(out, c, '"'), body[i+1:i+1+n]...), '"')
 				i += n
@@ -151,7 +151,7 @@ func standardJSON(body []byte) []byte {
 	return out
 }
 
-func digits(b []byte) (n int) {
+func countLeadingDigits(b []byte) (n int) {
 	for n < len(b) && b[n] >= '0' && b[n] <= '9' {
 		n++
 	}

@@ -20,8 +20,8 @@ func TestParseRoute(t *testing.T) {
 	}
 	want := &Route{
 		Topic: "t", Queues: []Queue{{"t", "b", 0}, {"t", "b", 1}},
-		Writes:  []Queue{{"t", "a", 0}, {"t", "a", 1}, {"t", "a", 2}, {"t", "a", 3}, {"t", "b", 0}},
-		Brokers: []Broker{{"c", "b", "10.0.0.2:10911"}},
+		WritableQueues: []Queue{{"t", "a", 0}, {"t", "a", 1}, {"t", "a", 2}, {"t", "a", 3}, {"t", "b", 0}},
+		Brokers:        []Broker{{"c", "b", "10.0.0.2:10911"}},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
@@ -31,7 +31,7 @@ func TestParseRoute(t *testing.T) {
 	}
 }
 
-func TestStandardJSON(t *testing.T) {
+func TestQuoteNumericKeys(t *testing.T) {
 	tests := []struct{ in, want string }{
 		{`{0:1,12:"x"}`, `{"0":1,"12":"x"}`},
 		{`{"0":1}`, `{"0":1}`},
@@ -41,7 +41,7 @@ func TestStandardJSON(t *testing.T) {
 		{``, ``},
 	}
 	for _, tt := range tests {
-		if got := string(standardJSON([]byte(tt.in))); got != tt.want {
+		if got := string(quoteNumericKeys([]byte(tt.in))); got != tt.want {
 			t.Errorf("%s: got %s, want %s", tt.in, got, tt.want)
 		}
 	}

@@ -18,12 +18,12 @@ type node interface {
 type (
 	literal     struct{ value any }
 	property    string
-	booleanCast struct{ of property }
-	not         struct{ of node }
-	negation    struct{ of node }
-	equal       struct{ left, right node }
+	booleanCast struct{ operand property }
+	logicalNot  struct{ operand node }
+	unaryMinus  struct{ operand node }
+	equalityOp  struct{ left, right node }
 	logicalOp   struct {
-		or          bool
+		isOr        bool
 		left, right node
 	}
 	comparison struct {
@@ -31,15 +31,15 @@ type (
 		left, right node
 	}
 	inList struct {
-		of   property
-		list []string
-		not  bool
+		operand   property
+		values    []string
+		isNegated bool
 	}
 	textSearch struct {
-		of   node
-		what string
-		find func(s, what string) bool
-		not  bool
+		operand   node
+		substring string
+		match     func(s, what string) bool
+		isNegated bool
 	}
 )
 
@@ -47,17 +47,17 @@ var textSearchFuncs = map[string]func(s, what string) bool{
 	"CONTAINS": strings.Contains, "STARTSWITH": strings.HasPrefix, "ENDSWITH": strings.HasSuffix,
 }
 
-// truth converts a node into one with a truth value, or returns an error.
-func truth(n node) (node, error) {
+// toBooleanNode converts a node into a boolean node, or returns an error.
+func toBooleanNode(n node) (node, error) {
 	switch n := n.(type) {
 	case property:
 		return booleanCast{n}, nil
 	case literal:
 		if _, ok := n.value.(bool); !ok && n.value != nil {
-			return nil, fmt.Errorf("%v is not true or false", n.value)
+			return nil, fmt.Errorf("expected a boolean, found %v", n.value)
 		}
-	case negation:
-		return nil, errors.New("a number is not true or false")
+	case unaryMinus:
+		return nil, errors.New("expected a boolean, found a number")
 	}
 	return n, nil
 }
@@ -72,22 +72,22 @@ func (n property) eval(properties map[string]string) (any, error) {
 }
 
 func (n booleanCast) eval(properties map[string]string) (any, error) {
-	if _, ok := properties[string(n.of)]; ok {
+	if _, ok := properties[string(n.operand)]; ok {
 		return false, nil // a property is a text, so it is never true
 	}
 	return nil, nil
 }
 
-func (n not) eval(properties map[string]string) (any, error) {
-	v, err := n.of.eval(properties)
+func (n logicalNot) eval(properties map[string]string) (any, error) {
+	v, err := n.operand.eval(properties)
 	if b, ok := v.(bool); ok && err == nil {
 		return !b, nil
 	}
 	return nil, err
 }
 
-func (n negation) eval(properties map[string]string) (any, error) {
-	v, err := n.of.eval(properties)
+func (n unaryMinus) eval(properties map[string]string) (any, error) {
+	v, err := n.operand.eval(properties)
 	switch v := v.(type) {
 	case int64:
 		return -v, err
@@ -99,20 +99,20 @@ func (n negation) eval(properties map[string]string) (any, error) {
 
 func (n logicalOp) eval(properties map[string]string) (any, error) {
 	left, err := n.left.eval(properties)
-	if err != nil || left == n.or {
+	if err != nil || left == n.isOr {
 		return left, err
 	}
 	right, err := n.right.eval(properties)
-	if err != nil || right == n.or {
+	if err != nil || right == n.isOr {
 		return right, err
 	}
 	if left == nil || right == nil {
 		return nil, nil
 	}
-	return !n.or, nil
+	return !n.isOr, nil
 }
 
-func (n equal) eval(properties map[string]string) (any, error) {
+func (n equalityOp) eval(properties map[string]string) (any, error) {
 	left, err := n.left.eval(properties)
 	if err != nil {
 		return nil, err
@@ -132,18 +132,18 @@ func (n equal) eval(properties map[string]string) (any, error) {
 	return c == 0, err
 }
 
-// newComparison returns a comparison by order, or an error if an operand has no order.
+// newComparison returns a comparison with <, <=, > or >=, or an error if an operand cannot be a number.
 func newComparison(op string, left, right node) (node, error) {
 	for _, n := range []node{left, right} {
 		switch n := n.(type) {
-		case property, negation:
+		case property, unaryMinus:
 		case literal:
 			if _, ok := asNumber(n.value); ok {
 				continue
 			}
-			return nil, fmt.Errorf("%v has no order", n.value)
+			return nil, fmt.Errorf("the operators <, <=, > and >= need numbers, found %v", n.value)
 		default:
-			return nil, errors.New("a truth value has no order")
+			return nil, errors.New("the operators <, <=, > and >= need numbers, found a boolean")
 		}
 	}
 	return comparison{op, left, right}, nil
@@ -184,20 +184,20 @@ func (n comparison) eval(properties map[string]string) (any, error) {
 }
 
 func (n inList) eval(properties map[string]string) (any, error) {
-	v, ok := properties[string(n.of)]
+	v, ok := properties[string(n.operand)]
 	if !ok {
 		return nil, nil
 	}
-	return slices.Contains(n.list, v) != n.not, nil
+	return slices.Contains(n.values, v) != n.isNegated, nil
 }
 
 func (n textSearch) eval(properties map[string]string) (any, error) {
-	v, err := n.of.eval(properties)
+	v, err := n.operand.eval(properties)
 	s, ok := v.(string)
-	if err != nil || !ok || n.what == "" {
+	if err != nil || !ok || n.substring == "" {
 		return false, err
 	}
-	return n.find(s, n.what) != n.not, nil
+	return n.match(s, n.substring) != n.isNegated, nil
 }
 
 // compare returns the order of two values. If only one of them is a text, the text is parsed as the

@@ -6,23 +6,23 @@ import (
 	"unicode/utf8"
 )
 
-type kind int
+type tokenKind int
 
 const (
-	end kind = iota
-	name
-	word // reserved word, in upper case
-	text
-	number
-	sign
+	tokenEOF tokenKind = iota
+	tokenIdentifier
+	tokenKeyword // reserved word, in upper case
+	tokenString
+	tokenNumber
+	tokenOperator
 )
 
 type token struct {
-	kind kind
-	text string // without quotes for a text
+	kind tokenKind
+	text string // without quotes for a string
 }
 
-const reserved = " NOT AND OR BETWEEN IN TRUE FALSE NULL IS CONTAINS STARTSWITH ENDSWITH "
+const keywords = " NOT AND OR BETWEEN IN TRUE FALSE NULL IS CONTAINS STARTSWITH ENDSWITH "
 
 // lex splits an expression into tokens.
 func lex(s string) (all []token, err error) {
@@ -33,19 +33,19 @@ func lex(s string) (all []token, err error) {
 		case strings.HasPrefix(s[i:], "--"):
 			n := strings.IndexAny(s[i:], "\r\n")
 			if n < 0 {
-				return nil, fmt.Errorf("a comment without an end of line at %d", i)
+				return nil, fmt.Errorf("unterminated line comment at position %d", i)
 			}
 			i += n + 1
 		case strings.HasPrefix(s[i:], "/*"):
 			n := strings.Index(s[i+2:], "*/")
 			if n < 0 {
-				return nil, fmt.Errorf("a comment without an end at %d", i)
+				return nil, fmt.Errorf("unterminated block comment at position %d", i)
 			}
 			i += n + 4
 		default:
-			t, n, err := lexOne(s[i:])
+			t, n, err := lexToken(s[i:])
 			if err != nil {
-				return nil, fmt.Errorf("%w at %d", err, i)
+				return nil, fmt.Errorf("%w at position %d", err, i)
 			}
 			all, i = append(all, t), i+n
 		}
@@ -53,31 +53,31 @@ func lex(s string) (all []token, err error) {
 	return append(all, token{}), nil
 }
 
-func lexOne(s string) (t token, n int, err error) {
+func lexToken(s string) (t token, n int, err error) {
 	switch c := s[0]; {
 	case c == '\'':
-		return lexText(s)
+		return lexString(s)
 	case isDigit(c) || c == '.' && len(s) > 1 && isDigit(s[1]):
 		n = numberLen(s)
-		return token{number, s[:n]}, n, nil
-	case isNameStart(c):
-		for n = 1; n < len(s) && (isNameStart(s[n]) || isDigit(s[n])); n++ {
+		return token{tokenNumber, s[:n]}, n, nil
+	case isIdentifierStart(c):
+		for n = 1; n < len(s) && (isIdentifierStart(s[n]) || isDigit(s[n])); n++ {
 		}
-		if up := strings.ToUpper(s[:n]); strings.Contains(reserved, " "+up+" ") {
-			return token{word, up}, n, nil
+		if up := strings.ToUpper(s[:n]); strings.Contains(keywords, " "+up+" ") {
+			return token{tokenKeyword, up}, n, nil
 		}
-		return token{name, s[:n]}, n, nil
+		return token{tokenIdentifier, s[:n]}, n, nil
 	}
 	for _, op := range []string{"<>", "<=", ">=", "=", "<", ">", "(", ")", ",", "+", "-"} {
 		if strings.HasPrefix(s, op) {
-			return token{sign, op}, len(op), nil
+			return token{tokenOperator, op}, len(op), nil
 		}
 	}
 	r, _ := utf8.DecodeRuneInString(s)
-	return t, 0, fmt.Errorf("unexpected %q", r)
+	return t, 0, fmt.Errorf("unexpected character %q", r)
 }
 
-func lexText(s string) (t token, n int, err error) {
+func lexString(s string) (t token, n int, err error) {
 	var b strings.Builder
 	for n = 1; n < len(s); n++ {
 		if s[n] != '\'' {
@@ -85,27 +85,27 @@ func lexText(s string) (t token, n int, err error) {
 			continue
 		}
 		if n+1 == len(s) || s[n+1] != '\'' {
-			return token{text, b.String()}, n + 1, nil
+			return token{tokenString, b.String()}, n + 1, nil
 		}
 		n++
 		b.WriteByte('\'')
 	}
-	return t, 0, fmt.Errorf("a text without an end")
+	return t, 0, fmt.Errorf("unterminated string")
 }
 
 // numberLen returns the length of the number at the start of s.
 func numberLen(s string) int {
-	n := digits(s, 0)
+	n := skipDigits(s, 0)
 	whole := n
 	if n < len(s) && s[n] == '.' {
-		n = digits(s, n+1)
+		n = skipDigits(s, n+1)
 	}
 	if n < len(s) && (s[n] == 'e' || s[n] == 'E') {
 		e := n + 1
 		if e < len(s) && (s[e] == '+' || s[e] == '-') {
 			e++
 		}
-		if after := digits(s, e); after > e {
+		if after := skipDigits(s, e); after > e {
 			return after
 		}
 	}
@@ -115,7 +115,7 @@ func numberLen(s string) int {
 	return n
 }
 
-func digits(s string, i int) int {
+func skipDigits(s string, i int) int {
 	for i < len(s) && isDigit(s[i]) {
 		i++
 	}
@@ -124,6 +124,6 @@ func digits(s string, i int) int {
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-func isNameStart(c byte) bool {
+func isIdentifierStart(c byte) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_' || c == '$'
 }

@@ -15,15 +15,15 @@ type Expression struct{ root node }
 func Compile(s string) (*Expression, error) {
 	tokens, err := lex(s)
 	if err != nil {
-		return nil, fmt.Errorf("selector %q: %w", s, err)
+		return nil, fmt.Errorf("invalid selector %q: %w", s, err)
 	}
 	p := &parser{tokens: tokens}
-	root, err := p.or()
+	root, err := p.parseOr()
 	if err == nil {
-		root, err = truth(root) // as on the broker, the rest of the text is ignored
+		root, err = toBooleanNode(root) // as on the broker, the rest of the text is ignored
 	}
 	if err != nil {
-		return nil, fmt.Errorf("selector %q: %w", s, err)
+		return nil, fmt.Errorf("invalid selector %q: %w", s, err)
 	}
 	return &Expression{root}, nil
 }
@@ -44,12 +44,12 @@ type parser struct {
 // maxDepth limits the nesting depth of an expression, to prevent a stack overflow.
 const maxDepth = 500
 
-func (p *parser) next() token { return p.tokens[0] }
+func (p *parser) peek() token { return p.tokens[0] }
 
-// take consumes the next tokens if they are exactly these words or signs.
-func (p *parser) take(all ...string) bool {
+// accept consumes the next tokens if they are exactly these keywords or operators.
+func (p *parser) accept(all ...string) bool {
 	for i, s := range all {
-		if i >= len(p.tokens) || p.tokens[i].text != s || p.tokens[i].kind != word && p.tokens[i].kind != sign {
+		if i >= len(p.tokens) || p.tokens[i].text != s || p.tokens[i].kind != tokenKeyword && p.tokens[i].kind != tokenOperator {
 			return false
 		}
 	}
@@ -57,48 +57,48 @@ func (p *parser) take(all ...string) bool {
 	return true
 }
 
-func (p *parser) want(s string) error {
-	if !p.take(s) {
-		return fmt.Errorf("%q where %q should be", p.next().text, s)
+func (p *parser) expect(s string) error {
+	if !p.accept(s) {
+		return fmt.Errorf("expected %q, found %q", s, p.peek().text)
 	}
 	return nil
 }
 
-func (p *parser) or() (node, error) { return p.joined("OR", p.and) }
+func (p *parser) parseOr() (node, error) { return p.parseLogicalChain("OR", p.parseAnd) }
 
-func (p *parser) and() (node, error) { return p.joined("AND", p.equality) }
+func (p *parser) parseAnd() (node, error) { return p.parseLogicalChain("AND", p.parseEquality) }
 
-func (p *parser) joined(by string, part func() (node, error)) (node, error) {
+func (p *parser) parseLogicalChain(by string, part func() (node, error)) (node, error) {
 	left, err := part()
-	for err == nil && p.take(by) {
-		left, err = join(by == "OR", left, part)
+	for err == nil && p.accept(by) {
+		left, err = parseLogicalOp(by == "OR", left, part)
 	}
 	return left, err
 }
 
-func join(or bool, left node, part func() (node, error)) (node, error) {
+func parseLogicalOp(or bool, left node, part func() (node, error)) (node, error) {
 	right, err := part()
 	if err != nil {
 		return nil, err
 	}
-	left, errLeft := truth(left)
-	right, errRight := truth(right)
+	left, errLeft := toBooleanNode(left)
+	right, errRight := toBooleanNode(right)
 	return logicalOp{or, left, right}, errors.Join(errLeft, errRight)
 }
 
-func (p *parser) equality() (node, error) {
-	left, err := p.comparison()
+func (p *parser) parseEquality() (node, error) {
+	left, err := p.parseComparison()
 	for err == nil {
 		switch {
-		case p.take("IS", "NULL"):
-			left = equal{left, literal{}}
-		case p.take("IS", "NOT", "NULL"):
-			left = not{equal{left, literal{}}}
-		case p.take("="):
-			left, err = p.equal(left)
-		case p.take("<>"):
-			if left, err = p.equal(left); err == nil {
-				left = not{left}
+		case p.accept("IS", "NULL"):
+			left = equalityOp{left, literal{}}
+		case p.accept("IS", "NOT", "NULL"):
+			left = logicalNot{equalityOp{left, literal{}}}
+		case p.accept("="):
+			left, err = p.parseEqualsOperand(left)
+		case p.accept("<>"):
+			if left, err = p.parseEqualsOperand(left); err == nil {
+				left = logicalNot{left}
 			}
 		default:
 			return left, nil
@@ -107,8 +107,8 @@ func (p *parser) equality() (node, error) {
 	return nil, err
 }
 
-func (p *parser) equal(left node) (node, error) {
-	right, err := p.comparison()
+func (p *parser) parseEqualsOperand(left node) (node, error) {
+	right, err := p.parseComparison()
 	if err != nil {
 		return nil, err
 	}
@@ -118,34 +118,34 @@ func (p *parser) equal(left node) (node, error) {
 	_, boolRight := r.value.(bool)
 	switch {
 	case constLeft && l.value == nil || constRight && r.value == nil:
-		return nil, errors.New("NULL cannot be compared")
+		return nil, errors.New("cannot compare with NULL; use IS NULL or IS NOT NULL")
 	case constLeft && constRight && boolLeft && !boolRight:
-		return nil, errors.New("a truth value cannot be compared with another")
+		return nil, errors.New("cannot compare a boolean with a value of another type")
 	}
-	return equal{left, right}, nil
+	return equalityOp{left, right}, nil
 }
 
-func (p *parser) comparison() (node, error) {
-	left, err := p.unary()
+func (p *parser) parseComparison() (node, error) {
+	left, err := p.parseUnary()
 	for err == nil {
-		switch op := p.next(); {
-		case op.kind == sign && slices.Contains([]string{"<", "<=", ">", ">="}, op.text):
-			p.take(op.text)
+		switch op := p.peek(); {
+		case op.kind == tokenOperator && slices.Contains([]string{"<", "<=", ">", ">="}, op.text):
+			p.accept(op.text)
 			var right node
-			if right, err = p.unary(); err == nil {
+			if right, err = p.parseUnary(); err == nil {
 				left, err = newComparison(op.text, left, right)
 			}
-		case p.take("BETWEEN"):
-			left, err = p.between(left, false)
-		case p.take("NOT", "BETWEEN"):
-			left, err = p.between(left, true)
-		case p.take("IN"):
-			left, err = p.in(left, false)
-		case p.take("NOT", "IN"):
-			left, err = p.in(left, true)
+		case p.accept("BETWEEN"):
+			left, err = p.parseBetween(left, false)
+		case p.accept("NOT", "BETWEEN"):
+			left, err = p.parseBetween(left, true)
+		case p.accept("IN"):
+			left, err = p.parseInList(left, false)
+		case p.accept("NOT", "IN"):
+			left, err = p.parseInList(left, true)
 		default:
 			var ok bool
-			if left, ok, err = p.search(left); err == nil && !ok {
+			if left, ok, err = p.parseTextSearch(left); err == nil && !ok {
 				return left, nil
 			}
 		}
@@ -153,36 +153,36 @@ func (p *parser) comparison() (node, error) {
 	return nil, err
 }
 
-// search parses CONTAINS, STARTSWITH and ENDSWITH.
-func (p *parser) search(left node) (n node, ok bool, err error) {
+// parseTextSearch parses CONTAINS, STARTSWITH and ENDSWITH.
+func (p *parser) parseTextSearch(left node) (n node, ok bool, err error) {
 	for how, find := range textSearchFuncs {
 		for _, negated := range []bool{false, true} {
-			if !negated && !p.take(how) || negated && !p.take("NOT", how) {
+			if !negated && !p.accept(how) || negated && !p.accept("NOT", how) {
 				continue
 			}
-			s, err := p.text()
+			s, err := p.parseString()
 			return textSearch{left, s, find, negated}, true, err
 		}
 	}
 	return left, false, nil
 }
 
-func (p *parser) between(of node, outside bool) (node, error) {
-	low, err := p.unary()
+func (p *parser) parseBetween(of node, outside bool) (node, error) {
+	low, err := p.parseUnary()
 	if err == nil {
-		err = p.want("AND")
+		err = p.expect("AND")
 	}
 	if err != nil {
 		return nil, err
 	}
-	high, err := p.unary()
+	high, err := p.parseUnary()
 	if err != nil {
 		return nil, err
 	}
 	below, above, isOr := "<", ">", true
 	if !outside {
 		below, above, isOr = ">=", "<=", false
-		if err := inOrder(low, high); err != nil {
+		if err := checkRangeBounds(low, high); err != nil {
 			return nil, err
 		}
 	}
@@ -191,8 +191,8 @@ func (p *parser) between(of node, outside bool) (node, error) {
 	return logicalOp{isOr, left, right}, errors.Join(errLow, errHigh)
 }
 
-// inOrder returns an error if two constants form an empty range.
-func inOrder(low, high node) error {
+// checkRangeBounds returns an error if two constants form an empty range.
+func checkRangeBounds(low, high node) error {
 	l, ok1 := low.(literal)
 	h, ok2 := high.(literal)
 	if !ok1 || !ok2 {
@@ -200,84 +200,84 @@ func inOrder(low, high node) error {
 	}
 	c, err := compare(h.value, l.value)
 	if err != nil || c < 0 {
-		return fmt.Errorf("nothing is between %v and %v", l.value, h.value)
+		return fmt.Errorf("invalid BETWEEN range: the lower bound %v must not exceed the upper bound %v", l.value, h.value)
 	}
 	return nil
 }
 
-func (p *parser) in(left node, negated bool) (node, error) {
+func (p *parser) parseInList(left node, negated bool) (node, error) {
 	of, ok := left.(property)
 	if !ok {
-		return nil, errors.New("IN is for properties")
+		return nil, errors.New("the left operand of IN must be a property name")
 	}
-	if err := p.want("("); err != nil {
+	if err := p.expect("("); err != nil {
 		return nil, err
 	}
-	n := inList{of: of, not: negated}
+	n := inList{operand: of, isNegated: negated}
 	for {
-		s, err := p.text()
+		s, err := p.parseString()
 		if err != nil {
 			return nil, err
 		}
-		n.list = append(n.list, s)
-		if !p.take(",") {
-			return n, p.want(")")
+		n.values = append(n.values, s)
+		if !p.accept(",") {
+			return n, p.expect(")")
 		}
 	}
 }
 
-func (p *parser) text() (string, error) {
-	t := p.next()
-	if t.kind != text {
-		return "", fmt.Errorf("%q where a text should be", t.text)
+func (p *parser) parseString() (string, error) {
+	t := p.peek()
+	if t.kind != tokenString {
+		return "", fmt.Errorf("expected a string, found %q", t.text)
 	}
 	p.tokens = p.tokens[1:]
 	return t.text, nil
 }
 
-func (p *parser) unary() (node, error) {
+func (p *parser) parseUnary() (node, error) {
 	if p.depth++; p.depth > maxDepth {
-		return nil, errors.New("too deep")
+		return nil, errors.New("the expression is nested too deeply")
 	}
 	defer func() { p.depth-- }()
 	switch {
-	case p.take("+"):
-		return p.unary()
-	case p.take("-"):
-		of, err := p.unary()
-		return negation{of}, err
-	case p.take("NOT"):
-		of, err := p.unary()
+	case p.accept("+"):
+		return p.parseUnary()
+	case p.accept("-"):
+		of, err := p.parseUnary()
+		return unaryMinus{of}, err
+	case p.accept("NOT"):
+		of, err := p.parseUnary()
 		if err == nil {
-			of, err = truth(of)
+			of, err = toBooleanNode(of)
 		}
-		return not{of}, err
-	case p.take("("):
-		of, err := p.or()
+		return logicalNot{of}, err
+	case p.accept("("):
+		of, err := p.parseOr()
 		if err == nil {
-			err = p.want(")")
+			err = p.expect(")")
 		}
 		return of, err
-	case p.take("TRUE"):
+	case p.accept("TRUE"):
 		return literal{true}, nil
-	case p.take("FALSE"):
+	case p.accept("FALSE"):
 		return literal{false}, nil
-	case p.take("NULL"):
+	case p.accept("NULL"):
 		return literal{nil}, nil
 	}
-	return p.value()
+	return p.parseValue()
 }
 
-func (p *parser) value() (node, error) {
-	t := p.next()
+func (p *parser) parseValue() (node, error) {
+	t := p.peek()
 	switch t.kind {
-	case name:
+	case tokenIdentifier:
 		p.tokens = p.tokens[1:]
 		return property(t.text), nil
-	case text:
+	case tokenString:
 		p.tokens = p.tokens[1:]
 		return literal{t.text}, nil
-	case number:
+	case tokenNumber:
 		p.tokens = p.tokens[1:]
 		if !strings.ContainsAny(t.text, ".eE") {
 			n, err := strconv.ParseInt(strings.TrimRight(t.text, "lL"), 10, 64)
@@ -285,9 +285,9 @@ func (p *parser) value() (node, error) {
 		}
 		f, err := strconv.ParseFloat(t.text, 64)
 		if f == 0 {
-			err = errors.Join(err, errors.New("0 is no number with a point")) // the broker reports an underflow
+			err = errors.Join(err, errors.New("brokers reject a floating-point zero; write 0 instead")) // the broker reports an underflow
 		}
 		return literal{f}, err
 	}
-	return nil, fmt.Errorf("unexpected %q", t.text)
+	return nil, fmt.Errorf("unexpected token %q", t.text)
 }

@@ -12,9 +12,9 @@ func TestMatches(t *testing.T) {
 	for _, c := range sql92test.Cases {
 		for _, s := range c.Expressions {
 			e, err := sql92.Compile(s)
-			got := sql92test.Refused
+			got := sql92test.Invalid
 			if err == nil {
-				got = map[bool]string{true: sql92test.True, false: sql92test.False}[e.Matches(sql92test.Message)]
+				got = map[bool]string{true: sql92test.True, false: sql92test.False}[e.Matches(sql92test.MessageProperties)]
 			}
 			if got != c.Want {
 				t.Errorf("%s: %s, want %s (%v)", s, got, c.Want, err)
@@ -27,7 +27,7 @@ func FuzzCompile(f *testing.F) {
 	f.Add("a = 'x' AND NOT (b IN ('1', '2')) OR c CONTAINS ':b:'")
 	f.Fuzz(func(_ *testing.T, s string) {
 		if e, err := sql92.Compile(s); err == nil {
-			e.Matches(sql92test.Message)
+			e.Matches(sql92test.MessageProperties)
 		}
 	})
 }

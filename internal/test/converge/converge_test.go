@@ -17,8 +17,8 @@ func TestMain(m *testing.M) {
 
 func TestEveryProcessFollows(t *testing.T) {
 	target := soak.Pick(
-		converge.Target{Readers: 5, Callers: 2, Plain: 1, Flips: 2, Aborts: 1},
-		converge.Target{Readers: 50, Callers: 6, Plain: 2, Flips: 3, Aborts: 2})
+		converge.Target{Readers: 5, Callers: 2, PlainCallers: 1, ShareChanges: 2, Aborts: 1},
+		converge.Target{Readers: 50, Callers: 6, PlainCallers: 2, ShareChanges: 3, Aborts: 2})
 	target.Addr = devstack.RunT(t).Addr()
 	shares, aborts := converge.Run(t, target)
 	t.Logf("shares\n%saborts\n%s", shares, aborts)

@@ -20,15 +20,15 @@ import (
 
 // readers are the processes that link only the SDK.
 type readers struct {
-	t    testing.TB
-	mu   sync.Mutex
-	seen []map[int64]time.Time // by reader: when it printed each revision
-	more chan struct{}         // signals a new revision
-	gone chan string           // error of a reader that has ended
+	t               testing.TB
+	mu              sync.Mutex
+	revisionTimes   []map[int64]time.Time // by reader: when it printed each revision
+	revisionArrived chan struct{}         // signals a new revision
+	exitErrors      chan string           // error of a reader that has ended
 }
 
-// build compiles the reader.
-func build(t testing.TB) string {
+// buildReader compiles the reader.
+func buildReader(t testing.TB) string {
 	t.Helper()
 	exe := filepath.Join(t.TempDir(), "reader")
 	out, err := exec.Command("go", "build", "-o", exe, "github.com/bluegreen-go/bluegreen/internal/test/converge/reader").CombinedOutput()
@@ -41,10 +41,10 @@ func build(t testing.TB) string {
 // startReaders starts n processes. They end with the test.
 func startReaders(t testing.TB, address string, n int) *readers {
 	t.Helper()
-	exe := build(t)
-	r := &readers{t: t, seen: make([]map[int64]time.Time, n), more: make(chan struct{}, 1), gone: make(chan string, n)}
-	for i := range r.seen {
-		r.seen[i] = map[int64]time.Time{}
+	exe := buildReader(t)
+	r := &readers{t: t, revisionTimes: make([]map[int64]time.Time, n), revisionArrived: make(chan struct{}, 1), exitErrors: make(chan string, n)}
+	for i := range r.revisionTimes {
+		r.revisionTimes[i] = map[int64]time.Time{}
 		r.start(i, exe, address)
 	}
 	return r
@@ -54,7 +54,7 @@ func (r *readers) start(i int, exe, address string) {
 	r.t.Helper()
 	dir := r.t.TempDir()
 	cmd := exec.Command(exe, "-address", address, "-group", group, "-channel", channel,
-		"-service", "converge-reader-"+strconv.Itoa(i), "-dir", dir, "-poll", noPoll.String())
+		"-service", "converge-reader-"+strconv.Itoa(i), "-dir", dir, "-poll", disabledPollInterval.String())
 	cmd.Env = append(os.Environ(), sdk.EnvColor+"=", sdk.EnvVersion+"=", sdk.EnvService+"=")
 	cmd.Dir = dir
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -74,9 +74,9 @@ func (r *readers) start(i int, exe, address string) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		r.listen(i, out)
+		r.readRevisions(i, out)
 		if err := cmd.Wait(); err != nil {
-			r.gone <- fmt.Sprintf("reader %d: %v\n%s", i, err, log.String())
+			r.exitErrors <- fmt.Sprintf("reader %d: %v\n%s", i, err, log.String())
 		}
 	}()
 	r.t.Cleanup(func() {
@@ -90,7 +90,7 @@ func (r *readers) start(i int, exe, address string) {
 	})
 }
 
-func (r *readers) listen(i int, out io.Reader) {
+func (r *readers) readRevisions(i int, out io.Reader) {
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
 		now := time.Now()
@@ -99,38 +99,38 @@ func (r *readers) listen(i int, out io.Reader) {
 			continue // a log line
 		}
 		r.mu.Lock()
-		r.seen[i][revision] = now
+		r.revisionTimes[i][revision] = now
 		r.mu.Unlock()
 		select {
-		case r.more <- struct{}{}:
+		case r.revisionArrived <- struct{}{}:
 		default:
 		}
 	}
 }
 
-// wait blocks until all readers have printed the revision. It returns the time for each reader.
-func (r *readers) wait(revision int64) []time.Time {
+// awaitRevision blocks until all readers have printed the revision. It returns the time for each reader.
+func (r *readers) awaitRevision(revision int64) []time.Time {
 	r.t.Helper()
 	limit := time.After(eventually.Limit)
 	for {
-		at := r.at(revision)
-		if len(at) == len(r.seen) {
+		at := r.timesOfRevision(revision)
+		if len(at) == len(r.revisionTimes) {
 			return at
 		}
 		select {
-		case <-r.more:
-		case why := <-r.gone:
+		case <-r.revisionArrived:
+		case why := <-r.exitErrors:
 			r.t.Fatal(why)
 		case <-limit:
-			r.t.Fatalf("not within %v: all %d readers have revision %d; %d have", eventually.Limit, len(r.seen), revision, len(at))
+			r.t.Fatalf("timed out after %v waiting for %d readers to get revision %d; only %d readers have it", eventually.Limit, len(r.revisionTimes), revision, len(at))
 		}
 	}
 }
 
-func (r *readers) at(revision int64) (at []time.Time) {
+func (r *readers) timesOfRevision(revision int64) (at []time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, seen := range r.seen {
+	for _, seen := range r.revisionTimes {
 		if t, ok := seen[revision]; ok {
 			at = append(at, t)
 		}

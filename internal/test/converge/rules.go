@@ -26,9 +26,9 @@ func newRules(t testing.TB, address string) *rules {
 	return &rules{Rules: rulestest.New(t, address, group)}
 }
 
-// send publishes a share as the next revision. It returns the time before the publish and its
+// publishShare publishes a share as the next revision. It returns the time before the publish and its
 // duration. The random delay is switched off (jitterMax is 0).
-func (r *rules) send(share sdk.PerColor[int]) (began time.Time, took time.Duration) {
+func (r *rules) publishShare(share sdk.PerColor[int]) (began time.Time, took time.Duration) {
 	r.revision++
 	ch := rulestest.Active(channel, service, share, sdk.Both(sdk.Full))
 	began = time.Now()

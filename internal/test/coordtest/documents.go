@@ -16,7 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func (s suite) publish(t *testing.T) {
+func (s suite) testPublish(t *testing.T) {
 	for i, tt := range []struct {
 		name               string
 		there              string
@@ -24,16 +24,16 @@ func (s suite) publish(t *testing.T) {
 		want               error
 	}{
 		{name: "create", content: "new", then: "new"},
-		{name: "create over another", there: "x", content: "new", then: "x", want: sdk.ErrConflict},
+		{name: "create fails if the document exists", there: "x", content: "new", then: "x", want: sdk.ErrConflict},
 		{name: "create twice", there: "new", content: "new", then: "new"},
 		{name: "replace", there: "x", content: "new", old: "x", then: "new"},
 		{name: "replace another", there: "y", content: "new", old: "x", then: "y", want: sdk.ErrConflict},
 		{name: "replace twice", there: "new", content: "new", old: "x", then: "new"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			ctx, c, id := within(t), s.Open(t), fmt.Sprintf("%spublish.%d", s.run, i)
+			ctx, c, id := testContext(t), s.Open(t), fmt.Sprintf("%spublish.%d", s.namePrefix, i)
 			if text, err := c.Load(ctx, id); text != "" || err != nil {
-				t.Fatalf("a missing document is %q, %v", text, err)
+				t.Fatalf("reading a missing document returned %q, %v", text, err)
 			}
 			if tt.there != "" {
 				if err := c.Publish(ctx, id, tt.there, ""); err != nil {
@@ -43,12 +43,12 @@ func (s suite) publish(t *testing.T) {
 			if err := c.Publish(ctx, id, tt.content, tt.old); !errors.Is(err, tt.want) {
 				t.Errorf("publish = %v, want %v", err, tt.want)
 			}
-			holds(ctx, t, c, id, tt.then)
+			awaitContent(ctx, t, c, id, tt.then)
 		})
 	}
-	t.Run("replace a missing one", func(t *testing.T) {
+	t.Run("replace a missing document", func(t *testing.T) {
 		// The document was deleted. The coordinator may create it again or report a conflict.
-		ctx, c, id := within(t), s.Open(t), s.run+"publish.gone"
+		ctx, c, id := testContext(t), s.Open(t), s.namePrefix+"publish.gone"
 		then := "new"
 		err := c.Publish(ctx, id, "new", "x")
 		if errors.Is(err, sdk.ErrConflict) {
@@ -56,14 +56,14 @@ func (s suite) publish(t *testing.T) {
 		} else if err != nil {
 			t.Errorf("publish = %v, want nil or %v", err, sdk.ErrConflict)
 		}
-		holds(ctx, t, c, id, then)
+		awaitContent(ctx, t, c, id, then)
 	})
 }
 
-// swap publishes the same text until the result is clear: nil or a conflict. unsure reports that an
+// publishWithRetry publishes the same text until the result is clear: nil or a conflict. unsure reports that an
 // earlier attempt had an unclear result, for example because the server was busy. The text may then
 // have been written in spite of a conflict, and replaced since.
-func swap(ctx context.Context, c job.Coordinator, id, text, old string) (unsure bool, err error) {
+func publishWithRetry(ctx context.Context, c job.Coordinator, id, text, old string) (unsure bool, err error) {
 	for {
 		err = c.Publish(ctx, id, text, old)
 		if err == nil || errors.Is(err, sdk.ErrConflict) || ctx.Err() != nil {
@@ -73,27 +73,27 @@ func swap(ctx context.Context, c job.Coordinator, id, text, old string) (unsure 
 	}
 }
 
-// documents is how many documents are tested at the same time.
-const documents = 4
+// concurrentDocuments is how many documents are tested at the same time.
+const concurrentDocuments = 4
 
-// each runs f for several documents at the same time.
-func (s suite) each(name string, f func(id string)) {
+// forEachDocument runs f for several documents at the same time.
+func (s suite) forEachDocument(name string, f func(id string)) {
 	var all sync.WaitGroup
-	for i := range documents {
-		all.Go(func() { f(fmt.Sprintf("%s%s.%d", s.run, name, i)) })
+	for i := range concurrentDocuments {
+		all.Go(func() { f(fmt.Sprintf("%s%s.%d", s.namePrefix, name, i)) })
 	}
 	all.Wait()
 }
 
-// oneWins replaces the same document from several processes at the same time. One of them must
+// testOnlyOneWriterWins replaces the same document from several processes at the same time. One of them must
 // succeed, and all others must get a conflict.
-func (s suite) oneWins(t *testing.T) {
-	ctx := within(t)
+func (s suite) testOnlyOneWriterWins(t *testing.T) {
+	ctx := testContext(t)
 	processes := make([]job.Coordinator, 5)
 	for i := range processes {
 		processes[i] = s.Open(t)
 	}
-	s.each("one", func(id string) {
+	s.forEachDocument("one", func(id string) {
 		old := ""
 		for round := range s.Rounds {
 			var won atomic.Int32
@@ -102,7 +102,7 @@ func (s suite) oneWins(t *testing.T) {
 			for i, c := range processes {
 				all.Go(func() {
 					text := fmt.Sprintf("round %d: %d", round, i)
-					_, err := swap(ctx, c, id, text, old)
+					_, err := publishWithRetry(ctx, c, id, text, old)
 					if err == nil {
 						won.Add(1)
 						next = text
@@ -113,24 +113,24 @@ func (s suite) oneWins(t *testing.T) {
 			}
 			all.Wait()
 			if n := won.Load(); n != 1 {
-				t.Errorf("round %d of %s: %d have won, want 1", round, id, n)
+				t.Errorf("round %d of %s: %d writers succeeded, want 1", round, id, n)
 				return
 			}
 			old = next
 		}
-		holds(ctx, t, processes[0], id, old)
+		awaitContent(ctx, t, processes[0], id, old)
 	})
 }
 
-// sum increments a counter in the same document from several processes. No increment may be lost or
+// testConcurrentIncrements increments a counter in the same document from several processes. No increment may be lost or
 // applied twice.
-func (s suite) sum(t *testing.T) {
-	ctx := within(t)
+func (s suite) testConcurrentIncrements(t *testing.T) {
+	ctx := testContext(t)
 	processes := make([]job.Coordinator, 3)
 	for i := range processes {
 		processes[i] = s.Open(t)
 	}
-	s.each("sum", func(id string) {
+	s.forEachDocument("sum", func(id string) {
 		var all sync.WaitGroup
 		var doubts atomic.Int32
 		for i, c := range processes {
@@ -140,7 +140,7 @@ func (s suite) sum(t *testing.T) {
 					n := 0
 					_, _ = fmt.Sscanf(known, "%d", &n)
 					next := fmt.Sprintf("%d: step %d of %d", n+1, step, i)
-					unsure, err := swap(ctx, c, id, next, known)
+					unsure, err := publishWithRetry(ctx, c, id, next, known)
 					switch {
 					case err == nil:
 						step++
@@ -163,7 +163,7 @@ func (s suite) sum(t *testing.T) {
 		}
 		least := s.Rounds * len(processes)
 		most := least + int(doubts.Load())
-		eventually.True(t, fmt.Sprintf("%s counts to %d, at most %d", id, least, most), func() bool {
+		eventually.True(t, fmt.Sprintf("the counter in %s is between %d and %d", id, least, most), func() bool {
 			n := 0
 			text, _ := processes[0].Load(ctx, id)
 			_, _ = fmt.Sscanf(text, "%d", &n)
@@ -172,11 +172,11 @@ func (s suite) sum(t *testing.T) {
 	})
 }
 
-// many claims all shards of a large job within the same second, twice because the runs are short.
-func (s suite) many(t *testing.T) {
+// testManyConcurrentClaims claims all shards of a large job within the same second, twice because the runs are short.
+func (s suite) testManyConcurrentClaims(t *testing.T) {
 	const items = 200
-	ctx, c := within(t), s.Open(t)
-	if err := c.Publish(ctx, s.run+"many", "first", ""); err != nil { // the first publish may take longer
+	ctx, c := testContext(t), s.Open(t)
+	if err := c.Publish(ctx, s.namePrefix+"many", "first", ""); err != nil { // the first publish may take longer
 		t.Fatal(err)
 	}
 	old := ""
@@ -186,7 +186,7 @@ func (s suite) many(t *testing.T) {
 		begin := time.Now()
 		for i := range items {
 			all.Go(func() {
-				unsure, err := swap(ctx, c, fmt.Sprintf("%smany.%d", s.run, i), text, old)
+				unsure, err := publishWithRetry(ctx, c, fmt.Sprintf("%smany.%d", s.namePrefix, i), text, old)
 				if err != nil {
 					t.Error(err)
 				}
@@ -196,47 +196,47 @@ func (s suite) many(t *testing.T) {
 			})
 		}
 		all.Wait()
-		t.Logf("%d claims at once: %v, %d more than once", items, time.Since(begin).Round(time.Millisecond), doubts.Load())
+		t.Logf("%d concurrent claims took %v; %d claims were repeated", items, time.Since(begin).Round(time.Millisecond), doubts.Load())
 		old = text
 	}
 }
 
-func (s suite) watch(t *testing.T) {
-	ctx, writer, id := within(t), s.Open(t), s.run+"watch"
+func (s suite) testWatch(t *testing.T) {
+	ctx, writer, id := testContext(t), s.Open(t), s.namePrefix+"watch"
 	reader := s.Open(t)
-	var first, second heard
-	stop, err := reader.Watch(id, first.hear)
+	var first, second receivedTexts
+	stop, err := reader.Watch(id, first.add)
 	if err != nil {
 		t.Fatal(err)
 	}
-	forget, err := reader.Watch(id, second.hear)
+	forget, err := reader.Watch(id, second.add)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer forget()
-	holds(ctx, t, reader, id, "") // nacos-sdk-go connects at the first read, and otherwise only after 5 s
+	awaitContent(ctx, t, reader, id, "") // nacos-sdk-go connects at the first read, and otherwise only after 5 s
 	now := publishUntilSeen(ctx, t, writer, id, "", "one", &first, &second)
 	stop()
 	publishUntilSeen(ctx, t, writer, id, now, "two", &second)
-	if first.has("two") {
-		t.Error("who has stopped was told")
+	if first.containsPrefix("two") {
+		t.Error("a stopped watcher was notified")
 	}
 }
 
-// heard collects the texts that a watcher has received.
-type heard struct {
+// receivedTexts collects the texts that a watcher has received.
+type receivedTexts struct {
 	mu    sync.Mutex
 	texts []string
 }
 
-func (h *heard) hear(text string) {
+func (h *receivedTexts) add(text string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.texts = append(h.texts, text)
 }
 
-// has reports whether a text with the prefix kind was received.
-func (h *heard) has(kind string) bool {
+// containsPrefix reports whether a text with the prefix kind was received.
+func (h *receivedTexts) containsPrefix(kind string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.ContainsFunc(h.texts, func(text string) bool { return strings.HasPrefix(text, kind) })
@@ -244,25 +244,27 @@ func (h *heard) has(kind string) bool {
 
 // publishUntilSeen writes texts with the prefix kind until all watchers have received one, because a
 // notification can get lost. It returns the last text.
-func publishUntilSeen(ctx context.Context, t testing.TB, c job.Coordinator, id, now, kind string, all ...*heard) string {
+func publishUntilSeen(ctx context.Context, t testing.TB, c job.Coordinator, id, now, kind string, all ...*receivedTexts) string {
 	t.Helper()
 	n := 0
-	eventually.True(t, "all are told of "+kind, func() bool {
+	eventually.True(t, "all watchers are notified of "+kind, func() bool {
 		n++
 		next := fmt.Sprint(kind, " ", n)
-		if _, err := swap(ctx, c, id, next, now); err != nil {
+		if _, err := publishWithRetry(ctx, c, id, next, now); err != nil {
 			t.Error(err)
 		}
 		now = next
-		return noticed(func() bool { return !slices.ContainsFunc(all, func(h *heard) bool { return !h.has(kind) }) })
+		return becomesTrueInTime(func() bool {
+			return !slices.ContainsFunc(all, func(h *receivedTexts) bool { return !h.containsPrefix(kind) })
+		})
 	})
 	return now
 }
 
-// ended makes calls with a context that has already ended. They must return, with or without an
+// testCanceledContext makes calls with a context that has already ended. They must return, with or without an
 // error, and it must be possible to repeat or undo them.
-func (s suite) ended(t *testing.T) {
-	ctx, c, id := within(t), s.Open(t), s.run+"ended"
+func (s suite) testCanceledContext(t *testing.T) {
+	ctx, c, id := testContext(t), s.Open(t), s.namePrefix+"ended"
 	over, cancel := context.WithCancel(ctx)
 	cancel()
 	_, _ = c.Load(over, id)
@@ -277,7 +279,7 @@ func (s suite) ended(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	eventually.True(t, "who has not joined is not there", func() bool {
+	eventually.True(t, "a process that has not joined is not listed", func() bool {
 		members, err := c.Members(ctx, id)
 		return err == nil && len(members) == 0
 	})

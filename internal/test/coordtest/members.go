@@ -13,8 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// join joins a list, with retries until it succeeds.
-func join(ctx context.Context, t testing.TB, c job.Coordinator, list string, m job.Member) (leave func(context.Context) error) {
+// joinWithRetry joins a list, with retries until it succeeds.
+func joinWithRetry(ctx context.Context, t testing.TB, c job.Coordinator, list string, m job.Member) (leave func(context.Context) error) {
 	t.Helper()
 	eventually.True(t, m.ID+" joins "+list, func() bool {
 		var err error
@@ -24,8 +24,8 @@ func join(ctx context.Context, t testing.TB, c job.Coordinator, list string, m j
 	return leave
 }
 
-// shows waits until the list contains exactly these members.
-func shows(ctx context.Context, t testing.TB, c job.Coordinator, list string, want ...job.Member) {
+// awaitMembers waits until the list contains exactly these members.
+func awaitMembers(ctx context.Context, t testing.TB, c job.Coordinator, list string, want ...job.Member) {
 	t.Helper()
 	var got []job.Member
 	var err error
@@ -41,40 +41,40 @@ func shows(ctx context.Context, t testing.TB, c job.Coordinator, list string, wa
 }
 
 var (
-	blue  = job.Member{ID: "a-7f3c", Color: sdk.Blue, Version: "1.2", Host: "node-1", Definition: "8 items, 0 */5 * * * * +01:00"}
-	green = job.Member{ID: "b-90d1", Color: sdk.Green, Version: "1.3", Host: "node-1", Definition: "16 items, every 1m0s"}
+	blueMember  = job.Member{ID: "a-7f3c", Color: sdk.Blue, Version: "1.2", Host: "node-1", Definition: "8 items, 0 */5 * * * * +01:00"}
+	greenMember = job.Member{ID: "b-90d1", Color: sdk.Green, Version: "1.3", Host: "node-1", Definition: "16 items, every 1m0s"}
 )
 
-func (s suite) members(t *testing.T) {
-	ctx, list, other := within(t), s.run+"members", s.run+"others"
+func (s suite) testMembers(t *testing.T) {
+	ctx, list, other := testContext(t), s.namePrefix+"members", s.namePrefix+"others"
 	first, second := s.Open(t), s.Open(t)
-	shows(ctx, t, first, list)
-	leave := join(ctx, t, second, list, green)
-	shows(ctx, t, first, list, green)
-	stay := join(ctx, t, first, list, blue)
+	awaitMembers(ctx, t, first, list)
+	leave := joinWithRetry(ctx, t, second, list, greenMember)
+	awaitMembers(ctx, t, first, list, greenMember)
+	stay := joinWithRetry(ctx, t, first, list, blueMember)
 	elsewhere := job.Member{ID: "c", Lane: "f-1", Version: "neutral"}
-	join(ctx, t, first, other, elsewhere)
+	joinWithRetry(ctx, t, first, other, elsewhere)
 	for _, c := range []job.Coordinator{first, second} {
-		shows(ctx, t, c, list, blue, green)
-		shows(ctx, t, c, other, elsewhere)
+		awaitMembers(ctx, t, c, list, blueMember, greenMember)
+		awaitMembers(ctx, t, c, other, elsewhere)
 	}
 	for range 2 {
 		if err := leave(ctx); err != nil {
 			t.Errorf("leave = %v", err)
 		}
-		shows(ctx, t, first, list, blue)
+		awaitMembers(ctx, t, first, list, blueMember)
 	}
 	if err := stay(ctx); err != nil {
 		t.Errorf("leave = %v", err)
 	}
-	shows(ctx, t, second, list)
-	shows(ctx, t, second, other, elsewhere)
-	join(ctx, t, second, list, green) // joins again
-	shows(ctx, t, first, list, green)
+	awaitMembers(ctx, t, second, list)
+	awaitMembers(ctx, t, second, other, elsewhere)
+	joinWithRetry(ctx, t, second, list, greenMember) // joins again
+	awaitMembers(ctx, t, first, list, greenMember)
 }
 
-func (s suite) told(t *testing.T) {
-	ctx, list := within(t), s.run+"told"
+func (s suite) testMemberNotifications(t *testing.T) {
+	ctx, list := testContext(t), s.namePrefix+"told"
 	watcher, process := s.Open(t), s.Open(t)
 	var first, second atomic.Int32
 	stop, err := watcher.WatchMembers(list, func() { first.Add(1) })
@@ -92,7 +92,7 @@ func (s suite) told(t *testing.T) {
 	var leave func(context.Context) error
 	change := func() {
 		if leave == nil {
-			leave = join(ctx, t, process, list, green)
+			leave = joinWithRetry(ctx, t, process, list, greenMember)
 			return
 		}
 		if err := leave(ctx); err != nil {
@@ -108,7 +108,7 @@ func (s suite) told(t *testing.T) {
 		}
 		eventually.True(t, what, func() bool {
 			change()
-			return noticed(func() bool {
+			return becomesTrueInTime(func() bool {
 				for i, n := range reported {
 					if n.Load() == before[i] {
 						return false
@@ -118,40 +118,40 @@ func (s suite) told(t *testing.T) {
 			})
 		})
 	}
-	changes("both are told", &first, &second)
+	changes("both watchers are notified", &first, &second)
 	stop()
 	before := first.Load()
-	changes("the second is told", &second)
+	changes("the second watcher is notified", &second)
 	if first.Load() != before {
-		t.Error("who has stopped was told")
+		t.Error("a stopped watcher was notified")
 	}
 }
 
-func (s suite) cut(t *testing.T) {
-	s.outlives(t, "cut", func(during func()) { s.Cut(t, during) })
+func (s suite) testDisconnect(t *testing.T) {
+	s.checkRecoveryFromOutage(t, "cut", func(during func()) { s.Cut(t, during) })
 }
 
-func (s suite) restart(t *testing.T) {
-	s.outlives(t, "restart", func(during func()) {
+func (s suite) testServerRestart(t *testing.T) {
+	s.checkRecoveryFromOutage(t, "restart", func(during func()) {
 		s.Restart(t)
 		during()
 	})
 }
 
-// outlives checks that documents, members and watchers work after an outage.
-func (s suite) outlives(t *testing.T, name string, outage func(during func())) {
-	ctx, id := within(t), s.run+name
+// checkRecoveryFromOutage checks that documents, members and watchers work after an outage.
+func (s suite) checkRecoveryFromOutage(t *testing.T, name string, outage func(during func())) {
+	ctx, id := testContext(t), s.namePrefix+name
 	processes := []job.Coordinator{s.Open(t), s.Open(t)}
-	join(ctx, t, processes[0], id, blue)
-	join(ctx, t, processes[1], id, green)
-	shows(ctx, t, processes[0], id, blue, green)
-	var reported heard
-	stop, err := processes[1].Watch(id, reported.hear)
+	joinWithRetry(ctx, t, processes[0], id, blueMember)
+	joinWithRetry(ctx, t, processes[1], id, greenMember)
+	awaitMembers(ctx, t, processes[0], id, blueMember, greenMember)
+	var reported receivedTexts
+	stop, err := processes[1].Watch(id, reported.add)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stop()
-	holds(ctx, t, processes[1], id, "") // see watch
+	awaitContent(ctx, t, processes[1], id, "") // see watch
 	before := publishUntilSeen(ctx, t, processes[0], id, "", "before", &reported)
 	outage(func() {
 		short, cancel := context.WithTimeout(ctx, time.Second)
@@ -160,30 +160,30 @@ func (s suite) outlives(t *testing.T, name string, outage func(during func())) {
 			t.Errorf("publish = %v, but no other process publishes", err)
 		}
 	})
-	eventually.True(t, "the same is published again", func() bool { return processes[0].Publish(ctx, id, "during", before) == nil })
+	eventually.True(t, "the same content is published again", func() bool { return processes[0].Publish(ctx, id, "during", before) == nil })
 	for _, c := range processes {
-		holds(ctx, t, c, id, "during")
-		shows(ctx, t, c, id, blue, green)
+		awaitContent(ctx, t, c, id, "during")
+		awaitMembers(ctx, t, c, id, blueMember, greenMember)
 	}
 	publishUntilSeen(ctx, t, processes[0], id, "during", "after", &reported)
 }
 
-// Together checks that two processes can be on the same list, and that one can leave it without the
+// CheckSharedMemberList checks that two processes can be on the same list, and that one can leave it without the
 // other. first must have the smaller ID.
-func Together(t testing.TB, a, b job.Coordinator, first, second job.Member) {
+func CheckSharedMemberList(t testing.TB, a, b job.Coordinator, first, second job.Member) {
 	t.Helper()
-	ctx, list := within(t), "coordtest.together."+first.ID
-	stay := join(ctx, t, a, list, first)
-	leave := join(ctx, t, b, list, second)
+	ctx, list := testContext(t), "coordtest.together."+first.ID
+	stay := joinWithRetry(ctx, t, a, list, first)
+	leave := joinWithRetry(ctx, t, b, list, second)
 	for _, c := range []job.Coordinator{a, b} {
-		shows(ctx, t, c, list, first, second)
+		awaitMembers(ctx, t, c, list, first, second)
 	}
 	if err := leave(ctx); err != nil {
 		t.Errorf("leave = %v", err)
 	}
-	shows(ctx, t, b, list, first)
+	awaitMembers(ctx, t, b, list, first)
 	if err := stay(ctx); err != nil {
 		t.Errorf("leave = %v", err)
 	}
-	shows(ctx, t, b, list)
+	awaitMembers(ctx, t, b, list)
 }

@@ -34,11 +34,11 @@ func Run(t *testing.T, target Target) {
 	if target.Rounds == 0 {
 		target.Rounds = 5
 	}
-	s := suite{Target: target, run: fmt.Sprintf("coordtest.%08x.", rand.Uint32())}
+	s := suite{Target: target, namePrefix: fmt.Sprintf("coordtest.%08x.", rand.Uint32())}
 	t.Run("calm", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T){
-			"publish": s.publish, "one wins": s.oneWins, "sum": s.sum, "watch": s.watch,
-			"members": s.members, "members are told": s.told, "context ends": s.ended,
+			"publish": s.testPublish, "one wins": s.testOnlyOneWriterWins, "sum": s.testConcurrentIncrements, "watch": s.testWatch,
+			"members": s.testMembers, "members are notified": s.testMemberNotifications, "context ends": s.testCanceledContext,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -46,27 +46,27 @@ func Run(t *testing.T, target Target) {
 			})
 		}
 	})
-	t.Run("many at once", s.many)
+	t.Run("many concurrent claims", s.testManyConcurrentClaims)
 	if target.Cut != nil {
-		t.Run("cut", s.cut)
+		t.Run("cut", s.testDisconnect)
 	}
 	if target.Restart != nil {
-		t.Run("restart", s.restart)
+		t.Run("restart", s.testServerRestart)
 	}
 }
 
 type suite struct {
 	Target
-	run string // prefix of all names, because a real server keeps them
+	namePrefix string // prefix of all names, because a real server keeps them
 }
 
-// noticeTime is how long a test waits for a notification before it changes the list or document
+// notificationTimeout is how long a test waits for a notification before it changes the list or document
 // again. A single notification can get lost.
-const noticeTime = time.Second
+const notificationTimeout = time.Second
 
-// noticed reports whether the condition holds within noticeTime.
-func noticed(condition func() bool) bool {
-	for deadline := time.Now().Add(noticeTime); !condition(); time.Sleep(5 * time.Millisecond) {
+// becomesTrueInTime reports whether the condition holds within notificationTimeout.
+func becomesTrueInTime(condition func() bool) bool {
+	for deadline := time.Now().Add(notificationTimeout); !condition(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			return false
 		}
@@ -74,15 +74,15 @@ func noticed(condition func() bool) bool {
 	return true
 }
 
-// within returns a context for all requests of a test.
-func within(t testing.TB) context.Context {
+// testContext returns a context for all requests of a test.
+func testContext(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*eventually.Limit)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// holds waits until a document has the content.
-func holds(ctx context.Context, t testing.TB, c job.Coordinator, id, want string) {
+// awaitContent waits until a document has the content.
+func awaitContent(ctx context.Context, t testing.TB, c job.Coordinator, id, want string) {
 	t.Helper()
 	got, err := "", error(nil)
 	defer func() {

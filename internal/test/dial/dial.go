@@ -13,31 +13,31 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/client"
 )
 
-// limit is the maximum time for Nacos to respond.
-const limit = 2 * time.Minute
+// retryTimeout is the maximum time for Nacos to respond.
+const retryTimeout = 2 * time.Minute
 
-// ErrNobody reports that Nacos did not respond within the limit.
-var ErrNobody = errors.New("dubbo-go has made a stub without an invoker: does Nacos answer?")
+// ErrNoInvoker reports that Nacos did not respond within the limit.
+var ErrNoInvoker = errors.New("dubbo-go created a stub without an invoker: check that Nacos is reachable")
 
-// Whole repeats dial until it returns a stub that can be called.
-func Whole(dial func() (*client.Connection, error)) (*client.Connection, error) {
+// WithRetry repeats dial until it returns a stub that can be called.
+func WithRetry(dial func() (*client.Connection, error)) (*client.Connection, error) {
 	for began := time.Now(); ; {
 		conn, err := dial()
 		switch {
 		case err != nil:
 			return nil, err
-		case whole(conn):
+		case hasInvoker(conn):
 			return conn, nil
-		case time.Since(began) > limit:
-			return nil, ErrNobody
+		case time.Since(began) > retryTimeout:
+			return nil, ErrNoInvoker
 		}
 		<-time.After(200 * time.Millisecond)
 	}
 }
 
-// whole reports whether the stub has an invoker, which is in a private field. If another version of
+// hasInvoker reports whether the stub has an invoker, which is in a private field. If another version of
 // dubbo-go has no such field, whole returns true.
-func whole(conn *client.Connection) bool {
+func hasInvoker(conn *client.Connection) bool {
 	options := reflect.ValueOf(conn).Elem().FieldByName("refOpts")
 	if options.Kind() != reflect.Pointer || options.IsNil() {
 		return true

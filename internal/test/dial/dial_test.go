@@ -7,9 +7,9 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/client"
 )
 
-// TestFields checks where the current version of dubbo-go stores the invoker of a stub. If it fails
+// TestStubHasInvokerField checks where the current version of dubbo-go stores the invoker of a stub. If it fails
 // after an update, adapt whole, or delete it if it is no longer necessary.
-func TestFields(t *testing.T) {
+func TestStubHasInvokerField(t *testing.T) {
 	options, ok := reflect.TypeFor[client.Connection]().FieldByName("refOpts")
 	if !ok || options.Type.Kind() != reflect.Pointer {
 		t.Fatal("client.Connection has no refOpts")

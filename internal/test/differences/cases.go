@@ -35,45 +35,45 @@ type Code struct {
 // Service is a dubbo-go service.
 type Service struct{ Name, Provides, Calls string }
 
-func subscriber(selector string, sends ...string) Code {
+func newSubscriberCode(selector string, sends ...string) Code {
 	return Code{Groups: map[string]map[string]string{"books": {"orders": selector}}, Sends: sends}
 }
 
 var (
-	paid      = subscriber("paid", "orders/paid")
-	refunds   = subscriber("paid || refunded", "orders/paid", "orders/refunded")
-	points    = Code{Groups: map[string]map[string]string{"books": {"orders": "paid"}, "points": {"orders": "*"}}, Sends: paid.Sends}
-	twoTopics = Code{Groups: map[string]map[string]string{"books": {"orders": "paid", "bills": "*"}}, Sends: []string{"orders/paid", "bills/due"}}
+	paidTagCode     = newSubscriberCode("paid", "orders/paid")
+	refundTagCode   = newSubscriberCode("paid || refunded", "orders/paid", "orders/refunded")
+	pointsGroupCode = Code{Groups: map[string]map[string]string{"books": {"orders": "paid"}, "points": {"orders": "*"}}, Sends: paidTagCode.Sends}
+	twoTopicsCode   = Code{Groups: map[string]map[string]string{"books": {"orders": "paid", "bills": "*"}}, Sends: []string{"orders/paid", "bills/due"}}
 )
 
 // NewTag and NewGroup are the cases that also run on a real broker.
 var (
 	NewTag = Case{
-		Name: "new-tag", Old: paid, New: refunds, NeedsMigration: true,
+		Name: "new-tag", Old: paidTagCode, New: refundTagCode, NeedsMigration: true,
 		Differences: []string{"order: changed subscription TOPICorders in group GROUPbooks from (tags paid) to (tags paid || refunded)"},
 	}
-	NewGroup = Case{Name: "new-group", Old: paid, New: points, IsMigrated: true, Differences: []string{"order: added group GROUPpoints"}}
+	NewGroup = Case{Name: "new-group", Old: paidTagCode, New: pointsGroupCode, IsMigrated: true, Differences: []string{"order: added group GROUPpoints"}}
 )
 
 // Cases lists all cases.
 var Cases = []Case{
 	NewTag, NewGroup,
 	{
-		Name: "dropped-tag", Old: refunds, New: paid, IsMigrated: true,
+		Name: "dropped-tag", Old: refundTagCode, New: paidTagCode, IsMigrated: true,
 		Differences: []string{"order: changed subscription TOPICorders in group GROUPbooks from (tags paid || refunded) to (tags paid)"},
 	},
 	{
-		Name: "sql-selector", Old: paid, New: subscriber("SQL TAGS IN ('paid', 'refunded')", refunds.Sends...), NeedsMigration: true,
+		Name: "sql-selector", Old: paidTagCode, New: newSubscriberCode("SQL TAGS IN ('paid', 'refunded')", refundTagCode.Sends...), NeedsMigration: true,
 		Differences: []string{"order: changed subscription TOPICorders in group GROUPbooks from (tags paid) to (SQL TAGS IN ('paid', 'refunded'))"},
 	},
-	{Name: "dropped-group", Old: points, New: paid, IsMigrated: true, Differences: []string{"order: removed group GROUPpoints"}},
-	{Name: "dropped-base-group", Old: points, New: paid, Differences: []string{"order: removed group GROUPpoints"}},
+	{Name: "dropped-group", Old: pointsGroupCode, New: paidTagCode, IsMigrated: true, Differences: []string{"order: removed group GROUPpoints"}},
+	{Name: "dropped-base-group", Old: pointsGroupCode, New: paidTagCode, Differences: []string{"order: removed group GROUPpoints"}},
 	{
-		Name: "new-topic", Old: paid, New: twoTopics, IsMigrated: true, NeedsMigration: true,
+		Name: "new-topic", Old: paidTagCode, New: twoTopicsCode, IsMigrated: true, NeedsMigration: true,
 		Differences: []string{"order: added subscription TOPICbills in group GROUPbooks (all messages)"},
 	},
 	{
-		Name: "dropped-topic", Old: twoTopics, New: paid, IsMigrated: true,
+		Name: "dropped-topic", Old: twoTopicsCode, New: paidTagCode, IsMigrated: true,
 		Differences: []string{"order: removed subscription TOPICbills in group GROUPbooks (all messages)"},
 	},
 	{

@@ -17,10 +17,10 @@ import (
 type dubboFleet struct {
 	*scenario
 
-	registry string
-	nodes    map[sdk.Color][]*dubbotest.Node
-	gateway  *dubbotest.Node
-	served   map[string]int // by version
+	registry        string
+	nodes           map[sdk.Color][]*dubbotest.Node
+	gateway         *dubbotest.Node
+	servedByVersion map[string]int // by version
 }
 
 func newDubboFleet(s *scenario) *dubboFleet {
@@ -28,7 +28,7 @@ func newDubboFleet(s *scenario) *dubboFleet {
 	backend, err := nacos.Open(nacos.Config{Address: f.registry, CacheDir: s.t.TempDir(), LogDir: s.t.TempDir()})
 	s.must(err)
 	s.t.Cleanup(func() { _ = backend.Close(context.Background()) })
-	s.connect(backend)
+	s.connectOperator(backend)
 	return f
 }
 
@@ -37,23 +37,23 @@ func (f *dubboFleet) deploy(color sdk.Color, version string) {
 		n.Stop()
 	}
 	f.nodes[color] = nil
-	for _, s := range f.c.code(version).Services {
-		cfg := dubbotest.Config{App: s.Name, Color: color.String(), Version: version, Registry: f.registry, Provide: []string{s.Provides}, Then: s.Calls, Quick: true}
+	for _, s := range f.testCase.code(version).Services {
+		cfg := dubbotest.Config{App: s.Name, Color: color.String(), Version: version, Registry: f.registry, Provide: []string{s.Provides}, DefaultCalls: s.Calls, SkipStopNotice: true}
 		if s.Calls != "" {
 			cfg.Consume = []string{s.Calls}
 		}
 		f.nodes[color] = append(f.nodes[color], dubbotest.Spawn(f.t, cfg))
 	}
 	for _, n := range f.nodes[color] {
-		n.Ready()
+		n.AwaitReady()
 	}
 }
 
 func (f *dubboFleet) startLoad() {
 	dubbotest.AwaitListed(f.t, slices.Concat(f.nodes[sdk.Blue], f.nodes[sdk.Green])...)
-	entry := f.c.Old.Services[len(f.c.Old.Services)-1].Provides
-	f.gateway = dubbotest.Start(f.t, dubbotest.Config{App: "gateway", Registry: f.registry, Consume: []string{entry}, Cluster: "failfast", Quick: true, StreamPause: 50 * time.Millisecond})
-	eventually.True(f.t, "calls get through", func() bool { return len(f.gateway.Call(entry, "", 20, 1).Errors) == 0 })
+	entry := f.testCase.Old.Services[len(f.testCase.Old.Services)-1].Provides
+	f.gateway = dubbotest.Start(f.t, dubbotest.Config{App: "gateway", Registry: f.registry, Consume: []string{entry}, Cluster: "failfast", SkipStopNotice: true, StreamPause: 50 * time.Millisecond})
+	eventually.True(f.t, "calls succeed", func() bool { return len(f.gateway.Call(entry, "", 20, 1).Errors) == 0 })
 	f.gateway.Stream(entry, "", 2)
 }
 
@@ -63,31 +63,34 @@ func (*dubboFleet) migrate() {}
 // certificates prove that a drained colour gets nothing: a call would revoke them.
 func (f *dubboFleet) awaitServed(version string) {
 	f.t.Helper()
-	f.count()
-	before := f.served[version]
-	eventually.True(f.t, "requests reach "+version, func() bool { f.count(); return f.served[version] >= before+enough })
+	f.countServedRequests()
+	before := f.servedByVersion[version]
+	eventually.True(f.t, "requests reach "+version, func() bool {
+		f.countServedRequests()
+		return f.servedByVersion[version] >= before+minRequestsPerVersion
+	})
 }
 
-func (f *dubboFleet) count() {
+func (f *dubboFleet) countServedRequests() {
 	f.t.Helper()
-	got := f.gateway.Streamed()
+	got := f.gateway.StreamResult()
 	if len(got.Errors) > 0 {
 		f.t.Fatalf("requests have failed: %v", got.Errors)
 	}
-	f.served = map[string]int{}
+	f.servedByVersion = map[string]int{}
 	for reply, n := range got.Replies {
 		switch isOld, isNew := strings.Contains(reply, "/"+oldVersion), strings.Contains(reply, "/"+newVersion); {
 		case isOld && isNew:
-			f.t.Fatalf("%d requests have met both versions: %s", n, reply)
+			f.t.Fatalf("%d requests were handled by both versions: %s", n, reply)
 		case isOld:
-			f.served[oldVersion] += n
+			f.servedByVersion[oldVersion] += n
 		default:
-			f.served[newVersion] += n
+			f.servedByVersion[newVersion] += n
 		}
 	}
 }
 
 func (f *dubboFleet) verify(string) {
-	f.count()
-	f.t.Logf("requests so far: %v", f.served)
+	f.countServedRequests()
+	f.t.Logf("requests so far: %v", f.servedByVersion)
 }

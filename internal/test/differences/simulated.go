@@ -36,12 +36,12 @@ func groupPrefix(c *Case) string { return "g-" + c.Name + "-" }
 type simulatedFleet struct {
 	*scenario
 
-	rules    *store.Memory
-	names    []string
-	admin    *rmq.Admin
-	producer rocketmq.Producer
-	jobs     job.Memory
-	ledger   *ledger
+	rules       *store.Memory
+	nameServers []string
+	admin       *rmq.Admin
+	producer    rocketmq.Producer
+	jobs        job.Memory
+	ledger      *ledger
 
 	mu        sync.Mutex
 	processes map[sdk.Color]*process
@@ -55,21 +55,21 @@ type process struct {
 }
 
 func newSimulatedFleet(s *scenario, nameServer string) *simulatedFleet {
-	f := &simulatedFleet{scenario: s, rules: store.NewMemory(), names: []string{nameServer}, ledger: newLedger(), processes: map[sdk.Color]*process{}}
-	s.connect(f.rules)
+	f := &simulatedFleet{scenario: s, rules: store.NewMemory(), nameServers: []string{nameServer}, ledger: newLedger(), processes: map[sdk.Color]*process{}}
+	s.connectOperator(f.rules)
 	var err error
-	f.admin, err = rmq.NewAdmin(f.names, primitive.Credentials{})
+	f.admin, err = rmq.NewAdmin(f.nameServers, primitive.Credentials{})
 	s.must(err)
 	s.t.Cleanup(f.admin.Close)
-	for _, code := range []Code{s.c.Old, s.c.New} {
+	for _, code := range []Code{s.testCase.Old, s.testCase.New} {
 		for group, topics := range code.Groups {
 			for topic := range topics {
-				s.must(f.admin.EnsureTopic(s.t.Context(), topicPrefix(s.c)+topic, 2))
+				s.must(f.admin.EnsureTopic(s.t.Context(), topicPrefix(s.testCase)+topic, 2))
 			}
-			s.must(f.admin.EnsureGroup(s.t.Context(), groupPrefix(s.c)+group))
+			s.must(f.admin.EnsureGroup(s.t.Context(), groupPrefix(s.testCase)+group))
 		}
 	}
-	f.producer, err = rocketmq.NewProducer(producer.WithNameServer(f.names), producer.WithGroupName(groupPrefix(s.c)), producer.WithInstanceName(groupPrefix(s.c)),
+	f.producer, err = rocketmq.NewProducer(producer.WithNameServer(f.nameServers), producer.WithGroupName(groupPrefix(s.testCase)), producer.WithInstanceName(groupPrefix(s.testCase)),
 		producer.WithSendMsgTimeout(eventually.Limit))
 	s.must(err)
 	s.must(f.producer.Start())
@@ -90,16 +90,16 @@ func (f *simulatedFleet) deploy(color sdk.Color, version string) {
 	history := mq.Follow(p.tracer.Client())
 	messages := rmq.New(p.tracer, rmq.WithHistory(history.History))
 	p.sender = messages.Producer(f.producer)
-	code := f.c.code(version)
+	code := f.testCase.code(version)
 	for group, topics := range code.Groups {
-		d, err := messages.Driver(rmq.Config{Group: groupPrefix(f.c) + group, NameServers: f.names, QueueLock: true})
+		d, err := messages.Driver(rmq.Config{Group: groupPrefix(f.testCase) + group, NameServers: f.nameServers, QueueLock: true})
 		f.must(err)
 		for topic, expression := range topics {
 			selector := consumer.MessageSelector{Type: consumer.TAG, Expression: expression}
 			if sql, isSQL := strings.CutPrefix(expression, "SQL "); isSQL {
 				selector = consumer.MessageSelector{Type: consumer.SQL92, Expression: sql}
 			}
-			f.must(d.Subscribe(topicPrefix(f.c)+topic, selector, f.handler(color, group)))
+			f.must(d.Subscribe(topicPrefix(f.testCase)+topic, selector, f.handler(color, group)))
 		}
 		runner, err := d.Run(history)
 		f.must(err)
@@ -107,7 +107,7 @@ func (f *simulatedFleet) deploy(color sdk.Color, version string) {
 	}
 	for name, every := range code.Jobs {
 		_, err := job.New(p.tracer, name, job.Every(every), 1, func(context.Context, job.Shard) error {
-			f.record(color, "job "+name, func() { f.ledger.runs[version+"/"+name]++ })
+			f.recordWork(color, "job "+name, func() { f.ledger.jobRuns[version+"/"+name]++ })
 			return nil
 		}, job.WithCoordinator(&f.jobs))
 		f.must(err)
@@ -121,7 +121,7 @@ func (f *simulatedFleet) deploy(color sdk.Color, version string) {
 // awaitReport blocks until a process has reported all its parts.
 func (f *simulatedFleet) awaitReport(p *process) {
 	want := p.tracer.Client().State()
-	eventually.True(f.t, "the process reports", func() bool {
+	eventually.True(f.t, "the process sends its report", func() bool {
 		reports, _ := f.rules.Agents(f.t.Context())
 		for _, r := range reports {
 			if r.Identity.Boot == want.Identity.Boot {
@@ -143,17 +143,17 @@ func (f *simulatedFleet) process(color sdk.Color) *process {
 func (f *simulatedFleet) handler(color sdk.Color, group string) rmq.Handler {
 	return func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		id, err := strconv.Atoi(string(msgs[0].Body))
-		f.record(color, "a message", func() { f.ledger.handled[delivery{id, group}] = true })
+		f.recordWork(color, "a message", func() { f.ledger.handled[delivery{id, group}] = true })
 		return consumer.ConsumeSuccess, err
 	}
 }
 
-// record enters work of a colour into the ledger.
-func (f *simulatedFleet) record(color sdk.Color, what string, enter func()) {
-	if f.drains.has(color) {
+// recordWork enters work of a colour into the ledger.
+func (f *simulatedFleet) recordWork(color sdk.Color, what string, enter func()) {
+	if f.drainedColors.contains(color) {
 		f.t.Errorf("%s has started on %s, which is drained", what, color)
 	}
-	f.ledger.locked(enter)
+	f.ledger.withLock(enter)
 }
 
 func (f *simulatedFleet) startLoad() {
@@ -172,9 +172,9 @@ func (f *simulatedFleet) startLoad() {
 	f.stopLoad = func() { cancel(); load.Wait() }
 }
 
-// requestTime is the time before a request sends its messages. So some messages of an aborted colour
+// requestDuration is the time before a request sends its messages. So some messages of an aborted colour
 // are sent after it has left its groups.
-const requestTime = 500 * time.Millisecond
+const requestDuration = 500 * time.Millisecond
 
 // request serves one request. It goes to the given colour unless the gateway decides one.
 func (f *simulatedFleet) request(gateway *tracing.Tracer, color sdk.Color) (err error) {
@@ -191,22 +191,22 @@ func (f *simulatedFleet) request(gateway *tracing.Tracer, color sdk.Color) (err 
 		defer inner.Close()
 	}
 	defer p.tracer.Client().Activity().Track("", "request").End()
-	pause.For(ctx, requestTime)
-	for _, send := range f.c.code(p.version).Sends {
+	pause.For(ctx, requestDuration)
+	for _, send := range f.testCase.code(p.version).Sends {
 		topic, tag, _ := strings.Cut(send, "/")
 		err = errors.Join(err, f.send(ctx, p, &message{topic, tag, p.version}))
 	}
-	f.record(color, "a request", func() { f.ledger.served[p.version]++ })
+	f.recordWork(color, "a request", func() { f.ledger.servedByVersion[p.version]++ })
 	return err
 }
 
 func (f *simulatedFleet) send(ctx context.Context, p *process, m *message) error {
 	var id int
-	f.ledger.locked(func() { id, f.ledger.sent = len(f.ledger.sent), append(f.ledger.sent, nil) })
-	_, err := p.sender.SendSync(ctx, primitive.NewMessage(topicPrefix(f.c)+m.topic, []byte(strconv.Itoa(id))).WithTag(m.tag))
+	f.ledger.withLock(func() { id, f.ledger.sent = len(f.ledger.sent), append(f.ledger.sent, nil) })
+	_, err := p.sender.SendSync(ctx, primitive.NewMessage(topicPrefix(f.testCase)+m.topic, []byte(strconv.Itoa(id))).WithTag(m.tag))
 	switch {
 	case err == nil:
-		f.ledger.locked(func() { f.ledger.sent[id] = m })
+		f.ledger.withLock(func() { f.ledger.sent[id] = m })
 	case strings.Contains(err.Error(), "CODE: 2,"):
 		return nil // a real broker refuses a message if it is busy
 	}
@@ -224,10 +224,10 @@ func (f *simulatedFleet) migrate() {
 func (f *simulatedFleet) awaitServed(version string) {
 	f.t.Helper()
 	var before, now int
-	f.ledger.locked(func() { before = f.ledger.served[version] })
+	f.ledger.withLock(func() { before = f.ledger.servedByVersion[version] })
 	eventually.True(f.t, "requests reach "+version, func() bool {
-		f.ledger.locked(func() { now = f.ledger.served[version] })
-		return now >= before+enough
+		f.ledger.withLock(func() { now = f.ledger.servedByVersion[version] })
+		return now >= before+minRequestsPerVersion
 	})
 }
 
@@ -235,11 +235,11 @@ func (f *simulatedFleet) verify(version string) {
 	f.t.Helper()
 	var sent int
 	var before map[string]int
-	f.ledger.locked(func() { sent, before = len(f.ledger.sent), maps.Clone(f.ledger.runs) })
-	eventually.NoError(f.t, "all messages are handled", func() error { return f.ledger.lost(f.c, version, sent) })
-	for name := range f.c.code(version).Jobs {
+	f.ledger.withLock(func() { sent, before = len(f.ledger.sent), maps.Clone(f.ledger.jobRuns) })
+	eventually.NoError(f.t, "all messages are handled", func() error { return f.ledger.checkNoneLost(f.testCase, version, sent) })
+	for name := range f.testCase.code(version).Jobs {
 		eventually.True(f.t, "job "+name+" runs", func() (hasRun bool) {
-			f.ledger.locked(func() { hasRun = f.ledger.runs[version+"/"+name] > before[version+"/"+name] })
+			f.ledger.withLock(func() { hasRun = f.ledger.jobRuns[version+"/"+name] > before[version+"/"+name] })
 			return hasRun
 		})
 	}

@@ -45,13 +45,13 @@ type fleet interface {
 	verify(version string)
 }
 
-// drains knows which colours have a certificate. Its methods may be called concurrently.
-type drains struct {
+// drainedColors knows which colours have a certificate. Its methods may be called concurrently.
+type drainedColors struct {
 	mu        sync.Mutex
 	isDrained sdk.PerColor[bool]
 }
 
-func (d *drains) observe(e store.Event) {
+func (d *drainedColors) observe(e store.Event) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch e := e.(type) {
@@ -64,7 +64,7 @@ func (d *drains) observe(e store.Event) {
 	}
 }
 
-func (d *drains) has(color sdk.Color) bool {
+func (d *drainedColors) contains(color sdk.Color) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.isDrained.Of(color)
@@ -72,22 +72,22 @@ func (d *drains) has(color sdk.Color) bool {
 
 // scenario plays the operator of one case.
 type scenario struct {
-	t      *testing.T
-	c      *Case
-	store  *store.Store
-	runner *run.Runner
-	fleet  fleet
-	drains drains
+	t             *testing.T
+	testCase      *Case
+	store         *store.Store
+	runner        *run.Runner
+	fleet         fleet
+	drainedColors drainedColors
 	// stopLoad must run before the processes stop; nil if the load ends with them.
 	stopLoad func()
 
 	deployments chan run.Deployment // the test's goroutine executes them
-	deployed    chan struct{}
+	deployDone  chan struct{}
 }
 
 // Run runs a case. nameServer is that of a RocketMQ whose broker accepts SQL selectors.
 func Run(t *testing.T, c Case, nameServer string) {
-	s := &scenario{t: t, c: &c, deployments: make(chan run.Deployment), deployed: make(chan struct{})}
+	s := &scenario{t: t, testCase: &c, deployments: make(chan run.Deployment), deployDone: make(chan struct{})}
 	if len(c.Old.Services) > 0 {
 		s.fleet = newDubboFleet(s)
 	} else {
@@ -100,29 +100,29 @@ func Run(t *testing.T, c Case, nameServer string) {
 	}()
 	s.prepare()
 
-	s.begin("r1", true)
+	s.beginRelease("r1", true)
 	s.abort()
-	s.say(run.Retry, run.Waiting)
-	s.say(run.Continue, run.Waiting)
+	s.submitInput(run.Retry, run.Waiting)
+	s.submitInput(run.Continue, run.Waiting)
 	s.abort() // after promote
-	s.say(run.Retry, run.Waiting)
-	s.say(run.Continue, run.Waiting)
-	s.say(run.Continue, run.Completed)
+	s.submitInput(run.Retry, run.Waiting)
+	s.submitInput(run.Continue, run.Waiting)
+	s.submitInput(run.Continue, run.Completed)
 	s.verify(newVersion)
 
-	s.say(run.Rollback, run.GivenUp)
+	s.submitInput(run.Rollback, run.GivenUp)
 	s.verify(oldVersion)
 
-	s.begin("r2", false)
+	s.beginRelease("r2", false)
 	s.abort()
-	s.say(run.GiveUp, run.GivenUp)
+	s.submitInput(run.GiveUp, run.GivenUp)
 	s.verify(oldVersion)
 }
 
-// connect creates the operator's side.
-func (s *scenario) connect(backend store.Backend) {
+// connectOperator creates the operator's side.
+func (s *scenario) connectOperator(backend store.Backend) {
 	const poll = 50 * time.Millisecond
-	s.store = store.New(backend, store.WithPoll(poll), store.WithSettle(0), store.WithQuiet(0), store.WithObserver(s.drains.observe),
+	s.store = store.New(backend, store.WithPoll(poll), store.WithSettle(0), store.WithQuiet(0), store.WithObserver(s.drainedColors.observe),
 		store.WithObserver(func(e store.Event) {
 			if w, ok := e.(store.Warned); ok && !strings.Contains(w.Text, "backlog") { // each open says that
 				s.t.Errorf("warning: %s", w)
@@ -140,12 +140,12 @@ func (s *scenario) must(err error) {
 }
 
 func (s *scenario) prepare() {
-	_, err := s.store.Create(s.t.Context(), channel, s.c.Old.services())
+	_, err := s.store.Create(s.t.Context(), channel, s.testCase.Old.services())
 	s.must(err)
 	for _, c := range sdk.Colors {
 		s.fleet.deploy(c, oldVersion)
 	}
-	if s.c.IsMigrated {
+	if s.testCase.IsMigrated {
 		s.fleet.migrate()
 	}
 	s.fleet.startLoad()
@@ -155,42 +155,42 @@ func (s *scenario) prepare() {
 // Deploy implements [run.Deployer].
 func (s *scenario) Deploy(_ context.Context, d run.Deployment) error {
 	s.deployments <- d
-	<-s.deployed
+	<-s.deployDone
 	return nil
 }
 
-// begin runs a release until its new code has half of the requests.
-func (s *scenario) begin(name string, isFirst bool) {
+// beginRelease runs a release until its new code has half of the requests.
+func (s *scenario) beginRelease(name string, isFirst bool) {
 	s.t.Helper()
-	_, err := s.runner.Begin(s.t.Context(), fmt.Sprintf(planText, name, s.c.Plan))
+	_, err := s.runner.Begin(s.t.Context(), fmt.Sprintf(planText, name, s.testCase.Plan))
 	s.must(err)
-	if isFirst && s.c.NeedsMigration {
-		if why := s.runUntil(run.Failed).State.Why; !strings.Contains(why, "blue cannot get traffic") || !strings.Contains(why, "bluegreen mq commit checkout") {
+	if isFirst && s.testCase.NeedsMigration {
+		if why := s.runUntilStatus(run.Failed).State.Why; !strings.Contains(why, "blue cannot get traffic") || !strings.Contains(why, "bluegreen mq commit checkout") {
 			s.t.Fatalf("got the failure %q, want a refusal with its remedy", why)
 		}
 		s.fleet.migrate()
-		s.say(run.Retry, run.Waiting)
+		s.submitInput(run.Retry, run.Waiting)
 	} else {
-		s.runUntil(run.Waiting)
+		s.runUntilStatus(run.Waiting)
 		s.fleet.awaitServed(newVersion)
 	}
 	st, err := s.store.Status(s.t.Context(), channel)
 	s.must(err)
 	var got []string
 	for _, d := range st.Differences {
-		got = append(got, strings.NewReplacer(topicPrefix(s.c), "TOPIC", groupPrefix(s.c), "GROUP").Replace(d.String()))
+		got = append(got, strings.NewReplacer(topicPrefix(s.testCase), "TOPIC", groupPrefix(s.testCase), "GROUP").Replace(d.String()))
 	}
-	if !slices.Equal(got, s.c.Differences) {
-		s.t.Errorf("got the differences\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(s.c.Differences, "\n"))
+	if !slices.Equal(got, s.testCase.Differences) {
+		s.t.Errorf("got the differences\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(s.testCase.Differences, "\n"))
 	}
 }
 
-// say gives the release an input, and runs it until it has the status.
-func (s *scenario) say(in run.Input, until run.Status) {
+// submitInput gives the release an input, and runs it until it has the status.
+func (s *scenario) submitInput(in run.Input, until run.Status) {
 	s.t.Helper()
 	_, err := s.runner.Submit(s.t.Context(), channel, in, "")
 	s.must(err)
-	if s.runUntil(until); until == run.Waiting {
+	if s.runUntilStatus(until); until == run.Waiting {
 		s.fleet.awaitServed(newVersion)
 	}
 }
@@ -205,8 +205,8 @@ func (s *scenario) abort() {
 	}
 }
 
-// runUntil runs the release until it stops, and fails the test unless it has the status then.
-func (s *scenario) runUntil(want run.Status) *run.Record {
+// runUntilStatus runs the release until it stops, and fails the test unless it has the status then.
+func (s *scenario) runUntilStatus(want run.Status) *run.Record {
 	s.t.Helper()
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var running sync.WaitGroup
@@ -224,7 +224,7 @@ func (s *scenario) runUntil(want run.Status) *run.Record {
 	for {
 		select {
 		case d := <-s.deployments:
-			s.execute(d)
+			s.executeDeployment(d)
 		case err := <-stopped:
 			s.must(err)
 			now, err := s.runner.Get(ctx, channel)
@@ -237,13 +237,13 @@ func (s *scenario) runUntil(want run.Status) *run.Record {
 	}
 }
 
-func (s *scenario) execute(d run.Deployment) {
-	defer func() { s.deployed <- struct{}{} }()
+func (s *scenario) executeDeployment(d run.Deployment) {
+	defer func() { s.deployDone <- struct{}{} }()
 	version := newVersion
 	if d.Restore {
 		version = oldVersion
 	}
-	if got, want := slices.Sorted(slices.Values(d.Services)), slices.Sorted(slices.Values(s.c.code(version).services())); !slices.Equal(got, want) {
+	if got, want := slices.Sorted(slices.Values(d.Services)), slices.Sorted(slices.Values(s.testCase.code(version).services())); !slices.Equal(got, want) {
 		s.t.Errorf("the deployment of %s names the services %q, want %q", version, got, want)
 	}
 	s.fleet.deploy(d.Color, version)
@@ -259,7 +259,7 @@ func (s *scenario) verify(version string) {
 		if err != nil {
 			return err
 		}
-		got, want := slices.Sorted(slices.Values(st.Channel.Services)), slices.Sorted(slices.Values(s.c.code(version).services()))
+		got, want := slices.Sorted(slices.Values(st.Channel.Services)), slices.Sorted(slices.Values(s.testCase.code(version).services()))
 		if !slices.Equal(got, want) || st.Channel.IsActive() || st.Channel.Lacks != nil {
 			return fmt.Errorf("got %+v, want an idle channel with %q", st.Channel, want)
 		}

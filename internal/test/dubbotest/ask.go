@@ -8,42 +8,42 @@ import (
 // concurrent callers. Each call belongs to a separate request.
 func (n *Node) Stream(iface, arg string, parallel int) {
 	n.t.Helper()
-	n.command(command{Op: "stream", Iface: iface, Arg: arg, Parallel: parallel})
+	n.runCommand(command{Op: "stream", Iface: iface, Arg: arg, Parallel: parallel})
 }
 
-// Streamed returns the results of the stream so far.
-func (n *Node) Streamed() Result {
+// StreamResult returns the results of the stream so far.
+func (n *Node) StreamResult() Result {
 	n.t.Helper()
-	a := n.command(command{Op: "streamed"})
+	a := n.runCommand(command{Op: "streamed"})
 	return Result{a.Replies, a.Errors}
 }
 
 // StopStream ends the stream and returns its results.
 func (n *Node) StopStream() Result {
 	n.t.Helper()
-	a := n.command(command{Op: "unstream"})
+	a := n.runCommand(command{Op: "unstream"})
 	return Result{a.Replies, a.Errors}
 }
 
-// AtGate returns the number of calls that wait at the step @gate. A call counts as in flight before
+// CountCallsAtGate returns the number of calls that wait at the step @gate. A call counts as in flight before
 // it gets there, and an earlier Release does not unblock it.
-func (n *Node) AtGate() int {
+func (n *Node) CountCallsAtGate() int {
 	n.t.Helper()
-	return n.command(command{Op: "gated"}).AtGate
+	return n.runCommand(command{Op: "gated"}).CallsAtGate
 }
 
-// Release unblocks all work that waits at the node's gate. It returns the results of the goroutines
+// OpenGate unblocks all work that waits at the node's gate. It returns the results of the goroutines
 // among it.
-func (n *Node) Release() Result {
+func (n *Node) OpenGate() Result {
 	n.t.Helper()
-	a := n.command(command{Op: "release"})
+	a := n.runCommand(command{Op: "release"})
 	return Result{a.Replies, a.Errors}
 }
 
 // Counts returns the counters of the node's tracer.
 func (n *Node) Counts() tracing.Snapshot {
 	n.t.Helper()
-	a := n.command(command{Op: "counts"})
+	a := n.runCommand(command{Op: "counts"})
 	if a.Counts == nil {
 		n.t.Fatal(a.Error)
 	}
@@ -64,11 +64,11 @@ func (n *Node) Crossings(channel, reason string) (sum int64) {
 // Verify returns the error of rpc.Installed.Verify in the node, or "".
 func (n *Node) Verify() string {
 	n.t.Helper()
-	return n.command(command{Op: "verify"}).Error
+	return n.runCommand(command{Op: "verify"}).Error
 }
 
 // InstallAgain calls rpc.Install a second time in the node and returns its error.
 func (n *Node) InstallAgain() string {
 	n.t.Helper()
-	return n.command(command{Op: "install"}).Error
+	return n.runCommand(command{Op: "install"}).Error
 }

@@ -16,39 +16,39 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// do executes one command.
-func (n *node) do(c command) answer {
+// execute executes one command.
+func (n *node) execute(c command) answer {
 	a := answer{ID: c.ID}
 	switch {
 	case c.Op == "call":
-		n.calls(c, &a)
+		n.makeCalls(c, &a)
 	case c.Op == "load" || c.Op == "usage" || c.Op == "follow" || c.Op == "held":
-		a.setError(n.measure(c, &a))
+		a.setError(n.executeMeasurement(c, &a))
 	case c.Op == "stream":
 		n.stream = startStream(n, c)
 	case c.Op == "streamed":
-		n.stream.totals(&a)
+		n.stream.copyTotals(&a)
 	case c.Op == "unstream":
 		n.stream.stop()
-		n.stream.totals(&a)
+		n.stream.copyTotals(&a)
 	case c.Op == "open":
 		n.openStreams(c, &a)
 	case c.Op == "say" || c.Op == "hang":
-		n.useStreams(c, &a)
+		n.sendOrCloseStreams(c, &a)
 	case c.Op == "release":
-		n.release(&a)
+		n.openGate(&a)
 	case c.Op == "gated":
-		a.AtGate = n.special.atGate()
+		a.CallsAtGate = n.stepState.countCallsAtGate()
 	case n.sdk == nil:
 		a.Error = "plain node"
 	default:
-		n.ask(c, &a)
+		n.executeSDKCommand(c, &a)
 	}
 	return a
 }
 
-// ask executes the commands that need the SDK.
-func (n *node) ask(c command, a *answer) {
+// executeSDKCommand executes the commands that need the SDK.
+func (n *node) executeSDKCommand(c command, a *answer) {
 	switch c.Op {
 	case "state":
 		s := n.sdk.State()
@@ -91,29 +91,29 @@ func (a *answer) count(reply string, err error) {
 	a.Replies[reply]++
 }
 
-// stream is a number of callers that send calls all the time.
-type stream struct {
-	end    chan struct{}
-	wg     sync.WaitGroup
-	mu     sync.Mutex
-	answer answer
+// callStream is a number of callers that send calls all the time.
+type callStream struct {
+	done    chan struct{}
+	wg      sync.WaitGroup
+	mu      sync.Mutex
+	results answer
 }
 
 // streamPause is the pause of each caller between two calls, so that the stream leaves CPU time for
 // other processes.
 const streamPause = 10 * time.Millisecond
 
-func startStream(n *node, c command) *stream {
-	s := &stream{end: make(chan struct{}), answer: answer{Replies: map[string]int{}, Errors: map[string]int{}}}
+func startStream(n *node, c command) *callStream {
+	s := &callStream{done: make(chan struct{}), results: answer{Replies: map[string]int{}, Errors: map[string]int{}}}
 	for range max(1, c.Parallel) {
 		s.wg.Go(func() {
 			for {
 				reply, err := n.call(context.Background(), c.Iface, c.Arg)
 				s.mu.Lock()
-				s.answer.count(reply, err)
+				s.results.count(reply, err)
 				s.mu.Unlock()
 				select {
-				case <-s.end:
+				case <-s.done:
 					return
 				case <-time.After(max(streamPause, n.cfg.StreamPause)):
 				}
@@ -123,17 +123,17 @@ func startStream(n *node, c command) *stream {
 	return s
 }
 
-func (s *stream) stop() {
-	close(s.end)
+func (s *callStream) stop() {
+	close(s.done)
 	s.wg.Wait()
 }
 
-func (s *stream) totals(a *answer) {
+func (s *callStream) copyTotals(a *answer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a.Replies, a.Errors = map[string]int{}, map[string]int{}
-	maps.Copy(a.Replies, s.answer.Replies)
-	maps.Copy(a.Errors, s.answer.Errors)
+	maps.Copy(a.Replies, s.results.Replies)
+	maps.Copy(a.Errors, s.results.Errors)
 }
 
 // serveHTTP serves the node's calls over HTTP. The form values "iface" and "arg" select the call.

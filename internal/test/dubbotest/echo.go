@@ -41,27 +41,27 @@ func (e *Echo) Reference() string { return cmp.Or(e.iface, "Echo") }
 // Who serves one call.
 func (e *Echo) Who(ctx context.Context, in *wrapperspb.StringValue) (*wrapperspb.StringValue, error) {
 	c := e.node.cfg
-	if c.FailEvery > 0 && e.node.served.Add(1)%int64(c.FailEvery) == 0 {
+	if c.FailEvery > 0 && e.node.servedCount.Add(1)%int64(c.FailEvery) == 0 {
 		return nil, errors.New("failing as configured")
 	}
 	reply := fmt.Sprintf("%s/%s/%d/%s", c.App, cmp.Or(c.Color, c.Lane, "neutral"), c.Port, c.Version)
-	below, err := e.node.fanOut(ctx, cmp.Or(in.GetValue(), c.Then))
+	below, err := e.node.executeCallPlan(ctx, cmp.Or(in.GetValue(), c.DefaultCalls))
 	if err != nil {
 		return nil, err
 	}
 	return wrapperspb.String(reply + below), nil
 }
 
-// fanOut executes a plan and returns the answers in brackets.
-func (n *node) fanOut(ctx context.Context, plan string) (string, error) {
-	calls := split(plan)
+// executeCallPlan executes a plan and returns the answers in brackets.
+func (n *node) executeCallPlan(ctx context.Context, plan string) (string, error) {
+	calls := parseCallPlan(plan)
 	if len(calls) == 0 {
 		return "", nil
 	}
 	replies, errs := make([]string, len(calls)), make([]error, len(calls))
 	var wg sync.WaitGroup
 	for i, c := range calls {
-		wg.Go(func() { replies[i], errs[i] = n.step(ctx, c) })
+		wg.Go(func() { replies[i], errs[i] = n.executeStep(ctx, c) })
 	}
 	wg.Wait()
 	for i, err := range errs {
@@ -73,15 +73,15 @@ func (n *node) fanOut(ctx context.Context, plan string) (string, error) {
 	return "[" + strings.Join(replies, ";") + "]", nil
 }
 
-type planned struct{ iface, arg string }
+type plannedCall struct{ iface, arg string }
 
-// split parses the top level of a plan.
-func split(plan string) (calls []planned) {
+// parseCallPlan parses the top level of a plan.
+func parseCallPlan(plan string) (calls []plannedCall) {
 	depth, start := 0, 0
 	flush := func(end int) {
 		if part := plan[start:end]; part != "" {
 			iface, arg, _ := strings.Cut(part, "(")
-			calls = append(calls, planned{iface, strings.TrimSuffix(arg, ")")})
+			calls = append(calls, plannedCall{iface, strings.TrimSuffix(arg, ")")})
 		}
 		start = end + 1
 	}
@@ -105,20 +105,20 @@ func (n *node) stub(iface string) (*client.Connection, error) {
 	if s := n.stubs[iface]; s != nil {
 		return s, nil
 	}
-	if strings.HasPrefix(iface, plainPrefix) && !n.cfg.usesDubbo() {
+	if strings.HasPrefix(iface, dubboProtocolPrefix) && !n.cfg.usesDubbo() {
 		return nil, fmt.Errorf("%s: name the interface in Config.Consume", iface)
 	}
 	opts := n.refOptions(iface)
 	name, _, _ := strings.Cut(iface, "@")
-	c, err := n.dialer()
+	c, err := n.newClient()
 	if err != nil {
 		return nil, err
 	}
-	s, err := dial.Whole(func() (*client.Connection, error) {
-		if speaks(iface) {
-			return c.Dial(name, append(opts, kindOptions(iface)...)...)
+	s, err := dial.WithRetry(func() (*client.Connection, error) {
+		if usesHessian(iface) {
+			return c.Dial(name, append(opts, protocolOptions(iface)...)...)
 		}
-		return c.DialWithInfo(name, &client.ClientInfo{InterfaceName: name, MethodNames: methods(iface)}, opts...)
+		return c.DialWithInfo(name, &client.ClientInfo{InterfaceName: name, MethodNames: methodNames(iface)}, opts...)
 	})
 	if err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (n *node) stub(iface string) (*client.Connection, error) {
 // strategy and the load balancer for the call: "x.order@failfast,p2c".
 func (n *node) refOptions(iface string) []client.ReferenceOption {
 	name, how, _ := strings.Cut(iface, "@")
-	opts := n.cfg.Special.references(name)
+	opts := n.cfg.Overrides.referenceOptions(name)
 	strategy, balancer, _ := strings.Cut(how, ",")
 	if strategy = cmp.Or(strategy, n.cfg.Cluster); strategy != "" {
 		opts = append(opts, client.WithCluster(strategy))
@@ -148,10 +148,10 @@ func (n *node) refOptions(iface string) []client.ReferenceOption {
 
 func (n *node) call(ctx context.Context, iface, arg string) (string, error) {
 	if iface, form, ok := strings.Cut(iface, "#"); ok {
-		return n.form(ctx, iface, form, arg)
+		return n.callWithKind(ctx, iface, form, arg)
 	}
-	if speaks(iface) {
-		return n.spoken(ctx, iface, arg)
+	if usesHessian(iface) {
+		return n.callHessian(ctx, iface, arg)
 	}
 	s, err := n.stub(iface)
 	if err != nil {
@@ -164,19 +164,19 @@ func (n *node) call(ctx context.Context, iface, arg string) (string, error) {
 	return out.GetValue(), nil
 }
 
-// calls makes N calls. Each belongs to a separate request unless Root is set.
-func (n *node) calls(c command, a *answer) {
+// makeCalls makes N calls. Each belongs to a separate request unless Root is set.
+func (n *node) makeCalls(c command, a *answer) {
 	a.Replies, a.Errors = map[string]int{}, map[string]int{}
 	var mu sync.Mutex
-	ctx, done := n.root(context.Background(), c.Root)
+	ctx, done := n.startSharedRequest(context.Background(), c.IsOneRequest)
 	defer done()
 	slots := make(chan struct{}, max(1, c.Parallel))
 	var wg sync.WaitGroup
-	for range max(1, c.N) {
+	for range max(1, c.Count) {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			ctx, end := n.span(ctx)
+			ctx, end := n.startSpan(ctx)
 			defer end()
 			reply, err := n.call(ctx, c.Iface, c.Arg)
 			mu.Lock()
@@ -187,7 +187,7 @@ func (n *node) calls(c command, a *answer) {
 	wg.Wait()
 }
 
-func methods(iface string) []string {
+func methodNames(iface string) []string {
 	names := []string{Method}
 	if strings.HasPrefix(iface, streamPrefix) {
 		names = append(names, "Up", "Down", "Talk")
@@ -237,5 +237,5 @@ func waitListening(port int, failed <-chan error) error {
 			return c.Close()
 		}
 	}
-	return fmt.Errorf("not within %v: somebody listens on port %d", waitLimit/2, port)
+	return fmt.Errorf("timed out after %v waiting for a listener on port %d", waitLimit/2, port)
 }

@@ -28,80 +28,80 @@ import (
 
 // The prefix of an interface selects the protocol and serialization with which it is provided.
 const (
-	plainPrefix   = "d." // dubbo protocol, hessian
-	reflectPrefix = "n." // triple without an IDL, hessian
-	streamPrefix  = "s." // triple with additional streams; all others: triple with one method
+	dubboProtocolPrefix = "d." // dubbo protocol, hessian
+	tripleHessianPrefix = "n." // triple without an IDL, hessian
+	streamPrefix        = "s." // triple with additional streams; all others: triple with one method
 )
 
 // Kinds of calls, written after the interface: "x.order#oneway".
 const (
-	Generic = "#generic" // by the names of the method and its types; for d. and n.
-	Async   = "#async"   // the reply arrives in a callback; for d.
-	OneWay  = "#oneway"  // without a reply; for d.
-	Up      = "#up"      // a stream of requests; for s.
-	Down    = "#down"    // a stream of replies; for s.
-	Talk    = "#talk"    // streams in both directions; for s.
+	Generic      = "#generic" // by the names of the method and its types; for d. and n.
+	Async        = "#async"   // the reply arrives in a callback; for d.
+	OneWay       = "#oneway"  // without a reply; for d.
+	ClientStream = "#up"      // a stream of requests; for s.
+	ServerStream = "#down"    // a stream of replies; for s.
+	BidiStream   = "#talk"    // streams in both directions; for s.
 )
 
-// rounds is the number of messages in a stream.
-const rounds = 3
+// messagesPerStream is the number of messages in a stream.
+const messagesPerStream = 3
 
-// Spoken is the service of the interfaces with prefix d. or n.
-type Spoken struct{ echo *Echo }
+// HessianEcho is the service of the interfaces with prefix d. or n.
+type HessianEcho struct{ echo *Echo }
 
 // Reference returns the name by which dubbo-go distinguishes services of the same type.
-func (s *Spoken) Reference() string { return s.echo.iface }
+func (s *HessianEcho) Reference() string { return s.echo.iface }
 
 // Who serves one call.
-func (s *Spoken) Who(ctx context.Context, plan string) (string, error) {
+func (s *HessianEcho) Who(ctx context.Context, plan string) (string, error) {
 	reply, err := s.echo.Who(ctx, wrapperspb.String(plan))
 	return reply.GetValue(), err
 }
 
-// form makes a call of one of the kinds above.
-func (n *node) form(ctx context.Context, iface, form, arg string) (string, error) {
+// callWithKind makes a call of one of the kinds above.
+func (n *node) callWithKind(ctx context.Context, iface, form, arg string) (string, error) {
 	switch "#" + form {
 	case Generic:
-		return n.generic(ctx, iface, arg)
+		return n.callGeneric(ctx, iface, arg)
 	case Async:
-		return n.async(ctx, iface, arg)
+		return n.callAsync(ctx, iface, arg)
 	case OneWay:
-		return "oneway", n.oneWay(ctx, iface, arg)
+		return "oneway", n.callOneWay(ctx, iface, arg)
 	}
 	s, err := n.stub(iface)
 	if err != nil {
 		return "", err
 	}
 	switch "#" + form {
-	case Up:
-		return up(ctx, s, arg)
-	case Down:
-		return down(ctx, s, arg)
-	case Talk:
-		t, err := talk(ctx, s)
+	case ClientStream:
+		return callClientStream(ctx, s, arg)
+	case ServerStream:
+		return callServerStream(ctx, s, arg)
+	case BidiStream:
+		t, err := openBidiStream(ctx, s)
 		if err != nil {
 			return "", err
 		}
 		var all []string
-		for range rounds {
-			reply, err := t.say(arg)
+		for range messagesPerStream {
+			reply, err := t.exchange(arg)
 			if err != nil {
 				return "", err
 			}
 			all = append(all, reply)
 		}
-		return alike(all), t.end()
+		return joinDistinctReplies(all), t.close()
 	}
 	return "", fmt.Errorf("unknown form %q", form)
 }
 
-// alike joins the replies of a stream. Equal consecutive replies appear once.
-func alike(replies []string) string {
+// joinDistinctReplies joins the replies of a stream. Equal consecutive replies appear once.
+func joinDistinctReplies(replies []string) string {
 	return strings.Join(slices.Compact(replies), " then ")
 }
 
-// spoken calls an interface that has plain strings as argument and reply.
-func (n *node) spoken(ctx context.Context, iface, arg string) (string, error) {
+// callHessian calls an interface that has plain strings as argument and reply.
+func (n *node) callHessian(ctx context.Context, iface, arg string) (string, error) {
 	s, err := n.stub(iface)
 	if err != nil {
 		return "", err
@@ -113,23 +113,23 @@ func (n *node) spoken(ctx context.Context, iface, arg string) (string, error) {
 	return reply, nil
 }
 
-// kindOptions returns the reference options for the prefix of an interface.
-func kindOptions(iface string) []client.ReferenceOption {
+// protocolOptions returns the reference options for the prefix of an interface.
+func protocolOptions(iface string) []client.ReferenceOption {
 	switch {
-	case strings.HasPrefix(iface, plainPrefix):
+	case strings.HasPrefix(iface, dubboProtocolPrefix):
 		return []client.ReferenceOption{client.WithProtocolDubbo(), client.WithSerialization(constant.Hessian2Serialization)}
-	case strings.HasPrefix(iface, reflectPrefix):
+	case strings.HasPrefix(iface, tripleHessianPrefix):
 		return []client.ReferenceOption{client.WithSerialization(constant.Hessian2Serialization)}
 	}
 	return nil
 }
 
-// speaks reports whether the argument and reply of an interface are plain strings.
-func speaks(iface string) bool {
-	return strings.HasPrefix(iface, plainPrefix) || strings.HasPrefix(iface, reflectPrefix)
+// usesHessian reports whether the argument and reply of an interface are plain strings.
+func usesHessian(iface string) bool {
+	return strings.HasPrefix(iface, dubboProtocolPrefix) || strings.HasPrefix(iface, tripleHessianPrefix)
 }
 
-func (n *node) generic(ctx context.Context, iface, arg string) (string, error) {
+func (n *node) callGeneric(ctx context.Context, iface, arg string) (string, error) {
 	g, err := n.genericStub(iface)
 	if err != nil {
 		return "", err
@@ -144,16 +144,16 @@ func (n *node) generic(ctx context.Context, iface, arg string) (string, error) {
 func (n *node) genericStub(iface string) (*generic.GenericService, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if g := n.generics[iface]; g != nil {
+	if g := n.genericStubs[iface]; g != nil {
 		return g, nil
 	}
-	c, err := n.dialer()
+	c, err := n.newClient()
 	if err != nil {
 		return nil, err
 	}
-	g, err := c.NewGenericService(iface, append(n.refOptions(iface), kindOptions(iface)...)...)
+	g, err := c.NewGenericService(iface, append(n.refOptions(iface), protocolOptions(iface)...)...)
 	if err == nil {
-		n.generics[iface] = g
+		n.genericStubs[iface] = g
 	}
 	return g, err
 }
@@ -181,29 +181,29 @@ func (s *asyncStub) CallBack(r common.CallbackResponse) {
 func (n *node) asyncStub(iface string) (*asyncStub, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if s := n.asyncs[iface]; s != nil {
+	if s := n.asyncStubs[iface]; s != nil {
 		return s, nil
 	}
-	c, err := n.dialer()
+	c, err := n.newClient()
 	if err != nil {
 		return nil, err
 	}
 	s := &asyncStub{iface: iface, replies: make(chan remoting.AsyncCallbackResponse, 1)}
-	opts := append(append(n.refOptions(iface), kindOptions(iface)...), client.WithAsync())
+	opts := append(append(n.refOptions(iface), protocolOptions(iface)...), client.WithAsync())
 	if _, err = c.DialWithService(iface, s, opts...); err == nil {
-		n.asyncs[iface] = s
+		n.asyncStubs[iface] = s
 	}
 	return s, err
 }
 
-func (n *node) async(ctx context.Context, iface, arg string) (string, error) {
+func (n *node) callAsync(ctx context.Context, iface, arg string) (string, error) {
 	s, err := n.asyncStub(iface)
 	if err != nil {
 		return "", err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, err := s.Who(with(ctx, constant.AsyncKey, "true"), arg); err != nil {
+	if _, err := s.Who(withAttachment(ctx, constant.AsyncKey, "true"), arg); err != nil {
 		return "", err
 	}
 	select {
@@ -211,24 +211,24 @@ func (n *node) async(ctx context.Context, iface, arg string) (string, error) {
 		if r.Cause != nil {
 			return "", r.Cause
 		}
-		return replyOf(r)
+		return extractAsyncReply(r)
 	case <-time.After(eventually.Limit):
 		return "", errors.New("no reply to an asynchronous call")
 	}
 }
 
-// replyOf extracts an asynchronous reply from the argument of dubbo-go's callback.
-func replyOf(r remoting.AsyncCallbackResponse) (string, error) {
+// extractAsyncReply extracts an asynchronous reply from the argument of dubbo-go's callback.
+func extractAsyncReply(r remoting.AsyncCallbackResponse) (string, error) {
 	response, ok := r.Reply.(*remoting.Response)
 	if !ok {
-		return "", fmt.Errorf("the callback got a %T", r.Reply)
+		return "", fmt.Errorf("the callback got the unexpected type %T", r.Reply)
 	}
 	if response.Error != nil {
 		return "", response.Error
 	}
 	res, ok := response.Result.(*result.RPCResult)
 	if !ok {
-		return "", fmt.Errorf("the response has a %T", response.Result)
+		return "", fmt.Errorf("the response has the unexpected type %T", response.Result)
 	}
 	if text, ok := res.Rest.(*string); ok {
 		return *text, res.Err
@@ -236,17 +236,17 @@ func replyOf(r remoting.AsyncCallbackResponse) (string, error) {
 	return fmt.Sprint(res.Rest), res.Err
 }
 
-func (n *node) oneWay(ctx context.Context, iface, arg string) error {
+func (n *node) callOneWay(ctx context.Context, iface, arg string) error {
 	s, err := n.stub(iface)
 	if err != nil {
 		return err
 	}
 	var none string
-	return s.CallUnary(with(ctx, constant.AsyncKey, "true"), []any{arg}, &none, Method)
+	return s.CallUnary(withAttachment(ctx, constant.AsyncKey, "true"), []any{arg}, &none, Method)
 }
 
-// with adds an attachment to the ones that the context already contains.
-func with(ctx context.Context, key, value string) context.Context {
+// withAttachment adds an attachment to the ones that the context already contains.
+func withAttachment(ctx context.Context, key, value string) context.Context {
 	all := map[string]any{}
 	switch had := ctx.Value(constant.AttachmentKey).(type) {
 	case map[string]any:
@@ -260,13 +260,13 @@ func with(ctx context.Context, key, value string) context.Context {
 	return context.WithValue(ctx, constant.AttachmentKey, all)
 }
 
-func up(ctx context.Context, s *client.Connection, arg string) (string, error) {
+func callClientStream(ctx context.Context, s *client.Connection, arg string) (string, error) {
 	raw, err := s.CallClientStream(ctx, "Up")
 	if err != nil {
 		return "", err
 	}
 	stream := raw.(*triple_protocol.ClientStreamForClient)
-	for range rounds {
+	for range messagesPerStream {
 		if err := stream.Send(wrapperspb.String(arg)); err != nil {
 			break // CloseAndReceive returns the reason
 		}
@@ -278,7 +278,7 @@ func up(ctx context.Context, s *client.Connection, arg string) (string, error) {
 	return reply.GetValue(), nil
 }
 
-func down(ctx context.Context, s *client.Connection, arg string) (string, error) {
+func callServerStream(ctx context.Context, s *client.Connection, arg string) (string, error) {
 	raw, err := s.CallServerStream(ctx, wrapperspb.String(arg), "Down")
 	if err != nil {
 		return "", err
@@ -292,26 +292,26 @@ func down(ctx context.Context, s *client.Connection, arg string) (string, error)
 	if err := stream.Err(); err != nil {
 		return "", err
 	}
-	if len(all) != rounds {
-		return "", fmt.Errorf("%d replies, want %d", len(all), rounds)
+	if len(all) != messagesPerStream {
+		return "", fmt.Errorf("%d replies, want %d", len(all), messagesPerStream)
 	}
-	return alike(all), nil
+	return joinDistinctReplies(all), nil
 }
 
-// spokenStream is a stream in both directions.
-type spokenStream struct {
+// bidiStream is a stream in both directions.
+type bidiStream struct {
 	*triple_protocol.BidiStreamForClient
 }
 
-func talk(ctx context.Context, s *client.Connection) (spokenStream, error) {
+func openBidiStream(ctx context.Context, s *client.Connection) (bidiStream, error) {
 	raw, err := s.CallBidiStream(ctx, "Talk")
 	if err != nil {
-		return spokenStream{}, err
+		return bidiStream{}, err
 	}
-	return spokenStream{raw.(*triple_protocol.BidiStreamForClient)}, nil
+	return bidiStream{raw.(*triple_protocol.BidiStreamForClient)}, nil
 }
 
-func (t spokenStream) say(plan string) (string, error) {
+func (t bidiStream) exchange(plan string) (string, error) {
 	if err := t.Send(wrapperspb.String(plan)); err != nil && !errors.Is(err, io.EOF) {
 		return "", err
 	}
@@ -322,8 +322,8 @@ func (t spokenStream) say(plan string) (string, error) {
 	return reply.GetValue(), nil
 }
 
-// end closes the stream and waits until the server has closed it, too.
-func (t spokenStream) end() error {
+// close closes the stream and waits until the server has closed it, too.
+func (t bidiStream) close() error {
 	if err := t.CloseRequest(); err != nil {
 		return err
 	}

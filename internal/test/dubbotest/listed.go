@@ -17,14 +17,14 @@ import (
 
 // AwaitListed waits until the registry shows the providers to callers, under all their names. Call
 // it before a caller without the SDK starts: such a caller can miss a registration that overlaps
-// its subscription, until the list changes again. [Node.Ready] returns before the registration.
+// its subscription, until the list changes again. [Node.AwaitReady] returns before the registration.
 func AwaitListed(t testing.TB, providers ...*Node) {
 	t.Helper()
 	client := openRegistry(t, providers[0].Cfg.Registry)
 	defer client.Close()
 	for _, n := range providers {
-		n.Ready()
-		for _, name := range n.Cfg.names() {
+		n.AwaitReady()
+		for _, name := range n.Cfg.registeredNames() {
 			eventually.NoError(t, "Nacos lists "+name, func() error {
 				list, err := client.Instances("", name)
 				if err == nil && !slices.ContainsFunc(list, func(i model.Instance) bool { return int(i.Port) == n.Cfg.Port }) {
@@ -36,8 +36,8 @@ func AwaitListed(t testing.TB, providers ...*Node) {
 	}
 }
 
-// names returns the names under which a provider registers, without a group and a version.
-func (c Config) names() (all []string) {
+// registeredNames returns the names under which a provider registers, without a group and a version.
+func (c Config) registeredNames() (all []string) {
 	if c.Mode != Application {
 		for _, iface := range c.Provide {
 			all = append(all, "providers:"+iface+"::")

@@ -25,11 +25,11 @@ func (u Usage) Sub(before Usage) Usage {
 // Load is the cost of a series of sequential calls.
 type Load struct {
 	Calls    int
-	Used     Usage         // by the calling process
+	Usage    Usage         // by the calling process
 	P50, P99 time.Duration // duration of a call in the caller
 }
 
-func usage() (Usage, error) {
+func measureUsage() (Usage, error) {
 	var r syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &r); err != nil {
 		return Usage{}, fmt.Errorf("getrusage: %w", err)
@@ -39,29 +39,29 @@ func usage() (Usage, error) {
 	return Usage{Mallocs: m.Mallocs, Bytes: m.TotalAlloc, CPU: time.Duration(r.Utime.Nano() + r.Stime.Nano())}, nil
 }
 
-// measure executes the commands that measure time and resources.
-func (n *node) measure(c command, a *answer) (err error) {
+// executeMeasurement executes the commands that measure time and resources.
+func (n *node) executeMeasurement(c command, a *answer) (err error) {
 	switch c.Op {
 	case "load":
-		a.Load, err = n.load(c)
+		a.Load, err = n.measureLoad(c)
 	case "follow":
-		a.Ago, err = n.follow(c)
+		a.Elapsed, err = n.callUntilColor(c)
 	case "held":
-		a.Held, err = held()
+		a.Resources, err = measureResources()
 	default:
 		var u Usage
-		u, err = usage()
+		u, err = measureUsage()
 		a.Usage = &u
 	}
 	return err
 }
 
-// load makes the calls of c one after the other. It stops at the first error.
-func (n *node) load(c command) (*Load, error) {
-	ctx, done := n.root(context.Background(), c.Root)
+// measureLoad makes the calls of c one after the other. It stops at the first error.
+func (n *node) measureLoad(c command) (*Load, error) {
+	ctx, done := n.startSharedRequest(context.Background(), c.IsOneRequest)
 	defer done()
-	took := make([]time.Duration, c.N)
-	before, err := usage()
+	took := make([]time.Duration, c.Count)
+	before, err := measureUsage()
 	if err != nil {
 		return nil, err
 	}
@@ -72,16 +72,16 @@ func (n *node) load(c command) (*Load, error) {
 		}
 		took[i] = time.Since(start)
 	}
-	after, err := usage()
+	after, err := measureUsage()
 	if err != nil {
 		return nil, err
 	}
 	slices.Sort(took)
-	return &Load{Calls: c.N, Used: after.Sub(before), P50: took[len(took)/2], P99: took[len(took)*99/100]}, nil
+	return &Load{Calls: c.Count, Usage: after.Sub(before), P50: took[len(took)/2], P99: took[len(took)*99/100]}, nil
 }
 
-// root starts a common request for all calls if wanted is set.
-func (n *node) root(ctx context.Context, wanted bool) (context.Context, func()) {
+// startSharedRequest starts a common request for all calls if wanted is set.
+func (n *node) startSharedRequest(ctx context.Context, wanted bool) (context.Context, func()) {
 	if !wanted || n.tracer == nil {
 		return ctx, func() {}
 	}
@@ -94,31 +94,31 @@ func (n *node) root(ctx context.Context, wanted bool) (context.Context, func()) 
 
 // Limits of follow.
 const (
-	followPause = 10 * time.Millisecond
-	followLimit = time.Minute
+	colorProbePause   = 10 * time.Millisecond
+	colorProbeTimeout = time.Minute
 )
 
-// GivenUp reports whether an error means that dubbo-go did not send the call, because it removed
+// IsUnsentCallError reports whether an error means that dubbo-go did not send the call, because it removed
 // the instance between the selection and the call. A provider cannot prevent this for callers
 // without the SDK.
-func GivenUp(text string) bool {
+func IsUnsentCallError(text string) bool {
 	return strings.Contains(text, "request Destroyed invoker") || strings.Contains(text, "No provider is available because can't connect server")
 }
 
-// follow makes calls until c.N consecutive calls were answered by the colour c.Arg. It returns the
+// callUntilColor makes calls until c.N consecutive calls were answered by the colour c.Arg. It returns the
 // time since the first of these calls started.
-func (n *node) follow(c command) (time.Duration, error) {
-	deadline := time.Now().Add(followLimit)
+func (n *node) callUntilColor(c command) (time.Duration, error) {
+	deadline := time.Now().Add(colorProbeTimeout)
 	since, streak, last := time.Time{}, 0, ""
-	for streak < c.N {
+	for streak < c.Count {
 		start := time.Now()
 		if start.After(deadline) {
-			return 0, fmt.Errorf("no %d calls in a row to %s within %v; the last: %s", c.N, c.Arg, followLimit, last)
+			return 0, fmt.Errorf("did not get %d successful calls in a row to %s within %v; last error: %s", c.Count, c.Arg, colorProbeTimeout, last)
 		}
 		reply, err := n.call(context.Background(), c.Iface, "")
-		if err != nil && n.cfg.Plain && GivenUp(err.Error()) {
+		if err != nil && n.cfg.WithoutSDK && IsUnsentCallError(err.Error()) {
 			last = err.Error() // it was not sent
-			<-time.After(followPause)
+			<-time.After(colorProbePause)
 			continue
 		}
 		if err != nil {
@@ -133,7 +133,7 @@ func (n *node) follow(c command) (time.Duration, error) {
 		default:
 			streak++
 		}
-		<-time.After(followPause)
+		<-time.After(colorProbePause)
 	}
 	return time.Since(since), nil
 }

@@ -51,74 +51,74 @@ const (
 
 // Config configures a node.
 type Config struct {
-	App        string
-	Color      string
-	Lane       string
-	Version    string
-	Registry   string   // host:port
-	RulesGroup string   // group of the rules; "" for the default
-	Mode       string   // mode of registration; "" for Interface
-	Port       int      // port of the triple protocol; needed with Provide
-	Provide    []string // interfaces to provide
-	Consume    []string // interfaces to subscribe to at the start
-	Plain      bool     // without the SDK
-	PollMs     int      // poll interval of the rules; 0 for the default
-	Dir        string   // for caches and logs
-	ReconcileS int      // reconcile interval in seconds; 0 for the default
-	Cluster    string   // cluster strategy of calls; "" for failover
-	Balancer   string   // load balancer of calls; "" for random
-	Retries    int      // retries of calls
-	Then       string   // plan of the calls for a request without one, see [Echo]
-	FailEvery  int      // each call with a multiple of this number fails; 0: none
-	TimeoutMs  int      // timeout of calls; 0 means 20 s, which is enough on a busy machine
+	App              string
+	Color            string
+	Lane             string
+	Version          string
+	Registry         string   // host:port
+	RulesGroup       string   // group of the rules; "" for the default
+	Mode             string   // mode of registration; "" for Interface
+	Port             int      // port of the triple protocol; needed with Provide
+	Provide          []string // interfaces to provide
+	Consume          []string // interfaces to subscribe to at the start
+	WithoutSDK       bool     // without the SDK
+	PollMs           int      // poll interval of the rules; 0 for the default
+	Dir              string   // for caches and logs
+	ReconcileSeconds int      // reconcile interval in seconds; 0 for the default
+	Cluster          string   // cluster strategy of calls; "" for failover
+	Balancer         string   // load balancer of calls; "" for random
+	Retries          int      // retries of calls
+	DefaultCalls     string   // plan of the calls for a request without one, see [Echo]
+	FailEvery        int      // each call with a multiple of this number fails; 0: none
+	TimeoutMs        int      // timeout of calls; 0 means 20 s, which is enough on a busy machine
 
 	// StreamPause is the pause between two calls of a stream; it is at least 10 ms.
 	StreamPause time.Duration
 
-	LogLevel   string   // log level of dubbo-go; "" for error
-	Quick      bool     // stop without the 3 s in which callers can notice the stop
-	NoticeS    int      // duration of that period in seconds; 0 means 3
-	Service    string   // value of BLUE_GREEN_SERVICE
-	Installed  string   // registry address that Install gets; "" for Registry
-	HTTPPort   int      // port of an HTTP entry; 0 for none
-	TrustHTTP  bool     // the HTTP entry accepts the decisions in its requests
-	YAML       *YAML    // start dubbo-go from a configuration file; nil for the instance API
-	Rules      string   // host:port of the Nacos with the rules; "" for Registry
-	More       []string // further registries, host:port
-	DubboPort  int      // port of the dubbo protocol; needed to provide d. interfaces
-	Params     []string // parameters of its references: key=value
-	Adaptive   bool     // provide with dubbo-go's adaptive service
-	FullWeight int      // weight of the larger share; 0 for the default
-	Traces     string   // host:port that receives spans by OTLP over HTTP; "" for no spans
-	Special    Special  // unusual settings
-	Short      bool     // use bluegreen.Start, which detects the registries itself
-	Env        []string // further environment variables, key=value
+	LogLevel          string    // log level of dubbo-go; "" for error
+	SkipStopNotice    bool      // stop without the 3 s in which callers can notice the stop
+	StopNoticeSeconds int       // duration of that period in seconds; 0 means 3
+	Service           string    // value of BLUE_GREEN_SERVICE
+	InstallAddr       string    // registry address that Install gets; "" for Registry
+	HTTPPort          int       // port of an HTTP entry; 0 for none
+	TrustHTTP         bool      // the HTTP entry accepts the decisions in its requests
+	YAML              *YAML     // start dubbo-go from a configuration file; nil for the instance API
+	RulesAddr         string    // host:port of the Nacos with the rules; "" for Registry
+	ExtraRegistries   []string  // further registries, host:port
+	DubboPort         int       // port of the dubbo protocol; needed to provide d. interfaces
+	Params            []string  // parameters of its references: key=value
+	Adaptive          bool      // provide with dubbo-go's adaptive service
+	FullWeight        int       // weight of the larger share; 0 for the default
+	OTLPAddr          string    // host:port that receives spans by OTLP over HTTP; "" for no spans
+	Overrides         Overrides // unusual settings
+	UseAppStart       bool      // use bluegreen.Start, which detects the registries itself
+	Env               []string  // further environment variables, key=value
 }
 
 // command and answer are sent as one line of JSON each.
 type command struct {
-	ID       int    `json:"id"`
-	Op       string `json:"op"` // call, state, naming, load, usage, follow and others, see node.do
-	Iface    string `json:"iface,omitempty"`
-	Arg      string `json:"arg,omitempty"`
-	N        int    `json:"n,omitempty"`
-	Parallel int    `json:"parallel,omitempty"`
-	Root     bool   `json:"root,omitempty"` // all calls belong to one request
+	ID           int    `json:"id"`
+	Op           string `json:"op"` // call, state, naming, load, usage, follow and others, see node.do
+	Iface        string `json:"iface,omitempty"`
+	Arg          string `json:"arg,omitempty"`
+	Count        int    `json:"n,omitempty"`
+	Parallel     int    `json:"parallel,omitempty"`
+	IsOneRequest bool   `json:"root,omitempty"` // all calls belong to one request
 }
 
 type answer struct {
-	ID      int               `json:"id"`
-	Error   string            `json:"error,omitempty"`
-	Replies map[string]int    `json:"replies,omitempty"`
-	Errors  map[string]int    `json:"errors,omitempty"`
-	State   *sdk.Report       `json:"state,omitempty"`
-	Naming  *registry.Status  `json:"naming,omitempty"`
-	Load    *Load             `json:"load,omitempty"`
-	Usage   *Usage            `json:"usage,omitempty"`
-	Held    *Held             `json:"held,omitempty"`
-	AtGate  int               `json:"atGate,omitempty"`
-	Ago     time.Duration     `json:"ago,omitempty"`
-	Counts  *tracing.Snapshot `json:"counts,omitempty"`
+	ID          int               `json:"id"`
+	Error       string            `json:"error,omitempty"`
+	Replies     map[string]int    `json:"replies,omitempty"`
+	Errors      map[string]int    `json:"errors,omitempty"`
+	State       *sdk.Report       `json:"state,omitempty"`
+	Naming      *registry.Status  `json:"naming,omitempty"`
+	Load        *Load             `json:"load,omitempty"`
+	Usage       *Usage            `json:"usage,omitempty"`
+	Resources   *Resources        `json:"held,omitempty"`
+	CallsAtGate int               `json:"atGate,omitempty"`
+	Elapsed     time.Duration     `json:"ago,omitempty"`
+	Counts      *tracing.Snapshot `json:"counts,omitempty"`
 }
 
 // Main runs the node and exits if this process was started as one. Otherwise it returns
@@ -149,36 +149,36 @@ type node struct {
 	installed *rpc.Installed
 	instance  *dubbo.Instance
 
-	mu       sync.Mutex
-	stopping atomic.Bool
-	stubs    map[string]*client.Connection
-	out      sync.Mutex
-	special  special
-	stream   *stream
-	generics map[string]*generic.GenericService
-	asyncs   map[string]*asyncStub
-	talks    []spokenStream
-	served   atomic.Int64 // calls, for Config.FailEvery
+	mu           sync.Mutex
+	isStopping   atomic.Bool
+	stubs        map[string]*client.Connection
+	stdoutMu     sync.Mutex
+	stepState    stepState
+	stream       *callStream
+	genericStubs map[string]*generic.GenericService
+	asyncStubs   map[string]*asyncStub
+	bidiStreams  []bidiStream
+	servedCount  atomic.Int64 // calls, for Config.FailEvery
 }
 
 // usesDubbo reports whether the node provides or calls interfaces of the dubbo protocol. With a
 // configuration file, dubbo-go provides its metadata over this protocol.
 func (c *Config) usesDubbo() bool {
-	return c.YAML != nil || slices.ContainsFunc(slices.Concat(c.Provide, c.Consume), func(iface string) bool { return strings.HasPrefix(iface, plainPrefix) })
+	return c.YAML != nil || slices.ContainsFunc(slices.Concat(c.Provide, c.Consume), func(iface string) bool { return strings.HasPrefix(iface, dubboProtocolPrefix) })
 }
 
 func run(cfg Config) error {
 	if !cfg.usesDubbo() {
 		gxtime.GetDefaultTimerWheel().Stop() // used by the dubbo protocol; it wakes an idle process 100 times a second
 	}
-	n := &node{cfg: cfg, stubs: map[string]*client.Connection{}, special: special{gate: make(chan struct{})},
-		generics: map[string]*generic.GenericService{}, asyncs: map[string]*asyncStub{}}
+	n := &node{cfg: cfg, stubs: map[string]*client.Connection{}, stepState: stepState{gate: make(chan struct{})},
+		genericStubs: map[string]*generic.GenericService{}, asyncStubs: map[string]*asyncStub{}}
 	if err := n.start(); err != nil {
 		return err
 	}
-	n.print(answer{}) // signals that the node is ready
+	n.printAnswer(answer{}) // signals that the node is ready
 	commands := make(chan command)
-	go read(commands)
+	go readCommands(commands)
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGTERM)
 	for {
@@ -189,13 +189,13 @@ func run(cfg Config) error {
 			if !ok {
 				return n.stop()
 			}
-			go func() { n.print(n.do(c)) }()
+			go func() { n.printAnswer(n.execute(c)) }()
 		}
 	}
 }
 
-// read parses the commands on standard input until it is closed.
-func read(commands chan<- command) {
+// readCommands parses the commands on standard input until it is closed.
+func readCommands(commands chan<- command) {
 	defer close(commands)
 	in := bufio.NewScanner(os.Stdin)
 	in.Buffer(nil, 1<<20)
@@ -207,15 +207,15 @@ func read(commands chan<- command) {
 	}
 }
 
-func (n *node) print(a answer) {
-	n.out.Lock()
-	defer n.out.Unlock()
+func (n *node) printAnswer(a answer) {
+	n.stdoutMu.Lock()
+	defer n.stdoutMu.Unlock()
 	_ = json.NewEncoder(os.Stdout).Encode(a)
 }
 
 func (n *node) start() (err error) {
-	if !n.cfg.Plain {
-		if err := n.install(); err != nil {
+	if !n.cfg.WithoutSDK {
+		if err := n.installSDK(); err != nil {
 			return err
 		}
 	}
@@ -245,31 +245,31 @@ func (n *node) timeout() time.Duration {
 	return time.Duration(cmp.Or(n.cfg.TimeoutMs, 20000)) * time.Millisecond
 }
 
-// dialer returns a new client for each reference, because the references of a client share their
+// newClient returns a new client for each reference, because the references of a client share their
 // configuration in dubbo-go v3.3.2, including the protocol.
-func (n *node) dialer() (*client.Client, error) {
+func (n *node) newClient() (*client.Client, error) {
 	return n.instance.NewClient(client.WithClientNoCheck(), client.WithClientRetries(n.cfg.Retries), client.WithClientRequestTimeout(n.timeout()))
 }
 
-func (n *node) install() (err error) {
+func (n *node) installSDK() (err error) {
 	opts := []sdk.Option{sdk.WithLastGoodFile(filepath.Join(n.cfg.Dir, "last-good.yaml"))}
 	if n.cfg.PollMs > 0 {
 		opts = append(opts, sdk.WithPollInterval(time.Duration(n.cfg.PollMs)*time.Millisecond))
 	}
-	if n.cfg.Short {
+	if n.cfg.UseAppStart {
 		if n.app, err = bluegreen.Start(n.cfg.App, bluegreen.WithClient(opts...)); err == nil {
 			n.sdk, n.tracer = n.app.Client(), n.app.Tracer()
 		}
 		return err
 	}
-	n.sdk, err = nacos.Start(n.cfg.App, n.rules(), opts...)
+	n.sdk, err = nacos.Start(n.cfg.App, n.rulesConfig(), opts...)
 	if err != nil {
 		return err
 	}
 	n.tracer = tracing.New(n.sdk)
 	var naming []registry.Option
-	if n.cfg.ReconcileS > 0 {
-		naming = append(naming, registry.WithReconcileInterval(time.Duration(n.cfg.ReconcileS)*time.Second))
+	if n.cfg.ReconcileSeconds > 0 {
+		naming = append(naming, registry.WithReconcileInterval(time.Duration(n.cfg.ReconcileSeconds)*time.Second))
 	}
 	if n.cfg.FullWeight > 0 {
 		naming = append(naming, registry.WithFullWeight(n.cfg.FullWeight))
@@ -283,7 +283,7 @@ func (n *node) install() (err error) {
 }
 
 func (n *node) registry() rpc.Registry {
-	address := n.cfg.Installed
+	address := n.cfg.InstallAddr
 	if address == "" {
 		address = n.cfg.Registry
 	}
@@ -291,8 +291,8 @@ func (n *node) registry() rpc.Registry {
 }
 
 func (n *node) stopOptions() []rpc.Option {
-	notice := time.Duration(n.cfg.NoticeS) * time.Second
-	if n.cfg.Quick {
+	notice := time.Duration(n.cfg.StopNoticeSeconds) * time.Second
+	if n.cfg.SkipStopNotice {
 		notice = time.Millisecond
 	}
 	if notice == 0 {
@@ -306,12 +306,12 @@ func (n *node) newInstance() (*dubbo.Instance, error) {
 		dubbo.WithName(n.cfg.App),
 		dubbo.WithRemoteMetadata(),
 		dubbo.WithRegistry(n.registryOptions(n.cfg.Registry)...),
-		dubbo.WithMetadataReport(metadata.WithNacos(), metadata.WithAddress(cmp.Or(n.cfg.Special.Metadata, n.cfg.Registry)),
+		dubbo.WithMetadataReport(metadata.WithNacos(), metadata.WithAddress(cmp.Or(n.cfg.Overrides.MetadataAddr, n.cfg.Registry)),
 			metadata.WithUsername(login.User), metadata.WithPassword(login.Password)),
 		dubbo.WithLogger(dubbolog.WithZap(), dubbolog.WithLevel(cmp.Or(n.cfg.LogLevel, "error"))),
 	}
-	opts = append(opts, n.traced()...)
-	for i, address := range n.cfg.More {
+	opts = append(opts, n.tracingOptions()...)
+	for i, address := range n.cfg.ExtraRegistries {
 		opts = append(opts, dubbo.WithRegistry(append(n.registryOptions(address), dubboregistry.WithID("more"+strconv.Itoa(i)))...))
 	}
 	if n.cfg.Port != 0 {
@@ -328,7 +328,7 @@ func (n *node) registryOptions(address string) []dubboregistry.Option {
 		dubboregistry.WithNacos(), dubboregistry.WithAddress(address), dubboregistry.WithUsername(login.User), dubboregistry.WithPassword(login.Password),
 		dubboregistry.WithoutUseAsConfigCenter(), dubboregistry.WithoutUseAsMetaReport(),
 	}
-	reg = append(reg, n.cfg.Special.registry(address)...)
+	reg = append(reg, n.cfg.Overrides.registryOptions(address)...)
 	switch n.cfg.Mode {
 	case Application:
 		return append(reg, dubboregistry.WithRegisterService())
@@ -357,7 +357,7 @@ func (n *node) serve() error {
 	go func() {
 		err := srv.Serve()
 		failed <- err
-		if err != nil && !n.stopping.Load() { // a server that is stopped during its registration always returns an error
+		if err != nil && !n.isStopping.Load() { // a server that is stopped during its registration always returns an error
 			fmt.Fprintln(os.Stderr, "node: serve:", err)
 			os.Exit(1)
 		}
@@ -365,25 +365,25 @@ func (n *node) serve() error {
 	return waitListening(cmp.Or(n.cfg.Port, n.cfg.DubboPort), failed)
 }
 
-// over selects the protocol of a service. WithProtocolIDs has no effect in dubbo-go v3.3.2.
-func over(protocol string) server.ServiceOption {
+// withProtocol selects the protocol of a service. WithProtocolIDs has no effect in dubbo-go v3.3.2.
+func withProtocol(protocol string) server.ServiceOption {
 	return func(o *server.ServiceOptions) { o.Service.ProtocolIDs = []string{protocol} }
 }
 
 // provide registers an interface with the protocol of its prefix.
 func (n *node) provide(srv *server.Server, iface string) error {
-	opts := append(n.cfg.Special.services(), server.WithInterface(iface), over(constant.TriProtocol))
+	opts := append(n.cfg.Overrides.serviceOptions(), server.WithInterface(iface), withProtocol(constant.TriProtocol))
 	switch {
-	case strings.HasPrefix(iface, plainPrefix):
-		return srv.Register(&Spoken{&Echo{n, iface}}, nil, append(opts, over(constant.DubboProtocol))...)
-	case strings.HasPrefix(iface, reflectPrefix):
-		return srv.RegisterService(&Spoken{&Echo{n, iface}}, append(opts, server.WithSerialization(constant.Hessian2Serialization))...)
+	case strings.HasPrefix(iface, dubboProtocolPrefix):
+		return srv.Register(&HessianEcho{&Echo{n, iface}}, nil, append(opts, withProtocol(constant.DubboProtocol))...)
+	case strings.HasPrefix(iface, tripleHessianPrefix):
+		return srv.RegisterService(&HessianEcho{&Echo{n, iface}}, append(opts, server.WithSerialization(constant.Hessian2Serialization))...)
 	}
 	return srv.Register(&Echo{n, iface}, serviceInfo(iface), opts...)
 }
 
 func (n *node) stop() error {
-	n.stopping.Store(true)
+	n.isStopping.Store(true)
 	if n.sdk == nil {
 		return nil
 	}

@@ -20,17 +20,17 @@ import (
 
 // Node is a node that runs in a separate process.
 type Node struct {
-	t    testing.TB
-	Cfg  Config
-	cmd  *exec.Cmd
-	in   io.WriteCloser
-	mu   sync.Mutex
-	next int
-	wait map[int]chan answer
-	gone chan struct{} // closed when the process has ended
-	log  logBuffer
+	t              testing.TB
+	Cfg            Config
+	cmd            *exec.Cmd
+	stdin          io.WriteCloser
+	mu             sync.Mutex
+	lastCommandID  int
+	pendingAnswers map[int]chan answer
+	exited         chan struct{} // closed when the process has ended
+	stderr         logBuffer
 
-	dubbo logBuffer // standard output, which contains the log of dubbo-go
+	stdout logBuffer // standard output, which contains the log of dubbo-go
 }
 
 // logBuffer is a buffer that can be read while the process writes to it.
@@ -58,7 +58,7 @@ const waitLimit = 3 * time.Minute
 func Start(t testing.TB, cfg Config) *Node {
 	t.Helper()
 	n := Spawn(t, cfg)
-	n.Ready()
+	n.AwaitReady()
 	return n
 }
 
@@ -70,7 +70,7 @@ func Spawn(t testing.TB, cfg Config) *Node {
 		cfg.Dir = t.TempDir()
 	}
 	for _, iface := range cfg.Provide {
-		switch dubbo := strings.HasPrefix(iface, plainPrefix); {
+		switch dubbo := strings.HasPrefix(iface, dubboProtocolPrefix); {
 		case dubbo && cfg.DubboPort == 0:
 			cfg.DubboPort = freeport.New(t)
 		case !dubbo && cfg.Port == 0:
@@ -85,15 +85,15 @@ func Spawn(t testing.TB, cfg Config) *Node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &Node{t: t, Cfg: cfg, cmd: exec.Command(exe), wait: map[int]chan answer{0: make(chan answer, 1)}, gone: make(chan struct{})}
+	n := &Node{t: t, Cfg: cfg, cmd: exec.Command(exe), pendingAnswers: map[int]chan answer{0: make(chan answer, 1)}, exited: make(chan struct{})}
 	n.cmd.Env = append(os.Environ(), EnvNode+"="+string(raw),
 		sdk.EnvColor+"="+cfg.Color, sdk.EnvLane+"="+cfg.Lane, sdk.EnvVersion+"="+cfg.Version, sdk.EnvService+"="+cfg.Service,
 		"nacos_app_conn_labels=app="+cfg.App+",color="+cfg.Color, "OTEL_BSP_SCHEDULE_DELAY=50")
 	n.cmd.Env = append(n.cmd.Env, cfg.Env...)
 	n.cmd.Dir = cfg.Dir
-	n.cmd.Stderr = &n.log
+	n.cmd.Stderr = &n.stderr
 	n.cmd.SysProcAttr = dieWithParent()
-	if n.in, err = n.cmd.StdinPipe(); err != nil {
+	if n.stdin, err = n.cmd.StdinPipe(); err != nil {
 		t.Fatal(err)
 	}
 	out, err := n.cmd.StdoutPipe()
@@ -103,72 +103,72 @@ func Spawn(t testing.TB, cfg Config) *Node {
 	if err := n.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	go n.read(out)
+	go n.readAnswers(out)
 	t.Cleanup(func() {
 		n.Kill()
 		if t.Failed() {
-			t.Logf("node %s %s: %s%s", cfg.App, cfg.Color, tail(n.log.String()), tail(n.dubbo.String()))
+			t.Logf("node %s %s: %s%s", cfg.App, cfg.Color, logTail(n.stderr.String()), logTail(n.stdout.String()))
 		}
 	})
 	return n
 }
 
-func tail(s string) string {
+func logTail(s string) string {
 	if len(s) > 4000 {
 		return "…" + s[len(s)-4000:]
 	}
 	return s
 }
 
-func (n *Node) read(out io.Reader) {
+func (n *Node) readAnswers(out io.Reader) {
 	lines := bufio.NewScanner(out)
 	lines.Buffer(nil, 16<<20)
 	for lines.Scan() {
 		var a answer
 		if json.Unmarshal(lines.Bytes(), &a) != nil {
-			_, _ = fmt.Fprintln(&n.dubbo, lines.Text())
+			_, _ = fmt.Fprintln(&n.stdout, lines.Text())
 			continue
 		}
 		n.mu.Lock()
-		ch := n.wait[a.ID]
-		delete(n.wait, a.ID)
+		ch := n.pendingAnswers[a.ID]
+		delete(n.pendingAnswers, a.ID)
 		n.mu.Unlock()
 		if ch != nil {
 			ch <- a
 		}
 	}
 	_ = n.cmd.Wait()
-	close(n.gone)
+	close(n.exited)
 }
 
-// Ready waits until the node serves and has subscribed.
-func (n *Node) Ready() {
+// AwaitReady waits until the node serves and has subscribed.
+func (n *Node) AwaitReady() {
 	n.t.Helper()
 	n.mu.Lock()
-	ch := n.wait[0]
+	ch := n.pendingAnswers[0]
 	n.mu.Unlock()
 	if ch == nil {
 		return
 	}
-	n.await(ch, "start", waitLimit)
+	n.awaitAnswer(ch, "start", waitLimit)
 }
 
-func (n *Node) await(ch chan answer, what string, limit time.Duration) answer {
+func (n *Node) awaitAnswer(ch chan answer, what string, limit time.Duration) answer {
 	n.t.Helper()
 	select {
 	case a := <-ch:
 		return a
-	case <-n.gone:
-		n.t.Fatalf("%s: node %s %s has ended: %s", what, n.Cfg.App, n.Cfg.Color, tail(n.log.String()))
+	case <-n.exited:
+		n.t.Fatalf("%s: node %s %s has ended: %s", what, n.Cfg.App, n.Cfg.Color, logTail(n.stderr.String()))
 	case <-time.After(limit):
-		n.t.Fatalf("not within %v: an answer of node %s %s to %s: %s", limit, n.Cfg.App, n.Cfg.Color, what, tail(n.log.String()))
+		n.t.Fatalf("timed out after %v waiting for node %s %s to answer %s: %s", limit, n.Cfg.App, n.Cfg.Color, what, logTail(n.stderr.String()))
 	}
 	return answer{}
 }
 
-func (n *Node) command(c command) answer {
+func (n *Node) runCommand(c command) answer {
 	n.t.Helper()
-	return n.await(n.send(c), c.Op, waitLimit)
+	return n.awaitAnswer(n.send(c), c.Op, waitLimit)
 }
 
 // send sends a command and returns a channel for its answer.
@@ -176,16 +176,16 @@ func (n *Node) send(c command) chan answer {
 	n.t.Helper()
 	ch := make(chan answer, 1)
 	n.mu.Lock()
-	n.next++
-	c.ID = n.next
-	n.wait[c.ID] = ch
+	n.lastCommandID++
+	c.ID = n.lastCommandID
+	n.pendingAnswers[c.ID] = ch
 	raw, err := json.Marshal(c)
 	if err == nil {
-		_, err = fmt.Fprintf(n.in, "%s\n", raw)
+		_, err = fmt.Fprintf(n.stdin, "%s\n", raw)
 	}
 	n.mu.Unlock()
 	if err != nil {
-		n.t.Fatalf("%s: node %s %s: %v: %s", c.Op, n.Cfg.App, n.Cfg.Color, err, tail(n.log.String()))
+		n.t.Fatalf("%s: node %s %s: %v: %s", c.Op, n.Cfg.App, n.Cfg.Color, err, logTail(n.stderr.String()))
 	}
 	return ch
 }
@@ -196,14 +196,14 @@ type Result struct{ Replies, Errors map[string]int }
 // Call makes calls to an interface. Each call belongs to a separate request.
 func (n *Node) Call(iface, arg string, times, parallel int) Result {
 	n.t.Helper()
-	a := n.command(command{Op: "call", Iface: iface, Arg: arg, N: times, Parallel: parallel})
+	a := n.runCommand(command{Op: "call", Iface: iface, Arg: arg, Count: times, Parallel: parallel})
 	return Result{a.Replies, a.Errors}
 }
 
-// CallAsOne makes calls to an interface that all belong to one request.
-func (n *Node) CallAsOne(iface, arg string, times, parallel int) Result {
+// CallInOneRequest makes calls to an interface that all belong to one request.
+func (n *Node) CallInOneRequest(iface, arg string, times, parallel int) Result {
 	n.t.Helper()
-	a := n.command(command{Op: "call", Iface: iface, Arg: arg, N: times, Parallel: parallel, Root: true})
+	a := n.runCommand(command{Op: "call", Iface: iface, Arg: arg, Count: times, Parallel: parallel, IsOneRequest: true})
 	return Result{a.Replies, a.Errors}
 }
 
@@ -212,7 +212,7 @@ func (n *Node) CallAsOne(iface, arg string, times, parallel int) Result {
 // separate request. A failed call fails the test.
 func (n *Node) Load(iface string, times int, asOne bool) Load {
 	n.t.Helper()
-	a := n.command(command{Op: "load", Iface: iface, N: times, Root: asOne})
+	a := n.runCommand(command{Op: "load", Iface: iface, Count: times, IsOneRequest: asOne})
 	if a.Load == nil {
 		n.t.Fatalf("load on node %s: %s", n.Cfg.App, a.Error)
 	}
@@ -222,28 +222,28 @@ func (n *Node) Load(iface string, times int, asOne bool) Load {
 // Usage returns the resources that the node has used so far.
 func (n *Node) Usage() Usage {
 	n.t.Helper()
-	a := n.command(command{Op: "usage"})
+	a := n.runCommand(command{Op: "usage"})
 	if a.Usage == nil {
 		n.t.Fatalf("usage of node %s: %s", n.Cfg.App, a.Error)
 	}
 	return *a.Usage
 }
 
-// Follow makes the node send calls, each in a separate request, until streak consecutive calls were
+// CallUntilColor makes the node send calls, each in a separate request, until streak consecutive calls were
 // answered by the colour. wait returns the time at which the first of these calls started. It must
 // be called by the goroutine of the test.
-func (n *Node) Follow(iface, color string, streak int) (wait func() time.Time) {
+func (n *Node) CallUntilColor(iface, color string, streak int) (wait func() time.Time) {
 	n.t.Helper()
 	type heard struct {
 		answer
 		at time.Time
 	}
-	from, to := n.send(command{Op: "follow", Iface: iface, Arg: color, N: streak}), make(chan heard, 1)
+	from, to := n.send(command{Op: "follow", Iface: iface, Arg: color, Count: streak}), make(chan heard, 1)
 	go func() {
 		select {
 		case a := <-from:
 			to <- heard{a, time.Now()}
-		case <-n.gone:
+		case <-n.exited:
 			to <- heard{answer{Error: "the node has ended"}, time.Now()}
 		}
 	}()
@@ -251,16 +251,16 @@ func (n *Node) Follow(iface, color string, streak int) (wait func() time.Time) {
 		n.t.Helper()
 		h := <-to
 		if h.Error != "" {
-			n.t.Fatalf("follow on node %s: %s", n.Cfg.App, h.Error)
+			n.t.Fatalf("node %s failed to follow the rules: %s", n.Cfg.App, h.Error)
 		}
-		return h.at.Add(-h.Ago)
+		return h.at.Add(-h.Elapsed)
 	}
 }
 
 // State returns the current report of the node's SDK.
 func (n *Node) State() sdk.Report {
 	n.t.Helper()
-	a := n.command(command{Op: "state"})
+	a := n.runCommand(command{Op: "state"})
 	if a.State == nil {
 		n.t.Fatal(a.Error)
 	}
@@ -270,7 +270,7 @@ func (n *Node) State() sdk.Report {
 // Naming returns the state of the node's registrations.
 func (n *Node) Naming() registry.Status {
 	n.t.Helper()
-	a := n.command(command{Op: "naming"})
+	a := n.runCommand(command{Op: "naming"})
 	if a.Naming == nil {
 		n.t.Fatal(a.Error)
 	}
@@ -280,14 +280,14 @@ func (n *Node) Naming() registry.Status {
 // Stop shuts the node down cleanly and waits until it has ended.
 func (n *Node) Stop() {
 	n.t.Helper()
-	_ = n.in.Close()
+	_ = n.stdin.Close()
 	select {
-	case <-n.gone:
+	case <-n.exited:
 	case <-time.After(waitLimit):
-		n.t.Fatalf("not within %v: node %s %s has stopped: %s", waitLimit, n.Cfg.App, n.Cfg.Color, tail(n.log.String()))
+		n.t.Fatalf("timed out after %v waiting for node %s %s to stop: %s", waitLimit, n.Cfg.App, n.Cfg.Color, logTail(n.stderr.String()))
 	}
 	if code := n.cmd.ProcessState.ExitCode(); code != 0 {
-		n.t.Errorf("node %s %s: exit code %d: %s", n.Cfg.App, n.Cfg.Color, code, tail(n.log.String()))
+		n.t.Errorf("node %s %s: exit code %d: %s", n.Cfg.App, n.Cfg.Color, code, logTail(n.stderr.String()))
 	}
 }
 
@@ -297,22 +297,22 @@ func (n *Node) Signal(s os.Signal) { _ = n.cmd.Process.Signal(s) }
 // Kill kills the node and waits until it has ended.
 func (n *Node) Kill() {
 	_ = n.cmd.Process.Kill()
-	<-n.gone
+	<-n.exited
 }
 
-// Gone returns a channel that is closed when the process has ended.
-func (n *Node) Gone() <-chan struct{} { return n.gone }
+// Exited returns a channel that is closed when the process has ended.
+func (n *Node) Exited() <-chan struct{} { return n.exited }
 
 // ExitCode waits for the process to end and returns its exit code.
 func (n *Node) ExitCode() int {
 	n.t.Helper()
 	select {
-	case <-n.gone:
+	case <-n.exited:
 	case <-time.After(waitLimit):
-		n.t.Fatalf("not within %v: node %s %s has ended: %s", waitLimit, n.Cfg.App, n.Cfg.Color, tail(n.log.String()))
+		n.t.Fatalf("timed out after %v waiting for node %s %s to exit: %s", waitLimit, n.Cfg.App, n.Cfg.Color, logTail(n.stderr.String()))
 	}
 	return n.cmd.ProcessState.ExitCode()
 }
 
 // Log returns the standard error output of the node.
-func (n *Node) Log() string { return n.log.String() }
+func (n *Node) Log() string { return n.stderr.String() }

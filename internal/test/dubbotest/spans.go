@@ -9,18 +9,18 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// traced returns the options that make dubbo-go create and send spans.
-func (n *node) traced() []dubbo.InstanceOption {
-	if n.cfg.Traces == "" {
+// tracingOptions returns the options that make dubbo-go create and send spans.
+func (n *node) tracingOptions() []dubbo.InstanceOption {
+	if n.cfg.OTLPAddr == "" {
 		return nil
 	}
-	return []dubbo.InstanceOption{dubbo.WithTracing(dubbotrace.WithEnabled(), dubbotrace.WithOtlpHttpExporter(), dubbotrace.WithEndpoint(n.cfg.Traces),
+	return []dubbo.InstanceOption{dubbo.WithTracing(dubbotrace.WithEnabled(), dubbotrace.WithOtlpHttpExporter(), dubbotrace.WithEndpoint(n.cfg.OTLPAddr),
 		dubbotrace.WithInsecure(), dubbotrace.WithW3cPropagator(), dubbotrace.WithAlwaysMode())}
 }
 
-// span starts a span for a request, as an HTTP server would.
-func (n *node) span(ctx context.Context) (context.Context, func()) {
-	if n.cfg.Traces == "" {
+// startSpan starts a span for a request, as an HTTP server would.
+func (n *node) startSpan(ctx context.Context) (context.Context, func()) {
+	if n.cfg.OTLPAddr == "" {
 		return ctx, func() {}
 	}
 	ctx, span := otel.Tracer("node").Start(ctx, "request", trace.WithSpanKind(trace.SpanKindServer))

@@ -7,28 +7,28 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/server"
 )
 
-// Special contains unusual settings for the registration and the calls of a node. By default all
+// Overrides contains unusual settings for the registration and the calls of a node. By default all
 // are empty.
-type Special struct {
-	Group, Version string            // of all interfaces that it provides and calls
-	Params         map[string]string // of the interfaces that it provides
-	Direct         map[string]string // URL by interface, for calls without the registry
-	ProvidedBy     string            // applications that provide the called interfaces, as a setting of the references
-	Simplified     bool              // the registry stores only dubbo-go's own parameters
-	ClientName     string            // remote-client-name of the registry
-	Preferred      string            // address of the preferred registry for calls
-	Metadata       string            // address of the metadata report; "" for that of the registry
+type Overrides struct {
+	Group, Version    string            // of all interfaces that it provides and calls
+	Params            map[string]string // of the interfaces that it provides
+	DirectURLs        map[string]string // URL by interface, for calls without the registry
+	ProvidedBy        string            // applications that provide the called interfaces, as a setting of the references
+	Simplified        bool              // the registry stores only dubbo-go's own parameters
+	ClientName        string            // remote-client-name of the registry
+	PreferredRegistry string            // address of the preferred registry for calls
+	MetadataAddr      string            // address of the metadata report; "" for that of the registry
 }
 
-// references returns the options for a reference.
-func (s *Special) references(iface string) (opts []client.ReferenceOption) {
+// referenceOptions returns the options for a reference.
+func (s *Overrides) referenceOptions(iface string) (opts []client.ReferenceOption) {
 	if s.Group != "" {
 		opts = append(opts, client.WithGroup(s.Group))
 	}
 	if s.Version != "" {
 		opts = append(opts, client.WithVersion(s.Version))
 	}
-	if url := s.Direct[iface]; url != "" {
+	if url := s.DirectURLs[iface]; url != "" {
 		opts = append(opts, client.WithURL(url))
 	}
 	if s.ProvidedBy != "" {
@@ -37,8 +37,8 @@ func (s *Special) references(iface string) (opts []client.ReferenceOption) {
 	return opts
 }
 
-// services returns the options for provided services.
-func (s *Special) services() (opts []server.ServiceOption) {
+// serviceOptions returns the options for provided services.
+func (s *Overrides) serviceOptions() (opts []server.ServiceOption) {
 	if s.Group != "" {
 		opts = append(opts, server.WithGroup(s.Group))
 	}
@@ -51,9 +51,9 @@ func (s *Special) services() (opts []server.ServiceOption) {
 	return opts
 }
 
-// registry returns the options for the registry at an address.
-func (s *Special) registry(address string) (opts []dubboregistry.Option) {
-	if s.Preferred == address {
+// registryOptions returns the options for the registry at an address.
+func (s *Overrides) registryOptions(address string) (opts []dubboregistry.Option) {
+	if s.PreferredRegistry == address {
 		opts = append(opts, dubboregistry.WithPreferred())
 	}
 	if s.Simplified {

@@ -15,14 +15,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// special contains the state of the special steps in a plan.
-type special struct {
-	mu    sync.Mutex
-	gate  chan struct{} // closed by release
-	gated int           // calls that wait at the gate
-	stale context.Context
-	fails int
-	late  []chan lateReply
+// stepState contains the state of the special steps in a plan.
+type stepState struct {
+	mu              sync.Mutex
+	gate            chan struct{} // closed by release
+	callsAtGate     int           // calls that wait at the gate
+	firstRequestCtx context.Context
+	failStepCount   int
+	lateReplies     []chan lateReply
 }
 
 type lateReply struct {
@@ -30,7 +30,7 @@ type lateReply struct {
 	err   error
 }
 
-// step executes one part of a plan: a call, or a special step:
+// executeStep executes one part of a plan: a call, or a special step:
 //
 //	@lost(plan)   executes the plan without the context of the request
 //	@stale(plan)  executes it with the context of the first request that used @stale
@@ -41,24 +41,24 @@ type lateReply struct {
 //	@upto(ms)     waits for a random time up to this limit
 //	@after(ms;p)  waits for this time and then executes the plan p
 //	@fail(n)      fails the first n times
-func (n *node) step(ctx context.Context, c planned) (string, error) {
+func (n *node) executeStep(ctx context.Context, c plannedCall) (string, error) {
 	switch c.iface {
 	case "@lost":
-		return n.fanOut(context.Background(), c.arg)
+		return n.executeCallPlan(context.Background(), c.arg)
 	case "@stale":
-		return n.fanOut(n.special.first(ctx), c.arg)
+		return n.executeCallPlan(n.stepState.firstRequestContext(ctx), c.arg)
 	case "@later":
-		n.leave(ctx, c.arg, func() {})
+		n.runAfterGateOpens(ctx, c.arg, func() {})
 	case "@held":
-		n.leave(ctx, c.arg, tracing.FromContext(ctx).Hold())
+		n.runAfterGateOpens(ctx, c.arg, tracing.FromContext(ctx).Hold())
 	case "@gate":
-		<-n.special.enterGate()
+		<-n.stepState.enterGate()
 	case "@wait", "@upto", "@after":
-		return n.wait(ctx, c)
+		return n.executeWaitStep(ctx, c)
 	case "@fail":
 		most, _ := strconv.Atoi(c.arg)
-		if n.special.fail(most) {
-			return "", triple_protocol.NewError(triple_protocol.CodeUnavailable, errors.New("failing as told"))
+		if n.stepState.shouldFail(most) {
+			return "", triple_protocol.NewError(triple_protocol.CodeUnavailable, errors.New("failure injected by the test"))
 		}
 	default:
 		if strings.HasPrefix(c.iface, "@") {
@@ -69,8 +69,8 @@ func (n *node) step(ctx context.Context, c planned) (string, error) {
 	return strings.TrimPrefix(c.iface, "@"), nil
 }
 
-// wait executes the steps that wait for some time.
-func (n *node) wait(ctx context.Context, c planned) (string, error) {
+// executeWaitStep executes the steps that wait for some time.
+func (n *node) executeWaitStep(ctx context.Context, c plannedCall) (string, error) {
 	first, plan, _ := strings.Cut(c.arg, ";")
 	ms, _ := strconv.Atoi(first)
 	d := time.Duration(ms) * time.Millisecond
@@ -79,69 +79,69 @@ func (n *node) wait(ctx context.Context, c planned) (string, error) {
 	}
 	<-time.After(d)
 	if c.iface == "@after" {
-		return n.fanOut(ctx, plan)
+		return n.executeCallPlan(ctx, plan)
 	}
 	return strings.TrimPrefix(c.iface, "@"), nil
 }
 
-// first returns the context of the first request that called it.
-func (o *special) first(ctx context.Context) context.Context {
+// firstRequestContext returns the context of the first request that called it.
+func (o *stepState) firstRequestContext(ctx context.Context) context.Context {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.stale == nil {
-		o.stale = context.WithoutCancel(ctx)
+	if o.firstRequestCtx == nil {
+		o.firstRequestCtx = context.WithoutCancel(ctx)
 	}
-	return o.stale
+	return o.firstRequestCtx
 }
 
 // enterGate returns a channel that the next release closes.
-func (o *special) enterGate() chan struct{} {
+func (o *stepState) enterGate() chan struct{} {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.gated++
+	o.callsAtGate++
 	return o.gate
 }
 
-func (o *special) atGate() int {
+func (o *stepState) countCallsAtGate() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.gated
+	return o.callsAtGate
 }
 
-// fail reports whether this is one of the first n calls.
-func (o *special) fail(n int) bool {
+// shouldFail reports whether this is one of the first n calls.
+func (o *stepState) shouldFail(n int) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.fails++
-	return o.fails <= n
+	o.failStepCount++
+	return o.failStepCount <= n
 }
 
-// leave starts a goroutine that continues after the end of the request.
-func (n *node) leave(ctx context.Context, plan string, release func()) {
+// runAfterGateOpens starts a goroutine that continues after the end of the request.
+func (n *node) runAfterGateOpens(ctx context.Context, plan string, release func()) {
 	ctx = tracing.Detach(ctx)
 	done := make(chan lateReply, 1)
-	n.special.mu.Lock()
-	gate := n.special.gate
-	n.special.late = append(n.special.late, done)
-	n.special.mu.Unlock()
+	n.stepState.mu.Lock()
+	gate := n.stepState.gate
+	n.stepState.lateReplies = append(n.stepState.lateReplies, done)
+	n.stepState.mu.Unlock()
 	go func() {
 		defer release()
 		<-gate
-		reply, err := n.fanOut(ctx, plan)
+		reply, err := n.executeCallPlan(ctx, plan)
 		done <- lateReply{reply, err}
 	}()
 }
 
-// release opens the gate for all work that waits there now. It returns the results of the
+// openGate opens the gate for all work that waits there now. It returns the results of the
 // goroutines.
-func (n *node) release(a *answer) {
+func (n *node) openGate(a *answer) {
 	a.Replies, a.Errors = map[string]int{}, map[string]int{}
-	n.special.mu.Lock()
-	close(n.special.gate)
-	n.special.gate, n.special.gated = make(chan struct{}), 0
-	late := n.special.late
-	n.special.late = nil
-	n.special.mu.Unlock()
+	n.stepState.mu.Lock()
+	close(n.stepState.gate)
+	n.stepState.gate, n.stepState.callsAtGate = make(chan struct{}), 0
+	late := n.stepState.lateReplies
+	n.stepState.lateReplies = nil
+	n.stepState.mu.Unlock()
 	for _, done := range late {
 		a.count((<-done).unpack())
 	}

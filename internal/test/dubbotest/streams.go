@@ -20,7 +20,7 @@ func streamMethods() []common.MethodInfo {
 			Name: "Up", Type: constant.CallClientStream,
 			StreamInitFunc: func(s any) any { return s },
 			MethodFunc: func(ctx context.Context, args []any, impl any) (any, error) {
-				reply, err := impl.(*Echo).up(ctx, args[0].(*triple_protocol.ClientStream))
+				reply, err := impl.(*Echo).serveClientStream(ctx, args[0].(*triple_protocol.ClientStream))
 				if err != nil {
 					return nil, err
 				}
@@ -32,20 +32,20 @@ func streamMethods() []common.MethodInfo {
 			ReqInitFunc:    func() any { return new(wrapperspb.StringValue) },
 			StreamInitFunc: func(s any) any { return s },
 			MethodFunc: func(ctx context.Context, args []any, impl any) (any, error) {
-				return nil, impl.(*Echo).down(ctx, args[0].(*wrapperspb.StringValue), args[1].(*triple_protocol.ServerStream))
+				return nil, impl.(*Echo).serveServerStream(ctx, args[0].(*wrapperspb.StringValue), args[1].(*triple_protocol.ServerStream))
 			},
 		},
 		{
 			Name: "Talk", Type: constant.CallBidiStream,
 			StreamInitFunc: func(s any) any { return s },
 			MethodFunc: func(ctx context.Context, args []any, impl any) (any, error) {
-				return nil, impl.(*Echo).talk(ctx, args[0].(*triple_protocol.BidiStream))
+				return nil, impl.(*Echo).serveBidiStream(ctx, args[0].(*triple_protocol.BidiStream))
 			},
 		},
 	}
 }
 
-func (e *Echo) up(ctx context.Context, s *triple_protocol.ClientStream) (*wrapperspb.StringValue, error) {
+func (e *Echo) serveClientStream(ctx context.Context, s *triple_protocol.ClientStream) (*wrapperspb.StringValue, error) {
 	var all []string
 	for plan := new(wrapperspb.StringValue); s.Receive(plan); plan = new(wrapperspb.StringValue) {
 		reply, err := e.Who(ctx, plan)
@@ -57,11 +57,11 @@ func (e *Echo) up(ctx context.Context, s *triple_protocol.ClientStream) (*wrappe
 	if err := s.Err(); err != nil {
 		return nil, err
 	}
-	return wrapperspb.String(alike(all)), nil
+	return wrapperspb.String(joinDistinctReplies(all)), nil
 }
 
-func (e *Echo) down(ctx context.Context, plan *wrapperspb.StringValue, s *triple_protocol.ServerStream) error {
-	for range rounds {
+func (e *Echo) serveServerStream(ctx context.Context, plan *wrapperspb.StringValue, s *triple_protocol.ServerStream) error {
+	for range messagesPerStream {
 		reply, err := e.Who(ctx, plan)
 		if err != nil {
 			return err
@@ -73,7 +73,7 @@ func (e *Echo) down(ctx context.Context, plan *wrapperspb.StringValue, s *triple
 	return nil
 }
 
-func (e *Echo) talk(ctx context.Context, s *triple_protocol.BidiStream) error {
+func (e *Echo) serveBidiStream(ctx context.Context, s *triple_protocol.BidiStream) error {
 	for {
 		plan := new(wrapperspb.StringValue)
 		if err := s.Receive(plan); errors.Is(err, io.EOF) {
@@ -95,58 +95,58 @@ func (e *Echo) talk(ctx context.Context, s *triple_protocol.BidiStream) error {
 func (n *node) openStreams(c command, a *answer) {
 	a.Replies, a.Errors = map[string]int{}, map[string]int{}
 	s, err := n.stub(c.Iface)
-	for range c.N {
-		var t spokenStream
+	for range c.Count {
+		var t bidiStream
 		if err == nil {
-			t, err = talk(context.Background(), s)
+			t, err = openBidiStream(context.Background(), s)
 		}
 		if err != nil {
 			a.count("", err)
 			continue
 		}
 		n.mu.Lock()
-		n.talks = append(n.talks, t)
+		n.bidiStreams = append(n.bidiStreams, t)
 		n.mu.Unlock()
-		a.count(t.say(c.Arg))
+		a.count(t.exchange(c.Arg))
 	}
 }
 
-// useStreams sends a message on all open streams, or closes them.
-func (n *node) useStreams(c command, a *answer) {
+// sendOrCloseStreams sends a message on all open streams, or closes them.
+func (n *node) sendOrCloseStreams(c command, a *answer) {
 	a.Replies, a.Errors = map[string]int{}, map[string]int{}
 	n.mu.Lock()
-	talks := n.talks
+	talks := n.bidiStreams
 	if c.Op == "hang" {
-		n.talks = nil
+		n.bidiStreams = nil
 	}
 	n.mu.Unlock()
 	for _, t := range talks {
 		if c.Op == "hang" {
-			a.count("ended", t.end())
+			a.count("ended", t.close())
 			continue
 		}
-		a.count(t.say(c.Arg))
+		a.count(t.exchange(c.Arg))
 	}
 }
 
-// Open opens streams that stay open, each in a separate request. It sends the plan on each of them
+// OpenStreams opens streams that stay open, each in a separate request. It sends the plan on each of them
 // and returns the answers.
-func (n *Node) Open(iface, plan string, streams int) Result {
+func (n *Node) OpenStreams(iface, plan string, streams int) Result {
 	n.t.Helper()
-	a := n.command(command{Op: "open", Iface: iface, Arg: plan, N: streams})
+	a := n.runCommand(command{Op: "open", Iface: iface, Arg: plan, Count: streams})
 	return Result{a.Replies, a.Errors}
 }
 
-// Say sends a plan on all open streams and returns the answers.
-func (n *Node) Say(plan string) Result {
+// SendOnStreams sends a plan on all open streams and returns the answers.
+func (n *Node) SendOnStreams(plan string) Result {
 	n.t.Helper()
-	a := n.command(command{Op: "say", Arg: plan})
+	a := n.runCommand(command{Op: "say", Arg: plan})
 	return Result{a.Replies, a.Errors}
 }
 
-// Hang closes all open streams.
-func (n *Node) Hang() Result {
+// CloseStreams closes all open streams.
+func (n *Node) CloseStreams() Result {
 	n.t.Helper()
-	a := n.command(command{Op: "hang"})
+	a := n.runCommand(command{Op: "hang"})
 	return Result{a.Replies, a.Errors}
 }

@@ -19,10 +19,10 @@ import (
 // YAML configures a node that starts dubbo-go from a configuration file with dubbo.Load.
 type YAML struct {
 	Text string // content of the file; Config.Provide must name the same interfaces
-	// Told contains the registry addresses that Install gets; nil for those of the file.
-	Told []string
-	// Rules is the host:port of the Nacos with the rules; "" for that of Config.Registry.
-	Rules string
+	// InstallAddrs contains the registry addresses that Install gets; nil for those of the file.
+	InstallAddrs []string
+	// RulesAddr is the host:port of the Nacos with the rules; "" for that of Config.Registry.
+	RulesAddr string
 	// User and Password are for the Nacos with the rules. The file contains those of the registry.
 	User, Password string
 	// CA, Cert, Key and Scheme configure TLS for all connections; "" for no TLS.
@@ -34,14 +34,14 @@ func (n *node) registries() (list []rpc.Registry, err error) {
 	y := n.cfg.YAML
 	if y == nil {
 		list = []rpc.Registry{n.registry()}
-		for i, address := range n.cfg.More {
+		for i, address := range n.cfg.ExtraRegistries {
 			r := list[0]
 			r.Address, r.CacheDir = address, r.CacheDir+strconv.Itoa(i+1)
 			list = append(list, r)
 		}
 		return list, nil
 	}
-	for _, address := range y.Told {
+	for _, address := range y.InstallAddrs {
 		list = append(list, rpc.Registry{Address: address})
 	}
 	if list == nil {
@@ -62,15 +62,15 @@ func (y *YAML) tls() constant.TLSConfig {
 	return constant.TLSConfig{Enable: y.CA != "", CaFile: y.CA, CertFile: y.Cert, KeyFile: y.Key}
 }
 
-// rules returns the configuration of the Nacos with the rules.
-func (n *node) rules() nacos.Config {
+// rulesConfig returns the configuration of the Nacos with the rules.
+func (n *node) rulesConfig() nacos.Config {
 	cfg := nacos.Config{
-		Address: cmp.Or(n.cfg.Rules, n.cfg.Registry), Group: n.cfg.RulesGroup, Username: login.User, Password: login.Password,
+		Address: cmp.Or(n.cfg.RulesAddr, n.cfg.Registry), Group: n.cfg.RulesGroup, Username: login.User, Password: login.Password,
 		CacheDir: filepath.Join(n.cfg.Dir, "cache"), LogDir: filepath.Join(n.cfg.Dir, "log"),
 	}
 	if y := n.cfg.YAML; y != nil {
 		cfg.Username, cfg.Password, cfg.TLS, cfg.Scheme = y.User, y.Password, y.tls(), y.Scheme
-		cfg.Address = cmp.Or(y.Rules, cfg.Address)
+		cfg.Address = cmp.Or(y.RulesAddr, cfg.Address)
 	}
 	return cfg
 }

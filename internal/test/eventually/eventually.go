@@ -19,7 +19,7 @@ func True(t testing.TB, what string, condition func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(Limit); !condition(); time.Sleep(PollInterval) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", Limit, what)
+			t.Fatalf("timed out after %v waiting until: %s", Limit, what)
 		}
 	}
 }
@@ -33,7 +33,7 @@ func NoError(t testing.TB, what string, f func() error) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s: %v", Limit, what, err)
+			t.Fatalf("timed out after %v waiting until: %s: %v", Limit, what, err)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func Received[T any](t testing.TB, what string, c <-chan T) T {
 		}
 		v = got
 	case <-timer.C:
-		t.Fatalf("not within %v: %s", Limit, what)
+		t.Fatalf("timed out after %v waiting until: %s", Limit, what)
 	}
 	return v
 }

@@ -22,8 +22,8 @@ func (r *recorder) Fatalf(format string, args ...any) {
 	runtime.Goexit()
 }
 
-// messageOf runs f as a test and returns its failure message, or "" if it passes.
-func messageOf(t *testing.T, f func(testing.TB)) (message string) {
+// failureMessage runs f as a test and returns its failure message, or "" if it passes.
+func failureMessage(t *testing.T, f func(testing.TB)) (message string) {
 	synctest.Test(t, func(*testing.T) {
 		r := &recorder{}
 		done := make(chan struct{})
@@ -37,7 +37,7 @@ func messageOf(t *testing.T, f func(testing.TB)) (message string) {
 	return message
 }
 
-func TestWaits(t *testing.T) {
+func TestWaitFunctions(t *testing.T) {
 	errLate := errors.New("no answer")
 	closed := make(chan int)
 	close(closed)
@@ -49,7 +49,7 @@ func TestWaits(t *testing.T) {
 			start := time.Now()
 			True(t, "a minute has passed", func() bool { return time.Since(start) > time.Minute })
 		}, ""},
-		"condition never holds": {func(t testing.TB) { True(t, "never", func() bool { return false }) }, "not within 2m0s: never"},
+		"condition never holds": {func(t testing.TB) { True(t, "never", func() bool { return false }) }, "timed out after 2m0s waiting until: never"},
 		"error goes away": {func(t testing.TB) {
 			start := time.Now()
 			NoError(t, "a minute has passed", func() error {
@@ -59,7 +59,7 @@ func TestWaits(t *testing.T) {
 				return nil
 			})
 		}, ""},
-		"error stays": {func(t testing.TB) { NoError(t, "never", func() error { return errLate }) }, "not within 2m0s: never: no answer"},
+		"error stays": {func(t testing.TB) { NoError(t, "never", func() error { return errLate }) }, "timed out after 2m0s waiting until: never: no answer"},
 		"value arrives": {func(t testing.TB) {
 			c := make(chan int, 1)
 			c <- 7
@@ -67,11 +67,11 @@ func TestWaits(t *testing.T) {
 				t.Fatalf("got %d, want 7", got)
 			}
 		}, ""},
-		"value never arrives": {func(t testing.TB) { Received(t, "never", make(chan int)) }, "not within 2m0s: never"},
+		"value never arrives": {func(t testing.TB) { Received(t, "never", make(chan int)) }, "timed out after 2m0s waiting until: never"},
 		"channel is closed":   {func(t testing.TB) { Received(t, "never", closed) }, "the channel is closed: never"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := messageOf(t, tt.wait); got != tt.want {
+			if got := failureMessage(t, tt.wait); got != tt.want {
 				t.Errorf("message %q, want %q", got, tt.want)
 			}
 		})

@@ -13,8 +13,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Pace is the time between two reports of a process.
-const Pace = 11 * time.Second
+// ReportInterval is the time between two reports of a process.
+const ReportInterval = 11 * time.Second
 
 // Fleet is a channel in which green has the old code and blue is about to get the new.
 type Fleet struct {
@@ -29,13 +29,13 @@ type Process struct {
 	sdk.Identity
 	// IsCutOff hides its report, IsOldSDK the outcomes in it.
 	IsCutOff, IsOldSDK bool
-	// Clock is the error of its clock.
-	Clock time.Duration
+	// ClockSkew is the error of its clock.
+	ClockSkew time.Duration
 
-	fleet    *Fleet
-	recorder outcome.Recorder
-	report   sdk.Report
-	due      time.Time
+	fleet        *Fleet
+	recorder     outcome.Recorder
+	report       sdk.Report
+	nextReportAt time.Time
 }
 
 // New returns a fleet in the channel "checkout" with a number of processes for each service and colour.
@@ -61,11 +61,11 @@ func (f *Fleet) Start(service string, color sdk.Color) *Process {
 	boot := fmt.Sprintf("%012x", f.Rand.Uint64()>>16)
 	p := &Process{Identity: sdk.Identity{Service: service, Color: color, Host: "host-" + boot, Boot: boot, Start: f.Now}, fleet: f}
 	if color != sdk.Blue {
-		p.recorder.Received.Add(1) // it has served before
+		p.recorder.ReceivedRequests.Add(1) // it has served before
 	}
-	p.sample()
-	p.send()
-	p.due = f.Now.Add(time.Duration(f.Rand.Int64N(int64(Pace))))
+	p.sampleOutcomes()
+	p.updateReport()
+	p.nextReportAt = f.Now.Add(time.Duration(f.Rand.Int64N(int64(ReportInterval))))
 	f.Processes = append(f.Processes, p)
 	return p
 }
@@ -75,8 +75,8 @@ func (f *Fleet) Kill(p *Process) {
 	f.Processes = slices.DeleteFunc(f.Processes, func(other *Process) bool { return other == p })
 }
 
-// Of returns the processes of a service and colour.
-func (f *Fleet) Of(service string, color sdk.Color) (found []*Process) {
+// ProcessesOf returns the processes of a service and colour.
+func (f *Fleet) ProcessesOf(service string, color sdk.Color) (found []*Process) {
 	for _, p := range f.Processes {
 		if p.Service == service && p.Color == color {
 			found = append(found, p)
@@ -85,14 +85,14 @@ func (f *Fleet) Of(service string, color sdk.Color) (found []*Process) {
 	return found
 }
 
-// Any returns a random process of a service and colour.
-func (f *Fleet) Any(service string, color sdk.Color) *Process {
-	all := f.Of(service, color)
+// RandomProcess returns a random process of a service and colour.
+func (f *Fleet) RandomProcess(service string, color sdk.Color) *Process {
+	all := f.ProcessesOf(service, color)
 	return all[f.Rand.IntN(len(all))]
 }
 
-// Share gives blue a percentage of the requests. It opens blue if that is out.
-func (f *Fleet) Share(percent int) {
+// SetBlueShare gives blue a percentage of the requests. It opens blue if that is out.
+func (f *Fleet) SetBlueShare(percent int) {
 	f.Publish(func(ch *sdk.Channel) {
 		ch.Share, ch.Stage.Blue = sdk.PerColor[int]{Blue: percent, Green: 100 - percent}, sdk.Consuming
 	})
@@ -104,14 +104,14 @@ func (f *Fleet) Publish(change func(*sdk.Channel)) {
 	change(f.Channel)
 	f.Channel.Revision, f.Channel.Publish.At = f.Channel.Revision+1, f.Now
 	for _, p := range f.Processes {
-		p.sample()
-		p.send()
+		p.sampleOutcomes()
+		p.updateReport()
 	}
 }
 
-// Second calls request for each request of one second, which arrive at random with a mean rate. Then it
+// SimulateSecond calls request for each request of one second, which arrive at random with a mean rate. Then it
 // advances the time, and the processes report if that is due.
-func (f *Fleet) Second(rate float64, request func(color sdk.Color, seed uint32)) {
+func (f *Fleet) SimulateSecond(rate float64, request func(color sdk.Color, seed uint32)) {
 	for at := f.Rand.ExpFloat64(); at < rate; at += f.Rand.ExpFloat64() {
 		color := sdk.Green
 		if f.Rand.IntN(f.Channel.Share.Blue+f.Channel.Share.Green) < f.Channel.Share.Blue {
@@ -121,9 +121,9 @@ func (f *Fleet) Second(rate float64, request func(color sdk.Color, seed uint32))
 	}
 	f.Now = f.Now.Add(time.Second)
 	for _, p := range f.Processes {
-		if p.sample(); !f.Now.Before(p.due) {
-			p.send()
-			p.due = f.Now.Add(Pace)
+		if p.sampleOutcomes(); !f.Now.Before(p.nextReportAt) {
+			p.updateReport()
+			p.nextReportAt = f.Now.Add(ReportInterval)
 		}
 	}
 }
@@ -146,20 +146,20 @@ func (p *Process) Count(kind outcome.Kind, name string, color sdk.Color, seed ui
 	p.recorder.Channel(p.fleet.Channel.Name).Count(outcome.Key{Kind: kind, Color: outcome.Color(color), Name: name}, seed, hasFailed, took)
 }
 
-func (p *Process) sample() {
+func (p *Process) sampleOutcomes() {
 	ch := p.fleet.Channel
 	r := outcome.Release{Channel: ch.Name, ID: ch.Release.ID, IsMember: p.Color != sdk.Neutral}
 	for _, color := range sdk.Colors {
 		r.IsOut[color] = ch.StageOf(color) == sdk.Out
 	}
-	p.recorder.Sample(p.fleet.Now.Add(p.Clock), []outcome.Release{r})
+	p.recorder.Sample(p.fleet.Now.Add(p.ClockSkew), []outcome.Release{r})
 }
 
-func (p *Process) send() {
-	ch, now := p.fleet.Channel, p.fleet.Now.Add(p.Clock)
+func (p *Process) updateReport() {
+	ch, now := p.fleet.Channel, p.fleet.Now.Add(p.ClockSkew)
 	of := sdk.ChannelReport{Channel: ch.Name, Revision: ch.Revision, Converged: ch.Revision}
 	if !p.IsOldSDK {
-		of.Outcomes = p.recorder.Channel(ch.Name).Text(now, Pace)
+		of.Outcomes = p.recorder.Channel(ch.Name).Text(now, ReportInterval)
 	}
 	p.report = sdk.Report{Identity: p.Identity, Seq: p.report.Seq + 1, At: now, Origin: sdk.FromSource, Channels: []sdk.ChannelReport{of}}
 }

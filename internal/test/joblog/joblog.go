@@ -16,18 +16,18 @@ import (
 
 // Entry records that a run has started or ended.
 type Entry struct {
-	At      time.Time `json:"at"`
-	End     bool      `json:"end,omitempty"`
-	Job     string    `json:"job"`
-	Item    int       `json:"item"`
-	Fire    time.Time `json:"fire"`
-	Token   int64     `json:"token"`
-	Process string    `json:"process"`
-	Color   string    `json:"color,omitempty"`
-	Of      string    `json:"of,omitempty"`   // lane of the process; "" for the baseline
-	Lane    string    `json:"lane,omitempty"` // lane of the request; "" for the baseline
-	Cause   string    `json:"cause,omitempty"`
-	Stopped bool      `json:"stopped,omitempty"` // its context had ended before the function returned
+	At          time.Time `json:"at"`
+	IsEnd       bool      `json:"end,omitempty"`
+	Job         string    `json:"job"`
+	Shard       int       `json:"item"`
+	TriggerTime time.Time `json:"fire"`
+	Token       int64     `json:"token"`
+	Process     string    `json:"process"`
+	Color       string    `json:"color,omitempty"`
+	ProcessLane string    `json:"of,omitempty"`   // lane of the process; "" for the baseline
+	Lane        string    `json:"lane,omitempty"` // lane of the request; "" for the baseline
+	Cause       string    `json:"cause,omitempty"`
+	WasCanceled bool      `json:"stopped,omitempty"` // its context had ended before the function returned
 }
 
 // Log collects entries. The zero value is ready to use; its methods may be called concurrently.
@@ -112,117 +112,119 @@ func (s Span) covers(e Entry) bool {
 
 // Rules configure [Check].
 type Rules struct {
-	// Drained lists the periods in which no run may start on a colour.
-	Drained []Span
-	// Fires lists, by job, the trigger times for which each shard must have started.
-	Fires map[string][]time.Time
-	Items map[string]int // number of shards by job
-	// Dead contains the time at which a process was killed. Its runs end at that time.
-	Dead map[string]time.Time
-	// Again allows a second start for a trigger time if the first one was on a dead process.
-	Again bool
+	// DrainedSpans lists the periods in which no run may start on a colour.
+	DrainedSpans []Span
+	// TriggerTimes lists, by job, the trigger times for which each shard must have started.
+	TriggerTimes map[string][]time.Time
+	ShardCounts  map[string]int // number of shards by job
+	// KillTimes contains the time at which a process was killed. Its runs end at that time.
+	KillTimes map[string]time.Time
+	// AllowRerunAfterKill allows a second start for a trigger time if the first one was on a dead process.
+	AllowRerunAfterKill bool
 }
 
 // Verdict contains the result of [Check].
 type Verdict struct {
-	Starts   int // runs that were started
-	Fires    int // required runs: trigger times multiplied by shards
-	Doubles  int // overlapping runs of a shard, or second starts for a trigger time
-	Misses   int // required runs that were not started
-	Drained  int // starts on a drained colour
-	Tokens   int // tokens that were not greater than the previous one
-	Strays   int // runs of the baseline in a process that is in a lane
-	Problems []string
+	Starts             int // runs that were started
+	RequiredRuns       int // required runs: trigger times multiplied by shards
+	DuplicateRuns      int // overlapping runs of a shard, or second starts for a trigger time
+	MissedRuns         int // required runs that were not started
+	DrainedStarts      int // starts on a drained colour
+	StaleTokens        int // tokens that were not greater than the previous one
+	BaselineRunsInLane int // runs of the baseline in a process that is in a lane
+	Problems           []string
 }
 
 // OK reports whether the check found no problem.
-func (v Verdict) OK() bool { return v.Doubles+v.Misses+v.Drained+v.Tokens+v.Strays == 0 }
+func (v Verdict) OK() bool {
+	return v.DuplicateRuns+v.MissedRuns+v.DrainedStarts+v.StaleTokens+v.BaselineRunsInLane == 0
+}
 
-// mostProblems limits the number of problems that are described in Problems.
-const mostProblems = 20
+// maxProblems limits the number of problems that are described in Problems.
+const maxProblems = 20
 
 func (v *Verdict) addProblem(count *int, format string, args ...any) {
 	*count++
-	if len(v.Problems) < mostProblems {
+	if len(v.Problems) < maxProblems {
 		v.Problems = append(v.Problems, fmt.Sprintf(format, args...))
 	}
 }
 
-type key struct {
-	job  string
-	item int
+type shardKey struct {
+	job   string
+	shard int
 }
 
 // Check checks a log. The entries need not be sorted, but all processes must use the same clock.
 func Check(entries []Entry, rules Rules) (v Verdict) {
-	items := map[key][]Entry{}
+	items := map[shardKey][]Entry{}
 	for _, e := range entries {
-		k := key{e.Job, e.Item}
+		k := shardKey{e.Job, e.Shard}
 		items[k] = append(items[k], e)
 	}
-	for _, k := range slices.SortedFunc(maps.Keys(items), func(a, b key) int {
-		return cmp.Or(cmp.Compare(a.job, b.job), cmp.Compare(a.item, b.item))
+	for _, k := range slices.SortedFunc(maps.Keys(items), func(a, b shardKey) int {
+		return cmp.Or(cmp.Compare(a.job, b.job), cmp.Compare(a.shard, b.shard))
 	}) {
-		v.item(k, items[k], rules)
+		v.checkShard(k, items[k], rules)
 	}
-	for job, fires := range rules.Fires {
-		for i := range rules.Items[job] {
-			v.missing(key{job, i}, fires, items[key{job, i}])
+	for job, fires := range rules.TriggerTimes {
+		for i := range rules.ShardCounts[job] {
+			v.checkMissedRuns(shardKey{job, i}, fires, items[shardKey{job, i}])
 		}
 	}
 	return v
 }
 
-// item checks the runs of a single shard.
-func (v *Verdict) item(k key, entries []Entry, rules Rules) {
+// checkShard checks the runs of a single shard.
+func (v *Verdict) checkShard(k shardKey, entries []Entry, rules Rules) {
 	slices.SortStableFunc(entries, func(a, b Entry) int { return a.At.Compare(b.At) })
 	running := map[int64]Entry{} // by token
 	begun := map[int64]Entry{}   // by trigger time
 	var last int64
 	for _, e := range entries {
-		if e.End {
+		if e.IsEnd {
 			delete(running, e.Token)
 			continue
 		}
 		v.Starts++
 		for token, other := range running {
-			if died, dead := rules.Dead[other.Process]; dead && !died.After(e.At) {
+			if died, dead := rules.KillTimes[other.Process]; dead && !died.After(e.At) {
 				delete(running, token)
 				continue
 			}
-			v.addProblem(&v.Doubles, "%s/%d: %s began at %s while %s was running since %s", k.job, k.item, e.Process, clock(e.At), other.Process, clock(other.At))
+			v.addProblem(&v.DuplicateRuns, "%s/%d: %s began at %s while %s was running since %s", k.job, k.shard, e.Process, formatTime(e.At), other.Process, formatTime(other.At))
 		}
-		if first, again := begun[e.Fire.UnixNano()]; again {
-			if _, dead := rules.Dead[first.Process]; !dead || !rules.Again {
-				v.addProblem(&v.Doubles, "%s/%d: the fire of %s was begun by %s and by %s", k.job, k.item, clock(e.Fire), first.Process, e.Process)
+		if first, again := begun[e.TriggerTime.UnixNano()]; again {
+			if _, dead := rules.KillTimes[first.Process]; !dead || !rules.AllowRerunAfterKill {
+				v.addProblem(&v.DuplicateRuns, "%s/%d: the run for trigger time %s was started by both %s and %s", k.job, k.shard, formatTime(e.TriggerTime), first.Process, e.Process)
 			}
 		}
 		if e.Token <= last {
-			v.addProblem(&v.Tokens, "%s/%d: token %d after %d", k.job, k.item, e.Token, last)
+			v.addProblem(&v.StaleTokens, "%s/%d: fencing token %d follows token %d", k.job, k.shard, e.Token, last)
 		}
-		if e.Of != "" && e.Lane == "" {
-			v.addProblem(&v.Strays, "%s/%d: began at %s on %s, which is in lane %s, for everybody", k.job, k.item, clock(e.At), e.Process, e.Of)
+		if e.ProcessLane != "" && e.Lane == "" {
+			v.addProblem(&v.BaselineRunsInLane, "%s/%d: a baseline run started at %s on process %s, which is in lane %s", k.job, k.shard, formatTime(e.At), e.Process, e.ProcessLane)
 		}
-		for _, s := range rules.Drained {
+		for _, s := range rules.DrainedSpans {
 			if s.covers(e) {
-				v.addProblem(&v.Drained, "%s/%d: began at %s on %s (%s), drained since %s", k.job, k.item, clock(e.At), e.Process, e.Color, clock(s.From))
+				v.addProblem(&v.DrainedStarts, "%s/%d: began at %s on %s (%s), drained since %s", k.job, k.shard, formatTime(e.At), e.Process, e.Color, formatTime(s.From))
 			}
 		}
-		running[e.Token], begun[e.Fire.UnixNano()], last = e, e, max(last, e.Token)
+		running[e.Token], begun[e.TriggerTime.UnixNano()], last = e, e, max(last, e.Token)
 	}
 }
 
-func (v *Verdict) missing(k key, fires []time.Time, entries []Entry) {
+func (v *Verdict) checkMissedRuns(k shardKey, fires []time.Time, entries []Entry) {
 	begun := map[int64]bool{}
 	for _, e := range entries {
-		begun[e.Fire.UnixNano()] = true
+		begun[e.TriggerTime.UnixNano()] = true
 	}
 	for _, f := range fires {
-		v.Fires++
+		v.RequiredRuns++
 		if !begun[f.UnixNano()] {
-			v.addProblem(&v.Misses, "%s/%d: nobody began the fire of %s", k.job, k.item, clock(f))
+			v.addProblem(&v.MissedRuns, "%s/%d: no process started the run for trigger time %s", k.job, k.shard, formatTime(f))
 		}
 	}
 }
 
-func clock(t time.Time) string { return t.UTC().Format("15:04:05.000") }
+func formatTime(t time.Time) string { return t.UTC().Format("15:04:05.000") }

@@ -22,16 +22,16 @@ type Target struct {
 }
 
 const (
-	service    = "leak-order"
-	iface      = "leak.Order"
-	registered = "providers:" + iface + "::"
-	rulesGroup = "BG_LEAKS"
+	service             = "leak-order"
+	iface               = "leak.Order"
+	providerServiceName = "providers:" + iface + "::"
+	rulesGroup          = "BG_LEAKS"
 
-	// warmUp is the number of changes before the first measurement.
-	warmUp = 10
-	// pace is the minimum time between two changes: nacos-sdk-go reads a document at most five
+	// warmUpChanges is the number of changes before the first measurement.
+	warmUpChanges = 10
+	// minChangeInterval is the minimum time between two changes: nacos-sdk-go reads a document at most five
 	// times per second.
-	pace = 220 * time.Millisecond
+	minChangeInterval = 220 * time.Millisecond
 )
 
 // testCluster contains two providers that follow the rules, and all kinds of callers.
@@ -41,37 +41,37 @@ type testCluster struct {
 	watcher     *watcher
 	blue, green *dubbotest.Node
 	callers     []*caller
-	last        sdk.PerColor[int] // last published weights
-	published   time.Time
+	lastWeights sdk.PerColor[int] // last published weights
+	publishedAt time.Time
 }
 
 // Run runs the suite.
 func Run(t *testing.T, target Target) {
-	s := newStage(t, target.Addr)
-	s.shares(0, warmUp)
-	s.measure("begin", func(*caller, dubbotest.Held) error { return nil })
-	written := s.shares(warmUp, target.Changes)
-	what := fmt.Sprintf("%d changes, %d times a provider got another weight", target.Changes-warmUp, written)
-	s.measure(what, func(c *caller, now dubbotest.Held) error {
-		if c.Cfg.Plain {
-			return s.grown(c, now, written)
+	s := newTestCluster(t, target.Addr)
+	s.publishShareChanges(0, warmUpChanges)
+	s.awaitResources("begin", func(*caller, dubbotest.Resources) error { return nil })
+	written := s.publishShareChanges(warmUpChanges, target.Changes)
+	what := fmt.Sprintf("%d rule changes, %d weight changes of a provider", target.Changes-warmUpChanges, written)
+	s.awaitResources(what, func(c *caller, now dubbotest.Resources) error {
+		if c.Cfg.WithoutSDK {
+			return s.checkExpectedConnGrowth(c, now, written)
 		}
-		return s.flat(c, now, 0)
+		return s.checkNoGrowth(c, now, 0)
 	})
 	for range target.Cycles {
-		s.cycle()
+		s.drainAndReopenBlue()
 	}
-	s.measure(fmt.Sprintf("%d times out and back", target.Cycles), func(c *caller, now dubbotest.Held) error {
-		if c.Cfg.Plain {
-			return s.flat(c, now, target.Cycles)
+	s.awaitResources(fmt.Sprintf("%d cycles of drain and restore", target.Cycles), func(c *caller, now dubbotest.Resources) error {
+		if c.Cfg.WithoutSDK {
+			return s.checkNoGrowth(c, now, target.Cycles)
 		}
-		return s.flat(c, now, 0)
+		return s.checkNoGrowth(c, now, 0)
 	})
 	s.blue.Stop()
 	s.green.Stop()
-	s.measure("both providers ended", func(_ *caller, now dubbotest.Held) error {
-		if n := s.conns(now); n > 0 {
-			return fmt.Errorf("%d connections to them", n)
+	s.awaitResources("both providers ended", func(_ *caller, now dubbotest.Resources) error {
+		if n := s.countProviderConns(now); n > 0 {
+			return fmt.Errorf("%d connections to the providers", n)
 		}
 		return nil
 	})
@@ -79,68 +79,68 @@ func Run(t *testing.T, target Target) {
 
 // Tolerated growth in addition to the expected one.
 const (
-	spareGoroutines = 10
-	spareHeap       = 2 << 20 // bytes
+	toleratedGoroutineGrowth = 10
+	toleratedHeapGrowth      = 2 << 20 // bytes
 )
 
-// flat returns an error if a caller uses more resources than before. It allows conns more
+// checkNoGrowth returns an error if a caller uses more resources than before. It allows conns more
 // connections, with one goroutine each.
-func (s *testCluster) flat(c *caller, now dubbotest.Held, conns int) error {
-	if more := s.conns(now) - s.conns(c.before); more > conns {
+func (s *testCluster) checkNoGrowth(c *caller, now dubbotest.Resources, conns int) error {
+	if more := s.countProviderConns(now) - s.countProviderConns(c.lastResources); more > conns {
 		return fmt.Errorf("%d connections more than before, want at most %d", more, conns)
 	}
-	if more := now.Goroutines - c.before.Goroutines; more > conns+spareGoroutines {
-		return fmt.Errorf("%d goroutines more than before, want at most %d", more, conns+spareGoroutines)
+	if more := now.Goroutines - c.lastResources.Goroutines; more > conns+toleratedGoroutineGrowth {
+		return fmt.Errorf("%d goroutines more than before, want at most %d", more, conns+toleratedGoroutineGrowth)
 	}
-	if now.Heap > c.before.Heap+spareHeap {
-		return fmt.Errorf("%d bytes of heap more than before, want at most %d", now.Heap-c.before.Heap, spareHeap)
+	if now.Heap > c.lastResources.Heap+toleratedHeapGrowth {
+		return fmt.Errorf("%d bytes of heap more than before, want at most %d", now.Heap-c.lastResources.Heap, toleratedHeapGrowth)
 	}
 	return nil
 }
 
-// grown returns an error if the connections of a plain caller differ from docs/performance.md: it
+// checkExpectedConnGrowth returns an error if the connections of a plain caller differ from docs/performance.md: it
 // keeps one more connection for each new weight of a provider.
-func (s *testCluster) grown(c *caller, now dubbotest.Held, written int) error {
-	more := s.conns(now) - s.conns(c.before)
-	if c.before.Conns == nil || more >= written*9/10 && more <= written*11/10 {
+func (s *testCluster) checkExpectedConnGrowth(c *caller, now dubbotest.Resources, written int) error {
+	more := s.countProviderConns(now) - s.countProviderConns(c.lastResources)
+	if c.lastResources.Conns == nil || more >= written*9/10 && more <= written*11/10 {
 		return nil
 	}
 	return fmt.Errorf("%d connections more than before, want about %d: if dubbo-go closes them now, docs/performance.md has to say so", more, written)
 }
 
-// splits are published in turn. Each changes at least one weight.
-var splits = []sdk.PerColor[int]{{Blue: 1, Green: 1}, {Blue: 1, Green: 2}, {Blue: 2, Green: 1}, {Blue: 1, Green: 4}, {Blue: 4, Green: 1}}
+// shareSequence are published in turn. Each changes at least one weight.
+var shareSequence = []sdk.PerColor[int]{{Blue: 1, Green: 1}, {Blue: 1, Green: 2}, {Blue: 2, Green: 1}, {Blue: 1, Green: 4}, {Blue: 4, Green: 1}}
 
-// shares publishes the changes number from to to-1. It returns how often the weight of a provider
+// publishShareChanges publishes the changes number from to to-1. It returns how often the weight of a provider
 // has changed.
-func (s *testCluster) shares(from, to int) (written int) {
+func (s *testCluster) publishShareChanges(from, to int) (written int) {
 	s.t.Helper()
 	for i := from; i < to; i++ {
-		split := splits[(i+1)%len(splits)]
+		split := shareSequence[(i+1)%len(shareSequence)]
 		most := max(split.Blue, split.Green)
 		weights := sdk.PerColor[int]{Blue: 100 * split.Blue / most, Green: 100 * split.Green / most}
-		written += changed(weights.Blue, s.last.Blue) + changed(weights.Green, s.last.Green)
+		written += oneIfDifferent(weights.Blue, s.lastWeights.Blue) + oneIfDifferent(weights.Green, s.lastWeights.Green)
 		s.publish(split, sdk.Full, weights)
 	}
 	return written
 }
 
-func changed(a, b int) int {
+func oneIfDifferent(a, b int) int {
 	if a != b {
 		return 1
 	}
 	return 0
 }
 
-// cycle removes blue from the registry and registers it again.
-func (s *testCluster) cycle() {
+// drainAndReopenBlue removes blue from the registry and registers it again.
+func (s *testCluster) drainAndReopenBlue() {
 	s.t.Helper()
 	s.publish(sdk.PerColor[int]{Green: 1}, sdk.Out, sdk.PerColor[int]{Green: 100})
 	s.publish(sdk.PerColor[int]{Green: 1}, sdk.Registered, sdk.PerColor[int]{Blue: 1, Green: 100})
 }
 
-// release returns the channel with blue at a stage and green in service.
-func release(share sdk.PerColor[int], blue sdk.Stage) *sdk.Channel {
+// activeChannel returns the channel with blue at a stage and green in service.
+func activeChannel(share sdk.PerColor[int], blue sdk.Stage) *sdk.Channel {
 	return rulestest.Active("release", service, share, sdk.PerColor[sdk.Stage]{Blue: blue, Green: sdk.Full})
 }
 
@@ -148,17 +148,17 @@ func release(share sdk.PerColor[int], blue sdk.Stage) *sdk.Channel {
 // with weight 0 must not be visible.
 func (s *testCluster) publish(share sdk.PerColor[int], blue sdk.Stage, weights sdk.PerColor[int]) {
 	s.t.Helper()
-	<-time.After(time.Until(s.published.Add(pace)))
-	s.published = time.Now()
-	s.rules.Publish(release(share, blue))
-	s.last = weights
-	s.shown(weights)
+	<-time.After(time.Until(s.publishedAt.Add(minChangeInterval)))
+	s.publishedAt = time.Now()
+	s.rules.Publish(activeChannel(share, blue))
+	s.lastWeights = weights
+	s.awaitWeights(weights)
 }
 
-// shown waits until subscribers receive these weights, under both service names.
-func (s *testCluster) shown(weights sdk.PerColor[int]) {
+// awaitWeights waits until subscribers receive these weights, under both service names.
+func (s *testCluster) awaitWeights(weights sdk.PerColor[int]) {
 	s.t.Helper()
-	for _, name := range []string{registered, service} {
+	for _, name := range []string{providerServiceName, service} {
 		eventually.True(s.t, fmt.Sprintf("%s is shown with %+v", name, weights), func() bool {
 			return s.watcher.weight(name, s.blue.Cfg.Port) == weights.Blue && s.watcher.weight(name, s.green.Cfg.Port) == weights.Green
 		})

@@ -15,8 +15,8 @@ import (
 // watcher is a plain subscriber of nacos-sdk-go. The callers receive the same updates at about the
 // same time.
 type watcher struct {
-	mu   sync.Mutex
-	seen map[string]map[int]int // weight by service and port
+	mu      sync.Mutex
+	weights map[string]map[int]int // weight by service and port
 }
 
 func watch(t *testing.T, addr string, services ...string) *watcher {
@@ -30,14 +30,14 @@ func watch(t *testing.T, addr string, services ...string) *watcher {
 		t.Fatal(err)
 	}
 	c := namingtest.Open(t, host, port)
-	w := &watcher{seen: map[string]map[int]int{}}
+	w := &watcher{weights: map[string]map[int]int{}}
 	for _, s := range services {
-		namingtest.Subscribe(t, c, &vo.SubscribeParam{ServiceName: s, SubscribeCallback: func(list []model.Instance, _ error) { w.set(s, list) }})
+		namingtest.Subscribe(t, c, &vo.SubscribeParam{ServiceName: s, SubscribeCallback: func(list []model.Instance, _ error) { w.storeWeights(s, list) }})
 	}
 	return w
 }
 
-func (w *watcher) set(service string, list []model.Instance) {
+func (w *watcher) storeWeights(service string, list []model.Instance) {
 	byPort := map[int]int{}
 	for _, i := range list {
 		if i.Enable {
@@ -46,12 +46,12 @@ func (w *watcher) set(service string, list []model.Instance) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.seen[service] = byPort
+	w.weights[service] = byPort
 }
 
 // weight returns the last weight that was received for a port, or 0 if there was none.
 func (w *watcher) weight(service string, port int) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.seen[service][port]
+	return w.weights[service][port]
 }

@@ -24,11 +24,11 @@ var IsRequired = os.Getenv("BLUEGREEN_NACOS_LOGIN") == "1"
 
 // User and Password are the credentials for clients. They are empty if no login is required.
 var (
-	User     = ifRequired(Admin)
-	Password = ifRequired(AdminPassword)
+	User     = valueIfLoginRequired(Admin)
+	Password = valueIfLoginRequired(AdminPassword)
 )
 
-func ifRequired(value string) string {
+func valueIfLoginRequired(value string) string {
 	if !IsRequired {
 		return ""
 	}

@@ -19,39 +19,39 @@ import (
 var update = flag.Bool("update", false, "write docs/fields.md and docs/schema")
 
 const (
-	page = "../../../docs/fields.md"
-	from = "<!-- fields: written by go test ./internal/test/manual -update -->"
-	to   = "<!-- end of fields -->"
+	fieldsDocPath = "../../../docs/fields.md"
+	beginMarker   = "<!-- fields: written by go test ./internal/test/manual -update -->"
+	endMarker     = "<!-- end of fields -->"
 )
 
-// known is a field of a Go type.
-type known struct {
-	name  string
-	kind  reflect.Type
-	input string // the struct tag that package fields reads
+// goField is a field of a Go type.
+type goField struct {
+	name     string
+	goType   reflect.Type
+	inputTag string // the struct tag that package fields reads
 }
 
-// fieldsOf returns the fields that a mapping of a type may contain, in the order of the code.
-func fieldsOf(t reflect.Type) (all []known) {
+// yamlFields returns the fields that a mapping of a type may contain, in the order of the code.
+func yamlFields(t reflect.Type) (all []goField) {
 	for f := range t.Fields() {
 		name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 		if f.IsExported() && name != "-" {
-			all = append(all, known{name, f.Type, f.Tag.Get("input")})
+			all = append(all, goField{name, f.Type, f.Tag.Get("input")})
 		}
 	}
 	return all
 }
 
-// kindName returns the type of a field for the page. If the type has its own table, the name is a
+// typeName returns the type of a field for the page. If the type has its own table, the name is a
 // link.
-func kindName(k known) string {
-	t := k.kind
+func typeName(k goField) string {
+	t := k.goType
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
 	switch t {
 	case reflect.TypeFor[time.Duration]():
-		if k.input == "auto" {
+		if k.inputTag == "auto" {
 			return "duration or `auto`"
 		}
 		return "duration"
@@ -69,7 +69,7 @@ func kindName(k known) string {
 		return "colour"
 	}
 	for _, s := range sections {
-		if s.of == t {
+		if s.goType == t {
 			return fmt.Sprintf("[%s](#%s)", strings.ToLower(s.title), anchor(s.title))
 		}
 	}
@@ -79,22 +79,22 @@ func kindName(k known) string {
 	case reflect.Bool:
 		return "true or false"
 	case reflect.Float64, reflect.Int:
-		if k.input == "percent" {
+		if k.inputTag == "percent" {
 			return "percent"
 		}
 		return "number"
 	case reflect.Slice:
-		return "list of " + kindName(known{kind: t.Elem()})
+		return "list of " + typeName(goField{goType: t.Elem()})
 	case reflect.Map:
-		return "map to " + kindName(known{kind: t.Elem()})
+		return "map to " + typeName(goField{goType: t.Elem()})
 	}
 	panic("no name for " + t.String())
 }
 
 func anchor(title string) string { return strings.ReplaceAll(strings.ToLower(title), " ", "-") }
 
-// standard returns a default value in the form that an operator would type.
-func standard(v any) string {
+// formatDefault returns a default value in the form that an operator would type.
+func formatDefault(v any) string {
 	switch v := v.(type) {
 	case nil:
 		return ""
@@ -121,24 +121,24 @@ func (s *section) markdown() string {
 		fmt.Fprintf(&b, "%s\n\n", s.intro)
 	}
 	b.WriteString("| field | type | default | example | meaning |\n|---|---|---|---|---|\n")
-	for _, k := range fieldsOf(s.of) {
+	for _, k := range yamlFields(s.goType) {
 		a := s.fields[k.name]
 		text := a.text
-		if len(a.oneOf) > 1 {
-			text += ": `" + strings.Join(a.oneOf, "`, `") + "`"
+		if len(a.allowedValues) > 1 {
+			text += ": `" + strings.Join(a.allowedValues, "`, `") + "`"
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | `%s` | %s |\n", k.name, kindName(k), standard(a.standard), strings.ReplaceAll(a.example, "|", `\|`), text)
+		fmt.Fprintf(&b, "| `%s` | %s | %s | `%s` | %s |\n", k.name, typeName(k), formatDefault(a.defaultValue), strings.ReplaceAll(a.example, "|", `\|`), text)
 	}
 	return b.String() + "\n"
 }
 
-// TestFields compares the page with the Go types.
-func TestFields(t *testing.T) {
-	want := from + "\n\n"
+// TestFieldsPageMatchesTypes compares the page with the Go types.
+func TestFieldsPageMatchesTypes(t *testing.T) {
+	want := beginMarker + "\n\n"
 	for i := range sections {
 		s := &sections[i]
 		names := []string{}
-		for _, k := range fieldsOf(s.of) {
+		for _, k := range yamlFields(s.goType) {
 			names = append(names, k.name)
 			if s.fields[k.name].text == "" {
 				t.Errorf("%s: %s is not described in texts_test.go", s.title, k.name)
@@ -151,11 +151,11 @@ func TestFields(t *testing.T) {
 		}
 		want += s.markdown()
 	}
-	replace(t, page, from, want+to, to)
+	checkFileSection(t, fieldsDocPath, beginMarker, want+endMarker, endMarker)
 }
 
-// replace compares a part of a file with its expected content. With -update it writes the part.
-func replace(t *testing.T, file, begin, want, end string) {
+// checkFileSection compares a part of a file with its expected content. With -update it writes the part.
+func checkFileSection(t *testing.T, file, begin, want, end string) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -166,11 +166,11 @@ func replace(t *testing.T, file, begin, want, end string) {
 	if !ok || !closed {
 		t.Fatalf("%s: want the lines %q and %q", file, begin, end)
 	}
-	hold(t, file, string(text), before+want+after)
+	checkFile(t, file, string(text), before+want+after)
 }
 
-// hold compares a file with its expected content. With -update it writes the file.
-func hold(t *testing.T, file, is, want string) {
+// checkFile compares a file with its expected content. With -update it writes the file.
+func checkFile(t *testing.T, file, is, want string) {
 	t.Helper()
 	if is == want {
 		return
@@ -184,12 +184,12 @@ func hold(t *testing.T, file, is, want string) {
 	}
 }
 
-// TestExamples checks that the command can read each example as the value of its field.
-func TestExamples(t *testing.T) {
+// TestFieldExamplesParse checks that the command can read each example as the value of its field.
+func TestFieldExamplesParse(t *testing.T) {
 	for _, s := range sections {
 		for name, a := range s.fields {
 			text := name + ": " + a.example + "\n"
-			if _, problems := fields.Read(text, reflect.New(s.of).Interface(), fields.Mode{Strict: true, Typed: true}); len(problems) > 0 {
+			if _, problems := fields.Read(text, reflect.New(s.goType).Interface(), fields.Mode{Strict: true, Typed: true}); len(problems) > 0 {
 				t.Errorf("%s: %s: %v", s.title, strings.TrimSpace(text), problems[0])
 			}
 		}
@@ -200,7 +200,7 @@ func TestExamples(t *testing.T) {
 // and accepted without all others.
 func TestRequiredFieldsOfAPlan(t *testing.T) {
 	top := sections[0].fields
-	needed := func(a about) bool { return a.standard == required || a.standard == perStage }
+	needed := func(a fieldDoc) bool { return a.defaultValue == required || a.defaultValue == requiredPerStage }
 	minimal := func(without string) string {
 		var b strings.Builder
 		for name, a := range top {

@@ -13,129 +13,129 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// object is a part of a JSON Schema.
-type object map[string]any
+// jsonObject is a part of a JSON Schema.
+type jsonObject map[string]any
 
 // Patterns of the texts that the command accepts.
 const (
-	durationText = `^\s*([0-9.]+\s*[A-Za-zµμ秒分钟小时天]+\s*)+$`
-	percentText  = `^\s*[0-9]+(\.[0-9]{1,2})?\s*%?\s*$`
-	sizeText     = `^\s*[0-9]+\s*%?\s*$`
+	durationPattern = `^\s*([0-9.]+\s*[A-Za-zµμ秒分钟小时天]+\s*)+$`
+	percentPattern  = `^\s*[0-9]+(\.[0-9]{1,2})?\s*%?\s*$`
+	sizePattern     = `^\s*[0-9]+\s*%?\s*$`
 )
 
-// text returns the schema of a text field. YAML reads unquoted texts such as 2 or 2.3 as numbers.
-func text() object { return object{"type": []string{"string", "number", "boolean"}} }
+// textSchema returns the schema of a text field. YAML reads unquoted texts such as 2 or 2.3 as numbers.
+func textSchema() jsonObject { return jsonObject{"type": []string{"string", "number", "boolean"}} }
 
-func either(all ...object) object { return object{"anyOf": all} }
+func anyOfSchema(all ...jsonObject) jsonObject { return jsonObject{"anyOf": all} }
 
-// listOf returns the schema of a list. The command also accepts a single value for a list of one.
-func listOf(item object) object {
-	return either(object{"type": "array", "items": item}, item)
+// listSchema returns the schema of a list. The command also accepts a single value for a list of one.
+func listSchema(item jsonObject) jsonObject {
+	return anyOfSchema(jsonObject{"type": "array", "items": item}, item)
 }
 
-func percent() object {
-	return either(object{"type": "number", "minimum": 0, "maximum": 100}, object{"type": "string", "pattern": percentText})
+func percentSchema() jsonObject {
+	return anyOfSchema(jsonObject{"type": "number", "minimum": 0, "maximum": 100}, jsonObject{"type": "string", "pattern": percentPattern})
 }
 
-func size() object {
-	return either(object{"type": "integer", "minimum": 0}, object{"type": "string", "pattern": sizeText})
+func sizeSchema() jsonObject {
+	return anyOfSchema(jsonObject{"type": "integer", "minimum": 0}, jsonObject{"type": "string", "pattern": sizePattern})
 }
 
-// schemaOf returns the schema of a field.
-func schemaOf(k known, oneOf []string) object {
-	t := k.kind
+// fieldSchema returns the schema of a field.
+func fieldSchema(k goField, oneOf []string) jsonObject {
+	t := k.goType
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
 	switch t {
 	case reflect.TypeFor[time.Duration]():
-		if k.input == "auto" {
-			return either(object{"const": "auto"}, schemaOf(known{kind: t}, nil))
+		if k.inputTag == "auto" {
+			return anyOfSchema(jsonObject{"const": "auto"}, fieldSchema(goField{goType: t}, nil))
 		}
-		return either(object{"type": "string", "pattern": durationText}, object{"const": 0})
+		return anyOfSchema(jsonObject{"type": "string", "pattern": durationPattern}, jsonObject{"const": 0})
 	case reflect.TypeFor[time.Time]():
-		return object{"type": "string"}
+		return jsonObject{"type": "string"}
 	case reflect.TypeFor[plan.Percent]():
-		return percent()
+		return percentSchema()
 	case reflect.TypeFor[plan.Percents]():
-		return either(object{"enum": []string{"doubling", "fifths"}}, listOf(percent()))
+		return anyOfSchema(jsonObject{"enum": []string{"doubling", "fifths"}}, listSchema(percentSchema()))
 	case reflect.TypeFor[batch.Size]():
-		return size()
+		return sizeSchema()
 	case reflect.TypeFor[batch.Sizes]():
-		return either(object{"enum": []string{"doubling"}}, listOf(size()))
+		return anyOfSchema(jsonObject{"enum": []string{"doubling"}}, listSchema(sizeSchema()))
 	case reflect.TypeFor[sdk.Color]():
-		return object{"enum": oneOf}
+		return jsonObject{"enum": oneOf}
 	}
 	for _, s := range sections {
-		if s.of == t {
-			return object{"$ref": "#/$defs/" + anchor(s.title)}
+		if s.goType == t {
+			return jsonObject{"$ref": "#/$defs/" + anchor(s.title)}
 		}
 	}
 	switch t.Kind() {
 	case reflect.String:
 		if len(oneOf) > 0 {
-			return object{"enum": oneOf}
+			return jsonObject{"enum": oneOf}
 		}
-		return text()
+		return textSchema()
 	case reflect.Bool:
-		return object{"type": "boolean"}
+		return jsonObject{"type": "boolean"}
 	case reflect.Int:
-		if k.input != "percent" {
-			return object{"type": "integer"}
+		if k.inputTag != "percent" {
+			return jsonObject{"type": "integer"}
 		}
-		return percent()
+		return percentSchema()
 	case reflect.Float64:
-		if k.input != "percent" {
-			return object{"type": "number"}
+		if k.inputTag != "percent" {
+			return jsonObject{"type": "number"}
 		}
-		return percent()
+		return percentSchema()
 	case reflect.Slice:
-		item := schemaOf(known{kind: t.Elem()}, oneOf)
+		item := fieldSchema(goField{goType: t.Elem()}, oneOf)
 		if t.Elem().Kind() == reflect.String {
-			return listOf(item)
+			return listSchema(item)
 		}
-		return object{"type": "array", "items": item}
+		return jsonObject{"type": "array", "items": item}
 	case reflect.Map:
-		return object{"type": "object", "additionalProperties": schemaOf(known{kind: t.Elem()}, nil)}
+		return jsonObject{"type": "object", "additionalProperties": fieldSchema(goField{goType: t.Elem()}, nil)}
 	}
 	panic("no schema for " + t.String())
 }
 
-// plain removes the Markdown marks from a text.
-func plain(markdown string) string { return strings.ReplaceAll(markdown, "`", "") }
+// stripMarkdown removes the Markdown marks from a text.
+func stripMarkdown(markdown string) string { return strings.ReplaceAll(markdown, "`", "") }
 
-func (s *section) schema() object {
-	properties, needed := object{}, []string{}
-	for _, k := range fieldsOf(s.of) {
+func (s *section) schema() jsonObject {
+	properties, needed := jsonObject{}, []string{}
+	for _, k := range yamlFields(s.goType) {
 		a := s.fields[k.name]
-		p := schemaOf(k, a.oneOf)
-		p["description"] = plain(a.text)
-		if d := standard(a.standard); a.standard == required {
+		p := fieldSchema(k, a.allowedValues)
+		p["description"] = stripMarkdown(a.text)
+		if d := formatDefault(a.defaultValue); a.defaultValue == required {
 			needed = append(needed, k.name)
 		} else if d != "" && d != "false" {
-			p["description"] = plain(a.text + " (default: " + d + ")")
+			p["description"] = stripMarkdown(a.text + " (default: " + d + ")")
 		}
 		properties[k.name] = p
 	}
-	o := object{"type": "object", "additionalProperties": false, "properties": properties}
+	o := jsonObject{"type": "object", "additionalProperties": false, "properties": properties}
 	if len(needed) > 0 {
 		o["required"] = needed
 	}
 	return o
 }
 
-// kinds lists the files that have a schema, by the name of the schema.
-var kinds = map[string]string{"plan": "Plan", "gray": "Gray rules", "lane": "Conditions of a lane", "version-sets": "Rules of version sets"}
+// schemaTitles lists the files that have a schema, by the name of the schema.
+var schemaTitles = map[string]string{"plan": "Plan", "gray": "Gray rules", "lane": "Conditions of a lane", "version-sets": "Rules of version sets"}
 
-// collect adds all sections to defs that o refers to.
-func collect(defs object, o object) {
+// collectDefinitions adds all sections to defs that o refers to.
+func collectDefinitions(defs jsonObject, o jsonObject) {
 	for _, v := range o {
 		switch v := v.(type) {
-		case object:
-			collect(defs, v)
-		case []object:
+		case jsonObject:
+			collectDefinitions(defs, v)
+		case []jsonObject:
 			for _, one := range v {
-				collect(defs, one)
+				collectDefinitions(defs, one)
 			}
 		case string:
 			name, ok := strings.CutPrefix(v, "#/$defs/")
@@ -146,20 +146,20 @@ func collect(defs object, o object) {
 				if anchor(sections[i].title) == name {
 					def := sections[i].schema()
 					defs[name] = def
-					collect(defs, def)
+					collectDefinitions(defs, def)
 				}
 			}
 		}
 	}
 }
 
-// TestSchemas compares the JSON Schemas with the Go types. tools/docs checks the examples of the
+// TestSchemasMatchTypes compares the JSON Schemas with the Go types. tools/docs checks the examples of the
 // manual against the schemas.
-func TestSchemas(t *testing.T) {
-	for name, title := range kinds {
-		root := object{"$ref": "#/$defs/" + anchor(title)}
-		defs := object{}
-		collect(defs, root)
+func TestSchemasMatchTypes(t *testing.T) {
+	for name, title := range schemaTitles {
+		root := jsonObject{"$ref": "#/$defs/" + anchor(title)}
+		defs := jsonObject{}
+		collectDefinitions(defs, root)
 		root["$schema"], root["title"], root["$defs"] = "https://json-schema.org/draft/2020-12/schema", "bluegreen: "+strings.ToLower(title), defs
 		want, err := json.MarshalIndent(root, "", "  ")
 		if err != nil {
@@ -170,6 +170,6 @@ func TestSchemas(t *testing.T) {
 		if err != nil && !*update {
 			t.Fatal(err)
 		}
-		hold(t, file, string(is), string(want)+"\n")
+		checkFile(t, file, string(is), string(want)+"\n")
 	}
 }

@@ -12,49 +12,49 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// row is the description of a metric in the table of a document.
-type row struct {
+// metricRow is the description of a metric in the table of a document.
+type metricRow struct {
 	kind, unit string
 	attributes map[string]bool
 }
 
-func (r *row) String() string {
+func (r *metricRow) String() string {
 	return fmt.Sprintf("%s %s (%s)", r.kind, r.unit, strings.Join(slices.Sorted(maps.Keys(r.attributes)), ", "))
 }
 
-// Documented compares the table below a heading of a document with the created instruments and
+// CheckDocumented compares the table below a heading of a document with the created instruments and
 // their observed attributes. It reports differences in both directions.
-func (m *Meter) Documented(t testing.TB, file, heading string) {
+func (m *Meter) CheckDocumented(t testing.TB, file, heading string) {
 	t.Helper()
-	compare(t, file, heading, m.rows)
+	compareWithDocument(t, file, heading, m.rows)
 }
 
-// described extracts name and labels from the text of a prometheus.Desc, which does not export
+// prometheusDescPattern extracts name and labels from the text of a prometheus.Desc, which does not export
 // them.
-var described = regexp.MustCompile(`^Desc\{fqName: "([^"]+)".*variableLabels: \{([^}]*)\}`)
+var prometheusDescPattern = regexp.MustCompile(`^Desc\{fqName: "([^"]+)".*variableLabels: \{([^}]*)\}`)
 
-// Documented is like [Meter.Documented] for the metrics of a Prometheus collector.
-func Documented(t testing.TB, c prometheus.Collector, file, heading string) {
+// CheckDocumented is like [Meter.CheckDocumented] for the metrics of a Prometheus collector.
+func CheckDocumented(t testing.TB, c prometheus.Collector, file, heading string) {
 	t.Helper()
-	rows := map[string]*row{}
+	rows := map[string]*metricRow{}
 	all := make(chan *prometheus.Desc, 1000)
 	c.Describe(all)
 	close(all)
 	for d := range all {
-		found := described.FindStringSubmatch(d.String())
+		found := prometheusDescPattern.FindStringSubmatch(d.String())
 		if found == nil {
 			t.Fatalf("cannot read %s", d)
 		}
-		r := &row{kind: "gauge", attributes: words(found[2])}
+		r := &metricRow{kind: "gauge", attributes: parseCommaList(found[2])}
 		if strings.HasSuffix(found[1], "_total") {
 			r.kind = "counter"
 		}
 		rows[found[1]] = r
 	}
-	compare(t, file, heading, rows)
+	compareWithDocument(t, file, heading, rows)
 }
 
-func compare(t testing.TB, file, heading string, code map[string]*row) {
+func compareWithDocument(t testing.TB, file, heading string, code map[string]*metricRow) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -65,7 +65,7 @@ func compare(t testing.TB, file, heading string, code map[string]*row) {
 		t.Fatalf("%s has no heading %q", file, heading)
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
-	doc := map[string]*row{}
+	doc := map[string]*metricRow{}
 	for line := range strings.Lines(section) {
 		cells := strings.Split(line, "|")
 		if len(cells) < 5 || !strings.HasPrefix(cells[1], " `bluegreen") {
@@ -74,14 +74,14 @@ func compare(t testing.TB, file, heading string, code map[string]*row) {
 		for i := range cells {
 			cells[i] = strings.TrimSpace(cells[i])
 		}
-		r := &row{kind: cells[2]}
+		r := &metricRow{kind: cells[2]}
 		if strings.HasPrefix(cells[3], "{") || cells[3] == "s" {
 			r.unit, cells = cells[3], cells[1:]
 		}
-		r.attributes = words(cells[3])
+		r.attributes = parseCommaList(cells[3])
 		name := strings.Trim(strings.Split(line, "|")[1], " `")
 		if doc[name] != nil {
-			t.Errorf("%s, %s: %s is there twice", file, heading, name)
+			t.Errorf("%s, %s: %s is listed twice", file, heading, name)
 		}
 		doc[name] = r
 	}
@@ -94,12 +94,12 @@ func compare(t testing.TB, file, heading string, code map[string]*row) {
 	}
 	for name := range doc {
 		if code[name] == nil {
-			t.Errorf("%s, %s: there is no %s", file, heading, name)
+			t.Errorf("%s, %s: metric %s does not exist", file, heading, name)
 		}
 	}
 }
 
-func words(text string) map[string]bool {
+func parseCommaList(text string) map[string]bool {
 	all := map[string]bool{}
 	for w := range strings.SplitSeq(text, ",") {
 		if w = strings.TrimSpace(w); w != "" {

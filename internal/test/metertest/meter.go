@@ -14,17 +14,17 @@ import (
 	"go.opentelemetry.io/otel/metric/noop"
 )
 
-// ErrRefused is the error for creating the instrument [Meter.Refuse].
+// ErrRefused is the error for creating the instrument [Meter.RefusedCounter].
 var ErrRefused = errors.New("no such instrument")
 
 // Meter runs the registered callbacks when [Meter.Collect] is called.
 type Meter struct {
 	noop.Meter
-	Refuse string // name of a counter that cannot be created
+	RefusedCounter string // name of a counter that cannot be created
 
-	callbacks []metric.Callback
-	rows      map[string]*row  // by name
-	recorded  map[string]int64 // number of values in histograms, by key
+	callbacks       []metric.Callback
+	rows            map[string]*metricRow // by name
+	histogramCounts map[string]int64      // number of values in histograms, by key
 }
 
 type counter struct {
@@ -37,46 +37,46 @@ type gauge struct {
 	name string
 }
 
-type upDown struct {
+type upDownCounter struct {
 	noop.Int64ObservableUpDownCounter
 	name string
 }
 
-// created records an instrument for [Meter.Documented].
-func (m *Meter) created(name, kind, unit string) {
+// recordInstrument records an instrument for [Meter.CheckDocumented].
+func (m *Meter) recordInstrument(name, kind, unit string) {
 	if m.rows == nil {
-		m.rows = map[string]*row{}
+		m.rows = map[string]*metricRow{}
 	}
-	m.rows[name] = &row{kind: kind, unit: unit, attributes: map[string]bool{}}
+	m.rows[name] = &metricRow{kind: kind, unit: unit, attributes: map[string]bool{}}
 }
 
 // Int64ObservableCounter implements [metric.Meter].
 func (m *Meter) Int64ObservableCounter(name string, opts ...metric.Int64ObservableCounterOption) (metric.Int64ObservableCounter, error) {
-	if name == m.Refuse {
+	if name == m.RefusedCounter {
 		return nil, ErrRefused
 	}
-	m.created(name, "counter", metric.NewInt64ObservableCounterConfig(opts...).Unit())
+	m.recordInstrument(name, "counter", metric.NewInt64ObservableCounterConfig(opts...).Unit())
 	return counter{name: name}, nil
 }
 
 // Int64ObservableGauge implements [metric.Meter].
 func (m *Meter) Int64ObservableGauge(name string, opts ...metric.Int64ObservableGaugeOption) (metric.Int64ObservableGauge, error) {
-	m.created(name, "gauge", metric.NewInt64ObservableGaugeConfig(opts...).Unit())
+	m.recordInstrument(name, "gauge", metric.NewInt64ObservableGaugeConfig(opts...).Unit())
 	return gauge{name: name}, nil
 }
 
 // Int64ObservableUpDownCounter implements [metric.Meter].
 func (m *Meter) Int64ObservableUpDownCounter(name string, opts ...metric.Int64ObservableUpDownCounterOption) (metric.Int64ObservableUpDownCounter, error) {
-	m.created(name, "updowncounter", metric.NewInt64ObservableUpDownCounterConfig(opts...).Unit())
-	return upDown{name: name}, nil
+	m.recordInstrument(name, "updowncounter", metric.NewInt64ObservableUpDownCounterConfig(opts...).Unit())
+	return upDownCounter{name: name}, nil
 }
 
 // Float64Histogram implements [metric.Meter]. [Meter.Collect] returns the number of its values. It is
 // not safe for concurrent use.
 func (m *Meter) Float64Histogram(name string, opts ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
-	m.created(name, "histogram", metric.NewFloat64HistogramConfig(opts...).Unit())
-	if m.recorded == nil {
-		m.recorded = map[string]int64{}
+	m.recordInstrument(name, "histogram", metric.NewFloat64HistogramConfig(opts...).Unit())
+	if m.histogramCounts == nil {
+		m.histogramCounts = map[string]int64{}
 	}
 	return histogram{name: name, meter: m}, nil
 }
@@ -88,7 +88,7 @@ type histogram struct {
 }
 
 func (h histogram) Record(_ context.Context, _ float64, opts ...metric.RecordOption) {
-	o := observer{seen: h.meter.recorded, rows: h.meter.rows}
+	o := observer{values: h.meter.histogramCounts, rows: h.meter.rows}
 	o.add(h.name, metric.NewRecordConfig(opts).Attributes(), 1)
 }
 
@@ -102,19 +102,19 @@ func (m *Meter) RegisterCallback(f metric.Callback, _ ...metric.Observable) (met
 // prefix "bluegreen.". If several callbacks observe the same key, it adds the values, as the
 // OpenTelemetry SDK does.
 func (m *Meter) Collect(ctx context.Context) (map[string]int64, error) {
-	o := &observer{seen: map[string]int64{}, rows: m.rows}
-	maps.Copy(o.seen, m.recorded)
+	o := &observer{values: map[string]int64{}, rows: m.rows}
+	maps.Copy(o.values, m.histogramCounts)
 	var errs []error
 	for _, f := range m.callbacks {
 		errs = append(errs, f(ctx, o))
 	}
-	return o.seen, errors.Join(errs...)
+	return o.values, errors.Join(errs...)
 }
 
 type observer struct {
 	noop.Observer
-	seen map[string]int64
-	rows map[string]*row
+	values map[string]int64
+	rows   map[string]*metricRow
 }
 
 func (o *observer) ObserveInt64(i metric.Int64Observable, n int64, opts ...metric.ObserveOption) {
@@ -124,7 +124,7 @@ func (o *observer) ObserveInt64(i metric.Int64Observable, n int64, opts ...metri
 		name = i.name
 	case gauge:
 		name = i.name
-	case upDown:
+	case upDownCounter:
 		name = i.name
 	}
 	o.add(name, metric.NewObserveConfig(opts).Attributes(), n)
@@ -137,5 +137,5 @@ func (o *observer) add(name string, set attribute.Set, n int64) {
 		attrs = append(attrs, key+"="+kv.Value.String())
 		o.rows[name].attributes[key] = true
 	}
-	o.seen[fmt.Sprintf("%s{%s}", strings.TrimPrefix(name, "bluegreen."), strings.Join(attrs, ","))] += n
+	o.values[fmt.Sprintf("%s{%s}", strings.TrimPrefix(name, "bluegreen."), strings.Join(attrs, ","))] += n
 }

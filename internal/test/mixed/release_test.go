@@ -55,11 +55,11 @@ var services = []string{"stock", "order", "web"}
 type cluster struct {
 	t                 *testing.T
 	nacos, nameServer string
-	stops             map[sdk.Color][]func()
+	stopFuncs         map[sdk.Color][]func()
 
-	mu       sync.Mutex
-	requests []string          // that have succeeded
-	paths    map[string]string // by request
+	mu                sync.Mutex
+	succeededRequests []string          // that have succeeded
+	paths             map[string]string // by request
 }
 
 func (c *cluster) start(service string, color sdk.Color, version string) error {
@@ -73,7 +73,7 @@ func (c *cluster) start(service string, color sdk.Color, version string) error {
 		return err
 	}
 	log := make(chan string, 1)
-	go func() { log <- c.read(out) }()
+	go func() { log <- c.readOutput(out) }()
 	stop := sync.OnceFunc(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM) // Wait reports a process that has ended before
 		if text, err := <-log, cmd.Wait(); err != nil {
@@ -81,12 +81,12 @@ func (c *cluster) start(service string, color sdk.Color, version string) error {
 		}
 	})
 	c.t.Cleanup(stop)
-	c.stops[color] = append(c.stops[color], stop)
+	c.stopFuncs[color] = append(c.stopFuncs[color], stop)
 	return nil
 }
 
-// read records the handled messages in the output of a process, and returns its other lines.
-func (c *cluster) read(out io.Reader) string {
+// readOutput records the handled messages in the output of a process, and returns its other lines.
+func (c *cluster) readOutput(out io.Reader) string {
 	var log strings.Builder
 	lines := bufio.NewScanner(out)
 	for lines.Buffer(nil, 1<<20); lines.Scan(); {
@@ -115,7 +115,7 @@ func (c *cluster) deploy(color sdk.Color, version string) (err error) {
 
 func (c *cluster) stop(color sdk.Color) {
 	var all sync.WaitGroup
-	for _, stop := range c.stops[color] {
+	for _, stop := range c.stopFuncs[color] {
 		all.Go(stop)
 	}
 	all.Wait()
@@ -126,7 +126,7 @@ func (c *cluster) stop(color sdk.Color) {
 func (c *cluster) awaitHandled() (counts map[string]int) {
 	c.t.Helper()
 	c.mu.Lock()
-	requests := slices.Clone(c.requests)
+	requests := slices.Clone(c.succeededRequests)
 	c.mu.Unlock()
 	eventually.NoError(c.t, "all messages are handled", func() error {
 		c.mu.Lock()
@@ -143,15 +143,15 @@ func (c *cluster) awaitHandled() (counts map[string]int) {
 	return counts
 }
 
-// load sends one request after the other until ctx ends.
-func (c *cluster) load(ctx context.Context, gateway *http.Client) {
+// sendLoad sends one request after the other until ctx ends.
+func (c *cluster) sendLoad(ctx context.Context, gateway *http.Client) {
 	for n := 0; pause.For(ctx, 50*time.Millisecond); n++ {
 		if err := request(context.WithoutCancel(ctx), gateway, strconv.Itoa(n)); err != nil {
 			c.t.Errorf("request %d: %v", n, err)
 			return
 		}
 		c.mu.Lock()
-		c.requests = append(c.requests, strconv.Itoa(n))
+		c.succeededRequests = append(c.succeededRequests, strconv.Itoa(n))
 		c.mu.Unlock()
 	}
 }
@@ -162,7 +162,7 @@ func (c *cluster) awaitNextRequest() {
 	count := func() int {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		return len(c.requests)
+		return len(c.succeededRequests)
 	}
 	before := count()
 	eventually.True(c.t, "a request succeeds", func() bool { return count() > before+1 })
@@ -213,7 +213,7 @@ const plan = `{apiVersion: bluegreen/v1, channel: checkout, release: r1, first: 
 
 func TestMixedRequestStaysOnItsVersion(t *testing.T) {
 	broker := rocketmq.RunT(t, rocketmq.WithTopic(topic, 4))
-	c := &cluster{t: t, nacos: devstack.RunT(t).Addr(), nameServer: broker.NameServerAddr(), stops: map[sdk.Color][]func(){}, paths: map[string]string{}}
+	c := &cluster{t: t, nacos: devstack.RunT(t).Addr(), nameServer: broker.NameServerAddr(), stopFuncs: map[sdk.Color][]func(){}, paths: map[string]string{}}
 	operator := store.New(rulestest.Open(t, c.nacos, ""))
 	_, err := operator.Create(t.Context(), "checkout", services)
 	must(t, errors.Join(err, operator.SetJitter(t.Context(), time.Millisecond), c.deploy(sdk.Blue, "v1"), c.deploy(sdk.Green, "v1")))
@@ -233,7 +233,7 @@ func TestMixedRequestStaysOnItsVersion(t *testing.T) {
 	var load sync.WaitGroup
 	defer load.Wait()
 	defer stop()
-	load.Go(func() { c.load(ctx, gateway) })
+	load.Go(func() { c.sendLoad(ctx, gateway) })
 	r := run.NewRunner(operator, run.WithDeployer(c), run.WithFailFast(true), run.WithObserver(func(change run.Change) {
 		if c.awaitNextRequest(); change.Step == "promote blue" { // when green is drained, blue takes its backlog
 			c.awaitHandled()

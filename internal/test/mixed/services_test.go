@@ -67,8 +67,8 @@ func runService(name string) error {
 	return map[string]func(*bluegreen.App) error{"web": runWeb, "order": runOrder, "stock": runStock}[name](app)
 }
 
-// visited adds this process to the path of a request.
-func visited(path string) string {
+// appendSelfToPath adds this process to the path of a request.
+func appendSelfToPath(path string) string {
 	return path + " " + os.Getenv(envService) + "/" + os.Getenv(sdk.EnvVersion)
 }
 
@@ -79,7 +79,7 @@ func runWeb(app *bluegreen.App) error {
 	}
 	defer conn.Close()
 	return bghttp.ListenAndServe(app, &http.Server{Addr: "127.0.0.1:0", ReadHeaderTimeout: eventually.Limit, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		path := visited(strings.TrimPrefix(r.URL.Path, "/"))
+		path := appendSelfToPath(strings.TrimPrefix(r.URL.Path, "/"))
 		if err := conn.Invoke(r.Context(), "/shop.Order/Place", wrapperspb.String(path), &wrapperspb.StringValue{}); err != nil {
 			http.Error(w, err.Error(), http.StatusBadGateway)
 		}
@@ -106,7 +106,7 @@ func runOrder(app *bluegreen.App) error {
 	}
 	place := func(ctx context.Context, req any) (any, error) {
 		var reply string
-		err := stock.CallUnary(ctx, []any{visited(req.(*wrapperspb.StringValue).GetValue())}, &reply, "Take")
+		err := stock.CallUnary(ctx, []any{appendSelfToPath(req.(*wrapperspb.StringValue).GetValue())}, &reply, "Take")
 		return wrapperspb.String(reply), err
 	}
 	srv := grpc.NewServer(bggrpc.ServerOptions(app)...)
@@ -132,7 +132,7 @@ type Stock struct{ orders rocketmq.Producer }
 
 // Take sends the path of the request as a message.
 func (s *Stock) Take(ctx context.Context, path string) (string, error) {
-	_, err := s.orders.SendSync(ctx, primitive.NewMessage(topic, []byte(visited(path))))
+	_, err := s.orders.SendSync(ctx, primitive.NewMessage(topic, []byte(appendSelfToPath(path))))
 	return "", err
 }
 
@@ -147,7 +147,7 @@ func runStock(app *bluegreen.App) error {
 		return err
 	}
 	err = books.Subscribe(topic, consumer.MessageSelector{}, func(_ context.Context, msgs ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
-		fmt.Println(handledPrefix + visited(string(msgs[0].Body)))
+		fmt.Println(handledPrefix + appendSelfToPath(string(msgs[0].Body)))
 		return consumer.ConsumeSuccess, nil
 	})
 	port, noPort := strconv.Atoi(os.Getenv(envPort))

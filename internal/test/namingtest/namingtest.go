@@ -34,8 +34,8 @@ func OpenPlain(t testing.TB, host string, port uint64) naming_client.INamingClie
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { naming.OneByOne(client.CloseClient) })
-	naming.AwaitRedo(client)
+	t.Cleanup(func() { naming.CloseExclusively(client.CloseClient) })
+	naming.AwaitFirstConnect(client)
 	return client
 }
 

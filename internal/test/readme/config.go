@@ -22,8 +22,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// FromFile is a process that a file of dubbo-go configures.
-func FromFile(ctx context.Context) error {
+// StartFromFile is a process that a file of dubbo-go configures.
+func StartFromFile(ctx context.Context) error {
 	// snippet: configuration file
 	cfg, err := nacos.ConfigFromEnv(nacos.Config{Address: "127.0.0.1:8848"}) // the environment wins
 	if err != nil {
@@ -50,9 +50,9 @@ func FromFile(ctx context.Context) error {
 	// end snippet
 }
 
-// FromCode is a process that is configured by the instance API, with its rules in
+// StartFromCode is a process that is configured by the instance API, with its rules in
 // another Nacos than its registry.
-func FromCode(client *sdk.Client, cfg nacos.Config) (*dubbo.Instance, error) {
+func StartFromCode(client *sdk.Client, cfg nacos.Config) (*dubbo.Instance, error) {
 	// snippet: configuration instance
 	_, err := rpc.Install(tracing.New(client), []rpc.Registry{{
 		Address: "registry-a:8848,registry-b:8848", Namespace: "prod",
@@ -73,8 +73,8 @@ func FromCode(client *sdk.Client, cfg nacos.Config) (*dubbo.Instance, error) {
 	// end snippet
 }
 
-// ByHand registers a service without a framework, on the Nacos of the rules.
-func ByHand(client *sdk.Client, cfg nacos.Config, dir string, instances []vo.RegisterInstanceParam) (*registry.Naming, error) {
+// RegisterManually registers a service without a framework, on the Nacos of the rules.
+func RegisterManually(client *sdk.Client, cfg nacos.Config, dir string, instances []vo.RegisterInstanceParam) (*registry.Naming, error) {
 	// snippet: configuration by hand
 	param, err := cfg.ClientParam(dir)
 	if err != nil {
@@ -89,15 +89,15 @@ func ByHand(client *sdk.Client, cfg nacos.Config, dir string, instances []vo.Reg
 	// end snippet
 }
 
-// Health serves probes.
-func Health(client *sdk.Client, mux *http.ServeMux) {
+// ServeHealthProbes serves probes.
+func ServeHealthProbes(client *sdk.Client, mux *http.ServeMux) {
 	// snippet: configuration health
 	mux.Handle("/bluegreen/", http.StripPrefix("/bluegreen", health.Handler(client)))
 	// end snippet
 }
 
-// Logs has everything on one slog.
-func Logs(log *slog.Logger, cfg nacos.Config) (*sdk.Client, error) {
+// ConfigureLogging has everything on one slog.
+func ConfigureLogging(log *slog.Logger, cfg nacos.Config) (*sdk.Client, error) {
 	// snippet: configuration logs
 	dubbolog.Register(log) // dubbo-go: with driver slog in its configuration
 	cfg.Logger = log       // nacos-sdk-go: one logger for the process

@@ -51,13 +51,13 @@ func LaneGate(client *sdk.Client) *job.Gate {
 	return gate
 }
 
-// Settle is an item that its database protects.
-func Settle(ctx context.Context, item job.Shard, exec func(ctx context.Context, query string, args ...any) (rows int64, err error)) error {
+// SettleWithFencingToken is an item that its database protects.
+func SettleWithFencingToken(ctx context.Context, item job.Shard, exec func(ctx context.Context, query string, args ...any) (rows int64, err error)) error {
 	// snippet: jobs token
 	rows, err := exec(ctx, `UPDATE settlement SET token = ?, done_until = ? WHERE part = ? AND token <= ?`,
 		item.Token, item.Fire, item.Number, item.Token)
 	if err == nil && rows == 0 {
-		slog.WarnContext(ctx, "another process has this part now", "part", item.Number)
+		slog.WarnContext(ctx, "another process now owns this shard", "part", item.Number)
 	}
 	// end snippet
 	return err

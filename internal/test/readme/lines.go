@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// Submit runs a job on the version of the engine that its tenant has now.
-func Submit(ctx context.Context, engine *line.Follower, tenant string, args ...string) error {
+// SubmitJob runs a job on the version of the engine that its tenant has now.
+func SubmitJob(ctx context.Context, engine *line.Follower, tenant string, args ...string) error {
 	// snippet: line unit
 	unit, err := engine.Begin(ctx, func(name string) (string, bool) { return tenant, name == "tenant" })
 	if err != nil {
@@ -21,8 +21,8 @@ func Submit(ctx context.Context, engine *line.Follower, tenant string, args ...s
 	// end snippet
 }
 
-// TakeUp goes on with jobs that a process has left which is gone.
-func TakeUp(ctx context.Context, engine *line.Follower, pins []string, watch func(*line.Unit)) error {
+// ResumeJobs goes on with jobs that a process has left which is gone.
+func ResumeJobs(ctx context.Context, engine *line.Follower, pins []string, watch func(*line.Unit)) error {
 	// snippet: line resume
 	units, err := engine.Resume(ctx, pins...) // results of unit.Pin(), stored with each job
 	if err != nil {
@@ -35,8 +35,8 @@ func TakeUp(ctx context.Context, engine *line.Follower, pins []string, watch fun
 	return nil
 }
 
-// Engine follows a line, and notes down its units in a group of their own.
-func Engine(client *sdk.Client, cfg nacos.Config) (*line.Follower, error) {
+// FollowEngineVersions follows a line, and notes down its units in a group of their own.
+func FollowEngineVersions(client *sdk.Client, cfg nacos.Config) (*line.Follower, error) {
 	// snippet: line notes
 	cfg.Group = sdk.Group + "_LINE"
 	notes, err := nacos.Open(cfg)

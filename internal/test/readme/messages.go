@@ -38,8 +38,8 @@ func Messages(client *sdk.Client, producer rocketmq.Producer, handle rmq.Handler
 	return nil
 }
 
-// HandOver gives the subscriptions of a channel their coloured groups.
-func HandOver(ctx context.Context, operator *store.Store) error {
+// MigrateSubscriptions gives the subscriptions of a channel their coloured groups.
+func MigrateSubscriptions(ctx context.Context, operator *store.Store) error {
 	// snippet: messages handover
 	admin, err := rmq.NewAdmin([]string{"127.0.0.1:9876"}, primitive.Credentials{})
 	if err != nil {

@@ -14,8 +14,8 @@ type Poller interface {
 	Resume()
 }
 
-// Own makes work follow the rules until ctx ends.
-func Own(ctx context.Context, client *sdk.Client, poller Poller) {
+// ControlPoller makes work follow the rules until ctx ends.
+func ControlPoller(ctx context.Context, client *sdk.Client, poller Poller) {
 	// snippet: own code
 	id := client.Identity()
 	cancel := client.Subscribe(func(rules *sdk.Rules) {
@@ -30,8 +30,8 @@ func Own(ctx context.Context, client *sdk.Client, poller Poller) {
 	<-ctx.Done()
 }
 
-// Warm starts work as a request of its own.
-func Warm(ctx context.Context, tracer *tracing.Tracer, warm func(context.Context) error) error {
+// WarmCache starts work as a request of its own.
+func WarmCache(ctx context.Context, tracer *tracing.Tracer, warm func(context.Context) error) error {
 	// snippet: own request
 	defer tracer.Client().Activity().Track("warm", "prices").End() // also counts if the release begins later
 	ctx, trail := tracer.Start(ctx, nil)

@@ -29,8 +29,8 @@ func Start(newServer func() (*server.Server, error)) error {
 	// end snippet
 }
 
-// Entry is a process where requests come in by HTTP.
-func Entry(app *bluegreen.App, server *http.Server, use func(*http.Client)) error {
+// HTTPEntry is a process where requests come in by HTTP.
+func HTTPEntry(app *bluegreen.App, server *http.Server, use func(*http.Client)) error {
 	// snippet: start http client
 	backend := &http.Client{Transport: app.Transport(nil)}
 	// end snippet

@@ -35,57 +35,59 @@ func TestMain(m *testing.M) {
 
 // journal records the writes to the registry.
 type journal struct {
-	mu     sync.Mutex
-	since  time.Time
-	writes []Write
+	mu        sync.Mutex
+	startedAt time.Time
+	writes    []Write
 }
 
-func (j *journal) begin() {
+func (j *journal) reset() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.since, j.writes = time.Now(), nil
+	j.startedAt, j.writes = time.Now(), nil
 }
 
-func (j *journal) all() []Write {
+func (j *journal) snapshot() []Write {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.writes
 }
 
-// slot is the registry as one process sees it: it contains only the record of that process.
-type slot struct {
+// fakeNamingClient is the registry as one process sees it: it contains only the record of that process.
+type fakeNamingClient struct {
 	naming_client.INamingClient
 
-	journal *journal
-	mu      sync.Mutex
-	is      vo.RegisterInstanceParam
+	journal  *journal
+	mu       sync.Mutex
+	instance vo.RegisterInstanceParam
 }
 
-func (s *slot) RegisterInstance(p vo.RegisterInstanceParam) (bool, error) {
+func (s *fakeNamingClient) RegisterInstance(p vo.RegisterInstanceParam) (bool, error) {
 	s.mu.Lock()
-	s.is = p
+	s.instance = p
 	s.mu.Unlock()
 	s.journal.mu.Lock()
 	defer s.journal.mu.Unlock()
-	s.journal.writes = append(s.journal.writes, Write{time.Since(s.journal.since), p.ServiceName})
+	s.journal.writes = append(s.journal.writes, Write{time.Since(s.journal.startedAt), p.ServiceName})
 	return true, nil
 }
 
-func (s *slot) ServerHealthy() bool { return true }
+func (s *fakeNamingClient) ServerHealthy() bool { return true }
 
-func (s *slot) DeregisterInstance(vo.DeregisterInstanceParam) (bool, error) { return true, nil }
+func (s *fakeNamingClient) DeregisterInstance(vo.DeregisterInstanceParam) (bool, error) {
+	return true, nil
+}
 
-func (s *slot) SelectAllInstances(vo.SelectAllInstancesParam) ([]model.Instance, error) {
+func (s *fakeNamingClient) SelectAllInstances(vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return []model.Instance{{
-		Ip: s.is.Ip, Port: s.is.Port, Weight: s.is.Weight, Enable: s.is.Enable, Healthy: true, Metadata: s.is.Metadata,
+		Ip: s.instance.Ip, Port: s.instance.Port, Weight: s.instance.Weight, Enable: s.instance.Enable, Healthy: true, Metadata: s.instance.Metadata,
 	}}, nil
 }
 
 // publish publishes rules for all services. The share alternates with each revision, so that every
 // record changes.
-func publish(t *testing.T, source *sdk.MemorySource, e Estate, revision int64, jitter time.Duration) {
+func publish(t *testing.T, source *sdk.MemorySource, e Topology, revision int64, jitter time.Duration) {
 	t.Helper()
 	share := sdk.PerColor[int]{Blue: 3, Green: 1}
 	if revision%2 == 0 {
@@ -114,7 +116,7 @@ func publish(t *testing.T, source *sdk.MemorySource, e Estate, revision int64, j
 
 // simulate runs the registry code of all processes on a fake clock. It returns the load of one
 // change of the rules for each limit of the random delay.
-func simulate(t *testing.T, e Estate, jitters []time.Duration) (loads []Load) {
+func simulate(t *testing.T, e Topology, jitters []time.Duration) (loads []Load) {
 	random := rand.New(rand.NewPCG(1, 2)) // a fixed seed, so that the results are reproducible
 	var mu sync.Mutex
 	delay := func(limit time.Duration) time.Duration {
@@ -128,7 +130,7 @@ func simulate(t *testing.T, e Estate, jitters []time.Duration) (loads []Load) {
 			t.Fatal(err)
 		}
 		publish(t, source, e, 1, 0)
-		j := &journal{since: time.Now()}
+		j := &journal{startedAt: time.Now()}
 		silent := slog.New(slog.DiscardHandler)
 		var clients []*sdk.Client
 		for i := range e.Processes() {
@@ -138,17 +140,17 @@ func simulate(t *testing.T, e Estate, jitters []time.Duration) (loads []Load) {
 				t.Fatal(err)
 			}
 			clients = append(clients, c)
-			n := registry.Decorate(&slot{journal: j}, c, registry.WithJitter(delay))
+			n := registry.Decorate(&fakeNamingClient{journal: j}, c, registry.WithJitter(delay))
 			if _, err := n.RegisterInstance(vo.RegisterInstanceParam{ServiceName: id.Service, Ip: "10.0.0.1", Port: uint64(i + 1)}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		awaitWrites()
 		for i, jitter := range jitters {
-			j.begin()
+			j.reset()
 			publish(t, source, e, int64(i+2), jitter)
 			awaitWrites()
-			loads = append(loads, Measure(e, j.all()))
+			loads = append(loads, Measure(e, j.snapshot()))
 		}
 		for _, c := range clients {
 			if err := c.Shutdown(context.Background()); err != nil {
@@ -166,61 +168,61 @@ func awaitWrites() {
 }
 
 var (
-	thousand       = Estate{Services: 50, Replicas: 20, Callers: 3}
-	tenfold        = Estate{Services: 250, Replicas: 40, Callers: 3}
-	jittersOfTable = []time.Duration{0, time.Second, 5 * time.Second, 30 * time.Second}
+	thousandProcesses    = Topology{Services: 50, Replicas: 20, Callers: 3}
+	tenThousandProcesses = Topology{Services: 250, Replicas: 40, Callers: 3}
+	documentedJitters    = []time.Duration{0, time.Second, 5 * time.Second, 30 * time.Second}
 )
 
-// safeRate is the limit of writes per second for which the test requests the advised delay.
-const safeRate = 200
+// maxWritesPerSecond is the limit of writes per second for which the test requests the advised delay.
+const maxWritesPerSecond = 200
 
-const page = "../../../docs/performance.md"
+const docPath = "../../../docs/performance.md"
 
-// TestLoad compares the table of the documentation with the simulation, and checks that the delay
+// TestRegistryLoadMatchesDocs compares the table of the documentation with the simulation, and checks that the delay
 // of registry.AdviseJitter keeps its limit. The sample covers two rows of the table.
-func TestLoad(t *testing.T) {
-	estates, jitters := []Estate{thousand}, []time.Duration{0, 5 * time.Second}
+func TestRegistryLoadMatchesDocs(t *testing.T) {
+	estates, jitters := []Topology{thousandProcesses}, []time.Duration{0, 5 * time.Second}
 	if *update || soak.On() {
-		estates, jitters = append(estates, tenfold), jittersOfTable
+		estates, jitters = append(estates, tenThousandProcesses), documentedJitters
 	}
-	rows := documented(t)
+	rows := documentedRows(t)
 	var table []string
 	for _, e := range estates {
-		loads := simulate(t, e, append(slices.Clone(jitters), registry.AdviseJitter(e.Processes(), safeRate)))
-		if l := loads[len(jitters)]; l.PeakSecond > safeRate {
-			t.Errorf("%d processes with the advised jitter: %d writes in a second, want at most %d", e.Processes(), l.PeakSecond, safeRate)
+		loads := simulate(t, e, append(slices.Clone(jitters), registry.AdviseJitter(e.Processes(), maxWritesPerSecond)))
+		if l := loads[len(jitters)]; l.PeakWritesPerSecond > maxWritesPerSecond {
+			t.Errorf("%d processes with the advised jitter: %d writes in a second, want at most %d", e.Processes(), l.PeakWritesPerSecond, maxWritesPerSecond)
 		}
 		for i, l := range loads[:len(jitters)] {
 			if l.Writes != e.Processes() {
 				t.Errorf("%d processes, jitter %v: %d writes, want one each", e.Processes(), jitters[i], l.Writes)
 			}
-			if l.Last > jitters[i] {
-				t.Errorf("%d processes: the last write came after %v, want at most %v", e.Processes(), l.Last, jitters[i])
+			if l.LastWriteAt > jitters[i] {
+				t.Errorf("%d processes: the last write came after %v, want at most %v", e.Processes(), l.LastWriteAt, jitters[i])
 			}
-			row := row(e, jitters[i], l)
+			row := formatRow(e, jitters[i], l)
 			table = append(table, row)
-			if is, ok := rows[key(row)]; !*update && (!ok || !near(is, row)) {
+			if is, ok := rows[rowKey(row)]; !*update && (!ok || !areRowsSimilar(is, row)) {
 				t.Errorf("docs/performance.md has %q, want about %q (BLUEGREEN_SOAK=1 go test ./internal/test/regload -update)", is, row)
 			}
 		}
 	}
 	if *update {
-		write(t, "load", head, table)
+		writeTable(t, "load", tableHeader, table)
 	}
 }
 
-var head = []string{
+var tableHeader = []string{
 	"| processes | jitter | writes | most in 100 ms | most in 1 s | last after | lists pushed | most in 1 s | entries in them |",
 	"|--:|--:|--:|--:|--:|--:|--:|--:|--:|",
 }
 
-func row(e Estate, jitter time.Duration, l Load) string {
+func formatRow(e Topology, jitter time.Duration, l Load) string {
 	return fmt.Sprintf("| %d | %v | %d | %s | %s | %.1f s | %s | %s | %s |", e.Processes(), jitter, l.Writes,
-		rounded(l.Peak100ms), rounded(l.PeakSecond), l.Last.Seconds(), rounded(l.Pushes), rounded(l.PeakPushes), rounded(l.PeakHosts))
+		formatRounded(l.PeakWritesPer100ms), formatRounded(l.PeakWritesPerSecond), l.LastWriteAt.Seconds(), formatRounded(l.Pushes), formatRounded(l.PeakPushes), formatRounded(l.PeakHosts))
 }
 
-// rounded returns a number with two significant digits.
-func rounded(n int) string {
+// formatRounded returns a number with two significant digits.
+func formatRounded(n int) string {
 	if n < 100 {
 		return strconv.Itoa(n)
 	}
@@ -228,17 +230,17 @@ func rounded(n int) string {
 	return strconv.Itoa(int(math.Round(float64(n)/unit) * unit))
 }
 
-// key returns the cells that identify a row.
-func key(row string) string {
+// rowKey returns the cells that identify a row.
+func rowKey(row string) string {
 	cells := strings.Split(row, "|")
 	return strings.Join(cells[:min(3, len(cells))], "|")
 }
 
-var number = regexp.MustCompile(`[0-9.]+`)
+var numberPattern = regexp.MustCompile(`[0-9.]+`)
 
-// near reports whether the figures of two rows are similar. They contain random influences.
-func near(a, b string) bool {
-	x, y := number.FindAllString(a, -1), number.FindAllString(b, -1)
+// areRowsSimilar reports whether the figures of two rows are similar. They contain random influences.
+func areRowsSimilar(a, b string) bool {
+	x, y := numberPattern.FindAllString(a, -1), numberPattern.FindAllString(b, -1)
 	if len(x) != len(y) {
 		return false
 	}
@@ -252,8 +254,8 @@ func near(a, b string) bool {
 	return true
 }
 
-// TestAdvice compares the second table with the results of registry.AdviseJitter.
-func TestAdvice(t *testing.T) {
+// TestJitterAdviceMatchesDocs compares the second table with the results of registry.AdviseJitter.
+func TestJitterAdviceMatchesDocs(t *testing.T) {
 	limits := []float64{100, 200, 500, 1000}
 	table := []string{"| records | 100/s | 200/s | 500/s | 1000/s |", "|--:|--:|--:|--:|--:|"}
 	for _, n := range []int{200, 500, 1000, 2000, 5000, 10000} {
@@ -264,17 +266,17 @@ func TestAdvice(t *testing.T) {
 		table = append(table, line)
 	}
 	if *update {
-		write(t, "advice", nil, table)
-	} else if text := section(t, "advice"); text != strings.Join(table, "\n") {
+		writeTable(t, "advice", nil, table)
+	} else if text := readTable(t, "advice"); text != strings.Join(table, "\n") {
 		t.Errorf("docs/performance.md has\n%s\nwant\n%s", text, strings.Join(table, "\n"))
 	}
 }
 
 func TestMeasure(t *testing.T) {
-	e := Estate{Services: 2, Replicas: 3, Callers: 2}
+	e := Topology{Services: 2, Replicas: 3, Callers: 2}
 	ms := func(n int) time.Duration { return time.Duration(n) * time.Millisecond }
 	got := Measure(e, []Write{{ms(0), "a"}, {ms(100), "a"}, {ms(500), "a"}, {ms(501), "a"}, {ms(250), "b"}, {ms(3000), "b"}})
-	want := Load{Writes: 6, Peak100ms: 2, PeakSecond: 5, Last: ms(3000), Pushes: 4 * 6, PeakPushes: 3 * 6, PeakHosts: 3 * 6 * 3}
+	want := Load{Writes: 6, PeakWritesPer100ms: 2, PeakWritesPerSecond: 5, LastWriteAt: ms(3000), Pushes: 4 * 6, PeakPushes: 3 * 6, PeakHosts: 3 * 6 * 3}
 	if got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
@@ -283,48 +285,48 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
-// documented returns the rows of the table by their key.
-func documented(t *testing.T) map[string]string {
+// documentedRows returns the rows of the table by their key.
+func documentedRows(t *testing.T) map[string]string {
 	t.Helper()
 	rows := map[string]string{}
-	for line := range strings.Lines(section(t, "load")) {
+	for line := range strings.Lines(readTable(t, "load")) {
 		line = strings.TrimSpace(line)
-		rows[key(line)] = line
+		rows[rowKey(line)] = line
 	}
 	return rows
 }
 
-func marks(name string) (begin, end string) {
+func tableMarkers(name string) (begin, end string) {
 	return "<!-- " + name + ": BLUEGREEN_SOAK=1 go test ./internal/test/regload -update -->\n", "\n<!-- end -->"
 }
 
-// section returns a table of the page.
-func section(t *testing.T, name string) string {
+// readTable returns a table of the page.
+func readTable(t *testing.T, name string) string {
 	t.Helper()
-	b, err := os.ReadFile(page)
+	b, err := os.ReadFile(docPath)
 	if err != nil {
 		t.Fatal(err)
 	}
-	begin, end := marks(name)
+	begin, end := tableMarkers(name)
 	_, rest, found := strings.Cut(string(b), begin)
 	text, _, closed := strings.Cut(rest, end)
 	if !found || !closed {
-		t.Fatalf("%s has no table %q", page, name)
+		t.Fatalf("%s has no table %q", docPath, name)
 	}
 	return text
 }
 
-// write replaces a table of the page.
-func write(t *testing.T, name string, head, rows []string) {
+// writeTable replaces a table of the page.
+func writeTable(t *testing.T, name string, head, rows []string) {
 	t.Helper()
-	old := section(t, name)
-	b, err := os.ReadFile(page)
+	old := readTable(t, name)
+	b, err := os.ReadFile(docPath)
 	if err != nil {
 		t.Fatal(err)
 	}
-	begin, end := marks(name)
+	begin, end := tableMarkers(name)
 	text := strings.Replace(string(b), begin+old+end, begin+strings.Join(append(head, rows...), "\n")+end, 1)
-	if err := os.WriteFile(page, []byte(text), 0o644); err != nil {
+	if err := os.WriteFile(docPath, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
 }

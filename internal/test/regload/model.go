@@ -9,15 +9,15 @@ import (
 // all subscribers.
 const PushDelay = 500 * time.Millisecond
 
-// Estate describes the services that use a registry.
-type Estate struct {
+// Topology describes the services that use a registry.
+type Topology struct {
 	Services int // number of service names
 	Replicas int // processes per service, for both colours together; each has one record
 	Callers  int // services that subscribe to each service, with all their processes
 }
 
 // Processes returns the number of processes.
-func (e Estate) Processes() int { return e.Services * e.Replicas }
+func (e Topology) Processes() int { return e.Services * e.Replicas }
 
 // Write is one write of a record.
 type Write struct {
@@ -27,17 +27,17 @@ type Write struct {
 
 // Load is the load of the registry for one change.
 type Load struct {
-	Writes     int
-	Peak100ms  int           // most writes within any 100 ms
-	PeakSecond int           // most writes within any second
-	Last       time.Duration // time of the last write
-	Pushes     int           // lists sent to all subscribers
-	PeakPushes int           // most lists sent within any second
-	PeakHosts  int           // most list entries sent within any second
+	Writes              int
+	PeakWritesPer100ms  int           // most writes within any 100 ms
+	PeakWritesPerSecond int           // most writes within any second
+	LastWriteAt         time.Duration // time of the last write
+	Pushes              int           // lists sent to all subscribers
+	PeakPushes          int           // most lists sent within any second
+	PeakHosts           int           // most list entries sent within any second
 }
 
 // Measure returns the load that the writes cause. They need not be sorted.
-func Measure(e Estate, writes []Write) Load {
+func Measure(e Topology, writes []Write) Load {
 	if len(writes) == 0 {
 		return Load{}
 	}
@@ -48,11 +48,11 @@ func Measure(e Estate, writes []Write) Load {
 		byService[w.Service] = append(byService[w.Service], w.At)
 	}
 	slices.Sort(at)
-	l := Load{Writes: len(at), Peak100ms: Peak(at, 100*time.Millisecond), PeakSecond: Peak(at, time.Second), Last: at[len(at)-1]}
+	l := Load{Writes: len(at), PeakWritesPer100ms: Peak(at, 100*time.Millisecond), PeakWritesPerSecond: Peak(at, time.Second), LastWriteAt: at[len(at)-1]}
 	var pushes []time.Duration
 	for _, changes := range byService {
 		slices.Sort(changes)
-		pushes = append(pushes, pushed(changes)...)
+		pushes = append(pushes, pushTimes(changes)...)
 	}
 	slices.Sort(pushes)
 	watchers := e.Callers * e.Replicas
@@ -62,9 +62,9 @@ func Measure(e Estate, writes []Write) Load {
 	return l
 }
 
-// pushed returns the times of the pushes for a service. changes must be sorted. The first change
+// pushTimes returns the times of the pushes for a service. changes must be sorted. The first change
 // starts the delay, and the push contains all changes until the delay is over.
-func pushed(changes []time.Duration) (pushes []time.Duration) {
+func pushTimes(changes []time.Duration) (pushes []time.Duration) {
 	for _, at := range changes {
 		if n := len(pushes); n == 0 || at > pushes[n-1] {
 			pushes = append(pushes, at+PushDelay)

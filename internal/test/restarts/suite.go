@@ -21,31 +21,31 @@ type Target struct {
 	Group  string // group of the rules; "" for the default
 	Mode   string // mode of registration; "" for registration by interface
 	Rounds int    // how often each process is restarted
-	// NoticeS is how many seconds a stopping process still serves callers that have not received
+	// StopNoticeSeconds is how many seconds a stopping process still serves callers that have not received
 	// the change yet; 0 means the default of 3.
-	NoticeS int
+	StopNoticeSeconds int
 }
 
 // caller is a process that sends calls all the time.
 type caller struct {
-	name     string
-	plain    bool   // without the SDK
-	iface    string // interface to call
-	arg      string
-	parallel int
-	node     *dubbotest.Node
-	lost     int // restarts after which it did not find the new process within 10 s
+	name           string
+	withoutSDK     bool   // without the SDK
+	iface          string // interface to call
+	arg            string
+	parallel       int
+	node           *dubbotest.Node
+	missedRestarts int // restarts after which it did not find the new process within 10 s
 }
 
 // testCluster contains the processes under test. Service order has one drained blue process and two
 // green ones in service. Service payment has one process of each colour, both in service.
 type testCluster struct {
-	t       *testing.T
-	target  Target
-	callers []*caller
-	blue    *dubbotest.Node   // order, drained
-	greens  []*dubbotest.Node // order
-	single  *dubbotest.Node   // payment, the only green one
+	t            *testing.T
+	target       Target
+	callers      []*caller
+	drainedOrder *dubbotest.Node   // order, drained
+	greenOrders  []*dubbotest.Node // order
+	greenPayment *dubbotest.Node   // payment, the only green one
 }
 
 // Run restarts processes under load. Each round restarts three processes at the same time: the
@@ -55,37 +55,37 @@ func Run(t *testing.T, target Target) {
 	e.publish()
 	e.start()
 	for round := range target.Rounds {
-		e.round(round)
+		e.restartRound(round)
 	}
 	e.verify()
-	e.long()
+	e.testLongCallsSurviveStop()
 }
 
-// long stops both serving processes of order during calls that take longer than dubbo-go waits for.
+// testLongCallsSurviveStop stops both serving processes of order during calls that take longer than dubbo-go waits for.
 // At their end, these calls call another service.
-func (e *testCluster) long() {
+func (e *testCluster) testLongCallsSurviveStop() {
 	const calls = 8
 	caller := e.callers[0].node
 	done := make(chan dubbotest.Result, 1)
 	go func() { done <- caller.Call("x.order", "@after(9000;x.payment)", calls, calls) }()
-	eventually.True(e.t, "the long calls run", func() bool { return e.inFlight() == calls })
-	for _, n := range e.greens {
+	eventually.True(e.t, "the long calls have started", func() bool { return e.countInFlight() == calls })
+	for _, n := range e.greenOrders {
 		n.Signal(syscall.SIGTERM)
 	}
 	got := <-done
-	if len(got.Errors) > 0 || sum(got.Replies) != calls {
-		e.t.Errorf("of %d calls that take 9 s, %d came back: %v", calls, sum(got.Replies), got.Errors)
+	if len(got.Errors) > 0 || sumCounts(got.Replies) != calls {
+		e.t.Errorf("of %d calls that take 9 s, %d returned: %v", calls, sumCounts(got.Replies), got.Errors)
 	}
-	for _, n := range e.greens {
+	for _, n := range e.greenOrders {
 		if code := n.ExitCode(); code != 0 {
 			e.t.Errorf("exit code %d: %s", code, n.Log())
 		}
 	}
 }
 
-// inFlight returns the number of in-flight requests in the serving processes of order.
-func (e *testCluster) inFlight() (sum int64) {
-	for _, n := range e.greens {
+// countInFlight returns the number of in-flight requests in the serving processes of order.
+func (e *testCluster) countInFlight() (sum int64) {
+	for _, n := range e.greenOrders {
 		for _, ch := range n.State().Channels {
 			if ch.Channel == "checkout" {
 				sum += ch.InFlight.Green
@@ -104,29 +104,29 @@ func (e *testCluster) publish() {
 func (e *testCluster) start() {
 	// Start payment first. In application mode, a process that starts before the very first
 	// provider of an interface may wait for minutes until it finds it; see docs/troubleshooting.md.
-	e.single = e.spawn("payment", "green")
-	e.spawn("payment", "blue").Ready()
-	e.single.Ready()
-	e.known("x.payment")
-	e.blue = e.spawn("order", "blue", "x.payment")
-	e.greens = []*dubbotest.Node{e.spawn("order", "green", "x.payment"), e.spawn("order", "green", "x.payment")}
-	for _, n := range append(e.greens, e.blue) {
-		n.Ready()
+	e.greenPayment = e.spawn("payment", "green")
+	e.spawn("payment", "blue").AwaitReady()
+	e.greenPayment.AwaitReady()
+	e.awaitProviderMapping("x.payment")
+	e.drainedOrder = e.spawn("order", "blue", "x.payment")
+	e.greenOrders = []*dubbotest.Node{e.spawn("order", "green", "x.payment"), e.spawn("order", "green", "x.payment")}
+	for _, n := range append(e.greenOrders, e.drainedOrder) {
+		n.AwaitReady()
 	}
-	e.known("x.order")
-	dubbotest.AwaitListed(e.t, e.greens...)
+	e.awaitProviderMapping("x.order")
+	dubbotest.AwaitListed(e.t, e.greenOrders...)
 	e.callers = []*caller{
 		{name: "sdk, 0 to 300 ms", iface: "x.order", arg: "@upto(300)", parallel: 16},
 		{name: "sdk, at once", iface: "x.order", parallel: 2},
-		{name: "sdk, the only one of its colour", iface: "x.payment", arg: "@upto(300)", parallel: 16},
+		{name: "sdk, only provider of its colour", iface: "x.payment", arg: "@upto(300)", parallel: 16},
 		{name: "sdk, through a process that stops", iface: "x.order", arg: "x.payment(@upto(300))", parallel: 8},
-		{name: "plain, 0 to 300 ms", plain: true, iface: "x.order", arg: "@upto(300)", parallel: 16},
-		{name: "plain, at once", plain: true, iface: "x.order", parallel: 2},
+		{name: "plain, 0 to 300 ms", withoutSDK: true, iface: "x.order", arg: "@upto(300)", parallel: 16},
+		{name: "plain, at once", withoutSDK: true, iface: "x.order", parallel: 2},
 	}
 	for _, c := range e.callers {
 		cfg := e.config("gateway", "", c.iface)
-		cfg.Plain = c.plain
-		if cfg.Cluster = "failfast"; c.plain {
+		cfg.WithoutSDK = c.withoutSDK
+		if cfg.Cluster = "failfast"; c.withoutSDK {
 			// Use failover without retries: dubbo-go's failfast crashes the process where failover
 			// only fails the call.
 			cfg.Cluster = ""
@@ -134,18 +134,18 @@ func (e *testCluster) start() {
 		c.node = dubbotest.Spawn(e.t, cfg)
 	}
 	for _, c := range e.callers {
-		c.node.Ready()
+		c.node.AwaitReady()
 		// A provider is ready as soon as it listens, and registers afterwards.
 		eventually.True(e.t, c.name+" finds a provider", func() bool { return len(c.node.Call(c.iface, "", 1, 1).Errors) == 0 })
 		c.node.Stream(c.iface, c.arg, c.parallel)
 	}
-	for _, n := range append(e.greens, e.single) {
-		e.served(n)
+	for _, n := range append(e.greenOrders, e.greenPayment) {
+		e.awaitRepliesFromNode(n)
 	}
 }
 
-// known waits until callers can find an interface.
-func (e *testCluster) known(iface string) {
+// awaitProviderMapping waits until callers can find an interface.
+func (e *testCluster) awaitProviderMapping(iface string) {
 	if e.target.Mode == dubbotest.Application {
 		rulestest.AwaitProvider(e.t, e.target.Addr, iface)
 	}
@@ -154,7 +154,7 @@ func (e *testCluster) known(iface string) {
 func (e *testCluster) config(app, color string, consume ...string) dubbotest.Config {
 	cfg := dubbotest.Config{
 		App: app, Color: color, Version: "v1", Registry: e.target.Addr, RulesGroup: e.target.Group,
-		Mode: e.target.Mode, Consume: consume, TimeoutMs: 20000, NoticeS: e.target.NoticeS,
+		Mode: e.target.Mode, Consume: consume, TimeoutMs: 20000, StopNoticeSeconds: e.target.StopNoticeSeconds,
 	}
 	if app != "gateway" {
 		cfg.Provide = []string{"x." + app}
@@ -167,16 +167,16 @@ func (e *testCluster) spawn(app, color string, consume ...string) *dubbotest.Nod
 	return dubbotest.Spawn(e.t, e.config(app, color, consume...))
 }
 
-// round restarts three processes at the same time.
-func (e *testCluster) round(i int) {
-	green := &e.greens[i%len(e.greens)]
+// restartRound restarts three processes at the same time.
+func (e *testCluster) restartRound(i int) {
+	green := &e.greenOrders[i%len(e.greenOrders)]
 	var wg sync.WaitGroup
-	for _, n := range []**dubbotest.Node{&e.blue, green, &e.single} {
+	for _, n := range []**dubbotest.Node{&e.drainedOrder, green, &e.greenPayment} {
 		(*n).Signal(syscall.SIGTERM)
-		wg.Go(func() { <-(*n).Gone() })
+		wg.Go(func() { <-(*n).Exited() })
 	}
 	wg.Wait()
-	for _, n := range []**dubbotest.Node{&e.blue, green, &e.single} {
+	for _, n := range []**dubbotest.Node{&e.drainedOrder, green, &e.greenPayment} {
 		if code := (*n).ExitCode(); code != 0 {
 			e.t.Errorf("round %d: %s %s: exit code %d: %s", i, (*n).Cfg.App, (*n).Cfg.Color, code, (*n).Log())
 		}
@@ -184,34 +184,34 @@ func (e *testCluster) round(i int) {
 		cfg.Dir = ""
 		*n = dubbotest.Spawn(e.t, cfg)
 	}
-	for _, n := range []*dubbotest.Node{e.blue, *green, e.single} {
-		n.Ready()
+	for _, n := range []*dubbotest.Node{e.drainedOrder, *green, e.greenPayment} {
+		n.AwaitReady()
 	}
-	e.served(*green)
-	e.served(e.single)
+	e.awaitRepliesFromNode(*green)
+	e.awaitRepliesFromNode(e.greenPayment)
 }
 
-// served waits until the node has answered all callers of its interface. A caller without the SDK
+// awaitRepliesFromNode waits until the node has answered all callers of its interface. A caller without the SDK
 // may never find the node again; such cases are only counted.
-func (e *testCluster) served(n *dubbotest.Node) {
+func (e *testCluster) awaitRepliesFromNode(n *dubbotest.Node) {
 	e.t.Helper()
 	by := fmt.Sprintf("/%s/%d/", n.Cfg.Color, n.Cfg.Port)
 	for _, c := range e.callers {
 		if c.iface != n.Cfg.Provide[0] {
 			continue
 		}
-		before := answered(c.node.Streamed(), by)
-		seen := func() bool { return answered(c.node.Streamed(), by) > before }
-		if c.plain {
-			c.lost += lost(seen)
+		before := countRepliesFrom(c.node.StreamResult(), by)
+		seen := func() bool { return countRepliesFrom(c.node.StreamResult(), by) > before }
+		if c.withoutSDK {
+			c.missedRestarts += oneIfNeverSeen(seen)
 			continue
 		}
 		eventually.True(e.t, c.name+" is answered by "+by, seen)
 	}
 }
 
-// answered counts the replies that begin with "app/color/port/".
-func answered(r dubbotest.Result, by string) (n int) {
+// countRepliesFrom counts the replies that begin with "app/color/port/".
+func countRepliesFrom(r dubbotest.Result, by string) (n int) {
 	for reply, count := range r.Replies {
 		head, _, _ := strings.Cut(reply, "[")
 		if strings.Contains(head, by) {
@@ -224,42 +224,42 @@ func answered(r dubbotest.Result, by string) (n int) {
 func (e *testCluster) verify() {
 	for _, c := range e.callers {
 		r := c.node.StopStream()
-		calls, failed := sum(r.Replies), sum(r.Errors)
-		e.t.Logf("%-36s %6d calls, %d failed, %d restarts not seen %v", c.name, calls+failed, failed, c.lost, r.Errors)
-		if c.plain {
-			failed -= givenUp(r.Errors)
+		calls, failed := sumCounts(r.Replies), sumCounts(r.Errors)
+		e.t.Logf("%-36s %6d calls, %d failed, %d restarts not seen %v", c.name, calls+failed, failed, c.missedRestarts, r.Errors)
+		if c.withoutSDK {
+			failed -= countUnsentCalls(r.Errors)
 		}
 		if failed > 0 {
 			e.t.Errorf("%s: %d of %d calls failed: %v", c.name, failed, calls+failed, r.Errors)
 		}
 		if c.iface == "x.order" {
-			if n := answered(r, "/blue/"+strconv.Itoa(e.blue.Cfg.Port)+"/"); n > 0 {
+			if n := countRepliesFrom(r, "/blue/"+strconv.Itoa(e.drainedOrder.Cfg.Port)+"/"); n > 0 {
 				e.t.Errorf("%s: %d calls were answered by the drained process", c.name, n)
 			}
 		}
 	}
 }
 
-// givenUp counts the calls that never reached a provider.
-func givenUp(errs map[string]int) (n int) {
+// countUnsentCalls counts the calls that never reached a provider.
+func countUnsentCalls(errs map[string]int) (n int) {
 	for text, count := range errs {
-		if dubbotest.GivenUp(text) {
+		if dubbotest.IsUnsentCallError(text) {
 			n += count
 		}
 	}
 	return n
 }
 
-func sum(m map[string]int) (n int) {
+func sumCounts(m map[string]int) (n int) {
 	for _, count := range m {
 		n += count
 	}
 	return n
 }
 
-// lost returns 1 if a caller without the SDK does not find a process within 10 s. The suite only
+// oneIfNeverSeen returns 1 if a caller without the SDK does not find a process within 10 s. The suite only
 // logs it.
-func lost(seen func() bool) int {
+func oneIfNeverSeen(seen func() bool) int {
 	for deadline := time.Now().Add(10 * time.Second); !seen(); <-time.After(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			return 1

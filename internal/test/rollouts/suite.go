@@ -19,9 +19,9 @@ import (
 
 // Target configures the two releases.
 type Target struct {
-	Addr   string
-	Warm   time.Duration // warm-up time of a new process
-	Verify time.Duration // time to accept new code
+	Addr       string
+	WarmUpTime time.Duration // warm-up time of a new process
+	VerifyTime time.Duration // time to accept new code
 }
 
 // layers is the call graph, callees first: each service calls only services of earlier layers.
@@ -34,8 +34,8 @@ var callees = map[string][]string{
 	"notification": {"ledger"}, "payment": {"notification"}, "inventory": {"notification"}, "order": {"payment", "inventory"},
 }
 
-// request is a request that passes through all services.
-const request = "x.payment(x.notification(x.ledger));x.inventory(x.notification(x.ledger))"
+// requestCallPlan is a request that passes through all services.
+const requestCallPlan = "x.payment(x.notification(x.ledger));x.inventory(x.notification(x.ledger))"
 
 const channel, group = "shop", "ROLLOUTS"
 
@@ -45,28 +45,28 @@ type Result struct {
 }
 
 // Ratio returns the duration of the plan divided by the duration of the rolling release.
-func (r Result) Ratio() float64 { return r.Plan.Took.Seconds() / r.Rolling.Took.Seconds() }
+func (r Result) Ratio() float64 { return r.Plan.Duration.Seconds() / r.Rolling.Duration.Seconds() }
 
 // Rollout is one release of all services.
 type Rollout struct {
-	Took  time.Duration
-	Steps []Step
-	Calls int
+	Duration time.Duration
+	Steps    []Step
+	Calls    int
 }
 
 // Step is a completed step and its time since the start.
 type Step struct {
-	At   time.Duration
-	What string
+	Elapsed     time.Duration
+	Description string
 }
 
 // String returns the timeline.
 func (r Rollout) String() string {
 	var b strings.Builder
 	for _, s := range r.Steps {
-		fmt.Fprintf(&b, "%6.1f s  %s\n", s.At.Seconds(), s.What)
+		fmt.Fprintf(&b, "%6.1f s  %s\n", s.Elapsed.Seconds(), s.Description)
 	}
-	fmt.Fprintf(&b, "%6.1f s  over; %d requests, none failed\n", r.Took.Seconds(), r.Calls)
+	fmt.Fprintf(&b, "%6.1f s  finished; %d requests, none failed\n", r.Duration.Seconds(), r.Calls)
 	return b.String()
 }
 
@@ -78,10 +78,10 @@ type testCluster struct {
 	store   *store.Store
 	gateway *dubbotest.Node
 
-	mu    sync.Mutex
-	nodes map[string]*dubbotest.Node // by service/colour
-	began time.Time
-	steps []Step
+	mu        sync.Mutex
+	nodes     map[string]*dubbotest.Node // by service/colour
+	startedAt time.Time
+	steps     []Step
 }
 
 // Run performs both releases. A failed request fails the test.
@@ -89,7 +89,7 @@ func Run(t *testing.T, target Target) Result {
 	t.Helper()
 	e := &testCluster{t: t, target: target, nodes: map[string]*dubbotest.Node{}}
 	e.start("v1")
-	return Result{Rolling: e.measured("v2", e.rolling), Plan: e.measured("v3", e.byPlan)}
+	return Result{Rolling: e.measureRelease("v2", e.releaseLayerByLayer), Plan: e.measureRelease("v3", e.releaseByPlan)}
 }
 
 func (e *testCluster) start(version string) {
@@ -102,24 +102,24 @@ func (e *testCluster) start(version string) {
 		e.t.Fatal(err)
 	}
 	for _, layer := range layers {
-		e.each(layer, func(service string) {
+		e.forEachService(layer, func(service string) {
 			for _, color := range []sdk.Color{sdk.Blue, sdk.Green} {
 				e.spawn(service, color, version)
 			}
 		})
 		for _, service := range layer {
 			for _, color := range []sdk.Color{sdk.Blue, sdk.Green} {
-				e.node(service, color).Ready()
+				e.node(service, color).AwaitReady()
 			}
 		}
 	}
 	e.gateway = dubbotest.Start(e.t, e.config(dubbotest.Config{App: "gateway", Consume: []string{"x.order"}}))
-	eventually.True(e.t, "requests come through", e.through)
+	eventually.True(e.t, "requests succeed", e.requestsSucceed)
 }
 
-// through reports whether 20 consecutive requests succeed.
-func (e *testCluster) through() bool {
-	return len(e.gateway.Call("x.order", request, 20, 2).Errors) == 0
+// requestsSucceed reports whether 20 consecutive requests succeed.
+func (e *testCluster) requestsSucceed() bool {
+	return len(e.gateway.Call("x.order", requestCallPlan, 20, 2).Errors) == 0
 }
 
 func services() (all []string) {
@@ -152,8 +152,8 @@ func (e *testCluster) node(service string, color sdk.Color) *dubbotest.Node {
 	return e.nodes[service+"/"+color.String()]
 }
 
-// each calls f for all services at the same time.
-func (e *testCluster) each(services []string, f func(service string)) {
+// forEachService calls f for all services at the same time.
+func (e *testCluster) forEachService(services []string, f func(service string)) {
 	var wg sync.WaitGroup
 	for _, s := range services {
 		wg.Go(func() { f(s) })
@@ -165,39 +165,39 @@ func (e *testCluster) each(services []string, f func(service string)) {
 func (e *testCluster) deploy(service string, color sdk.Color, version string) {
 	old := e.node(service, color)
 	old.Signal(syscall.SIGTERM)
-	<-old.Gone()
+	<-old.Exited()
 	if code := old.ExitCode(); code != 0 {
 		e.t.Errorf("%s %s: exit code %d: %s", service, color, code, old.Log())
 	}
-	e.spawn(service, color, version).Ready()
-	<-time.After(e.target.Warm)
+	e.spawn(service, color, version).AwaitReady()
+	<-time.After(e.target.WarmUpTime)
 }
 
-func (e *testCluster) step(format string, args ...any) {
+func (e *testCluster) recordStep(format string, args ...any) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.steps = append(e.steps, Step{time.Since(e.began), fmt.Sprintf(format, args...)})
+	e.steps = append(e.steps, Step{time.Since(e.startedAt), fmt.Sprintf(format, args...)})
 }
 
-// measured releases a version under load.
-func (e *testCluster) measured(version string, release func(version string)) Rollout {
+// measureRelease releases a version under load.
+func (e *testCluster) measureRelease(version string, release func(version string)) Rollout {
 	e.t.Helper()
-	e.gateway.Stream("x.order", request, 2)
-	e.began, e.steps = time.Now(), nil
+	e.gateway.Stream("x.order", requestCallPlan, 2)
+	e.startedAt, e.steps = time.Now(), nil
 	release(version)
-	took := time.Since(e.began)
+	took := time.Since(e.startedAt)
 	got := e.gateway.StopStream()
 	if len(got.Errors) > 0 {
 		e.t.Errorf("%s: requests failed: %v", version, got.Errors)
 	}
-	r := Rollout{Took: took, Steps: e.steps}
+	r := Rollout{Duration: took, Steps: e.steps}
 	for _, n := range got.Replies {
 		r.Calls += n
 	}
 	if r.Calls < 100 {
 		e.t.Errorf("%s: only %d requests", version, r.Calls)
 	}
-	for reply := range e.gateway.Call("x.order", request, 20, 2).Replies {
+	for reply := range e.gateway.Call("x.order", requestCallPlan, 20, 2).Replies {
 		if want := 1 + len(callees["order"]) + 4; strings.Count(reply, "/"+version) != want {
 			e.t.Errorf("after the release a request is answered by %s, want %s in all %d places", reply, version, want)
 		}
@@ -205,23 +205,23 @@ func (e *testCluster) measured(version string, release func(version string)) Rol
 	return r
 }
 
-// rolling releases layer by layer. Within a layer, all services are updated at the same time, with
+// releaseLayerByLayer releases layer by layer. Within a layer, all services are updated at the same time, with
 // one process of each service after the other. Then the layer is accepted.
-func (e *testCluster) rolling(version string) {
+func (e *testCluster) releaseLayerByLayer(version string) {
 	for _, layer := range layers {
-		e.each(layer, func(service string) {
+		e.forEachService(layer, func(service string) {
 			for _, color := range []sdk.Color{sdk.Blue, sdk.Green} {
 				e.deploy(service, color, version)
 			}
 		})
-		e.step("%s deployed and warm", strings.Join(layer, ", "))
-		<-time.After(e.target.Verify)
-		e.step("%s accepted", strings.Join(layer, ", "))
+		e.recordStep("%s deployed and warm", strings.Join(layer, ", "))
+		<-time.After(e.target.VerifyTime)
+		e.recordStep("%s accepted", strings.Join(layer, ", "))
 	}
 }
 
-// planFile is the plan of the release. New code is accepted with a small share of the traffic.
-const planFile = `apiVersion: bluegreen/v1
+// planTemplate is the plan of the release. New code is accepted with a small share of the traffic.
+const planTemplate = `apiVersion: bluegreen/v1
 channel: shop
 release: rollouts
 first: blue
@@ -229,11 +229,11 @@ deploy: {command: see deployer, timeout: 5m}
 ramp: {steps: [5], hold: %v}
 `
 
-func (e *testCluster) byPlan(version string) {
-	observe := run.WithObserver(func(c run.Change) { e.step("%s: %s", c.Input, c.Step) })
+func (e *testCluster) releaseByPlan(version string) {
+	observe := run.WithObserver(func(c run.Change) { e.recordStep("%s: %s", c.Input, c.Step) })
 	r := run.NewRunner(e.store, run.WithAuthor("rollouts"), run.WithPoll(50*time.Millisecond), observe,
 		run.WithDeployer(deployer{e, version}))
-	if _, err := r.Begin(e.t.Context(), fmt.Sprintf(planFile, e.target.Verify)); err != nil {
+	if _, err := r.Begin(e.t.Context(), fmt.Sprintf(planTemplate, e.target.VerifyTime)); err != nil {
 		e.t.Fatal(err)
 	}
 	rec, err := r.Run(e.t.Context(), channel)
@@ -245,11 +245,11 @@ func (e *testCluster) byPlan(version string) {
 // deployer replaces all processes of a colour at the same time. It uses the same function as
 // rolling.
 type deployer struct {
-	e       *testCluster
+	cluster *testCluster
 	version string
 }
 
 func (d deployer) Deploy(_ context.Context, what run.Deployment) error {
-	d.e.each(what.Services, func(service string) { d.e.deploy(service, what.Color, d.version) })
+	d.cluster.forEachService(what.Services, func(service string) { d.cluster.deploy(service, what.Color, d.version) })
 	return nil
 }

@@ -22,7 +22,7 @@ func TestPlanAgainstRolling(t *testing.T) {
 	if !soak.On() {
 		t.Skipf("two releases with the waits of real ones take seven minutes; %s=1 runs them", soak.Env)
 	}
-	got := rollouts.Run(t, rollouts.Target{Addr: devstack.RunT(t).Addr(), Warm: 20 * time.Second, Verify: 20 * time.Second})
+	got := rollouts.Run(t, rollouts.Target{Addr: devstack.RunT(t).Addr(), WarmUpTime: 20 * time.Second, VerifyTime: 20 * time.Second})
 	t.Logf("rolling by layers:\n%s", got.Rolling)
 	t.Logf("by plan:\n%s", got.Plan)
 	t.Logf("ratio %.2f", got.Ratio())

@@ -32,10 +32,10 @@ func Open(t testing.TB, addr, group string) *nacos.Nacos {
 
 // Rules publishes channels. The random delay of registry writes is switched off.
 type Rules struct {
-	t     testing.TB
-	n     *nacos.Nacos
-	index sdk.Index
-	last  map[string]string // last published documents, because a read directly after a publish may be outdated
+	t             testing.TB
+	nacos         *nacos.Nacos
+	index         sdk.Index
+	lastPublished map[string]string // last published documents, because a read directly after a publish may be outdated
 }
 
 // New returns the rules of a group to which no other program writes. It does not publish anything
@@ -44,7 +44,7 @@ func New(t testing.TB, addr, group string) *Rules {
 	t.Helper()
 	zero := sdk.Duration(0)
 	r := &Rules{
-		t: t, n: Open(t, addr, group), last: map[string]string{},
+		t: t, nacos: Open(t, addr, group), lastPublished: map[string]string{},
 		index: sdk.Index{APIVersion: sdk.APIVersion, Channels: map[string]int64{}},
 	}
 	r.index.Settings.JitterMax = &zero
@@ -64,13 +64,13 @@ func (r *Rules) Publish(ch *sdk.Channel) {
 	r.t.Helper()
 	ch = ch.Clone()
 	ch.Revision = r.index.Channels[ch.Name] + 1
-	r.put(sdk.ChannelDataID(ch.Name), ch)
+	r.publishDocument(sdk.ChannelDataID(ch.Name), ch)
 	r.index.Channels[ch.Name] = ch.Revision
 	r.index.Revision++
-	r.put(sdk.IndexDataID, &r.index)
+	r.publishDocument(sdk.IndexDataID, &r.index)
 }
 
-func (r *Rules) put(dataID string, d interface{ Document() (string, error) }) {
+func (r *Rules) publishDocument(dataID string, d interface{ Document() (string, error) }) {
 	r.t.Helper()
 	doc, err := d.Document()
 	if err != nil {
@@ -81,9 +81,9 @@ func (r *Rules) put(dataID string, d interface{ Document() (string, error) }) {
 	// A server on a busy machine may not respond in time. No other program writes to the group, so
 	// a failed publish can be repeated, unless its document has been written.
 	for {
-		err := r.n.Publish(ctx, dataID, doc, r.last[dataID])
+		err := r.nacos.Publish(ctx, dataID, doc, r.lastPublished[dataID])
 		if err != nil {
-			if now, loadErr := r.n.Load(ctx, dataID); loadErr == nil && now == doc {
+			if now, loadErr := r.nacos.Load(ctx, dataID); loadErr == nil && now == doc {
 				err = nil
 			}
 		}
@@ -95,7 +95,7 @@ func (r *Rules) put(dataID string, d interface{ Document() (string, error) }) {
 		}
 		<-time.After(100 * time.Millisecond) // the server may also refuse immediately
 	}
-	r.last[dataID] = doc
+	r.lastPublished[dataID] = doc
 }
 
 // AwaitProvider waits until Nacos knows the application that provides an interface. Otherwise,

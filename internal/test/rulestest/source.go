@@ -8,19 +8,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// documents is a server in the same process, such as the devstack. Its documents can be read
+// configReader is a server in the same process, such as the devstack. Its documents can be read
 // without a request.
-type documents interface {
+type configReader interface {
 	Config(group, dataID string) (content string, ok bool)
 }
 
 // serverSource reads documents directly from a server.
-type serverSource struct{ server documents }
+type serverSource struct{ server configReader }
 
 // SourceOf returns the rules of a server in the same process, for tests with many simulated
 // processes. nacos-sdk-go limits all clients of a program together to five reads of a document per
 // second. Real processes do not share this limit.
-func SourceOf(server documents) sdk.Source { return serverSource{server} }
+func SourceOf(server configReader) sdk.Source { return serverSource{server} }
 
 // checkInterval is the interval between two reads of a document, about as long as a push takes.
 const checkInterval = 20 * time.Millisecond

@@ -28,13 +28,13 @@ const retries = 3
 
 // call makes one call with retries, as dubbo-go's failover cluster does.
 func (p *process) call(ctx context.Context, rq *request, n *node) error {
-	if p.plain {
-		return p.attempts(rq, n, func(sub *subscription) ([]instance, string) {
+	if p.withoutSDK {
+		return p.callWithRetries(rq, n, func(sub *subscription) ([]instance, string) {
 			all := sub.list.All()
-			if p.w.cfg.ignoresWeights {
-				return p.available(all), forwarded(ctx)
+			if p.sim.cfg.ignoresWeights {
+				return p.availableInstances(all), forwardedDecisions(ctx)
 			}
-			return p.byWeight(sub, all), forwarded(ctx)
+			return p.pickByWeight(sub, all), forwardedDecisions(ctx)
 		})
 	}
 	p.tracer.Wait(ctx)
@@ -43,22 +43,22 @@ func (p *process) call(ctx context.Context, rq *request, n *node) error {
 		ctx, trail = p.tracer.Start(ctx, nil)
 	}
 	if trail == nil {
-		return p.attempts(rq, n, func(sub *subscription) ([]instance, string) { return sub.list.All(), "" })
+		return p.callWithRetries(rq, n, func(sub *subscription) ([]instance, string) { return sub.list.All(), "" })
 	}
 	c := p.calls.Start(ctx, p.tracer, trail)
 	defer c.End()
-	return p.attempts(rq, n, func(sub *subscription) ([]instance, string) {
-		picked := route.Pick(c, sub.list.Among(p.available(sub.list.All()), classify))
+	return p.callWithRetries(rq, n, func(sub *subscription) ([]instance, string) {
+		picked := route.Pick(c, sub.list.Among(p.availableInstances(sub.list.All()), classify))
 		if d := picked.Decision; d.Crossing() || d.Reason == sdk.Late {
 			rq.log("%s -> %s is %s (decided %s, instances %d)", p.id.Boot, n.service, d.Reason, d.From, len(picked.Instances))
 		}
-		p.w.check.picked(rq, p, n.service, picked.Decision, picked.Instances)
+		p.sim.checker.onInstancePicked(rq, p, n.service, picked.Decision, picked.Instances)
 		return picked.Instances, trail.Text()
 	})
 }
 
-// attempts tries instances until one answers.
-func (p *process) attempts(rq *request, n *node, pick func(*subscription) ([]instance, string)) error {
+// callWithRetries tries instances until one answers.
+func (p *process) callWithRetries(rq *request, n *node, pick func(*subscription) ([]instance, string)) error {
 	err, slow := errNoInstance, false
 	tried := map[instance]bool{}
 	for range 1 + retries {
@@ -75,11 +75,11 @@ func (p *process) attempts(rq *request, n *node, pick func(*subscription) ([]ins
 			to = list[p.random("balance", len(list))]
 		}
 		tried[to] = true
-		err = p.send(rq, n, to.p, text)
+		err = p.send(rq, n, to.process, text)
 		switch {
 		case errors.Is(err, errRefused):
 			p.mu.Lock()
-			p.down[to.p] = time.Now().Add(100 * tick)
+			p.unavailableUntil[to.process] = time.Now().Add(100 * tick)
 			p.mu.Unlock()
 		case errors.Is(err, errTimeout):
 			if slow = true; !rq.retriesTimeouts {
@@ -95,17 +95,17 @@ func (p *process) attempts(rq *request, n *node, pick func(*subscription) ([]ins
 	return err
 }
 
-// available removes instances that have recently refused a connection. If no other ones are left,
+// availableInstances removes instances that have recently refused a connection. If no other ones are left,
 // it returns all.
-func (p *process) available(all []instance) []instance {
+func (p *process) availableInstances(all []instance) []instance {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.down) == 0 {
+	if len(p.unavailableUntil) == 0 {
 		return all
 	}
 	var up []instance
 	for _, i := range all {
-		if time.Now().After(p.down[i.p]) {
+		if time.Now().After(p.unavailableUntil[i.process]) {
 			up = append(up, i)
 		}
 	}
@@ -115,9 +115,9 @@ func (p *process) available(all []instance) []instance {
 	return up
 }
 
-// byWeight selects one instance by the weights in the registry, as a caller without the SDK does.
-func (p *process) byWeight(sub *subscription, all []instance) []instance {
-	all = p.available(all)
+// pickByWeight selects one instance by the weights in the registry, as a caller without the SDK does.
+func (p *process) pickByWeight(sub *subscription, all []instance) []instance {
+	all = p.availableInstances(all)
 	total := 0.0
 	for _, i := range all {
 		total += sub.weight(i)
@@ -126,7 +126,7 @@ func (p *process) byWeight(sub *subscription, all []instance) []instance {
 		return all
 	}
 	p.mu.Lock()
-	at := p.stream("balance").Float64() * total
+	at := p.randForPurpose("balance").Float64() * total
 	p.mu.Unlock()
 	for _, i := range all {
 		if at -= sub.weight(i); at < 0 {
@@ -140,16 +140,16 @@ func (p *process) byWeight(sub *subscription, all []instance) []instance {
 func (p *process) send(rq *request, n *node, to *process, text string) error {
 	answer := make(chan error, 1)
 	there, back := p.delay("net", 2), p.delay("net", 2)
-	p.w.flights.Go(func() {
+	p.sim.inFlightCalls.Go(func() {
 		time.Sleep(there)
 		switch {
-		case p.dead.Load():
+		case p.isKilled.Load():
 			answer <- errDead
-		case to.refuses.Load():
+		case to.refusesCalls.Load():
 			answer <- errRefused
 		default:
-			err := to.handle(rq, n, text, !p.plain || p.w.cfg.without.target)
-			if to.dead.Load() {
+			err := to.handle(rq, n, text, !p.withoutSDK || p.sim.cfg.disabled.forwardingCallerDetection)
+			if to.isKilled.Load() {
 				err = errRefused
 			}
 			time.Sleep(back)
@@ -169,14 +169,14 @@ func (p *process) send(rq *request, n *node, to *process, text string) error {
 
 // handle processes a received request. isDirect is the result of the check of its target.
 func (p *process) handle(rq *request, n *node, text string, isDirect bool) error {
-	p.running.Add(1)
-	defer p.running.Add(-1)
-	rq.received(p, text)
+	p.inFlight.Add(1)
+	defer p.inFlight.Add(-1)
+	rq.recordReceiver(p, text)
 	ctx := withTrace(context.Background(), rq.id)
-	if p.plain {
-		return p.work(context.WithValue(ctx, forwardKey{}, text), rq, n)
+	if p.withoutSDK {
+		return p.simulateHandler(context.WithValue(ctx, forwardKey{}, text), rq, n)
 	}
-	if !p.w.cfg.without.earlierWork {
+	if !p.sim.cfg.disabled.undecidedWorkCount {
 		defer p.client.Activity().Track("", n.service).End()
 	}
 	var trail *tracing.Trail
@@ -188,30 +188,30 @@ func (p *process) handle(rq *request, n *node, text string, isDirect bool) error
 	if trail.Open(p.client.Activity()) {
 		defer trail.Close()
 	}
-	return p.work(ctx, rq, n)
+	return p.simulateHandler(ctx, rq, n)
 }
 
-// work simulates the processing time and makes the calls below a node.
-func (p *process) work(ctx context.Context, rq *request, n *node) error {
+// simulateHandler simulates the processing time and makes the calls below a node.
+func (p *process) simulateHandler(ctx context.Context, rq *request, n *node) error {
 	think := p.delay("think", 3)
-	if n.service == "X" && p.w.cfg.slow > 0 && p.random("slow", 4) == 0 {
-		think = p.delay("slow", p.w.cfg.slow)
+	if n.service == "X" && p.sim.cfg.maxSlowTicks > 0 && p.random("slow", 4) == 0 {
+		think = p.delay("slow", p.sim.cfg.maxSlowTicks)
 	}
-	time.Sleep(think + n.lasts)
-	if p.dead.Load() {
+	time.Sleep(think + n.extraDuration)
+	if p.isKilled.Load() {
 		return errDead
 	}
-	if p.w.cfg.without.memory {
+	if p.sim.cfg.disabled.storedDecisions {
 		ctx = withTrace(tracing.NewContext(ctx, nil), rq.id)
 	}
-	return p.below(ctx, rq, n)
+	return p.callChildren(ctx, rq, n)
 }
 
-func (p *process) below(ctx context.Context, rq *request, n *node) error {
+func (p *process) callChildren(ctx context.Context, rq *request, n *node) error {
 	errs := make([]error, len(n.calls))
 	one := func(i int) {
 		c := ctx
-		if p.w.cfg.without.memory { // each call belongs to a separate request
+		if p.sim.cfg.disabled.storedDecisions { // each call belongs to a separate request
 			c = withTrace(ctx, rq.id^uint64(p.random("trace", 1<<30))<<20)
 		}
 		errs[i] = p.call(c, rq, n.calls[i])
@@ -233,33 +233,33 @@ func (p *process) below(ctx context.Context, rq *request, n *node) error {
 	return nil
 }
 
-// begin starts a request in this process and runs it.
-func (p *process) begin(rq *request) {
+// startRequest starts a request in this process and runs it.
+func (p *process) startRequest(rq *request) {
 	ctx := withTrace(context.Background(), rq.id)
-	if p.plain {
-		rq.finish(p, p.below(ctx, rq, rq.root))
+	if p.withoutSDK {
+		rq.finish(p, p.callChildren(ctx, rq, rq.root))
 		return
 	}
 	p.tracer.Wait(ctx)
 	ctx, trail := p.tracer.Start(ctx, nil)
-	if p.w.cfg.without.rootDecision && trail != nil && !inChannel(p.id.Service) {
+	if p.sim.cfg.disabled.decisionAtFirstProcess && trail != nil && !inChannel(p.id.Service) {
 		// Send only the seed, so that the first process that knows the channel decides.
 		text := fmt.Sprintf("#%d", trail.Seed())
-		rq.finish(p, p.lazily(ctx, rq, text))
+		rq.finish(p, p.callWithoutDecision(ctx, rq, text))
 		return
 	}
 	if trail.Open(p.client.Activity()) {
 		defer trail.Close()
 	}
 	if !inChannel(p.id.Service) {
-		p.w.check.decided(rq, trail.Decisions())
+		p.sim.checker.onDecision(rq, trail.Decisions())
 	}
 	rq.log("%s begins with %s", p.id.Boot, trail.Text())
-	rq.finish(p, p.below(ctx, rq, rq.root))
+	rq.finish(p, p.callChildren(ctx, rq, rq.root))
 }
 
-// lazily makes the calls of a request without a decision of this process.
-func (p *process) lazily(ctx context.Context, rq *request, text string) error {
+// callWithoutDecision makes the calls of a request without a decision of this process.
+func (p *process) callWithoutDecision(ctx context.Context, rq *request, text string) error {
 	var wg sync.WaitGroup
 	errs := make([]error, len(rq.root.calls))
 	for i, n := range rq.root.calls {
@@ -268,7 +268,7 @@ func (p *process) lazily(ctx context.Context, rq *request, text string) error {
 				errs[i] = p.call(tracing.NewContext(ctx, nil), rq, n)
 				return
 			}
-			errs[i] = p.attempts(rq, n, func(sub *subscription) ([]instance, string) { return sub.list.All(), text })
+			errs[i] = p.callWithRetries(rq, n, func(sub *subscription) ([]instance, string) { return sub.list.All(), text })
 		}
 		if rq.root.parallel {
 			wg.Go(one)
@@ -285,37 +285,37 @@ func (p *process) lazily(ctx context.Context, rq *request, text string) error {
 	return nil
 }
 
-// starter simulates consumers and jobs. It starts requests on its own colour while the rules allow
+// runConsumersAndJobs simulates consumers and jobs. It starts requests on its own colour while the rules allow
 // it.
-func (p *process) starter() {
+func (p *process) runConsumersAndJobs() {
 	for {
 		select {
-		case <-p.stopStarter:
+		case <-p.stopConsumers:
 			return
 		case <-time.After(5*tick + p.delay("starter", 20)):
 		}
-		p.w.chains.Add(1)
-		if p.mayStart() {
-			rq := p.w.request("mq", chainFrom(p.id.Service, p))
-			rq.received(p, "")
-			p.begin(rq)
+		p.sim.activeConsumerRequests.Add(1)
+		if p.mayStartWork() {
+			rq := p.sim.newRequest("mq", consumerCallGraph(p.id.Service, p))
+			rq.recordReceiver(p, "")
+			p.startRequest(rq)
 		}
-		p.w.chains.Add(-1)
+		p.sim.activeConsumerRequests.Add(-1)
 	}
 }
 
-func (p *process) mayStart() bool {
+func (p *process) mayStartWork() bool {
 	rules, from := p.client.Rules(), sdk.Consuming
-	if p.w.cfg.without.starting {
+	if p.sim.cfg.disabled.consumerStageCheck {
 		from = sdk.Registered
 	}
-	return p.w.busy.Load() && !p.refuses.Load() && rules.Origin() != sdk.NotLoaded && rules.StageOf(p.id.Service, p.id.Color) >= from
+	return p.sim.isTrafficRunning.Load() && !p.refusesCalls.Load() && rules.Origin() != sdk.NotLoaded && rules.StageOf(p.id.Service, p.id.Color) >= from
 }
 
 type forwardKey struct{}
 
-// forwarded returns the decisions that a process without the SDK passes on.
-func forwarded(ctx context.Context) string {
+// forwardedDecisions returns the decisions that a process without the SDK passes on.
+func forwardedDecisions(ctx context.Context) string {
 	text, _ := ctx.Value(forwardKey{}).(string)
 	return text
 }

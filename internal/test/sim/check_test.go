@@ -17,31 +17,31 @@ import (
 
 // checker checks the invariants during a run.
 type checker struct {
-	w  *simulation
-	mu sync.Mutex
+	sim *simulation
+	mu  sync.Mutex
 
-	violations   []violation
-	requests     map[string]int // by kind
-	crossings    map[string]int // requests that both colours have received, by kind
-	crossers     []*request
-	failures     int
-	edges        int // calls from one colour of the channel to the other without a valid reason
-	after        sdk.PerColor[int]
-	certified    sdk.PerColor[*store.Certificate]
-	certificates int
-	from         uint64                      // only later requests are checked
-	finished     bool                        // the channel is idle again
-	shares       map[int64]sdk.PerColor[int] // by revision
-	roots        map[int64]*sdk.PerColor[int]
-	newest       int64 // revision
-	stage        sdk.PerColor[sdk.Stage]
-	writes       map[string]int // by boot ID and revision
-	reports      map[string]int
-	reportLog    map[string]string // content of the reports
-	last         map[string]sdk.Report
-	active       atomic.Bool
-	allowEmpty   bool // instances of a colour die, so requests may leave it
-	allowCross   bool // the step was forced
+	violations             []violation
+	requests               map[string]int // by kind
+	crossings              map[string]int // requests that both colours have received, by kind
+	crossedRequests        []*request
+	failures               int
+	crossColorCalls        int // calls from one colour of the channel to the other without a valid reason
+	startsAfterCertificate sdk.PerColor[int]
+	certificateByColor     sdk.PerColor[*store.Certificate]
+	certificateCount       int
+	lastIgnoredRequestID   uint64                      // only later requests are checked
+	isReleaseFinished      bool                        // the channel is idle again
+	shares                 map[int64]sdk.PerColor[int] // by revision
+	decisionsByRevision    map[int64]*sdk.PerColor[int]
+	newestRevision         int64 // revision
+	stage                  sdk.PerColor[sdk.Stage]
+	writes                 map[string]int // by boot ID and revision
+	reports                map[string]int
+	reportLog              map[string]string // content of the reports
+	lastReports            map[string]sdk.Report
+	isReleaseActive        atomic.Bool
+	allowsFallback         bool // instances of a colour die, so requests may leave it
+	allowsCrossings        bool // the step was forced
 }
 
 // violation is a violated invariant.
@@ -52,124 +52,124 @@ type violation struct {
 
 func newChecker(w *simulation) *checker {
 	return &checker{
-		w: w, requests: map[string]int{}, crossings: map[string]int{}, shares: map[int64]sdk.PerColor[int]{},
-		roots: map[int64]*sdk.PerColor[int]{}, writes: map[string]int{}, reports: map[string]int{}, reportLog: map[string]string{}, last: map[string]sdk.Report{},
+		sim: w, requests: map[string]int{}, crossings: map[string]int{}, shares: map[int64]sdk.PerColor[int]{},
+		decisionsByRevision: map[int64]*sdk.PerColor[int]{}, writes: map[string]int{}, reports: map[string]int{}, reportLog: map[string]string{}, lastReports: map[string]sdk.Report{},
 	}
 }
 
-func (c *checker) violate(rule, format string, args ...any) {
-	text := fmt.Sprintf("%7.1f ", c.w.now()) + fmt.Sprintf(format, args...)
+func (c *checker) addViolation(rule, format string, args ...any) {
+	text := fmt.Sprintf("%7.1f ", c.sim.elapsedTicks()) + fmt.Sprintf(format, args...)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.violations = append(c.violations, violation{rule, text})
 }
 
-func (c *checker) locked(f func()) {
+func (c *checker) withLock(f func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f()
 }
 
-func (c *checker) begun(rq *request) { c.locked(func() { c.requests[rq.kind]++ }) }
+func (c *checker) onRequestStart(rq *request) { c.withLock(func() { c.requests[rq.kind]++ }) }
 
-func (c *checker) crossed(rq *request) {
-	c.locked(func() {
-		if rq.id <= c.from || c.finished {
+func (c *checker) onCrossing(rq *request) {
+	c.withLock(func() {
+		if rq.id <= c.lastIgnoredRequestID || c.isReleaseFinished {
 			return
 		}
 		c.crossings[rq.kind]++
-		c.crossers = append(c.crossers, rq)
+		c.crossedRequests = append(c.crossedRequests, rq)
 	})
 }
 
-// free reports whether requests of a kind may cross. They pass through a process without the SDK or
+// mayCrossColors reports whether requests of a kind may cross. They pass through a process without the SDK or
 // start in one, and are only counted.
-func free(kind string) bool { return kind == "hop" || kind == "plain" }
+func mayCrossColors(kind string) bool { return kind == "hop" || kind == "plain" }
 
-func (c *checker) failed(rq *request, err error) {
-	c.locked(func() { c.failures++ })
-	c.violate("I6", "request %d (%s) fails: %v\n        %s", rq.id, rq.kind, err, rq.trace())
+func (c *checker) onRequestFailure(rq *request, err error) {
+	c.withLock(func() { c.failures++ })
+	c.addViolation("I6", "request %d (%s) fails: %v\n        %s", rq.id, rq.kind, err, rq.trace())
 }
 
-// picked checks each selection of a caller with the SDK.
-func (c *checker) picked(rq *request, p *process, service string, d sdk.Decision, to []instance) {
+// onInstancePicked checks each selection of a caller with the SDK.
+func (c *checker) onInstancePicked(rq *request, p *process, service string, d sdk.Decision, to []instance) {
 	if d.Refused {
-		c.violate("I6", "%s refuses a call to %s", p.id.Boot, service)
+		c.addViolation("I6", "%s refuses a call to %s", p.id.Boot, service)
 	}
 	for _, i := range to {
-		if i.p.id.Version == wrongVersion {
-			c.violate("I2", "request %d (%s): %s may call %s, which has the wrong version", rq.id, rq.kind, p.id.Boot, i.p.id.Boot)
+		if i.process.id.Version == wrongVersion {
+			c.addViolation("I2", "request %d (%s): %s may call %s, which has the wrong version", rq.id, rq.kind, p.id.Boot, i.process.id.Boot)
 		}
 	}
 	if d.Reason == sdk.Corrected || d.Reason == sdk.Empty {
 		rq.mu.Lock()
-		rq.empty = true
+		rq.usedFallback = true
 		rq.mu.Unlock()
 		return
 	}
-	if !inChannel(p.id.Service) || !inChannel(service) || len(to) == 0 || to[0].color == p.id.Color || c.w.cfg.idle && !c.active.Load() {
+	if !inChannel(p.id.Service) || !inChannel(service) || len(to) == 0 || to[0].color == p.id.Color || c.sim.cfg.startsIdle && !c.isReleaseActive.Load() {
 		return
 	}
-	c.locked(func() { c.edges++ })
-	c.violate("edge", "request %d (%s): %s calls %s/%s (%s)", rq.id, rq.kind, p.id.Boot, service, to[0].color, d.Reason)
+	c.withLock(func() { c.crossColorCalls++ })
+	c.addViolation("edge", "request %d (%s): %s calls %s/%s (%s)", rq.id, rq.kind, p.id.Boot, service, to[0].color, d.Reason)
 }
 
-// decided checks the decisions of roots outside the channel.
-func (c *checker) decided(rq *request, ds []sdk.Decision) {
+// onDecision checks the decisions of roots outside the channel.
+func (c *checker) onDecision(rq *request, ds []sdk.Decision) {
 	d, ok := sdk.Find(ds, channelName)
-	if !ok && c.w.cfg.idle && !c.active.Load() {
+	if !ok && c.sim.cfg.startsIdle && !c.isReleaseActive.Load() {
 		return
 	}
 	if !ok {
-		c.violate("I1", "request %d (%s) has no decision", rq.id, rq.kind)
+		c.addViolation("I1", "request %d (%s) has no decision", rq.id, rq.kind)
 		return
 	}
-	c.locked(func() {
-		n := c.roots[d.Revision]
+	c.withLock(func() {
+		n := c.decisionsByRevision[d.Revision]
 		if n == nil {
 			n = &sdk.PerColor[int]{}
-			c.roots[d.Revision] = n
+			c.decisionsByRevision[d.Revision] = n
 		}
 		*n = n.With(d.Color, n.Of(d.Color)+1)
 	})
 }
 
-func (c *checker) published(ch *sdk.Channel) {
+func (c *checker) onPublish(ch *sdk.Channel) {
 	if ch.Name != channelName {
 		return
 	}
-	c.locked(func() {
-		if !ch.IsActive() && c.active.Swap(false) { // both colours run the same code, and calls may use both
-			c.finished = true
+	c.withLock(func() {
+		if !ch.IsActive() && c.isReleaseActive.Swap(false) { // both colours run the same code, and calls may use both
+			c.isReleaseFinished = true
 		}
-		c.shares[ch.Revision], c.stage, c.newest = ch.Share, ch.Stage, ch.Revision
+		c.shares[ch.Revision], c.stage, c.newestRevision = ch.Share, ch.Stage, ch.Revision
 		for _, color := range sdk.Colors {
 			if ch.StageOf(color) >= sdk.Registered {
-				c.certified = c.certified.With(color, nil)
+				c.certificateByColor = c.certificateByColor.With(color, nil)
 			}
 		}
 	})
 }
 
-// countFromNow excludes all requests that have already started.
-func (c *checker) countFromNow() {
-	from := c.w.lastRequest()
-	c.active.Store(true)
-	c.locked(func() { c.from, c.crossings, c.crossers = from, map[string]int{}, nil })
+// ignoreEarlierRequests excludes all requests that have already started.
+func (c *checker) ignoreEarlierRequests() {
+	from := c.sim.lastRequestID()
+	c.isReleaseActive.Store(true)
+	c.withLock(func() { c.lastIgnoredRequestID, c.crossings, c.crossedRequests = from, map[string]int{}, nil })
 }
 
-func (c *checker) event(e store.Event) {
+func (c *checker) onStoreEvent(e store.Event) {
 	if e, ok := e.(store.Certified); ok && e.Certificate.Drained {
-		c.locked(func() {
-			if e.Certificate.Revision != c.newest {
+		c.withLock(func() {
+			if e.Certificate.Revision != c.newestRevision {
 				return // the certificate is outdated: another operator has published since
 			}
-			c.certified = c.certified.With(e.Certificate.Color, e.Certificate)
-			c.certificates++
+			c.certificateByColor = c.certificateByColor.With(e.Certificate.Color, e.Certificate)
+			c.certificateCount++
 		})
-		for _, p := range c.w.living() {
-			if n := p.running.Load(); n > 0 && p.id.Color == e.Certificate.Color && !p.dead.Load() && c.isCertified(p.id.Color) {
-				c.violate("I3", "%s is certified while it handles %d requests", p.id.Boot, n)
+		for _, p := range c.sim.runningProcesses() {
+			if n := p.inFlight.Load(); n > 0 && p.id.Color == e.Certificate.Color && !p.isKilled.Load() && c.isCertified(p.id.Color) {
+				c.addViolation("I3", "%s is certified while it handles %d requests", p.id.Boot, n)
 			}
 		}
 	}
@@ -178,38 +178,40 @@ func (c *checker) event(e store.Event) {
 func (c *checker) isCertified(color sdk.Color) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.certified.Of(color) != nil
+	return c.certificateByColor.Of(color) != nil
 }
 
-func (c *checker) stageOf(color sdk.Color) sdk.Stage {
+func (c *checker) currentStage(color sdk.Color) sdk.Stage {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.stage.Of(color)
 }
 
-// started checks each request that a process of the channel receives.
-func (c *checker) started(rq *request, p *process) {
+// onRequestReceived checks each request that a process of the channel receives.
+func (c *checker) onRequestReceived(rq *request, p *process) {
 	if !c.isCertified(p.id.Color) {
 		return
 	}
-	c.locked(func() { c.after = c.after.With(p.id.Color, c.after.Of(p.id.Color)+1) })
-	c.violate("I3", "request %d (%s) reaches %s after the certificate\n        %s", rq.id, rq.kind, p.id.Boot, rq.trace())
+	c.withLock(func() {
+		c.startsAfterCertificate = c.startsAfterCertificate.With(p.id.Color, c.startsAfterCertificate.Of(p.id.Color)+1)
+	})
+	c.addViolation("I3", "request %d (%s) reaches %s after the certificate\n        %s", rq.id, rq.kind, p.id.Boot, rq.trace())
 }
 
-// written checks each write of a registration.
-func (c *checker) written(p *process, before, now vo.RegisterInstanceParam, was bool, left int) {
-	c.w.note("%s writes enabled=%t weight=%g", p.id.Boot, now.Enable, now.Weight)
+// onRegistryWrite checks each write of a registration.
+func (c *checker) onRegistryWrite(p *process, before, now vo.RegisterInstanceParam, was bool, left int) {
+	c.sim.logf("%s writes enabled=%t weight=%g", p.id.Boot, now.Enable, now.Weight)
 	if now.Enable && inChannel(p.id.Service) && c.isCertified(p.id.Color) {
-		c.violate("I3", "%s is visible after the certificate", p.id.Boot)
+		c.addViolation("I3", "%s is visible after the certificate", p.id.Boot)
 	}
 	if was && before.Enable && !now.Enable && left == 0 {
-		c.violate("I6", "%s was the last instance of %s, and disables itself", p.id.Boot, p.id.Service)
+		c.addViolation("I6", "%s was the last instance of %s, and disables itself", p.id.Boot, p.id.Service)
 	}
 	if p.client == nil {
 		return
 	}
 	if was && before.Enable == now.Enable && before.Weight == now.Weight && before.Metadata["weight"] == now.Metadata["weight"] {
-		c.violate("I7", "%s writes what is there already", p.id.Boot)
+		c.addViolation("I7", "%s writes what is there already", p.id.Boot)
 	}
 	at := revision(p.client.Rules())
 	if ch := p.client.Rules().Channel(channelName); was && before.Enable == now.Enable && (ch == nil || !ch.IsActive()) {
@@ -221,7 +223,7 @@ func (c *checker) written(p *process, before, now vo.RegisterInstanceParam, was 
 	n := c.writes[key]
 	c.mu.Unlock()
 	if n > 1 {
-		c.violate("I7", "write %d of %s", n, key)
+		c.addViolation("I7", "write %d of %s", n, key)
 	}
 }
 
@@ -237,50 +239,50 @@ func revision(r *sdk.Rules) int64 {
 // minute), and a newer index (after a push between that of the channel and that of the index).
 const maxReports = 3
 
-func (c *checker) reported(p *process, r sdk.Report) {
+func (c *checker) onReport(p *process, r sdk.Report) {
 	ch, _ := r.Of(channelName)
 	key := fmt.Sprintf("%s at revision %d", p.id.Boot, ch.Revision)
 	c.mu.Lock()
-	before := c.last[p.id.Boot]
+	before := c.lastReports[p.id.Boot]
 	was, _ := before.Of(channelName)
-	c.last[p.id.Boot] = r
+	c.lastReports[p.id.Boot] = r
 	seesAgain := len(was.Blind) > 0 && c.reports[key] > 0 // the blind list becomes empty a second time
 	if len(ch.Blind) == 0 && !seesAgain && !r.Leaving && (was.Revision != ch.Revision || before.Index == r.Index || was.Converged != ch.Converged) {
 		c.reports[key]++
 	}
 	n := c.reports[key]
-	c.reportLog[key] += fmt.Sprintf("\n        %7.1f %+v index %d %v", c.w.now(), ch, r.Index, r.Problems)
+	c.reportLog[key] += fmt.Sprintf("\n        %7.1f %+v index %d %v", c.sim.elapsedTicks(), ch, r.Index, r.Problems)
 	said := c.reportLog[key]
 	c.mu.Unlock()
-	c.w.note("%s reports %d: revision %d converged %d blind %v in flight %v starts %v index %d", p.id.Boot, r.Seq, ch.Revision, ch.Converged, ch.Blind, ch.InFlight, ch.Starts, r.Index)
+	c.sim.logf("%s reports %d: revision %d converged %d blind %v in flight %v starts %v index %d", p.id.Boot, r.Seq, ch.Revision, ch.Converged, ch.Blind, ch.InFlight, ch.Starts, r.Index)
 	if n > maxReports {
-		c.violate("I7", "report %d of %s:%s", n, key, said)
+		c.addViolation("I7", "report %d of %s:%s", n, key, said)
 	}
 }
 
-// falseAlarm is the probability below which a deviation from the share counts as an error.
-const falseAlarm = 1e-9
+// falseAlarmProbability is the probability below which a deviation from the share counts as an error.
+const falseAlarmProbability = 1e-9
 
-// end checks the invariants that need the whole run.
-func (c *checker) end() {
+// checkFinalInvariants checks the invariants that need the whole run.
+func (c *checker) checkFinalInvariants() {
 	c.mu.Lock()
-	crossers := c.crossers
+	crossers := c.crossedRequests
 	c.mu.Unlock()
 	for _, rq := range crossers {
-		if allowed := free(rq.kind) || c.allowCross || c.allowEmpty && rq.empty; !allowed {
-			c.violate("I1", "request %d (%s) crosses:\n        %s", rq.id, rq.kind, rq.trace())
+		if allowed := mayCrossColors(rq.kind) || c.allowsCrossings || c.allowsFallback && rq.usedFallback; !allowed {
+			c.addViolation("I1", "request %d (%s) crosses:\n        %s", rq.id, rq.kind, rq.trace())
 		}
 	}
-	for rev, n := range c.roots {
-		if p := chance(n.Blue, n.Blue+n.Green, c.shares[rev]); p < falseAlarm {
-			c.violate("I2", "revision %d: %d blue and %d green of share %v (p < %.1g)", rev, n.Blue, n.Green, c.shares[rev], p)
+	for rev, n := range c.decisionsByRevision {
+		if p := deviationProbability(n.Blue, n.Blue+n.Green, c.shares[rev]); p < falseAlarmProbability {
+			c.addViolation("I2", "revision %d: %d blue and %d green of share %v (p < %.1g)", rev, n.Blue, n.Green, c.shares[rev], p)
 		}
 	}
 }
 
-// chance returns an upper bound for the probability that the number of blue roots among n deviates
+// deviationProbability returns an upper bound for the probability that the number of blue roots among n deviates
 // from the share at least as far as k does. It is Chernoff's bound, which is valid for every n.
-func chance(k, n int, share sdk.PerColor[int]) float64 {
+func deviationProbability(k, n int, share sdk.PerColor[int]) float64 {
 	if n == 0 {
 		return 1
 	}
@@ -297,8 +299,8 @@ func chance(k, n int, share sdk.PerColor[int]) float64 {
 	return min(1, 2*math.Exp(-float64(n)*(term(q, p)+term(1-q, 1-p))))
 }
 
-// broke returns the violations of a rule, or all violations if rule is "".
-func (c *checker) broke(rule string) (list []violation) {
+// violationsOfRule returns the violations of a rule, or all violations if rule is "".
+func (c *checker) violationsOfRule(rule string) (list []violation) {
 	for _, v := range c.violations {
 		if rule == "" || v.rule == rule {
 			list = append(list, v)
@@ -307,31 +309,31 @@ func (c *checker) broke(rule string) (list []violation) {
 	return list
 }
 
-// maxShown is how many violations of a run are printed.
-const maxShown = 3
+// maxShownViolations is how many violations of a run are printed.
+const maxShownViolations = 3
 
-// mustHold fails the test if an invariant was violated.
-func (c *checker) mustHold(t *testing.T) {
+// requireNoViolations fails the test if an invariant was violated.
+func (c *checker) requireNoViolations(t *testing.T) {
 	t.Helper()
 	if len(c.violations) == 0 && *flagSeed == 0 {
 		return
 	}
 	for i, v := range c.violations {
-		if i == maxShown {
+		if i == maxShownViolations {
 			t.Errorf("  and %d more", len(c.violations)-i)
 			break
 		}
 		t.Errorf("%s: %s", v.rule, v.text)
 	}
 	if len(c.violations) > 0 {
-		t.Errorf("replay with: go test ./internal/test/sim -run '^%s$' -sim.seed=%d", t.Name(), c.w.cfg.seed)
+		t.Errorf("replay with: go test ./internal/test/sim -run '^%s$' -sim.seed=%d", t.Name(), c.sim.cfg.seed)
 	}
 	if *flagSeed != 0 {
-		t.Logf("journal of seed %d:\n%s\nrequests %v, crossed %v", c.w.cfg.seed, strings.Join(c.w.journal, "\n"), c.requests, c.crossings)
+		t.Logf("journal of seed %d:\n%s\nrequests %v, crossed %v", c.sim.cfg.seed, strings.Join(c.sim.journal, "\n"), c.requests, c.crossings)
 	}
 }
 
-func writeOldFile(t *testing.T, path string) {
+func writeOutdatedLastGoodFile(t *testing.T, path string) {
 	t.Helper()
 	old := "index: |\n  apiVersion: bluegreen/v1\n  revision: 1\n  channels: {}\n  owners: {}\nchannels: {}\n"
 	if err := os.WriteFile(path, []byte(old), 0o600); err != nil {

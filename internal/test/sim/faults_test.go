@@ -14,24 +14,24 @@ import (
 // inventory answers as an orchestrator does: it knows every process that runs, also one that is cut off.
 func (w *simulation) inventory(context.Context) (store.Inventory, error) {
 	alive := map[string][]string{}
-	for _, p := range w.living() {
+	for _, p := range w.runningProcesses() {
 		alive[p.id.Service] = append(alive[p.id.Service], p.id.Host)
 	}
 	return store.Inventory{Alive: alive}, nil
 }
 
-// closeLateCutOff starts a gateway after the orchestrator's first answer, and disconnects it between
+// closeWithLateDisconnectedGateway starts a gateway after the orchestrator's first answer, and disconnects it between
 // two steps. Control must not count it as dead.
-func (w *simulation) closeLateCutOff() {
+func (w *simulation) closeWithLateDisconnectedGateway() {
 	w.store = w.store.With(store.WithInventory(w.inventory))
 	w.activate()
-	gateway := w.start(spec{service: "gateway", n: 3})
-	w.wait(200)
+	gateway := w.start(spec{service: "gateway", index: 3})
+	w.sleepTicks(200)
 	_, err := w.store.TrackProcesses(w.ctx, channelName)
 	w.must(err)
-	gateway.cutOff()
-	w.wait(40)
-	w.closeHeld(gateway)
+	gateway.disconnect()
+	w.sleepTicks(40)
+	w.expectCloseBlocked(gateway)
 }
 
 // wrongVersion is a version that no colour may have. Callers with the SDK must not call it.
@@ -41,33 +41,33 @@ const wrongVersion = "v0"
 // block the next step, but not an abort.
 func (w *simulation) abortWithWrongVersion() {
 	w.activate()
-	w.start(spec{service: "B", color: sdk.Green, n: 3, version: wrongVersion})
-	w.wait(300)
+	w.start(spec{service: "B", color: sdk.Green, index: 3, version: wrongVersion})
+	w.sleepTicks(300)
 	_, err := w.store.With(store.WithTimeout(100*tick)).Close(w.ctx, channelName, sdk.Blue)
 	if err == nil || !strings.Contains(err.Error(), "outdated") {
-		w.check.violate("model", "the close ends with %v, want the process as its blocker", err)
+		w.checker.addViolation("model", "the close ends with %v, want the process as its blocker", err)
 	}
 	w.abort(false)
 }
 
 // killAndAbort kills all green processes. An abort must leave blue its share.
 func (w *simulation) killAndAbort() {
-	w.check.allowEmpty = true
-	for _, p := range w.living() {
+	w.checker.allowsFallback = true
+	for _, p := range w.runningProcesses() {
 		if p.id.Color == sdk.Green {
 			p.kill()
 		}
 	}
-	w.wait(100)
+	w.sleepTicks(100)
 	_, err := w.store.Abort(w.ctx, channelName, sdk.Blue, false)
-	if stage := w.check.stageOf(sdk.Blue); stage != sdk.Consuming {
-		w.check.violate("I6", "blue is %s although green is dead; the abort ends with %v", stage, err)
+	if stage := w.checker.currentStage(sdk.Blue); stage != sdk.Consuming {
+		w.checker.addViolation("I6", "blue is %s although green is dead; the abort ends with %v", stage, err)
 	}
 }
 
 // slowConsumer is a consumer of a blue process. It joins its group some time after the rules ask for it.
 type slowConsumer struct {
-	p                    *process
+	process              *process
 	isJoining, hasJoined atomic.Bool
 }
 
@@ -77,9 +77,9 @@ func (c *slowConsumer) Behind(ch *sdk.Channel) []string {
 		return nil
 	}
 	if !c.isJoining.Swap(true) {
-		time.AfterFunc(c.p.delay("join", 200), func() {
+		time.AfterFunc(c.process.delay("join", 200), func() {
 			c.hasJoined.Store(true)
-			c.p.client.Recheck()
+			c.process.client.Recheck()
 		})
 	}
 	return []string{"mq: not joined"}
@@ -89,15 +89,15 @@ func (c *slowConsumer) Behind(ch *sdk.Channel) []string {
 // green would handle the messages of its requests.
 func (w *simulation) openWithConsumers() {
 	var consumers []*slowConsumer
-	for _, p := range w.find("B-blue") {
-		c := &slowConsumer{p: p}
+	for _, p := range w.findProcesses("B-blue") {
+		c := &slowConsumer{process: p}
 		consumers = append(consumers, c)
 		p.client.AddPart(sdk.KindMQ, c)
 	}
 	w.store = w.store.With(store.WithObserver(func(e store.Event) {
 		for _, c := range consumers {
 			if p, ok := e.(store.Published); ok && p.Share.Blue > 0 && !c.hasJoined.Load() {
-				w.check.violate("I1", "blue has a share at revision %d, but %s has not joined its group", p.Revision, c.p.id.Boot)
+				w.checker.addViolation("I1", "blue has a share at revision %d, but %s has not joined its group", p.Revision, c.process.id.Boot)
 			}
 		}
 	}))
@@ -107,20 +107,20 @@ func (w *simulation) openWithConsumers() {
 // closeAndLoseData closes blue, empties the configuration server and restarts a blue process with its
 // last-good file. The process must stay drained, also after the repair.
 func (w *simulation) closeAndLoseData() {
-	s := spec{service: "B", color: sdk.Blue, n: 3, lastGood: filepath.Join(w.t.TempDir(), "rules.yaml")}
+	s := spec{service: "B", color: sdk.Blue, index: 3, lastGoodFile: filepath.Join(w.t.TempDir(), "rules.yaml")}
 	w.start(s)
-	w.wait(200)
+	w.sleepTicks(200)
 	w.close()
-	w.check.locked(func() { clear(w.check.reports) }) // the loss is one more change to report
+	w.checker.withLock(func() { clear(w.checker.reports) }) // the loss is one more change to report
 	for _, id := range []string{sdk.IndexDataID, sdk.ChannelDataID(channelName), store.HistoryPrefix + channelName} {
 		w.config.put(id, "")
 	}
 	w.restart(s)
-	w.wait(400)
-	w.check.locked(func() { clear(w.check.reports) })
+	w.sleepTicks(400)
+	w.checker.withLock(func() { clear(w.checker.reports) })
 	doc, err := w.store.Repair(w.ctx, channelName)
 	if err != nil || doc.Stage.Blue != sdk.Out {
-		w.check.violate("I3", "the repair ends with %v and rules %q, want blue out", err, doc.Text)
+		w.checker.addViolation("I3", "the repair ends with %v and rules %q, want blue out", err, doc.Text)
 	}
-	w.wait(300)
+	w.sleepTicks(300)
 }

@@ -14,8 +14,8 @@ import (
 
 // Waits of a release, which are the same for both kinds.
 const (
-	warm   = 20 * time.Second // warm-up time after a deployment
-	accept = 20 * time.Second // time to accept new code
+	warmUpTime = 20 * time.Second // warm-up time after a deployment
+	verifyTime = 20 * time.Second // time to accept new code
 )
 
 // releasePlan accepts new code with a small share of the traffic.
@@ -34,18 +34,18 @@ gates: [{name: headroom, headroom: {off: true}}]
 func TestReleaseByPlan(t *testing.T) {
 	var rolling, byPlan time.Duration
 	release := func(script func(*simulation)) {
-		c := directed(closing(1, script))
-		c.idle, c.starters, c.pace, c.kinds = true, false, 30, []string{"gw", "chain", "fan", "random"}
-		run(t, c).mustHold(t)
+		c := withoutRandomDelays(bothFullConfig(1, script))
+		c.startsIdle, c.runsConsumers, c.requestInterval, c.requestKinds = true, false, 30, []string{"gw", "chain", "fan", "random"}
+		run(t, c).requireNoViolations(t)
 	}
 	release(func(w *simulation) {
-		w.check.allowCross = true // without rules, requests need not stay on one colour
+		w.checker.allowsCrossings = true // without rules, requests need not stay on one colour
 		began := time.Now()
 		for _, layer := range []string{"C", "B", "A"} {
 			for _, color := range sdk.Colors {
 				w.deploy([]string{layer}, color)
 			}
-			time.Sleep(accept)
+			time.Sleep(verifyTime)
 		}
 		rolling = time.Since(began)
 	})
@@ -69,25 +69,25 @@ func (w *simulation) deploy(services []string, color sdk.Color) {
 		}
 	}
 	all.Wait()
-	time.Sleep(warm)
+	time.Sleep(warmUpTime)
 }
 
 // deployer deploys for a release by plan.
-type deployer struct{ w *simulation }
+type deployer struct{ sim *simulation }
 
 // Deploy implements plans.Deployer. Requests that started earlier are not checked, because their
 // callers may not know the release yet.
 func (d deployer) Deploy(_ context.Context, what plans.Deployment) error {
-	if !d.w.check.active.Load() {
-		d.w.check.countFromNow()
+	if !d.sim.checker.isReleaseActive.Load() {
+		d.sim.checker.ignoreEarlierRequests()
 	}
-	d.w.deploy(what.Services, what.Color)
+	d.sim.deploy(what.Services, what.Color)
 	return nil
 }
 
 func (w *simulation) releaseByPlan() {
-	r := plans.NewRunner(w.store, plans.WithDeployer(deployer{w}), plans.WithObserver(func(c plans.Change) { w.note("%s", c) }))
-	if _, err := r.Begin(w.ctx, fmt.Sprintf(releasePlan, channelName, accept)); err != nil {
+	r := plans.NewRunner(w.store, plans.WithDeployer(deployer{w}), plans.WithObserver(func(c plans.Change) { w.logf("%s", c) }))
+	if _, err := r.Begin(w.ctx, fmt.Sprintf(releasePlan, channelName, verifyTime)); err != nil {
 		w.fatal(err)
 		return
 	}

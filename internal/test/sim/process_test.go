@@ -22,68 +22,68 @@ import (
 
 // process is a simulated process. All its decisions are made by the real code.
 type process struct {
-	w      *simulation
-	id     sdk.Identity
-	joined bool // has an old last-good file
-	plain  bool // without the SDK: may forward decisions, and selects instances by weight
+	sim                  *simulation
+	id                   sdk.Identity
+	hasOutdatedRulesFile bool // has an old last-good file
+	withoutSDK           bool // without the SDK: may forward decisions, and selects instances by weight
 
-	client *sdk.Client
-	tracer *tracing.Tracer
-	naming *registry.Naming
-	shadow *sdk.Client // mutant: decides as if this process had no colour
-	calls  route.Starter
-	subs   map[string]*subscription
+	client        *sdk.Client
+	tracer        *tracing.Tracer
+	naming        *registry.Naming
+	neutralClient *sdk.Client // mutant: decides as if this process had no colour
+	calls         route.Starter
+	subs          map[string]*subscription
 
-	cut     atomic.Bool // disconnected from configuration and registry
-	refuses atomic.Bool // refuses new calls
-	dead    atomic.Bool // killed: none of its actions has an effect
-	ready   atomic.Bool // has read the rules at least once
-	running atomic.Int64
+	isDisconnected atomic.Bool // disconnected from configuration and registry
+	refusesCalls   atomic.Bool // refuses new calls
+	isKilled       atomic.Bool // killed: none of its actions has an effect
+	hasRules       atomic.Bool // has read the rules at least once
+	inFlight       atomic.Int64
 
-	mu      sync.Mutex
-	streams map[string]*rand.Rand  // by purpose, so that the numbers for one purpose do not depend on the others
-	down    map[*process]time.Time // instances that have recently refused a connection
+	mu               sync.Mutex
+	randByPurpose    map[string]*rand.Rand  // by purpose, so that the numbers for one purpose do not depend on the others
+	unavailableUntil map[*process]time.Time // instances that have recently refused a connection
 
-	stopStarter chan struct{}
-	stopping    atomic.Bool
+	stopConsumers chan struct{}
+	isStopping    atomic.Bool
 }
 
 // spec selects a process to start.
 type spec struct {
-	service  string
-	color    sdk.Color
-	n        int // number of the process within its service and colour
-	plain    bool
-	version  string // "": v1
-	lastGood string // path of a last-good file
+	service      string
+	color        sdk.Color
+	index        int // number of the process within its service and colour
+	withoutSDK   bool
+	version      string // "": v1
+	lastGoodFile string // path of a last-good file
 }
 
 func (s spec) name() string {
 	if s.color == sdk.Neutral {
-		return fmt.Sprintf("%s-%d", s.service, s.n)
+		return fmt.Sprintf("%s-%d", s.service, s.index)
 	}
-	return fmt.Sprintf("%s-%s-%d", s.service, s.color, s.n)
+	return fmt.Sprintf("%s-%s-%d", s.service, s.color, s.index)
 }
 
 // start starts a process.
 func (w *simulation) start(s spec) *process {
 	w.mu.Lock()
-	w.boots++
+	w.bootCount++
 	p := &process{
-		w: w, plain: s.plain, joined: s.lastGood != "", subs: map[string]*subscription{}, down: map[*process]time.Time{}, stopStarter: make(chan struct{}),
-		streams: map[string]*rand.Rand{},
+		sim: w, withoutSDK: s.withoutSDK, hasOutdatedRulesFile: s.lastGoodFile != "", subs: map[string]*subscription{}, unavailableUntil: map[*process]time.Time{}, stopConsumers: make(chan struct{}),
+		randByPurpose: map[string]*rand.Rand{},
 		id: sdk.Identity{
-			Service: s.service, Color: s.color, Version: cmp.Or(s.version, "v1"), Host: "h-" + s.name(), PID: w.boots,
-			Boot: fmt.Sprintf("%s.%d", s.name(), w.boots), Start: time.Now(),
+			Service: s.service, Color: s.color, Version: cmp.Or(s.version, "v1"), Host: "h-" + s.name(), PID: w.bootCount,
+			Boot: fmt.Sprintf("%s.%d", s.name(), w.bootCount), Start: time.Now(),
 		},
 	}
 	w.processes = append(w.processes, p)
 	w.mu.Unlock()
-	if !s.plain {
-		p.link(s)
+	if !s.withoutSDK {
+		p.installSDK(s)
 	}
 	for _, service := range services {
-		if service != w.cfg.unseen {
+		if service != w.cfg.uncalledService {
 			p.subs[service] = w.registry.subscribe(p, service)
 		}
 	}
@@ -91,47 +91,47 @@ func (w *simulation) start(s spec) *process {
 		time.AfterFunc(p.delay("boot", 10), p.register)
 	}
 	if p.client != nil {
-		p.client.AddPart("rpc", sdk.PartFunc(p.behind))
-		if w.cfg.starters && inChannel(s.service) {
-			w.background.Go(p.starter)
+		p.client.AddPart("rpc", sdk.PartFunc(p.blindSpots))
+		if w.cfg.runsConsumers && inChannel(s.service) {
+			w.background.Go(p.runConsumersAndJobs)
 		}
 	}
 	return p
 }
 
-// link adds the SDK to the process.
-func (p *process) link(s spec) {
-	cfg := p.w.cfg
+// installSDK adds the SDK to the process.
+func (p *process) installSDK(s spec) {
+	cfg := p.sim.cfg
 	startTimeout := 30 * time.Second
-	if cfg.without.freshStart && s.lastGood != "" {
+	if cfg.disabled.freshRulesAtStart && s.lastGoodFile != "" {
 		startTimeout = time.Nanosecond
 	}
 	opts := []sdk.Option{
-		sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(s.lastGood), sdk.WithPollInterval(60 * tick),
+		sdk.WithLogger(slog.New(slog.DiscardHandler)), sdk.WithLastGoodFile(s.lastGoodFile), sdk.WithPollInterval(60 * tick),
 		sdk.WithStartTimeout(startTimeout), sdk.WithJitter(p.jitter),
 	}
 	var err error
 	if p.client, err = sdk.NewClient(p.id, source{p}, append(opts, sdk.WithReporter(reporter{p}))...); err != nil {
-		p.w.fatal(err)
+		p.sim.fatal(err)
 	}
 	p.tracer = tracing.New(p.client)
-	if cfg.without.ownColor {
+	if cfg.disabled.ownColorPriority {
 		id := p.id
 		id.Color = sdk.Neutral
-		if p.shadow, err = sdk.NewClient(id, source{p}, append(opts, sdk.WithLastGoodFile(""))...); err != nil {
-			p.w.fatal(err)
+		if p.neutralClient, err = sdk.NewClient(id, source{p}, append(opts, sdk.WithLastGoodFile(""))...); err != nil {
+			p.sim.fatal(err)
 		}
-		p.tracer = tracing.New(p.shadow)
+		p.tracer = tracing.New(p.neutralClient)
 	}
-	p.client.OnShutdown(sdk.StopRPC, "rpc", p.grace)
+	p.client.OnShutdown(sdk.StopRPC, "rpc", p.stopGracefully)
 	full := 10000
-	if cfg.without.fineWeight {
+	if cfg.disabled.fineGrainedWeights {
 		full = 100
 	}
-	p.naming = registry.Decorate(naming{p: p}, p.client, registry.WithFullWeight(full), registry.WithJitter(p.jitter))
+	p.naming = registry.Decorate(naming{process: p}, p.client, registry.WithFullWeight(full), registry.WithJitter(p.jitter))
 	p.client.Subscribe(func(r *sdk.Rules) {
 		if r.Origin() != sdk.NotLoaded {
-			p.ready.Store(true)
+			p.hasRules.Store(true)
 		}
 	})
 }
@@ -141,19 +141,19 @@ func (p *process) register() {
 		ServiceName: p.id.Service, Ip: p.id.Host, Port: 1, Weight: 1, Enable: true, Healthy: true, Ephemeral: true,
 		Metadata: map[string]string{},
 	}
-	if p.plain {
+	if p.withoutSDK {
 		param.Metadata[registry.KeyService] = p.id.Service
-		p.w.registry.put(p, param)
+		p.sim.registry.put(p, param)
 		return
 	}
 	if ok, err := p.naming.RegisterInstance(param); !ok || err != nil {
-		p.w.fatal(fmt.Errorf("register %s: %t, %w", p.id.Boot, ok, err))
+		p.sim.fatal(fmt.Errorf("register %s: %t, %w", p.id.Boot, ok, err))
 	}
 }
 
-// behind implements sdk.Part as the routers of package rpc do.
-func (p *process) behind(ch *sdk.Channel) []string {
-	if p.w.cfg.without.views {
+// blindSpots implements sdk.Part as the routers of package rpc do.
+func (p *process) blindSpots(ch *sdk.Channel) []string {
+	if p.sim.cfg.disabled.viewCheck {
 		return nil
 	}
 	var lists []*route.List[instance]
@@ -167,70 +167,70 @@ func (p *process) behind(ch *sdk.Channel) []string {
 	return blind
 }
 
-// grace simulates the graceful stop: the process waits until callers have noticed, and then refuses
+// stopGracefully simulates the graceful stop: the process waits until callers have noticed, and then refuses
 // calls.
-func (p *process) grace(context.Context) error {
-	if p.w.ending.Load() || p.dead.Load() {
+func (p *process) stopGracefully(context.Context) error {
+	if p.sim.isEnding.Load() || p.isKilled.Load() {
 		return nil
 	}
 	time.Sleep(120 * tick)
-	for p.running.Load() > 0 {
+	for p.inFlight.Load() > 0 {
 		time.Sleep(tick)
 	}
-	p.refuses.Store(true)
+	p.refusesCalls.Store(true)
 	return nil
 }
 
 // stop shuts a process down cleanly. A second call returns immediately.
 func (p *process) stop() {
-	if p.stopping.Swap(true) {
+	if p.isStopping.Swap(true) {
 		return
 	}
-	close(p.stopStarter)
+	close(p.stopConsumers)
 	if p.client != nil {
-		if err := p.client.Shutdown(context.Background()); err != nil && !p.cut.Load() {
-			p.w.fatal(fmt.Errorf("stop %s: %w", p.id.Boot, err))
+		if err := p.client.Shutdown(context.Background()); err != nil && !p.isDisconnected.Load() {
+			p.sim.fatal(fmt.Errorf("stop %s: %w", p.id.Boot, err))
 		}
 	}
-	if p.shadow != nil {
-		_ = p.shadow.Shutdown(context.Background())
+	if p.neutralClient != nil {
+		_ = p.neutralClient.Shutdown(context.Background())
 	}
-	p.refuses.Store(true)
-	p.w.registry.unsubscribe(p)
-	p.w.forget(p)
+	p.refusesCalls.Store(true)
+	p.sim.registry.unsubscribe(p)
+	p.sim.removeProcess(p)
 }
 
 // kill kills a process in the middle of its work. The servers notice this later.
 func (p *process) kill() {
-	p.dead.Store(true)
-	p.refuses.Store(true)
-	p.w.note("%s is killed", p.id.Boot)
-	p.cut.Store(true)
-	p.w.background.Go(p.stop)
+	p.isKilled.Store(true)
+	p.refusesCalls.Store(true)
+	p.sim.logf("%s is killed", p.id.Boot)
+	p.isDisconnected.Store(true)
+	p.sim.background.Go(p.stop)
 	time.AfterFunc(30*tick, func() {
-		p.w.registry.remove(p, p.id.Service)
-		p.w.config.drop(p.id.Boot)
+		p.sim.registry.remove(p, p.id.Service)
+		p.sim.config.removeReport(p.id.Boot)
 	})
 }
 
-// cutOff disconnects a process from the servers. The process continues to run.
-func (p *process) cutOff() {
-	p.cut.Store(true)
-	p.w.note("%s is cut off", p.id.Boot)
+// disconnect disconnects a process from the servers. The process continues to run.
+func (p *process) disconnect() {
+	p.isDisconnected.Store(true)
+	p.sim.logf("%s is cut off", p.id.Boot)
 	time.AfterFunc(30*tick, func() {
-		p.w.registry.remove(p, p.id.Service)
-		p.w.config.drop(p.id.Boot)
+		p.sim.registry.remove(p, p.id.Service)
+		p.sim.config.removeReport(p.id.Boot)
 	})
 }
 
-// stream returns the random generator for one purpose. The caller holds the lock.
-func (p *process) stream(purpose string) *rand.Rand {
-	r := p.streams[purpose]
+// randForPurpose returns the random generator for one purpose. The caller holds the lock.
+func (p *process) randForPurpose(purpose string) *rand.Rand {
+	r := p.randByPurpose[purpose]
 	if r == nil {
 		h := fnv.New64a()
 		_, _ = h.Write([]byte(p.id.Boot + "/" + purpose))
-		r = rand.New(rand.NewPCG(p.w.cfg.seed, h.Sum64()))
-		p.streams[purpose] = r
+		r = rand.New(rand.NewPCG(p.sim.cfg.seed, h.Sum64()))
+		p.randByPurpose[purpose] = r
 	}
 	return r
 }
@@ -239,43 +239,43 @@ func (p *process) stream(purpose string) *rand.Rand {
 func (p *process) random(purpose string, n int) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.stream(purpose).IntN(n)
+	return p.randForPurpose(purpose).IntN(n)
 }
 
 // delay returns a random duration of up to n ticks.
 func (p *process) delay(purpose string, n int) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return time.Duration(p.stream(purpose).Int64N(int64(n)*int64(tick) + 1))
+	return time.Duration(p.randForPurpose(purpose).Int64N(int64(n)*int64(tick) + 1))
 }
 
 func (p *process) jitter(time.Duration) time.Duration {
-	return p.delay("jitter", p.w.cfg.limits.jitter)
+	return p.delay("jitter", p.sim.cfg.limits.jitter)
 }
 
-func (p *process) is(pattern string) bool { return strings.HasPrefix(p.id.Boot, pattern) }
+func (p *process) hasBootPrefix(pattern string) bool { return strings.HasPrefix(p.id.Boot, pattern) }
 
 func (p *process) rulesDelay() time.Duration {
-	for pattern, d := range p.w.cfg.rulesDelay {
-		if p.is(pattern) {
+	for pattern, d := range p.sim.cfg.rulesDelay {
+		if p.hasBootPrefix(pattern) {
 			return d
 		}
 	}
-	return p.delay("rules", p.w.cfg.limits.rules)
+	return p.delay("rules", p.sim.cfg.limits.rulesDelay)
 }
 
 func (p *process) viewDelay(service string) time.Duration {
-	for pattern, d := range p.w.cfg.viewDelay {
-		if who, of, _ := strings.Cut(pattern, ">"); p.is(who) && of == service {
+	for pattern, d := range p.sim.cfg.viewDelay {
+		if who, of, _ := strings.Cut(pattern, ">"); p.hasBootPrefix(who) && of == service {
 			return d
 		}
 	}
-	return p.delay("view "+service, p.w.cfg.limits.view)
+	return p.delay("view "+service, p.sim.cfg.limits.viewDelay)
 }
 
 func (p *process) checkDelay() time.Duration {
-	if p.w.cfg.checkDelay > 0 {
-		return p.w.cfg.checkDelay
+	if p.sim.cfg.checkDelay > 0 {
+		return p.sim.cfg.checkDelay
 	}
 	return p.delay("look", 3)
 }

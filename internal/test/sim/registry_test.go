@@ -19,7 +19,7 @@ import (
 // registryServer is a model of the registry. It contains records by service and process, and
 // notifies subscriptions late. A lost notification is repeated later.
 type registryServer struct {
-	w       *simulation
+	sim     *simulation
 	mu      sync.Mutex
 	records map[string]map[string]vo.RegisterInstanceParam // by service and boot ID
 	owners  map[string]*process                            // by boot ID
@@ -29,25 +29,25 @@ type registryServer struct {
 
 func newRegistryServer(w *simulation) *registryServer {
 	return &registryServer{
-		w: w, records: map[string]map[string]vo.RegisterInstanceParam{}, owners: map[string]*process{},
+		sim: w, records: map[string]map[string]vo.RegisterInstanceParam{}, owners: map[string]*process{},
 		subs: map[string][]*subscription{},
 	}
 }
 
 // instance is one process of a service in the list of a caller.
 type instance struct {
-	p       *process
+	process *process
 	service string
 	color   sdk.Color
 }
 
 func classify(i instance) view.Class {
-	return view.Class{Service: i.service, Color: i.color, Version: i.p.id.Version}
+	return view.Class{Service: i.service, Color: i.color, Version: i.process.id.Version}
 }
 
 // subscription is the list of one service in one caller.
 type subscription struct {
-	p       *process
+	process *process
 	service string
 	list    route.List[instance]
 
@@ -62,8 +62,8 @@ type snapshot struct {
 	weights   map[instance]float64
 }
 
-// enabled returns the enabled instances of a service. The caller holds the lock.
-func (r *registryServer) enabled(service string) snapshot {
+// enabledInstances returns the enabled instances of a service. The caller holds the lock.
+func (r *registryServer) enabledInstances(service string) snapshot {
 	s := snapshot{version: r.version, weights: map[instance]float64{}}
 	for _, boot := range slices.Sorted(maps.Keys(r.records[service])) {
 		param := r.records[service][boot]
@@ -88,7 +88,7 @@ func (r *registryServer) put(p *process, param vo.RegisterInstanceParam) {
 	r.owners[p.id.Boot] = p
 	before, was := r.records[param.ServiceName][p.id.Boot]
 	r.records[param.ServiceName][p.id.Boot] = param
-	r.w.check.written(p, before, param, was, len(r.enabled(param.ServiceName).instances))
+	r.sim.checker.onRegistryWrite(p, before, param, was, len(r.enabledInstances(param.ServiceName).instances))
 	r.notify(param.ServiceName)
 }
 
@@ -105,26 +105,26 @@ func (r *registryServer) remove(p *process, service string) {
 
 // notify notifies the subscribers of a service. The caller holds the lock.
 func (r *registryServer) notify(service string) {
-	now := r.enabled(service)
+	now := r.enabledInstances(service)
 	for _, s := range r.subs[service] {
-		if r.w.cfg.lossy && s.p.random("lost view", r.w.cfg.limits.lost) == 0 {
-			time.AfterFunc(60*tick+s.p.delay("heal", 60), func() { r.updateSubscription(s) })
+		if r.sim.cfg.losesMessages && s.process.random("lost view", r.sim.cfg.limits.pushesPerLoss) == 0 {
+			time.AfterFunc(60*tick+s.process.delay("heal", 60), func() { r.updateSubscription(s) })
 			continue
 		}
-		time.AfterFunc(s.p.viewDelay(service), func() { s.set(now) })
+		time.AfterFunc(s.process.viewDelay(service), func() { s.set(now) })
 	}
 }
 
 // updateSubscription updates a subscription to the current state.
 func (r *registryServer) updateSubscription(s *subscription) {
 	r.mu.Lock()
-	now := r.enabled(s.service)
+	now := r.enabledInstances(s.service)
 	r.mu.Unlock()
 	s.set(now)
 }
 
 func (r *registryServer) subscribe(p *process, service string) *subscription {
-	s := &subscription{p: p, service: service, version: -1}
+	s := &subscription{process: p, service: service, version: -1}
 	r.mu.Lock()
 	r.subs[service] = append(r.subs[service], s)
 	r.mu.Unlock()
@@ -136,12 +136,12 @@ func (r *registryServer) unsubscribe(p *process) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for service := range r.subs {
-		r.subs[service] = slices.DeleteFunc(r.subs[service], func(s *subscription) bool { return s.p == p })
+		r.subs[service] = slices.DeleteFunc(r.subs[service], func(s *subscription) bool { return s.process == p })
 	}
 }
 
 func (s *subscription) set(now snapshot) {
-	if s.p.cut.Load() {
+	if s.process.isDisconnected.Load() {
 		return
 	}
 	s.mu.Lock()
@@ -151,8 +151,8 @@ func (s *subscription) set(now snapshot) {
 	}
 	s.version, s.weights = now.version, now.weights
 	s.list.Set(now.instances, classify)
-	if s.p.client != nil {
-		s.p.client.Recheck()
+	if s.process.client != nil {
+		s.process.client.Recheck()
 	}
 }
 
@@ -166,37 +166,37 @@ func (s *subscription) weight(i instance) float64 {
 // naming is the registry client of one process.
 type naming struct {
 	naming_client.INamingClient
-	p *process
+	process *process
 }
 
 // RegisterInstance implements naming_client.INamingClient.
 func (n naming) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {
-	if n.p.cut.Load() {
-		return false, errCut
+	if n.process.isDisconnected.Load() {
+		return false, errDisconnected
 	}
-	if n.p.w.cfg.without.closedStart && !n.p.ready.Load() {
+	if n.process.sim.cfg.disabled.disabledFirstRegistration && !n.process.hasRules.Load() {
 		param.Enable = true
 	}
-	n.p.w.registry.put(n.p, param)
+	n.process.sim.registry.put(n.process, param)
 	return true, nil
 }
 
 // DeregisterInstance implements naming_client.INamingClient.
 func (n naming) DeregisterInstance(param vo.DeregisterInstanceParam) (bool, error) {
-	if n.p.cut.Load() {
-		return false, errCut
+	if n.process.isDisconnected.Load() {
+		return false, errDisconnected
 	}
-	n.p.w.registry.remove(n.p, param.ServiceName)
+	n.process.sim.registry.remove(n.process, param.ServiceName)
 	return true, nil
 }
 
 // SelectAllInstances implements naming_client.INamingClient. It reads the current state, and its
 // answer is delayed.
 func (n naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
-	if n.p.cut.Load() {
-		return nil, errCut
+	if n.process.isDisconnected.Load() {
+		return nil, errDisconnected
 	}
-	r := n.p.w.registry
+	r := n.process.sim.registry
 	r.mu.Lock()
 	var list []model.Instance
 	for _, rec := range r.records[param.ServiceName] {
@@ -207,7 +207,7 @@ func (n naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.In
 		}
 	}
 	r.mu.Unlock()
-	time.Sleep(n.p.checkDelay())
+	time.Sleep(n.process.checkDelay())
 	return list, nil
 }
 
@@ -217,7 +217,7 @@ func (n naming) GetService(p vo.GetServiceParam) (model.Service, error) {
 }
 
 // ServerHealthy implements naming_client.INamingClient.
-func (n naming) ServerHealthy() bool { return !n.p.cut.Load() }
+func (n naming) ServerHealthy() bool { return !n.process.isDisconnected.Load() }
 
 // Unsubscribe implements naming_client.INamingClient.
 func (naming) Unsubscribe(*vo.SubscribeParam) error { return nil }

@@ -13,61 +13,61 @@ import (
 
 // scenario is a kind of run, with its initial state and the actions of the operator.
 type scenario struct {
-	name string
-	make func(seed uint64) config
+	name      string
+	newConfig func(seed uint64) config
 }
 
 // scenarios lists all kinds of runs. A request that passes only processes with the SDK must not
 // cross, unless the config allows it.
 var scenarios = []scenario{
-	{"open", func(seed uint64) config { return opening(seed, (*simulation).open) }},
-	{"open, a process restarts", func(seed uint64) config { return opening(seed, withRestart((*simulation).open)) }},
-	{"open, a process joins with an old file", func(seed uint64) config { return opening(seed, withJoin((*simulation).open)) }},
-	{"open, consumers join slowly", func(seed uint64) config { return opening(seed, (*simulation).openWithConsumers) }},
-	{"open, C-blue starts late", late},
-	{"close", func(seed uint64) config { return closing(seed, (*simulation).close) }},
-	{"release, all callers report", reporting((*simulation).closeAfterActivation)},
-	{"release, some callers do not report", measured((*simulation).closeAfterActivation)},
-	{"release, a process restarts", reporting(withRestart((*simulation).closeAfterActivation))},
-	{"release, a process joins with an old file", reporting(withJoin((*simulation).closeAfterActivation))},
-	{"release, streams from before", reporting((*simulation).closeWithStreams)},
-	{"release, aborted", reporting((*simulation).abortAfterActivation)},
-	{"close, callers ignore weights", ignoringWeights},
-	{"close, a process restarts", func(seed uint64) config { return closing(seed, withRestart((*simulation).close)) }},
-	{"close, a process joins with an old file", func(seed uint64) config { return closing(seed, withJoin((*simulation).close)) }},
-	{"close, a drained process restarts", func(seed uint64) config { return closing(seed, (*simulation).closeAndRestart) }},
-	{"close, the server loses its data", func(seed uint64) config { return closing(seed, (*simulation).closeAndLoseData) }},
-	{"close, a gateway is cut off", func(seed uint64) config { return closing(seed, (*simulation).closeCutOff) }},
-	{"release, a late gateway is cut off", reporting((*simulation).closeLateCutOff)},
-	{"release, a process has the wrong version", reporting((*simulation).abortWithWrongVersion)},
-	{"abort", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(false) }) }},
-	{"abort, hard", func(seed uint64) config { return gray(seed, func(w *simulation) { w.abort(true) }) }},
-	{"ramp, all of a colour killed", func(seed uint64) config { return gray(seed, (*simulation).rampAndKill) }},
-	{"abort, all of the old colour killed", func(seed uint64) config { return gray(seed, (*simulation).killAndAbort) }},
-	{"shares", func(seed uint64) config { return gray(seed, (*simulation).ramp) }},
-	{"two operators", func(seed uint64) config { return closing(seed, (*simulation).twoOperators) }},
-	{"swap in a hurry", func(seed uint64) config { return closing(seed, (*simulation).swap) }},
-	{"activate", activating},
+	{"open", func(seed uint64) config { return blueOutConfig(seed, (*simulation).open) }},
+	{"open, a process restarts", func(seed uint64) config { return blueOutConfig(seed, withRestart((*simulation).open)) }},
+	{"open, a process joins with an old file", func(seed uint64) config { return blueOutConfig(seed, withJoiningProcess((*simulation).open)) }},
+	{"open, consumers join slowly", func(seed uint64) config { return blueOutConfig(seed, (*simulation).openWithConsumers) }},
+	{"open, C-blue starts late", lateProcessConfig},
+	{"close", func(seed uint64) config { return bothFullConfig(seed, (*simulation).close) }},
+	{"release, all callers report", allCallersReportConfig((*simulation).closeAfterActivation)},
+	{"release, some callers do not report", measuredQuietTimeConfig((*simulation).closeAfterActivation)},
+	{"release, a process restarts", allCallersReportConfig(withRestart((*simulation).closeAfterActivation))},
+	{"release, a process joins with an old file", allCallersReportConfig(withJoiningProcess((*simulation).closeAfterActivation))},
+	{"release, streams from before", allCallersReportConfig((*simulation).closeWithStreams)},
+	{"release, aborted", allCallersReportConfig((*simulation).abortAfterActivation)},
+	{"close, callers ignore weights", ignoredWeightsConfig},
+	{"close, a process restarts", func(seed uint64) config { return bothFullConfig(seed, withRestart((*simulation).close)) }},
+	{"close, a process joins with an old file", func(seed uint64) config { return bothFullConfig(seed, withJoiningProcess((*simulation).close)) }},
+	{"close, a drained process restarts", func(seed uint64) config { return bothFullConfig(seed, (*simulation).closeAndRestart) }},
+	{"close, the server loses its data", func(seed uint64) config { return bothFullConfig(seed, (*simulation).closeAndLoseData) }},
+	{"close, a gateway is cut off", func(seed uint64) config { return bothFullConfig(seed, (*simulation).closeWithDisconnectedGateway) }},
+	{"release, a late gateway is cut off", allCallersReportConfig((*simulation).closeWithLateDisconnectedGateway)},
+	{"release, a process has the wrong version", allCallersReportConfig((*simulation).abortWithWrongVersion)},
+	{"abort", func(seed uint64) config { return smallShareConfig(seed, func(w *simulation) { w.abort(false) }) }},
+	{"abort, hard", func(seed uint64) config { return smallShareConfig(seed, func(w *simulation) { w.abort(true) }) }},
+	{"ramp, all of a colour killed", func(seed uint64) config { return smallShareConfig(seed, (*simulation).rampAndKill) }},
+	{"abort, all of the old colour killed", func(seed uint64) config { return smallShareConfig(seed, (*simulation).killAndAbort) }},
+	{"shares", func(seed uint64) config { return smallShareConfig(seed, (*simulation).ramp) }},
+	{"two operators", func(seed uint64) config { return bothFullConfig(seed, (*simulation).runTwoOperators) }},
+	{"swap in a hurry", func(seed uint64) config { return bothFullConfig(seed, (*simulation).abortBothColors) }},
+	{"activate", activationConfig},
 }
 
-// opening returns a config that starts with blue at stage out.
-func opening(seed uint64, script func(*simulation)) config {
-	c := closing(seed, script)
-	c.blue, c.share = sdk.Out, sdk.PerColor[int]{Green: 1}
+// blueOutConfig returns a config that starts with blue at stage out.
+func blueOutConfig(seed uint64, script func(*simulation)) config {
+	c := bothFullConfig(seed, script)
+	c.blueStage, c.share = sdk.Out, sdk.PerColor[int]{Green: 1}
 	return c
 }
 
-// closing returns a config that starts with both colours at stage full.
-func closing(seed uint64, script func(*simulation)) config {
+// bothFullConfig returns a config that starts with both colours at stage full.
+func bothFullConfig(seed uint64, script func(*simulation)) config {
 	return config{
-		seed: seed, blue: sdk.Full, share: sdk.Both(1), starters: true,
-		lossy: seed%2 == 0, slow: 150 * int(seed%4/2), script: script,
+		seed: seed, blueStage: sdk.Full, share: sdk.Both(1), runsConsumers: true,
+		losesMessages: seed%2 == 0, maxSlowTicks: 150 * int(seed%4/2), script: script,
 	}
 }
 
-// ignoringWeights returns a config in which callers without the SDK call blue until it is disabled.
-func ignoringWeights(seed uint64) config {
-	c := closing(seed, func(w *simulation) {
+// ignoredWeightsConfig returns a config in which callers without the SDK call blue until it is disabled.
+func ignoredWeightsConfig(seed uint64) config {
+	c := bothFullConfig(seed, func(w *simulation) {
 		w.store = w.store.With(store.WithTimeout(2000 * tick))
 		w.close()
 	})
@@ -75,20 +75,20 @@ func ignoringWeights(seed uint64) config {
 	return c
 }
 
-// gray returns a config that starts with a small share on blue.
-func gray(seed uint64, script func(*simulation)) config {
-	c := closing(seed, script)
-	c.blue, c.share = sdk.Consuming, sdk.PerColor[int]{Blue: 1, Green: 3}
+// smallShareConfig returns a config that starts with a small share on blue.
+func smallShareConfig(seed uint64, script func(*simulation)) config {
+	c := bothFullConfig(seed, script)
+	c.blueStage, c.share = sdk.Consuming, sdk.PerColor[int]{Blue: 1, Green: 3}
 	return c
 }
 
-// wait waits for a number of ticks.
-func (w *simulation) wait(ticks int) { time.Sleep(time.Duration(ticks) * tick) }
+// sleepTicks waits for a number of ticks.
+func (w *simulation) sleepTicks(ticks int) { time.Sleep(time.Duration(ticks) * tick) }
 
 // must reports an operation that failed unexpectedly.
 func (w *simulation) must(err error) {
 	if err != nil {
-		w.check.violate("model", "the operator is stopped: %v", err)
+		w.checker.addViolation("model", "the operator is stopped: %v", err)
 	}
 }
 
@@ -109,21 +109,21 @@ func (w *simulation) close() {
 	time.Sleep(100 * tick) // the certificate must also stay valid
 }
 
-// measured returns configs that start without a release. Control determines the quiet time from the
+// measuredQuietTimeConfig returns configs that start without a release. Control determines the quiet time from the
 // reports.
-func measured(script func(*simulation)) func(seed uint64) config {
+func measuredQuietTimeConfig(script func(*simulation)) func(seed uint64) config {
 	return func(seed uint64) config {
-		c := closing(seed, script)
-		c.idle, c.measured = true, true
+		c := bothFullConfig(seed, script)
+		c.startsIdle, c.measuresQuietTime = true, true
 		return c
 	}
 }
 
-// reporting is like measured, with callers that all have the SDK.
-func reporting(script func(*simulation)) func(seed uint64) config {
+// allCallersReportConfig is like measured, with callers that all have the SDK.
+func allCallersReportConfig(script func(*simulation)) func(seed uint64) config {
 	return func(seed uint64) config {
-		c := measured(script)(seed)
-		c.kinds = []string{"gw", "gw", "chain", "fan", "fan", "random", "random"}
+		c := measuredQuietTimeConfig(script)(seed)
+		c.requestKinds = []string{"gw", "gw", "chain", "fan", "fan", "random", "random"}
 		return c
 	}
 }
@@ -132,7 +132,7 @@ func reporting(script func(*simulation)) func(seed uint64) config {
 func (w *simulation) activate() {
 	_, err := w.store.With(store.WithSettle(0)).Activate(w.ctx, channelName, sdk.Release{ID: "r1", Stable: sdk.Green})
 	w.must(err)
-	w.check.countFromNow()
+	w.checker.ignoreEarlierRequests()
 }
 
 func (w *simulation) closeAfterActivation() {
@@ -142,9 +142,9 @@ func (w *simulation) closeAfterActivation() {
 
 // closeWithStreams opens long streams before the release begins.
 func (w *simulation) closeWithStreams() {
-	for _, p := range w.find("C-") {
-		stream := &node{service: "C", lasts: w.delay(3000)}
-		w.flights.Go(func() { _ = p.handle(w.request("stream", stream), stream, "", false) })
+	for _, p := range w.findProcesses("C-") {
+		stream := &node{service: "C", extraDuration: w.delay(3000)}
+		w.inFlightCalls.Go(func() { _ = p.handle(w.newRequest("stream", stream), stream, "", false) })
 	}
 	w.closeAfterActivation()
 }
@@ -155,7 +155,7 @@ func (w *simulation) abortAfterActivation() {
 }
 
 func (w *simulation) abort(hard bool) {
-	w.check.allowCross = hard
+	w.checker.allowsCrossings = hard
 	_, err := w.store.Abort(w.ctx, channelName, sdk.Blue, hard)
 	w.must(err)
 	time.Sleep(100 * tick)
@@ -176,35 +176,35 @@ func (w *simulation) inParallel(limit int, f func(), work func(*simulation)) {
 // withRestart restarts a random process with the SDK during the work of the operator.
 func withRestart(work func(*simulation)) func(*simulation) {
 	return func(w *simulation) {
-		all := slices.DeleteFunc(allProcesses(), func(s spec) bool { return s.plain })
+		all := slices.DeleteFunc(allProcesses(), func(s spec) bool { return s.withoutSDK })
 		s := all[w.random(len(all))]
 		w.inParallel(600, func() { w.restart(s) }, work)
 	}
 }
 
-// withJoin adds a process with an old last-good file during the work of the operator.
-func withJoin(work func(*simulation)) func(*simulation) {
+// withJoiningProcess adds a process with an old last-good file during the work of the operator.
+func withJoiningProcess(work func(*simulation)) func(*simulation) {
 	return func(w *simulation) {
-		s := spec{service: []string{"A", "B", "C"}[w.random(3)], color: sdk.Colors[w.random(2)], n: 3, lastGood: w.oldFile()}
+		s := spec{service: []string{"A", "B", "C"}[w.random(3)], color: sdk.Colors[w.random(2)], index: 3, lastGoodFile: w.outdatedLastGoodFile()}
 		w.inParallel(600, func() { w.start(s) }, work)
 	}
 }
 
-// late returns a config in which blue is opened before C has a blue process.
-func late(seed uint64) config {
-	c := opening(seed, func(w *simulation) {
+// lateProcessConfig returns a config in which blue is opened before C has a blue process.
+func lateProcessConfig(seed uint64) config {
+	c := blueOutConfig(seed, func(w *simulation) {
 		w.inParallel(400, func() {
 			time.Sleep(200 * tick)
-			for _, s := range w.cfg.skip {
+			for _, s := range w.cfg.lateProcesses {
 				w.start(s)
 			}
 		}, (*simulation).open)
 	})
-	c.skip = noBlueC
+	c.lateProcesses = blueProcessesOfC
 	return c
 }
 
-var noBlueC = []spec{{service: "C", color: sdk.Blue, n: 1}, {service: "C", color: sdk.Blue, n: 2}}
+var blueProcessesOfC = []spec{{service: "C", color: sdk.Blue, index: 1}, {service: "C", color: sdk.Blue, index: 2}}
 
 // closeAndRestart closes blue and restarts about half of its processes. They must never become
 // visible.
@@ -220,29 +220,29 @@ func (w *simulation) closeAndRestart() {
 	time.Sleep(200 * tick)
 }
 
-// closeCutOff disconnects a gateway before or shortly after the start of a close. Control must not
+// closeWithDisconnectedGateway disconnects a gateway before or shortly after the start of a close. Control must not
 // issue a certificate while the gateway may still send calls.
-func (w *simulation) closeCutOff() {
-	gateway := w.find("gateway-1.")[0]
-	w.inParallel(100, gateway.cutOff, func(w *simulation) {
+func (w *simulation) closeWithDisconnectedGateway() {
+	gateway := w.findProcesses("gateway-1.")[0]
+	w.inParallel(100, gateway.disconnect, func(w *simulation) {
 		time.Sleep(w.delay(120))
-		w.closeHeld(gateway)
+		w.expectCloseBlocked(gateway)
 	})
 }
 
-func (w *simulation) closeHeld(gone *process) {
+func (w *simulation) expectCloseBlocked(gone *process) {
 	s := w.store.With(store.WithTimeout(500 * tick))
-	if w.cfg.without.missing {
+	if w.cfg.disabled.missingProcessCheck {
 		_, err := s.With(store.WithTimeout(5000*tick), store.WithDead(gone.id.Boot)).Close(w.ctx, channelName, sdk.Blue)
 		w.must(err)
-		w.wait(100)
+		w.sleepTicks(100)
 		return
 	}
 	c, err := s.Close(w.ctx, channelName, sdk.Blue)
 	var wait *store.WaitError
 	switch {
 	case err == nil:
-		w.check.violate("I3", "certified although a gateway is cut off: %v", c.Roster)
+		w.checker.addViolation("I3", "certified although a gateway is cut off: %v", c.Roster)
 	case !errors.As(err, &wait) || !strings.Contains(err.Error(), "missing"):
 		w.must(err)
 	}
@@ -260,9 +260,9 @@ func (w *simulation) ramp() {
 
 // rampAndKill kills all blue processes during a ramp.
 func (w *simulation) rampAndKill() {
-	w.check.allowEmpty = true
+	w.checker.allowsFallback = true
 	kill := func() {
-		for _, p := range w.living() {
+		for _, p := range w.runningProcesses() {
 			if p.id.Color == sdk.Blue {
 				p.kill()
 			}
@@ -278,23 +278,23 @@ func (w *simulation) rampAndKill() {
 	time.Sleep(200 * tick)
 }
 
-// twoOperators lets two independent operators work at the same time.
-func (w *simulation) twoOperators() {
-	bob := w.operator("bob")
+// runTwoOperators lets two independent operators work at the same time.
+func (w *simulation) runTwoOperators() {
+	bob := w.newOperator("bob")
 	w.inParallel(500, func() {
 		for range 3 {
-			w.mayLose(w.meddle(bob))
+			w.tolerateConflict(w.runRandomOperation(bob))
 		}
 	}, func(w *simulation) {
 		for range 2 {
 			_, err := w.store.Close(w.ctx, channelName, sdk.Blue)
-			w.mayLose(err)
+			w.tolerateConflict(err)
 		}
 	})
 }
 
-// meddle performs a random action of an operator.
-func (w *simulation) meddle(s *store.Store) (err error) {
+// runRandomOperation performs a random action of an operator.
+func (w *simulation) runRandomOperation(s *store.Store) (err error) {
 	switch w.random(4) {
 	case 0:
 		_, err = s.Share(w.ctx, channelName, sdk.PerColor[int]{Blue: 1 + w.random(5), Green: 1 + w.random(5)})
@@ -308,41 +308,41 @@ func (w *simulation) meddle(s *store.Store) (err error) {
 	return err
 }
 
-// mayLose accepts the errors that an operator gets after another one was faster.
-func (w *simulation) mayLose(err error) {
-	w.note("the operator gets: %v", err)
+// tolerateConflict accepts the errors that an operator gets after another one was faster.
+func (w *simulation) tolerateConflict(err error) {
+	w.logf("the operator gets: %v", err)
 	var rule *store.RuleError
 	if err != nil && !errors.Is(err, sdk.ErrConflict) && !errors.As(err, &rule) {
 		w.must(err)
 	}
 }
 
-// swap aborts blue while another operator aborts green and opens blue again.
-func (w *simulation) swap() {
-	w.check.allowCross = true // hard aborts may break requests
-	bob := w.operator("bob")
+// abortBothColors aborts blue while another operator aborts green and opens blue again.
+func (w *simulation) abortBothColors() {
+	w.checker.allowsCrossings = true // hard aborts may break requests
+	bob := w.newOperator("bob")
 	w.inParallel(40, func() {
 		_, err := bob.Abort(w.ctx, channelName, sdk.Green, true)
-		w.mayLose(err)
+		w.tolerateConflict(err)
 		_, err = bob.Open(w.ctx, channelName, sdk.Blue)
-		w.mayLose(err)
+		w.tolerateConflict(err)
 		_, err = bob.Abort(w.ctx, channelName, sdk.Green, true)
-		w.mayLose(err)
+		w.tolerateConflict(err)
 	}, func(w *simulation) {
 		_, err := w.store.Abort(w.ctx, channelName, sdk.Blue, true)
-		w.mayLose(err)
+		w.tolerateConflict(err)
 	})
 }
 
-// activating returns a config that starts without a release. Requests that cross before the end of
+// activationConfig returns a config that starts without a release. Requests that cross before the end of
 // the activation do not count, because they have no decision.
-func activating(seed uint64) config {
-	c := closing(seed, func(w *simulation) {
+func activationConfig(seed uint64) config {
+	c := bothFullConfig(seed, func(w *simulation) {
 		_, err := w.store.Activate(w.ctx, channelName, sdk.Release{ID: "r1", Stable: sdk.Green})
 		w.must(err)
-		w.check.countFromNow()
+		w.checker.ignoreEarlierRequests()
 		time.Sleep(200 * tick)
 	})
-	c.idle = true
+	c.startsIdle = true
 	return c
 }

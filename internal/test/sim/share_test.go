@@ -6,8 +6,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestChance compares the bound for I2 with the tails of binomial distributions.
-func TestChance(t *testing.T) {
+// TestDeviationProbability compares the bound for I2 with the tails of binomial distributions.
+func TestDeviationProbability(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		k, n  int
@@ -24,39 +24,39 @@ func TestChance(t *testing.T) {
 		{"the shares swapped", 750, 1000, sdk.PerColor[int]{Blue: 1, Green: 3}, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if p := chance(c.k, c.n, c.share); (p < falseAlarm) != c.alarm {
+			if p := deviationProbability(c.k, c.n, c.share); (p < falseAlarmProbability) != c.alarm {
 				t.Errorf("chance(%d, %d, %v) is %.3g, alarm wanted: %t", c.k, c.n, c.share, p, c.alarm)
 			}
 		})
 	}
 }
 
-// TestShareIsOfRoots checks that many consecutive roots are split according to the share, whatever
+// TestShareAppliesToNewRequests checks that many consecutive roots are split according to the share, whatever
 // the number of instances.
-func TestShareIsOfRoots(t *testing.T) {
+func TestShareAppliesToNewRequests(t *testing.T) {
 	const roots = 5000
 	share := sdk.PerColor[int]{Blue: 1, Green: 9}
-	c := silent(directed(gray(1, func(w *simulation) {
+	c := withoutRandomRequests(withoutRandomDelays(smallShareConfig(1, func(w *simulation) {
 		_, err := w.store.Share(w.ctx, channelName, share)
 		w.must(err)
-		for _, p := range w.find("A-blue-1") {
+		for _, p := range w.findProcesses("A-blue-1") {
 			p.kill() // the share does not depend on the number of instances
 		}
-		w.check.allowEmpty = true
-		gateway := w.find("gateway-1.")[0]
+		w.checker.allowsFallback = true
+		gateway := w.findProcesses("gateway-1.")[0]
 		for i := range uint64(roots) {
 			_, trail := gateway.tracer.Start(withTrace(w.ctx, i), nil)
-			w.check.decided(w.request("root", step("")), trail.Decisions())
+			w.checker.onDecision(w.newRequest("root", callNode("")), trail.Decisions())
 		}
 	})))
 	got := run(t, c)
-	got.mustHold(t)
-	if n := got.roots[2]; n == nil || n.Blue+n.Green != roots {
-		t.Fatalf("roots by revision %v, want %d at revision 2", got.roots, roots)
+	got.requireNoViolations(t)
+	if n := got.decisionsByRevision[2]; n == nil || n.Blue+n.Green != roots {
+		t.Fatalf("roots by revision %v, want %d at revision 2", got.decisionsByRevision, roots)
 	}
 	got.shares[2] = sdk.PerColor[int]{Blue: 1, Green: 6} // slightly different from the real share
-	got.end()
-	if len(got.broke("I2")) == 0 {
+	got.checkFinalInvariants()
+	if len(got.violationsOfRule("I2")) == 0 {
 		t.Error("a wrong split is not found")
 	}
 }

@@ -18,16 +18,16 @@ func TestInvariants(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			if *flagSeed != 0 {
-				run(t, s.make(*flagSeed)).mustHold(t)
+				run(t, s.newConfig(*flagSeed)).requireNoViolations(t)
 				return
 			}
 			if seed, ok := rareSeeds[s.name]; ok {
-				run(t, s.make(seed)).mustHold(t)
+				run(t, s.newConfig(seed)).requireNoViolations(t)
 			}
-			var sum total
+			var sum scenarioTotals
 			for seed := range uint64(runs) {
-				c := run(t, s.make(seed+1))
-				c.mustHold(t)
+				c := run(t, s.newConfig(seed+1))
+				c.requireNoViolations(t)
 				if t.Failed() {
 					return
 				}
@@ -44,39 +44,39 @@ var rareSeeds = map[string]uint64{
 	"release, a process restarts": 102, // a process adds its parts during a drain
 }
 
-// total contains the sums of all runs of a scenario.
-type total struct {
-	requests, crossings map[string]int
-	roots               map[sdk.PerColor[int]]sdk.PerColor[int] // by share
-	after, certificates int
+// scenarioTotals contains the sums of all runs of a scenario.
+type scenarioTotals struct {
+	requests, crossings                  map[string]int
+	decisionsByShare                     map[sdk.PerColor[int]]sdk.PerColor[int] // by share
+	startsAfterCertificate, certificates int
 }
 
-func (s *total) add(c *checker) {
+func (s *scenarioTotals) add(c *checker) {
 	if s.requests == nil {
-		s.requests, s.crossings, s.roots = map[string]int{}, map[string]int{}, map[sdk.PerColor[int]]sdk.PerColor[int]{}
+		s.requests, s.crossings, s.decisionsByShare = map[string]int{}, map[string]int{}, map[sdk.PerColor[int]]sdk.PerColor[int]{}
 	}
 	for kind, n := range c.requests {
 		s.requests[kind] += n
 		s.crossings[kind] += c.crossings[kind]
 	}
-	for rev, n := range c.roots {
-		sum := s.roots[c.shares[rev]]
-		s.roots[c.shares[rev]] = sdk.PerColor[int]{Blue: sum.Blue + n.Blue, Green: sum.Green + n.Green}
+	for rev, n := range c.decisionsByRevision {
+		sum := s.decisionsByShare[c.shares[rev]]
+		s.decisionsByShare[c.shares[rev]] = sdk.PerColor[int]{Blue: sum.Blue + n.Blue, Green: sum.Green + n.Green}
 	}
-	s.after += c.after.Blue + c.after.Green
-	s.certificates += c.certificates
+	s.startsAfterCertificate += c.startsAfterCertificate.Blue + c.startsAfterCertificate.Green
+	s.certificates += c.certificateCount
 }
 
 // verify checks the shares of all roots and logs the totals.
-func (s *total) verify(t *testing.T) {
+func (s *scenarioTotals) verify(t *testing.T) {
 	t.Helper()
-	for share, n := range s.roots {
-		if p := chance(n.Blue, n.Blue+n.Green, share); p < falseAlarm {
+	for share, n := range s.decisionsByShare {
+		if p := deviationProbability(n.Blue, n.Blue+n.Green, share); p < falseAlarmProbability {
 			t.Errorf("I2: %d blue and %d green roots of share %v (p < %.1g)", n.Blue, n.Green, share, p)
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(s.requests)) {
 		t.Logf("%6d requests %-6s %d crossed", s.requests[kind], kind, s.crossings[kind])
 	}
-	t.Logf("%d certificates, %d starts after one", s.certificates, s.after)
+	t.Logf("%d certificates, %d starts after one", s.certificates, s.startsAfterCertificate)
 }

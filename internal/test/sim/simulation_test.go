@@ -29,55 +29,55 @@ func inChannel(service string) bool { return service == "A" || service == "B" ||
 
 // mutant selects the parts of the protocol that are switched off.
 type mutant struct {
-	views         bool // C1: a process counts as converged without a check of its views
-	starting      bool // C2: consumers and jobs start with the registration
-	zeroAtCallers bool // C3: in-flight requests are counted only in the colour's own processes
-	earlierWork   bool // C3: work without a decision is not counted
-	secondZero    bool // C3: only one zero round
-	rootDecision  bool // C4: the first process that knows the channel decides
-	freshStart    bool // C5: a process may start with an old last-good file
-	closedStart   bool // C5: a new process registers as enabled
-	minimum       bool // C6: the minimum number of processes is unknown
-	missing       bool // C6: a missing process is ignored
-	ownColor      bool // C7: the carried colour has priority over the process's own
-	quiet         bool // C8: no quiet time
-	undecided     bool // C8: callers without the SDK are not detected
-	target        bool // C8: a caller that passes decisions on is taken for one with the SDK
-	strays        bool // C8: the zero rounds wait for stray requests
-	fineWeight    bool // C9: the minimum weight is 1 of 100
-	memory        bool // decisions are not stored in the trail, so each call decides again
+	viewCheck                 bool // C1: a process counts as converged without a check of its views
+	consumerStageCheck        bool // C2: consumers and jobs start with the registration
+	inFlightCountAtCallers    bool // C3: in-flight requests are counted only in the colour's own processes
+	undecidedWorkCount        bool // C3: work without a decision is not counted
+	secondDrainCheck          bool // C3: only one drain check
+	decisionAtFirstProcess    bool // C4: the first process that knows the channel decides
+	freshRulesAtStart         bool // C5: a process may start with an old last-good file
+	disabledFirstRegistration bool // C5: a new process registers as enabled
+	minimumProcessCount       bool // C6: the minimum number of processes is unknown
+	missingProcessCheck       bool // C6: a missing process is ignored
+	ownColorPriority          bool // C7: the carried colour has priority over the process's own
+	quietTime                 bool // C8: no quiet time
+	plainCallerDetection      bool // C8: callers without the SDK are not detected
+	forwardingCallerDetection bool // C8: a caller that passes decisions on is taken for one with the SDK
+	strayRequestExclusion     bool // C8: the drain checks wait for stray requests
+	fineGrainedWeights        bool // C9: the minimum weight is 1 of 100
+	storedDecisions           bool // decisions are not stored in the trail, so each call decides again
 }
 
 // limits contains the maximum delays of a run in ticks. The registry loses one of lost pushes on
 // average.
-type limits struct{ rules, view, jitter, lost int }
+type limits struct{ rulesDelay, viewDelay, jitter, pushesPerLoss int }
 
-// drawLimits returns random limits for a run, so that different messages are late in different
+// randomLimits returns random limits for a run, so that different messages are late in different
 // runs.
-func drawLimits(seed uint64) limits {
+func randomLimits(seed uint64) limits {
 	r := rand.New(rand.NewPCG(seed, 1))
-	return limits{rules: 3 + r.IntN(28), view: 3 + r.IntN(98), jitter: r.IntN(21), lost: 4 + r.IntN(30)}
+	return limits{rulesDelay: 3 + r.IntN(28), viewDelay: 3 + r.IntN(98), jitter: r.IntN(21), pushesPerLoss: 4 + r.IntN(30)}
 }
 
 // config configures one run.
 type config struct {
-	seed           uint64
-	blue           sdk.Stage // stage at the start; green is full
-	share          sdk.PerColor[int]
-	idle           bool // no release is active at the start
-	lossy          bool // some pushes and reports are lost
-	slow           int  // maximum additional processing time of X in ticks, for some requests; 0 for none
-	limits         limits
-	starters       bool
-	ignoresWeights bool // callers without the SDK choose evenly among the enabled instances
-	silent         bool // no requests except those of the script
-	empty          bool // no processes
-	without        mutant
-	skip           []spec // processes that the script starts later
-	unseen         string // a service that is never called
-	measured       bool   // the quiet time is determined from the reports
-	pace           int    // ticks between two requests; 0 means 3
-	kinds          []string
+	seed              uint64
+	blueStage         sdk.Stage // stage at the start; green is full
+	share             sdk.PerColor[int]
+	startsIdle        bool // no release is active at the start
+	losesMessages     bool // some pushes and reports are lost
+	maxSlowTicks      int  // maximum additional processing time of X in ticks, for some requests; 0 for none
+	limits            limits
+	runsConsumers     bool
+	ignoresWeights    bool // callers without the SDK choose evenly among the enabled instances
+	noRandomRequests  bool // no requests except those of the script
+	noProcesses       bool // no processes
+	disabled          mutant
+	lateProcesses     []spec // processes that the script starts later
+	uncalledService   string // a service that is never called
+	measuresQuietTime bool   // the quiet time is determined from the reports
+	requestInterval   int    // ticks between two requests; 0 means 3
+	requestKinds      []string
 
 	// Fixed delays, by prefix of the boot ID ("A-blue") or by "caller>service".
 	rulesDelay map[string]time.Duration
@@ -94,121 +94,121 @@ type simulation struct {
 	cfg      config
 	config   *configServer
 	registry *registryServer
-	check    *checker
+	checker  *checker
 	store    *store.Store
 
 	mu        sync.Mutex
 	rng       *rand.Rand
-	boots     int
+	bootCount int
 	requests  uint64
 	processes []*process
 	journal   []string
-	began     time.Time
+	startedAt time.Time
 
-	busy       atomic.Bool // traffic is running
-	ending     atomic.Bool
-	chains     atomic.Int64 // active requests of starters
-	flights    sync.WaitGroup
-	background sync.WaitGroup
+	isTrafficRunning       atomic.Bool // traffic is running
+	isEnding               atomic.Bool
+	activeConsumerRequests atomic.Int64 // active requests of starters
+	inFlightCalls          sync.WaitGroup
+	background             sync.WaitGroup
 }
 
 // run runs a config in fake time and returns its checker.
 func run(t *testing.T, cfg config) *checker {
 	t.Helper()
 	var c *checker
-	synctest.Test(t, func(t *testing.T) { c = inBubble(t, cfg) })
+	synctest.Test(t, func(t *testing.T) { c = runInFakeTime(t, cfg) })
 	return c
 }
 
-func inBubble(t *testing.T, cfg config) *checker {
+func runInFakeTime(t *testing.T, cfg config) *checker {
 	if cfg.limits == (limits{}) {
-		cfg.limits = drawLimits(cfg.seed)
+		cfg.limits = randomLimits(cfg.seed)
 	}
-	w := &simulation{t: t, ctx: t.Context(), cfg: cfg, began: time.Now(), rng: rand.New(rand.NewPCG(cfg.seed, 0))}
-	w.check = newChecker(w)
+	w := &simulation{t: t, ctx: t.Context(), cfg: cfg, startedAt: time.Now(), rng: rand.New(rand.NewPCG(cfg.seed, 0))}
+	w.checker = newChecker(w)
 	w.config, w.registry = newConfigServer(w), newRegistryServer(w)
-	w.store = w.operator("ann")
-	w.prepare()
+	w.store = w.newOperator("ann")
+	w.publishInitialRules()
 	for _, s := range allProcesses() {
-		if !cfg.empty && !slices.Contains(cfg.skip, s) {
+		if !cfg.noProcesses && !slices.Contains(cfg.lateProcesses, s) {
 			w.start(s)
 		}
 	}
 	time.Sleep(400 * tick) // until all processes have read the rules, registered and received their lists
-	w.busy.Store(true)
+	w.isTrafficRunning.Store(true)
 	stop := make(chan struct{})
-	if !cfg.silent {
-		w.background.Go(func() { w.traffic(stop) })
+	if !cfg.noRandomRequests {
+		w.background.Go(func() { w.sendTraffic(stop) })
 	}
 	time.Sleep(w.delay(30))
-	if len(cfg.skip) == 0 && !cfg.empty { // the operator has completed an earlier step
+	if len(cfg.lateProcesses) == 0 && !cfg.noProcesses { // the operator has completed an earlier step
 		if _, err := w.store.WaitConverged(w.ctx, channelName, 300*tick); err != nil {
 			w.fatal(err)
 		}
 	}
 	cfg.script(w)
 	time.Sleep(30 * tick)
-	w.busy.Store(false)
+	w.isTrafficRunning.Store(false)
 	close(stop)
-	for w.chains.Load() > 0 {
+	for w.activeConsumerRequests.Load() > 0 {
 		time.Sleep(tick)
 	}
-	w.flights.Wait()
-	w.ending.Store(true)
+	w.inFlightCalls.Wait()
+	w.isEnding.Store(true)
 	var stops sync.WaitGroup
-	for _, p := range w.living() {
+	for _, p := range w.runningProcesses() {
 		stops.Go(p.stop)
 	}
 	stops.Wait()
 	w.background.Wait()
-	w.flights.Wait()
-	w.check.end()
-	return w.check
+	w.inFlightCalls.Wait()
+	w.checker.checkFinalInvariants()
+	return w.checker
 }
 
-// operator returns a separate store, as another operator would use it.
-func (w *simulation) operator(name string, opts ...store.Option) *store.Store {
+// newOperator returns a separate store, as another operator would use it.
+func (w *simulation) newOperator(name string, opts ...store.Option) *store.Store {
 	const settle = 80 * tick
 	need := map[string]int{"A": 2, "B": 2, "C": 2}
-	if w.cfg.without.minimum {
+	if w.cfg.disabled.minimumProcessCount {
 		need = map[string]int{"A": 0, "B": 0, "C": 0}
 	}
 	quiet := settle + 320*tick // two push delays, and the time to repeat a lost push
-	if w.cfg.without.quiet {
+	if w.cfg.disabled.quietTime {
 		quiet = 0
 	}
-	if !w.cfg.measured {
+	if !w.cfg.measuresQuietTime {
 		opts = append(opts, store.WithQuiet(quiet))
 	}
 	return store.New(w.config, append([]store.Option{
 		store.WithAuthor(name), store.WithPoll(5 * tick), store.WithSettle(settle),
 		store.WithAbortLimit(1000 * tick), store.WithReplicas(need),
-		store.WithObserver(func(e store.Event) { w.note("%s: %s", name, e); w.check.event(e) }),
+		store.WithObserver(func(e store.Event) { w.logf("%s: %s", name, e); w.checker.onStoreEvent(e) }),
 	}, opts...)...)
 }
 
-// prepare publishes the initial rules.
-func (w *simulation) prepare() {
+// publishInitialRules publishes the initial rules.
+func (w *simulation) publishInitialRules() {
 	ch := &sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: channelName, Revision: 1, State: sdk.Active, Services: []string{"A", "B", "C"},
-		Share: w.cfg.share, Stage: sdk.PerColor[sdk.Stage]{Blue: w.cfg.blue, Green: sdk.Full}, WhenEmpty: sdk.UseOther,
+		Share: w.cfg.share, Stage: sdk.PerColor[sdk.Stage]{Blue: w.cfg.blueStage, Green: sdk.Full}, WhenEmpty: sdk.UseOther,
 	}
-	if w.cfg.idle {
+	if w.cfg.startsIdle {
 		ch.State = sdk.Idle
 	}
 	index := &sdk.Index{
 		APIVersion: sdk.APIVersion, Revision: 1, Channels: map[string]int64{channelName: 1},
 		Owners: map[string]string{"A": channelName, "B": channelName, "C": channelName},
 	}
-	if w.cfg.idle {
+	if w.cfg.startsIdle {
 		index.Owners = map[string]string{}
 	}
-	w.put(sdk.ChannelDataID(channelName), ch)
-	w.put(sdk.IndexDataID, index)
-	w.check.published(ch)
+	w.putDocument(sdk.ChannelDataID(channelName), ch)
+	w.putDocument(sdk.IndexDataID, index)
+	w.checker.onPublish(ch)
 }
 
-func (w *simulation) put(dataID string, v interface{ Document() (string, error) }) {
+func (w *simulation) putDocument(dataID string, v interface{ Document() (string, error) }) {
 	doc, err := v.Document()
 	if err != nil {
 		w.fatal(err)
@@ -221,20 +221,20 @@ func allProcesses() (all []spec) {
 	for n := range 2 {
 		for _, s := range []string{"A", "B", "C"} {
 			for _, c := range sdk.Colors {
-				all = append(all, spec{service: s, color: c, n: n + 1})
+				all = append(all, spec{service: s, color: c, index: n + 1})
 			}
 		}
 		for _, s := range []string{"X", "Y", "gateway"} {
-			all = append(all, spec{service: s, n: n + 1})
+			all = append(all, spec{service: s, index: n + 1})
 		}
-		all = append(all, spec{service: "Z", n: n + 1, plain: true})
+		all = append(all, spec{service: "Z", index: n + 1, withoutSDK: true})
 	}
-	return append(all, spec{service: "caller", n: 1, plain: true})
+	return append(all, spec{service: "caller", index: 1, withoutSDK: true})
 }
 
-// traffic starts requests until stop is closed.
-func (w *simulation) traffic(stop chan struct{}) {
-	kinds := w.cfg.kinds
+// sendTraffic starts requests until stop is closed.
+func (w *simulation) sendTraffic(stop chan struct{}) {
+	kinds := w.cfg.requestKinds
 	if kinds == nil {
 		kinds = allKinds
 	}
@@ -242,27 +242,27 @@ func (w *simulation) traffic(stop chan struct{}) {
 		select {
 		case <-stop:
 			return
-		case <-time.After(w.delay(2 * max(3, w.cfg.pace))):
+		case <-time.After(w.delay(2 * max(3, w.cfg.requestInterval))):
 		}
 		kind := kinds[w.random(len(kinds))]
-		from := w.pick("gateway")
+		from := w.randomProcess("gateway")
 		if kind == "plain" {
-			from = w.pick("caller")
+			from = w.randomProcess("caller")
 		}
-		if from == nil || from.cut.Load() && w.random(30) > 0 {
+		if from == nil || from.isDisconnected.Load() && w.random(30) > 0 {
 			continue // a disconnected process is nearly idle; otherwise it would be detected too easily
 		}
-		rq := w.request(kind, graph(kind, w.random))
-		w.flights.Go(func() { from.begin(rq) })
+		rq := w.newRequest(kind, callGraph(kind, w.random))
+		w.inFlightCalls.Go(func() { from.startRequest(rq) })
 	}
 }
 
-// pick returns a random running process that accepts work and has the prefix in its boot ID, or
+// randomProcess returns a random running process that accepts work and has the prefix in its boot ID, or
 // nil.
-func (w *simulation) pick(pattern string) *process {
+func (w *simulation) randomProcess(pattern string) *process {
 	var list []*process
-	for _, p := range w.living() {
-		if p.is(pattern) && !p.refuses.Load() {
+	for _, p := range w.runningProcesses() {
+		if p.hasBootPrefix(pattern) && !p.refusesCalls.Load() {
 			list = append(list, p)
 		}
 	}
@@ -272,23 +272,23 @@ func (w *simulation) pick(pattern string) *process {
 	return list[w.random(len(list))]
 }
 
-// find returns the running processes whose boot IDs have the prefix.
-func (w *simulation) find(pattern string) (found []*process) {
-	for _, p := range w.living() {
-		if p.is(pattern) {
+// findProcesses returns the running processes whose boot IDs have the prefix.
+func (w *simulation) findProcesses(pattern string) (found []*process) {
+	for _, p := range w.runningProcesses() {
+		if p.hasBootPrefix(pattern) {
 			found = append(found, p)
 		}
 	}
 	return found
 }
 
-func (w *simulation) living() []*process {
+func (w *simulation) runningProcesses() []*process {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.processes)
 }
 
-func (w *simulation) forget(p *process) {
+func (w *simulation) removeProcess(p *process) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.processes = slices.DeleteFunc(w.processes, func(q *process) bool { return q == p })
@@ -296,8 +296,8 @@ func (w *simulation) forget(p *process) {
 
 // restart shuts a process down cleanly and starts it again after a while.
 func (w *simulation) restart(s spec) {
-	p := w.find(s.name() + ".")[0]
-	w.note("%s restarts", p.id.Boot)
+	p := w.findProcesses(s.name() + ".")[0]
+	w.logf("%s restarts", p.id.Boot)
 	p.stop()
 	time.Sleep(10*tick + w.delay(20))
 	w.start(s)
@@ -315,22 +315,22 @@ func (w *simulation) delay(n int) time.Duration {
 	return time.Duration(w.rng.Int64N(int64(n)*int64(tick) + 1))
 }
 
-// now returns the time since the start in ticks.
-func (w *simulation) now() float64 { return float64(time.Since(w.began)) / float64(tick) }
+// elapsedTicks returns the time since the start in ticks.
+func (w *simulation) elapsedTicks() float64 { return float64(time.Since(w.startedAt)) / float64(tick) }
 
-func (w *simulation) note(format string, args ...any) {
-	line := fmt.Sprintf("%7.1f ", w.now()) + fmt.Sprintf(format, args...)
+func (w *simulation) logf(format string, args ...any) {
+	line := fmt.Sprintf("%7.1f ", w.elapsedTicks()) + fmt.Sprintf(format, args...)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.journal = append(w.journal, line)
 }
 
 // fatal reports an error that must not occur in any run.
-func (w *simulation) fatal(err error) { w.check.violate("model", "%v", err) }
+func (w *simulation) fatal(err error) { w.checker.addViolation("model", "%v", err) }
 
-// oldFile writes a last-good file without a release.
-func (w *simulation) oldFile() string {
+// outdatedLastGoodFile writes a last-good file without a release.
+func (w *simulation) outdatedLastGoodFile() string {
 	path := filepath.Join(w.t.TempDir(), "old.yaml")
-	writeOldFile(w.t, path)
+	writeOutdatedLastGoodFile(w.t, path)
 	return path
 }

@@ -29,19 +29,19 @@ type Files struct {
 func New(t testing.TB) Files {
 	t.Helper()
 	dir := t.TempDir()
-	ca, caKey := certificate(t, "CA", nil, nil)
-	server, serverKey := certificate(t, "localhost", ca, caKey)
-	client, clientKey := certificate(t, "client", ca, caKey)
+	ca, caKey := newCertificate(t, "CA", nil, nil)
+	server, serverKey := newCertificate(t, "localhost", ca, caKey)
+	client, clientKey := newCertificate(t, "client", ca, caKey)
 	f := Files{
 		CA:         filepath.Join(dir, "ca.pem"),
 		ServerCert: filepath.Join(dir, "server.pem"), ServerKey: filepath.Join(dir, "server.key"),
 		ClientCert: filepath.Join(dir, "client.pem"), ClientKey: filepath.Join(dir, "client.key"),
 	}
-	write(t, f.CA, "CERTIFICATE", ca.Raw)
-	write(t, f.ServerCert, "CERTIFICATE", server.Raw)
-	write(t, f.ClientCert, "CERTIFICATE", client.Raw)
-	write(t, f.ServerKey, "PRIVATE KEY", private(t, serverKey))
-	write(t, f.ClientKey, "PRIVATE KEY", private(t, clientKey))
+	writePEM(t, f.CA, "CERTIFICATE", ca.Raw)
+	writePEM(t, f.ServerCert, "CERTIFICATE", server.Raw)
+	writePEM(t, f.ClientCert, "CERTIFICATE", client.Raw)
+	writePEM(t, f.ServerKey, "PRIVATE KEY", marshalPrivateKey(t, serverKey))
+	writePEM(t, f.ClientKey, "PRIVATE KEY", marshalPrivateKey(t, clientKey))
 	return f
 }
 
@@ -65,7 +65,7 @@ func (f Files) Server(t testing.TB, mutual bool) *tls.Config {
 	return cfg
 }
 
-func certificate(t testing.TB, name string, parent *x509.Certificate, signer *ecdsa.PrivateKey) (*x509.Certificate, *ecdsa.PrivateKey) {
+func newCertificate(t testing.TB, name string, parent *x509.Certificate, signer *ecdsa.PrivateKey) (*x509.Certificate, *ecdsa.PrivateKey) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -93,7 +93,7 @@ func certificate(t testing.TB, name string, parent *x509.Certificate, signer *ec
 	return c, key
 }
 
-func private(t testing.TB, key *ecdsa.PrivateKey) []byte {
+func marshalPrivateKey(t testing.TB, key *ecdsa.PrivateKey) []byte {
 	t.Helper()
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -102,7 +102,7 @@ func private(t testing.TB, key *ecdsa.PrivateKey) []byte {
 	return der
 }
 
-func write(t testing.TB, file, kind string, der []byte) {
+func writePEM(t testing.TB, file, kind string, der []byte) {
 	t.Helper()
 	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600); err != nil {
 		t.Fatal(err)

@@ -24,25 +24,25 @@ func TestMain(m *testing.M) {
 
 const channel = "shop"
 
-// calls is the number of requests that a test sends to check that none crosses.
-var calls = soak.Pick(40, 300)
+// requestsPerCheck is the number of requests that a test sends to check that none crosses.
+var requestsPerCheck = soak.Pick(40, 300)
 
 // testCluster contains a devstack, a channel with the services a, b and c, and the control. Each service
 // has one process of each colour. The schedules share them and run one after the other.
 type testCluster struct {
-	t     *testing.T // the current schedule
-	suite *testing.T // owns the processes
-	dev   *devstack.Server
-	store *store.Store
-	ctx   context.Context
+	t        *testing.T // the current schedule
+	suite    *testing.T // owns the processes
+	devstack *devstack.Server
+	store    *store.Store
+	ctx      context.Context
 
 	mu     sync.Mutex
 	events []store.Event
 }
 
 func newTestCluster(t *testing.T) *testCluster {
-	w := &testCluster{t: t, suite: t, dev: devstack.RunT(t), ctx: t.Context()}
-	n := rulestest.Open(t, w.dev.Addr(), sdk.Group)
+	w := &testCluster{t: t, suite: t, devstack: devstack.RunT(t), ctx: t.Context()}
+	n := rulestest.Open(t, w.devstack.Addr(), sdk.Group)
 	w.store = store.New(n, store.WithPoll(50*time.Millisecond), store.WithSettle(300*time.Millisecond),
 		store.WithQuiet(300*time.Millisecond), store.WithTimeout(eventually.Limit), store.WithObserver(w.observe))
 	w.must(w.store.Create(w.ctx, channel, []string{"a", "b", "c"}))
@@ -52,8 +52,8 @@ func newTestCluster(t *testing.T) *testCluster {
 	return w
 }
 
-// schedule ends the release of the previous test and runs a new one with the same processes.
-func (w *testCluster) schedule(name string, test func()) {
+// runSchedule ends the release of the previous test and runs a new one with the same processes.
+func (w *testCluster) runSchedule(name string, test func()) {
 	passed := w.suite.Run(name, func(t *testing.T) {
 		w.t = t
 		w.reset()
@@ -97,9 +97,9 @@ func (w *testCluster) observe(e store.Event) {
 	w.events = append(w.events, e)
 }
 
-// waitedFor reports whether control has named a blocker of the given kind and service, with the
+// hasReportedBlocker reports whether control has named a blocker of the given kind and service, with the
 // given text in its details.
-func (w *testCluster) waitedFor(kind store.BlockerKind, service, what string) bool {
+func (w *testCluster) hasReportedBlocker(kind store.BlockerKind, service, what string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, e := range w.events {
@@ -125,7 +125,7 @@ func (w *testCluster) start(cfg dubbotest.Config) *dubbotest.Node {
 // config returns the configuration of a process that calls the given services. Every service except
 // the gateway provides x.<service>.
 func (w *testCluster) config(service, color string, calls ...string) dubbotest.Config {
-	cfg := dubbotest.Config{App: service, Color: color, Version: "1", Registry: w.dev.Addr(), PollMs: 1000, Quick: true, Retries: 2}
+	cfg := dubbotest.Config{App: service, Color: color, Version: "1", Registry: w.devstack.Addr(), PollMs: 1000, SkipStopNotice: true, Retries: 2}
 	for _, c := range calls {
 		cfg.Consume = append(cfg.Consume, "x."+c)
 	}
@@ -138,18 +138,18 @@ func (w *testCluster) config(service, color string, calls ...string) dubbotest.C
 // processGroup contains the processes. In the channel, a calls b, c and x. Outside the channel, x and z
 // call b; z does not have the SDK.
 type processGroup struct {
-	gateway, x *dubbotest.Node
-	blue       map[string]*dubbotest.Node
-	green      map[string]*dubbotest.Node
+	gateway, outsideService *dubbotest.Node
+	blue                    map[string]*dubbotest.Node
+	green                   map[string]*dubbotest.Node
 }
 
-func (w *testCluster) fleet() *processGroup {
+func (w *testCluster) startProcesses() *processGroup {
 	w.t.Helper()
 	f := &processGroup{blue: map[string]*dubbotest.Node{}, green: map[string]*dubbotest.Node{}}
 	var all []*dubbotest.Node // the processes start in parallel
 	spawn := func(service, color string, calls ...string) *dubbotest.Node {
 		cfg := w.config(service, color, calls...)
-		cfg.Plain = service == "z"
+		cfg.WithoutSDK = service == "z"
 		n := dubbotest.Spawn(w.suite, cfg)
 		all = append(all, n)
 		return n
@@ -159,25 +159,25 @@ func (w *testCluster) fleet() *processGroup {
 		half["b"] = spawn("b", color, "c")
 		half["a"] = spawn("a", color, "b", "c", "x")
 	}
-	f.x = spawn("x", "", "b")
+	f.outsideService = spawn("x", "", "b")
 	dubbotest.AwaitListed(w.t, f.blue["b"], f.green["b"])
 	spawn("z", "", "b")
 	f.gateway = spawn("gateway", "", "a", "x", "b", "z")
 	for _, n := range all {
-		n.Ready()
+		n.AwaitReady()
 	}
 	return f
 }
 
-// background runs f in a goroutine and returns a channel for its result.
-func background(f func() error) <-chan error {
+// runInBackground runs f in a goroutine and returns a channel for its result.
+func runInBackground(f func() error) <-chan error {
 	done := make(chan error, 1)
 	go func() { done <- f() }()
 	return done
 }
 
-// pending fails the test if the operation has already returned.
-func (w *testCluster) pending(what string, done <-chan error) {
+// requireStillRunning fails the test if the operation has already returned.
+func (w *testCluster) requireStillRunning(what string, done <-chan error) {
 	w.t.Helper()
 	select {
 	case err := <-done:
@@ -186,17 +186,17 @@ func (w *testCluster) pending(what string, done <-chan error) {
 	}
 }
 
-// done waits until an operation has succeeded.
-func (w *testCluster) done(what string, done <-chan error) {
+// awaitSuccess waits until an operation has succeeded.
+func (w *testCluster) awaitSuccess(what string, done <-chan error) {
 	w.t.Helper()
 	if err := eventually.Received(w.t, what+" is over", done); err != nil {
 		w.t.Fatalf("%s: %v", what, err)
 	}
 }
 
-// oneColour fails the test for each request that both colours have served. It returns the number of
+// checkNoCrossings fails the test for each request that both colours have served. It returns the number of
 // blue requests.
-func (w *testCluster) oneColour(r dubbotest.Result) (blue int) {
+func (w *testCluster) checkNoCrossings(r dubbotest.Result) (blue int) {
 	w.t.Helper()
 	for err, n := range r.Errors {
 		w.t.Errorf("%d requests failed: %s", n, err)
@@ -212,17 +212,17 @@ func (w *testCluster) oneColour(r dubbotest.Result) (blue int) {
 	return blue
 }
 
-// blueOut starts a release and drains blue.
-func (w *testCluster) blueOut() {
+// drainBlue starts a release and drains blue.
+func (w *testCluster) drainBlue() {
 	w.t.Helper()
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{ID: "r"}))
 	w.must(w.store.Close(w.ctx, channel, sdk.Blue))
 }
 
-// naming returns a filter for the connection on which the process at a port has registered.
-func (w *testCluster) naming(port int) func(devstack.Conn) bool {
+// matchNamingConn returns a filter for the connection on which the process at a port has registered.
+func (w *testCluster) matchNamingConn(port int) func(devstack.Conn) bool {
 	ids := map[string]bool{}
-	for _, write := range w.dev.Writes() {
+	for _, write := range w.devstack.Writes() {
 		if write.Port == uint64(port) {
 			ids[write.Conn] = true
 		}

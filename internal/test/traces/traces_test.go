@@ -17,46 +17,46 @@ import (
 // TestSchedules runs the schedules in an order in which only the last one leaves processes missing.
 func TestSchedules(t *testing.T) {
 	w := newTestCluster(t)
-	f := w.fleet()
+	f := w.startProcesses()
 	for _, s := range []struct {
 		name string
 		run  func(*testCluster, *processGroup)
 	}{
-		{"registered is not seen", (*testCluster).registeredIsNotSeen},
-		{"a request outside the channel holds the close", (*testCluster).requestOutsideTheChannelHoldsTheClose},
-		{"a lost caller holds the close", (*testCluster).lostCallerHoldsTheClose},
+		{"registered is not seen", (*testCluster).openWaitsForCallerLists},
+		{"a request outside the channel holds the close", (*testCluster).requestOutsideChannelBlocksClose},
+		{"a lost caller holds the close", (*testCluster).missingCallerBlocksClose},
 		{"an old last-good file is not followed", (*testCluster).oldLastGoodFileIsNotFollowed},
 		{"opening waits for every service", (*testCluster).openingWaitsForEveryService},
-		{"a plain hop crosses once only", (*testCluster).plainHopCrossesOnceOnly},
-		{"abort lets requests end", (*testCluster).abortLetsRequestsEnd},
-		{"no swap of colours", (*testCluster).noSwapOfColours},
+		{"a plain hop crosses once only", (*testCluster).plainHopCrossesAtMostOnce},
+		{"abort lets requests end", (*testCluster).abortLetsRequestsFinish},
+		{"no swap of colours", (*testCluster).bothColorsCannotClose},
 		{"one active channel per service", (*testCluster).oneActiveChannelPerService},
-		{"a correction is for the call only", (*testCluster).correctionIsForTheCallOnly},
+		{"a correction is for the call only", (*testCluster).fallbackAppliesToOneCall},
 	} {
-		w.schedule(s.name, func() { s.run(w, f) })
+		w.runSchedule(s.name, func() { s.run(w, f) })
 	}
 }
 
-// registeredIsNotSeen covers a process b-blue that is registered while the instance list of a-blue
+// openWaitsForCallerLists covers a process b-blue that is registered while the instance list of a-blue
 // is still older. Opening must wait for a-blue's list and name a-blue. No request may cross.
-func (w *testCluster) registeredIsNotSeen(f *processGroup) {
-	w.blueOut()
-	w.dev.HoldPushes(w.naming(f.blue["a"].Cfg.Port))
-	opened := background(func() error { _, err := w.store.Open(w.ctx, channel, sdk.Blue); return err })
-	eventually.True(w.t, "control waits for a's view of b/blue", func() bool { return w.waitedFor(store.Blind, "a", "b/blue") })
-	eventually.True(w.t, "b-blue is in the registry", func() bool { return enabled(w, "b", f.blue["b"].Cfg.Port) })
-	w.pending("open", opened)
-	w.oneColour(f.gateway.Call("x.a", "x.b(x.c);x.c;x.x(x.b)", calls, 4))
-	w.dev.HoldPushes(nil)
-	w.done("open", opened)
+func (w *testCluster) openWaitsForCallerLists(f *processGroup) {
+	w.drainBlue()
+	w.devstack.HoldPushes(w.matchNamingConn(f.blue["a"].Cfg.Port))
+	opened := runInBackground(func() error { _, err := w.store.Open(w.ctx, channel, sdk.Blue); return err })
+	eventually.True(w.t, "control waits for a's view of b/blue", func() bool { return w.hasReportedBlocker(store.Blind, "a", "b/blue") })
+	eventually.True(w.t, "b-blue is in the registry", func() bool { return isInstanceEnabled(w, "b", f.blue["b"].Cfg.Port) })
+	w.requireStillRunning("open", opened)
+	w.checkNoCrossings(f.gateway.Call("x.a", "x.b(x.c);x.c;x.x(x.b)", requestsPerCheck, 4))
+	w.devstack.HoldPushes(nil)
+	w.awaitSuccess("open", opened)
 	w.must(w.store.Share(w.ctx, channel, sdk.Both(1)))
-	if blue := w.oneColour(f.gateway.Call("x.a", "x.b(x.c);x.c;x.x(x.b)", calls, 4)); blue == 0 {
+	if blue := w.checkNoCrossings(f.gateway.Call("x.a", "x.b(x.c);x.c;x.x(x.b)", requestsPerCheck, 4)); blue == 0 {
 		w.t.Error("no request was blue at 1:1")
 	}
 }
 
-func enabled(w *testCluster, service string, port int) bool {
-	for _, i := range w.dev.Instances("DEFAULT_GROUP", "providers:x."+service+"::") {
+func isInstanceEnabled(w *testCluster, service string, port int) bool {
+	for _, i := range w.devstack.Instances("DEFAULT_GROUP", "providers:x."+service+"::") {
 		if i.Port == uint64(port) {
 			return i.Enable
 		}
@@ -64,35 +64,35 @@ func enabled(w *testCluster, service string, port int) bool {
 	return false
 }
 
-// requestOutsideTheChannelHoldsTheClose covers a blue request in x, outside the channel, while all
+// requestOutsideChannelBlocksClose covers a blue request in x, outside the channel, while all
 // blue processes are idle. Closing must wait for this request.
-func (w *testCluster) requestOutsideTheChannelHoldsTheClose(f *processGroup) {
+func (w *testCluster) requestOutsideChannelBlocksClose(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
 	w.must(w.store.Share(w.ctx, channel, sdk.PerColor[int]{Blue: 1}))
-	slow := background(func() error {
-		if blue := w.oneColour(f.gateway.Call("x.x", "@gate;x.b(x.c)", 1, 1)); blue == 0 {
+	slow := runInBackground(func() error {
+		if blue := w.checkNoCrossings(f.gateway.Call("x.x", "@gate;x.b(x.c)", 1, 1)); blue == 0 {
 			return errors.New("the slow request was not blue")
 		}
 		return nil
 	})
 	eventually.True(w.t, "the request is in x", func() bool {
-		s := f.x.State()
+		s := f.outsideService.State()
 		c, _ := s.Of(channel)
-		return c.InFlight.Blue == 1 && f.x.AtGate() == 1
+		return c.InFlight.Blue == 1 && f.outsideService.CountCallsAtGate() == 1
 	})
-	closed := background(func() error { _, err := w.store.Close(w.ctx, channel, sdk.Blue); return err })
-	eventually.True(w.t, "control waits for x", func() bool { return w.waitedFor(store.Busy, "x", "") })
-	if got := stage(w, sdk.Blue); got != sdk.Registered {
+	closed := runInBackground(func() error { _, err := w.store.Close(w.ctx, channel, sdk.Blue); return err })
+	eventually.True(w.t, "control waits for x", func() bool { return w.hasReportedBlocker(store.Busy, "x", "") })
+	if got := currentStage(w, sdk.Blue); got != sdk.Registered {
 		w.t.Errorf("blue is %s while a request of it is under way, want registered", got)
 	}
-	w.pending("close", closed)
-	w.pending("slow request", slow)
-	f.x.Release()
-	w.done("slow request", slow)
-	w.done("close", closed)
+	w.requireStillRunning("close", closed)
+	w.requireStillRunning("slow request", slow)
+	f.outsideService.OpenGate()
+	w.awaitSuccess("slow request", slow)
+	w.awaitSuccess("close", closed)
 }
 
-func stage(w *testCluster, c sdk.Color) sdk.Stage {
+func currentStage(w *testCluster, c sdk.Color) sdk.Stage {
 	doc, err := w.store.Document(w.ctx, channel)
 	if err != nil {
 		return sdk.Out
@@ -100,22 +100,22 @@ func stage(w *testCluster, c sdk.Color) sdk.Stage {
 	return doc.Stage.Of(c)
 }
 
-// lostCallerHoldsTheClose covers a caller that Nacos has lost although it is running. It continues
+// missingCallerBlocksClose covers a caller that Nacos has lost although it is running. It continues
 // with old rules. Closing must wait, name the caller, and issue no certificate.
-func (w *testCluster) lostCallerHoldsTheClose(f *processGroup) {
+func (w *testCluster) missingCallerBlocksClose(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
-	before := len(w.dev.Clients())
-	w.dev.ExcludeClient(func(c devstack.Conn) bool { return hasSubscribed(c, "x.a") || c.Publishes("agent.gateway") })
-	if len(w.dev.Clients()) >= before {
+	before := len(w.devstack.Clients())
+	w.devstack.ExcludeClient(func(c devstack.Conn) bool { return hasSubscribed(c, "x.a") || c.Publishes("agent.gateway") })
+	if len(w.devstack.Clients()) >= before {
 		w.t.Fatal("nobody was excluded")
 	}
-	closed := background(func() error { _, err := w.store.Close(w.ctx, channel, sdk.Blue); return err })
-	eventually.True(w.t, "control names the gateway", func() bool { return w.waitedFor(store.Missing, "gateway", "") })
-	w.pending("close", closed)
-	w.oneColour(f.gateway.Call("x.a", "x.b;x.c", calls, 4))
-	w.dev.Readmit()
-	w.done("close", closed)
-	w.oneColour(f.gateway.Call("x.a", "x.b;x.c", calls, 4))
+	closed := runInBackground(func() error { _, err := w.store.Close(w.ctx, channel, sdk.Blue); return err })
+	eventually.True(w.t, "control names the gateway", func() bool { return w.hasReportedBlocker(store.Missing, "gateway", "") })
+	w.requireStillRunning("close", closed)
+	w.checkNoCrossings(f.gateway.Call("x.a", "x.b;x.c", requestsPerCheck, 4))
+	w.devstack.Readmit()
+	w.awaitSuccess("close", closed)
+	w.checkNoCrossings(f.gateway.Call("x.a", "x.b;x.c", requestsPerCheck, 4))
 }
 
 func hasSubscribed(c devstack.Conn, iface string) bool {
@@ -130,7 +130,7 @@ func hasSubscribed(c devstack.Conn, iface string) bool {
 // oldLastGoodFileIsNotFollowed covers a new process with an old last-good file that contains no
 // release. The process must still start drained.
 func (w *testCluster) oldLastGoodFileIsNotFollowed(f *processGroup) {
-	w.blueOut()
+	w.drainBlue()
 	f.blue["b"].Stop()
 	cfg := w.config("b", "blue", "c")
 	cfg.Dir = w.suite.TempDir()
@@ -138,41 +138,41 @@ func (w *testCluster) oldLastGoodFileIsNotFollowed(f *processGroup) {
 	if err := os.WriteFile(filepath.Join(cfg.Dir, "last-good.yaml"), []byte(old), 0o600); err != nil {
 		w.t.Fatal(err)
 	}
-	w.dev.Stall("ConfigQueryRequest", 2*time.Second) // it starts before it can read the rules
-	seen := len(w.dev.Visible("DEFAULT_GROUP", "providers:x.b::"))
+	w.devstack.Stall("ConfigQueryRequest", 2*time.Second) // it starts before it can read the rules
+	seen := len(w.devstack.Visible("DEFAULT_GROUP", "providers:x.b::"))
 	b := w.start(cfg)
 	f.blue["b"] = b
-	w.dev.Stall("ConfigQueryRequest", 0)
+	w.devstack.Stall("ConfigQueryRequest", 0)
 	eventually.True(w.t, "it has read the rules", func() bool { c := b.State(); r, ok := c.Of(channel); return ok && r.Converged > 0 })
-	for _, v := range w.dev.Visible("DEFAULT_GROUP", "providers:x.b::")[seen:] {
+	for _, v := range w.devstack.Visible("DEFAULT_GROUP", "providers:x.b::")[seen:] {
 		for _, i := range v.Instances {
 			if i.Port == uint64(b.Cfg.Port) {
 				w.t.Fatalf("shown at %v", v.Time)
 			}
 		}
 	}
-	w.oneColour(f.gateway.Call("x.a", "x.b;x.c", calls, 4))
+	w.checkNoCrossings(f.gateway.Call("x.a", "x.b;x.c", requestsPerCheck, 4))
 }
 
 // openingWaitsForEveryService covers a service without a blue process. Opening must wait and name
 // the service.
 func (w *testCluster) openingWaitsForEveryService(f *processGroup) {
-	w.blueOut()
+	w.drainBlue()
 	f.blue["c"].Stop()
-	opened := background(func() error { _, err := w.store.Open(w.ctx, channel, sdk.Blue); return err })
-	eventually.True(w.t, "control waits for c/blue", func() bool { return w.waitedFor(store.Short, "c", "") })
-	w.pending("open", opened)
+	opened := runInBackground(func() error { _, err := w.store.Open(w.ctx, channel, sdk.Blue); return err })
+	eventually.True(w.t, "control waits for c/blue", func() bool { return w.hasReportedBlocker(store.Short, "c", "") })
+	w.requireStillRunning("open", opened)
 	f.blue["c"] = w.start(w.config("c", "blue"))
-	w.done("open", opened)
+	w.awaitSuccess("open", opened)
 	w.must(w.store.Share(w.ctx, channel, sdk.Both(1)))
-	w.oneColour(f.gateway.Call("x.a", "x.b(x.c);x.c", calls, 4))
+	w.checkNoCrossings(f.gateway.Call("x.a", "x.b(x.c);x.c", requestsPerCheck, 4))
 }
 
-// plainHopCrossesOnceOnly covers a process without the SDK. It forwards the decision but picks any
+// plainHopCrossesAtMostOnce covers a process without the SDK. It forwards the decision but picks any
 // instance. After this process, a request must not move from new code back to old code.
-func (w *testCluster) plainHopCrossesOnceOnly(f *processGroup) {
+func (w *testCluster) plainHopCrossesAtMostOnce(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
-	r := f.gateway.Call("x.z", "x.b(x.c;x.c)", calls, 4)
+	r := f.gateway.Call("x.z", "x.b(x.c;x.c)", requestsPerCheck, 4)
 	for err, n := range r.Errors {
 		w.t.Errorf("%d failed: %s", n, err)
 	}
@@ -183,9 +183,9 @@ func (w *testCluster) plainHopCrossesOnceOnly(f *processGroup) {
 	}
 }
 
-// correctionIsForTheCallOnly covers a service c without a blue instance. Only the calls to c may go
+// fallbackAppliesToOneCall covers a service c without a blue instance. Only the calls to c may go
 // to green; all other calls of the request stay on blue.
-func (w *testCluster) correctionIsForTheCallOnly(f *processGroup) {
+func (w *testCluster) fallbackAppliesToOneCall(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
 	w.must(w.store.Share(w.ctx, channel, sdk.PerColor[int]{Blue: 1}))
 	f.blue["c"].Kill()
@@ -197,7 +197,7 @@ func (w *testCluster) correctionIsForTheCallOnly(f *processGroup) {
 		}
 		return false
 	})
-	r := f.gateway.Call("x.a", "x.c;x.b;x.x(x.b)", calls, 4)
+	r := f.gateway.Call("x.a", "x.c;x.b;x.x(x.b)", requestsPerCheck, 4)
 	for err, n := range r.Errors {
 		w.t.Errorf("%d failed: %s", n, err)
 	}
@@ -208,36 +208,36 @@ func (w *testCluster) correctionIsForTheCallOnly(f *processGroup) {
 	}
 }
 
-// abortLetsRequestsEnd checks that an abort changes the share immediately and the registration
+// abortLetsRequestsFinish checks that an abort changes the share immediately and the registration
 // later, so that in-flight requests finish on blue.
-func (w *testCluster) abortLetsRequestsEnd(f *processGroup) {
+func (w *testCluster) abortLetsRequestsFinish(f *processGroup) {
 	w.must(w.store.Activate(w.ctx, channel, sdk.Release{}))
 	w.must(w.store.Share(w.ctx, channel, sdk.PerColor[int]{Blue: 1}))
-	under := background(func() error {
-		if blue := w.oneColour(f.gateway.Call("x.x", "@gate;x.b(x.c)", 1, 1)); blue == 0 {
+	under := runInBackground(func() error {
+		if blue := w.checkNoCrossings(f.gateway.Call("x.x", "@gate;x.b(x.c)", 1, 1)); blue == 0 {
 			return errors.New("the request under way left blue")
 		}
 		return nil
 	})
 	eventually.True(w.t, "the request is in x", func() bool {
-		s := f.x.State()
+		s := f.outsideService.State()
 		c, _ := s.Of(channel)
-		return c.InFlight.Blue == 1 && f.x.AtGate() == 1
+		return c.InFlight.Blue == 1 && f.outsideService.CountCallsAtGate() == 1
 	})
-	aborted := background(func() error { _, err := w.store.Abort(w.ctx, channel, sdk.Blue, false); return err })
+	aborted := runInBackground(func() error { _, err := w.store.Abort(w.ctx, channel, sdk.Blue, false); return err })
 	eventually.True(w.t, "new requests are green", func() bool {
-		return len(f.gateway.Call("x.a", "", 1, 1).Replies) == 1 && w.oneColour(f.gateway.Call("x.a", "x.b", calls, 4)) == 0
+		return len(f.gateway.Call("x.a", "", 1, 1).Replies) == 1 && w.checkNoCrossings(f.gateway.Call("x.a", "x.b", requestsPerCheck, 4)) == 0
 	})
-	w.pending("abort", aborted)
-	f.x.Release()
-	w.done("request under way", under)
-	w.done("abort", aborted)
+	w.requireStillRunning("abort", aborted)
+	f.outsideService.OpenGate()
+	w.awaitSuccess("request under way", under)
+	w.awaitSuccess("abort", aborted)
 }
 
-// noSwapOfColours checks that control refuses to close a colour while the other one is not in
+// bothColorsCannotClose checks that control refuses to close a colour while the other one is not in
 // service.
-func (w *testCluster) noSwapOfColours(*processGroup) {
-	w.blueOut()
+func (w *testCluster) bothColorsCannotClose(*processGroup) {
+	w.drainBlue()
 	_, err := w.store.Close(w.ctx, channel, sdk.Green)
 	if rule, ok := errors.AsType[*store.RuleError](err); !ok {
 		w.t.Errorf("closing green while blue is out: got %v, want a rule", err)

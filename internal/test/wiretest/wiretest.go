@@ -35,8 +35,8 @@ func Cases(t testing.TB, folder, kind, extension string) []Case {
 	}
 	var cases []Case
 	for _, file := range files {
-		c := Case{Name: strings.TrimSuffix(filepath.Base(file), extension), Text: read(t, file)}
-		golden := read(t, strings.TrimSuffix(file, extension)+".json")
+		c := Case{Name: strings.TrimSuffix(filepath.Base(file), extension), Text: readFile(t, file)}
+		golden := readFile(t, strings.TrimSuffix(file, extension)+".json")
 		if err := json.Unmarshal([]byte(golden), &c.Want); err != nil {
 			t.Fatalf("%s: %v", c.Name, err)
 		}
@@ -48,7 +48,7 @@ func Cases(t testing.TB, folder, kind, extension string) []Case {
 	return cases
 }
 
-func read(t testing.TB, file string) string {
+func readFile(t testing.TB, file string) string {
 	t.Helper()
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -57,8 +57,8 @@ func read(t testing.TB, file string) string {
 	return string(b)
 }
 
-// Generic converts a value to the types that encoding/json uses for any.
-func Generic(t testing.TB, v any) any {
+// ToJSONValue converts a value to the types that encoding/json uses for any.
+func ToJSONValue(t testing.TB, v any) any {
 	t.Helper()
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -71,11 +71,11 @@ func Generic(t testing.TB, v any) any {
 	return out
 }
 
-// Missing returns the differences between want and got. It ignores fields that only got contains,
+// DiffSubset returns the differences between want and got. It ignores fields that only got contains,
 // because a later version may have added them.
-func Missing(want, got any) []string { return missing("", want, got) }
+func DiffSubset(want, got any) []string { return diffSubset("", want, got) }
 
-func missing(path string, want, got any) (diffs []string) {
+func diffSubset(path string, want, got any) (diffs []string) {
 	switch want := want.(type) {
 	case map[string]any:
 		m, ok := got.(map[string]any)
@@ -83,7 +83,7 @@ func missing(path string, want, got any) (diffs []string) {
 			return []string{fmt.Sprintf("%s: %v, want a mapping", path, got)}
 		}
 		for _, key := range slices.Sorted(maps.Keys(want)) {
-			diffs = append(diffs, missing(path+"/"+key, want[key], m[key])...)
+			diffs = append(diffs, diffSubset(path+"/"+key, want[key], m[key])...)
 		}
 		return diffs
 	case []any:
@@ -92,7 +92,7 @@ func missing(path string, want, got any) (diffs []string) {
 			return []string{fmt.Sprintf("%s: %v, want %v", path, got, want)}
 		}
 		for i := range want {
-			diffs = append(diffs, missing(fmt.Sprintf("%s/%d", path, i), want[i], list[i])...)
+			diffs = append(diffs, diffSubset(fmt.Sprintf("%s/%d", path, i), want[i], list[i])...)
 		}
 		return diffs
 	}

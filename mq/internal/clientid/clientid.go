@@ -24,15 +24,15 @@ const (
 	lanePrefix = "lane."
 )
 
-// Instances generates the instance names for the memberships of a process. Its methods may be
+// InstanceNamer generates the instance names for the memberships of a process. Its methods may be
 // called concurrently.
-type Instances struct {
-	prefix string
-	last   atomic.Int64
+type InstanceNamer struct {
+	prefix     string
+	lastNumber atomic.Int64
 }
 
 // New returns the generator for a process.
-func New(id sdk.Identity) *Instances {
+func New(id sdk.Identity) *InstanceNamer {
 	color, host, pid := noColor, id.Host, id.PID
 	switch {
 	case id.Lane != "":
@@ -48,11 +48,11 @@ func New(id sdk.Identity) *Instances {
 	}
 	var random [4]byte
 	_, _ = rand.Read(random[:])
-	return &Instances{prefix: fmt.Sprintf("%s%s-%s-%d-%x-", prefix, color, sanitizeHost(host), pid, random)}
+	return &InstanceNamer{prefix: fmt.Sprintf("%s%s-%s-%d-%x-", prefix, color, sanitizeHost(host), pid, random)}
 }
 
 // Next returns a new, unique instance name.
-func (i *Instances) Next() string { return fmt.Sprintf("%s%d", i.prefix, i.last.Add(1)) }
+func (i *InstanceNamer) Next() string { return fmt.Sprintf("%s%d", i.prefix, i.lastNumber.Add(1)) }
 
 // sanitizeHost truncates a name to 40 bytes and replaces all characters except letters, digits and dots
 // with underscores.
@@ -67,9 +67,9 @@ func sanitizeHost(name string) string {
 	}, name)
 }
 
-// Process returns the colour and the lane of the process with the client ID. ok is false if the
+// Parse returns the colour and the lane of the process with the client ID. ok is false if the
 // client does not use this SDK.
-func Process(clientID string) (p sdk.Caller, ok bool) {
+func Parse(clientID string) (p sdk.Caller, ok bool) {
 	parts := strings.Split(instanceName(clientID), "-")
 	if len(parts) != 6 || parts[0]+"-" != prefix {
 		return sdk.Caller{}, false
@@ -85,11 +85,11 @@ func Process(clientID string) (p sdk.Caller, ok bool) {
 	return sdk.Caller{Color: c}, err == nil && c != sdk.Neutral
 }
 
-// Processes returns the processes behind the client IDs, and the number of clients that do not use
+// ParseAll returns the processes behind the client IDs, and the number of clients that do not use
 // this SDK.
-func Processes(clientIDs []string) (own []sdk.Caller, foreign int) {
+func ParseAll(clientIDs []string) (own []sdk.Caller, foreign int) {
 	for _, id := range clientIDs {
-		if p, ok := Process(id); ok {
+		if p, ok := Parse(id); ok {
 			own = append(own, p)
 		} else {
 			foreign++

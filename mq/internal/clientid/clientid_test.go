@@ -32,11 +32,11 @@ func TestProcessIsParsedFromClientID(t *testing.T) {
 	var ids []string
 	for _, tt := range tests {
 		ids = append(ids, tt.id)
-		if p, ok := clientid.Process(tt.id); p != tt.want || ok != tt.ok {
+		if p, ok := clientid.Parse(tt.id); p != tt.want || ok != tt.ok {
 			t.Errorf("%q: %+v, %t; want %+v, %t", tt.id, p, ok, tt.want, tt.ok)
 		}
 	}
-	if own, foreign := clientid.Processes(ids); !slices.Equal(own, []sdk.Caller{{Color: sdk.Blue}, {Color: sdk.Green}, {}, {Lane: "f-1_b"}}) || foreign != 7 {
+	if own, foreign := clientid.ParseAll(ids); !slices.Equal(own, []sdk.Caller{{Color: sdk.Blue}, {Color: sdk.Green}, {}, {Lane: "f-1_b"}}) || foreign != 7 {
 		t.Errorf("members %+v and %d strangers", own, foreign)
 	}
 }

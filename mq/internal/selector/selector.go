@@ -14,24 +14,24 @@ import (
 // messages of this number of newest epochs.
 const maxEpochs = 100
 
-// Owned returns an expression that matches each message of the topic that the group owns, by this
+// ForOwnedMessages returns an expression that matches each message of the topic that the group owns, by this
 // history and all later ones. It returns "" if no messages can be excluded.
 //
 // CONTAINS and STARTSWITH always stand in parentheses, so that brokers before 5.1.3 refuse the
 // expression. Outside of parentheses, these brokers ignore the text from an unknown operator on,
 // and then drop every message.
-func Owned(h *mq.History, base, group, topic string) string {
+func ForOwnedMessages(h *mq.History, base, group, topic string) string {
 	switch group {
 	case base:
 		sub := mq.Subscription{Group: base, Topic: topic}
 		if !h.IsOpen(sub) && !h.IsPrepared(sub) {
 			return "" // the base group logs messages of retired groups, so it has to receive them
 		}
-		return excludeClaims(h.Claims(sub))
+		return excludeColoredMessages(h.Claims(sub))
 	case mq.GroupOf(base, sdk.Blue):
-		return "(" + contains("", "b") + ")"
+		return "(" + containsDecision("", "b") + ")"
 	case mq.GroupOf(base, sdk.Green):
-		return "(" + contains("", "g") + ")"
+		return "(" + containsDecision("", "g") + ")"
 	}
 	if strings.HasPrefix(group, mq.GroupOfLane(base, "")) {
 		return anyLaneExpression
@@ -43,11 +43,11 @@ func Owned(h *mq.History, base, group, topic string) string {
 // later.
 const anyLaneExpression = "(" + tracing.Key + " STARTSWITH '@')"
 
-// excludeClaims returns an expression that excludes messages which the base group is certain not to
+// excludeColoredMessages returns an expression that excludes messages which the base group is certain not to
 // own. It accepts messages without the properties. This needs care: brokers drop a message if the
 // expression is NULL, and "=", IN and NOT are NULL for a missing property. CONTAINS and STARTSWITH
 // are false.
-func excludeClaims(claims []mq.Claim) string {
+func excludeColoredMessages(claims []mq.Claim) string {
 	var terms []string
 	for _, c := range claims {
 		if !isValidChannelName(c.Channel) {
@@ -56,18 +56,18 @@ func excludeClaims(claims []mq.Claim) string {
 		epochs := c.Epochs[max(0, len(c.Epochs)-maxEpochs):]
 		terms = append(terms, "("+mq.KeyEpoch+" IS NULL OR NOT ("+mq.KeyEpoch+" IN ("+quoteAll(epochs)+")) OR NOT ("+
 			strings.Join([]string{
-				contains("~"+c.Channel, "b"), contains("~"+c.Channel, "g"),
-				startsWith(c.Channel, "b"), startsWith(c.Channel, "g"),
+				containsDecision("~"+c.Channel, "b"), containsDecision("~"+c.Channel, "g"),
+				startsWithDecision(c.Channel, "b"), startsWithDecision(c.Channel, "g"),
 			}, " OR ")+"))")
 	}
 	return strings.Join(terms, " AND ")
 }
 
-func contains(before, letter string) string {
+func containsDecision(before, letter string) string {
 	return tracing.Key + " CONTAINS " + quote(before+":"+letter+":")
 }
 
-func startsWith(channel, letter string) string {
+func startsWithDecision(channel, letter string) string {
 	return tracing.Key + " STARTSWITH " + quote(channel+":"+letter+":")
 }
 
@@ -77,16 +77,16 @@ func isValidChannelName(name string) bool {
 	return err == nil && len(ds) == 1 && ds[0].Channel == name
 }
 
-// And combines the user's SQL92 expression with the expression for the messages that the group
+// CombineWithSQL combines the user's SQL92 expression with the expression for the messages that the group
 // owns.
-func And(user, owned string) string {
+func CombineWithSQL(user, owned string) string {
 	return "(" + user + "\n) AND (" + owned + ")" // the line break ends a comment in the user's expression
 }
 
-// AndTags combines the user's tags, as in "a || b", with the expression for the messages that the
+// CombineWithTags combines the user's tags, as in "a || b", with the expression for the messages that the
 // group owns. "" and "*" select all messages. It returns "" for any other text without a tag, which
 // selects nothing in the clients' interpretation.
-func AndTags(user, owned string) string {
+func CombineWithTags(user, owned string) string {
 	if user == "" || user == "*" {
 		return owned
 	}

@@ -57,8 +57,8 @@ var historyWithLanes = []mq.Entry{
 	{Service: "stock", Subscription: stockOrders, Lane: "f-2", By: []string{"f-1"}},
 }
 
-// drawText generates a valid, truncated or forged text.
-func drawText(t *rapid.T) string {
+// drawEncodedDecisions generates a valid, truncated or forged text.
+func drawEncodedDecisions(t *rapid.T) string {
 	part := rapid.SampledFrom([]string{"#7", "~", "a", "b", "ba", "a.b", "it's", ":b:", ":g:", ":b", "1", ":", "#", " ", "ü", "\x00", "\xff", "'", ":r:", "a:b:1", "~a:g:17", "@f-1#"})
 	text := strings.Join(rapid.SliceOfN(part, 0, 8).Draw(t, "text"), "")
 	if n := rapid.IntRange(0, 3).Draw(t, "kind"); n < 2 {
@@ -85,7 +85,7 @@ func TestExpressionMatchesAllOwnedMessages(t *testing.T) {
 		joined := all[rapid.IntRange(0, len(all)-1).Draw(t, "joined")]
 		judge := all[rapid.IntRange(0, len(all)-1).Draw(t, "judge")]
 		sent := rapid.SampledFrom(all).Draw(t, "sent")
-		text, epoch := drawText(t), sent.Stamp("").Property()
+		text, epoch := drawEncodedDecisions(t), sent.Stamp("").Property()
 		switch rapid.IntRange(0, 5).Draw(t, "epoch") {
 		case 0:
 			epoch = rapid.SampledFrom([]string{"", "1", "1.", "1.00000000", "01" + epoch, epoch + "0", "9.aaaaaaaa", "'"}).Draw(t, "forged")
@@ -104,13 +104,13 @@ func TestExpressionMatchesAllOwnedMessages(t *testing.T) {
 		}
 		for _, c := range []sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green} {
 			group := mq.GroupOf("stock", c)
-			expression := Owned(joined, "stock", group, "orders")
+			expression := ForOwnedMessages(joined, "stock", group, "orders")
 			holds := expression == "" || compile(t, expression).Matches(properties)
 			if owner.Lane == "" && owner.Color == c && !holds {
 				t.Fatalf("%s owns a message of epoch %q with %q, and does not get it by %s", group, epoch, text, expression)
 			}
 		}
-		expression := Owned(joined, "stock", mq.GroupOfLane("stock", "f-1"), "orders")
+		expression := ForOwnedMessages(joined, "stock", mq.GroupOfLane("stock", "f-1"), "orders")
 		if owner.Lane != "" && !compile(t, expression).Matches(properties) {
 			t.Fatalf("lane %s owns a message of epoch %q with %q, and does not get it by %s", owner.Lane, epoch, text, expression)
 		}
@@ -160,7 +160,7 @@ func TestExpressionMatchesOnlyOwnedMessages(t *testing.T) {
 				if p := stamp.Property(); p != "" {
 					properties[mq.KeyEpoch] = p
 				}
-				got := compile(t, Owned(h, "stock", mq.GroupOf("stock", c), "orders")).Matches(properties)
+				got := compile(t, ForOwnedMessages(h, "stock", mq.GroupOf("stock", c), "orders")).Matches(properties)
 				want := mq.Owner(h, stockOrders, stamp).Color == c
 				if c != sdk.Neutral { // only the colour counts, in any channel and epoch
 					want = strings.Contains(text, ":"+c.String()[:1]+":")
@@ -179,7 +179,7 @@ func TestExpressionIsBounded(t *testing.T) {
 	for e := range 10_000 {
 		claims[0].Epochs = append(claims[0].Epochs, mq.Stamp{Epoch: int64(e + 1), Mark: fmt.Sprintf("%08x", e)}.Property())
 	}
-	got := excludeClaims(claims)
+	got := excludeColoredMessages(claims)
 	if len(got) > 3000 || !strings.Contains(got, "'10000.") || strings.Contains(got, "'9900.") || !strings.Contains(got, "'9901.") {
 		t.Errorf("%d bytes: %.80s …", len(got), got)
 	}
@@ -194,7 +194,7 @@ func TestExpressionCombinesWithUserSelector(t *testing.T) {
 		{"a || it's||", "TAGS IN ('a', 'it''s') AND (x = 'y')"},
 		{" || ", ""},
 	} {
-		got := AndTags(tt.user, owned)
+		got := CombineWithTags(tt.user, owned)
 		if got != tt.want {
 			t.Errorf("%q: got %q, want %q", tt.user, got, tt.want)
 		}
@@ -202,7 +202,7 @@ func TestExpressionCombinesWithUserSelector(t *testing.T) {
 			compile(t, got)
 		}
 	}
-	compile(t, And("a = 1 OR b = 2 -- both", owned))
+	compile(t, CombineWithSQL("a = 1 OR b = 2 -- both", owned))
 }
 
 // Brokers before 5.1.3 read CONTAINS and STARTSWITH as names. They must refuse the expression: if
@@ -217,7 +217,7 @@ func TestOldBrokersRefuseTheExpression(t *testing.T) {
 	}
 	asOldBroker := strings.NewReplacer("CONTAINS", "unknown", "STARTSWITH", "unknown")
 	for _, group := range []string{"stock", "stock__blue", "stock__green", mq.GroupOfLane("stock", "f-1")} {
-		expression := Owned(h, "stock", group, "orders")
+		expression := ForOwnedMessages(h, "stock", group, "orders")
 		if _, err := sql92.Compile(expression); err != nil {
 			t.Errorf("%s: a new broker refuses %q: %v", group, expression, err)
 		}

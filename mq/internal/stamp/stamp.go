@@ -21,8 +21,8 @@ import (
 // value is empty or not allowed.
 type Message interface {
 	propagation.TextMapCarrier
-	// Excess returns the number of bytes, or of properties, above the limit of the brokers, or 0.
-	Excess() int
+	// SizeOverLimit returns the number of bytes, or of properties, above the limit of the brokers, or 0.
+	SizeOverLimit() int
 }
 
 // Config configures a [Stamper].
@@ -32,9 +32,9 @@ type Config struct {
 	History func() *mq.History
 	// Propagator carries the trace. With nil, messages carry no trace.
 	Propagator propagation.TextMapPropagator
-	// Fields contains the fields of Propagator. With nil, the propagator is asked each time,
+	// PropagatorFields contains the fields of Propagator. With nil, the propagator is asked each time,
 	// because the fields of the global propagator can change.
-	Fields []string
+	PropagatorFields []string
 }
 
 // Stats counts messages.
@@ -51,12 +51,12 @@ type Stamper struct {
 	config Config
 	epoch  atomic.Pointer[cachedEpoch] // of the newest history
 
-	roots, untraced, unstamped, corrected atomic.Int64
-	logOnce                               sync.Once // for the first message without space
+	requestsStarted, sentWithoutTrace, sentWithoutDecisions, correctedMessages atomic.Int64
+	logOnce                                                                    sync.Once // for the first message without space
 }
 
-// noHistory is the history before the first migration.
-var noHistory = &mq.History{}
+// emptyHistory is the history before the first migration.
+var emptyHistory = &mq.History{}
 
 // cachedEpoch is a history with its value of [mq.KeyEpoch], which is the same for all messages.
 type cachedEpoch struct {
@@ -73,8 +73,8 @@ func (s *Stamper) Tracer() *tracing.Tracer { return s.tracer }
 // Stats returns the current counts.
 func (s *Stamper) Stats() Stats {
 	return Stats{
-		Roots: s.roots.Load(), Untraced: s.untraced.Load(),
-		Unstamped: s.unstamped.Load(), Corrected: s.corrected.Load(),
+		Roots: s.requestsStarted.Load(), Untraced: s.sentWithoutTrace.Load(),
+		Unstamped: s.sentWithoutDecisions.Load(), Corrected: s.correctedMessages.Load(),
 	}
 }
 
@@ -96,7 +96,7 @@ func (s *Stamper) Stamp(ctx context.Context, topic string, msg Message, attribut
 	msg.Set(mq.KeyEpoch, property)
 	s.trimProperties(ctx, topic, msg, fields)
 	if slices.Contains(fields, baggageKey) && !slices.Contains(fields, tracing.Key) { // [tracing.Propagator] does it by itself
-		renewBaggage(msg)
+		copyDecisionsToBaggage(msg)
 	}
 	return ctx
 }
@@ -104,14 +104,14 @@ func (s *Stamper) Stamp(ctx context.Context, topic string, msg Message, attribut
 // baggageKey is the property that holds W3C baggage.
 const baggageKey = "baggage"
 
-// renewBaggage copies the decisions of a message into its baggage if there is room, so that a
+// copyDecisionsToBaggage copies the decisions of a message into its baggage if there is room, so that a
 // consumer with only OpenTelemetry passes them on.
-func renewBaggage(msg Message) {
+func copyDecisionsToBaggage(msg Message) {
 	text, old := msg.Get(tracing.Key), msg.Get(baggageKey)
 	if text == "" && !strings.Contains(old, tracing.Key) {
 		return
 	}
-	if msg.Set(baggageKey, tracing.RenewBaggage([]string{old}, text)); msg.Excess() > 0 {
+	if msg.Set(baggageKey, tracing.RenewBaggage([]string{old}, text)); msg.SizeOverLimit() > 0 {
 		msg.Set(baggageKey, tracing.RenewBaggage([]string{old}, ""))
 	}
 }
@@ -131,7 +131,7 @@ func (s *Stamper) ensureRequest(ctx context.Context, attributes func() sdk.Attri
 	}
 	ctx, trail := s.tracer.Start(ctx, by)
 	if trail != nil {
-		s.roots.Add(1)
+		s.requestsStarted.Add(1)
 	}
 	return ctx, trail
 }
@@ -145,7 +145,7 @@ func (s *Stamper) addMissingDecisions(trail *tracing.Trail) {
 	}
 	var buf [4]sdk.Decision
 	request := sdk.Request{Carried: trail.Decisions(), Seed: trail.Seed(), Lane: trail.Lane()}
-	for _, d := range rules.DecideRoot(s.self(), request, buf[:0]) {
+	for _, d := range rules.DecideRoot(s.localCaller(), request, buf[:0]) {
 		if d.Reason != sdk.OwnColor {
 			d.Reason = sdk.Late
 		}
@@ -153,7 +153,7 @@ func (s *Stamper) addMissingDecisions(trail *tracing.Trail) {
 	}
 }
 
-func (s *Stamper) self() sdk.Caller {
+func (s *Stamper) localCaller() sdk.Caller {
 	return s.tracer.Client().Identity().Caller()
 }
 
@@ -164,7 +164,7 @@ func (s *Stamper) History() *mq.History {
 			return h
 		}
 	}
-	return noHistory
+	return emptyHistory
 }
 
 // epochProperty returns the value for [mq.KeyEpoch].
@@ -186,14 +186,14 @@ func (s *Stamper) Receive(ctx context.Context, msg propagation.TextMapCarrier) (
 	if s.config.Propagator != nil {
 		ctx = s.config.Propagator.Extract(ctx, msg)
 	}
-	rules, self := s.tracer.Client().Rules(), s.self()
+	rules, self := s.tracer.Client().Rules(), s.localCaller()
 	text, member := msg.Get(tracing.Key), tracing.FromBaggage(ctx)
 	if text == "" && member == "" && strings.Contains(msg.Get(baggageKey), tracing.Key) { // from a producer with only OpenTelemetry
 		text = tracing.FromBaggage(propagation.Baggage{}.Extract(context.Background(), msg))
 	}
 	serving, servingMember := mq.ServingText(rules, self, text), mq.ServingText(rules, self, member)
 	if serving != text || servingMember != member {
-		s.corrected.Add(1)
+		s.correctedMessages.Add(1)
 	}
 	if servingMember != member {
 		ctx = tracing.ContextWithBaggage(ctx, servingMember)
@@ -201,13 +201,13 @@ func (s *Stamper) Receive(ctx context.Context, msg propagation.TextMapCarrier) (
 	return s.tracer.ReceiveDirect(ctx, serving)
 }
 
-// SameDecisions reports whether the handlers of two messages would have the same lane and the same
+// HaveSameDecisions reports whether the handlers of two messages would have the same lane and the same
 // colours. a and b are their encoded decisions.
-func (s *Stamper) SameDecisions(a, b string) bool {
+func (s *Stamper) HaveSameDecisions(a, b string) bool {
 	if a == b {
 		return true
 	}
-	rules, self := s.tracer.Client().Rules(), s.self()
+	rules, self := s.tracer.Client().Rules(), s.localCaller()
 	var buffers [4][4]sdk.Decision
 	_, _, ofA, errA := tracing.Parse(a, buffers[0][:0])
 	_, _, ofB, errB := tracing.Parse(b, buffers[1][:0])
@@ -218,8 +218,8 @@ func (s *Stamper) SameDecisions(a, b string) bool {
 
 // propagatorFields returns the names of the properties that the propagator may set.
 func (s *Stamper) propagatorFields() []string {
-	if s.config.Propagator == nil || s.config.Fields != nil {
-		return s.config.Fields
+	if s.config.Propagator == nil || s.config.PropagatorFields != nil {
+		return s.config.PropagatorFields
 	}
 	return s.config.Propagator.Fields()
 }
@@ -235,26 +235,26 @@ func removeProperties(msg Message, keys []string) {
 func (s *Stamper) trimProperties(ctx context.Context, topic string, msg Message, fields []string) {
 	text := msg.Get(tracing.Key)
 	traced := slices.ContainsFunc(fields, func(f string) bool { return f != tracing.Key && msg.Get(f) != "" })
-	if traced && msg.Excess() > 0 {
+	if traced && msg.SizeOverLimit() > 0 {
 		removeProperties(msg, fields)
 		msg.Set(tracing.Key, text) // it may be one of the propagator's fields
-		s.untraced.Add(1)
+		s.sentWithoutTrace.Add(1)
 	}
 	if text == "" {
 		return
 	}
-	if excess := msg.Excess(); excess > 0 {
+	if excess := msg.SizeOverLimit(); excess > 0 {
 		msg.Set(tracing.Key, "")
 		msg.Set(mq.KeyEpoch, "")
-		s.unstamped.Add(1)
-		s.warnNoRoom(ctx, topic, excess)
+		s.sentWithoutDecisions.Add(1)
+		s.warnPropertiesTooLarge(ctx, topic, excess)
 	}
 }
 
-// warnNoRoom logs the first message that has no space for its decisions.
-func (s *Stamper) warnNoRoom(ctx context.Context, topic string, excess int) {
+// warnPropertiesTooLarge logs the first message that has no space for its decisions.
+func (s *Stamper) warnPropertiesTooLarge(ctx context.Context, topic string, excess int) {
 	s.logOnce.Do(func() {
-		s.tracer.Client().Logger().LogAttrs(ctx, slog.LevelWarn, "bluegreen: a message has no room for its decisions; further ones are only counted",
+		s.tracer.Client().Logger().LogAttrs(ctx, slog.LevelWarn, "bluegreen: the properties of a message are too large, so it is sent without its colour decisions; later occurrences are counted but not logged",
 			slog.String("topic", topic), slog.Int("excess", excess))
 	})
 }

@@ -17,7 +17,7 @@ func BenchmarkPick(b *testing.B) {
 		}
 		v := New(instances, classify)
 		b.Run(fmt.Sprintf("%d instances", n), func(b *testing.B) {
-			request := carried("checkout", sdk.Blue)
+			request := requestWithDecision("checkout", sdk.Blue)
 			b.ReportAllocs()
 			for b.Loop() {
 				v.Pick(r, sdk.Caller{Service: "gateway"}, request, sdk.Decision{})

@@ -12,44 +12,44 @@ type serviceLane struct{ service, lane string }
 // separateLanes separates the instances that are in a lane. Requests outside the lane reach them only
 // if there are no other instances.
 func (v *View[T]) separateLanes() {
-	v.base = v.all
-	isLaned := func(x T) bool { return v.class[x].Lane != "" }
-	if !slices.ContainsFunc(v.all, isLaned) {
+	v.baselineInstances = v.instances
+	isLaned := func(x T) bool { return v.classByInstance[x].Lane != "" }
+	if !slices.ContainsFunc(v.instances, isLaned) {
 		return
 	}
-	v.lanes = map[serviceLane][]T{}
+	v.instancesByLane = map[serviceLane][]T{}
 	var base []T
-	for _, x := range v.all {
-		if name := v.class[x].Service; !slices.Contains(v.names, name) {
-			v.names = append(v.names, name)
+	for _, x := range v.instances {
+		if name := v.classByInstance[x].Service; !slices.Contains(v.serviceNames, name) {
+			v.serviceNames = append(v.serviceNames, name)
 		}
-		if c := v.class[x]; c.Lane != "" {
-			v.lanes[serviceLane{c.Service, c.Lane}] = append(v.lanes[serviceLane{c.Service, c.Lane}], x)
+		if c := v.classByInstance[x]; c.Lane != "" {
+			v.instancesByLane[serviceLane{c.Service, c.Lane}] = append(v.instancesByLane[serviceLane{c.Service, c.Lane}], x)
 		} else {
 			base = append(base, x)
 		}
 	}
 	if len(base) > 0 {
-		v.base = base
+		v.baselineInstances = base
 	}
 }
 
 // Baseline returns the instances that are in no lane, or all if there are none. The slice must not
 // be modified.
-func (v *View[T]) Baseline() []T { return v.base }
+func (v *View[T]) Baseline() []T { return v.baselineInstances }
 
-// inLane returns the instances for requests of a lane, and the lane that they belong to. An empty
+// instancesForLane returns the instances for requests of a lane, and the lane that they belong to. An empty
 // lane means that the baseline serves the request. If the list contains several services, the first
 // one with a serving lane is used.
-func (v *View[T]) inLane(rules *sdk.Rules, name string) (instances []T, lane string, empty bool) {
-	if v.lanes == nil {
+func (v *View[T]) instancesForLane(rules *sdk.Rules, name string) (instances []T, lane string, empty bool) {
+	if v.instancesByLane == nil {
 		return nil, "", v.laneListsService(rules, name)
 	}
-	for _, service := range v.names {
-		serving, missed := rules.ServingLane(name, service, func(lane string) bool { return len(v.lanes[serviceLane{service, lane}]) > 0 })
+	for _, service := range v.serviceNames {
+		serving, missed := rules.ServingLane(name, service, func(lane string) bool { return len(v.instancesByLane[serviceLane{service, lane}]) > 0 })
 		empty = empty || missed
 		if serving != "" {
-			return v.lanes[serviceLane{service, serving}], serving, missed
+			return v.instancesByLane[serviceLane{service, serving}], serving, missed
 		}
 	}
 	return nil, "", empty

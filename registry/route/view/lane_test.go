@@ -20,7 +20,7 @@ func TestPickInLanes(t *testing.T) {
 	rules := sdk.NewRules(sdk.FromSource, sdk.Index{Lanes: map[string]sdk.Lane{
 		"f-1": {Services: []string{"order"}, Parent: "next"}, "next": {Services: []string{"order", "stock"}},
 	}}, []*sdk.Channel{channel("checkout", "order")})
-	blue := carried("checkout", sdk.Blue).Carried
+	blue := requestWithDecision("checkout", sdk.Blue).Carried
 	for _, c := range []struct {
 		name, instances, lane, want, serves string
 		empty                               bool

@@ -34,7 +34,7 @@ func TestServicesOfOneChannelServeTogether(t *testing.T) {
 			want: "order/blue/1 payment/green/2 stock/blue/3", ambiguous: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := New(strings.Fields(c.instances), classify).Pick(c.rules, sdk.Caller{}, carried("checkout", sdk.Blue), sdk.Decision{})
+			got := New(strings.Fields(c.instances), classify).Pick(c.rules, sdk.Caller{}, requestWithDecision("checkout", sdk.Blue), sdk.Decision{})
 			if s := strings.Join(got.Instances, " "); s != c.want || got.Service != c.service || got.Ambiguous != c.ambiguous {
 				t.Errorf("got %q, service %q, ambiguous %t; want %q, %q, %t", s, got.Service, got.Ambiguous, c.want, c.service, c.ambiguous)
 			}
@@ -42,9 +42,9 @@ func TestServicesOfOneChannelServeTogether(t *testing.T) {
 	}
 }
 
-// TestUnionFollowsTheRules uses one view with several rules, which put different services into the
+// TestCombinedServicesFollowRuleChanges uses one view with several rules, which put different services into the
 // channel.
-func TestUnionFollowsTheRules(t *testing.T) {
+func TestCombinedServicesFollowRuleChanges(t *testing.T) {
 	v := New(strings.Fields("order/blue/1 payment/blue/2 stock/blue/3"), classify)
 	for range 2 {
 		for services, want := range map[string]string{
@@ -52,7 +52,7 @@ func TestUnionFollowsTheRules(t *testing.T) {
 			"payment stock": "payment/blue/2 stock/blue/3",
 			"stock":         "stock/blue/3",
 		} {
-			p := v.Pick(rules(channel("checkout", strings.Fields(services)...)), sdk.Caller{}, carried("checkout", sdk.Blue), sdk.Decision{})
+			p := v.Pick(rules(channel("checkout", strings.Fields(services)...)), sdk.Caller{}, requestWithDecision("checkout", sdk.Blue), sdk.Decision{})
 			if got := strings.Join(p.Instances, " "); got != want {
 				t.Errorf("channel over %s: got %q, want %q", services, got, want)
 			}
@@ -92,16 +92,16 @@ func TestPickTakesEveryInstanceOfTheColour(t *testing.T) {
 				want = append(want, x)
 			}
 		}
-		p := New(list, classify).Pick(rules(channel("checkout", members...)), sdk.Caller{}, carried("checkout", decided), sdk.Decision{})
+		p := New(list, classify).Pick(rules(channel("checkout", members...)), sdk.Caller{}, requestWithDecision("checkout", decided), sdk.Decision{})
 		if !slices.Equal(p.Instances, want) {
 			t.Fatalf("%v of %q: went to %q, want %q", decided, list, p.Instances, want)
 		}
 	})
 }
 
-func TestUnionAllocatesNothing(t *testing.T) {
+func TestPickAmongCombinedServicesAllocatesNothing(t *testing.T) {
 	v := New(strings.Fields("order/blue/1 payment/blue/2 order/green/3"), classify)
-	r, req := rules(channel("checkout", "order", "payment")), carried("checkout", sdk.Blue)
+	r, req := rules(channel("checkout", "order", "payment")), requestWithDecision("checkout", sdk.Blue)
 	if n := testing.AllocsPerRun(100, func() {
 		if len(v.Pick(r, sdk.Caller{}, req, sdk.Decision{}).Instances) != 2 {
 			t.Fatal("wrong pick")

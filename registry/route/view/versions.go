@@ -8,9 +8,9 @@ import (
 
 // expectedVersions contains the instances of a service that have the versions which a channel names.
 type expectedVersions[T comparable] struct {
-	channel *sdk.Channel
-	of      *service[T]
-	colors  [3][]T
+	channel          *sdk.Channel
+	service          *service[T]
+	instancesByColor [3][]T
 }
 
 // hasMixedVersions reports whether two instances of one service and colour have different versions.
@@ -26,23 +26,23 @@ func hasMixedVersions[T comparable](class map[T]Class) bool {
 	return false
 }
 
-// withExpectedVersion returns the instances of a colour without those that have another version
+// instancesWithExpectedVersion returns the instances of a colour without those that have another version
 // than the channel names. If none would remain, it returns all of the colour. An instance without a
 // version stays, because the registry omits it if the metadata are too long.
-func (v *View[T]) withExpectedVersion(ch *sdk.Channel, s *service[T], color sdk.Color) []T {
-	if e := v.expected.Load(); e != nil && e.channel == ch && e.of == s {
-		return e.colors[color]
+func (v *View[T]) instancesWithExpectedVersion(ch *sdk.Channel, s *service[T], color sdk.Color) []T {
+	if e := v.expectedVersionsCache.Load(); e != nil && e.channel == ch && e.service == s {
+		return e.instancesByColor[color]
 	}
-	e := &expectedVersions[T]{channel: ch, of: s, colors: s.colors}
+	e := &expectedVersions[T]{channel: ch, service: s, instancesByColor: s.instancesByColor}
 	for _, c := range sdk.Colors {
-		kept := slices.DeleteFunc(slices.Clone(s.colors[c]), func(x T) bool {
-			is := v.class[x]
+		kept := slices.DeleteFunc(slices.Clone(s.instancesByColor[c]), func(x T) bool {
+			is := v.classByInstance[x]
 			return is.Version != "" && !ch.IsExpectedVersion(is.Service, c, is.Version)
 		})
-		if len(kept) > 0 && len(kept) < len(s.colors[c]) {
-			e.colors[c] = kept
+		if len(kept) > 0 && len(kept) < len(s.instancesByColor[c]) {
+			e.instancesByColor[c] = kept
 		}
 	}
-	v.expected.Store(e)
-	return e.colors[color]
+	v.expectedVersionsCache.Store(e)
+	return e.instancesByColor[color]
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestWrongVersionGetsCallsOnlyWithoutOthers(t *testing.T) {
+func TestWrongVersionGetsCallsOnlyAsLastResort(t *testing.T) {
 	ch := &sdk.Channel{
 		Name: "c", Revision: 1, State: sdk.Active, Services: []string{"order"}, Share: sdk.PerColor[int]{Green: 1}, Stage: sdk.Both(sdk.Full),
 		Versions: &sdk.PerColor[map[string]string]{Green: map[string]string{"order": "v1"}},

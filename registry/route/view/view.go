@@ -26,25 +26,25 @@ type Class struct {
 // View is an immutable list of instances, sorted by service and colour. Its methods may be called
 // concurrently.
 type View[T comparable] struct {
-	all              []T
-	base             []T                 // those in no lane; all, if there are none
-	lanes            map[serviceLane][]T // nil: no instance is in a lane
-	names            []string            // services with an instance, if an instance is in a lane
-	class            map[T]Class
-	services         []service[T]
-	union            atomic.Pointer[channelServices[T]] // of the last requested channel, if it contains several of the services
-	hasMixedVersions bool                               // a colour of a service has several versions
-	expected         atomic.Pointer[expectedVersions[T]]
-	cachedPicks      [3]atomic.Pointer[cachedPick[T]]
+	instances             []T
+	baselineInstances     []T                 // those in no lane; all, if there are none
+	instancesByLane       map[serviceLane][]T // nil: no instance is in a lane
+	serviceNames          []string            // services with an instance, if an instance is in a lane
+	classByInstance       map[T]Class
+	services              []service[T]
+	combinedServicesCache atomic.Pointer[channelServices[T]] // of the last requested channel, if it contains several of the services
+	hasMixedVersions      bool                               // a colour of a service has several versions
+	expectedVersionsCache atomic.Pointer[expectedVersions[T]]
+	cachedPicks           [3]atomic.Pointer[cachedPick[T]]
 }
 
 // service contains the instances as one service sees them, or several services of one channel
 // together.
 type service[T comparable] struct {
-	name   string // of one of them
-	label  string // the names of all, separated by commas
-	colors [3][]T // by sdk.Color; Neutral also contains all instances of other services
-	live   sdk.Live
+	name             string // of one of them
+	joinedNames      string // the names of all, separated by commas
+	instancesByColor [3][]T // by sdk.Color; Neutral also contains all instances of other services
+	liveColors       sdk.Live
 }
 
 // channelServices contains the services of one channel together.
@@ -55,18 +55,18 @@ type channelServices[T comparable] struct {
 
 // New builds a view. It keeps the slice, which must not change afterwards.
 func New[T comparable](instances []T, classify func(T) Class) *View[T] {
-	v := &View[T]{all: instances, class: make(map[T]Class, len(instances))}
+	v := &View[T]{instances: instances, classByInstance: make(map[T]Class, len(instances))}
 	for _, x := range instances {
-		v.class[x] = classify(x)
+		v.classByInstance[x] = classify(x)
 	}
 	v.separateLanes()
-	v.hasMixedVersions = hasMixedVersions(v.class)
+	v.hasMixedVersions = hasMixedVersions(v.classByInstance)
 	index := map[string]int{}
-	for _, x := range v.base {
-		c := v.class[x]
+	for _, x := range v.baselineInstances {
+		c := v.classByInstance[x]
 		if _, ok := index[c.Service]; !ok {
 			index[c.Service] = len(v.services)
-			v.services = append(v.services, service[T]{name: c.Service, label: c.Service})
+			v.services = append(v.services, service[T]{name: c.Service, joinedNames: c.Service})
 		}
 	}
 	for i := range v.services {
@@ -79,33 +79,33 @@ func New[T comparable](instances []T, classify func(T) Class) *View[T] {
 // sortByColor sorts the instances from the view of these services. Instances of other services behind the
 // same interface count as neutral.
 func (s *service[T]) sortByColor(v *View[T], mine func(service string) bool) {
-	for _, x := range v.base {
-		color := v.class[x].Color
-		if !mine(v.class[x].Service) {
+	for _, x := range v.baselineInstances {
+		color := v.classByInstance[x].Color
+		if !mine(v.classByInstance[x].Service) {
 			color = sdk.Neutral
 		}
-		s.colors[color] = append(s.colors[color], x)
-		s.live |= sdk.LiveOf(color)
+		s.instancesByColor[color] = append(s.instancesByColor[color], x)
+		s.liveColors |= sdk.LiveOf(color)
 	}
 }
 
 // All returns every instance. The slice must not be modified.
-func (v *View[T]) All() []T { return v.all }
+func (v *View[T]) All() []T { return v.instances }
 
 // Lists calls f for each list that [View.Pick] can return, except lists of several services
 // together. Each list is the same slice in every call.
 func (v *View[T]) Lists(f func([]T)) {
-	if len(v.all) > 0 {
-		f(v.all)
+	if len(v.instances) > 0 {
+		f(v.instances)
 	}
-	if len(v.base) != len(v.all) {
-		f(v.base)
+	if len(v.baselineInstances) != len(v.instances) {
+		f(v.baselineInstances)
 	}
-	for _, list := range v.lanes {
+	for _, list := range v.instancesByLane {
 		f(list)
 	}
 	for i := range v.services {
-		for _, list := range v.services[i].colors {
+		for _, list := range v.services[i].instancesByColor {
 			if len(list) > 0 {
 				f(list)
 			}
@@ -114,18 +114,18 @@ func (v *View[T]) Lists(f func([]T)) {
 }
 
 // ClassOf returns the class of an instance, or the zero Class if the view does not contain it.
-func (v *View[T]) ClassOf(x T) Class { return v.class[x] }
+func (v *View[T]) ClassOf(x T) Class { return v.classByInstance[x] }
 
 // Services calls f for each service that has an instance, with the colours that it has.
 func (v *View[T]) Services(f func(name string, live sdk.Live)) {
 	for i := range v.services {
-		f(v.services[i].name, v.services[i].ownLive(v.class))
+		f(v.services[i].name, v.services[i].ownLiveColors(v.classByInstance))
 	}
 }
 
-// ownLive returns live without the instances of other services.
-func (s *service[T]) ownLive(class map[T]Class) (live sdk.Live) {
-	for color, list := range s.colors {
+// ownLiveColors returns live without the instances of other services.
+func (s *service[T]) ownLiveColors(class map[T]Class) (live sdk.Live) {
+	for color, list := range s.instancesByColor {
 		for _, x := range list {
 			if class[x].Service == s.name {
 				live |= sdk.LiveOf(sdk.Color(color))
@@ -154,7 +154,7 @@ func (v *View[T]) Pick(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, kee
 	if req.Lane == "" {
 		return v.pick(rules, caller, req, keep)
 	}
-	instances, lane, empty := v.inLane(rules, req.Lane)
+	instances, lane, empty := v.instancesForLane(rules, req.Lane)
 	if lane != "" {
 		return Picked[T]{Instances: instances, Lane: lane, LaneEmpty: empty}
 	}
@@ -165,23 +165,23 @@ func (v *View[T]) Pick(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, kee
 
 // pick selects among the instances that are in no lane.
 func (v *View[T]) pick(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, keep sdk.Decision) Picked[T] {
-	if a := v.lookUpPick(rules, &caller, req.Carried); a != nil && (keep.Color == sdk.Neutral || keep.Color == a.picked.Decision.Color) {
-		return a.picked
+	if a := v.lookUpPick(rules, &caller, req.Carried); a != nil && (keep.Color == sdk.Neutral || keep.Color == a.result.Decision.Color) {
+		return a.result
 	}
 	s, ambiguous := v.activeServices(rules, req)
 	if s == nil {
-		return Picked[T]{Instances: v.base, Ambiguous: ambiguous}
+		return Picked[T]{Instances: v.baselineInstances, Ambiguous: ambiguous}
 	}
-	d := rules.Decide(caller, s.name, req, s.live)
+	d := rules.Decide(caller, s.name, req, s.liveColors)
 	if d.Reason == sdk.None {
-		return Picked[T]{Instances: v.base}
+		return Picked[T]{Instances: v.baselineInstances}
 	}
-	if keep.Channel == d.Channel && keep.Color != sdk.Neutral && keep.Color != d.Color && s.live.Has(keep.Color) {
+	if keep.Channel == d.Channel && keep.Color != sdk.Neutral && keep.Color != d.Color && s.liveColors.Has(keep.Color) {
 		d = keep
 	}
-	p := Picked[T]{Instances: s.instancesForDecision(d, v.base), Decision: d, Service: s.label}
-	if ch := rules.ActiveChannel(s.name); v.hasMixedVersions && ch != nil && !d.Refused && len(s.colors[d.Color]) > 0 {
-		p.Instances = v.withExpectedVersion(ch, s, d.Color)
+	p := Picked[T]{Instances: s.instancesForDecision(d, v.baselineInstances), Decision: d, Service: s.joinedNames}
+	if ch := rules.ActiveChannel(s.name); v.hasMixedVersions && ch != nil && !d.Refused && len(s.instancesByColor[d.Color]) > 0 {
+		p.Instances = v.instancesWithExpectedVersion(ch, s, d.Color)
 	}
 	if keep.Color == sdk.Neutral && rules.ActiveChannel(s.name) != nil {
 		v.cachePick(rules, caller, req.Carried, p)
@@ -190,21 +190,21 @@ func (v *View[T]) pick(rules *sdk.Rules, caller sdk.Caller, req sdk.Request, kee
 }
 
 // activeServices returns the services that have an active channel, combined into one. ambiguous means
-// that there are several such channels. If no service has an active channel, deciding uses the
+// that there are several such channels. If no service has an active channel, activeServices uses the
 // channel for which newer rules have already decided the request.
 func (v *View[T]) activeServices(rules *sdk.Rules, req sdk.Request) (found *service[T], ambiguous bool) {
-	found, ambiguous = v.combineActive(rules.ActiveChannel)
+	found, ambiguous = v.combineActiveServices(rules.ActiveChannel)
 	if found == nil && !ambiguous && len(req.Carried) > 0 {
-		return v.combineActive(func(service string) *sdk.Channel {
+		return v.combineActiveServices(func(service string) *sdk.Channel {
 			return rules.Channel(rules.Decide(sdk.Caller{}, service, req, sdk.LiveOf(sdk.Colors[:]...)).Channel)
 		})
 	}
 	return found, ambiguous
 }
 
-// combineActive combines the services for which of returns a channel. ambiguous means that there are
+// combineActiveServices combines the services for which of returns a channel. ambiguous means that there are
 // several channels.
-func (v *View[T]) combineActive(of func(service string) *sdk.Channel) (found *service[T], ambiguous bool) {
+func (v *View[T]) combineActiveServices(of func(service string) *sdk.Channel) (found *service[T], ambiguous bool) {
 	var channel *sdk.Channel
 	several := false
 	for i := range v.services {
@@ -219,15 +219,15 @@ func (v *View[T]) combineActive(of func(service string) *sdk.Channel) (found *se
 		}
 	}
 	if several {
-		return v.combineChannel(channel), false
+		return v.combineChannelServices(channel), false
 	}
 	return found, false
 }
 
-// combineChannel combines the services of a channel. An instance of any of them can then serve a request
+// combineChannelServices combines the services of a channel. An instance of any of them can then serve a request
 // for its colour. The result is cached for each channel document.
-func (v *View[T]) combineChannel(ch *sdk.Channel) *service[T] {
-	if u := v.union.Load(); u != nil && u.channel == ch {
+func (v *View[T]) combineChannelServices(ch *sdk.Channel) *service[T] {
+	if u := v.combinedServicesCache.Load(); u != nil && u.channel == ch {
 		return &u.service
 	}
 	var names []string
@@ -237,20 +237,20 @@ func (v *View[T]) combineChannel(ch *sdk.Channel) *service[T] {
 		}
 	}
 	slices.Sort(names)
-	u := &channelServices[T]{channel: ch, service: service[T]{name: names[0], label: strings.Join(names, ",")}}
+	u := &channelServices[T]{channel: ch, service: service[T]{name: names[0], joinedNames: strings.Join(names, ",")}}
 	u.service.sortByColor(v, ch.Has)
-	v.union.Store(u)
+	v.combinedServicesCache.Store(u)
 	return &u.service
 }
 
 // instancesForDecision returns the instances of the decided colour. If no colour is available, the decision is
-// neutral, and take returns the instances without a colour. If there are none, it returns all.
+// neutral, and the method returns the instances without a colour. If there are none, it returns all.
 func (s *service[T]) instancesForDecision(d sdk.Decision, all []T) []T {
 	switch {
 	case d.Refused:
 		return nil
-	case len(s.colors[d.Color]) > 0:
-		return s.colors[d.Color]
+	case len(s.instancesByColor[d.Color]) > 0:
+		return s.instancesByColor[d.Color]
 	}
 	return all
 }
@@ -267,7 +267,7 @@ func (v *View[T]) Narrow(instances []T, classify func(T) Class) *View[T] {
 // Same reports whether instances are all instances of the view, in its order. The comparison is
 // fast for the slice that [View.All] returns.
 func (v *View[T]) Same(instances []T) bool {
-	return len(instances) == len(v.all) && (len(instances) == 0 || &instances[0] == &v.all[0] || slices.Equal(instances, v.all))
+	return len(instances) == len(v.instances) && (len(instances) == 0 || &instances[0] == &v.instances[0] || slices.Equal(instances, v.instances))
 }
 
 // Blind returns the differences between the view and the stages of a channel: a registered colour
@@ -287,7 +287,7 @@ func (v *View[T]) Blind(ch *sdk.Channel, known map[string]bool) []string {
 			case registered && !live.Has(c) && ch.HasOn(name, c):
 				blind = append(blind, name+"/"+c.String())
 			case !registered && live.Has(c):
-				blind = append(blind, wiretext.With(wiretext.StillListed, name+"/"+c.String()))
+				blind = append(blind, wiretext.Format(wiretext.StillListed, name+"/"+c.String()))
 			}
 		}
 	}

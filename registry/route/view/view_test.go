@@ -30,7 +30,7 @@ func rules(channels ...*sdk.Channel) *sdk.Rules {
 	return sdk.NewRules(sdk.FromSource, sdk.Index{}, channels)
 }
 
-func carried(channel string, color sdk.Color) sdk.Request {
+func requestWithDecision(channel string, color sdk.Color) sdk.Request {
 	return sdk.Request{Carried: []sdk.Decision{{Channel: channel, Color: color, From: color, Revision: 5}}}
 }
 
@@ -51,31 +51,31 @@ func TestPick(t *testing.T) {
 	}{
 		{name: "no channel: everybody", instances: "order/blue/1 order/green/2", rules: rules(), want: "order/blue/1 order/green/2"},
 		{name: "the carried colour", instances: "order/blue/1 order/green/2 order/blue/3", rules: rules(channel("checkout", "order")),
-			request: carried("checkout", sdk.Blue), want: "order/blue/1 order/blue/3"},
+			request: requestWithDecision("checkout", sdk.Blue), want: "order/blue/1 order/blue/3"},
 		{name: "neutral ones are left out", instances: "order/blue/1 order//2", rules: rules(channel("checkout", "order")),
-			request: carried("checkout", sdk.Blue), want: "order/blue/1"},
+			request: requestWithDecision("checkout", sdk.Blue), want: "order/blue/1"},
 		{name: "the other colour if this one is gone", instances: "order/green/2 order//3", rules: rules(channel("checkout", "order")),
-			request: carried("checkout", sdk.Blue), want: "order/green/2"},
+			request: requestWithDecision("checkout", sdk.Blue), want: "order/green/2"},
 		{name: "neutral ones if no colour is there", instances: "order//2 order//3", rules: rules(channel("checkout", "order")),
-			request: carried("checkout", sdk.Blue), want: "order//2 order//3"},
+			request: requestWithDecision("checkout", sdk.Blue), want: "order//2 order//3"},
 		{name: "still listed but out", instances: "order/blue/1 order/green/2", rules: rules(drained),
-			request: carried("checkout", sdk.Blue), want: "order/green/2"},
+			request: requestWithDecision("checkout", sdk.Blue), want: "order/green/2"},
 		{name: "out, but nobody else is there", instances: "order/blue/1", rules: rules(drained),
-			request: carried("checkout", sdk.Green), want: "order/blue/1"},
+			request: requestWithDecision("checkout", sdk.Green), want: "order/blue/1"},
 		{name: "refused", instances: "order/green/2", rules: rules(strict), caller: sdk.Caller{Converged: true},
-			request: carried("checkout", sdk.Blue), want: ""},
+			request: requestWithDecision("checkout", sdk.Blue), want: ""},
 		{name: "not refused by who may be behind", instances: "order/green/2", rules: rules(strict),
-			request: carried("checkout", sdk.Blue), want: "order/green/2"},
+			request: requestWithDecision("checkout", sdk.Blue), want: "order/green/2"},
 		{name: "the caller's own colour", instances: "order/blue/1 order/green/2", rules: rules(channel("checkout", "order", "cart")),
-			caller: sdk.Caller{Service: "cart", Color: sdk.Green}, request: carried("checkout", sdk.Blue), want: "order/green/2"},
+			caller: sdk.Caller{Service: "cart", Color: sdk.Green}, request: requestWithDecision("checkout", sdk.Blue), want: "order/green/2"},
 		{name: "another service's instances are neutral", instances: "legacy/blue/1 order/green/2", rules: rules(channel("checkout", "order")),
-			request: carried("checkout", sdk.Green), want: "order/green/2"},
+			request: requestWithDecision("checkout", sdk.Green), want: "order/green/2"},
 		{name: "only another service's are left", instances: "legacy/blue/1 order/green/2", rules: rules(channel("checkout", "order"), channel("c2", "x")),
-			request: carried("checkout", sdk.Blue), want: "order/green/2"},
+			request: requestWithDecision("checkout", sdk.Blue), want: "order/green/2"},
 		{name: "two channels behind one list", instances: "order/blue/1 stock/green/2", rules: rules(channel("checkout", "order"), channel("goods", "stock")),
-			request: carried("checkout", sdk.Blue), want: "order/blue/1 stock/green/2", ambiguous: true},
+			request: requestWithDecision("checkout", sdk.Blue), want: "order/blue/1 stock/green/2", ambiguous: true},
 		{name: "a retry keeps its side", instances: "order/blue/1 order/green/2", rules: rules(channel("checkout", "order")),
-			request: carried("checkout", sdk.Blue), want: "order/green/2",
+			request: requestWithDecision("checkout", sdk.Blue), want: "order/green/2",
 			keep: sdk.Decision{Channel: "checkout", Color: sdk.Green, From: sdk.Blue, Reason: sdk.Corrected}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -91,7 +91,7 @@ func TestPick(t *testing.T) {
 	}
 }
 
-func TestBlind(t *testing.T) {
+func TestBlindListsMissingColors(t *testing.T) {
 	ch := channel("checkout", "order")
 	ch.Stage.Blue, ch.Share = sdk.Out, sdk.PerColor[int]{Green: 1}
 	for _, c := range []struct {
@@ -122,9 +122,9 @@ func TestBlind(t *testing.T) {
 	}
 }
 
-// TestPickNeverStrands checks invariant I6: if the list contains an instance, a call has an
+// TestPickFindsInstanceInNonEmptyList checks invariant I6: if the list contains an instance, a call has an
 // instance to go to, unless the channel's own policy refuses it.
-func TestPickNeverStrands(t *testing.T) {
+func TestPickFindsInstanceInNonEmptyList(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		color := rapid.SampledFrom([]string{"", "blue", "green"})
 		service := rapid.SampledFrom([]string{"order", "stock", "legacy"})
@@ -138,7 +138,7 @@ func TestPickNeverStrands(t *testing.T) {
 		ch2 := channel("goods", "stock")
 		c := rapid.SampledFrom(sdk.Colors[:]).Draw(t, "carried")
 		v := New(list, classify)
-		p := v.Pick(rules(ch, ch2), sdk.Caller{}, carried("checkout", c), sdk.Decision{})
+		p := v.Pick(rules(ch, ch2), sdk.Caller{}, requestWithDecision("checkout", c), sdk.Decision{})
 		if len(p.Instances) == 0 {
 			t.Fatalf("nowhere to go from %q: %+v", list, p)
 		}
@@ -153,7 +153,7 @@ func TestPickAllocatesNothing(t *testing.T) {
 	for i := range list {
 		list[i] = fmt.Sprintf("order/%s/%d", sdk.Colors[i%2], i)
 	}
-	v, r, req := New(list, classify), rules(channel("checkout", "order")), carried("checkout", sdk.Blue)
+	v, r, req := New(list, classify), rules(channel("checkout", "order")), requestWithDecision("checkout", sdk.Blue)
 	if n := testing.AllocsPerRun(100, func() {
 		if len(v.Narrow(list, classify).Pick(r, sdk.Caller{}, req, sdk.Decision{}).Instances) != 50 {
 			t.Fatal("wrong pick")

@@ -3,8 +3,8 @@ package falsewarning
 
 import "strings"
 
-// Is reports whether dubbo-go logs the message although nothing is wrong.
-func Is(message string) bool {
+// Matches reports whether dubbo-go logs the message although nothing is wrong.
+func Matches(message string) bool {
 	switch message {
 	case "[Remoting][Getty] protocolConfig not found in URL attributes",
 		`[Registry][Nacos] invalid weight value "0", using default 1.0, err=<nil>`,

@@ -19,10 +19,10 @@ import (
 // Library lists the versions that this package knows. Package rpc logs the warning about another
 // version when it is installed. Only tests replace the variable.
 var Library = &libversion.Library{
-	Module:   "dubbo.apache.org/dubbo-go/v3",
-	Versions: []string{"v3.3.2"},
-	Func:     common.NewURL,
-	Lost:     "a caller does not count its open streams as in flight, and keeps connections to drained instances",
+	Module:               "dubbo.apache.org/dubbo-go/v3",
+	KnownVersions:        []string{"v3.3.2"},
+	SampleFunc:           common.NewURL,
+	UnknownVersionImpact: "a caller does not count its open streams as in flight, and keeps connections to drained instances",
 }
 
 // StreamConn returns the address of the field that contains the connection of a client stream of
@@ -31,7 +31,7 @@ func StreamConn(stream any) *triple_protocol.StreamingClientConn {
 	if !Library.IsKnown() {
 		return nil
 	}
-	return pointerTo[triple_protocol.StreamingClientConn](fieldAt(reflect.ValueOf(stream), "conn"))
+	return fieldPointer[triple_protocol.StreamingClientConn](fieldByPath(reflect.ValueOf(stream), "conn"))
 }
 
 // TripleInvoker returns two parts of a triple invoker, which may be behind filters: the address of the
@@ -42,20 +42,20 @@ func TripleInvoker(invoker base.Invoker) (endWatch *context.CancelFunc, transpor
 		return nil, nil
 	}
 	v := reflect.ValueOf(invoker)
-	if inner := fieldAt(v, "invoker"); inner.IsValid() { // behind the filters
+	if inner := fieldByPath(v, "invoker"); inner.IsValid() { // behind the filters
 		v = inner
 	}
-	endWatch = pointerTo[context.CancelFunc](fieldAt(v, "watchCancel"))
-	field := pointerTo[http.RoundTripper](fieldAt(v, "clientManager", "triClient", "protocolClient", "HTTPClient", "Transport"))
+	endWatch = fieldPointer[context.CancelFunc](fieldByPath(v, "watchCancel"))
+	field := fieldPointer[http.RoundTripper](fieldByPath(v, "clientManager", "triClient", "protocolClient", "HTTPClient", "Transport"))
 	if endWatch == nil || field == nil {
 		return nil, nil
 	}
 	return endWatch, *field
 }
 
-// fieldAt follows the named fields through pointers and interfaces. The result is invalid if one is
+// fieldByPath follows the named fields through pointers and interfaces. The result is invalid if one is
 // missing.
-func fieldAt(v reflect.Value, names ...string) reflect.Value {
+func fieldByPath(v reflect.Value, names ...string) reflect.Value {
 	for _, name := range names {
 		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
 			v = v.Elem()
@@ -68,8 +68,8 @@ func fieldAt(v reflect.Value, names ...string) reflect.Value {
 	return v
 }
 
-// pointerTo returns the address of a field, or nil if it is not a T.
-func pointerTo[T any](field reflect.Value) *T {
+// fieldPointer returns the address of a field, or nil if it is not a T.
+func fieldPointer[T any](field reflect.Value) *T {
 	if !field.CanAddr() || field.Type() != reflect.TypeFor[T]() {
 		return nil
 	}

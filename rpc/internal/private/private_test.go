@@ -30,7 +30,7 @@ func TestInvokerIsAccessibleOnlyInKnownVersion(t *testing.T) {
 	}
 	known := Library
 	defer func() { Library = known }()
-	Library = &libversion.Library{Module: known.Module, Func: known.Func}
+	Library = &libversion.Library{Module: known.Module, SampleFunc: known.SampleFunc}
 	if endWatch, transport := TripleInvoker(invoker); endWatch != nil || transport != nil {
 		t.Errorf("unknown version: got %v and %v, want nil", endWatch, transport)
 	}

@@ -38,7 +38,7 @@ var defects = map[string]struct{ file, code string }{
 
 // This test fails if another version of dubbo-go has changed the code of a defect. Read the first
 // lines of the workaround's file, and check whether it can go.
-func TestDefectsRemain(t *testing.T) {
+func TestDubboStillHasTheDefects(t *testing.T) {
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "dubbo.apache.org/dubbo-go/v3").Output()
 	if err != nil {
 		t.Fatal(err)

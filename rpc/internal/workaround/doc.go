@@ -2,7 +2,7 @@
 // defect. A file begins with the defect, with what the code does about it, and with the change in
 // dubbo-go that makes the file obsolete.
 //
-// For each defect, TestDefectsRemain names the code of dubbo-go that causes it, and fails when this
+// For each defect, TestDubboStillHasTheDefects names the code of dubbo-go that causes it, and fails when this
 // code has changed. If the defect is gone, delete the file with its tests, and call dubbo-go
 // directly in package rpc. Otherwise give the test the new code.
 //
@@ -15,7 +15,7 @@
 //   - the fields that lead from a triple invoker to its connection
 //     (TestConnectionOfRemovedInstanceIsClosed),
 //   - the ring of consistenthashing, which callers in other languages share
-//     (TestConsistentHashIsDubbos),
+//     (TestConsistentHashMatchesDubboRing),
 //   - the way in which directories learn of instances that are about to stop
 //     (TestClosingInstanceIsNotRemembered).
 package workaround

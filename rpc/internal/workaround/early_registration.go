@@ -22,19 +22,19 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 )
 
-// Limits of Listening.Await.
+// Limits of ListenWaiter.Await.
 const (
 	listenTimeout      = 3 * time.Second        // maximum wait, for all addresses together
 	listenPollInterval = 5 * time.Millisecond   // between two attempts to connect
 	listenDialTimeout  = 500 * time.Millisecond // limit of one attempt
 )
 
-// Listening delays registrations until the servers listen. It stores the addresses that a
+// ListenWaiter delays registrations until the servers listen. It stores the addresses that a
 // registration has already waited for: the services of a process share an address, and an address
 // that refuses connections delays only the first registration.
-type Listening struct {
-	Log   *slog.Logger
-	known sync.Map // addresses
+type ListenWaiter struct {
+	Log              *slog.Logger
+	awaitedAddresses sync.Map // addresses
 
 	connect func(ctx context.Context, address string) error // nil: connectTCP
 }
@@ -42,11 +42,11 @@ type Listening struct {
 // Await blocks until the addresses of a service accept connections, or until listenTimeout. It waits
 // only while an address refuses connections. An address that does not respond at all may still be
 // reachable for other hosts, for example behind a NAT.
-func (l *Listening) Await(service string, addresses ...string) {
+func (l *ListenWaiter) Await(service string, addresses ...string) {
 	ctx, cancel := context.WithTimeout(context.Background(), listenTimeout)
 	defer cancel()
 	for _, address := range addresses {
-		if _, known := l.known.LoadOrStore(address, true); known {
+		if _, known := l.awaitedAddresses.LoadOrStore(address, true); known {
 			continue
 		}
 		if err := l.awaitAddress(ctx, address); err != nil {
@@ -57,7 +57,7 @@ func (l *Listening) Await(service string, addresses ...string) {
 
 // awaitAddress connects to the address until the connection is no longer refused. It returns the
 // last refusal if ctx ends first.
-func (l *Listening) awaitAddress(ctx context.Context, address string) (refusal error) {
+func (l *ListenWaiter) awaitAddress(ctx context.Context, address string) (refusal error) {
 	connect := l.connect
 	if connect == nil {
 		connect = connectTCP

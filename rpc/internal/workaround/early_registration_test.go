@@ -14,10 +14,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
 )
 
-// newListening returns a Listening. Each address refuses connections for the given time.
-func newListening(log *strings.Builder, refuses map[string]time.Duration) *Listening {
+// newListenWaiter returns a ListenWaiter. Each address refuses connections for the given time.
+func newListenWaiter(log *strings.Builder, refuses map[string]time.Duration) *ListenWaiter {
 	began := time.Now()
-	return &Listening{Log: slog.New(slog.NewTextHandler(log, nil)), connect: func(ctx context.Context, address string) error {
+	return &ListenWaiter{Log: slog.New(slog.NewTextHandler(log, nil)), connect: func(ctx context.Context, address string) error {
 		if ctx.Err() == nil && time.Since(began) < refuses[address] {
 			return syscall.ECONNREFUSED
 		}
@@ -29,7 +29,7 @@ func TestARegistrationWaitsForItsServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		began := time.Now()
-		newListening(&log, map[string]time.Duration{"service": time.Second, "metadata": 2 * time.Second}).Await("stock", "service", "metadata")
+		newListenWaiter(&log, map[string]time.Duration{"service": time.Second, "metadata": 2 * time.Second}).Await("stock", "service", "metadata")
 		if took := time.Since(began); took != 2*time.Second || log.Len() > 0 {
 			t.Errorf("got a wait of %v and the log %q, want 2s and no log", took, log.String())
 		}
@@ -40,7 +40,7 @@ func TestARegistrationDoesNotWaitForEver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
 		began := time.Now()
-		l := newListening(&log, map[string]time.Duration{"unused": time.Hour})
+		l := newListenWaiter(&log, map[string]time.Duration{"unused": time.Hour})
 		l.Await("stock", "unused")
 		l.Await("order", "unused") // a second service at the same address does not wait again
 		if took := time.Since(began); took != listenTimeout || strings.Count(log.String(), "address=unused") != 1 {

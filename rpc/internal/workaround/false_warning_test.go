@@ -17,7 +17,7 @@ func TestRealFailuresOfTheServerAreLogged(t *testing.T) {
 	level := zap.NewAtomicLevel()
 	core, logs := observer.New(level)
 	logger.SetLogger(&logger.DubboLogger{Logger: zap.New(core).Sugar(), DynamicLevel: level})
-	DropFalseWarnings(falsewarning.Is)
+	DropFalseWarnings(falsewarning.Matches)
 	logger.SetLoggerLevel("error")
 	logger.Warn("below the level")
 	for _, err := range []any{http.ErrServerClosed, "address already in use"} {

@@ -25,30 +25,30 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/remoting"
 )
 
-// closingDirectory replaces one of dubbo-go's directories as the receiver of the notice that an
+// closingNoticeReceiver replaces one of dubbo-go's directories as the receiver of the notice that an
 // instance is about to stop.
-type closingDirectory struct {
-	list dubboregistry.NotifyListener
+type closingNoticeReceiver struct {
+	listener dubboregistry.NotifyListener
 }
 
-var _ clusterdirectory.ClosingInstanceRemover = (*closingDirectory)(nil)
+var _ clusterdirectory.ClosingInstanceRemover = (*closingNoticeReceiver)(nil)
 
 // RemoveClosingInstance implements dubbo-go's ClosingInstanceRemover.
-func (c *closingDirectory) RemoveClosingInstance(key string) bool {
-	c.list.Notify(&dubboregistry.ServiceEvent{
+func (c *closingNoticeReceiver) RemoveClosingInstance(key string) bool {
+	c.listener.Notify(&dubboregistry.ServiceEvent{
 		Action: remoting.EventTypeDel, Service: common.NewURLWithOptions(),
 		KeyFunc: func(*common.URL) string { return key },
 	})
 	return true
 }
 
-var closingMu sync.Mutex // held while a directory is replaced
+var directoryReplaceMu sync.Mutex // held while a directory is replaced
 
-// ReceiveClosing replaces the directories that receive notices of stopping instances, for the
+// InterceptClosingNotices replaces the directories that receive notices of stopping instances, for the
 // services in a list of instances.
-func ReceiveClosing(instances []base.Invoker) {
-	closingMu.Lock()
-	defer closingMu.Unlock()
+func InterceptClosingNotices(instances []base.Invoker) {
+	directoryReplaceMu.Lock()
+	defer directoryReplaceMu.Unlock()
 	known := map[string]bool{}
 	for _, i := range instances {
 		url := i.GetURL()
@@ -60,7 +60,7 @@ func ReceiveClosing(instances []base.Invoker) {
 		all := graceful_shutdown.DefaultClosingDirectoryRegistry()
 		for _, remover := range all.Find(service) {
 			if list, ok := remover.(dubboregistry.NotifyListener); ok {
-				all.Register(service, &closingDirectory{list})
+				all.Register(service, &closingNoticeReceiver{list})
 				all.Unregister(service, remover)
 			}
 		}

@@ -14,18 +14,18 @@ import (
 
 // recordingDirectory records the calls that it receives.
 type recordingDirectory struct {
-	removed  []string // with RemoveClosingInstance, which makes dubbo-go remember the address
-	notified []string // with Notify, like removals by the registry
+	removedKeys  []string // with RemoveClosingInstance, which makes dubbo-go remember the address
+	notifiedKeys []string // with Notify, like removals by the registry
 }
 
 func (d *recordingDirectory) RemoveClosingInstance(key string) bool {
-	d.removed = append(d.removed, key)
+	d.removedKeys = append(d.removedKeys, key)
 	return true
 }
 
 func (d *recordingDirectory) Notify(e *dubboregistry.ServiceEvent) {
 	if e.Action == remoting.EventTypeDel {
-		d.notified = append(d.notified, e.Key())
+		d.notifiedKeys = append(d.notifiedKeys, e.Key())
 	}
 }
 
@@ -38,15 +38,15 @@ func TestClosingInstanceIsNotRemembered(t *testing.T) {
 	all.Register(service, dir)
 	url := common.NewURLWithOptions(common.WithParamsValue(constant.InterfaceKey, service), common.WithPath("/"+service))
 	list := []base.Invoker{&instance{url: url}, &instance{url: url}, &instance{}}
-	ReceiveClosing(list)
-	ReceiveClosing(list) // the second call changes nothing
+	InterceptClosingNotices(list)
+	InterceptClosingNotices(list) // the second call changes nothing
 	for _, remover := range all.Find(service) {
 		defer all.Unregister(service, remover)
 	}
 	graceful_shutdown.DefaultClosingEventHandler().HandleClosingEvent(graceful_shutdown.ClosingEvent{
 		Source: "triple-health-watch", InstanceKey: "tri://10.0.0.1:20000", ServiceKey: service,
 	})
-	if want := []string{"tri://10.0.0.1:20000"}; len(dir.removed) > 0 || !slices.Equal(dir.notified, want) {
-		t.Errorf("removed %q and told %q, want none and %q", dir.removed, dir.notified, want)
+	if want := []string{"tri://10.0.0.1:20000"}; len(dir.removedKeys) > 0 || !slices.Equal(dir.notifiedKeys, want) {
+		t.Errorf("removed %q and told %q, want none and %q", dir.removedKeys, dir.notifiedKeys, want)
 	}
 }

@@ -4,7 +4,8 @@
 // write replaces the earlier one and callers never find that application.
 //
 // Workaround: a refused write is repeated, and a written mapping is checked twice and added again
-// if it is gone. TestMappingRaced and TestMappingReplaced of package rpc show both.
+// if it is gone. TestProviderStartsDespiteMappingWriteConflict and
+// TestOverwrittenMappingIsRestored of package rpc show both.
 //
 // Obsolete when: dubbo-go's metadata report for Nacos also protects the first write of a document,
 // and retries it.
@@ -65,7 +66,7 @@ func (m retryingMapping) Map(url *common.URL) (err error) {
 		if time.Since(began) > mappingRetryTimeout {
 			return err
 		}
-		m.log.Warn("bluegreen: publishing the mapping from interface to application again", "interface", url.GetParam(constant.InterfaceKey, ""), "error", err)
+		m.log.Warn("bluegreen: failed to publish the interface-to-application mapping; retrying", "interface", url.GetParam(constant.InterfaceKey, ""), "error", err)
 		pause.For(m.ctx, delays.Next())
 	}
 }
@@ -78,7 +79,7 @@ func (m retryingMapping) verify(url *common.URL) {
 			return
 		}
 		if err := m.ServiceNameMapping.Map(url); err != nil {
-			m.log.Warn("bluegreen: the application of an interface is not verified", "interface", url.GetParam(constant.InterfaceKey, ""), "error", err)
+			m.log.Warn("bluegreen: failed to verify the interface-to-application mapping", "interface", url.GetParam(constant.InterfaceKey, ""), "error", err)
 		}
 	}
 }

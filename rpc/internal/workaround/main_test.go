@@ -15,13 +15,13 @@ func TestMain(m *testing.M) { leakcheck.Main(m) }
 
 // instance is an invoker that responds at once.
 type instance struct {
-	url *common.URL
-	do  func(ctx context.Context, inv base.Invocation) result.Result
+	url      *common.URL
+	onInvoke func(ctx context.Context, inv base.Invocation) result.Result
 }
 
 func (i *instance) GetURL() *common.URL { return i.url }
 func (i *instance) IsAvailable() bool   { return true }
 func (i *instance) Destroy()            {}
 func (i *instance) Invoke(ctx context.Context, inv base.Invocation) result.Result {
-	return i.do(ctx, inv)
+	return i.onInvoke(ctx, inv)
 }

@@ -20,17 +20,17 @@ import (
 
 // HideOutages returns a naming client for dubbo-go that hides outages of Nacos.
 func HideOutages(client naming_client.INamingClient, log *slog.Logger) naming_client.INamingClient {
-	return outageClient{client, log}
+	return outageHidingClient{client, log}
 }
 
-type outageClient struct {
+type outageHidingClient struct {
 	naming_client.INamingClient
 	log *slog.Logger
 }
 
 // GetAllServicesInfo lists services. dubbo-go requests a single service to check whether the
 // registry is available. This request always succeeds.
-func (c outageClient) GetAllServicesInfo(param vo.GetAllServiceInfoParam) (model.ServiceList, error) {
+func (c outageHidingClient) GetAllServicesInfo(param vo.GetAllServiceInfoParam) (model.ServiceList, error) {
 	list, err := c.INamingClient.GetAllServicesInfo(param)
 	if err != nil && param.PageSize == 1 {
 		return model.ServiceList{}, nil
@@ -40,10 +40,10 @@ func (c outageClient) GetAllServicesInfo(param vo.GetAllServiceInfoParam) (model
 
 // SelectAllInstances returns the instances that are known before the following subscription. It
 // returns an empty list if the request fails.
-func (c outageClient) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
+func (c outageHidingClient) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	list, err := c.INamingClient.SelectAllInstances(param)
 	if err != nil {
-		c.log.Warn("bluegreen: no instances known yet", "service", param.ServiceName, "error", err)
+		c.log.Warn("bluegreen: failed to list the instances of a service; continuing with an empty list", "service", param.ServiceName, "error", err)
 		return nil, nil
 	}
 	return list, nil

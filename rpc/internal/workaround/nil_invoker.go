@@ -22,8 +22,8 @@ import (
 // errNoInstanceSelected means that dubbo-go selected no instance although the list contained one.
 var errNoInstanceSelected = fmt.Errorf("rpc: the only instance was removed before the call: %w", base.ErrDestroyedInvoker)
 
-// invokeRecovering makes a call. It returns errNoInstanceSelected if a cluster called a nil invoker.
-func invokeRecovering(ctx context.Context, next base.Invoker, inv base.Invocation) (res result.Result) {
+// invokeWithRecover makes a call. It returns errNoInstanceSelected if a cluster called a nil invoker.
+func invokeWithRecover(ctx context.Context, next base.Invoker, inv base.Invocation) (res result.Result) {
 	defer func() {
 		switch r := recover(); {
 		case r == nil:
@@ -36,8 +36,8 @@ func invokeRecovering(ctx context.Context, next base.Invoker, inv base.Invocatio
 	return next.Invoke(ctx, inv)
 }
 
-// clusterPath is the package path of dubbo-go's clusters.
-const clusterPath = "dubbo.apache.org/dubbo-go/v3/cluster/cluster/"
+// clusterPackagePath is the package path of dubbo-go's clusters.
+const clusterPackagePath = "dubbo.apache.org/dubbo-go/v3/cluster/cluster/"
 
 // isNilInvokerPanic reports whether the panic comes directly from one of dubbo-go's clusters, and not
 // from a filter or protocol below it. It must run in a deferred function.
@@ -53,7 +53,7 @@ func isNilInvokerPanic(r any) bool {
 		f, more := frames.Next()
 		inRuntime := strings.HasPrefix(f.Function, "runtime.")
 		if panicking && !inRuntime {
-			return strings.HasPrefix(f.Function, clusterPath) && strings.HasSuffix(f.Function, ".Invoke")
+			return strings.HasPrefix(f.Function, clusterPackagePath) && strings.HasSuffix(f.Function, ".Invoke")
 		}
 		panicking = panicking || inRuntime && strings.HasSuffix(f.Function, "panic")
 		if !more {

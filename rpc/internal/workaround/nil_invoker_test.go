@@ -18,23 +18,23 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 )
 
-// goneInstance is the only instance of a list. It was given up after the list was made.
-type goneInstance struct{ base.BaseInvoker }
+// destroyedInstance is the only instance of a list. It was given up after the list was made.
+type destroyedInstance struct{ base.BaseInvoker }
 
-func (*goneInstance) IsAvailable() bool { return false }
+func (*destroyedInstance) IsAvailable() bool { return false }
 
 // dubbo-go's clusters then select no instance, and most of them call a nil invoker.
-func TestTheOnlyInstanceIsGivenUp(t *testing.T) {
+func TestCallWhenOnlyInstanceWasDestroyed(t *testing.T) {
 	for _, name := range []string{constant.ClusterKeyFailfast, constant.ClusterKeyFailsafe, constant.ClusterKeyFailback, constant.ClusterKeyFailover} {
 		factory, err := extension.GetCluster(name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		url := common.NewURLWithOptions(common.WithPath("x.order"), common.WithParamsValue(constant.ClusterKey, name))
-		gone := &goneInstance{*base.NewBaseInvoker(url)}
+		gone := &destroyedInstance{*base.NewBaseInvoker(url)}
 		cluster := factory.Join(static.NewDirectory([]base.Invoker{gone}))
 		calls := 0
-		next := &instance{url: url, do: func(ctx context.Context, inv base.Invocation) result.Result {
+		next := &instance{url: url, onInvoke: func(ctx context.Context, inv base.Invocation) result.Result {
 			if calls++; calls == 1 {
 				return cluster.Invoke(ctx, inv)
 			}
@@ -48,7 +48,7 @@ func TestTheOnlyInstanceIsGivenUp(t *testing.T) {
 }
 
 // Panics from other code are not suppressed.
-func TestOtherPanicsGoOn(t *testing.T) {
+func TestOtherPanicsAreNotRecovered(t *testing.T) {
 	var nobody base.Invoker
 	for name, do := range map[string]func(context.Context, base.Invocation) result.Result{
 		"nil":   func(ctx context.Context, inv base.Invocation) result.Result { return nobody.Invoke(ctx, inv) },
@@ -60,7 +60,7 @@ func TestOtherPanicsGoOn(t *testing.T) {
 					t.Error("the panic is gone")
 				}
 			}()
-			Invoke(t.Context(), &instance{url: &common.URL{}, do: do}, invocation.NewRPCInvocation("Who", nil, nil))
+			Invoke(t.Context(), &instance{url: &common.URL{}, onInvoke: do}, invocation.NewRPCInvocation("Who", nil, nil))
 		})
 	}
 }

@@ -21,14 +21,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/rpc/internal/private"
 )
 
-// ClosingProtocol returns the replacement of dubbo-go's protocol "filter", which creates the invoker
+// NewConnectionClosingProtocol returns the replacement of dubbo-go's protocol "filter", which creates the invoker
 // of each instance in a registry.
-func ClosingProtocol() base.Protocol { return closingProtocol{protocolwrapper.GetProtocol()} }
+func NewConnectionClosingProtocol() base.Protocol {
+	return connectionClosingProtocol{protocolwrapper.GetProtocol()}
+}
 
-type closingProtocol struct{ base.Protocol }
+type connectionClosingProtocol struct{ base.Protocol }
 
 // Refer implements base.Protocol.
-func (p closingProtocol) Refer(url *common.URL) base.Invoker {
+func (p connectionClosingProtocol) Refer(url *common.URL) base.Invoker {
 	invoker := p.Protocol.Refer(url)
 	if invoker != nil {
 		closeOnDestroy(invoker)

@@ -2,7 +2,8 @@
 // parallel. Each attempt writes attachments while others read them, and this concurrent map access
 // can end the process.
 //
-// Workaround: each attempt gets an invocation of its own. TestForkedAttempts of package rpc shows
+// Workaround: each attempt gets an invocation of its own.
+// TestParallelAttemptsUseSeparateAttachments of package rpc shows
 // it.
 //
 // Obsolete when: the forking cluster copies the invocation for each attempt.
@@ -18,10 +19,10 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/invocation"
 )
 
-// OwnInvocation returns the invocation for one attempt at the instance with the URL: a copy if the
+// InvocationForAttempt returns the invocation for one attempt at the instance with the URL: a copy if the
 // cluster makes its attempts in parallel, otherwise the invocation itself. A parallel attempt must
 // not write to the shared invocation.
-func OwnInvocation(url *common.URL, inv base.Invocation) base.Invocation {
+func InvocationForAttempt(url *common.URL, inv base.Invocation) base.Invocation {
 	if url == nil || url.GetParam(constant.ClusterKey, "") != constant.ClusterKeyForking {
 		return inv
 	}

@@ -26,16 +26,16 @@ import (
 
 // Shutdown stops dubbo-go after the running calls have finished.
 type Shutdown struct {
-	Settings *global.ShutdownConfig
-	Running  *atomic.Int64 // number of running handlers
-	Log      *slog.Logger
+	Settings        *global.ShutdownConfig
+	RunningHandlers *atomic.Int64 // number of running handlers
+	Log             *slog.Logger
 }
 
 // NotifyCallers makes dubbo-go's protocols notify the connected callers that this process stops.
 // dubbo-go's own shutdown repeats this.
 func (s *Shutdown) NotifyCallers(ctx context.Context) {
 	s.Settings.Closing.Store(true)
-	ctx, cancel := context.WithTimeout(ctx, parseDurationOr(s.Settings.NotifyTimeout, 5*time.Second))
+	ctx, cancel := context.WithTimeout(ctx, parseDurationOrDefault(s.Settings.NotifyTimeout, 5*time.Second))
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, tell := range extension.GracefulShutdownCallbacks() {
@@ -58,10 +58,10 @@ func (s *Shutdown) NotifyCallers(ctx context.Context) {
 // of calls that still run.
 func (s *Shutdown) Run(ctx context.Context) error {
 	set := s.Settings
-	pause.For(ctx, parseDurationOr(set.ConsumerUpdateWaitTime, 3*time.Second))
-	s.await(ctx, parseDurationOr(set.StepTimeout, 3*time.Second), func() bool {
+	pause.For(ctx, parseDurationOrDefault(set.ConsumerUpdateWaitTime, 3*time.Second))
+	s.await(ctx, parseDurationOrDefault(set.StepTimeout, 3*time.Second), func() bool {
 		quiet := time.Since(set.ProviderLastReceivedRequestTime.Load())
-		return s.Running.Load() == 0 && quiet >= parseDurationOr(set.OfflineRequestWindowTimeout, 3*time.Second)
+		return s.RunningHandlers.Load() == 0 && quiet >= parseDurationOrDefault(set.OfflineRequestWindowTimeout, 3*time.Second)
 	})
 	set.RejectRequest.Store(true)
 	err := s.awaitHandlers(ctx)
@@ -74,24 +74,24 @@ func (s *Shutdown) Run(ctx context.Context) error {
 }
 
 const (
-	// closingReserve is the part of the time that is kept for dubbo-go's own shutdown.
-	closingReserve = time.Second
+	// dubboShutdownReserve is the part of the time that is kept for dubbo-go's own shutdown.
+	dubboShutdownReserve = time.Second
 
-	// flush is the time for sending the last response: a handler ends before its result is written.
-	flush = 200 * time.Millisecond
+	// responseFlushDelay is the time for sending the last response: a handler ends before its result is written.
+	responseFlushDelay = 200 * time.Millisecond
 )
 
 // awaitHandlers waits for the running handlers. If time runs out, the error contains the number of calls
 // that still run.
 func (s *Shutdown) awaitHandlers(ctx context.Context) error {
-	if s.Running.Load() == 0 {
+	if s.RunningHandlers.Load() == 0 {
 		return nil
 	}
-	s.await(ctx, timeLeftMinusReserve(ctx, closingReserve), func() bool { return s.Running.Load() == 0 })
-	if left := s.Running.Load(); left > 0 {
-		return fmt.Errorf("%d calls still run", left)
+	s.await(ctx, timeLeftMinusReserve(ctx, dubboShutdownReserve), func() bool { return s.RunningHandlers.Load() == 0 })
+	if left := s.RunningHandlers.Load(); left > 0 {
+		return fmt.Errorf("%d calls are still running", left)
 	}
-	pause.For(ctx, flush)
+	pause.For(ctx, responseFlushDelay)
 	return nil
 }
 
@@ -120,8 +120,8 @@ func (s *Shutdown) await(ctx context.Context, limit time.Duration, done func() b
 	}
 }
 
-// parseDurationOr parses a duration like dubbo-go does, with a default for an invalid text.
-func parseDurationOr(text string, otherwise time.Duration) time.Duration {
+// parseDurationOrDefault parses a duration like dubbo-go does, with a default for an invalid text.
+func parseDurationOrDefault(text string, otherwise time.Duration) time.Duration {
 	d, err := time.ParseDuration(text)
 	if err != nil {
 		return otherwise

@@ -26,9 +26,9 @@ type Call interface {
 	End()
 }
 
-// FollowStream counts a call that has opened a stream as in flight until the stream ends. It
+// TrackStream counts a call that has opened a stream as in flight until the stream ends. It
 // returns true if the end of the stream will end the call. Otherwise the caller must end it.
-func FollowStream(ctx context.Context, c Call, res result.Result) bool {
+func TrackStream(ctx context.Context, c Call, res result.Result) bool {
 	if res.Error() != nil {
 		return false
 	}
@@ -52,12 +52,12 @@ func endCallWithStream[T any](ctx context.Context, c Call, stream *T) bool {
 	}
 	c.Hold()
 	stop := context.AfterFunc(ctx, c.End)
-	conn.end = sync.OnceFunc(func() {
+	conn.onEnd = sync.OnceFunc(func() {
 		if stop() {
 			c.End()
 		}
 	})
-	runtime.AddCleanup(stream, func(conn *watchedConn) { conn.end() }, conn)
+	runtime.AddCleanup(stream, func(conn *watchedConn) { conn.onEnd() }, conn)
 	return true
 }
 
@@ -76,7 +76,7 @@ func wrapStreamConn(stream any, conn *watchedConn) bool {
 // goroutine.
 type watchedConn struct {
 	triple_protocol.StreamingClientConn
-	end func()
+	onEnd func()
 }
 
 // Receive implements triple_protocol.StreamingClientConn. After an error, including the end of the
@@ -84,13 +84,13 @@ type watchedConn struct {
 func (w *watchedConn) Receive(msg any) error {
 	err := w.StreamingClientConn.Receive(msg)
 	if err != nil {
-		w.end()
+		w.onEnd()
 	}
 	return err
 }
 
 // CloseResponse implements triple_protocol.StreamingClientConn.
 func (w *watchedConn) CloseResponse() error {
-	defer w.end()
+	defer w.onEnd()
 	return w.StreamingClientConn.CloseResponse()
 }

@@ -72,7 +72,7 @@ func TestStreamsCountUntilTheyEnd(t *testing.T) {
 				ctx, cancel := context.WithCancel(t.Context())
 				defer cancel()
 				c := &countedCall{}
-				if !FollowStream(ctx, c, &result.RPCResult{Rest: stream}) {
+				if !TrackStream(ctx, c, &result.RPCResult{Rest: stream}) {
 					t.Fatalf("a %T is not followed", stream)
 				}
 				watched, err := stream.Conn()
@@ -110,8 +110,8 @@ func TestStreamsOfUnknownVersionAreLeftAlone(t *testing.T) {
 	setStreamConn(t, stream, conn)
 	known := private.Library
 	defer func() { private.Library = known }()
-	private.Library = &libversion.Library{Module: known.Module, Func: known.Func}
-	if FollowStream(t.Context(), call, &result.RPCResult{Rest: stream}) || call.inFlight.Load() != 0 {
+	private.Library = &libversion.Library{Module: known.Module, SampleFunc: known.SampleFunc}
+	if TrackStream(t.Context(), call, &result.RPCResult{Rest: stream}) || call.inFlight.Load() != 0 {
 		t.Error("the stream is followed")
 	}
 	if got, _ := stream.Conn(); got != conn {

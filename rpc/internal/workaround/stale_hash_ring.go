@@ -4,7 +4,7 @@
 //
 // Workaround: ConsistentHash replaces it, with the same ring and one ring for each list.
 //
-// Obsolete when: TestBuiltInConsistentHashLeavesTheList fails.
+// Obsolete when: TestBuiltInConsistentHashPicksFromStaleList fails.
 
 package workaround
 
@@ -37,22 +37,22 @@ type ConsistentHash struct {
 // Limits of the cache. A service has one list for each colour, and shorter lists while an instance
 // is unavailable.
 const (
-	maxRings    = 8
-	maxServices = 1024
+	maxRingsPerService = 8
+	maxServices        = 1024
 )
 
 // Parameters of Dubbo, for a service or a method.
 const (
-	hashNodes     = "hash.nodes"
-	hashArguments = "hash.arguments"
-	defaultNodes  = 160
+	hashNodesKey        = "hash.nodes"
+	hashArgumentsKey    = "hash.arguments"
+	defaultVirtualNodes = 160
 )
 
 // ring holds the positions of a list of instances on the hash ring. It is immutable.
 type ring struct {
-	list   []base.Invoker
-	nodes  int
-	points []ringPoint // sorted
+	invokers     []base.Invoker
+	virtualNodes int
+	points       []ringPoint // sorted
 }
 
 type ringPoint struct {
@@ -66,12 +66,12 @@ func (b *ConsistentHash) Select(invokers []base.Invoker, inv base.Invocation) ba
 		return nil
 	}
 	url, method := invokers[0].GetURL(), inv.ActualMethodName()
-	nodes, err := strconv.Atoi(hashParam(url, method, hashNodes))
+	nodes, err := strconv.Atoi(hashParam(url, method, hashNodesKey))
 	if err != nil || nodes <= 0 {
-		nodes = defaultNodes
+		nodes = defaultVirtualNodes
 	}
 	r := b.ring(url.ServiceKey(), invokers, nodes)
-	return r.pick(hashKey(arguments(inv), hashParam(url, method, hashArguments)))
+	return r.pick(hashKey(arguments(inv), hashParam(url, method, hashArgumentsKey)))
 }
 
 // hashParam returns a parameter of the method, or that of the service if the method has none.
@@ -141,13 +141,13 @@ func (b *ConsistentHash) ring(service string, invokers []base.Invoker, nodes int
 		b.rings = map[string][]*ring{}
 	}
 	r := newRing(slices.Clone(invokers), nodes)
-	b.rings[service] = append([]*ring{r}, known[:min(len(known), maxRings-1)]...)
+	b.rings[service] = append([]*ring{r}, known[:min(len(known), maxRingsPerService-1)]...)
 	return r
 }
 
 func findRing(known []*ring, invokers []base.Invoker, nodes int) *ring {
 	for _, r := range known {
-		if r.nodes == nodes && slices.Equal(r.list, invokers) {
+		if r.virtualNodes == nodes && slices.Equal(r.invokers, invokers) {
 			return r
 		}
 	}
@@ -155,7 +155,7 @@ func findRing(known []*ring, invokers []base.Invoker, nodes int) *ring {
 }
 
 func newRing(list []base.Invoker, nodes int) *ring {
-	r := &ring{list: list, nodes: nodes, points: make([]ringPoint, 0, len(list)*nodes)}
+	r := &ring{invokers: list, virtualNodes: nodes, points: make([]ringPoint, 0, len(list)*nodes)}
 	addresses := make([]string, len(list))
 	for i, x := range list {
 		url := x.GetURL()
@@ -185,5 +185,5 @@ func (r *ring) pick(key string) base.Invoker {
 	if at == len(r.points) {
 		at = 0
 	}
-	return r.list[r.points[at].instanceIndex]
+	return r.invokers[r.points[at].instanceIndex]
 }

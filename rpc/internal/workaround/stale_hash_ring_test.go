@@ -32,7 +32,7 @@ func servers(from, n int, params ...common.Option) []base.Invoker {
 	return all
 }
 
-func asking(args ...any) base.Invocation {
+func invocationWithArgs(args ...any) base.Invocation {
 	return invocation.NewRPCInvocationWithOptions(invocation.WithMethodName("Who"), invocation.WithArguments(args))
 }
 
@@ -46,21 +46,21 @@ func TestConsistentHashPicksFromTheList(t *testing.T) {
 		for _, i := range list {
 			given = append(given, all[i])
 		}
-		got := lb.Select(given, asking(key))
+		got := lb.Select(given, invocationWithArgs(key))
 		if !slices.Contains(given, got) {
 			t.Fatalf("picked %v, which is not in the list", got)
 		}
-		if again := lb.Select(given, asking(key)); again != got {
+		if again := lb.Select(given, invocationWithArgs(key)); again != got {
 			t.Fatal("the same key went elsewhere")
 		}
 		slices.Reverse(given)
-		if other := (&ConsistentHash{}).Select(given, asking(key)); other != got {
+		if other := (&ConsistentHash{}).Select(given, invocationWithArgs(key)); other != got {
 			t.Fatal("the pick depends on the order of the list")
 		}
 	})
 	for service, rings := range lb.rings {
-		if len(rings) > maxRings {
-			t.Errorf("%d rings kept for %q, want at most %d", len(rings), service, maxRings)
+		if len(rings) > maxRingsPerService {
+			t.Errorf("%d rings kept for %q, want at most %d", len(rings), service, maxRingsPerService)
 		}
 	}
 }
@@ -74,7 +74,7 @@ func TestConsistentHashKeepsTwoLists(t *testing.T) {
 		if i%2 == 1 {
 			list = green
 		}
-		got := lb.Select(list, asking(key))
+		got := lb.Select(list, invocationWithArgs(key))
 		if !slices.Contains(list, got) {
 			t.Fatalf("call %d left its colour", i)
 		}
@@ -92,7 +92,7 @@ func TestConsistentHashKeepsTwoLists(t *testing.T) {
 }
 
 // A new list of a known service keeps the rings of all others, even if the cache is full.
-func TestConsistentHashKeepsTheOthers(t *testing.T) {
+func TestConsistentHashKeepsRingsOfOtherServices(t *testing.T) {
 	lb, all := &ConsistentHash{}, servers(2000, 2)
 	for i := range maxServices {
 		lb.ring(fmt.Sprint("service-", i), all, 4)
@@ -112,12 +112,12 @@ func TestConsistentHashKeepsTheOthers(t *testing.T) {
 
 // dubbo-go's own load balancer selects instances from the first list that it received. This is the
 // reason for the replacement.
-func TestBuiltInConsistentHashLeavesTheList(t *testing.T) {
+func TestBuiltInConsistentHashPicksFromStaleList(t *testing.T) {
 	lb, blue, green := extension.GetLoadbalance(constant.LoadBalanceKeyConsistentHashing), servers(2000, 4), servers(3000, 4)
 	left := 0
 	for i := range 100 {
-		lb.Select(blue, asking(fmt.Sprint(i)))
-		if !slices.Contains(green, lb.Select(green, asking(fmt.Sprint(i)))) {
+		lb.Select(blue, invocationWithArgs(fmt.Sprint(i)))
+		if !slices.Contains(green, lb.Select(green, invocationWithArgs(fmt.Sprint(i)))) {
 			left++
 		}
 	}
@@ -126,14 +126,14 @@ func TestBuiltInConsistentHashLeavesTheList(t *testing.T) {
 	}
 }
 
-func TestConsistentHashMovesLittle(t *testing.T) {
+func TestConsistentHashMovesOnlyKeysOfRemovedInstance(t *testing.T) {
 	const keys = 10000
 	lb, all := &ConsistentHash{}, servers(2000, 10)
 	gone := all[rand.IntN(len(all))]
 	left := slices.DeleteFunc(slices.Clone(all), func(x base.Invoker) bool { return x == gone })
 	had := map[base.Invoker]int{}
 	for i := range keys {
-		before, after := lb.Select(all, asking(fmt.Sprint(i))), lb.Select(left, asking(fmt.Sprint(i)))
+		before, after := lb.Select(all, invocationWithArgs(fmt.Sprint(i))), lb.Select(left, invocationWithArgs(fmt.Sprint(i)))
 		had[before]++
 		if before != gone && before != after {
 			t.Fatalf("key %d moved from an instance that is still there", i)
@@ -158,16 +158,16 @@ func TestConsistentHashParameters(t *testing.T) {
 		a, b   base.Invocation
 		same   bool
 	}{
-		{"the first argument by default", nil, asking("k", "1"), asking("k", "2"), true},
-		{"of the service", []common.Option{param("hash.arguments", "1")}, asking("1", "k"), asking("2", "k"), true},
-		{"of the method", []common.Option{param("hash.arguments", "0"), param("methods.Who.hash.arguments", "1")}, asking("1", "k"), asking("2", "k"), true},
-		{"two arguments", []common.Option{param("hash.arguments", "0, 1")}, asking("k", "1"), asking("k", "2"), false},
-		{"messages", nil, asking(wrapperspb.String("k")), asking(wrapperspb.String("k")), true},
-		{"other messages", nil, asking(wrapperspb.String("k1")), asking(wrapperspb.String("k2")), false},
+		{"the first argument by default", nil, invocationWithArgs("k", "1"), invocationWithArgs("k", "2"), true},
+		{"of the service", []common.Option{param("hash.arguments", "1")}, invocationWithArgs("1", "k"), invocationWithArgs("2", "k"), true},
+		{"of the method", []common.Option{param("hash.arguments", "0"), param("methods.Who.hash.arguments", "1")}, invocationWithArgs("1", "k"), invocationWithArgs("2", "k"), true},
+		{"two arguments", []common.Option{param("hash.arguments", "0, 1")}, invocationWithArgs("k", "1"), invocationWithArgs("k", "2"), false},
+		{"messages", nil, invocationWithArgs(wrapperspb.String("k")), invocationWithArgs(wrapperspb.String("k")), true},
+		{"other messages", nil, invocationWithArgs(wrapperspb.String("k1")), invocationWithArgs(wrapperspb.String("k2")), false},
 		{"generic calls", nil, generic([]any{"k", "1"}), generic([]any{"k", "2"}), true},
-		{"generic calls and others", nil, generic([]any{"k", "1"}), asking("k"), true},
+		{"generic calls and others", nil, generic([]any{"k", "1"}), invocationWithArgs("k"), true},
 		{"other generic calls", nil, generic([]any{"k1"}), generic([]any{"k2"}), false},
-		{"arguments that there are not", []common.Option{param("hash.arguments", "7,x")}, asking("1"), asking("2"), true},
+		{"arguments that there are not", []common.Option{param("hash.arguments", "7,x")}, invocationWithArgs("1"), invocationWithArgs("2"), true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			lb, list := &ConsistentHash{}, servers(2000, 50, c.params...)
@@ -178,21 +178,21 @@ func TestConsistentHashParameters(t *testing.T) {
 	}
 	few := &ConsistentHash{}
 	list := servers(2000, 3, common.WithParamsValue("methods.Who.hash.nodes", "4"))
-	few.Select(list, asking("k"))
+	few.Select(list, invocationWithArgs("k"))
 	if got := len(few.rings[list[0].GetURL().ServiceKey()][0].points); got != 3*4 {
 		t.Errorf("%d points, want 12: hash.nodes is 4", got)
 	}
 }
 
 // Callers in other languages rely on the same positions on the ring.
-func TestConsistentHashIsDubbos(t *testing.T) {
+func TestConsistentHashMatchesDubboRing(t *testing.T) {
 	lb, list := &ConsistentHash{}, servers(20880, 5)
 	want := map[string]string{}
 	dubbo := extension.GetLoadbalance(constant.LoadBalanceKeyConsistentHashing)
 	for i := range 1000 {
 		key := fmt.Sprint("order-", i)
-		want[key] = dubbo.Select(list, asking(key)).GetURL().Port
-		if got := lb.Select(list, asking(key)).GetURL().Port; got != want[key] {
+		want[key] = dubbo.Select(list, invocationWithArgs(key)).GetURL().Port
+		if got := lb.Select(list, invocationWithArgs(key)).GetURL().Port; got != want[key] {
 			t.Fatalf("key %s goes to %s, with dubbo-go's own ring to %s", key, got, want[key])
 		}
 	}
@@ -201,7 +201,7 @@ func TestConsistentHashIsDubbos(t *testing.T) {
 func BenchmarkConsistentHash(b *testing.B) {
 	for _, n := range []int{10, 100, 1000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			lb, list, inv := &ConsistentHash{}, servers(2000, n), asking("user-17")
+			lb, list, inv := &ConsistentHash{}, servers(2000, n), invocationWithArgs("user-17")
 			lb.Select(list, inv)
 			b.ReportAllocs()
 			for b.Loop() {

@@ -22,11 +22,11 @@ import (
 // Invoke makes a call, and repeats it once if it was never sent. The new attempt uses a list
 // without the instance that was given up; the decision stays the same.
 func Invoke(ctx context.Context, next base.Invoker, inv base.Invocation) result.Result {
-	res := invokeRecovering(ctx, next, inv)
+	res := invokeWithRecover(ctx, next, inv)
 	if res == nil || ctx.Err() != nil || !isUnsentError(res.Error(), next.GetURL()) {
 		return res
 	}
-	return invokeRecovering(ctx, next, inv)
+	return invokeWithRecover(ctx, next, inv)
 }
 
 // noProviderText is part of the error text of dubbo-go's failover cluster when it selected no

@@ -14,7 +14,7 @@ import (
 
 // A call that was never sent is made once more. There is no second call in other cases, or if the
 // cluster calls several instances.
-func TestCallThatNeverLeft(t *testing.T) {
+func TestUnsentCallIsRetriedOnce(t *testing.T) {
 	sent := errors.New("unavailable: unexpected EOF")
 	for _, c := range []struct {
 		name, cluster string
@@ -38,7 +38,7 @@ func TestCallThatNeverLeft(t *testing.T) {
 				url = &common.URL{SubURL: url}
 			}
 			calls := 0
-			next := &instance{url: url, do: func(context.Context, base.Invocation) result.Result {
+			next := &instance{url: url, onInvoke: func(context.Context, base.Invocation) result.Result {
 				calls++
 				return &result.RPCResult{Err: c.errs[calls-1]}
 			}}

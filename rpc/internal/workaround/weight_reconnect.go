@@ -12,9 +12,9 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 )
 
-// EqualButWeight returns a comparison that ignores the weight. The comparison copies the new weight
+// EqualIgnoringWeight returns a comparison that ignores the weight. The comparison copies the new weight
 // to the URL in use.
-func EqualButWeight(before common.CompareURLEqualFunc) common.CompareURLEqualFunc {
+func EqualIgnoringWeight(before common.CompareURLEqualFunc) common.CompareURLEqualFunc {
 	return func(fresh, cached *common.URL, exclude ...string) bool {
 		if before(fresh, cached, exclude...) {
 			return true

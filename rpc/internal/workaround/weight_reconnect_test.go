@@ -8,7 +8,7 @@ import (
 )
 
 func TestWeightChangeKeepsTheConnection(t *testing.T) {
-	equal := EqualButWeight(func(l, r *common.URL, exclude ...string) bool { return common.IsEquals(l, r, exclude...) })
+	equal := EqualIgnoringWeight(func(l, r *common.URL, exclude ...string) bool { return common.IsEquals(l, r, exclude...) })
 	url := func(weight, color string) *common.URL {
 		return common.NewURLWithOptions(common.WithIp("127.0.0.1"), common.WithPort("1"),
 			common.WithParamsValue(constant.WeightKey, weight), common.WithParamsValue("bg.color", color))

@@ -57,16 +57,16 @@ func (r *Receiver) add(spans []crossings.Span) {
 }
 
 var (
-	spansDesc     = prometheus.NewDesc("bluegreen_trace_spans_total", "Spans received for the check of traces.", nil, nil)
-	tracesDesc    = prometheus.NewDesc("bluegreen_traces_total", "Traces judged.", nil, nil)
-	splitDesc     = prometheus.NewDesc("bluegreen_traces_split_total", "Traces checked in parts, because spans arrived late.", nil, nil)
-	crossingsDesc = prometheus.NewDesc("bluegreen_trace_crossings_total", "Cross-colour calls found in traces.",
+	spansDesc       = prometheus.NewDesc("bluegreen_trace_spans_total", "Spans received for the cross-colour call check.", nil, nil)
+	tracesDesc      = prometheus.NewDesc("bluegreen_traces_total", "Traces checked for cross-colour calls.", nil, nil)
+	splitTracesDesc = prometheus.NewDesc("bluegreen_traces_split_total", "Traces checked in parts, because spans arrived late.", nil, nil)
+	crossingsDesc   = prometheus.NewDesc("bluegreen_trace_crossings_total", "Cross-colour calls found in traces.",
 		[]string{"channel", "reason", "allowed"}, nil)
 )
 
 // Describe implements prometheus.Collector.
 func (r *Receiver) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{spansDesc, tracesDesc, splitDesc, crossingsDesc} {
+	for _, d := range []*prometheus.Desc{spansDesc, tracesDesc, splitTracesDesc, crossingsDesc} {
 		to <- d
 	}
 }
@@ -82,7 +82,7 @@ func (r *Receiver) Collect(to chan<- prometheus.Metric) {
 	}
 	send(spansDesc, s.Spans)
 	send(tracesDesc, s.Traces)
-	send(splitDesc, s.Split)
+	send(splitTracesDesc, s.Split)
 	for _, c := range s.Counts {
 		send(crossingsDesc, c.Count, c.Channel, string(c.Reason), strconv.FormatBool(c.Allowed))
 	}

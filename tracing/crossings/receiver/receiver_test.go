@@ -53,7 +53,7 @@ func batch(t *testing.T, id byte, trail string, events ...*tracepb.Span_Event) [
 	return raw
 }
 
-func zipped(t *testing.T, raw []byte) []byte {
+func gzipBytes(t *testing.T, raw []byte) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	z, err := gzip.NewWriterLevel(&b, gzip.BestSpeed)
@@ -76,8 +76,8 @@ func send(r *Receiver, method, kind, encoding string, body []byte) *httptest.Res
 }
 
 const (
-	inProto = "application/x-protobuf"
-	inJSON  = "application/json"
+	contentTypeProtobuf = "application/x-protobuf"
+	contentTypeJSON     = "application/json"
 )
 
 func scrape(t *testing.T, r *Receiver) string {
@@ -94,11 +94,11 @@ func TestReceiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New()
 		left := &tracepb.Span_Event{Name: "bluegreen.crossing", Attributes: attributes("bluegreen.channel", "a", "bluegreen.color", "green", "bluegreen.reason", "corrected")}
-		if rec := send(r, http.MethodPost, inProto, "gzip", zipped(t, batch(t, 2, "#7~a:g:1~b:g:1"))); rec.Code != http.StatusOK || rec.Body.Len() != 0 {
+		if rec := send(r, http.MethodPost, contentTypeProtobuf, "gzip", gzipBytes(t, batch(t, 2, "#7~a:g:1~b:g:1"))); rec.Code != http.StatusOK || rec.Body.Len() != 0 {
 			t.Fatalf("got %d %s", rec.Code, rec.Body)
 		}
 		time.Sleep(Idle / 2)
-		send(r, http.MethodPost, inProto, "", batch(t, 1, "#7~a:b:1~b:b:1", left))
+		send(r, http.MethodPost, contentTypeProtobuf, "", batch(t, 1, "#7~a:b:1~b:b:1", left))
 		time.Sleep(Idle / 2)
 		if text := scrape(t, r); !strings.Contains(text, "bluegreen_trace_spans_total 2") || strings.Contains(text, "crossings") {
 			t.Errorf("want nothing judged yet:\n%s", text)
@@ -117,11 +117,11 @@ func TestReceiver(t *testing.T) {
 			t.Errorf("promlint: %v %v", problems, err)
 		}
 	})
-	metertest.Documented(t, New(), "../../../docs/metrics.md", "Crossings in traces")
+	metertest.CheckDocumented(t, New(), "../../../docs/metrics.md", "Crossings in traces")
 }
 
-func TestRefused(t *testing.T) {
-	bomb := zipped(t, make([]byte, otlp.MaxBody+1))
+func TestInvalidRequestsAreRejected(t *testing.T) {
+	bomb := gzipBytes(t, make([]byte, otlp.MaxBody+1))
 	// Each field has the number 1 or 2, and the spans are empty.
 	field := func(tag byte, content []byte) []byte { return protowire.AppendBytes([]byte{tag}, content) }
 	request := func(spans []byte) []byte { return field(0x0a, field(0x12, spans)) }
@@ -130,18 +130,18 @@ func TestRefused(t *testing.T) {
 		body                         []byte
 		code                         int
 	}{
-		{"JSON", http.MethodPost, inJSON + "; charset=utf-8", "", []byte(`{"resourceSpans":[]}`), http.StatusOK},
-		{"GET", http.MethodGet, inProto, "", nil, http.StatusMethodNotAllowed},
+		{"JSON", http.MethodPost, contentTypeJSON + "; charset=utf-8", "", []byte(`{"resourceSpans":[]}`), http.StatusOK},
+		{"GET", http.MethodGet, contentTypeProtobuf, "", nil, http.StatusMethodNotAllowed},
 		{"text", http.MethodPost, "text/plain", "", nil, http.StatusUnsupportedMediaType},
-		{"broken", http.MethodPost, inProto, "", []byte("x"), http.StatusBadRequest},
-		{"broken JSON", http.MethodPost, inJSON, "", []byte("x"), http.StatusBadRequest},
-		{"no gzip", http.MethodPost, inProto, "gzip", []byte("x"), http.StatusBadRequest},
-		{"another compression", http.MethodPost, inProto, "br", nil, http.StatusBadRequest},
-		{"compressed twice", http.MethodPost, inJSON, "gzip", zipped(t, zipped(t, []byte(`{"resourceSpans":[]}`))), http.StatusBadRequest},
-		{"the most spans", http.MethodPost, inProto, "", request(bytes.Repeat(field(0x12, nil), otlp.MaxSpans)), http.StatusOK},
-		{"too many spans", http.MethodPost, inProto, "", request(bytes.Repeat(field(0x12, nil), otlp.MaxSpans+1)), http.StatusRequestEntityTooLarge},
-		{"a large span", http.MethodPost, inProto, "", request(field(0x12, make([]byte, 4<<20+1))), http.StatusRequestEntityTooLarge},
-		{"large once decompressed", http.MethodPost, inProto, "gzip", bomb, http.StatusRequestEntityTooLarge},
+		{"broken", http.MethodPost, contentTypeProtobuf, "", []byte("x"), http.StatusBadRequest},
+		{"broken JSON", http.MethodPost, contentTypeJSON, "", []byte("x"), http.StatusBadRequest},
+		{"no gzip", http.MethodPost, contentTypeProtobuf, "gzip", []byte("x"), http.StatusBadRequest},
+		{"another compression", http.MethodPost, contentTypeProtobuf, "br", nil, http.StatusBadRequest},
+		{"compressed twice", http.MethodPost, contentTypeJSON, "gzip", gzipBytes(t, gzipBytes(t, []byte(`{"resourceSpans":[]}`))), http.StatusBadRequest},
+		{"the most spans", http.MethodPost, contentTypeProtobuf, "", request(bytes.Repeat(field(0x12, nil), otlp.MaxSpans)), http.StatusOK},
+		{"too many spans", http.MethodPost, contentTypeProtobuf, "", request(bytes.Repeat(field(0x12, nil), otlp.MaxSpans+1)), http.StatusRequestEntityTooLarge},
+		{"a large span", http.MethodPost, contentTypeProtobuf, "", request(field(0x12, make([]byte, 4<<20+1))), http.StatusRequestEntityTooLarge},
+		{"large once decompressed", http.MethodPost, contentTypeProtobuf, "gzip", bomb, http.StatusRequestEntityTooLarge},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if rec := send(New(), tt.method, tt.kind, tt.encoding, tt.body); rec.Code != tt.code {
@@ -155,7 +155,7 @@ func FuzzProtobuf(f *testing.F) {
 	f.Add([]byte("\x0a\x08\x0a\x00\x12\x04\x12\x02\x2a\x00"))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		isValid := proto.Unmarshal(body, &tracepb.TracesData{}) == nil
-		if rec := send(New(), http.MethodPost, inProto, "", body); isValid && rec.Code != http.StatusOK {
+		if rec := send(New(), http.MethodPost, contentTypeProtobuf, "", body); isValid && rec.Code != http.StatusOK {
 			t.Errorf("got %d %s for a valid request", rec.Code, rec.Body)
 		}
 	})

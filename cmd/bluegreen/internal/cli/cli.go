@@ -19,9 +19,9 @@ import (
 type Environment struct {
 	// Results go to Out, progress and errors to Err.
 	Out, Err io.Writer
-	// Terminal returns the size of the terminal that Out writes to, or 0 if the size is unknown. It
+	// TerminalSize returns the size of the terminal that Out writes to, or 0 if the size is unknown. It
 	// is nil if Out is not a terminal.
-	Terminal func() (columns, rows int)
+	TerminalSize func() (columns, rows int)
 	// Connect replaces the connection to Nacos, for tests.
 	Connect connect.Opener
 }
@@ -30,12 +30,12 @@ type Environment struct {
 func Main() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	return Run(ctx, Environment{Out: os.Stdout, Err: os.Stderr, Terminal: printer.DetectTerminal(os.Stdout)}, os.Args[1:])
+	return Run(ctx, Environment{Out: os.Stdout, Err: os.Stderr, TerminalSize: printer.DetectTerminal(os.Stdout)}, os.Args[1:])
 }
 
 // Run executes one command line and returns its exit code.
 func Run(ctx context.Context, env Environment, args []string) int {
-	out := printer.New(env.Out, env.Err, env.Terminal)
+	out := printer.New(env.Out, env.Err, env.TerminalSize)
 	open := env.Connect
 	if open == nil {
 		open = connect.Open
@@ -64,7 +64,7 @@ func printError(out *printer.Printer, err error) {
 	switch {
 	case !out.IsStructured():
 		out.Logf("%s", exit.Message(err))
-	case !exit.HasResult(failure.Exit):
+	case !exit.HasPrintedResult(failure.Exit):
 		_ = out.Encode(failure) // the exit code reports the failure anyway
 	}
 }

@@ -44,9 +44,9 @@ func completeArguments(cmd *cobra.Command, g *session.Globals) {
 		var names []string
 		switch placeholders[len(got)] {
 		case "CHANNEL":
-			names = readNames(cmd.Context(), *g, func(ctx context.Context, s *store.Store) ([]string, error) { return s.Channels(ctx) })
+			names = readCompletionNames(cmd.Context(), *g, func(ctx context.Context, s *store.Store) ([]string, error) { return s.Channels(ctx) })
 		case "LINE":
-			names = readNames(cmd.Context(), *g, func(ctx context.Context, s *store.Store) ([]string, error) { return lines.New(s).Names(ctx) })
+			names = readCompletionNames(cmd.Context(), *g, func(ctx context.Context, s *store.Store) ([]string, error) { return lines.New(s).Names(ctx) })
 		case "COLOUR":
 			names = []string{"blue", "green"}
 		case "FILE":
@@ -56,8 +56,8 @@ func completeArguments(cmd *cobra.Command, g *session.Globals) {
 	}
 }
 
-// readNames reads names from Nacos without any output. It returns none if Nacos is unavailable.
-func readNames(ctx context.Context, g session.Globals, read func(context.Context, *store.Store) ([]string, error)) (names []string) {
+// readCompletionNames reads names from Nacos without any output. It returns none if Nacos is unavailable.
+func readCompletionNames(ctx context.Context, g session.Globals, read func(context.Context, *store.Store) ([]string, error)) (names []string) {
 	if ctx == nil {
 		ctx = context.Background()
 	}

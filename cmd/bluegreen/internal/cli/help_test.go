@@ -25,8 +25,8 @@ func allCommands(cmd *cobra.Command) []*cobra.Command {
 	return all
 }
 
-// shellWords splits a command line up to a comment, a redirection or a pipe.
-func shellWords(line string) (words []string) {
+// splitShellWords splits a command line up to a comment, a redirection or a pipe.
+func splitShellWords(line string) (words []string) {
 	for _, word := range regexp.MustCompile(`"[^"]*"|\S+`).FindAllString(line, -1) {
 		if strings.ContainsAny(word[:1], "#>|") {
 			break
@@ -45,7 +45,7 @@ func TestEachHelpHasExamplesThatParse(t *testing.T) {
 				t.Errorf("%s: got the example %q, want one of this command in its help", c.CommandPath(), example)
 				continue
 			}
-			cmd, args, err := newTestRoot().Find(shellWords(example)[1:])
+			cmd, args, err := newTestRoot().Find(splitShellWords(example)[1:])
 			if err = errors.Join(err, cmd.ParseFlags(args)); err == nil {
 				err = cmd.ValidateArgs(cmd.Flags().Args())
 			}

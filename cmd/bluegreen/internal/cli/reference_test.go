@@ -16,9 +16,9 @@ import (
 var updateDocs = flag.Bool("update", false, "write the commands into docs/cli.md")
 
 const (
-	cliDoc  = "../../../../docs/cli.md"
-	cliFrom = "<!-- commands: written by go test ./cmd/bluegreen/internal/cli -run TestReference -update -->"
-	cliTo   = "<!-- end of commands -->"
+	cliDocPath           = "../../../../docs/cli.md"
+	generatedStartMarker = "<!-- commands: written by go test ./cmd/bluegreen/internal/cli -run TestReference -update -->"
+	generatedEndMarker   = "<!-- end of commands -->"
 )
 
 // TestReference checks that docs/cli.md matches the commands.
@@ -28,67 +28,67 @@ func TestReference(t *testing.T) {
 	}
 	root := newTestRoot()
 	root.PersistentFlags().Lookup("by").DefValue = "" // user@host
-	want := cliFrom + "\n\n" + exitTable() + waitTable(root) + reference(root) + cliTo
-	text, err := os.ReadFile(cliDoc)
+	want := generatedStartMarker + "\n\n" + formatExitCodeTable() + formatSharedFlagTables(root) + formatCommandReference(root) + generatedEndMarker
+	text, err := os.ReadFile(cliDocPath)
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, rest, ok := strings.Cut(string(text), cliFrom)
-	_, after, closed := strings.Cut(rest, cliTo)
+	before, rest, ok := strings.Cut(string(text), generatedStartMarker)
+	_, after, closed := strings.Cut(rest, generatedEndMarker)
 	if !ok || !closed {
-		t.Fatalf("%s: want the lines %q and %q", cliDoc, cliFrom, cliTo)
+		t.Fatalf("%s: want the lines %q and %q", cliDocPath, generatedStartMarker, generatedEndMarker)
 	}
 	if now := before + want + after; now != string(text) {
 		if !*updateDocs {
-			t.Fatalf("%s is out of date: go test ./cmd/bluegreen/internal/cli -run TestReference -update", cliDoc)
+			t.Fatalf("%s is out of date: go test ./cmd/bluegreen/internal/cli -run TestReference -update", cliDocPath)
 		}
-		if err := os.WriteFile(cliDoc, []byte(now), 0o644); err != nil {
+		if err := os.WriteFile(cliDocPath, []byte(now), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-func exitTable() string {
+func formatExitCodeTable() string {
 	var b strings.Builder
 	b.WriteString("## Exit codes\n\n| code | meaning |\n|---|---|\n")
-	for code, meaning := range exit.Meanings {
+	for code, meaning := range exit.CodeDescriptions {
 		fmt.Fprintf(&b, "| %d | %s |\n", code, meaning)
 	}
 	return b.String() + "\n"
 }
 
-// waits returns the flags of all commands that wait. The reference lists them only once.
-func waits() *pflag.FlagSet {
+// sharedWaitFlags returns the flags of all commands that wait. The reference lists them only once.
+func sharedWaitFlags() *pflag.FlagSet {
 	cmd, _, _ := newTestRoot().Find([]string{"run"})
 	cmd.Flags().Lookup("verbose").Hidden, cmd.Flags().Lookup("fail-fast").Hidden = true, true
 	return cmd.Flags()
 }
 
-func waitTable(root *cobra.Command) string {
-	return "## Flags of all commands\n\n" + flagTable(root.PersistentFlags(), nil) +
-		"\n## Flags of commands that wait\n\n" + flagTable(waits(), nil) + "\n## Commands\n\n"
+func formatSharedFlagTables(root *cobra.Command) string {
+	return "## Flags of all commands\n\n" + formatFlagTable(root.PersistentFlags(), nil) +
+		"\n## Flags of commands that wait\n\n" + formatFlagTable(sharedWaitFlags(), nil) + "\n## Commands\n\n"
 }
 
-func reference(cmd *cobra.Command) string {
+func formatCommandReference(cmd *cobra.Command) string {
 	var b strings.Builder
 	for _, c := range cmd.Commands() {
 		if c.Name() == "help" || c.Hidden {
 			continue
 		}
 		if c.HasSubCommands() {
-			b.WriteString(reference(c))
+			b.WriteString(formatCommandReference(c))
 			continue
 		}
-		fmt.Fprintf(&b, "### %s\n\n%s\n\n", strings.TrimPrefix(c.CommandPath(), "bluegreen "), strings.TrimSpace(describe(c)))
+		fmt.Fprintf(&b, "### %s\n\n%s\n\n", strings.TrimPrefix(c.CommandPath(), "bluegreen "), strings.TrimSpace(describeCommand(c)))
 		if c.Parent().Name() != "completion" {
 			fmt.Fprintf(&b, "```sh\n%s\n```\n\n", c.Example)
 		}
-		known := waits()
+		known := sharedWaitFlags()
 		common := c.Flags().Lookup("poll") != nil && c.Flags().Lookup("client-timeout") != nil
 		if !common {
 			known = nil
 		}
-		if table := flagTable(c.LocalNonPersistentFlags(), known); table != "" {
+		if table := formatFlagTable(c.LocalNonPersistentFlags(), known); table != "" {
 			b.WriteString(table + "\n")
 		}
 		if common {
@@ -104,8 +104,8 @@ func reference(cmd *cobra.Command) string {
 	return b.String()
 }
 
-// describe returns the usage line and the description of a command.
-func describe(c *cobra.Command) string {
+// describeCommand returns the usage line and the description of a command.
+func describeCommand(c *cobra.Command) string {
 	use := "`" + strings.TrimSuffix(c.UseLine(), " [flags]") + "`: "
 	text := c.Short
 	if c.Long != "" && !strings.HasPrefix(c.Name(), "bash") && c.Parent().Name() != "completion" {
@@ -128,8 +128,8 @@ func isWaitFlag(waits *pflag.FlagSet, name string) bool {
 	return f != nil && !f.Hidden
 }
 
-// flagTable lists the flags that are not in except.
-func flagTable(flags, except *pflag.FlagSet) string {
+// formatFlagTable lists the flags that are not in except.
+func formatFlagTable(flags, except *pflag.FlagSet) string {
 	var b strings.Builder
 	flags.VisitAll(func(f *pflag.Flag) {
 		if f.Name == "help" || f.Hidden || except != nil && isWaitFlag(except, f.Name) {

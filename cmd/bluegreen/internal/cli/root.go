@@ -31,35 +31,35 @@ var helpSections = []struct {
 	groups []commandGroup
 }{
 	{"Release by plan:", []commandGroup{preview.Commands, release.Commands}},
-	{"Release by hand:", []commandGroup{manual.Commands}},
+	{"Release manually:", []commandGroup{manual.Commands}},
 	{"Observe:", []commandGroup{observe.Commands, lint.Commands}},
 	{"Traffic rules:", []commandGroup{rules.Commands}},
 	{"Messages and jobs:", []commandGroup{messages.Commands, jobs.Commands, versionsets.Commands}},
 	{"Servers:", []commandGroup{serve.Commands}},
-	{setUpSection, []commandGroup{setup.Commands, instances.Commands, versionCommands}},
+	{setupSectionTitle, []commandGroup{setup.Commands, instances.Commands, versionCommands}},
 }
 
 // commandGroup returns the commands of one package.
 type commandGroup func(*session.Globals) []*cobra.Command
 
-const setUpSection = "Set up:"
+const setupSectionTitle = "Set up:"
 
-const description = `bluegreen controls blue-green releases of microservices. It publishes the traffic rules in
-Nacos, one safe step at a time, and waits after each step until all processes follow.
+const rootDescription = `bluegreen controls blue-green releases of microservices. It publishes the traffic rules in
+Nacos, one safe step at a time, and waits after each step until all processes follow the new rules.
 
-If a command was interrupted or timed out, run it again: it continues where it ended.`
+If a command was interrupted or timed out, run it again: it continues where it stopped.`
 
-const examples = `bluegreen channel create checkout --services order,payment   # services that are released together
+const rootExamples = `bluegreen channel create checkout --services order,payment   # services that are released together
 bluegreen plan release.yaml                                  # show what a release will do
 bluegreen apply release.yaml                                 # run the release
 bluegreen get checkout --watch                               # watch its progress
 bluegreen abort checkout                                     # return to the old code at once`
 
-const outputHelp = `Results go to the standard output, progress and errors to the standard error.
+const rootHelpFooter = `Results go to the standard output, progress and errors to the standard error.
 With -o json or yaml the output is one value (with --watch: one per change), also
 when the command fails: {"error": "…", "exit": 3, "holds": […]}.
 
-Environment (flags win; the processes of the release read the same variables):
+Environment (flags take precedence; services with the SDK read the same variables):
   BLUE_GREEN_NACOS_ADDR          host:port[,host:port]; or _ENDPOINT of an address server
   BLUE_GREEN_NACOS_NAMESPACE     namespace id
   BLUE_GREEN_NACOS_GROUP         group of rules and reports
@@ -67,20 +67,20 @@ Environment (flags win; the processes of the release read the same variables):
   BLUE_GREEN_NACOS_ACCESS_KEY    access key, with _SECRET_KEY
   BLUE_GREEN_NACOS_RAM           true: credentials or role from ALIBABA_CLOUD_*
   BLUE_GREEN_NACOS_TLS           true or false, with _TLS_CA, _TLS_CERT, _TLS_KEY, _TLS_INSECURE
-  BLUE_GREEN_NACOS_SCHEME        of the HTTP port: http or https
-  BLUE_GREEN_NACOS_CONTEXT_PATH  of the HTTP port
-  BLUE_GREEN_NACOS_TIMEOUT       of one request, such as 3s
-  BLUE_GREEN_NACOS_CACHE_DIR     directory for files of the client; _LOG_DIR for its log
+  BLUE_GREEN_NACOS_SCHEME        scheme of the HTTP port: http or https
+  BLUE_GREEN_NACOS_CONTEXT_PATH  context path of the HTTP port
+  BLUE_GREEN_NACOS_TIMEOUT       timeout of one request, such as 3s
+  BLUE_GREEN_NACOS_CACHE_DIR     cache directory of the Nacos client; _LOG_DIR for its log
   BLUE_GREEN_REGISTRY_NAMESPACE  namespace id where services register
   BLUE_GREEN_ROCKETMQ_NAMESRV    host:port[,host:port] of RocketMQ's name servers; or NAMESRV_ADDR
-  BLUE_GREEN_ROCKETMQ_ACCESS_KEY access key there, with _SECRET_KEY
+  BLUE_GREEN_ROCKETMQ_ACCESS_KEY RocketMQ access key, with _SECRET_KEY
   BLUE_GREEN_AUTHOR              author of changes
   BLUE_GREEN_ON_PUBLISH          shell command to run after each publish`
 
 func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 	var showVersion bool
 	root := &cobra.Command{
-		Use: "bluegreen", Short: "Control blue-green releases", Long: description, Example: examples,
+		Use: "bluegreen", Short: "Control blue-green releases", Long: rootDescription, Example: rootExamples,
 		SilenceErrors: true, SilenceUsage: true,
 		Args: usage.RejectUnknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -95,8 +95,8 @@ func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 	root.SetOut(out.Stdout)
 	root.SetErr(out.Stderr)
 	root.SetFlagErrorFunc(usage.FlagError)
-	root.SetUsageFunc(usage.Write)
-	usage.SetFooter(root, outputHelp+"\n\nExit codes:\n"+listExitCodes())
+	root.SetUsageFunc(usage.WriteHelp)
+	usage.SetFooter(root, rootHelpFooter+"\n\nExit codes:\n"+listExitCodes())
 	g := session.NewGlobals(root, out, open)
 	for _, section := range helpSections {
 		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title})
@@ -108,15 +108,15 @@ func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 		}
 	}
 	addCompletion(root, g)
-	addCobraCommands(root)
+	addHelpAndCompletionCommands(root)
 	usage.MakeFlagsLenient(root)
 	return root
 }
 
-// addCobraCommands adds the commands help and completion, with examples.
-func addCobraCommands(root *cobra.Command) {
-	root.SetHelpCommandGroupID(setUpSection)
-	root.SetCompletionCommandGroupID(setUpSection)
+// addHelpAndCompletionCommands adds the commands help and completion, with examples.
+func addHelpAndCompletionCommands(root *cobra.Command) {
+	root.SetHelpCommandGroupID(setupSectionTitle)
+	root.SetCompletionCommandGroupID(setupSectionTitle)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	for _, cmd := range root.Commands() {
@@ -134,7 +134,7 @@ func addCobraCommands(root *cobra.Command) {
 
 func listExitCodes() string {
 	var b strings.Builder
-	for code, meaning := range exit.Meanings {
+	for code, meaning := range exit.CodeDescriptions {
 		fmt.Fprintf(&b, "  %2d  %s\n", code, meaning)
 	}
 	return strings.TrimSuffix(b.String(), "\n")

@@ -13,7 +13,7 @@ import (
 
 func versionCommands(g *session.Globals) []*cobra.Command {
 	return []*cobra.Command{{
-		Use: "version", Short: "Print the version", Example: "bluegreen version -o json", Args: usage.Args(),
+		Use: "version", Short: "Print the version", Example: "bluegreen version -o json", Args: usage.ExactArgs(),
 		RunE: func(*cobra.Command, []string) error { return printVersion(g.Out) },
 	}}
 }
@@ -31,6 +31,6 @@ func printVersion(out *printer.Printer) error {
 	if out.IsStructured() {
 		return out.Encode(map[string]string{"version": version, "revision": revision, "go": goVersion})
 	}
-	out.Printf("bluegreen %s %s %s\n", version, printer.OrDash(revision), goVersion)
+	out.Printf("bluegreen %s %s %s\n", version, printer.DashIfEmpty(revision), goVersion)
 	return nil
 }

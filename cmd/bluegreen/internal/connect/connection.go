@@ -23,13 +23,13 @@ type Connection struct {
 	Backend store.Backend
 	// Instances returns the instances of a service that callers may see.
 	Instances func(ctx context.Context, service string) ([]view.Instance, error)
-	// Registry returns the same for several services at once, for [store.WithRegistry]; nil if
+	// InstancesByService returns the same for several services at once, for [store.WithRegistry]; nil if
 	// releases do not check the registry.
-	Registry func(ctx context.Context, services []string) (map[string][]store.Instance, error)
+	InstancesByService func(ctx context.Context, services []string) (map[string][]store.Instance, error)
 	// Services returns the services in the registry; may be nil.
 	Services func(context.Context) ([]string, error)
-	// Brokers replaces the connection to RocketMQ, for tests.
-	Brokers Brokers
+	// OpenBrokers replaces the connection to RocketMQ, for tests.
+	OpenBrokers BrokerOpener
 	// Jobs replaces the connection to the Nacos group of the jobs, for tests.
 	Jobs jobstatus.Coordinator
 	// Close ends the connection; may be nil.
@@ -59,15 +59,15 @@ func Open(_ context.Context, t Target) (*Connection, error) {
 		return nil, err
 	}
 	r := t.RegistryReader()
-	return &Connection{Backend: n, Instances: r.Instances, Registry: r.InstancesByService, Services: r.Services, Close: n.Close}, nil
+	return &Connection{Backend: n, Instances: r.Instances, InstancesByService: r.InstancesByService, Services: r.Services, Close: n.Close}, nil
 }
 
 // OpenNacos connects to one group of Nacos. The client logs only errors.
 func OpenNacos(cfg nacos.Config) (*nacos.Nacos, error) {
-	cfg.Logger = errorLogger()
+	cfg.Logger = newErrorLogger()
 	n, err := nacos.Open(cfg)
 	if err != nil {
-		return nil, exit.AsUsage(err)
+		return nil, exit.AsUsageError(err)
 	}
 	return n, nil
 }
@@ -75,20 +75,20 @@ func OpenNacos(cfg nacos.Config) (*nacos.Nacos, error) {
 // OpenJobs connects to the Nacos group in which the processes keep their jobs. group is the value
 // of the flag from [AddJobGroupFlag].
 func OpenJobs(cfg nacos.Config, group string) (*jobnacos.Coordinator, error) {
-	cfg.Group, cfg.Logger = cmp.Or(group, cfg.Group), errorLogger()
+	cfg.Group, cfg.Logger = cmp.Or(group, cfg.Group), newErrorLogger()
 	c, err := jobnacos.Open(cfg)
 	if err != nil {
-		return nil, exit.AsUsage(err)
+		return nil, exit.AsUsageError(err)
 	}
 	return c, nil
 }
 
 // AddJobGroupFlag adds the flag for the Nacos group in which the processes keep their jobs.
 func AddJobGroupFlag(cmd *cobra.Command, group *string) *cobra.Command {
-	cmd.Flags().StringVar(group, "job-group", "", "group of the jobs (default: --group followed by _JOB, "+jobnacos.Group+")")
+	cmd.Flags().StringVar(group, "job-group", "", "Nacos group of the jobs (default: --group followed by _JOB, "+jobnacos.Group+")")
 	return cmd
 }
 
-func errorLogger() *slog.Logger {
+func newErrorLogger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
 }

@@ -22,13 +22,13 @@ const envRegistryNamespace = "BLUE_GREEN_REGISTRY_NAMESPACE"
 // NacosFlags contains the flags that select the Nacos servers. A flag has priority over the
 // environment variable with the same meaning.
 type NacosFlags struct {
-	set    *pflag.FlagSet
-	target Target     // the settings of the registry
-	stage  plan.Nacos // from the stage of a plan; has priority over flags and variables
+	flagSet        *pflag.FlagSet
+	target         Target     // the settings of the registry
+	stageOverrides plan.Nacos // from the stage of a plan; has priority over flags and variables
 }
 
-// flagsWithVariables lists the flags that correspond to variables of package sdk/nacos.
-var flagsWithVariables = []struct {
+// flagsWithEnvVars lists the flags that correspond to variables of package sdk/nacos.
+var flagsWithEnvVars = []struct {
 	name, variable, usage string
 	isBool                bool
 }{
@@ -51,8 +51,8 @@ var flagsWithVariables = []struct {
 // NewNacosFlags defines the flags in a set of their own.
 func NewNacosFlags() *NacosFlags {
 	f := pflag.NewFlagSet("nacos", pflag.ContinueOnError)
-	t := &NacosFlags{set: f}
-	for _, n := range flagsWithVariables {
+	t := &NacosFlags{flagSet: f}
+	for _, n := range flagsWithEnvVars {
 		if n.isBool {
 			f.Bool(n.name, false, n.usage)
 		} else {
@@ -66,65 +66,65 @@ func NewNacosFlags() *NacosFlags {
 }
 
 // FlagSet returns the flags, for a command to parse.
-func (t *NacosFlags) FlagSet() *pflag.FlagSet { return t.set }
+func (t *NacosFlags) FlagSet() *pflag.FlagSet { return t.flagSet }
 
 // RegistryGroup returns the value of --registry-group.
 func (t *NacosFlags) RegistryGroup() string { return t.target.RegistryGroup }
 
 // ForStage returns a copy in which the settings from the stage of a plan have priority.
 func (t *NacosFlags) ForStage(stage plan.Nacos) *NacosFlags {
-	return &NacosFlags{set: t.set, target: t.target, stage: stage}
+	return &NacosFlags{flagSet: t.flagSet, target: t.target, stageOverrides: stage}
 }
 
 // Target returns the target that the plan's stage, the command line and the environment configure.
 func (t *NacosFlags) Target() (Target, error) {
 	target := t.target
-	target.Registry = cmp.Or(t.stage.Registry, target.Registry)
-	target.RegistryNamespace = cmp.Or(t.stage.RegistryNamespace, target.RegistryNamespace)
-	for _, from := range t.stage.FromEnv {
+	target.Registry = cmp.Or(t.stageOverrides.Registry, target.Registry)
+	target.RegistryNamespace = cmp.Or(t.stageOverrides.RegistryNamespace, target.RegistryNamespace)
+	for _, from := range t.stageOverrides.FromEnv {
 		if value.Getenv(from) == "" {
 			return Target{}, exit.Usagef("the plan's stage needs the environment variable %s, which is not set", from)
 		}
 	}
 	var err error
-	target.Nacos, err = nacos.ConfigFrom(t.lookup, nacos.Config{Address: defaultAddress})
+	target.Nacos, err = nacos.ConfigFrom(t.lookupSetting, nacos.Config{Address: defaultAddress})
 	if wrong, ok := errors.AsType[*nacos.ConfigError](err); ok {
-		if name, _, given := t.flagFor(wrong.Env); given {
+		if name, _, given := t.flagForEnvVar(wrong.Env); given {
 			wrong.Env = "--" + name
 		}
 	}
 	if err != nil {
-		return Target{}, exit.AsUsage(err)
+		return Target{}, exit.AsUsageError(err)
 	}
 	return target, nil
 }
 
-// flagFor returns the flag that corresponds to a variable, and its value.
-func (t *NacosFlags) flagFor(variable string) (name, value string, given bool) {
-	for _, n := range flagsWithVariables {
+// flagForEnvVar returns the flag that corresponds to a variable, and its value.
+func (t *NacosFlags) flagForEnvVar(variable string) (name, value string, given bool) {
+	for _, n := range flagsWithEnvVars {
 		if n.variable == variable {
-			f := t.set.Lookup(n.name)
+			f := t.flagSet.Lookup(n.name)
 			return n.name, f.Value.String(), f.Changed
 		}
 	}
 	return "", "", false
 }
 
-// lookup returns the value of a variable from the stage of the plan, the command line or the
+// lookupSetting returns the value of a variable from the stage of the plan, the command line or the
 // environment, in this order.
-func (t *NacosFlags) lookup(variable string) string {
+func (t *NacosFlags) lookupSetting(variable string) string {
 	if value := t.lookupInStage(variable); value != "" {
 		return value
 	}
-	if variable == nacos.EnvEndpoint && t.stage.Address != "" {
+	if variable == nacos.EnvEndpoint && t.stageOverrides.Address != "" {
 		return ""
 	}
-	if _, value, given := t.flagFor(variable); given {
+	if _, value, given := t.flagForEnvVar(variable); given {
 		return value
 	}
 	if variable == nacos.EnvAddress || variable == nacos.EnvEndpoint { // a flag for one of them replaces both variables
 		for _, other := range []string{nacos.EnvAddress, nacos.EnvEndpoint} {
-			if _, _, given := t.flagFor(other); given {
+			if _, _, given := t.flagForEnvVar(other); given {
 				return ""
 			}
 		}
@@ -135,12 +135,12 @@ func (t *NacosFlags) lookup(variable string) string {
 // lookupInStage returns the value of a variable from the stage of a plan.
 func (t *NacosFlags) lookupInStage(variable string) string {
 	switch {
-	case variable == nacos.EnvAddress && t.stage.Address != "":
-		return t.stage.Address
-	case variable == nacos.EnvNamespace && t.stage.Namespace != "":
-		return t.stage.Namespace
-	case t.stage.FromEnv[variable] != "":
-		return value.Getenv(t.stage.FromEnv[variable])
+	case variable == nacos.EnvAddress && t.stageOverrides.Address != "":
+		return t.stageOverrides.Address
+	case variable == nacos.EnvNamespace && t.stageOverrides.Namespace != "":
+		return t.stageOverrides.Namespace
+	case t.stageOverrides.FromEnv[variable] != "":
+		return value.Getenv(t.stageOverrides.FromEnv[variable])
 	}
 	return ""
 }

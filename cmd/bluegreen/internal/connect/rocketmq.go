@@ -24,11 +24,11 @@ type BrokerFlags struct {
 	// NameServers is the value of --name-server.
 	NameServers string
 
-	namespace string
-	user      primitive.Credentials
+	namespace   string
+	credentials primitive.Credentials
 
-	useTLS, isInsecure bool
-	caFile             string
+	useTLS, skipTLSVerify bool
+	caFile                string
 }
 
 func nameServersFromEnv() string {
@@ -38,18 +38,18 @@ func nameServersFromEnv() string {
 // Define adds the flags.
 func (f *BrokerFlags) Define(flags *pflag.FlagSet) {
 	flags.StringVar(&f.NameServers, "name-server", cmp.Or(nameServersFromEnv(), "127.0.0.1:9876"), "host:port[;host:port] of RocketMQ's name servers")
-	flags.StringVar(&f.user.AccessKey, "mq-access-key", value.Getenv("BLUE_GREEN_ROCKETMQ_ACCESS_KEY"), "access key of RocketMQ")
-	flags.StringVar(&f.user.SecretKey, "mq-secret-key", "", "secret key (better: BLUE_GREEN_ROCKETMQ_SECRET_KEY)")
-	flags.StringVar(&f.user.SecurityToken, "mq-security-token", "", "token of temporary keys (better: BLUE_GREEN_ROCKETMQ_SECURITY_TOKEN)")
-	flags.StringVar(&f.namespace, "mq-namespace", value.Getenv("BLUE_GREEN_ROCKETMQ_NAMESPACE"), "instance of a managed RocketMQ 5, as in rmq5.Config.Namespace")
+	flags.StringVar(&f.credentials.AccessKey, "mq-access-key", value.Getenv("BLUE_GREEN_ROCKETMQ_ACCESS_KEY"), "access key for RocketMQ")
+	flags.StringVar(&f.credentials.SecretKey, "mq-secret-key", "", "secret key for RocketMQ; prefer the variable BLUE_GREEN_ROCKETMQ_SECRET_KEY")
+	flags.StringVar(&f.credentials.SecurityToken, "mq-security-token", "", "security token of temporary RocketMQ credentials; prefer the variable BLUE_GREEN_ROCKETMQ_SECURITY_TOKEN")
+	flags.StringVar(&f.namespace, "mq-namespace", value.Getenv("BLUE_GREEN_ROCKETMQ_NAMESPACE"), "instance id of a managed RocketMQ 5 service, as in rmq5.Config.Namespace")
 	flags.BoolVar(&f.useTLS, "mq-tls", false, "use TLS with RocketMQ; implied by the other --mq-tls flags")
-	flags.StringVar(&f.caFile, "mq-tls-ca", "", "file of the CA of RocketMQ's certificates (default: the system's CAs)")
-	flags.BoolVar(&f.isInsecure, "mq-tls-insecure", false, "do not verify RocketMQ's certificates")
+	flags.StringVar(&f.caFile, "mq-tls-ca", "", "CA file for verifying the certificates of RocketMQ (default: the system's CAs)")
+	flags.BoolVar(&f.skipTLSVerify, "mq-tls-insecure", false, "do not verify RocketMQ's certificates")
 }
 
 // Credentials returns the credentials from the flags and the environment.
 func (f *BrokerFlags) Credentials() primitive.Credentials {
-	user := f.user
+	user := f.credentials
 	user.SecretKey = cmp.Or(user.SecretKey, value.Getenv("BLUE_GREEN_ROCKETMQ_SECRET_KEY"))
 	user.SecurityToken = cmp.Or(user.SecurityToken, value.Getenv("BLUE_GREEN_ROCKETMQ_SECURITY_TOKEN"))
 	return user
@@ -59,17 +59,17 @@ func (f *BrokerFlags) Credentials() primitive.Credentials {
 func (f *BrokerFlags) Addresses() ([]string, error) {
 	all, err := remoting.ParseNameServers(f.NameServers)
 	if err != nil {
-		return nil, exit.Usagef("name servers of RocketMQ (--name-server, NAMESRV_ADDR): %w", err)
+		return nil, exit.Usagef("invalid RocketMQ name servers (--name-server, NAMESRV_ADDR): %w", err)
 	}
 	return all, nil
 }
 
 // tlsConfig returns the configuration of the TLS flags, or nil if none is set.
 func (f *BrokerFlags) tlsConfig() (*tls.Config, error) {
-	if !f.useTLS && !f.isInsecure && f.caFile == "" {
+	if !f.useTLS && !f.skipTLSVerify && f.caFile == "" {
 		return nil, nil
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: f.isInsecure} //nolint:gosec // the operator has asked for it
+	config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: f.skipTLSVerify} //nolint:gosec // the operator has asked for it
 	if f.caFile == "" {
 		return config, nil
 	}
@@ -83,11 +83,11 @@ func (f *BrokerFlags) tlsConfig() (*tls.Config, error) {
 	return config, nil
 }
 
-// Brokers connects to the message brokers behind the name servers. The returned function closes the
+// BrokerOpener connects to the message brokers behind the name servers. The returned function closes the
 // connection.
-type Brokers func(nameServers []string, user primitive.Credentials) (handover.Broker, func(), error)
+type BrokerOpener func(nameServers []string, user primitive.Credentials) (handover.Broker, func(), error)
 
-// Open implements [Brokers].
+// Open implements [BrokerOpener].
 func (f *BrokerFlags) Open(nameServers []string, user primitive.Credentials) (handover.Broker, func(), error) {
 	secure, err := f.tlsConfig()
 	if err != nil {
@@ -100,17 +100,17 @@ func (f *BrokerFlags) Open(nameServers []string, user primitive.Credentials) (ha
 	return a, a.Close, nil
 }
 
-// PlainConsumersOptions makes certificates ask the brokers for consumers without the SDK, if the
+// ConsumersWithoutSDKOptions makes certificates ask the brokers for consumers without the SDK, if the
 // environment names RocketMQ.
-func PlainConsumersOptions() []store.Option {
+func ConsumersWithoutSDKOptions() []store.Option {
 	if nameServersFromEnv() == "" {
 		return nil
 	}
-	return []store.Option{store.WithPlainConsumers(listPlainConsumers)}
+	return []store.Option{store.WithPlainConsumers(listConsumersWithoutSDK)}
 }
 
-// listPlainConsumers calls [rmq.Admin.PlainConsumers] for the RocketMQ that the environment names.
-func listPlainConsumers(ctx context.Context) (map[string][]string, error) {
+// listConsumersWithoutSDK calls [rmq.Admin.PlainConsumers] for the RocketMQ that the environment names.
+func listConsumersWithoutSDK(ctx context.Context) (map[string][]string, error) {
 	var f BrokerFlags
 	f.Define(pflag.NewFlagSet("", pflag.ContinueOnError)) // sets the defaults
 	admin, err := rmq.OpenAdmin(rmq.AdminConfig{NameServers: []string{f.NameServers}, Credentials: f.Credentials(), Namespace: f.namespace})

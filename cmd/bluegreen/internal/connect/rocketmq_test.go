@@ -26,7 +26,7 @@ func TestBrokerTLSFlags(t *testing.T) {
 	}{
 		{BrokerFlags{}, "may require TLS"},
 		{BrokerFlags{useTLS: true}, "unknown authority"},
-		{BrokerFlags{isInsecure: true}, "<nil>"},
+		{BrokerFlags{skipTLSVerify: true}, "<nil>"},
 		{BrokerFlags{caFile: files.CA}, "<nil>"},
 		{BrokerFlags{caFile: files.ServerKey}, "--mq-tls-ca: " + files.ServerKey + " contains no certificate"},
 	} {
@@ -71,10 +71,10 @@ func TestBrokerTokenAndNamespace(t *testing.T) {
 	}
 }
 
-func TestPlainConsumersOfTheBrokers(t *testing.T) {
+func TestListsConsumersWithoutSDK(t *testing.T) {
 	t.Setenv("BLUE_GREEN_ROCKETMQ_NAMESRV", "")
 	t.Setenv("NAMESRV_ADDR", "")
-	if PlainConsumersOptions() != nil {
+	if ConsumersWithoutSDKOptions() != nil {
 		t.Error("got an option without a name server, want none")
 	}
 	server := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("books"), rocketmq.WithGroup("idle"))
@@ -88,12 +88,12 @@ func TestPlainConsumersOfTheBrokers(t *testing.T) {
 	for _, id := range []string{"10.0.0.7@4711", "10.0.0.7@bg1-blue-host7-4711-c0ffee00-3"} {
 		member := remoting.NewCluster([]string{server.NameServerAddr()}, remoting.Options{})
 		defer member.Close()
-		if err := member.Beat(t.Context(), brokers[0], remoting.Heartbeat{ClientID: id, Group: "books"}); err != nil {
+		if err := member.SendHeartbeat(t.Context(), brokers[0], remoting.Heartbeat{ClientID: id, Group: "books"}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	got, err := listPlainConsumers(t.Context())
-	if want := map[string][]string{"books": {"10.0.0.7@4711"}}; err != nil || !maps.EqualFunc(got, want, slices.Equal) || PlainConsumersOptions() == nil {
+	got, err := listConsumersWithoutSDK(t.Context())
+	if want := map[string][]string{"books": {"10.0.0.7@4711"}}; err != nil || !maps.EqualFunc(got, want, slices.Equal) || ConsumersWithoutSDKOptions() == nil {
 		t.Errorf("got %v, %v, want %v and an option", got, err, want)
 	}
 }

@@ -56,13 +56,13 @@ func (t Target) RegistryAdmin(addresses string) (*guard.Admin, error) {
 		scheme = nacostls.HTTPS
 		config, err := nacostls.Client(c.TLS)
 		if err != nil {
-			return nil, exit.AsUsage(err)
+			return nil, exit.AsUsageError(err)
 		}
 		client.Transport = &http.Transport{TLSClientConfig: config, Proxy: http.ProxyFromEnvironment}
 	}
 	servers, err := address.List(cmp.Or(addresses, c.Address))
 	if err != nil {
-		return nil, exit.Usagef("address of the admin API: %w", err)
+		return nil, exit.Usagef("invalid address of the admin API: %w", err)
 	}
 	urls := make([]string, len(servers))
 	for i, server := range servers {
@@ -72,19 +72,19 @@ func (t Target) RegistryAdmin(addresses string) (*guard.Admin, error) {
 		}
 		urls[i] = cmp.Or(server.Scheme, scheme) + "://" + server.HostPort(defaultAdminPort) + path
 	}
-	ram, err := naming.CompleteRAM(c.RAM, c.AccessKey)
+	ram, err := naming.RAMConfigWithDefaults(c.RAM, c.AccessKey)
 	if err != nil {
-		return nil, exit.AsUsage(err)
+		return nil, exit.AsUsageError(err)
 	}
 	sign, err := naming.Signer(constant.ClientConfig{NamespaceId: c.Namespace, AccessKey: c.AccessKey, SecretKey: c.SecretKey, RamConfig: ram})
 	if err != nil {
-		return nil, fmt.Errorf("credentials for the admin API: %w", err)
+		return nil, fmt.Errorf("failed to load credentials for the admin API: %w", err)
 	}
 	api, err := guard.NewAdmin(guard.AdminConfig{
 		Addresses: urls, Namespace: c.Namespace, Username: c.Username, Password: c.Password, Sign: sign, Client: client,
 	})
 	if err != nil {
-		return nil, exit.AsUsage(err)
+		return nil, exit.AsUsageError(err)
 	}
 	return api, nil
 }

@@ -15,7 +15,7 @@ import (
 
 // Requests to the admin API carry the temporary credentials. They come from the configuration, so
 // the test reaches no cloud.
-func TestAdminSigns(t *testing.T) {
+func TestAdminRequestsAreSigned(t *testing.T) {
 	for _, variable := range os.Environ() {
 		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "ALIBABA_CLOUD_") {
 			t.Setenv(name, "")

@@ -10,8 +10,8 @@ type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// AsUsage marks err as caused by an invalid command line.
-func AsUsage(err error) error { return usageError{err} }
+// AsUsageError marks err as caused by an invalid command line.
+func AsUsageError(err error) error { return usageError{err} }
 
 // Usagef formats an error about an invalid command line.
 func Usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
@@ -20,17 +20,17 @@ type refusedError struct{ error }
 
 func (e refusedError) Unwrap() error { return e.error }
 
-// AsRefused marks err as a refusal: the present state does not allow the step.
-func AsRefused(err error) error { return refusedError{err} }
+// AsRefusedError marks err as a refusal: the present state does not allow the step.
+func AsRefusedError(err error) error { return refusedError{err} }
 
 type blockedError struct {
-	text string
-	wait *store.WaitError
+	text    string
+	waitErr *store.WaitError
 }
 
 func (e blockedError) Error() string { return e.text }
-func (e blockedError) Unwrap() error { return e.wait }
+func (e blockedError) Unwrap() error { return e.waitErr }
 
-// AsBlocked returns an error with the given text for a wait that has timed out. It wraps wait, so
+// NewBlockedError returns an error with the given text for a wait that has timed out. It wraps wait, so
 // that JSON and YAML output list the blockers.
-func AsBlocked(text string, wait *store.WaitError) error { return blockedError{text, wait} }
+func NewBlockedError(text string, wait *store.WaitError) error { return blockedError{text, wait} }

@@ -6,25 +6,25 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 )
 
-// releaseState is an error that stands for the state of a release and sets the exit code. The
+// releaseStateError is an error that stands for the state of a release and sets the exit code. The
 // command has already printed the state.
-type releaseState struct{ error }
+type releaseStateError struct{ error }
 
-func (e releaseState) Unwrap() error { return e.error }
+func (e releaseStateError) Unwrap() error { return e.error }
 
-// ForRelease returns nil if the release is completed. Otherwise the error stands for its state.
+// ErrorForRelease returns nil if the release is completed. Otherwise the error stands for its state.
 // problem is the reason why the release cannot continue by itself, or nil.
-func ForRelease(rec *run.Record, problem error) error {
-	reason := ErrRunning
+func ErrorForRelease(rec *run.Record, problem error) error {
+	reason := ErrReleaseRunning
 	switch status := rec.State.Status; {
 	case status == run.Completed:
 		return nil
 	case status == run.GivenUp:
-		reason = ErrGivenUp
+		reason = ErrReleaseGivenUp
 	case problem != nil, WaitsForOperator(status):
 		reason = ErrNeedsOperator
 	}
-	return releaseState{fmt.Errorf("%s: %w: it is %s", rec.Channel, reason, rec.State.Status)}
+	return releaseStateError{fmt.Errorf("channel %s: %w: its status is %s", rec.Channel, reason, rec.State.Status)}
 }
 
 // WaitsForOperator reports whether a release with this status continues only after a command.

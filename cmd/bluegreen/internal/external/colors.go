@@ -12,7 +12,7 @@ import (
 
 // ColorFlags determines the colour of instances without the SDK.
 type ColorFlags struct {
-	By          string   // the value of --color-by
+	ColorSource string   // the value of --color-by
 	Blue, Green []string // addresses and ranges
 }
 
@@ -27,14 +27,14 @@ type addressRange struct {
 func (f *ColorFlags) Parse() (func(guard.Instance) sdk.Color, error) {
 	listed := len(f.Blue)+len(f.Green) > 0
 	switch {
-	case f.By == "" && !listed:
+	case f.ColorSource == "" && !listed:
 		return nil, exit.Usagef("the colours of the instances are not set: want --color-by, or --blue and --green")
-	case f.By != "" && listed:
-		return nil, exit.Usagef("--color-by and --blue or --green exclude each other")
-	case f.By != "":
-		key, found := strings.CutPrefix(f.By, "metadata:")
+	case f.ColorSource != "" && listed:
+		return nil, exit.Usagef("--color-by cannot be combined with --blue or --green")
+	case f.ColorSource != "":
+		key, found := strings.CutPrefix(f.ColorSource, "metadata:")
 		if !found || key == "" {
-			return nil, exit.Usagef("--color-by %q: want metadata:KEY", f.By)
+			return nil, exit.Usagef("--color-by %q: want metadata:KEY", f.ColorSource)
 		}
 		return func(i guard.Instance) sdk.Color {
 			color, _ := sdk.ParseColor(i.Metadata[key]) // an invalid colour is neutral
@@ -51,7 +51,7 @@ func (f *ColorFlags) Parse() (func(guard.Instance) sdk.Color, error) {
 			p.color = color
 			for _, other := range ranges {
 				if other.network == p.network && other.port == p.port && other.color != color {
-					return nil, exit.Usagef("%q is both blue and green", text)
+					return nil, exit.Usagef("address %q is both blue and green", text)
 				}
 			}
 			ranges = append(ranges, p)
@@ -94,8 +94,8 @@ func colorOfInstance(ranges []addressRange, i guard.Instance) sdk.Color {
 	return color
 }
 
-// IsNetwork reports whether text is an IP address or a CIDR range, without a port.
-func IsNetwork(text string) bool {
+// IsIPOrCIDR reports whether text is an IP address or a CIDR range, without a port.
+func IsIPOrCIDR(text string) bool {
 	r, err := parseAddressRange(text)
 	return err == nil && r.port == 0
 }

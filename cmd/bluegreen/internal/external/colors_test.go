@@ -7,7 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestColorOf(t *testing.T) {
+func TestInstanceColorFromAddress(t *testing.T) {
 	f := ColorFlags{Blue: []string{"10.1.0.0/16", "10.2.0.5:20880", "fd00::1"}, Green: []string{"0.0.0.0/0", "10.1.7.7", "10.2.0.5"}}
 	colorOf, err := f.Parse()
 	if err != nil {
@@ -26,7 +26,7 @@ func TestColorOf(t *testing.T) {
 			t.Errorf("%s:%d is %s, want %s", c.ip, c.port, got, c.want)
 		}
 	}
-	by, err := (&ColorFlags{By: "metadata:zone"}).Parse()
+	by, err := (&ColorFlags{ColorSource: "metadata:zone"}).Parse()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ func StartClient(cfg nacos.Config, service string, color sdk.Color, log *slog.Lo
 	cfg.Logger = log
 	n, err := nacos.Open(cfg)
 	if err != nil {
-		return nil, exit.AsUsage(err)
+		return nil, exit.AsUsageError(err)
 	}
 	host, err := os.Hostname()
 	if err != nil {
@@ -33,14 +33,14 @@ func StartClient(cfg nacos.Config, service string, color sdk.Color, log *slog.Lo
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), connect.CloseTimeout)
 		defer cancel()
-		return nil, exit.AsUsage(errors.Join(err, n.Close(ctx)))
+		return nil, exit.AsUsageError(errors.Join(err, n.Close(ctx)))
 	}
 	client.OnShutdown(sdk.StopClients, "nacos", n.Close)
 	return client, nil
 }
 
-// CheckInactive returns an error if the service is in an active channel.
-func CheckInactive(ctx context.Context, client *session.Client, service string) error {
+// CheckServiceNotInRelease returns an error if the service is in an active channel.
+func CheckServiceNotInRelease(ctx context.Context, client *session.Client, service string) error {
 	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
 		ix, err := s.Index(ctx)
 		if err != nil {

@@ -18,12 +18,12 @@ import (
 // ReadYAML reads a YAML file, or the standard input if the name is "-". It prints a warning for valid
 // YAML that is probably a mistake.
 func ReadYAML(out *printer.Printer, name string) (string, error) {
-	content, err := text.File(name, fields.MaxSize)
+	content, err := text.ReadFile(name, fields.MaxSize)
 	if err != nil {
 		if errors.Is(err, os.ErrNotExist) {
 			return "", err
 		}
-		return "", exit.AsUsage(err)
+		return "", exit.AsUsageError(err)
 	}
 	for _, doubt := range fields.Doubts(content) {
 		out.Logf("warning: %s: %v\n", name, doubt)
@@ -33,7 +33,7 @@ func ReadYAML(out *printer.Printer, name string) (string, error) {
 
 // ReadIDs reads a list of IDs and prints a summary.
 func ReadIDs(out *printer.Printer, name string, in ids.Selection) (*ids.List, error) {
-	raw, err := text.Raw(name, text.MaxFile)
+	raw, err := text.ReadBytes(name, text.MaxDataFileSize)
 	if err != nil {
 		return nil, err
 	}
@@ -48,8 +48,8 @@ func ReadIDs(out *printer.Printer, name string, in ids.Selection) (*ids.List, er
 	if l.Column != "" {
 		from += ", column " + l.Column
 	}
-	if l.Above > 0 {
-		from += fmt.Sprintf(", without %d lines above its header", l.Above)
+	if l.LinesAboveHeader > 0 {
+		from += fmt.Sprintf(", without %d lines above its header", l.LinesAboveHeader)
 	}
 	if l.Header != "" {
 		from += fmt.Sprintf(", without its first line %q", l.Header)
@@ -61,9 +61,9 @@ func ReadIDs(out *printer.Printer, name string, in ids.Selection) (*ids.List, er
 	return l, nil
 }
 
-// AddSelectionFlags adds the flags that say where the IDs are in a file.
-func AddSelectionFlags(f *pflag.FlagSet, in *ids.Selection) {
-	f.StringVar(&in.Column, "column", "", "column of a table with the ids: its name, its number, or all for every cell")
+// AddSheetAndColumnFlags adds the flags that say where the IDs are in a file.
+func AddSheetAndColumnFlags(f *pflag.FlagSet, in *ids.Selection) {
+	f.StringVar(&in.Column, "column", "", "table column that contains the ids: a name, a number, or the word all for every cell")
 	f.StringVar(&in.Sheet, "sheet", "", "sheet of an Excel workbook with the ids")
 }
 

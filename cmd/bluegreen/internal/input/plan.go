@@ -32,22 +32,22 @@ func AddStageFlag(cmd *cobra.Command, stage *string, usage string) {
 type Stage struct {
 	*plan.Plan
 
-	Text     string // of the whole file
+	PlanText string // of the whole file
 	Nacos    plan.Nacos
 	IsManual bool   // an operator must start the stage
 	Previous *Stage // the stage that must be completed first; nil for the first stage
 }
 
-// Stages returns the stages of a plan, or only the selected one. A plan without stages counts as
+// SelectStages returns the stages of a plan, or only the selected one. A plan without stages counts as
 // one stage.
-func Stages(text string, p *plan.Plan, selected string) (all []*Stage, err error) {
+func SelectStages(text string, p *plan.Plan, selected string) (all []*Stage, err error) {
 	var previous *Stage
 	for i, name := range p.StageNames() {
 		q, err := p.At(name)
 		if err != nil {
 			return nil, err
 		}
-		s := &Stage{Plan: q, Text: text, Previous: previous}
+		s := &Stage{Plan: q, PlanText: text, Previous: previous}
 		if name != "" {
 			s.Nacos, s.IsManual = p.Stages[i].Nacos, p.Stages[i].Manual
 		}
@@ -58,7 +58,7 @@ func Stages(text string, p *plan.Plan, selected string) (all []*Stage, err error
 	}
 	if len(all) == 0 {
 		_, err := p.At(selected)
-		return nil, exit.AsUsage(err)
+		return nil, exit.AsUsageError(err)
 	}
 	return all, nil
 }

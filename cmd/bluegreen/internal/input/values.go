@@ -16,7 +16,7 @@ import (
 func ParseColor(text string) (sdk.Color, error) {
 	word, err := value.Word(text, "a colour", sdk.Blue.String(), sdk.Green.String())
 	if err != nil {
-		return sdk.Neutral, exit.AsUsage(err)
+		return sdk.Neutral, exit.AsUsageError(err)
 	}
 	return sdk.ParseColor(word)
 }

@@ -59,7 +59,7 @@ func Read(ctx context.Context, c job.Coordinator, rules *sdk.Rules, service, nam
 		if err != nil {
 			return nil, err
 		}
-		return compute(o, rules), nil
+		return computeStatus(o, rules), nil
 	}
 	members, listErr := c.Members(ctx, job.DataID(service, name))
 	if listErr != nil {
@@ -68,16 +68,16 @@ func Read(ctx context.Context, c job.Coordinator, rules *sdk.Rules, service, nam
 	if len(members) == 0 {
 		return nil, err
 	}
-	return compute(&job.Overview{Agreement: &job.Agreement{Service: service, Job: name}, Members: members}, rules), nil
+	return computeStatus(&job.Overview{Agreement: &job.Agreement{Service: service, Job: name}, Members: members}, rules), nil
 }
 
-// builder is a [view.Job] that is being built.
-type builder view.Job
+// statusBuilder is a [view.Job] that is being built.
+type statusBuilder view.Job
 
-// compute returns the state of a job under the rules. It uses the same functions as the processes.
-func compute(o *job.Overview, rules *sdk.Rules) *view.Job {
+// computeStatus returns the state of a job under the rules. It uses the same functions as the processes.
+func computeStatus(o *job.Overview, rules *sdk.Rules) *view.Job {
 	a := o.Agreement
-	s := &builder{
+	s := &statusBuilder{
 		Service: a.Service, Job: a.Job, Schedule: a.Definition.Schedule, Revision: a.Revision,
 		Hold: ViewOfNote(a.Hold), Manual: ViewOfNote(a.Manual), Members: []view.JobMember{}, Items: []view.JobItem{},
 	}
@@ -95,7 +95,7 @@ func compute(o *job.Overview, rules *sdk.Rules) *view.Job {
 	for i, it := range o.Items {
 		s.Items = append(s.Items, s.viewOfShard(it, next[i]))
 	}
-	s.Nobody, s.InLane = append(s.blockers(), ClockProblems((*view.Job)(s))...), laneRun(o, rules)
+	s.Nobody, s.InLane = append(s.blockers(), ClockProblems((*view.Job)(s))...), viewOfLaneRun(o, rules)
 	return (*view.Job)(s)
 }
 
@@ -103,16 +103,16 @@ func compute(o *job.Overview, rules *sdk.Rules) *view.Job {
 func ClockProblems(j *view.Job) []string {
 	for _, it := range j.Items {
 		if (job.Claim{Fire: it.Fire}).IsAhead(time.Now()) {
-			return []string{fmt.Sprintf("shard %d has run for %s, which is in the future, and waits until then: check the clocks of %s and of this machine",
+			return []string{fmt.Sprintf("shard %d last ran for trigger time %s, which is in the future, and will not run before then: check the clocks of %s and of this machine",
 				it.Item, view.Stamp(it.Fire), it.Host)}
 		}
 	}
 	return nil
 }
 
-// laneRun returns the process that owns the shards of the newest run in a lane. It returns nil if
+// viewOfLaneRun returns the process that owns the shards of the newest run in a lane. It returns nil if
 // there was no such run or the lane no longer exists.
-func laneRun(o *job.Overview, rules *sdk.Rules) *view.JobInLane {
+func viewOfLaneRun(o *job.Overview, rules *sdk.Rules) *view.JobInLane {
 	a := o.Agreement
 	if a.InLane == nil {
 		return nil
@@ -127,7 +127,7 @@ func laneRun(o *job.Overview, rules *sdk.Rules) *view.JobInLane {
 	case at >= 0:
 		run.Serving = o.Members[at].Lane
 	case len(o.Members) == 0:
-		run.Nobody = "no process has the job now"
+		run.Nobody = "no running process has the job"
 	default:
 		run.Nobody = fmt.Sprintf("the processes that serve lane %s do not have %d shards, or may not run the job", run.Lane, a.Definition.Items)
 	}
@@ -142,7 +142,7 @@ func ViewOfNote(n *job.Note) *view.JobNote {
 	return &view.JobNote{At: n.At, By: n.By, Reason: n.Reason}
 }
 
-func (s *builder) addColors(members []job.Member, rules *sdk.Rules) {
+func (s *statusBuilder) addColors(members []job.Member, rules *sdk.Rules) {
 	rule := "the service is in no active channel"
 	if ch := rules.ActiveChannel(s.Service); ch != nil {
 		rule = fmt.Sprintf("channel %s, revision %d", ch.Name, ch.Revision)
@@ -160,7 +160,7 @@ func (s *builder) addColors(members []job.Member, rules *sdk.Rules) {
 	}
 }
 
-func (s *builder) viewOfShard(it job.ItemStatus, next string) view.JobItem {
+func (s *statusBuilder) viewOfShard(it job.ItemStatus, next string) view.JobItem {
 	c := it.Claim.At(time.Now())
 	out := view.JobItem{Item: it.Number, Next: next, Fire: c.Fire, State: view.ItemIdle, By: c.By, Host: c.Host, Token: c.Token, Lane: c.Lane, InLane: c.InLane}
 	if c.Lane != "" {
@@ -168,7 +168,7 @@ func (s *builder) viewOfShard(it job.ItemStatus, next string) view.JobItem {
 	}
 	switch {
 	case errors.Is(it.Err, job.ErrClaim):
-		out = view.JobItem{Item: it.Number, Next: next, State: view.ItemUnreadable, Note: "EDITED BY HAND; if it stays invalid, a later run replaces it: " + view.Line(it.Err)}
+		out = view.JobItem{Item: it.Number, Next: next, State: view.ItemUnreadable, Note: "EDITED BY HAND; if the claim stays invalid, a later run replaces it: " + view.Line(it.Err)}
 	case it.Err != nil:
 		out = view.JobItem{Item: it.Number, Next: next, State: view.ItemUnreadable, Note: view.Line(it.Err)}
 	case c.Token == 0:
@@ -176,14 +176,14 @@ func (s *builder) viewOfShard(it job.ItemStatus, next string) view.JobItem {
 	case c.Running:
 		out.State = view.ItemRunning
 		if !slices.ContainsFunc(s.Members, func(m view.JobMember) bool { return m.ID == c.By }) {
-			out.Note = "its process is gone; another process takes the shard when the claim expires"
+			out.Note = "the owning process is gone; another process takes the shard when the claim expires"
 		}
 	}
 	return out
 }
 
 // blockers returns the reasons why no process can start a shard.
-func (s *builder) blockers() (why []string) {
+func (s *statusBuilder) blockers() (why []string) {
 	if s.Hold != nil {
 		why = append(why, fmt.Sprintf("the job is paused since %s %s", view.Stamp(s.Hold.At), s.Hold))
 	}
@@ -191,7 +191,7 @@ func (s *builder) blockers() (why []string) {
 		return why
 	}
 	if len(s.Members) == 0 {
-		return append(why, "no process has the job now")
+		return append(why, "no running process has the job")
 	}
 	if !slices.ContainsFunc(s.Members, func(m view.JobMember) bool { return m.Lane == "" }) {
 		lane := s.Members[0].Lane
@@ -209,11 +209,11 @@ func (s *builder) blockers() (why []string) {
 		}
 	}
 	if len(other) == 0 {
-		return append(why, "no process may run it: "+strings.Join(below, ", "))
+		return append(why, "no process may run the job: "+strings.Join(below, ", "))
 	}
 	colors := strings.Join(other, " and ")
 	if s.Revision == 0 {
 		return append(why, colors+" may run the job, but has not published its definition yet")
 	}
-	return append(why, "the processes of "+colors+" have another definition of the job; it replaces this one soon after their next trigger time")
+	return append(why, "the processes of "+colors+" have another definition of the job, which replaces the current definition soon after their next trigger time")
 }

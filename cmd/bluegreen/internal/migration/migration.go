@@ -25,25 +25,25 @@ import (
 type Flags struct {
 	Brokers connect.BrokerFlags
 	// Timeout and Settle replace the defaults of package handover, if Timeout is above 0.
-	Timeout, Settle time.Duration
+	Timeout, MaxSendDelay time.Duration
 
-	goneBrokers       []string
+	removedBrokers    []string
 	ignoreDeadLetters bool
 }
 
-// Define adds the flags for the brokers.
-func (f *Flags) Define(flags *pflag.FlagSet) {
+// AddBrokerFlags adds the flags for the brokers.
+func (f *Flags) AddBrokerFlags(flags *pflag.FlagSet) {
 	f.Brokers.Define(flags)
-	flags.StringSliceVar(&f.goneBrokers, "gone-broker", nil, "names of brokers that are gone for good; do not wait for their messages")
+	flags.StringSliceVar(&f.removedBrokers, "gone-broker", nil, "names of brokers that were permanently removed; do not wait for their messages")
 }
 
-// DefineTimeout adds --timeout.
-func (f *Flags) DefineTimeout(flags *pflag.FlagSet) {
+// AddTimeoutFlag adds --timeout.
+func (f *Flags) AddTimeoutFlag(flags *pflag.FlagSet) {
 	flags.DurationVar(&f.Timeout, "timeout", 2*time.Minute, "time limit of each wait")
 }
 
-// DefineDeadLetters adds the flag of commands that delete consumer groups.
-func (f *Flags) DefineDeadLetters(flags *pflag.FlagSet) {
+// AddDeadLettersFlag adds the flag of commands that delete consumer groups.
+func (f *Flags) AddDeadLettersFlag(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.ignoreDeadLetters, "ignore-dead-letters", false, "delete consumer groups even if they have dead letters")
 }
 
@@ -51,15 +51,15 @@ func (f *Flags) DefineDeadLetters(flags *pflag.FlagSet) {
 func WithBrokers(client *session.Client, s *store.Store, conn *connect.Connection, f *Flags, do func(*handover.Handover) error) error {
 	var opts []handover.Option
 	if f.Timeout > 0 {
-		opts = append(opts, handover.WithTimeout(f.Timeout), handover.WithSettle(f.Settle))
+		opts = append(opts, handover.WithTimeout(f.Timeout), handover.WithSettle(f.MaxSendDelay))
 	}
 	return withBrokers(client, s, conn, f, do, opts)
 }
 
-// SyncLanes creates the consumer groups that the lanes need now. For the lanes in ending, which are
+// SyncLaneGroups creates the consumer groups that the lanes need now. For the lanes in ending, which are
 // closed, it waits until their groups are empty and deletes them. If no process consumes messages,
 // it sends no requests to the brokers.
-func SyncLanes(ctx context.Context, client *session.Client, s *store.Store, conn *connect.Connection, f *Flags, ending ...string) error {
+func SyncLaneGroups(ctx context.Context, client *session.Client, s *store.Store, conn *connect.Connection, f *Flags, ending ...string) error {
 	return withBrokers(client, s, conn, f, func(h *handover.Handover) error {
 		err := h.Lanes(ctx)
 		for _, lane := range ending {
@@ -68,11 +68,11 @@ func SyncLanes(ctx context.Context, client *session.Client, s *store.Store, conn
 			}
 		}
 		return err
-	}, []handover.Option{handover.WithTimeout(f.Timeout), handover.WithSettle(cmp.Or(f.Settle, handover.DefaultSettle))})
+	}, []handover.Option{handover.WithTimeout(f.Timeout), handover.WithSettle(cmp.Or(f.MaxSendDelay, handover.DefaultSettle))})
 }
 
 func withBrokers(client *session.Client, s *store.Store, conn *connect.Connection, f *Flags, do func(*handover.Handover) error, opts []handover.Option) error {
-	open := conn.Brokers
+	open := conn.OpenBrokers
 	if open == nil {
 		open = f.Brokers.Open
 	}
@@ -83,15 +83,15 @@ func withBrokers(client *session.Client, s *store.Store, conn *connect.Connectio
 	client.Activity.Set("waiting for RocketMQ at "+strings.Join(servers, ","), 0)
 	broker, disconnect, err := open(servers, f.Brokers.Credentials())
 	if err != nil {
-		return exit.AsUsage(err)
+		return exit.AsUsageError(err)
 	}
 	defer disconnect()
-	opts = append(opts, handover.WithObserver(newEventLogger(client)), handover.WithGoneBrokers(f.goneBrokers...))
+	opts = append(opts, handover.WithObserver(newEventLogger(client)), handover.WithGoneBrokers(f.removedBrokers...))
 	if f.ignoreDeadLetters {
 		opts = append(opts, handover.WithoutDeadLetterCheck())
 	}
 	if client.IsDryRun {
-		broker, opts = readOnly(broker), append(opts, handover.WithoutWaiting())
+		broker, opts = newReadOnlyBroker(broker), append(opts, handover.WithoutWaiting())
 	}
 	return WithExitCode(do(handover.New(s, broker, opts...)))
 }
@@ -108,7 +108,7 @@ func newEventLogger(client *session.Client) func(handover.Event) {
 			if e.Err != nil {
 				lines = append(lines, "  "+view.Line(e.Err))
 			}
-			for _, h := range e.Holds[:min(len(e.Holds), printer.MaxListed)] {
+			for _, h := range e.Holds[:min(len(e.Holds), printer.MaxListedItems)] {
 				lines = append(lines, "  "+h.String())
 			}
 			client.Activity.Set(e.String(), 0)
@@ -130,10 +130,10 @@ func WithExitCode(err error) error {
 		for _, h := range held.Holds {
 			w.Holds = append(w.Holds, store.Blocker{Kind: store.Behind, Service: h.Service, Host: h.Host, Boot: h.Process, Detail: strings.TrimPrefix(h.String(), h.Service+": ")})
 		}
-		return exit.AsBlocked(held.Error(), w)
+		return exit.NewBlockedError(held.Error(), w)
 	}
 	if errors.Is(err, handover.ErrTarget) || errors.Is(err, handover.ErrNotPrepared) || errors.Is(err, handover.ErrDeadLetters) {
-		return exit.AsRefused(err)
+		return exit.AsRefusedError(err)
 	}
 	return err
 }

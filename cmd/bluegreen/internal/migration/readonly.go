@@ -10,7 +10,7 @@ import (
 // readOnlyBroker is a broker for dry runs: it omits all changes.
 type readOnlyBroker struct{ handover.Broker }
 
-func readOnly(b handover.Broker) handover.Broker {
+func newReadOnlyBroker(b handover.Broker) handover.Broker {
 	if inventory, ok := b.(handover.Inventory); ok {
 		return struct {
 			readOnlyBroker

@@ -9,42 +9,42 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
-// reportTimes lists the times at which a silent command reports its activity. The last value is
+// progressSchedule lists the times at which a silent command reports its activity. The last value is
 // also the interval of all further reports.
-var reportTimes = []time.Duration{time.Second, 5 * time.Second, 15 * time.Second, 30 * time.Second}
+var progressSchedule = []time.Duration{time.Second, 5 * time.Second, 15 * time.Second, 30 * time.Second}
 
-// rareReportTimes replaces reportTimes in a release, which may wait for hours.
-var rareReportTimes = []time.Duration{time.Minute, 5 * time.Minute}
+// slowProgressSchedule replaces progressSchedule in a release, which may wait for hours.
+var slowProgressSchedule = []time.Duration{time.Minute, 5 * time.Minute}
 
 // Activity reports what a command does while it has no other output. Its methods are safe for
 // concurrent use, and do nothing if it is nil.
 type Activity struct {
 	out        io.Writer
 	showStatus func(text string) // replaces the status line once a second; nil: writes lines to out
-	times      []time.Duration
+	schedule   []time.Duration
 
-	mu    sync.Mutex
-	what  string
-	since time.Time
-	until time.Time // when the activity ends, if known
+	mu              sync.Mutex
+	description     string
+	startTime       time.Time
+	expectedEndTime time.Time // when the activity ends, if known
 
-	changed chan struct{}
-	quit    chan struct{}
-	done    sync.WaitGroup
-	once    sync.Once
+	changeSignal chan struct{}
+	stopSignal   chan struct{}
+	reporterDone sync.WaitGroup
+	stopOnce     sync.Once
 }
 
 // StartActivity reports an activity until [Activity.Stop]. It uses the status line on a terminal.
 // Otherwise it writes separate lines, at longer intervals if isLong is set.
 func (p *Printer) StartActivity(what string, isLong bool) *Activity {
-	a := &Activity{out: p.Stderr, times: reportTimes, what: what, since: time.Now(), changed: make(chan struct{}, 1), quit: make(chan struct{})}
+	a := &Activity{out: p.Stderr, schedule: progressSchedule, description: what, startTime: time.Now(), changeSignal: make(chan struct{}, 1), stopSignal: make(chan struct{})}
 	if isLong {
-		a.times = rareReportTimes
+		a.schedule = slowProgressSchedule
 	}
 	if p.TerminalSize != nil && !p.IsStructured() {
 		a.showStatus = p.console.showStatus
 	}
-	a.done.Go(a.reportUntilStopped)
+	a.reporterDone.Go(a.reportUntilStopped)
 	return a
 }
 
@@ -54,25 +54,25 @@ func (a *Activity) Set(what string, duration time.Duration) {
 		return
 	}
 	a.mu.Lock()
-	a.what, a.since, a.until = what, time.Now(), time.Time{}
+	a.description, a.startTime, a.expectedEndTime = what, time.Now(), time.Time{}
 	if duration > 0 {
-		a.until = a.since.Add(duration)
+		a.expectedEndTime = a.startTime.Add(duration)
 	}
 	a.mu.Unlock()
 	select {
-	case a.changed <- struct{}{}:
+	case a.changeSignal <- struct{}{}:
 	default: // a signal is pending already
 	}
 }
 
-// Rename changes the description of the activity without restarting its time.
-func (a *Activity) Rename(what string) {
+// SetDescription changes the description of the activity without restarting its time.
+func (a *Activity) SetDescription(what string) {
 	if a == nil {
 		return
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.what = what
+	a.description = what
 }
 
 // SetFromEvent begins the activity that follows an event of a store.
@@ -94,8 +94,8 @@ func (a *Activity) Stop() {
 	if a == nil {
 		return
 	}
-	a.once.Do(func() { close(a.quit) })
-	a.done.Wait()
+	a.stopOnce.Do(func() { close(a.stopSignal) })
+	a.reporterDone.Wait()
 }
 
 func (a *Activity) reportUntilStopped() {
@@ -103,45 +103,45 @@ func (a *Activity) reportUntilStopped() {
 		defer a.showStatus("")
 	}
 	for i := 0; ; {
-		t := time.NewTimer(a.delayBefore(i))
+		t := time.NewTimer(a.delayBeforeReport(i))
 		select {
-		case <-a.quit:
+		case <-a.stopSignal:
 			t.Stop()
 			return
-		case <-a.changed:
+		case <-a.changeSignal:
 			t.Stop()
 			if a.showStatus != nil && i > 0 { // the displayed line is outdated
-				a.report()
+				a.printProgress()
 				continue
 			}
 			i = 0
 		case <-t.C:
-			a.report()
+			a.printProgress()
 			i++
 		}
 	}
 }
 
-// delayBefore returns the delay before the i-th report.
-func (a *Activity) delayBefore(i int) time.Duration {
-	switch n := len(a.times); {
+// delayBeforeReport returns the delay before the i-th report.
+func (a *Activity) delayBeforeReport(i int) time.Duration {
+	switch n := len(a.schedule); {
 	case a.showStatus != nil:
 		return time.Second
 	case i == 0:
-		return a.times[0]
+		return a.schedule[0]
 	case i < n:
-		return a.times[i] - a.times[i-1]
+		return a.schedule[i] - a.schedule[i-1]
 	default:
-		return a.times[n-1]
+		return a.schedule[n-1]
 	}
 }
 
-func (a *Activity) report() {
+func (a *Activity) printProgress() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	text := fmt.Sprintf("… %s (%s", a.what, time.Since(a.since).Round(time.Second))
-	if !a.until.IsZero() {
-		text += fmt.Sprintf(" of %s", a.until.Sub(a.since))
+	text := fmt.Sprintf("… %s (%s", a.description, time.Since(a.startTime).Round(time.Second))
+	if !a.expectedEndTime.IsZero() {
+		text += fmt.Sprintf(" of %s", a.expectedEndTime.Sub(a.startTime))
 	}
 	if a.showStatus != nil {
 		a.showStatus(text + ")")

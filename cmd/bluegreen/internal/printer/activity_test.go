@@ -40,7 +40,7 @@ func TestActivityIsReportedAtGrowingIntervals(t *testing.T) {
 		}
 		var none *Activity
 		none.Set("nothing", 0)
-		none.Rename("nothing")
+		none.SetDescription("nothing")
 		none.Stop()
 	})
 }

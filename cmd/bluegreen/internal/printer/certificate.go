@@ -8,8 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
-// Certificate prints a certificate with the report of each process.
-func (p *Printer) Certificate(c *store.Certificate) error {
+// PrintCertificate prints a certificate with the report of each process.
+func (p *Printer) PrintCertificate(c *store.Certificate) error {
 	if p.IsStructured() {
 		return p.Encode(c)
 	}
@@ -50,9 +50,9 @@ func WriteCertificate(out io.Writer, c *store.Certificate, roster bool) {
 	rows := [][]string{{"  SERVICE", "COLOUR", "PROCESS", "BOOT", "VERSION", "CONVERGED", "IN FLIGHT", "STARTS", "REPORT"}}
 	for _, e := range c.Roster {
 		rows = append(rows, []string{
-			"  " + e.Service, e.Color.String(), fmt.Sprintf("%s:%d", e.Host, e.PID), e.Boot, OrDash(e.Version),
+			"  " + e.Service, e.Color.String(), fmt.Sprintf("%s:%d", e.Host, e.PID), e.Boot, DashIfEmpty(e.Version),
 			fmt.Sprint(e.Converged), fmt.Sprint(e.InFlight), fmt.Sprint(e.Starts), fmt.Sprintf("#%d", e.Seq),
 		})
 	}
-	Table(out, rows)
+	WriteTable(out, rows)
 }

@@ -20,7 +20,7 @@ func ChannelSummary(ch *sdk.Channel) string {
 		view.Percent(ch.Share, sdk.Blue), ch.Stage.Blue, view.Percent(ch.Share, sdk.Green), ch.Stage.Green)
 }
 
-// ChannelRow returns the cells of a channel in the table of [Printer.Channels].
+// ChannelRow returns the cells of a channel in the table of [Printer.PrintChannels].
 func ChannelRow(ch *sdk.Channel) []string {
 	colors := sdk.Both("-")
 	if ch.IsActive() {
@@ -29,12 +29,12 @@ func ChannelRow(ch *sdk.Channel) []string {
 		}
 	}
 	return []string{
-		ch.Name, fmt.Sprint(ch.Revision), string(ch.State), colors.Blue, colors.Green, OrDash(ch.Release.ID), strings.Join(ch.Services, ", "),
+		ch.Name, fmt.Sprint(ch.Revision), string(ch.State), colors.Blue, colors.Green, DashIfEmpty(ch.Release.ID), strings.Join(ch.Services, ", "),
 	}
 }
 
-// Channels prints all channels of a store. For a channel that cannot be read, it prints the error.
-func (p *Printer) Channels(ctx context.Context, s *store.Store) error {
+// PrintChannels prints all channels of a store. For a channel that cannot be read, it prints the error.
+func (p *Printer) PrintChannels(ctx context.Context, s *store.Store) error {
 	names, err := s.Channels(ctx)
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (p *Printer) Channels(ctx context.Context, s *store.Store) error {
 	case len(names) == 0:
 		p.Printf("no channels; create one with: bluegreen channel create NAME --services A,B\n")
 	default:
-		Table(p.Stdout, rows)
+		WriteTable(p.Stdout, rows)
 	}
 	return nil
 }
@@ -78,7 +78,7 @@ func WriteRule(b *strings.Builder, rule, of, to, answer, skipped string, conditi
 		}
 		rows = append(rows, []string{"    " + l.Answer, strings.Repeat("  ", l.Depth) + l.Text, seen})
 	}
-	Table(b, rows)
+	WriteTable(b, rows)
 }
 
 // JitterAdvice suggests a longer random delay if the operator's setting can cause too many
@@ -90,7 +90,7 @@ func JitterAdvice(s sdk.Settings, reports []sdk.Report) []store.Finding {
 	}
 	return []store.Finding{{
 		Severity: store.Notice, Where: "settings",
-		Text: fmt.Sprintf("a change of the rules makes %d processes write within %s, which may overload the registry", len(reports), s.Jitter()),
+		Text: fmt.Sprintf("each change of the rules makes %d processes write to Nacos within %s, which may overload the registry", len(reports), s.Jitter()),
 		Mend: "bluegreen settings --jitter-max " + advised.String(),
 	}}
 }

@@ -14,26 +14,26 @@ const ClearToLineEnd = "\x1b[K"
 // console writes the lines of several goroutines to the standard output and the standard error. On
 // a terminal, it keeps a status line below them.
 type console struct {
-	mu       sync.Mutex
-	terminal io.Writer
-	size     func() (columns, rows int)
-	status   string
+	mu           sync.Mutex
+	terminal     io.Writer
+	terminalSize func() (columns, rows int)
+	statusLine   string
 }
 
-// stream is one of the two streams of outputs.
-type stream struct {
+// consoleStream is one of the two streams of outputs.
+type consoleStream struct {
 	*console
 	out io.Writer
 }
 
 // Write implements [io.Writer].
-func (s stream) Write(b []byte) (int, error) {
+func (s consoleStream) Write(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.drawStatus("")
 	n, err := s.out.Write(b)
 	if strings.HasSuffix(string(b), "\n") {
-		s.drawStatus(s.status)
+		s.drawStatus(s.statusLine)
 	}
 	return n, err
 }
@@ -43,16 +43,16 @@ func (c *console) showStatus(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.drawStatus("")
-	c.status = text
+	c.statusLine = text
 	c.drawStatus(text)
 }
 
 // drawStatus writes the text in place of the status line, cut to the width of the terminal.
 func (c *console) drawStatus(text string) {
-	if c.status == "" {
+	if c.statusLine == "" {
 		return
 	}
-	if columns, _ := c.size(); columns > 1 {
+	if columns, _ := c.terminalSize(); columns > 1 {
 		if r := []rune(text); len(r) >= columns {
 			text = string(r[:columns-2]) + "…"
 		}

@@ -24,8 +24,8 @@ const (
 // Formats lists the values of --output.
 var Formats = []string{Text, JSON, YAML}
 
-// MaxListed is the maximum number of names or blockers in one message.
-const MaxListed = 20
+// MaxListedItems is the maximum number of names or blockers in one message.
+const MaxListedItems = 20
 
 // Printer writes results to Stdout, and progress and errors to Stderr. Several goroutines may write
 // at the same time.
@@ -42,8 +42,8 @@ type Printer struct {
 
 // New returns a printer of text. terminalSize may be nil.
 func New(stdout, stderr io.Writer, terminalSize func() (columns, rows int)) *Printer {
-	c := &console{terminal: stdout, size: terminalSize}
-	return &Printer{Stdout: stream{c, stdout}, Stderr: stream{c, stderr}, Format: Text, TerminalSize: terminalSize, console: c}
+	c := &console{terminal: stdout, terminalSize: terminalSize}
+	return &Printer{Stdout: consoleStream{c, stdout}, Stderr: consoleStream{c, stderr}, Format: Text, TerminalSize: terminalSize, console: c}
 }
 
 // Printf writes a part of the result.
@@ -121,8 +121,8 @@ func useBlockStyle(n *yaml.Node) {
 	}
 }
 
-// Table writes rows with aligned columns.
-func Table(out io.Writer, rows [][]string) {
+// WriteTable writes rows with aligned columns.
+func WriteTable(out io.Writer, rows [][]string) {
 	var b bytes.Buffer
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
@@ -134,8 +134,8 @@ func Table(out io.Writer, rows [][]string) {
 	}
 }
 
-// OrDash returns s, or "-" for an empty table cell.
-func OrDash(s string) string {
+// DashIfEmpty returns s, or "-" for an empty table cell.
+func DashIfEmpty(s string) string {
 	if s == "" {
 		return "-"
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 )
 
-// JoinInputs lists the commands that an operator can give to a release.
-func JoinInputs(legal []run.Input) string {
+// FormatCommandList lists the commands that an operator can give to a release.
+func FormatCommandList(legal []run.Input) string {
 	var words []string
 	for _, in := range legal {
 		words = append(words, string(in))
@@ -44,22 +44,22 @@ func WriteSteps(out io.Writer, steps []plan.Step, at int, all bool) {
 			if i+1 < end {
 				which = fmt.Sprintf("%d-%d", i+1, end)
 			}
-			rows = append(rows, []string{stepMark(end-1, at), which, string(phase)})
+			rows = append(rows, []string{stepStatusSymbol(end-1, at), which, string(phase)})
 		} else {
 			for j := i; j < end; j++ {
 				name := ""
 				if j == i {
 					name = string(phase)
 				}
-				rows = append(rows, []string{stepMark(j, at), fmt.Sprint(j + 1), name, steps[j].String(), StepEnd(steps[j])})
+				rows = append(rows, []string{stepStatusSymbol(j, at), fmt.Sprint(j + 1), name, steps[j].String(), DescribeStepEnd(steps[j])})
 			}
 		}
 		i = end
 	}
-	Table(out, rows)
+	WriteTable(out, rows)
 }
 
-func stepMark(i, at int) string {
+func stepStatusSymbol(i, at int) string {
 	switch {
 	case i < at:
 		return "✓"
@@ -69,8 +69,8 @@ func stepMark(i, at int) string {
 	return " "
 }
 
-// StepEnd describes the conditions for the next step to begin.
-func StepEnd(s plan.Step) string {
+// DescribeStepEnd describes the conditions for the next step to begin.
+func DescribeStepEnd(s plan.Step) string {
 	var parts []string
 	switch {
 	case s.MaxHold > 0:
@@ -79,7 +79,7 @@ func StepEnd(s plan.Step) string {
 		parts = append(parts, "hold "+s.Hold.String())
 	}
 	if s.Manual {
-		parts = append(parts, "a person")
+		parts = append(parts, "an operator")
 	}
 	return strings.Join(parts, ", then ")
 }

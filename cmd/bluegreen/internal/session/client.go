@@ -17,11 +17,11 @@ import (
 type Client struct {
 	*Globals
 
-	Waits Waits
+	WaitFlags WaitFlags
 	// IsDryRun keeps all writes in memory, and prints them.
 	IsDryRun bool
-	// IsBrief prints only the events that an operator must know about at once.
-	IsBrief bool
+	// OnlyUrgentEvents prints only the events that an operator must know about at once.
+	OnlyUrgentEvents bool
 	// ProgressInterval is the time between two messages of a wait that continues; 0: only messages
 	// about changes.
 	ProgressInterval time.Duration
@@ -41,7 +41,7 @@ func (c *Client) ForStage(stage plan.Nacos) *Client {
 
 // WithStore connects to Nacos, calls f with a store, and disconnects.
 func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *connect.Connection) error) error {
-	opts, err := c.Waits.storeOptions(ctx, c.hookTimeout, c.Out.Stderr)
+	opts, err := c.WaitFlags.storeOptions(ctx, c.hookTimeout, c.Out.Stderr)
 	if err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *con
 		return err
 	}
 	if c.ProgressInterval == 0 { // otherwise the store reports its waits
-		c.Activity = c.Out.StartActivity("waiting for Nacos at "+cmp.Or(target.Nacos.Address, target.Nacos.Endpoint), c.IsBrief)
+		c.Activity = c.Out.StartActivity("waiting for Nacos at "+cmp.Or(target.Nacos.Address, target.Nacos.Endpoint), c.OnlyUrgentEvents)
 		defer c.Activity.Stop()
 	}
 	conn, err := c.Connect(ctx, target)
@@ -58,8 +58,8 @@ func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *con
 		return err
 	}
 	opts = append(opts, store.WithAuthor(c.Author), store.WithNote(c.Note))
-	if conn.Registry != nil {
-		opts = append(opts, store.WithRegistry(conn.Registry))
+	if conn.InstancesByService != nil {
+		opts = append(opts, store.WithRegistry(conn.InstancesByService))
 	}
 	checkAndCall := func(s *store.Store, conn *connect.Connection) error {
 		if err := c.checkServices(ctx, s); err != nil {
@@ -68,11 +68,11 @@ func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *con
 		return view.ExplainMissing(ctx, s, c.channel, f(s, conn))
 	}
 	if c.IsDryRun {
-		return errors.Join(c.dryRun(conn, opts, checkAndCall), connect.Close(conn.Close))
+		return errors.Join(c.executeDryRun(conn, opts, checkAndCall), connect.Close(conn.Close))
 	}
 	hook := &publishHook{command: c.OnPublish, timeout: c.hookTimeout, stderr: c.Out.Stderr}
 	opts = append(opts, store.WithObserver(c.LogEvent), store.WithProgress(c.ProgressInterval), hook.storeOption())
-	s := store.New(conn.Backend, append(opts, connect.PlainConsumersOptions()...)...)
+	s := store.New(conn.Backend, append(opts, connect.ConsumersWithoutSDKOptions()...)...)
 	if err = checkAndCall(s, conn); err == nil {
 		err = hook.checkProxy(ctx, s)
 	}
@@ -98,14 +98,14 @@ func (c *Client) ChangeChannel(ctx context.Context, f func(s *store.Store) (stor
 
 // LogEvent prints an event of a store as progress.
 func (c *Client) LogEvent(e store.Event) {
-	if !c.IsBrief || isUrgent(e) {
+	if !c.OnlyUrgentEvents || isUrgentEvent(e) {
 		c.Out.Logf("%v\n", e)
 	}
 	c.Activity.SetFromEvent(e)
 }
 
-// isUrgent reports whether an operator must know about the event before the step ends.
-func isUrgent(e store.Event) bool {
+// isUrgentEvent reports whether an operator must know about the event before the step ends.
+func isUrgentEvent(e store.Event) bool {
 	switch e := e.(type) {
 	case store.Warned, store.Revoked, store.Compared:
 		return true

@@ -15,9 +15,9 @@ import (
 
 // DocumentChange is a document that a dry run would have written.
 type DocumentChange struct {
-	DataID string `json:"dataId"`
-	Before string `json:"before"`
-	After  string `json:"after"`
+	DataID     string `json:"dataId"`
+	OldContent string `json:"before"`
+	NewContent string `json:"after"`
 }
 
 // String returns the change of the document as text. It returns "" for the history, which only
@@ -26,7 +26,7 @@ func (w DocumentChange) String() string {
 	if strings.HasPrefix(w.DataID, store.HistoryPrefix) {
 		return ""
 	}
-	return "would write " + w.DataID + "\n" + view.Compare(w.Before, w.After) + "\n"
+	return "would write " + w.DataID + "\n" + view.Compare(w.OldContent, w.NewContent) + "\n"
 }
 
 // dryRunBackend is a backend for dry runs. It keeps writes in memory, and reports that the processes
@@ -110,8 +110,8 @@ func markConverged(rep *sdk.Report, ch *sdk.Channel, text string, index int64) {
 	rep.Channels = channels
 }
 
-// dryRun calls f with a store that writes to memory, and prints the documents that f has written.
-func (c *Client) dryRun(conn *connect.Connection, opts []store.Option, f func(*store.Store, *connect.Connection) error) error {
+// executeDryRun calls f with a store that writes to memory, and prints the documents that f has written.
+func (c *Client) executeDryRun(conn *connect.Connection, opts []store.Option, f func(*store.Store, *connect.Connection) error) error {
 	backend := &dryRunBackend{Backend: conn.Backend, docs: map[string]string{}}
 	restore := c.Out.DiscardResults() // they describe work that was not done
 	opts = append(opts, store.WithObserver(c.logDryRunEvent),
@@ -119,7 +119,7 @@ func (c *Client) dryRun(conn *connect.Connection, opts []store.Option, f func(*s
 		store.WithForce(true), store.WithTimeout(time.Millisecond), store.WithPoll(time.Millisecond),
 		store.WithSettle(0), store.WithQuiet(0), store.WithLinger(0), store.WithAbortLimit(time.Second),
 	)
-	err := f(store.New(backend, opts...), &connect.Connection{Backend: backend, Instances: conn.Instances, Brokers: conn.Brokers})
+	err := f(store.New(backend, opts...), &connect.Connection{Backend: backend, Instances: conn.Instances, OpenBrokers: conn.OpenBrokers})
 	restore()
 	if c.Out.IsStructured() {
 		return c.Out.EncodeIfStructured(append([]DocumentChange{}, backend.writes...), err)

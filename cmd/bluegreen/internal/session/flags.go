@@ -15,44 +15,44 @@ type Flags uint
 
 // The shared flags, each named after its flag.
 const (
-	By Flags = 1 << iota
-	Note
-	OnPublish
-	DryRun
+	FlagBy Flags = 1 << iota
+	FlagNote
+	FlagOnPublish
+	FlagDryRun
 
 	// The flags from here on configure waits.
-	Timeout
-	Force
-	Poll
-	Replicas // also --replicas-hook
-	Dead
-	AllowNeutral
-	MixedVersions
-	ClientTimeout
-	Settle
-	Quiet
-	Linger
-	AbortLimit
+	FlagTimeout
+	FlagForce
+	FlagPoll
+	FlagReplicas // also --replicas-hook
+	FlagDead
+	FlagAllowNeutral
+	FlagMixedVersions
+	FlagClientTimeout
+	FlagSettle
+	FlagQuiet
+	FlagLinger
+	FlagAbortLimit
 
 	flagsEnd
 )
 
 // The usual sets of flags.
 const (
-	// ReadOnly is for a command that needs only the connection.
-	ReadOnly Flags = 0
-	// Write is for a command that changes a document.
-	Write = By | Note
-	// Converge is for a command that waits until all processes follow the rules.
-	Converge = Timeout | Force | Poll | Replicas | Dead
-	// Publish is for a command that changes the rules of a channel, and waits for the processes.
-	Publish = Write | OnPublish | Converge
-	// Certify is for a command that certifies a colour as drained.
-	Certify = ClientTimeout | Settle | Quiet
-	// RunRelease is for a command that runs all steps of a release.
-	RunRelease = Write | OnPublish | allWaits
+	// ReadOnlyFlags is for a command that needs only the connection.
+	ReadOnlyFlags Flags = 0
+	// WriteFlags is for a command that changes a document.
+	WriteFlags = FlagBy | FlagNote
+	// ConvergeFlags is for a command that waits until all processes follow the rules.
+	ConvergeFlags = FlagTimeout | FlagForce | FlagPoll | FlagReplicas | FlagDead
+	// PublishFlags is for a command that changes the rules of a channel, and waits for the processes.
+	PublishFlags = WriteFlags | FlagOnPublish | ConvergeFlags
+	// CertifyFlags is for a command that certifies a colour as drained.
+	CertifyFlags = FlagClientTimeout | FlagSettle | FlagQuiet
+	// RunReleaseFlags is for a command that runs all steps of a release.
+	RunReleaseFlags = WriteFlags | FlagOnPublish | allWaitFlags
 
-	allWaits = flagsEnd - Timeout
+	allWaitFlags = flagsEnd - FlagTimeout
 )
 
 // Bind adds the shared flags to a command, and makes the client follow their values. It returns cmd.
@@ -60,13 +60,13 @@ const (
 // A command with one flag for waits accepts all of them, so that a script can pass the same flags
 // to each step. The flags that are not selected are hidden.
 func (c *Client) Bind(cmd *cobra.Command, selected Flags) *cobra.Command {
-	if selected&allWaits != 0 {
-		c.Waits.define(cmd.Flags(), selected)
+	if selected&allWaitFlags != 0 {
+		c.WaitFlags.defineFlags(cmd.Flags(), selected)
 	}
-	if selected&DryRun != 0 {
+	if selected&FlagDryRun != 0 {
 		cmd.Flags().BoolVar(&c.IsDryRun, "dry-run", false, "publish nothing; show the documents that the command would write")
 	}
-	for name, uses := range map[string]Flags{"by": By, "note": Note, "on-publish": OnPublish, "hook-timeout": OnPublish | Replicas} {
+	for name, uses := range map[string]Flags{"by": FlagBy, "note": FlagNote, "on-publish": FlagOnPublish, "hook-timeout": FlagOnPublish | FlagReplicas} {
 		if selected&uses != 0 {
 			usage.ShowGlobalFlags(cmd, name)
 		}
@@ -78,14 +78,14 @@ func (c *Client) Bind(cmd *cobra.Command, selected Flags) *cobra.Command {
 
 // readCommandLine stores the channel of the command and the services that --replicas names.
 func (c *Client) readCommandLine(cmd *cobra.Command, args []string) {
-	c.Waits.hasQuiet = cmd.Flags().Changed("quiet")
-	c.Waits.hasClientTimeout = cmd.Flags().Changed("client-timeout")
+	c.WaitFlags.isQuietPeriodSet = cmd.Flags().Changed("quiet")
+	c.WaitFlags.isClientTimeoutSet = cmd.Flags().Changed("client-timeout")
 	if i := slices.Index(usage.Placeholders(cmd.Use), "CHANNEL"); 0 <= i && i < len(args) {
 		c.channel = args[i]
 	} else if f := cmd.Flags().Lookup("channel"); f != nil {
 		c.channel = f.Value.String()
 	}
-	for _, item := range c.Waits.Replicas {
+	for _, item := range c.WaitFlags.Replicas {
 		service, _, _ := strings.Cut(item, "=")
 		service, _, _ = strings.Cut(service, "/")
 		c.RequireServices("replicas", strings.TrimSpace(service))

@@ -23,7 +23,7 @@ type Globals struct {
 	Connect connect.Opener
 	// Author and Note are stored with each change.
 	Author, Note string
-	// OnPublish is the shell command to run after each publish, or "".
+	// FlagOnPublish is the shell command to run after each publish, or "".
 	OnPublish string
 
 	hookTimeout time.Duration

@@ -24,8 +24,8 @@ type publishHook struct {
 	timeout time.Duration
 	stderr  io.Writer
 
-	hasFailed atomic.Bool
-	published sync.Map // the names of the channels that were published without a command
+	hasFailed         atomic.Bool
+	publishedChannels sync.Map // the names of the channels that were published without a command
 }
 
 // storeOption returns the option that runs the command, or that records the published channels if
@@ -34,7 +34,7 @@ func (h *publishHook) storeOption() store.Option {
 	if h.command == "" {
 		return store.WithObserver(func(e store.Event) {
 			if p, ok := e.(store.Published); ok {
-				h.published.Store(p.Channel, true)
+				h.publishedChannels.Store(p.Channel, true)
 			}
 		})
 	}
@@ -47,20 +47,20 @@ func (h *publishHook) storeOption() store.Option {
 	})
 }
 
-// checkProxy returns [exit.ErrProxyBehind] if the command has failed, if a proxy does not follow a
+// checkProxy returns [exit.ErrProxyOutdated] if the command has failed, if a proxy does not follow a
 // channel that the store has published, or if that cannot be checked.
 func (h *publishHook) checkProxy(ctx context.Context, s *store.Store) error {
 	if h.hasFailed.Load() {
-		return fmt.Errorf("%w: --on-publish failed; run it again with bluegreen hook", exit.ErrProxyBehind)
+		return fmt.Errorf("%w: --on-publish failed; retry it with bluegreen hook", exit.ErrProxyOutdated)
 	}
-	for channel := range h.published.Range {
+	for channel := range h.publishedChannels.Range {
 		switch err := s.CheckHooks(ctx, channel.(string)); {
 		case errors.Is(err, store.ErrHookBehind):
-			return fmt.Errorf("%w: channel %s: %w", exit.ErrProxyBehind, channel, err)
+			return fmt.Errorf("%w: channel %s: %w", exit.ErrProxyOutdated, channel, err)
 		case err == nil, errors.Is(err, store.ErrNotFound): // the command may have deleted the channel
 		case ctx.Err() != nil: // an interrupt is the normal end of a command such as panel
 		default:
-			return fmt.Errorf("%w: cannot check whether a proxy follows: %w", exit.ErrProxyBehind, err)
+			return fmt.Errorf("%w: cannot check whether a proxy follows: %w", exit.ErrProxyOutdated, err)
 		}
 	}
 	return nil
@@ -71,10 +71,10 @@ func (h *publishHook) run(ctx context.Context, p store.Published) error {
 	if err != nil {
 		return err
 	}
-	return shell.Command{Line: h.command, Env: publishEnv(p), Stdin: event, Out: h.stderr, Diag: h.stderr}.Run(ctx)
+	return shell.Command{Line: h.command, Env: publishHookEnv(p), Stdin: event, Stdout: h.stderr, Stderr: h.stderr}.Run(ctx)
 }
 
-func publishEnv(p store.Published) []string {
+func publishHookEnv(p store.Published) []string {
 	return []string{
 		"BLUE_GREEN_CHANNEL=" + p.Channel,
 		"BLUE_GREEN_REVISION=" + strconv.FormatInt(p.Revision, 10),
@@ -98,7 +98,7 @@ func RunHookOnChanges(ctx context.Context, out *printer.Printer, s *store.Store,
 	for wait := hookPollInterval; pause.For(ctx, wait); {
 		wait = hookPollInterval
 		if _, err := s.SyncHooks(ctx, channel); err != nil && ctx.Err() == nil {
-			out.Logf("%s: the proxy may not follow the share; trying again: %v\n", channel, err)
+			out.Logf("channel %s: the proxy may have an outdated traffic split; retrying: %v\n", channel, err)
 			wait = hookRetryDelay
 		}
 	}

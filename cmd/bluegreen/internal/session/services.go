@@ -40,9 +40,9 @@ func (c *Client) checkServices(ctx context.Context, s *store.Store) error {
 	return nil
 }
 
-// WarnOfUnknownServices prints a warning for each service that is in no channel and has no process, with the
+// WarnAboutUnknownServices prints a warning for each service that is in no channel and has no process, with the
 // most similar known service. It is not an error, because the service may be deployed later.
-func WarnOfUnknownServices(ctx context.Context, out *printer.Printer, s *store.Store, where string, services ...string) {
+func WarnAboutUnknownServices(ctx context.Context, out *printer.Printer, s *store.Store, where string, services ...string) {
 	if len(services) == 0 {
 		return
 	}
@@ -52,7 +52,7 @@ func WarnOfUnknownServices(ctx context.Context, out *printer.Printer, s *store.S
 	}
 	for _, name := range services {
 		if !slices.Contains(known, name) {
-			out.Logf("warning: %s: %q is in no channel and has no process yet%s\n", where, name, value.Meant(name, known...))
+			out.Logf("warning: %s: service %q is in no channel and has no process yet%s\n", where, name, value.Meant(name, known...))
 		}
 	}
 }

@@ -18,38 +18,38 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/shell"
 )
 
-// Waits contains the flags of the commands that wait for processes. The zero value leaves the
+// WaitFlags contains the flags of the commands that wait for processes. The zero value leaves the
 // defaults of the store in force.
-type Waits struct {
-	Timeout, Poll, Settle time.Duration
-	Replicas              []string
+type WaitFlags struct {
+	Timeout, PollInterval, SettleTime time.Duration
+	Replicas                          []string
 
-	clientTimeout, quiet, linger, abortLimit time.Duration
-	force, mixedVersions, allowNeutral       bool
-	dead                                     []string
-	replicasHook                             string
-	hasQuiet, hasClientTimeout               bool // the flag is on the command line
+	clientTimeout, quietPeriod, consumerGracePeriod, abortLimit time.Duration
+	force, allowMixedVersions, allowNeutral                     bool
+	deadBootIDs                                                 []string
+	replicasHook                                                string
+	isQuietPeriodSet, isClientTimeoutSet                        bool // the flag is on the command line
 }
 
-// define adds all flags, and hides those that are not selected.
-func (w *Waits) define(f *pflag.FlagSet, selected Flags) {
+// defineFlags adds all flags, and hides those that are not selected.
+func (w *WaitFlags) defineFlags(f *pflag.FlagSet, selected Flags) {
 	f.DurationVar(&w.Timeout, "timeout", 2*time.Minute, "time limit of each wait")
-	f.BoolVar(&w.force, "force", false, "continue after a wait times out or a safety check fails; a certificate records this")
+	f.BoolVar(&w.force, "force", false, "continue after a timeout or a failed safety check; the drain certificate records the override")
 	f.BoolVar(&w.allowNeutral, "allow-neutral", false, "accept processes without a colour in the channel; they are never drained")
-	f.BoolVar(&w.mixedVersions, "mixed-versions", false, "accept different versions within a colour, and between the colours at the end of a release")
-	f.StringSliceVar(&w.Replicas, "replicas", nil, "required processes per colour: order=2,payment/blue=3 (default 1; after a deployment, as many as before it)")
+	f.BoolVar(&w.allowMixedVersions, "mixed-versions", false, "accept different versions within a colour, and between the colours at the end of a release")
+	f.StringSliceVar(&w.Replicas, "replicas", nil, "required processes per colour: order=2,payment/blue=3 (default 1; after a deployment, the number from before the deployment)")
 	f.StringVar(&w.replicasHook, "replicas-hook", "", `shell command that prints lines like order=2, "dead BOOT" or "alive SERVICE HOST"; --replicas overrides it`)
-	f.StringSliceVar(&w.dead, "dead", nil, "boot ids of processes that are known to be dead")
-	f.DurationVar(&w.clientTimeout, "client-timeout", 3*time.Second, "longest request timeout of any caller; if not set, timeouts of up to 20s that callers report also count")
-	f.DurationVar(&w.Settle, "settle", 0, "time for in-flight requests to arrive after a change of the rules (default: client timeout + 1s)")
-	f.DurationVar(&w.quiet, "quiet", store.DefaultQuiet, "how long a colour must start no work before it is certified; if not set, applies only if some callers may not report")
-	f.DurationVar(&w.linger, "linger", 0, "how long a colour continues to consume messages after its share is 0")
+	f.StringSliceVar(&w.deadBootIDs, "dead", nil, "boot ids of processes that are known to be dead")
+	f.DurationVar(&w.clientTimeout, "client-timeout", 3*time.Second, "longest request timeout of any caller; if not set, longer timeouts that callers report are used, up to 20s")
+	f.DurationVar(&w.SettleTime, "settle", 0, "time for in-flight requests to arrive after a change of the rules (default: client timeout + 1s)")
+	f.DurationVar(&w.quietPeriod, "quiet", store.DefaultQuiet, "how long a colour must start no work before it is certified as drained; the default applies only if some callers may not send reports")
+	f.DurationVar(&w.consumerGracePeriod, "linger", 0, "how long a colour continues to consume messages after its share is 0")
 	f.DurationVar(&w.abortLimit, "abort-limit", 30*time.Second, "how long an abort waits for in-flight requests")
-	f.DurationVar(&w.Poll, "poll", 500*time.Millisecond, "interval between two checks of the processes")
+	f.DurationVar(&w.PollInterval, "poll", 500*time.Millisecond, "interval between two checks of the processes")
 	for name, flag := range map[string]Flags{
-		"timeout": Timeout, "force": Force, "allow-neutral": AllowNeutral, "mixed-versions": MixedVersions, "replicas": Replicas,
-		"replicas-hook": Replicas, "dead": Dead, "client-timeout": ClientTimeout, "settle": Settle, "quiet": Quiet, "linger": Linger,
-		"abort-limit": AbortLimit, "poll": Poll,
+		"timeout": FlagTimeout, "force": FlagForce, "allow-neutral": FlagAllowNeutral, "mixed-versions": FlagMixedVersions, "replicas": FlagReplicas,
+		"replicas-hook": FlagReplicas, "dead": FlagDead, "client-timeout": FlagClientTimeout, "settle": FlagSettle, "quiet": FlagQuiet, "linger": FlagLinger,
+		"abort-limit": FlagAbortLimit, "poll": FlagPoll,
 	} {
 		f.Lookup(name).Hidden = selected&flag == 0
 	}
@@ -57,8 +57,8 @@ func (w *Waits) define(f *pflag.FlagSet, selected Flags) {
 
 // storeOptions converts the flags. It runs the command of --replicas-hook once, so that a wrong
 // command fails now and not in the middle of a step.
-func (w *Waits) storeOptions(ctx context.Context, hookTimeout time.Duration, stderr io.Writer) ([]store.Option, error) {
-	if w.Poll == 0 {
+func (w *WaitFlags) storeOptions(ctx context.Context, hookTimeout time.Duration, stderr io.Writer) ([]store.Option, error) {
+	if w.PollInterval == 0 {
 		return nil, nil // a command without these flags
 	}
 	replicas, err := parseReplicas(w.Replicas)
@@ -66,8 +66,8 @@ func (w *Waits) storeOptions(ctx context.Context, hookTimeout time.Duration, std
 		return nil, err
 	}
 	opts := []store.Option{
-		store.WithTimeout(w.Timeout), store.WithForce(w.force), store.WithMixedVersions(w.mixedVersions), store.WithNeutral(w.allowNeutral),
-		store.WithReplicas(replicas), store.WithDead(w.dead...), store.WithLinger(w.linger), store.WithAbortLimit(w.abortLimit), store.WithPoll(w.Poll),
+		store.WithTimeout(w.Timeout), store.WithForce(w.force), store.WithMixedVersions(w.allowMixedVersions), store.WithNeutral(w.allowNeutral),
+		store.WithReplicas(replicas), store.WithDead(w.deadBootIDs...), store.WithLinger(w.consumerGracePeriod), store.WithAbortLimit(w.abortLimit), store.WithPoll(w.PollInterval),
 	}
 	if w.replicasHook != "" {
 		readInventory := func(ctx context.Context) (store.Inventory, error) { return w.runReplicasHook(ctx, hookTimeout, stderr) }
@@ -76,14 +76,14 @@ func (w *Waits) storeOptions(ctx context.Context, hookTimeout time.Duration, std
 		}
 		opts = append(opts, store.WithInventory(readInventory))
 	}
-	if w.hasQuiet {
-		opts = append(opts, store.WithQuiet(w.quiet))
+	if w.isQuietPeriodSet {
+		opts = append(opts, store.WithQuiet(w.quietPeriod))
 	}
-	if w.hasClientTimeout {
+	if w.isClientTimeoutSet {
 		opts = append(opts, store.WithClientTimeout(w.clientTimeout))
 	}
-	if w.Settle > 0 {
-		opts = append(opts, store.WithSettle(w.Settle))
+	if w.SettleTime > 0 {
+		opts = append(opts, store.WithSettle(w.SettleTime))
 	}
 	return opts, nil
 }
@@ -112,11 +112,11 @@ func parseReplicas(items []string) (map[string]int, error) {
 }
 
 // runReplicasHook runs the command of --replicas-hook to get the expected processes.
-func (w *Waits) runReplicasHook(ctx context.Context, timeout time.Duration, stderr io.Writer) (found store.Inventory, err error) {
+func (w *WaitFlags) runReplicasHook(ctx context.Context, timeout time.Duration, stderr io.Writer) (found store.Inventory, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var out bytes.Buffer
-	if err := (shell.Command{Line: w.replicasHook, Out: &out, Diag: stderr}).Run(ctx); err != nil {
+	if err := (shell.Command{Line: w.replicasHook, Stdout: &out, Stderr: stderr}).Run(ctx); err != nil {
 		return found, fmt.Errorf("--replicas-hook: %w", err)
 	}
 	if found.Replicas, found.Dead, found.Alive, err = parseInventory(out.String()); err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 )
 
-// Args returns a check that requires the named arguments. Its error names the first missing one.
-func Args(names ...string) cobra.PositionalArgs {
+// ExactArgs returns a check that requires the named arguments. Its error names the first missing one.
+func ExactArgs(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, got []string) error {
 		switch {
 		case len(got) < len(names):
@@ -22,18 +22,18 @@ func Args(names ...string) cobra.PositionalArgs {
 	}
 }
 
-// RequireFirst returns a check that requires the named argument and allows others, up to most in total.
-func RequireFirst(name string, most int) cobra.PositionalArgs {
+// RequireFirstArg returns a check that requires the named argument and allows others, up to most in total.
+func RequireFirstArg(name string, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, got []string) error {
 		if len(got) == 0 {
 			return exit.Usagef("%s: %s is missing", cmd.CommandPath(), name)
 		}
-		return AtMost(most)(cmd, got)
+		return AtMostArgs(most)(cmd, got)
 	}
 }
 
-// AtMost returns a check that allows up to n arguments.
-func AtMost(n int) cobra.PositionalArgs {
+// AtMostArgs returns a check that allows up to n arguments.
+func AtMostArgs(n int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, got []string) error {
 		if len(got) > n {
 			return exit.Usagef("%s: unexpected argument %q", cmd.CommandPath(), got[n])
@@ -42,10 +42,10 @@ func AtMost(n int) cobra.PositionalArgs {
 	}
 }
 
-// AtLeast returns a check that requires the named arguments and allows any number of others.
-func AtLeast(names ...string) cobra.PositionalArgs {
+// AtLeastArgs returns a check that requires the named arguments and allows any number of others.
+func AtLeastArgs(names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, got []string) error {
-		return Args(names...)(cmd, got[:min(len(names), len(got))])
+		return ExactArgs(names...)(cmd, got[:min(len(names), len(got))])
 	}
 }
 
@@ -68,8 +68,8 @@ func Placeholders(use string) []string {
 	return words
 }
 
-// Parent returns a command that only has subcommands. Its help shows the first example of each.
-func Parent(name, short string, subcommands ...*cobra.Command) *cobra.Command {
+// NewParentCommand returns a command that only has subcommands. Its help shows the first example of each.
+func NewParentCommand(name, short string, subcommands ...*cobra.Command) *cobra.Command {
 	var examples []string
 	for _, c := range subcommands {
 		first, _, _ := strings.Cut(c.Example, "\n")

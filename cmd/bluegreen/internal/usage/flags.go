@@ -16,12 +16,12 @@ import (
 type lenientFlag struct {
 	pflag.Value
 
-	clean func(string) (string, error) // returns the value in the form that Value accepts
+	normalize func(string) (string, error) // returns the value in the form that Value accepts
 }
 
 // Set implements [pflag.Value].
 func (f lenientFlag) Set(typed string) error {
-	clean, err := f.clean(typed)
+	clean, err := f.normalize(typed)
 	if err != nil {
 		return err
 	}
@@ -39,8 +39,8 @@ func (f lenientFlag) String() string {
 	}
 }
 
-// flagsWithSpaces lists the flags with list items that may contain blanks.
-var flagsWithSpaces = []string{"job", "oidc-roles"}
+// flagsAllowingSpaces lists the flags with list items that may contain blanks.
+var flagsAllowingSpaces = []string{"job", "oidc-roles"}
 
 // MakeFlagsLenient makes all flags with lists and durations in the tree accept common variations of their
 // values.
@@ -52,10 +52,10 @@ func MakeFlagsLenient(cmd *cobra.Command) {
 			}
 			switch f.Value.Type() {
 			case "duration":
-				f.Value = lenientFlag{f.Value, cleanDuration}
+				f.Value = lenientFlag{f.Value, normalizeDuration}
 			case "stringSlice", "stringToString":
 				split := value.Names
-				if slices.Contains(flagsWithSpaces, f.Name) {
+				if slices.Contains(flagsAllowingSpaces, f.Name) {
 					split = value.List
 				}
 				f.Value = lenientFlag{f.Value, func(typed string) (string, error) { return formatCSV(split(typed)) }}
@@ -67,7 +67,7 @@ func MakeFlagsLenient(cmd *cobra.Command) {
 	}
 }
 
-func cleanDuration(typed string) (string, error) {
+func normalizeDuration(typed string) (string, error) {
 	d, err := value.Duration(typed)
 	return d.String(), err
 }

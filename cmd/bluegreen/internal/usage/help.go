@@ -12,15 +12,15 @@ import (
 
 // Annotations that control the help.
 const (
-	globalFlagsKey = "bluegreen/global-flags" // of a command: the global flags that it uses
-	footerKey      = "bluegreen/footer"       // of a command: the last part of its help
-	connectionKey  = "bluegreen/connection"   // of a global flag: it selects or configures Nacos
+	globalFlagsKey    = "bluegreen/global-flags" // of a command: the global flags that it uses
+	footerKey         = "bluegreen/footer"       // of a command: the last part of its help
+	connectionFlagKey = "bluegreen/connection"   // of a global flag: it selects or configures Nacos
 )
 
 // ShowGlobalFlags makes the help of cmd list the named flags of the root command. All commands
 // accept all of these flags, and list --output.
 func ShowGlobalFlags(cmd *cobra.Command, names ...string) *cobra.Command {
-	annotate(cmd, globalFlagsKey, strings.Join(append(strings.Fields(cmd.Annotations[globalFlagsKey]), names...), " "))
+	setAnnotation(cmd, globalFlagsKey, strings.Join(append(strings.Fields(cmd.Annotations[globalFlagsKey]), names...), " "))
 	return cmd
 }
 
@@ -31,20 +31,20 @@ func UsesGlobalFlag(cmd *cobra.Command, name string) bool {
 
 // MarkConnectionFlag makes the help of commands list a global flag by its name only. The help of the
 // root command describes it.
-func MarkConnectionFlag(f *pflag.Flag) { f.Annotations = map[string][]string{connectionKey: nil} }
+func MarkConnectionFlag(f *pflag.Flag) { f.Annotations = map[string][]string{connectionFlagKey: nil} }
 
 // SetFooter sets the last part of the help of cmd.
-func SetFooter(cmd *cobra.Command, text string) { annotate(cmd, footerKey, text) }
+func SetFooter(cmd *cobra.Command, text string) { setAnnotation(cmd, footerKey, text) }
 
-func annotate(cmd *cobra.Command, key, value string) {
+func setAnnotation(cmd *cobra.Command, key, value string) {
 	if cmd.Annotations == nil {
 		cmd.Annotations = map[string]string{}
 	}
 	cmd.Annotations[key] = value
 }
 
-// Write writes the help of a command, from the usage line on.
-func Write(cmd *cobra.Command) error {
+// WriteHelp writes the help of a command, from the usage line on.
+func WriteHelp(cmd *cobra.Command) error {
 	var b strings.Builder
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "Usage:\n  %s COMMAND [flags]\n", cmd.CommandPath())
@@ -104,7 +104,7 @@ func writeGlobalFlags(b *strings.Builder, cmd *cobra.Command) {
 	described := pflag.NewFlagSet("", pflag.ContinueOnError)
 	var connection []string
 	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) {
-		switch _, isConnection := f.Annotations[connectionKey]; {
+		switch _, isConnection := f.Annotations[connectionFlagKey]; {
 		case !UsesGlobalFlag(cmd, f.Name):
 		case isConnection:
 			connection = append(connection, "--"+f.Name)

@@ -11,22 +11,22 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 )
 
-// suggest suggests known words that are similar to an unknown word. It returns "" if there are
+// suggestSimilarWords suggests known words that are similar to an unknown word. It returns "" if there are
 // none.
-func suggest(word string, known []string) string {
+func suggestSimilarWords(word string, known []string) string {
 	var near []string
 	for _, k := range known {
 		most := 1 + len(k)/4
-		if word != "" && (value.Distance(word, k) <= most || len(word) > 2 && strings.HasPrefix(k, word)) {
+		if word != "" && (value.EditDistance(word, k) <= most || len(word) > 2 && strings.HasPrefix(k, word)) {
 			near = append(near, k)
 		}
 	}
-	slices.SortStableFunc(near, func(x, y string) int { return value.Distance(word, x) - value.Distance(word, y) })
+	slices.SortStableFunc(near, func(x, y string) int { return value.EditDistance(word, x) - value.EditDistance(word, y) })
 	if len(near) == 0 {
 		return ""
 	}
-	if value.Distance(word, near[0]) == 1 { // a word at distance 1 excludes those at distance 2
-		near = slices.DeleteFunc(near, func(k string) bool { return value.Distance(word, k) > 1 })
+	if value.EditDistance(word, near[0]) == 1 { // a word at distance 1 excludes those at distance 2
+		near = slices.DeleteFunc(near, func(k string) bool { return value.EditDistance(word, k) > 1 })
 	}
 	return "; did you mean " + strings.Join(near[:min(len(near), 3)], ", ") + "?"
 }
@@ -43,7 +43,7 @@ func unknownCommandError(cmd *cobra.Command, word string) error {
 	if cmd.HasParent() {
 		where = cmd.Name() + ": "
 	}
-	return exit.Usagef("%sunknown command %q%s", where, word, suggest(word, names))
+	return exit.Usagef("%sunknown command %q%s", where, word, suggestSimilarWords(word, names))
 }
 
 // FlagError adds similar flags to the error for an unknown flag.
@@ -54,7 +54,7 @@ func FlagError(cmd *cobra.Command, err error) error {
 	}
 	var names []string
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, "--"+f.Name) })
-	return exit.Usagef("%s: %w%s", cmd.CommandPath(), err, suggest("--"+word, names))
+	return exit.Usagef("%s: %w%s", cmd.CommandPath(), err, suggestSimilarWords("--"+word, names))
 }
 
 // CheckOneOf returns an error if word is not in known.
@@ -62,5 +62,5 @@ func CheckOneOf(what, word string, known []string) error {
 	if slices.Contains(known, word) {
 		return nil
 	}
-	return exit.Usagef("%s %s: want %s%s", what, word, strings.Join(known, ", "), suggest(word, known))
+	return exit.Usagef("%s %s: want %s%s", what, word, strings.Join(known, ", "), suggestSimilarWords(word, known))
 }

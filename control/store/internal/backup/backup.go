@@ -20,8 +20,8 @@ type lister interface {
 	List(ctx context.Context) ([]string, error)
 }
 
-// isBackedUp reports whether a document is ours, and means something after its writers have ended.
-func isBackedUp(id string) bool {
+// belongsInBackup reports whether a document is ours, and means something after its writers have ended.
+func belongsInBackup(id string) bool {
 	transient := []string{sdk.GoodbyePrefix, "bluegreen.runners.", "bluegreen.selftest"}
 	return strings.HasPrefix(id, "bluegreen.") && !slices.ContainsFunc(transient, func(prefix string) bool { return strings.HasPrefix(id, prefix) })
 }
@@ -30,37 +30,37 @@ func isBackedUp(id string) bool {
 // store.Store.Backup has the details.
 func Create(ctx context.Context, s *storage.Client) (map[string]string, error) {
 	reports, _ := s.Backend.Agents(ctx) // a backup does not depend on them
-	lost, err := FindLost(ctx, s, reports)
+	lost, err := FindAllLostDocuments(ctx, s, reports)
 	if err != nil {
 		return nil, err
 	}
 	if len(lost) > 0 {
-		return nil, fmt.Errorf("%w: %s; %s", ErrLost, strings.Join(slices.Sorted(maps.Keys(lost)), ", "), LostAdvice)
+		return nil, fmt.Errorf("%w: %s; %s", ErrRevisionLost, strings.Join(slices.Sorted(maps.Keys(lost)), ", "), LostRevisionAdvice)
 	}
-	for range documents.Attempts {
+	for range documents.MaxAttempts {
 		before, err := s.Documents().Load(ctx, sdk.IndexDataID)
 		if err != nil {
 			return nil, err
 		}
 		if before == "" {
-			return nil, errors.New("there is no index, so there is nothing to back up; check the namespace and the group")
+			return nil, errors.New("nothing to back up: the index document does not exist; check the Nacos namespace and group")
 		}
-		docs, err := Documents(ctx, s, isBackedUp)
+		docs, err := LoadDocuments(ctx, s, belongsInBackup)
 		if err != nil {
 			return nil, err
 		}
 		if docs[sdk.IndexDataID] == "" {
-			return nil, errors.New("the index is missing from the list of documents; check that the user may list configurations")
+			return nil, errors.New("the index is missing from the list of documents; check that the Nacos user is allowed to list configurations")
 		}
 		if after, err := s.Documents().Load(ctx, sdk.IndexDataID); err != nil || after == before {
 			return docs, err
 		}
 	}
-	return nil, fmt.Errorf("the rules have changed during each of %d attempts: %w", documents.Attempts, sdk.ErrConflict)
+	return nil, fmt.Errorf("backup failed because the rules changed during each of %d attempts: %w; try again when no release or other command changes the rules", documents.MaxAttempts, sdk.ErrConflict)
 }
 
-// Documents returns the wanted documents by their names. store.Store.Documents has the details.
-func Documents(ctx context.Context, s *storage.Client, isWanted func(dataID string) bool) (map[string]string, error) {
+// LoadDocuments returns the wanted documents by their names. store.Store.Documents has the details.
+func LoadDocuments(ctx context.Context, s *storage.Client, isWanted func(dataID string) bool) (map[string]string, error) {
 	backend, ok := s.Backend.(lister)
 	if !ok {
 		return nil, errors.New("the backend cannot list its documents")

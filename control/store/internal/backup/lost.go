@@ -10,17 +10,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrLost means that processes follow a newer revision of a document than the backend has.
-var ErrLost = errors.New("processes follow a revision that Nacos has lost")
+// ErrRevisionLost means that processes follow a newer revision of a document than the backend has.
+var ErrRevisionLost = errors.New("processes follow a revision that Nacos has lost")
 
-// LostAdvice is the way out of [ErrLost].
-const LostAdvice = "run bluegreen restore with the last backup; without one, bluegreen repair CHANNEL takes the rules from the processes"
+// LostRevisionAdvice tells the operator how to resolve [ErrRevisionLost].
+const LostRevisionAdvice = "run bluegreen restore with the last backup; if there is no backup, run bluegreen repair CHANNEL to recover the rules from the running processes"
 
-// findLostMatching describes the documents of which the backend lacks the revision that processes
+// findLostDocuments describes the documents of which the backend lacks the revision that processes
 // follow, by ID. The reports must have been read before the call.
-func findLostMatching(ctx context.Context, s *storage.Client, reports []sdk.Report, isWanted func(id string) bool) (map[string]string, error) {
+func findLostDocuments(ctx context.Context, s *storage.Client, reports []sdk.Report, isWanted func(id string) bool) (map[string]string, error) {
 	lost := map[string]string{}
-	for id, revision := range recovery.Collect(reports).Revisions {
+	for id, revision := range recovery.CollectEvidence(reports).Revisions {
 		if !isWanted(id) {
 			continue
 		}
@@ -28,7 +28,7 @@ func findLostMatching(ctx context.Context, s *storage.Client, reports []sdk.Repo
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", id, err)
 		}
-		if stored := recovery.Revision(text); text == "" {
+		if stored := recovery.ParseRevision(text); text == "" {
 			lost[id] = fmt.Sprintf("processes follow revision %d, but the document is gone", revision)
 		} else if stored > 0 && stored < revision {
 			lost[id] = fmt.Sprintf("processes follow revision %d, but the document has revision %d", revision, stored)
@@ -37,18 +37,18 @@ func findLostMatching(ctx context.Context, s *storage.Client, reports []sdk.Repo
 	return lost, nil
 }
 
-// FindLost describes all lost documents by ID. The reports must have been read before the call.
-func FindLost(ctx context.Context, s *storage.Client, reports []sdk.Report) (map[string]string, error) {
-	return findLostMatching(ctx, s, reports, func(string) bool { return true })
+// FindAllLostDocuments describes all lost documents by ID. The reports must have been read before the call.
+func FindAllLostDocuments(ctx context.Context, s *storage.Client, reports []sdk.Report) (map[string]string, error) {
+	return findLostDocuments(ctx, s, reports, func(string) bool { return true })
 }
 
-// CheckLost returns an error that wraps [ErrLost] if processes follow a revision of the channel
-// that the backend lacks. store.Store.CheckLost has the details.
-func CheckLost(ctx context.Context, s *storage.Client, channel string) error {
+// CheckChannelNotLost returns an error that wraps [ErrRevisionLost] if processes follow a revision of the channel
+// that the backend lacks. store.Store.CheckChannelNotLost has the details.
+func CheckChannelNotLost(ctx context.Context, s *storage.Client, channel string) error {
 	id := sdk.ChannelDataID(channel)
 	reports, _ := s.Backend.Agents(ctx)
-	if lost, _ := findLostMatching(ctx, s, reports, func(other string) bool { return other == id }); len(lost) > 0 {
-		return fmt.Errorf("%w: %s; %s", ErrLost, lost[id], LostAdvice)
+	if lost, _ := findLostDocuments(ctx, s, reports, func(other string) bool { return other == id }); len(lost) > 0 {
+		return fmt.Errorf("%w: %s; %s", ErrRevisionLost, lost[id], LostRevisionAdvice)
 	}
 	return nil
 }
@@ -57,8 +57,8 @@ func CheckLost(ctx context.Context, s *storage.Client, channel string) error {
 // with that name would end its release at once.
 func RefuseLostChannel(ctx context.Context, s *storage.Client, channel string) error {
 	reports, _ := s.Backend.Agents(ctx) // the search for the highest revision warns of the error
-	if recovery.Collect(reports).Copies[sdk.ChannelDataID(channel)] == "" {
+	if recovery.CollectEvidence(reports).DocumentCopies[sdk.ChannelDataID(channel)] == "" {
 		return nil
 	}
-	return fmt.Errorf("channel %s: %w: processes still follow this channel; %s", channel, ErrLost, LostAdvice)
+	return fmt.Errorf("channel %s: %w: processes still follow this channel; %s", channel, ErrRevisionLost, LostRevisionAdvice)
 }

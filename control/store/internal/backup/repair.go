@@ -36,7 +36,7 @@ func Repair(ctx context.Context, s *storage.Client, channel string) (model.Doc, 
 	if err != nil {
 		return model.Doc{}, err
 	}
-	if err := checkNoColorLeaves(s, good, entries); err != nil {
+	if err := checkNoColorIsTakenOut(s, good, entries); err != nil {
 		return model.Doc{}, err
 	}
 	next, err := transition.Republish(good, above)
@@ -99,14 +99,14 @@ func lastValidDocument(channel, text string, entries []documents.Entry) (*sdk.Ch
 		}
 	}
 	if errors.Is(err, sdk.ErrEmptyDocument) {
-		return nil, fmt.Errorf("channel %s: %w, and it has no history to restore from", channel, model.ErrNotFound)
+		return nil, fmt.Errorf("channel %s: %w, and there is no history from which to restore it", channel, model.ErrNotFound)
 	}
 	return nil, fmt.Errorf("channel %s: the document is invalid, and there is no history to restore it from: %w", channel, err)
 }
 
-// checkNoColorLeaves returns an error if a colour is out in ch, but in according to the newest
+// checkNoColorIsTakenOut returns an error if a colour is out in ch, but in according to the newest
 // document of the history.
-func checkNoColorLeaves(s *storage.Client, ch *sdk.Channel, entries []documents.Entry) error {
+func checkNoColorIsTakenOut(s *storage.Client, ch *sdk.Channel, entries []documents.Entry) error {
 	if len(entries) == 0 || s.Settings.Force {
 		return nil
 	}
@@ -115,8 +115,8 @@ func checkNoColorLeaves(s *storage.Client, ch *sdk.Channel, entries []documents.
 		return nil
 	}
 	for _, c := range sdk.Colors {
-		if fleet.Serves(last, c) && !fleet.Serves(ch, c) {
-			return model.Refuse(model.S2, ch, "the stored revision %d takes %s out, but it serves in the newer revision %d by %s; restore the newer revision, or use --force",
+		if fleet.IsColorServing(last, c) && !fleet.IsColorServing(ch, c) {
+			return model.NewRuleError(model.RuleS2, ch, "the stored revision %d would disable colour %s, which serves traffic in the newer revision %d by %s; restore the newer revision, or use --force",
 				ch.Revision, c, last.Revision, last.Publish.By)
 		}
 	}

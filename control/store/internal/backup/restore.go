@@ -29,35 +29,35 @@ type Restored struct {
 // revision. store.Store.Restore has the details.
 func Restore(ctx context.Context, s *storage.Client, backup map[string]string) (done []Restored, err error) {
 	for _, id := range slices.Sorted(maps.Keys(backup)) {
-		if !isBackedUp(id) || backup[id] == "" || len(backup[id]) > sdk.MaxDocument {
+		if !belongsInBackup(id) || backup[id] == "" || len(backup[id]) > sdk.MaxDocument {
 			return nil, fmt.Errorf("the backup contains %q, which is not a valid bluegreen document", id)
 		}
 		if err := recovery.Check(id, backup[id]); err != nil {
-			return nil, fmt.Errorf("%s in the backup: %w", id, err)
+			return nil, fmt.Errorf("invalid document %s in the backup: %w", id, err)
 		}
 	}
 	reports, err := s.Backend.Agents(ctx)
 	if err != nil && !s.Settings.Force {
-		return nil, fmt.Errorf("the backup cannot be compared with the processes: %w", err)
+		return nil, fmt.Errorf("failed to read the process reports, which show whether the backup is current: %w", err)
 	}
-	return restoreDocuments(ctx, s, backup, recovery.Collect(reports))
+	return restoreDocuments(ctx, s, backup, recovery.CollectEvidence(reports))
 }
 
 func restoreDocuments(ctx context.Context, s *storage.Client, backup map[string]string, e recovery.Evidence) (done []Restored, err error) {
 	in := recovery.Input{Backup: backup, Evidence: e, IsForced: s.Settings.Force}
-	if in.Stored, err = loadAll(ctx, s, slices.Concat(slices.Sorted(maps.Keys(backup)), slices.Sorted(maps.Keys(e.Copies)), []string{sdk.IndexDataID})); err != nil {
+	if in.StoredDocuments, err = loadAll(ctx, s, slices.Concat(slices.Sorted(maps.Keys(backup)), slices.Sorted(maps.Keys(e.DocumentCopies)), []string{sdk.IndexDataID})); err != nil {
 		return nil, err
 	}
 	var refused []string
 	index, written := "", map[string]string{}
 	for _, d := range recovery.Decide(in) {
 		switch {
-		case d.Action == recovery.Outdated, d.Action == recovery.Unchecked:
+		case d.Action == recovery.ActionOutdated, d.Action == recovery.ActionUnchecked:
 			refused = append(refused, d.ID)
 		case d.ID == sdk.IndexDataID:
 			index = d.Text
 		case d.Text != "":
-			if err := s.Documents().Replace(ctx, d.ID, d.Text, in.Stored[d.ID]); err != nil {
+			if err := s.Documents().Replace(ctx, d.ID, d.Text, in.StoredDocuments[d.ID]); err != nil {
 				return done, fmt.Errorf("%s: %w", d.ID, err)
 			}
 			written[d.ID] = d.Text
@@ -93,7 +93,7 @@ func restoreIndex(ctx context.Context, s *storage.Client, text string, written m
 	maps.Copy(docs, written)
 	for _, name := range slices.Sorted(maps.Keys(newer.Channels)) {
 		if docs[sdk.ChannelDataID(name)] == "" {
-			s.Settings.Warn(name, "neither Nacos, the backup nor a process has the rules of this channel; restore a backup, or create the channel again")
+			s.Settings.Warn(name, "the rules of this channel are not in Nacos, in the backup or in any process; restore another backup, or create the channel again")
 		}
 	}
 	_, err = s.Documents().UpdateIndex(ctx, max(above, newer.Revision), func(ix *sdk.Index) (bool, error) {
@@ -125,7 +125,7 @@ func mergeMaps[V any](first, second map[string]V) map[string]V {
 // addToIndex records the revision of a list or a channel, and the claims of an active channel.
 func addToIndex(ix *sdk.Index, id, text string) {
 	if name, ok := strings.CutPrefix(id, sdk.ListPrefix); ok {
-		ix.Lists = mergeMaps(ix.Lists, map[string]int64{name: max(ix.Lists[name], recovery.Revision(text))})
+		ix.Lists = mergeMaps(ix.Lists, map[string]int64{name: max(ix.Lists[name], recovery.ParseRevision(text))})
 	}
 	ch, err := sdk.ParseChannel(text)
 	if err != nil || id != sdk.ChannelDataID(ch.Name) || len(ch.Services) == 0 { // without services: it was deleted
@@ -143,21 +143,21 @@ func addToIndex(ix *sdk.Index, id, text string) {
 // Repair if its history is as new as the copy, or if the operator forces the stored document.
 func recoverFromProcesses(ctx context.Context, s *storage.Client, channel string, history []documents.Entry) error {
 	reports, _ := s.Backend.Agents(ctx) // Repair warns of the error
-	e, id := recovery.Collect(reports), sdk.ChannelDataID(channel)
+	e, id := recovery.CollectEvidence(reports), sdk.ChannelDataID(channel)
 	stored, err := s.Documents().Load(ctx, id)
 	if err != nil {
 		return err
 	}
-	if n := len(history); n > 0 && history[n-1].Revision >= recovery.Revision(e.Copies[id]) || s.Settings.Force && stored != "" {
-		delete(e.Copies, id)
+	if n := len(history); n > 0 && history[n-1].Revision >= recovery.ParseRevision(e.DocumentCopies[id]) || s.Settings.Force && stored != "" {
+		delete(e.DocumentCopies, id)
 	}
-	if len(e.Copies) == 0 {
+	if len(e.DocumentCopies) == 0 {
 		return nil
 	}
 	done, err := restoreDocuments(ctx, s, nil, e)
 	for _, d := range done {
-		if d.Action == string(recovery.FromProcesses) {
-			s.Settings.Warn(channel, d.DataID+" was lost; it is published again from the copy of a process")
+		if d.Action == string(recovery.ActionFromProcesses) {
+			s.Settings.Warn(channel, d.DataID+" was lost and has been restored from the copy in a running process")
 		}
 	}
 	return err

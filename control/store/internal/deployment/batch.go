@@ -22,8 +22,8 @@ import (
 
 // Details of blockers.
 var (
-	msgOldCodeRestarted = message.Declare("blocker.old-code-restarted", "was started since the last batch and has the old code (%q)")
-	msgNoneToRestart    = message.Declare("blocker.none-to-restart", "%d processes run and %s must stay alive, so none can be restarted; lower alive")
+	msgOldCodeRestarted   = message.Declare("blocker.old-code-restarted", "was started since the last batch and has the old code (%q)")
+	msgNoProcessToRestart = message.Declare("blocker.none-to-restart", "no process can be restarted: %d are running and %s must stay alive; lower the setting alive")
 )
 
 // Restart describes how the processes of a drained colour get new code.
@@ -76,7 +76,7 @@ func NextBatch(ctx context.Context, s *storage.Client, channel string, color sdk
 	op = op.WithoutForce()
 	for _, svc := range n.Services {
 		if !op.Doc.Has(svc) {
-			return nil, model.Refuse(model.Order, op.Doc.Channel, "service %s is not in the channel (%s)", svc, strings.Join(op.Doc.Services, ", "))
+			return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "service %s is not in the channel (%s)", svc, strings.Join(op.Doc.Services, ", "))
 		}
 	}
 	cert, err := drain.ValidCertificate(ctx, op.Storage, channel, color)
@@ -84,9 +84,9 @@ func NextBatch(ctx context.Context, s *storage.Client, channel string, color sdk
 	case err != nil:
 		return nil, err
 	case cert == nil:
-		return nil, fmt.Errorf("channel %s: %s is %s: %w", channel, color, drain.DescribeStage(op.Doc, color), model.ErrNotDrained)
+		return nil, fmt.Errorf("channel %s: colour %s is %s: %w", channel, color, drain.DescribeStage(op.Doc, color), model.ErrNotDrained)
 	case !cert.Drained:
-		return nil, fmt.Errorf("channel %s: %s was certified with --force: %w", channel, color, model.ErrNotDrained)
+		return nil, fmt.Errorf("channel %s: the drain certificate of colour %s was issued with --force: %w", channel, color, model.ErrNotDrained)
 	}
 	recertified := false
 	switch a := n.After; {
@@ -96,12 +96,12 @@ func NextBatch(ctx context.Context, s *storage.Client, channel string, color sdk
 	case a.Certificate == nil || a.Certificate.Out == cert.Out:
 		recertified = a.Anew
 	case n.Version == "":
-		return nil, model.Refuse(model.Order, op.Doc.Channel, "%s was certified again since the last batch: give the version of the new code, so that restarted processes can be recognized", color)
+		return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "colour %s has a new drain certificate since the last batch; specify the version of the new code, so that restarted processes can be recognized", color)
 	default:
 		n.After, recertified = nil, true
 	}
-	search := &batchSearch{op: op, Restart: n, cert: cert, certifiedBoots: drain.OwnBoots(cert), isRecertified: recertified}
-	allowCertifiedToDisappear(ctx, op, search.certifiedBoots)
+	search := &batchSearch{op: op, Restart: n, cert: cert, certifiedBootIDs: drain.CertifiedBootIDs(cert), isRecertified: recertified}
+	allowCertifiedToDisappear(ctx, op, search.certifiedBootIDs)
 	waits, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	err = op.Await(waits, "next batch of "+color.String(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
@@ -109,33 +109,33 @@ func NextBatch(ctx context.Context, s *storage.Client, channel string, color sdk
 		if search.fatalErr != nil {
 			stop(search.fatalErr)
 		}
-		return slices.Compact(fleet.Sorted(search.blockers))
+		return slices.Compact(fleet.SortBlockers(search.blockers))
 	})
 	if search.fatalErr != nil {
 		return nil, search.fatalErr
 	}
-	return search.found, err
+	return search.nextBatch, err
 }
 
 // batchSearch finds the next batch in the current reports.
 type batchSearch struct {
 	Restart
-	op             *operation.Operation
-	cert           *model.Certificate
-	certifiedBoots map[string]bool // boot ids in the certificate
-	isRecertified  bool            // some of the processes in the certificate may have the new code
-	found          *Batch
-	blockers       []fleet.Blocker
-	fatalErr       error // an error that no further wait can resolve
+	op               *operation.Operation
+	cert             *model.Certificate
+	certifiedBootIDs map[string]bool // boot ids in the certificate
+	isRecertified    bool            // some of the processes in the certificate may have the new code
+	nextBatch        *Batch
+	blockers         []fleet.Blocker
+	fatalErr         error // an error that no further wait can resolve
 }
 
 func (s *batchSearch) update(r *roster.Roster) {
-	present, _ := r.Present()
+	present, _ := r.PresentAndMissing()
 	present = slices.DeleteFunc(present, func(m *fleet.Member) bool {
 		return m.Report.Leaving || !fleet.MatchColor(s.op.Doc.Channel, s.cert.Color)(m.Report.Identity)
 	})
 	slices.SortStableFunc(present, func(a, b *fleet.Member) int { return cmp.Compare(a.Report.Identity.Host, b.Report.Identity.Host) })
-	s.found, s.blockers = &Batch{Channel: s.op.Doc.Name, Color: s.cert.Color, Processes: []Restarting{}, Services: map[string]batch.Last{}, Anew: s.isRecertified}, nil
+	s.nextBatch, s.blockers = &Batch{Channel: s.op.Doc.Name, Color: s.cert.Color, Processes: []Restarting{}, Services: map[string]batch.Last{}, Anew: s.isRecertified}, nil
 	s.checkCertificate(present)
 	part := *s.cert
 	part.Revision, part.Hash, part.At, part.By = s.op.Doc.Revision, s.op.Doc.Hash, time.Now().UTC().Truncate(time.Millisecond), s.op.Settings.Author
@@ -149,15 +149,15 @@ func (s *batchSearch) update(r *roster.Roster) {
 		})
 		for _, m := range s.selectProcesses(svc, of) {
 			id := m.Report.Identity
-			s.found.Processes = append(s.found.Processes, Restarting{svc, id.Host, m.Report.Address, id.PID, id.Boot, id.Version})
-			part.Roster = append(part.Roster, drain.EvidenceOf(&m.Report, s.op.Doc.Name, s.cert.Color, true))
+			s.nextBatch.Processes = append(s.nextBatch.Processes, Restarting{svc, id.Host, m.Report.Address, id.PID, id.Boot, id.Version})
+			part.Roster = append(part.Roster, drain.NewEvidence(&m.Report, s.op.Doc.Name, s.cert.Color, true))
 		}
 	}
 	if len(part.Roster) > 0 {
-		s.found.Certificate = &part
+		s.nextBatch.Certificate = &part
 	}
 	if len(s.blockers) > 0 {
-		s.found = nil
+		s.nextBatch = nil
 	}
 }
 
@@ -169,7 +169,7 @@ func (s *batchSearch) checkCertificate(present []*fleet.Member) {
 		reports[i] = m.Report
 	}
 	s.blockers = drain.RevocationReasons(s.cert, s.op.Doc.Channel, reports)
-	if slices.ContainsFunc(s.blockers, func(b fleet.Blocker) bool { return b.Kind == certificate.Started }) {
+	if slices.ContainsFunc(s.blockers, func(b fleet.Blocker) bool { return b.Kind == certificate.KindStarted }) {
 		s.fatalErr = fmt.Errorf("channel %s: %s: %w: %s", s.op.Doc.Name, s.cert.Color, model.ErrRevoked, fleet.Summarize(s.blockers))
 	}
 }
@@ -180,7 +180,7 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 	version := s.Version
 	for _, m := range of {
 		id := m.Report.Identity
-		fresh := !s.certifiedBoots[id.Boot]
+		fresh := !s.certifiedBootIDs[id.Boot]
 		if s.Version != "" {
 			fresh = id.Version == s.Version && (fresh || s.isRecertified)
 		} else if fresh && version == "" {
@@ -200,19 +200,19 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 		case batch.Unready:
 			s.blockers = append(s.blockers, notReady[why.Boot]...)
 		case batch.There:
-			s.blockers = append(s.blockers, fleet.NewBlocker(byBoot[why.Boot].Report.Identity, fleet.Outdated, fleet.MsgNotRestarted.New()))
+			s.blockers = append(s.blockers, fleet.NewBlocker(byBoot[why.Boot].Report.Identity, fleet.KindOutdated, fleet.MsgNotRestarted.New()))
 		case batch.CameBack:
 			id := byBoot[why.Boot].Report.Identity
-			s.blockers = append(s.blockers, fleet.NewBlocker(id, fleet.Outdated, msgOldCodeRestarted.New(id.Version)))
+			s.blockers = append(s.blockers, fleet.NewBlocker(id, fleet.KindOutdated, msgOldCodeRestarted.New(id.Version)))
 		case batch.Away:
-			s.blockers = append(s.blockers, fleet.NewBlocker(service, fleet.Short, fleet.MsgTooFew.New(len(of), max(now.Want, last.New+len(last.Old)))))
+			s.blockers = append(s.blockers, fleet.NewBlocker(service, fleet.KindShort, fleet.MsgTooFewProcesses.New(len(of), max(now.Want, last.New+len(last.Old)))))
 		case batch.Few:
-			short := fleet.NewBlocker(service, fleet.Short, msgNoneToRestart.New(len(of), s.Alive))
+			short := fleet.NewBlocker(service, fleet.KindShort, msgNoProcessToRestart.New(len(of), s.Alive))
 			s.blockers = append(s.blockers, short)
-			s.fatalErr = model.Refuse(model.Order, s.op.Doc.Channel, "%s", short)
+			s.fatalErr = model.NewRuleError(model.RuleStepOrder, s.op.Doc.Channel, "%s", short)
 		}
 	}
-	s.found.Services[svc] = a.Last
+	s.nextBatch.Services[svc] = a.Last
 	for _, boot := range a.Batch {
 		chosen = append(chosen, byBoot[boot])
 	}
@@ -222,16 +222,16 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 // readinessBlockers returns the reasons why a process is not ready for the next batch.
 func (s *batchSearch) readinessBlockers(m *fleet.Member, fresh bool, version string) (blockers []fleet.Blocker) {
 	id, up := m.Report.Identity, m.Uptime(time.Now())
-	if b, blocks := fleet.CheckConverged(model.FleetDocument(s.op.Doc), &m.Report); blocks {
-		blockers = append(blockers, fleet.Sorted([]fleet.Blocker{b})...)
+	if b, blocks := fleet.CheckConverged(model.ToFleetDocument(s.op.Doc), &m.Report); blocks {
+		blockers = append(blockers, fleet.SortBlockers([]fleet.Blocker{b})...)
 	}
 	switch {
 	case !fresh:
-		return append(blockers, fleet.Sorted(certificate.OpenWork(&m.Report, s.op.Doc.Name, s.cert.Out))...)
+		return append(blockers, fleet.SortBlockers(certificate.OpenWorkBlockers(&m.Report, s.op.Doc.Name, s.cert.Out))...)
 	case id.Version != version:
-		blockers = append(blockers, fleet.NewBlocker(id, fleet.Outdated, fleet.MsgMixedVersions.New(id.Version, version)))
+		blockers = append(blockers, fleet.NewBlocker(id, fleet.KindOutdated, fleet.MsgMixedVersions.New(id.Version, version)))
 	case up < s.Warm:
-		blockers = append(blockers, fleet.NewBlocker(id, fleet.Cold, fleet.MsgWarmingUp.New(up.Round(time.Second), s.Warm)))
+		blockers = append(blockers, fleet.NewBlocker(id, fleet.KindCold, fleet.MsgWarmingUp.New(up.Round(time.Second), s.Warm)))
 	}
 	return blockers
 }

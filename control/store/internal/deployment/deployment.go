@@ -18,7 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var msgFewerThanCertified = message.Declare("blocker.fewer-than-certified", "only %d of the %d certified processes are back; if fewer are enough, set replicas")
+var msgFewerThanCertified = message.Declare("blocker.fewer-than-certified", "only %d of the %d drained processes are running again; if fewer are enough, set replicas")
 
 // Deployment has the conditions that the processes of a colour must meet before the colour is
 // opened.
@@ -56,16 +56,16 @@ func Wait(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 		return op.Doc, err
 	}
 	if cert != nil && cert.Drained {
-		allowCertifiedToDisappear(ctx, op, drain.OwnBoots(cert))
+		allowCertifiedToDisappear(ctx, op, drain.CertifiedBootIDs(cert))
 	}
 	want := fleet.Deployment{
-		Services: d.Services, Version: d.Version, Like: d.Like, Warm: d.Warm, Versions: d.Versions, Absent: d.Absent, OldBoots: drain.OwnBoots(cert),
+		Services: d.Services, Version: d.Version, ColorToMatch: d.Like, MinUptime: d.Warm, Versions: d.Versions, RemovedServices: d.Absent, OldBootIDs: drain.CertifiedBootIDs(cert),
 		DescribeShortage: func(service string, count, external int) message.Message {
 			return describeShortage(op, service, color, cert, count, external)
 		},
 	}
 	return op.Doc, op.Await(ctx, "new code on "+color.String(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
-		return append(op.Unconverged(r), fleet.Sorted(r.DeploymentBlockers(op.Doc.Channel, color, want, time.Now()))...)
+		return append(op.ConvergenceBlockers(r), fleet.SortBlockers(r.DeploymentBlockers(op.Doc.Channel, color, want, time.Now()))...)
 	})
 }
 
@@ -74,7 +74,7 @@ func Wait(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 // does not restart them.
 func describeShortage(op *operation.Operation, service string, color sdk.Color, cert *model.Certificate, count, external int) message.Message {
 	if n := op.Settings.RequiredProcesses(service, color); count+external < n {
-		return fleet.MsgTooFew.New(count+external, n)
+		return fleet.MsgTooFewProcesses.New(count+external, n)
 	}
 	if cert == nil || op.Settings.HasReplicas(service, color) || count >= drain.ProcessCount(cert, service) {
 		return message.Message{}
@@ -85,24 +85,24 @@ func describeShortage(op *operation.Operation, service string, color sdk.Color, 
 // allowCertifiedToDisappear lets processes of the certificate disappear. Another store may have created the
 // certificate.
 func allowCertifiedToDisappear(ctx context.Context, op *operation.Operation, old map[string]bool) {
-	op.Observe(ctx, nil)
+	op.ObserveProcesses(ctx, nil)
 	op.Roster.WithLock(func(r *roster.Roster) { r.AllowToDisappear(func(id sdk.Identity) bool { return old[id.Boot] }) })
 }
 
-// AwaitOpenable waits until all processes have converged, the colour has the versions of the
+// AwaitReadyToOpen waits until all processes have converged, the colour has the versions of the
 // deployment, and the other colour has no fault. One check proves all of this, so that the versions
 // which the next document records are the checked ones.
-func AwaitOpenable(ctx context.Context, op *operation.Operation, color sdk.Color, d Deployment) error {
-	want := fleet.Deployment{Services: d.Services, Version: d.Version, Versions: d.Versions, Like: d.Like, DescribeShortage: func(string, int, int) message.Message { return message.Message{} }}
+func AwaitReadyToOpen(ctx context.Context, op *operation.Operation, color sdk.Color, d Deployment) error {
+	want := fleet.Deployment{Services: d.Services, Version: d.Version, Versions: d.Versions, ColorToMatch: d.Like, DescribeShortage: func(string, int, int) message.Message { return message.Message{} }}
 	return op.Await(ctx, "converged", op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
-		blockers := op.Unconverged(r)
+		blockers := op.ConvergenceBlockers(r)
 		if d.IsUnchanged { // an abort must get its colour back in any case
 			return blockers
 		}
 		if !op.Settings.AllowMixedVersions {
-			undeployed := fleet.Sorted(r.DeploymentBlockers(op.Doc.Channel, color, want, time.Now()))
-			blockers = append(blockers, slices.DeleteFunc(undeployed, func(b fleet.Blocker) bool { return b.Kind != fleet.Outdated })...)
+			undeployed := fleet.SortBlockers(r.DeploymentBlockers(op.Doc.Channel, color, want, time.Now()))
+			blockers = append(blockers, slices.DeleteFunc(undeployed, func(b fleet.Blocker) bool { return b.Kind != fleet.KindOutdated })...)
 		}
-		return append(blockers, processes.Faults(op.Storage, r, op.Doc.Channel, color.Other())...)
+		return append(blockers, processes.FindFaults(op.Storage, r, op.Doc.Channel, color.Other())...)
 	})
 }

@@ -30,7 +30,7 @@ func saveCertificate(ctx context.Context, s *storage.Client, c *model.Certificat
 	}
 	err = s.Documents().Edit(ctx, certificateID(c.Channel, c.Color), func(string) (string, error) { return string(text), nil })
 	if err != nil {
-		return fmt.Errorf("certificate of %s/%s was not stored: %w", c.Channel, c.Color, err)
+		return fmt.Errorf("failed to store the drain certificate of %s/%s: %w; check that Nacos is reachable and accepts writes, then run the command again", c.Channel, c.Color, err)
 	}
 	return nil
 }
@@ -59,7 +59,7 @@ func CheckCertificate(ctx context.Context, s *storage.Client, doc model.Doc, col
 	if err != nil || c == nil {
 		return nil, err
 	}
-	if in, err := wasReopenedSince(ctx, s, doc, c); err != nil || in {
+	if in, err := wasColorReopened(ctx, s, doc, c); err != nil || in {
 		return nil, err // the colour was in since then: the certificate is outdated
 	}
 	if c.Revoked == nil {
@@ -85,13 +85,13 @@ func LastCertificate(ctx context.Context, s *storage.Client, channel string, col
 	}
 	c := &model.Certificate{}
 	if err := json.Unmarshal([]byte(text), c); err != nil {
-		return nil, fmt.Errorf("certificate of %s/%s: %w", channel, color, err)
+		return nil, fmt.Errorf("invalid drain certificate of %s/%s: %w", channel, color, err)
 	}
 	return c, nil
 }
 
-// wasReopenedSince reports whether the colour was in after the certificate was created.
-func wasReopenedSince(ctx context.Context, s *storage.Client, doc model.Doc, c *model.Certificate) (bool, error) {
+// wasColorReopened reports whether the colour was in after the certificate was created.
+func wasColorReopened(ctx context.Context, s *storage.Client, doc model.Doc, c *model.Certificate) (bool, error) {
 	entries, err := s.History(ctx, doc.Name)
 	if err != nil {
 		return false, err
@@ -100,7 +100,7 @@ func wasReopenedSince(ctx context.Context, s *storage.Client, doc model.Doc, c *
 		if e.Revision <= c.Revision || e.Revision > doc.Revision {
 			continue
 		}
-		if ch, err := e.Channel(); err == nil && fleet.Serves(ch, c.Color) {
+		if ch, err := e.Channel(); err == nil && fleet.IsColorServing(ch, c.Color) {
 			return true, nil
 		}
 	}
@@ -111,15 +111,15 @@ func wasReopenedSince(ctx context.Context, s *storage.Client, doc model.Doc, c *
 // started work since, have work in flight, or run consumer groups or jobs again.
 // store.RevocationReasons has the details.
 func RevocationReasons(c *model.Certificate, ch *sdk.Channel, reports []sdk.Report) []fleet.Blocker {
-	before := map[string]certificate.Counts{}
+	before := map[string]certificate.StartCounts{}
 	for _, e := range c.Roster {
-		was := certificate.Counts{Requests: e.Starts, Work: map[string]int64{}}
+		was := certificate.StartCounts{Requests: e.Starts, WorkByKind: map[string]int64{}}
 		for _, w := range e.Work {
-			was.Work[w.Kind] += w.Starts
+			was.WorkByKind[w.Kind] += w.Starts
 		}
 		before[e.Boot] = was
 	}
-	return fleet.Sorted(certificate.Recheck(ch, c.Color, before, reports))
+	return fleet.SortBlockers(certificate.FindRevocationReasons(ch, c.Color, before, reports))
 }
 
 // Watch checks the certificate of a colour at each poll interval. store.Store.Watch has the
@@ -144,12 +144,12 @@ func ProcessCount(c *model.Certificate, service string) int {
 	if n, ok := c.Processes[service]; ok {
 		return n
 	}
-	return countOwnProcesses(c)[service]
+	return countCertifiedProcesses(c)[service]
 }
 
-// countOwnProcesses returns the number of processes of the colour by service. Processes that represent
+// countCertifiedProcesses returns the number of processes of the colour by service. Processes that represent
 // external instances do not count.
-func countOwnProcesses(c *model.Certificate) map[string]int {
+func countCertifiedProcesses(c *model.Certificate) map[string]int {
 	count := map[string]int{}
 	for _, e := range c.Roster {
 		if e.Own && e.Version != sdk.Guarded {
@@ -159,8 +159,8 @@ func countOwnProcesses(c *model.Certificate) map[string]int {
 	return count
 }
 
-// OwnBoots returns the boot ids of the colour's own processes. It returns an empty map if c is nil.
-func OwnBoots(c *model.Certificate) map[string]bool {
+// CertifiedBootIDs returns the boot ids of the colour's own processes. It returns an empty map if c is nil.
+func CertifiedBootIDs(c *model.Certificate) map[string]bool {
 	own := map[string]bool{}
 	if c == nil {
 		return own

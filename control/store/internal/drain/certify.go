@@ -36,22 +36,22 @@ func Certify(ctx context.Context, s *storage.Client, channel string, color sdk.C
 func (d *Drain) Certify(ctx context.Context) (*model.Certificate, error) {
 	op, color := d.op, d.color
 	if op.Doc.Stage.Of(color) != sdk.Out {
-		return nil, fmt.Errorf("channel %s: %s is %s: %w", op.Doc.Name, color, op.Doc.Stage.Of(color), model.ErrNotDrained)
+		return nil, fmt.Errorf("channel %s: colour %s is %s: %w", op.Doc.Name, color, op.Doc.Stage.Of(color), model.ErrNotDrained)
 	}
-	out, elapsed := op.Doc.Revision, op.Storage.Documents().Stopwatch()
+	out, elapsed := op.Doc.Revision, op.Storage.Documents().StartStopwatch()
 	own := fleet.MatchColor(op.Doc.Channel, color)
 	if err := op.AwaitConverged(ctx); err != nil {
 		return nil, err
 	}
 	d.uncoveredWork = describeUncoveredWork(ctx, op, color) // before the last round of reports, because brokers may be slow
-	if drained, err := d.isQuietSinceZeroRounds(ctx, out); err != nil {
+	if drained, err := d.canSkipQuietTime(ctx, out); err != nil {
 		return nil, err
 	} else if drained {
-		return d.issueCertificate(ctx, out, time.Since(d.zeroRoundsEndedAt))
+		return d.issueCertificate(ctx, out, time.Since(d.checksEndedAt))
 	}
 	for {
-		var before map[string]certificate.Counts
-		op.Roster.WithLock(func(r *roster.Roster) { before = certificate.Count(r.Roster, op.Doc.Name, color, own) })
+		var before map[string]certificate.StartCounts
+		op.Roster.WithLock(func(r *roster.Roster) { before = certificate.CollectStartCounts(r.Roster, op.Doc.Name, color, own) })
 		blockers, err := awaitQuietTime(ctx, op, color, out, before)
 		if err != nil {
 			return nil, err
@@ -73,12 +73,12 @@ func (d *Drain) Certify(ctx context.Context) (*model.Certificate, error) {
 
 // awaitQuietTime waits for the quiet time. It returns the processes that have started work of the
 // colour in this time, or else the blockers after a new round of reports.
-func awaitQuietTime(ctx context.Context, op *operation.Operation, color sdk.Color, out int64, before map[string]certificate.Counts) ([]fleet.Blocker, error) {
+func awaitQuietTime(ctx context.Context, op *operation.Operation, color sdk.Color, out int64, before map[string]certificate.StartCounts) ([]fleet.Blocker, error) {
 	own := fleet.MatchColor(op.Doc.Channel, color)
 	findStarted := func(r *roster.Roster) []fleet.Blocker {
-		return fleet.Sorted(certificate.StartedSince(r.Roster, op.Doc.Name, color, before, own))
+		return fleet.SortBlockers(certificate.NewWorkBlockers(r.Roster, op.Doc.Name, color, before, own))
 	}
-	purpose := msgStaysQuiet.New(message.Color(color))
+	purpose := msgQuietTime.New(message.Color(color))
 	op.AnnounceDelay(purpose, op.Settings.QuietTime)
 	for began, until := time.Now(), time.Now().Add(op.Settings.QuietTime); time.Now().Before(until); {
 		op.EmitProgress(purpose.String(), time.Since(began), op.Settings.QuietTime, nil)
@@ -86,7 +86,7 @@ func awaitQuietTime(ctx context.Context, op *operation.Operation, color sdk.Colo
 			return nil, context.Cause(ctx)
 		}
 		var blockers []fleet.Blocker
-		_, _ = op.Observe(ctx, func(r *roster.Roster) []fleet.Blocker { blockers = findStarted(r); return nil })
+		_, _ = op.ObserveProcesses(ctx, func(r *roster.Roster) []fleet.Blocker { blockers = findStarted(r); return nil })
 		if len(blockers) > 0 {
 			return blockers, nil
 		}
@@ -95,8 +95,8 @@ func awaitQuietTime(ctx context.Context, op *operation.Operation, color sdk.Colo
 }
 
 // probeForBlockers asks for a new round of reports and returns the blockers of the certificate.
-func probeForBlockers(ctx context.Context, op *operation.Operation, color sdk.Color, out int64, before map[string]certificate.Counts) ([]fleet.Blocker, error) {
-	if err := op.Probe(ctx, color.String()+" is quiet"); err != nil {
+func probeForBlockers(ctx context.Context, op *operation.Operation, color sdk.Color, out int64, before map[string]certificate.StartCounts) ([]fleet.Blocker, error) {
+	if err := op.RequestNewReports(ctx, color.String()+" is quiet"); err != nil {
 		return nil, err
 	}
 	if err := op.ReadRegistry(ctx); err != nil {
@@ -104,34 +104,34 @@ func probeForBlockers(ctx context.Context, op *operation.Operation, color sdk.Co
 	}
 	var blockers []fleet.Blocker
 	op.Roster.WithLock(func(r *roster.Roster) {
-		blockers = fleet.Sorted(certificate.Check(r.Roster, model.FleetDocument(op.Doc), color, out, before, op.RequiredProcesses))
+		blockers = fleet.SortBlockers(certificate.Check(r.Roster, model.ToFleetDocument(op.Doc), color, out, before, op.RequiredProcesses))
 	})
 	return blockers, nil
 }
 
-// isQuietSinceZeroRounds reports whether the colour is drained without a quiet time. All of these must be
-// true: the zero rounds have shown that no work was in flight, no work has started since then,
+// canSkipQuietTime reports whether the colour is drained without a quiet time. All of these must be
+// true: the drain checks have shown that no work was in flight, no work has started since then,
 // all callers report, and all processes see that the colour is out.
-func (d *Drain) isQuietSinceZeroRounds(ctx context.Context, out int64) (bool, error) {
+func (d *Drain) canSkipQuietTime(ctx context.Context, out int64) (bool, error) {
 	op, color := d.op, d.color
-	if op.Settings.IsQuietTimeSet || d.countsAtZeroRounds == nil || len(op.ForcedWaits) > 0 || !allCallersReport(op) {
+	if op.Settings.IsQuietTimeSet || d.countsAtSecondCheck == nil || len(op.ForcedWaits) > 0 || !areAllCallersReporting(op) {
 		return false, nil
 	}
-	blockers, err := probeForBlockers(ctx, op, color, out, d.countsAtZeroRounds)
-	return err == nil && len(blockers) == 0 && allCallersReport(op), err
+	blockers, err := probeForBlockers(ctx, op, color, out, d.countsAtSecondCheck)
+	return err == nil && len(blockers) == 0 && areAllCallersReporting(op), err
 }
 
-// allCallersReport reports whether all callers of the channel's services seem to send reports. It
+// areAllCallersReporting reports whether all callers of the channel's services seem to send reports. It
 // returns false if a process is missing or was declared dead, or if a service has got requests
 // from callers that may not report since all processes knew the release.
-func allCallersReport(op *operation.Operation) (all bool) {
+func areAllCallersReporting(op *operation.Operation) (all bool) {
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, missing := r.Present()
-		all = r.Began > 0 && len(missing)+len(r.Deaths())+len(op.Settings.DeadBoots) == 0
+		present, missing := r.PresentAndMissing()
+		all = r.StartRevision > 0 && len(missing)+len(r.Deaths())+len(op.Settings.DeadBootIDs) == 0
 		for _, m := range present {
 			c, _ := m.Report.Of(op.Doc.Name)
 			if id := m.Report.Identity; op.Doc.Has(id.Service) {
-				all = all && id.Version != sdk.Guarded && c.Undecided > 0 && c.Undecided <= r.Began
+				all = all && id.Version != sdk.Guarded && c.Undecided > 0 && c.Undecided <= r.StartRevision
 			}
 		}
 	})
@@ -149,9 +149,9 @@ func (d *Drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 	}
 	own := fleet.MatchColor(op.Doc.Channel, color)
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, _ := r.Present()
+		present, _ := r.PresentAndMissing()
 		for _, m := range present {
-			c.Roster = append(c.Roster, EvidenceOf(&m.Report, op.Doc.Name, color, own(m.Report.Identity)))
+			c.Roster = append(c.Roster, NewEvidence(&m.Report, op.Doc.Name, color, own(m.Report.Identity)))
 		}
 		c.Dead = r.Deaths()
 		if c.Drained {
@@ -159,7 +159,7 @@ func (d *Drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 		}
 	})
 	if err := setProcessCounts(ctx, op, c); err != nil {
-		op.Warn("cannot read the earlier number of processes of " + color.String() + ": " + err.Error())
+		op.Warn("failed to read the process count from the previous drain certificate of " + color.String() + ": " + err.Error())
 	}
 	if err := saveCertificate(ctx, op.Storage, c); err != nil {
 		return nil, err
@@ -172,12 +172,12 @@ func (d *Drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 // setProcessCounts sets Processes. If the colour has been out since its last certificate, a failed
 // deployment may have lost processes. The larger number of the two certificates then counts.
 func setProcessCounts(ctx context.Context, op *operation.Operation, c *model.Certificate) error {
-	c.Processes = countOwnProcesses(c)
+	c.Processes = countCertifiedProcesses(c)
 	last, err := LastCertificate(ctx, op.Storage, c.Channel, c.Color)
 	if err != nil || last == nil {
 		return err
 	}
-	if in, err := wasReopenedSince(ctx, op.Storage, op.Doc, last); err != nil || in {
+	if in, err := wasColorReopened(ctx, op.Storage, op.Doc, last); err != nil || in {
 		return err
 	}
 	for _, service := range op.Doc.Services {
@@ -188,8 +188,8 @@ func setProcessCounts(ctx context.Context, op *operation.Operation, c *model.Cer
 	return nil
 }
 
-// EvidenceOf returns the evidence in a report. own is true for a process of the certified colour.
-func EvidenceOf(rep *sdk.Report, channel string, color sdk.Color, own bool) model.Evidence {
+// NewEvidence returns the evidence in a report. own is true for a process of the certified colour.
+func NewEvidence(rep *sdk.Report, channel string, color sdk.Color, own bool) model.Evidence {
 	ch, _ := rep.Of(channel)
 	id := rep.Identity
 	var work []model.Work

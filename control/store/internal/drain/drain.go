@@ -21,10 +21,10 @@ type Drain struct {
 	op    *operation.Operation
 	color sdk.Color
 
-	firstRound         *zeroRound                    // nil: no valid first zero round
-	zeroRoundsEndedAt  time.Time                     // when the second zero round ended; the zero value: it has not
-	countsAtZeroRounds map[string]certificate.Counts // the start counters at that time
-	uncoveredWork      []string                      // for the certificate
+	firstCheck          *drainCheck                        // nil: no valid first drain check
+	checksEndedAt       time.Time                          // when the second drain check ended; the zero value: it has not
+	countsAtSecondCheck map[string]certificate.StartCounts // the start counters at that time
+	uncoveredWork       []string                           // for the certificate
 }
 
 // New returns the drain of a colour within an operation.
@@ -32,9 +32,9 @@ func New(op *operation.Operation, color sdk.Color) *Drain { return &Drain{op: op
 
 // Purposes of the waits for a fixed time.
 var (
-	msgInFlightMessages  = message.Declare("delay.in-flight-messages", "in-flight messages arrive")
-	msgBetweenZeroRounds = message.Declare("delay.between-zero-rounds", "between the zero rounds")
-	msgStaysQuiet        = message.Declare("delay.stays-quiet", "%s stays quiet")
+	msgInFlightMessages   = message.Declare("delay.in-flight-messages", "arrival of in-flight messages")
+	msgBetweenDrainChecks = message.Declare("delay.between-zero-rounds", "delay between the two drain checks")
+	msgQuietTime          = message.Declare("delay.stays-quiet", "quiet time in which no work may start on %s")
 )
 
 // DrainAndTakeOut does all steps of a close before the certificate.
@@ -44,12 +44,12 @@ func (d *Drain) DrainAndTakeOut(ctx context.Context) error {
 		if err := op.AwaitConverged(ctx); err != nil {
 			return err
 		}
-		next, err := transition.Withhold(op.Doc.Channel, color)
+		next, err := transition.StopNewRequests(op.Doc.Channel, color)
 		if err := op.Publish(ctx, next, err, "close "+color.String()+": no new decisions"); err != nil {
 			return err
 		}
 	} else if transition.HasGuests(op.Doc.Channel, color) {
-		next, err := transition.Validated(transition.WithoutGuestsOf(op.Doc.Channel, color))
+		next, err := transition.ValidateDocument(transition.RemoveGuestsOfColor(op.Doc.Channel, color))
 		if err := op.Publish(ctx, next, err, "close "+color.String()+": no passes"); err != nil {
 			return err
 		}
@@ -61,16 +61,16 @@ func (d *Drain) DrainAndTakeOut(ctx context.Context) error {
 		if err := op.Delay(ctx, msgInFlightMessages.New(), op.Settings.ConsumeGracePeriod); err != nil {
 			return err
 		}
-		d.recordZeroRound()
-		next, err := transition.HandOver(op.Doc.Channel, color)
-		if err := op.Publish(ctx, next, err, "close "+color.String()+": groups and jobs handed over"); err != nil {
+		d.recordFirstDrainCheck()
+		next, err := transition.MoveConsumersAndJobs(op.Doc.Channel, color)
+		if err := op.Publish(ctx, next, err, "close "+color.String()+": consumer groups and jobs moved"); err != nil {
 			return err
 		}
 		if err := op.AwaitConverged(ctx); err != nil {
 			return err
 		}
 	}
-	if err := d.awaitZeroRounds(ctx, op.Settings.Timeout); err != nil {
+	if err := d.awaitTwoDrainChecks(ctx, op.Settings.Timeout); err != nil {
 		return err
 	}
 	return d.TakeOut(ctx, "close")
@@ -85,7 +85,7 @@ func (d *Drain) TakeOut(ctx context.Context, command string) error {
 
 var errAbortLimit = errors.New("the abort has reached its time limit")
 
-// AwaitWithinAbortLimit waits for the zero rounds, but not longer than the abort limit. After the
+// AwaitWithinAbortLimit waits for the drain checks, but not longer than the abort limit. After the
 // limit, the abort continues.
 func (d *Drain) AwaitWithinAbortLimit(ctx context.Context) error {
 	op, color := d.op, d.color
@@ -94,9 +94,9 @@ func (d *Drain) AwaitWithinAbortLimit(ctx context.Context) error {
 	unforced := New(op.WithoutForce(), color)
 	err := unforced.op.AwaitConverged(limit)
 	if err == nil {
-		err = unforced.awaitZeroRounds(limit, op.Settings.AbortLimit)
+		err = unforced.awaitTwoDrainChecks(limit, op.Settings.AbortLimit)
 	}
-	op.Doc, d.countsAtZeroRounds, d.zeroRoundsEndedAt = unforced.op.Doc, unforced.countsAtZeroRounds, unforced.zeroRoundsEndedAt
+	op.Doc, d.countsAtSecondCheck, d.checksEndedAt = unforced.op.Doc, unforced.countsAtSecondCheck, unforced.checksEndedAt
 	w, isWait := errors.AsType[*model.WaitError](err)
 	switch {
 	case err == nil:
@@ -104,7 +104,7 @@ func (d *Drain) AwaitWithinAbortLimit(ctx context.Context) error {
 	case ctx.Err() != nil:
 		return err
 	case errors.Is(err, errAbortLimit), isWait && w.Cause == nil:
-		op.Warn(fmt.Sprintf("%s still has work after %s; its in-flight requests continue as cross-colour calls", color, op.Settings.AbortLimit))
+		op.Warn(fmt.Sprintf("colour %s still has work after %s; its in-flight requests continue as cross-colour calls", color, op.Settings.AbortLimit))
 		return op.ReloadDocument(ctx)
 	}
 	return err

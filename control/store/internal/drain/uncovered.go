@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	plainConsumersTimeout = 10 * time.Second // for the question to the brokers
-	maxPlainConsumers     = 20               // in a certificate
+	listConsumersTimeout = 10 * time.Second // for the question to the brokers
+	maxListedConsumers   = 20               // in a certificate
 )
 
 // describeUncoveredWork returns the work on the hosts of the colour that a certificate says nothing about.
@@ -26,7 +26,7 @@ func describeUncoveredWork(ctx context.Context, op *operation.Operation, color s
 		hosts[host] = true
 	}
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, _ := r.Present()
+		present, _ := r.PresentAndMissing()
 		for _, m := range present {
 			switch id := m.Report.Identity; {
 			case !own(id):
@@ -38,18 +38,18 @@ func describeUncoveredWork(ctx context.Context, op *operation.Operation, color s
 		}
 	})
 	slices.Sort(all)
-	return append(slices.Compact(all), describePlainConsumers(ctx, op, hosts)...)
+	return append(slices.Compact(all), describeConsumersWithoutSDK(ctx, op, hosts)...)
 }
 
-// describePlainConsumers describes the consumers without the SDK on the hosts, and says if some may be
+// describeConsumersWithoutSDK describes the consumers without the SDK on the hosts, and says if some may be
 // unknown.
-func describePlainConsumers(ctx context.Context, op *operation.Operation, hosts map[string]bool) (all []string) {
-	if op.Settings.ListPlainConsumers == nil {
-		return []string{"message consumers without the SDK, because no broker is configured to list them"}
+func describeConsumersWithoutSDK(ctx context.Context, op *operation.Operation, hosts map[string]bool) (all []string) {
+	if op.Settings.ListConsumersWithoutSDK == nil {
+		return []string{"message consumers without the SDK (no broker is configured, so they cannot be listed)"}
 	}
-	ctx, cancel := context.WithTimeout(ctx, plainConsumersTimeout)
+	ctx, cancel := context.WithTimeout(ctx, listConsumersTimeout)
 	defer cancel()
-	groups, err := op.Settings.ListPlainConsumers(ctx)
+	groups, err := op.Settings.ListConsumersWithoutSDK(ctx)
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		for _, id := range groups[group] {
 			if host, _, _ := strings.Cut(id, "@"); host != "" && hosts[host] {
@@ -57,14 +57,14 @@ func describePlainConsumers(ctx context.Context, op *operation.Operation, hosts 
 			}
 		}
 	}
-	if more := len(all) - maxPlainConsumers; more > 0 {
-		all = append(all[:maxPlainConsumers], fmt.Sprintf("%d more consumers without the SDK", more))
+	if more := len(all) - maxListedConsumers; more > 0 {
+		all = append(all[:maxListedConsumers], fmt.Sprintf("%d more consumers without the SDK", more))
 	}
 	if err != nil {
-		all = append(all, "message consumers without the SDK; the brokers could not be asked: "+strings.ReplaceAll(err.Error(), "\n", "; "))
+		all = append(all, "message consumers without the SDK, because the brokers could not be queried: "+strings.ReplaceAll(err.Error(), "\n", "; "))
 	}
 	for _, text := range all {
-		op.Warn("not covered by the certificate: " + text)
+		op.Warn("not covered by the drain certificate: " + text)
 	}
 	return all
 }

@@ -70,9 +70,9 @@ func Wait(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 func DescribeStage(doc model.Doc, color sdk.Color) string {
 	switch stage := doc.StageOf(color); {
 	case !doc.IsActive():
-		return "not in an active release"
+		return "not part of an active release"
 	case stage == sdk.Out:
-		return "out, and not certified"
+		return "at stage out, but has no drain certificate"
 	default:
 		return stage.String()
 	}
@@ -82,8 +82,8 @@ func DescribeStage(doc model.Doc, color sdk.Color) string {
 func remainingWork(ctx context.Context, s *storage.Client, doc model.Doc, color sdk.Color) []fleet.Blocker {
 	reports, err := s.Backend.Agents(ctx)
 	if err != nil {
-		return []fleet.Blocker{{Kind: fleet.Unreadable, Detail: err.Error()}}
+		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: err.Error()}}
 	}
 	r := s.CurrentRoster(ctx, doc, reports)
-	return fleet.Sorted(certificate.Check(r.Roster, model.FleetDocument(doc), color, doc.Revision, certificate.Count(r.Roster, doc.Name, color, matchAnyProcess), s.Settings.RequiredProcesses))
+	return fleet.SortBlockers(certificate.Check(r.Roster, model.ToFleetDocument(doc), color, doc.Revision, certificate.CollectStartCounts(r.Roster, doc.Name, color, matchAnyProcess), s.Settings.RequiredProcesses))
 }

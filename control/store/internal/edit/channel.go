@@ -42,7 +42,7 @@ func Create(ctx context.Context, s *storage.Client, channel string, services []s
 	}
 	doc, err := s.PublishChannel(ctx, ch, text, "create")
 	if err == nil {
-		warnOfAbsentServices(ctx, s, doc)
+		warnAboutAbsentServices(ctx, s, doc)
 	}
 	return doc, err
 }
@@ -60,11 +60,11 @@ func Configure(ctx context.Context, s *storage.Client, channel string, to Basics
 	if err != nil {
 		return model.Doc{}, err
 	}
-	if err := s.Settings.CheckDecidedRevision(doc); err != nil {
+	if err := s.Settings.CheckExpectedRevision(doc); err != nil {
 		return doc, err
 	}
 	if doc.IsActive() {
-		return doc, model.Refuse(model.Order, doc.Channel, "a release is running in this channel; finish it first")
+		return doc, model.NewRuleError(model.RuleStepOrder, doc.Channel, "a release is running in this channel; finish it first")
 	}
 	if len(doc.Services) == 0 {
 		return doc, fmt.Errorf("channel %s was deleted: %w", channel, model.ErrNotFound)
@@ -76,14 +76,14 @@ func Configure(ctx context.Context, s *storage.Client, channel string, to Basics
 	if to.WhenEmpty != "" {
 		next.WhenEmpty = to.WhenEmpty
 	}
-	if transition.SameRules(doc.Channel, next) {
+	if transition.HaveSameRules(doc.Channel, next) {
 		return doc, nil
 	}
 	if doc, err = s.PublishChannel(ctx, next, doc.Text, "configure"); err != nil {
 		return doc, err
 	}
 	if len(to.Services) > 0 {
-		warnOfAbsentServices(ctx, s, doc)
+		warnAboutAbsentServices(ctx, s, doc)
 	}
 	return doc, s.ReleaseClaims(ctx, doc.Channel, next.Services...)
 }
@@ -95,10 +95,10 @@ func Delete(ctx context.Context, s *storage.Client, channel string) error {
 		return err
 	}
 	if doc.IsActive() {
-		return model.Refuse(model.Order, doc.Channel, "a release is running in this channel; finish it first")
+		return model.NewRuleError(model.RuleStepOrder, doc.Channel, "a release is running in this channel; finish it first")
 	}
 	if doc.Java != nil {
-		return model.Refuse(model.Order, doc.Channel, "routing rules for Java services still refer to this channel; first run: bluegreen registry java %s --remove", channel)
+		return model.NewRuleError(model.RuleStepOrder, doc.Channel, "routing rules for Java services still refer to this channel; first run: bluegreen registry java %s --remove", channel)
 	}
 	next := transition.NextRevision(doc.Channel)
 	next.Services = nil
@@ -117,10 +117,10 @@ func Delete(ctx context.Context, s *storage.Client, channel string) error {
 	return err
 }
 
-// warnOfAbsentServices emits warnings for services of the channel from which no process reports. This
+// warnAboutAbsentServices emits warnings for services of the channel from which no process reports. This
 // is not an error, because the processes may start later. It emits none if there are no processes
 // at all.
-func warnOfAbsentServices(ctx context.Context, s *storage.Client, doc model.Doc) {
+func warnAboutAbsentServices(ctx context.Context, s *storage.Client, doc model.Doc) {
 	reports, err := s.Backend.Agents(ctx)
 	if err != nil {
 		s.Settings.Warn(doc.Name, "cannot check whether the channel's services have processes: "+err.Error())

@@ -11,13 +11,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store/internal/transition"
 )
 
-// Gray returns the gray rules of a channel.
-func Gray(ctx context.Context, s *storage.Client, channel string) (transition.Gray, error) {
+// LoadGrayRules returns the gray rules of a channel.
+func LoadGrayRules(ctx context.Context, s *storage.Client, channel string) (transition.Gray, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
 		return transition.Gray{}, err
 	}
-	return transition.GrayOf(doc.Channel), nil
+	return transition.ExtractGrayRules(doc.Channel), nil
 }
 
 // SetGray replaces the gray rules of a channel and waits until all processes follow.
@@ -32,7 +32,7 @@ func SetGray(ctx context.Context, s *storage.Client, channel string, g transitio
 	}
 	next := transition.NextRevision(op.Doc.Channel)
 	transition.SetGray(next, g)
-	if reflect.DeepEqual(transition.GrayOf(next), transition.GrayOf(op.Doc.Channel)) {
+	if reflect.DeepEqual(transition.ExtractGrayRules(next), transition.ExtractGrayRules(op.Doc.Channel)) {
 		return op.Doc, op.AwaitConverged(ctx)
 	}
 	if err := lists.Check(ctx, s, next); err != nil {

@@ -12,15 +12,15 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Admit lets a guest use a colour with signed passes, see the function store.Admit, and waits until all
+// AdmitGuest lets a guest use a colour with signed passes, see the function store.Admit, and waits until all
 // processes follow. store.Store.Admit has the details.
-func Admit(ctx context.Context, s *storage.Client, channel string, g sdk.Guest, key string, messages bool) (model.Doc, error) {
+func AdmitGuest(ctx context.Context, s *storage.Client, channel string, g sdk.Guest, key string, messages bool) (model.Doc, error) {
 	op, err := operation.Begin(ctx, s, channel)
 	if err != nil {
 		return model.Doc{}, err
 	}
 	g.By = s.Settings.Author
-	next, err := transition.Admit(op.Doc.Channel, g, key, messages, time.Now())
+	next, err := transition.AdmitGuest(op.Doc.Channel, g, key, messages, time.Now())
 	if err != nil {
 		return op.Doc, err
 	}
@@ -35,21 +35,21 @@ func Admit(ctx context.Context, s *storage.Client, channel string, g sdk.Guest, 
 	return op.Doc, op.AwaitConverged(ctx)
 }
 
-// Dismiss ends all passes of a guest, and waits until all processes follow.
-func Dismiss(ctx context.Context, s *storage.Client, channel, name string) (model.Doc, error) {
+// RemoveGuest ends all passes of a guest, and waits until all processes follow.
+func RemoveGuest(ctx context.Context, s *storage.Client, channel, name string) (model.Doc, error) {
 	op, err := operation.Begin(ctx, s, channel)
 	if err != nil {
 		return model.Doc{}, err
 	}
 	is := func(g sdk.Guest) bool { return g.Name == name }
 	if op.Doc.Passes == nil || !slices.ContainsFunc(op.Doc.Passes.Guests, is) {
-		return op.Doc, model.Refuse(model.Order, op.Doc.Channel, "%s is not a guest of this channel", name)
+		return op.Doc, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "guest %s has no access pass for this channel", name)
 	}
-	next, err := transition.Validated(transition.WithoutGuests(op.Doc.Channel, is))
+	next, err := transition.ValidateDocument(transition.RemoveGuests(op.Doc.Channel, is))
 	if err != nil {
 		return op.Doc, err
 	}
-	if err := op.PublishKeepingFence(ctx, next, "no more passes for "+name); err != nil {
+	if err := op.PublishKeepingFence(ctx, next, "revoke the passes of "+name); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, op.AwaitConverged(ctx)

@@ -44,10 +44,10 @@ func SetJavaRouting(ctx context.Context, s *storage.Client, channel string, appl
 	}
 	// The rules come first. Then a repeated call still finds the applications to remove in the document.
 	for _, e := range edits {
-		if e.next == "" {
-			err = rules.Remove(ctx, e.dataID, e.old)
+		if e.newText == "" {
+			err = rules.Remove(ctx, e.dataID, e.oldText)
 		} else {
-			err = rules.Publish(ctx, e.dataID, e.next, e.old)
+			err = rules.Publish(ctx, e.dataID, e.newText, e.oldText)
 		}
 		if err != nil {
 			return op.Doc, fmt.Errorf("channel %s: rule %s: %w", channel, e.dataID, err)
@@ -67,7 +67,7 @@ func SetJavaRouting(ctx context.Context, s *storage.Client, channel string, appl
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
 // ruleEdit is a change of a condition rule; "" stands for no rule.
-type ruleEdit struct{ dataID, old, next string }
+type ruleEdit struct{ dataID, oldText, newText string }
 
 // planRuleEdits returns the changes after which just the wanted applications have conditions for
 // the channel.
@@ -83,7 +83,7 @@ func planRuleEdits(ctx context.Context, op *operation.Operation, wanted []string
 			services = op.Doc.Services
 		}
 		if _, err := javarule.Edit("", application, op.Doc.Name, services); err != nil { // before Nacos gets the name
-			return nil, model.Refuse(model.Order, op.Doc.Channel, "%v", err)
+			return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "%v", err)
 		}
 		dataID := javarule.DataID(application)
 		old, err := rules.Load(ctx, dataID)
@@ -95,10 +95,10 @@ func planRuleEdits(ctx context.Context, op *operation.Operation, wanted []string
 		case errors.Is(err, javarule.ErrForeign) && services == nil:
 			op.Warn(fmt.Sprintf("rule %s in group %s was not changed: %v", dataID, javarule.Group, err))
 		case err != nil:
-			return nil, model.Refuse(model.Order, op.Doc.Channel, "%s in group %s: %v; move its conditions to the rules of the called interfaces, and delete it",
+			return nil, model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "rule %s in group %s: %v; move its conditions to the rules of the called interfaces, then delete the rule",
 				dataID, javarule.Group, err)
 		case old == "" && services == nil:
-			op.Warn(dataID + " does not exist; if it is in another namespace, delete it there")
+			op.Warn("routing rule " + dataID + " does not exist; if the rule is in another namespace, delete it there")
 		case next != old:
 			edits = append(edits, ruleEdit{dataID, old, next})
 		}

@@ -16,12 +16,12 @@ import (
 
 // State is the state that all runners of a store share. Create one with [NewState].
 type State struct {
-	mu      sync.Mutex                 // locked while hooks run; guards applied
-	applied map[string]model.Published // by channel: the last publish for which all hooks have succeeded
+	mu          sync.Mutex                 // locked while hooks run; guards applied
+	lastApplied map[string]model.Published // by channel: the last publish for which all hooks have succeeded
 }
 
 // NewState returns the state of a store in which no hook has run.
-func NewState() *State { return &State{applied: map[string]model.Published{}} }
+func NewState() *State { return &State{lastApplied: map[string]model.Published{}} }
 
 // Runner calls the hooks of a store. Its methods are safe for concurrent use.
 type Runner struct {
@@ -34,45 +34,45 @@ type Runner struct {
 // process.
 func (s Runner) AfterPublish(ctx context.Context, p model.Published) {
 	if len(s.Settings.Hooks) == 0 {
-		s.awaitOtherProcess(ctx, p)
+		s.awaitHookOfOtherProcess(ctx, p)
 		return
 	}
 	s.State.mu.Lock()
 	defer s.State.mu.Unlock()
-	if p.Revision < s.State.applied[p.Channel].Revision {
+	if p.Revision < s.State.lastApplied[p.Channel].Revision {
 		return // Sync has set a newer split
 	}
-	for _, err := range s.callAll(ctx, p) {
+	for _, err := range s.callAllHooks(ctx, p) {
 		s.Settings.Warn(p.Channel, fmt.Sprintf("the hook after revision %d failed; the revision stays published: %v", p.Revision, err))
 	}
 }
 
-// callAll calls all hooks, and records the split if they have succeeded. The caller must lock
+// callAllHooks calls all hooks, and records the split if they have succeeded. The caller must lock
 // State.mu.
-func (s Runner) callAll(ctx context.Context, p model.Published) (errs []error) {
+func (s Runner) callAllHooks(ctx context.Context, p model.Published) (errs []error) {
 	for _, h := range s.Settings.Hooks {
-		if err := callSafely(ctx, h, p); err != nil {
+		if err := callWithRecover(ctx, h, p); err != nil {
 			errs = append(errs, err)
 		}
 	}
 	if len(errs) > 0 || len(s.Settings.Hooks) == 0 {
-		delete(s.State.applied, p.Channel)
+		delete(s.State.lastApplied, p.Channel)
 		return errs
 	}
-	s.State.applied[p.Channel] = p
+	s.State.lastApplied[p.Channel] = p
 	if err := s.saveRecord(ctx, p); err != nil {
-		s.Settings.Warn(p.Channel, "the hook has run, but this could not be recorded for other commands: "+err.Error())
+		s.Settings.Warn(p.Channel, "the hook succeeded, but its result could not be stored in Nacos: "+err.Error())
 	}
 	return nil
 }
 
-// eventOf returns the event of a past publish.
-func eventOf(ch *sdk.Channel) model.Published {
+// newPublishedEvent returns the event of a past publish.
+func newPublishedEvent(ch *sdk.Channel) model.Published {
 	return model.Published{Channel: ch.Name, Revision: ch.Revision, Step: "hook", State: ch.State, Share: ch.Share, Stage: ch.Stage}
 }
 
-// callSafely calls a hook with its timeout, and returns a panic as an error.
-func callSafely(ctx context.Context, h settings.Hook, p model.Published) (err error) {
+// callWithRecover calls a hook with its timeout, and returns a panic as an error.
+func callWithRecover(ctx context.Context, h settings.Hook, p model.Published) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, h.Timeout)
 	defer cancel()
 	defer func() {
@@ -92,10 +92,10 @@ func (s Runner) Sync(ctx context.Context, load func() (model.Doc, error)) (model
 	if err != nil {
 		return doc, err
 	}
-	p, last := eventOf(doc.Channel), s.State.applied[doc.Name]
+	p, last := newPublishedEvent(doc.Channel), s.State.lastApplied[doc.Name]
 	isSame := p.State == last.State && p.Share == last.Share && p.Stage == last.Stage
-	if p.Revision < last.Revision || isSame && !errors.Is(s.checkRecord(ctx, p), ErrBehind) {
+	if p.Revision < last.Revision || isSame && !errors.Is(s.checkRecord(ctx, p), ErrProxyOutdated) {
 		return doc, nil
 	}
-	return doc, errors.Join(s.callAll(ctx, p)...)
+	return doc, errors.Join(s.callAllHooks(ctx, p)...)
 }

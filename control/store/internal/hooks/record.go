@@ -19,8 +19,8 @@ import (
 // write access to the backend must not run code at the proxy.
 const recordPrefix = "bluegreen.hook."
 
-// record is the content of that document.
-type record struct {
+// proxyRecord is the content of that document.
+type proxyRecord struct {
 	APIVersion string            `yaml:"apiVersion"`
 	Revision   int64             `yaml:"revision"`        // of the channel
 	State      sdk.State         `yaml:"state,omitempty"` // "": no proxy follows the channel
@@ -28,19 +28,21 @@ type record struct {
 	Publish    sdk.PublishInfo   `yaml:"publish,flow"`
 }
 
-func (h *record) matches(p model.Published) bool { return h.State == p.State && h.Share == p.Share }
+func (h *proxyRecord) matches(p model.Published) bool {
+	return h.State == p.State && h.Share == p.Share
+}
 
 // parseRecord returns an empty record for a damaged document, so that the next hook replaces it.
-func parseRecord(text string) *record {
-	h := &record{}
+func parseRecord(text string) *proxyRecord {
+	h := &proxyRecord{}
 	if yaml.Unmarshal([]byte(text), h) != nil {
-		return &record{}
+		return &proxyRecord{}
 	}
 	return h
 }
 
-// ErrBehind means that a hook has set a split for the channel before, but not the present one.
-var ErrBehind = errors.New("the proxy does not follow the share")
+// ErrProxyOutdated means that a hook has set a split for the channel before, but not the present one.
+var ErrProxyOutdated = errors.New("the proxy does not follow the share")
 
 // saveRecord stores the split that the hooks have set.
 func (s Runner) saveRecord(ctx context.Context, p model.Published) error {
@@ -48,7 +50,7 @@ func (s Runner) saveRecord(ctx context.Context, p model.Published) error {
 		if parseRecord(text).matches(p) {
 			return text, nil
 		}
-		return sdk.Render(record{sdk.APIVersion, p.Revision, p.State, p.Share, s.Settings.Sign("hook")})
+		return sdk.Render(proxyRecord{sdk.APIVersion, p.Revision, p.State, p.Share, s.Settings.NewPublishInfo("hook")})
 	})
 }
 
@@ -62,42 +64,42 @@ func (s Runner) checkRecord(ctx context.Context, p model.Published) error {
 		return nil
 	}
 	return fmt.Errorf("%w: %s set the proxy to %d:%d at revision %d, but revision %d has share %d:%d and state %s",
-		ErrBehind, h.Publish.By, h.Share.Blue, h.Share.Green, h.Revision, p.Revision, p.Share.Blue, p.Share.Green, p.State)
+		ErrProxyOutdated, h.Publish.By, h.Share.Blue, h.Share.Green, h.Revision, p.Revision, p.Share.Blue, p.Share.Green, p.State)
 }
 
-// otherProcessTimeout is how long a publish without a hook waits for the hook of another process.
-const otherProcessTimeout = 10 * time.Second
+// otherProcessHookTimeout is how long a publish without a hook waits for the hook of another process.
+const otherProcessHookTimeout = 10 * time.Second
 
-// awaitOtherProcess waits until another process has set the published split, if a proxy follows the
-// channel. After hookWait it emits a warning.
-func (s Runner) awaitOtherProcess(ctx context.Context, p model.Published) {
+// awaitHookOfOtherProcess waits until another process has set the published split, if a proxy follows the
+// channel. After otherProcessHookTimeout it emits a warning.
+func (s Runner) awaitHookOfOtherProcess(ctx context.Context, p model.Published) {
 	if strings.HasPrefix(p.Step, "probe") {
 		return // the split has not changed
 	}
 	for began := time.Now(); ; {
 		err := s.checkRecord(ctx, p)
-		if !errors.Is(err, ErrBehind) {
+		if !errors.Is(err, ErrProxyOutdated) {
 			return
 		}
-		if time.Since(began) >= min(otherProcessTimeout, s.Settings.Timeout) || !pause.For(ctx, s.Settings.PollInterval) {
-			s.Settings.Warn(p.Channel, err.Error()+"; "+Advice(p.Channel))
+		if time.Since(began) >= min(otherProcessHookTimeout, s.Settings.Timeout) || !pause.For(ctx, s.Settings.PollInterval) {
+			s.Settings.Warn(p.Channel, err.Error()+"; "+OutdatedProxyAdvice(p.Channel))
 			return
 		}
 	}
 }
 
-// Advice says what to do about [ErrBehind].
-func Advice(channel string) string {
+// OutdatedProxyAdvice says what to do about [ErrProxyOutdated].
+func OutdatedProxyAdvice(channel string) string {
 	return "run bluegreen hook " + channel + " --on-publish COMMAND, or --forget if there is no proxy any more"
 }
 
-// Check returns an error that wraps [ErrBehind] if a hook has run for the channel before, but none
+// Check returns an error that wraps [ErrProxyOutdated] if a hook has run for the channel before, but none
 // has applied its present shares.
 func (s Runner) Check(ctx context.Context, ch *sdk.Channel) error {
-	return s.checkRecord(ctx, eventOf(ch))
+	return s.checkRecord(ctx, newPublishedEvent(ch))
 }
 
-// Forget records that no proxy follows the channel any more.
-func (s Runner) Forget(ctx context.Context, ch *sdk.Channel) error {
+// ForgetProxy records that no proxy follows the channel any more.
+func (s Runner) ForgetProxy(ctx context.Context, ch *sdk.Channel) error {
 	return s.saveRecord(ctx, model.Published{Channel: ch.Name, Revision: ch.Revision})
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// IsStableRenewed reports whether the stable colour, which keeps the old code during a release, has
+// HasNewCodeOnStableColor reports whether the stable colour, which keeps the old code during a release, has
 // new code too. store.Store.Renewed has the details.
-func IsStableRenewed(ctx context.Context, s *storage.Client, channel string) (renewed bool, err error) {
+func HasNewCodeOnStableColor(ctx context.Context, s *storage.Client, channel string) (renewed bool, err error) {
 	entries, err := s.History(ctx, channel)
 	out, stable := false, sdk.Neutral
 	for _, e := range entries {
@@ -37,14 +37,14 @@ func IsStableRenewed(ctx context.Context, s *storage.Client, channel string) (re
 	if err != nil || cert == nil {
 		return renewed, err
 	}
-	old := drain.OwnBoots(cert)
+	old := drain.CertifiedBootIDs(cert)
 	reports, err := s.Backend.Agents(ctx)
 	return !slices.ContainsFunc(reports, func(r sdk.Report) bool { return old[r.Identity.Boot] }), err
 }
 
-// LastLift returns when a colour was last released from zero, as far as the history shows.
+// LastLiftTime returns when a colour was last released from zero, as far as the history shows.
 // store.Store.Lifted has the details.
-func LastLift(ctx context.Context, s *storage.Client, channel string) (at time.Time, err error) {
+func LastLiftTime(ctx context.Context, s *storage.Client, channel string) (at time.Time, err error) {
 	entries, err := s.History(ctx, channel)
 	isAtZero := false
 	for _, e := range entries {

@@ -23,8 +23,8 @@ type Severity string
 
 // Severities of findings.
 const (
-	Problem Severity = "problem" // must be repaired
-	Notice  Severity = "notice"  // for information; may disappear by itself
+	SeverityProblem Severity = "problem" // must be repaired
+	SeverityNotice  Severity = "notice"  // for information; may disappear by itself
 )
 
 // Finding is a problem in the documents or processes.
@@ -48,7 +48,7 @@ func (f Finding) String() string {
 // store.LintDocument has the details.
 func LintDocument(text string) []Finding {
 	if _, err := sdk.ReviewChannel(text, time.Now()); err != nil {
-		return []Finding{{Severity: Problem, Where: "document", Text: err.Error()}}
+		return []Finding{{Severity: SeverityProblem, Where: "document", Text: err.Error()}}
 	}
 	return nil
 }
@@ -68,11 +68,11 @@ func lintStoredDocuments(ctx context.Context, s *storage.Client) ([]Finding, err
 		return nil, fmt.Errorf("index: %w", err)
 	}
 	if ixText == "" {
-		return []Finding{{Notice, sdk.IndexDataID, "there is no index", "bluegreen channel create creates it"}}, nil
+		return []Finding{{SeverityNotice, sdk.IndexDataID, "there is no index", "run bluegreen channel create"}}, nil
 	}
 	ix, err := sdk.ParseIndexStrict(ixText)
 	if err != nil {
-		return []Finding{{Problem, sdk.IndexDataID, err.Error(), ""}}, nil
+		return []Finding{{SeverityProblem, sdk.IndexDataID, err.Error(), ""}}, nil
 	}
 	var findings []Finding
 	docs := map[string]model.Doc{}
@@ -90,7 +90,7 @@ func lintStoredDocuments(ctx context.Context, s *storage.Client) ([]Finding, err
 	findings = append(findings, lintServiceClaims(ix, docs)...)
 	reports, err := s.Backend.Agents(ctx)
 	if err != nil {
-		findings = append(findings, Finding{Problem, "agents", err.Error(), ""})
+		findings = append(findings, Finding{SeverityProblem, "agents", err.Error(), ""})
 	} else {
 		findings = append(findings, lintServices(docs, reports)...)
 	}
@@ -111,31 +111,31 @@ func lintChannel(ctx context.Context, s *storage.Client, name string, indexed in
 		return model.Doc{}, nil, fmt.Errorf("%s: %w", where, err)
 	}
 	if text == "" {
-		return model.Doc{}, []Finding{{Problem, where, "the index lists this channel, but its document is gone", "bluegreen repair " + name}}, nil
+		return model.Doc{}, []Finding{{SeverityProblem, where, "the index lists this channel, but its document is gone", "bluegreen repair " + name}}, nil
 	}
 	var findings []Finding
 	if _, err := sdk.ParseChannelStrict(text); err != nil {
-		findings = append(findings, Finding{Problem, where, err.Error(), "bluegreen repair " + name})
+		findings = append(findings, Finding{SeverityProblem, where, err.Error(), "bluegreen repair " + name})
 	}
 	ch, err := sdk.ParseChannel(text)
 	if err != nil {
 		return model.Doc{}, findings, nil
 	}
 	if ch.Name != name {
-		return model.Doc{}, append(findings, Finding{Problem, where, fmt.Sprintf("contains another channel name: %q", ch.Name), ""}), nil
+		return model.Doc{}, append(findings, Finding{SeverityProblem, where, fmt.Sprintf("the document contains the wrong channel name %q", ch.Name), ""}), nil
 	}
 	findings = append(findings, lintRules(ctx, s, where, text)...)
 	if ch.Revision != indexed {
-		findings = append(findings, Finding{Problem, where, fmt.Sprintf("has revision %d, but the index lists revision %d", ch.Revision, indexed), "bluegreen repair " + name})
+		findings = append(findings, Finding{SeverityProblem, where, fmt.Sprintf("the document has revision %d, but the index lists revision %d", ch.Revision, indexed), "bluegreen repair " + name})
 	}
 	entries, err := s.History(ctx, name)
 	if err != nil {
-		findings = append(findings, Finding{Notice, documents.HistoryPrefix + name, err.Error(), ""})
+		findings = append(findings, Finding{SeverityNotice, documents.HistoryPrefix + name, err.Error(), ""})
 	}
 	if n := len(entries); n > 0 && entries[n-1].Document != text {
-		findings = append(findings, Finding{Problem, where,
-			fmt.Sprintf("differs from revision %d by %s in the history: it was edited elsewhere or restored", entries[n-1].Revision, entries[n-1].By),
-			"check it, then run bluegreen repair " + name})
+		findings = append(findings, Finding{SeverityProblem, where,
+			fmt.Sprintf("the document differs from revision %d by %s in the history: it was edited with another tool or restored from a backup", entries[n-1].Revision, entries[n-1].By),
+			"check the document, then run bluegreen repair " + name})
 	}
 	return model.Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}, findings, nil
 }
@@ -148,7 +148,7 @@ func lintRules(ctx context.Context, s *storage.Client, where, text string) (find
 	}
 	for _, err := range []error{err, lists.Check(ctx, s, ch)} {
 		if err != nil {
-			findings = append(findings, Finding{Problem, where, err.Error(), "bluegreen gray set " + ch.Name + " FILE"})
+			findings = append(findings, Finding{SeverityProblem, where, err.Error(), "bluegreen gray set " + ch.Name + " FILE"})
 		}
 	}
 	return findings
@@ -162,7 +162,7 @@ func lintServiceClaims(ix *sdk.Index, docs map[string]model.Doc) []Finding {
 			if docs[name].IsActive() {
 				active[svc] = append(active[svc], name)
 				if ix.Owners[svc] != name {
-					findings = append(findings, Finding{Problem, sdk.IndexDataID, fmt.Sprintf("service %s is in active channel %s, which has not claimed it", svc, name), "bluegreen repair " + name})
+					findings = append(findings, Finding{SeverityProblem, sdk.IndexDataID, fmt.Sprintf("service %s is in active channel %s, but the index does not list that channel as its owner", svc, name), "bluegreen repair " + name})
 				}
 			} else {
 				idle[svc] = append(idle[svc], name)
@@ -171,14 +171,14 @@ func lintServiceClaims(ix *sdk.Index, docs map[string]model.Doc) []Finding {
 	}
 	for _, svc := range slices.Sorted(maps.Keys(active)) {
 		if len(active[svc]) > 1 {
-			findings = append(findings, Finding{Problem, svc, "is in active channels " + strings.Join(active[svc], " and "), "finish one of them"})
+			findings = append(findings, Finding{SeverityProblem, svc, "the service is in active channels " + strings.Join(active[svc], " and "), "finish the release in one of these channels"})
 		}
 	}
 	for _, svc := range slices.Sorted(maps.Keys(idle)) {
 		if all := append(idle[svc], active[svc]...); len(all) > 1 {
-			f := Finding{Notice, svc, "is listed by channels " + strings.Join(all, " and ") + "; only one of them can be active", ""}
+			f := Finding{SeverityNotice, svc, "the service is listed by channels " + strings.Join(all, " and ") + "; only one of these channels can be active at a time", ""}
 			if len(active[svc]) > 0 {
-				f.Mend = "channel " + active[svc][0] + " is active now: wait for its release with apply --wait 1h, or take the service out of one channel"
+				f.Mend = "channel " + active[svc][0] + " is active now: wait for its release with apply --wait 1h, or remove the service from one of the two channels"
 			}
 			findings = append(findings, f)
 		}
@@ -186,8 +186,8 @@ func lintServiceClaims(ix *sdk.Index, docs map[string]model.Doc) []Finding {
 	for _, svc := range slices.Sorted(maps.Keys(ix.Owners)) {
 		doc, there := docs[ix.Owners[svc]]
 		if !there || !doc.IsActive() || !doc.Has(svc) {
-			findings = append(findings, Finding{Notice, sdk.IndexDataID,
-				fmt.Sprintf("service %s is claimed by channel %s, but that channel has no active release with this service", svc, ix.Owners[svc]), "bluegreen finish or activate " + ix.Owners[svc]})
+			findings = append(findings, Finding{SeverityNotice, sdk.IndexDataID,
+				fmt.Sprintf("service %s is claimed by channel %s, but that channel has no active release with this service", svc, ix.Owners[svc]), "run bluegreen finish or bluegreen activate for channel " + ix.Owners[svc]})
 		}
 	}
 	return findings
@@ -196,17 +196,17 @@ func lintServiceClaims(ix *sdk.Index, docs map[string]model.Doc) []Finding {
 // lintLostDocuments returns a problem for each lost document. Lint reports a backend that cannot be read.
 func lintLostDocuments(ctx context.Context, s *storage.Client) (findings []Finding) {
 	reports, _ := s.Backend.Agents(ctx)
-	lost, _ := backup.FindLost(ctx, s, reports)
+	lost, _ := backup.FindAllLostDocuments(ctx, s, reports)
 	for _, id := range slices.Sorted(maps.Keys(lost)) {
-		findings = append(findings, Finding{Problem, id, backup.ErrLost.Error() + ": " + lost[id], backup.LostAdvice})
+		findings = append(findings, Finding{SeverityProblem, id, backup.ErrRevisionLost.Error() + ": " + lost[id], backup.LostRevisionAdvice})
 	}
 	return findings
 }
 
 // lintHooks returns a problem if the proxy does not follow the channel.
 func lintHooks(ctx context.Context, s *storage.Client, ch *sdk.Channel) []Finding {
-	if err := s.Hooks().Check(ctx, ch); errors.Is(err, hooks.ErrBehind) {
-		return []Finding{{Problem, "channel " + ch.Name, err.Error(), hooks.Advice(ch.Name)}}
+	if err := s.Hooks().Check(ctx, ch); errors.Is(err, hooks.ErrProxyOutdated) {
+		return []Finding{{SeverityProblem, "channel " + ch.Name, err.Error(), hooks.OutdatedProxyAdvice(ch.Name)}}
 	}
 	return nil
 }

@@ -22,12 +22,12 @@ func lintServices(docs map[string]model.Doc, reports []sdk.Report) (findings []F
 	for _, name := range slices.Sorted(maps.Keys(docs)) {
 		if doc := docs[name]; !doc.IsActive() {
 			for _, line := range fleet.DescribeAbsentServices(doc.Channel, reports) {
-				findings = append(findings, Finding{Notice, "channel " + name, line, "if a name is wrong: bluegreen channel set " + name + " --services …"})
+				findings = append(findings, Finding{SeverityNotice, "channel " + name, line, "to correct a service name, run bluegreen channel set " + name + " --services …"})
 			}
 			for _, id := range fleet.AbsentColors(doc.Channel, reports) {
-				findings = append(findings, Finding{Notice, "channel " + name,
-					fmt.Sprintf("service %s has no %s process: a release cannot begin, because nothing would serve while %s is drained", id.Service, id.Color, id.Color.Other()),
-					fmt.Sprintf("start one with BLUE_GREEN_COLOR=%s, or take %s out of the channel", id.Color, id.Service)})
+				findings = append(findings, Finding{SeverityNotice, "channel " + name,
+					fmt.Sprintf("service %s has no %s process: a release cannot begin, because no process would serve requests while %s is drained", id.Service, id.Color, id.Color.Other()),
+					fmt.Sprintf("start a process with BLUE_GREEN_COLOR=%s, or remove service %s from the channel", id.Color, id.Service)})
 			}
 		}
 	}
@@ -40,10 +40,10 @@ func lintProcesses(ctx context.Context, s *storage.Client, doc model.Doc, report
 	r.Observe(time.Now(), reports)
 	if doc.IsActive() {
 		findings = append(findings, lintFaults(s, r, doc.Channel)...)
-		for _, b := range fleet.Sorted(r.Unconverged(model.FleetDocument(doc), s.Settings.RequiredProcesses)) {
-			severity := Notice
-			if b.Kind == fleet.Differs {
-				severity = Problem
+		for _, b := range fleet.SortBlockers(r.ConvergenceBlockers(model.ToFleetDocument(doc), s.Settings.RequiredProcesses)) {
+			severity := SeverityNotice
+			if b.Kind == fleet.KindDiffers {
+				severity = SeverityProblem
 			}
 			findings = append(findings, Finding{severity, "channel " + doc.Name, b.String(), ""})
 		}
@@ -51,7 +51,7 @@ func lintProcesses(ctx context.Context, s *storage.Client, doc model.Doc, report
 	for _, c := range sdk.Colors {
 		cert, err := drain.CheckCertificate(ctx, s, doc, c, reports)
 		if cert != nil && cert.Revoked != nil {
-			findings = append(findings, Finding{Problem, "channel " + doc.Name, fmt.Sprintf("%s is out, but has started work: %s", c, fleet.Summarize(cert.Revoked.Why)), "do not restart it; run bluegreen wait --drained to certify it again"})
+			findings = append(findings, Finding{SeverityProblem, "channel " + doc.Name, fmt.Sprintf("colour %s was drained, but has started new work: %s", c, fleet.Summarize(cert.Revoked.Why)), "do not restart this colour; run bluegreen wait --drained to get a new drain certificate"})
 		} else if err != nil {
 			return nil, err
 		}
@@ -65,25 +65,25 @@ func lintReportedProblems(reports []sdk.Report) []Finding {
 		id := reports[i].Identity
 		where := fmt.Sprintf("%s/%s %s:%d", id.Service, id.Color, id.Host, id.PID)
 		for _, p := range reports[i].Problems {
-			findings = append(findings, Finding{Problem, where, p, ""})
+			findings = append(findings, Finding{SeverityProblem, where, p, ""})
 		}
 		if o := reports[i].Origin; o != sdk.FromSource {
-			findings = append(findings, Finding{Problem, where, "follows rules from " + o.String(), "check why the process cannot read the rules from Nacos"})
+			findings = append(findings, Finding{SeverityProblem, where, "the process follows rules from " + o.String(), "check why the process cannot read the rules from Nacos"})
 		}
 	}
 	return findings
 }
 
 // faultAdvice says how to repair each kind of fault.
-var faultAdvice = map[fleet.Kind]string{
-	fleet.Down:     "start its processes again; until then the release cannot continue or shift traffic to it",
-	fleet.Outdated: "stop the process, and correct the autoscaler or deployment tool that has started it",
+var faultAdvice = map[fleet.BlockerKind]string{
+	fleet.KindDown:     "restart the processes of the service; until then the release cannot continue or shift traffic to this colour",
+	fleet.KindOutdated: "stop the process, and correct the autoscaler or deployment tool that has started it",
 }
 
 // lintFaults returns a problem for each fault of an active channel.
 func lintFaults(s *storage.Client, r *roster.Roster, ch *sdk.Channel) (findings []Finding) {
-	for _, b := range processes.Faults(s, r, ch, sdk.Colors[:]...) {
-		findings = append(findings, Finding{Problem, "channel " + ch.Name, b.String(), faultAdvice[b.Kind]})
+	for _, b := range processes.FindFaults(s, r, ch, sdk.Colors[:]...) {
+		findings = append(findings, Finding{SeverityProblem, "channel " + ch.Name, b.String(), faultAdvice[b.Kind]})
 	}
 	return findings
 }
@@ -92,7 +92,7 @@ func lintFaults(s *storage.Client, r *roster.Roster, ch *sdk.Channel) (findings 
 func lintDifferences(s *storage.Client, ch *sdk.Channel, reports []sdk.Report) (findings []Finding) {
 	for _, d := range listDifferences(s, ch, reports) {
 		if d.Refusal != "" {
-			findings = append(findings, Finding{Severity: Problem, Where: "channel " + ch.Name, Text: d.String()})
+			findings = append(findings, Finding{Severity: SeverityProblem, Where: "channel " + ch.Name, Text: d.String()})
 		}
 	}
 	return findings

@@ -24,7 +24,7 @@ type Status struct {
 	Others    int             `json:"others"`    // number of processes outside the channel
 	Converged int             `json:"converged"` // number of all processes that have converged
 	Holds     []fleet.Blocker `json:"holds"`     // current blockers of a wait
-	// Faults lists those of the Holds that stop a release until an operator acts: [fleet.Down] and [fleet.Outdated].
+	// Faults lists those of the Holds that stop a release until an operator acts: [fleet.KindDown] and [fleet.KindOutdated].
 	Faults       []fleet.Blocker      `json:"faults,omitempty"`
 	Certificates []*model.Certificate `json:"certificates,omitempty"`
 	Unreadable   string               `json:"unreadable,omitempty"` // why the process reports could not be read
@@ -37,7 +37,7 @@ type Status struct {
 func (s *Status) Expected() int {
 	n := len(s.Processes) + s.Others
 	for _, h := range s.Holds {
-		if h.Kind == fleet.Missing {
+		if h.Kind == fleet.KindMissing {
 			n++
 		}
 	}
@@ -85,7 +85,7 @@ func ReadStatus(ctx context.Context, s *storage.Client, channel string, reports 
 	}
 	for i := range reports {
 		rep := &reports[i]
-		if _, blocks := fleet.CheckConverged(model.FleetDocument(doc), rep); !blocks {
+		if _, blocks := fleet.CheckConverged(model.ToFleetDocument(doc), rep); !blocks {
 			st.Converged++
 		}
 		if !doc.Has(rep.Identity.Service) {
@@ -96,9 +96,9 @@ func ReadStatus(ctx context.Context, s *storage.Client, channel string, reports 
 	}
 	r := s.CurrentRoster(ctx, doc, reports)
 	if unreadable == nil {
-		st.Faults = processes.Faults(s, r, doc.Channel, sdk.Colors[:]...)
+		st.Faults = processes.FindFaults(s, r, doc.Channel, sdk.Colors[:]...)
 	}
-	st.Holds = slices.Concat(st.Faults, fleet.Sorted(r.Unconverged(model.FleetDocument(doc), s.Settings.RequiredProcesses)))
+	st.Holds = slices.Concat(st.Faults, fleet.SortBlockers(r.ConvergenceBlockers(model.ToFleetDocument(doc), s.Settings.RequiredProcesses)))
 	st.Processes = sortProcesses(st.Processes)
 	for _, c := range sdk.Colors {
 		cert, err := drain.CheckCertificate(ctx, s, doc, c, reports)
@@ -114,7 +114,7 @@ func ReadStatus(ctx context.Context, s *storage.Client, channel string, reports 
 
 func newProcess(doc model.Doc, rep *sdk.Report) Process {
 	c, _ := rep.Of(doc.Name)
-	_, blocks := fleet.CheckConverged(model.FleetDocument(doc), rep)
+	_, blocks := fleet.CheckConverged(model.ToFleetDocument(doc), rep)
 	id := rep.Identity
 	return Process{
 		Identity: id, Service: id.Service, Color: id.Color, Lane: id.Lane, Version: id.Version, Host: id.Host, PID: id.PID, Boot: id.Boot,
@@ -136,5 +136,5 @@ func listDifferences(s *storage.Client, ch *sdk.Channel, reports []sdk.Report) [
 	if !ch.IsActive() {
 		return nil
 	}
-	return difference.Compare(ch, reports, s.Settings.MayLack).List(ch.Gray())
+	return difference.Compare(ch, reports, s.Settings.MayHaveNoProcess).List(ch.Gray())
 }

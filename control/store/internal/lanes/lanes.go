@@ -20,15 +20,15 @@ import (
 
 // Errors of lanes.
 var (
-	ErrNoLane     = errors.New("no such lane")
-	ErrLaneInUse  = errors.New("the lane is still in use") // a wait that exceeded its limit
-	ErrLaneNeeded = errors.New("the lane cannot be removed")
+	ErrNoLane           = errors.New("no such lane")
+	ErrLaneInUse        = errors.New("the lane is still in use") // a wait that exceeded its limit
+	ErrLaneNotRemovable = errors.New("the lane cannot be removed")
 )
 
 // Set opens or changes a lane. store.Store.SetLane has the details.
 func Set(ctx context.Context, s *storage.Client, name string, l sdk.Lane) (unknown []string, err error) {
 	if why := condition.Never(l.When); why != "" {
-		return nil, fmt.Errorf("lane %s: %w", name, &sdk.FieldError{Field: "when", Err: fmt.Errorf("%w: can never match: %s", sdk.ErrInvalidDocument, why)})
+		return nil, fmt.Errorf("lane %s: %w", name, &sdk.FieldError{Field: "when", Err: fmt.Errorf("%w: the conditions can never match: %s", sdk.ErrInvalidDocument, why)})
 	}
 	for _, list := range sdk.ListsOf(l.When) {
 		if _, err := lists.Load(ctx, s, list); err != nil {
@@ -78,7 +78,7 @@ func Close(ctx context.Context, s *storage.Client, name string) error {
 		}
 		for _, other := range slices.Sorted(maps.Keys(ix.Lanes)) {
 			if ix.Lanes[other].Parent == name {
-				return false, fmt.Errorf("lane %s: %w: it is the parent of %s", name, ErrLaneNeeded, other)
+				return false, fmt.Errorf("lane %s: %w: it is the parent of %s", name, ErrLaneNotRemovable, other)
 			}
 		}
 		changed := !l.Closing
@@ -89,21 +89,21 @@ func Close(ctx context.Context, s *storage.Client, name string) error {
 	if err != nil {
 		return err
 	}
-	return awaitUnused(ctx, s, name, "requests are in flight, or the process has not read that the lane is closing", func(r *sdk.Report) bool {
+	return awaitLaneUnused(ctx, s, name, "these processes have in-flight requests in the lane, or do not know yet that the lane is closing", func(r *sdk.Report) bool {
 		return r.Index < ix.Revision || slices.Contains(r.InLanes, name)
 	})
 }
 
 // Remove waits until a closed lane has no processes, and removes it.
 func Remove(ctx context.Context, s *storage.Client, name string) error {
-	err := awaitUnused(ctx, s, name, "processes still run; stop them", func(r *sdk.Report) bool { return r.Identity.Lane == name })
+	err := awaitLaneUnused(ctx, s, name, "stop the processes that still run in the lane", func(r *sdk.Report) bool { return r.Identity.Lane == name })
 	if err != nil {
 		return err
 	}
 	_, err = s.Documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		l, there := ix.Lanes[name]
 		if there && !l.Closing {
-			return false, fmt.Errorf("lane %s: %w: it was opened again", name, ErrLaneNeeded)
+			return false, fmt.Errorf("lane %s: %w because it was reopened", name, ErrLaneNotRemovable)
 		}
 		delete(ix.Lanes, name)
 		return there, nil
@@ -111,20 +111,20 @@ func Remove(ctx context.Context, s *storage.Client, name string) error {
 	return err
 }
 
-// awaitUnused waits until isUsing returns false for all processes, within the store's limit.
-func awaitUnused(ctx context.Context, s *storage.Client, name, what string, isUsing func(*sdk.Report) bool) error {
+// awaitLaneUnused waits until isUsing returns false for all processes, within the store's limit.
+func awaitLaneUnused(ctx context.Context, s *storage.Client, name, what string, isUsing func(*sdk.Report) bool) error {
 	var processes []string
 	var unreadable error
 	end, err := barrier.Barrier[fleet.Blocker]{
-		Limit: s.Settings.Timeout, Interval: barrier.Every[fleet.Blocker](s.Settings.PollInterval),
+		Limit: s.Settings.Timeout, Interval: barrier.FixedInterval[fleet.Blocker](s.Settings.PollInterval),
 		Check: func(ctx context.Context) (blockers []fleet.Blocker, _ error) {
 			reports, err := s.Backend.Agents(ctx)
 			if processes, unreadable = nil, err; err != nil {
-				blockers = append(blockers, fleet.Blocker{Kind: fleet.Unreadable})
+				blockers = append(blockers, fleet.Blocker{Kind: fleet.KindUnreadable})
 			}
 			for i := range reports {
 				if id := reports[i].Identity; !reports[i].Leaving && isUsing(&reports[i]) {
-					blockers, processes = append(blockers, fleet.NewBlocker(id, fleet.Busy)), append(processes, id.Service+" on "+id.Host)
+					blockers, processes = append(blockers, fleet.NewBlocker(id, fleet.KindBusy)), append(processes, id.Service+" on "+id.Host)
 				}
 			}
 			return blockers, nil

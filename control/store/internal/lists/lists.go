@@ -54,7 +54,7 @@ func Put(ctx context.Context, s *storage.Client, l *condition.List) (condition.H
 		return l.Header, fmt.Errorf("list %s: %w", l.Name, err)
 	}
 	if err := s.Documents().Replace(ctx, id, text, old); err != nil {
-		return l.Header, fmt.Errorf("list %s: revision %d not published: %w", l.Name, next.Revision, err)
+		return l.Header, fmt.Errorf("list %s: failed to publish revision %d: %w", l.Name, next.Revision, err)
 	}
 	_, err = s.Documents().UpdateIndex(ctx, 0, func(ix *sdk.Index) (bool, error) {
 		if ix.Lists == nil {
@@ -92,7 +92,7 @@ func checkRingOverlap(rings []sdk.Ring, lists map[string]*condition.List) (errs 
 		check := func(id string) bool {
 			before := slices.IndexFunc(rings[:i], func(b sdk.Ring) bool { return has(b, id) })
 			if before >= 0 {
-				errs = append(errs, &sdk.FieldError{Field: fmt.Sprintf("rings[%d]", i), Err: fmt.Errorf("%w: %q is in ring %s already: a tenant may be in only one ring", sdk.ErrInvalidDocument, id, rings[before].Name)})
+				errs = append(errs, &sdk.FieldError{Field: fmt.Sprintf("rings[%d]", i), Err: fmt.Errorf("%w: tenant %q is already in ring %s; a tenant can be in only one ring", sdk.ErrInvalidDocument, id, rings[before].Name)})
 			}
 			return before < 0
 		}

@@ -15,7 +15,7 @@ type Doc struct {
 	Index int64  // revision of an index that has the channel's revision; 0: there is none
 }
 
-// FleetDocument returns the part of the document that processes report when they follow it.
-func FleetDocument(d Doc) fleet.Document {
-	return fleet.Document{Channel: d.Channel, Hash: d.Hash, Index: d.Index}
+// ToFleetDocument returns the part of the document that processes report when they follow it.
+func ToFleetDocument(d Doc) fleet.Document {
+	return fleet.Document{Channel: d.Channel, Hash: d.Hash, IndexRevision: d.Index}
 }

@@ -13,9 +13,9 @@ import (
 // Errors for use with errors.Is.
 var (
 	ErrNotFound = errors.New("no such channel")
-	ErrExists   = errors.New("the channel exists already")
+	ErrExists   = errors.New("the channel already exists")
 	// ErrRevoked means that the certificate is not valid any more.
-	ErrRevoked = errors.New("the certificate is revoked")
+	ErrRevoked = errors.New("the drain certificate is revoked")
 	// ErrFenced is returned to a release runner after a newer runner, or an operator, has
 	// published.
 	ErrFenced = errors.New("a newer runner or an operator controls the release")
@@ -30,10 +30,10 @@ type Rule string
 // The rules of every publish (see the package documentation), and the rule for the order of the
 // steps.
 const (
-	S1    Rule = "S1"
-	S2    Rule = "S2"
-	S3    Rule = "S3"
-	Order Rule = "order" // the step does not fit the current state of the channel
+	RuleS1        Rule = "S1"
+	RuleS2        Rule = "S2"
+	RuleS3        Rule = "S3"
+	RuleStepOrder Rule = "order" // the step does not fit the current state of the channel
 )
 
 // RuleError reports a refused step. Nothing was published.
@@ -46,8 +46,8 @@ type RuleError struct {
 // Error returns the channel and the reason.
 func (e *RuleError) Error() string { return fmt.Sprintf("channel %s: %s", e.Channel, e.Detail) }
 
-// Refuse returns a [*RuleError] with a formatted detail.
-func Refuse(rule Rule, ch *sdk.Channel, format string, args ...any) error {
+// NewRuleError returns a [*RuleError] with a formatted detail.
+func NewRuleError(rule Rule, ch *sdk.Channel, format string, args ...any) error {
 	return &RuleError{Rule: rule, Channel: ch.Name, Detail: fmt.Sprintf(format, args...)}
 }
 
@@ -85,7 +85,7 @@ type NotDrainedError struct {
 
 // Error returns the state of the colour and its blockers, one per line.
 func (e *NotDrainedError) Error() string {
-	summary := fmt.Sprintf("channel %s: after %s, %s is %s: %v", e.Channel, e.After.Round(time.Second), e.Color, e.State, ErrNotDrained)
+	summary := fmt.Sprintf("channel %s: timed out after %s, colour %s is %s: %v", e.Channel, e.After.Round(time.Second), e.Color, e.State, ErrNotDrained)
 	return barrier.ErrorText(summary, nil, e.Holds, maxBlockersInText)
 }
 

@@ -84,7 +84,7 @@ func NewSettling(channel string, purpose message.Message, d time.Duration) Settl
 // Message returns What in the form that the panel translates.
 func (e Settling) Message() message.Message { return e.purpose.OrText(e.What) }
 
-// Restarted reports that a zero round or the quiet time begins again.
+// Restarted reports that a drain check or the quiet time begins again.
 type Restarted struct {
 	Channel string          `json:"channel"`
 	What    string          `json:"what"`
@@ -129,12 +129,12 @@ func (Compared) event()  {}
 
 // String implements [fmt.Stringer].
 func (e Claimed) String() string {
-	return fmt.Sprintf("%s: claimed %s", e.Channel, strings.Join(e.Services, ", "))
+	return fmt.Sprintf("%s: claimed services %s", e.Channel, strings.Join(e.Services, ", "))
 }
 
 // String implements [fmt.Stringer].
 func (e Released) String() string {
-	return fmt.Sprintf("%s: released %s", e.Channel, strings.Join(e.Services, ", "))
+	return fmt.Sprintf("%s: released the claim on services %s", e.Channel, strings.Join(e.Services, ", "))
 }
 
 // String implements [fmt.Stringer].
@@ -163,7 +163,7 @@ func (e Progress) String() string {
 // String implements [fmt.Stringer].
 func (e Passed) String() string {
 	if len(e.Forced) > 0 {
-		return fmt.Sprintf("%s: FORCED past %s at revision %d: %s", e.Channel, e.What, e.Revision, fleet.Summarize(e.Forced))
+		return fmt.Sprintf("%s: FORCED to stop waiting for %s at revision %d: %s", e.Channel, e.What, e.Revision, fleet.Summarize(e.Forced))
 	}
 	return fmt.Sprintf("%s: %s at revision %d (%d processes, %s)", e.Channel, e.What, e.Revision, e.Processes, e.Took.Round(time.Millisecond))
 }
@@ -183,14 +183,14 @@ func (e Certified) String() string {
 	c := e.Certificate
 	word := "drained"
 	if !c.Drained {
-		word = "out, but FORCED"
+		word = "out by FORCE (it may still have work)"
 	}
 	return fmt.Sprintf("%s: %s is %s at revision %d (%d processes)", c.Channel, c.Color, word, c.Revision, len(c.Roster))
 }
 
 // String implements [fmt.Stringer].
 func (e Revoked) String() string {
-	return fmt.Sprintf("%s: ALARM: the certificate of %s is revoked: %s", e.Certificate.Channel, e.Certificate.Color, fleet.Summarize(e.Certificate.Revoked.Why))
+	return fmt.Sprintf("%s: ALARM: the drain certificate of %s is revoked: %s", e.Certificate.Channel, e.Certificate.Color, fleet.Summarize(e.Certificate.Revoked.Why))
 }
 
 // String implements [fmt.Stringer].

@@ -11,21 +11,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Observe updates the roster from the current reports. Then it calls f under the roster's lock. It
+// ObserveProcesses updates the roster from the current reports. Then it calls f under the roster's lock. It
 // returns the blockers that f finds and the number of reports.
-func (op *Operation) Observe(ctx context.Context, f func(*roster.Roster) []fleet.Blocker) (blockers []fleet.Blocker, processes int) {
+func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster) []fleet.Blocker) (blockers []fleet.Blocker, processes int) {
 	reports, err := op.Storage.ReadReports(ctx)
 	var left []string
 	if op.hasReports = err == nil; err == nil {
 		var gone []string
 		op.Roster.WithLock(func(r *roster.Roster) { gone = r.UnexplainedAbsences(reports) })
-		left = op.Storage.Goodbyes().Read(ctx, op.Storage.Backend, gone)
+		left = op.Storage.GoodbyeCache().Read(ctx, op.Storage.Backend, gone)
 	}
 	op.Roster.WithLock(func(r *roster.Roster) {
 		if err == nil || len(reports) > 0 {
 			r.Observe(time.Now(), reports)
 		}
-		r.MarkLeaving(left)
+		r.MarkCleanShutdown(left)
 	})
 	var unanswered []fleet.Blocker
 	if err == nil && f != nil { // the first publish of an abort must not wait for the orchestrator
@@ -35,18 +35,18 @@ func (op *Operation) Observe(ctx context.Context, f func(*roster.Roster) []fleet
 		if err == nil {
 			op.Settings.RecordDeaths(r)
 		}
-		r.AllowDeclaredDeadToDisappear(op.Settings.DeadBoots)
+		r.AllowDeclaredDeadToDisappear(op.Settings.DeadBootIDs)
 		if f != nil {
 			blockers = append(f(r), unanswered...)
 		}
 	})
 	if err != nil {
-		blockers = append(blockers, fleet.Blocker{Kind: fleet.Unreadable, Detail: err.Error()})
+		blockers = append(blockers, fleet.Blocker{Kind: fleet.KindUnreadable, Detail: err.Error()})
 	}
 	return blockers, len(reports)
 }
 
-// NoBlockers is a condition that is always met. With it, Observe asks the orchestrator as for a wait.
+// NoBlockers is a condition that is always met. With it, ObserveProcesses asks the orchestrator as for a wait.
 func NoBlockers(*roster.Roster) []fleet.Blocker { return nil }
 
 // refreshInventory gets an answer that is newer than the disappearance of every missing process.
@@ -57,7 +57,7 @@ func (op *Operation) refreshInventory(ctx context.Context) []fleet.Blocker {
 	var newest time.Time
 	op.Roster.WithLock(func(r *roster.Roster) { newest = r.LastDisappearance() })
 	if err := op.Settings.Inventory.Refresh(ctx, newest); err != nil {
-		return []fleet.Blocker{{Kind: fleet.Unreadable, Detail: err.Error()}}
+		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: err.Error()}}
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (op *Operation) SaveRoster(ctx context.Context, now bool) error {
 // error.
 func (op *Operation) TrySaveRoster(ctx context.Context, now bool) {
 	err := op.SaveRoster(ctx, now)
-	if warned := op.Roster.SaveFailed.Swap(err != nil); err != nil && !warned && ctx.Err() == nil {
+	if warned := op.Roster.HasSaveFailed.Swap(err != nil); err != nil && !warned && ctx.Err() == nil {
 		op.Warn(err.Error())
 	}
 }
@@ -81,7 +81,7 @@ func (op *Operation) TrySaveRoster(ctx context.Context, now bool) {
 // counts with its last report, and makes its service unknown if there is none.
 func (op *Operation) CompareColors(ch *sdk.Channel) (c *difference.Comparison) {
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, missing := r.Present()
+		present, missing := r.PresentAndMissing()
 		var reports []sdk.Report
 		isUnknown := map[string]bool{}
 		for _, m := range slices.Concat(present, missing) {
@@ -92,7 +92,7 @@ func (op *Operation) CompareColors(ch *sdk.Channel) (c *difference.Comparison) {
 			}
 		}
 		c = difference.Compare(ch, reports, func(service string, color sdk.Color) bool {
-			return !isUnknown[service] && op.Settings.MayLack(service, color)
+			return !isUnknown[service] && op.Settings.MayHaveNoProcess(service, color)
 		})
 	})
 	return c

@@ -1,4 +1,4 @@
-// Package operation has the means of one operation on a channel: it reads the process reports,
+// Package operation runs one operation on a channel: it reads the process reports,
 // waits for conditions, and publishes only over the document that it has checked.
 package operation
 
@@ -28,7 +28,7 @@ type Operation struct {
 
 	hasReports        bool // the last read of the reports has succeeded
 	documentCheckedAt time.Time
-	progressAt        time.Time // when the last progress event was sent
+	lastProgressAt    time.Time // when the last progress event was sent
 }
 
 // Begin reads the channel's document and its roster, and returns a new operation.
@@ -46,7 +46,7 @@ func Load(ctx context.Context, s *storage.Client, channel string) (*Operation, e
 	if err != nil {
 		return nil, err
 	}
-	if err := s.Settings.CheckDecidedRevision(doc); err != nil {
+	if err := s.Settings.CheckExpectedRevision(doc); err != nil {
 		return nil, err
 	}
 	shared := s.SharedRoster(channel)
@@ -89,16 +89,16 @@ func (op *Operation) ReloadDocument(ctx context.Context) error {
 // RequiredProcesses returns the least number of processes that a colour of a service must have in this
 // operation.
 func (op *Operation) RequiredProcesses(service string, color sdk.Color) int {
-	if slices.Contains(op.UnusedServices, service) || slices.Contains(op.Settings.ChangingServices, service) {
+	if slices.Contains(op.UnusedServices, service) || slices.Contains(op.Settings.AddedOrRemovedServices, service) {
 		return 0
 	}
 	return op.Settings.RequiredProcesses(service, color)
 }
 
-// RefuseUnless returns the text as an error, or emits it as a warning if the operator allows it.
-func (op *Operation) RefuseUnless(allowed bool, rule model.Rule, text string) error {
+// RefuseOrWarn returns the text as an error, or emits it as a warning if the operator allows it.
+func (op *Operation) RefuseOrWarn(allowed bool, rule model.Rule, text string) error {
 	if !allowed {
-		return model.Refuse(rule, op.Doc.Channel, "%s", text)
+		return model.NewRuleError(rule, op.Doc.Channel, "%s", text)
 	}
 	op.Warn(text)
 	return nil

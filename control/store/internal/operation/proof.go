@@ -16,14 +16,14 @@ import (
 // that next needs.
 func (op *Operation) collectProof(ctx context.Context, next *sdk.Channel) (p transition.Proof, err error) {
 	p.Forced = op.Settings.Force
-	if next.IsActive() && (!op.Doc.IsActive() || !transition.SameServices(op.Doc.Channel, next)) {
+	if next.IsActive() && (!op.Doc.IsActive() || !transition.HaveSameServices(op.Doc.Channel, next)) {
 		if p.Claimed, err = op.Storage.OwnsServices(ctx, next); err != nil {
 			return p, err
 		}
 	}
 	var entries []documents.Entry
 	for _, c := range sdk.Colors {
-		if !fleet.Serves(op.Doc.Channel, c) || fleet.Serves(next, c) {
+		if !fleet.IsColorServing(op.Doc.Channel, c) || fleet.IsColorServing(next, c) {
 			continue
 		}
 		if entries == nil {
@@ -31,26 +31,26 @@ func (op *Operation) collectProof(ctx context.Context, next *sdk.Channel) (p tra
 				op.Warn(err.Error())
 			}
 		}
-		p.Serving = p.Serving.With(c.Other(), op.provenRevision(entries, c.Other()))
+		p.Serving = p.Serving.With(c.Other(), op.provenServingRevision(entries, c.Other()))
 	}
 	return p, nil
 }
 
-// provenRevision returns a revision at which all processes of the colour have converged, if the
+// provenServingRevision returns a revision at which all processes of the colour have converged, if the
 // colour has been in since then. Otherwise it returns 0.
-func (op *Operation) provenRevision(entries []documents.Entry, color sdk.Color) int64 {
-	since, at := servingSince(entries, op.Doc, color), int64(0)
-	op.Roster.WithLock(func(r *roster.Roster) { at = r.ConvergedAt(op.Doc.Channel, color) })
+func (op *Operation) provenServingRevision(entries []documents.Entry, color sdk.Color) int64 {
+	since, at := firstServingRevision(entries, op.Doc, color), int64(0)
+	op.Roster.WithLock(func(r *roster.Roster) { at = r.LowestConvergedRevision(op.Doc.Channel, color) })
 	if since == 0 || at < since {
 		return 0
 	}
 	return min(at, op.Doc.Revision)
 }
 
-// servingSince returns the first revision since which the colour has been in without a break, up
+// firstServingRevision returns the first revision since which the colour has been in without a break, up
 // to doc. It returns 0 if the colour is out in doc. A gap in the history counts as a break.
-func servingSince(entries []documents.Entry, doc model.Doc, color sdk.Color) int64 {
-	if !fleet.Serves(doc.Channel, color) {
+func firstServingRevision(entries []documents.Entry, doc model.Doc, color sdk.Color) int64 {
+	if !fleet.IsColorServing(doc.Channel, color) {
 		return 0
 	}
 	since := doc.Revision
@@ -59,7 +59,7 @@ func servingSince(entries []documents.Entry, doc model.Doc, color sdk.Color) int
 			continue
 		}
 		ch, err := e.Channel()
-		if err != nil || e.Revision != since-1 || !fleet.Serves(ch, color) {
+		if err != nil || e.Revision != since-1 || !fleet.IsColorServing(ch, color) {
 			break
 		}
 		since = e.Revision

@@ -8,7 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestServingSinceStopsAtGapOrOutStage(t *testing.T) {
+func TestFirstServingRevisionStopsAtGapOrOutStage(t *testing.T) {
 	var entries []documents.Entry
 	for i, green := range []sdk.Stage{sdk.Full, sdk.Out, sdk.Registered, sdk.Full, sdk.Full} {
 		ch := &sdk.Channel{
@@ -45,7 +45,7 @@ func TestServingSinceStopsAtGapOrOutStage(t *testing.T) {
 		{"no history", nil, doc(5), sdk.Green, 5},
 	}
 	for _, tt := range tests {
-		if got := servingSince(tt.entries, tt.doc, tt.color); got != tt.want {
+		if got := firstServingRevision(tt.entries, tt.doc, tt.color); got != tt.want {
 			t.Errorf("%s: got %d, want %d", tt.name, got, tt.want)
 		}
 	}

@@ -19,7 +19,7 @@ func (op *Operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 		return err
 	}
 	op.allowAnyVersion(next)
-	op.setLacks(next)
+	op.recordMissingParts(next)
 	return op.PublishKeepingFence(ctx, next, note)
 }
 
@@ -46,7 +46,7 @@ func (op *Operation) setFence(next *sdk.Channel) error {
 	case op.Settings.Fence == 0 && now > 0:
 		next.Release.Fence, next.Release.ByHand = now+1, true
 	case now > op.Settings.Fence:
-		return fmt.Errorf("channel %s: revision %d by %s has fence %d, but this runner has only fence %d: %w",
+		return fmt.Errorf("channel %s: revision %d by %s has fencing token %d, but this runner has the older token %d: %w",
 			op.Doc.Name, op.Doc.Revision, op.Doc.Publish.By, now, op.Settings.Fence, model.ErrFenced)
 	default:
 		next.Release.Fence, next.Release.ByHand = op.Settings.Fence, false
@@ -66,19 +66,19 @@ func (op *Operation) allowAnyVersion(next *sdk.Channel) {
 	}
 }
 
-// setLacks writes into the next document what each colour lacks, so that no process waits for it.
-func (op *Operation) setLacks(next *sdk.Channel) {
+// recordMissingParts writes into the next document what each colour lacks, so that no process waits for it.
+func (op *Operation) recordMissingParts(next *sdk.Channel) {
 	switch {
 	case !next.IsActive():
 		next.Lacks = nil
 	case op.hasReports:
-		next.Lacks = op.CompareColors(next).Lacks()
+		next.Lacks = op.CompareColors(next).MissingParts()
 	}
 }
 
-// Probe makes every process send a new report, and waits for the reports.
-func (op *Operation) Probe(ctx context.Context, why string) error {
-	next, err := transition.Probe(op.Doc.Channel)
+// RequestNewReports makes every process send a new report, and waits for the reports.
+func (op *Operation) RequestNewReports(ctx context.Context, why string) error {
+	next, err := transition.RequestReports(op.Doc.Channel)
 	if err := op.Publish(ctx, next, err, "probe: "+why); err != nil {
 		return err
 	}

@@ -43,8 +43,8 @@ func (op *Operation) ReadRegistry(ctx context.Context) error {
 		for key, list := range hosts {
 			count[key] = len(list)
 		}
-		r.SetInstances(count)
-		r.RegistryRecords = records
+		r.SetRegisteredHosts(count)
+		r.RegisteredInstanceCount = records
 	})
 	return nil
 }

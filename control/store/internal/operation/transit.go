@@ -12,15 +12,15 @@ import (
 // stall all releases, and an abort stays within store.DefaultAbortLimit.
 const maxReportedTimeout = 20 * time.Second
 
-// TransitTime returns how long a call can be on its way without being counted. Reports only raise
+// MaxCallTransitTime returns how long a call can be on its way without being counted. Reports only raise
 // the default, because HTTP clients and callers without the SDK report no timeout.
-func (op *Operation) TransitTime() time.Duration {
+func (op *Operation) MaxCallTransitTime() time.Duration {
 	if op.Settings.IsTransitTimeSet {
 		return op.Settings.TransitTime
 	}
 	timeout := settings.DefaultClientTimeout
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, _ := r.Present()
+		present, _ := r.PresentAndMissing()
 		for _, m := range present {
 			sections, _ := sdk.ReadSections[struct{ ClientTimeout time.Duration }](&m.Report, "rpc") // unreadable counts as none
 			for _, s := range sections {

@@ -15,10 +15,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Unconverged returns the blockers of the condition that all expected processes follow the
+// ConvergenceBlockers returns the blockers of the condition that all expected processes follow the
 // document.
-func (op *Operation) Unconverged(r *roster.Roster) []fleet.Blocker {
-	return fleet.Sorted(r.Unconverged(model.FleetDocument(op.Doc), op.RequiredProcesses))
+func (op *Operation) ConvergenceBlockers(r *roster.Roster) []fleet.Blocker {
+	return fleet.SortBlockers(r.ConvergenceBlockers(model.ToFleetDocument(op.Doc), op.RequiredProcesses))
 }
 
 // Await waits until cond returns no blockers. It ends early if the limit is exceeded (unless
@@ -28,18 +28,18 @@ func (op *Operation) Await(ctx context.Context, what string, limit time.Duration
 	var readTime time.Duration
 	end, _ := barrier.Barrier[fleet.Blocker]{ // Check returns no error
 		Limit:    limit,
-		Elapsed:  op.Storage.Documents().Stopwatch(),
+		Elapsed:  op.Storage.Documents().StartStopwatch(),
 		Interval: func(s waitState) time.Duration { return op.pollInterval(s.After, readTime) },
 		Check: func(ctx context.Context) (blockers []fleet.Blocker, _ error) {
 			began := time.Now()
-			blockers, processes = op.Observe(ctx, cond)
+			blockers, processes = op.ObserveProcesses(ctx, cond)
 			readTime = time.Since(began)
 			op.TrySaveRoster(ctx, len(blockers) == 0)
 			return blockers, nil
 		},
 		Blocked: func(s waitState) error {
-			op.emitWaiting(what, limit, s)
-			return op.checkNotReplaced(ctx)
+			op.emitWaitEvents(what, limit, s)
+			return op.checkDocumentNotReplaced(ctx)
 		},
 	}.Wait(ctx)
 	if len(end.Blockers) > 0 {
@@ -58,30 +58,30 @@ func (op *Operation) newWaitError(what string, end waitState) error {
 	return &model.WaitError{Channel: op.Doc.Name, What: what, Revision: op.Doc.Revision, After: end.After, Holds: end.Blockers, Cause: end.Cause}
 }
 
-// emitWaiting emits the blockers of a wait if they have changed, or if a progress event is due.
-func (op *Operation) emitWaiting(what string, limit time.Duration, s waitState) {
+// emitWaitEvents emits the blockers of a wait if they have changed, or if a progress event is due.
+func (op *Operation) emitWaitEvents(what string, limit time.Duration, s waitState) {
 	if s.Changed {
-		op.progressAt = time.Now()
+		op.lastProgressAt = time.Now()
 		op.Settings.Emit(model.Waiting{Channel: op.Doc.Name, Revision: op.Doc.Revision, What: what, Holds: s.Blockers})
 	}
 	op.EmitProgress(what, s.After, limit, s.Blockers)
 }
 
 const (
-	minPollInterval = 20 * time.Millisecond // shortest interval between two reads of the reports
-	pollTimeFactor  = 4                     // reads take at most 1/pollShare of the time; a wait may last longer by the same part
+	minPollInterval    = 20 * time.Millisecond // shortest interval between two reads of the reports
+	pollIntervalFactor = 4                     // reads take at most 1/pollIntervalFactor of the time, and prolong a wait by at most that fraction
 )
 
 // pollInterval returns the interval until the next read of the reports. after is the duration of
 // the wait so far, readTime that of the last read. The interval is short at first, and never longer
 // than store.WithPoll allows.
 func (op *Operation) pollInterval(after, readTime time.Duration) time.Duration {
-	return min(op.Settings.PollInterval, max(minPollInterval, after/pollTimeFactor, readTime*pollTimeFactor))
+	return min(op.Settings.PollInterval, max(minPollInterval, after/pollIntervalFactor, readTime*pollIntervalFactor))
 }
 
-// checkNotReplaced returns an error if another author has replaced the document, because the wait
+// checkDocumentNotReplaced returns an error if another author has replaced the document, because the wait
 // would then prove nothing. It reads the document at most once a second.
-func (op *Operation) checkNotReplaced(ctx context.Context) error {
+func (op *Operation) checkDocumentNotReplaced(ctx context.Context) error {
 	if time.Since(op.documentCheckedAt) < time.Second {
 		return nil
 	}
@@ -102,7 +102,7 @@ func (op *Operation) checkNotReplaced(ctx context.Context) error {
 
 // AwaitConverged waits until all expected processes have converged, within the store's limit.
 func (op *Operation) AwaitConverged(ctx context.Context) error {
-	return op.Await(ctx, "converged", op.Settings.Timeout, op.Unconverged)
+	return op.Await(ctx, "converged", op.Settings.Timeout, op.ConvergenceBlockers)
 }
 
 // registryReadInterval is the interval between two reads of the registry in a wait.
@@ -112,15 +112,15 @@ const registryReadInterval = 2 * time.Second
 // process reports and the registry, if there is one.
 func (op *Operation) AwaitBeforePublish(ctx context.Context, what string, cond func(*roster.Roster) []fleet.Blocker) error {
 	end, err := barrier.Barrier[fleet.Blocker]{
-		Limit: op.Settings.Timeout, Elapsed: op.Storage.Documents().Stopwatch(), Interval: barrier.Every[fleet.Blocker](registryReadInterval),
+		Limit: op.Settings.Timeout, Elapsed: op.Storage.Documents().StartStopwatch(), Interval: barrier.FixedInterval[fleet.Blocker](registryReadInterval),
 		Check: func(ctx context.Context) ([]fleet.Blocker, error) {
 			if err := op.ReadRegistry(ctx); err != nil {
 				return nil, err
 			}
-			blockers, _ := op.Observe(ctx, cond)
+			blockers, _ := op.ObserveProcesses(ctx, cond)
 			return blockers, nil
 		},
-		Blocked: func(s waitState) error { op.emitWaiting(what, op.Settings.Timeout, s); return nil },
+		Blocked: func(s waitState) error { op.emitWaitEvents(what, op.Settings.Timeout, s); return nil },
 	}.Wait(ctx)
 	if err = cmp.Or(err, end.Cause); err != nil || len(end.Blockers) == 0 {
 		return err
@@ -153,8 +153,8 @@ func (op *Operation) Delay(ctx context.Context, purpose message.Message, d time.
 
 // EmitProgress emits a [model.Progress] event if the interval of store.WithProgress has passed.
 func (op *Operation) EmitProgress(what string, after, limit time.Duration, blockers []fleet.Blocker) {
-	if op.Settings.ProgressInterval > 0 && time.Since(op.progressAt) >= op.Settings.ProgressInterval {
-		op.progressAt = time.Now()
+	if op.Settings.ProgressInterval > 0 && time.Since(op.lastProgressAt) >= op.Settings.ProgressInterval {
+		op.lastProgressAt = time.Now()
 		op.Settings.Emit(model.Progress{Channel: op.Doc.Name, What: what, After: after, Limit: limit, Holds: blockers})
 	}
 }
@@ -162,5 +162,5 @@ func (op *Operation) EmitProgress(what string, after, limit time.Duration, block
 // AnnounceDelay emits the event that begins a wait for a fixed time.
 func (op *Operation) AnnounceDelay(purpose message.Message, d time.Duration) {
 	op.Settings.Emit(model.NewSettling(op.Doc.Name, purpose, d))
-	op.progressAt = time.Now()
+	op.lastProgressAt = time.Now()
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // AnnounceDifferences emits how a colour that comes in differs from the other one. If it has the new
-// code for certain, announceDifferences also refuses unsafe differences.
+// code for certain, it also refuses unsafe differences.
 func AnnounceDifferences(op *operation.Operation, color sdk.Color) error {
 	if op.Doc.Release.Stable == color {
 		return nil
@@ -35,7 +35,7 @@ func CheckDifferences(ctx context.Context, op *operation.Operation, next *sdk.Ch
 	for _, c := range sdk.Colors {
 		gains := next.Share.Of(c)*op.Doc.Share.Of(c.Other()) > op.Doc.Share.Of(c)*next.Share.Of(c.Other())
 		if gains && op.Doc.Stage.Of(c) < sdk.Full && c != op.Doc.Release.Stable {
-			op.Observe(ctx, nil)
+			op.ObserveProcesses(ctx, nil)
 			return refuseUnsafeDifferences(op, c, op.CompareColors(op.Doc.Channel).List(c))
 		}
 	}
@@ -47,5 +47,5 @@ func refuseUnsafeDifferences(op *operation.Operation, color sdk.Color, list []di
 	if len(unsafe) == 0 {
 		return nil
 	}
-	return op.RefuseUnless(op.Settings.Force, model.Order, fmt.Sprintf("%s cannot get traffic: %s", color, difference.Join(unsafe, "; ")))
+	return op.RefuseOrWarn(op.Settings.Force, model.RuleStepOrder, fmt.Sprintf("colour %s cannot get traffic: %s", color, difference.Join(unsafe, "; ")))
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// drainNotePrefixes has the prefixes of the notes with which operations that take a colour out publish.
+// drainNotePrefixes lists how the note of each publish in a drain begins. Commands of different versions compare these texts, so they must not change.
 var drainNotePrefixes = []string{"close %s", "abort %s", "probe: second zero round of %s", "probe: fresh counters of %s", "probe: %s is quiet"}
 
 // isDraining reports whether the newest publish belongs to an operation that takes the colour
@@ -47,7 +47,7 @@ func RefuseIfOtherOperatorDrains(ctx context.Context, op *operation.Operation, c
 		if op.Doc.Stage.Of(color) == sdk.Out && cert != nil && cert.Revision >= op.Doc.Revision {
 			continue // the drain has ended
 		}
-		return model.Refuse(model.Order, op.Doc.Channel, "%s drains %s since %s (revision %d, %s): wait until the drain has ended, or bring %s back with --force",
+		return model.NewRuleError(model.RuleStepOrder, op.Doc.Channel, "operator %s has been draining %s since %s (revision %d, %s); wait until the drain ends, or use --force to send traffic to %s again",
 			by, color, at.Format("15:04:05 MST"), op.Doc.Revision, op.Doc.Publish.Note, color)
 	}
 	return nil

@@ -20,14 +20,14 @@ func AwaitNoFaults(ctx context.Context, op *operation.Operation, share sdk.PerCo
 		return nil
 	}
 	findBlockers := func(r *roster.Roster) []fleet.Blocker {
-		return slices.DeleteFunc(processes.Faults(op.Storage, r, op.Doc.Channel, sdk.Colors[:]...), func(b fleet.Blocker) bool {
+		return slices.DeleteFunc(processes.FindFaults(op.Storage, r, op.Doc.Channel, sdk.Colors[:]...), func(b fleet.Blocker) bool {
 			c, now := b.Color, op.Doc.Share
 			shrinks := int64(share.Of(c))*int64(now.Of(c.Other())) < int64(now.Of(c))*int64(share.Of(c.Other()))
-			return op.Settings.Fence == 0 && (share.Of(c) == 0 || b.Kind == fleet.Down && shrinks)
+			return op.Settings.Fence == 0 && (share.Of(c) == 0 || b.Kind == fleet.KindDown && shrinks)
 		})
 	}
 	var found []fleet.Blocker
-	op.Observe(ctx, nil)
+	op.ObserveProcesses(ctx, nil)
 	op.Roster.WithLock(func(r *roster.Roster) { found = findBlockers(r) })
 	if len(found) == 0 {
 		return nil
@@ -35,17 +35,17 @@ func AwaitNoFaults(ctx context.Context, op *operation.Operation, share sdk.PerCo
 	return op.Await(ctx, "running processes with the right version", op.Settings.Timeout, findBlockers)
 }
 
-// RefuseDown returns an error if the colour that would get all traffic has lost all processes of a
+// RefuseIfColorIsDown returns an error if the colour that would get all traffic has lost all processes of a
 // service. Reports that cannot be read prove nothing, so they do not stop an abort.
-func RefuseDown(ctx context.Context, op *operation.Operation, color sdk.Color) error {
+func RefuseIfColorIsDown(ctx context.Context, op *operation.Operation, color sdk.Color) error {
 	var down []fleet.Blocker
-	if unreadable, _ := op.Observe(ctx, nil); len(unreadable) == 0 {
+	if unreadable, _ := op.ObserveProcesses(ctx, nil); len(unreadable) == 0 {
 		op.Roster.WithLock(func(r *roster.Roster) {
-			down = fleet.Sorted(r.DownServices(op.Doc.Channel, color, op.RequiredProcesses))
+			down = fleet.SortBlockers(r.DownServiceBlockers(op.Doc.Channel, color, op.RequiredProcesses))
 		})
 	}
 	if len(down) == 0 {
 		return nil
 	}
-	return op.RefuseUnless(op.Settings.Force, model.S2, color.String()+" cannot take all traffic: "+fleet.Summarize(down)+"; start its processes first, or use --force")
+	return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, color.String()+" cannot take all traffic: "+fleet.Summarize(down)+"; start its processes first, or use --force")
 }

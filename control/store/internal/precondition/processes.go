@@ -17,17 +17,17 @@ import (
 // first publish of a release, because no process could follow rules for a service without
 // processes.
 func AwaitProcesses(ctx context.Context, op *operation.Operation) error {
-	return op.AwaitBeforePublish(ctx, "processes of both colours of each service, before anything is published", func(r *roster.Roster) []fleet.Blocker {
+	return op.AwaitBeforePublish(ctx, "every service to have processes of both colours, before anything is published", func(r *roster.Roster) []fleet.Blocker {
 		blockers := registryBlockers(op, r)
 		if !op.Settings.Force { // with force, the wait after the publish reports these blockers and ignores them
-			blockers = append(blockers, fleet.Sorted(r.ShortServices(op.Doc.Channel, op.RequiredProcesses))...)
+			blockers = append(blockers, fleet.SortBlockers(r.TooFewProcessesBlockers(op.Doc.Channel, op.RequiredProcesses))...)
 		}
-		return fleet.Sorted(blockers)
+		return fleet.SortBlockers(blockers)
 	})
 }
 
-// AwaitAllReport waits until the processes of all instances with a colour report.
-func AwaitAllReport(ctx context.Context, op *operation.Operation) error {
+// AwaitReportsOfAllInstances waits until the processes of all instances with a colour report.
+func AwaitReportsOfAllInstances(ctx context.Context, op *operation.Operation) error {
 	if op.Settings.ListInstances == nil {
 		return nil
 	}
@@ -39,27 +39,27 @@ func AwaitAllReport(ctx context.Context, op *operation.Operation) error {
 // registryBlockers returns the instances without a process that reports, for the colours that are
 // in. It also returns processes that report but have no instance in the registry.
 func registryBlockers(op *operation.Operation, r *roster.Roster) []fleet.Blocker {
-	blockers := certificate.WithoutInstances(r.Roster, op.Doc.Channel)
+	blockers := certificate.UnregisteredServiceBlockers(r.Roster, op.Doc.Channel)
 	for _, c := range sdk.Colors {
-		if fleet.Serves(op.Doc.Channel, c) {
-			blockers = append(blockers, certificate.WithoutReports(r.Roster, op.Doc.Channel, c)...)
+		if fleet.IsColorServing(op.Doc.Channel, c) {
+			blockers = append(blockers, certificate.UnreportedInstanceBlockers(r.Roster, op.Doc.Channel, c)...)
 		}
 	}
-	return fleet.Sorted(blockers)
+	return fleet.SortBlockers(blockers)
 }
 
-// RefuseUncoloured returns an error if an instance of the channel has no colour, or emits a warning
+// RefuseUncoloredInstances returns an error if an instance of the channel has no colour, or emits a warning
 // if store.WithNeutral allows it. Such an instance serves the requests that find no other instance, and
 // cannot be drained. Processes with the SDK report that they have no colour. Callers report
 // instances without the SDK.
-func RefuseUncoloured(op *operation.Operation) error {
+func RefuseUncoloredInstances(op *operation.Operation) error {
 	var blockers []fleet.Blocker
-	op.Roster.WithLock(func(r *roster.Roster) { blockers = fleet.Sorted(r.WithoutColor(op.Doc.Channel)) })
+	op.Roster.WithLock(func(r *roster.Roster) { blockers = fleet.SortBlockers(r.UncoloredInstanceBlockers(op.Doc.Channel)) })
 	if len(blockers) == 0 {
 		return nil
 	}
 	text := "processes without a colour cannot be drained: " + fleet.Summarize(blockers)
-	return op.RefuseUnless(op.Settings.AllowNeutral, model.Order, text)
+	return op.RefuseOrWarn(op.Settings.AllowNeutral, model.RuleStepOrder, text)
 }
 
 // RefuseSharedInterfaces returns an error if one interface is provided by a service of this channel
@@ -76,7 +76,7 @@ func RefuseSharedInterfaces(ctx context.Context, op *operation.Operation) error 
 		return nil
 	}
 	text := "services of two active channels would provide the same interface: " + strings.Join(found, "; ")
-	return op.RefuseUnless(op.Settings.Force, model.S3, text)
+	return op.RefuseOrWarn(op.Settings.Force, model.RuleS3, text)
 }
 
 // RefuseMixedVersions returns an error if processes of a service report different versions: after
@@ -87,6 +87,6 @@ func RefuseMixedVersions(op *operation.Operation) error {
 	if len(mixed) == 0 {
 		return nil
 	}
-	text := "different versions run side by side: " + strings.Join(mixed, "; ")
-	return op.RefuseUnless(op.Settings.AllowMixedVersions, model.Order, text)
+	text := "these services run in more than one version: " + strings.Join(mixed, "; ")
+	return op.RefuseOrWarn(op.Settings.AllowMixedVersions, model.RuleStepOrder, text)
 }

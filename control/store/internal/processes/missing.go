@@ -20,9 +20,9 @@ import (
 // ErrNotMissing means that a process cannot be declared dead, because it is not missing.
 var ErrNotMissing = errors.New("no missing process has that boot id")
 
-// Missing returns the missing processes of the channel's release. store.Store.Missing has the
+// ListMissing returns the missing processes of the channel's release. store.Store.Missing has the
 // details.
-func Missing(ctx context.Context, s *storage.Client, channel string) ([]sdk.Identity, error) {
+func ListMissing(ctx context.Context, s *storage.Client, channel string) ([]sdk.Identity, error) {
 	op, err := operation.Begin(ctx, s, channel)
 	if err != nil {
 		return nil, err
@@ -31,8 +31,8 @@ func Missing(ctx context.Context, s *storage.Client, channel string) ([]sdk.Iden
 }
 
 func findMissing(ctx context.Context, op *operation.Operation) (ids []sdk.Identity, err error) {
-	blockers, _ := op.Observe(ctx, func(r *roster.Roster) []fleet.Blocker {
-		_, missing := r.Present()
+	blockers, _ := op.ObserveProcesses(ctx, func(r *roster.Roster) []fleet.Blocker {
+		_, missing := r.PresentAndMissing()
 		for _, m := range missing {
 			ids = append(ids, m.Report.Identity)
 		}
@@ -60,7 +60,7 @@ func DeclareDead(ctx context.Context, s *storage.Client, channel, reason string,
 	}
 	var names []string
 	for _, id := range ids {
-		names = append(names, fleet.NewBlocker(id, fleet.Missing).String())
+		names = append(names, fleet.NewBlocker(id, fleet.KindMissing).String())
 	}
 	for _, boot := range boots {
 		if !slices.ContainsFunc(ids, func(id sdk.Identity) bool { return id.Boot == boot }) {
@@ -76,8 +76,8 @@ func DeclareDead(ctx context.Context, s *storage.Client, channel, reason string,
 	return op.SaveRoster(ctx, true)
 }
 
-// Roster returns the stored roster of the channel's release. store.Store.Roster has the details.
-func Roster(ctx context.Context, s *storage.Client, channel string) (*roster.Document, error) {
+// LoadRoster returns the stored roster of the channel's release. store.Store.Roster has the details.
+func LoadRoster(ctx context.Context, s *storage.Client, channel string) (*roster.Document, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
 		return nil, err

@@ -21,11 +21,11 @@ func Track(ctx context.Context, s *storage.Client, channel string) (faults []fle
 	if err != nil || !op.Doc.IsActive() {
 		return nil, err
 	}
-	if unreadable, _ := op.Observe(ctx, nil); len(unreadable) == 0 {
+	if unreadable, _ := op.ObserveProcesses(ctx, nil); len(unreadable) == 0 {
 		op.Roster.WithLock(func(r *roster.Roster) {
 			mayReturn := findReconnecting(op, r)
-			faults = slices.DeleteFunc(Faults(op.Storage, r, op.Doc.Channel, sdk.Colors[:]...), func(f fleet.Blocker) bool {
-				return f.Kind == fleet.Down && slices.ContainsFunc(mayReturn, func(b fleet.Blocker) bool { return b.Service == f.Service && b.Color == f.Color })
+			faults = slices.DeleteFunc(FindFaults(op.Storage, r, op.Doc.Channel, sdk.Colors[:]...), func(f fleet.Blocker) bool {
+				return f.Kind == fleet.KindDown && slices.ContainsFunc(mayReturn, func(b fleet.Blocker) bool { return b.Service == f.Service && b.Color == f.Color })
 			})
 		})
 	}
@@ -33,17 +33,17 @@ func Track(ctx context.Context, s *storage.Client, channel string) (faults []fle
 	return faults, nil
 }
 
-// CompleteReports returns the newest report of every process, for a judgement about the channel's
-// release. store.Store.CompleteReports has the details.
-func CompleteReports(ctx context.Context, s *storage.Client, channel string) ([]sdk.Report, error) {
+// ReadCompleteReports returns the newest report of every process, for a judgement about the channel's
+// release. store.Store.ReadCompleteReports has the details.
+func ReadCompleteReports(ctx context.Context, s *storage.Client, channel string) ([]sdk.Report, error) {
 	op, err := operation.Load(ctx, s, channel)
 	if err != nil {
 		return nil, err
 	}
 	var reports []sdk.Report
-	blockers, _ := op.Observe(ctx, nil)
+	blockers, _ := op.ObserveProcesses(ctx, nil)
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, _ := r.Present()
+		present, _ := r.PresentAndMissing()
 		for _, m := range present {
 			reports = append(reports, m.Report)
 		}
@@ -59,23 +59,23 @@ func CompleteReports(ctx context.Context, s *storage.Client, channel string) ([]
 
 // findReconnecting returns the missing processes that may report again in a moment.
 func findReconnecting(op *operation.Operation, r *roster.Roster) (blockers []fleet.Blocker) {
-	present, missing := r.Present()
-	_, isOutage := op.Storage.Documents().State.Outages()
+	present, missing := r.PresentAndMissing()
+	_, isOutage := op.Storage.Documents().State.TotalOutageTime()
 	for _, m := range missing {
 		if isOutage || len(present) == 0 || time.Since(m.AbsentSince) < documents.ReconnectTime {
-			blockers = append(blockers, fleet.NewBlocker(m.Report.Identity, fleet.Missing))
+			blockers = append(blockers, fleet.NewBlocker(m.Report.Identity, fleet.KindMissing))
 		}
 	}
 	return blockers
 }
 
-// Faults returns the reasons why the colours must not get more work: services without a process,
+// FindFaults returns the reasons why the colours must not get more work: services without a process,
 // and processes with another version than the release expects.
-func Faults(s *storage.Client, r *roster.Roster, ch *sdk.Channel, colors ...sdk.Color) (blockers []fleet.Blocker) {
+func FindFaults(s *storage.Client, r *roster.Roster, ch *sdk.Channel, colors ...sdk.Color) (blockers []fleet.Blocker) {
 	for _, c := range colors {
-		blockers = append(blockers, fleet.Sorted(r.DownServices(ch, c, s.Settings.RequiredProcesses))...)
+		blockers = append(blockers, fleet.SortBlockers(r.DownServiceBlockers(ch, c, s.Settings.RequiredProcesses))...)
 		if !s.Settings.AllowMixedVersions {
-			blockers = append(blockers, fleet.Sorted(r.WrongVersions(ch, c))...)
+			blockers = append(blockers, fleet.SortBlockers(r.WrongVersionBlockers(ch, c))...)
 		}
 	}
 	return blockers

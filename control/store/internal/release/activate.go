@@ -22,7 +22,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var msgEarlierRequests = message.Declare("delay.earlier-requests", "requests from before the release end")
+var msgEarlierRequests = message.Declare("delay.earlier-requests", "completion of requests that started before the release")
 
 // Activate starts a release. store.Store.Activate has the details.
 func Activate(ctx context.Context, s *storage.Client, channel string, release sdk.Release) (model.Doc, error) {
@@ -31,14 +31,14 @@ func Activate(ctx context.Context, s *storage.Client, channel string, release sd
 		return model.Doc{}, err
 	}
 	if !op.Doc.IsActive() {
-		op.Observe(ctx, nil)
+		op.ObserveProcesses(ctx, nil)
 		op.Roster.WithLock(func(r *roster.Roster) { r.BeginRelease(op.Doc.Revision + 1) })
 		next, err := transition.Activate(op.Doc.Channel, release)
 		if err != nil {
 			return op.Doc, err
 		}
-		next.Services = s.Settings.AddChangingServices(next.Services)
-		if err := reserve(ctx, op, next); err != nil {
+		next.Services = s.Settings.ExtendServices(next.Services)
+		if err := checkAndClaimServices(ctx, op, next); err != nil {
 			return op.Doc, err
 		}
 		if err := precondition.AwaitProcesses(ctx, op); err != nil { // nothing was published: give the claims back, so that another channel can have the services
@@ -60,29 +60,29 @@ func Activate(ctx context.Context, s *storage.Client, channel string, release sd
 			return op.Doc, err
 		}
 	}
-	warnOfOutdatedJavaRules(op)
+	warnAboutOutdatedJavaRules(op)
 	if err := op.AwaitConverged(ctx); err != nil {
 		return op.Doc, err
 	}
-	return op.Doc, op.Delay(ctx, msgEarlierRequests.New(), op.TransitTime())
+	return op.Doc, op.Delay(ctx, msgEarlierRequests.New(), op.MaxCallTransitTime())
 }
 
-// Reserve claims the services of an idle channel for a release that begins now. store.Store.Reserve
+// ReserveServices claims the services of an idle channel for a release that begins now. store.Store.Reserve
 // has the details.
-func Reserve(ctx context.Context, s *storage.Client, channel string) error {
+func ReserveServices(ctx context.Context, s *storage.Client, channel string) error {
 	op, err := operation.Load(ctx, s, channel)
 	if err != nil {
 		return err
 	}
-	op.Observe(ctx, nil)
+	op.ObserveProcesses(ctx, nil)
 	next := op.Doc.Clone()
-	next.Services = s.Settings.AddChangingServices(next.Services)
-	return reserve(ctx, op, next)
+	next.Services = s.Settings.ExtendServices(next.Services)
+	return checkAndClaimServices(ctx, op, next)
 }
 
-// reserve checks that the release of the next document may begin, and claims its services.
-func reserve(ctx context.Context, op *operation.Operation, next *sdk.Channel) error {
-	if err := precondition.RefuseUncoloured(op); err != nil {
+// checkAndClaimServices checks that the release of the next document may begin, and claims its services.
+func checkAndClaimServices(ctx context.Context, op *operation.Operation, next *sdk.Channel) error {
+	if err := precondition.RefuseUncoloredInstances(op); err != nil {
 		return err
 	}
 	if err := precondition.RefuseSharedInterfaces(ctx, op); err != nil {
@@ -101,23 +101,23 @@ func Reactivate(ctx context.Context, s *storage.Client, channel string, release 
 	if !op.Doc.IsActive() {
 		return Activate(ctx, s, channel, release)
 	}
-	op.Observe(ctx, nil)
+	op.ObserveProcesses(ctx, nil)
 	next := transition.NextRevision(op.Doc.Channel)
 	next.Release.ID, next.Release.Stable, next.Release.Jitter = release.ID, release.Stable, cmp.Or(release.Jitter, next.Release.Jitter)
-	next.Services = s.Settings.AddChangingServices(next.Services)
+	next.Services = s.Settings.ExtendServices(next.Services)
 	if err := s.ClaimServices(ctx, next); err != nil {
 		return op.Doc, err
 	}
 	if err := op.Publish(ctx, next, nil, "continue as "+release.ID); err != nil {
 		return op.Doc, err
 	}
-	warnOfOutdatedJavaRules(op)
+	warnAboutOutdatedJavaRules(op)
 	return op.Doc, op.AwaitConverged(ctx)
 }
 
-// Fence writes the store's fence into the channel's document, if the document has another one.
+// WriteFence writes the store's fence into the channel's document, if the document has another one.
 // store.Store.Fence has the details.
-func Fence(ctx context.Context, s *storage.Client, channel string) (model.Doc, error) {
+func WriteFence(ctx context.Context, s *storage.Client, channel string) (model.Doc, error) {
 	op, err := operation.Begin(ctx, s, channel)
 	if err != nil {
 		return model.Doc{}, err
@@ -125,7 +125,7 @@ func Fence(ctx context.Context, s *storage.Client, channel string) (model.Doc, e
 	if op.Doc.Release.Fence == s.Settings.Fence {
 		return op.Doc, nil
 	}
-	next, err := transition.Probe(op.Doc.Channel)
+	next, err := transition.RequestReports(op.Doc.Channel)
 	return op.Doc, op.Publish(ctx, next, err, "fence")
 }
 
@@ -143,23 +143,23 @@ func chooseJitter(ctx context.Context, op *operation.Operation) (sdk.Duration, e
 	}
 	writers := 0
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, _ := r.Present()
-		writers = max(len(present), r.RegistryRecords)
+		present, _ := r.PresentAndMissing()
+		writers = max(len(present), r.RegisteredInstanceCount)
 	})
-	return max(minJitter, sdk.Duration(AdviseJitter(writers))), nil
+	return max(minJitter, sdk.Duration(RecommendedJitter(writers))), nil
 }
 
-// AdviseJitter returns the upper limit of the random delay that spreads the writes of this number
-// of processes or records, so that the registry can handle them. store.AdviseJitter has the
+// RecommendedJitter returns the upper limit of the random delay that spreads the writes of this number
+// of processes or records, so that the registry can handle them. store.RecommendedJitter has the
 // details.
-func AdviseJitter(writers int) time.Duration {
+func RecommendedJitter(writers int) time.Duration {
 	return jitter.Advise(writers, jitter.WritesPerSecond)
 }
 
-// warnOfOutdatedJavaRules warns if the condition rules name other services than the channel has.
-func warnOfOutdatedJavaRules(op *operation.Operation) {
+// warnAboutOutdatedJavaRules warns if the condition rules name other services than the channel has.
+func warnAboutOutdatedJavaRules(op *operation.Operation) {
 	if java := op.Doc.Java; java != nil && !slices.Equal(java.Services, slices.Compact(slices.Sorted(slices.Values(op.Doc.Services)))) {
-		op.Warn(fmt.Sprintf("the rules for Java name the services %s, but the channel has %s; run: bluegreen registry java %s --applications %s",
+		op.Warn(fmt.Sprintf("the Java routing rules list the services %s, but the channel has the services %s; run: bluegreen registry java %s --applications %s",
 			strings.Join(java.Services, ", "), strings.Join(op.Doc.Services, ", "), op.Doc.Name, strings.Join(java.Applications, ",")))
 	}
 }

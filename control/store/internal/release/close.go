@@ -24,18 +24,18 @@ func Close(ctx context.Context, s *storage.Client, channel string, color sdk.Col
 	if err := transition.CheckActive(op.Doc.Channel, color); err != nil {
 		return nil, err
 	}
-	if err := transition.CheckOtherFull(op.Doc.Channel, color); err != nil {
+	if err := transition.CheckOtherColorIsFull(op.Doc.Channel, color); err != nil {
 		return nil, err
 	}
 	d := drain.New(op, color)
 	if op.Doc.Stage.Of(color) != sdk.Out {
-		if err := precondition.AwaitNoFaults(ctx, op, allTrafficTo(color.Other())); err != nil {
+		if err := precondition.AwaitNoFaults(ctx, op, exclusiveShare(color.Other())); err != nil {
 			return nil, err
 		}
-		if err := precondition.RefuseUncoloured(op); err != nil {
+		if err := precondition.RefuseUncoloredInstances(op); err != nil {
 			return nil, err
 		}
-		if err := precondition.AwaitAllReport(ctx, op); err != nil {
+		if err := precondition.AwaitReportsOfAllInstances(ctx, op); err != nil {
 			return nil, err
 		}
 		if err := d.DrainAndTakeOut(ctx); err != nil {
@@ -56,21 +56,21 @@ func Abort(ctx context.Context, s *storage.Client, channel string, color sdk.Col
 	}
 	d := drain.New(op, color)
 	if op.Doc.Stage.Of(color) == sdk.Out {
-		return certifyAborted(ctx, op, d, color)
+		return certifyAbortedColor(ctx, op, d, color)
 	}
-	if err := precondition.RefuseDown(ctx, op, color.Other()); err != nil {
+	if err := precondition.RefuseIfColorIsDown(ctx, op, color.Other()); err != nil {
 		return nil, err
 	}
 	if hard {
-		op.Observe(ctx, operation.NoBlockers) // dead processes must not count in the proof that the other colour serves
-		next, err := transition.WithdrawHard(op.Doc.Channel, color)
+		op.ObserveProcesses(ctx, operation.NoBlockers) // dead processes must not count in the proof that the other colour serves
+		next, err := transition.AbortImmediately(op.Doc.Channel, color)
 		if err := op.Publish(ctx, next, err, "abort "+color.String()+" hard"); err != nil {
 			return nil, err
 		}
-		return certifyAborted(ctx, op, d, color)
+		return certifyAbortedColor(ctx, op, d, color)
 	}
 	if op.Doc.Share.Of(color) > 0 || op.Doc.Stage.Of(color) > sdk.Registered || transition.HasGuests(op.Doc.Channel, color) {
-		next, err := transition.Withdraw(op.Doc.Channel, color)
+		next, err := transition.BeginAbort(op.Doc.Channel, color)
 		if err := op.Publish(ctx, next, err, "abort "+color.String()+": no share"); err != nil {
 			return nil, err
 		}
@@ -81,11 +81,11 @@ func Abort(ctx context.Context, s *storage.Client, channel string, color sdk.Col
 	if err := d.TakeOut(ctx, "abort"); err != nil {
 		return nil, err
 	}
-	return certifyAborted(ctx, op, d, color)
+	return certifyAbortedColor(ctx, op, d, color)
 }
 
-// certifyAborted certifies an aborted colour, and checks that the other one runs the old code.
-func certifyAborted(ctx context.Context, op *operation.Operation, d *drain.Drain, color sdk.Color) (*model.Certificate, error) {
+// certifyAbortedColor certifies an aborted colour, and checks that the other one runs the old code.
+func certifyAbortedColor(ctx context.Context, op *operation.Operation, d *drain.Drain, color sdk.Color) (*model.Certificate, error) {
 	cert, err := d.Certify(ctx)
 	if err != nil || op.Settings.AllowMixedVersions {
 		return cert, err
@@ -98,7 +98,7 @@ func certifyAborted(ctx context.Context, op *operation.Operation, d *drain.Drain
 func checkVersionsAfterAbort(op *operation.Operation, color sdk.Color) error {
 	var unused, serving []fleet.Blocker
 	op.Roster.WithLock(func(r *roster.Roster) {
-		for _, b := range fleet.Sorted(r.WrongVersions(op.Doc.Channel, color)) {
+		for _, b := range fleet.SortBlockers(r.WrongVersionBlockers(op.Doc.Channel, color)) {
 			if r.HasExpectedVersion(op.Doc.Channel, b.Service, color) {
 				unused = append(unused, b)
 			} else {
@@ -110,7 +110,7 @@ func checkVersionsAfterAbort(op *operation.Operation, color sdk.Color) error {
 		op.Warn("stop these processes; they get no calls, but still handle messages and run jobs: " + fleet.Summarize(unused))
 	}
 	if len(serving) > 0 {
-		return fmt.Errorf("channel %s: %s is out, but the requests do not reach the old code: %s; deploy the old version there, or accept this one with --mixed-versions",
+		return fmt.Errorf("channel %s: colour %s was aborted, but requests do not reach the old code: %s; deploy the old version to these processes, or accept their version with --mixed-versions",
 			op.Doc.Name, color.Other(), fleet.Summarize(serving))
 	}
 	return nil

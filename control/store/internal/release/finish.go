@@ -44,7 +44,7 @@ func Finish(ctx context.Context, s *storage.Client, channel string) (model.Doc, 
 }
 
 func publishEqualShares(ctx context.Context, op *operation.Operation) error {
-	next, err := transition.Balance(op.Doc.Channel)
+	next, err := transition.EqualizeShares(op.Doc.Channel)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func publishEqualShares(ctx context.Context, op *operation.Operation) error {
 	if op.Doc.Stage == next.Stage && op.Doc.Share == next.Share {
 		return nil
 	}
-	if err := op.Publish(ctx, next, nil, "finish: both full, 1:1"); err != nil {
+	if err := op.Publish(ctx, next, nil, "finish: both colours at stage full, share 1:1"); err != nil {
 		return err
 	}
 	return op.AwaitConverged(ctx)
@@ -68,16 +68,16 @@ func publishEqualShares(ctx context.Context, op *operation.Operation) error {
 // processes that start later do not matter.
 func skipUnusedServices(ctx context.Context, op *operation.Operation) {
 	if op.Doc.IsActive() {
-		start, err := transition.Balance(op.Doc.Channel)
+		start, err := transition.EqualizeShares(op.Doc.Channel)
 		if err != nil || start.Stage != op.Doc.Stage || start.Share != op.Doc.Share {
 			return
 		}
 	}
-	if blockers, _ := op.Observe(ctx, nil); len(blockers) > 0 {
+	if blockers, _ := op.ObserveProcesses(ctx, nil); len(blockers) > 0 {
 		return // the reports cannot be read
 	}
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, missing := r.Present()
+		present, missing := r.PresentAndMissing()
 		reports := make([]sdk.Report, 0, len(present)+len(missing))
 		for _, m := range append(present, missing...) {
 			reports = append(reports, m.Report)
@@ -85,13 +85,13 @@ func skipUnusedServices(ctx context.Context, op *operation.Operation) {
 		_, op.UnusedServices = fleet.CompareServices(op.Doc.Channel, reports)
 	})
 	if len(op.UnusedServices) > 0 {
-		op.Warn("no process has reported for " + strings.Join(op.UnusedServices, ", ") + ": the release ends without these services")
+		op.Warn("no process has sent a report for the services " + strings.Join(op.UnusedServices, ", ") + ": the release ends without these services")
 	}
 }
 
 // remainingServices returns the services that the channel keeps after its release.
 func remainingServices(op *operation.Operation) []string {
 	return slices.DeleteFunc(slices.Clone(op.Doc.Services), func(service string) bool {
-		return slices.Contains(op.Settings.ChangingServices, service) && !op.Doc.HasOn(service, sdk.Blue) && !op.Doc.HasOn(service, sdk.Green)
+		return slices.Contains(op.Settings.AddedOrRemovedServices, service) && !op.Doc.HasOn(service, sdk.Blue) && !op.Doc.HasOn(service, sdk.Green)
 	})
 }

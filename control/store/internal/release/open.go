@@ -18,7 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var msgJavaCallers = message.Declare("delay.java-callers", "Java callers learn of the instances of %s")
+var msgJavaCallers = message.Declare("delay.java-callers", "discovery of the %s instances by Java callers")
 
 // Open is like store.Store.Open, but also waits for the versions that a deployment requires.
 func Open(ctx context.Context, s *storage.Client, channel string, color sdk.Color, d deployment.Deployment) (model.Doc, error) {
@@ -30,19 +30,19 @@ func Open(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 		return op.Doc, err
 	}
 	if op.Doc.Stage.Of(color) == sdk.Out {
-		op.Observe(ctx, nil)
+		op.ObserveProcesses(ctx, nil)
 		op.Roster.WithLock(func(r *roster.Roster) { r.ExpectAgain(fleet.MatchColor(op.Doc.Channel, color)) })
-		if err := precondition.RefuseUncoloured(op); err != nil {
+		if err := precondition.RefuseUncoloredInstances(op); err != nil {
 			return op.Doc, err
 		}
-		if err := deployment.AwaitOpenable(ctx, op, color, d); err != nil {
+		if err := deployment.AwaitReadyToOpen(ctx, op, color, d); err != nil {
 			return op.Doc, err
 		}
 		if err := precondition.AnnounceDifferences(op, color); err != nil {
 			return op.Doc, err
 		}
-		warnOfBacklog(op, color)
-		next, err := transition.Register(op.Doc.Channel, color)
+		warnAboutBacklog(op, color)
+		next, err := transition.RegisterColor(op.Doc.Channel, color)
 		if err == nil && !d.IsUnchanged {
 			recordVersions(op, next, color)
 		}
@@ -70,11 +70,11 @@ func recordVersions(op *operation.Operation, next *sdk.Channel, colors ...sdk.Co
 	next.Versions = &versions
 }
 
-// warnOfBacklog says which consumer groups a colour that is being opened takes over with its first
+// warnAboutBacklog says which consumer groups a colour that is being opened takes over with its first
 // share. Before the first migration, there are no groups of a colour.
-func warnOfBacklog(op *operation.Operation, color sdk.Color) {
+func warnAboutBacklog(op *operation.Operation, color sdk.Color) {
 	var groups []string
-	for _, rep := range reportsOf(op, color) {
+	for _, rep := range reportsOfColor(op, color) {
 		for _, c := range rep.Messages.Consumers {
 			if rep.Messages.Epoch > 0 {
 				groups = append(groups, c.Group)
@@ -82,7 +82,7 @@ func warnOfBacklog(op *operation.Operation, color sdk.Color) {
 		}
 	}
 	if slices.Sort(groups); len(groups) > 0 {
-		op.Warn(fmt.Sprintf("with its first share, however small, %s gets the whole backlog of its consumer groups for %s; bluegreen mq status %s shows it",
+		op.Warn(fmt.Sprintf("as soon as %s gets any traffic, it consumes the whole backlog of its consumer groups for %s; run bluegreen mq status %s to see the backlog",
 			color, strings.Join(slices.Compact(groups), ", "), op.Doc.Name))
 	}
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Share sets the traffic weights of the colours for new requests. store.Store.Share has the
+// SetShare sets the traffic weights of the colours for new requests. store.Store.Share has the
 // details.
-func Share(ctx context.Context, s *storage.Client, channel string, share sdk.PerColor[int]) (model.Doc, error) {
+func SetShare(ctx context.Context, s *storage.Client, channel string, share sdk.PerColor[int]) (model.Doc, error) {
 	op, err := operation.Begin(ctx, s, channel)
 	if err != nil {
 		return model.Doc{}, err
@@ -29,7 +29,7 @@ func Share(ctx context.Context, s *storage.Client, channel string, share sdk.Per
 			}
 		}
 	}
-	next, err := transition.Split(op.Doc.Channel, share)
+	next, err := transition.SetShare(op.Doc.Channel, share)
 	if err != nil {
 		return op.Doc, err
 	}
@@ -61,7 +61,7 @@ func Promote(ctx context.Context, s *storage.Client, channel string, color sdk.C
 	if !op.Doc.IsActive() || op.Doc.Stage.Of(color) != sdk.Full {
 		next, err := transition.Promote(op.Doc.Channel, color)
 		if err == nil {
-			err = precondition.AwaitNoFaults(ctx, op, allTrafficTo(color))
+			err = precondition.AwaitNoFaults(ctx, op, exclusiveShare(color))
 		}
 		if err := op.Publish(ctx, next, err, "promote "+color.String()); err != nil {
 			return op.Doc, err
@@ -70,8 +70,8 @@ func Promote(ctx context.Context, s *storage.Client, channel string, color sdk.C
 	return op.Doc, op.AwaitConverged(ctx)
 }
 
-// allTrafficTo returns the split in which a colour gets all requests.
-func allTrafficTo(color sdk.Color) sdk.PerColor[int] { return sdk.PerColor[int]{}.With(color, 1) }
+// exclusiveShare returns the split in which a colour gets all requests.
+func exclusiveShare(color sdk.Color) sdk.PerColor[int] { return sdk.PerColor[int]{}.With(color, 1) }
 
 // prepareFirstShare prepares the publish of next, if a colour gets its first share with it. It waits
 // until all processes have converged. Then the colour's consumers take over their groups, in a
@@ -101,11 +101,11 @@ func prepareFirstShare(ctx context.Context, op *operation.Operation, next *sdk.C
 	return nil
 }
 
-// reportsOf returns the last reports of the colour's processes.
-func reportsOf(op *operation.Operation, color sdk.Color) (reports []sdk.Report) {
+// reportsOfColor returns the last reports of the colour's processes.
+func reportsOfColor(op *operation.Operation, color sdk.Color) (reports []sdk.Report) {
 	isOwn := fleet.MatchColor(op.Doc.Channel, color)
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, _ := r.Present()
+		present, _ := r.PresentAndMissing()
 		for _, m := range present {
 			if isOwn(m.Report.Identity) {
 				reports = append(reports, m.Report)
@@ -116,5 +116,5 @@ func reportsOf(op *operation.Operation, color sdk.Color) (reports []sdk.Report) 
 }
 
 func hasConsumers(op *operation.Operation, color sdk.Color) bool {
-	return slices.ContainsFunc(reportsOf(op, color), func(rep sdk.Report) bool { return slices.Contains(rep.Caps, sdk.KindMQ) })
+	return slices.ContainsFunc(reportsOfColor(op, color), func(rep sdk.Report) bool { return slices.Contains(rep.Caps, sdk.KindMQ) })
 }

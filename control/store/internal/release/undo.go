@@ -24,7 +24,7 @@ func Undo(ctx context.Context, s *storage.Client, channel string, revision int64
 	if err != nil {
 		return op.Doc, err
 	}
-	if transition.SameRules(op.Doc.Channel, next) {
+	if transition.HaveSameRules(op.Doc.Channel, next) {
 		return op.Doc, op.AwaitConverged(ctx)
 	}
 	if next.IsActive() && !changesOnlyShares(op.Doc.Channel, next) {
@@ -41,9 +41,9 @@ func Undo(ctx context.Context, s *storage.Client, channel string, revision int64
 	return op.Doc, op.AwaitConverged(ctx)
 }
 
-// Undone returns the document that store.Store.Undo would publish over doc. store.Store.Undone has the
+// PreviewUndo returns the document that store.Store.Undo would publish over doc. store.Store.Undone has the
 // details.
-func Undone(ctx context.Context, s *storage.Client, doc model.Doc, revision int64) (*sdk.Channel, error) {
+func PreviewUndo(ctx context.Context, s *storage.Client, doc model.Doc, revision int64) (*sdk.Channel, error) {
 	next, _, err := documentForUndo(ctx, s, doc, revision)
 	return next, err
 }
@@ -61,11 +61,18 @@ func documentForUndo(ctx context.Context, s *storage.Client, doc model.Doc, revi
 	return next, was.Revision, err
 }
 
+// missingRevisionError means that the history lacks a revision. It wraps [model.ErrNotFound], but
+// omits its text, because the channel exists.
+type missingRevisionError string
+
+func (e missingRevisionError) Error() string { return string(e) }
+func (missingRevisionError) Unwrap() error   { return model.ErrNotFound }
+
 // findEarlierDocument returns a document of the history. Revision 0 stands for the last one with
 // different rules.
 func findEarlierDocument(doc model.Doc, entries []documents.Entry, revision int64) (*sdk.Channel, error) {
 	if revision >= doc.Revision {
-		return nil, model.Refuse(model.Order, doc.Channel, "revision %d is not older than the current revision %d", revision, doc.Revision)
+		return nil, model.NewRuleError(model.RuleStepOrder, doc.Channel, "revision %d is not older than the current revision %d", revision, doc.Revision)
 	}
 	for _, e := range slices.Backward(entries) {
 		if e.Revision >= doc.Revision || revision > 0 && e.Revision != revision {
@@ -75,14 +82,14 @@ func findEarlierDocument(doc model.Doc, entries []documents.Entry, revision int6
 		if err != nil {
 			return nil, fmt.Errorf("channel %s: revision %d: %w", doc.Name, e.Revision, err)
 		}
-		if revision > 0 || !transition.SameRules(doc.Channel, ch) {
+		if revision > 0 || !transition.HaveSameRules(doc.Channel, ch) {
 			return ch, nil
 		}
 	}
 	if revision == 0 {
-		return nil, fmt.Errorf("channel %s: the history has no revision with different rules: %w", doc.Name, model.ErrNotFound)
+		return nil, missingRevisionError(fmt.Sprintf("channel %s: nothing to undo: all revisions in the history have the same rules", doc.Name))
 	}
-	return nil, fmt.Errorf("channel %s: revision %d is not in the history, which keeps only the last %d: %w", doc.Name, revision, documents.MaxHistory, model.ErrNotFound)
+	return nil, missingRevisionError(fmt.Sprintf("channel %s: revision %d is not in the history, which keeps only the last %d revisions", doc.Name, revision, documents.MaxHistoryEntries))
 }
 
 // changesOnlyShares reports whether the change needs no wait before the publish: no stage changes, and

@@ -18,12 +18,12 @@ func WaitConverged(ctx context.Context, s *storage.Client, channel string, limit
 	if err != nil {
 		return model.Doc{}, err
 	}
-	return op.Doc, op.Await(ctx, "converged", cmp.Or(limit, op.Settings.Timeout), op.Unconverged)
+	return op.Doc, op.Await(ctx, "converged", cmp.Or(limit, op.Settings.Timeout), op.ConvergenceBlockers)
 }
 
-// WaitFaultless waits until the colours that serve have processes, and all of them have the version
-// that the release expects. store.Store.WaitFaultless has the details.
-func WaitFaultless(ctx context.Context, s *storage.Client, channel string) error {
+// WaitUntilNoFaults waits until the colours that serve have processes, and all of them have the version
+// that the release expects. store.Store.WaitUntilNoFaults has the details.
+func WaitUntilNoFaults(ctx context.Context, s *storage.Client, channel string) error {
 	op, err := operation.Load(ctx, s, channel)
 	if err != nil {
 		return err

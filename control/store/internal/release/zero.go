@@ -16,10 +16,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Zero takes the share, consumer groups and jobs from a colour at once, without a wait before the
+// SetColorToZero takes the share, consumer groups and jobs from a colour at once, without a wait before the
 // publish. store.Store.Zero has the details.
-func Zero(ctx context.Context, s *storage.Client, channel string, color sdk.Color, why string) (model.Doc, error) {
-	for i := range documents.Attempts {
+func SetColorToZero(ctx context.Context, s *storage.Client, channel string, color sdk.Color, why string) (model.Doc, error) {
+	for i := range documents.MaxAttempts {
 		// All channels share the limited reads of the index, so the publish must not wait for one.
 		op, err := operation.Load(ctx, s, channel)
 		if err != nil {
@@ -29,15 +29,15 @@ func Zero(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 			op.RecordRevision(ctx)
 			return op.Doc, op.AwaitConverged(ctx)
 		}
-		next, err := transition.ToZero(op.Doc.Channel, sdk.Zero{Color: color, By: s.Settings.Author, At: time.Now().UTC().Truncate(time.Second), Why: why})
+		next, err := transition.SetColorToZero(op.Doc.Channel, sdk.Zero{Color: color, By: s.Settings.Author, At: time.Now().UTC().Truncate(time.Second), Why: why})
 		if err == nil {
-			err = precondition.RefuseDown(ctx, op, color.Other())
+			err = precondition.RefuseIfColorIsDown(ctx, op, color.Other())
 		}
 		err = op.Publish(ctx, next, err, "zero "+color.String())
 		switch {
 		case err == nil:
 			return op.Doc, op.AwaitConverged(ctx)
-		case !errors.Is(err, sdk.ErrConflict) || i == documents.Attempts-1: // another operation has published in between
+		case !errors.Is(err, sdk.ErrConflict) || i == documents.MaxAttempts-1: // another operation has published in between
 			return op.Doc, err
 		}
 	}
@@ -45,19 +45,19 @@ func Zero(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 }
 
 // ErrOperatorRequired means that only an operator who gives a reason may make this decision.
-var ErrOperatorRequired = errors.New("this needs an operator and a reason")
+var ErrOperatorRequired = errors.New("this action needs an operator and a reason")
 
-// Lift allows the colour at zero to have a share again, and waits until all processes follow.
+// LiftZero allows the colour at zero to have a share again, and waits until all processes follow.
 // store.Store.Lift has the details.
-func Lift(ctx context.Context, s *storage.Client, channel string) (model.Doc, error) {
+func LiftZero(ctx context.Context, s *storage.Client, channel string) (model.Doc, error) {
 	if s.Settings.Fence > 0 || s.Settings.Author == "" || strings.TrimSpace(s.Settings.Note) == "" {
-		return model.Doc{}, fmt.Errorf("lift %s: %w", channel, ErrOperatorRequired)
+		return model.Doc{}, fmt.Errorf("cannot lift the emergency stop of channel %s: %w", channel, ErrOperatorRequired)
 	}
 	op, err := operation.Begin(ctx, s, channel)
 	if err != nil {
 		return model.Doc{}, err
 	}
-	next, err := transition.Lift(op.Doc.Channel)
+	next, err := transition.LiftZero(op.Doc.Channel)
 	if err := op.Publish(ctx, next, err, "lift"); err != nil {
 		return op.Doc, err
 	}

@@ -25,9 +25,9 @@ const InventoryMaxAge = 5 * time.Second
 
 // InventorySource keeps the last answer of the orchestrator. A nil source has no answers.
 type InventorySource struct {
-	query   func(context.Context) (Inventory, error)
-	queryMu sync.Mutex
-	last    atomic.Pointer[inventoryAnswer]
+	query        func(context.Context) (Inventory, error)
+	queryMu      sync.Mutex
+	cachedAnswer atomic.Pointer[inventoryAnswer]
 }
 
 type inventoryAnswer struct {
@@ -43,10 +43,10 @@ func NewInventorySource(ask func(context.Context) (Inventory, error)) *Inventory
 
 // lastAnswer returns the last answer, or an empty one.
 func (s *InventorySource) lastAnswer() *inventoryAnswer {
-	if s == nil || s.last.Load() == nil {
+	if s == nil || s.cachedAnswer.Load() == nil {
 		return &inventoryAnswer{}
 	}
-	return s.last.Load()
+	return s.cachedAnswer.Load()
 }
 
 // Refresh asks the orchestrator if the last answer is too old, or from before the given time.
@@ -62,7 +62,7 @@ func (s *InventorySource) Refresh(ctx context.Context, notBefore time.Time) erro
 		next.Inventory = last.Inventory
 	}
 	if ctx.Err() == nil { // other operations must not get the error of a cancelled one
-		s.last.Store(next)
+		s.cachedAnswer.Store(next)
 	}
 	return next.err
 }
@@ -83,21 +83,21 @@ func (a *inventoryAnswer) deathReason(m *fleet.Member) string {
 }
 
 func describeLostHost(id sdk.Identity) string {
-	return "its host " + id.Host + " is not in the list of the service's hosts"
+	return "host " + id.Host + " is no longer listed for the service"
 }
 
 // RecordDeaths records the processes that are dead according to store.WithDead, store.WithAlive and
 // store.WithInventory.
 func (s *Settings) RecordDeaths(r *roster.Roster) {
-	if r.Began == 0 {
+	if r.StartRevision == 0 {
 		return
 	}
-	_, missing := r.Present()
+	_, missing := r.PresentAndMissing()
 	for _, m := range missing {
 		id := m.Report.Identity
 		hosts, named := s.AliveHosts[id.Service]
 		switch {
-		case s.DeadBoots[id.Boot]:
+		case s.DeadBootIDs[id.Boot]:
 			r.DeclareDead(id.Boot, s.Author, cmp.Or(s.Note, "declared dead by the operator"))
 		case named && !hosts[id.Host]:
 			r.DeclareDead(id.Boot, s.Author, describeLostHost(id))

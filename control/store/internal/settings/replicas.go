@@ -8,7 +8,7 @@ import (
 
 // RequiredProcesses returns the least number of processes that a colour of a service must have.
 func (s *Settings) RequiredProcesses(service string, color sdk.Color) int {
-	if n, isSet := s.replicasOf(service, color); isSet {
+	if n, isSet := s.configuredReplicas(service, color); isSet {
 		return n
 	}
 	return 1
@@ -17,13 +17,13 @@ func (s *Settings) RequiredProcesses(service string, color sdk.Color) int {
 // HasReplicas reports whether an operator has set the number of processes of a colour of a
 // service.
 func (s *Settings) HasReplicas(service string, color sdk.Color) bool {
-	_, isSet := s.replicasOf(service, color)
+	_, isSet := s.configuredReplicas(service, color)
 	return isSet
 }
 
-// replicasOf returns the number of processes that the operator or the orchestrator has set for a
+// configuredReplicas returns the number of processes that the operator or the orchestrator has set for a
 // colour of a service.
-func (s *Settings) replicasOf(service string, color sdk.Color) (n int, isSet bool) {
+func (s *Settings) configuredReplicas(service string, color sdk.Color) (n int, isSet bool) {
 	for _, replicas := range []map[string]int{s.Replicas, s.Inventory.lastAnswer().Replicas} {
 		for _, name := range []string{service + "/" + color.String(), service} {
 			if n, isSet = replicas[name]; isSet {
@@ -34,15 +34,15 @@ func (s *Settings) replicasOf(service string, color sdk.Color) (n int, isSet boo
 	return 0, false
 }
 
-// MayLack reports whether the operator allows a colour to have no process of a service.
-func (s *Settings) MayLack(service string, color sdk.Color) bool {
-	return slices.Contains(s.ChangingServices, service) || s.RequiredProcesses(service, color) == 0
+// MayHaveNoProcess reports whether the operator allows a colour to have no process of a service.
+func (s *Settings) MayHaveNoProcess(service string, color sdk.Color) bool {
+	return slices.Contains(s.AddedOrRemovedServices, service) || s.RequiredProcesses(service, color) == 0
 }
 
-// AddChangingServices returns the services of a channel and those of store.WithChangingServices.
-func (s *Settings) AddChangingServices(services []string) []string {
+// ExtendServices returns the services of a channel and those of store.WithChangingServices.
+func (s *Settings) ExtendServices(services []string) []string {
 	all := slices.Clone(services)
-	for _, service := range s.ChangingServices {
+	for _, service := range s.AddedOrRemovedServices {
 		if !slices.Contains(all, service) {
 			all = append(all, service)
 		}

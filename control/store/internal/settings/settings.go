@@ -17,10 +17,10 @@ import (
 
 // Settings has the options of a store. The function store.WithX documents each of them.
 type Settings struct {
-	Author          string
-	Note            string
-	Fence           int64
-	DecidedRevision int64 // see store.WithDecidedOn
+	Author           string
+	Note             string
+	Fence            int64
+	ExpectedRevision int64 // see store.WithDecidedOn
 
 	PollInterval       time.Duration
 	ProgressInterval   time.Duration
@@ -37,16 +37,16 @@ type Settings struct {
 	AllowMixedVersions bool
 	AllowNeutral       bool
 
-	Replicas         map[string]int
-	ChangingServices []string
-	DeadBoots        map[string]bool
-	AliveHosts       map[string]map[string]bool // by service
-	Inventory        *InventorySource
+	Replicas               map[string]int
+	AddedOrRemovedServices []string
+	DeadBootIDs            map[string]bool
+	AliveHosts             map[string]map[string]bool // by service
+	Inventory              *InventorySource
 
-	Observers          []func(model.Event)
-	Hooks              []Hook
-	ListPlainConsumers func(ctx context.Context) (map[string][]string, error)
-	ListInstances      func(ctx context.Context, services []string) (map[string][]Instance, error) // see store.WithRegistry
+	Observers               []func(model.Event)
+	Hooks                   []Hook
+	ListConsumersWithoutSDK func(ctx context.Context) (map[string][]string, error)
+	ListInstances           func(ctx context.Context, services []string) (map[string][]Instance, error) // see store.WithRegistry
 }
 
 // Hook is a function that runs after each publish.
@@ -58,7 +58,7 @@ type Hook struct {
 // Default returns the settings of a store without options.
 func Default() *Settings {
 	return &Settings{
-		Author: DefaultAuthor(), PollInterval: 500 * time.Millisecond, QuietTime: DefaultQuiet,
+		Author: DefaultAuthor(), PollInterval: 500 * time.Millisecond, QuietTime: DefaultQuietTime,
 		AbortLimit: DefaultAbortLimit, Timeout: DefaultTimeout, RetryTimeout: 30 * time.Second,
 	}
 }
@@ -66,7 +66,7 @@ func Default() *Settings {
 // Default durations of the waits of a store.Store.
 const (
 	DefaultClientTimeout = 3 * time.Second  // see store.WithClientTimeout
-	DefaultQuiet         = 10 * time.Second // see store.WithQuiet
+	DefaultQuietTime     = 10 * time.Second // see store.WithQuiet
 	DefaultAbortLimit    = 30 * time.Second // see store.WithAbortLimit
 	DefaultTimeout       = 2 * time.Minute  // see store.WithTimeout
 )
@@ -96,8 +96,8 @@ func (s *Settings) Emit(e model.Event) {
 	}
 }
 
-// Sign returns the author, time and note of a publish. No two results are the same.
-func (s *Settings) Sign(note string) sdk.PublishInfo {
+// NewPublishInfo returns the author, time and note of a publish. No two results are the same.
+func (s *Settings) NewPublishInfo(note string) sdk.PublishInfo {
 	if s.Note != "" {
 		note += ": " + s.Note
 	}
@@ -106,10 +106,10 @@ func (s *Settings) Sign(note string) sdk.PublishInfo {
 	return sdk.PublishInfo{By: s.Author, At: time.Now().UTC().Truncate(time.Second), Note: note, Nonce: hex.EncodeToString(nonce[:])}
 }
 
-// CheckDecidedRevision returns an error if the document is not the one of store.WithDecidedOn.
-func (s *Settings) CheckDecidedRevision(doc model.Doc) error {
-	if at := s.DecidedRevision; at != 0 && at != doc.Revision {
-		return fmt.Errorf("channel %s: revision %d by %s (%s) is newer than revision %d, on which the decision was based: %w",
+// CheckExpectedRevision returns an error if the document is not the one of store.WithDecidedOn.
+func (s *Settings) CheckExpectedRevision(doc model.Doc) error {
+	if at := s.ExpectedRevision; at != 0 && at != doc.Revision {
+		return fmt.Errorf("channel %s: revision %d by %s (%s) is newer than the expected revision %d: %w",
 			doc.Name, doc.Revision, doc.Publish.By, doc.Publish.Note, at, sdk.ErrConflict)
 	}
 	return nil

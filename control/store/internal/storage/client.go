@@ -28,8 +28,8 @@ type Client struct {
 
 // sharedState is the state that a client shares with its clones.
 type sharedState struct {
-	documents documents.State
-	goodbyes  roster.Goodbyes
+	documents documents.SharedState
+	goodbyes  roster.GoodbyeCache
 	hooks     *hooks.State
 	mu        sync.Mutex                // guards rosters
 	rosters   map[string]*roster.Roster // by channel
@@ -48,8 +48,8 @@ func (s *Client) Hooks() hooks.Runner {
 	return hooks.Runner{Documents: s.Documents(), Settings: s.Settings, State: s.state.hooks}
 }
 
-// Goodbyes returns the cache of the processes that have shut down cleanly.
-func (s *Client) Goodbyes() *roster.Goodbyes { return &s.state.goodbyes }
+// GoodbyeCache returns the cache of the processes that have shut down cleanly.
+func (s *Client) GoodbyeCache() *roster.GoodbyeCache { return &s.state.goodbyes }
 
 // SharedRoster returns the roster that all operations on the channel share.
 func (s *Client) SharedRoster(channel string) *roster.Roster {
@@ -64,7 +64,7 @@ func (s *Client) SharedRoster(channel string) *roster.Roster {
 // Documents returns the client for the documents of the backend.
 func (s *Client) Documents() documents.Client {
 	return documents.Client{
-		Backend: s.Backend, State: &s.state.documents, RetryFor: s.Settings.RetryTimeout,
+		Backend: s.Backend, State: &s.state.documents, RetryTimeout: s.Settings.RetryTimeout,
 		Warn: func(text string) { s.Settings.Warn("", text) },
 	}
 }

@@ -14,19 +14,19 @@ import (
 // PublishChannel publishes a channel's document over old, records its revision in the index and
 // adds it to the history.
 func (s *Client) PublishChannel(ctx context.Context, ch *sdk.Channel, old, note string) (model.Doc, error) {
-	ch.Publish = s.Settings.Sign(note)
+	ch.Publish = s.Settings.NewPublishInfo(note)
 	if err := ch.Validate(); err != nil {
-		return model.Doc{}, model.Refuse(model.S1, ch, "%v", err)
+		return model.Doc{}, model.NewRuleError(model.RuleS1, ch, "%v", err)
 	}
 	text, err := ch.Document()
 	if err != nil {
 		return model.Doc{}, fmt.Errorf("channel %s: %w", ch.Name, err)
 	}
 	if _, err := sdk.ParseChannelStrict(text); err != nil {
-		return model.Doc{}, model.Refuse(model.S1, ch, "%v", err)
+		return model.Doc{}, model.NewRuleError(model.RuleS1, ch, "%v", err)
 	}
 	if err := s.Documents().Replace(ctx, sdk.ChannelDataID(ch.Name), text, old); err != nil {
-		return model.Doc{}, fmt.Errorf("channel %s: revision %d not published: %w", ch.Name, ch.Revision, s.describeConflict(ctx, ch.Name, err))
+		return model.Doc{}, fmt.Errorf("channel %s: failed to publish revision %d: %w", ch.Name, ch.Revision, s.describeConflict(ctx, ch.Name, err))
 	}
 	doc := model.Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}
 	event := model.Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note), State: ch.State, Share: ch.Share, Stage: ch.Stage}

@@ -116,7 +116,7 @@ func (s *Client) CurrentRoster(ctx context.Context, doc model.Doc, reports []sdk
 	r := roster.New()
 	r.MergeStored(stored)
 	r.Observe(time.Now(), reports)
-	r.MarkLeaving(s.Goodbyes().Read(ctx, s.Backend, r.UnexplainedAbsences(reports)))
-	r.AllowDeclaredDeadToDisappear(s.Settings.DeadBoots)
+	r.MarkCleanShutdown(s.GoodbyeCache().Read(ctx, s.Backend, r.UnexplainedAbsences(reports)))
+	r.AllowDeclaredDeadToDisappear(s.Settings.DeadBootIDs)
 	return r
 }

@@ -24,47 +24,47 @@ type Proof struct {
 // directly before each compare-and-swap of a release step.
 func Check(prev, next *sdk.Channel, proof Proof) error {
 	if err := next.Validate(); err != nil {
-		return model.Refuse(model.S1, next, "%v", err)
+		return model.NewRuleError(model.RuleS1, next, "%v", err)
 	}
 	if next.Name != prev.Name || next.Revision != prev.Revision+1 {
-		return model.Refuse(model.S1, next, "revision %d of %q cannot follow revision %d of %q", next.Revision, next.Name, prev.Revision, prev.Name)
+		return model.NewRuleError(model.RuleS1, next, "revision %d of channel %q is not the successor of revision %d of channel %q", next.Revision, next.Name, prev.Revision, prev.Name)
 	}
 	if next.IsActive() && !prev.IsActive() && !proof.Claimed {
-		return model.Refuse(model.S3, next, "the channel has not claimed its services in the index")
+		return model.NewRuleError(model.RuleS3, next, "the channel has not claimed its services in the index")
 	}
-	if next.IsActive() && prev.IsActive() && !SameServices(prev, next) && !isContinuation(prev, next, proof) {
-		return model.Refuse(model.S3, next, "the services of an active channel cannot change")
+	if next.IsActive() && prev.IsActive() && !HaveSameServices(prev, next) && !continuesWithNewRelease(prev, next, proof) {
+		return model.NewRuleError(model.RuleS3, next, "the services of an active channel cannot change")
 	}
 	for _, c := range sdk.Colors {
-		if !fleet.Serves(prev, c) || fleet.Serves(next, c) {
+		if !fleet.IsColorServing(prev, c) || fleet.IsColorServing(next, c) {
 			continue
 		}
-		if err := checkColorMayLeave(prev, next, c, proof); err != nil {
+		if err := checkColorMayBeTakenOut(prev, next, c, proof); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func checkColorMayLeave(prev, next *sdk.Channel, color sdk.Color, proof Proof) error {
+func checkColorMayBeTakenOut(prev, next *sdk.Channel, color sdk.Color, proof Proof) error {
 	other := color.Other()
-	if !fleet.Serves(prev, other) || !fleet.Serves(next, other) {
-		return model.Refuse(model.S2, next, "%s cannot be taken out, because %s is out or is opened by the same publish", color, other)
+	if !fleet.IsColorServing(prev, other) || !fleet.IsColorServing(next, other) {
+		return model.NewRuleError(model.RuleS2, next, "cannot disable colour %s: colour %s must serve traffic both before and after this change", color, other)
 	}
 	if at := proof.Serving.Of(other); !proof.Forced && (at <= 0 || at > prev.Revision) {
-		return model.Refuse(model.S2, next, "%s cannot be taken out: not every process of %s has converged since %s was opened", color, other, other)
+		return model.NewRuleError(model.RuleS2, next, "cannot disable colour %s: some %s processes have not converged since %s was opened", color, other, other)
 	}
 	return nil
 }
 
-// isContinuation reports whether next begins another release in the active channel, with additional
+// continuesWithNewRelease reports whether next begins another release in the active channel, with additional
 // services that the channel has claimed.
-func isContinuation(prev, next *sdk.Channel, proof Proof) bool {
+func continuesWithNewRelease(prev, next *sdk.Channel, proof Proof) bool {
 	return proof.Claimed && next.Release.ID != prev.Release.ID && !slices.ContainsFunc(prev.Services, func(s string) bool { return !next.Has(s) })
 }
 
-// SameServices reports whether both documents list the same services, in any order.
-func SameServices(a, b *sdk.Channel) bool {
+// HaveSameServices reports whether both documents list the same services, in any order.
+func HaveSameServices(a, b *sdk.Channel) bool {
 	if len(a.Services) != len(b.Services) {
 		return false
 	}

@@ -23,16 +23,16 @@ func TestCheckRefusesPublishThatBreaksARule(t *testing.T) {
 		rule  model.Rule
 	}{
 		{"out with proof", out, green(5), ""},
-		{"out without", out, Proof{}, model.S2},
+		{"out without", out, Proof{}, model.RuleS2},
 		{"out forced", out, Proof{Forced: true}, ""},
-		{"out with proof of the wrong colour", out, Proof{Serving: sdk.PerColor[int64]{Blue: 7}}, model.S2},
-		{"proof from the future", out, green(8), model.S2},
-		{"revision skipped", edit(func(c *sdk.Channel) { c.Revision++ }), green(7), model.S1},
-		{"revision repeated", edit(func(c *sdk.Channel) { c.Revision-- }), green(7), model.S1},
-		{"another channel", edit(func(c *sdk.Channel) { c.Name = "stock" }), green(7), model.S1},
-		{"invalid", edit(func(c *sdk.Channel) { c.Share = share(1, 0) }), green(7), model.S1},
-		{"services swapped", edit(func(c *sdk.Channel) { c.Services = []string{"order", "stock"} }), green(7), model.S3},
-		{"services added", edit(func(c *sdk.Channel) { c.Services = append(c.Services, "stock") }), green(7), model.S3},
+		{"out with proof of the wrong colour", out, Proof{Serving: sdk.PerColor[int64]{Blue: 7}}, model.RuleS2},
+		{"proof from the future", out, green(8), model.RuleS2},
+		{"revision skipped", edit(func(c *sdk.Channel) { c.Revision++ }), green(7), model.RuleS1},
+		{"revision repeated", edit(func(c *sdk.Channel) { c.Revision-- }), green(7), model.RuleS1},
+		{"another channel", edit(func(c *sdk.Channel) { c.Name = "stock" }), green(7), model.RuleS1},
+		{"invalid", edit(func(c *sdk.Channel) { c.Share = share(1, 0) }), green(7), model.RuleS1},
+		{"services swapped", edit(func(c *sdk.Channel) { c.Services = []string{"order", "stock"} }), green(7), model.RuleS3},
+		{"services added", edit(func(c *sdk.Channel) { c.Services = append(c.Services, "stock") }), green(7), model.RuleS3},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestCheckRefusesPublishThatBreaksARule(t *testing.T) {
 		next := NextRevision(prev)
 		next.Stage, next.Share = stages(sdk.Full, sdk.Out), share(1, 0)
 		for _, p := range []Proof{{Serving: sdk.Both[int64](7)}, {Forced: true}} {
-			if e := mustFail[*model.RuleError](t, Check(prev, next, p)); e.Rule != model.S2 {
+			if e := mustFail[*model.RuleError](t, Check(prev, next, p)); e.Rule != model.RuleS2 {
 				t.Errorf("got rule %s, want S2", e.Rule)
 			}
 		}
@@ -61,7 +61,7 @@ func TestCheckRefusesPublishThatBreaksARule(t *testing.T) {
 		idle := channel(share(1, 1), stages(sdk.Full, sdk.Full))
 		idle.State = sdk.Idle
 		next, _ := Activate(idle, sdk.Release{})
-		if e := mustFail[*model.RuleError](t, Check(idle, next, Proof{})); e.Rule != model.S3 {
+		if e := mustFail[*model.RuleError](t, Check(idle, next, Proof{})); e.Rule != model.RuleS3 {
 			t.Errorf("got rule %s, want S3", e.Rule)
 		}
 		if err := Check(idle, next, Proof{Claimed: true}); err != nil {

@@ -16,8 +16,8 @@ type Gray struct {
 	Rings      []sdk.Ring      `yaml:"rings,omitempty" json:"rings,omitempty"`
 }
 
-// GrayOf returns the gray rules of a channel's document.
-func GrayOf(ch *sdk.Channel) Gray {
+// ExtractGrayRules returns the gray rules of a channel's document.
+func ExtractGrayRules(ch *sdk.Channel) Gray {
 	ch = ch.Clone()
 	return Gray{ch.Key, ch.Salt, ch.Attributes, ch.Entry, ch.Rings}
 }

@@ -8,18 +8,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Admit returns the document in which a guest may use a colour with signed passes. key is the
+// AdmitGuest returns the document in which a guest may use a colour with signed passes. key is the
 // public key of the signer. The new permission replaces the guest's earlier one for this colour.
-// Admit also removes guests with an expired permission.
+// AdmitGuest also removes guests with an expired permission.
 //
 // If messages is true, a registered colour begins to consume, so that its own code handles the
-// messages that its guests' requests send. Admit is pure.
-func Admit(cur *sdk.Channel, g sdk.Guest, key string, messages bool, at time.Time) (*sdk.Channel, error) {
+// messages that its guests' requests send. AdmitGuest is pure.
+func AdmitGuest(cur *sdk.Channel, g sdk.Guest, key string, messages bool, at time.Time) (*sdk.Channel, error) {
 	if err := CheckActive(cur, g.Color); err != nil {
 		return nil, err
 	}
 	if cur.Zero != nil && cur.Zero.Color == g.Color {
-		return nil, model.Refuse(model.Order, cur, "%s; lift it first", cur.Zero)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, "%s; run bluegreen lift first", cur.Zero)
 	}
 	next := NextRevision(cur)
 	if next.Passes == nil {
@@ -35,7 +35,7 @@ func Admit(cur *sdk.Channel, g sdk.Guest, key string, messages bool, at time.Tim
 		next.Stage = next.Stage.With(g.Color, sdk.Consuming)
 	}
 	next.Requires = next.Needs()
-	return Validated(next)
+	return ValidateDocument(next)
 }
 
 // HasGuests reports whether a guest may use the colour.
@@ -43,14 +43,14 @@ func HasGuests(ch *sdk.Channel, color sdk.Color) bool {
 	return ch.Passes != nil && slices.ContainsFunc(ch.Passes.Guests, func(g sdk.Guest) bool { return g.Color == color })
 }
 
-// WithoutGuestsOf returns the next document without the guests of a colour. A colour that closes
+// RemoveGuestsOfColor returns the next document without the guests of a colour. A colour that closes
 // must not get new requests.
-func WithoutGuestsOf(cur *sdk.Channel, color sdk.Color) *sdk.Channel {
-	return WithoutGuests(cur, func(g sdk.Guest) bool { return g.Color == color })
+func RemoveGuestsOfColor(cur *sdk.Channel, color sdk.Color) *sdk.Channel {
+	return RemoveGuests(cur, func(g sdk.Guest) bool { return g.Color == color })
 }
 
-// WithoutGuests returns the next document without the guests that match.
-func WithoutGuests(cur *sdk.Channel, match func(sdk.Guest) bool) *sdk.Channel {
+// RemoveGuests returns the next document without the guests that match.
+func RemoveGuests(cur *sdk.Channel, match func(sdk.Guest) bool) *sdk.Channel {
 	next := NextRevision(cur)
 	if next.Passes == nil {
 		return next

@@ -46,7 +46,7 @@ func TestStepsChangeSharesAndStagesOrAreRefused(t *testing.T) {
 		return func(ch *sdk.Channel) (*sdk.Channel, error) { return f(ch, c) }
 	}
 	split := func(b, g int) func(*sdk.Channel) (*sdk.Channel, error) {
-		return func(ch *sdk.Channel) (*sdk.Channel, error) { return Split(ch, share(b, g)) }
+		return func(ch *sdk.Channel) (*sdk.Channel, error) { return SetShare(ch, share(b, g)) }
 	}
 	activate := func(ch *sdk.Channel) (*sdk.Channel, error) { return Activate(ch, sdk.Release{ID: "r"}) }
 	tests := []struct {
@@ -58,35 +58,35 @@ func TestStepsChangeSharesAndStagesOrAreRefused(t *testing.T) {
 		rule  model.Rule // the rule that refuses the step
 	}{
 		{"activate", idle, activate, share(1, 1), stages(sdk.Full, sdk.Full), ""},
-		{"activate twice", both, activate, share(0, 0), stages(0, 0), model.Order},
-		{"open", channel(share(0, 1), stages(sdk.Out, sdk.Full)), to(Register, sdk.Blue), share(0, 1), stages(sdk.Registered, sdk.Full), ""},
-		{"open what is in", both, to(Register, sdk.Blue), share(0, 0), stages(0, 0), model.Order},
-		{"open idle", idle, to(Register, sdk.Blue), share(0, 0), stages(0, 0), model.Order},
-		{"open no colour", both, to(Register, sdk.Neutral), share(0, 0), stages(0, 0), model.Order},
+		{"activate twice", both, activate, share(0, 0), stages(0, 0), model.RuleStepOrder},
+		{"open", channel(share(0, 1), stages(sdk.Out, sdk.Full)), to(RegisterColor, sdk.Blue), share(0, 1), stages(sdk.Registered, sdk.Full), ""},
+		{"open what is in", both, to(RegisterColor, sdk.Blue), share(0, 0), stages(0, 0), model.RuleStepOrder},
+		{"open idle", idle, to(RegisterColor, sdk.Blue), share(0, 0), stages(0, 0), model.RuleStepOrder},
+		{"open no colour", both, to(RegisterColor, sdk.Neutral), share(0, 0), stages(0, 0), model.RuleStepOrder},
 		{"first share", channel(share(0, 1), stages(sdk.Registered, sdk.Full)), split(5, 95), share(5, 95), stages(sdk.Consuming, sdk.Full), ""},
 		{"share keeps stages", both, split(0, 1), share(0, 1), stages(sdk.Consuming, sdk.Full), ""},
-		{"share for a colour that is out", channel(share(0, 1), stages(sdk.Out, sdk.Full)), split(1, 1), share(0, 0), stages(0, 0), model.S1},
-		{"both shares 0", both, split(0, 0), share(0, 0), stages(0, 0), model.S1},
-		{"negative share", both, split(-1, 2), share(0, 0), stages(0, 0), model.S1},
+		{"share for a colour that is out", channel(share(0, 1), stages(sdk.Out, sdk.Full)), split(1, 1), share(0, 0), stages(0, 0), model.RuleS1},
+		{"both shares 0", both, split(0, 0), share(0, 0), stages(0, 0), model.RuleS1},
+		{"negative share", both, split(-1, 2), share(0, 0), stages(0, 0), model.RuleS1},
 		{"promote", both, to(Promote, sdk.Blue), share(1, 99), stages(sdk.Full, sdk.Full), ""},
-		{"promote what is full", both, to(Promote, sdk.Green), share(0, 0), stages(0, 0), model.Order},
-		{"promote what is registered", channel(share(0, 1), stages(sdk.Registered, sdk.Full)), to(Promote, sdk.Blue), share(0, 0), stages(0, 0), model.Order},
-		{"withhold", both, to(Withhold, sdk.Blue), share(0, 99), stages(sdk.Consuming, sdk.Full), ""},
-		{"withhold all", channel(share(1, 0), stages(sdk.Full, sdk.Full)), to(Withhold, sdk.Blue), share(0, 1), stages(sdk.Full, sdk.Full), ""},
-		{"withhold the only full one", both, to(Withhold, sdk.Green), share(0, 0), stages(0, 0), model.S1},
-		{"hand over", channel(share(0, 1), stages(sdk.Full, sdk.Full)), to(HandOver, sdk.Blue), share(0, 1), stages(sdk.Registered, sdk.Full), ""},
-		{"hand over with a share", both, to(HandOver, sdk.Blue), share(0, 0), stages(0, 0), model.Order},
+		{"promote what is full", both, to(Promote, sdk.Green), share(0, 0), stages(0, 0), model.RuleStepOrder},
+		{"promote what is registered", channel(share(0, 1), stages(sdk.Registered, sdk.Full)), to(Promote, sdk.Blue), share(0, 0), stages(0, 0), model.RuleStepOrder},
+		{"withhold", both, to(StopNewRequests, sdk.Blue), share(0, 99), stages(sdk.Consuming, sdk.Full), ""},
+		{"withhold all", channel(share(1, 0), stages(sdk.Full, sdk.Full)), to(StopNewRequests, sdk.Blue), share(0, 1), stages(sdk.Full, sdk.Full), ""},
+		{"withhold the only full one", both, to(StopNewRequests, sdk.Green), share(0, 0), stages(0, 0), model.RuleS1},
+		{"hand over", channel(share(0, 1), stages(sdk.Full, sdk.Full)), to(MoveConsumersAndJobs, sdk.Blue), share(0, 1), stages(sdk.Registered, sdk.Full), ""},
+		{"hand over with a share", both, to(MoveConsumersAndJobs, sdk.Blue), share(0, 0), stages(0, 0), model.RuleStepOrder},
 		{"take out", channel(share(0, 1), stages(sdk.Registered, sdk.Full)), to(TakeOut, sdk.Blue), share(0, 1), stages(sdk.Out, sdk.Full), ""},
-		{"take out while consuming", channel(share(0, 1), stages(sdk.Consuming, sdk.Full)), to(TakeOut, sdk.Blue), share(0, 0), stages(0, 0), model.Order},
-		{"abort", both, to(Withdraw, sdk.Blue), share(0, 99), stages(sdk.Registered, sdk.Full), ""},
-		{"abort the full one", both, to(Withdraw, sdk.Green), share(1, 0), stages(sdk.Full, sdk.Registered), ""},
-		{"abort hard", both, to(WithdrawHard, sdk.Blue), share(0, 99), stages(sdk.Out, sdk.Full), ""},
-		{"abort the last", channel(share(1, 0), stages(sdk.Full, sdk.Out)), to(Withdraw, sdk.Blue), share(0, 0), stages(0, 0), model.S2},
-		{"balance", both, Balance, share(1, 1), stages(sdk.Full, sdk.Full), ""},
-		{"balance with one out", channel(share(0, 1), stages(sdk.Out, sdk.Full)), Balance, share(0, 0), stages(0, 0), model.Order},
+		{"take out while consuming", channel(share(0, 1), stages(sdk.Consuming, sdk.Full)), to(TakeOut, sdk.Blue), share(0, 0), stages(0, 0), model.RuleStepOrder},
+		{"abort", both, to(BeginAbort, sdk.Blue), share(0, 99), stages(sdk.Registered, sdk.Full), ""},
+		{"abort the full one", both, to(BeginAbort, sdk.Green), share(1, 0), stages(sdk.Full, sdk.Registered), ""},
+		{"abort hard", both, to(AbortImmediately, sdk.Blue), share(0, 99), stages(sdk.Out, sdk.Full), ""},
+		{"abort the last", channel(share(1, 0), stages(sdk.Full, sdk.Out)), to(BeginAbort, sdk.Blue), share(0, 0), stages(0, 0), model.RuleS2},
+		{"balance", both, EqualizeShares, share(1, 1), stages(sdk.Full, sdk.Full), ""},
+		{"balance with one out", channel(share(0, 1), stages(sdk.Out, sdk.Full)), EqualizeShares, share(0, 0), stages(0, 0), model.RuleStepOrder},
 		{"deactivate", channel(share(1, 1), stages(sdk.Full, sdk.Full)), Deactivate, share(1, 1), stages(sdk.Full, sdk.Full), ""},
-		{"deactivate uneven", both, Deactivate, share(0, 0), stages(0, 0), model.Order},
-		{"probe", both, Probe, share(1, 99), stages(sdk.Consuming, sdk.Full), ""},
+		{"deactivate uneven", both, Deactivate, share(0, 0), stages(0, 0), model.RuleStepOrder},
+		{"probe", both, RequestReports, share(1, 99), stages(sdk.Consuming, sdk.Full), ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -23,30 +23,30 @@ import (
 // for the necessary conditions between their steps.
 func Undo(cur, to *sdk.Channel) (*sdk.Channel, error) {
 	if cur.Name != to.Name {
-		return nil, model.Refuse(model.Order, cur, "revision %d belongs to channel %s", to.Revision, to.Name)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, "revision %d belongs to channel %s", to.Revision, to.Name)
 	}
 	if len(to.Services) == 0 {
-		return nil, model.Refuse(model.Order, cur, "the channel was deleted at revision %d", to.Revision)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, "the channel was deleted at revision %d", to.Revision)
 	}
 	next := NextRevision(cur)
 	next.WhenEmpty = to.WhenEmpty
-	SetGray(next, GrayOf(to))
+	SetGray(next, ExtractGrayRules(to))
 	switch {
 	case cur.IsActive() && !to.IsActive():
-		return nil, model.Refuse(model.Order, cur, "no release ran at revision %d: finish the current release instead", to.Revision)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, "no release was running at revision %d; finish the current release instead", to.Revision)
 	case !cur.IsActive() && to.IsActive():
-		return nil, model.Refuse(model.Order, cur, "revision %d belongs to a release that is over; \"bluegreen rollback %s\" brings its old code back", to.Revision, cur.Name)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, "revision %d belongs to a release that has ended; run \"bluegreen rollback %s\" to restore the old code", to.Revision, cur.Name)
 	case !cur.IsActive():
 		next.Services = slices.Clone(to.Services)
-		return Validated(next)
+		return ValidateDocument(next)
 	case cur.Release.ID != to.Release.ID:
-		return nil, model.Refuse(model.Order, cur, "revision %d belongs to release %q, but the current release is %q", to.Revision, to.Release.ID, cur.Release.ID)
+		return nil, model.NewRuleError(model.RuleStepOrder, cur, "revision %d belongs to release %q, but the current release is %q", to.Revision, to.Release.ID, cur.Release.ID)
 	}
 	next.Share, next.Stage = to.Share, to.Stage
 	if err := checkUndoStages(cur, to); err != nil {
 		return nil, err
 	}
-	return Validated(next)
+	return ValidateDocument(next)
 }
 
 // checkUndoStages returns an error if no single publish of a release makes the change between the
@@ -56,23 +56,23 @@ func checkUndoStages(cur, to *sdk.Channel) error {
 		was, is, share := cur.Stage.Of(c), to.Stage.Of(c), to.Share.Of(c)
 		switch {
 		case is == sdk.Out && was != sdk.Out:
-			return model.Refuse(model.S2, cur, "%s was out at revision %d: close it, so that its in-flight requests end first", c, to.Revision)
+			return model.NewRuleError(model.RuleS2, cur, "colour %s was at stage out at revision %d; close it instead, so that its in-flight requests finish first", c, to.Revision)
 		case was == sdk.Out && is != sdk.Out:
-			return model.Refuse(model.S2, cur, "%s was open at revision %d: open it, because callers must see it first; if it has lost the old code, run \"bluegreen rollback %s\"", c, to.Revision, cur.Name)
+			return model.NewRuleError(model.RuleS2, cur, "colour %s was open at revision %d; open it instead, so that callers discover its instances first; if it no longer runs the old code, run \"bluegreen rollback %s\"", c, to.Revision, cur.Name)
 		case is == sdk.Registered && was > sdk.Registered:
-			if err := CheckOtherFull(cur, c); err != nil {
+			if err := CheckOtherColorIsFull(cur, c); err != nil {
 				return err
 			}
 		case was == sdk.Full && is == sdk.Consuming:
-			return model.Refuse(model.Order, cur, "%s was not full at revision %d: only a close takes its base groups and jobs away", c, to.Revision)
+			return model.NewRuleError(model.RuleStepOrder, cur, "colour %s was not at stage full at revision %d; only a close can move its base consumer groups and jobs to the other colour", c, to.Revision)
 		case was == sdk.Registered && is == sdk.Full:
-			return model.Refuse(model.Order, cur, "%s was full at revision %d: give it a share, then promote it", c, to.Revision)
+			return model.NewRuleError(model.RuleStepOrder, cur, "colour %s was at stage full at revision %d; give it a share, then promote it", c, to.Revision)
 		case was == sdk.Registered && is == sdk.Consuming && share == 0:
-			return model.Refuse(model.Order, cur, "%s consumed messages without a share at revision %d: give it a share to start its consumers", c, to.Revision)
+			return model.NewRuleError(model.RuleStepOrder, cur, "colour %s consumed messages without a share at revision %d; give it a share to start its consumers", c, to.Revision)
 		case was == sdk.Consuming && is == sdk.Full && cur.Share != to.Share:
-			return model.Refuse(model.Order, cur, "%s had another share and was full at revision %d: set the share, then promote it", c, to.Revision)
+			return model.NewRuleError(model.RuleStepOrder, cur, "colour %s had a different share and was at stage full at revision %d; set the share, then promote it", c, to.Revision)
 		case cur.Share.Of(c) > 0 && share == 0:
-			if err := CheckOtherFull(cur, c); err != nil {
+			if err := CheckOtherColorIsFull(cur, c); err != nil {
 				return err
 			}
 		}
@@ -80,8 +80,8 @@ func checkUndoStages(cur, to *sdk.Channel) error {
 	return nil // the stages of both colours cannot change at once, because one colour is full in each document
 }
 
-// SameRules reports whether processes would behave the same with both documents.
-func SameRules(a, b *sdk.Channel) bool {
+// HaveSameRules reports whether processes would behave the same with both documents.
+func HaveSameRules(a, b *sdk.Channel) bool {
 	return a.State == b.State && a.Share == b.Share && a.Stage == b.Stage && a.WhenEmpty == b.WhenEmpty &&
-		slices.Equal(a.Services, b.Services) && reflect.DeepEqual(GrayOf(a), GrayOf(b))
+		slices.Equal(a.Services, b.Services) && reflect.DeepEqual(ExtractGrayRules(a), ExtractGrayRules(b))
 }

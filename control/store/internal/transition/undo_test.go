@@ -60,14 +60,14 @@ func isReachableByOneStep(cur, next *sdk.Channel) bool {
 	made := func(ch *sdk.Channel, err error) bool {
 		return err == nil && ch.Share == next.Share && ch.Stage == next.Stage
 	}
-	if made(Probe(cur)) || made(Split(cur, next.Share)) {
+	if made(RequestReports(cur)) || made(SetShare(cur, next.Share)) {
 		return true
 	}
 	for _, c := range sdk.Colors {
-		if made(Promote(cur, c)) || made(HandOver(cur, c)) {
+		if made(Promote(cur, c)) || made(MoveConsumersAndJobs(cur, c)) {
 			return true
 		}
-		for _, take := range []func(*sdk.Channel, sdk.Color) (*sdk.Channel, error){Withhold, Withdraw} { // the share of the other colour may differ
+		for _, take := range []func(*sdk.Channel, sdk.Color) (*sdk.Channel, error){StopNewRequests, BeginAbort} { // the share of the other colour may differ
 			if ch, err := take(cur, c); err == nil && ch.Stage == next.Stage && next.Share.Of(c) == 0 {
 				return true
 			}
@@ -92,17 +92,17 @@ func TestUndoRefusalSaysWhatToDoInstead(t *testing.T) {
 		rule    model.Rule
 		text    string
 	}{
-		{"another channel", full, outsider, model.Order, "belongs to channel billing"},
-		{"deleted", idle, gone, model.Order, "was deleted"},
-		{"to idle", full, idle, model.Order, "finish the current release"},
-		{"to active", idle, full, model.Order, "bluegreen rollback checkout"},
-		{"another release", full, other, model.Order, `release "another"`},
-		{"out", channel(share(0, 1), stages(sdk.Registered, sdk.Full)), channel(share(0, 1), stages(sdk.Out, sdk.Full)), model.S2, "blue was out"},
-		{"in", channel(share(0, 1), stages(sdk.Out, sdk.Full)), channel(share(0, 1), stages(sdk.Registered, sdk.Full)), model.S2, "blue was open"},
-		{"swap", channel(share(0, 1), stages(sdk.Registered, sdk.Full)), channel(share(1, 0), stages(sdk.Full, sdk.Registered)), model.Order, "give it a share"},
-		{"demote", full, channel(share(1, 1), stages(sdk.Consuming, sdk.Full)), model.Order, "only a close takes"},
-		{"the other colour is not full", channel(share(1, 1), stages(sdk.Full, sdk.Consuming)), channel(share(0, 1), stages(sdk.Registered, sdk.Consuming)), model.S1, "promote it before blue is drained"},
-		{"last share", channel(share(1, 1), stages(sdk.Full, sdk.Consuming)), channel(share(0, 1), stages(sdk.Full, sdk.Consuming)), model.S1, "promote it before blue is drained"},
+		{"another channel", full, outsider, model.RuleStepOrder, "belongs to channel billing"},
+		{"deleted", idle, gone, model.RuleStepOrder, "was deleted"},
+		{"to idle", full, idle, model.RuleStepOrder, "finish the current release"},
+		{"to active", idle, full, model.RuleStepOrder, "bluegreen rollback checkout"},
+		{"another release", full, other, model.RuleStepOrder, `release "another"`},
+		{"out", channel(share(0, 1), stages(sdk.Registered, sdk.Full)), channel(share(0, 1), stages(sdk.Out, sdk.Full)), model.RuleS2, "blue was at stage out"},
+		{"in", channel(share(0, 1), stages(sdk.Out, sdk.Full)), channel(share(0, 1), stages(sdk.Registered, sdk.Full)), model.RuleS2, "blue was open"},
+		{"swap", channel(share(0, 1), stages(sdk.Registered, sdk.Full)), channel(share(1, 0), stages(sdk.Full, sdk.Registered)), model.RuleStepOrder, "give it a share"},
+		{"demote", full, channel(share(1, 1), stages(sdk.Consuming, sdk.Full)), model.RuleStepOrder, "only a close can move"},
+		{"the other colour is not full", channel(share(1, 1), stages(sdk.Full, sdk.Consuming)), channel(share(0, 1), stages(sdk.Registered, sdk.Consuming)), model.RuleS1, "promote it before you drain blue"},
+		{"last share", channel(share(1, 1), stages(sdk.Full, sdk.Consuming)), channel(share(0, 1), stages(sdk.Full, sdk.Consuming)), model.RuleS1, "promote it before you drain blue"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

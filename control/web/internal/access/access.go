@@ -19,15 +19,15 @@ const ContentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 
 
 // Control wraps the handlers of the panel. It is safe for concurrent use.
 type Control struct {
-	users  *auth.Authenticator
-	writer *pages.Writer
-	audit  auth.AuditLog
-	limits limits
+	authenticator *auth.Authenticator
+	writer        *pages.Writer
+	audit         auth.AuditLog
+	limits        rateLimiters
 }
 
 // New returns an access control that explains its refusals with writer.
 func New(users *auth.Authenticator, writer *pages.Writer, audit auth.AuditLog) *Control {
-	return &Control{users, writer, audit, newLimits()}
+	return &Control{users, writer, audit, newRateLimiters()}
 }
 
 // Protect applies limits and security headers to all requests, and adds the user to each. It
@@ -41,7 +41,7 @@ func (c *Control) Protect(next http.Handler, trustedOrigins []string) (http.Hand
 	}
 	forms.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c.audit.Record(r, "refused", slog.String("why", "cross-origin"))
-		c.writer.Fail(w, r, http.StatusForbidden, "error.origin")
+		c.writer.ShowError(w, r, http.StatusForbidden, "error.origin")
 	}))
 	inner := forms.Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -53,10 +53,10 @@ func (c *Control) Protect(next http.Handler, trustedOrigins []string) (http.Hand
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
 		switch {
-		case c.users.IsWithoutLogin() && !isLocalRequest(r):
-			c.writer.Fail(w, r, http.StatusForbidden, "error.local")
+		case c.authenticator.IsLoginDisabled() && !isLocalRequest(r):
+			c.writer.ShowError(w, r, http.StatusForbidden, "error.local")
 		case !c.limits.requests.allow(auth.ClientAddress(r)):
-			c.refuseTooFrequent(w, r)
+			c.writeRateLimitError(w, r)
 		default:
 			if r.Method == http.MethodPost {
 				// A read timeout of the whole server would also end streams. Response recorders
@@ -64,7 +64,7 @@ func (c *Control) Protect(next http.Handler, trustedOrigins []string) (http.Hand
 				_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(formReadTimeout))
 			}
 			r.Body = http.MaxBytesReader(w, r.Body, maxBodySize(r))
-			inner.ServeHTTP(w, auth.WithUser(r, c.users.Authenticate(r)))
+			inner.ServeHTTP(w, auth.WithUser(r, c.authenticator.Authenticate(r)))
 		}
 	}), nil
 }
@@ -72,11 +72,11 @@ func (c *Control) Protect(next http.Handler, trustedOrigins []string) (http.Hand
 // requestTimeout bounds the time to answer a request, also while Nacos is unavailable.
 const requestTimeout = 15 * time.Second
 
-// Require admits users with at least the minimum role. It redirects users that are not signed in to
+// RequireRole admits users with at least the minimum role. It redirects users that are not signed in to
 // the sign-in page.
-func (c *Control) Require(minimum auth.Role, h http.HandlerFunc) http.Handler {
+func (c *Control) RequireRole(minimum auth.Role, h http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		u := auth.UserOf(r)
+		u := auth.UserFromRequest(r)
 		switch {
 		case u.Role >= minimum && r.URL.Path == "/live":
 			h(w, r)
@@ -87,14 +87,14 @@ func (c *Control) Require(minimum auth.Role, h http.HandlerFunc) http.Handler {
 			ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 			defer cancel()
 			h(w, r.WithContext(ctx))
-		case u.Role > auth.Nobody:
+		case u.Role > auth.NoRole:
 			c.audit.Record(r, "refused")
-			c.writer.Fail(w, r, http.StatusForbidden, "error.role")
+			c.writer.ShowError(w, r, http.StatusForbidden, "error.role")
 		case r.Method == http.MethodGet && r.Header.Get("Authorization") == "" && r.URL.Path != "/live" && r.URL.Path != "/metrics":
 			if r.Header.Get("Sec-Fetch-Site") == "cross-site" {
 				// Browsers do not send the session cookie with a link from another site, but they
 				// do when they repeat the request.
-				c.writer.ContinueAt(w, pages.SafeRedirect(r.URL.RequestURI()))
+				c.writer.WriteRefreshRedirect(w, pages.SafeRedirectPath(r.URL.RequestURI()))
 				return
 			}
 			http.Redirect(w, r, "/login?back="+url.QueryEscape(r.URL.RequestURI()), http.StatusSeeOther)

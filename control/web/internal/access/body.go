@@ -38,9 +38,9 @@ func (c *Control) parseForm(w http.ResponseWriter, r *http.Request) bool {
 	}
 	err := r.ParseForm()
 	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		c.writer.FailWith(w, r, http.StatusRequestEntityTooLarge, pages.Failure{Text: "error.large", Detail: "the form is larger than the limit of " + value.Size(large.Limit)})
+		c.writer.ShowErrorDetails(w, r, http.StatusRequestEntityTooLarge, pages.Failure{Text: "error.large", Detail: "the form is larger than the limit of " + value.Size(large.Limit)})
 	} else if err != nil {
-		c.writer.FailWith(w, r, http.StatusBadRequest, pages.Failure{Text: "error.form", Detail: view.Line(err)})
+		c.writer.ShowErrorDetails(w, r, http.StatusBadRequest, pages.Failure{Text: "error.form", Detail: view.Line(err)})
 	}
 	return err == nil
 }

@@ -12,16 +12,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 )
 
-// limits bounds the request rates of each address or user.
-type limits struct {
+// rateLimiters bounds the request rates of each address or user.
+type rateLimiters struct {
 	requests *limiter // all requests
 	signIns  *limiter
 	actions  *limiter
 	alerts   *limiter // by user
 }
 
-func newLimits() limits {
-	return limits{requests: newLimiter(50, 300), signIns: newLimiter(1, 20), actions: newLimiter(1, 20), alerts: newLimiter(1, 20)}
+func newRateLimiters() rateLimiters {
+	return rateLimiters{requests: newLimiter(50, 300), signIns: newLimiter(1, 20), actions: newLimiter(1, 20), alerts: newLimiter(1, 20)}
 }
 
 // LimitSignIns limits how often each client address may call h.
@@ -39,25 +39,25 @@ func (c *Control) LimitAlerts(h http.HandlerFunc) http.HandlerFunc {
 	return c.limitRate(c.limits.alerts, userName, h)
 }
 
-func userName(r *http.Request) string { return auth.UserOf(r).Name }
+func userName(r *http.Request) string { return auth.UserFromRequest(r).Name }
 
 func (c *Control) limitRate(l *limiter, clientOf func(*http.Request) string, h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !l.allow(clientOf(r)) {
-			c.refuseTooFrequent(w, r)
+			c.writeRateLimitError(w, r)
 			return
 		}
 		h(w, r)
 	}
 }
 
-func (c *Control) refuseTooFrequent(w http.ResponseWriter, r *http.Request) {
+func (c *Control) writeRateLimitError(w http.ResponseWriter, r *http.Request) {
 	status := http.StatusTooManyRequests
 	if r.URL.Path == alerts.Path {
 		status = http.StatusServiceUnavailable // Alertmanager does not retry at once after a 4xx
 	}
 	w.Header().Set("Retry-After", "5")
-	c.writer.Fail(w, r, status, "error.often")
+	c.writer.ShowError(w, r, status, "error.often")
 }
 
 const (

@@ -12,8 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
-// Background runs the actions that outlive their HTTP request, because they wait for processes.
-type Background struct {
+// BackgroundRunner runs the actions that outlive their HTTP request, because they wait for processes.
+type BackgroundRunner struct {
 	Store      *store.Store
 	Operations *state.Operations
 	Poller     *state.Poller
@@ -24,12 +24,12 @@ type Background struct {
 // progressInterval is the time between two progress events of a waiting operation.
 const progressInterval = 2 * time.Second
 
-// start runs an operation in the background. It returns when the operation has published, waits
+// startOperation runs an operation in the background. It returns when the operation has published, waits
 // for processes or has ended, and at the latest when ctx ends. The user thus sees at once if the
 // operation is refused.
-func (b *Background) start(ctx context.Context, op *state.Operation, s *store.Store, do func(context.Context, *store.Store) error) error {
+func (b *BackgroundRunner) startOperation(ctx context.Context, op *state.Operation, s *store.Store, do func(context.Context, *store.Store) error) error {
 	work, cancel := context.WithCancelCause(b.Context)
-	op.Status, op.Cancel = state.Running, cancel
+	op.Status, op.Cancel = state.StatusRunning, cancel
 	if !b.Operations.Add(op) {
 		cancel(state.ErrBusy)
 		return state.ErrBusy
@@ -53,9 +53,9 @@ func (b *Background) start(ctx context.Context, op *state.Operation, s *store.St
 			}
 		})))
 		now.RevisionsAtEnd = b.readRevisions(op.Channel)
-		now.Status, now.EndedAt, now.Text = state.Done, time.Now(), ""
+		now.Status, now.EndedAt, now.Text = state.StatusDone, time.Now(), ""
 		if err != nil {
-			now.Status, now.Text = state.Failed, view.Line(err)
+			now.Status, now.Text = state.StatusFailed, view.Line(err)
 		}
 		b.Operations.Update(now)
 		b.Poller.Wake()
@@ -70,8 +70,8 @@ func (b *Background) start(ctx context.Context, op *state.Operation, s *store.St
 }
 
 // readRevisions returns the current revisions, or the zero value if they cannot be read.
-func (b *Background) readRevisions(channel string) state.Revisions {
-	ctx, cancel := context.WithTimeout(b.Context, state.FreshTimeout)
+func (b *BackgroundRunner) readRevisions(channel string) state.Revisions {
+	ctx, cancel := context.WithTimeout(b.Context, state.RefreshTimeout)
 	defer cancel()
 	doc, err := b.Store.Document(ctx, channel)
 	if err != nil {

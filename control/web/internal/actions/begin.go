@@ -19,12 +19,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Begin edits a plan, previews it and begins its release.
-type Begin struct {
-	Form
-	Releases       *Releases
-	MoreRisks      func(reports []sdk.Report, services []string) []foresight.Risk // may be nil
-	IsWithoutLogin bool
+// BeginHandler edits a plan, previews it and begins its release.
+type BeginHandler struct {
+	FormHandler
+	Releases        *ReleaseRunner
+	FindExtraRisks  func(reports []sdk.Report, services []string) []foresight.Risk // may be nil
+	IsLoginDisabled bool
 }
 
 // beginForm is the data of the page that edits a plan, previews its effect and begins the release.
@@ -32,9 +32,9 @@ type beginForm struct {
 	Channel  string
 	Revision int64 // the revision of the channel on which the user decides
 	Services []string
-	Patterns []pattern
+	Presets  []planPreset
 	planChoices
-	Text              string
+	PlanText          string
 	Error             string   // the error in the text
 	HasConflict       bool     // the text is edited so that the choices do not apply to it
 	IsForbidden       bool     // the user may not begin the plan
@@ -44,7 +44,7 @@ type beginForm struct {
 
 // newForm returns the data of the page and the record of the last release. It returns an error
 // if a release is running or the channel is active.
-func (h *Begin) newForm(r *http.Request) (b beginForm, last *run.Record, err error) {
+func (h *BeginHandler) newForm(r *http.Request) (b beginForm, last *run.Record, err error) {
 	doc, err := h.Store.Document(r.Context(), r.PathValue("channel"))
 	if err != nil {
 		return b, nil, err
@@ -53,9 +53,9 @@ func (h *Begin) newForm(r *http.Request) (b beginForm, last *run.Record, err err
 	if err != nil && !errors.Is(err, run.ErrNoRelease) {
 		return b, nil, err
 	}
-	b = beginForm{Channel: doc.Name, Revision: doc.Revision, Services: doc.Services, Patterns: offeredPatterns(last), PanelRunsReleases: h.Releases.IsEnabled}
-	if b.Pattern, b.First = b.Patterns[0], sdk.Blue; b.Pattern == patternLast {
-		b.First = last.First()
+	b = beginForm{Channel: doc.Name, Revision: doc.Revision, Services: doc.Services, Presets: offeredPresets(last), PanelRunsReleases: h.Releases.IsEnabled}
+	if b.Preset, b.FirstColor = b.Presets[0], sdk.Blue; b.Preset == presetLastPlan {
+		b.FirstColor = last.First()
 	}
 	name := doc.Release.ID
 	if last != nil {
@@ -72,22 +72,22 @@ func (h *Begin) newForm(r *http.Request) (b beginForm, last *run.Record, err err
 }
 
 // ShowForm shows the plan of the chosen pattern.
-func (h *Begin) ShowForm(w http.ResponseWriter, r *http.Request) {
+func (h *BeginHandler) ShowForm(w http.ResponseWriter, r *http.Request) {
 	b, last, err := h.newForm(r)
 	if err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return
 	}
-	b.planChoices = b.fromForm(r, "")
-	b.Text = writePlan(b.Pattern, b.Channel, b.Release, b.First, last)
+	b.planChoices = b.withFormValues(r, "")
+	b.PlanText = generatePlan(b.Preset, b.Channel, b.Release, b.FirstColor, last)
 	h.addPreview(r, &b, last)
 	h.writeForm(w, r, b)
 }
 
 // addPreview parses the plan in b.Text and adds its preview to b. If the plan is invalid, it sets
 // b.Error.
-func (h *Begin) addPreview(r *http.Request, b *beginForm, last *run.Record) {
-	next, err := plan.ParseStage(b.Text, "")
+func (h *BeginHandler) addPreview(r *http.Request, b *beginForm, last *run.Record) {
+	next, err := plan.ParseStage(b.PlanText, "")
 	if err == nil {
 		err = next.Validate()
 	}
@@ -98,19 +98,19 @@ func (h *Begin) addPreview(r *http.Request, b *beginForm, last *run.Record) {
 		b.Error = err.Error()
 		return
 	}
-	b.Release, b.First, b.IsForbidden = next.Release, next.First, !h.mayBegin(auth.UserOf(r), b.Text, next, last)
+	b.Release, b.FirstColor, b.IsForbidden = next.Release, next.First, !h.mayBeginPlan(auth.UserFromRequest(r), b.PlanText, next, last)
 	if h.Releases.IsEnabled && !b.IsForbidden { // the release would only log a missing variable
 		if err := notify.Check(next.Notify, value.LookupEnv); err != nil {
 			b.Error = err.Error()
 			return
 		}
 	}
-	if b.Preview, err = h.newPreview(r.Context(), next, b.Text); err != nil {
+	if b.Preview, err = h.newPreview(r.Context(), next, b.PlanText); err != nil {
 		b.Error = err.Error()
 	}
 }
 
-func (h *Begin) writeForm(w http.ResponseWriter, r *http.Request, b beginForm) {
+func (h *BeginHandler) writeForm(w http.ResponseWriter, r *http.Request, b beginForm) {
 	status := http.StatusOK
 	if b.Error != "" || b.HasConflict {
 		status = http.StatusUnprocessableEntity
@@ -121,14 +121,14 @@ func (h *Begin) writeForm(w http.ResponseWriter, r *http.Request, b beginForm) {
 
 // Submit applies the choices to the plan and previews it, or begins it if the user pressed that
 // button.
-func (h *Begin) Submit(w http.ResponseWriter, r *http.Request) {
-	at, ok := h.readDecidedRevision(w, r)
+func (h *BeginHandler) Submit(w http.ResponseWriter, r *http.Request) {
+	at, ok := h.readExpectedRevision(w, r)
 	if !ok {
 		return
 	}
 	b, last, err := h.newForm(r)
 	if err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return
 	}
 	now := b.Revision
@@ -140,7 +140,7 @@ func (h *Begin) Submit(w http.ResponseWriter, r *http.Request) {
 		h.writeForm(w, r, b)
 		return
 	}
-	u := auth.UserOf(r)
+	u := auth.UserFromRequest(r)
 	var rec *run.Record
 	switch {
 	case b.IsForbidden:
@@ -148,27 +148,27 @@ func (h *Begin) Submit(w http.ResponseWriter, r *http.Request) {
 	case at != now:
 		err = fmt.Errorf("channel %s: it is at revision %d, but the page showed revision %d: %w", b.Channel, now, at, sdk.ErrConflict)
 	default:
-		rec, err = run.NewRunner(h.storeFor(u), run.WithAuthor(u.Name)).Begin(r.Context(), b.Text)
+		rec, err = run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name)).Begin(r.Context(), b.PlanText)
 	}
 	h.Audit.Record(r, "begin", slog.String("channel", b.Channel), slog.String("release", b.Release), slog.Int64("at", at), slog.Any("error", err))
 	if err == nil {
 		h.Releases.start(rec)
 	}
-	h.redirectOrRefuse(w, r, b.Channel, err)
+	h.redirectOrShowError(w, r, b.Channel, err)
 }
 
-// mayBegin reports whether the user may begin the plan. A plan that executes commands or sends
+// mayBeginPlan reports whether the user may begin the plan. A plan that executes commands or sends
 // requests needs an admin, unless only the release name differs from the last plan. A panel that
 // runs releases without a login accepts no such new plan: every user of the machine could execute
 // commands through it.
-func (h *Begin) mayBegin(u auth.User, text string, next *plan.Plan, last *run.Record) bool {
+func (h *BeginHandler) mayBeginPlan(u auth.User, text string, next *plan.Plan, last *run.Record) bool {
 	switch {
 	case next.IsHarmless():
 		return true
 	case last != nil && strings.TrimSpace(withReleaseName(last.Plan, next.Release)) == strings.TrimSpace(text):
 		return true
 	}
-	return u.Role >= auth.Admin && (!h.IsWithoutLogin || !h.Releases.IsEnabled)
+	return u.Role >= auth.Admin && (!h.IsLoginDisabled || !h.Releases.IsEnabled)
 }
 
 // suggestReleaseName suggests a name: the date and a letter, which follows the letter of the last

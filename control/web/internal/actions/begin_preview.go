@@ -26,12 +26,14 @@ type riskView struct {
 	Text, Remedy message.Message
 }
 
-// WaitsFor returns the condition for the end of a step.
-func (p *preview) WaitsFor(s plan.Step) message.Message { return foresight.WaitsForMessage(p.plan, s) }
+// WaitCondition returns the condition for the end of a step.
+func (p *preview) WaitCondition(s plan.Step) message.Message {
+	return foresight.WaitsForMessage(p.plan, s)
+}
 
 // newPreview reads the state of the plan's channel and returns the preview. text is the source of
 // the plan.
-func (h *Begin) newPreview(ctx context.Context, p *plan.Plan, text string) (*preview, error) {
+func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string) (*preview, error) {
 	data, reports, err := view.PreviewData(ctx, h.Store, p.Channel)
 	if err != nil {
 		return nil, err
@@ -41,19 +43,19 @@ func (h *Begin) newPreview(ctx context.Context, p *plan.Plan, text string) (*pre
 		return nil, err
 	}
 	found := forecast.Risks
-	if h.MoreRisks != nil {
-		found = slices.Concat(found, h.MoreRisks(reports, data.Channel.Services))
+	if h.FindExtraRisks != nil {
+		found = slices.Concat(found, h.FindExtraRisks(reports, data.Channel.Services))
 	}
 	risks := unreportedServiceRisks(data, p)
 	for _, r := range found {
 		text, remedy := r.Messages()
 		risks = append(risks, riskView{r.Field, text, remedy})
 	}
-	return &preview{forecast, append(risks, typingMistakeRisks(text)...), p}, nil
+	return &preview{forecast, append(risks, typoRisks(text)...), p}, nil
 }
 
 var (
-	riskUnreportedServices  = message.Declare("risk.unreported-services", "no process reports as %s: the release waits until a process of each colour reports")
+	riskUnreportedServices  = message.Declare("risk.unreported-services", "no process of service %s sends reports: the release waits for a process of each colour")
 	remedyCheckServiceNames = message.Declare("remedy.check-service-names", "check the names of the services")
 )
 
@@ -72,23 +74,23 @@ func unreportedServiceRisks(e foresight.Estate, p *plan.Plan) []riskView {
 }
 
 var (
-	inputAtLine = message.Declare("input.at-line", "line %d: %s")
-	// typingMistakes has the message for each value of [fields.Doubt.Format].
-	typingMistakes = map[string]message.Format{
+	textWithLineNumber = message.Declare("input.at-line", "line %d: %s")
+	// typoMessages has the message for each value of [fields.Doubt.Format].
+	typoMessages = map[string]message.Format{
 		fields.EmptyListItem:  message.Declare("input.empty-item", fields.EmptyListItem),
 		fields.FullWidthComma: message.Declare("input.full-width-comma", fields.FullWidthComma),
 		fields.FullWidthName:  message.Declare("input.full-width-name", fields.FullWidthName),
 	}
 )
 
-// typingMistakeRisks returns a risk for each part of a plan that is valid but probably a mistake.
-func typingMistakeRisks(text string) (risks []riskView) {
+// typoRisks returns a risk for each part of a plan that is valid but probably a mistake.
+func typoRisks(text string) (risks []riskView) {
 	for _, problem := range fields.Doubts(text) {
 		m := message.Text(problem.Err.Error())
-		if d, ok := errors.AsType[*fields.Doubt](problem.Err); ok && typingMistakes[d.Format].Code != "" {
-			m = typingMistakes[d.Format].New(d.Args...)
+		if d, ok := errors.AsType[*fields.Doubt](problem.Err); ok && typoMessages[d.Format].Code != "" {
+			m = typoMessages[d.Format].New(d.Args...)
 		}
-		risks = append(risks, riskView{Text: inputAtLine.New(problem.Line, m)})
+		risks = append(risks, riskView{Text: textWithLineNumber.New(problem.Line, m)})
 	}
 	return risks
 }

@@ -18,9 +18,9 @@ func TestSuggestedReleaseNameFollowsTheLastOne(t *testing.T) {
 }
 
 // All patterns are valid plans without commands.
-func TestPatternsAreValidAndHarmless(t *testing.T) {
-	for _, is := range offeredPatterns(nil) {
-		p, err := plan.Parse(writePlan(is, "checkout", "r1", sdk.Green, nil))
+func TestPresetsAreValidAndHaveNoSideEffects(t *testing.T) {
+	for _, is := range offeredPresets(nil) {
+		p, err := plan.Parse(generatePlan(is, "checkout", "r1", sdk.Green, nil))
 		if err == nil {
 			err = p.Validate()
 		}

@@ -18,52 +18,52 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Channel creates a channel, or changes the services of an idle one.
-type Channel struct {
-	Form
+// ChannelHandler creates a channel, or changes the services of an idle one.
+type ChannelHandler struct {
+	FormHandler
 	RegisteredServices func(context.Context) ([]string, error) // may be nil
 }
 
 // channelForm is the data of the page that creates a channel or changes an idle one.
 type channelForm struct {
-	Channel       string // "": a new channel
-	Name          string // as typed by the user
-	Revision      int64
-	Services      []serviceChoice
-	OtherServices string // chosen services that are not known yet, separated by commas
-	WhenEmpty     sdk.WhenEmpty
-	Error         string
-	RegistryError string // why the registry cannot be read
+	Channel          string // "": a new channel
+	Name             string // as typed by the user
+	Revision         int64
+	Services         []serviceChoice
+	OtherServices    string // chosen services that are not known yet, separated by commas
+	NoInstancePolicy sdk.WhenEmpty
+	Error            string
+	RegistryError    string // why the registry cannot be read
 }
 
 type serviceChoice struct {
 	Name             string
 	IsChosen         bool
-	Owner            string // another channel that contains the service
+	OwningChannel    string // another channel that contains the service
 	IsOnlyInRegistry bool   // only the registry knows the service
 }
 
 // ShowForm shows the form for a new channel, or for the channel in the path.
-func (h *Channel) ShowForm(w http.ResponseWriter, r *http.Request) {
-	c := channelForm{Channel: r.PathValue("channel"), WhenEmpty: sdk.UseOther}
+func (h *ChannelHandler) ShowForm(w http.ResponseWriter, r *http.Request) {
+	c := channelForm{Channel: r.PathValue("channel"), NoInstancePolicy: sdk.UseOther}
 	var chosen []string
 	if c.Channel != "" {
 		doc, err := h.Store.Document(r.Context(), c.Channel)
 		if err != nil {
-			h.Writer.Refuse(w, r, err)
+			h.Writer.ShowActionError(w, r, err)
 			return
 		}
-		c.Revision, c.WhenEmpty, chosen = doc.Revision, doc.WhenEmpty, doc.Services
+		c.Revision, c.NoInstancePolicy, chosen = doc.Revision, doc.WhenEmpty, doc.Services
 	}
 	h.writeForm(w, r, c, chosen)
 }
 
 // writeForm writes the page with the known services to choose from.
-func (h *Channel) writeForm(w http.ResponseWriter, r *http.Request, c channelForm, chosen []string) {
+func (h *ChannelHandler) writeForm(w http.ResponseWriter, r *http.Request, c channelForm, chosen []string) {
 	known, err := h.Store.KnownServices(r.Context())
 	rules, rulesErr := h.Store.Rules(r.Context())
 	if err := errors.Join(err, rulesErr); err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return
 	}
 	var registered []string
@@ -114,11 +114,11 @@ func listServiceChoices(known, registered, chosen []string, channel string, chan
 }
 
 // Save creates or changes a channel and redirects to the channel's page.
-func (h *Channel) Save(w http.ResponseWriter, r *http.Request) {
-	c := channelForm{Channel: r.PathValue("channel"), Name: strings.TrimSpace(r.PostFormValue("name")), WhenEmpty: sdk.WhenEmpty(r.PostFormValue("empty"))}
+func (h *ChannelHandler) Save(w http.ResponseWriter, r *http.Request) {
+	c := channelForm{Channel: r.PathValue("channel"), Name: strings.TrimSpace(r.PostFormValue("name")), NoInstancePolicy: sdk.WhenEmpty(r.PostFormValue("empty"))}
 	services := slices.Concat(r.PostForm["service"], value.Names(r.PostFormValue("others")))
-	u := auth.UserOf(r)
-	s := h.storeFor(u)
+	u := auth.UserFromRequest(r)
+	s := h.storeForUser(u)
 	var doc store.Doc
 	var err error
 	switch {
@@ -127,12 +127,12 @@ func (h *Channel) Save(w http.ResponseWriter, r *http.Request) {
 	case c.Channel == "":
 		doc, err = s.Create(r.Context(), c.Name, services)
 	default:
-		at, ok := h.readDecidedRevision(w, r)
+		at, ok := h.readExpectedRevision(w, r)
 		if !ok {
 			return
 		}
 		c.Revision = at
-		doc, err = s.With(store.WithDecidedOn(at)).Configure(r.Context(), c.Channel, store.Basics{Services: services, WhenEmpty: c.WhenEmpty})
+		doc, err = s.With(store.WithDecidedOn(at)).Configure(r.Context(), c.Channel, store.Basics{Services: services, WhenEmpty: c.NoInstancePolicy})
 	}
 	h.Audit.Record(r, "channel", slog.String("channel", cmp.Or(c.Channel, c.Name)), slog.Any("services", services), slog.Any("error", err))
 	if _, invalid := errors.AsType[*store.RuleError](err); invalid || errors.Is(err, store.ErrExists) {
@@ -142,8 +142,8 @@ func (h *Channel) Save(w http.ResponseWriter, r *http.Request) {
 	case c.Error != "":
 		h.writeForm(w, r, c, services)
 	case err != nil:
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 	default:
-		h.redirectOrRefuse(w, r, doc.Name, nil)
+		h.redirectOrShowError(w, r, doc.Name, nil)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
-// Form contains what the handlers of all actions need.
-type Form struct {
+// FormHandler contains what the handlers of all actions need.
+type FormHandler struct {
 	Store  *store.Store
 	Writer *pages.Writer
 	Poller *state.Poller
@@ -38,7 +38,7 @@ type confirmation struct {
 	AcceptsNewerRevision bool // the action also works if the release has continued since
 }
 
-func (h Form) writeConfirmation(w http.ResponseWriter, r *http.Request, q confirmation) {
+func (h FormHandler) writeConfirmation(w http.ResponseWriter, r *http.Request, q confirmation) {
 	v := h.Writer.Views(r)
 	status := http.StatusOK
 	if q.IsMistyped {
@@ -47,26 +47,26 @@ func (h Form) writeConfirmation(w http.ResponseWriter, r *http.Request, q confir
 	h.Writer.Show(w, r, status, "page-question", q, pages.Layout{Title: v.Text("confirm.title", q.Action, q.Channel), NavEntry: render.PageChannels, Channel: q.Channel})
 }
 
-// readDecidedRevision returns the revision on which the user of a form decided. If the form has
+// readExpectedRevision returns the revision on which the user of a form decided. If the form has
 // none, it writes an error page.
-func (h Form) readDecidedRevision(w http.ResponseWriter, r *http.Request) (at int64, ok bool) {
+func (h FormHandler) readExpectedRevision(w http.ResponseWriter, r *http.Request) (at int64, ok bool) {
 	at, err := strconv.ParseInt(r.PostFormValue("at"), 10, 64)
 	if err != nil || at <= 0 {
-		h.Writer.Fail(w, r, http.StatusBadRequest, "error.moved")
+		h.Writer.ShowError(w, r, http.StatusBadRequest, "error.moved")
 		return 0, false
 	}
 	return at, true
 }
 
-// storeFor returns a store that publishes in the user's name.
-func (h Form) storeFor(u auth.User, opts ...store.Option) *store.Store {
+// storeForUser returns a store that publishes in the user's name.
+func (h FormHandler) storeForUser(u auth.User, opts ...store.Option) *store.Store {
 	return h.Store.With(append([]store.Option{store.WithAuthor(u.Name)}, opts...)...)
 }
 
-// redirectOrRefuse redirects to the channel's page after an action, or shows why it was refused.
-func (h Form) redirectOrRefuse(w http.ResponseWriter, r *http.Request, channel string, err error) {
+// redirectOrShowError redirects to the channel's page after an action, or shows why it was refused.
+func (h FormHandler) redirectOrShowError(w http.ResponseWriter, r *http.Request, channel string, err error) {
 	if err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return
 	}
 	h.Poller.Refresh(r.Context())
@@ -74,7 +74,7 @@ func (h Form) redirectOrRefuse(w http.ResponseWriter, r *http.Request, channel s
 }
 
 // currentHealth returns the verdict for a confirmation page. It waits a short time for a new one.
-func (h Form) currentHealth(ctx context.Context, v *render.Views, channel string) render.HealthView {
+func (h FormHandler) currentHealth(ctx context.Context, v *render.Views, channel string) render.HealthView {
 	if c := h.Poller.Refresh(ctx).Channel(channel); c != nil {
 		return v.Health(c)
 	}

@@ -14,11 +14,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
-// Inputs passes the inputs of operators, such as promote or abort, to a release with a plan.
-type Inputs struct {
-	Form
-	Background *Background
-	Releases   *Releases
+// InputHandler passes the inputs of operators, such as promote or abort, to a release with a plan.
+type InputHandler struct {
+	FormHandler
+	Background *BackgroundRunner
+	Releases   *ReleaseRunner
 }
 
 // inputsConfirmedByTyping lists the inputs that the user confirms by typing the channel's name. An abort is not one
@@ -26,22 +26,22 @@ type Inputs struct {
 var inputsConfirmedByTyping = []run.Input{run.GiveUp, run.Rollback}
 
 // Confirm shows the confirmation page for an input to a release.
-func (h *Inputs) Confirm(w http.ResponseWriter, r *http.Request) {
+func (h *InputHandler) Confirm(w http.ResponseWriter, r *http.Request) {
 	if q, ok := h.newConfirmation(w, r); ok {
 		h.writeConfirmation(w, r, q)
 	}
 }
 
-func (h *Inputs) newConfirmation(w http.ResponseWriter, r *http.Request) (q confirmation, ok bool) {
+func (h *InputHandler) newConfirmation(w http.ResponseWriter, r *http.Request) (q confirmation, ok bool) {
 	channel, in := r.PathValue("channel"), run.Input(r.PathValue("input"))
 	v := h.Writer.Views(r)
 	rec, err := run.NewRunner(h.Store).Get(r.Context(), channel)
 	switch {
 	case err != nil:
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return q, false
 	case !slices.Contains(rec.Legal(), in):
-		h.Writer.Fail(w, r, http.StatusConflict, "error.illegal")
+		h.Writer.ShowError(w, r, http.StatusConflict, "error.illegal")
 		return q, false
 	}
 	q = confirmation{Channel: channel, Action: v.Text("say." + string(in)), Effect: describeEffect(v, rec, in), Revision: rec.Revision, IsDangerous: in == run.Abort || slices.Contains(inputsConfirmedByTyping, in), AcceptsNewerRevision: in == run.Abort}
@@ -83,8 +83,8 @@ func describeEffect(v *render.Views, rec *run.Record, in run.Input) string {
 }
 
 // Send passes a user's input to the release.
-func (h *Inputs) Send(w http.ResponseWriter, r *http.Request) {
-	at, ok := h.readDecidedRevision(w, r)
+func (h *InputHandler) Send(w http.ResponseWriter, r *http.Request) {
+	at, ok := h.readExpectedRevision(w, r)
 	if !ok {
 		return
 	}
@@ -96,27 +96,27 @@ func (h *Inputs) Send(w http.ResponseWriter, r *http.Request) {
 		}
 		return
 	}
-	u := auth.UserOf(r)
+	u := auth.UserFromRequest(r)
 	var err error
 	if in == run.Abort {
 		err = h.abort(r.Context(), u, channel, at, why)
 	} else {
 		var rec *run.Record
-		rec, err = run.NewRunner(h.storeFor(u), run.WithAuthor(u.Name), run.WithDecidedOn(at)).Submit(r.Context(), channel, in, why)
+		rec, err = run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name), run.WithDecidedOn(at)).Submit(r.Context(), channel, in, why)
 		if err == nil && in == run.Rollback { // no process runs a release that was completed
 			h.Releases.start(rec)
 		}
 	}
 	h.Audit.Record(r, string(in), slog.String("channel", channel), slog.Int64("at", at), slog.String("why", why), slog.Any("error", err))
-	h.redirectOrRefuse(w, r, channel, err)
+	h.redirectOrShowError(w, r, channel, err)
 }
 
 // abort aborts the channel's release, whether or not a process runs it. It returns after the first
 // publish, which shifts all requests away from the new code. The remaining steps run in the
 // background.
-func (h *Inputs) abort(ctx context.Context, u auth.User, channel string, at int64, why string) error {
-	op := &state.Operation{Channel: channel, By: u.Name, Abort: true}
-	return h.Background.start(ctx, op, h.storeFor(u), func(ctx context.Context, s *store.Store) error {
+func (h *InputHandler) abort(ctx context.Context, u auth.User, channel string, at int64, why string) error {
+	op := &state.Operation{Channel: channel, Author: u.Name, AbortsRelease: true}
+	return h.Background.startOperation(ctx, op, h.storeForUser(u), func(ctx context.Context, s *store.Store) error {
 		_, err := run.NewRunner(s, run.WithAuthor(u.Name), run.WithDecidedOn(at)).Abort(ctx, channel, why)
 		return err
 	})

@@ -23,14 +23,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Moves executes the steps of a release without a plan.
-type Moves struct {
-	Form
-	Background *Background
+// MoveHandler executes the steps of a release without a plan.
+type MoveHandler struct {
+	FormHandler
+	Background *BackgroundRunner
 }
 
-// errHasPlan is returned for a manual step while a release runs by a plan.
-var errHasPlan = errors.New("a release with a plan is in progress: use its buttons, or abort it first")
+// errPlannedReleaseRunning is returned for a manual step while a release runs by a plan.
+var errPlannedReleaseRunning = errors.New("a release with a plan is in progress: use its buttons, or abort it first")
 
 // moveForm is the data of the page that confirms a move and asks for its parameters.
 type moveForm struct {
@@ -39,14 +39,14 @@ type moveForm struct {
 	Move              manual.Move
 	Release           string // the suggested name; for an abort, the release that it aborts
 	SuggestedPercents plan.Percents
-	MayForce          bool // the user may force a wait
+	MayForceStep      bool // the user may force a wait
 	Error             string
 	Health            render.HealthView
 }
 
 // readLegalMove returns the move of a request if it is legal now. For activate, either colour is legal;
 // for share, any percentage is.
-func (h *Moves) readLegalMove(r *http.Request) (m manual.Move, doc store.Doc, err error) {
+func (h *MoveHandler) readLegalMove(r *http.Request) (m manual.Move, doc store.Doc, err error) {
 	channel := r.PathValue("channel")
 	if doc, err = h.Store.Document(r.Context(), channel); err != nil {
 		return m, doc, err
@@ -54,7 +54,7 @@ func (h *Moves) readLegalMove(r *http.Request) (m manual.Move, doc store.Doc, er
 	m.Kind = manual.Kind(r.PathValue("kind"))
 	last, err := run.NewRunner(h.Store).Get(r.Context(), channel)
 	if err == nil && !last.State.Over() && m.Kind != manual.Lift {
-		return m, doc, fmt.Errorf("channel %s: %w: %w", channel, run.ErrIllegal, errHasPlan)
+		return m, doc, fmt.Errorf("channel %s: %w: %w", channel, run.ErrIllegal, errPlannedReleaseRunning)
 	}
 	if err != nil && !errors.Is(err, run.ErrNoRelease) {
 		return m, doc, err
@@ -67,24 +67,24 @@ func (h *Moves) readLegalMove(r *http.Request) (m manual.Move, doc store.Doc, er
 	legal := func(l manual.Move) bool {
 		return l.Kind == m.Kind && (l.Color == m.Color || m.Kind == manual.Activate || m.Kind == manual.Share)
 	}
-	if !slices.ContainsFunc(manual.LegalMoves(doc.Channel, manual.NewestColor(r.Context(), h.Store, doc.Channel), sdk.PerColor[bool]{}), legal) {
+	if !slices.ContainsFunc(manual.LegalMoves(doc.Channel, manual.LastDeployedColor(r.Context(), h.Store, doc.Channel), sdk.PerColor[bool]{}), legal) {
 		return m, doc, fmt.Errorf("channel %s: %s: %w at revision %d by %s (%s)", channel, m.Kind, run.ErrIllegal, doc.Revision, doc.Publish.By, doc.Publish.Note)
 	}
 	return m, doc, nil
 }
 
 // Confirm shows the confirmation page of a move.
-func (h *Moves) Confirm(w http.ResponseWriter, r *http.Request) {
+func (h *MoveHandler) Confirm(w http.ResponseWriter, r *http.Request) {
 	m, doc, err := h.readLegalMove(r)
 	if err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return
 	}
 	at := doc.Revision
 	if seen, err := strconv.ParseInt(r.FormValue("at"), 10, 64); err == nil {
 		at = seen // the revision on the user's page, which may be older
 	}
-	m.Percent = manual.PercentOf(doc.Channel, m.Color)
+	m.Percent = manual.SharePercent(doc.Channel, m.Color)
 	problem := ""
 	if text := r.FormValue("percent"); text != "" {
 		problem = readPercent(text, &m)
@@ -100,8 +100,8 @@ func (h *Moves) Confirm(w http.ResponseWriter, r *http.Request) {
 	h.writeForm(w, r, q)
 }
 
-// Slider returns the position of the slider, which has only whole percents.
-func (q moveForm) Slider() string { return roundedPercent(q.Move.Percent) }
+// SliderPosition returns the position of the slider, which has only whole percents.
+func (q moveForm) SliderPosition() string { return roundedPercent(q.Move.Percent) }
 
 func roundedPercent(p plan.Percent) string { return strconv.Itoa(int(math.Round(100 * p.Part()))) }
 
@@ -124,13 +124,13 @@ func readPercent(text string, m *manual.Move) string {
 	return ""
 }
 
-func (h *Moves) writeForm(w http.ResponseWriter, r *http.Request, q moveForm) {
+func (h *MoveHandler) writeForm(w http.ResponseWriter, r *http.Request, q moveForm) {
 	v := h.Writer.Views(r)
 	status := http.StatusOK
 	if q.Error != "" {
 		status = http.StatusUnprocessableEntity
 	}
-	q.SuggestedPercents, q.MayForce = append(plan.Doubling(), manual.HalfTraffic, manual.AllTraffic), auth.UserOf(r).Role >= auth.Admin
+	q.SuggestedPercents, q.MayForceStep = append(plan.Doubling(), manual.HalfTraffic, manual.AllTraffic), auth.UserFromRequest(r).Role >= auth.Admin
 	h.Writer.Show(w, r, status, "page-move", q, pages.Layout{Title: v.Text("confirm.title", v.MoveTitle(q.Move), q.Channel), NavEntry: render.PageChannels, Channel: q.Channel})
 }
 
@@ -140,20 +140,20 @@ const moveRetryTimeout = 30 * time.Second
 
 // Execute runs a step of a release without a plan. The operation waits for processes in the
 // background; the channel's page shows its progress.
-func (h *Moves) Execute(w http.ResponseWriter, r *http.Request) {
-	at, ok := h.readDecidedRevision(w, r)
+func (h *MoveHandler) Execute(w http.ResponseWriter, r *http.Request) {
+	at, ok := h.readExpectedRevision(w, r)
 	if !ok {
 		return
 	}
 	m, doc, err := h.readLegalMove(r)
 	if err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return
 	}
 	release, why := strings.TrimSpace(r.PostFormValue("release")), strings.TrimSpace(r.PostFormValue("why"))
 	if m.Kind == manual.Share {
 		if problem := readPercent(chosenPercent(r.PostFormValue("percent"), r.PostFormValue("slider"), r.PostFormValue("shown")), &m); problem != "" {
-			m.Percent = manual.PercentOf(doc.Channel, m.Color)
+			m.Percent = manual.SharePercent(doc.Channel, m.Color)
 			h.writeForm(w, r, moveForm{Channel: doc.Name, Revision: at, Move: m, Error: problem})
 			return
 		}
@@ -162,27 +162,27 @@ func (h *Moves) Execute(w http.ResponseWriter, r *http.Request) {
 	if m.Kind == manual.Abort && release == doc.Release.ID {
 		decided = 0 // any revision: an abort means the same after further steps, and must not come too late
 	}
-	u := auth.UserOf(r)
+	u := auth.UserFromRequest(r)
 	force := u.Role >= auth.Admin && r.PostFormValue("force") != ""
-	s := h.storeFor(u, store.WithNote(why), store.WithDecidedOn(decided), store.WithRetryTimeout(moveRetryTimeout),
+	s := h.storeForUser(u, store.WithNote(why), store.WithDecidedOn(decided), store.WithRetryTimeout(moveRetryTimeout),
 		store.WithForce(force), store.WithMixedVersions(r.PostFormValue("mixed") != ""))
-	err = h.Background.start(r.Context(), &state.Operation{Channel: doc.Name, By: u.Name, Move: &m}, s, func(ctx context.Context, s *store.Store) error {
+	err = h.Background.startOperation(r.Context(), &state.Operation{Channel: doc.Name, Author: u.Name, Move: &m}, s, func(ctx context.Context, s *store.Store) error {
 		return m.Execute(ctx, s, doc.Name, release)
 	})
 	h.Audit.Record(r, string(m.Kind), slog.String("channel", doc.Name), slog.String("color", m.Color.String()), slog.String("percent", m.Percent.String()),
 		slog.Int64("at", at), slog.Bool("force", force), slog.String("why", why), slog.Any("error", err))
-	h.redirectOrRefuse(w, r, doc.Name, err)
+	h.redirectOrShowError(w, r, doc.Name, err)
 }
 
 // StopWaiting ends the wait of the channel's operation, like the interrupt of a command. The user can
 // continue the step later with the same button.
-func (h *Moves) StopWaiting(w http.ResponseWriter, r *http.Request) {
-	at, ok := h.readDecidedRevision(w, r)
+func (h *MoveHandler) StopWaiting(w http.ResponseWriter, r *http.Request) {
+	at, ok := h.readExpectedRevision(w, r)
 	if !ok {
 		return
 	}
 	channel := r.PathValue("channel")
-	err := h.Background.Operations.Stop(channel, at, auth.UserOf(r).Name)
+	err := h.Background.Operations.Stop(channel, at, auth.UserFromRequest(r).Name)
 	h.Audit.Record(r, "stop", slog.String("channel", channel), slog.Any("error", err))
-	h.redirectOrRefuse(w, r, channel, err)
+	h.redirectOrShowError(w, r, channel, err)
 }

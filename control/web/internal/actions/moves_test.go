@@ -2,7 +2,7 @@ package actions
 
 import "testing"
 
-func TestSliderCountsOnlyIfNumberIsUnchanged(t *testing.T) {
+func TestSliderIsUsedOnlyIfNumberFieldIsUnchanged(t *testing.T) {
 	for _, tt := range []struct{ name, number, slider, shown, want string }{
 		{"nothing changed", "12.5", "13", "12.5", "12.5"},
 		{"the number", "20", "13", "12.5", "20"},

@@ -10,18 +10,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 )
 
-// Override disables a gate for the current step of a release.
-type Override struct{ Form }
+// OverrideHandler disables a gate for the current step of a release.
+type OverrideHandler struct{ FormHandler }
 
 // Confirm shows the page that asks for the reason.
-func (h *Override) Confirm(w http.ResponseWriter, r *http.Request) {
+func (h *OverrideHandler) Confirm(w http.ResponseWriter, r *http.Request) {
 	channel, gate := r.PathValue("channel"), r.PathValue("gate")
 	rec, err := run.NewRunner(h.Store).Get(r.Context(), channel)
 	if err == nil && !slices.Contains(rec.Gates(), gate) {
 		err = run.ErrIllegal
 	}
 	if err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return
 	}
 	v := h.Writer.Views(r)
@@ -29,14 +29,14 @@ func (h *Override) Confirm(w http.ResponseWriter, r *http.Request) {
 }
 
 // Execute overrides the gate.
-func (h *Override) Execute(w http.ResponseWriter, r *http.Request) {
-	at, ok := h.readDecidedRevision(w, r)
+func (h *OverrideHandler) Execute(w http.ResponseWriter, r *http.Request) {
+	at, ok := h.readExpectedRevision(w, r)
 	if !ok {
 		return
 	}
 	channel, gate, why := r.PathValue("channel"), r.PathValue("gate"), strings.TrimSpace(r.PostFormValue("why"))
-	u := auth.UserOf(r)
-	_, err := run.NewRunner(h.storeFor(u), run.WithAuthor(u.Name), run.WithDecidedOn(at)).Override(r.Context(), channel, gate, why)
+	u := auth.UserFromRequest(r)
+	_, err := run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name), run.WithDecidedOn(at)).Override(r.Context(), channel, gate, why)
 	h.Audit.Record(r, "override", slog.String("channel", channel), slog.String("gate", gate), slog.String("why", why), slog.Any("error", err))
-	h.redirectOrRefuse(w, r, channel, err)
+	h.redirectOrShowError(w, r, channel, err)
 }

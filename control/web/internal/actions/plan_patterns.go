@@ -9,50 +9,50 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// pattern is a kind of plan that the panel generates.
-type pattern string
+// planPreset is a kind of plan that the panel generates.
+type planPreset string
 
 // The patterns. Their plans have no command for the deployment, so the release waits until an
 // operator has deployed. Only the plan of the last release may have one.
 const (
-	patternCareful pattern = "careful"
-	patternUsual   pattern = "usual"
-	patternQuick   pattern = "quick"
-	patternStepped pattern = "stepped"
-	patternLast    pattern = "last" // the plan of the channel's last release
+	presetCareful     planPreset = "careful"
+	presetDefault     planPreset = "usual"
+	presetQuick       planPreset = "quick"
+	presetManualSteps planPreset = "stepped"
+	presetLastPlan    planPreset = "last" // the plan of the channel's last release
 )
 
-// patternRamps contains the ramp of each generated plan in YAML.
-var patternRamps = map[pattern]string{
-	patternCareful: "{steps: doubling, hold: auto, maxHold: 10m}   # 1, 2, 4 … 64 %",
-	patternUsual:   "{steps: [5, 25, 50], hold: auto}",
-	patternQuick:   "{steps: [50], hold: auto, maxHold: 1m}",
-	patternStepped: "{steps: [1, 10, 50], manual: true}",
+// rampByPreset contains the ramp of each generated plan in YAML.
+var rampByPreset = map[planPreset]string{
+	presetCareful:     "{steps: doubling, hold: auto, maxHold: 10m}   # 1, 2, 4 … 64 %",
+	presetDefault:     "{steps: [5, 25, 50], hold: auto}",
+	presetQuick:       "{steps: [50], hold: auto, maxHold: 1m}",
+	presetManualSteps: "{steps: [1, 10, 50], manual: true}",
 }
 
-// offeredPatterns returns the patterns that the panel offers for the channel, with the default first.
-func offeredPatterns(last *run.Record) []pattern {
-	all := []pattern{patternUsual, patternCareful, patternQuick, patternStepped}
-	if last != nil && last.Stage == "" && releaseLine.MatchString(last.Plan) {
-		return append([]pattern{patternLast}, all...)
+// offeredPresets returns the patterns that the panel offers for the channel, with the default first.
+func offeredPresets(last *run.Record) []planPreset {
+	all := []planPreset{presetDefault, presetCareful, presetQuick, presetManualSteps}
+	if last != nil && last.Stage == "" && releaseFieldRegexp.MatchString(last.Plan) {
+		return append([]planPreset{presetLastPlan}, all...)
 	}
 	return all
 }
 
-// releaseLine matches the line of a plan that names the release.
-var releaseLine = regexp.MustCompile(`(?m)^release:[^\n]*$`)
+// releaseFieldRegexp matches the line of a plan that names the release.
+var releaseFieldRegexp = regexp.MustCompile(`(?m)^release:[^\n]*$`)
 
-// writePlan returns the plan of a pattern as text.
-func writePlan(is pattern, channel, release string, first sdk.Color, last *run.Record) string {
-	if is == patternLast && slices.Contains(offeredPatterns(last), is) {
+// generatePlan returns the plan of a pattern as text.
+func generatePlan(is planPreset, channel, release string, first sdk.Color, last *run.Record) string {
+	if is == presetLastPlan && slices.Contains(offeredPresets(last), is) {
 		if first == last.First() {
 			return withReleaseName(last.Plan, release)
 		}
 		return withFirstColor(withReleaseName(last.Plan, release), first)
 	}
-	ramp, ok := patternRamps[is]
+	ramp, ok := rampByPreset[is]
 	if !ok {
-		ramp = patternRamps[patternUsual]
+		ramp = rampByPreset[presetDefault]
 	}
 	return fmt.Sprintf(`apiVersion: %s
 channel: %s
@@ -66,13 +66,13 @@ verify: {manual: true}  # an operator accepts the new code
 
 // withReleaseName returns the plan with another release name.
 func withReleaseName(text, release string) string {
-	return releaseLine.ReplaceAllLiteralString(text, "release: "+release)
+	return releaseFieldRegexp.ReplaceAllLiteralString(text, "release: "+release)
 }
 
-// firstField matches the field of a plan that names the first colour, without a comment after it.
-var firstField = regexp.MustCompile(`(?m)^first:[ \t]*[^\s#]*`)
+// firstFieldRegexp matches the field of a plan that names the first colour, without a comment after it.
+var firstFieldRegexp = regexp.MustCompile(`(?m)^first:[ \t]*[^\s#]*`)
 
 // withFirstColor returns the plan with another first colour.
 func withFirstColor(text string, first sdk.Color) string {
-	return firstField.ReplaceAllLiteralString(text, "first: "+first.String())
+	return firstFieldRegexp.ReplaceAllLiteralString(text, "first: "+first.String())
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
-// Releases runs releases in the panel's process: those that begin on its pages, and those that have
+// ReleaseRunner runs releases in the panel's process: those that begin on its pages, and those that have
 // lost their runner. It is safe for concurrent use.
-type Releases struct {
+type ReleaseRunner struct {
 	IsEnabled     bool // false: the methods do nothing
 	Store         *store.Store
 	RunnerOptions []run.Option
@@ -21,20 +21,20 @@ type Releases struct {
 	Context       context.Context // stops all runners
 	Goroutines    *sync.WaitGroup
 
-	busyChannels sync.Map // has the channels with a goroutine that runs or checks their release
-	begunHere    sync.Map // channel → name of the last release that began in this panel
+	busyChannels           sync.Map // has the channels with a goroutine that runs or checks their release
+	locallyStartedReleases sync.Map // channel → name of the last release that began in this panel
 }
 
 // start runs a release that has just begun in this panel.
-func (rs *Releases) start(rec *run.Record) {
+func (rs *ReleaseRunner) start(rec *run.Record) {
 	if rs.IsEnabled {
-		rs.begunHere.Store(rec.Channel, rec.Release())
+		rs.locallyStartedReleases.Store(rec.Channel, rec.Release())
 		rs.runInBackground(rec)
 	}
 }
 
 // ResumeAbandoned runs the releases in the snapshot that no live process runs.
-func (rs *Releases) ResumeAbandoned(s *state.Snapshot) {
+func (rs *ReleaseRunner) ResumeAbandoned(s *state.Snapshot) {
 	if !rs.IsEnabled {
 		return
 	}
@@ -48,7 +48,7 @@ func (rs *Releases) ResumeAbandoned(s *state.Snapshot) {
 // runInBackground runs a release in the background until it is over or the panel closes. It does nothing
 // if another process runs the release, or while the panel is busy with the channel: the next round
 // of the poller tries again.
-func (rs *Releases) runInBackground(rec *run.Record) {
+func (rs *ReleaseRunner) runInBackground(rec *run.Record) {
 	if _, isBusy := rs.busyChannels.LoadOrStore(rec.Channel, true); isBusy {
 		return
 	}
@@ -69,8 +69,8 @@ func (rs *Releases) runInBackground(rec *run.Record) {
 
 // hasNoRunner reports whether no other process runs the release. A release without any heartbeat may be
 // run by a process of an earlier version, unless it began in this panel.
-func (rs *Releases) hasNoRunner(r *run.Runner, rec *run.Record) bool {
-	if name, _ := rs.begunHere.Load(rec.Channel); name == rec.Release() {
+func (rs *ReleaseRunner) hasNoRunner(r *run.Runner, rec *run.Record) bool {
+	if name, _ := rs.locallyStartedReleases.Load(rec.Channel); name == rec.Release() {
 		hasRunner, err := r.HasRunner(rs.Context, rec)
 		return err == nil && !hasRunner
 	}

@@ -19,7 +19,7 @@ func TestReleaseThatBeginsWhileChannelIsBusyRunsAfterNextPoll(t *testing.T) {
 			t.Fatal(err)
 		}
 		runner := run.NewRunner(s)
-		rec, err := runner.Begin(t.Context(), writePlan(patternQuick, "checkout", "r1", sdk.Blue, nil))
+		rec, err := runner.Begin(t.Context(), generatePlan(presetQuick, "checkout", "r1", sdk.Blue, nil))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -30,7 +30,7 @@ func TestReleaseThatBeginsWhileChannelIsBusyRunsAfterNextPoll(t *testing.T) {
 				t.Fatalf("has a runner: got %t, %v, want %t", got, err, want)
 			}
 		}
-		releases := &Releases{IsEnabled: true, Store: s, Logger: slog.New(slog.DiscardHandler), Context: t.Context(), Goroutines: &sync.WaitGroup{}}
+		releases := &ReleaseRunner{IsEnabled: true, Store: s, Logger: slog.New(slog.DiscardHandler), Context: t.Context(), Goroutines: &sync.WaitGroup{}}
 		t.Cleanup(releases.Goroutines.Wait)
 		releases.busyChannels.Store("checkout", true)
 		releases.start(rec)

@@ -16,21 +16,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Undo returns a channel to the rules of an earlier revision.
-type Undo struct {
-	Form
-	Background *Background
+// UndoHandler returns a channel to the rules of an earlier revision.
+type UndoHandler struct {
+	FormHandler
+	Background *BackgroundRunner
 }
 
 // Confirm shows the confirmation page.
-func (h *Undo) Confirm(w http.ResponseWriter, r *http.Request) {
+func (h *UndoHandler) Confirm(w http.ResponseWriter, r *http.Request) {
 	if q, ok := h.newConfirmation(w, r); ok {
 		h.writeConfirmation(w, r, q)
 	}
 }
 
 // newConfirmation returns a confirmation with the document that the undo would publish.
-func (h *Undo) newConfirmation(w http.ResponseWriter, r *http.Request) (q confirmation, ok bool) {
+func (h *UndoHandler) newConfirmation(w http.ResponseWriter, r *http.Request) (q confirmation, ok bool) {
 	channel := r.PathValue("channel")
 	doc, err := h.Store.Document(r.Context(), channel)
 	var next *sdk.Channel
@@ -39,7 +39,7 @@ func (h *Undo) newConfirmation(w http.ResponseWriter, r *http.Request) (q confir
 		next, err = h.Store.Undone(r.Context(), doc, revision)
 	}
 	if err := errors.Join(err, parseErr); err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return q, false
 	}
 	v := h.Writer.Views(r)
@@ -59,8 +59,8 @@ func (h *Undo) newConfirmation(w http.ResponseWriter, r *http.Request) (q confir
 
 // Execute publishes the rules of an earlier revision again. The wait for all processes runs in
 // the background; the channel's page shows its progress.
-func (h *Undo) Execute(w http.ResponseWriter, r *http.Request) {
-	at, ok := h.readDecidedRevision(w, r)
+func (h *UndoHandler) Execute(w http.ResponseWriter, r *http.Request) {
+	at, ok := h.readExpectedRevision(w, r)
 	if !ok {
 		return
 	}
@@ -74,13 +74,13 @@ func (h *Undo) Execute(w http.ResponseWriter, r *http.Request) {
 		h.writeConfirmation(w, r, q)
 		return
 	}
-	u := auth.UserOf(r)
+	u := auth.UserFromRequest(r)
 	revision, _ := strconv.ParseInt(r.PathValue("revision"), 10, 64) // newConfirmation has read it
-	s := h.storeFor(u, store.WithNote(why), store.WithDecidedOn(at))
-	err := h.Background.start(r.Context(), &state.Operation{Channel: q.Channel, By: u.Name, Revision: revision}, s, func(ctx context.Context, s *store.Store) error {
+	s := h.storeForUser(u, store.WithNote(why), store.WithDecidedOn(at))
+	err := h.Background.startOperation(r.Context(), &state.Operation{Channel: q.Channel, Author: u.Name, UndoRevision: revision}, s, func(ctx context.Context, s *store.Store) error {
 		_, err := s.Undo(ctx, q.Channel, revision)
 		return err
 	})
 	h.Audit.Record(r, "undo", slog.String("channel", q.Channel), slog.Int64("at", at), slog.Int64("revision", revision), slog.String("why", why), slog.Any("error", err))
-	h.redirectOrRefuse(w, r, q.Channel, err)
+	h.redirectOrShowError(w, r, q.Channel, err)
 }

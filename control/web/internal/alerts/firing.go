@@ -13,13 +13,13 @@ import (
 )
 
 const (
-	// firingLifetime is how long an alert counts as firing after Alertmanager last sent it.
+	// firingAlertTTL is how long an alert counts as firing after Alertmanager last sent it.
 	// Alertmanager must repeat a firing alert within this time: see
 	// deploy/prometheus/alertmanager.yaml.
-	firingLifetime = 15 * time.Minute
-	// maxFiring is the largest number of firing alerts that the panel remembers. Further alerts
+	firingAlertTTL = 15 * time.Minute
+	// maxFiringAlerts is the largest number of firing alerts that the panel remembers. Further alerts
 	// take effect only when they arrive.
-	maxFiring = maxAlertCount
+	maxFiringAlerts = maxAlertCount
 	// reapplyTimeout bounds the duration of one check of the remembered alerts.
 	reapplyTimeout = 10 * time.Second
 )
@@ -35,7 +35,7 @@ type firingAlerts struct {
 type firingAlert struct {
 	alert
 
-	lastSent time.Time // when Alertmanager last sent it
+	lastReceivedAt time.Time // when Alertmanager last sent it
 }
 
 // record remembers the firing alerts and forgets the resolved ones. It ignores alerts without a
@@ -51,33 +51,33 @@ func (f *firingAlerts) record(alerts []alert, now time.Time) {
 			continue
 		}
 		delete(f.byID, a.id)
-		if a.isFiring && len(f.byID) < maxFiring {
+		if a.isFiring && len(f.byID) < maxFiringAlerts {
 			f.byID[a.id] = firingAlert{a, now}
 		}
 	}
 }
 
-// current returns the firing alerts. It forgets alerts that are older than firingLifetime.
-func (f *firingAlerts) current(now time.Time) (all []alert) {
+// unexpiredAlerts returns the firing alerts. It forgets alerts that are older than firingAlertTTL.
+func (f *firingAlerts) unexpiredAlerts(now time.Time) (all []alert) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	maps.DeleteFunc(f.byID, func(_ [sha256.Size]byte, a firingAlert) bool { return now.Sub(a.lastSent) > firingLifetime })
+	maps.DeleteFunc(f.byID, func(_ [sha256.Size]byte, a firingAlert) bool { return now.Sub(a.lastReceivedAt) > firingAlertTTL })
 	for _, a := range f.byID {
 		all = append(all, a.alert)
 	}
 	return all
 }
 
-// ReapplyFiring applies the firing alerts to releases that began after the alerts were sent.
-func (h *Receiver) ReapplyFiring(ctx context.Context, s *state.Snapshot) {
+// ReapplyFiringAlerts applies the firing alerts to releases that began after the alerts were sent.
+func (h *Receiver) ReapplyFiringAlerts(ctx context.Context, s *state.Snapshot) {
 	ctx, cancel := context.WithTimeout(ctx, reapplyTimeout)
 	defer cancel()
-	groups := slices.DeleteFunc(groupFiringByChannel(h.firing.current(time.Now())), func(group []alert) bool {
+	groups := slices.DeleteFunc(groupFiringAlertsByChannel(h.firingAlerts.unexpiredAlerts(time.Now())), func(group []alert) bool {
 		c := s.Channel(group[0].channel)
 		return c == nil || !c.Doc.IsActive() || c.Doc.Zero != nil
 	})
-	h.applyAll(ctx, groups, func(i int, o outcome, cause *alert) {
-		if o.Result != resultNothing {
+	h.applyToAllChannels(ctx, groups, func(i int, o outcome, cause *alert) {
+		if o.Result != resultNoChange {
 			h.Audit.Logger.LogAttrs(ctx, slog.LevelInfo, "panel", slog.String("what", "alert"), slog.String("user", cause.sender.Name), slog.String("channel", o.Channel),
 				slog.String("why", cause.reason), slog.Int("alerts", len(groups[i])), slog.String("result", o.Result), slog.String("detail", o.Detail), slog.Time("began", cause.startsAt))
 		}

@@ -25,15 +25,15 @@ type Receiver struct {
 	Store *store.Store
 	Audit auth.AuditLog
 
-	firing firingAlerts
+	firingAlerts firingAlerts
 }
 
 // Results of an alert.
 const (
-	resultZeroed   = "zeroed"
-	resultNothing  = "nothing" // there is nothing to do
-	resultRefused  = "refused"
-	resultTryAgain = "try again"
+	resultShareSetToZero = "zeroed"
+	resultNoChange       = "nothing" // there is nothing to do
+	resultRefused        = "refused"
+	resultTryAgain       = "try again"
 )
 
 // outcome is the effect of alerts on their channel.
@@ -47,7 +47,7 @@ type outcome struct {
 // Alertmanager sends a message again at once after a status of 5xx, after its group_interval after
 // 4xx, and after its repeat_interval after 200.
 func (h *Receiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	u := auth.UserOf(r)
+	u := auth.UserFromRequest(r)
 	all, err := readAlerts(r, u)
 	if err != nil {
 		h.Audit.Record(r, "alerts", slog.Any("error", err))
@@ -58,10 +58,10 @@ func (h *Receiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), status)
 		return
 	}
-	h.firing.record(all, time.Now())
-	groups := groupFiringByChannel(all)
+	h.firingAlerts.record(all, time.Now())
+	groups := groupFiringAlertsByChannel(all)
 	out, status := make([]outcome, len(groups)), http.StatusOK
-	h.applyAll(r.Context(), groups, func(i int, o outcome, cause *alert) {
+	h.applyToAllChannels(r.Context(), groups, func(i int, o outcome, cause *alert) {
 		out[i] = o
 		h.Audit.Record(r, "alert", slog.String("channel", o.Channel), slog.String("why", cause.reason), slog.Int("alerts", len(groups[i])),
 			slog.String("result", o.Result), slog.String("detail", o.Detail))
@@ -79,8 +79,8 @@ func (h *Receiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(out) // the client may have disconnected
 }
 
-// groupFiringByChannel returns the firing alerts of each channel, in the order of their first alerts.
-func groupFiringByChannel(all []alert) (groups [][]alert) {
+// groupFiringAlertsByChannel returns the firing alerts of each channel, in the order of their first alerts.
+func groupFiringAlertsByChannel(all []alert) (groups [][]alert) {
 	index := map[string]int{}
 	for _, a := range all {
 		if !a.isFiring {
@@ -99,9 +99,9 @@ func groupFiringByChannel(all []alert) (groups [][]alert) {
 // maxParallelChannels is the number of channels whose alerts are applied at the same time.
 const maxParallelChannels = 16
 
-// applyAll applies the alerts of each channel, so that a slow channel does not delay the others. It
+// applyToAllChannels applies the alerts of each channel, so that a slow channel does not delay the others. It
 // calls done concurrently, once for each group, and returns after the last call.
-func (h *Receiver) applyAll(ctx context.Context, groups [][]alert, done func(group int, o outcome, cause *alert)) {
+func (h *Receiver) applyToAllChannels(ctx context.Context, groups [][]alert, done func(group int, o outcome, cause *alert)) {
 	var all sync.WaitGroup
 	slots := make(chan struct{}, maxParallelChannels)
 	for i, group := range groups {
@@ -129,20 +129,20 @@ func (h *Receiver) applyToChannel(ctx context.Context, group []alert) (outcome, 
 	gray := doc.Gray()
 	switch {
 	case !doc.IsActive():
-		return outcome{channel, resultNothing, "no release is in progress"}, first
+		return outcome{channel, resultNoChange, "no release is in progress"}, first
 	case doc.Zero != nil && doc.Zero.Color == gray:
-		return outcome{channel, resultNothing, doc.Zero.String()}, first
+		return outcome{channel, resultNoChange, doc.Zero.String()}, first
 	}
-	a := newestAlertAbout(group, gray)
+	a := newestAlertForColor(group, gray)
 	if a == nil {
-		return outcome{channel, resultNothing, fmt.Sprintf("the alert is about %s, but the new code is on %s", first.color, gray)}, first
+		return outcome{channel, resultNoChange, fmt.Sprintf("the alert is about %s, but the new code is on %s", first.color, gray)}, first
 	}
 	return h.setShareToZero(ctx, a, gray), a
 }
 
-// newestAlertAbout returns the alert about a colour that began last, or nil. If that alert began before
+// newestAlertForColor returns the alert about a colour that began last, or nil. If that alert began before
 // the last lift, all others did, too. An alert that was sent by hand is always the newest.
-func newestAlertAbout(group []alert, color sdk.Color) (newest *alert) {
+func newestAlertForColor(group []alert, color sdk.Color) (newest *alert) {
 	for i := range group {
 		a := &group[i]
 		if about, err := sdk.ParseColor(a.color); a.color != "" && (err != nil || about != color) {
@@ -169,7 +169,7 @@ func (h *Receiver) setShareToZero(ctx context.Context, a *alert, gray sdk.Color)
 			return outcomeOfError(channel, err)
 		}
 		if a.startsAt.Before(lifted) {
-			return outcome{channel, resultNothing, "the alert began before an operator lifted the zero share"}
+			return outcome{channel, resultNoChange, "the alert is ignored because it began before an operator ran lift"}
 		}
 	}
 	if renewed, err := h.Store.Renewed(ctx, channel); err != nil {
@@ -179,7 +179,7 @@ func (h *Receiver) setShareToZero(ctx context.Context, a *alert, gray sdk.Color)
 	}
 	doc, err := h.Store.With(store.WithAuthor(a.sender.Name), store.WithTimeout(0)).Zero(ctx, channel, gray, a.reason)
 	if doc.Channel != nil && doc.Zero != nil && doc.Zero.Color == gray {
-		return outcome{channel, resultZeroed, doc.Zero.String()}
+		return outcome{channel, resultShareSetToZero, doc.Zero.String()}
 	}
 	return outcomeOfError(channel, err)
 }

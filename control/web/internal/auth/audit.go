@@ -10,7 +10,7 @@ type AuditLog struct{ Logger *slog.Logger }
 
 // Record logs an action with its user, also if the action was refused.
 func (l AuditLog) Record(r *http.Request, what string, attrs ...slog.Attr) {
-	u := UserOf(r)
+	u := UserFromRequest(r)
 	attrs = append([]slog.Attr{
 		slog.String("what", what), slog.String("user", u.Name), slog.String("role", u.Role.String()),
 		slog.String("from", ClientAddress(r)), slog.String("path", r.URL.Path),

@@ -10,10 +10,10 @@ import (
 
 // Config says how users identify themselves.
 type Config struct {
-	Tokens      []Token
-	HasProvider bool   // users may sign in through an identity provider
-	LocalUser   string // the name of the user if there are neither tokens nor a provider
-	Cookies     Cookies
+	Tokens              []Token
+	HasIdentityProvider bool   // users may sign in through an identity provider
+	LocalUser           string // the name of the user if there are neither tokens nor a provider
+	Cookies             Cookies
 }
 
 // Authenticator finds the user of a request by its token or its session. It is safe for concurrent
@@ -27,17 +27,17 @@ type Authenticator struct {
 // NewAuthenticator returns an authenticator without sessions.
 func NewAuthenticator(c Config) *Authenticator { return &Authenticator{c, newSessions()} }
 
-// IsWithoutLogin reports whether the panel has neither tokens nor a provider. It then serves every
+// IsLoginDisabled reports whether the panel has neither tokens nor a provider. It then serves every
 // user of this machine.
-func (a *Authenticator) IsWithoutLogin() bool { return len(a.Tokens) == 0 && !a.HasProvider }
+func (a *Authenticator) IsLoginDisabled() bool { return len(a.Tokens) == 0 && !a.HasIdentityProvider }
 
-// Authenticate returns the user of a request. An unknown user has the role [Nobody].
+// Authenticate returns the user of a request. An unknown user has the role [NoRole].
 func (a *Authenticator) Authenticate(r *http.Request) User {
-	if a.IsWithoutLogin() {
+	if a.IsLoginDisabled() {
 		return User{a.LocalUser, Admin}
 	}
 	if secret, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer "); ok {
-		return a.UserOfToken(secret)
+		return a.FindUserByToken(secret)
 	}
 	cookie, err := r.Cookie(sessionCookie)
 	if err != nil {
@@ -46,8 +46,8 @@ func (a *Authenticator) Authenticate(r *http.Request) User {
 	return a.sessions.findUser(cookie.Value, time.Now())
 }
 
-// UserOfToken returns the user with the secret. It compares in constant time.
-func (a *Authenticator) UserOfToken(secret string) (found User) {
+// FindUserByToken returns the user with the secret. It compares in constant time.
+func (a *Authenticator) FindUserByToken(secret string) (found User) {
 	hash := sha256.Sum256([]byte(secret))
 	for _, t := range a.Tokens {
 		if subtle.ConstantTimeCompare(hash[:], t.hash[:]) == 1 {

@@ -7,7 +7,7 @@ type Role int
 
 // The roles.
 const (
-	Nobody   Role = iota
+	NoRole   Role = iota
 	Viewer        // reads all pages
 	Operator      // edits channels, begins and controls releases, sends alerts
 	Admin         // undoes changes, overrides gates, begins plans with commands
@@ -17,7 +17,7 @@ var roleNames = [...]string{"nobody", "viewer", "operator", "admin"}
 
 // String returns the role's name.
 func (r Role) String() string {
-	if r < Nobody || r > Admin {
+	if r < NoRole || r > Admin {
 		return "unknown"
 	}
 	return roleNames[r]
@@ -30,5 +30,5 @@ func ParseRole(text string) (Role, error) {
 			return r, nil
 		}
 	}
-	return Nobody, fmt.Errorf("unknown role %q (want viewer, operator or admin)", text)
+	return NoRole, fmt.Errorf("unknown role %q (want viewer, operator or admin)", text)
 }

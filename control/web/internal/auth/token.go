@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// ErrToken is wrapped by the errors about invalid tokens.
-var ErrToken = errors.New("want NAME ROLE sha256:HASH, with viewer, operator or admin as the role")
+// ErrInvalidToken is wrapped by the errors about invalid tokens.
+var ErrInvalidToken = errors.New("want NAME ROLE sha256:HASH, with viewer, operator or admin as the role")
 
 // Token admits a user. It keeps only a hash of the secret.
 type Token struct {
@@ -26,7 +26,7 @@ const hashPrefix = "sha256:"
 // be read later.
 func NewToken(name string, role Role) (t Token, secret string, err error) {
 	if name == "" || strings.ContainsAny(name, " \t\r\n#") || role < Viewer || role > Admin {
-		return t, "", fmt.Errorf("token %q: %w", name, ErrToken)
+		return t, "", fmt.Errorf("token %q: %w", name, ErrInvalidToken)
 	}
 	secret = "bgp_" + rand.Text()
 	return Token{Name: name, Role: role, hash: sha256.Sum256([]byte(secret))}, secret, nil
@@ -64,11 +64,11 @@ func ParseTokens(text string) ([]Token, error) {
 func parseToken(line string) (t Token, err error) {
 	fields := strings.Fields(line)
 	if len(fields) != 3 || !strings.HasPrefix(fields[2], hashPrefix) {
-		return t, ErrToken
+		return t, ErrInvalidToken
 	}
 	hash, err := hex.DecodeString(strings.TrimPrefix(fields[2], hashPrefix))
 	if err != nil || len(hash) != sha256.Size {
-		return t, ErrToken
+		return t, ErrInvalidToken
 	}
 	t.Name = fields[0]
 	copy(t.hash[:], hash)

@@ -14,8 +14,8 @@ type User struct {
 
 type userKey struct{}
 
-// UserOf returns the user that [WithUser] has added to the request.
-func UserOf(r *http.Request) User {
+// UserFromRequest returns the user that [WithUser] has added to the request.
+func UserFromRequest(r *http.Request) User {
 	u, _ := r.Context().Value(userKey{}).(User)
 	return u
 }

@@ -17,7 +17,7 @@ import (
 )
 
 //go:embed text
-var files embed.FS
+var textFiles embed.FS
 
 // Catalog contains the texts of one language. The panel's own texts have names, and are in
 // text/LANG.json. Risks, blockers and other messages of the packages in control have codes. Their English
@@ -44,7 +44,7 @@ func Load(lang string) (c *Catalog, err error) {
 }
 
 func readTexts(path string) (texts map[string]string, err error) {
-	data, err := files.ReadFile(path)
+	data, err := textFiles.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -54,13 +54,13 @@ func readTexts(path string) (texts map[string]string, err error) {
 	return texts, nil
 }
 
-// Cookie is the name of the cookie with the language that the user has chosen.
-const Cookie = "bluegreen_lang"
+// LanguageCookie is the name of the cookie with the language that the user has chosen.
+const LanguageCookie = "bluegreen_lang"
 
-// LanguageOf returns the language that the user has chosen, or the preferred one of the browser.
-func LanguageOf(r *http.Request) string {
+// RequestLanguage returns the language that the user has chosen, or the preferred one of the browser.
+func RequestLanguage(r *http.Request) string {
 	chosen := ""
-	if cookie, err := r.Cookie(Cookie); err == nil {
+	if cookie, err := r.Cookie(LanguageCookie); err == nil {
 		chosen = cookie.Value
 	}
 	_, i := language.MatchStrings(languageMatcher, chosen, r.Header.Get("Accept-Language"))
@@ -83,8 +83,8 @@ func (c *Catalog) Text(name string, args ...any) string {
 	return fmt.Sprintf(text, args...)
 }
 
-// Has reports whether there is a text with the name.
-func (c *Catalog) Has(name string) bool { return c.texts[name] != "" }
+// HasText reports whether there is a text with the name.
+func (c *Catalog) HasText(name string) bool { return c.texts[name] != "" }
 
 // Message renders a message in the language of the catalog. It marks a message without a translation
 // as English, for screen readers.

@@ -18,11 +18,11 @@ import (
 )
 
 var (
-	// textName matches the names of texts in templates and code.
-	textName = regexp.MustCompile(`(?:\bt |Text\(|Fail\(w, r, [\w.]+, |writeForm\(w, r, [\w.]+, |Text: |Text, \w+ = |Text = )"([a-z]+(?:\.[a-z-]+)+)"`)
-	// textNamePrefix matches the constant prefixes of names that the code composes.
-	textNamePrefix = regexp.MustCompile(`(?:printf "|Text\(")([a-z.]+\.)(?:%s"|" ?\+)`)
-	verb           = regexp.MustCompile(`%(?:\[\d\])?([sd])`)
+	// textNameRegexp matches the names of texts in templates and code.
+	textNameRegexp = regexp.MustCompile(`(?:\bt |Text\(|ShowError\(w, r, [\w.]+, |writeForm\(w, r, [\w.]+, |Text: |Text, \w+ = |Text = )"([a-z]+(?:\.[a-z-]+)+)"`)
+	// textNamePrefixRegexp matches the constant prefixes of names that the code composes.
+	textNamePrefixRegexp = regexp.MustCompile(`(?:printf "|Text\(")([a-z.]+\.)(?:%s"|" ?\+)`)
+	formatVerbRegexp     = regexp.MustCompile(`%(?:\[\d\])?([sd])`)
 )
 
 // readSources returns the templates and the code of the panel.
@@ -56,10 +56,10 @@ func loadTexts(t *testing.T, lang string) map[string]string {
 func TestLanguagesAreComplete(t *testing.T) {
 	source := readSources(t)
 	asked, prefixes := map[string]bool{}, []string(nil)
-	for _, m := range textName.FindAllStringSubmatch(source, -1) {
+	for _, m := range textNameRegexp.FindAllStringSubmatch(source, -1) {
 		asked[m[1]] = true
 	}
-	for _, m := range textNamePrefix.FindAllStringSubmatch(source, -1) {
+	for _, m := range textNamePrefixRegexp.FindAllStringSubmatch(source, -1) {
 		prefixes = append(prefixes, m[1])
 	}
 	if len(asked) < 100 || len(prefixes) < 10 {
@@ -77,7 +77,7 @@ func TestLanguagesAreComplete(t *testing.T) {
 			if !asked[strings.TrimSuffix(name, ".one")] && !slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) }) && strings.Contains(name, ".") && !strings.HasSuffix(name, ".title") {
 				t.Errorf("%s: no page uses %q", lang, name)
 			}
-			if got, want := verbs(text), verbs(english[name]); got != want {
+			if got, want := sortedFormatVerbs(text), sortedFormatVerbs(english[name]); got != want {
 				t.Errorf("%s: %q takes %q, in English %q", lang, name, got, want)
 			}
 		}
@@ -87,10 +87,10 @@ func TestLanguagesAreComplete(t *testing.T) {
 	}
 }
 
-// verbs returns the format verbs of a text in sorted order.
-func verbs(text string) string {
+// sortedFormatVerbs returns the format verbs of a text in sorted order.
+func sortedFormatVerbs(text string) string {
 	var all []string
-	for _, m := range verb.FindAllStringSubmatch(text, -1) {
+	for _, m := range formatVerbRegexp.FindAllStringSubmatch(text, -1) {
 		all = append(all, m[1])
 	}
 	slices.Sort(all)
@@ -124,7 +124,7 @@ func TestEveryEnumValueHasText(t *testing.T) {
 	for _, k := range []store.BlockerKind{store.Missing, store.Short, store.Behind, store.Blind, store.Differs, store.Busy, store.Started, store.Unreadable, store.Uncoloured} {
 		add("hold.", string(k))
 	}
-	for _, s := range []state.SubscriptionState{state.Single, state.Prepared, state.Coloured, state.Closing} {
+	for _, s := range []state.SubscriptionState{state.SubscriptionSingle, state.SubscriptionPrepared, state.SubscriptionColoured, state.SubscriptionClosing} {
 		add("messages.", string(s))
 	}
 	for _, s := range []sdk.Stage{sdk.Out, sdk.Registered, sdk.Consuming, sdk.Full} {

@@ -10,8 +10,8 @@ type Fragment struct {
 	ID   string
 	HTML template.HTML
 	// Rows are elements within the fragment. If only rows differ, viewers receive only these.
-	Rows  []Fragment
-	Frame template.HTML // the element without its rows
+	Rows            []Fragment
+	HTMLWithoutRows template.HTML // the element without its rows
 }
 
 // changedFragments returns the parts that have changed between before and after.
@@ -23,7 +23,7 @@ func changedFragments(before, after []Fragment) (updated []Fragment) {
 	for _, f := range after {
 		old := was[f.ID]
 		switch {
-		case old == nil, old.Frame != f.Frame, !slices.EqualFunc(old.Rows, f.Rows, func(a, b Fragment) bool { return a.ID == b.ID }):
+		case old == nil, old.HTMLWithoutRows != f.HTMLWithoutRows, !slices.EqualFunc(old.Rows, f.Rows, func(a, b Fragment) bool { return a.ID == b.ID }):
 			updated = append(updated, f)
 		case len(f.Rows) == 0:
 			if old.HTML != f.HTML {

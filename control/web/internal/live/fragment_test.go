@@ -9,7 +9,7 @@ import (
 func TestChangedFragmentsAreAsSmallAsPossible(t *testing.T) {
 	row := func(id, html string) Fragment { return Fragment{ID: id, HTML: template.HTML(html)} }
 	table := func(rows ...Fragment) Fragment {
-		return Fragment{ID: "table", Frame: "frame", HTML: "whole", Rows: rows}
+		return Fragment{ID: "table", HTMLWithoutRows: "frame", HTML: "whole", Rows: rows}
 	}
 	tests := []struct {
 		name          string

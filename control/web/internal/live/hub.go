@@ -23,7 +23,7 @@ const (
 
 // Hub contains the pages that viewers have open, by a key of type K. It is safe for concurrent use.
 type Hub[K comparable] struct {
-	epoch string // distinguishes the versions of this panel from those of another process
+	instanceID string // distinguishes the versions of this panel from those of another process
 
 	mu          sync.Mutex
 	version     int64
@@ -33,7 +33,7 @@ type Hub[K comparable] struct {
 
 // NewHub returns a hub without pages.
 func NewHub[K comparable]() *Hub[K] {
-	return &Hub[K]{epoch: strconv.FormatUint(rand.Uint64(), 36), pages: map[K]*cachedPage{}}
+	return &Hub[K]{instanceID: strconv.FormatUint(rand.Uint64(), 36), pages: map[K]*cachedPage{}}
 }
 
 // Render renders a page, sends the changes to its viewers, and returns its fragments and their
@@ -45,7 +45,7 @@ func (h *Hub[K]) Render(k K, render func() []Fragment) ([]Fragment, string) {
 	page.lastUsed = time.Now()
 	h.version++
 	page.replaceFragments(render(), h.version)
-	return page.fragments, h.epoch + "." + strconv.FormatInt(h.version, 10)
+	return page.fragments, h.instanceID + "." + strconv.FormatInt(h.version, 10)
 }
 
 // Update renders all pages again and sends the changes to their viewers.
@@ -62,25 +62,25 @@ func (h *Hub[K]) Update(render func(K) []Fragment) {
 	}
 }
 
-// Join adds a viewer and returns it. known is the version of the page in the browser: the viewer
+// AddViewer adds a viewer and returns it. known is the version of the page in the browser: the viewer
 // first receives all changes since that version. Join returns nil if there are too many viewers.
-func (h *Hub[K]) Join(k K, known string, render func() []Fragment) *Viewer {
+func (h *Hub[K]) AddViewer(k K, known string, render func() []Fragment) *Viewer {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.viewerCount >= maxViewers {
 		return nil
 	}
-	v := &Viewer{pending: map[string]pendingUpdate{}, ready: wake.NewSignal(), epoch: h.epoch}
+	v := &Viewer{pendingUpdates: map[string]pendingUpdate{}, ready: wake.NewSignal(), hubInstanceID: h.instanceID}
 	page, isNew := h.findOrAddPage(k)
 	if isNew {
 		page.replaceFragments(render(), h.version)
 	}
 	epoch, text, _ := strings.Cut(known, ".")
 	version, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || epoch != h.epoch {
+	if err != nil || epoch != h.instanceID {
 		version = -1 // version of another panel process: send everything
 	}
-	if missed := page.changedSince(version); len(missed) > 0 {
+	if missed := page.fragmentsAfterVersion(version); len(missed) > 0 {
 		v.enqueue(missed, h.version)
 	}
 	h.viewerCount++
@@ -88,8 +88,8 @@ func (h *Hub[K]) Join(k K, known string, render func() []Fragment) *Viewer {
 	return v
 }
 
-// Leave removes a viewer that [Hub.Join] has returned.
-func (h *Hub[K]) Leave(k K, v *Viewer) {
+// RemoveViewer removes a viewer that [Hub.AddViewer] has returned.
+func (h *Hub[K]) RemoveViewer(k K, v *Viewer) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.viewerCount--
@@ -112,7 +112,7 @@ func (h *Hub[K]) findOrAddPage(k K) (page *cachedPage, isNew bool) {
 		return page, false
 	}
 	h.evictIfFull()
-	page = &cachedPage{changedIn: map[string]int64{}, viewers: map[*Viewer]bool{}}
+	page = &cachedPage{versionByFragment: map[string]int64{}, viewers: map[*Viewer]bool{}}
 	h.pages[k] = page
 	return page, true
 }
@@ -136,10 +136,10 @@ func (h *Hub[K]) evictIfFull() {
 
 // cachedPage is a rendered page that several viewers share.
 type cachedPage struct {
-	fragments []Fragment
-	changedIn map[string]int64 // version of the last change, by id
-	viewers   map[*Viewer]bool
-	lastUsed  time.Time // the time of the last request
+	fragments         []Fragment
+	versionByFragment map[string]int64 // version of the last change, by id
+	viewers           map[*Viewer]bool
+	lastUsed          time.Time // the time of the last request
 }
 
 // replaceFragments replaces the parts and sends the changes to the viewers.
@@ -147,9 +147,9 @@ func (page *cachedPage) replaceFragments(parts []Fragment, version int64) {
 	updated := changedFragments(page.fragments, parts)
 	page.fragments = parts
 	for _, f := range updated {
-		page.changedIn[f.ID] = version
+		page.versionByFragment[f.ID] = version
 		for _, row := range f.Rows {
-			page.changedIn[row.ID] = version
+			page.versionByFragment[row.ID] = version
 		}
 	}
 	if len(updated) == 0 {
@@ -160,15 +160,15 @@ func (page *cachedPage) replaceFragments(parts []Fragment, version int64) {
 	}
 }
 
-// changedSince returns the parts that have changed after a version.
-func (page *cachedPage) changedSince(version int64) (missed []Fragment) {
+// fragmentsAfterVersion returns the parts that have changed after a version.
+func (page *cachedPage) fragmentsAfterVersion(version int64) (missed []Fragment) {
 	for _, f := range page.fragments {
-		if page.changedIn[f.ID] > version {
+		if page.versionByFragment[f.ID] > version {
 			missed = append(missed, f)
 			continue
 		}
 		for _, row := range f.Rows {
-			if page.changedIn[row.ID] > version {
+			if page.versionByFragment[row.ID] > version {
 				missed = append(missed, row)
 			}
 		}

@@ -14,19 +14,19 @@ import (
 
 // Viewer is one stream. For each part it keeps only the newest pending change.
 type Viewer struct {
-	mu        sync.Mutex
-	pending   map[string]pendingUpdate
-	nextOrder int
-	version   int64
-	ready     wake.Signal
-	epoch     string
+	mu                 sync.Mutex
+	pendingUpdates     map[string]pendingUpdate
+	lastSequenceNumber int
+	version            int64
+	ready              wake.Signal
+	hubInstanceID      string
 }
 
 // pendingUpdate is a changed part that a viewer has not received yet.
 type pendingUpdate struct {
-	order int
-	ID    string        `json:"id"`
-	HTML  template.HTML `json:"html"`
+	sequenceNumber int
+	ID             string        `json:"id"`
+	HTML           template.HTML `json:"html"`
 }
 
 func (v *Viewer) enqueue(updated []Fragment, version int64) {
@@ -34,10 +34,10 @@ func (v *Viewer) enqueue(updated []Fragment, version int64) {
 	defer v.mu.Unlock()
 	for _, f := range updated {
 		for _, row := range f.Rows { // the part contains them
-			delete(v.pending, row.ID)
+			delete(v.pendingUpdates, row.ID)
 		}
-		v.nextOrder++
-		v.pending[f.ID] = pendingUpdate{v.nextOrder, f.ID, f.HTML}
+		v.lastSequenceNumber++
+		v.pendingUpdates[f.ID] = pendingUpdate{v.lastSequenceNumber, f.ID, f.HTML}
 	}
 	v.version = version
 	v.ready.Notify()
@@ -50,10 +50,10 @@ func (v *Viewer) Ready() <-chan struct{} { return v.ready }
 func (v *Viewer) TakeEvent() string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	updates := slices.SortedFunc(maps.Values(v.pending), func(a, b pendingUpdate) int { return a.order - b.order })
-	clear(v.pending)
+	updates := slices.SortedFunc(maps.Values(v.pendingUpdates), func(a, b pendingUpdate) int { return a.sequenceNumber - b.sequenceNumber })
+	clear(v.pendingUpdates)
 	var b strings.Builder
-	fmt.Fprintf(&b, "id: %s.%d\nevent: parts\ndata: ", v.epoch, v.version)
+	fmt.Fprintf(&b, "id: %s.%d\nevent: parts\ndata: ", v.hubInstanceID, v.version)
 	enc := json.NewEncoder(&b) // ends the line
 	enc.SetEscapeHTML(false)   // only the panel's own script uses it
 	_ = enc.Encode(updates)    // strings always encode to JSON

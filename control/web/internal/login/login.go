@@ -22,19 +22,19 @@ type Provider interface {
 
 // Handlers serves the routes below /login, and /logout.
 type Handlers struct {
-	Users    *auth.Authenticator
-	Provider Provider // nil: there is none
-	Writer   *pages.Writer
-	Audit    auth.AuditLog
+	Authenticator *auth.Authenticator
+	Provider      Provider // nil: there is none
+	Writer        *pages.Writer
+	Audit         auth.AuditLog
 }
 
 const (
-	loginCookie   = "bluegreen_login"
-	loginLifetime = 10 * time.Minute
+	loginCookie         = "bluegreen_login"
+	loginCookieLifetime = 10 * time.Minute
 )
 
 type loginView struct {
-	Back          string
+	ReturnURL     string
 	AcceptsTokens bool
 	ProviderName  string // the name of the identity provider
 	Error         string // the error message
@@ -47,7 +47,7 @@ func (h *Handlers) ShowForm(w http.ResponseWriter, r *http.Request) {
 
 func (h *Handlers) writeForm(w http.ResponseWriter, r *http.Request, status int, errorText string) {
 	v := h.Writer.Views(r)
-	l := loginView{Back: pages.SafeRedirect(r.FormValue("back")), AcceptsTokens: len(h.Users.Tokens) > 0}
+	l := loginView{ReturnURL: pages.SafeRedirectPath(r.FormValue("back")), AcceptsTokens: len(h.Authenticator.Tokens) > 0}
 	if errorText != "" {
 		l.Error = v.Text(errorText)
 	}
@@ -59,19 +59,19 @@ func (h *Handlers) writeForm(w http.ResponseWriter, r *http.Request, status int,
 
 // SignInWithToken signs in the user of the token in the form.
 func (h *Handlers) SignInWithToken(w http.ResponseWriter, r *http.Request) {
-	u := h.Users.UserOfToken(r.PostFormValue("token"))
+	u := h.Authenticator.FindUserByToken(r.PostFormValue("token"))
 	r = auth.WithUser(r, u)
-	if u.Role == auth.Nobody {
+	if u.Role == auth.NoRole {
 		h.Audit.Record(r, "sign-in refused")
 		h.writeForm(w, r, http.StatusForbidden, "login.wrong")
 		return
 	}
-	if !h.Users.SignIn(w, r, u) {
+	if !h.Authenticator.SignIn(w, r, u) {
 		h.writeForm(w, r, http.StatusServiceUnavailable, "login.full")
 		return
 	}
 	h.Audit.Record(r, "sign-in")
-	http.Redirect(w, r, pages.SafeRedirect(r.PostFormValue("back")), http.StatusSeeOther) //nolint:gosec // SafeRedirect returns a path of the panel
+	http.Redirect(w, r, pages.SafeRedirectPath(r.PostFormValue("back")), http.StatusSeeOther) //nolint:gosec // SafeRedirect returns a path of the panel
 }
 
 // RedirectToProvider redirects the browser to the identity provider. The cookie uses SameSite=Lax, because
@@ -79,22 +79,22 @@ func (h *Handlers) SignInWithToken(w http.ResponseWriter, r *http.Request) {
 func (h *Handlers) RedirectToProvider(w http.ResponseWriter, r *http.Request) {
 	address, state, err := h.Provider.Begin(r.Context())
 	if err != nil {
-		h.Writer.FailWith(w, r, http.StatusBadGateway, pages.Failure{Text: "error.failed", Detail: view.Line(err), Back: "/login"})
+		h.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, pages.Failure{Text: "error.failed", Detail: view.Line(err), ReturnURL: "/login"})
 		return
 	}
-	h.Users.Cookies.Set(w, r, loginCookie, url.QueryEscape(state)+"|"+url.QueryEscape(pages.SafeRedirect(r.FormValue("back"))), loginLifetime, http.SameSiteLaxMode)
+	h.Authenticator.Cookies.Set(w, r, loginCookie, url.QueryEscape(state)+"|"+url.QueryEscape(pages.SafeRedirectPath(r.FormValue("back"))), loginCookieLifetime, http.SameSiteLaxMode)
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
-// ReturnFromProvider signs in the user whom the identity provider has confirmed. It then lets a page of the
+// HandleProviderCallback signs in the user whom the identity provider has confirmed. It then lets a page of the
 // panel load the next page, because browsers do not send a strict cookie with a redirect from
 // another site.
-func (h *Handlers) ReturnFromProvider(w http.ResponseWriter, r *http.Request) {
+func (h *Handlers) HandleProviderCallback(w http.ResponseWriter, r *http.Request) {
 	value := ""
 	if cookie, err := r.Cookie(loginCookie); err == nil {
 		value = cookie.Value
 	}
-	h.Users.Cookies.Set(w, r, loginCookie, "", -time.Second, http.SameSiteLaxMode) // its secrets are for one sign-in
+	h.Authenticator.Cookies.Set(w, r, loginCookie, "", -time.Second, http.SameSiteLaxMode) // its secrets are for one sign-in
 	state, back, _ := strings.Cut(value, "|")
 	state, _ = url.QueryUnescape(state) // End refuses an invalid state
 	back, _ = url.QueryUnescape(back)
@@ -103,21 +103,21 @@ func (h *Handlers) ReturnFromProvider(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err != nil:
 		h.Audit.Record(r, "sign-in refused", slog.Any("error", err))
-		h.Writer.FailWith(w, r, http.StatusForbidden, pages.Failure{Text: "error.failed", Detail: view.Line(err), Back: "/login"})
-	case role == auth.Nobody || name == "":
+		h.Writer.ShowErrorDetails(w, r, http.StatusForbidden, pages.Failure{Text: "error.failed", Detail: view.Line(err), ReturnURL: "/login"})
+	case role == auth.NoRole || name == "":
 		h.Audit.Record(r, "sign-in refused")
 		h.writeForm(w, r, http.StatusForbidden, "login.unknown")
-	case !h.Users.SignIn(w, r, auth.UserOf(r)):
+	case !h.Authenticator.SignIn(w, r, auth.UserFromRequest(r)):
 		h.writeForm(w, r, http.StatusServiceUnavailable, "login.full")
 	default:
 		h.Audit.Record(r, "sign-in")
-		h.Writer.ContinueAt(w, pages.SafeRedirect(back))
+		h.Writer.WriteRefreshRedirect(w, pages.SafeRedirectPath(back))
 	}
 }
 
 // SignOut ends the user's session.
 func (h *Handlers) SignOut(w http.ResponseWriter, r *http.Request) {
-	h.Users.SignOut(w, r)
+	h.Authenticator.SignOut(w, r)
 	h.Audit.Record(r, "sign-out")
 	http.Redirect(w, r, "/login", http.StatusSeeOther)
 }

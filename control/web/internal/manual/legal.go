@@ -13,7 +13,7 @@ import (
 
 // LegalMoves returns the moves that the store accepts now, with an abort first. It calls the
 // store's own functions to find them. certified contains the colours with a valid certificate.
-// newest is the result of [NewestColor].
+// newest is the result of [LastDeployedColor].
 func LegalMoves(ch *sdk.Channel, newest sdk.Color, certified sdk.PerColor[bool]) (all []Move) {
 	if !ch.IsActive() {
 		return []Move{{Kind: Activate, Color: sdk.Blue}}
@@ -52,22 +52,22 @@ func LegalMoves(ch *sdk.Channel, newest sdk.Color, certified sdk.PerColor[bool])
 	}
 	_, finish := store.Balance(ch)
 	offer(Finish, sdk.Neutral, finish)
-	return markUsualNext(ch, newest, all)
+	return markRecommendedMove(ch, newest, all)
 }
 
-// NewestColor returns the colour that got new code last. The stages do not show this: the stable
+// LastDeployedColor returns the colour that got new code last. The stages do not show this: the stable
 // colour has the same stage while it is being drained and after it was opened with new code. If the
 // history cannot be read, it returns the gray colour, which never has the older code.
-func NewestColor(ctx context.Context, s *store.Store, ch *sdk.Channel) sdk.Color {
+func LastDeployedColor(ctx context.Context, s *store.Store, ch *sdk.Channel) sdk.Color {
 	if renewed, err := s.Renewed(ctx, ch.Name); err == nil && renewed {
 		return ch.Gray().Other()
 	}
 	return ch.Gray()
 }
 
-// growingColor returns the colour that gets more traffic next, and its final share: 100 % for the colour
+// colorGainingTraffic returns the colour that gets more traffic next, and its final share: 100 % for the colour
 // with the new code, 50 % for the other one.
-func growingColor(ch *sdk.Channel) (sdk.Color, plan.Percent) {
+func colorGainingTraffic(ch *sdk.Channel) (sdk.Color, plan.Percent) {
 	gray := ch.Gray()
 	if ch.Stage.Of(gray.Other()) < sdk.Full { // it was closed and gets the new code, too
 		return gray.Other(), HalfTraffic
@@ -81,16 +81,16 @@ const (
 	HalfTraffic = AllTraffic / 2
 )
 
-// PercentOf returns a colour's share of new requests.
-func PercentOf(ch *sdk.Channel, color sdk.Color) plan.Percent {
+// SharePercent returns a colour's share of new requests.
+func SharePercent(ch *sdk.Channel, color sdk.Color) plan.Percent {
 	return plan.Percent(math.Round(AllTraffic * gate.Part(ch.Share, color)))
 }
 
 // shareMoves returns moves to the next smaller and the next larger share in the series in which the
 // share doubles, and a move to a share that the operator types.
 func shareMoves(ch *sdk.Channel) (all []Move) {
-	color, most := growingColor(ch)
-	now := PercentOf(ch, color)
+	color, most := colorGainingTraffic(ch)
+	now := SharePercent(ch, color)
 	if _, err := store.Split(ch, plan.Percent(HalfTraffic).Split(color)); err != nil {
 		return nil
 	}
@@ -111,9 +111,9 @@ func shareMoves(ch *sdk.Channel) (all []Move) {
 	return append(all, Move{Kind: Share, Color: color, Percent: now, AsksForPercent: true})
 }
 
-// markUsualNext marks the usual next step. It marks none while both colours serve equally, because the
+// markRecommendedMove marks the usual next step. It marks none while both colours serve equally, because the
 // release may have just begun or may be about to end.
-func markUsualNext(ch *sdk.Channel, newest sdk.Color, all []Move) []Move {
+func markRecommendedMove(ch *sdk.Channel, newest sdk.Color, all []Move) []Move {
 	gray, stable := ch.Gray(), ch.Gray().Other()
 	want := Move{Color: gray}
 	switch {
@@ -139,7 +139,7 @@ func markUsualNext(ch *sdk.Channel, newest sdk.Color, all []Move) []Move {
 	for i := range slices.Backward(all) { // the larger share comes last
 		m := &all[i]
 		if m.Kind == want.Kind && !m.AsksForPercent && (m.Color == want.Color || m.Kind == Share) {
-			m.IsUsualNext = true
+			m.IsRecommended = true
 			break
 		}
 	}

@@ -23,7 +23,7 @@ func TestLegalMovesDependOnShareAndStage(t *testing.T) {
 		{"blue has everything", sdk.PerColor[int]{Blue: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Consuming, Green: sdk.Full}, false, "abort-blue share-64 share promote-blue* close-blue finish"},
 		{"blue is accepted", sdk.PerColor[int]{Blue: 1}, sdk.Both(sdk.Full), false, "abort-blue share-64 share close-blue close-green* finish"},
 		{"green is being drained", sdk.PerColor[int]{Blue: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Full, Green: sdk.Registered}, false, "abort-blue share-1 share close-green"},
-		{"green is out", sdk.PerColor[int]{Blue: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Full}, false, "open-green*"},
+		{"green is at stage out", sdk.PerColor[int]{Blue: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Full}, false, "open-green*"},
 		{"green has its half", sdk.Both(1), sdk.PerColor[sdk.Stage]{Blue: sdk.Full, Green: sdk.Consuming}, false, "abort-green share-32 share promote-green close-green finish*"},
 		{"blue was taken to zero", sdk.PerColor[int]{Green: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Registered, Green: sdk.Full}, true, "abort-blue lift-blue* close-blue"},
 	}
@@ -45,7 +45,7 @@ func TestLegalMovesDependOnShareAndStage(t *testing.T) {
 		var got []string
 		for _, m := range LegalMoves(ch, newest, sdk.Both(true)) {
 			id := m.ID()
-			if m.IsUsualNext {
+			if m.IsRecommended {
 				id += "*"
 			}
 			got = append(got, id)

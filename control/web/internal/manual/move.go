@@ -30,7 +30,7 @@ type Move struct {
 	// Percent is the colour's share of new requests after the move.
 	Percent        plan.Percent
 	AsksForPercent bool // the operator types the percentage
-	IsUsualNext    bool // the usual next step
+	IsRecommended  bool // the usual next step
 }
 
 // ID returns an identifier that is unique among the moves of a channel.

@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Errors of actions that [Writer.Refuse] knows.
+// Errors of actions that [Writer.ShowActionError] knows.
 var (
 	// ErrBadInput is returned for a form with a value that the page does not offer.
 	ErrBadInput = errors.New("invalid form value")
@@ -24,17 +24,17 @@ var (
 type Failure struct {
 	Text         string // the name of a text in package i18n
 	Detail       string // the original error, in English
-	ChangesSince []string
-	Back         string
+	NewerChanges []string
+	ReturnURL    string
 }
 
-// Fail writes an error page.
-func (pw *Writer) Fail(w http.ResponseWriter, r *http.Request, status int, text string) {
-	pw.FailWith(w, r, status, Failure{Text: text})
+// ShowError writes an error page.
+func (pw *Writer) ShowError(w http.ResponseWriter, r *http.Request, status int, text string) {
+	pw.ShowErrorDetails(w, r, status, Failure{Text: text})
 }
 
-// FailWith writes an error page with details.
-func (pw *Writer) FailWith(w http.ResponseWriter, r *http.Request, status int, f Failure) {
+// ShowErrorDetails writes an error page with details.
+func (pw *Writer) ShowErrorDetails(w http.ResponseWriter, r *http.Request, status int, f Failure) {
 	v := pw.Views(r)
 	if f.Text != "" {
 		f.Text = v.Text(f.Text)
@@ -42,11 +42,11 @@ func (pw *Writer) FailWith(w http.ResponseWriter, r *http.Request, status int, f
 	pw.Show(w, r, status, "failure", f, Layout{Title: v.Text("error.title")})
 }
 
-// Refuse writes the error page of a refused action. If the channel has changed since the user's
+// ShowActionError writes the error page of a refused action. If the channel has changed since the user's
 // page was rendered, the page lists the changes.
-func (pw *Writer) Refuse(w http.ResponseWriter, r *http.Request, err error) {
+func (pw *Writer) ShowActionError(w http.ResponseWriter, r *http.Request, err error) {
 	err = view.ExplainMissing(r.Context(), pw.store, r.PathValue("channel"), err)
-	f := Failure{Text: "error.failed", Detail: view.Line(err), Back: render.ChannelPath(r.PathValue("channel"))}
+	f := Failure{Text: "error.failed", Detail: view.Line(err), ReturnURL: render.ChannelPath(r.PathValue("channel"))}
 	status := http.StatusConflict
 	moved, isMoved := errors.AsType[*run.MovedError](err)
 	_, forbidden := errors.AsType[*store.RuleError](err)
@@ -54,7 +54,7 @@ func (pw *Writer) Refuse(w http.ResponseWriter, r *http.Request, err error) {
 	case isMoved:
 		f.Text, f.Detail = "error.moved", ""
 		for _, c := range moved.Since {
-			f.ChangesSince = append(f.ChangesSince, c.String())
+			f.NewerChanges = append(f.NewerChanges, c.String())
 		}
 	case errors.Is(err, sdk.ErrConflict):
 		f.Text = "error.conflict"
@@ -70,14 +70,14 @@ func (pw *Writer) Refuse(w http.ResponseWriter, r *http.Request, err error) {
 		f.Text = "error.busy"
 	case errors.Is(err, store.ErrNotFound):
 		f.Text, status = "error.channel", http.StatusNotFound
-		f.Back = "/"
+		f.ReturnURL = "/"
 	default:
 		status = http.StatusBadGateway
 	}
-	pw.FailWith(w, r, status, f)
+	pw.ShowErrorDetails(w, r, status, f)
 }
 
 // NotFound writes the error page for an unknown path.
 func (pw *Writer) NotFound(w http.ResponseWriter, r *http.Request) {
-	pw.Fail(w, r, http.StatusNotFound, "error.missing")
+	pw.ShowError(w, r, http.StatusNotFound, "error.missing")
 }

@@ -11,11 +11,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Explain serves the page that explains the routing of a call.
-type Explain struct {
-	Writer  *Writer
-	Poller  *state.Poller
-	Explain func(context.Context, view.Question) ([]view.Explanation, error) // nil: not connected
+// ExplainHandler serves the page that explains the routing of a call.
+type ExplainHandler struct {
+	Writer       *Writer
+	Poller       *state.Poller
+	ExplainCalls func(context.Context, view.Question) ([]view.Explanation, error) // nil: not connected
 }
 
 // explainView is the page that explains the routing of a call.
@@ -36,11 +36,11 @@ type answerView struct {
 }
 
 // Show shows the form, and the answer if the request has a question.
-func (h *Explain) Show(w http.ResponseWriter, r *http.Request) {
-	k := keyOf(r, "explain")
+func (h *ExplainHandler) Show(w http.ResponseWriter, r *http.Request) {
+	k := newPageKey(r, "explain")
 	v := h.Writer.Views(r)
-	out := explainView{IsConnected: h.Explain != nil}
-	for _, c := range h.Poller.Recent(r.Context(), k.Subjects(), nil).Channels {
+	out := explainView{IsConnected: h.ExplainCalls != nil}
+	for _, c := range h.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), nil).Channels {
 		out.Channels = append(out.Channels, c.Doc.Name)
 	}
 	out.Question = view.Question{Channel: r.FormValue("channel"), From: r.FormValue("from"), To: r.FormValue("to"), Text: r.FormValue("text")}
@@ -50,7 +50,7 @@ func (h *Explain) Show(w http.ResponseWriter, r *http.Request) {
 	}
 	status := http.StatusOK
 	if out.IsConnected && (out.Question.Channel != "" || out.Question.To != "") {
-		answers, err := h.Explain(r.Context(), out.Question)
+		answers, err := h.ExplainCalls(r.Context(), out.Question)
 		if err != nil {
 			out.Problem, status = view.Line(err), http.StatusUnprocessableEntity
 		}

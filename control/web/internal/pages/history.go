@@ -16,8 +16,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
-// History serves the earlier documents and releases of a channel.
-type History struct {
+// HistoryHandler serves the earlier documents and releases of a channel.
+type HistoryHandler struct {
 	Writer     *Writer
 	Store      *store.Store
 	Poller     *state.Poller
@@ -34,31 +34,31 @@ type historyRow struct {
 }
 
 type historyView struct {
-	Releases []run.Summary
-	Channel  string
-	Abort    template.HTML
-	Rows     []historyRow
+	Releases    []run.Summary
+	Channel     string
+	AbortButton template.HTML
+	Rows        []historyRow
 }
 
 // Show shows the history of a channel.
-func (h *History) Show(w http.ResponseWriter, r *http.Request) {
+func (h *HistoryHandler) Show(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("channel")
 	doc, err := h.Store.Document(r.Context(), name)
 	if err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return
 	}
 	all, err := view.History(r.Context(), h.Store, name)
 	releases, listErr := run.NewRunner(h.Store).Releases(r.Context(), name)
 	if err := cmp.Or(err, listErr); err != nil {
-		h.Writer.FailWith(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Detail: view.Line(err)})
+		h.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Detail: view.Line(err)})
 		return
 	}
 	v := h.Writer.Views(r)
 	out := historyView{Channel: name, Releases: translateResults(v, releases)}
-	k := keyOf(r, render.PageChannels)
-	if c := h.Poller.Recent(r.Context(), k.Subjects(), nil).Channel(name); c != nil {
-		out.Abort = v.AbortButton(k.Role, c, h.Operations.Of(name))
+	k := newPageKey(r, render.PageChannels)
+	if c := h.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), nil).Channel(name); c != nil {
+		out.AbortButton = v.AbortButton(k.Role, c, h.Operations.ForChannel(name))
 	}
 	for _, e := range slices.Backward(all) {
 		row := historyRow{Audited: e, Diff: render.DiffLines(e.Changes()), IsCurrent: e.Revision == doc.Revision}
@@ -82,10 +82,10 @@ func translateResults(v *render.Views, all []run.Summary) []run.Summary {
 }
 
 // DownloadReport sends the report of a release as a Markdown file.
-func (h *History) DownloadReport(w http.ResponseWriter, r *http.Request) {
+func (h *HistoryHandler) DownloadReport(w http.ResponseWriter, r *http.Request) {
 	rec, err := run.NewRunner(h.Store).Find(r.Context(), r.PathValue("channel"), r.PathValue("release"))
 	if err != nil {
-		h.Writer.Refuse(w, r, err)
+		h.Writer.ShowActionError(w, r, err)
 		return
 	}
 	w.Header().Set("Content-Type", "text/markdown; charset=utf-8")

@@ -16,29 +16,29 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
-// Live serves the pages that update by themselves, and their streams of changes.
-type Live struct {
+// LiveHandler serves the pages that update by themselves, and their streams of changes.
+type LiveHandler struct {
 	Writer     *Writer
 	Poller     *state.Poller
 	Operations *state.Operations
-	Hub        *live.Hub[render.Key]
+	Hub        *live.Hub[render.PageKey]
 	Closed     <-chan struct{} // ends all streams
 }
 
-// Fragments renders the parts of a page that update by themselves.
-func (l *Live) Fragments(k render.Key, s *state.Snapshot) []live.Fragment {
-	return l.Writer.views[k.Lang].Fragments(k, s, l.Operations.Of(k.Channel))
+// RenderFragments renders the parts of a page that update by themselves.
+func (l *LiveHandler) RenderFragments(k render.PageKey, s *state.Snapshot) []live.Fragment {
+	return l.Writer.views[k.Lang].RenderFragments(k, s, l.Operations.ForChannel(k.Channel))
 }
 
-// Update renders all open pages with a new snapshot, and sends the changes to their viewers.
-func (l *Live) Update(s *state.Snapshot) {
-	l.Hub.Update(func(k render.Key) []live.Fragment { return l.Fragments(k, s) })
+// UpdateOpenPages renders all open pages with a new snapshot, and sends the changes to their viewers.
+func (l *LiveHandler) UpdateOpenPages(s *state.Snapshot) {
+	l.Hub.Update(func(k render.PageKey) []live.Fragment { return l.RenderFragments(k, s) })
 }
 
 // ShowChannels shows the list of channels.
-func (l *Live) ShowChannels(w http.ResponseWriter, r *http.Request) {
-	k := keyOf(r, render.PageChannels)
-	l.writePage(w, r, k, l.Poller.Recent(r.Context(), k.Subjects(), nil), Layout{Title: l.Writer.Views(r).Text("channels.title"), NavEntry: render.PageChannels})
+func (l *LiveHandler) ShowChannels(w http.ResponseWriter, r *http.Request) {
+	k := newPageKey(r, render.PageChannels)
+	l.writePage(w, r, k, l.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), nil), Layout{Title: l.Writer.Views(r).Text("channels.title"), NavEntry: render.PageChannels})
 }
 
 // trafficTimeout is how long the page of a channel waits for the calls between services. Its buttons must
@@ -46,43 +46,43 @@ func (l *Live) ShowChannels(w http.ResponseWriter, r *http.Request) {
 const trafficTimeout = 500 * time.Millisecond
 
 // ShowRelease shows a channel with its release, or one service of it.
-func (l *Live) ShowRelease(w http.ResponseWriter, r *http.Request) {
-	k := keyOf(r, render.PageRelease)
+func (l *LiveHandler) ShowRelease(w http.ResponseWriter, r *http.Request) {
+	k := newPageKey(r, render.PageRelease)
 	k.Channel, k.Service = r.PathValue("channel"), r.PathValue("service")
-	s := l.Poller.Recent(r.Context(), k.Subjects(), func(s *state.Snapshot) bool {
+	s := l.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), func(s *state.Snapshot) bool {
 		c := s.Channel(k.Channel)
 		return c == nil || c.Board != nil || c.Problem != ""
 	})
 	if !s.Traffic.IsReady() {
 		ctx, cancel := context.WithTimeout(r.Context(), trafficTimeout)
 		defer cancel()
-		s = l.Poller.Await(ctx, func(s *state.Snapshot) bool { return s.Traffic.IsReady() })
+		s = l.Poller.AwaitSnapshot(ctx, func(s *state.Snapshot) bool { return s.Traffic.IsReady() })
 	}
 	if s.Channel(k.Channel) == nil {
 		if s.Problem != "" {
-			l.Writer.FailWith(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Detail: s.Problem})
+			l.Writer.ShowErrorDetails(w, r, http.StatusBadGateway, Failure{Text: "error.nacos", Detail: s.Problem})
 			return
 		}
-		l.Writer.Refuse(w, r, fmt.Errorf("channel %s: %w", k.Channel, store.ErrNotFound))
+		l.Writer.ShowActionError(w, r, fmt.Errorf("channel %s: %w", k.Channel, store.ErrNotFound))
 		return
 	}
 	l.writePage(w, r, k, s, Layout{Title: k.Channel, NavEntry: render.PageChannels, Channel: k.Channel})
 }
 
 // ShowMessages shows the subscriptions with their consumer groups.
-func (l *Live) ShowMessages(w http.ResponseWriter, r *http.Request) {
+func (l *LiveHandler) ShowMessages(w http.ResponseWriter, r *http.Request) {
 	l.showList(w, r, render.PageMessages, func(s *state.Snapshot) bool { return s.Messages.IsReady() })
 }
 
 // ShowJobs shows the jobs.
-func (l *Live) ShowJobs(w http.ResponseWriter, r *http.Request) {
+func (l *LiveHandler) ShowJobs(w http.ResponseWriter, r *http.Request) {
 	l.showList(w, r, render.PageJobs, func(s *state.Snapshot) bool { return s.Jobs.IsReady() })
 }
 
 // showList shows a page of the navigation when a snapshot has its data.
-func (l *Live) showList(w http.ResponseWriter, r *http.Request, page string, hasData func(*state.Snapshot) bool) {
-	k := keyOf(r, page)
-	s := l.Poller.Recent(r.Context(), k.Subjects(), hasData)
+func (l *LiveHandler) showList(w http.ResponseWriter, r *http.Request, page string, hasData func(*state.Snapshot) bool) {
+	k := newPageKey(r, page)
+	s := l.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), hasData)
 	l.writePage(w, r, k, s, Layout{Title: l.Writer.Views(r).Text(page + ".title"), NavEntry: page})
 }
 
@@ -94,8 +94,8 @@ type livePageData struct {
 }
 
 // writePage writes a page with live updates.
-func (l *Live) writePage(w http.ResponseWriter, r *http.Request, k render.Key, s *state.Snapshot, layout Layout) {
-	fragments, version := l.Hub.Render(k, func() []live.Fragment { return l.Fragments(k, s) })
+func (l *LiveHandler) writePage(w http.ResponseWriter, r *http.Request, k render.PageKey, s *state.Snapshot, layout Layout) {
+	fragments, version := l.Hub.Render(k, func() []live.Fragment { return l.RenderFragments(k, s) })
 	parts := make(map[string]template.HTML, len(fragments))
 	for _, f := range fragments {
 		parts[f.ID] = f.HTML
@@ -111,6 +111,6 @@ func (l *Live) writePage(w http.ResponseWriter, r *http.Request, k render.Key, s
 	l.Writer.Show(w, r, http.StatusOK, "page-"+k.Page, livePageData{parts, k.Channel, k.Service, k.Role >= auth.Operator}, layout)
 }
 
-func keyOf(r *http.Request, page string) render.Key {
-	return render.Key{Page: page, Lang: i18n.LanguageOf(r), Role: auth.UserOf(r).Role}
+func newPageKey(r *http.Request, page string) render.PageKey {
+	return render.PageKey{Page: page, Lang: i18n.RequestLanguage(r), Role: auth.UserFromRequest(r).Role}
 }

@@ -18,14 +18,14 @@ const (
 )
 
 // Stream sends the changes of a page as server-sent events.
-func (l *Live) Stream(w http.ResponseWriter, r *http.Request) {
-	k := keyOf(r, r.FormValue("page"))
+func (l *LiveHandler) Stream(w http.ResponseWriter, r *http.Request) {
+	k := newPageKey(r, r.FormValue("page"))
 	k.Channel, k.Service = r.FormValue("channel"), r.FormValue("service")
 	switch k.Page {
 	case render.PageRelease:
 		// After a restart, pages may reconnect before the first poll has ended.
-		isNew := state.BegunAfter(time.Now())
-		s := l.Poller.Await(r.Context(), func(s *state.Snapshot) bool { return s.Channel(k.Channel) != nil || isNew(s) })
+		isNew := state.StartedAfterTime(time.Now())
+		s := l.Poller.AwaitSnapshot(r.Context(), func(s *state.Snapshot) bool { return s.Channel(k.Channel) != nil || isNew(s) })
 		if s.Channel(k.Channel) == nil {
 			http.Error(w, "no such channel", http.StatusNotFound)
 			return
@@ -40,17 +40,17 @@ func (l *Live) Stream(w http.ResponseWriter, r *http.Request) {
 }
 
 // writeEvents writes changes until the viewer disconnects or the panel closes.
-func (l *Live) writeEvents(w http.ResponseWriter, r *http.Request, k render.Key) {
+func (l *LiveHandler) writeEvents(w http.ResponseWriter, r *http.Request, k render.PageKey) {
 	has := r.FormValue("has")
 	if last := r.Header.Get("Last-Event-ID"); last != "" {
 		has = last
 	}
-	v := l.Hub.Join(k, has, func() []live.Fragment { return l.Fragments(k, l.Poller.Latest()) })
+	v := l.Hub.AddViewer(k, has, func() []live.Fragment { return l.RenderFragments(k, l.Poller.LatestSnapshot()) })
 	if v == nil {
 		http.Error(w, "the panel has too many open pages; try again later", http.StatusServiceUnavailable)
 		return
 	}
-	defer l.Hub.Leave(k, v)
+	defer l.Hub.RemoveViewer(k, v)
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no")
 	out := http.NewResponseController(w)
@@ -74,6 +74,6 @@ func (l *Live) writeEvents(w http.ResponseWriter, r *http.Request, k render.Key)
 		case <-v.Ready():
 			text = v.TakeEvent()
 		}
-		l.Poller.Want(k.Subjects()...)
+		l.Poller.RequestSubjects(k.PollSubjects()...)
 	}
 }

@@ -14,37 +14,37 @@ import (
 
 // blocker is a reason why a release does not continue, with the action that resolves it.
 type blocker struct {
-	Kind      string // its texts are blocked.KIND and cure.KIND
-	Subject   string // a gate or a colour
-	Count     int    // number of processes; 0: the blocker is not about processes
-	Details   []message.Message
-	Processes []store.Blocker
-	Omitted   int    // number of processes that are left out
-	Command   string // to run in a shell
-	Actor     string // role that can resolve the blocker; the text is who.ACTOR
+	Kind            string // its texts are blocked.KIND and cure.KIND
+	Subject         string // a gate or a colour
+	Count           int    // number of processes; 0: the blocker is not about processes
+	Details         []message.Message
+	Processes       []store.Blocker
+	OmittedCount    int    // number of processes that are left out
+	Command         string // to run in a shell
+	ResponsibleRole string // role that can resolve the blocker; the text is who.ROLE
 }
 
-// The values of [blocker.Actor].
+// The values of [blocker.ResponsibleRole].
 const (
-	actorShell    = "shell"
-	actorOperator = "operator"
-	actorAdmin    = "admin"
-	actorOwner    = "owner" // of the service
+	responsibleShellUser    = "shell"
+	responsibleOperator     = "operator"
+	responsibleAdmin        = "admin"
+	responsibleServiceOwner = "owner" // of the service
 )
 
 const (
-	// blockerDelay is the time after a publish in which processes that do not follow yet do not count
+	// blockerGracePeriod is the time after a publish in which processes that do not follow yet do not count
 	// as blockers.
-	blockerDelay = 10 * time.Second
-	// maxNamedProcesses is the largest number of processes that a blocker names.
-	maxNamedProcesses = 4
+	blockerGracePeriod = 10 * time.Second
+	// maxListedProcesses is the largest number of processes that a blocker names.
+	maxListedProcesses = 4
 )
 
 // findBlockers returns the reasons why the channel's release does not continue. Those with a button
 // come first.
 func findBlockers(c *state.Channel, now time.Time) (all []blocker) {
 	if z := c.Doc.Zero; z != nil && c.Doc.IsActive() {
-		all = append(all, blocker{Kind: "zero", Details: []message.Message{describeZeroShare(z)}, Actor: actorOperator})
+		all = append(all, blocker{Kind: "zero", Details: []message.Message{describeZeroShare(z)}, ResponsibleRole: responsibleOperator})
 	}
 	runs, since := c.Doc.IsActive(), c.Doc.Publish.At
 	if rec := c.Release; rec != nil && !rec.State.Over() {
@@ -54,23 +54,23 @@ func findBlockers(c *state.Channel, now time.Time) (all []blocker) {
 			since = rec.Since
 		}
 	}
-	if c.Board != nil && runs && now.Sub(since) > blockerDelay {
+	if c.Board != nil && runs && now.Sub(since) > blockerGracePeriod {
 		all = append(all, processBlockers(c.Doc.Name, c.Board.Holds)...)
 	}
 	return all
 }
 
 var (
-	blockerZeroShare  = message.Declare("blocker.zero-share", "%s is kept at zero since %s by %s")
-	blockerWithReason = message.Declare("blocker.with-reason", "%s: %s")
+	textZeroShare  = message.Declare("blocker.zero-share", "%s is kept at zero since %s by %s")
+	textWithReason = message.Declare("blocker.with-reason", "%s: %s")
 )
 
 func describeZeroShare(z *sdk.Zero) message.Message {
-	m := blockerZeroShare.New(message.Color(z.Color), z.At.Format(time.RFC3339), z.By)
+	m := textZeroShare.New(message.Color(z.Color), z.At.Format(time.RFC3339), z.By)
 	if z.Why == "" {
 		return m
 	}
-	return blockerWithReason.New(m, z.Why)
+	return textWithReason.New(m, z.Why)
 }
 
 // releaseBlockers returns the blockers of a release with a plan.
@@ -85,16 +85,16 @@ func releaseBlockers(c *state.Channel, rec *run.Record, now time.Time) (all []bl
 		case step.Kind == plan.Person:
 			kind = "deploy"
 		}
-		all = append(all, blocker{Kind: kind, Actor: actorOperator})
+		all = append(all, blocker{Kind: kind, ResponsibleRole: responsibleOperator})
 	case run.Paused, run.Failed, run.Aborted:
-		all = append(all, blocker{Kind: string(status), Actor: actorOperator})
+		all = append(all, blocker{Kind: string(status), ResponsibleRole: responsibleOperator})
 	case run.Running:
 		if !rec.MayBegin(now) {
-			all = append(all, blocker{Kind: "window", Actor: actorOperator})
+			all = append(all, blocker{Kind: "window", ResponsibleRole: responsibleOperator})
 		}
 	}
 	if c.HasNoRunner {
-		b := blocker{Kind: "runner", Command: "bluegreen run " + rec.Channel, Actor: actorShell}
+		b := blocker{Kind: "runner", Command: "bluegreen run " + rec.Channel, ResponsibleRole: responsibleShellUser}
 		if c.Board != nil && c.Board.Unattended != "" {
 			unattended, _ := c.Board.Messages()
 			b.Details = []message.Message{unattended}
@@ -103,7 +103,7 @@ func releaseBlockers(c *state.Channel, rec *run.Record, now time.Time) (all []bl
 	}
 	for _, g := range newGateViews(c) {
 		if g.isBlocking {
-			all = append(all, blocker{Kind: "gate", Subject: g.Name, Details: []message.Message{g.Text}, Actor: actorAdmin})
+			all = append(all, blocker{Kind: "gate", Subject: g.Name, Details: []message.Message{g.Text}, ResponsibleRole: responsibleAdmin})
 		}
 	}
 	return all
@@ -115,19 +115,19 @@ func processBlockers(channel string, blocking []store.Blocker) (all []blocker) {
 		i := slices.IndexFunc(all, func(b blocker) bool { return b.Kind == string(h.Kind) })
 		if i < 0 {
 			i = len(all)
-			all = append(all, blocker{Kind: string(h.Kind), Actor: actorOwner})
+			all = append(all, blocker{Kind: string(h.Kind), ResponsibleRole: responsibleServiceOwner})
 			switch h.Kind {
 			case store.Missing:
-				all[i].Command, all[i].Actor = "bluegreen agent dead "+channel+" "+h.Boot+" --reason '…'", actorShell
+				all[i].Command, all[i].ResponsibleRole = "bluegreen agent dead "+channel+" "+h.Boot+" --reason '…'", responsibleShellUser
 			case store.Differs:
-				all[i].Command, all[i].Actor = "bluegreen repair "+channel, actorShell
+				all[i].Command, all[i].ResponsibleRole = "bluegreen repair "+channel, responsibleShellUser
 			}
 		}
 		b := &all[i]
-		if b.Count++; b.Count <= maxNamedProcesses {
+		if b.Count++; b.Count <= maxListedProcesses {
 			b.Processes = append(b.Processes, h)
 		} else {
-			b.Omitted++
+			b.OmittedCount++
 		}
 	}
 	return all

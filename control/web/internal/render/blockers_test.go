@@ -30,8 +30,8 @@ func beginRelease(t *testing.T, rampAndGates string) *run.Record {
 	return rec
 }
 
-// inState returns a copy of the record with another state.
-func inState(rec *run.Record, s run.State) *run.Record {
+// withState returns a copy of the record with another state.
+func withState(rec *run.Record, s run.State) *run.Record {
 	changed := *rec
 	changed.State = s
 	return &changed
@@ -47,7 +47,7 @@ func TestBlockersOfEachStateHaveTexts(t *testing.T) {
 		return func(c *state.Channel) {
 			for i, step := range rec.Machine().Steps(rec.State) {
 				if step.Phase == phase && step.Kind == kind {
-					c.Release = inState(rec, run.State{Status: status, At: i})
+					c.Release = withState(rec, run.State{Status: status, At: i})
 					return
 				}
 			}
@@ -91,7 +91,7 @@ func TestBlockersOfEachStateHaveTexts(t *testing.T) {
 		{"no process at the begin", func(c *state.Channel) {
 			blockedBy(store.Short)(c)
 			c.Doc.State = sdk.Idle
-			c.Release = inState(rec, run.State{Status: run.Running})
+			c.Release = withState(rec, run.State{Status: run.Running})
 			c.Release.Since = time.Now().Add(-time.Minute)
 		}, "short"},
 		{"idle", func(c *state.Channel) { blockedBy(store.Short)(c); c.Doc.State = sdk.Idle }, ""},
@@ -123,7 +123,7 @@ func TestProcessesWithSameProblemFormOneBlocker(t *testing.T) {
 		blockedBy[i] = store.Blocker{Kind: store.Missing, Service: "order", Boot: "b7"}
 	}
 	all := processBlockers("checkout", blockedBy)
-	if len(all) != 1 || all[0].Count != 9 || len(all[0].Processes) != maxNamedProcesses || all[0].Omitted != 9-maxNamedProcesses || !strings.Contains(all[0].Command, "agent dead checkout b7") {
+	if len(all) != 1 || all[0].Count != 9 || len(all[0].Processes) != maxListedProcesses || all[0].OmittedCount != 9-maxListedProcesses || !strings.Contains(all[0].Command, "agent dead checkout b7") {
 		t.Errorf("got %+v", all)
 	}
 }

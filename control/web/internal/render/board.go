@@ -18,26 +18,26 @@ const maxProcessRows = 60
 
 // boardView is the data of the process board without its rows.
 type boardView struct {
-	Channel          string
-	Service          string // "": all services
-	HasRowPerProcess bool   // each row is one process
-	IsEmpty          bool
-	OutsideChannel   int
+	Channel             string
+	Service             string // "": all services
+	HasRowPerProcess    bool   // each row is one process
+	IsEmpty             bool
+	OutsideProcessCount int
 }
 
 // boardRow is one process, or all processes of one colour of a service.
 type boardRow struct {
-	ID        string
-	Channel   string
-	Service   string
-	Color     sdk.Color
-	Lane      string
-	Name      string // of the process; "": the row combines several processes
-	BootID    string
-	Count     int
-	Version   string
-	Rules     cell
-	WorkCells [3]cell // RPC, MQ, JOB
+	ID           string
+	Channel      string
+	Service      string
+	Color        sdk.Color
+	Lane         string
+	Name         string // of the process; "": the row combines several processes
+	BootID       string
+	ProcessCount int
+	Version      string
+	RulesCell    cell
+	WorkCells    [3]cell // RPC, MQ, JOB
 }
 
 // cell is a state in one word, with its CSS class.
@@ -47,11 +47,11 @@ type cell struct {
 }
 
 // renderBoard renders the process board.
-func (v *Views) renderBoard(k Key, c *state.Channel) live.Fragment {
+func (v *Views) renderBoard(k PageKey, c *state.Channel) live.Fragment {
 	data := boardView{Channel: c.Doc.Name, Service: k.Service}
 	var all []store.Process
 	if c.Board != nil {
-		data.OutsideChannel, all = c.Board.Others, c.Board.Processes
+		data.OutsideProcessCount, all = c.Board.Others, c.Board.Processes
 		if k.Service != "" {
 			all = slices.DeleteFunc(slices.Clone(all), func(p store.Process) bool { return p.Service != k.Service })
 		}
@@ -70,79 +70,79 @@ func (v *Views) renderBoard(k Key, c *state.Channel) live.Fragment {
 
 func (v *Views) newProcessRow(ch *sdk.Channel, p *store.Process) boardRow {
 	r := boardRow{
-		ID: rowID("process", p.Boot), Channel: ch.Name, Service: p.Service, Color: p.Color, Lane: p.Lane, Count: 1,
+		ID: rowID("process", p.Boot), Channel: ch.Name, Service: p.Service, Color: p.Color, Lane: p.Lane, ProcessCount: 1,
 		Name: fmt.Sprintf("%s:%d", p.Host, p.PID), BootID: p.Boot, Version: cmp.Or(p.Version, "–"),
 	}
 	switch {
 	case p.Converged:
-		r.Rules = cell{"ok", v.Text("board.follows")}
+		r.RulesCell = cell{"ok", v.Text("board.follows")}
 	case len(p.Blind) > 0:
-		r.Rules = cell{"busy", v.Text("board.blind", strings.Join(p.Blind, ", "))}
+		r.RulesCell = cell{"busy", v.Text("board.blind", strings.Join(p.Blind, ", "))}
 	default:
-		r.Rules = cell{"busy", v.Text("board.behind")}
+		r.RulesCell = cell{"busy", v.Text("board.behind")}
 	}
-	for i, w := range countWork(ch, p) {
+	for i, w := range processDrainProgress(ch, p) {
 		r.WorkCells[i] = v.newWorkCell(w)
 	}
 	return r
 }
 
-// workCount counts processes by the state of their RPC, messages or jobs.
-type workCount struct {
-	withWork, drained, withoutWork int // processes with such work, those that start no more of it, those without any
-	pending                        int64
+// drainProgress counts processes by the state of their RPC, messages or jobs.
+type drainProgress struct {
+	participatingProcesses, drainedProcesses, uninvolvedProcesses int // processes with such work, those that start no more of it, those without any
+	pendingWork                                                   int64
 }
 
-func (w workCount) plus(o workCount) workCount {
-	return workCount{w.withWork + o.withWork, w.drained + o.drained, w.withoutWork + o.withoutWork, w.pending + o.pending}
+func (w drainProgress) plus(o drainProgress) drainProgress {
+	return drainProgress{w.participatingProcesses + o.participatingProcesses, w.drainedProcesses + o.drainedProcesses, w.uninvolvedProcesses + o.uninvolvedProcesses, w.pendingWork + o.pendingWork}
 }
 
-// countWork returns the states of RPC, messages and jobs of a process. Processes rarely report their
-// in-flight work, so countWork counts it only while the colour is being drained.
-func countWork(ch *sdk.Channel, p *store.Process) [3]workCount {
+// processDrainProgress returns the states of RPC, messages and jobs of a process. Processes rarely report their
+// in-flight work, so processDrainProgress counts it only while the colour is being drained.
+func processDrainProgress(ch *sdk.Channel, p *store.Process) [3]drainProgress {
 	leaving := ch.IsActive() && p.Color != sdk.Neutral && (ch.Share.Of(p.Color) == 0 || ch.Stage.Of(p.Color) == sdk.Out)
-	rpc := workCount{withWork: 1}
+	rpc := drainProgress{participatingProcesses: 1}
 	if leaving {
-		if rpc.pending = p.InFlight.Of(p.Color); rpc.pending == 0 {
-			rpc.drained = 1
+		if rpc.pendingWork = p.InFlight.Of(p.Color); rpc.pendingWork == 0 {
+			rpc.drainedProcesses = 1
 		}
 	}
-	all := [3]workCount{rpc}
+	all := [3]drainProgress{rpc}
 	for i, kind := range []string{sdk.KindMQ, sdk.KindJob} {
-		w := workCount{}
+		w := drainProgress{}
 		for _, one := range p.Work {
 			if one.Kind != kind || one.Name == "" {
 				continue
 			}
-			w.withWork = 1
+			w.participatingProcesses = 1
 			if one.Drained {
-				w.pending += one.Running + one.Pending
+				w.pendingWork += one.Running + one.Pending
 			}
 		}
 		quiet := !slices.ContainsFunc(p.Work, func(one sdk.Work) bool { return one.Kind == kind && !one.Quiet() })
 		switch {
-		case w.withWork == 1 && quiet:
-			w.drained = 1
-		case w.withWork == 0 && !ch.IsActive() && slices.Contains(p.Caps, kind):
-			w.withWork = 1
-		case w.withWork == 0:
-			w.withoutWork = 1
+		case w.participatingProcesses == 1 && quiet:
+			w.drainedProcesses = 1
+		case w.participatingProcesses == 0 && !ch.IsActive() && slices.Contains(p.Caps, kind):
+			w.participatingProcesses = 1
+		case w.participatingProcesses == 0:
+			w.uninvolvedProcesses = 1
 		}
 		all[1+i] = w
 	}
 	return all
 }
 
-func (v *Views) newWorkCell(w workCount) cell {
+func (v *Views) newWorkCell(w drainProgress) cell {
 	switch {
-	case w.withWork == 0:
+	case w.participatingProcesses == 0:
 		return cell{"off", "–"}
-	case w.pending > 0:
-		return cell{"busy", v.Text("board.draining", w.pending)}
-	case w.drained == w.withWork:
+	case w.pendingWork > 0:
+		return cell{"busy", v.Text("board.draining", w.pendingWork)}
+	case w.drainedProcesses == w.participatingProcesses:
 		return cell{"out", v.Text("board.drained")}
-	case w.drained > 0:
-		return cell{"busy", v.Text("board.part", w.drained, w.withWork)}
+	case w.drainedProcesses > 0:
+		return cell{"busy", v.Text("board.part", w.drainedProcesses, w.participatingProcesses)}
 	}
 	return cell{"ok", v.Text("board.runs")}
 }
@@ -152,7 +152,7 @@ func (v *Views) newGroupRows(ch *sdk.Channel, all []store.Process) (rows []board
 	for i := 0; i < len(all); {
 		end := i
 		first := &all[i]
-		var sum [3]workCount
+		var sum [3]drainProgress
 		converged, versions := 0, []string(nil)
 		for ; end < len(all) && all[end].Service == first.Service && all[end].Color == first.Color && all[end].Lane == first.Lane; end++ {
 			p := &all[end]
@@ -162,16 +162,16 @@ func (v *Views) newGroupRows(ch *sdk.Channel, all []store.Process) (rows []board
 			if !slices.Contains(versions, p.Version) {
 				versions = append(versions, p.Version)
 			}
-			for j, w := range countWork(ch, p) {
+			for j, w := range processDrainProgress(ch, p) {
 				sum[j] = sum[j].plus(w)
 			}
 		}
 		r := boardRow{
 			ID: rowID("service", first.Service+"/"+cmp.Or(first.Lane, first.Color.String())), Channel: ch.Name, Service: first.Service, Color: first.Color, Lane: first.Lane,
-			Count: end - i, Version: cmp.Or(strings.Join(versions, ", "), "–"), Rules: cell{"ok", v.Text("board.follows")},
+			ProcessCount: end - i, Version: cmp.Or(strings.Join(versions, ", "), "–"), RulesCell: cell{"ok", v.Text("board.follows")},
 		}
-		if converged < r.Count {
-			r.Rules = cell{"busy", v.Text("board.all", converged, r.Count)}
+		if converged < r.ProcessCount {
+			r.RulesCell = cell{"busy", v.Text("board.all", converged, r.ProcessCount)}
 		}
 		for j := range sum {
 			r.WorkCells[j] = v.newWorkCell(sum[j])
@@ -186,14 +186,14 @@ const maxListedBlockers = 8
 
 // convergenceView counts the processes that follow the rules.
 type convergenceView struct {
-	IsKnown    bool
-	Revision   int64
-	Converged  int
-	Expected   int
-	Percent    int
-	Blockers   []store.Blocker
-	Omitted    int
-	Unreadable string
+	HasData        bool
+	Revision       int64
+	ConvergedCount int
+	ExpectedCount  int
+	Percent        int
+	Blockers       []store.Blocker
+	OmittedCount   int
+	ReadError      string
 }
 
 func newConvergenceView(c *state.Channel) (out convergenceView) {
@@ -202,13 +202,13 @@ func newConvergenceView(c *state.Channel) (out convergenceView) {
 		return out
 	}
 	out = convergenceView{
-		IsKnown: true, Revision: b.Channel.Revision, Converged: b.Converged, Expected: b.Expected(),
-		Blockers: b.Holds, Unreadable: b.Unreadable,
+		HasData: true, Revision: b.Channel.Revision, ConvergedCount: b.Converged, ExpectedCount: b.Expected(),
+		Blockers: b.Holds, ReadError: b.Unreadable,
 	}
-	if out.Expected > 0 {
-		out.Percent = 100 * out.Converged / out.Expected
+	if out.ExpectedCount > 0 {
+		out.Percent = 100 * out.ConvergedCount / out.ExpectedCount
 	}
-	if out.Omitted = len(out.Blockers) - maxListedBlockers; out.Omitted > 0 {
+	if out.OmittedCount = len(out.Blockers) - maxListedBlockers; out.OmittedCount > 0 {
 		out.Blockers = out.Blockers[:maxListedBlockers]
 	}
 	return out

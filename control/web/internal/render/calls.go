@@ -11,14 +11,14 @@ import (
 
 // callsView is the call graph of a channel, with its cross-colour calls.
 type callsView struct {
-	IsConnected, IsKnown        bool
-	Problem                     string
-	Crossings                   []state.Crossing
-	Width, Height               int
-	Nodes                       []graphNode
-	Edges                       []graphEdge
-	CrossedEdges                []state.Edge // replaces a graph that would be too large
-	EdgeCount, CrossedEdgeCount int
+	IsConnected, HasData           bool
+	Problem                        string
+	Crossings                      []state.Crossing
+	Width, Height                  int
+	Nodes                          []graphNode
+	Edges                          []graphEdge
+	CrossColorEdges                []state.Edge // replaces a graph that would be too large
+	EdgeCount, CrossColorEdgeCount int
 }
 
 type graphNode struct {
@@ -45,7 +45,7 @@ const (
 )
 
 func newCallsView(ch *sdk.Channel, f state.Result[state.Traffic]) callsView {
-	out := callsView{IsConnected: f.IsConnected, IsKnown: f.IsKnown, Problem: f.Problem}
+	out := callsView{IsConnected: f.IsConnected, HasData: f.HasData, Problem: f.Problem}
 	for _, c := range f.Value.Crossings {
 		if c.Channel == ch.Name && c.Count > 0 {
 			out.Crossings = append(out.Crossings, c)
@@ -57,7 +57,7 @@ func newCallsView(ch *sdk.Channel, f state.Result[state.Traffic]) callsView {
 		if ch.Has(e.From) || ch.Has(e.To) {
 			edges = append(edges, e)
 			if e.Crossed > 0 {
-				out.CrossedEdgeCount++
+				out.CrossColorEdgeCount++
 			}
 		}
 	}
@@ -67,7 +67,7 @@ func newCallsView(ch *sdk.Channel, f state.Result[state.Traffic]) callsView {
 	if len(levels) > maxNodes {
 		for _, e := range edges {
 			if e.Crossed > 0 {
-				out.CrossedEdges = append(out.CrossedEdges, e)
+				out.CrossColorEdges = append(out.CrossColorEdges, e)
 			}
 		}
 		return out

@@ -23,14 +23,14 @@ const (
 // chart is one chart of a page. All charts of a page share the same time axis.
 type chart struct {
 	Name          string               // key of its text
-	Latest        sdk.PerColor[string] // the last values
+	LatestValues  sdk.PerColor[string] // the last values
 	Label         string               // description for screen readers
 	Width, Height int
 	Left, Right   int
 	Top, Bottom   int
 	Curves        []chartCurve
 	Grid          []gridLine
-	Marks         []chartMark
+	StepMarks     []chartMark
 }
 
 // chartCurve is an SVG path with its CSS class.
@@ -62,12 +62,12 @@ func newTimeAxis(c *state.Channel) (a timeAxis) {
 		}
 	}
 	if n := len(c.Shares); n > 0 {
-		cover(c.Shares[0].At)
-		cover(c.Shares[n-1].At)
+		cover(c.Shares[0].Time)
+		cover(c.Shares[n-1].Time)
 	}
 	if n := len(c.Loads); n > 0 {
-		cover(c.Loads[0].At)
-		cover(c.Loads[n-1].At)
+		cover(c.Loads[0].Time)
+		cover(c.Loads[n-1].Time)
 	}
 	a.end = a.lastSample
 	if least := a.begin.Add(time.Minute); a.end.Before(least) {
@@ -95,9 +95,9 @@ func chartY(part float64) int {
 	return int(math.Round(chartBottom - min(1, part)*(chartBottom-chartTop)))
 }
 
-// maxBridgedGap is the longest gap without a value that a line spans. Processes start a new measurement
+// maxInterpolatedGap is the longest gap without a value that a line spans. Processes start a new measurement
 // after each change of the rules.
-const maxBridgedGap = time.Minute
+const maxInterpolatedGap = time.Minute
 
 // curvePath returns the path of a line through n points. It skips points that are NaN.
 func (a timeAxis) curvePath(n int, top float64, point func(int) (time.Time, float64)) string {
@@ -108,7 +108,7 @@ func (a timeAxis) curvePath(n int, top float64, point func(int) (time.Time, floa
 		switch {
 		case math.IsNaN(v):
 			continue
-		case at.Sub(last) <= maxBridgedGap:
+		case at.Sub(last) <= maxInterpolatedGap:
 			fmt.Fprintf(&path, "L%d %d", a.x(at), chartY(v/top))
 		default:
 			fmt.Fprintf(&path, "M%d %dh0", a.x(at), chartY(v/top)) // a dot if no point follows
@@ -127,29 +127,29 @@ func (v *Views) newShareChart(c *state.Channel, a timeAxis) chart {
 	}
 	var wanted strings.Builder
 	last := c.Shares[0]
-	fmt.Fprintf(&wanted, "M%d %d", a.x(last.At), chartY(last.Published))
+	fmt.Fprintf(&wanted, "M%d %d", a.x(last.Time), chartY(last.PublishedShare))
 	measured := math.NaN()
 	for _, s := range c.Shares {
-		if s.Published != last.Published {
-			fmt.Fprintf(&wanted, "H%dV%d", a.x(s.At), chartY(s.Published))
+		if s.PublishedShare != last.PublishedShare {
+			fmt.Fprintf(&wanted, "H%dV%d", a.x(s.Time), chartY(s.PublishedShare))
 		}
 		last = s
-		if !math.IsNaN(s.Measured) {
-			measured = s.Measured
+		if !math.IsNaN(s.MeasuredShare) {
+			measured = s.MeasuredShare
 		}
 	}
 	fmt.Fprintf(&wanted, "H%d", a.x(a.lastSample))
-	area := fmt.Sprintf("%sV%dH%dZ", wanted.String(), chartBottom, a.x(c.Shares[0].At))
+	area := fmt.Sprintf("%sV%dH%dZ", wanted.String(), chartBottom, a.x(c.Shares[0].Time))
 	out.Curves = []chartCurve{
 		{"area", area}, {"wanted", wanted.String()},
-		{"measured", a.curvePath(len(c.Shares), 1, func(i int) (time.Time, float64) { return c.Shares[i].At, c.Shares[i].Measured })},
+		{"measured", a.curvePath(len(c.Shares), 1, func(i int) (time.Time, float64) { return c.Shares[i].Time, c.Shares[i].MeasuredShare })},
 	}
 	is := v.Text("chart.unknown")
 	if !math.IsNaN(measured) {
 		is = formatPercent(measured)
 	}
-	out.Latest = sdk.PerColor[string]{Blue: formatPercent(last.Published), Green: is}
-	out.Label = v.Text("chart.text", formatPercent(last.Published), is)
+	out.LatestValues = sdk.PerColor[string]{Blue: formatPercent(last.PublishedShare), Green: is}
+	out.Label = v.Text("chart.text", formatPercent(last.PublishedShare), is)
 	return out
 }
 

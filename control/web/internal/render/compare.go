@@ -13,29 +13,29 @@ import (
 
 // compareView is the data of the comparison of blue and green.
 type compareView struct {
-	Channel, Service string
-	IsKnown          bool
-	Class            gate.State // of the service
-	Verdict          string
-	SampleSize       string
-	Begin, End       time.Time
-	Charts           []chart   // the first one shows the share
-	MissingMetrics   string    // names of the figures that no process reports
-	BacklogAt        time.Time // when the brokers were asked for the oldest backlog; zero: none is known
-	Source           string    // where the other values come from
-	MeasuredAt       time.Time // time of the values that do not come from the reports; zero: there are none
-	Problem          string    // why such values are missing
-	Columns          []string
-	Rows             []compareRow
-	Omitted          int
+	Channel, Service  string
+	HasData           bool
+	HealthState       gate.State // of the service
+	Verdict           string
+	SampleSize        string
+	Begin, End        time.Time
+	Charts            []chart   // the first one shows the share
+	MissingMetrics    string    // names of the figures that no process reports
+	BacklogMeasuredAt time.Time // when the brokers were asked for the oldest backlog; zero: none is known
+	Source            string    // where the other values come from
+	MeasuredAt        time.Time // time of the values that do not come from the reports; zero: there are none
+	Problem           string    // why such values are missing
+	Columns           []string
+	Rows              []compareRow
+	OmittedCount      int
 }
 
 // compareRow is a service with the values of both colours for each column.
 type compareRow struct {
-	Service string
-	Class   gate.State
-	Verdict string
-	Cells   []sdk.PerColor[string]
+	Service     string
+	HealthState gate.State
+	Verdict     string
+	Cells       []sdk.PerColor[string]
 }
 
 // maxComparedServices is the largest number of services in the table.
@@ -49,14 +49,14 @@ func (v *Views) newCompareView(c *state.Channel, service string) compareView {
 		return out
 	}
 	a := newTimeAxis(c)
-	out.IsKnown, out.Begin, out.End = true, a.begin, a.lastSample
+	out.HasData, out.Begin, out.End = true, a.begin, a.lastSample
 	marks := v.newStepMarks(c, a)
 	out.Charts = append(out.Charts, v.newShareChart(c, a))
 	if len(c.Loads) > 0 && row < len(c.Loads[0].Rows) {
 		v.addLoads(&out, c, row, a)
 	}
 	for i := range out.Charts {
-		out.Charts[i].Marks = marks
+		out.Charts[i].StepMarks = marks
 	}
 	return out
 }
@@ -70,9 +70,9 @@ func (v *Views) addLoads(out *compareView, c *state.Channel, row int, a timeAxis
 	}
 	out.SampleSize = v.Text("compare.past")
 	if is := last.Rows[row]; c.Doc.IsActive() {
-		perMinute := func(f state.Load) string { return formatCount(state.OrZero(f.Rate) * time.Minute.Seconds()) }
+		perMinute := func(f state.Load) string { return formatCount(state.ZeroIfNaN(f.RequestRate) * time.Minute.Seconds()) }
 		out.SampleSize = v.Text("compare.sample", perMinute(is.Blue), perMinute(is.Green))
-		out.Class, out.Verdict = v.serviceHealth(h, out.Service)
+		out.HealthState, out.Verdict = v.serviceHealth(h, out.Service)
 	}
 	var missing []string
 	for _, m := range comparedMetrics() {
@@ -85,21 +85,21 @@ func (v *Views) addLoads(out *compareView, c *state.Channel, row int, a timeAxis
 		}
 	}
 	out.MissingMetrics = strings.Join(missing, v.Text("compare.and"))
-	if out.BacklogAt = c.Backlogs.Sum(c.Doc.Services...).At; row > 0 {
-		out.BacklogAt = c.Backlogs.Sum(out.Service).At
+	if out.BacklogMeasuredAt = c.Backlogs.Sum(c.Doc.Services...).MeasuredAt; row > 0 {
+		out.BacklogMeasuredAt = c.Backlogs.Sum(out.Service).MeasuredAt
 	}
 	v.describeSource(out, c.LoadSource, row, len(c.Doc.Services))
 	if row > 0 || !c.Doc.IsActive() {
 		return
 	}
 	rows := rankServices(last, c.Doc.Services, h)
-	out.Omitted = len(rows) - maxComparedServices
+	out.OmittedCount = len(rows) - maxComparedServices
 	for _, i := range rows[:min(len(rows), maxComparedServices)] {
 		r := compareRow{Service: c.Doc.Services[i-1]}
-		r.Class, r.Verdict = v.serviceHealth(h, r.Service)
+		r.HealthState, r.Verdict = v.serviceHealth(h, r.Service)
 		for _, m := range comparedMetrics() {
 			if slices.Contains(out.Columns, v.Text("compare.of."+m.name)) {
-				r.Cells = append(r.Cells, m.formatBoth(last.Rows[i]))
+				r.Cells = append(r.Cells, m.formatBothColors(last.Rows[i]))
 			}
 		}
 		out.Rows = append(out.Rows, r)
@@ -117,7 +117,7 @@ func (v *Views) describeSource(out *compareView, from state.LoadSource, row, ser
 		names = append(names, v.Text("compare.of."+name))
 	}
 	all := strings.Join(names, v.Text("compare.and"))
-	out.MeasuredAt, out.Source = from.At, v.Text("compare.prometheus", all)
+	out.MeasuredAt, out.Source = from.MeasuredAt, v.Text("compare.prometheus", all)
 	if row == 0 && from.ExternalServices < services {
 		out.Source = v.Text("compare.prometheus.part", all, from.ExternalServices, services)
 	}
@@ -125,7 +125,7 @@ func (v *Views) describeSource(out *compareView, from state.LoadSource, row, ser
 
 // newLoadChart draws one line for each colour. hasValues reports whether there is any value.
 func (v *Views) newLoadChart(c *state.Channel, m metric, row int, a timeAxis) (out chart, hasValues bool) {
-	top := m.minTop
+	top := m.minAxisMaximum
 	for _, at := range c.Loads {
 		for _, color := range sdk.Colors {
 			if is := m.value(at.Rows[row].Of(color)); !math.IsNaN(is) {
@@ -137,17 +137,17 @@ func (v *Views) newLoadChart(c *state.Channel, m metric, row int, a timeAxis) (o
 	out = newChart(m.name, top, m.format)
 	for _, color := range sdk.Colors {
 		path := a.curvePath(len(c.Loads), top, func(i int) (time.Time, float64) {
-			return c.Loads[i].At, m.value(c.Loads[i].Rows[row].Of(color))
+			return c.Loads[i].Time, m.value(c.Loads[i].Rows[row].Of(color))
 		})
 		out.Curves = append(out.Curves, chartCurve{color.String(), path})
 	}
-	out.Latest = m.formatBoth(c.Loads[len(c.Loads)-1].Rows[row])
-	out.Label = v.Text("compare.label", v.Text("compare.of."+m.name), out.Latest.Blue, out.Latest.Green)
+	out.LatestValues = m.formatBothColors(c.Loads[len(c.Loads)-1].Rows[row])
+	out.Label = v.Text("compare.label", v.Text("compare.of."+m.name), out.LatestValues.Blue, out.LatestValues.Green)
 	return out, hasValues
 }
 
-// formatBoth returns the formatted values of both colours.
-func (m metric) formatBoth(is sdk.PerColor[state.Load]) (out sdk.PerColor[string]) {
+// formatBothColors returns the formatted values of both colours.
+func (m metric) formatBothColors(is sdk.PerColor[state.Load]) (out sdk.PerColor[string]) {
 	for _, c := range sdk.Colors {
 		text := "–"
 		if n := m.value(is.Of(c)); !math.IsNaN(n) {
@@ -188,8 +188,8 @@ func (v *Views) newStepMarks(c *state.Channel, a timeAxis) (marks []chartMark) {
 		return marks
 	}
 	for i := 1; i < len(c.Shares); i++ {
-		if s := c.Shares[i]; s.Published != c.Shares[i-1].Published {
-			add(s.At, formatPercent(s.Published))
+		if s := c.Shares[i]; s.PublishedShare != c.Shares[i-1].PublishedShare {
+			add(s.Time, formatPercent(s.PublishedShare))
 		}
 	}
 	return marks

@@ -12,7 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var checkout = &sdk.Channel{
+var checkoutChannel = &sdk.Channel{
 	Name: "checkout", State: sdk.Active, Services: []string{"payment", "order"}, Share: sdk.Both(1),
 	Release: sdk.Release{ID: "r1", Stable: sdk.Green},
 }
@@ -24,14 +24,14 @@ func TestComparisonShowsBacklogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	now := time.Unix(1000, 0)
-	c := &state.Channel{Doc: checkout, Backlogs: state.Backlogs{"order": {At: now, Messages: sdk.PerColor[float64]{Blue: 3, Green: 1204}}}}
+	c := &state.Channel{Doc: checkoutChannel, Backlogs: state.Backlogs{"order": {MeasuredAt: now, Messages: sdk.PerColor[float64]{Blue: 3, Green: 1204}}}}
 	var h state.LoadHistory
-	h.Record(now, checkout, nil, c.Backlogs, state.ExternalLoads{})
+	h.Record(now, checkoutChannel, nil, c.Backlogs, state.ExternalLoads{})
 	c.Loads = h.Samples
 	got := all["en"].newCompareView(c, "")
 	column := slices.Index(got.Columns, "message backlog")
-	if column < 0 || !got.BacklogAt.Equal(now) {
-		t.Fatalf("columns %q, read at %v", got.Columns, got.BacklogAt)
+	if column < 0 || !got.BacklogMeasuredAt.Equal(now) {
+		t.Fatalf("columns %q, read at %v", got.Columns, got.BacklogMeasuredAt)
 	}
 	cells := map[string]sdk.PerColor[string]{}
 	for _, row := range got.Rows {
@@ -41,9 +41,9 @@ func TestComparisonShowsBacklogs(t *testing.T) {
 		t.Errorf("got %v", cells)
 	}
 	h = state.LoadHistory{}
-	h.Record(now, checkout, nil, nil, state.ExternalLoads{})
+	h.Record(now, checkoutChannel, nil, nil, state.ExternalLoads{})
 	for _, known := range []state.Backlogs{nil, {}} {
-		got := all["en"].newCompareView(&state.Channel{Doc: checkout, Loads: h.Samples, Backlogs: known}, "")
+		got := all["en"].newCompareView(&state.Channel{Doc: checkoutChannel, Loads: h.Samples, Backlogs: known}, "")
 		if misses := strings.Contains(got.MissingMetrics, "message backlog"); misses != (known != nil) {
 			t.Errorf("brokers %t: missing %q", known != nil, got.MissingMetrics)
 		}
@@ -52,7 +52,7 @@ func TestComparisonShowsBacklogs(t *testing.T) {
 
 func TestCurveBridgesShortGaps(t *testing.T) {
 	begin := time.Unix(1000, 0)
-	a := newTimeAxis(&state.Channel{Loads: []state.LoadSample{{At: begin}, {At: begin.Add(10 * time.Minute)}}})
+	a := newTimeAxis(&state.Channel{Loads: []state.LoadSample{{Time: begin}, {Time: begin.Add(10 * time.Minute)}}})
 	values := map[int]float64{0: 0, 1: 0.5, 3: 1, 10: 2}
 	got := a.curvePath(11, 1, func(minute int) (time.Time, float64) {
 		v, ok := values[minute]

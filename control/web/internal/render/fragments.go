@@ -15,8 +15,8 @@ const (
 	PageJobs     = "jobs"
 )
 
-// Key identifies the content of a page. Viewers with the same key share the rendered page.
-type Key struct {
+// PageKey identifies the content of a page. Viewers with the same key share the rendered page.
+type PageKey struct {
 	Page    string
 	Channel string
 	Service string // one service of the process board; "": all
@@ -24,8 +24,8 @@ type Key struct {
 	Role    auth.Role
 }
 
-// Subjects returns the subjects that the poller must read for the page.
-func (k Key) Subjects() []string {
+// PollSubjects returns the subjects that the poller must read for the page.
+func (k PageKey) PollSubjects() []string {
 	switch k.Page {
 	case PageRelease:
 		return []string{state.SubjectChannel + k.Channel, state.SubjectTraffic, state.SubjectMessages}
@@ -37,9 +37,9 @@ func (k Key) Subjects() []string {
 	return []string{k.Page} // any subject makes the poller read often
 }
 
-// Fragments renders the parts of a page that update by themselves. op is the last operation of the
+// RenderFragments renders the parts of a page that update by themselves. op is the last operation of the
 // page's channel, or nil.
-func (v *Views) Fragments(k Key, s *state.Snapshot, op *state.Operation) []live.Fragment {
+func (v *Views) RenderFragments(k PageKey, s *state.Snapshot, op *state.Operation) []live.Fragment {
 	top := v.renderFragment("problem", s.Problem)
 	switch k.Page {
 	case PageRelease:
@@ -47,7 +47,7 @@ func (v *Views) Fragments(k Key, s *state.Snapshot, op *state.Operation) []live.
 		if c == nil {
 			return []live.Fragment{top}
 		}
-		return append(v.renderRelease(k, c, s, op.AsOf(s.Began)), top)
+		return append(v.renderRelease(k, c, s, op.StateAtTime(s.StartedAt)), top)
 	case PageMessages:
 		return []live.Fragment{v.renderMessages(s.Messages), top}
 	case PageJobs:
@@ -57,13 +57,13 @@ func (v *Views) Fragments(k Key, s *state.Snapshot, op *state.Operation) []live.
 }
 
 // renderRelease renders the parts of a channel's page.
-func (v *Views) renderRelease(k Key, c *state.Channel, s *state.Snapshot, op *state.Operation) []live.Fragment {
+func (v *Views) renderRelease(k PageKey, c *state.Channel, s *state.Snapshot, op *state.Operation) []live.Fragment {
 	now := v.newSummary(k, c, op)
 	return []live.Fragment{
 		v.renderFragment("abort", now),
 		v.renderFragment("now", now),
 		v.renderFragment("times", v.stepTimes(c.Release)),
-		v.renderFragment("differences", differences(c)),
+		v.renderFragment("differences", codeDifferences(c)),
 		v.renderFragment("steps", v.newPhaseViews(c.Release)),
 		v.renderFragment("compare", v.newCompareView(c, k.Service)),
 		v.renderFragment("gates", gatesView{newGateViews(c), k.Role >= auth.Admin}),
@@ -74,8 +74,8 @@ func (v *Views) renderRelease(k Key, c *state.Channel, s *state.Snapshot, op *st
 	}
 }
 
-// differences returns how the new code differs from the old code.
-func differences(c *state.Channel) []store.Difference {
+// codeDifferences returns how the new code differs from the old code.
+func codeDifferences(c *state.Channel) []store.Difference {
 	if c.Board == nil {
 		return nil
 	}

@@ -13,8 +13,8 @@ type HealthView struct {
 	State gate.State
 	Title string
 	Text  string // the cause, or the reason for no verdict
-	// Recorded is the English text of an earlier verdict, while the colours are not compared.
-	Recorded string
+	// LastRecordedVerdict is the English text of an earlier verdict, while the colours are not compared.
+	LastRecordedVerdict string
 }
 
 // Health returns the verdict on the new code of a channel.
@@ -25,7 +25,7 @@ func (v *Views) Health(c *state.Channel) HealthView {
 	h := c.Board.Health
 	if h == nil {
 		if text := c.Board.Verdict(); text != "" && !strings.HasSuffix(c.Release.State.Why, text) {
-			return HealthView{Title: v.Text("health.recorded"), Recorded: text}
+			return HealthView{Title: v.Text("health.recorded"), LastRecordedVerdict: text}
 		}
 		return HealthView{}
 	}
@@ -72,12 +72,12 @@ func (v *Views) findingText(f gate.Finding) string {
 		v.Color(old), number(f.Bad.Of(old)), number(f.All.Of(old)), formatSeconds(f.Limit.Seconds()))
 }
 
-// maxNamedServices is the largest number of services that a sentence names.
-const maxNamedServices = 3
+// maxListedServices is the largest number of services that a sentence names.
+const maxListedServices = 3
 
 func (v *Views) serviceList(services []string) string {
-	text := strings.Join(services[:min(len(services), maxNamedServices)], v.Text("compare.and"))
-	if more := len(services) - maxNamedServices; more > 0 {
+	text := strings.Join(services[:min(len(services), maxListedServices)], v.Text("compare.and"))
+	if more := len(services) - maxListedServices; more > 0 {
 		return v.Text("health.more", text, more)
 	}
 	return text

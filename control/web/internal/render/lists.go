@@ -21,29 +21,29 @@ type channelsView struct {
 
 // channelRow is a channel in the list.
 type channelRow struct {
-	Name          string
-	Release       string
-	Status        string
-	Headline      string
-	Health        HealthView
-	ShareText     string
-	IsActive      bool
-	Bar           []barPart
-	Services      int
-	FilterText    string // text for the filter
-	Since         time.Time
-	NeedsOperator bool
-	Problem       string
+	Name            string
+	Release         string
+	Status          string
+	Headline        string
+	Health          HealthView
+	ShareText       string
+	IsActive        bool
+	ShareBar        []shareBarSegment
+	ServiceCount    int
+	FilterText      string // text for the filter
+	StatusChangedAt time.Time
+	NeedsOperator   bool
+	Problem         string
 }
 
 func (v *Views) renderChannels(s *state.Snapshot) []live.Fragment {
 	data := channelsView{IsEmpty: len(s.Channels) == 0, InvalidDocuments: s.InvalidDocuments}
 	rows := make([]channelRow, 0, len(s.Channels))
 	for _, c := range s.Channels {
-		n := v.newSummary(Key{}, c, nil)
+		n := v.newSummary(PageKey{}, c, nil)
 		r := channelRow{
-			Name: n.Channel, Release: n.Release, Status: n.Status, Headline: n.Headline, ShareText: n.ShareText, IsActive: n.IsActive, Bar: n.Bar,
-			Services: len(c.Doc.Services), FilterText: strings.ToLower(n.Channel + " " + strings.Join(c.Doc.Services, " ")), Since: n.Since, Problem: c.Problem,
+			Name: n.Channel, Release: n.Release, Status: n.Status, Headline: n.Headline, ShareText: n.ShareText, IsActive: n.IsActive, ShareBar: n.ShareBar,
+			ServiceCount: len(c.Doc.Services), FilterText: strings.ToLower(n.Channel + " " + strings.Join(c.Doc.Services, " ")), StatusChangedAt: n.StatusChangedAt, Problem: c.Problem,
 		}
 		switch run.Status(n.Status) {
 		case run.Waiting, run.Paused, run.Failed, run.Aborted:
@@ -61,12 +61,12 @@ func (v *Views) renderChannels(s *state.Snapshot) []live.Fragment {
 
 // sourceView is the data of a list that an option supplies, without its rows.
 type sourceView struct {
-	IsConnected, IsKnown, IsEmpty bool
+	IsConnected, HasData, IsEmpty bool
 	Problem                       string
 }
 
 func newSourceView[T any](f state.Result[[]T]) sourceView {
-	return sourceView{f.IsConnected, f.IsKnown, len(f.Value) == 0, f.Problem}
+	return sourceView{f.IsConnected, f.HasData, len(f.Value) == 0, f.Problem}
 }
 
 // subscriptionRow is a subscription with its consumer groups in display order.
@@ -88,8 +88,8 @@ func (v *Views) renderMessages(f state.Result[[]state.Subscription]) live.Fragme
 // jobRow is a job in the list.
 type jobRow struct {
 	*view.Job
-	Running, Unreadable int
-	LastRun             time.Time
+	RunningShards, UnreadableShards int
+	LastRun                         time.Time
 }
 
 // ShownColors returns the colours to show for the job: blue, green, and neutral if it has processes.
@@ -109,9 +109,9 @@ func (v *Views) renderJobs(f state.Result[[]view.Job]) live.Fragment {
 		for _, it := range r.Items {
 			switch it.State {
 			case view.ItemRunning:
-				r.Running++
+				r.RunningShards++
 			case view.ItemUnreadable:
-				r.Unreadable++
+				r.UnreadableShards++
 			}
 		}
 		rows[i] = r

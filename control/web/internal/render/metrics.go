@@ -11,20 +11,20 @@ import (
 
 // metric is a value that is compared between the colours.
 type metric struct {
-	name   string // key of its text
-	value  func(state.Load) float64
-	format func(float64) string
-	minTop float64 // smallest value for the top of its chart
+	name           string // key of its text
+	value          func(state.Load) float64
+	format         func(float64) string
+	minAxisMaximum float64 // smallest value for the top of its chart
 }
 
 // comparedMetrics returns the compared figures in display order.
 func comparedMetrics() []metric {
 	return []metric{
-		{state.MetricRate, func(l state.Load) float64 { return l.Rate }, formatRate, 1},
-		{state.MetricFailed, func(l state.Load) float64 { return l.Failed }, formatPercent, 0.01},
+		{state.MetricRate, func(l state.Load) float64 { return l.RequestRate }, formatRate, 1},
+		{state.MetricFailed, func(l state.Load) float64 { return l.FailureRatio }, formatPercent, 0.01},
 		{state.MetricP50, func(l state.Load) float64 { return l.P50 }, formatSeconds, 0.001},
 		{state.MetricP99, func(l state.Load) float64 { return l.P99 }, formatSeconds, 0.001},
-		{"logged", func(l state.Load) float64 { return l.Logged }, formatPercent, 0.01},
+		{"logged", func(l state.Load) float64 { return l.ErrorLogRatio }, formatPercent, 0.01},
 		{state.MetricBacklog, func(l state.Load) float64 { return l.Backlog }, formatCount, 10},
 	}
 }
@@ -41,7 +41,7 @@ func rankServices(m state.LoadSample, services []string, h *gate.Health) []int {
 				place[i] = at
 			}
 		}
-		rate[i] = state.OrZero(m.Rows[i].Blue.Rate) + state.OrZero(m.Rows[i].Green.Rate)
+		rate[i] = state.ZeroIfNaN(m.Rows[i].Blue.RequestRate) + state.ZeroIfNaN(m.Rows[i].Green.RequestRate)
 	}
 	slices.SortStableFunc(rows, func(a, b int) int {
 		return cmp.Or(cmp.Compare(place[a], place[b]), cmp.Compare(rate[b], rate[a]))

@@ -50,11 +50,11 @@ func certifiedColors(c *state.Channel) (all sdk.PerColor[bool]) {
 // offeredMoves returns the moves that the page of a channel offers. In a release with a plan, this is
 // only a lift. While an operation runs, it is only an abort.
 func offeredMoves(c *state.Channel, op *state.Operation) []manual.Move {
-	all := manual.LegalMoves(c.Doc, cmp.Or(c.NewestColor, c.Doc.Gray()), certifiedColors(c))
+	all := manual.LegalMoves(c.Doc, cmp.Or(c.LastDeployedColor, c.Doc.Gray()), certifiedColors(c))
 	if c.Release != nil && !c.Release.State.Over() {
 		all = slices.DeleteFunc(all, func(m manual.Move) bool { return m.Kind != manual.Lift })
 	}
-	if op != nil && op.Status == state.Running {
+	if op != nil && op.Status == state.StatusRunning {
 		all = slices.DeleteFunc(all, func(m manual.Move) bool { return m.Kind != manual.Abort || op.IsAbort() })
 	}
 	return all

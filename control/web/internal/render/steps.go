@@ -23,7 +23,7 @@ type stepView struct {
 	Progress      string
 	Text          string
 	Hold, MaxHold time.Duration
-	Manual        bool
+	IsManual      bool
 }
 
 func (v *Views) newPhaseViews(rec *run.Record) (phases []phaseView) {
@@ -36,7 +36,7 @@ func (v *Views) newPhaseViews(rec *run.Record) (phases []phaseView) {
 			phases = append(phases, phaseView{Phase: s.Phase, IsPointOfNoReturn: s.Phase == plan.Redeploying})
 		}
 		p := &phases[len(phases)-1]
-		p.Steps = append(p.Steps, stepView{Number: i + 1, Progress: stepProgress(i, at), Text: v.Step(s), Hold: s.Hold, MaxHold: s.MaxHold, Manual: s.Manual})
+		p.Steps = append(p.Steps, stepView{Number: i + 1, Progress: stepProgress(i, at), Text: v.Step(s), Hold: s.Hold, MaxHold: s.MaxHold, IsManual: s.Manual})
 	}
 	for i := range phases {
 		first, last := phases[i].Steps[0], phases[i].Steps[len(phases[i].Steps)-1]
@@ -78,7 +78,7 @@ func (v *Views) recentChanges(rec *run.Record) (last []run.Change) {
 	translate := v.newStepTranslator(rec)
 	for _, c := range slices.Backward(rec.Log[max(0, len(rec.Log)-maxLogEntries):]) {
 		c.Step = translate(c.Step)
-		if v.Has("input." + string(c.Input)) {
+		if v.HasText("input." + string(c.Input)) {
 			c.Input = run.Input(v.Text("input." + string(c.Input)))
 		}
 		last = append(last, c)

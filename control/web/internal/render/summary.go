@@ -21,51 +21,51 @@ import (
 // summaryView is the summary of a release: the serving colour, the current step and the possible
 // actions.
 type summaryView struct {
-	Channel         string
-	Release         string
-	Revision        int64
-	Status          string // a [run.Status], none or by-hand
-	Headline        string
-	Why             string
-	Health          HealthView
-	LastChance      string // the warning that the old code is about to be replaced
-	Step, StepCount int
-	NextStep        string
-	HoldEnd         time.Time       // end of the hold
-	LatestHoldEnd   time.Time       // end of an automatic hold without enough requests
-	WaitsFor        message.Message // the condition that ends the step
-	WaitLeft        time.Duration   // the shortest remaining time; 0: unknown
-	Abort           *abortButton    // nil: no abort is possible
-	NoAbortReason   string          // why not, if the operator may expect one
-	Since           time.Time
-	ShareText       string
-	IsActive        bool
-	Bar             []barPart
-	Colors          []colorView
-	Buttons         []inputButton
-	Moves           []manual.Move // steps of a release without a plan
-	CanBegin        bool          // a release may begin
-	Blockers        []blocker
-	MayOperate      bool // the user's role allows actions
-	Operation       *state.Operation
-	Problem         string
+	Channel               string
+	Release               string
+	Revision              int64
+	Status                string // a [run.Status], none or by-hand
+	Headline              string
+	Reason                string
+	Health                HealthView
+	LastChanceWarning     string // the warning that the old code is about to be replaced
+	StepNumber, StepCount int
+	NextStep              string
+	HoldEndTime           time.Time       // end of the hold
+	LatestHoldEndTime     time.Time       // end of an automatic hold without enough requests
+	WaitCondition         message.Message // the condition that ends the step
+	RemainingWait         time.Duration   // the shortest remaining time; 0: unknown
+	AbortButton           *abortButton    // nil: no abort is possible
+	NoAbortReason         string          // why not, if the operator may expect one
+	StatusChangedAt       time.Time
+	ShareText             string
+	IsActive              bool
+	ShareBar              []shareBarSegment
+	Colors                []colorView
+	Buttons               []inputButton
+	ManualMoves           []manual.Move // steps of a release without a plan
+	CanBegin              bool          // a release may begin
+	Blockers              []blocker
+	MayOperate            bool // the user's role allows actions
+	Operation             *state.Operation
+	Problem               string
 }
 
-// barPart is a colour's segment of a bar that is 1000 units wide.
-type barPart struct {
+// shareBarSegment is a colour's segment of a bar that is 1000 units wide.
+type shareBarSegment struct {
 	Color    sdk.Color
 	X, Width int
 	Label    string
 }
 
 type colorView struct {
-	Color       sdk.Color
-	Share       string
-	Stage       sdk.Stage
-	Processes   int
-	Versions    string
-	HasOldCode  bool
-	Certificate string // drained, forced, revoked; "": none
+	Color        sdk.Color
+	Share        string
+	Stage        sdk.Stage
+	ProcessCount int
+	Versions     string
+	HasOldCode   bool
+	Certificate  string // drained, forced, revoked; "": none
 }
 
 // abortButton is the link to the confirmation of an abort. It has its own place on all pages of a
@@ -78,18 +78,18 @@ type inputButton struct {
 	Channel           string
 	Revision          int64
 	SkipsConfirmation bool // harmless: needs no confirmation
-	IsUsualNext       bool
+	IsRecommended     bool
 }
 
-func (v *Views) newSummary(k Key, c *state.Channel, op *state.Operation) summaryView {
+func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) summaryView {
 	if op != nil && op.IsOutdated(c, time.Now()) {
 		op = nil
 	}
 	ch := c.Doc
 	n := summaryView{
 		Channel: ch.Name, Revision: ch.Revision, Status: "none", Headline: v.Text("release.now.none"), IsActive: ch.IsActive(),
-		Since: ch.Publish.At, MayOperate: k.Role >= auth.Operator, Operation: op, Problem: c.Problem, ShareText: v.ShareText(ch), Bar: newShareBar(ch),
-		Health: v.Health(c), Moves: offeredMoves(c, op), CanBegin: !ch.IsActive() && (c.Release == nil || c.Release.State.Over()),
+		StatusChangedAt: ch.Publish.At, MayOperate: k.Role >= auth.Operator, Operation: op, Problem: c.Problem, ShareText: v.ShareText(ch), ShareBar: newShareBar(ch),
+		Health: v.Health(c), ManualMoves: offeredMoves(c, op), CanBegin: !ch.IsActive() && (c.Release == nil || c.Release.State.Over()),
 	}
 	if n.Blockers = findBlockers(c, time.Now()); c.HasNoRunner {
 		n.Problem = "" // it is a blocker
@@ -102,19 +102,19 @@ func (v *Views) newSummary(k Key, c *state.Channel, op *state.Operation) summary
 	case rec != nil && !rec.State.Over():
 		v.fillPlannedRelease(&n, rec)
 		if c.Board != nil && rec.CheckAbort(c.Board.Status) != nil {
-			n.Abort = nil
+			n.AbortButton = nil
 		}
 		if b := c.Board; b != nil && b.WaitsFor != "" {
-			_, n.WaitsFor = b.Messages()
-			n.WaitLeft = b.WaitLeft
+			_, n.WaitCondition = b.Messages()
+			n.RemainingWait = b.WaitLeft
 		}
 	case ch.IsActive():
 		v.fillManualRelease(&n, ch)
 	case rec != nil:
-		n.Status, n.Release, n.Since = string(rec.State.Status), rec.Release(), rec.Since
+		n.Status, n.Release, n.StatusChangedAt = string(rec.State.Status), rec.Release(), rec.Since
 		n.Headline = v.Text("release.now." + n.Status)
 		if rec.State.Rollback {
-			n.Status, n.Why = "rolled-back", rec.State.Why
+			n.Status, n.Reason = "rolled-back", rec.State.Why
 		}
 		if slices.Contains(rec.Legal(), run.Rollback) && ch.Release.ID == rec.Release() {
 			n.Buttons = []inputButton{{Input: run.Rollback, Channel: rec.Channel, Revision: rec.Revision}}
@@ -126,10 +126,10 @@ func (v *Views) newSummary(k Key, c *state.Channel, op *state.Operation) summary
 // fillManualRelease fills in a release without a plan.
 func (v *Views) fillManualRelease(n *summaryView, ch *sdk.Channel) {
 	n.Status, n.Release, n.Headline = "by-hand", ch.Release.ID, v.Text("release.now.by-hand")
-	if len(n.Moves) > 0 && n.Moves[0].Kind == manual.Abort {
-		m := n.Moves[0]
-		n.Abort = &abortButton{"move-" + m.ID(), fmt.Sprintf("%s/move/abort?color=%s&at=%d", ChannelPath(ch.Name), m.Color, ch.Revision), v.MoveTitle(m)}
-		n.Moves = n.Moves[1:]
+	if len(n.ManualMoves) > 0 && n.ManualMoves[0].Kind == manual.Abort {
+		m := n.ManualMoves[0]
+		n.AbortButton = &abortButton{"move-" + m.ID(), fmt.Sprintf("%s/move/abort?color=%s&at=%d", ChannelPath(ch.Name), m.Color, ch.Revision), v.MoveTitle(m)}
+		n.ManualMoves = n.ManualMoves[1:]
 	}
 	if stable := ch.Gray().Other(); ch.Stage.Of(stable) == sdk.Out {
 		n.NoAbortReason = v.Text("release.abort-closed", v.Color(stable))
@@ -139,8 +139,8 @@ func (v *Views) fillManualRelease(n *summaryView, ch *sdk.Channel) {
 // fillPlannedRelease fills in a release that is not over.
 func (v *Views) fillPlannedRelease(n *summaryView, rec *run.Record) {
 	st, steps := rec.State, rec.Machine().Steps(rec.State)
-	n.Status, n.Release, n.Since, n.Why = string(st.Status), rec.Release(), rec.Since, st.Why
-	n.Step, n.StepCount = st.At+1, len(steps)
+	n.Status, n.Release, n.StatusChangedAt, n.Reason = string(st.Status), rec.Release(), rec.Since, st.Why
+	n.StepNumber, n.StepCount = st.At+1, len(steps)
 	switch st.Status {
 	case run.Aborting, run.Aborted:
 		n.Headline = v.Text("release.now."+n.Status, v.Color(OldCodeColor(rec)))
@@ -154,26 +154,26 @@ func (v *Views) fillPlannedRelease(n *summaryView, rec *run.Record) {
 		n.Headline = v.Text("release.now.person", v.Step(rec.Step()))
 	}
 	if st.Status == run.Holding {
-		n.HoldEnd = rec.Since.Add(rec.Step().Hold)
+		n.HoldEndTime = rec.Since.Add(rec.Step().Hold)
 		if longest := rec.Step().MaxHold; longest > 0 {
-			n.LatestHoldEnd = rec.Since.Add(longest)
+			n.LatestHoldEndTime = rec.Since.Add(longest)
 		}
 	}
-	n.LastChance = v.LastChanceWarning(rec)
+	n.LastChanceWarning = v.LastChanceWarning(rec)
 	if st.Status == run.Running {
-		n.WaitsFor = foresight.WaitsForMessage(rec.ParsedPlan(), rec.Step())
+		n.WaitCondition = foresight.WaitsForMessage(rec.ParsedPlan(), rec.Step())
 	}
 	if phase := rec.Step().Phase; phase == plan.Redeploying || phase == plan.Balancing {
 		n.NoAbortReason = v.Text("release.abort-late")
 	}
 	for _, in := range rec.Legal() {
 		if in == run.Abort {
-			n.Abort = &abortButton{"say-abort", fmt.Sprintf("%s/say/abort?at=%d", ChannelPath(rec.Channel), rec.Revision), v.Text("say.abort")}
+			n.AbortButton = &abortButton{"say-abort", fmt.Sprintf("%s/say/abort?at=%d", ChannelPath(rec.Channel), rec.Revision), v.Text("say.abort")}
 			continue
 		}
 		n.Buttons = append(n.Buttons, inputButton{
 			Input: in, Channel: rec.Channel, Revision: rec.Revision, SkipsConfirmation: in == run.Pause,
-			IsUsualNext: in == run.Continue && st.Status == run.Waiting || in == run.Retry || in == run.Resume,
+			IsRecommended: in == run.Continue && st.Status == run.Waiting || in == run.Retry || in == run.Resume,
 		})
 	}
 }
@@ -203,7 +203,7 @@ func (v *Views) ShareText(ch *sdk.Channel) string {
 }
 
 // newShareBar divides 1000 units by the share. A colour with a share above 0 always has a visible part.
-func newShareBar(ch *sdk.Channel) []barPart {
+func newShareBar(ch *sdk.Channel) []shareBarSegment {
 	share := ch.Share
 	if !ch.IsActive() {
 		share = sdk.Both(1)
@@ -213,7 +213,7 @@ func newShareBar(ch *sdk.Channel) []barPart {
 	if share.Blue > 0 && share.Green > 0 {
 		blue = min(max(blue, least), 1000-least)
 	}
-	return []barPart{
+	return []shareBarSegment{
 		{sdk.Blue, 0, blue, view.Percent(share, sdk.Blue)},
 		{sdk.Green, blue, 1000 - blue, view.Percent(share, sdk.Green)},
 	}
@@ -230,7 +230,7 @@ func newColorView(c *state.Channel, color sdk.Color) colorView {
 	}
 	for _, p := range c.Board.Processes {
 		if p.Color == color {
-			out.Processes++
+			out.ProcessCount++
 		}
 	}
 	out.Versions = view.Versions(c.Board.Processes, color)
@@ -250,5 +250,5 @@ func newColorView(c *state.Channel, color sdk.Color) colorView {
 
 // AbortButton renders the button that aborts the channel's release, for a page without live updates.
 func (v *Views) AbortButton(role auth.Role, c *state.Channel, op *state.Operation) template.HTML {
-	return v.Render("abort", v.newSummary(Key{Role: role}, c, op))
+	return v.Render("abort", v.newSummary(PageKey{Role: role}, c, op))
 }

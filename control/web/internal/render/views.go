@@ -14,7 +14,7 @@ import (
 )
 
 //go:embed templates
-var files embed.FS
+var templateFiles embed.FS
 
 // Views are the templates in one language.
 type Views struct {
@@ -36,7 +36,7 @@ func Load() (map[string]*Views, error) {
 			"message": w.Message, "duration": formatDuration,
 			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "step": w.Step, "blocked": v.blockerTitle,
 			"both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },
-		}).ParseFS(files, "templates/*.html")
+		}).ParseFS(templateFiles, "templates/*.html")
 		if err != nil {
 			return nil, err
 		}
@@ -73,7 +73,7 @@ type tableData struct {
 // the id of the row's element.
 func renderTable[R any](v *Views, name string, data any, rows []R, id func(R) string) live.Fragment {
 	frame := v.Render(name, tableData{Rows: rowsPlaceholder, Data: data})
-	f := live.Fragment{ID: name, Frame: frame, Rows: make([]live.Fragment, len(rows))}
+	f := live.Fragment{ID: name, HTMLWithoutRows: frame, Rows: make([]live.Fragment, len(rows))}
 	var b strings.Builder
 	for i, r := range rows {
 		f.Rows[i] = live.Fragment{ID: id(r), HTML: v.Render(name+"-row", r)}

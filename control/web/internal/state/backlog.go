@@ -10,32 +10,32 @@ import (
 
 // Backlog is the number of messages that wait for each colour of a service.
 type Backlog struct {
-	At       time.Time // when the brokers were asked
-	Messages sdk.PerColor[float64]
+	MeasuredAt time.Time // when the brokers were asked
+	Messages   sdk.PerColor[float64]
 }
 
 // Backlogs contains the last known backlog of each service that has messages for each colour. It is
 // immutable; nil means that the panel has no source.
 type Backlogs map[string]Backlog
 
-// updated returns the backlogs after a result of the brokers. If the result has a problem, services
+// withBrokerResult returns the backlogs after a result of the brokers. If the result has a problem, services
 // that are missing in it keep their last known backlog.
-func (b Backlogs) updated(f Result[[]Subscription]) Backlogs {
+func (b Backlogs) withBrokerResult(f Result[[]Subscription]) Backlogs {
 	if !f.IsConnected {
 		return nil
 	}
 	next := Backlogs{}
 	for i := range f.Value {
 		s := &f.Value[i]
-		if s.State != Coloured && s.State != Closing {
+		if s.State != SubscriptionColoured && s.State != SubscriptionClosing {
 			continue // the base group has the messages of both colours
 		}
 		sum := next[s.Service].Messages
 		sum.Blue += float64(s.Blue.Backlog)
 		sum.Green += float64(s.Green.Backlog)
-		next[s.Service] = Backlog{f.At, sum}
+		next[s.Service] = Backlog{f.ReadAt, sum}
 	}
-	if f.Problem == "" && f.IsKnown {
+	if f.Problem == "" && f.HasData {
 		return next
 	}
 	all := maps.Clone(b)
@@ -55,11 +55,11 @@ func (b Backlogs) Sum(services ...string) (sum Backlog) {
 		switch {
 		case !known:
 			continue
-		case sum.At.IsZero():
+		case sum.MeasuredAt.IsZero():
 			sum = one
 			continue
-		case one.At.Before(sum.At):
-			sum.At = one.At
+		case one.MeasuredAt.Before(sum.MeasuredAt):
+			sum.MeasuredAt = one.MeasuredAt
 		}
 		sum.Messages.Blue += one.Messages.Blue
 		sum.Messages.Green += one.Messages.Green

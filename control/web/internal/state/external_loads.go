@@ -20,9 +20,9 @@ const (
 
 // ExternalLoads contains the result of [Sources.Loads].
 type ExternalLoads struct {
-	at       time.Time
-	problem  string
-	services map[string]sdk.PerColor[ServiceLoad]
+	measuredAt time.Time
+	problem    string
+	services   map[string]sdk.PerColor[ServiceLoad]
 }
 
 // maxExternalLoadAge is the age after which the reports replace external loads. A slow source can have
@@ -31,25 +31,25 @@ const maxExternalLoadAge = time.Minute
 
 // recentExternalLoads returns the external loads unless they are too old.
 func recentExternalLoads(f Result[map[string]sdk.PerColor[ServiceLoad]], now time.Time) ExternalLoads {
-	if now.Sub(f.At) > maxExternalLoadAge {
+	if now.Sub(f.ReadAt) > maxExternalLoadAge {
 		return ExternalLoads{}
 	}
-	return ExternalLoads{f.At, f.Problem, f.Value}
+	return ExternalLoads{f.ReadAt, f.Problem, f.Value}
 }
 
 // LoadSource tells which values of a [LoadSample] are external loads. All others come from the reports.
 type LoadSource struct {
-	At               time.Time
+	MeasuredAt       time.Time
 	Problem          string     // why external loads are missing
 	ExternalMetrics  [][]string // names of the metrics by row; row 0 has those of all services
 	ExternalServices int        // services with at least one measured value
 }
 
-// applyTo replaces the reported loads of the channel's services with the external ones, and returns the
+// replaceReportedLoads replaces the reported loads of the channel's services with the external ones, and returns the
 // source of the values. Row 0 is the whole channel. It keeps the percentiles of the reports, because
 // those of several services cannot be added.
-func (l ExternalLoads) applyTo(ch *sdk.Channel, rows []sdk.PerColor[Load]) LoadSource {
-	from := LoadSource{At: l.at, Problem: l.problem, ExternalMetrics: make([][]string, len(rows))}
+func (l ExternalLoads) replaceReportedLoads(ch *sdk.Channel, rows []sdk.PerColor[Load]) LoadSource {
+	from := LoadSource{MeasuredAt: l.measuredAt, Problem: l.problem, ExternalMetrics: make([][]string, len(rows))}
 	for i, service := range ch.Services {
 		if from.ExternalMetrics[i+1] = replaceServiceLoad(&rows[i+1], l.services[service]); len(from.ExternalMetrics[i+1]) > 0 {
 			from.ExternalServices++
@@ -67,12 +67,12 @@ func (l ExternalLoads) applyTo(ch *sdk.Channel, rows []sdk.PerColor[Load]) LoadS
 		var rate, counted, failed float64
 		for _, row := range rows[1:] {
 			is := row.Of(c)
-			if rate += OrZero(is.Rate); !math.IsNaN(is.Failed) {
-				counted, failed = counted+is.Rate, failed+is.Rate*is.Failed
+			if rate += ZeroIfNaN(is.RequestRate); !math.IsNaN(is.FailureRatio) {
+				counted, failed = counted+is.RequestRate, failed+is.RequestRate*is.FailureRatio
 			}
 		}
 		whole := rows[0].Of(c)
-		whole.Rate, whole.Failed = rate, ratio(failed, counted)
+		whole.RequestRate, whole.FailureRatio = rate, ratio(failed, counted)
 		rows[0] = rows[0].With(c, whole)
 	}
 	return from
@@ -84,9 +84,9 @@ func (l ExternalLoads) applyTo(ch *sdk.Channel, rows []sdk.PerColor[Load]) LoadS
 func replaceServiceLoad(row *sdk.PerColor[Load], is sdk.PerColor[ServiceLoad]) (names []string) {
 	blue, green := is.Blue, is.Green
 	if blue.Requests > 0 && green.Requests > 0 {
-		names, row.Blue.Rate, row.Green.Rate = append(names, MetricRate), blue.Requests, green.Requests
+		names, row.Blue.RequestRate, row.Green.RequestRate = append(names, MetricRate), blue.Requests, green.Requests
 		if blue.Failed > 0 || green.Failed > 0 { // a counter exists only after the first failure
-			names, row.Blue.Failed, row.Green.Failed = append(names, MetricFailed), min(1, blue.Failed/blue.Requests), min(1, green.Failed/green.Requests)
+			names, row.Blue.FailureRatio, row.Green.FailureRatio = append(names, MetricFailed), min(1, blue.Failed/blue.Requests), min(1, green.Failed/green.Requests)
 		}
 	}
 	if blue.P50 > 0 && green.P50 > 0 {

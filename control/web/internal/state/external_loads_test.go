@@ -13,7 +13,7 @@ import (
 // Measured loads replace the values of the reports if both colours have them. The values of the
 // channel add up those of its services, except the percentiles.
 func TestExternalLoadsReplaceReportedOnes(t *testing.T) {
-	reported := func(rate float64) Load { return Load{Rate: rate, Failed: 0.1, P50: 0.01, P99: 0.1} }
+	reported := func(rate float64) Load { return Load{RequestRate: rate, FailureRatio: 0.1, P50: 0.01, P99: 0.1} }
 	ms := time.Millisecond
 	for _, c := range []struct {
 		name           string
@@ -47,11 +47,11 @@ func TestExternalLoadsReplaceReportedOnes(t *testing.T) {
 			got := []sdk.PerColor[Load]{
 				{Blue: reported(40), Green: reported(60)}, {Blue: reported(30), Green: reported(40)}, {Blue: reported(10), Green: reported(20)},
 			}
-			from := ExternalLoads{services: map[string]sdk.PerColor[ServiceLoad]{"order": c.order, "gateway": c.order}}.applyTo(checkout, got)
+			from := ExternalLoads{services: map[string]sdk.PerColor[ServiceLoad]{"order": c.order, "gateway": c.order}}.replaceReportedLoads(checkoutChannel, got)
 			text := func(f Load) string {
-				return fmt.Sprintf("%.4g %.4g%% %.4g ms %.4g ms", f.Rate, 100*f.Failed, 1000*f.P50, 1000*f.P99)
+				return fmt.Sprintf("%.4g %.4g%% %.4g ms %.4g ms", f.RequestRate, 100*f.FailureRatio, 1000*f.P50, 1000*f.P99)
 			}
-			row := slices.Index(checkout.Services, "order") + 1
+			row := slices.Index(checkoutChannel.Services, "order") + 1
 			for i, want := range map[int]string{0: c.whole, row: c.service} {
 				if is := text(got[i].Blue) + ", " + text(got[i].Green); is != want {
 					t.Errorf("row %d: %s, want %s", i, is, want)
@@ -73,7 +73,7 @@ func TestExternalLoadsReplaceReportedOnes(t *testing.T) {
 
 func TestOldExternalLoadsAreIgnored(t *testing.T) {
 	at := time.Unix(1000, 0)
-	f := Result[map[string]sdk.PerColor[ServiceLoad]]{At: at, Value: map[string]sdk.PerColor[ServiceLoad]{"order": {}}}
+	f := Result[map[string]sdk.PerColor[ServiceLoad]]{ReadAt: at, Value: map[string]sdk.PerColor[ServiceLoad]{"order": {}}}
 	for age, want := range map[time.Duration]int{0: 1, maxExternalLoadAge: 1, maxExternalLoadAge + 1: 0} {
 		if got := recentExternalLoads(f, at.Add(age)); len(got.services) != want {
 			t.Errorf("%v after the call: %v", age, got)

@@ -12,11 +12,11 @@ import (
 // Load is the load of all processes of one colour, for one service or for the channel. An
 // unknown value is NaN.
 type Load struct {
-	Rate     float64 // requests per second
-	Failed   float64 // failed requests as a fraction of all requests
-	Logged   float64 // logged errors per request
-	P50, P99 float64 // seconds
-	Backlog  float64 // messages that wait for the colour
+	RequestRate   float64 // requests per second
+	FailureRatio  float64 // failed requests as a fraction of all requests
+	ErrorLogRatio float64 // logged errors per request
+	P50, P99      float64 // seconds
+	Backlog       float64 // messages that wait for the colour
 }
 
 func convertLoad(l gate.Load) Load {
@@ -26,7 +26,7 @@ func convertLoad(l gate.Load) Load {
 // LoadSample is the load of a channel at one time. The first element of Rows is the whole channel;
 // the others are its services.
 type LoadSample struct {
-	At   time.Time
+	Time time.Time
 	Rows []sdk.PerColor[Load]
 }
 
@@ -38,7 +38,7 @@ func currentLoads(now time.Time, ch *sdk.Channel, reports []sdk.Report, measured
 	for _, service := range append([]string{""}, ch.Services...) {
 		all = append(all, sdk.PerColor[Load]{Blue: convertLoad(reported[service].Blue), Green: convertLoad(reported[service].Green)})
 	}
-	return all, measured.applyTo(ch, all)
+	return all, measured.replaceReportedLoads(ch, all)
 }
 
 // addBacklogs sets the backlogs in the loads of a channel.
@@ -63,8 +63,8 @@ func valueOrNaN(v float64, isKnown bool) float64 {
 // ratio returns a/b, or NaN if b is not positive.
 func ratio(a, b float64) float64 { return valueOrNaN(a/b, b > 0) }
 
-// OrZero returns v, or 0 if v is NaN.
-func OrZero(v float64) float64 {
+// ZeroIfNaN returns v, or 0 if v is NaN.
+func ZeroIfNaN(v float64) float64 {
 	if math.IsNaN(v) {
 		return 0
 	}
@@ -96,10 +96,10 @@ func (h *LoadHistory) Record(now time.Time, ch *sdk.Channel, reports []sdk.Repor
 	}
 	h.interval = max(h.interval, loadSampleInterval)
 	n := len(h.Samples)
-	if n > 0 && now.Sub(h.Samples[n-1].At) < loadSampleInterval {
+	if n > 0 && now.Sub(h.Samples[n-1].Time) < loadSampleInterval {
 		return
 	}
-	if n > 1 && h.Samples[n-1].At.Sub(h.Samples[n-2].At) < h.interval {
+	if n > 1 && h.Samples[n-1].Time.Sub(h.Samples[n-2].Time) < h.interval {
 		h.Samples = slices.Clone(h.Samples[:n-1]) // snapshots use the old array
 	}
 	if len(h.Samples) >= maxLoadSamples {
@@ -109,7 +109,7 @@ func (h *LoadHistory) Record(now time.Time, ch *sdk.Channel, reports []sdk.Repor
 		}
 		h.Samples, h.interval = half, 2*h.interval
 	}
-	m := LoadSample{At: now}
+	m := LoadSample{Time: now}
 	m.Rows, h.source = currentLoads(now, ch, reports, measured)
 	addBacklogs(m.Rows, ch, b)
 	h.Samples = append(h.Samples, m)

@@ -10,7 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var checkout = &sdk.Channel{
+var checkoutChannel = &sdk.Channel{
 	Name: "checkout", State: sdk.Active, Services: []string{"payment", "order"}, Share: sdk.Both(1),
 	Release: sdk.Release{ID: "r1", Stable: sdk.Green},
 }
@@ -22,7 +22,7 @@ func TestLoadHistoryIsBoundedAndCoversTheRelease(t *testing.T) {
 		begin, taken := time.Unix(0, 0), time.Time{}
 		now, end := begin, begin.Add(time.Duration(rapid.IntRange(60, 200_000).Draw(t, "seconds"))*time.Second)
 		for ; now.Before(end); now = now.Add(time.Duration(rapid.IntRange(1, 15).Draw(t, "pause")) * time.Second) {
-			h.Record(now, checkout, nil, nil, ExternalLoads{})
+			h.Record(now, checkoutChannel, nil, nil, ExternalLoads{})
 			taken = now
 			if now.Sub(begin) > 10_000*time.Second {
 				now = now.Add(h.interval) // drawing random values is slow
@@ -31,17 +31,17 @@ func TestLoadHistoryIsBoundedAndCoversTheRelease(t *testing.T) {
 		if len(h.Samples) > maxLoadSamples {
 			t.Fatalf("%d samples", len(h.Samples))
 		}
-		if age := taken.Sub(h.Samples[len(h.Samples)-1].At); age >= loadSampleInterval {
+		if age := taken.Sub(h.Samples[len(h.Samples)-1].Time); age >= loadSampleInterval {
 			t.Fatalf("the last sample is %v old", age)
 		}
 		last := begin
 		for _, m := range h.Samples {
-			if gap := m.At.Sub(last); gap > 3*h.interval+30*time.Second {
+			if gap := m.Time.Sub(last); gap > 3*h.interval+30*time.Second {
 				t.Fatalf("nothing for %v, while a sample is taken every %v", gap, h.interval)
 			}
-			last = m.At
+			last = m.Time
 		}
-		next := *checkout
+		next := *checkoutChannel
 		next.Release.ID = "r2"
 		if h.Record(now, &next, nil, nil, ExternalLoads{}); len(h.Samples) != 1 {
 			t.Fatalf("%d samples of another release", len(h.Samples)-1)

@@ -14,10 +14,10 @@ import (
 // Operation is an action that outlives its HTTP request, because it waits for processes.
 type Operation struct {
 	Channel        string
-	By             string
-	Abort          bool         // the operation aborts the release
+	Author         string
+	AbortsRelease  bool         // the operation aborts the release
 	Move           *manual.Move // a step without a plan
-	Revision       int64        // the target of an undo
+	UndoRevision   int64        // the target of an undo
 	Status         string
 	Text           string // its current step, or why it failed
 	EndedAt        time.Time
@@ -29,13 +29,13 @@ type Operation struct {
 // Revisions contains the revisions of a channel's document and of its release.
 type Revisions struct{ Channel, Release int64 }
 
-// minFailureDisplay is the minimum time for which the channel's page shows that an operation has failed.
-const minFailureDisplay = time.Minute
+// minFailureDisplayTime is the minimum time for which the channel's page shows that an operation has failed.
+const minFailureDisplayTime = time.Minute
 
 // IsOutdated reports whether the channel or its release has changed since the operation ended. Its
 // result then no longer describes the page.
 func (o *Operation) IsOutdated(c *Channel, now time.Time) bool {
-	if o.Status == Running || o.RevisionsAtEnd == (Revisions{}) || o.Status == Failed && now.Sub(o.EndedAt) < minFailureDisplay {
+	if o.Status == StatusRunning || o.RevisionsAtEnd == (Revisions{}) || o.Status == StatusFailed && now.Sub(o.EndedAt) < minFailureDisplayTime {
 		return false
 	}
 	return c.Doc.Revision > o.RevisionsAtEnd.Channel || c.Release != nil && c.Release.Revision > o.RevisionsAtEnd.Release
@@ -43,25 +43,25 @@ func (o *Operation) IsOutdated(c *Channel, now time.Time) bool {
 
 // IsAbort reports whether the operation shifts all traffic away from a colour at once.
 func (o *Operation) IsAbort() bool {
-	return o.Abort || o.Move != nil && o.Move.Kind == manual.Abort
+	return o.AbortsRelease || o.Move != nil && o.Move.Kind == manual.Abort
 }
 
-// AsOf returns the operation for a page with rules that were read at t. An operation that ended
+// StateAtTime returns the operation for a page with rules that were read at t. An operation that ended
 // later still counts as running. Otherwise the page would offer moves with an outdated revision.
-func (o *Operation) AsOf(t time.Time) *Operation {
+func (o *Operation) StateAtTime(t time.Time) *Operation {
 	if o == nil || !o.EndedAt.After(t) {
 		return o
 	}
 	then := *o
-	then.Status = Running
+	then.Status = StatusRunning
 	return &then
 }
 
 // The statuses of an [operation].
 const (
-	Running = "running"
-	Done    = "done"
-	Failed  = "failed"
+	StatusRunning = "running"
+	StatusDone    = "done"
+	StatusFailed  = "failed"
 )
 
 var (
@@ -70,11 +70,11 @@ var (
 	// errAborted ends an operation that an abort replaces.
 	errAborted = errors.New("the operation was interrupted by an abort")
 	// errStopped ends a wait that an operator stops.
-	errStopped = errors.New("the wait was stopped")
+	errStopped = errors.New("the operation was stopped")
 )
 
-// maxResultDisplay is the longest time for which the channel's page shows the end of an operation.
-const maxResultDisplay = 10 * time.Minute
+// maxResultDisplayTime is the longest time for which the channel's page shows the end of an operation.
+const maxResultDisplayTime = 10 * time.Minute
 
 // Operations contains the last operation of each channel.
 type Operations struct {
@@ -88,12 +88,12 @@ func NewOperations() *Operations {
 	return &Operations{byChannel: map[string]Operation{}}
 }
 
-// Of returns the operation that the channel's page shows, or nil.
-func (o *Operations) Of(channel string) *Operation {
+// ForChannel returns the operation that the channel's page shows, or nil.
+func (o *Operations) ForChannel(channel string) *Operation {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	op, ok := o.byChannel[channel]
-	if ok && op.Status != Running && time.Since(op.EndedAt) > maxResultDisplay {
+	if ok && op.Status != StatusRunning && time.Since(op.EndedAt) > maxResultDisplayTime {
 		delete(o.byChannel, channel)
 		ok = false
 	}
@@ -118,7 +118,7 @@ func (o *Operations) Update(op Operation) {
 func (o *Operations) Add(op *Operation) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if now := o.byChannel[op.Channel]; now.Status == Running {
+	if now := o.byChannel[op.Channel]; now.Status == StatusRunning {
 		if now.IsAbort() || !op.IsAbort() {
 			return false
 		}
@@ -131,7 +131,7 @@ func (o *Operations) Add(op *Operation) bool {
 }
 
 // MayStop reports whether an operator may stop the wait. An abort always runs to its end.
-func (o *Operation) MayStop() bool { return o.Status == Running && !o.IsAbort() }
+func (o *Operation) MayStop() bool { return o.Status == StatusRunning && !o.IsAbort() }
 
 // Stop ends the wait of an operation. The rules that the operation has published stay in force.
 func (o *Operations) Stop(channel string, number int64, by string) error {

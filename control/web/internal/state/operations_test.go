@@ -16,12 +16,12 @@ func TestOperationIsOutdatedAfterLaterChange(t *testing.T) {
 		op   Operation
 		want bool
 	}{
-		"nothing has changed":     {Operation{Status: Done, RevisionsAtEnd: Revisions{5, 9}}, false},
-		"the channel has changed": {Operation{Status: Done, RevisionsAtEnd: Revisions{4, 9}, EndedAt: now}, true},
-		"the release has changed": {Operation{Status: Done, RevisionsAtEnd: Revisions{5, 8}, EndedAt: now}, true},
-		"unknown revisions":       {Operation{Status: Done}, false},
-		"a new failure":           {Operation{Status: Failed, RevisionsAtEnd: Revisions{4, 8}, EndedAt: now}, false},
-		"an old failure":          {Operation{Status: Failed, RevisionsAtEnd: Revisions{4, 8}, EndedAt: now.Add(-minFailureDisplay)}, true},
+		"nothing has changed":     {Operation{Status: StatusDone, RevisionsAtEnd: Revisions{5, 9}}, false},
+		"the channel has changed": {Operation{Status: StatusDone, RevisionsAtEnd: Revisions{4, 9}, EndedAt: now}, true},
+		"the release has changed": {Operation{Status: StatusDone, RevisionsAtEnd: Revisions{5, 8}, EndedAt: now}, true},
+		"unknown revisions":       {Operation{Status: StatusDone}, false},
+		"a new failure":           {Operation{Status: StatusFailed, RevisionsAtEnd: Revisions{4, 8}, EndedAt: now}, false},
+		"an old failure":          {Operation{Status: StatusFailed, RevisionsAtEnd: Revisions{4, 8}, EndedAt: now.Add(-minFailureDisplayTime)}, true},
 	} {
 		if got := tt.op.IsOutdated(c, now); got != tt.want {
 			t.Errorf("%s: got %t, want %t", name, got, tt.want)
@@ -33,17 +33,17 @@ func TestOperationIsOutdatedAfterLaterChange(t *testing.T) {
 func TestAbortReplacesRunningOperation(t *testing.T) {
 	all := NewOperations()
 	var cause error
-	old := &Operation{Channel: "a", Status: Running, Cancel: func(err error) { cause = err }}
-	abort := &Operation{Channel: "a", Status: Running, Abort: true}
-	if !all.Add(old) || all.Add(&Operation{Channel: "a"}) || !all.Add(abort) || all.Add(&Operation{Channel: "a", Abort: true}) {
+	old := &Operation{Channel: "a", Status: StatusRunning, Cancel: func(err error) { cause = err }}
+	abort := &Operation{Channel: "a", Status: StatusRunning, AbortsRelease: true}
+	if !all.Add(old) || all.Add(&Operation{Channel: "a"}) || !all.Add(abort) || all.Add(&Operation{Channel: "a", AbortsRelease: true}) {
 		t.Fatal("want one operation for each channel, and an abort in its place")
 	}
 	if !errors.Is(cause, errAborted) {
 		t.Errorf("the old operation ended with %v", cause)
 	}
-	old.Status, old.EndedAt = Failed, time.Now()
+	old.Status, old.EndedAt = StatusFailed, time.Now()
 	all.Update(*old)
-	if now := all.Of("a"); !now.Abort {
+	if now := all.ForChannel("a"); !now.AbortsRelease {
 		t.Errorf("got %+v", now)
 	}
 }

@@ -18,14 +18,14 @@ import (
 // Poll reads the data for all open pages once. It must not run at the same time as a round of
 // [Poller.Run].
 func (p *Poller) Poll(ctx context.Context) *Snapshot {
-	s := &Snapshot{Began: time.Now()}
-	defer func() { s.Ended = time.Now() }()
-	s.Messages = p.messages.latest(ctx, &p.sourceCalls, p.isWanted(SubjectMessages))
-	s.Jobs = p.jobs.latest(ctx, &p.sourceCalls, p.isWanted(SubjectJobs))
-	s.Traffic = p.traffic.latest(ctx, &p.sourceCalls, p.isWanted(SubjectTraffic))
-	p.backlogs = p.backlogs.updated(s.Messages)
+	s := &Snapshot{StartedAt: time.Now()}
+	defer func() { s.EndedAt = time.Now() }()
+	s.Messages = p.messages.latestResult(ctx, &p.sourceCalls, p.isSubjectRequested(SubjectMessages))
+	s.Jobs = p.jobs.latestResult(ctx, &p.sourceCalls, p.isSubjectRequested(SubjectJobs))
+	s.Traffic = p.traffic.latestResult(ctx, &p.sourceCalls, p.isSubjectRequested(SubjectTraffic))
+	p.backlogs = p.backlogs.withBrokerResult(s.Messages)
 	background := ctx // calls of the sources outlast the round
-	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	rules, err := p.store.Rules(ctx)
 	if err != nil {
@@ -33,7 +33,7 @@ func (p *Poller) Poll(ctx context.Context) *Snapshot {
 		return s
 	}
 	isActive := slices.ContainsFunc(rules.Channels(), (*sdk.Channel).IsActive)
-	p.externalLoads = recentExternalLoads(p.loads.latest(background, &p.sourceCalls, isActive), s.Began)
+	p.externalLoads = recentExternalLoads(p.loads.latestResult(background, &p.sourceCalls, isActive), s.StartedAt)
 	for _, problem := range rules.Problems() {
 		s.InvalidDocuments = append(s.InvalidDocuments, view.Line(problem.Err))
 	}
@@ -52,7 +52,7 @@ func (p *Poller) Poll(ctx context.Context) *Snapshot {
 // readChannel reads a channel. It reads the processes only during a release or for an open page.
 func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, reports func() ([]sdk.Report, error)) *Channel {
 	c := &Channel{Doc: doc}
-	if !doc.IsActive() && !p.isWanted(SubjectChannel+doc.Name) {
+	if !doc.IsActive() && !p.isSubjectRequested(SubjectChannel+doc.Name) {
 		delete(p.watchers, doc.Name)
 		rec, err := run.NewRunner(p.store).Get(ctx, doc.Name)
 		if err != nil && !errors.Is(err, run.ErrNoRelease) {
@@ -75,7 +75,7 @@ func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, reports func
 	c.Doc, c.Board, c.Release, c.Problem = board.Channel, board, board.Release, board.Unattended
 	c.HasNoRunner = p.hasNoRunner(ctx, c.Release)
 	if c.Doc.IsActive() && (c.Release == nil || c.Release.State.Over()) {
-		c.NewestColor = manual.NewestColor(ctx, p.store, c.Doc)
+		c.LastDeployedColor = manual.LastDeployedColor(ctx, p.store, c.Doc)
 	}
 	m := p.histories[doc.Name]
 	if m == nil {

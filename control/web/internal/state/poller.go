@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Subjects that the poller reads only while a page needs them, see [Poller.Want].
+// Subjects that the poller reads only while a page needs them, see [Poller.RequestSubjects].
 const (
 	SubjectChannel  = "channel/" // followed by the channel's name
 	SubjectTraffic  = "traffic"
@@ -21,23 +21,23 @@ const (
 	SubjectJobs     = "jobs"
 )
 
-// FreshTimeout is how long a page waits for new data.
-const FreshTimeout = 5 * time.Second
+// RefreshTimeout is how long a page waits for new data.
+const RefreshTimeout = 5 * time.Second
 
 const (
-	// IdleInterval is the time between two rounds while no page is open.
-	IdleInterval = 15 * time.Second
-	// pauseFactor is the shortest pause after a round, as a multiple of the round's duration.
-	pauseFactor = 9
-	// pausePerItem limits that pause, per channel and process. In a small system, a slow round has
+	// IdlePollInterval is the time between two rounds while no page is open.
+	IdlePollInterval = 15 * time.Second
+	// pollPauseFactor is the shortest pause after a round, as a multiple of the round's duration.
+	pollPauseFactor = 9
+	// maxPollPausePerItem limits that pause, per channel and process. In a small system, a slow round has
 	// only waited, usually for the read limit of nacos-sdk-go, and a long pause would freeze the page.
-	pausePerItem = 50 * time.Millisecond
-	// subjectLifetime is how long a page counts as open after its last request.
-	subjectLifetime = 20 * time.Second
+	maxPollPausePerItem = 50 * time.Millisecond
+	// subjectRequestTTL is how long a page counts as open after its last request.
+	subjectRequestTTL = 20 * time.Second
 	// minSourceInterval is the shortest time between two calls of a function in [Sources].
 	minSourceInterval = 5 * time.Second
-	// roundTimeout bounds one round.
-	roundTimeout = 30 * time.Second
+	// pollTimeout bounds one round.
+	pollTimeout = 30 * time.Second
 )
 
 // Poller reads documents and reports for all viewers.
@@ -57,10 +57,10 @@ type Poller struct {
 	loads       *sourceCache[map[string]sdk.PerColor[ServiceLoad]]
 	sourceCalls sync.WaitGroup // calls of the sources
 
-	mu          sync.Mutex
-	last        *Snapshot
-	updated     chan struct{}        // closed with the next snapshot
-	wantedUntil map[string]time.Time // end of the interest in a subject
+	mu               sync.Mutex
+	lastSnapshot     *Snapshot
+	snapshotUpdated  chan struct{}        // closed with the next snapshot
+	subjectDeadlines map[string]time.Time // end of the interest in a subject
 }
 
 // NewPoller returns a poller that reads every interval while a page is open. Start it with
@@ -68,7 +68,7 @@ type Poller struct {
 func NewPoller(s *store.Store, interval time.Duration, sources Sources) *Poller {
 	p := &Poller{
 		store: s, pollInterval: interval, wakeUp: wake.NewSignal(), watchers: map[string]*view.Watcher{}, histories: map[string]*channelHistory{},
-		last: &Snapshot{}, updated: make(chan struct{}), wantedUntil: map[string]time.Time{},
+		lastSnapshot: &Snapshot{}, snapshotUpdated: make(chan struct{}), subjectDeadlines: map[string]time.Time{},
 	}
 	p.messages, p.jobs, p.traffic = newSourceCache(sources.Messages, p.Wake), newSourceCache(sources.Jobs, p.Wake), newSourceCache(sources.Traffic, p.Wake)
 	p.loads = newSourceCache(sources.Loads, p.Wake)
@@ -87,53 +87,53 @@ func (p *Poller) Run(ctx context.Context, handle func(*Snapshot)) {
 			return
 		}
 		p.mu.Lock()
-		p.last = s
-		close(p.updated)
-		p.updated = make(chan struct{})
+		p.lastSnapshot = s
+		close(p.snapshotUpdated)
+		p.snapshotUpdated = make(chan struct{})
 		p.mu.Unlock()
 		handle(s)
-		delay := max(p.interval(), min(pauseFactor*time.Since(s.Began), time.Duration(s.itemCount())*pausePerItem))
+		delay := max(p.currentInterval(), min(pollPauseFactor*time.Since(s.StartedAt), time.Duration(s.itemCount())*maxPollPausePerItem))
 		pause.Until(ctx, p.wakeUp, max(delay, time.Nanosecond)) // 0 would mean no limit
 	}
 }
 
-func (p *Poller) interval() time.Duration {
+func (p *Poller) currentInterval() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
-	maps.DeleteFunc(p.wantedUntil, func(_ string, until time.Time) bool { return now.After(until) })
-	if len(p.wantedUntil) > 0 {
+	maps.DeleteFunc(p.subjectDeadlines, func(_ string, until time.Time) bool { return now.After(until) })
+	if len(p.subjectDeadlines) > 0 {
 		return p.pollInterval
 	}
-	return IdleInterval
+	return IdlePollInterval
 }
 
-// Want makes the poller read the subjects for the next subjectLifetime.
-func (p *Poller) Want(subjects ...string) {
+// RequestSubjects makes the poller read the subjects for the next subjectRequestTTL.
+func (p *Poller) RequestSubjects(subjects ...string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, subject := range subjects {
-		p.wantedUntil[subject] = time.Now().Add(subjectLifetime)
+		p.subjectDeadlines[subject] = time.Now().Add(subjectRequestTTL)
 	}
 }
 
-func (p *Poller) isWanted(subject string) bool {
+func (p *Poller) isSubjectRequested(subject string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return time.Now().Before(p.wantedUntil[subject])
+	return time.Now().Before(p.subjectDeadlines[subject])
 }
 
-// Await returns the latest snapshot if it satisfies isEnough, and otherwise waits for one that does.
+// AwaitSnapshot returns the latest snapshot if it satisfies isEnough, and otherwise waits for one that does.
 // When ctx ends, it returns the latest snapshot.
-func (p *Poller) Await(ctx context.Context, isEnough func(*Snapshot) bool) *Snapshot {
+func (p *Poller) AwaitSnapshot(ctx context.Context, isEnough func(*Snapshot) bool) *Snapshot {
 	for asked := time.Now(); ; {
 		p.mu.Lock()
-		s, updated := p.last, p.updated
+		s, updated := p.lastSnapshot, p.snapshotUpdated
 		p.mu.Unlock()
 		if isEnough(s) {
 			return s
 		}
-		if !s.Began.After(asked) { // later rounds begin by themselves
+		if !s.StartedAt.After(asked) { // later rounds begin by themselves
 			p.Wake()
 		}
 		select {
@@ -144,29 +144,29 @@ func (p *Poller) Await(ctx context.Context, isEnough func(*Snapshot) bool) *Snap
 	}
 }
 
-// Latest returns the newest snapshot.
-func (p *Poller) Latest() *Snapshot {
+// LatestSnapshot returns the newest snapshot.
+func (p *Poller) LatestSnapshot() *Snapshot {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.last
+	return p.lastSnapshot
 }
 
-// Refresh returns a snapshot that contains all earlier changes. After [FreshTimeout], it returns the
+// Refresh returns a snapshot that contains all earlier changes. After [RefreshTimeout], it returns the
 // latest snapshot.
 func (p *Poller) Refresh(ctx context.Context) *Snapshot {
-	ctx, cancel := context.WithTimeout(ctx, FreshTimeout)
+	ctx, cancel := context.WithTimeout(ctx, RefreshTimeout)
 	defer cancel()
-	return p.Await(ctx, BegunAfter(time.Now()))
+	return p.AwaitSnapshot(ctx, StartedAfterTime(time.Now()))
 }
 
-// Recent returns a snapshot with the subjects that is at most three poll intervals old and satisfies
-// isEnough, which may be nil. After [FreshTimeout], it returns the latest snapshot.
-func (p *Poller) Recent(ctx context.Context, subjects []string, isEnough func(*Snapshot) bool) *Snapshot {
-	p.Want(subjects...)
-	ctx, cancel := context.WithTimeout(ctx, FreshTimeout)
+// RecentSnapshot returns a snapshot with the subjects that is at most three poll intervals old and satisfies
+// isEnough, which may be nil. After [RefreshTimeout], it returns the latest snapshot.
+func (p *Poller) RecentSnapshot(ctx context.Context, subjects []string, isEnough func(*Snapshot) bool) *Snapshot {
+	p.RequestSubjects(subjects...)
+	ctx, cancel := context.WithTimeout(ctx, RefreshTimeout)
 	defer cancel()
 	oldest := time.Now().Add(-3 * p.pollInterval)
-	return p.Await(ctx, func(s *Snapshot) bool {
-		return s.Began.After(oldest) && (s.Problem != "" || isEnough == nil || isEnough(s))
+	return p.AwaitSnapshot(ctx, func(s *Snapshot) bool {
+		return s.StartedAt.After(oldest) && (s.Problem != "" || isEnough == nil || isEnough(s))
 	})
 }

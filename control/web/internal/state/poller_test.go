@@ -11,10 +11,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// slowReports is a backend that takes two seconds to return the reports.
-type slowReports struct{ *store.Memory }
+// slowReportsBackend is a backend that takes two seconds to return the reports.
+type slowReportsBackend struct{ *store.Memory }
 
-func (s slowReports) Agents(ctx context.Context) ([]sdk.Report, error) {
+func (s slowReportsBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 	time.Sleep(2 * time.Second)
 	return s.Memory.Agents(ctx)
 }
@@ -34,8 +34,8 @@ func TestSlowPollDelaysTheNextOnlyInLargeSystem(t *testing.T) {
 					Channels: []sdk.ChannelReport{{Channel: doc.Name, Revision: doc.Revision, Hash: doc.Hash, Converged: doc.Revision}},
 				})
 			}
-			p := NewPoller(store.New(slowReports{memory}), time.Second, Sources{})
-			p.Want(SubjectChannel + "checkout")
+			p := NewPoller(store.New(slowReportsBackend{memory}), time.Second, Sources{})
+			p.RequestSubjects(SubjectChannel + "checkout")
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			var rounds []*Snapshot
@@ -44,7 +44,7 @@ func TestSlowPollDelaysTheNextOnlyInLargeSystem(t *testing.T) {
 					cancel()
 				}
 			})
-			if got := rounds[1].Began.Sub(rounds[0].Ended); got != want {
+			if got := rounds[1].StartedAt.Sub(rounds[0].EndedAt); got != want {
 				t.Errorf("%d processes: got a pause of %s, want %s", processes, got, want)
 			}
 		})

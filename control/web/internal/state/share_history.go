@@ -13,8 +13,8 @@ import (
 
 // ShareSample is blue's share of new requests at one time, from 0 to 1.
 type ShareSample struct {
-	At                  time.Time
-	Published, Measured float64 // NaN: unknown
+	Time                          time.Time
+	PublishedShare, MeasuredShare float64 // NaN: unknown
 }
 
 const (
@@ -40,14 +40,14 @@ func (h *channelHistory) recordShare(now time.Time, b *view.Board) {
 	if h.release != ch.Release.ID {
 		h.release, h.shares = ch.Release.ID, nil
 	}
-	s := ShareSample{At: now, Published: gate.Part(ch.Share, sdk.Blue), Measured: math.NaN()}
+	s := ShareSample{Time: now, PublishedShare: gate.Part(ch.Share, sdk.Blue), MeasuredShare: math.NaN()}
 	if m := b.Measured; m != nil && m.Blue+m.Green > 0 {
-		s.Measured = float64(m.Blue) / float64(m.Blue+m.Green)
+		s.MeasuredShare = float64(m.Blue) / float64(m.Blue+m.Green)
 	}
 	if n := len(h.shares); n > 0 {
 		last := h.shares[n-1]
-		first := math.IsNaN(last.Measured) && !math.IsNaN(s.Measured)
-		if last.Published == s.Published && !first && now.Sub(last.At) < shareSampleInterval {
+		first := math.IsNaN(last.MeasuredShare) && !math.IsNaN(s.MeasuredShare)
+		if last.PublishedShare == s.PublishedShare && !first && now.Sub(last.Time) < shareSampleInterval {
 			return
 		}
 		if n > 1 && hasSameShares(last, s) && hasSameShares(h.shares[n-2], s) { // a horizontal line needs only its two ends
@@ -62,7 +62,7 @@ func (h *channelHistory) recordShare(now time.Time, b *view.Board) {
 }
 
 func hasSameShares(a, b ShareSample) bool {
-	return a.Published == b.Published && (a.Measured == b.Measured || math.IsNaN(a.Measured) && math.IsNaN(b.Measured))
+	return a.PublishedShare == b.PublishedShare && (a.MeasuredShare == b.MeasuredShare || math.IsNaN(a.MeasuredShare) && math.IsNaN(b.MeasuredShare))
 }
 
 // restorePublishedShares adds the published shares of the running release from the channel's history.
@@ -74,8 +74,8 @@ func (h *channelHistory) restorePublishedShares(ch *sdk.Channel, entries []store
 			continue
 		}
 		part := gate.Part(was.Share, sdk.Blue)
-		if n := len(h.shares); n == 0 || h.shares[n-1].Published != part {
-			h.shares = append(h.shares, ShareSample{At: e.At, Published: part, Measured: math.NaN()})
+		if n := len(h.shares); n == 0 || h.shares[n-1].PublishedShare != part {
+			h.shares = append(h.shares, ShareSample{Time: e.At, PublishedShare: part, MeasuredShare: math.NaN()})
 		}
 	}
 }

@@ -14,8 +14,8 @@ import (
 
 // Snapshot is the result of one round of the poller. It is immutable.
 type Snapshot struct {
-	Ended            time.Time
-	Began            time.Time
+	EndedAt          time.Time
+	StartedAt        time.Time
 	Problem          string // why the round failed
 	Channels         []*Channel
 	InvalidDocuments []string // documents that cannot be read
@@ -26,15 +26,15 @@ type Snapshot struct {
 
 // Channel is the state of a channel in a snapshot.
 type Channel struct {
-	Doc         *sdk.Channel
-	Release     *run.Record // nil: the channel never had one
-	Board       *view.Board // nil: the channel is idle and no page shows it
-	NewestColor sdk.Color   // see [manual.NewestColor]; set only in a release without a plan
-	Shares      []ShareSample
-	Loads       []LoadSample
-	LoadSource  LoadSource             // of the last load sample
-	Backlogs    Backlogs               // of all services
-	GateAnswers map[string]gate.Answer // by gate
+	Doc               *sdk.Channel
+	Release           *run.Record // nil: the channel never had one
+	Board             *view.Board // nil: the channel is idle and no page shows it
+	LastDeployedColor sdk.Color   // see [manual.LastDeployedColor]; set only in a release without a plan
+	Shares            []ShareSample
+	Loads             []LoadSample
+	LoadSource        LoadSource             // of the last load sample
+	Backlogs          Backlogs               // of all services
+	GateAnswers       map[string]gate.Answer // by gate
 	// HasNoRunner is set while no process runs the release.
 	HasNoRunner bool
 	Problem     string // why the other fields could not be read
@@ -60,9 +60,9 @@ func (s *Snapshot) itemCount() int {
 	return n
 }
 
-// BegunAfter returns a condition that accepts only snapshots of rounds that began after t.
-func BegunAfter(t time.Time) func(*Snapshot) bool {
-	return func(s *Snapshot) bool { return s.Began.After(t) }
+// StartedAfterTime returns a condition that accepts only snapshots of rounds that began after t.
+func StartedAfterTime(t time.Time) func(*Snapshot) bool {
+	return func(s *Snapshot) bool { return s.StartedAt.After(t) }
 }
 
 // EvaluateGates evaluates those gates of the current step that need only the reports. It uses the same

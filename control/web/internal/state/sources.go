@@ -11,10 +11,10 @@ type SubscriptionState string
 
 // The states of a consumer group migration.
 const (
-	Single   SubscriptionState = "single"   // the base group receives all messages
-	Prepared SubscriptionState = "prepared" // the coloured groups exist, but receive no messages yet
-	Coloured SubscriptionState = "coloured" // each colour's messages go to its group
-	Closing  SubscriptionState = "closing"  // the coloured groups only finish their messages
+	SubscriptionSingle   SubscriptionState = "single"   // the base group receives all messages
+	SubscriptionPrepared SubscriptionState = "prepared" // the coloured groups exist, but receive no messages yet
+	SubscriptionColoured SubscriptionState = "coloured" // each colour's messages go to its group
+	SubscriptionClosing  SubscriptionState = "closing"  // the coloured groups only finish their messages
 )
 
 // Subscription is the subscription of a service to a topic.

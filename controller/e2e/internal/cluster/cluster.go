@@ -36,8 +36,8 @@ import (
 var Programs = []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "helm"}
 
 const (
-	// awaitLimit is far above the time that a busy machine needs for one step of a test.
-	awaitLimit   = 6 * time.Minute
+	// awaitTimeout is far above the time that a busy machine needs for one step of a test.
+	awaitTimeout = 6 * time.Minute
 	pollInterval = 100 * time.Millisecond
 )
 
@@ -74,7 +74,7 @@ func Start(t *testing.T, images map[string]kubelet.Image) *Cluster {
 	c.connect()
 	watching.Go(func() {
 		if err := c.Cache.Start(ctx); err != nil {
-			t.Errorf("watch the cluster: %v", err)
+			t.Errorf("failed to watch the cluster: %v", err)
 		}
 	})
 	c.Await("the namespace of the node's lease exists", func() error {
@@ -137,7 +137,7 @@ func (c *Cluster) Run(stdin, program string, args ...string) (string, error) {
 	cmd.Stdin = strings.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		err = fmt.Errorf("%s %s: %w: %s", program, strings.Join(args, " "), err, bytes.TrimSpace(out))
+		err = fmt.Errorf("command %s %s failed: %w: %s", program, strings.Join(args, " "), err, bytes.TrimSpace(out))
 	}
 	return string(out), err
 }
@@ -154,13 +154,13 @@ func (c *Cluster) MustRun(stdin, program string, args ...string) string {
 // the control plane ends.
 func (c *Cluster) Await(what string, check func() error) {
 	c.t.Helper()
-	deadline := time.After(awaitLimit)
+	deadline := time.After(awaitTimeout)
 	for err := check(); err != nil; err = check() {
 		select {
 		case crash := <-c.crashes:
 			c.t.Fatalf("while waiting until %s: %v", what, crash)
 		case <-deadline:
-			c.t.Fatalf("not within %v: %s: %v", awaitLimit, what, err)
+			c.t.Fatalf("timed out after %v waiting until: %s: %v", awaitTimeout, what, err)
 		case <-time.After(pollInterval):
 		}
 	}

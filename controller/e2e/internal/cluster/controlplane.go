@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	apiHost = "127.0.0.1"
-	apiPort = "6443"
-	apiURL  = "https://" + apiHost + ":" + apiPort
-	etcdURL = "http://127.0.0.1:2379"
-	peerURL = "http://127.0.0.1:2380"
+	apiHost     = "127.0.0.1"
+	apiPort     = "6443"
+	apiURL      = "https://" + apiHost + ":" + apiPort
+	etcdURL     = "http://127.0.0.1:2379"
+	etcdPeerURL = "http://127.0.0.1:2380"
 )
 
-// controllers lists the parts of the controller manager that the tests need.
-const controllers = "deployment,replicaset,disruption,horizontalpodautoscaling,garbagecollector,podgc," +
+// enabledControllers lists the parts of the controller manager that the tests need.
+const enabledControllers = "deployment,replicaset,disruption,horizontalpodautoscaling,garbagecollector,podgc," +
 	"nodelifecycle,namespace,serviceaccount,root-ca-cert-publisher"
 
 // startControlPlane starts the programs. There is one of each, so none uses leader election, whose
@@ -35,7 +35,7 @@ func (c *Cluster) startControlPlane() {
 	c.t.Helper()
 	c.writeCredentials()
 	c.startProgram("etcd", "--data-dir="+c.path("etcd"), "--unsafe-no-fsync", "--listen-client-urls="+etcdURL, "--advertise-client-urls="+etcdURL,
-		"--listen-peer-urls="+peerURL, "--initial-advertise-peer-urls="+peerURL, "--initial-cluster=default="+peerURL)
+		"--listen-peer-urls="+etcdPeerURL, "--initial-advertise-peer-urls="+etcdPeerURL, "--initial-cluster=default="+etcdPeerURL)
 	c.startProgram("kube-apiserver", "--etcd-servers="+etcdURL, "--etcd-healthcheck-timeout=1m", "--etcd-readycheck-timeout=1m",
 		"--bind-address="+apiHost, "--advertise-address="+apiHost, "--secure-port="+apiPort,
 		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=127.96.0.0/16", "--enable-priority-and-fairness=false",
@@ -48,7 +48,7 @@ func (c *Cluster) startControlPlane() {
 	c.must(err)
 	c.Await("the API server is ready", func() error { return api.RESTClient().Get().AbsPath("/readyz").Do(c.t.Context()).Error() })
 	common := []string{"--kubeconfig=" + c.path("kubeconfig"), "--secure-port=0", "--leader-elect=false"}
-	c.startProgram("kube-controller-manager", append(common, "--controllers="+controllers, "--root-ca-file="+c.path("server.crt"),
+	c.startProgram("kube-controller-manager", append(common, "--controllers="+enabledControllers, "--root-ca-file="+c.path("server.crt"),
 		"--node-monitor-grace-period=10m", "--kube-api-qps=200", "--kube-api-burst=200",
 		"--horizontal-pod-autoscaler-sync-period=2s", "--horizontal-pod-autoscaler-downscale-stabilization=2s")...)
 	c.startProgram("kube-scheduler", common...)
@@ -84,7 +84,7 @@ func (c *Cluster) startProgram(name string, args ...string) {
 	go func() {
 		defer close(exited)
 		_ = cmd.Wait() // the state says the same
-		c.crashes <- fmt.Errorf("%s has ended with %v; see %s", name, cmd.ProcessState, log.Name())
+		c.crashes <- fmt.Errorf("program %s exited with %v; see the log %s", name, cmd.ProcessState, log.Name())
 	}()
 	c.t.Cleanup(func() {
 		_ = cmd.Process.Kill() // fails if it has ended

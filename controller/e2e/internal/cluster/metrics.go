@@ -18,8 +18,8 @@ import (
 
 const metricsAPI = "metrics.k8s.io/v1beta1"
 
-// metricsObjects makes the API server forward the metrics API to a port on loopback.
-const metricsObjects = `
+// metricsAPIManifests makes the API server forward the metrics API to a port on loopback.
+const metricsAPIManifests = `
 apiVersion: v1
 kind: Service
 metadata: {name: metrics, namespace: kube-system}
@@ -58,15 +58,15 @@ func (c *Cluster) ServeMemoryMetrics(total func() int64) {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}
-		writeJSON(w, map[string]any{"apiVersion": metricsAPI, "kind": "PodMetricsList", "items": divideMemory(pods.Items, total())})
+		writeJSON(w, map[string]any{"apiVersion": metricsAPI, "kind": "PodMetricsList", "items": divideMemoryAmongPods(pods.Items, total())})
 	})
 	server := httptest.NewTLSServer(mux)
 	c.t.Cleanup(server.Close)
-	c.MustRun(fmt.Sprintf(metricsObjects, server.Listener.Addr().(*net.TCPAddr).Port), "kubectl", "apply", "-f", "-")
+	c.MustRun(fmt.Sprintf(metricsAPIManifests, server.Listener.Addr().(*net.TCPAddr).Port), "kubectl", "apply", "-f", "-")
 }
 
-// divideMemory returns the metrics of the pods that are not being deleted.
-func divideMemory(pods []corev1.Pod, total int64) (metrics []map[string]any) {
+// divideMemoryAmongPods returns the metrics of the pods that are not being deleted.
+func divideMemoryAmongPods(pods []corev1.Pod, total int64) (metrics []map[string]any) {
 	var running []corev1.Pod
 	for _, pod := range pods {
 		if pod.DeletionTimestamp == nil {

@@ -12,8 +12,8 @@ import (
 	"syscall"
 )
 
-// initName is the name under which the kubelet starts its own program to set up a container.
-const initName = "container-init"
+// containerInitName is the name under which the kubelet starts its own program to set up a container.
+const containerInitName = "container-init"
 
 // hostFolders appear in each container if the host has them: libraries, sh and devices.
 var hostFolders = []string{"/bin", "/dev", "/lib", "/lib64", "/proc", "/usr/bin", "/usr/lib", "/usr/lib64"}
@@ -42,7 +42,7 @@ func (s containerSpec) start(env []string, logFile string) (*exec.Cmd, error) {
 	}
 	defer func() { _ = log.Close() }()
 	cmd := &exec.Cmd{
-		Path: "/proc/self/exe", Args: []string{initName, string(text)}, Env: env, Stdout: log, Stderr: log,
+		Path: "/proc/self/exe", Args: []string{containerInitName, string(text)}, Env: env, Stdout: log, Stderr: log,
 		// With Unshareflags, the runtime also makes all mounts private, so the host sees none of the new ones.
 		SysProcAttr: &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWUTS, Setpgid: true, Pdeathsig: syscall.SIGKILL},
 	}
@@ -53,7 +53,7 @@ func (s containerSpec) start(env []string, logFile string) (*exec.Cmd, error) {
 // It does not return in that case. Call it from an init function: only the first thread of a process
 // has the setting that kills the container when the kubelet dies.
 func RunContainerIfAsked() {
-	if os.Args[0] != initName {
+	if os.Args[0] != containerInitName {
 		return
 	}
 	var spec containerSpec
@@ -82,7 +82,7 @@ func (s containerSpec) exec() error {
 
 func (s containerSpec) mountRoot() error {
 	if err := syscall.Mount("tmpfs", s.Root, "tmpfs", 0, ""); err != nil {
-		return fmt.Errorf("mount the root file system: %w", err)
+		return fmt.Errorf("failed to mount the root file system: %w", err)
 	}
 	if err := writeFiles(s.Root, map[string]string{"etc/hosts": "127.0.0.1 localhost\n", "tmp/.keep": ""}); err != nil {
 		return err
@@ -96,7 +96,7 @@ func (s containerSpec) mountRoot() error {
 	for _, m := range append(mounts, s.Mounts...) {
 		target := filepath.Join(s.Root, m.Target)
 		if err := errors.Join(os.MkdirAll(target, 0o700), syscall.Mount(m.Source, target, "", syscall.MS_BIND|syscall.MS_REC, "")); err != nil {
-			return fmt.Errorf("mount %s at %s: %w", m.Source, m.Target, err)
+			return fmt.Errorf("failed to mount %s at %s: %w", m.Source, m.Target, err)
 		}
 	}
 	if s.IsRootReadOnly {

@@ -31,7 +31,7 @@ func (e environment) expand(text string) string {
 	})
 }
 
-func (e environment) list() []string {
+func (e environment) toEnvList() []string {
 	var list []string
 	for name, value := range e {
 		list = append(list, name+"="+value)
@@ -76,7 +76,7 @@ func (w *worker) resolveEnv(ctx context.Context, image Image) (environment, erro
 		if variable.ValueFrom == nil {
 			env[variable.Name] = env.expand(variable.Value)
 		} else if err := w.resolveVariable(ctx, env, variable); err != nil {
-			return nil, fmt.Errorf("variable %s: %w", variable.Name, err)
+			return nil, fmt.Errorf("failed to resolve variable %s: %w", variable.Name, err)
 		}
 	}
 	return env, nil
@@ -89,7 +89,7 @@ func (w *worker) resolveVariable(ctx context.Context, env environment, variable 
 	var optional *bool
 	switch from := variable.ValueFrom; {
 	case from.FieldRef != nil:
-		env[variable.Name] = w.fields()[from.FieldRef.FieldPath]
+		env[variable.Name] = w.downwardAPIFields()[from.FieldRef.FieldPath]
 		return nil
 	case from.ConfigMapKeyRef != nil:
 		key, optional = from.ConfigMapKeyRef.Key, from.ConfigMapKeyRef.Optional
@@ -98,18 +98,18 @@ func (w *worker) resolveVariable(ctx context.Context, env environment, variable 
 		key, optional = from.SecretKeyRef.Key, from.SecretKeyRef.Optional
 		data, err = w.readSecret(ctx, from.SecretKeyRef.Name, optional)
 	default:
-		return fmt.Errorf("unsupported source %v", from)
+		return fmt.Errorf("unsupported valueFrom source %v", from)
 	}
 	if value, ok := data[key]; ok {
 		env[variable.Name] = value
 	} else if err == nil && (optional == nil || !*optional) {
-		return fmt.Errorf("the key %s does not exist", key)
+		return fmt.Errorf("key %s does not exist in the ConfigMap or Secret", key)
 	}
 	return err
 }
 
-// fields returns the values of the downward API, by field path.
-func (w *worker) fields() map[string]string {
+// downwardAPIFields returns the values of the downward API, by field path.
+func (w *worker) downwardAPIFields() map[string]string {
 	fields := map[string]string{
 		"metadata.name": w.pod.Name, "metadata.namespace": w.pod.Namespace, "metadata.uid": string(w.pod.UID),
 		"spec.nodeName": nodeName, "status.podIP": w.pod.Status.PodIP,

@@ -52,8 +52,8 @@ type Config struct {
 // Kubelet runs the pods of one node. Its methods may be called concurrently.
 type Kubelet struct {
 	Config
-	cancel  context.CancelFunc
-	running sync.WaitGroup
+	cancel     context.CancelFunc
+	goroutines sync.WaitGroup
 
 	mu      sync.Mutex
 	workers map[types.UID]*worker
@@ -65,11 +65,11 @@ func Start(ctx context.Context, cfg Config) (*Kubelet, error) {
 	k := &Kubelet{Config: cfg, workers: map[types.UID]*worker{}}
 	lease, err := k.registerNode(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("register the node: %w", err)
+		return nil, fmt.Errorf("failed to register the node: %w", err)
 	}
 	pods, err := cfg.Informers.GetInformer(ctx, &corev1.Pod{})
 	if err != nil {
-		return nil, fmt.Errorf("watch pods: %w", err)
+		return nil, fmt.Errorf("failed to watch pods: %w", err)
 	}
 	ctx, k.cancel = context.WithCancel(ctx)
 	_, err = pods.AddEventHandler(toolscache.ResourceEventHandlerFuncs{
@@ -79,9 +79,9 @@ func Start(ctx context.Context, cfg Config) (*Kubelet, error) {
 	})
 	if err != nil {
 		k.cancel()
-		return nil, fmt.Errorf("watch pods: %w", err)
+		return nil, fmt.Errorf("failed to watch pods: %w", err)
 	}
-	k.running.Go(func() { k.renewLease(ctx, lease) })
+	k.goroutines.Go(func() { k.renewLease(ctx, lease) })
 	return k, nil
 }
 
@@ -90,7 +90,7 @@ func (k *Kubelet) Stop() {
 	k.mu.Lock()
 	k.cancel()
 	k.mu.Unlock()
-	k.running.Wait()
+	k.goroutines.Wait()
 }
 
 // Kill sends SIGKILL to the container of a pod, which then restarts as after a crash. It reports
@@ -144,7 +144,7 @@ func (k *Kubelet) syncPod(ctx context.Context, pod *corev1.Pod) {
 		n := len(k.workers)
 		w = newWorker(ctx, k.Config, pod, fmt.Sprintf("127.10.%d.%d", n/250, n%250+1))
 		k.workers[pod.UID] = w
-		k.running.Go(func() { w.run(ctx) })
+		k.goroutines.Go(func() { w.run(ctx) })
 	}
 	if grace := pod.DeletionGracePeriodSeconds; grace != nil {
 		w.terminate(time.Duration(*grace) * time.Second)

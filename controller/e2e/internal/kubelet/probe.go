@@ -16,8 +16,8 @@ import (
 const (
 	// probeTimeout replaces the timeout of each probe, so that a busy machine makes no pod unready.
 	probeTimeout = 30 * time.Second
-	// unreadyPeriod replaces the period of a probe while the container is not ready.
-	unreadyPeriod = 250 * time.Millisecond
+	// unreadyProbePeriod replaces the period of a probe while the container is not ready.
+	unreadyProbePeriod = 250 * time.Millisecond
 )
 
 // probeReadiness runs the readiness probe and reports its results until ctx ends.
@@ -29,12 +29,12 @@ func (w *worker) probeReadiness(ctx context.Context, report func(isReady bool)) 
 		return
 	}
 	var failures int32
-	for period := unreadyPeriod; sleep(ctx, period); {
+	for period := unreadyProbePeriod; sleep(ctx, period); {
 		if w.passesProbe(ctx, probe) {
 			failures, period = 0, time.Duration(probe.PeriodSeconds)*time.Second
 			report(true)
 		} else if failures++; failures >= probe.FailureThreshold {
-			period = unreadyPeriod
+			period = unreadyProbePeriod
 			report(false)
 		}
 	}

@@ -27,7 +27,7 @@ func (w *worker) reportState(ctx context.Context, state corev1.ContainerState, i
 	status.Phase, status.ContainerStatuses = w.phase(), []corev1.ContainerStatus{w.status}
 	stateText, _ := json.Marshal(state) // cannot fail
 	w.Log.Info("status", "phase", status.Phase, "ready", isReady, "state", stateText)
-	w.retry(ctx, "write the status", func() error {
+	w.retryRequest(ctx, "write the pod status", func() error {
 		patch, err := json.Marshal(map[string]any{"status": status})
 		if err != nil {
 			return err
@@ -41,7 +41,7 @@ func (w *worker) phase() corev1.PodPhase {
 	switch {
 	case w.status.State.Waiting != nil && w.status.LastTerminationState.Terminated == nil:
 		return corev1.PodPending
-	case ended == nil || w.alive.Err() == nil:
+	case ended == nil || w.podCtx.Err() == nil:
 		return corev1.PodRunning
 	case ended.ExitCode == 0:
 		return corev1.PodSucceeded
@@ -61,8 +61,8 @@ func podConditions(isReady bool) []corev1.PodCondition {
 	}
 }
 
-// retry repeats a request about the pod until it succeeds, the pod is gone or ctx ends.
-func (w *worker) retry(ctx context.Context, what string, request func() error) {
+// retryRequest repeats a request about the pod until it succeeds, the pod is gone or ctx ends.
+func (w *worker) retryRequest(ctx context.Context, what string, request func() error) {
 	for {
 		err := request()
 		if err == nil || apierrors.IsNotFound(err) || ctx.Err() != nil {

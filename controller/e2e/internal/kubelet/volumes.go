@@ -26,7 +26,7 @@ func (w *worker) prepareVolumes(ctx context.Context) ([]mount, error) {
 			err = writeFiles(filepath.Join(w.dir, "volumes", volume.Name), files)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("volume %s: %w", volume.Name, err)
+			return nil, fmt.Errorf("failed to prepare volume %s: %w", volume.Name, err)
 		}
 	}
 	var mounts []mount
@@ -58,7 +58,7 @@ func (w *worker) readVolume(ctx context.Context, volume corev1.VolumeSource) (ma
 		}
 		return files, nil
 	}
-	return nil, errors.New("only emptyDir, configMap, secret and projected are supported")
+	return nil, errors.New("unsupported volume type: want emptyDir, configMap, secret or projected")
 }
 
 // readProjection supports the sources of the volume that contains the service account token.
@@ -76,12 +76,12 @@ func (w *worker) readProjection(ctx context.Context, source corev1.VolumeProject
 		files := map[string]string{}
 		for _, item := range source.DownwardAPI.Items {
 			if item.FieldRef != nil {
-				files[item.Path] = w.fields()[item.FieldRef.FieldPath]
+				files[item.Path] = w.downwardAPIFields()[item.FieldRef.FieldPath]
 			}
 		}
 		return files, nil
 	}
-	return nil, errors.New("only configMap, serviceAccountToken and downwardAPI can be projected")
+	return nil, errors.New("unsupported source of a projected volume: want configMap, serviceAccountToken or downwardAPI")
 }
 
 // selectItems returns the listed keys under their paths, or all keys if none is listed.

@@ -22,8 +22,8 @@ const (
 	restartBackoff = 10 * time.Second
 	// retryInterval is the time between two attempts to create a container or to write a status.
 	retryInterval = time.Second
-	// minGrace is the shortest time between SIGTERM and SIGKILL, as in the real kubelet.
-	minGrace = 2 * time.Second
+	// minGracePeriod is the shortest time between SIGTERM and SIGKILL, as in the real kubelet.
+	minGracePeriod = 2 * time.Second
 )
 
 // worker runs one pod.
@@ -34,10 +34,10 @@ type worker struct {
 	dir       string
 	status    corev1.ContainerStatus
 
-	alive   context.Context // ends when the pod is deleted
-	delete  context.CancelFunc
-	grace   atomic.Int64 // a time.Duration; set before alive ends
-	process atomic.Pointer[os.Process]
+	podCtx       context.Context // ends when the pod is deleted
+	cancelPodCtx context.CancelFunc
+	gracePeriod  atomic.Int64 // a time.Duration; set before podCtx ends
+	process      atomic.Pointer[os.Process]
 }
 
 func newWorker(ctx context.Context, cfg Config, pod *corev1.Pod, ip string) *worker {
@@ -46,14 +46,14 @@ func newWorker(ctx context.Context, cfg Config, pod *corev1.Pod, ip string) *wor
 	w.pod.Status = corev1.PodStatus{PodIP: ip, PodIPs: []corev1.PodIP{{IP: ip}}, StartTime: new(metav1.Now())}
 	w.status = corev1.ContainerStatus{Name: w.container.Name, Image: w.container.Image}
 	w.Log = cfg.Log.With("pod", pod.Name, "ip", ip, "image", w.container.Image)
-	w.alive, w.delete = context.WithCancel(ctx)
+	w.podCtx, w.cancelPodCtx = context.WithCancel(ctx)
 	return w
 }
 
 // terminate makes the worker stop its container and remove its pod.
 func (w *worker) terminate(grace time.Duration) {
-	w.grace.Store(int64(grace))
-	w.delete()
+	w.gracePeriod.Store(int64(grace))
+	w.cancelPodCtx()
 }
 
 // kill sends SIGKILL to all processes of the container. It reports whether the container was running.
@@ -64,25 +64,25 @@ func (w *worker) kill() bool {
 
 // run keeps the container running until the pod is deleted, and then removes the pod.
 func (w *worker) run(ctx context.Context) {
-	for w.alive.Err() == nil {
+	for w.podCtx.Err() == nil {
 		cmd, waiting := w.startContainer()
 		if waiting != nil {
 			w.reportState(ctx, corev1.ContainerState{Waiting: waiting}, false)
-			sleep(w.alive, retryInterval)
+			sleep(w.podCtx, retryInterval)
 			continue
 		}
 		ended := corev1.ContainerState{Terminated: w.superviseContainer(ctx, cmd)}
 		w.reportState(ctx, ended, false)
 		w.status.LastTerminationState = ended
-		if w.status.RestartCount > 0 && w.alive.Err() == nil {
+		if w.status.RestartCount > 0 && w.podCtx.Err() == nil {
 			w.reportState(ctx, corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{
 				Reason: "CrashLoopBackOff", Message: fmt.Sprintf("back-off %v restarting failed container=%s", restartBackoff, w.container.Name),
 			}}, false)
-			sleep(w.alive, restartBackoff)
+			sleep(w.podCtx, restartBackoff)
 		}
 		w.status.RestartCount++
 	}
-	w.retry(ctx, "remove the pod", func() error {
+	w.retryRequest(ctx, "remove the pod", func() error {
 		return w.Client.Delete(ctx, w.pod, client.GracePeriodSeconds(0), client.Preconditions{UID: &w.pod.UID})
 	})
 }
@@ -93,12 +93,12 @@ func (w *worker) startContainer() (*exec.Cmd, *corev1.ContainerStateWaiting) {
 	if !ok {
 		return nil, &corev1.ContainerStateWaiting{Reason: "ImagePullBackOff", Message: fmt.Sprintf("Back-off pulling image %q", w.container.Image)}
 	}
-	mounts, err := w.prepareVolumes(w.alive)
+	mounts, err := w.prepareVolumes(w.podCtx)
 	if err != nil {
 		w.Log.Warn("cannot prepare the volumes", "error", err)
 		return nil, &corev1.ContainerStateWaiting{Reason: "ContainerCreating"}
 	}
-	env, err := w.resolveEnv(w.alive, image)
+	env, err := w.resolveEnv(w.podCtx, image)
 	if err != nil {
 		return nil, &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: err.Error()}
 	}
@@ -108,7 +108,7 @@ func (w *worker) startContainer() (*exec.Cmd, *corev1.ContainerStateWaiting) {
 		Mounts:         append(mounts, mount{Source: image.Programs, Target: "/usr/local/bin"}),
 		IsRootReadOnly: security != nil && security.ReadOnlyRootFilesystem != nil && *security.ReadOnlyRootFilesystem,
 	}
-	cmd, err := spec.start(env.list(), filepath.Join(w.dir, "log"))
+	cmd, err := spec.start(env.toEnvList(), filepath.Join(w.dir, "log"))
 	if err != nil {
 		return nil, &corev1.ContainerStateWaiting{Reason: "RunContainerError", Message: err.Error()}
 	}
@@ -120,7 +120,7 @@ func (w *worker) superviseContainer(ctx context.Context, cmd *exec.Cmd) *corev1.
 	w.process.Store(cmd.Process)
 	defer w.process.Store(nil)
 	started := metav1.Now()
-	probing, stopProbing := context.WithCancel(w.alive)
+	probing, stopProbing := context.WithCancel(w.podCtx)
 	exited := make(chan struct{})
 	go func() {
 		_ = cmd.Wait() // the exit code is read below
@@ -130,13 +130,13 @@ func (w *worker) superviseContainer(ctx context.Context, cmd *exec.Cmd) *corev1.
 	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: started}}
 	w.reportState(ctx, running, false)
 	w.probeReadiness(probing, func(isReady bool) { w.reportState(ctx, running, isReady) })
-	if w.alive.Err() != nil {
+	if w.podCtx.Err() != nil {
 		_ = cmd.Process.Signal(syscall.SIGTERM) // fails if the process has ended
 		select {
 		case <-exited:
 		case <-ctx.Done():
-		case <-time.After(max(time.Duration(w.grace.Load()), minGrace)):
-			w.Log.Warn("the grace period is over")
+		case <-time.After(max(time.Duration(w.gracePeriod.Load()), minGracePeriod)):
+			w.Log.Warn("the grace period has expired; killing the container")
 		}
 	}
 	w.kill()

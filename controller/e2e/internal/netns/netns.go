@@ -15,11 +15,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// envInside marks the process that runs in the namespace.
-const envInside = "BLUEGREEN_NETNS_INSIDE"
+// envInsideNamespace marks the process that runs in the namespace.
+const envInsideNamespace = "BLUEGREEN_NETNS_INSIDE"
 
 // IsInside reports whether [Rerun] has started this process.
-func IsInside() bool { return os.Getenv(envInside) != "" }
+func IsInside() bool { return os.Getenv(envInsideNamespace) != "" }
 
 // Rerun runs this program again in a new network namespace and returns its exit code. Without root
 // privileges it also creates a user namespace, in which the user is root.
@@ -39,13 +39,13 @@ func Rerun() (int, error) {
 	defer runtime.UnlockOSThread()
 	cmd := exec.Command(exe, os.Args[1:]...) //nolint:gosec // a program that the test has chosen
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = os.Stdout, os.Stderr, attr
-	cmd.Env = append(os.Environ(), envInside+"=1")
+	cmd.Env = append(os.Environ(), envInsideNamespace+"=1")
 	err = cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return max(exit.ExitCode(), 1), nil
 	}
 	if err != nil {
-		return 0, fmt.Errorf("create a network namespace: %w; run as root, or allow user namespaces", err)
+		return 0, fmt.Errorf("failed to create a network namespace: %w; run as root, or allow user namespaces", err)
 	}
 	return 0, nil
 }
@@ -54,7 +54,7 @@ func Rerun() (int, error) {
 func EnableLoopback() error {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return fmt.Errorf("enable loopback: %w", err)
+		return fmt.Errorf("failed to enable the loopback interface: %w", err)
 	}
 	lo, err := unix.NewIfreq("lo")
 	if err == nil {
@@ -62,7 +62,7 @@ func EnableLoopback() error {
 		err = unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo)
 	}
 	if err := errors.Join(err, unix.Close(fd)); err != nil {
-		return fmt.Errorf("enable loopback: %w", err)
+		return fmt.Errorf("failed to enable the loopback interface: %w", err)
 	}
 	return nil
 }

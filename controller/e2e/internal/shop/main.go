@@ -37,7 +37,7 @@ func main() {
 func run() error {
 	name, tag, ip := os.Getenv("SERVICE"), os.Getenv("IMAGE_TAG"), os.Getenv("POD_IP")
 	if strings.HasSuffix(tag, "-crashing") {
-		return errors.New("this version crashes at its start")
+		return errors.New("simulated crash at startup")
 	}
 	app, err := bluegreen.Start(name)
 	if err != nil {
@@ -45,11 +45,11 @@ func run() error {
 	}
 	file, _ := os.ReadFile("/etc/shop/SETTING") // most services have no such file
 	id := app.Client().Identity()
-	s := &service{app: app, next: os.Getenv("NEXT"), hop: traffic.Hop{
+	s := &service{app: app, nextService: os.Getenv("NEXT"), hop: traffic.Hop{
 		Service: name, Pod: id.Host, Color: os.Getenv("BLUE_GREEN_COLOR"), Tag: tag, Version: id.Version, Setting: cmp.Or(os.Getenv("SETTING"), string(file)),
 	}}
-	if s.next != "" {
-		s.client = &http.Client{Transport: bghttp.Transport(app, nil, s.next)}
+	if s.nextService != "" {
+		s.client = &http.Client{Transport: bghttp.Transport(app, nil, s.nextService)}
 	}
 	probes, err := net.Listen("tcp", net.JoinHostPort(ip, "8081"))
 	if err != nil {
@@ -66,20 +66,20 @@ func run() error {
 }
 
 type service struct {
-	app      *bluegreen.App
-	hop      traffic.Hop
-	next     string
-	client   *http.Client
-	requests atomic.Int64
+	app          *bluegreen.App
+	hop          traffic.Hop
+	nextService  string
+	client       *http.Client
+	requestCount atomic.Int64
 }
 
 func (s *service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	wasActive := s.app.Client().Rules().AnyActive()
 	var answer traffic.Answer
-	if s.next != "" {
-		answer = traffic.Call(r.Context(), s.client, "http://"+s.next+"/")
+	if s.nextService != "" {
+		answer = traffic.Call(r.Context(), s.client, "http://"+s.nextService+"/")
 	}
-	if strings.HasSuffix(s.hop.Tag, "-failing") && s.requests.Add(1)%2 == 0 {
+	if strings.HasSuffix(s.hop.Tag, "-failing") && s.requestCount.Add(1)%2 == 0 {
 		answer.Error = "the code of " + s.hop.Tag + " is faulty"
 	}
 	hop := s.hop

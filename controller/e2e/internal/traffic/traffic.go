@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	senders  = 4
-	interval = 100 * time.Millisecond // between two requests of a sender
-	timeout  = time.Minute            // of a request; a busy machine must not cause failures
+	senderCount     = 4
+	requestInterval = 100 * time.Millisecond // between two requests of a sender
+	requestTimeout  = time.Minute            // of a request; a busy machine must not cause failures
 )
 
 // Hop describes the process that has handled one part of a request.
@@ -47,7 +47,7 @@ func Call(ctx context.Context, client *http.Client, url string) Answer {
 	defer func() { _ = response.Body.Close() }()
 	var answer Answer
 	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil {
-		answer.Error = fmt.Sprintf("%s answered %s: %v", url, response.Status, err)
+		answer.Error = fmt.Sprintf("failed to decode the response from %s with status %s: %v", url, response.Status, err)
 	}
 	return answer
 }
@@ -61,7 +61,7 @@ type Request struct {
 // Load is a running load. Its methods may be called concurrently.
 type Load struct {
 	stop    chan struct{}
-	sending sync.WaitGroup
+	senders sync.WaitGroup
 
 	mu       sync.Mutex
 	requests []Request
@@ -70,16 +70,16 @@ type Load struct {
 // Start sends up to 40 requests a second to the URL until [Load.Stop].
 func Start(url string) *Load {
 	l := &Load{stop: make(chan struct{})}
-	for range senders {
-		l.sending.Go(func() { l.send(url) })
+	for range senderCount {
+		l.senders.Go(func() { l.sendUntilStopped(url) })
 	}
 	return l
 }
 
-func (l *Load) send(url string) {
-	client := &http.Client{Transport: &http.Transport{}, Timeout: timeout}
+func (l *Load) sendUntilStopped(url string) {
+	client := &http.Client{Transport: &http.Transport{}, Timeout: requestTimeout}
 	defer client.CloseIdleConnections()
-	ticks := time.Tick(interval)
+	ticks := time.Tick(requestInterval)
 	for {
 		select {
 		case <-l.stop:
@@ -104,6 +104,6 @@ func (l *Load) Since(start time.Time) []Request {
 // Stop waits for the requests in flight and returns all requests. Call it once.
 func (l *Load) Stop() []Request {
 	close(l.stop)
-	l.sending.Wait()
+	l.senders.Wait()
 	return l.Since(time.Time{})
 }

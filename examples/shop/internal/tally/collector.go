@@ -18,224 +18,224 @@ const maxErrors = 5
 
 // Collector collects the events of a release. Its methods may be called concurrently.
 type Collector struct {
-	mu       sync.Mutex
-	channels Channels
-	price    int
-	current  map[string]*Sample
-	drained  drains
-	messages ledger
-	jobs     jobs
-	aborts   []Span
-	watched  map[string]time.Time // channels in which requests must stay on one colour, with the start of this requirement
-	recent   map[string][]bool    // by channel: whether each of the last requests went to blue
-	changes  []time.Time
-	edges    map[pair]*Edge
-	v        Verdict
+	mu               sync.Mutex
+	channels         Channels
+	correctPrice     int
+	openSamples      map[string]*Sample
+	drainedPeriods   drainedPeriods
+	messages         messageLog
+	jobs             jobLog
+	abortWindows     []Period
+	stickyCheckStart map[string]time.Time // channels in which requests must stay on one colour, with the start of this requirement
+	recentWasBlue    map[string][]bool    // by channel: whether each of the last requests went to blue
+	publishTimes     []time.Time
+	edges            map[edgeKey]*Edge
+	verdict          Verdict
 }
 
 // NewCollector returns a collector for a shop in which the correct price of an order is price
 // cents.
 func NewCollector(channels Channels, price int) *Collector {
 	return &Collector{
-		channels: channels, price: price, watched: map[string]time.Time{}, current: map[string]*Sample{}, drained: drains{}, recent: map[string][]bool{},
-		messages: newLedger(nil),
-		v:        Verdict{Wrong: map[string]int{}, Reasons: map[string]int64{}},
+		channels: channels, correctPrice: price, stickyCheckStart: map[string]time.Time{}, openSamples: map[string]*Sample{}, drainedPeriods: drainedPeriods{}, recentWasBlue: map[string][]bool{},
+		messages: newMessageLog(nil),
+		verdict:  Verdict{WrongTotals: map[string]int{}, CrossingsByReason: map[string]int64{}},
 	}
 }
 
-// Request is a request between Begin and End.
+// Request is a request between BeginRequest and EndRequest.
 type Request struct {
-	start time.Time
-	plain bool
-	steps []*Sample
+	start        time.Time
+	isWithoutSDK bool
+	samples      []*Sample
 }
 
-// Begin records the start of a request. A plain request comes from the caller without the SDK. It
-// contains no decision and does not count as a root.
-func (c *Collector) Begin(plain bool) *Request {
+// BeginRequest records the start of a request. If plain is true, it comes from the caller without the SDK. It then
+// contains no decision and counts for no share.
+func (c *Collector) BeginRequest(plain bool) *Request {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	r := &Request{start: time.Now(), plain: plain}
+	r := &Request{start: time.Now(), isWithoutSDK: plain}
 	if plain {
-		c.v.PlainCalls++
+		c.verdict.CallsWithoutSDK++
 		return r
 	}
-	c.v.Roots++
-	for _, s := range c.current {
-		s.open++
-		r.steps = append(r.steps, s)
+	c.verdict.Requests++
+	for _, s := range c.openSamples {
+		s.inFlightRequests++
+		r.samples = append(r.samples, s)
 	}
 	return r
 }
 
-// End records the end of a request. A failed request does not count for any share.
-func (c *Collector) End(r *Request, tree *Node, err error) {
+// EndRequest records the end of a request. A failed request does not count for any share.
+func (c *Collector) EndRequest(r *Request, tree *CallNode, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, s := range r.steps {
-		s.open--
+	for _, s := range r.samples {
+		s.inFlightRequests--
 	}
 	if err != nil {
-		c.failed(r, err)
+		c.recordFailure(r, err)
 		return
 	}
-	from := &Node{Service: "gateway"}
-	if r.plain {
+	from := &CallNode{Service: "gateway"}
+	if r.isWithoutSDK {
 		from.Service = "plain"
 	}
-	c.follow(from, tree, func(channel string) bool { return c.watches(channel, r) })
-	if tree.Total != c.price {
-		c.v.Wrong[tree.Version]++
-		if n := len(c.aborts); n > 0 && !r.plain && c.aborts[n-1].Before(r.start) {
-			c.v.WrongLate++
+	c.countEdges(from, tree, func(channel string) bool { return c.mustBeSticky(channel, r) })
+	if tree.Total != c.correctPrice {
+		c.verdict.WrongTotals[tree.Version]++
+		if n := len(c.abortWindows); n > 0 && !r.isWithoutSDK && c.abortWindows[n-1].HasEndedBy(r.start) {
+			c.verdict.WrongTotalsAfterAbort++
 		}
 	}
 	for channel, colors := range c.channels.Colors(tree) {
-		if c.watches(channel, r) {
-			c.verify(r, tree, channel, colors)
+		if c.mustBeSticky(channel, r) {
+			c.recordColors(r, tree, channel, colors)
 		}
 	}
 }
 
-func (c *Collector) failed(r *Request, err error) {
-	c.v.Failed++
+func (c *Collector) recordFailure(r *Request, err error) {
+	c.verdict.FailedRequests++
 	c.recordProblem(r.start.Format("15:04:05.000 ") + err.Error())
 }
 
 // recordProblem keeps the text of an error if there are fewer than maxErrors.
 func (c *Collector) recordProblem(text string) {
-	if len(c.v.Errors) < maxErrors {
-		c.v.Errors = append(c.v.Errors, text)
+	if len(c.verdict.Errors) < maxErrors {
+		c.verdict.Errors = append(c.verdict.Errors, text)
 	}
 }
 
-// Watch sets whether requests in a channel must stay on one colour from now on. Requests that start
+// SetStickyCheck sets whether requests in a channel must stay on one colour from now on. Requests that start
 // or end while this is off are not checked.
-func (c *Collector) Watch(channel string, on bool) {
+func (c *Collector) SetStickyCheck(channel string, on bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.watched[channel] = time.Time{}
+	c.stickyCheckStart[channel] = time.Time{}
 	if on {
-		c.watched[channel] = time.Now()
+		c.stickyCheckStart[channel] = time.Now()
 	}
 }
 
-// watches reports whether a request that ends now had to stay on one colour in the channel during
+// mustBeSticky reports whether a request that ends now had to stay on one colour in the channel during
 // its whole duration.
-func (c *Collector) watches(channel string, r *Request) bool {
-	since := c.watched[channel]
+func (c *Collector) mustBeSticky(channel string, r *Request) bool {
+	since := c.stickyCheckStart[channel]
 	return !since.IsZero() && !r.start.Before(since)
 }
 
-// verify checks the part of a request in one channel.
-func (c *Collector) verify(r *Request, tree *Node, channel string, colors sdk.Live) {
-	if Crossed(colors) {
-		c.crossed(r, tree, channel)
+// recordColors checks the part of a request in one channel.
+func (c *Collector) recordColors(r *Request, tree *CallNode, channel string, colors sdk.Live) {
+	if HasBothColors(colors) {
+		c.recordCrossing(r, tree, channel)
 		return
 	}
-	if r.plain {
+	if r.isWithoutSDK {
 		return
 	}
 	blue := colors.Has(sdk.Blue)
-	c.recent[channel] = append(c.recent[channel], blue)
-	if n := len(c.recent[channel]); n > recentRoots {
-		c.recent[channel] = c.recent[channel][n-recentRoots:]
+	c.recentWasBlue[channel] = append(c.recentWasBlue[channel], blue)
+	if n := len(c.recentWasBlue[channel]); n > recentRequestWindow {
+		c.recentWasBlue[channel] = c.recentWasBlue[channel][n-recentRequestWindow:]
 	}
-	for _, s := range r.steps {
+	for _, s := range r.samples {
 		if s.Channel == channel {
-			s.Roots++
+			s.Requests++
 			if blue {
-				s.Blue++
+				s.BlueRequests++
 			}
 		}
 	}
 }
 
-func (c *Collector) crossed(r *Request, tree *Node, channel string) {
+func (c *Collector) recordCrossing(r *Request, tree *CallNode, channel string) {
 	switch {
-	case r.plain:
-		c.v.Crossings.Plain++
-	case c.inAbort(Span{r.start, time.Now()}):
-		c.v.Crossings.Abort++
+	case r.isWithoutSDK:
+		c.verdict.Crossings.WithoutSDK++
+	case c.overlapsAbortWindow(Period{r.start, time.Now()}):
+		c.verdict.Crossings.DuringAbort++
 	default:
-		c.v.Crossings.Outside++
+		c.verdict.Crossings.Unexpected++
 		if text, err := tree.Encode(); err == nil {
-			c.recordProblem(fmt.Sprintf("%s crossing in %s: %s", r.start.Format("15:04:05.000"), channel, text))
+			c.recordProblem(fmt.Sprintf("%s cross-colour request in channel %s: %s", r.start.Format("15:04:05.000"), channel, text))
 		}
 	}
 }
 
-// inAbort reports whether the span overlaps an abort window.
-func (c *Collector) inAbort(s Span) bool {
-	return slices.ContainsFunc(c.aborts, func(a Span) bool { return !a.Before(s.Begin) && s.End.After(a.Begin) })
+// overlapsAbortWindow reports whether the span overlaps an abort window.
+func (c *Collector) overlapsAbortWindow(s Period) bool {
+	return slices.ContainsFunc(c.abortWindows, func(a Period) bool { return !a.HasEndedBy(s.Begin) && s.End.After(a.Begin) })
 }
 
-// Aborting records the start of an abort.
-func (c *Collector) Aborting(t time.Time) {
+// RecordAbortStart records the start of an abort.
+func (c *Collector) RecordAbortStart(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.aborts = append(c.aborts, Span{Begin: t})
-	c.v.Aborts++
+	c.abortWindows = append(c.abortWindows, Period{Begin: t})
+	c.verdict.Aborts++
 }
 
-// Aborted records that the abort was published. Its window ends AbortWindow later. Further calls
+// RecordAbortPublish records that the abort was published. Its window ends AbortWindow later. Further calls
 // have no effect.
-func (c *Collector) Aborted(t time.Time) {
+func (c *Collector) RecordAbortPublish(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if n := len(c.aborts); n > 0 && c.aborts[n-1].End.IsZero() {
-		c.aborts[n-1].End = t.Add(AbortWindow)
+	if n := len(c.abortWindows); n > 0 && c.abortWindows[n-1].End.IsZero() {
+		c.abortWindows[n-1].End = t.Add(AbortWindow)
 	}
 }
 
-// Certified records that a colour is drained from now on, until Reopened.
-func (c *Collector) Certified(channel string, color sdk.Color, t time.Time) {
+// RecordCertificate records that a colour is drained from now on, until RecordReopening.
+func (c *Collector) RecordCertificate(channel string, color sdk.Color, t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.drained.begin(side{channel, color}, t)
-	c.v.Certificates++
+	c.drainedPeriods.begin(channelColor{channel, color}, t)
+	c.verdict.Certificates++
 }
 
-// Reopened records that a drained colour may receive calls again.
-func (c *Collector) Reopened(channel string, color sdk.Color, t time.Time) {
+// RecordReopening records that a drained colour may receive calls again.
+func (c *Collector) RecordReopening(channel string, color sdk.Color, t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.drained.end(side{channel, color}, t)
+	c.drainedPeriods.end(channelColor{channel, color}, t)
 }
 
-// Received records the times at which a process of the service has received calls.
-func (c *Collector) Received(service string, color sdk.Color, times []time.Time) {
+// RecordCalls records the times at which a process of the service has received calls.
+func (c *Collector) RecordCalls(service string, color sdk.Color, times []time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.v.Calls += len(times)
+	c.verdict.Calls += len(times)
 	channel, ok := c.channels[service]
 	if !ok {
 		return
 	}
 	for _, t := range times {
-		if c.drained.holds(side{channel, color}, t) {
-			c.v.OnDrained++
+		if c.drainedPeriods.wasDrained(channelColor{channel, color}, t) {
+			c.verdict.CallsOnDrainedColor++
 		}
 	}
 }
 
-// Published records the publish of a rule document.
-func (c *Collector) Published(t time.Time) {
+// RecordPublish records the publish of a rule document.
+func (c *Collector) RecordPublish(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.changes = append(c.changes, t)
+	c.publishTimes = append(c.publishTimes, t)
 }
 
-// Reasons sets the number of crossings that the SDK has counted, by reason.
-func (c *Collector) Reasons(byReason map[string]int64) {
+// SetCrossingReasons sets the number of crossings that the SDK has counted, by reason.
+func (c *Collector) SetCrossingReasons(byReason map[string]int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.v.Reasons = maps.Clone(byReason)
+	c.verdict.CrossingsByReason = maps.Clone(byReason)
 }
 
-// Wrong returns the number of orders with a wrong total for a version.
-func (c *Collector) Wrong(version string) int {
+// WrongTotalCount returns the number of orders with a wrong total for a version.
+func (c *Collector) WrongTotalCount(version string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.v.Wrong[version]
+	return c.verdict.WrongTotals[version]
 }

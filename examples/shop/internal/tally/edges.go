@@ -10,35 +10,35 @@ import (
 
 // Edge counts the calls from one service to another, by the colour of the callee.
 type Edge struct {
-	From, To string
-	Calls    sdk.PerColor[int64]
-	Neutral  int64 // calls to services without colours
-	Crossed  int64 // cross-colour calls within a channel
+	From, To        string
+	Calls           sdk.PerColor[int64]
+	NeutralCalls    int64 // calls to services without colours
+	CrossColorCalls int64 // cross-colour calls within a channel
 }
 
-type pair struct{ from, to string }
+type edgeKey struct{ from, to string }
 
-// follow counts the calls of a request below the node from. watched reports whether the request had
+// countEdges counts the calls of a request below the node from. watched reports whether the request had
 // to stay on one colour in a channel.
-func (c *Collector) follow(from *Node, to *Node, watched func(channel string) bool) {
+func (c *Collector) countEdges(from *CallNode, to *CallNode, watched func(channel string) bool) {
 	if c.edges == nil {
-		c.edges = map[pair]*Edge{}
+		c.edges = map[edgeKey]*Edge{}
 	}
-	e := c.edges[pair{from.Service, to.Service}]
+	e := c.edges[edgeKey{from.Service, to.Service}]
 	if e == nil {
 		e = &Edge{From: from.Service, To: to.Service}
-		c.edges[pair{from.Service, to.Service}] = e
+		c.edges[edgeKey{from.Service, to.Service}] = e
 	}
 	e.Calls = e.Calls.With(to.Color, e.Calls.Of(to.Color)+1)
 	channel, in := c.channels[to.Service]
 	switch {
 	case to.Color == sdk.Neutral:
-		e.Neutral++
+		e.NeutralCalls++
 	case in && c.channels[from.Service] == channel && from.Color != to.Color && watched(channel):
-		e.Crossed++
+		e.CrossColorCalls++
 	}
 	for _, next := range to.Calls {
-		c.follow(to, next, watched)
+		c.countEdges(to, next, watched)
 	}
 }
 

@@ -2,18 +2,18 @@ package tally
 
 import "math"
 
-// FamilyError is the probability that a correct run fails because of any of its share intervals.
-const FamilyError = 1e-4
+// FalseAlarmProbability is the probability that a correct run fails because of any of its share intervals.
+const FalseAlarmProbability = 1e-4
 
-// Interval returns the exact (Clopper-Pearson) confidence interval of a probability after k
+// ConfidenceInterval returns the exact (Clopper-Pearson) confidence interval of a probability after k
 // successes in n trials. Each side gets half of the error alpha.
-func Interval(k, n int, alpha float64) (low, high float64) {
+func ConfidenceInterval(k, n int, alpha float64) (low, high float64) {
 	low, high = 0, 1
 	if k > 0 {
-		low = bisect(func(p float64) bool { return atLeast(k, n, p) < alpha/2 })
+		low = bisect(func(p float64) bool { return probabilityOfAtLeast(k, n, p) < alpha/2 })
 	}
 	if k < n {
-		high = bisect(func(p float64) bool { return 1-atLeast(k+1, n, p) >= alpha/2 })
+		high = bisect(func(p float64) bool { return 1-probabilityOfAtLeast(k+1, n, p) >= alpha/2 })
 	}
 	return low, high
 }
@@ -31,9 +31,9 @@ func bisect(below func(p float64) bool) float64 {
 	return (low + high) / 2
 }
 
-// atLeast returns the probability of at least k successes in n trials. It sums the smaller tail,
+// probabilityOfAtLeast returns the probability of at least k successes in n trials. It sums the smaller tail,
 // from its largest term outwards.
-func atLeast(k, n int, p float64) float64 {
+func probabilityOfAtLeast(k, n int, p float64) float64 {
 	switch {
 	case k <= 0:
 		return 1
@@ -43,13 +43,13 @@ func atLeast(k, n int, p float64) float64 {
 		return 1
 	}
 	if float64(k) > p*float64(n) {
-		return tail(k, n, p)
+		return binomialTail(k, n, p)
 	}
-	return 1 - tail(n-k+1, n, 1-p)
+	return 1 - binomialTail(n-k+1, n, 1-p)
 }
 
-// tail sums P(X = k) + P(X = k+1) + … for a k above the mean, where the terms decrease.
-func tail(k, n int, p float64) float64 {
+// binomialTail sums P(X = k) + P(X = k+1) + … for a k above the mean, where the terms decrease.
+func binomialTail(k, n int, p float64) float64 {
 	term := math.Exp(logChoose(n, k) + float64(k)*math.Log(p) + float64(n-k)*math.Log1p(-p))
 	sum, odds := 0.0, p/(1-p)
 	for i := k; i <= n && term > 0; i++ {

@@ -11,83 +11,83 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const testItems = 2
+const testShards = 2
 
-// shift is a run of the job in fake time. Each test adds one fault.
-type shift struct {
+// jobFixture is a run of the job in fake time. Each test adds one fault.
+type jobFixture struct {
 	*Collector
 	token int64
 }
 
-// item runs one shard for the newest trigger time. This takes 10 ms.
-func (s *shift) item(number int, color sdk.Color, tree *Node, err string) {
+// runShard runs one shard for the newest trigger time. This takes 10 ms.
+func (s *jobFixture) runShard(number int, color sdk.Color, tree *CallNode, err string) {
 	s.token++
 	now := time.Now()
-	run := Run{Entry: joblog.Entry{At: now, Job: "settle", Item: number, Fire: now.Truncate(time.Second), Token: s.token}}
-	s.Ran("order "+color.String(), color, []Run{run})
+	run := ShardRun{Entry: joblog.Entry{At: now, Job: "settle", Shard: number, TriggerTime: now.Truncate(time.Second), Token: s.token}}
+	s.RecordShardRuns("order "+color.String(), color, []ShardRun{run})
 	time.Sleep(10 * time.Millisecond)
-	run.At, run.End, run.Tree, run.Err = time.Now(), true, tree, err
-	s.Ran("order "+color.String(), color, []Run{run})
+	run.At, run.IsEnd, run.Tree, run.Err = time.Now(), true, tree, err
+	s.RecordShardRuns("order "+color.String(), color, []ShardRun{run})
 }
 
-// fire waits for the next trigger time and runs all shards.
-func (s *shift) fire(color sdk.Color) {
+// runAllShards waits for the next trigger time and runs all shards.
+func (s *jobFixture) runAllShards(color sdk.Color) {
 	time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
-	for i := range testItems {
-		s.item(i, color, node("order", color, node("payment", color)), "")
+	for i := range testShards {
+		s.runShard(i, color, node("order", color, node("payment", color)), "")
 	}
 }
 
-func TestJobs(t *testing.T) {
+func TestVerdictReportsJobFailures(t *testing.T) {
 	crossing := node("order", sdk.Blue, node("payment", sdk.Green))
 	for _, c := range []struct {
 		name  string
-		spoil func(*shift)
-		want  Jobs   // in addition to the runs of the correct case
-		fails string // part of the failure, or "" for none
+		spoil func(*jobFixture)
+		want  JobResults // in addition to the runs of the correct case
+		fails string     // part of the failure, or "" for none
 	}{
-		{"good", func(*shift) {}, Jobs{}, ""},
-		{"a fire that nobody began", func(*shift) { time.Sleep(time.Second) }, Jobs{Fires: 2, Missed: 2}, "2 items of the job were not begun"},
-		{"an item left out", func(s *shift) {
+		{"good", func(*jobFixture) {}, JobResults{}, ""},
+		{"a trigger time without a run", func(*jobFixture) { time.Sleep(time.Second) }, JobResults{RequiredRuns: 2, MissedRuns: 2}, "2 job shards were not started"},
+		{"a missed shard", func(s *jobFixture) {
 			time.Sleep(time.Second)
-			s.item(1, sdk.Blue, nil, "")
-		}, Jobs{Fires: 2, Starts: 1, Missed: 1}, "1 items of the job were not begun"},
-		{"an item begun twice", func(s *shift) { s.item(1, sdk.Blue, nil, "") }, Jobs{Starts: 1, Doubles: 1}, "1 items of the job were begun twice"},
-		{"old tokens", func(s *shift) { s.token -= testItems }, Jobs{OldTokens: 2}, "2 items of the job had an old token"},
-		{"a drained process, new or old", func(s *shift) {
-			s.Certified("shop", sdk.Blue, time.Now())
-			s.fire(sdk.Blue)
-		}, Jobs{Fires: 2, Starts: 2, OnDrained: 2}, "2 items of the job were begun by a drained process"},
-		{"the other colour", func(s *shift) {
-			s.Certified("shop", sdk.Blue, time.Now())
-			s.fire(sdk.Green)
-		}, Jobs{Fires: 2, Starts: 2}, ""},
-		{"let in again", func(s *shift) {
-			s.Certified("shop", sdk.Blue, time.Now())
-			s.Reopened("shop", sdk.Blue, time.Now())
-			s.fire(sdk.Blue)
-		}, Jobs{Fires: 2, Starts: 2}, ""},
-		{"calls of both colours", func(s *shift) {
+			s.runShard(1, sdk.Blue, nil, "")
+		}, JobResults{RequiredRuns: 2, StartedRuns: 1, MissedRuns: 1}, "1 job shards were not started"},
+		{"a shard that starts twice", func(s *jobFixture) { s.runShard(1, sdk.Blue, nil, "") }, JobResults{StartedRuns: 1, DuplicateRuns: 1}, "1 job shards were started twice"},
+		{"old tokens", func(s *jobFixture) { s.token -= testShards }, JobResults{StaleTokens: 2}, "2 job shards had a stale fencing token"},
+		{"a drained process, new or old", func(s *jobFixture) {
+			s.RecordCertificate("shop", sdk.Blue, time.Now())
+			s.runAllShards(sdk.Blue)
+		}, JobResults{RequiredRuns: 2, StartedRuns: 2, RunsOnDrainedColor: 2}, "2 job shards were started by a drained process"},
+		{"the other colour", func(s *jobFixture) {
+			s.RecordCertificate("shop", sdk.Blue, time.Now())
+			s.runAllShards(sdk.Green)
+		}, JobResults{RequiredRuns: 2, StartedRuns: 2}, ""},
+		{"a reopened colour", func(s *jobFixture) {
+			s.RecordCertificate("shop", sdk.Blue, time.Now())
+			s.RecordReopening("shop", sdk.Blue, time.Now())
+			s.runAllShards(sdk.Blue)
+		}, JobResults{RequiredRuns: 2, StartedRuns: 2}, ""},
+		{"calls of both colours", func(s *jobFixture) {
 			time.Sleep(time.Second)
-			s.item(0, sdk.Blue, crossing, "")
-			s.item(1, sdk.Blue, nil, "")
-		}, Jobs{Fires: 2, Starts: 2}, "1 requests crossed"},
-		{"a failed call", func(s *shift) {
+			s.runShard(0, sdk.Blue, crossing, "")
+			s.runShard(1, sdk.Blue, nil, "")
+		}, JobResults{RequiredRuns: 2, StartedRuns: 2}, "1 requests were served by both colours"},
+		{"a failed call", func(s *jobFixture) {
 			time.Sleep(time.Second)
-			s.item(0, sdk.Blue, nil, "refused")
-			s.item(1, sdk.Blue, nil, "")
-		}, Jobs{Fires: 2, Starts: 2}, "1 requests failed"},
+			s.runShard(0, sdk.Blue, nil, "refused")
+			s.runShard(1, sdk.Blue, nil, "")
+		}, JobResults{RequiredRuns: 2, StartedRuns: 2}, "1 requests failed"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := &shift{Collector: NewCollector(testChannels, testPrice)}
-				s.Watch("shop", true)
-				s.item(0, sdk.Blue, nil, "the shop is starting")
-				s.Schedule(Job{Name: "settle", Service: "order", Items: testItems, Every: time.Second})
-				s.fire(sdk.Blue)
+				s := &jobFixture{Collector: NewCollector(testChannels, testPrice)}
+				s.SetStickyCheck("shop", true)
+				s.runShard(0, sdk.Blue, nil, "the shop is starting")
+				s.StartJobCheck(Job{Name: "settle", Service: "order", Shards: testShards, Interval: time.Second})
+				s.runAllShards(sdk.Blue)
 				c.spoil(s)
-				s.fire(sdk.Green)
-				if !s.Settled() {
+				s.runAllShards(sdk.Green)
+				if !s.HaveAllShardsStarted() {
 					t.Error("not settled after a whole fire")
 				}
 				s.verify(t, c.want, c.fails)
@@ -98,11 +98,11 @@ func TestJobs(t *testing.T) {
 
 // verify compares the verdict. The correct case has two trigger times for two shards, and one
 // earlier start.
-func (s *shift) verify(t *testing.T, want Jobs, fails string) {
+func (s *jobFixture) verify(t *testing.T, want JobResults, fails string) {
 	t.Helper()
-	want.Fires += 4
-	want.Starts += 5
-	v := s.Verdict(Expect{Jobs: true}, nil, 0, nil)
+	want.RequiredRuns += 4
+	want.StartedRuns += 5
+	v := s.Verdict(Expectation{NeedsJobRuns: true}, nil, 0, nil)
 	if v.Jobs != want {
 		t.Errorf("got %+v, want %+v", v.Jobs, want)
 	}
@@ -114,34 +114,34 @@ func (s *shift) verify(t *testing.T, want Jobs, fails string) {
 	}
 }
 
-// TestSettled checks that Settled waits until all shards have started, and that later trigger times
+// TestHaveAllShardsStartedWaitsForEveryShard also checks that later trigger times
 // are not checked.
-func TestSettled(t *testing.T) {
+func TestHaveAllShardsStartedWaitsForEveryShard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &shift{Collector: NewCollector(testChannels, testPrice)}
-		s.Schedule(Job{Name: "settle", Service: "order", Items: testItems, Every: time.Second})
-		if s.Settled() {
+		s := &jobFixture{Collector: NewCollector(testChannels, testPrice)}
+		s.StartJobCheck(Job{Name: "settle", Service: "order", Shards: testShards, Interval: time.Second})
+		if s.HaveAllShardsStarted() {
 			t.Error("settled before the first fire")
 		}
-		s.fire(sdk.Blue)
+		s.runAllShards(sdk.Blue)
 		time.Sleep(time.Second)
-		s.item(0, sdk.Blue, nil, "")
-		if s.Settled() {
+		s.runShard(0, sdk.Blue, nil, "")
+		if s.HaveAllShardsStarted() {
 			t.Error("settled with half a fire")
 		}
-		if v := s.Verdict(Expect{}, nil, 0, nil); v.Jobs.Missed != 1 {
-			t.Errorf("%d missed by a job that stands still, want 1", v.Jobs.Missed)
+		if v := s.Verdict(Expectation{}, nil, 0, nil); v.Jobs.MissedRuns != 1 {
+			t.Errorf("%d missed by a job that stands still, want 1", v.Jobs.MissedRuns)
 		}
-		s.item(1, sdk.Green, nil, "")
-		if got := s.Live().Items; got != sdk.Both(1) {
+		s.runShard(1, sdk.Green, nil, "")
+		if got := s.Stats().ShardsByColor; got != sdk.Both(1) {
 			t.Errorf("the newest fire ran on %+v, want one item each", got)
 		}
-		if !s.Settled() {
+		if !s.HaveAllShardsStarted() {
 			t.Error("not settled after a whole fire")
 		}
 		time.Sleep(time.Second)
-		s.item(0, sdk.Blue, nil, "")
-		if v := s.Verdict(Expect{}, nil, 0, nil); v.Jobs.Missed != 0 || v.Jobs.Fires != 4 || v.Jobs.Starts != 5 {
+		s.runShard(0, sdk.Blue, nil, "")
+		if v := s.Verdict(Expectation{}, nil, 0, nil); v.Jobs.MissedRuns != 0 || v.Jobs.RequiredRuns != 4 || v.Jobs.StartedRuns != 5 {
 			t.Errorf("after the end: %+v, want 4 due, 5 begun, none missed", v.Jobs)
 		}
 	})

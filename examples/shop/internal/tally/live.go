@@ -6,55 +6,55 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// recentRoots is the number of requests in the live share.
-const recentRoots = 500
+// recentRequestWindow is the number of requests in the live share.
+const recentRequestWindow = 500
 
-// Live is the current state of a run, for the view.
-type Live struct {
-	Roots, Plain, Calls, Failed int
-	Crossings                   Crossings
-	Reasons                     map[string]int64
-	OnDrained                   int
-	Wrong                       int
-	Drained                     map[string]sdk.Live // by channel: colours that have a certificate
-	Blue                        map[string]float64  // by channel: blue's part of the last roots
-	Step                        map[string]StepLive
-	Items                       sdk.PerColor[int] // shards of the newest trigger time, by the colour that has started them
+// Stats is the current state of a run, for the view.
+type Stats struct {
+	Requests, CallsWithoutSDK, Calls, FailedRequests int
+	Crossings                                        Crossings
+	CrossingsByReason                                map[string]int64
+	CallsOnDrainedColor                              int
+	WrongTotals                                      int
+	DrainedColors                                    map[string]sdk.Live // by channel: colours that have a certificate
+	RecentBlueFraction                               map[string]float64  // by channel: blue's fraction of the recent requests
+	Samples                                          map[string]SampleStats
+	ShardsByColor                                    sdk.PerColor[int] // shards of the newest trigger time, by the colour that has started them
 }
 
-// StepLive is the state of the current sample of a channel.
-type StepLive struct {
-	Step  string
-	Want  sdk.PerColor[int]
-	Roots int
-	Blue  float64
+// SampleStats is the state of the current sample of a channel.
+type SampleStats struct {
+	Step         string
+	WantShare    sdk.PerColor[int]
+	Requests     int
+	BlueFraction float64
 }
 
-// Live returns the current state.
-func (c *Collector) Live() Live {
+// Stats returns the current state.
+func (c *Collector) Stats() Stats {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	l := Live{
-		Roots: c.v.Roots, Plain: c.v.PlainCalls, Calls: c.v.Calls, Failed: c.v.Failed, Crossings: c.v.Crossings,
-		Reasons: c.v.Reasons, OnDrained: c.v.OnDrained, Drained: c.drained.at(time.Now()), Blue: map[string]float64{}, Step: map[string]StepLive{},
+	l := Stats{
+		Requests: c.verdict.Requests, CallsWithoutSDK: c.verdict.CallsWithoutSDK, Calls: c.verdict.Calls, FailedRequests: c.verdict.FailedRequests, Crossings: c.verdict.Crossings,
+		CrossingsByReason: c.verdict.CrossingsByReason, CallsOnDrainedColor: c.verdict.CallsOnDrainedColor, DrainedColors: c.drainedPeriods.drainedColors(time.Now()), RecentBlueFraction: map[string]float64{}, Samples: map[string]SampleStats{},
 	}
-	for _, color := range c.jobs.begun {
-		l.Items = l.Items.With(color, l.Items.Of(color)+1)
+	for _, color := range c.jobs.colorByShard {
+		l.ShardsByColor = l.ShardsByColor.With(color, l.ShardsByColor.Of(color)+1)
 	}
-	for _, n := range c.v.Wrong {
-		l.Wrong += n
+	for _, n := range c.verdict.WrongTotals {
+		l.WrongTotals += n
 	}
-	for channel, recent := range c.recent {
+	for channel, recent := range c.recentWasBlue {
 		blue := 0
 		for _, b := range recent {
 			if b {
 				blue++
 			}
 		}
-		l.Blue[channel] = float64(blue) / float64(max(1, len(recent)))
+		l.RecentBlueFraction[channel] = float64(blue) / float64(max(1, len(recent)))
 	}
-	for channel, s := range c.current {
-		l.Step[channel] = StepLive{s.Step, s.Want, s.Roots, s.PartBlue()}
+	for channel, s := range c.openSamples {
+		l.Samples[channel] = SampleStats{s.Step, s.WantShare, s.Requests, s.BlueFraction()}
 	}
 	return l
 }

@@ -8,95 +8,95 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Messages contains the results of the messages.
-type Messages struct {
-	Sent      int `json:"sent"`      // confirmed by the broker
-	Plain     int `json:"plain"`     // part of Sent: from the producer without the SDK
-	Handled   int `json:"handled"`   // counted once for each subscriber
-	Lost      int `json:"lost"`      // not handled by a subscriber
-	TwoOwners int `json:"twoOwners"` // handled by two groups of one subscriber
-	OnDrained int `json:"onDrained"` // handled by a drained process
-	Repeated  int `json:"repeated"`  // handled again by the same group, which RocketMQ allows
+// MessageResults contains the results of the messages.
+type MessageResults struct {
+	Sent                  int `json:"sent"`      // confirmed by the broker
+	SentWithoutSDK        int `json:"plain"`     // part of Sent: from the producer without the SDK
+	Handled               int `json:"handled"`   // counted once for each subscriber
+	Lost                  int `json:"lost"`      // not handled by a subscriber
+	HandledByTwoGroups    int `json:"twoOwners"` // handled by two groups of one subscriber
+	HandledOnDrainedColor int `json:"onDrained"` // handled by a drained process
+	Redelivered           int `json:"repeated"`  // handled again by the same group, which RocketMQ allows
 }
 
 // Delivery is one message in one handler.
 type Delivery struct {
-	Key   string
-	Group string
-	At    time.Time // start of the handler
+	Key       string
+	Group     string
+	HandledAt time.Time // start of the handler
 }
 
-// ledger records which groups of each subscriber have handled which messages.
-type ledger struct {
-	subscribers []string
-	sent        map[string]bool
-	groups      map[string]map[string][]string // by subscriber and key
-	sum         Messages
+// messageLog records which groups of each subscriber have handled which messages.
+type messageLog struct {
+	subscribers    []string
+	sentKeys       map[string]bool
+	handlingGroups map[string]map[string][]string // by subscriber and key
+	totals         MessageResults
 }
 
-func newLedger(subscribers []string) ledger {
-	l := ledger{subscribers: subscribers, sent: map[string]bool{}, groups: map[string]map[string][]string{}}
+func newMessageLog(subscribers []string) messageLog {
+	l := messageLog{subscribers: subscribers, sentKeys: map[string]bool{}, handlingGroups: map[string]map[string][]string{}}
 	for _, s := range subscribers {
-		l.groups[s] = map[string][]string{}
+		l.handlingGroups[s] = map[string][]string{}
 	}
 	return l
 }
 
-// Subscribers sets the services that must receive every message. Call it before all other methods
+// SetSubscribers sets the services that must receive every message. Call it before all other methods
 // for messages.
-func (c *Collector) Subscribers(names ...string) {
+func (c *Collector) SetSubscribers(names ...string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.messages = newLedger(names)
+	c.messages = newMessageLog(names)
 }
 
-// Sent records messages that the broker has confirmed.
-func (c *Collector) Sent(keys []string, plain bool) {
+// RecordSentMessages records messages that the broker has confirmed.
+func (c *Collector) RecordSentMessages(keys []string, plain bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, key := range keys {
-		c.messages.sent[key] = true
+		c.messages.sentKeys[key] = true
 	}
-	c.messages.sum.Sent += len(keys)
+	c.messages.totals.Sent += len(keys)
 	if plain {
-		c.messages.sum.Plain += len(keys)
+		c.messages.totals.SentWithoutSDK += len(keys)
 	}
 }
 
-// Handled records messages that a process of the service has handled.
-func (c *Collector) Handled(service string, color sdk.Color, all []Delivery) {
+// RecordHandledMessages records messages that a process of the service has handled.
+func (c *Collector) RecordHandledMessages(service string, color sdk.Color, all []Delivery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	l := &c.messages
 	for _, d := range all {
-		switch before := l.groups[service][d.Key]; {
+		switch before := l.handlingGroups[service][d.Key]; {
 		case len(before) == 0:
-			l.sum.Handled++
+			l.totals.Handled++
 		case slices.Contains(before, d.Group):
-			l.sum.Repeated++
+			l.totals.Redelivered++
 		case len(before) == 1:
-			l.sum.TwoOwners++
+			l.totals.HandledByTwoGroups++
 		}
-		if !slices.Contains(l.groups[service][d.Key], d.Group) {
-			l.groups[service][d.Key] = append(l.groups[service][d.Key], d.Group)
+		if !slices.Contains(l.handlingGroups[service][d.Key], d.Group) {
+			l.handlingGroups[service][d.Key] = append(l.handlingGroups[service][d.Key], d.Group)
 		}
-		if channel, ok := c.channels[service]; ok && c.drained.holds(side{channel, color}, d.At) {
-			l.sum.OnDrained++
+		if channel, ok := c.channels[service]; ok && c.drainedPeriods.wasDrained(channelColor{channel, color}, d.HandledAt) {
+			l.totals.HandledOnDrainedColor++
 		}
 	}
 }
 
-// Delivered reports whether every subscriber has handled every message.
-func (c *Collector) Delivered() bool {
+// AreAllMessagesHandled reports whether every subscriber has handled every message.
+func (c *Collector) AreAllMessagesHandled() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.messages.lost() == 0
+	return c.messages.countLost() == 0
 }
 
-func (l *ledger) lost() (n int) {
+func (l *messageLog) countLost() (n int) {
 	for _, s := range l.subscribers {
-		for key := range maps.Keys(l.sent) {
-			if len(l.groups[s][key]) == 0 {
+		for key := range maps.Keys(l.sentKeys) {
+			if len(l.handlingGroups[s][key]) == 0 {
 				n++
 			}
 		}
@@ -105,8 +105,8 @@ func (l *ledger) lost() (n int) {
 }
 
 // result returns the totals at the end.
-func (l *ledger) result() Messages {
-	m := l.sum
-	m.Lost = l.lost()
+func (l *messageLog) result() MessageResults {
+	m := l.totals
+	m.Lost = l.countLost()
 	return m
 }

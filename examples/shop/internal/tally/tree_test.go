@@ -8,14 +8,14 @@ import (
 
 var testChannels = Channels{"order": "shop", "payment": "shop", "ledger": "finance"}
 
-func node(service string, color sdk.Color, calls ...*Node) *Node {
-	return &Node{Service: service, Color: color, Version: "1", PID: 7, Total: 42, Calls: calls}
+func node(service string, color sdk.Color, calls ...*CallNode) *CallNode {
+	return &CallNode{Service: service, Color: color, Version: "1", PID: 7, Total: 42, Calls: calls}
 }
 
-func TestColors(t *testing.T) {
+func TestColorsOfCallTreeByChannel(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		tree *Node
+		tree *CallNode
 		want map[string]bool // whether the request has crossed, by channel
 	}{
 		{"one colour", node("order", sdk.Blue, node("payment", sdk.Blue)), map[string]bool{"shop": false}},
@@ -31,7 +31,7 @@ func TestColors(t *testing.T) {
 				t.Fatalf("channels %v, want %v", got, c.want)
 			}
 			for channel, want := range c.want {
-				if Crossed(got[channel]) != want {
+				if HasBothColors(got[channel]) != want {
 					t.Errorf("%s crossed: %v, want %v", channel, !want, want)
 				}
 			}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Write is one write of a registry record by its owner.
-type Write struct {
+// RegistryWrite is one write of a registry record by its owner.
+type RegistryWrite struct {
 	At     time.Time
 	Record string // identifies the record and the process that has written it
 	Note   string // content of the write, for error messages
@@ -16,17 +16,17 @@ type Write struct {
 
 // WriteReport contains the load of the release on the registry.
 type WriteReport struct {
-	Records int      `json:"records"`
-	Writes  int      `json:"writes"`  // without the first write of each record
-	Changes int      `json:"changes"` // number of published rule documents
-	Extra   []string `json:"extra"`   // records that were written more often than the rules have changed
+	Records      int      `json:"records"`
+	Writes       int      `json:"writes"`  // without the first write of each record
+	RuleChanges  int      `json:"changes"` // number of published rule documents
+	ExcessWrites []string `json:"extra"`   // records that were written more often than the rules have changed
 }
 
-// JudgeWrites checks that each record was written at most once per change of the rules. A write may
+// CheckRegistryWrites checks that each record was written at most once per change of the rules. A write may
 // be so late that the next change has already been published. Each record may therefore catch up on
 // one earlier change, but not more.
-func JudgeWrites(writes []Write, changes []time.Time) WriteReport {
-	r := WriteReport{Changes: len(changes)}
+func CheckRegistryWrites(writes []RegistryWrite, changes []time.Time) WriteReport {
+	r := WriteReport{RuleChanges: len(changes)}
 	byRecord := map[string][]time.Time{}
 	for _, w := range writes {
 		byRecord[w.Record] = append(byRecord[w.Record], w.At)
@@ -36,21 +36,21 @@ func JudgeWrites(writes []Write, changes []time.Time) WriteReport {
 	for record, times := range byRecord {
 		slices.SortFunc(times, time.Time.Compare)
 		r.Writes += len(times) - 1
-		if n := extraWrites(times, changes); n > 0 {
-			r.Extra = append(r.Extra, fmt.Sprintf("%s: %d of %d writes without a change:%s", record, n, len(times), story(record, writes)))
+		if n := countExcessWrites(times, changes); n > 0 {
+			r.ExcessWrites = append(r.ExcessWrites, fmt.Sprintf("record %s: %d of %d writes were not caused by a rule change:%s", record, n, len(times), describeWrites(record, writes)))
 		}
 	}
-	slices.Sort(r.Extra)
+	slices.Sort(r.ExcessWrites)
 	return r
 }
 
-// bornWithin is how long after its first write a record may be enabled without a change of the
+// initialEnableWindow is how long after its first write a record may be enabled without a change of the
 // rules. Every process registers as disabled first.
-const bornWithin = 10 * time.Second
+const initialEnableWindow = 10 * time.Second
 
-// extraWrites returns the number of writes that do not belong to a change, except for the first
+// countExcessWrites returns the number of writes that do not belong to a change, except for the first
 // write.
-func extraWrites(times, changes []time.Time) (extra int) {
+func countExcessWrites(times, changes []time.Time) (extra int) {
 	const save = 2
 	credit, next, born := 0, 0, true
 	for next < len(changes) && !changes[next].After(times[0]) {
@@ -63,7 +63,7 @@ func extraWrites(times, changes []time.Time) (extra int) {
 		switch {
 		case credit > 0:
 			credit--
-		case born && t.Sub(times[0]) < bornWithin:
+		case born && t.Sub(times[0]) < initialEnableWindow:
 			born = false
 		default:
 			extra++
@@ -72,8 +72,8 @@ func extraWrites(times, changes []time.Time) (extra int) {
 	return extra
 }
 
-// story lists the writes of a record with their times.
-func story(record string, writes []Write) string {
+// describeWrites lists the writes of a record with their times.
+func describeWrites(record string, writes []RegistryWrite) string {
 	var b strings.Builder
 	for _, w := range writes {
 		if w.Record == record {

@@ -5,12 +5,12 @@ package sql92test
 const (
 	True    = "true"
 	False   = "false" // or NULL
-	Refused = "refused"
+	Invalid = "refused"
 )
 
-// Message contains the properties of the message for which [Cases] are evaluated. The properties
+// MessageProperties contains the properties of the message for which [Cases] are evaluated. The properties
 // "nothing" and "nowhere" do not exist.
-var Message = map[string]string{"a": "x", "n": "5", "f": "2.5", "t": "TRUE", "TAGS": "it's", "s": "#7~order:b:1"}
+var MessageProperties = map[string]string{"a": "x", "n": "5", "f": "2.5", "t": "TRUE", "TAGS": "it's", "s": "#7~order:b:1"}
 
 // Cases contains expressions, grouped by their result.
 var Cases = []struct {
@@ -29,7 +29,7 @@ var Cases = []struct {
 		"nothing > 1", "nothing CONTAINS 'x'", "nothing NOT CONTAINS 'x'", "a CONTAINS ''", "a", "NULL", "NULL OR a = 'y'", "NOT (nothing = 'x')",
 		"NOT nothing", "nothing BETWEEN 1 AND 2", "nothing NOT BETWEEN 1 AND 2", "a > 1", "a = 1", "a BETWEEN 1 AND 2", "s ENDSWITH '1:'", "f > n - 1 OR TRUE", "a LIKE 'x' AND", "n = 5.5 AND a",
 	}},
-	{Refused, []string{
+	{Invalid, []string{
 		"", "a =", "= a", "a > 'x'", "a = NULL", "a IN (1)", "'a' IN ('a')", "a IN ()", "a BETWEEN 2 AND 1", "NOT a IN ('x')", "(a = 'x'", "a CONTAINS 1",
 		"a = 'x", "5", "'x'", "a = 1 OR 'x'", "a > TRUE", "a # b", "TRUE = 'x'", "(a = 'x') > 1", "99999999999999999999 = a", "a = 0.0",
 	}},

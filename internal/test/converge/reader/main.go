@@ -23,8 +23,8 @@ func main() {
 	group := flag.String("group", "", "group of the rules")
 	channel := flag.String("channel", "", "channel to follow")
 	service := flag.String("service", "", "name of this service")
-	dir := flag.String("dir", "", "directory for files")
-	poll := flag.Duration("poll", 30*time.Second, "least time between two polls of the rules")
+	dir := flag.String("dir", "", "directory for the cache and the logs of the Nacos client")
+	poll := flag.Duration("poll", 30*time.Second, "minimum time between two polls of the rules")
 	flag.Parse()
 	cfg := nacos.Config{Address: *address, Group: *group, CacheDir: *dir, Username: login.User, Password: login.Password, Logger: slog.New(slog.NewTextHandler(os.Stderr, nil))}
 	if err := run(*service, *channel, *dir, *poll, cfg); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/wake"
 )
 
-// Pauses between two attempts to reach a broker. The longest one is well below Times.Settle.
+// Pauses between two attempts to reach a broker. The longest one is well below Timings.BrokerRecoveryPeriod.
 const (
 	reconnectDelay    = 200 * time.Millisecond
 	maxReconnectDelay = time.Second
@@ -19,20 +19,20 @@ const (
 type broker struct {
 	remoting.Broker
 
-	ctx          context.Context // ends when the loop no longer uses the broker
-	cancel       context.CancelFunc
-	disconnected wake.Signal // the connection was lost
+	ctx              context.Context // ends when the loop no longer uses the broker
+	cancel           context.CancelFunc
+	disconnectSignal wake.Signal // the connection was lost
 
 	// Guarded by the loop's mu.
-	isDisconnected bool      // no heartbeat was answered since the connection was lost; initially true
-	wasConnected   bool      // the broker was reachable before
-	disconnects    int       // number of lost connections
-	acquireAfter   time.Time // before this time, queues that other members may hold must not be taken
+	isDisconnected      bool      // no heartbeat was answered since the connection was lost; initially true
+	wasConnected        bool      // the broker was reachable before
+	disconnectCount     int       // number of lost connections
+	earliestAcquireTime time.Time // before this time, queues that other members may hold must not be taken
 }
 
 // addBroker starts to use a broker, or its new address. isBack means that the loop has used it before.
 func (l *Loop) addBroker(now remoting.Broker, isBack bool) {
-	l.cluster.Learn([]remoting.Broker{now})
+	l.cluster.AddBrokers([]remoting.Broker{now})
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	known := l.brokers[now.Name]
@@ -43,7 +43,7 @@ func (l *Loop) addBroker(now remoting.Broker, isBack bool) {
 		known.cancel()
 		l.markLocksUncertain(now.Name)
 	}
-	b := &broker{Broker: now, isDisconnected: true, wasConnected: isBack || known != nil, disconnected: wake.NewSignal()}
+	b := &broker{Broker: now, isDisconnected: true, wasConnected: isBack || known != nil, disconnectSignal: wake.NewSignal()}
 	b.ctx, b.cancel = context.WithCancel(l.brokersCtx)
 	l.brokers[b.Name] = b
 	l.brokerLoops.Go(func() { l.maintainBroker(b) })
@@ -52,13 +52,13 @@ func (l *Loop) addBroker(now remoting.Broker, isBack bool) {
 // maintainBroker maintains the membership and the locks at a broker, and unregisters the member at the end.
 // No heartbeat follows that request: the broker would list the member for two more minutes.
 func (l *Loop) maintainBroker(b *broker) {
-	beat, renew := time.NewTicker(l.config.Times.Heartbeat), time.NewTicker(l.config.Times.Renew)
+	beat, renew := time.NewTicker(l.config.Timings.HeartbeatInterval), time.NewTicker(l.config.Timings.LockRenewInterval)
 	defer beat.Stop()
 	defer renew.Stop()
 	unlist := l.registeredCtx.Done()
 	for failures := 0; ; {
 		var again <-chan time.Time
-		beats, renewals, broken := beat.C, renew.C, b.disconnected
+		beats, renewals, broken := beat.C, renew.C, b.disconnectSignal
 		if b.ctx.Err() != nil || l.ensureConnected(b) {
 			failures = 0
 		} else {
@@ -106,12 +106,12 @@ func (l *Loop) sendHeartbeat(b *broker) bool {
 		return true
 	}
 	h := remoting.Heartbeat{
-		ClientID: l.config.ClientID, Group: l.config.Group, FromWhere: string(l.config.From.Where), Broadcasting: l.config.Offsets != nil,
+		ClientID: l.config.ClientID, Group: l.config.Group, ConsumeFromWhere: string(l.config.StartPosition.Kind), Broadcasting: l.config.LocalOffsets != nil,
 	}
 	for _, s := range l.config.Subscriptions {
 		h.Subscriptions = append(h.Subscriptions, s.wire)
 	}
-	err := l.cluster.Beat(l.requestsCtx, b.Broker, h)
+	err := l.cluster.SendHeartbeat(l.requestsCtx, b.Broker, h)
 	if err != nil && l.brokersCtx.Err() == nil {
 		l.config.Log.Debug("bluegreen: a heartbeat failed", "group", l.config.Group, "error", err)
 		l.disconnectOnTimeout(b.Broker, err)
@@ -125,7 +125,7 @@ func (l *Loop) sendHeartbeat(b *broker) bool {
 // It returns false if the broker is still unreachable.
 func (l *Loop) ensureConnected(b *broker) bool {
 	l.mu.Lock()
-	lost, losses := b.isDisconnected, b.disconnects
+	lost, losses := b.isDisconnected, b.disconnectCount
 	l.mu.Unlock()
 	if !lost {
 		return true
@@ -147,11 +147,11 @@ func (l *Loop) ensureConnected(b *broker) bool {
 func (l *Loop) markConnected(b *broker, losses int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if b.disconnects != losses {
+	if b.disconnectCount != losses {
 		return false
 	}
-	if b.wasConnected && l.config.Locks {
-		b.acquireAfter = time.Now().Add(l.config.Times.BrokerRecovery)
+	if b.wasConnected && l.config.UsesQueueLocks {
+		b.earliestAcquireTime = time.Now().Add(l.config.Timings.BrokerRecoveryPeriod)
 	}
 	b.isDisconnected, b.wasConnected = false, true
 	return true
@@ -165,9 +165,9 @@ func (l *Loop) markDisconnected(addr string) {
 	for _, b := range l.brokers {
 		if b.Addr == addr {
 			b.isDisconnected = true
-			b.disconnects++
+			b.disconnectCount++
 			l.markLocksUncertain(b.Name)
-			b.disconnected.Notify()
+			b.disconnectSignal.Notify()
 		}
 	}
 }
@@ -185,14 +185,14 @@ func (l *Loop) markLocksUncertain(name string) {
 	now := time.Now()
 	for q, x := range l.readers {
 		if q.Broker == name {
-			x.markUncertain(now)
+			x.markLockUncertain(now)
 		}
 	}
 }
 
 // renewLocks renews the locks that the member holds at a broker.
 func (l *Loop) renewLocks(b *broker) error {
-	if !l.config.Locks {
+	if !l.config.UsesQueueLocks {
 		return nil
 	}
 	held := map[remoting.Queue]*queueReader{}
@@ -203,7 +203,7 @@ func (l *Loop) renewLocks(b *broker) error {
 		}
 		x.lockMu.Lock()
 		defer x.lockMu.Unlock()
-		if !x.released && x.isLocked() {
+		if !x.isLockReleased && x.isLocked() {
 			held[x.queue] = x
 			queues = append(queues, x.queue)
 		}
@@ -218,12 +218,12 @@ func (l *Loop) renewLocks(b *broker) error {
 	}
 	for _, q := range still {
 		if x := held[q]; x != nil {
-			x.grant(asked)
+			x.markLockGranted(asked)
 			delete(held, q)
 		}
 	}
 	for _, x := range held {
-		x.deny()
+		x.markLockDenied()
 	}
 	return nil
 }
@@ -250,14 +250,14 @@ func (l *Loop) connectedBrokers() (all []remoting.Broker) {
 	return all
 }
 
-// acquireDelay returns the time for which the member must not take queues of a broker that other members
+// timeUntilAcquireAllowed returns the time for which the member must not take queues of a broker that other members
 // may hold.
-func (l *Loop) acquireDelay(name string) time.Duration {
+func (l *Loop) timeUntilAcquireAllowed(name string) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	b := l.brokers[name]
 	if b == nil || b.isDisconnected {
 		return 50 * time.Millisecond
 	}
-	return time.Until(b.acquireAfter)
+	return time.Until(b.earliestAcquireTime)
 }

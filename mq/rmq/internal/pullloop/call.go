@@ -23,40 +23,40 @@ const (
 
 // handlerCall is a call of the handler with consecutive messages of a queue.
 type handlerCall struct {
-	first, last    int64 // offsets
-	began          time.Time
-	bytes          int
-	originals      []originalMessage
-	singleOriginal [1]originalMessage // memory of originals for a single message
+	firstOffset, lastOffset int64 // offsets
+	startedAt               time.Time
+	bodyBytes               int
+	messageSnapshots        []messageSnapshot
+	singleSnapshotBuf       [1]messageSnapshot // memory of originals for a single message
 }
 
-// originalMessage contains the fields of a message from before its handler, which may change them.
-type originalMessage struct {
-	msg         *primitive.MessageExt // its properties have a lock
-	topic, id   string
-	position    int64
-	tries, flag int32
-	body        []byte
+// messageSnapshot contains the fields of a message from before its handler, which may change them.
+type messageSnapshot struct {
+	msg              *primitive.MessageExt // its properties have a lock
+	topic, id        string
+	commitLogOffset  int64
+	retryCount, flag int32
+	body             []byte
 }
 
-func originalOf(m *primitive.MessageExt) originalMessage {
-	return originalMessage{m, m.Topic, m.MsgId, m.CommitLogOffset, m.ReconsumeTimes, m.Flag, m.Body}
+func newMessageSnapshot(m *primitive.MessageExt) messageSnapshot {
+	return messageSnapshot{m, m.Topic, m.MsgId, m.CommitLogOffset, m.ReconsumeTimes, m.Flag, m.Body}
 }
 
 func newHandlerCall(msgs []*primitive.MessageExt) *handlerCall {
-	c := &handlerCall{first: msgs[0].QueueOffset, last: msgs[len(msgs)-1].QueueOffset}
-	c.originals = c.singleOriginal[:0]
+	c := &handlerCall{firstOffset: msgs[0].QueueOffset, lastOffset: msgs[len(msgs)-1].QueueOffset}
+	c.messageSnapshots = c.singleSnapshotBuf[:0]
 	for _, m := range msgs {
-		c.originals = append(c.originals, originalOf(m))
-		c.bytes += len(m.Body)
+		c.messageSnapshots = append(c.messageSnapshots, newMessageSnapshot(m))
+		c.bodyBytes += len(m.Body)
 	}
 	return c
 }
 
 // messages returns the messages of the call, regardless of what the handler did with its argument.
 func (c *handlerCall) messages() []*primitive.MessageExt {
-	all := make([]*primitive.MessageExt, len(c.originals))
-	for i, o := range c.originals {
+	all := make([]*primitive.MessageExt, len(c.messageSnapshots))
+	for i, o := range c.messageSnapshots {
 		all[i] = o.msg
 	}
 	return all
@@ -74,31 +74,31 @@ func (x *queueReader) callHandler(msgs []*primitive.MessageExt) Result {
 // handle handles messages until the handler has succeeded or the broker has taken them back for a
 // retry.
 func (x *queueReader) handle(c *handlerCall, msgs []*primitive.MessageExt) {
-	if x.config.Timeout > 0 && x.config.Offsets == nil {
-		defer time.AfterFunc(x.config.Timeout, func() { x.expireCall(c) }).Stop()
+	if x.config.HandlerTimeout > 0 && x.config.LocalOffsets == nil {
+		defer time.AfterFunc(x.config.HandlerTimeout, func() { x.expireCall(c) }).Stop()
 	}
 	r := x.callHandler(msgs)
-	if r.Failed && x.config.Offsets != nil {
-		x.config.Log.Warn("bluegreen: a broadcast message failed; it is not retried", "group", x.config.Group, "topic", x.queue.Topic, "message", c.originals[0].id)
+	if r.Failed && x.config.LocalOffsets != nil {
+		x.config.Log.Warn("bluegreen: a broadcast message failed; it is not retried", "group", x.config.Group, "topic", x.queue.Topic, "message", c.messageSnapshots[0].id)
 	} else if r.Failed {
-		x.retry(c, r)
+		x.retryFailedCall(c, r)
 	}
 	x.endCall(c, true)
 }
 
-// retry sends the messages of a failed call back. It handles those again that the broker does not
+// retryFailedCall sends the messages of a failed call back. It handles those again that the broker does not
 // take. If the queue must be given up before that succeeds, it is committed only up to the call.
-func (x *queueReader) retry(c *handlerCall, r Result) {
-	for msgs := c.messages(); r.Failed && x.isPending(c); r = x.callHandler(slices.Clone(msgs)) {
+func (x *queueReader) retryFailedCall(c *handlerCall, r Result) {
+	for msgs := c.messages(); r.Failed && x.isCallPending(c); r = x.callHandler(slices.Clone(msgs)) {
 		var err error
-		if msgs, err = x.sendAllBack(msgs, r.Level); err == nil {
+		if msgs, err = x.sendBackMessages(msgs, r.DelayLevel); err == nil {
 			return
 		}
-		x.config.Log.Warn("bluegreen: a message that failed could not be sent back; its handler will try again",
+		x.config.Log.Warn("bluegreen: cannot send a failed message back to the broker; retrying it in this process",
 			"group", x.config.Group, "topic", msgs[0].Topic, "message", msgs[0].MsgId, "error", err)
-		if !pause.For(x.ctx, x.config.Times.RetryDelay) || !x.awaitAttempt() {
-			if _, err := x.sendAllBack(msgs, r.Level); err != nil {
-				x.addLeaveError(fmt.Errorf("a failed message and those after it will be delivered again: %w", err))
+		if !pause.For(x.ctx, x.config.Timings.RetryDelay) || !x.awaitRetryAllowed() {
+			if _, err := x.sendBackMessages(msgs, r.DelayLevel); err != nil {
+				x.addLeaveError(fmt.Errorf("cannot send a failed message back to the broker, so it and all later messages of its queue will be redelivered: %w", err))
 				x.endCall(c, false)
 			}
 			return
@@ -109,16 +109,16 @@ func (x *queueReader) retry(c *handlerCall, r Result) {
 	}
 }
 
-// awaitAttempt blocks until a running call may call its handler again. It returns false if the
+// awaitRetryAllowed blocks until a running call may call its handler again. It returns false if the
 // queue must be given up or is lost.
-func (x *queueReader) awaitAttempt() bool {
+func (x *queueReader) awaitRetryAllowed() bool {
 	if resumed := x.resumeSignal(); resumed != nil {
 		select {
 		case <-resumed:
 		case <-x.ctx.Done():
 		}
 	}
-	return x.awaitPermission()
+	return x.awaitStartAllowed()
 }
 
 // handleInOrder handles messages until the handler has succeeded or they have become dead letters.
@@ -127,11 +127,11 @@ func (x *queueReader) handleInOrder(c *handlerCall, msgs []*primitive.MessageExt
 	r := x.callHandler(msgs)
 	for ; r.Failed; r = x.callHandler(slices.Clone(msgs)) {
 		if msgs = c.messages(); int(msgs[0].ReconsumeTimes) > x.config.MaxTries { // the client counts like this
-			if _, err := x.sendAllBack(slices.Clone(msgs), deadLetterLevel); err == nil {
+			if _, err := x.sendBackMessages(slices.Clone(msgs), deadLetterLevel); err == nil {
 				break
 			}
 		}
-		if !pause.For(x.ctx, r.Pause) || !x.awaitAttempt() {
+		if !pause.For(x.ctx, r.RetryDelay) || !x.awaitRetryAllowed() {
 			x.stop()
 			x.endCall(c, false)
 			return
@@ -141,13 +141,13 @@ func (x *queueReader) handleInOrder(c *handlerCall, msgs []*primitive.MessageExt
 		}
 	}
 	if r.Commit == Rollback {
-		pause.For(x.ctx, r.Pause)
+		pause.For(x.ctx, r.RetryDelay)
 	}
 	x.mu.Lock()
 	if x.mustRewind = r.Commit == Rollback; r.Commit == CommitNow {
-		x.progress.firstUncommittable = unknownOffset
+		x.progress.firstUncommittableOffset = unknownOffset
 	} else {
-		x.progress.deferCommit(c.first)
+		x.progress.deferCommit(c.firstOffset)
 	}
 	x.mu.Unlock()
 	x.endCall(c, true)
@@ -156,20 +156,20 @@ func (x *queueReader) handleInOrder(c *handlerCall, msgs []*primitive.MessageExt
 // expireCall sends the messages of a call back whose handler takes too long. The queue can then be
 // committed beyond them.
 func (x *queueReader) expireCall(c *handlerCall) {
-	if x.isPending(c) && x.sendBackRunning(c, automaticDelayLevel) == nil {
-		x.config.Log.Warn("bluegreen: a handler takes too long; its message will be delivered again",
-			"group", x.config.Group, "topic", c.originals[0].topic, "message", c.originals[0].id)
+	if x.isCallPending(c) && x.sendBackRunningCall(c, automaticDelayLevel) == nil {
+		x.config.Log.Warn("bluegreen: a message handler timed out; its message will be delivered again",
+			"group", x.config.Group, "topic", c.messageSnapshots[0].topic, "message", c.messageSnapshots[0].id)
 		x.endCall(c, true)
 	}
 }
 
-// sendBackRunning sends the messages of a call back while its handler runs. With shortestDelayLevel, none
+// sendBackRunningCall sends the messages of a call back while its handler runs. With shortestDelayLevel, none
 // becomes a dead letter: the member has to leave, and the handler has not failed.
-func (x *queueReader) sendBackRunning(c *handlerCall, level int) error {
-	for _, o := range c.originals {
+func (x *queueReader) sendBackRunningCall(c *handlerCall, level int) error {
+	for _, o := range c.messageSnapshots {
 		maxTries := x.config.MaxTries
 		if level == shortestDelayLevel {
-			maxTries = max(maxTries, int(o.tries)+1)
+			maxTries = max(maxTries, int(o.retryCount)+1)
 		}
 		if err := x.sendBack(o, level, maxTries); err != nil {
 			return err
@@ -178,11 +178,11 @@ func (x *queueReader) sendBackRunning(c *handlerCall, level int) error {
 	return nil
 }
 
-// sendAllBack sends messages back. It returns those that the broker did not take, in the memory of
+// sendBackMessages sends messages back. It returns those that the broker did not take, in the memory of
 // msgs, and the first error.
-func (x *queueReader) sendAllBack(msgs []*primitive.MessageExt, level int) (refused []*primitive.MessageExt, first error) {
+func (x *queueReader) sendBackMessages(msgs []*primitive.MessageExt, level int) (refused []*primitive.MessageExt, first error) {
 	refused = slices.DeleteFunc(msgs, func(m *primitive.MessageExt) bool {
-		err := x.sendBack(originalOf(m), level, x.config.MaxTries)
+		err := x.sendBack(newMessageSnapshot(m), level, x.config.MaxTries)
 		first = cmp.Or(first, err)
 		return err == nil
 	})
@@ -192,27 +192,27 @@ func (x *queueReader) sendAllBack(msgs []*primitive.MessageExt, level int) (refu
 // sendBack returns a message to the broker for a retry. If the broker refuses permanently, sendBack
 // sends it as a new message. While a group has locks, brokers make such a message a dead letter, so
 // a member with locks does this only after the last attempt.
-func (x *queueReader) sendBack(o originalMessage, level, maxTries int) error {
+func (x *queueReader) sendBack(o messageSnapshot, level, maxTries int) error {
 	ctx, cancel := x.finalContext()
 	defer cancel()
-	back := remoting.Returned{
-		Group: x.config.Group, Broker: x.queue.Broker, Topic: o.topic, ID: o.id, LogOffset: o.position, Level: level, MaxTries: maxTries,
-		Tries: int(o.tries), Flag: o.flag, Properties: o.msg.GetProperties(), Body: o.body,
+	back := remoting.FailedMessage{
+		Group: x.config.Group, Broker: x.queue.Broker, Topic: o.topic, ID: o.id, CommitLogOffset: o.commitLogOffset, DelayLevel: level, MaxTries: maxTries,
+		Tries: int(o.retryCount), Flag: o.flag, Properties: o.msg.GetProperties(), Body: o.body,
 	}
 	isRetry := level >= 0 && back.Tries < back.MaxTries
 	if err := remoting.CheckGroupName(x.config.Group); err != nil && isRetry {
 		return err // the broker would accept the message and lose it
 	}
 	if !isRetry {
-		back.Level = deadLetterLevel // the broker has not counted attempts of the member itself
+		back.DelayLevel = deadLetterLevel // the broker has not counted attempts of the member itself
 	}
 	err := x.cluster.SendBack(ctx, back)
-	if !remoting.IsRefusal(err) || isRetry && x.config.Locks {
+	if !remoting.IsRefusal(err) || isRetry && x.config.UsesQueueLocks {
 		return err
 	}
-	retries, failed := x.config.Route(ctx, remoting.RetryTopic(x.config.Group))
+	retries, failed := x.config.LookupRoute(ctx, remoting.RetryTopic(x.config.Group))
 	if failed != nil {
 		return errors.Join(err, failed)
 	}
-	return x.cluster.SendAnew(ctx, retries, back)
+	return x.cluster.ResendToRetryTopic(ctx, retries, back)
 }

@@ -24,33 +24,33 @@ const (
 	group = "stock"
 )
 
-var loops atomic.Int64
+var loopCounter atomic.Int64
 
 // config returns the configuration of a loop that owns and handles all messages.
 func config(t *testing.T, s *rocketmq.Server, handle func(*primitive.MessageExt) pullloop.Result) pullloop.Config {
 	t.Helper()
 	names := remoting.NewCluster([]string{s.NameServerAddr()}, remoting.Options{})
 	t.Cleanup(names.Close)
-	id := fmt.Sprintf("host@%06d", loops.Add(1))
+	id := fmt.Sprintf("host@%06d", loopCounter.Add(1))
 	return pullloop.Config{
 		Group: group, ClientID: id,
-		Subscriptions: []pullloop.Subscription{pullloop.Subscribe(topic, "", ""), pullloop.Subscribe(remoting.RetryPrefix+group, "", "")},
+		Subscriptions: []pullloop.Subscription{pullloop.NewSubscription(topic, "", ""), pullloop.NewSubscription(remoting.RetryPrefix+group, "", "")},
 		Brokers:       []remoting.Broker{{Cluster: rocketmq.ClusterName, Name: rocketmq.BrokerName, Addr: s.BrokerAddr()}},
-		Route:         names.Route,
-		Allocate: func(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
+		LookupRoute:   names.Route,
+		AllocateQueues: func(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
 			return allocateRanges(queues, members, id)
 		},
-		From: pullloop.From{Where: pullloop.FromFirst}, Locks: true,
-		Limits: pullloop.Limits{PerPull: 32, Handlers: 20, Messages: 1024, Bytes: 1 << 20, MaxOffsetSpan: 1000, MaxTries: 16},
-		Owns:   func(context.Context, *primitive.MessageExt) (bool, error) { return true, nil },
-		Handle: func(_ *primitive.MessageQueue, msgs []*primitive.MessageExt) pullloop.Result { return handle(msgs[0]) },
-		Log:    slog.New(slog.DiscardHandler), Times: pullloop.Times{RetryDelay: 20 * time.Millisecond},
+		StartPosition: pullloop.StartPosition{Kind: pullloop.FromFirstOffset}, UsesQueueLocks: true,
+		Limits:      pullloop.Limits{MessagesPerPull: 32, MaxHandlers: 20, MaxInFlightMessages: 1024, MaxInFlightBytes: 1 << 20, MaxOffsetSpan: 1000, MaxTries: 16},
+		OwnsMessage: func(context.Context, *primitive.MessageExt) (bool, error) { return true, nil },
+		Handle:      func(_ *primitive.MessageQueue, msgs []*primitive.MessageExt) pullloop.Result { return handle(msgs[0]) },
+		Log:         slog.New(slog.DiscardHandler), Timings: pullloop.Timings{RetryDelay: 20 * time.Millisecond},
 	}
 }
 
-// withLongGrace returns c with long grace periods, so that members have time to return on a slow machine.
-func withLongGrace(c pullloop.Config) pullloop.Config {
-	c.Times.MissingMemberGrace, c.Times.BrokerRecovery = time.Minute, time.Minute
+// withLongGracePeriods returns c with long grace periods, so that members have time to return on a slow machine.
+func withLongGracePeriods(c pullloop.Config) pullloop.Config {
+	c.Timings.MissingMemberGracePeriod, c.Timings.BrokerRecoveryPeriod = time.Minute, time.Minute
 	return c
 }
 
@@ -87,19 +87,19 @@ func leave(t *testing.T, l *pullloop.Loop) {
 
 // recordedCall is one call of the handler for a message.
 type recordedCall struct {
-	member string
-	id     string // as stored: a producer may send a message twice if the answer was lost
-	tries  int32
-	began  time.Time
+	member    string
+	id        string // as stored: a producer may send a message twice if the answer was lost
+	tries     int32
+	startedAt time.Time
 }
 
 // callLog records the handler calls for each message.
 type callLog struct {
-	mu  sync.Mutex
-	all map[string][]recordedCall
+	mu          sync.Mutex
+	callsByBody map[string][]recordedCall
 }
 
-func newCallLog() *callLog { return &callLog{all: map[string][]recordedCall{}} }
+func newCallLog() *callLog { return &callLog{callsByBody: map[string][]recordedCall{}} }
 
 // handler returns a handler that takes some milliseconds.
 func (b *callLog) handler(who string) func(*primitive.MessageExt) pullloop.Result {
@@ -115,26 +115,26 @@ func (b *callLog) handler(who string) func(*primitive.MessageExt) pullloop.Resul
 func (b *callLog) record(m *primitive.MessageExt, who string, began time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.all[string(m.Body)] = append(b.all[string(m.Body)], recordedCall{who, m.OffsetMsgId, m.ReconsumeTimes, began})
+	b.callsByBody[string(m.Body)] = append(b.callsByBody[string(m.Body)], recordedCall{who, m.OffsetMsgId, m.ReconsumeTimes, began})
 }
 
 func (b *callLog) countDistinct() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.all)
+	return len(b.callsByBody)
 }
 
-func (b *callLog) callsFor(body string) []recordedCall {
+func (b *callLog) callsForBody(body string) []recordedCall {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.all[body]
+	return b.callsByBody[body]
 }
 
 // countByMember returns the number of messages that a member handled.
 func (b *callLog) countByMember(who string) (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, all := range b.all {
+	for _, all := range b.callsByBody {
 		for _, x := range all {
 			if x.member == who {
 				n++
@@ -148,7 +148,7 @@ func (b *callLog) countByMember(who string) (n int) {
 func (b *callLog) countRepeated() (n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, all := range b.all {
+	for _, all := range b.callsByBody {
 		seen := map[string]bool{}
 		for _, x := range all {
 			if seen[x.id] {
@@ -162,10 +162,10 @@ func (b *callLog) countRepeated() (n int) {
 
 // producer sends messages to a broker.
 type producer struct {
-	t      *testing.T
-	client *remoting.Client
-	addr   string
-	sent   int
+	t         *testing.T
+	client    *remoting.Client
+	addr      string
+	sentCount int
 }
 
 func newProducer(t *testing.T, s *rocketmq.Server) *producer {
@@ -187,9 +187,9 @@ func (p *producer) send(to string, queue int, body, properties string) error {
 func (p *producer) sendN(n, queues int) {
 	p.t.Helper()
 	for range n {
-		body := fmt.Sprint("m", p.sent)
-		eventually.True(p.t, "sent", func() bool { return p.send(topic, p.sent%queues, body, "") == nil })
-		p.sent++
+		body := fmt.Sprint("m", p.sentCount)
+		eventually.True(p.t, "sent", func() bool { return p.send(topic, p.sentCount%queues, body, "") == nil })
+		p.sentCount++
 	}
 }
 

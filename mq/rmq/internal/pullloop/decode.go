@@ -11,30 +11,30 @@ import (
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 )
 
-// magicLongTopic marks a message whose topic has a length of two bytes instead of one.
-const magicLongTopic = 0xDAA320AB
+// longTopicMagicCode marks a message whose topic has a length of two bytes instead of one.
+const longTopicMagicCode = 0xDAA320AB
 
 // Decode parses the messages of a pull. Their bodies refer to the memory of body. It returns the
 // same values as the client's decoder in less time, and also reads IPv6 hosts and long topics.
 func Decode(body []byte) (msgs []*primitive.MessageExt, err error) {
-	for r := (messageDecoder{rest: body}); len(r.rest) > 0; {
+	for r := (messageDecoder{unread: body}); len(r.unread) > 0; {
 		if msgs = append(msgs, r.readMessage()); r.isTruncated {
-			return nil, errors.New("malformed messages: the last one ends too early")
+			return nil, errors.New("malformed pull response: the last message is truncated")
 		}
 	}
 	return msgs, nil
 }
 
-// messageDecoder reads stored messages. short is set if data was missing.
+// messageDecoder reads stored messages. isTruncated is set if data was missing.
 type messageDecoder struct {
-	rest        []byte
+	unread      []byte
 	isTruncated bool
 }
 
 func (r *messageDecoder) readMessage() *primitive.MessageExt {
 	m := &primitive.MessageExt{StoreSize: int32(r.readInt(4))}
 	topicLength := int64(1)
-	if r.readInt(4) == magicLongTopic {
+	if r.readInt(4) == longTopicMagicCode {
 		topicLength = 2
 	}
 	m.BodyCRC = int32(r.readInt(4))
@@ -61,11 +61,11 @@ func (r *messageDecoder) readMessage() *primitive.MessageExt {
 }
 
 func (r *messageDecoder) readBytes(n int64) (part []byte) {
-	if n > int64(len(r.rest)) {
-		r.isTruncated, r.rest = true, nil
+	if n > int64(len(r.unread)) {
+		r.isTruncated, r.unread = true, nil
 		return nil
 	}
-	part, r.rest = r.rest[:n:n], r.rest[n:]
+	part, r.unread = r.unread[:n:n], r.unread[n:]
 	return part
 }
 

@@ -18,7 +18,7 @@ func storedMessage(magic, sysFlag, ip, topic string) []byte {
 
 var ordinaryMessage = storedMessage("\xa7", "\x00", "\x7f\x00\x00\x01", "\x06orders")
 
-func TestDecodeLikeTheClient(t *testing.T) {
+func TestDecodeMatchesUpstreamClient(t *testing.T) {
 	two := bytes.Repeat(ordinaryMessage, 2)
 	if got, err := Decode(two); err != nil || !reflect.DeepEqual(got, primitive.DecodeMessage(two)) {
 		t.Errorf("got %v, %v; want %v", got, err, primitive.DecodeMessage(two))

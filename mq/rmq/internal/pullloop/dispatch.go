@@ -14,29 +14,29 @@ import (
 
 // dispatch begins the calls for the messages of a pull one after the other. If the queue must be given
 // up, the next member handles the remaining messages.
-func (x *queueReader) dispatch(msgs []*primitive.MessageExt, p remoting.Pulled) {
-	own, next := x.selectOwned(msgs, p)
+func (x *queueReader) dispatch(msgs []*primitive.MessageExt, p remoting.PullResult) {
+	own, next := x.selectOwnedMessages(msgs, p)
 	for len(own) > 0 {
 		n := x.batchSize(own)
-		x.skip(own[0].QueueOffset)
+		x.advanceOffset(own[0].QueueOffset)
 		if !x.startCall(own[:n:n]) {
 			return
 		}
 		own = own[n:]
 	}
-	x.skip(next)
+	x.advanceOffset(next)
 }
 
-// selectOwned returns the messages to handle, in the memory of msgs, and the offset up to which it
+// selectOwnedMessages returns the messages to handle, in the memory of msgs, and the offset up to which it
 // has decided.
-func (x *queueReader) selectOwned(msgs []*primitive.MessageExt, p remoting.Pulled) (own []*primitive.MessageExt, next int64) {
-	own, next = msgs[:0], p.Next
+func (x *queueReader) selectOwnedMessages(msgs []*primitive.MessageExt, p remoting.PullResult) (own []*primitive.MessageExt, next int64) {
+	own, next = msgs[:0], p.NextOffset
 	first := x.nextOffset()
 	for _, m := range msgs {
 		if m.QueueOffset < first || !x.sub.matches(m) {
 			continue
 		}
-		isOwn, err := x.config.Owns(x.ctx, m)
+		isOwn, err := x.config.OwnsMessage(x.ctx, m)
 		if err != nil {
 			next = m.QueueOffset
 			break
@@ -46,8 +46,8 @@ func (x *queueReader) selectOwned(msgs []*primitive.MessageExt, p remoting.Pulle
 			own = append(own, m)
 		}
 	}
-	if x.config.Select != nil && len(own) > 0 {
-		own = x.config.Select(x.messageQueue, own)
+	if x.config.SelectMessages != nil && len(own) > 0 {
+		own = x.config.SelectMessages(x.messageQueue, own)
 		slices.SortStableFunc(own, func(a, b *primitive.MessageExt) int { return cmp.Compare(a.QueueOffset, b.QueueOffset) })
 	}
 	for _, m := range own {
@@ -65,19 +65,19 @@ func OriginalTopic(m *primitive.MessageExt) string {
 }
 
 // fillMessage sets the fields and properties that the client sets on a message.
-func (x *queueReader) fillMessage(m *primitive.MessageExt, p remoting.Pulled) {
+func (x *queueReader) fillMessage(m *primitive.MessageExt, p remoting.PullResult) {
 	m.Queue = x.messageQueue
 	if prepared, _ := strconv.ParseBool(m.GetProperty(primitive.PropertyTransactionPrepared)); prepared {
 		m.TransactionId = m.GetProperty(primitive.PropertyUniqueClientMessageIdKeyIndex)
 	}
-	m.WithProperty(primitive.PropertyMinOffset, strconv.FormatInt(p.Min, 10))
-	m.WithProperty(primitive.PropertyMaxOffset, strconv.FormatInt(p.Max, 10))
+	m.WithProperty(primitive.PropertyMinOffset, strconv.FormatInt(p.MinOffset, 10))
+	m.WithProperty(primitive.PropertyMaxOffset, strconv.FormatInt(p.MaxOffset, 10))
 }
 
 // batchSize returns the number of messages at the start of msgs that share one call.
 func (x *queueReader) batchSize(msgs []*primitive.MessageExt) int {
 	n := 1
-	for n < min(len(msgs), x.config.PerCall) && msgs[n].Topic == msgs[0].Topic && x.config.CanBatch(msgs[0], msgs[n]) {
+	for n < min(len(msgs), x.config.MessagesPerCall) && msgs[n].Topic == msgs[0].Topic && x.config.CanBatch(msgs[0], msgs[n]) {
 		n++
 	}
 	return n
@@ -91,13 +91,13 @@ func (x *queueReader) startCall(msgs []*primitive.MessageExt) bool {
 	}
 	c := newHandlerCall(msgs)
 	if !x.registerCall(c) {
-		<-x.slots
+		<-x.handlerSlots
 		return false
 	}
 	x.handlers.Go(func() {
-		defer func() { <-x.slots }()
+		defer func() { <-x.handlerSlots }()
 		defer x.activeHandlers.Add(-1)
-		if x.config.Ordered {
+		if x.config.IsOrdered {
 			x.handleInOrder(c, msgs)
 		} else {
 			x.handle(c, msgs)
@@ -116,16 +116,16 @@ func (x *queueReader) registerCall(c *handlerCall) bool {
 			}
 		}
 		x.mu.Lock()
-		c.began = time.Now()
-		mustEnd, may := x.mustRewind || x.ctx.Err() != nil, x.mayBegin(c.began)
+		c.startedAt = time.Now()
+		mustEnd, may := x.mustRewind || x.ctx.Err() != nil, x.mayStartCall(c.startedAt)
 		if may && !mustEnd {
-			x.progress.begin(c.first, c.last)
+			x.progress.beginCall(c.firstOffset, c.lastOffset)
 			x.calls[c] = struct{}{}
 			x.activeHandlers.Add(1)
-			x.messages, x.bytes = x.messages+len(c.originals), x.bytes+c.bytes
+			x.inFlightMessages, x.inFlightBytes = x.inFlightMessages+len(c.messageSnapshots), x.inFlightBytes+c.bodyBytes
 		}
 		x.mu.Unlock()
-		if may || mustEnd || !x.awaitPermission() {
+		if may || mustEnd || !x.awaitStartAllowed() {
 			return may && !mustEnd
 		}
 	}
@@ -133,21 +133,21 @@ func (x *queueReader) registerCall(c *handlerCall) bool {
 
 // resumeSignal returns a channel that is closed when the member resumes, or nil if it is not suspended.
 func (l *Loop) resumeSignal() <-chan struct{} {
-	if l.config.Suspended == nil {
+	if l.config.ResumeSignal == nil {
 		return nil
 	}
-	return l.config.Suspended()
+	return l.config.ResumeSignal()
 }
 
-// awaitLimiter waits for [Config.Limit], which cannot be cancelled, without delaying a leave.
+// awaitLimiter waits for [Config.WaitForRateLimit], which cannot be cancelled, without delaying a leave.
 func (x *queueReader) awaitLimiter() bool {
-	if x.config.Limit == nil {
+	if x.config.WaitForRateLimit == nil {
 		return true
 	}
 	passed := make(chan struct{})
 	go func() {
 		defer close(passed)
-		x.config.Limit(x.queue.Topic)
+		x.config.WaitForRateLimit(x.queue.Topic)
 	}()
 	return x.waitAndCommit(passed, nil)
 }
@@ -155,10 +155,10 @@ func (x *queueReader) awaitLimiter() bool {
 // awaitSlot blocks until it has taken a slot. It returns false if the queue must be given up first.
 func (x *queueReader) awaitSlot() bool {
 	select {
-	case x.slots <- struct{}{}:
+	case x.handlerSlots <- struct{}{}:
 		return true
 	default:
-		return x.waitAndCommit(nil, x.slots)
+		return x.waitAndCommit(nil, x.handlerSlots)
 	}
 }
 
@@ -192,17 +192,17 @@ func (x *queueReader) endCall(c *handlerCall, done bool) {
 		return
 	}
 	delete(x.calls, c)
-	x.messages, x.bytes = x.messages-len(c.originals), x.bytes-c.bytes
+	x.inFlightMessages, x.inFlightBytes = x.inFlightMessages-len(c.messageSnapshots), x.inFlightBytes-c.bodyBytes
 	if done {
-		x.progress.end(c.first)
+		x.progress.endCall(c.firstOffset)
 	}
-	if len(x.calls) <= x.targetCalls {
-		x.targetReached.Notify()
+	if len(x.calls) <= x.awaitedCallCount {
+		x.callCountReached.Notify()
 	}
 }
 
-// isPending reports whether a call has no result yet.
-func (x *queueReader) isPending(c *handlerCall) bool {
+// isCallPending reports whether a call has no result yet.
+func (x *queueReader) isCallPending(c *handlerCall) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	_, isOpen := x.calls[c]
@@ -212,17 +212,17 @@ func (x *queueReader) isPending(c *handlerCall) bool {
 // awaitIdle blocks until all calls have ended or the deadline of Leave has passed.
 func (x *queueReader) awaitIdle() {
 	for x.deadlineCtx.Err() == nil && !x.hasAtMostCalls(0) {
-		x.awaitRunning(0, recheckDelay)
+		x.awaitAtMostCalls(0, recheckDelay)
 	}
 }
 
-// awaitRunning blocks until at most n calls run, but not for longer than limit.
-func (x *queueReader) awaitRunning(n int, limit time.Duration) {
+// awaitAtMostCalls blocks until at most n calls run, but not for longer than limit.
+func (x *queueReader) awaitAtMostCalls(n int, limit time.Duration) {
 	timer := time.NewTimer(limit)
 	defer timer.Stop()
 	for !x.hasAtMostCalls(n) {
 		select {
-		case <-x.targetReached:
+		case <-x.callCountReached:
 		case <-timer.C:
 			return
 		case <-x.deadlineCtx.Done():
@@ -231,10 +231,10 @@ func (x *queueReader) awaitRunning(n int, limit time.Duration) {
 	}
 }
 
-// hasAtMostCalls sets the goal and reports whether the number of calls has reached it.
+// hasAtMostCalls reports whether at most goal calls run, and makes endCall signal when that is so.
 func (x *queueReader) hasAtMostCalls(goal int) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.targetCalls = goal
+	x.awaitedCallCount = goal
 	return len(x.calls) <= goal
 }

@@ -1,6 +1,6 @@
 // Package pullloop implements a member of a RocketMQ consumer group that pulls messages itself.
 //
-// With [Config.Locks], it pulls a queue only while it holds the broker's lock for the queue.
+// With [Config.UsesQueueLocks], it pulls a queue only while it holds the broker's lock for the queue.
 // Brokers provide these locks for ordered consumers. A lock belongs to a group, a queue and a
 // holder, and expires after a minute unless it is renewed. A member that pulls, handles and commits
 // only under the lock, and unlocks the queue after its last commit, passes the queue on without

@@ -8,7 +8,7 @@ func (l *Loop) Kill() {
 	l.cluster.Close()
 	l.expireDeadline()
 	l.stop()
-	l.rebalancing.Wait()
+	l.rebalanceWorkers.Wait()
 	for _, x := range l.copyReaders() {
 		<-x.done
 	}
@@ -26,11 +26,11 @@ func (l *Loop) LockID() string { return l.lockID }
 // Disconnect closes the connections of a loop for good.
 func (l *Loop) Disconnect() { l.cluster.Close() }
 
-// Running returns the number of running handlers.
-func (l *Loop) Running() int64 { return l.activeHandlers.Load() }
+// RunningHandlers returns the number of running handlers.
+func (l *Loop) RunningHandlers() int64 { return l.activeHandlers.Load() }
 
-// Brokers returns the number of brokers that the loop uses.
-func (l *Loop) Brokers() int {
+// BrokerCount returns the number of brokers that the loop uses.
+func (l *Loop) BrokerCount() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.brokers)

@@ -26,7 +26,7 @@ func TestJoinsAndLeaves(t *testing.T) {
 	b := newCallLog()
 	often := func(who string) pullloop.Config {
 		c := config(t, s, b.handler(who))
-		c.Times.Renew = 200 * time.Microsecond // so that a renewal is nearly always in progress
+		c.Timings.LockRenewInterval = 200 * time.Microsecond // so that a renewal is nearly always in progress
 		return c
 	}
 	stays := start(t, often("stays"))
@@ -45,7 +45,7 @@ func TestJoinsAndLeaves(t *testing.T) {
 		}
 	}
 	stop()
-	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sent })
+	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sentCount })
 	leave(t, stays)
 	if n := b.countRepeated(); n > 0 {
 		t.Errorf("%d handled again", n)
@@ -53,8 +53,8 @@ func TestJoinsAndLeaves(t *testing.T) {
 	if got := s.Locks(group); len(got) > 0 {
 		t.Errorf("locks of who left: %v", got)
 	}
-	if got := sumOffsets(s.Offsets(group), topic); got != int64(p.sent) {
-		t.Errorf("%d of %d committed", got, p.sent)
+	if got := sumOffsets(s.Offsets(group), topic); got != int64(p.sentCount) {
+		t.Errorf("%d of %d committed", got, p.sentCount)
 	}
 	if got := s.Members(group); len(got) > 0 {
 		t.Errorf("members: %v", got)
@@ -94,7 +94,7 @@ func TestQueuesOfKilledMemberAreTakenOver(t *testing.T) {
 		t.Error("the queues of a killed member were taken over only when the locks had expired")
 	}
 	stop()
-	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sent })
+	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sentCount })
 	t.Logf("%d handled again", b.countRepeated())
 }
 
@@ -116,7 +116,7 @@ func runWithBrokerFaults(t *testing.T, times int, disturb func(*rocketmq.Server)
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 4))
 	b := newCallLog()
 	for _, who := range []string{"first", "second"} {
-		start(t, withLongGrace(config(t, s, b.handler(who))))
+		start(t, withLongGracePeriods(config(t, s, b.handler(who))))
 	}
 	p := newProducer(t, s)
 	stop := p.sendContinuously(4)
@@ -127,7 +127,7 @@ func runWithBrokerFaults(t *testing.T, times int, disturb func(*rocketmq.Server)
 		eventually.True(t, "messages after it", func() bool { return b.countDistinct() > n+50 })
 	}
 	stop()
-	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sent })
+	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sentCount })
 	if n := b.countRepeated(); n > 0 {
 		t.Errorf("%d handled again", n)
 	}
@@ -147,7 +147,7 @@ func TestBrieflyMissingMemberKeepsItsQueues(t *testing.T) {
 	})
 	holder := start(t, first).LockID()
 	second := config(t, s, b.handler("second"))
-	second.Times.MissingMemberGrace = time.Minute
+	second.Timings.MissingMemberGracePeriod = time.Minute
 	other := start(t, second).LockID()
 	held := rocketmq.Queue{Topic: topic} // the first member holds it by then
 	eventually.True(t, "a queue for each", func() bool {
@@ -194,14 +194,14 @@ func TestQueuesAdded(t *testing.T) {
 	b := newCallLog()
 	for _, who := range []string{"first", "second"} {
 		c := config(t, s, b.handler(who))
-		c.Times.Route = 100 * time.Millisecond
+		c.Timings.RouteRefreshInterval = 100 * time.Millisecond
 		start(t, c)
 	}
 	p := newProducer(t, s)
 	p.sendN(50, 2)
 	s.CreateTopic(topic, 6)
 	p.sendN(200, 6)
-	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sent })
+	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sentCount })
 	if n := b.countRepeated(); n > 0 {
 		t.Errorf("%d handled again", n)
 	}
@@ -225,27 +225,27 @@ func TestTwoBrokers(t *testing.T) {
 	}
 	b := newCallLog()
 	for _, who := range []string{"first", "second"} {
-		c := withLongGrace(config(t, a, b.handler(who)))
-		c.Brokers, c.Route = brokers, route
+		c := withLongGracePeriods(config(t, a, b.handler(who)))
+		c.Brokers, c.LookupRoute = brokers, route
 		start(t, c)
 	}
 	pa, pz := newProducer(t, a), newProducer(t, z)
 	both := func(n int) {
 		for range n {
 			pa.sendN(1, 2)
-			body := fmt.Sprint("z", pz.sent)
-			eventually.True(t, "sent", func() bool { return pz.send(topic, pz.sent%2, body, "") == nil })
-			pz.sent++
+			body := fmt.Sprint("z", pz.sentCount)
+			eventually.True(t, "sent", func() bool { return pz.send(topic, pz.sentCount%2, body, "") == nil })
+			pz.sentCount++
 		}
 	}
 	both(50)
-	eventually.True(t, "all handled", func() bool { return b.countDistinct() == pa.sent+pz.sent })
+	eventually.True(t, "all handled", func() bool { return b.countDistinct() == pa.sentCount+pz.sentCount })
 	z.Refuse(true)
 	pa.sendN(20, 2)
-	eventually.True(t, "those of the other broker", func() bool { return b.countDistinct() == pa.sent+pz.sent })
+	eventually.True(t, "those of the other broker", func() bool { return b.countDistinct() == pa.sentCount+pz.sentCount })
 	z.Refuse(false)
 	both(50)
-	eventually.True(t, "all handled", func() bool { return b.countDistinct() == pa.sent+pz.sent })
+	eventually.True(t, "all handled", func() bool { return b.countDistinct() == pa.sentCount+pz.sentCount })
 	if n := b.countRepeated(); n > 0 {
 		t.Errorf("%d handled again", n)
 	}
@@ -259,7 +259,7 @@ func TestCommitIsRepeatedAfterBrokerRestart(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	b := newCallLog()
 	c := config(t, s, b.handler(""))
-	c.Times.LongPoll = 200 * time.Millisecond
+	c.Timings.LongPollTimeout = 200 * time.Millisecond
 	start(t, c)
 	p := newProducer(t, s)
 	for round := range soak.Pick(5, 100) {
@@ -288,13 +288,13 @@ func TestNoMessageStartsWithoutLockRenewal(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	b := newCallLog()
 	c := config(t, s, b.handler("first"))
-	c.Times.Renew, c.Times.LockValidity = 50*time.Millisecond, 300*time.Millisecond
+	c.Timings.LockRenewInterval, c.Timings.LockValidity = 50*time.Millisecond, 300*time.Millisecond
 	first := start(t, c)
 	p := newProducer(t, s)
 	p.sendN(5, 1)
 	eventually.True(t, "handled", func() bool { return b.countDistinct() == 5 })
 	s.RefuseRequests(rocketmq.LockQueues, -1, rocketmq.SystemBusy)
-	wait(5 * c.Times.LockValidity) // at least until the fence has passed
+	wait(5 * c.Timings.LockValidity) // at least until the fence has passed
 	begun := b.countDistinct()
 	p.sendN(5, 1)
 	wait(200 * time.Millisecond) // a shorter wait could only miss a fault
@@ -302,7 +302,7 @@ func TestNoMessageStartsWithoutLockRenewal(t *testing.T) {
 		t.Errorf("%d messages were begun long after the last renewal", n-begun)
 	}
 	s.RefuseRequests(rocketmq.LockQueues, 0, 0)
-	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sent })
+	eventually.True(t, "all handled", func() bool { return b.countDistinct() == p.sentCount })
 	leave(t, first)
 	if n := b.countRepeated(); n > 0 {
 		t.Errorf("%d handled again", n)
@@ -311,7 +311,7 @@ func TestNoMessageStartsWithoutLockRenewal(t *testing.T) {
 
 // If another member has taken the lock, the previous member lets its running handlers end. It does
 // not commit or unlock.
-func TestLockLost(t *testing.T) {
+func TestMemberWithLostLockDoesNotCommit(t *testing.T) {
 	t.Parallel()
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	entered, proceed := make(chan struct{}, 10), make(chan struct{})
@@ -320,7 +320,7 @@ func TestLockLost(t *testing.T) {
 		<-proceed
 		return pullloop.Result{}
 	})
-	c.Times.Renew = time.Hour
+	c.Timings.LockRenewInterval = time.Hour
 	first := start(t, c)
 	newProducer(t, s).sendN(1, 1)
 	<-entered

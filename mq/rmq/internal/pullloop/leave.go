@@ -32,7 +32,7 @@ func (l *Loop) doLeave(ctx context.Context) (late error) {
 		l.expireDeadline()
 	}
 	l.stop()
-	l.rebalancing.Wait() // no readers are started after this
+	l.rebalanceWorkers.Wait() // no readers are started after this
 	readers, idle := l.copyReaders(), make(chan struct{})
 	go func() {
 		awaitReaders(readers)
@@ -40,10 +40,10 @@ func (l *Loop) doLeave(ctx context.Context) (late error) {
 		close(idle)
 	}()
 	l.awaitHandlers(idle, readers)
-	if n := l.countRunning(readers); n > 0 {
-		late = fmt.Errorf("%d handlers still run: %w", n, context.Cause(ctx))
+	if n := l.countRunningHandlers(readers); n > 0 {
+		late = fmt.Errorf("%d handlers are still running: %w", n, context.Cause(ctx))
 	}
-	if late != nil && l.config.Ordered {
+	if late != nil && l.config.IsOrdered {
 		l.unregisterEarly()
 		go l.close(readers)
 		return late
@@ -54,8 +54,8 @@ func (l *Loop) doLeave(ctx context.Context) (late error) {
 	return errors.Join(errors.Join(l.leaveErrors...), late)
 }
 
-// countRunning returns the number of running handlers, including one that a reader is just registering.
-func (l *Loop) countRunning(readers []*queueReader) (n int64) {
+// countRunningHandlers returns the number of running handlers, including one that a reader is just registering.
+func (l *Loop) countRunningHandlers(readers []*queueReader) (n int64) {
 	for _, x := range readers {
 		x.mu.Lock()
 		n += int64(len(x.calls))
@@ -73,7 +73,7 @@ func awaitReaders(readers []*queueReader) {
 // awaitHandlers blocks until idle is closed or the deadline of Leave has passed. If that takes
 // long, a member with locks unregisters, so that other members get the queues that it has given up.
 func (l *Loop) awaitHandlers(idle <-chan struct{}, readers []*queueReader) {
-	slow := time.NewTimer(l.config.Times.SlowHandler)
+	slow := time.NewTimer(l.config.Timings.SlowHandlerThreshold)
 	defer slow.Stop()
 	for {
 		select {
@@ -83,10 +83,10 @@ func (l *Loop) awaitHandlers(idle <-chan struct{}, readers []*queueReader) {
 			return
 		case <-slow.C:
 		}
-		if l.config.Locks {
+		if l.config.UsesQueueLocks {
 			var all sync.WaitGroup
 			for _, x := range readers {
-				all.Go(x.clearHolder)
+				all.Go(x.clearLockHolder)
 			}
 			all.Wait()
 			l.unregisterEarly()
@@ -125,29 +125,29 @@ func (x *queueReader) finalContext() (context.Context, context.CancelFunc) {
 // finishCalls waits for the begun messages and commits for the last time.
 func (x *queueReader) finishCalls() {
 	switch {
-	case x.config.Ordered:
-		x.slots <- struct{}{} // the next member must not begin while a handler runs
-	case !x.config.Locks && !x.IsLeaving():
-		x.awaitRunning(0, x.config.Times.SlowHandler) // another member already reads the queue
+	case x.config.IsOrdered:
+		x.handlerSlots <- struct{}{} // the next member must not begin while a handler runs
+	case !x.config.UsesQueueLocks && !x.IsLeaving():
+		x.awaitAtMostCalls(0, x.config.Timings.SlowHandlerThreshold) // another member already reads the queue
 	default:
 		x.awaitIdle()
 		x.abandonCalls()
 	}
-	err := x.commitLast()
+	err := x.commitFinalOffset()
 	x.mu.Lock()
-	isConfirmed := x.progress.committable() == x.progress.confirmed
+	isConfirmed := x.progress.committableOffset() == x.progress.confirmedOffset
 	x.mu.Unlock()
 	if err == nil || isConfirmed { // then the commit was only a precaution after a lost connection
 		return
 	}
 	x.addLeaveError(err)
-	x.config.Log.Warn("bluegreen: offsets of a queue could not be saved; its last messages will be delivered again",
+	x.config.Log.Warn("bluegreen: cannot commit the offset of a queue; its last messages will be delivered again",
 		"group", x.config.Group, "queue", x.String(), "error", err)
 }
 
-// commitLast commits the offset, unless another member has the queue. It tries three times, but
+// commitFinalOffset commits the offset, unless another member has the queue. It tries three times, but
 // does not wait for a broker that does not answer.
-func (x *queueReader) commitLast() error {
+func (x *queueReader) commitFinalOffset() error {
 	for failures := 1; ; failures++ {
 		ctx, cancel := x.finalContext()
 		if x.isLockUncertain() {
@@ -172,8 +172,8 @@ func (x *queueReader) abandonCalls() {
 	var all sync.WaitGroup
 	x.mu.Lock()
 	for c := range x.calls {
-		blocks := c.first < x.progress.lastFinished && x.config.Offsets == nil
-		all.Go(func() { x.endCall(c, blocks && x.sendBackRunning(c, shortestDelayLevel) == nil) })
+		blocks := c.firstOffset < x.progress.lastFinishedOffset && x.config.LocalOffsets == nil
+		all.Go(func() { x.endCall(c, blocks && x.sendBackRunningCall(c, shortestDelayLevel) == nil) })
 	}
 	x.mu.Unlock()
 	all.Wait()

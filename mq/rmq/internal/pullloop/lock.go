@@ -19,17 +19,17 @@ const (
 	maxLockRetryDelay = 500 * time.Millisecond
 )
 
-// acquire blocks until the member may read the queue or must give it up. It reports whether the
+// acquireQueue blocks until the member may read the queue or must give it up. It reports whether the
 // broker may have granted the lock. This can also be the case when the queue must be given up.
-func (x *queueReader) acquire() bool {
+func (x *queueReader) acquireQueue() bool {
 	began, unsure := time.Now(), false
-	var holder missingHolder
+	var holder missingLockHolder
 	for failures := 0; ; {
-		if wait := x.acquireDelay(x.queue.Broker); wait > 0 && x.ctx.Err() == nil {
+		if wait := x.timeUntilAcquireAllowed(x.queue.Broker); wait > 0 && x.ctx.Err() == nil {
 			pause.For(x.ctx, wait)
 			continue
 		}
-		if x.ctx.Err() != nil || !x.config.Locks {
+		if x.ctx.Err() != nil || !x.config.UsesQueueLocks {
 			return unsure || x.ctx.Err() == nil
 		}
 		asked := time.Now()
@@ -40,8 +40,8 @@ func (x *queueReader) acquire() bool {
 			failures++
 			pause.For(x.ctx, retryBackoff.Delay(failures))
 		case isGranted:
-			x.grant(asked)
-			x.recordHolder()
+			x.markLockGranted(asked)
+			x.recordLockHolder()
 			return true
 		default:
 			unsure, failures = false, 0
@@ -65,9 +65,9 @@ func (x *queueReader) confirmLock(ctx context.Context) {
 	switch isGranted, err := x.lock(ctx); {
 	case err != nil:
 	case isGranted:
-		x.grant(asked)
+		x.markLockGranted(asked)
 	default:
-		x.deny()
+		x.markLockDenied()
 	}
 }
 
@@ -76,11 +76,11 @@ func (x *queueReader) confirmLock(ctx context.Context) {
 func (x *queueReader) unlock() {
 	x.lockMu.Lock()
 	defer x.lockMu.Unlock()
-	x.released = true
+	x.isLockReleased = true
 	x.mu.Lock()
-	denied := x.lease.lost
+	denied := x.lease.wasDenied
 	x.mu.Unlock()
-	if denied || !x.config.Locks {
+	if denied || !x.config.UsesQueueLocks {
 		return
 	}
 	ctx, cancel := x.finalContext()
@@ -96,77 +96,77 @@ func (x *queueReader) unlock() {
 // commits the token as the offset of a queue that does not exist. Brokers store such offsets, and
 // consoles do not show them.
 const (
-	holderQueueOffset = 1 << 20 // added to the ID of the queue
-	noToken           = 0
+	holderQueueIDBase = 1 << 20 // added to the ID of the queue
+	noHolderToken     = 0
 )
 
 // freesOrphanedLocks reports whether members free the locks of members that the broker no longer lists.
 // Ordered members do not: the holder may only have lost its connection while a handler still runs.
-func (l *Loop) freesOrphanedLocks() bool { return l.config.Locks && !l.config.Ordered }
+func (l *Loop) freesOrphanedLocks() bool { return l.config.UsesQueueLocks && !l.config.IsOrdered }
 
-// tokenOf returns the token of a member, which is positive.
-func tokenOf(clientID string) int64 {
+// holderToken returns the token of a member, which is positive.
+func holderToken(clientID string) int64 {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(clientID))
 	return int64(h.Sum64()>>1) | 1
 }
 
-func lockIDOf(token int64) string { return "bluegreen-" + strconv.FormatInt(token, 10) }
+func lockIDForToken(token int64) string { return "bluegreen-" + strconv.FormatInt(token, 10) }
 
 func (x *queueReader) holderQueue() remoting.Queue {
 	q := x.queue
-	q.ID += holderQueueOffset
+	q.ID += holderQueueIDBase
 	return q
 }
 
-// recordHolder stores the member's token for the queue. Without it, a crash leaves the queue locked
+// recordLockHolder stores the member's token for the queue. Without it, a crash leaves the queue locked
 // until the lock expires.
-func (x *queueReader) recordHolder() {
+func (x *queueReader) recordLockHolder() {
 	if !x.freesOrphanedLocks() {
 		return
 	}
-	err := x.cluster.CommitOffset(x.ctx, x.config.Group, x.holderQueue(), tokenOf(x.config.ClientID))
+	err := x.cluster.CommitOffset(x.ctx, x.config.Group, x.holderQueue(), holderToken(x.config.ClientID))
 	if err != nil && x.ctx.Err() == nil {
 		x.config.Log.Debug("bluegreen: cannot record the holder of a queue lock", "group", x.config.Group, "queue", x.String(), "error", err)
 	}
 }
 
-// clearHolder removes the member's token, so that the member keeps the lock after it unregisters.
-func (x *queueReader) clearHolder() {
+// clearLockHolder removes the member's token, so that the member keeps the lock after it unregisters.
+func (x *queueReader) clearLockHolder() {
 	x.lockMu.Lock()
 	defer x.lockMu.Unlock()
-	if x.freesOrphanedLocks() && !x.released && x.isLocked() {
+	if x.freesOrphanedLocks() && !x.isLockReleased && x.isLocked() {
 		ctx, cancel := x.finalContext()
 		defer cancel()
-		_ = x.cluster.CommitOffset(ctx, x.config.Group, x.holderQueue(), noToken) // at worst, messages in work are repeated
+		_ = x.cluster.CommitOffset(ctx, x.config.Group, x.holderQueue(), noHolderToken) // at worst, messages in work are repeated
 	}
 }
 
-// missingHolder is the holder of a lock, if the broker does not list it as a member.
-type missingHolder struct {
-	token          int64
-	since, checked time.Time
+// missingLockHolder is the holder of a lock, if the broker does not list it as a member.
+type missingLockHolder struct {
+	token                        int64
+	firstMissedAt, lastCheckedAt time.Time
 }
 
 // freeOrphanedLock unlocks the queue if its holder has been missing for the grace period.
-func (x *queueReader) freeOrphanedLock(s *missingHolder) {
+func (x *queueReader) freeOrphanedLock(s *missingLockHolder) {
 	now := time.Now()
-	if !x.freesOrphanedLocks() || now.Sub(s.checked) < maxLockRetryDelay/2 {
+	if !x.freesOrphanedLocks() || now.Sub(s.lastCheckedAt) < maxLockRetryDelay/2 {
 		return
 	}
 	b, _ := x.broker(x.queue.Broker)
 	token, _, err := x.cluster.QueryOffset(x.ctx, x.config.Group, x.holderQueue())
 	var members []string
-	if err == nil && token != noToken {
-		members, err = x.cluster.MembersAt(x.ctx, b, x.config.Group)
+	if err == nil && token != noHolderToken {
+		members, err = x.cluster.MembersOnBroker(x.ctx, b, x.config.Group)
 	}
-	if err != nil || slices.ContainsFunc(members, func(id string) bool { return tokenOf(id) == token }) {
-		token = noToken
+	if err != nil || slices.ContainsFunc(members, func(id string) bool { return holderToken(id) == token }) {
+		token = noHolderToken
 	}
 	if token != s.token {
-		s.token, s.since = token, now
+		s.token, s.firstMissedAt = token, now
 	}
-	if s.checked = now; token != noToken && now.Sub(s.since) >= x.config.Times.MissingMemberGrace {
-		_ = x.cluster.Unlock(x.ctx, b, x.config.Group, lockIDOf(token), []remoting.Queue{x.queue}) // the next check repeats it
+	if s.lastCheckedAt = now; token != noHolderToken && now.Sub(s.firstMissedAt) >= x.config.Timings.MissingMemberGracePeriod {
+		_ = x.cluster.Unlock(x.ctx, b, x.config.Group, lockIDForToken(token), []remoting.Queue{x.queue}) // the next check repeats it
 	}
 }

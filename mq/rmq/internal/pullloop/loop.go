@@ -13,11 +13,11 @@ import (
 
 // Loop is a member of a consumer group. Its methods may be called concurrently.
 type Loop struct {
-	config  Config
-	lockID  string // name under which the member holds locks
-	cluster *remoting.Cluster
-	subs    map[string]*Subscription
-	slots   map[string]chan struct{} // by topic; limits the running handlers
+	config       Config
+	lockID       string // name under which the member holds locks
+	cluster      *remoting.Cluster
+	subs         map[string]*Subscription
+	handlerSlots map[string]chan struct{} // by topic; limits the running handlers
 
 	// These contexts end in the course of a leave.
 	ctx             context.Context // the member begins to leave
@@ -31,12 +31,12 @@ type Loop struct {
 	requestsCtx     context.Context // the time for the last requests is over
 	cancelRequests  context.CancelFunc
 
-	leaveOnce      sync.Once
-	leaveErr       error
-	rebalancing    sync.WaitGroup // the goroutines of rebalanceLoop and releaseWhenIdle
-	brokerLoops    sync.WaitGroup // the goroutines of maintainBroker
-	handlers       sync.WaitGroup // running handlers
-	activeHandlers atomic.Int64   // number of running handlers
+	leaveOnce        sync.Once
+	leaveErr         error
+	rebalanceWorkers sync.WaitGroup // the goroutines of rebalanceLoop and releaseWhenIdle
+	brokerLoops      sync.WaitGroup // the goroutines of maintainBroker
+	handlers         sync.WaitGroup // running handlers
+	activeHandlers   atomic.Int64   // number of running handlers
 
 	wake        wake.Signal // rebalanceLoop must check the queues again
 	needsRoutes atomic.Bool // the routes may have changed
@@ -49,13 +49,13 @@ type Loop struct {
 
 // Start starts a membership. It returns at once; the brokers list the member shortly after.
 func Start(c Config) *Loop {
-	c.Times = c.Times.withDefaults()
+	c.Timings = c.Timings.withDefaults()
 	l := &Loop{
-		config: c, lockID: c.ClientID, subs: map[string]*Subscription{}, slots: map[string]chan struct{}{}, wake: wake.NewSignal(),
+		config: c, lockID: c.ClientID, subs: map[string]*Subscription{}, handlerSlots: map[string]chan struct{}{}, wake: wake.NewSignal(),
 		brokers: map[string]*broker{}, readers: map[remoting.Queue]*queueReader{},
 	}
 	if l.freesOrphanedLocks() {
-		l.lockID = lockIDOf(tokenOf(c.ClientID))
+		l.lockID = lockIDForToken(holderToken(c.ClientID))
 	}
 	l.ctx, l.stop = context.WithCancel(context.Background())
 	l.registeredCtx, l.unregisterEarly = context.WithCancel(context.Background())
@@ -64,29 +64,29 @@ func Start(c Config) *Loop {
 	l.requestsCtx, l.cancelRequests = context.WithCancel(context.Background())
 	for i := range c.Subscriptions {
 		s := &c.Subscriptions[i]
-		l.subs[s.wire.Topic], l.slots[s.wire.Topic] = s, make(chan struct{}, c.Handlers)
+		l.subs[s.wire.Topic], l.handlerSlots[s.wire.Topic] = s, make(chan struct{}, c.MaxHandlers)
 	}
-	c.Connection.Asked, c.Connection.Lost = l.onBrokerRequest, l.markDisconnected
+	c.Connection.OnServerRequest, c.Connection.OnDisconnect = l.onBrokerRequest, l.markDisconnected
 	l.cluster = remoting.NewCluster(nil, c.Connection)
 	for _, b := range c.Brokers {
 		l.addBroker(b, false)
 	}
 	l.needsRoutes.Store(true)
-	l.rebalancing.Go(l.rebalanceLoop)
+	l.rebalanceWorkers.Go(l.rebalanceLoop)
 	return l
 }
 
 // IsLeaving reports whether the loop no longer begins messages.
 func (l *Loop) IsLeaving() bool { return l.ctx.Err() != nil }
 
-// Lags returns, for each queue that the member reads, the number of messages from the first
+// LagByQueue returns, for each queue that the member reads, the number of messages from the first
 // unfinished one to the end of the queue at the last pull.
-func (l *Loop) Lags() map[remoting.Queue]int64 {
+func (l *Loop) LagByQueue() map[remoting.Queue]int64 {
 	lags := map[remoting.Queue]int64{}
 	for _, x := range l.copyReaders() {
 		x.mu.Lock()
-		if x.progress.next != unknownOffset {
-			lags[x.queue] = max(0, x.queueEnd-x.progress.committable())
+		if x.progress.nextOffset != unknownOffset {
+			lags[x.queue] = max(0, x.queueEnd-x.progress.committableOffset())
 		}
 		x.mu.Unlock()
 	}

@@ -10,16 +10,16 @@ import (
 // setAssigned records whether the queue is assigned to this member. Only rebalanceLoop calls it.
 func (x *queueReader) setAssigned(isOurs bool) {
 	switch {
-	case isOurs == (x.cancelMove == nil):
+	case isOurs == (x.cancelRelease == nil):
 	case isOurs:
-		x.cancelMove()
-		x.cancelMove = nil
-	case x.config.Ordered || !x.config.Locks:
+		x.cancelRelease()
+		x.cancelRelease = nil
+	case x.config.IsOrdered || !x.config.UsesQueueLocks:
 		x.stop()
 	default:
 		ctx, cancel := context.WithCancel(x.ctx)
-		x.cancelMove = cancel
-		x.rebalancing.Go(func() { x.releaseWhenIdle(ctx) })
+		x.cancelRelease = cancel
+		x.rebalanceWorkers.Go(func() { x.releaseWhenIdle(ctx) })
 	}
 }
 
@@ -28,22 +28,22 @@ func (x *queueReader) setAssigned(isOurs bool) {
 // occupy most of the member, it needs the help of the others, and the reader ends after them.
 func (x *queueReader) releaseWhenIdle(ctx context.Context) {
 	for ctx.Err() == nil {
-		x.changePauses(1)
-		if x.pollUntil(ctx, x.config.Times.SlowHandler, func() bool { return len(x.calls) == 0 }) || ctx.Err() == nil && x.isOverloaded() {
+		x.addPauseCount(1)
+		if x.pollCondition(ctx, x.config.Timings.SlowHandlerThreshold, func() bool { return len(x.calls) == 0 }) || ctx.Err() == nil && x.isOverloaded() {
 			x.stop()
 		}
 		resumed := time.Now()
-		x.changePauses(-1)
-		for ctx.Err() == nil && !x.isOverloaded() && !x.pollUntil(ctx, x.config.Times.SlowHandler, func() bool { return x.countCallsBefore(resumed) == 0 }) {
+		x.addPauseCount(-1)
+		for ctx.Err() == nil && !x.isOverloaded() && !x.pollCondition(ctx, x.config.Timings.SlowHandlerThreshold, func() bool { return x.countOlderCalls(resumed) == 0 }) {
 		}
 	}
 }
 
-func (x *queueReader) changePauses(n int) { x.updateLease(func(*lease) { x.pauseCount += n }) }
+func (x *queueReader) addPauseCount(n int) { x.updateLease(func(*lease) { x.pauseCount += n }) }
 
-// pollUntil blocks until the condition holds, for at most the given time, and reports whether it
+// pollCondition blocks until the condition holds, for at most the given time, and reports whether it
 // does. It calls the condition with x.mu held.
-func (x *queueReader) pollUntil(ctx context.Context, limit time.Duration, condition func() bool) bool {
+func (x *queueReader) pollCondition(ctx context.Context, limit time.Duration, condition func() bool) bool {
 	for began := time.Now(); ctx.Err() == nil; pause.For(ctx, lockRetryDelay/2) {
 		x.mu.Lock()
 		holds := condition()
@@ -55,10 +55,10 @@ func (x *queueReader) pollUntil(ctx context.Context, limit time.Duration, condit
 	return false
 }
 
-// countCallsBefore returns the number of calls that began before a time. The caller holds x.mu.
-func (x *queueReader) countCallsBefore(t time.Time) (n int) {
+// countOlderCalls returns the number of calls that began before a time. The caller holds x.mu.
+func (x *queueReader) countOlderCalls(t time.Time) (n int) {
 	for c := range x.calls {
-		if c.began.Before(t) {
+		if c.startedAt.Before(t) {
 			n++
 		}
 	}
@@ -67,13 +67,13 @@ func (x *queueReader) countCallsBefore(t time.Time) (n int) {
 
 // isOverloaded reports whether slow calls occupy more than half of the handlers of the topic.
 func (x *queueReader) isOverloaded() bool {
-	slow, n := time.Now().Add(-x.config.Times.SlowHandler), 0
+	slow, n := time.Now().Add(-x.config.Timings.SlowHandlerThreshold), 0
 	for _, o := range x.copyReaders() {
 		if o.queue.Topic == x.queue.Topic {
 			o.mu.Lock()
-			n += o.countCallsBefore(slow)
+			n += o.countOlderCalls(slow)
 			o.mu.Unlock()
 		}
 	}
-	return 2*n > x.config.Handlers
+	return 2*n > x.config.MaxHandlers
 }

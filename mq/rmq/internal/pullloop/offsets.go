@@ -24,11 +24,11 @@ type Offsets struct {
 	path string // "": no file
 	log  *slog.Logger
 
-	mu        sync.Mutex
-	byQueue   map[remoting.Queue]int64
-	isDirty   bool
-	flushed   time.Time
-	lastError string // the last error; repetitions are not logged
+	mu            sync.Mutex
+	byQueue       map[remoting.Queue]int64
+	isDirty       bool
+	lastFlushTime time.Time
+	lastError     string // the last error; repetitions are not logged
 }
 
 // offsetFile is the client's format. Each key is a fileQueue in JSON.
@@ -64,7 +64,7 @@ func OpenOffsets(path string, log *slog.Logger) (*Offsets, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("offsets in %s: %w", path, err)
+		return nil, fmt.Errorf("read offset file %s: %w", path, err)
 	}
 	return o, nil
 }
@@ -99,7 +99,7 @@ func (o *Offsets) get(q remoting.Queue) (offset int64, ok bool) {
 func (o *Offsets) set(q remoting.Queue, offset int64) {
 	o.mu.Lock()
 	o.byQueue[q], o.isDirty = offset, true
-	isDue := time.Since(o.flushed) >= minFlushInterval
+	isDue := time.Since(o.lastFlushTime) >= minFlushInterval
 	o.mu.Unlock()
 	if isDue {
 		o.Flush()
@@ -113,7 +113,7 @@ func (o *Offsets) Flush() {
 	if o.path == "" || !o.isDirty {
 		return
 	}
-	o.flushed = time.Now()
+	o.lastFlushTime = time.Now()
 	err := o.write()
 	if o.isDirty = err != nil; err != nil && err.Error() != o.lastError {
 		o.lastError = err.Error()

@@ -3,64 +3,64 @@ package pullloop
 // progress is the progress in a queue. It has no side effects. Calls begin one after the other in
 // the order of the queue, and end in any order. A call is identified by its first offset.
 type progress struct {
-	next               int64              // first offset that was neither begun nor skipped
-	pending            map[int64]struct{} // begun and not completed
-	lastFinished       int64              // highest completed call
-	firstUncommittable int64              // first completed call that must not be committed yet; unknown: none
-	committed          int64              // offset that the broker has stored
-	confirmed          int64              // last offset that the broker has confirmed; it may have lost it since
+	nextOffset               int64              // first offset that was neither begun nor skipped
+	pendingOffsets           map[int64]struct{} // begun and not completed
+	lastFinishedOffset       int64              // highest completed call
+	firstUncommittableOffset int64              // first completed call that must not be committed yet; unknownOffset: none
+	committedOffset          int64              // offset that the broker has stored
+	confirmedOffset          int64              // last offset that the broker has confirmed; it may have lost it since
 }
 
 // unknownOffset stands for an unknown offset.
 const unknownOffset = -1
 
 func newProgress(offset, committed int64) progress {
-	return progress{next: offset, pending: map[int64]struct{}{}, lastFinished: unknownOffset, firstUncommittable: unknownOffset, committed: committed, confirmed: committed}
+	return progress{nextOffset: offset, pendingOffsets: map[int64]struct{}{}, lastFinishedOffset: unknownOffset, firstUncommittableOffset: unknownOffset, committedOffset: committed, confirmedOffset: committed}
 }
 
-// begin records that a call has the messages from first to last.
-func (p *progress) begin(first, last int64) {
-	p.pending[first] = struct{}{}
-	p.skip(last + 1)
+// beginCall records that a call has the messages from first to last.
+func (p *progress) beginCall(first, last int64) {
+	p.pendingOffsets[first] = struct{}{}
+	p.advance(last + 1)
 }
 
-// skip records that all messages before the offset to need no handling.
-func (p *progress) skip(to int64) { p.next = max(p.next, to) }
+// advance records that all messages before the offset to need no handling.
+func (p *progress) advance(to int64) { p.nextOffset = max(p.nextOffset, to) }
 
 // reset moves to an offset, from which the queue is read again.
 func (p *progress) reset(to int64) {
-	p.next, p.lastFinished, p.firstUncommittable = to, unknownOffset, unknownOffset
+	p.nextOffset, p.lastFinishedOffset, p.firstUncommittableOffset = to, unknownOffset, unknownOffset
 }
 
-// end records that the messages of a call are completed: handled or sent back.
-func (p *progress) end(first int64) {
-	delete(p.pending, first)
-	p.lastFinished = max(p.lastFinished, first)
+// endCall records that the messages of a call are completed: handled or sent back.
+func (p *progress) endCall(first int64) {
+	delete(p.pendingOffsets, first)
+	p.lastFinishedOffset = max(p.lastFinishedOffset, first)
 }
 
 // deferCommit keeps the commit before a call, or before an earlier one that is withheld.
 func (p *progress) deferCommit(first int64) {
-	if p.firstUncommittable == unknownOffset {
-		p.firstUncommittable = first
+	if p.firstUncommittableOffset == unknownOffset {
+		p.firstUncommittableOffset = first
 	}
 }
 
-// committable returns the offset that may be committed. All messages before it are completed.
-func (p *progress) committable() int64 {
-	done := p.next
-	if p.firstUncommittable != unknownOffset {
-		done = p.firstUncommittable
+// committableOffset returns the offset that may be committed. All messages before it are completed.
+func (p *progress) committableOffset() int64 {
+	done := p.nextOffset
+	if p.firstUncommittableOffset != unknownOffset {
+		done = p.firstUncommittableOffset
 	}
-	for offset := range p.pending {
+	for offset := range p.pendingOffsets {
 		done = min(done, offset)
 	}
 	return done
 }
 
-// span returns the distance between the first and the last open call.
-func (p *progress) span() (span int64) {
-	first := p.committable()
-	for offset := range p.pending {
+// pendingOffsetSpan returns the distance between the first and the last open call.
+func (p *progress) pendingOffsetSpan() (span int64) {
+	first := p.committableOffset()
+	for offset := range p.pendingOffsets {
 		span = max(span, offset-first)
 	}
 	return span

@@ -15,51 +15,51 @@ const handlerWaitLimit = 100 * time.Millisecond
 // previous round. While handlers of earlier rounds still run, pulls do not wait at the broker and
 // commits are separate requests: a pull that the broker processes late must not undo a newer commit.
 func (x *queueReader) pullOnce() error {
-	if x.config.Ordered && !x.awaitOrderedCall() {
+	if x.config.IsOrdered && !x.awaitOrderedCall() {
 		return nil
 	}
 	r := remoting.PullRequest{Group: x.config.Group, Queue: x.queue, Subscription: x.subscription()}
 	x.mu.Lock()
-	running, done, isKnown, doubted := len(x.calls), x.progress.committable(), x.progress.committed != unknownOffset, x.lease.uncertainSince
-	r.Offset, r.Most = x.progress.next, min(x.config.PerPull, x.config.Messages-x.messages)
-	isFull := r.Most <= 0 || x.bytes >= x.config.Bytes || x.progress.span() >= int64(x.config.MaxOffsetSpan)
+	running, done, isKnown, doubted := len(x.calls), x.progress.committableOffset(), x.progress.committedOffset != unknownOffset, x.lease.lastDisconnectAt
+	r.Offset, r.MaxMessages = x.progress.nextOffset, min(x.config.MessagesPerPull, x.config.MaxInFlightMessages-x.inFlightMessages)
+	isFull := r.MaxMessages <= 0 || x.inFlightBytes >= x.config.MaxInFlightBytes || x.progress.pendingOffsetSpan() >= int64(x.config.MaxOffsetSpan)
 	x.mu.Unlock()
 	if err := x.commitBeforePull(running, isKnown); err != nil {
 		return err
 	}
 	switch {
 	case running == 0:
-		r.Wait = x.config.Times.LongPoll
-		if x.config.Offsets == nil {
-			r.Commit = done
+		r.LongPollTimeout = x.config.Timings.LongPollTimeout
+		if x.config.LocalOffsets == nil {
+			r.CommitOffset = done
 		}
 	case isFull:
-		x.awaitRunning(running/2, handlerWaitLimit)
+		x.awaitAtMostCalls(running/2, handlerWaitLimit)
 		return nil
 	}
 	p, err := x.cluster.Pull(x.ctx, r)
 	switch {
 	case x.ctx.Err() != nil:
 		return nil // finishCalls commits
-	case r.Subscription.Text != x.sub.wire.Text && remoting.IsRefusal(err):
-		x.filter = filterState{retry: time.Now().Add(x.config.Times.RetryDelay)}
+	case r.Subscription.Expression != x.sub.wire.Expression && remoting.IsRefusal(err):
+		x.filter = filterState{nextAttemptTime: time.Now().Add(x.config.Timings.RetryDelay)}
 		return nil
 	case err != nil:
 		return errors.Join(err, x.commit(x.deadlineCtx))
-	case r.Commit > 0:
-		x.recordCommit(r.Commit, doubted)
+	case r.CommitOffset > 0:
+		x.recordCommit(r.CommitOffset, doubted)
 		x.lastCommit = time.Now()
 	}
 	if err := x.processPull(p); err != nil {
 		return err
 	}
 	switch {
-	case p.Next == r.Offset:
-		x.awaitRunning(0, handlerWaitLimit) // the queue is empty, so pause while any handler runs
-	case p.Next >= p.Max || x.config.Interval > 0:
-		x.awaitRunning(running, handlerWaitLimit)
+	case p.NextOffset == r.Offset:
+		x.awaitAtMostCalls(0, handlerWaitLimit) // the queue is empty, so pause while any handler runs
+	case p.NextOffset >= p.MaxOffset || x.config.PullInterval > 0:
+		x.awaitAtMostCalls(running, handlerWaitLimit)
 	}
-	if x.config.Interval > 0 {
+	if x.config.PullInterval > 0 {
 		return x.commit(x.deadlineCtx) // before the pause
 	}
 	return nil
@@ -70,9 +70,9 @@ func (x *queueReader) pullOnce() error {
 func (x *queueReader) commitBeforePull(running int, isKnown bool) error {
 	switch {
 	case !isKnown:
-		x.recordHolder()
+		x.recordLockHolder()
 		return x.commit(x.deadlineCtx)
-	case x.config.Offsets != nil:
+	case x.config.LocalOffsets != nil:
 		return x.commit(x.deadlineCtx)
 	case running > 0:
 		x.commitIfDue()
@@ -86,20 +86,20 @@ func (x *queueReader) awaitOrderedCall() bool {
 	if !x.awaitSlot() {
 		return false
 	}
-	<-x.slots
+	<-x.handlerSlots
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.mustRewind {
-		x.progress.reset(x.progress.committable())
+		x.progress.reset(x.progress.committableOffset())
 		x.mustRewind = false
 	}
 	return x.ctx.Err() == nil
 }
 
 // processPull begins the messages of a pull and moves on to the next offset.
-func (x *queueReader) processPull(p remoting.Pulled) error {
+func (x *queueReader) processPull(p remoting.PullResult) error {
 	x.mu.Lock()
-	x.queueEnd = p.Max
+	x.queueEnd = p.MaxOffset
 	x.mu.Unlock()
 	switch p.Code {
 	case remoting.CodeSuccess:
@@ -110,51 +110,51 @@ func (x *queueReader) processPull(p remoting.Pulled) error {
 		x.dispatch(msgs, p)
 	case remoting.CodePullOffsetMoved:
 		x.config.Log.Warn("bluegreen: the offset of a queue is out of range; continuing at the next available message",
-			"group", x.config.Group, "queue", x.String(), "offset", x.nextOffset(), "next", p.Next)
+			"group", x.config.Group, "queue", x.String(), "offset", x.nextOffset(), "next", p.NextOffset)
 		x.awaitIdle() // the offsets of running handlers may occur again
 		x.mu.Lock()
-		x.progress.reset(p.Next)
+		x.progress.reset(p.NextOffset)
 		x.mu.Unlock()
 	default:
-		if p.Next == x.nextOffset() && p.Code == remoting.CodePullRetry {
+		if p.NextOffset == x.nextOffset() && p.Code == remoting.CodePullRetry {
 			pause.For(x.ctx, lockRetryDelay)
 		}
-		x.skip(p.Next)
+		x.advanceOffset(p.NextOffset)
 	}
 	return nil
 }
 
-// filterState is the state of [Config.Filter] at the broker of a queue.
+// filterState is the state of [Config.BrokerFilter] at the broker of a queue.
 type filterState struct {
-	accepted string    // last expression that the broker has accepted
-	retry    time.Time // no expression is tried before this time
+	acceptedExpression string    // last expression that the broker has accepted
+	nextAttemptTime    time.Time // no expression is tried before this time
 }
 
 // subscription returns the selector for the next pull. It asks the broker before it uses a new
 // expression, because a pull with an invalid expression returns all messages without an error.
 func (x *queueReader) subscription() remoting.Subscription {
 	s := x.sub.wire
-	if x.config.Filter == nil || time.Now().Before(x.filter.retry) {
+	if x.config.BrokerFilter == nil || time.Now().Before(x.filter.nextAttemptTime) {
 		return s
 	}
-	expression := x.config.Filter(x.queue.Topic)
+	expression := x.config.BrokerFilter(x.queue.Topic)
 	if expression == "" {
 		return s
 	}
-	if expression != x.filter.accepted {
+	if expression != x.filter.acceptedExpression {
 		b, _ := x.broker(x.queue.Broker)
 		err := x.cluster.CheckSQL(x.ctx, []remoting.Broker{b}, x.config.Group, x.queue.Topic, expression)
 		if err != nil {
-			wait := x.config.Times.RetryDelay
+			wait := x.config.Timings.RetryDelay
 			if remoting.IsRefusal(err) {
-				wait = x.config.Times.FilterRetry
+				wait = x.config.Timings.FilterRetryDelay
 				x.config.OnFilterRefused(err)
 			}
-			x.filter = filterState{retry: time.Now().Add(wait)}
+			x.filter = filterState{nextAttemptTime: time.Now().Add(wait)}
 			return s
 		}
-		x.filter.accepted = expression
+		x.filter.acceptedExpression = expression
 	}
-	s.Kind, s.Text = "SQL92", expression
+	s.ExpressionType, s.Expression = "SQL92", expression
 	return s
 }

@@ -21,18 +21,18 @@ func TestProgress(t *testing.T) {
 		p := newProgress(10, 10)
 		over := map[int64]bool{}
 		var open []int64
-		before := p.committable()
+		before := p.committableOffset()
 		t.Repeat(map[string]func(*rapid.T){
 			"begin": func(*rapid.T) {
-				open = append(open, p.next)
-				p.begin(p.next, p.next)
+				open = append(open, p.nextOffset)
+				p.beginCall(p.nextOffset, p.nextOffset)
 			},
 			"skip": func(t *rapid.T) {
-				to := p.next + rapid.Int64Range(0, 3).Draw(t, "n")
-				for o := p.next; o < to; o++ {
+				to := p.nextOffset + rapid.Int64Range(0, 3).Draw(t, "n")
+				for o := p.nextOffset; o < to; o++ {
 					over[o] = true
 				}
-				p.skip(to)
+				p.advance(to)
 			},
 			"end": func(t *rapid.T) {
 				if len(open) == 0 {
@@ -40,11 +40,11 @@ func TestProgress(t *testing.T) {
 				}
 				i := rapid.IntRange(0, len(open)-1).Draw(t, "i")
 				over[open[i]] = true
-				p.end(open[i])
+				p.endCall(open[i])
 				open = append(open[:i], open[i+1:]...)
 			},
 			"": func(t *rapid.T) {
-				done := p.committable()
+				done := p.committableOffset()
 				if done < before {
 					t.Fatalf("went back from %d to %d", before, done)
 				}
@@ -87,7 +87,7 @@ func TestLease(t *testing.T) {
 		var l lease
 		tt.do(&l)
 		now := at(tt.now)
-		if got := (want{l.mayBegin(now, 30*time.Second), l.mayCommit(now), l.isLost(now)}); got != tt.want {
+		if got := (want{l.mayStartCall(now, 30*time.Second), l.mayCommit(now), l.isLost(now)}); got != tt.want {
 			t.Errorf("%s: got %+v, want %+v", tt.name, got, tt.want)
 		}
 	}
@@ -96,17 +96,17 @@ func TestLease(t *testing.T) {
 // Skipping messages of other groups does not allocate.
 func TestSkippingAllocatesNothing(t *testing.T) {
 	l := &Loop{
-		config: Config{Owns: func(context.Context, *primitive.MessageExt) (bool, error) { return false, nil }, Log: slog.Default()},
+		config: Config{OwnsMessage: func(context.Context, *primitive.MessageExt) (bool, error) { return false, nil }, Log: slog.Default()},
 		subs:   map[string]*Subscription{},
 	}
-	l.config.Times = Times{}.withDefaults()
+	l.config.Timings = Timings{}.withDefaults()
 	l.ctx, l.stop = context.WithCancel(t.Context())
 	defer l.stop()
-	all := Subscribe("orders", "", "")
+	all := NewSubscription("orders", "", "")
 	l.subs["orders"] = &all
 	x := newQueueReader(l, remoting.Queue{Topic: "orders"})
 	defer x.stop()
-	x.grant(time.Now())
+	x.markLockGranted(time.Now())
 	x.progress = newProgress(0, 0)
 	msgs := make([]*primitive.MessageExt, 32)
 	for i := range msgs {
@@ -119,7 +119,7 @@ func TestSkippingAllocatesNothing(t *testing.T) {
 			m.QueueOffset = offset
 			offset++
 		}
-		x.dispatch(msgs, remoting.Pulled{Next: offset})
+		x.dispatch(msgs, remoting.PullResult{NextOffset: offset})
 	})
 	if got != 0 || x.nextOffset() != offset {
 		t.Errorf("%v allocations for 32 messages, at %d of %d", got, x.nextOffset(), offset)
@@ -141,7 +141,7 @@ func TestTagsAreCompared(t *testing.T) {
 		{"SQL92", "a > 1", "BB", true},
 	}
 	for _, tt := range tests {
-		s := Subscribe("orders", tt.kind, tt.expression)
+		s := NewSubscription("orders", tt.kind, tt.expression)
 		m := &primitive.MessageExt{}
 		m.WithTag(tt.tag)
 		if got := s.matches(m); got != tt.want {
@@ -156,7 +156,7 @@ func TestTagsAreCompared(t *testing.T) {
 // The expected values are those of String.hashCode in Java.
 func TestTagHash(t *testing.T) {
 	for tag, want := range map[string]int32{"paid": 3433164, "已支付": 23935227, "ok👍": 5182092} {
-		if got := Subscribe("orders", "TAG", tag).wire.Codes; len(got) != 1 || got[0] != want {
+		if got := NewSubscription("orders", "TAG", tag).wire.TagHashes; len(got) != 1 || got[0] != want {
 			t.Errorf("%s: got %v, want %d", tag, got, want)
 		}
 	}

@@ -25,43 +25,43 @@ type queueReader struct {
 	queue        remoting.Queue
 	messageQueue *primitive.MessageQueue // the same queue, as used in messages
 	sub          *Subscription
-	slots        chan struct{} // has an element for each running handler; shared by a topic unless it is ordered
+	handlerSlots chan struct{} // has an element for each running handler; shared by a topic unless it is ordered
 
 	// Used only by the goroutine of run.
 	filter     filterState
 	lastCommit time.Time
 	idleTimer  *time.Timer
 
-	cancelMove context.CancelFunc // not nil while the queue is assigned to another member; used only by rebalanceLoop
+	cancelRelease context.CancelFunc // not nil while the queue is assigned to another member; used only by rebalanceLoop
 
 	ctx  context.Context // ends when the queue must be given up
 	stop context.CancelFunc
 	done chan struct{}
 
-	lockMu   sync.Mutex // held while the lock is renewed or released
-	released bool       // the lock was released; guarded by renewing
+	lockMu         sync.Mutex // held while the lock is renewed or released
+	isLockReleased bool       // the lock was released; guarded by lockMu
 
-	mu              sync.Mutex
-	lease           lease
-	pauseCount      int           // no call begins while it is above 0
-	changed         chan struct{} // closed when lease or pauses change
-	progress        progress
-	queueEnd        int64 // at the last pull
-	mustRewind      bool  // an ordered handler has asked for a rollback
-	calls           map[*handlerCall]struct{}
-	messages, bytes int         // of the calls
-	targetCalls     int         // number of calls for which the reader waits
-	targetReached   wake.Signal // receives a signal when the number of calls reaches goal
+	mu                              sync.Mutex
+	lease                           lease
+	pauseCount                      int           // no call begins while it is above 0
+	changed                         chan struct{} // closed when lease or pauseCount changes
+	progress                        progress
+	queueEnd                        int64 // at the last pull
+	mustRewind                      bool  // an ordered handler has asked for a rollback
+	calls                           map[*handlerCall]struct{}
+	inFlightMessages, inFlightBytes int         // of the calls
+	awaitedCallCount                int         // number of calls for which the reader waits
+	callCountReached                wake.Signal // receives a signal when the number of calls reaches awaitedCallCount
 }
 
 func newQueueReader(l *Loop, q remoting.Queue) *queueReader {
 	x := &queueReader{
 		Loop: l, queue: q, messageQueue: &primitive.MessageQueue{Topic: q.Topic, BrokerName: q.Broker, QueueId: q.ID}, sub: l.subs[q.Topic],
-		slots: l.slots[q.Topic], done: make(chan struct{}), lease: lease{needsNoLock: !l.config.Locks}, changed: make(chan struct{}),
-		progress: newProgress(unknownOffset, unknownOffset), calls: map[*handlerCall]struct{}{}, targetReached: wake.NewSignal(),
+		handlerSlots: l.handlerSlots[q.Topic], done: make(chan struct{}), lease: lease{needsNoLock: !l.config.UsesQueueLocks}, changed: make(chan struct{}),
+		progress: newProgress(unknownOffset, unknownOffset), calls: map[*handlerCall]struct{}{}, callCountReached: wake.NewSignal(),
 	}
-	if l.config.Ordered {
-		x.slots = make(chan struct{}, 1)
+	if l.config.IsOrdered {
+		x.handlerSlots = make(chan struct{}, 1)
 	}
 	x.ctx, x.stop = context.WithCancel(l.ctx)
 	return x
@@ -72,7 +72,7 @@ func (x *queueReader) run() {
 	defer x.removeReader(x)
 	defer close(x.done)
 	defer x.stop()
-	if !x.acquire() {
+	if !x.acquireQueue() {
 		return
 	}
 	defer x.unlock()
@@ -109,7 +109,7 @@ func (x *queueReader) initProgress() bool {
 // committed before any message is handled, because a later choice would give another result.
 func (x *queueReader) readStartOffset() (begin int64, err error) {
 	var ok bool
-	if local := x.config.Offsets; local != nil {
+	if local := x.config.LocalOffsets; local != nil {
 		begin, ok = local.get(x.queue)
 	} else {
 		begin, ok, err = x.cluster.StartOffset(x.ctx, x.config.Group, x.queue)
@@ -118,11 +118,11 @@ func (x *queueReader) readStartOffset() (begin int64, err error) {
 		return begin, err
 	}
 	retries := strings.HasPrefix(x.queue.Topic, remoting.RetryPrefix)
-	switch from := x.config.From; {
-	case from.Where == FromFirst, from.Where == FromLast && retries:
+	switch from := x.config.StartPosition; {
+	case from.Kind == FromFirstOffset, from.Kind == FromLastOffset && retries:
 		return 0, nil
-	case from.Where == FromTimestamp && !retries:
-		begin, err = x.cluster.SearchOffset(x.ctx, x.queue, from.At)
+	case from.Kind == FromTimestamp && !retries:
+		begin, err = x.cluster.SearchOffset(x.ctx, x.queue, from.Timestamp)
 	default:
 		begin, err = x.cluster.MaxOffset(x.ctx, x.queue)
 	}
@@ -134,7 +134,7 @@ func (x *queueReader) readStartOffset() (begin int64, err error) {
 
 // storeOffset stores the offset of the queue, on the broker or locally.
 func (x *queueReader) storeOffset(ctx context.Context, offset int64) error {
-	if local := x.config.Offsets; local != nil {
+	if local := x.config.LocalOffsets; local != nil {
 		local.set(x.queue, offset)
 		return nil
 	}
@@ -143,19 +143,19 @@ func (x *queueReader) storeOffset(ctx context.Context, offset int64) error {
 
 // pullUntilStopped pulls and handles messages until the queue must be given up or is lost.
 func (x *queueReader) pullUntilStopped() {
-	for failures := 0; x.awaitPermission(); {
+	for failures := 0; x.awaitStartAllowed(); {
 		err := x.pullOnce()
 		switch {
 		case x.ctx.Err() != nil:
 			return
 		case err == nil:
 			failures = 0
-			if x.config.Interval > 0 {
-				pause.For(x.ctx, x.config.Interval)
+			if x.config.PullInterval > 0 {
+				pause.For(x.ctx, x.config.PullInterval)
 			}
 		default:
 			failures++
-			x.reportFailure(failures, "pulling a queue failed", err)
+			x.reportFailure(failures, "cannot pull messages from a queue", err)
 			pause.For(x.ctx, retryBackoff.Delay(failures))
 		}
 	}
@@ -166,7 +166,7 @@ func (x *queueReader) reportFailure(failures int, what string, err error) {
 	x.needsRoutes.Store(true)
 	x.wake.Notify()
 	if failures == 1 && x.ctx.Err() == nil {
-		x.config.Log.Warn("bluegreen: "+what+"; trying again", "group", x.config.Group, "queue", x.String(), "error", err)
+		x.config.Log.Warn("bluegreen: "+what+"; retrying", "group", x.config.Group, "queue", x.String(), "error", err)
 	}
 }
 
@@ -175,8 +175,8 @@ var errLockUncertain = errors.New("cannot commit: the lock of the queue may have
 // commit commits the current offset of the queue if the broker does not have it yet.
 func (x *queueReader) commit(ctx context.Context) error {
 	x.mu.Lock()
-	done, committed, may := x.progress.committable(), x.progress.committed, x.lease.mayCommit(time.Now())
-	doubted := x.lease.uncertainSince
+	done, committed, may := x.progress.committableOffset(), x.progress.committedOffset, x.lease.mayCommit(time.Now())
+	doubted := x.lease.lastDisconnectAt
 	x.mu.Unlock()
 	if done == committed {
 		return nil
@@ -199,24 +199,24 @@ func (x *queueReader) commitIfDue() {
 	}
 }
 
-// recordCommit records that the broker has stored an offset. doubted is the lease's value from before
+// recordCommit records that the broker has stored an offset. doubted is lease.lastDisconnectAt from before
 // the request.
 func (x *queueReader) recordCommit(offset int64, doubted time.Time) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.progress.confirmed = offset
-	if x.lease.uncertainSince.Equal(doubted) { // otherwise the broker may have lost this commit too
-		x.progress.committed = offset
+	x.progress.confirmedOffset = offset
+	if x.lease.lastDisconnectAt.Equal(doubted) { // otherwise the broker may have lost this commit too
+		x.progress.committedOffset = offset
 	}
 }
 
-// awaitPermission blocks until messages may be begun. It returns false if the queue must be given up or is
+// awaitStartAllowed blocks until messages may be begun. It returns false if the queue must be given up or is
 // lost.
-func (x *queueReader) awaitPermission() bool {
+func (x *queueReader) awaitStartAllowed() bool {
 	for {
 		x.mu.Lock()
 		now := time.Now()
-		may, lost, changed := x.mayBegin(now), x.lease.isLost(now), x.changed
+		may, lost, changed := x.mayStartCall(now), x.lease.isLost(now), x.changed
 		x.mu.Unlock()
 		if lost || x.ctx.Err() != nil {
 			return false
@@ -234,9 +234,9 @@ func (x *queueReader) awaitPermission() bool {
 	}
 }
 
-// mayBegin reports whether a call may begin now. The caller holds x.mu.
-func (x *queueReader) mayBegin(now time.Time) bool {
-	return x.pauseCount == 0 && x.lease.mayBegin(now, x.config.Times.LockValidity)
+// mayStartCall reports whether a call may begin now. The caller holds x.mu.
+func (x *queueReader) mayStartCall(now time.Time) bool {
+	return x.pauseCount == 0 && x.lease.mayStartCall(now, x.config.Timings.LockValidity)
 }
 
 // updateLease changes the lease and wakes the goroutines that wait for a change.
@@ -248,20 +248,22 @@ func (x *queueReader) updateLease(do func(*lease)) {
 	x.changed = make(chan struct{})
 }
 
-func (x *queueReader) grant(asked time.Time) { x.updateLease(func(l *lease) { l.grant(asked) }) }
+func (x *queueReader) markLockGranted(asked time.Time) {
+	x.updateLease(func(l *lease) { l.grant(asked) })
+}
 
-// markUncertain records that the broker may have lost the lock and the last commit, as a killed broker
+// markLockUncertain records that the broker may have lost the lock and the last commit, as a killed broker
 // does.
-func (x *queueReader) markUncertain(now time.Time) {
+func (x *queueReader) markLockUncertain(now time.Time) {
 	x.updateLease(func(l *lease) {
 		l.markUncertain(now)
-		x.progress.committed = unknownOffset
+		x.progress.committedOffset = unknownOffset
 	})
 }
 
-func (x *queueReader) deny() {
+func (x *queueReader) markLockDenied() {
 	x.updateLease(func(l *lease) { l.deny() })
-	x.config.Log.Warn("bluegreen: another member has locked a queue; it may repeat the messages that are being handled here",
+	x.config.Log.Warn("bluegreen: another member has locked a queue; messages that this process is handling may be handled twice",
 		"group", x.config.Group, "queue", x.String())
 }
 
@@ -281,11 +283,11 @@ func (x *queueReader) isLockUncertain() bool {
 func (x *queueReader) nextOffset() int64 {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.progress.next
+	return x.progress.nextOffset
 }
 
-func (x *queueReader) skip(to int64) {
+func (x *queueReader) advanceOffset(to int64) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.progress.skip(to)
+	x.progress.advance(to)
 }

@@ -37,7 +37,7 @@ func (l *Loop) rebalanceLoop() {
 		Loop: l, routes: map[string]*remoting.Route{}, topicsWithoutRoute: map[string]bool{}, absentBrokers: map[string]time.Time{},
 		listedMembers: map[string]map[string]bool{}, missingMembers: map[string]map[string]time.Time{},
 	}
-	next := time.NewTimer(l.config.Times.Route)
+	next := time.NewTimer(l.config.Timings.RouteRefreshInterval)
 	defer next.Stop()
 	for {
 		select {
@@ -57,7 +57,7 @@ func (l *Loop) rebalanceLoop() {
 
 // rebalanceOnce checks routes, members and queues once, and returns the time until the next check.
 func (s *rebalancer) rebalanceOnce() time.Duration {
-	again := s.config.Times.Route
+	again := s.config.Timings.RouteRefreshInterval
 	if s.needsRoutes.Load() {
 		if time.Since(s.lastRouteRead) < minRouteInterval {
 			again = minRouteInterval
@@ -82,7 +82,7 @@ func (s *rebalancer) rebalanceOnce() time.Duration {
 	for _, topic := range slices.Sorted(maps.Keys(s.routes)) {
 		s.assignQueues(s.routes[topic], members)
 	}
-	return min(again, s.unlockOrphanedQueues(s.ctx, s.config.Times.MissingMemberGrace))
+	return min(again, s.unlockOrphanedQueues(s.ctx, s.config.Timings.MissingMemberGracePeriod))
 }
 
 // refreshRoutes reads the routes again and reports whether it got all of them. It keeps the previous route
@@ -91,11 +91,11 @@ func (s *rebalancer) refreshRoutes() (whole bool) {
 	whole = true
 	s.lastRouteRead = time.Now()
 	for topic := range s.subs {
-		r, err := s.config.Route(s.ctx, topic)
+		r, err := s.config.LookupRoute(s.ctx, topic)
 		if err != nil {
 			whole = false
 			if !s.topicsWithoutRoute[topic] && !strings.HasPrefix(topic, remoting.RetryPrefix) && s.ctx.Err() == nil {
-				s.config.Log.Warn("bluegreen: cannot read the route of a topic; trying again", "group", s.config.Group, "topic", topic, "error", err)
+				s.config.Log.Warn("bluegreen: cannot read the route of a topic; retrying", "group", s.config.Group, "topic", topic, "error", err)
 			}
 			s.topicsWithoutRoute[topic] = true
 			continue
@@ -145,7 +145,7 @@ func (s *rebalancer) readMembers() ([]string, error) {
 	all, answered := map[string]bool{}, false
 	var failed error
 	for _, b := range s.connectedBrokers() {
-		ids, err := s.cluster.MembersAt(s.ctx, b, s.config.Group)
+		ids, err := s.cluster.MembersOnBroker(s.ctx, b, s.config.Group)
 		if err != nil {
 			failed = errors.Join(failed, err)
 			s.disconnectOnTimeout(b, err)
@@ -161,7 +161,7 @@ func (s *rebalancer) readMembers() ([]string, error) {
 		}
 	}
 	if !answered {
-		return nil, errors.Join(errors.New("no broker has answered"), failed)
+		return nil, errors.Join(errors.New("no broker responded"), failed)
 	}
 	return slices.Sorted(maps.Keys(all)), nil
 }
@@ -188,15 +188,15 @@ func (s *rebalancer) trackMembers(broker string, now map[string]bool) {
 // a killed process did not unlock them. This frees locks under a client ID, as members of earlier
 // releases hold them; see freeOrphanedLock for the others. It returns the time until the next check.
 func (s *rebalancer) unlockOrphanedQueues(ctx context.Context, grace time.Duration) time.Duration {
-	next := s.config.Times.Route
+	next := s.config.Timings.RouteRefreshInterval
 	for broker, gone := range s.missingMembers {
 		for id, since := range gone {
-			if wait := max(s.acquireDelay(broker), grace-time.Since(since)); wait > 0 {
+			if wait := max(s.timeUntilAcquireAllowed(broker), grace-time.Since(since)); wait > 0 {
 				next = min(next, wait)
 				continue
 			}
 			b, _ := s.broker(broker)
-			if err := s.cluster.Unlock(ctx, b, s.config.Group, id, s.queuesAt(broker)); err != nil {
+			if err := s.cluster.Unlock(ctx, b, s.config.Group, id, s.queuesOnBroker(broker)); err != nil {
 				next = min(next, recheckDelay)
 				continue
 			}
@@ -206,7 +206,7 @@ func (s *rebalancer) unlockOrphanedQueues(ctx context.Context, grace time.Durati
 	return next
 }
 
-func (s *rebalancer) queuesAt(broker string) (all []remoting.Queue) {
+func (s *rebalancer) queuesOnBroker(broker string) (all []remoting.Queue) {
 	for _, r := range s.routes {
 		for _, q := range r.Queues {
 			if q.Broker == broker {
@@ -225,7 +225,7 @@ func (s *rebalancer) assignQueues(r *remoting.Route, members []string) {
 		queues = append(queues, &primitive.MessageQueue{Topic: q.Topic, BrokerName: q.Broker, QueueId: q.ID})
 	}
 	ours := map[remoting.Queue]bool{}
-	for _, q := range s.config.Allocate(queues, members) {
+	for _, q := range s.config.AllocateQueues(queues, members) {
 		ours[remoting.Queue{Topic: q.Topic, Broker: q.BrokerName, ID: q.QueueId}] = true
 	}
 	s.mu.Lock()

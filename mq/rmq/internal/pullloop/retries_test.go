@@ -27,18 +27,18 @@ func TestDeadLetters(t *testing.T) {
 	b := newCallLog()
 	c := config(t, s, func(m *primitive.MessageExt) pullloop.Result {
 		b.record(m, m.Topic, time.Now())
-		return pullloop.Result{Failed: string(m.Body) == "m1", Level: 1}
+		return pullloop.Result{Failed: string(m.Body) == "m1", DelayLevel: 1}
 	})
 	c.MaxTries = 3
 	l := start(t, c)
 	p := newProducer(t, s)
 	p.sendN(3, 1)
 	eventually.True(t, "a dead letter, and the others", func() bool {
-		return len(s.Messages("%DLQ%"+group)) == 1 && len(b.callsFor("m0")) > 0 && len(b.callsFor("m2")) > 0
+		return len(s.Messages("%DLQ%"+group)) == 1 && len(b.callsForBody("m0")) > 0 && len(b.callsForBody("m2")) > 0
 	})
 	leave(t, l)
 	for body, want := range map[string]int{"m0": 1, "m1": 4, "m2": 1} {
-		tries := b.callsFor(body)
+		tries := b.callsForBody(body)
 		if len(tries) != want {
 			t.Errorf("%s was handled %d times, want %d", body, len(tries), want)
 		}
@@ -90,7 +90,7 @@ func TestHandlerTakesTooLong(t *testing.T) {
 		b.record(m, "", time.Now())
 		return pullloop.Result{}
 	})
-	c.Timeout, c.Messages = 300*time.Millisecond, 1
+	c.HandlerTimeout, c.MaxInFlightMessages = 300*time.Millisecond, 1
 	l := start(t, c)
 	p := newProducer(t, s)
 	p.sendN(10, 2)
@@ -132,27 +132,27 @@ func TestDeletedOffsetsAreSkipped(t *testing.T) {
 func TestStartOffsetIsChosenOnce(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		from pullloop.From
+		from pullloop.StartPosition
 		want int
 	}{
-		{pullloop.From{Where: pullloop.FromFirst}, 15},
-		{pullloop.From{Where: pullloop.FromLast}, 5},
-		{pullloop.From{Where: pullloop.FromTimestamp, At: time.Now().Add(-time.Hour)}, 15},
-		{pullloop.From{Where: pullloop.FromTimestamp, At: time.Now().Add(time.Hour)}, 5},
+		{pullloop.StartPosition{Kind: pullloop.FromFirstOffset}, 15},
+		{pullloop.StartPosition{Kind: pullloop.FromLastOffset}, 5},
+		{pullloop.StartPosition{Kind: pullloop.FromTimestamp, Timestamp: time.Now().Add(-time.Hour)}, 15},
+		{pullloop.StartPosition{Kind: pullloop.FromTimestamp, Timestamp: time.Now().Add(time.Hour)}, 5},
 	} {
-		t.Run(fmt.Sprint(tt.from.Where, tt.want), func(t *testing.T) {
+		t.Run(fmt.Sprint(tt.from.Kind, tt.want), func(t *testing.T) {
 			s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 			p := newProducer(t, s)
 			p.sendN(20, 1)
 			s.Trim(topic, 10) // otherwise the broker returns 0, as if it had been committed
 			c := config(t, s, newCallLog().handler(""))
-			c.From = tt.from
-			c.Owns = func(ctx context.Context, _ *primitive.MessageExt) (bool, error) {
+			c.StartPosition = tt.from
+			c.OwnsMessage = func(ctx context.Context, _ *primitive.MessageExt) (bool, error) {
 				<-ctx.Done()
 				return false, ctx.Err()
 			}
 			l := start(t, c)
-			if tt.from.Where != pullloop.FromFirst {
+			if tt.from.Kind != pullloop.FromFirstOffset {
 				eventually.True(t, "begun", func() bool {
 					_, ok := s.Offsets(group)[rocketmq.Queue{Topic: topic}]
 					return ok
@@ -162,7 +162,7 @@ func TestStartOffsetIsChosenOnce(t *testing.T) {
 			p.sendN(5, 1)
 			b := newCallLog()
 			c = config(t, s, b.handler(""))
-			c.From = tt.from
+			c.StartPosition = tt.from
 			start(t, c)
 			eventually.True(t, "handled", func() bool { return b.countDistinct() == tt.want })
 		})
@@ -175,8 +175,8 @@ func TestTagsWithEqualHashesAreDistinguished(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	b := newCallLog()
 	c := config(t, s, b.handler(""))
-	c.Times.LongPoll = 50 * time.Millisecond // the last message does not end a waiting pull
-	c.Subscriptions[0] = pullloop.Subscribe(topic, "TAG", "red || Aa")
+	c.Timings.LongPollTimeout = 50 * time.Millisecond // the last message does not end a waiting pull
+	c.Subscriptions[0] = pullloop.NewSubscription(topic, "TAG", "red || Aa")
 	l := start(t, c)
 	p := newProducer(t, s)
 	for _, tag := range []string{"red", "BB", "Aa", "blue"} {
@@ -187,8 +187,8 @@ func TestTagsWithEqualHashesAreDistinguished(t *testing.T) {
 	eventually.True(t, "two handled", func() bool { return b.countDistinct() == 2 })
 	eventually.True(t, "all passed over", func() bool { return sumOffsets(s.Offsets(group), topic) == 4 })
 	leave(t, l)
-	if len(b.callsFor("red")) != 1 || len(b.callsFor("Aa")) != 1 {
-		t.Errorf("handled %v", b.all)
+	if len(b.callsForBody("red")) != 1 || len(b.callsForBody("Aa")) != 1 {
+		t.Errorf("handled %v", b.callsByBody)
 	}
 }
 

@@ -22,18 +22,18 @@ import (
 type blockingHandler struct {
 	*callLog
 
-	entered chan string
-	release context.CancelFunc
-	handle  func(*primitive.MessageExt) pullloop.Result
+	blockedBodies chan string
+	release       context.CancelFunc
+	handle        func(*primitive.MessageExt) pullloop.Result
 }
 
 func newBlockingHandler(t *testing.T, b *callLog, bodies ...string) *blockingHandler {
 	ctx, release := context.WithCancel(t.Context())
-	h := &blockingHandler{callLog: b, entered: make(chan string, 100), release: release}
+	h := &blockingHandler{callLog: b, blockedBodies: make(chan string, 100), release: release}
 	h.handle = func(m *primitive.MessageExt) pullloop.Result {
 		b.record(m, "first", time.Now())
 		if slices.Contains(bodies, string(m.Body)) {
-			h.entered <- string(m.Body)
+			h.blockedBodies <- string(m.Body)
 			<-ctx.Done()
 		}
 		return pullloop.Result{}
@@ -42,7 +42,7 @@ func newBlockingHandler(t *testing.T, b *callLog, bodies ...string) *blockingHan
 }
 
 func withShortSlowHandlerLimit(c pullloop.Config) pullloop.Config {
-	c.Times.SlowHandler, c.Times.MissingMemberGrace = 20*time.Millisecond, 20*time.Millisecond
+	c.Timings.SlowHandlerThreshold, c.Timings.MissingMemberGracePeriod = 20*time.Millisecond, 20*time.Millisecond
 	return c
 }
 
@@ -60,7 +60,7 @@ func awaitLockRequests(t *testing.T, s *rocketmq.Server, l *pullloop.Loop, n int
 }
 
 // The only member is killed. The next one frees its lock, although it has never seen that member.
-func TestOnlyMemberKilled(t *testing.T) {
+func TestNextMemberFreesLockOfKilledMember(t *testing.T) {
 	t.Parallel()
 	s, b := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1)), newCallLog()
 	victim, p := start(t, config(t, s, b.handler("victim"))), newProducer(t, s)
@@ -87,15 +87,15 @@ func TestLocksOfKilledOlderMemberAreFreed(t *testing.T) {
 	t.Parallel()
 	s, q := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1)), rocketmq.Queue{Topic: topic}
 	var seen atomic.Int64
-	c := withLongGrace(config(t, s, nil))
-	c.Allocate = func(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
+	c := withLongGracePeriods(config(t, s, nil))
+	c.AllocateQueues = func(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
 		seen.Store(int64(len(members)))
 		return queues
 	}
 	old := remoting.NewCluster(nil, remoting.Options{})
 	defer old.Close()
 	_, err := old.Lock(t.Context(), c.Brokers[0], group, "old", []remoting.Queue{{Topic: topic, Broker: rocketmq.BrokerName}})
-	if err := errors.Join(err, old.Beat(t.Context(), c.Brokers[0], remoting.Heartbeat{ClientID: "old", Group: group})); err != nil {
+	if err := errors.Join(err, old.SendHeartbeat(t.Context(), c.Brokers[0], remoting.Heartbeat{ClientID: "old", Group: group})); err != nil {
 		t.Fatal(err)
 	}
 	witness := start(t, c)
@@ -119,7 +119,7 @@ func TestSlowHandlerAtJoin(t *testing.T) {
 	h, p := newBlockingHandler(t, newCallLog(), "m0"), newProducer(t, s)
 	start(t, withShortSlowHandlerLimit(config(t, s, h.handle)))
 	p.sendN(1, 1)
-	eventually.Received(t, "the slow message", h.entered)
+	eventually.Received(t, "the slow message", h.blockedBodies)
 	next := start(t, withShortSlowHandlerLimit(config(t, s, h.handler("next")))) // the last member gets the queue
 	awaitLockRequests(t, s, next, 5)
 	p.sendN(20, 1)
@@ -139,11 +139,11 @@ func TestOverloadedMemberGivesUpQueue(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	h, p := newBlockingHandler(t, newCallLog(), "m0", "m1"), newProducer(t, s)
 	c := withShortSlowHandlerLimit(config(t, s, h.handle))
-	c.Handlers = 3
+	c.MaxHandlers = 3
 	first := start(t, c)
 	p.sendN(2, 1)
-	eventually.Received(t, "a slow message", h.entered)
-	eventually.Received(t, "another slow message", h.entered)
+	eventually.Received(t, "a slow message", h.blockedBodies)
+	eventually.Received(t, "another slow message", h.blockedBodies)
 	start(t, withShortSlowHandlerLimit(config(t, s, h.handler("next"))))
 	eventually.True(t, "the first member has stopped the queue", func() bool { return first.HasStopped(topic) })
 	p.sendN(5, 1)
@@ -161,7 +161,7 @@ func TestSlowHandlerAtLeave(t *testing.T) {
 	c.MaxTries = 0 // the leave must not make it a dead letter
 	first := start(t, c)
 	p.sendN(12, 4)
-	eventually.True(t, "all have begun", func() bool { return h.countDistinct() == 12 && first.Running() == 1 })
+	eventually.True(t, "all have begun", func() bool { return h.countDistinct() == 12 && first.RunningHandlers() == 1 })
 	next := start(t, withShortSlowHandlerLimit(config(t, s, h.handler("next")))) // gets the queues 2 and 3
 	ctx, cancel := context.WithCancel(t.Context())
 	left := make(chan error, 1)
@@ -176,7 +176,7 @@ func TestSlowHandlerAtLeave(t *testing.T) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 	p.sendN(1, 4)
-	eventually.True(t, "the slow message again, and a new one", func() bool { return len(h.callsFor("m0")) == 2 && len(h.callsFor("m12")) == 1 })
+	eventually.True(t, "the slow message again, and a new one", func() bool { return len(h.callsForBody("m0")) == 2 && len(h.callsForBody("m12")) == 1 })
 	leave(t, next)
 	if got := h.countByMember("next"); got != 2 {
 		t.Errorf("the next member handled %d messages, want 2", got)
@@ -190,12 +190,12 @@ func TestOrderedHandlerOutlastsLeave(t *testing.T) {
 	h := newBlockingHandler(t, newCallLog(), "m1")
 	ordered := func(handle func(*primitive.MessageExt) pullloop.Result) *pullloop.Loop {
 		c := withShortSlowHandlerLimit(config(t, s, handle))
-		c.Ordered = true
+		c.IsOrdered = true
 		return start(t, c)
 	}
 	first := ordered(h.handle)
 	newProducer(t, s).sendN(4, 1)
-	eventually.Received(t, "the slow message", h.entered)
+	eventually.Received(t, "the slow message", h.blockedBodies)
 	next := ordered(h.handler("next"))
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -221,17 +221,17 @@ func TestOrderedMemberKilled(t *testing.T) {
 	s := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1))
 	h := newBlockingHandler(t, newCallLog(), "m5")
 	c := config(t, s, h.handle)
-	c.Ordered = true
+	c.IsOrdered = true
 	victim := start(t, c)
 	newProducer(t, s).sendN(10, 1)
-	eventually.Received(t, "the slow message", h.entered)
+	eventually.Received(t, "the slow message", h.blockedBodies)
 	victim.Disconnect()
 	offsets := make(chan int64, 10)
 	c = withShortSlowHandlerLimit(config(t, s, func(m *primitive.MessageExt) pullloop.Result {
 		offsets <- m.QueueOffset
 		return pullloop.Result{}
 	}))
-	c.Ordered = true
+	c.IsOrdered = true
 	awaitLockRequests(t, s, start(t, c), 30)
 	if len(offsets) > 0 {
 		t.Error("the next member began before the lock had expired")
@@ -254,11 +254,11 @@ func TestBrokerLeavesRoute(t *testing.T) {
 	t.Parallel()
 	s, b := rocketmq.RunT(t, rocketmq.WithBrokers(2), rocketmq.WithTopic(topic, 1)), newCallLog()
 	c, other := config(t, s, b.handler("")), s.Brokers()[1]
-	c.Times.Route, c.Times.BrokerRecovery = 10*time.Minute, time.Millisecond
+	c.Timings.RouteRefreshInterval, c.Timings.BrokerRecoveryPeriod = 10*time.Minute, time.Millisecond
 	l := start(t, c)
 	eventually.True(t, "both queues are locked", func() bool { return len(other.Locks(group)) > 0 && len(s.Locks(group)) > 0 })
 	other.Down(true)
-	eventually.True(t, "the broker is forgotten", func() bool { return l.Brokers() == 1 })
+	eventually.True(t, "the broker is forgotten", func() bool { return l.BrokerCount() == 1 })
 	other.Down(false)
 	p := newProducer(t, s)
 	p.addr = other.BrokerAddr()
@@ -283,10 +283,10 @@ func TestNoHeartbeatAfterUnregister(t *testing.T) {
 	})
 	h := newBlockingHandler(t, newCallLog(), "m0")
 	c := withShortSlowHandlerLimit(config(t, s, h.handle))
-	c.Times.Heartbeat = 100 * time.Microsecond
+	c.Timings.HeartbeatInterval = 100 * time.Microsecond
 	l := start(t, c)
 	newProducer(t, s).sendN(1, 1)
-	eventually.Received(t, "the slow message", h.entered)
+	eventually.Received(t, "the slow message", h.blockedBodies)
 	left := make(chan error, 1)
 	go func() { left <- l.Leave(deadline(t)) }()
 	eventually.True(t, "the member has unregistered", func() bool { return len(s.Members(group)) == 0 })

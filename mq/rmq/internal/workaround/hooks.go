@@ -14,7 +14,7 @@ func FilterHooks(options any, log *slog.Logger) []hooks.FilterMessageHook {
 	if !library.IsKnownOrWarn(log) {
 		return nil
 	}
-	field := addressOf[[]hooks.FilterMessageHook](fieldOf(reflect.ValueOf(options), "filterMessageHooks"))
+	field := fieldPointer[[]hooks.FilterMessageHook](structField(reflect.ValueOf(options), "filterMessageHooks"))
 	if field == nil {
 		return nil
 	}

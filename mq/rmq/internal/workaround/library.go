@@ -13,16 +13,16 @@ import (
 )
 
 var library = &libversion.Library{
-	Module:   "github.com/apache/rocketmq-client-go/v2",
-	Versions: []string{"v2.1.2"},
-	Func:     primitive.NewMessage,
-	Lost: "consumers ignore consumer.WithFilterMessageHook (use rmq.Config.Hooks), a drained colour still answers " +
+	Module:        "github.com/apache/rocketmq-client-go/v2",
+	KnownVersions: []string{"v2.1.2"},
+	SampleFunc:    primitive.NewMessage,
+	UnknownVersionImpact: "consumers ignore consumer.WithFilterMessageHook (use rmq.Config.Hooks), a drained colour still answers " +
 		"transaction checks, and the SDK sets no handler for panics of the client",
 }
 
-// fieldOf returns a field of the struct that v points to, even an unexported one. The result is
+// structField returns a field of the struct that v points to, even an unexported one. The result is
 // invalid if there is none.
-func fieldOf(v reflect.Value, name string) reflect.Value {
+func structField(v reflect.Value, name string) reflect.Value {
 	if v.Kind() != reflect.Pointer || v.Elem().Kind() != reflect.Struct {
 		return reflect.Value{}
 	}
@@ -33,8 +33,8 @@ func fieldOf(v reflect.Value, name string) reflect.Value {
 	return reflect.NewAt(field.Type(), unsafe.Pointer(field.UnsafeAddr())).Elem() //nolint:gosec // the field keeps its type
 }
 
-// addressOf returns the address of a field, or nil if it is not a T.
-func addressOf[T any](field reflect.Value) *T {
+// fieldPointer returns the address of a field, or nil if it is not a T.
+func fieldPointer[T any](field reflect.Value) *T {
 	if !field.IsValid() {
 		return nil
 	}

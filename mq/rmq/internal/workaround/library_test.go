@@ -31,7 +31,7 @@ func TestPrivatePartsAreUsedOnlyWithAKnownVersion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			wantWarnings := 0
 			if !isKnown {
-				workaround.ForgetVersions(t)
+				workaround.SimulateUnknownVersion(t)
 				wantWarnings = 1
 			}
 			var logged strings.Builder
@@ -71,7 +71,7 @@ func apply[Options any](option func(*Options)) *Options {
 func wrapsListener(t *testing.T) bool {
 	t.Helper()
 	server := builtin.RunT(t, builtin.WithTopic("orders", 1))
-	plain, err := rocketmq.NewTransactionProducer(checker(func() {}),
+	plain, err := rocketmq.NewTransactionProducer(checkFuncListener(func() {}),
 		producer.WithNameServer([]string{server.NameServerAddr()}), producer.WithGroupName("order-tx"), producer.WithInstanceName(t.Name()))
 	if err != nil {
 		t.Fatal(err)
@@ -88,6 +88,6 @@ func wrapsListener(t *testing.T) bool {
 	if _, err := p.SendMessageInTransaction(t.Context(), primitive.NewMessage("orders", []byte("x"))); err != nil {
 		t.Errorf("send: %v", err)
 	}
-	_, isOwn := workaround.ListenerOf(plain).(checker)
+	_, isOwn := workaround.CurrentListener(plain).(checkFuncListener)
 	return !isOwn
 }

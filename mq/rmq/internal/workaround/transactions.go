@@ -20,7 +20,7 @@ type TransactionProducer struct {
 
 	state                *int32
 	register, unregister func()
-	hasLeft              bool
+	hasLeftGroup         bool
 }
 
 // OpenTransactionProducer returns the private parts of p. It logs a warning and returns nil if p does
@@ -29,19 +29,19 @@ func OpenTransactionProducer(p rocketmq.TransactionProducer, log *slog.Logger) *
 	if !library.IsKnownOrWarn(log) {
 		return nil
 	}
-	parts := findParts(reflect.ValueOf(p))
+	parts := findProducerInternals(reflect.ValueOf(p))
 	if parts == nil {
-		log.Warn("bluegreen: this transaction producer answers the checks of brokers even while its colour is drained; pass the result of rocketmq.NewTransactionProducer itself",
+		log.Warn("bluegreen: this transaction producer answers transaction checks even while its colour is drained; pass the producer from rocketmq.NewTransactionProducer without a wrapper",
 			"type", fmt.Sprintf("%T", p))
 	}
 	return parts
 }
 
-func findParts(outer reflect.Value) *TransactionProducer {
-	inner := fieldOf(outer, "producer")
-	client := fieldOf(inner, "client")
-	listener := addressOf[primitive.TransactionListener](fieldOf(outer, "listener"))
-	group, state := addressOf[string](fieldOf(inner, "group")), addressOf[int32](fieldOf(inner, "state"))
+func findProducerInternals(outer reflect.Value) *TransactionProducer {
+	inner := structField(outer, "producer")
+	client := structField(inner, "client")
+	listener := fieldPointer[primitive.TransactionListener](structField(outer, "listener"))
+	group, state := fieldPointer[string](structField(inner, "group")), fieldPointer[int32](structField(inner, "state"))
 	if listener == nil || group == nil || state == nil || !client.IsValid() {
 		return nil
 	}
@@ -59,14 +59,14 @@ func findParts(outer reflect.Value) *TransactionProducer {
 // stateRunning is the state of the client's producer between Start and Shutdown.
 const stateRunning = 2
 
-// SetMember controls whether the heartbeats of a running producer name its group. A broker forgets a
+// SetGroupMembership controls whether the heartbeats of a running producer name its group. A broker forgets a
 // producer two minutes after its last heartbeat. Without this, a drained colour could use up the
 // limited checks of a transaction, and the broker would drop its message.
-func (p *TransactionProducer) SetMember(isMember bool) {
-	if atomic.LoadInt32(p.state) != stateRunning || p.hasLeft != isMember {
+func (p *TransactionProducer) SetGroupMembership(isMember bool) {
+	if atomic.LoadInt32(p.state) != stateRunning || p.hasLeftGroup != isMember {
 		return
 	}
-	if p.hasLeft = !isMember; p.hasLeft {
+	if p.hasLeftGroup = !isMember; p.hasLeftGroup {
 		p.unregister()
 	} else {
 		p.register()

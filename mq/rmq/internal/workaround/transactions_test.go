@@ -17,14 +17,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// checker is a listener that commits, and calls a function in each check.
-type checker func()
+// checkFuncListener is a listener that commits, and calls a function in each check.
+type checkFuncListener func()
 
-func (checker) ExecuteLocalTransaction(*primitive.Message) primitive.LocalTransactionState {
+func (checkFuncListener) ExecuteLocalTransaction(*primitive.Message) primitive.LocalTransactionState {
 	return primitive.CommitMessageState
 }
 
-func (c checker) CheckLocalTransaction(*primitive.MessageExt) primitive.LocalTransactionState {
+func (c checkFuncListener) CheckLocalTransaction(*primitive.MessageExt) primitive.LocalTransactionState {
 	c()
 	return primitive.CommitMessageState
 }
@@ -41,7 +41,7 @@ func TestDrainedColourDecidesNoTransactions(t *testing.T) {
 	}
 	client := sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, source)
 	var inCheck sdk.ChannelReport
-	plain, err := rocketmq.NewTransactionProducer(checker(func() { inCheck = client.State().Channels[0] }),
+	plain, err := rocketmq.NewTransactionProducer(checkFuncListener(func() { inCheck = client.State().Channels[0] }),
 		options.WithNameServer([]string{server.NameServerAddr()}), options.WithGroupName("order-tx"), options.WithInstanceName(t.Name()))
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestDrainedColourDecidesNoTransactions(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = p.Shutdown() }()
-	listener := workaround.ListenerOf(plain).(primitive.TransactionListener)
+	listener := workaround.CurrentListener(plain).(primitive.TransactionListener)
 	for _, stage := range []sdk.Stage{sdk.Registered, sdk.Out, sdk.Full} {
 		ch.Revision, ch.Stage.Blue = ch.Revision+1, stage
 		document, err := ch.Document()
@@ -62,7 +62,7 @@ func TestDrainedColourDecidesNoTransactions(t *testing.T) {
 		client.WaitFor(t.Context(), "shop", ch.Revision)
 		awaitGroup := func() {
 			eventually.True(t, "only a working colour is in the producer group", func() bool {
-				return workaround.IsInHeartbeats(plain, "order-tx") == (stage == sdk.Full)
+				return workaround.HeartbeatsContainGroup(plain, "order-tx") == (stage == sdk.Full)
 			})
 		}
 		awaitGroup()

@@ -10,5 +10,5 @@ import (
 
 // Commands returns the commands of this group.
 func Commands(g *session.Globals) []*cobra.Command {
-	return []*cobra.Command{usage.Parent("registry", "Manage registered instances of services", newGuardCommand(g), newJavaCommand(g), newRestoreCommand(g))}
+	return []*cobra.Command{usage.NewParentCommand("registry", "Manage registered instances of services", newGuardCommand(g), newJavaCommand(g), newRestoreCommand(g))}
 }

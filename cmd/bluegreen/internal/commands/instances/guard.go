@@ -20,15 +20,15 @@ import (
 
 // guardFlags contains the flags of registry guard.
 type guardFlags struct {
-	records          []string
-	colors           external.ColorFlags
-	admin            string
-	poll, wait       time.Duration
-	fullWeight       int
-	neutral, release bool
-	force            bool
-	edited           func(record string, e guard.Edit)
-	service          string
+	registeredNames              []string
+	colors                       external.ColorFlags
+	adminAddresses               string
+	pollInterval, editExpiryWait time.Duration
+	fullWeight                   int
+	allowNeutral, shouldRestore  bool
+	force                        bool
+	onInstanceEdited             func(record string, e guard.Edit)
+	service                      string
 }
 
 func newGuardCommand(g *session.Globals) *cobra.Command {
@@ -36,53 +36,53 @@ func newGuardCommand(g *session.Globals) *cobra.Command {
 	var f guardFlags
 	cmd := &cobra.Command{
 		Use: "guard SERVICE", Short: "Make instances without the SDK follow the rules, until interrupted",
-		Long: `Guard runs next to a service whose instances have no SDK, such as a Java provider. It sets
-their enabled flag, weight and metadata by the rules, through the admin API of Nacos 3, and
-reports as one process of each colour. At its end it leaves the instances unchanged;
---release restores their own values.
+		Long: `This command runs next to a service whose instances have no SDK, such as a Java provider. It
+sets their enabled flag, weight and metadata by the rules, through the admin API of Nacos 3, and
+reports as one process of each colour. On exit it leaves the instances unchanged; --release
+restores their own values.
 
---color-by, or --blue and --green, assign the instances to the colours. docs/registry.md
-says what does not work without the SDK.`,
+--color-by, or --blue and --green, assign the instances to the colours. docs/registry.md says
+what does not work without the SDK.`,
 		Example: "bluegreen registry guard stock --color-by metadata:zone\nbluegreen registry guard stock --release",
-		Args:    usage.Args("SERVICE"),
+		Args:    usage.ExactArgs("SERVICE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.service = args[0]
-			f.edited = func(record string, e guard.Edit) {
+			f.onInstanceEdited = func(record string, e guard.Edit) {
 				g.Out.Printf("%s  %s  enabled=%t weight=%g %s\n", record, e.Address(), e.Enabled, e.Weight, e.Metadata[registry.KeyColor])
 			}
-			if f.release {
+			if f.shouldRestore {
 				return restoreManagedInstances(cmd.Context(), client, f)
 			}
 			return manageInstances(cmd.Context(), client, f)
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringSliceVar(&f.records, "record", nil, "names under which the service is registered, such as providers:org.example.Order:: (default: SERVICE)")
-	flags.StringVar(&f.colors.By, "color-by", "", "metadata:KEY: key of the instance metadata with the colour")
+	flags.StringSliceVar(&f.registeredNames, "record", nil, "names under which the service is registered, such as providers:org.example.Order:: (default: SERVICE)")
+	flags.StringVar(&f.colors.ColorSource, "color-by", "", "read the colour from this key of the instance metadata, given as metadata:KEY")
 	flags.StringSliceVar(&f.colors.Blue, "blue", nil, "blue instances: IP addresses, ip:port or CIDR ranges; the most specific entry wins")
 	flags.StringSliceVar(&f.colors.Green, "green", nil, "green addresses, in the same form as --blue")
-	flags.StringVar(&f.admin, "admin", "", "host:port[,host:port] of the admin API (default: that of --registry)")
-	flags.DurationVar(&f.poll, "poll", time.Second, "interval between two reads of the instances")
-	flags.IntVar(&f.fullWeight, "full-weight", registry.FullWeight, "weight of the larger share, 1 to 10000")
-	flags.BoolVar(&f.neutral, "allow-neutral", false, "accept instances without a colour; they are never drained")
-	flags.BoolVar(&f.release, "release", false, "restore the instances' own values, and end")
-	flags.DurationVar(&f.wait, "wait", editExpiry, "with --release: time that Nacos needs to remove an edit")
-	flags.BoolVar(&f.force, "force", false, "with --release: even if the service is in an active channel")
-	return client.Bind(cmd, session.ReadOnly)
+	flags.StringVar(&f.adminAddresses, "admin", "", "host:port[,host:port] of the admin API (default: the address of --registry)")
+	flags.DurationVar(&f.pollInterval, "poll", time.Second, "interval between two reads of the instances")
+	flags.IntVar(&f.fullWeight, "full-weight", registry.FullWeight, "registry weight for instances of the colour with the larger share, 1 to 10000")
+	flags.BoolVar(&f.allowNeutral, "allow-neutral", false, "accept instances without a colour; they are never drained")
+	flags.BoolVar(&f.shouldRestore, "release", false, "restore the values that the instances registered, and exit")
+	flags.DurationVar(&f.editExpiryWait, "wait", nacosEditExpiry, "with --release: time that Nacos needs to remove an edit")
+	flags.BoolVar(&f.force, "force", false, "with --release: proceed even if the service is in an active channel")
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
-// config checks the flags and returns the configuration.
-func (f *guardFlags) config(group string) (guard.Config, error) {
+// buildConfig checks the flags and returns the configuration.
+func (f *guardFlags) buildConfig(group string) (guard.Config, error) {
 	if f.fullWeight < 1 || f.fullWeight > 10000 {
 		return guard.Config{}, exit.Usagef("--full-weight %d: want 1 to 10000", f.fullWeight)
 	}
-	if f.poll <= 0 {
-		return guard.Config{}, exit.Usagef("--poll %s: want more than 0", f.poll)
+	if f.pollInterval <= 0 {
+		return guard.Config{}, exit.Usagef("--poll %s: want more than 0", f.pollInterval)
 	}
 	colorOf, err := f.colors.Parse()
 	return guard.Config{
-		Group: group, Records: f.records, ColorOf: colorOf, Poll: f.poll,
-		FullWeight: f.fullWeight, AllowNeutral: f.neutral, Edited: f.edited,
+		Group: group, Records: f.registeredNames, ColorOf: colorOf, Poll: f.pollInterval,
+		FullWeight: f.fullWeight, AllowNeutral: f.allowNeutral, Edited: f.onInstanceEdited,
 	}, err
 }
 
@@ -92,18 +92,18 @@ func manageInstances(ctx context.Context, client *session.Client, f guardFlags) 
 	if err != nil {
 		return err
 	}
-	cfg, err := f.config(target.RegistryGroup)
+	cfg, err := f.buildConfig(target.RegistryGroup)
 	if err != nil {
 		return err
 	}
-	api, err := target.RegistryAdmin(f.admin)
+	api, err := target.RegistryAdmin(f.adminAddresses)
 	if err != nil {
 		return err
 	}
-	if len(f.records) == 0 {
-		f.records = []string{f.service}
+	if len(f.registeredNames) == 0 {
+		f.registeredNames = []string{f.service}
 	}
-	for _, record := range f.records { // reports a wrong address or API at once
+	for _, record := range f.registeredNames { // reports a wrong address or API at once
 		if _, err := api.List(ctx, cfg.Group, record); err != nil {
 			return err
 		}
@@ -114,7 +114,7 @@ func manageInstances(ctx context.Context, client *session.Client, f guardFlags) 
 		for _, c := range clients {
 			stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), connect.CloseTimeout)
 			if err := c.Shutdown(stop); err != nil {
-				log.Warn("could not shut down the client of the rules", "error", err)
+				log.Warn("failed to shut down the SDK client", "error", err)
 			}
 			cancel()
 		}
@@ -127,27 +127,27 @@ func manageInstances(ctx context.Context, client *session.Client, f guardFlags) 
 		clients = append(clients, process)
 		guard.Start(process, api, cfg)
 	}
-	log.Info("applying the rules to the instances; interrupt to stop", "service", f.service, "records", f.records)
+	log.Info("applying the rules to the instances; interrupt to stop", "service", f.service, "records", f.registeredNames)
 	<-ctx.Done()
 	return nil
 }
 
 // restoreManagedInstances restores external instances to their state before the guard.
 func restoreManagedInstances(ctx context.Context, client *session.Client, f guardFlags) error {
-	target, api, err := openAdmin(client, f.admin)
+	target, api, err := openAdminAPI(client, f.adminAddresses)
 	if err != nil {
 		return err
 	}
 	if !f.force {
-		if err := external.CheckInactive(ctx, client, f.service); err != nil {
+		if err := external.CheckServiceNotInRelease(ctx, client, f.service); err != nil {
 			return err
 		}
 	}
-	if len(f.records) == 0 {
-		f.records = []string{f.service}
+	if len(f.registeredNames) == 0 {
+		f.registeredNames = []string{f.service}
 	}
 	edited := map[string][]guard.Instance{}
-	for _, record := range f.records {
+	for _, record := range f.registeredNames {
 		list, err := api.List(ctx, target.RegistryGroup, record)
 		if err != nil {
 			return err
@@ -157,7 +157,7 @@ func restoreManagedInstances(ctx context.Context, client *session.Client, f guar
 			if err := api.Edit(ctx, target.RegistryGroup, record, e); err != nil {
 				return err
 			}
-			f.edited(record, e)
+			f.onInstanceEdited(record, e)
 		}
 		if len(edits) > 0 {
 			list, err = api.List(ctx, target.RegistryGroup, record) // with the instances' own metadata
@@ -172,8 +172,8 @@ func restoreManagedInstances(ctx context.Context, client *session.Client, f guar
 	if len(edited) == 0 {
 		return nil
 	}
-	if err := expireEdits(ctx, client.Out, target, edited, f.wait); err != nil {
-		return fmt.Errorf("the instances are as before, but Nacos may remember the edits; run registry restore: %w", err)
+	if err := expireEditsAndWait(ctx, client.Out, target, edited, f.editExpiryWait); err != nil {
+		return fmt.Errorf("the instances are restored, but Nacos may still store the edits; run bluegreen registry restore: %w", err)
 	}
 	return nil
 }

@@ -22,15 +22,16 @@ func newJavaCommand(g *session.Globals) *cobra.Command {
 	var remove bool
 	cmd := &cobra.Command{
 		Use: "java CHANNEL", Short: "Make Java Dubbo services keep their calls on the colour of the request",
-		Long: `Java publishes a rule for Dubbo's condition router for each Java application that calls
-services of the channel, and makes dubbo-go callers with the SDK send the attachment that
-the rules match. The list replaces the previous one. Run it again after the services of
-the channel have changed.
+		Long: `This command publishes a rule for Dubbo's condition router for each Java application that calls
+services of the channel, and makes dubbo-go callers with the SDK send the attachment that the
+rules match. The list replaces the previous one. Run it again after the services of the channel
+have changed.
 
-The rules are in the group dubbo of the Nacos where services register. The command never
-changes a rule that it has not written. docs/registry.md describes the guarantees for calls through Java.`,
+The rules are in the group dubbo of the Nacos where services register. The command never changes
+a rule that it has not written. docs/registry.md describes the guarantees for calls through
+Java.`,
 		Example: "bluegreen registry java checkout --applications cart,search",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if remove == (len(applications) > 0) {
 				return exit.Usagef("registry java: set either --applications or --remove")
@@ -41,9 +42,9 @@ changes a rule that it has not written. docs/registry.md describes the guarantee
 		},
 	}
 	cmd.Flags().StringSliceVar(&applications, "applications", nil, "Java applications that call services of the channel, by dubbo.application.name")
-	cmd.Flags().StringVar(&namespace, "config-namespace", "", "namespace id of the applications' configuration centre (default: that of the registry)")
-	cmd.Flags().BoolVar(&remove, "remove", false, "remove the channel from all rules, and stop the attachment")
-	return client.Bind(cmd, session.Publish)
+	cmd.Flags().StringVar(&namespace, "config-namespace", "", "namespace id of the applications' configuration centre (default: the namespace of the registry)")
+	cmd.Flags().BoolVar(&remove, "remove", false, "remove the channel from all Dubbo routing rules, and stop sending the routing attachment")
+	return client.Bind(cmd, session.PublishFlags)
 }
 
 func setJavaRouting(ctx context.Context, client *session.Client, s *store.Store, channel, namespace string, applications []string) (store.Doc, error) {

@@ -20,75 +20,75 @@ import (
 
 // restoreFlags contains the flags of registry restore.
 type restoreFlags struct {
-	records, instances []string
-	admin              string
-	wait               time.Duration
+	registeredNames, instanceAddresses []string
+	adminAddresses                     string
+	editExpiryWait                     time.Duration
 }
 
-// editExpiry is the maximum time until Nacos forgets an edit: 60 s until the edit expires, and up
+// nacosEditExpiry is the maximum time until Nacos forgets an edit: 60 s until the edit expires, and up
 // to 5 s until the server checks it.
-const editExpiry = 70 * time.Second
+const nacosEditExpiry = 70 * time.Second
 
 func newRestoreCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f restoreFlags
 	cmd := &cobra.Command{
 		Use: "restore SERVICE", Short: "Remove edits of instances that were made in the Nacos console",
-		Long: `Restore removes the weight, enabled flag and metadata that were set for instances of a
+		Long: `This command removes the weight, enabled flag and metadata that were set for instances of a
 service in the Nacos console. The values that the processes register apply again. A process
 reports such an edit as "registry: overridden".
 
 Nacos needs about a minute; until then the edit still applies.`,
 		Example: "bluegreen registry restore order --instance 10.0.0.7:20000",
-		Args:    usage.Args("SERVICE"),
+		Args:    usage.ExactArgs("SERVICE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return removeConsoleEdits(cmd.Context(), client, args[0], f)
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringSliceVar(&f.records, "record", nil, "names under which the service is registered, such as providers:org.example.Order:: (default: SERVICE)")
-	flags.StringSliceVar(&f.instances, "instance", nil, "ip:port of the instances (default: all)")
-	flags.StringVar(&f.admin, "admin", "", "host:port[,host:port] of the admin API (default: that of --registry)")
-	flags.DurationVar(&f.wait, "wait", editExpiry, "time that Nacos needs to remove an edit")
-	return client.Bind(cmd, session.ReadOnly)
+	flags.StringSliceVar(&f.registeredNames, "record", nil, "names under which the service is registered, such as providers:org.example.Order:: (default: SERVICE)")
+	flags.StringSliceVar(&f.instanceAddresses, "instance", nil, "ip:port of the instances (default: all)")
+	flags.StringVar(&f.adminAddresses, "admin", "", "host:port[,host:port] of the admin API (default: the address of --registry)")
+	flags.DurationVar(&f.editExpiryWait, "wait", nacosEditExpiry, "time that Nacos needs to remove an edit")
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 func removeConsoleEdits(ctx context.Context, client *session.Client, service string, f restoreFlags) error {
-	target, api, err := openAdmin(client, f.admin)
+	target, api, err := openAdminAPI(client, f.adminAddresses)
 	if err != nil {
 		return err
 	}
-	if len(f.records) == 0 {
-		f.records = []string{service}
+	if len(f.registeredNames) == 0 {
+		f.registeredNames = []string{service}
 	}
 	edited := map[string][]guard.Instance{}
-	for _, record := range f.records {
+	for _, record := range f.registeredNames {
 		list, err := api.List(ctx, target.RegistryGroup, record)
 		if err != nil {
 			return err
 		}
 		edited[record] = slices.DeleteFunc(list, func(i guard.Instance) bool {
-			return len(f.instances) > 0 && !slices.Contains(f.instances, i.Address())
+			return len(f.instanceAddresses) > 0 && !slices.Contains(f.instanceAddresses, i.Address())
 		})
 	}
 	if countInstances(edited) == 0 {
-		return exit.Usagef("no such instance is registered under %q", f.records)
+		return exit.Usagef("no matching instance is registered under the names %q", f.registeredNames)
 	}
-	return expireEdits(ctx, client.Out, target, edited, f.wait)
+	return expireEditsAndWait(ctx, client.Out, target, edited, f.editExpiryWait)
 }
 
-// expireEdits makes Nacos forget the edits of instances, waits, and repeats the request. The
+// expireEditsAndWait makes Nacos forget the edits of instances, waits, and repeats the request. The
 // repetition makes Nacos build its lists again. It also covers an instance that has registered
 // again during the wait, which cancels the first request.
-func expireEdits(ctx context.Context, out *printer.Printer, target connect.Target, edited map[string][]guard.Instance, wait time.Duration) error {
-	if err := forgetEdits(target, edited); err != nil {
+func expireEditsAndWait(ctx context.Context, out *printer.Printer, target connect.Target, edited map[string][]guard.Instance, wait time.Duration) error {
+	if err := requestEditExpiry(target, edited); err != nil {
 		return err
 	}
-	out.Printf("%d instances: Nacos forgets their edits within %s\n", countInstances(edited), cmp.Or(wait, editExpiry))
+	out.Printf("%d instances: Nacos discards their edits within %s\n", countInstances(edited), cmp.Or(wait, nacosEditExpiry))
 	if !pause.For(ctx, wait) {
 		return context.Cause(ctx)
 	}
-	return forgetEdits(target, edited)
+	return requestEditExpiry(target, edited)
 }
 
 func countInstances(byRecord map[string][]guard.Instance) (n int) {
@@ -98,8 +98,8 @@ func countInstances(byRecord map[string][]guard.Instance) (n int) {
 	return n
 }
 
-// forgetEdits makes Nacos forget the edits of instances, by record.
-func forgetEdits(t connect.Target, edited map[string][]guard.Instance) error {
+// requestEditExpiry makes Nacos forget the edits of instances, by record.
+func requestEditExpiry(t connect.Target, edited map[string][]guard.Instance) error {
 	client, end, err := t.RegistryReader().Open()
 	if err != nil {
 		return err
@@ -117,8 +117,8 @@ func forgetEdits(t connect.Target, edited map[string][]guard.Instance) error {
 	return nil
 }
 
-// openAdmin returns the target that the flags configure and its admin API, see [connect.Target.RegistryAdmin].
-func openAdmin(client *session.Client, addresses string) (connect.Target, *guard.Admin, error) {
+// openAdminAPI returns the target that the flags configure and its admin API, see [connect.Target.RegistryAdmin].
+func openAdminAPI(client *session.Client, addresses string) (connect.Target, *guard.Admin, error) {
 	target, err := client.Nacos.Target()
 	if err != nil {
 		return connect.Target{}, nil, err

@@ -16,16 +16,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// catalog reads the jobs of all services under the present rules.
-type catalog struct {
+// jobReader reads the jobs of all services under the present rules.
+type jobReader struct {
 	jobstatus.Coordinator
 
 	rules    *sdk.Rules
-	activity *printer.Activity
+	progress *printer.Activity
 }
 
-// withCatalog connects to Nacos, calls f, and disconnects. group is the value of --job-group.
-func withCatalog(ctx context.Context, client *session.Client, group string, f func(*catalog) error) error {
+// withJobReader connects to Nacos, calls f, and disconnects. group is the value of --job-group.
+func withJobReader(ctx context.Context, client *session.Client, group string, f func(*jobReader) error) error {
 	reader := *client
 	reader.IsDryRun = false // a dry run of the store concerns other documents
 	return reader.WithStore(ctx, func(s *store.Store, conn *connect.Connection) error {
@@ -37,7 +37,7 @@ func withCatalog(ctx context.Context, client *session.Client, group string, f fu
 			client.Out.Logf("warning: ignoring a part of the rules: %v\n", p)
 		}
 		if conn.Jobs != nil {
-			return f(&catalog{conn.Jobs, rules, reader.Activity})
+			return f(&jobReader{conn.Jobs, rules, reader.Activity})
 		}
 		target, err := client.Nacos.Target()
 		if err != nil {
@@ -47,18 +47,18 @@ func withCatalog(ctx context.Context, client *session.Client, group string, f fu
 		if err != nil {
 			return err
 		}
-		return errors.Join(f(&catalog{c, rules, reader.Activity}), connect.Close(c.Close))
+		return errors.Join(f(&jobReader{c, rules, reader.Activity}), connect.Close(c.Close))
 	})
 }
 
-// status returns the status of a job, even if its processes have not agreed on it yet.
-func (c *catalog) status(ctx context.Context, service, name string) (*jobStatus, error) {
+// readStatus returns the status of a job, even if its processes have not agreed on it yet.
+func (c *jobReader) readStatus(ctx context.Context, service, name string) (*jobStatus, error) {
 	s, err := jobstatus.Read(ctx, c.Coordinator, c.rules, service, name)
 	return (*jobStatus)(s), c.explainUnknownJob(ctx, service, name, err)
 }
 
 // explainUnknownJob adds the names of the existing jobs to the error for an unknown job.
-func (c *catalog) explainUnknownJob(ctx context.Context, service, name string, err error) error {
+func (c *jobReader) explainUnknownJob(ctx context.Context, service, name string, err error) error {
 	if !errors.Is(err, job.ErrNoJob) {
 		return err
 	}
@@ -76,13 +76,13 @@ func (c *catalog) explainUnknownJob(ctx context.Context, service, name string, e
 	}
 	switch {
 	case slices.Contains(own, name):
-		return fmt.Errorf("service %[1]s, job %[2]s: its processes have not agreed on it yet: see bluegreen job status %[1]s %[2]s", service, name)
+		return fmt.Errorf("service %[1]s, job %[2]s: the processes have not agreed on the job's definition yet; see bluegreen job status %[1]s %[2]s", service, name)
 	case len(own) > 0:
-		return fmt.Errorf("%w; the jobs of %s are: %s", err, service, strings.Join(own, ", "))
-	case len(all) > printer.MaxListed:
-		all = append(all[:printer.MaxListed], fmt.Sprintf("and %d more", len(all)-printer.MaxListed))
+		return fmt.Errorf("%w; the jobs of service %s are: %s", err, service, strings.Join(own, ", "))
+	case len(all) > printer.MaxListedItems:
+		all = append(all[:printer.MaxListedItems], fmt.Sprintf("and %d more", len(all)-printer.MaxListedItems))
 	case len(all) == 0:
-		return fmt.Errorf("%w, and no process has any job; check --namespace and --job-group", err)
+		return fmt.Errorf("%w, and no process has registered any job; check --namespace and --job-group", err)
 	}
 	return fmt.Errorf("%w; the existing jobs are: %s", err, strings.Join(all, ", "))
 }

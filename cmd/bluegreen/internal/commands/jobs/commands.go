@@ -10,6 +10,6 @@ import (
 
 // Commands returns the commands of this group.
 func Commands(g *session.Globals) []*cobra.Command {
-	return []*cobra.Command{usage.Parent("job", "Show, run and pause timed jobs",
+	return []*cobra.Command{usage.NewParentCommand("job", "Show, run and pause timed jobs",
 		newJobListCommand(g), newJobStatusCommand(g), newJobRunCommand(g), newPauseCommand(g), newResumeCommand(g), newElasticjobCommand(g))}
 }

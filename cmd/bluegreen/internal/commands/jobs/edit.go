@@ -18,53 +18,53 @@ import (
 	"github.com/bluegreen-go/bluegreen/job"
 )
 
-// jobEdit contains the arguments of a command that changes a job.
-type jobEdit struct {
-	group, service, job string
-	reason, lane        string
-	wait                bool
-	timeout             time.Duration
+// jobEditArgs contains the arguments of a command that changes a job.
+type jobEditArgs struct {
+	nacosGroup, service, job string
+	reason, lane             string
+	shouldWait               bool
+	timeout                  time.Duration
 }
 
-// bind makes cmd call change with the arguments of the command line.
-func (e *jobEdit) bind(client *session.Client, cmd *cobra.Command, flags session.Flags, change func(context.Context, *session.Client, *catalog, jobEdit) error) *cobra.Command {
-	cmd.Args = usage.Args("SERVICE", "JOB")
+// bindCommand makes cmd call change with the arguments of the command line.
+func (e *jobEditArgs) bindCommand(client *session.Client, cmd *cobra.Command, flags session.Flags, change func(context.Context, *session.Client, *jobReader, jobEditArgs) error) *cobra.Command {
+	cmd.Args = usage.ExactArgs("SERVICE", "JOB")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		e.service, e.job = args[0], args[1]
 		e.reason = cmp.Or(e.reason, client.Note)
 		if cmd.Name() == "hold" && e.reason == "" {
 			return exit.Usagef("%s: --reason is missing", cmd.CommandPath())
 		}
-		return withCatalog(cmd.Context(), client, e.group, func(jobs *catalog) error { return change(cmd.Context(), client, jobs, *e) })
+		return withJobReader(cmd.Context(), client, e.nacosGroup, func(jobs *jobReader) error { return change(cmd.Context(), client, jobs, *e) })
 	}
-	return client.Bind(connect.AddJobGroupFlag(cmd, &e.group), flags|session.DryRun)
+	return client.Bind(connect.AddJobGroupFlag(cmd, &e.nacosGroup), flags|session.FlagDryRun)
 }
 
 func newPauseCommand(g *session.Globals) *cobra.Command {
-	var e jobEdit
+	var e jobEditArgs
 	cmd := &cobra.Command{
 		Use: "hold SERVICE JOB --reason TEXT", Short: "Pause a job; running shards continue",
 		Example: `bluegreen job hold order settle --reason "database migration"`,
 	}
 	cmd.Flags().StringVar(&e.reason, "reason", "", "reason for the pause, shown with the job; required")
-	return e.bind(g.NewClient(), cmd, session.Write, pauseJob)
+	return e.bindCommand(g.NewClient(), cmd, session.WriteFlags, pauseJob)
 }
 
 func newResumeCommand(g *session.Globals) *cobra.Command {
-	return new(jobEdit).bind(g.NewClient(), &cobra.Command{
+	return new(jobEditArgs).bindCommand(g.NewClient(), &cobra.Command{
 		Use: "release SERVICE JOB", Short: "Resume a paused job; the last missed run starts if it is not too late",
 		Example: "bluegreen job release order settle",
 	}, 0, resumeJob)
 }
 
-func pauseJob(ctx context.Context, client *session.Client, jobs *catalog, e jobEdit) error {
+func pauseJob(ctx context.Context, client *session.Client, jobs *jobReader, e jobEditArgs) error {
 	return editJob(ctx, client, jobs, e, func(admin *job.Admin) error { return admin.Hold(ctx, e.job, job.NoteOf(client.Author, e.reason)) },
 		func(_, _ *job.Agreement) string {
 			return "paused " + view.JobNote{By: client.Author, Reason: e.reason}.String()
 		})
 }
 
-func resumeJob(ctx context.Context, client *session.Client, jobs *catalog, e jobEdit) error {
+func resumeJob(ctx context.Context, client *session.Client, jobs *jobReader, e jobEditArgs) error {
 	return editJob(ctx, client, jobs, e, func(admin *job.Admin) error { return admin.Release(ctx, e.job) }, func(was, _ *job.Agreement) string {
 		if was.Hold == nil {
 			return "was not paused"
@@ -74,28 +74,28 @@ func resumeJob(ctx context.Context, client *session.Client, jobs *catalog, e job
 }
 
 // editJob changes the document on which the processes agree, and prints the result.
-func editJob(ctx context.Context, client *session.Client, jobs *catalog, e jobEdit, change func(*job.Admin) error, say func(was, is *job.Agreement) string) error {
-	w := &recordingCoordinator{Coordinator: jobs.Coordinator, dry: client.IsDryRun}
+func editJob(ctx context.Context, client *session.Client, jobs *jobReader, e jobEditArgs, change func(*job.Admin) error, say func(was, is *job.Agreement) string) error {
+	w := &recordingCoordinator{Coordinator: jobs.Coordinator, isDryRun: client.IsDryRun}
 	if err := change(job.NewAdmin(w, e.service)); err != nil {
 		return jobs.explainUnknownJob(ctx, e.service, e.job, err)
 	}
 	switch {
 	case client.IsDryRun && client.Out.IsStructured():
-		return client.Out.Encode([]session.DocumentChange{w.last})
+		return client.Out.Encode([]session.DocumentChange{w.lastWrite})
 	case client.IsDryRun:
-		client.Out.Printf("%s", w.last)
+		client.Out.Printf("%s", w.lastWrite)
 		return nil
-	case e.wait:
+	case e.shouldWait:
 		return nil // the result follows after the wait
 	case client.Out.IsStructured():
 		var doc map[string]any // with the field names of the document
-		if err := yaml.Unmarshal([]byte(w.last.After), &doc); err != nil {
+		if err := yaml.Unmarshal([]byte(w.lastWrite.NewContent), &doc); err != nil {
 			return err
 		}
 		return client.Out.Encode(doc)
 	}
-	was, err := job.ParseAgreement(w.last.Before)
-	is, errNow := job.ParseAgreement(w.last.After)
+	was, err := job.ParseAgreement(w.lastWrite.OldContent)
+	is, errNow := job.ParseAgreement(w.lastWrite.NewContent)
 	if err = errors.Join(err, errNow); err != nil {
 		return err
 	}
@@ -107,14 +107,14 @@ func editJob(ctx context.Context, client *session.Client, jobs *catalog, e jobEd
 // write.
 type recordingCoordinator struct {
 	job.Coordinator
-	dry  bool
-	last session.DocumentChange
+	isDryRun  bool
+	lastWrite session.DocumentChange
 }
 
 // Publish implements [job.Coordinator].
 func (w *recordingCoordinator) Publish(ctx context.Context, id, content, old string) error {
-	w.last = session.DocumentChange{DataID: id, Before: old, After: content}
-	if w.dry {
+	w.lastWrite = session.DocumentChange{DataID: id, OldContent: old, NewContent: content}
+	if w.isDryRun {
 		return nil
 	}
 	return w.Coordinator.Publish(ctx, id, content, old)

@@ -26,11 +26,11 @@ import (
 
 // elasticjobFlags contains the flags of job elasticjob.
 type elasticjobFlags struct {
-	service        string
-	config         elasticjob.Config
-	auth           string
-	colors         external.ColorFlags
-	release, force bool
+	service                    string
+	config                     elasticjob.Config
+	zookeeperAuth              string
+	colors                     external.ColorFlags
+	shouldEnableServers, force bool
 }
 
 func newElasticjobCommand(g *session.Globals) *cobra.Command {
@@ -38,22 +38,22 @@ func newElasticjobCommand(g *session.Globals) *cobra.Command {
 	var f elasticjobFlags
 	cmd := &cobra.Command{
 		Use: "elasticjob SERVICE", Short: "Drain the jobs of a Java ElasticJob cluster by the rules, until interrupted",
-		Long: `Elasticjob runs next to the Java programs of a service that uses ElasticJob Lite. While the
-stage of a colour is below full, it disables the servers of this colour in ZooKeeper, waits
-for running shards, and enables the servers afterwards. It reports as one process of each
-colour, and prints each change: job, colour, state and reason. At its end it leaves the
-servers unchanged; --release enables those that it has disabled.
+		Long: `This command runs next to the Java programs of a service that uses ElasticJob Lite. While the
+stage of a colour is below full, it disables the servers of this colour in ZooKeeper, waits for
+running shards, and enables the servers afterwards. It reports as one process of each colour,
+and prints each change: job, colour, state and reason. On exit it leaves the servers unchanged;
+--release enables those that it has disabled.
 
 --blue and --green assign the servers to the colours.`,
 		Example: "bluegreen job elasticjob billing --zookeeper zk:2181 --zookeeper-namespace jobs --blue 10.1.0.0/16 --green 10.2.0.0/16",
-		Args:    usage.Args("SERVICE"),
+		Args:    usage.ExactArgs("SERVICE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.service = args[0]
 			if err := f.parse(); err != nil {
 				return err
 			}
 			f.config.Logger = g.Out.Logger()
-			if f.release {
+			if f.shouldEnableServers {
 				return enableServers(cmd.Context(), client, f)
 			}
 			return drainElasticjob(cmd.Context(), client, f)
@@ -62,19 +62,19 @@ servers unchanged; --release enables those that it has disabled.
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.config.Servers, "zookeeper", nil, "host:port[,host:port] of ZooKeeper; required")
 	flags.StringVar(&f.config.Namespace, "zookeeper-namespace", "", "ZooKeeper namespace of the jobs, as in the Java programs; required")
-	flags.StringVar(&f.auth, "zookeeper-auth", "", "user:password, or @FILE with it")
+	flags.StringVar(&f.zookeeperAuth, "zookeeper-auth", "", "ZooKeeper credentials as user:password, or @FILE to read them from a file")
 	flags.StringSliceVar(&f.colors.Blue, "blue", nil, "IP addresses or CIDR ranges of blue servers; the most specific range wins")
 	flags.StringSliceVar(&f.colors.Green, "green", nil, "green addresses, in the same form as --blue")
-	flags.StringSliceVar(&f.config.Jobs, "job", nil, "names of the jobs, such as settle or bill-* (default: all of the namespace)")
+	flags.StringSliceVar(&f.config.Jobs, "job", nil, "names of the jobs, such as settle or bill-* (default: all jobs in the namespace)")
 	flags.BoolVar(&f.config.AllowNeutral, "allow-neutral", false, "accept servers without a colour; they are never drained")
 	flags.BoolVar(&f.config.DisableAll, "disable-all", false, "disable servers even if no other server can run the job")
 	flags.DurationVar(&f.config.Window, "window", 10*time.Second, "time without a running shard before a job counts as drained")
 	flags.DurationVar(&f.config.RunLimit, "run-limit", 10*time.Minute, "longest duration of a run; longer runs count as stuck")
 	flags.DurationVar(&f.config.Assume, "assume", 0, "time after which an unmonitored job counts as drained (default: never)")
 	flags.DurationVar(&f.config.Poll, "poll", time.Second, "interval between two checks while a colour is drained")
-	flags.BoolVar(&f.release, "release", false, "enable all disabled servers, and end")
-	flags.BoolVar(&f.force, "force", false, "with --release: even if the service is in an active channel")
-	return client.Bind(cmd, session.ReadOnly)
+	flags.BoolVar(&f.shouldEnableServers, "release", false, "enable the servers that this command has disabled, and exit")
+	flags.BoolVar(&f.force, "force", false, "with --release: proceed even if the service is in an active channel")
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 // parse checks the flags and completes the configuration.
@@ -84,14 +84,14 @@ func (f *elasticjobFlags) parse() error {
 		return exit.Usagef("job elasticjob: --zookeeper is missing")
 	case f.config.Namespace == "":
 		return exit.Usagef("job elasticjob: --zookeeper-namespace is missing")
-	case f.release:
+	case f.shouldEnableServers:
 		f.config.ColorOf = func(string) sdk.Color { return sdk.Neutral } // releases servers of any colour
 	case len(f.colors.Blue)+len(f.colors.Green) == 0:
 		return exit.Usagef("the colours of the servers are not set: want --blue and --green")
 	default:
 		for _, text := range slices.Concat(f.colors.Blue, f.colors.Green) {
-			if !external.IsNetwork(text) { // ElasticJob has no ports
-				return exit.Usagef("%q: want ip or CIDR", text)
+			if !external.IsIPOrCIDR(text) { // ElasticJob has no ports
+				return exit.Usagef("invalid address %q: want ip or CIDR", text)
 			}
 		}
 		colorOf, err := f.colors.Parse()
@@ -105,9 +105,9 @@ func (f *elasticjobFlags) parse() error {
 			return exit.Usagef("--job %q: %w", p, err)
 		}
 	}
-	f.config.Digest = f.auth
-	if file, ok := strings.CutPrefix(f.auth, "@"); ok {
-		digest, err := text.File(file, text.MaxSettings)
+	f.config.Digest = f.zookeeperAuth
+	if file, ok := strings.CutPrefix(f.zookeeperAuth, "@"); ok {
+		digest, err := text.ReadFile(file, text.MaxSettingsFileSize)
 		if err != nil {
 			return exit.Usagef("--zookeeper-auth: %w", err)
 		}
@@ -140,14 +140,14 @@ func drainElasticjob(ctx context.Context, client *session.Client, f elasticjobFl
 			stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), connect.CloseTimeout)
 			defer cancel()
 			if err := process.Shutdown(stop); err != nil {
-				log.Warn("could not shut down the client of the rules", "error", err)
+				log.Warn("failed to shut down the SDK client", "error", err)
 			}
 		}()
 		if err := d.Follow(process); err != nil {
 			return err
 		}
 	}
-	log.Info("following the rules; interrupt to end", "service", f.service, "namespace", f.config.Namespace)
+	log.Info("applying the rules to the ElasticJob servers; interrupt to stop", "service", f.service, "namespace", f.config.Namespace)
 	return printStateChanges(ctx, client.Out, d.Status)
 }
 
@@ -181,7 +181,7 @@ func printStateChanges(ctx context.Context, out *printer.Printer, status func() 
 			out.Printf("%s\n", now)
 			if warnings := strings.Join(s.Warnings, "; "); reported[s.Job] != warnings { // for both colours
 				reported[s.Job] = warnings
-				out.Printf("%s: warning: %s\n", s.Job, cmp.Or(warnings, "none any more"))
+				out.Printf("%s: warning: %s\n", s.Job, cmp.Or(warnings, "resolved"))
 			}
 		}
 	}
@@ -190,7 +190,7 @@ func printStateChanges(ctx context.Context, out *printer.Printer, status func() 
 // enableServers enables the servers again that were disabled.
 func enableServers(ctx context.Context, client *session.Client, f elasticjobFlags) error {
 	if !f.force {
-		if err := external.CheckInactive(ctx, client, f.service); err != nil {
+		if err := external.CheckServiceNotInRelease(ctx, client, f.service); err != nil {
 			return err
 		}
 	}
@@ -201,6 +201,6 @@ func enableServers(ctx context.Context, client *session.Client, f elasticjobFlag
 	if client.Out.IsStructured() {
 		return client.Out.Encode(map[string]int{"enabled": n})
 	}
-	client.Out.Printf("%d servers are enabled again\n", n)
+	client.Out.Printf("re-enabled %d servers\n", n)
 	return nil
 }

@@ -22,7 +22,7 @@ func TestElasticjobFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := elasticjobFlags{
-		config: elasticjob.Config{Servers: []string{"a:1"}, Namespace: "jobs"}, auth: "@" + file,
+		config: elasticjob.Config{Servers: []string{"a:1"}, Namespace: "jobs"}, zookeeperAuth: "@" + file,
 		colors: external.ColorFlags{Blue: []string{"10.1.0.0/16"}, Green: []string{"10.1.7.7", "10.2.0.0/16"}},
 	}
 	if err := f.parse(); err != nil || f.config.Digest != "me:secret" {
@@ -36,7 +36,7 @@ func TestElasticjobFlags(t *testing.T) {
 }
 
 // The command prints each state once, until it changes.
-func TestElasticjobVerdicts(t *testing.T) {
+func TestElasticjobPrintsEachStateOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, stop := context.WithTimeout(t.Context(), 10*time.Second+time.Millisecond)
 		defer stop()
@@ -50,7 +50,7 @@ func TestElasticjobVerdicts(t *testing.T) {
 			case after > 5*time.Second:
 				s.State = elasticjob.Drained
 			case after > 2*time.Second:
-				s.State, s.Reasons = elasticjob.Draining, []elasticjob.Reason{{State: elasticjob.Draining, Item: 3, Node: "10.0.0.1@-@7", Text: "runs"}}
+				s.State, s.Reasons = elasticjob.Draining, []elasticjob.Reason{{State: elasticjob.Draining, Item: 3, Node: "10.0.0.1@-@7", Text: "the shard is running"}}
 			}
 			return elasticjob.Status{Jobs: []elasticjob.JobStatus{s}}
 		}
@@ -58,7 +58,7 @@ func TestElasticjobVerdicts(t *testing.T) {
 		if err := printStateChanges(ctx, printer.New(&out, &out, nil), status); err != nil {
 			t.Fatal(err)
 		}
-		const want = "settle/blue active\nsettle: warning: failover is on\nsettle/blue draining: item 3 on 10.0.0.1@-@7 runs\n" +
+		const want = "settle/blue active\nsettle: warning: failover is on\nsettle/blue draining: shard 3 on 10.0.0.1@-@7: the shard is running\n" +
 			"settle/blue drained\nsettle/blue unknown: no answer\n"
 		if got := out.String(); got != want {
 			t.Errorf("got\n%s\nwant\n%s", got, want)

@@ -16,40 +16,40 @@ import (
 )
 
 func newJobRunCommand(g *session.Globals) *cobra.Command {
-	var e jobEdit
+	var e jobEditArgs
 	cmd := &cobra.Command{
 		Use: "run SERVICE JOB", Short: "Run all shards of a job once now, in addition to its schedule",
-		Long: `Run starts all shards of a job once now, in addition to its schedule, on the processes that
-run them anyway. A shard that is running starts again after its present run. If the job is
-paused, or if no process may run it, the run waits as long as a scheduled run may be late.
+		Long: `This command starts all shards of a job once now, in addition to its schedule, on the processes
+that normally run them. A shard that is running starts again after its current run. If the job
+is paused, or if no process may run it, the run waits at most until the job's starting deadline.
 
-With --lane the run belongs to that lane: it uses the processes of the lane, or of its
-parent, or all processes if neither has the job. Calls of the run stay in the lane.
+With --lane the run belongs to that lane: it uses the processes of the lane, or of its parent,
+or all processes if neither has the job. Calls of the run stay in the lane.
 
-With --wait the command ends when each shard has ended its run, and exits 3 if that takes
-too long. The log and the metrics of the job say if the runs were successful.`,
+With --wait the command ends when each shard has ended its run, and exits 3 if that takes too
+long. The log and the metrics of the job say if the runs were successful.`,
 		Example: "bluegreen job run order settle --wait",
 	}
 	cmd.Flags().StringVar(&e.reason, "reason", "", "reason for the run, shown with the job")
 	cmd.Flags().StringVar(&e.lane, "lane", "", "run the job in this lane")
-	cmd.Flags().BoolVar(&e.wait, "wait", false, "wait until all shards have run; does not work with job.WithoutClaims")
+	cmd.Flags().BoolVar(&e.shouldWait, "wait", false, "wait until all shards have run; does not work with job.WithoutClaims")
 	cmd.Flags().DurationVar(&e.timeout, "timeout", job.DefaultStartingDeadline, "time limit of --wait")
-	return e.bind(g.NewClient(), cmd, session.Write, runJob)
+	return e.bindCommand(g.NewClient(), cmd, session.WriteFlags, runJob)
 }
 
-func runJob(ctx context.Context, client *session.Client, jobs *catalog, e jobEdit) error {
+func runJob(ctx context.Context, client *session.Client, jobs *jobReader, e jobEditArgs) error {
 	if l, there := jobs.rules.Lane(e.lane); e.lane != "" && (!there || l.Closing) {
-		return fmt.Errorf("lane %s: %w, or it is closing: see bluegreen lane list", e.lane, store.ErrNoLane)
+		return fmt.Errorf("lane %s: %w, or the lane is closing; see bluegreen lane list", e.lane, store.ErrNoLane)
 	}
-	s, err := jobs.status(ctx, e.service, e.job)
+	s, err := jobs.readStatus(ctx, e.service, e.job)
 	if err != nil {
 		return err
 	}
 	if why := jobstatus.ClockProblems((*view.Job)(s)); len(why) > 0 && e.lane == "" {
-		return fmt.Errorf("%s %s: no run was requested: %s", e.service, e.job, why[0])
+		return fmt.Errorf("service %s, job %s: cannot request a run: %s", e.service, e.job, why[0])
 	}
 	note := job.NoteOf(client.Author, e.reason)
-	note.At, note.Lane = triggerTimeAfter(note.At, s), e.lane
+	note.At, note.Lane = nextUnusedTriggerTime(note.At, s), e.lane
 	if err := editJob(ctx, client, jobs, e, func(admin *job.Admin) error { return admin.Run(ctx, e.job, note) }, func(_, is *job.Agreement) string {
 		return fmt.Sprintf("%d shards will run now", is.Definition.Items) + laneSuffix(e.lane)
 	}); err != nil {
@@ -57,15 +57,15 @@ func runJob(ctx context.Context, client *session.Client, jobs *catalog, e jobEdi
 	}
 	blockers := s.Nobody
 	if e.lane != "" {
-		if s, err = jobs.status(ctx, e.service, e.job); err != nil {
+		if s, err = jobs.readStatus(ctx, e.service, e.job); err != nil {
 			return err
 		}
-		blockers = s.blockersIn(e.lane)
+		blockers = s.laneRunBlockers(e.lane)
 	}
 	if len(blockers) > 0 {
-		fmt.Fprintln(client.Out.Stderr, "nothing starts yet:", strings.Join(blockers, "; "))
+		fmt.Fprintln(client.Out.Stderr, "no shard can start yet:", strings.Join(blockers, "; "))
 	}
-	if !e.wait || client.IsDryRun {
+	if !e.shouldWait || client.IsDryRun {
 		return nil
 	}
 	return waitForRun(ctx, client.Out, jobs, e, s, note.At)
@@ -78,8 +78,8 @@ func laneSuffix(lane string) string {
 	return " in lane " + lane
 }
 
-// blockersIn returns the reasons why the newest run in a lane does not start.
-func (s *jobStatus) blockersIn(lane string) (why []string) {
+// laneRunBlockers returns the reasons why the newest run in a lane does not start.
+func (s *jobStatus) laneRunBlockers(lane string) (why []string) {
 	if s.Hold != nil {
 		why = []string{s.Nobody[0]}
 	}
@@ -92,10 +92,10 @@ func (s *jobStatus) blockersIn(lane string) (why []string) {
 // maxClockSkew is the maximum expected difference between clocks.
 const maxClockSkew = time.Minute
 
-// triggerTimeAfter returns a trigger time that no shard has had. If the clock of this machine is behind
+// nextUnusedTriggerTime returns a trigger time that no shard has had. If the clock of this machine is behind
 // the clocks of the processes, the present time may be before their last trigger time. Then nothing
 // would run.
-func triggerTimeAfter(now time.Time, s *jobStatus) time.Time {
+func nextUnusedTriggerTime(now time.Time, s *jobStatus) time.Time {
 	now = now.UTC().Truncate(time.Millisecond)
 	last := (*view.Job)(s).LastFire()
 	for _, it := range s.Items {

@@ -28,19 +28,19 @@ func newJobListCommand(g *session.Globals) *cobra.Command {
 	return client.Bind(connect.AddJobGroupFlag(&cobra.Command{
 		Use: "list [SERVICE]", Short: "List the jobs and the processes that run them next",
 		Example: "bluegreen job list order",
-		Args:    usage.AtMost(1),
+		Args:    usage.AtMostArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			service := ""
 			if len(args) == 1 {
 				service = args[0]
 			}
-			return withCatalog(cmd.Context(), client, group, func(jobs *catalog) error { return listJobs(cmd.Context(), g.Out, jobs, service) })
+			return withJobReader(cmd.Context(), client, group, func(jobs *jobReader) error { return listJobs(cmd.Context(), g.Out, jobs, service) })
 		},
-	}, &group), session.ReadOnly)
+	}, &group), session.ReadOnlyFlags)
 }
 
 // listJobs prints the jobs of a service, or all jobs if service is "".
-func listJobs(ctx context.Context, out *printer.Printer, jobs *catalog, service string) error {
+func listJobs(ctx context.Context, out *printer.Printer, jobs *jobReader, service string) error {
 	found, err := jobstatus.List(ctx, jobs.Coordinator, jobs.rules, service)
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func listJobs(ctx context.Context, out *printer.Printer, jobs *catalog, service 
 	case out.IsStructured():
 		return out.Encode(all)
 	case len(all) == 0 && service != "":
-		out.Printf("no process of %s has a job\n", service)
+		out.Printf("no process of service %s has a job\n", service)
 	case len(all) == 0:
 		out.Printf("no process has a job\n")
 	default:
@@ -73,9 +73,9 @@ func writeJobs(out io.Writer, all []*jobStatus) {
 		if s.Hold != nil {
 			hold = s.Hold.String()
 		}
-		rows = append(rows, []string{s.Service, s.Job, printer.OrDash(s.Schedule), s.describeShards(), s.describeProcesses(), hold, formatOptionalTime((*view.Job)(s).LastFire()), s.describeNextRun()})
+		rows = append(rows, []string{s.Service, s.Job, printer.DashIfEmpty(s.Schedule), s.describeShards(), s.describeProcesses(), hold, formatOptionalTime((*view.Job)(s).LastFire()), s.describeNextRun()})
 	}
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 }
 
 // formatOptionalTime formats a time that may be zero.
@@ -127,7 +127,7 @@ func (s *jobStatus) describeNextRun() string {
 		why = why[1:]
 	}
 	if len(why) > 0 {
-		return "nobody: " + strings.Join(why, "; ")
+		return "blocked: " + strings.Join(why, "; ")
 	}
 	var parts []string
 	rest := 0
@@ -157,17 +157,17 @@ func newJobStatusCommand(g *session.Globals) *cobra.Command {
 	var group string
 	return client.Bind(connect.AddJobGroupFlag(&cobra.Command{
 		Use: "status SERVICE JOB", Short: "Show a job with its processes and shards",
-		Long: `Status shows a job: the processes that may start shards under the present rules, the owner
-of each shard at the next trigger time, and the result of each last run. If no process can
-start a shard, it says why.
+		Long: `This command shows a job: the processes that may start shards under the current rules, the owner
+of each shard at the next trigger time, and the result of each last run. If no process can start
+a shard, it says why.
 
-Shards of a job without claims (job.WithoutClaims) leave no record, so they always appear
-as never run.`,
+Shards of a job without claims (job.WithoutClaims) leave no record, so they always appear as
+never run.`,
 		Example: "bluegreen job status order settle",
-		Args:    usage.Args("SERVICE", "JOB"),
+		Args:    usage.ExactArgs("SERVICE", "JOB"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withCatalog(cmd.Context(), client, group, func(jobs *catalog) error {
-				s, err := jobs.status(cmd.Context(), args[0], args[1])
+			return withJobReader(cmd.Context(), client, group, func(jobs *jobReader) error {
+				s, err := jobs.readStatus(cmd.Context(), args[0], args[1])
 				if err != nil {
 					return err
 				}
@@ -178,7 +178,7 @@ as never run.`,
 				return nil
 			})
 		},
-	}, &group), session.ReadOnly)
+	}, &group), session.ReadOnlyFlags)
 }
 
 // writeJob prints all details of a job.
@@ -187,23 +187,23 @@ func writeJob(out io.Writer, s *jobStatus) {
 	if s.Revision == 0 {
 		agreed = "not yet"
 	}
-	rows := [][]string{{"Job:", s.Service + " " + s.Job}, {"Schedule:", printer.OrDash(s.Schedule)}, {"Shards:", fmt.Sprint(len(s.Items))}, {"Agreed on:", agreed}}
+	rows := [][]string{{"Job:", s.Service + " " + s.Job}, {"Schedule:", printer.DashIfEmpty(s.Schedule)}, {"Shards:", fmt.Sprint(len(s.Items))}, {"Agreed on:", agreed}}
 	if s.Manual != nil {
 		rows = append(rows, []string{"Manual run:", view.Stamp(s.Manual.At) + " " + s.Manual.String()})
 	}
 	if run := s.InLane; run != nil {
 		rows = append(rows, []string{"In lane " + run.Lane + ":", view.Stamp(run.At) + " " + run.String() + ", " + run.Who()})
 	}
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 	for _, why := range s.Nobody {
-		fmt.Fprintln(out, "\n✗ nothing starts:", why)
+		fmt.Fprintln(out, "\n✗ no shard can start:", why)
 	}
 	rows = [][]string{{"COLOUR", "STAGE", "PROCESSES", "MAY RUN IT", "RULE"}}
 	for _, c := range s.Colors {
 		rows = append(rows, []string{c.Color.String(), c.Stage.String(), fmt.Sprint(c.Processes), yesOrNo(c.Runs), c.Rule})
 	}
 	fmt.Fprintln(out)
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 	s.writeMembers(out)
 	s.writeShards(out)
 }
@@ -227,12 +227,12 @@ func (s *jobStatus) writeMembers(out io.Writer) {
 		}
 		half, runs := m.Color.String(), yesOrNo(m.Runs)
 		if m.Lane != "" {
-			half, runs = "lane "+m.Lane, "when asked"
+			half, runs = "lane "+m.Lane, "manual runs only"
 		}
-		rows = append(rows, []string{m.ID, half, m.Host, printer.OrDash(m.Version), runs, definition})
+		rows = append(rows, []string{m.ID, half, m.Host, printer.DashIfEmpty(m.Version), runs, definition})
 	}
 	fmt.Fprintln(out)
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 }
 
 func (s *jobStatus) writeShards(out io.Writer) {
@@ -248,7 +248,7 @@ func (s *jobStatus) writeShards(out io.Writer) {
 		rows = append(rows, []string{fmt.Sprint(it.Item), s.hostLabel(it.Next, ""), formatOptionalTime(it.Fire), it.State, s.hostLabel(it.By, it.Host), token, it.Note})
 	}
 	fmt.Fprintln(out)
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 }
 
 // hostLabel returns the host of a process for display. If several processes share the host, it adds
@@ -266,5 +266,5 @@ func (s *jobStatus) hostLabel(id, host string) string {
 	if same > 1 {
 		return host + " [" + id + "]"
 	}
-	return printer.OrDash(host)
+	return printer.DashIfEmpty(host)
 }

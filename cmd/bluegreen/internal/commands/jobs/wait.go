@@ -18,45 +18,45 @@ import (
 
 // runTracker tracks the shards of a job during a manual run.
 type runTracker struct {
-	fire   time.Time
-	lane   string  // the lane of the run; "" if none
-	tokens []int64 // of the newest start of each shard for an earlier trigger time
+	triggerTime       time.Time
+	lane              string  // the lane of the run; "" if none
+	previousRunTokens []int64 // of the newest start of each shard for an earlier trigger time
 }
 
 // pendingShards returns the shards that have not run yet. left contains the shards that will not run,
 // because their job skips triggers during a run.
 func (w *runTracker) pendingShards(s *jobStatus) (holds []store.Blocker, left []string) {
-	if len(s.Items) != len(w.tokens) { // the first check, or a changed definition
-		w.tokens = make([]int64, len(s.Items))
+	if len(s.Items) != len(w.previousRunTokens) { // the first check, or a changed definition
+		w.previousRunTokens = make([]int64, len(s.Items))
 	}
 	for i, it := range s.Items {
 		fired := it.Fire
 		if w.lane != "" {
 			fired = it.InLane
 		}
-		hold := store.Blocker{Kind: store.Behind, Service: s.Service, Color: s.colorOf(it.Next), Detail: fmt.Sprintf("shard %d has not started", i)}
+		hold := store.Blocker{Kind: store.Behind, Service: s.Service, Color: s.memberColor(it.Next), Detail: fmt.Sprintf("shard %d has not started", i)}
 		switch {
 		case it.State == view.ItemUnreadable:
 			hold.Detail = fmt.Sprintf("shard %d: %s", i, it.Note)
-		case it.State == view.ItemRunning && (fired.Before(w.fire) || (it.Lane == "") == (w.lane == "")):
-			hold.Kind, hold.Color, hold.Host = store.Busy, s.colorOf(it.By), it.Host
+		case it.State == view.ItemRunning && (fired.Before(w.triggerTime) || (it.Lane == "") == (w.lane == "")):
+			hold.Kind, hold.Color, hold.Host = store.Busy, s.memberColor(it.By), it.Host
 			hold.Detail = fmt.Sprintf("shard %d runs on %s", i, it.Host)
-		case !fired.Before(w.fire) && it.Token > w.tokens[i]:
+		case !fired.Before(w.triggerTime) && it.Token > w.previousRunTokens[i]:
 			continue
-		case !fired.Before(w.fire):
+		case !fired.Before(w.triggerTime):
 			left = append(left, fmt.Sprint(i))
 			continue
 		}
-		if fired.Before(w.fire) {
-			w.tokens[i] = it.Token
+		if fired.Before(w.triggerTime) {
+			w.previousRunTokens[i] = it.Token
 		}
 		holds = append(holds, hold)
 	}
 	return holds, left
 }
 
-// colorOf returns the colour of a member.
-func (s *jobStatus) colorOf(id string) sdk.Color {
+// memberColor returns the colour of a member.
+func (s *jobStatus) memberColor(id string) sdk.Color {
 	for _, m := range s.Members {
 		if m.ID == id {
 			return m.Color
@@ -70,15 +70,15 @@ var errRunSkipped = errors.New("the run was skipped, because the shard was still
 
 // waitForRun blocks until all shards of a job have run for the trigger time. s is the status of the
 // job before the run.
-func waitForRun(ctx context.Context, out *printer.Printer, jobs *catalog, e jobEdit, s *jobStatus, fire time.Time) error {
+func waitForRun(ctx context.Context, out *printer.Printer, jobs *jobReader, e jobEditArgs, s *jobStatus, fire time.Time) error {
 	began, waiting := time.Now(), -1
 	limit, cancel := context.WithTimeout(ctx, e.timeout)
 	defer cancel()
-	w := &runTracker{fire: fire, lane: e.lane}
+	w := &runTracker{triggerTime: fire, lane: e.lane}
 	holds, left := w.pendingShards(s)
 	var silent error // the reason if the status is outdated
 	for {
-		now, err := jobs.status(limit, e.service, e.job)
+		now, err := jobs.readStatus(limit, e.service, e.job)
 		if errors.Is(err, job.ErrNoJob) {
 			return err
 		}
@@ -91,7 +91,7 @@ func waitForRun(ctx context.Context, out *printer.Printer, jobs *catalog, e jobE
 		}
 		switch {
 		case len(holds) == 0 && len(left) > 0:
-			return fmt.Errorf("%s %s, shards %s: %w", e.service, e.job, strings.Join(left, ", "), errRunSkipped)
+			return fmt.Errorf("service %s, job %s, shards %s: %w", e.service, e.job, strings.Join(left, ", "), errRunSkipped)
 		case len(holds) == 0 && out.IsStructured():
 			return out.Encode(s)
 		case len(holds) == 0:
@@ -99,14 +99,14 @@ func waitForRun(ctx context.Context, out *printer.Printer, jobs *catalog, e jobE
 			return nil
 		case len(holds) != waiting:
 			waiting = len(holds)
-			jobs.activity.Set(fmt.Sprintf("%d of %d shards have run", len(s.Items)-waiting, len(s.Items)), 0)
+			jobs.progress.Set(fmt.Sprintf("%d of %d shards have run", len(s.Items)-waiting, len(s.Items)), 0)
 		}
 		select {
-		case <-time.After(checkInterval + time.Duration(len(s.Items))*checkTimePerShard):
+		case <-time.After(basePollInterval + time.Duration(len(s.Items))*pollIntervalPerShard):
 		case <-limit.Done():
 			blockers := s.Nobody
 			if e.lane != "" {
-				blockers = s.blockersIn(e.lane)
+				blockers = s.laneRunBlockers(e.lane)
 			}
 			return newRunTimeoutError(e, time.Since(began), blockers, holds, cmp.Or(ctx.Err(), silent))
 		}
@@ -116,25 +116,25 @@ func waitForRun(ctx context.Context, out *printer.Printer, jobs *catalog, e jobE
 // Each check of a job needs one request per shard. Therefore the interval grows with the number of
 // shards.
 const (
-	checkInterval     = 500 * time.Millisecond
-	checkTimePerShard = 5 * time.Millisecond
+	basePollInterval     = 500 * time.Millisecond
+	pollIntervalPerShard = 5 * time.Millisecond
 )
 
-func newRunTimeoutError(e jobEdit, after time.Duration, blockers []string, holds []store.Blocker, cause error) error {
+func newRunTimeoutError(e jobEditArgs, after time.Duration, blockers []string, holds []store.Blocker, cause error) error {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s %s: waited %s for the run", e.service, e.job, after.Round(time.Millisecond))
+	fmt.Fprintf(&text, "service %s, job %s: waited %s for the run", e.service, e.job, after.Round(time.Millisecond))
 	if cause != nil {
 		fmt.Fprintf(&text, " (%v)", cause)
 	}
 	for _, why := range blockers {
-		text.WriteString("\n  nothing starts: " + why)
+		text.WriteString("\n  no shard can start: " + why)
 	}
 	for i, h := range holds {
-		if i == printer.MaxListed {
+		if i == printer.MaxListedItems {
 			fmt.Fprintf(&text, "\n  and %d more", len(holds)-i)
 			break
 		}
 		text.WriteString("\n  " + h.String())
 	}
-	return exit.AsBlocked(text.String(), &store.WaitError{What: "the run of job " + e.job, After: after, Holds: holds, Cause: cause})
+	return exit.NewBlockedError(text.String(), &store.WaitError{What: "the run of job " + e.job, After: after, Holds: holds, Cause: cause})
 }

@@ -27,36 +27,36 @@ import (
 
 // fileKind is a kind of file that the commands can read.
 type fileKind struct {
-	name string
-	form reflect.Type // the type with the file's fields; nil: not a YAML mapping
-	lint func(name, content string) ([]store.Finding, error)
+	name       string
+	schemaType reflect.Type // the type with the file's fields; nil: not a YAML mapping
+	lint       func(name, content string) ([]store.Finding, error)
 }
 
-// yamlKinds lists the kinds of YAML files. If two fit a file equally well, the first one is used.
-var yamlKinds = []fileKind{
+// yamlFileKinds lists the kinds of YAML files. If two fit a file equally well, the first one is used.
+var yamlFileKinds = []fileKind{
 	{"a release's plan", reflect.TypeFor[plan.Plan](), lintPlan},
-	{"gray rules", reflect.TypeFor[store.Gray](), lintGray},
+	{"gray rules", reflect.TypeFor[store.Gray](), lintGrayRules},
 	{"conditions of a lane", reflect.TypeFor[struct {
 		When []sdk.Condition `yaml:"when"`
 	}](), lintWithParser(func(t string) error { _, err := store.ParseConditions(t); return err })},
 	{"a channel's document", reflect.TypeFor[sdk.Channel](), func(_, t string) ([]store.Finding, error) { return store.LintDocument(t), nil }},
 	{"the index of channels", reflect.TypeFor[sdk.Index](), lintWithParser(func(t string) error { _, err := sdk.ParseIndexStrict(t); return err })},
-	{"a line's document", reflect.TypeFor[line.Line](), lintWithParser(func(t string) error { _, err := line.Parse(t); return err })},
+	{"a version set document", reflect.TypeFor[line.Line](), lintWithParser(func(t string) error { _, err := line.Parse(t); return err })},
 }
 
 // The kinds of other files.
 var (
-	tokenFile   = fileKind{name: "tokens of the panel", lint: lintWithParser(func(t string) error { _, err := web.ParseTokens(t); return err })}
-	traceFile   = fileKind{name: "recorded traces", lint: lintWithParser(func(t string) error { return crossings.Read(strings.NewReader(t), func(crossings.Span) {}) })}
-	trafficFile = fileKind{name: "recorded requests", lint: lintWithParser(func(t string) error { _, err := foresight.ReadTraffic(strings.NewReader(t)); return err })}
-	idFile      = fileKind{name: "a list of ids", lint: lintIDs}
+	tokenFileKind   = fileKind{name: "tokens of the panel", lint: lintWithParser(func(t string) error { _, err := web.ParseTokens(t); return err })}
+	traceFileKind   = fileKind{name: "recorded traces", lint: lintWithParser(func(t string) error { return crossings.Read(strings.NewReader(t), func(crossings.Span) {}) })}
+	trafficFileKind = fileKind{name: "recorded requests", lint: lintWithParser(func(t string) error { _, err := foresight.ReadTraffic(strings.NewReader(t)); return err })}
+	idFileKind      = fileKind{name: "a list of ids", lint: lintIDs}
 )
 
-// errUnknownKind reports that the file is of an unknown kind.
-var errUnknownKind = errors.New("it is none of the files that bluegreen reads: a plan, gray rules, conditions, a document, ids, tokens, traces or requests")
+// errUnknownFileKind reports that the file is of an unknown kind.
+var errUnknownFileKind = errors.New("unknown file type: want a plan, gray rules, conditions, a document, ids, tokens, traces or requests")
 
-// detectKind detects the kind of a file by its content. If it cannot, the error contains the reason.
-func detectKind(content string) (*fileKind, error) {
+// detectFileKind detects the kind of a file by its content. If it cannot, the error contains the reason.
+func detectFileKind(content string) (*fileKind, error) {
 	trimmed := strings.TrimSpace(content)
 	if trimmed == "" {
 		return nil, sdk.ErrEmptyDocument
@@ -68,13 +68,13 @@ func detectKind(content string) (*fileKind, error) {
 	}
 	for l := range strings.Lines(trimmed) {
 		if words := strings.Fields(l); len(words) == 3 && strings.HasPrefix(words[2], "sha256:") {
-			return &tokenFile, nil
+			return &tokenFileKind, nil
 		}
 	}
-	top, problem := fields.Tree(content)
+	top, problem := fields.ParseTree(content)
 	if problem != nil {
 		if mayBeIDList(content) {
-			return &idFile, nil
+			return &idFileKind, nil
 		}
 		return nil, problem
 	}
@@ -82,29 +82,29 @@ func detectKind(content string) (*fileKind, error) {
 		top = top.Content[0]
 	}
 	if top.Kind == yaml.ScalarNode {
-		return &idFile, nil
+		return &idFileKind, nil
 	}
 	var best *fileKind
 	most := 0
-	for i := range yamlKinds {
-		if n := fields.Fit(top, yamlKinds[i].form); n > most {
-			best, most = &yamlKinds[i], n
+	for i := range yamlFileKinds {
+		if n := fields.CountKnownFields(top, yamlFileKinds[i].schemaType); n > most {
+			best, most = &yamlFileKinds[i], n
 		}
 	}
 	switch {
 	case best != nil:
 		return best, nil
 	case mayBeIDList(content):
-		return &idFile, nil
+		return &idFileKind, nil
 	}
-	return nil, errUnknownKind
+	return nil, errUnknownFileKind
 }
 
-// yamlKey matches a line that begins with the key of a YAML mapping or of a JSON object.
-var yamlKey = regexp.MustCompile(`(?m)^[ \t{\[-]*"?[A-Za-z]+"?[:：]( |\r?$|[\[{"])`)
+// yamlKeyPattern matches a line that begins with the key of a YAML mapping or of a JSON object.
+var yamlKeyPattern = regexp.MustCompile(`(?m)^[ \t{\[-]*"?[A-Za-z]+"?[:：]( |\r?$|[\[{"])`)
 
 // mayBeIDList reports whether a file that is no known document can be a list of IDs.
-func mayBeIDList(content string) bool { return !yamlKey.MatchString(content) }
+func mayBeIDList(content string) bool { return !yamlKeyPattern.MatchString(content) }
 
 // detectJSONKind detects the kind of a JSON file by its first object. It returns nil if the fields must
 // decide, as in YAML.
@@ -127,29 +127,29 @@ func detectJSONKind(content string) *fileKind {
 	}
 	switch {
 	case has("resourceSpans", "batches", "trace", "data", "resourceLogs", "resourceMetrics", "localEndpoint"):
-		return &traceFile
+		return &traceFileKind
 	case (has("seed", "calls", "user", "at") || bytes.HasPrefix(first["attributes"], []byte("{"))) && !has("apiVersion"):
-		return &trafficFile
+		return &trafficFileKind
 	}
 	return nil
 }
 
 // lintFile checks a file and returns its detected kind.
 func lintFile(name string) (kind string, found []store.Finding, err error) {
-	raw, err := text.Raw(name, text.MaxFile)
+	raw, err := text.ReadBytes(name, text.MaxDataFileSize)
 	if err != nil {
 		return "", nil, err
 	}
 	content, err := text.Decode(raw)
 	guess, isGuessed := errors.AsType[*text.EncodingError](err)
-	if text.IsWorkbook(raw) || isGuessed && guess.Guess != "" && mayBeIDList(guess.Guess) { // only IDs are read from such files
+	if text.IsWorkbook(raw) || isGuessed && guess.DecodedText != "" && mayBeIDList(guess.DecodedText) { // only IDs are read from such files
 		found, err = lintIDs(name, string(raw))
-		return idFile.name, found, err
+		return idFileKind.name, found, err
 	}
 	if err != nil {
 		return "", []store.Finding{{Severity: store.Problem, Where: name, Text: err.Error()}}, nil
 	}
-	k, err := detectKind(content)
+	k, err := detectFileKind(content)
 	if err != nil {
 		return "", []store.Finding{{Severity: store.Problem, Where: name, Text: err.Error()}}, nil
 	}
@@ -183,9 +183,9 @@ func lintIDs(name, content string) (found []store.Finding, _ error) {
 	return found, nil
 }
 
-// lintGray also accepts the gray rules of lines of version sets, which differ only in the result of
+// lintGrayRules also accepts the gray rules of lines of version sets, which differ only in the result of
 // a rule.
-func lintGray(name, content string) ([]store.Finding, error) {
+func lintGrayRules(name, content string) ([]store.Finding, error) {
 	if _, err := lines.ParseGray(content); err == nil {
 		return nil, nil
 	}
@@ -197,7 +197,7 @@ func lintPlan(name, content string) ([]store.Finding, error) {
 	if err != nil {
 		return lintWithParser(func(string) error { return err })(name, content)
 	}
-	stages, err := input.Stages(content, p, "")
+	stages, err := input.SelectStages(content, p, "")
 	if err != nil {
 		return nil, err
 	}

@@ -32,21 +32,21 @@ func newLintCommand(g *session.Globals) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "lint [FILE]", Short: "Check documents and processes, or a file, for problems",
-		Long: `Lint checks all documents and processes. It finds documents that cannot be read or were
-edited by hand, services that belong to two channels, processes that do not follow the
-rules, drained colours that have started work, messages routed by the colours of another
-channel, version sets with wrong rules, and releases that no process runs. It exits 7 if
-there is a problem.
+		Long: `This command checks all documents and processes. It finds documents that cannot be read or were
+edited by hand, services that belong to two channels, processes that do not follow the rules,
+drained colours that have started work, messages routed by the colours of another channel,
+version sets with wrong rules, and releases that no process runs. It exits 7 if there is a
+problem.
 
 With a file, lint checks that file without Nacos and names the type that it recognized: a
-release plan, gray rules, conditions of a lane, a document, a list of ids, tokens, traces
-or recorded requests.`,
+release plan, gray rules, conditions of a lane, a document, a list of ids, tokens, traces or
+recorded requests.`,
 		Example: "bluegreen lint\nbluegreen lint release.yaml",
-		Args:    usage.AtMost(1),
+		Args:    usage.AtMostArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				if file != "" {
-					return exit.Usagef("lint: got both %q and --file %q: want one file", args[0], file)
+					return exit.Usagef("lint: got both the argument %q and --file %q: want one file", args[0], file)
 				}
 				file = args[0]
 			}
@@ -70,7 +70,7 @@ or recorded requests.`,
 		},
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "file to check, instead of the argument FILE")
-	return client.Bind(cmd, session.ReadOnly)
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 // lintNacos checks all documents and processes.
@@ -130,10 +130,10 @@ func printFindings(out *printer.Printer, found []store.Finding) error {
 			return err
 		}
 	case len(found) == 0:
-		out.Printf("nothing found\n")
+		out.Printf("no problems found\n")
 	}
 	if bad > 0 {
-		return exit.ErrFindings
+		return exit.ErrProblemsFound
 	}
 	return nil
 }

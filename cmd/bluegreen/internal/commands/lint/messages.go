@@ -22,7 +22,7 @@ func lintMessages(ctx context.Context, s *store.Store) ([]store.Finding, error) 
 	if err != nil {
 		return []store.Finding{{
 			Severity: store.Problem, Where: mq.DataID, Text: err.Error() + ": processes keep the last valid document",
-			Mend: "restore its last valid content from the configuration history of Nacos",
+			Mend: "restore the last valid version of the document from the Nacos configuration history",
 		}}, nil
 	}
 	rules, err := s.Rules(ctx)
@@ -33,7 +33,7 @@ func lintMessages(ctx context.Context, s *store.Store) ([]store.Finding, error) 
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(lintMessageChannels(history, rules), lintLaneSubscriptions(history, rules, agents), lintUnevenSubscriptions(rules, agents), lintGroupNames(history, agents)), nil
+	return slices.Concat(lintMessageChannels(history, rules), lintLaneSubscriptions(history, rules, agents), lintInconsistentSubscriptions(rules, agents), lintGroupNames(history, agents)), nil
 }
 
 // lintGroupNames returns a finding for each consumer group in use whose name is too long for a retry
@@ -43,7 +43,7 @@ func lintGroupNames(h *mq.History, agents []sdk.Report) (found []store.Finding) 
 	check := func(service, group, fix string) {
 		if err := remoting.CheckGroupName(group); err != nil && !seen[group] {
 			seen[group] = true
-			found = append(found, store.Finding{Severity: store.Problem, Where: service, Text: "RocketMQ cannot retry its failed messages: " + err.Error(), Mend: fix})
+			found = append(found, store.Finding{Severity: store.Problem, Where: service, Text: "RocketMQ cannot retry the failed messages of this service: " + err.Error(), Mend: fix})
 		}
 	}
 	for _, r := range agents {
@@ -64,13 +64,13 @@ func lintGroupNames(h *mq.History, agents []sdk.Report) (found []store.Finding) 
 	return found
 }
 
-// lintUnevenSubscriptions returns a finding for each topic that only some members of a group subscribe to. Messages
+// lintInconsistentSubscriptions returns a finding for each topic that only some members of a group subscribe to. Messages
 // of such a topic wait.
-func lintUnevenSubscriptions(rules *sdk.Rules, agents []sdk.Report) (found []store.Finding) {
+func lintInconsistentSubscriptions(rules *sdk.Rules, agents []sdk.Report) (found []store.Finding) {
 	for _, ch := range rules.Channels() {
 		for _, u := range handover.FindUneven(agents, ch.Services) {
 			found = append(found, store.Finding{
-				Severity: store.Notice, Where: u.Service, Text: u.String(), Mend: "end the processes with the old code, or give the topic a group of its own",
+				Severity: store.Notice, Where: u.Service, Text: u.String(), Mend: "stop the processes with the old code, or use a separate consumer group for the topic",
 			})
 		}
 	}
@@ -86,7 +86,7 @@ func lintLaneSubscriptions(h *mq.History, rules *sdk.Rules, agents []sdk.Report)
 	}
 	for _, e := range all {
 		found = append(found, store.Finding{
-			Severity: store.Problem, Where: e.Service, Text: fmt.Sprintf("its messages of %s in lane %s do not go to the lane", e.Subscription, e.Lane), Mend: "bluegreen mq lanes",
+			Severity: store.Problem, Where: e.Service, Text: fmt.Sprintf("messages of subscription %s in lane %s are not delivered to the lane", e.Subscription, e.Lane), Mend: "bluegreen mq lanes",
 		})
 	}
 	return found
@@ -103,7 +103,7 @@ func lintMessageChannels(h *mq.History, rules *sdk.Rules) (found []store.Finding
 		reported[e.Service] = true
 		f := store.Finding{
 			Severity: store.Problem, Where: e.Service,
-			Text: fmt.Sprintf("its messages are routed by the colours of channel %s, which it does not belong to", e.Channel), Mend: "put it into a channel, then: bluegreen mq rekey CHANNEL",
+			Text: fmt.Sprintf("the service's messages are routed by the colours of channel %s, but the service is not in that channel", e.Channel), Mend: "add the service to a channel, then run: bluegreen mq rekey CHANNEL",
 		}
 		if i := slices.IndexFunc(rules.Channels(), func(ch *sdk.Channel) bool { return ch.Has(e.Service) }); i >= 0 {
 			f.Mend = "bluegreen mq rekey " + rules.Channels()[i].Name + " --service " + e.Service

@@ -23,22 +23,22 @@ import (
 )
 
 func newBatchCommand(g *session.Globals) *cobra.Command {
-	return usage.Parent("batch", "Restart the processes of a drained colour a few at a time", newBatchNextCommand(g))
+	return usage.NewParentCommand("batch", "Restart the processes of a drained colour a few at a time", newBatchNextCommand(g))
 }
 
-const batchHelp = `Next prints the processes of a drained colour to restart next: first one of each service,
-then 2, 4, 8 … Each line has service, host, address, process id and boot id. With -o json
-the output includes the certificate of these processes.
+const batchNextHelp = `This command prints the processes of a drained colour to restart next: first one process of each
+service, then 2, 4, 8 … Each line has service, host, address, process id and boot id. With -o
+json the output includes the certificate of these processes.
 
 It exits 0 with a batch, 12 when no process is left, 6 if the colour is not certified as
 drained, and 4 if fewer processes than --alive would stay. It exits 3 and names the missing
-processes while the previous batch is incomplete: each process must be back, follow the
+processes while the previous batch is incomplete: each process must be running again, follow the
 rules and run the new code. --wait waits for that.
 
-A process runs the new code if it started after the colour was certified and reports
---version, if that is set. --keep names a file that stores the last batch. Without it, the
-command prints processes again until they have restarted. If another person or job takes
-over, start without the file.`
+A process runs the new code if it started after the colour was certified and reports --version,
+if that is set. --keep names a file that stores the last batch. Without it, the command prints
+processes again until they have restarted. If another person or job takes over, start without
+the file.`
 
 func newBatchNextCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
@@ -46,9 +46,9 @@ func newBatchNextCommand(g *session.Globals) *cobra.Command {
 	var sizes, alive, keep string
 	var wait bool
 	cmd := &cobra.Command{
-		Use: "next CHANNEL COLOUR", Short: "Print the processes to restart next", Long: batchHelp,
+		Use: "next CHANNEL COLOUR", Short: "Print the processes to restart next", Long: batchNextHelp,
 		Example: "bluegreen batch next checkout blue --keep last.json --wait",
-		Args:    usage.Args("CHANNEL", "COLOUR"),
+		Args:    usage.ExactArgs("CHANNEL", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			color, err := input.ParseColor(args[1])
 			if err != nil {
@@ -68,23 +68,23 @@ func newBatchNextCommand(g *session.Globals) *cobra.Command {
 			}
 			client.ProgressInterval = time.Second
 			if !wait {
-				client.Waits.Timeout = 0
+				client.WaitFlags.Timeout = 0
 			}
 			return printNextBatch(cmd.Context(), client, args[0], color, n, keep)
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&n.Services, "service", nil, "only processes of these services (default: all of the channel)")
+	f.StringSliceVar(&n.Services, "service", nil, "only processes of these services (default: all services of the channel)")
 	f.StringVar(&sizes, "sizes", "doubling", "batch sizes for each service: doubling, or a list such as 1,5,25%; the last size repeats")
 	f.StringVar(&alive, "alive", "0", "processes of each service that must keep running: a number, or a percentage, rounded down")
 	f.StringVar(&n.Version, "version", "", "version that processes with the new code report")
 	f.DurationVar(&n.Warm, "warm", 0, "minimum uptime of a batch before the next one starts; needs --wait")
 	f.StringVar(&keep, "keep", "", "file that stores the last batch")
 	f.BoolVar(&wait, "wait", false, "wait until the previous batch is complete")
-	f.DurationVar(&client.Waits.Timeout, "timeout", 2*time.Minute, "time limit of the wait")
-	f.DurationVar(&client.Waits.Poll, "poll", 500*time.Millisecond, "interval between two checks of the processes")
-	f.StringSliceVar(&client.Waits.Replicas, "replicas", nil, "required processes: order=2,payment/blue=3 (default: as many as were certified)")
-	return client.Bind(cmd, session.ReadOnly)
+	f.DurationVar(&client.WaitFlags.Timeout, "timeout", 2*time.Minute, "time limit of the wait")
+	f.DurationVar(&client.WaitFlags.PollInterval, "poll", 500*time.Millisecond, "interval between two checks of the processes")
+	f.StringSliceVar(&client.WaitFlags.Replicas, "replicas", nil, "required processes: order=2,payment/blue=3 (default: the number at the time the colour was drained)")
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 func printNextBatch(ctx context.Context, client *session.Client, channel string, color sdk.Color, n store.Restart, keep string) error {
@@ -127,7 +127,7 @@ func readLastBatch(path, channel string, color sdk.Color) (*store.Batch, error) 
 	if path == "" {
 		return nil, nil
 	}
-	raw, err := text.Raw(path, text.MaxFile)
+	raw, err := text.ReadBytes(path, text.MaxDataFileSize)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(raw) == 0 {
 		return nil, nil
 	}

@@ -27,20 +27,20 @@ func newFenceCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
 		Use: "fence", Short: "In a deployment script: fail if the deployment is outdated",
-		Long: `Fence compares BLUE_GREEN_FENCE with the release of BLUE_GREEN_CHANNEL. It exits 5 if the
-release has changed since the deployment began, for example by an abort. Call it before
-each change that a deployment script makes. "bluegreen wait --drained" and
-"bluegreen batch next" make the same check if these variables are set.`,
+		Long: `This command compares BLUE_GREEN_FENCE with the release of BLUE_GREEN_CHANNEL. It exits 5 if the
+release has changed since the deployment began, for example by an abort. Call it before each
+change that a deployment script makes. "bluegreen wait --drained" and "bluegreen batch next"
+make the same check if these variables are set.`,
 		Example: "bluegreen fence || exit 1",
-		Args:    usage.Args(),
+		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			channel := value.Getenv(envChannel)
 			if channel == "" || value.Getenv(envFence) == "" {
-				return exit.Usagef("fence: %s or %s is not set; a release sets them for its deploy.command", envChannel, envFence)
+				return exit.Usagef("fence: environment variable %s or %s is not set; a release sets both when it runs deploy.command", envChannel, envFence)
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return checkFence(cmd.Context(), s, channel) })
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }
 
 // checkFence returns an error if this process belongs to an outdated deployment of the channel.

@@ -26,7 +26,7 @@ func newActivateCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "activate CHANNEL", Short: "Begin a release: from now on each request stays on one colour",
 		Example: "bluegreen activate checkout --release 2026-11-21-a --stable green",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if stable != "" {
 				color, err := input.ParseColor(stable)
@@ -42,7 +42,7 @@ func newActivateCommand(g *session.Globals) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&release.ID, "release", "", "name of the release")
 	cmd.Flags().StringVar(&stable, "stable", "", "colour that keeps the old code until the end")
-	return client.Bind(cmd, session.Publish|session.DryRun|session.AllowNeutral|session.MixedVersions|session.ClientTimeout|session.Settle)
+	return client.Bind(cmd, session.PublishFlags|session.FlagDryRun|session.FlagAllowNeutral|session.FlagMixedVersions|session.FlagClientTimeout|session.FlagSettle)
 }
 
 func newOpenCommand(g *session.Globals) *cobra.Command {
@@ -50,7 +50,7 @@ func newOpenCommand(g *session.Globals) *cobra.Command {
 	return client.Bind(&cobra.Command{
 		Use: "open CHANNEL COLOUR", Short: "Register the instances of a colour again, still without traffic",
 		Example: "bluegreen open checkout blue",
-		Args:    usage.Args("CHANNEL", "COLOUR"),
+		Args:    usage.ExactArgs("CHANNEL", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			color, err := input.ParseColor(args[1])
 			if err != nil {
@@ -58,7 +58,7 @@ func newOpenCommand(g *session.Globals) *cobra.Command {
 			}
 			return client.ChangeChannel(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Open(cmd.Context(), args[0], color) })
 		},
-	}, session.Publish|session.DryRun|session.AllowNeutral|session.MixedVersions|session.Quiet)
+	}, session.PublishFlags|session.FlagDryRun|session.FlagAllowNeutral|session.FlagMixedVersions|session.FlagQuiet)
 }
 
 func newShareCommand(g *session.Globals) *cobra.Command {
@@ -80,7 +80,7 @@ func newShareCommand(g *session.Globals) *cobra.Command {
 			}
 			return client.ChangeChannel(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Share(cmd.Context(), args[0], share) })
 		},
-	}, session.Publish|session.DryRun|session.MixedVersions)
+	}, session.PublishFlags|session.FlagDryRun|session.FlagMixedVersions)
 }
 
 // parseShare parses blue=1 green=99, or 1:99.
@@ -93,7 +93,7 @@ func parseShare(items []string) (sdk.PerColor[int], error) {
 		}
 	}
 	if len(items) != 2 {
-		return share, exit.Usagef("want both shares: blue=1 green=99, or 1:99")
+		return share, exit.Usagef("want both shares, such as blue=1 green=99 or 1:99")
 	}
 	seen := map[sdk.Color]bool{}
 	for _, item := range items {
@@ -118,33 +118,33 @@ func parseShare(items []string) (sdk.PerColor[int], error) {
 func newCloseCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
-		Use: "close CHANNEL COLOUR", Short: "Drain a colour and certify it",
-		Long: `Close drains a colour. It ends new requests, moves consumer groups and jobs to the other
+		Use: "close CHANNEL COLOUR", Short: "Drain a colour and issue its drain certificate",
+		Long: `This command drains a colour. It stops new requests, moves consumer groups and jobs to the other
 colour, waits until nothing is in flight, and removes the instances from the registry. After
 each step it waits for all processes. It prints the certificate; you can then restart the
 processes of the colour.`,
 		Example: "bluegreen close checkout blue\nbluegreen close checkout blue --replicas order=2 --timeout 5m",
-		Args:    usage.Args("CHANNEL", "COLOUR"),
+		Args:    usage.ExactArgs("CHANNEL", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			color, err := input.ParseColor(args[1])
 			if err != nil {
 				return err
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				warnOfUnevenSubscriptions(cmd.Context(), g.Out, s, args[0])
+				warnAboutInconsistentSubscriptions(cmd.Context(), g.Out, s, args[0])
 				cert, err := s.Close(cmd.Context(), args[0], color)
 				if err != nil {
 					return err
 				}
-				return g.Out.Certificate(cert)
+				return g.Out.PrintCertificate(cert)
 			})
 		},
-	}, session.Publish|session.DryRun|session.Certify|session.AllowNeutral|session.MixedVersions|session.Linger)
+	}, session.PublishFlags|session.FlagDryRun|session.CertifyFlags|session.FlagAllowNeutral|session.FlagMixedVersions|session.FlagLinger)
 }
 
-// warnOfUnevenSubscriptions prints the topics that only some members of a consumer group subscribe to. Messages
+// warnAboutInconsistentSubscriptions prints the topics that only some members of a consumer group subscribe to. Messages
 // of such a topic wait.
-func warnOfUnevenSubscriptions(ctx context.Context, out *printer.Printer, s *store.Store, channel string) {
+func warnAboutInconsistentSubscriptions(ctx context.Context, out *printer.Printer, s *store.Store, channel string) {
 	rules, err := s.Rules(ctx)
 	if err != nil || rules.Channel(channel) == nil {
 		return // the step itself reports the error
@@ -160,12 +160,12 @@ func newFinishCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "finish CHANNEL", Short: "End a release: traffic is split evenly and requests no longer stay on a colour",
 		Example: "bluegreen finish checkout",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.ChangeChannel(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Finish(cmd.Context(), args[0]) })
 		},
 	}
-	return client.Bind(cmd, session.Publish|session.DryRun|session.MixedVersions)
+	return client.Bind(cmd, session.PublishFlags|session.FlagDryRun|session.FlagMixedVersions)
 }
 
 func newUndoCommand(g *session.Globals) *cobra.Command {
@@ -173,19 +173,19 @@ func newUndoCommand(g *session.Globals) *cobra.Command {
 	var revision int64
 	cmd := &cobra.Command{
 		Use: "undo CHANNEL", Short: "Publish the rules of an earlier revision again",
-		Long: `Undo publishes the shares, entry rules, key and whenEmpty of an earlier revision as a new
-revision; in a channel without a release the services, too. It is refused if the change
-needs more than one publish: if a colour would join or leave, or if a release would begin or
-end. "bluegreen history CHANNEL" lists the revisions.`,
+		Long: `This command publishes the shares, entry rules, key and whenEmpty of an earlier revision as a
+new revision; if the channel has no release, it also restores the services. It is refused if the
+change needs more than one publish: if a colour would join or leave, or if a release would begin
+or end. "bluegreen history CHANNEL" lists the revisions.`,
 		Example: "bluegreen undo checkout\nbluegreen undo checkout --to-revision 17",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if revision < 0 {
-				return exit.Usagef("--to-revision %d: want a revision of the history", revision)
+				return exit.Usagef("--to-revision %d: want a revision that bluegreen history lists", revision)
 			}
 			return client.ChangeChannel(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Undo(cmd.Context(), args[0], revision) })
 		},
 	}
-	cmd.Flags().Int64Var(&revision, "to-revision", 0, "revision to restore; 0: the last one with other rules")
-	return client.Bind(cmd, session.Publish|session.DryRun)
+	cmd.Flags().Int64Var(&revision, "to-revision", 0, "revision to restore; 0: the latest revision whose rules differ from the current rules")
+	return client.Bind(cmd, session.PublishFlags|session.FlagDryRun)
 }

@@ -31,31 +31,31 @@ func writeSubscriptions(out io.Writer, all []handover.Status) {
 	}
 	rows := [][]string{head}
 	for _, s := range all {
-		row := []string{s.Service, s.Group, s.Topic, stateText(&s), printer.OrDash(s.Channel)}
+		row := []string{s.Service, s.Group, s.Topic, formatSubscriptionState(&s), printer.DashIfEmpty(s.Channel)}
 		for i := range s.Groups {
 			row = append(row, describeGroup(&s.Groups[i]))
 		}
 		rows = append(rows, row)
 	}
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 	for _, s := range all {
 		for _, h := range s.Holds {
 			fmt.Fprintln(out, "✗", h)
 		}
 	}
-	writeUnfiltered(out, all)
+	writeBrokersWithoutFilter(out, all)
 }
 
-// stateText returns the state of a subscription, with the reason if it keeps one group.
-func stateText(s *handover.Status) string {
+// formatSubscriptionState returns the state of a subscription, with the reason if it keeps one group.
+func formatSubscriptionState(s *handover.Status) string {
 	if s.Mode == "" {
 		return string(s.State)
 	}
 	return fmt.Sprintf("%s (%s)", s.State, s.Mode)
 }
 
-// writeUnfiltered names the brokers that cannot filter, the missing setting and its cost.
-func writeUnfiltered(out io.Writer, all []handover.Status) {
+// writeBrokersWithoutFilter names the brokers that cannot filter, the missing setting and its cost.
+func writeBrokersWithoutFilter(out io.Writer, all []handover.Status) {
 	var brokers []string
 	for _, s := range all {
 		for _, g := range s.Groups {
@@ -63,7 +63,7 @@ func writeUnfiltered(out io.Writer, all []handover.Status) {
 		}
 	}
 	if slices.Sort(brokers); len(brokers) > 0 {
-		fmt.Fprintf(out, "no filter on %s: with coloured groups, each message is sent and decoded 3 times; set enablePropertyFilter=true (RocketMQ 5.1.3 or later)\n",
+		fmt.Fprintf(out, "no filter on brokers %s: with coloured groups, each message is sent and decoded 3 times; set enablePropertyFilter=true (RocketMQ 5.1.3 or later)\n",
 			strings.Join(slices.Compact(brokers), ", "))
 	}
 }
@@ -92,7 +92,7 @@ func describeGroup(g *handover.Group) string {
 		parts = append(parts, fmt.Sprintf("%d WITHOUT SDK", n))
 	}
 	if len(parts) == 0 {
-		parts = []string{"nobody"}
+		parts = []string{"no members"}
 	}
 	text := fmt.Sprintf("%s, backlog %d", strings.Join(parts, " + "), g.Waiting())
 	if g.DeadLetters > 0 {
@@ -115,5 +115,5 @@ func printLaneGroups(out *printer.Printer, all []handover.LaneStatus) {
 		}
 		rows = append(rows, []string{l.Lane, l.Service, l.Group.Name, l.Topic, run})
 	}
-	printer.Table(out.Stdout, rows)
+	printer.WriteTable(out.Stdout, rows)
 }

@@ -19,8 +19,8 @@ import (
 // maxShownChanges is the number of changes of a release that a board shows.
 const maxShownChanges = 5
 
-// boardSummary returns the board in one line, without values that change with time alone.
-func boardSummary(b *view.Board) string {
+// summarizeBoard returns the board in one line, without values that change with time alone.
+func summarizeBoard(b *view.Board) string {
 	ch := b.Channel
 	parts := []string{fmt.Sprintf("%s: %s, revision %d", ch.Name, ch.State, ch.Revision)}
 	if ch.IsActive() {
@@ -28,9 +28,9 @@ func boardSummary(b *view.Board) string {
 	}
 	parts = append(parts, fmt.Sprintf("converged %d of %d", b.Converged, b.Expected()))
 	if rec := b.Release; rec != nil {
-		parts = append(parts, releaseSummary(b, false))
+		parts = append(parts, summarizeRelease(b, false))
 		if exit.WaitsForOperator(rec.State.Status) {
-			parts = append(parts, fmt.Sprintf("possible commands: %s", printer.JoinInputs(b.Legal())))
+			parts = append(parts, fmt.Sprintf("possible commands: %s", printer.FormatCommandList(b.Legal())))
 		}
 		if b.Unattended != "" {
 			parts = append(parts, "problem: "+b.Unattended)
@@ -48,8 +48,8 @@ func boardSummary(b *view.Board) string {
 	return strings.Join(parts, "; ")
 }
 
-// releaseSummary describes the progress of a release. If left is set, it includes the remaining times.
-func releaseSummary(b *view.Board, left bool) string {
+// summarizeRelease describes the progress of a release. If left is set, it includes the remaining times.
+func summarizeRelease(b *view.Board, left bool) string {
 	rec := b.Release
 	text := fmt.Sprintf("%s is %s", rec.Release(), rec.State.StatusText())
 	if !rec.State.Over() {
@@ -59,7 +59,7 @@ func releaseSummary(b *view.Board, left bool) string {
 		text += fmt.Sprintf(", %s left", b.HoldLeft)
 	}
 	if b.WaitsFor != "" {
-		text += ", waits: " + b.WaitsFor
+		text += ", waiting: " + b.WaitsFor
 		if left {
 			text += fmt.Sprintf(", %s left", b.WaitLeft)
 		}
@@ -75,15 +75,15 @@ func releaseSummary(b *view.Board, left bool) string {
 func writeBoard(out io.Writer, b *view.Board, all bool) {
 	printer.WriteHealth(out, b.Verdict(), b.Release)
 	if rec := b.Release; rec != nil {
-		fmt.Fprintf(out, "Release %s\n", releaseSummary(b, true))
+		fmt.Fprintf(out, "Release %s\n", summarizeRelease(b, true))
 		if b.Unattended != "" {
 			fmt.Fprintf(out, "problem: %s\n", b.Unattended)
 		}
 		if next := b.Legal(); len(next) > 0 {
-			fmt.Fprintf(out, "possible commands: %s\n", printer.JoinInputs(next))
+			fmt.Fprintf(out, "possible commands: %s\n", printer.FormatCommandList(next))
 		}
 		if gates := rec.Gates(); len(gates) > 0 && !rec.State.Over() {
-			fmt.Fprintf(out, "gates of the step: %s\n", strings.Join(gates, ", "))
+			fmt.Fprintf(out, "gates of the current step: %s\n", strings.Join(gates, ", "))
 		}
 		for _, o := range rec.Overrides {
 			fmt.Fprintln(out, o)
@@ -91,18 +91,18 @@ func writeBoard(out io.Writer, b *view.Board, all bool) {
 		printer.WriteSteps(out, rec.Machine().Steps(rec.State), rec.State.At, all)
 		fmt.Fprintln(out)
 	}
-	writeStatus(out, b.Status)
+	writeChannelStatus(out, b.Status)
 	if m := b.Measured; m != nil && b.Channel.IsActive() {
-		fmt.Fprintf(out, "\nblue: wanted %s, measured %s of %d requests a minute under revision %d, according to the reports so far\n",
+		fmt.Fprintf(out, "\nblue: wanted %s, measured %s of %d requests per minute at revision %d (from the reports received so far)\n",
 			view.Percent(b.Channel.Share, sdk.Blue), view.Percent(sdk.PerColor[int]{Blue: int(m.Blue), Green: int(m.Green)}, sdk.Blue), m.Blue+m.Green, b.Channel.Revision)
 	}
 	if b.Release != nil {
-		writeLog(out, b.Release.Log)
+		writeReleaseLog(out, b.Release.Log)
 	}
 }
 
-// writeLog prints the last changes of a release, with their authors and results.
-func writeLog(out io.Writer, log []run.Change) {
+// writeReleaseLog prints the last changes of a release, with their authors and results.
+func writeReleaseLog(out io.Writer, log []run.Change) {
 	if len(log) == 0 {
 		return
 	}
@@ -111,12 +111,12 @@ func writeLog(out io.Writer, log []run.Change) {
 	for _, c := range slices.Backward(log[max(0, len(log)-maxShownChanges):]) {
 		rows = append(rows, []string{"  " + c.At.UTC().Format(time.TimeOnly), c.By, string(c.Input), c.Step, "→ " + string(c.Status), c.Why})
 	}
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 }
 
-// writeStatus prints the state of a channel: its rules, certificates and processes, and the
+// writeChannelStatus prints the state of a channel: its rules, certificates and processes, and the
 // blockers of the next step.
-func writeStatus(out io.Writer, st *store.Status) {
+func writeChannelStatus(out io.Writer, st *store.Status) {
 	ch := st.Channel
 	rows := [][]string{
 		{"Channel:", ch.Name},
@@ -136,11 +136,11 @@ func writeStatus(out io.Writer, st *store.Status) {
 	if st.Unreadable != "" {
 		rows = append(rows, []string{"Agents:", "UNREADABLE: " + st.Unreadable})
 	}
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 	writeColors(out, st)
 	writeProcesses(out, st)
 	if len(st.Differences) > 0 {
-		fmt.Fprintf(out, "\nWhat the new code on %s changes\n", ch.Gray())
+		fmt.Fprintf(out, "\nChanges in the new code on %s\n", ch.Gray())
 		for _, d := range st.Differences {
 			fmt.Fprintln(out, " ", d)
 		}
@@ -169,9 +169,9 @@ func writeColors(out io.Writer, st *store.Status) {
 		if ch.IsActive() {
 			share = view.Percent(ch.Share, c)
 		}
-		rows = append(rows, []string{c.String(), share, ch.StageOf(c).String(), fmt.Sprint(n), printer.OrDash(view.Versions(st.Processes, c)), fmt.Sprint(inFlight), certificateState(st, c)})
+		rows = append(rows, []string{c.String(), share, ch.StageOf(c).String(), fmt.Sprint(n), printer.DashIfEmpty(view.Versions(st.Processes, c)), fmt.Sprint(inFlight), certificateState(st, c)})
 	}
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 	for _, c := range st.Certificates {
 		if c.Revoked != nil || !c.Drained {
 			printer.WriteCertificate(out, c, false)
@@ -196,7 +196,7 @@ func certificateState(st *store.Status, color sdk.Color) string {
 
 func writeProcesses(out io.Writer, st *store.Status) {
 	if len(st.Processes) == 0 {
-		fmt.Fprintln(out, "\nno process of the channel reports")
+		fmt.Fprintln(out, "\nno process of the channel has sent a report")
 		return
 	}
 	fmt.Fprintln(out)
@@ -211,11 +211,11 @@ func writeProcesses(out io.Writer, st *store.Status) {
 			text = "blind: " + text
 		}
 		rows = append(rows, []string{
-			mark, p.Service, cmp.Or(p.Lane, p.Color.String()), fmt.Sprintf("%s:%d", p.Host, p.PID), p.Boot, printer.OrDash(p.Version), fmt.Sprint(p.Revision),
+			mark, p.Service, cmp.Or(p.Lane, p.Color.String()), fmt.Sprintf("%s:%d", p.Host, p.PID), p.Boot, printer.DashIfEmpty(p.Version), fmt.Sprint(p.Revision),
 			fmt.Sprintf("%d:%d", p.InFlight.Blue, p.InFlight.Green), fmt.Sprintf("%d:%d", p.Starts.Blue, p.Starts.Green), text,
 		})
 	}
-	printer.Table(out, rows)
+	printer.WriteTable(out, rows)
 	if st.Others > 0 {
 		fmt.Fprintf(out, "and %s outside the channel\n", view.Count(st.Others))
 	}

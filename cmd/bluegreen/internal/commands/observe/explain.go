@@ -30,23 +30,23 @@ func newExplainCommand(g *session.Globals) *cobra.Command {
 	var at string
 	cmd := &cobra.Command{
 		Use: "explain [CHANNEL]", Short: "Explain how a call is routed",
-		Long: `Explain prints the inputs of routing and the resulting decision: the decisions that the
-request carries, the called service, its instances as callers see them, and the active
-channels as the caller knows them. It calls the functions that processes use.
+		Long: `This command prints the inputs of routing and the resulting decision: the decisions that the
+request carries, the called service, its instances as callers see them, and the active channels
+as the caller knows them. It calls the functions that processes use.
 
---from names the caller: a service, a service/colour or a boot id. The command then uses
-the revisions that this process reports. Without --from, it explains a new request from
-outside. --to names the called service; without --to, it explains all services of CHANNEL.
-With --attribute, it shows each condition of the entry rules with the value it reads.`,
+--from names the caller: a service, a service/colour or a boot id. The command then uses the
+revisions that this process reports. Without --from, it explains a new request from outside.
+--to names the called service; without --to, it explains all services of CHANNEL. With
+--attribute, it shows each condition of the entry rules with the value it reads.`,
 		Example: `bluegreen explain checkout --attribute user=ann
 bluegreen explain --from gateway --to order --text "#4711~checkout:b:17"`,
-		Args: usage.AtMost(1),
+		Args: usage.AtMostArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				q.Channel = args[0]
 			}
 			if q.Channel == "" && q.To == "" {
-				return exit.Usagef("explain: name a channel or --to SERVICE")
+				return exit.Usagef("explain: specify CHANNEL or --to SERVICE")
 			}
 			q.From, q.To = strings.TrimSpace(q.From), strings.TrimSpace(q.To)
 			var err error
@@ -63,13 +63,13 @@ bluegreen explain --from gateway --to order --text "#4711~checkout:b:17"`,
 					return err
 				}
 				if q.To != "" && len(all[0].Instances) == 0 {
-					session.WarnOfUnknownServices(cmd.Context(), g.Out, s, "--to", q.To)
+					session.WarnAboutUnknownServices(cmd.Context(), g.Out, s, "--to", q.To)
 				}
 				if g.Out.IsStructured() {
 					return g.Out.Encode(all)
 				}
 				for i := range all {
-					g.Out.Printf("%s", explanationText(&all[i], i > 0))
+					g.Out.Printf("%s", formatExplanation(&all[i], i > 0))
 				}
 				return nil
 			})
@@ -80,15 +80,15 @@ bluegreen explain --from gateway --to order --text "#4711~checkout:b:17"`,
 	f.StringVar(&q.To, "to", "", "the called service")
 	f.StringVar(&q.Text, "text", "", "decisions that the request carries, such as #4711~checkout:b:17")
 	f.StringVar(&q.Lane, "lane", "", "lane of the request")
-	f.Uint32Var(&seed, "seed", 0, "seed for a request that carries none")
+	f.Uint32Var(&seed, "seed", 0, "routing seed to use if --text contains no seed")
 	f.StringArrayVar(&given, "attribute", nil, "attribute of the request: name=value; repeatable")
 	f.StringVar(&at, "at", "", "start time of the request, as in RFC 3339 (default now)")
-	return client.Bind(cmd, session.ReadOnly)
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
-// explanationText returns an explanation as text. If later is set, it omits the parts that are the
+// formatExplanation returns an explanation as text. If later is set, it omits the parts that are the
 // same for the whole list.
-func explanationText(e *view.Explanation, later bool) string {
+func formatExplanation(e *view.Explanation, later bool) string {
 	var b strings.Builder
 	if later {
 		b.WriteByte('\n')
@@ -105,22 +105,22 @@ func explanationText(e *view.Explanation, later bool) string {
 	for _, o := range e.Behind {
 		rows = append(rows, []string{"  caller is behind", o})
 	}
-	rows = append(rows, []string{"  1 carried decisions", carriedText(e)},
-		[]string{"  2 service", serviceText(e)},
-		[]string{"  3 instances", instancesText(e)},
-		[]string{"  4 active channels", activeText(e)},
-		[]string{"  decision", decisionText(e)})
+	rows = append(rows, []string{"  1 carried decisions", formatCarriedDecisions(e)},
+		[]string{"  2 service", formatCalledService(e)},
+		[]string{"  3 instances", formatInstances(e)},
+		[]string{"  4 active channels", formatActiveChannels(e)},
+		[]string{"  decision", formatDecision(e)})
 	if e.Lane != nil {
-		rows = append(rows[:len(rows)-1], []string{"  5 lane", e.Lane.Name}, []string{"  decision", laneText(e)})
+		rows = append(rows[:len(rows)-1], []string{"  5 lane", e.Lane.Name}, []string{"  decision", formatLaneDecision(e)})
 	}
-	printer.Table(&b, rows)
+	printer.WriteTable(&b, rows)
 	if !later {
 		writeEntryRules(&b, e.Decision.Channel, e.Entry)
 	}
 	return b.String()
 }
 
-func carriedText(e *view.Explanation) string {
+func formatCarriedDecisions(e *view.Explanation) string {
 	if len(e.Carried) == 0 {
 		return "none"
 	}
@@ -135,7 +135,7 @@ func carriedText(e *view.Explanation) string {
 	return strings.Join(parts, ", ") + " (" + e.CarriedBy + ")"
 }
 
-func serviceText(e *view.Explanation) string {
+func formatCalledService(e *view.Explanation) string {
 	for _, ch := range e.Active {
 		if ch.Has(e.Service) {
 			return e.Service + ", in active channel " + ch.Name
@@ -144,9 +144,9 @@ func serviceText(e *view.Explanation) string {
 	return e.Service + ", in no active channel"
 }
 
-func instancesText(e *view.Explanation) string {
+func formatInstances(e *view.Explanation) string {
 	if len(e.Instances) == 0 {
-		return "none is registered"
+		return "no instance is registered"
 	}
 	var parts []string
 	kinds := []string{sdk.Blue.String(), sdk.Green.String(), sdk.Neutral.String()}
@@ -170,7 +170,7 @@ func instancesText(e *view.Explanation) string {
 	return strings.Join(parts, "; ")
 }
 
-func activeText(e *view.Explanation) string {
+func formatActiveChannels(e *view.Explanation) string {
 	var parts []string
 	for _, ch := range e.Active {
 		parts = append(parts, printer.ChannelSummary(ch))
@@ -181,19 +181,19 @@ func activeText(e *view.Explanation) string {
 	return strings.Join(parts, "; ")
 }
 
-// laneText describes the decision for a request in a lane.
-func laneText(e *view.Explanation) string {
+// formatLaneDecision describes the decision for a request in a lane.
+func formatLaneDecision(e *view.Explanation) string {
 	text := "instances of lane " + e.Lane.Serving
 	if e.Lane.Serving == "" {
-		text = "the baseline: " + decisionText(e)
+		text = "the baseline: " + formatDecision(e)
 	}
 	if e.Lane.Empty {
-		text += "; lane " + e.Lane.Name + " or a parent of it names the service, and has no instance"
+		text += "; lane " + e.Lane.Name + " or a parent lane lists the service, but has no instance of it"
 	}
 	return text
 }
 
-func decisionText(e *view.Explanation) string {
+func formatDecision(e *view.Explanation) string {
 	d := e.Decision
 	switch {
 	case d.Channel == "":
@@ -203,7 +203,7 @@ func decisionText(e *view.Explanation) string {
 	case d.Color == sdk.Neutral:
 		return fmt.Sprintf("any instance: no colour is live (decided %s)", d.From)
 	case d.Color != d.From:
-		return fmt.Sprintf("%s: CROSSING, %s was decided (%s, channel %s, revision %d)", d.Color, d.From, d.Reason, d.Channel, d.Revision)
+		return fmt.Sprintf("%s: CROSSING, the request was assigned to %s (%s, channel %s, revision %d)", d.Color, d.From, d.Reason, d.Channel, d.Revision)
 	}
 	return fmt.Sprintf("%s (%s, channel %s, revision %d)", d.Color, d.Reason, d.Channel, d.Revision)
 }

@@ -23,25 +23,25 @@ func newGetCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var watch bool
 	cmd := &cobra.Command{
-		Use: "get [CHANNEL]", Short: "Show a channel: release, rules, processes, certificates; without a name, all channels",
-		Long: `Get shows the state of a channel: the health of the new code, the release with its steps and
-the remaining hold time, the wanted and the measured traffic split, the processes of each
-colour with their versions, what blocks a step, and the latest commands.
+		Use: "get [CHANNEL]", Short: "Show a channel: release, rules, processes, drain certificates; without a name, all channels",
+		Long: `This command shows the state of a channel: the health of the new code, the release with its
+steps and the remaining hold time, the wanted and the measured traffic split, the processes of
+each colour with their versions, what blocks a step, and the latest commands.
 
-With --watch it updates the terminal in place; other outputs get one line for each change.
-It ends with the release, with the exit code of status. Without a release it runs until
-it is interrupted.`,
+With --watch it updates the terminal in place; other outputs get one line for each change. It
+exits when the release ends, with the same exit code as "bluegreen status". Without a release it
+runs until it is interrupted.`,
 		Example: "bluegreen get\nbluegreen get checkout --watch",
-		Args:    usage.AtMost(1),
+		Args:    usage.AtMostArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 0 && watch:
 				return exit.Usagef("get: --watch needs a channel")
 			case len(args) == 0:
-				return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return g.Out.Channels(cmd.Context(), s) })
+				return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return g.Out.PrintChannels(cmd.Context(), s) })
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				w := &watcher{client: client, Watcher: view.NewWatcher(s, args[0])}
+				w := &channelWatcher{client: client, Watcher: view.NewWatcher(s, args[0])}
 				if watch {
 					return w.watch(cmd.Context())
 				}
@@ -58,25 +58,25 @@ it is interrupted.`,
 		},
 	}
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update after each change, until the release has ended")
-	return client.Bind(cmd, session.Poll|session.Replicas)
+	return client.Bind(cmd, session.FlagPoll|session.FlagReplicas)
 }
 
-// watcher shows the board of one channel repeatedly.
-type watcher struct {
+// channelWatcher shows the board of one channel repeatedly.
+type channelWatcher struct {
 	*view.Watcher
 	client            *session.Client
 	sawRunningRelease bool // the watcher has seen a release that was not over
 }
 
 // watch shows the channel until the release is over or ctx ends.
-func (w *watcher) watch(ctx context.Context) error {
+func (w *channelWatcher) watch(ctx context.Context) error {
 	w.client.Activity.Stop() // its reports would write into the board
-	show, end := w.logDisplay()
+	show, end := w.newLogDisplay()
 	switch {
 	case w.client.Out.IsStructured():
-		show, end = w.structuredDisplay()
+		show, end = w.newStructuredDisplay()
 	case w.client.Out.TerminalSize != nil:
-		show, end = w.terminalDisplay()
+		show, end = w.newTerminalDisplay()
 	}
 	defer end()
 	for {
@@ -89,12 +89,12 @@ func (w *watcher) watch(ctx context.Context) error {
 		}
 		if err == nil && b.Release != nil {
 			if over := b.Release.State.Over(); over && w.sawRunningRelease {
-				return exit.ForRelease(b.Release, nil)
+				return exit.ErrorForRelease(b.Release, nil)
 			} else if !over {
 				w.sawRunningRelease = true
 			}
 		}
-		t := time.NewTimer(w.client.Waits.Poll)
+		t := time.NewTimer(w.client.WaitFlags.PollInterval)
 		select {
 		case <-ctx.Done():
 			t.Stop()
@@ -104,11 +104,11 @@ func (w *watcher) watch(ctx context.Context) error {
 	}
 }
 
-// display shows a board, or the error if the board could not be read.
-type display func(b *view.Board, err error) error
+// displayFunc shows a board, or the error if the board could not be read.
+type displayFunc func(b *view.Board, err error) error
 
-// structuredDisplay returns a display that writes one value per change and stops at an error.
-func (w *watcher) structuredDisplay() (display, func()) {
+// newStructuredDisplay returns a display that writes one value per change and stops at an error.
+func (w *channelWatcher) newStructuredDisplay() (displayFunc, func()) {
 	last := ""
 	return func(b *view.Board, err error) error {
 		if err != nil {
@@ -125,15 +125,15 @@ func (w *watcher) structuredDisplay() (display, func()) {
 	}, func() {}
 }
 
-// logDisplay returns a display that writes one line per change, with the time.
-func (w *watcher) logDisplay() (display, func()) {
+// newLogDisplay returns a display that writes one line per change, with the time.
+func (w *channelWatcher) newLogDisplay() (displayFunc, func()) {
 	last := ""
 	return func(b *view.Board, err error) error {
 		text := ""
 		if err != nil {
 			text = "error: " + err.Error() // the error may be temporary
 		} else {
-			text = boardSummary(b)
+			text = summarizeBoard(b)
 		}
 		if text != last {
 			w.client.Out.Printf("%s  %s\n", view.Stamp(time.Now()), text)
@@ -151,8 +151,8 @@ const (
 	clearToScreenEnd = "\x1b[J"
 )
 
-// terminalDisplay returns a display that draws the board in place.
-func (w *watcher) terminalDisplay() (display, func()) {
+// newTerminalDisplay returns a display that draws the board in place.
+func (w *channelWatcher) newTerminalDisplay() (displayFunc, func()) {
 	last := ""
 	w.client.Out.Printf("%s%s", hideCursor, clearScreen)
 	return func(b *view.Board, err error) error {

@@ -7,7 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 )
 
-func TestFit(t *testing.T) {
+func TestFitToTerminal(t *testing.T) {
 	tests := []struct {
 		text          string
 		columns, rows int

@@ -22,11 +22,11 @@ func newHistoryCommand(g *session.Globals) *cobra.Command {
 	var compare bool
 	cmd := &cobra.Command{
 		Use: "history CHANNEL", Short: "List all changes of a channel, with author, time and reason",
-		Long: `History lists the latest documents of a channel with their authors, times and reasons, and
-the commands to its last release. --diff compares each document with the previous one;
---revision prints one document, or compares it.`,
+		Long: `This command lists the latest documents of a channel with their authors, times and reasons, and
+the commands that its last release received. --diff compares each document with the previous
+one; --revision selects one document.`,
 		Example: "bluegreen history checkout\nbluegreen history checkout --revision 17 --diff",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				all, err := view.History(cmd.Context(), s, args[0])
@@ -46,8 +46,8 @@ the commands to its last release. --diff compares each document with the previou
 		},
 	}
 	cmd.Flags().Int64Var(&revision, "revision", 0, "print the document of this revision")
-	cmd.Flags().BoolVar(&compare, "diff", false, "show what each document has changed")
-	return client.Bind(cmd, session.ReadOnly)
+	cmd.Flags().BoolVar(&compare, "diff", false, "show the changes in each revision")
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 // selectRevision returns the history entry of a revision.
@@ -57,7 +57,7 @@ func selectRevision(channel string, all []view.Audited, revision int64) ([]view.
 			return []view.Audited{e}, nil
 		}
 	}
-	return nil, fmt.Errorf("channel %s: revision %d is not in the history, which has the last %d", channel, revision, store.MaxHistory)
+	return nil, fmt.Errorf("channel %s: revision %d is not in the history, which keeps the last %d revisions", channel, revision, store.MaxHistory)
 }
 
 func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, channel string, all []view.Audited, one, compare bool) error {
@@ -86,7 +86,7 @@ func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, cha
 		}
 		rows = append(rows, row)
 	}
-	printer.Table(out.Stdout, rows)
+	printer.WriteTable(out.Stdout, rows)
 	rec, err := run.NewRunner(s).Get(ctx, channel)
 	if errors.Is(err, run.ErrNoRelease) {
 		return nil
@@ -99,6 +99,6 @@ func printHistory(ctx context.Context, out *printer.Printer, s *store.Store, cha
 	for _, c := range rec.Log {
 		rows = append(rows, []string{view.Stamp(c.At), c.By, string(c.Input), c.Step, string(c.Status), c.Why})
 	}
-	printer.Table(out.Stdout, rows)
+	printer.WriteTable(out.Stdout, rows)
 	return nil
 }

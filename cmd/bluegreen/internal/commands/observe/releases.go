@@ -19,7 +19,7 @@ func newReleasesCommand(g *session.Globals) *cobra.Command {
 	return client.Bind(&cobra.Command{
 		Use: "releases CHANNEL", Short: "List the last 50 releases of a channel",
 		Example: "bluegreen releases checkout",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				all, err := run.NewRunner(s).Releases(cmd.Context(), args[0])
@@ -32,7 +32,7 @@ func newReleasesCommand(g *session.Globals) *cobra.Command {
 				return printReleases(g.Out, args[0], all)
 			})
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }
 
 func printReleases(out *printer.Printer, channel string, all []run.Summary) error {
@@ -40,7 +40,7 @@ func printReleases(out *printer.Printer, channel string, all []run.Summary) erro
 	case out.IsStructured():
 		return out.Encode(append([]run.Summary{}, all...))
 	case len(all) == 0:
-		out.Printf("%s has had no release with a plan\n", channel)
+		out.Printf("channel %s has had no release with a plan\n", channel)
 		return nil
 	}
 	rows := [][]string{{"RELEASE", "RESULT", "BEGAN", "TOOK", "BY", "WHY"}}
@@ -49,9 +49,9 @@ func printReleases(out *printer.Printer, channel string, all []run.Summary) erro
 		if !s.Ended.IsZero() {
 			duration = s.Ended.Sub(s.Began).Round(time.Second).String()
 		}
-		rows = append(rows, []string{s.Release, s.Result, view.Stamp(s.Began), duration, printer.OrDash(view.OneLine(s.By)), view.OneLine(s.Why)})
+		rows = append(rows, []string{s.Release, s.Result, view.Stamp(s.Began), duration, printer.DashIfEmpty(view.OneLine(s.By)), view.OneLine(s.Why)})
 	}
-	printer.Table(out.Stdout, rows)
+	printer.WriteTable(out.Stdout, rows)
 	return nil
 }
 
@@ -59,12 +59,12 @@ func newReportCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
 		Use: "report CHANNEL [RELEASE]", Short: "Write the report of a release as Markdown, or with -o json",
-		Long: `Report writes what a release has done: the versions before and after, what the new code has
-changed, who did what and why, the verdicts, overrides and certificates, where the time went,
-and the plan. Without a name it takes the last release; "bluegreen releases" lists the others.
-URLs in the plan lose everything but their host, because they may contain secrets.`,
+		Long: `This command writes what a release has done: the versions before and after, what the new code
+has changed, who did what and why, the verdicts, overrides and certificates, the duration of
+each step, and the plan. Without a name it takes the last release; "bluegreen releases" lists
+the others. URLs in the plan are reduced to their host, because they may contain secrets.`,
 		Example: "bluegreen report checkout > report.md\nbluegreen report checkout 2026-11-21-a -o json",
-		Args:    usage.RequireFirst("CHANNEL", 2),
+		Args:    usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				rec, err := run.NewRunner(s).Find(cmd.Context(), args[0], append(args, "")[1])
@@ -79,5 +79,5 @@ URLs in the plan lose everything but their host, because they may contain secret
 				return nil
 			})
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }

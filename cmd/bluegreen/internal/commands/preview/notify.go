@@ -19,17 +19,17 @@ func newNotifyCommand(g *session.Globals) *cobra.Command {
 	var stage string
 	test := &cobra.Command{
 		Use: "test FILE", Short: "Send a test message to each receiver of a plan",
-		Long: `Test sends one message to each receiver under notify in a plan, and prints the responses. It
-exits 7 if a receiver does not accept its message. Run it with the environment of the
-process that runs the release. It does not need Nacos.`,
+		Long: `This command sends one message to each receiver under notify in a plan, and prints the
+responses. It exits 7 if a receiver does not accept its message. Run it with the environment of
+the process that runs the release. It does not need Nacos.`,
 		Example: "bluegreen notify test release.yaml",
-		Args:    usage.Args("FILE"),
+		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return sendTestMessages(cmd.Context(), g.Out, g.Author, args[0], stage)
 		},
 	}
 	input.AddStageFlag(test, &stage, "test only this stage of the plan (default: all)")
-	return usage.Parent("notify", "Check the notifications of a plan", usage.ShowGlobalFlags(test, "by"))
+	return usage.NewParentCommand("notify", "Check the notifications of a plan", usage.ShowGlobalFlags(test, "by"))
 }
 
 // receiverResult is the result for one receiver of a plan.
@@ -44,7 +44,7 @@ func sendTestMessages(ctx context.Context, out *printer.Printer, author, file, s
 	if err != nil {
 		return err
 	}
-	stages, err := input.Stages(text, p, stage)
+	stages, err := input.SelectStages(text, p, stage)
 	if err != nil {
 		return err
 	}
@@ -54,12 +54,12 @@ func sendTestMessages(ctx context.Context, out *printer.Printer, author, file, s
 		for i, t := range notify.Try(ctx, s.Plan, author, value.LookupEnv) {
 			trials = append(trials, receiverResult{s.Stage, fmt.Sprintf("notify[%d]", i), t})
 			if t.Error != "" {
-				failed = exit.ErrFindings
+				failed = exit.ErrProblemsFound
 			}
 		}
 	}
 	if len(trials) == 0 {
-		return exit.Usagef("%s has no receivers: add notify: [{urlFromEnv: CHAT_URL}]", file)
+		return exit.Usagef("plan %s has no notification receivers: add notify: [{urlFromEnv: CHAT_URL}]", file)
 	}
 	if out.IsStructured() {
 		if err := out.Encode(trials); err != nil {

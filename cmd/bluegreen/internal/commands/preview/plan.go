@@ -26,29 +26,29 @@ const previewTimeout = 5 * time.Second
 
 // previewResult is the result of plan in JSON and YAML.
 type previewResult struct {
-	Plan     *plan.Plan          `json:"plan"`
-	Steps    []plan.Step         `json:"steps"`
-	Forecast *foresight.Forecast `json:"forecast"`
-	Unknown  string              `json:"unknown,omitempty"` // why the processes were not read
+	Plan          *plan.Plan          `json:"plan"`
+	Steps         []plan.Step         `json:"steps"`
+	Forecast      *foresight.Forecast `json:"forecast"`
+	OfflineReason string              `json:"unknown,omitempty"` // why the processes were not read
 }
 
 func newPlanCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	offline, only := false, ""
 	cmd := &cobra.Command{
-		Use: "plan FILE", Short: "Show the steps of a plan, their shortest duration, and risks",
-		Long: `Plan shows what apply would do: the steps, their shortest duration, where a person must
-decide, what the ramp can detect at the present traffic, and the risks. It reads the channel
-and its processes; without Nacos, or with --offline, it reads the file alone. It changes
+		Use: "plan FILE", Short: "Show the steps of a plan, their minimum duration, and risks",
+		Long: `This command shows what apply would do: the steps, their minimum duration, where an operator
+must decide, what the ramp can detect at the current traffic, and the risks. It reads the
+channel and its processes; without Nacos, or with --offline, it reads only the file. It changes
 nothing.`,
 		Example: "bluegreen plan release.yaml\nbluegreen plan release.yaml --offline --stage production",
-		Args:    usage.Args("FILE"),
+		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, p, err := input.ReadPlan(g.Out, args[0])
 			if err != nil {
 				return err
 			}
-			stages, err := input.Stages(text, p, only)
+			stages, err := input.SelectStages(text, p, only)
 			if err != nil {
 				return err
 			}
@@ -67,14 +67,14 @@ nothing.`,
 				return g.Out.Encode(all)
 			}
 			for _, f := range all {
-				printForecast(g.Out, f.Plan, f.Forecast, f.Unknown)
+				printForecast(g.Out, f.Plan, f.Forecast, f.OfflineReason)
 			}
 			return nil
 		},
 	}
 	input.AddStageFlag(cmd, &only, "show this stage of the plan only")
 	cmd.Flags().BoolVar(&offline, "offline", false, "use only the file; do not connect to Nacos")
-	return client.Bind(cmd, session.ReadOnly)
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 // previewPlan returns the forecast for a release.
@@ -128,17 +128,17 @@ func printForecast(out *printer.Printer, p *plan.Plan, f *foresight.Forecast, un
 		if s.Documents > 0 {
 			documents = fmt.Sprint(s.Documents)
 		}
-		rows = append(rows, []string{fmt.Sprint(i + 1), name, s.String(), "+" + s.From.String(), takes, documents, printer.StepEnd(s.Step), s.WaitsFor, gateNames(p, s.Step)})
+		rows = append(rows, []string{fmt.Sprint(i + 1), name, s.String(), "+" + s.From.String(), takes, documents, printer.DescribeStepEnd(s.Step), s.WaitsFor, gateNames(p, s.Step)})
 	}
-	printer.Table(out.Stdout, rows)
-	out.Printf("\nat least %s, likely %s, without deployments and operator decisions; %d documents; operator decisions: %s\n",
-		f.AtLeast, f.Likely, f.Documents, formatTimes(f.People))
-	out.Printf("the first colour is drained after %s at least\n", f.FirstOut)
+	printer.WriteTable(out.Stdout, rows)
+	out.Printf("\nduration: at least %s, likely %s, excluding deployments and operator decisions; %d documents; operator decisions: %s\n",
+		f.AtLeast, f.Likely, f.Documents, formatOccurrenceCount(f.People))
+	out.Printf("the first colour is drained after %s at the earliest\n", f.FirstOut)
 	if f.Detects != "" {
 		out.Printf("%s\n", f.Detects)
 	}
 	if !f.Begins.IsZero() {
-		out.Printf("begins %s, when the next window opens\n", view.Stamp(f.Begins))
+		out.Printf("the release begins at %s, when the next window opens\n", view.Stamp(f.Begins))
 	}
 	if unknown != "" {
 		out.Printf("this preview uses only the file, not the running processes: %s\n", unknown)
@@ -151,7 +151,7 @@ func printForecast(out *printer.Printer, p *plan.Plan, f *foresight.Forecast, un
 	}
 }
 
-func formatTimes(n int) string {
+func formatOccurrenceCount(n int) string {
 	switch n {
 	case 0:
 		return "never"
@@ -172,7 +172,7 @@ func gateNames(p *plan.Plan, s plan.Step) string {
 	}
 	var parts []string
 	if len(s.Before) > 0 {
-		parts = append(parts, "before it "+names(s.Before))
+		parts = append(parts, "before the step: "+names(s.Before))
 	}
 	if gates := slices.Concat(s.Gates, s.During); len(gates) > 0 {
 		parts = append(parts, names(gates))

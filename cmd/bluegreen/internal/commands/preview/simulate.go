@@ -29,28 +29,28 @@ import (
 
 // simulateFlags contains the flags of simulate.
 type simulateFlags struct {
-	traffic, key    string
-	stage           string
-	services, lists []string
-	at              string
-	requests, users int
-	seed            uint64
-	selection       ids.Selection // in the files of lists
+	trafficFile, keyAttribute string
+	stage                     string
+	services, listFiles       []string
+	startTime                 string
+	requestCount, userCount   int
+	seed                      uint64
+	idSelection               ids.Selection // in the files of lists
 }
 
 // maxGeneratedRequests limits the number of generated requests.
 const maxGeneratedRequests = 1_000_000
 
-const simulateHelp = `Simulate sends requests through all documents that a release by this plan publishes, and
-calls the functions by which processes decide. It prints the split of the requests, how
-many users change their colour, and how many calls leave the colour of their request.
+const simulateHelp = `This command simulates a release by this plan and sends no real traffic. It routes requests under
+the rules of each step, with the same code as the SDK. It prints the split of the requests, how many
+users change their colour, and the number of cross-colour calls.
 
-Requests are generated; the same --seed generates the same ones. Or they come from a file
-with one JSON object a line (--traffic, - for standard input):
+Requests are generated; the same --seed generates the same ones. Or they come from a file with
+one JSON object per line (--traffic, - for standard input):
   {"seed": 7, "user": "ann", "attributes": {"user-id": "ann"}, "calls": ["order", "payment"]}
-A line may have a start time ("at": "2026-12-24T08:00:00Z"), for rules that depend on the
-time; other requests start at --at. Times may also be written as in logs, or as Unix time.
-A time without a zone is in UTC.
+A line may have a start time ("at": "2026-12-24T08:00:00Z"), for rules that depend on the time;
+other requests start at --at. Times may also be written as in logs, or as Unix time. A time
+without a zone is in UTC.
 
 The command reads the channel, and the lists of ids that its rules use, from Nacos. --list
 replaces a list by a file. With --services it does not need Nacos.`
@@ -62,19 +62,19 @@ func newSimulateCommand(g *session.Globals) *cobra.Command {
 		Use: "simulate FILE", Short: "Simulate the traffic in each step of a plan",
 		Long:    simulateHelp,
 		Example: "bluegreen simulate release.yaml\nbluegreen simulate release.yaml --services order,payment --key user-id --users 5000",
-		Args:    usage.Args("FILE"),
+		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, p, err := input.ReadPlan(g.Out, args[0])
 			if err != nil {
 				return err
 			}
-			stages, err := input.Stages(text, p, q.stage)
+			stages, err := input.SelectStages(text, p, q.stage)
 			if err != nil {
 				return err
 			}
 			last := stages[len(stages)-1]
 			p = last.Plan
-			setting, err := readSetting(g.Out, q)
+			setting, err := readSimulationSettings(g.Out, q)
 			if err != nil {
 				return err
 			}
@@ -89,7 +89,7 @@ func newSimulateCommand(g *session.Globals) *cobra.Command {
 			activity := g.Out.StartActivity("simulating", false)
 			defer activity.Stop()
 			setting.Progress = func(document, of int) {
-				activity.Rename(fmt.Sprintf("simulating document %d of %d with %d requests", document, of, len(traffic)))
+				activity.SetDescription(fmt.Sprintf("simulating document %d of %d with %d requests", document, of, len(traffic)))
 			}
 			out, err := foresight.SimulateContext(cmd.Context(), ch, p, traffic, setting)
 			activity.Stop()
@@ -99,38 +99,38 @@ func newSimulateCommand(g *session.Globals) *cobra.Command {
 			if g.Out.IsStructured() {
 				return g.Out.Encode(out)
 			}
-			printOutcome(g.Out, out)
+			printSimulationResult(g.Out, out)
 			return nil
 		},
 	}
-	input.AddStageFlag(cmd, &q.stage, "the stage of the plan (default: the last one)")
+	input.AddStageFlag(cmd, &q.stage, "stage of the plan to simulate (default: the last stage)")
 	f := cmd.Flags()
-	f.StringVar(&q.traffic, "traffic", "", "file with recorded requests, one JSON object a line; - is standard input")
+	f.StringVar(&q.trafficFile, "traffic", "", "file with recorded requests, one JSON object per line; - is standard input")
 	f.StringSliceVar(&q.services, "services", nil, "services of the channel; without the flag they are read from Nacos")
-	f.StringVar(&q.key, "key", "", "with --services: key attribute of the channel")
-	f.StringVar(&q.at, "at", "", "start time of requests that have none, as in RFC 3339 (default now)")
-	f.StringArrayVar(&q.lists, "list", nil, "replace a list of ids by a file: name=file; repeatable")
-	input.AddSelectionFlags(f, &q.selection)
-	f.IntVar(&q.requests, "requests", 10_000, "number of generated requests")
-	f.IntVar(&q.users, "users", 1_000, "number of generated users")
+	f.StringVar(&q.keyAttribute, "key", "", "with --services: key attribute of the channel")
+	f.StringVar(&q.startTime, "at", "", "start time for requests without their own start time, as in RFC 3339 (default now)")
+	f.StringArrayVar(&q.listFiles, "list", nil, "replace a list of ids by a file: name=file; repeatable")
+	input.AddSheetAndColumnFlags(f, &q.idSelection)
+	f.IntVar(&q.requestCount, "requests", 10_000, "number of generated requests")
+	f.IntVar(&q.userCount, "users", 1_000, "number of generated users")
 	f.Uint64Var(&q.seed, "seed", 1, "seed of the generated requests")
-	return client.Bind(cmd, session.ReadOnly)
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
-// readSetting returns the start time and the lists that come from files.
-func readSetting(out *printer.Printer, q simulateFlags) (s foresight.Setting, err error) {
+// readSimulationSettings returns the start time and the lists that come from files.
+func readSimulationSettings(out *printer.Printer, q simulateFlags) (s foresight.Setting, err error) {
 	s.At = time.Now()
-	if q.at != "" {
-		if s.At, err = value.Time(q.at); err != nil {
+	if q.startTime != "" {
+		if s.At, err = value.Time(q.startTime); err != nil {
 			return s, exit.Usagef("--at %w", err)
 		}
 	}
-	for _, item := range q.lists {
+	for _, item := range q.listFiles {
 		name, file, ok := strings.Cut(item, "=")
 		if !ok {
 			return s, exit.Usagef("--list %q: want name=file", item)
 		}
-		read, err := input.ReadIDs(out, file, q.selection)
+		read, err := input.ReadIDs(out, file, q.idSelection)
 		if err != nil {
 			return s, err
 		}
@@ -146,16 +146,16 @@ func readSetting(out *printer.Printer, q simulateFlags) (s foresight.Setting, er
 // loadChannel returns the channel for the simulation. It adds the lists that the channel's rules use
 // to the setting.
 func loadChannel(ctx context.Context, client *session.Client, p *plan.Plan, q simulateFlags, setting *foresight.Setting) (*sdk.Channel, error) {
-	if q.key != "" && len(q.services) == 0 {
-		return nil, exit.Usagef("simulate: --key needs --services; without it, the key comes from the channel in Nacos")
+	if q.keyAttribute != "" && len(q.services) == 0 {
+		return nil, exit.Usagef("simulate: --key needs --services; without --services, the key comes from the channel in Nacos")
 	}
 	if len(q.services) > 0 {
 		ch := &sdk.Channel{
 			APIVersion: sdk.APIVersion, Name: p.Channel, Revision: 1, State: sdk.Idle, Services: q.services,
-			Share: sdk.Both(1), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther, Key: q.key,
+			Share: sdk.Both(1), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther, Key: q.keyAttribute,
 		}
 		if err := ch.Validate(); err != nil {
-			return nil, exit.AsUsage(err)
+			return nil, exit.AsUsageError(err)
 		}
 		return ch, nil
 	}
@@ -182,35 +182,35 @@ func loadChannel(ctx context.Context, client *session.Client, p *plan.Plan, q si
 }
 
 func (q simulateFlags) loadRequests(ch *sdk.Channel) ([]foresight.Request, error) {
-	if q.traffic == "" {
-		if q.requests < 1 || q.requests > maxGeneratedRequests {
-			return nil, exit.Usagef("--requests %d: want 1 to %d", q.requests, maxGeneratedRequests)
+	if q.trafficFile == "" {
+		if q.requestCount < 1 || q.requestCount > maxGeneratedRequests {
+			return nil, exit.Usagef("--requests %d: want 1 to %d", q.requestCount, maxGeneratedRequests)
 		}
-		if q.users < 1 {
-			return nil, exit.Usagef("--users %d: want at least 1", q.users)
+		if q.userCount < 1 {
+			return nil, exit.Usagef("--users %d: want at least 1", q.userCount)
 		}
-		return foresight.Generate(ch, q.seed, q.requests, q.users), nil
+		return foresight.Generate(ch, q.seed, q.requestCount, q.userCount), nil
 	}
 	var in io.Reader = os.Stdin
-	if q.traffic != "-" {
-		file, err := os.Open(q.traffic)
+	if q.trafficFile != "-" {
+		file, err := os.Open(q.trafficFile)
 		if err != nil {
 			return nil, err
 		}
 		defer func() { _ = file.Close() }() // errors of a file that was only read do not matter
 		in = file
 	}
-	traffic, err := foresight.ReadTraffic(text.Reader(in))
+	traffic, err := foresight.ReadTraffic(text.NewReader(in))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", q.traffic, err)
+		return nil, fmt.Errorf("%s: %w", q.trafficFile, err)
 	}
 	if len(traffic) == 0 {
-		return nil, fmt.Errorf("%s: there are no requests", q.traffic)
+		return nil, fmt.Errorf("file %s contains no requests", q.trafficFile)
 	}
 	return traffic, nil
 }
 
-func printOutcome(out *printer.Printer, outcome *foresight.Outcome) {
+func printSimulationResult(out *printer.Printer, outcome *foresight.Outcome) {
 	rows := [][]string{{"REVISION", "PHASE", "STEP", "WANTED b:g", "BLUE", "GREEN", "USERS MOVED", "ON BOTH", "CROSSINGS", "UNDER WAY"}}
 	phase := plan.Phase("")
 	for _, s := range outcome.Steps {
@@ -227,6 +227,6 @@ func printOutcome(out *printer.Printer, outcome *foresight.Outcome) {
 		}
 		rows = append(rows, append(row, fmt.Sprint(s.Moved), fmt.Sprint(s.Mixed), fmt.Sprint(s.Crossings), fmt.Sprint(s.UnderWay)))
 	}
-	printer.Table(out.Stdout, rows)
+	printer.WriteTable(out.Stdout, rows)
 	out.Printf("\n%d requests per document, %d users; %d users moved at least once; %d crossings\n", outcome.Requests, outcome.Users, outcome.Moved, outcome.Crossings)
 }

@@ -23,9 +23,9 @@ import (
 
 // applyFlags contains the flags of apply.
 type applyFlags struct {
-	stage    string // "": all stages
-	replaces bool
-	wait     time.Duration
+	stage               string // "": all stages
+	shouldReplace       bool
+	otherReleaseTimeout time.Duration
 }
 
 func newApplyCommand(g *session.Globals) *cobra.Command {
@@ -33,53 +33,53 @@ func newApplyCommand(g *session.Globals) *cobra.Command {
 	var f applyFlags
 	cmd := &cobra.Command{
 		Use: "apply FILE", Short: "Run a release by its plan",
-		Long: `Apply stores the release in Nacos and runs it. Where the plan waits for a person, run
-"bluegreen promote CHANNEL" in another terminal. The commands pause, abort, retry and
-give-up work the same way.
+		Long: `This command stores the release in Nacos and runs it. Where the plan waits for a person, run
+"bluegreen promote CHANNEL" in another terminal. The commands pause, abort, retry and give-up
+work the same way.
 
-The release does not depend on this process. If it ends, run apply with the same file, or
-"bluegreen run CHANNEL", on any machine; several may run at the same time. Changes of the
-file do not change a running release. --dry-run shows what apply would store;
-"bluegreen plan" shows the steps of the release.
+The release does not depend on this process. If the process exits, run apply with the same file,
+or "bluegreen run CHANNEL", on any machine; several may run at the same time. Changes of the
+file do not change a running release. --dry-run shows what apply would store; "bluegreen plan"
+shows the steps of the release.
 
 In a pipeline, add --fail-fast: apply then exits 10 when the release is aborted or has failed,
-instead of waiting for an operator. --wait lets it wait for another release that has the
-channel or one of its services. --replace puts a hotfix in the place of a release that is
-aborted, paused or has failed; the hotfix continues with the colour that is drained.
+instead of waiting for an operator. --wait makes it wait for another release that uses the
+channel or one of its services. --replace starts a hotfix instead of a release that is aborted,
+paused or has failed; the hotfix continues with the colour that is drained.
 
-A plan with stages runs stage by stage. A stage starts after the previous one was completed
-with the same text; completed stages are skipped. --stage runs one stage only, and starts it
-if the plan leaves that to a person.`,
+A plan with stages runs stage by stage. A stage starts after the previous one was completed with
+the same text; completed stages are skipped. --stage runs one stage only, even if the plan
+requires a manual start.`,
 		Example: "bluegreen apply release.yaml\nbluegreen apply release.yaml --fail-fast --wait 1h",
-		Args:    usage.Args("FILE"),
+		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, p, err := input.ReadPlan(g.Out, args[0])
 			if err != nil {
 				return err
 			}
-			stages, err := input.Stages(text, p, f.stage)
+			stages, err := input.SelectStages(text, p, f.stage)
 			if err != nil {
 				return err
 			}
 			for _, s := range stages {
 				if err := notify.Check(s.Notify, value.LookupEnv); err != nil { // the release would only log it
-					return exit.AsUsage(err)
+					return exit.AsUsageError(err)
 				}
 			}
 			return applyStages(cmd.Context(), r, stages, f)
 		},
 	}
-	cmd.Flags().BoolVar(&f.replaces, "replace", false, "replace the channel's release if it is aborted, paused or has failed")
-	cmd.Flags().DurationVar(&f.wait, "wait", 0, "how long to wait for another release that uses the channel or one of its services")
+	cmd.Flags().BoolVar(&f.shouldReplace, "replace", false, "replace the channel's release if it is aborted, paused or has failed")
+	cmd.Flags().DurationVar(&f.otherReleaseTimeout, "wait", 0, "how long to wait for another release that uses the channel or one of its services")
 	input.AddStageFlag(cmd, &f.stage, "run only this stage of the plan")
-	return r.bind(cmd, session.RunRelease|session.DryRun)
+	return r.bindCommand(cmd, session.RunReleaseFlags|session.FlagDryRun)
 }
 
 // applyStages runs the stages one after the other.
 func applyStages(ctx context.Context, r *runner, stages []*input.Stage, f applyFlags) error {
 	for _, stage := range stages {
 		if stage.Previous != nil && !r.client.IsDryRun {
-			if err := checkCompleted(ctx, r.forStage(stage.Previous), stage.Previous); err != nil {
+			if err := checkStageCompleted(ctx, r.forStage(stage.Previous), stage.Previous); err != nil {
 				return err
 			}
 		}
@@ -90,29 +90,29 @@ func applyStages(ctx context.Context, r *runner, stages []*input.Stage, f applyF
 	return nil
 }
 
-// checkCompleted returns an error unless the stage is completed with the same plan.
-func checkCompleted(ctx context.Context, r *runner, stage *input.Stage) error {
-	return r.withReleases(ctx, func(_ *store.Store, releases *run.Runner) error {
+// checkStageCompleted returns an error unless the stage is completed with the same plan.
+func checkStageCompleted(ctx context.Context, r *runner, stage *input.Stage) error {
+	return r.withReleaseRunner(ctx, func(_ *store.Store, releases *run.Runner) error {
 		rec, err := releases.Get(ctx, stage.Channel)
 		if err != nil {
 			return fmt.Errorf("stage %s: %w", stage.Stage, err)
 		}
-		return rec.Passed(stage.Text, stage.Stage)
+		return rec.Passed(stage.PlanText, stage.Stage)
 	})
 }
 
 func applyStage(ctx context.Context, r *runner, stage *input.Stage, f applyFlags) error {
-	return r.withReleases(ctx, func(s *store.Store, releases *run.Runner) error {
+	return r.withReleaseRunner(ctx, func(s *store.Store, releases *run.Runner) error {
 		rec, err := releases.Get(ctx, stage.Channel)
 		switch isStored := err == nil && rec.Release() == stage.Release && rec.Stage == stage.Stage; {
 		case err != nil && !errors.Is(err, run.ErrNoRelease):
 			return err
-		case isStored && stage.Stage != "" && rec.Passed(stage.Text, stage.Stage) == nil:
+		case isStored && stage.Stage != "" && rec.Passed(stage.PlanText, stage.Stage) == nil:
 			r.client.Out.Printf("stage %s: release %s is completed\n", stage.Stage, stage.Release)
 			return nil
-		case isStored && !rec.State.Over() && (!f.replaces || rec.Plan == stage.Text):
+		case isStored && !rec.State.Over() && (!f.shouldReplace || rec.Plan == stage.PlanText):
 		case stage.IsManual && f.stage == "" && !r.client.IsDryRun:
-			return fmt.Errorf("stage %s: %w: begin it with --stage %s", stage.Stage, exit.ErrNeedsOperator, stage.Stage)
+			return fmt.Errorf("stage %s: %w: start the stage with --stage %s", stage.Stage, exit.ErrNeedsOperator, stage.Stage)
 		default:
 			if err := beginStage(ctx, r.client, releases, stage, f); err != nil {
 				return err
@@ -132,14 +132,14 @@ const beginRetryInterval = 2 * time.Second
 // services, it tries again until the time of --wait is over.
 func beginStage(ctx context.Context, client *session.Client, releases *run.Runner, stage *input.Stage, f applyFlags) error {
 	begin := releases.BeginStage
-	if f.replaces {
+	if f.shouldReplace {
 		if client.IsDryRun {
-			return exit.Usagef("apply: --replace may abort the release, so it cannot be combined with --dry-run")
+			return exit.Usagef("apply: --replace cannot be combined with --dry-run, because --replace may abort the release")
 		}
 		begin = releases.Replace
 	}
-	for deadline, logged := time.Now().Add(f.wait), ""; ; {
-		_, err := begin(ctx, stage.Text, stage.Stage)
+	for deadline, logged := time.Now().Add(f.otherReleaseTimeout), ""; ; {
+		_, err := begin(ctx, stage.PlanText, stage.Stage)
 		rule, isRefused := errors.AsType[*store.RuleError](err)
 		isInUse := errors.Is(err, run.ErrRuns) || errors.Is(err, sdk.ErrConflict) || isRefused && rule.Rule == store.S3
 		if !isInUse || client.IsDryRun || !time.Now().Before(deadline) {

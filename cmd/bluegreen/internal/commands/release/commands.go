@@ -13,9 +13,9 @@ func Commands(g *session.Globals) []*cobra.Command {
 	return []*cobra.Command{
 		newApplyCommand(g), newRunCommand(g), newRollbackCommand(g), newStatusCommand(g),
 		newPromoteCommand(g), newAbortCommand(g), newOverrideCommand(g),
-		newInputCommand(g, "pause", run.Pause, "Pause a release"),
-		newInputCommand(g, "resume", run.Resume, "Continue a paused release"),
-		newInputCommand(g, "retry", run.Retry, "Repeat the failed step; after an abort: deploy again"),
-		newInputCommand(g, "give-up", run.GiveUp, "End an aborted release with the old code on both colours"),
+		newOperatorInputCommand(g, "pause", run.Pause, "Pause a release"),
+		newOperatorInputCommand(g, "resume", run.Resume, "Continue a paused release"),
+		newOperatorInputCommand(g, "retry", run.Retry, "Repeat the failed step, or deploy again after an abort"),
+		newOperatorInputCommand(g, "give-up", run.GiveUp, "End an aborted release with the old code on both colours"),
 	}
 }

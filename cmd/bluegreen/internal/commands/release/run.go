@@ -15,36 +15,36 @@ import (
 
 func newRunCommand(g *session.Globals) *cobra.Command {
 	r := &runner{client: g.NewClient()}
-	return r.bind(&cobra.Command{
-		Use: "run CHANNEL", Short: "Continue a release that no process runs",
+	return r.bindCommand(&cobra.Command{
+		Use: "run CHANNEL", Short: "Continue a release whose controlling process has exited",
 		Example: "bluegreen run checkout",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return r.withReleases(cmd.Context(), func(s *store.Store, releases *run.Runner) error {
+			return r.withReleaseRunner(cmd.Context(), func(s *store.Store, releases *run.Runner) error {
 				return r.runToEnd(cmd.Context(), s, releases, args[0])
 			})
 		},
-	}, session.RunRelease)
+	}, session.RunReleaseFlags)
 }
 
 func newRollbackCommand(g *session.Globals) *cobra.Command {
 	r := &runner{client: g.NewClient()}
-	return r.bind(&cobra.Command{
-		Use: "rollback CHANNEL", Short: "Bring the old code back when it is too late for an abort",
-		Long: `Rollback reverts the last release of the channel, after it is completed or while its second
-colour is being replaced. It drains one colour, deploys the old code there, gives it all
-traffic at once, and then does the same for the other colour. It has no gates and no hold times.
+	return r.bindCommand(&cobra.Command{
+		Use: "rollback CHANNEL", Short: "Deploy the old code again when it is too late for an abort",
+		Long: `This command reverts the last release of the channel, after it is completed or while its second
+colour is being replaced. It drains one colour, deploys the old code there, gives it all traffic
+at once, and then does the same for the other colour. It has no gates and no hold times.
 
 It deploys as the plan of that release says, with BLUE_GREEN_RESTORE=true, so run it where you
 run apply. It exits 0 when both colours have the old code. If it is interrupted, run it again.`,
 		Example: `bluegreen rollback checkout --note "wrong totals"`,
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return rollBack(cmd.Context(), r, args[0]) },
-	}, session.RunRelease)
+	}, session.RunReleaseFlags)
 }
 
 func rollBack(ctx context.Context, r *runner, channel string) error {
-	return r.withReleases(ctx, func(s *store.Store, releases *run.Runner) error {
+	return r.withReleaseRunner(ctx, func(s *store.Store, releases *run.Runner) error {
 		rec, err := releases.Get(ctx, channel)
 		if err == nil && !rec.State.Rollback {
 			rec, err = releases.Submit(ctx, channel, run.Rollback, r.client.Note)
@@ -53,12 +53,12 @@ func rollBack(ctx context.Context, r *runner, channel string) error {
 		case err != nil:
 			return err
 		case rec.State.Over():
-			return printState(r.client.Out, rec)
+			return printReleaseState(r.client.Out, rec)
 		}
-		if r.steps != nil {
-			r.steps.skipThrough = rec.Revision - 1
+		if r.stepLog != nil {
+			r.stepLog.lastSkippedRevision = rec.Revision - 1
 		}
-		if err := r.runToEnd(ctx, s, releases, channel); !errors.Is(err, exit.ErrGivenUp) {
+		if err := r.runToEnd(ctx, s, releases, channel); !errors.Is(err, exit.ErrReleaseGivenUp) {
 			return err
 		}
 		return nil

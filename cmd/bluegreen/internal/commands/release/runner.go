@@ -17,21 +17,21 @@ import (
 
 // runner connects a command to the [run.Runner] of releases, and prints its progress.
 type runner struct {
-	client    *session.Client
-	steps     *stepLog // nil: print all changes
-	failsFast bool     // see [run.WithFailFast]
+	client         *session.Client
+	stepLog        *stepLog // nil: print all changes
+	shouldFailFast bool     // see [run.WithFailFast]
 }
 
-// bind adds the flags of the commands that run a release. Without --verbose, such a command prints
+// bindCommand adds the flags of the commands that run a release. Without --verbose, such a command prints
 // one line for each step.
-func (r *runner) bind(cmd *cobra.Command, flags session.Flags) *cobra.Command {
+func (r *runner) bindCommand(cmd *cobra.Command, flags session.Flags) *cobra.Command {
 	var isVerbose bool
 	cmd.Flags().BoolVarP(&isVerbose, "verbose", "v", false, "show each publish and each wait, not only the steps")
-	cmd.Flags().BoolVar(&r.failsFast, "fail-fast", false, "exit 10 when the release is aborted or has failed, instead of waiting for an operator")
+	cmd.Flags().BoolVar(&r.shouldFailFast, "fail-fast", false, "exit 10 when the release is aborted or has failed, instead of waiting for an operator")
 	runCommand := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !isVerbose {
-			r.steps, r.client.IsBrief = &stepLog{out: r.client.Out.Stderr}, true
+			r.stepLog, r.client.OnlyUrgentEvents = &stepLog{out: r.client.Out.Stderr}, true
 		}
 		return runCommand(cmd, args)
 	}
@@ -40,20 +40,20 @@ func (r *runner) bind(cmd *cobra.Command, flags session.Flags) *cobra.Command {
 
 // forStage returns a copy that uses the Nacos of a stage.
 func (r *runner) forStage(s *input.Stage) *runner {
-	return &runner{client: r.client.ForStage(s.Nacos), steps: r.steps, failsFast: r.failsFast}
+	return &runner{client: r.client.ForStage(s.Nacos), stepLog: r.stepLog, shouldFailFast: r.shouldFailFast}
 }
 
-// withReleases connects to Nacos, calls f, and disconnects.
-func (r *runner) withReleases(ctx context.Context, f func(s *store.Store, releases *run.Runner) error) error {
+// withReleaseRunner connects to Nacos, calls f, and disconnects.
+func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, releases *run.Runner) error) error {
 	return r.client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
-		return f(s, run.NewRunner(s, run.WithAuthor(r.client.Author), run.WithFailFast(r.failsFast), run.WithLogger(r.client.Out.Logger()),
-			run.WithObserver(r.logChange), run.WithGateObserver(r.logVerdict)))
+		return f(s, run.NewRunner(s, run.WithAuthor(r.client.Author), run.WithFailFast(r.shouldFailFast), run.WithLogger(r.client.Out.Logger()),
+			run.WithObserver(r.logChange), run.WithGateObserver(r.logGateVerdict)))
 	})
 }
 
 func (r *runner) logChange(c run.Change) {
-	if r.steps != nil {
-		r.steps.logChange(c)
+	if r.stepLog != nil {
+		r.stepLog.logChange(c)
 	} else {
 		r.client.Out.Logf("%v\n", c)
 	}
@@ -67,9 +67,9 @@ func describeActivity(status run.Status) string {
 	return fmt.Sprintf("the release is %s", status)
 }
 
-func (r *runner) logVerdict(s run.GateResult) {
-	if r.steps != nil {
-		r.steps.logVerdict(s)
+func (r *runner) logGateVerdict(s run.GateResult) {
+	if r.stepLog != nil {
+		r.stepLog.logGateVerdict(s)
 	} else {
 		r.client.Out.Logf("%v\n", s)
 	}
@@ -78,8 +78,8 @@ func (r *runner) logVerdict(s run.GateResult) {
 // runToEnd runs the stored release of a channel, and prints the result. With --on-publish, the
 // proxy also follows the publishes of other operators during that time.
 func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *run.Runner, channel string) error {
-	if r.steps != nil {
-		r.steps.channel = channel
+	if r.stepLog != nil {
+		r.stepLog.channel = channel
 	}
 	followCtx, stopFollowing := context.WithCancel(ctx)
 	var following sync.WaitGroup

@@ -24,12 +24,12 @@ func newStatusCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
 		Use: "status CHANNEL", Short: "Show the progress of a release, and report its state in the exit code",
-		Long: `Status shows the release of the channel with its steps and the health of the new code. It
+		Long: `This command shows the release of the channel with its steps and the health of the new code. It
 exits 0 if the release is completed, 9 while it runs, 10 if a person has to act (it waits, is
-paused, has failed or was aborted, or no process runs it), and 11 if it was given up or
-rolled back.`,
+paused, has failed or was aborted, or no process runs it), and 11 if it was given up or rolled
+back.`,
 		Example: "bluegreen status checkout",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				r := run.NewRunner(s)
@@ -37,15 +37,15 @@ rolled back.`,
 				if err != nil {
 					return err
 				}
-				return printRelease(g.Out, rec, judgeHealth(cmd.Context(), s, rec), r.Attended(cmd.Context(), rec), readFaults(cmd.Context(), s, rec)...)
+				return printRelease(g.Out, rec, evaluateHealth(cmd.Context(), s, rec), r.Attended(cmd.Context(), rec), readProcessFaults(cmd.Context(), s, rec)...)
 			})
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }
 
-// judgeHealth returns the present verdict on the new code of a release. It returns nil if the release is
+// evaluateHealth returns the present verdict on the new code of a release. It returns nil if the release is
 // over, the colours are not compared, or the channel cannot be read.
-func judgeHealth(ctx context.Context, s *store.Store, rec *run.Record) *gate.Health {
+func evaluateHealth(ctx context.Context, s *store.Store, rec *run.Record) *gate.Health {
 	if rec.State.Over() {
 		return nil
 	}
@@ -60,9 +60,9 @@ func judgeHealth(ctx context.Context, s *store.Store, rec *run.Record) *gate.Hea
 	return nil
 }
 
-// readFaults returns the faults of the processes that stop a release. It returns none if the release
+// readProcessFaults returns the faults of the processes that stop a release. It returns none if the release
 // is over or the channel cannot be read.
-func readFaults(ctx context.Context, s *store.Store, rec *run.Record) []store.Blocker {
+func readProcessFaults(ctx context.Context, s *store.Store, rec *run.Record) []store.Blocker {
 	if rec.State.Over() {
 		return nil
 	}
@@ -111,11 +111,11 @@ func printRelease(out *printer.Printer, rec *run.Record, health *gate.Health, at
 			out.Printf("problem: %s\n", h)
 		}
 		if next := rec.Legal(); len(next) > 0 {
-			out.Printf("possible commands: %s\n", printer.JoinInputs(next))
+			out.Printf("possible commands: %s\n", printer.FormatCommandList(next))
 		}
 		printer.WriteSteps(out.Stdout, rec.Machine().Steps(rec.State), rec.State.At, true)
 		if rec.State.Over() {
-			writeTimes(out.Stdout, rec.Times())
+			writeStepDurations(out.Stdout, rec.Times())
 		}
 	}
 	if err != nil {
@@ -124,11 +124,11 @@ func printRelease(out *printer.Printer, rec *run.Record, health *gate.Health, at
 	if len(faults) > 0 {
 		attended = exit.ErrNeedsOperator
 	}
-	return exit.ForRelease(rec, attended)
+	return exit.ErrorForRelease(rec, attended)
 }
 
-// writeTimes prints the duration of each step by cause.
-func writeTimes(out io.Writer, times []run.StepTime) {
+// writeStepDurations prints the duration of each step by cause.
+func writeStepDurations(out io.Writer, times []run.StepTime) {
 	cell := func(d time.Duration) string {
 		if d == 0 {
 			return "-"
@@ -143,5 +143,5 @@ func writeTimes(out io.Writer, times []run.StepTime) {
 		rows = append(rows, row(t))
 	}
 	fmt.Fprintln(out)
-	printer.Table(out, append(rows, row(run.SumTimes(times))))
+	printer.WriteTable(out, append(rows, row(run.SumTimes(times))))
 }

@@ -19,26 +19,28 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
-// newInputCommand returns a command that gives an operator's input to a release.
-func newInputCommand(g *session.Globals, name string, in run.Input, short string) *cobra.Command {
+// newOperatorInputCommand returns a command that gives an operator's input to a release.
+func newOperatorInputCommand(g *session.Globals, name string, in run.Input, short string) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
 		Use: name + " CHANNEL", Short: short,
 		Example: "bluegreen " + name + ` checkout --note "ticket 4711"`,
-		Args:    usage.Args("CHANNEL"),
-		RunE:    func(cmd *cobra.Command, args []string) error { return sendInput(cmd.Context(), client, args[0], in) },
-	}, session.Write|session.DryRun)
+		Args:    usage.ExactArgs("CHANNEL"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return sendOperatorInput(cmd.Context(), client, args[0], in)
+		},
+	}, session.WriteFlags|session.FlagDryRun)
 }
 
 func newPromoteCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
-		Use: "promote CHANNEL [COLOUR]", Short: "Continue a waiting release; with a colour: give it all consumer groups and jobs",
+		Use: "promote CHANNEL [COLOUR]", Short: "Continue a waiting release, or move all consumer groups and jobs to COLOUR",
 		Example: "bluegreen promote checkout\nbluegreen promote checkout blue",
-		Args:    usage.RequireFirst("CHANNEL", 2),
+		Args:    usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
-				return sendInput(cmd.Context(), client, args[0], run.Continue)
+				return sendOperatorInput(cmd.Context(), client, args[0], run.Continue)
 			}
 			color, err := input.ParseColor(args[1])
 			if err != nil {
@@ -48,7 +50,7 @@ func newPromoteCommand(g *session.Globals) *cobra.Command {
 				return s.Promote(cmd.Context(), args[0], color)
 			})
 		},
-	}, session.Publish|session.DryRun|session.MixedVersions)
+	}, session.PublishFlags|session.FlagDryRun|session.FlagMixedVersions)
 }
 
 func newAbortCommand(g *session.Globals) *cobra.Command {
@@ -56,19 +58,19 @@ func newAbortCommand(g *session.Globals) *cobra.Command {
 	var hard bool
 	cmd := &cobra.Command{
 		Use: "abort CHANNEL [COLOUR]", Short: "Shift all traffic back to the old code at once",
-		Long: `Abort CHANNEL aborts the release of the channel: all traffic goes to the colour with the old
-code until an operator runs retry or give-up. It works whether another process runs the
-release or not, and it ends a running deployment. It exits 0 when the new code gets no more
-requests and the release is aborted.
+		Long: `"abort CHANNEL" aborts the release of the channel: all traffic goes to the colour with the old
+code until an operator runs retry or give-up. It works whether another process runs the release
+or not, and it ends a running deployment. It exits 0 when the new code gets no more requests and
+the release is aborted.
 
-Abort CHANNEL COLOUR shifts the traffic away from a colour, without a release. In both cases
+"abort CHANNEL COLOUR" shifts the traffic away from a colour, without a release. In both cases
 the first publish takes the share, consumer groups and jobs from the colour and waits for no
 process. The colour leaves the registry when nothing is in flight on it, at the latest after
 --abort-limit. With --hard it leaves at once: its in-flight requests continue on the other
 colour.`,
 		Example: `bluegreen abort checkout --note "payments fail"
 bluegreen abort checkout blue --hard`,
-		Args: usage.RequireFirst("CHANNEL", 2),
+		Args: usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				if hard {
@@ -85,12 +87,12 @@ bluegreen abort checkout blue --hard`,
 				if err != nil {
 					return err
 				}
-				return g.Out.Certificate(cert)
+				return g.Out.PrintCertificate(cert)
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&hard, "hard", false, "remove the colour from the registry at once")
-	return client.Bind(cmd, session.Publish|session.DryRun|session.Certify|session.MixedVersions|session.AbortLimit)
+	return client.Bind(cmd, session.PublishFlags|session.FlagDryRun|session.CertifyFlags|session.FlagMixedVersions|session.FlagAbortLimit)
 }
 
 func newOverrideCommand(g *session.Globals) *cobra.Command {
@@ -98,17 +100,17 @@ func newOverrideCommand(g *session.Globals) *cobra.Command {
 	reason := ""
 	cmd := &cobra.Command{
 		Use: "override CHANNEL GATE", Short: "Skip a gate for the current step of a release",
-		Long: `Override skips one gate of the plan for the current step only. The log of the release keeps
+		Long: `This command skips one gate of the plan for the current step only. The log of the release keeps
 the author and the reason. If the gate has already stopped the step, repeat the step with
 "bluegreen retry CHANNEL".`,
 		Example: `bluegreen override checkout headroom --reason "capacity was added"`,
-		Args:    usage.Args("CHANNEL", "GATE"),
+		Args:    usage.ExactArgs("CHANNEL", "GATE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			reason = cmp.Or(reason, g.Note)
 			if reason == "" {
 				return exit.Usagef("%s: --reason is missing", cmd.CommandPath())
 			}
-			return withReleases(cmd.Context(), client, func(r *run.Runner) error {
+			return withReleaseRunner(cmd.Context(), client, func(r *run.Runner) error {
 				rec, err := r.Override(cmd.Context(), args[0], args[1], reason)
 				if err != nil {
 					return err
@@ -116,24 +118,24 @@ the author and the reason. If the gate has already stopped the step, repeat the 
 				if g.Out.IsStructured() {
 					return g.Out.Encode(rec)
 				}
-				g.Out.Printf("%s: release %s is %s, without gate %s in this step\n", args[0], rec.Release(), rec.State.Status, args[1])
+				g.Out.Printf("%s: release %s is %s; gate %s is skipped in this step\n", args[0], rec.Release(), rec.State.Status, args[1])
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "reason, for the log of the release")
-	return client.Bind(cmd, session.Write|session.DryRun)
+	cmd.Flags().StringVar(&reason, "reason", "", "reason for the override, stored in the log of the release")
+	return client.Bind(cmd, session.WriteFlags|session.FlagDryRun)
 }
 
-// sendInput gives an operator's input to a release. The process that runs the release acts on it. If
+// sendOperatorInput gives an operator's input to a release. The process that runs the release acts on it. If
 // there is no such process, the error contains the command that starts one.
-func sendInput(ctx context.Context, client *session.Client, channel string, in run.Input) error {
-	return withReleases(ctx, client, func(r *run.Runner) error {
+func sendOperatorInput(ctx context.Context, client *session.Client, channel string, in run.Input) error {
+	return withReleaseRunner(ctx, client, func(r *run.Runner) error {
 		rec, err := r.Submit(ctx, channel, in, client.Note)
 		if err != nil {
 			return err
 		}
-		if err := printState(client.Out, rec); err != nil || client.IsDryRun {
+		if err := printReleaseState(client.Out, rec); err != nil || client.IsDryRun {
 			return err
 		}
 		err = r.AwaitTaken(ctx, rec)
@@ -142,7 +144,7 @@ func sendInput(ctx context.Context, client *session.Client, channel string, in r
 			if unattended.Unknown {
 				return nil
 			}
-			return exit.ForRelease(rec, err)
+			return exit.ErrorForRelease(rec, err)
 		}
 		return err
 	})
@@ -151,19 +153,19 @@ func sendInput(ctx context.Context, client *session.Client, channel string, in r
 // abortRelease aborts the channel's release, with or without another process that runs it.
 func abortRelease(ctx context.Context, client *session.Client, channel string) error {
 	if client.IsDryRun {
-		return sendInput(ctx, client, channel, run.Abort)
+		return sendOperatorInput(ctx, client, channel, run.Abort)
 	}
-	return withReleases(ctx, client, func(r *run.Runner) error {
+	return withReleaseRunner(ctx, client, func(r *run.Runner) error {
 		rec, err := r.Abort(ctx, channel, client.Note)
 		if err != nil {
 			return err
 		}
-		return printState(client.Out, rec)
+		return printReleaseState(client.Out, rec)
 	})
 }
 
-// printState prints the state of a release after an operator's input.
-func printState(out *printer.Printer, rec *run.Record) error {
+// printReleaseState prints the state of a release after an operator's input.
+func printReleaseState(out *printer.Printer, rec *run.Record) error {
 	if out.IsStructured() {
 		return out.Encode(rec)
 	}
@@ -172,9 +174,9 @@ func printState(out *printer.Printer, rec *run.Record) error {
 	return nil
 }
 
-// withReleases connects to Nacos, calls f, and disconnects. It is for commands that do not run the
+// withReleaseRunner connects to Nacos, calls f, and disconnects. It is for commands that do not run the
 // steps of a release.
-func withReleases(ctx context.Context, client *session.Client, f func(*run.Runner) error) error {
+func withReleaseRunner(ctx context.Context, client *session.Client, f func(*run.Runner) error) error {
 	r := &runner{client: client}
-	return r.withReleases(ctx, func(_ *store.Store, releases *run.Runner) error { return f(releases) })
+	return r.withReleaseRunner(ctx, func(_ *store.Store, releases *run.Runner) error { return f(releases) })
 }

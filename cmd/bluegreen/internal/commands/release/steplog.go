@@ -14,22 +14,22 @@ import (
 // stepLog writes the progress of a release. It writes one line for each step that is complete, and
 // one for each event that an operator must know about.
 type stepLog struct {
-	out         io.Writer
-	channel     string
-	skipThrough int64                   // changes up to this revision are not written
-	began       time.Time               // start of the present step
-	hasWarned   bool                    // the last line was written at the last chance to abort
-	health      string                  // first word of the last verdict that was written
-	gates       map[string]gate.Verdict // the last verdict by step and gate; the initial value is [gate.Passes]
+	out                        io.Writer
+	channel                    string
+	lastSkippedRevision        int64                   // changes up to this revision are not written
+	stepStartTime              time.Time               // start of the present step
+	hasWarnedOfLastAbortChance bool                    // the last line was written at the last chance to abort
+	lastHealthState            string                  // first word of the last verdict that was written
+	lastGateVerdicts           map[string]gate.Verdict // the last verdict by step and gate; the initial value is [gate.Passes]
 }
 
 // logChange writes the line for a change of the release.
 func (l *stepLog) logChange(c run.Change) {
-	if c.Revision <= l.skipThrough {
+	if c.Revision <= l.lastSkippedRevision {
 		return
 	}
-	if l.began.IsZero() {
-		l.began = c.At
+	if l.stepStartTime.IsZero() {
+		l.stepStartTime = c.At
 	}
 	text := ""
 	switch c.Input {
@@ -37,43 +37,43 @@ func (l *stepLog) logChange(c run.Change) {
 		if c.Status == run.Holding {
 			return // the step ends after its hold time
 		}
-		text = formatDuration(c.At.Sub(l.began))
+		text = formatDuration(c.At.Sub(l.stepStartTime))
 	default:
 		text = fmt.Sprintf("%s by %s", c.Input, c.By)
 	}
 	if c.Why != "" {
 		text += ": " + c.Why
-	} else if state, _, _ := strings.Cut(c.Health, " "); c.Health != "" && (state != l.health || exit.WaitsForOperator(c.Status) || c.Input == run.Elapsed) {
-		text, l.health = text+"; health: "+c.Health, state
+	} else if state, _, _ := strings.Cut(c.Health, " "); c.Health != "" && (state != l.lastHealthState || exit.WaitsForOperator(c.Status) || c.Input == run.Elapsed) {
+		text, l.lastHealthState = text+"; health: "+c.Health, state
 	}
 	if exit.WaitsForOperator(c.Status) {
-		text += fmt.Sprintf("; the release is %s: %s", c.Status, nextCommands(c.Status, l.channel))
+		text += fmt.Sprintf("; the release is %s: %s", c.Status, suggestNextCommands(c.Status, l.channel))
 	}
-	if c.IsLastChanceToAbort && !l.hasWarned {
+	if c.IsLastChanceToAbort && !l.hasWarnedOfLastAbortChance {
 		text += "; " + run.LastChance
 	}
-	l.began, l.hasWarned = c.At, c.IsLastChanceToAbort
+	l.stepStartTime, l.hasWarnedOfLastAbortChance = c.At, c.IsLastChanceToAbort
 	fmt.Fprintf(l.out, "%s  %-26s %s\n", c.At.UTC().Format(time.TimeOnly), c.Step, text)
 }
 
-// logVerdict writes a line when a gate begins to fail, does not respond, or passes again.
-func (l *stepLog) logVerdict(s run.GateResult) {
+// logGateVerdict writes a line when a gate begins to fail, does not respond, or passes again.
+func (l *stepLog) logGateVerdict(s run.GateResult) {
 	if s.Answer.Verdict == gate.NoData {
 		return // normal until there are enough requests
 	}
 	key := s.Step + " " + s.Gate
-	if l.gates[key] == s.Answer.Verdict {
+	if l.lastGateVerdicts[key] == s.Answer.Verdict {
 		return
 	}
-	if l.gates == nil {
-		l.gates = map[string]gate.Verdict{}
+	if l.lastGateVerdicts == nil {
+		l.lastGateVerdicts = map[string]gate.Verdict{}
 	}
-	l.gates[key] = s.Answer.Verdict
+	l.lastGateVerdicts[key] = s.Answer.Verdict
 	fmt.Fprintf(l.out, "%s  %-26s gate %s: %s: %s\n", time.Now().UTC().Format(time.TimeOnly), s.Step, s.Gate, s.Answer.Verdict, s.Answer.Text)
 }
 
-// nextCommands returns the commands with which an operator can continue a release.
-func nextCommands(s run.Status, channel string) string {
+// suggestNextCommands returns the commands with which an operator can continue a release.
+func suggestNextCommands(s run.Status, channel string) string {
 	words := map[run.Status][]run.Input{
 		run.Waiting: {run.Continue}, run.Paused: {run.Resume}, run.Failed: {run.Retry, run.Abort}, run.Aborted: {run.Retry, run.GiveUp},
 	}[s]

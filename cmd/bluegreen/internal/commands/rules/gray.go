@@ -13,7 +13,7 @@ import (
 )
 
 func newGrayCommand(g *session.Globals) *cobra.Command {
-	return usage.Parent("gray", "Route requests to a colour by their attributes", newGrayGetCommand(g), newGraySetCommand(g))
+	return usage.NewParentCommand("gray", "Route requests to a colour by their attributes", newGrayGetCommand(g), newGraySetCommand(g))
 }
 
 func newGrayGetCommand(g *session.Globals) *cobra.Command {
@@ -21,7 +21,7 @@ func newGrayGetCommand(g *session.Globals) *cobra.Command {
 	return client.Bind(&cobra.Command{
 		Use: "get CHANNEL", Short: "Print the gray rules of a channel",
 		Example: "bluegreen gray get checkout > gray.yaml",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				gray, err := s.Gray(cmd.Context(), args[0])
@@ -36,19 +36,19 @@ func newGrayGetCommand(g *session.Globals) *cobra.Command {
 				return err
 			})
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }
 
 func newGraySetCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
 		Use: "set CHANNEL FILE", Short: "Replace the gray rules of a channel",
-		Long: `Set replaces the gray rules of a channel by those of a file and waits until all processes
-have converged. A running release continues. An invalid file changes nothing; the error
-names line and field. Rules that can never match, because an earlier rule takes all their
+		Long: `This command replaces the gray rules of a channel by those of a file and waits until all
+processes have converged. A running release continues. An invalid file changes nothing; the
+error names line and field. Rules that can never match, because an earlier rule takes all their
 requests or because they have expired, are errors, too.`,
 		Example: "bluegreen gray set checkout gray.yaml",
-		Args:    usage.Args("CHANNEL", "FILE"),
+		Args:    usage.ExactArgs("CHANNEL", "FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, err := input.ReadYAML(g.Out, args[1])
 			if err != nil {
@@ -60,5 +60,5 @@ requests or because they have expired, are errors, too.`,
 			}
 			return client.ChangeChannel(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.SetGray(cmd.Context(), args[0], gray) })
 		},
-	}, session.Publish|session.DryRun)
+	}, session.PublishFlags|session.FlagDryRun)
 }

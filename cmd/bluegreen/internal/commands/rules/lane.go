@@ -22,7 +22,7 @@ import (
 )
 
 func newLaneCommand(g *session.Globals) *cobra.Command {
-	cmd := usage.Parent("lane", "Run other versions of some services for selected requests",
+	cmd := usage.NewParentCommand("lane", "Run other versions of some services for selected requests",
 		newLaneSetCommand(g), newLaneListCommand(g), newLaneEndCommand(g), newLaneHeaderCommand(g))
 	cmd.Long = `A lane has its own versions of some services, for example to test a feature. Deploy only
 these services, with BLUE_GREEN_LANE set to the name of the lane. Requests in the lane
@@ -39,13 +39,13 @@ func newLaneSetCommand(g *session.Globals) *cobra.Command {
 	var f migration.Flags
 	cmd := &cobra.Command{
 		Use: "set LANE SERVICE...", Short: "Open or change a lane",
-		Long: `Set opens a lane for the services that are deployed in it, or changes an open lane. Requests
-enter the lane by the header of "bluegreen lane header", if they start in a process of the
-lane, or by their attributes: --for user=ann,bob, or conditions from a file.
+		Long: `This command opens a lane for the services that are deployed in it, or changes an open lane.
+Requests enter the lane by the header of "bluegreen lane header", if they start in a process of
+the lane, or by their attributes: --for user=ann,bob, or conditions from a file.
 
 From now on, processes of the lane also consume its RocketMQ messages.`,
 		Example: "bluegreen lane set coupons order payment --for user=ann,bob",
-		Args:    usage.RequireFirst("LANE", 1+maxServiceArguments),
+		Args:    usage.RequireFirstArg("LANE", 1+maxServiceArguments),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			l.Services = value.Names(strings.Join(args[1:], " "))
 			var err error
@@ -54,7 +54,7 @@ From now on, processes of the lane also consume its RocketMQ messages.`,
 			}
 			return client.WithStore(cmd.Context(), func(s *store.Store, c *connect.Connection) error {
 				if !isNew {
-					if err := checkLaneSpelling(cmd.Context(), s, args[0], l.Services); err != nil {
+					if err := checkServiceNameTypos(cmd.Context(), s, args[0], l.Services); err != nil {
 						return err
 					}
 				}
@@ -66,25 +66,25 @@ From now on, processes of the lane also consume its RocketMQ messages.`,
 					return migration.WithExitCode(err)
 				}
 				unknown, err := s.SetLane(cmd.Context(), args[0], l)
-				session.WarnOfUnknownServices(cmd.Context(), g.Out, s, "lane "+args[0], unknown...)
+				session.WarnAboutUnknownServices(cmd.Context(), g.Out, s, "lane "+args[0], unknown...)
 				if err != nil {
 					return err
 				}
-				err = migration.SyncLanes(cmd.Context(), client, s, c, &f)
+				err = migration.SyncLaneGroups(cmd.Context(), client, s, c, &f)
 				if err != nil {
-					g.Out.Logf("lane %s is open, but its messages may still go to processes outside the lane; to finish, run bluegreen mq lanes\n", args[0])
+					g.Out.Logf("lane %s is open, but its messages may still go to processes outside the lane; to complete the setup, run bluegreen mq lanes\n", args[0])
 				}
 				return g.Out.EncodeIfStructured(map[string]any{"lane": args[0], "services": l.Services}, err)
 			})
 		},
 	}
-	cmd.Flags().StringVar(&l.Parent, "parent", "", "lane that serves requests for services missing in this one")
-	cmd.Flags().StringArrayVar(&attributes, "for", nil, "requests that enter: attribute=value[,value]; several conditions must all match")
+	cmd.Flags().StringVar(&l.Parent, "parent", "", "parent lane, which serves the services that this lane does not have")
+	cmd.Flags().StringArrayVar(&attributes, "for", nil, "condition for requests to enter the lane: attribute=value[,value]; if repeated, all conditions must match")
 	cmd.Flags().StringVar(&conditionFile, "when", "", "file with conditions, in the format of gray rules")
 	cmd.Flags().BoolVar(&isNew, "new-service", false, "accept an unknown service whose name is similar to a known one")
-	f.Define(cmd.Flags())
-	f.DefineTimeout(cmd.Flags())
-	return client.Bind(cmd, session.Write|session.DryRun)
+	f.AddBrokerFlags(cmd.Flags())
+	f.AddTimeoutFlag(cmd.Flags())
+	return client.Bind(cmd, session.WriteFlags|session.FlagDryRun)
 }
 
 // readLaneConditions returns the conditions from --for and from the file of --when.
@@ -111,9 +111,9 @@ func readLaneConditions(out *printer.Printer, attributes []string, file string) 
 	return append(conditions, fromFile...), nil
 }
 
-// checkLaneSpelling refuses a service that is unknown but similar to a known one. Other unknown
+// checkServiceNameTypos refuses a service that is unknown but similar to a known one. Other unknown
 // services are accepted, because a feature may add a service after its lane is open.
-func checkLaneSpelling(ctx context.Context, s *store.Store, lane string, services []string) error {
+func checkServiceNameTypos(ctx context.Context, s *store.Store, lane string, services []string) error {
 	known, err := s.KnownServices(ctx)
 	ix, indexErr := s.Index(ctx)
 	if err := errors.Join(err, indexErr); err != nil {
@@ -124,7 +124,7 @@ func checkLaneSpelling(ctx context.Context, s *store.Store, lane string, service
 			continue
 		}
 		if meant := value.Meant(name, known...); meant != "" {
-			return exit.Usagef("lane %s: %q is in no channel and has no process%s If it is a new service, add --new-service", lane, name, meant)
+			return exit.Usagef("lane %s: service %q is in no channel and has no process%s If it is a new service, add --new-service", lane, name, meant)
 		}
 	}
 	return nil
@@ -138,7 +138,7 @@ func newLaneListCommand(g *session.Globals) *cobra.Command {
 	return client.Bind(&cobra.Command{
 		Use: "list", Short: "List the lanes and their processes",
 		Example: "bluegreen lane list",
-		Args:    usage.Args(),
+		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				lanes, err := s.Lanes(cmd.Context())
@@ -154,14 +154,14 @@ func newLaneListCommand(g *session.Globals) *cobra.Command {
 				return nil
 			})
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }
 
 func printLane(out *printer.Printer, l *store.LaneView) {
 	state := strings.Join(l.Services, ", ")
 	switch {
 	case len(l.Services) == 0:
-		state = "there is no such lane; these processes get no requests of it"
+		state = "there is no such lane; these processes receive no lane requests"
 	case l.Closing:
 		state += "; closing"
 	}
@@ -170,14 +170,14 @@ func printLane(out *printer.Printer, l *store.LaneView) {
 	}
 	out.Printf("%s: %s\n", l.Name, state)
 	for _, q := range l.When {
-		out.Printf("  enters: %s\n", q)
+		out.Printf("  entry condition: %s\n", q)
 	}
 	for _, p := range l.Processes {
 		note := ""
 		if p.Unnamed && len(l.Services) > 0 {
-			note = "  the lane does not name this service"
+			note = "  the lane does not list this service"
 		}
-		out.Printf("  %s %s%s\n", p, printer.OrDash(p.Version), note)
+		out.Printf("  %s %s%s\n", p, printer.DashIfEmpty(p.Version), note)
 	}
 	if len(l.Missing) > 0 && !l.Closing {
 		out.Printf("  no process yet: %s\n", strings.Join(l.Missing, ", "))
@@ -192,47 +192,47 @@ func newLaneEndCommand(g *session.Globals) *cobra.Command {
 	var f migration.Flags
 	cmd := &cobra.Command{
 		Use: "end LANE", Short: "Close a lane, wait until it is empty, and delete it",
-		Long: `End accepts no more requests into the lane. It waits for the in-flight requests, and until
+		Long: `This command closes the lane to new requests. It waits for the in-flight requests, and until
 the consumer groups of the lane have handled their messages; it then deletes the groups.
-After that it asks you to stop the processes of the lane, waits for their end, and deletes
+After that it asks you to stop the processes of the lane, waits until they have exited, and deletes
 the lane.
 
-If the command gives up, call it again. Delayed messages can take hours.`,
+If the command times out, run it again. Delayed messages can take hours.`,
 		Example: "bluegreen lane end coupons",
-		Args:    usage.Args("LANE"),
+		Args:    usage.ExactArgs("LANE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			f.Timeout, f.Settle = client.Waits.Timeout, client.Waits.Settle
+			f.Timeout, f.MaxSendDelay = client.WaitFlags.Timeout, client.WaitFlags.SettleTime
 			return client.WithStore(cmd.Context(), func(s *store.Store, c *connect.Connection) error {
 				if err := s.CloseLane(cmd.Context(), args[0]); err != nil {
 					return err
 				}
-				if err := migration.SyncLanes(cmd.Context(), client, s, c, &f, args[0]); err != nil {
+				if err := migration.SyncLaneGroups(cmd.Context(), client, s, c, &f, args[0]); err != nil {
 					return err
 				}
-				g.Out.Logf("lane %s: no request is left in it; stop its processes\n", args[0])
+				g.Out.Logf("lane %s has no more requests in flight; stop its processes\n", args[0])
 				return g.Out.EncodeIfStructured(map[string]any{"lane": args[0], "deleted": true}, s.RemoveLane(cmd.Context(), args[0]))
 			})
 		},
 	}
-	f.Define(cmd.Flags())
-	f.DefineDeadLetters(cmd.Flags())
-	return client.Bind(cmd, session.Write|session.Timeout|session.Poll|session.Settle)
+	f.AddBrokerFlags(cmd.Flags())
+	f.AddDeadLettersFlag(cmd.Flags())
+	return client.Bind(cmd, session.WriteFlags|session.FlagTimeout|session.FlagPoll|session.FlagSettle)
 }
 
 func newLaneHeaderCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
 		Use: "header [NAME]", Short: "Set or remove the header that selects a lane",
-		Long: `Header sets the HTTP header by which new requests select a lane. Processes also send it with
-outgoing requests, for proxies that route by it, such as Envoy. Any caller that can set the
+		Long: `This command sets the HTTP header by which new requests select a lane. Processes also send it
+with outgoing requests, for proxies that route by it, such as Envoy. Any caller that can set the
 header can select a lane. Without a name the command removes the header.`,
 		Example: "bluegreen lane header x-lane",
-		Args:    usage.AtMost(1),
+		Args:    usage.AtMostArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				header := strings.Join(args, "")
 				return g.Out.EncodeIfStructured(map[string]any{"header": header}, s.SetLaneHeader(cmd.Context(), header))
 			})
 		},
-	}, session.Write|session.DryRun)
+	}, session.WriteFlags|session.FlagDryRun)
 }

@@ -18,16 +18,16 @@ import (
 )
 
 func newListCommand(g *session.Globals) *cobra.Command {
-	return usage.Parent("list", "Manage the lists of ids that gray rules use", newListPutCommand(g), newListGetCommand(g))
+	return usage.NewParentCommand("list", "Manage the lists of ids that gray rules use", newListPutCommand(g), newListGetCommand(g))
 }
 
-const listPutHelp = `Put replaces a list of ids and prints the first ones. The file has one id a line, or
-several with commas, or is a table: CSV, an Excel workbook (xlsx), or the output of psql or
-mysql. If it is not clear which column has the ids, the error lists the candidates for
---column. Warnings name skipped rows and ids that do not look like the others; --dry-run
-shows them and publishes nothing. A # at the beginning of a line or after a space begins a
-comment. Ids with a # and those that a spreadsheet has rounded are refused. All processes
-read the new list by themselves.`
+const listPutHelp = `This command replaces a list of ids and prints the first few ids. The file has one id per line,
+or several separated by commas, or is a table: CSV, an Excel workbook (xlsx), or the output of
+psql or mysql. If it is not clear which column has the ids, the error lists the candidates for
+--column. Warnings name skipped rows and ids that do not look like the others; --dry-run shows
+them and publishes nothing. A # at the beginning of a line or after a space begins a comment.
+Ids with a # and those that a spreadsheet has rounded are refused. All processes load the new
+list automatically.`
 
 func newListPutCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
@@ -36,7 +36,7 @@ func newListPutCommand(g *session.Globals) *cobra.Command {
 		Use: "put LIST FILE", Short: "Publish a list of ids",
 		Long:    listPutHelp,
 		Example: "bluegreen list put staff staff.txt --owner ann\nbluegreen list put vip customers.xlsx --column user_id --owner sales --expires 2026-12-24",
-		Args:    usage.Args("LIST", "FILE"),
+		Args:    usage.ExactArgs("LIST", "FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if header.Owner == "" {
 				return exit.Usagef("list put: --owner is missing: name the person or team responsible for the list")
@@ -60,7 +60,7 @@ func newListPutCommand(g *session.Globals) *cobra.Command {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				if l.IDs == 0 && !allowEmpty {
 					if now, err := s.List(cmd.Context(), args[0]); err == nil && now.IDs > 0 {
-						return exit.Usagef("%s has no ids, and list %s has %d: --allow-empty lets you empty the list", args[1], args[0], now.IDs)
+						return exit.Usagef("file %s has no ids, but list %s has %d; add --allow-empty to empty the list", args[1], args[0], now.IDs)
 					}
 				}
 				stored, err := s.PutList(cmd.Context(), l)
@@ -73,9 +73,9 @@ func newListPutCommand(g *session.Globals) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&header.Owner, "owner", "", "person or team responsible for the list")
 	cmd.Flags().StringVar(&expires, "expires", "", "expiry: 2026-12-24, or a time as in RFC 3339; empty: never")
-	input.AddSelectionFlags(cmd.Flags(), &selection)
+	input.AddSheetAndColumnFlags(cmd.Flags(), &selection)
 	cmd.Flags().BoolVar(&allowEmpty, "allow-empty", false, "allow an empty file to replace a list that has ids")
-	return client.Bind(cmd, session.Write|session.DryRun)
+	return client.Bind(cmd, session.WriteFlags|session.FlagDryRun)
 }
 
 func newListGetCommand(g *session.Globals) *cobra.Command {
@@ -84,7 +84,7 @@ func newListGetCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "get LIST", Short: "Show a list, or check if it contains an id",
 		Example: "bluegreen list get staff --has ann",
-		Args:    usage.Args("LIST"),
+		Args:    usage.ExactArgs("LIST"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				l, err := s.List(cmd.Context(), args[0])
@@ -100,7 +100,7 @@ func newListGetCommand(g *session.Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&has, "has", "", "check if the list contains this id")
-	return client.Bind(cmd, session.ReadOnly)
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 func printList(out *printer.Printer, h condition.Header) error {
@@ -111,6 +111,6 @@ func printList(out *printer.Printer, h condition.Header) error {
 	if !h.Expires.IsZero() {
 		until = "until " + h.Expires.Format(time.RFC3339)
 	}
-	out.Printf("list %s, revision %d: %d ids, %s, %s\n", h.Name, h.Revision, h.IDs, printer.OrDash(h.Owner), until)
+	out.Printf("list %s, revision %d: %d ids, %s, %s\n", h.Name, h.Revision, h.IDs, printer.DashIfEmpty(h.Owner), until)
 	return nil
 }

@@ -24,14 +24,14 @@ import (
 )
 
 func newPassCommand(g *session.Globals) *cobra.Command {
-	return usage.Parent("pass", "Give named people access to a colour that has no traffic", newPassKeyCommand(g), newPassIssueCommand(g), newPassRevokeCommand(g))
+	return usage.NewParentCommand("pass", "Give named people access to a colour that has no traffic", newPassKeyCommand(g), newPassIssueCommand(g), newPassRevokeCommand(g))
 }
 
 func newPassKeyCommand(g *session.Globals) *cobra.Command {
 	return &cobra.Command{
 		Use: "key FILE", Short: "Create the key that signs passes",
 		Example: "bluegreen pass key pass.key",
-		Args:    usage.Args("FILE"),
+		Args:    usage.ExactArgs("FILE"),
 		RunE:    func(_ *cobra.Command, args []string) error { return createPassKey(g.Out, args[0]) },
 	}
 }
@@ -41,11 +41,11 @@ func newPassRevokeCommand(g *session.Globals) *cobra.Command {
 	return client.Bind(&cobra.Command{
 		Use: "revoke CHANNEL NAME", Short: "Revoke all passes of a person",
 		Example: "bluegreen pass revoke checkout ann",
-		Args:    usage.Args("CHANNEL", "NAME"),
+		Args:    usage.ExactArgs("CHANNEL", "NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.ChangeChannel(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Dismiss(cmd.Context(), args[0], args[1]) })
 		},
-	}, session.Publish|session.DryRun)
+	}, session.PublishFlags|session.FlagDryRun)
 }
 
 // maxPassValidity is the maximum validity of a pass.
@@ -66,13 +66,14 @@ func newPassIssueCommand(g *session.Globals) *cobra.Command {
 	var last time.Duration
 	var messages bool
 	cmd := &cobra.Command{
-		Use: "issue CHANNEL NAME COLOUR --key FILE", Short: "Give a person access to a colour, whatever its share is",
-		Long: `Issue admits a person to a colour and prints a pass: an HTTP header. Requests with this
-header reach the colour even while it has no share, through calls, messages and jobs. The
-colour must be registered; the command open does that. Any caller that has the text can use it
-until it expires; close, abort and zero end it, too. The history names all admitted people.`,
+		Use: "issue CHANNEL NAME COLOUR --key FILE", Short: "Give a person access to a colour, regardless of its share",
+		Long: `This command admits a person to a colour and prints a pass: an HTTP header. Requests with this
+header reach the colour even while it has no share, through calls, messages and jobs. The colour
+must be registered; the command open does that. Any caller that has the pass can use it until it
+expires; the commands close, abort and zero also revoke it. The history names all admitted
+people.`,
 		Example: "bluegreen pass issue checkout ann blue --key pass.key --for 2h",
-		Args:    usage.Args("CHANNEL", "NAME", "COLOUR"),
+		Args:    usage.ExactArgs("CHANNEL", "NAME", "COLOUR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			color, err := input.ParseColor(args[2])
 			if err != nil {
@@ -101,9 +102,9 @@ until it expires; close, abort and zero end it, too. The history names all admit
 		},
 	}
 	cmd.Flags().StringVar(&file, "key", "", "file with the key; \"pass key\" creates one")
-	cmd.Flags().DurationVar(&last, "for", time.Hour, "validity of the pass")
-	cmd.Flags().BoolVar(&messages, "messages", false, "from now on, the colour also handles the messages of its guests' requests")
-	return client.Bind(cmd, session.Publish)
+	cmd.Flags().DurationVar(&last, "for", time.Hour, "how long the access pass is valid")
+	cmd.Flags().BoolVar(&messages, "messages", false, "from now on, let the colour also handle the messages sent by requests with an access pass")
+	return client.Bind(cmd, session.PublishFlags)
 }
 
 // createPassKey writes a new key to a file and prints its public part.
@@ -143,13 +144,13 @@ func writePassKey(file string, key ed25519.PrivateKey) error {
 }
 
 func readPassKey(file string) (ed25519.PrivateKey, error) {
-	content, err := text.File(file, text.MaxSettings)
+	content, err := text.ReadFile(file, text.MaxSettingsFileSize)
 	if err != nil {
 		return nil, err
 	}
 	block, _ := pem.Decode([]byte(content))
 	if block == nil {
-		return nil, fmt.Errorf("%s has no key", file)
+		return nil, fmt.Errorf("file %s contains no PEM key", file)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {

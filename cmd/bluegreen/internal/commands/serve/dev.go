@@ -22,59 +22,60 @@ import (
 
 // devFlags configures the servers that dev runs.
 type devFlags struct {
-	nacos    string // address
-	rocketmq string // address of the name server; empty: none
-	messages string // file
-	panel    panelFlags
+	nacosAddress      string // address
+	nameServerAddress string // address of the name server; empty: none
+	rocketmqStateFile string // file
+	panel             panelFlags
 }
 
 func newDevCommand(g *session.Globals) *cobra.Command {
 	var servers devFlags
 	cmd := &cobra.Command{
 		Use: "dev", Short: "Run Nacos and the panel in this process, for development",
-		Long: `Dev runs the built-in Nacos, the built-in RocketMQ and the panel on loopback. All data is
-in memory, and there is no access control. Use it for development and tests. It runs until it is interrupted.
+		Long: `This command runs the built-in Nacos, the built-in RocketMQ and the panel on loopback. All data
+is in memory, and there is no access control. Use it for development and tests. It runs until it
+is interrupted.
 
-The panel draws the calls between services from the traces that it receives at /v1/traces
-(OTLP over HTTP).
+The panel draws the calls between services from the traces that it receives at /v1/traces (OTLP
+over HTTP).
 
-With --messages, the topics, groups, messages and offsets of RocketMQ are saved to a file
-at the end and loaded at the next start.`,
+With --messages, the topics, groups, messages and offsets of RocketMQ are saved to a file at the
+end and loaded at the next start.`,
 		Example: "bluegreen dev\nbluegreen dev --rocketmq 127.0.0.1:9876 --messages mq.state",
-		Args:    usage.Args(),
+		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if servers.messages != "" && servers.rocketmq == "" {
-				return exit.AsUsage(errors.New("--messages needs --rocketmq"))
+			if servers.rocketmqStateFile != "" && servers.nameServerAddress == "" {
+				return exit.AsUsageError(errors.New("--messages needs --rocketmq"))
 			}
 			return runDevServers(cmd.Context(), g.NewClient(), servers)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&servers.nacos, "addr", "127.0.0.1:8848", "HTTP address on loopback; gRPC is 1000 above; empty: any free ports")
-	f.StringVar(&servers.rocketmq, "rocketmq", "127.0.0.1:0", "address on loopback of RocketMQ's name server, such as 127.0.0.1:9876; port 0: any free one; empty: no RocketMQ")
-	f.StringVar(&servers.messages, "messages", "", "file that keeps the data of RocketMQ between two runs")
-	f.StringVar(&servers.panel.listen, "panel", defaultPanelAddress, "address of the panel; empty: none")
-	addRunFlag(f, &servers.panel.run)
+	f.StringVar(&servers.nacosAddress, "addr", "127.0.0.1:8848", "loopback address of the Nacos HTTP port; the gRPC port is 1000 higher; empty: use free ports")
+	f.StringVar(&servers.nameServerAddress, "rocketmq", "127.0.0.1:0", "loopback address of the RocketMQ name server, such as 127.0.0.1:9876; port 0: use a free port; empty: no RocketMQ")
+	f.StringVar(&servers.rocketmqStateFile, "messages", "", "file that keeps the data of RocketMQ between two runs")
+	f.StringVar(&servers.panel.listenAddress, "panel", defaultPanelAddress, "address of the panel; empty: no panel")
+	addRunFlag(f, &servers.panel.shouldRunReleases)
 	return usage.ShowGlobalFlags(cmd, "by", "registry-group")
 }
 
 // runDevServers runs the servers until ctx ends.
 func runDevServers(ctx context.Context, client *session.Client, servers devFlags) (err error) {
-	srv, err := devstack.Start(devstack.WithAddr(servers.nacos))
+	srv, err := devstack.Start(devstack.WithAddr(servers.nacosAddress))
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, srv.Close()) }()
 	addrs := map[string]string{"http": srv.Addr(), "grpc": srv.GRPCAddr()}
-	if servers.rocketmq != "" {
-		mq, failed := rocketmq.Start(rocketmq.WithAddrs(servers.rocketmq, ""), rocketmq.WithStateFile(servers.messages))
+	if servers.nameServerAddress != "" {
+		mq, failed := rocketmq.Start(rocketmq.WithAddrs(servers.nameServerAddress, ""), rocketmq.WithStateFile(servers.rocketmqStateFile))
 		if failed != nil { // not err: the deferred functions add their errors to it
 			return failed
 		}
 		defer func() { err = errors.Join(err, mq.Close()) }()
 		addrs["rocketmq"] = mq.NameServerAddr()
 	}
-	if servers.panel.listen != "" {
+	if servers.panel.listenAddress != "" {
 		servers.panel.brokers.NameServers = addrs["rocketmq"]
 		end, failed := startDevPanel(ctx, client, servers.panel, addrs)
 		if failed != nil {
@@ -87,7 +88,7 @@ func runDevServers(ctx context.Context, client *session.Client, servers devFlags
 			return err
 		}
 	} else {
-		printAddresses(client.Out, addrs, servers.messages)
+		printAddresses(client.Out, addrs, servers.rocketmqStateFile)
 	}
 	<-ctx.Done()
 	return nil
@@ -101,15 +102,15 @@ func startDevPanel(ctx context.Context, client *session.Client, f panelFlags, ad
 	if err != nil {
 		return nil, err
 	}
-	if isLocal, _ := isLoopback(f.listen); isLocal { // senders of traces have no token
-		f.traces = &callgraph.Recorder{}
+	if isLocal, _ := isLoopback(f.listenAddress); isLocal { // senders of traces have no token
+		f.traceRecorder = &callgraph.Recorder{}
 	}
-	p, err := openPanel(ctx, client, f, store.New(c.Backend, store.WithRegistry(c.Registry)), c, target)
+	p, err := openPanel(ctx, client, f, store.New(c.Backend, store.WithRegistry(c.InstancesByService)), c, target)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%w (choose another address with --panel, or disable the panel with --panel=)", err), connect.Close(c.Close))
 	}
 	addrs["panel"] = p.address
-	if f.traces != nil {
+	if f.traceRecorder != nil {
 		addrs["traces"] = p.address + receiver.Path
 	}
 	return func() error { return errors.Join(p.close(), connect.Close(c.Close)) }, nil

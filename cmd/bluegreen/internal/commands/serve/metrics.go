@@ -26,15 +26,15 @@ func newMetricsCommand(g *session.Globals) *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
 		Use: "metrics", Short: "Serve metrics of channels, releases and cross-colour calls to Prometheus",
-		Long: `Metrics serves /metrics with all channels and releases. It reads Nacos when Prometheus asks,
-at most every five seconds. It publishes nothing, except that it revokes a certificate that
-is no longer valid, as all commands do.
+		Long: `This command serves /metrics with all channels and releases. It reads Nacos when Prometheus
+scrapes it, at most every five seconds. It publishes nothing, except that it revokes a
+certificate that is no longer valid, as all commands do.
 
-It also accepts traces at /v1/traces (OTLP over HTTP) and counts the cross-colour calls in
-them, as check-traces does. Configure the OpenTelemetry Collector to send its traces here,
-too. One process must receive all spans of a trace.`,
+It also accepts traces at /v1/traces (OTLP over HTTP) and counts the cross-colour calls in them,
+as check-traces does. Configure the OpenTelemetry Collector to send its traces here, too. One
+process must receive all spans of a trace.`,
 		Example: "bluegreen metrics --listen 127.0.0.1:9470",
-		Args:    usage.Args(),
+		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return client.WithStore(cmd.Context(), func(_ *store.Store, c *connect.Connection) error {
 				return serveMetrics(cmd.Context(), client, listen, c.Backend)
@@ -42,7 +42,7 @@ too. One process must receive all spans of a trace.`,
 		},
 	}
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9470", "address to serve on; there is no access control")
-	return client.Bind(cmd, session.ReadOnly)
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 func serveMetrics(ctx context.Context, client *session.Client, listen string, backend store.Backend) error {

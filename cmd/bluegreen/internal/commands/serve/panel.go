@@ -21,20 +21,20 @@ import (
 
 // panelFlags contains the flags of the panel.
 type panelFlags struct {
-	listen   string
-	tokens   string
-	certFile string
-	keyFile  string
-	behind   string
-	jobGroup string
-	brokers  connect.BrokerFlags
-	calls    string
-	traces   *callgraph.Recorder // the source of calls in dev; nil: none
-	issuer   string
-	clientID string
-	claim    string
-	run      bool
-	roles    map[string]string
+	listenAddress     string
+	tokenFile         string
+	certFile          string
+	keyFile           string
+	externalURL       string
+	jobGroup          string
+	brokers           connect.BrokerFlags
+	prometheusURL     string
+	traceRecorder     *callgraph.Recorder // the source of calls in dev; nil: none
+	oidcIssuer        string
+	oidcClientID      string
+	oidcGroupsClaim   string
+	shouldRunReleases bool
+	rolesByGroup      map[string]string
 }
 
 // defaultPanelAddress is the default address of the panel.
@@ -50,20 +50,19 @@ func newPanelCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f panelFlags
 	cmd := &cobra.Command{
-		Use: "panel", Short: "Show releases in a browser, and drive them from there",
-		Long: `Panel serves a web page that shows channels, releases, processes, messages and jobs,
-and has a button for each action that is possible now.
+		Use: "panel", Short: "Serve a web panel that shows and controls releases",
+		Long: `This command serves a web page that shows channels, releases, processes, messages and jobs, and
+has a button for each action that is possible now.
 
-It listens on loopback and admits all users of this machine. Another address needs
-tokens: see "bluegreen token". With --run the panel also runs
-releases: those that begin on its pages, and those whose process has ended. The commands
-of their plans must work on this machine. Without --run, "bluegreen apply" and
-"bluegreen run" run releases.
+It listens on loopback and admits all users of this machine. Another address needs tokens: see
+"bluegreen token". With --run the panel also runs releases: those that begin on its pages, and
+those whose process has ended. The commands of their plans must work on this machine. Without
+--run, "bluegreen apply" and "bluegreen run" run releases.
 
-At /alerts it takes messages of Alertmanager, and does as "bluegreen zero" for the channel
-that a firing alert names.`,
+At /alerts it accepts Alertmanager webhooks, and runs "bluegreen zero" for the channel that a
+firing alert names.`,
 		Example: "bluegreen panel\nbluegreen panel --listen :8850 --tokens tokens --url https://release.example --run",
-		Args:    usage.Args(),
+		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, c *connect.Connection) error {
 				client.Activity.Stop()
@@ -88,19 +87,19 @@ that a firing alert names.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.listen, "listen", defaultPanelAddress, "address to listen on; any address but loopback needs --tokens or --oidc-issuer")
-	addRunFlag(flags, &f.run)
-	flags.StringVar(&f.tokens, "tokens", "", "file of the tokens; see bluegreen token (default: the variable "+envTokens+")")
+	flags.StringVar(&f.listenAddress, "listen", defaultPanelAddress, "address to listen on; any address but loopback needs --tokens or --oidc-issuer")
+	addRunFlag(flags, &f.shouldRunReleases)
+	flags.StringVar(&f.tokenFile, "tokens", "", "file with the access tokens; see bluegreen token (default: the variable "+envTokens+")")
 	flags.StringVar(&f.certFile, "cert", "", "certificate file for serving HTTPS")
 	flags.StringVar(&f.keyFile, "key", "", "private key file for --cert")
-	flags.StringVar(&f.behind, "url", "", "external URL of the panel, such as https://release.example; needed behind a reverse proxy and for links in notifications")
-	flags.StringVar(&f.calls, "prometheus", "", "URL of a Prometheus with metrics about calls between services, such as http://prometheus:9090")
-	flags.StringVar(&f.issuer, "oidc-issuer", "", "URL of the OpenID provider for signing in; the client secret is in "+envOIDCSecret)
-	flags.StringVar(&f.clientID, "oidc-client", "bluegreen", "client ID of the panel at the OpenID provider")
-	flags.StringVar(&f.claim, "oidc-claim", "groups", "ID token claim that lists the user's groups")
-	flags.StringToStringVar(&f.roles, "oidc-roles", nil, "role of each group: release=operator,platform=admin; *=viewer is for all others")
+	flags.StringVar(&f.externalURL, "url", "", "external URL of the panel, such as https://release.example; needed behind a reverse proxy and for links in notifications")
+	flags.StringVar(&f.prometheusURL, "prometheus", "", "URL of a Prometheus with metrics about calls between services, such as http://prometheus:9090")
+	flags.StringVar(&f.oidcIssuer, "oidc-issuer", "", "URL of the OpenID provider for signing in; the client secret is in "+envOIDCSecret)
+	flags.StringVar(&f.oidcClientID, "oidc-client", "bluegreen", "client ID of the panel at the OpenID provider")
+	flags.StringVar(&f.oidcGroupsClaim, "oidc-claim", "groups", "ID token claim that lists the user's groups")
+	flags.StringToStringVar(&f.rolesByGroup, "oidc-roles", nil, "role of each group: release=operator,platform=admin; *=viewer sets the role of all other users")
 	f.brokers.Define(flags)
-	return client.Bind(connect.AddJobGroupFlag(cmd, &f.jobGroup), session.By|session.OnPublish)
+	return client.Bind(connect.AddJobGroupFlag(cmd, &f.jobGroup), session.FlagBy|session.FlagOnPublish)
 }
 
 // addRunFlag defines --run of a command with a panel.
@@ -112,23 +111,23 @@ func newTokenCommand(g *session.Globals) *cobra.Command {
 	var role string
 	cmd := &cobra.Command{
 		Use: "token NAME", Short: "Create a token for a user of the panel",
-		Long: `Token prints a new secret on standard error; it is not stored. On standard output it prints
-the line for the file of --tokens that admits the owner of the secret.`,
+		Long: `This command prints a new secret on standard error; it is not stored. On standard output it
+prints the line for the file of --tokens that admits the owner of the secret.`,
 		Example: "bluegreen token ann --role operator >> tokens",
-		Args:    usage.Args("NAME"),
+		Args:    usage.ExactArgs("NAME"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			as, err := web.ParseRole(role)
 			if err != nil {
-				return exit.AsUsage(err)
+				return exit.AsUsageError(err)
 			}
 			t, secret, err := web.NewToken(args[0], as)
 			if err != nil {
-				return exit.AsUsage(err)
+				return exit.AsUsageError(err)
 			}
 			if g.Out.IsStructured() {
 				return g.Out.Encode(map[string]string{"token": secret, "line": t.String()})
 			}
-			g.Out.Logf("the token of %s (shown only once): %s\n", t.Name, secret)
+			g.Out.Logf("the token of user %s (shown only once): %s\n", t.Name, secret)
 			g.Out.Printf("%s\n", t)
 			return nil
 		},
@@ -140,18 +139,18 @@ the line for the file of --tokens that admits the owner of the secret.`,
 // readTokens reads the tokens from the file, or from the variable if no file is set.
 func (f *panelFlags) readTokens() ([]web.Token, error) {
 	lines := value.Getenv(envTokens)
-	if f.tokens != "" {
+	if f.tokenFile != "" {
 		var err error
-		if lines, err = text.File(f.tokens, text.MaxSettings); err != nil {
-			return nil, exit.AsUsage(err)
+		if lines, err = text.ReadFile(f.tokenFile, text.MaxSettingsFileSize); err != nil {
+			return nil, exit.AsUsageError(err)
 		}
 	}
 	all, err := web.ParseTokens(lines)
 	if err != nil {
-		return nil, exit.AsUsage(err)
+		return nil, exit.AsUsageError(err)
 	}
-	if f.tokens != "" && len(all) == 0 {
-		return nil, exit.Usagef("--tokens %s: the file contains no token", f.tokens)
+	if f.tokenFile != "" && len(all) == 0 {
+		return nil, exit.Usagef("--tokens %s: the file contains no token", f.tokenFile)
 	}
 	return all, nil
 }
@@ -171,16 +170,16 @@ func isLoopback(address string) (bool, error) {
 
 // newLogin returns the OpenID provider that the flags configure; nil if there is none.
 func (f *panelFlags) newLogin() (web.Login, error) {
-	if f.issuer == "" {
+	if f.oidcIssuer == "" {
 		return nil, nil //nolint:nilnil // there is none
 	}
-	if f.behind == "" {
+	if f.externalURL == "" {
 		return nil, exit.Usagef("--oidc-issuer needs --url: the provider redirects users to that URL after they sign in")
 	}
 	cfg := oidc.Config{
-		Issuer: f.issuer, ClientID: f.clientID, ClientSecret: value.Getenv(envOIDCSecret), URL: f.behind, Claim: f.claim, Roles: map[string]web.Role{},
+		Issuer: f.oidcIssuer, ClientID: f.oidcClientID, ClientSecret: value.Getenv(envOIDCSecret), URL: f.externalURL, Claim: f.oidcGroupsClaim, Roles: map[string]web.Role{},
 	}
-	for group, name := range f.roles {
+	for group, name := range f.rolesByGroup {
 		role, err := web.ParseRole(name)
 		if err != nil {
 			return nil, exit.Usagef("--oidc-roles %s: %w", group, err)

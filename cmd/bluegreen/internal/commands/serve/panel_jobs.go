@@ -14,22 +14,22 @@ import (
 
 // panelJobs provides the panel with the status of jobs. It connects at the first request.
 type panelJobs struct {
-	cfg   nacos.Config
-	group string
-	store *store.Store
+	cfg        nacos.Config
+	nacosGroup string
+	store      *store.Store
 
-	mu   sync.Mutex
-	desk *jobnacos.Coordinator
+	mu          sync.Mutex
+	coordinator *jobnacos.Coordinator
 }
 
 func (j *panelJobs) open() (*jobnacos.Coordinator, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	var err error
-	if j.desk == nil {
-		j.desk, err = connect.OpenJobs(j.cfg, j.group)
+	if j.coordinator == nil {
+		j.coordinator, err = connect.OpenJobs(j.cfg, j.nacosGroup)
 	}
-	return j.desk, err
+	return j.coordinator, err
 }
 
 // list implements the function for [web.WithJobs].
@@ -44,8 +44,8 @@ func (j *panelJobs) list(ctx context.Context) ([]view.Job, error) {
 func (j *panelJobs) close() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.desk == nil {
+	if j.coordinator == nil {
 		return nil
 	}
-	return connect.Close(j.desk.Close)
+	return connect.Close(j.coordinator.Close)
 }

@@ -10,21 +10,21 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web"
 )
 
-// panelMessages provides the panel with the state of subscriptions. It connects at the first
+// subscriptionSource provides the panel with the state of subscriptions. It connects at the first
 // request.
-type panelMessages struct {
+type subscriptionSource struct {
 	brokers connect.BrokerFlags
 	store   *store.Store
 
-	mu         sync.Mutex
-	readStatus func(context.Context) ([]web.Subscription, error)
-	end        func()
+	mu                sync.Mutex
+	readSubscriptions func(context.Context) ([]web.Subscription, error)
+	disconnect        func()
 }
 
-func (m *panelMessages) open() (func(context.Context) ([]web.Subscription, error), error) {
+func (m *subscriptionSource) open() (func(context.Context) ([]web.Subscription, error), error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.readStatus == nil {
+	if m.readSubscriptions == nil {
 		servers, err := m.brokers.Addresses()
 		if err != nil {
 			return nil, err
@@ -33,13 +33,13 @@ func (m *panelMessages) open() (func(context.Context) ([]web.Subscription, error
 		if err != nil {
 			return nil, err
 		}
-		m.readStatus, m.end = sources.Subscriptions(m.store, broker), end
+		m.readSubscriptions, m.disconnect = sources.Subscriptions(m.store, broker), end
 	}
-	return m.readStatus, nil
+	return m.readSubscriptions, nil
 }
 
 // list implements the function for [web.WithMessages].
-func (m *panelMessages) list(ctx context.Context) ([]web.Subscription, error) {
+func (m *subscriptionSource) list(ctx context.Context) ([]web.Subscription, error) {
 	look, err := m.open()
 	if err != nil {
 		return nil, err
@@ -47,10 +47,10 @@ func (m *panelMessages) list(ctx context.Context) ([]web.Subscription, error) {
 	return look(ctx)
 }
 
-func (m *panelMessages) close() {
+func (m *subscriptionSource) close() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.end != nil {
-		m.end()
+	if m.disconnect != nil {
+		m.disconnect()
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web"
 )
 
-// TestTokensOfPowerShell checks a UTF-16 file, which Windows PowerShell writes with >>.
-func TestTokensOfPowerShell(t *testing.T) {
+// TestTokenFileMayBeUTF16 checks a UTF-16 file, which Windows PowerShell writes with >>.
+func TestTokenFileMayBeUTF16(t *testing.T) {
 	token, _, err := web.NewToken("ann", web.Operator)
 	if err != nil {
 		t.Fatal(err)
@@ -20,8 +20,8 @@ func TestTokensOfPowerShell(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := panelFlags{tokens: filepath.Join(t.TempDir(), "tokens")}
-	if err := os.WriteFile(f.tokens, []byte(wide), 0o600); err != nil {
+	f := panelFlags{tokenFile: filepath.Join(t.TempDir(), "tokens")}
+	if err := os.WriteFile(f.tokenFile, []byte(wide), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := f.readTokens(); err != nil || len(got) != 1 || got[0] != token {

@@ -49,15 +49,15 @@ func (c *prometheusSource) query(ctx context.Context, query string) (model.Vecto
 	return vector, nil
 }
 
-// traffic implements the function for [web.WithTraffic].
-func (c *prometheusSource) traffic(ctx context.Context) (t web.Traffic, err error) {
+// readTraffic implements the function for [web.WithTraffic].
+func (c *prometheusSource) readTraffic(ctx context.Context) (t web.Traffic, err error) {
 	crossings, err := c.query(ctx, crossingsQuery)
 	if err != nil {
 		return t, err
 	}
 	for _, s := range crossings {
 		t.Crossings = append(t.Crossings, web.Crossing{
-			Channel: string(s.Metric["bluegreen_channel"]), Reason: sdk.Reason(s.Metric["bluegreen_reason"]), Count: roundCalls(s.Value),
+			Channel: string(s.Metric["bluegreen_channel"]), Reason: sdk.Reason(s.Metric["bluegreen_reason"]), Count: roundCallCount(s.Value),
 		})
 	}
 	calls, err := c.query(ctx, callsQuery)
@@ -65,17 +65,17 @@ func (c *prometheusSource) traffic(ctx context.Context) (t web.Traffic, err erro
 	if err := errors.Join(err, rulesErr); err != nil {
 		return t, err
 	}
-	t.Edges = groupCalls(calls, rules)
+	t.Edges = groupCallsByEdge(calls, rules)
 	return t, nil
 }
 
-// roundCalls converts a number of calls to an integer, because Prometheus extrapolates increases. It
+// roundCallCount converts a number of calls to an integer, because Prometheus extrapolates increases. It
 // returns at least 1.
-func roundCalls(v model.SampleValue) int64 { return max(1, int64(v+0.5)) }
+func roundCallCount(v model.SampleValue) int64 { return max(1, int64(v+0.5)) }
 
-// groupCalls groups the calls by caller and callee. It counts a call within a channel as a cross-colour
+// groupCallsByEdge groups the calls by caller and callee. It counts a call within a channel as a cross-colour
 // call if it arrived at another colour than it came from.
-func groupCalls(calls model.Vector, rules *sdk.Rules) (all []web.Edge) {
+func groupCallsByEdge(calls model.Vector, rules *sdk.Rules) (all []web.Edge) {
 	slices.SortFunc(calls, func(a, b *model.Sample) int {
 		return cmp.Or(strings.Compare(string(a.Metric["client"]), string(b.Metric["client"])), strings.Compare(string(a.Metric["server"]), string(b.Metric["server"])))
 	})
@@ -87,7 +87,7 @@ func groupCalls(calls model.Vector, rules *sdk.Rules) (all []web.Edge) {
 		e := &all[len(all)-1]
 		began, _ := sdk.ParseColor(string(s.Metric["client_bluegreen_color"])) // an unknown colour is neutral
 		ended, _ := sdk.ParseColor(string(s.Metric["server_bluegreen_color"]))
-		n := roundCalls(s.Value)
+		n := roundCallCount(s.Value)
 		if ended == sdk.Neutral {
 			e.Neutral += n
 			continue

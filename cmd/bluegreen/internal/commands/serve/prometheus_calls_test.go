@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestPanelCalls(t *testing.T) {
+func TestPanelReadsCallsFromPrometheus(t *testing.T) {
 	answer := func(samples ...string) string {
 		return `{"status": "success", "data": {"resultType": "vector", "result": [` + strings.Join(samples, ",") + `]}}`
 	}
@@ -43,7 +43,7 @@ func TestPanelCalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := c.traffic(t.Context())
+	got, err := c.readTraffic(t.Context())
 	want := web.Traffic{
 		Crossings: []web.Crossing{{Channel: "checkout", Reason: "corrected", Count: 3}},
 		Edges: []web.Edge{
@@ -56,7 +56,7 @@ func TestPanelCalls(t *testing.T) {
 		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
 	}
 	prometheus.Close()
-	if _, err := c.traffic(t.Context()); err == nil || !strings.Contains(err.Error(), "prometheus") {
+	if _, err := c.readTraffic(t.Context()); err == nil || !strings.Contains(err.Error(), "prometheus") {
 		t.Errorf("without a server: %v", err)
 	}
 }

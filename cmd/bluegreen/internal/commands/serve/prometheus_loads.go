@@ -17,49 +17,51 @@ import (
 // once a minute, and a rate needs two values.
 const colorSelector = `{server_bluegreen_color=~"blue|green"}[3m]`
 
-// loadQuery is a query for one value of all services and colours. The number of queries does not depend
+// serviceLoadQuery is a query for one value of all services and colours. The number of queries does not depend
 // on the number of services.
-type loadQuery struct {
-	query string
-	set   func(*web.ServiceLoad, float64)
+type serviceLoadQuery struct {
+	query    string
+	setField func(*web.ServiceLoad, float64)
 }
 
-func loadQueries() []loadQuery {
+func serviceLoadQueries() []serviceLoadQuery {
 	rate := func(metric string) string {
 		return fmt.Sprintf(`sum by (server, server_bluegreen_color) (rate(%s%s)) > 0`, metric, colorSelector)
 	}
 	quantile := func(q float64) string {
 		return fmt.Sprintf(`histogram_quantile(%g, sum by (server, server_bluegreen_color, le) (rate(traces_service_graph_request_server_seconds_bucket%s))) > 0`, q, colorSelector)
 	}
-	return []loadQuery{
+	return []serviceLoadQuery{
 		{rate("traces_service_graph_request_total"), func(l *web.ServiceLoad, v float64) { l.Requests = v }},
 		{rate("traces_service_graph_request_failed_total"), func(l *web.ServiceLoad, v float64) { l.Failed = v }},
-		{quantile(0.5), func(l *web.ServiceLoad, v float64) { l.P50 = fromSeconds(v) }},
-		{quantile(0.99), func(l *web.ServiceLoad, v float64) { l.P99 = fromSeconds(v) }},
+		{quantile(0.5), func(l *web.ServiceLoad, v float64) { l.P50 = secondsToDuration(v) }},
+		{quantile(0.99), func(l *web.ServiceLoad, v float64) { l.P99 = secondsToDuration(v) }},
 	}
 }
 
-func fromSeconds(seconds float64) time.Duration { return time.Duration(seconds * float64(time.Second)) }
+func secondsToDuration(seconds float64) time.Duration {
+	return time.Duration(seconds * float64(time.Second))
+}
 
-// loads implements the function for [web.WithLoads]. If a query fails, it returns the values of the
+// readServiceLoads implements the function for [web.WithLoads]. If a query fails, it returns the values of the
 // others and the error.
-func (c *prometheusSource) loads(ctx context.Context) (map[string]sdk.PerColor[web.ServiceLoad], error) {
+func (c *prometheusSource) readServiceLoads(ctx context.Context) (map[string]sdk.PerColor[web.ServiceLoad], error) {
 	all := map[string]sdk.PerColor[web.ServiceLoad]{}
 	var errs []error
-	for _, q := range loadQueries() {
+	for _, q := range serviceLoadQueries() {
 		values, err := c.query(ctx, q.query)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
-		addLoads(all, values, q.set)
+		addServiceLoads(all, values, q.setField)
 	}
 	return all, errors.Join(errs...)
 }
 
-// addLoads sets one value for each service and colour. It leaves out values without a colour and
+// addServiceLoads sets one value for each service and colour. It leaves out values without a colour and
 // those that are not finite, such as a quantile without requests.
-func addLoads(all map[string]sdk.PerColor[web.ServiceLoad], values model.Vector, set func(*web.ServiceLoad, float64)) {
+func addServiceLoads(all map[string]sdk.PerColor[web.ServiceLoad], values model.Vector, set func(*web.ServiceLoad, float64)) {
 	for _, s := range values {
 		c, err := sdk.ParseColor(string(s.Metric["server_bluegreen_color"]))
 		v := float64(s.Value)

@@ -14,11 +14,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-func TestPanelLoads(t *testing.T) {
+func TestPanelReadsServiceLoadsFromPrometheus(t *testing.T) {
 	sample := func(service, color, value string) string {
 		return fmt.Sprintf(`{"metric": {"server": %q, "server_bluegreen_color": %q}, "value": [1, %q]}`, service, color, value)
 	}
-	queries := loadQueries()
+	queries := serviceLoadQueries()
 	results := map[string][]string{
 		queries[0].query: {sample("order", "blue", "12.5"), sample("order", "green", "100"), sample("ledger", "", "9")},
 		queries[1].query: {sample("order", "blue", "0.5")},
@@ -42,7 +42,7 @@ func TestPanelLoads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, err := c.loads(t.Context())
+	got, err := c.readServiceLoads(t.Context())
 	want := map[string]sdk.PerColor[web.ServiceLoad]{"order": {
 		Blue:  web.ServiceLoad{Requests: 12.5, Failed: 0.5, P99: 250 * time.Millisecond},
 		Green: web.ServiceLoad{Requests: 100},

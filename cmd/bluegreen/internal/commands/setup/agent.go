@@ -18,7 +18,7 @@ import (
 )
 
 func newAgentCommand(g *session.Globals) *cobra.Command {
-	return usage.Parent("agent", "Show missing processes, and declare them dead", newAgentListCommand(g), newAgentDeadCommand(g))
+	return usage.NewParentCommand("agent", "Show missing processes, and declare them dead", newAgentListCommand(g), newAgentDeadCommand(g))
 }
 
 func newAgentListCommand(g *session.Globals) *cobra.Command {
@@ -26,7 +26,7 @@ func newAgentListCommand(g *session.Globals) *cobra.Command {
 	return client.Bind(&cobra.Command{
 		Use: "list CHANNEL", Short: "List the processes of a release, with the missing ones",
 		Example: "bluegreen agent list checkout",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				missing, err := s.Missing(cmd.Context(), args[0])
@@ -40,7 +40,7 @@ func newAgentListCommand(g *session.Globals) *cobra.Command {
 				return printRoster(g.Out, args[0], roster, missing)
 			})
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }
 
 // agentList is the output of agent list in JSON and YAML.
@@ -79,7 +79,7 @@ func printRoster(out *printer.Printer, channel string, roster *store.Roster, mis
 	for _, d := range roster.Dead {
 		rows = append(rows, []string{"-", "-", d.Boot, "declared dead by " + d.By + ": " + d.Reason})
 	}
-	printer.Table(out.Stdout, rows)
+	printer.WriteTable(out.Stdout, rows)
 	return nil
 }
 
@@ -88,11 +88,11 @@ func newAgentDeadCommand(g *session.Globals) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "dead CHANNEL BOOT…", Short: "Declare missing processes dead, by their boot ids",
-		Long: `A process that vanished without reporting its shutdown may be dead. It may also be cut off and still
-call others or be called. Its state is unknown and blocks the release. Dead declares that
-you have checked it. The certificate keeps your name and the reason.`,
+		Long: `A process that vanished without reporting its shutdown may be dead. It may also be cut off from
+Nacos and still send or receive calls. Its state is unknown, which blocks the release. With this
+command you confirm that the process is dead. The certificate keeps your name and the reason.`,
 		Example: `bluegreen agent dead checkout 3f9c2a1b --reason "node 7 is powered off"`,
-		Args:    usage.AtLeast("CHANNEL", "BOOT"),
+		Args:    usage.AtLeastArgs("CHANNEL", "BOOT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if reason == "" {
 				return exit.Usagef("agent dead: --reason is missing: say how you know that the process is dead")
@@ -103,5 +103,5 @@ you have checked it. The certificate keeps your name and the reason.`,
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "how you know that the processes are dead; required")
-	return client.Bind(cmd, session.By)
+	return client.Bind(cmd, session.FlagBy)
 }

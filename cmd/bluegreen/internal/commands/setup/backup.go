@@ -39,8 +39,8 @@ func withJobStore(ctx context.Context, client *session.Client, f func(s *store.S
 // backupFile is the content of a backup. The documents are stored by their names.
 type backupFile struct {
 	APIVersion string            `json:"apiVersion"`
-	At         time.Time         `json:"at"`
-	By         string            `json:"by"`
+	CreatedAt  time.Time         `json:"at"`
+	Author     string            `json:"by"`
 	Rules      map[string]string `json:"rules"` // the group of the rules
 	Jobs       map[string]string `json:"jobs"`  // the group of the jobs
 }
@@ -51,14 +51,14 @@ func newBackupCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
 		Use: "backup FILE", Short: "Write all documents to a file",
-		Long: `Backup writes the documents of the rules and the jobs to a file: channels, lists, lanes, releases,
-histories, consumer group migrations and version sets. It replaces the file only by a complete
-backup, and fails if Nacos has lost documents. The file contains the plans of releases, with
-their commands and addresses.`,
+		Long: `This command writes the documents of the rules and the jobs to a file: channels, lists, lanes,
+releases, histories, consumer group migrations and version sets. It replaces the file only by a
+complete backup, and fails if Nacos has lost documents. The file contains the plans of releases,
+with their commands and addresses.`,
 		Example: "bluegreen backup bluegreen.json",
-		Args:    usage.Args("FILE"),
+		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, b := cmd.Context(), backupFile{APIVersion: sdk.APIVersion, At: time.Now().UTC().Truncate(time.Second), By: g.Author}
+			ctx, b := cmd.Context(), backupFile{APIVersion: sdk.APIVersion, CreatedAt: time.Now().UTC().Truncate(time.Second), Author: g.Author}
 			err := client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) (err error) {
 				b.Rules, err = s.Backup(ctx)
 				return err
@@ -77,11 +77,11 @@ their commands and addresses.`,
 				return err
 			}
 			if !g.Out.IsStructured() {
-				g.Out.Printf("%s: %d documents of the rules, %d of jobs\n", args[0], len(b.Rules), len(b.Jobs))
+				g.Out.Printf("%s: %d rule documents, %d job documents\n", args[0], len(b.Rules), len(b.Jobs))
 			}
 			return g.Out.EncodeIfStructured(map[string]any{"file": args[0], "rules": len(b.Rules), "jobs": len(b.Jobs)}, nil)
 		},
-	}, session.By)
+	}, session.FlagBy)
 }
 
 // write replaces the file atomically. Only its owner can read it.
@@ -95,31 +95,31 @@ func (b *backupFile) write(name string) error {
 	}
 	tmp, err := os.CreateTemp(filepath.Dir(name), ".backup-*")
 	if err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		return fmt.Errorf("failed to write backup %s: %w", name, err)
 	}
 	defer func() { _ = os.Remove(tmp.Name()) }() // after the rename there is nothing to remove
 	_, err = tmp.Write(append(content, '\n'))
 	if err = errors.Join(err, tmp.Sync(), tmp.Close()); err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		return fmt.Errorf("failed to write backup %s: %w", name, err)
 	}
 	return os.Rename(tmp.Name(), name)
 }
 
 func readBackup(name string) (*backupFile, error) {
-	content, err := text.File(name, text.MaxFile)
+	content, err := text.ReadFile(name, text.MaxDataFileSize)
 	if err != nil {
 		return nil, err
 	}
 	b := &backupFile{}
 	if err := json.Unmarshal([]byte(content), b); err != nil {
-		return nil, exit.Usagef("%s is not a file of bluegreen backup: %w", name, err)
+		return nil, exit.Usagef("%s is not a bluegreen backup file: %w", name, err)
 	}
 	if b.APIVersion != sdk.APIVersion || b.Rules[sdk.IndexDataID] == "" {
-		return nil, exit.Usagef("%s is not a file of bluegreen backup: want apiVersion %s and an index", name, sdk.APIVersion)
+		return nil, exit.Usagef("%s is not a bluegreen backup file: want apiVersion %s and an index", name, sdk.APIVersion)
 	}
 	for id, doc := range b.Jobs {
 		if !isJobDocument(id) || doc == "" {
-			return nil, exit.Usagef("%s has %q, which is not a document of a job", name, id)
+			return nil, exit.Usagef("backup %s lists %q under jobs, but that is not a job document", name, id)
 		}
 	}
 	return b, nil
@@ -129,8 +129,8 @@ func newRestoreCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var force bool
 	cmd := &cobra.Command{
-		Use: "restore FILE", Short: "Publish the documents of a backup that Nacos lacks",
-		Long: `Restore brings back the documents after Nacos has lost them, or moves them to another Nacos.
+		Use: "restore FILE", Short: "Restore documents that are missing in Nacos from a backup",
+		Long: `This command restores the documents after Nacos has lost them, or moves them to another Nacos.
 It prints what it does with each document:
 
   from the backup     written
@@ -140,9 +140,10 @@ It prints what it does with each document:
   outdated            not written: processes follow a newer revision
   unchecked           not written: the channel is in a release, and no process reports
 
-After the last two it exits 4. Jobs do not repeat trigger times from before the restore.`,
+It exits 4 if a document is outdated or unchecked. Jobs do not repeat trigger times from before
+the restore.`,
 		Example: "bluegreen restore bluegreen.json",
-		Args:    usage.Args("FILE"),
+		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b, err := readBackup(args[0])
 			if err != nil {
@@ -170,7 +171,7 @@ After the last two it exits 4. Jobs do not repeat trigger times from before the 
 		},
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "also write outdated and unchecked documents")
-	return client.Bind(cmd, session.Write)
+	return client.Bind(cmd, session.WriteFlags)
 }
 
 // restoreJobs creates the documents of jobs that do not exist. The claims in a backup may be older

@@ -13,7 +13,7 @@ import (
 )
 
 func newChannelCommand(g *session.Globals) *cobra.Command {
-	return usage.Parent("channel", "Create, list, show, change and delete channels",
+	return usage.NewParentCommand("channel", "Create, list, show, change and delete channels",
 		newChannelCreateCommand(g), newChannelSetCommand(g), newChannelListCommand(g), newChannelGetCommand(g), newChannelDeleteCommand(g))
 }
 
@@ -23,7 +23,7 @@ func newChannelCreateCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "create CHANNEL --services A,B", Short: "Create a channel",
 		Example: "bluegreen channel create checkout --services order,payment",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(services) == 0 {
 				return exit.Usagef("channel create: --services is missing")
@@ -32,19 +32,19 @@ func newChannelCreateCommand(g *session.Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringSliceVar(&services, "services", nil, "services that are released together")
-	return client.Bind(cmd, session.Write|session.OnPublish|session.DryRun)
+	return client.Bind(cmd, session.WriteFlags|session.FlagOnPublish|session.FlagDryRun)
 }
 
 func newChannelSetCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var to store.Basics
 	cmd := &cobra.Command{
-		Use: "set CHANNEL", Short: "Change a channel in which no release runs",
-		Long: `Set changes the services that are released together, and what happens to a call whose
-colour has no live instance. Fields without a flag keep their values, and so do the gray
-rules. The command is refused while a release runs in the channel.`,
+		Use: "set CHANNEL", Short: "Change an idle channel",
+		Long: `This command changes the services that are released together, and what happens to a call whose
+colour has no live instance. Fields without a flag keep their values, and so do the gray rules.
+The command is refused while a release runs in the channel.`,
 		Example: "bluegreen channel set checkout --services order,payment,stock\nbluegreen channel set checkout --when-empty fail",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(to.Services) == 0 && to.WhenEmpty == "" {
 				return exit.Usagef("channel set: nothing to change: set --services or --when-empty")
@@ -55,8 +55,8 @@ rules. The command is refused while a release runs in the channel.`,
 		},
 	}
 	cmd.Flags().StringSliceVar(&to.Services, "services", nil, "services that are released together")
-	cmd.Flags().StringVar((*string)(&to.WhenEmpty), "when-empty", "", "calls without a live instance of their colour: other sends them to the other colour, fail rejects them")
-	return client.Bind(cmd, session.Write|session.DryRun|session.OnPublish)
+	cmd.Flags().StringVar((*string)(&to.WhenEmpty), "when-empty", "", "what to do with a call whose colour has no live instance: other (use the other colour) or fail (reject the call)")
+	return client.Bind(cmd, session.WriteFlags|session.FlagDryRun|session.FlagOnPublish)
 }
 
 func newChannelListCommand(g *session.Globals) *cobra.Command {
@@ -64,11 +64,11 @@ func newChannelListCommand(g *session.Globals) *cobra.Command {
 	return client.Bind(&cobra.Command{
 		Use: "list", Short: "List all channels",
 		Example: "bluegreen channel list",
-		Args:    usage.Args(),
+		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return g.Out.Channels(cmd.Context(), s) })
+			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return g.Out.PrintChannels(cmd.Context(), s) })
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }
 
 func newChannelGetCommand(g *session.Globals) *cobra.Command {
@@ -76,9 +76,9 @@ func newChannelGetCommand(g *session.Globals) *cobra.Command {
 	return client.Bind(&cobra.Command{
 		Use: "get CHANNEL", Short: "Print a channel's document",
 		Example: "bluegreen channel get checkout",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return printDocument(cmd.Context(), client, args[0]) },
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }
 
 func printDocument(ctx context.Context, client *session.Client, channel string) error {
@@ -98,30 +98,30 @@ func printDocument(ctx context.Context, client *session.Client, channel string) 
 func newChannelDeleteCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
-		Use: "delete CHANNEL", Short: "Delete a channel in which no release runs",
+		Use: "delete CHANNEL", Short: "Delete an idle channel",
 		Example: "bluegreen channel delete checkout",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return s.Delete(cmd.Context(), args[0]) })
 		},
-	}, session.Write|session.OnPublish|session.DryRun)
+	}, session.WriteFlags|session.FlagOnPublish|session.FlagDryRun)
 }
 
 func newRepairCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
-		Use: "repair CHANNEL", Short: "Publish a channel's rules again, with a revision above all known ones",
-		Long: `Repair fixes a channel after an old backup was restored, a document was deleted or edited
-in the console. It publishes the document, or the last valid one of the history, with a
-revision above all that processes, the index and the history know.
+		Use: "repair CHANNEL", Short: "Publish a channel's rules again, with a revision higher than any known revision",
+		Long: `This command fixes a channel after an old backup was restored, a document was deleted or edited
+in the console. It publishes the document, or the last valid one of the history, with a revision
+higher than any in the processes, the index and the history.
 
 If Nacos has lost the history too, repair takes the rules from the running processes. It then
-also brings back their other channels, the index and the consumer group migrations. With
---force, it prefers a stored document to their newer copy.`,
+also restores their other channels, the index and the consumer group migrations. With --force,
+it prefers a stored document to their newer copy.`,
 		Example: "bluegreen repair checkout",
-		Args:    usage.Args("CHANNEL"),
+		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.ChangeChannel(cmd.Context(), func(s *store.Store) (store.Doc, error) { return s.Repair(cmd.Context(), args[0]) })
 		},
-	}, session.Publish|session.DryRun)
+	}, session.PublishFlags|session.FlagDryRun)
 }

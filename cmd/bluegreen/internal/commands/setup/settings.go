@@ -21,12 +21,12 @@ func newSettingsCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "settings", Short: "Show or change settings that all processes share",
 		Example: "bluegreen settings\nbluegreen settings --jitter-max 10s",
-		Args:    usage.Args(),
+		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, c *connect.Connection) error {
 				if cmd.Flags().Changed("jitter-max") {
 					if err := s.SetJitter(cmd.Context(), jitter); err != nil {
-						return exit.AsUsage(err)
+						return exit.AsUsageError(err)
 					}
 				}
 				ix, err := s.Index(cmd.Context())
@@ -42,7 +42,7 @@ func newSettingsCommand(g *session.Globals) *cobra.Command {
 				}
 				byRelease := ""
 				if ix.Settings.JitterMax == nil {
-					byRelease = fmt.Sprintf("  (a release sets its own by the number of processes: now %s for %d)", view.ReleaseJitter(ix.Settings, reports), len(reports))
+					byRelease = fmt.Sprintf("  (each release chooses a value from the number of processes: currently %s for %d processes)", view.ReleaseJitter(ix.Settings, reports), len(reports))
 				}
 				g.Out.Printf("jitter-max  %s%s\n", ix.Settings.Jitter(), byRelease)
 				for _, f := range printer.JitterAdvice(ix.Settings, reports) {
@@ -53,5 +53,5 @@ func newSettingsCommand(g *session.Globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().DurationVar(&jitter, "jitter-max", 0, "longest random delay before registry writes and reports")
-	return client.Bind(cmd, session.Write|session.DryRun)
+	return client.Bind(cmd, session.WriteFlags|session.FlagDryRun)
 }

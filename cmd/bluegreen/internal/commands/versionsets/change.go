@@ -23,17 +23,17 @@ import (
 func newStepCommand(g *session.Globals, name, short, long string, step func() lines.Step) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
-	return client.Bind(f.addTimeout(&cobra.Command{
+	return client.Bind(f.addTimeoutFlag(&cobra.Command{
 		Use: name + " LINE", Short: short, Long: long,
 		Example: "bluegreen line " + name + ` spark --note "ticket 4711"`,
-		Args:    usage.Args("LINE"),
+		Args:    usage.ExactArgs("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if name == "lift" && g.Note == "" {
-				return exit.Usagef("line lift: --note is missing: say why %s may use its current set again", args[0])
+				return exit.Usagef("line lift: --note is missing: say why %s may use its current version set again", args[0])
 			}
 			return applyStep(cmd.Context(), client, &f, args[0], step())
 		},
-	}), session.Write|session.DryRun)
+	}), session.WriteFlags|session.FlagDryRun)
 }
 
 // printStepResult prints the state of a line after a step. The state is in force even if some processes do
@@ -46,7 +46,7 @@ func printStepResult(out *printer.Printer, l *line.Line, err error) error {
 	if out.IsStructured() {
 		return out.Encode(l)
 	}
-	out.Printf("%s\n", summarize(l))
+	out.Printf("%s\n", summarizeVersionSets(l))
 	return err
 }
 
@@ -61,20 +61,20 @@ func applyStep(ctx context.Context, client *session.Client, flags *commonFlags, 
 func newAddCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
-	return client.Bind(f.addTimeout(&cobra.Command{
+	return client.Bind(f.addTimeoutFlag(&cobra.Command{
 		Use: "add LINE SET [NAME=VALUE]...", Short: "Add a version set",
-		Long: `Add adds a version set to a line. A set has named values that the program reads, such as
-home=/opt/spark-3.5.1 image=spark:3.5.1. New units use it only after swap. A set never
-changes, and its name cannot be used again. If the line does not exist, add creates it and
-all units use this set.`,
+		Long: `This command adds a version set to LINE. A set has named values that the program reads, such
+as home=/opt/spark-3.5.1 image=spark:3.5.1. New units of work use it only after "bluegreen line
+swap". A set never changes, and its name cannot be used again. If LINE does not exist, add
+creates it and all units use this set.`,
 		Example: "bluegreen line add spark 3.5.1 home=/opt/spark-3.5.1",
-		Args:    usage.AtLeast("LINE", "SET"),
+		Args:    usage.AtLeastArgs("LINE", "SET"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			set := line.Set{Name: args[1], Values: map[string]string{}}
 			for _, item := range args[2:] {
 				name, value, ok := strings.Cut(item, "=")
 				if _, twice := set.Values[name]; !ok || name == "" || twice {
-					return exit.Usagef("line add: %q: want each name once, as name=value", item)
+					return exit.Usagef("line add: invalid argument %q: want each name once, as name=value", item)
 				}
 				set.Values[name] = value
 			}
@@ -83,38 +83,38 @@ all units use this set.`,
 				return printStepResult(g.Out, now, err)
 			})
 		},
-	}), session.Write|session.DryRun)
+	}), session.WriteFlags|session.FlagDryRun)
 }
 
 func newSwapCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
 	var share float64
-	cmd := f.addTimeout(&cobra.Command{
-		Use: "swap LINE SET", Short: "Make a set the current one, for a percentage of new units",
-		Long: `Swap makes a set the current one. The old current set becomes the previous one, so that
-rollback can return to it. Without --percent, no unit uses the new set at first; the
-command percent increases its part.`,
+	cmd := f.addTimeoutFlag(&cobra.Command{
+		Use: "swap LINE SET", Short: "Make a version set current, for a percentage of new units of work",
+		Long: `This command makes a set the current one. The old current set becomes the previous one, so that
+rollback can return to it. Without --percent, no unit uses the new set at first; "bluegreen line
+percent" increases the percentage.`,
 		Example: "bluegreen line swap spark 3.5.1 --percent 5",
-		Args:    usage.Args("LINE", "SET"),
+		Args:    usage.ExactArgs("LINE", "SET"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return applyStep(cmd.Context(), client, &f, args[0], lines.Swap(args[1], share))
 		},
 	})
-	cmd.Flags().Float64Var(&share, "percent", 0, "percentage of new units that use the set at once")
-	return client.Bind(cmd, session.Write|session.DryRun)
+	cmd.Flags().Float64Var(&share, "percent", 0, "initial percentage of new units of work that use the version set")
+	return client.Bind(cmd, session.WriteFlags|session.FlagDryRun)
 }
 
 func newPercentCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
-	return client.Bind(f.addTimeout(&cobra.Command{
-		Use: "percent LINE PERCENT", Short: "Change the percentage of new units that use the current set",
-		Long: `Percent sets the percentage of new units that use the current set. If the line has a key,
+	return client.Bind(f.addTimeoutFlag(&cobra.Command{
+		Use: "percent LINE PERCENT", Short: "Change the percentage of new units of work that use the current version set",
+		Long: `This command sets the percentage of new units of work that use the current set. If LINE has a key,
 such as the tenant, a higher percentage keeps all tenants that already use the set. At 0 and
 100, the gray rules have no effect.`,
 		Example: "bluegreen line percent spark 20",
-		Args:    usage.Args("LINE", "PERCENT"),
+		Args:    usage.ExactArgs("LINE", "PERCENT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			share, err := value.Percent(args[1])
 			if err != nil {
@@ -122,16 +122,16 @@ such as the tenant, a higher percentage keeps all tenants that already use the s
 			}
 			return applyStep(cmd.Context(), client, &f, args[0], lines.Percent(share))
 		},
-	}), session.Write|session.DryRun)
+	}), session.WriteFlags|session.FlagDryRun)
 }
 
 func newGrayCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
-	return client.Bind(f.addTimeout(&cobra.Command{
-		Use: "gray LINE [FILE]", Short: "Print the rules for early users of the current set, or replace them by a file",
+	return client.Bind(f.addTimeoutFlag(&cobra.Command{
+		Use: "gray LINE [FILE]", Short: "Print or replace the gray rules that select early users of the current version set",
 		Example: "bluegreen line gray spark gray.yaml",
-		Args:    usage.RequireFirst("LINE", 2),
+		Args:    usage.RequireFirstArg("LINE", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
@@ -160,25 +160,25 @@ func newGrayCommand(g *session.Globals) *cobra.Command {
 				return printStepResult(g.Out, now, err)
 			})
 		},
-	}), session.Write|session.DryRun)
+	}), session.WriteFlags|session.FlagDryRun)
 }
 
 func newRepairCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
-	return client.Bind(f.addTimeout(&cobra.Command{
-		Use: "repair LINE", Short: "Publish a line above every known revision",
-		Long: `Repair fixes a line after an old backup was restored, or a document was deleted or edited in
-the console. It publishes the document, or the last one of the history.`,
+	return client.Bind(f.addTimeoutFlag(&cobra.Command{
+		Use: "repair LINE", Short: "Publish the version sets of LINE again, with a revision higher than any known revision",
+		Long: `This command fixes LINE after an old backup was restored, or a document was deleted or edited
+in the console. It publishes the document, or the last one of the history.`,
 		Example: "bluegreen line repair spark",
-		Args:    usage.Args("LINE"),
+		Args:    usage.ExactArgs("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
 				now, err := l.Repair(cmd.Context(), args[0])
 				return printStepResult(g.Out, now, err)
 			})
 		},
-	}), session.Write|session.DryRun)
+	}), session.WriteFlags|session.FlagDryRun)
 }
 
 func newRetireCommand(g *session.Globals) *cobra.Command {
@@ -186,18 +186,18 @@ func newRetireCommand(g *session.Globals) *cobra.Command {
 	var f commonFlags
 	var wait time.Duration
 	var over lines.Over
-	cmd := f.addNotesGroup(&cobra.Command{
-		Use: "retire LINE SET", Short: "Remove a set after its last unit has ended",
-		Long: `Retire removes a set that new units no longer use. It is refused while a process runs units
-with the set, or while a vanished process may have left some; the error names the
+	cmd := f.addNotesGroupFlag(&cobra.Command{
+		Use: "retire LINE SET", Short: "Remove a version set after its last unit of work has ended",
+		Long: `This command removes a set that new units no longer use. It is refused while a process runs
+units with the set, or while a vanished process may have left some; the error names the
 processes. With --wait it waits for them. The units of a vanished process are unknown until
-another process has taken them over, or until you declare them ended: with --over for
-processes, or with --longest for all units that are older than that.`,
+another process has taken them over, or until you declare them ended: with --over for processes,
+or with --longest for all units that are older than that.`,
 		Example: "bluegreen line retire spark 3.4.2 --wait 12h",
-		Args:    usage.Args("LINE", "SET"),
+		Args:    usage.ExactArgs("LINE", "SET"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(over.Boots) > 0 && g.Note == "" {
-				return exit.Usagef("line retire: --note is missing: say how you know that the units of %s have ended", strings.Join(over.Boots, ", "))
+				return exit.Usagef("line retire: --note is missing: say how you know that the units of work of processes %s have ended", strings.Join(over.Boots, ", "))
 			}
 			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
 				now, err := l.Retire(cmd.Context(), args[0], args[1], wait, over)
@@ -208,8 +208,8 @@ processes, or with --longest for all units that are older than that.`,
 			})
 		},
 	})
-	f.addTimeout(cmd).Flags().DurationVar(&wait, "wait", 0, "how long to wait for the last unit")
-	cmd.Flags().StringSliceVar(&over.Boots, "over", nil, "boot ids of vanished processes whose units have ended")
-	cmd.Flags().DurationVar(&over.Longest, "longest", 0, "longest duration of a unit; 0: unknown")
-	return client.Bind(cmd, session.Write|session.DryRun)
+	f.addTimeoutFlag(cmd).Flags().DurationVar(&wait, "wait", 0, "how long to wait for the last unit of work to end")
+	cmd.Flags().StringSliceVar(&over.Boots, "over", nil, "boot ids of vanished processes whose units of work have ended")
+	cmd.Flags().DurationVar(&over.Longest, "longest", 0, "longest duration of a unit of work; 0: unknown")
+	return client.Bind(cmd, session.WriteFlags|session.FlagDryRun)
 }

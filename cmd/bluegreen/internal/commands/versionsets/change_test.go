@@ -10,17 +10,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
-// TestLineWithLateProcesses: a published step is printed even if some processes do not follow yet.
+// TestStepIsPrintedBeforeAllProcessesFollow: a published step is printed even if some processes do not follow yet.
 // The JSON form has only the error, because the output is one document.
-func TestLineWithLateProcesses(t *testing.T) {
+func TestStepIsPrintedBeforeAllProcessesFollow(t *testing.T) {
 	now, late := &line.Line{Name: "spark", Revision: 5, Current: "3.5", Percent: 100}, &lines.HeldError{}
 	for _, tt := range []struct {
 		err    error
 		output string
 		want   string
 	}{
-		{nil, "", "spark  revision 5  all new units take 3.5\n"},
-		{late, "", "spark  revision 5  all new units take 3.5\n"},
+		{nil, "", "spark  revision 5  all new units of work use 3.5\n"},
+		{late, "", "spark  revision 5  all new units of work use 3.5\n"},
 		{late, "json", ""},
 		{errors.New("refused"), "", ""},
 	} {

@@ -11,11 +11,11 @@ import (
 
 // Commands returns the commands of this group.
 func Commands(g *session.Globals) []*cobra.Command {
-	cmd := usage.Parent("line", "Manage version sets, for example of a batch engine",
+	cmd := usage.NewParentCommand("line", "Manage version sets, for example of a batch engine",
 		newListCommand(g), newShowCommand(g), newAddCommand(g), newSwapCommand(g), newPercentCommand(g), newGrayCommand(g),
-		newStepCommand(g, "rollback", "Return all new units to the previous set", rollbackHelp, func() lines.Step { return lines.Rollback() }),
-		newStepCommand(g, "zero", "Stop the use of the current set at once", zeroHelp, func() lines.Step { return lines.Zero(g.Note) }),
-		newStepCommand(g, "lift", "Allow changes again after zero", liftHelp, func() lines.Step { return lines.Lift() }),
+		newStepCommand(g, "rollback", "Return all new units of work to the previous version set", rollbackHelp, func() lines.Step { return lines.Rollback() }),
+		newStepCommand(g, "zero", "Emergency stop: stop using the current version set at once", zeroHelp, func() lines.Step { return lines.Zero(g.Note) }),
+		newStepCommand(g, "lift", "Allow changes again after the emergency stop (bluegreen line zero)", liftHelp, func() lines.Step { return lines.Lift() }),
 		newRetireCommand(g), newRepairCommand(g), newExplainCommand(g), newHistoryCommand(g))
 	cmd.Long = `LINE names a series of version sets, such as the installed versions of a batch engine. A new
 unit of work, such as a job or a query, uses the current or the previous set, and keeps that set
@@ -23,12 +23,12 @@ until it ends.`
 	return []*cobra.Command{cmd}
 }
 
-const rollbackHelp = `Rollback makes the previous set the current one for all new units. Running units keep their
+const rollbackHelp = `This command makes the previous set the current one for all new units of work. Running units keep their
 set. Afterwards there is no previous set, so running the command twice is harmless.`
 
-const zeroHelp = `Zero makes all new units use the previous set until an operator runs lift. It publishes this at
-once, and then waits until all processes follow. Alerts use this command; it is safe to repeat.
---note gives the reason.`
+const zeroHelp = `This command makes all new units of work use the previous set until an operator runs lift. It publishes
+this at once, and then waits until all processes follow. Alerts use this command; it is safe to
+repeat. --note gives the reason.`
 
-const liftHelp = `Lift allows percent and swap again after zero. It does not change the set of any unit. --by
-names the person who decides it, --note the reason.`
+const liftHelp = `This command allows percent and swap again after zero. It does not change the set of any unit.
+--by names the person who decides it, --note the reason.`

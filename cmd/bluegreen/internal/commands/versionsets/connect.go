@@ -18,19 +18,19 @@ import (
 
 // commonFlags contains the flags of all commands about lines of version sets.
 type commonFlags struct {
-	notesGroup string
-	timeout    time.Duration
+	unitRecordsGroup string
+	timeout          time.Duration
 }
 
-// addTimeout adds the flags to a command.
-func (f *commonFlags) addTimeout(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().DurationVar(&f.timeout, "timeout", 2*time.Minute, "time limit of the wait until all processes follow")
+// addTimeoutFlag adds the flags to a command.
+func (f *commonFlags) addTimeoutFlag(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().DurationVar(&f.timeout, "timeout", 2*time.Minute, "how long to wait until all processes follow the change")
 	return cmd
 }
 
-// addNotesGroup adds the flag for commands that need the units of each process.
-func (f *commonFlags) addNotesGroup(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringVar(&f.notesGroup, "notes-group", "", "group in which processes record their running units (default: that of the rules)")
+// addNotesGroupFlag adds the flag for commands that need the units of each process.
+func (f *commonFlags) addNotesGroupFlag(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().StringVar(&f.unitRecordsGroup, "notes-group", "", "Nacos group in which processes record their running units of work (default: the group of the rules)")
 	return cmd
 }
 
@@ -42,24 +42,24 @@ func withVersionSets(ctx context.Context, client *session.Client, flags *commonF
 			opts = append(opts, lines.WithoutWaiting())
 		}
 		var closeNotes func(context.Context) error
-		if flags.notesGroup != "" {
-			notes, err := openNotes(client, flags.notesGroup)
+		if flags.unitRecordsGroup != "" {
+			notes, err := openUnitRecords(client, flags.unitRecordsGroup)
 			if err != nil {
 				return err
 			}
 			closeNotes = notes.Close
-			opts = append(opts, lines.WithNotes(dryRunNotes{notes, client.IsDryRun}))
+			opts = append(opts, lines.WithNotes(dryRunUnitRecords{notes, client.IsDryRun}))
 		}
 		err := errors.Join(f(lines.New(s, opts...)), connect.Close(closeNotes))
 		if r := (&lines.RefusedError{}); errors.As(err, &r) {
-			return exit.AsRefused(err)
+			return exit.AsRefusedError(err)
 		}
 		return err
 	})
 }
 
-// openNotes connects to the group in which processes record their units.
-func openNotes(client *session.Client, group string) (*nacos.Nacos, error) {
+// openUnitRecords connects to the group in which processes record their units.
+func openUnitRecords(client *session.Client, group string) (*nacos.Nacos, error) {
 	target, err := client.Nacos.Target()
 	if err != nil {
 		return nil, err
@@ -68,16 +68,16 @@ func openNotes(client *session.Client, group string) (*nacos.Nacos, error) {
 	return connect.OpenNacos(target.Nacos)
 }
 
-// dryRunNotes omits all writes in a dry run.
-type dryRunNotes struct {
+// dryRunUnitRecords omits all writes in a dry run.
+type dryRunUnitRecords struct {
 	line.Notes
 
-	dry bool
+	isDryRun bool
 }
 
 // Publish implements [line.Notes].
-func (n dryRunNotes) Publish(ctx context.Context, dataID, content, old string) error {
-	if n.dry {
+func (n dryRunUnitRecords) Publish(ctx context.Context, dataID, content, old string) error {
+	if n.isDryRun {
 		return nil
 	}
 	return n.Notes.Publish(ctx, dataID, content, old)

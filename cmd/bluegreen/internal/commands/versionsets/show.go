@@ -24,9 +24,9 @@ func newListCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
 	return client.Bind(&cobra.Command{
-		Use: "list", Short: "List the lines and the sets that new units use",
+		Use: "list", Short: "List all series of version sets, with the sets that new units of work use",
 		Example: "bluegreen line list",
-		Args:    usage.Args(),
+		Args:    usage.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
 				names, err := l.Names(cmd.Context())
@@ -45,12 +45,12 @@ func newListCommand(g *session.Globals) *cobra.Command {
 					return g.Out.Encode(all)
 				}
 				for _, now := range all {
-					g.Out.Printf("%s\n", summarize(now))
+					g.Out.Printf("%s\n", summarizeVersionSets(now))
 				}
 				return nil
 			})
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }
 
 // showResult is the output of line show in JSON and YAML: a line with its processes.
@@ -63,13 +63,12 @@ type showResult struct {
 func newShowCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var f commonFlags
-	return client.Bind(f.addNotesGroup(&cobra.Command{
-		Use: "show LINE", Short: "Show a line: its sets, their percentages, and the processes that use them",
-		Long: `Show prints the sets of a line, the percentage of new units for each, and the number of
-running units in the latest reports. It also names vanished processes that may have left
-units.`,
+	return client.Bind(f.addNotesGroupFlag(&cobra.Command{
+		Use: "show LINE", Short: "Show the version sets of LINE, their percentages, and the processes that use them",
+		Long: `This command prints the sets of LINE, the percentage of new units of work for each, and the number of
+running units in the latest reports. It also names vanished processes that may have left units.`,
 		Example: "bluegreen line show spark",
-		Args:    usage.Args("LINE"),
+		Args:    usage.ExactArgs("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withVersionSets(cmd.Context(), client, &f, func(l *lines.Lines) error {
 				now, err := l.Line(cmd.Context(), args[0])
@@ -87,22 +86,22 @@ units.`,
 				return nil
 			})
 		},
-	}), session.ReadOnly)
+	}), session.ReadOnlyFlags)
 }
 
-// summarize returns the state of a line of version sets as one line of text.
-func summarize(l *line.Line) string {
+// summarizeVersionSets returns the state of a line of version sets as one line of text.
+func summarizeVersionSets(l *line.Line) string {
 	text := fmt.Sprintf("%s  revision %d  ", l.Name, l.Revision)
 	switch l.Percent {
 	case 100:
-		text += "all new units take " + l.Current
+		text += "all new units of work use " + l.Current
 		if l.Previous != "" {
-			text += ", before " + l.Previous
+			text += ", previously " + l.Previous
 		}
 	case 0:
-		text += fmt.Sprintf("all new units use %s; no unit uses %s yet", l.Previous, l.Current)
+		text += fmt.Sprintf("all new units of work use %s; no unit uses %s yet", l.Previous, l.Current)
 	default:
-		text += fmt.Sprintf("%v%% of new units take %s, the others %s", l.Percent, l.Current, l.Previous)
+		text += fmt.Sprintf("%v%% of new units of work use %s, the rest use %s", l.Percent, l.Current, l.Previous)
 	}
 	if l.Zero != nil {
 		text += "; " + l.Zero.String()
@@ -112,7 +111,7 @@ func summarize(l *line.Line) string {
 
 func formatDetails(l *line.Line, processes []lines.Process) string {
 	var b strings.Builder
-	b.WriteString(summarize(l) + "\n\n")
+	b.WriteString(summarizeVersionSets(l) + "\n\n")
 	units := map[string]int64{}
 	for _, p := range processes {
 		for set, n := range p.Units {
@@ -125,21 +124,21 @@ func formatDetails(l *line.Line, processes []lines.Process) string {
 		if s.Closed > 0 {
 			taken = fmt.Sprintf("none since revision %d", s.Closed)
 		}
-		rows = append(rows, []string{s.Name, taken, fmt.Sprint(units[s.Name]), view.Stamp(s.At), printer.OrDash(s.By), formatMap(s.Values, "%s=%s")})
+		rows = append(rows, []string{s.Name, taken, fmt.Sprint(units[s.Name]), view.Stamp(s.At), printer.DashIfEmpty(s.By), formatMap(s.Values, "%s=%s")})
 	}
-	printer.Table(&b, rows)
+	printer.WriteTable(&b, rows)
 	if len(processes) == 0 {
-		return b.String() + "\nno process follows the line\n"
+		return b.String() + "\nno process follows these version sets\n"
 	}
 	rows = [][]string{{"\nPROCESS", "FOLLOWS", "UNITS", ""}}
 	for _, p := range processes {
-		row := []string{fmt.Sprintf("%s %s:%d [%s]", p.Service, p.Host, p.PID, p.Boot), fmt.Sprintf("revision %d", p.Follows), printer.OrDash(formatMap(p.Units, "%s: %d")), p.Problem}
+		row := []string{fmt.Sprintf("%s %s:%d [%s]", p.Service, p.Host, p.PID, p.Boot), fmt.Sprintf("revision %d", p.Follows), printer.DashIfEmpty(formatMap(p.Units, "%s: %d")), p.Problem}
 		if !p.Gone.IsZero() {
-			row[1], row[2], row[3] = "gone since "+view.Stamp(p.Gone), formatMap(p.Units, "%s: %d or more"), "the state of these units is unknown"
+			row[1], row[2], row[3] = "gone since "+view.Stamp(p.Gone), formatMap(p.Units, "%s: %d or more"), "the state of these units of work is unknown"
 		}
 		rows = append(rows, row)
 	}
-	printer.Table(&b, rows)
+	printer.WriteTable(&b, rows)
 	return b.String()
 }
 
@@ -164,11 +163,11 @@ func newExplainCommand(g *session.Globals) *cobra.Command {
 	var given []string
 	var at string
 	cmd := &cobra.Command{
-		Use: "explain LINE", Short: "Explain which set a new unit uses",
-		Long: `Explain prints the set that a new unit with these attributes would use, and checks each rule
-with the values that its conditions read. It calls the functions that processes use.`,
+		Use: "explain LINE", Short: "Explain which version set a new unit of work uses",
+		Long: `This command prints the set that a new unit of work with these attributes would use, and checks each
+rule with the values that its conditions read. It calls the functions that processes use.`,
 		Example: "bluegreen line explain spark --attribute tenant=acme",
-		Args:    usage.Args("LINE"),
+		Args:    usage.ExactArgs("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request, err := input.ParseRequest(given, at)
 			if err != nil {
@@ -197,22 +196,22 @@ with the values that its conditions read. It calls the functions that processes 
 			})
 		},
 	}
-	cmd.Flags().StringArrayVar(&given, "attribute", nil, "attribute of the unit: name=value; repeatable")
-	cmd.Flags().StringVar(&at, "at", "", "start time of the unit, as in RFC 3339 (default now)")
-	return client.Bind(cmd, session.ReadOnly)
+	cmd.Flags().StringArrayVar(&given, "attribute", nil, "attribute of the unit of work: name=value; repeatable")
+	cmd.Flags().StringVar(&at, "at", "", "start time of the unit of work, as in RFC 3339 (default now)")
+	return client.Bind(cmd, session.ReadOnlyFlags)
 }
 
 func newHistoryCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
-		Use: "history LINE", Short: "List all changes of a line, with author, time and reason",
+		Use: "history LINE", Short: "List all changes to the version sets of LINE, with author, time and reason",
 		Example: "bluegreen line history spark",
-		Args:    usage.Args("LINE"),
+		Args:    usage.ExactArgs("LINE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
 				all, err := s.History(cmd.Context(), lines.HistoryOf(args[0]))
 				if err == nil && len(all) == 0 {
-					err = fmt.Errorf("line %s: %w", args[0], line.ErrNoLine)
+					err = fmt.Errorf("version sets of %s: %w", args[0], line.ErrNoLine)
 				}
 				if err != nil {
 					return err
@@ -225,13 +224,13 @@ func newHistoryCommand(g *session.Globals) *cobra.Command {
 					now, parseErr := line.Parse(e.Document)
 					err = errors.Join(err, parseErr)
 					if parseErr == nil {
-						_, text, _ := strings.Cut(summarize(now), fmt.Sprintf("revision %d  ", e.Revision))
+						_, text, _ := strings.Cut(summarizeVersionSets(now), fmt.Sprintf("revision %d  ", e.Revision))
 						rows = append(rows, []string{fmt.Sprint(e.Revision), view.Stamp(e.At), e.By, e.Note, text})
 					}
 				}
-				printer.Table(g.Out.Stdout, rows)
+				printer.WriteTable(g.Out.Stdout, rows)
 				return err
 			})
 		},
-	}, session.ReadOnly)
+	}, session.ReadOnlyFlags)
 }

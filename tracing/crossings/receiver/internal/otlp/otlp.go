@@ -32,7 +32,7 @@ const (
 var (
 	errBodyTooLarge = fmt.Errorf("the request is %w of %s: send smaller batches", jsonstream.ErrTooLarge, value.Size(MaxBody))
 	errTooManySpans = fmt.Errorf("the request is %w of %d spans: send smaller batches", jsonstream.ErrTooLarge, MaxSpans)
-	errSpanTooLarge = fmt.Errorf("a span or a resource is %w of %s", jsonstream.ErrTooLarge, value.Size(maxSpanSize))
+	errSpanTooLarge = fmt.Errorf("a span or a resource is %w of %s: limit the number and length of attributes in the exporter", jsonstream.ErrTooLarge, value.Size(maxSpanSize))
 )
 
 // Serve handles an export request. It calls add with the spans only if the whole request is valid.
@@ -49,7 +49,7 @@ func Serve(w http.ResponseWriter, req *http.Request, add func([]crossings.Span))
 	case "application/json":
 		decode, answer = fromJSON, "{}"
 	default:
-		http.Error(w, "want application/x-protobuf or application/json", http.StatusUnsupportedMediaType)
+		http.Error(w, "unsupported content type: want application/x-protobuf or application/json", http.StatusUnsupportedMediaType)
 		return
 	}
 	body, err := readBody(w, req)
@@ -85,7 +85,7 @@ func readBody(w http.ResponseWriter, req *http.Request) ([]byte, error) {
 		}
 		body = http.MaxBytesReader(w, zipped, MaxBody)
 	default:
-		return nil, fmt.Errorf("content encoding %q: want gzip or none", encoding)
+		return nil, fmt.Errorf("unsupported content encoding %q: want gzip or none", encoding)
 	}
 	raw, err := io.ReadAll(body)
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {

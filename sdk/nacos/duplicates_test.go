@@ -14,12 +14,12 @@ import (
 // duplicatingServer makes a server keep a hidden copy of each document. The server compares and writes the
 // hidden copy first, like Nacos 3.0 to 3.2 in the public namespace.
 type duplicatingServer struct {
-	mu     sync.Mutex
-	hidden map[string]string
+	mu           sync.Mutex
+	hiddenCopies map[string]string
 }
 
 func withDuplicates(srv *devstack.Server) *duplicatingServer {
-	w := &duplicatingServer{hidden: map[string]string{}}
+	w := &duplicatingServer{hiddenCopies: map[string]string{}}
 	srv.Control("ConfigPublishRequest", func(r devstack.Request) (bool, error) {
 		var body struct {
 			DataID, Content string
@@ -31,10 +31,10 @@ func withDuplicates(srv *devstack.Server) *duplicatingServer {
 		}
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if now, ok := w.hidden[body.DataID]; ok && body.CasMd5 != "" && body.CasMd5 != checksumOf(now) {
+		if now, ok := w.hiddenCopies[body.DataID]; ok && body.CasMd5 != "" && body.CasMd5 != checksumOf(now) {
 			return false, errors.New("cas publish fail, server md5 may have changed")
 		}
-		w.hidden[body.DataID] = body.Content
+		w.hiddenCopies[body.DataID] = body.Content
 		return false, nil
 	})
 	return w
@@ -43,12 +43,12 @@ func withDuplicates(srv *devstack.Server) *duplicatingServer {
 func (w *duplicatingServer) set(dataID, content string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.hidden[dataID] = content
+	w.hiddenCopies[dataID] = content
 }
 
 // The server rejects a correct comparison because its hidden copy is outdated. The publisher that
 // has written the outdated version can still publish.
-func TestPublishOverTwin(t *testing.T) {
+func TestPublishDespiteStaleDuplicateOnServer(t *testing.T) {
 	srv := devstack.RunT(t)
 	w := withDuplicates(srv)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)

@@ -11,40 +11,40 @@ import (
 	"strings"
 )
 
-// Held contains the current resources of a node.
-type Held struct {
+// Resources contains the current resources of a node.
+type Resources struct {
 	Goroutines int
 	Heap       uint64      // bytes in use after a garbage collection
 	Conns      map[int]int // established TCP connections, by remote port; nil on systems without /proc
 }
 
-// Held returns the resources that the node uses now, after a garbage collection.
-func (n *Node) Held() Held {
+// Resources returns the resources that the node uses now, after a garbage collection.
+func (n *Node) Resources() Resources {
 	n.t.Helper()
-	a := n.command(command{Op: "held"})
-	if a.Held == nil {
-		n.t.Fatalf("what node %s holds: %s", n.Cfg.App, a.Error)
+	a := n.runCommand(command{Op: "held"})
+	if a.Resources == nil {
+		n.t.Fatalf("failed to read the resources of node %s: %s", n.Cfg.App, a.Error)
 	}
-	return *a.Held
+	return *a.Resources
 }
 
-func held() (*Held, error) {
-	conns, err := connections()
+func measureResources() (*Resources, error) {
+	conns, err := countConnectionsByPort()
 	if err != nil {
 		return nil, err
 	}
 	debug.FreeOSMemory() // collects twice, so that objects with finalizers are also freed
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	return &Held{Goroutines: runtime.NumGoroutine(), Heap: m.HeapAlloc, Conns: conns}, nil
+	return &Resources{Goroutines: runtime.NumGoroutine(), Heap: m.HeapAlloc, Conns: conns}, nil
 }
 
-// established is the state of a TCP connection in /proc/net/tcp.
-const established = "01"
+// tcpStateEstablished is the state of a TCP connection in /proc/net/tcp.
+const tcpStateEstablished = "01"
 
-// connections counts the TCP connections of the process by remote port.
-func connections() (map[int]int, error) {
-	own, err := sockets()
+// countConnectionsByPort counts the TCP connections of the process by remote port.
+func countConnectionsByPort() (map[int]int, error) {
+	own, err := ownSocketInodes()
 	if err != nil {
 		return nil, nil //nolint:nilerr,nilnil // a system without /proc: nobody can tell
 	}
@@ -56,7 +56,7 @@ func connections() (map[int]int, error) {
 		}
 		for line := range bytes.Lines(raw) {
 			f := strings.Fields(string(line))
-			if len(f) < 10 || f[3] != established || !own[f[9]] {
+			if len(f) < 10 || f[3] != tcpStateEstablished || !own[f[9]] {
 				continue
 			}
 			_, port, _ := strings.Cut(f[2], ":")
@@ -70,8 +70,8 @@ func connections() (map[int]int, error) {
 	return conns, nil
 }
 
-// sockets returns the inodes of the process's sockets.
-func sockets() (map[string]bool, error) {
+// ownSocketInodes returns the inodes of the process's sockets.
+func ownSocketInodes() (map[string]bool, error) {
 	const dir = "/proc/self/fd"
 	files, err := os.ReadDir(dir)
 	if err != nil {

@@ -7,66 +7,66 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
-// shortlist finds the rules that can match a request without evaluating each of them. Most rules
-// list some values of one attribute, such as the tenant. The zero shortlist returns all rules.
-type shortlist[T any] struct {
-	attribute      condition.Attribute
-	values         map[string][]*T // value → rules in order; nil: no suitable attribute
-	forOtherValues []*T            // for all other values
+// candidateIndex finds the rules that can match a request without evaluating each of them. Most rules
+// list some values of one attribute, such as the tenant. The zero candidate index returns all rules.
+type candidateIndex[T any] struct {
+	attribute           condition.Attribute
+	rulesByValue        map[string][]*T // value → rules in order; nil: no suitable attribute
+	rulesForOtherValues []*T            // for all other values
 }
 
-// maxShortlistEntries limits the size of a shortlist. If it would be larger, all rules are evaluated.
-const maxShortlistEntries = 1 << 16
+// maxCandidateIndexEntries limits the size of a candidate index. If it would be larger, all rules are evaluated.
+const maxCandidateIndexEntries = 1 << 16
 
 // candidates returns the rules that can match the request. Each rule left out has a condition on the
 // attribute that does not match.
-func (s *shortlist[T]) candidates(all []*T, r *condition.Request, seen *condition.Values) []*T {
-	if s.values == nil {
+func (s *candidateIndex[T]) candidates(all []*T, r *condition.Request, seen *condition.Values) []*T {
+	if s.rulesByValue == nil {
 		return all
 	}
 	value, ok := seen.Read(r, s.attribute)
 	if !ok {
 		return all // each rule must report the missing attribute
 	}
-	if list, ok := s.values[value]; ok {
+	if list, ok := s.rulesByValue[value]; ok {
 		return list
 	}
-	return s.forOtherValues
+	return s.rulesForOtherValues
 }
 
-// newShortlist builds a shortlist by the attribute that excludes the most rules. when[i] holds
+// newCandidateIndex builds a candidate index by the attribute that excludes the most rules. when[i] holds
 // the conditions of all[i].
-func newShortlist[T any](all []*T, when [][]Condition, compiler *condition.Compiler) (s shortlist[T]) {
+func newCandidateIndex[T any](all []*T, when [][]Condition, compiler *condition.Compiler) (s candidateIndex[T]) {
 	attribute := mostSelectiveAttribute(when)
 	if attribute == "" {
 		return s
 	}
-	s.attribute, s.values = compiler.Attribute(attribute), map[string][]*T{}
+	s.attribute, s.rulesByValue = compiler.Attribute(attribute), map[string][]*T{}
 	size := 0
 	for i, e := range all {
 		at := slices.IndexFunc(when[i], func(q Condition) bool { return q.Attribute == attribute && len(q.In) > 0 })
 		if at < 0 {
-			for v := range s.values {
-				s.values[v] = append(s.values[v], e)
+			for v := range s.rulesByValue {
+				s.rulesByValue[v] = append(s.rulesByValue[v], e)
 			}
-			s.forOtherValues = append(s.forOtherValues, e)
-			size += len(s.values) + 1
+			s.rulesForOtherValues = append(s.rulesForOtherValues, e)
+			size += len(s.rulesByValue) + 1
 		} else {
 			for _, v := range when[i][at].In {
-				list, known := s.values[v]
+				list, known := s.rulesByValue[v]
 				if !known {
-					list = slices.Clone(s.forOtherValues)
+					list = slices.Clone(s.rulesForOtherValues)
 					size += len(list)
 				}
 				if len(list) == 0 || list[len(list)-1] != e { // a rule may list a value twice
 					list = append(list, e)
 					size++
 				}
-				s.values[v] = list
+				s.rulesByValue[v] = list
 			}
 		}
-		if size > maxShortlistEntries {
-			return shortlist[T]{}
+		if size > maxCandidateIndexEntries {
+			return candidateIndex[T]{}
 		}
 	}
 	return s

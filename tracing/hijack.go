@@ -16,27 +16,27 @@ import (
 // hijackedConns contains the connections that handlers have taken over, such as WebSockets.
 // [http.Server.Shutdown] does not wait for them, so the client's Shutdown does.
 type hijackedConns struct {
-	once          sync.Once // registers the shutdown hook with the first connection
-	mu            sync.Mutex
-	conns         []net.Conn
-	pruneAtLength int // length of conns at which closed ones are removed
+	once           sync.Once // registers the shutdown hook with the first connection
+	mu             sync.Mutex
+	conns          []net.Conn
+	pruneThreshold int // length of conns at which closed ones are removed
 }
 
 const (
-	minPruneLength       = 64
+	minPruneThreshold    = 64
 	hijackedPollInterval = 100 * time.Millisecond
 )
 
-func (t *Tracer) trackHijacked(conn net.Conn) {
-	k := t.hijacked
+func (t *Tracer) trackHijackedConn(conn net.Conn) {
+	k := t.hijackedConns
 	k.once.Do(func() {
-		t.client.OnShutdown(sdk.StopConnections, "connections taken over from HTTP", t.awaitHijackedClosed)
+		t.client.OnShutdown(sdk.StopConnections, "hijacked HTTP connections", t.awaitHijackedConnsClosed)
 	})
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.conns = append(k.conns, conn); len(k.conns) >= max(k.pruneAtLength, minPruneLength) {
+	if k.conns = append(k.conns, conn); len(k.conns) >= max(k.pruneThreshold, minPruneThreshold) {
 		k.removeClosed()
-		k.pruneAtLength = 2 * len(k.conns)
+		k.pruneThreshold = 2 * len(k.conns)
 	}
 }
 
@@ -80,16 +80,16 @@ func isClosed(conn net.Conn) bool {
 	return errors.Is(err, net.ErrClosed) || errors.Is(err, syscall.EINVAL)
 }
 
-// awaitHijackedClosed blocks until the connections are closed or ctx ends. Connections that are still
+// awaitHijackedConnsClosed blocks until the connections are closed or ctx ends. Connections that are still
 // open then end with the process. This is not an error, because many of them never end by
 // themselves.
-func (t *Tracer) awaitHijackedClosed(ctx context.Context) error {
+func (t *Tracer) awaitHijackedConnsClosed(ctx context.Context) error {
 	tick := time.NewTicker(hijackedPollInterval)
 	defer tick.Stop()
-	for t.hijacked.countOpen() > 0 {
+	for t.hijackedConns.countOpen() > 0 {
 		select {
 		case <-ctx.Done():
-			t.client.Logger().Warn("bluegreen: stopping with open connections that handlers have taken over", "connections", t.hijacked.countOpen())
+			t.client.Logger().Warn("bluegreen: stopping while hijacked HTTP connections are still open", "connections", t.hijackedConns.countOpen())
 			return nil
 		case <-tick.C:
 		}
@@ -107,7 +107,7 @@ type hijackTracker struct {
 func (w hijackTracker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	conn, buf, err := http.NewResponseController(w.ResponseWriter).Hijack()
 	if err == nil {
-		w.tracer.trackHijacked(conn)
+		w.tracer.trackHijackedConn(conn)
 	}
 	return conn, buf, err
 }

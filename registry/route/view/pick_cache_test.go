@@ -11,7 +11,7 @@ import (
 )
 
 // A view with cached results returns the same as a new view.
-func TestRememberedAnswersAreRight(t *testing.T) {
+func TestCachedPicksEqualUncachedPicks(t *testing.T) {
 	var all []*sdk.Rules
 	for revision := range int64(3) {
 		for _, stage := range []sdk.PerColor[sdk.Stage]{sdk.Both(sdk.Full), {Blue: sdk.Out, Green: sdk.Full}} {

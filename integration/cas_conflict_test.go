@@ -20,11 +20,11 @@ import (
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// TestPublicNamespaceOfACluster covers a cluster, in which Nacos stores documents of the public
-// namespace twice. A background task restores older versions of one copy while clients publish. The
-// server then refuses correct publishes. The SDK must still complete them, because jobs renew their
-// claims in this way.
-func TestPublicNamespaceOfACluster(t *testing.T) {
+// TestPublishSurvivesFalseCASConflictsInCluster covers a cluster, in which Nacos stores documents
+// of the public namespace twice. A background task restores older versions of one copy while
+// clients publish. The server then refuses correct publishes. The SDK must still complete them,
+// because jobs renew their claims in this way.
+func TestPublishSurvivesFalseCASConflictsInCluster(t *testing.T) {
 	if !soak.On() {
 		t.Skipf("chance decides when the server refuses; %s=1 waits for it", soak.Env)
 	}
@@ -44,7 +44,7 @@ func TestPublicNamespaceOfACluster(t *testing.T) {
 	if err := n.SelfTest(ctx); err != nil {
 		t.Fatal(err)
 	}
-	before, enough := refusals(t, s), 5
+	before, enough := countCASFailures(t, s), 5
 	const documents = 8
 	var published atomic.Int64
 	longest := make([]time.Duration, documents) // of one publish; a claim of a job ends after 20 s
@@ -68,15 +68,15 @@ func TestPublicNamespaceOfACluster(t *testing.T) {
 	}
 	eventually.True(t, "the server refuses publishes, all of which are right", func() bool {
 		time.Sleep(time.Second) // real clock: reading the server's logs more often would slow the writers
-		return refusals(t, s)-before >= enough || t.Failed()
+		return countCASFailures(t, s)-before >= enough || t.Failed()
 	})
 	stop()
 	writers.Wait()
-	t.Logf("%d versions published, after %d refusals; the longest publish took %v", published.Load(), refusals(t, s)-before, slices.Max(longest))
+	t.Logf("%d versions published, after %d refusals; the longest publish took %v", published.Load(), countCASFailures(t, s)-before, slices.Max(longest))
 }
 
-// refusals returns the number of failed comparisons in the server's logs.
-func refusals(t *testing.T, s *nacos.Server) (n int) {
+// countCASFailures returns the number of failed comparisons in the server's logs.
+func countCASFailures(t *testing.T, s *nacos.Server) (n int) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(s.Home(), "logs", "*.log"))
 	if err != nil {

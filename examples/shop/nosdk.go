@@ -11,9 +11,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// runPlain runs a caller without the SDK: plain dubbo-go, which follows only the registry. It calls
+// runCallerWithoutSDK runs a caller without the SDK: plain dubbo-go, which follows only the registry. It calls
 // order at a low, constant rate. One call in four is a purchase.
-func runPlain(ctx context.Context, spec childSpec) error {
+func runCallerWithoutSDK(ctx context.Context, spec childSpec) error {
 	ins, err := newInstance(spec, dubbo.WithShutdown(graceful_shutdown.WithoutInternalSignal()))
 	if err != nil {
 		return err
@@ -23,7 +23,7 @@ func runPlain(ctx context.Context, spec childSpec) error {
 		return err
 	}
 	report := newReporter()
-	quietRocketMQ()
+	reduceRocketMQLogging()
 	producer, err := newProducer(spec)
 	if err != nil {
 		return err
@@ -44,26 +44,26 @@ func runPlain(ctx context.Context, spec childSpec) error {
 			return nil
 		case <-tick.C:
 		}
-		operation := quote
+		operation := operationQuote
 		if n%4 == 0 {
-			operation = purchase
+			operation = operationPurchase
 			if err := placed.send(context.Background()); err != nil {
-				report.send(event{Plain: &plainCall{Err: "producer without the SDK: " + err.Error()}})
+				report.send(event{Plain: &callResult{Err: "producer without the SDK: " + err.Error()}})
 			}
 		}
-		report.send(event{Plain: plainly(stubs["order"], operation)})
+		report.send(event{Plain: callWithoutSDK(stubs["order"], operation)})
 	}
 }
 
-// plainly makes one call. The call continues when the process is told to stop.
-func plainly(order *stub, operation string) *plainCall {
+// callWithoutSDK makes one call. The call continues when the process is told to stop.
+func callWithoutSDK(order *stub, operation string) *callResult {
 	text, err := order.Call(context.Background(), operation)
 	if err != nil {
-		return &plainCall{Err: "caller without the SDK: " + err.Error()}
+		return &callResult{Err: "caller without the SDK: " + err.Error()}
 	}
 	tree, err := tally.Decode(text)
 	if err != nil {
-		return &plainCall{Err: err.Error()}
+		return &callResult{Err: err.Error()}
 	}
-	return &plainCall{Tree: tree}
+	return &callResult{Tree: tree}
 }

@@ -20,8 +20,8 @@ import (
 const (
 	connectionCheckInterval = time.Second            // between two checks whether Nacos is available
 	outageGracePeriod       = 30 * time.Second       // how long an outage counts after its end
-	maxColorRetention       = 10 * time.Second       // the longest time for which a colour is held
-	probeInterval           = time.Second            // between two checks of the held instances
+	maxColorRetention       = 10 * time.Second       // the longest time for which a colour is retained
+	probeInterval           = time.Second            // between two checks of the retained instances
 	probeTimeout            = 500 * time.Millisecond // for a connection
 )
 
@@ -35,15 +35,15 @@ func (n *Naming) checkConnection() {
 		if !n.isUnavailable && !n.closed {
 			n.log.Warn("bluegreen: the registry is unreachable; calls use the last known instances")
 		}
-		n.lastUnavailable, n.isUnavailable = time.Now(), true
+		n.lastUnavailableAt, n.isUnavailable = time.Now(), true
 	} else {
-		if time.Since(n.lastUnavailable) < 2*connectionCheckInterval {
+		if time.Since(n.lastUnavailableAt) < 2*connectionCheckInterval {
 			n.subs.verifyAllSoon()
 		}
 		if n.isUnavailable { // a write may wait for this
 			n.log.Info("bluegreen: the registry is reachable again")
 			n.isUnavailable = false
-			n.outages++
+			n.outageCount++
 			n.wake.Notify()
 		}
 	}
@@ -56,7 +56,7 @@ func (n *Naming) checkConnection() {
 // returns nil unless there was an outage recently.
 func (n *Naming) instancesLostInOutage(before, list []model.Instance) []model.Instance {
 	n.mu.Lock()
-	recently := !n.lastUnavailable.IsZero() && time.Since(n.lastUnavailable) < outageGracePeriod
+	recently := !n.lastUnavailableAt.IsZero() && time.Since(n.lastUnavailableAt) < outageGracePeriod
 	n.mu.Unlock()
 	if !recently {
 		return nil

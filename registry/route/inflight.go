@@ -15,13 +15,13 @@ func (c *Call) Trail() *tracing.Trail { return c.trail }
 // Hold counts the call as in flight until End, even if its request ends earlier. It is for work
 // that continues after the response, such as a stream. Call it before End.
 func (c *Call) Hold() {
-	if c.ownsTrail || c.endLateCount != nil {
+	if c.ownsTrail || c.endStandaloneInFlightCount != nil {
 		return // counts until End without it
 	}
 	release := c.trail.Hold()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.release = release
+	c.releaseTrail = release
 }
 
 // Over reports whether the call has ended. The failback cluster makes further attempts after that.
@@ -67,15 +67,15 @@ func (c *Call) Replied() {
 // setPendingRetry replaces the function that stops counting the next attempt, and calls the previous one.
 func (c *Call) setPendingRetry(next func()) {
 	c.mu.Lock()
-	before := c.endRetryCount
-	c.endRetryCount = next
+	before := c.endPendingRetryCount
+	c.endPendingRetryCount = next
 	c.mu.Unlock()
 	if before != nil {
 		before()
 	}
 }
 
-// countInFlight counts the decisions of the request as in flight. While the request runs, count holds its
+// countInFlight counts the decisions of the request as in flight. While the request runs, countInFlight retains its
 // trail. After the request has ended, it counts the decisions separately.
 func (c *Call) countInFlight() (done func()) {
 	if !c.trail.Ended() {

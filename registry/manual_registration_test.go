@@ -27,12 +27,12 @@ func TestFollow(t *testing.T) {
 		meta          string
 		writesAtFirst int
 	}{
-		"serving":                  {split(1, 1, sdk.Full, sdk.Full), true, 100, "100", 1},
-		"born drained":             {split(0, 1, sdk.Out, sdk.Full), false, 1, "0", 1},
-		"registered without share": {split(0, 1, sdk.Registered, sdk.Full), true, 1, "0", 1},
+		"serving":                  {channelWithShares(1, 1, sdk.Full, sdk.Full), true, 100, "100", 1},
+		"born drained":             {channelWithShares(0, 1, sdk.Out, sdk.Full), false, 1, "0", 1},
+		"registered without share": {channelWithShares(0, 1, sdk.Registered, sdk.Full), true, 1, "0", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, c.first, func(b *testProcess) {
+			runWithFakeClock(t, c.first, func(b *testProcess) {
 				f := newFakeNaming()
 				if _, err := Follow(b.client, f, []vo.RegisterInstanceParam{manualInstance("order", 8080)}); err != nil {
 					t.Fatal(err)
@@ -44,26 +44,26 @@ func TestFollow(t *testing.T) {
 				if got.Metadata[KeyColor] != "blue" || got.Metadata[KeyService] != "order" {
 					t.Errorf("metadata %v, want blue of order", got.Metadata)
 				}
-				if f.count() != c.writesAtFirst {
-					t.Errorf("%d writes, want %d", f.count(), c.writesAtFirst)
+				if f.writeCount() != c.writesAtFirst {
+					t.Errorf("%d writes, want %d", f.writeCount(), c.writesAtFirst)
 				}
 			})
 		})
 	}
 }
 
-func TestFollowFollows(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+func TestFollowAppliesRuleChanges(t *testing.T) {
+	runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		f := newFakeNaming()
-		f.others["order"] = green()
+		f.otherClientInstances["order"] = greenInstances()
 		if _, err := Follow(b.client, f, []vo.RegisterInstanceParam{manualInstance("order", 8080), manualInstance("order", 8081), manualInstance("admin", 9090)}); err != nil {
 			t.Fatal(err)
 		}
-		before := f.count()
-		f.set(func(f *fakeNaming) { f.others["admin"] = green() })
-		b.publish(split(0, 1, sdk.Out, sdk.Full))
-		b.after(jitter)
-		if got := f.count() - before; got != 2 {
+		before := f.writeCount()
+		f.set(func(f *fakeNaming) { f.otherClientInstances["admin"] = greenInstances() })
+		b.publish(channelWithShares(0, 1, sdk.Out, sdk.Full))
+		b.advanceClock(jitter)
+		if got := f.writeCount() - before; got != 2 {
 			t.Errorf("%d writes for one change of two records, want 2", got)
 		}
 		f.set(func(f *fakeNaming) {
@@ -81,15 +81,15 @@ func TestFollowFollows(t *testing.T) {
 
 // A difference at the second port is repaired, too.
 func TestFollowReconcilesEachPort(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+	runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		f := newFakeNaming()
 		n, err := Follow(b.client, f, []vo.RegisterInstanceParam{manualInstance("order", 8080), manualInstance("order", 8081)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		b.after(time.Minute)
+		b.advanceClock(time.Minute)
 		f.set(func(f *fakeNaming) { f.records["order"] = f.records["order"][:1] })
-		b.after(time.Minute)
+		b.advanceClock(time.Minute)
 		if got := len(f.records["order"]); got != 2 {
 			t.Errorf("%d instances after one was lost, want it repaired; status %+v", got, n.Status())
 		}
@@ -97,7 +97,7 @@ func TestFollowReconcilesEachPort(t *testing.T) {
 }
 
 func TestFollowRefusesReplacingInstances(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+	runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		f := newFakeNaming()
 		first, err := Follow(b.client, f, []vo.RegisterInstanceParam{manualInstance("order", 8080)})
 		if err != nil {
@@ -123,28 +123,28 @@ func TestFollowRefusesReplacingInstances(t *testing.T) {
 }
 
 func TestFollowErrors(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+	runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		for _, c := range []struct {
 			name string
 			in   []vo.RegisterInstanceParam
 			want string
 		}{
 			{"none", nil, "no instances"},
-			{"no name", []vo.RegisterInstanceParam{manualInstance("", 1)}, "without a service name"},
+			{"no name", []vo.RegisterInstanceParam{manualInstance("", 1)}, "the service name is empty"},
 			{"no port", []vo.RegisterInstanceParam{manualInstance("order", 0)}, "port 0"},
-			{"a consumer", []vo.RegisterInstanceParam{manualInstance("consumers:x", 1)}, "not the name of a provider"},
+			{"a consumer", []vo.RegisterInstanceParam{manualInstance("consumers:x", 1)}, "does not belong to a provider"},
 		} {
 			f := newFakeNaming()
 			if _, err := Follow(b.client, f, c.in); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%s: %v, want %q", c.name, err, c.want)
 			}
-			if f.count() != 0 {
-				t.Errorf("%s: %d writes, want none", c.name, f.count())
+			if f.writeCount() != 0 {
+				t.Errorf("%s: %d writes, want none", c.name, f.writeCount())
 			}
 		}
 		f := newFakeNaming()
 		big := manualInstance("order", 8080)
-		big.Metadata = map[string]string{"k": long(1024)}
+		big.Metadata = map[string]string{"k": stringOfLength(1024)}
 		if _, err := Follow(b.client, f, []vo.RegisterInstanceParam{big}); !errors.Is(err, ErrRefused) {
 			t.Errorf("too much metadata: %v, want ErrRefused", err)
 		}
@@ -155,8 +155,8 @@ func TestFollowErrors(t *testing.T) {
 }
 
 // Callers learn of a deregistration half a second later. The program must respond until then.
-func TestFollowSaysFarewell(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+func TestShutdownWaitsAfterDeregistering(t *testing.T) {
+	runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		f := newFakeNaming()
 		var stopped time.Time
 		b.client.OnShutdown(sdk.StopRPC, "http", func(context.Context) error {
@@ -184,7 +184,7 @@ func TestFollowSaysFarewell(t *testing.T) {
 }
 
 func TestFollowWithoutColor(t *testing.T) {
-	inBubble(t, split(0, 1, sdk.Out, sdk.Full), func(b *testProcess) {
+	runWithFakeClock(t, channelWithShares(0, 1, sdk.Out, sdk.Full), func(b *testProcess) {
 		c := sdktest.NewClient(b.t, sdk.Identity{Service: "order"}, b.source)
 		f := newFakeNaming()
 		p := manualInstance("order", 8080)

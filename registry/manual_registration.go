@@ -19,7 +19,7 @@ import (
 // ErrRegistered is returned by [Follow] for a service that the naming client has already
 // registered. A connection to Nacos has one slot per service, so a second registration would
 // replace the first one.
-var ErrRegistered = errors.New("the naming client has registered this service already: give all its instances to one call")
+var ErrRegistered = errors.New("the naming client has already registered this service; pass all instances of the service in one call")
 
 // DefaultFarewell is the time for which a shutdown waits after it has removed the records of
 // [Follow]. Nacos notifies the callers half a second after the removal.
@@ -52,10 +52,10 @@ var decoratedClients struct {
 func Follow(client *sdk.Client, inner naming_client.INamingClient, instances []vo.RegisterInstanceParam, opts ...Option) (*Naming, error) {
 	records, err := groupByService(instances)
 	if err != nil {
-		return nil, fmt.Errorf("bluegreen: follow: %w", err)
+		return nil, fmt.Errorf("bluegreen: invalid instance to register: %w", err)
 	}
 	if err := client.WaitLoaded(context.Background()); err != nil {
-		client.Logger().Warn("bluegreen: registering without rules", "error", err)
+		client.Logger().Warn("bluegreen: the traffic rules are not loaded; registering without them", "error", err)
 	}
 	n := decorateOnce(client, inner, opts)
 	for i, r := range records {
@@ -64,7 +64,7 @@ func Follow(client *sdk.Client, inner naming_client.INamingClient, instances []v
 			for _, done := range records[:i] {
 				err = errors.Join(err, n.rollBackRecord(done))
 			}
-			return nil, fmt.Errorf("bluegreen: follow %s: %w", r.service, err)
+			return nil, fmt.Errorf("bluegreen: failed to register service %s: %w", r.service, err)
 		}
 	}
 	return n, nil
@@ -109,28 +109,28 @@ func groupByService(instances []vo.RegisterInstanceParam) ([]*record, error) {
 	for _, p := range instances {
 		switch {
 		case p.ServiceName == "":
-			return nil, errors.New("an instance without a service name")
+			return nil, errors.New("the service name is empty")
 		case !isProviderService(p.ServiceName):
-			return nil, fmt.Errorf("%s is not the name of a provider", p.ServiceName)
+			return nil, fmt.Errorf("service name %s does not belong to a provider", p.ServiceName)
 		case p.Ip == "" || p.Port == 0:
-			return nil, fmt.Errorf("%s: address %q port %d", p.ServiceName, p.Ip, p.Port)
+			return nil, fmt.Errorf("service %s needs an IP address and a port, got address %q and port %d", p.ServiceName, p.Ip, p.Port)
 		}
 		p.Enable, p.Healthy, p.Ephemeral = true, true, true
 		if p.Weight <= 0 {
 			p.Weight = 1
 		}
-		key := keyOf(p.GroupName, p.ServiceName)
+		key := newRecordKey(p.GroupName, p.ServiceName)
 		r := byKey[key]
 		if r == nil {
-			r = &record{service: p.ServiceName, group: p.GroupName, exclusive: true, batch: &vo.BatchRegisterInstanceParam{ServiceName: p.ServiceName, GroupName: p.GroupName}}
+			r = &record{service: p.ServiceName, group: p.GroupName, mustNotReplaceExisting: true, batchParam: &vo.BatchRegisterInstanceParam{ServiceName: p.ServiceName, GroupName: p.GroupName}}
 			byKey[key] = r
 			records = append(records, r)
 		}
-		r.batch.Instances = append(r.batch.Instances, p)
+		r.batchParam.Instances = append(r.batchParam.Instances, p)
 	}
 	for _, r := range records {
-		if len(r.batch.Instances) == 1 {
-			r.single, r.batch = &r.batch.Instances[0], nil
+		if len(r.batchParam.Instances) == 1 {
+			r.singleParam, r.batchParam = &r.batchParam.Instances[0], nil
 		}
 	}
 	return records, nil
@@ -142,9 +142,9 @@ func (n *Naming) rollBackRecord(r *record) error {
 	n.writeMu.Lock()
 	defer n.writeMu.Unlock()
 	n.mu.Lock()
-	ours := n.records[keyOf(r.group, r.service)] == r
+	ours := n.records[newRecordKey(r.group, r.service)] == r
 	if ours {
-		delete(n.records, keyOf(r.group, r.service))
+		delete(n.records, newRecordKey(r.group, r.service))
 	}
 	n.mu.Unlock()
 	if !ours {

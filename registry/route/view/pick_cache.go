@@ -10,7 +10,7 @@ type cachedPick[T comparable] struct {
 	caller   sdk.Caller
 	channel  string
 	revision int64
-	picked   Picked[T]
+	result   Picked[T]
 }
 
 // lookUpPick returns the cached result for the decisions of a request, or nil if there is none.

@@ -7,18 +7,18 @@ import (
 	"syscall"
 )
 
-// hold binds a free port of the loopback interface until release is called. The socket does not
+// reservePort binds a free port of the loopback interface until release is called. The socket does not
 // listen. Both sockets set SO_REUSEADDR, so a server can bind the same port. The kernel does not
 // give the port to a process that asks for any free port, and uses it for no outgoing connection.
-func hold() (port int, release func(), err error) {
+func reservePort() (port int, release func(), err error) {
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return 0, nil, fmt.Errorf("reserve a port: %w", os.NewSyscallError("socket", err))
+		return 0, nil, fmt.Errorf("failed to reserve a port: %w", os.NewSyscallError("socket", err))
 	}
 	release = func() { _ = syscall.Close(fd) }
 	if port, err = bind(fd); err != nil {
 		release()
-		return 0, nil, fmt.Errorf("reserve a port: %w", err)
+		return 0, nil, fmt.Errorf("failed to reserve a port: %w", err)
 	}
 	return port, release, nil
 }
@@ -36,13 +36,13 @@ func bind(fd int) (int, error) {
 	}
 	address, ok := name.(*syscall.SockaddrInet4)
 	if !ok {
-		return 0, fmt.Errorf("a name of type %T", name)
+		return 0, fmt.Errorf("unexpected socket address type %T", name)
 	}
 	return address.Port, nil
 }
 
-// refuseShared makes a bind fail if another socket holds the port without listening.
-func refuseShared(_, _ string, c syscall.RawConn) error {
+// disableAddressReuse makes a bind fail if another socket holds the port without listening.
+func disableAddressReuse(_, _ string, c syscall.RawConn) error {
 	var err error
 	control := c.Control(func(fd uintptr) { err = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 0) })
 	return errors.Join(control, os.NewSyscallError("setsockopt", err))

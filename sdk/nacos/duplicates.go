@@ -64,7 +64,7 @@ func (n *Nacos) publishOverDuplicate(ctx context.Context, dataID, content, old s
 	if n.put(ctx, dataID, content, checksumOf(content)) == nil {
 		return true // content was already published, but reads lag behind
 	}
-	for _, stale := range append([]string{checksumOf(content)}, n.versions.newestFirst(dataID)...) {
+	for _, stale := range append([]string{checksumOf(content)}, n.replacedVersions.newestFirst(dataID)...) {
 		if ctx.Err() != nil {
 			return false
 		}

@@ -26,38 +26,38 @@ const (
 	reconcileInterval = 10 * time.Second
 )
 
-// link contains the parts of the SDK in a process.
-type link struct {
-	app       *bluegreen.App
-	client    *sdk.Client
-	tracer    *tracing.Tracer
-	installed *rpc.Installed // nil if the process makes no calls
-	writes    int64          // writes that were already reported to the parent
-	crossings int64          // crossings that were already reported to the parent
+// sdkRuntime contains the parts of the SDK in a process.
+type sdkRuntime struct {
+	app               *bluegreen.App
+	client            *sdk.Client
+	tracer            *tracing.Tracer
+	rpcAdapter        *rpc.Installed // nil if the process makes no calls
+	reportedWrites    int64          // writes that were already reported to the parent
+	reportedCrossings int64          // crossings that were already reported to the parent
 }
 
-// follow starts the SDK in a process.
-func follow(spec childSpec) (*link, error) {
-	dir := spec.ownDir()
-	app, err := bluegreen.Start(spec.Service, bluegreen.WithStopLimit(stopLimit), bluegreen.WithoutAdapters(),
+// startSDK starts the SDK in a process.
+func startSDK(spec childSpec) (*sdkRuntime, error) {
+	dir := spec.processDir()
+	app, err := bluegreen.Start(spec.Service, bluegreen.WithStopLimit(stopTimeout), bluegreen.WithoutAdapters(),
 		bluegreen.WithNacos(nacosConfig(spec.Nacos, spec.RulesGroup, spec.Dir)),
 		bluegreen.WithClient(sdk.WithLastGoodFile(filepath.Join(dir, "last-good.yaml")), sdk.WithPollInterval(pollInterval)))
 	if err != nil {
 		return nil, err
 	}
-	return &link{app: app, client: app.Client(), tracer: app.Tracer()}, nil
+	return &sdkRuntime{app: app, client: app.Client(), tracer: app.Tracer()}, nil
 }
 
-// install starts the SDK in a service and attaches dubbo-go. A normal service only imports package
+// startSDKWithDubbo starts the SDK in a service and attaches dubbo-go. A normal service only imports package
 // rpc. The demo needs shorter intervals than the defaults, and counts the writes to the registry.
-func install(spec childSpec) (*link, error) {
-	l, err := follow(spec)
+func startSDKWithDubbo(spec childSpec) (*sdkRuntime, error) {
+	l, err := startSDK(spec)
 	if err != nil {
 		return nil, err
 	}
-	dir := spec.ownDir()
+	dir := spec.processDir()
 	nacosRegistry := rpc.Registry{Address: spec.Nacos, Username: nacosUser, Password: nacosPassword, CacheDir: filepath.Join(dir, "cache"), LogDir: filepath.Join(dir, "log")}
-	l.installed, err = rpc.Install(l.tracer, []rpc.Registry{nacosRegistry},
+	l.rpcAdapter, err = rpc.Install(l.tracer, []rpc.Registry{nacosRegistry},
 		rpc.WithShutdown(graceful_shutdown.WithConsumerUpdateWaitTime(time.Second)),
 		rpc.WithRegistryOptions(registry.WithFullWeight(fullWeight), registry.WithReconcileInterval(reconcileInterval)))
 	if err != nil {
@@ -67,37 +67,37 @@ func install(spec childSpec) (*link, error) {
 	return l, nil
 }
 
-// ownDir returns the directory for the caches and logs of a process.
-func (s childSpec) ownDir() string {
+// processDir returns the directory for the caches and logs of a process.
+func (s childSpec) processDir() string {
 	return filepath.Join(s.Dir, s.Service+"-"+strconv.Itoa(s.Port))
 }
 
-// atEnd runs f in the last phase of the shutdown of the process.
-func (l *link) atEnd(name string, f func(context.Context) error) {
+// onShutdown runs f in the last phase of the shutdown of the process.
+func (l *sdkRuntime) onShutdown(name string, f func(context.Context) error) {
 	l.client.OnShutdown(sdk.StopClients, name, f)
 }
 
 // stop deregisters the process, finishes its active calls, and stops the SDK.
-func (l *link) stop() error {
+func (l *sdkRuntime) stop() error {
 	return l.app.Stop()
 }
 
-// more adds the changed counters of the SDK in this process to an event.
-func (l *link) more(e *event) {
+// addCounters adds the changed counters of the SDK in this process to an event.
+func (l *sdkRuntime) addCounters(e *event) {
 	crossings, sum := map[string]int64{}, int64(0)
 	for _, c := range l.tracer.Counters().Snapshot().Crossings {
 		crossings[string(c.Reason)] += c.Count
 		sum += c.Count
 	}
-	if sum != l.crossings {
-		l.crossings, e.Crossings = sum, crossings
+	if sum != l.reportedCrossings {
+		l.reportedCrossings, e.Crossings = sum, crossings
 	}
-	if l.installed == nil {
+	if l.rpcAdapter == nil {
 		return
 	}
 	now := time.Now().UnixMicro()
-	for _, n := range l.installed.Naming() {
-		for total := n.Status().Writes; l.writes < total; l.writes++ {
+	for _, n := range l.rpcAdapter.Naming() {
+		for total := n.Status().Writes; l.reportedWrites < total; l.reportedWrites++ {
 			e.Writes = append(e.Writes, now)
 		}
 	}

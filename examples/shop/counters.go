@@ -9,23 +9,23 @@ import (
 	"github.com/bluegreen-go/bluegreen/examples/shop/internal/tally"
 )
 
-// counts collects the counters of the SDK in all children, including those that have ended. The
+// sdkCounters collects the counters of the SDK in all children, including those that have ended. The
 // zero value is ready to use; its methods may be called concurrently.
-type counts struct {
+type sdkCounters struct {
 	mu        sync.Mutex
 	crossings map[*process]map[string]int64
-	writes    []tally.Write
+	writeLog  []tally.RegistryWrite
 }
 
 // add adds the counters of an event. It reports whether the crossings have changed.
-func (c *counts) add(p *process, e event) bool {
+func (c *sdkCounters) add(p *process, e event) bool {
 	if e.Crossings == nil && e.Writes == nil {
 		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, t := range e.Writes {
-		c.writes = append(c.writes, tally.Write{At: time.UnixMicro(t), Record: p.name()})
+		c.writeLog = append(c.writeLog, tally.RegistryWrite{At: time.UnixMicro(t), Record: p.name()})
 	}
 	if e.Crossings == nil {
 		return false
@@ -37,8 +37,8 @@ func (c *counts) add(p *process, e event) bool {
 	return true
 }
 
-// reasons returns the sum of the crossings by reason.
-func (c *counts) reasons() map[string]int64 {
+// crossingsByReason returns the sum of the crossings by reason.
+func (c *sdkCounters) crossingsByReason() map[string]int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	sum := map[string]int64{}
@@ -50,8 +50,8 @@ func (c *counts) reasons() map[string]int64 {
 	return sum
 }
 
-func (c *counts) registryWrites() []tally.Write {
+func (c *sdkCounters) registryWrites() []tally.RegistryWrite {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Clone(c.writes)
+	return slices.Clone(c.writeLog)
 }

@@ -28,23 +28,23 @@ func instances(words ...string) (list []model.Instance) {
 	return list
 }
 
-func TestLostColors(t *testing.T) {
+func TestInstancesOfLostColors(t *testing.T) {
 	for _, c := range []struct {
 		name         string
 		stage        sdk.PerColor[sdk.Stage]
 		before, list []model.Instance
 		want         []uint64
 	}{
-		{"nothing is gone", both(sdk.Full), instances("blue 1", "green 2"), instances("green 2", "blue 1"), nil},
-		{"one of two is gone", both(sdk.Full), instances("blue 1", "blue 2", "green 3"), instances("blue 2", "green 3"), nil},
-		{"a colour is gone", both(sdk.Full), instances("blue 1", "blue 2", "green 3"), instances("green 3"), []uint64{1, 2}},
-		{"all are gone", both(sdk.Registered), instances("blue 1", "green 2"), nil, []uint64{1, 2}},
+		{"nothing is gone", bothAtStage(sdk.Full), instances("blue 1", "green 2"), instances("green 2", "blue 1"), nil},
+		{"one of two is gone", bothAtStage(sdk.Full), instances("blue 1", "blue 2", "green 3"), instances("blue 2", "green 3"), nil},
+		{"a colour is gone", bothAtStage(sdk.Full), instances("blue 1", "blue 2", "green 3"), instances("green 3"), []uint64{1, 2}},
+		{"all are gone", bothAtStage(sdk.Registered), instances("blue 1", "green 2"), nil, []uint64{1, 2}},
 		{"the rules have it out", sdk.PerColor[sdk.Stage]{Blue: sdk.Out, Green: sdk.Full}, instances("blue 1", "green 2"), instances("green 2"), nil},
-		{"it was not there before", both(sdk.Full), instances("green 2"), instances("green 2"), nil},
-		{"without keys", both(sdk.Full), instances("plain 1", "green 2"), instances("green 2"), nil},
+		{"it was not there before", bothAtStage(sdk.Full), instances("green 2"), instances("green 2"), nil},
+		{"without keys", bothAtStage(sdk.Full), instances("plain 1", "green 2"), instances("green 2"), nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			ch := split(1, 1, c.stage.Blue, c.stage.Green)
+			ch := channelWithShares(1, 1, c.stage.Blue, c.stage.Green)
 			rules := sdk.NewRules(sdk.FromSource, sdk.Index{}, []*sdk.Channel{ch})
 			if got := ports(instancesOfLostColors(rules, c.before, c.list)); !slices.Equal(got, c.want) {
 				t.Errorf("lost %v, want %v", got, c.want)
@@ -57,9 +57,11 @@ func TestLostColors(t *testing.T) {
 	}
 }
 
-func both(s sdk.Stage) sdk.PerColor[sdk.Stage] { return sdk.PerColor[sdk.Stage]{Blue: s, Green: s} }
+func bothAtStage(s sdk.Stage) sdk.PerColor[sdk.Stage] {
+	return sdk.PerColor[sdk.Stage]{Blue: s, Green: s}
+}
 
-func TestColorIsHeldAfterAnOutage(t *testing.T) {
+func TestMissingColorIsRetainedAfterAnOutage(t *testing.T) {
 	full := instances("blue 1", "blue 2", "green 3")
 	type push struct {
 		at   time.Duration
@@ -89,15 +91,15 @@ func TestColorIsHeldAfterAnOutage(t *testing.T) {
 			"[0s:[1 2 3] 2s:[3 1 2] 9s:[3 4 1 2] 12s:[3 4]]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+			runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 				inner := &namingWithoutPushes{fakeNaming: b.fake}
 				began, reported := time.Now(), []string{}
-				n := &Naming{INamingClient: inner, client: b.client, cfg: config{probe: func(i model.Instance) bool {
+				n := &Naming{INamingClient: inner, client: b.client, cfg: config{isInstanceReachable: func(i model.Instance) bool {
 					since, dies := c.dead[i.Port]
 					return !dies || time.Since(began) < since
 				}}}
 				if c.outage > 0 {
-					n.lastUnavailable = began.Add(-c.outage)
+					n.lastUnavailableAt = began.Add(-c.outage)
 				}
 				param := &vo.SubscribeParam{ServiceName: service, SubscribeCallback: func(list []model.Instance, _ error) {
 					reported = append(reported, fmt.Sprintf("%v:%v", time.Since(began), ports(list)))
@@ -106,10 +108,10 @@ func TestColorIsHeldAfterAnOutage(t *testing.T) {
 					t.Fatal(err)
 				}
 				for _, p := range c.pushes {
-					b.after(p.at - time.Since(began))
-					inner.pushed(p.list, nil)
+					b.advanceClock(p.at - time.Since(began))
+					inner.callback(p.list, nil)
 				}
-				b.after(time.Minute)
+				b.advanceClock(time.Minute)
 				if got := fmt.Sprint(reported); got != c.want {
 					t.Errorf("told %s\nwant %s", got, c.want)
 				}
@@ -118,21 +120,21 @@ func TestColorIsHeldAfterAnOutage(t *testing.T) {
 	}
 }
 
-func TestPulseNotesAnOutage(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+func TestConnectionCheckDetectsOutage(t *testing.T) {
+	runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		gone := instances("blue 1")
-		b.after(time.Minute)
+		b.advanceClock(time.Minute)
 		if got := b.naming.instancesLostInOutage(gone, nil); len(got) != 0 {
 			t.Errorf("lost %v without an outage, want nothing", got)
 		}
-		b.fake.set(func(f *fakeNaming) { f.fail = errors.New("down") })
-		b.after(3 * connectionCheckInterval)
-		b.fake.set(func(f *fakeNaming) { f.fail = nil })
-		b.after(connectionCheckInterval)
+		b.fake.set(func(f *fakeNaming) { f.writeErr = errors.New("down") })
+		b.advanceClock(3 * connectionCheckInterval)
+		b.fake.set(func(f *fakeNaming) { f.writeErr = nil })
+		b.advanceClock(connectionCheckInterval)
 		if got := b.naming.instancesLostInOutage(gone, nil); len(got) != 1 {
 			t.Errorf("lost %v after an outage, want the one", got)
 		}
-		b.after(outageGracePeriod)
+		b.advanceClock(outageGracePeriod)
 		if got := b.naming.instancesLostInOutage(gone, nil); len(got) != 0 {
 			t.Errorf("lost %v long after the outage, want nothing", got)
 		}

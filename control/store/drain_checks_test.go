@@ -9,8 +9,8 @@ import (
 )
 
 // The move of consumer groups and jobs takes 3 s here. This time counts towards the 4 s between the
-// zero rounds only if the colour had no work during it.
-func TestMovingGroupsCountsTowardsZeroRoundInterval(t *testing.T) {
+// drain checks only if the colour had no work during it.
+func TestMovingGroupsCountsTowardsDrainCheckInterval(t *testing.T) {
 	idle := func(*sdk.Counter) {}
 	begin := func(c *sdk.Counter) { c.Begin(sdk.Blue) }
 	end := func(c *sdk.Counter) { c.End(sdk.Blue) }
@@ -24,11 +24,11 @@ func TestMovingGroupsCountsTowardsZeroRoundInterval(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
-				counter := w.counter(w.startRelease())
+				counter := w.requestCounter(w.startRelease())
 				tt.before(counter)
 				s := w.newController(WithObserver(func(e Event) {
-					w.record(e)
-					if p, ok := e.(Published); ok && strings.Contains(p.String(), "handed over") {
+					w.recordEvent(e)
+					if p, ok := e.(Published); ok && strings.Contains(p.String(), "consumer groups and jobs moved") {
 						time.Sleep(time.Second)
 						tt.during(counter)
 						time.Sleep(2 * time.Second)
@@ -37,8 +37,8 @@ func TestMovingGroupsCountsTowardsZeroRoundInterval(t *testing.T) {
 				if _, err := s.Close(w.ctx, "checkout", sdk.Blue); err != nil {
 					t.Fatal(err)
 				}
-				if !w.hasEvent("between the zero rounds", tt.want) {
-					t.Errorf("want a wait of%s, got\n%s", tt.want, w.log())
+				if !w.hasEvent("between the two drain checks", tt.want) {
+					t.Errorf("want a wait of%s, got\n%s", tt.want, w.eventLog())
 				}
 			})
 		})
@@ -49,9 +49,9 @@ func TestMovingGroupsCountsTowardsZeroRoundInterval(t *testing.T) {
 // for the outdated report.
 func TestCloseRefreshesOutdatedReports(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
-		counter := w.counter(w.startRelease())
+		counter := w.requestCounter(w.startRelease())
 		counter.Begin(sdk.Blue)
-		other := w.counter(w.start("search", sdk.Neutral, "1"))
+		other := w.requestCounter(w.start("search", sdk.Neutral, "1"))
 		other.Begin(sdk.Blue)
 		w.runAfter(300*time.Millisecond, func() { counter.End(sdk.Blue) })
 		w.runAfter(500*time.Millisecond, func() { counter.Begin(sdk.Blue) })
@@ -61,14 +61,14 @@ func TestCloseRefreshesOutdatedReports(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(began); took > 8*time.Second || !w.hasEvent("fresh counters") {
-			t.Errorf("the close took %s, want a probe and at most 8s:\n%s", took, w.log())
+			t.Errorf("the close took %s, want a probe and at most 8s:\n%s", took, w.eventLog())
 		}
 	})
 }
 
 func TestCloseErrorHasTotalWaitTime(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
-		w.counter(w.startRelease()).Begin(sdk.Blue)
+		w.requestCounter(w.startRelease()).Begin(sdk.Blue)
 		_, err := w.newController(WithTimeout(time.Minute)).Close(w.ctx, "checkout", sdk.Blue)
 		if got := mustFail[*WaitError](t, err, "busy").After; got < time.Minute {
 			t.Errorf("the error reports a wait of %s, want the limit of 1m", got)

@@ -34,7 +34,7 @@ func echoUpgraded(w http.ResponseWriter, _ *http.Request) {
 }
 
 // Shutdown waits for a WebSocket, which http.Server.Shutdown ignores.
-func TestShutdownWaitsForTakenOverConnections(t *testing.T) {
+func TestShutdownWaitsForHijackedConnections(t *testing.T) {
 	for _, secure := range []bool{false, true} {
 		t.Run(fmt.Sprintf("TLS %t", secure), func(t *testing.T) {
 			tracer := newTracer(t, "chat", sdk.Neutral)
@@ -118,13 +118,13 @@ func (r rawSocket) Control(func(uintptr)) error {
 	return nil
 }
 
-// hijackable is a response with a connection that can be taken over.
-type hijackable struct {
+// hijackableResponse is a response with a connection that can be taken over.
+type hijackableResponse struct {
 	http.ResponseWriter
 	conn net.Conn
 }
 
-func (h hijackable) Hijack() (net.Conn, *bufio.ReadWriter, error) { return h.conn, nil, nil }
+func (h hijackableResponse) Hijack() (net.Conn, *bufio.ReadWriter, error) { return h.conn, nil, nil }
 
 // Shutdown waits for open connections until its time is over, and then returns no error.
 func TestShutdownLeavesOpenConnections(t *testing.T) {
@@ -139,7 +139,7 @@ func TestShutdownLeavesOpenConnections(t *testing.T) {
 		upgrade.Header.Set("Upgrade", "lines")
 		for i := range 1000 {
 			s := &socket{}
-			take.ServeHTTP(hijackable{httptest.NewRecorder(), s}, upgrade)
+			take.ServeHTTP(hijackableResponse{httptest.NewRecorder(), s}, upgrade)
 			s.closed.Store(i > 0) // the first stays open
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

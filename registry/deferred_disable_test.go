@@ -10,12 +10,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// TestInstancesOfTheOtherColor drains a process that offers two interfaces: one that only its own
+// TestDrainWithInterfaceThatOnlyOneColorOffers drains a process that offers two interfaces: one that only its own
 // colour has, and one that both colours have.
-func TestInstancesOfTheOtherColor(t *testing.T) {
+func TestDrainWithInterfaceThatOnlyOneColorOffers(t *testing.T) {
 	const fresh = "providers:x.New::"
 	of := func(name string) []model.Instance {
-		list := green()
+		list := greenInstances()
 		list[0].Metadata[KeyService] = name
 		return list
 	}
@@ -29,16 +29,16 @@ func TestInstancesOfTheOtherColor(t *testing.T) {
 		{"green of another service has one", map[string][]model.Instance{service: of("stock")}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+			runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 				b.register()
-				p := param()
+				p := registerParam()
 				p.ServiceName = fresh
 				if ok, err := b.naming.RegisterInstance(p); !ok || err != nil {
 					t.Fatal(ok, err)
 				}
-				b.fake.set(func(f *fakeNaming) { f.others = c.others })
-				b.publish(split(0, 1, sdk.Out, sdk.Full))
-				b.after(time.Minute)
+				b.fake.set(func(f *fakeNaming) { f.otherClientInstances = c.others })
+				b.publish(channelWithShares(0, 1, sdk.Out, sdk.Full))
+				b.advanceClock(time.Minute)
 				for _, name := range []string{service, fresh} {
 					if got := b.fake.get(name).Enable; got == c.out {
 						t.Errorf("%s: enabled=%t", name, got)
@@ -52,77 +52,77 @@ func TestInstancesOfTheOtherColor(t *testing.T) {
 	}
 }
 
-// TestLastColorStaysAfterALostWrite stops the other colour while a write has no response. The state
+// TestLastLiveColorStaysEnabledAfterUnconfirmedWrite stops the other colour while a write has no response. The state
 // in the registry is unknown then.
-func TestLastColorStaysAfterALostWrite(t *testing.T) {
+func TestLastLiveColorStaysEnabledAfterUnconfirmedWrite(t *testing.T) {
 	away := errors.New("client not connected")
-	out := split(0, 1, sdk.Out, sdk.Full)
+	out := channelWithShares(0, 1, sdk.Out, sdk.Full)
 	for _, c := range []struct {
 		name  string
 		fault func(*testProcess)
 	}{
 		{"of a weight, which never arrived", func(b *testProcess) {
 			b.register()
-			b.fake.set(func(f *fakeNaming) { f.fail = away })
-			b.publish(split(1, 4, sdk.Full, sdk.Full))
-			b.after(time.Minute)
+			b.fake.set(func(f *fakeNaming) { f.writeErr = away })
+			b.publish(channelWithShares(1, 4, sdk.Full, sdk.Full))
+			b.advanceClock(time.Minute)
 			b.publish(out)
 		}},
 		{"of the registration", func(b *testProcess) {
-			b.fake.set(func(f *fakeNaming) { f.lost = away })
+			b.fake.set(func(f *fakeNaming) { f.errAfterWrite = away })
 			b.register()
 			b.publish(out)
 		}},
 		{"that disabled it", func(b *testProcess) {
 			b.register()
-			b.fake.set(func(f *fakeNaming) { f.others[service], f.lost = green(), away })
+			b.fake.set(func(f *fakeNaming) { f.otherClientInstances[service], f.errAfterWrite = greenInstances(), away })
 			b.publish(out)
-			b.after(jitter)
-			b.want(false, 1, "0")
+			b.advanceClock(jitter)
+			b.wantRecord(false, 1, "0")
 		}},
 		{"of nothing: it registers anew", func(b *testProcess) {
 			b.register()
 			b.publish(out)
-			b.after(time.Minute)
+			b.advanceClock(time.Minute)
 			b.register()
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+			runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 				c.fault(b)
-				b.fake.set(func(f *fakeNaming) { f.fail, f.lost, f.others[service] = nil, nil, nil })
-				b.after(time.Minute)
+				b.fake.set(func(f *fakeNaming) { f.writeErr, f.errAfterWrite, f.otherClientInstances[service] = nil, nil, nil })
+				b.advanceClock(time.Minute)
 				if !b.fake.get(service).Enable || !b.naming.Status().Records[0].Held {
 					t.Errorf("disabled, or not held: %+v", b.naming.Status())
 				}
-				writes := b.fake.count()
-				b.after(time.Hour)
-				if got := b.fake.count() - writes; got != 0 {
+				writes := b.fake.writeCount()
+				b.advanceClock(time.Hour)
+				if got := b.fake.writeCount() - writes; got != 0 {
 					t.Errorf("%d writes while held, want none", got)
 				}
-				b.fake.set(func(f *fakeNaming) { f.others[service] = green() })
-				b.after(time.Minute)
-				b.want(false, 1, "0")
+				b.fake.set(func(f *fakeNaming) { f.otherClientInstances[service] = greenInstances() })
+				b.advanceClock(time.Minute)
+				b.wantRecord(false, 1, "0")
 			})
 		})
 	}
 }
 
-func TestHoldingEndsWithTheRules(t *testing.T) {
-	inBubble(t, split(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+func TestDeferredDisableIsCancelledWhenRulesRevert(t *testing.T) {
+	runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
 		b.register()
-		writes := b.fake.count()
-		b.publish(split(0, 1, sdk.Out, sdk.Full))
-		b.after(time.Minute)
+		writes := b.fake.writeCount()
+		b.publish(channelWithShares(0, 1, sdk.Out, sdk.Full))
+		b.advanceClock(time.Minute)
 		if got, _ := stateOf(b); len(got.Blind) != 1 || got.Blind[0] != "registry: held" {
 			t.Fatalf("blind %q, want held", got.Blind)
 		}
-		b.publish(split(1, 1, sdk.Full, sdk.Full)) // the rules from before
-		b.after(time.Minute)
+		b.publish(channelWithShares(1, 1, sdk.Full, sdk.Full)) // the rules from before
+		b.advanceClock(time.Minute)
 		if got, _ := stateOf(b); len(got.Blind) != 0 {
 			t.Errorf("blind %q after the undo", got.Blind)
 		}
-		if got := b.fake.count() - writes; got != 0 {
+		if got := b.fake.writeCount() - writes; got != 0 {
 			t.Errorf("%d writes, want none", got)
 		}
 	})

@@ -11,8 +11,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// begun returns a call that has opened its own request. The request was decided blue.
-func begun(t *testing.T) (c *Call, blue func() int64) {
+// newBlueCall returns a call that has opened its own request. The request was decided blue.
+func newBlueCall(t *testing.T) (c *Call, blue func() int64) {
 	t.Helper()
 	source, err := sdk.NewMemorySource(&sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "checkout", Revision: 7, State: sdk.Active, Services: []string{"order"},
@@ -33,7 +33,7 @@ func begun(t *testing.T) (c *Call, blue func() int64) {
 
 // Work that continues after a call counts as in flight until it is over, whatever the order of
 // events.
-func TestOutlives(t *testing.T) {
+func TestWorkThatOutlivesCallCountsAsInFlight(t *testing.T) {
 	const limit = 15 * time.Second
 	for _, test := range []struct {
 		name   string
@@ -56,7 +56,7 @@ func TestOutlives(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, blue := begun(t)
+				c, blue := newBlueCall(t)
 				if got := blue(); got != 1 {
 					t.Fatalf("%d in flight during the call, want 1", got)
 				}
@@ -78,7 +78,7 @@ func TestOutlives(t *testing.T) {
 
 // The number of remembered channels is limited, because their names come from other processes. For
 // each revision of a channel, one call waits.
-func TestHeldIsBounded(t *testing.T) {
+func TestAwaitedChannelsAreLimited(t *testing.T) {
 	var s Starter
 	for i := range 100 * maxAwaitedChannels {
 		channel := "channel-" + strconv.Itoa(i)
@@ -97,7 +97,7 @@ func TestHeldIsBounded(t *testing.T) {
 }
 
 // When the memory is full, a known channel stays known.
-func TestHeldKnowsItsChannels(t *testing.T) {
+func TestKnownChannelIsKeptWhenLimitIsReached(t *testing.T) {
 	var s Starter
 	for i := range maxAwaitedChannels {
 		s.claimRefreshWait("channel-"+strconv.Itoa(i), 1)
