@@ -50,17 +50,21 @@ func startShop(t *testing.T, m manifests) *shop {
 	s.nacos = devstack.RunT(t, devstack.WithAddr(nacosAddress), devstack.WithPushDelay(devstack.DefaultPushDelay), devstack.WithLogger(s.Logger("nacos")))
 	s.CreateNamespace(namespace)
 	s.apply(m)
+	urlOf := func(pod corev1.Pod) string { return "http://" + pod.Status.PodIP + ":8080/" }
+	var pods []corev1.Pod
 	for _, service := range m.Services {
-		s.awaitPods(namespace, client.MatchingLabels{"app": service.Name}, max(service.Replicas, 1))
+		pods = append(pods, s.awaitPods(namespace, client.MatchingLabels{"app": service.Name}, max(service.Replicas, 1))...)
 	}
-	entry := "http://" + s.pods(namespace, client.MatchingLabels{"app": "gateway"})[0].Status.PodIP + ":8080/"
-	s.Await("the services find each other", func() error {
-		if answer := traffic.Call(t.Context(), httpClient, entry); answer.Error != "" {
-			return fmt.Errorf("got the error %q", answer.Error)
-		}
-		return nil
-	})
-	s.load = traffic.Start(entry)
+	// Nacos pushes the instances to each pod separately, so one successful request does not prove that all pods have them.
+	for _, pod := range pods {
+		s.Await("pod "+pod.Name+" reaches the services that it calls", func() error {
+			if answer := traffic.Call(t.Context(), httpClient, urlOf(pod)); answer.Error != "" {
+				return fmt.Errorf("got the error %q", answer.Error)
+			}
+			return nil
+		})
+	}
+	s.load = traffic.Start(urlOf(s.pods(namespace, client.MatchingLabels{"app": "gateway"})[0]))
 	t.Cleanup(func() { s.checkRequests(s.load.Stop()) })
 	return s
 }
