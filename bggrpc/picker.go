@@ -79,7 +79,7 @@ func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
 		if p.errorPicker != nil {
 			return p.errorPicker.Pick(info)
 		}
-		return balancer.PickResult{}, fmt.Errorf("bluegreen: Nacos lists no instance of service %s", p.recordName)
+		return balancer.PickResult{}, fmt.Errorf("bluegreen: Nacos lists no instance of service %s; check that the service is running and registers in this namespace and group", p.recordName)
 	}
 	c, _ := info.Ctx.Value(callKey{}).(*call)
 	if c == nil {

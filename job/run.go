@@ -224,7 +224,7 @@ func (j *Job) replaceClaim(ctx context.Context, it *shardState, c Claim, nonce s
 	err = j.claimStore.Publish(ctx, ItemDataID(j.gate.identity.Service, j.name, it.number), text, it.document())
 	if err != nil {
 		it.markStale()
-		return fmt.Errorf("write the claim of shard %d: %w", it.number, err)
+		return fmt.Errorf("failed to write the claim of shard %d: %w", it.number, err)
 	}
 	it.storeClaim(text, c)
 	return nil

@@ -65,7 +65,7 @@ func (c *Client) writeLastGood() {
 	f.Source, f.Documents = c.sourceName(), c.savedDocuments.SavedTexts()
 	err := f.write(c.cfg.lastGoodPath)
 	if err != nil && !c.isLastGoodUnwritable {
-		c.cfg.logger.Warn("bluegreen: failed to write the last-good rules file", "file", c.cfg.lastGoodPath, "error", err)
+		c.cfg.logger.Warn("bluegreen: failed to write the last-good rules file, which this process needs to restart while Nacos is unavailable; make its directory writable", "file", c.cfg.lastGoodPath, "error", err)
 	}
 	c.isLastGoodUnwritable = err != nil
 }

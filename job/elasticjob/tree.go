@@ -117,7 +117,7 @@ func ignoreMissingNode(path string, err error) error {
 	if err == nil || errors.Is(err, zk.ErrNoNode) {
 		return nil
 	}
-	return fmt.Errorf("read node %s: %w", path, err)
+	return fmt.Errorf("failed to read node %s: %w", path, err)
 }
 
 // disableRecordJSON is the content of a record. At and By are for operators.
@@ -175,7 +175,7 @@ func (t *jobTree) createRecordsNode(job string) error {
 	for n := 2; n <= len(parts); n++ {
 		path := strings.Join(parts[:n], "/")
 		if _, err := t.Multi(&zk.CreateRequest{Path: path, Acl: t.acl}); err != nil && !errors.Is(err, zk.ErrNodeExists) {
-			return fmt.Errorf("create node %s: %w", path, err)
+			return fmt.Errorf("failed to create node %s: %w", path, err)
 		}
 	}
 	return nil

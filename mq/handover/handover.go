@@ -84,11 +84,11 @@ type snapshot struct {
 func (h *Handover) readSnapshot(ctx context.Context, target Target) (*snapshot, error) {
 	rules, err := h.backend.Rules(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("read the rules: %w", err)
+		return nil, fmt.Errorf("failed to read the rules: %w", err)
 	}
 	v := &snapshot{target: target, rules: rules}
 	if v.reports, err = h.backend.Agents(ctx); err != nil {
-		return nil, fmt.Errorf("read the reports of the processes: %w", err)
+		return nil, fmt.Errorf("failed to read the reports of the processes: %w", err)
 	}
 	if v.doc, err = h.backend.Load(ctx, mq.DataID); err != nil {
 		return nil, fmt.Errorf("document %s: %w", mq.DataID, err)

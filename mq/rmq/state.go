@@ -65,7 +65,7 @@ func (d *Driver) Describe() mq.Subscriber {
 func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Caller, foreign int, err error) {
 	brokers, err := d.topicBrokers(ctx)
 	if err != nil {
-		return nil, 0, fmt.Errorf("list members of group %s: %w", group, err)
+		return nil, 0, fmt.Errorf("failed to list members of group %s: %w", group, err)
 	}
 	ids, err := d.cluster.Members(ctx, brokers, group)
 	if err != nil && len(ids) == 0 {

@@ -25,7 +25,7 @@ func (d *Driver) queryBrokers(ctx context.Context, topic string) (brokers []*v2.
 	defer cancel()
 	answer, err := checkStatus(proxy.QueryRoute(ctx, &v2.QueryRouteRequest{Topic: d.resource(topic), Endpoints: d.endpoints}))
 	if err != nil {
-		return nil, fmt.Errorf("get the route of topic %s: %w", topic, err)
+		return nil, fmt.Errorf("failed to get the route of topic %s: %w", topic, err)
 	}
 	for _, q := range answer.GetMessageQueues() {
 		readable := q.GetPermission() == v2.Permission_READ || q.GetPermission() == v2.Permission_READ_WRITE
@@ -54,7 +54,7 @@ func (d *Driver) Describe() mq.Subscriber {
 func (d *Driver) Members(ctx context.Context, group string) (members []sdk.Caller, foreign int, err error) {
 	routes, err := d.readRoutes(ctx)
 	if err != nil {
-		return nil, 0, fmt.Errorf("list members of group %s: %w", group, err)
+		return nil, 0, fmt.Errorf("failed to list members of group %s: %w", group, err)
 	}
 	var brokers []remoting.Broker
 	for _, r := range routes {

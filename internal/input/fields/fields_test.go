@@ -80,7 +80,7 @@ func TestInvalidFieldsAreRejected(t *testing.T) {
 		"pair: {left: 1, right:2}":        "line 1: pair.right:2: a space is missing after the colon: write right: 2",
 		"pair: {left: 1}":                 "line 1: pair: right is missing: want both left and right",
 		"sizes: {a: 1, b:2}":              "line 1: sizes.b:2: a space is missing after the colon: write b: 2",
-		"sizes: {a: 1, b: 2,5}":           "line 1: sizes.5: missing value: write name: value, and do not use commas inside numbers",
+		"sizes: {a: 1, b: 2,5}":           "line 1: sizes.5: missing value: write each entry as KEY: VALUE, and do not use commas inside numbers",
 		"name: a\nname: b":                "line 2: name: duplicate key, first defined on line 1",
 		"name: a\nhold:5m\n":              "line 2: a space is missing after the colon: write hold: 5m",
 		"name: a\nhold:\u00a05m\n":        "line 2: the line contains a non-breaking or full-width space: use an ASCII space",

@@ -58,7 +58,7 @@ func (p *Problem) Unwrap() error { return p.Err }
 // maxProblems is the maximum number of problems that are reported for one document.
 const maxProblems = 10
 
-var errNoValue = errors.New("missing value: write name: value, and do not use commas inside numbers")
+var errNoValue = errors.New("missing value: write each entry as KEY: VALUE, and do not use commas inside numbers")
 
 var errMultipleDocuments = errors.New("found more than one YAML document: remove the --- separator")
 

@@ -57,7 +57,7 @@ func (p *Checkpoints) Add(tag string, body []byte) error {
 		Offsets   []int64 `json:"aol"`
 	}
 	if err := json.Unmarshal(body, &r); err != nil {
-		return fmt.Errorf("parse checkpoint %q: %w", body, err)
+		return fmt.Errorf("failed to parse checkpoint %q: %w", body, err)
 	}
 	if p.redeliveryTimes == nil {
 		p.redeliveryTimes = map[delivery]time.Time{}

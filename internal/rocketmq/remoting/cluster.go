@@ -78,11 +78,11 @@ func (c *Cluster) Route(ctx context.Context, topic string) (*Route, error) {
 		return nil, fmt.Errorf("topic %s: %w", topic, ErrNoTopic)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("get the route of topic %s: %w", topic, err)
+		return nil, fmt.Errorf("failed to get the route of topic %s: %w", topic, err)
 	}
 	route, err := parseRoute(topic, answer.Body)
 	if err != nil {
-		return nil, fmt.Errorf("parse the route of topic %s: %w", topic, err)
+		return nil, fmt.Errorf("failed to parse the route of topic %s: %w", topic, err)
 	}
 	if c.usesProxies {
 		for i := range route.Brokers {
@@ -97,13 +97,13 @@ func (c *Cluster) Route(ctx context.Context, topic string) (*Route, error) {
 func (c *Cluster) Brokers(ctx context.Context, cluster string) ([]Broker, error) {
 	answer, _, err := c.callNameServers(ctx, ReqGetCluster, nil)
 	if err != nil {
-		return nil, fmt.Errorf("list brokers: %w", err)
+		return nil, fmt.Errorf("failed to list brokers: %w", err)
 	}
 	var body struct {
 		Brokers map[string]brokerBody `json:"brokerAddrTable"`
 	}
 	if err := json.Unmarshal(quoteNumericKeys(answer.Body), &body); err != nil {
-		return nil, fmt.Errorf("list brokers: %w", err)
+		return nil, fmt.Errorf("failed to list brokers: %w", err)
 	}
 	var raw []brokerBody
 	for _, b := range body.Brokers {

@@ -72,7 +72,7 @@ func (c *Command) SetNumber(field string, n int64) { c.Fields[field] = strconv.F
 func (c *Command) Encode() ([]byte, error) {
 	header, serial, err := c.encodeHeader()
 	if err != nil {
-		return nil, fmt.Errorf("encode the header of command %d: %w", c.Code, err)
+		return nil, fmt.Errorf("failed to encode the header of command %d: %w", c.Code, err)
 	}
 	if len(header) >= 1<<headerLengthBits {
 		return nil, fmt.Errorf("the header of command %d is too large: %d bytes", c.Code, len(header))

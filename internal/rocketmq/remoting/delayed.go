@@ -41,11 +41,11 @@ func (c *Cluster) ScanDelayedMessages(ctx context.Context, b Broker, each func(s
 		err = json.Unmarshal(quoteNumericKeys(answer.Body), &body)
 	}
 	if err != nil {
-		return fmt.Errorf("read delayed messages on broker %s: %w", b.Name, err)
+		return fmt.Errorf("failed to read delayed messages on broker %s: %w", b.Name, err)
 	}
 	levels, err := c.countDelayLevels(ctx, b)
 	if err != nil {
-		return fmt.Errorf("read delayed messages on broker %s: %w", b.Name, err)
+		return fmt.Errorf("failed to read delayed messages on broker %s: %w", b.Name, err)
 	}
 	for level := range body.Offsets {
 		levels = max(levels, level)
@@ -58,7 +58,7 @@ func (c *Cluster) ScanDelayedMessages(ctx context.Context, b Broker, each func(s
 			read = c.scanQueueByIndex
 		}
 		if err := read(ctx, q, next, each); err != nil {
-			return fmt.Errorf("read messages with delay level %d: %w", level, err)
+			return fmt.Errorf("failed to read messages with delay level %d: %w", level, err)
 		}
 	}
 	return nil
@@ -83,7 +83,7 @@ func (c *Cluster) ScanOpenTransactions(ctx context.Context, b Broker, each func(
 		err = c.scanQueue(ctx, q, next, each)
 	}
 	if err != nil {
-		return fmt.Errorf("read messages of open transactions: %w", err)
+		return fmt.Errorf("failed to read messages of open transactions: %w", err)
 	}
 	return nil
 }

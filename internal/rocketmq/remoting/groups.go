@@ -51,7 +51,7 @@ func (c *Cluster) MembersOnBroker(ctx context.Context, b Broker, group string) (
 		err = json.Unmarshal(answer.Body, &body)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list members of group %s on broker %s: %w", group, b.Name, err)
+		return nil, fmt.Errorf("failed to list members of group %s on broker %s: %w", group, b.Name, err)
 	}
 	return body.IDs, nil
 }
@@ -74,7 +74,7 @@ func (c *Cluster) BrokersWithoutGroup(ctx context.Context, brokers []Broker, gro
 func (c *Cluster) GroupNames(ctx context.Context, b Broker) (map[string]bool, error) {
 	groups, err := c.readGroupSettings(ctx, b)
 	if err != nil {
-		return nil, fmt.Errorf("list groups of broker %s: %w", b.Name, err)
+		return nil, fmt.Errorf("failed to list groups of broker %s: %w", b.Name, err)
 	}
 	names := make(map[string]bool, len(groups))
 	for name := range groups {
@@ -104,7 +104,7 @@ func (c *Cluster) readGroupSettings(ctx context.Context, b Broker) (map[string]j
 func (c *Cluster) EnsureGroup(ctx context.Context, brokers []Broker, group, like string) error {
 	for _, b := range brokers {
 		if err := c.ensureGroupOnBroker(ctx, b, group, like); err != nil {
-			return fmt.Errorf("create group %s on broker %s: %w", group, b.Name, err)
+			return fmt.Errorf("failed to create group %s on broker %s: %w", group, b.Name, err)
 		}
 	}
 	return nil
@@ -125,7 +125,7 @@ func (c *Cluster) ensureGroupOnBroker(ctx context.Context, b Broker, group, like
 	if model, ok := groups[like]; ok {
 		clear(settings)
 		if err := json.Unmarshal(model, &settings); err != nil {
-			return fmt.Errorf("parse the settings of group %s: %w", like, err)
+			return fmt.Errorf("failed to parse the settings of group %s: %w", like, err)
 		}
 	}
 	settings["groupName"] = group
@@ -151,7 +151,7 @@ func (c *Cluster) DeleteGroup(ctx context.Context, brokers []Broker, group strin
 		fields := map[string]string{"groupName": group, "cleanOffset": "true", "removeOffset": "true"} // the second name is that of RocketMQ 4
 		_, err := c.client.Call(ctx, b.Addr, ReqDeleteGroup, fields, nil)
 		if err != nil {
-			return fmt.Errorf("delete group %s on broker %s: %w", group, b.Name, err)
+			return fmt.Errorf("failed to delete group %s on broker %s: %w", group, b.Name, err)
 		}
 	}
 	return nil
@@ -162,7 +162,7 @@ func (c *Cluster) DeleteTopic(ctx context.Context, brokers []Broker, topic strin
 	fields := map[string]string{"topic": topic}
 	for _, b := range brokers {
 		if _, err := c.client.Call(ctx, b.Addr, ReqDeleteTopicBroker, fields, nil); err != nil && !isInvalidName(err) {
-			return fmt.Errorf("delete topic %s on broker %s: %w", topic, b.Name, err)
+			return fmt.Errorf("failed to delete topic %s on broker %s: %w", topic, b.Name, err)
 		}
 	}
 	if c.usesProxies {
@@ -170,7 +170,7 @@ func (c *Cluster) DeleteTopic(ctx context.Context, brokers []Broker, topic strin
 	}
 	for _, addr := range c.nameServers() {
 		if _, err := c.client.Call(ctx, addr, ReqDeleteTopicName, fields, nil); err != nil {
-			return fmt.Errorf("delete topic %s on name server %s: %w", topic, addr, err)
+			return fmt.Errorf("failed to delete topic %s on name server %s: %w", topic, addr, err)
 		}
 	}
 	return nil
@@ -187,7 +187,7 @@ func isInvalidName(err error) bool {
 func (c *Cluster) BrokerSetting(ctx context.Context, b Broker, name string) (string, error) {
 	answer, err := c.client.Call(ctx, b.Addr, ReqGetBrokerConfig, nil, nil)
 	if err != nil {
-		return "", fmt.Errorf("read setting %s of broker %s: %w", name, b.Name, err)
+		return "", fmt.Errorf("failed to read setting %s of broker %s: %w", name, b.Name, err)
 	}
 	return parseSetting(string(answer.Body), name), nil
 }
@@ -222,7 +222,7 @@ func (c *Cluster) createOrUpdateTopic(ctx context.Context, b Broker, topic strin
 		"perm": "6", "topicFilterType": "SINGLE_TAG", "topicSysFlag": "0", "order": "false",
 	}, nil)
 	if err != nil {
-		return fmt.Errorf("create topic %s on broker %s: %w", topic, b.Name, err)
+		return fmt.Errorf("failed to create topic %s on broker %s: %w", topic, b.Name, err)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (c *Cluster) HasOffset(ctx context.Context, group string, q Queue) (bool, e
 		err = json.Unmarshal(quoteNumericKeys(answer.Body), &body)
 	}
 	if err != nil {
-		return false, fmt.Errorf("read the offsets of group %s: %w", group, err)
+		return false, fmt.Errorf("failed to read the offsets of group %s: %w", group, err)
 	}
 	_, ok = body.Offsets[q.Topic+"@"+group][q.ID]
 	return ok, nil
@@ -58,7 +58,7 @@ func (c *Cluster) queryOffset(ctx context.Context, group string, q Queue, fields
 		return 0, false, nil
 	}
 	if err != nil {
-		return 0, false, fmt.Errorf("read the offset of group %s: %w", group, err)
+		return 0, false, fmt.Errorf("failed to read the offset of group %s: %w", group, err)
 	}
 	return answer.Number("offset"), true, nil
 }
@@ -108,12 +108,12 @@ func (c *Cluster) Backlog(ctx context.Context, group string, topics ...string) (
 			continue
 		}
 		if err != nil {
-			return 0, fmt.Errorf("read the backlog of group %s: %w", group, err)
+			return 0, fmt.Errorf("failed to read the backlog of group %s: %w", group, err)
 		}
 		for _, q := range route.Queues {
 			n, err := c.queueBacklog(ctx, group, q)
 			if err != nil {
-				return 0, fmt.Errorf("read the backlog of group %s: %w", group, err)
+				return 0, fmt.Errorf("failed to read the backlog of group %s: %w", group, err)
 			}
 			sum += n
 		}

@@ -60,7 +60,7 @@ func (c *Cluster) EnsureRetryTopic(ctx context.Context, brokers []Broker, group 
 		queues, err := c.countRetryQueues(ctx, b, group)
 		has := route.countQueuesOnBroker(b.Name)
 		if err != nil {
-			failed = append(failed, fmt.Errorf("read the settings of group %s on broker %s: %w", group, b.Name, err))
+			failed = append(failed, fmt.Errorf("failed to read the settings of group %s on broker %s: %w", group, b.Name, err))
 		}
 		if err != nil || has >= queues {
 			continue

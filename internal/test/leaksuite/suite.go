@@ -87,13 +87,13 @@ const (
 // connections, with one goroutine each.
 func (s *testCluster) checkNoGrowth(c *caller, now dubbotest.Resources, conns int) error {
 	if more := s.countProviderConns(now) - s.countProviderConns(c.lastResources); more > conns {
-		return fmt.Errorf("%d connections more than before, want at most %d", more, conns)
+		return fmt.Errorf("connection leak: %d more connections than before, want at most %d", more, conns)
 	}
 	if more := now.Goroutines - c.lastResources.Goroutines; more > conns+toleratedGoroutineGrowth {
-		return fmt.Errorf("%d goroutines more than before, want at most %d", more, conns+toleratedGoroutineGrowth)
+		return fmt.Errorf("goroutine leak: %d more goroutines than before, want at most %d", more, conns+toleratedGoroutineGrowth)
 	}
 	if now.Heap > c.lastResources.Heap+toleratedHeapGrowth {
-		return fmt.Errorf("%d bytes of heap more than before, want at most %d", now.Heap-c.lastResources.Heap, toleratedHeapGrowth)
+		return fmt.Errorf("memory leak: %d more bytes of heap than before, want at most %d", now.Heap-c.lastResources.Heap, toleratedHeapGrowth)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func Restore(ctx context.Context, s *storage.Client, backup map[string]string) (
 			return nil, fmt.Errorf("the backup contains %q, which is not a valid bluegreen document", id)
 		}
 		if err := recovery.Check(id, backup[id]); err != nil {
-			return nil, fmt.Errorf("invalid document %s in the backup: %w", id, err)
+			return nil, fmt.Errorf("invalid document %s in the backup: %w; correct the document or use another backup", id, err)
 		}
 	}
 	reports, err := s.Backend.Agents(ctx)

@@ -64,7 +64,7 @@ func OpenOffsets(path string, log *slog.Logger) (*Offsets, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read offset file %s: %w", path, err)
+		return nil, fmt.Errorf("failed to read offset file %s: %w", path, err)
 	}
 	return o, nil
 }
