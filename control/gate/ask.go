@@ -33,6 +33,8 @@ type Subject struct {
 	Takeover *Takeover
 	// Need is the evidence that a gate with [plan.Health] needs to pass.
 	Need Need
+	// Accepted is [Trial.Accepted].
+	Accepted []string
 }
 
 // Evaluator evaluates gates. Its methods are safe for concurrent use.

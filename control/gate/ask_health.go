@@ -25,18 +25,19 @@ const (
 	Final
 )
 
-func (k *Evaluator) checkHealth(ctx context.Context, settings *plan.Health, s Subject) Answer {
+func (k *Evaluator) checkHealth(ctx context.Context, settings *plan.Health, s Subject) (a Answer) {
 	ch, err := k.Document(ctx, s.Channel)
 	if err != nil {
 		return checkErrorAnswer(err)
 	}
 	reports, unreadable := k.Agents(ctx)
-	t := Trial{Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now()}
+	t := Trial{Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now(), Accepted: s.Accepted}
 	known, _ := k.monitors.LoadOrStore(s.Channel, &Monitor{})
 	m := known.(*Monitor)
-	switch h := m.Judge(ctx, t, unreadable, k.Load); {
+	h := m.Judge(ctx, t, unreadable, k.Load)
+	switch {
 	case h != nil && h.State == Worse:
-		return failingAnswer("%s", h)
+		a = failingAnswer("%s", h)
 	case unreadable != nil:
 		return checkErrorAnswer(fmt.Errorf("agents: %w", unreadable))
 	case h == nil:
@@ -44,10 +45,12 @@ func (k *Evaluator) checkHealth(ctx context.Context, settings *plan.Health, s Su
 	case s.Need == Final && (!hasFreshReport(&t) || m.hasReconnectingProcess(s.Color)):
 		return checkErrorAnswer(fmt.Errorf("processes of %s have not sent a report for revision %d yet", s.Color, ch.Revision))
 	case s.Need == Final && len(h.Findings) > 0, s.Need == Cleared && !h.IsStepCleared:
-		return noDataAnswer("%s", h)
+		a = noDataAnswer("%s", h)
 	default:
-		return passingAnswer("%s", h)
+		a = passingAnswer("%s", h)
 	}
+	a.Health = h
+	return a
 }
 
 // hasFreshReport reports whether a process of the new code has reported under the present rules.

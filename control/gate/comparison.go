@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -11,11 +12,16 @@ import (
 // comparison is one measure of one subject on both colours.
 type comparison struct {
 	seriesKey
-	coversAllOperations bool // it has all operations of its kind
+	parts               []seriesKey // what the periods add up
+	coversAllOperations bool        // it has all operations of its kind
 	// A request is bad if it has failed. If limit is above 0, it is bad if it is slow instead: the new
 	// code's from limit on, the old code's from usual on.
 	oldSlowThreshold, newSlowThreshold time.Duration
+	percentile                         int64 // of the old code's durations, at oldSlowThreshold
+	isExtreme                          bool  // neither load nor a warm-up excuses newSlowThreshold
 	periods                            []period
+	oldPerNewProcess                   float64      // the old code's processes divided by the new code's
+	warmSlot                           outcome.Slot // the end of the new code's warm-up
 	// maxOldToNewRequestRatio, if it is above 0, limits the old code's requests to this multiple of the new code's.
 	// It is for events that may come with time and not with requests, such as the errors of a
 	// background task. Each process has as many of them, whatever its share is.
@@ -27,6 +33,7 @@ type comparison struct {
 	test     sequentialTest
 	samples  []sample
 	evidence evidence
+	isProven bool // the evidence decides without the tentative samples
 }
 
 // comparedPercentiles are the points at which the durations of both colours are compared, with the tolerated
@@ -39,6 +46,18 @@ var comparedPercentiles = [...]struct {
 
 // minLatencySamples is the number of durations that a comparison of latency needs.
 const minLatencySamples = 20
+
+// warmUpSlots is the time after the new code's first request in which only extreme slowness is proof.
+const warmUpSlots = 2 * slotsPerMinute
+
+// The new code is extremely slow if most of its requests take extremeLatencyFactor times as long as the
+// tolerance allows at the highest compared percentile, and extremeLatencyMargin longer.
+const (
+	extremeLatencyFactor = 5
+	extremeLatencyMargin = 250 * time.Millisecond
+)
+
+func (c *comparison) isLatency() bool { return c.newSlowThreshold > 0 }
 
 // withLatencyComparisons returns the comparison of failures and those of latency.
 func (c comparison) withLatencyComparisons(t plan.Tolerance, oldExposure float64) []comparison {
@@ -54,8 +73,14 @@ func (c comparison) withLatencyComparisons(t plan.Tolerance, oldExposure float64
 		}
 		limit := max(time.Duration(t.LatencyRatio*float64(usual)), usual+*t.LatencyMargin)
 		c.oldSlowThreshold, c.newSlowThreshold, c.maxOldToNewRequestRatio = usual, outcome.BinUpperBound(outcome.Bin(limit-1)), oldExposure
-		c.test.toleratedRatio, c.test.toleratedMargin = p.odds, 0
+		c.test.toleratedRatio, c.test.toleratedMargin, c.percentile = p.odds, 0, p.percent
 		all = append(all, c)
+	}
+	if len(all) > 1 {
+		extreme := all[1]
+		limit := max(extremeLatencyFactor*c.newSlowThreshold, c.newSlowThreshold+extremeLatencyMargin)
+		extreme.isExtreme, extreme.newSlowThreshold = true, outcome.BinUpperBound(outcome.Bin(limit-1))
+		all = append(all, extreme)
 	}
 	return all
 }
@@ -89,6 +114,9 @@ func (c *comparison) oldCodeBaseline(slow time.Duration) (all, recent requestCou
 	return all, recent
 }
 
+// followsShare reports whether a share gives the old code such work again.
+func (k seriesKey) followsShare() bool { return k.kind != outcome.Job }
+
 // runTest tests the comparison.
 func (c *comparison) runTest() {
 	all, recent := c.oldCodeBaseline(c.oldSlowThreshold)
@@ -100,17 +128,45 @@ func (c *comparison) runTest() {
 			continue
 		case c.needsBaseline(p): // an outage that began on both colours may last
 			s.oldCode, s.baselineRate = requestCounts{}, max(all.badRateUpperBound(), recent.badRate())
+			s.isTentative = c.followsShare() || c.isLatency()
 		case s.oldCode.total == 0:
 			continue
-		case c.newSlowThreshold > 0: // the old code is faster than usual while it has little load
-			s.oldCode.bad = max(s.oldCode.bad, int64(all.badRate()*float64(s.oldCode.total)))
+		case c.isLatency():
+			c.allowForConditions(&s, p, all.badRate())
 		}
-		if c.maxOldToNewRequestRatio > 0 && s.baselineRate == 0 {
-			s.oldCode.total = min(s.oldCode.total, max(1, s.oldCode.bad, int64(c.maxOldToNewRequestRatio*float64(s.newCode.total))))
+		if s.baselineRate == 0 {
+			if c.maxOldToNewRequestRatio > 0 {
+				s.oldCode.total = min(s.oldCode.total, max(1, s.oldCode.bad, int64(c.maxOldToNewRequestRatio*float64(s.newCode.total))))
+			}
+			for n := len(c.samples); n > 0 && c.samples[n-1].baselineRate > 0 && c.followsShare(); n-- {
+				c.samples = c.samples[:n-1] // a retest replaces what rested on the past
+			}
 		}
 		c.samples = append(c.samples, s)
 	}
-	c.evidence = c.test.evaluate(c.samples)
+	if c.evidence = c.test.evaluate(c.samples); c.evidence.isWorse {
+		firm := slices.DeleteFunc(slices.Clone(c.samples), func(s sample) bool { return s.isTentative })
+		c.isProven = len(firm) == len(c.samples) || c.test.evaluate(firm).isWorse
+	}
+}
+
+// allowForConditions adjusts a sample of durations to what makes equal code slow. usualRate is the part of
+// slow requests that the old code has had in all periods.
+func (c *comparison) allowForConditions(s *sample, p *period, usualRate float64) {
+	// While the old code is slower than usual too, the limit grows with it.
+	if present := p.oldCode.Latencies.Percentile(c.percentile); present > c.oldSlowThreshold {
+		limit := max(present+c.newSlowThreshold-c.oldSlowThreshold, time.Duration(plan.DefaultLatencyRatio*float64(present)))
+		s.newCode, s.oldCode = c.countBadRequests(p.newCode, limit), c.countBadRequests(p.oldCode, present)
+	}
+	// The old code is faster than usual while it has little load.
+	s.oldCode.bad = max(s.oldCode.bad, int64(math.Round(max(usualRate, float64(100-c.percentile)/100)*float64(s.oldCode.total))))
+	if c.isExtreme {
+		return
+	}
+	// With a tenth of the requests, a process has up to ten times the odds of missing its cache, and the
+	// cache lags behind a growing share. With ten times the requests, it has longer queues.
+	load := c.oldPerNewProcess * float64(max(1, p.newCode.Ended)) / float64(max(1, p.oldCode.Ended))
+	s.loadAllowance, s.isTentative = 2*(max(load, 1/load)-1), p.startSlot < c.warmSlot
 }
 
 // countsAfterSlot returns the requests in the periods that end after a slot and have requests of the new code.

@@ -25,6 +25,7 @@ func (s seriesKey) compare(o seriesKey) int {
 // coloredInterval is an interval of one colour in one process.
 type coloredInterval struct {
 	color sdk.Color
+	host  string
 	*outcome.Interval
 }
 
@@ -36,6 +37,7 @@ type outcomeCounts struct {
 	calleesByService      map[string][]string          // services of the channel that a service calls
 	openingSlots          sdk.PerColor[outcome.Slot]   // see [outcome.History.ReopenedSlot]
 	firstIncompleteSlot   outcome.Slot                 // all processes have reported the slots before it
+	reportedUntil         time.Time                    // all processes have reported the requests before it
 }
 
 const slotsPerMinute = outcome.Slot(time.Minute / outcome.SlotLength)
@@ -48,7 +50,7 @@ const reportDelay = 3 * time.Second
 func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *outcomeCounts {
 	c := &outcomeCounts{
 		intervals: map[seriesKey][]coloredInterval{}, processCounts: map[string]sdk.PerColor[int]{}, servicesWithoutCounts: map[string]bool{},
-		calleesByService: map[string][]string{}, firstIncompleteSlot: math.MaxInt64,
+		calleesByService: map[string][]string{}, firstIncompleteSlot: math.MaxInt64, reportedUntil: now,
 	}
 	var opened [3][]outcome.Slot
 	for i := range reports {
@@ -66,8 +68,11 @@ func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *outcomeCo
 		}
 		if len(h.Streams) > 0 && now.Sub(h.CompleteUntil) <= h.MaxReportInterval+reportDelay {
 			c.firstIncompleteSlot = min(c.firstIncompleteSlot, outcome.SlotOf(h.CompleteUntil))
+			if h.CompleteUntil.Before(c.reportedUntil) {
+				c.reportedUntil = h.CompleteUntil
+			}
 		}
-		c.addStreams(ch, id.Service, h.Streams)
+		c.addStreams(ch, id, h.Streams)
 	}
 	for _, color := range sdk.Colors {
 		if slots := opened[color]; len(slots) > 0 { // the median ignores a wrong clock
@@ -78,7 +83,8 @@ func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *outcomeCo
 	return c
 }
 
-func (c *outcomeCounts) addStreams(ch *sdk.Channel, service string, streams []outcome.Stream) {
+func (c *outcomeCounts) addStreams(ch *sdk.Channel, id *sdk.Identity, streams []outcome.Stream) {
+	service := id.Service
 	for _, s := range streams {
 		key := seriesKey{service, s.Kind, s.Name}
 		if s.Kind == outcome.Attempt {
@@ -91,7 +97,7 @@ func (c *outcomeCounts) addStreams(ch *sdk.Channel, service string, streams []ou
 		}
 		for i := range s.Intervals {
 			if color := sdk.Color(s.Color); color != sdk.Neutral {
-				c.intervals[key] = append(c.intervals[key], coloredInterval{color, &s.Intervals[i]})
+				c.intervals[key] = append(c.intervals[key], coloredInterval{color, id.Host, &s.Intervals[i]})
 			}
 		}
 	}
@@ -147,4 +153,17 @@ func (c *outcomeCounts) sumByPeriod(newCode sdk.Color, subjects ...seriesKey) (a
 		}
 	}
 	return all
+}
+
+// firstSlotOf returns the slot of the first request that a colour has served since it was opened.
+func (c *outcomeCounts) firstSlotOf(color sdk.Color, subjects []seriesKey) outcome.Slot {
+	first := outcome.SlotOf(c.reportedUntil)
+	for _, s := range subjects {
+		for _, in := range c.intervals[s] {
+			if opened := c.openingSlots.Of(color); in.color == color && in.To > opened && s.kind != outcome.Log {
+				first = min(first, max(in.From, opened))
+			}
+		}
+	}
+	return first
 }

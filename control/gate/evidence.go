@@ -56,6 +56,10 @@ type sample struct {
 	newCode, oldCode   requestCounts
 	// baselineRate, if it is above 0, is the old code's rate from earlier intervals. It replaces old.
 	baselineRate float64
+	// loadAllowance raises the tolerated odds by this part of them.
+	loadAllowance float64
+	// isTentative means that the sample can raise a suspicion, but proves nothing.
+	isTentative bool
 }
 
 // sequentialTest contains the parameters of the sequential test.
@@ -74,6 +78,8 @@ type evidence struct {
 	peakStrength float64
 	// peakStartIndex is the index of the sample at which the strongest evidence begins.
 	peakStartIndex int
+	// lastBadIndex is the index of the last sample above the tolerance.
+	lastBadIndex int
 }
 
 // evaluate tests samples, which are sorted and all have requests of the new code.
@@ -100,6 +106,9 @@ func (t sequentialTest) evaluate(samples []sample) (e evidence) {
 		after := 0.5 / math.Sqrt(float64(s.endSlot-samples[0].startSlot))
 		weight := math.Log(weightLeft - after)
 		weightLeft = after
+		if t.exceedsTolerance(s) {
+			e.lastBadIndex = i
+		}
 		for a, ratio := range t.logLikelihoodRatios(s) {
 			ratio = min(ratio, limit)
 			if peaks[a] <= 0 {
@@ -157,7 +166,7 @@ func (t sequentialTest) exceedsTolerance(s sample) bool {
 	if s.baselineRate > 0 {
 		was = s.baselineRate
 	}
-	return is*(1-was) > t.toleratedRatio*was*(1-is)
+	return is*(1-was) > t.toleratedRatio*(1+s.loadAllowance)*was*(1-is)
 }
 
 // isBurst reports whether a sample has far more bad events than the samples around it explain. Several
@@ -184,6 +193,7 @@ func (t sequentialTest) logLikelihoodRatios(s sample) (ratios [len(alternativeOd
 		}
 		return logHypergeometric(s.newCode.total, s.oldCode.total, s.newCode.bad+s.oldCode.bad, odds)
 	}
+	t.toleratedRatio *= 1 + s.loadAllowance
 	tolerated := normalizer(t.toleratedRatio)
 	for a, times := range alternativeOddsFactors {
 		ratios[a] = float64(s.newCode.bad)*math.Log(times) + tolerated - normalizer(t.toleratedRatio*times)

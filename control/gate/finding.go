@@ -1,10 +1,7 @@
 package gate
 
 import (
-	"cmp"
 	"fmt"
-	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,7 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Finding is one way in which the new code of a service is worse than the old.
+// Finding is one way in which the new code of a service is worse than the old, or differs from it.
 type Finding struct {
 	Service string `json:"service"`
 	// Operation is the method, consumer group or job that stands out; "" if none does.
@@ -29,9 +26,19 @@ type Finding struct {
 	Limit time.Duration       `json:"limit,omitempty"`
 	// IsPassedOn means that the service calls another one with the same fault.
 	IsPassedOn bool `json:"passedOn,omitempty"`
+	// State is [Worse], [Different], or [Undecided] for a suspicion.
+	State State `json:"state,omitempty"`
+	// Name identifies the finding while its figures change, such as "order calls payment".
+	Name string `json:"name,omitempty"`
+	// Hosts names the few hosts without which the new code is not worse, and Users counts such users.
+	Hosts string `json:"hosts,omitempty"`
+	Users int    `json:"users,omitempty"`
+	// IsAgainstPast means that the old code's figures are from an earlier time.
+	IsAgainstPast bool `json:"againstPast,omitempty"`
 
-	evidenceStrength float64 // of the evidence
-	isProven         bool
+	evidenceStrength float64
+	isNote           bool // it stops nothing
+	retestPercent    int  // see [Health.RetestPercent]
 }
 
 // unitNameByKind has the values of [Finding.Of].
@@ -44,6 +51,20 @@ const unitProcesses = "processes"
 
 // String returns the finding with the figures of both colours.
 func (f Finding) String() string {
+	text := f.formatFigures()
+	if f.IsAgainstPast {
+		text += " earlier"
+	}
+	switch {
+	case f.Hosts != "":
+		text += "; only on " + f.Hosts
+	case f.Users > 0:
+		text += "; only for " + plural(int64(f.Users), "user")
+	}
+	return text
+}
+
+func (f Finding) formatFigures() string {
 	old := f.New.Other()
 	bad, all, oldBad, oldAll := formatThousands(f.Bad.Of(f.New)), formatThousands(f.All.Of(f.New)), formatThousands(f.Bad.Of(old)), formatThousands(f.All.Of(old))
 	where := strings.TrimSpace(f.Service + " " + f.Operation)
@@ -68,128 +89,4 @@ func truncateToThreeDigits(d time.Duration) time.Duration {
 		unit *= 10
 	}
 	return d.Truncate(unit)
-}
-
-// collectFindings returns what is worse, with the cause first. If nothing is proven, it returns what is
-// suspicious.
-func (j *healthAnalysis) collectFindings() (found []Finding, isWorse bool) {
-	var candidates []Finding
-	reaches := map[string]map[string]bool{}
-	for _, s := range j.services {
-		reaches[s.name] = s.transitiveCallees
-		for _, isSlow := range []bool{false, true} {
-			if f, ok := s.strongestFinding(j.New, isSlow); ok {
-				candidates = append(candidates, f)
-			}
-		}
-	}
-	candidates = append(candidates, j.crashFindings()...)
-	isWorse = slices.ContainsFunc(candidates, func(f Finding) bool { return f.isProven })
-	counts := func(f Finding) bool {
-		return f.isProven || !isWorse && f.evidenceStrength >= suspiciousEvidenceThreshold
-	}
-	// causes reports whether a may be the cause of b. A cause needs less evidence than its effect: the
-	// callers have seen the same failures, and one of them reaches the threshold first by chance.
-	causes := func(a, b Finding) bool {
-		return reaches[b.Service][a.Service] && !reaches[a.Service][b.Service] && ((a.Limit > 0) == (b.Limit > 0) || counts(a)) &&
-			(counts(a) || a.evidenceStrength >= b.evidenceStrength/3)
-	}
-	for _, f := range candidates {
-		if counts(f) || slices.ContainsFunc(candidates, func(effect Finding) bool { return counts(effect) && causes(f, effect) }) {
-			found = append(found, f)
-		}
-	}
-	for i, f := range found {
-		found[i].IsPassedOn = slices.ContainsFunc(found, func(cause Finding) bool {
-			return causes(cause, f) || !j.Channel.Has(f.Service) && j.Channel.Has(cause.Service)
-		})
-	}
-	slices.SortStableFunc(found, func(a, b Finding) int {
-		return cmp.Or(compareBools(a.IsPassedOn, b.IsPassedOn), compareBools(a.Limit > 0, b.Limit > 0),
-			cmp.Compare(len(reaches[a.Service]), len(reaches[b.Service])), cmp.Compare(b.evidenceStrength, a.evidenceStrength))
-	})
-	return found, isWorse
-}
-
-func compareBools(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	}
-	return 1
-}
-
-// strongestFinding returns what best describes the failures of a service, or its slow requests.
-func (s *serviceAnalysis) strongestFinding(newCode sdk.Color, isSlow bool) (f Finding, ok bool) {
-	var noticed []*comparison
-	for i := range s.comparisons {
-		c := &s.comparisons[i]
-		if (c.newSlowThreshold > 0) == isSlow && (c.evidence.isWorse || c.evidence.peakStrength >= noticeableEvidenceThreshold) {
-			noticed = append(noticed, c)
-			f.evidenceStrength, f.isProven = max(f.evidenceStrength, c.evidence.peakStrength), f.isProven || c.evidence.isWorse
-		}
-	}
-	if len(noticed) == 0 {
-		return f, false
-	}
-	// Of those with evidence close to the strongest, the service's own counts say most.
-	noticed = slices.DeleteFunc(noticed, func(c *comparison) bool { return c.evidence.peakStrength < f.evidenceStrength/2 })
-	isIndirect := func(c *comparison) bool { return c.kind == outcome.Attempt || c.kind == outcome.Log }
-	best := slices.MinFunc(noticed, func(a, b *comparison) int {
-		return cmp.Or(compareBools(isIndirect(a), isIndirect(b)), cmp.Compare(b.evidence.peakStrength, a.evidence.peakStrength))
-	})
-	best = s.mostSpecificComparison(best)
-	is, was := best.countsAfterSlot(best.samples[best.evidence.peakStartIndex].startSlot)
-	f.Service, f.Operation, f.Of, f.New, f.Limit = s.name, best.name, unitNameByKind[best.kind], newCode, best.newSlowThreshold
-	f.Bad, f.All = f.Bad.With(newCode, is.bad).With(newCode.Other(), was.bad), f.All.With(newCode, is.total).With(newCode.Other(), was.total)
-	return f, true
-}
-
-// mostSpecificComparison returns the comparison of the one method that is worse, if only one is. If several are, it
-// returns that of all methods.
-func (s *serviceAnalysis) mostSpecificComparison(best *comparison) *comparison {
-	var whole, one *comparison
-	several := false
-	for i := range s.comparisons {
-		c := &s.comparisons[i]
-		if c.kind != best.kind || (c.newSlowThreshold > 0) != (best.newSlowThreshold > 0) || c.evidence.peakStrength < max(noticeableEvidenceThreshold, best.evidence.peakStrength/3) {
-			continue
-		}
-		strongest := &one
-		if c.coversAllOperations {
-			strongest = &whole
-		} else if one != nil && one.name != c.name {
-			several = true
-		}
-		if *strongest == nil || c.evidence.peakStrength > (*strongest).evidence.peakStrength {
-			*strongest = c
-		}
-	}
-	if several {
-		return cmp.Or(whole, best)
-	}
-	return cmp.Or(one, best)
-}
-
-// crashFindings returns the services whose new code has crashed more often than the tolerance allows,
-// or has no process left.
-func (j *healthAnalysis) crashFindings() (found []Finding) {
-	for _, service := range j.Channel.Services {
-		c, running := j.Crashes[service], j.counts.processCounts[service]
-		is, was := c.Count.Of(j.New), c.Count.Of(j.New.Other())
-		if is == 0 {
-			continue
-		}
-		f := Finding{
-			Service: service, Of: unitProcesses, New: j.New, Bad: sdk.PerColor[int64]{Blue: int64(c.Count.Blue), Green: int64(c.Count.Green)},
-			All: sdk.PerColor[int64]{Blue: int64(running.Blue), Green: int64(running.Green)},
-		}
-		if is > *j.Settings.ToleranceOf(service).Crashes+2*was || c.IsDown.Of(j.New) && was == 0 {
-			f.isProven, f.evidenceStrength = true, math.MaxFloat64
-			found = append(found, f)
-		}
-	}
-	return found
 }

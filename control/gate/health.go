@@ -23,6 +23,9 @@ type Trial struct {
 	// Crashes counts the crashes of each service since the new code was opened. A [Monitor] sets it.
 	Crashes map[string]Crashes
 	Now     time.Time
+	// Accepted lists the names of the findings that an operator has accepted. They still count if they
+	// become [Worse].
+	Accepted []string
 }
 
 // Judge compares the new code of an active channel with the old. It returns nil if the colours are
@@ -33,10 +36,11 @@ func Judge(t Trial) *Health {
 		return nil
 	}
 	c := readCounts(t.Channel, t.Reports, t.Now)
+	hasPlan := t.New != sdk.Neutral
 	if t.New = cmp.Or(t.New, c.findNewCodeColor(t.Channel, t.Reports)); t.New == sdk.Neutral {
 		return nil
 	}
-	j := &healthAnalysis{Trial: t, counts: c}
+	j := &healthAnalysis{Trial: t, counts: c, hasPlan: hasPlan}
 	subjects := c.seriesByService()
 	for _, service := range slices.Sorted(maps.Keys(subjects)) {
 		j.services = append(j.services, j.newServiceAnalysis(service, subjects[service]))
@@ -82,6 +86,7 @@ func versionsDiffer(ch *sdk.Channel, reports []sdk.Report) bool {
 // healthAnalysis is one run of [Judge].
 type healthAnalysis struct {
 	Trial
+	hasPlan  bool // a runner can give the old code a share again
 	counts   *outcomeCounts
 	services []*serviceAnalysis // sorted by name
 }
@@ -106,8 +111,10 @@ func (j *healthAnalysis) newServiceAnalysis(name string, subjects []seriesKey) *
 	// An entry that is not known to call the channel may fail for reasons of its own.
 	usesBaseline := (j.Channel.Share.Blue == 0 || j.Channel.Share.Green == 0) && (s.isInChannel || len(s.transitiveCallees) > 0)
 	failures := sequentialTest{toleratedRatio: s.tolerance.FailureRatio, toleratedMargin: s.tolerance.FailureMargin.Part(), firstIncompleteSlot: j.counts.firstIncompleteSlot}
+	warmSlot := j.counts.firstSlotOf(j.New, subjects) + warmUpSlots
 	add := func(of seriesKey, isWhole bool, parts ...seriesKey) {
 		c := comparison{seriesKey: of, coversAllOperations: isWhole, periods: j.counts.sumByPeriod(j.New, parts...), usesBaseline: usesBaseline, test: failures}
+		c.parts, c.oldPerNewProcess, c.warmSlot = parts, perProcess, warmSlot
 		exposure := 0.0
 		if of.kind == outcome.Entry && s.isInChannel { // health checks arrive here
 			exposure = perProcess
@@ -129,9 +136,9 @@ func (j *healthAnalysis) newServiceAnalysis(name string, subjects []seriesKey) *
 		}
 	}
 	if logs := ofKind(outcome.Log); len(logs) > 0 {
-		withWork := j.counts.sumByPeriod(j.New, ofKind(outcome.Log, outcome.Call, outcome.Entry, outcome.Message, outcome.Job)...)
-		periods := errorLogPeriods(withWork, j.counts.sumByPeriod(j.New, logs...))
-		s.comparisons = append(s.comparisons, comparison{seriesKey: logs[0], periods: periods, maxOldToNewRequestRatio: perProcess, usesBaseline: usesBaseline, test: failures})
+		withWork := ofKind(outcome.Log, outcome.Call, outcome.Entry, outcome.Message, outcome.Job)
+		periods := errorLogPeriods(j.counts.sumByPeriod(j.New, withWork...), j.counts.sumByPeriod(j.New, logs...))
+		s.comparisons = append(s.comparisons, comparison{seriesKey: logs[0], parts: withWork, periods: periods, maxOldToNewRequestRatio: perProcess, usesBaseline: usesBaseline, test: failures})
 	}
 	return s
 }

@@ -25,9 +25,10 @@ type shop struct {
 	healthSettings    *plan.Health
 	// paymentResult returns the result of an attempt; nil: success after normalLatency.
 	paymentResult        func(color sdk.Color, method string) (hasFailed bool, took time.Duration)
-	newPaymentHangs      bool   // the new code of payment never answers, and so counts nothing
-	orderRetriesFailures bool   // order hides each failure by a second attempt
-	onEachSecond         func() // runs once a second
+	newPaymentHangs      bool              // the new code of payment never answers, and so counts nothing
+	orderRetriesFailures bool              // order hides each failure by a second attempt
+	sickPayment          *fleetsim.Process // fails all calls
+	onEachSecond         func()            // runs once a second
 }
 
 func newShop(seed uint64) *shop {
@@ -48,7 +49,9 @@ func (s *shop) sendRequest(color sdk.Color, seed uint32) {
 	if s.newPaymentHangs && color == blue {
 		hasFailed = true
 	} else {
-		s.RandomProcess("payment", color).Count(outcome.Call, method, color, seed, hasFailed, took)
+		p := s.RandomProcess("payment", color)
+		hasFailed = hasFailed || p == s.sickPayment
+		p.Count(outcome.Call, method, color, seed, hasFailed, took)
 	}
 	order, gateway := s.RandomProcess("order", color), s.RandomProcess("gateway", sdk.Neutral)
 	order.Count(outcome.Attempt, "payment", color, seed, hasFailed, 0)
@@ -133,7 +136,9 @@ func TestHealthVerdictForEachScenario(t *testing.T) {
 		shares []int
 		want   string
 	}{
-		"the same code": {func(*shop) {}, []int{10, 100}, healthy},
+		"it is extremely slow at a small share": {func(s *shop) { s.setPaymentLatencies(normalLatency, 2*time.Second) }, []int{4}, "worse: payment.* or longer .*"},
+		"one host fails":                        {func(s *shop) { s.sickPayment = s.ProcessesOf("payment", blue)[0] }, []int{25}, `different: payment.* on green; only on host-\w+` + passedOn},
+		"the same code":                         {func(*shop) {}, []int{10, 100}, healthy},
 		"all methods fail": {
 			func(s *shop) { s.setNewCodeFailureRate(0.5) }, []int{50}, "worse: payment: # of # calls failed on blue, 0 of # on green" + passedOn,
 		},
@@ -145,13 +150,13 @@ func TestHealthVerdictForEachScenario(t *testing.T) {
 		},
 		"it hangs": {func(s *shop) { s.newPaymentHangs = true }, []int{10}, "worse: payment: # of # incoming calls failed on blue, 0 of # on green" + passedOn},
 		"it is slow": {
-			func(s *shop) { s.setPaymentLatencies(normalLatency, 3*normalLatency) }, []int{25},
+			func(s *shop) { s.setPaymentLatencies(normalLatency, 3*normalLatency) }, []int{25, 25},
 			`worse: payment ?\w*: # of # timed calls took #ms or longer on blue, # of # on green` + passedOn,
 		},
 		"it is a little slower":     {func(s *shop) { s.setPaymentLatencies(normalLatency, normalLatency*5/4) }, []int{50, 100}, healthy},
 		"it is slower, but fast":    {func(s *shop) { s.setPaymentLatencies(time.Millisecond/2, 2*time.Millisecond) }, []int{50, 100}, healthy},
 		"it is better":              {func(s *shop) { s.setPaymentLatencies(5*normalLatency, normalLatency) }, []int{50, 100}, healthy},
-		"it gets all at once":       {func(s *shop) { s.setNewCodeFailureRate(0.2) }, []int{100}, `worse: payment ?\w*: # of # calls failed on blue, 0 of # on green` + passedOn},
+		"it gets all at once":       {func(s *shop) { s.setNewCodeFailureRate(0.2) }, []int{100}, `different: payment ?\w*: # of # calls failed on blue, 0 of # on green earlier` + passedOn},
 		"too few requests":          {func(s *shop) { s.requestsPerSecond = 2 }, []int{10}, "undecided after # requests on blue"},
 		"no requests":               {func(s *shop) { s.requestsPerSecond = 0 }, []int{50}, "no evidence: there are no requests on blue and green to compare"},
 		"users are assigned by key": {func(s *shop) { s.Channel.Key = "user" }, []int{50}, healthy + "; users are assigned by key, so the colours may get different kinds of requests"},
@@ -164,7 +169,7 @@ func TestHealthVerdictForEachScenario(t *testing.T) {
 			s.paymentResult = func(c sdk.Color, _ string) (bool, time.Duration) {
 				return s.jobColor() == blue && s.trueWithProbability(0.2), normalLatency
 			}
-		}, []int{10, 50, 100}, `worse: payment ?\w*: # of # calls failed on blue, 0 of # on green` + passedOn},
+		}, []int{10, 50, 100}, `different: payment ?\w*: # of # calls failed on blue, 0 of # on green earlier` + passedOn},
 		"an outage begins on both and lasts while the new code has everything": {func(s *shop) {
 			begin := s.Now.Add(100 * time.Second)
 			s.paymentResult = func(sdk.Color, string) (bool, time.Duration) {
@@ -192,7 +197,7 @@ func TestHealthVerdictForEachScenario(t *testing.T) {
 		}, []int{50, 50}, "worse: order invoices: # of # messages failed on blue, 0 of # on green"},
 		"a job fails after it has moved": {
 			func(s *shop) { s.addBackgroundWork(outcome.Job, "settle", s.jobColor, sdk.PerColor[float64]{Blue: 1}) }, []int{50, 100},
-			"worse: order settle: # of # runs failed on blue, 0 of # on green",
+			"worse: order settle: # of # runs failed on blue, 0 of # on green earlier",
 		},
 		"a job fails as often as before": {
 			func(s *shop) { s.addBackgroundWork(outcome.Job, "settle", s.jobColor, sdk.Both(0.3)) }, []int{50, 100}, "(healthy|undecided) after .*",
@@ -214,7 +219,7 @@ func TestHealthVerdictForEachScenario(t *testing.T) {
 		"the plan tolerates it in another service": {func(s *shop) {
 			s.setPaymentLatencies(normalLatency, 3*normalLatency)
 			s.healthSettings = &plan.Health{Services: map[string]plan.Tolerance{"order": {LatencyRatio: 4}}}
-		}, []int{50}, "worse: payment.*"},
+		}, []int{50, 50}, "worse: payment.*"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newShop(1)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -22,15 +23,25 @@ const (
 	Healthy State = "healthy"
 	// Worse means that the new code is worse than the tolerance allows.
 	Worse State = "worse"
+	// Different means that an operator must decide: the change may be intended, or the code may not be
+	// its cause.
+	Different State = "different"
 )
 
 // Health is the verdict of [Judge].
 type Health struct {
 	State State     `json:"state"`
 	New   sdk.Color `json:"new"` // the colour with the new code
-	// Findings lists what is worse, with the cause first. If State is Undecided, it lists what looks
+	// Findings lists what is worse or different, with the cause first. If State is Undecided, it lists what looks
 	// worse so far.
 	Findings []Finding `json:"findings,omitempty"`
+	// Notes lists the differences that stop nothing, such as a slow host or an accepted finding.
+	Notes []Finding `json:"notes,omitempty"`
+	// RetestPercent, if it is above 0, is the share that the old code needs to test a suspicion that
+	// rests on its past.
+	RetestPercent int `json:"retestPercent,omitempty"`
+	// ReportedUntil is the time up to which all processes have reported their requests.
+	ReportedUntil time.Time `json:"-"`
 	// Requests is the number of requests of the new code in the busiest service.
 	Requests int64 `json:"requests"`
 	// Services has the state of each service of the channel.
@@ -53,9 +64,11 @@ const negligibleTrafficFraction = 0.1
 
 // buildVerdict returns the verdict after the tests have run.
 func (j *healthAnalysis) buildVerdict() *Health {
-	h := &Health{New: j.New, Services: map[string]State{}, ByKey: j.Channel.Key != ""}
-	var isWorse bool
-	if h.Findings, isWorse = j.collectFindings(); !isWorse && j.Channel.StageOf(j.New) == sdk.Out {
+	h := &Health{New: j.New, Services: map[string]State{}, ByKey: j.Channel.Key != "", ReportedUntil: j.counts.reportedUntil}
+	if j.collectFindings(h); len(h.Findings) > 0 {
+		h.State = h.Findings[0].State
+	}
+	if h.State != Worse && j.Channel.StageOf(j.New) == sdk.Out {
 		return nil // the next code of this colour has not served yet
 	}
 	members := slices.DeleteFunc(slices.Clone(j.services), func(s *serviceAnalysis) bool { return !s.isInChannel || !j.isOnBothColors(s.name) })
@@ -63,14 +76,14 @@ func (j *healthAnalysis) buildVerdict() *Health {
 		h.Requests = max(h.Requests, s.testedRequestCount())
 	}
 	for _, name := range j.Channel.Services {
-		state := j.serviceState(name, h.Findings, isWorse)
+		state := j.serviceState(name, h.Findings)
 		if !j.isOnBothColors(name) {
-			if state != Worse {
+			if state != Worse && state != Different {
 				state = NoEvidence // there is nothing to compare it with, and this does not weaken the verdict
 			}
 		} else if n := j.counts.processCounts[name]; j.counts.servicesWithoutCounts[name] || n.Blue == 0 || n.Green == 0 {
 			h.Uncounted = append(h.Uncounted, name)
-			if state != Worse {
+			if state != Worse && state != Different {
 				state = NoEvidence
 			}
 		} else if state == NoEvidence || state == Undecided {
@@ -82,11 +95,10 @@ func (j *healthAnalysis) buildVerdict() *Health {
 		return !slices.ContainsFunc(members, func(s *serviceAnalysis) bool { return !s.passesAfterSlot(slot, h.Requests) })
 	}
 	switch {
-	case isWorse:
-		h.State = Worse
-	case len(h.Findings) == 0 && (h.Requests == 0 || len(h.Uncounted) > 0):
+	case len(h.Findings) > 0:
+	case h.Requests == 0 || len(h.Uncounted) > 0:
 		h.State = NoEvidence
-	case len(h.Findings) > 0 || !isClearedSince(0):
+	case !isClearedSince(0):
 		h.State = Undecided
 	default:
 		h.State, h.IsStepCleared = Healthy, isClearedSince(outcome.SlotOf(j.Channel.Publish.At))
@@ -100,14 +112,12 @@ func (j *healthAnalysis) isOnBothColors(service string) bool {
 }
 
 // serviceState returns the state of one service.
-func (j *healthAnalysis) serviceState(name string, findings []Finding, isWorse bool) State {
+func (j *healthAnalysis) serviceState(name string, findings []Finding) State {
 	i := slices.IndexFunc(j.services, func(s *serviceAnalysis) bool { return s.name == name })
 	hasFinding := slices.ContainsFunc(findings, func(f Finding) bool { return f.Service == name })
 	switch {
-	case hasFinding && isWorse:
-		return Worse
 	case hasFinding:
-		return Undecided
+		return findings[0].State
 	case i < 0 || j.services[i].testedRequestCount() == 0:
 		return NoEvidence
 	case j.services[i].passesAfterSlot(0, j.services[i].testedRequestCount()):
@@ -159,6 +169,8 @@ func (h *Health) String() string {
 	switch {
 	case h.State == Worse:
 		parts = append(parts, "worse: "+h.Findings[0].String())
+	case h.State == Different:
+		parts = append(parts, "different: "+h.Findings[0].String())
 	case len(h.Findings) > 0:
 		parts = append(parts, "undecided, but the new code looks worse: "+h.Findings[0].String())
 	case h.State == Healthy:
@@ -180,6 +192,9 @@ func (h *Health) String() string {
 	}
 	if h.State == Healthy && len(h.Unproven) > 0 {
 		parts = append(parts, "too few requests for a verdict on "+formatNames(h.Unproven))
+	}
+	if len(h.Findings) == 0 && len(h.Notes) > 0 {
+		parts = append(parts, "note: "+h.Notes[0].String())
 	}
 	if h.ByKey && h.State != NoEvidence {
 		parts = append(parts, "users are assigned by key, so the colours may get different kinds of requests")

@@ -23,6 +23,16 @@ func resolveAutoHold(hold, maxHold time.Duration) (least, longest time.Duration)
 	return min(AutoHold, longest), longest
 }
 
+// fullLoadHold is how long the new code has all requests after a ramp with "hold: auto", unless the plan
+// says how to verify it.
+const fullLoadHold = time.Minute
+
+func (p *Plan) addFullLoadHold() {
+	if p.Ramp.Hold == fields.Auto && p.Verify.Hold == 0 && !p.Verify.Manual && p.phaseHasHealthGate(Verifying) {
+		p.Verify.Hold = min(fullLoadHold, cmp.Or(p.Verify.MaxHold, p.Ramp.MaxHold, fullLoadHold))
+	}
+}
+
 func (p *Plan) validateHoldTimes(v *validationErrors) {
 	for _, h := range []struct {
 		field         string

@@ -11,11 +11,11 @@ const minimalPlan = "apiVersion: bluegreen/v1\nchannel: c\nrelease: r\nfirst: bl
 func TestHoldTimesAreResolvedAndValidated(t *testing.T) {
 	for text, want := range map[string]string{
 		"ramp: {steps: [5], hold: 2m}":                      "2m0s to 0s, 0s to 0s",
-		"ramp: {steps: [5], hold: auto}":                    "30s to 5m0s, 0s to 0s",
-		"ramp: {steps: [5], hold: ' Auto', maxHold: 10s}":   "10s to 10s, 0s to 0s",
+		"ramp: {steps: [5], hold: auto}":                    "30s to 5m0s, 1m0s to 0s",
+		"ramp: {steps: [5], hold: ' Auto', maxHold: 10s}":   "10s to 10s, 10s to 0s",
 		"ramp: {steps: [5], hold: 1m, maxHold: 1h}":         "1m0s to 1h0m0s, 0s to 0s",
 		"ramp: {steps: [5]}\nverify: {hold: auto}":          "0s to 0s, 30s to 5m0s",
-		"stages: [{name: s, ramp: {steps: 5, hold: auto}}]": "30s to 5m0s, 0s to 0s",
+		"stages: [{name: s, ramp: {steps: 5, hold: auto}}]": "30s to 5m0s, 1m0s to 0s",
 
 		"ramp: {steps: [5], hold: atuo}":                                       "did you mean auto?",
 		"ramp: {steps: [5], hold: 5}":                                          "has no unit",

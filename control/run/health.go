@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -21,12 +22,15 @@ type healthWatcher struct {
 
 	mu          sync.Mutex
 	lastAnswers map[*plan.Gate]gate.Answer // the last ones
-	verdictText string                     // the last text about the new code
+	verdict     gate.Answer                // the last answer about the new code
+	asked       []string                   // see [Change.Asked]
+	isClosing   bool                       // the drain of the old code has begun
 }
 
 func (r *Runner) newHealthWatcher(rec *Record) *healthWatcher {
 	w := &healthWatcher{runner: r, record: rec, lastAnswers: map[*plan.Gate]gate.Answer{}}
 	if status := rec.State.Status; status == Aborting || status == Aborted {
+		r.retests = retestSchedule{}
 		return w
 	}
 	for _, i := range rec.Step().During {
@@ -38,37 +42,58 @@ func (r *Runner) newHealthWatcher(rec *Record) *healthWatcher {
 }
 
 // withHealthChecks returns a function that calls f and checks the gates until f returns. If a gate fails, it
-// cancels f and returns a *GateError.
+// cancels f and returns a *GateError. For a retest, it cancels f and calls it again afterwards.
 func (w *healthWatcher) withHealthChecks(f func(context.Context, *Record) error) func(context.Context, *Record) error {
 	return func(ctx context.Context, rec *Record) error {
-		ctx, cancel := context.WithCancelCause(ctx)
-		var watches sync.WaitGroup
-		for _, g := range w.gates {
-			watches.Go(func() { cancel(w.watchGate(ctx, g)) })
+		for next := w.findUnfinishedRetest(ctx); ; {
+			if next > 0 {
+				if err := w.runRetest(ctx, int(next)); err != nil {
+					return err
+				}
+			}
+			err := w.watchDuring(ctx, func(ctx context.Context) error { return f(ctx, rec) },
+				func(a gate.Answer) error { return w.respondTo(a.Health, rec.State.Status == Holding) })
+			if !errors.As(err, &next) {
+				return err
+			}
 		}
-		err := f(ctx, rec)
-		cancel(nil)
-		watches.Wait()
-		if failed, ok := errors.AsType[*GateError](context.Cause(ctx)); ok {
-			return failed
-		}
-		return err
 	}
 }
 
-// watchGate checks a gate until it has failed too often or ctx ends. Missing data stops nothing.
-func (w *healthWatcher) watchGate(ctx context.Context, g *plan.Gate) error {
+// watchDuring calls f and checks the gates until f returns. If a gate fails, or interrupt returns an error
+// for an answer, it cancels f and returns that error.
+func (w *healthWatcher) watchDuring(ctx context.Context, f func(context.Context) error, interrupt func(gate.Answer) error) error {
+	inner, cancel := context.WithCancelCause(ctx)
+	var watches sync.WaitGroup
+	for _, g := range w.gates {
+		watches.Go(func() { cancel(w.watchGate(inner, g, interrupt)) })
+	}
+	err := f(inner)
+	cancel(nil)
+	watches.Wait()
+	if cause := context.Cause(inner); ctx.Err() == nil && !errors.Is(cause, context.Canceled) {
+		return cause
+	}
+	return err
+}
+
+// watchGate checks a gate until it has failed too often, interrupt returns an error, or ctx ends.
+// Missing data stops nothing.
+func (w *healthWatcher) watchGate(ctx context.Context, g *plan.Gate, interrupt func(gate.Answer) error) error {
 	need := gate.NotWorse
 	if w.record.State.Status == Holding && w.record.Step().MaxHold > 0 {
 		need = gate.Cleared
 	}
-	return w.pollGate(ctx, g, need, func(gate.Answer) (bool, error) { return false, nil })
+	return w.pollGate(ctx, g, need, func(a gate.Answer) (bool, error) {
+		err := interrupt(a)
+		return err != nil, err
+	})
 }
 
 // pollGate checks a gate until isDone accepts an answer, the gate has failed too often, or ctx ends.
 func (w *healthWatcher) pollGate(ctx context.Context, g *plan.Gate, need gate.Need, isDone func(gate.Answer) (bool, error)) error {
 	s := w.runner.newGateSubject(w.record, nil, nil)
-	s.Need = need
+	s.Need, s.Accepted = need, w.record.acceptedFindings()
 	for failures := 0; ; {
 		answer, err := w.runner.checkGate(ctx, g, s)
 		if err != nil {
@@ -89,28 +114,37 @@ func (w *healthWatcher) pollGate(ctx context.Context, g *plan.Gate, need gate.Ne
 	}
 }
 
-// recordAnswer keeps an answer. It tells the observer only of a new verdict or state, which is the first word:
-// the figures in the text change with every check.
+// recordAnswer keeps an answer. It tells the observer only of a new verdict, state or suspicion: the
+// figures in the text change with every check.
 func (w *healthWatcher) recordAnswer(g *plan.Gate, s gate.Subject, answer gate.Answer) {
-	state := func(a gate.Answer) string {
-		word, _, _ := strings.Cut(a.Text, " ")
-		return a.Verdict.String() + word
-	}
 	w.mu.Lock()
 	last, isKnown := w.lastAnswers[g]
 	if w.lastAnswers[g] = answer; answer.Verdict != gate.NoAnswer {
-		w.verdictText = answer.Text
+		w.verdict = answer
 	}
 	w.mu.Unlock()
-	if !isKnown || state(last) != state(answer) {
+	if !isKnown || last.Verdict != answer.Verdict || healthState(last) != healthState(answer) || hasFindings(last) != hasFindings(answer) {
 		w.runner.reportGateResult(GateResult{g.Name, s.Step, answer})
 	}
 }
 
-func (w *healthWatcher) lastVerdict() string {
+func healthState(a gate.Answer) gate.State {
+	if a.Health == nil {
+		return ""
+	}
+	return a.Health.State
+}
+
+func hasFindings(a gate.Answer) bool { return a.Health != nil && len(a.Health.Findings) > 0 }
+
+// addVerdict returns a change with the last verdict.
+func (w *healthWatcher) addVerdict(c Change) Change {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.verdictText
+	if c.Health, c.HealthState = w.verdict.Text, healthState(w.verdict); c.Input == inputAsk {
+		c.Asked = strings.Join(w.asked, "\n")
+	}
+	return c
 }
 
 // holdEndTime returns the time at which the hold of the step ends, as far as it is known now. An automatic
@@ -130,35 +164,57 @@ func (w *healthWatcher) holdEndTime() time.Time {
 	return w.record.Since.Add(hold)
 }
 
-// withFinalVerdicts returns a function that calls f between two final verdicts, if the step is the last one
-// that can be aborted. The first verdict keeps the old code in service while the new code looks worse.
-// The second one rests on the reports that the step has caused, and so includes the last seconds.
-func (w *healthWatcher) withFinalVerdicts(f func(context.Context, *Record) error) func(context.Context, *Record) error {
-	if !w.record.Step().IsLastToAbort() {
+// withVerdicts returns a function that calls f only when nothing looks worse, if the step gives the new
+// code more work or drains the old code. After that drain it waits for another verdict, which rests on the
+// reports that the step has caused, and so includes the last seconds.
+func (w *healthWatcher) withVerdicts(f func(context.Context, *Record) error) func(context.Context, *Record) error {
+	step, need := w.record.Step(), gate.NotWorse
+	if step.IsLastToAbort() {
+		need = gate.Final
+	} else if step.Kind != plan.Share && step.Kind != plan.Promote || w.record.previousStep().Kind == plan.Open {
 		return f
 	}
 	return func(ctx context.Context, rec *Record) error {
-		if err := w.awaitFinalVerdicts(ctx); err != nil {
+		if err := w.awaitVerdicts(ctx, need); err != nil {
 			return err
 		}
-		if err := f(ctx, rec); err != nil {
+		w.mu.Lock()
+		w.isClosing = need == gate.Final
+		w.mu.Unlock()
+		if err := f(ctx, rec); err != nil || need != gate.Final {
 			return err
 		}
-		return w.awaitFinalVerdicts(ctx)
+		return w.awaitVerdicts(ctx, need)
 	}
 }
 
-// awaitFinalVerdicts blocks until each gate has a fresh verdict. If the new code looks worse without proof, it
-// waits for the gate's patience and then continues. Without reports, the step fails after backendOutageTimeout.
-func (w *healthWatcher) awaitFinalVerdicts(ctx context.Context) error {
+func (r *Record) previousStep() plan.Step { return r.Machine().Steps(r.State)[max(0, r.State.At-1)] }
+
+// awaitVerdicts blocks until nothing looks worse in reports that cover the previous step. If a suspicion
+// outlasts the gate's patience, it asks an operator. Without reports, the step fails after backendOutageTimeout.
+func (w *healthWatcher) awaitVerdicts(ctx context.Context, need gate.Need) error {
+	var holdEnd time.Time
+	if log := w.record.Log; len(log) > 0 && log[len(log)-1].Input == Elapsed {
+		holdEnd = w.record.Since
+	}
+	cover := w.runner.retests.MustCover(holdEnd, w.record.previousStep().Hold)
 	for _, g := range w.gates {
 		began, lastAnswer := time.Now(), time.Now()
-		err := w.pollGate(ctx, g, gate.Final, func(a gate.Answer) (bool, error) {
+		err := w.pollGate(ctx, g, need, func(a gate.Answer) (bool, error) {
 			if a.Verdict == gate.NoAnswer {
 				return time.Since(lastAnswer) >= backendOutageTimeout, &GateError{Gate: g.Name, Answer: a, Harmless: true}
 			}
 			lastAnswer = time.Now()
-			return a.Verdict == gate.Passes || time.Since(began) >= durationOrDefault(g.Patience, plan.DefaultGatePatience), nil
+			isOverdue := time.Since(began) >= durationOrDefault(g.Patience, retest.MaxSuspicion)
+			switch err := w.respondTo(a.Health, true); {
+			case err != nil:
+				return true, err
+			case a.Health == nil:
+				return a.Verdict == gate.Passes || isOverdue, nil
+			case hasFindings(a) && isOverdue:
+				return true, w.askOperator("the new code still looks worse, without proof", a.Health)
+			}
+			return !hasFindings(a) && !a.Health.ReportedUntil.Before(cover), nil
 		})
 		if err != nil {
 			return err
@@ -174,7 +230,7 @@ func (r *Record) Trial(ch *sdk.Channel, reports []sdk.Report, now time.Time) (ga
 	if r == nil || r.State.Over() {
 		return t, true
 	}
-	t.New, t.Settings = r.First(), r.plan.Health()
+	t.New, t.Settings, t.Accepted = r.First(), r.plan.Health(), r.acceptedFindings()
 	step := r.Step()
 	return t, step.Phase == plan.Ramping && step.Kind != plan.Open || step.Phase == plan.Verifying
 }

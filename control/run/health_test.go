@@ -164,7 +164,7 @@ func TestAutoHoldEndsAfterEnoughRequests(t *testing.T) {
 					w.startShopTraffic(failNewCodeAtRate(0))
 				}
 				rec, _ := runUntilStatus(t, w, healthPlan+"ramp: {steps: ["+tt.share+"], hold: auto}\n", Aborted)
-				held := SumTimes(rec.Times()).Hold
+				held := SumTimes(rec.Times()).Hold - time.Minute // at the full load
 				if rec.State.Status != Completed || held < tt.least || held > tt.most || !strings.HasPrefix(rec.LastVerdict(), tt.verdictPrefix) {
 					t.Errorf("%s after holds of %v: %s; want %v to %v: %s", rec.State.Status, held, rec.LastVerdict(), tt.least, tt.most, tt.verdictPrefix)
 				}

@@ -37,7 +37,10 @@ type State struct {
 	Rollback bool `json:"rollback,omitempty" yaml:"rollback,omitempty"`
 	// Was is the status before a pause.
 	Was Status `json:"was,omitempty" yaml:"was,omitempty"`
-	// Why is the reason for a failure or an abort.
+	// IsAsking means that the gate health has interrupted the step for an operator's decision.
+	// [Continue] accepts its findings and repeats the step.
+	IsAsking bool `json:"asking,omitempty" yaml:"asking,omitempty"`
+	// Why is the reason for a failure, an abort or a question.
 	Why string `json:"why,omitempty" yaml:"why,omitempty"`
 }
 
@@ -53,6 +56,7 @@ const (
 	Fail              Input = "fail"     // the step or the abort could not be done
 	Elapsed           Input = "elapsed"  // the step's hold time is over and its gates have passed
 	GateBad           Input = "gate-bad" // a gate has failed
+	inputAsk          Input = "ask"      // the gate health needs the decision of an operator
 	inputAbortTooLate Input = "too-late" // the deployment has replaced the old code before the abort could end it
 )
 
@@ -121,6 +125,8 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		return m.rollback(s, refuse)
 	case in == Abort && s.Status == Completed:
 		return refuse("the release is completed; \"bluegreen rollback %s\" brings the old code back", m.plan.Channel)
+	case in == inputAsk, in == Continue && s.IsAsking:
+		return askOrAccept(s, in, refuse)
 	case s.Over():
 		return refuse("the release is %s", s.StatusText())
 	case s.Rollback && (in == Abort || in == GateBad || in == GiveUp):

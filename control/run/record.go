@@ -8,6 +8,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
@@ -65,6 +66,10 @@ type Change struct {
 	Status   Status    `yaml:"status" json:"status"` // after the change
 	// Health is the verdict of the gate health at the time of the change; "" if it had none.
 	Health string `yaml:"health,omitempty" json:"health,omitempty"`
+	// HealthState is the state of that verdict. It is "" in changes that earlier versions have written.
+	HealthState gate.State `yaml:"healthState,omitempty" json:"healthState,omitempty"`
+	// Asked has one line with the name of each finding that an operator is asked to accept.
+	Asked string `yaml:"asked,omitempty" json:"asked,omitempty"`
 	// IsLastChanceToAbort is the result of [Record.IsLastChanceToAbort] after the change.
 	IsLastChanceToAbort bool `yaml:"lastChanceToAbort,omitempty" json:"lastChanceToAbort,omitempty"`
 }
@@ -244,7 +249,7 @@ func (r *Record) applyChange(ctx context.Context, s *store.Store, c Change) erro
 	}
 	c.Why, c.Health = truncateReason(c.Why), truncateReason(c.Health)
 	switch in {
-	case Fail, GateBad, inputAbortTooLate, Abort, Rollback:
+	case Fail, GateBad, inputAsk, inputAbortTooLate, Abort, Rollback:
 		next.Why = c.Why
 	}
 	doc, err := s.Document(ctx, r.Channel)

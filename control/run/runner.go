@@ -43,6 +43,7 @@ type Runner struct {
 	failsFast        bool   // see [WithFailFast]
 	id               string // of the heartbeats, in [Runner.Run]
 	claimCache       *localClaimCache
+	retests          retestSchedule // of the copy that runs a release
 }
 
 // Option configures a [Runner].
@@ -187,7 +188,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 			}
 		}
 		r.recordVersionsAndDrains(ctx, rec, in)
-		if err := rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why, Health: health.lastVerdict()}); err != nil && !errors.Is(err, sdk.ErrConflict) {
+		if err := rec.applyChange(ctx, r.store, health.addVerdict(Change{Input: in, By: r.author, Why: why})); err != nil && !errors.Is(err, sdk.ErrConflict) {
 			return rec, err
 		}
 	}
@@ -225,7 +226,7 @@ func (r *Runner) executeCurrentState(ctx context.Context, rec *Record, health *h
 		return r.runUntilReleaseChanges(ctx, rec, Done, r.abort)
 	case Running:
 		if rec.MayBegin(time.Now()) || r.hasStepBegun(ctx, rec) {
-			return r.runUntilReleaseChanges(ctx, rec, Done, health.withHealthChecks(health.withFinalVerdicts(r.executeStep)))
+			return r.runUntilReleaseChanges(ctx, rec, Done, health.withHealthChecks(health.withVerdicts(r.executeStep)))
 		}
 	case Holding:
 		return r.runUntilReleaseChanges(ctx, rec, Elapsed, health.withHealthChecks(r.withProcessTracking(func(ctx context.Context, rec *Record) error {
@@ -265,6 +266,8 @@ func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then I
 				return "", "", sleep(ctx, r.pollInterval)
 			case errors.Is(err, ErrIllegal) && rec.State.Status == Aborting:
 				return inputAbortTooLate, err.Error(), nil
+			case errors.Is(err, errNeedsDecision):
+				return inputAsk, err.Error(), nil
 			case err != nil:
 				if g, isGate := errors.AsType[*GateError](err); isGate && !g.Harmless {
 					return GateBad, err.Error(), nil

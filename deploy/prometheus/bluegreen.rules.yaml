@@ -69,12 +69,12 @@ groups:
       - alert: BluegreenNewCodeWorse
         # A plan aborts within seconds. This is for channels that are moved by hand or have no runner.
         expr: >-
-          bluegreen_channel_health{state="worse"} == 1
+          bluegreen_channel_health{state=~"worse|different"} == 1
           and on (channel, color) bluegreen_channel_share_wanted_ratio > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'The new code in channel {{ $labels.channel }} is worse than the old code, and the release was not aborted'
+          summary: 'The new code in channel {{ $labels.channel }} is worse than the old code or differs from it, and the release was not aborted'
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreennewcodeworse
       - alert: BluegreenShareOff
         expr: abs(bluegreen_channel_share_measured_ratio - bluegreen_channel_share_wanted_ratio) > 0.1 and on (channel) bluegreen_channel_active == 1

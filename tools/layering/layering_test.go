@@ -113,6 +113,11 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/control/internal/documents", deps: []string{"/control/store"}},
 	},
 	{
+		name: "retests know no other package of control", packages: []string{"/control/internal/retest"}, allowedDeps: []string{"/sdk"},
+		reason:           "the gate, the runner and the simulation share the schedule",
+		violatingExample: pkg{path: "/control/internal/retest", deps: []string{"/control/gate"}},
+	},
+	{
 		name: "messages know sdk only", packages: []string{"/control/internal/message"}, allowedDeps: []string{"/sdk"},
 		reason:           "each package of control may declare messages",
 		violatingExample: pkg{path: "/control/internal/message", deps: []string{"/control/store"}},

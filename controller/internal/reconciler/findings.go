@@ -121,7 +121,7 @@ func (f *findings) describeDecision() {
 	}
 	switch s := f.state.Progress.State; s.Status {
 	case run.Waiting:
-		f.waits = append(f.waits, "waits for an operator; "+annotate+"promote")
+		f.waits = append(f.waits, strings.TrimSuffix("waits for an operator: "+s.Why, ": ")+"; "+annotate+"promote")
 	case run.Paused:
 		f.waits = append(f.waits, "paused by an operator; "+annotate+"resume")
 	case run.Failed, run.Aborted:

@@ -51,6 +51,9 @@ func (v *Views) Health(c *state.Channel) HealthView {
 	default:
 		sentences = append(sentences, v.Text("health.no-requests"))
 	}
+	if len(h.Findings) == 0 && len(h.Notes) > 0 {
+		sentences = append(sentences, v.Text("health.note", v.findingText(h.Notes[0])))
+	}
 	if h.ByKey && h.State != gate.NoEvidence {
 		sentences = append(sentences, v.Text("health.by-key"))
 	}
@@ -63,6 +66,20 @@ func (v *Views) Health(c *state.Channel) HealthView {
 
 // findingText describes a finding with the figures of both colours.
 func (v *Views) findingText(f gate.Finding) string {
+	text := v.findingFigures(f)
+	if f.IsAgainstPast {
+		text += " " + v.Text("health.past")
+	}
+	switch {
+	case f.Hosts != "":
+		text += " " + v.Text("health.hosts", f.Hosts)
+	case f.Users > 0:
+		text += " " + v.Text("health.users", f.Users)
+	}
+	return text
+}
+
+func (v *Views) findingFigures(f gate.Finding) string {
 	name, old := f.Of, f.New.Other()
 	if f.Limit > 0 {
 		name = "slow"

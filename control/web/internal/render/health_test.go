@@ -18,6 +18,7 @@ import (
 func TestEveryVerdictHasTexts(t *testing.T) {
 	many := []string{"a", "b", "c", "d", "e"}
 	all := []*gate.Health{
+		{State: gate.Different, Findings: []gate.Finding{{Of: "calls", Hosts: "h1", IsAgainstPast: true}}}, {State: gate.Healthy, Notes: []gate.Finding{{Of: "calls", Users: 2}}},
 		{State: gate.NoEvidence}, {State: gate.NoEvidence, Uncounted: many}, {State: gate.Undecided, Requests: 1},
 		{State: gate.Healthy, Requests: 200, Unproven: many, ByKey: true}, {State: gate.Undecided, Findings: []gate.Finding{{Of: "calls", Limit: time.Second}}},
 	}

@@ -146,11 +146,11 @@ func (v *Views) fillPlannedRelease(n *summaryView, rec *run.Record) {
 		n.Headline = v.Text("release.now."+n.Status, v.Color(OldCodeColor(rec)))
 	default:
 		n.Headline = v.Text("release.now."+n.Status, v.Step(rec.Step()))
-		if st.At+1 < len(steps) {
+		if st.At+1 < len(steps) && !st.IsAsking {
 			n.NextStep = v.Step(steps[st.At+1])
 		}
 	}
-	if st.Status == run.Waiting && rec.Step().Kind == plan.Person {
+	if st.Status == run.Waiting && (rec.Step().Kind == plan.Person || st.IsAsking) {
 		n.Headline = v.Text("release.now.person", v.Step(rec.Step()))
 	}
 	if st.Status == run.Holding {
@@ -173,7 +173,7 @@ func (v *Views) fillPlannedRelease(n *summaryView, rec *run.Record) {
 		}
 		n.Buttons = append(n.Buttons, inputButton{
 			Input: in, Channel: rec.Channel, Revision: rec.Revision, SkipsConfirmation: in == run.Pause,
-			IsRecommended: in == run.Continue && st.Status == run.Waiting || in == run.Retry || in == run.Resume,
+			IsRecommended: in == run.Continue && st.Status == run.Waiting && !st.IsAsking || in == run.Retry || in == run.Resume,
 		})
 	}
 }

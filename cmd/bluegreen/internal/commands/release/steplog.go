@@ -43,7 +43,7 @@ func (l *stepLog) logChange(c run.Change) {
 	}
 	if c.Why != "" {
 		text += ": " + c.Why
-	} else if state, _, _ := strings.Cut(c.Health, " "); c.Health != "" && (state != l.lastHealthState || exit.WaitsForOperator(c.Status) || c.Input == run.Elapsed) {
+	} else if state := string(c.HealthState); c.Health != "" && (state != l.lastHealthState || exit.WaitsForOperator(c.Status) || c.Input == run.Elapsed) {
 		text, l.lastHealthState = text+"; health: "+c.Health, state
 	}
 	if exit.WaitsForOperator(c.Status) {
