@@ -1,10 +1,12 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -156,10 +158,11 @@ func (n *Naming) rollBackRecord(r *record) error {
 // WithServers sets the address of the registry. Pass the same values that created the naming
 // client. Before the process disables its own instances, it checks that the other colour is live.
 // With this option it reads the registry itself on a separate connection, and does not rely on the
-// last push to a subscription.
+// last push to a subscription. It also reports the namespace, so that the command finds its records.
 func WithServers(servers []constant.ServerConfig, client constant.ClientConfig) Option {
-	return WithReader(func() (Reader, error) {
-		return naming.Open(append([]constant.ServerConfig(nil), servers...), client)
+	return optionFunc(func(c *config) {
+		c.namespace = cmp.Or(client.NamespaceId, constant.DEFAULT_NAMESPACE_ID)
+		c.reader = func() (Reader, error) { return naming.Open(slices.Clone(servers), client) }
 	})
 }
 

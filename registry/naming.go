@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
-	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
@@ -194,7 +194,7 @@ func (n *Naming) register(r *record) (bool, error) {
 		n.log.Error("bluegreen: registration refused", "error", err)
 	}
 	if err == nil { // control now expects the registry to list this process
-		n.reportAsProviderOnce.Do(func() { n.client.AddPart("provider", sdk.PartFunc(func(*sdk.Channel) []string { return nil })) })
+		n.reportAsProviderOnce.Do(func() { n.client.AddPart(inventory.RecordsSection, sdk.SectionFunc(n.recordsSection)) })
 	}
 	n.wake.Notify()
 	return ok, err
@@ -358,59 +358,13 @@ func (n *Naming) blockers(ch *sdk.Channel) []string {
 	return nil
 }
 
-// Option configures [Decorate].
-type Option interface{ apply(*config) }
-
-type optionFunc func(*config)
-
-func (f optionFunc) apply(c *config) { f(c) }
-
-type config struct {
-	fullWeight          int
-	reader              func() (Reader, error)
-	reconcileInterval   time.Duration
-	deregisterWait      time.Duration
-	jitter              func(limit time.Duration) time.Duration
-	isInstanceReachable func(model.Instance) bool
-}
-
-func newConfig(opts []Option) config {
-	c := config{fullWeight: FullWeight, reconcileInterval: 30 * time.Second, jitter: sdk.RandomDelay, isInstanceReachable: acceptsConnections}
-	for _, o := range opts {
-		o.apply(&c)
+// recordsSection returns the section of the report that tells control which records to read.
+func (n *Naming) recordsSection() any {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	groups := map[string][]string{}
+	for key := range n.records {
+		groups[key.group] = append(groups[key.group], key.service)
 	}
-	return c
-}
-
-// WithFullWeight sets the weight of the colour with the larger share. Values outside 1..10000 are
-// changed to the nearest valid one. The default is [FullWeight]. Callers without the SDK still send
-// some calls to a colour with share 0; with a full weight of 10000 they send a hundred times fewer.
-func WithFullWeight(w int) Option {
-	return optionFunc(func(c *config) { c.fullWeight = min(10000, max(1, w)) })
-}
-
-// Reader reads the current state of the registry, independently of subscriptions.
-type Reader interface {
-	// Instances returns the enabled instances of a service.
-	Instances(group, service string) ([]model.Instance, error)
-	Close()
-}
-
-// WithReader sets the function that opens a reader. The process reads with it before it disables
-// its own records, and to verify its subscriptions. Without a reader, it uses the view of the
-// decorated client, which may be out of date, and does not verify subscriptions.
-func WithReader(open func() (Reader, error)) Option {
-	return optionFunc(func(c *config) { c.reader = open })
-}
-
-// WithReconcileInterval sets how often the records are compared with the registry. The default is
-// 30 s.
-func WithReconcileInterval(d time.Duration) Option {
-	return optionFunc(func(c *config) { c.reconcileInterval = d })
-}
-
-// WithJitter replaces the random delay before writes. The argument of f is the current upper limit
-// of the delay. It is for tests.
-func WithJitter(f func(limit time.Duration) time.Duration) Option {
-	return optionFunc(func(c *config) { c.jitter = f })
+	return inventory.NewRecords(n.cfg.namespace, groups)
 }

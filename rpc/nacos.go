@@ -89,7 +89,7 @@ func (r Registry) createPooledClient(in *Installed, opts []registry.Option) (*re
 	})
 	probe := nacosprobe.New(nacosprobe.Target{Servers: servers, TLS: cfg.TLSCfg, Username: cfg.Username, Password: cfg.Password})
 	client.OnShutdown(sdk.StopClients, "registry "+r.Address, func(context.Context) error { probe.Close(); return nil })
-	owner := registry.Decorate(diagnosingClient{inner, r.Address, probe}, client, append([]registry.Option{reader}, opts...)...)
+	owner := registry.Decorate(diagnosingClient{inner, r.Address, probe}, client, append([]registry.Option{registry.WithServers(servers, cfg), reader}, opts...)...)
 	entry.SetClient(workaround.HideOutages(namingClient{
 		Naming: owner, classifier: &in.routers.classifier, rejectSimplifiedRegistry: in.rejectSimplifiedRegistry, weight: in.providerWeight,
 		listenWaiter: &workaround.ListenWaiter{Log: client.Logger()},

@@ -1,6 +1,7 @@
 package sources
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -29,19 +31,27 @@ func Explainer(s *store.Store, instances func(ctx context.Context, service strin
 // Registry reads the instances that the registry server stores. Each call opens its own connection,
 // so its methods are safe for concurrent use.
 type Registry struct {
+	// Nacos and Group say where to search for the instances of processes that do not report their records.
 	Nacos nacos.Config
-	Group string // of the instances
+	Group string
+	// Reports supplies the process reports, which name the records to read. It may be nil.
+	Reports interface {
+		Agents(context.Context) ([]sdk.Report, error)
+	}
+	// Rules is the Nacos of the reports. gRPC and HTTP servers may register there, and not in the
+	// registry of the other services. It is optional.
+	Rules *nacos.Config
 }
 
 // Instances returns the enabled instances of a service, as callers may see them.
-func (r *Registry) Instances(_ context.Context, service string) ([]view.Instance, error) {
-	found, err := r.enabledInstances(func(s string) bool { return s == service })
+func (r *Registry) Instances(ctx context.Context, service string) ([]view.Instance, error) {
+	found, err := r.enabledInstances(r.readReports(ctx), []string{service})
 	return found[service], err
 }
 
 // InstancesByService returns the enabled instances of several services, for [store.WithRegistry].
-func (r *Registry) InstancesByService(_ context.Context, services []string) (map[string][]store.Instance, error) {
-	found, err := r.enabledInstances(func(s string) bool { return slices.Contains(services, s) })
+func (r *Registry) InstancesByService(ctx context.Context, services []string) (map[string][]store.Instance, error) {
+	found, err := r.enabledInstances(r.readReports(ctx), services)
 	out := map[string][]store.Instance{}
 	for service, list := range found {
 		for _, i := range list {
@@ -51,29 +61,87 @@ func (r *Registry) InstancesByService(_ context.Context, services []string) (map
 	return out, err
 }
 
-// Services returns the services that have an enabled instance, sorted. It leaves out the records
-// that dubbo writes for consumers.
-func (r *Registry) Services(context.Context) ([]string, error) {
-	found, err := r.enabledInstances(func(s string) bool { return s != "" && !strings.HasPrefix(s, "consumers:") })
-	return slices.Sorted(maps.Keys(found)), err
+// Services returns the services that have an enabled instance or report a record, sorted. It leaves
+// out the records that dubbo writes for consumers.
+func (r *Registry) Services(ctx context.Context) ([]string, error) {
+	isWanted := func(s string) bool { return s != "" && !strings.HasPrefix(s, "consumers:") }
+	found, err := r.read(&recordQuery{needsSearch: true}, isWanted)
+	services := slices.AppendSeq(providers(r.readReports(ctx)), maps.Keys(found))
+	slices.Sort(services)
+	return slices.Compact(services), err
 }
 
-// enabledInstances returns the enabled instances of the wanted services, by service.
-func (r *Registry) enabledInstances(isWanted func(service string) bool) (map[string][]view.Instance, error) {
+// readReports returns the reports that can be read. The records of other processes are searched for.
+func (r *Registry) readReports(ctx context.Context) (reports []sdk.Report) {
+	if r.Reports != nil {
+		reports, _ = r.Reports.Agents(ctx) // a release reads them too, and waits while they are unreadable
+	}
+	return reports
+}
+
+// enabledInstances returns the enabled instances of the services, by service.
+func (r *Registry) enabledInstances(reports []sdk.Report, services []string) (map[string][]view.Instance, error) {
+	found, err := r.readPlaces(reports, services)
+	if err != nil {
+		return nil, err
+	}
+	missing := slices.DeleteFunc(providers(reports), func(s string) bool { return len(found[s]) > 0 || !slices.Contains(services, s) })
+	if r.Rules != nil && len(missing) > 0 {
+		// The login may have no right to read there. A release names the services that stay missing.
+		more, _ := (&Registry{Nacos: *r.Rules}).readPlaces(reports, missing)
+		maps.Copy(found, more)
+	}
+	for _, list := range found {
+		slices.SortFunc(list, func(a, b view.Instance) int { return strings.Compare(a.Address+a.Record, b.Address+b.Record) })
+	}
+	return found, nil
+}
+
+// readPlaces reads the records of the services in all namespaces and groups that their processes report.
+func (r *Registry) readPlaces(reports []sdk.Report, services []string) (map[string][]view.Instance, error) {
+	home := place{cmp.Or(r.Nacos.Namespace, constant.DEFAULT_NAMESPACE_ID), cmp.Or(r.Group, constant.DEFAULT_GROUP)}
+	queries := planQueries(home, reports, services)
+	found, failures := map[string][]view.Instance{}, map[place]error{}
+	for at, query := range queries {
+		there := Registry{Nacos: r.Nacos, Group: at.group}
+		if at.namespace != home.namespace {
+			there.Nacos.Namespace = at.namespace
+		}
+		instances, err := there.read(query, func(s string) bool { return query.services[s] })
+		if err != nil {
+			failures[at] = fmt.Errorf("namespace %s, group %s: %w", at.namespace, at.group, err)
+		}
+		for service, list := range instances {
+			found[service] = append(found[service], list...)
+		}
+	}
+	// A process may also register in a second registry, whose namespace is closed on this server.
+	for at, err := range failures {
+		for service := range queries[at].services {
+			if at == home || len(found[service]) == 0 {
+				return nil, err
+			}
+		}
+	}
+	return found, nil
+}
+
+// read returns the enabled instances of the wanted services in the namespace and group of r.
+func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) (map[string][]view.Instance, error) {
 	proxy, end, err := r.Open()
 	if err != nil {
 		return nil, fmt.Errorf("failed to connect to the registry: %w", err)
 	}
 	defer end()
-	names, err := proxy.Services(r.Group)
-	if err != nil {
-		return nil, fmt.Errorf("failed to list the services in the registry: %w", err)
+	names := slices.Sorted(maps.Keys(query.names))
+	if query.needsSearch {
+		if names, err = proxy.Services(r.Group); err != nil {
+			return nil, fmt.Errorf("failed to list the services in the registry: %w", err)
+		}
+		names = slices.DeleteFunc(names, func(name string) bool { return !query.names[name] && !mayBelongTo(name, isWanted) })
 	}
 	found := map[string][]view.Instance{}
 	for _, name := range names {
-		if !isWanted(name) && !strings.HasPrefix(name, "providers:") {
-			continue
-		}
 		list, err := proxy.Instances(r.Group, name)
 		if err != nil {
 			return nil, fmt.Errorf("failed to list the instances of service %s in the registry: %w", name, err)
@@ -83,9 +151,6 @@ func (r *Registry) enabledInstances(isWanted func(service string) bool) (map[str
 				found[service] = append(found[service], newInstance(name, h))
 			}
 		}
-	}
-	for _, list := range found {
-		slices.SortFunc(list, func(a, b view.Instance) int { return strings.Compare(a.Address+a.Record, b.Address+b.Record) })
 	}
 	return found, nil
 }

@@ -47,12 +47,13 @@ func addFlags(f *flag.FlagSet) *settings {
 }
 
 // newRegistry returns the reader of the instances. It uses the login of the Nacos with the rules.
-func (s *settings) newRegistry(cfg nacos.Config) *sources.Registry {
+func (s *settings) newRegistry(rules nacos.Config, reports *nacos.Nacos) *sources.Registry {
+	cfg := rules
 	if s.registryAddress != "" {
 		cfg.Address, cfg.Endpoint = s.registryAddress, ""
 	}
 	cfg.Namespace = cmp.Or(s.registryNamespace, cfg.Namespace)
-	return &sources.Registry{Nacos: cfg, Group: s.registryGroup}
+	return &sources.Registry{Nacos: cfg, Group: s.registryGroup, Reports: reports, Rules: &rules}
 }
 
 // podEnvironment returns the variables that tell a pod where Nacos is. Pods need a login of their own.

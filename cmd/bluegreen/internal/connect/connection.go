@@ -59,6 +59,7 @@ func Open(_ context.Context, t Target) (*Connection, error) {
 		return nil, err
 	}
 	r := t.RegistryReader()
+	r.Reports, r.Rules = n, &t.Nacos
 	return &Connection{Backend: n, Instances: r.Instances, InstancesByService: r.InstancesByService, Services: r.Services, Close: n.Close}, nil
 }
 
