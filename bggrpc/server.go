@@ -3,9 +3,7 @@ package bggrpc
 import (
 	"context"
 	"net"
-	"strings"
 
-	"go.opentelemetry.io/otel/baggage"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
@@ -54,21 +52,12 @@ func (p *process) handleRequest(ctx context.Context, method string, handler func
 		return handler(ctx)
 	}
 	p.tracer.Wait(ctx)
-	defer p.client.Activity().Track("", method).End()
 	ctx, trail := p.readDecisions(ctx, method)
-	if !trail.Open(p.client.Activity()) {
-		return handler(ctx)
-	}
-	trail.SetOperation("", method)
-	hasFailed := true // stays true if the handler panics
-	defer func() {
-		if hasFailed {
-			trail.Fail()
-		}
-		trail.Close()
-	}()
-	err := handler(ctx)
-	hasFailed = isServerError(err)
+	var err error
+	p.tracer.Handle(trail, tracing.Operation{Name: method}, func() tracing.Result {
+		err = handler(ctx)
+		return tracing.Result{Failed: isServerError(err)}
+	})
 	return err
 }
 
@@ -79,7 +68,7 @@ func (p *process) readDecisions(ctx context.Context, method string) (context.Con
 		return p.tracer.ReceiveDirect(ctx, text)
 	}
 	if text == "" {
-		text = decisionsInBaggage(metadata.ValueFromIncomingContext(ctx, baggageKey))
+		text = tracing.FromBaggageHeaders(metadata.ValueFromIncomingContext(ctx, baggageKey))
 	}
 	if text == "" && p.client.Rules().Asks() { // this process decides the request
 		ctx = tracing.ContextWithAttributes(ctx, attributesOf(ctx, method))
@@ -97,22 +86,6 @@ func lastValue(values []string) string {
 
 // baggageKey is the metadata key of W3C baggage.
 const baggageKey = "baggage"
-
-// decisionsInBaggage returns the decisions in baggage headers. It parses no other members, so an invalid
-// one does not hide the decisions.
-func decisionsInBaggage(headers []string) (text string) {
-	for _, header := range headers {
-		for member := range strings.SplitSeq(header, ",") {
-			if !strings.Contains(member, tracing.Key) {
-				continue
-			}
-			if b, err := baggage.Parse(member); err == nil && b.Member(tracing.Key).Key() != "" {
-				text = b.Member(tracing.Key).Value()
-			}
-		}
-	}
-	return text
-}
 
 // attributesOf returns the attributes of an incoming call, with the names that they have for HTTP.
 func attributesOf(ctx context.Context, method string) sdk.Attributes {

@@ -245,21 +245,22 @@ func (g *Gate) Func(f func(context.Context) error) func() {
 func (g *Gate) runAsRequest(ctx context.Context, lane string, attributes sdk.Attributes, f func(context.Context) error) (err error) {
 	ctx, span := otel.Tracer(tracerName).Start(ctx, "job "+g.name, trace.WithNewRoot())
 	defer span.End()
-	defer g.client.Activity().Track(sdk.KindJob, g.name).End()
 	ctx, trail := g.tracer.StartIn(ctx, lane, attributes)
-	if trail.Open(g.client.Activity()) {
-		defer trail.Close()
-		trail.SetOperation(sdk.KindJob, g.name)
-	}
+	g.tracer.Handle(trail, tracing.Operation{Kind: sdk.KindJob, Name: g.name}, func() tracing.Result {
+		if err = callRecovering(ctx, f); err != nil {
+			span.SetStatus(codes.Error, err.Error())
+		}
+		// A run that was stopped says nothing about its code.
+		return tracing.Result{Failed: err != nil && !errors.Is(ctx.Err(), context.Canceled)}
+	})
+	return err
+}
+
+// callRecovering calls f and returns its panic as an error.
+func callRecovering(ctx context.Context, f func(context.Context) error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%w: %v\n%s", ErrPanic, p, debug.Stack())
-		}
-		if err != nil {
-			span.SetStatus(codes.Error, err.Error())
-		}
-		if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // a run that was stopped says nothing about its code
-			trail.Fail()
 		}
 	}()
 	return f(ctx)

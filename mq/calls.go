@@ -14,6 +14,7 @@ import (
 // it. Its methods may be called concurrently.
 type Calls struct {
 	client    *sdk.Client
+	tracer    *tracing.Tracer
 	group     string
 	baseGroup string // the group without its colour
 	isOwner   Judge
@@ -23,7 +24,7 @@ type Calls struct {
 
 // NewCalls returns the calls of a member of the group. judge is the argument of [Driver.Join].
 func NewCalls(client *sdk.Client, group string, judge Judge) *Calls {
-	c := &Calls{client: client, group: group, baseGroup: group, isOwner: judge}
+	c := &Calls{client: client, tracer: tracing.New(client), group: group, baseGroup: group, isOwner: judge}
 	for _, color := range sdk.Colors {
 		c.baseGroup = strings.TrimSuffix(c.baseGroup, GroupOf("", color))
 	}
@@ -52,11 +53,15 @@ type Delivery struct {
 // message's request; the request is in flight during the call. Handle logs a panic of the handler
 // and returns false for it.
 func (c *Calls) Handle(ctx context.Context, trail *tracing.Trail, d Delivery, handler func(context.Context) bool) (succeeded bool) {
-	defer c.client.Activity().Track(sdk.KindMQ, c.baseGroup).End()
-	if trail.Open(c.client.Activity()) {
-		defer trail.Close()
-		trail.SetOperation(sdk.KindMQ, c.baseGroup)
-	}
+	c.tracer.Handle(trail, tracing.Operation{Kind: sdk.KindMQ, Name: c.baseGroup}, func() tracing.Result {
+		succeeded = c.callHandler(ctx, d, handler)
+		return tracing.Result{Failed: !succeeded}
+	})
+	return succeeded
+}
+
+// callHandler calls handler, counts its messages and recovers its panic.
+func (c *Calls) callHandler(ctx context.Context, d Delivery, handler func(context.Context) bool) (succeeded bool) {
 	n := int64(d.Messages)
 	c.inFlight.Add(n)
 	c.ownedMessages.Add(n)
@@ -67,7 +72,6 @@ func (c *Calls) Handle(ctx context.Context, trail *tracing.Trail, d Delivery, ha
 		}
 		if !succeeded {
 			c.failedMessages.Add(n)
-			trail.Fail()
 		}
 		c.inFlight.Add(-n)
 	}()

@@ -12,7 +12,6 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/filter"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
-	"go.opentelemetry.io/otel/propagation"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/attributes"
 	"github.com/bluegreen-go/bluegreen/registry"
@@ -159,14 +158,6 @@ func hasDecision(baggage []string) bool {
 	return slices.ContainsFunc(baggage, func(header string) bool { return strings.Contains(header, tracing.Key) })
 }
 
-// decisionInBaggage returns the decisions that a caller with only OpenTelemetry has passed on.
-func decisionInBaggage(inv base.Invocation) (text string, found bool) {
-	if headers := baggageOf(inv); hasDecision(headers) {
-		text = tracing.FromBaggage(propagation.Baggage{}.Extract(context.Background(), propagation.MapCarrier{baggageKey: strings.Join(headers, ",")}))
-	}
-	return text, text != ""
-}
-
 // baggageKey is the attachment that holds W3C baggage.
 const baggageKey = "baggage"
 
@@ -224,10 +215,10 @@ type providerFilter struct {
 func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
 	f.runningHandlers.Add(1)
 	defer f.runningHandlers.Add(-1)
-	defer f.tracer.Client().Activity().Track("", inv.MethodName()).End()
 	text, found := inv.GetAttachment(tracing.Key)
 	if !found {
-		text, found = decisionInBaggage(inv)
+		text = tracing.FromBaggageHeaders(baggageOf(inv)) // from a caller with only OpenTelemetry
+		found = text != ""
 	}
 	if !found && f.tracer.Client().Rules().Asks() { // the caller has no SDK: this process decides the request
 		ctx = tracing.ContextWithAttributes(ctx, attachmentAttributes(inv))
@@ -238,19 +229,11 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 	} else {
 		ctx, trail = f.tracer.Receive(ctx, text, found)
 	}
-	if !trail.Open(f.tracer.Client().Activity()) {
-		return invoker.Invoke(ctx, inv)
-	}
-	trail.SetOperation("", inv.MethodName())
-	hasFailed := true // stays true if the handler panics
-	defer func() {
-		if hasFailed {
-			trail.Fail()
-		}
-		trail.Close()
-	}()
-	res := invoker.Invoke(ctx, inv)
-	hasFailed = res != nil && res.Error() != nil
+	var res result.Result
+	f.tracer.Handle(trail, tracing.Operation{Name: inv.MethodName()}, func() tracing.Result {
+		res = invoker.Invoke(ctx, inv)
+		return tracing.Result{Failed: res != nil && res.Error() != nil}
+	})
 	return res
 }
 

@@ -9,9 +9,9 @@ import (
 // byte, even if a parser would reject them. They also find our member in a header that exceeds
 // the limits of baggage.
 
-// findBaggageMember returns the value of our member in the headers; "" if there is none. If there are
-// several, the last one counts, as in OpenTelemetry.
-func findBaggageMember(headers []string) string {
+// FromBaggageHeaders returns the text in W3C baggage headers; "" if there is none. If there are
+// several, the last one counts, as in OpenTelemetry. An invalid member does not hide the text.
+func FromBaggageHeaders(headers []string) string {
 	value := ""
 	for _, header := range headers {
 		for member := range strings.SplitSeq(header, ",") {

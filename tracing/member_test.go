@@ -42,7 +42,7 @@ func FuzzMember(f *testing.F) {
 	f.Fuzz(func(t *testing.T, header string) {
 		before, err := baggage.Parse(header)
 		if member := before.Member(Key); err == nil && member.Key() != "" {
-			if got := findBaggageMember([]string{header}); got != member.Value() {
+			if got := FromBaggageHeaders([]string{header}); got != member.Value() {
 				t.Fatalf("findMember(%q) = %q, want %q", header, got, member.Value())
 			}
 		}
@@ -61,7 +61,7 @@ func FuzzMember(f *testing.F) {
 			}
 		}
 		merged := mergeBaggageMember([]string{header}, "#1~a:b:1")
-		if got := findBaggageMember([]string{merged}); got != "#1~a:b:1" && (got != "" || len(merged) < maxBaggageBytes/2 && strings.Count(merged, ",") < maxBaggageMembers-2) {
+		if got := FromBaggageHeaders([]string{merged}); got != "#1~a:b:1" && (got != "" || len(merged) < maxBaggageBytes/2 && strings.Count(merged, ",") < maxBaggageMembers-2) {
 			t.Fatalf("mergeMember(%q) = %q", header, merged)
 		}
 	})

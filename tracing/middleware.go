@@ -56,6 +56,7 @@ func WithLegacyHeader(names ...string) MiddlewareOption {
 // Middleware returns a function that wraps the HTTP handlers of a service. It decides each
 // request at its root by the attributes of the request, and counts it as in flight while the
 // handler runs. A request counts as failed if its response has a 5xx status or its handler panics.
+// Health checks and scrapes do not count.
 // The middleware does not change responses. [sdk.Client.Shutdown] waits for connections that handlers
 // have taken over, such as WebSockets.
 //
@@ -87,26 +88,31 @@ type handler struct {
 // ServeHTTP implements [http.Handler].
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.tracer.Wait(r.Context())
-	isProbe, hasReturned := isProbe(r), false
-	if !isProbe {
-		h.tracer.counters.outcomes.ReceivedRequests.Add(1)
+	isProbe, outer := isProbe(r), FromContext(r.Context())
+	r, trail := h.beginRequest(r, isProbe)
+	if isProbe { // it has decisions for its own calls, but counts nowhere
+		if trail != outer {
+			trail.isProbe = true
+		}
+		h.next.ServeHTTP(w, r)
+		return
 	}
-	defer h.tracer.client.Activity().Track("", r.URL.Path).End()
-	r, trail := h.beginRequest(r)
-	if trail.Open(h.tracer.client.Activity()) {
-		defer trail.closeAfterHandler(&hasReturned)
-		trail.reportsFailure, trail.isProbe = true, isProbe
-		w = trail.wrapResponseWriter(w)
+	h.tracer.counters.outcomes.ReceivedRequests.Add(1)
+	isRecorded := trail.claimResponse(w)
+	if isRecorded {
+		w = trail.responseWriter()
 	}
 	if r.Header["Upgrade"] != nil {
 		w = hijackTracker{w, h.tracer}
 	}
-	h.next.ServeHTTP(w, r)
-	hasReturned = true
+	h.tracer.Handle(trail, Operation{Path: r.URL.Path}, func() Result {
+		h.next.ServeHTTP(w, r)
+		return Result{Failed: isRecorded && trail.status >= http.StatusInternalServerError}
+	})
 }
 
 // beginRequest returns the request for the wrapped handler, and its trail, if there is one.
-func (h *handler) beginRequest(r *http.Request) (*http.Request, *Trail) {
+func (h *handler) beginRequest(r *http.Request, isProbe bool) (*http.Request, *Trail) {
 	if h.config.isTrusted != nil && h.config.isTrusted(r) {
 		if FromContext(r.Context()) == nil {
 			if ctx, trail := h.acceptDecisions(r); trail != nil {
@@ -116,7 +122,9 @@ func (h *handler) beginRequest(r *http.Request) (*http.Request, *Trail) {
 	} else {
 		r = h.withoutDecisions(r)
 	}
-	h.tracer.recordRequestWithoutDecision(h.tracer.client.Rules())
+	if !isProbe {
+		h.tracer.recordRequestWithoutDecision(h.tracer.client.Rules())
+	}
 	var attributes sdk.Attributes
 	if h.tracer.client.Rules().Asks() {
 		attributes = h.attributes(r)
@@ -163,7 +171,7 @@ func (h *handler) acceptDecisions(r *http.Request) (context.Context, *Trail) {
 		c.callerHasSDK = to[0] == r.Host
 	}
 	if c.baggageText == "" {
-		c.baggageText = findBaggageMember(r.Header[baggageHeaderKey])
+		c.baggageText = FromBaggageHeaders(r.Header[baggageHeaderKey])
 	}
 	c.text = h.singleHeaderValue(ctx, carrierOwn, r.Header[headerKey])
 	for i := 0; i < len(h.config.legacyHeaders) && c.text == ""; i++ {

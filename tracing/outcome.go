@@ -1,7 +1,6 @@
 package tracing
 
 import (
-	"net/http"
 	"strings"
 	"time"
 
@@ -18,24 +17,6 @@ func markSeedAsTester(seed sdk.Seed, ds []sdk.Decision) sdk.Seed {
 		}
 	}
 	return seed
-}
-
-// probeUserAgents are the prefixes of the User-Agent headers of health checks and scrapes. Each process
-// gets as many of them as any other, whatever its share is.
-var probeUserAgents = [...]string{
-	"kube-probe/", "Prometheus/", "ELB-HealthChecker/", "GoogleHC/", "Consul Health Check", "Envoy/HC",
-	"Blackbox Exporter/", "Blackbox-Exporter/", "vm_promscrape", "Nacos-Server", "SLBHealthCheck",
-}
-
-func isProbe(r *http.Request) bool {
-	if agent := r.Header["User-Agent"]; len(agent) > 0 {
-		for _, prefix := range probeUserAgents {
-			if strings.HasPrefix(agent[0], prefix) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // SetOperation says what an open request does, so that the gate health compares it with requests of
@@ -58,14 +39,6 @@ func (t *Trail) SetOperation(kind, name string) {
 	case sdk.KindJob:
 		t.kind = outcome.Job
 	}
-}
-
-// closeAfterHandler closes the trail of a handler. A handler that has not returned has panicked.
-func (t *Trail) closeAfterHandler(hasReturned *bool) {
-	if !*hasReturned {
-		t.Fail()
-	}
-	t.Close()
 }
 
 func (t *Trail) isTester() bool { return outcome.IsTester(uint32(t.seed), t.lane) }
@@ -100,7 +73,7 @@ func (t *Trail) countOutcome() {
 		if t.hasFailed {
 			t.activity.Counter(d.Channel).Failed(d.Color)
 		}
-		if counts := t.counters.outcomes.Channel(d.Channel); counts != nil && !isTester && !t.isProbe {
+		if counts := t.counters.outcomes.Channel(d.Channel); counts != nil && !isTester {
 			if key, ok := t.outcomeKey(d, counts.IsMember()); ok {
 				counts.Count(key, uint32(t.seed), t.hasFailed, took)
 			}

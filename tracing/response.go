@@ -20,16 +20,30 @@ func (t *Tracer) countFailures() {
 	})
 }
 
-// statusRecorder is a Trail as the writer of its HTTP response. It fails the trail if the status is 5xx.
+// statusRecorder is a Trail as the writer of its HTTP response. It records the status.
 // It uses the memory of the trail, so that a request needs no additional allocation.
 type statusRecorder Trail
 
-// wrapResponseWriter returns a writer that fails the trail if the status of the response is 5xx. The writer
-// implements the same optional interfaces as the writers of net/http.
-func (t *Trail) wrapResponseWriter(w http.ResponseWriter) http.ResponseWriter {
+// claimResponse makes w the response of the request, and reports whether it did. It does nothing if
+// an outer handler already serves the request.
+func (t *Trail) claimResponse(w http.ResponseWriter) bool {
+	if t == nil {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.writer != nil || t.activity != nil || t.hasEnded {
+		return false
+	}
 	t.writer = w
+	return true
+}
+
+// responseWriter returns a writer that records the status of the claimed response. The writer
+// implements the same optional interfaces as the writers of net/http.
+func (t *Trail) responseWriter() http.ResponseWriter {
 	r := (*statusRecorder)(t)
-	switch w.(type) {
+	switch t.writer.(type) {
 	case http1Writer:
 		return http1Response{r}
 	case http2Writer:
@@ -40,29 +54,31 @@ func (t *Trail) wrapResponseWriter(w http.ResponseWriter) http.ResponseWriter {
 	return r
 }
 
+// recordStatus keeps the first final status.
+func (r *statusRecorder) recordStatus(status int) {
+	if r.status == 0 && status >= http.StatusOK {
+		r.status = status
+	}
+}
+
 // Header implements [http.ResponseWriter].
 func (r *statusRecorder) Header() http.Header { return r.writer.Header() }
 
 // WriteHeader implements [http.ResponseWriter].
 func (r *statusRecorder) WriteHeader(status int) {
-	if status >= http.StatusOK && !r.isStatusSent {
-		r.isStatusSent = true
-		if status >= http.StatusInternalServerError {
-			(*Trail)(r).Fail()
-		}
-	}
+	r.recordStatus(status)
 	r.writer.WriteHeader(status)
 }
 
 // Write implements [http.ResponseWriter].
 func (r *statusRecorder) Write(b []byte) (int, error) {
-	r.isStatusSent = true
+	r.recordStatus(http.StatusOK)
 	return r.writer.Write(b)
 }
 
 // WriteString implements [io.StringWriter].
 func (r *statusRecorder) WriteString(s string) (int, error) {
-	r.isStatusSent = true
+	r.recordStatus(http.StatusOK)
 	return io.WriteString(r.writer, s)
 }
 
@@ -95,7 +111,7 @@ func (r http1Response) CloseNotify() <-chan bool {
 }
 
 func (r http1Response) ReadFrom(src io.Reader) (int64, error) {
-	r.isStatusSent = true
+	r.recordStatus(http.StatusOK)
 	return r.writer.(io.ReaderFrom).ReadFrom(src)
 }
 

@@ -22,11 +22,11 @@ type Trail struct {
 	lane                   string
 	counters               *Counters
 	isRoot                 bool
-	isProbe                bool // a health check or a scrape
+	isProbe                bool // a health check or a scrape: the trail never opens
 	mayHaveBypassedRouting bool // the sender may have chosen this process without the SDK
 
-	isStatusSent bool                // the writer has sent a status
-	writer       http.ResponseWriter // of the HTTP request, see statusRecorder
+	status int                 // of the HTTP response; 0 until it is sent
+	writer http.ResponseWriter // of the HTTP request, see statusRecorder
 
 	state atomic.Pointer[trailState]
 
@@ -177,7 +177,7 @@ func (t *Trail) Pin(d sdk.Decision) sdk.Decision {
 // including later ones. It reports whether this call opened the trail; in that case the caller
 // must close it. A trail can be opened only once.
 func (t *Trail) Open(a *sdk.Activity) bool {
-	if t == nil || a == nil {
+	if t == nil || a == nil || t.isProbe {
 		return false
 	}
 	t.mu.Lock()

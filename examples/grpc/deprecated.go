@@ -27,16 +27,13 @@ import (
 func Receive(tracer *tracing.Tracer) grpc.ServerOption {
 	return grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 		tracer.Wait(ctx)
-		defer tracer.Client().Activity().Track("", info.FullMethod).End()
 		ctx, trail := readIncomingDecisions(ctx, tracer, info.FullMethod)
-		if trail.Open(tracer.Client().Activity()) {
-			defer trail.Close()
-		}
-		trail.SetOperation("", info.FullMethod)
-		reply, err := handler(ctx, req)
-		if err != nil {
-			trail.Fail()
-		}
+		var reply any
+		var err error
+		tracer.Handle(trail, tracing.Operation{Name: info.FullMethod}, func() tracing.Result {
+			reply, err = handler(ctx, req)
+			return tracing.Result{Failed: err != nil}
+		})
 		return reply, err
 	})
 }

@@ -188,8 +188,8 @@ func (s *Stamper) Receive(ctx context.Context, msg propagation.TextMapCarrier) (
 	}
 	rules, self := s.tracer.Client().Rules(), s.localCaller()
 	text, member := msg.Get(tracing.Key), tracing.FromBaggage(ctx)
-	if text == "" && member == "" && strings.Contains(msg.Get(baggageKey), tracing.Key) { // from a producer with only OpenTelemetry
-		text = tracing.FromBaggage(propagation.Baggage{}.Extract(context.Background(), msg))
+	if text == "" && member == "" { // from a producer with only OpenTelemetry
+		text = tracing.FromBaggageHeaders([]string{msg.Get(baggageKey)})
 	}
 	serving, servingMember := mq.ServingText(rules, self, text), mq.ServingText(rules, self, member)
 	if serving != text || servingMember != member {
