@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
@@ -15,9 +16,9 @@ const APIVersion = "bluegreen/v1"
 // Names of the rule documents in the configuration store. Each channel has its own document, so that
 // an invalid or large one does not affect the other channels.
 const (
-	Group         = "BLUE_GREEN"         // the default configuration group
-	IndexDataID   = "bluegreen.index"    // the index document
-	ChannelPrefix = "bluegreen.channel." // + channel name: one document per channel
+	Group         = "BLUE_GREEN"    // the default configuration group
+	IndexDataID   = catalog.Index   // the index document
+	ChannelPrefix = catalog.Channel // + channel name: one document per channel
 )
 
 // ChannelDataID returns the name of a channel's document.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 )
 
@@ -15,7 +16,7 @@ import (
 // processes that shut down in order while a channel was active. The report of such a process ends
 // with the process. If no command runs at that moment, control needs the document to distinguish
 // the process from a lost one.
-const GoodbyePrefix = "bluegreen.goodbye."
+const GoodbyePrefix = catalog.Goodbye
 
 const (
 	exitRecordDocuments = 16   // number of documents; with several, processes that end at the same time rarely conflict

@@ -7,12 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/follow"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
 // ListPrefix and the name of a list form the name of its document.
-const ListPrefix = "bluegreen.list."
+const ListPrefix = catalog.List
 
 // ListDataID returns the name of a list's document.
 func ListDataID(list string) string { return ListPrefix + list }

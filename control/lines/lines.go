@@ -10,12 +10,13 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/barrier"
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/line"
 )
 
 // DataID is the name of the document that lists all lines.
-const DataID = "bluegreen.lines"
+const DataID = catalog.VersionSets
 
 // Lines reads and changes lines. Its methods are safe for concurrent use, also by several
 // processes. If two of them change a line at the same time, the second one gets

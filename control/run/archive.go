@@ -11,12 +11,13 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // archivePrefix + channel is the ID of the document that lists the earlier releases of a channel.
 // Their records are in documents with the suffix ":" and a number. The numbers are used in turn.
-const archivePrefix = "bluegreen.releases."
+const archivePrefix = catalog.Archive
 
 // maxKeptReleases is the number of releases that a channel keeps, including the last one.
 const maxKeptReleases = 50

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -20,7 +21,7 @@ import (
 // RunnersPrefix + channel is the ID of the document in which the processes that run a channel's
 // release write their heartbeats. It is separate from the release's document, because runners of
 // earlier versions interrupt their step whenever that document changes.
-const RunnersPrefix = "bluegreen.runners."
+const RunnersPrefix = catalog.Runners
 
 const (
 	// heartbeatInterval is the time between two heartbeats of a runner.

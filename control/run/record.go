@@ -11,12 +11,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Prefix + channel is the ID of the document that stores a channel's release.
-const Prefix = "bluegreen.release."
+const Prefix = catalog.Release
 
 // Errors to test with [errors.Is].
 var (

@@ -9,12 +9,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Prefix and the name of a line form the name of its document, which is stored next to the rules.
-const Prefix = "bluegreen.line."
+const Prefix = catalog.VersionSet
 
 // DataID returns the name of a line's document.
 func DataID(name string) string { return Prefix + name }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/follow"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -19,7 +20,7 @@ import (
 // it, processes record the sets on which they have units, because units can outlive their
 // process. Several documents reduce write conflicts between processes.
 const (
-	NotesPrefix        = "bluegreen.units."
+	NotesPrefix        = catalog.Units
 	usageDocumentCount = 16
 )
 

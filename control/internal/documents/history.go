@@ -10,12 +10,13 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Name and length of a history.
 const (
-	HistoryPrefix     = "bluegreen.history."
+	HistoryPrefix     = catalog.History
 	MaxHistoryEntries = 50
 )
 

@@ -14,11 +14,12 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // DataIDPrefix + channel is the data ID of a stored roster.
-const DataIDPrefix = "bluegreen.roster."
+const DataIDPrefix = catalog.Roster
 
 // Document is a stored roster.
 type Document struct {

@@ -11,13 +11,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // CertificatePrefix + channel + "." + colour is the name of the document with the last
 // certificate of a colour.
-const CertificatePrefix = "bluegreen.certificate."
+const CertificatePrefix = catalog.Certificate
 
 func certificateID(channel string, color sdk.Color) string {
 	return CertificatePrefix + channel + "." + color.String()

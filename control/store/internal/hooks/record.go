@@ -10,6 +10,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -17,7 +18,7 @@ import (
 // recordPrefix + channel is the name of the document with the split that a hook has set last. By it,
 // a store without hooks knows that a proxy must follow the channel. The document has no command:
 // write access to the backend must not run code at the proxy.
-const recordPrefix = "bluegreen.hook."
+const recordPrefix = catalog.Hook
 
 // proxyRecord is the content of that document.
 type proxyRecord struct {
