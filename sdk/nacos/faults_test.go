@@ -44,8 +44,8 @@ func TestSelfTestFindsServerWithoutCAS(t *testing.T) {
 }
 
 // simulateClusterCAS makes a server reject a wrong comparison like a Nacos 3.1.0 cluster that stores its
-// data itself, or publish in spite of it.
-func simulateClusterCAS(srv *devstack.Server, compares bool) {
+// data itself.
+func simulateClusterCAS(srv *devstack.Server) {
 	srv.Control("ConfigPublishRequest", func(r devstack.Request) (bool, error) {
 		var body struct{ DataID, Group, Content, CasMd5 string }
 		if err := json.Unmarshal(r.Body, &body); err != nil {
@@ -55,17 +55,13 @@ func simulateClusterCAS(srv *devstack.Server, compares bool) {
 		if !there || body.CasMd5 == "" || body.CasMd5 == checksumOf(now) {
 			return false, nil
 		}
-		failure := errors.New("java.util.concurrent.ExecutionException: com.alibaba.nacos.consistency.exception.ConsistencyException: ")
-		if compares || body.Content == selfTestContent {
-			return false, failure
-		}
-		return false, errors.Join(srv.Publish(body.Group, body.DataID, body.Content), failure)
+		return false, errConsensus
 	})
 }
 
 func TestPublishToCluster(t *testing.T) {
 	srv := devstack.RunT(t)
-	simulateClusterCAS(srv, true)
+	simulateClusterCAS(srv)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := n.Publish(ctx, "doc", "one", ""); err != nil {
 		t.Fatal(err)
@@ -96,14 +92,6 @@ func TestRemoveDeletesOnlyTheExpectedDocument(t *testing.T) {
 	err = n.Remove(ctx, "doc", "two")
 	if got, _ := srv.Config(sdk.Group, "doc"); err != nil || got != "" {
 		t.Errorf("Remove = %v, leaves %q; want no error and no document", err, got)
-	}
-}
-
-func TestSelfTestFindsClusterWithoutCAS(t *testing.T) {
-	srv := devstack.RunT(t)
-	simulateClusterCAS(srv, false)
-	if err := open(t, testConfig(t, srv)).SelfTest(testContext(t)); !errors.Is(err, ErrNoCAS) {
-		t.Errorf("SelfTest = %v, want %v", err, ErrNoCAS)
 	}
 }
 

@@ -48,6 +48,8 @@ type Nacos struct {
 	watchers         watchers
 	selfTestResult   selfTestState
 	replacedVersions replacedVersions
+	embedded         embeddedCluster
+	storage          *attempt.Lazy[*naming.Storage]
 	probe            *nacosprobe.Prober
 
 	hasReadLag atomic.Bool // a read after a publish has returned the previous document
@@ -90,6 +92,8 @@ func Open(cfg Config) (*Nacos, error) {
 		Open: n.openConfig, Close: func(c config_client.IConfigClient) { naming.CloseConfig(c) }, ClosedErr: ErrClosed,
 	}
 	n.reportReader = n.newNaming("agents", servers)
+	n.storage = n.newStorage()
+	n.embedded = embeddedCluster{put: n.put, loadCached: n.loadCached, loadStored: n.loadStored}
 	n.reporter = newReporter(n)
 	return n, nil
 }
@@ -120,6 +124,11 @@ const rateLimitDelay = 200 * time.Millisecond
 // Load returns the current content of a document; "" if it does not exist. In the whole process,
 // it can read each document at most five times a second. Further calls wait.
 func (n *Nacos) Load(ctx context.Context, dataID string) (string, error) {
+	return n.embedded.load(ctx, dataID)
+}
+
+// loadCached reads a document from the cache of the server.
+func (n *Nacos) loadCached(ctx context.Context, dataID string) (string, error) {
 	client, err := n.configClient.Get(ctx)
 	if err != nil {
 		return "", n.loadError(ctx, dataID, err)
@@ -154,7 +163,7 @@ func isTransient(err error) bool {
 func (n *Nacos) Close(ctx context.Context) error {
 	n.watchers.close()
 	n.probe.Close()
-	err := errors.Join(n.reporter.Close(ctx), n.configClient.Shutdown(ctx), n.reportReader.Shutdown(ctx), n.members.close(ctx))
+	err := errors.Join(n.reporter.Close(ctx), n.configClient.Shutdown(ctx), n.reportReader.Shutdown(ctx), n.storage.Shutdown(ctx), n.members.close(ctx))
 	if err != nil {
 		err = fmt.Errorf("nacos: failed to close the connection: %w", err)
 	}

@@ -44,10 +44,12 @@ const (
 // [ErrUncertain] the caller may publish the same content again.
 //
 // Reads may return the old document for a short time. Publish waits up to 2 s until the new one
-// can be read. The first call verifies that the server supports compare-and-set; see
-// [Nacos.SelfTest].
+// can be read.
+//
+// The first call runs [Nacos.SelfTest]. Publish creates no document on a server that ignores
+// compare-and-set. The test never prevents the change of a document, which may be an abort.
 func (n *Nacos) Publish(ctx context.Context, dataID, content, old string) error {
-	if err := n.SelfTest(ctx); err != nil {
+	if err := n.checkBeforePublish(ctx, dataID, old); err != nil {
 		return err
 	}
 	if old != "" {
@@ -60,7 +62,7 @@ func (n *Nacos) Publish(ctx context.Context, dataID, content, old string) error 
 			return fmt.Errorf("publish document %s: %w: the document was deleted", dataID, ErrConflict)
 		}
 	}
-	if err := n.Swap(ctx, dataID, content, old); err != nil {
+	if err := n.swap(ctx, dataID, content, old); err != nil {
 		return err
 	}
 	n.awaitReadable(ctx, dataID, old)
@@ -107,20 +109,32 @@ func (n *Nacos) awaitReadable(ctx context.Context, dataID, old string) {
 // Swap works like Publish but without the additional reads; it normally sends one request. It is
 // for documents that change often, if the writers remember the last content. A read directly
 // after Swap may return the previous document. If the document was deleted, Swap creates it
-// again.
+// again. Swap writes only after the server has passed [Nacos.SelfTest].
 func (n *Nacos) Swap(ctx context.Context, dataID, content, old string) error {
-	if content == "" {
-		return fmt.Errorf("nacos: cannot publish document %s: the content is empty", dataID)
-	}
 	if err := n.SelfTest(ctx); err != nil {
 		return err
 	}
-	sum := missingDocumentChecksum
-	if old != "" {
-		sum = checksumOf(old)
+	return n.swap(ctx, dataID, content, old)
+}
+
+// comparisonFor returns the checksum with which a publish replaces only old.
+func comparisonFor(old string) string {
+	if old == "" {
+		return missingDocumentChecksum
 	}
-	err := n.put(ctx, dataID, content, sum)
-	if err != nil {
+	return checksumOf(old)
+}
+
+func (n *Nacos) swap(ctx context.Context, dataID, content, old string) (err error) {
+	if content == "" {
+		return fmt.Errorf("nacos: cannot publish document %s: the content is empty", dataID)
+	}
+	sum := comparisonFor(old)
+	if n.embedded.isDetected.Load() {
+		err = n.embedded.swap(ctx, dataID, content, old)
+	} else if err = n.put(ctx, dataID, content, sum); err != nil && isClusterFailure(err) {
+		err = n.embedded.confirm(ctx, dataID, content, old, err)
+	} else if err != nil {
 		err = n.confirmPublish(ctx, dataID, content, old, err)
 	}
 	if err == nil && old != "" && n.mayStoreDuplicates() {
@@ -168,19 +182,16 @@ func isConflict(err error) bool {
 	return strings.Contains(text, "cas publish") || strings.Contains(text, "already exist")
 }
 
-// isClusterFailure reports whether the error comes from a cluster that stores its data itself,
-// without an external database. Such a cluster (3.1.0) reports a failed comparison like any other
-// consensus failure.
-func isClusterFailure(err error) bool {
-	return strings.Contains(err.Error(), "ConsistencyException")
-}
-
 // pollDocument reads the document until ok returns true or the maximum read delay has passed. It returns
 // the last content.
 func (n *Nacos) pollDocument(ctx context.Context, dataID string, ok func(string) bool) (string, error) {
+	return poll(ctx, n.Load, dataID, ok)
+}
+
+func poll(ctx context.Context, load func(context.Context, string) (string, error), dataID string, ok func(string) bool) (string, error) {
 	limit := time.Now().Add(confirmTimeout)
 	for {
-		now, err := n.Load(ctx, dataID)
+		now, err := load(ctx, dataID)
 		if err != nil || ok(now) || time.Now().After(limit) || !pause.For(ctx, confirmInterval) {
 			return now, err
 		}
@@ -200,6 +211,9 @@ func (n *Nacos) put(ctx context.Context, dataID, content, sum string) error {
 	})
 	if err == nil && !ok {
 		return errRefused
+	}
+	if err != nil && isClusterFailure(err) {
+		n.embedded.isDetected.Store(true)
 	}
 	return err
 }

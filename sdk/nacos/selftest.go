@@ -2,19 +2,30 @@ package nacos
 
 import (
 	"context"
-	"crypto/rand"
+	"errors"
 	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 )
 
 // SelfTestDataID is the document that [Nacos.SelfTest] uses.
-const SelfTestDataID = "bluegreen.selftest"
+const SelfTestDataID = catalog.SelfTest
 
 const selfTestContent = "# Compare-and-set is tried out on this document; it may be deleted.\n"
+
+const (
+	selfTestTimeout       = 3 * time.Second // longest delay of a publish by the test
+	selfTestRetryInterval = time.Minute     // after a test without a result
+)
 
 // selfTestState records whether the server has passed the test.
 type selfTestState struct {
 	lock   chan struct{} // held during the test
 	passed chan struct{} // closed after the server has passed
+
+	undecidedAt atomic.Pointer[time.Time] // of the last test before a publish that had no result
 }
 
 func newSelfTestState() selfTestState {
@@ -45,40 +56,56 @@ func (n *Nacos) SelfTest(ctx context.Context) error {
 	return nil
 }
 
-func (n *Nacos) selfTest(ctx context.Context) error {
-	content, err := n.Load(ctx, SelfTestDataID)
-	if err != nil {
+// checkBeforePublish runs the self-test for [Nacos.Publish]. If the server ignores the comparison,
+// it compares the document itself.
+func (n *Nacos) checkBeforePublish(ctx context.Context, dataID, old string) error {
+	if at := n.selfTestResult.undecidedAt.Load(); at != nil && old != "" && time.Since(*at) < selfTestRetryInterval {
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, selfTestTimeout)
+	defer cancel()
+	err := n.SelfTest(limited)
+	switch {
+	case err == nil, ctx.Err() != nil, errors.Is(err, ErrClosed):
+		return err
+	case !errors.Is(err, ErrNoCAS):
+		n.selfTestResult.undecidedAt.Store(new(time.Now()))
+		return nil
+	case old == "":
 		return err
 	}
-	if content == "" {
-		if err := n.put(ctx, SelfTestDataID, selfTestContent, ""); err != nil && !isConflict(err) {
-			return err
-		}
-		content, err = n.pollDocument(ctx, SelfTestDataID, func(now string) bool { return now != "" })
-		if err != nil {
-			return err
+	n.cfg.Logger.Warn("bluegreen: Nacos ignores compare-and-set, so a change at the same time can be lost; upgrade to Nacos 2.3.2 or later", "document", dataID)
+	now, err := n.pollDocument(ctx, dataID, func(now string) bool { return now == old })
+	if err == nil && now != old {
+		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+	}
+	return err
+}
+
+// selfTest sends the same content in all requests. So tests at the same time do not disturb each other,
+// and it does no harm if the server serves a content that it has refused; see [embeddedCluster].
+func (n *Nacos) selfTest(ctx context.Context) error {
+	put := func(sum string) error { return n.put(ctx, SelfTestDataID, selfTestContent, sum) }
+	if _, err := n.Load(ctx, SelfTestDataID); err != nil { // its error explains a wrong address or login
+		return err
+	}
+	valid := checksumOf(selfTestContent)
+	err := put(valid) // creates a missing document
+	if err != nil && isRejectedComparison(err) {
+		if err = put(""); err == nil {
+			err = put(valid)
 		}
 	}
-	if err := n.put(ctx, SelfTestDataID, content, checksumOf(content)); err != nil {
+	if err != nil {
 		return fmt.Errorf("a valid compare-and-set has failed: %w", err)
 	}
-	err = n.put(ctx, SelfTestDataID, selfTestContent+"# "+rand.Text()+"\n", checksumOf(rand.Text()))
-	switch {
+	switch err := put(checksumOf("another content")); {
 	case err == nil:
 		return ErrNoCAS
-	case isConflict(err):
-		return nil
-	case !isClusterFailure(err):
+	case !isRejectedComparison(err):
 		return fmt.Errorf("cannot tell whether the server refuses an outdated compare-and-set: %w", err)
 	}
-	// A cluster applies all writes in one order. If the correct comparison succeeds again, the
-	// wrong one has changed nothing.
-	again := n.put(ctx, SelfTestDataID, content, checksumOf(content))
-	switch {
-	case again == nil:
-		return nil
-	case isConflict(again) || isClusterFailure(again):
-		return ErrNoCAS
-	}
-	return fmt.Errorf("cannot tell whether the server refuses an outdated compare-and-set: %w: %w", err, again)
+	return nil
 }
+
+func isRejectedComparison(err error) bool { return isConflict(err) || isClusterFailure(err) }

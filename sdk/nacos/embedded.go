@@ -1,0 +1,199 @@
+package nacos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+)
+
+// A Nacos cluster with embedded storage serves content that it has refused. Each member copies a
+// publish into the cache for reads and pushes, even if the comparison in its database has failed
+// (DistributedDatabaseOperateImpl.onApply). The loser of a race then reads its own content, processes
+// follow that content, and no publish that is based on a read succeeds again.
+//
+// On such a cluster a publisher therefore:
+//
+//   - compares with the database first, and sends no publish that must fail;
+//   - takes turns with other publishers if processes follow the document, so that no race is lost there;
+//   - asks the database for the result of a failed publish, and publishes the stored content over
+//     itself, which corrects the cache.
+
+const (
+	storageTimeout    = 5 * time.Second // of a read of the database
+	turnTimeout       = 3 * time.Second // after this time, the publisher that has the turn counts as dead
+	turnPollInterval  = 50 * time.Millisecond
+	maxRepairAttempts = 10
+)
+
+// embeddedCluster publishes to a cluster with embedded storage. Its methods may be called concurrently.
+type embeddedCluster struct {
+	put        func(ctx context.Context, dataID, content, sum string) error
+	loadCached func(ctx context.Context, dataID string) (string, error)
+	loadStored func(ctx context.Context, dataID string) (string, error)
+
+	isDetected atomic.Bool
+	doubtful   sync.Map // data ID → checksum of a content that the cache may have without the database
+}
+
+// isClusterFailure reports whether the error comes from a cluster with embedded storage. Such a
+// cluster reports a failed comparison like any other consensus failure.
+func isClusterFailure(err error) bool {
+	return strings.Contains(err.Error(), "ConsistencyException")
+}
+
+// load reads the cache. It reads the database if the cache has a content that may have been refused.
+func (c *embeddedCluster) load(ctx context.Context, dataID string) (string, error) {
+	content, err := c.loadCached(ctx, dataID)
+	sum, isDoubtful := c.doubtful.Load(dataID)
+	if err != nil || !isDoubtful || sum != checksumOf(content) {
+		return content, err
+	}
+	return c.loadStored(ctx, dataID)
+}
+
+// swap implements [Nacos.Swap].
+func (c *embeddedCluster) swap(ctx context.Context, dataID, content, old string) error {
+	stored, err := c.awaitTurn(ctx, dataID, content, old)
+	if err != nil { // an unreadable database must not stop an abort
+		if stored, err = c.awaitCached(ctx, dataID, old); err != nil {
+			return err
+		}
+		if stored == content {
+			old = content // the comparison shows whether the database has it too
+		}
+	} else if !isReplaceable(stored, old) {
+		if cached, err := c.loadCached(ctx, dataID); err == nil && cached != stored {
+			c.doubtful.Store(dataID, checksumOf(cached))
+			_, _ = c.repairCache(ctx, dataID) // after an error, the next publisher tries again
+		}
+		if stored == content {
+			return nil
+		}
+	}
+	if !isReplaceable(stored, old) {
+		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+	}
+	if err := c.put(ctx, dataID, content, comparisonFor(old)); err != nil {
+		return c.confirm(ctx, dataID, content, old, err)
+	}
+	c.doubtful.Delete(dataID)
+	return nil
+}
+
+// isReplaceable reports whether Nacos accepts a publish over old. It creates a missing document
+// without a comparison.
+func isReplaceable(stored, old string) bool { return stored == old || stored == "" }
+
+// awaitCached reads the cache until it has the wanted content or the maximum read delay has passed.
+func (c *embeddedCluster) awaitCached(ctx context.Context, dataID, want string) (string, error) {
+	return poll(ctx, c.loadCached, dataID, func(now string) bool { return now == want })
+}
+
+// awaitTurn returns the stored document when no other publisher is about to replace old.
+//
+// A turn is a document with the checksums of the old and the new content. It ends when the old
+// content is replaced. Publishers race for the turn, which no process reads.
+func (c *embeddedCluster) awaitTurn(ctx context.Context, dataID, content, old string) (stored string, err error) {
+	if !catalog.KindOf(dataID).IsFollowed {
+		return c.loadStored(ctx, dataID)
+	}
+	from := "from: " + checksumOf(old) + "\n"
+	own := from + "to: " + checksumOf(content) + "\n"
+	seen, seenAt := "", time.Now()
+	for failures := 0; ; {
+		turn, err := c.loadStored(ctx, catalog.Turn+dataID) // first, so that it is not newer than the document
+		if err != nil {
+			return "", err
+		}
+		if stored, err = c.loadStored(ctx, dataID); err != nil || stored != old || turn == own {
+			return stored, err
+		}
+		if turn != seen {
+			seen, seenAt, failures = turn, time.Now(), 0
+		}
+		if failures > 1 { // without a rival: this user may not write turns
+			return stored, nil
+		}
+		if isFree := !strings.HasPrefix(turn, from) || time.Since(seenAt) >= turnTimeout; isFree {
+			if c.put(ctx, catalog.Turn+dataID, own, comparisonFor(turn)) == nil {
+				return stored, nil
+			}
+			failures++
+		}
+		if !pause.For(ctx, turnPollInterval) {
+			return "", context.Cause(ctx)
+		}
+	}
+}
+
+// confirm returns the result of a publish that has returned an error.
+func (c *embeddedCluster) confirm(ctx context.Context, dataID, content, old string, cause error) error {
+	c.doubtful.Store(dataID, checksumOf(content))
+	stored, err := c.repairCache(ctx, dataID)
+	switch {
+	case err != nil:
+		return fmt.Errorf("publish document %s: %w: %w: %w", dataID, ErrUncertain, cause, err)
+	case stored == content:
+		c.doubtful.Delete(dataID)
+		return nil
+	case !isReplaceable(stored, old):
+		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+	case errors.Is(cause, errRefused):
+		return fmt.Errorf("publish document %s: %w", dataID, cause)
+	}
+	return fmt.Errorf("publish document %s: %w: %w", dataID, ErrUncertain, cause)
+}
+
+// repairCache makes the cache serve the stored document, and returns the first one that it has read.
+// If the caller gives up, the next publisher of the document repairs the cache.
+func (c *embeddedCluster) repairCache(ctx context.Context, dataID string) (first string, err error) {
+	if first, err = c.loadStored(ctx, dataID); err != nil {
+		return "", err
+	}
+	stored := first
+	for range maxRepairAttempts {
+		if stored == "" || c.put(ctx, dataID, stored, checksumOf(stored)) == nil {
+			break
+		}
+		newer, err := c.loadStored(ctx, dataID) // the repair may have lost a race itself
+		if err != nil || newer == stored {
+			break
+		}
+		stored = newer
+	}
+	return first, nil
+}
+
+// newStorage returns the reader of the database. It logs in on first use.
+func (n *Nacos) newStorage() *attempt.Lazy[*naming.Storage] {
+	return &attempt.Lazy[*naming.Storage]{
+		Open: func() (*naming.Storage, error) {
+			return naming.OpenStorage(n.servers, n.cfg.clientConfig(filepath.Join(n.dir, "storage")))
+		},
+		Close: (*naming.Storage).Close, ClosedErr: ErrClosed,
+	}
+}
+
+// loadStored reads a document from the database of Nacos; "" if it does not exist.
+func (n *Nacos) loadStored(ctx context.Context, dataID string) (content string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, storageTimeout)
+	defer cancel()
+	storage, err := n.storage.Get(ctx)
+	if err == nil {
+		content, err = attempt.Run(ctx, func() (string, error) { return storage.Load(n.cfg.Group, dataID) })
+	}
+	if err != nil {
+		return "", fmt.Errorf("nacos: failed to read %s from the embedded storage of the cluster; check that the HTTP port of Nacos is reachable: %w", dataID, err)
+	}
+	return content, nil
+}
