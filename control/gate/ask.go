@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"net/http"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
 	promv1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
@@ -130,34 +128,6 @@ func (s Subject) runCommand(ctx context.Context, command string) Answer {
 	return passingAnswer("%s", out)
 }
 
-func (k *Evaluator) httpClient() *http.Client {
-	if k.Client == nil {
-		return http.DefaultClient
-	}
-	return k.Client
-}
-
-// maxResponseSize is the number of bytes of a server's response that an answer contains.
-const maxResponseSize = 400
-
-func (k *Evaluator) checkURL(ctx context.Context, url string) Answer {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return failingAnswer("%v", err)
-	}
-	resp, err := k.httpClient().Do(req)
-	if err != nil {
-		return checkErrorAnswer(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
-	text := strings.TrimSpace(resp.Status + " " + strings.ToValidUTF8(string(body), ""))
-	if resp.StatusCode/100 != 2 {
-		return failingAnswer("%s: %s", url, text)
-	}
-	return passingAnswer("%s", text)
-}
-
 // checkWarmUp checks all conditions that are set.
 func (k *Evaluator) checkWarmUp(ctx context.Context, w *plan.WarmUp, s Subject) Answer {
 	return k.evaluateReports(ctx, s.Channel, func(reports []sdk.Report) Answer {
@@ -202,7 +172,7 @@ func warmUpURLs(w *plan.WarmUp, s Subject, reports []sdk.Report) (urls []string)
 
 // checkQuery evaluates a Prometheus query against its limits.
 func (k *Evaluator) checkQuery(ctx context.Context, q *plan.Query, s Subject) Answer {
-	client, err := api.NewClient(api.Config{Address: q.Address, Client: k.httpClient()})
+	client, err := k.newPrometheusClient(q.Address)
 	if err != nil {
 		return failingAnswer("%v", err)
 	}

@@ -6,15 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
@@ -86,7 +85,7 @@ func (h *receiver) newRequest(ctx context.Context, m Message, now time.Time) (*h
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), bytes.NewReader(body))
 	if err != nil {
-		return nil, stripURLFromError(err)
+		return nil, outbound.WithoutURL(err)
 	}
 	req.Header = h.header.Clone()
 	req.Header.Set("Content-Type", "application/json")
@@ -111,49 +110,21 @@ func (h *receiver) post(ctx context.Context, client *http.Client, m Message) (an
 		return "", permanentError{err}
 	}
 	h.recentRequests = append(h.recentRequests, now)
-	resp, err := client.Do(req)
-	if err != nil {
-		return "", stripURLFromError(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
-	answer = truncate(toSingleLine(resp.Status+" "+h.redactSecrets(string(body))), maxQuotedResponseBytes)
-	switch code := resp.StatusCode; {
+	resp, err := outbound.Client{HTTP: client, Secret: h.secret}.Do(req)
+	answer = toSingleLine(resp.Summary)
+	switch code, body := resp.Code, resp.Body; {
+	case errors.Is(err, outbound.ErrNotAnswered):
+		return answer, permanentError{err}
+	case err != nil:
+		return "", err
 	case code/100 == 2 && h.chatService == nil:
 		return answer, checkJSONResponse(string(body))
-	case code/100 == 2 && err != nil:
-		return answer, err
+	case code/100 == 2 && resp.ReadErr != nil:
+		return answer, resp.ReadErr
 	case code/100 == 2:
 		return answer, h.chatService.checkResponse(string(body))
 	case code/100 == 5, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout:
 		return answer, errors.New("the receiver is busy or has failed")
 	}
 	return answer, permanentError{errors.New("the receiver has refused the message")}
-}
-
-func stripURLFromError(err error) error {
-	if wrapped, ok := errors.AsType[*url.Error](err); ok {
-		return wrapped.Err
-	}
-	return err
-}
-
-// minSecretLength is the length from which a part of a request is taken for a secret, in bytes.
-const minSecretLength = 8
-
-// redactSecrets hides the tokens of the request, which some receivers repeat in their answers.
-func (h *receiver) redactSecrets(answer string) string {
-	secrets := []string{h.secret, path.Base(h.url.Path)}
-	for _, values := range h.url.Query() {
-		secrets = append(secrets, values...)
-	}
-	for _, values := range h.header {
-		secrets = append(secrets, strings.Fields(strings.Join(values, " "))...)
-	}
-	for _, secret := range secrets {
-		if len(secret) >= minSecretLength {
-			answer = strings.ReplaceAll(answer, secret, "…")
-		}
-	}
-	return answer
 }

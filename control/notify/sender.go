@@ -22,10 +22,6 @@ const (
 	Attempts = 6
 	// RequestLimit is the timeout of one attempt.
 	RequestLimit = 5 * time.Second
-	// maxResponseBytes is the number of bytes of a response that are read.
-	maxResponseBytes = 64 << 10
-	// maxQuotedResponseBytes is the number of bytes of a response in an error.
-	maxQuotedResponseBytes = 300
 )
 
 // retryBackoff has the delays between the attempts for a message.
@@ -70,10 +66,7 @@ func Open(to []plan.Notify, lookup func(name string) (string, bool), opts ...Opt
 	ctx, stop := context.WithCancelCause(context.Background())
 	s := &Sender{
 		stop: stop, onFailure: func(Message, string, error) {},
-		client: &http.Client{
-			Timeout:       RequestLimit,
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // a POST would become a GET
-		},
+		client: &http.Client{Timeout: RequestLimit},
 	}
 	for _, o := range opts {
 		o.apply(s)

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
@@ -99,9 +99,6 @@ func (f *fencedDeployer) Deploy(ctx context.Context, d Deployment) error {
 // planDeployer is the default [Deployer]. It deploys as the plan configures.
 type planDeployer plan.Deploy
 
-// maxResponseSize is the number of bytes of a server's response that an error contains.
-const maxResponseSize = 400
-
 // Deploy implements [Deployer].
 func (p planDeployer) Deploy(ctx context.Context, d Deployment) error {
 	switch method := plan.Deploy(p).Method().(type) {
@@ -153,17 +150,15 @@ func (d Deployment) postToURL(ctx context.Context, url string) error {
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
-		return err
+		return fmt.Errorf("deploy.url: %w", outbound.WithoutURL(err))
 	}
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := outbound.Client{}.Do(req)
 	if err != nil {
-		return err
+		return fmt.Errorf("%s: %w", outbound.Origin(req), err)
 	}
-	defer func() { _ = resp.Body.Close() }()
-	answer, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponseSize))
-	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("%s: %s: %s", url, resp.Status, strings.TrimSpace(string(answer)))
+	if !resp.IsSuccess() {
+		return fmt.Errorf("%s: %s", outbound.Origin(req), resp.Summary)
 	}
 	return nil
 }

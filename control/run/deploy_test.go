@@ -35,7 +35,7 @@ func TestDeployByHTTP(t *testing.T) {
 	}
 	refuse = true
 	err := by.Deploy(t.Context(), d)
-	if err == nil || !strings.Contains(err.Error(), srv.URL) || !strings.Contains(err.Error(), "409 Conflict: the cluster is locked") {
+	if err == nil || !strings.Contains(err.Error(), srv.URL) || !strings.Contains(err.Error(), "409 Conflict the cluster is locked") {
 		t.Errorf("refused: %v", err)
 	}
 	srv.Close()

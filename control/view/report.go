@@ -3,12 +3,12 @@ package view
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/run"
 )
 
@@ -29,31 +29,16 @@ type Report struct {
 func NewReport(rec *run.Record) *Report {
 	r := &Report{
 		Summary: rec.Summary(), Facts: rec.Facts, Channel: rec.Channel, Verdict: rec.LastVerdict(),
-		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: redactURLs(rec.Plan),
+		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: outbound.RedactURLs(rec.Plan),
 	}
 	if rec.Replaces != nil {
 		r.Replaces = rec.Replaces.Release
 	}
-	r.Why = redactURLs(r.Why)
+	r.Why = outbound.RedactURLs(r.Why)
 	for i := range r.Log {
-		r.Log[i].Why = redactURLs(r.Log[i].Why)
+		r.Log[i].Why = outbound.RedactURLs(r.Log[i].Why)
 	}
 	return r
-}
-
-// urlPattern matches a URL. Its groups are the scheme, the host, and the rest.
-var urlPattern = regexp.MustCompile(`(https?://)(?:[^\s/'"]*@)?([^\s/?#'",}]*)([/?#][^\s'",}]*)?`)
-
-// redactURLs removes the user, the path and the query from all URLs in a text. Chat robots and
-// deployment hooks have their secrets there.
-func redactURLs(text string) string {
-	return urlPattern.ReplaceAllStringFunc(text, func(url string) string {
-		parts := urlPattern.FindStringSubmatch(url)
-		if len(parts[3]) > 1 {
-			return parts[1] + parts[2] + "/…"
-		}
-		return parts[1] + parts[2] + parts[3]
-	})
 }
 
 // Markdown returns the report as Markdown. Users' text cannot become markup in it.

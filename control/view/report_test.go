@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/run"
 )
 
@@ -30,7 +31,7 @@ func TestReportRedactsSecretsInURLs(t *testing.T) {
 		`url: "http://ann:s3cret@ci:8080/hook/s3cret" # x`:                          `url: "http://ci:8080/…" # x`,
 		"address: http://prometheus:9090\nnote: a@b":                                "address: http://prometheus:9090\nnote: a@b",
 	} {
-		if got := redactURLs(text); got != want {
+		if got := outbound.RedactURLs(text); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
