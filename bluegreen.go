@@ -116,8 +116,8 @@ func (a *App) Client() *sdk.Client { return a.client }
 // Tracer returns the tracer, which starts requests and passes their decisions on.
 func (a *App) Tracer() *tracing.Tracer { return a.tracer }
 
-// Draining returns a channel that is closed while the colour of this process is being drained. End
-// endless streams then. See [sdk.Client.Draining].
+// Draining returns a channel that is closed while the colour of this process is being drained, and when
+// the process stops. End endless streams then. See [sdk.Client.Draining].
 func (a *App) Draining() <-chan struct{} { return a.client.Draining() }
 
 // Metrics exports all metrics of the process with a meter until the process stops. This includes

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
@@ -21,7 +21,7 @@ func (a *App) ListenAndServe(server *http.Server, opts ...tracing.MiddlewareOpti
 		handler = http.DefaultServeMux
 	}
 	server.Handler = a.tracer.Middleware(opts...)(handler)
-	a.client.OnShutdown(sdk.StopRPC, "http "+server.Addr, server.Shutdown)
+	a.client.OnShutdown(stopphase.Entries, "http "+server.Addr, server.Shutdown)
 	return a.Serve(func() error {
 		err := server.ListenAndServe
 		if server.TLSConfig != nil {

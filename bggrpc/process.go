@@ -33,6 +33,7 @@ type process struct {
 	tracer      *tracing.Tracer
 	client      *sdk.Client
 	callStarter route.Starter
+	stop        *serverStop
 
 	registerWithClientOnce sync.Once
 	countFailuresOnce      sync.Once
@@ -60,12 +61,13 @@ func processOf(app App) *process {
 	client := app.Tracer().Client()
 	p := client.Shared(processKey{}, func() any {
 		return &process{
-			app: app, tracer: app.Tracer(), client: client, namingReady: make(chan struct{}), stopped: make(chan struct{}),
+			app: app, tracer: app.Tracer(), client: client, stop: newServerStop(), namingReady: make(chan struct{}), stopped: make(chan struct{}),
 			subscriptions: map[recordName]*recordSubscription{}, resolvers: map[*nacosResolver]bool{},
 			providedInterfaces: map[string][]string{}, calledInterfaces: map[string]bool{},
 		}
 	}).(*process)
 	p.registerWithClientOnce.Do(func() {
+		p.stop.addHooks(client)
 		client.AddPart("rpc", p) // control reads the client timeout of every RPC framework under this name
 		client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(p.inventory)))
 		client.OnShutdown(sdk.StopClients, "grpc", func(context.Context) error { close(p.stopped); return nil })

@@ -74,12 +74,7 @@ func Register(app App, server *grpc.Server, address string, opts ...Option) erro
 		return fmt.Errorf("bggrpc: failed to register service %s: %w", name.name, err)
 	}
 	p.addInterfaces(name.name, server.GetServiceInfo())
-	p.client.OnShutdown(sdk.StopRPC, "grpc "+address, func(ctx context.Context) error {
-		defer context.AfterFunc(ctx, server.Stop)()
-		_ = n.Shutdown(ctx) // the hook of the registry runs too late for this, but returns the error
-		server.GracefulStop()
-		return nil
-	})
+	p.client.OnShutdown(sdk.StopRPC, "grpc "+address, func(ctx context.Context) error { return p.stop.closeServer(ctx, server) })
 	_, err = registry.Follow(p.client, n, []vo.RegisterInstanceParam{{
 		GroupName: name.group, ServiceName: name.name, Ip: host, Port: port, Metadata: map[string]string{adapterMetadataKey: "1"},
 	}})

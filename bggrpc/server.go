@@ -20,7 +20,7 @@ func ServerOptions(app App, others ...grpc.ServerOption) []grpc.ServerOption {
 	p.countFailuresOnce.Do(func() { // tells control that this process counts failed requests
 		p.client.AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 	})
-	return append([]grpc.ServerOption{grpc.ChainUnaryInterceptor(p.serveUnary), grpc.ChainStreamInterceptor(p.serveStream)}, others...)
+	return append([]grpc.ServerOption{grpc.ChainUnaryInterceptor(p.stop.interceptUnary, p.serveUnary), grpc.ChainStreamInterceptor(p.stop.interceptStream, p.serveStream)}, others...)
 }
 
 func (p *process) serveUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (reply any, err error) {
@@ -36,15 +36,6 @@ func (p *process) serveStream(srv any, stream grpc.ServerStream, info *grpc.Stre
 		return handler(srv, &serverStream{stream, ctx})
 	})
 }
-
-// serverStream is a stream with the context of its request.
-type serverStream struct {
-	grpc.ServerStream
-	ctx context.Context
-}
-
-// Context implements grpc.ServerStream.
-func (s *serverStream) Context() context.Context { return s.ctx }
 
 // handleRequest runs a handler as a request.
 func (p *process) handleRequest(ctx context.Context, method string, handler func(context.Context) error) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -35,7 +36,7 @@ func ListenAndServe(app App, server *http.Server, opts ...tracing.MiddlewareOpti
 	}
 	server.Handler = app.Tracer().Middleware(append([]tracing.MiddlewareOption{tracing.WithTrust()}, opts...)...)(server.Handler)
 	client := app.Tracer().Client()
-	client.OnShutdown(sdk.StopRPC, "http "+l.Addr().String(), server.Shutdown) // hooks run in reverse: after the deregistration
+	client.OnShutdown(stopphase.HTTP, "http "+l.Addr().String(), server.Shutdown)
 	app.OnNacos(func(cfg nacos.Config) error { return register(client, cfg, l.Addr().(*net.TCPAddr)) })
 	return app.Serve(func() (err error) {
 		if server.TLSConfig != nil {

@@ -57,16 +57,16 @@ func (t *transport) watch(app App, cfg nacos.Config) error {
 
 // RoundTrip implements [http.RoundTripper].
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if !slices.Contains(t.serviceNames, r.URL.Host) {
+	if !slices.Contains(t.serviceNames, r.URL.Hostname()) {
 		return t.base.RoundTrip(r)
 	}
 	if err := t.awaitReady(r.Context()); err != nil {
 		if r.Body != nil {
 			_ = r.Body.Close() // required of a RoundTripper
 		}
-		return nil, fmt.Errorf("bluegreen: service %s: %w", r.URL.Host, err)
+		return nil, fmt.Errorf("bluegreen: service %s: %w", r.URL.Hostname(), err)
 	}
-	return t.transportByService[r.URL.Host].RoundTrip(r)
+	return t.transportByService[r.URL.Hostname()].RoundTrip(r)
 }
 
 func (t *transport) awaitReady(ctx context.Context) error {

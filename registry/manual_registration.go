@@ -43,8 +43,8 @@ var decoratedClients struct {
 // them as true.
 //
 // Follow waits up to 3 s for the rules, so that the first registration already follows them. Call
-// it when the server listens, and after you have registered the hook that stops the server
-// (sdk.StopRPC): a shutdown then removes the instances first.
+// it when the server listens. A shutdown removes the instances before it runs the hooks of
+// sdk.StopRPC.
 //
 // Put several instances of one service, such as two ports, into one call. For other services, call
 // Follow again with the same naming client or with the result. It returns [ErrRegistered] for a

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
 	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -83,7 +84,7 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 	}
 	n.unsubscribe = client.Subscribe(func(*sdk.Rules) { n.wake.Notify() })
 	client.AddPart("registry", sdk.PartFunc(func(ch *sdk.Channel) []string { return append(n.blockers(ch), n.subs.pendingBlockers()...) }))
-	client.OnShutdown(sdk.StopRPC, "registry", n.Shutdown)
+	client.OnShutdown(stopphase.Deregister, "registry", n.Shutdown)
 	return n
 }
 

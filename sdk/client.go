@@ -61,12 +61,14 @@ type Client struct {
 
 	reportSignal wake.Signal // wakes the report loop
 
-	shutdownStarted chan struct{} // closed when Shutdown begins
-	stopped         chan struct{} // closed when Shutdown has finished
-	stopErr         error         // result of Shutdown; valid once stopped is closed
-	finalReportSent chan struct{} // closed when the final report has been sent
-	cancel          context.CancelFunc
-	wg              sync.WaitGroup
+	shutdownStarted   chan struct{} // closed when Shutdown begins
+	stopped           chan struct{} // closed when Shutdown has finished
+	isMainWaiting     atomic.Bool   // the goroutine of main has called Run
+	isStoppingServers bool          // guarded by mu; see Draining
+	stopErr           error         // result of Shutdown; valid once stopped is closed
+	finalReportSent   chan struct{} // closed when the final report has been sent
+	cancel            context.CancelFunc
+	wg                sync.WaitGroup
 
 	// Owned by the run loop.
 	state                *ruleState

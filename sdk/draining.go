@@ -11,7 +11,8 @@ func (c *Channel) getsNoNewWork(color Color) bool {
 
 // Draining returns a channel that is closed while the colour of this process is being drained or is
 // drained. A handler of an endless stream should return then, because the drain waits for it. The
-// caller's next stream goes to the other colour.
+// caller's next stream goes to the other colour. The channel also closes when the process begins
+// to stop its servers, with or without a colour.
 //
 // Call Draining for each stream: when the colour gets work again, it returns a new channel.
 func (c *Client) Draining() <-chan struct{} {
@@ -27,6 +28,19 @@ func (c *Client) updateDraining(r *Rules) {
 	c.activity.isDraining.Store(isDraining)
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.setDraining(isDraining || c.isStoppingServers)
+}
+
+// announceStop closes the channel of [Client.Draining] for good.
+func (c *Client) announceStop() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.isStoppingServers = true
+	c.setDraining(true)
+}
+
+// setDraining closes or replaces the channel. The caller holds c.mu.
+func (c *Client) setDraining(isDraining bool) {
 	select {
 	case <-c.drainStarted:
 		if !isDraining {

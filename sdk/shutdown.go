@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"os/signal"
 	"runtime/debug"
 	"slices"
-	"syscall"
+	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 )
 
 // Phase is the phase of [Client.Shutdown] in which a hook runs.
@@ -25,13 +25,17 @@ const (
 	StopConnections // end connections that HTTP handlers have taken over; runs between StopRPC and StopClients
 )
 
-// order returns the position of the phase in a shutdown. The numeric values of the phases are
-// released and must not change, so the value of StopConnections does not give its position.
-func (p Phase) order() int {
-	if p == StopConnections {
-		return 2*int(StopRPC) + 1
-	}
-	return 2 * int(p)
+// phaseOrder lists the phases as they run. Their numeric values are released and do not give the order.
+var phaseOrder = []Phase{StopJobs, StopMessages, stopphase.Deregister, stopphase.Entries, stopphase.HTTP, StopRPC, StopConnections, StopClients}
+
+func (p Phase) order() int { return slices.Index(phaseOrder, p) }
+
+// isConcurrent reports whether the hooks of the phase run at the same time.
+func (p Phase) isConcurrent() bool { return p < 0 }
+
+// finishesRequests reports whether the hooks of the phase wait for running requests.
+func (p Phase) finishesRequests() bool {
+	return p.order() >= Phase(stopphase.Entries).order() && p != StopClients
 }
 
 type shutdownHook struct {
@@ -52,39 +56,14 @@ func (c *Client) OnShutdown(phase Phase, name string, stop func(context.Context)
 	c.shutdownHooks = append(c.shutdownHooks, shutdownHook{phase, name, stop})
 }
 
-// Run blocks until SIGTERM, SIGINT or the end of ctx, and then calls Shutdown with the time
-// limit. A second signal ends the process immediately. The limit must be shorter than the time
-// after which the platform kills the process: terminationGracePeriodSeconds in Kubernetes.
-//
-// Run returns the error of Shutdown, joined with the cause of ctx, unless that is
-// [context.Canceled]. If the program has a server that may fail, run that in a goroutine:
-//
-//	ctx, cancel := context.WithCancelCause(context.Background())
-//	go func() { cancel(server.Serve()) }()
-//	return client.Run(ctx, 25*time.Second)
-func (c *Client) Run(ctx context.Context, limit time.Duration) error {
-	told, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	<-told.Done()
-	stop() // from here on, a signal has its default effect
-	var cause error
-	if ctx.Err() != nil {
-		if cause = context.Cause(ctx); errors.Is(cause, context.Canceled) {
-			cause = nil
-		}
-	}
-	c.cfg.logger.Info("bluegreen: stopping", "limit", limit)
-	down, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
-	defer cancel()
-	return errors.Join(cause, c.Shutdown(down))
-}
-
-// Shutdown stops all parts of the process in order: jobs, messages, RPC, the final agent report,
-// subscriptions, connections. It waits for each part and continues after an error, a panic or a
+// Shutdown stops all parts of the process in order: jobs, messages, registrations, HTTP servers,
+// RPC, the final agent report, subscriptions, connections. It closes [Client.Draining] before it
+// removes the registrations. It waits for each part and continues after an error, a panic or a
 // part that takes too long. It returns all errors joined.
 //
 // If ctx has a deadline, Shutdown reserves time for the parts that follow: 5 s for each, or half
-// of the remaining time if that is less. Unused time passes to the next part. If a part does not
+// of the remaining time if that is less. Servers leave only 2 s for all of them, so that running
+// requests can use the rest. Unused time passes to the next part. If a part does not
 // return in time, Shutdown continues while the part still runs.
 //
 // Further calls wait for the first call and return its result.
@@ -109,7 +88,9 @@ func (c *Client) Shutdown(ctx context.Context) error {
 func (c *Client) shutdown(ctx context.Context) error {
 	close(c.shutdownStarted)
 	c.reportSignal.Notify()
-	errs := c.runHooks(ctx, StopConnections)
+	errs := c.runHooks(ctx, StopMessages)
+	c.announceStop()
+	errs = append(errs, c.runHooks(ctx, StopConnections)...)
 	c.awaitFinalReport(ctx)
 	c.recordExit(ctx) // before the report is withdrawn
 	errs = append(errs, c.runHookWithLimit(ctx, shutdownHook{name: "rules", stop: c.stopLoops}, c.remainingHookCount()+1))
@@ -148,30 +129,36 @@ func (c *Client) awaitFinalReport(ctx context.Context) {
 // runHooks runs the registered hooks in order, up to and including the phase.
 func (c *Client) runHooks(ctx context.Context, last Phase) (errs []error) {
 	for {
-		next, later, ok := c.nextHook(last)
-		if !ok {
+		hooks, later := c.nextHooks(last)
+		if len(hooks) == 0 {
 			return errs
 		}
-		errs = append(errs, c.runHookWithLimit(ctx, next, later))
+		results := make([]error, len(hooks))
+		var wg sync.WaitGroup
+		for i, h := range hooks {
+			wg.Go(func() { results[i] = c.runHookWithLimit(ctx, h, later) })
+		}
+		wg.Wait()
+		errs = append(errs, results...)
 	}
 }
 
-// nextHook removes and returns the next hook to run, and returns how many hooks remain.
-func (c *Client) nextHook(last Phase) (next shutdownHook, later int, ok bool) {
+// nextHooks removes and returns the hooks that run next, and returns how many hooks remain.
+func (c *Client) nextHooks(last Phase) (next []shutdownHook, later int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	at := -1
-	for i, h := range c.shutdownHooks {
-		if h.phase.order() <= last.order() && (at < 0 || h.phase.order() <= c.shutdownHooks[at].phase.order()) {
-			at = i
+	for _, phase := range phaseOrder[:last.order()+1] {
+		for i := len(c.shutdownHooks) - 1; i >= 0 && (len(next) == 0 || phase.isConcurrent()); i-- {
+			if c.shutdownHooks[i].phase == phase {
+				next = append(next, c.shutdownHooks[i])
+				c.shutdownHooks = slices.Delete(c.shutdownHooks, i, i+1)
+			}
+		}
+		if len(next) > 0 {
+			break
 		}
 	}
-	if at < 0 {
-		return shutdownHook{}, 0, false
-	}
-	next = c.shutdownHooks[at]
-	c.shutdownHooks = slices.Delete(c.shutdownHooks, at, at+1)
-	return next, len(c.shutdownHooks), true
+	return next, len(c.shutdownHooks)
 }
 
 func (c *Client) remainingHookCount() int {
@@ -183,6 +170,10 @@ func (c *Client) remainingHookCount() int {
 const (
 	// hookTimeReserve is the maximum time that a part leaves for each part after it.
 	hookTimeReserve = 5 * time.Second
+
+	// serverTimeReserve is the maximum time that a server leaves for all parts after it. The requests
+	// of the other servers run during its wait too.
+	serverTimeReserve = 2 * time.Second
 
 	// shutdownGrace is how long Shutdown waits for a part after its deadline, so that the part can
 	// return an error that lists its unfinished work.
@@ -197,8 +188,13 @@ func hookTimeLimit(left time.Duration, later int) time.Duration {
 // runHookWithLimit runs one part of the shutdown within its time limit.
 func (c *Client) runHookWithLimit(ctx context.Context, h shutdownHook, later int) error {
 	if deadline, ok := ctx.Deadline(); ok {
+		left := time.Until(deadline)
+		limit := hookTimeLimit(left, later)
+		if h.phase.finishesRequests() {
+			limit = max(limit, left-serverTimeReserve)
+		}
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, hookTimeLimit(time.Until(deadline), later))
+		ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
 	done := make(chan error, 1)

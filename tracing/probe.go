@@ -15,7 +15,7 @@ var probeUserAgents = [...]string{
 // share is, so they count neither for a drain nor for the gate health.
 func isProbe(r *http.Request) bool {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead { // Prometheus also posts samples and alerts
-		return false
+		return strings.HasPrefix(r.URL.Path, "/grpc.health.v1.Health/")
 	}
 	switch r.URL.Path {
 	case "/healthz", "/livez", "/readyz", "/health", "/metrics":

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"strconv"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -152,7 +153,10 @@ func (c *Call) End() {
 //
 // Pick may decide a channel for which the request has no decision yet. The text to send is
 // therefore complete only after Pick.
-func (c *Call) Pick() (model.Instance, error) {
+func (c *Call) Pick() (model.Instance, error) { return c.pickExcept(nil) }
+
+// pickExcept works like Pick, but skips the instances with the addresses.
+func (c *Call) pickExcept(addresses []string) (model.Instance, error) {
 	s := c.service
 	instances := s.instanceList.Baseline(s.instanceList.All(), s.classify)
 	if c.call != nil {
@@ -161,6 +165,9 @@ func (c *Call) Pick() (model.Instance, error) {
 			return model.Instance{}, fmt.Errorf("bluegreen: service %s, channel %s: colour %s, decided at revision %d: %w", p.Service, d.Channel, d.From, d.Revision, ErrEmptyColor)
 		}
 		instances = p.Instances
+	}
+	if len(addresses) > 0 {
+		instances = slices.DeleteFunc(slices.Clone(instances), func(in *model.Instance) bool { return slices.Contains(addresses, addressOf(in)) })
 	}
 	if in := pickByWeight(instances, rand.Float64()); in != nil {
 		return *in, nil

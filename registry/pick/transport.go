@@ -1,7 +1,6 @@
 package pick
 
 import (
-	"context"
 	"io"
 	"net/http"
 	"sync"
@@ -11,7 +10,11 @@ import (
 
 // Transport returns a transport that sends each request to an instance of the service, together
 // with the request's decisions like [tracing.Tracer.Transport]. The host of the URL does not select
-// the server, but the server still receives it as the Host header. A failed request is not retried.
+// the server, but the server still receives it as the Host header. If the transport cannot connect
+// to an instance, it tries up to four others of the same colour. It retries nothing else.
+//
+// If base is an [http.Transport], a request uses a proxy only if the function Proxy names one for
+// both the host of the URL and the address of the instance.
 //
 // A nil base means [http.DefaultTransport]. For https, the TLS configuration of base needs a
 // ServerName. [tracing.WithMesh] receives the host of the URL, not the address of the instance.
@@ -19,7 +22,7 @@ func (s *Service) Transport(base http.RoundTripper, opts ...tracing.TransportOpt
 	if base == nil {
 		base = http.DefaultTransport
 	}
-	return &transport{service: s, next: s.tracer.Transport(&redirectTransport{base}, opts...)}
+	return &transport{service: s, next: s.tracer.Transport(&redirectTransport{base: base}, opts...)}
 }
 
 type transport struct {
@@ -31,18 +34,8 @@ type transport struct {
 // or closed.
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, call := t.service.Begin(r.Context())
-	in, err := call.Pick()
-	if err != nil {
-		call.markRequestFailed()
-		call.End()
-		if r.Body != nil {
-			_ = r.Body.Close() // required of a RoundTripper
-		}
-		return nil, err
-	}
-	res, err := t.next.RoundTrip(r.WithContext(context.WithValue(ctx, addressKey{}, addressOf(&in))))
-	hasFailed := err != nil || res.StatusCode >= http.StatusInternalServerError
-	if call.Attempted(hasFailed); hasFailed {
+	res, err := t.send(ctx, call, r)
+	if isFailure(res, err) {
 		call.markRequestFailed()
 	}
 	if err != nil {
@@ -65,26 +58,6 @@ func closeIdleConnections(rt http.RoundTripper) {
 		c.CloseIdleConnections()
 	}
 }
-
-// addressKey is the context key for the address of the picked instance.
-type addressKey struct{}
-
-// redirectTransport sends a request to the picked instance. It is the innermost transport, because the other
-// ones need the host name of the service.
-type redirectTransport struct{ base http.RoundTripper }
-
-// RoundTrip implements [http.RoundTripper].
-func (t *redirectTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	r = r.Clone(r.Context())
-	if r.Host == "" {
-		r.Host = r.URL.Host
-	}
-	r.URL.Host, _ = r.Context().Value(addressKey{}).(string)
-	return t.base.RoundTrip(r)
-}
-
-// CloseIdleConnections closes the idle connections of the base transport.
-func (t *redirectTransport) CloseIdleConnections() { closeIdleConnections(t.base) }
 
 // trackedBody ends a call when the response is over.
 type trackedBody struct {

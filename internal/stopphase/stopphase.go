@@ -1,0 +1,11 @@
+// Package stopphase has the phases of a shutdown in which the SDK stops the servers of a process.
+// They are values of sdk.Phase, and run in this order before sdk.StopRPC. The hooks of one such phase
+// run concurrently.
+package stopphase
+
+// A server closes before the servers of the same process that its requests may call.
+const (
+	Deregister = -3 // tell callers to go elsewhere; all servers still serve
+	Entries    = -2 // close the servers that clients from outside reach
+	HTTP       = -1 // close the HTTP servers that other services call
+)

@@ -1,0 +1,68 @@
+package sdk
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/signal"
+	"runtime"
+	"syscall"
+	"time"
+)
+
+// Run blocks until SIGTERM, SIGINT or the end of ctx, and then calls Shutdown with the time
+// limit. A second signal ends the process immediately. The limit must be shorter than the time
+// after which the platform kills the process: terminationGracePeriodSeconds in Kubernetes.
+//
+// If the goroutine of main does not call Run, the program may never learn of the signal. Run then
+// repeats the signal one second after the limit.
+//
+// Run returns the error of Shutdown, joined with the cause of ctx, unless that is
+// [context.Canceled]. If the program has a server that may fail, run that in a goroutine:
+//
+//	ctx, cancel := context.WithCancelCause(context.Background())
+//	go func() { cancel(server.Serve()) }()
+//	return client.Run(ctx, 25*time.Second)
+func (c *Client) Run(ctx context.Context, limit time.Duration) error {
+	if isMainGoroutine() {
+		c.isMainWaiting.Store(true)
+	}
+	told, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	<-told.Done()
+	stop() // from here on, a signal has its default effect
+	var cause error
+	if ctx.Err() != nil {
+		if cause = context.Cause(ctx); errors.Is(cause, context.Canceled) {
+			cause = nil
+		}
+	} else if !c.isMainWaiting.Load() {
+		time.AfterFunc(limit+exitGrace, c.repeatSignal)
+	}
+	c.cfg.logger.Info("bluegreen: stopping", "limit", limit)
+	down, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
+	defer cancel()
+	return errors.Join(cause, c.Shutdown(down))
+}
+
+// exitGrace is the time after the stop limit in which the program can still end by itself.
+const exitGrace = time.Second
+
+// repeatSignal sends the process the signal that Run has consumed. Unless the program handles that
+// signal too, the process ends.
+func (c *Client) repeatSignal() {
+	c.cfg.logger.Warn("bluegreen: the stop limit is over, but the program still runs; repeating the signal. Return from main when Serve returns")
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Signal(syscall.SIGTERM) // fails on Windows
+	}
+}
+
+// isMainGoroutine reports whether the caller runs on the goroutine of the function main.
+func isMainGoroutine() bool {
+	callers := make([]uintptr, 256)
+	for frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)]); ; {
+		if frame, more := frames.Next(); frame.Function == "runtime.main" || !more {
+			return frame.Function == "runtime.main"
+		}
+	}
+}
