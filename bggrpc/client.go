@@ -90,7 +90,7 @@ func (p *process) callStream(ctx context.Context, desc *grpc.StreamDesc, cc *grp
 	if c == nil {
 		return open(ctx, desc, cc, method, opts...)
 	}
-	c.route.Hold()
+	c.route.SetTarget(method, false) // the picker knows more, if the target is in Nacos
 	var once sync.Once
 	end := func(err error) {
 		once.Do(func() {
@@ -104,6 +104,7 @@ func (p *process) callStream(ctx context.Context, desc *grpc.StreamDesc, cc *grp
 	if err != nil {
 		end(err) // a later interceptor may have failed before grpc-go saw the call
 	}
+	c.route.Hold()
 	return stream, err
 }
 
@@ -114,7 +115,7 @@ func (p *process) beginCall(ctx context.Context, target, method string) *call {
 		return nil
 	}
 	p.tracer.Wait(ctx)
-	ctx, trail := p.trailOf(ctx)
+	ctx, trail := p.trailOf(ctx, method)
 	if trail == nil {
 		return nil
 	}
@@ -126,13 +127,13 @@ func (p *process) beginCall(ctx context.Context, target, method string) *call {
 
 // trailOf returns the trail of the request from the context. If there is none, it creates one from the
 // metadata, which a handler may have passed on without its context, or else starts a new request.
-func (p *process) trailOf(ctx context.Context) (context.Context, *tracing.Trail) {
-	if tracing.FromContext(ctx) == nil && p.client.Rules().AnyActive() {
+func (p *process) trailOf(ctx context.Context, method string) (context.Context, *tracing.Trail) {
+	if p.client.Rules().AnyActive() && tracing.FromContext(ctx) == nil {
 		if md, _ := metadata.FromOutgoingContext(ctx); lastValue(md[tracing.Key]) != "" {
 			return p.tracer.ReceiveDirect(ctx, lastValue(md[tracing.Key]))
 		}
 	}
-	return p.tracer.Start(ctx, nil)
+	return p.tracer.StartCall(ctx, method, nil)
 }
 
 // withDecisions returns a context whose outgoing metadata carry the decisions. It replaces those that

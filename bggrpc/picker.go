@@ -98,6 +98,7 @@ func (p *picker) Pick(info balancer.PickInfo) (balancer.PickResult, error) {
 	if err != nil {
 		return balancer.PickResult{}, err
 	}
+	c.route.SetTarget(info.FullMethodName, e.hasAdapter)
 	result, err := e.state.Picker.Pick(info)
 	result.Done = c.onAttemptDone // pick_first sets none
 	if text := c.route.Trail().Text(); text != c.encodedDecisions || !e.hasAdapter && !c.hasBaggage {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/route"
@@ -67,6 +68,7 @@ func processOf(app App) *process {
 		}
 	}).(*process)
 	p.registerWithClientOnce.Do(func() {
+		lostcontext.Of(client).AddRequestKey(requestKey{})
 		p.stop.addHooks(client)
 		client.AddPart("rpc", p) // control reads the client timeout of every RPC framework under this name
 		client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(p.inventory)))

@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -245,7 +246,7 @@ func (g *Gate) Func(f func(context.Context) error) func() {
 func (g *Gate) runAsRequest(ctx context.Context, lane string, attributes sdk.Attributes, f func(context.Context) error) (err error) {
 	ctx, span := otel.Tracer(tracerName).Start(ctx, "job "+g.name, trace.WithNewRoot())
 	defer span.End()
-	ctx, trail := g.tracer.StartIn(ctx, lane, attributes)
+	ctx, trail := g.tracer.StartIn(lostcontext.Mark(ctx), lane, attributes)
 	g.tracer.Handle(trail, tracing.Operation{Kind: sdk.KindJob, Name: g.name}, func() tracing.Result {
 		if err = callRecovering(ctx, f); err != nil {
 			span.SetStatus(codes.Error, err.Error())

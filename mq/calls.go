@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -53,6 +54,9 @@ type Delivery struct {
 // message's request; the request is in flight during the call. Handle logs a panic of the handler
 // and returns false for it.
 func (c *Calls) Handle(ctx context.Context, trail *tracing.Trail, d Delivery, handler func(context.Context) bool) (succeeded bool) {
+	if trail == nil {
+		ctx = lostcontext.Mark(ctx)
+	}
 	c.tracer.Handle(trail, tracing.Operation{Kind: sdk.KindMQ, Name: c.baseGroup}, func() tracing.Result {
 		succeeded = c.callHandler(ctx, d, handler)
 		return tracing.Result{Failed: !succeeded}

@@ -12,6 +12,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/filter"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
+	"dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
 
 	"github.com/bluegreen-go/bluegreen/internal/input/attributes"
 	"github.com/bluegreen-go/bluegreen/registry"
@@ -49,6 +50,7 @@ func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv bas
 		return f.forward(ctx, invoker, inv)
 	}
 	countBalancerCrossing(c, url)
+	c.SetTarget(inv.MethodName(), url != nil && url.GetParam(registry.KeyMark, "") != "")
 	return f.attempt(ctx, c, invoker, inv)
 }
 
@@ -230,11 +232,21 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 		ctx, trail = f.tracer.Receive(ctx, text, found)
 	}
 	var res result.Result
-	f.tracer.Handle(trail, tracing.Operation{Name: inv.MethodName()}, func() tracing.Result {
+	f.tracer.Handle(trail, tracing.Operation{Name: inv.MethodName(), IsStream: isStream(inv)}, func() tracing.Result {
 		res = invoker.Invoke(ctx, inv)
 		return tracing.Result{Failed: res != nil && res.Error() != nil}
 	})
 	return res
+}
+
+// isStream reports whether a provider's handler gets a stream of triple, which is its last argument.
+func isStream(inv base.Invocation) (ok bool) {
+	if args := inv.Arguments(); len(args) > 0 {
+		_, ok = args[len(args)-1].(interface {
+			Conn() triple_protocol.StreamingHandlerConn
+		})
+	}
+	return ok
 }
 
 // attachmentAttributes returns the text attachments of a call as attributes. triple sends their names in

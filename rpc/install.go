@@ -25,6 +25,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/falsewarning"
@@ -131,6 +132,7 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	// dubbo-go's signal handler calls os.Exit, so deferred functions of the program may not run. With
 	// registry-type "all", it removes only one of the two registrations.
 	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
+	lostcontext.Of(tracer.Client()).AddRequestKey(constant.AttachmentKey)
 	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
 	return in, nil
 }

@@ -60,5 +60,5 @@ func (i *interceptor) findOrCreateTrail(ctx context.Context, inv base.Invocation
 	if text, ok := inv.GetAttachment(tracing.Key); ok {
 		return i.tracer.ReceiveDirect(ctx, strings.TrimSuffix(text, sdkCallerSuffix))
 	}
-	return i.tracer.Start(ctx, nil)
+	return i.tracer.StartCall(ctx, inv.MethodName(), nil)
 }

@@ -160,6 +160,8 @@ func (c *Client) buildReport() (Report, []string) {
 		count.fillReport(&p)
 		if c.id.Color != Neutral && rules.ActiveChannel(c.id.Service) == ch {
 			c.addTasks(&p, ch)
+		} else {
+			c.addDecidedTasks(&p, ch)
 		}
 		p.Load = c.loadByChannel[ch.Name]
 		p.Undecided = max(1, count.lastUndecidedRequestRevision.Load())

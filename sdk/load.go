@@ -149,6 +149,7 @@ func (c *Client) loadLoop(ctx context.Context) {
 		case <-tick.C:
 			if now = time.Now(); wasActive {
 				c.sampleLoad(meters, now.Sub(last))
+				c.releaseLongTasks(now)
 			}
 			c.measureTraffic(traffic, now)
 			last = now

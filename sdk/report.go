@@ -62,9 +62,11 @@ type ChannelReport struct {
 	// control/gate. The text is opaque. It is "" if the channel is idle or the process does not count
 	// them.
 	Outcomes string `json:",omitempty" yaml:",omitempty"`
-	// Tasks names some of the running work while the colour of the process has no share. See
+	// Tasks names the oldest work that counts on a colour without a share. See
 	// [Activity.Track].
 	Tasks []string `json:",omitempty" yaml:",omitempty"`
+	// TaskStarts has the start of each of Tasks, in Unix seconds. Older SDKs do not report it.
+	TaskStarts []int64 `json:",omitempty" yaml:",omitempty"`
 	// StrayInFlight and StrayStarts are the parts of InFlight and Starts that are stray requests. See
 	// [Counter.BeginDecision].
 	StrayInFlight, StrayStarts PerColor[int64] `json:",omitzero" yaml:",omitempty"`

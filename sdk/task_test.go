@@ -22,14 +22,15 @@ func TestRunningTasks(t *testing.T) {
 		tasks = append(tasks, a.Track("", "Watch"))
 	}
 	run, ended := a.Track(KindJob, "collect"), 0
-	got := a.summarizeTasks(func() { ended++ })
-	if got.count != 101 || !got.names["Watch"] || !got.names["job collect"] {
-		t.Errorf("got %+v, want 101 tasks with the names Watch and job collect", got)
+	var named ChannelReport
+	got := a.runningTasks(func() { ended++ })
+	if named.nameOldestTasks(got); len(got) != 101 || !slices.Equal(named.Tasks, []string{"Watch", "job collect"}) {
+		t.Errorf("got %d tasks named %q, want 101 named Watch and job collect", len(got), named.Tasks)
 	}
 	for task := range slices.Values(tasks) {
 		task.End()
 	}
-	if got := a.summarizeTasks(nil).count; got != 1 || ended != 100 {
+	if got := len(a.runningTasks(nil)); got != 1 || ended != 100 {
 		t.Errorf("got %d running and %d ended, want 1 and 100", got, ended)
 	}
 	run.End()

@@ -28,6 +28,7 @@ type Counters struct {
 	registrations                                          registrations
 	durations                                              durations
 	outcomes                                               *outcome.Recorder // of the client
+	identity                                               sdk.Identity      // of the process
 }
 
 // series identifies one count. Each table uses only some of the fields.

@@ -1,6 +1,10 @@
 package tracing
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
 
 // Operation says what a request does.
 type Operation struct {
@@ -8,6 +12,9 @@ type Operation struct {
 	Kind, Name string
 	// Path names this one request in a drain that waits for it. It may have any value. The default is Name.
 	Path string
+	// IsStream means that the request may never end. In a process outside the channel, a stream that
+	// has run for 10 s continues on the other colour when its colour is drained.
+	IsStream bool
 }
 
 // Result says how a request has ended.
@@ -22,16 +29,42 @@ type Result struct {
 // counts the result. A panic counts as a failure and continues. If the trail is already open, the
 // code that opened it counts the result. Handle does not allocate.
 func (t *Tracer) Handle(trail *Trail, op Operation, handler func() Result) {
-	activity := t.client.Activity()
-	defer activity.Track(op.Kind, cmp.Or(op.Path, op.Name)).End()
-	if !trail.Open(activity) {
-		handler()
-		return
-	}
-	trail.SetOperation(op.Kind, op.Name)
+	work := t.Begin(trail, op)
 	result := Result{Failed: true} // stays if the handler panics
-	defer func() { trail.closeWith(result) }()
+	defer func() { work.End(result) }()
 	result = handler()
+}
+
+// Work is a request between [Tracer.Begin] and its end.
+type Work struct {
+	task  sdk.Task
+	trail *Trail // nil: other code counts the result
+}
+
+// Begin is the first half of [Tracer.Handle], for frameworks that report the start and the end of a
+// request separately.
+func (t *Tracer) Begin(trail *Trail, op Operation) Work {
+	var decided sdk.Decided
+	if trail != nil {
+		decided = (*trackedTrail)(trail)
+		if op.IsStream {
+			trail.isStream.Store(true)
+		}
+	}
+	w := Work{task: t.client.Activity().TrackDecided(op.Kind, cmp.Or(op.Path, op.Name), decided)}
+	if trail.Open(t.client.Activity()) {
+		trail.SetOperation(op.Kind, op.Name)
+		w.trail = trail
+	}
+	return w
+}
+
+// End counts the result and ends the work. Call it exactly once.
+func (w Work) End(result Result) {
+	if w.trail != nil {
+		w.trail.closeWith(result)
+	}
+	w.task.End()
 }
 
 // closeWith ends the request of a handler.

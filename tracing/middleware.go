@@ -74,8 +74,12 @@ func (t *Tracer) Middleware(opts ...MiddlewareOption) func(http.Handler) http.Ha
 		o.applyMiddleware(&c)
 	}
 	t.countFailures()
+	wrap := func(next http.Handler) http.Handler { return &handler{tracer: t, config: c, next: next} }
 	return func(next http.Handler) http.Handler {
-		return &handler{tracer: t, config: c, next: next}
+		if h2c := t.wrapInsideH2C(next, wrap); h2c != nil {
+			return h2c
+		}
+		return wrap(next)
 	}
 }
 
@@ -87,6 +91,10 @@ type handler struct {
 
 // ServeHTTP implements [http.Handler].
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if isH2CConnection(r) {
+		h.next.ServeHTTP(hiddenH2CWriter{w, h.tracer}, r)
+		return
+	}
 	h.tracer.Wait(r.Context())
 	isProbe, outer := isProbe(r), FromContext(r.Context())
 	r, trail := h.beginRequest(r, isProbe)
@@ -105,7 +113,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Header["Upgrade"] != nil {
 		w = hijackTracker{w, h.tracer}
 	}
-	h.tracer.Handle(trail, Operation{Path: r.URL.Path}, func() Result {
+	h.tracer.Handle(trail, Operation{Path: r.URL.Path, IsStream: isWebSocket(r)}, func() Result {
 		h.next.ServeHTTP(w, r)
 		return Result{Failed: isRecorded && trail.status >= http.StatusInternalServerError}
 	})
@@ -130,8 +138,10 @@ func (h *handler) beginRequest(r *http.Request, isProbe bool) (*http.Request, *T
 		attributes = h.attributes(r)
 	}
 	ctx, trail := h.tracer.Start(r.Context(), attributes)
-	if ctx != r.Context() { // the trail is new
-		trail.mayHaveBypassedRouting = true
+	if ctx != r.Context() { // the request is new
+		if trail != nil {
+			trail.mayHaveBypassedRouting = true
+		}
 		r = r.WithContext(ctx)
 	}
 	return r, trail

@@ -88,7 +88,7 @@ func (r *statusRecorder) Unwrap() http.ResponseWriter { return r.writer }
 // flushingResponse also implements [http.Flusher].
 type flushingResponse struct{ *statusRecorder }
 
-func (r flushingResponse) Flush() { r.writer.(http.Flusher).Flush() }
+func (r flushingResponse) Flush() { r.flush() }
 
 // http1Writer contains the optional interfaces of a response with HTTP/1.
 type http1Writer interface {
@@ -100,7 +100,7 @@ type http1Writer interface {
 
 type http1Response struct{ *statusRecorder }
 
-func (r http1Response) Flush() { r.writer.(http.Flusher).Flush() }
+func (r http1Response) Flush() { r.flush() }
 
 func (r http1Response) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	return r.writer.(http.Hijacker).Hijack()
@@ -124,7 +124,7 @@ type http2Writer interface {
 
 type http2Response struct{ *statusRecorder }
 
-func (r http2Response) Flush() { r.writer.(http.Flusher).Flush() }
+func (r http2Response) Flush() { r.flush() }
 
 func (r http2Response) Push(target string, opts *http.PushOptions) error {
 	return r.writer.(http.Pusher).Push(target, opts)

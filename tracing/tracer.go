@@ -10,6 +10,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -22,6 +23,7 @@ type Tracer struct {
 	isStartupWaitOver atomic.Bool // the wait at the start of the process has ended
 	logParseErrorOnce sync.Once   // for the first text that cannot be parsed
 
+	lostContexts      *lostcontext.Detector
 	hijackedConns     *hijackedConns
 	countFailuresOnce *sync.Once // adds the part of failed requests
 }
@@ -39,8 +41,8 @@ type processKey struct{}
 // [Counters].
 func New(client *sdk.Client) *Tracer {
 	recorder := outcome.RecorderOf(client)
-	p := client.Shared(processKey{}, func() any { return &processState{counters: Counters{outcomes: recorder}} }).(*processState)
-	return &Tracer{client: client, counters: &p.counters, hijackedConns: &p.hijackedConns, countFailuresOnce: &p.countFailuresOnce}
+	p := client.Shared(processKey{}, func() any { return &processState{counters: Counters{outcomes: recorder, identity: client.Identity()}} }).(*processState)
+	return &Tracer{client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), hijackedConns: &p.hijackedConns, countFailuresOnce: &p.countFailuresOnce}
 }
 
 // Client returns the client that the tracer was created with.
@@ -67,7 +69,8 @@ func (t *Tracer) Wait(ctx context.Context) {
 // If ctx already has a trail, even an ended one, Start returns that trail and decides nothing.
 //
 // [sdk.Rules.EnterLane] selects the lane. If no channel is active and the request is in no lane,
-// Start returns ctx and a nil trail, and does not allocate.
+// Start returns a nil trail. It then allocates only in a process that makes calls without a request,
+// see [Tracer.StartCall].
 //
 // The caller must open the trail. If its call of [Trail.Open] returns true, the caller must also
 // close the trail.
@@ -75,6 +78,10 @@ func (t *Tracer) Start(ctx context.Context, attributes sdk.Attributes) (context.
 	if trail := FromContext(ctx); trail != nil {
 		return ctx, trail
 	}
+	return t.startRoot(ctx, attributes)
+}
+
+func (t *Tracer) startRoot(ctx context.Context, attributes sdk.Attributes) (context.Context, *Trail) {
 	rules := t.client.Rules()
 	request := sdk.Request{Attributes: attributes, Now: time.Now}
 	if attributes == nil && rules.Asks() {
@@ -99,7 +106,7 @@ func (t *Tracer) StartIn(ctx context.Context, lane string, attributes sdk.Attrib
 // newRootTrail creates the trail of a request that begins here.
 func (t *Tracer) newRootTrail(ctx context.Context, rules *sdk.Rules, lane string, request sdk.Request) (context.Context, *Trail) {
 	if lane == "" && !rules.AnyActive() {
-		return ctx, nil
+		return t.lostContexts.MarkIfNeeded(ctx), nil
 	}
 	request.Seed = seedFromContext(ctx)
 	n := &trailContext{trail: Trail{seed: request.Seed, lane: lane, isRoot: true, counters: t.counters}}
@@ -162,7 +169,7 @@ func (t *Tracer) receive(ctx context.Context, text string, isDirect bool) (conte
 	}
 	lane := t.selectLane(rules, request)
 	if lane == "" && !rules.AnyActive() {
-		return ctx, nil
+		return t.lostContexts.MarkIfNeeded(ctx), nil
 	}
 	request.Seed = seedFromContext(ctx)
 	t.recordRequestWithoutDecision(rules)
@@ -273,7 +280,7 @@ func (t *Tracer) attachTrail(ctx context.Context, n *trailContext) (context.Cont
 			t.counters.ignoredAttributes.increment(series{channel: d.Channel, reason: d.Ignored.String()})
 		}
 	}
-	t.annotateSpan(ctx, trail)
+	t.AnnotateRequest(ctx, trail)
 	if member := FromBaggage(ctx); member != "" && member != trail.Text() {
 		ctx = ContextWithBaggage(ctx, trail.Text())
 	}

@@ -9,12 +9,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Trail contains the decisions of one request in one process. All calls of the request share it.
-// The first decision for a channel is final and never changes. All methods may be called
+// The first decision for a channel is final, except for a stream ([Operation]). All methods may be called
 // concurrently. They may also be called on a nil Trail, which has no decisions and counts
 // nothing.
 type Trail struct {
@@ -28,7 +29,8 @@ type Trail struct {
 	status int                 // of the HTTP response; 0 until it is sent
 	writer http.ResponseWriter // of the HTTP request, see statusRecorder
 
-	state atomic.Pointer[trailState]
+	state    atomic.Pointer[trailState]
+	isStream atomic.Bool // see Operation.IsStream
 
 	mu             sync.Mutex // held by writers only
 	hasEnded       bool
@@ -76,9 +78,9 @@ func (n *trailContext) Value(key any) any {
 	return n.Context.Value(key)
 }
 
-// FromContext returns the trail in ctx, or nil.
+// FromContext returns the trail in ctx, or nil. ctx may also be gin's context of a request.
 func FromContext(ctx context.Context) *Trail {
-	t, _ := ctx.Value(contextKey{}).(*Trail)
+	t, _ := lostcontext.Value(ctx, contextKey{}).(*Trail)
 	return t
 }
 

@@ -58,6 +58,9 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return t.base.RoundTrip(stripDecisions(r, t.laneHeader()))
 	}
 	trail := FromContext(r.Context())
+	if trail == nil {
+		t.tracer.lostContexts.Check(r.Context(), r.URL.Hostname())
+	}
 	text := trail.Text()
 	switch {
 	case text != "":

@@ -28,6 +28,8 @@ type Estate struct {
 	// HasGroups means that a service of the channel has consumers, and that there has been a migration
 	// to consumer groups for each colour.
 	HasGroups bool
+	// LostContexts has the targets that a service calls without the context of a request, by service.
+	LostContexts map[string][]string
 	// Owners has the channel that has claimed a service for its release, by service.
 	Owners map[string]string
 	// Now is the time at which the release would begin; zero: time windows are not checked.

@@ -24,6 +24,7 @@ var (
 	riskProcessesWithoutColor      = message.Declare("risk.processes-without-color", "%d processes of %s have no colour: they cannot be drained, so the release will not begin")
 	riskColorWithoutProcess        = message.Declare("risk.color-without-process", "no %s process of service %s sends reports, so the service is unavailable while %s is drained")
 	riskOverload                   = message.Declare("risk.overload", "while %s is drained, %d %s processes of %s do the work of %d: each gets %.1f times its current load")
+	riskMoreLostContexts           = message.Declare("risk.more-lost-contexts", "%d more services make calls without the context of a request: bluegreen lint lists them")
 	riskNoWindow                   = message.Declare("risk.no-window", "no time window opens within eight days: no step can begin")
 	riskWindowTooShort             = message.Declare("risk.window-too-short", "the release takes at least %s and probably %s, but the time window closes after %s: the remaining steps wait for the next window")
 	riskHealthOff                  = message.Declare("risk.health-off", "the health gate is off: new code that fails or is slow gets all traffic")

@@ -51,7 +51,7 @@ const maxWeightChanges = 10
 const maxLoadFactor = 2.0
 
 func findRisks(p *plan.Plan, e Estate) []Risk {
-	found := channelRisks(p, e)
+	found := append(channelRisks(p, e), lostContextRisks(e)...)
 	found = append(found, holdTimeRisks(p, e.Jitter)...)
 	found = append(found, deployRisks(p, e)...)
 	found = append(found, weightRisks(p)...)

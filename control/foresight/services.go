@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
@@ -41,4 +42,19 @@ func serviceRisks(p *plan.Plan, e Estate) (found []Risk) {
 // topic. [Look] does not know the subscriptions, so its caller adds this risk.
 func UnevenTopicRisk(service, group, topic string, unsubscribed, processes int) Risk {
 	return newRisk("", riskInconsistentSubscription.New(service, unsubscribed, processes, group, topic))
+}
+
+// maxLostContextRisks is the number of services that a preview names for calls without a request.
+const maxLostContextRisks = 10
+
+// lostContextRisks returns the services that make calls without a request. Any service may reach the
+// channel through others, so those outside the channel count too.
+func lostContextRisks(e Estate) (found []Risk) {
+	for i, service := range sortedKeys(e.LostContexts) {
+		if i == maxLostContextRisks {
+			return append(found, newRisk("", riskMoreLostContexts.New(len(e.LostContexts)-i)))
+		}
+		found = append(found, newRisk("", fleet.MsgLostContext.New(service, strings.Join(e.LostContexts[service], ", ")), fleet.MsgPassContext.New()))
+	}
+	return found
 }

@@ -16,7 +16,7 @@ func TestCloseWaitsForWorkFromBeforeTheRelease(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
-		if blockers := mustFail[*WaitError](t, err, "order-blue-1", "1 blue requests in flight: Watch").Holds; len(blockers) != 1 {
+		if blockers := mustFail[*WaitError](t, err, "order-blue-1", "1 blue requests in flight: Watch (2m)").Holds; len(blockers) != 1 {
 			t.Errorf("got blockers %v, want only the stream on blue", blockers)
 		}
 		w.runAfter(30*time.Second, stream.End)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -28,6 +29,7 @@ func PreviewData(ctx context.Context, s *store.Store, channel string) (foresight
 	}
 	e.Jitter = ReleaseJitter(ix.Settings, reports)
 	e.Processes, e.Neutral = map[string]sdk.PerColor[int]{}, map[string]int{}
+	e.LostContexts = fleet.LostContexts(reports)
 	e.Traffic = map[string]float64{}
 	for i := range reports {
 		id := reports[i].Identity

@@ -7,10 +7,15 @@ import (
 	"net"
 	"net/http"
 	"sync"
+
+	"github.com/bluegreen-go/bluegreen/registry"
 )
 
 // maxAttempts is the number of instances to which one request tries to connect.
 const maxAttempts = 5
+
+// guardMetadataKey marks an instance without the SDK whose metadata a guard writes.
+const guardMetadataKey = "bg.guard"
 
 func isFailure(res *http.Response, err error) bool {
 	return err != nil || res.StatusCode >= http.StatusInternalServerError
@@ -32,6 +37,9 @@ func (t *transport) send(ctx context.Context, call *Call, r *http.Request) (*htt
 		if r.Body != nil && r.Body != http.NoBody {
 			body = &attemptBody{body: r.Body}
 			attempt.Body = body
+		}
+		if call.call != nil {
+			call.call.SetTarget(t.service.name+r.URL.Path, in.Metadata[registry.KeyProto] != "" && in.Metadata[guardMetadataKey] == "")
 		}
 		var res *http.Response
 		res, err = t.next.RoundTrip(attempt)

@@ -117,7 +117,7 @@ type Call struct {
 // request. The caller must end the call with End.
 func (s *Service) Begin(ctx context.Context) (context.Context, *Call) {
 	s.tracer.Wait(ctx)
-	ctx, trail := s.tracer.Start(ctx, nil)
+	ctx, trail := s.tracer.StartCall(ctx, s.name, nil)
 	c := &Call{service: s}
 	if trail != nil {
 		c.call = s.callStarter.Start(ctx, s.tracer, trail)

@@ -1,9 +1,9 @@
 package pick
 
 import (
+	"context"
 	"io"
 	"net/http"
-	"sync"
 
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -31,7 +31,7 @@ type transport struct {
 }
 
 // RoundTrip implements [http.RoundTripper]. The call ends when the response body is read to its end
-// or closed.
+// or closed, or when the context of the request ends.
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, call := t.service.Begin(r.Context())
 	res, err := t.send(ctx, call, r)
@@ -42,11 +42,11 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		call.End()
 		return res, err
 	}
-	if res.Body == nil || res.Body == http.NoBody {
+	if call.call == nil || res.Body == nil || res.Body == http.NoBody {
 		call.End()
 		return res, nil
 	}
-	res.Body = endCallWithBody(res.Body, call)
+	res.Body = endCallWithBody(ctx, res.Body, call)
 	return res, nil
 }
 
@@ -67,8 +67,10 @@ type trackedBody struct {
 
 // endCallWithBody wraps the body of a response. The result is still an io.Writer if the body is one (an
 // upgraded connection).
-func endCallWithBody(b io.ReadCloser, c *Call) io.ReadCloser {
-	wrapped := &trackedBody{b, sync.OnceFunc(c.End)}
+func endCallWithBody(ctx context.Context, b io.ReadCloser, c *Call) io.ReadCloser {
+	c.call.Hold()
+	stop := context.AfterFunc(ctx, c.End)
+	wrapped := &trackedBody{b, func() { stop(); c.End() }}
 	if w, ok := b.(io.Writer); ok {
 		return struct {
 			*trackedBody

@@ -71,7 +71,9 @@ type Call struct {
 	mu                   sync.Mutex
 	decision             sdk.Decision
 	service              string
-	releaseTrail         func() // releases a trail that another part of the process has opened; nil: not retained
+	targetName           string // see SetTarget
+	targetHasSDK         bool
+	releaseTrail         func() // ends the count of Hold; nil: the call is not held
 	endPendingRetryCount func() // stops counting the next attempt; nil: none is expected
 }
 

@@ -13,15 +13,57 @@ import (
 func (c *Call) Trail() *tracing.Trail { return c.trail }
 
 // Hold counts the call as in flight until End, even if its request ends earlier. It is for work
-// that continues after the response, such as a stream. Call it before End.
+// that continues after the response has begun, such as a stream. Call it at most once.
+//
+// A program may never end such a call, although its server has finished. So a drain ends the count
+// of a call that is 10 s old, and relies on the count of the server. See [Call.SetTarget].
 func (c *Call) Hold() {
-	if c.ownsTrail || c.endStandaloneInFlightCount != nil {
-		return // counts until End without it
-	}
-	release := c.trail.Hold()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.releaseTrail = release
+	if c.isEnded.Load() {
+		return
+	}
+	activity, release := c.tracer.Client().Activity(), func() {}
+	held := &heldCall{call: c, decisions: c.trail.Decisions(), isOnlyCount: c.decision.Color != sdk.Neutral && !c.targetHasSDK}
+	switch {
+	case c.ownsTrail || c.endStandaloneInFlightCount != nil: // counts until End anyway
+	case held.isOnlyCount: // the request may leave the colour
+		release = countDecisions(activity, held.decisions)
+	default:
+		release = c.trail.Hold()
+	}
+	task := activity.TrackDecided(sdk.KindCall, c.targetName, held)
+	c.releaseTrail = func() { release(); task.End() }
+}
+
+// SetTarget says what an attempt calls: the name that a drain shows, and whether the process of the
+// instance has the SDK and so counts its own requests.
+func (c *Call) SetTarget(name string, hasSDK bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.targetName, c.targetHasSDK = name, hasSDK
+}
+
+// heldCall is a call as a task of its process.
+type heldCall struct {
+	call        *Call
+	decisions   []sdk.Decision
+	isOnlyCount bool // the called instance has a colour, but no SDK
+}
+
+// Decisions implements [sdk.Decided].
+func (h *heldCall) Decisions() []sdk.Decision {
+	if h.isOnlyCount {
+		return h.decisions
+	}
+	return h.call.trail.Decisions()
+}
+
+// LeaveColor implements [sdk.Decided].
+func (h *heldCall) LeaveColor(*sdk.Channel, sdk.Color) {
+	if !h.isOnlyCount {
+		h.call.End()
+	}
 }
 
 // Over reports whether the call has ended. The failback cluster makes further attempts after that.

@@ -91,8 +91,8 @@ func (r *Roster) findBusyProcesses(channel string, color sdk.Color, count func(*
 // reported.
 func describeInFlight(rep *sdk.Report, channel string, color sdk.Color, n int64) message.Message {
 	text := MsgRequestsInFlight.New(n, message.Color(color))
-	if c, _ := rep.Of(channel); rep.Identity.Color == color && len(c.Tasks) > 0 {
-		return msgWithTasks.New(text, strings.Join(c.Tasks, ", "))
+	if c, _ := rep.Of(channel); len(c.Tasks) > 0 {
+		return msgWithTasks.New(text, describeTasks(&c, time.Now()))
 	}
 	return text
 }

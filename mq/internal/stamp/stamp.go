@@ -129,7 +129,7 @@ func (s *Stamper) ensureRequest(ctx context.Context, attributes func() sdk.Attri
 	if attributes != nil {
 		by = attributes()
 	}
-	ctx, trail := s.tracer.Start(ctx, by)
+	ctx, trail := s.tracer.StartCall(ctx, "RocketMQ", by)
 	if trail != nil {
 		s.requestsStarted.Add(1)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
@@ -94,6 +95,17 @@ func lintDifferences(s *storage.Client, ch *sdk.Channel, reports []sdk.Report) (
 		if d.Refusal != "" {
 			findings = append(findings, Finding{Severity: SeverityProblem, Where: "channel " + ch.Name, Text: d.String()})
 		}
+	}
+	return findings
+}
+
+// lintLostContexts returns a notice for each service that makes calls without a request. A poller
+// does so on purpose, so this is no problem that fails the command.
+func lintLostContexts(reports []sdk.Report) (findings []Finding) {
+	targets := fleet.LostContexts(reports)
+	for _, service := range slices.Sorted(maps.Keys(targets)) {
+		text := fleet.MsgLostContext.New(service, strings.Join(targets[service], ", "))
+		findings = append(findings, Finding{SeverityNotice, service, text.String(), fleet.MsgPassContext.New().String()})
 	}
 	return findings
 }

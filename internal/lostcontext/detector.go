@@ -1,0 +1,129 @@
+// Package lostcontext finds the request of a context, and names calls that have none although their
+// process serves requests. Each such call gets a colour of its own.
+//
+// The detection works between releases, when requests have no trail. It then knows a request by the
+// values that its server has put into the context, so it allocates nothing for a correct call.
+package lostcontext
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+)
+
+// Section is the name of the section of a report that has the result of [Detector.Targets].
+const Section = "lost-context"
+
+const (
+	// minRequests is how often a call must follow a new request before it is named. Calls at the start of
+	// a process do not.
+	minRequests = 3
+
+	maxTargets     = 4 // each one causes a report
+	maxSuspects    = 64
+	maxTargetBytes = 160
+)
+
+type markKey struct{}
+
+// Mark returns a context that belongs to a request, for work whose framework leaves no sign of that.
+func Mark(ctx context.Context) context.Context { return context.WithValue(ctx, markKey{}, true) }
+
+// Detector watches the calls of one process. Its methods may be called concurrently.
+type Detector struct {
+	Received *atomic.Int64       // number of requests that the process has received
+	OnFound  func(target string) // called once for each named target
+
+	requestKeys atomic.Pointer[[]any]
+	hasSuspects atomic.Bool
+
+	mu       sync.Mutex
+	suspects map[string]suspect
+	targets  []string
+}
+
+type suspect struct {
+	received int64 // Received at the last call
+	count    int
+}
+
+// SharedKey is the key under which the client of a process holds its detector.
+type SharedKey struct{}
+
+// Of returns the detector of a client. tracing.New has created it.
+func Of(client interface{ Shared(any, func() any) any }) *Detector {
+	return client.Shared(SharedKey{}, func() any { return new(Detector) }).(*Detector)
+}
+
+// AddRequestKey names a context key that has a value in all requests of a server.
+func (d *Detector) AddRequestKey(key any) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	keys := []any{key}
+	if before := d.requestKeys.Load(); before != nil {
+		keys = append(keys, *before...)
+	}
+	d.requestKeys.Store(&keys)
+}
+
+func (d *Detector) hasRequest(ctx context.Context) bool {
+	if keys := d.requestKeys.Load(); keys != nil && slices.ContainsFunc(*keys, func(key any) bool { return ctx.Value(key) != nil }) {
+		return true
+	}
+	return Value(ctx, http.ServerContextKey) != nil || ctx.Value(markKey{}) != nil
+}
+
+// MarkIfNeeded returns the context for a request without a trail. It marks the context only after the
+// process has made a call that seemed to have no request.
+func (d *Detector) MarkIfNeeded(ctx context.Context) context.Context {
+	if !d.hasSuspects.Load() || d.hasRequest(ctx) {
+		return ctx
+	}
+	return Mark(ctx)
+}
+
+// Check examines a call whose context has no trail. target is the called method or service.
+func (d *Detector) Check(ctx context.Context, target string) {
+	if received := d.Received.Load(); received > 0 && !d.hasRequest(ctx) && d.countCall(target, received) {
+		d.Add(target)
+	}
+}
+
+// countCall reports whether this call is the one after which the target is named.
+func (d *Detector) countCall(target string, received int64) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	s, isKnown := d.suspects[target]
+	if s.received == received || s.count == minRequests || !isKnown && len(d.suspects) == maxSuspects {
+		return false
+	}
+	if !d.hasSuspects.Swap(true) {
+		d.suspects = map[string]suspect{}
+	}
+	d.suspects[strings.Clone(target)] = suspect{received, s.count + 1}
+	return s.count+1 == minRequests
+}
+
+// Add names a target at once.
+func (d *Detector) Add(target string) {
+	target = strings.ToValidUTF8(target[:min(len(target), maxTargetBytes)], "")
+	d.mu.Lock()
+	isNew := len(d.targets) < maxTargets && !slices.Contains(d.targets, target)
+	if isNew {
+		d.targets = append(d.targets, target)
+	}
+	d.mu.Unlock()
+	if isNew {
+		d.OnFound(target)
+	}
+}
+
+// Targets returns the first four named targets.
+func (d *Detector) Targets() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.targets)
+}
