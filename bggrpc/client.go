@@ -26,7 +26,7 @@ func NewClient(app App, target string, opts ...grpc.DialOption) (*grpc.ClientCon
 }
 
 // DialOptions returns the options for a connection, followed by others. Its calls carry the decisions
-// of their requests. With the target nacos:///RECORD or nacos:///RECORD?group=GROUP, each call goes to
+// of their requests. With the target nacos:///RECORD or nacos:///RECORD?group=GROUP&namespace=ID, each call goes to
 // a ready instance of the decided colour. With other targets, calls go to all addresses in turn.
 //
 // A service config in others replaces the one of these options, so it must name the balancer:

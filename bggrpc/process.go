@@ -2,8 +2,6 @@ package bggrpc
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,8 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
-	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/registry/directory"
 	"github.com/bluegreen-go/bluegreen/registry/route"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -39,17 +36,12 @@ type process struct {
 	registerWithClientOnce sync.Once
 	countFailuresOnce      sync.Once
 
-	connectOnce sync.Once
-	namingReady chan struct{} // closed when naming is set
-	naming      *registry.Naming
-	stopped     chan struct{} // closed when the process has stopped
-
 	needsBaggage       atomic.Bool  // Nacos has listed an instance without this package
 	longestCallTimeout atomic.Int64 // the longest time that a call was given, as a time.Duration
 	calledMethods      sync.Map     // the called methods, as keys
 
 	mu                 sync.Mutex
-	subscriptions      map[recordName]*recordSubscription
+	subscriptions      map[directory.Location]*recordSubscription
 	resolvers          map[*nacosResolver]bool
 	providedInterfaces map[string][]string // the provided methods, by interface
 	calledInterfaces   map[string]bool
@@ -62,8 +54,8 @@ func processOf(app App) *process {
 	client := app.Tracer().Client()
 	p := client.Shared(processKey{}, func() any {
 		return &process{
-			app: app, tracer: app.Tracer(), client: client, stop: newServerStop(), namingReady: make(chan struct{}), stopped: make(chan struct{}),
-			subscriptions: map[recordName]*recordSubscription{}, resolvers: map[*nacosResolver]bool{},
+			app: app, tracer: app.Tracer(), client: client, stop: newServerStop(),
+			subscriptions: map[directory.Location]*recordSubscription{}, resolvers: map[*nacosResolver]bool{},
 			providedInterfaces: map[string][]string{}, calledInterfaces: map[string]bool{},
 		}
 	}).(*process)
@@ -72,46 +64,8 @@ func processOf(app App) *process {
 		p.stop.addHooks(client)
 		client.AddPart("rpc", p) // control reads the client timeout of every RPC framework under this name
 		client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(p.inventory)))
-		client.OnShutdown(sdk.StopClients, "grpc", func(context.Context) error { close(p.stopped); return nil })
 	})
 	return p
-}
-
-var errStopped = errors.New("the process has stopped")
-
-// awaitNaming returns the naming client of the process. It blocks until the address of Nacos is
-// known. If the client cannot be created, the process stops with that error.
-func (p *process) awaitNaming(ctx context.Context) (*registry.Naming, error) {
-	p.connectOnce.Do(func() { p.app.OnNacos(p.openNaming) })
-	select {
-	case <-p.namingReady:
-		return p.naming, nil
-	case <-p.stopped:
-		return nil, errStopped
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
-}
-
-func (p *process) openNaming(cfg nacos.Config) error {
-	opened, err := libraryclient.Open(cfg.CacheDir, cfg.ClientParam)
-	if err != nil {
-		return fmt.Errorf("bggrpc: %w", err)
-	}
-	p.naming = registry.Decorate(opened.Client, p.client,
-		registry.WithServers(opened.Param.ServerConfigs, *opened.Param.ClientConfig), registry.WithFarewell(registry.DefaultFarewell))
-	close(p.namingReady)
-	closeNaming := sync.OnceValue(func() error {
-		err := p.naming.Shutdown(context.Background()) // has already run, unless the process stopped while it connected
-		return errors.Join(err, opened.Close())
-	})
-	p.client.OnShutdown(sdk.StopClients, "grpc registry", func(context.Context) error { return closeNaming() })
-	select {
-	case <-p.stopped: // the hook may have come too late
-		return closeNaming()
-	default:
-		return nil
-	}
 }
 
 var (

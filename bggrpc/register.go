@@ -6,26 +6,30 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strconv"
-	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 	"google.golang.org/grpc"
 
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/registry/directory"
 	"github.com/bluegreen-go/bluegreen/sdk"
-	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // Option configures [Serve] and [Register].
-type Option interface{ apply(*recordName) }
+type Option interface{ apply(*registry.Record) }
 
-// WithRecord sets the group and the name under which Nacos lists the server. An empty group is the
-// default group. The default name is the service of the process followed by ".grpc", as in Kratos.
-func WithRecord(group, name string) Option { return recordName{group, name} }
+type optionFunc func(*registry.Record)
 
-func (n recordName) apply(to *recordName) { *to = n }
+func (f optionFunc) apply(r *registry.Record) { f(r) }
+
+// As sets how Nacos lists the server. It replaces the options before it.
+func As(record registry.Record) Option {
+	return optionFunc(func(r *registry.Record) { *r = record })
+}
+
+// WithRecord sets only the group and the name of the [registry.Record].
+func WithRecord(group, name string) Option {
+	return optionFunc(func(r *registry.Record) { r.Group, r.Name = group, name })
+}
 
 // Serve registers a server like [Register] and serves on the listener. It returns when the process
 // has stopped, like App.Serve.
@@ -43,65 +47,35 @@ func Serve(app App, server *grpc.Server, l net.Listener, opts ...Option) error {
 	})
 }
 
-// adapterMetadataKey is in the metadata of instances that this package has registered. Their processes report
-// their interfaces, and need no baggage.
-const adapterMetadataKey = "bg.grpc"
-
-// connectTimeout is how long a registration waits for the address of Nacos and for its client.
-const connectTimeout = time.Minute
-
 // Register adds a server to Nacos, where its instance follows the rules. Call it when the server
-// listens and has all its services. address is the host and port that callers connect to. If the host
-// is empty or means all interfaces, Register uses the first IPv4 address of the machine.
+// listens on address and has all its services. [registry.Record] describes what it registers. While
+// Nacos is unreachable, Register succeeds and registers later.
 //
-// When the process stops, it removes the instance, waits a second for the callers to notice, and then
-// stops the server gracefully. While Nacos is unreachable, Register succeeds and registers later.
+// When the process stops, it fails health checks, removes the instance, waits a second for the callers
+// to notice, and stops the server gracefully after its HTTP servers.
 func Register(app App, server *grpc.Server, address string, opts ...Option) error {
-	p := processOf(app)
-	name := recordName{name: p.client.Identity().Service + ".grpc"}
+	var record registry.Record
 	for _, o := range opts {
-		o.apply(&name)
+		o.apply(&record)
 	}
-	host, port, err := splitAddress(address)
-	if err != nil {
-		return fmt.Errorf("bggrpc: failed to register service %s: %w", name.name, err)
-	}
-	ctx, cancel := context.WithTimeoutCause(context.Background(), connectTimeout,
-		fmt.Errorf("no connection to Nacos after %v; set %s", connectTimeout, nacos.EnvAddress))
-	defer cancel()
-	n, err := p.awaitNaming(ctx)
-	if err != nil {
-		return fmt.Errorf("bggrpc: failed to register service %s: %w", name.name, err)
-	}
-	p.addInterfaces(name.name, server.GetServiceInfo())
+	p := processOf(app)
 	p.client.OnShutdown(sdk.StopRPC, "grpc "+address, func(ctx context.Context) error { return p.stop.closeServer(ctx, server) })
-	_, err = registry.Follow(p.client, n, []vo.RegisterInstanceParam{{
-		GroupName: name.group, ServiceName: name.name, Ip: host, Port: port, Metadata: map[string]string{adapterMetadataKey: "1"},
-	}})
-	return err
+	records := directory.Of(app)
+	p.addInterfaces(records.Names(directory.GRPC, record), server.GetServiceInfo())
+	if err := records.Register(directory.GRPC, address, record); err != nil {
+		return fmt.Errorf("bggrpc: failed to register the server of %s: %w", p.client.Identity().Service, err)
+	}
+	return nil
 }
 
-// splitAddress returns the host and the port to register.
-func splitAddress(address string) (host string, port uint64, err error) {
-	host, digits, err := net.SplitHostPort(address)
-	if err != nil {
-		return "", 0, err
-	}
-	if port, err = strconv.ParseUint(digits, 10, 16); err != nil || port == 0 {
-		return "", 0, fmt.Errorf("invalid address %s: want a port from 1 to 65535", address)
-	}
-	if host == "" || net.ParseIP(host).IsUnspecified() {
-		host = naming.HostIP()
-	}
-	return host, port, nil
-}
-
-// addInterfaces adds the services of a server to the report. The record counts as an interface too,
+// addInterfaces adds the services of a server to the report. A record counts as an interface too,
 // so that callers do not wait for a colour that has no gRPC server.
-func (p *process) addInterfaces(record string, services map[string]grpc.ServiceInfo) {
+func (p *process) addInterfaces(records []string, services map[string]grpc.ServiceInfo) {
 	p.mu.Lock()
-	if record != p.client.Identity().Service {
-		p.providedInterfaces[record] = nil
+	for _, record := range records {
+		if record != p.client.Identity().Service {
+			p.providedInterfaces[record] = nil
+		}
 	}
 	for name, info := range services {
 		if isBuiltinGRPCMethod("/" + name) {

@@ -2,7 +2,6 @@ package bggrpc
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"net"
 	"slices"
@@ -12,12 +11,12 @@ import (
 	"sync/atomic"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
-	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 	"google.golang.org/grpc/attributes"
 	"google.golang.org/grpc/resolver"
 
 	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/registry/directory"
 	"github.com/bluegreen-go/bluegreen/registry/route"
 	"github.com/bluegreen-go/bluegreen/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -25,15 +24,12 @@ import (
 
 const scheme = "nacos"
 
-// recordName identifies a list of instances in Nacos.
-type recordName struct{ group, name string }
-
 // instance is a server that Nacos lists.
 type instance struct {
 	address    string
 	class      view.Class
 	weight     int64
-	hasAdapter bool // see adapterMetadataKey
+	hasAdapter bool // see directory.KeyGRPC
 }
 
 func classOfInstance(in *instance) view.Class { return in.class }
@@ -53,7 +49,7 @@ func instancesOf(record string, list []model.Instance) []*instance {
 				Color:   color, Lane: in.Metadata[registry.KeyLane], Version: in.Metadata[registry.KeyVersion],
 			},
 			weight:     int64(in.Weight * 100), // the smallest weight in Nacos is 0.01
-			hasAdapter: in.Metadata[adapterMetadataKey] != "",
+			hasAdapter: in.Metadata[directory.KeyGRPC] != "",
 		})
 	}
 	return instances
@@ -70,7 +66,8 @@ type recordSubscription struct {
 }
 
 // subscribe returns the subscription to a record, and starts it at the first call.
-func (p *process) subscribe(name recordName) *recordSubscription {
+func (p *process) subscribe(name directory.Location) *recordSubscription {
+	records := directory.Of(p.app)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if rec := p.subscriptions[name]; rec != nil {
@@ -79,16 +76,7 @@ func (p *process) subscribe(name recordName) *recordSubscription {
 	rec := &recordSubscription{}
 	p.subscriptions[name] = rec
 	go func() {
-		param := &vo.SubscribeParam{GroupName: name.group, ServiceName: name.name, SubscribeCallback: func(list []model.Instance, err error) {
-			if err == nil {
-				rec.setInstances(instancesOf(name.name, list))
-			}
-		}}
-		n, err := p.awaitNaming(context.Background())
-		if err == nil {
-			err = n.Subscribe(param)
-		}
-		rec.finishInitialRead(err)
+		rec.finishInitialRead(records.Subscribe(name, func(list []model.Instance) { rec.setInstances(instancesOf(name.Name, list)) }))
 	}()
 	return rec
 }
@@ -140,9 +128,13 @@ func (b resolverBuilder) Build(target resolver.Target, conn resolver.ClientConn,
 	if target.URL.Host != "" || target.Endpoint() == "" {
 		return nil, fmt.Errorf("bggrpc: invalid target %s: want nacos:///RECORD without a host; the Nacos address comes from the process's configuration", target.URL.Redacted())
 	}
-	p, name := b.process, recordName{target.URL.Query().Get("group"), target.Endpoint()}
-	r := &nacosResolver{process: p, name: name.name, conn: conn, subscription: p.subscribe(name)}
-	p.addReference(name.name)
+	name, err := directory.ParseLocation(target.Endpoint(), target.URL.RawQuery)
+	if err != nil {
+		return nil, fmt.Errorf("bggrpc: %w", err)
+	}
+	p := b.process
+	r := &nacosResolver{process: p, name: name.Name, conn: conn, subscription: p.subscribe(name)}
+	p.addReference(name.Name)
 	p.mu.Lock()
 	p.resolvers[r] = true
 	p.mu.Unlock()

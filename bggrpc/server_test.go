@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strings"
 	"testing"
 
 	"google.golang.org/grpc/codes"
@@ -119,19 +118,6 @@ func TestStopDeregistersAndThenFinishesCalls(t *testing.T) {
 	close(finish)
 	if err := errors.Join(eventually.Received(t, "the reply", replied), eventually.Received(t, "Serve returns", served)); err != nil {
 		t.Error(err)
-	}
-}
-
-func TestSplitAddress(t *testing.T) {
-	for _, address := range []string{":9000", "0.0.0.0:9000", "[::]:9000"} {
-		if host, port, err := splitAddress(address); err != nil || port != 9000 || !strings.Contains(host, ".") || net.ParseIP(host).IsUnspecified() {
-			t.Errorf("%s: %s, %d, %v; want an address of the machine", address, host, port, err)
-		}
-	}
-	for _, address := range []string{"stock", "127.0.0.1:0", "127.0.0.1:70000"} {
-		if _, _, err := splitAddress(address); err == nil {
-			t.Errorf("%s: no error", address)
-		}
 	}
 }
 

@@ -6,6 +6,6 @@
 //	client := &http.Client{Transport: bghttp.Transport(app, nil, "stock")} // calls http://stock/…
 //	err := bghttp.ListenAndServe(app, &http.Server{Addr: ":8080", Handler: handler})
 //
-// It uses the Nacos of the process, and the default group there. For another registry or more
-// settings, use [registry.Follow] and package [pick].
+// It uses the Nacos of the process; [registry.Record] has the settings. For another Nacos,
+// use [registry.Follow] and package [pick].
 package bghttp

@@ -7,19 +7,22 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/vo"
-
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/registry"
-	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/registry/directory"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
+// App is a process that takes part in blue-green releases. bluegreen.Start returns one.
+type App interface {
+	Tracer() *tracing.Tracer
+	OnNacos(func(nacos.Config) error)
+	Serve(func() error) error
+}
+
 // ListenAndServe runs an HTTP server that other services call, with TLS if it has a TLSConfig. It
-// registers the server under the name of the service, with the address that it listens on. If that is
-// all interfaces, it registers the first IPv4 address of the host.
+// registers the server with the defaults of [registry.Record].
 //
 // It trusts the decisions in requests. For a server that clients from outside reach, use
 // App.ListenAndServe instead.
@@ -27,6 +30,11 @@ import (
 // ListenAndServe returns when the process has stopped. A stop first removes the instance from the
 // registry, and then waits for the running requests.
 func ListenAndServe(app App, server *http.Server, opts ...tracing.MiddlewareOption) error {
+	return ListenAndServeAs(app, server, registry.Record{}, opts...)
+}
+
+// ListenAndServeAs works like [ListenAndServe], and sets how Nacos lists the server.
+func ListenAndServeAs(app App, server *http.Server, record registry.Record, opts ...tracing.MiddlewareOption) error {
 	l, err := net.Listen("tcp", cmp.Or(server.Addr, ":http"))
 	if err != nil {
 		return app.Serve(func() error { return err })
@@ -37,7 +45,16 @@ func ListenAndServe(app App, server *http.Server, opts ...tracing.MiddlewareOpti
 	server.Handler = app.Tracer().Middleware(append([]tracing.MiddlewareOption{tracing.WithTrust()}, opts...)...)(server.Handler)
 	client := app.Tracer().Client()
 	client.OnShutdown(stopphase.HTTP, "http "+l.Addr().String(), server.Shutdown)
-	app.OnNacos(func(cfg nacos.Config) error { return register(client, cfg, l.Addr().(*net.TCPAddr)) })
+	records, kind := directory.Of(app), directory.HTTP
+	if server.TLSConfig != nil {
+		kind = directory.HTTPS
+	}
+	app.OnNacos(func(nacos.Config) error {
+		if err := records.Register(kind, l.Addr().String(), record); err != nil {
+			return fmt.Errorf("bghttp: failed to register the server of %s: %w", client.Identity().Service, err)
+		}
+		return nil
+	})
 	return app.Serve(func() (err error) {
 		if server.TLSConfig != nil {
 			err = server.ServeTLS(l, "", "")
@@ -49,19 +66,4 @@ func ListenAndServe(app App, server *http.Server, opts ...tracing.MiddlewareOpti
 		}
 		return err
 	})
-}
-
-func register(client *sdk.Client, cfg nacos.Config, at *net.TCPAddr) error {
-	c, err := connect(client, cfg)
-	if err != nil {
-		return err
-	}
-	instance := vo.RegisterInstanceParam{ServiceName: client.Identity().Service, Ip: at.IP.String(), Port: uint64(at.Port)}
-	if at.IP.IsUnspecified() {
-		instance.Ip = naming.HostIP()
-	}
-	if _, err := registry.Follow(client, c.namingClient, []vo.RegisterInstanceParam{instance}, c.option); err != nil {
-		return fmt.Errorf("failed to register the HTTP server: %w", err)
-	}
-	return nil
 }

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
-	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+
+	"github.com/bluegreen-go/bluegreen/registry/directory"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -15,15 +18,23 @@ import (
 // service with the colour of the request, see [pick.Service.Transport]. Requests for other hosts go to
 // base unchanged, without decisions. A nil base means [http.DefaultTransport].
 //
+// A service is the name of a record, optionally followed by ?group=GROUP&namespace=ID. The port of a URL
+// is ignored: the instance has its own.
+//
 // The process watches the services from now on. A request waits until the address of Nacos is known.
 func Transport(app App, base http.RoundTripper, services ...string) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
 	}
-	t := &transport{base: base, transportByService: map[string]http.RoundTripper{}, serviceNames: services, ready: make(chan struct{})}
-	app.OnNacos(func(cfg nacos.Config) error {
+	t := &transport{base: base, transportByService: map[string]http.RoundTripper{}, ready: make(chan struct{})}
+	for _, service := range services {
+		name, _, _ := strings.Cut(service, "?")
+		t.serviceNames = append(t.serviceNames, name)
+	}
+	records := directory.Of(app)
+	app.OnNacos(func(nacos.Config) error {
 		defer close(t.ready)
-		t.err = t.watch(app, cfg)
+		t.err = t.watch(app, records, services)
 		return t.err
 	})
 	return t
@@ -38,15 +49,14 @@ type transport struct {
 	err                error
 }
 
-func (t *transport) watch(app App, cfg nacos.Config) error {
-	client := app.Tracer().Client()
-	c, err := connect(client, cfg)
-	if err != nil {
-		return err
-	}
-	n := registry.Decorate(c.namingClient, client, c.option)
-	for _, name := range t.serviceNames {
-		s, err := pick.Open(app.Tracer(), n, "", name)
+func (t *transport) watch(app App, records *directory.Directory, services []string) error {
+	for _, service := range services {
+		name, query, _ := strings.Cut(service, "?")
+		at, err := directory.ParseLocation(name, query)
+		if err != nil {
+			return fmt.Errorf("bghttp: %w", err)
+		}
+		s, err := pick.OpenFunc(app.Tracer(), name, func(deliver func([]model.Instance)) error { return records.Subscribe(at, deliver) })
 		if err != nil {
 			return err
 		}

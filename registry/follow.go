@@ -1,7 +1,6 @@
 package registry
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -232,37 +231,6 @@ func (n *Naming) cancelDeferredDisables() {
 	if changed {
 		n.client.Recheck()
 	}
-}
-
-// isOtherColorLive reports whether the registry shows a live instance of the other colour of this
-// service. It checks all names under which this process registers, because an interface that only
-// the new code offers never has instances of the other colour.
-func (n *Naming) isOtherColorLive(reader *registryReader, r *record) (bool, error) {
-	n.mu.Lock()
-	records := []*record{r}
-	for _, other := range n.records {
-		if other != r {
-			records = append(records, other)
-		}
-	}
-	n.mu.Unlock()
-	for _, r := range records {
-		list, err := reader.list(r)
-		if err != nil {
-			return false, err
-		}
-		if slices.ContainsFunc(list, n.isLiveInOtherColor) {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-// isLiveInOtherColor reports whether a record is a live instance of the other colour of this service. One
-// interface can have instances of several services.
-func (n *Naming) isLiveInOtherColor(i model.Instance) bool {
-	return i.Enable && i.Healthy && strings.EqualFold(i.Metadata[KeyColor], n.id.Color.Other().String()) &&
-		cmp.Or(i.Metadata[KeyService], n.id.Service) == n.id.Service
 }
 
 // enableIfNoRulesAndOtherColorDown enables a process that has never read any rules, if the other colour has no live

@@ -39,7 +39,8 @@ var decoratedClients struct {
 // instances.
 //
 // The weight in the params applies until the rules set one, see [Wanted]. For a process without a
-// colour it always applies. Follow ignores Enable, Healthy and Ephemeral in the params, and treats
+// colour it always applies. An instance without a weight takes that of the other instances, and at
+// least 1. Follow ignores Enable, Healthy and Ephemeral in the params, and treats
 // them as true.
 //
 // Follow waits up to 3 s for the rules, so that the first registration already follows them. Call
@@ -118,9 +119,6 @@ func groupByService(instances []vo.RegisterInstanceParam) ([]*record, error) {
 			return nil, fmt.Errorf("service %s needs an IP address and a port, got address %q and port %d", p.ServiceName, p.Ip, p.Port)
 		}
 		p.Enable, p.Healthy, p.Ephemeral = true, true, true
-		if p.Weight <= 0 {
-			p.Weight = 1
-		}
 		key := newRecordKey(p.GroupName, p.ServiceName)
 		r := byKey[key]
 		if r == nil {
@@ -128,6 +126,7 @@ func groupByService(instances []vo.RegisterInstanceParam) ([]*record, error) {
 			byKey[key] = r
 			records = append(records, r)
 		}
+		r.takesPeerWeight = r.takesPeerWeight || p.Weight <= 0
 		r.batchParam.Instances = append(r.batchParam.Instances, p)
 	}
 	for _, r := range records {

@@ -16,7 +16,8 @@ type optionFunc func(*config)
 func (f optionFunc) apply(c *config) { f(c) }
 
 type config struct {
-	namespace           string // of the records; "" if it is unknown
+	namespace           string  // of the records; "" if it is unknown
+	copies              *Naming // see WithCopiesIn
 	fullWeight          int
 	reader              func() (Reader, error)
 	reconcileInterval   time.Duration
@@ -65,3 +66,7 @@ func WithReconcileInterval(d time.Duration) Option {
 func WithJitter(f func(limit time.Duration) time.Duration) Option {
 	return optionFunc(func(c *config) { c.jitter = f })
 }
+
+// WithCopiesIn names a client that registers the same servers in another namespace. The process may
+// disable its records if the other colour is live only there. It is for adapters.
+func WithCopiesIn(other *Naming) Option { return optionFunc(func(c *config) { c.copies = other }) }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf16"
 
@@ -44,7 +45,7 @@ type record struct {
 	sentState              State                          // the last state that the server has confirmed
 	isConfirmed            bool
 	mayBeEnabled           bool      // a write may have enabled it, and no later write has certainly disabled it
-	isRegistrationPending  bool      // reported to the framework as registered, but the server was unreachable
+	isRegistrationPending  bool      // needs a write whatever the rules say: the server was unreachable, or peerWeight is new
 	writtenAt              time.Time // of the last write
 	isDisableDeferred      bool      // stays enabled because the other colour has no live instance
 	driftDescription       string    // the change by another client
@@ -52,6 +53,9 @@ type record struct {
 	loggedErrors           []string  // the errors that were logged since the last successful write; only the loop uses them
 	edits                  staleEdits
 	hasCheckedPeerWeights  bool // with the weights of other processes, since the last reconciliation
+
+	takesPeerWeight bool // instances without a weight get peerWeight, and at least 1
+	peerWeight      atomic.Int64
 }
 
 // maxLoggedFailures is the number of different errors of a record that are logged in one outage.
@@ -91,6 +95,9 @@ func (r *record) params(id sdk.Identity, want State) []vo.RegisterInstanceParam 
 		given = append(given, r.batchParam.Instances...)
 	}
 	for i := range given {
+		if r.takesPeerWeight && given[i].Weight <= 0 {
+			given[i].Weight = float64(max(1, r.peerWeight.Load()))
+		}
 		applyState(&given[i], id, want)
 	}
 	return given

@@ -2,6 +2,7 @@ package registry
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -22,6 +23,8 @@ import (
 //   - A process that starts next to others with weights sets its own at once. The others have
 //     their weights from an earlier release, or from an SDK version that did not yet keep the
 //     registered weights.
+//   - An instance of [Follow] without a weight takes that of the others, because registrars have
+//     different defaults: 100 in Kratos and go-zero, 1 in Spring Cloud.
 
 // maxInitialWeightWriteDelay limits the random delay before the first weights are written. Nacos collects changes
 // for 500 ms before it sends them to callers.
@@ -45,6 +48,11 @@ func (n *Naming) writeDelay() (fixed, limit time.Duration) {
 			}
 		}
 	}
+	for _, r := range n.records {
+		if r.isConfirmed && r.isRegistrationPending { // it has taken the weight of its peers
+			return 0, min(limit, maxInitialWeightWriteDelay)
+		}
+	}
 	return 0, limit
 }
 
@@ -62,9 +70,9 @@ func (n *Naming) initialWeightWriteOffset(rules *sdk.Rules, period time.Duration
 func (n *Naming) adoptWeightsOfPeers(reader *registryReader) {
 	n.mu.Lock()
 	var own []*record
-	if want := n.wantedState(); want.Enabled && want.Governed && !want.setsWeights() {
+	if want := n.wantedState(); (want.Enabled || !want.Governed) && !want.setsWeights() {
 		for _, r := range n.records {
-			if r.isConfirmed && !r.hasCheckedPeerWeights && r.params(n.id, State{})[0].Weight <= 1 {
+			if (want.Governed || r.takesPeerWeight) && r.isConfirmed && !r.hasCheckedPeerWeights && r.params(n.id, State{})[0].Weight <= 1 {
 				r.hasCheckedPeerWeights = true
 				own = append(own, r)
 			}
@@ -75,6 +83,10 @@ func (n *Naming) adoptWeightsOfPeers(reader *registryReader) {
 		list, err := reader.list(r)
 		if err != nil {
 			continue // reconcile repeats the comparison later
+		}
+		if r.takesPeerWeight {
+			n.takePeerWeight(r, list)
+			continue
 		}
 		for _, i := range list {
 			if n.isWeightedPeer(i) {
@@ -91,4 +103,33 @@ func (n *Naming) adoptWeightsOfPeers(reader *registryReader) {
 func (n *Naming) isWeightedPeer(i model.Instance) bool {
 	color, err := sdk.ParseColor(i.Metadata[KeyColor])
 	return err == nil && color != sdk.Neutral && cmp.Or(i.Metadata[KeyService], n.id.Service) == n.id.Service && i.Enable && i.Weight > 1
+}
+
+// takePeerWeight gives a record the weight of the other instances in its list.
+func (n *Naming) takePeerWeight(r *record, list []model.Instance) {
+	weight := usualWeight(list)
+	if weight <= 1 {
+		return
+	}
+	n.log.Info("bluegreen: setting this instance's weight to that of the other instances", "service", r.service, "weight", weight)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	r.peerWeight.Store(weight)
+	r.isRegistrationPending = true
+}
+
+// usualWeight returns the median weight of the enabled instances; 0 if there are none. It leaves out
+// instances with the SDK and the weight 1, which may be about to take a weight themselves.
+func usualWeight(list []model.Instance) int64 {
+	var weights []float64
+	for _, i := range list {
+		if i.Enable && i.Weight > 0 && (i.Weight > 1 || i.Metadata[KeyService] == "") {
+			weights = append(weights, i.Weight)
+		}
+	}
+	if len(weights) == 0 {
+		return 0
+	}
+	slices.Sort(weights)
+	return int64(math.Round(weights[len(weights)/2]))
 }

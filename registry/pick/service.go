@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
@@ -46,20 +47,37 @@ type Service struct {
 // naming is the result of registry.Follow, or of registry.Decorate in a process that registers
 // nothing.
 func Open(tracer *tracing.Tracer, naming *registry.Naming, group, name string) (*Service, error) {
+	return OpenFunc(tracer, name, func(deliver func([]model.Instance)) error {
+		param := &vo.SubscribeParam{ServiceName: name, GroupName: group, SubscribeCallback: func(list []model.Instance, err error) {
+			if err == nil {
+				deliver(list)
+			}
+		}}
+		if err := naming.Subscribe(param); err != nil {
+			return err
+		}
+		tracer.Client().OnShutdown(sdk.StopClients, "watch "+name, func(context.Context) error {
+			_ = naming.Unsubscribe(param) // the connection ends anyway
+			return nil
+		})
+		return nil
+	})
+}
+
+// OpenFunc works like [Open] with a subscription of the caller, which delivers one list at a time.
+func OpenFunc(tracer *tracing.Tracer, name string, subscribe func(deliver func([]model.Instance)) error) (*Service, error) {
 	s := &Service{name: name, tracer: tracer}
-	param := &vo.SubscribeParam{ServiceName: name, GroupName: group, SubscribeCallback: s.setInstances}
-	if err := naming.Subscribe(param); err != nil {
+	if err := subscribe(s.setInstances); err != nil {
 		return nil, fmt.Errorf("bluegreen: failed to watch service %s: %w", name, err)
 	}
 	client := tracer.Client()
 	client.AddPart("pick", servicePart{s})
-	client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(func() inventory.Inventory { return inventory.Inventory{References: []string{name}} })))
-	client.OnShutdown(sdk.StopClients, "watch "+name, func(context.Context) error {
-		_ = naming.Unsubscribe(param) // the connection ends anyway
-		return nil
-	})
+	client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(func() inventory.Inventory { return inventory.Inventory{References: []string{s.defaultService()}} })))
 	return s, nil
 }
+
+// defaultService returns the service of instances that name none. Kratos adds ".http" to its name.
+func (s *Service) defaultService() string { return strings.TrimSuffix(s.name, ".http") }
 
 // servicePart makes the service a part of the process that follows the rules.
 type servicePart struct{ *Service }
@@ -82,10 +100,7 @@ func addressOf(in *model.Instance) string {
 }
 
 // setInstances replaces the list of instances. It is the callback of the subscription.
-func (s *Service) setInstances(list []model.Instance, err error) {
-	if err != nil {
-		return
-	}
+func (s *Service) setInstances(list []model.Instance) {
 	instances := make([]*model.Instance, 0, len(list))
 	for i := range list {
 		if list[i].Enable && list[i].Healthy {
@@ -101,7 +116,7 @@ func (s *Service) classify(in *model.Instance) view.Class {
 	color, _ := sdk.ParseColor(in.Metadata[registry.KeyColor]) // an unknown colour counts as neutral
 	name := in.Metadata[registry.KeyService]
 	if name == "" {
-		name = s.name
+		name = s.defaultService()
 	}
 	return view.Class{Service: name, Color: color, Lane: in.Metadata[registry.KeyLane], Version: in.Metadata[registry.KeyVersion]}
 }

@@ -3,20 +3,50 @@ package naming
 import (
 	"hash/fnv"
 	"net"
+	"slices"
+	"strings"
 )
 
-// HostIP returns an address of this host that lets operators recognize it.
+// HostIP returns the address at which other hosts most likely reach this one; 127.0.0.1 if it has none.
 func HostIP() string {
-	addrs, err := net.InterfaceAddrs()
-	if err != nil {
-		return "127.0.0.1"
-	}
-	for _, a := range addrs {
-		if n, ok := a.(*net.IPNet); ok && n.IP.IsGlobalUnicast() && n.IP.To4() != nil {
-			return n.IP.String()
+	interfaces, _ := net.Interfaces() // none after an error
+	return selectAddress(interfaces, (*net.Interface).Addrs)
+}
+
+// localBridges are the prefixes of interfaces that lead only to containers and virtual machines.
+var localBridges = []string{"docker", "br-", "virbr", "cni", "podman"}
+
+// selectAddress returns the first address of an interface that is up. It prefers interfaces with a link,
+// then those that are no local bridge, and then IPv4.
+func selectAddress(interfaces []net.Interface, addressesOf func(*net.Interface) ([]net.Addr, error)) string {
+	best, bestRank := "127.0.0.1", -1
+	for _, in := range interfaces {
+		if in.Flags&net.FlagUp == 0 || in.Flags&net.FlagLoopback != 0 {
+			continue
+		}
+		isBridge := slices.ContainsFunc(localBridges, func(prefix string) bool { return strings.HasPrefix(in.Name, prefix) })
+		addresses, _ := addressesOf(&in) // none after an error
+		for _, a := range addresses {
+			n, ok := a.(*net.IPNet)
+			if !ok || !n.IP.IsGlobalUnicast() {
+				continue
+			}
+			if rank := rankOf(in.Flags&net.FlagRunning != 0, !isBridge, n.IP.To4() != nil); rank > bestRank {
+				best, bestRank = n.IP.String(), rank
+			}
 		}
 	}
-	return "127.0.0.1"
+	return best
+}
+
+// rankOf returns a number in which each merit outweighs all later ones.
+func rankOf(merits ...bool) (rank int) {
+	for _, has := range merits {
+		if rank *= 2; has {
+			rank++
+		}
+	}
+	return rank
 }
 
 // Port returns a port number for a process of this host. The number has no meaning, but some tools

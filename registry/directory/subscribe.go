@@ -1,0 +1,73 @@
+package directory
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/registry"
+)
+
+// Subscribe calls deliver with the instances of a record, one list at a time, until the process stops. It
+// blocks until the address of Nacos is known. The lists include the processes with the SDK that
+// register only in the default location.
+func (d *Directory) Subscribe(at Location, deliver func([]model.Instance)) error {
+	if err := d.awaitConfig(context.Background()); err != nil {
+		return err
+	}
+	own, standard := at.withSettings(d.config.Namespace), at.withoutSettings(d.config.Namespace)
+	if own == standard || !d.usesCopies {
+		return d.subscribeAt(own, deliver)
+	}
+	var mu sync.Mutex
+	var lists [2][]model.Instance
+	setList := func(i int) func([]model.Instance) {
+		return func(list []model.Instance) {
+			mu.Lock()
+			defer mu.Unlock()
+			lists[i] = list
+			deliver(mergeInstances(lists[0], lists[1]))
+		}
+	}
+	if err := d.subscribeAt(own, setList(0)); err != nil {
+		return err
+	}
+	if err := d.subscribeAt(standard, setList(1)); err != nil {
+		d.client.Logger().Warn("bluegreen: failed to look for servers with an older SDK; if there are none, set "+envCopy+"=false",
+			"namespace", standard.Namespace, "service", standard.Name, "error", err)
+	}
+	return nil
+}
+
+// mergeInstances adds the instances that the SDK has registered only in the default location. Other
+// instances there may belong to another environment.
+func mergeInstances(own, standard []model.Instance) []model.Instance {
+	type address struct {
+		ip   string
+		port uint64
+	}
+	var all []model.Instance
+	isAdded := map[address]bool{}
+	for _, in := range standard {
+		if in.Metadata[registry.KeyService] != "" && in.Metadata[keyCopy] == "" {
+			all, isAdded[address{in.Ip, in.Port}] = append(all, in), true
+		}
+	}
+	// A server in both lists has kept its old registrar, whose instance has no colour.
+	return append(all, slices.DeleteFunc(slices.Clone(own), func(in model.Instance) bool { return isAdded[address{in.Ip, in.Port}] })...)
+}
+
+func (d *Directory) subscribeAt(at Location, deliver func([]model.Instance)) error {
+	n, err := d.naming(at.Namespace)
+	if err != nil {
+		return err
+	}
+	return n.Subscribe(&vo.SubscribeParam{GroupName: at.Group, ServiceName: at.Name, SubscribeCallback: func(list []model.Instance, err error) {
+		if err == nil {
+			deliver(list)
+		}
+	}})
+}
