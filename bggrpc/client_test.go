@@ -27,6 +27,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
@@ -308,9 +309,10 @@ func TestServerWithoutTheSDKGetsBaggage(t *testing.T) {
 	ctx, trail := gateway.Tracer().Start(t.Context(), nil)
 	early := processOf(gateway).beginCall(ctx, "nacos:///plain", unaryMethod)
 	defer early.route.End()
-	n, err := processOf(gateway).awaitNaming(t.Context())
+	n, err := libraryclient.Open("", gateway.config.ClientParam)
 	if err == nil {
-		_, err = n.INamingClient.RegisterInstance(vo.RegisterInstanceParam{
+		defer n.Close()
+		_, err = n.Client.RegisterInstance(vo.RegisterInstanceParam{
 			ServiceName: "plain", Ip: "127.0.0.1", Port: uint64(l.Addr().(*net.TCPAddr).Port), Weight: 1, Enable: true, Healthy: true, Ephemeral: true,
 		})
 	}

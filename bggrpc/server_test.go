@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	pb "google.golang.org/grpc/interop/grpc_testing"
 	"google.golang.org/grpc/metadata"
@@ -130,4 +131,18 @@ func TestIsServerError(t *testing.T) {
 			t.Errorf("isFailure(%v) = %t", err, got)
 		}
 	}
+}
+
+// grpc.UnaryInterceptor runs before all chained interceptors, like the middleware of Kratos.
+func TestEarlierInterceptorsArePartOfTheRequest(t *testing.T) {
+	c := newCluster(t)
+	s := c.serve(sdk.Identity{Color: sdk.Green}, grpc.UnaryInterceptor(func(ctx context.Context, _ any, _ *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
+		return nil, status.Error(codes.Internal, tracing.FromContext(ctx).Text())
+	}))
+	const text = "#1~checkout:g:1"
+	_, err := pb.NewTestServiceClient(c.dialWithoutSDK(s)).UnaryCall(metadata.AppendToOutgoingContext(t.Context(), tracing.Key, text), &pb.SimpleRequest{})
+	if got := status.Convert(err).Message(); got != text {
+		t.Errorf("the interceptor saw %q, want %q", got, text)
+	}
+	eventually.True(t, "its failure counts", func() bool { return s.Client().Activity().Counter(channel).Failures(sdk.Green) == 1 })
 }

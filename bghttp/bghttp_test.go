@@ -151,7 +151,7 @@ func TestOtherHostsGetNoDecisions(t *testing.T) {
 	if got := get(ctx, client, outside.URL); got != "[]" {
 		t.Errorf("got the headers %s", got)
 	}
-	if got := get(ctx, client, "http://stock/"); !strings.Contains(got, "service stock: no instance") {
+	if got := get(ctx, client, "http://stock:8080/"); !strings.Contains(got, "service stock: no instance") {
 		t.Errorf("got %s", got)
 	}
 }

@@ -36,6 +36,9 @@ func TestWallClockIsOnlyReported(t *testing.T) {
 		"outcomes.go isOutcomeReportDue Sub":         1, // since a value of At in this process: monotonic
 		"traffic.go isTrafficReportDue Sub":          2, // the same
 		"traffic.go rate Sub":                        1, // difference of two monotonic readings
+		"task.go TrackDecided time.Now":              1,
+		"task.go nameOldestTasks Unix":               1, // only reported
+		"task.go releaseLongTasks Sub":               1, // difference of two monotonic readings
 		"identity.go IdentityFromEnv time.Now":       1,
 		"links.go record time.Now":                   1, // Since
 		"links.go record time.Since":                 1, // since the start of an outage in this process: monotonic

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 )
 
 // shutdownFixture records the order in which parts are stopped, and their deadlines.
@@ -257,4 +259,24 @@ func TestRunStopsAtASignal(t *testing.T) {
 			t.Fatal("Run did not return")
 		}
 	}
+}
+
+func TestServersStopInOrderAndUseTheLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newShutdownFixture(t)
+		draining := s.client.Draining()
+		for range 3 {
+			s.hook(stopphase.Deregister, "registry", func(context.Context) error { <-draining; time.Sleep(time.Second); return nil })
+			s.hook(StopClients, "client", succeedingHook)
+		}
+		s.hook(stopphase.Entries, "entry", succeedingHook)
+		s.hook(stopphase.HTTP, "http", succeedingHook)
+		s.hook(StopRPC, "grpc", func(context.Context) error { time.Sleep(21 * time.Second); return nil })
+		if took, err := s.shutdown(t, 25*time.Second); err != nil || took != 22*time.Second {
+			t.Errorf("got %v after %v, want no error after 22s", err, took)
+		}
+		if got, want := slices.Compact(s.order), []string{"registry", "entry", "http", "grpc", "client"}; !slices.Equal(got, want) {
+			t.Errorf("order %q, want %q", got, want)
+		}
+	})
 }
