@@ -36,7 +36,7 @@ func lostTargets(tracer *tracing.Tracer) string {
 
 func TestGinContextHasTheTrail(t *testing.T) {
 	ctx, trail := newTracer(t, "gateway", sdk.Neutral, activeChannel("shop", 50, "order")).Start(t.Context(), nil)
-	derived := context.WithoutCancel(&ginContext{t.Context(), new(http.Request).WithContext(ctx)})
+	derived := lostcontext.Mark(&ginContext{t.Context(), new(http.Request).WithContext(ctx)})
 	if got := tracing.FromContext(derived); got != trail {
 		t.Errorf("got %q, want %q", got.Text(), trail.Text())
 	}
