@@ -9,6 +9,8 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -28,9 +30,10 @@ type Directory struct {
 	startOnce sync.Once
 	stopped   chan struct{} // closed when the process has stopped
 
-	configured chan struct{} // closed when the next fields are set
-	config     nacos.Config  // of the rules; its namespace is never ""
-	usesCopies bool
+	configured           chan struct{} // closed when the next fields are set
+	config               nacos.Config  // of the rules; its namespace is never ""
+	usesCopies           bool
+	isRulesNamespaceOpen func() bool // asks Nacos at its first call
 
 	mu      sync.Mutex
 	namings map[string]*registry.Naming // by namespace
@@ -56,8 +59,27 @@ func (d *Directory) configure(cfg nacos.Config) (err error) {
 	cfg.Namespace = cmp.Or(cfg.Namespace, publicNamespace)
 	d.config = cfg
 	d.usesCopies, err = usesCopies()
+	d.isRulesNamespaceOpen = sync.OnceValue(d.checkRulesNamespace)
 	close(d.configured)
 	return err
+}
+
+// hasCopies reports whether the default location counts in addition to records in a namespace.
+func (d *Directory) hasCopies(namespace string) bool {
+	return d.usesCopies && (namespace == d.config.Namespace || d.isRulesNamespaceOpen())
+}
+
+// checkRulesNamespace returns false if Nacos refuses to list instances in the namespace of the rules.
+// The usual role of a service has no such right, and then no process has registered there.
+func (d *Directory) checkRulesNamespace() bool {
+	c, err := libraryclient.Open(d.config.CacheDir, d.config.ClientParam)
+	if err != nil {
+		return true // the next client reports the error
+	}
+	defer func() { _ = c.Close() }()
+	// nacos-sdk-go v2.3.5 returns a service without a name for a refusal.
+	s, err := c.Client.GetService(vo.GetServiceParam{ServiceName: d.client.Identity().Service})
+	return err != nil || s.Name != ""
 }
 
 var errStopped = errors.New("the process has stopped")
@@ -77,7 +99,7 @@ func (d *Directory) awaitConfig(ctx context.Context) error {
 // naming returns the naming client of a namespace, and opens it at the first call.
 func (d *Directory) naming(namespace string) (*registry.Naming, error) {
 	opts := []registry.Option{registry.WithFarewell(registry.DefaultFarewell)}
-	if d.usesCopies && namespace != d.config.Namespace {
+	if namespace != d.config.Namespace && d.hasCopies(namespace) {
 		copies, err := d.naming(d.config.Namespace)
 		if err != nil {
 			return nil, err

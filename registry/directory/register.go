@@ -57,7 +57,7 @@ func (d *Directory) Register(kind Kind, listener string, r registry.Record) erro
 			return err
 		}
 	}
-	if !d.usesCopies || slices.Contains(own, standard) {
+	if !d.hasCopies(own[0].Namespace) || slices.Contains(own, standard) {
 		return nil
 	}
 	instance.Metadata = maps.Clone(instance.Metadata)

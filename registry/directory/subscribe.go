@@ -19,7 +19,7 @@ func (d *Directory) Subscribe(at Location, deliver func([]model.Instance)) error
 		return err
 	}
 	own, standard := at.withSettings(d.config.Namespace), at.withoutSettings(d.config.Namespace)
-	if own == standard || !d.usesCopies {
+	if own == standard || !d.hasCopies(own.Namespace) {
 		return d.subscribeAt(own, deliver)
 	}
 	var mu sync.Mutex
