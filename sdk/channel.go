@@ -81,6 +81,8 @@ type Channel struct {
 type JavaRouting struct {
 	Applications []string `yaml:"applications,flow" json:"applications"` // the callers that have a rule, sorted
 	Services     []string `yaml:"services,flow" json:"services"`         // the services that the rules name, sorted
+	// Namespace is the Nacos namespace of the rules; "": that of the registry.
+	Namespace string `yaml:"namespace,omitempty" json:"namespace,omitempty"`
 }
 
 // Release names the release that runs in a channel.
@@ -234,7 +236,7 @@ func (c *Channel) Clone() *Channel {
 		d.Lacks = &PerColor[Lack]{c.Lacks.Blue.clone(), c.Lacks.Green.clone()}
 	}
 	if c.Java != nil {
-		d.Java = &JavaRouting{slices.Clone(c.Java.Applications), slices.Clone(c.Java.Services)}
+		d.Java = &JavaRouting{slices.Clone(c.Java.Applications), slices.Clone(c.Java.Services), c.Java.Namespace}
 	}
 	return &d
 }

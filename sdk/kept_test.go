@@ -61,3 +61,17 @@ func TestLastGoodFileOfAnotherSourceIsNotDataLoss(t *testing.T) {
 		w.wantProblem("")
 	})
 }
+
+func TestLossWithoutAPushIsFoundByThePoll(t *testing.T) {
+	withClient(t, func(t *testing.T, w *testClient) {
+		w.source.set(func() { w.source.dropsPushes = true })
+		w.source.Put(IndexDataID, "")
+		w.source.Put(ChannelDataID("shop"), "")
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		report := w.client.State()
+		if copies, err := ReadSections[kept.Copy](&report, kept.Section); err != nil || len(copies) != 2 {
+			t.Errorf("got %d copies, %v; want channel and index", len(copies), err)
+		}
+	})
+}

@@ -169,13 +169,14 @@ func (s *ruleState) followsDocument(dataID string) bool {
 // outdatedChannels returns the channels to load. These are the channels that were not loaded since the
 // index named their revision. On a poll they also include all channels that still differ from the
 // index or have a problem, and those that only the last-good file knows: the index may be
-// damaged, so only their documents show whether the release is over.
+// damaged, so only their documents show whether the release is over. While the source has lost the
+// index, it says nothing about the channels, so a poll loads all of them.
 func (s *ruleState) outdatedChannels(poll bool) []string {
 	var names []string
 	for name, rev := range s.index.lastValid.Channels {
 		h := s.channels[name]
 		switch {
-		case h == nil:
+		case h == nil, poll && isDocumentLost(s.index.problem):
 		case h.lastValid != nil && h.lastValid.Revision >= rev && !h.isUnconfirmed && (h.problem == nil || !poll):
 			continue
 		case h.attemptedRevision >= rev && !poll:

@@ -73,6 +73,11 @@ func TestRestoreOfActiveChannelNeedsProcessReports(t *testing.T) {
 		d.deleteAllDocuments()
 		d.expectExit("restore "+file, exit.Refused, "unchecked", "--force")
 		d.expectExit("get checkout", exit.Failed, "no such channel")
+		for _, id := range []string{sdk.IndexDataID, "bluegreen.history.checkout"} {
+			if got, _ := d.backend.Load(t.Context(), id); got != "" {
+				t.Errorf("the refused restore has written %s", id)
+			}
+		}
 		d.mustRun("restore --force " + file)
 		if got := d.mustRun("channel list"); !strings.Contains(got, "active") {
 			t.Errorf("got %s, want the active channel", got)

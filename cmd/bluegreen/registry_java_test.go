@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -56,7 +57,17 @@ func testJavaRulesUseConfigNamespace(t *testing.T) {
 		}
 	}
 	run(exit.OK, "registry java checkout --applications cart --config-namespace java")
-	if got := run(exit.OK, "registry java checkout --remove"); !strings.Contains(got, "another namespace") {
+	if got := run(exit.OK, "registry java checkout --remove --config-namespace other"); !strings.Contains(got, "another namespace") {
 		t.Errorf("removal in the wrong namespace: got %q, want a warning", got)
+	}
+
+	run(exit.OK, "registry java checkout --applications cart --config-namespace java")
+	file, want := filepath.Join(t.TempDir(), "backup.json"), ruleIn("java")
+	run(exit.OK, "backup "+file)
+	srv = devstack.RunT(t)
+	for _, step := range [][2]string{{"restore " + file, want}, {"channel delete checkout --dry-run", want}, {"channel delete checkout", ""}} {
+		if run(exit.OK, step[0]); ruleIn("java") != step[1] {
+			t.Errorf("after %s: got the rule %q, want %q", step[0], ruleIn("java"), step[1])
+		}
 	}
 }

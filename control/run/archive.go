@@ -118,14 +118,32 @@ func (r *Runner) archiveRelease(ctx context.Context, last, next *Record) error {
 			Revision: next.Revision, At: next.Since, By: r.author, Input: inputReplace, Why: "replaced by release " + next.Release(), Step: kept.Step().String(), Status: kept.State.Status,
 		})
 	}
-	record, err := kept.render()
+	return r.addToArchive(ctx, &kept)
+}
+
+// Archive adds the text of a record from a backup to the earlier releases of a channel. It ignores a
+// release that was not over, or that is older than one in the archive.
+func (r *Runner) Archive(ctx context.Context, channel, record string) error {
+	rec, err := parseRecord(channel, record)
+	if err != nil || !rec.State.Over() {
+		return err
+	}
+	_, earlier, err := r.loadReleases(ctx, channel)
+	if err != nil || len(earlier) > 0 && !earlier[0].Began.Before(rec.Summary().Began) {
+		return err
+	}
+	return r.addToArchive(ctx, rec)
+}
+
+func (r *Runner) addToArchive(ctx context.Context, last *Record) error {
+	record, err := last.render()
 	if err == nil {
 		err = r.store.Edit(ctx, archivePrefix+last.Channel, func(text string) (string, error) {
 			list, err := parseArchiveList(last.Channel, text)
 			if err != nil {
 				return "", err
 			}
-			list = list.withRelease(kept.Summary())
+			list = list.withRelease(last.Summary())
 			slot := list.Releases[len(list.Releases)-1].Slot
 			if err := r.store.Edit(ctx, archiveSlotDataID(last.Channel, slot), func(string) (string, error) { return record, nil }); err != nil {
 				return "", err
@@ -139,9 +157,10 @@ func (r *Runner) archiveRelease(ctx context.Context, last, next *Record) error {
 	return nil
 }
 
-// loadReleases returns the last release of a channel and the earlier ones, newest first.
+// loadReleases returns the last release of a channel and the earlier ones, newest first. last is nil
+// if the channel has had no release, or if its record was lost.
 func (r *Runner) loadReleases(ctx context.Context, channel string) (last *Record, earlier []archiveEntry, err error) {
-	if last, err = loadRecord(ctx, r.store, channel, nil); err != nil {
+	if last, err = loadRecord(ctx, r.store, channel, nil); err != nil && !errors.Is(err, ErrNoRelease) {
 		return nil, nil, err
 	}
 	text, err := r.store.Load(ctx, archivePrefix+channel)
@@ -149,7 +168,7 @@ func (r *Runner) loadReleases(ctx context.Context, channel string) (last *Record
 		return nil, nil, fmt.Errorf("releases of %s: %w", channel, err)
 	}
 	list, err := parseArchiveList(channel, text)
-	earlier = slices.DeleteFunc(list.Releases, func(e archiveEntry) bool { return e.isSameRelease(last.Summary()) }) // the next release was refused
+	earlier = slices.DeleteFunc(list.Releases, func(e archiveEntry) bool { return last != nil && e.isSameRelease(last.Summary()) }) // the next release was refused
 	slices.Reverse(earlier)
 	return last, earlier, err
 }
@@ -157,12 +176,13 @@ func (r *Runner) loadReleases(ctx context.Context, channel string) (last *Record
 // Releases returns the last 50 releases of a channel, newest first.
 func (r *Runner) Releases(ctx context.Context, channel string) ([]Summary, error) {
 	last, earlier, err := r.loadReleases(ctx, channel)
-	if errors.Is(err, ErrNoRelease) {
-		return nil, nil
-	} else if err != nil {
+	if err != nil {
 		return nil, err
 	}
-	all := []Summary{last.Summary()}
+	var all []Summary
+	if last != nil {
+		all = append(all, last.Summary())
+	}
 	for _, e := range earlier {
 		all = append(all, e.Summary)
 	}
@@ -173,8 +193,13 @@ func (r *Runner) Releases(ctx context.Context, channel string) ([]Summary, error
 // last release. The error wraps [ErrNoRelease] if there is none.
 func (r *Runner) Find(ctx context.Context, channel, name string) (*Record, error) {
 	last, earlier, err := r.loadReleases(ctx, channel)
-	if err != nil || name == "" || last.Release() == name {
+	switch {
+	case err != nil:
 		return last, err
+	case last == nil && name == "":
+		return nil, fmt.Errorf("channel %s: %w", channel, ErrNoRelease)
+	case last != nil && (name == "" || last.Release() == name):
+		return last, nil
 	}
 	if i := slices.IndexFunc(earlier, func(e archiveEntry) bool { return e.Release == name }); i >= 0 {
 		text, err := r.store.Load(ctx, archiveSlotDataID(channel, earlier[i].Slot))

@@ -9,7 +9,7 @@ import (
 // ErrLost means that processes follow a newer revision of a document than the backend has.
 var ErrLost = backup.ErrRevisionLost
 
-// ErrOutdated means that [Store.Restore] has left out documents that are or may be outdated.
+// ErrOutdated means that [Store.Restore] has written nothing, because documents are or may be outdated.
 var ErrOutdated = backup.ErrOutdated
 
 // CheckLost returns an error that wraps [ErrLost] if processes follow a revision of the channel that
@@ -29,11 +29,12 @@ func (s *Store) Backup(ctx context.Context) (map[string]string, error) {
 type Restored = backup.Restored
 
 // Restore publishes the documents of a [Store.Backup] that the backend lacks, or has in an older
-// revision. It takes the newer copy that a process offers instead, and then skips the backup's plan,
-// roster and certificates of that channel.
+// revision. It takes the newer copy that a process offers instead, and waits up to 75 s for such copies.
+// It then skips the backup's roster and certificates of that channel, and its plan if a release has
+// run since. With [WithDubboRules], it writes the rules for Java again.
 //
-// Unless forced, Restore leaves out a document that is older than what the processes follow, and an
-// active channel while no process reports. It then restores the others and returns [ErrOutdated].
+// Unless forced, Restore writes nothing if a document is older than what the processes follow, or if
+// a channel is active while no process reports. It then returns these documents and [ErrOutdated].
 func (s *Store) Restore(ctx context.Context, docs map[string]string) (done []Restored, err error) {
 	return backup.Restore(ctx, s.storage, docs)
 }

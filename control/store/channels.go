@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store/internal/edit"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
+	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -67,12 +68,24 @@ func (s *Store) SetJitter(ctx context.Context, limit time.Duration) error {
 }
 
 // DubboRules stores the routing rules of Java Dubbo. A connection of sdk/nacos to the configuration
-// group "dubbo" implements it. Load and Publish are those of a [Backend].
+// group "dubbo" implements it. Load and Publish are those of a [Backend]. If the value has a method
+// ConfigNamespace() string, [Store.SetJavaRouting] records its result in the channel.
 type DubboRules interface {
 	Load(ctx context.Context, dataID string) (string, error)
 	Publish(ctx context.Context, dataID, content, old string) error
 	// Remove deletes a document if its content is old. Otherwise the error wraps sdk.ErrConflict.
 	Remove(ctx context.Context, dataID, old string) error
+}
+
+// WithDubboRules makes [Store.Lint] check the rules for Java, [Store.Restore] and [Store.Repair] write
+// them again, and [Store.Delete] remove them. connect calls use with the rules of a namespace; ""
+// stands for that of the registry. Without the option, Delete refuses a channel that has such rules.
+func WithDubboRules(connect func(namespace string, use func(DubboRules) error) error) Option {
+	return optionFunc(func(c *settings.Settings) {
+		c.UseDubboRules = func(namespace string, use func(settings.DubboRules) error) error {
+			return connect(namespace, func(rules DubboRules) error { return use(rules) })
+		}
+	})
 }
 
 // SetJavaRouting makes these Java Dubbo applications call the channel's services on the colour of

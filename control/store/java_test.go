@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -109,6 +110,26 @@ func TestOutdatedJavaRulesAreReported(t *testing.T) {
 		}
 		if w.setJavaRouting(t, rules, "cart"); !strings.Contains(rules.ruleText("cart"), `bg.service = order"`) {
 			t.Errorf("got\n%s\nwant a rule for order alone", rules.ruleText("cart"))
+		}
+	})
+}
+
+func TestLostJavaRuleIsFoundAndRepaired(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.startRelease()
+		rules := memoryRules{NewMemory()}
+		w.setJavaRouting(t, rules, "cart")
+		want := rules.ruleText("cart")
+		rules.Put("cart.condition-router", "")
+		s := w.store.With(WithDubboRules(func(_ string, use func(DubboRules) error) error { return use(rules) }))
+		if got := fmt.Sprint(s.Lint(w.ctx)); !strings.Contains(got, "problem: cart.condition-router") {
+			t.Errorf("got the findings %s, want the lost rule", got)
+		}
+		if _, err := s.Repair(w.ctx, "checkout"); err != nil || rules.ruleText("cart") != want {
+			t.Errorf("got %v and the rule %q, want %q", err, rules.ruleText("cart"), want)
+		}
+		if got := fmt.Sprint(s.Lint(w.ctx)); strings.Contains(got, "condition-router") {
+			t.Errorf("got the findings %s, want none for the repaired rule", got)
 		}
 	})
 }

@@ -9,14 +9,9 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/kept"
 	"github.com/bluegreen-go/bluegreen/sdk"
-)
-
-// Names of documents whose packages control/store must not import.
-const (
-	migrationsDataID = "bluegreen.mq"    // mq.DataID
-	versionSetPrefix = "bluegreen.line." // line.Prefix
 )
 
 // Evidence is what the processes know about the documents.
@@ -38,17 +33,17 @@ func CollectEvidence(reports []sdk.Report) Evidence {
 	for i := range reports {
 		r := &reports[i]
 		follows(sdk.IndexDataID, r.Index)
-		follows(migrationsDataID, r.Messages.Revision)
+		follows(catalog.Migrations, r.Messages.Revision)
 		for _, c := range r.Channels {
 			follows(sdk.ChannelDataID(c.Channel), c.Revision)
 		}
 		for _, l := range r.Lines {
-			follows(versionSetPrefix+l.Line, l.Revision)
+			follows(catalog.VersionSet+l.Line, l.Revision)
 		}
 		copies, _ := sdk.ReadSections[kept.Copy](r, kept.Section)
 		for _, c := range copies {
-			if c.ID != sdk.IndexDataID && c.ID != migrationsDataID && !strings.HasPrefix(c.ID, sdk.ChannelPrefix) {
-				continue // a report must not make control write a plan, which has commands
+			if !catalog.KindOf(c.ID).IsRecoverable {
+				continue
 			}
 			if follows(c.ID, c.Revision); c.Revision <= copied[c.ID] {
 				continue
@@ -101,6 +96,9 @@ const (
 	ActionUnchecked     Action = "unchecked" // it has a release, and no process can confirm that it is current
 )
 
+// IsRefusal reports whether the action forbids the whole restore.
+func (a Action) IsRefusal() bool { return a == ActionOutdated || a == ActionUnchecked }
+
 // Decision says what happens to one document. Text is empty unless the document is to be written.
 type Decision struct {
 	ID     string
@@ -115,15 +113,33 @@ type Input struct {
 	IsForced bool // write outdated and unchecked documents too
 }
 
-// Decide returns a decision for each document of the backup and each copy, sorted by ID. It never
-// replaces a document by one that is not newer.
+// MissingCopies returns the documents that processes follow and can offer, but that no source has in
+// that revision, sorted.
+func (in *Input) MissingCopies() (ids []string) {
+	for id, followed := range in.Revisions {
+		stored := in.StoredDocuments[id]
+		isBroken := stored != "" && ParseRevision(stored) == 0 // processes offer only lost documents
+		newest := max(ParseRevision(stored), ParseRevision(in.Backup[id]), ParseRevision(in.DocumentCopies[id]))
+		if catalog.KindOf(id).IsRecoverable && !isBroken && newest < followed {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// Decide returns a decision for each document of the backup, each copy and each missing copy, sorted by
+// ID. It never replaces a document by one that is not newer.
 func Decide(in Input) (decisions []Decision) {
-	in.Revisions = in.revisionsIncludingIndexes()
 	ids := slices.Concat(slices.Collect(maps.Keys(in.Backup)), slices.Collect(maps.Keys(in.DocumentCopies)))
+	if !in.IsForced { // an index without such a channel would make the processes drop its last copy
+		ids = append(ids, slices.DeleteFunc(in.MissingCopies(), func(id string) bool { return id == sdk.IndexDataID })...)
+	}
+	in.Revisions = in.revisionsIncludingIndexes()
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
 		d := in.decide(id)
-		if channel, ok := channelOfReleaseDocument(id); ok && d.Text != "" && !in.isBackupCurrent(sdk.ChannelDataID(channel)) {
+		if d.Text != "" && !in.matchesChannel(id) {
 			d = Decision{ID: id, Action: ActionSkipped}
 		}
 		decisions = append(decisions, d)
@@ -167,10 +183,32 @@ func (in *Input) decide(id string) Decision {
 	return d
 }
 
-// isBackupCurrent reports whether the backup has the document of a channel that will be in force.
-func (in *Input) isBackupCurrent(id string) bool {
-	d := in.decide(id)
-	return d.Action == ActionFromBackup || d.Action == ActionKept && in.StoredDocuments[id] == in.Backup[id]
+// matchesChannel reports whether a document of the backup is true for the rules that will be in force.
+func (in *Input) matchesChannel(id string) bool {
+	kind := catalog.KindOf(id)
+	if kind.Validity == catalog.UntilReplaced {
+		return true
+	}
+	channel := in.decide(sdk.ChannelDataID(kind.Name(id)))
+	then, now := in.Backup[channel.ID], channel.Text
+	if channel.Action == ActionKept {
+		now = in.StoredDocuments[channel.ID]
+	}
+	return then == now || kind.Validity == catalog.UntilReleaseMoves && isIdleAfterSameRelease(then, now)
+}
+
+// isIdleAfterSameRelease reports whether no release has run between two documents of a channel. An
+// idle channel keeps the name and the fence of its last release.
+func isIdleAfterSameRelease(then, now string) bool {
+	before, err := sdk.ParseChannel(then)
+	if err != nil || before.IsActive() {
+		return false
+	}
+	after, err := sdk.ParseChannel(now)
+	if err != nil || after.IsActive() {
+		return false
+	}
+	return before.Release.ID == after.Release.ID && (before.Release.Fence == after.Release.Fence || after.Release.ByHand)
 }
 
 func isActiveChannel(id, text string) bool {
@@ -179,16 +217,4 @@ func isActiveChannel(id, text string) bool {
 	}
 	ch, err := sdk.ParseChannel(text)
 	return err == nil && ch.IsActive()
-}
-
-// channelOfReleaseDocument returns the channel of a document that is valid only for one revision of that channel:
-// the progress of a plan, a roster or a certificate.
-func channelOfReleaseDocument(id string) (channel string, ok bool) {
-	if rest, ok := strings.CutPrefix(id, "bluegreen.certificate."); ok {
-		return rest[:max(0, strings.LastIndex(rest, "."))], true
-	}
-	if channel, ok = strings.CutPrefix(id, "bluegreen.roster."); ok {
-		return channel, true
-	}
-	return strings.CutPrefix(id, "bluegreen.release.")
 }

@@ -67,3 +67,40 @@ func TestCollectTakesOnlyValidRules(t *testing.T) {
 		t.Errorf("got %v, want only the channel shop", got)
 	}
 }
+
+func TestRecordOfAReleaseOutlivesSettingsButNotTheNextRelease(t *testing.T) {
+	idle := func(revision int64, last sdk.Release) map[string]string {
+		ch, err := sdk.ParseChannel(channel(t, revision)[channelID])
+		if err != nil {
+			t.Fatal(err)
+		}
+		ch.State, ch.Release = sdk.Idle, last
+		text, err := ch.Document()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return map[string]string{channelID: text}
+	}
+	for name, tt := range map[string]struct {
+		last sdk.Release
+		want Action
+	}{
+		"a setting":           {sdk.Release{ID: "r1", Fence: 7}, ActionFromBackup},
+		"another release":     {sdk.Release{ID: "r2"}, ActionSkipped},
+		"the same name again": {sdk.Release{ID: "r1", Fence: 20}, ActionSkipped},
+	} {
+		backup := idle(5, sdk.Release{ID: "r1", Fence: 7})
+		backup[releaseID], backup["bluegreen.certificate.shop.blue"] = "revision: 8\n", "revision: 4\n"
+		got := Decide(Input{Backup: backup, Evidence: Evidence{DocumentCopies: idle(9, tt.last), HasReports: true}})
+		if got[0].Action != ActionSkipped || got[2].Action != tt.want {
+			t.Errorf("%s: got the certificate %s and the record %s, want skipped and %s", name, got[0].Action, got[2].Action, tt.want)
+		}
+	}
+}
+
+func TestFollowedChannelWithoutAnyTextIsRefused(t *testing.T) {
+	got := Decide(Input{Evidence: Evidence{Revisions: map[string]int64{channelID: 2}, HasReports: true}})
+	if len(got) != 1 || !got[0].Action.IsRefusal() {
+		t.Errorf("got %v, want a refusal of the channel", got)
+	}
+}

@@ -75,7 +75,10 @@ func run(ctx context.Context, s *settings, log *slog.Logger) (err error) {
 	r := &reconciler.Reconciler{
 		Client: m.GetClient(), Events: m.GetEventRecorder("bluegreen-controller"), Env: podEnvironment(cfg),
 		Session: session.Config{
-			Backend: backend, StoreOptions: []store.Option{store.WithRegistry(s.newRegistry(cfg, backend).InstancesByService)},
+			Backend: backend, StoreOptions: []store.Option{
+				store.WithRegistry(s.newRegistry(cfg, backend).InstancesByService),
+				store.WithDubboRules(s.newRegistry(cfg, backend).UseDubboRules),
+			},
 			Policy: &s.policy, PanelURL: s.panelURL, Logger: log,
 		},
 	}

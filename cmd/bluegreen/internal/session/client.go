@@ -57,7 +57,7 @@ func (c *Client) WithStore(ctx context.Context, f func(s *store.Store, conn *con
 	if err != nil {
 		return err
 	}
-	opts = append(opts, store.WithAuthor(c.Author), store.WithNote(c.Note))
+	opts = append(opts, store.WithAuthor(c.Author), store.WithNote(c.Note), c.dubboRulesOption(target))
 	if conn.InstancesByService != nil {
 		opts = append(opts, store.WithRegistry(conn.InstancesByService))
 	}
@@ -114,3 +114,21 @@ func isUrgentEvent(e store.Event) bool {
 	}
 	return false
 }
+
+// dubboRulesOption gives the store the rules for Java. A dry run only reads them.
+func (c *Client) dubboRulesOption(target connect.Target) store.Option {
+	return store.WithDubboRules(func(namespace string, use func(store.DubboRules) error) error {
+		return target.RegistryReader().UseDubboRules(namespace, func(rules store.DubboRules) error {
+			if c.IsDryRun {
+				rules = dryRunDubboRules{rules}
+			}
+			return use(rules)
+		})
+	})
+}
+
+// dryRunDubboRules discards all changes.
+type dryRunDubboRules struct{ store.DubboRules }
+
+func (dryRunDubboRules) Publish(context.Context, string, string, string) error { return nil }
+func (dryRunDubboRules) Remove(context.Context, string, string) error          { return nil }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -22,8 +23,7 @@ type lister interface {
 
 // belongsInBackup reports whether a document is ours, and means something after its writers have ended.
 func belongsInBackup(id string) bool {
-	transient := []string{sdk.GoodbyePrefix, "bluegreen.runners.", "bluegreen.selftest"}
-	return strings.HasPrefix(id, "bluegreen.") && !slices.ContainsFunc(transient, func(prefix string) bool { return strings.HasPrefix(id, prefix) })
+	return catalog.KindOf(id).Validity != catalog.Transient
 }
 
 // Create returns all documents of the rules by their names, from one revision of the index.

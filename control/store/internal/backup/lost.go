@@ -43,7 +43,7 @@ func FindAllLostDocuments(ctx context.Context, s *storage.Client, reports []sdk.
 }
 
 // CheckChannelNotLost returns an error that wraps [ErrRevisionLost] if processes follow a revision of the channel
-// that the backend lacks. store.Store.CheckChannelNotLost has the details.
+// that the backend lacks. store.Store.CheckLost has the details.
 func CheckChannelNotLost(ctx context.Context, s *storage.Client, channel string) error {
 	id := sdk.ChannelDataID(channel)
 	reports, _ := s.Backend.Agents(ctx)

@@ -52,7 +52,11 @@ func Repair(ctx context.Context, s *storage.Client, channel string) (model.Doc, 
 	if err != nil {
 		return doc, err
 	}
-	return doc, repairIndex(ctx, s)
+	if err := repairIndex(ctx, s); err != nil {
+		return doc, err
+	}
+	_, err = restoreJavaRules(ctx, s, []string{channel})
+	return doc, err
 }
 
 // HighestRevision returns the highest revision of the channel in its document (which may be

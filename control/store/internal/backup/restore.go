@@ -7,21 +7,23 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/recovery"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrOutdated means that store.Store.Restore has left out documents that are or may be outdated.
-var ErrOutdated = errors.New("documents that may be outdated were not restored")
+// ErrOutdated means that store.Store.Restore has written nothing, because documents are or may be outdated.
+var ErrOutdated = errors.New("nothing was restored, because documents may be outdated")
 
 // Restored says what store.Store.Restore has done with one document.
 type Restored struct {
 	DataID string `json:"dataId"`
-	// Action is "from the backup" or "from the processes" for a document that was written. Otherwise
-	// it is "kept", "skipped", "outdated" or "unchecked".
+	// Action is "from the backup", "from the processes" or, for a rule for Java, "from the channel" if
+	// the document was written. Otherwise it is "kept", "skipped", "outdated" or "unchecked".
 	Action string `json:"action"`
 }
 
@@ -36,24 +38,95 @@ func Restore(ctx context.Context, s *storage.Client, backup map[string]string) (
 			return nil, fmt.Errorf("invalid document %s in the backup: %w; correct the document or use another backup", id, err)
 		}
 	}
-	reports, err := s.Backend.Agents(ctx)
-	if err != nil && !s.Settings.Force {
-		return nil, fmt.Errorf("failed to read the process reports, which show whether the backup is current: %w", err)
-	}
-	return restoreDocuments(ctx, s, backup, recovery.CollectEvidence(reports))
-}
-
-func restoreDocuments(ctx context.Context, s *storage.Client, backup map[string]string, e recovery.Evidence) (done []Restored, err error) {
-	in := recovery.Input{Backup: backup, Evidence: e, IsForced: s.Settings.Force}
-	if in.StoredDocuments, err = loadAll(ctx, s, slices.Concat(slices.Sorted(maps.Keys(backup)), slices.Sorted(maps.Keys(e.DocumentCopies)), []string{sdk.IndexDataID})); err != nil {
+	in, err := awaitCopies(ctx, s, backup)
+	if err != nil {
 		return nil, err
 	}
+	if done, err = restoreDocuments(ctx, s, in); err != nil {
+		return done, err
+	}
+	var channels []string
+	for _, d := range done {
+		if name, ok := strings.CutPrefix(d.DataID, sdk.ChannelPrefix); ok {
+			channels = append(channels, name)
+		}
+	}
+	rules, err := restoreJavaRules(ctx, s, channels)
+	return append(done, rules...), err
+}
+
+// restoreJavaRules writes the rules for Java that the documents of the channels describe.
+func restoreJavaRules(ctx context.Context, s *storage.Client, channels []string) (done []Restored, _ error) {
+	var errs []error
+	for _, name := range channels {
+		doc, err := s.Document(ctx, name)
+		if err == nil {
+			var written []string
+			written, err = s.RestoreJavaRules(ctx, doc.Channel)
+			for _, id := range written {
+				done = append(done, Restored{id, "from the channel"})
+			}
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("the documents are restored, but not the rules for Java of channel %s: %w", name, err))
+		}
+	}
+	return done, errors.Join(errs...)
+}
+
+// A process notices a loss with its next poll, after at most a minute, and then reports its copies.
+const (
+	copyTimeout      = 75 * time.Second
+	copyPollInterval = 2 * time.Second
+)
+
+var errNoReports = errors.New("failed to read the process reports, which show whether the documents are current")
+
+// awaitCopies reads all sources. Unless forced, it waits until the processes have offered the
+// documents that they follow and that no other source has.
+func awaitCopies(ctx context.Context, s *storage.Client, backup map[string]string) (recovery.Input, error) {
+	deadline := time.Now().Add(copyTimeout)
+	for isFirst := true; ; isFirst = false {
+		reports, err := s.Backend.Agents(ctx)
+		in := recovery.Input{Backup: backup, Evidence: recovery.CollectEvidence(reports), IsForced: s.Settings.Force}
+		if err != nil && !in.IsForced {
+			return in, fmt.Errorf("%w: %w", errNoReports, err)
+		}
+		followed := append(slices.Collect(maps.Keys(in.Revisions)), sdk.IndexDataID)
+		if in.StoredDocuments, err = loadAll(ctx, s, followed); err != nil {
+			return in, err
+		}
+		missing := in.MissingCopies()
+		if len(missing) == 0 || in.IsForced || time.Now().After(deadline) {
+			others, err := loadAll(ctx, s, slices.Collect(maps.Keys(backup)))
+			maps.Copy(in.StoredDocuments, others)
+			return in, err
+		}
+		if isFirst {
+			s.Settings.Warn("restore", fmt.Sprintf("waiting up to %s for the processes to offer their copies of %s", copyTimeout, strings.Join(missing, ", ")))
+		}
+		if !pause.For(ctx, copyPollInterval) {
+			return in, context.Cause(ctx)
+		}
+	}
+}
+
+// restoreDocuments decides about all documents before it writes one. After [ErrOutdated], it returns
+// only the refused ones.
+func restoreDocuments(ctx context.Context, s *storage.Client, in recovery.Input) (done []Restored, err error) {
+	decisions := recovery.Decide(in)
 	var refused []string
+	for _, d := range decisions {
+		if d.Action.IsRefusal() {
+			refused, done = append(refused, d.ID), append(done, Restored{d.ID, string(d.Action)})
+		}
+	}
+	if len(refused) > 0 {
+		return done, fmt.Errorf("%w: %s; use a newer backup, wait until the processes report, or use --force and then repair", ErrOutdated, strings.Join(refused, ", "))
+	}
 	index, written := "", map[string]string{}
-	for _, d := range recovery.Decide(in) {
+	for _, d := range decisions {
 		switch {
-		case d.Action == recovery.ActionOutdated, d.Action == recovery.ActionUnchecked:
-			refused = append(refused, d.ID)
 		case d.ID == sdk.IndexDataID:
 			index = d.Text
 		case d.Text != "":
@@ -65,14 +138,9 @@ func restoreDocuments(ctx context.Context, s *storage.Client, backup map[string]
 		done = append(done, Restored{d.ID, string(d.Action)})
 	}
 	if index != "" || len(written) > 0 { // last, so that processes find every channel that it names
-		if err := restoreIndex(ctx, s, index, written, e.Revisions[sdk.IndexDataID]); err != nil {
-			return done, err
-		}
+		err = restoreIndex(ctx, s, index, written, in.Revisions[sdk.IndexDataID])
 	}
-	if len(refused) > 0 {
-		return done, fmt.Errorf("%w: %s; use a newer backup, wait until the processes report, or restore with --force and then repair", ErrOutdated, strings.Join(refused, ", "))
-	}
-	return done, nil
+	return done, err
 }
 
 // restoreIndex makes the index name the documents that exist now. text is an index that is newer than
@@ -142,19 +210,27 @@ func addToIndex(ix *sdk.Index, id, text string) {
 // recoverFromProcesses publishes the lost documents that processes offer. It leaves a channel to
 // Repair if its history is as new as the copy, or if the operator forces the stored document.
 func recoverFromProcesses(ctx context.Context, s *storage.Client, channel string, history []documents.Entry) error {
-	reports, _ := s.Backend.Agents(ctx) // Repair warns of the error
-	e, id := recovery.CollectEvidence(reports), sdk.ChannelDataID(channel)
-	stored, err := s.Documents().Load(ctx, id)
-	if err != nil {
+	id, fromHistory := sdk.ChannelDataID(channel), map[string]string{}
+	if n := len(history); n > 0 {
+		fromHistory[id] = history[n-1].Document
+	}
+	in, err := awaitCopies(ctx, s, fromHistory)
+	if errors.Is(err, errNoReports) {
+		return nil // Repair warns of the error
+	} else if err != nil {
 		return err
 	}
-	if n := len(history); n > 0 && history[n-1].Revision >= recovery.ParseRevision(e.DocumentCopies[id]) || s.Settings.Force && stored != "" {
-		delete(e.DocumentCopies, id)
+	in.Backup = nil
+	isInHistory := len(history) > 0 && recovery.ParseRevision(fromHistory[id]) >= recovery.ParseRevision(in.DocumentCopies[id])
+	isStoredForced := in.IsForced && in.StoredDocuments[id] != ""
+	if isInHistory || isStoredForced {
+		delete(in.DocumentCopies, id)
+		delete(in.Revisions, id)
 	}
-	if len(e.DocumentCopies) == 0 {
+	if len(in.DocumentCopies) == 0 {
 		return nil
 	}
-	done, err := restoreDocuments(ctx, s, nil, e)
+	done, err := restoreDocuments(ctx, s, in)
 	for _, d := range done {
 		if d.Action == string(recovery.ActionFromProcesses) {
 			s.Settings.Warn(channel, d.DataID+" was lost and has been restored from the copy in a running process")

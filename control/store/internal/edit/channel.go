@@ -97,11 +97,14 @@ func Delete(ctx context.Context, s *storage.Client, channel string) error {
 	if doc.IsActive() {
 		return model.NewRuleError(model.RuleStepOrder, doc.Channel, "a release is running in this channel; finish it first")
 	}
-	if doc.Java != nil {
+	if doc.Java != nil && s.Settings.UseDubboRules == nil {
 		return model.NewRuleError(model.RuleStepOrder, doc.Channel, "routing rules for Java services still refer to this channel; first run: bluegreen registry java %s --remove", channel)
 	}
+	if err := s.RemoveJavaRules(ctx, doc.Channel); err != nil { // first, so that a repeated call still finds the applications
+		return fmt.Errorf("channel %s: %w", channel, err)
+	}
 	next := transition.NextRevision(doc.Channel)
-	next.Services = nil
+	next.Services, next.Java = nil, nil
 	transition.SetGray(next, transition.Gray{})
 	if _, err := s.PublishChannel(ctx, next, doc.Text, "delete"); err != nil {
 		return err

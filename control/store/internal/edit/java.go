@@ -7,25 +7,19 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
+	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/transition"
 	"github.com/bluegreen-go/bluegreen/internal/javarule"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// DubboRules stores the routing rules of Java Dubbo. store.DubboRules has the details.
-type DubboRules interface {
-	documents.Backend
-	Remove(ctx context.Context, dataID, old string) error
-}
-
 // SetJavaRouting makes these Java Dubbo applications call the channel's services on the colour of
 // the request, and no longer those that an earlier call named. store.Store.SetJavaRouting has the
 // details.
-func SetJavaRouting(ctx context.Context, s *storage.Client, channel string, applications []string, rules DubboRules) (model.Doc, error) {
+func SetJavaRouting(ctx context.Context, s *storage.Client, channel string, applications []string, rules settings.DubboRules) (model.Doc, error) {
 	op, err := operation.Begin(ctx, s, channel)
 	if err != nil {
 		return model.Doc{}, err
@@ -37,6 +31,9 @@ func SetJavaRouting(ctx context.Context, s *storage.Client, channel string, appl
 	next.Java = nil
 	if applications = sortedSet(applications); len(applications) > 0 {
 		next.Java = &sdk.JavaRouting{Applications: applications, Services: sortedSet(next.Services)}
+		if located, ok := rules.(interface{ ConfigNamespace() string }); ok {
+			next.Java.Namespace = located.ConfigNamespace()
+		}
 	}
 	edits, err := planRuleEdits(ctx, op, applications, rules)
 	if err != nil {
@@ -44,12 +41,7 @@ func SetJavaRouting(ctx context.Context, s *storage.Client, channel string, appl
 	}
 	// The rules come first. Then a repeated call still finds the applications to remove in the document.
 	for _, e := range edits {
-		if e.newText == "" {
-			err = rules.Remove(ctx, e.dataID, e.oldText)
-		} else {
-			err = rules.Publish(ctx, e.dataID, e.newText, e.oldText)
-		}
-		if err != nil {
+		if err := storage.ReplaceJavaRule(ctx, rules, e.dataID, e.newText, e.oldText); err != nil {
 			return op.Doc, fmt.Errorf("channel %s: rule %s: %w", channel, e.dataID, err)
 		}
 	}
@@ -71,7 +63,7 @@ type ruleEdit struct{ dataID, oldText, newText string }
 
 // planRuleEdits returns the changes after which just the wanted applications have conditions for
 // the channel.
-func planRuleEdits(ctx context.Context, op *operation.Operation, wanted []string, rules DubboRules) ([]ruleEdit, error) {
+func planRuleEdits(ctx context.Context, op *operation.Operation, wanted []string, rules settings.DubboRules) ([]ruleEdit, error) {
 	all := wanted
 	if op.Doc.Java != nil {
 		all = sortedSet(slices.Concat(wanted, op.Doc.Java.Applications))

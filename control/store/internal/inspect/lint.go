@@ -99,7 +99,7 @@ func lintStoredDocuments(ctx context.Context, s *storage.Client) ([]Finding, err
 		if err != nil {
 			return nil, err
 		}
-		findings = slices.Concat(findings, found, lintHooks(ctx, s, docs[name].Channel))
+		findings = slices.Concat(findings, found, lintHooks(ctx, s, docs[name].Channel), lintJavaRules(ctx, s, docs[name].Channel))
 	}
 	return slices.Concat(findings, lintReportedProblems(reports), lintLostContexts(reports)), nil
 }

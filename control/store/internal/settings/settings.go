@@ -47,6 +47,7 @@ type Settings struct {
 	Hooks                   []Hook
 	ListConsumersWithoutSDK func(ctx context.Context) (map[string][]string, error)
 	ListInstances           func(ctx context.Context, services []string) (map[string][]Instance, error) // see store.WithRegistry
+	UseDubboRules           func(namespace string, use func(DubboRules) error) error                    // see store.WithDubboRules
 }
 
 // Hook is a function that runs after each publish.
@@ -117,3 +118,10 @@ func (s *Settings) CheckExpectedRevision(doc model.Doc) error {
 
 // Warn emits a warning. channel is "" if the warning is about another document.
 func (s *Settings) Warn(channel, text string) { s.Emit(model.Warned{Channel: channel, Text: text}) }
+
+// DubboRules stores the routing rules of Java Dubbo. store.DubboRules has the details.
+type DubboRules interface {
+	Load(ctx context.Context, dataID string) (string, error)
+	Publish(ctx context.Context, dataID, content, old string) error
+	Remove(ctx context.Context, dataID, old string) error
+}

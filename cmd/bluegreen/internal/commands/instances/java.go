@@ -3,16 +3,13 @@ package instances
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"github.com/spf13/cobra"
 
-	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/javarule"
 )
 
 func newJavaCommand(g *session.Globals) *cobra.Command {
@@ -52,12 +49,16 @@ func setJavaRouting(ctx context.Context, client *session.Client, s *store.Store,
 	if err != nil {
 		return store.Doc{}, err
 	}
-	cfg := target.RegistryConfig()
-	cfg.Group, cfg.Namespace = javarule.Group, cmp.Or(namespace, cfg.Namespace)
-	rules, err := connect.OpenNacos(cfg)
+	doc, err := s.Document(ctx, channel)
 	if err != nil {
-		return store.Doc{}, err
+		return doc, err
 	}
-	doc, err := s.SetJavaRouting(ctx, channel, applications, rules)
-	return doc, errors.Join(err, connect.Close(rules.Close))
+	if doc.Java != nil && len(applications) == 0 {
+		namespace = cmp.Or(namespace, doc.Java.Namespace)
+	}
+	err = target.RegistryReader().UseDubboRules(namespace, func(rules store.DubboRules) (err error) {
+		doc, err = s.SetJavaRouting(ctx, channel, applications, rules)
+		return err
+	})
+	return doc, err
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/text"
 	"github.com/bluegreen-go/bluegreen/job"
@@ -135,13 +136,14 @@ It prints what it does with each document:
 
   from the backup     written
   from the processes  written; a process had a newer copy than the backup
+  from the channel    written: a rule for Java that the channel describes
   kept                not written: Nacos has it, in this or a newer revision
-  skipped             not written: a plan, roster or certificate of an earlier revision of its channel
+  skipped             not written: a plan, roster or certificate of an earlier state of its channel
   outdated            not written: processes follow a newer revision
   unchecked           not written: the channel is in a release, and no process reports
 
-It exits 4 if a document is outdated or unchecked. Jobs do not repeat trigger times from before
-the restore.`,
+If a document is outdated or unchecked, it writes nothing and exits 4. Jobs do not repeat trigger
+times from before the restore.`,
 		Example: "bluegreen restore bluegreen.json",
 		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -153,9 +155,9 @@ the restore.`,
 			var done []store.Restored
 			err = client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) (err error) {
 				done, err = s.With(store.WithForce(force)).Restore(ctx, b.Rules)
-				return err
+				return errors.Join(err, archiveSkippedReleases(ctx, s, b.Rules, done))
 			})
-			if err == nil || errors.Is(err, store.ErrOutdated) {
+			if len(done) > 0 && !errors.Is(err, store.ErrOutdated) {
 				err = errors.Join(err, withJobStore(ctx, client, func(s *store.Store, _ *connect.Connection) error {
 					jobs, err := restoreJobs(ctx, s, b.Jobs)
 					done = append(done, jobs...)
@@ -172,6 +174,16 @@ the restore.`,
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "also write outdated and unchecked documents")
 	return client.Bind(cmd, session.WriteFlags)
+}
+
+// archiveSkippedReleases keeps the records that are too old to be the last release of their channel.
+func archiveSkippedReleases(ctx context.Context, s *store.Store, docs map[string]string, done []store.Restored) (err error) {
+	for _, d := range done {
+		if channel, ok := strings.CutPrefix(d.DataID, run.Prefix); ok && d.Action == "skipped" {
+			err = errors.Join(err, run.NewRunner(s).Archive(ctx, channel, docs[d.DataID]))
+		}
+	}
+	return err
 }
 
 // restoreJobs creates the documents of jobs that do not exist. The claims in a backup may be older

@@ -1,0 +1,90 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
+	"github.com/bluegreen-go/bluegreen/internal/javarule"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// The rules for Java follow from [sdk.Channel.Java], so no backup has them. The methods in this file do
+// nothing for a channel without such rules, or without store.WithDubboRules.
+
+// ReplaceJavaRule replaces the rule old. "" stands for no rule.
+func ReplaceJavaRule(ctx context.Context, rules settings.DubboRules, dataID, text, old string) error {
+	if text == "" {
+		return rules.Remove(ctx, dataID, old)
+	}
+	return rules.Publish(ctx, dataID, text, old)
+}
+
+// WrongJavaRules returns the IDs of the rules that lack the conditions of the channel.
+func (s *Client) WrongJavaRules(ctx context.Context, ch *sdk.Channel) ([]string, error) {
+	return s.reconcileJavaRules(ctx, ch, checkRules)
+}
+
+// RestoreJavaRules writes the conditions of the channel, and returns the IDs of the changed rules.
+func (s *Client) RestoreJavaRules(ctx context.Context, ch *sdk.Channel) ([]string, error) {
+	return s.reconcileJavaRules(ctx, ch, restoreRules)
+}
+
+// RemoveJavaRules removes the conditions of the channel. Those of other channels stay.
+func (s *Client) RemoveJavaRules(ctx context.Context, ch *sdk.Channel) error {
+	_, err := s.reconcileJavaRules(ctx, ch, removeRules)
+	return err
+}
+
+type ruleAction int
+
+const (
+	checkRules ruleAction = iota
+	restoreRules
+	removeRules
+)
+
+func (s *Client) reconcileJavaRules(ctx context.Context, ch *sdk.Channel, action ruleAction) (differing []string, err error) {
+	if ch.Java == nil || s.Settings.UseDubboRules == nil {
+		return nil, nil
+	}
+	err = s.Settings.UseDubboRules(ch.Java.Namespace, func(rules settings.DubboRules) error {
+		for _, application := range ch.Java.Applications {
+			differs, err := s.reconcileJavaRule(ctx, rules, ch, application, action)
+			if err != nil {
+				return fmt.Errorf("rule %s in group %s: %w", javarule.DataID(application), javarule.Group, err)
+			}
+			if differs {
+				differing = append(differing, javarule.DataID(application))
+			}
+		}
+		return nil
+	})
+	return differing, err
+}
+
+func (s *Client) reconcileJavaRule(ctx context.Context, rules settings.DubboRules, ch *sdk.Channel, application string, action ruleAction) (differs bool, err error) {
+	id, services := javarule.DataID(application), ch.Java.Services
+	if action == removeRules {
+		services = nil
+	}
+	old, err := rules.Load(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	next, err := javarule.Edit(old, application, ch.Name, services)
+	switch {
+	case action == checkRules:
+		return err != nil || next != old, nil
+	case errors.Is(err, javarule.ErrForeign):
+		s.Settings.Warn(ch.Name, fmt.Sprintf("rule %s in group %s was not changed: %v", id, javarule.Group, err))
+		return false, nil
+	case action == removeRules && old == "":
+		s.Settings.Warn(ch.Name, "routing rule "+id+" does not exist; if the rule is in another namespace, delete it there")
+		return false, nil
+	case err != nil || next == old:
+		return false, err
+	}
+	return true, ReplaceJavaRule(ctx, rules, id, next, old)
+}
