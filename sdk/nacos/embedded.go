@@ -74,7 +74,7 @@ func (c *embeddedCluster) swap(ctx context.Context, dataID, content, old string)
 	} else if !isReplaceable(stored, old) {
 		if cached, err := c.loadCached(ctx, dataID); err == nil && cached != stored {
 			c.doubtful.Store(dataID, checksumOf(cached))
-			_, _ = c.repairCache(ctx, dataID) // after an error, the next publisher tries again
+			c.awaitCacheChange(ctx, dataID, cached)
 		}
 		if stored == content {
 			return nil
@@ -97,6 +97,15 @@ func isReplaceable(stored, old string) bool { return stored == old || stored == 
 // awaitCached reads the cache until it has the wanted content or the maximum read delay has passed.
 func (c *embeddedCluster) awaitCached(ctx context.Context, dataID, want string) (string, error) {
 	return poll(ctx, c.loadCached, dataID, func(now string) bool { return now == want })
+}
+
+// awaitCacheChange waits until the cache no longer has a content that the database lacks, and repairs
+// it after the maximum read delay. It does not repair at once: a member drops the update of its cache
+// if it meets a read, or if a later request has overtaken it, so a needless repair can hide a publish.
+func (c *embeddedCluster) awaitCacheChange(ctx context.Context, dataID, wrong string) {
+	if now, err := poll(ctx, c.loadCached, dataID, func(now string) bool { return now != wrong }); err == nil && now == wrong {
+		_, _ = c.repairCache(ctx, dataID) // after an error, the next publisher tries again
+	}
 }
 
 // awaitTurn returns the stored document when no other publisher is about to replace old.

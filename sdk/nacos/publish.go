@@ -95,6 +95,10 @@ func (n *Nacos) Remove(ctx context.Context, dataID, old string) error {
 // awaitReadable waits until reads no longer return the replaced document old. If the server has
 // lagged before, it skips the immediate read, which would only use up the read limit.
 func (n *Nacos) awaitReadable(ctx context.Context, dataID, old string) {
+	if n.embedded.isDetected.Load() {
+		n.embedded.awaitCacheChange(ctx, dataID, old)
+		return
+	}
 	if n.hasReadLag.Load() && !pause.For(ctx, typicalReadLag) {
 		return
 	}
