@@ -69,6 +69,8 @@ type Channel struct {
 	Zero       *Zero       `yaml:"zero,omitempty" json:"zero,omitempty"`
 	Release    Release     `yaml:"release,flow,omitempty" json:"release"`
 	Publish    PublishInfo `yaml:"publish,flow,omitempty" json:"publish"`
+	// Drains has the drain of each colour that is being taken out, or is out.
+	Drains PerColor[Drain] `yaml:"drains,flow,omitempty" json:"drains,omitzero"`
 	// Lacks lists what each colour does not have during a release; nil: nothing.
 	Lacks *PerColor[Lack] `yaml:"lacks,omitempty" json:"lacks,omitempty"`
 	// Java names the Java services that route by the colour of a request; nil: none.

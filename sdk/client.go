@@ -40,6 +40,7 @@ type Client struct {
 	sourceOpenedAt atomic.Pointer[time.Time]     // when the source became readable; nil: it is not yet
 	rulesLoaded    chan struct{}                 // closed once the origin is not NotLoaded
 	stats          stats
+	workDeadline   workDeadline
 
 	mu                 sync.Mutex
 	channelsToRefresh  map[string]bool  // channels to load again
@@ -142,6 +143,7 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 	c.sharedValues[outcome.SharedKey{}], c.sharedValues[kept.SharedKey{}] = &c.outcomes, &c.savedDocuments
 	c.savedDocuments.ReadLastGoodFile = func() map[string]string { return c.lastGoodFileIfSameSource().Documents }
 	c.activity.onBusyChange = c.onActivityChange
+	c.workDeadline.renewContext()
 	changed := make(chan struct{})
 	c.rulesChanged.Store(&changed)
 	c.rules.Store(NewRules(NotLoaded, Index{}, nil))

@@ -177,6 +177,7 @@ func (c *Client) installSnapshot(r *Rules) {
 	}
 	c.stats.snapshotsApplied.Add(1) // before the snapshot becomes visible
 	c.activity.updateStrayRevisions(before, r)
+	c.workDeadline.update(r.ActiveChannel(c.id.Service), c.id.Color)
 	c.updateDraining(r) // first, so that the first requests of a colour that returns do not end at once
 	c.rules.Store(r)
 	next := make(chan struct{})

@@ -25,7 +25,6 @@ func TestAbortTakesColorOutWithinItsLimit(t *testing.T) {
 				gateway := w.startRelease()
 				if tt.busy {
 					w.requestCounter(gateway).Begin(sdk.Blue)
-					w.runAfter(60*time.Second, func() { w.requestCounter(gateway).End(sdk.Blue) })
 				}
 				w.events = nil
 				began := time.Now()

@@ -42,7 +42,8 @@ func (s *Store) Certificate(ctx context.Context, channel string, color sdk.Color
 
 // RevocationReasons returns the reasons to revoke a certificate: processes of the colour that have started
 // work since, have work in flight, or run consumer groups or jobs again. A process that was
-// restarted must not have started any work. RevocationReasons is pure and does not use a clock.
+// restarted must not have started any work. For a withdrawn colour, only new work of a process that was
+// certified as idle counts. RevocationReasons is pure and does not use a clock.
 func RevocationReasons(c *Certificate, ch *sdk.Channel, reports []sdk.Report) []Blocker {
 	return drain.RevocationReasons(c, ch, reports)
 }

@@ -64,15 +64,18 @@ func (s *Store) Promote(ctx context.Context, channel string, color sdk.Color) (D
 // Close drains a colour and returns the certificate. The other colour must be full. Close does
 // one step after the other: it removes the share, moves consumer groups and jobs to the other
 // colour, waits until no work is in flight, disables the colour in the registry, and certifies
-// that nothing starts on it.
+// that nothing starts on it. Unless forced, it waits for job runs without a limit. For a colour that is
+// withdrawn, Close continues like [Store.Abort].
 func (s *Store) Close(ctx context.Context, channel string, color sdk.Color) (*Certificate, error) {
 	return release.Close(ctx, s.storage, channel, color)
 }
 
 // Abort removes a colour from the release at once. The first publish takes away its share,
-// consumer groups and jobs, without a wait before it. Abort takes the colour out when its work
-// has ended, at the latest after the limit of [WithAbortLimit]. If hard is true, one publish does
-// all of this, and requests in flight on the colour continue as cross-colour calls. Unless forced,
+// consumer groups and jobs, without a wait before it, and sets the deadline of [WithAbortLimit]. Abort
+// takes the colour out when its work has ended, at the latest at the deadline. It then certifies the
+// colour whether its processes answer, hang or are gone; the certificate lists the abandoned work.
+// Concurrent and repeated calls share one deadline. If hard is true, the first publish takes the colour
+// out, and requests in flight on it continue as cross-colour calls. Unless forced,
 // Abort refuses if the other colour is [Down].
 //
 // Abort returns the certificate. After an error, the channel's document shows whether the colour
@@ -92,7 +95,8 @@ func (s *Store) Finish(ctx context.Context, channel string) (Doc, error) {
 }
 
 // Zero takes the share, consumer groups and jobs from a colour at once, without a wait before the
-// publish. The share stays 0 until an operator calls [Store.Lift]. A program that detects a fault
+// publish. Its work gets a deadline, as in [Store.Abort].
+// The share stays 0 until an operator calls [Store.Lift]. A program that detects a fault
 // may also call Zero. Repeated calls are safe. Unless forced, Zero refuses if the other colour is
 // [Down].
 //

@@ -21,6 +21,9 @@ type Document struct {
 // document. need returns the least number of processes of a colour.
 func (r *Roster) ConvergenceBlockers(doc Document, need func(service string, color sdk.Color) int) (blockers []Blocker) {
 	present, missing := r.PresentAndMissing()
+	missing = slices.DeleteFunc(missing, func(m *Member) bool { // withdrawn code may crash
+		return doc.IsWithdrawn(m.Report.Identity.Color) && doc.Has(m.Report.Identity.Service)
+	})
 	for _, m := range missing {
 		seen := msgSeenEarlier.New()
 		if !m.lastSeen.IsZero() {

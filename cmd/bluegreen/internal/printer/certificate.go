@@ -24,6 +24,8 @@ func certificateSummary(c *store.Certificate) string {
 		state = "REVOKED at " + view.Stamp(c.Revoked.At)
 	case !c.Drained:
 		state = "FORCED, not drained"
+	case len(c.Abandoned) > 0:
+		state = "drained with abandoned work: safe to restart"
 	}
 	return fmt.Sprintf("%s/%s  %s  (revision %d, %s, by %s, quiet for %s)", c.Channel, c.Color, state, c.Revision, view.Stamp(c.At), c.By, c.Quiet)
 }
@@ -34,6 +36,12 @@ func WriteCertificate(out io.Writer, c *store.Certificate, roster bool) {
 	fmt.Fprintln(out, certificateSummary(c))
 	for _, f := range c.Forced {
 		fmt.Fprintln(out, "  forced:", f)
+	}
+	for _, b := range c.Abandoned {
+		fmt.Fprintln(out, "  abandoned:", b)
+	}
+	if c.MoreAbandoned > 0 {
+		fmt.Fprintln(out, "  abandoned:", c.MoreAbandoned, "more")
 	}
 	if c.Revoked != nil {
 		for _, h := range c.Revoked.Why {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
@@ -114,13 +115,23 @@ func wasColorReopened(ctx context.Context, s *storage.Client, doc model.Doc, c *
 func RevocationReasons(c *model.Certificate, ch *sdk.Channel, reports []sdk.Report) []fleet.Blocker {
 	before := map[string]certificate.StartCounts{}
 	for _, e := range c.Roster {
+		if e.Abandoned {
+			continue
+		}
 		was := certificate.StartCounts{Requests: e.Starts, WorkByKind: map[string]int64{}}
 		for _, w := range e.Work {
 			was.WorkByKind[w.Kind] += w.Starts
 		}
 		before[e.Boot] = was
 	}
-	return fleet.SortBlockers(certificate.FindRevocationReasons(ch, c.Color, before, reports))
+	reasons := fleet.SortBlockers(certificate.FindRevocationReasons(ch, c.Color, before, reports))
+	if c.Deadline.IsZero() {
+		return reasons
+	}
+	return slices.DeleteFunc(reasons, func(b fleet.Blocker) bool {
+		_, wasIdle := before[b.Boot]
+		return !wasIdle || b.Kind != certificate.KindStarted
+	})
 }
 
 // Watch checks the certificate of a colour at each poll interval. store.Store.Watch has the

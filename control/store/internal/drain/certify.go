@@ -38,6 +38,9 @@ func (d *Drain) Certify(ctx context.Context) (*model.Certificate, error) {
 	if op.Doc.Stage.Of(color) != sdk.Out {
 		return nil, fmt.Errorf("channel %s: colour %s is %s: %w", op.Doc.Name, color, op.Doc.Stage.Of(color), model.ErrNotDrained)
 	}
+	if op.Doc.IsWithdrawn(color) {
+		return d.FinishWithdrawal(ctx)
+	}
 	out, elapsed := op.Doc.Revision, op.Storage.Documents().StartStopwatch()
 	own := fleet.MatchColor(op.Doc.Channel, color)
 	if err := op.AwaitConverged(ctx); err != nil {
@@ -158,6 +161,7 @@ func (d *Drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 			r.AllowToDisappear(own)
 		}
 	})
+	d.recordAbandonedWork(c)
 	if err := setProcessCounts(ctx, op, c); err != nil {
 		op.Warn("failed to read the process count from the previous drain certificate of " + color.String() + ": " + err.Error())
 	}

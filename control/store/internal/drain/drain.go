@@ -4,13 +4,11 @@ package drain
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
-	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/transition"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -25,6 +23,7 @@ type Drain struct {
 	checksEndedAt       time.Time                          // when the second drain check ended; the zero value: it has not
 	countsAtSecondCheck map[string]certificate.StartCounts // the start counters at that time
 	uncoveredWork       []string                           // for the certificate
+	abandoned           []fleet.Blocker                    // for the certificate of a withdrawn colour
 }
 
 // New returns the drain of a colour within an operation.
@@ -45,12 +44,12 @@ func (d *Drain) DrainAndTakeOut(ctx context.Context) error {
 			return err
 		}
 		next, err := transition.StopNewRequests(op.Doc.Channel, color)
-		if err := op.Publish(ctx, next, err, "close "+color.String()+": no new decisions"); err != nil {
+		if err := d.publish(ctx, next, err, "close "+color.String()+": no new decisions"); err != nil {
 			return err
 		}
 	} else if transition.HasGuests(op.Doc.Channel, color) {
 		next, err := transition.ValidateDocument(transition.RemoveGuestsOfColor(op.Doc.Channel, color))
-		if err := op.Publish(ctx, next, err, "close "+color.String()+": no passes"); err != nil {
+		if err := d.publish(ctx, next, err, "close "+color.String()+": no passes"); err != nil {
 			return err
 		}
 	}
@@ -63,49 +62,33 @@ func (d *Drain) DrainAndTakeOut(ctx context.Context) error {
 		}
 		d.recordFirstDrainCheck()
 		next, err := transition.MoveConsumersAndJobs(op.Doc.Channel, color)
-		if err := op.Publish(ctx, next, err, "close "+color.String()+": consumer groups and jobs moved"); err != nil {
+		if err := d.publish(ctx, next, err, "close "+color.String()+": consumer groups and jobs moved"); err != nil {
 			return err
 		}
 		if err := op.AwaitConverged(ctx); err != nil {
 			return err
 		}
 	}
+	if err := d.awaitRunningJobs(ctx); err != nil {
+		return err
+	}
 	if err := d.awaitTwoDrainChecks(ctx, op.Settings.Timeout); err != nil {
 		return err
 	}
-	return d.TakeOut(ctx, "close")
+	return d.takeOut(ctx, "close")
 }
 
-// TakeOut disables the colour in the registry. command begins the note of the publish.
-func (d *Drain) TakeOut(ctx context.Context, command string) error {
-	op, color := d.op, d.color
-	next, err := transition.TakeOut(op.Doc.Channel, color)
-	return op.Publish(ctx, next, err, command+" "+color.String()+": out")
+// takeOut disables the colour in the registry. command begins the note of the publish.
+func (d *Drain) takeOut(ctx context.Context, command string) error {
+	next, err := transition.TakeOut(d.op.Doc.Channel, d.color)
+	return d.publish(ctx, next, err, command+" "+d.color.String()+": out")
 }
 
-var errAbortLimit = errors.New("the abort has reached its time limit")
-
-// AwaitWithinAbortLimit waits for the drain checks, but not longer than the abort limit. After the
-// limit, the abort continues.
-func (d *Drain) AwaitWithinAbortLimit(ctx context.Context) error {
-	op, color := d.op, d.color
-	limit, cancel := context.WithTimeoutCause(ctx, op.Settings.AbortLimit, errAbortLimit)
-	defer cancel()
-	unforced := New(op.WithoutForce(), color)
-	err := unforced.op.AwaitConverged(limit)
-	if err == nil {
-		err = unforced.awaitTwoDrainChecks(limit, op.Settings.AbortLimit)
+// publish publishes a step of the drain, and records the drain in the rules.
+func (d *Drain) publish(ctx context.Context, next *sdk.Channel, stepErr error, note string) error {
+	if stepErr != nil {
+		return stepErr
 	}
-	op.Doc, d.countsAtSecondCheck, d.checksEndedAt = unforced.op.Doc, unforced.countsAtSecondCheck, unforced.checksEndedAt
-	w, isWait := errors.AsType[*model.WaitError](err)
-	switch {
-	case err == nil:
-		return nil
-	case ctx.Err() != nil:
-		return err
-	case errors.Is(err, errAbortLimit), isWait && w.Cause == nil:
-		op.Warn(fmt.Sprintf("colour %s still has work after %s; its in-flight requests continue as cross-colour calls", color, op.Settings.AbortLimit))
-		return op.ReloadDocument(ctx)
-	}
-	return err
+	next.Drains = transition.WithDrain(next, d.color, sdk.Drain{By: d.op.Settings.Author, Since: time.Now()})
+	return d.op.Publish(ctx, next, nil, note)
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // Certificate states that no process of a colour has any work left in a channel: no requests,
-// messages or job shards. It contains the evidence.
+// messages or job shards. It contains the evidence. For a withdrawn colour, it states that the
+// colour may be deployed, and lists the work that was abandoned.
 type Certificate struct {
 	Channel  string    `json:"channel"`
 	Color    sdk.Color `json:"color"`
@@ -22,6 +23,12 @@ type Certificate struct {
 	Quiet    string    `json:"quiet"` // how long no work has started
 	// Forced lists the waits that the operator has forced to end.
 	Forced []string `json:"forced,omitempty"`
+	// Deadline is set if the colour was withdrawn: see [sdk.Drain].
+	Deadline time.Time `json:"deadline,omitzero"`
+	// Abandoned lists the work that had not ended at the deadline, and the processes whose work is
+	// unknown. It has at most 100 entries; MoreAbandoned counts the others.
+	Abandoned     []fleet.Blocker `json:"abandoned,omitempty"`
+	MoreAbandoned int             `json:"moreAbandoned,omitempty"`
 	// Uncovered describes work that may still run on the hosts of the colour, because no process
 	// reports it.
 	Uncovered []string `json:"uncovered,omitempty"`
@@ -49,6 +56,8 @@ type Evidence struct {
 	InFlight  int64     `json:"inFlight"`
 	Starts    int64     `json:"starts"`
 	Own       bool      `json:"own"` // the process belongs to the certified colour and a service of the channel
+	// Abandoned is true if work of the process was abandoned. It cannot revoke the certificate.
+	Abandoned bool `json:"abandoned,omitempty"`
 	// Parts lists the adapters of the process: rpc, mq, job …
 	Parts []string `json:"parts,omitempty"`
 	// Work is the state of the consumer groups and jobs, for a process with Own set. It may be

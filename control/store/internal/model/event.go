@@ -185,7 +185,11 @@ func (e Certified) String() string {
 	if !c.Drained {
 		word = "out by FORCE (it may still have work)"
 	}
-	return fmt.Sprintf("%s: %s is %s at revision %d (%d processes)", c.Channel, c.Color, word, c.Revision, len(c.Roster))
+	text := fmt.Sprintf("%s: %s is %s at revision %d (%d processes)", c.Channel, c.Color, word, c.Revision, len(c.Roster))
+	if len(c.Abandoned) > 0 {
+		text += "; abandoned: " + fleet.Summarize(c.Abandoned)
+	}
+	return text
 }
 
 // String implements [fmt.Stringer].

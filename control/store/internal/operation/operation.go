@@ -4,7 +4,6 @@ package operation
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -66,24 +65,15 @@ func (op *Operation) RecordRevision(ctx context.Context) {
 	}
 }
 
-// ReloadDocument updates the operation to the current document. The wait may have ended while it
-// published a probe. It returns an error if another author has published.
+// ReloadDocument continues the operation with the newest document, whoever has published it.
 func (op *Operation) ReloadDocument(ctx context.Context) error {
-	doc, err := op.Storage.Document(ctx, op.Doc.Name)
-	if err != nil {
-		return err
+	s := op.Storage.Clone()
+	s.Settings.ExpectedRevision = 0
+	now, err := Load(ctx, s, op.Doc.Name)
+	if err == nil && now.Doc.Revision >= op.Doc.Revision { // a member of the backend's cluster may lag behind
+		op.Doc = now.Doc
 	}
-	if doc.Text == op.Doc.Text {
-		return nil
-	}
-	if doc.Publish.By != op.Settings.Author || doc.Share != op.Doc.Share || doc.Stage != op.Doc.Stage || doc.State != op.Doc.State {
-		return fmt.Errorf("channel %s: revision %d by %s was published during the wait: %w", doc.Name, doc.Revision, doc.Publish.By, sdk.ErrConflict)
-	}
-	if doc.Index, err = op.Storage.Documents().RecordRevision(ctx, doc.Name, doc.Revision); err != nil {
-		return err
-	}
-	op.Doc = doc
-	return nil
+	return err
 }
 
 // RequiredProcesses returns the least number of processes that a colour of a service must have in this

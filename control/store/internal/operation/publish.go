@@ -25,6 +25,7 @@ func (op *Operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 
 // PublishKeepingFence publishes a change that does not fence off the process that runs the release.
 func (op *Operation) PublishKeepingFence(ctx context.Context, next *sdk.Channel, note string) error {
+	next.Drains = transition.RemainingDrains(op.Doc.Channel, next)
 	proof, err := op.collectProof(ctx, next)
 	if err != nil {
 		return err

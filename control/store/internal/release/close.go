@@ -2,8 +2,10 @@ package release
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
@@ -28,6 +30,9 @@ func Close(ctx context.Context, s *storage.Client, channel string, color sdk.Col
 		return nil, err
 	}
 	d := drain.New(op, color)
+	if op.Doc.IsWithdrawn(color) {
+		return finishWithdrawal(ctx, op, color)
+	}
 	if op.Doc.Stage.Of(color) != sdk.Out {
 		if err := precondition.AwaitNoFaults(ctx, op, exclusiveShare(color.Other())); err != nil {
 			return nil, err
@@ -45,52 +50,61 @@ func Close(ctx context.Context, s *storage.Client, channel string, color sdk.Col
 	return d.Certify(ctx)
 }
 
+// finishWithdrawal closes a colour that an abort or an emergency stop has withdrawn.
+func finishWithdrawal(ctx context.Context, op *operation.Operation, color sdk.Color) (*model.Certificate, error) {
+	if err := withdraw(ctx, op, color, false); err != nil {
+		return nil, err
+	}
+	return drain.New(op, color).FinishWithdrawal(ctx)
+}
+
 // Abort removes a colour from the release at once. store.Store.Abort has the details.
 func Abort(ctx context.Context, s *storage.Client, channel string, color sdk.Color, hard bool) (*model.Certificate, error) {
 	op, err := operation.Begin(ctx, s, channel)
 	if err != nil {
 		return nil, err
 	}
-	if err := transition.CheckActive(op.Doc.Channel, color); err != nil {
-		return nil, err
-	}
-	d := drain.New(op, color)
-	if op.Doc.Stage.Of(color) == sdk.Out {
-		return certifyAbortedColor(ctx, op, d, color)
-	}
-	if err := precondition.RefuseIfColorIsDown(ctx, op, color.Other()); err != nil {
-		return nil, err
-	}
-	if hard {
-		op.ObserveProcesses(ctx, operation.NoBlockers) // dead processes must not count in the proof that the other colour serves
-		next, err := transition.AbortImmediately(op.Doc.Channel, color)
-		if err := op.Publish(ctx, next, err, "abort "+color.String()+" hard"); err != nil {
+	err = withdraw(ctx, op, color, hard)
+	for attempt := 1; errors.Is(err, sdk.ErrConflict) && attempt < documents.MaxAttempts; attempt++ {
+		if op, err = operation.Begin(ctx, s, channel); err != nil {
 			return nil, err
 		}
-		return certifyAbortedColor(ctx, op, d, color)
+		err = withdraw(ctx, op, color, hard)
 	}
-	if op.Doc.Share.Of(color) > 0 || op.Doc.Stage.Of(color) > sdk.Registered || transition.HasGuests(op.Doc.Channel, color) {
-		next, err := transition.BeginAbort(op.Doc.Channel, color)
-		if err := op.Publish(ctx, next, err, "abort "+color.String()+": no share"); err != nil {
-			return nil, err
-		}
-	}
-	if err := d.AwaitWithinAbortLimit(ctx); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	if err := d.TakeOut(ctx, "abort"); err != nil {
-		return nil, err
-	}
-	return certifyAbortedColor(ctx, op, d, color)
-}
-
-// certifyAbortedColor certifies an aborted colour, and checks that the other one runs the old code.
-func certifyAbortedColor(ctx context.Context, op *operation.Operation, d *drain.Drain, color sdk.Color) (*model.Certificate, error) {
-	cert, err := d.Certify(ctx)
+	cert, err := drain.New(op, color).FinishWithdrawal(ctx)
 	if err != nil || op.Settings.AllowMixedVersions {
 		return cert, err
 	}
 	return cert, checkVersionsAfterAbort(op, color.Other())
+}
+
+// withdraw publishes the first step of an abort with its deadline, unless the rules already have it.
+func withdraw(ctx context.Context, op *operation.Operation, color sdk.Color, hard bool) error {
+	if err := transition.CheckActive(op.Doc.Channel, color); err != nil {
+		return err
+	}
+	isOut := op.Doc.Stage.Of(color) == sdk.Out
+	if !isOut {
+		if err := precondition.RefuseIfColorIsDown(ctx, op, color.Other()); err != nil {
+			return err
+		}
+	}
+	step, note := transition.BeginAbort, ": no share"
+	if hard && !isOut {
+		op.ObserveProcesses(ctx, operation.NoBlockers) // dead processes must not count in the proof that the other colour serves
+		step, note = transition.AbortImmediately, " hard"
+	} else if op.Doc.IsWithdrawn(color) {
+		return nil
+	}
+	next, err := step(op.Doc.Channel, color)
+	if err != nil {
+		return err
+	}
+	drain.SetDeadline(op, next, color)
+	return op.Publish(ctx, next, nil, "abort "+color.String()+note)
 }
 
 // checkVersionsAfterAbort names the processes of the remaining colour that have another version. It

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/precondition"
@@ -27,21 +28,41 @@ func SetColorToZero(ctx context.Context, s *storage.Client, channel string, colo
 		}
 		if z := op.Doc.Zero; z != nil && z.Color == color {
 			op.RecordRevision(ctx)
-			return op.Doc, op.AwaitConverged(ctx)
+			return op.Doc, awaitZeroInForce(ctx, op, color)
 		}
 		next, err := transition.SetColorToZero(op.Doc.Channel, sdk.Zero{Color: color, By: s.Settings.Author, At: time.Now().UTC().Truncate(time.Second), Why: why})
 		if err == nil {
-			err = precondition.RefuseIfColorIsDown(ctx, op, color.Other())
+			err = publishZero(ctx, op, next, color)
 		}
-		err = op.Publish(ctx, next, err, "zero "+color.String())
 		switch {
 		case err == nil:
-			return op.Doc, op.AwaitConverged(ctx)
+			return op.Doc, awaitZeroInForce(ctx, op, color)
 		case !errors.Is(err, sdk.ErrConflict) || i == documents.MaxAttempts-1: // another operation has published in between
 			return op.Doc, err
 		}
 	}
 	return model.Doc{}, nil // not reached
+}
+
+// publishZero publishes an emergency stop, which withdraws the colour. It does not fence off a runner that
+// is already taking the colour out.
+func publishZero(ctx context.Context, op *operation.Operation, next *sdk.Channel, color sdk.Color) error {
+	if err := precondition.RefuseIfColorIsDown(ctx, op, color.Other()); err != nil {
+		return err
+	}
+	if op.Doc.IsWithdrawn(color) && op.Settings.Fence == 0 {
+		return op.PublishKeepingFence(ctx, next, "zero "+color.String())
+	}
+	drain.SetDeadline(op, next, color)
+	return op.Publish(ctx, next, nil, "zero "+color.String())
+}
+
+// awaitZeroInForce waits until the processes follow an emergency stop.
+func awaitZeroInForce(ctx context.Context, op *operation.Operation, color sdk.Color) error {
+	if !op.Doc.IsWithdrawn(color) { // an older command has published it
+		return op.AwaitConverged(ctx)
+	}
+	return drain.New(op, color).AwaitWithdrawalInForce(ctx)
 }
 
 // ErrOperatorRequired means that only an operator who gives a reason may make this decision.

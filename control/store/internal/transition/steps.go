@@ -264,5 +264,8 @@ func LiftZero(cur *sdk.Channel) (*sdk.Channel, error) {
 	}
 	next := NextRevision(cur)
 	next.Zero = nil
+	if color := cur.Zero.Color; cur.Stage.Of(color) != sdk.Out {
+		next.Drains = next.Drains.With(color, sdk.Drain{})
+	}
 	return ValidateDocument(next)
 }

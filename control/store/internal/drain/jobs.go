@@ -1,0 +1,51 @@
+package drain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
+	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
+	"github.com/bluegreen-go/bluegreen/internal/backoff"
+)
+
+// maxJobRefreshInterval keeps a run of hours from filling the history with probes. A process usually
+// reports the end of its runs without one.
+const maxJobRefreshInterval = time.Minute
+
+// awaitRunningJobs waits without a limit until the colour has finished its runs: a run may take hours,
+// and that is no fault. The wait ends early if a process with a run stops answering. A forced drain does
+// not wait here.
+func (d *Drain) awaitRunningJobs(ctx context.Context) error {
+	op := d.op
+	var running []fleet.Blocker
+	findRuns := func(r *roster.Roster) []fleet.Blocker {
+		running = fleet.SortBlockers(certificate.RunningJobBlockers(r.Roster, op.Doc.Channel, d.color))
+		return running
+	}
+	op.Roster.WithLock(func(r *roster.Roster) { findRuns(r) })
+	intervals := backoff.Policy{First: firstRefreshInterval(op), Max: maxJobRefreshInterval}.Start()
+	for began, hasWarned := time.Now(), false; len(running) > 0 && !op.Settings.Force; {
+		if err := op.Await(ctx, "the end of the job runs on "+d.color.String(), intervals.Next(), findRuns); !isTimeout(err) {
+			return err
+		}
+		if !hasWarned && time.Since(began) >= op.Settings.Timeout {
+			hasWarned = true
+			op.Warn(fmt.Sprintf("the drain waits until these job runs end: %s; to cancel them, run: bluegreen abort %s %s", fleet.Summarize(running), op.Doc.Name, d.color))
+		}
+		if err := op.RequestNewReports(ctx, "fresh counters of "+d.color.String()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isTimeout reports whether a wait has ended only because of its limit.
+func isTimeout(err error) bool {
+	w, ok := errors.AsType[*model.WaitError](err)
+	return ok && w.Cause == nil
+}
