@@ -223,7 +223,8 @@ func (g *Gate) stop(ctx context.Context) error {
 
 // Func returns a function for other schedulers. It calls f if the gate is open, and does nothing
 // otherwise. f runs inside a new request: the calls and messages that f sends carry the request's
-// decisions and trace. Errors and panics of f are logged.
+// decisions and trace. Errors and panics of f are logged. Its context ends with
+// [sdk.Client.WorkContext].
 //
 //	c.AddFunc("@hourly", gate.Func(report))                                           // robfig/cron
 //	s.NewJob(gocron.DurationJob(time.Hour), gocron.NewTask(gate.Func(report))) // go-co-op/gocron
@@ -235,7 +236,7 @@ func (g *Gate) Func(f func(context.Context) error) func() {
 			return
 		}
 		defer leave()
-		if err := g.runAsRequest(context.Background(), g.identity.Lane, nil, f); err != nil {
+		if err := g.runAsRequest(g.client.WorkContext(), g.identity.Lane, nil, f); err != nil {
 			g.client.Logger().Error("bluegreen: job failed", "job", g.name, "error", err)
 		}
 	}

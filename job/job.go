@@ -38,7 +38,7 @@ type Shard struct {
 }
 
 // Reasons why the context of a run ends, other than the timeout of [WithTimeout]. [context.Cause]
-// returns them.
+// returns them. At the deadline of an abort or a rollback, it returns [sdk.ErrWithdrawn].
 var (
 	ErrFenced   = errors.New("the claim could not be renewed: another process may take over the shard")
 	ErrTaken    = errors.New("another process has taken over the shard")

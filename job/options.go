@@ -77,7 +77,7 @@ func WithTimeout(limit time.Duration) Option {
 
 // WithDrainLimit limits how long a shard may continue after the colour of the process was drained:
 // its context ends after that time, and the job is [Overdue] until the shard returns. By default
-// there is no limit.
+// only the deadline of an abort or a rollback is a limit.
 func WithDrainLimit(limit time.Duration) Option {
 	return option(func(cfg config) config {
 		cfg.drainLimit = limit

@@ -234,6 +234,7 @@ func (j *Job) replaceClaim(ctx context.Context, it *shardState, c Claim, nonce s
 func (j *Job) executeShard(it *shardState, r *shardRun) {
 	ctx, cancel := context.WithCancelCause(j.runsCtx)
 	defer cancel(nil)
+	defer context.AfterFunc(j.gate.client.WorkContext(), func() { cancel(sdk.ErrWithdrawn) })()
 	j.setCancelFunc(it, cancel)
 	defer j.setCancelFunc(it, nil)
 	if j.cfg.timeout > 0 {

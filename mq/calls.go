@@ -32,10 +32,14 @@ func NewCalls(client *sdk.Client, group string, judge Judge) *Calls {
 	return c
 }
 
-// Owns reports whether the group owns a message, as [Judge] does, and counts the result.
+// Owns reports whether the group owns a message, as [Judge] does, and counts the result. While
+// the colour of the process is withdrawn, it blocks until ctx ends.
 func (c *Calls) Owns(ctx context.Context, topic string, s Stamp) (bool, error) {
 	c.messagesAwaitingEpoch.Add(1)
 	own, err := c.isOwner(ctx, topic, s)
+	if err == nil {
+		err = blockWhileWithdrawn(ctx, c.client)
+	}
 	c.messagesAwaitingEpoch.Add(-1)
 	if err == nil && !own {
 		c.skippedMessages.Add(1)
@@ -52,7 +56,8 @@ type Delivery struct {
 
 // Handle calls handler, which reports whether it has succeeded. ctx and trail are those of the
 // message's request; the request is in flight during the call. Handle logs a panic of the handler
-// and returns false for it.
+// and returns false for it. The context of the handler ends with [sdk.Client.WorkContext]; Handle
+// then returns false too.
 func (c *Calls) Handle(ctx context.Context, trail *tracing.Trail, d Delivery, handler func(context.Context) bool) (succeeded bool) {
 	if trail == nil {
 		ctx = lostcontext.Mark(ctx)
@@ -79,7 +84,7 @@ func (c *Calls) callHandler(ctx context.Context, d Delivery, handler func(contex
 		}
 		c.inFlight.Add(-n)
 	}()
-	return handler(ctx)
+	return callUntilDeadline(ctx, c.client.WorkContext(), handler)
 }
 
 // Stats returns the counts for [Member.Stats].

@@ -42,7 +42,8 @@ type Member interface {
 	// If ctx ends first, Leave ends the membership without waiting further, and the broker delivers
 	// the unconfirmed messages again to other members. Leave then returns an error, as it does if
 	// handled messages could not be confirmed. An [Ordered] member keeps the queues of its running
-	// handlers until they end. Later calls return the result of the first call.
+	// handlers until they end, or until [sdk.Client.WorkContext] ends.
+	// Later calls return the result of the first call.
 	Leave(ctx context.Context) error
 	// Stats returns counts of this membership.
 	Stats() MemberStats

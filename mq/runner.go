@@ -31,8 +31,8 @@ var joinBackoff = backoff.Policy{First: time.Second, Max: 30 * time.Second}
 // Runner keeps a process in the groups of a subscriber that the process must run by the traffic
 // rules and the migration history, see [GroupsToRun] and [Lane.RunBy]. It joins a group at once and
 // retries until the join succeeds. It leaves a group when a process of another colour runs it, see
-// [MayLeave]; to find out, it asks the broker for the members of the group. Its methods may be
-// called concurrently.
+// [MayLeave]; to find out, it asks the broker for the members of the group. A withdrawn colour
+// leaves at once. Its methods may be called concurrently.
 type Runner struct {
 	client         *sdk.Client
 	follower       *Follower
@@ -69,6 +69,8 @@ type groupState struct {
 	name     string
 	wake     wake.Signal
 	loopDone chan struct{} // closed when the goroutine that joins and leaves the group has ended
+
+	workCtx context.Context // of the client when the last join began; only that goroutine uses it
 
 	// Guarded by the runner's mu.
 	member              Member      // nil: not joined
@@ -231,7 +233,7 @@ func (r *Runner) maintainMembership(p *groupState) {
 			}
 			delays.Reset()
 			continue
-		case member != nil && p.hasStaleTopics.Load():
+		case member != nil && (p.hasStaleTopics.Load() || p.workCtx.Err() != nil):
 			if r.beginTransition(p, wants) {
 				r.leaveWithTimeout(p, member)
 			}
@@ -274,6 +276,7 @@ func (r *Runner) join(p *groupState) error {
 	ctx, cancel := context.WithTimeout(r.ctx, joinTimeout)
 	defer cancel()
 	p.hasStaleTopics.Store(false)
+	p.workCtx = r.client.WorkContext()
 	member, err := r.driver.Join(ctx, p.name, r.newOwnershipCheck(p))
 	if err != nil {
 		if r.ctx.Err() == nil && (p.err == nil || p.err.Error() != err.Error()) { // only this goroutine writes p.err
@@ -288,69 +291,6 @@ func (r *Runner) join(p *groupState) error {
 	}
 	r.updateAndNotify(func() { p.member, p.err, p.inTransition = member, nil, false })
 	return nil
-}
-
-// mayLeave reports whether another process runs the group, according to the broker. A group that
-// does not exist any more can always be left, and so can a broadcast and a group that a colour
-// lacks: its messages are meant to wait.
-func (r *Runner) mayLeave(p *groupState) bool {
-	ch, own := processActiveChannel(r.client.Rules(), r.localCaller()), r.localCaller().Color
-	if !r.groupExists(p) || r.isBroadcasting || colorLacksGroup(ch, own.Other(), r.group) || colorLacksGroup(ch, own.Other(), p.name) || colorLacksGroup(ch, own, p.name) && p.name != r.group {
-		return true
-	}
-	ctx, cancel := context.WithTimeout(r.ctx, memberQueryTimeout)
-	defer cancel()
-	members, _, err := r.driver.Members(ctx, p.name) // members without the SDK do not count, because their behaviour is not known
-	if err == nil && r.hasReplacement(p, members) {
-		return true
-	}
-	if err == nil {
-		err = errors.New("no process of another colour has joined the group")
-	}
-	if p.err == nil || p.err.Error() != err.Error() { // only this goroutine writes it
-		r.log.Info("bluegreen: staying in a consumer group until another process has joined it", "group", p.name, "reason", err)
-		r.updateAndNotify(func() { p.err = err })
-	}
-	return false
-}
-
-// hasReplacement reports whether the group has members that replace this process.
-func (r *Runner) hasReplacement(p *groupState, members []sdk.Caller) bool {
-	if p.lane != "" {
-		return mayLeaveLaneGroup(r.localCaller(), members)
-	}
-	var others []Running
-	for _, m := range members {
-		others = append(others, Running{Color: m.Color, Groups: GroupsOf(p.color)})
-	}
-	return MayLeave(r.localCaller().Color, GroupsOf(p.color), r.wantedGroups(), others).Has(p.color)
-}
-
-func (r *Runner) leaveWithTimeout(p *groupState, member Member) {
-	ctx, cancel := context.WithTimeout(r.leaveCtx, r.cfg.leaveLimit)
-	defer cancel()
-	_ = r.leaveGroup(ctx, p, member) // leaveGroup logs the error
-}
-
-// leaveGroup ends a membership. Messages that the member has not handled when ctx ends are
-// delivered again.
-func (r *Runner) leaveGroup(ctx context.Context, p *groupState, member Member) error {
-	err := member.Leave(ctx)
-	if err != nil {
-		r.log.Warn("bluegreen: left a consumer group with an error; some messages may be delivered again", "group", p.name, "error", err)
-		err = fmt.Errorf("leave consumer group %s: %w", p.name, err)
-	} else {
-		r.log.Info("bluegreen: left a consumer group", "group", p.name)
-	}
-	r.updateAndNotify(func() {
-		if p.member == member {
-			stats := member.Stats()
-			p.departedBusyMembers = slices.DeleteFunc(append(p.departedBusyMembers, member), func(m Member) bool { return m.Stats().InFlight == 0 || err == nil && m == member })
-			stats.InFlight, stats.Held = 0, 0
-			p.pastStats, p.member, p.err, p.inTransition = p.pastStats.Add(stats), nil, nil, false
-		}
-	})
-	return err
 }
 
 // blockers implements Behind of [sdk.Part].

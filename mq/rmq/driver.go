@@ -81,6 +81,7 @@ type Driver struct {
 	account       remoting.Account
 	connOptions   remoting.Options
 	cluster       *remoting.Cluster
+	routes        knownRoutes
 	offsets       *pullloop.Offsets // nil unless it is broadcasting
 	instanceNames *clientid.InstanceNamer
 	log           *slog.Logger
@@ -142,6 +143,7 @@ func (m *Messages) Driver(c Config) (*Driver, error) {
 	d.SetCredentials(d.config.Credentials)
 	d.connOptions = remoting.Options{Credentials: &d.account, TLS: set.tls}
 	d.cluster = remoting.NewCluster(d.config.NameServers, d.connOptions)
+	d.routes.byTopic = map[string]*remoting.Route{}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	return d, nil
 }

@@ -25,7 +25,7 @@ const (
 func (m *member) handle(queue *primitive.MessageQueue, msgs []*primitive.MessageExt) pullloop.Result {
 	growStack(len(m.group))
 	of := &primitive.ConsumeMessageContext{Properties: map[string]string{}, ConsumerGroup: m.group, MQ: queue, Msgs: msgs}
-	ctx := primitive.WithMethod(primitive.WithConsumerCtx(context.Background(), of), primitive.ConsumerPush)
+	ctx := primitive.WithMethod(primitive.WithConsumerCtx(m.workCtx, of), primitive.ConsumerPush)
 	set := m.driver.settings
 	if !set.isOrdered {
 		how := primitive.NewConsumeConcurrentlyContext()

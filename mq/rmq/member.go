@@ -26,6 +26,7 @@ type member struct {
 	handlers      map[string]Handler // by topic
 	joinDone      chan struct{}      // closed when the join has succeeded
 	handlerCalls  *mq.Calls
+	workCtx       context.Context // see sdk.Client.WorkContext
 	loop          *pullloop.Loop
 	filters       atomic.Pointer[filterCache]
 }
@@ -37,12 +38,12 @@ func (d *Driver) startMember(group string, subs []subscription, brokers []remoti
 	set := d.settings
 	m := &member{
 		driver: d, group: group, id: clientID(d.instanceNames.Next(), set.unitName), subscriptions: subs,
-		joinDone: make(chan struct{}), handlerCalls: mq.NewCalls(d.messages.client(), group, judge),
+		joinDone: make(chan struct{}), handlerCalls: mq.NewCalls(d.messages.client(), group, judge), workCtx: d.messages.client().WorkContext(),
 	}
 	c := pullloop.Config{
-		Group: group, ClientID: m.id, Brokers: brokers, Connection: d.connOptions, LookupRoute: d.cluster.Route, AllocateQueues: m.allocateQueues,
+		Group: group, ClientID: m.id, Brokers: brokers, Connection: d.connOptions, LookupRoute: d.route, AllocateQueues: m.allocateQueues,
 		UsesQueueLocks: !set.isBroadcasting && (d.config.QueueLock || set.isOrdered), IsOrdered: set.isOrdered, LocalOffsets: d.offsets, Limits: set.limits,
-		OwnsMessage: m.ownsMessage, CanBatch: m.haveSameDecisions, ResumeSignal: m.resumeSignal, Handle: m.handle, Log: d.log, Timings: d.timings,
+		OwnsMessage: m.ownsMessage, CanBatch: m.haveSameDecisions, ResumeSignal: m.resumeSignal, Handle: m.handle, WorkContext: m.workCtx, Log: d.log, Timings: d.timings,
 	}
 	if d.usesFilter() {
 		c.BrokerFilter, c.OnFilterRefused = m.filter, d.logNoBrokerFilter

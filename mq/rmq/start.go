@@ -19,7 +19,7 @@ func (d *Driver) storeStartOffsets(ctx context.Context, group string) error {
 		return nil
 	}
 	for _, topic := range d.Topics() {
-		route, err := d.cluster.Route(ctx, topic)
+		route, err := d.route(ctx, topic)
 		if err != nil {
 			continue // the topic is optional, or the join has failed before
 		}

@@ -20,7 +20,7 @@ import (
 func (d *Driver) topicBrokers(ctx context.Context) (brokers []remoting.Broker, err error) {
 	var missing []error
 	for _, topic := range d.Topics() {
-		r, err := d.cluster.Route(ctx, topic)
+		r, err := d.route(ctx, topic)
 		d.mu.Lock()
 		d.optionalTopics[topic] = d.optionalTopics[topic] || err == nil
 		isOptional := d.optionalTopics[topic]

@@ -20,6 +20,11 @@ import (
 
 func newMessages(t *testing.T, opts ...rmq5.Option) *rmq5.Messages {
 	t.Helper()
+	return rmq5.New(tracing.New(newBlueClient(t)), opts...)
+}
+
+func newBlueClient(t *testing.T) *sdk.Client {
+	t.Helper()
 	source, err := sdk.NewMemorySource(&sdk.Channel{
 		APIVersion: sdk.APIVersion, Name: "a", Revision: 17, State: sdk.Active, Services: []string{"stock"},
 		Share: sdk.Both(50), Stage: sdk.Both(sdk.Full), WhenEmpty: sdk.UseOther,
@@ -27,7 +32,7 @@ func newMessages(t *testing.T, opts ...rmq5.Option) *rmq5.Messages {
 	must(t, err)
 	client := sdktest.NewClient(t, sdk.Identity{Service: "stock", Color: sdk.Blue}, source)
 	must(t, client.WaitLoaded(t.Context()))
-	return rmq5.New(tracing.New(client), opts...)
+	return client
 }
 
 func newDriver(t *testing.T, p *fakeProxy, c rmq5.Config, h rmq5.Handler) *rmq5.Driver {

@@ -106,7 +106,7 @@ func (l *receiver) checkGroup(ctx context.Context) error {
 	defer context.AfterFunc(ctx, cancel)()
 	msgs, err := l.receive(call, 1, &v2.FilterExpression{Type: v2.FilterType_SQL, Expression: invalidExpression})
 	for _, msg := range msgs {
-		l.setInvisibleDuration(newReceipt(msg), 0)
+		l.setInvisibleDuration(l.member.callCtx, newReceipt(msg), 0)
 	}
 	if isRefusal(err, v2.Code_CONSUMER_GROUP_NOT_FOUND) {
 		return fmt.Errorf("%w: %s on broker %s: %w", mq.ErrNoGroup, l.member.group, l.source.broker, err)

@@ -26,6 +26,7 @@ type member struct {
 	id           string // client ID
 	handlerCalls *mq.Calls
 
+	workCtx     context.Context // see sdk.Client.WorkContext
 	joinDone    chan struct{}   // closed when the join has succeeded
 	receiveCtx  context.Context // ends when no more messages may be requested
 	stop        context.CancelFunc
@@ -52,8 +53,8 @@ type topicBroker struct{ topic, broker string }
 func (d *Driver) Join(ctx context.Context, group string, judge mq.Judge) (mq.Member, error) {
 	m := &member{
 		driver: d, group: group, id: "@" + d.instanceNames.Next(), handlerSlots: make(chan struct{}, d.config.Handlers),
-		handlerCalls: mq.NewCalls(d.messages.client(), group, judge),
-		sessions:     map[string]*proxySession{}, receivers: map[topicBroker]*receiver{}, joinDone: make(chan struct{}),
+		handlerCalls: mq.NewCalls(d.messages.client(), group, judge), workCtx: d.messages.client().WorkContext(),
+		sessions: map[string]*proxySession{}, receivers: map[topicBroker]*receiver{}, joinDone: make(chan struct{}),
 	}
 	m.callCtx, m.cancelCalls = context.WithCancel(context.Background())
 	m.receiveCtx, m.stop = context.WithCancel(m.callCtx)
@@ -190,6 +191,9 @@ func (m *member) leave(ctx context.Context) (err error) {
 	}()
 	select {
 	case <-done:
+		if n := m.Stats().InFlight; n > 0 {
+			err = fmt.Errorf("%d handlers are still running: %w", n, context.Cause(m.workCtx))
+		}
 	case <-ctx.Done():
 		err = fmt.Errorf("%d handlers are still running: %w", m.Stats().InFlight, context.Cause(ctx))
 		if m.driver.isFIFO.Load() {
@@ -227,6 +231,7 @@ const (
 	releaseMessage disposition = iota // deliver it to another member at once
 	ackMessage                        // it is completed
 	retryMessage                      // deliver it again later
+	abandonMessage                    // deliver it to another member as soon as a cancelled handler can have returned
 )
 
 // handleIfOwned judges a message and handles it if the group owns it.
@@ -236,7 +241,20 @@ func (m *member) handleIfOwned(msg *v2.Message, handler Handler) disposition {
 	switch {
 	case err != nil:
 		return releaseMessage
-	case !own, m.handle(msg, handler):
+	case !own:
+		return ackMessage
+	}
+	result := make(chan bool, 1)
+	go func() { result <- m.handle(msg, handler) }() // an abandoned handler may never return
+	var succeeded bool
+	select {
+	case succeeded = <-result:
+	case <-m.workCtx.Done():
+	}
+	switch {
+	case m.workCtx.Err() != nil:
+		return abandonMessage
+	case succeeded:
 		return ackMessage
 	}
 	return retryMessage
@@ -259,7 +277,7 @@ func (m *member) handle(msg *v2.Message, handler Handler) (ok bool) {
 			msg.Body, system.BodyEncoding = body, v2.Encoding_IDENTITY
 		}
 	}
-	ctx, trail := messages.stamper.Receive(context.WithValue(context.Background(), groupKey{}, m.group), properties(msg.GetUserProperties()))
+	ctx, trail := messages.stamper.Receive(context.WithValue(m.workCtx, groupKey{}, m.group), properties(msg.GetUserProperties()))
 	d := mq.Delivery{Topic: msg.GetTopic().GetName(), ID: system.GetMessageId(), Messages: 1}
 	return m.handlerCalls.Handle(ctx, trail, d, func(ctx context.Context) bool { return handler(ctx, msg) == nil })
 }

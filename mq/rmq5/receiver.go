@@ -124,9 +124,11 @@ func (l *receiver) handleAndAck(msg *v2.Message) {
 	case ackMessage:
 		l.acks <- r
 	case retryMessage:
-		l.setInvisibleDuration(r, retryDelay(l.session.retryPolicy.Load(), int(msg.GetSystemProperties().GetDeliveryAttempt())))
+		l.setInvisibleDuration(l.member.callCtx, r, retryDelay(l.session.retryPolicy.Load(), int(msg.GetSystemProperties().GetDeliveryAttempt())))
 	case releaseMessage:
-		l.setInvisibleDuration(r, 0)
+		l.setInvisibleDuration(l.member.callCtx, r, 0)
+	case abandonMessage:
+		l.setInvisibleDuration(context.Background(), r, minRetryDelay) // the membership ends at the same moment
 	}
 }
 
@@ -142,7 +144,7 @@ func (l *receiver) keepInvisible(r *receipt) (release func()) {
 		for {
 			select {
 			case <-tick.C:
-				l.setInvisibleDuration(r, invisibleDuration)
+				l.setInvisibleDuration(l.member.callCtx, r, invisibleDuration)
 			case <-ctx.Done():
 				return
 			}
@@ -258,9 +260,9 @@ func (l *receiver) ackBatch(all []*receipt) {
 
 // setInvisibleDuration sets the time after which a message is delivered again unless it is confirmed first. If
 // the call fails, the previous time applies.
-func (l *receiver) setInvisibleDuration(r *receipt, after time.Duration) {
+func (l *receiver) setInvisibleDuration(ctx context.Context, r *receipt, after time.Duration) {
 	m := l.member
-	ctx, cancel := context.WithTimeout(m.withClientID(m.callCtx), callTimeout)
+	ctx, cancel := context.WithTimeout(m.withClientID(ctx), callTimeout)
 	defer cancel()
 	answer, err := checkStatus(l.proxy.ChangeInvisibleDuration(ctx, &v2.ChangeInvisibleDurationRequest{
 		Group: m.driver.resource(m.group), Topic: m.driver.resource(l.source.topic),

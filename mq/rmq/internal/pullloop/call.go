@@ -78,18 +78,23 @@ func (x *queueReader) handle(c *handlerCall, msgs []*primitive.MessageExt) {
 		defer time.AfterFunc(x.config.HandlerTimeout, func() { x.expireCall(c) }).Stop()
 	}
 	r := x.callHandler(msgs)
+	if x.isAbandoned() {
+		return // abandonCalls ends the call
+	}
 	if r.Failed && x.config.LocalOffsets != nil {
 		x.config.Log.Warn("bluegreen: a broadcast message failed; it is not retried", "group", x.config.Group, "topic", x.queue.Topic, "message", c.messageSnapshots[0].id)
 	} else if r.Failed {
 		x.retryFailedCall(c, r)
 	}
-	x.endCall(c, true)
+	if !x.isAbandoned() {
+		x.endCall(c, true)
+	}
 }
 
 // retryFailedCall sends the messages of a failed call back. It handles those again that the broker does not
 // take. If the queue must be given up before that succeeds, it is committed only up to the call.
 func (x *queueReader) retryFailedCall(c *handlerCall, r Result) {
-	for msgs := c.messages(); r.Failed && x.isCallPending(c); r = x.callHandler(slices.Clone(msgs)) {
+	for msgs := c.messages(); r.Failed && x.isCallPending(c) && !x.isAbandoned(); r = x.callHandler(slices.Clone(msgs)) {
 		var err error
 		if msgs, err = x.sendBackMessages(msgs, r.DelayLevel); err == nil {
 			return
@@ -125,7 +130,7 @@ func (x *queueReader) awaitRetryAllowed() bool {
 // If the queue must be given up before, the next member begins with them.
 func (x *queueReader) handleInOrder(c *handlerCall, msgs []*primitive.MessageExt) {
 	r := x.callHandler(msgs)
-	for ; r.Failed; r = x.callHandler(slices.Clone(msgs)) {
+	for ; r.Failed && !x.isAbandoned(); r = x.callHandler(slices.Clone(msgs)) {
 		if msgs = c.messages(); int(msgs[0].ReconsumeTimes) > x.config.MaxTries { // the client counts like this
 			if _, err := x.sendBackMessages(slices.Clone(msgs), deadLetterLevel); err == nil {
 				break
@@ -139,6 +144,11 @@ func (x *queueReader) handleInOrder(c *handlerCall, msgs []*primitive.MessageExt
 		for _, m := range msgs {
 			m.ReconsumeTimes++
 		}
+	}
+	if x.isAbandoned() {
+		x.stop()
+		x.endCall(c, false)
+		return
 	}
 	if r.Commit == Rollback {
 		pause.For(x.ctx, r.RetryDelay)

@@ -54,6 +54,9 @@ type Config struct {
 	ResumeSignal func() <-chan struct{}
 	// Handle handles messages of a queue. It is called concurrently.
 	Handle func(*primitive.MessageQueue, []*primitive.MessageExt) Result
+	// WorkContext ends when the member must abandon its running calls. Their results then do not count,
+	// and other members get their messages, also those of ordered queues. nil: never.
+	WorkContext context.Context
 
 	Log     *slog.Logger
 	Timings Timings

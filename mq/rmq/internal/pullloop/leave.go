@@ -1,6 +1,7 @@
 package pullloop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,7 @@ func (l *Loop) doLeave(ctx context.Context) (late error) {
 	}()
 	l.awaitHandlers(idle, readers)
 	if n := l.countRunningHandlers(readers); n > 0 {
-		late = fmt.Errorf("%d handlers are still running: %w", n, context.Cause(ctx))
+		late = fmt.Errorf("%d handlers are still running: %w", n, cmp.Or(context.Cause(ctx), context.Cause(l.deadlineCtx)))
 	}
 	if late != nil && l.config.IsOrdered {
 		l.unregisterEarly()
@@ -126,7 +127,7 @@ func (x *queueReader) finalContext() (context.Context, context.CancelFunc) {
 func (x *queueReader) finishCalls() {
 	switch {
 	case x.config.IsOrdered:
-		x.handlerSlots <- struct{}{} // the next member must not begin while a handler runs
+		x.awaitOrderedHandler()
 	case !x.config.UsesQueueLocks && !x.IsLeaving():
 		x.awaitAtMostCalls(0, x.config.Timings.SlowHandlerThreshold) // another member already reads the queue
 	default:
@@ -143,6 +144,21 @@ func (x *queueReader) finishCalls() {
 	x.addLeaveError(err)
 	x.config.Log.Warn("bluegreen: cannot commit the offset of a queue; its last messages will be delivered again",
 		"group", x.config.Group, "queue", x.String(), "error", err)
+}
+
+// awaitOrderedHandler waits for the running handler, because the next member must not begin before it has
+// returned. An abandoned handler only gets a moment to notice the end of its context.
+func (x *queueReader) awaitOrderedHandler() {
+	select {
+	case x.handlerSlots <- struct{}{}:
+		return
+	case <-x.config.WorkContext.Done():
+	}
+	select {
+	case x.handlerSlots <- struct{}{}:
+	case <-time.After(x.config.Timings.SlowHandlerThreshold):
+		x.config.Log.Warn("bluegreen: an ordered handler ignores the end of its context; another member continues its queue", "group", x.config.Group, "queue", x.String())
+	}
 }
 
 // commitFinalOffset commits the offset, unless another member has the queue. It tries three times, but

@@ -50,6 +50,9 @@ type Loop struct {
 // Start starts a membership. It returns at once; the brokers list the member shortly after.
 func Start(c Config) *Loop {
 	c.Timings = c.Timings.withDefaults()
+	if c.WorkContext == nil {
+		c.WorkContext = context.Background()
+	}
 	l := &Loop{
 		config: c, lockID: c.ClientID, subs: map[string]*Subscription{}, handlerSlots: map[string]chan struct{}{}, wake: wake.NewSignal(),
 		brokers: map[string]*broker{}, readers: map[remoting.Queue]*queueReader{},
@@ -57,9 +60,9 @@ func Start(c Config) *Loop {
 	if l.freesOrphanedLocks() {
 		l.lockID = lockIDForToken(holderToken(c.ClientID))
 	}
-	l.ctx, l.stop = context.WithCancel(context.Background())
+	l.ctx, l.stop = context.WithCancel(c.WorkContext)
 	l.registeredCtx, l.unregisterEarly = context.WithCancel(context.Background())
-	l.deadlineCtx, l.expireDeadline = context.WithCancel(context.Background())
+	l.deadlineCtx, l.expireDeadline = context.WithCancel(c.WorkContext)
 	l.brokersCtx, l.stopBrokers = context.WithCancel(context.Background())
 	l.requestsCtx, l.cancelRequests = context.WithCancel(context.Background())
 	for i := range c.Subscriptions {
@@ -78,6 +81,9 @@ func Start(c Config) *Loop {
 
 // IsLeaving reports whether the loop no longer begins messages.
 func (l *Loop) IsLeaving() bool { return l.ctx.Err() != nil }
+
+// isAbandoned reports whether [Config.WorkContext] has ended.
+func (l *Loop) isAbandoned() bool { return l.config.WorkContext.Err() != nil }
 
 // LagByQueue returns, for each queue that the member reads, the number of messages from the first
 // unfinished one to the end of the queue at the last pull.
