@@ -58,7 +58,9 @@ func TestRunningJobBlocksOrRevokesCertificate(t *testing.T) {
 		j := w.addJob("payment", sdk.Blue)
 		j.set(func(j *fakeJobAdapter) { j.work.Running, j.work.Starts = 1, 1 })
 		s := w.newController(WithTimeout(30*time.Second), WithPoll(time.Second))
-		_, err := s.Close(w.ctx, "checkout", sdk.Blue)
+		interrupted, cancel := context.WithTimeout(w.ctx, 100*time.Second)
+		defer cancel()
+		_, err := s.Close(interrupted, "checkout", sdk.Blue)
 		wait := mustFail[*WaitError](t, err, "payment/blue", "undrained", "job nightly: 1 running")
 		if wait.Holds[0].Kind != Undrained {
 			t.Errorf("got %v", wait.Holds)

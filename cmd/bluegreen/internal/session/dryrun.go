@@ -101,6 +101,9 @@ func markConverged(rep *sdk.Report, ch *sdk.Channel, text string, index int64) {
 	rep.Index = max(rep.Index, index)
 	was, _ := rep.Of(ch.Name)
 	now := sdk.ChannelReport{Channel: ch.Name, Revision: ch.Revision, Hash: sdk.DocumentHash(text), Converged: ch.Revision, Starts: was.Starts}
+	for _, w := range was.Work {
+		now.Work = append(now.Work, sdk.Work{Kind: w.Kind, Name: w.Name, Drained: true, Starts: w.Starts, Revision: ch.Revision})
+	}
 	channels := []sdk.ChannelReport{now}
 	for _, c := range rep.Channels {
 		if c.Channel != ch.Name {

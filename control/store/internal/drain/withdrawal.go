@@ -133,7 +133,7 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 	if err := w.awaitIdle(ctx); err != nil {
 		return 0, err
 	}
-	for {
+	for began := time.Now(); ; {
 		var before map[string]certificate.StartCounts
 		op.Roster.WithLock(func(r *roster.Roster) {
 			before = certificate.CollectStartCounts(r.Roster, op.Doc.Name, color, fleet.MatchColor(op.Doc.Channel, color))
@@ -150,7 +150,7 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 		if err != nil {
 			return 0, err
 		}
-		if len(started) == 0 || !time.Now().Before(w.deadline) {
+		if len(started) == 0 || !time.Now().Before(w.deadline) || op.Settings.Force && time.Since(began) >= op.Settings.Timeout {
 			w.abandon(slices.Concat(w.openWork, started))
 			return quiet, nil
 		}
