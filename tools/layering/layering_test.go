@@ -170,6 +170,11 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/control/store", deps: []string{"/internal/test/sim"}},
 	},
 	{
+		name: "journeys know the product only from outside", packages: []string{"/internal/test/journey$"}, allowedDeps: []string{},
+		reason:           "a suite that links the product can set what users cannot",
+		violatingExample: pkg{path: "/internal/test/journey", deps: []string{"/control/store"}},
+	},
+	{
 		name: "no library imports programs", packages: append([]string{"/devstack"}, productPackages...),
 		forbiddenDeps:    []string{"/cmd", "/examples", "/integration", "/benchmarks"},
 		reason:           "they are ends, not parts",
@@ -212,7 +217,7 @@ var importRules = []importRule{
 	{
 		name: "choosing an instance is arithmetic", packages: []string{"/internal/balance"}, allowedDeps: []string{},
 		forbiddenDeps:    slices.Concat(nacosClientModules, dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
-		reason:           "every adapter may balance with it, and its tests run with the race detector",
+		reason:           "every adapter may balance with it",
 		violatingExample: pkg{path: "/internal/balance", deps: []string{"/rpc"}},
 	},
 	{

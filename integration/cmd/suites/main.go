@@ -66,7 +66,7 @@ type goTestArgs []string
 
 // allPackages selects all packages. The slowest ones start first.
 var allPackages = goTestArgs{
-	"./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
+	"./journeys", "./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
 	"./release", "./mqledger", "./rocketmq", "./mqproxy", "./...",
 }
 

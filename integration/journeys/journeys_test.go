@@ -1,0 +1,45 @@
+// Package journeys_test runs the rows of internal/test/journey on real servers.
+package journeys_test
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/integration/loopback"
+	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/journey"
+)
+
+func TestMain(m *testing.M) { os.Exit(loopback.Shared(m, nacos.Prepare, rocketmq.Prepare)) }
+
+func wantsAllRows() bool { return os.Getenv(journey.EnvRows) == "all" }
+
+func rowsNamed(t *testing.T, names ...string) []journey.Row {
+	rows := slices.DeleteFunc(journey.Rows(), func(r journey.Row) bool { return !slices.Contains(names, r.Name) })
+	if len(rows) != len(names) {
+		t.Fatalf("got %d rows for the names %q", len(rows), names)
+	}
+	return rows
+}
+
+func TestJourneys(t *testing.T) {
+	rows := rowsNamed(t, "grpc/given up", "grpc/rolled back", "consumer/released")
+	if wantsAllRows() {
+		rows = journey.Rows()
+	}
+	journey.Run(t, journey.Servers{Nacos: nacos.Shared(t).Addr(), NameServer: rocketmq.Shared(t).NameServer().Addr()}, rows)
+}
+
+func TestJourneysOnCluster(t *testing.T) {
+	if !wantsAllRows() {
+		t.Skip("run `make real-journeys`")
+	}
+	var members []string
+	for _, member := range nacos.RunClusterT(t, 3, nacos.Options{}) {
+		members = append(members, member.Addr())
+	}
+	journey.Run(t, journey.Servers{Nacos: strings.Join(members, ",")}, rowsNamed(t, "grpc/given up", "grpc/rolled back", "job/released"))
+}

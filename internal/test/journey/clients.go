@@ -1,0 +1,76 @@
+package journey
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+)
+
+// requestInterval is the time between two requests. Clients do not wait for each other.
+const requestInterval = 50 * time.Millisecond
+
+// request is what a client saw.
+type request struct {
+	work         int64
+	began, ended time.Time
+	path         string
+	err          error
+}
+
+// version returns the version of the services behind the gateway. It returns "" if the request failed or
+// met two versions.
+func (r request) version() string {
+	var versions []string
+	for hop := range strings.FieldsSeq(r.path) {
+		if service, version, _ := strings.Cut(hop, "/"); service != gateway.Name {
+			versions = append(versions, version)
+		}
+	}
+	if r.err != nil || len(slices.Compact(versions)) != 1 {
+		return ""
+	}
+	return versions[0]
+}
+
+// clients sends requests to the gateway, without the SDK.
+type clients struct {
+	stop func() // waits for the running requests
+
+	mu       sync.Mutex
+	requests []request // in the order of their ends
+}
+
+func startClients(m *machine, address string) *clients {
+	client := &http.Client{Transport: &http.Transport{}, Timeout: eventually.Limit}
+	ctx, cancel := context.WithCancel(m.t.Context())
+	var running sync.WaitGroup
+	c := &clients{stop: func() { cancel(); running.Wait(); client.CloseIdleConnections() }}
+	running.Go(func() {
+		for work := int64(1); pause.For(ctx, requestInterval); work++ {
+			running.Go(func() {
+				r := request{work: work, began: time.Now()}
+				r.path, r.err = script.Order(m.t.Context(), client, address, work)
+				r.ended = time.Now()
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				c.requests = append(c.requests, r)
+			})
+		}
+	})
+	m.t.Cleanup(c.stop)
+	return c
+}
+
+// since returns the finished requests that began after the time.
+func (c *clients) since(at time.Time) []request {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(c.requests), func(r request) bool { return r.began.Before(at) })
+}

@@ -1,0 +1,180 @@
+package journey
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+)
+
+// The versions of the services.
+const (
+	Old = "v1"
+	New = "v2"
+)
+
+const (
+	channel    = "checkout"
+	ledgerFile = "ledger"
+	// sampleSize is the number of requests that show which version serves.
+	sampleSize = 60
+)
+
+// gateway is the entry. It has the SDK and no colour.
+var gateway = script.Service{Name: "gateway", Adapter: script.Entry}
+
+// Journey is a running system under load. Its methods end the test at an error.
+type Journey struct {
+	*machine
+	chain      []script.Service
+	supervisor *supervisor
+	clients    *clients
+
+	began               time.Time // when all services had started
+	deadFrom, deadUntil time.Time // see evidence
+}
+
+// begin starts the services and creates the channel, as in the manual.
+func begin(m *machine, servers Servers, chain []script.Service) *Journey {
+	m.connect(servers)
+	m.write(ledgerFile, "")
+	j := &Journey{machine: m, chain: chain, supervisor: newSupervisor(m)}
+	role := script.Role{Topic: m.id, Ledger: m.path(ledgerFile)}
+	if j.has(script.Consumer) {
+		m.await("the topic exists", func() error {
+			cmd := m.command(m.t.Context(), "service", "create-topic")
+			cmd.Env = append(cmd.Env, roleVariable(role))
+			return exitError(m.runLogged(cmd, "topic"))
+		})
+	}
+	var names []string
+	for _, service := range slices.Backward(chain) {
+		role.Service, role.Next = service, role.Service
+		j.supervisor.add(role, "blue")
+		j.supervisor.add(role, "green")
+		names = append(names, service.Name)
+	}
+	role.Service, role.Next = gateway, role.Service
+	j.clients = startClients(m, j.supervisor.add(role, "").address)
+	m.await("all services answer", func() error {
+		all := j.clients.since(time.Time{})
+		if len(all) < sampleSize {
+			return errors.New("too few requests have ended")
+		}
+		return (&evidence{requests: all[len(all)-sampleSize:]}).violations()
+	})
+	j.Do("channel", "create", channel, "--services", strings.Join(names, ","))
+	j.Do("wait", channel)
+	if j.has(script.Consumer) {
+		j.Do("mq", "prepare", channel)
+		j.Do("mq", "commit", channel)
+	}
+	j.began = time.Now()
+	return j
+}
+
+func exitError(code int) error {
+	if code != 0 {
+		return fmt.Errorf("exit code %d", code)
+	}
+	return nil
+}
+
+func (j *Journey) has(adapter script.Adapter) bool {
+	return slices.ContainsFunc(j.chain, func(s script.Service) bool { return s.Adapter == adapter })
+}
+
+// Break gives the new version of the last service a fault, from now on.
+func (j *Journey) Break(fault script.Fault) {
+	if fault.IsFatal() {
+		j.deadFrom = time.Now()
+	}
+	j.write(faultFile(j.chain[len(j.chain)-1].Name, New), string(fault))
+}
+
+// AwaitHarm blocks until work has met the fault n times.
+func (j *Journey) AwaitHarm(n int) {
+	j.t.Helper()
+	j.await("work meets the fault", func() error {
+		if got := len(j.evidenceSince(j.began).byWork(script.Spoiled)); got < n {
+			return fmt.Errorf("%d of %d times", got, n)
+		}
+		return nil
+	})
+}
+
+// ExpectServing checks that one version does all work that begins from now on.
+func (j *Journey) ExpectServing(version string) {
+	j.t.Helper()
+	from := time.Now()
+	if j.deadUntil.Before(j.deadFrom) {
+		j.deadUntil = from
+	}
+	var e *evidence
+	j.await("all services have worked", func() error {
+		e = j.evidenceSince(from)
+		lacksMessages := j.has(script.Consumer) && len(e.byWork(script.Handled)) < sampleSize
+		lacksRuns := j.has(script.Job) && len(e.byWork(script.Ran)) < script.JobShards
+		if len(e.requests) < sampleSize || lacksMessages || lacksRuns {
+			return fmt.Errorf("only %d requests and %d lines of the ledger", len(e.requests), len(e.ledger))
+		}
+		return nil
+	})
+	for _, r := range e.requests {
+		if r.version() != version {
+			j.t.Fatalf("a request at %s got %q, %v; want version %s", r.began.Format(time.StampMilli), r.path, r.err, version)
+		}
+	}
+	for _, l := range e.ledger {
+		if l.Version != version {
+			j.t.Fatalf("the ledger has %+v; want version %s", l, version)
+		}
+	}
+}
+
+// ExpectDeployed checks that all processes of the channel run the version and serve.
+func (j *Journey) ExpectDeployed(version string) {
+	j.t.Helper()
+	for name, u := range j.supervisor.units {
+		if got := u.version.Load(); u.color != "" && got != version {
+			j.t.Fatalf("%s runs %s, want %s", name, got, version)
+		}
+	}
+	j.ExpectServing(version)
+}
+
+func (j *Journey) evidenceSince(at time.Time) *evidence {
+	e := &evidence{requests: j.clients.since(at), deadFrom: j.deadFrom, deadUntil: j.deadUntil}
+	text, err := os.ReadFile(j.path(ledgerFile))
+	j.must(err)
+	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
+		var l script.Line
+		j.must(json.Unmarshal(line, &l))
+		if !l.At.Before(at) {
+			e.ledger = append(e.ledger, l)
+		}
+	}
+	return e
+}
+
+// judge ends the load and checks all requests, messages and runs.
+func (j *Journey) judge() {
+	j.clients.stop()
+	var e *evidence
+	j.await("nothing is lost", func() error {
+		e = j.evidenceSince(time.Time{})
+		e.requests = j.clients.since(j.began)
+		// Before its first start, a consumer group has no claim to messages.
+		e.ledger = slices.DeleteFunc(e.ledger, func(l script.Line) bool { return l.Event == script.Sent && l.At.Before(j.began) })
+		return e.unfinished()
+	})
+	j.must(e.violations())
+	j.t.Logf("%d requests, %d messages, %d runs; %d met the bad code",
+		len(e.requests), len(e.byWork(script.Sent)), len(e.byWork(script.Ran)), len(e.byWork(script.Spoiled)))
+}

@@ -1,0 +1,24 @@
+package journey
+
+import (
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+)
+
+func TestMain(m *testing.M) { leakcheck.Main(m) }
+
+func TestJourneys(t *testing.T) {
+	switch selection := os.Getenv(EnvRows); selection {
+	case "":
+		t.Skip("run `make journeys`")
+	case "all":
+		Run(t, Servers{}, Rows())
+	case "short":
+		Run(t, Servers{}, slices.DeleteFunc(Rows(), func(r Row) bool { return !r.IsShort }))
+	default:
+		t.Fatalf("%s=%s: want all or short", EnvRows, selection)
+	}
+}

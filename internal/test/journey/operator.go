@@ -1,0 +1,121 @@
+package journey
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+)
+
+// Exit codes of the command.
+const (
+	exitTakenBack = 11
+)
+
+// Command is a running bluegreen command.
+type Command struct {
+	journey *Journey
+	args    []string
+	done    chan struct{}
+	code    int
+}
+
+// Start starts the command bluegreen, as in another terminal.
+func (j *Journey) Start(args ...string) *Command {
+	c := &Command{journey: j, args: args, done: make(chan struct{})}
+	go func() {
+		defer close(c.done)
+		c.code = j.runLogged(j.command(j.t.Context(), "bluegreen", args...), args[0])
+	}()
+	j.t.Cleanup(func() { <-c.done })
+	return c
+}
+
+// ExpectExit blocks until the command has ended, and checks its exit code.
+func (c *Command) ExpectExit(want int) {
+	t := c.journey.t
+	t.Helper()
+	select {
+	case <-c.done:
+	case <-time.After(stepLimit):
+		t.Fatalf("bluegreen %s still runs after %v; the release is %s", c.args, stepLimit, c.journey.readState())
+	}
+	if c.code != want {
+		t.Fatalf("bluegreen %s: got exit code %d, want %d; the release is %s", c.args, c.code, want, c.journey.readState())
+	}
+}
+
+// Do runs the command bluegreen, which must succeed.
+func (j *Journey) Do(args ...string) {
+	j.t.Helper()
+	j.Start(args...).ExpectExit(0)
+}
+
+// Restart restarts processes outside a release. A unit is SERVICE@COLOUR.
+func (j *Journey) Restart(units ...string) {
+	j.t.Helper()
+	j.must(j.command(j.t.Context(), "systemctl", append([]string{"restart"}, units...)...).Run())
+}
+
+// Pace is the only part of a plan that a row chooses: the fields ramp and verify, in YAML.
+type Pace struct{ Ramp, Verify string }
+
+// Apply starts the release of a version.
+func (j *Journey) Apply(version string, pace Pace, flags ...string) *Command {
+	plan := fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\nrelease: %s\nfirst: blue\ndeploy: {command: ./deploy.sh %[2]s}\nramp: %s\n",
+		channel, version, pace.Ramp)
+	if pace.Verify != "" {
+		plan += "verify: " + pace.Verify + "\n"
+	}
+	j.write("release.yaml", plan)
+	return j.Start(append([]string{"apply", "release.yaml"}, flags...)...)
+}
+
+// releaseState is a part of the output of `bluegreen status`.
+type releaseState struct{ Status, Why string }
+
+func (j *Journey) readState() releaseState {
+	ctx, cancel := context.WithTimeout(j.t.Context(), stepLimit)
+	defer cancel()
+	out, _ := j.command(ctx, "bluegreen", "status", channel, "-o", "json").Output() // the exit code repeats the status
+	var status struct{ State releaseState }
+	if err := json.Unmarshal(out, &status); err != nil {
+		return releaseState{"unknown", err.Error()}
+	}
+	return status.State
+}
+
+// AwaitStatus blocks until `bluegreen status` shows the status, and returns its reason. It tells the
+// operator when to act, and proves nothing.
+func (j *Journey) AwaitStatus(want string) (why string) {
+	j.t.Helper()
+	j.await("the release is "+want, func() error {
+		state := j.readState()
+		switch why = state.Why; state.Status {
+		case want:
+			return nil
+		case "completed", "given-up", "aborted", "failed":
+			j.t.Fatalf("the release is %s, want %s", state, want)
+		}
+		time.Sleep(2 * time.Second) // many rows ask at once
+		return fmt.Errorf("it is %s", state)
+	})
+	return why
+}
+
+// RollBack types the one command for the way back, and logs how long users had to wait for the old code.
+func (j *Journey) RollBack() {
+	j.t.Helper()
+	j.supervisor.firstRestart.Store(0)
+	began := time.Now()
+	j.Do("rollback", channel)
+	j.ExpectDeployed(Old)
+	var wait time.Duration
+	for _, r := range j.clients.since(began) {
+		if r.version() != Old {
+			wait = max(wait, r.began.Sub(began))
+		}
+	}
+	j.t.Logf("the old code served all requests after %.1f s; the first deployment stopped its processes in %.1f s",
+		wait.Seconds(), time.Duration(j.supervisor.firstRestart.Load()).Seconds())
+}

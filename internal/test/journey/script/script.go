@@ -1,0 +1,86 @@
+// Package script defines what a journey tells its processes, and what they write down for it.
+package script
+
+import "time"
+
+// Environment variables of a journey's processes.
+const (
+	EnvRole       = "JOURNEY_ROLE"       // the Role, as JSON
+	EnvSupervisor = "JOURNEY_SUPERVISOR" // the URL that the program systemctl calls
+)
+
+// Adapter is the way in which a service gets its work.
+type Adapter string
+
+// The adapters.
+const (
+	Entry    Adapter = "entry" // HTTP from outside
+	HTTP     Adapter = "http"
+	GRPC     Adapter = "grpc"
+	Dubbo    Adapter = "dubbo"
+	Consumer Adapter = "consumer"
+	Job      Adapter = "job"
+)
+
+// Fault is a way in which code goes bad.
+type Fault string
+
+// The faults.
+const (
+	Fails       Fault = "fails"        // returns an error
+	Hangs       Fault = "hangs"        // never returns, and ignores its context
+	Crashes     Fault = "crashes"      // starts, and exits at its first work
+	NeverStarts Fault = "never starts" // exits before it calls the SDK
+)
+
+// IsFatal reports whether the fault ends the process.
+func (f Fault) IsFatal() bool { return f == Crashes || f == NeverStarts }
+
+// Service is one service of a chain.
+type Service struct {
+	Name    string
+	Adapter Adapter
+	// Program replaces the program service. It listens at the address in the variable LISTEN, and
+	// adds the variable NAME to its answers.
+	Program string
+}
+
+// Role is the configuration of a process.
+type Role struct {
+	Service
+	Next      Service // the service to call; zero at the end of a chain
+	Topic     string  // also the consumer group
+	Ledger    string  // the file for entries
+	FaultFile string  // while this file exists, the process has the Fault in it
+}
+
+// The schedule of a Job.
+const (
+	JobInterval = 2 * time.Second
+	JobShards   = 4
+)
+
+// Event is the kind of a [Line].
+type Event string
+
+// The events.
+const (
+	Sent    Event = "sent"    // the broker has confirmed a message
+	Handled Event = "handled" // a handler has finished a message
+	Ran     Event = "ran"     // a shard of a job has finished
+	Spoiled Event = "spoiled" // work has met the fault
+)
+
+// Line is an entry of the ledger.
+type Line struct {
+	Event Event
+	// Work is the number of a request. For a run, it is the result of [RunID].
+	Work    int64
+	Version string
+	At      time.Time
+}
+
+// RunID numbers the shards of all runs without gaps, far above the numbers of requests.
+func RunID(trigger time.Time, shard int) int64 {
+	return trigger.UnixNano()/int64(JobInterval)*JobShards + int64(shard)
+}

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"context"
+	"net/netip"
+	"os"
+	"sync"
+
+	"dubbo.apache.org/dubbo-go/v3"
+	"dubbo.apache.org/dubbo-go/v3/client"
+	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	_ "dubbo.apache.org/dubbo-go/v3/imports"
+	"dubbo.apache.org/dubbo-go/v3/logger"
+	"dubbo.apache.org/dubbo-go/v3/protocol"
+	"dubbo.apache.org/dubbo-go/v3/registry"
+	"dubbo.apache.org/dubbo-go/v3/server"
+
+	_ "github.com/bluegreen-go/bluegreen/rpc"
+)
+
+// dubboInstance returns the instance that the provider and the caller of a process share.
+var dubboInstance = sync.OnceValues(func() (*dubbo.Instance, error) {
+	address := netip.MustParseAddrPort(os.Getenv("LISTEN"))
+	return dubbo.NewInstance(dubbo.WithName(os.Getenv("BLUE_GREEN_SERVICE")), dubbo.WithLogger(logger.WithZap(), logger.WithLevel("error")),
+		dubbo.WithRegistry(registry.WithNacos(), registry.WithAddress(os.Getenv("BLUE_GREEN_NACOS_ADDR")),
+			registry.WithNamespace(os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE")), registry.WithRegisterInterface()),
+		dubbo.WithProtocol(protocol.WithTriple(), protocol.WithIp(address.Addr().String()), protocol.WithPort(int(address.Port()))))
+})
+
+// Provider is the dubbo-go service.
+type Provider struct{ process *process }
+
+// Order does the work of a request.
+func (s *Provider) Order(ctx context.Context, work int64) (string, error) {
+	return s.process.work(ctx, work)
+}
+
+func serveDubbo(p *process) error {
+	instance, err := dubboInstance()
+	if err != nil {
+		return err
+	}
+	srv, err := instance.NewServer()
+	if err != nil {
+		return err
+	}
+	if err := srv.RegisterService(&Provider{p}, server.WithInterface("shop."+p.Name), server.WithSerialization(constant.Hessian2Serialization)); err != nil {
+		return err
+	}
+	return p.app.Serve(srv.Serve)
+}
+
+func dialDubbo(p *process) (call, error) {
+	instance, err := dubboInstance()
+	if err != nil {
+		return nil, err
+	}
+	// Retries would hide a lost call.
+	dialer, err := instance.NewClient(client.WithClientNoCheck(), client.WithClientRetries(0), client.WithClientRequestTimeout(callTimeout))
+	if err != nil {
+		return nil, err
+	}
+	conn, err := dialer.Dial("shop."+p.Next.Name, client.WithSerialization(constant.Hessian2Serialization))
+	return func(ctx context.Context, work int64) (path string, err error) {
+		err = conn.CallUnary(ctx, []any{work}, &path, "Order")
+		return path, err
+	}, err
+}

@@ -1,0 +1,119 @@
+// Command service is the program of all services in a journey. It adopts the SDK with the lines of the
+// manual and keeps its defaults. With the argument create-topic, it only creates its topic.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"log"
+	"os"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+)
+
+// callTimeout is the time that callers give a request.
+const callTimeout = 10 * time.Second
+
+// call does a piece of work. It returns SERVICE/VERSION of each process that took part.
+type call func(ctx context.Context, work int64) (path string, err error)
+
+// process is a running service.
+type process struct {
+	script.Role
+	app     *bluegreen.App
+	version string
+	ledger  *os.File
+	next    call // nil at the end of a chain
+}
+
+// adapters has the two sides of each adapter.
+var adapters = map[script.Adapter]struct {
+	serve func(*process) error
+	dial  func(*process) (call, error)
+}{
+	script.Entry:    {serve: serveEntry},
+	script.HTTP:     {serveHTTP, dialHTTP},
+	script.GRPC:     {serveGRPC, dialGRPC},
+	script.Dubbo:    {serveDubbo, dialDubbo},
+	script.Consumer: {consume, startProducer},
+	script.Job:      {serve: runJob},
+}
+
+func main() {
+	if err := run(); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func run() (err error) {
+	p := &process{version: os.Getenv("BLUE_GREEN_VERSION")}
+	if err := json.Unmarshal([]byte(os.Getenv(script.EnvRole)), &p.Role); err != nil {
+		return err
+	}
+	if len(os.Args) > 1 {
+		return createTopic(p.Topic)
+	}
+	if p.fault() == script.NeverStarts {
+		return errBadCode
+	}
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		log.Fatal("the test has ended")
+	}()
+	if p.ledger, err = os.OpenFile(p.Ledger, os.O_WRONLY|os.O_APPEND, 0); err != nil {
+		return err
+	}
+	var opts []bluegreen.Option
+	if p.Adapter != script.Dubbo && p.Next.Adapter != script.Dubbo {
+		opts = append(opts, bluegreen.WithoutAdapters()) // as if the program did not import rpc
+	}
+	p.app = bluegreen.MustStart(p.Name, opts...)
+	if dial := adapters[p.Next.Adapter].dial; dial != nil {
+		if p.next, err = dial(p); err != nil {
+			return err
+		}
+	}
+	return adapters[p.Adapter].serve(p)
+}
+
+// work is the business code of every service.
+func (p *process) work(ctx context.Context, work int64) (string, error) {
+	if fault := p.fault(); fault != "" {
+		p.record(script.Spoiled, work)
+		return "", misbehave(fault)
+	}
+	path := p.Name + "/" + p.version
+	if p.next == nil {
+		return path, nil
+	}
+	rest, err := p.next(ctx, work)
+	return path + " " + rest, err
+}
+
+func (p *process) fault() script.Fault {
+	text, _ := os.ReadFile(p.FaultFile) // good code has no file
+	return script.Fault(text)
+}
+
+var errBadCode = errors.New("this version is broken")
+
+func misbehave(fault script.Fault) error {
+	if fault.IsFatal() {
+		log.Fatal(errBadCode)
+	}
+	if fault == script.Hangs {
+		select {}
+	}
+	return errBadCode
+}
+
+// record appends to the ledger with one write, so that the lines of processes do not mix.
+func (p *process) record(event script.Event, work int64) {
+	if err := json.NewEncoder(p.ledger).Encode(script.Line{Event: event, Work: work, Version: p.version, At: time.Now()}); err != nil {
+		log.Fatal(err)
+	}
+}

@@ -1,0 +1,75 @@
+// Package journey tests the product as a user meets it: the built command, services in processes of
+// their own, the deployment script of the manual, and default gates. A row may shorten ramps and holds
+// in its plan, and nothing else. The package imports no product code. It judges by what clients saw
+// and by a ledger of messages and runs.
+//
+// Rows wait most of the time, so they run side by side; -parallel sets how many.
+package journey
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+)
+
+// Environment variables of the suite.
+const (
+	// EnvRows selects the rows: "all", or "short" for the selection of the build machine.
+	EnvRows = "BLUEGREEN_JOURNEYS"
+	// envPrograms names a folder that already has the programs bluegreen, service and systemctl.
+	envPrograms = "BLUEGREEN_JOURNEY_PROGRAMS"
+	// envLogs names a folder that keeps the files of each row.
+	envLogs = "BLUEGREEN_JOURNEY_LOGS"
+)
+
+// Row is one journey.
+type Row struct {
+	Name string
+	// Chain has the services of the channel. A gateway calls the first one, and each calls the next.
+	// Faults are in the last one.
+	Chain []script.Service
+	// Steps is what the operator does. It begins with version v1 on both colours, under load.
+	Steps func(*Journey)
+	// IsShort means that the row belongs to the short selection.
+	IsShort bool
+}
+
+// Servers has the addresses of servers that all rows share. If they are empty, each row runs
+// `bluegreen dev`.
+type Servers struct{ Nacos, NameServer string }
+
+// Run builds the programs and runs the rows as parallel subtests.
+func Run(t *testing.T, servers Servers, rows []Row) {
+	root := runGo(t, "list", "-m", "-f", "{{.Dir}}", "github.com/bluegreen-go/bluegreen")
+	programs := os.Getenv(envPrograms)
+	if programs == "" {
+		programs = t.TempDir()
+		runGo(t, "build", "-C", root, "-buildvcs=false", "-ldflags=-s -w", "-o", programs,
+			"./cmd/bluegreen", "./internal/test/journey/service", "./internal/test/journey/systemctl")
+	}
+	for _, row := range rows {
+		t.Run(row.Name, func(t *testing.T) {
+			t.Parallel()
+			m := newMachine(t, programs)
+			m.must(os.Symlink(filepath.Join(root, "examples/systemd/deploy.sh"), m.path("deploy.sh")))
+			j := begin(m, servers, row.Chain)
+			row.Steps(j)
+			j.judge()
+		})
+	}
+}
+
+func runGo(t *testing.T, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "go", args...)
+	cmd.Stderr = t.Output()
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("go %s: %v", strings.Join(args, " "), err)
+	}
+	return strings.TrimSpace(string(out))
+}

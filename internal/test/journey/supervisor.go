@@ -1,0 +1,135 @@
+package journey
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+)
+
+// restartDelay is RestartSec of the manual's unit.
+const restartDelay = 5 * time.Second
+
+// supervisor runs services as systemd does with the unit of the manual.
+type supervisor struct {
+	machine *machine
+	units   map[string]*unit // by SERVICE@COLOUR
+	// firstRestart is the duration of the first restart since it was set to 0.
+	firstRestart atomic.Int64
+}
+
+func newSupervisor(m *machine) *supervisor {
+	s := &supervisor{machine: m, units: map[string]*unit{}}
+	server := httptest.NewServer(s)
+	m.t.Cleanup(server.Close)
+	m.env = append(m.env, script.EnvSupervisor+"="+server.URL)
+	return s
+}
+
+// add starts a process with the old version.
+func (s *supervisor) add(role script.Role, color string) *unit {
+	u := &unit{machine: s.machine, role: role, color: color, address: freeport.Addr(s.machine.t), stop: func() {}}
+	s.units[u.name()] = u
+	s.machine.write(u.name(), versionPrefix+Old)
+	u.restart()
+	s.machine.t.Cleanup(func() {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		u.stop()
+	})
+	return u
+}
+
+// ServeHTTP carries out `systemctl restart UNIT...`.
+func (s *supervisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.ParseForm() != nil || r.Form.Get("arg") != "restart" {
+		http.Error(w, "the supervisor can only restart units", http.StatusBadRequest)
+		return
+	}
+	began := time.Now()
+	var all sync.WaitGroup
+	for _, name := range r.Form["arg"][1:] {
+		all.Go(s.units[name].restart)
+	}
+	all.Wait()
+	s.firstRestart.CompareAndSwap(0, int64(time.Since(began)))
+}
+
+// versionPrefix begins the file that the deployment script writes for a unit.
+const versionPrefix = "BLUE_GREEN_VERSION="
+
+// unit keeps one process running.
+type unit struct {
+	machine        *machine
+	role           script.Role
+	color, address string
+	version        atomic.Value // of the last start
+
+	mu   sync.Mutex
+	stop func()
+}
+
+func (u *unit) name() string { return u.role.Name + "@" + u.color }
+
+func (u *unit) restart() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.stop()
+	ctx, cancel := context.WithCancel(u.machine.t.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for u.runOnce(ctx); pause.For(ctx, restartDelay); {
+			u.runOnce(ctx)
+		}
+	})
+	u.stop = func() { cancel(); running.Wait() }
+}
+
+// runOnce runs the process until it ends. Code without a fault must end only on request, with exit code 0.
+func (u *unit) runOnce(ctx context.Context) {
+	m, role := u.machine, u.role
+	text, readErr := os.ReadFile(m.path(u.name()))
+	version := strings.TrimSpace(strings.TrimPrefix(string(text), versionPrefix))
+	u.version.Store(version)
+	role.FaultFile = m.path(faultFile(role.Name, version))
+	cmd := m.command(ctx, cmp.Or(role.Program, "service"))
+	cmd.Env = append(cmd.Env, roleVariable(role), versionPrefix+version, "BLUE_GREEN_COLOR="+u.color, "BLUE_GREEN_SERVICE="+role.Name,
+		"LISTEN="+u.address, "NAME="+role.Name+"/"+version)
+	cmd.Cancel = func() error {
+		if m.t.Context().Err() != nil {
+			return cmd.Process.Kill()
+		}
+		return cmd.Process.Signal(syscall.SIGTERM)
+	}
+	_, pipeErr := cmd.StdinPipe() // the process ends with its input, if the test is killed
+	if err := errors.Join(readErr, pipeErr); err != nil {
+		m.t.Error(err)
+		return
+	}
+	code := m.runLogged(cmd, u.name())
+	if _, err := os.Stat(role.FaultFile); err == nil || m.t.Context().Err() != nil {
+		return
+	}
+	if code != 0 || ctx.Err() == nil {
+		m.t.Errorf("%s %s ended with exit code %d; want 0, and only after SIGTERM", u.name(), version, code)
+	}
+}
+
+func faultFile(service, version string) string { return service + "-" + version + ".fault" }
+
+func roleVariable(role script.Role) string {
+	text, _ := json.Marshal(role) // it has only strings
+	return script.EnvRole + "=" + string(text)
+}
