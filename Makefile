@@ -11,15 +11,18 @@ MODULES := controller tools integration benchmarks benchmarks/parts benchmarks/l
 WORKSPACE := benchmarks integration
 GOLANGCI := $(CURDIR)/bin/golangci-lint run --config $(CURDIR)/.golangci.yml
 
-# These libraries race with themselves while they connect. Tests that link one of them run
-# without the race detector: its reports would be about code that is not ours.
-RACY := github.com/nacos-group/nacos-sdk-go|dubbo.apache.org/dubbo-go|github.com/dubbogo|github.com/apache/dubbo-getty|github.com/apache/rocketmq-client-go/v2/internal/remote
+# These libraries race with themselves, so they are compiled without the checks of the race detector.
+RACY := github.com/nacos-group dubbo.apache.org github.com/dubbogo github.com/apache
+RACE := -race $(RACY:%=-gcflags='%/...=-race=false -dwarf=false') -vet=off -p 4 -timeout 40m
+
+# The journeys to run: all, or short.
+ROWS ?= all
 
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
 SEQUENTIAL := sdk/condition|internal/input/[a-z]+
 
 .DEFAULT_GOAL := help
-.PHONY: help test race lint vuln integration kubernetes other-servers soak shop fuzz bench figures clean
+.PHONY: help test race journeys real-journeys lint vuln integration kubernetes other-servers soak shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -29,9 +32,15 @@ help: ## Show this list
 test: ## All tests of the module; needs Go alone, like go test ./...
 	$(GO) test -vet=off -p 4 -timeout 40m ./...
 
-race: ## The same with the race detector, except for packages whose libraries have races; needs gcc or clang
-	imports=$$($(GO) list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./...) && \
-	$(GO) test -race -vet=off -p 4 -timeout 40m $$(echo "$$imports" | grep -vE ' ($(RACY))|/($(SEQUENTIAL))\.test ' | sed -nE 's/\.test .*//p')
+race: ## The same and the controller with the race detector; needs gcc or clang
+	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '/($(SEQUENTIAL))$$')
+	$(GO) test -C controller $(RACE) ./internal/...
+
+journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
+	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 12 -timeout 1h ./internal/test/journey
+
+real-journeys: ## All journeys on a real Nacos and RocketMQ, and some on a Nacos cluster
+	cd integration && BLUEGREEN_JOURNEYS=all $(GO) run ./cmd/suites -v -timeout 2h ./journeys
 
 # go test does not notice changed files outside of a module, hence -count=1.
 lint: bin/golangci-lint ## gofmt, golangci-lint (pinned), package arrows, documents, manifests, alert rules
@@ -70,7 +79,7 @@ soak: ## The long form of all tests: exhaustive models, thousands of schedules; 
 	BLUEGREEN_SOAK=1 $(GO) test -C benchmarks -count=1 -timeout 1h ./release
 	BLUEGREEN_SOAK=1 $(MAKE) integration
 	BLUEGREEN_SOAK=1 $(MAKE) kubernetes
-	$(MAKE) other-servers
+	$(MAKE) other-servers journeys real-journeys
 
 shop: ## A whole release on the built-in servers; ARGS="-fast"
 	$(GO) run ./examples/shop $(ARGS)

@@ -1,8 +1,5 @@
 package nacos
 
-// The tests of this package do not run with the race detector: nacos-sdk-go has data races of its
-// own, during reconnects and in its service cache.
-
 import (
 	"testing"
 
