@@ -73,6 +73,9 @@ type Channel struct {
 	Drains PerColor[Drain] `yaml:"drains,flow,omitempty" json:"drains,omitzero"`
 	// Lacks lists what each colour does not have during a release; nil: nothing.
 	Lacks *PerColor[Lack] `yaml:"lacks,omitempty" json:"lacks,omitempty"`
+	// Waived lists, for each colour, the services whose code is known to be broken or is being taken
+	// back. A release does not depend on their processes. nil: none.
+	Waived *PerColor[[]string] `yaml:"waived,flow,omitempty" json:"waived,omitempty"`
 	// Java names the Java services that route by the colour of a request; nil: none.
 	Java *JavaRouting `yaml:"java,omitempty" json:"java,omitempty"`
 }
@@ -91,6 +94,8 @@ type JavaRouting struct {
 type Release struct {
 	ID     string `yaml:"id,omitempty" json:"id,omitempty"`
 	Stable Color  `yaml:"stable,omitempty" json:"stable,omitempty"` // runs the old code until the release ends
+	// Back reports that the release is returning to the old code.
+	Back bool `yaml:"back,omitempty" json:"back,omitempty"`
 	// Jitter is the maximum random delay before registry writes of the channel's services while
 	// the channel is active; 0: see [Settings].
 	Jitter Duration `yaml:"jitter,omitempty" json:"jitter,omitempty"`
@@ -236,6 +241,9 @@ func (c *Channel) Clone() *Channel {
 	}
 	if c.Lacks != nil {
 		d.Lacks = &PerColor[Lack]{c.Lacks.Blue.clone(), c.Lacks.Green.clone()}
+	}
+	if c.Waived != nil {
+		d.Waived = &PerColor[[]string]{slices.Clone(c.Waived.Blue), slices.Clone(c.Waived.Green)}
 	}
 	if c.Java != nil {
 		d.Java = &JavaRouting{slices.Clone(c.Java.Applications), slices.Clone(c.Java.Services), c.Java.Namespace}

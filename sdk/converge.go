@@ -69,6 +69,7 @@ func (c *Client) collectBlockers(parts []namedPart, ch *Channel) (blind []string
 			blind = append(blind, wiretext.Format(wiretext.PartPanicked, p.name))
 		}
 	}
+	blind = slices.DeleteFunc(blind, ch.isWaivedAbsence)
 	slices.Sort(blind)
 	return slices.Compact(blind)
 }

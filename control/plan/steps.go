@@ -122,7 +122,7 @@ func (p *Plan) Return(deployed bool) []Step {
 func (p *Plan) Rollback() []Step {
 	first, second := p.First, p.First.Other()
 	return slices.Concat(
-		[]Step{{Phase: Draining, Kind: Activate}, {Phase: Draining, Kind: Close, Color: second}},
+		[]Step{{Phase: Draining, Kind: Activate}, {Phase: Draining, Kind: Withdraw, Color: second}},
 		p.Deploy.steps(Restoring, second),
 		[]Step{{Phase: Switching, Kind: Open, Color: second}, {Phase: Switching, Kind: Withdraw, Color: first}},
 		p.Deploy.steps(Restoring, first),

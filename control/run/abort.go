@@ -53,12 +53,12 @@ func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) 
 			failure = do(ctx, rec)
 			return failure
 		})
-		switch {
+		switch in = r.rerouteRollback(ctx, rec, in); {
 		case err != nil:
 			return rec, err
 		case in == Fail, in == GateBad:
 			return rec, fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, failure)
-		case in == inputAbortTooLate:
+		case in == inputAbortTooLate && !rec.State.ByRollback:
 			return rec, errors.Join(failure, rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why}))
 		case in != "":
 			r.recordVersionsAndDrains(ctx, rec, in)

@@ -63,6 +63,7 @@ func (r *Runner) prepareRelease(ctx context.Context, text, stage string) (b pend
 	}
 	b.record = &Record{Channel: p.Channel, Plan: text, Stage: stage, plan: p, machine: New(p)}
 	b.record.State = b.record.machine.Begin()
+	b.record.Code = b.record.machine.Code(b.record.State)
 	return b, r.checkMayExecute(b.record)
 }
 
@@ -96,6 +97,9 @@ func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*Record
 		rec.Revision, rec.storedText = max(rec.Revision, b.previousRelease.Revision+1), b.previousRelease.storedText
 	}
 	rec.Log = []Change{{Revision: rec.Revision, At: now, By: r.author, Input: inputBegin, Why: rec.plan.Note, Step: rec.Step().String(), Status: rec.State.Status}}
+	if err := r.recordDownServices(ctx, b); err != nil {
+		return nil, err
+	}
 	if err := rec.checkSize(); err != nil {
 		return nil, err
 	}

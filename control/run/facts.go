@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -16,6 +17,11 @@ type Facts struct {
 	// "" if the processes report none, or several. A service that the code does not have is missing.
 	Before map[string]string `yaml:"before,omitempty" json:"before,omitempty"`
 	After  map[string]string `yaml:"after,omitempty" json:"after,omitempty"`
+	// Down has the services that were down when the release or its rollback began, with their last
+	// known versions. No step waits for their old code.
+	Down map[string]string `yaml:"down,omitempty" json:"down,omitempty"`
+	// SkipsRamp means that the new code gets all traffic at once, because the old code serves nothing.
+	SkipsRamp bool `yaml:"skipsRamp,omitempty" json:"skipsRamp,omitempty"`
 	// Differences lists the first 100 differences of the new code.
 	Differences []store.Difference `yaml:"differences,omitempty" json:"differences,omitempty"`
 	// Drains lists the last 20 certificates.
@@ -56,9 +62,15 @@ func (r *Runner) recordVersionsAndDrains(ctx context.Context, rec *Record, in In
 	}
 	f := &rec.Facts
 	if f.Before == nil && !rec.hasPassedVerification() {
-		f.Before = serviceVersions(st, rec.First().Other())
+		f.Before = map[string]string{}
+		maps.Copy(f.Before, f.Down)
+		maps.Copy(f.Before, serviceVersions(st, rec.First().Other()))
+	}
+	if rec.State.Status == Aborting {
+		rec.recordUntouchedColor(st)
 	}
 	if hasOpened {
+		f.SkipsRamp = rec.isRampUseless(st)
 		f.After, f.Differences = serviceVersions(st, rec.First()), st.Differences[:min(len(st.Differences), maxDifferences)]
 		return
 	}

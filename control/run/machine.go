@@ -35,6 +35,11 @@ type State struct {
 	Deployed bool `json:"deployed,omitempty" yaml:"deployed,omitempty"`
 	// Rollback means that At counts the steps of [plan.Plan.Rollback]. They end with [GivenUp].
 	Rollback bool `json:"rollback,omitempty" yaml:"rollback,omitempty"`
+	// Reversed means that the rollback restores the first colour before the second one.
+	Reversed bool `json:"reversed,omitempty" yaml:"reversed,omitempty"`
+	// ByRollback means that a rollback has begun the abort or the way back. The abort then continues
+	// with the way back, which has no gates and no holds.
+	ByRollback bool `json:"byRollback,omitempty" yaml:"byRollback,omitempty"`
 	// Was is the status before a pause.
 	Was Status `json:"was,omitempty" yaml:"was,omitempty"`
 	// IsAsking means that the gate health has interrupted the step for an operator's decision.
@@ -68,7 +73,7 @@ const (
 	Retry    Input = "retry" // repeat the failed step; after an abort: start again from the deployment
 	Abort    Input = "abort"
 	GiveUp   Input = "give-up"  // after an abort, or after a failed step of draining: return to the old code
-	Rollback Input = "rollback" // when it is too late for an abort: deploy the old code again
+	Rollback Input = "rollback" // in any state: return to the old code by the quickest way
 	Override Input = "override" // continue without a gate, see [Runner.Override]
 )
 
@@ -94,7 +99,14 @@ func (m *Machine) Begin() State { return State{Status: Running} }
 // one of them.
 func (m *Machine) Steps(s State) []plan.Step {
 	if s.Rollback {
-		return m.plan.Rollback()
+		p := *m.plan
+		if s.Reversed {
+			p.First = p.First.Other()
+		}
+		return p.Rollback()
+	}
+	if s.Back && s.ByRollback {
+		return withoutDelays(m.plan.Return(s.Deployed))
 	}
 	if s.Back {
 		return m.plan.Return(s.Deployed)
@@ -111,7 +123,7 @@ func (m *Machine) Step(s State) plan.Step { return m.Steps(s)[s.At] }
 // runner may still take the colour out. So do a rollback and a release that replaces another one.
 func (m *Machine) Fences(s State) bool {
 	kind := m.Step(s).Kind
-	return s.Status == Aborting || kind == plan.Finish || s.Back && kind == plan.Open || s.Deployed && kind == plan.Activate
+	return s.Status == Aborting || kind == plan.Finish || s.Back && (kind == plan.Open || s.At == 0) || s.Deployed && kind == plan.Activate
 }
 
 // Next returns the state after an input. If the state does not accept the input, the error wraps
@@ -124,13 +136,13 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 	case in == Rollback:
 		return m.rollback(s, refuse)
 	case in == Abort && s.Status == Completed:
-		return refuse("the release is completed; \"bluegreen rollback %s\" brings the old code back", m.plan.Channel)
+		return refuse("the release is completed")
 	case in == inputAsk, in == Continue && s.IsAsking:
 		return askOrAccept(s, in, refuse)
 	case s.Over():
 		return refuse("the release is %s", s.StatusText())
-	case s.Rollback && (in == Abort || in == GateBad || in == GiveUp):
-		return refuse("the release is being rolled back; retry a failed step, or replace the release by a new plan")
+	case s.IsRollback() && (in == Abort || in == GateBad || in == GiveUp):
+		return refuse("the release is being rolled back")
 	}
 	switch in {
 	case Done:
@@ -146,6 +158,9 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 	case inputAbortTooLate:
 		if s.Status != Aborting || m.Step(s).Phase != plan.Redeploying {
 			return refuse("no deployment is being aborted")
+		}
+		if s.ByRollback {
+			return m.redeployBoth(m.plan.First.Other(), s.Why), nil
 		}
 		s.Status = Failed
 		return s, nil
@@ -179,7 +194,7 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		return m.abort(s, in, refuse)
 	case GiveUp:
 		if s.Status != Aborted && (s.Status != Failed || m.Step(s).Phase != plan.Draining) {
-			return refuse("abort the release first")
+			return refuse("the release is not aborted")
 		}
 		return State{Status: Running, Back: true, Deployed: s.Deployed}, nil
 	case Override:
@@ -197,6 +212,9 @@ type refuseFunc func(format string, args ...any) (State, error)
 func (m *Machine) completeStep(s State, refuse refuseFunc) (State, error) {
 	switch s.Status {
 	case Aborting:
+		if s.ByRollback {
+			return State{Status: Running, Back: true, ByRollback: true, Deployed: s.Deployed, Why: s.Why}, nil
+		}
 		s.Status = Aborted
 		return s, nil
 	case Running:
@@ -272,7 +290,7 @@ func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
 		s.Status = Failed
 		return s, nil
 	case step.Phase == plan.Balancing:
-		return refuse("%s has the new code too; \"bluegreen rollback %s\" deploys the old code again", m.plan.First.Other(), m.plan.Channel)
+		return refuse("%s has the new code too", m.plan.First.Other())
 	}
 	return State{Status: Aborting, At: s.At, Back: s.Back, Deployed: s.Deployed}, nil
 }

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/barrier"
 )
@@ -48,23 +47,5 @@ func (r *Runner) withProcessTracking(f func(context.Context, *Record) error) fun
 			return fault
 		}
 		return err
-	}
-}
-
-// expectedDeployment returns the code that a colour must run when the record's step opens it.
-func expectedDeployment(rec *Record) store.Deployment {
-	switch step := rec.Step(); {
-	case step.Phase == plan.Ramping && rec.plan.Deploy.Controller != nil:
-		return store.Deployment{Versions: rec.plan.Deploy.Controller.To}
-	case step.Phase == plan.Switching && rec.plan.Deploy.Controller != nil:
-		return store.Deployment{Versions: rec.plan.Deploy.Controller.From}
-	case step.Phase == plan.Ramping:
-		return store.Deployment{Services: rec.plan.Deploy.Services, Version: rec.plan.Deploy.Version}
-	case step.Phase == plan.Switching:
-		return store.Deployment{Versions: rec.Facts.Before}
-	case rec.State.Back && !rec.State.Deployed:
-		return store.Deployment{IsUnchanged: true}
-	default:
-		return store.Deployment{Like: step.Color.Other()}
 	}
 }

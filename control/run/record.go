@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -50,10 +51,16 @@ type Record struct {
 	// Replaces is nil unless the release has begun with [Runner.Replace] in an active channel.
 	Replaces *Replaced `yaml:"replaces,omitempty" json:"replaces,omitempty"`
 	Facts    Facts     `yaml:"facts,omitempty" json:"facts,omitzero"`
+	// Code records which code each colour runs, and which it should run.
+	Code sdk.PerColor[ColorCode] `yaml:"code,flow" json:"code"`
+	// BeginsWith replaces the first colour of the plan if the other one was down; otherwise it is neutral.
+	BeginsWith sdk.Color `yaml:"beginsWith,omitempty" json:"beginsWith,omitzero"`
 
 	storedText string
 	plan       *plan.Plan
 	machine    *Machine
+
+	rollbackState *State // the result of the next [Rollback]; nil: as the machine says
 }
 
 // Change is one input to a release and its result.
@@ -135,16 +142,8 @@ func (r *Record) Passed(text, stage string) error {
 	return fmt.Errorf("stage %s: %w: %s", stage, ErrNotPassed, why)
 }
 
-// Legal returns the inputs that an operator may give now.
-func (r *Record) Legal() []Input {
-	var legal []Input
-	for _, in := range OperatorInputs {
-		if _, err := r.Machine().Next(r.State, in); err == nil {
-			legal = append(legal, in)
-		}
-	}
-	return legal
-}
+// Legal returns the result of [Possible] without regard to the rules and the processes.
+func (r *Record) Legal() []Input { return Possible(r, nil) }
 
 // Step returns the present step, or the last one if the release is over.
 func (r *Record) Step() plan.Step {
@@ -154,7 +153,7 @@ func (r *Record) Step() plan.Step {
 
 // MayBegin reports whether the time windows of the plan allow a step to begin. A rollback may always
 // begin.
-func (r *Record) MayBegin(at time.Time) bool { return r.State.Rollback || r.plan.Caps.Open(at) }
+func (r *Record) MayBegin(at time.Time) bool { return r.State.IsRollback() || r.plan.Caps.Open(at) }
 
 // loadRecord reads a channel's release. It returns known if the document has not changed.
 func loadRecord(ctx context.Context, s *store.Store, channel string, known *Record) (*Record, error) {
@@ -184,6 +183,9 @@ func parseRecord(channel, text string) (*Record, error) {
 	if n := len(r.Machine().Steps(r.State)); r.APIVersion != r.apiVersion() || r.State.At < 0 || r.State.At > n || (r.State.At == n && !r.State.Over()) {
 		return nil, fmt.Errorf("release of %s: %w: step %d of %d, apiVersion %q", channel, sdk.ErrInvalidDocument, r.State.At, n, r.APIVersion)
 	}
+	if r.Code.Blue.Runs == "" || r.Code.Green.Runs == "" {
+		r.Code = r.machine.Code(r.State)
+	}
 	return r, nil
 }
 
@@ -193,12 +195,16 @@ func (r *Record) setPlan(p *plan.Plan) {
 	if r.Replaces != nil {
 		p.First, p.Drain = r.Replaces.First, plan.Ramp{}
 	}
+	p.First = cmp.Or(r.BeginsWith, p.First)
 	r.plan, r.machine = p, New(p)
 }
 
 // apiVersion returns the apiVersion of the record. While the steps are not those of the plan's text, it
 // is one that earlier runners refuse: they would execute the wrong steps.
 func (r *Record) apiVersion() string {
+	if (r.State.Reversed || r.BeginsWith != sdk.Neutral) && !r.State.Over() {
+		return sdk.APIVersion + ".2"
+	}
 	if (r.State.Rollback || r.Replaces != nil) && !r.State.Over() {
 		return sdk.APIVersion + ".1"
 	}
@@ -234,7 +240,7 @@ func (r *Record) render() (string, error) {
 		case len(r.Log) > 1:
 			r.Log = r.Log[len(r.Log)/4+1:]
 		case r.Facts.Before != nil || r.Facts.After != nil || r.Facts.Drains != nil:
-			r.Facts = Facts{}
+			r.Facts = Facts{Down: r.Facts.Down}
 		default:
 			return text, err
 		}
@@ -244,7 +250,7 @@ func (r *Record) render() (string, error) {
 // applyChange applies the input of a change to the state, completes the change and writes the record.
 func (r *Record) applyChange(ctx context.Context, s *store.Store, c Change) error {
 	in := c.Input
-	next, err := r.Machine().Next(r.State, in)
+	next, code, err := r.next(in)
 	if err != nil {
 		return fmt.Errorf("release of %s: %w", r.Channel, err)
 	}
@@ -261,7 +267,7 @@ func (r *Record) applyChange(ctx context.Context, s *store.Store, c Change) erro
 	if next.At != r.State.At || next.Back != r.State.Back || in == Rollback || next.Status == Aborting {
 		changed.Overrides = nil
 	}
-	changed.State = next
+	changed.State, changed.Code, changed.rollbackState = next, code, nil
 	changed.Revision = max(r.Revision, doc.Release.Fence) + 1
 	if in != Elapsed && in != Fail && in != Override {
 		changed.Base = doc.Revision

@@ -41,8 +41,26 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, erro
 		b.record.Replaces = &Replaced{Release: b.previousRelease.Release(), First: colorWithLowerStage(b.channelDoc.Channel, b.record.plan.First)}
 		b.record.State.Deployed = true // that colour may have the code of the replaced release
 		b.record.setPlan(b.record.plan)
+		b.record.inheritCode(b.previousRelease, b.channelDoc.Channel)
 	}
 	return r.storeNewRelease(ctx, b)
+}
+
+// inheritCode takes over the code that a replaced release has left. The code on the second colour is
+// the old code of this release. Whatever may differ from it is unknown.
+func (r *Record) inheritCode(last *Record, ch *sdk.Channel) {
+	kept := last.Code.Of(r.First().Other())
+	for _, color := range sdk.Colors {
+		was := last.Code.Of(color)
+		code := ColorCode{Runs: OldCode, Wants: OldCode, Unknown: was.Unknown}
+		if color == r.First() {
+			code.IsRejected = was.IsRejected
+			if was.Runs != kept.Runs || was.Runs == UnknownCode {
+				code.Runs, code.Unknown = UnknownCode, append(excludeStrings(last.deployedServices(ch), was.Unknown), was.Unknown...)
+			}
+		}
+		r.Code = r.Code.With(color, code)
+	}
 }
 
 // checkReplacement returns an error if the last release cannot be replaced by the new one.
@@ -67,7 +85,7 @@ func checkReplacement(b pendingRelease) error {
 // replaced, or the release is being rolled back.
 func (r *Record) hasPassedVerification() bool {
 	phase := r.Step().Phase
-	return r.State.Rollback || phase == plan.Redeploying || phase == plan.Balancing
+	return r.State.Rollback || r.State.Back && r.State.ByRollback || phase == plan.Redeploying || phase == plan.Balancing
 }
 
 // colorWithLowerStage returns the colour with the lower stage, or otherwise the preferred one.

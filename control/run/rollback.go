@@ -2,51 +2,140 @@ package run
 
 import (
 	"context"
-	"fmt"
+	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// rollback accepts a rollback when it is too late for an abort, also after the release is completed.
+// IsRollback reports whether a rollback is in progress, or has ended the release.
+func (s State) IsRollback() bool { return s.Rollback || s.ByRollback }
+
+// rollback accepts a rollback in every state in which it has something to do. It continues a rollback
+// that has stopped. [Record.chooseRollback] may find a better way, because it knows the processes.
 func (m *Machine) rollback(s State, refuse refuseFunc) (State, error) {
 	switch {
-	case s.Status == Completed:
 	case s.Status == GivenUp:
 		return refuse("both colours have the code from before release %s; release an older version with a plan", m.plan.Release)
-	case s.Rollback:
+	case s.IsRollback() && s.Status != Failed && s.Status != Paused:
 		return refuse("the release is already being rolled back")
-	case s.Status == Aborting || s.Status == Aborted:
-		return refuse("the release is %s; give-up restores the old code", s.Status)
-	case m.Step(s).Phase != plan.Redeploying && m.Step(s).Phase != plan.Balancing:
-		return refuse("%s still has the old code; \"bluegreen abort %s\" returns to it at once", m.plan.First.Other(), m.plan.Channel)
+	case s.Rollback:
+		s.Status, s.Was = Running, ""
+		return s, nil
+	case s.Status == Aborting:
+		s.ByRollback = true
+		return s, nil
+	case s.Status == Aborted:
+		return State{Status: Running, Back: true, ByRollback: true, Deployed: s.Deployed}, nil
+	case s.Back:
+		s.Status, s.Was, s.ByRollback = Running, "", true
+		return s, nil
+	case s.Status == Completed, m.Step(s).Phase == plan.Redeploying, m.Step(s).Phase == plan.Balancing:
+		return m.redeployBoth(m.plan.First.Other(), ""), nil
+	case !s.Deployed && m.Step(s).Kind != plan.Activate: // both colours have the old code
+		return State{Status: Running, Back: true, ByRollback: true}, nil
 	}
-	return State{Status: Running, Deployed: true, Rollback: true}, nil
+	s, err := m.abort(s, Abort, refuse)
+	s.ByRollback = true
+	return s, err
 }
 
-// reserveForRollback returns an error unless a completed release is still the last one that has
-// changed the channel, and its services are free.
-func (r *Runner) reserveForRollback(ctx context.Context, rec *Record) error {
-	if rec.State.Status != Completed {
-		return nil
+// redeployBoth returns the first state of a rollback that restores one colour, and then the other.
+func (m *Machine) redeployBoth(lead sdk.Color, why string) State {
+	return State{Status: Running, Deployed: true, Rollback: true, Reversed: lead == m.plan.First, Why: why}
+}
+
+// withoutDelays removes gates, holds and confirmations from the steps. A manual deployment still waits.
+func withoutDelays(steps []plan.Step) []plan.Step {
+	for i, s := range steps {
+		steps[i] = plan.Step{Phase: s.Phase, Kind: s.Kind, Color: s.Color, Share: s.Share, Manual: s.Kind == plan.Person}
 	}
-	doc, err := r.store.Document(ctx, rec.Channel)
+	return steps
+}
+
+// chooseRollback prepares the record for the input [Rollback]. It chooses an abort while the second
+// colour can serve with the old code, and otherwise the deployment of both colours. It does no I/O.
+func (r *Record) chooseRollback(st *store.Status) {
+	r.recordDownAtRollback(st)
+	if r.State.Rollback || !r.State.Deployed {
+		return
+	}
+	second, phase := r.First().Other(), r.Step().Phase
+	lost := lostServices(st, second)
+	isAborted := r.State.Status == Aborting || r.State.Status == Aborted
+	// A controller stops its own deployment, and then needs no restart of the remaining old processes.
+	mayAbort := phase == plan.Redeploying && !isAborted && r.plan.Deploy.Controller == nil
 	switch {
-	case err != nil:
-		return err
-	case doc.IsActive():
-		return fmt.Errorf("channel %s: %w: a manual release is in progress; abort that release instead", rec.Channel, ErrRuns)
-	case doc.Release.ID != rec.Release():
-		return fmt.Errorf("%s: %w: channel %s has had a manual release since release %s; release the old version with a plan", Rollback, ErrIllegal, rec.Channel, rec.Release())
+	case mayAbort && st.Unreadable == "" && len(lost) == 0 && r.CheckAbort(st) == nil:
+		r.rollbackState = &State{Status: Aborting, At: r.State.At, Deployed: true, ByRollback: true}
+	case len(lost) > 0, phase == plan.Balancing, phase == plan.Redeploying && !isAborted:
+		r.rollbackState = new(r.machine.redeployBoth(r.leastUsefulColor(st), ""))
+		for _, color := range sdk.Colors {
+			code := r.Code.Of(color)
+			for _, service := range slices.Concat(lostServices(st, color), r.servicesWithoutProcess(st, color)) {
+				if !slices.Contains(code.Unknown, service) && !r.staysDown(service, OldCode) {
+					code.Unknown = append(slices.Clip(code.Unknown), service)
+				}
+			}
+			r.Code = r.Code.With(color, code)
+		}
 	}
-	return r.fencedStore(rec).Reserve(ctx, rec.Channel)
+}
+
+// recordDownAtRollback records the services that are down, and that a rollback cannot mend.
+func (r *Record) recordDownAtRollback(st *store.Status) {
+	if st.Unreadable != "" {
+		return
+	}
+	down := map[string]string{}
+	for _, color := range sdk.Colors {
+		other := serviceVersions(st, color.Other())
+		for _, service := range r.servicesWithoutProcess(st, color) {
+			_, runsElsewhere := other[service]
+			isUnrelated := !r.State.Deployed || !r.deploysService(service) && !runsElsewhere
+			if isUnrelated || r.staysDown(service, r.Code.Of(color).Runs) {
+				down[service] = r.Facts.Before[service]
+			}
+		}
+	}
+	r.Facts.Down = down
+}
+
+// leastUsefulColor returns the colour that users miss least while it gets the old code.
+func (r *Record) leastUsefulColor(st *store.Status) sdk.Color {
+	ch, first, second := st.Channel, r.First(), r.First().Other()
+	switch {
+	case ch.StageOf(second) == sdk.Out:
+		return second
+	case ch.StageOf(first) == sdk.Out, ch.Zero != nil && ch.Zero.Color == first:
+		return first
+	case len(r.servicesWithoutProcess(st, first)) > len(r.servicesWithoutProcess(st, second)):
+		return first
+	}
+	return second
+}
+
+// rerouteRollback returns the input that follows the work on a state. If the abort of a rollback has
+// failed because the old code is gone, the rollback deploys that code instead.
+func (r *Runner) rerouteRollback(ctx context.Context, rec *Record, in Input) Input {
+	if in != Fail || rec.State.Status != Aborting || !rec.State.ByRollback {
+		return in
+	}
+	if st, err := r.fencedStore(rec).Status(ctx, rec.Channel); err == nil {
+		if rec.chooseRollback(st); rec.rollbackState != nil {
+			return Rollback
+		}
+	}
+	return in
 }
 
 // StatusText returns the status in words for an operator. It tells a rollback from a release.
 func (s State) StatusText() string {
 	switch {
-	case s.Rollback && s.Over():
+	case s.IsRollback() && s.Over():
 		return resultRolledBack
-	case s.Rollback:
+	case s.IsRollback():
 		return string(s.Status) + " in its rollback"
 	}
 	return string(s.Status)

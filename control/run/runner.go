@@ -124,11 +124,8 @@ func (r *Runner) Submit(ctx context.Context, channel string, in Input, why strin
 		if err := rec.checkExpectedRevision(r.expectedRevision, in); err != nil {
 			return rec, err
 		}
-		switch {
-		case in == Rollback:
-			err = r.reserveForRollback(ctx, rec)
-		case in == Abort && slices.Contains(rec.Legal(), Abort):
-			err = r.checkAbortPossible(ctx, rec)
+		if err = r.prepareInput(ctx, rec, in); err == nil && rec.State.Status == Completed {
+			err = r.fencedStore(rec).Reserve(ctx, channel)
 		}
 		if err != nil {
 			return rec, err
@@ -182,7 +179,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 		if in == "" {
 			continue
 		}
-		if in == Fail && rec.State.Status == Aborting {
+		if in = r.rerouteRollback(ctx, rec, in); in == Fail && rec.State.Status == Aborting {
 			if err := sleep(ctx, abortRetryInterval); err != nil {
 				return rec, err
 			}

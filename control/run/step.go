@@ -14,6 +14,7 @@ import (
 func (r *Runner) fencedStore(rec *Record) *store.Store {
 	w := rec.plan.Waits
 	opts := []store.Option{store.WithFence(rec.Revision), store.WithAuthor(r.author), store.WithNote(rec.plan.Release), store.WithChangingServices(rec.addedOrRemovedServices()...)}
+	opts = append(opts, store.WithCourse(rec.course()))
 	if rec.plan.Replicas != nil {
 		opts = append(opts, store.WithReplicas(rec.plan.Replicas))
 	}
@@ -38,17 +39,31 @@ func (r *Runner) executeStep(ctx context.Context, rec *Record) error {
 	if err != nil {
 		return err
 	}
-	if doc.Revision != rec.Base && doc.Release.ByHand {
+	takesOver := rec.State.IsRollback() && !doc.Release.Back // an alert may act until the rules have the direction
+	if doc.Revision != rec.Base && doc.Release.ByHand && !takesOver {
 		return fmt.Errorf("%s changed the channel manually, to revision %d (%s)", doc.Publish.By, doc.Revision, doc.Publish.Note)
 	}
 	if err := r.prepareStep(ctx, rec); err != nil {
 		return err
 	}
-	if err := r.checkGatesBeforeStep(ctx, rec, doc.Channel); err != nil {
+	if step.Kind == plan.Close && rec.Code.Of(step.Color).IsRejected {
+		step.Kind = plan.Withdraw
+	} else if err := r.checkGatesBeforeStep(ctx, rec, doc.Channel); err != nil {
 		return err
 	}
 	if err := r.recordStepBegun(ctx, rec); err != nil {
 		return err
+	}
+	return r.runOperation(ctx, rec, step, doc.Channel)
+}
+
+// runOperation calls the operation of the store for a step.
+func (r *Runner) runOperation(ctx context.Context, rec *Record, step plan.Step, doc *sdk.Channel) (err error) {
+	s, channel := r.fencedStore(rec), rec.Channel
+	if rec.machine.Fences(rec.State) && step.Kind != plan.Activate {
+		if _, err := s.Fence(ctx, channel); err != nil {
+			return err
+		}
 	}
 	switch step.Kind {
 	case plan.Activate:
@@ -64,24 +79,19 @@ func (r *Runner) executeStep(ctx context.Context, rec *Record) error {
 	case plan.Close:
 		_, err = s.Close(ctx, channel, step.Color)
 	case plan.Open:
-		if rec.machine.Fences(rec.State) {
-			_, err = s.Fence(ctx, channel)
-		}
-		if err == nil {
-			_, err = s.OpenDeployed(ctx, channel, step.Color, expectedDeployment(rec))
-		}
+		want := rec.expectedCode(step.Color)
+		want.IsUnchanged = !rec.State.Deployed
+		_, err = s.OpenDeployed(ctx, channel, step.Color, want)
 	case plan.Person:
 		err = s.WaitFaultless(ctx, channel)
 	case plan.Withdraw:
 		_, err = s.Abort(ctx, channel, step.Color, false)
 	case plan.DeployTo:
 		if err = s.WaitFaultless(ctx, channel); err == nil {
-			err = r.deploy(ctx, s, rec, doc.Channel)
+			err = r.deploy(ctx, s, rec, doc)
 		}
 	case plan.Finish:
-		if _, err = s.Fence(ctx, channel); err == nil {
-			_, err = s.Finish(ctx, channel)
-		}
+		_, err = s.Finish(ctx, channel)
 	}
 	return err
 }
@@ -118,6 +128,9 @@ func (r *Runner) abort(ctx context.Context, rec *Record) error {
 		if err := r.stopRedeployment(ctx, rec); err != nil {
 			return err
 		}
+		if _, err := s.Fence(ctx, rec.Channel); err != nil { // from now on, no process waits for the new code
+			return err
+		}
 		if _, err := s.OpenDeployed(ctx, rec.Channel, first.Other(), store.Deployment{IsUnchanged: true}); err != nil {
 			return err
 		}
@@ -140,7 +153,10 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 	if doc.Stage.Of(step.Color) != sdk.Out {
 		return fmt.Errorf("%s is %s: %w", step.Color, doc.Stage.Of(step.Color), store.ErrNotDrained)
 	}
-	d := rec.currentDeployment(doc)
+	calls, startedAfter := rec.deployments(doc, step.Color), time.Now()
+	if rec.Since.Before(startedAfter) { // another machine's clock may be ahead
+		startedAfter = rec.Since
+	}
 	deployer := r.deployer
 	if deployer == nil {
 		deployer = planDeployer(rec.plan.Deploy)
@@ -153,7 +169,12 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 		began = time.Now()
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		return deployInBatches(ctx, s, deployer, d, rec.plan.Deploy)
+		for _, d := range calls {
+			if err := deployInBatches(ctx, s, deployer, d, rec.plan.Deploy); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 	if err != nil {
 		return fmt.Errorf("deploy to %s: %w", step.Color, err)
@@ -161,6 +182,14 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 	if !began.IsZero() {
 		s = s.With(store.WithTimeout(max(0, limit-time.Since(began))))
 	}
-	_, err = s.WaitDeployed(ctx, rec.Channel, step.Color, rec.deploymentTarget(d))
-	return err
+	for _, d := range calls {
+		want := rec.deploymentTarget(d)
+		if d.Restore && !rec.plan.Deploy.Manual && rec.plan.Deploy.Batches == nil {
+			want.StartedAfter = startedAfter // aborted code may have restarted since its certificate
+		}
+		if _, err := s.WaitDeployed(ctx, rec.Channel, step.Color, want); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -14,7 +14,7 @@ import (
 // CheckAbort returns an error that wraps [ErrIllegal] if the deployment of the second colour has
 // gone too far for an abort. Each service must still have half of its old processes there, or as many
 // as the plan's replicas say. A process with new code must have another version, so that it gets no
-// calls. In other phases CheckAbort returns nil, and [Record.Legal] alone decides.
+// calls. In other phases CheckAbort returns nil.
 func (r *Record) CheckAbort(st *store.Status) error {
 	second := r.First().Other()
 	if r.State.Over() || r.Step().Phase != plan.Redeploying || st.Channel.StageOf(second) != sdk.Out {
@@ -44,10 +44,8 @@ func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string
 	}
 	for _, service := range slices.Sorted(maps.Keys(cert.Processes)) {
 		need := (cert.Processes[service] + 1) / 2
-		for _, key := range []string{service, service + "/" + color.String()} {
-			if n, isSet := r.plan.Replicas[key]; isSet {
-				need = max(n, 1)
-			}
+		if n, isSet := r.replicas(service, color); isSet {
+			need = max(n, 1)
 		}
 		if old[service] < need {
 			return fmt.Sprintf("%s has only %d processes of service %s with the old code, but needs %d", color, old[service], service, need)
@@ -58,10 +56,23 @@ func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string
 
 // hasOldCode reports whether a process of the second colour certainly runs the old code.
 func (r *Record) hasOldCode(p store.Process, cert *store.Certificate) bool {
-	isDeployed := slices.Contains(r.plan.Add, p.Service) || len(r.plan.Deploy.Services) == 0 || slices.Contains(r.plan.Deploy.Services, p.Service)
-	before := r.Facts.Before[p.Service]
-	return !isDeployed || before != "" && before != r.Facts.After[p.Service] && p.Version == before ||
-		slices.ContainsFunc(cert.Roster, func(e store.Evidence) bool { return e.Boot == p.Boot })
+	return r.reportsOldCode(p) || slices.ContainsFunc(cert.Roster, func(e store.Evidence) bool { return e.Boot == p.Boot })
+}
+
+// reportsOldCode reports whether the service or the version of a process proves that it runs the old code.
+func (r *Record) reportsOldCode(p store.Process) bool {
+	return !r.deploysService(p.Service) || r.hasDistinctVersions(p.Service) && p.Version == r.Facts.Before[p.Service]
+}
+
+// recordUntouchedColor records that the second colour has the old code after an abort of its deployment,
+// if that is certain. A controller takes its deployment back. A command or a URL may only have queued
+// restarts, so their colour stays unknown.
+func (r *Record) recordUntouchedColor(st *store.Status) {
+	second := r.First().Other()
+	isTouched := st.Unreadable != "" || slices.ContainsFunc(st.Processes, func(p store.Process) bool { return p.Color == second && !r.reportsOldCode(p) })
+	if r.plan.Deploy.Controller != nil || r.plan.Deploy.Manual && !isTouched {
+		r.Code = r.Code.With(second, ColorCode{Runs: OldCode, Wants: OldCode})
+	}
 }
 
 // checkAbortPossible reads the processes if [Record.CheckAbort] depends on them.

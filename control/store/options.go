@@ -207,3 +207,10 @@ func WithFence(fence int64) Option { return optionFunc(func(c *settings.Settings
 func WithDecidedOn(revision int64) Option {
 	return optionFunc(func(c *settings.Settings) { c.ExpectedRevision = revision })
 }
+
+// Course is the direction of a release, and the code on which its steps must not depend.
+type Course = settings.Course
+
+// WithCourse makes all operations follow the course, and write it into the rules. It is for the
+// runner of a release. Other stores follow the course in the rules.
+func WithCourse(c Course) Option { return optionFunc(func(s *settings.Settings) { s.Course = &c }) }

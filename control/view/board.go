@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
@@ -54,14 +53,8 @@ func (b *Board) Verdict() string {
 	return ""
 }
 
-// Legal returns the inputs that an operator may give now. Unlike [run.Record.Legal], it considers
-// the processes.
-func (b *Board) Legal() []run.Input {
-	if b.Release == nil {
-		return nil
-	}
-	return slices.DeleteFunc(b.Release.Legal(), func(in run.Input) bool { return in == run.Abort && b.Release.CheckAbort(b.Status) != nil })
-}
+// Legal returns the result of [run.Possible].
+func (b *Board) Legal() []run.Input { return run.Possible(b.Release, b.Status) }
 
 // Watcher reads the state of one channel repeatedly. It must be used by one goroutine only.
 type Watcher struct {

@@ -24,6 +24,9 @@ func UnregisteredServiceBlockers(r *fleet.Roster, ch *sdk.Channel) (blockers []f
 	providers := map[string]int{}
 	present, _ := r.PresentAndMissing()
 	for _, m := range present {
+		if fleet.MatchWaived(ch)(m.Report.Identity) {
+			continue // it may crash before it registers
+		}
 		if id := m.Report.Identity; fleet.IsColorServing(ch, id.Color) && !m.Report.Leaving && slices.Contains(m.Report.Caps, providerCapability) {
 			providers[fleet.ServiceColorKey(id)]++
 		}
@@ -56,6 +59,7 @@ func UnreportedInstanceBlockers(r *fleet.Roster, ch *sdk.Channel, color sdk.Colo
 		of := sdk.Identity{Service: svc, Color: color}
 		key := fleet.ServiceColorKey(of)
 		switch n := r.RegisteredHosts()[key]; {
+		case ch.Release.Back && ch.IsWaived(svc, color):
 		case n > 0 && !fleet.IsColorServing(ch, color):
 			blockers = append(blockers, fleet.NewBlocker(of, KindUnreported, msgHostsStillEnabled.New(n)))
 		case n > reporting[key] && !guarded[key]:

@@ -183,3 +183,23 @@ func (c *Comparison) diffJobs(color sdk.Color) (all []Difference) {
 	slices.SortFunc(all, func(a, b Difference) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }
+
+// OutsideCallers returns the services outside the channel that refer to the service, the interface or
+// the interface of the method that a difference names. The result is sorted.
+func (c *Comparison) OutsideCallers(d Difference) (services []string) {
+	name := d.Name
+	if d.Kind == "method" {
+		name = name[:max(0, strings.LastIndexByte(name, '.'))]
+	}
+	for _, id := range c.callers[name] {
+		if !c.belongsToChannel(id) {
+			services = append(services, id.Service)
+		}
+	}
+	return union(services, nil)
+}
+
+// AddsCallable reports whether the difference is a new service, interface or method.
+func AddsCallable(d Difference) bool {
+	return d.Change == changeAdded && slices.Contains([]string{"service", "interface", "method"}, d.Kind)
+}

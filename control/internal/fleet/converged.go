@@ -25,14 +25,20 @@ func (r *Roster) ConvergenceBlockers(doc Document, need func(service string, col
 		return doc.IsWithdrawn(m.Report.Identity.Color) && doc.Has(m.Report.Identity.Service)
 	})
 	for _, m := range missing {
+		if MatchWaived(doc.Channel)(m.Report.Identity) {
+			continue
+		}
 		seen := msgSeenEarlier.New()
 		if !m.lastSeen.IsZero() {
 			seen = msgLastSeen.New(m.lastSeen.UTC().Format(time.TimeOnly))
 		}
 		blockers = append(blockers, NewBlocker(m.Report.Identity, KindMissing, message.Join(seen, msgStateUnknown.New())))
 	}
+	isGracePeriodOver := r.isGracePeriodOver(doc.Channel)
 	for _, m := range present {
-		if b, blocks := CheckConverged(doc, &m.Report); blocks {
+		if b, blocks := CheckConverged(doc, &m.Report); !blocks {
+			m.hasMissedGracePeriod = false
+		} else if !m.isBlockerWaived(doc.Channel, isGracePeriodOver) {
 			blockers = append(blockers, b)
 		}
 	}
@@ -113,7 +119,7 @@ func (r *Roster) TooFewProcessesBlockers(ch *sdk.Channel, need func(service stri
 		for _, c := range sdk.Colors {
 			of := sdk.Identity{Service: s, Color: c}
 			want, have := need(s, c), count[ServiceColorKey(of)]
-			if !IsColorServing(ch, c) || !ch.HasOn(s, c) || have >= want {
+			if isNeeded := IsColorServing(ch, c) && ch.HasOn(s, c) && !ch.IsWaived(s, c); !isNeeded || have >= want {
 				continue
 			}
 			detail := MsgTooFewProcesses.New(have, want)

@@ -16,13 +16,15 @@ const (
 
 // Deployment has the conditions for the end of a deployment. See store.Deployment.
 type Deployment struct {
-	Services        []string
-	Version         string
-	ColorToMatch    sdk.Color
-	MinUptime       time.Duration
-	Versions        map[string]string
-	RemovedServices []string
-	OldBootIDs      map[string]bool // boot ids of the processes from before the deployment
+	Services         []string
+	Version          string
+	ColorToMatch     sdk.Color
+	MinUptime        time.Duration
+	Versions         map[string]string
+	RemovedServices  []string
+	OptionalServices []string
+	StartedAfter     time.Time
+	OldBootIDs       map[string]bool // boot ids of the processes from before the deployment
 	// DescribeShortage describes the missing processes of a service, or returns the zero message if there are
 	// enough.
 	DescribeShortage func(service string, count, external int) message.Message
@@ -59,7 +61,7 @@ func (r *Roster) DeploymentBlockers(ch *sdk.Channel, color sdk.Color, d Deployme
 			blockers = append(blockers, NewBlocker(id, KindOutdated, msgServiceRemoved.New()))
 		case want != "" && id.Version != want:
 			blockers = append(blockers, NewBlocker(id, KindOutdated, msgWrongVersion.New(id.Version, want)))
-		case renewed && d.OldBootIDs[id.Boot]:
+		case renewed && (d.OldBootIDs[id.Boot] || now.Add(-up).Before(d.StartedAfter)):
 			blockers = append(blockers, NewBlocker(id, KindOutdated, MsgNotRestarted.New()))
 		case want == "" && d.Version != "" && (renewed || len(d.Services) == 0) && id.Version != d.Version:
 			blockers = append(blockers, NewBlocker(id, KindOutdated, msgWrongVersion.New(id.Version, d.Version)))
@@ -70,7 +72,7 @@ func (r *Roster) DeploymentBlockers(ch *sdk.Channel, color sdk.Color, d Deployme
 		}
 	}
 	for _, svc := range ch.Services {
-		if slices.Contains(d.RemovedServices, svc) {
+		if slices.Contains(d.RemovedServices, svc) || count[svc] == 0 && slices.Contains(d.OptionalServices, svc) {
 			continue
 		}
 		if detail := d.DescribeShortage(svc, count[svc], external[svc]); !detail.IsZero() {

@@ -23,7 +23,8 @@ func (r *Roster) DownServiceBlockers(ch *sdk.Channel, color sdk.Color, need func
 		if ch.Versions != nil && ch.Versions.Of(color) != nil {
 			_, wasUp = ch.Versions.Of(color)[service]
 		}
-		if wasUp && ch.HasOn(service, color) && !isUp && isOtherUp && need(service, color) > 0 {
+		isNeeded := ch.HasOn(service, color) && !ch.IsWaived(service, color) && need(service, color) > 0
+		if isLost := wasUp && !isUp; isLost && isOtherUp && isNeeded {
 			blockers = append(blockers, NewBlocker(sdk.Identity{Service: service, Color: color}, KindDown, msgColorDown.New(message.Color(color.Other()))))
 		}
 	}

@@ -17,6 +17,10 @@ type Roster struct {
 	members         map[string]*Member // by boot id
 	removedBootIDs  map[string]bool    // boot ids that are forgotten for good
 	registeredHosts map[string]int     // see [Roster.SetRegisteredHosts]
+
+	observedAt    time.Time // of the last reports
+	graceRevision int64     // see [Roster.isGracePeriodOver]
+	graceBeganAt  time.Time
 }
 
 // Member is a process of a [Roster].
@@ -31,6 +35,8 @@ type Member struct {
 	isReporting        bool
 	mayDisappear       bool             // may disappear: certified as drained, or declared dead
 	convergedRevisions map[string]int64 // channel → highest revision at which the process has converged
+
+	hasMissedGracePeriod bool // see [Member.isBlockerWaived]
 }
 
 // Uptime returns the least time that a process has been up. It adds the time that the process
@@ -54,6 +60,7 @@ func (r *Roster) Reset() {
 // Observe updates the members from the current reports. An older report does not replace a newer
 // one.
 func (r *Roster) Observe(now time.Time, reports []sdk.Report) {
+	r.observedAt = now
 	for _, m := range r.members {
 		m.isReporting = false
 	}
@@ -193,13 +200,16 @@ func isReplaced(gone *Member, all []*Member, taken map[*Member]bool) bool {
 
 // LowestConvergedRevision returns the lowest revision at which an expected process of the colour has
 // converged. It returns 0 if the colour has no such process, or if one of them has never
-// converged.
+// converged. Waived services count as converged.
 func (r *Roster) LowestConvergedRevision(ch *sdk.Channel, color sdk.Color) int64 {
 	present, missing := r.PresentAndMissing()
 	lowest := int64(0)
+	if ch.Waived != nil && len(ch.Waived.Of(color)) > 0 {
+		lowest = ch.Revision
+	}
 	for _, m := range append(present, missing...) {
 		id := m.Report.Identity
-		if id.Color != color || !ch.Has(id.Service) {
+		if id.Color != color || !ch.Has(id.Service) || ch.IsWaived(id.Service, color) || waitsOnlyForWaived(ch, &m.Report) {
 			continue
 		}
 		at := m.convergedRevisions[ch.Name]

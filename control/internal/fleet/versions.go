@@ -31,7 +31,7 @@ func (r *Roster) WrongVersionBlockers(ch *sdk.Channel, color sdk.Color) (blocker
 		return nil
 	}
 	for _, id := range r.runningProcesses(ch, color) {
-		if !ch.IsExpectedVersion(id.Service, color, id.Version) {
+		if !ch.IsExpectedVersion(id.Service, color, id.Version) && !ch.IsWaived(id.Service, color) {
 			detail := msgUnexpectedVersion.New(id.Version, message.Color(color), ch.Versions.Of(color)[id.Service])
 			blockers = append(blockers, NewBlocker(id, KindOutdated, detail))
 		}

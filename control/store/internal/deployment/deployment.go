@@ -42,6 +42,10 @@ type Deployment struct {
 	Versions map[string]string
 	// Absent lists the services that must have no process of the colour.
 	Absent []string
+	// Optional lists the services that need no process, because they were down before.
+	Optional []string
+	// StartedAfter, if it is set, is a time after which the processes of Services must have started.
+	StartedAfter time.Time
 }
 
 // Wait waits until every service of the channel has enough processes of the colour, and all of them
@@ -60,6 +64,7 @@ func Wait(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 	}
 	want := fleet.Deployment{
 		Services: d.Services, Version: d.Version, ColorToMatch: d.Like, MinUptime: d.Warm, Versions: d.Versions, RemovedServices: d.Absent, OldBootIDs: drain.CertifiedBootIDs(cert),
+		OptionalServices: d.Optional, StartedAfter: d.StartedAfter,
 		DescribeShortage: func(service string, count, external int) message.Message {
 			return describeShortage(op, service, color, cert, count, external)
 		},
@@ -93,7 +98,7 @@ func allowCertifiedToDisappear(ctx context.Context, op *operation.Operation, old
 // deployment, and the other colour has no fault. One check proves all of this, so that the versions
 // which the next document records are the checked ones.
 func AwaitReadyToOpen(ctx context.Context, op *operation.Operation, color sdk.Color, d Deployment) error {
-	want := fleet.Deployment{Services: d.Services, Version: d.Version, Versions: d.Versions, ColorToMatch: d.Like, DescribeShortage: func(string, int, int) message.Message { return message.Message{} }}
+	want := fleet.Deployment{Services: d.Services, Version: d.Version, Versions: d.Versions, ColorToMatch: d.Like, OptionalServices: d.Optional, DescribeShortage: func(string, int, int) message.Message { return message.Message{} }}
 	return op.Await(ctx, "converged", op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
 		blockers := op.ConvergenceBlockers(r)
 		if d.IsUnchanged { // an abort must get its colour back in any case

@@ -2,9 +2,11 @@ package inspect
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -46,6 +48,15 @@ func HasNewCodeOnStableColor(ctx context.Context, s *storage.Client, channel str
 // store.Store.Lifted has the details.
 func LastLiftTime(ctx context.Context, s *storage.Client, channel string) (at time.Time, err error) {
 	entries, err := s.History(ctx, channel)
+	if err != nil {
+		return at, err
+	}
+	// A publish writes the history after the document, so the history may lack the newest revision.
+	doc, err := s.Document(ctx, channel)
+	if err != nil {
+		return at, err
+	}
+	entries = append(entries, documents.Entry{At: doc.Publish.At, Document: doc.Text})
 	isAtZero := false
 	for _, e := range entries {
 		ch, parseErr := e.Channel()
@@ -58,4 +69,46 @@ func LastLiftTime(ctx context.Context, s *storage.Client, channel string) (at ti
 		isAtZero = ch.Zero != nil
 	}
 	return at, err
+}
+
+// readManualProgress sets First and IsSecondRestarted. A release by hand has no record of its code, so
+// they come from the history and the certificates.
+func (st *Status) readManualProgress(ctx context.Context, s *storage.Client) error {
+	entries, err := s.History(ctx, st.Channel.Name)
+	if err != nil {
+		return err
+	}
+	var drained []sdk.Color // newest first
+	for _, e := range slices.Backward(entries) {
+		ch, err := e.Channel()
+		if err != nil || !ch.IsActive() {
+			break
+		}
+		for _, c := range sdk.Colors {
+			if ch.Stage.Of(c) == sdk.Out {
+				drained = append(drained, c)
+			}
+		}
+	}
+	if st.Channel.Release.Stable != sdk.Neutral {
+		st.First = st.Channel.Gray()
+	} else if len(drained) > 0 {
+		st.First = drained[len(drained)-1]
+	}
+	if len(drained) == 0 || drained[0] == st.First {
+		return nil
+	}
+	cert, err := drain.LastCertificate(ctx, s, st.Channel.Name, drained[0])
+	if err != nil || cert == nil {
+		return err
+	}
+	old, left := drain.CertifiedBootIDs(cert), maps.Clone(cert.Processes)
+	for _, p := range st.Processes {
+		if p.Color == cert.Color && p.Version != sdk.Guarded {
+			st.IsSecondRestarted = st.IsSecondRestarted || !old[p.Boot]
+			delete(left, p.Service)
+		}
+	}
+	st.IsSecondRestarted = st.IsSecondRestarted || len(left) > 0
+	return nil
 }

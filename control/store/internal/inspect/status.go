@@ -30,6 +30,11 @@ type Status struct {
 	Unreadable   string               `json:"unreadable,omitempty"` // why the process reports could not be read
 	// Differences lists how the new code differs from the old code, while a release runs.
 	Differences []difference.Difference `json:"differences,omitempty"`
+	// First is the colour that gets the new code first in a release by hand: the one that is not stable,
+	// or else the one that was drained first. It is neutral if that is unknown.
+	First sdk.Color `json:"-"`
+	// IsSecondRestarted means that the other colour was drained too, and has other processes since then.
+	IsSecondRestarted bool `json:"-"`
 }
 
 // Expected returns the number of processes that have to converge: those that report and those
@@ -108,6 +113,9 @@ func ReadStatus(ctx context.Context, s *storage.Client, channel string, reports 
 		if cert != nil {
 			st.Certificates = append(st.Certificates, cert)
 		}
+	}
+	if isByRunner := doc.Release.Fence > 0 && !doc.Release.ByHand; doc.IsActive() && !isByRunner {
+		return st, st.readManualProgress(ctx, s)
 	}
 	return st, nil
 }

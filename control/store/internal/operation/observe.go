@@ -36,6 +36,9 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 			op.Settings.RecordDeaths(r)
 		}
 		r.AllowDeclaredDeadToDisappear(op.Settings.DeadBootIDs)
+		if err == nil {
+			op.excuseMissing(r)
+		}
 		if f != nil {
 			blockers = append(f(r), unanswered...)
 		}
@@ -44,6 +47,23 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 		blockers = append(blockers, fleet.Blocker{Kind: fleet.KindUnreadable, Detail: err.Error()})
 	}
 	return blockers, len(reports)
+}
+
+// excuseMissing ends the wait for the missing processes on which the release does not depend.
+func (op *Operation) excuseMissing(r *roster.Roster) {
+	ignoresAll := op.Settings.Course != nil && op.Settings.Course.IgnoresMissing
+	if op.Doc.Waived == nil && !ignoresAll {
+		return
+	}
+	_, missing := r.PresentAndMissing()
+	isExcused := map[string]bool{}
+	for _, m := range missing {
+		id := m.Report.Identity
+		if ignoresAll || op.Doc.IsWaived(id.Service, id.Color) {
+			isExcused[id.Boot] = true
+		}
+	}
+	r.AllowDeadToDisappear(func(boot string) bool { return isExcused[boot] })
 }
 
 // NoBlockers is a condition that is always met. With it, ObserveProcesses asks the orchestrator as for a wait.
@@ -92,7 +112,7 @@ func (op *Operation) CompareColors(ch *sdk.Channel) (c *difference.Comparison) {
 			}
 		}
 		c = difference.Compare(ch, reports, func(service string, color sdk.Color) bool {
-			return !isUnknown[service] && op.Settings.MayHaveNoProcess(service, color)
+			return ch.IsWaived(service, color) || !isUnknown[service] && op.Settings.MayHaveNoProcess(service, color)
 		})
 	})
 	return c

@@ -48,6 +48,7 @@ func Load(ctx context.Context, s *storage.Client, channel string) (*Operation, e
 	if err := s.Settings.CheckExpectedRevision(doc); err != nil {
 		return nil, err
 	}
+	doc.Channel = s.Settings.WithCourse(doc.Channel)
 	shared := s.SharedRoster(channel)
 	stored, err := roster.Load(ctx, s.Documents(), doc.Channel)
 	if err != nil {

@@ -18,6 +18,9 @@ func (op *Operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 	if err := op.setFence(next); err != nil {
 		return err
 	}
+	if next = op.Settings.WithCourse(next); !next.IsActive() {
+		next.Waived, next.Release.Back = nil, false
+	}
 	op.allowAnyVersion(next)
 	op.recordMissingParts(next)
 	return op.PublishKeepingFence(ctx, next, note)
@@ -35,6 +38,7 @@ func (op *Operation) PublishKeepingFence(ctx context.Context, next *sdk.Channel,
 	}
 	doc, err := op.Storage.PublishChannel(ctx, next, op.Doc.Text, note)
 	if doc.Channel != nil {
+		doc.Channel = op.Settings.WithCourse(doc.Channel)
 		op.Doc, op.documentCheckedAt = doc, time.Now()
 	}
 	return err

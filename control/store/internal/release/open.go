@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/precondition"
+	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/transition"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -45,6 +46,7 @@ func Open(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 		next, err := transition.RegisterColor(op.Doc.Channel, color)
 		if err == nil && !d.IsUnchanged {
 			recordVersions(op, next, color)
+			settings.SetWaived(next, func(service string, c sdk.Color) bool { return c != color && next.IsWaived(service, c) })
 		}
 		if err := op.Publish(ctx, next, err, "open "+color.String()); err != nil {
 			return op.Doc, err

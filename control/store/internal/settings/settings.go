@@ -20,7 +20,8 @@ type Settings struct {
 	Author           string
 	Note             string
 	Fence            int64
-	ExpectedRevision int64 // see store.WithDecidedOn
+	ExpectedRevision int64   // see store.WithDecidedOn
+	Course           *Course // nil: as the channel's document says
 
 	PollInterval       time.Duration
 	ProgressInterval   time.Duration

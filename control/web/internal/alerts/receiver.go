@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -130,6 +131,10 @@ func (h *Receiver) applyToChannel(ctx context.Context, group []alert) (outcome, 
 	switch {
 	case !doc.IsActive():
 		return outcome{channel, resultNoChange, "no release is in progress"}, first
+	case doc.Release.Back:
+		return outcome{channel, resultNoChange, "the release is returning to the old code"}, first
+	case isMending(doc.Channel):
+		return outcome{channel, resultNoChange, "the release mends a service that is down with the old code"}, first
 	case doc.Zero != nil && doc.Zero.Color == gray:
 		return outcome{channel, resultNoChange, doc.Zero.String()}, first
 	}
@@ -138,6 +143,16 @@ func (h *Receiver) applyToChannel(ctx context.Context, group []alert) (outcome, 
 		return outcome{channel, resultNoChange, fmt.Sprintf("the alert is about %s, but the new code is on %s", first.color, gray)}, first
 	}
 	return h.setShareToZero(ctx, a, gray), a
+}
+
+// isMending reports whether the stable colour has lost a service that only the new code can serve. An
+// emergency stop would then prolong the outage.
+func isMending(ch *sdk.Channel) bool {
+	gray := ch.Gray()
+	return slices.ContainsFunc(ch.LackOf(gray.Other()).Services, func(service string) bool {
+		// Until its deployment, the whole colour of a fix is waived.
+		return ch.IsWaived(service, gray.Other()) && (!ch.IsWaived(service, gray) || len(ch.Waived.Of(gray)) == len(ch.Services))
+	})
 }
 
 // newestAlertForColor returns the alert about a colour that began last, or nil. If that alert began before

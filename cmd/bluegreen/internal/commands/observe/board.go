@@ -74,7 +74,12 @@ func summarizeRelease(b *view.Board, left bool) string {
 // scroll.
 func writeBoard(out io.Writer, b *view.Board, all bool) {
 	printer.WriteHealth(out, b.Verdict(), b.Release)
-	if rec := b.Release; rec != nil {
+	if run.IsByHand(b.Release, b.Channel) {
+		fmt.Fprintln(out, "A manual release is in progress")
+		if next := b.Legal(); len(next) > 0 {
+			fmt.Fprintf(out, "possible commands: %s\n", printer.FormatCommandList(next))
+		}
+	} else if rec := b.Release; rec != nil {
 		fmt.Fprintf(out, "Release %s\n", summarizeRelease(b, true))
 		if b.Unattended != "" {
 			fmt.Fprintf(out, "problem: %s\n", b.Unattended)

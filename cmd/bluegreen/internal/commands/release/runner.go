@@ -31,7 +31,7 @@ func (r *runner) bindCommand(cmd *cobra.Command, flags session.Flags) *cobra.Com
 	runCommand := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !isVerbose {
-			r.stepLog, r.client.OnlyUrgentEvents = &stepLog{out: r.client.Out.Stderr}, true
+			r.stepLog, r.client.OnlyUrgentEvents = &stepLog{out: r.client.Out.Stderr, nextCommands: func(run.Change) []string { return nil }}, true
 		}
 		return runCommand(cmd, args)
 	}
@@ -40,6 +40,9 @@ func (r *runner) bindCommand(cmd *cobra.Command, flags session.Flags) *cobra.Com
 
 // forStage returns a copy that uses the Nacos of a stage.
 func (r *runner) forStage(s *input.Stage) *runner {
+	if r.stepLog != nil {
+		r.stepLog.lastSkippedRevision = 0 // each stage has its own revisions
+	}
 	return &runner{client: r.client.ForStage(s.Nacos), stepLog: r.stepLog, shouldFailFast: r.shouldFailFast}
 }
 
@@ -79,7 +82,14 @@ func (r *runner) logGateVerdict(s run.GateResult) {
 // proxy also follows the publishes of other operators during that time.
 func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *run.Runner, channel string) error {
 	if r.stepLog != nil {
-		r.stepLog.channel = channel
+		r.stepLog.nextCommands = func(c run.Change) (commands []string) {
+			if rec, err := releases.Get(ctx, channel); err == nil && rec.Revision == c.Revision {
+				for _, in := range releases.Possible(ctx, rec) {
+					commands = append(commands, fmt.Sprintf("bluegreen %s %s", in, channel))
+				}
+			}
+			return commands
+		}
 	}
 	followCtx, stopFollowing := context.WithCancel(ctx)
 	var following sync.WaitGroup
@@ -93,5 +103,6 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *run.Run
 	if err != nil {
 		return err
 	}
-	return printRelease(r.client.Out, rec, nil, nil)
+	st, _ := s.Status(ctx, channel) // the record is worth showing without it
+	return printRelease(r.client.Out, rec, st, nil, nil)
 }

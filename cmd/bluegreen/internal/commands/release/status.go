@@ -26,18 +26,20 @@ func newStatusCommand(g *session.Globals) *cobra.Command {
 		Use: "status CHANNEL", Short: "Show the progress of a release, and report its state in the exit code",
 		Long: `This command shows the release of the channel with its steps and the health of the new code. It
 exits 0 if the release is completed, 9 while it runs, 10 if a person has to act (it waits, is
-paused, has failed or was aborted, or no process runs it), and 11 if it was given up or rolled
-back.`,
+paused, has failed or was aborted, has no plan, or no process runs it), and 11 if it was given up
+or rolled back.`,
 		Example: "bluegreen status checkout",
 		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
-				r := run.NewRunner(s)
-				rec, err := r.Get(cmd.Context(), args[0])
+				rec, manual, err := readRelease(cmd.Context(), s, args[0])
 				if err != nil {
 					return err
+				} else if manual != nil {
+					return printManualRelease(g.Out, manual)
 				}
-				return printRelease(g.Out, rec, evaluateHealth(cmd.Context(), s, rec), r.Attended(cmd.Context(), rec), readProcessFaults(cmd.Context(), s, rec)...)
+				st, _ := s.Status(cmd.Context(), args[0]) // the record is worth showing without it
+				return printRelease(g.Out, rec, st, evaluateHealth(cmd.Context(), s, rec), run.NewRunner(s).Attended(cmd.Context(), rec))
 			})
 		},
 	}, session.ReadOnlyFlags)
@@ -60,22 +62,14 @@ func evaluateHealth(ctx context.Context, s *store.Store, rec *run.Record) *gate.
 	return nil
 }
 
-// readProcessFaults returns the faults of the processes that stop a release. It returns none if the release
-// is over or the channel cannot be read.
-func readProcessFaults(ctx context.Context, s *store.Store, rec *run.Record) []store.Blocker {
-	if rec.State.Over() {
-		return nil
-	}
-	st, err := s.Status(ctx, rec.Channel)
-	if err != nil {
-		return nil
-	}
-	return st.Faults
-}
-
 // printRelease prints a release and any problem with the processes that run it. It returns nil only
-// if the release is completed.
-func printRelease(out *printer.Printer, rec *run.Record, health *gate.Health, attended error, faults ...store.Blocker) error {
+// if the release is completed. st may be nil.
+func printRelease(out *printer.Printer, rec *run.Record, st *store.Status, health *gate.Health, attended error) error {
+	var faults []store.Blocker
+	if st != nil {
+		faults = st.Faults
+	}
+	possible := run.Possible(rec, st)
 	var err error
 	problem := ""
 	if attended != nil {
@@ -87,7 +81,8 @@ func printRelease(out *printer.Printer, rec *run.Record, health *gate.Health, at
 			Unattended string          `json:"unattended,omitempty"`
 			Health     *gate.Health    `json:"health,omitempty"`
 			Faults     []store.Blocker `json:"faults,omitempty"`
-		}{rec, problem, health, faults})
+			Possible   []run.Input     `json:"possible,omitempty"`
+		}{rec, problem, health, faults, possible})
 	} else {
 		out.Printf("%s: release %s is %s since %s\n", rec.Channel, rec.Release(), rec.State.StatusText(), rec.Since.Format(time.RFC3339))
 		if rec.State.Why != "" {
@@ -110,8 +105,8 @@ func printRelease(out *printer.Printer, rec *run.Record, health *gate.Health, at
 		for _, h := range faults {
 			out.Printf("problem: %s\n", h)
 		}
-		if next := rec.Legal(); len(next) > 0 {
-			out.Printf("possible commands: %s\n", printer.FormatCommandList(next))
+		if len(possible) > 0 {
+			out.Printf("possible commands: %s\n", printer.FormatCommandList(possible))
 		}
 		printer.WriteSteps(out.Stdout, rec.Machine().Steps(rec.State), rec.State.At, true)
 		if rec.State.Over() {

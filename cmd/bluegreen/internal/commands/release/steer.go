@@ -61,7 +61,7 @@ func newAbortCommand(g *session.Globals) *cobra.Command {
 		Long: `"abort CHANNEL" aborts the release of the channel: all traffic goes to the colour with the old
 code until an operator runs retry or give-up. It works whether another process runs the release
 or not, and it ends a running deployment. It exits 0 when the new code gets no more requests and
-the release is aborted.
+the release is aborted. In a release by hand, it drains the colour that got the new code.
 
 "abort CHANNEL COLOUR" shifts the traffic away from a colour, without a release. In both cases
 the first publish takes the share, consumer groups and jobs from the colour and waits for no
@@ -150,13 +150,19 @@ func sendOperatorInput(ctx context.Context, client *session.Client, channel stri
 	})
 }
 
-// abortRelease aborts the channel's release, with or without another process that runs it.
+// abortRelease aborts the channel's release, with or without a plan or another process that runs it.
 func abortRelease(ctx context.Context, client *session.Client, channel string) error {
-	if client.IsDryRun {
-		return sendOperatorInput(ctx, client, channel, run.Abort)
-	}
-	return withReleaseRunner(ctx, client, func(r *run.Runner) error {
-		rec, err := r.Abort(ctx, channel, client.Note)
+	return (&runner{client: client}).withReleaseRunner(ctx, func(s *store.Store, r *run.Runner) error {
+		rec, manual, err := readRelease(ctx, s, channel)
+		switch {
+		case err != nil:
+		case manual != nil:
+			return abortByHand(ctx, client.Out, r, manual)
+		case client.IsDryRun:
+			rec, err = r.Submit(ctx, channel, run.Abort, client.Note)
+		default:
+			rec, err = r.Abort(ctx, channel, client.Note)
+		}
 		if err != nil {
 			return err
 		}

@@ -15,12 +15,12 @@ import (
 // one for each event that an operator must know about.
 type stepLog struct {
 	out                        io.Writer
-	channel                    string
-	lastSkippedRevision        int64                   // changes up to this revision are not written
-	stepStartTime              time.Time               // start of the present step
-	hasWarnedOfLastAbortChance bool                    // the last line was written at the last chance to abort
-	lastHealthState            string                  // first word of the last verdict that was written
-	lastGateVerdicts           map[string]gate.Verdict // the last verdict by step and gate; the initial value is [gate.Passes]
+	nextCommands               func(run.Change) []string // none if the release has changed again
+	lastSkippedRevision        int64                     // changes up to this revision are not written
+	stepStartTime              time.Time                 // start of the present step
+	hasWarnedOfLastAbortChance bool                      // the last line was written at the last chance to abort
+	lastHealthState            string                    // first word of the last verdict that was written
+	lastGateVerdicts           map[string]gate.Verdict   // the last verdict by step and gate; the initial value is [gate.Passes]
 }
 
 // logChange writes the line for a change of the release.
@@ -28,6 +28,7 @@ func (l *stepLog) logChange(c run.Change) {
 	if c.Revision <= l.lastSkippedRevision {
 		return
 	}
+	l.lastSkippedRevision = c.Revision
 	if l.stepStartTime.IsZero() {
 		l.stepStartTime = c.At
 	}
@@ -47,7 +48,10 @@ func (l *stepLog) logChange(c run.Change) {
 		text, l.lastHealthState = text+"; health: "+c.Health, state
 	}
 	if exit.WaitsForOperator(c.Status) {
-		text += fmt.Sprintf("; the release is %s: %s", c.Status, suggestNextCommands(c.Status, l.channel))
+		text += "; the release is " + string(c.Status)
+		if commands := l.nextCommands(c); len(commands) > 0 {
+			text += ": " + strings.Join(commands, " or ")
+		}
 	}
 	if c.IsLastChanceToAbort && !l.hasWarnedOfLastAbortChance {
 		text += "; " + run.LastChance
@@ -70,18 +74,6 @@ func (l *stepLog) logGateVerdict(s run.GateResult) {
 	}
 	l.lastGateVerdicts[key] = s.Answer.Verdict
 	fmt.Fprintf(l.out, "%s  %-26s gate %s: %s: %s\n", time.Now().UTC().Format(time.TimeOnly), s.Step, s.Gate, s.Answer.Verdict, s.Answer.Text)
-}
-
-// suggestNextCommands returns the commands with which an operator can continue a release.
-func suggestNextCommands(s run.Status, channel string) string {
-	words := map[run.Status][]run.Input{
-		run.Waiting: {run.Continue}, run.Paused: {run.Resume}, run.Failed: {run.Retry, run.Abort}, run.Aborted: {run.Retry, run.GiveUp},
-	}[s]
-	commands := make([]string, len(words))
-	for i, in := range words {
-		commands[i] = fmt.Sprintf("bluegreen %s %s", in, channel)
-	}
-	return strings.Join(commands, " or ")
 }
 
 // formatDuration formats a duration. It uses tenths of a second below 10 s.

@@ -1,0 +1,53 @@
+package release
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+)
+
+// readRelease returns the last release with a plan. During a release by hand, it returns the status
+// of the channel instead.
+func readRelease(ctx context.Context, s *store.Store, channel string) (rec *run.Record, manual *store.Status, err error) {
+	rec, err = run.NewRunner(s).Get(ctx, channel)
+	if err == nil && rec.State.Over() || errors.Is(err, run.ErrNoRelease) {
+		if doc, err := s.Document(ctx, channel); err == nil && run.IsByHand(rec, doc.Channel) {
+			manual, err = s.Status(ctx, channel)
+			return nil, manual, err
+		}
+	}
+	return rec, nil, err
+}
+
+// abortByHand takes all traffic from the new code of a release by hand.
+func abortByHand(ctx context.Context, out *printer.Printer, releases *run.Runner, st *store.Status) error {
+	color, err := run.ColorToAbort(st)
+	if err != nil {
+		return err
+	}
+	cert, err := releases.AbortByHand(ctx, st.Channel, color)
+	if err != nil {
+		return err
+	}
+	return out.PrintCertificate(cert)
+}
+
+// printManualRelease prints a release by hand. It returns an error, because only an operator can continue.
+func printManualRelease(out *printer.Printer, st *store.Status) error {
+	possible := run.Possible(nil, st)
+	err := fmt.Errorf("channel %s: %w: a manual release is in progress; \"bluegreen get %[1]s\" shows it", st.Channel.Name, exit.ErrNeedsOperator)
+	if out.IsStructured() {
+		return cmp.Or(out.Encode(map[string]any{"channel": st.Channel.Name, "byHand": true, "possible": possible}), err)
+	}
+	out.Printf("%s\n", printer.ChannelSummary(st.Channel))
+	if len(possible) > 0 {
+		out.Printf("possible commands: %s\n", printer.FormatCommandList(possible))
+	}
+	return err
+}

@@ -1,0 +1,152 @@
+package release
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+)
+
+func newRollbackCommand(g *session.Globals) *cobra.Command {
+	r := &runner{client: g.NewClient()}
+	var isDryRun bool
+	cmd := &cobra.Command{
+		Use: "rollback CHANNEL", Short: "Take users off the new code by the quickest way, from any state",
+		Long: `This command reverts the last release of the channel, and first says how. While a colour still
+has the old code, that colour gets all traffic at once. Otherwise the command deploys the old code
+to one colour and gives it all traffic. Then it restores the other colour. It has no gates and no
+hold times, and works if the new code fails, hangs or is down.
+
+It deploys as the plan of that release says, with BLUE_GREEN_RESTORE=true, so run it where you
+run apply. It exits 0 when both colours have the old code. If it is interrupted or a step has
+failed, run it again. In a release by hand, it shifts the traffic and deploys nothing.`,
+		Example: `bluegreen rollback checkout --note "wrong totals"
+bluegreen rollback checkout --dry-run`,
+		Args: usage.ExactArgs("CHANNEL"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return r.withReleaseRunner(cmd.Context(), func(s *store.Store, releases *run.Runner) error {
+				return (&rollback{r, s, releases, args[0], isDryRun}).execute(cmd.Context())
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "show what the rollback would do, and change nothing")
+	return r.bindCommand(cmd, session.RunReleaseFlags)
+}
+
+// rollback is one execution of the command.
+type rollback struct {
+	*runner
+	store    *store.Store
+	releases *run.Runner
+	channel  string
+	isDryRun bool
+}
+
+func (r *rollback) execute(ctx context.Context) error {
+	rec, manual, err := readRelease(ctx, r.store, r.channel)
+	switch {
+	case err != nil:
+		return err
+	case manual != nil:
+		return r.shiftByHand(ctx, manual)
+	case rec.State.Status == run.GivenUp:
+		return r.confirmOldCode(ctx, rec)
+	}
+	p, err := r.releases.PreviewRollback(ctx, r.channel)
+	if err == nil {
+		err = r.printPreview(p)
+	}
+	if r.stepLog != nil {
+		r.stepLog.lastSkippedRevision = rec.Revision
+	}
+	switch {
+	case err != nil:
+		return err
+	case p.CannotDeploy != "":
+		return r.shiftWithoutDeployment(ctx, p)
+	case r.isDryRun:
+		return nil
+	}
+	rec, err = r.releases.Submit(ctx, r.channel, run.Rollback, r.client.Note)
+	if isInProgress := errors.Is(err, run.ErrIllegal) && rec.State.IsRollback(); err != nil && !isInProgress {
+		return err
+	}
+	if rec.State.Status == run.Aborting && rec.ParsedPlan().Deploy.Controller != nil { // the controller may be down
+		if _, err := r.releases.Abort(ctx, r.channel, r.client.Note); err != nil && !errors.Is(err, run.ErrIllegal) {
+			r.client.Out.Logf("%v\n", err)
+		}
+	}
+	if err := r.runToEnd(ctx, r.store, r.releases, r.channel); !errors.Is(err, exit.ErrReleaseGivenUp) {
+		return err
+	}
+	return nil
+}
+
+// confirmOldCode prints a release that has ended with the old code, unless a release by hand has followed.
+func (r *rollback) confirmOldCode(ctx context.Context, rec *run.Record) error {
+	doc, err := r.store.Document(ctx, r.channel)
+	if err != nil {
+		return err
+	}
+	if doc.Release.ByHand && !strings.HasPrefix(doc.Release.ID, rec.Release()) {
+		return fmt.Errorf("rollback: %w: channel %s has had a manual release since release %s; release the old version with a plan", run.ErrIllegal, r.channel, rec.Release())
+	}
+	return printReleaseState(r.client.Out, rec)
+}
+
+// shiftWithoutDeployment does the part of a rollback that needs no deployment, and returns an error
+// that says how to do the rest.
+func (r *rollback) shiftWithoutDeployment(ctx context.Context, p *run.RollbackPreview) error {
+	reason, result := run.ErrIllegal, "nothing was changed"
+	if p.Aborts && r.isDryRun {
+		result = "only the traffic would be shifted"
+	} else if p.Aborts {
+		if _, err := r.releases.Abort(ctx, r.channel, r.client.Note); err != nil {
+			return err
+		}
+		reason, result = exit.ErrNeedsOperator, "all traffic is on the old code"
+	}
+	return fmt.Errorf("rollback: %w: the old code cannot be deployed from here: %s; %s; run \"bluegreen rollback %s\" where you run apply", reason, p.CannotDeploy, result, r.channel)
+}
+
+func (r *rollback) shiftByHand(ctx context.Context, st *store.Status) error {
+	color, err := run.ColorToAbort(st)
+	if err != nil {
+		return err
+	}
+	err = r.printPreview(&run.RollbackPreview{
+		Aborts: true, Lead: color, Actions: []string{fmt.Sprintf("shift all traffic to %s, which has the old code", color.Other())},
+		Warnings: []string{fmt.Sprintf("this release has no plan; deploy the old code to %s yourself, then run open, share and finish", color)},
+	})
+	if err != nil || r.isDryRun {
+		return err
+	}
+	return abortByHand(ctx, r.client.Out, r.releases, st)
+}
+
+// printPreview prints what the rollback does: as the result of a dry run, and otherwise as progress.
+func (r *rollback) printPreview(p *run.RollbackPreview) error {
+	out := r.client.Out
+	printf := out.Logf
+	if r.isDryRun {
+		if printf = out.Printf; out.IsStructured() {
+			return out.Encode(p)
+		}
+	}
+	printf("%s: steps of the rollback:\n", r.channel)
+	for i, action := range p.Actions {
+		printf("  %d. %s\n", i+1, action)
+	}
+	for _, warning := range p.Warnings {
+		printf("warning: %s\n", warning)
+	}
+	return nil
+}

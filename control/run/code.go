@@ -1,0 +1,123 @@
+package run
+
+import (
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Code is the code of a service, as one release sees it.
+type Code string
+
+// The kinds of code.
+const (
+	OldCode     Code = "old"     // from before the release
+	NewCode     Code = "new"     // from the deployment of the release
+	UnknownCode Code = "unknown" // a deployment has not ended, or its code was aborted
+)
+
+// ColorCode records which code a colour runs, and which it should run. Each deployment installs the
+// difference. [Facts] has the versions of the old and the new code.
+type ColorCode struct {
+	// Runs and Wants describe the services that the plan deploys. All others should run the old code.
+	Runs  Code `yaml:"runs" json:"runs"`
+	Wants Code `yaml:"wants" json:"wants"`
+	// Unknown lists further services with unknown code, such as those of a replaced release.
+	Unknown []string `yaml:"unknown,flow,omitempty" json:"unknown,omitempty"`
+	// IsRejected means that the code is on its way out. No step depends on its processes.
+	IsRejected bool `yaml:"rejected,omitempty" json:"rejected,omitempty"`
+}
+
+// isOld reports whether all services certainly run the old code.
+func (c ColorCode) isOld() bool { return c.Runs == OldCode && len(c.Unknown) == 0 }
+
+// rejected returns the record of a colour whose code is taken back.
+func (c ColorCode) rejected() ColorCode {
+	if c.IsRejected = true; c.Runs != OldCode {
+		c.Runs = UnknownCode
+	}
+	return c
+}
+
+// inStep returns the record of a colour when one of its steps begins.
+func (c ColorCode) inStep(step plan.Step) ColorCode {
+	switch {
+	case step.Phase == plan.Deploying, step.Phase == plan.Redeploying:
+		c.Runs, c.Wants = UnknownCode, NewCode
+	case step.Phase == plan.Restoring:
+		c.Wants = OldCode
+	case step.Kind == plan.Open: // the deployment is complete
+		c = ColorCode{Runs: c.Wants, Wants: c.Wants}
+	}
+	return c
+}
+
+// codeAfter returns the code of the colours after a change of the state.
+func (m *Machine) codeAfter(code sdk.PerColor[ColorCode], from, to State) sdk.PerColor[ColorCode] {
+	first, second := m.plan.First, m.plan.First.Other()
+	switch {
+	case to.Over():
+		return code
+	case to.Status == Aborting, to.Status == Aborted:
+		kept := code.Of(second)
+		kept.Wants = OldCode
+		return code.With(first, code.Of(first).rejected()).With(second, kept)
+	case to.Rollback && !from.Rollback:
+		code = sdk.PerColor[ColorCode]{Blue: code.Blue.rejected(), Green: code.Green.rejected()}
+	case from.Status == Aborting && to.Status == Failed: // the abort came too late
+		code = code.With(first, ColorCode{Runs: NewCode, Wants: NewCode})
+	}
+	if step := m.Step(to); step.Color != sdk.Neutral {
+		code = code.With(step.Color, code.Of(step.Color).inStep(step))
+	}
+	return code
+}
+
+// Code returns the code of the colours as far as the state alone shows it. It stands in for
+// [Record.Code] in records that do not have this field.
+func (m *Machine) Code(s State) sdk.PerColor[ColorCode] {
+	code, aborted := sdk.Both(ColorCode{Runs: OldCode, Wants: OldCode}), ColorCode{Runs: UnknownCode, Wants: NewCode, IsRejected: true}
+	switch {
+	case s.Rollback:
+		code = sdk.Both(aborted)
+	case s.Deployed:
+		code = code.With(m.plan.First, aborted)
+	}
+	steps := m.Steps(s)
+	for _, step := range steps[:min(s.At+1, len(steps))] {
+		if step.Color != sdk.Neutral {
+			code = code.With(step.Color, code.Of(step.Color).inStep(step))
+		}
+	}
+	return m.codeAfter(code, s, s)
+}
+
+// next returns the state and the code after an input. It chooses among the ways that the machine
+// allows, by the code that the colours run.
+func (r *Record) next(in Input) (State, sdk.PerColor[ColorCode], error) {
+	s, err := r.machine.Next(r.State, in)
+	if in == Rollback && r.rollbackState != nil {
+		s, err = *r.rollbackState, nil
+	}
+	if err != nil {
+		return s, r.Code, err
+	}
+	if s.Back && !r.State.Back && !r.Code.Of(r.First().Other()).isOld() {
+		s = r.machine.redeployBoth(r.First(), s.Why)
+	}
+	for s.Status == Running && r.skipsStep(r.machine.Step(s)) {
+		s.At++
+	}
+	return s, r.machine.codeAfter(r.Code, r.State, s), nil
+}
+
+// course returns the direction of the release and the waived services, for the rules.
+func (r *Record) course() store.Course {
+	now := *r
+	return store.Course{
+		Back: r.State.Back || r.State.IsRollback(), IgnoresMissing: r.State.IsRollback(),
+		IsWaived: func(service string, color sdk.Color) bool {
+			return now.Code.Of(color).IsRejected || now.staysDown(service, now.Code.Of(color).Runs)
+		},
+	}
+}

@@ -1,0 +1,44 @@
+package settings
+
+import (
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Course is the direction of a release, and the code on which its steps must not depend.
+type Course struct {
+	// Back means that the release returns to the old code. This ends an emergency stop: the runner
+	// gives the colour a share only after it has the old code.
+	Back bool
+	// IgnoresMissing means that no wait is blocked by a process that has stopped reporting.
+	IgnoresMissing bool
+	// IsWaived selects the entries of [sdk.Channel.Waived]. It must not be nil.
+	IsWaived func(service string, color sdk.Color) bool
+}
+
+// WithCourse returns a copy of the document with the course. Without a course, it returns ch.
+func (s *Settings) WithCourse(ch *sdk.Channel) *sdk.Channel {
+	if s.Course == nil {
+		return ch
+	}
+	ch = ch.Clone()
+	if ch.Release.Back = s.Course.Back; s.Course.Back {
+		ch.Zero = nil
+	}
+	SetWaived(ch, s.Course.IsWaived)
+	return ch
+}
+
+// SetWaived replaces [sdk.Channel.Waived] in place. isWaived may read the previous value.
+func SetWaived(ch *sdk.Channel, isWaived func(service string, color sdk.Color) bool) {
+	var waived sdk.PerColor[[]string]
+	for _, color := range sdk.Colors {
+		for _, service := range ch.Services {
+			if isWaived(service, color) {
+				waived = waived.With(color, append(waived.Of(color), service))
+			}
+		}
+	}
+	if ch.Waived = nil; len(waived.Blue)+len(waived.Green) > 0 {
+		ch.Waived = &waived
+	}
+}

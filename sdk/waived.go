@@ -1,0 +1,24 @@
+package sdk
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/wiretext"
+)
+
+// IsWaived reports whether [Channel.Waived] lists the service for the colour.
+func (c *Channel) IsWaived(service string, color Color) bool {
+	return c.Waived != nil && color != Neutral && slices.Contains(c.Waived.Of(color), service)
+}
+
+// isWaivedAbsence reports whether a blocker only says that a waived service has no usable instance.
+func (c *Channel) isWaivedAbsence(blocker string) bool {
+	if names, ok := wiretext.Match(wiretext.NoReadyConnection, blocker); ok {
+		blocker = names[0]
+	}
+	return slices.ContainsFunc(Colors[:], func(color Color) bool {
+		service, ok := strings.CutSuffix(blocker, "/"+color.String())
+		return ok && c.IsWaived(service, color)
+	})
+}
