@@ -49,14 +49,19 @@ type fakeBackend struct {
 	writesUntilHook int      // publishes until the call of then; < 0: never
 	writeHook       func()
 
-	agentsErr atomic.Pointer[error] // of reading the reports
+	crashedBoots sync.Map              // the reports of these processes are hidden
+	agentsErr    atomic.Pointer[error] // of reading the reports
 }
 
 func (b *fakeBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 	if err := b.agentsErr.Load(); err != nil {
 		return nil, *err
 	}
-	return b.Memory.Agents(ctx)
+	reports, err := b.Memory.Agents(ctx)
+	return slices.DeleteFunc(reports, func(r sdk.Report) bool {
+		_, hasCrashed := b.crashedBoots.Load(r.Identity.Boot)
+		return hasCrashed
+	}), err
 }
 
 func (b *fakeBackend) Publish(ctx context.Context, id, content, old string) error {

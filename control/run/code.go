@@ -111,13 +111,15 @@ func (r *Record) next(in Input) (State, sdk.PerColor[ColorCode], error) {
 	return s, r.machine.codeAfter(r.Code, r.State, s), nil
 }
 
+// IsWaived reports whether the present step must not depend on a colour of a service: its code is on
+// its way out, or was down before.
+func (r *Record) IsWaived(service string, color sdk.Color) bool {
+	code := r.Code.Of(color)
+	return code.IsRejected || r.State.IsRollback() && !code.isOld() || r.staysDown(service, code.Runs)
+}
+
 // course returns the direction of the release and the waived services, for the rules.
 func (r *Record) course() store.Course {
 	now := *r
-	return store.Course{
-		Back: r.State.Back || r.State.IsRollback(), IgnoresMissing: r.State.IsRollback(),
-		IsWaived: func(service string, color sdk.Color) bool {
-			return now.Code.Of(color).IsRejected || now.staysDown(service, now.Code.Of(color).Runs)
-		},
-	}
+	return store.Course{Back: r.State.Back || r.State.IsRollback(), IgnoresMissing: r.State.IsRollback(), IsWaived: now.IsWaived}
 }

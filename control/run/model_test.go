@@ -289,7 +289,7 @@ func lessRunner(a, b modelRunner) bool {
 	return cmp.Or(
 		compareBool(a.isBusy, b.isBusy), cmp.Compare(a.revision, b.revision), cmp.Compare(a.state.Status, b.state.Status),
 		cmp.Compare(a.state.At, b.state.At), compareBool(a.state.Back, b.state.Back), compareBool(a.state.Deployed, b.state.Deployed),
-		compareBool(a.state.Rollback, b.state.Rollback),
+		compareBool(a.state.Rollback, b.state.Rollback), compareBool(a.state.ByRollback, b.state.ByRollback),
 	) < 0
 }
 

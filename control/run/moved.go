@@ -8,7 +8,7 @@ import (
 
 // WithDecidedOn sets the revision of the release that an operator saw when deciding on the input to
 // [Runner.Submit] or [Runner.Override]. Both return a [MovedError] if the release has changed since.
-// Pause and Abort are refused only if something other than the normal progress of the steps has
+// Pause, Abort and Rollback are refused only if something other than the normal progress of the steps has
 // changed it.
 func WithDecidedOn(revision int64) Option {
 	return optionFunc(func(r *Runner) { r.expectedRevision = revision })
@@ -46,7 +46,7 @@ func (r *Record) checkExpectedRevision(at int64, in Input) error {
 	byItself := len(since) > 0 && !slices.ContainsFunc(since, func(c Change) bool {
 		return c.Input != Done && c.Input != Elapsed && c.Input != Fail
 	})
-	if byItself && (in == Pause || in == Abort) { // both still mean the same one step later, and must not come too late
+	if byItself && (in == Pause || in == Abort || in == Rollback) { // they still mean the same one step later, and must not come too late
 		return nil
 	}
 	return &MovedError{Channel: r.Channel, At: at, Since: since}

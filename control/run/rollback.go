@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -63,6 +64,9 @@ func (r *Record) chooseRollback(st *store.Status) {
 	}
 	second, phase := r.First().Other(), r.Step().Phase
 	lost := lostServices(st, second)
+	if len(st.Processes) > 0 || r.State.ByRollback { // without any report, an abort is tried first
+		lost = append(lost, excludeStrings(r.servicesWithoutProcess(st, second), slices.Collect(maps.Keys(r.Facts.Down)))...)
+	}
 	isAborted := r.State.Status == Aborting || r.State.Status == Aborted
 	// A controller stops its own deployment, and then needs no restart of the remaining old processes.
 	mayAbort := phase == plan.Redeploying && !isAborted && r.plan.Deploy.Controller == nil

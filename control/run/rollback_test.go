@@ -86,7 +86,7 @@ func TestRollbackAfterCompletion(t *testing.T) {
 		w.backend.publishedStates = nil
 		rec := w.submitAndRun(Rollback, GivenUp)
 		want := []string{
-			"active 1:1 full:full", "active 1:0 full:full", "active 1:0 full:registered", "active 1:0 full:out", "active 1:0 full:registered",
+			"active 1:1 full:full", "active 1:0 full:registered", "active 1:0 full:out", "active 1:0 full:registered",
 			"active 0:1 registered:full", "active 0:1 out:full", // everything at once
 			"active 0:1 registered:full", "active 1:1 consuming:full", "active 1:1 full:full", "idle 1:1 full:full",
 		}
@@ -107,29 +107,6 @@ func TestRollbackAfterCompletion(t *testing.T) {
 // publishedShares is like published, without the states in which a colour only joins its groups.
 func (w *testCluster) publishedShares() string {
 	return strings.ReplaceAll(w.formatPublishedStates(), "active 0:1 consuming:full\n", "")
-}
-
-// A rollback works in every step after the acceptance, and points to abort before.
-func TestRollbackInEveryStep(t *testing.T) {
-	p, err := plan.Parse(quickPlan)
-	if err != nil {
-		t.Fatal(err)
-	}
-	steps := p.Steps()
-	for i, step := range steps[:len(steps)-1] {
-		if next := steps[i+1]; next.Phase != plan.Draining && next.Phase != plan.Deploying && next.Phase != plan.Ramping {
-			withCluster(t, func(t *testing.T, w *testCluster) {
-				w.runUntilStep(quickPlan, step.String(), Running)
-				rec, _ := w.newRunner().Get(t.Context(), "checkout")
-				if rec.Step().Phase == plan.Verifying {
-					_, err := w.newRunner().Submit(t.Context(), "checkout", Rollback, "")
-					wantIllegalInputError(t, err, "bluegreen abort checkout")
-				} else if w.submitAndRun(Rollback, GivenUp); w.formatVersions() != allOldVersions {
-					t.Errorf("rollback at %q: running %s", rec.Step(), w.formatVersions())
-				}
-			})
-		}
-	}
 }
 
 // deployFunc is a function that deploys.

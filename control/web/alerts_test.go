@@ -180,3 +180,15 @@ func TestFiringAlertStopsLaterRelease(t *testing.T) {
 	release("r2")
 	eventually.True(t, "the alert that lasts stops the release", func() bool { zero := checked(); return zero != nil && zero.Color == sdk.Blue })
 }
+
+func TestAlertDoesNotStopTheWayBack(t *testing.T) {
+	e := newTestPanel(t, WithLocalUser("ann@desk"))
+	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green, Back: true}); err != nil {
+		t.Fatal(err)
+	}
+	_, body := e.browser().post(alerts.Path, url.Values{"channel": {"checkout"}, "why": {"payments fail"}})
+	wantContains(t, body, "returning to the old code")
+	if doc, err := e.store.Document(t.Context(), "checkout"); err != nil || doc.Zero != nil {
+		t.Errorf("got %v, %+v; want no emergency stop", err, doc.Channel)
+	}
+}

@@ -17,6 +17,8 @@ import (
 // Shortage says why a Deployment does not have its pods.
 type Shortage struct {
 	Text string
+	// Service is set by [View.Shortages] if the Deployment is up to date, and only lacks pods.
+	Service string
 	// IsStuck means that the pods will probably not come without a change.
 	IsStuck    bool
 	IsCrashing bool
@@ -69,6 +71,7 @@ func (v *View) Shortages(color sdk.Color, code release.Code, scale Scale) (all [
 			all = append(all, Shortage{Text: "Deployment " + d.Name + " is not updated yet"})
 		default:
 			if shortage := d.Shortage(s.Replicas(scale).Of(color), d.Version(), 0); shortage != nil {
+				shortage.Service = s.Name
 				all = append(all, *shortage)
 			}
 		}

@@ -91,7 +91,7 @@ func (p *pass) observe(ctx context.Context) {
 	if p.state == nil {
 		return
 	}
-	p.describeDecision()
+	p.describeDecision(ctx)
 	for _, color := range sdk.Colors {
 		p.addShortages(p.view.Shortages(color, nil, p.state.Scale()))
 	}
@@ -111,21 +111,28 @@ func (p *pass) observe(ctx context.Context) {
 }
 
 // describeDecision adds the decision that the release waits for.
-func (f *findings) describeDecision() {
+func (p *pass) describeDecision(ctx context.Context) {
 	const annotate = "set the annotation " + v1alpha1.AnnotationAction + "="
-	if f.isRejected {
-		f.warnings = append(f.warnings, "the templates have the code of release "+f.state.Record.Release()+", which was taken back; change or revert them, or "+annotate+"retry")
+	if p.isRejected {
+		p.warnings = append(p.warnings, "the templates have the code of release "+p.state.Record.Release()+", which was taken back; change or revert them, or "+annotate+"retry")
 	}
-	if !f.state.Progress.IsRunning() {
+	if !p.state.Progress.IsRunning() {
 		return
 	}
-	switch s := f.state.Progress.State; s.Status {
+	actions := func() string {
+		var names []string
+		for _, in := range p.session.Runner.Possible(ctx, p.state.Record) {
+			names = append(names, string(in))
+		}
+		return annotate + strings.Join(names, " or ")
+	}
+	switch s := p.state.Progress.State; s.Status {
 	case run.Waiting:
-		f.waits = append(f.waits, strings.TrimSuffix("waits for an operator: "+s.Why, ": ")+"; "+annotate+"promote")
+		p.waits = append(p.waits, strings.TrimSuffix("waits for an operator: "+s.Why, ": ")+"; "+actions())
 	case run.Paused:
-		f.waits = append(f.waits, "paused by an operator; "+annotate+"resume")
+		p.waits = append(p.waits, "paused by an operator; "+actions())
 	case run.Failed, run.Aborted:
 		why := strings.TrimSuffix(string(s.Status)+": "+s.Why, ": ")
-		f.warnings = slices.Insert(f.warnings, 0, why+"; change or revert the templates, or "+annotate+"retry")
+		p.warnings = slices.Insert(p.warnings, 0, why+"; change or revert the templates, or "+actions())
 	}
 }

@@ -127,7 +127,7 @@ func (f *findings) fillRelease(s *v1alpha1.ChannelStatus) {
 	s.Release, s.State, s.Share, s.Verdict = "", "", "", ""
 	if rec := f.state.Record; rec != nil {
 		s.Release, s.State, s.Verdict = rec.Release(), string(rec.State.Status), shorten(rec.LastVerdict())
-		if rec.State.Rollback && rec.State.Over() {
+		if rec.State.IsRollback() && rec.State.Over() {
 			s.State = "rolled-back"
 		}
 	}

@@ -50,12 +50,16 @@ func decideInRelease(templates Code, p *Progress) Decision {
 	switch {
 	case maps.Equal(templates, p.New()):
 	case maps.Equal(templates, p.Old()):
-		for _, in := range []run.Input{run.GiveUp, run.Rollback, run.Abort} {
+		inputs := []run.Input{run.GiveUp, run.Abort}
+		if p.isNewCodeAccepted() {
+			inputs = []run.Input{run.Rollback}
+		}
+		for _, in := range inputs {
 			if !p.IsGoingBack() && p.acceptsInput(in) {
 				return Decision{Input: in}
 			}
 		}
-	case p.State.Status == run.Aborted, p.State.Status == run.Failed && p.isNewCodeAccepted():
+	case p.State.Status == run.Aborted, p.State.Status == run.Failed && (p.isNewCodeAccepted() || p.State.IsRollback()):
 		return Decision{Begin: true}
 	case p.State.Status == run.Failed && p.acceptsInput(run.Abort):
 		return Decision{Input: run.Abort} // the release is replaced when the abort is complete

@@ -16,8 +16,11 @@ type Code = map[string]string
 
 // Progress is the state of a release that the controller has begun.
 type Progress struct {
-	Plan  *plan.Plan
-	State run.State
+	Plan   *plan.Plan
+	State  run.State
+	Colors sdk.PerColor[run.ColorCode] // see [run.Record.Code]
+	// Possible is the result of [run.Possible] for the record.
+	Possible []run.Input
 }
 
 // ProgressOf returns nil unless the record is that of a release for the object with the name.
@@ -28,7 +31,7 @@ func ProgressOf(rec *run.Record, object string) *Progress {
 	if c := rec.ParsedPlan().Deploy.Controller; c == nil || c.Name != object {
 		return nil
 	}
-	return &Progress{rec.ParsedPlan(), rec.State}
+	return &Progress{rec.ParsedPlan(), rec.State, rec.Code, rec.Legal()}
 }
 
 // IsRunning reports whether there is a release that is not over.
@@ -58,33 +61,18 @@ func (p *Progress) IsAborted() bool {
 }
 
 // IsGoingBack reports whether the release restores the old code, or has restored it.
-func (p *Progress) IsGoingBack() bool { return p.State.Back || p.State.Rollback }
+func (p *Progress) IsGoingBack() bool { return p.State.Back || p.State.IsRollback() }
 
 // isNewCodeAccepted reports whether the new code has passed its verification.
 func (p *Progress) isNewCodeAccepted() bool {
 	return p.State.Rollback || !p.IsAborted() && slices.Contains([]plan.Phase{plan.Redeploying, plan.Balancing}, p.Step().Phase)
 }
 
-func (p *Progress) acceptsInput(in run.Input) bool {
-	_, err := run.New(p.Plan).Next(p.State, in)
-	return err == nil
-}
+func (p *Progress) acceptsInput(in run.Input) bool { return slices.Contains(p.Possible, in) }
 
 // CodeOf returns the code that a colour has, or gets in the present step.
 func (p *Progress) CodeOf(color sdk.Color) Code {
-	if p.IsAborted() && color != p.Plan.First {
-		return p.Old() // an abort also takes back a deployment to the second colour
-	}
-	for _, step := range slices.Backward(p.startedSteps()) {
-		switch {
-		case step.Kind != plan.DeployTo || step.Color != color:
-		case step.Phase == plan.Restoring:
-			return p.Old()
-		default:
-			return p.New()
-		}
-	}
-	if p.State.Rollback {
+	if p.Colors.Of(color).Wants == run.NewCode {
 		return p.New()
 	}
 	return p.Old()

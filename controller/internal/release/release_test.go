@@ -40,12 +40,24 @@ func newProgress(t *testing.T) *Progress {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Progress{p, run.New(p).Begin()}
+	progress := &Progress{Plan: p}
+	progress.setState(run.New(p).Begin())
+	return progress
+}
+
+func (p *Progress) setState(s run.State) {
+	m := run.New(p.Plan)
+	p.State, p.Colors, p.Possible = s, m.Code(s), nil
+	for _, in := range run.OperatorInputs {
+		if _, err := m.Next(s, in); err == nil {
+			p.Possible = append(p.Possible, in)
+		}
+	}
 }
 
 func (p *Progress) applyInput(in run.Input) {
 	if next, err := run.New(p.Plan).Next(p.State, in); err == nil {
-		p.State = next
+		p.setState(next)
 	}
 }
 

@@ -53,12 +53,13 @@ func (e *executor) Prepare(ctx context.Context, rec *run.Record) error {
 		if shortages := shortagesOf(v, s, colors); len(shortages) > 0 || len(colors) == 0 {
 			return shortages, nil
 		}
-		return e.unreported(ctx, v, s.Channel, colors)
+		return e.unreported(ctx, v, s, colors)
 	})
 }
 
 // unreported describes the ready pods that callers may not know yet.
-func (e *executor) unreported(ctx context.Context, v *cluster.View, ch *sdk.Channel, colors []sdk.Color) (all []cluster.Shortage, err error) {
+func (e *executor) unreported(ctx context.Context, v *cluster.View, s *State, colors []sdk.Color) (all []cluster.Shortage, err error) {
+	ch := s.Channel
 	reports, err := e.session.Store.Agents(ctx)
 	if err != nil {
 		return nil, err
@@ -69,7 +70,7 @@ func (e *executor) unreported(ctx context.Context, v *cluster.View, ch *sdk.Chan
 	}
 	for _, service := range v.SortedServices() {
 		for _, color := range colors {
-			if ch.Has(service.Name) {
+			if ch.Has(service.Name) && !s.Record.IsWaived(service.Name, color) {
 				all = append(all, service.Unreported(color, reports, hasConverged)...)
 			}
 		}
@@ -82,7 +83,7 @@ func (e *executor) Deploy(ctx context.Context, d run.Deployment) error {
 	e.deployment.set(&Deployment{Color: d.Color, Code: d.Versions})
 	defer e.deployment.set(nil)
 	return e.await(ctx, func(v *cluster.View, s *State) ([]cluster.Shortage, error) {
-		return v.Shortages(d.Color, d.Versions, s.Scale()), nil
+		return deploymentShortages(v, s, d.Color, d.Versions), nil
 	})
 }
 
@@ -125,18 +126,31 @@ func (e *executor) poll(ctx context.Context, check func(*cluster.View, *State) (
 	return check(v, s)
 }
 
-// shortagesOf returns the shortages that block a step. In a rollback, new code that crashes is no
-// reason to wait: it is the code that must go.
+// waivedScaleUpLimit is how long a step waits for more pods of code that is on its way out.
+const waivedScaleUpLimit = 30 * time.Second
+
+// shortagesOf returns the shortages that block a step. Waived code may never become ready, so its pods
+// block only for a limited time, and not at all if they crash or are stuck.
 func shortagesOf(v *cluster.View, s *State, colors []sdk.Color) (all []cluster.Shortage) {
+	isLate := time.Since(s.Record.Since) >= waivedScaleUpLimit
 	for _, color := range colors {
-		isLeaving := s.Progress.State.Rollback && s.Progress.Step().Phase == plan.Draining
 		for _, shortage := range v.Shortages(color, nil, s.Scale()) {
-			if !isLeaving || !shortage.IsCrashing {
+			isHopeless := isLate || shortage.IsCrashing || shortage.IsStuck
+			if !isHopeless || !s.Record.IsWaived(shortage.Service, color) {
 				all = append(all, shortage)
 			}
 		}
 	}
 	return all
+}
+
+// deploymentShortages returns the shortages that block a deployment. Old code that was down before
+// the release need not come up.
+func deploymentShortages(v *cluster.View, s *State, color sdk.Color, code release.Code) []cluster.Shortage {
+	return slices.DeleteFunc(v.Shortages(color, code, s.Scale()), func(shortage cluster.Shortage) bool {
+		_, wasDown := s.Record.Facts.Down[shortage.Service]
+		return wasDown && code[shortage.Service] == s.Progress.Old()[shortage.Service]
+	})
 }
 
 // CanContinue reports whether a step has failed only because pods were missing, and these are ready
@@ -147,7 +161,7 @@ func CanContinue(v *cluster.View, s *State) bool {
 		return false
 	}
 	if step := p.Step(); step.Kind == plan.DeployTo {
-		return len(v.Shortages(step.Color, p.CodeOf(step.Color), s.Scale())) == 0
+		return len(deploymentShortages(v, s, step.Color, p.CodeOf(step.Color))) == 0
 	}
 	return len(shortagesOf(v, s, p.AwaitedColors(s.Channel))) == 0
 }

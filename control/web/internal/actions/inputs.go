@@ -2,10 +2,13 @@ package actions
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -40,13 +43,23 @@ func (h *InputHandler) newConfirmation(w http.ResponseWriter, r *http.Request) (
 	case err != nil:
 		h.Writer.ShowActionError(w, r, err)
 		return q, false
-	case !slices.Contains(rec.Legal(), in):
+	case !slices.Contains(run.NewRunner(h.Store).Possible(r.Context(), rec), in):
 		h.Writer.ShowError(w, r, http.StatusConflict, "error.illegal")
 		return q, false
 	}
 	q = confirmation{Channel: channel, Action: v.Text("say." + string(in)), Effect: describeEffect(v, rec, in), Revision: rec.Revision, IsDangerous: in == run.Abort || slices.Contains(inputsConfirmedByTyping, in), AcceptsNewerRevision: in == run.Abort}
 	if at, err := strconv.ParseInt(r.FormValue("at"), 10, 64); err == nil {
 		q.Revision = at // the revision on the user's page, which may be older
+	}
+	if in == run.Rollback {
+		p, err := h.previewRollback(r.Context(), channel)
+		if err != nil {
+			h.Writer.ShowActionError(w, r, err)
+			return q, false
+		}
+		if q.Warning = strings.Join(p.Warnings, "; "); !p.Aborts && rec.Code.Of(p.Lead.Other()).Wants == run.NewCode {
+			q.Effect = v.Text("effect.rollback", v.Color(p.Lead), v.Color(p.Lead.Other()))
+		}
 	}
 	if in == run.Continue {
 		q.Health, q.Warning = h.currentHealth(r.Context(), v, channel), v.LastChanceWarning(rec)
@@ -75,7 +88,7 @@ func describeEffect(v *render.Views, rec *run.Record, in run.Input) string {
 	case run.Abort:
 		return v.Text("effect.abort", v.Color(render.OldCodeColor(rec)), first)
 	case run.Rollback:
-		return v.Text("effect.rollback", v.Color(render.OldCodeColor(rec)), first)
+		return v.Text("effect.rollback.quick", v.Color(render.OldCodeColor(rec)), first)
 	case run.GiveUp:
 		return v.Text("effect.give-up", first)
 	}
@@ -98,14 +111,13 @@ func (h *InputHandler) Send(w http.ResponseWriter, r *http.Request) {
 	}
 	u := auth.UserFromRequest(r)
 	var err error
-	if in == run.Abort {
+	switch in {
+	case run.Abort:
 		err = h.abort(r.Context(), u, channel, at, why)
-	} else {
-		var rec *run.Record
-		rec, err = run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name), run.WithDecidedOn(at)).Submit(r.Context(), channel, in, why)
-		if err == nil && in == run.Rollback { // no process runs a release that was completed
-			h.Releases.start(rec)
-		}
+	case run.Rollback:
+		err = h.rollBack(r.Context(), u, channel, at, why)
+	default:
+		_, err = run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name), run.WithDecidedOn(at)).Submit(r.Context(), channel, in, why)
 	}
 	h.Audit.Record(r, string(in), slog.String("channel", channel), slog.Int64("at", at), slog.String("why", why), slog.Any("error", err))
 	h.redirectOrShowError(w, r, channel, err)
@@ -120,4 +132,33 @@ func (h *InputHandler) abort(ctx context.Context, u auth.User, channel string, a
 		_, err := run.NewRunner(s, run.WithAuthor(u.Name), run.WithDecidedOn(at)).Abort(ctx, channel, why)
 		return err
 	})
+}
+
+// previewRollback returns what a rollback does. It returns an error if this panel would drain a colour
+// and could not deploy to it.
+func (h *InputHandler) previewRollback(ctx context.Context, channel string) (*run.RollbackPreview, error) {
+	p, err := run.NewRunner(h.Store, h.Releases.RunnerOptions...).PreviewRollback(ctx, channel)
+	if err == nil && h.Releases.IsEnabled && p.CannotDeploy != "" && !p.Aborts {
+		return nil, fmt.Errorf("%s: %w: this panel cannot deploy the old code: %s; run \"bluegreen rollback %s\" where you run apply", run.Rollback, run.ErrIllegal, p.CannotDeploy, channel)
+	}
+	return p, err
+}
+
+// rollBack begins a rollback. If the old code still runs, it gets the traffic whether or not a process
+// runs the release.
+func (h *InputHandler) rollBack(ctx context.Context, u auth.User, channel string, at int64, why string) error {
+	if _, err := h.previewRollback(ctx, channel); err != nil {
+		return err
+	}
+	rec, err := run.NewRunner(h.storeForUser(u), run.WithAuthor(u.Name), run.WithDecidedOn(at)).Submit(ctx, channel, run.Rollback, why)
+	if err != nil {
+		return err
+	}
+	defer h.Releases.start(rec) // no process runs a release that was completed
+	if rec.State.Status == run.Aborting {
+		if err := h.abort(ctx, u, channel, 0, why); !errors.Is(err, run.ErrIllegal) { // a runner was faster
+			return err
+		}
+	}
+	return nil
 }

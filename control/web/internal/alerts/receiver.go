@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
@@ -187,7 +188,7 @@ func (h *Receiver) setShareToZero(ctx context.Context, a *alert, gray sdk.Color)
 			return outcome{channel, resultNoChange, "the alert is ignored because it began before an operator ran lift"}
 		}
 	}
-	if renewed, err := h.Store.Renewed(ctx, channel); err != nil {
+	if renewed, err := h.hasNewCode(ctx, channel, gray.Other()); err != nil {
 		return outcomeOfError(channel, err)
 	} else if renewed {
 		return outcome{channel, resultRefused, fmt.Sprintf("%s has the new code too, so no colour with the old code can take the traffic", gray.Other())}
@@ -197,6 +198,14 @@ func (h *Receiver) setShareToZero(ctx context.Context, a *alert, gray sdk.Color)
 		return outcome{channel, resultShareSetToZero, doc.Zero.String()}
 	}
 	return outcomeOfError(channel, err)
+}
+
+// hasNewCode reports whether the stable colour has the new code too. Only a release with a plan records that.
+func (h *Receiver) hasNewCode(ctx context.Context, channel string, stable sdk.Color) (bool, error) {
+	if rec, err := run.NewRunner(h.Store).Get(ctx, channel); err == nil && !rec.State.Over() {
+		return rec.Code.Of(stable).Runs == run.NewCode, nil
+	}
+	return h.Store.Renewed(ctx, channel)
 }
 
 func outcomeOfError(channel string, err error) outcome {

@@ -3,7 +3,6 @@ package render
 import (
 	"fmt"
 	"html/template"
-	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/foresight"
@@ -11,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/manual"
@@ -97,13 +97,14 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 	for _, color := range sdk.Colors {
 		n.Colors = append(n.Colors, newColorView(c, color))
 	}
-	rec := c.Release
+	rec, possible := c.Release, run.Possible(c.Release, &store.Status{Channel: ch})
+	if c.Board != nil {
+		possible = run.Possible(rec, c.Board.Status)
+	}
 	switch {
 	case rec != nil && !rec.State.Over():
 		v.fillPlannedRelease(&n, rec)
-		if c.Board != nil && rec.CheckAbort(c.Board.Status) != nil {
-			n.AbortButton = nil
-		}
+		v.addButtons(&n, rec, possible)
 		if b := c.Board; b != nil && b.WaitsFor != "" {
 			_, n.WaitCondition = b.Messages()
 			n.RemainingWait = b.WaitLeft
@@ -113,12 +114,10 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 	case rec != nil:
 		n.Status, n.Release, n.StatusChangedAt = string(rec.State.Status), rec.Release(), rec.Since
 		n.Headline = v.Text("release.now." + n.Status)
-		if rec.State.Rollback {
+		if rec.State.IsRollback() {
 			n.Status, n.Reason = "rolled-back", rec.State.Why
 		}
-		if slices.Contains(rec.Legal(), run.Rollback) && ch.Release.ID == rec.Release() {
-			n.Buttons = []inputButton{{Input: run.Rollback, Channel: rec.Channel, Revision: rec.Revision}}
-		}
+		v.addButtons(&n, rec, possible)
 	}
 	return n
 }
@@ -166,7 +165,15 @@ func (v *Views) fillPlannedRelease(n *summaryView, rec *run.Record) {
 	if phase := rec.Step().Phase; phase == plan.Redeploying || phase == plan.Balancing {
 		n.NoAbortReason = v.Text("release.abort-late")
 	}
-	for _, in := range rec.Legal() {
+	if st.Back || st.IsRollback() {
+		n.Headline = v.Text("release.going-back", n.Headline)
+	}
+}
+
+// addButtons adds a button for each possible input.
+func (v *Views) addButtons(n *summaryView, rec *run.Record, possible []run.Input) {
+	st := rec.State
+	for _, in := range possible {
 		if in == run.Abort {
 			n.AbortButton = &abortButton{"say-abort", fmt.Sprintf("%s/say/abort?at=%d", ChannelPath(rec.Channel), rec.Revision), v.Text("say.abort")}
 			continue
@@ -222,6 +229,9 @@ func newShareBar(ch *sdk.Channel) []shareBarSegment {
 func newColorView(c *state.Channel, color sdk.Color) colorView {
 	ch := c.Doc
 	out := colorView{Color: color, Stage: ch.StageOf(color), HasOldCode: ch.IsActive() && ch.Release.Stable == color}
+	if ch.IsActive() && !run.IsByHand(c.Release, ch) {
+		out.HasOldCode = c.Release.Code.Of(color).Runs == run.OldCode
+	}
 	if ch.IsActive() {
 		out.Share = view.Percent(ch.Share, color)
 	}
