@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -106,6 +105,8 @@ func nextStepDocument(m *Machine, s State, ch *sdk.Channel, r injectedFaults) (*
 	case plan.Finish:
 		switch {
 		case !ch.IsActive():
+		case needsShareBeforeFinish(s, ch):
+			return store.Split(ch, sdk.Both(1))
 		case ch.Stage != sdk.Both(sdk.Full) || ch.Share.Blue != ch.Share.Green:
 			return store.Balance(ch)
 		default:
@@ -285,22 +286,12 @@ func (w modelState) normalizeRevisions() modelState {
 	return w
 }
 
+// lessRunner orders the runners. Two busy runners with the same revision have read the same state.
 func lessRunner(a, b modelRunner) bool {
-	return cmp.Or(
-		compareBool(a.isBusy, b.isBusy), cmp.Compare(a.revision, b.revision), cmp.Compare(a.state.Status, b.state.Status),
-		cmp.Compare(a.state.At, b.state.At), compareBool(a.state.Back, b.state.Back), compareBool(a.state.Deployed, b.state.Deployed),
-		compareBool(a.state.Rollback, b.state.Rollback), compareBool(a.state.ByRollback, b.state.ByRollback),
-	) < 0
-}
-
-func compareBool(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
+	if a.isBusy != b.isBusy {
+		return b.isBusy
 	}
-	return 1
+	return a.revision < b.revision
 }
 
 // exploreModel visits all reachable states. It returns their number and the first violation, with the

@@ -1,14 +1,19 @@
 package run
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestCheckDeployment(t *testing.T) {
@@ -32,5 +37,20 @@ func TestCheckDeployment(t *testing.T) {
 	server.Close()
 	if err := checkDeployment(t.Context(), d); err == nil || strings.Contains(err.Error(), "secret") {
 		t.Errorf("got %v, want an error without the token", err)
+	}
+}
+
+func TestPreviewNamesWhatCallersLose(t *testing.T) {
+	rec := &Record{Facts: Facts{Differences: []store.Difference{
+		{Change: "added", Kind: "interface", Name: "shop.Coupons"}, {Change: "added", Kind: "method", Name: "shop.Orders.Cancel"}, {Change: "added", Kind: "job", Name: "sweep"},
+	}}}
+	section, _ := json.Marshal(inventory.Inventory{References: []string{"shop.Coupons"}})
+	sections := map[string][]json.RawMessage{inventory.Section: {section}}
+	got := rec.describeLosses(&sdk.Channel{Services: []string{"order"}}, []sdk.Report{
+		{Identity: sdk.Identity{Service: "gateway"}, Sections: sections}, {Identity: sdk.Identity{Service: "order", Color: sdk.Blue}, Sections: sections},
+	})
+	want := []string{"the old code does not have interface shop.Coupons; calls from gateway to it will fail", "the old code does not have method shop.Orders.Cancel"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -91,9 +91,20 @@ func (r *Runner) runOperation(ctx context.Context, rec *Record, step plan.Step, 
 			err = r.deploy(ctx, s, rec, doc)
 		}
 	case plan.Finish:
+		if needsShareBeforeFinish(rec.State, doc) {
+			if _, err := s.Share(ctx, channel, sdk.Both(1)); err != nil {
+				return err
+			}
+		}
 		_, err = s.Finish(ctx, channel)
 	}
 	return err
+}
+
+// needsShareBeforeFinish reports whether a release ends before its first drain, and an emergency stop has
+// taken the work from a colour in the meantime.
+func needsShareBeforeFinish(s State, ch *sdk.Channel) bool {
+	return s.Back && !s.Deployed && min(ch.StageOf(sdk.Blue), ch.StageOf(sdk.Green)) == sdk.Registered
 }
 
 // activate begins the release or its rollback. If it takes over an active channel, it fences off the
