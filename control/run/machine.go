@@ -193,10 +193,7 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 	case GateBad, Abort:
 		return m.abort(s, in, refuse)
 	case GiveUp:
-		if s.Status != Aborted && (s.Status != Failed || m.Step(s).Phase != plan.Draining) {
-			return refuse("the release is not aborted")
-		}
-		return State{Status: Running, Back: true, Deployed: s.Deployed}, nil
+		return m.giveUp(s, refuse)
 	case Override:
 		switch s.Status {
 		case Running, Holding, Waiting, Paused, Failed:
@@ -293,4 +290,18 @@ func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
 		return refuse("%s has the new code too", m.plan.First.Other())
 	}
 	return State{Status: Aborting, At: s.At, Back: s.Back, Deployed: s.Deployed}, nil
+}
+
+// giveUp begins the way back after an abort, or after a failed step of draining.
+func (m *Machine) giveUp(s State, refuse refuseFunc) (State, error) {
+	switch {
+	case s.Status == Aborted:
+	case s.Status != Failed || m.Step(s).Phase != plan.Draining:
+		return refuse("the release is not aborted")
+	case s.Deployed: // the colour has the code of a replaced release, and may not be out yet
+		return m.rollback(s, refuse)
+	case m.Step(s).Kind == plan.Activate: // the channel may still be idle
+		return m.abort(s, Abort, refuse)
+	}
+	return State{Status: Running, Back: true, Deployed: s.Deployed}, nil
 }

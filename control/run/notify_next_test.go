@@ -15,8 +15,8 @@ func TestSuggestedOperatorActionFitsState(t *testing.T) {
 	}{
 		{plan.Deploying, Running, ""},
 		{plan.Verifying, Holding, `if the new code is bad, run "bluegreen abort checkout" now`},
-		{plan.Deploying, Waiting, `deploy to blue by hand, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code`},
-		{plan.Verifying, Waiting, `check the services, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code`},
+		{plan.Deploying, Waiting, `deploy to blue by hand, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code, or "bluegreen rollback checkout" to deploy the old code again`},
+		{plan.Verifying, Waiting, `check the services, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code, or "bluegreen rollback checkout" to deploy the old code again`},
 		{plan.Redeploying, Failed, `find the cause, then run "bluegreen retry checkout" to try again, or "bluegreen abort checkout" to return to the old code, or "bluegreen rollback checkout" to deploy the old code again`},
 	} {
 		rec := beginRelease(t, "")
