@@ -63,7 +63,8 @@ func TestHotfixRollbackAndReports(t *testing.T) {
 		pipeline := d.runInBackground("apply --fail-fast " + writePlanFile(t, shortPlan))
 		d.deployManually(sdk.Blue, "v2")
 		d.awaitManualStep("accept blue")
-		d.expectExit("rollback checkout", exit.Refused, "bluegreen abort checkout")
+		checkContainsAll(t, d.mustRun("rollback checkout --dry-run"), "1. shift all traffic to green, which has the old code", "2. deploy the old code to blue: order v1, payment v1")
+		d.expectExit("retry checkout", exit.Refused, "is waiting", `possible now: "bluegreen promote checkout"`)
 		d.mustRun("abort checkout --note ticket|4711")
 		checkContainsAll(t, <-pipeline, fmt.Sprint("exit ", exit.NeedsOperator), "r1 is aborted")
 
@@ -124,5 +125,21 @@ func TestApplyWhileAnotherChannelIsActive(t *testing.T) {
 		d.awaitManualStep("deploy to blue by hand")
 		d.mustRun("abort checkout")
 		checkContainsAll(t, <-pipeline, fmt.Sprint("exit ", exit.NeedsOperator))
+	})
+}
+
+func TestRollbackOfAManualRelease(t *testing.T) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		<-time.After(time.Minute)
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
+		d.expectExit("abort checkout", exit.Refused, "bluegreen abort checkout blue")
+		d.mustRun("close checkout green")
+		d.Upgrade(sdk.Green, "v2")
+		d.mustRun("open checkout green")
+		d.mustRun("share checkout 1:1")
+		d.expectExit("status checkout", exit.NeedsOperator, "possible commands: abort, rollback")
+		checkContainsAll(t, d.mustRun("rollback checkout"), "checkout/green")
+		checkContainsAll(t, d.mustRun("channel get checkout"), "green: out")
 	})
 }

@@ -53,7 +53,7 @@ func TestApplyPrintsOneLinePerStep(t *testing.T) {
 				if steps != 17 || words != 4 {
 					t.Errorf("%d lines for 17 steps and %d for the begin and 3 words:\n%s", steps, words, &errs)
 				}
-				if !strings.Contains(errs.String(), "the release is waiting: bluegreen promote checkout\n") {
+				if !strings.Contains(errs.String(), "the release is waiting: bluegreen promote checkout or bluegreen pause checkout or bluegreen abort checkout or bluegreen rollback checkout\n") {
 					t.Errorf("nothing says how the release goes on:\n%s", &errs)
 				}
 				for _, want := range []string{"WHERE THE TIME WENT", "accept blue"} {

@@ -224,3 +224,20 @@ func TestManualReleaseIsAbortedWithoutAColor(t *testing.T) {
 		expect(sdk.Neutral)
 	})
 }
+
+func TestRollbackRestartsBrokenServicesWithoutBatches(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.beginAndRun(strings.Replace(quickPlan, "none", "none, batches: {}", 1), Completed)
+		w.breakProcess("payment/green", codeCrashes)
+		w.breakProcess("payment/blue", codeHangs)
+		_, _ = w.newRunner().Submit(t.Context(), "checkout", Rollback, "")
+		got := ""
+		w.runExpectingStatus(GivenUp, WithDeployer(deployFunc(func(d Deployment) error {
+			got += fmt.Sprintf("%s %v %d; ", d.Color, d.Services, len(d.Processes))
+			return w.Deploy(t.Context(), d)
+		})))
+		if want := "green [payment] 0; green [order] 1; blue [payment] 0; blue [order] 1; "; got != want {
+			t.Errorf("got %s\nwant %s", got, want)
+		}
+	})
+}

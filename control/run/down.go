@@ -78,7 +78,11 @@ func (r *Runner) recordDownServices(ctx context.Context, b pendingRelease) error
 		if err != nil {
 			return err
 		}
+		other := serviceVersions(st, color.Other())
 		for _, service := range absent {
+			if _, runsElsewhere := other[service]; runsElsewhere && !rec.deploysService(service) {
+				continue // the release would drain its last processes
+			}
 			if version, hasRun := known[service]; hasRun {
 				down[service] = version
 				count[color]++

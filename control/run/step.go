@@ -180,12 +180,7 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 		began = time.Now()
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
-		for _, d := range calls {
-			if err := deployInBatches(ctx, s, deployer, d, rec.plan.Deploy); err != nil {
-				return err
-			}
-		}
-		return nil
+		return rec.callDeployer(ctx, s, deployer, step.Color, calls)
 	})
 	if err != nil {
 		return fmt.Errorf("deploy to %s: %w", step.Color, err)

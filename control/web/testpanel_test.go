@@ -152,6 +152,7 @@ func (e *testPanel) changeReleaseState(rec *run.Record, change func(*run.State))
 	e.t.Helper()
 	if change != nil {
 		change(&rec.State)
+		rec.Code = rec.Machine().Code(rec.State)
 	}
 	text, err := sdk.Render(rec)
 	if err != nil {

@@ -38,6 +38,10 @@ func CheckWithdrawal(r *fleet.Roster, doc fleet.Document, color sdk.Color, need 
 
 // CheckWithdrawalConverged is like [CheckWithdrawal], but ignores running work.
 func CheckWithdrawalConverged(r *fleet.Roster, doc fleet.Document, color sdk.Color, need func(string, sdk.Color) int) (w Withdrawal) {
+	if doc.Waived != nil { // the colour has its deadline instead of the shorter grace period
+		ch := *doc.Channel
+		ch.Waived, doc.Channel = new(ch.Waived.With(color, nil)), &ch
+	}
 	present, _ := r.PresentAndMissing()
 	reasons := map[string][]string{}
 	for _, m := range present {
@@ -47,6 +51,9 @@ func CheckWithdrawalConverged(r *fleet.Roster, doc fleet.Document, color sdk.Col
 	}
 	isAboutOthers := func(reason string) bool {
 		subject, _, _ := strings.Cut(reason, " ") // service/colour in all reasons about instances
+		if service, ok := strings.CutSuffix(subject, "/"+color.Other().String()); ok {
+			return !doc.IsWaived(service, color.Other())
+		}
 		service, ok := strings.CutSuffix(subject, "/"+color.String())
 		return !ok || !doc.Has(service)
 	}

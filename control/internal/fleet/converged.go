@@ -24,10 +24,7 @@ func (r *Roster) ConvergenceBlockers(doc Document, need func(service string, col
 	missing = slices.DeleteFunc(missing, func(m *Member) bool { // withdrawn code may crash
 		return doc.IsWithdrawn(m.Report.Identity.Color) && doc.Has(m.Report.Identity.Service)
 	})
-	for _, m := range missing {
-		if MatchWaived(doc.Channel)(m.Report.Identity) {
-			continue
-		}
+	for _, m := range WithoutWaived(doc.Channel, missing) {
 		seen := msgSeenEarlier.New()
 		if !m.lastSeen.IsZero() {
 			seen = msgLastSeen.New(m.lastSeen.UTC().Format(time.TimeOnly))

@@ -52,3 +52,13 @@ func waitsOnlyForWaived(ch *sdk.Channel, rep *sdk.Report) bool {
 	}
 	return c.Revision == ch.Revision && len(c.Blind) > 0 && !slices.ContainsFunc(c.Blind, isAboutOthers)
 }
+
+// WithoutWaived removes the waived processes from the members, in place.
+func WithoutWaived(ch *sdk.Channel, members []*Member) []*Member {
+	return slices.DeleteFunc(members, func(m *Member) bool { return MatchWaived(ch)(m.Report.Identity) })
+}
+
+// ExcuseMissing ends the wait for the matching processes that do not report.
+func (r *Roster) ExcuseMissing(match func(sdk.Identity) bool) {
+	r.AllowDeadToDisappear(func(boot string) bool { return match(r.members[boot].Report.Identity) })
+}

@@ -70,6 +70,7 @@ func Wait(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 		},
 	}
 	return op.Doc, op.Await(ctx, "new code on "+color.String(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
+		r.ExcuseMissing(func(id sdk.Identity) bool { return id.Color == color && op.Doc.IsWaived(id.Service, color) })
 		return append(op.ConvergenceBlockers(r), fleet.SortBlockers(r.DeploymentBlockers(op.Doc.Channel, color, want, time.Now()))...)
 	})
 }

@@ -36,8 +36,9 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 			op.Settings.RecordDeaths(r)
 		}
 		r.AllowDeclaredDeadToDisappear(op.Settings.DeadBootIDs)
-		if err == nil {
-			op.excuseMissing(r)
+		if c := op.Settings.Course; err == nil && c != nil && c.IgnoresMissing {
+			// Waived processes block nothing. They stay missing, so that a certificate lists them.
+			r.ExcuseMissing(func(id sdk.Identity) bool { return !op.Doc.IsWaived(id.Service, id.Color) })
 		}
 		if f != nil {
 			blockers = append(f(r), unanswered...)
@@ -47,23 +48,6 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 		blockers = append(blockers, fleet.Blocker{Kind: fleet.KindUnreadable, Detail: err.Error()})
 	}
 	return blockers, len(reports)
-}
-
-// excuseMissing ends the wait for the missing processes on which the release does not depend.
-func (op *Operation) excuseMissing(r *roster.Roster) {
-	ignoresAll := op.Settings.Course != nil && op.Settings.Course.IgnoresMissing
-	if op.Doc.Waived == nil && !ignoresAll {
-		return
-	}
-	_, missing := r.PresentAndMissing()
-	isExcused := map[string]bool{}
-	for _, m := range missing {
-		id := m.Report.Identity
-		if ignoresAll || op.Doc.IsWaived(id.Service, id.Color) {
-			isExcused[id.Boot] = true
-		}
-	}
-	r.AllowDeadToDisappear(func(boot string) bool { return isExcused[boot] })
 }
 
 // NoBlockers is a condition that is always met. With it, ObserveProcesses asks the orchestrator as for a wait.
@@ -102,6 +86,7 @@ func (op *Operation) TrySaveRoster(ctx context.Context, now bool) {
 func (op *Operation) CompareColors(ch *sdk.Channel) (c *difference.Comparison) {
 	op.Roster.WithLock(func(r *roster.Roster) {
 		present, missing := r.PresentAndMissing()
+		missing = fleet.WithoutWaived(ch, missing)
 		var reports []sdk.Report
 		isUnknown := map[string]bool{}
 		for _, m := range slices.Concat(present, missing) {

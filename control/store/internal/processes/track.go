@@ -61,7 +61,7 @@ func ReadCompleteReports(ctx context.Context, s *storage.Client, channel string)
 func findReconnecting(op *operation.Operation, r *roster.Roster) (blockers []fleet.Blocker) {
 	present, missing := r.PresentAndMissing()
 	_, isOutage := op.Storage.Documents().State.TotalOutageTime()
-	for _, m := range missing {
+	for _, m := range fleet.WithoutWaived(op.Doc.Channel, missing) {
 		if isOutage || len(present) == 0 || time.Since(m.AbsentSince) < documents.ReconnectTime {
 			blockers = append(blockers, fleet.NewBlocker(m.Report.Identity, fleet.KindMissing))
 		}

@@ -1,0 +1,72 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// callDeployer makes the calls of one deployment. On a colour with rejected code, it needs nothing from
+// that code: it renews a revoked certificate, and restarts broken services without batches.
+func (r *Record) callDeployer(ctx context.Context, s *store.Store, deployer Deployer, color sdk.Color, calls []Deployment) error {
+	isRejected := r.Code.Of(color).IsRejected
+	if isRejected {
+		if _, err := s.Certificate(ctx, r.Channel, color); errors.Is(err, store.ErrRevoked) {
+			if _, err := s.Abort(ctx, r.Channel, color, false); err != nil {
+				return err
+			}
+		}
+	}
+	for _, d := range calls {
+		if isRejected && r.plan.Deploy.Batches != nil {
+			st, err := s.Status(ctx, r.Channel)
+			if err != nil {
+				return err
+			}
+			if broken := brokenServices(st, d); len(broken) > 0 {
+				whole := d
+				whole.Services = append(broken, d.Add...)
+				if err := deployer.Deploy(ctx, whole); err != nil {
+					return err
+				}
+				if d.Services, d.Add, d.Remove = excludeStrings(d.Services, whole.Services), nil, nil; len(d.Services) == 0 {
+					continue
+				}
+			}
+		}
+		if err := deployInBatches(ctx, s, deployer, d, r.plan.Deploy); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// brokenServices returns the services of a deployment that batches cannot restart. A batch names
+// running processes, and waits until they are idle.
+func brokenServices(st *store.Status, d Deployment) []string {
+	i := slices.IndexFunc(st.Certificates, func(c *store.Certificate) bool { return c.Color == d.Color })
+	if i < 0 || st.Unreadable != "" {
+		return nil
+	}
+	cert, count := st.Certificates[i], map[string]int{}
+	isBroken, isCertified := map[string]bool{}, map[string]bool{}
+	for _, e := range cert.Roster {
+		isCertified[e.Boot] = !e.Abandoned
+	}
+	for _, b := range cert.Abandoned {
+		isBroken[b.Service] = isBroken[b.Service] || b.Color == d.Color && b.Kind == store.Missing
+	}
+	for _, p := range st.Processes {
+		if p.Color == d.Color && p.Version != sdk.Guarded {
+			count[p.Service]++
+			isRestored := p.Converged && p.Version != "" && p.Version == d.Versions[p.Service] // by an earlier batch
+			isBroken[p.Service] = isBroken[p.Service] || !isCertified[p.Boot] && !isRestored
+		}
+	}
+	return slices.DeleteFunc(excludeStrings(d.Services, d.Add), func(service string) bool {
+		return !isBroken[service] && count[service] >= max(1, cert.Processes[service])
+	})
+}
