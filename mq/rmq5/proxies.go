@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/resolver/manual"
@@ -28,6 +29,10 @@ import (
 
 // callTimeout is the timeout for an answer of a proxy.
 const callTimeout = 5 * time.Second
+
+// pings replaces a connection that has died in silence. Proxies close connections that ping often, but a
+// member gets the answer to a heartbeat before a ping is due.
+var pings = keepalive.ClientParameters{Time: 2 * heartbeatInterval, Timeout: callTimeout}
 
 // proxyPool contains the connections to proxies. It opens them on demand. Its methods may be called
 // concurrently.
@@ -67,7 +72,7 @@ func (p *proxyPool) dial(addresses []string) (*grpc.ClientConn, error) {
 		secure = credentials.NewTLS(p.config.TLS)
 	}
 	// The proxy limits the size of messages. The default limit of gRPC is below that of proxies.
-	options := []grpc.DialOption{grpc.WithTransportCredentials(secure), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32))}
+	options := []grpc.DialOption{grpc.WithTransportCredentials(secure), grpc.WithKeepaliveParams(pings), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32))}
 	if len(addresses) == 1 {
 		return grpc.NewClient("dns:///"+addresses[0], options...)
 	}

@@ -226,6 +226,7 @@ func (a *Admin) callServer(ctx context.Context, method, base, path string, v url
 const maxResponseBytes = 64 << 20
 
 func (a *Admin) do(req *http.Request) (body []byte, status int, err error) {
+	req.Close = req.URL.Scheme == "https" // HTTP/2 would keep using a connection that has died in silence
 	res, err := a.cfg.Client.Do(req)
 	if err != nil {
 		return nil, 0, fmt.Errorf("nacos: %w", err)

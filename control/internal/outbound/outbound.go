@@ -51,6 +51,7 @@ func (c Client) Do(req *http.Request) (Response, error) {
 	if c.MaxBytes == 0 {
 		c.MaxBytes = defaultMaxBytes
 	}
+	req.Close = true // HTTP/2 would keep using a connection that has died in silence
 	resp, err := client.Do(req)
 	if err != nil {
 		return Response{}, WithoutURL(err)

@@ -74,6 +74,11 @@ func New(cfg Config) (*Provider, error) {
 	cfg.Name, cfg.Claim = cmp.Or(cfg.Name, issuer.Hostname()), cmp.Or(cfg.Claim, "groups")
 	if cfg.Client == nil {
 		cfg.Client = &http.Client{Timeout: 10 * time.Second}
+		if shared, ok := http.DefaultTransport.(*http.Transport); ok {
+			own := shared.Clone()
+			own.DisableKeepAlives = true // HTTP/2 would keep using a connection that has died in silence
+			cfg.Client.Transport = own
+		}
 	}
 	return &Provider{cfg: cfg}, nil
 }

@@ -88,7 +88,7 @@ func (l *brokerConn) call(ctx context.Context, to *conn, request *Command) (*Com
 	switch {
 	case request.Binary && err == nil:
 		l.hasBinarySucceeded.Store(true)
-	case request.Binary && errors.Is(err, errConnectionLost):
+	case request.Binary && errors.Is(err, errConnectionLost) && !errors.Is(err, errNoAnswer):
 		l.hasBinaryFailed.Store(true)
 	}
 	return answer, err
@@ -137,7 +137,7 @@ func (c *Client) Call(ctx context.Context, addr string, code int, fields map[str
 // callWithTimeout does the same as Call, but with its own timeout, and it returns answers with any code. It
 // may change fields.
 func (c *Client) callWithTimeout(ctx context.Context, limit time.Duration, addr string, code int, fields map[string]string, body []byte) (*Command, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, errNoAnswer)
 	defer cancel()
 	request := &Command{Code: code, Language: Language, Version: Version, Fields: fields, Body: body}
 	if request.Fields == nil {
@@ -174,7 +174,7 @@ func (c *Client) roundTrip(ctx context.Context, addr string, request *Command) (
 			if !again {
 				continue
 			}
-			if c.options.TLS == nil {
+			if c.options.TLS == nil && !errors.Is(err, errNoAnswer) {
 				err = fmt.Errorf("%w; the server may require TLS", err)
 			}
 		}

@@ -8,16 +8,21 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 // errConnectionLost means that the connection was lost before the answer arrived.
 var errConnectionLost = errors.New("connection lost")
 
+// errNoAnswer is the cause with which the timeout of a request ends its context.
+var errNoAnswer = errors.New("the server has sent nothing within the timeout of a request")
+
 // conn is a connection with its pending requests.
 type conn struct {
-	socket  net.Conn
-	writeMu sync.Mutex
+	socket    net.Conn
+	writeMu   sync.Mutex
+	bytesRead atomic.Int64
 
 	mu              sync.Mutex
 	lastRequestID   int32
@@ -35,7 +40,18 @@ func dial(ctx context.Context, addr string, secure *tls.Config) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &conn{socket: socket, pendingRequests: map[int32]chan *Command{}, done: make(chan struct{})}, nil
+	return newConn(socket), nil
+}
+
+func newConn(socket net.Conn) *conn {
+	return &conn{socket: socket, pendingRequests: map[int32]chan *Command{}, done: make(chan struct{})}
+}
+
+// Read reads from the socket and counts the bytes.
+func (c *conn) Read(p []byte) (int, error) {
+	n, err := c.socket.Read(p)
+	c.bytesRead.Add(int64(n))
+	return n, err
 }
 
 func (c *conn) isOpen() bool {
@@ -65,7 +81,7 @@ func (c *conn) closeWithError(why error) {
 // readLoop passes answers to their requests, and requests of the server to asked, until the connection
 // ends.
 func (c *conn) readLoop(asked func(*Command)) {
-	r := bufio.NewReader(c.socket)
+	r := bufio.NewReader(c)
 	for {
 		answer, err := ReadCommand(r)
 		if err != nil {
@@ -90,7 +106,8 @@ func (c *conn) removePendingRequest(opaque int32) chan *Command {
 	return to
 }
 
-// call sends a request with a new number and waits for the answer.
+// call sends a request with a new number and waits for the answer. It closes the connection if nothing at
+// all arrives until the timeout: the kernel needs about 15 minutes to notice that packets are dropped.
 func (c *conn) call(ctx context.Context, request *Command) (*Command, error) {
 	answered := make(chan *Command, 1)
 	c.mu.Lock()
@@ -105,6 +122,7 @@ func (c *conn) call(ctx context.Context, request *Command) (*Command, error) {
 	if err != nil {
 		return nil, err
 	}
+	readBefore := c.bytesRead.Load()
 	if err := c.write(ctx, frame); err != nil {
 		return nil, err
 	}
@@ -114,6 +132,9 @@ func (c *conn) call(ctx context.Context, request *Command) (*Command, error) {
 	case <-c.done:
 		return nil, c.closeReason()
 	case <-ctx.Done():
+		if errors.Is(context.Cause(ctx), errNoAnswer) && c.bytesRead.Load() == readBefore {
+			c.closeWithError(fmt.Errorf("%w: %w", errConnectionLost, errNoAnswer))
+		}
 		return nil, ctx.Err()
 	}
 }
