@@ -65,7 +65,7 @@ func WithLinger(d time.Duration) Option {
 	return optionFunc(func(c *settings.Settings) { c.ConsumeGracePeriod = d })
 }
 
-// WithAbortLimit sets how long an abort waits for the colour to finish its work. The default is
+// WithAbortLimit sets the time until the deadline of an abort or an emergency stop. The default is
 // 30 s.
 func WithAbortLimit(d time.Duration) Option {
 	return optionFunc(func(c *settings.Settings) { c.AbortLimit = d })

@@ -44,7 +44,7 @@ func (w *WaitFlags) defineFlags(f *pflag.FlagSet, selected Flags) {
 	f.DurationVar(&w.SettleTime, "settle", 0, "time for in-flight requests to arrive after a change of the rules (default: client timeout + 1s)")
 	f.DurationVar(&w.quietPeriod, "quiet", store.DefaultQuiet, "how long a colour must start no work before it is certified as drained; the default applies only if some callers may not send reports")
 	f.DurationVar(&w.consumerGracePeriod, "linger", 0, "how long a colour continues to consume messages after its share is 0")
-	f.DurationVar(&w.abortLimit, "abort-limit", 30*time.Second, "how long an abort waits for in-flight requests")
+	f.DurationVar(&w.abortLimit, "abort-limit", 30*time.Second, "how long aborted code may finish its work")
 	f.DurationVar(&w.PollInterval, "poll", 500*time.Millisecond, "interval between two checks of the processes")
 	for name, flag := range map[string]Flags{
 		"timeout": FlagTimeout, "force": FlagForce, "allow-neutral": FlagAllowNeutral, "mixed-versions": FlagMixedVersions, "replicas": FlagReplicas,
