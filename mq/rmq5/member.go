@@ -57,7 +57,7 @@ func (d *Driver) Join(ctx context.Context, group string, judge mq.Judge) (mq.Mem
 		sessions: map[string]*proxySession{}, receivers: map[topicBroker]*receiver{}, joinDone: make(chan struct{}),
 	}
 	m.callCtx, m.cancelCalls = context.WithCancel(context.Background())
-	m.receiveCtx, m.stop = context.WithCancel(m.callCtx)
+	m.receiveCtx, m.stop = context.WithCancel(m.workCtx)
 	if err := m.join(ctx); err != nil {
 		m.stop()
 		_ = m.unregister()
@@ -239,7 +239,7 @@ func (m *member) handleIfOwned(msg *v2.Message, handler Handler) disposition {
 	stamp, _ := mq.ReadStamp(msg.GetUserProperties()[mq.KeyEpoch], msg.GetUserProperties()[tracing.Key])
 	own, err := m.handlerCalls.Owns(m.receiveCtx, msg.GetTopic().GetName(), stamp)
 	switch {
-	case err != nil:
+	case err != nil, m.workCtx.Err() != nil:
 		return releaseMessage
 	case !own:
 		return ackMessage
