@@ -120,7 +120,7 @@ func (c *Client) executeDryRun(conn *connect.Connection, opts []store.Option, f 
 	opts = append(opts, store.WithObserver(c.logDryRunEvent),
 		// Report each wait that would block now, and continue as if it had passed.
 		store.WithForce(true), store.WithTimeout(time.Millisecond), store.WithPoll(time.Millisecond),
-		store.WithSettle(0), store.WithQuiet(0), store.WithLinger(0), store.WithAbortLimit(time.Second),
+		store.WithSettle(0), store.WithQuiet(0), store.WithLinger(0),
 	)
 	err := f(store.New(backend, opts...), &connect.Connection{Backend: backend, Instances: conn.Instances, OpenBrokers: conn.OpenBrokers})
 	restore()

@@ -36,6 +36,9 @@ type withdrawal struct {
 
 func (d *Drain) newWithdrawal() *withdrawal {
 	left := min(time.Until(d.op.Doc.Drains.Of(d.color).Deadline), d.op.Doc.TimeToDeadline(d.color))
+	if d.op.Settings.Force {
+		left = min(left, d.op.Settings.Timeout)
+	}
 	return &withdrawal{Drain: d, deadline: time.Now().Add(left)}
 }
 
@@ -108,7 +111,7 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 	if op.Doc.Stage.Of(w.color) == sdk.Out {
 		return nil
 	}
-	if err := w.await(ctx, w.color.String()+" to finish its work", time.Until(w.deadline)); err != nil && !isTimeout(err) {
+	if err := w.await(ctx, "the end of the work on "+w.color.String(), time.Until(w.deadline)); err != nil && !isTimeout(err) {
 		return err
 	}
 	if w.abandon(w.openWork); len(w.openWork) > 0 {
@@ -133,7 +136,7 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 	if err := w.awaitIdle(ctx); err != nil {
 		return 0, err
 	}
-	for began := time.Now(); ; {
+	for {
 		var before map[string]certificate.StartCounts
 		op.Roster.WithLock(func(r *roster.Roster) {
 			before = certificate.CollectStartCounts(r.Roster, op.Doc.Name, color, fleet.MatchColor(op.Doc.Channel, color))
@@ -150,7 +153,7 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 		if err != nil {
 			return 0, err
 		}
-		if len(started) == 0 || !time.Now().Before(w.deadline) || op.Settings.Force && time.Since(began) >= op.Settings.Timeout {
+		if len(started) == 0 || !time.Now().Before(w.deadline) {
 			w.abandon(slices.Concat(w.openWork, started))
 			return quiet, nil
 		}
