@@ -21,6 +21,9 @@ func TestWallClockIsOnlyReported(t *testing.T) {
 	allowed := map[string]int{
 		"client.go NewClient time.Now":               1, // identity
 		"client.go markSourceOpen time.Now":          1, // started (monotonic)
+		"withdrawal.go TimeToDeadline Sub":           2, // between times of one document
+		"withdrawal.go update time.Now":              1, // monotonic
+		"withdrawal.go update Before":                1, // monotonic
 		"client.go timeSinceSourceOpened time.Since": 1, // monotonic
 		"converge.go buildReport time.Now":           1, // At
 		"entry.go isExpired Before":                  1, // exception: rules with an expiry
