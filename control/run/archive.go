@@ -39,6 +39,8 @@ type Summary struct {
 	Ended  time.Time `yaml:"ended,omitempty" json:"ended,omitzero"` // zero: it has not ended
 	// Why is the reason for the last abort or rollback. Without one, it is the note of the plan.
 	Why string `yaml:"why,omitempty" json:"why,omitempty"`
+	// Status is that of a release that has not ended; otherwise "".
+	Status Status `yaml:"status,omitempty" json:"status,omitempty"`
 }
 
 // Summary returns the summary of the release.
@@ -59,6 +61,9 @@ func (r *Record) Summary() Summary {
 		case inputReplace:
 			s.Result, s.Ended = resultReplaced, c.At
 		}
+	}
+	if s.Ended.IsZero() {
+		s.Status = r.State.Status
 	}
 	return s
 }

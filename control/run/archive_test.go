@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -53,6 +54,24 @@ func TestChannelKeepsFiftyReleases(t *testing.T) {
 		}
 		if _, err := w.newRunner().Find(t.Context(), "checkout", "r3"); !errors.Is(err, ErrNoRelease) {
 			t.Errorf("got %v, want %v", err, ErrNoRelease)
+		}
+	})
+}
+
+func TestReleasesAreListedWithoutALastRecord(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		rec := w.beginAndRun(quickPlan, Completed)
+		r := NewRunner(store.New(store.NewMemory()))
+		for range 2 {
+			if err := r.Archive(t.Context(), "checkout", rec.storedText); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if all, err := r.Releases(t.Context(), "checkout"); err != nil || len(all) != 1 {
+			t.Errorf("got %v, %v; want the archived release", all, err)
+		}
+		if _, err := r.Find(t.Context(), "checkout", "r1"); err != nil {
+			t.Error(err)
 		}
 	})
 }

@@ -31,10 +31,12 @@ type Runner struct {
 }
 
 // AfterPublish makes the proxy follow a publish: by the store's hooks, or else by those of another
-// process.
-func (s Runner) AfterPublish(ctx context.Context, p model.Published) {
+// process. It does not wait for another process after a publish that keeps state, shares and stages.
+func (s Runner) AfterPublish(ctx context.Context, p model.Published, hasChanged bool) {
 	if len(s.Settings.Hooks) == 0 {
-		s.awaitHookOfOtherProcess(ctx, p)
+		if hasChanged {
+			s.awaitHookOfOtherProcess(ctx, p)
+		}
 		return
 	}
 	s.State.mu.Lock()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"gopkg.in/yaml.v3"
@@ -74,9 +73,6 @@ const otherProcessHookTimeout = 10 * time.Second
 // awaitHookOfOtherProcess waits until another process has set the published split, if a proxy follows the
 // channel. After otherProcessHookTimeout it emits a warning.
 func (s Runner) awaitHookOfOtherProcess(ctx context.Context, p model.Published) {
-	if strings.HasPrefix(p.Step, "probe") {
-		return // the split has not changed
-	}
 	for began := time.Now(); ; {
 		err := s.checkRecord(ctx, p)
 		if !errors.Is(err, ErrProxyOutdated) {

@@ -75,7 +75,7 @@ func (h *HistoryHandler) Show(w http.ResponseWriter, r *http.Request) {
 // translateResults translates the results of the releases in place, and returns the list.
 func translateResults(v *render.Views, all []run.Summary) []run.Summary {
 	for i := range all {
-		status, _, _ := strings.Cut(all[i].Result, " in ") // as in "running in its rollback"
+		status := cmp.Or(string(all[i].Status), all[i].Result)
 		all[i].Result = v.Text("status." + strings.ReplaceAll(status, " ", "-"))
 	}
 	return all
