@@ -42,6 +42,10 @@ type Message struct {
 	Health string `json:"health,omitempty"`
 	// IsLastChanceToAbort means that no later step waits for an operator before the old code is replaced.
 	IsLastChanceToAbort bool `json:"lastChanceToAbort,omitempty"`
+	// IsRollback means that the event belongs to a rollback.
+	IsRollback bool `json:"rollback,omitempty"`
+	// HasNewCodeTraffic means that an abort is blocked while the new code still gets requests.
+	HasNewCodeTraffic bool `json:"newCodeHasTraffic,omitempty"`
 }
 
 // ErrSignature is wrapped by the errors of [Verify].

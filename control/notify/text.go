@@ -16,11 +16,39 @@ var eventHeadlines = map[plan.Event]string{
 	plan.StepEnded:   "has completed a step",
 	plan.StepFailed:  "has stopped: a step has failed",
 	plan.GateFailed:  "has failed a gate",
-	plan.AbortBegun:  "is being aborted: traffic returns to the old code",
+	plan.AbortBegun:  "is being aborted",
 	plan.AbortEnded:  "was aborted: all traffic is on the old code",
 	plan.NeedsPerson: "waits for an operator",
 	plan.Finished:    "is over",
 	testEvent:        "will report here. This is a test",
+}
+
+// rollbackHeadlines replaces [eventHeadlines] in a rollback.
+var rollbackHeadlines = map[plan.Event]string{
+	plan.AbortBegun:  "is being rolled back",
+	plan.StepBegun:   "has begun a step of its rollback",
+	plan.StepEnded:   "has completed a step of its rollback",
+	plan.StepFailed:  "cannot complete its rollback: a step has failed",
+	plan.NeedsPerson: "waits for an operator in its rollback",
+	plan.Finished:    "was rolled back: all traffic is on the old code",
+}
+
+// Values of [Message.Status] that change the text.
+const (
+	statusAborting = "aborting"
+	statusGivenUp  = "given-up"
+)
+
+func (m Message) headline() string {
+	switch {
+	case m.IsRollback && rollbackHeadlines[m.Event] != "":
+		return rollbackHeadlines[m.Event]
+	case m.Status == statusAborting && m.Event == plan.StepFailed:
+		return "cannot complete its abort"
+	case m.Status == statusAborting && m.Event == plan.NeedsPerson:
+		return "waits for an operator: its abort is blocked"
+	}
+	return cmp.Or(eventHeadlines[m.Event], "has changed")
 }
 
 // lastChanceToAbortText is the line for [Message.IsLastChanceToAbort].
@@ -51,7 +79,13 @@ func (c *chatService) formatWithLimit(m Message, most int) string {
 	if m.Stage != "" {
 		fmt.Fprintf(&b, " (stage %s)", safe(m.Stage))
 	}
-	fmt.Fprintf(&b, " %s.", cmp.Or(eventHeadlines[m.Event], "has changed"))
+	fmt.Fprintf(&b, " %s.", m.headline())
+	if m.HasNewCodeTraffic {
+		b.WriteString("\nThe new code still gets requests.")
+	}
+	if m.IsRollback && m.Status == statusGivenUp {
+		m.Status = "rolled back"
+	}
 	if m.IsLastChanceToAbort {
 		b.WriteString("\n" + lastChanceToAbortText)
 	}

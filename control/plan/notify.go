@@ -57,12 +57,12 @@ const (
 	Begun       Event = "begun"        // the release has begun
 	StepBegun   Event = "step-begun"   // a step has begun
 	StepEnded   Event = "step-ended"   // a step is done; its hold time may follow
-	StepFailed  Event = "step-failed"  // a step could not be done
+	StepFailed  Event = "step-failed"  // a step or an abort could not be done
 	GateFailed  Event = "gate-failed"  // a gate has failed
-	AbortBegun  Event = "aborting"     // all traffic is moving to the old code
+	AbortBegun  Event = "aborting"     // an abort or a rollback has begun
 	AbortEnded  Event = "aborted"      // all traffic is on the old code
 	NeedsPerson Event = "needs-person" // the release waits for an operator
-	Finished    Event = "finished"     // the release is completed or given up
+	Finished    Event = "finished"     // the release is completed, given up or rolled back
 )
 
 // Events lists all events.

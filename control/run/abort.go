@@ -29,6 +29,8 @@ func (r *Runner) Abort(ctx context.Context, channel, why string) (*Record, error
 // channel yet, the abort ends the release.
 func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) {
 	r = r.withOutageRetries()
+	announce, finishAnnouncements := r.announceUnlessRunnerDoes(ctx, rec)
+	defer func() { finishAnnouncements(rec) }()
 	alive := r.startHeartbeats(ctx, rec.Channel)
 	defer alive.stopAndWait()
 	r.store = r.store.With(store.WithObserver(alive.recordWait))
@@ -36,6 +38,7 @@ func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) 
 	for seen := rec.Revision; ; {
 		alive.setReadRevision(rec)
 		seen = r.reportChanges(rec, seen)
+		announce(rec)
 		if rec.State.Status != began.Status || rec.State.Back != began.Back || rec.State.Over() {
 			return rec, nil
 		}
@@ -57,6 +60,9 @@ func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) 
 		case err != nil:
 			return rec, err
 		case in == Fail, in == GateBad:
+			if rec.State.Status == Aborting {
+				_ = rec.applyChange(ctx, r.store, Change{Input: Fail, By: r.author, Why: why}) // the caller gets the failure in any case
+			}
 			return rec, fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, failure)
 		case in == inputAbortTooLate && !rec.State.ByRollback:
 			return rec, errors.Join(failure, rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why}))

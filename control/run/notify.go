@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
@@ -34,7 +35,19 @@ type notifier struct {
 	log                  *slog.Logger
 	panelURL             string // the default of [plan.Notify.Panel]
 	sender               *notify.Sender
-	lastNotifiedRevision int64
+	lastNotifiedRevision int64 // 0: begin with the last change
+	possible             func(*Record) []Input
+}
+
+// adviceTimeout limits the read of the processes for the advice in a message. After it, the record alone decides.
+const adviceTimeout = 2 * time.Second
+
+func (r *Runner) newNotifier(ctx context.Context) *notifier {
+	return &notifier{log: r.log, panelURL: r.panelURL, possible: func(rec *Record) []Input {
+		ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
+		defer cancel()
+		return r.Possible(ctx, rec)
+	}}
 }
 
 // notifyChanges sends the changes in the record's log that were not sent yet. A runner that takes over a
@@ -56,7 +69,7 @@ func (n *notifier) notifyChanges(rec *Record) {
 		if err != nil {
 			n.log.Warn("release: a notification was not delivered", "channel", rec.Channel, "error", err)
 		}
-		n.lastNotifiedRevision = rec.Log[len(rec.Log)-1].Revision - 1
+		n.lastNotifiedRevision = cmp.Or(n.lastNotifiedRevision, rec.Log[len(rec.Log)-1].Revision-1)
 	}
 	for i, c := range rec.Log {
 		if c.Revision <= n.lastNotifiedRevision {
@@ -67,7 +80,12 @@ func (n *notifier) notifyChanges(rec *Record) {
 		if i+1 < len(rec.Log) {
 			next = rec.Log[i+1].Step
 		}
+		if c.Input == Done && (c.Status == Aborted || c.Status == GivenUp) {
+			c.Why = outbound.RedactURLs(reasonToGoBack(rec.Log[:i+1]))
+		}
+		advice := suggestOperatorAction(rec, c, n.possible)
 		for _, m := range newNotifications(rec, c, next) {
+			m.Next = advice
 			m.Health, m.IsLastChanceToAbort = lastVerdict(rec.Log[:i+1]), c.IsLastChanceToAbort
 			m.Text += verdictText(m)
 			n.sender.Send(m)
@@ -87,17 +105,24 @@ func (n *notifier) close() {
 // newNotifications returns one message for each event of a change. next is the step of the release after
 // the change.
 func newNotifications(rec *Record, c Change, next string) []notify.Message {
+	if c.Input == Fail || c.Input == GateBad { // the output of a command may contain the URL that it has called
+		c.Why = outbound.RedactURLs(c.Why)
+	}
 	var all []notify.Message
 	for _, e := range eventsForChange(c) {
 		m := notify.Message{
 			APIVersion: sdk.APIVersion, Event: e, Channel: rec.Channel, Release: rec.Release(), Stage: rec.Stage, At: c.At, By: c.By,
 			ID:   path.Join(rec.Stage, rec.Channel, rec.Release(), strconv.FormatInt(c.Revision, 10), string(e)),
-			Step: c.Step, Status: string(c.Status), Why: c.Why, Note: rec.plan.Note, Next: suggestOperatorAction(rec, c),
+			Step: c.Step, Status: string(c.Status), Why: c.Why, Note: rec.plan.Note,
+			IsRollback: c.IsRollback, HasNewCodeTraffic: c.HasNewCodeTraffic,
 		}
 		if e == plan.StepBegun {
 			m.Step = next
 		}
 		m.Text = fmt.Sprintf("%s: release %s: %s: %s (%s, by %s)", m.Channel, m.Release, m.Event, m.Step, m.Status, m.By)
+		if m.IsRollback {
+			m.Text += ": rollback"
+		}
 		if m.Why != "" {
 			m.Text += ": " + m.Why
 		}
@@ -110,6 +135,9 @@ func newNotifications(rec *Record, c Change, next string) []notify.Message {
 func verdictText(m notify.Message) (text string) {
 	if m.Health != "" && !strings.Contains(m.Why, m.Health) {
 		text += "; health: " + m.Health
+	}
+	if m.HasNewCodeTraffic {
+		text += "; the new code still gets requests"
 	}
 	if m.IsLastChanceToAbort {
 		text += "; " + LastChance
@@ -130,14 +158,20 @@ func eventsForChange(c Change) []plan.Event {
 			all = append(all, plan.StepEnded)
 		}
 	case Fail, inputAbortTooLate:
-		if c.Status != Failed {
-			return nil // the runner retries an abort every few seconds
+		if c.Status == Running {
+			break // a rollback continues in another way
 		}
 		all = append(all, plan.StepFailed)
+	case Rollback:
+		if c.Status != Aborting {
+			all = append(all, plan.AbortBegun)
+		}
 	case GateBad:
 		all = append(all, plan.GateFailed)
 	}
 	switch {
+	case c.isBlockedAbort():
+		all = append(all, plan.NeedsPerson)
 	case c.Status == Aborting:
 		all = append(all, plan.AbortBegun)
 	case c.Status == Completed, c.Status == GivenUp:

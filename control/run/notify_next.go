@@ -22,22 +22,28 @@ var operatorActions = []struct {
 
 // suggestOperatorAction returns what an operator can do after a change. It returns "" if the release needs no
 // operator, or has changed again since.
-func suggestOperatorAction(rec *Record, c Change) string {
+func suggestOperatorAction(rec *Record, c Change, possible func(*Record) []Input) string {
 	switch {
 	case c.Revision != rec.Log[len(rec.Log)-1].Revision:
 		return ""
-	case c.Status == Waiting, c.Status == Failed, c.Status == Aborted:
-	case c.IsLastChanceToAbort && !rec.Step().Manual:
+	case c.Status == Waiting, c.Status == Failed, c.Status == Aborted, c.isBlockedAbort():
+	case c.IsLastChanceToAbort && !rec.Step().Manual && slices.Contains(possible(rec), Abort):
 		return fmt.Sprintf("if the new code is bad, run \"bluegreen %s %s\" now", Abort, rec.Channel)
 	default:
 		return ""
 	}
 	var commands []string
-	legal := rec.Legal()
+	legal := possible(rec)
 	for _, choice := range operatorActions {
 		if slices.Contains(legal, choice.input) {
 			commands = append(commands, fmt.Sprintf("\"bluegreen %s %s\" %s", choice.input, rec.Channel, choice.effect))
 		}
+	}
+	if c.isBlockedAbort() {
+		return strings.Join(append([]string{"remove the cause (a runner then continues the abort; without one, repeat your command)"}, commands...), ", or run ")
+	}
+	if len(commands) == 0 {
+		return ""
 	}
 	first := "find the cause"
 	switch step := rec.Step(); {

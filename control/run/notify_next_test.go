@@ -28,10 +28,10 @@ func TestSuggestedOperatorActionFitsState(t *testing.T) {
 		}
 		rec.State.Status = tt.status
 		rec.Log = []Change{{Revision: 1, Status: tt.status}, {Revision: 2, Status: tt.status}}
-		if got := newNotifications(rec, Change{Revision: 2, Input: Done, Status: tt.status, IsLastChanceToAbort: rec.IsLastChanceToAbort()}, "")[0].Next; got != tt.want {
+		if got := suggestOperatorAction(rec, Change{Revision: 2, Input: Done, Status: tt.status, IsLastChanceToAbort: rec.IsLastChanceToAbort()}, (*Record).Legal); got != tt.want {
 			t.Errorf("%s, %s: got %s\nwant %s", tt.phase, tt.status, got, tt.want)
 		}
-		if got := suggestOperatorAction(rec, rec.Log[0]); got != "" {
+		if got := suggestOperatorAction(rec, rec.Log[0], (*Record).Legal); got != "" {
 			t.Errorf("%s, %s: got %s for an older change", tt.phase, tt.status, got)
 		}
 	}

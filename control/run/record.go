@@ -56,6 +56,7 @@ type Record struct {
 	// BeginsWith replaces the first colour of the plan if the other one was down; otherwise it is neutral.
 	BeginsWith sdk.Color `yaml:"beginsWith,omitempty" json:"beginsWith,omitzero"`
 
+	failure    error // of the last work on the state, until the next change
 	storedText string
 	plan       *plan.Plan
 	machine    *Machine
@@ -80,6 +81,13 @@ type Change struct {
 	Asked string `yaml:"asked,omitempty" json:"asked,omitempty"`
 	// IsLastChanceToAbort is the result of [Record.IsLastChanceToAbort] after the change.
 	IsLastChanceToAbort bool `yaml:"lastChanceToAbort,omitempty" json:"lastChanceToAbort,omitempty"`
+	// IsRollback is the result of [State.IsRollback] after the change.
+	IsRollback bool `yaml:"rollback,omitempty" json:"rollback,omitempty"`
+	// HasNewCodeTraffic means that an abort has failed while the new code still has a share.
+	HasNewCodeTraffic bool `yaml:"newCodeHasTraffic,omitempty" json:"newCodeHasTraffic,omitempty"`
+	// Cause classifies a [Fail] for programs. It is the result of the error's method FailureCause() string,
+	// or "step". It is "" in records of earlier versions.
+	Cause string `yaml:"cause,omitempty" json:"cause,omitempty"`
 }
 
 // String returns the change as one line of text.
@@ -278,7 +286,7 @@ func (r *Record) applyChange(ctx context.Context, s *store.Store, c Change) erro
 	}
 	c.Revision, c.At, c.Step, c.Status = changed.Revision, now, r.Step().String(), next.Status
 	c.IsLastChanceToAbort = changed.IsLastChanceToAbort()
-	changed.Log = append(append([]Change(nil), r.Log...), c)
+	changed.addToLog(c, doc.Channel)
 	if err := changed.save(ctx, s); err != nil {
 		return err
 	}

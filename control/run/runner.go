@@ -154,7 +154,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 	defer alive.stopAndWait()
 	r.store = r.store.With(store.WithObserver(alive.recordWait))
 	seen := int64(0)
-	notifier := &notifier{log: r.log, panelURL: r.panelURL}
+	notifier := r.newNotifier(ctx)
 	defer notifier.close()
 	for {
 		next, err := loadRecord(ctx, r.store, channel, rec)
@@ -254,6 +254,7 @@ func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then I
 	for {
 		select {
 		case err := <-done:
+			rec.failure = err
 			switch {
 			case ctx.Err() != nil:
 				return "", "", context.Cause(ctx)

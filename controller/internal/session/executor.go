@@ -28,9 +28,29 @@ type executor struct {
 // pollInterval is the time between two checks of the pods.
 const pollInterval = 500 * time.Millisecond
 
-// errNoPods begins the reason of a step that has failed because pods did not come. The text is
-// stored with the release, and [CanContinue] recognises it there.
-var errNoPods = errors.New("pods are missing")
+// errNoPods is the error of a step that has failed because pods did not come.
+var errNoPods noPodsError
+
+type noPodsError struct{}
+
+func (noPodsError) Error() string { return "pods are missing" }
+
+// FailureCause returns the value for [run.Change.Cause].
+func (noPodsError) FailureCause() string { return "no-pods" }
+
+// hasFailedForPods reports whether the release has stopped with [errNoPods].
+func hasFailedForPods(rec *run.Record) bool {
+	for _, c := range slices.Backward(rec.Log) {
+		switch {
+		case c.Input == run.Override:
+		case c.Cause == "": // records of earlier versions have only the text
+			return strings.Contains(c.Why, errNoPods.Error())
+		default:
+			return c.Cause == errNoPods.FailureCause()
+		}
+	}
+	return false
+}
 
 // Check implements [run.Controller]. Others may write to Nacos, so a stored plan needs the same
 // check as the plan of an object.
@@ -157,7 +177,7 @@ func deploymentShortages(v *cluster.View, s *State, color sdk.Color, code releas
 // now. So a release goes on by itself after an image was pushed late, or a node was added.
 func CanContinue(v *cluster.View, s *State) bool {
 	p := s.Progress
-	if p.State.Status != run.Failed || !strings.Contains(p.State.Why, errNoPods.Error()) {
+	if p.State.Status != run.Failed || !hasFailedForPods(s.Record) {
 		return false
 	}
 	if step := p.Step(); step.Kind == plan.DeployTo {
