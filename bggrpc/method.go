@@ -20,17 +20,19 @@ func isBuiltinGRPCMethod(method string) bool {
 	return ok && (strings.HasPrefix(rest, "health.") || strings.HasPrefix(rest, "reflection.") || strings.HasPrefix(rest, "channelz."))
 }
 
-// isServerError reports whether an error is a fault of the server, by the same codes as OpenTelemetry.
-// Other errors, such as NotFound, are correct responses to the request.
-func isServerError(err error) bool {
-	if err == nil {
-		return false
-	}
+// codeOf returns the code with which grpc-go answers a handler's error.
+func codeOf(err error) codes.Code {
 	s, ok := status.FromError(err)
 	if !ok {
 		s = status.FromContextError(err)
 	}
-	switch s.Code() {
+	return s.Code()
+}
+
+// isServerError reports whether an error is a fault of the server, by the same codes as OpenTelemetry.
+// Other errors, such as NotFound, are correct responses to the request.
+func isServerError(err error) bool {
+	switch codeOf(err) {
 	case codes.Unknown, codes.DeadlineExceeded, codes.Unimplemented, codes.Internal, codes.Unavailable, codes.DataLoss:
 		return true
 	}

@@ -70,7 +70,7 @@ func (h requestHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 		}
 	case *stats.End:
 		if r, ok := ctx.Value(requestKey{}).(*request); ok && r.work != (tracing.Work{}) {
-			r.work.End(tracing.Result{Failed: isServerError(e.Error)})
+			r.work.End(tracing.Result{Failed: isServerError(e.Error), Code: codeOf(e.Error).String()})
 			r.work = tracing.Work{}
 		}
 	}

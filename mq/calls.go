@@ -4,9 +4,11 @@ import (
 	"context"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -14,11 +16,12 @@ import (
 // Calls runs and counts the handler calls of one [Member]. A [Driver] passes every call through
 // it. Its methods may be called concurrently.
 type Calls struct {
-	client    *sdk.Client
-	tracer    *tracing.Tracer
-	group     string
-	baseGroup string // the group without its colour
-	isOwner   Judge
+	client         *sdk.Client
+	tracer         *tracing.Tracer
+	group          string
+	baseGroup      string // the group without its colour
+	isOwner        Judge
+	operationNames sync.Map // by topic
 
 	ownedMessages, skippedMessages, failedMessages, inFlight, messagesAwaitingEpoch atomic.Int64
 }
@@ -52,6 +55,7 @@ type Delivery struct {
 	Topic    string
 	ID       string // of the first message
 	Messages int
+	IsRetry  bool // the first message was delivered before
 }
 
 // Handle calls handler, which reports whether it has succeeded. ctx and trail are those of the
@@ -62,11 +66,20 @@ func (c *Calls) Handle(ctx context.Context, trail *tracing.Trail, d Delivery, ha
 	if trail == nil {
 		ctx = lostcontext.Mark(ctx)
 	}
-	c.tracer.Handle(trail, tracing.Operation{Kind: sdk.KindMQ, Name: c.baseGroup}, func() tracing.Result {
+	c.tracer.Handle(trail, tracing.Operation{Kind: sdk.KindMQ, Name: c.operationName(d.Topic), Path: c.baseGroup}, func() tracing.Result {
 		succeeded = c.callHandler(ctx, d, handler)
-		return tracing.Result{Failed: !succeeded}
+		return tracing.Result{Failed: !succeeded, IsRetry: d.IsRetry}
 	})
 	return succeeded
+}
+
+// operationName returns the name under which the gate health compares the group's messages of a topic.
+func (c *Calls) operationName(topic string) string {
+	name, ok := c.operationNames.Load(topic)
+	if !ok {
+		name, _ = c.operationNames.LoadOrStore(strings.Clone(topic), outcome.MessageOperation(c.baseGroup, topic, c.group == c.baseGroup))
+	}
+	return name.(string)
 }
 
 // callHandler calls handler, counts its messages and recovers its panic.

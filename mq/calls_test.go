@@ -32,10 +32,12 @@ func TestFailedHandlersAreCounted(t *testing.T) {
 		} {
 			seed++
 			ctx, trail := tracing.New(client).Receive(t.Context(), fmt.Sprintf("#%d~shop:b:1", seed), true)
-			mq.NewCalls(client, group, nil).Handle(ctx, trail, mq.Delivery{Messages: 1}, handler)
+			mq.NewCalls(client, group, nil).Handle(ctx, trail, mq.Delivery{Topic: "paid", Messages: 1}, handler)
+			ctx, trail = tracing.New(client).Receive(t.Context(), fmt.Sprintf("#%d~shop:b:1", 100+seed), true)
+			mq.NewCalls(client, group, nil).Handle(ctx, trail, mq.Delivery{Topic: "paid", Messages: 1, IsRetry: true}, handler)
 		}
 	}
-	if got, want := sdktest.Outcomes(t, client, "shop"), "message orders blue 4/6"; got != want {
+	if got, want := sdktest.Outcomes(t, client, "shop"), "message orders (base) paid blue 2/3, message orders paid blue 2/3"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

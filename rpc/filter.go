@@ -234,7 +234,7 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 	var res result.Result
 	f.tracer.Handle(trail, tracing.Operation{Name: inv.MethodName(), IsStream: isStream(inv)}, func() tracing.Result {
 		res = invoker.Invoke(ctx, inv)
-		return tracing.Result{Failed: res != nil && res.Error() != nil}
+		return resultOf(res)
 	})
 	return res
 }

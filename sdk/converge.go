@@ -132,7 +132,7 @@ func (c *Client) buildReport() (Report, []string) {
 	parts := slices.Clone(c.parts)
 	c.mu.Unlock()
 	keys := c.addSections(&r, parts)
-	works, outcomes := map[string][]Work{}, map[string]string{}
+	works, outcomes := map[string][]Work{}, map[string]outcomeTexts{}
 	c.sampleOutcomes(r.At) // the rules may be newer than the last sample
 	for _, ch := range rules.Channels() {
 		works[ch.Name], outcomes[ch.Name] = c.collectWork(parts, ch), c.outcomesOf(rules, ch, r.At)
@@ -155,7 +155,7 @@ func (c *Client) buildReport() (Report, []string) {
 		if !ch.IsActive() && !ch.Has(c.id.Service) && !slices.Contains(recent, ch) {
 			continue
 		}
-		p.Work, p.Outcomes = works[ch.Name], outcomes[ch.Name]
+		p.Work, p.Outcomes, p.Totals = works[ch.Name], outcomes[ch.Name].history, outcomes[ch.Name].totals
 		p.Channel = ch.Name // the revision and hash are those that the parts were asked about
 		count := c.activity.Counter(ch.Name)
 		count.fillReport(&p)

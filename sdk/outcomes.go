@@ -1,6 +1,8 @@
 package sdk
 
 import (
+	"runtime"
+	"runtime/metrics"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -27,21 +29,33 @@ func (c *Client) sampleOutcomes(now time.Time) {
 			continue
 		}
 		r := outcome.Release{Channel: ch.Name, ID: ch.Release.ID, IsMember: c.id.Color != Neutral && ch.Has(c.id.Service)}
+		r.ReportInterval = rules.maxOutcomeReportGap()
 		for _, color := range Colors {
-			r.IsOut[color] = ch.StageOf(color) == Out
+			r.IsOut[color], r.Share[color] = ch.StageOf(color) == Out, ch.Share.Of(color)
 		}
 		releases = append(releases, r)
 	}
 	c.outcomes.Sample(now, releases)
 }
 
-// outcomesOf returns the value of [ChannelReport.Outcomes].
-func (c *Client) outcomesOf(rules *Rules, ch *Channel, now time.Time) string {
+// maxOutcomeReportGap returns the longest time between two reports of a process with new outcomes.
+func (r *Rules) maxOutcomeReportGap() time.Duration {
+	return r.minOutcomeReportGap() + r.reportJitter() + sampleInterval
+}
+
+// outcomeTexts has the values of [ChannelReport.Outcomes] and [ChannelReport.Totals].
+type outcomeTexts struct{ history, totals string }
+
+func (c *Client) outcomesOf(rules *Rules, ch *Channel, now time.Time) (texts outcomeTexts) {
 	counts := c.outcomes.Channel(ch.Name)
 	if counts == nil || !ch.IsActive() {
-		return ""
+		return texts
 	}
-	return counts.Text(now, rules.minOutcomeReportGap()+rules.reportJitter()+sampleInterval)
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(heap)
+	texts.totals = counts.TotalsText(now, int64(heap[0].Value.Uint64()), int64(runtime.NumGoroutine()))
+	texts.history = counts.Text(now, rules.maxOutcomeReportGap())
+	return texts
 }
 
 // isOutcomeReportDue reports whether there are outcomes that the last report did not have, and that

@@ -62,6 +62,8 @@ type ChannelReport struct {
 	// control/gate. The text is opaque. It is "" if the channel is idle or the process does not count
 	// them.
 	Outcomes string `json:",omitempty" yaml:",omitempty"`
+	// Totals contains the results of each operation, like Outcomes. Earlier versions do not report it.
+	Totals string `json:",omitempty" yaml:",omitempty"`
 	// Tasks names the oldest work that counts on a colour without a share. See
 	// [Activity.Track].
 	Tasks []string `json:",omitempty" yaml:",omitempty"`

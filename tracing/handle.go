@@ -20,6 +20,11 @@ type Operation struct {
 // Result says how a request has ended.
 type Result struct {
 	Failed bool
+	// Code is an HTTP status such as "404", or the name of an RPC code such as "NotFound". It must come from a
+	// small, fixed set, and may be "". Without Failed, a code other than "OK" and 1xx to 3xx is a rejection.
+	Code string
+	// IsRetry marks a later attempt of a message. The gate health judges only the first one.
+	IsRetry bool
 }
 
 // Handle runs the handler of a request, a message or a run of a job. All adapters use it. trail comes
@@ -69,8 +74,6 @@ func (w Work) End(result Result) {
 
 // closeWith ends the request of a handler.
 func (t *Trail) closeWith(result Result) {
-	if result.Failed {
-		t.Fail()
-	}
+	t.setResult(result)
 	t.Close()
 }

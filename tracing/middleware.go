@@ -114,8 +114,12 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w = hijackTracker{w, h.tracer}
 	}
 	h.tracer.Handle(trail, Operation{Path: r.URL.Path, IsStream: isWebSocket(r)}, func() Result {
+		defer trail.setRouteFromPattern(r)
 		h.next.ServeHTTP(w, r)
-		return Result{Failed: isRecorded && trail.status >= http.StatusInternalServerError}
+		if !isRecorded {
+			return Result{}
+		}
+		return resultOfStatus(trail.status)
 	})
 }
 

@@ -8,15 +8,26 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// markSeedAsTester returns the seed with the mark of testers if a pass or an entry rule has made one of
-// the decisions.
-func markSeedAsTester(seed sdk.Seed, ds []sdk.Decision) sdk.Seed {
+// testerRulePrefix begins the names of the entry rules that select testers.
+const testerRulePrefix = "test"
+
+// markSeed returns the seed with the mark of testers if a pass or a rule for testers has made one of the
+// decisions. Otherwise it marks the user, by the first channel whose key the request has.
+func markSeed(rules *sdk.Rules, request sdk.Request, ds []sdk.Decision) sdk.Seed {
 	for i := range ds {
-		if r := string(ds[i].Reason); r == string(sdk.ByPass) || strings.HasPrefix(r, "entry:") || strings.HasPrefix(r, "chance:") {
-			return sdk.Seed(outcome.MarkTester(uint32(seed)))
+		kind, rule, _ := strings.Cut(string(ds[i].Reason), ":")
+		if ds[i].Reason == sdk.ByPass || (kind == "entry" || kind == "chance") && strings.HasPrefix(rule, testerRulePrefix) {
+			return sdk.Seed(outcome.MarkTester(uint32(request.Seed)))
 		}
 	}
-	return seed
+	for i := 0; i < len(ds) && request.Attributes != nil; i++ {
+		if ch := rules.Channel(ds[i].Channel); ch != nil && ch.Key != "" {
+			if key, _ := request.Attributes(ch.Key); key != "" {
+				return sdk.Seed(outcome.MarkUser(uint32(request.Seed), ch.Release.ID, key))
+			}
+		}
+	}
+	return request.Seed
 }
 
 // SetOperation says what an open request does, so that the gate health compares it with requests of
@@ -25,7 +36,7 @@ func markSeedAsTester(seed sdk.Seed, ds []sdk.Decision) sdk.Seed {
 //
 // kind is [sdk.KindMQ] with the base group as the name, [sdk.KindJob]
 // with the name of the job, or "" with the name of a method. Names must come from a small, fixed
-// set: a process keeps 64 of each kind.
+// set: a process keeps 512.
 func (t *Trail) SetOperation(kind, name string) {
 	if t == nil {
 		return
@@ -38,6 +49,23 @@ func (t *Trail) SetOperation(kind, name string) {
 		t.kind = outcome.Message
 	case sdk.KindJob:
 		t.kind = outcome.Job
+	}
+	t.countAsRunning()
+}
+
+// countAsRunning lets the gate health see a request of the process's own channel that never ends. The caller
+// holds t.mu.
+func (t *Trail) countAsRunning() {
+	if t.activity == nil || t.hasEnded || t.isTester() || t.isStream.Load() {
+		return
+	}
+	ds := t.state.Load().decisions
+	for i := range ds {
+		if counts := t.counters.outcomes.Channel(ds[i].Channel); counts != nil && counts.IsMember() {
+			key, _ := t.outcomeKey(&ds[i], true)
+			t.running.End()
+			t.running = counts.Begin(key)
+		}
 	}
 }
 
@@ -56,6 +84,7 @@ func (t *Trail) startLatencyTimer() {
 
 // countOutcome counts a request that has ended. The caller holds t.mu.
 func (t *Trail) countOutcome() {
+	t.running.End()
 	took, isTester := outcome.Untimed, t.isTester()
 	if !t.startedAt.IsZero() {
 		took = time.Since(t.startedAt)
@@ -75,7 +104,11 @@ func (t *Trail) countOutcome() {
 		}
 		if counts := t.counters.outcomes.Channel(d.Channel); counts != nil && !isTester {
 			if key, ok := t.outcomeKey(d, counts.IsMember()); ok {
-				counts.Count(key, uint32(t.seed), t.hasFailed, took)
+				r := outcome.Request{Key: key, Seed: uint32(t.seed), HasFailed: t.hasFailed, IsRetry: t.isRetry, Code: t.code, Took: took, Marks: t.marks}
+				if counts.IsMember() {
+					r.Route = t.route
+				}
+				counts.CountRequest(&r)
 			}
 		}
 	}

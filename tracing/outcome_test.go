@@ -2,6 +2,7 @@ package tracing_test
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -15,13 +16,15 @@ import (
 )
 
 // newOutcomeCountingTracer returns a tracer that counts outcomes in the channel "shop". All requests go to green, except
-// those of the user ann.
+// those of the tester ann and the user bob.
 func newOutcomeCountingTracer(t *testing.T, service string, color sdk.Color) *tracing.Tracer {
 	t.Helper()
 	shop := activeChannel("shop", 0, "order")
 	shop.Share = sdk.PerColor[int]{Blue: 1, Green: 999_999}
 	shop.Requires = []string{"entry-rules"}
-	shop.Entry = []sdk.EntryRule{{Name: "staff", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "user", In: []string{"ann"}}}}}
+	shop.Entry = []sdk.EntryRule{{Name: "testers", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "user", In: []string{"ann"}}}}}
+	shop.Key = "user"
+	shop.Entry = append(shop.Entry, sdk.EntryRule{Name: "friends", Color: sdk.Blue, When: []sdk.Condition{{Attribute: "user", In: []string{"bob"}}}})
 	tracer := newTracer(t, service, color, shop)
 	sdktest.Outcomes(t, tracer.Client(), "shop")
 	return tracer
@@ -37,6 +40,8 @@ func runFailingRequest(tracer *tracing.Tracer, trail *tracing.Trail, kind, name 
 	if name != "" {
 		trail.SetOperation(kind, name)
 	}
+	trail.RecordCall("payment")
+	trail.RecordOutcome("paid", false)
 	trail.Fail()
 	trail.Close()
 }
@@ -129,5 +134,40 @@ func TestCountingOutcomesDoesNotAllocate(t *testing.T) {
 	without := testing.AllocsPerRun(100, func() { receive() })
 	if with := testing.AllocsPerRun(100, func() { runFailingRequest(tracer, receive(), "", "Place") }); with != without {
 		t.Errorf("got %g allocations, want the %g of a request that is not counted", with, without)
+	}
+}
+
+func TestUserOfGrayRuleIsCountedAsOneUser(t *testing.T) {
+	gateway := newOutcomeCountingTracer(t, "gateway", sdk.Neutral)
+	for id := range byte(3) {
+		_, trail := gateway.Start(contextWithTraceID(t.Context(), id+1), func(string) (string, bool) { return "bob", true })
+		runFailingRequest(gateway, trail, "", "")
+	}
+	if got := sdktest.Totals(t, gateway.Client(), "shop").Users; len(got) != 2 || got[0].User != got[1].User || got[0].Count != 3 || sdk.Color(got[0].Color) != sdk.Blue {
+		t.Errorf("got %+v, want one user with 3 failures and missed outcomes on blue", got)
+	}
+}
+
+func TestMiddlewareCountsResultsByRoute(t *testing.T) {
+	tracer, mux := newOutcomeCountingTracer(t, "order", sdk.Blue), http.NewServeMux()
+	mux.HandleFunc("GET /item/{id}", func(_ http.ResponseWriter, r *http.Request) { tracing.FromContext(r.Context()).RecordCall("stock") })
+	mux.HandleFunc("/own/", func(w http.ResponseWriter, r *http.Request) {
+		tracing.FromContext(r.Context()).SetRoute("/own/:id")
+		w.WriteHeader(http.StatusFound)
+	})
+	for i, path := range []string{"/item/1", "/item/2", "/own/1", "/unknown"} {
+		r := httptest.NewRequestWithContext(contextWithTraceID(t.Context(), byte(i+1)), http.MethodGet, path, nil)
+		tracer.Middleware()(mux).ServeHTTP(httptest.NewRecorder(), r)
+	}
+	got := map[string]int64{}
+	for _, o := range sdktest.Totals(t, tracer.Client(), "shop").Operations {
+		for _, m := range o.Marks {
+			if m.Name != "" {
+				got[o.Name+" "+m.Name] = m.All()
+			}
+		}
+	}
+	if want := map[string]int64{"GET /item/{id} 200": 2, "GET /item/{id} stock": 2, "/own/:id 302": 1, " 404": 1}; !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

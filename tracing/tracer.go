@@ -112,7 +112,7 @@ func (t *Tracer) newRootTrail(ctx context.Context, rules *sdk.Rules, lane string
 	n := &trailContext{trail: Trail{seed: request.Seed, lane: lane, isRoot: true, counters: t.counters}}
 	trail := &n.trail
 	ds := rules.DecideRoot(t.caller(), request, trail.inlineDecisions[:0])
-	trail.seed = markSeedAsTester(trail.seed, ds)
+	trail.seed = markSeed(rules, request, ds)
 	trail.setInitialState(ds, "")
 	return t.attachTrail(ctx, n)
 }
@@ -253,7 +253,7 @@ func (t *Tracer) newInboundTrail(rules *sdk.Rules, text, lane string, request sd
 	}
 	if request.Attributes != nil { // Arrive does not return the reason of a decision that it makes
 		var buf [maxInlineDecisions]sdk.Decision
-		trail.seed = markSeedAsTester(trail.seed, rules.DecideRoot(t.caller(), request, buf[:0]))
+		trail.seed = markSeed(rules, request, rules.DecideRoot(t.caller(), request, buf[:0]))
 	}
 	ds := rules.Arrive(t.caller(), request, trail.inlineDecisions[:0])
 	for i := range ds {

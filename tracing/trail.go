@@ -35,10 +35,14 @@ type Trail struct {
 	mu             sync.Mutex // held by writers only
 	hasEnded       bool
 	hasFailed      bool
+	isRetry        bool
 	reportsFailure bool         // the process handles the request and reports its failure
 	kind           outcome.Kind // see SetOperation
 	retainCount    int32
 	operation      string
+	route, code    string
+	marks          outcome.MarkSet
+	running        outcome.Running
 	activity       *sdk.Activity // counters of the open trail; nil: the trail is not open
 	strayChannels  []string      // channels in which the request counts as stray
 	startedAt      time.Time     // zero: the request is not timed

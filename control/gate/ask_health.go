@@ -31,7 +31,7 @@ func (k *Evaluator) checkHealth(ctx context.Context, settings *plan.Health, s Su
 		return checkErrorAnswer(err)
 	}
 	reports, unreadable := k.Agents(ctx)
-	t := Trial{Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now(), Accepted: s.Accepted}
+	t := Trial{Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now(), Accepted: s.Accepted, isFinal: s.Need == Final}
 	known, _ := k.monitors.LoadOrStore(s.Channel, &Monitor{})
 	m := known.(*Monitor)
 	h := m.Judge(ctx, t, unreadable, k.Load)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -19,19 +20,67 @@ func (j *healthAnalysis) collectFindings(h *Health) {
 	for _, s := range j.services {
 		all = append(all, j.historyFindings(s)...)
 	}
+	all = append(j.mergeTotalsFindings(all, j.totalsFindings()), j.findRequired(h.Operations)...)
 	var candidates []Finding
 	for _, f := range all {
-		isAccepted := f.State != Worse && slices.Contains(j.Accepted, f.Name)
+		isAccepted := f.State != Worse && slices.Contains(j.Accepted, f.Name) || j.isExpected(f)
 		if !isAccepted && f.retestPercent > 0 && h.RetestPercent != retest.ForFailures {
 			h.RetestPercent = f.retestPercent
 		}
 		if !isAccepted && !f.isNote {
 			candidates = append(candidates, f)
 		} else if f.State != "" && j.Channel.Has(f.Service) {
+			f.State = Different
 			h.Notes = append(h.Notes, f)
 		}
 	}
 	h.Findings = j.orderByCause(candidates)
+}
+
+// mergeTotalsFindings adds the findings of the totals to those of the history, so that each fault appears once.
+func (j *healthAnalysis) mergeTotalsFindings(all, ofTotals []Finding) []Finding {
+	fromHistory := len(all)
+	for _, f := range ofTotals {
+		namedOperations, isCovered := 0, false
+		for _, other := range ofTotals {
+			if other.Service == f.Service && other.Name == f.Name && other.Operation != "" {
+				namedOperations, isCovered = namedOperations+1, severity(other.State) >= severity(f.State)
+			}
+			if other.Hosts != "" && other.subject() == f.subject() && j.calls(f.Service, other.Service) {
+				f.Hosts, f.Name, f.State, f.retestPercent = other.Hosts, other.Name, other.State, 0
+			}
+		}
+		i := slices.IndexFunc(all[:fromHistory], func(o Finding) bool {
+			return o.Service == f.Service && o.Name == f.Name && (o.Operation == f.Operation || o.Operation == "" && namedOperations == 1)
+		})
+		switch {
+		case f.Operation == "" && namedOperations == 1 && isCovered:
+		case i < 0:
+			all = append(all, f)
+		case severity(f.State) > severity(all[i].State) || f.State == all[i].State && all[i].Operation != f.Operation:
+			f.evidenceStrength, f.retestPercent = max(f.evidenceStrength, all[i].evidenceStrength), cmp.Or(f.retestPercent, all[i].retestPercent)
+			all[i] = f
+		}
+	}
+	return all
+}
+
+// calls reports whether a service calls another one, also through others.
+func (j *healthAnalysis) calls(caller, callee string) bool {
+	return slices.ContainsFunc(j.services, func(s *serviceAnalysis) bool { return s.name == caller && s.transitiveCallees[callee] })
+}
+
+// isExpected reports whether the plan declares a finding. A declared answer also covers the sum of the service's
+// operations, and the callers that pass it on. Only tolerances excuse proven failures and slowness.
+func (j *healthAnalysis) isExpected(f Finding) bool {
+	if j.Settings == nil || f.State == Worse && (f.Measure == "" || f.Measure == measureDuration) {
+		return false
+	}
+	return slices.ContainsFunc(j.Settings.Expect, func(name string) bool {
+		service, _, _ := strings.Cut(name, " ")
+		isIndirect := service == f.Service && f.Operation == "" || f.Measure == measureAnswer && j.calls(f.Service, service)
+		return name == f.Name || name == f.Service+" "+f.Operation+" "+f.subject() || isIndirect && f.Result != "" && strings.HasSuffix(name, " "+f.subject())
+	})
 }
 
 // orderByCause returns the findings with the most severe state and their causes, with the cause first.
@@ -50,7 +99,7 @@ func (j *healthAnalysis) orderByCause(candidates []Finding) (found []Finding) {
 	// causes reports whether a may be the cause of b. A cause needs less evidence than its effect: the
 	// callers have seen the same failures, and one of them reaches the threshold first by chance.
 	causes := func(a, b Finding) bool {
-		return reaches[b.Service][a.Service] && !reaches[a.Service][b.Service] && ((a.Limit > 0) == (b.Limit > 0) || counts(a)) &&
+		return reaches[b.Service][a.Service] && !reaches[a.Service][b.Service] && ((a.Limit > 0) == (b.Limit > 0) && a.Result == b.Result || counts(a)) &&
 			(counts(a) || a.evidenceStrength >= b.evidenceStrength/3 && a.Of != unitProcesses)
 	}
 	for _, f := range candidates {
@@ -117,6 +166,21 @@ func (j *healthAnalysis) historyFindings(s *serviceAnalysis) (found []Finding) {
 	return found
 }
 
+// isSuspect reports whether the new code looks worse at present. Bursts of failures stop looking so after half
+// a minute, if the old code has had about as many at other times.
+func (c *comparison) isSuspect(now outcome.Slot) bool {
+	if c.evidence.peakStrength < suspiciousEvidenceThreshold || c.samples[c.evidence.lastBadIndex].endSlot+suspicionSlots < now {
+		return false
+	}
+	const clearlyMore = 3
+	is, _ := c.countsAfterSlot(0)
+	if was, _ := c.oldCodeBaseline(0); c.isLatency() || c.evidence.isWorse || is.badRate() > clearlyMore*c.test.toleratedRatio*was.badRate() {
+		return true
+	}
+	recent := slices.DeleteFunc(slices.Clone(c.samples), func(s sample) bool { return s.endSlot+slotsPerMinute/2 < now })
+	return c.test.evaluate(recent).peakStrength >= suspiciousEvidenceThreshold
+}
+
 // classify returns the finding of a comparison, without its figures.
 func (j *healthAnalysis) classify(s *serviceAnalysis, c *comparison) Finding {
 	lastBad, isMild := c.samples[c.evidence.lastBadIndex], c.isLatency() && !c.isExtreme
@@ -127,7 +191,7 @@ func (j *healthAnalysis) classify(s *serviceAnalysis, c *comparison) Finding {
 	switch {
 	case c.isProven:
 		f.State, f.IsAgainstPast = Worse, lastBad.baselineRate > 0 && !c.followsShare()
-	case f.evidenceStrength < suspiciousEvidenceThreshold || lastBad.endSlot+suspicionSlots < outcome.SlotOf(j.counts.reportedUntil):
+	case !c.isSuspect(outcome.SlotOf(j.counts.reportedUntil)):
 		return f
 	default:
 		f.State, f.IsAgainstPast = Undecided, lastBad.baselineRate > 0

@@ -115,7 +115,7 @@ func (c *comparison) oldCodeBaseline(slow time.Duration) (all, recent requestCou
 }
 
 // followsShare reports whether a share gives the old code such work again.
-func (k seriesKey) followsShare() bool { return k.kind != outcome.Job }
+func (k seriesKey) followsShare() bool { return outcome.FollowsShare(k.kind, k.name) }
 
 // runTest tests the comparison.
 func (c *comparison) runTest() {

@@ -37,6 +37,8 @@ type outcomeCounts struct {
 	calleesByService      map[string][]string          // services of the channel that a service calls
 	openingSlots          sdk.PerColor[outcome.Slot]   // see [outcome.History.ReopenedSlot]
 	firstIncompleteSlot   outcome.Slot                 // all processes have reported the slots before it
+	isIdle                []bool                       // by the index of the report: the process has counted nothing since
+	servicesWithoutTotals map[string]bool              // services with a process of an earlier version
 	reportedUntil         time.Time                    // all processes have reported the requests before it
 }
 
@@ -52,6 +54,12 @@ func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *outcomeCo
 		intervals: map[seriesKey][]coloredInterval{}, processCounts: map[string]sdk.PerColor[int]{}, servicesWithoutCounts: map[string]bool{},
 		calleesByService: map[string][]string{}, firstIncompleteSlot: math.MaxInt64, reportedUntil: now,
 	}
+	c.isIdle, c.servicesWithoutTotals = make([]bool, len(reports)), map[string]bool{}
+	for i := range reports {
+		if of, _ := reports[i].Of(ch.Name); of.Outcomes != "" && of.Totals == "" && reports[i].Identity.Color != sdk.Neutral {
+			c.servicesWithoutTotals[reports[i].Identity.Service] = true
+		}
+	}
 	var opened [3][]outcome.Slot
 	for i := range reports {
 		id := &reports[i].Identity
@@ -66,7 +74,7 @@ func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *outcomeCo
 				opened[color] = append(opened[color], slot)
 			}
 		}
-		if len(h.Streams) > 0 && now.Sub(h.CompleteUntil) <= h.MaxReportInterval+reportDelay {
+		if c.isIdle[i] = now.Sub(h.CompleteUntil) > h.MaxReportInterval+reportDelay; len(h.Streams) > 0 && !c.isIdle[i] {
 			c.firstIncompleteSlot = min(c.firstIncompleteSlot, outcome.SlotOf(h.CompleteUntil))
 			if h.CompleteUntil.Before(c.reportedUntil) {
 				c.reportedUntil = h.CompleteUntil
@@ -87,6 +95,9 @@ func (c *outcomeCounts) addStreams(ch *sdk.Channel, id *sdk.Identity, streams []
 	service := id.Service
 	for _, s := range streams {
 		key := seriesKey{service, s.Kind, s.Name}
+		if c.servicesWithoutTotals[service] { // earlier versions do not name the topic
+			key = key.withoutTopic()
+		}
 		if s.Kind == outcome.Attempt {
 			if key = (seriesKey{s.Name, s.Kind, ""}); !ch.Has(s.Name) {
 				continue

@@ -32,6 +32,9 @@ func (j *healthAnalysis) explain(s *serviceAnalysis, c *comparison) explanation 
 	is, was := c.countsAfterSlot(since)
 	excess := float64(is.bad) - c.toleratedRate(was)*float64(is.total)
 	best := j.explainByHosts(c, since)
+	if !c.isLatency() && !best.isCertain {
+		best = cmp.Or(j.totals[s.name].explainByUsers(true, is, c.toleratedRate(was)), best)
+	}
 	for _, other := range j.services {
 		if other != s && !s.transitiveCallees[other.name] {
 			continue

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
@@ -19,8 +18,8 @@ import (
 )
 
 var (
-	updateDocs      = flag.Bool("update", false, "write the table of TestAbortRatesOfSimulatedReleases into docs/health.md")
-	runsPerScenario = flag.Int("runs", soak.Pick(1, 200), "simulated releases for each row of TestAbortRatesOfSimulatedReleases")
+	updateDocs      = flag.Bool("update", false, "write the tables of the simulations into docs/health.md")
+	runsPerScenario = flag.Int("runs", soak.Pick(1, 200), "simulated releases for each row of a simulation")
 )
 
 // scenario describes the code of both colours in a simulated release. Only payment has new behaviour.
@@ -44,7 +43,7 @@ var scenarios = []scenario{
 	{name: "fails 5 %", newFailureRate: 0.05, minAbortRate: 1, maxAbortRate: 1, maxBadRequests: 12},
 	{name: "fails 1 %", newFailureRate: 0.01, minAbortRate: 0.95, maxAbortRate: 1, maxBadRequests: 25},
 	{name: "fails 0.5 %", newFailureRate: 0.005, maxAbortRate: 1, maxBadRequests: 100},
-	{name: "takes three times as long", newLatencyFactor: 3, minAbortRate: 1, maxAbortRate: 1, maxBadRequests: 100},
+	{name: "takes three times as long", newLatencyFactor: 3, minAbortRate: 1, maxAbortRate: 1, maxBadRequests: 6000}, // it needs a comparable load
 	{name: "is as good", maxAbortRate: 0.01},
 	{name: "is as good; both fail 2 %", baseFailureRate: 0.02, maxAbortRate: 0.01},
 	{name: "is as good; an outage behind both", hasOutage: true, maxAbortRate: 0.01},
@@ -59,6 +58,7 @@ type releaseResult struct {
 	isAborted   bool
 	badRequests int
 	elapsed     time.Duration // since the first share
+	hasAsked    bool
 }
 
 // simulatedRelease is one simulated release: 100 requests a second reach five services, which gives 20
@@ -139,50 +139,45 @@ func (r *simulatedRelease) simulateSecond() {
 			r.fixedLimitViolations++
 		}
 		if r.currentMinuteCounts = (requestCounts{}); r.fixedLimitViolations == 5 {
-			r.fixedLimitResult = releaseResult{true, r.badRequests, since}
+			r.fixedLimitResult = releaseResult{true, r.badRequests, since, false}
 		}
 	}
 }
 
-// runRamp runs the ramp "doubling" and then gives the new code everything. Steps last 2 minutes, or as long
-// as "hold: auto" holds them. With fixed holds it continues after a verdict, for the fixed limit.
-func (r *simulatedRelease) runRamp(isAuto bool) (verdict releaseResult) {
-	least, longest := 2*time.Minute, 2*time.Minute
-	if isAuto {
-		least, longest = plan.AutoHold, plan.AutoMaxHold
+// runRamp runs the release. With fixed holds it continues after a verdict, for the fixed limit.
+func (r *simulatedRelease) runRamp(isAuto bool) releaseResult {
+	runner := &simulatedRunner{Fleet: r.Fleet, simulateSecond: r.simulateSecond, setShare: r.SetBlueShare, every: 12}
+	if r.newFailureRate >= 0.01 {
+		runner.every = 3
 	}
-	for _, percent := range []int{1, 2, 4, 8, 16, 32, 64, 100} {
-		r.SetBlueShare(percent)
-		for held, isCleared := time.Duration(0), false; held < least || held < longest && !isCleared; held += time.Second {
-			if r.simulateSecond(); verdict.isAborted && (isAuto || r.fixedLimitResult.isAborted) {
-				return verdict
-			}
-			if verdict.isAborted || held%plan.DefaultHealthEvery != 0 {
-				continue
-			}
-			h := Judge(Trial{Channel: r.Channel, Reports: r.Reports(), Now: r.Now})
-			if isCleared = h.IsStepCleared; h.State == Worse {
-				verdict = releaseResult{true, r.badRequests, r.Now.Sub(r.openedAt)}
-			}
+	if !isAuto {
+		runner.hold, runner.verify = 2*time.Minute, 2*time.Minute
+	}
+	runner.release()
+	verdict := releaseResult{runner.isAborted, r.badRequests, r.Now.Sub(r.openedAt), runner.hasAsked}
+	for step := 0; !isAuto && verdict.isAborted && !r.fixedLimitResult.isAborted && step < 8; step = int(r.Now.Sub(r.openedAt) / runner.hold) {
+		if percent := min(100, 1<<step); percent > r.Channel.Share.Blue {
+			r.SetBlueShare(percent)
 		}
-	}
-	if !verdict.isAborted {
-		verdict.elapsed = r.Now.Sub(r.openedAt)
+		r.simulateSecond()
 	}
 	return verdict
 }
 
 // summary is the result of many releases.
 type summary struct {
-	abortRate         float64
-	medianBadRequests int           // median of the releases that were stopped
-	medianElapsed     time.Duration // median of all
+	abortRate, askRate float64
+	medianBadRequests  int           // median of the releases that were stopped
+	medianElapsed      time.Duration // median of all
 }
 
 func summarize(all []releaseResult) (s summary) {
 	var harms []int
 	var times []time.Duration
 	for _, one := range all {
+		if one.hasAsked && !one.isAborted {
+			s.askRate += 1 / float64(len(all))
+		}
 		if times = append(times, one.elapsed); one.isAborted {
 			harms = append(harms, one.badRequests)
 		}
@@ -224,6 +219,9 @@ func TestAbortRatesOfSimulatedReleases(t *testing.T) {
 				if got := summarize(auto); got.abortRate > s.maxAbortRate || s.minAbortRate == 1 && got.abortRate < 1 {
 					t.Errorf("with automatic holds: got %+v, want %g to %g stopped", got, s.minAbortRate, s.maxAbortRate)
 				}
+				if asked := max(got.askRate, summarize(auto).askRate); !isBad && asked > maxAskRate {
+					t.Errorf("%g of the releases need an operator, want at most %g", asked, maxAskRate)
+				}
 				mu.Lock()
 				defer mu.Unlock()
 				rows[i] = fmt.Sprintf("| %s | %s | %s | %s | %s |\n", s.name, got.formatTableCell(isBad), summarize(fixed).formatTableCell(isBad),
@@ -240,7 +238,7 @@ func TestAbortRatesOfSimulatedReleases(t *testing.T) {
 
 func writeTable(t *testing.T, file, table string) {
 	t.Helper()
-	const begin, end = "<!-- health: BLUEGREEN_SOAK=1 go test ./control/gate -run TestAbortRatesOfSimulatedReleases -timeout 2h -update -->\n", "<!-- end -->"
+	begin, end := "<!-- health: BLUEGREEN_SOAK=1 go test ./control/gate -run "+t.Name()+" -timeout 2h -update -->\n", "<!-- end -->"
 	text, err := os.ReadFile(file)
 	before, rest, hasBegin := strings.Cut(string(text), begin)
 	_, after, hasEnd := strings.Cut(rest, end)

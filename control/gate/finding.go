@@ -12,7 +12,7 @@ import (
 // Finding is one way in which the new code of a service is worse than the old, or differs from it.
 type Finding struct {
 	Service string `json:"service"`
-	// Operation is the method, consumer group or job that stands out; "" if none does.
+	// Operation is the method, route, consumer group or job that stands out; "" if none does.
 	Operation string `json:"operation,omitempty"`
 	// Of says what was counted: calls, requests (whole ones, at their entry), messages, runs, attempts
 	// (calls as their callers saw them), logs (requests, with the logged errors as Bad) or processes
@@ -26,6 +26,18 @@ type Finding struct {
 	Limit time.Duration       `json:"limit,omitempty"`
 	// IsPassedOn means that the service calls another one with the same fault.
 	IsPassedOn bool `json:"passedOn,omitempty"`
+	// Measure is "" for failures, crashes and a Limit. Otherwise it says what Bad counts:
+	//
+	//   - answer: requests that got the status Result
+	//   - outcome: requests whose business outcome Result was not ok
+	//   - calls, sends, reports: answered requests without the service, topic or business outcome Result
+	//   - unfinished: work that has not ended
+	//   - new: failures of work that the old code has not done
+	//   - unused, untried: nothing; the new code has lost the operation, or has not done a required one
+	//   - duration: nothing; All has the typical durations in nanoseconds
+	//   - heap (MiB), goroutines: the value at the start of the step; All has the present one and the old code's peak
+	Measure string `json:"measure,omitempty"`
+	Result  string `json:"result,omitempty"`
 	// State is [Worse], [Different], or [Undecided] for a suspicion.
 	State State `json:"state,omitempty"`
 	// Name identifies the finding while its figures change, such as "order calls payment".
@@ -49,6 +61,52 @@ var unitNameByKind = map[outcome.Kind]string{
 
 const unitProcesses = "processes"
 
+// The values of [Finding.Measure].
+const (
+	measureAnswer     = "answer"
+	measureOutcome    = "outcome"
+	measureCalls      = "calls"
+	measureSends      = "sends"
+	measureReports    = "reports"
+	measureUnfinished = "unfinished"
+	measureNew        = "new"
+	measureUnused     = "unused"
+	measureUntried    = "untried"
+	measureDuration   = "duration"
+	measureHeap       = "heap"
+	measureGoroutines = "goroutines"
+)
+
+// formatByMeasure has the texts of findings. The arguments are the unit, the result, and then the colour, Bad
+// and All, first of the new code and then of the old.
+var formatByMeasure = map[string]string{
+	measureAnswer:     "%[4]s of %[5]s %[1]s got %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
+	measureOutcome:    "%[2]q was not ok in %[4]s of %[5]s %[1]s on %[3]s, %[7]s of %[8]s on %[6]s",
+	measureCalls:      "%[4]s of %[5]s %[1]s did not call %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
+	measureSends:      "%[4]s of %[5]s %[1]s did not send to %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
+	measureReports:    "%[4]s of %[5]s %[1]s did not report %[2]q on %[3]s, %[7]s of %[8]s on %[6]s",
+	measureUnfinished: "%[4]s of %[5]s %[1]s began and did not end on %[3]s, %[7]s of %[8]s on %[6]s",
+	measureNew:        "%[4]s of %[5]s %[1]s failed on %[3]s; %[6]s has none to compare",
+	measureUnused:     "no %[1]s on %[3]s, %[8]s on %[6]s",
+	measureUntried:    "the plan requires it, and it has not succeeded on %[3]s",
+	measureDuration:   "%[1]s typically took %[5]s on %[3]s, %[8]s on %[6]s",
+	measureHeap:       "the heap of a process has grown from %[4]s to %[5]s MiB on %[3]s; at most %[8]s MiB on %[6]s",
+	measureGoroutines: "the goroutines of a process have grown from %[4]s to %[5]s on %[3]s; at most %[8]s on %[6]s",
+}
+
+// subject returns the part of the finding's name that follows the service.
+func (f Finding) subject() string {
+	switch f.Measure {
+	case "", measureNew:
+		return "failures"
+	case measureDuration:
+		return "slowness"
+	case measureAnswer, measureOutcome:
+		return f.Result
+	}
+	return strings.TrimSpace(f.Measure + " " + f.Result)
+}
+
 // String returns the finding with the figures of both colours.
 func (f Finding) String() string {
 	text := f.formatFigures()
@@ -69,7 +127,12 @@ func (f Finding) formatFigures() string {
 	bad, all, oldBad, oldAll := formatThousands(f.Bad.Of(f.New)), formatThousands(f.All.Of(f.New)), formatThousands(f.Bad.Of(old)), formatThousands(f.All.Of(old))
 	where := strings.TrimSpace(f.Service + " " + f.Operation)
 	what := f.Of + " failed"
+	if f.Measure == measureDuration {
+		all, oldAll = truncateToThreeDigits(time.Duration(f.All.Of(f.New))).String(), truncateToThreeDigits(time.Duration(f.All.Of(old))).String()
+	}
 	switch {
+	case f.Measure != "":
+		return where + ": " + fmt.Sprintf(formatByMeasure[f.Measure], f.Of, f.Result, f.New, bad, all, old, oldBad, oldAll)
 	case f.Of == unitProcesses:
 		return fmt.Sprintf("%s: number of crashes: %s on %s, %s on %s; running processes: %s and %s", where, bad, f.New, oldBad, old, all, oldAll)
 	case f.Of == unitNameByKind[outcome.Log]:

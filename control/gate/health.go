@@ -26,6 +26,8 @@ type Trial struct {
 	// Accepted lists the names of the findings that an operator has accepted. They still count if they
 	// become [Worse].
 	Accepted []string
+
+	isFinal bool // the old code is about to go
 }
 
 // Judge compares the new code of an active channel with the old. It returns nil if the colours are
@@ -41,6 +43,7 @@ func Judge(t Trial) *Health {
 		return nil
 	}
 	j := &healthAnalysis{Trial: t, counts: c, hasPlan: hasPlan}
+	j.totals = j.readTotals()
 	subjects := c.seriesByService()
 	for _, service := range slices.Sorted(maps.Keys(subjects)) {
 		j.services = append(j.services, j.newServiceAnalysis(service, subjects[service]))
@@ -88,6 +91,7 @@ type healthAnalysis struct {
 	Trial
 	hasPlan  bool // a runner can give the old code a share again
 	counts   *outcomeCounts
+	totals   map[string]*serviceTotals
 	services []*serviceAnalysis // sorted by name
 }
 
@@ -98,6 +102,8 @@ type serviceAnalysis struct {
 	transitiveCallees map[string]bool // see [counts.transitiveCallees]
 	tolerance         plan.Tolerance
 	comparisons       []comparison
+	oldPerNewProcess  float64 // see [comparison]
+	warmSlot          outcome.Slot
 }
 
 // newServiceAnalysis returns the comparisons of a service. Both colours get the same mix of calls, so calls are
@@ -111,10 +117,10 @@ func (j *healthAnalysis) newServiceAnalysis(name string, subjects []seriesKey) *
 	// An entry that is not known to call the channel may fail for reasons of its own.
 	usesBaseline := (j.Channel.Share.Blue == 0 || j.Channel.Share.Green == 0) && (s.isInChannel || len(s.transitiveCallees) > 0)
 	failures := sequentialTest{toleratedRatio: s.tolerance.FailureRatio, toleratedMargin: s.tolerance.FailureMargin.Part(), firstIncompleteSlot: j.counts.firstIncompleteSlot}
-	warmSlot := j.counts.firstSlotOf(j.New, subjects) + warmUpSlots
+	s.oldPerNewProcess, s.warmSlot = perProcess, j.counts.firstSlotOf(j.New, subjects)+warmUpSlots
 	add := func(of seriesKey, isWhole bool, parts ...seriesKey) {
 		c := comparison{seriesKey: of, coversAllOperations: isWhole, periods: j.counts.sumByPeriod(j.New, parts...), usesBaseline: usesBaseline, test: failures}
-		c.parts, c.oldPerNewProcess, c.warmSlot = parts, perProcess, warmSlot
+		c.parts, c.oldPerNewProcess, c.warmSlot = parts, perProcess, s.warmSlot
 		exposure := 0.0
 		if of.kind == outcome.Entry && s.isInChannel { // health checks arrive here
 			exposure = perProcess

@@ -130,7 +130,7 @@ func wantVerdict(t *testing.T, h *Health, pattern string) {
 
 func TestHealthVerdictForEachScenario(t *testing.T) {
 	const passedOn = "; failures propagated by the callers order, gateway"
-	const healthy = "healthy after # requests on blue"
+	const healthy = "healthy after # requests on blue; # of # operations"
 	for name, tt := range map[string]struct {
 		change func(s *shop)
 		shares []int
@@ -157,7 +157,7 @@ func TestHealthVerdictForEachScenario(t *testing.T) {
 		"it is slower, but fast":    {func(s *shop) { s.setPaymentLatencies(time.Millisecond/2, 2*time.Millisecond) }, []int{50, 100}, healthy},
 		"it is better":              {func(s *shop) { s.setPaymentLatencies(5*normalLatency, normalLatency) }, []int{50, 100}, healthy},
 		"it gets all at once":       {func(s *shop) { s.setNewCodeFailureRate(0.2) }, []int{100}, `different: payment ?\w*: # of # calls failed on blue, 0 of # on green earlier` + passedOn},
-		"too few requests":          {func(s *shop) { s.requestsPerSecond = 2 }, []int{10}, "undecided after # requests on blue"},
+		"too few requests":          {func(s *shop) { s.requestsPerSecond = 2 }, []int{10}, "undecided after # requests on blue; 3 of 3 operations"},
 		"no requests":               {func(s *shop) { s.requestsPerSecond = 0 }, []int{50}, "no evidence: there are no requests on blue and green to compare"},
 		"users are assigned by key": {func(s *shop) { s.Channel.Key = "user" }, []int{50}, healthy + "; users are assigned by key, so the colours may get different kinds of requests"},
 		"the old code fails 80 %, the new one always": {func(s *shop) {
@@ -203,8 +203,11 @@ func TestHealthVerdictForEachScenario(t *testing.T) {
 			func(s *shop) { s.addBackgroundWork(outcome.Job, "settle", s.jobColor, sdk.Both(0.3)) }, []int{50, 100}, "(healthy|undecided) after .*",
 		},
 		"a job that only the new code has": {func(s *shop) {
-			s.addBackgroundWork(outcome.Job, "new", func() sdk.Color { return blue }, sdk.Both(0.3))
+			s.addBackgroundWork(outcome.Job, "new", func() sdk.Color { return blue }, sdk.Both(0.05))
 		}, []int{50, 100}, healthy},
+		"a job that only the new code has fails": {func(s *shop) {
+			s.addBackgroundWork(outcome.Job, "new", func() sdk.Color { return blue }, sdk.Both(0.5))
+		}, []int{50, 100}, "worse: order new: # of # runs failed on blue; green has none to compare"},
 		"the new code logs errors": {
 			func(s *shop) { s.addBackgroundWork(outcome.Log, "", func() sdk.Color { return blue }, sdk.Both(1.0)) }, []int{50},
 			"worse: order: # of # requests logged an error on blue, 0 of # on green",
@@ -272,7 +275,7 @@ func TestNewCodeIsFoundWithoutAPlan(t *testing.T) {
 		t.Errorf("while blue is out: got %v, want no verdict", h)
 	}
 	s.SetBlueShare(50)
-	wantVerdict(t, s.simulateTraffic(2*time.Minute), "healthy after # requests on blue")
+	wantVerdict(t, s.simulateTraffic(2*time.Minute), "healthy after # requests on blue; 3 of 3 operations")
 	s.SetBlueShare(100)
 	s.Publish(func(ch *sdk.Channel) { ch.Stage.Green = sdk.Out })
 	s.simulateTraffic(time.Minute)

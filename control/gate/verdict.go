@@ -46,6 +46,10 @@ type Health struct {
 	Requests int64 `json:"requests"`
 	// Services has the state of each service of the channel.
 	Services map[string]State `json:"services"`
+	// Operations has the state of each operation, with the differences first.
+	Operations []Operation `json:"operations,omitempty"`
+	// WithoutResults lists the services with a process whose SDK counts only failures and durations.
+	WithoutResults []string `json:"withoutResults,omitempty"`
 	// Uncounted lists the services with a colour that has no report, or a process that does not count.
 	Uncounted []string `json:"uncounted,omitempty"`
 	// Unproven lists the other services with too few requests for a verdict of their own.
@@ -65,12 +69,14 @@ const negligibleTrafficFraction = 0.1
 // buildVerdict returns the verdict after the tests have run.
 func (j *healthAnalysis) buildVerdict() *Health {
 	h := &Health{New: j.New, Services: map[string]State{}, ByKey: j.Channel.Key != "", ReportedUntil: j.counts.reportedUntil}
+	h.Operations = j.listOperations()
 	if j.collectFindings(h); len(h.Findings) > 0 {
 		h.State = h.Findings[0].State
 	}
 	if h.State != Worse && j.Channel.StageOf(j.New) == sdk.Out {
 		return nil // the next code of this colour has not served yet
 	}
+	h.applyFindingsToOperations()
 	members := slices.DeleteFunc(slices.Clone(j.services), func(s *serviceAnalysis) bool { return !s.isInChannel || !j.isOnBothColors(s.name) })
 	for _, s := range members {
 		h.Requests = max(h.Requests, s.testedRequestCount())
@@ -89,6 +95,12 @@ func (j *healthAnalysis) buildVerdict() *Health {
 		} else if state == NoEvidence || state == Undecided {
 			h.Unproven = append(h.Unproven, name)
 		}
+		if j.counts.servicesWithoutTotals[name] {
+			h.WithoutResults = append(h.WithoutResults, name)
+		}
+		if state == Healthy && slices.ContainsFunc(h.Operations, func(o Operation) bool { return o.IsSilent && o.Service == name }) {
+			state = Undecided
+		}
 		h.Services[name] = state
 	}
 	isClearedSince := func(slot outcome.Slot) bool {
@@ -102,6 +114,9 @@ func (j *healthAnalysis) buildVerdict() *Health {
 		h.State = Undecided
 	default:
 		h.State, h.IsStepCleared = Healthy, isClearedSince(outcome.SlotOf(j.Channel.Publish.At))
+		if slices.ContainsFunc(h.Operations, func(o Operation) bool { return o.IsSilent }) {
+			h.State = Undecided
+		}
 	}
 	return h
 }
@@ -190,6 +205,9 @@ func (h *Health) String() string {
 			parts = append(parts, "failures propagated by the callers "+formatNames(callers))
 		}
 	}
+	if len(h.Findings) == 0 && h.State != NoEvidence {
+		parts = append(parts, h.formatCoverage()...)
+	}
 	if h.State == Healthy && len(h.Unproven) > 0 {
 		parts = append(parts, "too few requests for a verdict on "+formatNames(h.Unproven))
 	}
@@ -215,6 +233,15 @@ func (h *Health) Others() (others, callers []string) {
 		}
 	}
 	return others, callers
+}
+
+// Details returns up to ten findings and notes that [Health.String] has no figures for, without those that
+// callers pass on.
+func (h *Health) Details() []Finding {
+	const most = 10
+	all := slices.Concat(h.Findings, h.Notes)
+	all = slices.DeleteFunc(all[min(1, len(all)):], func(f Finding) bool { return f.IsPassedOn })
+	return all[:min(len(all), most)]
 }
 
 func formatNames(all []string) string {

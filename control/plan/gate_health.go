@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -32,6 +33,12 @@ type Health struct {
 	// Services replaces single fields of Tolerance for a service. A service without an entry
 	// tolerates at least as much as the services that it calls.
 	Services map[string]Tolerance `yaml:"services,omitempty" json:"services,omitempty"`
+	// Expect lists intended differences by the names that the gate gives them, such as "order calls payment"
+	// or "order 404". An operation may follow the service. They stop nothing.
+	Expect []string `yaml:"expect,omitempty" json:"expect,omitempty"`
+	// Require lists operations, consumer groups and jobs, such as "order settle". If the new code has not
+	// done one of them, an operator decides before the old code is drained.
+	Require []string `yaml:"require,omitempty" json:"require,omitempty"`
 }
 
 // Tolerance says how much worse than the old code the new code may be. A field that is not set has
@@ -67,6 +74,12 @@ func (h *Health) ToleranceOf(service string) Tolerance {
 
 func (h *Health) validate(v *validationErrors, field string) {
 	v.require(h.FalseAborts <= 20*unitsPerPercent, field+".falseAborts", "%s%% is above 20%%", h.FalseAborts)
+	for _, name := range h.Expect {
+		v.require(len(strings.Fields(name)) > 1, field+".expect", "%q is incomplete; write the service and the difference, such as \"order calls payment\"", name)
+	}
+	for _, name := range h.Require {
+		v.require(len(strings.Fields(name)) > 1, field+".require", "%q is incomplete; write the service and the operation, such as \"order settle\"", name)
+	}
 	h.Tolerance.validate(v, field+".tolerance")
 	for _, service := range slices.Sorted(maps.Keys(h.Services)) {
 		h.Services[service].validate(v, field+".services."+service)

@@ -57,3 +57,16 @@ func (r *Record) acceptedFindings() (names []string) {
 	}
 	return names
 }
+
+// IsReasonAVerdict reports whether [State.Why] is a verdict of the gate health.
+func (r *Record) IsReasonAVerdict() bool {
+	return r.State.Why != "" && slices.ContainsFunc(r.Log, func(c Change) bool {
+		isFromEarlierVersion := c.HealthState == "" && c.Health != "" && strings.HasSuffix(c.Why, c.Health)
+		return c.Why == r.State.Why && (c.Input == inputAsk || c.Input == GateBad && (c.HealthState == gate.Worse || isFromEarlierVersion))
+	})
+}
+
+// IsReasonShownBy reports whether the present verdict says what [State.Why] says, with newer figures. h may be nil.
+func (r *Record) IsReasonShownBy(h *gate.Health) bool {
+	return h != nil && r.IsReasonAVerdict() && (h.State == gate.Worse || h.State == gate.Different && r.State.IsAsking)
+}

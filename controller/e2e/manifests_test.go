@@ -82,7 +82,7 @@ func describeCodeOnPath(hops []traffic.Hop) string {
 
 // Plans of the tests. The waits are short, because no request takes long.
 const (
-	shortWaits     = "jitter: 100ms, waits: {timeout: 5m, clientTimeout: 1s, quiet: 1s}, gates: [{name: health, health: {tolerance: {latencyMargin: 10s}}}]" // the machine's speed must not abort a release
+	shortWaits     = "jitter: 100ms, waits: {timeout: 5m, clientTimeout: 1s, quiet: 1s}"
 	manualPlan     = "{ramp: {steps: [25, 50], manual: true}, verify: {manual: true}, " + shortWaits + "}"
 	manualRampPlan = "{ramp: {steps: [25], manual: true}, " + shortWaits + "}"
 	automaticPlan  = "{ramp: {steps: [25], hold: 2s}, verify: {hold: 2s}, " + shortWaits + "}"

@@ -49,8 +49,6 @@ first: blue
 drain:  {steps: [20], manual: true}
 deploy: {command: the demo replaces the processes itself, timeout: 3m}
 ramp:   {steps: [5, 20, 50], manual: true}
-gates:  # every plan has this gate; here all processes compete for the CPUs of one computer
-  - {name: health, health: {tolerance: {latencyMargin: 3s}}}
 `
 
 // releaseSteps returns the steps of a release with a faulty first version. The fault appears while the

@@ -26,10 +26,13 @@ type Channel struct {
 	isMember        bool
 
 	streams        atomic.Pointer[streams]
+	totals         [colorCount]atomic.Pointer[colorTotals]
 	requestCount   atomic.Int64
 	recentFailures [1024]atomic.Uint64 // recent failures: stream and seed
 
 	mu                 sync.Mutex // held to add a stream and to change or read the fields below
+	step               step
+	totalsBytes        int // of the last text of the totals
 	lastSampleAt       time.Time
 	isColorAtStageOut  [colorCount]bool
 	reopenedSlot       [colorCount]Slot
@@ -55,6 +58,9 @@ func newChannel(recorder *Recorder, now time.Time, r Release) *Channel {
 	isCold := recorder.ReceivedRequests.Load() == 0
 	c := &Channel{recorder: recorder, name: r.Channel, releaseID: r.ID, isMember: r.IsMember, lastSampleAt: now, isColdStartPending: [colorCount]bool{isCold, isCold, isCold}}
 	c.streams.Store(&streams{byKey: map[Key]*stream{}})
+	for color := range c.totals {
+		c.totals[color].Store(newColorTotals())
+	}
 	return c
 }
 
@@ -63,20 +69,22 @@ func (c *Channel) IsMember() bool { return c.isMember }
 
 // Count counts a request that has ended. seed identifies the request across its retries and calls.
 // Further failures of the same request do not count: one request can fail many times, and that is
-// no more evidence than one failure.
-func (c *Channel) Count(k Key, seed uint32, hasFailed bool, took time.Duration) {
+// no more evidence than one failure. Count returns false for them. It counts only in the history.
+func (c *Channel) Count(k Key, seed uint32, hasFailed bool, took time.Duration) bool {
 	s := c.stream(k)
 	if hasFailed {
 		failure := s.id<<32 | uint64(seed)
-		if c.recentFailures[(s.id*31+uint64(seed))%uint64(len(c.recentFailures))].Swap(failure) != failure {
-			s.failed.Add(1)
+		if c.recentFailures[(s.id*31+uint64(seed))%uint64(len(c.recentFailures))].Swap(failure) == failure {
+			return false
 		}
-		return
+		s.failed.Add(1)
+		return true
 	}
 	s.succeeded.Add(1)
 	if took != Untimed {
 		s.latencies[Bin(took)].Add(1)
 	}
+	return true
 }
 
 // find returns the stream that counts for a key, or nil and the key of the stream to add.
@@ -109,22 +117,24 @@ func (c *Channel) stream(k Key) *stream {
 
 // sample moves the new counts into the intervals. A colour that returns from the stage out may have
 // other code, so its counts begin again.
-func (c *Channel) sample(now time.Time, isOut [colorCount]bool) {
+func (c *Channel) sample(now time.Time, r Release) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.collectNewCounts(now)
 	for color := range Color(colorCount) {
-		if !c.isColorAtStageOut[color] || isOut[color] {
+		if !c.isColorAtStageOut[color] || r.IsOut[color] {
 			continue
 		}
 		c.reopenedSlot[color], c.isColdStartPending[color] = SlotOf(now), true
+		c.totals[color].Store(newColorTotals())
 		for k, s := range c.streams.Load().byKey {
 			if k.Color == color {
 				s.intervals = nil
 			}
 		}
 	}
-	c.isColorAtStageOut = isOut
+	c.isColorAtStageOut = r.IsOut
+	c.advanceTotals(now, r)
 }
 
 // collectNewCounts adds the counts since the last call to the slot of that call.
@@ -141,7 +151,11 @@ func (c *Channel) collectNewCounts(now time.Time) {
 		if now.Before(c.coldStartEnd[k.Color]) {
 			counts.Latencies = Histogram{}
 		}
-		s.intervals = mergeOldIntervals(append(s.intervals, Interval{slot, slot + 1, counts}), slot)
+		if last := len(s.intervals) - 1; last >= 0 && s.intervals[last].From == slot {
+			s.intervals[last].Add(counts)
+		} else {
+			s.intervals = mergeOldIntervals(append(s.intervals, Interval{slot, slot + 1, counts}), slot)
+		}
 		c.requestCount.Add(counts.Ended)
 	}
 	c.lastSampleAt = now
@@ -153,10 +167,15 @@ func (s *stream) takeCounts() (c Counts) {
 	if c.Ended = c.Failed + s.succeeded.Swap(0); c.Ended == 0 {
 		return c
 	}
+	var counts [BinCount]int64
+	first, end := BinCount, 0
 	for bin := range s.latencies {
 		if s.latencies[bin].Load() != 0 {
-			c.Latencies.Add(Histogram{bin, []int64{int64(s.latencies[bin].Swap(0))}})
+			counts[bin], first, end = int64(s.latencies[bin].Swap(0)), min(first, bin), bin+1
 		}
+	}
+	if end > 0 {
+		c.Latencies.Add(Histogram{first, counts[first:end]})
 	}
 	return c
 }
@@ -172,5 +191,10 @@ func (c *Channel) Text(now time.Time, pace time.Duration) string {
 			h.Streams = append(h.Streams, Stream{k, s.intervals})
 		}
 	}
-	return h.encodeWithinLimit(min(MaxHistoryBytes, MaxAllHistoriesBytes/max(1, len(c.recorder.all()))))
+	return h.encodeWithinLimit(c.maxReportBytes() - c.totalsBytes)
+}
+
+// maxReportBytes returns the limit of the history and the totals together.
+func (c *Channel) maxReportBytes() int {
+	return min(MaxHistoryBytes, MaxAllHistoriesBytes/max(1, len(c.recorder.all())))
 }

@@ -7,5 +7,9 @@
 // decreases. Older intervals are joined, so the size of a history grows with the logarithm of its
 // duration.
 //
-// Counting takes no lock and allocates only for the first request of an operation.
+// The report also carries [Totals]: what each operation has answered, called and left unfinished. Their
+// size does not depend on the duration, and they can be judged without the history.
+//
+// Counting allocates only for the first request of an operation or a [Mark], and takes a lock only then
+// and for a bad request.
 package outcome

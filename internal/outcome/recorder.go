@@ -24,6 +24,7 @@ type Recorder struct {
 	// TesterRequestsInFlight is the number of in-flight requests of testers.
 	TesterRequestsInFlight atomic.Int64
 
+	marks        markTable
 	channels     atomic.Pointer[[]*Channel]
 	timingBudget atomic.Int64 // how many more requests [Recorder.ShouldTime] selects until the next sample
 }
@@ -33,6 +34,9 @@ type Release struct {
 	Channel, ID string
 	IsMember    bool             // the process has a colour and belongs to the channel
 	IsOut       [colorCount]bool // the colour is at the stage out
+	Share       [colorCount]int
+	// ReportInterval is [History.MaxReportInterval].
+	ReportInterval time.Duration
 }
 
 // alwaysTimedRequestsPerSample is the number of requests between two samples that are always timed. With little
@@ -69,7 +73,7 @@ func (r *Recorder) Sample(now time.Time, releases []Release) {
 		if c == nil || c.releaseID != release.ID || c.isMember != release.IsMember {
 			c = newChannel(r, now, release)
 		}
-		c.sample(now, release.IsOut)
+		c.sample(now, release)
 		next[i] = c
 	}
 	if !slices.Equal(next, r.all()) {

@@ -8,7 +8,7 @@ const (
 	testerMask uint32 = 0xffff << 16
 )
 
-// MarkTester returns the seed for a request that a pass or an entry rule has decided.
+// MarkTester returns the seed for a request that a pass or a rule for testers has decided.
 func MarkTester(seed uint32) uint32 { return testerMark | seed&^testerMask }
 
 // IsTester reports whether a request has the mark of [MarkTester] or is in a lane. Such requests are

@@ -33,12 +33,8 @@ const maxNameBytes = 80
 
 // Text returns the history in the form of the agent report.
 func (h History) Text() string {
-	var b []byte
-	put := func(numbers ...int64) {
-		for _, n := range numbers {
-			b = binary.AppendUvarint(b, uint64(max(0, n)))
-		}
-	}
+	var b writer
+	put := b.putNumbers
 	put(formatVersion, h.CompleteUntil.UnixMilli(), h.MaxReportInterval.Milliseconds(), int64(h.ReopenedSlot[1]), int64(h.ReopenedSlot[2]))
 	for _, s := range h.Streams {
 		name := s.Name[:min(len(s.Name), maxNameBytes)]
@@ -126,8 +122,7 @@ func (r *reader) readCount(most int) int {
 
 func (r *reader) readStream() (s Stream) {
 	s.Kind, s.Color = Kind(r.readNumber(255)), Color(r.readNumber(colorCount-1))
-	n := r.readCount(maxNameBytes)
-	s.Name, r.data = makePrintable(string(r.data[:n])), r.data[n:]
+	s.Name = makePrintable(r.readName(maxNameBytes))
 	s.Intervals = make([]Interval, r.readCount(len(r.data)/3))
 	end := Slot(0)
 	for i := range s.Intervals {

@@ -59,7 +59,7 @@ func (s *settings) isSuccess(r consumer.ConsumeResult) bool {
 // runHandler calls the handler in the context of the first message's request. After a panic, the result
 // is ConsumeRetryLater.
 func (m *member) runHandler(ctx context.Context, msgs []*primitive.MessageExt) consumer.ConsumeResult {
-	d := mq.Delivery{Topic: msgs[0].Topic, ID: msgs[0].MsgId, Messages: len(msgs)}
+	d := mq.Delivery{Topic: msgs[0].Topic, ID: msgs[0].MsgId, Messages: len(msgs), IsRetry: msgs[0].ReconsumeTimes > 0}
 	ctx, trail := m.driver.messages.Receive(ctx, &msgs[0].Message)
 	result := consumer.ConsumeRetryLater
 	m.handlerCalls.Handle(ctx, trail, d, func(ctx context.Context) bool {

@@ -4,6 +4,7 @@
 package route
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -188,6 +189,7 @@ func (c *Call) storeDecision(d sdk.Decision, service string) (news bool) {
 // request's other calls follow it.
 func Pick[T comparable](c *Call, v *view.View[T]) view.Picked[T] {
 	p := pick(c, v)
+	c.trail.RecordCall(cmp.Or(p.Service, v.OnlyService()))
 	if p.Ambiguous {
 		c.tracer.Counters().Crossing("", "ambiguous")
 	}

@@ -105,6 +105,7 @@ type wireChannel struct {
 	Load *wireLoad  `json:"l,omitempty"`
 
 	Outcomes string   `json:"o,omitempty"`
+	Totals   string   `json:"ot,omitempty"`
 	Tasks    []string `json:"t,omitempty"`
 
 	TaskStarts []int64 `json:"ts,omitempty"`
@@ -171,7 +172,7 @@ func marshal(r *sdk.Report) (string, error) {
 		w.Channels = append(w.Channels, wireChannel{
 			Name: c.Channel, Revision: c.Revision, Hash: truncateText(c.Hash), Converged: c.Converged, Blind: truncateList(c.Blind),
 			InFlight: toColorPair(c.InFlight), Starts: toColorPair(c.Starts), Work: toWireWork(c.Work), Load: toWireLoad(c.Load), Undecided: c.Undecided,
-			Outcomes: c.Outcomes, Tasks: truncateList(c.Tasks), TaskStarts: c.TaskStarts, StrayInFlight: toColorPair(c.StrayInFlight), StrayStarts: toColorPair(c.StrayStarts),
+			Outcomes: c.Outcomes, Totals: c.Totals, Tasks: truncateList(c.Tasks), TaskStarts: c.TaskStarts, StrayInFlight: toColorPair(c.StrayInFlight), StrayStarts: toColorPair(c.StrayStarts),
 		})
 	}
 	for _, x := range r.Uncoloured[:min(len(r.Uncoloured), maxObservations)] {
@@ -215,7 +216,7 @@ func unmarshal(text string) (sdk.Report, error) {
 		r.Channels = append(r.Channels, sdk.ChannelReport{
 			Channel: c.Name, Revision: c.Revision, Hash: c.Hash, Converged: c.Converged, Blind: c.Blind,
 			InFlight: c.InFlight.perColor(), Starts: c.Starts.perColor(), Work: fromWireWork(c.Work), Load: c.Load.load(), Undecided: c.Undecided,
-			Outcomes: c.Outcomes, Tasks: c.Tasks, TaskStarts: c.TaskStarts, StrayInFlight: c.StrayInFlight.perColor(), StrayStarts: c.StrayStarts.perColor(),
+			Outcomes: c.Outcomes, Totals: c.Totals, Tasks: c.Tasks, TaskStarts: c.TaskStarts, StrayInFlight: c.StrayInFlight.perColor(), StrayStarts: c.StrayStarts.perColor(),
 		})
 	}
 	for _, x := range w.Uncoloured {

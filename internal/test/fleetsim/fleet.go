@@ -27,8 +27,10 @@ type Fleet struct {
 // Process is one process of a [Fleet].
 type Process struct {
 	sdk.Identity
-	// IsCutOff hides its report, IsOldSDK the outcomes in it.
-	IsCutOff, IsOldSDK bool
+	// IsCutOff hides its report, IsOldSDK the outcomes in it, HasNoTotals only the totals.
+	IsCutOff, IsOldSDK, HasNoTotals bool
+	// Heap is its live heap in bytes.
+	Heap int64
 	// ClockSkew is the error of its clock.
 	ClockSkew time.Duration
 
@@ -138,19 +140,34 @@ func (f *Fleet) Reports() (all []sdk.Report) {
 	return all
 }
 
-// Count counts a request that has ended. Like a real process, it times a sample of the requests.
+// Count counts a request that has ended, an attempt or a logged error.
 func (p *Process) Count(kind outcome.Kind, name string, color sdk.Color, seed uint32, hasFailed bool, took time.Duration) {
-	if kind == outcome.Attempt || seed%4 != 0 && !p.recorder.ShouldTime() {
-		took = outcome.Untimed
+	if key := (outcome.Key{Kind: kind, Color: outcome.Color(color), Name: name}); kind == outcome.Attempt || kind == outcome.Log {
+		p.Counts().Count(key, seed, hasFailed, outcome.Untimed)
+	} else {
+		p.Handle(outcome.Request{Key: key, Seed: seed, HasFailed: hasFailed, Took: took})
 	}
-	p.recorder.Channel(p.fleet.Channel.Name).Count(outcome.Key{Kind: kind, Color: outcome.Color(color), Name: name}, seed, hasFailed, took)
 }
+
+// Handle counts a request that has ended. Like a real process, it times a sample of the requests.
+func (p *Process) Handle(r outcome.Request, marks ...outcome.Mark) {
+	if r.Seed%4 != 0 && !p.recorder.ShouldTime() {
+		r.Took = outcome.Untimed
+	}
+	for _, m := range marks {
+		p.recorder.AddMark(&r.Marks, m)
+	}
+	p.Counts().CountRequest(&r)
+}
+
+// Counts returns the counters of the channel.
+func (p *Process) Counts() *outcome.Channel { return p.recorder.Channel(p.fleet.Channel.Name) }
 
 func (p *Process) sampleOutcomes() {
 	ch := p.fleet.Channel
-	r := outcome.Release{Channel: ch.Name, ID: ch.Release.ID, IsMember: p.Color != sdk.Neutral}
+	r := outcome.Release{Channel: ch.Name, ID: ch.Release.ID, IsMember: p.Color != sdk.Neutral, ReportInterval: ReportInterval}
 	for _, color := range sdk.Colors {
-		r.IsOut[color] = ch.StageOf(color) == sdk.Out
+		r.IsOut[color], r.Share[color] = ch.StageOf(color) == sdk.Out, ch.Share.Of(color)
 	}
 	p.recorder.Sample(p.fleet.Now.Add(p.ClockSkew), []outcome.Release{r})
 }
@@ -158,6 +175,9 @@ func (p *Process) sampleOutcomes() {
 func (p *Process) updateReport() {
 	ch, now := p.fleet.Channel, p.fleet.Now.Add(p.ClockSkew)
 	of := sdk.ChannelReport{Channel: ch.Name, Revision: ch.Revision, Converged: ch.Revision}
+	if !p.IsOldSDK && !p.HasNoTotals {
+		of.Totals = p.Counts().TotalsText(now, p.Heap, 0)
+	}
 	if !p.IsOldSDK {
 		of.Outcomes = p.recorder.Channel(ch.Name).Text(now, ReportInterval)
 	}

@@ -32,3 +32,15 @@ func Outcomes(t testing.TB, client *sdk.Client, channel string) string {
 	slices.Sort(all)
 	return strings.Join(all, ", ")
 }
+
+// Totals returns the results that a client has counted for each operation. See [Outcomes] for when it begins.
+func Totals(t testing.TB, client *sdk.Client, channel string) outcome.Totals {
+	t.Helper()
+	report := client.State()
+	of, _ := report.Of(channel)
+	totals, err := outcome.ParseTotals(of.Totals)
+	if err != nil {
+		t.Fatalf("totals of %s: %v", channel, err)
+	}
+	return totals
+}

@@ -83,6 +83,7 @@ func (s *Stamper) Stats() Stats {
 // that case attributes, which may be nil, returns the attributes by which the request is decided.
 func (s *Stamper) Stamp(ctx context.Context, topic string, msg Message, attributes func() sdk.Attributes) context.Context {
 	ctx, trail := s.ensureRequest(ctx, attributes)
+	trail.RecordSend(topic)
 	fields := s.propagatorFields()
 	removeProperties(msg, fields)
 	if s.config.Propagator != nil {

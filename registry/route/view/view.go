@@ -136,6 +136,14 @@ func (s *service[T]) ownLiveColors(class map[T]Class) (live sdk.Live) {
 	return live
 }
 
+// OnlyService returns the service of all instances, or "" if there are none or several.
+func (v *View[T]) OnlyService() string {
+	if len(v.services) != 1 {
+		return ""
+	}
+	return v.services[0].name
+}
+
 // Picked is the result of [View.Pick].
 type Picked[T comparable] struct {
 	Instances []T          // the instances that the call may go to; must not be modified

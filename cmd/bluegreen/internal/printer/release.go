@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 )
@@ -16,6 +17,22 @@ func FormatCommandList(legal []run.Input) string {
 		words = append(words, string(in))
 	}
 	return strings.Join(words, ", ")
+}
+
+// FormatVerdict returns the present verdict with one line for each further difference. If h is nil, it returns
+// the last verdict, unless that is the reason for the state of the release. rec may be nil.
+func FormatVerdict(h *gate.Health, last string, rec *run.Record) string {
+	if h == nil {
+		if rec != nil && rec.IsReasonAVerdict() {
+			return ""
+		}
+		return last
+	}
+	lines := []string{h.String()}
+	for _, f := range h.Details() {
+		lines = append(lines, fmt.Sprintf("  %s: %s", f.State, f))
+	}
+	return strings.Join(lines, "\n")
 }
 
 // WriteHealth prints the verdict on the new code, if there is one, and announces the last chance to abort.

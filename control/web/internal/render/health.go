@@ -3,6 +3,7 @@ package render
 import (
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
@@ -10,9 +11,10 @@ import (
 
 // HealthView is the verdict on the new code. The zero value shows nothing.
 type HealthView struct {
-	State gate.State
-	Title string
-	Text  string // the cause, or the reason for no verdict
+	State   gate.State
+	Title   string
+	Text    string   // the cause, or the reason for no verdict
+	Details []string // the further differences
 	// LastRecordedVerdict is the English text of an earlier verdict, while the colours are not compared.
 	LastRecordedVerdict string
 }
@@ -24,7 +26,7 @@ func (v *Views) Health(c *state.Channel) HealthView {
 	}
 	h := c.Board.Health
 	if h == nil {
-		if text := c.Board.Verdict(); text != "" && !strings.HasSuffix(c.Release.State.Why, text) {
+		if text := c.Board.Verdict(); text != "" && !c.Release.IsReasonAVerdict() {
 			return HealthView{Title: v.Text("health.recorded"), LastRecordedVerdict: text}
 		}
 		return HealthView{}
@@ -43,6 +45,11 @@ func (v *Views) Health(c *state.Channel) HealthView {
 		add("callers", callers)
 	case h.State != gate.NoEvidence:
 		sentences = append(sentences, v.Text("health.requests", h.Requests))
+		if untried := h.UntriedNames(); len(h.Operations) > 0 {
+			sentences = append(sentences, v.Text("health.coverage", len(h.Operations)-len(untried), len(h.Operations)))
+			add("untried", untried)
+		}
+		add("without-results", h.WithoutResults)
 		if h.State == gate.Healthy {
 			add("unproven", h.Unproven)
 		}
@@ -61,7 +68,11 @@ func (v *Views) Health(c *state.Channel) HealthView {
 	if h.State == gate.Undecided && len(h.Findings) > 0 {
 		title = "suspicious"
 	}
-	return HealthView{State: h.State, Title: v.Text("health."+title, v.Color(h.New)), Text: strings.Join(sentences, " ")}
+	var details []string
+	for _, f := range h.Details() {
+		details = append(details, v.findingText(f))
+	}
+	return HealthView{State: h.State, Details: details, Title: v.Text("health."+title, v.Color(h.New)), Text: strings.Join(sentences, " ")}
 }
 
 // findingText describes a finding with the figures of both colours.
@@ -81,12 +92,18 @@ func (v *Views) findingText(f gate.Finding) string {
 
 func (v *Views) findingFigures(f gate.Finding) string {
 	name, old := f.Of, f.New.Other()
-	if f.Limit > 0 {
+	detail := formatSeconds(f.Limit.Seconds())
+	if f.Measure != "" {
+		name, detail = "by."+f.Measure, f.Result
+	} else if f.Limit > 0 {
 		name = "slow"
 	}
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
+	if f.Measure == "duration" {
+		number = func(n int64) string { return formatSeconds(time.Duration(n).Seconds()) }
+	}
 	return v.Text("finding."+name, strings.TrimSpace(f.Service+" "+f.Operation), v.Color(f.New), number(f.Bad.Of(f.New)), number(f.All.Of(f.New)),
-		v.Color(old), number(f.Bad.Of(old)), number(f.All.Of(old)), formatSeconds(f.Limit.Seconds()))
+		v.Color(old), number(f.Bad.Of(old)), number(f.All.Of(old)), detail)
 }
 
 // maxListedServices is the largest number of services that a sentence names.

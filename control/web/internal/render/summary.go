@@ -105,6 +105,9 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 	case rec != nil && !rec.State.Over():
 		v.fillPlannedRelease(&n, rec)
 		v.addButtons(&n, rec, possible)
+		if c.Board != nil && rec.IsReasonShownBy(c.Board.Health) {
+			n.Reason = ""
+		}
 		if b := c.Board; b != nil && b.WaitsFor != "" {
 			_, n.WaitCondition = b.Messages()
 			n.RemainingWait = b.WaitLeft

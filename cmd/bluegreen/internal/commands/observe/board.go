@@ -64,7 +64,7 @@ func summarizeRelease(b *view.Board, left bool) string {
 			text += fmt.Sprintf(", %s left", b.WaitLeft)
 		}
 	}
-	if rec.State.Why != "" {
+	if rec.State.Why != "" && (!left || !rec.IsReasonShownBy(b.Health)) { // the whole board begins with the verdict
 		text += ", because " + rec.State.Why
 	}
 	return text
@@ -73,7 +73,7 @@ func summarizeRelease(b *view.Board, left bool) string {
 // writeBoard writes the board as text. If all is set, it includes all steps, for output that can
 // scroll.
 func writeBoard(out io.Writer, b *view.Board, all bool) {
-	printer.WriteHealth(out, b.Verdict(), b.Release)
+	printer.WriteHealth(out, printer.FormatVerdict(b.Health, b.Verdict(), b.Release), b.Release)
 	if run.IsByHand(b.Release, b.Channel) {
 		fmt.Fprintln(out, "A manual release is in progress")
 		if next := b.Legal(); len(next) > 0 {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -88,14 +87,10 @@ func printRelease(out *printer.Printer, rec *run.Record, st *store.Status, healt
 		if rec.State.Why != "" {
 			out.Printf("because %s\n", rec.State.Why)
 		}
-		verdict := rec.LastVerdict()
-		if health != nil {
-			verdict = health.String()
+		if rec.IsReasonShownBy(health) {
+			health = nil
 		}
-		if strings.HasSuffix(rec.State.Why, verdict) {
-			verdict = ""
-		}
-		printer.WriteHealth(out.Stdout, verdict, rec)
+		printer.WriteHealth(out.Stdout, printer.FormatVerdict(health, rec.LastVerdict(), rec), rec)
 		for _, o := range rec.Overrides {
 			out.Printf("%s\n", o)
 		}

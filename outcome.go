@@ -1,0 +1,19 @@
+package bluegreen
+
+import (
+	"context"
+
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// Outcome reports a business result of the request, message or job run in ctx, such as "payment approved". A
+// release aborts if the result is ok less often in the new code than in the old. Names must come from a
+// fixed set; a process keeps 32. Outcome does nothing outside of releases, and may be called concurrently.
+func Outcome(ctx context.Context, name string, ok bool) {
+	tracing.FromContext(ctx).RecordOutcome(name, ok)
+}
+
+// Route names the route of the HTTP request in ctx, such as "/orders/:id", so that a release compares each
+// route by itself. Routers other than [net/http.ServeMux] need it. Never pass the path of the request. Route may
+// be called concurrently.
+func Route(ctx context.Context, pattern string) { tracing.FromContext(ctx).SetRoute(pattern) }

@@ -1,0 +1,74 @@
+package tracing
+
+import (
+	"cmp"
+	"net/http"
+	"strconv"
+
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+)
+
+// SetRoute names the route of an HTTP request for the gate health, in place of [http.Request.Pattern]. Names
+// must come from a fixed set, such as "/orders/:id".
+func (t *Trail) SetRoute(name string) {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.route = name
+}
+
+func (t *Trail) setRouteFromPattern(r *http.Request) {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.route = cmp.Or(t.route, r.Pattern)
+}
+
+// RecordOutcome records a business result of the request for the gate health. A name counts once for each
+// request, and as not ok if any call says so. A process keeps 32 names, and ignores further ones and "".
+func (t *Trail) RecordOutcome(name string, ok bool) {
+	if t.addMark(outcome.Reported, name); !ok {
+		t.addMark(outcome.Missed, name)
+	}
+}
+
+// RecordCall records that the request has called a service, so that the gate health notices if the new code
+// no longer does. The adapters call it. Call it yourself for other dependencies. A process keeps 80 names.
+func (t *Trail) RecordCall(service string) { t.addMark(outcome.Called, service) }
+
+// RecordSend is like [Trail.RecordCall] for a message to a topic. A process keeps 32 names.
+func (t *Trail) RecordSend(topic string) { t.addMark(outcome.Sent, topic) }
+
+func (t *Trail) addMark(kind outcome.MarkKind, name string) {
+	if t == nil || name == "" {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.activity != nil {
+		t.counters.outcomes.AddMark(&t.marks, outcome.Mark{Kind: kind, Name: name})
+	}
+}
+
+func (t *Trail) setResult(r Result) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.hasFailed, t.code, t.isRetry = t.hasFailed || r.Failed, r.Code, r.IsRetry
+}
+
+// statusCodes has the text of each HTTP status, so that counting allocates nothing.
+var statusCodes = func() (all [600]string) {
+	for status := range all {
+		all[status] = strconv.Itoa(status)
+	}
+	return all
+}()
+
+// resultOfStatus returns the result of an HTTP response. status is 0 if the handler has written nothing.
+func resultOfStatus(status int) Result {
+	return Result{Failed: status >= http.StatusInternalServerError, Code: statusCodes[min(max(status, http.StatusOK), len(statusCodes)-1)]}
+}
