@@ -27,10 +27,15 @@ type Fault string
 
 // The faults.
 const (
-	Fails       Fault = "fails"        // returns an error
-	Hangs       Fault = "hangs"        // never returns, and ignores its context
-	Crashes     Fault = "crashes"      // starts, and exits at its first work
-	NeverStarts Fault = "never starts" // exits before it calls the SDK
+	Fails           Fault = "fails"               // returns an error
+	Hangs           Fault = "hangs"               // never returns, and ignores its context
+	Crashes         Fault = "crashes"             // starts, and exits at its first work
+	NeverStarts     Fault = "never starts"        // exits before it calls the SDK
+	Rejects         Fault = "rejects"             // answers HTTP requests with 401
+	Declines        Fault = "declines"            // answers as usual, and reports a bad business outcome
+	SkipsCall       Fault = "skips a call"        // answers without calling the next service
+	BreaksRareRoute Fault = "breaks a rare route" // fails the route of every 50th request
+	Slow            Fault = "slow"                // takes 100 ms longer
 )
 
 // IsFatal reports whether the fault ends the process.

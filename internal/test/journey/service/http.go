@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"strconv"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/bghttp"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
@@ -23,7 +24,11 @@ func newHTTPServer(p *process) *http.Server {
 		work, _ := strconv.ParseInt(r.URL.Query().Get("work"), 10, 64)
 		path, err := p.work(ctx, work)
 		if err != nil {
-			http.Error(w, err.Error(), http.StatusInternalServerError)
+			status := http.StatusInternalServerError
+			if strings.Contains(err.Error(), string(script.Rejects)) { // callers pass it on
+				status = http.StatusUnauthorized
+			}
+			http.Error(w, err.Error(), status)
 			return
 		}
 		_, _ = io.WriteString(w, path)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"os"
@@ -82,12 +83,20 @@ func run() (err error) {
 
 // work is the business code of every service.
 func (p *process) work(ctx context.Context, work int64) (string, error) {
-	if fault := p.fault(); fault != "" {
+	fault, isRare := p.fault(), work%50 == 0
+	if bluegreen.Outcome(ctx, "approved", fault != script.Declines); isRare && p.Adapter == script.HTTP {
+		bluegreen.Route(ctx, "/checkout")
+	}
+	switch {
+	case fault == "", fault == script.Declines, fault == script.SkipsCall, fault == script.BreaksRareRoute && !isRare:
+	case fault == script.Slow:
+		time.Sleep(100 * time.Millisecond)
+	default:
 		p.record(script.Spoiled, work)
 		return "", misbehave(fault)
 	}
 	path := p.Name + "/" + p.version
-	if p.next == nil {
+	if p.next == nil || fault == script.SkipsCall {
 		return path, nil
 	}
 	rest, err := p.next(ctx, work)
@@ -108,7 +117,7 @@ func misbehave(fault script.Fault) error {
 	if fault == script.Hangs {
 		select {}
 	}
-	return errBadCode
+	return fmt.Errorf("%w: it %s", errBadCode, fault)
 }
 
 // record appends to the ledger with one write, so that the lines of processes do not mix.
