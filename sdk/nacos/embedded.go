@@ -30,10 +30,14 @@ import (
 
 const (
 	storageTimeout    = 5 * time.Second // of a read of the database
+	detectionTimeout  = time.Second     // before the first publish
 	turnTimeout       = 3 * time.Second // after this time, the publisher that has the turn counts as dead
 	turnPollInterval  = 50 * time.Millisecond
 	maxRepairAttempts = 10
 )
+
+// errFalseConflict calls for [Nacos.publishOverDuplicate].
+var errFalseConflict = errors.New("the server has rejected a correct comparison")
 
 // embeddedCluster publishes to a cluster with embedded storage. Its methods may be called concurrently.
 type embeddedCluster struct {
@@ -41,12 +45,13 @@ type embeddedCluster struct {
 	loadCached func(ctx context.Context, dataID string) (string, error)
 	loadStored func(ctx context.Context, dataID string) (string, error)
 
-	isDetected atomic.Bool
-	doubtful   sync.Map // data ID → checksum of a content that the cache may have without the database
+	isDetected  atomic.Bool
+	hasAnswered atomic.Bool // a server has answered the question for its storage
+	doubtful    sync.Map    // data ID → checksum of a content that the cache may have without the database
 }
 
-// isClusterFailure reports whether the error comes from a cluster with embedded storage. Such a
-// cluster reports a failed comparison like any other consensus failure.
+// isClusterFailure reports whether the error comes from a cluster with embedded storage. Its
+// followers report a failed comparison like any other consensus failure; its leader reports a conflict.
 func isClusterFailure(err error) bool {
 	return strings.Contains(err.Error(), "ConsistencyException")
 }
@@ -83,10 +88,21 @@ func (c *embeddedCluster) swap(ctx context.Context, dataID, content, old string)
 	if !isReplaceable(stored, old) {
 		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
 	}
-	if err := c.put(ctx, dataID, content, comparisonFor(old)); err != nil {
+	if err := c.replace(ctx, dataID, content, old); err != nil {
 		return c.confirm(ctx, dataID, content, old, err)
 	}
 	c.doubtful.Delete(dataID)
+	return nil
+}
+
+// replace sends a publish. It checks a creation, because the leader confirms one that has lost a race.
+func (c *embeddedCluster) replace(ctx context.Context, dataID, content, old string) error {
+	if err := c.put(ctx, dataID, content, comparisonFor(old)); err != nil || old != "" {
+		return err
+	}
+	if stored, err := c.loadStored(ctx, dataID); err == nil && !isReplaceable(stored, content) {
+		return ErrConflict
+	}
 	return nil
 }
 
@@ -134,7 +150,7 @@ func (c *embeddedCluster) awaitTurn(ctx context.Context, dataID, content, old st
 			return stored, nil
 		}
 		if isFree := !strings.HasPrefix(turn, from) || time.Since(seenAt) >= turnTimeout; isFree {
-			if c.put(ctx, catalog.Turn+dataID, own, comparisonFor(turn)) == nil {
+			if c.replace(ctx, catalog.Turn+dataID, own, turn) == nil {
 				return stored, nil
 			}
 			failures++
@@ -157,6 +173,8 @@ func (c *embeddedCluster) confirm(ctx context.Context, dataID, content, old stri
 		return nil
 	case !isReplaceable(stored, old):
 		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
+	case isRejectedComparison(cause) && !errors.Is(cause, errFalseConflict):
+		cause = fmt.Errorf("%w: %w", errFalseConflict, cause)
 	case errors.Is(cause, errRefused):
 		return fmt.Errorf("publish document %s: %w", dataID, cause)
 	}
@@ -181,6 +199,31 @@ func (c *embeddedCluster) repairCache(ctx context.Context, dataID string) (first
 		stored = newer
 	}
 	return first, nil
+}
+
+// detectEmbeddedCluster reports whether Nacos is a cluster with embedded storage. It asks the servers
+// until one has answered.
+func (n *Nacos) detectEmbeddedCluster(ctx context.Context, limit time.Duration) bool {
+	c := &n.embedded
+	if c.isDetected.Load() || c.hasAnswered.Load() {
+		return c.isDetected.Load()
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	_, _ = attempt.Run(ctx, func() (bool, error) { // a late answer still counts
+		client := n.cfg.clientConfig(filepath.Join(n.dir, "storage"))
+		client.Username, client.Password = "", "" // logins are expensive for Nacos
+		storage, err := naming.OpenStorage(n.servers, client)
+		if err != nil {
+			return false, err
+		}
+		defer storage.Close()
+		isEmbedded, err := storage.IsEmbeddedCluster()
+		c.isDetected.CompareAndSwap(false, isEmbedded)
+		c.hasAnswered.CompareAndSwap(false, err == nil)
+		return isEmbedded, err
+	})
+	return c.isDetected.Load()
 }
 
 // newStorage returns the reader of the database. It logs in on first use.

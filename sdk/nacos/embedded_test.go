@@ -44,6 +44,9 @@ func (f *fakeCluster) connect(seed uint64) *embeddedCluster {
 		defer enter()()
 		f.cache[id], f.served[content] = content, true
 		if stored := f.database[id]; stored != "" && checksumOf(stored) != sum {
+			if sum == missingDocumentChecksum && seed%2 == 0 {
+				return nil // as the leader does
+			}
 			return errConsensus
 		}
 		f.database[id] = content

@@ -136,10 +136,14 @@ func (n *Nacos) swap(ctx context.Context, dataID, content, old string) (err erro
 	sum := comparisonFor(old)
 	if n.embedded.isDetected.Load() {
 		err = n.embedded.swap(ctx, dataID, content, old)
-	} else if err = n.put(ctx, dataID, content, sum); err != nil && isClusterFailure(err) {
+	} else if err = n.put(ctx, dataID, content, sum); err != nil && isRejectedComparison(err) && n.detectEmbeddedCluster(ctx, confirmTimeout) {
 		err = n.embedded.confirm(ctx, dataID, content, old, err)
 	} else if err != nil {
 		err = n.confirmPublish(ctx, dataID, content, old, err)
+	}
+	if n.embedded.isDetected.Load() && errors.Is(err, errFalseConflict) {
+		n.publishOverDuplicate(ctx, dataID, content, old)
+		err = n.embedded.confirm(ctx, dataID, content, old, err) // also repairs the cache after these attempts
 	}
 	if err == nil && old != "" && n.mayStoreDuplicates() {
 		n.replacedVersions.add(dataID, sum)

@@ -89,6 +89,7 @@ func (n *Nacos) selfTest(ctx context.Context) error {
 	if _, err := n.Load(ctx, SelfTestDataID); err != nil { // its error explains a wrong address or login
 		return err
 	}
+	n.detectEmbeddedCluster(ctx, detectionTimeout)
 	valid := checksumOf(selfTestContent)
 	err := put(valid) // creates a missing document
 	if err != nil && isRejectedComparison(err) {

@@ -76,7 +76,7 @@ type storedAnswer struct {
 }
 
 func (s *Storage) loadFrom(server constant.ServerConfig, params map[string]string) (string, error) {
-	base := cmp.Or(server.Scheme, "http") + "://" + net.JoinHostPort(strings.Trim(server.IpAddr, "[]"), strconv.FormatUint(server.Port, 10)) + cmp.Or(server.ContextPath, constant.WEB_CONTEXT)
+	base := baseURL(server)
 	var statuses []string
 	for _, path := range []string{"/v3/admin/cs/config", constant.CONFIG_PATH} {
 		status, body, err := s.get(base+path, params)
@@ -109,4 +109,38 @@ func (s *Storage) get(address string, params map[string]string) (status int, bod
 	defer func() { _ = resp.Body.Close() }()
 	body, err = io.ReadAll(io.LimitReader(resp.Body, maxStoredAnswerBytes))
 	return resp.StatusCode, body, err
+}
+
+func baseURL(server constant.ServerConfig) string {
+	return cmp.Or(server.Scheme, "http") + "://" + net.JoinHostPort(strings.Trim(server.IpAddr, "[]"), strconv.FormatUint(server.Port, 10)) + cmp.Or(server.ContextPath, constant.WEB_CONTEXT)
+}
+
+// serverState is what a server says about itself.
+type serverState struct {
+	Mode     string       `json:"startup_mode"`
+	Platform string       `json:"datasource_platform"`
+	Data     *serverState `json:"data"` // Nacos 3
+}
+
+// IsEmbeddedCluster reports whether the servers say that they are a cluster without an external
+// database. It needs no login. It returns an error if no server answers.
+func (s *Storage) IsEmbeddedCluster() (bool, error) {
+	err := errors.New("no Nacos server is known")
+	for _, server := range s.server.GetServerList() {
+		for _, path := range []string{"/v3/admin/core/state", "/v1/console/server/state"} {
+			var body []byte
+			if _, body, err = s.get(baseURL(server)+path, nil); err != nil {
+				break
+			}
+			state := &serverState{}
+			_ = json.Unmarshal(body, state) // the other version of Nacos answers with an error
+			if state = cmp.Or(state.Data, state); state.Mode != "" {
+				return state.Mode == "cluster" && (state.Platform == "" || state.Platform == "derby"), nil
+			}
+		}
+		if err == nil {
+			break
+		}
+	}
+	return false, err
 }
