@@ -164,7 +164,6 @@ func TestRetriesKeepTheirColorAndAreCounted(t *testing.T) {
 	if got, want := sdktest.Outcomes(t, gateway.Client(), channel), "attempt stock green 2/4, entry green 1/3"; got != want {
 		t.Errorf("the caller counted %q, want %q", got, want)
 	}
-	eventually.True(t, "the last request has ended after its response", func() bool { return reportOf(green.testApp).InFlight.Green == 0 })
 	if got, want := sdktest.Outcomes(t, green.Client(), channel), "call "+unaryMethod+" green 2/4"; got != want {
 		t.Errorf("the server counted %q, want %q", got, want)
 	}

@@ -39,6 +39,7 @@ type process struct {
 	needsBaggage       atomic.Bool  // Nacos has listed an instance without this package
 	longestCallTimeout atomic.Int64 // the longest time that a call was given, as a time.Duration
 	calledMethods      sync.Map     // the called methods, as keys
+	sharedRequests     sync.Map     // *sharedRequest, by transportStream
 
 	mu                 sync.Mutex
 	subscriptions      map[directory.Location]*recordSubscription
@@ -60,7 +61,7 @@ func processOf(app App) *process {
 		}
 	}).(*process)
 	p.registerWithClientOnce.Do(func() {
-		lostcontext.Of(client).AddRequestKey(requestKey{})
+		lostcontext.Of(client).AddServer(lostcontext.Server{HasRequest: isIncomingCall, Decisions: p.decisionsOfIncomingCall})
 		p.stop.addHooks(client)
 		client.AddPart("rpc", p) // control reads the client timeout of every RPC framework under this name
 		client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(p.inventory)))

@@ -3,13 +3,10 @@ package bggrpc
 import (
 	"context"
 	"net"
-	"slices"
 
-	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
-	"google.golang.org/grpc/stats"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -23,81 +20,47 @@ func ServerOptions(app App, others ...grpc.ServerOption) []grpc.ServerOption {
 	p.countFailuresOnce.Do(func() { // tells control that this process counts failed requests
 		p.client.AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 	})
-	first := []grpc.ServerOption{grpc.ChainUnaryInterceptor(p.interceptUnary), grpc.ChainStreamInterceptor(p.interceptStream)}
-	// The last stats handler sees the span of otelgrpc.
-	return slices.Concat(first, others, []grpc.ServerOption{grpc.StatsHandler(requestHandler{p})})
+	return append([]grpc.ServerOption{grpc.ChainUnaryInterceptor(p.serveUnary), grpc.ChainStreamInterceptor(p.serveStream)}, others...)
 }
 
-// requestHandler begins and ends the requests of a server. A stats handler runs before all
-// interceptors, also before those that a framework such as Kratos puts first.
-type requestHandler struct{ *process }
-
-// request is an incoming call, and the context through which its later events find it.
-type request struct {
-	context.Context
-	method string
-	trail  *tracing.Trail
-	work   tracing.Work
-}
-
-type requestKey struct{}
-
-// Value implements context.Context.
-func (r *request) Value(key any) any {
-	if key == (requestKey{}) {
-		return r
+func (p *process) serveUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (reply any, err error) {
+	if info.FullMethod == healthCheckMethod && p.stop.serving.Err() != nil {
+		return notServing(), nil
 	}
-	return r.Context.Value(key)
+	err = p.handleRequest(ctx, tracing.Operation{Name: info.FullMethod}, func(ctx context.Context) (err error) {
+		reply, err = handler(ctx, req)
+		return err
+	})
+	return reply, err
 }
 
-// TagRPC implements stats.Handler. No further event follows for a method that the server lacks.
-func (h requestHandler) TagRPC(ctx context.Context, info *stats.RPCTagInfo) context.Context {
-	if isBuiltinGRPCMethod(info.FullMethodName) || ctx.Value(requestKey{}) != nil {
-		return ctx
-	}
-	h.tracer.Wait(ctx)
-	r := &request{method: info.FullMethodName}
-	r.Context, r.trail = h.readDecisions(ctx, r.method)
-	return r
-}
-
-// HandleRPC implements stats.Handler. It sees each event twice if a server has the options twice.
-func (h requestHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
-	switch e := event.(type) {
-	case *stats.Begin:
-		if r, ok := ctx.Value(requestKey{}).(*request); ok && r.work == (tracing.Work{}) {
-			r.work = h.tracer.Begin(r.trail, tracing.Operation{Name: r.method, IsStream: e.IsClientStream || e.IsServerStream})
+func (p *process) serveStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
+	return p.handleRequest(stream.Context(), tracing.Operation{Name: info.FullMethod, IsStream: true}, func(ctx context.Context) error {
+		if info.FullMethod == healthWatchMethod {
+			return p.stop.watchHealth(srv, stream, handler)
 		}
-	case *stats.End:
-		if r, ok := ctx.Value(requestKey{}).(*request); ok && r.work != (tracing.Work{}) {
-			r.work.End(tracing.Result{Failed: isServerError(e.Error), Code: codeOf(e.Error).String()})
-			r.work = tracing.Work{}
+		return handler(srv, &serverStream{stream, ctx})
+	})
+}
+
+// handleRequest runs a handler as a request.
+func (p *process) handleRequest(ctx context.Context, op tracing.Operation, handler func(context.Context) error) (err error) {
+	if isThroughHTTP(ctx) {
+		defer p.stop.httpCalls.End()
+		if isClosing := p.stop.httpCalls.Begin(); isClosing {
+			return errStopping
 		}
 	}
-}
-
-// TagConn implements stats.Handler.
-func (requestHandler) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
-
-// HandleConn implements stats.Handler.
-func (requestHandler) HandleConn(context.Context, stats.ConnStats) {}
-
-func (p *process) interceptUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-	p.annotateLaterSpan(ctx)
-	return p.stop.interceptUnary(ctx, req, info, handler)
-}
-
-func (p *process) interceptStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-	p.annotateLaterSpan(stream.Context())
-	return p.stop.interceptStream(srv, stream, info, handler)
-}
-
-// annotateLaterSpan adds the decision to a span that has begun after the request, such as that of
-// Kratos' middleware.
-func (p *process) annotateLaterSpan(ctx context.Context) {
-	if r, ok := ctx.Value(requestKey{}).(*request); ok && r.trail != nil && !trace.SpanContextFromContext(ctx).Equal(trace.SpanContextFromContext(r)) {
-		p.tracer.AnnotateRequest(ctx, r.trail)
+	if isBuiltinGRPCMethod(op.Name) {
+		return handler(ctx)
 	}
+	p.tracer.Wait(ctx)
+	ctx, trail := p.beginRequest(ctx, op.Name)
+	p.tracer.Handle(trail, op, func() tracing.Result {
+		err = handler(ctx)
+		return tracing.Result{Failed: isServerError(err), Code: codeOf(err).String()}
+	})
+	return err
 }
 
 // readDecisions reads the decisions of a call. A caller with the SDK also names the method that it calls.

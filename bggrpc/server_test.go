@@ -134,15 +134,43 @@ func TestIsServerError(t *testing.T) {
 }
 
 // grpc.UnaryInterceptor runs before all chained interceptors, like the middleware of Kratos.
-func TestEarlierInterceptorsArePartOfTheRequest(t *testing.T) {
+func TestCallsOfOuterInterceptorsKeepTheColor(t *testing.T) {
 	c := newCluster(t)
-	s := c.serve(sdk.Identity{Color: sdk.Green}, grpc.UnaryInterceptor(func(ctx context.Context, _ any, _ *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
-		return nil, status.Error(codes.Internal, tracing.FromContext(ctx).Text())
-	}))
-	const text = "#1~checkout:g:1"
-	_, err := pb.NewTestServiceClient(c.dialWithoutSDK(s)).UnaryCall(metadata.AppendToOutgoingContext(t.Context(), tracing.Key, text), &pb.SimpleRequest{})
-	if got := status.Convert(err).Message(); got != text {
-		t.Errorf("the interceptor saw %q, want %q", got, text)
+	c.publish(func(ch *sdk.Channel) { ch.Services, ch.Share = []string{"order"}, sdk.Both(1) })
+	sent := make(chan string, 3)
+	callOrder := func(ctx context.Context, s *server) {
+		call := processOf(s).beginCall(ctx, "nacos:///order.grpc", unaryMethod)
+		sent <- call.encodedDecisions
+		call.route.End()
 	}
-	eventually.True(t, "its failure counts", func() bool { return s.Client().Activity().Counter(channel).Failures(sdk.Green) == 1 })
+	s := c.serve(sdk.Identity{}, grpc.UnaryInterceptor(func(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+		if metadata.ValueFromIncomingContext(ctx, "before") != nil {
+			callOrder(ctx, info.Server.(*server))
+		}
+		defer callOrder(ctx, info.Server.(*server))
+		return next(ctx, req)
+	}))
+	s.onCall(func(ctx context.Context) error {
+		if callOrder(ctx, s); tracing.FromContext(ctx).Ended() {
+			return errors.New("a call has ended its request")
+		}
+		return nil
+	})
+	plain := pb.NewTestServiceClient(c.dialWithoutSDK(s))
+	for _, pairs := range [][]string{{}, {"before", "1"}, {tracing.Key, "#1~checkout:g:2"}, {tracing.Key, "#1~checkout:g:2", "before", "1"}} {
+		if _, err := plain.UnaryCall(metadata.AppendToOutgoingContext(t.Context(), pairs...), &pb.SimpleRequest{}); err != nil {
+			t.Fatal(err)
+		}
+		for first := <-sent; len(sent) > 0; {
+			if got := <-sent; got != first {
+				t.Errorf("%q: one request sent %s and %s", pairs, first, got)
+			}
+		}
+	}
+	eventually.True(t, "the requests are forgotten", func() bool {
+		for range processOf(s).sharedRequests.Range {
+			return false
+		}
+		return true
+	})
 }

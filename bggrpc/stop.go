@@ -56,32 +56,6 @@ const (
 // the same protobuf names as package grpc_health_v1, so a program that links both panics at its start.
 func notServing() any { return wrapperspb.Int32(2) }
 
-func (s *serverStop) interceptUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-	if info.FullMethod == healthCheckMethod && s.serving.Err() != nil {
-		return notServing(), nil
-	}
-	if isThroughHTTP(ctx) {
-		defer s.httpCalls.End()
-		if isClosing := s.httpCalls.Begin(); isClosing {
-			return nil, errStopping
-		}
-	}
-	return handler(ctx, req)
-}
-
-func (s *serverStop) interceptStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-	if isThroughHTTP(stream.Context()) {
-		defer s.httpCalls.End()
-		if isClosing := s.httpCalls.Begin(); isClosing {
-			return errStopping
-		}
-	}
-	if info.FullMethod == healthWatchMethod {
-		return s.watchHealth(srv, stream, handler)
-	}
-	return handler(srv, stream)
-}
-
 // watchHealth runs the handler of a health watch until the process stops, and then sends NOT_SERVING.
 //
 // grpc-go's callers repeat a watch without a backoff if it has delivered a status. So the watch

@@ -239,6 +239,9 @@ func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv b
 	return res
 }
 
+// isIncomingCall reports whether ctx has attachments, as dubbo-go gives them to each handler.
+func isIncomingCall(ctx context.Context) bool { return ctx.Value(constant.AttachmentKey) != nil }
+
 // isStream reports whether a provider's handler gets a stream of triple, which is its last argument.
 func isStream(inv base.Invocation) (ok bool) {
 	if args := inv.Arguments(); len(args) > 0 {

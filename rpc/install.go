@@ -132,7 +132,7 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	// dubbo-go's signal handler calls os.Exit, so deferred functions of the program may not run. With
 	// registry-type "all", it removes only one of the two registrations.
 	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
-	lostcontext.Of(tracer.Client()).AddRequestKey(constant.AttachmentKey)
+	lostcontext.Of(tracer.Client()).AddServer(lostcontext.Server{HasRequest: isIncomingCall})
 	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
 	return in, nil
 }

@@ -34,21 +34,6 @@ type Result struct {
 // counts the result. A panic counts as a failure and continues. If the trail is already open, the
 // code that opened it counts the result. Handle does not allocate.
 func (t *Tracer) Handle(trail *Trail, op Operation, handler func() Result) {
-	work := t.Begin(trail, op)
-	result := Result{Failed: true} // stays if the handler panics
-	defer func() { work.End(result) }()
-	result = handler()
-}
-
-// Work is a request between [Tracer.Begin] and its end.
-type Work struct {
-	task  sdk.Task
-	trail *Trail // nil: other code counts the result
-}
-
-// Begin is the first half of [Tracer.Handle], for frameworks that report the start and the end of a
-// request separately.
-func (t *Tracer) Begin(trail *Trail, op Operation) Work {
 	var decided sdk.Decided
 	if trail != nil {
 		decided = (*trackedTrail)(trail)
@@ -56,20 +41,16 @@ func (t *Tracer) Begin(trail *Trail, op Operation) Work {
 			trail.isStream.Store(true)
 		}
 	}
-	w := Work{task: t.client.Activity().TrackDecided(op.Kind, cmp.Or(op.Path, op.Name), decided)}
-	if trail.Open(t.client.Activity()) {
-		trail.SetOperation(op.Kind, op.Name)
-		w.trail = trail
+	activity := t.client.Activity()
+	defer activity.TrackDecided(op.Kind, cmp.Or(op.Path, op.Name), decided).End()
+	if !trail.Open(activity) {
+		handler()
+		return
 	}
-	return w
-}
-
-// End counts the result and ends the work. Call it exactly once.
-func (w Work) End(result Result) {
-	if w.trail != nil {
-		w.trail.closeWith(result)
-	}
-	w.task.End()
+	trail.SetOperation(op.Kind, op.Name)
+	result := Result{Failed: true} // stays if the handler panics
+	defer func() { trail.closeWith(result) }()
+	result = handler()
 }
 
 // closeWith ends the request of a handler.

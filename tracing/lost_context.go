@@ -12,11 +12,22 @@ import (
 // StartCall works like [Tracer.Start] for an outgoing call to target, which is a method or a
 // service. If the process serves requests and ctx belongs to none, the log and the report name the target.
 func (t *Tracer) StartCall(ctx context.Context, target string, attributes sdk.Attributes) (context.Context, *Trail) {
-	if trail := FromContext(ctx); trail != nil {
+	if ctx, trail := t.findRequest(ctx, target); trail != nil {
 		return ctx, trail
 	}
-	t.lostContexts.Check(ctx, target)
 	return t.startRoot(ctx, attributes)
+}
+
+// findRequest returns the trail for a call to target; nil if its request has none, or there is no request.
+func (t *Tracer) findRequest(ctx context.Context, target string) (context.Context, *Trail) {
+	if trail, ok := lostcontext.Value(ctx, contextKey{}).(*Trail); ok {
+		return ctx, trail // nil if the program has hidden it
+	}
+	if text := t.lostContexts.Decisions(ctx); text != "" {
+		return t.beginInboundRequest(ctx, incomingDecisions{text: text, carrier: carrierOwn, callerHasSDK: true})
+	}
+	t.lostContexts.Check(ctx, target)
+	return ctx, nil
 }
 
 // lostContextDetector returns the detector of a process, and creates it at the first call.

@@ -52,10 +52,9 @@ func AnnotateLane(ctx context.Context, lane, serving string) {
 	}
 }
 
-// AnnotateRequest adds the decision of a new trail to the span in ctx: the decision for the channel of
-// this process, or otherwise the first one. Start and Receive call it; adapters call it for a span that
-// begins later.
-func (t *Tracer) AnnotateRequest(ctx context.Context, trail *Trail) {
+// annotateSpan adds the decision of a new trail to the span in ctx: the decision for the channel of
+// this process, or otherwise the first one.
+func (t *Tracer) annotateSpan(ctx context.Context, trail *Trail) {
 	span := trace.SpanFromContext(ctx)
 	ds := trail.Decisions()
 	if !span.IsRecording() {

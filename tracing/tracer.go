@@ -280,7 +280,7 @@ func (t *Tracer) attachTrail(ctx context.Context, n *trailContext) (context.Cont
 			t.counters.ignoredAttributes.increment(series{channel: d.Channel, reason: d.Ignored.String()})
 		}
 	}
-	t.AnnotateRequest(ctx, trail)
+	t.annotateSpan(ctx, trail)
 	if member := FromBaggage(ctx); member != "" && member != trail.Text() {
 		ctx = ContextWithBaggage(ctx, trail.Text())
 	}

@@ -57,10 +57,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.config.isMeshHost != nil && !t.config.isMeshHost(r.URL.Hostname()) {
 		return t.base.RoundTrip(stripDecisions(r, t.laneHeader()))
 	}
-	trail := FromContext(r.Context())
-	if trail == nil {
-		t.tracer.lostContexts.Check(r.Context(), r.URL.Hostname())
-	}
+	_, trail := t.tracer.findRequest(r.Context(), r.URL.Hostname())
 	text := trail.Text()
 	switch {
 	case text != "":

@@ -37,7 +37,7 @@ type Detector struct {
 	Received *atomic.Int64       // number of requests that the process has received
 	OnFound  func(target string) // called once for each named target
 
-	requestKeys atomic.Pointer[[]any]
+	servers     atomic.Pointer[[]Server]
 	hasSuspects atomic.Bool
 
 	mu       sync.Mutex
@@ -58,19 +58,38 @@ func Of(client interface{ Shared(any, func() any) any }) *Detector {
 	return client.Shared(SharedKey{}, func() any { return new(Detector) }).(*Detector)
 }
 
-// AddRequestKey names a context key that has a value in all requests of a server.
-func (d *Detector) AddRequestKey(key any) {
+// Server recognizes the requests of one framework in a context without a trail.
+type Server struct {
+	HasRequest func(context.Context) bool
+	Decisions  func(context.Context) string // returns the text of the request, or ""; may be nil
+}
+
+// AddServer adds a framework of the process.
+func (d *Detector) AddServer(s Server) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	keys := []any{key}
-	if before := d.requestKeys.Load(); before != nil {
-		keys = append(keys, *before...)
+	d.servers.Store(new(append([]Server{s}, d.currentServers()...)))
+}
+
+func (d *Detector) currentServers() []Server {
+	if servers := d.servers.Load(); servers != nil {
+		return *servers
 	}
-	d.requestKeys.Store(&keys)
+	return nil
+}
+
+// Decisions returns the text of the request in ctx if a server knows it, or "".
+func (d *Detector) Decisions(ctx context.Context) string {
+	for _, s := range d.currentServers() {
+		if s.Decisions != nil && s.HasRequest(ctx) {
+			return s.Decisions(ctx)
+		}
+	}
+	return ""
 }
 
 func (d *Detector) hasRequest(ctx context.Context) bool {
-	if keys := d.requestKeys.Load(); keys != nil && slices.ContainsFunc(*keys, func(key any) bool { return ctx.Value(key) != nil }) {
+	if slices.ContainsFunc(d.currentServers(), func(s Server) bool { return s.HasRequest(ctx) }) {
 		return true
 	}
 	return Value(ctx, http.ServerContextKey) != nil || ctx.Value(markKey{}) != nil
