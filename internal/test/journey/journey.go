@@ -102,7 +102,11 @@ func (j *Journey) Break(fault script.Fault) {
 func (j *Journey) AwaitHarm(n int) {
 	j.t.Helper()
 	j.await("work meets the fault", func() error {
-		if got := len(j.evidenceSince(j.began).byWork(script.Spoiled)); got < n {
+		got := 0
+		for _, attempts := range j.evidenceSince(j.began).byWork(script.Spoiled) { // a retry may meet it again
+			got += len(attempts)
+		}
+		if got < n {
 			return fmt.Errorf("%d of %d times", got, n)
 		}
 		return nil
