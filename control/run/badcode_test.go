@@ -111,7 +111,7 @@ func TestFixBeginsWhileAServiceIsDown(t *testing.T) {
 		hasRamp          bool
 	}{
 		"only that service":  {[]string{"payment/blue", "payment/green"}, "payment", "blue v2, green v2", false},
-		"other services too": {[]string{"payment/blue", "payment/green"}, "order, payment", "blue v2, green v2", true},
+		"other services too": {[]string{"payment/blue", "payment/green"}, "order, payment", "blue v2, green v2", false},
 		"another service":    {[]string{"payment/blue", "payment/green"}, "order", "blue v2, green v2", true},
 		"on one colour":      {[]string{"payment/green"}, "payment", "green v2, blue v2", true},
 	} {

@@ -26,17 +26,14 @@ func (r *Record) skipsStep(step plan.Step) bool {
 	return step.Kind == plan.Share && (step.Phase == plan.Draining && r.isFix() || step.Phase == plan.Ramping && r.Facts.SkipsRamp)
 }
 
-// isRampUseless reports whether a fix must get all traffic at once. Calls of a service that the old
-// colour has lost go to the new code by themselves, unless the channel forbids that. The ramp
-// therefore stays if it protects other services.
+// isRampUseless reports whether a fix must get all traffic at once, because the old colour still has no
+// process of a mended service. In a ramp, its requests would fail or mix old and new code.
 func (r *Record) isRampUseless(st *store.Status) bool {
-	old, deployed := serviceVersions(st, r.First().Other()), r.deployedServices(st.Channel)
-	serving := slices.DeleteFunc(slices.Clone(deployed), func(service string) bool {
+	old := serviceVersions(st, r.First().Other())
+	return st.Unreadable == "" && slices.ContainsFunc(r.deployedServices(st.Channel), func(service string) bool {
 		_, isUp := old[service]
 		return !isUp && r.staysDown(service, OldCode)
 	})
-	hasDeadService := st.Unreadable == "" && len(serving) < len(deployed)
-	return hasDeadService && (len(serving) == 0 || st.Channel.WhenEmpty == sdk.Fail)
 }
 
 // servicesWithoutProcess returns the services that a serving colour should have, and has no process of.
