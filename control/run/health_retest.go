@@ -85,7 +85,7 @@ func (w *healthWatcher) shareAndCompare(ctx context.Context, percent int) error 
 	if doc.Release.ByHand {
 		return fmt.Errorf("%s has changed the channel manually", doc.Publish.By)
 	}
-	w.runner.reportGateResult(GateResult{w.gates[0].Name, rec.Step().String(), gate.Answer{Verdict: gate.NoData, Text: retestRequest(percent).Error()}})
+	w.runner.reportGateResult(GateResult{w.gates[0].Name, rec.Step().String(), gate.Answer{Verdict: gate.NoData, Text: retestRequest(percent).Error(), Health: &gate.Health{State: gate.Undecided, RetestPercent: percent}}})
 	if old := rec.First().Other(); doc.StageOf(old) == sdk.Out {
 		if _, err := s.OpenDeployed(ctx, rec.Channel, old, store.Deployment{IsUnchanged: true}); err != nil {
 			return err

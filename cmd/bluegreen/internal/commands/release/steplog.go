@@ -62,7 +62,7 @@ func (l *stepLog) logChange(c run.Change) {
 
 // logGateVerdict writes a line when a gate begins to fail, does not respond, or passes again.
 func (l *stepLog) logGateVerdict(s run.GateResult) {
-	if s.Answer.Verdict == gate.NoData {
+	if h := s.Answer.Health; s.Answer.Verdict == gate.NoData && (h == nil || h.RetestPercent == 0) {
 		return // normal until there are enough requests
 	}
 	key := s.Step + " " + s.Gate
