@@ -76,7 +76,7 @@ func TestGroupedAlertsNeedFewReads(t *testing.T) {
 	if _, err := e.store.With(store.WithNote("fixed")).Lift(t.Context(), "checkout"); err != nil {
 		t.Fatal(err)
 	}
-	send("lifted", formatInstanceAlerts(100, "blue", past), http.StatusOK, "before an operator ran lift", 2)
+	send("lifted", formatInstanceAlerts(100, "blue", past), http.StatusOK, "before an operator ran lift", 3) // the channel is read again after its history
 	send("one alert is new", formatInstanceAlerts(50, "blue", past)+formatInstanceAlerts(1, "", future)+formatInstanceAlerts(49, "blue", past), http.StatusOK, "zeroed", toPublish)
 	send("the most alerts", strings.Repeat("{},", alertCountLimit), http.StatusOK, "[]", 0)
 	send("too many alerts", strings.Repeat("{},", alertCountLimit+1), http.StatusRequestEntityTooLarge, "max_alerts", 0)
