@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"sync"
 	"testing"
@@ -30,6 +31,8 @@ func TestFenceFailsAfterAbort(t *testing.T) {
 		t.Setenv("BLUE_GREEN_FENCE", fmt.Sprint(rec.Revision))
 		lines := []string{"fence", "wait checkout blue --drained", "batch next checkout blue"}
 		for _, line := range lines {
+			d.backend.SetError(context.DeadlineExceeded) // a short outage fails no deployment
+			time.AfterFunc(5*time.Second, func() { d.backend.SetError(nil) })
 			d.mustRun(line)
 		}
 		d.mustRun("abort checkout")

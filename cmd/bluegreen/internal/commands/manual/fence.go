@@ -2,8 +2,10 @@ package manual
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -53,10 +56,25 @@ func checkFence(ctx context.Context, s *store.Store, channel string) error {
 	if err != nil {
 		return exit.Usagef("%s: %q is not a whole number", envFence, text)
 	}
-	rec, err := run.NewRunner(s).Get(ctx, channel)
+	rec, err := awaitRecord(ctx, s, channel)
 	if err != nil || rec.Revision == fence {
 		return err
 	}
 	return fmt.Errorf("the deployment with fence %d is outdated and must stop: release %s is %s at revision %d: %w",
 		fence, rec.Release(), rec.State.Status, rec.Revision, sdk.ErrConflict)
+}
+
+// firstReadLimit is how long a command in a deployment repeats its first read.
+const firstReadLimit = time.Minute
+
+// awaitRecord reads the release. Other commands end if their first read fails, because the address may be
+// wrong. In a deployment, one slow answer of Nacos would then fail a release or a rollback.
+func awaitRecord(ctx context.Context, s *store.Store, channel string) (*run.Record, error) {
+	for deadline := time.Now().Add(firstReadLimit); ; {
+		rec, err := run.NewRunner(s).Get(ctx, channel)
+		isFinal := err == nil || errors.Is(err, run.ErrNoRelease) || errors.Is(err, sdk.ErrPermanent)
+		if isFinal || time.Now().After(deadline) || !pause.For(ctx, time.Second) {
+			return rec, err
+		}
+	}
 }
