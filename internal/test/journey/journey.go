@@ -56,12 +56,14 @@ func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 	var names []string
 	for _, service := range slices.Backward(chain) {
 		role.Service, role.Next = service, role.Service
-		j.supervisor.add(role, "blue")
-		j.supervisor.add(role, "green")
+		for _, host := range m.hostsOf(service) {
+			j.supervisor.add(role, "blue", host)
+			j.supervisor.add(role, "green", host)
+		}
 		names = append(names, service.Name)
 	}
 	role.Service, role.Next = gateway, role.Service
-	j.clients = startClients(m, j.supervisor.add(role, "").address)
+	j.clients = startClients(m, j.supervisor.add(role, "", "").address)
 	m.await("all services answer", func() error {
 		all := j.clients.since(time.Time{})
 		if len(all) < sampleSize {
@@ -77,6 +79,17 @@ func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 	}
 	j.began = time.Now()
 	return j
+}
+
+// hostsOf returns the hosts of a service. It skips the row if the machine cannot imitate them.
+func (m *machine) hostsOf(service script.Service) []string {
+	if service.Hosts == nil {
+		return []string{""}
+	}
+	if err := onHost(m.t.Context(), "probe", "true").Run(); err != nil {
+		m.t.Skipf("the row needs unshare and user namespaces: %v", err)
+	}
+	return service.Hosts
 }
 
 func exitError(code int) error {
@@ -145,9 +158,9 @@ func (j *Journey) ExpectServing(version string) {
 // ExpectDeployed checks that all processes of the channel run the version and serve.
 func (j *Journey) ExpectDeployed(version string) {
 	j.t.Helper()
-	for name, u := range j.supervisor.units {
+	for _, u := range j.supervisor.units {
 		if got := u.version.Load(); u.color != "" && got != version {
-			j.t.Fatalf("%s runs %s, want %s", name, got, version)
+			j.t.Fatalf("%s runs %s, want %s", u.name(), got, version)
 		}
 	}
 	j.ExpectServing(version)

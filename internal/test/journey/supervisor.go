@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,13 +27,13 @@ const restartDelay = 5 * time.Second
 // supervisor runs services as systemd does with the unit of the manual.
 type supervisor struct {
 	machine *machine
-	units   map[string]*unit // by SERVICE@COLOUR
+	units   []*unit
 	// firstRestart is the duration of the first restart since it was set to 0.
 	firstRestart atomic.Int64
 }
 
 func newSupervisor(m *machine) *supervisor {
-	s := &supervisor{machine: m, units: map[string]*unit{}}
+	s := &supervisor{machine: m}
 	server := httptest.NewServer(s)
 	m.t.Cleanup(server.Close)
 	m.env = append(m.env, script.EnvSupervisor+"="+server.URL)
@@ -39,9 +41,9 @@ func newSupervisor(m *machine) *supervisor {
 }
 
 // add starts a process with the old version.
-func (s *supervisor) add(role script.Role, color string) *unit {
-	u := &unit{machine: s.machine, role: role, color: color, address: freeport.Addr(s.machine.t), stop: func() {}}
-	s.units[u.name()] = u
+func (s *supervisor) add(role script.Role, color, host string) *unit {
+	u := &unit{machine: s.machine, role: role, color: color, host: host, address: freeport.Addr(s.machine.t), stop: func() {}}
+	s.units = append(s.units, u)
 	s.machine.write(u.name(), versionPrefix+Old)
 	u.restart()
 	s.machine.t.Cleanup(func() {
@@ -52,7 +54,7 @@ func (s *supervisor) add(role script.Role, color string) *unit {
 	return u
 }
 
-// ServeHTTP carries out `systemctl restart UNIT...`.
+// ServeHTTP carries out `systemctl restart UNIT...` on all hosts.
 func (s *supervisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ParseForm() != nil || r.Form.Get("arg") != "restart" {
 		http.Error(w, "the supervisor can only restart units", http.StatusBadRequest)
@@ -60,8 +62,10 @@ func (s *supervisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	began := time.Now()
 	var all sync.WaitGroup
-	for _, name := range r.Form["arg"][1:] {
-		all.Go(s.units[name].restart)
+	for _, u := range s.units {
+		if slices.Contains(r.Form["arg"][1:], u.name()) {
+			all.Go(u.restart)
+		}
 	}
 	all.Wait()
 	s.firstRestart.CompareAndSwap(0, int64(time.Since(began)))
@@ -75,6 +79,7 @@ type unit struct {
 	machine        *machine
 	role           script.Role
 	color, address string
+	host           string       // "": this machine
 	version        atomic.Value // of the last start
 
 	mu   sync.Mutex
@@ -103,8 +108,12 @@ func (u *unit) runOnce(ctx context.Context) {
 	text, readErr := os.ReadFile(m.path(u.name()))
 	version := strings.TrimSpace(strings.TrimPrefix(string(text), versionPrefix))
 	u.version.Store(version)
-	role.FaultFile = m.path(faultFile(role.Name, version))
+	role.FaultFiles = []string{m.path(faultFile(role.Name, version)), m.path(faultFile(u.name(), u.host))}
 	cmd := m.command(ctx, cmp.Or(role.Program, "service"))
+	if u.host != "" {
+		wrapper := onHost(ctx, u.host, cmd.Path)
+		cmd.Path, cmd.Args = wrapper.Path, wrapper.Args
+	}
 	cmd.Env = append(cmd.Env, roleVariable(role), versionPrefix+version, "BLUE_GREEN_COLOR="+u.color, "BLUE_GREEN_SERVICE="+role.Name,
 		"LISTEN="+u.address, "NAME="+role.Name+"/"+version)
 	cmd.Cancel = func() error {
@@ -118,8 +127,8 @@ func (u *unit) runOnce(ctx context.Context) {
 		m.t.Error(err)
 		return
 	}
-	code := m.runLogged(cmd, u.name())
-	if _, err := os.Stat(role.FaultFile); err == nil || m.t.Context().Err() != nil {
+	code := m.runLogged(cmd, u.host+u.name())
+	if _, err := os.Stat(role.FaultFiles[0]); err == nil || m.t.Context().Err() != nil {
 		return
 	}
 	if code != 0 || ctx.Err() == nil {
@@ -127,7 +136,13 @@ func (u *unit) runOnce(ctx context.Context) {
 	}
 }
 
-func faultFile(service, version string) string { return service + "-" + version + ".fault" }
+// onHost returns a command that runs a program under another host name. It needs Linux.
+func onHost(ctx context.Context, host, program string) *exec.Cmd {
+	return exec.CommandContext(ctx, "unshare", "--map-root-user", "--uts", "sh", "-c", `hostname "$0" && exec "$1"`, host, program)
+}
+
+// faultFile names the file with the fault of a service in a version, or of a unit on a host.
+func faultFile(subject, place string) string { return subject + "-" + place + ".fault" }
 
 func roleVariable(role script.Role) string {
 	text, _ := json.Marshal(role) // it has only strings

@@ -27,15 +27,19 @@ type Fault string
 
 // The faults.
 const (
-	Fails           Fault = "fails"               // returns an error
-	Hangs           Fault = "hangs"               // never returns, and ignores its context
-	Crashes         Fault = "crashes"             // starts, and exits at its first work
-	NeverStarts     Fault = "never starts"        // exits before it calls the SDK
-	Rejects         Fault = "rejects"             // answers HTTP requests with 401
-	Declines        Fault = "declines"            // answers as usual, and reports a bad business outcome
-	SkipsCall       Fault = "skips a call"        // answers without calling the next service
-	BreaksRareRoute Fault = "breaks a rare route" // fails the route of every 50th request
-	Slow            Fault = "slow"                // takes 100 ms longer
+	Fails            Fault = "fails"                // returns an error
+	Hangs            Fault = "hangs"                // never returns, and ignores its context
+	Crashes          Fault = "crashes"              // starts, and exits at its first work
+	NeverStarts      Fault = "never starts"         // exits before it calls the SDK
+	Rejects          Fault = "rejects"              // answers HTTP requests with 401
+	Declines         Fault = "declines"             // answers as usual, and reports a bad business outcome
+	SkipsCall        Fault = "skips a call"         // answers without calling the next service
+	BreaksRareRoute  Fault = "breaks a rare route"  // fails the route of every 50th request
+	Slow             Fault = "slow"                 // takes 100 ms longer
+	Caches           Fault = "caches"               // takes 40 ms longer, unless the process has seen the item in the last 10 s
+	WarmsUp          Fault = "warms up"             // takes 40 ms longer for 90 s
+	FailsOneUser     Fault = "fails one user"       // fails the requests of [BusyUser]
+	AddsFailingGroup Fault = "adds a failing group" // starts with one more consumer group, which fails every message
 )
 
 // IsFatal reports whether the fault ends the process.
@@ -48,15 +52,27 @@ type Service struct {
 	// Program replaces the program service. It listens at the address in the variable LISTEN, and
 	// adds the variable NAME to its answers.
 	Program string
+	// Hosts names the hosts, each of which has one process of each colour; nil: this machine.
+	Hosts  []string
+	Binlog Binlog
 }
+
+// Binlog is the way in which a [Consumer] reads a second topic, whose producer has no SDK.
+type Binlog string
+
+// The ways to read the second topic.
+const (
+	InSameGroup Binlog = "same group"
+	Poisoned    Binlog = "poisoned" // in an ordered group, which fails one message for ever
+)
 
 // Role is the configuration of a process.
 type Role struct {
 	Service
-	Next      Service // the service to call; zero at the end of a chain
-	Topic     string  // also the consumer group
-	Ledger    string  // the file for entries
-	FaultFile string  // while this file exists, the process has the Fault in it
+	Next       Service  // the service to call; zero at the end of a chain
+	Topic      string   // also the consumer group
+	Ledger     string   // the file for entries
+	FaultFiles []string // while one of these files exists, the process has the Fault in it
 }
 
 // The schedule of a Job.

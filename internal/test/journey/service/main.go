@@ -1,12 +1,10 @@
 // Command service is the program of all services in a journey. It adopts the SDK with the lines of the
-// manual and keeps its defaults. With the argument create-topic, it only creates its topic.
+// manual and keeps its defaults. With the argument create-topic, it only creates its topics.
 package main
 
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
 	"log"
 	"os"
@@ -29,6 +27,7 @@ type process struct {
 	version string
 	ledger  *os.File
 	next    call // nil at the end of a chain
+	warmth  warmth
 }
 
 // adapters has the two sides of each adapter.
@@ -56,7 +55,7 @@ func run() (err error) {
 		return err
 	}
 	if len(os.Args) > 1 {
-		return createTopic(p.Topic)
+		return createTopics(p.Topic)
 	}
 	if p.fault() == script.NeverStarts {
 		return errBadCode
@@ -83,15 +82,12 @@ func run() (err error) {
 
 // work is the business code of every service.
 func (p *process) work(ctx context.Context, work int64) (string, error) {
-	fault, isRare := p.fault(), work%50 == 0
-	if bluegreen.Outcome(ctx, "approved", fault != script.Declines); isRare && p.Adapter == script.HTTP {
+	fault := p.fault()
+	if bluegreen.Outcome(ctx, "approved", fault != script.Declines); isRare(work) && p.Adapter == script.HTTP {
 		bluegreen.Route(ctx, "/checkout")
 	}
-	switch {
-	case fault == "", fault == script.Declines, fault == script.SkipsCall, fault == script.BreaksRareRoute && !isRare:
-	case fault == script.Slow:
-		time.Sleep(100 * time.Millisecond)
-	default:
+	time.Sleep(p.warmth.delay(fault))
+	if spoils(fault, work) {
 		p.record(script.Spoiled, work)
 		return "", misbehave(fault)
 	}
@@ -101,23 +97,6 @@ func (p *process) work(ctx context.Context, work int64) (string, error) {
 	}
 	rest, err := p.next(ctx, work)
 	return path + " " + rest, err
-}
-
-func (p *process) fault() script.Fault {
-	text, _ := os.ReadFile(p.FaultFile) // good code has no file
-	return script.Fault(text)
-}
-
-var errBadCode = errors.New("this version is broken")
-
-func misbehave(fault script.Fault) error {
-	if fault.IsFatal() {
-		log.Fatal(errBadCode)
-	}
-	if fault == script.Hangs {
-		select {}
-	}
-	return fmt.Errorf("%w: it %s", errBadCode, fault)
 }
 
 // record appends to the ledger with one write, so that the lines of processes do not mix.

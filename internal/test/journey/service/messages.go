@@ -17,15 +17,19 @@ import (
 
 var nameServers = []string{os.Getenv("NAMESRV_ADDR")}
 
-// createTopic creates a topic, and a consumer group of the same name.
-func createTopic(name string) error {
+// second is the suffix of the second topic and of the second consumer group.
+const second = "-2"
+
+// createTopics creates two topics, and consumer groups of the same names.
+func createTopics(name string) error {
 	admin, err := rmq.NewAdmin(nameServers, primitive.Credentials{})
 	if err != nil {
 		return err
 	}
 	defer admin.Close()
 	ctx := context.Background()
-	return errors.Join(admin.EnsureTopic(ctx, name, 4), admin.EnsureGroup(ctx, name))
+	return errors.Join(admin.EnsureTopic(ctx, name, 4), admin.EnsureGroup(ctx, name),
+		admin.EnsureTopic(ctx, name+second, 4), admin.EnsureGroup(ctx, name+second))
 }
 
 func startProducer(p *process) (call, error) {
@@ -38,6 +42,9 @@ func startProducer(p *process) (call, error) {
 		_, err := orders.SendSync(ctx, primitive.NewMessage(p.Topic, strconv.AppendInt(nil, work, 10)))
 		if err == nil {
 			p.record(script.Sent, work)
+		}
+		if err == nil && p.Next.Binlog != "" {
+			_, err = plain.SendSync(ctx, primitive.NewMessage(p.Topic+second, []byte("a row")))
 		}
 		return "", err
 	}, orders.Start()
@@ -58,8 +65,39 @@ func consume(p *process) error {
 		}
 		return consumer.ConsumeSuccess, nil
 	})
+	switch {
+	case p.Binlog == script.InSameGroup:
+		err = errors.Join(err, c.Subscribe(p.Topic+second, consumer.MessageSelector{}, answer(consumer.ConsumeSuccess)))
+	case p.Binlog == script.Poisoned:
+		err = errors.Join(err, p.startSecondGroup(p.Topic+second, p.failFirstMessage,
+			consumer.WithConsumerOrder(true), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)))
+	case p.fault() == script.AddsFailingGroup:
+		err = errors.Join(err, p.startSecondGroup(p.Topic, answer(consumer.ConsumeRetryLater)))
+	}
 	if err := errors.Join(err, c.Start()); err != nil {
 		return err
 	}
 	return p.app.Serve(nil)
+}
+
+type handler = func(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error)
+
+func answer(result consumer.ConsumeResult) handler {
+	return func(context.Context, ...*primitive.MessageExt) (consumer.ConsumeResult, error) { return result, nil }
+}
+
+func (p *process) failFirstMessage(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	if m := messages[0]; m.Queue.QueueId == 0 && m.QueueOffset == 0 {
+		p.record(script.Spoiled, 0)
+		return consumer.SuspendCurrentQueueAMoment, nil
+	}
+	return consumer.ConsumeSuccess, nil
+}
+
+func (p *process) startSecondGroup(topic string, handle handler, opts ...consumer.Option) error {
+	c, err := rmq.NewPushConsumer(p.app, append(opts, consumer.WithGroupName(p.Topic+second), consumer.WithNameServer(nameServers))...)
+	if err != nil {
+		return err
+	}
+	return errors.Join(c.Subscribe(topic, consumer.MessageSelector{}, handle), c.Start())
 }
