@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
@@ -88,7 +87,7 @@ func newBatchNextCommand(g *session.Globals) *cobra.Command {
 }
 
 func printNextBatch(ctx context.Context, client *session.Client, channel string, color sdk.Color, n store.Restart, keep string) error {
-	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
+	return withDeploymentStore(ctx, client, func(s *store.Store) error {
 		b, err := s.NextBatch(ctx, channel, color, n)
 		if err == nil && len(b.Processes) > 0 {
 			err = checkFence(ctx, s, channel)

@@ -41,7 +41,7 @@ make the same check if these variables are set.`,
 			if channel == "" || value.Getenv(envFence) == "" {
 				return exit.Usagef("fence: environment variable %s or %s is not set; a release sets both when it runs deploy.command", envChannel, envFence)
 			}
-			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error { return checkFence(cmd.Context(), s, channel) })
+			return withDeploymentStore(cmd.Context(), client, func(s *store.Store) error { return checkFence(cmd.Context(), s, channel) })
 		},
 	}, session.ReadOnlyFlags)
 }
@@ -56,7 +56,7 @@ func checkFence(ctx context.Context, s *store.Store, channel string) error {
 	if err != nil {
 		return exit.Usagef("%s: %q is not a whole number", envFence, text)
 	}
-	rec, err := awaitRecord(ctx, s, channel)
+	rec, err := run.NewRunner(s).Get(ctx, channel)
 	if err != nil || rec.Revision == fence {
 		return err
 	}
@@ -67,14 +67,20 @@ func checkFence(ctx context.Context, s *store.Store, channel string) error {
 // firstReadLimit is how long a command in a deployment repeats its first read.
 const firstReadLimit = time.Minute
 
-// awaitRecord reads the release. Other commands end if their first read fails, because the address may be
-// wrong. In a deployment, one slow answer of Nacos would then fail a release or a rollback.
-func awaitRecord(ctx context.Context, s *store.Store, channel string) (*run.Record, error) {
-	for deadline := time.Now().Add(firstReadLimit); ; {
-		rec, err := run.NewRunner(s).Get(ctx, channel)
-		isFinal := err == nil || errors.Is(err, run.ErrNoRelease) || errors.Is(err, sdk.ErrPermanent)
-		if isFinal || time.Now().After(deadline) || !pause.For(ctx, time.Second) {
-			return rec, err
+// withDeploymentStore is like [session.Client.WithStore], but in a deployment it first waits until Nacos
+// answers. Other commands end if their first read fails, because the address may be wrong. Here, one slow
+// answer would then fail a release or a rollback.
+func withDeploymentStore(ctx context.Context, client *session.Client, f func(*store.Store) error) error {
+	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
+		for deadline := time.Now().Add(firstReadLimit); value.Getenv(envFence) != ""; {
+			_, err := s.Load(ctx, sdk.IndexDataID)
+			if err == nil {
+				break
+			}
+			if errors.Is(err, sdk.ErrPermanent) || time.Now().After(deadline) || !pause.For(ctx, time.Second) {
+				return err
+			}
 		}
-	}
+		return f(s)
+	})
 }

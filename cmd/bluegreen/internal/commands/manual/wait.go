@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
@@ -86,7 +85,7 @@ func (w *waitFlags) parse(args []string) (sdk.Color, error) {
 }
 
 func awaitDrained(ctx context.Context, client *session.Client, channel string, color sdk.Color, watch bool) error {
-	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
+	return withDeploymentStore(ctx, client, func(s *store.Store) error {
 		cert, err := s.WaitDrained(ctx, channel, color)
 		if err == nil {
 			err = checkFence(ctx, s, channel)
