@@ -20,10 +20,11 @@ func FormatCommandList(legal []run.Input) string {
 }
 
 // FormatVerdict returns the present verdict with one line for each further difference. If h is nil, it returns
-// the last verdict, unless that is the reason for the state of the release. rec may be nil.
+// the last verdict, unless that is the reason for the state of the release, or a rollback has outdated it.
+// rec may be nil.
 func FormatVerdict(h *gate.Health, last string, rec *run.Record) string {
 	if h == nil {
-		if rec != nil && rec.IsReasonAVerdict() {
+		if rec != nil && (rec.IsReasonAVerdict() || rec.State.IsRollback()) {
 			return ""
 		}
 		return last
