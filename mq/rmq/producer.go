@@ -6,6 +6,8 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
+
+	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/workaround"
 )
 
 // Producer returns p with a call of [Messages.Stamp] before each send. In a batch that is sent
@@ -20,10 +22,11 @@ type producer[Callback any] struct {
 	rocketmq.Producer
 	messages     *Messages
 	requestAsync func(context.Context, time.Duration, Callback, *primitive.Message) error
+	firstSends   workaround.FirstSends
 }
 
 func wrapProducer[Callback any](m *Messages, p rocketmq.Producer, requestAsync func(context.Context, time.Duration, Callback, *primitive.Message) error) *producer[Callback] {
-	return &producer[Callback]{p, m, requestAsync}
+	return &producer[Callback]{Producer: p, messages: m, requestAsync: requestAsync}
 }
 
 // stamp stamps all messages of a send and returns the context for it.
@@ -38,21 +41,26 @@ func (m *Messages) stamp(ctx context.Context, msgs []*primitive.Message) context
 }
 
 func (p *producer[_]) SendSync(ctx context.Context, msgs ...*primitive.Message) (*primitive.SendResult, error) {
+	defer p.firstSends.Await(ctx, msgs...)()
 	return p.Producer.SendSync(p.messages.stamp(ctx, msgs), msgs...)
 }
 
 func (p *producer[_]) SendAsync(ctx context.Context, done func(context.Context, *primitive.SendResult, error), msgs ...*primitive.Message) error {
+	defer p.firstSends.Await(ctx, msgs...)()
 	return p.Producer.SendAsync(p.messages.stamp(ctx, msgs), done, msgs...)
 }
 
 func (p *producer[_]) SendOneWay(ctx context.Context, msgs ...*primitive.Message) error {
+	defer p.firstSends.Await(ctx, msgs...)()
 	return p.Producer.SendOneWay(p.messages.stamp(ctx, msgs), msgs...)
 }
 
 func (p *producer[_]) Request(ctx context.Context, ttl time.Duration, msg *primitive.Message) (*primitive.Message, error) {
+	defer p.firstSends.Await(ctx, msg)()
 	return p.Producer.Request(p.messages.Stamp(ctx, msg), ttl, msg)
 }
 
 func (p *producer[Callback]) RequestAsync(ctx context.Context, ttl time.Duration, callback Callback, msg *primitive.Message) error {
+	defer p.firstSends.Await(ctx, msg)()
 	return p.requestAsync(p.messages.Stamp(ctx, msg), ttl, callback, msg)
 }

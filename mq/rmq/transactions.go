@@ -35,6 +35,7 @@ type transactionProducer struct {
 	messages    *Messages
 	internals   *workaround.TransactionProducer // nil: the type or the version of the producer is unknown
 	unsubscribe func()
+	firstSends  workaround.FirstSends
 
 	mu          sync.Mutex
 	activeSends int // running calls of SendMessageInTransaction
@@ -53,6 +54,7 @@ func (p *transactionProducer) Shutdown() error {
 func (p *transactionProducer) SendMessageInTransaction(ctx context.Context, msg *primitive.Message) (*primitive.TransactionSendResult, error) {
 	p.addActiveSends(1)
 	defer p.addActiveSends(-1)
+	defer p.firstSends.Await(ctx, msg)()
 	return p.TransactionProducer.SendMessageInTransaction(p.messages.Stamp(ctx, msg), msg)
 }
 
