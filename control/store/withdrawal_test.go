@@ -54,6 +54,9 @@ func TestAbortNeedsNothingFromTheColor(t *testing.T) {
 				}
 			}(w.requestCounter(blueOrder))
 		}, late, "started"},
+		{"a caller has a long timeout", func(w *testCluster, gateway string) {
+			w.Clients[gateway].AddPart("rpc", timeoutReportSection{20 * time.Second})
+		}, quick, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {

@@ -129,6 +129,9 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 	return nil
 }
 
+// maxDefaultQuietTime keeps callers with long timeouts from delaying the way back.
+const maxDefaultQuietTime = 4 * time.Second
+
 // awaitQuiet waits until no work has started on the colour for the quiet time, which it returns. After the
 // deadline, the quiet time does not start again.
 func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Duration, error) {
@@ -147,7 +150,7 @@ func (w *withdrawal) awaitQuiet(ctx context.Context, wasCertified bool) (time.Du
 		}
 		quiet := op.Settings.QuietTime
 		if !op.Settings.IsQuietTimeSet {
-			quiet = min(quiet, op.MaxCallTransitTime())
+			quiet = min(quiet, op.MaxCallTransitTime(), maxDefaultQuietTime)
 		}
 		started, err := w.observeQuietTime(ctx, quiet, before)
 		if err != nil {
