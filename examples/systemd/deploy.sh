@@ -26,8 +26,10 @@ for service in $BLUE_GREEN_SERVICES; do
 		exit 1
 	fi
 	bluegreen fence # ends the script if a newer deployment has begun
-	echo "BLUE_GREEN_VERSION=$version" >"$dir/$service@$BLUE_GREEN_COLOR"
-	units="$units $service@$BLUE_GREEN_COLOR"
+	unit=$service@$BLUE_GREEN_COLOR
+	echo "BLUE_GREEN_VERSION=$version" >"$dir/$unit.new"
+	mv "$dir/$unit.new" "$dir/$unit" # a unit that crashes may read the file at any time
+	units="$units $unit"
 done
 [ -z "$units" ] || systemctl restart $units
 

@@ -38,6 +38,7 @@ func newMachine(t *testing.T, programs string) *machine {
 	m.env = []string{
 		"PATH=" + programs + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"HOME=" + m.dir, "TMPDIR=" + m.dir, "VERSION_DIR=" + m.dir, "ROCKETMQ_GO_LOG_LEVEL=error",
+		"GOMAXPROCS=1", // the idle threads of a hundred processes would keep the machine busy
 	}
 	t.Cleanup(m.printLogsAfterFailure)
 	return m
@@ -52,7 +53,11 @@ func (m *machine) must(err error) {
 
 func (m *machine) path(name string) string { return filepath.Join(m.dir, name) }
 
-func (m *machine) write(name, text string) { m.must(os.WriteFile(m.path(name), []byte(text), 0o600)) }
+// write replaces a file at once, because processes may read it at any time.
+func (m *machine) write(name, text string) {
+	m.must(os.WriteFile(m.path(name+".new"), []byte(text), 0o600))
+	m.must(os.Rename(m.path(name+".new"), m.path(name)))
+}
 
 // command returns a command that gets SIGTERM when ctx ends.
 func (m *machine) command(ctx context.Context, program string, args ...string) *exec.Cmd {

@@ -38,6 +38,7 @@ func (c *Command) ExpectExit(want int) {
 	select {
 	case <-c.done:
 	case <-time.After(stepLimit):
+		<-c.journey.Start("get", channel).done // its log has the blockers
 		t.Fatalf("bluegreen %s still runs after %v; the release is %s", c.args, stepLimit, c.journey.readState())
 	}
 	if c.code != want {
