@@ -1,5 +1,5 @@
 // Package view is for adapters: it sorts the instances of a service that a caller sees by colour,
-// and picks those that a call may go to. Its API may change in any release.
+// and picks those that a call may go to.
 //
 // A [View] is immutable and built once per change of the instances, so that the cost of a pick does
 // not depend on their number. It is generic over the type of an instance: package rpc uses dubbo-go

@@ -35,7 +35,7 @@ func newOperatorInputCommand(g *session.Globals, name string, in run.Input, shor
 func newPromoteCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	return client.Bind(&cobra.Command{
-		Use: "promote CHANNEL [COLOUR]", Short: "Continue a waiting release, or move all consumer groups and jobs to COLOUR",
+		Use: "promote CHANNEL [COLOUR]", Short: "Continue a waiting release, or let COLOUR run base groups and jobs too",
 		Example: "bluegreen promote checkout\nbluegreen promote checkout blue",
 		Args:    usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
