@@ -18,8 +18,8 @@ type seriesKey struct {
 	name    string
 }
 
-func (s seriesKey) compare(o seriesKey) int {
-	return cmp.Or(cmp.Compare(s.service, o.service), cmp.Compare(s.kind, o.kind), cmp.Compare(s.name, o.name))
+func (k seriesKey) compare(o seriesKey) int {
+	return cmp.Or(cmp.Compare(k.service, o.service), cmp.Compare(k.kind, o.kind), cmp.Compare(k.name, o.name))
 }
 
 // coloredInterval is an interval of one colour in one process.

@@ -20,7 +20,7 @@ func Value(ctx context.Context, key any) any {
 		return nil
 	}
 	if field := c.FieldByName("Request"); field.IsValid() {
-		if r, _ := field.Interface().(*http.Request); r != nil {
+		if r, _ := reflect.TypeAssert[*http.Request](field); r != nil {
 			return r.Context().Value(key)
 		}
 	}

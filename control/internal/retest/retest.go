@@ -77,8 +77,8 @@ func (s *Schedule) RecordEnd(percent int, now time.Time) {
 // The reports must cover the last hold except for its last seconds, and the time of a relapse. holdEnd is
 // zero if no hold has ended.
 func (s *Schedule) MustCover(holdEnd time.Time, hold time.Duration) time.Time {
-	const lastSeconds = 10 * time.Second
-	if cover := holdEnd.Add(-min(hold/2, lastSeconds)); hold > 0 && cover.After(s.failuresEnd.Add(relapseTime)) {
+	const uncovered = 10 * time.Second
+	if cover := holdEnd.Add(-min(hold/2, uncovered)); hold > 0 && cover.After(s.failuresEnd.Add(relapseTime)) {
 		return cover
 	}
 	return s.failuresEnd.Add(relapseTime)

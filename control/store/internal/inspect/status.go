@@ -39,9 +39,9 @@ type Status struct {
 
 // Expected returns the number of processes that have to converge: those that report and those
 // that are missing.
-func (s *Status) Expected() int {
-	n := len(s.Processes) + s.Others
-	for _, h := range s.Holds {
+func (st *Status) Expected() int {
+	n := len(st.Processes) + st.Others
+	for _, h := range st.Holds {
 		if h.Kind == fleet.KindMissing {
 			n++
 		}
