@@ -12,12 +12,16 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // A cluster with embedded storage serves the content of refused publishes, even with one member.
 func TestRacesOnEmbeddedStorageHaveOneWinner(t *testing.T) {
+	if !soak.On() {
+		t.Skip("runs in the long form, because it starts a server of its own")
+	}
 	t.Parallel()
 	server := nacos.RunClusterT(t, 1, nacos.Options{})[0]
 	clients := make([]*sdknacos.Nacos, 4)
