@@ -11,15 +11,17 @@ MODULES := controller tools integration benchmarks benchmarks/parts benchmarks/l
 WORKSPACE := benchmarks integration
 GOLANGCI := $(CURDIR)/bin/golangci-lint run --config $(CURDIR)/.golangci.yml
 
-# These libraries race with themselves, so they are compiled without the checks of the race detector.
-RACY := github.com/nacos-group dubbo.apache.org github.com/dubbogo github.com/apache
-RACE := -race $(RACY:%=-gcflags='%/...=-race=false -dwarf=false') -vet=off -p 4 -timeout 40m
-
 # The journeys to run: all, or short.
 ROWS ?= all
 
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
 SEQUENTIAL := sdk/condition|internal/input/[a-z]+
+SEQUENTIAL_TESTS := ^Test(ModelRollsBack|ModelFindsBrokenRollbacks|VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases)
+
+# These suites run the product in other processes, whose races they would not report.
+MULTIPROCESS := examples/shop|internal/test/(converge|differences|leaksuite|readme|restarts|rollouts|traces)
+
+RACE := -race -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
 .DEFAULT_GOAL := help
 .PHONY: help test race journeys real-journeys lint vuln integration kubernetes other-servers soak shop fuzz bench figures clean
@@ -32,8 +34,9 @@ help: ## Show this list
 test: ## All tests of the module; needs Go alone, like go test ./...
 	$(GO) test -vet=off -p 4 -timeout 40m ./...
 
+race: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
 race: ## The same and the controller with the race detector; needs gcc or clang
-	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '/($(SEQUENTIAL))$$')
+	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '/($(SEQUENTIAL)|$(MULTIPROCESS))$$')
 	$(GO) test -C controller $(RACE) ./internal/...
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short

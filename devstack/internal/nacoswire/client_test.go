@@ -7,7 +7,6 @@ import (
 	"maps"
 	"sync"
 	"testing"
-	"time"
 
 	nacosgrpc "github.com/nacos-group/nacos-sdk-go/v2/api/grpc"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -102,7 +101,7 @@ func (c *rawClient) send(typ string, body any) {
 // request returns the fields of the answer. The field "type" contains the type of the answer.
 func (c *rawClient) request(typ string, body map[string]any) map[string]any {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), eventually.Limit)
 	defer cancel()
 	answer, err := c.tryRequest(ctx, typ, body)
 	if err != nil {
