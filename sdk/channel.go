@@ -78,6 +78,8 @@ type Channel struct {
 	Waived *PerColor[[]string] `yaml:"waived,flow,omitempty" json:"waived,omitempty"`
 	// Java names the Java services that route by the colour of a request; nil: none.
 	Java *JavaRouting `yaml:"java,omitempty" json:"java,omitempty"`
+	// Reporting limits the reports during a release; nil: each process reports its whole history.
+	Reporting *Reporting `yaml:"reporting,flow,omitempty" json:"reporting,omitempty"`
 }
 
 // JavaRouting records the rules that were published for the condition router of Java Dubbo. While
@@ -94,6 +96,9 @@ type JavaRouting struct {
 type Release struct {
 	ID     string `yaml:"id,omitempty" json:"id,omitempty"`
 	Stable Color  `yaml:"stable,omitempty" json:"stable,omitempty"` // runs the old code until the release ends
+	// Trial is the colour whose new code the gate health judges now. Its requests are reported within seconds,
+	// and roots may keep requests from it: see [Braked].
+	Trial Color `yaml:"trial,omitempty" json:"trial,omitempty"`
 	// Back reports that the release is returning to the old code.
 	Back bool `yaml:"back,omitempty" json:"back,omitempty"`
 	// Jitter is the maximum random delay before registry writes of the channel's services while
@@ -218,6 +223,7 @@ func (c *Channel) Closing(color Color) bool {
 // Clone returns a deep copy.
 func (c *Channel) Clone() *Channel {
 	d := *c
+	d.Reporting = c.Reporting.clone()
 	d.Requires = slices.Clone(c.Requires)
 	d.Services = slices.Clone(c.Services)
 	d.Attributes = slices.Clone(c.Attributes)

@@ -83,6 +83,7 @@ type Client struct {
 type sentReport struct {
 	Report
 	outcomeCount int64 // the recorder's total before the report was built
+	promptCount  int64 // its prompt total at that time
 }
 
 type namedPart struct {

@@ -119,7 +119,7 @@ func (c *Client) State() Report {
 // buildReport returns the next report and the change keys of its sections.
 func (c *Client) buildReport() (Report, []string) {
 	rules := c.Rules()
-	r := Report{Identity: c.id, At: time.Now(), Origin: rules.Origin(), Index: rules.Index().Revision}
+	r := Report{Identity: c.id, At: time.Now(), Origin: rules.Origin(), Index: rules.Index().Revision, FollowsReporting: true}
 	for _, p := range rules.Problems() {
 		r.Problems = append(r.Problems, p.String())
 	}
@@ -132,6 +132,7 @@ func (c *Client) buildReport() (Report, []string) {
 	parts := slices.Clone(c.parts)
 	c.mu.Unlock()
 	keys := c.addSections(&r, parts)
+	r.omitMethods(rules)
 	works, outcomes := map[string][]Work{}, map[string]outcomeTexts{}
 	c.sampleOutcomes(r.At) // the rules may be newer than the last sample
 	for _, ch := range rules.Channels() {
@@ -164,7 +165,7 @@ func (c *Client) buildReport() (Report, []string) {
 		} else {
 			c.addDecidedTasks(&p, ch)
 		}
-		p.Load = c.loadByChannel[ch.Name]
+		p.Load, p.IsBraking = c.loadByChannel[ch.Name], c.outcomes.Channel(ch.Name).IsBraking()
 		p.Undecided = max(1, count.lastUndecidedRequestRevision.Load())
 		r.Channels = append(r.Channels, p)
 	}
@@ -192,7 +193,7 @@ func (c *Client) reportLoop(ctx context.Context) {
 		if !c.awaitReportDelay(ctx) {
 			return
 		}
-		outcomes := c.outcomes.Total()
+		outcomes, prompt := c.outcomes.Total(), c.outcomes.PromptTotal()
 		now, keys := c.buildReport()
 		if seq > 0 && !mustResend && !needsReport(&sent, &now, spent, c.Rules()) && slices.Equal(keys, sentKeys) && !c.isOutcomeReportDue(now.At) {
 			continue
@@ -211,7 +212,7 @@ func (c *Client) reportLoop(ctx context.Context) {
 		failing.record(c, &c.connectionStates.Reporter, nil)
 		seq, sent, sentKeys, mustResend = now.Seq, now, keys, false
 		c.mu.Lock()
-		c.lastReport = sentReport{now, outcomes}
+		c.lastReport = sentReport{now, outcomes, prompt}
 		c.mu.Unlock()
 		c.stats.reports.Add(1)
 		if now.Leaving {
@@ -221,11 +222,11 @@ func (c *Client) reportLoop(ctx context.Context) {
 	}
 }
 
-// awaitReportDelay waits for the random delay before a report, or until Shutdown begins. If new rules
-// define a shorter maximum delay, the wait restarts with that. awaitReportDelay returns false if the
+// awaitReportDelay waits for the random delay before a report, or until Shutdown begins. If the
+// maximum delay becomes shorter, the wait restarts with that. awaitReportDelay returns false if the
 // context has ended.
 func (c *Client) awaitReportDelay(ctx context.Context) bool {
-	bound := c.Rules().reportJitter()
+	bound := c.maxReportDelay(time.Now())
 	t := time.NewTimer(c.cfg.jitter(bound))
 	defer t.Stop()
 	for {
@@ -234,7 +235,7 @@ func (c *Client) awaitReportDelay(ctx context.Context) bool {
 		case <-c.shutdownStarted:
 		case <-ctx.Done():
 		case <-c.reportSignal: // the report will include this change
-			if now := c.Rules().reportJitter(); now < bound {
+			if now := c.maxReportDelay(time.Now()); now < bound {
 				bound = now
 				t.Reset(c.cfg.jitter(bound))
 			}
@@ -290,7 +291,7 @@ func needsReport(sent, now *Report, spent map[string]reportBudget, rules *Rules)
 		case logCountsDiffer(was.Load, is.Load) && (s.logReportAt.IsZero() || now.At.Sub(s.logReportAt) >= logReportInterval):
 			s.logReportAt = now.At
 			worth = true
-		case was.Load != is.Load && now.At.Sub(sent.At) >= rules.minLoadReportGap():
+		case was.Load != is.Load && now.At.Sub(sent.At) >= rules.minLoadReportGap(now.Identity.Service):
 			worth = true
 		}
 		spent[is.Channel] = s

@@ -20,6 +20,7 @@ const (
 	ByPass    Reason = "pass"      // the request contains a valid pass
 	ByKey     Reason = "key"       // hash of the channel's key attribute
 	ByShare   Reason = "share"     // hash of the request's seed
+	Braked    Reason = "brake"     // the root sees the other colour fail, and sends it only probes
 	Late      Reason = "late"      // the root did not know that the channel is active
 	Corrected Reason = "corrected" // the decided colour has no live instance
 	Empty     Reason = "empty"     // no colour is live, or whenEmpty is fail: see Decision.Refused

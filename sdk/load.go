@@ -161,7 +161,7 @@ func (c *Client) loadLoop(ctx context.Context) {
 func (c *Client) sampleLoad(meters map[string]*loadMeter, after time.Duration) {
 	for _, ch := range c.Rules().Channels() {
 		m := meters[ch.Name]
-		if !ch.IsActive() {
+		if !ch.IsActive() || !ch.Concerns(c.id.Service) {
 			if m != nil {
 				m.samplesInBucket = -1
 			}
@@ -201,8 +201,8 @@ const (
 )
 
 // minLoadReportGap returns the minimum time between two reports that differ only in the load.
-func (r *Rules) minLoadReportGap() time.Duration {
-	return loadReportInterval + loadReportJitterFactor*r.reportJitter()
+func (r *Rules) minLoadReportGap(service string) time.Duration {
+	return loadReportInterval + loadReportJitterFactor*r.reportJitter(service)
 }
 
 // isLoadReportDue reports whether the last report is old enough for another one, and the load of a channel
@@ -214,5 +214,5 @@ func (c *Client) isLoadReportDue(channel string, was, is Load) bool {
 	sent, _ := c.lastReport.Of(channel)
 	a, b := sent.Load.Started.Blue+sent.Load.Started.Green, is.Started.Blue+is.Started.Green
 	isFar := max(a, b) > 1.5*min(a, b) || sent.Load.Failed != is.Failed
-	return (was != is || isFar) && time.Since(c.lastReport.At) >= c.Rules().minLoadReportGap()
+	return (was != is || isFar) && time.Since(c.lastReport.At) >= c.Rules().minLoadReportGap(c.id.Service)
 }

@@ -159,7 +159,7 @@ func TestLoadReportsStayBelowRegistryWriteLimit(t *testing.T) {
 	for processes, delay := range map[int]time.Duration{
 		200: time.Millisecond, 201: 1100 * time.Millisecond, 1000: 6700 * time.Millisecond, 10_000: 71 * time.Second, 100_000: 12 * time.Minute,
 	} {
-		pace := rulesOf(channel(func(ch *Channel) { ch.Release.Jitter = Duration(delay) })).minLoadReportGap()
+		pace := rulesOf(channel(func(ch *Channel) { ch.Release.Jitter = Duration(delay) })).minLoadReportGap("order")
 		if writes := float64(processes) / pace.Seconds(); writes > 30 {
 			t.Errorf("%d processes report every %v: %.0f writes a second", processes, pace, writes)
 		}

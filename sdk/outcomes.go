@@ -3,6 +3,7 @@ package sdk
 import (
 	"runtime"
 	"runtime/metrics"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -12,9 +13,19 @@ import (
 // waits for these reports while bad code has traffic, so they come sooner.
 const outcomeReportInterval = 10 * time.Second
 
+// limitedReportJitterFactor replaces loadReportJitterFactor under [Reporting]. Such a report must cover the time
+// since the previous one, so a shorter gap keeps it small.
+const limitedReportJitterFactor = 2
+
+// maxPromptJitter limits the random delay of a prompt report. The rules limit the number of their senders.
+const maxPromptJitter = 2 * time.Second
+
 // minOutcomeReportGap returns the minimum time between two reports that differ only in the outcomes.
-func (r *Rules) minOutcomeReportGap() time.Duration {
-	return outcomeReportInterval + loadReportJitterFactor*r.reportJitter()
+func (r *Rules) minOutcomeReportGap(service string) time.Duration {
+	if slices.ContainsFunc(r.activeChannels, func(c *compiledChannel) bool { return c.Reporting == nil }) {
+		return outcomeReportInterval + loadReportJitterFactor*r.reportJitter(service)
+	}
+	return outcomeReportInterval + limitedReportJitterFactor*r.reportJitter(service)
 }
 
 // sampleOutcomes makes the recorder follow the active channels and adds its new counts to their
@@ -24,23 +35,36 @@ func (c *Client) sampleOutcomes(now time.Time) {
 	defer c.samplingMu.Unlock()
 	rules := c.Rules()
 	var releases []outcome.Release
+	var wasBraking []bool
 	for _, ch := range rules.Channels() {
-		if !ch.IsActive() {
+		if !ch.IsActive() || !ch.Concerns(c.id.Service) {
 			continue
 		}
 		r := outcome.Release{Channel: ch.Name, ID: ch.Release.ID, IsMember: c.id.Color != Neutral && ch.Has(c.id.Service)}
-		r.ReportInterval = rules.maxOutcomeReportGap()
+		r.ReportInterval = rules.maxOutcomeReportGap(c.id.Service)
 		for _, color := range Colors {
 			r.IsOut[color], r.Share[color] = ch.StageOf(color) == Out, ch.Share.Of(color)
 		}
+		ch.applyReporting(&r, &c.id)
+		if !r.IsMember && ch.MayBrake(ch.Release.Trial) { // a member always decides for its own colour
+			r.MayBrake = outcome.Color(ch.Release.Trial)
+		}
+		wasBraking = append(wasBraking, c.outcomes.Channel(ch.Name).IsBraking())
 		releases = append(releases, r)
 	}
 	c.outcomes.Sample(now, releases)
+	for i, r := range releases {
+		if isBraking := c.outcomes.Channel(r.Channel).IsBraking(); isBraking && !wasBraking[i] {
+			c.cfg.logger.Warn("bluegreen: the new code fails while the old code works; this process sends it only probes", "channel", r.Channel, "color", Color(r.MayBrake))
+		} else if wasBraking[i] && !isBraking {
+			c.cfg.logger.Info("bluegreen: this process follows the published share again", "channel", r.Channel)
+		}
+	}
 }
 
 // maxOutcomeReportGap returns the longest time between two reports of a process with new outcomes.
-func (r *Rules) maxOutcomeReportGap() time.Duration {
-	return r.minOutcomeReportGap() + r.reportJitter() + sampleInterval
+func (r *Rules) maxOutcomeReportGap(service string) time.Duration {
+	return r.minOutcomeReportGap(service) + r.reportJitter(service) + sampleInterval
 }
 
 // outcomeTexts has the values of [ChannelReport.Outcomes] and [ChannelReport.Totals].
@@ -54,14 +78,34 @@ func (c *Client) outcomesOf(rules *Rules, ch *Channel, now time.Time) (texts out
 	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(heap)
 	texts.totals = counts.TotalsText(now, int64(heap[0].Value.Uint64()), int64(runtime.NumGoroutine()))
-	texts.history = counts.Text(now, rules.maxOutcomeReportGap())
+	texts.history = counts.Text(now, rules.maxOutcomeReportGap(c.id.Service))
 	return texts
 }
 
 // isOutcomeReportDue reports whether there are outcomes that the last report did not have, and that
 // report is old enough.
 func (c *Client) isOutcomeReportDue(now time.Time) bool {
+	if c.isPromptReportDue(now) {
+		return true
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.outcomes.Total() != c.lastReport.outcomeCount && now.Sub(c.lastReport.At) >= c.Rules().minOutcomeReportGap()
+	return c.outcomes.Total() != c.lastReport.outcomeCount && now.Sub(c.lastReport.At) >= c.Rules().minOutcomeReportGap(c.id.Service)
+}
+
+// isPromptReportDue reports whether the rules ask for new outcomes within seconds, and this slot has had no
+// report. Failures have no influence on it. So the reports are a fair sample, and an outage causes no storm.
+func (c *Client) isPromptReportDue(now time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.outcomes.PromptTotal() > c.lastReport.promptCount && outcome.SlotOf(now) != outcome.SlotOf(c.lastReport.At)
+}
+
+// maxReportDelay returns the maximum random delay before the next report.
+func (c *Client) maxReportDelay(now time.Time) time.Duration {
+	limit := c.Rules().reportJitter(c.id.Service)
+	if c.isPromptReportDue(now) {
+		return min(limit, maxPromptJitter)
+	}
+	return limit
 }

@@ -29,6 +29,8 @@ type Report struct {
 	// them, also between releases. It may be ten minutes old. It is 0 if there were none, if no
 	// channel has the service, or if the process does not measure it.
 	Traffic float64 `json:",omitempty" yaml:",omitempty"`
+	// FollowsReporting is false for earlier versions, which ignore [Channel.Reporting].
+	FollowsReporting bool `json:",omitempty" yaml:",omitempty"`
 }
 
 // Sights contains the observations that a process makes as a caller and that can block a release.
@@ -58,12 +60,14 @@ type ChannelReport struct {
 	Undecided int64
 	Work      []Work // of this process, if the channel is active and contains its service
 	Load      Load
-	// Outcomes contains the requests, failures and durations since the release began, for
+	// Outcomes contains the requests, failures and durations of the release, for
 	// control/gate. The text is opaque. It is "" if the channel is idle or the process does not count
 	// them.
 	Outcomes string `json:",omitempty" yaml:",omitempty"`
 	// Totals contains the results of each operation, like Outcomes. Earlier versions do not report it.
 	Totals string `json:",omitempty" yaml:",omitempty"`
+	// IsBraking means that the process sends only probes to [Release.Trial].
+	IsBraking bool `json:",omitempty" yaml:",omitempty"`
 	// Tasks names the oldest work that counts on a colour without a share. See
 	// [Activity.Track].
 	Tasks []string `json:",omitempty" yaml:",omitempty"`

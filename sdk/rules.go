@@ -178,21 +178,20 @@ func (r *Rules) Jitter(service string) time.Duration {
 	return r.Settings().Jitter()
 }
 
-// reportJitter returns the maximum random delay before a report. It is the longest delay of all
-// active channels; a channel that sets none uses the settings. If no channel is active, the
-// delays that idle channels set apply, so that the end of a release is reported as quickly as the
-// release itself.
-func (r *Rules) reportJitter() time.Duration {
-	longest, active := time.Duration(0), r.AnyActive()
+// reportJitter returns the maximum random delay before a report of the service. It is the longest delay of
+// the active channels that concern the service, or else of the other active ones; a channel that sets none
+// uses the settings. If no channel is active, the delays that idle channels set apply, so that the end of a
+// release is reported as quickly as the release itself.
+func (r *Rules) reportJitter(service string) time.Duration {
+	var longest, unrelated time.Duration
 	for _, ch := range r.channels {
-		if ch.IsActive() || !active && ch.Release.Jitter > 0 {
+		if ch.IsActive() && !ch.Concerns(service) {
+			unrelated = max(unrelated, ch.jitter(r.Settings()), time.Duration(ch.Reporting.UnrelatedJitter))
+		} else if ch.IsActive() || !r.AnyActive() && ch.Release.Jitter > 0 {
 			longest = max(longest, ch.jitter(r.Settings()))
 		}
 	}
-	if longest == 0 {
-		return r.Settings().Jitter()
-	}
-	return longest
+	return cmp.Or(longest, unrelated, r.Settings().Jitter())
 }
 
 // StageOf returns the stage of a service's colour. It returns Full if the service is in no active

@@ -113,6 +113,7 @@ func (t *Tracer) newRootTrail(ctx context.Context, rules *sdk.Rules, lane string
 	trail := &n.trail
 	ds := rules.DecideRoot(t.caller(), request, trail.inlineDecisions[:0])
 	trail.seed = markSeed(rules, request, ds)
+	t.applyBrake(rules, trail, ds)
 	trail.setInitialState(ds, "")
 	return t.attachTrail(ctx, n)
 }
@@ -256,6 +257,7 @@ func (t *Tracer) newInboundTrail(rules *sdk.Rules, text, lane string, request sd
 		trail.seed = markSeed(rules, request, rules.DecideRoot(t.caller(), request, buf[:0]))
 	}
 	ds := rules.Arrive(t.caller(), request, trail.inlineDecisions[:0])
+	t.applyBrake(rules, trail, ds)
 	for i := range ds {
 		if ds[i].Reason != sdk.Carried {
 			text = ""

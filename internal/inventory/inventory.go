@@ -89,3 +89,18 @@ func (in Inventory) withoutDetails() Inventory {
 // InterfaceName returns the name of an interface from a text of the form interface:version:group,
 // in which the last parts may be empty.
 func InterfaceName(key string) string { return strings.TrimRight(key, ":") }
+
+// WithoutMethods returns a section without the names of methods. It returns other JSON as it is.
+func WithoutMethods(section []byte) []byte {
+	var in Inventory
+	if json.Unmarshal(section, &in) != nil {
+		return section
+	}
+	for name := range in.Interfaces {
+		in.Interfaces[name] = nil
+	}
+	if short, err := json.Marshal(in); err == nil {
+		return short
+	}
+	return section
+}

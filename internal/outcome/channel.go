@@ -28,10 +28,14 @@ type Channel struct {
 	streams        atomic.Pointer[streams]
 	totals         [colorCount]atomic.Pointer[colorTotals]
 	requestCount   atomic.Int64
+	promptCount    atomic.Int64 // the part of requestCount for [Release.IsPrompt]
+	brake          brake
 	recentFailures [1024]atomic.Uint64 // recent failures: stream and seed
 
 	mu                 sync.Mutex // held to add a stream and to change or read the fields below
 	step               step
+	limit              Limit
+	isPrompt           [colorCount]bool
 	totalsBytes        int // of the last text of the totals
 	lastSampleAt       time.Time
 	isColorAtStageOut  [colorCount]bool
@@ -133,7 +137,10 @@ func (c *Channel) sample(now time.Time, r Release) {
 			}
 		}
 	}
-	c.isColorAtStageOut = r.IsOut
+	c.isColorAtStageOut, c.limit, c.isPrompt = r.IsOut, r.Limit, r.IsPrompt
+	if c.brake.update(now, r.MayBrake) {
+		c.requestCount.Add(1)
+	}
 	c.advanceTotals(now, r)
 }
 
@@ -157,6 +164,10 @@ func (c *Channel) collectNewCounts(now time.Time) {
 			s.intervals = mergeOldIntervals(append(s.intervals, Interval{slot, slot + 1, counts}), slot)
 		}
 		c.requestCount.Add(counts.Ended)
+		c.brake.count(k, counts)
+		if c.isPrompt[k.Color] {
+			c.promptCount.Add(counts.Ended)
+		}
 	}
 	c.lastSampleAt = now
 }
@@ -191,10 +202,22 @@ func (c *Channel) Text(now time.Time, pace time.Duration) string {
 			h.Streams = append(h.Streams, Stream{k, s.intervals})
 		}
 	}
-	return h.encodeWithinLimit(c.maxReportBytes() - c.totalsBytes)
+	left := c.maxReportBytes() - c.totalsBytes
+	if c.limit == (Limit{}) {
+		return h.encodeWithinLimit(left)
+	}
+	return h.encodeWindow(Limit{left, c.limit.IsBrief})
 }
 
 // maxReportBytes returns the limit of the history and the totals together.
 func (c *Channel) maxReportBytes() int {
-	return min(MaxHistoryBytes, MaxAllHistoriesBytes/max(1, len(c.recorder.all())))
+	channels := max(1, len(c.recorder.all()))
+	most := min(MaxHistoryBytes, MaxAllHistoriesBytes/channels)
+	switch {
+	case c.limit == Limit{}:
+		return most
+	case c.isMember:
+		return min(most, c.limit.Bytes)
+	}
+	return min(most, c.limit.Bytes/channels)
 }

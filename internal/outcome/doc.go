@@ -5,7 +5,7 @@
 // Counts belong to intervals of the wall clock that are the same in all processes. So both colours
 // are compared over the same seconds, whenever their processes have reported. A count never
 // decreases. Older intervals are joined, so the size of a history grows with the logarithm of its
-// duration.
+// duration. Under a [Limit], a report has only the newest intervals, and its reader keeps the others.
 //
 // The report also carries [Totals]: what each operation has answered, called and left unfinished. Their
 // size does not depend on the duration, and they can be judged without the history.

@@ -86,7 +86,11 @@ type History struct {
 	// ReopenedSlot is the slot in which the process last saw a colour return from the stage out; 0 if it
 	// has not seen that. The history has no earlier counts of the colour.
 	ReopenedSlot [colorCount]Slot
-	Streams      []Stream
+	// IsCut means that old intervals are missing. A reader that keeps them uses [History.Extend].
+	IsCut bool
+	// IsBrief is [Limit.IsBrief].
+	IsBrief bool
+	Streams []Stream
 }
 
 // minIntervalAgeFactor is the least age of an interval, as a multiple of its length.

@@ -22,9 +22,7 @@ const (
 // even their sums are too large, it leaves out the durations, and then everything.
 func (h History) encodeWithinLimit(most int) string {
 	all := h.Streams
-	slices.SortFunc(all, func(a, b Stream) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Color, b.Color), cmp.Compare(b.endedCount(), a.endedCount()), strings.Compare(a.Name, b.Name))
-	})
+	sortByRequests(all)
 	for named, timed := 2*MaxNamedOperations, 2*MaxTimedOperations; named > 0; {
 		named, timed = named/2, timed/2
 		h.Streams = mergeRareOperations(all, named, timed, SlotOf(h.CompleteUntil))
@@ -32,15 +30,30 @@ func (h History) encodeWithinLimit(most int) string {
 			return text
 		}
 	}
-	for _, s := range h.Streams { // these are sums with memory of their own
-		for i := range s.Intervals {
-			s.Intervals[i].Latencies = Histogram{}
-		}
-	}
+	h.Streams = withoutDurations(h.Streams)
 	if text := h.Text(); len(text) <= most {
 		return text
 	}
 	return ""
+}
+
+// sortByRequests sorts by kind, colour and falling number of requests.
+func sortByRequests(all []Stream) {
+	slices.SortFunc(all, func(a, b Stream) int {
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Color, b.Color), cmp.Compare(b.endedCount(), a.endedCount()), strings.Compare(a.Name, b.Name))
+	})
+}
+
+// withoutDurations returns a copy of the streams without their histograms.
+func withoutDurations(streams []Stream) (all []Stream) {
+	for _, s := range streams {
+		s.Intervals = slices.Clone(s.Intervals)
+		for i := range s.Intervals {
+			s.Intervals[i].Latencies = Histogram{}
+		}
+		all = append(all, s)
+	}
+	return all
 }
 
 func (s *Stream) endedCount() (n int64) {

@@ -37,6 +37,11 @@ type Release struct {
 	Share       [colorCount]int
 	// ReportInterval is [History.MaxReportInterval].
 	ReportInterval time.Duration
+	Limit          Limit
+	// IsPrompt means that requests of the colour are worth a report in each slot.
+	IsPrompt [colorCount]bool
+	// MayBrake is the colour from which the process may keep new requests; 0: none.
+	MayBrake Color
 }
 
 // alwaysTimedRequestsPerSample is the number of requests between two samples that are always timed. With little
@@ -87,6 +92,14 @@ func (r *Recorder) Sample(now time.Time, releases []Release) {
 func (r *Recorder) Total() (n int64) {
 	for _, c := range r.all() {
 		n += c.requestCount.Load()
+	}
+	return n
+}
+
+// PromptTotal is like [Recorder.Total] for the requests of [Release.IsPrompt].
+func (r *Recorder) PromptTotal() (n int64) {
+	for _, c := range r.all() {
+		n += c.promptCount.Load()
 	}
 	return n
 }

@@ -75,7 +75,14 @@ func (c *Channel) TotalsText(now time.Time, heap, goroutines int64) string {
 			}
 		}
 	}
-	text := t.encodeWithinLimit(c.maxReportBytes() * 3 / 4)
+	most := c.maxReportBytes() * 3 / 4
+	if c.limit.IsBrief {
+		t = t.brief()
+	}
+	if c.limit != (Limit{}) {
+		most = max(most, minTotalsBytes)
+	}
+	text := t.encodeWithinLimit(most)
 	c.totalsBytes = len(text)
 	return text
 }
@@ -108,11 +115,7 @@ func (t Totals) encodeWithinLimit(most int) string {
 		kept := slices.Clone(t.Operations[:named*3/4])
 		for _, o := range t.Operations[len(kept):] {
 			o.Name = ""
-			if i := slices.IndexFunc(kept, func(sum Operation) bool { return sum.Key == o.Key }); i >= 0 {
-				kept[i].Add(&o)
-			} else {
-				kept = append(kept, o)
-			}
+			kept = addOperation(kept, o)
 		}
 		t.Operations, t.IsTruncated = kept, true
 	}

@@ -22,6 +22,12 @@ import (
 // follows, plus 2 if a histogram follows. A reader skips streams of kinds that it does not know.
 const formatVersion = 1
 
+// An empty stream of one of these kinds sets a flag of the history. Earlier readers skip it.
+const (
+	cutFlag   Kind = 126
+	briefFlag Kind = 127
+)
+
 const (
 	hasFailed = 1 << iota
 	hasLatencies
@@ -36,6 +42,12 @@ func (h History) Text() string {
 	var b writer
 	put := b.putNumbers
 	put(formatVersion, h.CompleteUntil.UnixMilli(), h.MaxReportInterval.Milliseconds(), int64(h.ReopenedSlot[1]), int64(h.ReopenedSlot[2]))
+	if h.IsCut {
+		put(int64(cutFlag), 0, 0, 0)
+	}
+	if h.IsBrief {
+		put(int64(briefFlag), 0, 0, 0)
+	}
 	for _, s := range h.Streams {
 		name := s.Name[:min(len(s.Name), maxNameBytes)]
 		put(int64(s.Kind), int64(s.Color), int64(len(name)))
@@ -91,6 +103,8 @@ func Parse(text string) (History, error) {
 	for len(r.data) > 0 {
 		if s := r.readStream(); s.Kind < kindCount {
 			h.Streams = append(h.Streams, s)
+		} else {
+			h.IsCut, h.IsBrief = h.IsCut || s.Kind == cutFlag, h.IsBrief || s.Kind == briefFlag
 		}
 	}
 	if r.hasError {

@@ -9,6 +9,8 @@ type Totals struct {
 	Share [colorCount]int
 	// IsTruncated means that the process has reached a limit, so a missing name proves nothing.
 	IsTruncated bool
+	// IsBrief is [Limit.IsBrief].
+	IsBrief bool
 	// Heap is the live heap in KiB.
 	Heap, Goroutines Gauge
 	Users            []UserCount
@@ -93,4 +95,13 @@ func (o *Operation) Add(other *Operation) {
 			o.Marks = append(o.Marks, m)
 		}
 	}
+}
+
+// addOperation adds an operation to the one with its key, or appends it.
+func addOperation(all []Operation, o Operation) []Operation {
+	if i := slices.IndexFunc(all, func(sum Operation) bool { return sum.Key == o.Key }); i >= 0 {
+		all[i].Add(&o)
+		return all
+	}
+	return append(all, o)
 }

@@ -10,7 +10,7 @@ import (
 
 // The text of totals is base64 without padding. The bytes are unsigned varints:
 //
-//	totals    = version share-blue share-green truncated gauge gauge count *user count *operation
+//	totals    = version share-blue share-green truncated brief gauge gauge count *user count *operation
 //	gauge     = at-step now peak
 //	user      = colour is-failure user count
 //	operation = kind colour shared length name late stuck count *tally
@@ -47,7 +47,7 @@ func boolNumber(is bool) int64 {
 // Text returns the totals in the form of the agent report.
 func (t Totals) Text() string {
 	var w writer
-	w.putNumbers(totalsVersion, int64(t.Share[1]), int64(t.Share[2]), boolNumber(t.IsTruncated),
+	w.putNumbers(totalsVersion, int64(t.Share[1]), int64(t.Share[2]), boolNumber(t.IsTruncated), boolNumber(t.IsBrief),
 		t.Heap.AtStep, t.Heap.Now, t.Heap.Peak, t.Goroutines.AtStep, t.Goroutines.Now, t.Goroutines.Peak, int64(len(t.Users)))
 	for _, u := range t.Users {
 		w.putNumbers(int64(u.Color), boolNumber(u.IsFailure), int64(u.User), u.Count)
@@ -89,6 +89,7 @@ func ParseTotals(text string) (t Totals, err error) {
 		return Totals{}, fmt.Errorf("%w: unsupported format version %d, want %d", ErrMalformed, v, totalsVersion)
 	}
 	t.Share[1], t.Share[2], t.IsTruncated = int(r.readNumber(math.MaxInt32)), int(r.readNumber(math.MaxInt32)), r.readNumber(1) == 1
+	t.IsBrief = r.readNumber(1) == 1
 	for _, g := range []*Gauge{&t.Heap, &t.Goroutines} {
 		*g = Gauge{r.readNumber(maxCount), r.readNumber(maxCount), r.readNumber(maxCount)}
 	}
@@ -96,7 +97,9 @@ func ParseTotals(text string) (t Totals, err error) {
 		t.Users = append(t.Users, UserCount{Color(r.readNumber(colorCount - 1)), r.readNumber(1) == 1, uint16(r.readNumber(math.MaxUint16)), r.readNumber(maxCount)})
 	}
 	marks, name := make([]Mark, 0, 16), ""
-	for range r.readCount(len(r.data)) {
+	count := r.readCount(len(r.data))
+	t.Operations = slices.Grow(t.Operations, min(count, MaxTotalledOperations))
+	for range count {
 		o := Operation{Key: Key{Kind: Kind(r.readNumber(255)), Color: Color(r.readNumber(colorCount - 1))}}
 		name = name[:r.readNumber(int64(len(name)))]
 		name += r.readName(maxTotalsNameBytes - len(name))

@@ -1,0 +1,107 @@
+package outcome
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// brakeScore engages the brake. A failure of the new code adds 1 to the score and a success subtracts 2, so
+	// the score grows only while more than two thirds of the requests fail.
+	brakeScore = 10
+	// minFaultDuration keeps one short pause from engaging the brake.
+	minFaultDuration = 2 * time.Second
+	// minOldRequests is the number of requests that show whether the old code works.
+	minOldRequests = 5
+	// probeInterval is below [SlotLength], so the verdict gets evidence in each interval.
+	probeInterval = 3 * time.Second
+	// faultMemory releases a brake whose probes no longer meet the fault.
+	faultMemory = 30 * time.Second
+)
+
+// faultDetector watches the whole requests of a process, or its calls to one service.
+type faultDetector struct {
+	score                     int64
+	firstFailure, lastFailure time.Time
+	oldEnded, oldFailed       int64 // in the same time as the failures
+	isPlain                   bool  // the new code fails while the old code works
+}
+
+// observe adds the requests of both colours that have ended since the last call.
+func (d *faultDetector) observe(now time.Time, newCode, oldCode Counts) {
+	if d.score == 0 {
+		d.firstFailure = now
+	}
+	if newCode.Failed > 0 {
+		d.lastFailure = now
+	}
+	d.score = min(brakeScore, d.score+newCode.Failed-2*(newCode.Ended-newCode.Failed))
+	d.oldEnded, d.oldFailed = d.oldEnded+oldCode.Ended, d.oldFailed+oldCode.Failed
+	switch isOldKnown := d.oldEnded >= minOldRequests; {
+	case d.score <= 0, now.Sub(d.lastFailure) >= faultMemory, isOldKnown && 2*d.oldFailed >= d.oldEnded:
+		*d = faultDetector{}
+	case isOldKnown && d.score == brakeScore && d.lastFailure.Sub(d.firstFailure) >= minFaultDuration:
+		d.isPlain = d.isPlain || 5*d.oldFailed <= d.oldEnded
+		d.oldEnded, d.oldFailed = 0, 0
+	}
+}
+
+// brake keeps new requests from a colour that fails plainly.
+type brake struct {
+	engagedFor atomic.Uint32 // the colour; 0: none
+	hasProbe   atomic.Bool
+
+	// Channel.mu guards the rest.
+	color    Color
+	probeAt  time.Time
+	subjects map[Key]*brakeSubject // the keys have no colour
+}
+
+type brakeSubject struct {
+	faultDetector
+	newCode, oldCode Counts // since the last update
+}
+
+// count adds requests that have ended.
+func (b *brake) count(k Key, counts Counts) {
+	if b.color == 0 || k.Kind != Entry && k.Kind != Attempt {
+		return
+	}
+	subject := Key{Kind: k.Kind, Name: k.Name}
+	if b.subjects[subject] == nil {
+		b.subjects[subject] = &brakeSubject{}
+	}
+	if counts.Latencies = (Histogram{}); k.Color == b.color {
+		b.subjects[subject].newCode.Add(counts)
+	} else {
+		b.subjects[subject].oldCode.Add(counts)
+	}
+}
+
+// update engages or releases the brake for a colour, and reports whether that has changed.
+func (b *brake) update(now time.Time, color Color) bool {
+	if color != b.color {
+		b.color, b.subjects = color, map[Key]*brakeSubject{}
+	}
+	engagedFor, isRoot := uint32(0), b.subjects[Key{Kind: Entry}] != nil
+	for _, s := range b.subjects {
+		if s.observe(now, s.newCode, s.oldCode); s.isPlain && isRoot {
+			engagedFor = uint32(color)
+		}
+		s.newCode, s.oldCode = Counts{}, Counts{}
+	}
+	if now.Sub(b.probeAt).Round(time.Second) >= probeInterval {
+		b.probeAt = now
+		b.hasProbe.Store(true)
+	}
+	return b.engagedFor.Swap(engagedFor) != engagedFor
+}
+
+// IsBraking reports whether the process sends only probes to [Release.MayBrake]. c may be nil.
+func (c *Channel) IsBraking() bool { return c != nil && c.brake.engagedFor.Load() != 0 }
+
+// Admit reports whether a new request may go to a colour. While the brake is engaged, it admits one probe
+// every few seconds. c may be nil.
+func (c *Channel) Admit(color Color) bool {
+	return c == nil || c.brake.engagedFor.Load() != uint32(color) || c.brake.hasProbe.CompareAndSwap(true, false)
+}

@@ -1,0 +1,84 @@
+package sdk
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+)
+
+// Reporting says how much the processes report about a release. Control derives it from the size of the
+// fleet with each publish. Earlier versions ignore it, and can read the reports that follow it.
+type Reporting struct {
+	// Processes counts the processes of the channel and of its callers.
+	Processes int `yaml:"processes" json:"processes"`
+	// WitnessBytes limits the counters of a witness: a process that reports each method and route.
+	// BriefBytes limits those of the other processes, which report sums.
+	WitnessBytes int `yaml:"witnessBytes" json:"witnessBytes"`
+	BriefBytes   int `yaml:"briefBytes,omitempty" json:"briefBytes,omitempty"`
+	// Witnesses has the highest rank of a witness by service/colour. A rank is a 16-bit hash of the boot ID.
+	// Without an entry, all processes are witnesses.
+	Witnesses map[string]int `yaml:"witnesses,omitempty" json:"witnesses,omitempty"`
+	// Sample is the number of ranks whose processes report the requests of [Release.Trial] within seconds;
+	// 0: all ranks. Witnesses do so for both colours.
+	Sample int `yaml:"sample,omitempty" json:"sample,omitempty"`
+	// Unrelated lists the services of other channels that do not call this one. The release does not read their
+	// reports. UnrelatedProcesses counts their processes, and UnrelatedJitter replaces [Release.Jitter] for them.
+	Unrelated          []string `yaml:"unrelated,omitempty" json:"unrelated,omitempty"`
+	UnrelatedProcesses int      `yaml:"unrelatedProcesses,omitempty" json:"unrelatedProcesses,omitempty"`
+	UnrelatedJitter    Duration `yaml:"unrelatedJitter,omitempty" json:"unrelatedJitter,omitempty"`
+}
+
+func (r *Reporting) clone() *Reporting {
+	if r == nil {
+		return nil
+	}
+	d := *r
+	d.Witnesses, d.Unrelated = maps.Clone(r.Witnesses), slices.Clone(r.Unrelated)
+	return &d
+}
+
+// Concerns reports whether a release of the channel depends on the reports of a service.
+func (c *Channel) Concerns(service string) bool {
+	return c.Reporting == nil || !slices.Contains(c.Reporting.Unrelated, service) || c.Has(service)
+}
+
+// isWitness reports whether a process reports each of its methods and routes.
+func (c *Channel) isWitness(id *Identity) bool {
+	if c.Reporting == nil || len(c.Reporting.Witnesses) == 0 {
+		return true
+	}
+	highest, isLimited := c.Reporting.Witnesses[id.Service+"/"+id.Color.String()]
+	return !isLimited || outcome.Rank(id.Boot) <= highest
+}
+
+// applyReporting sets what a process reports, and how soon.
+func (c *Channel) applyReporting(r *outcome.Release, id *Identity) {
+	if c.Reporting == nil {
+		return
+	}
+	isWitness := c.isWitness(id)
+	if r.Limit = (outcome.Limit{Bytes: c.Reporting.WitnessBytes}); !isWitness {
+		r.Limit = outcome.Limit{Bytes: c.Reporting.BriefBytes, IsBrief: true}
+	}
+	if trial := c.Release.Trial; trial != Neutral && c.Share.Of(trial) > 0 {
+		r.IsPrompt[trial] = isWitness || c.Reporting.Sample == 0 || outcome.Rank(id.Boot) < c.Reporting.Sample
+		r.IsPrompt[trial.Other()] = isWitness
+	}
+}
+
+// MayBrake reports whether a root may give a request the other colour in place of this one. The other colour
+// must have a share: every drain begins with a share of 0, so the brake adds no work to a drain. c may be nil.
+func (c *Channel) MayBrake(color Color) bool {
+	return c != nil && c.IsActive() && color != Neutral && color == c.Release.Trial && c.Share.Blue > 0 && c.Share.Green > 0
+}
+
+// omitMethods removes the names of methods from the inventory of a process that is no witness.
+func (r *Report) omitMethods(rules *Rules) {
+	if ch := rules.ActiveChannel(r.Identity.Service); ch != nil && !ch.isWitness(&r.Identity) {
+		for i, section := range r.Sections[inventory.Section] {
+			r.Sections[inventory.Section][i] = inventory.WithoutMethods(section)
+		}
+	}
+}
