@@ -9,11 +9,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -53,41 +55,46 @@ type registrySnapshot struct {
 	decodeErr error // names the processes with unreadable reports
 }
 
-// queryServices queries all services. If it returns an error, the snapshot lacks the processes of some
+// queryServices queries the selected services. If it returns an error, the snapshot lacks the processes of some
 // services.
 func (n *Nacos) queryServices(ctx context.Context, r *naming.Client) (registrySnapshot, error) {
 	names, err := n.listServicesWithReports(ctx, r)
 	if err != nil {
 		return registrySnapshot{}, err
 	}
-	hosts, errs := make([][]model.Instance, len(names)), make([]error, len(names))
+	return n.readLists(ctx, r, names)
+}
+
+// readLists reads those of the Nacos services that the context selects.
+func (n *Nacos) readLists(ctx context.Context, r *naming.Client, names []string) (registrySnapshot, error) {
+	lists, after := n.reportLists.update(r, names), time.Now()
+	if isWanted := reportread.Selection(ctx); isWanted != nil {
+		lists = slices.DeleteFunc(lists, func(l *reportList) bool { return !isWanted(l.service) })
+		after = after.Add(-sharedAge(lists))
+	}
+	reads, errs := make([]*listRead, len(lists)), make([]error, len(lists))
 	slots := make(chan struct{}, maxConcurrentQueries)
 	var wg sync.WaitGroup
-	for i, name := range names {
+	for i, l := range lists {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			hosts[i], errs[i] = n.instances(ctx, r, name)
+			reads[i], errs[i] = l.read(ctx, n.cfg.Group, after)
 		})
 	}
 	wg.Wait()
-	v := registrySnapshot{services: names}
+	var reports [][]sdk.Report
 	var broken []error
-	for i, name := range names {
-		reports, err := decodeReports(strings.TrimPrefix(name, AgentPrefix), hosts[i])
-		v.reports = append(v.reports, reports...)
-		broken = append(broken, err)
+	for _, read := range reads {
+		if read != nil {
+			reports, broken = append(reports, read.reports), append(broken, read.decodeErr)
+		}
 	}
-	v.decodeErr = errors.Join(broken...)
+	v := registrySnapshot{services: names, reports: slices.Concat(reports...), decodeErr: errors.Join(broken...)}
+	for i := range v.reports { // a dry run changes them
+		v.reports[i].Channels = slices.Clone(v.reports[i].Channels)
+	}
 	return v, errors.Join(errs...)
-}
-
-func (n *Nacos) instances(ctx context.Context, r *naming.Client, name string) ([]model.Instance, error) {
-	hosts, err := attempt.Run(ctx, func() ([]model.Instance, error) { return r.Instances(n.cfg.Group, name) })
-	if err != nil {
-		return nil, fmt.Errorf("nacos: failed to read the agent reports of service %s: %w", strings.TrimPrefix(name, AgentPrefix), err)
-	}
-	return hosts, nil
 }
 
 // decodeReports decodes the reports in the instances of one service.

@@ -55,6 +55,8 @@ type wireReport struct {
 
 	Sections map[string][]json.RawMessage `json:"x,omitempty"`
 	Traffic  float64                      `json:"tr,omitempty"` // two decimals
+
+	FollowsReporting bool `json:"f,omitempty"`
 }
 
 // wireMessages contains all consumers without a limit: a consumer group migration would miss an
@@ -109,6 +111,7 @@ type wireChannel struct {
 	Tasks    []string `json:"t,omitempty"`
 
 	TaskStarts []int64 `json:"ts,omitempty"`
+	IsBraking  bool    `json:"br,omitempty"`
 
 	StrayInFlight colorPair `json:"si,omitzero"`
 	StrayStarts   colorPair `json:"ss,omitzero"`
@@ -171,7 +174,7 @@ func marshal(r *sdk.Report) (string, error) {
 	for _, c := range r.Channels {
 		w.Channels = append(w.Channels, wireChannel{
 			Name: c.Channel, Revision: c.Revision, Hash: truncateText(c.Hash), Converged: c.Converged, Blind: truncateList(c.Blind),
-			InFlight: toColorPair(c.InFlight), Starts: toColorPair(c.Starts), Work: toWireWork(c.Work), Load: toWireLoad(c.Load), Undecided: c.Undecided,
+			InFlight: toColorPair(c.InFlight), Starts: toColorPair(c.Starts), Work: toWireWork(c.Work), Load: toWireLoad(c.Load), Undecided: c.Undecided, IsBraking: c.IsBraking,
 			Outcomes: c.Outcomes, Totals: c.Totals, Tasks: truncateList(c.Tasks), TaskStarts: c.TaskStarts, StrayInFlight: toColorPair(c.StrayInFlight), StrayStarts: toColorPair(c.StrayStarts),
 		})
 	}
@@ -179,7 +182,7 @@ func marshal(r *sdk.Report) (string, error) {
 		w.Uncoloured = append(w.Uncoloured, wireObservation{truncateText(x.Service), truncateText(x.Address)})
 	}
 	w.Shared, w.Messages = truncateList(r.Shared), toWireMessages(r.Messages)
-	w.Lines = toWireVersionSets(r.Lines)
+	w.Lines, w.FollowsReporting = toWireVersionSets(r.Lines), r.FollowsReporting
 	w.Sections, w.Traffic = r.Sections, math.Round(r.Traffic*100)/100
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -215,7 +218,7 @@ func unmarshal(text string) (sdk.Report, error) {
 	for _, c := range w.Channels {
 		r.Channels = append(r.Channels, sdk.ChannelReport{
 			Channel: c.Name, Revision: c.Revision, Hash: c.Hash, Converged: c.Converged, Blind: c.Blind,
-			InFlight: c.InFlight.perColor(), Starts: c.Starts.perColor(), Work: fromWireWork(c.Work), Load: c.Load.load(), Undecided: c.Undecided,
+			InFlight: c.InFlight.perColor(), Starts: c.Starts.perColor(), Work: fromWireWork(c.Work), Load: c.Load.load(), Undecided: c.Undecided, IsBraking: c.IsBraking,
 			Outcomes: c.Outcomes, Totals: c.Totals, Tasks: c.Tasks, TaskStarts: c.TaskStarts, StrayInFlight: c.StrayInFlight.perColor(), StrayStarts: c.StrayStarts.perColor(),
 		})
 	}
@@ -223,7 +226,7 @@ func unmarshal(text string) (sdk.Report, error) {
 		r.Uncoloured = append(r.Uncoloured, sdk.Sighting{Service: x[0], Address: x[1]})
 	}
 	r.Shared, r.Messages = w.Shared, w.Messages.messages()
-	r.Lines = fromWireVersionSets(w.Lines)
+	r.Lines, r.FollowsReporting = fromWireVersionSets(w.Lines), w.FollowsReporting
 	r.Sections, r.Traffic = w.Sections, w.Traffic
 	return r, nil
 }

@@ -107,13 +107,9 @@ func metadataLength(m map[string]string) (n int) {
 func TestReportRoundTrip(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		want := drawReport(t)
-		least := rapid.IntRange(0, 8).Draw(t, "least")
-		parts, err := encodeParts(&want, least)
+		parts, err := encodeParts(&want)
 		if err != nil {
 			t.Skip(err.Error()) // exceeds the limit of Nacos
-		}
-		if len(parts) < least {
-			t.Errorf("%d parts, want at least %d", len(parts), least)
 		}
 		for i, p := range parts {
 			if n := metadataLength(p); n > nacosLimit {
@@ -149,7 +145,7 @@ func bigReport(seq int64) sdk.Report {
 
 func TestBigReport(t *testing.T) {
 	want := bigReport(1)
-	parts, err := encodeParts(&want, 0)
+	parts, err := encodeParts(&want)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,8 +155,8 @@ func TestBigReport(t *testing.T) {
 		t.Errorf("decode = %v, %v", got, err)
 	}
 	small := sdk.Report{Identity: want.Identity, Seq: 2}
-	after, err := encodeParts(&small, len(parts))
-	if err != nil || len(after) != len(parts) {
+	after, err := encodeParts(&small)
+	if err != nil || len(after) != 1 {
 		t.Errorf("a small report after %d parts has %d, %v", len(parts), len(after), err)
 	}
 	if got, err := decodeParts(slices.Concat(parts, after)); err != nil || got.Seq != 2 {
@@ -173,7 +169,7 @@ func TestLongListsAreCut(t *testing.T) {
 	for i := range 40 {
 		r.Problems = append(r.Problems, fmt.Sprint(i, strings.Repeat("世", 200)))
 	}
-	parts, err := encodeParts(&r, 0)
+	parts, err := encodeParts(&r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -192,7 +188,7 @@ func TestLongListsAreCut(t *testing.T) {
 func TestDecodeInconsistentParts(t *testing.T) {
 	encoded := func(seq int64) []map[string]string {
 		r := bigReport(seq)
-		parts, err := encodeParts(&r, 0)
+		parts, err := encodeParts(&r)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -242,7 +238,7 @@ func TestDecodeInconsistentParts(t *testing.T) {
 
 func TestReportsOfOtherProcessesAreRejected(t *testing.T) {
 	r := bigReport(1)
-	parts, err := encodeParts(&r, 0)
+	parts, err := encodeParts(&r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -326,14 +322,14 @@ func FuzzDecode(f *testing.F) {
 
 func TestEncodeRejectsOversizedReports(t *testing.T) {
 	long := sdk.Report{Identity: sdk.Identity{Service: "order", Boot: strings.Repeat("b", 600)}}
-	if _, err := encodeParts(&long, 0); err == nil {
+	if _, err := encodeParts(&long); err == nil {
 		t.Error("a boot id of 600 characters is accepted")
 	}
 	many := bigReport(1)
 	for i := range 400 {
 		many.Channels = append(many.Channels, sdk.ChannelReport{Channel: strings.Repeat("c", 500) + fmt.Sprint(i)})
 	}
-	if _, err := encodeParts(&many, 0); err == nil || errors.Is(err, errIncompleteParts) {
+	if _, err := encodeParts(&many); err == nil || errors.Is(err, errIncompleteParts) {
 		t.Errorf("a report of 400 long channels: %v, want an error about its length", err)
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -331,11 +330,12 @@ func TestAgentsNameUnreadableReports(t *testing.T) {
 	if err := good.Report(ctx, sdk.Report{Identity: sdk.Identity{Service: "order", Boot: "good"}}); err != nil {
 		t.Fatal(err)
 	}
-	if err := bad.Report(ctx, sdk.Report{Identity: sdk.Identity{Service: "order", Boot: "bad"}}); err != nil {
+	client, err := bad.reporter.client.Get(ctx)
+	if err != nil {
 		t.Fatal(err)
 	}
-	edit := devstack.Overlay{Metadata: map[string]string{dataKey: "{"}}
-	if err := srv.UpdateInstance(sdk.Group, "agent.order", naming.HostIP(), naming.Port("bad", maxParts), edit); err != nil {
+	broken := map[string]string{partNumberKey: "1", partCountKey: "1", sequenceKey: "1", bootIDKey: "bad", dataKey: "{"}
+	if _, err := client.BatchRegisterInstance("agent.order", sdk.Group, bad.reporter.instances([]map[string]string{broken})); err != nil {
 		t.Fatal(err)
 	}
 	agents, err := good.Agents(ctx)

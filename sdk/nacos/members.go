@@ -6,18 +6,18 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// memberTimeout is the timeout for one member of a cluster, so that a slow member does not delay
-// the result.
+// memberTimeout is the time in which a member of a cluster must list its services, so that a slow member
+// does not delay the result.
 const memberTimeout = 2 * time.Second
 
 // clusterMembers are connections to the single servers of a cluster, used to read agent reports. They
@@ -45,26 +45,59 @@ func (m clusterMembers) close(ctx context.Context) error {
 }
 
 // queryMembers queries every member and returns the newest report of each process. It ignores members
-// that do not answer. If no member answers, it returns an error.
+// that do not answer, or take more than twice as long as the first. The error names what no member has delivered.
 func (n *Nacos) queryMembers(ctx context.Context, m clusterMembers) (registrySnapshot, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	views, errs := make([]registrySnapshot, len(m)), make([]error, len(m))
-	var wg sync.WaitGroup
+	began, results := time.Now(), make(chan error, len(m))
 	for i, l := range m {
-		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, memberTimeout)
-			defer cancel()
-			r, err := l.Get(ctx)
-			if err == nil {
-				views[i], err = n.queryServices(ctx, r)
-			}
-			errs[i] = err
-		})
+		go func() {
+			views[i], errs[i] = n.queryMember(ctx, l)
+			results <- errs[i]
+		}()
 	}
-	wg.Wait()
-	if !slices.Contains(errs, nil) {
-		return registrySnapshot{}, errors.Join(errs...)
+	var limit *time.Timer
+	for range m {
+		if err := <-results; err == nil && limit == nil {
+			took := time.Since(began)
+			limit = time.AfterFunc(max(memberTimeout-took, took), cancel)
+		}
 	}
-	return mergeNewestReports(views), nil
+	if limit != nil {
+		limit.Stop()
+		return mergeNewestReports(views), nil
+	}
+	return mergeNewestReports(views), commonError(errs)
+}
+
+func (n *Nacos) queryMember(ctx context.Context, l *attempt.Lazy[*naming.Client]) (registrySnapshot, error) {
+	listing, cancel := context.WithTimeout(ctx, memberTimeout)
+	defer cancel()
+	r, err := l.Get(listing)
+	if err != nil {
+		return registrySnapshot{}, err
+	}
+	names, err := n.listServicesWithReports(listing, r)
+	if err != nil {
+		return registrySnapshot{}, err
+	}
+	return n.readLists(ctx, r, names)
+}
+
+// commonError returns the errors of the services that no member has delivered. If no member has listed its
+// services, it returns all errors.
+func commonError(errs []error) error {
+	partial := slices.DeleteFunc(slices.Clone(errs), func(err error) bool { return len(reportread.Services(err)) == 0 })
+	if len(partial) == 0 {
+		return errors.Join(errs...)
+	}
+	common := partial[0]
+	for _, err := range partial[1:] {
+		failed := reportread.Services(err)
+		common = reportread.Filter(common, func(service string) bool { return slices.Contains(failed, service) })
+	}
+	return common
 }
 
 // mergeNewestReports returns the newest report of each process from several views.

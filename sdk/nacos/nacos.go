@@ -43,6 +43,7 @@ type Nacos struct {
 	configClient     *attempt.Lazy[config_client.IConfigClient]
 	servers          []constant.ServerConfig
 	reportReader     *attempt.Lazy[*naming.Client]
+	reportLists      reportLists
 	members          clusterMembers
 	reporter         *Reporter
 	watchers         watchers

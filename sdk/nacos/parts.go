@@ -23,15 +23,14 @@ const (
 	partCountKey  = "n"
 	sequenceKey   = "s"
 	bootIDKey     = "b"
-	dataKey       = "d" // piece of the text; missing in a part that only keeps the count
+	dataKey       = "d" // piece of the text; earlier versions also write parts without it
 )
 
 // errIncompleteParts means that the parts of a process do not form one complete report.
 var errIncompleteParts = errors.New("the report's parts are incomplete or inconsistent")
 
-// encodeParts splits a report into parts, but into no fewer than least. The count never decreases, so
-// that no part of an older report remains.
-func encodeParts(r *sdk.Report, least int) ([]map[string]string, error) {
+// encodeParts splits a report into parts.
+func encodeParts(r *sdk.Report) ([]map[string]string, error) {
 	text, err := marshal(r)
 	if err != nil {
 		return nil, err
@@ -42,17 +41,14 @@ func encodeParts(r *sdk.Report, least int) ([]map[string]string, error) {
 		return nil, fmt.Errorf("the boot id is too long: %d characters", len(r.Identity.Boot))
 	}
 	pieces := splitByUTF16Length(text, maxPartLength-head)
-	count := max(len(pieces), least)
+	count := len(pieces)
 	if count > maxParts {
 		return nil, fmt.Errorf("a report of %d bytes is too long", len(text))
 	}
 	parts := make([]map[string]string, count)
 	for i := range parts {
 		parts[i] = map[string]string{
-			partNumberKey: strconv.Itoa(i + 1), partCountKey: strconv.Itoa(count), sequenceKey: seq, bootIDKey: r.Identity.Boot,
-		}
-		if i < len(pieces) {
-			parts[i][dataKey] = pieces[i]
+			partNumberKey: strconv.Itoa(i + 1), partCountKey: strconv.Itoa(count), sequenceKey: seq, bootIDKey: r.Identity.Boot, dataKey: pieces[i],
 		}
 	}
 	return parts, nil

@@ -30,10 +30,10 @@ type Reporter struct {
 
 	// writeLock is held by the running write, even if its caller has stopped waiting. So an older
 	// report never overwrites a newer one.
-	writeLock    attempt.Serializer
-	maxPartCount int    // highest number of parts so far; guarded by writeLock
-	service      string // registered Nacos service; guarded by writeLock
-	port         uint64
+	writeLock attempt.Serializer
+	service   string // registered Nacos service; guarded by writeLock
+	shard     string
+	port      uint64
 }
 
 var _ sdk.Reporter = (*Reporter)(nil)
@@ -60,11 +60,12 @@ func (r *Reporter) Report(ctx context.Context, report sdk.Report) error {
 		return fmt.Errorf("nacos: failed to send the agent report to %s: %w", r.nacos.cfg.displayAddress(), r.nacos.addDiagnosis(ctx, err))
 	}
 	err = r.writeLock.Run(ctx, func() error {
-		texts, err := encodeParts(&report, r.maxPartCount)
+		texts, err := encodeParts(&report)
 		if err != nil {
 			return err
 		}
-		r.maxPartCount, r.service, r.port = len(texts), AgentPrefix+report.Identity.Service, naming.Port(report.Identity.Boot, maxParts)
+		r.shard, r.service, r.port = shardOf(report.Identity.Boot), AgentPrefix+report.Identity.Service, naming.Port(report.Identity.Boot, maxParts)
+		client.AwaitRedo()
 		ok, err := client.BatchRegisterInstance(r.service, r.nacos.cfg.Group, r.instances(texts))
 		if err == nil && !ok {
 			return errRefused
@@ -77,14 +78,14 @@ func (r *Reporter) Report(ctx context.Context, report sdk.Report) error {
 	return nil
 }
 
-// instances returns one instance for each part of a report. They are registered in one batch, and
-// have consecutive port numbers, on which nothing listens.
+// instances returns one instance for each part of a report. They are registered in one batch, which replaces
+// the previous one. They have consecutive port numbers, on which nothing listens.
 func (r *Reporter) instances(parts []map[string]string) []model.Instance {
 	all := make([]model.Instance, len(parts))
 	for i, metadata := range parts {
 		all[i] = model.Instance{
 			Ip: r.ip, Port: r.port + uint64(i), Weight: 1, Enable: true, Healthy: true, Ephemeral: true,
-			Metadata: metadata,
+			ClusterName: r.shard, Metadata: metadata,
 		}
 	}
 	return all
@@ -99,7 +100,7 @@ func (r *Reporter) Close(ctx context.Context) error {
 			if r.service == "" {
 				return nil
 			}
-			_, err := client.DeregisterInstance(r.service, r.nacos.cfg.Group, model.Instance{Ip: r.ip, Port: r.port, Ephemeral: true})
+			_, err := client.DeregisterInstance(r.service, r.nacos.cfg.Group, model.Instance{Ip: r.ip, Port: r.port, ClusterName: r.shard, Ephemeral: true})
 			r.service = ""
 			if naming.IsNotConnected(err) {
 				return nil // the report was removed with the connection

@@ -47,7 +47,7 @@ func TestWireReports(t *testing.T) {
 // wantSameWireFormat compares the current output with the output of version 1 for the same report.
 func wantSameWireFormat(t *testing.T, before []map[string]string, r sdk.Report) {
 	t.Helper()
-	now, err := encodeParts(&r, len(before))
+	now, err := encodeParts(&r)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -45,13 +46,13 @@ type Registry struct {
 
 // Instances returns the enabled instances of a service, as callers may see them.
 func (r *Registry) Instances(ctx context.Context, service string) ([]view.Instance, error) {
-	found, err := r.enabledInstances(r.readReports(ctx), []string{service})
+	found, err := r.enabledInstances(r.readReports(ctx, service), []string{service})
 	return found[service], err
 }
 
 // InstancesByService returns the enabled instances of several services, for [store.WithRegistry].
 func (r *Registry) InstancesByService(ctx context.Context, services []string) (map[string][]store.Instance, error) {
-	found, err := r.enabledInstances(r.readReports(ctx), services)
+	found, err := r.enabledInstances(r.readReports(ctx, services...), services)
 	out := map[string][]store.Instance{}
 	for service, list := range found {
 		for _, i := range list {
@@ -71,8 +72,10 @@ func (r *Registry) Services(ctx context.Context) ([]string, error) {
 	return slices.Compact(services), err
 }
 
-// readReports returns the reports that can be read. The records of other processes are searched for.
-func (r *Registry) readReports(ctx context.Context) (reports []sdk.Report) {
+// readReports returns the reports of the services, or of all, as far as they can be read. The records of other
+// processes are searched for. The read is shared with that of the release.
+func (r *Registry) readReports(ctx context.Context, services ...string) (reports []sdk.Report) {
+	ctx = reportread.WithSelection(ctx, func(s string) bool { return len(services) == 0 || slices.Contains(services, s) })
 	if r.Reports != nil {
 		reports, _ = r.Reports.Agents(ctx) // a release reads them too, and waits while they are unreadable
 	}

@@ -63,10 +63,15 @@ var ErrRefused = errors.New("refused by Nacos; check that the Nacos user has rea
 // Instances requests the enabled instances of a service from the server. An empty group is the
 // default group. The error wraps [ErrRefused] if the server refuses the request.
 func (c *Client) Instances(group, service string) ([]model.Instance, error) {
+	return c.InstancesIn(group, service, "")
+}
+
+// InstancesIn is like [Client.Instances] for one cluster of the service; "": all clusters.
+func (c *Client) InstancesIn(group, service, cluster string) ([]model.Instance, error) {
 	if group == "" {
 		group = constant.DEFAULT_GROUP
 	}
-	info, err := c.QueryInstancesOfService(service, group, "", 0, false)
+	info, err := c.QueryInstancesOfService(service, group, cluster, 0, false)
 	if err != nil {
 		return nil, err
 	}

@@ -17,8 +17,23 @@ func AwaitFirstConnect(client any) {
 	if connection == nil || !connection.IsRunning() {
 		return
 	}
-	events := connection.Events()
+	awaitEvents(connection)
+}
+
+// AwaitRedo blocks while the client repeats its registrations after a reconnect. A busy server may apply such a
+// request after a newer one, so call AwaitRedo before a registration. It returns when the client is closed.
+func (c *Client) AwaitRedo() {
+	if connection := private.ConnectionOf(c.NamingGrpcProxy); connection != nil {
+		awaitEvents(connection)
+	}
+}
+
+func awaitEvents(connection *private.Connection) {
+	events, closed := connection.Events(), connection.Context().Done()
 	for range cap(events) + 1 {
-		events <- rpc.ConnectionEvent{}
+		select {
+		case events <- rpc.ConnectionEvent{}:
+		case <-closed:
+		}
 	}
 }
