@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -30,7 +32,8 @@ func (k *Evaluator) checkHealth(ctx context.Context, settings *plan.Health, s Su
 	if err != nil {
 		return checkErrorAnswer(err)
 	}
-	reports, unreadable := k.Agents(ctx)
+	scope := reporting.ScopeOf(ch)
+	reports, unreadable := scope.Select(k.Agents(reportread.WithSelection(ctx, scope.Includes)))
 	t := Trial{Channel: ch, New: s.Color, Settings: settings, Reports: reports, Now: time.Now(), Accepted: s.Accepted, isFinal: s.Need == Final}
 	known, _ := k.monitors.LoadOrStore(s.Channel, &Monitor{})
 	m := known.(*Monitor)

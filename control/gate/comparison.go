@@ -109,6 +109,8 @@ func (c *comparison) oldCodeBaseline(slow time.Duration) (all, recent requestCou
 				recent = recent.plus(t)
 			}
 			all = all.plus(t)
+		} else if recent.total > 0 && c.needsBaseline(p) {
+			end = math.MaxInt64 // a retest shows the present, and an outage may have begun just before it
 		}
 	}
 	return all, recent

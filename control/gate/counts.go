@@ -2,9 +2,11 @@ package gate
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -29,9 +31,28 @@ type coloredInterval struct {
 	*outcome.Interval
 }
 
+// hostStream is a stream of one process.
+type hostStream struct {
+	host string
+	*outcome.Stream
+}
+
+// intervalsOf returns the intervals of a subject in all processes.
+func (c *outcomeCounts) intervalsOf(k seriesKey) iter.Seq[coloredInterval] {
+	return func(yield func(coloredInterval) bool) {
+		for _, s := range c.streams[k] {
+			for i := range s.Intervals {
+				if !yield(coloredInterval{sdk.Color(s.Color), s.host, &s.Intervals[i]}) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // outcomeCounts contains the histories of all processes in one channel.
 type outcomeCounts struct {
-	intervals             map[seriesKey][]coloredInterval
+	streams               map[seriesKey][]hostStream
 	processCounts         map[string]sdk.PerColor[int] // of the channel's services
 	servicesWithoutCounts map[string]bool              // services with a process that reports no history
 	calleesByService      map[string][]string          // services of the channel that a service calls
@@ -40,6 +61,13 @@ type outcomeCounts struct {
 	isIdle                []bool                       // by the index of the report: the process has counted nothing since
 	servicesWithoutTotals map[string]bool              // services with a process of an earlier version
 	reportedUntil         time.Time                    // all processes have reported the requests before it
+
+	witnessCounts   map[string]sdk.PerColor[int] // the part of processCounts that names its calls
+	firstCommonSlot outcome.Slot                 // no report is cut after it
+	hasBriefReports bool
+	hasEarlierSDK   bool // a process of the channel sends no prompt reports
+
+	periodBuffer []period // for sumByPeriod
 }
 
 const slotsPerMinute = outcome.Slot(time.Minute / outcome.SlotLength)
@@ -49,10 +77,10 @@ const reportDelay = 3 * time.Second
 
 // readCounts adds up the reports. A process that has not reported for longer than its pace has
 // counted nothing since, or is unreachable. The other processes do not wait for it.
-func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *outcomeCounts {
+func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time, kept histories) *outcomeCounts {
 	c := &outcomeCounts{
-		intervals: map[seriesKey][]coloredInterval{}, processCounts: map[string]sdk.PerColor[int]{}, servicesWithoutCounts: map[string]bool{},
-		calleesByService: map[string][]string{}, firstIncompleteSlot: math.MaxInt64, reportedUntil: now,
+		streams: map[seriesKey][]hostStream{}, processCounts: map[string]sdk.PerColor[int]{}, servicesWithoutCounts: map[string]bool{},
+		calleesByService: map[string][]string{}, firstIncompleteSlot: math.MaxInt64, reportedUntil: now, witnessCounts: map[string]sdk.PerColor[int]{},
 	}
 	c.isIdle, c.servicesWithoutTotals = make([]bool, len(reports)), map[string]bool{}
 	for i := range reports {
@@ -64,7 +92,8 @@ func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *outcomeCo
 	for i := range reports {
 		id := &reports[i].Identity
 		of, _ := reports[i].Of(ch.Name)
-		h, err := outcome.Parse(of.Outcomes)
+		h, err := kept.read(id.Boot, of.Outcomes, now)
+		c.addForm(ch, &reports[i], &h)
 		if id.Color != sdk.Neutral && ch.Has(id.Service) {
 			c.processCounts[id.Service] = c.processCounts[id.Service].With(id.Color, c.processCounts[id.Service].Of(id.Color)+1)
 			c.servicesWithoutCounts[id.Service] = c.servicesWithoutCounts[id.Service] || err != nil
@@ -91,9 +120,20 @@ func readCounts(ch *sdk.Channel, reports []sdk.Report, now time.Time) *outcomeCo
 	return c
 }
 
+// addForm records how much a process reports.
+func (c *outcomeCounts) addForm(ch *sdk.Channel, r *sdk.Report, h *outcome.History) {
+	if c.hasBriefReports = c.hasBriefReports || h.IsBrief; h.IsCut {
+		c.firstCommonSlot = max(c.firstCommonSlot, h.WindowStart())
+	}
+	if id := &r.Identity; id.Color != sdk.Neutral && ch.Has(id.Service) && !h.IsBrief {
+		c.witnessCounts[id.Service] = c.witnessCounts[id.Service].With(id.Color, c.witnessCounts[id.Service].Of(id.Color)+1)
+		c.hasEarlierSDK = c.hasEarlierSDK || !r.FollowsReporting
+	}
+}
+
 func (c *outcomeCounts) addStreams(ch *sdk.Channel, id *sdk.Identity, streams []outcome.Stream) {
 	service := id.Service
-	for _, s := range streams {
+	for i, s := range streams {
 		key := seriesKey{service, s.Kind, s.Name}
 		if c.servicesWithoutTotals[service] { // earlier versions do not name the topic
 			key = key.withoutTopic()
@@ -106,10 +146,8 @@ func (c *outcomeCounts) addStreams(ch *sdk.Channel, id *sdk.Identity, streams []
 				c.calleesByService[service] = append(c.calleesByService[service], s.Name)
 			}
 		}
-		for i := range s.Intervals {
-			if color := sdk.Color(s.Color); color != sdk.Neutral {
-				c.intervals[key] = append(c.intervals[key], coloredInterval{color, id.Host, &s.Intervals[i]})
-			}
+		if sdk.Color(s.Color) != sdk.Neutral && len(s.Intervals) > 0 {
+			c.streams[key] = append(c.streams[key], hostStream{id.Host, &streams[i]})
 		}
 	}
 }
@@ -118,7 +156,7 @@ func (c *outcomeCounts) addStreams(ch *sdk.Channel, id *sdk.Identity, streams []
 // those at which requests enter.
 func (c *outcomeCounts) seriesByService() map[string][]seriesKey {
 	all := map[string][]seriesKey{}
-	for _, s := range slices.SortedFunc(maps.Keys(c.intervals), seriesKey.compare) {
+	for _, s := range slices.SortedFunc(maps.Keys(c.streams), seriesKey.compare) {
 		all[s.service] = append(all[s.service], s)
 	}
 	return all
@@ -144,33 +182,47 @@ type period struct {
 
 // sumByPeriod adds up the intervals of the subjects. Where processes have intervals of different lengths,
 // the longest applies. It leaves out what the colour of the new code counted before it was opened.
-func (c *outcomeCounts) sumByPeriod(newCode sdk.Color, subjects ...seriesKey) (all []period) {
-	var intervals []coloredInterval
+func (c *outcomeCounts) sumByPeriod(newCode sdk.Color, subjects ...seriesKey) []period {
+	// The sums are sorted, with a long period before those in it. Processes mostly have the same intervals, so
+	// the next interval usually belongs to the next sum.
+	sums, at, opened := c.periodBuffer[:0], 0, c.openingSlots.Of(newCode)
 	for _, s := range subjects {
-		intervals = append(intervals, c.intervals[s]...)
+		for in := range c.intervalsOf(s) {
+			if in.color == newCode && in.To <= opened {
+				continue
+			}
+			if at++; at >= len(sums) || sums[at].startSlot != in.From || sums[at].endSlot != in.To {
+				var exists bool
+				at, exists = sort.Find(len(sums), func(i int) int { return int(cmp.Or(in.From-sums[i].startSlot, sums[i].endSlot-in.To)) })
+				if !exists {
+					sums = slices.Insert(sums, at, period{startSlot: in.From, endSlot: in.To})
+				}
+			}
+			if in.color == newCode {
+				sums[at].newCode.Add(in.Counts)
+			} else {
+				sums[at].oldCode.Add(in.Counts)
+			}
+		}
 	}
-	slices.SortFunc(intervals, func(a, b coloredInterval) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(b.To, a.To)) })
-	for _, in := range intervals {
-		if in.color == newCode && in.To <= c.openingSlots.Of(newCode) {
-			continue
-		}
-		if len(all) == 0 || in.From >= all[len(all)-1].endSlot {
-			all = append(all, period{startSlot: in.From, endSlot: in.To})
-		}
-		if last := &all[len(all)-1]; in.color == newCode {
-			last.newCode.Add(in.Counts)
+	all := sums[:0]
+	for _, p := range sums {
+		if last := len(all) - 1; last >= 0 && p.startSlot < all[last].endSlot {
+			all[last].newCode.Add(p.newCode)
+			all[last].oldCode.Add(p.oldCode)
 		} else {
-			last.oldCode.Add(in.Counts)
+			all = append(all, p)
 		}
 	}
-	return all
+	c.periodBuffer = sums
+	return slices.Clone(all)
 }
 
 // firstSlotOf returns the slot of the first request that a colour has served since it was opened.
 func (c *outcomeCounts) firstSlotOf(color sdk.Color, subjects []seriesKey) outcome.Slot {
 	first := outcome.SlotOf(c.reportedUntil)
 	for _, s := range subjects {
-		for _, in := range c.intervals[s] {
+		for in := range c.intervalsOf(s) {
 			if opened := c.openingSlots.Of(color); in.color == color && in.To > opened && s.kind != outcome.Log {
 				first = min(first, max(in.From, opened))
 			}

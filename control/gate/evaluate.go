@@ -34,6 +34,8 @@ type Answer struct {
 	// IsIncomplete means that the Verdict is NoAnswer because the gate needs the rules or the reports
 	// of processes, and these have not come back yet.
 	IsIncomplete bool
+	// ChangesShare means that Text announces a share that the runner publishes between the steps of its plan.
+	ChangesShare bool `json:",omitempty"`
 	// Health is the verdict behind the answer of a gate with [plan.Health]; nil if there is none.
 	Health *Health `json:"-"`
 

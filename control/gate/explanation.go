@@ -61,7 +61,7 @@ func (c *comparison) toleratedRate(old requestCounts) float64 {
 func (j *healthAnalysis) explainByHosts(c *comparison, since outcome.Slot) explanation {
 	byHost, oldHosts := map[string]requestCounts{}, map[string]bool{}
 	for _, part := range c.parts {
-		for _, in := range j.counts.intervals[part] {
+		for in := range j.counts.intervalsOf(part) {
 			n := c.countBadRequests(in.Counts, c.newSlowThreshold)
 			if c.kind == outcome.Log && part.kind != outcome.Log {
 				n.bad = 0

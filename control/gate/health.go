@@ -27,7 +27,8 @@ type Trial struct {
 	// become [Worse].
 	Accepted []string
 
-	isFinal bool // the old code is about to go
+	isFinal   bool      // the old code is about to go
+	histories histories // of a [Monitor]; nil: only the reports count
 }
 
 // Judge compares the new code of an active channel with the old. It returns nil if the colours are
@@ -37,7 +38,8 @@ func Judge(t Trial) *Health {
 	if !t.Channel.IsActive() {
 		return nil
 	}
-	c := readCounts(t.Channel, t.Reports, t.Now)
+	c := readCounts(t.Channel, t.Reports, t.Now, t.histories)
+	t.histories.forgetAbsent(t.Now)
 	hasPlan := t.New != sdk.Neutral
 	if t.New = cmp.Or(t.New, c.findNewCodeColor(t.Channel, t.Reports)); t.New == sdk.Neutral {
 		return nil
@@ -176,6 +178,7 @@ func (j *healthAnalysis) runSequentialTests() {
 	for _, s := range j.services {
 		for i := range s.comparisons {
 			s.comparisons[i].test.threshold = evidenceThreshold(j.Settings, n)
+			j.allowForSamples(&s.comparisons[i])
 			s.comparisons[i].runTest()
 		}
 	}

@@ -28,10 +28,10 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 			sums[serviceColor{service, color}] = &loadSum{}
 		}
 	}
-	c := readCounts(ch, reports, now)
+	c := readCounts(ch, reports, now, nil)
 	from, to := c.lastReportedMinute(now)
-	for of, intervals := range c.intervals {
-		for _, in := range intervals {
+	for of := range c.streams {
+		for in := range c.intervalsOf(of) {
 			if of.kind != outcome.Attempt && ch.Has(of.service) {
 				sums[serviceColor{of.service, in.color}].addInterval(of.kind, in.Interval, from, to)
 				sums[serviceColor{"", in.color}].addInterval(of.kind, in.Interval, from, to)
@@ -51,17 +51,17 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 	return loads
 }
 
-// lastReportedMinute returns the last minute that all processes have reported, or the part of it since the
-// first request.
+// lastReportedMinute returns the last minute that all processes have reported, or the part of it that has
+// requests and is in all reports.
 func (c *outcomeCounts) lastReportedMinute(now time.Time) (from, to outcome.Slot) {
 	to = min(c.firstIncompleteSlot, outcome.SlotOf(now))
 	from = to - 1
-	for _, intervals := range c.intervals {
-		for _, in := range intervals {
+	for of := range c.streams {
+		for in := range c.intervalsOf(of) {
 			from = min(from, in.From)
 		}
 	}
-	return max(from, to-slotsPerMinute), to
+	return max(from, to-slotsPerMinute, min(c.firstCommonSlot, to-1)), to
 }
 
 // loadSum adds up the processes of one colour. The rates are per second.

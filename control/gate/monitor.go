@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -22,7 +23,8 @@ type Crashes struct {
 const missingProcessTimeout = 45 * time.Second
 
 // Monitor calls [Judge] repeatedly for one channel and remembers the processes, because a process
-// that has crashed leaves no report. It knows only the crashes since its first call. The zero Monitor
+// that has crashed leaves no report. It also keeps their counts, because a report has only the newest
+// ones. It knows only what it has seen since its first call. The zero Monitor
 // is ready to use. Its methods may be called concurrently.
 type Monitor struct {
 	mu             sync.Mutex
@@ -30,6 +32,7 @@ type Monitor struct {
 	revision       int64     // of the channel at the last call
 	lastObservedAt time.Time // of the last call
 	processes      map[string]*watchedProcess
+	histories      histories
 }
 
 // watchedProcess is a process that a monitor has seen.
@@ -49,11 +52,15 @@ type watchedProcess struct {
 // processes have shut down in order. A missing process does not count while reports or these
 // documents cannot be read, or if load is nil.
 func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load func(ctx context.Context, dataID string) (string, error)) *Health {
-	if unreadable != nil || load == nil {
-		return Judge(t)
-	}
+	t.Reports, unreadable = reporting.ScopeOf(t.Channel).Select(t.Reports, unreadable)
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.processes == nil || m.release != t.Channel.Release.ID || !t.Channel.IsActive() {
+		m.processes, m.histories, m.release = map[string]*watchedProcess{}, histories{}, t.Channel.Release.ID
+	}
+	if t.histories = m.histories; unreadable != nil || load == nil {
+		return Judge(t)
+	}
 	m.updateProcesses(t.Channel, t.Reports, t.Now)
 	var unexplained []string
 	for boot, p := range m.processes {
@@ -99,9 +106,6 @@ func newServiceColor(id sdk.Identity) serviceColor { return serviceColor{id.Serv
 // updateProcesses updates the processes. It forgets those of a colour that is out, or may have been out since
 // the last call: a deployment may end processes in any way.
 func (m *Monitor) updateProcesses(ch *sdk.Channel, reports []sdk.Report, now time.Time) {
-	if m.processes == nil || m.release != ch.Release.ID || !ch.IsActive() {
-		m.processes, m.release = map[string]*watchedProcess{}, ch.Release.ID
-	}
 	present := map[serviceColor]bool{}
 	for _, p := range m.processes {
 		p.isPresent = false

@@ -158,7 +158,7 @@ func (a *totalsAnalysis) compareResults(o *operationTotals, m resultMeasure) []F
 			f.State = Worse
 		}
 	}
-	e := o.findWorstHosts(t.tolerated(was).badRate(), func(o *outcome.Operation) requestCounts { return m.count(o).step() })
+	e := a.explainByHostsOf(o, t.tolerated(was).badRate(), func(o *outcome.Operation) requestCounts { return m.count(o).step() })
 	if !e.isCertain && m.isBreakage {
 		e = cmp.Or(a.explainByUsers(m.result == "", is.all(), t.tolerated(wasInAll).badRate()), e)
 	}

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -12,6 +13,8 @@ import (
 // serviceTotals adds up the totals of one service's processes.
 type serviceTotals struct {
 	operations map[seriesKey]*operationTotals
+	// briefCalls has the calls of the processes that are no witnesses. They count only in the sum.
+	briefCalls *operationTotals
 	// isIncomplete means that an operation or a mark may be missing although the code has it.
 	isIncomplete     bool
 	users            map[outcome.UserCount]int64 // of the new code; the keys have no count
@@ -58,6 +61,9 @@ func (j *healthAnalysis) readTotals() map[string]*serviceTotals {
 		if s.isIncomplete = s.isIncomplete || err != nil || t.IsTruncated; err != nil {
 			continue
 		}
+		if n := j.counts.witnessCounts[r.Identity.Service]; isMember && n.Of(r.Identity.Color) == 0 {
+			s.isIncomplete = true
+		}
 		j.ageTallies(&t, j.counts.isIdle[i])
 		s.addProcess(&r.Identity, &t, j.New, isMember)
 		if isMember && r.Identity.Color == j.New {
@@ -96,7 +102,12 @@ func (s *serviceTotals) addProcess(id *sdk.Identity, t *outcome.Totals, newCode 
 			key.kind = outcome.Call
 		}
 		sum := s.operations[key]
-		if sum == nil {
+		if t.IsBrief && key.kind == outcome.Call {
+			if s.briefCalls == nil {
+				s.briefCalls = &operationTotals{seriesKey: key}
+			}
+			sum = s.briefCalls
+		} else if sum == nil {
 			sum = &operationTotals{seriesKey: key}
 			s.operations[key] = sum
 		}
@@ -150,14 +161,31 @@ func (s *serviceTotals) sortedOperations() (all []*operationTotals) {
 		o := s.operations[key]
 		if all = append(all, o); key.kind == outcome.Call {
 			calls++
-			sum.seriesKey, sum.hasEntries = seriesKey{key.service, key.kind, ""}, sum.hasEntries || o.hasEntries
-			sum.newCode.Add(&o.newCode)
-			sum.oldCode.Add(&o.oldCode)
-			sum.newCodeByHost = append(sum.newCodeByHost, o.newCodeByHost...)
+			sum.addCalls(o)
 		}
 	}
-	if calls > 1 {
+	if s.briefCalls != nil {
+		sum.addCalls(s.briefCalls)
+	}
+	if calls > 1 || s.briefCalls != nil {
 		return slices.Insert(all, 0, sum)
 	}
 	return all
+}
+
+func (o *operationTotals) addCalls(part *operationTotals) {
+	o.seriesKey, o.hasEntries = seriesKey{part.service, part.kind, ""}, o.hasEntries || part.hasEntries
+	o.newCode.Add(&part.newCode)
+	o.oldCode.Add(&part.oldCode)
+	o.newCodeByHost = append(o.newCodeByHost, part.newCodeByHost...)
+}
+
+// explainByHostsOf returns the hosts that have the bad requests of an operation. A few witnesses cannot show
+// that one of them is sick, so the sums of all processes count too.
+func (s *serviceTotals) explainByHostsOf(o *operationTotals, tolerated float64, count func(*outcome.Operation) requestCounts) explanation {
+	e := o.findWorstHosts(tolerated, count)
+	if !e.isCertain && !o.isSum && o.kind == outcome.Call && s.briefCalls != nil {
+		return cmp.Or(s.sortedOperations()[0].findWorstHosts(tolerated, count), e)
+	}
+	return e
 }

@@ -40,6 +40,8 @@ type Health struct {
 	// RetestPercent, if it is above 0, is the share that the old code needs to test a suspicion that
 	// rests on its past.
 	RetestPercent int `json:"retestPercent,omitempty"`
+	// FailsPlainly means that a tenth or more of a service's requests seem to fail, although there is no proof yet.
+	FailsPlainly bool `json:"failsPlainly,omitempty"`
 	// ReportedUntil is the time up to which all processes have reported their requests.
 	ReportedUntil time.Time `json:"-"`
 	// Requests is the number of requests of the new code in the busiest service.
@@ -70,13 +72,15 @@ const negligibleTrafficFraction = 0.1
 func (j *healthAnalysis) buildVerdict() *Health {
 	h := &Health{New: j.New, Services: map[string]State{}, ByKey: j.Channel.Key != "", ReportedUntil: j.counts.reportedUntil}
 	h.Operations = j.listOperations()
-	if j.collectFindings(h); len(h.Findings) > 0 {
+	j.collectFindings(h)
+	if j.addBrakeFindings(h); len(h.Findings) > 0 {
 		h.State = h.Findings[0].State
 	}
 	if h.State != Worse && j.Channel.StageOf(j.New) == sdk.Out {
 		return nil // the next code of this colour has not served yet
 	}
 	h.applyFindingsToOperations()
+	h.FailsPlainly = j.failsPlainly(h)
 	members := slices.DeleteFunc(slices.Clone(j.services), func(s *serviceAnalysis) bool { return !s.isInChannel || !j.isOnBothColors(s.name) })
 	for _, s := range members {
 		h.Requests = max(h.Requests, s.testedRequestCount())

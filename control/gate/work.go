@@ -42,7 +42,7 @@ func (a *totalsAnalysis) findUnfinished(o *operationTotals) []Finding {
 	case !isPlain && stuck > 0:
 		f.State = Different
 	}
-	return a.qualify(f, o, o.findWorstHosts(plainRate, running), isPast)
+	return a.qualify(f, o, a.explainByHostsOf(o, plainRate, running), isPast)
 }
 
 // busyRequests is the number of requests whose absence is no chance.
@@ -94,7 +94,7 @@ func (a *totalsAnalysis) compareDurations(o *operationTotals) []Finding {
 		return nil
 	}
 	const maxLoadRatio = 6
-	load := a.service.oldPerNewProcess * float64(o.newCode.Sum(outcome.Ended).Step()) / float64(o.oldCode.Sum(outcome.Ended).Step())
+	load := a.oldPerNewReporter(o.seriesKey, a.service.oldPerNewProcess) * float64(o.newCode.Sum(outcome.Ended).Step()) / float64(o.oldCode.Sum(outcome.Ended).Step())
 	load = math.Max(load, 1/load)
 	usual := max(was, typicalDuration(&o.oldCode, 1, recent), typicalDuration(&o.oldCode, 1, outcome.Tally.All))
 	limit := max(time.Duration(2*a.service.tolerance.LatencyRatio*load*float64(usual)), usual+4**a.service.tolerance.LatencyMargin)

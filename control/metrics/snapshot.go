@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -38,7 +39,7 @@ func readSnapshot(ctx context.Context, backend store.Backend, opts []store.Optio
 		return nil, err
 	}
 	v := &snapshot{}
-	reports, unreadable := s.Agents(ctx)
+	reports, unreadable := s.Agents(reportread.WithSelection(ctx, func(string) bool { return true })) // shares the read of a panel
 	v.reports, v.hasUnreadableReports = reports, unreadable != nil
 	maps.DeleteFunc(monitors, func(name string, _ *gate.Monitor) bool { return !slices.Contains(names, name) })
 	runner := run.NewRunner(s)

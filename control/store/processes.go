@@ -34,7 +34,14 @@ func (s *Store) Agents(ctx context.Context) ([]sdk.Report, error) {
 	return s.storage.Backend.Agents(ctx)
 }
 
-// CompleteReports returns the newest report of every process, for a judgement about the channel's
+// ChannelReports returns the reports of a channel's services and their callers. Between releases the callers
+// are unknown, so it returns all reports. Unreadable services of other channels cause no error, unless they are
+// known callers. In a large fleet, readers share the result for up to 2 s.
+func (s *Store) ChannelReports(ctx context.Context, ch *sdk.Channel) ([]sdk.Report, error) {
+	return s.storage.ChannelReports(ctx, ch)
+}
+
+// CompleteReports returns the reports of [Store.ChannelReports], for a judgement about the channel's
 // release. It returns an error while expected processes may only be reconnecting: during an outage
 // of the backend and for 45 s after it, for 45 s after a process has disappeared, and while no
 // process reports at all.

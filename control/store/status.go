@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/inspect"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -20,14 +21,13 @@ type Difference = difference.Difference
 // Status returns the state of a channel. A revoked certificate is not an error here. It is part
 // of the result, and the first call that finds it emits a [Revoked] event.
 func (s *Store) Status(ctx context.Context, channel string) (*Status, error) {
-	reports, unreadable := s.storage.Backend.Agents(ctx)
-	return s.StatusWith(ctx, channel, reports, unreadable)
+	return inspect.ReadStatus(ctx, s.storage, channel, func(scope reporting.Scope) ([]sdk.Report, error) { return s.storage.ReadScope(ctx, scope) })
 }
 
 // StatusWith returns the same as [Store.Status], but uses the results of [Store.Agents]. A caller
 // that needs several channels can so read the reports once.
 func (s *Store) StatusWith(ctx context.Context, channel string, reports []sdk.Report, unreadable error) (*Status, error) {
-	return inspect.ReadStatus(ctx, s.storage, channel, reports, unreadable)
+	return inspect.ReadStatus(ctx, s.storage, channel, func(reporting.Scope) ([]sdk.Report, error) { return reports, unreadable })
 }
 
 // Severity is the severity of a [Finding].

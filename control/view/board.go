@@ -71,7 +71,11 @@ func NewWatcher(s *store.Store, channel string) *Watcher {
 
 // Look returns the current state of the channel.
 func (w *Watcher) Look(ctx context.Context) (*Board, error) {
-	reports, unreadable := w.store.Agents(ctx)
+	doc, err := w.store.Document(ctx, w.channel)
+	if err != nil {
+		return nil, err
+	}
+	reports, unreadable := w.store.ChannelReports(ctx, doc.Channel)
 	return w.LookWith(ctx, reports, unreadable)
 }
 

@@ -25,6 +25,9 @@ const (
 	Turn        = "turn." // + the ID of the document whose writers take turns
 )
 
+// PageSeparator and a number follow the ID of a document that continues another one.
+const PageSeparator = ":"
+
 // Validity says how long a version of a document is true.
 type Validity int
 
@@ -87,7 +90,7 @@ func KindOf(id string) Kind {
 
 // Name returns the name in the ID of a document of this kind, such as that of its channel.
 func (k Kind) Name(id string) string {
-	name := strings.TrimPrefix(id, k.ID)
+	name, _, _ := strings.Cut(strings.TrimPrefix(id, k.ID), PageSeparator)
 	if k.hasColorSuffix {
 		return name[:max(0, strings.LastIndex(name, "."))]
 	}

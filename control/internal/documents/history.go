@@ -23,6 +23,9 @@ const (
 // maxHistoryBytes limits the size of a history, so that the backend accepts it.
 const maxHistoryBytes = sdk.MaxDocument - 4<<10
 
+// minHistoryEntries is the number of entries for which a history may exceed [MaxStoredBytes]: undo needs them.
+const minHistoryEntries = 3
+
 // Entry is one document of a channel's history.
 type Entry struct {
 	Revision int64     `yaml:"revision" json:"revision"`
@@ -80,7 +83,7 @@ func (c Client) AddToHistory(ctx context.Context, name string, entry Entry) erro
 func renderHistory(h history) (string, error) {
 	for {
 		text, err := sdk.Render(h)
-		tooLong := len(text) > maxHistoryBytes || errors.Is(err, sdk.ErrTooLarge)
+		tooLong := len(text) > maxHistoryBytes || errors.Is(err, sdk.ErrTooLarge) || len(text) > MaxStoredBytes && len(h.Entries) > minHistoryEntries
 		if !tooLong || len(h.Entries) <= 1 {
 			return text, err
 		}

@@ -57,6 +57,11 @@ func (r *Roster) Reset() {
 	r.removedBootIDs, r.registeredHosts = map[string]bool{}, nil
 }
 
+// KeepServices forgets the processes of all services that are not wanted.
+func (r *Roster) KeepServices(isWanted func(service string) bool) {
+	maps.DeleteFunc(r.members, func(_ string, m *Member) bool { return !isWanted(m.Report.Identity.Service) })
+}
+
 // Observe updates the members from the current reports. An older report does not replace a newer
 // one.
 func (r *Roster) Observe(now time.Time, reports []sdk.Report) {

@@ -1,7 +1,6 @@
 package roster
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -31,8 +30,11 @@ type Document struct {
 	// those that may call it.
 	Processes map[string][]Process `yaml:"processes" json:"processes"`
 	Dead      []Death              `yaml:"dead,omitempty" json:"dead,omitempty"`
-	// Unkept is the number of processes that did not fit into the document.
+	// Unkept is the number of processes that did not fit into the document. Further pages have them, unless an
+	// earlier version has written it.
 	Unkept int `yaml:"unkept,omitempty" json:"unkept,omitempty"`
+
+	pageCount int // from which the roster was read; 0: one
 }
 
 // Process is one process of a [Document].
@@ -131,7 +133,7 @@ func splitKey(key string) (service string, color sdk.Color, err error) {
 	return key[:i], color, err
 }
 
-// Load returns the stored roster of the channel's release, or nil if there is none.
+// Load returns the first page of the stored roster of the channel's release, or nil if there is none.
 func Load(ctx context.Context, docs documents.Client, ch *sdk.Channel) (*Document, error) {
 	if !ch.IsActive() {
 		return nil, nil
@@ -159,47 +161,6 @@ func parse(channel, text string) (*Document, error) {
 		return nil, fmt.Errorf("invalid roster of channel %s: %w: %q", channel, sdk.ErrWrongName, d.Channel)
 	}
 	return d, nil
-}
-
-// render returns the text of the roster. If the text is too long, render first removes processes
-// outside the channel, because a certificate is about the channel's own ones.
-func (d *Document) render(own func(service string) bool, limit int) (string, error) {
-	shortened := *d
-	shortened.Processes = maps.Clone(d.Processes)
-	d = &shortened
-	for {
-		var b bytes.Buffer
-		enc := yaml.NewEncoder(&b)
-		enc.SetIndent(2)
-		if err := enc.Encode(d); err != nil {
-			return "", err
-		}
-		if b.Len() <= limit || len(d.Processes) == 0 {
-			return b.String(), nil
-		}
-		d.dropProcesses(own, b.Len()-limit)
-	}
-}
-
-// dropProcesses removes at least one process, and about as many as the excess of bytes requires.
-func (d *Document) dropProcesses(own func(service string) bool, bytes int) {
-	const bytesPerProcess = 120 // approximate size of one process
-	keys := slices.Sorted(maps.Keys(d.Processes))
-	slices.SortStableFunc(keys, func(a, b string) int {
-		rank := func(key string) int {
-			if service, _, err := splitKey(key); err == nil && own(service) {
-				return 1
-			}
-			return 0
-		}
-		return rank(a) - rank(b)
-	})
-	list := d.Processes[keys[0]]
-	n := min(len(list), bytes/bytesPerProcess+1)
-	d.Unkept += n
-	if d.Processes[keys[0]] = list[:len(list)-n]; n == len(list) {
-		delete(d.Processes, keys[0])
-	}
 }
 
 // equal reports whether two rosters have the same content. It ignores their revisions.

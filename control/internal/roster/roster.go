@@ -6,6 +6,7 @@ package roster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -33,6 +34,7 @@ type Roster struct {
 	mu             sync.Mutex
 	deathsByBootID map[string]Death // by boot id
 	revision       int64            // of the stored roster
+	pageCount      int              // of the stored roster
 	lastSaved      *Document        // the roster that was stored or read last
 	savedAt        time.Time        // when saved was stored
 }
@@ -63,7 +65,7 @@ func (r *Roster) Deaths() []Death {
 // BeginRelease starts a release. Processes that do not report now are not expected.
 func (r *Roster) BeginRelease(revision int64) {
 	r.Reset()
-	r.StartRevision, r.deathsByBootID = revision, map[string]Death{}
+	r.StartRevision, r.deathsByBootID, r.pageCount = revision, map[string]Death{}, 0
 }
 
 // merge adds the processes and deaths of a stored roster, which another controller may have
@@ -90,7 +92,7 @@ func (r *Roster) merge(d *Document, newer bool) {
 			r.deathsByBootID[death.Boot] = death
 		}
 	}
-	r.revision = max(r.revision, d.Revision)
+	r.revision, r.pageCount = max(r.revision, d.Revision), max(r.pageCount, d.pageCount)
 }
 
 // toDocument returns the roster to store.
@@ -102,10 +104,8 @@ func (r *Roster) toDocument(channel string) *Document {
 			Boot: p.Boot, Host: p.Host, PID: p.PID, Start: p.Start.UTC().Truncate(time.Second), Excused: p.MayDisappear,
 		})
 	}
-	for _, list := range d.Processes {
-		slices.SortFunc(list, func(a, b Process) int { return cmp.Compare(a.Boot, b.Boot) })
-	}
 	d.Dead = r.Deaths()
+	d.sort()
 	return d
 }
 
@@ -141,41 +141,55 @@ func (r *Roster) Save(ctx context.Context, docs documents.Client, ch *sdk.Channe
 		return nil
 	}
 	next := r.toDocument(ch.Name)
-	same := r.lastSaved != nil && next.equal(r.lastSaved)
-	r.mu.Unlock()
-	if same {
+	if r.lastSaved != nil && next.equal(r.lastSaved) {
+		r.mu.Unlock()
 		return nil
 	}
-	overtaken := false
-	err := docs.Edit(ctx, DataIDPrefix+ch.Name, func(text string) (string, error) {
-		stored, err := parse(ch.Name, text)
-		if err != nil {
-			warn(err.Error() + "; replacing the invalid roster")
-		}
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if overtaken = stored != nil && stored.Began > r.StartRevision && stored.Began <= ch.Revision; overtaken {
-			return text, nil // another operator has started a newer release
-		}
-		if stored != nil && stored.Began == r.StartRevision {
-			r.merge(stored, false)
-		} else if stored != nil {
-			r.revision = max(r.revision, stored.Revision)
-		}
-		next = r.toDocument(ch.Name)
-		if stored != nil && stored.equal(next) {
-			return text, nil
-		}
-		return next.render(ch.Has, sdk.MaxDocument)
-	})
+	count := next.neededPages(r.pageCount)
+	r.pageCount = count
+	r.mu.Unlock()
+	var err error
+	for i := count - 1; i >= 0 && err == nil; i-- {
+		err = docs.Edit(ctx, documents.PageID(DataIDPrefix+ch.Name, i), func(text string) (string, error) {
+			stored, err := parse(ch.Name, text)
+			if err != nil {
+				warn(err.Error() + "; replacing the invalid roster")
+			}
+			page, err := r.mergePage(ch, stored, i, count)
+			if err != nil || stored != nil && stored.equal(page) {
+				return text, err
+			}
+			return sdk.Render(page)
+		})
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.savedAt = time.Now()
-	if err != nil {
+	if r.savedAt = time.Now(); err == nil {
+		r.lastSaved = next
+	} else if !errors.Is(err, errOvertaken) {
 		return fmt.Errorf("failed to store the roster of channel %s: %w", ch.Name, err)
 	}
-	if !overtaken {
-		r.lastSaved = next
-	}
 	return nil
+}
+
+var errOvertaken = errors.New("another operator has started a newer release")
+
+// mergePage merges a stored page, which may be nil, and returns the page that replaces it.
+func (r *Roster) mergePage(ch *sdk.Channel, stored *Document, i, count int) (*Document, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	unkept := 0
+	switch {
+	case stored == nil:
+	case stored.Began > r.StartRevision && stored.Began <= ch.Revision:
+		return nil, errOvertaken
+	case stored.Began == r.StartRevision:
+		r.merge(stored, false)
+		unkept = stored.Unkept
+	default:
+		r.revision = max(r.revision, stored.Revision)
+	}
+	page := r.toDocument(ch.Name).page(i, count)
+	page.Unkept = cmp.Or(page.Unkept, unkept) // another writer may have added pages
+	return page, nil
 }

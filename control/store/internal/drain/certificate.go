@@ -5,10 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/certificate"
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
@@ -25,12 +27,36 @@ func certificateID(channel string, color sdk.Color) string {
 	return CertificatePrefix + channel + "." + color.String()
 }
 
-func saveCertificate(ctx context.Context, s *storage.Client, c *model.Certificate) error {
+// storedCertificate is the document of a certificate. If Pages is set, they contain the certificate.
+type storedCertificate struct {
+	*model.Certificate
+
+	Pages *documents.Pages `json:"pages,omitempty"`
+}
+
+// renderCertificate returns the document of a certificate. It stores a large one in pages first.
+func renderCertificate(ctx context.Context, s *storage.Client, c *model.Certificate) ([]byte, error) {
 	text, err := json.MarshalIndent(c, "", "  ")
-	if err != nil {
-		return err
+	if len(text) > documents.MaxStoredBytes {
+		text, err = json.Marshal(c)
 	}
-	err = s.Documents().Edit(ctx, certificateID(c.Channel, c.Color), func(string) (string, error) { return string(text), nil })
+	if len(text) <= documents.MaxStoredBytes {
+		return text, err
+	}
+	pages, err := s.Documents().WritePages(ctx, certificateID(c.Channel, c.Color), text)
+	if err != nil {
+		return nil, err
+	}
+	// Earlier versions ignore a certificate with this revision. They would revoke one that lacks processes.
+	head := &model.Certificate{Channel: c.Channel, Color: c.Color, Revision: math.MaxInt64, At: c.At, By: c.By, Processes: c.Processes}
+	return json.Marshal(storedCertificate{head, &pages})
+}
+
+func saveCertificate(ctx context.Context, s *storage.Client, c *model.Certificate) error {
+	text, err := renderCertificate(ctx, s, c)
+	if err == nil {
+		err = s.Documents().Edit(ctx, certificateID(c.Channel, c.Color), func(string) (string, error) { return string(text), nil })
+	}
 	if err != nil {
 		return fmt.Errorf("failed to store the drain certificate of %s/%s: %w; check that Nacos is reachable and accepts writes, then run the command again", c.Channel, c.Color, err)
 	}
@@ -44,7 +70,7 @@ func ValidCertificate(ctx context.Context, s *storage.Client, channel string, co
 	if err != nil {
 		return nil, err
 	}
-	reports, err := s.Backend.Agents(ctx)
+	reports, err := s.ChannelReports(ctx, doc.Channel)
 	if err != nil && len(reports) == 0 {
 		return nil, err
 	}
@@ -86,7 +112,15 @@ func LastCertificate(ctx context.Context, s *storage.Client, channel string, col
 		return nil, err
 	}
 	c := &model.Certificate{}
-	if err := json.Unmarshal([]byte(text), c); err != nil {
+	stored := storedCertificate{Certificate: c}
+	if err = json.Unmarshal([]byte(text), &stored); err == nil && stored.Pages != nil {
+		var content []byte
+		if content, err = s.Documents().ReadPages(ctx, certificateID(channel, color), *stored.Pages); err != nil || content == nil {
+			return nil, err
+		}
+		err = json.Unmarshal(content, c)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("invalid drain certificate of %s/%s: %w", channel, color, err)
 	}
 	return c, nil

@@ -80,7 +80,7 @@ func DescribeStage(doc model.Doc, color sdk.Color) string {
 
 // remainingWork returns the remaining work of a colour, and the processes in an unknown state.
 func remainingWork(ctx context.Context, s *storage.Client, doc model.Doc, color sdk.Color) []fleet.Blocker {
-	reports, err := s.Backend.Agents(ctx)
+	reports, err := s.ChannelReports(ctx, doc.Channel)
 	if err != nil {
 		return []fleet.Blocker{{Kind: fleet.KindUnreadable, Detail: err.Error()}}
 	}

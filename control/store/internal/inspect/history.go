@@ -40,7 +40,11 @@ func HasNewCodeOnStableColor(ctx context.Context, s *storage.Client, channel str
 		return renewed, err
 	}
 	old := drain.CertifiedBootIDs(cert)
-	reports, err := s.Backend.Agents(ctx)
+	doc, err := s.Document(ctx, channel)
+	if err != nil {
+		return false, err
+	}
+	reports, err := s.ChannelReports(ctx, doc.Channel)
 	return !slices.ContainsFunc(reports, func(r sdk.Report) bool { return old[r.Identity.Boot] }), err
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
@@ -36,6 +37,7 @@ func lintServices(docs map[string]model.Doc, reports []sdk.Report) (findings []F
 }
 
 func lintProcesses(ctx context.Context, s *storage.Client, doc model.Doc, reports []sdk.Report) ([]Finding, error) {
+	reports, _ = reporting.ScopeOf(doc.Channel).Select(reports, nil)
 	findings := lintDifferences(s, doc.Channel, reports)
 	r := roster.New()
 	r.Observe(time.Now(), reports)
@@ -108,4 +110,18 @@ func lintLostContexts(reports []sdk.Report) (findings []Finding) {
 		findings = append(findings, Finding{SeverityNotice, service, text.String(), fleet.MsgPassContext.New().String()})
 	}
 	return findings
+}
+
+// lintReportSize returns a notice if releases of all channels may make the reports too large for a Nacos cluster.
+func lintReportSize(docs map[string]model.Doc, reports []sdk.Report) []Finding {
+	isListed := map[string]bool{}
+	for _, doc := range docs {
+		for _, service := range doc.Services {
+			isListed[service] = true
+		}
+	}
+	if text, remedy := reporting.SnapshotRisk(reports, func(service string) bool { return isListed[service] }); !text.IsZero() {
+		return []Finding{{SeverityNotice, "agents", text.String(), remedy.String()}}
+	}
+	return nil
 }

@@ -9,10 +9,12 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/processes"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
+	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -70,9 +72,9 @@ type Process struct {
 	Load      sdk.Load            `json:"-"`
 }
 
-// ReadStatus returns the same as store.Store.Status, but uses the results of store.Store.Agents.
-// store.Store.StatusWith has the details.
-func ReadStatus(ctx context.Context, s *storage.Client, channel string, reports []sdk.Report, unreadable error) (*Status, error) {
+// ReadStatus returns the state of a channel. read may also return reports that do not concern the channel.
+// store.Store.Status has the details.
+func ReadStatus(ctx context.Context, s *storage.Client, channel string, read func(reporting.Scope) ([]sdk.Report, error)) (*Status, error) {
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
 		return nil, err
@@ -84,6 +86,9 @@ func ReadStatus(ctx context.Context, s *storage.Client, channel string, reports 
 	if ix.Channels[channel] >= doc.Revision {
 		doc.Index = ix.Revision
 	}
+	scope := reporting.ScopeOf(doc.Channel)
+	reports, unreadable := read(scope)
+	reports, unreadable = s.ExcludeUnreadable(ctx, doc.Channel, scope, unreadable).Select(reports, unreadable)
 	st := &Status{Channel: doc.Channel, Hash: doc.Hash, Differences: listDifferences(s, doc.Channel, reports)}
 	if unreadable != nil {
 		st.Unreadable = unreadable.Error()
@@ -104,6 +109,9 @@ func ReadStatus(ctx context.Context, s *storage.Client, channel string, reports 
 		st.Faults = processes.FindFaults(s, r, doc.Channel, sdk.Colors[:]...)
 	}
 	st.Holds = slices.Concat(st.Faults, fleet.SortBlockers(r.ConvergenceBlockers(model.ToFleetDocument(doc), s.Settings.RequiredProcesses)))
+	if len(reportread.Services(unreadable)) > 0 {
+		st.Holds = append(fleet.WithoutUnreadable(st.Holds, unreadable), fleet.Blocker{Kind: fleet.KindUnreadable, Detail: st.Unreadable})
+	}
 	st.Processes = sortProcesses(st.Processes)
 	for _, c := range sdk.Colors {
 		cert, err := drain.CheckCertificate(ctx, s, doc, c, reports)

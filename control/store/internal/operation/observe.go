@@ -14,7 +14,7 @@ import (
 // ObserveProcesses updates the roster from the current reports. Then it calls f under the roster's lock. It
 // returns the blockers that f finds and the number of reports.
 func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster) []fleet.Blocker) (blockers []fleet.Blocker, processes int) {
-	reports, err := op.Storage.ReadReports(ctx)
+	reports, err := op.readReports(ctx)
 	var left []string
 	if op.hasReports = err == nil; err == nil {
 		var gone []string
@@ -45,7 +45,7 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 		}
 	})
 	if err != nil {
-		blockers = append(blockers, fleet.Blocker{Kind: fleet.KindUnreadable, Detail: err.Error()})
+		blockers = append(fleet.WithoutUnreadable(blockers, err), fleet.Blocker{Kind: fleet.KindUnreadable, Detail: err.Error()})
 	}
 	return blockers, len(reports)
 }

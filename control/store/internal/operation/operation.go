@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
@@ -20,14 +21,16 @@ type Operation struct {
 	Settings *settings.Settings // those of Storage
 	Doc      model.Doc          // the document that the operation has read or published last
 	Roster   *roster.Roster
+	Scope    reporting.Scope
 
 	ForcedWaits     []string                      // waits that ended by force
 	UnusedServices  []string                      // services that need no process in this operation
 	RegisteredHosts sdk.PerColor[map[string]bool] // hosts on which the registry has shown an instance
 
-	hasReports        bool // the last read of the reports has succeeded
-	documentCheckedAt time.Time
-	lastProgressAt    time.Time // when the last progress event was sent
+	isRosterIncomplete bool // only its first page was read, so that an abort can publish at once
+	hasReports         bool // the last read of the reports has succeeded
+	documentCheckedAt  time.Time
+	lastProgressAt     time.Time // when the last progress event was sent
 }
 
 // Begin reads the channel's document and its roster, and returns a new operation.
@@ -55,7 +58,7 @@ func Load(ctx context.Context, s *storage.Client, channel string) (*Operation, e
 		s.Settings.Warn(channel, err.Error()) // an abort must continue without the stored roster, too
 	}
 	shared.WithLock(func(r *roster.Roster) { r.MergeStored(stored) })
-	return &Operation{Storage: s, Settings: s.Settings, Doc: doc, Roster: shared}, nil
+	return &Operation{Storage: s, Settings: s.Settings, Doc: doc, Roster: shared, Scope: reporting.ScopeOf(doc.Channel), isRosterIncomplete: stored != nil && stored.Unkept > 0}, nil
 }
 
 // RecordRevision adds the revision of the document to the index, if the index is behind.
@@ -72,7 +75,7 @@ func (op *Operation) ReloadDocument(ctx context.Context) error {
 	s.Settings.ExpectedRevision = 0
 	now, err := Load(ctx, s, op.Doc.Name)
 	if err == nil && now.Doc.Revision >= op.Doc.Revision { // a member of the backend's cluster may lag behind
-		op.Doc = now.Doc
+		op.Doc, op.Scope = now.Doc, now.Scope
 	}
 	return err
 }

@@ -23,6 +23,7 @@ func (op *Operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 	}
 	op.allowAnyVersion(next)
 	op.recordMissingParts(next)
+	op.recordReporting(next)
 	return op.PublishKeepingFence(ctx, next, note)
 }
 

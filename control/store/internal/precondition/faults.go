@@ -38,12 +38,7 @@ func AwaitNoFaults(ctx context.Context, op *operation.Operation, share sdk.PerCo
 // RefuseIfColorIsDown returns an error if the colour that would get all traffic has lost all processes of a
 // service. Reports that cannot be read prove nothing, so they do not stop an abort.
 func RefuseIfColorIsDown(ctx context.Context, op *operation.Operation, color sdk.Color) error {
-	var down []fleet.Blocker
-	if unreadable, _ := op.ObserveProcesses(ctx, nil); len(unreadable) == 0 {
-		op.Roster.WithLock(func(r *roster.Roster) {
-			down = fleet.SortBlockers(r.DownServiceBlockers(op.Doc.Channel, color, op.RequiredProcesses))
-		})
-	}
+	down := fleet.SortBlockers(op.DownServices(ctx, color))
 	if len(down) == 0 {
 		return nil
 	}

@@ -82,5 +82,5 @@ func LoadRoster(ctx context.Context, s *storage.Client, channel string) (*roster
 	if err != nil {
 		return nil, err
 	}
-	return roster.Load(ctx, s.Documents(), doc.Channel)
+	return s.LoadRoster(ctx, doc.Channel)
 }

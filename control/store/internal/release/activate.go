@@ -31,6 +31,7 @@ func Activate(ctx context.Context, s *storage.Client, channel string, release sd
 		return model.Doc{}, err
 	}
 	if !op.Doc.IsActive() {
+		op.FindCallers(ctx)
 		op.ObserveProcesses(ctx, nil)
 		op.Roster.WithLock(func(r *roster.Roster) { r.BeginRelease(op.Doc.Revision + 1) })
 		next, err := transition.Activate(op.Doc.Channel, release)
@@ -144,7 +145,7 @@ func chooseJitter(ctx context.Context, op *operation.Operation) (sdk.Duration, e
 	writers := 0
 	op.Roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
-		writers = max(len(present), r.RegisteredInstanceCount)
+		writers = max(len(present)+op.Scope.Undelayed, r.RegisteredInstanceCount)
 	})
 	return max(minJitter, sdk.Duration(RecommendedJitter(writers))), nil
 }

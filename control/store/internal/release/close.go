@@ -34,6 +34,7 @@ func Close(ctx context.Context, s *storage.Client, channel string, color sdk.Col
 		return finishWithdrawal(ctx, op, color)
 	}
 	if op.Doc.Stage.Of(color) != sdk.Out {
+		op.FindCallers(ctx)
 		if err := precondition.AwaitNoFaults(ctx, op, exclusiveShare(color.Other())); err != nil {
 			return nil, err
 		}

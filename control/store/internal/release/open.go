@@ -31,6 +31,7 @@ func Open(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 		return op.Doc, err
 	}
 	if op.Doc.Stage.Of(color) == sdk.Out {
+		op.FindCallers(ctx)
 		op.ObserveProcesses(ctx, nil)
 		op.Roster.WithLock(func(r *roster.Roster) { r.ExpectAgain(fleet.MatchColor(op.Doc.Channel, color)) })
 		if err := precondition.RefuseUncoloredInstances(op); err != nil {

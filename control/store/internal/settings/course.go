@@ -11,6 +11,8 @@ type Course struct {
 	Back bool
 	// IgnoresMissing means that no wait is blocked by a process that has stopped reporting.
 	IgnoresMissing bool
+	// Trial is [sdk.Release.Trial].
+	Trial sdk.Color
 	// IsWaived selects the entries of [sdk.Channel.Waived]. It must not be nil.
 	IsWaived func(service string, color sdk.Color) bool
 }
@@ -21,6 +23,7 @@ func (s *Settings) WithCourse(ch *sdk.Channel) *sdk.Channel {
 		return ch
 	}
 	ch = ch.Clone()
+	ch.Release.Trial = s.Course.Trial
 	if ch.Release.Back = s.Course.Back; s.Course.Back {
 		ch.Zero = nil
 	}

@@ -28,11 +28,12 @@ type Client struct {
 
 // sharedState is the state that a client shares with its clones.
 type sharedState struct {
-	documents documents.SharedState
-	goodbyes  roster.GoodbyeCache
-	hooks     *hooks.State
-	mu        sync.Mutex                // guards rosters
-	rosters   map[string]*roster.Roster // by channel
+	documents   documents.SharedState
+	goodbyes    roster.GoodbyeCache
+	rosterPages roster.PageCache
+	hooks       *hooks.State
+	mu          sync.Mutex                // guards rosters
+	rosters     map[string]*roster.Roster // by channel
 }
 
 // New returns a client with the default settings.

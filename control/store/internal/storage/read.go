@@ -2,7 +2,6 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -97,19 +96,10 @@ func (s *Client) KnownServices(ctx context.Context) ([]string, error) {
 	return slices.Compact(known), nil
 }
 
-// ReadReports reads the reports, and records an outage if the backend returns none.
-func (s *Client) ReadReports(ctx context.Context) ([]sdk.Report, error) {
-	reports, err := s.Backend.Agents(ctx)
-	if err != nil && len(reports) == 0 && ctx.Err() == nil && !errors.Is(err, sdk.ErrPermanent) {
-		s.state.documents.RecordOutage()
-	}
-	return reports, err
-}
-
 // CurrentRoster returns the stored roster, updated with the reports. It is for callers that only
 // read: no operation shares it.
 func (s *Client) CurrentRoster(ctx context.Context, doc model.Doc, reports []sdk.Report) *roster.Roster {
-	stored, err := roster.Load(ctx, s.Documents(), doc.Channel)
+	stored, err := s.LoadRoster(ctx, doc.Channel)
 	if err != nil {
 		s.Settings.Warn(doc.Name, err.Error())
 	}

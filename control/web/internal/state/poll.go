@@ -9,9 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/manual"
+	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -37,11 +39,16 @@ func (p *Poller) Poll(ctx context.Context) *Snapshot {
 	for _, problem := range rules.Problems() {
 		s.InvalidDocuments = append(s.InvalidDocuments, view.Line(problem.Err))
 	}
-	reports := sync.OnceValues(func() ([]sdk.Report, error) { return p.store.Agents(ctx) })
+	shown := slices.DeleteFunc(slices.Clone(rules.Channels()), func(ch *sdk.Channel) bool { return !ch.IsActive() && !p.isSubjectRequested(SubjectChannel+ch.Name) })
+	reports := sync.OnceValues(func() ([]sdk.Report, error) {
+		return p.store.Agents(reportread.WithSelection(ctx, func(service string) bool {
+			return slices.ContainsFunc(shown, func(ch *sdk.Channel) bool { return ch.Concerns(service) })
+		}))
+	})
 	seen := map[string]bool{}
 	for _, doc := range rules.Channels() {
 		seen[doc.Name] = true
-		s.Channels = append(s.Channels, p.readChannel(ctx, doc, reports))
+		s.Channels = append(s.Channels, p.readChannel(ctx, doc, slices.Contains(shown, doc), reports))
 	}
 	slices.SortFunc(s.Channels, func(a, b *Channel) int { return cmp.Compare(a.Doc.Name, b.Doc.Name) })
 	maps.DeleteFunc(p.watchers, func(name string, _ *view.Watcher) bool { return !seen[name] })
@@ -50,9 +57,9 @@ func (p *Poller) Poll(ctx context.Context) *Snapshot {
 }
 
 // readChannel reads a channel. It reads the processes only during a release or for an open page.
-func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, reports func() ([]sdk.Report, error)) *Channel {
+func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, isShown bool, reports func() ([]sdk.Report, error)) *Channel {
 	c := &Channel{Doc: doc}
-	if !doc.IsActive() && !p.isSubjectRequested(SubjectChannel+doc.Name) {
+	if !isShown {
 		delete(p.watchers, doc.Name)
 		rec, err := run.NewRunner(p.store).Get(ctx, doc.Name)
 		if err != nil && !errors.Is(err, run.ErrNoRelease) {
@@ -66,7 +73,7 @@ func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, reports func
 		w = view.NewWatcher(p.store, doc.Name)
 		p.watchers[doc.Name] = w
 	}
-	all, unreadable := reports()
+	all, unreadable := reporting.ScopeOf(doc).Select(reports())
 	board, err := w.LookWith(ctx, all, unreadable)
 	if err != nil {
 		c.Problem = view.Line(err)

@@ -149,7 +149,7 @@ func warnAboutInconsistentSubscriptions(ctx context.Context, out *printer.Printe
 	if err != nil || rules.Channel(channel) == nil {
 		return // the step itself reports the error
 	}
-	agents, _ := s.Agents(ctx)
+	agents, _ := s.ChannelReports(ctx, rules.Channel(channel))
 	for _, u := range handover.FindUneven(agents, rules.Channel(channel).Services) {
 		out.Logf("%s: %s\n", u.Service, u)
 	}

@@ -54,7 +54,7 @@ func evaluateHealth(ctx context.Context, s *store.Store, rec *run.Record) *gate.
 	if err != nil {
 		return nil
 	}
-	reports, _ := s.Agents(ctx) // the verdict names the services without reports
+	reports, _ := s.ChannelReports(ctx, doc.Channel) // the verdict names the services without reports
 	if t, ok := rec.Trial(doc.Channel, reports, time.Now()); ok {
 		return gate.Judge(t)
 	}
