@@ -32,6 +32,8 @@ type Estate struct {
 	LostContexts map[string][]string
 	// Owners has the channel that has claimed a service for its release, by service.
 	Owners map[string]string
+	// Reports are those of all processes that use the same Nacos group.
+	Reports []sdk.Report
 	// Now is the time at which the release would begin; zero: time windows are not checked.
 	Now time.Time
 }
@@ -86,6 +88,9 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	f := &Forecast{Documents: len(docs)}
 	for i, step := range p.Steps() {
 		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: minStepDuration(p, step), WaitsFor: WaitsFor(p, step)}
+		if step.Phase == plan.Ramping && step.Kind == plan.Share && f.Steps[i-1].Kind == plan.Open {
+			s.AtLeast += time.Duration(len(startShares(p, e))) * step.Hold
+		}
 		before := ch
 		for j := range docs {
 			if docs[j].At == i {

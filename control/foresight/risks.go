@@ -2,6 +2,7 @@ package foresight
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -54,7 +55,7 @@ func findRisks(p *plan.Plan, e Estate) []Risk {
 	found := append(channelRisks(p, e), lostContextRisks(e)...)
 	found = append(found, holdTimeRisks(p, e.Jitter)...)
 	found = append(found, deployRisks(p, e)...)
-	found = append(found, weightRisks(p)...)
+	found = slices.Concat(found, weightRisks(p), startRisks(p, e), snapshotRisks(e))
 	return append(found, loadRisks(p, e)...)
 }
 

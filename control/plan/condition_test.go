@@ -22,6 +22,7 @@ var fieldsWithoutSideEffects = strings.Fields(`
 	gates.errorLogs.max gates.errorLogs.perRequest gates.errorLogs.warnings
 	gates.headroom.off gates.headroom.limit gates.headroom.capacity gates.headroom.inFlight gates.headroom.p99
 	gates.split.off gates.split.tolerance gates.split.minSamples gates.split.arrivals
+	drain.startRate ramp.startRate balance.startRate
 	drain.maxHold ramp.maxHold balance.maxHold verify.maxHold gates.health.off gates.health.falseAborts
 	gates.health.tolerance.failureRatio gates.health.tolerance.failureMargin gates.health.tolerance.crashes
 	gates.health.expect gates.health.require gates.health.tolerance.latencyRatio gates.health.tolerance.latencyMargin

@@ -7,7 +7,7 @@
 //	first: blue
 //	drain:   {steps: [25], hold: 30s}
 //	deploy:  {command: ./deploy.sh, timeout: 15m}
-//	ramp:    {steps: doubling, hold: auto}
+//	ramp:    {startRate: 1, steps: doubling, hold: auto}
 //	verify:  {manual: true}
 //	balance: {steps: [25], hold: 10s}
 //

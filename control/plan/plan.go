@@ -58,6 +58,10 @@ type Ramp struct {
 	// While first ramps, they are its rising shares. While second balances, they are the rising
 	// shares of second. The last share of a series is implied: 0, 100 and 50.
 	Steps Percents `yaml:"steps,omitempty" json:"steps,omitempty"`
+	// StartRate, if it is above 0, is the number of requests a second that the new code gets first. Its share then
+	// grows fourfold after each hold, up to the first of Steps. It needs a gate with [Health], and applies to the
+	// ramp only.
+	StartRate float64 `yaml:"startRate,omitempty" json:"startRate,omitempty"`
 	// Hold is the minimum time between a step and the next one.
 	// In a file, "auto" means [AutoHold] with a MaxHold of [AutoMaxHold].
 	Hold time.Duration `yaml:"hold,omitempty" json:"hold,omitempty" input:"auto"`

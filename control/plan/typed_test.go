@@ -33,7 +33,7 @@ func TestTyposInPlansAreToleratedOrExplained(t *testing.T) {
 		{"channel: checkout", `channel: "checkout "`, ""},
 		{"hold: 2m", "hold: 120", `line 6: ramp.hold: invalid document: "120" has no unit: want 120s or 120m`},
 		{"hold: 2m", "hold: 2x", `"2x" has an unknown unit "x": want a duration such as 30s, 5m or 1h30m`},
-		{"hold: 2m", "hodl: 2m", "line 6: ramp.hodl: invalid document: unknown field: want steps, hold, maxHold or manual; did you mean hold?"},
+		{"hold: 2m", "hodl: 2m", "line 6: ramp.hodl: invalid document: unknown field: want steps, startRate, hold, maxHold or manual; did you mean hold?"},
 		{"first: blue", "first: bleu", `line 4: first: invalid document: unknown colour "bleu" (want blue or green); did you mean blue?`},
 		{"[5, 50]", "5, 50", "line 6: ramp.50: invalid document: unknown field: write a list in brackets: steps: [5, 50]"},
 		{"[5, 50]", "dubbling", `"dubbling" is not a list of steps: want a list such as [5, 50], doubling or fifths; did you mean doubling?`},

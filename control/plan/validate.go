@@ -3,6 +3,7 @@ package plan
 import (
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"time"
@@ -43,6 +44,7 @@ func (p *Plan) Validate() error {
 	p.Deploy.validate(&v)
 	p.validateServices(&v)
 	p.validateHoldTimes(&v)
+	p.validateStartRate(&v)
 	for _, d := range []struct {
 		field string
 		value time.Duration
@@ -75,6 +77,17 @@ func (r *Ramp) validate(v *validationErrors, field string, falling bool, end Per
 			v.require(s > last && s < end, where, "%s%% follows %s%%, but the shares must increase and stay below %s%%", s, last, end)
 		}
 		last = s
+	}
+}
+
+func (p *Plan) validateStartRate(v *validationErrors) {
+	const sameCode = "applies only to ramp, because both colours run the same code in this phase"
+	v.require(p.Drain.StartRate == 0, "drain.startRate", sameCode)
+	v.require(p.Balance.StartRate == 0, "balance.startRate", sameCode)
+	if rate := p.Ramp.StartRate; rate != 0 {
+		v.require(rate > 0 && !math.IsInf(rate, 1), "ramp.startRate", "%g is not a positive number of requests a second", rate)
+		v.require(len(p.Ramp.Steps) > 0, "ramp.startRate", "needs a step to grow to; add steps: doubling")
+		v.require(p.phaseHasHealthGate(Ramping), "ramp.startRate", "needs the health gate in phase %s; enable the gate, or remove the field", Ramping)
 	}
 }
 

@@ -1,6 +1,8 @@
 package run
 
 import (
+	"slices"
+
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -118,8 +120,12 @@ func (r *Record) IsWaived(service string, color sdk.Color) bool {
 	return code.IsRejected || r.State.IsRollback() && !code.isOld() || r.staysDown(service, code.Runs)
 }
 
-// course returns the direction of the release and the waived services, for the rules.
+// course returns the direction of the release, the judged colour and the waived services, for the rules.
 func (r *Record) course() store.Course {
 	now := *r
-	return store.Course{Back: r.State.Back || r.State.IsRollback(), IgnoresMissing: r.State.IsRollback(), IsWaived: now.IsWaived}
+	c := store.Course{Back: r.State.Back || r.State.IsRollback(), IgnoresMissing: r.State.IsRollback(), IsWaived: now.IsWaived}
+	if slices.ContainsFunc(r.Step().During, func(i int) bool { return !r.isOverridden(r.plan.Gates[i].Name) }) {
+		c.Trial = r.First()
+	}
+	return c
 }

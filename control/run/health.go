@@ -20,6 +20,8 @@ type healthWatcher struct {
 	record *Record
 	gates  []*plan.Gate // without the overridden ones
 
+	resumedAt time.Time // the end of the last fallback; the hold begins again then
+
 	mu          sync.Mutex
 	lastAnswers map[*plan.Gate]gate.Answer // the last ones
 	verdict     gate.Answer                // the last answer about the new code
@@ -30,7 +32,7 @@ type healthWatcher struct {
 func (r *Runner) newHealthWatcher(rec *Record) *healthWatcher {
 	w := &healthWatcher{runner: r, record: rec, lastAnswers: map[*plan.Gate]gate.Answer{}}
 	if status := rec.State.Status; status == Aborting || status == Aborted {
-		r.retests = retestSchedule{}
+		r.retests, r.fallbacks = retestSchedule{}, 0
 		return w
 	}
 	for _, i := range rec.Step().During {
@@ -42,18 +44,25 @@ func (r *Runner) newHealthWatcher(rec *Record) *healthWatcher {
 }
 
 // withHealthChecks returns a function that calls f and checks the gates until f returns. If a gate fails, it
-// cancels f and returns a *GateError. For a retest, it cancels f and calls it again afterwards.
+// cancels f and returns a *GateError. For a retest or a fallback, it cancels f and calls it again afterwards.
 func (w *healthWatcher) withHealthChecks(f func(context.Context, *Record) error) func(context.Context, *Record) error {
-	return func(ctx context.Context, rec *Record) error {
-		for next := w.findUnfinishedRetest(ctx); ; {
-			if next > 0 {
-				if err := w.runRetest(ctx, int(next)); err != nil {
-					return err
-				}
+	return func(ctx context.Context, rec *Record) (err error) {
+		for next, fallsBack := w.findUnfinishedRetest(ctx), w.hasUnfinishedFallback(ctx); ; {
+			if fallsBack {
+				err = w.runFallback(ctx)
+			} else if next > 0 {
+				err = w.runRetest(ctx, int(next))
 			}
-			err := w.watchDuring(ctx, func(ctx context.Context) error { return f(ctx, rec) },
-				func(a gate.Answer) error { return w.respondTo(a.Health, rec.State.Status == Holding) })
-			if !errors.As(err, &next) {
+			if err != nil {
+				return err
+			}
+			err = w.watchDuring(ctx, func(ctx context.Context) error { return f(ctx, rec) }, func(a gate.Answer) error {
+				if w.needsFallback(ctx, a.Health) {
+					return errFallBack
+				}
+				return w.respondTo(a.Health, rec.State.Status == Holding)
+			})
+			if fallsBack = errors.Is(err, errFallBack); !fallsBack && !errors.As(err, &next) {
 				return err
 			}
 		}
@@ -157,11 +166,14 @@ func (w *healthWatcher) holdEndTime() time.Time {
 		a, isKnown := w.lastAnswers[g]
 		return !isKnown || a.Verdict != gate.Passes
 	}
-	hold := step.Hold
-	if step.MaxHold > 0 && slices.ContainsFunc(w.gates, isPending) {
-		hold = max(hold, min(step.MaxHold, time.Since(w.record.Since)+w.runner.pollInterval))
+	hold, since := step.Hold, w.record.Since
+	if w.resumedAt.After(since) {
+		since = w.resumedAt
 	}
-	return w.record.Since.Add(hold)
+	if step.MaxHold > 0 && slices.ContainsFunc(w.gates, isPending) {
+		hold = max(hold, min(step.MaxHold, time.Since(since)+w.runner.pollInterval))
+	}
+	return since.Add(hold)
 }
 
 // withVerdicts returns a function that calls f only when nothing looks worse, if the step gives the new

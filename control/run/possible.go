@@ -94,6 +94,9 @@ func (r *Runner) prepareInput(ctx context.Context, rec *Record, in Input) error 
 	case Abort:
 		return r.checkAbortPossible(ctx, rec)
 	case Rollback:
+		if r.abortsWithoutReports(ctx, rec) {
+			return nil
+		}
 		st, err := r.fencedStore(rec).Status(ctx, rec.Channel)
 		if err != nil {
 			return err

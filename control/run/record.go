@@ -10,6 +10,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/catalog"
@@ -114,7 +115,7 @@ const maxInitialRecordSize = 248 << 10
 // checkSize returns an error if the record of a new release is too large.
 func (r *Record) checkSize() error {
 	r.APIVersion = r.apiVersion()
-	text, err := sdk.Render(r)
+	text, err := sdk.Render(r.toStored())
 	if errors.Is(err, sdk.ErrTooLarge) || len(text) > maxInitialRecordSize {
 		return fmt.Errorf("plan: %w: the plan and the release state together exceed the limit of %s; shorten the plan", sdk.ErrTooLarge, value.Size(maxInitialRecordSize))
 	}
@@ -179,10 +180,12 @@ func loadRecord(ctx context.Context, s *store.Store, channel string, known *Reco
 }
 
 func parseRecord(channel, text string) (*Record, error) {
-	r := &Record{storedText: text}
-	if err := yaml.Unmarshal([]byte(text), r); err != nil {
+	stored := &storedRecord{}
+	if err := yaml.Unmarshal([]byte(text), stored); err != nil {
 		return nil, fmt.Errorf("release of %s: %w", channel, err)
 	}
+	r := &stored.Record
+	r.Plan, r.storedText = cmp.Or(stored.WrittenPlan, r.Plan), text
 	p, err := plan.ParseStage(r.Plan, r.Stage)
 	if err != nil {
 		return nil, fmt.Errorf("release of %s: its plan: %w", channel, err)
@@ -239,8 +242,10 @@ func (r *Record) save(ctx context.Context, s *store.Store) error {
 func (r *Record) render() (string, error) {
 	r.APIVersion = r.apiVersion()
 	for {
-		text, err := sdk.Render(r)
+		text, err := sdk.Render(r.toStored())
 		switch {
+		case len(text) > documents.MaxStoredBytes && len(r.Log) > maxLogEntries/4:
+			r.Log = r.Log[len(r.Log)/4:]
 		case !errors.Is(err, sdk.ErrTooLarge):
 			return text, err
 		case r.Facts.Differences != nil:

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -143,4 +144,14 @@ func (s State) StatusText() string {
 		return string(s.Status) + " in its rollback"
 	}
 	return string(s.Status)
+}
+
+// abortsWithoutReports reports whether a rollback begins its abort before it reads the processes, because that
+// would take long. If the old code turns out to be gone, [Runner.rerouteRollback] deploys it.
+func (r *Runner) abortsWithoutReports(ctx context.Context, rec *Record) bool {
+	if phase := rec.Step().Phase; phase != plan.Ramping && phase != plan.Verifying || rec.State.ByRollback {
+		return false
+	}
+	ch, err := r.loadChannel(ctx, rec.Channel)
+	return err == nil && reporting.IsLarge(ch) && ch.Share.Of(rec.First()) > 0 && ch.StageOf(rec.First().Other()) != sdk.Out
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -52,7 +53,10 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 	if err != nil {
 		return nil, err
 	}
-	reports, _ := r.store.Agents(ctx) // they only add the names of callers
+	var reports []sdk.Report // they only add the names of callers
+	if !reporting.IsLarge(ch) {
+		reports, _ = r.store.ChannelReports(ctx, ch)
+	}
 	p := &RollbackPreview{Aborts: rec.State.Status == Aborting, Warnings: rec.describeLosses(ch, reports)}
 	if p.addActions(rec, ch) && r.deployer == nil {
 		if err := checkDeployment(ctx, rec.plan.Deploy); err != nil {

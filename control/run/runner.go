@@ -44,6 +44,7 @@ type Runner struct {
 	id               string // of the heartbeats, in [Runner.Run]
 	claimCache       *localClaimCache
 	retests          retestSchedule // of the copy that runs a release
+	fallbacks        int            // of that copy, for the deployed code
 }
 
 // Option configures a [Runner].
@@ -223,7 +224,7 @@ func (r *Runner) executeCurrentState(ctx context.Context, rec *Record, health *h
 		return r.runUntilReleaseChanges(ctx, rec, Done, r.abort)
 	case Running:
 		if rec.MayBegin(time.Now()) || r.hasStepBegun(ctx, rec) {
-			return r.runUntilReleaseChanges(ctx, rec, Done, health.withHealthChecks(health.withVerdicts(r.executeStep)))
+			return r.runUntilReleaseChanges(ctx, rec, Done, health.withHealthChecks(health.withVerdicts(health.executeStep)))
 		}
 	case Holding:
 		return r.runUntilReleaseChanges(ctx, rec, Elapsed, health.withHealthChecks(r.withProcessTracking(func(ctx context.Context, rec *Record) error {

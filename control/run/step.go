@@ -34,6 +34,16 @@ func (r *Runner) fencedStore(rec *Record) *store.Store {
 
 // executeStep executes the present step. It skips the parts of the step that are already done.
 func (r *Runner) executeStep(ctx context.Context, rec *Record) error {
+	return r.executeStepAfter(ctx, rec, func(context.Context, *sdk.Channel) error { return nil })
+}
+
+// executeStep also executes the start of a ramp, which needs verdicts.
+func (w *healthWatcher) executeStep(ctx context.Context, rec *Record) error {
+	return w.runner.executeStepAfter(ctx, rec, w.startRamp)
+}
+
+// executeStepAfter calls first between the checks of the step and its operation.
+func (r *Runner) executeStepAfter(ctx context.Context, rec *Record, first func(context.Context, *sdk.Channel) error) error {
 	s, step, channel := r.fencedStore(rec), rec.Step(), rec.Channel
 	doc, err := s.Document(ctx, channel)
 	if err != nil {
@@ -52,6 +62,9 @@ func (r *Runner) executeStep(ctx context.Context, rec *Record) error {
 		return err
 	}
 	if err := r.recordStepBegun(ctx, rec); err != nil {
+		return err
+	}
+	if err := first(ctx, doc.Channel); err != nil {
 		return err
 	}
 	return r.runOperation(ctx, rec, step, doc.Channel)

@@ -16,7 +16,11 @@ import (
 // Percent returns a colour's share of new requests as a percentage.
 func Percent(share sdk.PerColor[int], color sdk.Color) string {
 	p := 100 * gate.Part(share, color)
-	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%.2f", p), "0"), ".") + "%"
+	decimals := 2
+	if min(p, 100-p) < 0.01 { // the start of a ramp
+		decimals = 4
+	}
+	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%.*f", decimals, p), "0"), ".") + "%"
 }
 
 // Versions returns the versions of a colour's processes, with the number of processes of each

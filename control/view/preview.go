@@ -23,11 +23,11 @@ func PreviewData(ctx context.Context, s *store.Store, channel string) (foresight
 		return e, nil, err
 	}
 	e.Channel, e.Owners = doc.Channel, ix.Owners
-	reports, err := s.Agents(ctx)
+	reports, err := s.ChannelReports(ctx, doc.Channel)
 	if err != nil {
 		return e, nil, err
 	}
-	e.Jitter = ReleaseJitter(ix.Settings, reports)
+	e.Jitter, e.Reports = ReleaseJitter(ix.Settings, reports), reports
 	e.Processes, e.Neutral = map[string]sdk.PerColor[int]{}, map[string]int{}
 	e.LostContexts = fleet.LostContexts(reports)
 	e.Traffic = map[string]float64{}

@@ -118,6 +118,12 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/control/internal/retest", deps: []string{"/control/gate"}},
 	},
 	{
+		name: "reporting and ramps know the fleet only", packages: []string{"/control/internal/reporting", "/control/internal/ramp"},
+		allowedDeps:      []string{"/sdk", "/control/internal/message", "/control/internal/fleet"},
+		reason:           "the store, the gates, the runner and the preview share them",
+		violatingExample: pkg{path: "/control/internal/reporting", deps: []string{"/control/store"}},
+	},
+	{
 		name: "messages know sdk only", packages: []string{"/control/internal/message"}, allowedDeps: []string{"/sdk"},
 		reason:           "each package of control may declare messages",
 		violatingExample: pkg{path: "/control/internal/message", deps: []string{"/control/store"}},

@@ -73,7 +73,7 @@ func describeProblems(err error) (all []string) {
 
 // PlanText returns the text of the plan that releases a change.
 func PlanText(ch *v1alpha1.Channel, name string, c Change) (string, error) {
-	fields := map[string]any{"apiVersion": sdk.APIVersion, "first": sdk.Blue.String(), "ramp": map[string]any{"steps": "doubling", "hold": "auto"}}
+	fields := map[string]any{"apiVersion": sdk.APIVersion, "first": sdk.Blue.String(), "ramp": map[string]any{"startRate": 1, "steps": "doubling", "hold": "auto"}}
 	if raw := ch.Spec.Plan; raw != nil && len(raw.Raw) > 0 {
 		var given map[string]any
 		if err := json.Unmarshal(raw.Raw, &given); err != nil {

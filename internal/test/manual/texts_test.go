@@ -51,10 +51,11 @@ var verdicts = []string{plan.Fail, plan.Pass}
 
 // rampFields describes the fields of a [plan.Ramp].
 var rampFields = map[string]fieldDoc{
-	"steps":   {"shares in percent; `doubling` is 1, 2, 4 … 64, `fifths` is 20, 40, 60, 80", "one step", "[5, 25, 50]", nil},
-	"hold":    {"how long each step is kept; in `ramp`, `auto` is 30s with a `maxHold` of 5m", "0s", "2m", nil},
-	"maxHold": {"in `ramp`: a step is kept for up to this long, until [enough requests](health.md#steps-as-long-as-the-evidence-needs) have passed", "none", "10m", nil},
-	"manual":  {"a person ends each step", false, "true", nil},
+	"steps":     {"shares in percent; `doubling` is 1, 2, 4 … 64, `fifths` is 20, 40, 60, 80", "one step", "[5, 25, 50]", nil},
+	"startRate": {"in `ramp`: [requests a second](releases.md#a-ramp-that-begins-with-a-few-requests) that the new code gets first; its share then grows fourfold up to the first step", "none", "1", nil},
+	"hold":      {"how long each step is kept; in `ramp`, `auto` is 30s with a `maxHold` of 5m", "0s", "2m", nil},
+	"maxHold":   {"in `ramp`: a step is kept for up to this long, until [enough requests](health.md#steps-as-long-as-the-evidence-needs) have passed", "none", "10m", nil},
+	"manual":    {"a person ends each step", false, "true", nil},
 }
 
 // sections lists the tables of the page, in their order.
@@ -70,7 +71,7 @@ var sections = []section{
 		"replicas":   {"least number of processes for each colour, by service or service/colour", "1; after a deployment as many as were drained", "{order: 4, payment/blue: 2}", nil},
 		"drain":      {"shares of the first colour while it is drained, falling", nil, "{steps: [25]}", nil},
 		"deploy":     {"how new code is deployed", requiredPerStage, "{command: ./deploy.sh}", nil},
-		"ramp":       {"shares of the first colour with the new code, rising; 100 follows", nil, "{steps: doubling, hold: auto}", nil},
+		"ramp":       {"shares of the first colour with the new code, rising; 100 follows", nil, "{startRate: 1, steps: doubling, hold: auto}", nil},
 		"verify":     {"acceptance with everything on the new code", nil, "{manual: true}", nil},
 		"balance":    {"shares of the second colour when it returns, rising below 50; 50 follows", nil, "{steps: [25], hold: 10s}", nil},
 		"gates":      {"what must be true to continue", "health, headroom and split", "[{name: smoke, url: \"http://smoke.internal/checkout\"}]", nil},

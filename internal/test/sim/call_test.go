@@ -254,6 +254,9 @@ func (p *process) startRequest(rq *request) {
 	if !inChannel(p.id.Service) {
 		p.sim.checker.onDecision(rq, trail.Decisions())
 	}
+	if d, _ := sdk.Find(trail.Decisions(), channelName); d.Color == sdk.Blue && p.sim.cfg.isBlueFailing {
+		trail.Fail()
+	}
 	rq.log("%s begins with %s", p.id.Boot, trail.Text())
 	rq.finish(p, p.callChildren(ctx, rq, rq.root))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -38,6 +40,7 @@ type checker struct {
 	writes                 map[string]int // by boot ID and revision
 	reports                map[string]int
 	reportLog              map[string]string // content of the reports
+	trialRevisions         []int64           // they ask for prompt reports
 	lastReports            map[string]sdk.Report
 	isReleaseActive        atomic.Bool
 	allowsFallback         bool // instances of a colour die, so requests may leave it
@@ -124,6 +127,10 @@ func (c *checker) onDecision(rq *request, ds []sdk.Decision) {
 		c.addViolation("I1", "request %d (%s) has no decision", rq.id, rq.kind)
 		return
 	}
+	if d.Reason == sdk.Braked {
+		c.sim.brakedRequests.Add(1)
+		d.Color = d.Color.Other() // the choice of the share
+	}
 	c.withLock(func() {
 		n := c.decisionsByRevision[d.Revision]
 		if n == nil {
@@ -137,6 +144,9 @@ func (c *checker) onDecision(rq *request, ds []sdk.Decision) {
 func (c *checker) onPublish(ch *sdk.Channel) {
 	if ch.Name != channelName {
 		return
+	}
+	if ch.Release.Trial != sdk.Neutral {
+		c.withLock(func() { c.trialRevisions = append(c.trialRevisions, ch.Revision) })
 	}
 	c.withLock(func() {
 		if !ch.IsActive() && c.isReleaseActive.Swap(false) { // both colours run the same code, and calls may use both
@@ -246,8 +256,9 @@ func (c *checker) onReport(p *process, r sdk.Report) {
 	before := c.lastReports[p.id.Boot]
 	was, _ := before.Of(channelName)
 	c.lastReports[p.id.Boot] = r
-	seesAgain := len(was.Blind) > 0 && c.reports[key] > 0 // the blind list becomes empty a second time
-	if len(ch.Blind) == 0 && !seesAgain && !r.Leaving && (was.Revision != ch.Revision || before.Index == r.Index || was.Converged != ch.Converged) {
+	seesAgain := len(was.Blind) > 0 && c.reports[key] > 0                                                                                          // the blind list becomes empty a second time
+	isPrompt := slices.Contains(c.trialRevisions, ch.Revision) && was.Revision == ch.Revision && outcome.SlotOf(before.At) != outcome.SlotOf(r.At) // one in each slot
+	if len(ch.Blind) == 0 && !isPrompt && !seesAgain && !r.Leaving && (was.Revision != ch.Revision || before.Index == r.Index || was.Converged != ch.Converged) {
 		c.reports[key]++
 	}
 	n := c.reports[key]

@@ -44,6 +44,8 @@ var scenarios = []scenario{
 	{"abort, hard", func(seed uint64) config { return smallShareConfig(seed, func(w *simulation) { w.abort(true) }) }},
 	{"ramp, all of a colour killed", func(seed uint64) config { return smallShareConfig(seed, (*simulation).rampAndKill) }},
 	{"abort, all of the old colour killed", func(seed uint64) config { return smallShareConfig(seed, (*simulation).killAndAbort) }},
+	{"brake, abort", brakeConfig(func(w *simulation) { w.abort(false) })},
+	{"brake, the old colour closes", brakeConfig((*simulation).closeGreen)},
 	{"shares", func(seed uint64) config { return smallShareConfig(seed, (*simulation).ramp) }},
 	{"two operators", func(seed uint64) config { return bothFullConfig(seed, (*simulation).runTwoOperators) }},
 	{"swap in a hurry", func(seed uint64) config { return bothFullConfig(seed, (*simulation).abortBothColors) }},

@@ -61,6 +61,8 @@ func randomLimits(seed uint64) limits {
 
 // config configures one run.
 type config struct {
+	isBlueFailing bool // roots count each request on blue as failed
+
 	seed              uint64
 	blueStage         sdk.Stage // stage at the start; green is full
 	share             sdk.PerColor[int]
@@ -106,6 +108,7 @@ type simulation struct {
 	startedAt time.Time
 
 	isTrafficRunning       atomic.Bool // traffic is running
+	brakedRequests         atomic.Int64
 	isEnding               atomic.Bool
 	activeConsumerRequests atomic.Int64 // active requests of starters
 	inFlightCalls          sync.WaitGroup

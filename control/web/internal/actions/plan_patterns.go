@@ -24,8 +24,8 @@ const (
 
 // rampByPreset contains the ramp of each generated plan in YAML.
 var rampByPreset = map[planPreset]string{
-	presetCareful:     "{steps: doubling, hold: auto, maxHold: 10m}   # 1, 2, 4 … 64 %",
-	presetDefault:     "{steps: [5, 25, 50], hold: auto}",
+	presetCareful:     "{startRate: 1, steps: doubling, hold: auto, maxHold: 10m}   # 1, 2, 4 … 64 %",
+	presetDefault:     "{startRate: 1, steps: [5, 25, 50], hold: auto}",
 	presetQuick:       "{steps: [50], hold: auto, maxHold: 1m}",
 	presetManualSteps: "{steps: [1, 10, 50], manual: true}",
 }

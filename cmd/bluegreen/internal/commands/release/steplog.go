@@ -62,6 +62,10 @@ func (l *stepLog) logChange(c run.Change) {
 
 // logGateVerdict writes a line when a gate begins to fail, does not respond, or passes again.
 func (l *stepLog) logGateVerdict(s run.GateResult) {
+	if s.Answer.ChangesShare {
+		fmt.Fprintf(l.out, "%s  %-26s %s\n", time.Now().UTC().Format(time.TimeOnly), s.Step, s.Answer.Text)
+		return
+	}
 	if h := s.Answer.Health; s.Answer.Verdict == gate.NoData && (h == nil || h.RetestPercent == 0) {
 		return // normal until there are enough requests
 	}

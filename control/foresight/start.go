@@ -1,0 +1,45 @@
+package foresight
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// startShares returns the shares before the first written step of the ramp, at the reported traffic.
+func startShares(p *plan.Plan, e Estate) []sdk.PerColor[int] {
+	if len(p.Ramp.Steps) == 0 || len(e.Traffic) == 0 {
+		return nil
+	}
+	return ramp.Start(p.First, p.Ramp.StartRate, slices.Max(slices.Collect(maps.Values(e.Traffic))), p.Ramp.Steps[0].Split(p.First))
+}
+
+// startRisks says where the smallest share of the ramp does not hold.
+func startRisks(p *plan.Plan, e Estate) (found []Risk) {
+	shares := startShares(p, e)
+	if len(shares) == 0 || shares[0].Of(p.First.Other()) <= fullWeight*shares[0].Of(p.First) {
+		return nil
+	}
+	const field = "ramp.startRate"
+	oneIn := shares[0].Blue + shares[0].Green
+	found = append(found, newRisk(field, riskStartBelowWeights.New(oneIn), remedySDKAtEntry.New()))
+	if e.Channel != nil && e.Channel.Key != "" {
+		found = append(found, newRisk(field, riskStartWithKey.New(e.Channel.Key, oneIn), remedyHigherStartRate.New()))
+	}
+	return found
+}
+
+// snapshotRisks warns if the reports of the release may become too large for a Nacos cluster.
+func snapshotRisks(e Estate) []Risk {
+	if e.Channel == nil {
+		return nil
+	}
+	if text, remedy := reporting.SnapshotRisk(e.Reports, e.Channel.Has); !text.IsZero() {
+		return []Risk{newRisk("", text, remedy)}
+	}
+	return nil
+}
