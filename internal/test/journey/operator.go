@@ -18,14 +18,16 @@ type Command struct {
 	args    []string
 	done    chan struct{}
 	code    int
+	cancel  context.CancelFunc // sends SIGTERM
 }
 
 // Start starts the command bluegreen, as in another terminal.
 func (j *Journey) Start(args ...string) *Command {
-	c := &Command{journey: j, args: args, done: make(chan struct{})}
+	ctx, cancel := context.WithCancel(j.t.Context())
+	c := &Command{journey: j, cancel: cancel, args: args, done: make(chan struct{})}
 	go func() {
 		defer close(c.done)
-		c.code = j.runLogged(j.command(j.t.Context(), "bluegreen", args...), args[0])
+		c.code = j.runLogged(j.command(ctx, "bluegreen", args...), args[0])
 	}()
 	j.t.Cleanup(func() { <-c.done })
 	return c

@@ -10,6 +10,7 @@ import (
 func Rows() []Row {
 	return slices.Concat(
 		adapterRows(),
+		scaleRows(),
 		wayBackRows(),
 		verdictRows(),
 	)
