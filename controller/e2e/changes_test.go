@@ -16,8 +16,8 @@ import (
 
 func TestReleasesAddAndRemoveAService(t *testing.T) {
 	skipUnlessSoak(t)
-	// The call to points makes stock slower, which the gate health would count against the new code.
-	const plan = "{ramp: {steps: [25], hold: 2s}, gates: [{name: health, health: {off: true}}], " + shortWaits + "}"
+	// Without expect, the gate health asks an operator whether the changed call is intended.
+	const plan = "{ramp: {steps: [25], hold: 2s}, gates: [{name: health, health: {expect: [stock calls points]}}], " + shortWaits + "}"
 	s, v1 := startAdoptedShop(t, plan)
 
 	s.announce("a release adds points")
