@@ -55,7 +55,7 @@ type App struct {
 // The identity comes from the environment, see [sdk.IdentityFromEnv]. Start looks for the address
 // of Nacos in this order: in the environment variables of [nacos.ConfigFromEnv], in [WithNacos],
 // and in the first Nacos registry to which dubbo-go connects. It does not wait until Nacos is
-// available.
+// available. If BLUE_GREEN_PROBE_ADDR is set, Start serves /healthz and /readyz at that address.
 func Start(service string, opts ...Option) (*App, error) {
 	c, err := newConfig(service, opts)
 	if err != nil {
@@ -72,6 +72,9 @@ func Start(service string, opts ...Option) (*App, error) {
 	meters.Of(a.client).Add(func(m metric.Meter) (metric.Registration, error) {
 		return tracing.RegisterMetrics(m, a.client, a.tracer.Counters())
 	})
+	if err := a.serveProbes(); err != nil {
+		return nil, errors.Join(err, a.Stop())
+	}
 	for _, attachTo := range c.adapters() {
 		if err := attachTo(adapterHost{a}); err != nil {
 			return nil, errors.Join(fmt.Errorf("bluegreen: %w", err), a.Stop())
