@@ -56,7 +56,7 @@ func (r *Record) Summary() Summary {
 		switch c.Input {
 		case inputBegin:
 			s.By = c.By
-		case Abort, GateBad, Rollback:
+		case Abort, GateBad, Rollback, inputAbandon:
 			s.Why = cmp.Or(c.Why, s.Why)
 		case inputReplace:
 			s.Result, s.Ended = resultReplaced, c.At

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Controller deploys the code of a release and scales its colours, on a platform such as
@@ -16,6 +18,13 @@ type Controller interface {
 	// Prepare blocks until both colours have the processes that the present step needs. An error
 	// fails the step.
 	Prepare(ctx context.Context, rec *Record) error
+}
+
+// OutageReporter is an optional interface of a [Controller]. Process reports cannot tell a service that
+// crashes from one that is scaled to zero, or that has never run. The platform can.
+type OutageReporter interface {
+	// DownServices returns, for each colour, the services that should have processes and cannot keep any running.
+	DownServices(ctx context.Context) (sdk.PerColor[[]string], error)
 }
 
 // WithController lets the runner begin and execute releases whose plan has deploy.controller. A

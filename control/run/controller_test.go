@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const controllerPlan = `
@@ -112,6 +114,81 @@ func TestControllerRefusesAStoredRelease(t *testing.T) {
 		}
 		if got := w.formatPublishedStates(); got != "" {
 			t.Errorf("got the publishes %q, want none", got)
+		}
+	})
+}
+
+// outageController also knows which services are down.
+type outageController struct {
+	fakeController
+	down []string
+}
+
+func (c *outageController) DownServices(context.Context) (sdk.PerColor[[]string], error) {
+	return sdk.Both(c.down), nil
+}
+
+func (c *outageController) stopService(t *testing.T, service string) {
+	c.down = append(c.down, service)
+	for _, color := range sdk.Colors {
+		if err := c.clients[service+"/"+color.String()].Shutdown(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestFirstReleaseOfAControllerCompletesWhileAServiceIsDown(t *testing.T) {
+	for _, tt := range []struct {
+		name, service      string
+		isLater, skipsRamp bool
+	}{
+		{"fixed service", "order", false, true},
+		{"unchanged service", "payment", false, false},
+		{"outage after the start", "payment", true, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				c := &outageController{fakeController: fakeController{testCluster: w}}
+				r := w.newRunner(WithController(c), WithFailFast(true))
+				if !tt.isLater {
+					c.stopService(t, tt.service)
+				}
+				if _, err := r.Begin(t.Context(), strings.Replace(controllerPlan, "deploy:", "deploy:\n  services: [order]", 1)); err != nil {
+					t.Fatal(err)
+				}
+				if tt.isLater {
+					c.stopService(t, tt.service)
+					_, runErr := r.Run(t.Context(), "checkout")
+					if _, err := r.Submit(t.Context(), "checkout", Retry, ""); err != nil || runErr != nil {
+						t.Fatal(runErr, err)
+					}
+				}
+				if rec, err := r.Run(t.Context(), "checkout"); err != nil || rec.State.Status != Completed || rec.Facts.SkipsRamp != tt.skipsRamp {
+					t.Errorf("got %+v, %+v, %v, want a completed release with SkipsRamp = %v", rec.State, rec.Facts, err, tt.skipsRamp)
+				}
+			})
+		})
+	}
+}
+
+func TestAbandonEndsAReleaseWithAWithdrawnColor(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		ctx, s := t.Context(), w.newStore()
+		r := w.newRunner(WithController(&fakeController{testCluster: w}))
+		_, beginErr := r.Begin(ctx, controllerPlan)
+		_, activateErr := s.Activate(ctx, "checkout", sdk.Release{ID: "r1", Stable: sdk.Green})
+		_, abortErr := s.Abort(ctx, "checkout", sdk.Blue, false)
+		if err := errors.Join(beginErr, activateErr, abortErr, r.Abandon(ctx, "checkout", "test"), r.Abandon(ctx, "checkout", "again")); err != nil {
+			t.Fatal(err)
+		}
+		if rec, err := r.Submit(ctx, "checkout", Rollback, ""); !errors.Is(err, ErrIllegal) || rec.Summary().Result != "abandoned" {
+			t.Errorf("rollback: got %+v, %v, want a refusal for an abandoned release", rec.Summary(), err)
+		}
+		if _, err := r.Begin(ctx, strings.Replace(controllerPlan, "r1", "r2", 1)); err != nil {
+			t.Fatal(err)
+		}
+		if rec, err := r.Run(ctx, "checkout"); err != nil || rec.State.Status != Completed {
+			t.Errorf("the next release: got %+v, %v, want it completed", rec.State, err)
 		}
 	})
 }

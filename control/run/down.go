@@ -61,31 +61,18 @@ func (r *Record) replicas(service string, color sdk.Color) (n int, isSet bool) {
 // service that has never run is not among them, so that the first step still refuses it.
 func (r *Runner) recordDownServices(ctx context.Context, b pendingRelease) error {
 	rec := b.record
-	st, err := r.fencedStore(rec).Status(ctx, rec.Channel)
+	outages, err := r.findOutages(ctx, b)
 	if err != nil {
 		return err
 	}
 	down, count := map[string]string{}, map[sdk.Color]int{}
-	for _, color := range sdk.Colors {
-		absent := rec.servicesWithoutProcess(st, color)
-		if len(absent) == 0 {
-			continue
+	for _, o := range outages {
+		if o.runsOnOtherColor && !rec.deploysService(o.service) {
+			continue // the release would drain its last processes
 		}
-		known, err := r.lastKnownVersions(ctx, b, color)
-		if err != nil {
-			return err
-		}
-		other := serviceVersions(st, color.Other())
-		for _, service := range absent {
-			if _, runsElsewhere := other[service]; runsElsewhere && !rec.deploysService(service) {
-				continue // the release would drain its last processes
-			}
-			if version, hasRun := known[service]; hasRun {
-				down[service] = version
-				count[color]++
-				r.log.Warn("release: a service is down; the release begins without its processes", "channel", rec.Channel, "service", service, "color", color)
-			}
-		}
+		down[o.service] = o.version
+		count[o.color]++
+		r.log.Warn("release: a service is down; the release begins without its processes", "channel", rec.Channel, "service", o.service, "color", o.color)
 	}
 	if len(down) == 0 {
 		return nil
@@ -98,6 +85,78 @@ func (r *Runner) recordDownServices(ctx context.Context, b pendingRelease) error
 		rec.Code = rec.Code.With(rec.First(), rec.Code.Of(rec.First()).rejected())
 	}
 	return nil
+}
+
+// serviceOutage describes a service that has run on a colour, and is down there.
+type serviceOutage struct {
+	service, version string
+	color            sdk.Color
+	runsOnOtherColor bool
+}
+
+// findOutages asks the controller if it knows the outages, and otherwise reads the process reports.
+func (r *Runner) findOutages(ctx context.Context, b pendingRelease) (all []serviceOutage, err error) {
+	rec := b.record
+	if reporter, ok := r.controller.(OutageReporter); ok {
+		all, err = reportedOutages(ctx, reporter, rec)
+		// A colour that is out may have the code of a replaced release.
+		return slices.DeleteFunc(all, func(o serviceOutage) bool { return b.channelDoc.StageOf(o.color) == sdk.Out }), err
+	}
+	st, err := r.fencedStore(rec).Status(ctx, rec.Channel)
+	if err != nil {
+		return nil, err
+	}
+	for _, color := range sdk.Colors {
+		absent := rec.servicesWithoutProcess(st, color)
+		if len(absent) == 0 {
+			continue
+		}
+		known, err := r.lastKnownVersions(ctx, b, color)
+		if err != nil {
+			return nil, err
+		}
+		other := serviceVersions(st, color.Other())
+		for _, service := range absent {
+			if version, hasRun := known[service]; hasRun {
+				_, runsOnOtherColor := other[service]
+				all = append(all, serviceOutage{service, version, color, runsOnOtherColor})
+			}
+		}
+	}
+	return all, nil
+}
+
+// reportedOutages returns the outages of the services that the old code has.
+func reportedOutages(ctx context.Context, reporter OutageReporter, rec *Record) (all []serviceOutage, err error) {
+	down, err := reporter.DownServices(ctx)
+	if err != nil || rec.plan.Deploy.Controller == nil {
+		return nil, err
+	}
+	for _, color := range sdk.Colors {
+		for _, service := range down.Of(color) {
+			if version, isOld := rec.plan.Deploy.Controller.From[service]; isOld {
+				all = append(all, serviceOutage{service, version, color, !slices.Contains(down.Of(color.Other()), service)})
+			}
+		}
+	}
+	return all, nil
+}
+
+// recordLaterOutages records the services whose old code has gone down during the release of a
+// controller, and that no colour serves. They would block each further step and the abort, and so the fix.
+func (r *Runner) recordLaterOutages(ctx context.Context, rec *Record) {
+	reporter, ok := r.controller.(OutageReporter)
+	if !ok {
+		return
+	}
+	outages, _ := reportedOutages(ctx, reporter, rec) // after an error, the next change of the release asks again
+	for _, o := range outages {
+		if !o.runsOnOtherColor && (rec.Code.Of(o.color).Runs == OldCode || !rec.deploysService(o.service)) {
+			down := map[string]string{o.service: o.version}
+			maps.Copy(down, rec.Facts.Down)
+			rec.Facts.Down = down
+		}
+	}
 }
 
 // lastKnownVersions returns the services that earlier releases have seen on a colour, with their versions.

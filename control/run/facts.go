@@ -18,7 +18,7 @@ type Facts struct {
 	Before map[string]string `yaml:"before,omitempty" json:"before,omitempty"`
 	After  map[string]string `yaml:"after,omitempty" json:"after,omitempty"`
 	// Down has the services that were down when the release or its rollback began, with their last
-	// known versions. No step waits for their old code.
+	// known versions. An [OutageReporter] adds later outages. No step waits for their old code.
 	Down map[string]string `yaml:"down,omitempty" json:"down,omitempty"`
 	// SkipsRamp means that the new code gets all traffic at once, because the old code serves nothing.
 	SkipsRamp bool `yaml:"skipsRamp,omitempty" json:"skipsRamp,omitempty"`

@@ -45,6 +45,9 @@ type State struct {
 	// IsAsking means that the gate health has interrupted the step for an operator's decision.
 	// [Continue] accepts its findings and repeats the step.
 	IsAsking bool `json:"asking,omitempty" yaml:"asking,omitempty"`
+	// IsAbandoned means that [Runner.Abandon] has ended the release. The status is [GivenUp], but the
+	// code of the colours is unknown.
+	IsAbandoned bool `json:"abandoned,omitempty" yaml:"abandoned,omitempty"`
 	// Why is the reason for a failure, an abort or a question.
 	Why string `json:"why,omitempty" yaml:"why,omitempty"`
 }

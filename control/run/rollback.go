@@ -18,6 +18,8 @@ func (s State) IsRollback() bool { return s.Rollback || s.ByRollback }
 // that has stopped. [Record.chooseRollback] may find a better way, because it knows the processes.
 func (m *Machine) rollback(s State, refuse refuseFunc) (State, error) {
 	switch {
+	case s.IsAbandoned:
+		return refuse("release %s was abandoned; release the older version again", m.plan.Release)
 	case s.Status == GivenUp:
 		return refuse("both colours have the code from before release %s; release an older version with a plan", m.plan.Release)
 	case s.IsRollback() && s.Status != Failed && s.Status != Paused:
@@ -138,6 +140,8 @@ func (r *Runner) rerouteRollback(ctx context.Context, rec *Record, in Input) Inp
 // StatusText returns the status in words for an operator. It tells a rollback from a release.
 func (s State) StatusText() string {
 	switch {
+	case s.IsAbandoned:
+		return "abandoned"
 	case s.IsRollback() && s.Over():
 		return resultRolledBack
 	case s.IsRollback():

@@ -131,6 +131,7 @@ func (r *Runner) Submit(ctx context.Context, channel string, in Input, why strin
 		if err != nil {
 			return rec, err
 		}
+		r.recordLaterOutages(ctx, rec)
 		if err = rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why}); !errors.Is(err, sdk.ErrConflict) {
 			return rec, err
 		}
@@ -185,6 +186,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 				return rec, err
 			}
 		}
+		r.recordLaterOutages(ctx, rec)
 		r.recordVersionsAndDrains(ctx, rec, in)
 		if err := rec.applyChange(ctx, r.store, health.addVerdict(Change{Input: in, By: r.author, Why: why})); err != nil && !errors.Is(err, sdk.ErrConflict) {
 			return rec, err

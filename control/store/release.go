@@ -84,6 +84,13 @@ func (s *Store) Abort(ctx context.Context, channel string, color sdk.Color, hard
 	return release.Abort(ctx, s.storage, channel, color, hard)
 }
 
+// Abandon sets the channel to idle from any state, and gives the claims back. It checks no process
+// and waits for none. Both colours get traffic at once, so the caller must have replaced any code
+// that must not serve.
+func (s *Store) Abandon(ctx context.Context, channel string) (Doc, error) {
+	return release.Abandon(ctx, s.storage, channel)
+}
+
 // Finish ends a release. It publishes both colours as full with shares 1:1, then sets the channel
 // to idle and gives the claims back.
 //

@@ -95,3 +95,20 @@ func remainingServices(op *operation.Operation) []string {
 		return slices.Contains(op.Settings.AddedOrRemovedServices, service) && !op.Doc.HasOn(service, sdk.Blue) && !op.Doc.HasOn(service, sdk.Green)
 	})
 }
+
+// Abandon ends a release without any check or wait. store.Store.Abandon has the details.
+func Abandon(ctx context.Context, s *storage.Client, channel string) (model.Doc, error) {
+	op, err := operation.Load(ctx, s, channel)
+	if err != nil {
+		return model.Doc{}, err
+	}
+	if op.Doc.IsActive() {
+		open := op.Doc.Clone()
+		open.Stage, open.Share, open.Zero, open.Drains = sdk.Both(sdk.Full), sdk.Both(1), nil, sdk.PerColor[sdk.Drain]{}
+		next, err := transition.Deactivate(open)
+		if err := op.Publish(ctx, next, err, "abandon: idle"); err != nil {
+			return op.Doc, err
+		}
+	}
+	return op.Doc, s.ReleaseClaims(ctx, op.Doc.Channel)
+}

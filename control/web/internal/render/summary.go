@@ -116,6 +116,9 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 		v.fillManualRelease(&n, ch)
 	case rec != nil:
 		n.Status, n.Release, n.StatusChangedAt = string(rec.State.Status), rec.Release(), rec.Since
+		if rec.State.IsAbandoned {
+			n.Status, n.Reason = "abandoned", rec.State.Why
+		}
 		n.Headline = v.Text("release.now." + n.Status)
 		if rec.State.IsRollback() {
 			n.Status, n.Reason = "rolled-back", rec.State.Why

@@ -57,7 +57,7 @@ func (r *rollback) execute(ctx context.Context) error {
 		return err
 	case manual != nil:
 		return r.shiftByHand(ctx, manual)
-	case rec.State.Status == run.GivenUp:
+	case rec.State.Status == run.GivenUp && !rec.State.IsAbandoned:
 		return r.confirmOldCode(ctx, rec)
 	}
 	p, err := r.releases.PreviewRollback(ctx, r.channel)
