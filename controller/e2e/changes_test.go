@@ -117,7 +117,7 @@ func TestAutoscalerSetsTotalReplicasDuringRelease(t *testing.T) {
 	s := startShop(t, v1)
 	var demand atomic.Int64 // in pods
 	demand.Store(2)
-	s.ServeMemoryMetrics(func() int64 { return demand.Load() * 1e6 })
+	s.ServeMemoryMetrics(func(pods int64) int64 { return demand.Load() * 1e6 / pods })
 	s.kubectlApply(autoscalerManifest)
 	s.awaitPods(namespace, client.MatchingLabels{"app": "order"}, 2)
 	s.installChart("--set", "panel.enabled=false,metrics.enabled=false")

@@ -69,6 +69,7 @@ func TestChartWithAllValuesIsAcceptedAndGrantsOnlyTheServedNamespaces(t *testing
 	for question, want := range map[string]bool{
 		"create deployments -n shop": true, "list secrets -n other": true, "list nodes": true,
 		"list secrets -n default": false, "list secrets -n bluegreen": false, "create deployments -n bluegreen": false,
+		"patch channels/pay -n default": true, "patch channels/foreign -n default": false, "update poddisruptionbudgets -n shop": false,
 		"create pods -n shop": false, "update secrets -n shop": false, "create channels -n shop": false,
 	} {
 		out, err := c.Run("", "kubectl", strings.Fields("auth can-i --as=system:serviceaccount:bluegreen:bluegreen-controller "+question)...)

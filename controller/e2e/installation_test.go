@@ -37,6 +37,14 @@ func (s *shop) installChart(args ...string) {
 	s.awaitPods(systemNamespace, componentLabels("controller"), 2)
 }
 
+// upgradeChart changes values, and waits until the controller has the number of pods with these values.
+func (s *shop) upgradeChart(values string, replicas int) {
+	s.t.Helper()
+	s.announce("helm upgrade with " + values)
+	s.MustRun("", "helm", "upgrade", "bluegreen", chartDir, "-n", systemNamespace, "--reuse-values", "--set", values, "--wait")
+	s.awaitPods(systemNamespace, componentLabels("controller"), replicas)
+}
+
 // awaitLeader returns the controller's pod that has the lease, and the identity in the lease. It
 // waits until that identity differs from the given one.
 func (s *shop) awaitLeader(former string) (leader *corev1.Pod, identity string) {

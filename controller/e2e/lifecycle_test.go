@@ -27,7 +27,9 @@ func TestLifecycle(t *testing.T) {
 	s := startShop(t, v1)
 	s.installChart()
 	s.adopt(v1, manualPlan)
-	s.checkSelectors(4)
+	s.checkSelectors(4, 1)
+	s.awaitVerdicts("order", healthy)
+	s.awaitVerdicts("gateway", healthy)
 	s.checkPanel()
 	s.checkMetrics()
 	s.checkUpgradeKeepsToken()
@@ -55,14 +57,15 @@ func (s *shop) releaseWithDisturbances(v1, v2 manifests) {
 	release := s.awaitState("Ramping", "waiting", "blue=25% green=75%").Release
 	s.awaitPods(namespace, colorLabels("order", "blue"), 1)
 	s.awaitPods(namespace, colorLabels("order", "green"), 4)
-	s.checkSelectors(5)
+	s.checkSelectors(5, 0) // blue cannot lose its only pod
+	s.awaitVerdicts("order", progressing)
 	if out := s.bluegreen("get", channelName); !strings.Contains(out, release) {
 		s.t.Errorf("bluegreen get does not name the release %s:\n%s", release, out)
 	}
 
 	s.announce("the same manifests again")
 	before := s.deploymentGenerations()
-	for line := range strings.Lines(s.kubectlApply(v2.render(s.t) + channelObject(channelName, "order, payment, stock", manualPlan))) {
+	for line := range strings.Lines(s.kubectlApply(s.render(v2) + channelObject(channelName, "order, payment, stock", manualPlan))) {
 		// kubectl says "configured" for each PodDisruptionBudget with a selector.
 		if !strings.HasSuffix(line, " unchanged\n") && !strings.HasPrefix(line, "poddisruptionbudget") {
 			s.t.Errorf("kubectl apply of the same manifests: %s", line)
@@ -103,6 +106,7 @@ func (s *shop) releaseFaultyCode(v1 manifests) {
 	s.awaitChannel(channelName, "the condition Healthy is false and the verdict names payment", func(ch *v1alpha1.Channel) bool {
 		return meta.IsStatusConditionFalse(ch.Status.Conditions, v1alpha1.ConditionHealthy) && strings.Contains(ch.Status.Verdict, "payment")
 	})
+	s.awaitVerdicts("payment", degraded)
 	s.t.Logf("kubectl get channels:\n%s", s.kubectl("get", "channels"))
 	s.awaitServed(v1)
 	s.announce("revert")
@@ -131,7 +135,7 @@ func (s *shop) awaitRemoval(m manifests) {
 }
 
 // checkSelectors checks that the Service and the disruption budget of order select all its pods.
-func (s *shop) checkSelectors(want int) {
+func (s *shop) checkSelectors(want int, evictions int32) {
 	s.t.Helper()
 	key := client.ObjectKey{Namespace: namespace, Name: "order"}
 	var service corev1.Service
@@ -140,8 +144,8 @@ func (s *shop) checkSelectors(want int) {
 	s.Await("the disruption budget counts all pods of order", func() error {
 		var budget policyv1.PodDisruptionBudget
 		must(s.t, s.Client.Get(s.t.Context(), key, &budget))
-		if got := budget.Status; int(got.CurrentHealthy) != want || got.DisruptionsAllowed != 1 {
-			return fmt.Errorf("got %+v, want %d healthy pods and 1 allowed disruption", got, want)
+		if got := budget.Status; int(got.ExpectedPods) != want || got.DisruptionsAllowed != evictions {
+			return fmt.Errorf("got %+v, want %d pods and %d allowed disruptions", got, want, evictions)
 		}
 		return nil
 	})

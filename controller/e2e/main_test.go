@@ -87,7 +87,7 @@ func buildPrograms() error {
 func images() map[string]kubelet.Image {
 	all := map[string]kubelet.Image{"registry.example.com/bluegreen:test": {Programs: imageProgramsDir("bluegreen"), Entrypoint: []string{"bluegreen"}}}
 	for _, tag := range []string{"v1", "v2", "v3", "v3-failing", "v3-crashing"} {
-		all["registry.example.com/shop:"+tag] = kubelet.Image{Programs: imageProgramsDir("shop"), Entrypoint: []string{"shop"}, Env: []string{"IMAGE_TAG=" + tag}}
+		all["registry.example.com/shop:"+tag] = kubelet.Image{Programs: imageProgramsDir("shop"), Entrypoint: []string{"shop"}, Env: []string{"IMAGE_TAG=" + tag, "BLUE_GREEN_NACOS_ADDR=" + nacosAddress}}
 	}
 	return all
 }

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,7 +15,7 @@ import (
 
 // manifests stands for the files of a team in Git.
 type manifests struct {
-	Setting  string    // in a ConfigMap, which order reads as a variable and payment as a file
+	Setting  string    // in a ConfigMap, which order and payment read
 	Services []service // in the order of the calls
 }
 
@@ -22,6 +23,8 @@ type service struct {
 	Name, Tag, Next string
 	Replicas        int // 0: an autoscaler decides
 	IsPaused        bool
+	Deployment      string // "": the name of the service
+	Values          string // further values of the chart
 }
 
 // initialManifests returns the manifests with which each test begins. The gateway is outside the channel.
@@ -49,13 +52,50 @@ func (m manifests) withTag(tag string, services ...string) manifests {
 	return m
 }
 
-func (m manifests) render(t *testing.T) string {
+// sharedManifests has the objects that the chart of the services does not create.
+const sharedManifests = `---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings}
+data: {SETTING: %q}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: order}
+spec:
+  minAvailable: 3
+  selector:
+    matchLabels: {app: order}
+`
+
+// serviceChart returns the folder of the chart that "helm create" has written.
+func (s *shop) serviceChart() string { return filepath.Join(s.Dir, "app") }
+
+func (s service) chartValues(t *testing.T) string {
 	t.Helper()
-	file, err := template.ParseFiles("testdata/manifests.yaml")
+	file, err := template.ParseFiles("testdata/values.yaml")
 	must(t, err)
 	var text strings.Builder
-	must(t, file.Execute(&text, m))
+	must(t, file.Execute(&text, s))
 	return text.String()
+}
+
+// render returns the manifests as text. Each service is a release of the chart.
+func (s *shop) render(m manifests) string {
+	s.t.Helper()
+	parts := []string{fmt.Sprintf(sharedManifests, m.Setting)}
+	for _, service := range m.Services {
+		if s.rendered[service] == "" {
+			s.rendered[service] = s.MustRun(service.chartValues(s.t), "helm", "template", service.Name, s.serviceChart(), "-f", "-",
+				"-s", "templates/serviceaccount.yaml", "-s", "templates/service.yaml", "-s", "templates/deployment.yaml")
+		}
+		text := s.rendered[service]
+		if service.IsPaused { // the chart has no value for it
+			text = strings.Replace(text, "\n  replicas:", "\n  paused: true\n  replicas:", 1)
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, "")
 }
 
 // expectedCodeOnPath returns the result of [describeCodeOnPath] for a request that only pods of these manifests handle.

@@ -33,30 +33,36 @@ const (
 // all requests.
 type shop struct {
 	*cluster.Cluster
-	t           *testing.T
-	startTime   time.Time
-	nacos       *devstack.Server
-	load        *traffic.Load
-	appliedCode map[string]bool // the code of all manifests that the test has applied
-	timeline    *timeline       // nil until the channel exists
+	t            *testing.T
+	startTime    time.Time
+	nacos        *devstack.Server
+	load         *traffic.Load
+	appliedCode  map[string]bool // the code of all manifests that the test has applied
+	timeline     *timeline       // nil until the channel exists
+	rendered     map[service]string
+	disturbances [][2]time.Time // the periods of [shop.disturb]
 }
 
 // startShop starts the services as plain Deployments.
 func startShop(t *testing.T, m manifests) *shop {
 	t.Helper()
 	skipUnlessEnabled(t)
-	s := &shop{t: t, startTime: time.Now(), appliedCode: map[string]bool{}}
+	s := &shop{t: t, startTime: time.Now(), appliedCode: map[string]bool{}, rendered: map[service]string{}}
 	s.Cluster = cluster.Start(t, images())
 	s.nacos = devstack.RunT(t, devstack.WithAddr(nacosAddress), devstack.WithPushDelay(devstack.DefaultPushDelay), devstack.WithLogger(s.Logger("nacos")))
 	s.CreateNamespace(namespace)
+	s.MustRun("", "helm", "create", s.serviceChart())
 	s.apply(m)
-	urlOf := func(pod corev1.Pod) string { return "http://" + pod.Status.PodIP + ":8080/" }
+	urlOf := func(pod corev1.Pod) string { return "http://" + pod.Status.PodIP + ":8080" + traffic.Path }
 	var pods []corev1.Pod
 	for _, service := range m.Services {
 		pods = append(pods, s.awaitPods(namespace, client.MatchingLabels{"app": service.Name}, max(service.Replicas, 1))...)
 	}
 	// Nacos pushes the instances to each pod separately, so one successful request does not prove that all pods have them.
 	for _, pod := range pods {
+		if pod.Labels["app"] == traffic.GRPCService {
+			continue
+		}
 		s.Await("pod "+pod.Name+" reaches the services that it calls", func() error {
 			if answer := traffic.Call(t.Context(), httpClient, urlOf(pod)); answer.Error != "" {
 				return fmt.Errorf("got the error %q", answer.Error)
@@ -87,6 +93,23 @@ func (s *shop) adopt(m manifests, plan string) {
 	s.awaitIdle(m, "")
 }
 
+// disturb calls f, which crashes services or replaces their code without a release. Requests may fail or
+// mix code until f returns.
+func (s *shop) disturb(f func()) {
+	start := time.Now().Add(-time.Second) // includes the requests in flight
+	defer func() { s.disturbances = append(s.disturbances, [2]time.Time{start, time.Now()}) }()
+	f()
+}
+
+// awaitCondition waits until a condition of the Channel is true, and its message contains all texts.
+func (s *shop) awaitCondition(kind string, texts ...string) {
+	s.t.Helper()
+	s.awaitChannel(channelName, fmt.Sprintf("the condition %s is true and contains %q", kind, texts), func(ch *v1alpha1.Channel) bool {
+		c := meta.FindStatusCondition(ch.Status.Conditions, kind)
+		return c != nil && c.Status == metav1.ConditionTrue && !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(c.Message, text) })
+	})
+}
+
 // announce logs the next part of a test.
 func (s *shop) announce(what string) {
 	s.t.Helper()
@@ -113,7 +136,7 @@ func (s *shop) apply(m manifests, further ...string) {
 		s.setCollectTime("1h")
 		defer s.setCollectTime(collectTime)
 	}
-	s.kubectlApply(m.render(s.t) + strings.Join(further, ""))
+	s.kubectlApply(s.render(m) + strings.Join(further, ""))
 }
 
 func (s *shop) setCollectTime(duration string) {
@@ -168,7 +191,7 @@ func (s *shop) awaitPods(namespace string, labels client.MatchingLabels, want in
 }
 
 func colorLabels(service, color string) client.MatchingLabels {
-	return client.MatchingLabels{"app": service, v1alpha1.LabelChannel: channelName, v1alpha1.LabelDeployment: service, v1alpha1.LabelColor: color}
+	return client.MatchingLabels{"app": service, v1alpha1.LabelChannel: channelName, v1alpha1.LabelColor: color}
 }
 
 // awaitIdleReplicas waits until a service has its replicas between releases, and no other pods.
@@ -261,6 +284,7 @@ func (s *shop) checkRequests(requests []traffic.Request) {
 		}
 		var problem string
 		switch code := describeCodeOnPath(r.Hops); {
+		case slices.ContainsFunc(s.disturbances, func(d [2]time.Time) bool { return r.Start.After(d[0]) && r.Start.Before(d[1]) }):
 		case r.Error != "" && !strings.HasSuffix(r.Error, "-failing is faulty"):
 			problem = "has failed"
 		case !s.appliedCode[code]:

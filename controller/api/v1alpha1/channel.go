@@ -24,9 +24,24 @@ const (
 	// removes the annotation after it has handled it.
 	AnnotationAction = Group + "/action"
 	// AnnotationTrack with the value "false" on a ConfigMap or Secret makes both colours use the
-	// object itself. Its changes then begin no release.
+	// object itself. Its changes then begin no release. The value "true" freezes a Secret despite [SecretsLive].
 	AnnotationTrack = Group + "/track"
+	// AnnotationService on a pod template names the service. It is needed only if the Deployment has
+	// another name, and no running pod that could report the right one.
+	AnnotationService = Group + "/service"
 )
+
+// ActionDeployNow is the value of [AnnotationAction] that rolls the templates into both colours at once,
+// without a release and without Nacos.
+const ActionDeployNow = "deploy-now"
+
+// SecretsLive is the value of [ChannelSpec.Secrets] with which pods use Secrets instead of copies.
+const SecretsLive = "Live"
+
+// TemplateReleased is the type of the condition that the controller adds to the status of a template.
+// It is true if the template is released, false if its release has failed, and otherwise unknown. Its
+// reason names the generation of the template, such as Generation7.
+const TemplateReleased = Group + "/Released"
 
 // Types of the conditions of a [Channel].
 const (
@@ -35,6 +50,9 @@ const (
 	ConditionProgressing = "Progressing" // an adoption, a release or a removal is in progress
 	ConditionHealthy     = "Healthy"     // the verdict on the new code
 	ConditionBlocked     = "Blocked"     // pods, processes or a missing decision block the progress
+	ConditionReconciling = "Reconciling" // for kstatus: the channel is neither ready nor stalled
+	ConditionStalled     = "Stalled"     // for kstatus: the present templates have failed
+	ConditionOutdated    = "Outdated"    // pods have earlier values of Secrets, or earlier settings of the controller
 )
 
 // Channel is a group of Deployments that are released together. Its name is the name of the channel
@@ -55,12 +73,17 @@ type ChannelSpec struct {
 	Collect *metav1.Duration `json:"collect,omitempty"`
 	// Plan has the fields of a plan, without those that say what is deployed.
 	Plan *runtime.RawExtension `json:"plan,omitempty"`
+	// Secrets is [SecretsLive] or Frozen, which is the default.
+	Secrets string `json:"secrets,omitempty"`
+	// SyncID is any text that a pipeline changes whenever it applies manifests. The channel is then
+	// neither ready nor stalled until it has collected the changes.
+	SyncID string `json:"syncID,omitempty"`
 }
 
 // ChannelStatus shows the state of a channel. The state of its release is stored in Nacos.
 type ChannelStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Phase is Adopting, Idle, Collecting, Removing, or the phase of the release, such as Ramping.
+	// Phase is Adopting, Idle, Collecting, Replacing, Removing, or the phase of the release, such as Ramping.
 	Phase string `json:"phase,omitempty"`
 	// Release is the name of the last release, and State its status, such as holding or aborted.
 	Release string `json:"release,omitempty"`
@@ -75,6 +98,18 @@ type ChannelStatus struct {
 	// since. If that code returns, it is released again.
 	RevertedRelease string             `json:"revertedRelease,omitempty"`
 	Conditions      []metav1.Condition `json:"conditions,omitempty"`
+	// SyncID is the last [ChannelSpec.SyncID] whose changes are collected.
+	SyncID string `json:"syncID,omitempty"`
+	// Templates lists the templates that the conditions describe.
+	Templates []TemplateStatus `json:"templates,omitempty"`
+}
+
+// TemplateStatus identifies the state of a template that the controller has read.
+type TemplateStatus struct {
+	Name       string `json:"name"`
+	Generation int64  `json:"generation"`
+	Service    string `json:"service"`
+	Version    string `json:"version"`
 }
 
 // ChannelList is a list of channels.

@@ -38,6 +38,7 @@ func TestSchemaHasExactlyTheFieldsOfTheTypes(t *testing.T) {
 	for goType, schema := range map[reflect.Type]openAPISchema{
 		reflect.TypeFor[ChannelSpec]():      root["spec"],
 		reflect.TypeFor[ChannelStatus]():    root["status"],
+		reflect.TypeFor[TemplateStatus]():   *root["status"].Properties["templates"].Items,
 		reflect.TypeFor[metav1.Condition](): *root["status"].Properties["conditions"].Items,
 	} {
 		var want []string
@@ -56,8 +57,8 @@ func TestDeepCopySharesNoMemory(t *testing.T) {
 	newChannel := func() *Channel {
 		return &Channel{
 			ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"team": "shop"}},
-			Spec:       ChannelSpec{[]string{"order"}, &metav1.Duration{Duration: 1}, &runtime.RawExtension{Raw: []byte("{}")}},
-			Status:     ChannelStatus{Blockers: []string{"blocker"}, Conditions: []metav1.Condition{{Type: ConditionReady}}},
+			Spec:       ChannelSpec{Deployments: []string{"order"}, Collect: &metav1.Duration{Duration: 1}, Plan: &runtime.RawExtension{Raw: []byte("{}")}},
+			Status:     ChannelStatus{Templates: []TemplateStatus{{Name: "order"}}, Blockers: []string{"blocker"}, Conditions: []metav1.Condition{{Type: ConditionReady}}},
 		}
 	}
 	original := newChannel()
@@ -66,7 +67,7 @@ func TestDeepCopySharesNoMemory(t *testing.T) {
 		t.Fatalf("got the copy %+v, want %+v", c, original)
 	}
 	c.Labels["team"], c.Spec.Deployments[0], c.Spec.Collect.Duration, c.Spec.Plan.Raw[0] = "", "", 0, 0
-	c.Status.Blockers[0], c.Status.Conditions[0].Type = "", ""
+	c.Status.Blockers[0], c.Status.Conditions[0].Type, c.Status.Templates[0].Name = "", "", ""
 	if !reflect.DeepEqual(original, newChannel()) {
 		t.Errorf("changes of the copy have changed the original to %+v", original)
 	}

@@ -14,6 +14,7 @@ func (c *Channel) DeepCopy() *Channel {
 	out.Spec.Collect = c.Spec.Collect.DeepCopy()
 	out.Spec.Plan = c.Spec.Plan.DeepCopy()
 	out.Status.Blockers = slices.Clone(c.Status.Blockers)
+	out.Status.Templates = slices.Clone(c.Status.Templates)
 	out.Status.Conditions = slices.Clone(c.Status.Conditions)
 	return &out
 }

@@ -30,6 +30,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/reconciler"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
+	"github.com/bluegreen-go/bluegreen/controller/internal/tenant"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
@@ -72,8 +73,12 @@ func run(ctx context.Context, s *settings, log *slog.Logger) (err error) {
 	if err != nil {
 		return err
 	}
+	caches, err := tenant.New(ctx, m, s.policy.Namespaces())
+	if err != nil {
+		return err
+	}
 	r := &reconciler.Reconciler{
-		Client: m.GetClient(), Events: m.GetEventRecorder("bluegreen-controller"), Env: podEnvironment(cfg),
+		Client: caches.Client, Events: m.GetEventRecorder("bluegreen-controller"), Env: s.podEnvironment(cfg),
 		Session: session.Config{
 			Backend: backend, StoreOptions: []store.Option{
 				store.WithRegistry(s.newRegistry(cfg, backend).InstancesByService),
@@ -82,7 +87,7 @@ func run(ctx context.Context, s *settings, log *slog.Logger) (err error) {
 			Policy: &s.policy, PanelURL: s.panelURL, Logger: log,
 		},
 	}
-	if err := errors.Join(r.Register(m), m.AddHealthzCheck("ping", healthz.Ping), m.AddReadyzCheck("ping", healthz.Ping)); err != nil {
+	if err := errors.Join(r.Register(m, caches.Deployments), m.AddHealthzCheck("ping", healthz.Ping), m.AddReadyzCheck("caches", caches.CheckReady)); err != nil {
 		return err
 	}
 	return m.Start(ctx)
@@ -121,6 +126,7 @@ func keepNodeConditions(o any) (any, error) {
 	}
 	return &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{Name: n.Name, UID: n.UID, ResourceVersion: n.ResourceVersion},
+		Spec:       corev1.NodeSpec{Unschedulable: n.Spec.Unschedulable},
 		Status:     corev1.NodeStatus{Conditions: n.Status.Conditions},
 	}, nil
 }

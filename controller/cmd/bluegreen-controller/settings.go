@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"flag"
 	"os"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -12,6 +13,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/sources"
 	"github.com/bluegreen-go/bluegreen/controller/internal/policy"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+)
+
+const (
+	envRegistryNamespace = "BLUE_GREEN_REGISTRY_NAMESPACE"
+	envRegistryGroup     = "BLUE_GREEN_REGISTRY_GROUP"
+	defaultRegistryGroup = "DEFAULT_GROUP"
 )
 
 // settings has the values of the flags.
@@ -41,8 +48,8 @@ func addFlags(f *flag.FlagSet) *settings {
 	f.StringVar(&s.probeAddress, "probe-address", "127.0.0.1:8081", "listen address for /healthz and /readyz")
 	f.StringVar(&s.panelURL, "panel-url", "", "external URL of the panel, for links in notifications")
 	f.StringVar(&s.registryAddress, "registry", "", "host:port[,host:port] of the Nacos server where services register (default: the server that stores the rules)")
-	f.StringVar(&s.registryNamespace, "registry-namespace", os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE"), "ID of the Nacos namespace where services register (default: the namespace that stores the rules)")
-	f.StringVar(&s.registryGroup, "registry-group", "DEFAULT_GROUP", "Nacos group where services register")
+	f.StringVar(&s.registryNamespace, "registry-namespace", os.Getenv(envRegistryNamespace), "ID of the Nacos namespace where services register (default: the namespace that stores the rules)")
+	f.StringVar(&s.registryGroup, "registry-group", defaultRegistryGroup, "Nacos group where services register")
 	return s
 }
 
@@ -56,16 +63,19 @@ func (s *settings) newRegistry(rules nacos.Config, reports *nacos.Nacos) *source
 	return &sources.Registry{Nacos: cfg, Group: s.registryGroup, Reports: reports, Rules: &rules}
 }
 
-// podEnvironment returns the variables that tell a pod where Nacos is. Pods need a login of their own.
-func podEnvironment(cfg nacos.Config) (env []corev1.EnvVar) {
-	for _, v := range []corev1.EnvVar{
+// podEnvironment returns the variables that tell a pod where Nacos is, and where to register. Pods need a
+// login of their own.
+func (s *settings) podEnvironment(cfg nacos.Config) []corev1.EnvVar {
+	env := []corev1.EnvVar{
 		{Name: nacos.EnvAddress, Value: cfg.Address}, {Name: nacos.EnvEndpoint, Value: cfg.Endpoint},
 		{Name: nacos.EnvNamespace, Value: cfg.Namespace}, {Name: nacos.EnvGroup, Value: cfg.Group},
 		{Name: nacos.EnvContextPath, Value: cfg.ContextPath}, {Name: nacos.EnvScheme, Value: cfg.Scheme},
-	} {
-		if v.Value != "" {
-			env = append(env, v)
+	}
+	if s.registryAddress == "" { // gRPC and HTTP servers register in the Nacos of the rules
+		env = append(env, corev1.EnvVar{Name: envRegistryNamespace, Value: s.registryNamespace})
+		if s.registryGroup != defaultRegistryGroup {
+			env = append(env, corev1.EnvVar{Name: envRegistryGroup, Value: s.registryGroup})
 		}
 	}
-	return env
+	return slices.DeleteFunc(env, func(v corev1.EnvVar) bool { return v.Value == "" })
 }

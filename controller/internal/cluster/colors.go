@@ -2,19 +2,19 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
-	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/controller/internal/revision"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -28,11 +28,15 @@ type Target struct {
 	Revision   *revision.Revision
 	Scale      Scale
 	IsAdopting bool
+	// BypassesRelease marks the colour for [View.IsReleaseBypassed].
+	BypassesRelease bool
+	// UpdatesSettings restarts pods that have the right version, but earlier settings of the controller.
+	UpdatesSettings bool
 }
 
 // Apply creates or changes the Deployment of a colour. It writes nothing if that has the wanted state.
 func (s *Scope) Apply(ctx context.Context, v *View, t Target) error {
-	service := v.Services[t.Revision.Service]
+	service := v.ServiceOf(t.Revision.Deployment)
 	if service == nil {
 		service = &Service{Template: v.Deployments[t.Revision.Deployment]}
 	}
@@ -41,6 +45,9 @@ func (s *Scope) Apply(ctx context.Context, v *View, t Target) error {
 		total = *t.Revision.Spec.Replicas // a rollback restores a service whose template is deleted
 	}
 	want, have := s.renderDeployment(t, service.Template, total), service.Colors.Of(t.Color)
+	if service.needsSparePod(t.Scale, t.Color) {
+		want.Spec.Replicas = new(int32(2))
+	}
 	if have == nil {
 		return wrapWriteError("create", want, client.IgnoreAlreadyExists(s.Client.Create(ctx, want)))
 	}
@@ -49,9 +56,10 @@ func (s *Scope) Apply(ctx context.Context, v *View, t Target) error {
 	}
 	next := have.DeepCopy()
 	delete(next.Annotations, annotationAdopting)
+	delete(next.Annotations, annotationBypass)
+	maps.Copy(next.Labels, want.Labels)
 	maps.Copy(next.Annotations, want.Annotations)
-	// What others have added stays, such as the annotation of "kubectl rollout restart".
-	if have.Version() != t.Revision.Version || !equality.Semantic.DeepDerivative(want.Spec.Template, have.Spec.Template) {
+	if have.Version() != t.Revision.Version || isEdited(have, t.Revision) || t.UpdatesSettings && s.HasOutdatedSettings(have, t.Color, t.Revision) {
 		next.Spec.Template = want.Spec.Template
 	}
 	next.Spec.Replicas, next.Spec.Strategy, next.Spec.MinReadySeconds, next.Spec.Paused = want.Spec.Replicas, want.Spec.Strategy, want.Spec.MinReadySeconds, false
@@ -61,64 +69,16 @@ func (s *Scope) Apply(ctx context.Context, v *View, t Target) error {
 	return wrapWriteError("change", next, s.Client.Patch(ctx, next, client.MergeFrom(have.Deployment)))
 }
 
-// renderDeployment returns the Deployment of a colour. template is nil if it is deleted.
-func (s *Scope) renderDeployment(t Target, template *Deployment, total int32) *appsv1.Deployment {
-	r := t.Revision
-	labels := map[string]string{v1alpha1.LabelChannel: s.Channel, v1alpha1.LabelColor: t.Color.String(), v1alpha1.LabelDeployment: r.Deployment}
-	d := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: ColorName(r.Deployment, t.Color), Namespace: s.Namespace, Labels: labels,
-			Annotations: map[string]string{
-				annotationService: r.Service, annotationVersion: r.Version, annotationTotal: strconv.Itoa(int(total)),
-				annotationCapacity: t.Scale.Capacity.Of(t.Color).String(),
-			},
-		},
-		Spec: *r.Spec.DeepCopy(),
-	}
-	if t.Scale.IsIdle {
-		d.Annotations[annotationCapacity] = capacityIdle
-	}
-	if t.IsAdopting {
-		d.Annotations[annotationAdopting] = "true"
-	}
-	if template != nil { // these fields are not part of a version
-		d.Spec.Strategy, d.Spec.MinReadySeconds = *template.Spec.Strategy.DeepCopy(), template.Spec.MinReadySeconds
-	}
-	d.Spec.Replicas = new(release.Replicas(total, t.Scale.Capacity, t.Scale.IsIdle).Of(t.Color))
-	d.Spec.RevisionHistoryLimit = new(int32(0))
-	d.Spec.Selector.MatchLabels = mergeLabels(d.Spec.Selector.MatchLabels, labels)
-	d.Spec.Template.Labels = mergeLabels(d.Spec.Template.Labels, labels)
-	for _, c := range revision.Containers(&d.Spec.Template.Spec) {
-		c.Env = s.containerEnv(c.Env, t.Color, r.Version)
-	}
-	return d
-}
-
-func mergeLabels(labels, more map[string]string) map[string]string {
-	all := maps.Clone(more)
-	for key, value := range labels {
-		if _, isOurs := all[key]; !isOurs {
-			all[key] = value
-		}
-	}
-	return all
-}
-
-// containerEnv returns the variables of a container. Those of the controller come first, so that the
-// others can refer to them.
-func (s *Scope) containerEnv(own []corev1.EnvVar, color sdk.Color, version string) []corev1.EnvVar {
-	env := []corev1.EnvVar{{Name: sdk.EnvColor, Value: color.String()}, {Name: sdk.EnvVersion, Value: version}}
-	for _, v := range s.Env {
-		if !slices.ContainsFunc(own, func(o corev1.EnvVar) bool { return o.Name == v.Name }) {
-			env = append(env, v)
-		}
-	}
-	return append(env, slices.DeleteFunc(own, func(v corev1.EnvVar) bool { return v.Name == sdk.EnvVersion })...)
-}
-
 // Delete deletes the Deployment of a colour. Its pods stop gracefully.
 func (s *Scope) Delete(ctx context.Context, d *Deployment) error {
 	return s.deleteObject(ctx, d.DeepCopy())
+}
+
+// Orphan deletes the Deployment of a colour and keeps its pods. Kubernetes gives their ReplicaSets to the
+// template, whose selector matches them. The template replaces them as in any rolling update.
+func (s *Scope) Orphan(ctx context.Context, d *Deployment) error {
+	err := s.Client.Delete(ctx, d.DeepCopy(), client.Preconditions{UID: new(d.UID)}, client.PropagationPolicy(metav1.DeletePropagationOrphan))
+	return wrapWriteError("delete", d.Deployment, client.IgnoreNotFound(err))
 }
 
 // PauseTemplate makes the Deployment a template without pods: it is paused and has no ReplicaSets.
@@ -144,7 +104,30 @@ func (s *Scope) ResumeTemplate(ctx context.Context, d *Deployment) error {
 	if !d.Spec.Paused {
 		return nil
 	}
-	return s.setPaused(ctx, d, false)
+	if err := s.setPaused(ctx, d, false); err != nil {
+		return err
+	}
+	return s.patchCondition(ctx, d, map[string]any{"$patch": "delete"})
+}
+
+// SetReleased writes the condition [v1alpha1.TemplateReleased] for the generation that d has.
+func (s *Scope) SetReleased(ctx context.Context, d *Deployment, status corev1.ConditionStatus, message string) error {
+	reason := fmt.Sprintf("Generation%d", d.Generation) // the conditions of a Deployment have no field for it
+	if slices.ContainsFunc(d.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
+		return c.Type == v1alpha1.TemplateReleased && c.Status == status && c.Reason == reason && c.Message == message
+	}) {
+		return nil
+	}
+	return s.patchCondition(ctx, d, map[string]any{"status": status, "reason": reason, "message": message, "lastUpdateTime": metav1.Now()})
+}
+
+func (s *Scope) patchCondition(ctx context.Context, d *Deployment, fields map[string]any) error {
+	fields["type"] = v1alpha1.TemplateReleased
+	patch, err := json.Marshal(map[string]any{"status": map[string]any{"conditions": []any{fields}}})
+	if err == nil {
+		err = s.Client.Status().Patch(ctx, d.DeepCopy(), client.RawPatch(types.StrategicMergePatchType, patch))
+	}
+	return wrapWriteError("change the status of", d.Deployment, client.IgnoreNotFound(err))
 }
 
 func (s *Scope) setPaused(ctx context.Context, d *Deployment, isPaused bool) error {

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
 	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -20,8 +21,9 @@ type Shortage struct {
 	// Service is set by [View.Shortages] if the Deployment is up to date, and only lacks pods.
 	Service string
 	// IsStuck means that the pods will probably not come without a change.
-	IsStuck    bool
-	IsCrashing bool
+	IsStuck bool
+	// IsDegraded means that some pods serve, and others have the same code and are broken.
+	IsDegraded bool
 }
 
 // Shortage returns nil if the Deployment has the number of pods, and all have been ready for the
@@ -51,7 +53,7 @@ func (d *Deployment) Shortage(want int32, version string, readyFor time.Duration
 	})
 	switch {
 	case worst != nil:
-		s.Text, s.IsStuck, s.IsCrashing = s.Text+": pod "+worst.Name+": "+worst.Problem, worst.IsStuck, worst.IsCrashing
+		s.Text, s.IsStuck, s.IsDegraded = s.Text+": pod "+worst.Name+": "+worst.Problem, worst.IsStuck, worst.IsBroken && ready > 0 && outdated == 0
 	case refusal >= 0 && d.Status.ObservedGeneration >= d.Generation: // by a quota or by Pod Security
 		s.Text, s.IsStuck = s.Text+": "+d.Status.Conditions[refusal].Message, true
 	case outdated > 0:
@@ -82,6 +84,17 @@ func (v *View) Shortages(color sdk.Color, code release.Code, scale Scale) (all [
 		}
 	}
 	return all
+}
+
+// IsDown reports whether the Deployment has broken pods, and none that serves. d may be nil.
+func (d *Deployment) IsDown() bool {
+	return d.CountPods(func(p pods.Pod) bool { return p.IsBroken && !p.IsTerminating }) > 0 &&
+		d.CountPods(func(p pods.Pod) bool { return p.IsReady && !p.IsBroken }) == 0
+}
+
+// HasOutdatedPods reports whether a colour still has pods of another version. d may be nil.
+func (d *Deployment) HasOutdatedPods() bool {
+	return d.CountPods(func(p pods.Pod) bool { return !p.IsTerminating && p.Version != d.Version() }) > 0
 }
 
 // Inventory returns what Kubernetes knows about the processes of the channel. Each started pod must
@@ -148,7 +161,7 @@ func (s *Service) Unreported(color sdk.Color, reports []sdk.Report, accepts func
 		switch {
 		case !p.IsReady:
 		case i < 0:
-			all = append(all, Shortage{Text: fmt.Sprintf("pod %s does not report to Nacos as service %s; add the SDK to the program, or set %s if the service has another name", p.Name, s.Name, sdk.EnvService)})
+			all = append(all, Shortage{Text: fmt.Sprintf("pod %s does not report to Nacos as service %s; add the SDK to the program, or name its service in the pod annotation %s", p.Name, s.Name, v1alpha1.AnnotationService)})
 		case !accepts(&reports[i]):
 			all = append(all, Shortage{Text: "pod " + p.Name + " does not follow the rules yet"})
 		}

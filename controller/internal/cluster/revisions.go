@@ -19,8 +19,8 @@ import (
 )
 
 // Snapshot returns the present revision of a template.
-func (s *Scope) Snapshot(ctx context.Context, template *Deployment) (revision.Snapshot, error) {
-	return revision.Take(s.Channel, template.Deployment, func(name string, into client.Object) error { return s.getObject(ctx, name, into) })
+func (s *Scope) Snapshot(ctx context.Context, ch *v1alpha1.Channel, template *Deployment) (revision.Snapshot, error) {
+	return revision.Take(ch, template.Deployment, func(name string, into client.Object) error { return s.getObject(ctx, name, into) })
 }
 
 func (s *Scope) getObject(ctx context.Context, name string, into client.Object) error {
@@ -31,8 +31,18 @@ func (s *Scope) getObject(ctx context.Context, name string, into client.Object) 
 // proves that the copies exist.
 func (s *Scope) Save(ctx context.Context, snapshot *revision.Snapshot) error {
 	name := revision.ObjectName(s.Channel, snapshot.Version)
-	if err := s.getObject(ctx, name, &appsv1.ControllerRevision{}); !apierrors.IsNotFound(err) {
+	var existing appsv1.ControllerRevision
+	switch err := s.getObject(ctx, name, &existing); {
+	case apierrors.IsNotFound(err):
+	case err != nil:
 		return err
+	default:
+		if _, err := s.Load(ctx, snapshot.Service, snapshot.Version); err == nil {
+			return nil
+		}
+		if err := s.deleteObject(ctx, &existing); err != nil { // an adoption has corrected the name of the service
+			return err
+		}
 	}
 	data, err := json.Marshal(snapshot.Revision)
 	if err != nil {
@@ -43,6 +53,7 @@ func (s *Scope) Save(ctx context.Context, snapshot *revision.Snapshot) error {
 		Data:       runtime.RawExtension{Raw: data},
 	}
 	for _, o := range append(slices.Clip(snapshot.Objects), stored) {
+		inheritLabels(o, snapshot.Labels)
 		if err := client.IgnoreAlreadyExists(s.Client.Create(ctx, o)); err != nil {
 			return wrapWriteError("create", o, err)
 		}

@@ -1,8 +1,13 @@
 package cluster
 
 import (
+	"cmp"
+	"strconv"
+
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
 	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/controller/internal/selection"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -56,4 +61,19 @@ func (v *View) WasInRelease() bool {
 		}
 	}
 	return false
+}
+
+// totalReplicas returns the number of pods that the whole load needs.
+func (s *Service) totalReplicas() int32 {
+	last, err := strconv.ParseInt(cmp.Or(s.Colors.Blue.annotation(annotationTotal), s.Colors.Green.annotation(annotationTotal)), 10, 32)
+	switch {
+	case s.Template != nil:
+		ready := s.podHostNames(func(p pods.Pod) bool { return p.IsReady })
+		return selection.Total(selection.Scaling{
+			Autoscaler: s.Template.autoscaler, Asked: s.Template.Replicas(), Last: int32(last), ReadyPods: int32(len(ready)), IsInRelease: s.wasInRelease(),
+		})
+	case err != nil:
+		return 1
+	}
+	return int32(last)
 }

@@ -11,11 +11,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -27,9 +28,9 @@ import (
 
 // Annotations of the Deployment of a colour.
 const (
-	annotationService = v1alpha1.Group + "/service"
+	annotationService = v1alpha1.AnnotationService
 	annotationVersion = v1alpha1.Group + "/version"
-	// annotationTotal has the replicas of the template, for the time after the template is deleted.
+	// annotationTotal has the last number of pods for the whole load.
 	annotationTotal = v1alpha1.Group + "/total-replicas"
 	// annotationCapacity has the colour's part of the total in percent, or capacityIdle. It applies
 	// while Nacos is unavailable, and it shows that a release was in progress if Nacos loses its data.
@@ -37,6 +38,8 @@ const (
 	capacityIdle       = "idle"
 	// annotationAdopting is set until the colours have replaced the pods of the template.
 	annotationAdopting = v1alpha1.Group + "/adopting"
+	// annotationBypass is set from the action deploy-now until the pods are replaced and no release is left in Nacos.
+	annotationBypass = v1alpha1.Group + "/bypasses-release"
 )
 
 // Scope gives access to the objects of one channel.
@@ -54,6 +57,12 @@ type View struct {
 	Deployments map[string]*Deployment
 	// Services has the services for which a colour has a Deployment, by name.
 	Services map[string]*Service
+	// OrphanedVersions lists the versions of the ReplicaSets that [Scope.Orphan] has kept.
+	OrphanedVersions []string
+	// HasPendingReplicaSets means that Kubernetes has neither deleted nor orphaned the ReplicaSet of a deleted colour yet.
+	HasPendingReplicaSets bool
+
+	budgets []policyv1.PodDisruptionBudget
 }
 
 // Deployment is a Deployment with its ReplicaSets and pods.
@@ -61,6 +70,8 @@ type Deployment struct {
 	*appsv1.Deployment
 	ReplicaSets []*appsv1.ReplicaSet
 	Pods        []pods.Pod
+
+	autoscaler *autoscalingv2.HorizontalPodAutoscaler
 }
 
 // Service is a service with the Deployments of its colours.
@@ -76,8 +87,10 @@ func (s *Scope) Read(ctx context.Context) (*View, error) {
 	var deployments appsv1.DeploymentList
 	var replicaSets appsv1.ReplicaSetList
 	var podList corev1.PodList
+	var autoscalers autoscalingv2.HorizontalPodAutoscalerList
+	var budgets policyv1.PodDisruptionBudgetList
 	var nodes corev1.NodeList
-	for _, list := range []client.ObjectList{&deployments, &replicaSets, &podList} {
+	for _, list := range []client.ObjectList{&deployments, &replicaSets, &podList, &autoscalers, &budgets} {
 		if err := s.Client.List(ctx, list, client.InNamespace(s.Namespace), client.UnsafeDisableDeepCopy); err != nil {
 			return nil, fmt.Errorf("failed to list the objects in namespace %s: %w", s.Namespace, err)
 		}
@@ -85,15 +98,16 @@ func (s *Scope) Read(ctx context.Context) (*View, error) {
 	if err := s.Client.List(ctx, &nodes, client.UnsafeDisableDeepCopy); err != nil {
 		return nil, fmt.Errorf("failed to list the nodes: %w", err)
 	}
-	v := &View{Deployments: map[string]*Deployment{}, Services: map[string]*Service{}}
+	v := &View{Deployments: map[string]*Deployment{}, Services: map[string]*Service{}, budgets: budgets.Items}
 	for i := range deployments.Items {
 		v.Deployments[deployments.Items[i].Name] = &Deployment{Deployment: &deployments.Items[i]}
 	}
 	for i := range replicaSets.Items {
-		if owner := metav1.GetControllerOfNoCopy(&replicaSets.Items[i]); owner != nil {
-			if d := v.Deployments[owner.Name]; d != nil && d.UID == owner.UID {
-				d.ReplicaSets = append(d.ReplicaSets, &replicaSets.Items[i])
-			}
+		v.addReplicaSet(&replicaSets.Items[i], s.Channel)
+	}
+	for i := range autoscalers.Items {
+		if target := autoscalers.Items[i].Spec.ScaleTargetRef; target.Kind == "Deployment" && v.Deployments[target.Name] != nil {
+			v.Deployments[target.Name].autoscaler = &autoscalers.Items[i]
 		}
 	}
 	v.addPods(podList.Items, nodes.Items)
@@ -101,11 +115,27 @@ func (s *Scope) Read(ctx context.Context) (*View, error) {
 	return v, nil
 }
 
+func (v *View) addReplicaSet(rs *appsv1.ReplicaSet, channel string) {
+	var d *Deployment
+	owner := metav1.GetControllerOfNoCopy(rs)
+	if owner != nil && v.Deployments[owner.Name] != nil && v.Deployments[owner.Name].UID == owner.UID {
+		d = v.Deployments[owner.Name]
+		d.ReplicaSets = append(d.ReplicaSets, rs)
+	}
+	switch {
+	case rs.Labels[v1alpha1.LabelChannel] != channel:
+	case owner != nil && d == nil:
+		v.HasPendingReplicaSets = true
+	case d == nil || d.Labels[v1alpha1.LabelColor] == "":
+		v.OrphanedVersions = append(v.OrphanedVersions, pods.VersionOf(&rs.Spec.Template.Spec.Containers[0]))
+	}
+}
+
 // addPods finds the Deployment of a pod by the name of its ReplicaSet, which may be deleted already.
 func (v *View) addPods(all []corev1.Pod, nodes []corev1.Node) {
-	isUnreachable, now := map[string]bool{}, time.Now()
+	isUnreachable, isCordoned, now := map[string]bool{}, map[string]bool{}, time.Now()
 	for i := range nodes {
-		isUnreachable[nodes[i].Name] = pods.IsUnreachable(&nodes[i])
+		isUnreachable[nodes[i].Name], isCordoned[nodes[i].Name] = pods.IsUnreachable(&nodes[i]), nodes[i].Spec.Unschedulable
 	}
 	for i := range all {
 		p := &all[i]
@@ -114,7 +144,9 @@ func (v *View) addPods(all []corev1.Pod, nodes []corev1.Node) {
 			continue
 		}
 		if d := v.Deployments[owner.Name[:len(owner.Name)-suffix]]; d != nil {
-			d.Pods = append(d.Pods, pods.Describe(p, cmp.Or(p.Labels[v1alpha1.LabelDeployment], d.Name), isUnreachable[p.Spec.NodeName], now))
+			pod := pods.Describe(p, cmp.Or(p.Labels[v1alpha1.LabelDeployment], d.Name), isUnreachable[p.Spec.NodeName], now)
+			pod.IsCordoned = isCordoned[p.Spec.NodeName]
+			d.Pods = append(d.Pods, pod)
 		}
 	}
 	for _, d := range v.Deployments {
@@ -129,6 +161,8 @@ func (v *View) groupByService(channel string) {
 			continue
 		}
 		name, template := d.Annotations[annotationService], d.Labels[v1alpha1.LabelDeployment]
+		// An adoption may correct the name of the service, and changes one colour after the other.
+		name = cmp.Or(v.Deployments[ColorName(template, sdk.Blue)].annotation(annotationService), name)
 		if v.Services[name] == nil {
 			v.Services[name] = &Service{Name: name, TemplateName: template, Template: v.Deployments[template]}
 		}
@@ -188,14 +222,21 @@ func (s *Service) IsAdopting() bool {
 	return s.Colors.Blue.annotation(annotationAdopting) != "" || s.Colors.Green.annotation(annotationAdopting) != ""
 }
 
-// totalReplicas returns the number of pods that the whole load needs.
-func (s *Service) totalReplicas() int32 {
-	if s.Template != nil {
-		return s.Template.Replicas()
+// CountPods returns the number of matching pods; 0 if d is nil.
+func (d *Deployment) CountPods(matches func(pods.Pod) bool) (n int32) {
+	for _, p := range cmp.Or(d, &Deployment{}).Pods {
+		if matches(p) {
+			n++
+		}
 	}
-	n, err := strconv.ParseInt(cmp.Or(s.Colors.Blue.annotation(annotationTotal), s.Colors.Green.annotation(annotationTotal)), 10, 32)
-	if err != nil {
-		return 1
-	}
-	return int32(n)
+	return n
+}
+
+// BypassesRelease reports whether the colour has the mark of [Target.BypassesRelease]. d may be nil.
+func (d *Deployment) BypassesRelease() bool { return d.annotation(annotationBypass) != "" }
+
+// IsReleaseBypassed reports whether a colour has got its code without a release. A release in Nacos must
+// not continue then.
+func (v *View) IsReleaseBypassed() bool {
+	return slices.ContainsFunc(v.SortedServices(), func(s *Service) bool { return s.Colors.Blue.BypassesRelease() || s.Colors.Green.BypassesRelease() })
 }

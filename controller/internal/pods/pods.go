@@ -33,12 +33,24 @@ type Pod struct {
 	Problem string
 	// IsStuck means that the pod will probably not become ready without a change.
 	IsStuck bool
-	// IsCrashing means that a container of the pod exits again and again.
-	IsCrashing bool
+	// IsBroken means that the program cannot start or does not stay up. The pod may be ready for a moment.
+	IsBroken bool
+	// IsCordoned means that the node of the pod takes no new pods, as during a drain.
+	IsCordoned bool
 }
 
 // schedulingGracePeriod is the time that a cluster autoscaler gets to add a node.
 const schedulingGracePeriod = 3 * time.Minute
+
+// startGracePeriod is how long a running container may be not ready before it counts as broken.
+const startGracePeriod = 3 * time.Minute
+
+// A container is flapping if it has restarted flappingRestarts times, and neither its last nor its present
+// run has lasted for stableUptime.
+const (
+	flappingRestarts = 2
+	stableUptime     = time.Minute
+)
 
 const reasonCrashLoop = "CrashLoopBackOff"
 
@@ -47,18 +59,16 @@ var stuckReasons = []string{reasonCrashLoop, "ImagePullBackOff", "InvalidImageNa
 
 // Describe returns the state of a pod of the Deployment with the name.
 func Describe(p *corev1.Pod, deployment string, isNodeUnreachable bool, now time.Time) Pod {
-	main := revision.MainContainer(deployment, p.Annotations, &p.Spec)
+	main := mainContainer(p, deployment)
 	hasEnded := p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
 	out := Pod{Name: p.Name, IsTerminating: p.DeletionTimestamp != nil || hasEnded, MayRun: !hasEnded}
 	if out.Host = cmp.Or(p.Spec.Hostname, p.Name); p.Spec.HostNetwork {
 		out.Host = p.Spec.NodeName
 	}
-	if i := slices.IndexFunc(main.Env, func(v corev1.EnvVar) bool { return v.Name == sdk.EnvVersion }); i >= 0 {
-		out.Version = main.Env[i].Value
-	}
+	out.Version = VersionOf(main)
 	for _, c := range p.Status.ContainerStatuses {
 		if c.Name == main.Name {
-			out.IsStarted = c.State.Running != nil
+			out.IsStarted, out.IsBroken = c.State.Running != nil, isFlapping(c, now)
 			hasExited := c.State.Terminated != nil || c.State.Waiting != nil && c.LastTerminationState.Terminated != nil
 			out.MayRun = out.MayRun && !hasExited
 		}
@@ -75,6 +85,30 @@ func Describe(p *corev1.Pod, deployment string, isNodeUnreachable bool, now time
 	return out
 }
 
+// mainContainer returns the container of the service. In the pod of a colour, a container without a
+// version is a sidecar that a webhook has injected.
+func mainContainer(p *corev1.Pod, deployment string) *corev1.Container {
+	own := slices.DeleteFunc(slices.Clone(p.Spec.Containers), func(c corev1.Container) bool { return VersionOf(&c) == "" })
+	if len(own) == 0 {
+		own = p.Spec.Containers
+	}
+	return revision.MainContainer(deployment, p.Annotations, &corev1.PodSpec{Containers: own})
+}
+
+// VersionOf returns the version in the variables of a container, or "".
+func VersionOf(c *corev1.Container) string {
+	if i := slices.IndexFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name == sdk.EnvVersion }); i >= 0 {
+		return c.Env[i].Value
+	}
+	return ""
+}
+
+func isFlapping(c corev1.ContainerStatus, now time.Time) bool {
+	last, present := c.LastTerminationState.Terminated, c.State.Running
+	return c.RestartCount >= flappingRestarts && last != nil && present != nil &&
+		last.FinishedAt.Sub(last.StartedAt.Time) < stableUptime && now.Sub(present.StartedAt.Time) < stableUptime
+}
+
 // setNotReadyProblem sets why the pod is not ready.
 func (out *Pod) setNotReadyProblem(p *corev1.Pod, now time.Time) {
 	if c := findPodCondition(p, corev1.PodScheduled); c.Status == corev1.ConditionFalse {
@@ -88,12 +122,14 @@ func (out *Pod) setNotReadyProblem(p *corev1.Pod, now time.Time) {
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		if w := c.State.Waiting; w != nil && w.Reason != "PodInitializing" && !out.IsStuck {
 			out.Problem = "container " + c.Name + ": " + joinReasonAndMessage(cmp.Or(w.Reason, "waiting"), w.Message)
-			out.IsStuck, out.IsCrashing = slices.Contains(stuckReasons, w.Reason), w.Reason == reasonCrashLoop
+			out.IsStuck = slices.Contains(stuckReasons, w.Reason)
 		} else if t := c.State.Terminated; t != nil && t.ExitCode != 0 && !out.IsStuck {
 			out.Problem = "container " + c.Name + " has exited: " + joinReasonAndMessage(t.Reason, t.Message)
-			out.IsStuck, out.IsCrashing = c.RestartCount > 0, c.RestartCount > 0
+			out.IsStuck = c.RestartCount > 0
 		}
 	}
+	since := findPodCondition(p, corev1.PodReady).LastTransitionTime
+	out.IsBroken = out.IsBroken || out.IsStuck || out.IsStarted && !since.IsZero() && now.Sub(since.Time) > startGracePeriod
 }
 
 func joinReasonAndMessage(reason, message string) string {

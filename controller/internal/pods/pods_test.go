@@ -6,6 +6,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestDescribeSaysWhyAPodIsMissingAndWhetherItMayRun(t *testing.T) {
@@ -38,6 +40,22 @@ func TestDescribeSaysWhyAPodIsMissingAndWhetherItMayRun(t *testing.T) {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n1", Containers: []corev1.Container{{Name: "app"}}}, Status: c.status}
 		if got := Describe(pod, "order", c.isUnreachable, now); got.Problem != c.problem || got.IsStuck != c.isStuck || got.MayRun != c.mayRun {
 			t.Errorf("got %+v, want %q, stuck = %v, may run = %v", got, c.problem, c.isStuck, c.mayRun)
+		}
+	}
+}
+
+func TestDescribeSkipsAnInjectedSidecarAndFindsAFlappingProgram(t *testing.T) {
+	start := metav1.NewTime(time.Unix(1000, 0))
+	pod := &corev1.Pod{
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "proxy"}, {Name: "app", Env: []corev1.EnvVar{{Name: sdk.EnvVersion, Value: "v1"}}}}},
+		Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{
+			Name: "app", RestartCount: 2, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: start}},
+			LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{StartedAt: start, FinishedAt: start}},
+		}}},
+	}
+	for uptime, isBroken := range map[time.Duration]bool{time.Second: true, time.Hour: false} {
+		if got := Describe(pod, "order", false, start.Add(uptime)); got.Version != "v1" || got.IsBroken != isBroken {
+			t.Errorf("after %v: got %+v, want version v1 and broken = %v", uptime, got, isBroken)
 		}
 	}
 }

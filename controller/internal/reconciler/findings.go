@@ -21,10 +21,17 @@ type findings struct {
 	invalid []error
 	// warnings are blockers that need attention. waits are blockers that usually end by themselves.
 	warnings, waits []string
+	outdated        []string                  // pods with earlier Secrets or settings
+	observed        []v1alpha1.TemplateStatus // nil: the templates were not read
+	syncID          string
 
 	isDeleted     bool // the object is being deleted
 	isRemoved     bool // nothing is left to do before its deletion
 	isAdopting    bool
+	isBypassing   bool // the action deploy-now is in progress
+	isSyncing     bool // a pipeline may still be applying the manifests of syncID
+	runsTemplates bool // both colours have the versions of all templates
+	hasStuckPods  bool
 	isReturning   bool // services go back to their templates
 	isCollecting  bool // changed templates wait for more changes
 	isRejected    bool // the templates have code that was taken back
@@ -37,6 +44,7 @@ const (
 	phaseAdopting   = "Adopting"
 	phaseIdle       = "Idle"
 	phaseCollecting = "Collecting"
+	phaseReplacing  = "Replacing"
 	phaseRemoving   = "Removing"
 	phaseManual     = "Manual" // an operator runs a release without the controller
 	phaseUnknown    = "Unknown"
@@ -44,17 +52,21 @@ const (
 
 func (f *findings) phase() string {
 	switch {
+	case f.isDeleted:
+		return phaseRemoving
+	case f.isBypassing:
+		return phaseReplacing
 	case f.state == nil:
 		return phaseUnknown
 	case f.state.Progress.IsRunning():
 		return capitalize(string(f.state.Progress.Step().Phase))
 	case !f.state.IsIdle():
 		return phaseManual
-	case f.isDeleted || f.isReturning:
+	case f.isReturning:
 		return phaseRemoving
 	case f.isAdopting:
 		return phaseAdopting
-	case f.isCollecting:
+	case f.isCollecting || f.isSyncing:
 		return phaseCollecting
 	}
 	return phaseIdle
@@ -79,7 +91,7 @@ func (f *findings) warn(err error) {
 func (f *findings) addShortages(all []cluster.Shortage) {
 	for _, s := range all {
 		if s.IsStuck {
-			f.warnings = append(f.warnings, s.Text)
+			f.warnings, f.hasStuckPods = append(f.warnings, s.Text), true
 		} else {
 			f.waits = append(f.waits, s.Text)
 		}
@@ -116,7 +128,7 @@ func (p *pass) describeDecision(ctx context.Context) {
 	if p.isRejected {
 		p.warnings = append(p.warnings, "the templates have the code of release "+p.state.Record.Release()+", which was taken back; change or revert them, or "+annotate+"retry")
 	}
-	if !p.state.Progress.IsRunning() {
+	if !p.state.Progress.IsRunning() || p.isBypassing {
 		return
 	}
 	actions := func() string {
@@ -133,6 +145,6 @@ func (p *pass) describeDecision(ctx context.Context) {
 		p.waits = append(p.waits, "paused by an operator; "+actions())
 	case run.Failed, run.Aborted:
 		why := strings.TrimSuffix(string(s.Status)+": "+s.Why, ": ")
-		p.warnings = slices.Insert(p.warnings, 0, why+"; change or revert the templates, or "+actions())
+		p.warnings = slices.Insert(p.warnings, 0, why+"; change or revert the templates, or "+actions()+" or "+v1alpha1.ActionDeployNow)
 	}
 }

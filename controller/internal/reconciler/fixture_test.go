@@ -79,6 +79,20 @@ func (f *fixture) view() *cluster.View {
 	return v
 }
 
+func (f *fixture) object() *v1alpha1.Channel {
+	f.t.Helper()
+	object := &v1alpha1.Channel{ObjectMeta: named(channelName)}
+	must(f.t, f.client.Get(f.t.Context(), client.ObjectKeyFromObject(object), object))
+	return object
+}
+
+func (f *fixture) editObject(edit func(*v1alpha1.Channel)) {
+	f.t.Helper()
+	object := f.object()
+	edit(object)
+	must(f.t, f.client.Update(f.t.Context(), object))
+}
+
 func (f *fixture) editTemplate(edit func(*appsv1.DeploymentSpec)) {
 	f.t.Helper()
 	d := f.view().Deployments[serviceName].DeepCopy()
@@ -96,7 +110,7 @@ func (f *fixture) deploy(color sdk.Color, tag string, scale cluster.Scale) {
 	f.t.Helper()
 	ctx := f.t.Context()
 	f.editTemplate(func(s *appsv1.DeploymentSpec) { s.Template.Spec.Containers[0].Image = "order:" + tag })
-	snapshot, err := f.scope.Snapshot(ctx, f.view().Deployments[serviceName])
+	snapshot, err := f.scope.Snapshot(ctx, f.object(), f.view().Deployments[serviceName])
 	must(f.t, err)
 	must(f.t, f.scope.Save(ctx, &snapshot))
 	must(f.t, f.scope.Apply(ctx, f.view(), cluster.Target{Color: color, Revision: &snapshot.Revision, Scale: scale}))
@@ -134,7 +148,7 @@ func (f *fixture) reconcile() v1alpha1.ChannelStatus {
 	_, err := f.reconciler.Reconcile(f.t.Context(), reconcile.Request{NamespacedName: key})
 	must(f.t, err)
 	var object v1alpha1.Channel
-	must(f.t, f.client.Get(f.t.Context(), key, &object))
+	must(f.t, client.IgnoreNotFound(f.client.Get(f.t.Context(), key, &object)))
 	return object.Status
 }
 

@@ -1,6 +1,7 @@
 package reconciler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
+	"github.com/bluegreen-go/bluegreen/controller/internal/selection"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,14 +22,11 @@ const minReadyTime = 10 * time.Second
 // changeMembers adopts new Deployments, and returns those that leave. Both wait for the end of a
 // release.
 func (p *pass) changeMembers(ctx context.Context) error {
-	if p.isDeleted && len(p.view.Services) == 0 {
-		return p.finishRemoval(ctx)
-	}
 	if !p.state.IsIdle() || p.hasSteered {
 		return nil
 	}
 	err := p.returnTemplates(ctx)
-	if err != nil || p.isDeleted || len(p.invalid) > 0 {
+	if err != nil || len(p.invalid) > 0 {
 		return err
 	}
 	if err := p.adopt(ctx); err != nil || p.isAdopting {
@@ -52,8 +51,11 @@ func (p *pass) adopt(ctx context.Context) error {
 	}
 	var services []string
 	for _, t := range adopted {
+		if !t.snapshot.NamesService { // Helm names a Deployment RELEASE-CHART
+			t.snapshot.Service = cmp.Or(t.asService().ReportedName(reports), t.snapshot.Service)
+		}
 		services = append(services, t.snapshot.Service)
-		if err := t.checkOwnership(reports); err != nil {
+		if err := cmp.Or(p.checkUniqueService(t), t.checkOwnership(reports)); err != nil {
 			return err
 		}
 	}
@@ -84,7 +86,7 @@ func (p *pass) applyAdopted(ctx context.Context, adopted []*template, isAdopting
 			return err
 		}
 		for _, color := range sdk.Colors {
-			target := cluster.Target{Color: color, Revision: &t.snapshot.Revision, Scale: p.state.Scale(), IsAdopting: isAdopting}
+			target := cluster.Target{Color: color, Revision: &t.snapshot.Revision, Scale: p.state.Scale(), IsAdopting: isAdopting, UpdatesSettings: true}
 			if err := p.scope.Apply(ctx, p.view, target); err != nil {
 				return err
 			}
@@ -93,12 +95,17 @@ func (p *pass) applyAdopted(ctx context.Context, adopted []*template, isAdopting
 	return nil
 }
 
-func (t *template) checkOwnership(reports []sdk.Report) error {
-	s := t.service
-	if s == nil {
-		s = &cluster.Service{Name: t.snapshot.Service, TemplateName: t.Name, Template: t.Deployment}
+// asService returns the service of a template, also before it has colours.
+func (t *template) asService() *cluster.Service {
+	s := &cluster.Service{Name: t.snapshot.Service, TemplateName: t.Name, Template: t.Deployment}
+	if t.service != nil {
+		s.Colors = t.service.Colors
 	}
-	if err := s.CheckOwnership(reports); err != nil {
+	return s
+}
+
+func (t *template) checkOwnership(reports []sdk.Report) error {
+	if err := t.asService().CheckOwnership(reports); err != nil {
 		return fmt.Errorf("%s: %w", t.field, err)
 	}
 	return nil
@@ -110,6 +117,9 @@ func (t *template) adoptionShortages(reports []sdk.Report, scale cluster.Scale) 
 			return []cluster.Shortage{{Text: "the colours of " + t.Name + " are being created"}}
 		}
 		if s := t.service.Colors.Of(color).Shortage(t.service.Replicas(scale).Of(color), t.snapshot.Version, minReadyTime); s != nil {
+			if s.IsStuck && selection.RepelsOwnPods(&t.Spec.Template) {
+				s.Text += "; spec.template.spec.affinity.podAntiAffinity keeps the colours away from the present pods, so add nodes or lower the replicas until the adoption has ended"
+			}
 			all = append(all, *s)
 		} else {
 			all = append(all, t.service.Unreported(color, reports, func(*sdk.Report) bool { return true })...)
@@ -156,13 +166,6 @@ func (p *pass) returnTemplates(ctx context.Context) error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// finishRemoval deletes the stored revisions of a channel that has no colours left.
-func (p *pass) finishRemoval(ctx context.Context) error {
-	err := p.scope.Prune(ctx, nil)
-	p.isRemoved = err == nil
-	return err
 }
 
 // editServices changes the services of the channel in Nacos, and creates or deletes the channel if

@@ -39,21 +39,47 @@ type template struct {
 // run does all steps. A step that fails does not stop the others: pods must follow the autoscaler
 // also while the object is invalid or Nacos is unavailable.
 func (p *pass) run(ctx context.Context) {
-	nacosCtx, cancel := context.WithTimeout(ctx, nacosTimeout)
-	defer cancel()
+	var err error
 	p.isDeleted = p.object.DeletionTimestamp != nil
+	if p.view, err = p.scope.Read(ctx); p.isDeleted {
+		p.warn(p.removeChannel(ctx, err))
+		return
+	}
+	if err != nil {
+		p.warn(err)
+		return
+	}
+	p.isBypassing = p.view.IsReleaseBypassed()
 	p.readPlan()
 	p.readTemplates(ctx)
-	var err error
-	if p.state, err = p.readState(nacosCtx); err != nil {
-		p.warn(err)
+	p.observeTemplates()
+	if p.object.Annotations[v1alpha1.AnnotationAction] == v1alpha1.ActionDeployNow {
+		p.warn(p.deployNow(ctx))
 	} else {
+		p.followRelease(ctx)
+	}
+	p.findOutdatedPods(ctx)
+	p.warn(p.markTemplates(ctx))
+}
+
+// followRelease steers the release in Nacos, and makes the objects follow it.
+func (p *pass) followRelease(ctx context.Context) {
+	nacosCtx, cancel := context.WithTimeout(ctx, nacosTimeout)
+	defer cancel()
+	var err error
+	switch p.state, err = p.readState(nacosCtx); {
+	case err != nil:
+		p.warn(err)
+	case p.isBypassing:
+		p.warn(p.finishBypass(nacosCtx))
+	default:
 		p.warn(p.handleAction(nacosCtx))
 		p.warn(p.steerRelease(nacosCtx))
 		p.warn(p.changeMembers(nacosCtx))
 	}
 	p.warn(p.pauseTemplates(ctx))
 	p.warn(p.applyColors(ctx))
+	p.warn(p.limitBudgets(ctx))
 	p.warn(p.prune(ctx))
 	p.observe(nacosCtx)
 }
@@ -66,6 +92,11 @@ func (p *pass) readState(ctx context.Context) (*session.State, error) {
 		return nil, fmt.Errorf("cannot read the channel in Nacos: %w", err)
 	}
 	if !p.view.WasInRelease() {
+		if state.Channel == nil && len(p.view.Code().Blue) > 0 { // an empty Nacos may be the wrong one
+			if err := p.checkReports(ctx); err != nil {
+				return nil, fmt.Errorf("the channel is missing in Nacos: %w; check the Helm values below nacos", err)
+			}
+		}
 		return state, nil
 	}
 	if err = p.session.Store.CheckLost(ctx, p.object.Name); err == nil && state.IsIdle() {
@@ -79,14 +110,21 @@ func (p *pass) readState(ctx context.Context) (*session.State, error) {
 
 // confirmReleaseEnd returns an error for the signs of a data loss that no process can report.
 func (p *pass) confirmReleaseEnd(ctx context.Context, state *session.State) error {
+	err := p.checkReports(ctx)
+	if err == nil && state.Channel == nil {
+		return errors.New("the channel is missing in Nacos; run bluegreen restore with the last backup, or bluegreen channel create")
+	}
+	return err
+}
+
+// checkReports returns an error if the channel has ready pods, and Nacos knows none of them.
+func (p *pass) checkReports(ctx context.Context) error {
 	reports, err := p.session.Store.Agents(ctx)
 	switch {
 	case err != nil:
 		return fmt.Errorf("cannot read the reports in Nacos: %w", err)
 	case p.view.AreAllReportsMissing(reports):
 		return errors.New("none of the ready pods reports to Nacos")
-	case state.Channel == nil:
-		return errors.New("the channel is missing in Nacos; run bluegreen restore with the last backup, or bluegreen channel create")
 	}
 	return nil
 }
@@ -144,15 +182,25 @@ func (p *pass) readTemplate(ctx context.Context, t *template) (err error) {
 			return fmt.Errorf("its colour needs the name %s, which another Deployment has; rename that one", other.Name)
 		}
 	}
-	if t.snapshot, err = p.scope.Snapshot(ctx, t.Deployment); err != nil {
+	if t.snapshot, err = p.scope.Snapshot(ctx, p.object, t.Deployment); err != nil {
 		return err
 	}
-	name := t.snapshot.Service
-	if t.service != nil && t.service.Name != name {
-		return fmt.Errorf("its service was %s and is now %s; remove it from the list before you rename the service", t.service.Name, name)
+	switch {
+	case t.service == nil:
+		if err := p.scope.CheckAdoptable(ctx, t.Deployment, &t.snapshot.Revision); err != nil {
+			return err
+		}
+	case !t.snapshot.NamesService:
+		t.snapshot.Service = t.service.Name
+	case t.service.Name != t.snapshot.Service && !t.service.IsAdopting():
+		return fmt.Errorf("its service was %s and is now %s; remove it from the list before you rename the service", t.service.Name, t.snapshot.Service)
 	}
+	return p.checkUniqueService(t)
+}
+
+func (p *pass) checkUniqueService(t *template) error {
 	if other := p.otherTemplateOf(t); other != "" {
-		return fmt.Errorf("service %s is made from Deployment %s already; a service has one Deployment", name, other)
+		return fmt.Errorf("service %s is made from Deployment %s already; a service has one Deployment", t.snapshot.Service, other)
 	}
 	return nil
 }
@@ -162,7 +210,7 @@ func (p *pass) otherTemplateOf(t *template) string {
 	if other := p.view.Services[t.snapshot.Service]; other != nil && other != t.service {
 		return other.TemplateName
 	}
-	if i := slices.IndexFunc(p.templates, func(o *template) bool { return o.snapshot.Service == t.snapshot.Service }); i >= 0 {
+	if i := slices.IndexFunc(p.templates, func(o *template) bool { return o != t && o.snapshot.Service == t.snapshot.Service }); i >= 0 {
 		return p.templates[i].Name
 	}
 	return ""
@@ -180,5 +228,5 @@ func (p *pass) isReleased(t *template) bool {
 
 // isLeaving reports whether the service must go back to its template.
 func (p *pass) isLeaving(s *cluster.Service) bool {
-	return p.isDeleted || s.Template != nil && !slices.Contains(p.object.Spec.Deployments, s.TemplateName) || s.Template == nil && s.IsAdopting()
+	return s.Template != nil && !slices.Contains(p.object.Spec.Deployments, s.TemplateName) || s.Template == nil && s.IsAdopting()
 }

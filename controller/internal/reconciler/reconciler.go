@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
@@ -57,16 +58,21 @@ type channel struct {
 	scope     *cluster.Scope
 	session   *session.Session
 	collector collector
+	syncTimer syncTimer
 	status    statusWriter
 }
 
-// Register adds the reconciler to a manager.
-func (r *Reconciler) Register(m manager.Manager) error {
-	err := builder.ControllerManagedBy(m).
+// Register adds the reconciler to a manager. It does not wait until the informers are loaded.
+func (r *Reconciler) Register(m manager.Manager, deployments []cache.Informer) error {
+	b := builder.ControllerManagedBy(m).
 		For(&v1alpha1.Channel{}, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}))).
-		Watches(&appsv1.Deployment{}, handler.EnqueueRequestsFromMapFunc(r.channelsOf), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		WithOptions(controller.Options{MaxConcurrentReconciles: workers}).
-		Complete(r)
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers})
+	for _, informer := range deployments {
+		b = b.WatchesRawSource(&source.Informer{
+			Informer: informer, Handler: handler.EnqueueRequestsFromMapFunc(r.channelsOf), Predicates: []predicate.Predicate{predicate.GenerationChangedPredicate{}},
+		})
+	}
+	err := b.Complete(r)
 	return errors.Join(err, m.Add(manager.RunnableFunc(func(ctx context.Context) error {
 		<-ctx.Done()
 		r.Close()
@@ -108,7 +114,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	c := r.channelOf(req.NamespacedName)
-	if err := r.Session.Policy.CheckChannel(object.Namespace, object.Name); err != nil {
+	if err := r.Session.Policy.CheckChannel(object.Namespace, object.Name); err != nil && object.DeletionTimestamp == nil {
 		return reconcile.Result{}, c.status.write(ctx, object, &findings{invalid: []error{err}})
 	}
 	if object.DeletionTimestamp != nil && !controllerutil.ContainsFinalizer(object, finalizer) {
@@ -117,11 +123,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, req reconcile.Request) (reco
 	if err := r.editFinalizers(ctx, object, controllerutil.AddFinalizer); err != nil {
 		return reconcile.Result{}, err
 	}
-	view, err := c.scope.Read(ctx)
-	if err != nil {
-		return reconcile.Result{}, err
-	}
-	p := &pass{channel: c, object: object, view: view, policy: r.Session.Policy}
+	p := &pass{channel: c, object: object, policy: r.Session.Policy}
 	p.run(ctx)
 	if p.isRemoved {
 		return reconcile.Result{}, client.IgnoreNotFound(r.editFinalizers(ctx, object, controllerutil.RemoveFinalizer))

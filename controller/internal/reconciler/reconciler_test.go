@@ -5,12 +5,18 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
 	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -110,4 +116,92 @@ func TestExitedPodIsDeadUnlessItsNodeIsUnreachable(t *testing.T) {
 	if got, want := f.view().Inventory().Alive[serviceName], []string{"blue"}; !slices.Equal(got, want) {
 		t.Errorf("got the live hosts %q, want %q", got, want)
 	}
+}
+
+func TestOnlyAReleaseOrAnEditRewritesThePodsOfAColor(t *testing.T) {
+	f := newFixture(t)
+	spread := []corev1.TopologySpreadConstraint{{LabelSelector: &metav1.LabelSelector{}}}
+	f.editTemplate(func(s *appsv1.DeploymentSpec) { s.Template.Spec.TopologySpreadConstraints = spread })
+	f.deploy(sdk.Green, "v1", idleScale)
+	f.deploy(sdk.Blue, "v1", idleScale)
+	blue, green := f.view().Deployments["order-blue"].DeepCopy(), f.view().Deployments["order-green"].DeepCopy()
+	blue.Spec.Template.Spec.Affinity, blue.Spec.Template.Spec.TopologySpreadConstraints = nil, spread // as the released controller wrote it
+	green.Spec.Template.Spec.Containers[0].Image = "order:edited"
+	must(t, errors.Join(f.client.Update(t.Context(), blue), f.client.Update(t.Context(), green)))
+	f.reconciler.Env = []corev1.EnvVar{{Name: "BLUE_GREEN_NACOS_NAMESPACE", Value: "empty"}}
+
+	if status := f.reconcile(); status.Phase != phaseUnknown || !meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionOutdated) {
+		t.Errorf("got the status %+v, want an unknown phase and outdated pods", status)
+	}
+	if got := f.view().Deployments["order-blue"].Spec.Template; !equality.Semantic.DeepEqual(got, blue.Spec.Template) {
+		t.Errorf("got the pod template %+v, want %+v", got, blue.Spec.Template)
+	}
+	f.checkColors("2×order:v1 2×order:v1")
+}
+
+func TestImportedVariablesReplaceTheSettingsOfTheController(t *testing.T) {
+	f := newFixture(t)
+	f.scope.Env = []corev1.EnvVar{{Name: "BLUE_GREEN_NACOS_ADDR", Value: "a"}, {Name: "BLUE_GREEN_NACOS_GROUP", Value: "b"}}
+	must(t, f.client.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: named("common"), Data: map[string]string{"NACOS_ADDR": "own"}}))
+	f.editTemplate(func(s *appsv1.DeploymentSpec) {
+		s.Template.Spec.Containers[0].EnvFrom = []corev1.EnvFromSource{{Prefix: "BLUE_GREEN_", ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: "common"}}}}
+	})
+	f.deploy(sdk.Blue, "v1", idleScale)
+	if got := f.view().Deployments["order-blue"].Spec.Template.Spec.Containers[0].Env; slices.Contains(got, f.scope.Env[0]) || !slices.Contains(got, f.scope.Env[1]) {
+		t.Errorf("got the variables %v, want the group without the address", got)
+	}
+}
+
+func TestDeployNowChangesBothColorsWithoutNacos(t *testing.T) {
+	f := newFixture(t)
+	f.deploy(sdk.Green, "v1", rampScale)
+	f.deploy(sdk.Blue, "v2", rampScale)
+	f.nacos.SetError(errors.New("connection refused"))
+	f.editTemplate(func(s *appsv1.DeploymentSpec) { s.Template.Spec.Containers[0].Image = "order:fix" })
+	f.editObject(func(ch *v1alpha1.Channel) {
+		ch.Annotations = map[string]string{v1alpha1.AnnotationAction: v1alpha1.ActionDeployNow}
+	})
+	for range 3 {
+		if got := f.reconcile().Phase; got != phaseReplacing {
+			t.Errorf("got the phase %s, want %s", got, phaseReplacing)
+		}
+		f.checkColors("1×order:fix 4×order:fix")
+	}
+	if got := f.object().Annotations; len(got) > 0 {
+		t.Errorf("got the annotations %v, want none", got)
+	}
+}
+
+func TestDeletionEndsWithoutNacosAndWithoutPods(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newIdleFixture(t)
+		f.reconcile()
+		f.nacos.SetError(errors.New("connection refused"))
+		object := f.object()
+		must(t, f.client.Delete(t.Context(), object))
+		f.reconcile()
+		f.checkColors("2×order:v1 2×order:v1")
+		time.Sleep(removalLimit + time.Second)
+		f.reconcile()
+		f.reconcile()
+		if err := f.client.Get(t.Context(), client.ObjectKeyFromObject(object), object); !apierrors.IsNotFound(err) || f.view().Deployments[serviceName].Spec.Paused {
+			t.Errorf("got the status %+v and the error %v, want no Channel and a resumed template", object.Status, err)
+		}
+	})
+}
+
+func TestNewSyncIDHidesTheResultOfEarlierManifests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newIdleFixture(t)
+		f.editObject(func(ch *v1alpha1.Channel) {
+			ch.Spec.SyncID, ch.Spec.Deployments = "2", []string{serviceName, "missing"}
+		})
+		for _, isStalled := range []bool{false, true} {
+			got := f.reconcile().Conditions
+			if meta.IsStatusConditionTrue(got, v1alpha1.ConditionStalled) != isStalled || meta.IsStatusConditionTrue(got, v1alpha1.ConditionReconciling) == isStalled {
+				t.Errorf("got the conditions %+v, want stalled = %v, and otherwise reconciling", got, isStalled)
+			}
+			time.Sleep(defaultCollect)
+		}
+	})
 }

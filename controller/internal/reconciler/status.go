@@ -24,6 +24,7 @@ import (
 
 const (
 	maxBlockers = 10
+	maxOutdated = 4    // leaves room for the advice
 	maxText     = 1000 // bytes; an event has room for 1,024
 )
 
@@ -75,6 +76,9 @@ func (w *statusWriter) emitProgress(object *v1alpha1.Channel, next *v1alpha1.Cha
 	if last := &w.last; next.Phase != last.Phase || next.State != last.State || next.Share != last.Share {
 		w.emit(object, corev1.EventTypeNormal, next.Phase, meta.FindStatusCondition(next.Conditions, v1alpha1.ConditionProgressing).Message)
 	}
+	if c := meta.FindStatusCondition(next.Conditions, v1alpha1.ConditionOutdated); c != nil && c.Status == metav1.ConditionTrue && !meta.IsStatusConditionTrue(w.last.Conditions, c.Type) {
+		w.emit(object, corev1.EventTypeWarning, c.Reason, c.Message)
+	}
 	was, is := meta.FindStatusCondition(w.last.Conditions, v1alpha1.ConditionHealthy), meta.FindStatusCondition(next.Conditions, v1alpha1.ConditionHealthy)
 	switch {
 	case was != nil && was.Status == is.Status:
@@ -117,6 +121,13 @@ func (f *findings) fill(s *v1alpha1.ChannelStatus, generation int64) {
 		f.fillRelease(s)
 	}
 	conditions = append(conditions, f.progressing(s), f.healthy(s), f.ready(s))
+	conditions = append(conditions, f.kstatusConditions(f.ready(s))...)
+	if f.observed != nil {
+		s.Templates, conditions = f.observed, append(conditions, f.outdatedPods())
+		if !f.isSyncing {
+			s.SyncID = f.syncID
+		}
+	}
 	for _, c := range conditions {
 		c.ObservedGeneration, c.Message = generation, shorten(c.Message)
 		meta.SetStatusCondition(&s.Conditions, c)
@@ -127,8 +138,8 @@ func (f *findings) fillRelease(s *v1alpha1.ChannelStatus) {
 	s.Release, s.State, s.Share, s.Verdict = "", "", "", ""
 	if rec := f.state.Record; rec != nil {
 		s.Release, s.State, s.Verdict = rec.Release(), string(rec.State.Status), shorten(rec.LastVerdict())
-		if rec.State.IsRollback() && rec.State.Over() {
-			s.State = "rolled-back"
+		if rec.State.Over() {
+			s.State = strings.ReplaceAll(rec.State.StatusText(), " ", "-")
 		}
 	}
 	if ch := f.state.Channel; ch != nil && ch.IsActive() {
@@ -165,13 +176,23 @@ func (f *findings) blocked(blockers []string) metav1.Condition {
 	return newCondition(v1alpha1.ConditionBlocked, false, "NoBlockers", "")
 }
 
+func (f *findings) outdatedPods() metav1.Condition {
+	if len(f.outdated) == 0 {
+		return newCondition(v1alpha1.ConditionOutdated, false, "UpToDate", "")
+	}
+	all := slices.Compact(slices.Sorted(slices.Values(f.outdated)))
+	return newCondition(v1alpha1.ConditionOutdated, true, "OutdatedValues", strings.Join(all[:min(len(all), maxOutdated)], "; ")+
+		"; a restart keeps these values until the next release; to deploy all templates with the new values now, "+adviceDeployNow)
+}
+
 var phaseTexts = map[string]string{
 	phaseAdopting:   "the colours replace the pods of the Deployments",
 	phaseIdle:       "no release is in progress",
 	phaseCollecting: "the templates have changed; the controller waits for more changes",
+	phaseReplacing:  "both colours get the templates without a release",
 	phaseRemoving:   "the pods of the Deployments replace the colours",
 	phaseManual:     "an operator runs a release without the controller; both colours have all replicas",
-	phaseUnknown:    "the state of the channel in Nacos is unknown; both colours keep their code and capacity",
+	phaseUnknown:    "the state of the channel is unknown; both colours keep their code and capacity",
 }
 
 func (f *findings) progressing(s *v1alpha1.ChannelStatus) metav1.Condition {
@@ -234,7 +255,7 @@ func (f *findings) ready(s *v1alpha1.ChannelStatus) metav1.Condition {
 		reason = "TakenBack"
 	case s.State == string(run.Failed) || s.State == string(run.Aborted):
 		reason = capitalize(s.State)
-	case s.Phase == phaseIdle && len(s.Blockers) == 0:
+	case s.Phase == phaseIdle && len(s.Blockers) == 0 && f.runsTemplates:
 		return newCondition(v1alpha1.ConditionReady, true, phaseIdle, "both colours run the templates")
 	case s.Phase == phaseIdle:
 		reason = "Blocked"

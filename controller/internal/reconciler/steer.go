@@ -64,7 +64,7 @@ func (p *pass) steerRelease(ctx context.Context) error {
 	switch {
 	case d.Input == "" && !d.Begin:
 		return p.continueAfterPods(ctx)
-	case !last.IsRunning() && (p.isDeleted || p.isChangingMembers()), d.Begin && p.isDeleted:
+	case !last.IsRunning() && p.isChangingMembers():
 		return nil
 	case !isCollected:
 		p.isCollecting = true
@@ -111,9 +111,13 @@ func (p *pass) begin(ctx context.Context, s release.Situation) error {
 	if err != nil {
 		return fmt.Errorf("cannot read the reports in Nacos: %w", err)
 	}
+	change := release.ChangeOf(s, p.state.Channel, p.plan.First)
 	for _, t := range p.templates {
 		if !p.isReleased(t) {
 			continue
+		}
+		if t.Replicas() == 0 {
+			change.ScaledToZero = append(change.ScaledToZero, t.snapshot.Service)
 		}
 		if t.service == nil {
 			if err := t.checkOwnership(reports); err != nil {
@@ -125,7 +129,7 @@ func (p *pass) begin(ctx context.Context, s release.Situation) error {
 		}
 	}
 	name := time.Now().UTC().Format("20060102-150405")
-	text, err := release.PlanText(p.object, name, release.ChangeOf(s, p.state.Channel, p.plan.First))
+	text, err := release.PlanText(p.object, name, change)
 	if err == nil {
 		_, err = p.session.Runner.Replace(ctx, text, "")
 	}
@@ -176,7 +180,7 @@ func (p *pass) handleAction(ctx context.Context) error {
 	var err error
 	switch {
 	case !slices.Contains(run.OperatorInputs, in):
-		err = fmt.Errorf("%w: want one of %v", run.ErrIllegal, run.OperatorInputs)
+		err = fmt.Errorf("%w: want %s or one of %v", run.ErrIllegal, v1alpha1.ActionDeployNow, run.OperatorInputs)
 	case rec == nil:
 		err = fmt.Errorf("%w: the channel has had no release", run.ErrIllegal)
 	case slices.ContainsFunc(rec.Log, func(c run.Change) bool { return c.Why == why }):
@@ -190,6 +194,11 @@ func (p *pass) handleAction(ctx context.Context) error {
 	} else if err != nil {
 		return fmt.Errorf("action %s: %w", text, err)
 	}
+	return p.removeAction(ctx, text)
+}
+
+// removeAction removes the annotation with the action, if it still has the text.
+func (p *pass) removeAction(ctx context.Context, text string) error {
 	path := "/metadata/annotations/" + v1alpha1.Group + "~1action"
 	patch, err := json.Marshal([]map[string]string{{"op": "test", "path": path, "value": text}, {"op": "remove", "path": path}})
 	if err != nil {

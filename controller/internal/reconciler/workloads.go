@@ -1,6 +1,7 @@
 package reconciler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -53,13 +54,13 @@ func (p *pass) applyColors(ctx context.Context) error {
 // takes a deployment back. A Deployment that a user has deleted is created again: with the code of
 // the release, or otherwise with the code of the other colour.
 func (p *pass) wantedCode(color sdk.Color, d *session.Deployment) release.Code {
-	if d != nil && d.Color == color {
+	if d != nil && d.Color == color && !p.isDeleted {
 		return d.Code
 	}
 	running := p.view.Code()
 	code := release.Code{}
 	switch {
-	case p.state == nil:
+	case p.state == nil, p.isBypassing:
 	case p.state.Progress.IsRunning():
 		progress := p.state.Progress
 		if progress.IsAborted() && color != progress.Plan.First {
@@ -79,7 +80,7 @@ func (p *pass) applyColor(ctx context.Context, color sdk.Color, service, version
 	if err != nil {
 		return err
 	}
-	target := cluster.Target{Color: color, Revision: r}
+	target := cluster.Target{Color: color, Revision: r, BypassesRelease: p.isBypassing}
 	switch s := p.view.Services[service]; {
 	case p.state != nil:
 		target.Scale = p.state.Scale()
@@ -91,13 +92,17 @@ func (p *pass) applyColor(ctx context.Context, color sdk.Color, service, version
 	return p.scope.Apply(ctx, p.view, target)
 }
 
+func (p *pass) limitBudgets(ctx context.Context) error {
+	return p.scope.LimitBudgets(ctx, p.view, release.TrafficOf(cmp.Or(p.state, &session.State{}).Channel))
+}
+
 // prune deletes the revisions that neither run nor are needed for a rollback. Without the record of a
 // release it deletes nothing: Nacos may have lost the record, and a restore brings it back.
 func (p *pass) prune(ctx context.Context) error {
-	if p.state == nil || p.state.Record == nil || !p.state.IsIdle() || p.hasSteered || p.isAdopting || p.isDeleted {
+	if p.state == nil || p.state.Record == nil || !p.state.IsIdle() || p.hasSteered || p.isAdopting || p.isBypassing {
 		return nil
 	}
-	var versions []string
+	versions := slices.Clone(p.view.OrphanedVersions)
 	for _, s := range p.view.Services {
 		versions = append(versions, s.Colors.Blue.Version(), s.Colors.Green.Version())
 	}

@@ -37,7 +37,7 @@ func Decide(s Situation) Decision {
 	switch {
 	case runs(s.Templates):
 		return Decision{}
-	case last == nil:
+	case last == nil, last.State.IsAbandoned:
 	case last.State.Status == run.Completed && runs(last.New()) && maps.Equal(s.Templates, last.Old()):
 		return Decision{Input: run.Rollback}
 	case last.State.Status == run.GivenUp && maps.Equal(s.Templates, last.New()) && !s.WasReverted:
@@ -69,9 +69,10 @@ func decideInRelease(templates Code, p *Progress) Decision {
 
 // Change says what a release deploys.
 type Change struct {
-	From, To    Code
-	Services    []string // those of both From and To whose version differs
-	Add, Remove []string
+	From, To     Code
+	Services     []string // those of both From and To whose version differs
+	Add, Remove  []string
+	ScaledToZero []string
 }
 
 // ChangeOf returns the change of the release that begins in the situation. first is the colour that

@@ -103,6 +103,13 @@ func PlanText(ch *v1alpha1.Channel, name string, c Change) (string, error) {
 	setListIfNotEmpty(deploy, "services", c.Services)
 	setListIfNotEmpty(fields, "add", c.Add)
 	setListIfNotEmpty(fields, "remove", c.Remove)
+	if len(c.ScaledToZero) > 0 { // otherwise a rollback would take these services for lost
+		replicas := map[string]int{}
+		for _, service := range c.ScaledToZero {
+			replicas[service] = 0
+		}
+		fields["replicas"] = replicas
+	}
 	text, err := yaml.Marshal(fields)
 	return string(text), err
 }

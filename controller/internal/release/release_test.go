@@ -107,7 +107,7 @@ func TestDecide(t *testing.T) {
 func TestChangeListsChangedAddedAndRemovedServices(t *testing.T) {
 	from, to := Code{"a": "1", "b": "1", "c": "1"}, Code{"a": "1", "b": "2", "d": "1"}
 	got := ChangeOf(Situation{Templates: to, Running: sdk.Both(from)}, &sdk.Channel{Services: []string{"a", "b", "c"}}, sdk.Blue)
-	if want := (Change{from, to, []string{"b"}, []string{"d"}, []string{"c"}}); !reflect.DeepEqual(got, want) {
+	if want := (Change{from, to, []string{"b"}, []string{"d"}, []string{"c"}, nil}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -2,6 +2,7 @@ package revision
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -63,13 +64,13 @@ func findConfigReferences(pod *corev1.PodSpec) (all []configReference) {
 }
 
 // copyConfigs makes the pod refer to copies of its ConfigMaps and Secrets, and returns the copies.
-func copyConfigs(channel string, pod *corev1.PodSpec, configs Configs) (copies []client.Object, err error) {
+func copyConfigs(ch *v1alpha1.Channel, pod *corev1.PodSpec, configs Configs) (copies []client.Object, err error) {
 	for _, ref := range findConfigReferences(pod) {
 		kind, copyOf := "ConfigMap", copyConfigMap
 		if ref.isSecret {
 			kind, copyOf = "Secret", copySecret
 		}
-		c, err := copyOf(channel, *ref.name, configs)
+		c, err := copyOf(ch, *ref.name, configs)
 		switch {
 		case apierrors.IsNotFound(err) && ref.isOptional != nil && *ref.isOptional:
 		case apierrors.IsNotFound(err):
@@ -87,28 +88,68 @@ func copyConfigs(channel string, pod *corev1.PodSpec, configs Configs) (copies [
 }
 
 // copyConfigMap returns nil if the pods use the ConfigMap itself.
-func copyConfigMap(channel, name string, configs Configs) (client.Object, error) {
+func copyConfigMap(ch *v1alpha1.Channel, name string, configs Configs) (client.Object, error) {
 	var from corev1.ConfigMap
 	// Kubernetes rotates the certificates in kube-root-ca.crt.
-	if err := configs(name, &from); err != nil || !isTracked(&from) || name == "kube-root-ca.crt" {
+	if err := configs(name, &from); err != nil || !isTracked(&from, true) || name == "kube-root-ca.crt" {
 		return nil, err
 	}
-	meta, err := metadataForCopy(channel, &from, from.Data, from.BinaryData)
+	meta, err := metadataForCopy(ch.Name, &from, from.Data, from.BinaryData)
 	return &corev1.ConfigMap{ObjectMeta: meta, Data: from.Data, BinaryData: from.BinaryData, Immutable: new(true)}, err
 }
 
 // copySecret returns nil if the pods use the Secret itself.
-func copySecret(channel, name string, configs Configs) (client.Object, error) {
+func copySecret(ch *v1alpha1.Channel, name string, configs Configs) (client.Object, error) {
 	var from corev1.Secret
-	if err := configs(name, &from); err != nil || !isTracked(&from) || from.Type == corev1.SecretTypeServiceAccountToken {
+	if err := configs(name, &from); err != nil || !isTracked(&from, ch.Spec.Secrets != v1alpha1.SecretsLive) || from.Type == corev1.SecretTypeServiceAccountToken {
 		return nil, err
 	}
 	// The hash is public. The UID keeps its readers from testing guesses of the content.
-	meta, err := metadataForCopy(channel, &from, from.UID, from.Type, from.Data)
+	meta, err := metadataForCopy(ch.Name, &from, from.UID, from.Type, from.Data)
 	return &corev1.Secret{ObjectMeta: meta, Type: from.Type, Data: from.Data, Immutable: new(true)}, err
 }
 
-func isTracked(o client.Object) bool { return o.GetAnnotations()[v1alpha1.AnnotationTrack] != "false" }
+func isTracked(o client.Object, byDefault bool) bool {
+	track := o.GetAnnotations()[v1alpha1.AnnotationTrack]
+	return track == "true" || byDefault && track != "false"
+}
+
+// ChangedSecrets returns the Secrets of which a running revision has another copy than the snapshot.
+func (s *Snapshot) ChangedSecrets(running *Revision) (names []string) {
+	originalOf := func(name string) string { return name[:max(0, len(name)-len("-")-hashLength)] }
+	for _, ref := range findConfigReferences(&running.Spec.Template.Spec) {
+		used := *ref.name
+		isReplaced := ref.isSecret && slices.Contains(running.Copies, used) && !slices.Contains(s.Copies, used)
+		if isReplaced && slices.ContainsFunc(s.Copies, func(name string) bool { return originalOf(name) == originalOf(used) }) {
+			names = append(names, originalOf(used))
+		}
+	}
+	return names
+}
+
+// IsSDKVariable reports whether the name is that of an environment variable of the SDK.
+func IsSDKVariable(name string) bool { return strings.HasPrefix(name, "BLUE_GREEN_") }
+
+// importedVariables returns [Revision.Imported]. It skips unreadable objects, which [copyConfigs] reports.
+func importedVariables(pod *corev1.PodSpec, configs Configs) map[string][]string {
+	imported := map[string][]string{}
+	for _, c := range Containers(pod) {
+		for _, from := range c.EnvFrom {
+			var keys []string
+			if m := new(corev1.ConfigMap); from.ConfigMapRef != nil && configs(from.ConfigMapRef.Name, m) == nil {
+				keys = slices.Sorted(maps.Keys(m.Data))
+			} else if s := new(corev1.Secret); from.SecretRef != nil && configs(from.SecretRef.Name, s) == nil {
+				keys = slices.Sorted(maps.Keys(s.Data))
+			}
+			for _, key := range keys {
+				if IsSDKVariable(from.Prefix + key) {
+					imported[c.Name] = append(imported[c.Name], from.Prefix+key)
+				}
+			}
+		}
+	}
+	return imported
+}
 
 // maxCopyPrefixLength leaves room for the hash in the longest name of an object.
 const maxCopyPrefixLength = 253 - len("-") - hashLength

@@ -3,6 +3,7 @@
 package revision
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -14,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -28,34 +30,41 @@ type Revision struct {
 	Spec appsv1.DeploymentSpec `json:"spec"`
 	// Copies has the names of these copies.
 	Copies []string `json:"copies,omitempty"`
+	// Labels has the labels of the template. They are not part of the version.
+	Labels map[string]string `json:"labels,omitempty"`
+	// Imported lists, by container, the variables of the SDK that come from envFrom.
+	Imported map[string][]string `json:"imported,omitempty"`
 }
 
 // Snapshot is a revision with the objects that its pods need.
 type Snapshot struct {
 	Revision
 	Objects []client.Object // immutable copies of ConfigMaps and Secrets
+	// NamesService means that the template names its service. Otherwise Service is the name of the Deployment.
+	NamesService bool
 }
 
 // Take returns the present revision of a Deployment in a channel.
-func Take(channel string, d *appsv1.Deployment, configs Configs) (Snapshot, error) {
-	s := Snapshot{Revision: Revision{Deployment: d.Name, Spec: *d.Spec.DeepCopy()}}
+func Take(ch *v1alpha1.Channel, d *appsv1.Deployment, configs Configs) (Snapshot, error) {
+	s := Snapshot{Revision: Revision{Deployment: d.Name, Labels: d.Labels, Spec: *d.Spec.DeepCopy()}}
 	s.Spec.Paused = false
 	pod := &s.Spec.Template.Spec
 	main := MainContainer(d.Name, s.Spec.Template.Annotations, pod)
 	var err error
-	if s.Service, err = serviceName(d.Name, main); err != nil {
+	if s.Service, err = serviceName(s.Spec.Template.Annotations[v1alpha1.AnnotationService], main); err != nil {
 		return s, err
 	}
+	s.NamesService, s.Service, s.Imported = s.Service != "", cmp.Or(s.Service, d.Name), importedVariables(pod, configs)
 	if err := checkVariables(pod); err != nil {
 		return s, err
 	}
-	if s.Objects, err = copyConfigs(channel, pod, configs); err != nil {
+	if s.Objects, err = copyConfigs(ch, pod, configs); err != nil {
 		return s, err
 	}
 	for _, o := range s.Objects {
 		s.Copies = append(s.Copies, o.GetName())
 	}
-	sum, err := hash(channel, d.Name, s.Spec.Selector, s.Spec.Template)
+	sum, err := hash(ch.Name, d.Name, s.Spec.Selector, s.Spec.Template)
 	s.Version = imageTag(main.Image) + "-" + sum
 	return s, err
 }
@@ -71,7 +80,7 @@ func MainContainer(deployment string, annotations map[string]string, pod *corev1
 	return &pod.Containers[0] // the API server refuses a pod without containers
 }
 
-func serviceName(deployment string, main *corev1.Container) (string, error) {
+func serviceName(annotated string, main *corev1.Container) (string, error) {
 	for _, v := range slices.Backward(main.Env) { // the last entry counts
 		switch {
 		case v.Name != sdk.EnvService:
@@ -81,7 +90,7 @@ func serviceName(deployment string, main *corev1.Container) (string, error) {
 			return strings.TrimSpace(v.Value), nil
 		}
 	}
-	return deployment, nil
+	return annotated, nil
 }
 
 // checkVariables refuses a template that belongs to one colour or to a lane.

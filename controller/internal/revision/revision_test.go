@@ -1,17 +1,20 @@
 package revision
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 )
 
 func TestVersionChangesOnlyWithTheCodeAndItsConfiguration(t *testing.T) {
+	ch := &v1alpha1.Channel{ObjectMeta: metav1.ObjectMeta{Name: "checkout"}}
 	take := func(edit func(*appsv1.Deployment, *corev1.Secret)) Snapshot {
 		d, secret := &appsv1.Deployment{}, &corev1.Secret{Data: map[string][]byte{"key": []byte("a")}}
 		d.Name, secret.Name = "order", "login"
@@ -20,7 +23,7 @@ func TestVersionChangesOnlyWithTheCodeAndItsConfiguration(t *testing.T) {
 			Volumes:    []corev1.Volume{{VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "login"}}}},
 		}
 		edit(d, secret)
-		s, err := Take("checkout", d, func(_ string, into client.Object) error {
+		s, err := Take(ch, d, func(_ string, into client.Object) error {
 			if target, isSecret := into.(*corev1.Secret); isSecret {
 				secret.DeepCopyInto(target)
 			}
@@ -32,6 +35,10 @@ func TestVersionChangesOnlyWithTheCodeAndItsConfiguration(t *testing.T) {
 		return s
 	}
 	base := take(func(*appsv1.Deployment, *corev1.Secret) {})
+	// With another hash, as after a change of the Kubernetes types, an upgrade of the controller releases all services.
+	if want := "v1-0c0fcb9763"; base.Version != want {
+		t.Errorf("got version %s, want %s as with the released controller", base.Version, want)
+	}
 	if used := base.Spec.Template.Spec.Volumes[0].Secret.SecretName; !strings.HasPrefix(base.Version, "v1-") || used == "login" || used != base.Objects[0].GetName() {
 		t.Errorf("got version %s with Secret %s, want the tag v1 and a copy of the Secret", base.Version, used)
 	}
@@ -40,11 +47,21 @@ func TestVersionChangesOnlyWithTheCodeAndItsConfiguration(t *testing.T) {
 	}
 	if s := take(func(_ *appsv1.Deployment, s *corev1.Secret) { s.Data["key"] = []byte("b") }); s.Version == base.Version {
 		t.Errorf("after a change of the Secret: got %s again", s.Version)
+	} else if got := s.ChangedSecrets(&base.Revision); !slices.Equal(got, []string{"login"}) {
+		t.Errorf("got the changed Secrets %q, want login", got)
 	}
 	untracked := take(func(_ *appsv1.Deployment, s *corev1.Secret) {
 		s.Annotations = map[string]string{v1alpha1.AnnotationTrack: "false"}
 	})
 	if len(untracked.Objects) > 0 {
 		t.Errorf("got the copies %v of a Secret that is not tracked", untracked.Copies)
+	}
+	ch.Spec.Secrets = v1alpha1.SecretsLive
+	for track, want := range map[string]string{"": untracked.Version, "true": base.Version} {
+		if s := take(func(_ *appsv1.Deployment, s *corev1.Secret) {
+			s.Annotations = map[string]string{v1alpha1.AnnotationTrack: track}
+		}); s.Version != want {
+			t.Errorf("live Secret with track=%q: got %s, want %s", track, s.Version, want)
+		}
 	}
 }

@@ -64,6 +64,24 @@ func (e *executor) Check(rec *run.Record) error {
 	return nil
 }
 
+var _ run.OutageReporter = (*executor)(nil)
+
+// DownServices implements [run.OutageReporter].
+func (e *executor) DownServices(ctx context.Context) (down sdk.PerColor[[]string], err error) {
+	v, err := e.scope.Read(ctx)
+	if err != nil {
+		return down, err
+	}
+	for _, s := range v.SortedServices() {
+		for _, color := range sdk.Colors {
+			if s.Colors.Of(color).IsDown() {
+				down = down.With(color, append(down.Of(color), s.Name))
+			}
+		}
+	}
+	return down, nil
+}
+
 // Prepare implements [run.Controller].
 func (e *executor) Prepare(ctx context.Context, rec *run.Record) error {
 	ctx, cancel := context.WithTimeout(ctx, rec.ParsedPlan().Deploy.Timeout)
@@ -155,8 +173,9 @@ func shortagesOf(v *cluster.View, s *State, colors []sdk.Color) (all []cluster.S
 	isLate := time.Since(s.Record.Since) >= waivedScaleUpLimit
 	for _, color := range colors {
 		for _, shortage := range v.Shortages(color, nil, s.Scale()) {
-			isHopeless := isLate || shortage.IsCrashing || shortage.IsStuck
-			if !isHopeless || !s.Record.IsWaived(shortage.Service, color) {
+			isHopeless := isLate || shortage.IsStuck || shortage.Service != "" && v.Services[shortage.Service].Colors.Of(color).IsDown()
+			isWaived := isHopeless && s.Record.IsWaived(shortage.Service, color)
+			if !isWaived && !isOldCodeDegraded(v, s, color, shortage) {
 				all = append(all, shortage)
 			}
 		}
@@ -164,12 +183,18 @@ func shortagesOf(v *cluster.View, s *State, colors []sdk.Color) (all []cluster.S
 	return all
 }
 
+// isOldCodeDegraded reports whether the shortage is that of old code which serves, but cannot keep all its
+// pods up. A wait would not help, and the release may be the fix.
+func isOldCodeDegraded(v *cluster.View, s *State, color sdk.Color, shortage cluster.Shortage) bool {
+	return shortage.IsDegraded && v.Services[shortage.Service].Colors.Of(color).Version() == s.Progress.Old()[shortage.Service]
+}
+
 // deploymentShortages returns the shortages that block a deployment. Old code that was down before
 // the release need not come up.
 func deploymentShortages(v *cluster.View, s *State, color sdk.Color, code release.Code) []cluster.Shortage {
 	return slices.DeleteFunc(v.Shortages(color, code, s.Scale()), func(shortage cluster.Shortage) bool {
 		_, wasDown := s.Record.Facts.Down[shortage.Service]
-		return wasDown && code[shortage.Service] == s.Progress.Old()[shortage.Service]
+		return wasDown && code[shortage.Service] == s.Progress.Old()[shortage.Service] || isOldCodeDegraded(v, s, color, shortage)
 	})
 }
 

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Package cluster starts a Kubernetes cluster for one test: the real etcd, API server, controller
-// manager and scheduler from PATH, and one node of package kubelet. It uses fixed ports, so the
+// manager and scheduler from PATH, and the nodes of package kubelet. It uses fixed ports, so the
 // process must have its own network namespace, and only one cluster may run at a time.
 //
 // Services have no endpoints, because Kubernetes refuses loopback addresses there.
@@ -52,7 +52,7 @@ type Cluster struct {
 	crashes chan error // gets an error for each program of the control plane that ends
 }
 
-// Start starts a cluster that runs until the end of the test. Its node can run the given images.
+// Start starts a cluster that runs until the end of the test. Its nodes can run the given images.
 func Start(t *testing.T, images map[string]kubelet.Image) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, crashes: make(chan error, len(Programs))}
@@ -109,7 +109,7 @@ func (c *Cluster) saveObjects() {
 		return
 	}
 	for file, args := range map[string]string{
-		"objects.yaml":  "get deployments,replicasets,pods,controllerrevisions,configmaps -A -o yaml",
+		"objects.yaml":  "get deployments,replicasets,pods,controllerrevisions,configmaps,pdb,hpa -A -o yaml",
 		"channels.yaml": "get channels -A -o yaml",
 		"events.log":    "get events -A --sort-by=.metadata.creationTimestamp",
 	} {

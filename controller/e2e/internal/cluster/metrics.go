@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -16,7 +17,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-const metricsAPI = "metrics.k8s.io/v1beta1"
+const (
+	metricsAPI         = "metrics.k8s.io/v1beta1"
+	externalMetricsAPI = "external." + metricsAPI
+)
 
 // metricsAPIManifests makes the API server forward the metrics API to a port on loopback.
 const metricsAPIManifests = `
@@ -27,27 +31,21 @@ spec: {type: ExternalName, externalName: 127.0.0.1}
 ---
 apiVersion: apiregistration.k8s.io/v1
 kind: APIService
-metadata: {name: v1beta1.metrics.k8s.io}
+metadata: {name: v1beta1.%[1]s}
 spec:
-  group: metrics.k8s.io
+  group: %[1]s
   version: v1beta1
-  service: {name: metrics, namespace: kube-system, port: %d}
+  service: {name: metrics, namespace: kube-system, port: %[2]d}
   insecureSkipTLSVerify: true
   groupPriorityMinimum: 100
   versionPriority: 100
 `
 
-// ServeMemoryMetrics serves the resource metrics API for autoscalers until the end of the test. The
-// pods that a query selects share the bytes that total returns, in equal parts.
-func (c *Cluster) ServeMemoryMetrics(total func() int64) {
+// ServeMemoryMetrics serves the resource metrics API for autoscalers until the end of the test. usage
+// returns the bytes of each pod, for the number of pods that a query selects.
+func (c *Cluster) ServeMemoryMetrics(usage func(pods int64) int64) {
 	c.t.Helper()
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /apis/"+metricsAPI, func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, metav1.APIResourceList{
-			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "APIResourceList"}, GroupVersion: metricsAPI,
-			APIResources: []metav1.APIResource{{Name: "pods", Namespaced: true, Kind: "PodMetrics", Verbs: []string{"list"}}},
-		})
-	})
 	mux.HandleFunc("GET /apis/"+metricsAPI+"/namespaces/{namespace}/pods", func(w http.ResponseWriter, r *http.Request) {
 		var pods corev1.PodList
 		selector, err := labels.Parse(r.FormValue("labelSelector"))
@@ -58,15 +56,39 @@ func (c *Cluster) ServeMemoryMetrics(total func() int64) {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}
-		writeJSON(w, map[string]any{"apiVersion": metricsAPI, "kind": "PodMetricsList", "items": divideMemoryAmongPods(pods.Items, total())})
+		writeJSON(w, map[string]any{"apiVersion": metricsAPI, "kind": "PodMetricsList", "items": memoryOfPods(pods.Items, usage)})
+	})
+	c.serveAPI(mux, metricsAPI, "pods", "PodMetrics")
+}
+
+// ServeQueueMetric serves the external metric "queue", as KEDA does, until the end of the test.
+func (c *Cluster) ServeQueueMetric(length func() int64) {
+	c.t.Helper()
+	const kind = "ExternalMetricValueList"
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /apis/"+externalMetricsAPI+"/namespaces/{namespace}/queue", func(w http.ResponseWriter, _ *http.Request) {
+		item := map[string]any{"metricName": "queue", "timestamp": metav1.Now(), "value": length()}
+		writeJSON(w, map[string]any{"apiVersion": externalMetricsAPI, "kind": kind, "items": []any{item}})
+	})
+	c.serveAPI(mux, externalMetricsAPI, "queue", kind)
+}
+
+// serveAPI adds an API with one resource to the API server.
+func (c *Cluster) serveAPI(mux *http.ServeMux, api, name, kind string) {
+	c.t.Helper()
+	mux.HandleFunc("GET /apis/"+api, func(w http.ResponseWriter, _ *http.Request) {
+		writeJSON(w, metav1.APIResourceList{
+			TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "APIResourceList"}, GroupVersion: api,
+			APIResources: []metav1.APIResource{{Name: name, Namespaced: true, Kind: kind, Verbs: []string{"list"}}},
+		})
 	})
 	server := httptest.NewTLSServer(mux)
 	c.t.Cleanup(server.Close)
-	c.MustRun(fmt.Sprintf(metricsAPIManifests, server.Listener.Addr().(*net.TCPAddr).Port), "kubectl", "apply", "-f", "-")
+	c.MustRun(fmt.Sprintf(metricsAPIManifests, strings.TrimSuffix(api, "/v1beta1"), server.Listener.Addr().(*net.TCPAddr).Port), "kubectl", "apply", "-f", "-")
 }
 
-// divideMemoryAmongPods returns the metrics of the pods that are not being deleted.
-func divideMemoryAmongPods(pods []corev1.Pod, total int64) (metrics []map[string]any) {
+// memoryOfPods returns the metrics of the pods that are not being deleted.
+func memoryOfPods(pods []corev1.Pod, bytes func(pods int64) int64) (metrics []map[string]any) {
 	var running []corev1.Pod
 	for _, pod := range pods {
 		if pod.DeletionTimestamp == nil {
@@ -74,7 +96,7 @@ func divideMemoryAmongPods(pods []corev1.Pod, total int64) (metrics []map[string
 		}
 	}
 	for _, pod := range running {
-		usage := corev1.ResourceList{corev1.ResourceMemory: *resource.NewQuantity(total/int64(len(running)), resource.DecimalSI)}
+		usage := corev1.ResourceList{corev1.ResourceMemory: *resource.NewQuantity(bytes(int64(len(running))), resource.DecimalSI)}
 		metrics = append(metrics, map[string]any{
 			"metadata": metav1.ObjectMeta{Name: pod.Name, Namespace: pod.Namespace}, "timestamp": metav1.Now(), "window": "1s",
 			"containers": []map[string]any{{"name": pod.Spec.Containers[0].Name, "usage": usage}},

@@ -52,7 +52,7 @@ func (w *worker) commandLine(image Image, env environment) []string {
 }
 
 func (w *worker) resolveEnv(ctx context.Context, image Image) (environment, error) {
-	env := environment{"PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": "/", "HOSTNAME": w.pod.Name}
+	env := environment{"PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": "/", "HOSTNAME": w.pod.Name, "POD_IP": w.pod.Status.PodIP}
 	for _, variable := range slices.Concat(image.Env, w.Env) {
 		name, value, _ := strings.Cut(variable, "=")
 		env[name] = value
@@ -112,7 +112,7 @@ func (w *worker) resolveVariable(ctx context.Context, env environment, variable 
 func (w *worker) downwardAPIFields() map[string]string {
 	fields := map[string]string{
 		"metadata.name": w.pod.Name, "metadata.namespace": w.pod.Namespace, "metadata.uid": string(w.pod.UID),
-		"spec.nodeName": nodeName, "status.podIP": w.pod.Status.PodIP,
+		"spec.nodeName": w.pod.Spec.NodeName, "status.podIP": w.pod.Status.PodIP,
 	}
 	for key, value := range w.pod.Labels {
 		fields["metadata.labels['"+key+"']"] = value

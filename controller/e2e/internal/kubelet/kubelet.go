@@ -1,12 +1,12 @@
 //go:build linux
 
 // Package kubelet stands in for the kubelet of a cluster that has no container runtime. It registers
-// one node and runs the pods of that node as local processes.
+// five nodes and runs their pods as local processes.
 //
 // A pod has its own host name, root file system and address 127.10.x.y, but it shares the network
-// with all other pods. Its program must therefore listen on the pod's address. The package supports
+// with all other pods. Its program must therefore listen on the address in POD_IP. The package supports
 // variables, volumes, the service account token, readiness probes, restarts and the grace period.
-// It runs only the first container, ignores users, limits and liveness probes, and does not update
+// It runs only the last container, ignores users, limits and liveness probes, and does not update
 // the volumes of a running container.
 package kubelet
 
@@ -28,7 +28,7 @@ import (
 )
 
 const (
-	nodeName      = "node-1"
+	nodeCount     = 5
 	leaseInterval = 10 * time.Second
 )
 
@@ -49,7 +49,7 @@ type Config struct {
 	Log       *slog.Logger
 }
 
-// Kubelet runs the pods of one node. Its methods may be called concurrently.
+// Kubelet runs the pods of all nodes. Its methods may be called concurrently.
 type Kubelet struct {
 	Config
 	cancel     context.CancelFunc
@@ -59,13 +59,17 @@ type Kubelet struct {
 	workers map[types.UID]*worker
 }
 
-// Start registers the node and runs its pods until [Kubelet.Stop]. The program must call
+// Start registers the nodes and runs their pods until [Kubelet.Stop]. The program must call
 // [RunContainerIfAsked] when it starts.
 func Start(ctx context.Context, cfg Config) (*Kubelet, error) {
 	k := &Kubelet{Config: cfg, workers: map[types.UID]*worker{}}
-	lease, err := k.registerNode(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("failed to register the node: %w", err)
+	var leases []*coordinationv1.Lease
+	for i := range nodeCount {
+		lease, err := k.registerNode(ctx, fmt.Sprint("node-", i+1), fmt.Sprint("zone-", i%2+1))
+		if err != nil {
+			return nil, fmt.Errorf("failed to register a node: %w", err)
+		}
+		leases = append(leases, lease)
 	}
 	pods, err := cfg.Informers.GetInformer(ctx, &corev1.Pod{})
 	if err != nil {
@@ -81,7 +85,9 @@ func Start(ctx context.Context, cfg Config) (*Kubelet, error) {
 		k.cancel()
 		return nil, fmt.Errorf("failed to watch pods: %w", err)
 	}
-	k.goroutines.Go(func() { k.renewLease(ctx, lease) })
+	for _, lease := range leases {
+		k.goroutines.Go(func() { k.renewLease(ctx, lease) })
+	}
 	return k, nil
 }
 
@@ -102,12 +108,12 @@ func (k *Kubelet) Kill(pod *corev1.Pod) bool {
 	return w != nil && w.kill()
 }
 
-func (k *Kubelet) registerNode(ctx context.Context) (*coordinationv1.Lease, error) {
+func (k *Kubelet) registerNode(ctx context.Context, nodeName, zone string) (*coordinationv1.Lease, error) {
 	capacity := corev1.ResourceList{
 		corev1.ResourceCPU: resource.MustParse("64"), corev1.ResourceMemory: resource.MustParse("256Gi"), corev1.ResourcePods: resource.MustParse("250"),
 	}
 	node := &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{Name: nodeName, Labels: map[string]string{corev1.LabelHostname: nodeName}},
+		ObjectMeta: metav1.ObjectMeta{Name: nodeName, Labels: map[string]string{corev1.LabelHostname: nodeName, corev1.LabelTopologyZone: zone}},
 		Status: corev1.NodeStatus{Capacity: capacity, Allocatable: capacity, Conditions: []corev1.NodeCondition{{
 			Type: corev1.NodeReady, Status: corev1.ConditionTrue, Reason: "KubeletReady", LastHeartbeatTime: metav1.Now(), LastTransitionTime: metav1.Now(),
 		}}},
@@ -132,11 +138,11 @@ func (k *Kubelet) renewLease(ctx context.Context, lease *coordinationv1.Lease) {
 	}
 }
 
-// syncPod starts a worker for a new pod of this node, and tells the worker when its pod is deleted.
+// syncPod starts a worker for a newly scheduled pod, and tells the worker when its pod is deleted.
 func (k *Kubelet) syncPod(ctx context.Context, pod *corev1.Pod) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if pod.Spec.NodeName != nodeName || ctx.Err() != nil {
+	if pod.Spec.NodeName == "" || ctx.Err() != nil {
 		return
 	}
 	w := k.workers[pod.UID]

@@ -61,12 +61,15 @@ func (w *worker) readVolume(ctx context.Context, volume corev1.VolumeSource) (ma
 	return nil, errors.New("unsupported volume type: want emptyDir, configMap, secret or projected")
 }
 
-// readProjection supports the sources of the volume that contains the service account token.
+// readProjection returns the files of one source of a projected volume.
 func (w *worker) readProjection(ctx context.Context, source corev1.VolumeProjection) (map[string]string, error) {
 	switch {
 	case source.ConfigMap != nil:
 		data, err := w.readConfigMap(ctx, source.ConfigMap.Name, source.ConfigMap.Optional)
 		return selectItems(data, source.ConfigMap.Items), err
+	case source.Secret != nil:
+		data, err := w.readSecret(ctx, source.Secret.Name, source.Secret.Optional)
+		return selectItems(data, source.Secret.Items), err
 	case source.ServiceAccountToken != nil:
 		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: w.pod.Namespace, Name: w.pod.Spec.ServiceAccountName}}
 		request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(tokenLifetime))}}
@@ -81,7 +84,7 @@ func (w *worker) readProjection(ctx context.Context, source corev1.VolumeProject
 		}
 		return files, nil
 	}
-	return nil, errors.New("unsupported source of a projected volume: want configMap, serviceAccountToken or downwardAPI")
+	return nil, errors.New("unsupported source of a projected volume: want configMap, secret, serviceAccountToken or downwardAPI")
 }
 
 // selectItems returns the listed keys under their paths, or all keys if none is listed.

@@ -42,7 +42,7 @@ type worker struct {
 
 func newWorker(ctx context.Context, cfg Config, pod *corev1.Pod, ip string) *worker {
 	w := &worker{Config: cfg, pod: pod.DeepCopy(), dir: filepath.Join(cfg.Dir, pod.Namespace+"_"+pod.Name)}
-	w.container = &w.pod.Spec.Containers[0]
+	w.container = &w.pod.Spec.Containers[len(pod.Spec.Containers)-1]
 	w.pod.Status = corev1.PodStatus{PodIP: ip, PodIPs: []corev1.PodIP{{IP: ip}}, StartTime: new(metav1.Now())}
 	w.status = corev1.ContainerStatus{Name: w.container.Name, Image: w.container.Image}
 	w.Log = cfg.Log.With("pod", pod.Name, "ip", ip, "image", w.container.Image)

@@ -1,22 +1,24 @@
 // Command shop is the program of all test services. It calls the next service, if there is one, and
-// answers with the hops of the request. These variables configure it:
+// answers with the hops of the request. It serves on port 8080 of POD_IP, also for probes. An IMAGE_TAG
+// that ends in -failing fails every second request, and one that ends in -crashing exits at once.
 //
-//	SERVICE    its name; "gateway" is the entry, which does not register in Nacos
-//	NEXT       the service that it calls
-//	POD_IP     its address; it serves on port 8080, and answers probes on port 8081
-//	IMAGE_TAG  its code: a tag that ends in -failing fails every second request, and one that ends
-//	           in -crashing exits at once
-//	SETTING    a value from a ConfigMap; without it, the program reads /etc/shop/SETTING
+// The chart of "helm create" sets no variables, so files in /etc/shop configure the rest:
+//
+//	SERVICE  its name; "gateway" is the entry, which does not register in Nacos, and "stock" uses gRPC
+//	NEXT     the service that it calls
+//	SETTING  a value from a ConfigMap or a Secret
+//	BROKEN   a list of SERVICE:TAG that exit at once
 package main
 
 import (
-	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -24,7 +26,6 @@ import (
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/bghttp"
 	"github.com/bluegreen-go/bluegreen/controller/e2e/internal/traffic"
-	"github.com/bluegreen-go/bluegreen/sdk/health"
 )
 
 func main() {
@@ -34,57 +35,77 @@ func main() {
 	}
 }
 
+// readSetting returns "" if the file does not exist.
+func readSetting(name string) string {
+	text, _ := os.ReadFile("/etc/shop/" + name)
+	return string(text)
+}
+
 func run() error {
-	name, tag, ip := os.Getenv("SERVICE"), os.Getenv("IMAGE_TAG"), os.Getenv("POD_IP")
-	if strings.HasSuffix(tag, "-crashing") {
+	name, tag, address := readSetting("SERVICE"), os.Getenv("IMAGE_TAG"), net.JoinHostPort(os.Getenv("POD_IP"), "8080")
+	if strings.HasSuffix(tag, "-crashing") || slices.Contains(strings.Fields(readSetting("BROKEN")), name+":"+tag) {
 		return errors.New("simulated crash at startup")
 	}
 	app, err := bluegreen.Start(name)
 	if err != nil {
 		return err
 	}
-	file, _ := os.ReadFile("/etc/shop/SETTING") // most services have no such file
 	id := app.Client().Identity()
-	s := &service{app: app, nextService: os.Getenv("NEXT"), hop: traffic.Hop{
-		Service: name, Pod: id.Host, Color: os.Getenv("BLUE_GREEN_COLOR"), Tag: tag, Version: id.Version, Setting: cmp.Or(os.Getenv("SETTING"), string(file)),
+	s := &service{app: app, hop: traffic.Hop{
+		Service: name, Pod: id.Host, Color: os.Getenv("BLUE_GREEN_COLOR"), Tag: tag, Version: id.Version, Setting: readSetting("SETTING"),
 	}}
-	if s.nextService != "" {
-		s.client = &http.Client{Transport: bghttp.Transport(app, nil, s.nextService)}
-	}
-	probes, err := net.Listen("tcp", net.JoinHostPort(ip, "8081"))
-	if err != nil {
+	if s.callNext, err = newCaller(app, readSetting("NEXT")); err != nil {
 		return err
 	}
-	go func() { // until the process ends
-		fmt.Fprintln(os.Stderr, (&http.Server{Handler: health.Handler(app.Client()), ReadHeaderTimeout: time.Minute}).Serve(probes))
-	}()
-	server := &http.Server{Addr: net.JoinHostPort(ip, "8080"), Handler: s, ReadHeaderTimeout: time.Minute}
-	if name == "gateway" {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/{$}", func(http.ResponseWriter, *http.Request) {}) // the chart probes this path
+	mux.Handle(traffic.Path, s)
+	server := &http.Server{Addr: address, Handler: mux, ReadHeaderTimeout: time.Minute}
+	switch name {
+	case "gateway":
 		return app.ListenAndServe(server)
+	case traffic.GRPCService:
+		return s.serveGRPC(address)
 	}
 	return bghttp.ListenAndServe(app, server)
+}
+
+type caller func(context.Context) traffic.Answer
+
+func newCaller(app *bluegreen.App, next string) (caller, error) {
+	switch next {
+	case "":
+		return func(context.Context) traffic.Answer { return traffic.Answer{} }, nil
+	case traffic.GRPCService:
+		return newGRPCCaller(app)
+	}
+	client := &http.Client{Transport: bghttp.Transport(app, nil, next)}
+	return func(ctx context.Context) traffic.Answer {
+		return traffic.Call(ctx, client, "http://"+next+traffic.Path)
+	}, nil
 }
 
 type service struct {
 	app          *bluegreen.App
 	hop          traffic.Hop
-	nextService  string
-	client       *http.Client
+	callNext     caller
 	requestCount atomic.Int64
 }
 
-func (s *service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s *service) handle(ctx context.Context) traffic.Answer {
 	wasActive := s.app.Client().Rules().AnyActive()
-	var answer traffic.Answer
-	if s.nextService != "" {
-		answer = traffic.Call(r.Context(), s.client, "http://"+s.nextService+"/")
-	}
+	answer := s.callNext(ctx)
 	if strings.HasSuffix(s.hop.Tag, "-failing") && s.requestCount.Add(1)%2 == 0 {
 		answer.Error = "the code of " + s.hop.Tag + " is faulty"
 	}
 	hop := s.hop
 	hop.IsActive = wasActive && s.app.Client().Rules().AnyActive()
 	answer.Hops = append([]traffic.Hop{hop}, answer.Hops...)
+	return answer
+}
+
+func (s *service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	answer := s.handle(r.Context())
 	if answer.Error != "" {
 		w.WriteHeader(http.StatusInternalServerError)
 	}

@@ -18,6 +18,12 @@ const (
 	requestTimeout  = time.Minute            // of a request; a busy machine must not cause failures
 )
 
+// Path is the URL path of the requests.
+const Path = "/call"
+
+// GRPCService is the test service that serves gRPC instead of HTTP.
+const GRPCService = "stock"
+
 // Hop describes the process that has handled one part of a request.
 type Hop struct {
 	Service, Pod string

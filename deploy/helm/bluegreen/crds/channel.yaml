@@ -53,12 +53,22 @@ spec:
                     The condition Valid names a wrong field.
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
+                secrets:
+                  description: With Live, pods use the Secrets themselves. With Frozen, the default, they use copies, and a changed Secret begins a release.
+                  type: string
+                  enum: [Live, Frozen]
+                syncID:
+                  description: Any text that a pipeline changes whenever it applies manifests, so that it never reads the result of earlier ones.
+                  type: string
+                  maxLength: 253
             status:
               type: object
+              # kstatus takes an object without a status for ready.
+              default: {observedGeneration: -1}
               properties:
                 observedGeneration: {type: integer, format: int64}
                 phase:
-                  description: Adopting, Idle, Collecting, Removing, or the phase of the release, such as Ramping.
+                  description: Adopting, Idle, Collecting, Replacing, Removing, or the phase of the release, such as Ramping.
                   type: string
                 release:
                   description: The name of the last release.
@@ -79,6 +89,19 @@ spec:
                 revertedRelease:
                   description: A release that was taken back, and whose code has left the templates since.
                   type: string
+                syncID:
+                  description: The last spec.syncID whose changes are collected.
+                  type: string
+                templates:
+                  description: The templates that the conditions describe.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name: {type: string}
+                      generation: {type: integer, format: int64}
+                      service: {type: string}
+                      version: {type: string}
                 conditions:
                   type: array
                   x-kubernetes-list-type: map

@@ -29,7 +29,6 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }}}
 subjects:
   - {kind: ServiceAccount, name: {{ $account }}, namespace: {{ quote .Release.Namespace }}}
 ---
-# The controller reads nodes, because a pod on an unreachable node may still run.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -37,7 +36,20 @@ metadata:
   labels:
     {{- include "bluegreen.labels" $component | nindent 4 }}
 rules:
+  # A pod on an unreachable node may still run.
   - {apiGroups: [""], resources: [nodes], verbs: [list, watch]}
+  # The deletion of a namespace also deletes the Role there. The controller must still remove its finalizer.
+  - {apiGroups: [""], resources: [namespaces], resourceNames: {{ include "bluegreen.namespaces" . | splitList " " | toJson }}, verbs: [get]}
+  - {apiGroups: [bluegreen-go.github.io], resources: [channels], verbs: [list, watch]}
+  - apiGroups: [bluegreen-go.github.io]
+    resources: [channels, channels/status]
+    verbs: [patch]
+    {{- if not (contains "*" (join "," .Values.channels)) }}
+    resourceNames:
+      {{- range .Values.channels }}
+      - {{ base . | quote }}
+      {{- end }}
+    {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -65,7 +77,13 @@ rules:
   - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch, create, update, patch, delete]}
   - {apiGroups: [apps], resources: [replicasets], verbs: [list, watch, delete]}
   - {apiGroups: [apps], resources: [controllerrevisions], verbs: [list, watch, create, delete]}
-  - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+  - {apiGroups: [""], resources: [pods, persistentvolumeclaims], verbs: [list, watch]}
+  - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
+  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, watch]}
+  # During a release, a budget must not count the surplus pods.
+  - {apiGroups: [policy], resources: [poddisruptionbudgets/status], verbs: [update]}
+  # Each template shows the result of its release.
+  - {apiGroups: [apps], resources: [deployments/status], verbs: [patch]}
   # Each colour gets immutable copies of the ConfigMaps and Secrets that its pods use.
   - {apiGroups: [""], resources: [configmaps, secrets], verbs: [list, watch, create, delete]}
   - {apiGroups: ["", events.k8s.io], resources: [events], verbs: [create, patch]}
