@@ -59,15 +59,12 @@ func (p *pass) adopt(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := p.applyAdopted(ctx, adopted, true); err != nil {
-		return err
-	}
 	var shortages []cluster.Shortage
 	for _, t := range adopted {
 		shortages = append(shortages, t.adoptionShortages(reports, p.state.Scale())...)
 	}
 	if p.addShortages(shortages); len(shortages) > 0 {
-		return nil
+		return p.applyAdopted(ctx, adopted, true)
 	}
 	if err := p.editServices(ctx, services, nil); err != nil {
 		return err
@@ -80,13 +77,14 @@ func (p *pass) adopt(ctx context.Context) error {
 	return p.applyAdopted(ctx, adopted, false)
 }
 
+// applyAdopted writes the colours. A pass may call it only once, because it compares them with the view.
 func (p *pass) applyAdopted(ctx context.Context, adopted []*template, isAdopting bool) error {
 	for _, t := range adopted {
 		if err := p.scope.Save(ctx, &t.snapshot); err != nil {
 			return err
 		}
 		for _, color := range sdk.Colors {
-			target := cluster.Target{Color: color, Revision: &t.snapshot.Revision, Scale: p.state.Scale(), IsAdopting: isAdopting, UpdatesSettings: true}
+			target := cluster.Target{Color: color, Revision: &t.snapshot.Revision, Scale: p.state.Scale(), IsAdopting: isAdopting, UpdatesSettings: isAdopting}
 			if err := p.scope.Apply(ctx, p.view, target); err != nil {
 				return err
 			}

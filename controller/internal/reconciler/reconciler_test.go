@@ -205,3 +205,14 @@ func TestNewSyncIDHidesTheResultOfEarlierManifests(t *testing.T) {
 		}
 	})
 }
+
+func TestAdoptionEndsAfterAnInterruptionBetweenTheColors(t *testing.T) {
+	f := newIdleFixture(t)
+	f.setReplicas(2)
+	r, err := f.scope.Load(t.Context(), serviceName, f.view().Code().Green[serviceName])
+	must(t, err)
+	must(t, f.scope.Apply(t.Context(), f.view(), cluster.Target{Color: sdk.Green, Revision: r, Scale: idleScale, IsAdopting: true}))
+	if status := f.reconcile(); f.view().Services[serviceName].IsAdopting() {
+		t.Errorf("got a colour that is still being adopted, with the blockers %q", status.Blockers)
+	}
+}
