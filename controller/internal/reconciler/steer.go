@@ -87,6 +87,9 @@ func (p *pass) situation() release.Situation {
 	for _, t := range p.templates {
 		if p.isReleased(t) {
 			s.Templates[t.snapshot.Service] = t.snapshot.Version
+			if colors := t.asService().Colors; colors.Blue.IsDown() && colors.Green.IsDown() {
+				s.Down = append(s.Down, t.snapshot.Service)
+			}
 		}
 	}
 	s.WasReverted = s.Last != nil && p.status.wasReverted(p.object, p.state.Record.Release())

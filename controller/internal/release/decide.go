@@ -15,6 +15,7 @@ type Situation struct {
 	Last      *Progress          // nil: the last release is not the controller's
 	// WasReverted means that the templates have had other code since the last release began to go back.
 	WasReverted bool
+	Down        []string // the services that neither colour serves
 }
 
 // Decision is the result of [Decide]. At most one field is set.
@@ -31,7 +32,7 @@ type Decision struct {
 func Decide(s Situation) Decision {
 	last := s.Last
 	if last.IsRunning() {
-		return decideInRelease(s.Templates, last)
+		return decideInRelease(s.Templates, last, s.Down)
 	}
 	runs := func(code Code) bool { return maps.Equal(s.Running.Blue, code) && maps.Equal(s.Running.Green, code) }
 	switch {
@@ -46,7 +47,9 @@ func Decide(s Situation) Decision {
 	return Decision{Begin: true}
 }
 
-func decideInRelease(templates Code, p *Progress) Decision {
+func decideInRelease(templates Code, p *Progress, down []string) Decision {
+	isFix := slices.ContainsFunc(down, func(service string) bool { return templates[service] != p.New()[service] })
+	isPastAbort := p.isNewCodeAccepted() || p.State.IsRollback() && !p.IsAborted()
 	switch {
 	case maps.Equal(templates, p.New()):
 	case maps.Equal(templates, p.Old()):
@@ -59,9 +62,11 @@ func decideInRelease(templates Code, p *Progress) Decision {
 				return Decision{Input: in}
 			}
 		}
-	case p.State.Status == run.Aborted, p.State.Status == run.Failed && (p.isNewCodeAccepted() || p.State.IsRollback()):
+	case p.State.Status == run.Aborted, p.State.Status == run.Failed && isPastAbort, p.State.Status == run.Paused && isPastAbort && isFix:
 		return Decision{Begin: true}
-	case p.State.Status == run.Failed && p.acceptsInput(run.Abort):
+	case isFix && isPastAbort:
+		return Decision{Input: run.Pause} // a paused release can be replaced
+	case (p.State.Status == run.Failed || isFix) && p.acceptsInput(run.Abort):
 		return Decision{Input: run.Abort} // the release is replaced when the abort is complete
 	}
 	return Decision{}

@@ -84,8 +84,8 @@ func TestDecide(t *testing.T) {
 		situation Situation
 		want      Decision
 	}{
-		"unchanged":              {Situation{oldCode, sdk.Both(oldCode), nil, false}, Decision{}},
-		"changed":                {Situation{newCode, sdk.Both(oldCode), nil, false}, Decision{Begin: true}},
+		"unchanged":              {Situation{oldCode, sdk.Both(oldCode), nil, false, nil}, Decision{}},
+		"changed":                {Situation{newCode, sdk.Both(oldCode), nil, false, nil}, Decision{Begin: true}},
 		"applied again":          {Situation{Templates: newCode, Last: newProgressInPhase(t, plan.Ramping)}, Decision{}},
 		"changed in a release":   {Situation{Templates: fixedCode, Last: newProgressInPhase(t, plan.Ramping)}, Decision{}},
 		"reverted in the ramp":   {Situation{Templates: oldCode, Last: newProgressInPhase(t, plan.Ramping)}, Decision{Input: run.Abort}},
@@ -94,9 +94,13 @@ func TestDecide(t *testing.T) {
 		"still going back":       {Situation{Templates: oldCode, Last: newProgressInPhase(t, "", run.Rollback)}, Decision{}},
 		"fixed when aborted":     {Situation{Templates: fixedCode, Last: newProgressInPhase(t, plan.Ramping, run.Abort, run.Done)}, Decision{Begin: true}},
 		"fixed when failed":      {Situation{Templates: fixedCode, Last: newProgressInPhase(t, plan.Deploying, run.Fail)}, Decision{Input: run.Abort}},
-		"reverted after the end": {Situation{oldCode, sdk.Both(newCode), newProgressInPhase(t, ""), false}, Decision{Input: run.Rollback}},
-		"given up by command":    {Situation{newCode, sdk.Both(oldCode), givenUp, false}, Decision{IsRejected: true}},
-		"back after a revert":    {Situation{newCode, sdk.Both(oldCode), givenUp, true}, Decision{Begin: true}},
+		"fix of an outage":       {Situation{Templates: fixedCode, Down: []string{"order"}, Last: newProgressInPhase(t, plan.Ramping)}, Decision{Input: run.Abort}},
+		"unrelated outage":       {Situation{Templates: fixedCode, Down: []string{"stock"}, Last: newProgressInPhase(t, plan.Ramping)}, Decision{}},
+		"late fix":               {Situation{Templates: fixedCode, Down: []string{"order"}, Last: newProgressInPhase(t, plan.Balancing)}, Decision{Input: run.Pause}},
+		"late fix when paused":   {Situation{Templates: fixedCode, Down: []string{"order"}, Last: newProgressInPhase(t, plan.Balancing, run.Pause)}, Decision{Begin: true}},
+		"reverted after the end": {Situation{oldCode, sdk.Both(newCode), newProgressInPhase(t, ""), false, nil}, Decision{Input: run.Rollback}},
+		"given up by command":    {Situation{newCode, sdk.Both(oldCode), givenUp, false, nil}, Decision{IsRejected: true}},
+		"back after a revert":    {Situation{newCode, sdk.Both(oldCode), givenUp, true, nil}, Decision{Begin: true}},
 	} {
 		if got := Decide(c.situation); got != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
