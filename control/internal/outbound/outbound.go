@@ -51,7 +51,7 @@ func (c Client) Do(req *http.Request) (Response, error) {
 	if c.MaxBytes == 0 {
 		c.MaxBytes = defaultMaxBytes
 	}
-	req.Close = true // HTTP/2 would keep using a connection that has died in silence
+	req.Close = true            // HTTP/2 would keep using a connection that has died in silence
 	resp, err := client.Do(req) //nolint:gosec // the URL comes from the plan of an operator
 	if err != nil {
 		return Response{}, WithoutURL(err)
