@@ -45,7 +45,7 @@ func (p *pass) adopt(ctx context.Context) error {
 		return nil
 	}
 	p.isAdopting = true
-	reports, err := p.session.Store.Agents(ctx)
+	reports, err := p.session.Reports(ctx, p.state)
 	if err != nil {
 		return fmt.Errorf("cannot read the reports in Nacos: %w", err)
 	}

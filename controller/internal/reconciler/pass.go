@@ -93,7 +93,7 @@ func (p *pass) readState(ctx context.Context) (*session.State, error) {
 	}
 	if !p.view.WasInRelease() {
 		if state.Channel == nil && len(p.view.Code().Blue) > 0 { // an empty Nacos may be the wrong one
-			if err := p.checkReports(ctx); err != nil {
+			if err := p.checkReports(ctx, state); err != nil {
 				return nil, fmt.Errorf("the channel is missing in Nacos: %w; check the Helm values below nacos", err)
 			}
 		}
@@ -110,7 +110,7 @@ func (p *pass) readState(ctx context.Context) (*session.State, error) {
 
 // confirmReleaseEnd returns an error for the signs of a data loss that no process can report.
 func (p *pass) confirmReleaseEnd(ctx context.Context, state *session.State) error {
-	err := p.checkReports(ctx)
+	err := p.checkReports(ctx, state)
 	if err == nil && state.Channel == nil {
 		return errors.New("the channel is missing in Nacos; run bluegreen restore with the last backup, or bluegreen channel create")
 	}
@@ -118,8 +118,8 @@ func (p *pass) confirmReleaseEnd(ctx context.Context, state *session.State) erro
 }
 
 // checkReports returns an error if the channel has ready pods, and Nacos knows none of them.
-func (p *pass) checkReports(ctx context.Context) error {
-	reports, err := p.session.Store.Agents(ctx)
+func (p *pass) checkReports(ctx context.Context, state *session.State) error {
+	reports, err := p.session.Reports(ctx, state)
 	switch {
 	case err != nil:
 		return fmt.Errorf("cannot read the reports in Nacos: %w", err)

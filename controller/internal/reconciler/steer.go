@@ -110,7 +110,7 @@ func (p *pass) begin(ctx context.Context, s release.Situation) error {
 	if p.state.Channel == nil {
 		return nil // changeMembers creates it first
 	}
-	reports, err := p.session.Store.Agents(ctx)
+	reports, err := p.session.Reports(ctx, p.state)
 	if err != nil {
 		return fmt.Errorf("cannot read the reports in Nacos: %w", err)
 	}

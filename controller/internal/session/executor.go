@@ -98,7 +98,7 @@ func (e *executor) Prepare(ctx context.Context, rec *run.Record) error {
 // unreported describes the ready pods that callers may not know yet.
 func (e *executor) unreported(ctx context.Context, v *cluster.View, s *State, colors []sdk.Color) (all []cluster.Shortage, err error) {
 	ch := s.Channel
-	reports, err := e.session.Store.Agents(ctx)
+	reports, err := e.session.Reports(ctx, s)
 	if err != nil {
 		return nil, err
 	}

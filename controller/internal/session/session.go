@@ -160,3 +160,12 @@ func (l *lockedDeployment) set(d *Deployment) {
 	defer l.mu.Unlock()
 	l.current = d
 }
+
+// Reports returns the reports that concern the channel, so that an unreadable service of another channel
+// blocks nothing. The channel need not exist yet.
+func (s *Session) Reports(ctx context.Context, state *State) ([]sdk.Report, error) {
+	if state.Channel == nil {
+		return s.Store.ChannelReports(ctx, &sdk.Channel{State: sdk.Idle})
+	}
+	return s.Store.ChannelReports(ctx, state.Channel)
+}
