@@ -33,7 +33,7 @@ func (h handler) UnaryCall(ctx context.Context, _ *pb.SimpleRequest) (*pb.Simple
 // TestServiceWithOnlyOpenTelemetry sends a request from a process with the SDK, through one without, to
 // one with the SDK. The decisions, the trace and the application's baggage must arrive.
 func TestServiceWithOnlyOpenTelemetry(t *testing.T) {
-	rules := rulestest.Active(channelName, "stock", sdk.Both(1), sdk.Both(sdk.Full))
+	rules := rulestest.Active("checkout", "stock", sdk.Both(1), sdk.Both(sdk.Full))
 	rules.Revision = 1
 	source := bluegreen.WithSource(must(sdk.NewMemorySource(rules))(t))
 	provider := sdktrace.NewTracerProvider()
