@@ -12,23 +12,17 @@ import (
 // After each connect, nacos-sdk-go v2.3.5 repeats all registrations in the background. If that
 // goroutine is late, it restores a value that the caller has already replaced. The library has no
 // signal for its end, so AwaitFirstConnect queues events without an effect behind the connect.
-func AwaitFirstConnect(client any) {
-	connection := private.ConnectionOf(client)
-	if connection == nil || !connection.IsRunning() {
-		return
-	}
-	awaitEvents(connection)
-}
+func AwaitFirstConnect(client any) { awaitEvents(client) }
 
 // AwaitRedo blocks while the client repeats its registrations after a reconnect. A busy server may apply such a
 // request after a newer one, so call AwaitRedo before a registration. It returns when the client is closed.
-func (c *Client) AwaitRedo() {
-	if connection := private.ConnectionOf(c.NamingGrpcProxy); connection != nil {
-		awaitEvents(connection)
-	}
-}
+func (c *Client) AwaitRedo() { awaitEvents(c.NamingGrpcProxy) }
 
-func awaitEvents(connection *private.Connection) {
+func awaitEvents(client any) {
+	connection := private.ConnectionOf(client)
+	if connection == nil || !connection.IsRunning() { // the library panics at an event before its first connection
+		return
+	}
 	events, closed := connection.Events(), connection.Context().Done()
 	for range cap(events) + 1 {
 		select {
