@@ -152,7 +152,7 @@ func TestCallCostComparedWithRoundRobin(t *testing.T) {
 		newCallArm(ctx, t, "`bggrpc`, a request for each call", conn), newCallArm(request, t, "`bggrpc`, calls of one request, to the 50 of its colour", conn),
 		newCallArm(ctx, t, armRoundRobin+" with a request ID in the metadata", dialRoundRobin(t, withRequestID)),
 	}
-	rounds := 5
+	rounds := 15 // the fewest allocations count, and background work adds some to most rounds
 	if benchmarks.InFull() {
 		rounds = 201
 	}

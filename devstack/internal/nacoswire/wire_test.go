@@ -88,7 +88,7 @@ func TestMalformedRequests(t *testing.T) {
 // TestManyClients connects 200 clients. Each registers an instance of the same service and watches it.
 func TestManyClients(t *testing.T) {
 	const n = 200
-	s := startTestServer(t, Options{PushDelay: 50 * time.Millisecond})
+	s := startTestServer(t, Options{IdleTimeout: time.Hour, PushDelay: 50 * time.Millisecond})
 	all := make([]*rawClient, n)
 	var wg sync.WaitGroup
 	for i := range all {

@@ -77,7 +77,6 @@ func (w *simulation) start(s spec) *process {
 			Boot: fmt.Sprintf("%s.%d", s.name(), w.bootCount), Start: time.Now(),
 		},
 	}
-	w.processes = append(w.processes, p)
 	w.mu.Unlock()
 	if !s.withoutSDK {
 		p.installSDK(s)
@@ -96,6 +95,9 @@ func (w *simulation) start(s spec) *process {
 			w.background.Go(p.runConsumersAndJobs)
 		}
 	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.processes = append(w.processes, p) // only now may it get requests
 	return p
 }
 

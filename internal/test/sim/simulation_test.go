@@ -140,8 +140,9 @@ func runInFakeTime(t *testing.T, cfg config) *checker {
 	time.Sleep(400 * tick) // until all processes have read the rules, registered and received their lists
 	w.isTrafficRunning.Store(true)
 	stop := make(chan struct{})
+	var traffic sync.WaitGroup
 	if !cfg.noRandomRequests {
-		w.background.Go(func() { w.sendTraffic(stop) })
+		traffic.Go(func() { w.sendTraffic(stop) })
 	}
 	time.Sleep(w.delay(30))
 	if len(cfg.lateProcesses) == 0 && !cfg.noProcesses { // the operator has completed an earlier step
@@ -153,6 +154,7 @@ func runInFakeTime(t *testing.T, cfg config) *checker {
 	time.Sleep(30 * tick)
 	w.isTrafficRunning.Store(false)
 	close(stop)
+	traffic.Wait()
 	for w.activeConsumerRequests.Load() > 0 {
 		time.Sleep(tick)
 	}
