@@ -16,10 +16,13 @@ ROWS ?= all
 
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
 SEQUENTIAL := sdk/condition|internal/input/[a-z]+
-SEQUENTIAL_TESTS := ^Test(ModelRollsBack|ModelFindsBrokenRollbacks|VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases)
+SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases)
 
 # These suites run the product in other processes, whose races they would not report.
 MULTIPROCESS := examples/shop|internal/test/(converge|differences|leaksuite|readme|restarts|rollouts|traces)
+
+# These simulations would take ten minutes with the race detector.
+FLEETS := internal/test/(regload|scale|sim)
 
 RACE := -race -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
@@ -36,7 +39,7 @@ test: ## All tests of the module; needs Go alone, like go test ./...
 
 race: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
 race: ## The same and the controller with the race detector; needs gcc or clang
-	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '/($(SEQUENTIAL)|$(MULTIPROCESS))$$')
+	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '/($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$')
 	$(GO) test -C controller $(RACE) ./internal/...
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
