@@ -23,6 +23,9 @@ func (j *healthAnalysis) collectFindings(h *Health) {
 	all = append(j.mergeTotalsFindings(all, j.totalsFindings()), j.findRequired(h.Operations)...)
 	var candidates []Finding
 	for _, f := range all {
+		if f.State == Worse && j.maySickHostExplain(f, all) {
+			f.State = Undecided
+		}
 		isAccepted := f.State != Worse && slices.Contains(j.Accepted, f.Name) || j.isExpected(f)
 		if !isAccepted && f.retestPercent > 0 && h.RetestPercent != retest.ForFailures {
 			h.RetestPercent = f.retestPercent

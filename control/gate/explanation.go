@@ -52,6 +52,18 @@ func (j *healthAnalysis) explain(s *serviceAnalysis, c *comparison) explanation 
 	return best
 }
 
+// minBadToLocate is the number of bad requests that show whether an operation fails on all hosts.
+const minBadToLocate = 20
+
+// maySickHostExplain reports whether a finding about a rare operation needs more requests, because other
+// findings name a host that fails in the same way, in its service or behind it.
+func (j *healthAnalysis) maySickHostExplain(f Finding, all []Finding) bool {
+	return f.Operation != "" && f.Bad.Of(j.New) < minBadToLocate && slices.ContainsFunc(all, func(sick Finding) bool {
+		isSameFault := sick.Measure == f.Measure && (sick.Limit > 0) == (f.Limit > 0)
+		return sick.Hosts != "" && isSameFault && (sick.Service == f.Service || j.calls(f.Service, sick.Service))
+	})
+}
+
 // toleratedRate returns about the highest part of bad requests that the new code may have.
 func (c *comparison) toleratedRate(old requestCounts) float64 {
 	return min(1, c.test.toleratedRatio*max(old.badRate(), float64(100-cmp.Or(c.percentile, 100))/100)+c.test.toleratedMargin)
