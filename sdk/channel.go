@@ -73,6 +73,11 @@ type Channel struct {
 	Drains PerColor[Drain] `yaml:"drains,flow,omitempty" json:"drains,omitzero"`
 	// Lacks lists what each colour does not have during a release; nil: nothing.
 	Lacks *PerColor[Lack] `yaml:"lacks,omitempty" json:"lacks,omitempty"`
+	// WorkRamp lists the consumer groups and jobs that follow the share; nil: none.
+	WorkRamp *WorkRamp `yaml:"workRamp,omitempty" json:"workRamp,omitempty"`
+	// Standby is a colour at stage registered that is about to serve, and is not being drained. It handles
+	// broadcasts, and job runs that an operator requests on it.
+	Standby Color `yaml:"standby,omitempty" json:"standby,omitempty"`
 	// Waived lists, for each colour, the services whose code is known to be broken or is being taken
 	// back. A release does not depend on their processes. nil: none.
 	Waived *PerColor[[]string] `yaml:"waived,flow,omitempty" json:"waived,omitempty"`
@@ -225,6 +230,7 @@ func (c *Channel) Clone() *Channel {
 	d := *c
 	d.Reporting = c.Reporting.clone()
 	d.Requires = slices.Clone(c.Requires)
+	d.WorkRamp = c.WorkRamp.clone()
 	d.Services = slices.Clone(c.Services)
 	d.Attributes = slices.Clone(c.Attributes)
 	d.Entry = slices.Clone(c.Entry)

@@ -27,6 +27,8 @@ type Inventory struct {
 	Groups map[string]Group `json:"groups,omitempty"`
 	// Jobs maps the jobs to their schedule and shards. The text is "" if they are unknown.
 	Jobs map[string]string `json:"jobs,omitempty"`
+	// Shards has the number of shards of each job that can follow the share.
+	Shards map[string]int `json:"shards,omitempty"`
 	// IsCut means that interfaces or references are missing, because the section would be too large.
 	IsCut bool `json:"cut,omitempty"`
 }
@@ -36,6 +38,8 @@ type Group struct {
 	// IsBroadcast means that each process receives every message, so processes share nothing.
 	IsBroadcast bool                    `json:"broadcast,omitempty"`
 	Topics      map[string]Subscription `json:"topics,omitempty"`
+	// DividesQueues means that the members can divide their queues by the share.
+	DividesQueues bool `json:"divides,omitempty"`
 }
 
 // Subscription is the subscription of a group to one topic.
@@ -43,6 +47,8 @@ type Subscription struct {
 	Selector Selector `json:"selector,omitempty"`
 	// HasColors means that messages with a colour belong to the coloured groups.
 	HasColors bool `json:"colors,omitempty"`
+	// Queues is the number of the topic's queues; 0: unknown.
+	Queues int `json:"queues,omitempty"`
 }
 
 // Part returns the function for an sdk.SectionFunc that reports the result of current.
@@ -69,7 +75,7 @@ func (in Inventory) isWithinSizeLimit() bool {
 
 // withoutDetails returns a copy without methods, and with digests in place of selectors.
 func (in Inventory) withoutDetails() Inventory {
-	short := Inventory{Interfaces: map[string][]string{}, References: in.References, Groups: map[string]Group{}, Jobs: in.Jobs}
+	short := Inventory{Interfaces: map[string][]string{}, References: in.References, Groups: map[string]Group{}, Jobs: in.Jobs, Shards: in.Shards}
 	for name := range in.Interfaces {
 		short.Interfaces[name] = nil
 	}

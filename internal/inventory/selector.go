@@ -49,3 +49,15 @@ func (s Selector) tags() (tags []string, ok bool) {
 	}
 	return strings.Split(list, tagSeparator), ok
 }
+
+// Expression returns the arguments of [NewSelector]. ok is false if the selector is unknown or only a digest.
+func (s Selector) Expression() (expression string, isSQL, ok bool) {
+	if s == All {
+		return "*", false, true
+	}
+	if sql, isSQL := strings.CutPrefix(string(s), "SQL "); isSQL {
+		return sql, true, true
+	}
+	expression, ok = strings.CutPrefix(string(s), tagsPrefix)
+	return expression, false, ok && expression != ""
+}

@@ -1,0 +1,50 @@
+package inventory
+
+import (
+	"fmt"
+	"math/bits"
+)
+
+// SubscriberSection is the name of the section with the values of mq.Subscriber.
+const SubscriberSection = "mq subscribers"
+
+// GroupStateSection is the name of the section with [GroupState]. A process with a part of this name also
+// answers the requests of a migration.
+const GroupStateSection = "mq state"
+
+// GroupState is what a process has observed in the consumer groups of one subscriber.
+type GroupState struct {
+	Group string `json:"group"` // the base group
+	// DeadLetters counts the messages that became dead letters in this process during Release.
+	DeadLetters int64  `json:"deadLetters,omitempty"`
+	Release     string `json:"release,omitempty"`
+	// SampledDeadLetters is DeadLetters at the last periodic check.
+	SampledDeadLetters int64 `json:"-"`
+	// Unattended lists the groups that have had no member for a while, and whose backlog has grown.
+	Unattended []Backlog `json:"unattended,omitempty"`
+	// Preparation is nil unless the migration history names this process as the preparer of the group.
+	Preparation *Preparation `json:"preparation,omitempty"`
+}
+
+// Backlog is the backlog of a consumer group without members.
+type Backlog struct {
+	Group    string `json:"group"`
+	Messages int64  `json:"messages"`
+	// Revision is that of the active channel when the process asked the brokers; 0: there was none.
+	Revision int64 `json:"revision,omitempty"`
+}
+
+// Preparation is the answer of a process to a revision of the migration history.
+type Preparation struct {
+	Revision int64  `json:"revision"`
+	Error    string `json:"error,omitempty"`
+}
+
+// ChangeKey makes a counter cause a report only when it has doubled, or at a periodic check.
+func (s GroupState) ChangeKey() string {
+	key := fmt.Appendln(nil, s.Release, bits.Len64(uint64(s.DeadLetters)), s.SampledDeadLetters, s.Preparation)
+	for _, b := range s.Unattended {
+		key = fmt.Appendln(key, b.Group, b.Revision, bits.Len64(uint64(b.Messages)))
+	}
+	return string(key)
+}
