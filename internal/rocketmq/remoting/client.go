@@ -53,7 +53,7 @@ type Options struct {
 	// Timeout is the timeout of a request; zero: [DefaultTimeout].
 	Timeout time.Duration
 	// OnServerRequest is called for each request of a server, such as the notification that the members of a
-	// group have changed. The client sends no answer. OnDisconnect is called when a connection ended for
+	// group have changed. [Client.Reply] answers it. OnDisconnect is called when a connection ended for
 	// another reason than Close. Both may be nil. The goroutine that reads the connection calls
 	// them, so they must return at once.
 	OnServerRequest func(addr string, request *Command)

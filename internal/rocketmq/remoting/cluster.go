@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 )
 
@@ -96,6 +95,9 @@ func (c *Cluster) Route(ctx context.Context, topic string) (*Route, error) {
 // Brokers returns the master brokers of a cluster; "" stands for all clusters.
 func (c *Cluster) Brokers(ctx context.Context, cluster string) ([]Broker, error) {
 	answer, _, err := c.callNameServers(ctx, ReqGetCluster, nil)
+	if errors.Is(err, errEmptyNameServer) {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, fmt.Errorf("failed to list brokers: %w", err)
 	}
@@ -131,25 +133,6 @@ func (c *Cluster) BrokerNames() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Sorted(maps.Keys(c.masterAddrs))
-}
-
-// callNameServers asks the name servers one after the other until one answers, even with an error code. It
-// returns the answer and the address of that server.
-func (c *Cluster) callNameServers(ctx context.Context, code int, fields map[string]string) (answer *Command, by string, err error) {
-	names := c.nameServers()
-	if len(names) == 0 {
-		return nil, "", errors.New("no name server is configured")
-	}
-	var failed []error
-	for _, addr := range names {
-		answer, err := c.client.Call(ctx, addr, code, fields, nil)
-		if _, answered := errors.AsType[*AnswerError](err); err == nil || answered {
-			c.preferNameServer(addr)
-			return answer, addr, err
-		}
-		failed = append(failed, err)
-	}
-	return nil, "", fmt.Errorf("no response from name server %s: %w", strings.Join(names, ", "), errors.Join(failed...))
 }
 
 // masterAddr returns the address of the queue's broker. It prefers the last known address, so that a

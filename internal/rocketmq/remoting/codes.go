@@ -44,6 +44,8 @@ const (
 	ReqGetConsumeStats       = 208
 	ReqDeleteTopicBroker     = 215
 	ReqDeleteTopicName       = 216
+	ReqResetClientOffset     = 220
+	ReqGetClientOffsets      = 221
 	ReqResetOffset           = 222
 	ReqGetClusterTopics      = 224
 	ReqGetTopicGroups        = 300

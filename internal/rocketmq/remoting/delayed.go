@@ -1,10 +1,12 @@
 package remoting
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -91,12 +93,33 @@ func (c *Cluster) ScanOpenTransactions(ctx context.Context, b Broker, each func(
 // scanQueue reads a queue from an offset to its end.
 func (c *Cluster) scanQueue(ctx context.Context, q Queue, next int64, each func(stored []byte) error) error {
 	end, err := c.MaxOffset(ctx, q)
+	if err != nil {
+		return err
+	}
+	return c.scanRange(ctx, q, next, end, Subscription{Topic: q.Topic, Expression: "*", ExpressionType: "TAG", Version: time.Now().UnixMilli()}, each)
+}
+
+// ScanSpan calls each with the stored messages of a queue that match the subscription, from shortly before
+// since until after until. If clients must not read the queue, it ignores the subscription.
+func (c *Cluster) ScanSpan(ctx context.Context, route *Route, q Queue, since, until time.Time, sub Subscription, each func(stored []byte) error) error {
+	const margin = time.Second // RocketMQ 4 finds the nearest message, which may be on either side
+	first, errFirst := c.SearchOffset(ctx, q, since.Add(-margin))
+	last, errLast := c.SearchOffset(ctx, q, until.Add(margin))
+	end, errEnd := c.MaxOffset(ctx, q)
+	if err := cmp.Or(errFirst, errLast, errEnd); err != nil {
+		return err
+	}
+	if !slices.Contains(route.Queues, q) {
+		return c.scanQueueByIndex(ctx, q, max(0, first), each)
+	}
+	return c.scanRange(ctx, q, max(0, first), min(last+1, end), sub, each)
+}
+
+// scanRange reads a queue from an offset at least up to end.
+func (c *Cluster) scanRange(ctx context.Context, q Queue, next, end int64, sub Subscription, each func(stored []byte) error) (err error) {
 	for err == nil && next < end {
 		var got PullResult
-		got, err = c.Pull(ctx, PullRequest{
-			Group: toolsGroup, Queue: q, Offset: next, MaxMessages: scanBatchSize,
-			Subscription: Subscription{Topic: q.Topic, Expression: "*", ExpressionType: "TAG", Version: time.Now().UnixMilli()},
-		})
+		got, err = c.Pull(ctx, PullRequest{Group: toolsGroup, Queue: q, Offset: next, MaxMessages: scanBatchSize, Subscription: sub})
 		if err == nil && got.NextOffset <= next {
 			return errors.New("cannot read the queue to its end: the broker returned no further messages")
 		}

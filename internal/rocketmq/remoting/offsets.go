@@ -32,9 +32,7 @@ func (c *Cluster) HasOffset(ctx context.Context, group string, q Queue) (bool, e
 	if IsRefusal(err) || IsForbidden(err) {
 		return true, nil
 	}
-	var body struct {
-		Offsets map[string]map[int]int64 `json:"offsetTable"`
-	}
+	var body offsetTable
 	if err == nil {
 		err = json.Unmarshal(quoteNumericKeys(answer.Body), &body)
 	}
@@ -174,4 +172,28 @@ func (c *Cluster) SearchOffset(ctx context.Context, q Queue, at time.Time) (int6
 		return 0, err
 	}
 	return answer.Number("offset"), nil
+}
+
+// TopicsOfGroup returns the topics for which a broker has offsets of a group. It reads the table of all offsets, so
+// do not call it periodically.
+func (c *Cluster) TopicsOfGroup(ctx context.Context, b Broker, group string) (topics []string, err error) {
+	answer, err := c.client.Call(ctx, b.Addr, ReqGetAllOffsets, nil, nil)
+	var body offsetTable
+	if err == nil {
+		err = json.Unmarshal(quoteNumericKeys(answer.Body), &body)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("failed to read the offsets of group %s on broker %s: %w", group, b.Name, err)
+	}
+	for key := range body.Offsets {
+		if topic, ok := strings.CutSuffix(key, "@"+group); ok {
+			topics = append(topics, topic)
+		}
+	}
+	return topics, nil
+}
+
+// offsetTable is the answer to [ReqGetAllOffsets].
+type offsetTable struct {
+	Offsets map[string]map[int]int64 `json:"offsetTable"` // by topic@group and queue
 }

@@ -4,10 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 )
 
-// Broker is the master of a broker set.
+// Broker is the master of a broker set, or one of [Route.Slaves].
 type Broker struct {
 	Cluster, Name string
 	Addr          string // host:port
@@ -25,6 +26,7 @@ type Route struct {
 	Queues         []Queue  // readable queues, sorted
 	WritableQueues []Queue  // writable queues, sorted
 	Brokers        []Broker // their brokers, sorted by name; those without a live master are omitted
+	Slaves         []Broker // one slave of each broker without a live master
 }
 
 // AllQueues returns the queues that can be read or written, sorted. A queue that cannot be read now
@@ -110,6 +112,11 @@ func parseRoute(topic string, body []byte) (*Route, error) {
 	slices.SortFunc(r.Queues, compareQueues)
 	slices.SortFunc(r.WritableQueues, compareQueues)
 	r.Brokers = masterBrokers(raw.Brokers)
+	for _, b := range raw.Brokers {
+		if b.Addrs[masterID] == "" && len(b.Addrs) > 0 { // all members choose the same slave, which then has their locks
+			r.Slaves = append(r.Slaves, Broker{Cluster: b.Cluster, Name: b.Name, Addr: b.Addrs[slices.Min(slices.Collect(maps.Keys(b.Addrs)))]})
+		}
+	}
 	return r, nil
 }
 

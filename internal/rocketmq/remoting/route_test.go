@@ -22,6 +22,7 @@ func TestParseRoute(t *testing.T) {
 		Topic: "t", Queues: []Queue{{"t", "b", 0}, {"t", "b", 1}},
 		WritableQueues: []Queue{{"t", "a", 0}, {"t", "a", 1}, {"t", "a", 2}, {"t", "a", 3}, {"t", "b", 0}},
 		Brokers:        []Broker{{"c", "b", "10.0.0.2:10911"}},
+		Slaves:         []Broker{{"c", "a", "10.0.0.4:10911"}},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
