@@ -68,6 +68,7 @@ func (h *History) IsOpen(sub Subscription) bool {
 //   - In an active channel, a process runs the base group only at stage full. From stage consuming
 //     on it runs the group of its own colour, and also the group of the other colour while that
 //     colour is below consuming. Below consuming it runs none.
+//   - If the base group follows the share, the new code runs it while it has a share. See [sdk.WorkRamp].
 //   - If the other colour lacks the whole subscriber, the base group runs from stage consuming on.
 //   - A colour does not run the group of the other colour if it lacks that group: its selectors
 //     would skip messages. These wait until their colour returns. See [sdk.Lack].
@@ -94,7 +95,8 @@ func GroupsToRun(rules *sdk.Rules, self sdk.Caller, h *History, sub Subscription
 	}
 	stage, other := rules.StageOf(self.Service, self.Color), rules.StageOf(self.Service, self.Color.Other())
 	var g Groups
-	if stage == sdk.Full || stage >= sdk.Consuming && colorLacksGroup(ch, self.Color.Other(), sub.Group) {
+	newCode, part := ch.RampOf(sdk.KindMQ, self.Service, sub.Group)
+	if stage == sdk.Full || newCode == self.Color && part > 0 || stage >= sdk.Consuming && colorLacksGroup(ch, self.Color.Other(), sub.Group) {
 		g |= GroupsOf(sdk.Neutral)
 	}
 	if stage >= sdk.Consuming {
@@ -112,12 +114,13 @@ func colorLacksGroup(ch *sdk.Channel, color sdk.Color, group string) bool {
 }
 
 // shouldRunBroadcastConsumer reports whether a [Broadcasting] consumer of the process self must run. Unlike a
-// base group, it also runs in a lane and at stage consuming: the process serves requests there.
+// base group, it also runs in a lane, at stage consuming and on standby: the process may serve requests there.
 func shouldRunBroadcastConsumer(rules *sdk.Rules, self sdk.Caller) bool {
 	if self.Lane != "" || self.Color == sdk.Neutral {
 		return true
 	}
-	return rules.Origin() != sdk.NotLoaded && (processActiveChannel(rules, self) == nil || rules.StageOf(self.Service, self.Color) >= sdk.Consuming)
+	ch := processActiveChannel(rules, self)
+	return rules.Origin() != sdk.NotLoaded && (ch == nil || ch.Standby == self.Color || rules.StageOf(self.Service, self.Color) >= sdk.Consuming)
 }
 
 // Running contains the groups of one subscription in which a process is a member, with queues

@@ -55,6 +55,10 @@ type History struct {
 	Brokers     map[string][]string `yaml:"brokers,omitempty"`
 	GoneBrokers []string            `yaml:"goneBrokers,omitempty,flow"`
 
+	// Preparers names, by base group, the boot ID of a process that does the brokers' part of a migration. See
+	// [History.WithPreparers].
+	Preparers map[string]string `yaml:"preparers,omitempty"`
+
 	// Revision grows with each publish, so that a reader recognizes an outdated document.
 	Revision int64 `yaml:"revision"`
 

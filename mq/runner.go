@@ -53,6 +53,9 @@ type Runner struct {
 	stopOnce      sync.Once
 	stopErr       error
 	hasStopped    atomic.Bool
+	skipsCatchUp  atomic.Bool // see watchCatchUp
+	preparation   atomic.Pointer[inventory.Preparation]
+	deadLetters   *deadLetterCount
 	lastWarning   atomic.Int64 // time of the last warning of warnIfRetired, in seconds since 1970
 
 	mu                  sync.Mutex
@@ -98,7 +101,7 @@ var allColors = [...]sdk.Color{sdk.Neutral, sdk.Blue, sdk.Green}
 func Run(client *sdk.Client, follower *Follower, group string, topics []string, driver Driver, opts ...RunnerOption) *Runner {
 	r := &Runner{
 		client: client, follower: follower, driver: driver, group: group, cfg: newRunnerConfig(opts),
-		log: client.Logger(), changed: make(chan struct{}),
+		log: client.Logger(), changed: make(chan struct{}), deadLetters: deadLettersOf(client, group),
 	}
 	r.isBroadcasting = r.mode() == Broadcasting
 	r.currentTopics.Store(&topics)
@@ -111,6 +114,12 @@ func Run(client *sdk.Client, follower *Follower, group string, topics []string, 
 	r.addLanes()
 	r.watchers.Go(r.pollBrokers)
 	r.watchers.Go(r.watchAbandonedGroups)
+	if r.isBroadcasting {
+		r.watchers.Go(r.watchCatchUp)
+	} else {
+		r.watchers.Go(r.answerPreparationRequests)
+	}
+	client.AddPart(inventory.GroupStateSection, sdk.SectionFunc(r.stateSection))
 	client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(r.inventory))) // first: a group without it would seem to have an older SDK
 	client.AddPart(sdk.KindMQ, runnerPart{r})
 	if d, ok := driver.(Describer); ok {
@@ -303,8 +312,11 @@ func (r *Runner) blockers(ch *sdk.Channel) (blind []string) {
 	defer r.mu.Unlock()
 	for _, p := range r.groups {
 		switch joined, wants := p.member != nil, r.mustJoinGroup(p); {
+		case wants && r.skipsCatchUp.Load():
 		case wants && (!joined || p.inTransition):
 			blind = append(blind, wiretext.Format(wiretext.GroupNotJoined, p.name))
+		case wants && r.isCatchingUp(p.member):
+			blind = append(blind, wiretext.Format(wiretext.BroadcastsBehind, p.name))
 		case !wants && (joined || p.inTransition):
 			blind = append(blind, wiretext.Format(wiretext.GroupNotLeft, p.name))
 		}

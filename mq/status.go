@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/pause"
@@ -48,6 +49,7 @@ type brokerGroupStats struct {
 	memberCount, membersWithoutSDK int
 	backlog                        int64
 	isUnattended                   bool
+	vacancy                        vacancy
 	err                            error
 }
 
@@ -100,6 +102,9 @@ func (s *Status) pendingError() error {
 // error for a group that has messages and no member.
 func (r *Runner) pollBrokers() {
 	for wait := r.cfg.watchInterval; ; wait = r.cfg.watchInterval + rand.N(r.cfg.watchInterval/4+1) {
+		if slices.ContainsFunc(r.copyGroups(), func(p *groupState) bool { return p.broker.vacancy.isGrowing }) { // only this goroutine writes p.broker
+			wait /= 3 // the verdict needs a read in each step
+		}
 		pause.For(r.ctx, wait)
 		if r.ctx.Err() != nil {
 			return
@@ -113,6 +118,7 @@ func (r *Runner) pollBrokers() {
 			p.broker = now
 			r.mu.Unlock()
 		}
+		r.deadLetters.sample()
 		r.client.Recheck() // the driver may have seen further brokers
 	}
 }
@@ -139,7 +145,10 @@ func (r *Runner) groupExists(p *groupState) bool {
 func (r *Runner) readGroup(p *groupState) (now brokerGroupStats) {
 	ctx, cancel := context.WithTimeout(r.ctx, memberQueryTimeout)
 	defer cancel()
-	var backlog int64
+	var backlog, revision int64
+	if ch := r.client.Rules().ActiveChannel(r.localCaller().Service); ch != nil {
+		revision = ch.Revision
+	}
 	members, foreign, err := r.driver.Members(ctx, p.name)
 	if err == nil {
 		backlog, err = r.driver.Backlog(ctx, p.name)
@@ -151,7 +160,9 @@ func (r *Runner) readGroup(p *groupState) (now brokerGroupStats) {
 		return brokerGroupStats{err: err}
 	}
 	now = brokerGroupStats{isKnown: true, memberCount: len(members) + foreign, membersWithoutSDK: foreign, backlog: backlog}
-	now.isUnattended = now.memberCount == 0 && backlog > 0
+	if now.isUnattended = now.memberCount == 0 && backlog > 0; now.isUnattended {
+		now.vacancy = p.broker.vacancy.next(time.Now(), backlog, revision, 2*r.cfg.watchInterval)
+	}
 	if now.isUnattended && !p.broker.isUnattended { // only this goroutine writes p.broker
 		r.log.Error("bluegreen: messages wait in a consumer group without members", "group", p.name, "backlog", backlog)
 	}

@@ -12,7 +12,7 @@ type Mode string
 
 const (
 	// Ordered means that the messages of a queue are handled one after the other. This order holds
-	// only within one group, so the subscription keeps its base group. The colours at stage full run it.
+	// only within one group, so the subscription keeps its base group.
 	Ordered Mode = "ordered"
 	// Broadcasting means that each process handles every message. A process pauses while its colour
 	// is drained, and then continues where it was.
@@ -29,6 +29,11 @@ type Subscriber struct {
 	Brokers []string `json:"brokers,omitempty"`
 	// Selectors has the selector of each topic. It is reported in another section.
 	Selectors map[string]Selector `json:"-"`
+	// Queues has the number of queues of each topic, as far as it is known. It is nil unless the members divide their queues as
+	// [sdk.WorkRamp] says. It is reported in another section.
+	Queues map[string]int `json:"-"`
+	// UsesProxy means that the members use the gRPC protocol of RocketMQ 5.
+	UsesProxy bool `json:"proxy,omitempty"`
 }
 
 // Selector selects messages of a topic.
@@ -44,7 +49,7 @@ type Describer interface {
 }
 
 // subscriberSection is the name of the report's section with the subscribers.
-const subscriberSection = "mq subscribers"
+const subscriberSection = inventory.SubscriberSection
 
 // SubscriberOf returns the subscriber of a base group from the report of a process. If the report
 // has none, the result contains only the group.
@@ -90,14 +95,14 @@ func (r *Runner) inventory() inventory.Inventory {
 	if len(topics) == 0 {
 		return inventory.Inventory{}
 	}
-	var selectors map[string]Selector
+	var described Subscriber
 	if d, ok := r.driver.(Describer); ok {
-		selectors = d.Describe().Selectors
+		described = d.Describe()
 	}
-	g := inventory.Group{IsBroadcast: r.isBroadcasting, Topics: map[string]inventory.Subscription{}}
+	g := inventory.Group{IsBroadcast: r.isBroadcasting, DividesQueues: described.Queues != nil, Topics: map[string]inventory.Subscription{}}
 	for _, topic := range topics {
-		sub := inventory.Subscription{HasColors: r.follower.History().IsOpen(Subscription{r.group, topic})}
-		if s, ok := selectors[topic]; ok {
+		sub := inventory.Subscription{HasColors: r.follower.History().IsOpen(Subscription{r.group, topic}), Queues: described.Queues[topic]}
+		if s, ok := described.Selectors[topic]; ok {
 			sub.Selector = inventory.NewSelector(s.Expression, s.IsSQL)
 		}
 		g.Topics[topic] = sub

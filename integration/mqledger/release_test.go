@@ -68,6 +68,24 @@ func (w *testSubscriber) reopenDrainedColor() {
 	w.awaitNodesReady()
 }
 
+// rampDrainedColor is reopenDrainedColor with a base group that follows the share. It calls halfway at 50 %.
+func (w *testSubscriber) rampDrainedColor(halfway func()) {
+	w.t.Helper()
+	w.resumeDrainedColor()
+	c := w.drainedPeriods[len(w.drainedPeriods)-1].color
+	for _, percent := range []int{5, 50, 100} {
+		w.publishChannel(func(ch *sdk.Channel) {
+			ch.Share, ch.WorkRamp = sdk.Both(100-percent).With(c, percent), &sdk.WorkRamp{Color: c, Groups: []string{serviceName + "/" + ordersSubscription.Group}}
+		})
+		if w.awaitNodesReady(); percent == 50 {
+			halfway()
+		}
+		w.awaitMoreMessages()
+	}
+	w.publishChannel(func(ch *sdk.Channel) { ch.Share, ch.Stage, ch.WorkRamp = sdk.Both(50), sdk.Both(sdk.Full), nil })
+	w.awaitNodesReady()
+}
+
 // abortChangesAndFinish aborts two changes directly after their start, and ends the release.
 func (w *testSubscriber) abortChangesAndFinish(c sdk.Color) {
 	w.t.Helper()
@@ -109,7 +127,7 @@ func (w *testSubscriber) restartBrokerDuringDrain(clean bool) {
 func (w *testSubscriber) runReleaseRound(number int) {
 	w.t.Helper()
 	w.drainColor(sdk.Blue, nil)
-	w.reopenDrainedColor()
+	w.rampDrainedColor(func() { w.killAndReplaceChild("blue-2", sdk.Blue) })
 	w.drainColor(sdk.Green, func() { w.killAndReplaceChild("green-2", sdk.Green) })
 	w.migrateToBaseGroup(func() { w.killAndReplaceChild("blue-2", sdk.Blue) })
 	if number%2 == 1 {

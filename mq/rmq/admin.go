@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
@@ -213,4 +214,27 @@ func (a *Admin) commitOffsets(ctx context.Context, group string, ends map[remoti
 		}
 	}
 	return nil
+}
+
+// CreateGroups implements [mq.GroupCreator], with the connections and the rights of the consumer.
+func (d *Driver) CreateGroups(ctx context.Context, brokers []string, subs ...mq.Subscription) error {
+	a := &Admin{cluster: d.cluster}
+	var live []remoting.Broker
+	for _, topic := range append(d.Topics(), remoting.RetryTopic(d.config.Group)) {
+		route, err := d.cluster.Route(ctx, topic)
+		if err == nil {
+			live = append(live, route.Brokers...)
+		} else if !errors.Is(err, remoting.ErrNoTopic) {
+			return err
+		}
+	}
+	for _, name := range brokers {
+		if !slices.ContainsFunc(live, func(b remoting.Broker) bool { return b.Name == name }) {
+			return fmt.Errorf("broker %s is unavailable", name)
+		}
+	}
+	if err := a.Prepare(ctx, subs...); err != nil {
+		return err
+	}
+	return a.Skip(ctx, subs...)
 }

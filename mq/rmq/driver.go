@@ -108,8 +108,9 @@ type Driver struct {
 }
 
 var (
-	_ mq.Driver    = (*Driver)(nil)
-	_ mq.Describer = (*Driver)(nil)
+	_ mq.Driver       = (*Driver)(nil)
+	_ mq.Describer    = (*Driver)(nil)
+	_ mq.GroupCreator = (*Driver)(nil)
 )
 
 type subscription struct {

@@ -27,3 +27,17 @@ func (c *Consumer) ShortenDelays() {
 
 // Timeout returns the time after which the message of a running handler is delivered again.
 func (c *Consumer) Timeout() time.Duration { return c.driver.settings.limits.HandlerTimeout }
+
+// CountQueues returns how many queues of a topic the consumer reads.
+func (c *Consumer) CountQueues(topic string) (n int) {
+	c.driver.mu.Lock()
+	defer c.driver.mu.Unlock()
+	for _, m := range c.driver.members {
+		for q := range m.loop.LagByQueue() {
+			if q.Topic == topic {
+				n++
+			}
+		}
+	}
+	return n
+}

@@ -91,7 +91,11 @@ func (a *Admin) readMembers(ctx context.Context, brokers []remoting.Broker, grou
 // readQueue returns the progress of a group in a queue with the given end.
 func (a *Admin) readQueue(ctx context.Context, group string, q remoting.Queue, end int64) (handover.Queue, error) {
 	next, read, err := a.cluster.NextOffset(ctx, group, q)
-	return handover.Queue{Name: fmt.Sprintf("queue %d of %s on %s", q.ID, q.Topic, q.Broker), Next: next, End: end, Unread: !read}, err
+	return handover.Queue{Name: queueName(q), Next: next, End: end, Unread: !read}, err
+}
+
+func queueName(q remoting.Queue) string {
+	return fmt.Sprintf("queue %d of %s on %s", q.ID, q.Topic, q.Broker)
 }
 
 // readRetries returns the progress of a group in its retry queues.
@@ -207,4 +211,34 @@ func (a *Admin) DelayedAt(ctx context.Context, required []string, each func(topi
 		}
 	}
 	return nil
+}
+
+// UnattendedBacklog returns the backlog of a consumer group in all topics that it has read. It returns 0 if the
+// group has a member or does not exist.
+func (a *Admin) UnattendedBacklog(ctx context.Context, group string) (sum int64, err error) {
+	brokers, err := a.listBrokers(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if members, err := a.cluster.Members(ctx, brokers, group); err != nil || len(members) > 0 {
+		return 0, err
+	}
+	missing, _ := a.cluster.BrokersWithoutGroup(ctx, brokers, group) // offsets may outlive their group
+	var topics []string
+	for _, b := range slices.DeleteFunc(brokers, func(b remoting.Broker) bool { return slices.Contains(missing, b) }) {
+		read, err := a.cluster.TopicsOfGroup(ctx, b, group)
+		if err != nil {
+			return 0, err
+		}
+		topics = append(topics, read...)
+	}
+	slices.Sort(topics)
+	for _, topic := range slices.Compact(topics) {
+		n, err := a.cluster.Backlog(ctx, group, topic)
+		if err != nil && !errors.Is(err, remoting.ErrNoTopic) {
+			return 0, err
+		}
+		sum += n
+	}
+	return sum, nil
 }

@@ -29,9 +29,13 @@ type member struct {
 	workCtx       context.Context // see sdk.Client.WorkContext
 	loop          *pullloop.Loop
 	filters       atomic.Pointer[filterCache]
+	unsubscribe   func() // ends followDivision
 }
 
-var _ mq.Member = (*member)(nil)
+var (
+	_ mq.Member          = (*member)(nil)
+	_ mq.BroadcastMember = (*member)(nil)
+)
 
 // startMember starts a membership for the subscriptions.
 func (d *Driver) startMember(group string, subs []subscription, brokers []remoting.Broker, judge mq.Judge) *member {
@@ -44,6 +48,7 @@ func (d *Driver) startMember(group string, subs []subscription, brokers []remoti
 		Group: group, ClientID: m.id, Brokers: brokers, Connection: d.connOptions, LookupRoute: d.route, AllocateQueues: m.allocateQueues,
 		UsesQueueLocks: !set.isBroadcasting && (d.config.QueueLock || set.isOrdered), IsOrdered: set.isOrdered, LocalOffsets: d.offsets, Limits: set.limits,
 		OwnsMessage: m.ownsMessage, CanBatch: m.haveSameDecisions, ResumeSignal: m.resumeSignal, Handle: m.handle, WorkContext: m.workCtx, Log: d.log, Timings: d.timings,
+		IsOnTrial: m.isOnTrial, OnDeadLetter: m.handlerCalls.CountDeadLetter,
 	}
 	if d.usesFilter() {
 		c.BrokerFilter, c.OnFilterRefused = m.filter, d.logNoBrokerFilter
@@ -60,6 +65,7 @@ func (d *Driver) startMember(group string, subs []subscription, brokers []remoti
 	if !set.isBroadcasting {
 		c.Subscriptions = append(c.Subscriptions, pullloop.NewSubscription(remoting.RetryTopic(group), "", ""))
 	}
+	defer m.followDivision() // after the loop has started, and without the lock
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if c.StartPosition = d.startPosition; group != d.config.Group {
@@ -72,6 +78,7 @@ func (d *Driver) startMember(group string, subs []subscription, brokers []remoti
 
 // Leave implements [mq.Member].
 func (m *member) Leave(ctx context.Context) error {
+	m.unsubscribe()
 	d, err := m.driver, m.loop.Leave(ctx)
 	if d.offsets != nil {
 		d.offsets.Flush()
@@ -85,15 +92,11 @@ func (m *member) Leave(ctx context.Context) error {
 	return nil
 }
 
+// HasCaughtUp implements [mq.BroadcastMember].
+func (m *member) HasCaughtUp() bool { return m.loop.HasCaughtUp() }
+
 // Stats implements [mq.Member].
 func (m *member) Stats() mq.MemberStats { return m.handlerCalls.Stats() }
-
-func (m *member) allocateQueues(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
-	if m.driver.settings.isBroadcasting {
-		return queues
-	}
-	return m.driver.settings.strategy(m.group, m.id, queues, members)
-}
 
 // resumeSignal implements ResumeSignal of [pullloop.Config]. A join that fails waits for no handler, so
 // none begins before the join has succeeded.

@@ -45,3 +45,14 @@ func (d *Driver) route(ctx context.Context, topic string) (*remoting.Route, erro
 	}
 	return route, err
 }
+
+// queueCounts returns the number of queues of each topic that has had a route.
+func (k *knownRoutes) queueCounts() map[string]int {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	counts := map[string]int{}
+	for topic, r := range k.byTopic {
+		counts[topic] = len(r.Queues)
+	}
+	return counts
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/internal/clientid"
+	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -32,7 +33,7 @@ func (d *Driver) topicBrokers(ctx context.Context) (brokers []remoting.Broker, e
 		case err != nil:
 			return nil, err
 		}
-		for _, b := range r.Brokers {
+		for _, b := range pullloop.ReadableBrokers(r, d.settings.isOrdered) {
 			if !slices.Contains(brokers, b) {
 				brokers = append(brokers, b)
 			}
@@ -46,7 +47,7 @@ func (d *Driver) topicBrokers(ctx context.Context) (brokers []remoting.Broker, e
 
 // Describe implements [mq.Describer].
 func (d *Driver) Describe() mq.Subscriber {
-	s := mq.Subscriber{Group: d.config.Group, Brokers: d.cluster.BrokerNames(), Selectors: map[string]mq.Selector{}}
+	s := mq.Subscriber{Group: d.config.Group, Brokers: d.cluster.BrokerNames(), Selectors: map[string]mq.Selector{}, Queues: d.routes.queueCounts()}
 	d.mu.Lock()
 	for _, sub := range d.subscriptions {
 		s.Selectors[sub.topic] = mq.Selector{Expression: sub.selector.Expression, IsSQL: sub.selector.Type == consumer.SQL92}

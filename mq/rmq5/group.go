@@ -38,7 +38,7 @@ func (d *Driver) queryBrokers(ctx context.Context, topic string) (brokers []*v2.
 
 // Describe implements [mq.Describer].
 func (d *Driver) Describe() mq.Subscriber {
-	s := mq.Subscriber{Group: d.config.Group, Brokers: d.remoting.BrokerNames(), Selectors: map[string]mq.Selector{}}
+	s := mq.Subscriber{Group: d.config.Group, Brokers: d.remoting.BrokerNames(), Selectors: map[string]mq.Selector{}, UsesProxy: true}
 	d.mu.Lock()
 	for _, sub := range d.subscriptions {
 		s.Selectors[sub.topic] = mq.Selector{Expression: sub.filter.GetExpression(), IsSQL: sub.filter.GetType() == v2.FilterType_SQL}

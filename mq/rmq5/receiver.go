@@ -124,7 +124,11 @@ func (l *receiver) handleAndAck(msg *v2.Message) {
 	case ackMessage:
 		l.acks <- r
 	case retryMessage:
-		l.setInvisibleDuration(l.member.callCtx, r, retryDelay(l.session.retryPolicy.Load(), int(msg.GetSystemProperties().GetDeliveryAttempt())))
+		policy, attempt := l.session.retryPolicy.Load(), msg.GetSystemProperties().GetDeliveryAttempt()
+		if most := policy.GetMaxAttempts(); most > 0 && attempt >= most { // the proxy does not deliver it again
+			l.member.handlerCalls.CountDeadLetter()
+		}
+		l.setInvisibleDuration(l.member.callCtx, r, retryDelay(policy, int(attempt)))
 	case releaseMessage:
 		l.setInvisibleDuration(l.member.callCtx, r, 0)
 	case abandonMessage:

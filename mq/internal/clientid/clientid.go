@@ -6,6 +6,7 @@ package clientid
 import (
 	"crypto/rand"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"strings"
 	"sync/atomic"
@@ -16,8 +17,10 @@ import (
 // Each membership is a separate client of the process. Its unique instance name is a part of the
 // client ID that brokers list:
 //
-//	10.0.0.7@bg1-blue-host7-4711-c0ffee00-3
-//	10.0.0.7@bg1-lane.f.1-host7-4712-c0ffee01-1    of lane f-1
+//	10.0.0.7@bg1-blue-host7-4711-c0ffee00.1a2b3c4d-3
+//	10.0.0.7@bg1-lane.f.1-host7-4712-c0ffee01.1a2b3c4d-1    of lane f-1
+//
+// The digits after the last dot are a checksum of the service. Version 0.2.0 does not write them.
 const (
 	prefix     = "bg1-"
 	noColor    = "none"
@@ -48,7 +51,7 @@ func New(id sdk.Identity) *InstanceNamer {
 	}
 	var random [4]byte
 	_, _ = rand.Read(random[:])
-	return &InstanceNamer{prefix: fmt.Sprintf("%s%s-%s-%d-%x-", prefix, color, sanitizeHost(host), pid, random)}
+	return &InstanceNamer{prefix: fmt.Sprintf("%s%s-%s-%d-%x%s", prefix, color, sanitizeHost(host), pid, random, serviceMark(id.Service))}
 }
 
 // Next returns a new, unique instance name.
@@ -103,4 +106,22 @@ func instanceName(clientID string) string {
 	_, rest, _ := strings.Cut(clientID, "@")
 	name, _, _ := strings.Cut(rest, "@")
 	return name
+}
+
+func serviceMark(service string) string {
+	return fmt.Sprintf(".%08x-", crc32.ChecksumIEEE([]byte(service)))
+}
+
+// ByColor returns the clients that divide queues by the rules of a service, and all others: those of other services, of
+// earlier versions, without a colour or without this SDK.
+func ByColor(clientIDs []string, service string) (own sdk.PerColor[[]string], others []string) {
+	mark := serviceMark(service)
+	for _, id := range clientIDs {
+		if p, ok := Parse(id); ok && p.Color != sdk.Neutral && strings.Contains(instanceName(id), mark) {
+			own = own.With(p.Color, append(own.Of(p.Color), id))
+		} else {
+			others = append(others, id)
+		}
+	}
+	return own, others
 }

@@ -25,6 +25,7 @@ type broker struct {
 
 	// Guarded by the loop's mu.
 	isDisconnected      bool      // no heartbeat was answered since the connection was lost; initially true
+	isSlave             bool      // the master is down
 	wasConnected        bool      // the broker was reachable before
 	disconnectCount     int       // number of lost connections
 	earliestAcquireTime time.Time // before this time, queues that other members may hold must not be taken

@@ -131,12 +131,17 @@ func (x *queueReader) awaitRetryAllowed() bool {
 func (x *queueReader) handleInOrder(c *handlerCall, msgs []*primitive.MessageExt) {
 	r := x.callHandler(msgs)
 	for ; r.Failed && !x.isAbandoned(); r = x.callHandler(slices.Clone(msgs)) {
-		if msgs = c.messages(); int(msgs[0].ReconsumeTimes) > x.config.MaxTries { // the client counts like this
+		msgs = c.messages()
+		retries := int(msgs[0].ReconsumeTimes)
+		isExhausted := retries > x.config.MaxTries // the client counts like this
+		if isExhausted && x.isOnTrial() {
+			r.RetryDelay = max(r.RetryDelay, recheckDelay)
+		} else if isExhausted {
 			if _, err := x.sendBackMessages(slices.Clone(msgs), deadLetterLevel); err == nil {
 				break
 			}
 		}
-		if !pause.For(x.ctx, r.RetryDelay) || !x.awaitRetryAllowed() {
+		if x.refer(c, retries) || !pause.For(x.ctx, r.RetryDelay) || !x.awaitRetryAllowed() {
 			x.stop()
 			x.endCall(c, false)
 			return
@@ -202,7 +207,10 @@ func (x *queueReader) sendBackMessages(msgs []*primitive.MessageExt, level int) 
 // sendBack returns a message to the broker for a retry. If the broker refuses permanently, sendBack
 // sends it as a new message. While a group has locks, brokers make such a message a dead letter, so
 // a member with locks does this only after the last attempt.
-func (x *queueReader) sendBack(o messageSnapshot, level, maxTries int) error {
+func (x *queueReader) sendBack(o messageSnapshot, level, maxTries int) (err error) {
+	if !x.config.IsOrdered && x.isOnTrial() {
+		level, maxTries = max(level, automaticDelayLevel), max(maxTries, int(o.retryCount)+1)
+	}
 	ctx, cancel := x.finalContext()
 	defer cancel()
 	back := remoting.FailedMessage{
@@ -215,8 +223,13 @@ func (x *queueReader) sendBack(o messageSnapshot, level, maxTries int) error {
 	}
 	if !isRetry {
 		back.DelayLevel = deadLetterLevel // the broker has not counted attempts of the member itself
+		defer func() {
+			if err == nil && x.config.OnDeadLetter != nil {
+				x.config.OnDeadLetter()
+			}
+		}()
 	}
-	err := x.cluster.SendBack(ctx, back)
+	err = x.cluster.SendBack(ctx, back)
 	if !remoting.IsRefusal(err) || isRetry && x.config.UsesQueueLocks {
 		return err
 	}

@@ -37,8 +37,8 @@ func config(t *testing.T, s *rocketmq.Server, handle func(*primitive.MessageExt)
 		Subscriptions: []pullloop.Subscription{pullloop.NewSubscription(topic, "", ""), pullloop.NewSubscription(remoting.RetryPrefix+group, "", "")},
 		Brokers:       []remoting.Broker{{Cluster: rocketmq.ClusterName, Name: rocketmq.BrokerName, Addr: s.BrokerAddr()}},
 		LookupRoute:   names.Route,
-		AllocateQueues: func(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
-			return allocateRanges(queues, members, id)
+		AllocateQueues: func(queues []*primitive.MessageQueue, members []string) pullloop.Allocation {
+			return pullloop.Allocation{Own: allocateRanges(queues, members, id)}
 		},
 		StartPosition: pullloop.StartPosition{Kind: pullloop.FromFirstOffset}, UsesQueueLocks: true,
 		Limits:      pullloop.Limits{MessagesPerPull: 32, MaxHandlers: 20, MaxInFlightMessages: 1024, MaxInFlightBytes: 1 << 20, MaxOffsetSpan: 1000, MaxTries: 16},

@@ -24,7 +24,7 @@ type Config struct {
 	// not exist.
 	LookupRoute func(ctx context.Context, topic string) (*remoting.Route, error)
 	// AllocateQueues returns the queues of a topic that this member must read. Both arguments are sorted.
-	AllocateQueues func(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue
+	AllocateQueues func(queues []*primitive.MessageQueue, members []string) Allocation
 	// StartPosition is the start position in queues without an offset.
 	StartPosition StartPosition
 
@@ -54,12 +54,25 @@ type Config struct {
 	ResumeSignal func() <-chan struct{}
 	// Handle handles messages of a queue. It is called concurrently.
 	Handle func(*primitive.MessageQueue, []*primitive.MessageExt) Result
+	// IsOnTrial reports whether a failure must not make a message a dead letter now; nil: never.
+	IsOnTrial func() bool
+	// OnDeadLetter is called for each message that has become a dead letter. It may be nil.
+	OnDeadLetter func()
 	// WorkContext ends when the member must abandon its running calls. Their results then do not count,
 	// and other members get their messages, also those of ordered queues. nil: never.
 	WorkContext context.Context
 
 	Log     *slog.Logger
 	Timings Timings
+}
+
+// Allocation contains the queues of a topic that concern one member.
+type Allocation struct {
+	Own []*primitive.MessageQueue
+	// HasBackup means that an ordered member refers a message that fails to the backup of its queue.
+	HasBackup bool
+	// Backup contains the queues of other members whose referred messages this member handles.
+	Backup []*primitive.MessageQueue
 }
 
 // Limits contains the limits of a member.
@@ -122,6 +135,7 @@ type Timings struct {
 	BrokerRecoveryPeriod     time.Duration // time after the return of a broker in which members confirm the queues that they hold
 	SlowHandlerThreshold     time.Duration // time after which a running handler no longer delays other messages when queues move
 	RetryDelay               time.Duration // pause before a message is handled again that could not be sent back
+	ReferralPollInterval     time.Duration // interval at which the backup of a queue checks for a referred message
 	FilterRetryDelay         time.Duration // pause before a broker that has refused a filter is asked again
 }
 
@@ -135,7 +149,7 @@ func (t Timings) withDefaults() Timings {
 	}{
 		{&t.HeartbeatInterval, 30 * time.Second}, {&t.LockRenewInterval, 20 * time.Second}, {&t.LockValidity, lockTTL / 2}, {&t.RouteRefreshInterval, 25 * time.Second},
 		{&t.LongPollTimeout, 15 * time.Second}, {&t.MissingMemberGracePeriod, time.Second}, {&t.BrokerRecoveryPeriod, 3 * time.Second}, {&t.RetryDelay, 5 * time.Second},
-		{&t.FilterRetryDelay, 5 * time.Minute}, {&t.SlowHandlerThreshold, time.Second},
+		{&t.FilterRetryDelay, 5 * time.Minute}, {&t.SlowHandlerThreshold, time.Second}, {&t.ReferralPollInterval, time.Second},
 	} {
 		if *d.of <= 0 {
 			*d.of = d.is

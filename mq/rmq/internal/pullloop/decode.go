@@ -1,10 +1,7 @@
 package pullloop
 
 import (
-	"bytes"
-	"compress/zlib"
 	"errors"
-	"io"
 	"net/netip"
 	"strings"
 
@@ -48,7 +45,7 @@ func (r *messageDecoder) readMessage() *primitive.MessageExt {
 	m.StoreHost, store = r.readHost(m.SysFlag&primitive.FlagStoreHostV6 != 0)
 	m.ReconsumeTimes, m.PreparedTransactionOffset = int32(r.readInt(4)), r.readInt(8)
 	if m.Body = r.readBytes(r.readInt(4)); m.SysFlag&primitive.FlagCompressed != 0 {
-		m.Body = inflate(m.Body)
+		m.Body = decompress(m.Body, m.SysFlag)
 	}
 	m.Topic = string(r.readBytes(r.readInt(topicLength)))
 	properties := parseProperties(string(r.readBytes(r.readInt(2))))
@@ -111,14 +108,4 @@ func upperHex(parts ...[]byte) string {
 		}
 	}
 	return string(text)
-}
-
-// inflate decompresses a body. As the client does, it returns other formats than zlib unchanged.
-func inflate(body []byte) []byte {
-	if r, err := zlib.NewReader(bytes.NewReader(body)); err == nil {
-		if plain, err := io.ReadAll(r); err == nil {
-			return plain
-		}
-	}
-	return body
 }

@@ -6,6 +6,8 @@
 // only under the lock, and unlocks the queue after its last commit, passes the queue on without
 // repeating messages.
 //
+// An ordered member with new code refers a message that fails to a member with the old code: see referral.go.
+//
 // A [Loop] has one goroutine that decides which queues the member reads (rebalanceLoop), one for each
 // broker that maintains the membership and the locks (maintainBroker), and one for each queue (queueReader). Two
 // types without goroutines, clocks and connections make the decisions that prevent repeated

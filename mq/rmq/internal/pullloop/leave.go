@@ -134,6 +134,7 @@ func (x *queueReader) finishCalls() {
 		x.awaitIdle()
 		x.abandonCalls()
 	}
+	x.applyReset()
 	err := x.commitFinalOffset()
 	x.mu.Lock()
 	isConfirmed := x.progress.committableOffset() == x.progress.confirmedOffset

@@ -2,6 +2,7 @@ package pullloop
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -38,8 +39,10 @@ type Loop struct {
 	handlers         sync.WaitGroup // running handlers
 	activeHandlers   atomic.Int64   // number of running handlers
 
-	wake        wake.Signal // rebalanceLoop must check the queues again
-	needsRoutes atomic.Bool // the routes may have changed
+	wake              wake.Signal // rebalanceLoop must check the queues again
+	needsRoutes       atomic.Bool // the routes may have changed
+	hasAssignedQueues atomic.Bool // the readers of the first routes exist
+	startedAt         time.Time
 
 	mu          sync.Mutex
 	brokers     map[string]*broker
@@ -55,7 +58,7 @@ func Start(c Config) *Loop {
 	}
 	l := &Loop{
 		config: c, lockID: c.ClientID, subs: map[string]*Subscription{}, handlerSlots: map[string]chan struct{}{}, wake: wake.NewSignal(),
-		brokers: map[string]*broker{}, readers: map[remoting.Queue]*queueReader{},
+		brokers: map[string]*broker{}, readers: map[remoting.Queue]*queueReader{}, startedAt: time.Now(),
 	}
 	if l.freesOrphanedLocks() {
 		l.lockID = lockIDForToken(holderToken(c.ClientID))
@@ -85,25 +88,27 @@ func (l *Loop) IsLeaving() bool { return l.ctx.Err() != nil }
 // isAbandoned reports whether [Config.WorkContext] has ended.
 func (l *Loop) isAbandoned() bool { return l.config.WorkContext.Err() != nil }
 
+func (l *Loop) isOnTrial() bool { return l.config.IsOnTrial != nil && l.config.IsOnTrial() }
+
+// Rebalance makes the member call [Config.AllocateQueues] again. It does not block.
+func (l *Loop) Rebalance() { l.wake.Notify() }
+
+// HasCaughtUp reports whether a broadcasting member has reached the end of each queue once, and has
+// finished the messages up to there.
+func (l *Loop) HasCaughtUp() bool {
+	return l.hasAssignedQueues.Load() && !slices.ContainsFunc(l.copyReaders(), func(x *queueReader) bool {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		return x.catchUpOffset == unknownOffset || x.progress.committableOffset() < x.catchUpOffset
+	})
+}
+
 // LagByQueue returns, for each queue that the member reads, the number of messages from the first
 // unfinished one to the end of the queue at the last pull.
 func (l *Loop) LagByQueue() map[remoting.Queue]int64 {
 	lags := map[remoting.Queue]int64{}
-	for _, x := range l.copyReaders() {
-		x.mu.Lock()
-		if x.progress.nextOffset != unknownOffset {
-			lags[x.queue] = max(0, x.queueEnd-x.progress.committableOffset())
-		}
-		x.mu.Unlock()
-	}
+	l.forEachReadQueue(func(x *queueReader) { lags[x.queue] = max(0, x.queueEnd-x.progress.committableOffset()) })
 	return lags
-}
-
-// onBrokerRequest receives the requests of brokers. None of them needs an answer.
-func (l *Loop) onBrokerRequest(_ string, request *remoting.Command) {
-	if request.Code == remoting.ReqNotifyIDsChanged && request.Fields["consumerGroup"] == l.config.Group {
-		l.wake.Notify()
-	}
 }
 
 func (l *Loop) copyReaders() []*queueReader {

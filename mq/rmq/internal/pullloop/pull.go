@@ -18,17 +18,30 @@ func (x *queueReader) pullOnce() error {
 	if x.config.IsOrdered && !x.awaitOrderedCall() {
 		return nil
 	}
+	limit := x.config.MessagesPerPull
+	if x.config.IsOrdered && x.currentRole() == backupReader {
+		if err := x.endReferral(); err != nil || x.ctx.Err() != nil {
+			return err
+		}
+		limit = max(1, x.config.MessagesPerCall)
+	}
+	return x.pullAndDispatch(limit)
+}
+
+// pullAndDispatch is pullOnce for at most limit messages.
+func (x *queueReader) pullAndDispatch(limit int) error {
 	r := remoting.PullRequest{Group: x.config.Group, Queue: x.queue, Subscription: x.subscription()}
 	x.mu.Lock()
 	running, done, isKnown, doubted := len(x.calls), x.progress.committableOffset(), x.progress.committedOffset != unknownOffset, x.lease.lastDisconnectAt
-	r.Offset, r.MaxMessages = x.progress.nextOffset, min(x.config.MessagesPerPull, x.config.MaxInFlightMessages-x.inFlightMessages)
+	r.Offset, r.MaxMessages = x.progress.nextOffset, min(limit, x.config.MaxInFlightMessages-x.inFlightMessages)
+	seeksEnd := x.config.LocalOffsets != nil && x.catchUpOffset == unknownOffset
 	isFull := r.MaxMessages <= 0 || x.inFlightBytes >= x.config.MaxInFlightBytes || x.progress.pendingOffsetSpan() >= int64(x.config.MaxOffsetSpan)
 	x.mu.Unlock()
 	if err := x.commitBeforePull(running, isKnown); err != nil {
 		return err
 	}
 	switch {
-	case running == 0:
+	case running == 0 && !seeksEnd:
 		r.LongPollTimeout = x.config.Timings.LongPollTimeout
 		if x.config.LocalOffsets == nil {
 			r.CommitOffset = done
@@ -72,7 +85,7 @@ func (x *queueReader) commitBeforePull(running int, isKnown bool) error {
 	case !isKnown:
 		x.recordLockHolder()
 		return x.commit(x.deadlineCtx)
-	case x.config.LocalOffsets != nil:
+	case x.config.LocalOffsets != nil, x.readsFromSlave(): // a slave ignores the commit in a pull
 		return x.commit(x.deadlineCtx)
 	case running > 0:
 		x.commitIfDue()
@@ -99,8 +112,14 @@ func (x *queueReader) awaitOrderedCall() bool {
 // processPull begins the messages of a pull and moves on to the next offset.
 func (x *queueReader) processPull(p remoting.PullResult) error {
 	x.mu.Lock()
-	x.queueEnd = p.MaxOffset
+	if x.queueEnd = p.MaxOffset; x.catchUpOffset == unknownOffset && p.NextOffset >= p.MaxOffset {
+		x.catchUpOffset = p.MaxOffset
+	}
 	x.mu.Unlock()
+	if p.Code != remoting.CodeSuccess && p.MaxOffset < x.nextOffset() && x.readsFromSlave() {
+		pause.For(x.ctx, recheckDelay) // the slave lacks the last messages of its master
+		return nil
+	}
 	switch p.Code {
 	case remoting.CodeSuccess:
 		msgs, err := Decode(p.Body)

@@ -104,7 +104,7 @@ func TestSkippingAllocatesNothing(t *testing.T) {
 	defer l.stop()
 	all := NewSubscription("orders", "", "")
 	l.subs["orders"] = &all
-	x := newQueueReader(l, remoting.Queue{Topic: "orders"})
+	x := newQueueReader(l, remoting.Queue{Topic: "orders"}, soleReader)
 	defer x.stop()
 	x.markLockGranted(time.Now())
 	x.progress = newProgress(0, 0)

@@ -47,18 +47,22 @@ type queueReader struct {
 	changed                         chan struct{} // closed when lease or pauseCount changes
 	progress                        progress
 	queueEnd                        int64 // at the last pull
-	mustRewind                      bool  // an ordered handler has asked for a rollback
+	role                            role
+	resetOffset                     *int64 // where a console wants the queue to continue; nil: no reset
+	catchUpOffset                   int64  // the end of the queue when a pull first reached it; unknownOffset before
+	mustRewind                      bool   // an ordered handler has asked for a rollback
 	calls                           map[*handlerCall]struct{}
 	inFlightMessages, inFlightBytes int         // of the calls
 	awaitedCallCount                int         // number of calls for which the reader waits
 	callCountReached                wake.Signal // receives a signal when the number of calls reaches awaitedCallCount
 }
 
-func newQueueReader(l *Loop, q remoting.Queue) *queueReader {
+func newQueueReader(l *Loop, q remoting.Queue, r role) *queueReader {
 	x := &queueReader{
 		Loop: l, queue: q, messageQueue: &primitive.MessageQueue{Topic: q.Topic, BrokerName: q.Broker, QueueId: q.ID}, sub: l.subs[q.Topic],
 		handlerSlots: l.handlerSlots[q.Topic], done: make(chan struct{}), lease: lease{needsNoLock: !l.config.UsesQueueLocks}, changed: make(chan struct{}),
 		progress: newProgress(unknownOffset, unknownOffset), calls: map[*handlerCall]struct{}{}, callCountReached: wake.NewSignal(),
+		role: r, catchUpOffset: unknownOffset,
 	}
 	if l.config.IsOrdered {
 		x.handlerSlots = make(chan struct{}, 1)
@@ -72,7 +76,7 @@ func (x *queueReader) run() {
 	defer x.removeReader(x)
 	defer close(x.done)
 	defer x.stop()
-	if !x.acquireQueue() {
+	if x.awaitTurn(); !x.acquireQueue() {
 		return
 	}
 	defer x.unlock()

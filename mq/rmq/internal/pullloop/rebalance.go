@@ -82,6 +82,7 @@ func (s *rebalancer) rebalanceOnce() time.Duration {
 	for _, topic := range slices.Sorted(maps.Keys(s.routes)) {
 		s.assignQueues(s.routes[topic], members)
 	}
+	s.hasAssignedQueues.Store(len(s.routes) > 0)
 	return min(again, s.unlockOrphanedQueues(s.ctx, s.config.Timings.MissingMemberGracePeriod))
 }
 
@@ -102,21 +103,23 @@ func (s *rebalancer) refreshRoutes() (whole bool) {
 		}
 		delete(s.topicsWithoutRoute, topic)
 		s.routes[topic] = r
-		for _, b := range r.Brokers {
+		for _, b := range ReadableBrokers(r, s.config.IsOrdered) {
 			_, isBack := s.absentBrokers[b.Name]
 			delete(s.absentBrokers, b.Name)
 			s.addBroker(b, isBack)
+			s.markSlave(b.Name, slices.Contains(r.Slaves, b))
 		}
 	}
 	return whole
 }
 
 // removeUnusedBrokers stops using the brokers that are in no route and have no reader. It reports whether
-// such a broker may only be restarting.
+// such a broker, or the master of a slave, may only be restarting.
 func (s *rebalancer) removeUnusedBrokers() (mayReturn bool) {
 	used := map[string]bool{}
 	for _, r := range s.routes {
-		for _, b := range r.Brokers {
+		mayReturn = mayReturn || len(r.Slaves) > 0
+		for _, b := range ReadableBrokers(r, s.config.IsOrdered) {
 			used[b.Name] = true
 		}
 	}
@@ -224,20 +227,17 @@ func (s *rebalancer) assignQueues(r *remoting.Route, members []string) {
 	for _, q := range r.Queues {
 		queues = append(queues, &primitive.MessageQueue{Topic: q.Topic, BrokerName: q.Broker, QueueId: q.ID})
 	}
-	ours := map[remoting.Queue]bool{}
-	for _, q := range s.config.AllocateQueues(queues, members) {
-		ours[remoting.Queue{Topic: q.Topic, Broker: q.BrokerName, ID: q.QueueId}] = true
-	}
+	ours := s.config.AllocateQueues(queues, members).roles()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for q, reader := range s.readers {
 		if q.Topic == r.Topic {
-			reader.setAssigned(ours[q])
+			reader.setRole(ours[q])
 		}
 	}
-	for q := range ours {
+	for q, role := range ours {
 		if s.readers[q] == nil {
-			x := newQueueReader(s.Loop, q)
+			x := newQueueReader(s.Loop, q, role)
 			s.readers[q] = x
 			go x.run()
 		}

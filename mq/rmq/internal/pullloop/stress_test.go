@@ -88,9 +88,9 @@ func TestLocksOfKilledOlderMemberAreFreed(t *testing.T) {
 	s, q := rocketmq.RunT(t, rocketmq.WithTopic(topic, 1)), rocketmq.Queue{Topic: topic}
 	var seen atomic.Int64
 	c := withLongGracePeriods(config(t, s, nil))
-	c.AllocateQueues = func(queues []*primitive.MessageQueue, members []string) []*primitive.MessageQueue {
+	c.AllocateQueues = func(queues []*primitive.MessageQueue, members []string) pullloop.Allocation {
 		seen.Store(int64(len(members)))
-		return queues
+		return pullloop.Allocation{Own: queues}
 	}
 	old := remoting.NewCluster(nil, remoting.Options{})
 	defer old.Close()

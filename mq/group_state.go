@@ -1,0 +1,94 @@
+package mq
+
+import (
+	"math/bits"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// deadLetterCount counts the dead letters of one subscriber in its last release.
+type deadLetterCount struct {
+	mu       sync.Mutex
+	release  string
+	messages int64
+	sampled  int64 // see [inventory.GroupState]
+}
+
+func (n *deadLetterCount) sample() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.sampled = n.messages
+}
+
+// add counts a dead letter and returns the new count.
+func (n *deadLetterCount) add(release string) int64 {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.release != release {
+		n.release, n.messages = release, 0
+	}
+	n.messages++
+	return n.messages
+}
+
+// deadLetterKey is a base group.
+type deadLetterKey string
+
+func deadLettersOf(client *sdk.Client, baseGroup string) *deadLetterCount {
+	return client.Shared(deadLetterKey(baseGroup), func() any { return new(deadLetterCount) }).(*deadLetterCount)
+}
+
+// CountDeadLetter records that a message has failed for the last time, so that the release can name it.
+func (c *Calls) CountDeadLetter() {
+	ch := processActiveChannel(c.client.Rules(), c.client.Identity().Caller())
+	if ch == nil {
+		return
+	}
+	release := ch.Release.ID
+	if ch.Release.Back {
+		release = strings.TrimSuffix(release, "-rollback")
+	}
+	if n := deadLettersOf(c.client, c.baseGroup).add(release); bits.OnesCount64(uint64(n)) == 1 { // the count has doubled
+		c.client.Recheck()
+	}
+}
+
+// vacancy describes a group that has had a backlog and no member in consecutive reads.
+type vacancy struct {
+	since        time.Time
+	firstBacklog int64
+	revision     int64 // see [inventory.Backlog]
+	isGrowing    bool  // for so long that a restart or a stand-in would have ended it
+}
+
+// next returns the vacancy after a read that has found a backlog and no member.
+func (v vacancy) next(now time.Time, backlog, revision int64, minDuration time.Duration) vacancy {
+	if v.since.IsZero() {
+		v.since, v.firstBacklog = now, backlog
+	}
+	v.revision, v.isGrowing = revision, backlog > v.firstBacklog && now.Sub(v.since) >= minDuration
+	return v
+}
+
+// stateSection returns the [inventory.GroupState] of the runner, or nil if it has nothing to say.
+func (r *Runner) stateSection() any {
+	s := inventory.GroupState{Group: r.group, Preparation: r.preparation.Load()}
+	r.deadLetters.mu.Lock()
+	s.Release, s.DeadLetters, s.SampledDeadLetters = r.deadLetters.release, r.deadLetters.messages, r.deadLetters.sampled
+	r.deadLetters.mu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range r.groups[:len(allColors)] {
+		if v := p.broker.vacancy; v.isGrowing && p.member == nil && !r.isBroadcasting {
+			s.Unattended = append(s.Unattended, inventory.Backlog{Group: p.name, Messages: p.broker.backlog, Revision: v.revision})
+		}
+	}
+	if r.hasStopped.Load() || s.Preparation == nil && s.DeadLetters == 0 && s.Unattended == nil {
+		return nil
+	}
+	return s
+}

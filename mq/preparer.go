@@ -1,0 +1,100 @@
+package mq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// prepareTimeout limits the work of a process for one request of a migration.
+const prepareTimeout = 45 * time.Second
+
+// WithPreparers returns the history with other preparers for some base groups, at the same epoch; "" removes one.
+// A preparer creates the coloured groups of subscriptions that are not prepared. If all are, it waits until their
+// groups have members. It reports the result for each revision. So the process that migrates needs no access to the
+// brokers, and a service needs no right to write the history.
+func (h *History) WithPreparers(byGroup map[string]string) *History {
+	next := h.nextRevision()
+	next.Preparers = map[string]string{}
+	maps.Copy(next.Preparers, h.Preparers)
+	maps.Copy(next.Preparers, byGroup)
+	maps.DeleteFunc(next.Preparers, func(_, boot string) bool { return boot == "" })
+	return next
+}
+
+// GroupCreator is a [Driver] that can create coloured groups.
+type GroupCreator interface {
+	// CreateGroups creates the coloured groups for subscriptions that are not prepared, with offsets at the end of
+	// each queue. It returns an error if one of the named brokers is unavailable.
+	CreateGroups(ctx context.Context, brokers []string, subs ...Subscription) error
+}
+
+// answerPreparationRequests answers each history that names this process as a preparer, until the runner stops.
+func (r *Runner) answerPreparationRequests() {
+	changed := wake.NewSignal()
+	defer r.follower.subscribe(changed.Notify)()
+	for ; r.ctx.Err() == nil; pause.Until(r.ctx, changed, 0) {
+		var answer *inventory.Preparation
+		h := r.follower.History()
+		if boot, ok := h.Preparers[r.group]; ok && boot == r.client.Identity().Boot {
+			answer = &inventory.Preparation{Revision: h.Revision}
+			if err := r.prepare(h); err != nil {
+				answer.Error = fmt.Sprintf("%.500s", err)
+			}
+		}
+		if r.preparation.Swap(answer) != answer {
+			r.client.Recheck()
+		}
+	}
+}
+
+// prepare does the next part of a migration, see [History.WithPreparers].
+func (r *Runner) prepare(h *History) error {
+	ctx, cancel := context.WithTimeout(r.ctx, prepareTimeout)
+	defer cancel()
+	if _, err := r.countMembers(ctx, r.group); err != nil {
+		return err
+	}
+	var single []Subscription
+	for _, topic := range r.topics() {
+		if sub := (Subscription{r.group, topic}); !h.IsOpen(sub) && !h.IsPrepared(sub) {
+			single = append(single, sub)
+		}
+	}
+	if len(single) == 0 {
+		return r.awaitColoredMembers(ctx)
+	}
+	creator, ok := r.driver.(GroupCreator)
+	if !ok {
+		return errors.New("this kind of consumer cannot create consumer groups")
+	}
+	return creator.CreateGroups(ctx, h.Brokers[r.group], single...)
+}
+
+// countMembers returns the number of members of a group. A member without the SDK is an error.
+func (r *Runner) countMembers(ctx context.Context, group string) (int, error) {
+	members, foreign, err := r.driver.Members(ctx, group)
+	if err == nil && foreign > 0 {
+		err = fmt.Errorf("a member of group %s runs without the SDK and would handle every message", group)
+	}
+	return len(members), err
+}
+
+func (r *Runner) awaitColoredMembers(ctx context.Context) error {
+	for _, color := range sdk.Colors {
+		group := GroupOf(r.group, color)
+		for n, err := r.countMembers(ctx, group); n == 0 || err != nil; n, err = r.countMembers(ctx, group) {
+			if !pause.For(ctx, memberPollInterval) {
+				return errors.Join(fmt.Errorf("no process has joined group %s", group), err)
+			}
+		}
+	}
+	return nil
+}
