@@ -62,7 +62,7 @@ type Note struct {
 	At     time.Time `yaml:"at"`
 	By     string    `yaml:"by"`
 	Reason string    `yaml:"reason,omitempty"`
-	Lane   string    `yaml:"lane,omitempty"` // lane in which to run the job; "" to run it where the schedule does
+	Lane   string    `yaml:"lane,omitempty"` // lane in which to run the job, or [LaneOfColor]; "" to run it where the schedule does
 }
 
 // ParseAgreement parses the document of a job. It returns nil for an empty document.
@@ -125,7 +125,7 @@ func (a *Agreement) nodes(members []Member, open func(Member) bool, lane string)
 //
 // replace reports that no open member has the definition of the agreement, so that another
 // definition must replace it. rebalance does not replace it: see [Job.nextAgreement].
-func (a *Agreement) rebalance(members []Member, open func(Member) bool, self sdk.Identity, job string, own Definition, now time.Time) (next *Agreement, replace bool) {
+func (a *Agreement) rebalance(members []Member, open func(Member) bool, ramp shardRamp, self sdk.Identity, job string, own Definition, now time.Time) (next *Agreement, replace bool) {
 	if a == nil || !a.coversBaseline() && self.Lane == "" {
 		begun := Agreement{APIVersion: sdk.APIVersion, Service: self.Service, Job: job}
 		if a != nil {
@@ -134,9 +134,7 @@ func (a *Agreement) rebalance(members []Member, open func(Member) bool, self sdk
 		begun.Definition, begun.Since = own, now.UTC().Truncate(time.Second)
 		a = &begun
 	}
-	nodes := a.nodes(members, open, "")
-	fits := slices.ContainsFunc(nodes, func(n Node) bool { return !n.Drained })
-	owners := Assign(a.Job, a.Definition.Items, nodes, a.Owners)
+	fits, owners := hasOpenNode(a.nodes(members, open, "")), a.assign(members, open, ramp)
 	if a.Revision > 0 && slices.Equal(owners, a.Owners) {
 		return a, !fits
 	}

@@ -41,6 +41,8 @@ type Gate struct {
 	opensInLanes bool // also opens in a lane
 	// isOtherColorAbsent is set by the gate's job while the colour at stage full has no process for it.
 	isOtherColorAbsent atomic.Bool
+	// hasRequestedRun is set by the gate's job, see [Job.reconcileRequestedRun].
+	hasRequestedRun atomic.Bool
 
 	mu            sync.Mutex
 	activeRuns    int64
@@ -138,7 +140,7 @@ func (g *Gate) closedReason() error {
 	}
 	rules := g.client.Rules()
 	stage := rules.StageOf(g.identity.Service, g.identity.Color)
-	if stage == sdk.Full && g.identity.Lane == "" || g.isCoveringOtherColor(rules) {
+	if stage == sdk.Full && g.identity.Lane == "" || g.isCoveringOtherColor(rules) || g.opensBeforeStageFull(rules) {
 		return nil
 	}
 	if rules.Origin() == sdk.NotLoaded {
@@ -247,6 +249,9 @@ func (g *Gate) Func(f func(context.Context) error) func() {
 func (g *Gate) runAsRequest(ctx context.Context, lane string, attributes sdk.Attributes, f func(context.Context) error) (err error) {
 	ctx, span := otel.Tracer(tracerName).Start(ctx, "job "+g.name, trace.WithNewRoot())
 	defer span.End()
+	if ColorOfLane(lane) != sdk.Neutral {
+		lane = ""
+	}
 	ctx, trail := g.tracer.StartIn(lostcontext.Mark(ctx), lane, attributes)
 	g.tracer.Handle(trail, tracing.Operation{Kind: sdk.KindJob, Name: g.name}, func() tracing.Result {
 		if err = callRecovering(ctx, f); err != nil {

@@ -120,6 +120,9 @@ func New(tracer *tracing.Tracer, name string, schedule Schedule, items int, run 
 	go j.reconcileLoop()
 	client.AddPart(sdk.KindJob, jobPart{j})
 	own := inventory.Inventory{Jobs: map[string]string{name: j.definition.String()}}
+	if cfg.coordinator != nil {
+		own.Shards = map[string]int{name: items}
+	}
 	client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(func() inventory.Inventory { return own })))
 	client.OnShutdown(sdk.StopJobs, "job "+name, j.stop)
 	return j, nil
@@ -133,7 +136,7 @@ func (j *Job) reconcileLoop() {
 	defer leave()
 	defer j.watchChanges()()
 	for j.ctx.Err() == nil {
-		next := j.reconcileColorFailover()
+		next := shorterDelay(j.reconcileColorFailover(), j.reconcileRequestedRun())
 		pause.Until(j.ctx, j.wake, shorterDelay(next, j.reconcileShards()))
 	}
 }

@@ -19,6 +19,11 @@ func (a *Agreement) OwnersIn(lane string, rules *sdk.Rules, members []Member) []
 // eligibilityFilter returns a function that reports whether a member may start shards: at the times of the
 // schedule if lane is "", and otherwise for a run that was requested in that lane.
 func eligibilityFilter(rules *sdk.Rules, service, lane string, members []Member) func(Member) bool {
+	if color := ColorOfLane(lane); color != sdk.Neutral {
+		return func(m Member) bool {
+			return m.Lane == "" && m.Color == color && acceptsRequestedRuns(rules, service, color)
+		}
+	}
 	if lane != "" {
 		lane, _ = rules.ServingLane(lane, service, func(name string) bool {
 			return slices.ContainsFunc(members, func(m Member) bool { return m.Lane == name })
@@ -29,14 +34,15 @@ func eligibilityFilter(rules *sdk.Rules, service, lane string, members []Member)
 	}
 }
 
-// laneTrigger returns the newest run that was requested in a lane. It returns the zero value if there is
+// laneTrigger returns the newest run that was requested in a lane or on this colour. It returns the zero value if there is
 // none, or if the lane is closing or no longer exists.
 func (j *Job) laneTrigger() triggerTime {
 	a := j.lastAgreement()
 	if a == nil || a.InLane == nil {
 		return triggerTime{}
 	}
-	if l, there := j.gate.client.Rules().Lane(a.InLane.Lane); !there || l.Closing {
+	isOwnColor := j.localMember.Color != sdk.Neutral && ColorOfLane(a.InLane.Lane) == j.localMember.Color
+	if l, there := j.gate.client.Rules().Lane(a.InLane.Lane); !isOwnColor && (!there || l.Closing) {
 		return triggerTime{}
 	}
 	return triggerTime{a.InLane.At, a.InLane.Lane}

@@ -41,7 +41,7 @@ func TestOwnersInLanes(t *testing.T) {
 			APIVersion: sdk.APIVersion, Name: "shop", Revision: 1, State: sdk.Active, Services: []string{"order"},
 			Share: sdk.PerColor[int]{Green: 1}, Stage: stage, WhenEmpty: sdk.UseOther,
 		}})
-		a, _ := (*Agreement)(nil).rebalance(members, eligibilityFilter(rules, "order", "", nil), sdk.Identity{Service: "order"}, "settle", own, time.Unix(0, 0))
+		a, _ := (*Agreement)(nil).rebalance(members, eligibilityFilter(rules, "order", "", nil), shardRamp{}, sdk.Identity{Service: "order"}, "settle", own, time.Unix(0, 0))
 		for lane, chain := range order {
 			owners := a.Owners
 			if lane != "" {

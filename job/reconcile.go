@@ -158,11 +158,13 @@ func (j *Job) resetDrainTimer() {
 	j.drainStartedAt = time.Time{}
 }
 
-// mayStart reports whether the rules allow a member to start shards at the times of the schedule.
+// mayStart reports whether the rules allow a member to start shards at the times of the schedule, whatever the share is.
 func (j *Job) mayStart(m Member) bool {
 	rules := j.gate.client.Rules()
 	return eligibilityFilter(rules, j.gate.identity.Service, "", nil)(m) || m.Color == j.localMember.Color && j.gate.isCoveringOtherColor(rules)
 }
+
+func (j *Job) ramp() shardRamp { return rampOf(j.gate.client.Rules(), j.gate.identity.Service, j.name) }
 
 // syncAgreement reads the agreement, and updates it if this process is responsible for that. The result may
 // differ from the document for a moment. Two processes may then try to run the same shard, and only
@@ -193,11 +195,12 @@ func (j *Job) syncAgreement(now time.Time) (*Agreement, []Member, error) {
 				return nil, nil, errOutdatedRules
 			}
 		}
+		leads := isLeader(members, j.ramp().restrict(members, j.mayStart), j.localMember.ID)
 		there := a != nil && (a.coversBaseline() || j.localMember.Lane != "")
 		switch {
-		case next == a || there && (j.isAgreementRecent() || !isLeader(members, j.mayStart, j.localMember.ID)):
+		case next == a || there && (j.isAgreementRecent() || !leads):
 			return next, members, nil // all other processes compute the same
-		case !isLeader(members, j.mayStart, j.localMember.ID):
+		case !leads:
 			return nil, nil, fmt.Errorf("document %s: %w", j.dataID, errNoAgreement)
 		}
 		if err := j.publishAgreement(ctx, next, text); !errors.Is(err, sdk.ErrConflict) {
@@ -252,7 +255,9 @@ func (j *Job) members(ctx context.Context) ([]Member, error) {
 
 // nextAgreement returns the agreement that matches the current members and definitions.
 func (j *Job) nextAgreement(ctx context.Context, a *Agreement, members []Member, now time.Time) (*Agreement, error) {
-	next, replace := a.rebalance(members, j.mayStart, j.gate.identity, j.name, j.definition, now)
+	ramp := j.ramp()
+	open := ramp.restrict(members, j.mayStart)
+	next, replace := a.rebalance(members, open, ramp, j.gate.identity, j.name, j.definition, now)
 	if next != a {
 		next.Rules = j.currentRulesRevision()
 	}
@@ -264,7 +269,7 @@ func (j *Job) nextAgreement(ctx context.Context, a *Agreement, members []Member,
 	}
 	lasting := replace && time.Since(j.definitionMismatchTime) >= redefineDelay
 	j.mu.Unlock()
-	if !lasting || !isLeader(members, j.mayStart, j.localMember.ID) {
+	if !lasting || !isLeader(members, open, j.localMember.ID) {
 		return next, nil
 	}
 	passed, err := j.lastStartedTrigger(ctx, next)
@@ -273,7 +278,7 @@ func (j *Job) nextAgreement(ctx context.Context, a *Agreement, members []Member,
 	}
 	j.log.Info("bluegreen: the schedule or the number of shards of the job has changed", "was", next.Definition, "is", j.definition)
 	next = next.withDefinition(j.definition, passed)
-	next, _ = next.rebalance(members, j.mayStart, j.gate.identity, j.name, j.definition, now)
+	next, _ = next.rebalance(members, open, ramp, j.gate.identity, j.name, j.definition, now)
 	return next, nil
 }
 
