@@ -56,8 +56,11 @@ type Forecast struct {
 	// Detects says what the gate health can detect during the ramp at the present traffic; "" if that is
 	// unknown or nothing.
 	Detects string `json:"detects,omitempty"`
+	// Work says for each consumer group and job when the new code first gets it, and how much.
+	Work []string `json:"work,omitempty"`
 
 	detectsMessage message.Message // Detects with its code
+	workMessages   []message.Message
 }
 
 // DetectsMessage returns Detects in the form that the panel translates.
@@ -116,6 +119,7 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	detects, healthRisks := forecastFaultDetection(p, e)
 	f.Detects, f.detectsMessage = detects.String(), detects
 	f.Risks = slices.Concat(healthRisks, findRisks(p, e), f.applyTimeWindows(p.Caps, e.Now))
+	f.addWork(p, e)
 	return f, nil
 }
 

@@ -28,7 +28,8 @@ type comparison struct {
 	maxOldToNewRequestRatio float64
 	// usesBaseline means that the new code is compared with the old code's earlier requests in periods
 	// in which the old code has almost none.
-	usesBaseline bool
+	usesBaseline     bool
+	returnsWithShare bool // see [healthAnalysis.returnsWithShare]
 
 	test     sequentialTest
 	samples  []sample

@@ -101,7 +101,9 @@ func (j *healthAnalysis) findRequired(operations []Operation) (found []Finding) 
 		return nil
 	}
 	for _, name := range j.Settings.Require {
-		if !slices.ContainsFunc(operations, func(o Operation) bool { return o.State != Untried && strings.HasPrefix(o.String()+" ", name+" ") }) {
+		if !slices.ContainsFunc(operations, func(o Operation) bool {
+			return o.Requests.Of(j.New) > o.Failed.Of(j.New) && strings.HasPrefix(o.String()+" ", name+" ")
+		}) {
 			service, operation, _ := strings.Cut(name, " ")
 			found = append(found, Finding{Service: service, Operation: operation, New: j.New, Measure: measureUntried, State: Different, Name: name + " " + measureUntried})
 		}

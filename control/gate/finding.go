@@ -35,6 +35,7 @@ type Finding struct {
 	//   - new: failures of work that the old code has not done
 	//   - unused, untried: nothing; the new code has lost the operation, or has not done a required one
 	//   - duration: nothing; All has the typical durations in nanoseconds
+	//   - unattended: the growing backlog of a consumer group without members
 	//   - brake: processes that send the new code only probes
 	//   - heap (MiB), goroutines: the value at the start of the step; All has the present one and the old code's peak
 	Measure string `json:"measure,omitempty"`
@@ -75,6 +76,7 @@ const (
 	measureUntried    = "untried"
 	measureDuration   = "duration"
 	measureBrake      = "brake"
+	measureUnattended = "unattended"
 	measureHeap       = "heap"
 	measureGoroutines = "goroutines"
 )
@@ -92,6 +94,7 @@ var formatByMeasure = map[string]string{
 	measureUnused:     "no %[1]s on %[3]s, %[8]s on %[6]s",
 	measureUntried:    "the plan requires it, and it has not succeeded on %[3]s",
 	measureDuration:   "%[1]s typically took %[5]s on %[3]s, %[8]s on %[6]s",
+	measureUnattended: "the group has no members, and its backlog has grown to %[4]s %[1]s",
 	measureBrake:      "%[4]s of %[5]s %[1]s see %[3]s fail and send it only probes",
 	measureHeap:       "the heap of a process has grown from %[4]s to %[5]s MiB on %[3]s; at most %[8]s MiB on %[6]s",
 	measureGoroutines: "the goroutines of a process have grown from %[4]s to %[5]s on %[3]s; at most %[8]s on %[6]s",

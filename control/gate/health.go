@@ -123,6 +123,7 @@ func (j *healthAnalysis) newServiceAnalysis(name string, subjects []seriesKey) *
 	add := func(of seriesKey, isWhole bool, parts ...seriesKey) {
 		c := comparison{seriesKey: of, coversAllOperations: isWhole, periods: j.counts.sumByPeriod(j.New, parts...), usesBaseline: usesBaseline, test: failures}
 		c.parts, c.oldPerNewProcess, c.warmSlot = parts, perProcess, s.warmSlot
+		c.returnsWithShare = j.returnsWithShare(of)
 		exposure := 0.0
 		if of.kind == outcome.Entry && s.isInChannel { // health checks arrive here
 			exposure = perProcess

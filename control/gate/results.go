@@ -32,9 +32,9 @@ func (j *healthAnalysis) totalsFindings() (found []Finding) {
 				found = append(found, slices.Concat(a.findUnfinished(o), a.findUnused(o), a.compareDurations(o))...)
 			}
 		}
-		found = append(found, a.findGrowth()...)
+		found = append(a.addFailedJobs(found), a.findGrowth()...)
 	}
-	return found
+	return append(found, j.unattendedGroupFindings()...)
 }
 
 // totalsAnalysis compares the totals of one service.
@@ -167,7 +167,7 @@ func (a *totalsAnalysis) compareResults(o *operationTotals, m resultMeasure) []F
 
 // isAgainstPast reports whether the old code has no requests of an operation now.
 func (a *totalsAnalysis) isAgainstPast(o *operationTotals) bool {
-	if o.followsShare() {
+	if o.followsShare() || a.returnsWithShare(o.seriesKey) {
 		return a.Channel.Share.Of(a.New.Other()) == 0
 	}
 	return o.oldCode.Sum(outcome.Ended).Step() == 0
@@ -176,7 +176,7 @@ func (a *totalsAnalysis) isAgainstPast(o *operationTotals) bool {
 // qualify lowers the state of a finding that another cause may explain, or that rests on the old code's past.
 func (a *totalsAnalysis) qualify(f Finding, o *operationTotals, e explanation, isPast bool) []Finding {
 	f.applyExplanation(e, false)
-	if f.IsAgainstPast = isPast; isPast && o.followsShare() && f.State != Undecided && !e.isCertain {
+	if f.IsAgainstPast = isPast; isPast && (o.followsShare() || a.returnsWithShare(o.seriesKey)) && f.State != Undecided && !e.isCertain {
 		if f.State = Different; a.hasPlan {
 			f.State, f.retestPercent = Undecided, retest.ForFailures
 		}

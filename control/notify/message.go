@@ -42,6 +42,8 @@ type Message struct {
 	Health string `json:"health,omitempty"`
 	// IsLastChanceToAbort means that no later step waits for an operator before the old code is replaced.
 	IsLastChanceToAbort bool `json:"lastChanceToAbort,omitempty"`
+	// DeadLetters names the dead letters of the release; "" if none is known.
+	DeadLetters string `json:"deadLetters,omitempty"`
 	// IsRollback means that the event belongs to a rollback.
 	IsRollback bool `json:"rollback,omitempty"`
 	// HasNewCodeTraffic means that an abort is blocked while the new code still gets requests.

@@ -94,7 +94,7 @@ func (c *chatService) formatWithLimit(m Message, most int) string {
 	}
 	for _, line := range [][2]string{
 		{"Status", safe(m.Status)}, {"Step", safe(m.Step)}, {"Reason", safe(m.Why)}, {"Health", safe(m.Health)}, {"By", safe(m.By)},
-		{"Note", safe(m.Note)}, {"Next", safe(m.Next)}, {"Panel", m.Link},
+		{"Dead letters", safe(m.DeadLetters)}, {"Note", safe(m.Note)}, {"Next", safe(m.Next)}, {"Panel", m.Link},
 	} {
 		if line[1] != "" {
 			fmt.Fprintf(&b, "\n%s: %s", line[0], line[1])

@@ -15,6 +15,7 @@ var fieldsWithoutSideEffects = strings.Fields(`
 	drain.steps drain.hold drain.manual ramp.steps ramp.hold ramp.manual
 	balance.steps balance.hold balance.manual verify.manual verify.hold
 	deploy.manual deploy.services deploy.timeout deploy.version deploy.warm deploy.batches.sizes deploy.batches.alive
+	messages.ramp messages.only messages.except messages.migrate jobs.ramp jobs.only jobs.except
 	deploy.controller.name deploy.controller.from deploy.controller.to
 	waits.timeout waits.clientTimeout waits.quiet waits.linger waits.abortLimit
 	caps.share caps.services caps.windows.days caps.windows.from caps.windows.to caps.windows.zone

@@ -33,6 +33,9 @@ type Plan struct {
 	Verify  Verify `yaml:"verify,omitempty" json:"verify"`
 	Balance Ramp   `yaml:"balance,omitempty" json:"balance"`
 
+	Messages Messages `yaml:"messages,omitempty" json:"messages,omitzero"`
+	Jobs     Jobs     `yaml:"jobs,omitempty" json:"jobs,omitzero"`
+
 	// Gates are checked in this order.
 	Gates []Gate `yaml:"gates,omitempty" json:"gates,omitempty"`
 

@@ -45,6 +45,8 @@ func (p *Plan) Validate() error {
 	p.validateServices(&v)
 	p.validateHoldTimes(&v)
 	p.validateStartRate(&v)
+	p.selectionOf(sdk.KindMQ).validate(&v, "messages")
+	p.selectionOf(sdk.KindJob).validate(&v, "jobs")
 	for _, d := range []struct {
 		field string
 		value time.Duration

@@ -68,6 +68,7 @@ func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) 
 			return rec, errors.Join(failure, rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why}))
 		case in != "":
 			r.recordVersionsAndDrains(ctx, rec, in)
+			r.recordDeadLetters(ctx, rec, in)
 			if err := rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why}); err != nil && !errors.Is(err, sdk.ErrConflict) {
 				return rec, err
 			}

@@ -127,5 +127,8 @@ func (r *Record) course() store.Course {
 	if slices.ContainsFunc(r.Step().During, func(i int) bool { return !r.isOverridden(r.plan.Gates[i].Name) }) {
 		c.Trial = r.First()
 	}
+	if phase := r.Step().Phase; phase == plan.Ramping || phase == plan.Verifying {
+		c.Ramps = r.plan.Ramps
+	}
 	return c
 }

@@ -24,6 +24,8 @@ type Facts struct {
 	SkipsRamp bool `yaml:"skipsRamp,omitempty" json:"skipsRamp,omitempty"`
 	// Differences lists the first 100 differences of the new code.
 	Differences []store.Difference `yaml:"differences,omitempty" json:"differences,omitempty"`
+	// DeadLetters counts the messages that have failed for the last time during the release.
+	DeadLetters []DeadLetters `yaml:"deadLetters,omitempty" json:"deadLetters,omitempty"`
 	// Drains lists the last 20 certificates.
 	Drains []Drain `yaml:"drains,omitempty" json:"drains,omitempty"`
 }

@@ -87,6 +87,7 @@ func (n *notifier) notifyChanges(rec *Record) {
 		for _, m := range newNotifications(rec, c, next) {
 			m.Next = advice
 			m.Health, m.IsLastChanceToAbort = lastVerdict(rec.Log[:i+1]), c.IsLastChanceToAbort
+			m.DeadLetters = rec.DeadLetterText()
 			m.Text += verdictText(m)
 			n.sender.Send(m)
 		}
@@ -135,6 +136,9 @@ func newNotifications(rec *Record, c Change, next string) []notify.Message {
 func verdictText(m notify.Message) (text string) {
 	if m.Health != "" && !strings.Contains(m.Why, m.Health) {
 		text += "; health: " + m.Health
+	}
+	if m.DeadLetters != "" {
+		text += "; dead letters: " + m.DeadLetters
 	}
 	if m.HasNewCodeTraffic {
 		text += "; the new code still gets requests"

@@ -2,15 +2,14 @@ package run
 
 import (
 	"slices"
-	"strings"
 
 	"gopkg.in/yaml.v3"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// storedRecord is the document of a [Record]. Earlier versions refuse a plan with ramp.startRate, and then could
-// not even abort its release. So the field plan lacks it; the steps are the same.
+// storedRecord is the document of a [Record]. Earlier versions refuse a plan with a field that they do not know, and
+// then could not even abort its release. So the field plan lacks such fields; the steps are the same.
 type storedRecord struct {
 	Record `yaml:",inline"`
 
@@ -21,7 +20,7 @@ func (r *Record) toStored() *storedRecord {
 	s := &storedRecord{Record: *r}
 	var root yaml.Node
 	const maxCopiedBytes = 16 << 10 // a larger plan needs the space itself
-	if len(r.Plan) <= maxCopiedBytes && strings.Contains(r.Plan, startRateField) && yaml.Unmarshal([]byte(r.Plan), &root) == nil && removeStartRate(&root) {
+	if len(r.Plan) <= maxCopiedBytes && yaml.Unmarshal([]byte(r.Plan), &root) == nil && removeNewerFields(&root) {
 		if text, err := sdk.Render(&root); err == nil {
 			s.Plan, s.WrittenPlan = text, r.Plan
 		}
@@ -30,6 +29,19 @@ func (r *Record) toStored() *storedRecord {
 }
 
 const startRateField = "startRate"
+
+// removeNewerFields removes the fields that version 0.2.0 does not know, and reports whether it has found one.
+func removeNewerFields(root *yaml.Node) bool {
+	found := removeStartRate(root)
+	for _, top := range root.Content {
+		for i := len(top.Content) - 2; i >= 0; i -= 2 {
+			if name := top.Content[i].Value; name == "messages" || name == "jobs" {
+				top.Content, found = slices.Delete(top.Content, i, i+2), true
+			}
+		}
+	}
+	return found
+}
 
 // removeStartRate removes the field from the plan and its stages, and reports whether it has found one.
 func removeStartRate(n *yaml.Node) (found bool) {

@@ -33,6 +33,7 @@ type Runner struct {
 	deployer         Deployer   // nil: as the plan configures
 	controller       Controller // nil: see [WithController]
 	checker          Checker    // nil: [gate.Evaluator]
+	migrate          Migration  // nil: see [WithMigration]
 	gateObserver     func(GateResult)
 	gateObserverLock *sync.Mutex // held while reported runs
 	pollInterval     time.Duration
@@ -188,6 +189,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 		}
 		r.recordLaterOutages(ctx, rec)
 		r.recordVersionsAndDrains(ctx, rec, in)
+		r.recordDeadLetters(ctx, rec, in)
 		if err := rec.applyChange(ctx, r.store, health.addVerdict(Change{Input: in, By: r.author, Why: why})); err != nil && !errors.Is(err, sdk.ErrConflict) {
 			return rec, err
 		}

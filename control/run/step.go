@@ -128,6 +128,7 @@ func (r *Runner) activate(ctx context.Context, s *store.Store, rec *Record) erro
 	s = s.With(store.WithSettle(0))
 	release := sdk.Release{ID: rec.plan.Release, Stable: rec.plan.First.Other(), Jitter: sdk.Duration(rec.plan.Jitter)}
 	if !rec.machine.Fences(rec.State) {
+		r.migrateSubscriptions(ctx, rec)
 		_, err := s.Activate(ctx, rec.Channel, release)
 		return err
 	}

@@ -23,13 +23,15 @@ type Report struct {
 	Log      []run.Change   `json:"log"`                // includes the overrides
 	Times    []run.StepTime `json:"times"`
 	Plan     string         `json:"plan"`
+
+	deadLetterText string
 }
 
 // NewReport returns the report of a release.
 func NewReport(rec *run.Record) *Report {
 	r := &Report{
 		Summary: rec.Summary(), Facts: rec.Facts, Channel: rec.Channel, Verdict: rec.LastVerdict(),
-		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: outbound.RedactURLs(rec.Plan),
+		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: outbound.RedactURLs(rec.Plan), deadLetterText: rec.DeadLetterText(),
 	}
 	if rec.Replaces != nil {
 		r.Replaces = rec.Replaces.Release
@@ -47,7 +49,7 @@ func (r *Report) Markdown() string {
 	fmt.Fprintf(&m, "# Release %s of %s\n\n", escapeMarkdown(r.Release), escapeMarkdown(r.Channel))
 	for _, f := range [][2]string{
 		{"Result", r.Result}, {"Why", r.Why}, {"Stage", r.Stage}, {"Replaces", r.Replaces}, {"Begun by", r.By},
-		{"Began", formatTime(r.Began)}, {"Ended", formatTime(r.Ended)}, {"Last verdict", r.Verdict},
+		{"Began", formatTime(r.Began)}, {"Ended", formatTime(r.Ended)}, {"Last verdict", r.Verdict}, {"Dead letters", r.deadLetterText},
 	} {
 		if f[1] != "" {
 			fmt.Fprintf(&m, "- **%s:** %s\n", f[0], escapeMarkdown(f[1]))

@@ -11,7 +11,7 @@ import (
 // readInventory returns the inventory of a process. Groups, topics and the names of jobs come from older
 // fields of the report, so they are known for processes without this section too.
 func readInventory(r *sdk.Report) inventory.Inventory {
-	all := inventory.Inventory{Interfaces: map[string][]string{}, Groups: map[string]inventory.Group{}, Jobs: map[string]string{}}
+	all := inventory.Inventory{Interfaces: map[string][]string{}, Groups: map[string]inventory.Group{}, Jobs: map[string]string{}, Shards: map[string]int{}}
 	for _, c := range r.Messages.Consumers {
 		g := inventory.Group{Topics: map[string]inventory.Subscription{}}
 		for _, topic := range c.Topics {
@@ -32,6 +32,7 @@ func readInventory(r *sdk.Report) inventory.Inventory {
 		maps.Copy(all.Interfaces, in.Interfaces)
 		maps.Copy(all.Groups, in.Groups)
 		maps.Copy(all.Jobs, in.Jobs)
+		maps.Copy(all.Shards, in.Shards)
 		all.References, all.IsCut = append(all.References, in.References...), all.IsCut || in.IsCut
 	}
 	return all

@@ -44,12 +44,14 @@ type Comparison struct {
 	absentServices map[string]bool
 	// partlyReportedServices has the services with a process that may not report all its interfaces.
 	partlyReportedServices map[string]bool
+	// work has the consumer groups and jobs of both colours.
+	work map[WorkName]*Work
 }
 
 // Compare compares the colours of a channel. A service without a process of a colour counts as
 // lacking only if the channel says so, or if mayLack returns true for it. mayLack may be nil.
 func Compare(ch *sdk.Channel, reports []sdk.Report, mayLack func(service string, color sdk.Color) bool) *Comparison {
-	c := &Comparison{channel: ch, callers: map[string][]sdk.Identity{}, absentServices: map[string]bool{}, partlyReportedServices: map[string]bool{}}
+	c := &Comparison{channel: ch, callers: map[string][]sdk.Identity{}, absentServices: map[string]bool{}, partlyReportedServices: map[string]bool{}, work: map[WorkName]*Work{}}
 	for _, color := range sdk.Colors {
 		c.inventories = c.inventories.With(color, &colorInventory{map[string]bool{}, map[string]providedInterface{}, map[string]consumerGroup{}, map[jobKey]string{}})
 	}
@@ -89,6 +91,7 @@ func (c *Comparison) addReport(r *sdk.Report) {
 	if in.IsCut || id.Version == sdk.Guarded || slices.Contains(r.Caps, "rpc") && !hasInventorySection(r) {
 		c.partlyReportedServices[id.Service] = true
 	}
+	c.addWork(r, in)
 	s := c.inventories.Of(id.Color)
 	for name, methods := range in.Interfaces {
 		s.interfaces[name] = providedInterface{id.Service, union(s.interfaces[name].methods, methods)}

@@ -19,6 +19,7 @@ var reportedFormats = []message.Format{
 	message.Declare("reported.elasticjob-unread", wiretext.ElasticJobTreeNotLoaded),
 	message.Declare("reported.not-subscribed", wiretext.NotSubscribed),
 	message.Declare("reported.group-not-joined", wiretext.GroupNotJoined),
+	message.Declare("reported.broadcasts-behind", wiretext.BroadcastsBehind),
 	message.Declare("reported.group-not-left", wiretext.GroupNotLeft),
 	message.Declare("reported.job-pending", wiretext.JobPending),
 	message.Declare("reported.still-listed", wiretext.StillListed),

@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
 	"github.com/bluegreen-go/bluegreen/controller/internal/policy"
 	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -61,7 +62,7 @@ func New(cfg Config, scope *cluster.Scope) *Session {
 	s.executor = &executor{session: s, scope: scope, policy: cfg.Policy, object: object}
 	s.Watcher = view.NewWatcher(s.Store, scope.Channel)
 	s.Runner = run.NewRunner(s.Store, run.WithAuthor(author), run.WithController(s.executor), run.WithLogger(log), run.WithPanelURL(cfg.PanelURL),
-		run.WithObserver(func(run.Change) { s.waits.set(nil) }))
+		run.WithMigration(handover.Migrate), run.WithObserver(func(run.Change) { s.waits.set(nil) }))
 	return s
 }
 

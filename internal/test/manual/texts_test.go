@@ -72,6 +72,8 @@ var sections = []section{
 		"drain":      {"shares of the first colour while it is drained, falling", nil, "{steps: [25]}", nil},
 		"deploy":     {"how new code is deployed", requiredPerStage, "{command: ./deploy.sh}", nil},
 		"ramp":       {"shares of the first colour with the new code, rising; 100 follows", nil, "{startRate: 1, steps: doubling, hold: auto}", nil},
+		"messages":   {"how the consumers of the new code get work", nil, "{ramp: true, migrate: true}", nil},
+		"jobs":       {"how the jobs of the new code get work", nil, "{ramp: true}", nil},
 		"verify":     {"acceptance with everything on the new code", nil, "{manual: true}", nil},
 		"balance":    {"shares of the second colour when it returns, rising below 50; 50 follows", nil, "{steps: [25], hold: 10s}", nil},
 		"gates":      {"what must be true to continue", "health, headroom and split", "[{name: smoke, url: \"http://smoke.internal/checkout\"}]", nil},
@@ -106,6 +108,17 @@ var sections = []section{
 		"manual":  {"a person accepts the new code", false, "true", nil},
 		"hold":    {"how long the new code has everything at least; `auto` as in `ramp`", "0s", "10m", nil},
 		"maxHold": {"as in `ramp`", "none", "30m", nil},
+	}},
+	{"Messages", "", reflect.TypeFor[plan.Messages](), map[string]fieldDoc{
+		"ramp":    {"[queues follow the share](messages.md#ramp-by-queues)", false, "true", nil},
+		"only":    {"limits `ramp` to these services or groups", "all", "[order]", nil},
+		"except":  {"services or groups without `ramp`", nil, "[order stock]", nil},
+		"migrate": {"the first step [migrates the subscriptions](messages.md#migrate-a-subscription)", false, "true", nil},
+	}},
+	{"Jobs", "", reflect.TypeFor[plan.Jobs](), map[string]fieldDoc{
+		"ramp":   {"[shards follow the share](jobs.md#during-a-release)", false, "true", nil},
+		"only":   {"limits `ramp` to these services or jobs", "all", "[order]", nil},
+		"except": {"services or jobs without `ramp`", nil, "[order settle]", nil},
 	}},
 	{"Waits", "", reflect.TypeFor[plan.Waits](), map[string]fieldDoc{
 		"timeout":       {"limit of each wait for processes", store.DefaultTimeout, "5m", nil},

@@ -89,15 +89,30 @@ type BrokerOpener func(nameServers []string, user primitive.Credentials) (handov
 
 // Open implements [BrokerOpener].
 func (f *BrokerFlags) Open(nameServers []string, user primitive.Credentials) (handover.Broker, func(), error) {
-	secure, err := f.tlsConfig()
-	if err != nil {
-		return nil, nil, err
-	}
-	a, err := rmq.OpenAdmin(rmq.AdminConfig{NameServers: nameServers, Credentials: user, TLS: secure, Namespace: f.namespace})
+	a, err := f.openAdmin(nameServers, user)
 	if err != nil {
 		return nil, nil, err
 	}
 	return a, a.Close, nil
+}
+
+// DefineOptional is like [BrokerFlags.Define], but has no default address.
+func (f *BrokerFlags) DefineOptional(flags *pflag.FlagSet) {
+	f.Define(flags)
+	f.NameServers, flags.Lookup("name-server").DefValue = nameServersFromEnv(), nameServersFromEnv()
+}
+
+// OpenAdmin connects to the RocketMQ that the flags name.
+func (f *BrokerFlags) OpenAdmin() (*rmq.Admin, error) {
+	return f.openAdmin([]string{f.NameServers}, f.Credentials())
+}
+
+func (f *BrokerFlags) openAdmin(nameServers []string, user primitive.Credentials) (*rmq.Admin, error) {
+	secure, err := f.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	return rmq.OpenAdmin(rmq.AdminConfig{NameServers: nameServers, Credentials: user, TLS: secure, Namespace: f.namespace})
 }
 
 // ConsumersWithoutSDKOptions makes certificates ask the brokers for consumers without the SDK, if the
@@ -113,7 +128,7 @@ func ConsumersWithoutSDKOptions() []store.Option {
 func listConsumersWithoutSDK(ctx context.Context) (map[string][]string, error) {
 	var f BrokerFlags
 	f.Define(pflag.NewFlagSet("", pflag.ContinueOnError)) // sets the defaults
-	admin, err := rmq.OpenAdmin(rmq.AdminConfig{NameServers: []string{f.NameServers}, Credentials: f.Credentials(), Namespace: f.namespace})
+	admin, err := f.OpenAdmin()
 	if err != nil {
 		return nil, err
 	}

@@ -82,16 +82,14 @@ func computeStatus(o *job.Overview, rules *sdk.Rules) *view.Job {
 		Hold: ViewOfNote(a.Hold), Manual: ViewOfNote(a.Manual), Members: []view.JobMember{}, Items: []view.JobItem{},
 	}
 	s.addColors(o.Members, rules)
-	nodes := make([]job.Node, 0, len(o.Members))
+	next := a.NextOwners(rules, o.Members)
 	for _, m := range o.Members {
 		same := m.Definition == a.Definition.String()
-		runs := same && m.Lane == "" && rules.StageOf(a.Service, m.Color) == sdk.Full
-		nodes = append(nodes, job.Node{ID: m.ID, Drained: !runs})
+		runs := same && m.Lane == "" && s.colorRuns(rules, m.Color)
 		s.Members = append(s.Members, view.JobMember{
 			ID: m.ID, Color: m.Color, Lane: m.Lane, Host: m.Host, Version: m.Version, Definition: m.Definition, Same: same, Runs: runs,
 		})
 	}
-	next := job.Assign(a.Job, len(o.Items), nodes, a.Owners) // the owners that the processes will agree on
 	for i, it := range o.Items {
 		s.Items = append(s.Items, s.viewOfShard(it, next[i]))
 	}
@@ -142,6 +140,23 @@ func ViewOfNote(n *job.Note) *view.JobNote {
 	return &view.JobNote{At: n.At, By: n.By, Reason: n.Reason}
 }
 
+// LaneSuffix says where a requested run takes place, after a space. It returns "" for an ordinary run.
+func LaneSuffix(lane string) string {
+	switch color := job.ColorOfLane(lane); {
+	case lane == "":
+		return ""
+	case color != sdk.Neutral:
+		return " on " + color.String()
+	}
+	return " in lane " + lane
+}
+
+// colorRuns reports whether the rules let a colour start scheduled runs.
+func (s *statusBuilder) colorRuns(rules *sdk.Rules, c sdk.Color) bool {
+	newCode, part := rules.ActiveChannel(s.Service).RampOf(sdk.KindJob, s.Service, s.Job)
+	return rules.StageOf(s.Service, c) == sdk.Full || c == newCode && part > 0
+}
+
 func (s *statusBuilder) addColors(members []job.Member, rules *sdk.Rules) {
 	rule := "the service is in no active channel"
 	if ch := rules.ActiveChannel(s.Service); ch != nil {
@@ -154,7 +169,7 @@ func (s *statusBuilder) addColors(members []job.Member, rules *sdk.Rules) {
 				of.Processes++
 			}
 		}
-		if of.Runs = of.Stage == sdk.Full; c != sdk.Neutral || of.Processes > 0 {
+		if of.Runs = s.colorRuns(rules, c); c != sdk.Neutral || of.Processes > 0 {
 			s.Colors = append(s.Colors, of)
 		}
 	}
@@ -164,7 +179,7 @@ func (s *statusBuilder) viewOfShard(it job.ItemStatus, next string) view.JobItem
 	c := it.Claim.At(time.Now())
 	out := view.JobItem{Item: it.Number, Next: next, Fire: c.Fire, State: view.ItemIdle, By: c.By, Host: c.Host, Token: c.Token, Lane: c.Lane, InLane: c.InLane}
 	if c.Lane != "" {
-		out.Note = "ran in lane " + c.Lane
+		out.Note = "ran" + LaneSuffix(c.Lane)
 	}
 	switch {
 	case errors.Is(it.Err, job.ErrClaim):

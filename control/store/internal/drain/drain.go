@@ -52,6 +52,10 @@ func (d *Drain) DrainAndTakeOut(ctx context.Context) error {
 		if err := d.publish(ctx, next, err, "close "+color.String()+": no passes"); err != nil {
 			return err
 		}
+	} else if op.Doc.Standby == color {
+		if err := d.publish(ctx, transition.NextRevision(op.Doc.Channel), nil, "close "+color.String()+": no broadcasts"); err != nil {
+			return err
+		}
 	}
 	if err := op.AwaitConverged(ctx); err != nil {
 		return err

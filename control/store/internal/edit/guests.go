@@ -25,14 +25,30 @@ func AdmitGuest(ctx context.Context, s *storage.Client, channel string, g sdk.Gu
 		return op.Doc, err
 	}
 	if op.Doc.Share.Of(g.Color) == 0 {
-		if err := op.AwaitConverged(ctx); err != nil {
+		if err := awaitReadyForGuests(ctx, op, g.Color); err != nil {
 			return op.Doc, err
 		}
+		next.Revision, next.Standby = op.Doc.Revision+1, op.Doc.Standby
 	}
 	if err := op.PublishKeepingFence(ctx, next, "pass for "+g.Name); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, op.AwaitConverged(ctx)
+}
+
+// awaitReadyForGuests waits until all processes have converged, and the colour has caught up on its broadcasts. After
+// an emergency stop, the colour must first return to standby.
+func awaitReadyForGuests(ctx context.Context, op *operation.Operation, color sdk.Color) error {
+	err := op.AwaitConverged(ctx)
+	if err != nil || op.Doc.StageOf(color) != sdk.Registered || op.Doc.Standby == color || !op.CompareColors(op.Doc.Channel).UsesStandby(color) {
+		return err
+	}
+	next := transition.NextRevision(op.Doc.Channel)
+	next.Standby, next.Drains = color, next.Drains.With(color, sdk.Drain{})
+	if err := op.PublishKeepingFence(ctx, next, "broadcasts for "+color.String()); err != nil {
+		return err
+	}
+	return op.AwaitConverged(ctx)
 }
 
 // RemoveGuest ends all passes of a guest, and waits until all processes follow.

@@ -22,7 +22,7 @@ func (op *Operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 		next.Waived, next.Release.Back = nil, false
 	}
 	op.allowAnyVersion(next)
-	op.recordMissingParts(next)
+	op.recordComparison(next)
 	op.recordReporting(next)
 	return op.PublishKeepingFence(ctx, next, note)
 }
@@ -30,6 +30,9 @@ func (op *Operation) Publish(ctx context.Context, next *sdk.Channel, stepErr err
 // PublishKeepingFence publishes a change that does not fence off the process that runs the release.
 func (op *Operation) PublishKeepingFence(ctx context.Context, next *sdk.Channel, note string) error {
 	next.Drains = transition.RemainingDrains(op.Doc.Channel, next)
+	if c := next.Standby; c != sdk.Neutral && (next.StageOf(c) != sdk.Registered || !next.Drains.Of(c).Since.IsZero()) {
+		next.Standby = sdk.Neutral
+	}
 	proof, err := op.collectProof(ctx, next)
 	if err != nil {
 		return err
@@ -72,16 +75,6 @@ func (op *Operation) allowAnyVersion(next *sdk.Channel) {
 	}
 }
 
-// recordMissingParts writes into the next document what each colour lacks, so that no process waits for it.
-func (op *Operation) recordMissingParts(next *sdk.Channel) {
-	switch {
-	case !next.IsActive():
-		next.Lacks = nil
-	case op.hasReports:
-		next.Lacks = op.CompareColors(next).MissingParts()
-	}
-}
-
 // RequestNewReports makes every process send a new report, and waits for the reports.
 func (op *Operation) RequestNewReports(ctx context.Context, why string) error {
 	next, err := transition.RequestReports(op.Doc.Channel)
@@ -89,4 +82,22 @@ func (op *Operation) RequestNewReports(ctx context.Context, why string) error {
 		return err
 	}
 	return op.AwaitConverged(ctx)
+}
+
+// recordComparison writes into the next document what each colour lacks, so that no process waits for it, and
+// which work follows the share.
+func (op *Operation) recordComparison(next *sdk.Channel) {
+	course := op.Settings.Course
+	if course != nil && course.Ramps == nil {
+		next.WorkRamp = nil
+	}
+	switch {
+	case !next.IsActive():
+		next.Lacks, next.WorkRamp = nil, nil
+	case op.hasReports:
+		c := op.CompareColors(next)
+		if next.Lacks = c.MissingParts(); course != nil && course.Ramps != nil {
+			next.WorkRamp = c.WorkRamp(next.Release.Stable.Other(), course.Ramps)
+		}
+	}
 }

@@ -45,6 +45,9 @@ func Open(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 		}
 		warnAboutBacklog(op, color)
 		next, err := transition.RegisterColor(op.Doc.Channel, color)
+		if err == nil && op.CompareColors(next).UsesStandby(color) {
+			next.Standby = color
+		}
 		if err == nil && !d.IsUnchanged {
 			recordVersions(op, next, color)
 			settings.SetWaived(next, func(service string, c sdk.Color) bool { return c != color && next.IsWaived(service, c) })

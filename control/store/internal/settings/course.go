@@ -1,8 +1,6 @@
 package settings
 
-import (
-	"github.com/bluegreen-go/bluegreen/sdk"
-)
+import "github.com/bluegreen-go/bluegreen/sdk"
 
 // Course is the direction of a release, and the code on which its steps must not depend.
 type Course struct {
@@ -13,6 +11,8 @@ type Course struct {
 	IgnoresMissing bool
 	// Trial is [sdk.Release.Trial].
 	Trial sdk.Color
+	// Ramps selects the entries of [sdk.Channel.WorkRamp]; nil: none.
+	Ramps func(kind, service, name string) bool
 	// IsWaived selects the entries of [sdk.Channel.Waived]. It must not be nil.
 	IsWaived func(service string, color sdk.Color) bool
 }

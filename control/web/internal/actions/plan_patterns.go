@@ -60,6 +60,8 @@ release: %s
 first: %s            # gets the new code first
 deploy: {manual: true}  # an operator deploys and then presses Promote
 ramp: %s
+messages: {ramp: true, migrate: true}
+jobs: {ramp: true}
 verify: {manual: true}  # an operator accepts the new code
 `, sdk.APIVersion, channel, release, first, ramp)
 }

@@ -21,7 +21,7 @@ import (
 // jobEditArgs contains the arguments of a command that changes a job.
 type jobEditArgs struct {
 	nacosGroup, service, job string
-	reason, lane             string
+	reason, lane, color      string
 	shouldWait               bool
 	timeout                  time.Duration
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/jobstatus"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
@@ -95,7 +96,7 @@ func waitForRun(ctx context.Context, out *printer.Printer, jobs *jobReader, e jo
 		case len(holds) == 0 && out.IsStructured():
 			return out.Encode(s)
 		case len(holds) == 0:
-			out.Printf("%s %s  %d shards have run%s\n", e.service, e.job, len(s.Items), laneSuffix(e.lane))
+			out.Printf("%s %s  %d shards have run%s\n", e.service, e.job, len(s.Items), jobstatus.LaneSuffix(e.lane))
 			return nil
 		case len(holds) != waiting:
 			waiting = len(holds)

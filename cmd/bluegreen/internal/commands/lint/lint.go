@@ -30,6 +30,7 @@ func Commands(g *session.Globals) []*cobra.Command {
 func newLintCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	var file string
+	var brokers connect.BrokerFlags
 	cmd := &cobra.Command{
 		Use: "lint [FILE]", Short: "Check documents and processes, or a file, for problems",
 		Long: `This command checks all documents and processes. It finds documents that cannot be read or were
@@ -65,10 +66,12 @@ recorded requests.`,
 				if err != nil {
 					return err
 				}
+				found = append(found, lintOrphanedGroups(cmd.Context(), s, &brokers)...)
 				return printFindings(g.Out, found)
 			})
 		},
 	}
+	brokers.DefineOptional(cmd.Flags())
 	cmd.Flags().StringVarP(&file, "file", "f", "", "file to check, instead of the argument FILE")
 	return client.Bind(cmd, session.ReadOnlyFlags)
 }

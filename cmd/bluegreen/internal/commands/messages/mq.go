@@ -24,6 +24,7 @@ func Commands(g *session.Globals) []*cobra.Command {
 		newMigrationStepCommand(g, "rekey", "Route messages by the colours of another channel", rekeyHelp, (*handover.Handover).Rekey),
 		newMigrationStepCommand(g, "retire", "Return to the base consumer group, and delete the coloured groups when they are empty", retireHelp, (*handover.Handover).Retire),
 		newLanesCommand(g),
+		newReplayCommand(g),
 	)}
 }
 
@@ -72,9 +73,13 @@ func newOperationCommand(client *session.Client, name string, f *migration.Flags
 			})
 		},
 	}
+	addTargetFlags(cmd, &target)
+	return cmd
+}
+
+func addTargetFlags(cmd *cobra.Command, target *handover.Target) {
 	cmd.Flags().StringSliceVar(&target.Services, "service", nil, "only these services of the channel (default: all)")
 	cmd.Flags().StringSliceVar(&target.Groups, "consumer-group", nil, "only these base consumer groups (default: all)")
-	return cmd
 }
 
 func newMigrationStepCommand(g *session.Globals, name, short, long string, step migrationOperation) *cobra.Command {

@@ -71,6 +71,7 @@ the others. URLs in the plan are reduced to their host, because they may contain
 				if err != nil {
 					return err
 				}
+				run.NewRunner(s).ReadDeadLetters(cmd.Context(), rec)
 				report := view.NewReport(rec)
 				if g.Out.IsStructured() {
 					return g.Out.Encode(report)

@@ -143,6 +143,9 @@ func printForecast(out *printer.Printer, p *plan.Plan, f *foresight.Forecast, un
 	if unknown != "" {
 		out.Printf("this preview uses only the file, not the running processes: %s\n", unknown)
 	}
+	if len(f.Work) > 0 {
+		out.Printf("\nthe new code gets\n  %s\n", strings.Join(f.Work, "\n  "))
+	}
 	if len(f.Risks) > 0 {
 		out.Printf("\nrisks\n")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/mq/handover"
 )
 
 // runner connects a command to the [run.Runner] of releases, and prints its progress.
@@ -50,7 +51,7 @@ func (r *runner) forStage(s *input.Stage) *runner {
 func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, releases *run.Runner) error) error {
 	return r.client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
 		return f(s, run.NewRunner(s, run.WithAuthor(r.client.Author), run.WithFailFast(r.shouldFailFast), run.WithLogger(r.client.Out.Logger()),
-			run.WithObserver(r.logChange), run.WithGateObserver(r.logGateVerdict)))
+			run.WithMigration(handover.Migrate), run.WithObserver(r.logChange), run.WithGateObserver(r.logGateVerdict)))
 	})
 }
 

@@ -38,6 +38,7 @@ or rolled back.`,
 					return printManualRelease(g.Out, manual)
 				}
 				st, _ := s.Status(cmd.Context(), args[0]) // the record is worth showing without it
+				run.NewRunner(s).ReadDeadLetters(cmd.Context(), rec)
 				return printRelease(g.Out, rec, st, evaluateHealth(cmd.Context(), s, rec), run.NewRunner(s).Attended(cmd.Context(), rec))
 			})
 		},
@@ -91,6 +92,9 @@ func printRelease(out *printer.Printer, rec *run.Record, st *store.Status, healt
 			health = nil
 		}
 		printer.WriteHealth(out.Stdout, printer.FormatVerdict(health, rec.LastVerdict(), rec), rec)
+		if text := rec.DeadLetterText(); text != "" {
+			out.Printf("dead letters: %s\n", text)
+		}
 		for _, o := range rec.Overrides {
 			out.Printf("%s\n", o)
 		}

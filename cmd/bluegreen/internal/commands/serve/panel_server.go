@@ -20,6 +20,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web"
+	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/tracing/crossings/receiver"
 )
 
@@ -64,7 +65,7 @@ func openPanel(ctx context.Context, client *session.Client, f panelFlags, s *sto
 		opts = append(opts, web.WithTraffic(f.traceRecorder.Traffic))
 	}
 	if f.shouldRunReleases {
-		opts = append(opts, web.WithRuns(run.WithAuthor(client.Author), run.WithPanelURL(f.externalURL)))
+		opts = append(opts, web.WithRuns(run.WithAuthor(client.Author), run.WithPanelURL(f.externalURL), run.WithMigration(handover.Migrate)))
 	}
 	if f.brokers.NameServers != "" {
 		opts = append(opts, web.WithMessages(p.messages.list))

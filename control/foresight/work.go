@@ -1,0 +1,93 @@
+package foresight
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/difference"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/portion"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Texts about consumer groups and jobs.
+var (
+	textGroup            = message.Declare("work.group", "%s group %s: %s")
+	textJob              = message.Declare("work.job", "%s job %s: %s")
+	textBroadcasts       = message.Declare("work.broadcasts", "all broadcasts from step %d, before the first request")
+	textOwnMessages      = message.Declare("work.own-messages", "the messages of its requests from step %d; of those without a colour, %s")
+	textQueues           = message.Declare("work.queues", "%d of %d queues from step %d, all from step %d")
+	textShards           = message.Declare("work.shards", "%d of %d shards from step %d, all from step %d")
+	textAfterRamp        = message.Declare("work.after-ramp", "nothing during the ramp, maybe a part from step %d, all from step %d (%s)")
+	textNotSelected      = message.Declare("work.not-selected", "%s.ramp is off for it")
+	textIndivisibleGroup = message.Declare("work.indivisible-group", "a member uses rmq5 or an SDK before 0.3.0")
+	textIndivisibleJob   = message.Declare("work.indivisible-job", "a process has no coordinator or an SDK before 0.3.0")
+	textMigrates         = message.Declare("work.migrates", "step 1 migrates the group")
+	riskNotMigrated      = message.Declare("risk.not-migrated", "group %s of %s is not migrated, so the old code may get the messages of the new code")
+	remedyMigrate        = message.Declare("remedy.migrate", "set messages: {migrate: true}")
+	remedyMigrateByHand  = message.Declare("remedy.migrate-by-hand", "run bluegreen mq prepare and bluegreen mq commit")
+	riskUnknownWork      = message.Declare("risk.unknown-work", "no process reports %s; write the service, or the service and the name")
+)
+
+// WorkMessages returns Work in the form that the panel translates.
+func (f *Forecast) WorkMessages() []message.Message { return f.workMessages }
+
+// addWork adds the consumer groups and jobs of the running code, with their risks.
+func (f *Forecast) addWork(p *plan.Plan, e Estate) {
+	if e.Channel == nil {
+		return
+	}
+	all := difference.Compare(e.Channel, e.Reports, nil).Work()
+	for _, w := range all {
+		line := describeWork(p, e, w)
+		f.Work, f.workMessages = append(f.Work, line.String()), append(f.workMessages, line)
+		if w.NeedsMigration() && !p.Messages.Migrate {
+			f.Risks = append(f.Risks, newRisk("messages", riskNotMigrated.New(w.Name, w.Service), remedyMigrate.New()))
+		} else if w.NeedsMigration() && !w.IsDivisible {
+			f.Risks = append(f.Risks, newRisk("messages", riskNotMigrated.New(w.Name, w.Service), remedyMigrateByHand.New()))
+		}
+	}
+	checkNames := func(field, kind string, names []string) {
+		for _, name := range names {
+			if !slices.ContainsFunc(all, func(w difference.Work) bool {
+				return w.Kind == kind && (name == w.Service || name == w.Service+" "+w.Name)
+			}) {
+				f.Risks = append(f.Risks, newRisk(field, riskUnknownWork.New(strconv.Quote(name))))
+			}
+		}
+	}
+	checkNames("messages", sdk.KindMQ, slices.Concat(p.Messages.Only, p.Messages.Except))
+	checkNames("jobs", sdk.KindJob, slices.Concat(p.Jobs.Only, p.Jobs.Except))
+}
+
+// describeWork says when the new code first gets a group or a job, and how much of it.
+func describeWork(p *plan.Plan, e Estate, w difference.Work) message.Message {
+	steps := p.Steps()
+	number := func(phase plan.Phase, kind plan.Kind) int {
+		return 1 + slices.IndexFunc(steps, func(s plan.Step) bool { return s.Phase == phase && s.Kind == kind })
+	}
+	line, units, field, obstacle := textGroup, textQueues, "messages", textIndivisibleGroup.New()
+	if w.Kind == sdk.KindJob {
+		line, units, field, obstacle = textJob, textShards, "jobs", textIndivisibleJob.New()
+	}
+	if w.IsDivisible {
+		obstacle = textNotSelected.New(field)
+	}
+	opened := number(plan.Ramping, plan.Open)
+	text := textAfterRamp.New(number(plan.Verifying, plan.Promote), number(plan.Verifying, plan.Close), obstacle)
+	if w.IsDivisible && p.Ramps(w.Kind, w.Service, w.Name) {
+		firstShare := append(startShares(p, e), steps[opened].Share)[0]
+		text = units.New(portion.Of(w.Units, gate.Part(firstShare, p.First)), w.Units, opened+1, number(plan.Verifying, plan.Share))
+	}
+	switch {
+	case w.IsBroadcast:
+		text = textBroadcasts.New(opened)
+	case w.NeedsMigration() && p.Messages.Migrate && w.IsDivisible:
+		text = message.Join(textOwnMessages.New(opened+1, text), textMigrates.New())
+	case w.Kind == sdk.KindMQ && w.IsMigrated:
+		text = textOwnMessages.New(opened+1, text)
+	}
+	return line.New(w.Service, w.Name, text)
+}

@@ -1,0 +1,48 @@
+package foresight
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/difference"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func TestWorkOfTheNewCode(t *testing.T) {
+	p, err := plan.Parse(`{apiVersion: bluegreen/v1, channel: shop, release: r, first: blue, deploy: {command: x}, ramp: {steps: [25]},
+		messages: {ramp: true, except: [order audit, order typo]}, jobs: {ramp: true}}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := Estate{Channel: newIdleChannel(p, []string{"order"})}
+	for _, c := range sdk.Colors {
+		e.Reports = append(e.Reports, sdk.Report{Identity: sdk.Identity{Service: "order", Color: c}, Sections: map[string][]json.RawMessage{inventory.Section: {fmt.Appendf(nil, `{
+			"groups": {"audit": {"divides": true, "topics": {"t": {"colors": true}}}, "cache": {"broadcast": true}, "index": {"divides": true, "topics": {"t": {"queues": 8}}},
+				"mixed": {"divides": %t, "topics": {"t": {}}}, "tags": {"divides": true, "topics": {"t": {"queues": 2, "selector": "tags %s"}}}},
+			"jobs": {"settle": ""}, "shards": {"settle": 1}}`, c == sdk.Blue, c)}}})
+	}
+	f, err := Look(p, e)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const late = "nothing during the ramp, maybe a part from step 7, all from step 9"
+	for _, want := range []string{
+		"order group audit: the messages of its requests from step 5; of those without a colour, " + late + " (messages.ramp is off for it)",
+		"order group cache: all broadcasts from step 4", "order group index: 2 of 8 queues from step 5, all from step 6",
+		"order group mixed: " + late + " (a member uses", "order job settle: 1 of 1 shards from step 5",
+		"group index of order is not migrated", `no process reports "order typo"`,
+	} {
+		if got := fmt.Sprint(f.Work, f.Risks); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %q in it", got, want)
+		}
+	}
+	want := &sdk.WorkRamp{Color: sdk.Blue, Groups: []string{"order/index"}, Jobs: []string{"order/settle"}}
+	if got := difference.Compare(e.Channel, e.Reports, nil).WorkRamp(sdk.Blue, p.Ramps); !reflect.DeepEqual(got, want) {
+		t.Errorf("the rules get %+v, want %+v", got, want)
+	}
+}

@@ -1,0 +1,103 @@
+package difference
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// WorkName identifies a base consumer group or a job.
+type WorkName struct {
+	Kind          string // [sdk.KindMQ] or [sdk.KindJob]
+	Service, Name string
+}
+
+// Work is a base consumer group or a job, as all its processes report it.
+type Work struct {
+	WorkName
+	// Units is the number of shards, or of the queues of the largest topic; 0: unknown.
+	Units int
+	// IsDivisible means that all processes can divide the work by the share.
+	IsDivisible            bool
+	IsBroadcast, IsOrdered bool
+	// IsMigrated means that all topics of the group have coloured groups.
+	IsMigrated bool
+
+	isOn sdk.PerColor[bool]
+}
+
+// NeedsMigration reports whether the messages of the new code may go to the old code, although they need not.
+func (w Work) NeedsMigration() bool {
+	return w.Kind == sdk.KindMQ && !w.IsMigrated && !w.IsBroadcast && !w.IsOrdered
+}
+
+// addWork adds the groups and jobs of a process.
+func (c *Comparison) addWork(r *sdk.Report, in inventory.Inventory) {
+	add := func(kind, name string, isDivisible bool) *Work {
+		key := WorkName{kind, r.Identity.Service, name}
+		if c.work[key] == nil {
+			c.work[key] = &Work{WorkName: key, IsDivisible: true, IsMigrated: true}
+		}
+		w := c.work[key]
+		w.IsDivisible, w.isOn = w.IsDivisible && isDivisible, w.isOn.With(r.Identity.Color, true)
+		return w
+	}
+	for name := range in.Jobs {
+		add(sdk.KindJob, name, in.Shards[name] > 0).Units = in.Shards[name]
+	}
+	type subscriber struct {
+		Group string `json:"group"`
+		Mode  string `json:"mode"`
+	}
+	subscribers, _ := sdk.ReadSections[subscriber](r, inventory.SubscriberSection) // an invalid section counts as missing
+	for name, g := range in.Groups {
+		w := add(sdk.KindMQ, name, g.DividesQueues && !g.IsBroadcast)
+		w.IsBroadcast, w.IsOrdered = w.IsBroadcast || g.IsBroadcast, w.IsOrdered || slices.Contains(subscribers, subscriber{name, "ordered"})
+		for _, topic := range g.Topics {
+			w.Units, w.IsMigrated = max(w.Units, topic.Queues), w.IsMigrated && topic.HasColors
+		}
+	}
+}
+
+// Work returns the groups and jobs of both colours, sorted.
+func (c *Comparison) Work() (all []Work) {
+	for _, w := range c.work {
+		all = append(all, *w)
+	}
+	slices.SortFunc(all, func(a, b Work) int {
+		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name))
+	})
+	return all
+}
+
+// UsesStandby reports whether [sdk.Channel.Standby] has an effect on the processes of a colour.
+func (c *Comparison) UsesStandby(color sdk.Color) bool {
+	return slices.ContainsFunc(c.Work(), func(w Work) bool { return w.isOn.Of(color) && (w.IsBroadcast || w.Kind == sdk.KindJob) })
+}
+
+// WorkRamp returns the value for [sdk.Channel.WorkRamp]: the wanted work that both colours can divide. Members with
+// different subscriptions would skip each other's messages, so their group is left out. For services that cannot
+// be compared now, the entries of the channel stay.
+func (c *Comparison) WorkRamp(newCode sdk.Color, isWanted func(kind, service, name string) bool) *sdk.WorkRamp {
+	ramp := &sdk.WorkRamp{Color: newCode}
+	if was := c.channel.WorkRamp; was != nil {
+		isCompared := func(entry string) bool { return !c.absentServices[entry[:max(0, strings.LastIndexByte(entry, '/'))]] }
+		ramp.Groups, ramp.Jobs = slices.DeleteFunc(slices.Clone(was.Groups), isCompared), slices.DeleteFunc(slices.Clone(was.Jobs), isCompared)
+	}
+	for _, w := range c.Work() {
+		switch blue, green := c.inventories.Blue.groups[w.Name], c.inventories.Green.groups[w.Name]; {
+		case !w.IsDivisible || w.isOn != sdk.Both(true) || !isWanted(w.Kind, w.Service, w.Name):
+		case w.Kind == sdk.KindJob:
+			ramp.Jobs = append(ramp.Jobs, w.Service+"/"+w.Name)
+		case blue.covers(green) && green.covers(blue):
+			ramp.Groups = append(ramp.Groups, w.Service+"/"+w.Name)
+		}
+	}
+	if len(ramp.Groups)+len(ramp.Jobs) == 0 {
+		return nil
+	}
+	return ramp
+}

@@ -1,0 +1,36 @@
+package fleet
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// UnattendedGroup is a consumer group without members whose backlog grows.
+type UnattendedGroup struct {
+	inventory.Backlog
+	Service, BaseGroup string
+}
+
+// GroupStates returns what a process has observed in its consumer groups. An invalid section counts as missing.
+func GroupStates(r *sdk.Report) []inventory.GroupState {
+	states, _ := sdk.ReadSections[inventory.GroupState](r, inventory.GroupStateSection)
+	return states
+}
+
+// UnattendedGroups returns the newest observation of each such group, sorted by name.
+func UnattendedGroups(reports []sdk.Report) (all []UnattendedGroup) {
+	for i := range reports {
+		for _, s := range GroupStates(&reports[i]) {
+			for _, b := range s.Unattended {
+				all = append(all, UnattendedGroup{b, reports[i].Identity.Service, s.Group})
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b UnattendedGroup) int {
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(b.Revision, a.Revision), cmp.Compare(b.Messages, a.Messages))
+	})
+	return slices.CompactFunc(all, func(a, b UnattendedGroup) bool { return a.Group == b.Group })
+}
