@@ -38,6 +38,7 @@ func (e *evidence) violations() error {
 	return errors.Join(
 		summarize("requests failed or met two versions", e.wrongRequests()),
 		summarize("messages were repeated or left their version", e.wrongMessages()),
+		summarize("messages were out of order", e.disorderedMessages()),
 		summarize("runs were repeated", e.repeatedRuns()))
 }
 
@@ -64,7 +65,7 @@ func (e *evidence) wrongMessages() (found []string) {
 			found = append(found, fmt.Sprintf("%d was handled %d times", work, len(lines)))
 		}
 		// A colour that has lost its traffic leaves its backlog to the other one.
-		if version := sent[work][0].Version; handled.Version != version && e.keepsServing(version, handled.At) {
+		if version := sent[work][0].Version; handled.Version != version && !sent[work][0].IsUncolored && e.keepsServing(version, handled.At) {
 			found = append(found, fmt.Sprintf("%d went from %s to %s at %s", work, version, handled.Version, handled.At.Format(time.StampMilli)))
 		}
 	}
@@ -78,6 +79,17 @@ func (e *evidence) keepsServing(version string, at time.Time) bool {
 		later := r.began.Sub(at)
 		return later > 3*time.Second && later < 5*time.Second && r.version() == version
 	})
+}
+
+func (e *evidence) disorderedMessages() (found []string) {
+	last := map[string]int64{}
+	for _, l := range e.ledger {
+		if before, ok := last[l.Queue]; ok && l.Queue != "" && l.Offset != before+1 {
+			found = append(found, fmt.Sprintf("%s: %d after %d", l.Queue, l.Offset, before))
+		}
+		last[l.Queue] = l.Offset
+	}
+	return found
 }
 
 func (e *evidence) repeatedRuns() (found []string) {

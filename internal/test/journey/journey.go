@@ -73,7 +73,7 @@ func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 	})
 	j.Do("channel", "create", channel, "--services", strings.Join(names, ","))
 	j.Do("wait", channel)
-	if j.has(script.Consumer) {
+	if j.has(script.Consumer) && !chain[len(chain)-1].IsUnmigrated {
 		j.Do("mq", "prepare", channel)
 		j.Do("mq", "commit", channel)
 	}

@@ -61,7 +61,10 @@ func (j *Journey) Restart(units ...string) {
 }
 
 // Pace is the only part of a plan that a row chooses: the fields ramp and verify, in YAML.
-type Pace struct{ Ramp, Verify string }
+type Pace struct {
+	Ramp, Verify string
+	RampsWork    bool // the plan has the manual's lines for messages and jobs
+}
 
 // Apply starts the release of a version.
 func (j *Journey) Apply(version string, pace Pace, flags ...string) *Command {
@@ -69,6 +72,9 @@ func (j *Journey) Apply(version string, pace Pace, flags ...string) *Command {
 		channel, version, pace.Ramp)
 	if pace.Verify != "" {
 		plan += "verify: " + pace.Verify + "\n"
+	}
+	if pace.RampsWork {
+		plan += "messages: {ramp: true, migrate: true}\njobs: {ramp: true}\n"
 	}
 	j.write("release.yaml", plan)
 	return j.Start(append([]string{"apply", "release.yaml"}, flags...)...)

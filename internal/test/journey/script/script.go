@@ -55,6 +55,11 @@ type Service struct {
 	// Hosts names the hosts, each of which has one process of each colour; nil: this machine.
 	Hosts  []string
 	Binlog Binlog
+	// IsUnmigrated means that no operator has migrated the group of a [Consumer].
+	IsUnmigrated bool
+	// HasPlainProducer means that the messages of a [Consumer] come from a producer without the SDK.
+	HasPlainProducer bool
+	IsOrdered        bool
 }
 
 // Binlog is the way in which a [Consumer] reads a second topic, whose producer has no SDK.
@@ -99,6 +104,11 @@ type Line struct {
 	Work    int64
 	Version string
 	At      time.Time
+	// IsUncolored marks a sent message that any version may handle.
+	IsUncolored bool `json:",omitempty"`
+	// Queue and Offset are set for a message that an ordered consumer has handled.
+	Queue  string `json:",omitempty"`
+	Offset int64  `json:",omitempty"`
 }
 
 // RunID numbers the shards of all runs without gaps, far above the numbers of requests.

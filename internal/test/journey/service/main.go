@@ -99,9 +99,14 @@ func (p *process) work(ctx context.Context, work int64) (string, error) {
 	return path + " " + rest, err
 }
 
-// record appends to the ledger with one write, so that the lines of processes do not mix.
 func (p *process) record(event script.Event, work int64) {
-	if err := json.NewEncoder(p.ledger).Encode(script.Line{Event: event, Work: work, Version: p.version, At: time.Now()}); err != nil {
+	p.writeLine(script.Line{Event: event, Work: work})
+}
+
+// writeLine appends to the ledger with one write, so that the lines of processes do not mix.
+func (p *process) writeLine(l script.Line) {
+	l.Version, l.At = p.version, time.Now()
+	if err := json.NewEncoder(p.ledger).Encode(l); err != nil {
 		log.Fatal(err)
 	}
 }

@@ -38,10 +38,13 @@ func startProducer(p *process) (call, error) {
 		return nil, err
 	}
 	orders := rmq.Producer(p.app, plain)
+	if p.Next.HasPlainProducer {
+		orders = plain
+	}
 	return func(ctx context.Context, work int64) (string, error) {
 		_, err := orders.SendSync(ctx, primitive.NewMessage(p.Topic, strconv.AppendInt(nil, work, 10)))
 		if err == nil {
-			p.record(script.Sent, work)
+			p.writeLine(script.Line{Event: script.Sent, Work: work, IsUncolored: p.Next.HasPlainProducer || p.Next.IsOrdered})
 		}
 		if err == nil && p.Next.Binlog != "" {
 			_, err = plain.SendSync(ctx, primitive.NewMessage(p.Topic+second, []byte("a row")))
@@ -51,7 +54,12 @@ func startProducer(p *process) (call, error) {
 }
 
 func consume(p *process) error {
-	c, err := rmq.NewPushConsumer(p.app, consumer.WithGroupName(p.Topic), consumer.WithNameServer(nameServers))
+	retries := int32(-1)
+	if p.HasPlainProducer || p.IsOrdered {
+		retries = 1 // so that bad code could make dead letters
+	}
+	c, err := rmq.NewPushConsumer(p.app, consumer.WithGroupName(p.Topic), consumer.WithNameServer(nameServers),
+		consumer.WithConsumerOrder(p.IsOrdered), consumer.WithMaxReconsumeTimes(retries))
 	if err != nil {
 		return err
 	}
@@ -61,7 +69,11 @@ func consume(p *process) error {
 			if _, err := p.work(ctx, work); err != nil {
 				return consumer.ConsumeRetryLater, err
 			}
-			p.record(script.Handled, work)
+			l := script.Line{Event: script.Handled, Work: work}
+			if p.IsOrdered {
+				l.Queue, l.Offset = m.Queue.String(), m.QueueOffset
+			}
+			p.writeLine(l)
 		}
 		return consumer.ConsumeSuccess, nil
 	})
