@@ -43,14 +43,6 @@ func OwnScheduler(client *sdk.Client, c *cron.Cron, report func(context.Context)
 	return err
 }
 
-// LaneGate is a gate that opens in a lane, too.
-func LaneGate(client *sdk.Client) *job.Gate {
-	// snippet: jobs lane
-	gate := job.NewGate(tracing.New(client), "probe", job.WithLanes())
-	// end snippet
-	return gate
-}
-
 // SettleWithFencingToken is an item that its database protects.
 func SettleWithFencingToken(ctx context.Context, item job.Shard, exec func(ctx context.Context, query string, args ...any) (rows int64, err error)) error {
 	// snippet: jobs token
