@@ -14,7 +14,7 @@ import (
 // calls are closed.
 //
 // ListenAndServe does not trust decisions in incoming requests. For services that only other
-// services can reach, pass [tracing.WithTrust].
+// services can reach, pass [tracing.WithTrust]. For an entry that belongs to a channel, see bghttp.AsEntry.
 func (a *App) ListenAndServe(server *http.Server, opts ...tracing.MiddlewareOption) error {
 	handler := server.Handler
 	if handler == nil {
@@ -35,7 +35,8 @@ func (a *App) ListenAndServe(server *http.Server, opts ...tracing.MiddlewareOpti
 }
 
 // Transport returns a transport for HTTP calls to other services. It sends the decisions of the
-// current request with each call. A nil base means [http.DefaultTransport].
+// current request with each call, and keeps calls to Kubernetes Services on their colour.
+// A nil base means [http.DefaultTransport].
 func (a *App) Transport(base http.RoundTripper) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport

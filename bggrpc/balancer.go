@@ -42,17 +42,30 @@ func (b *colorBalancer) UpdateClientConnState(state balancer.ClientConnState) er
 			state.ResolverState.Endpoints = append(state.ResolverState.Endpoints, resolver.Endpoint{Addresses: []resolver.Address{{Addr: in.address}}})
 		}
 	}
+	named, _ := state.ResolverState.Attributes.Value(dnsResolutionKey{}).(*dnsResolution)
+	if b.conn.lastDNSResolution.Store(named); named != nil && named.route.service != "" {
+		state.ResolverState.Endpoints = named.endpoints()
+	}
 	return b.Balancer.UpdateClientConnState(balancer.ClientConnState{ResolverState: pickfirst.EnableHealthListener(state.ResolverState)})
 }
 
 // balancerConn replaces the picker in each update of the state.
 type balancerConn struct {
 	balancer.ClientConn
-	lastResolution atomic.Pointer[resolution] // nil: the target is not in Nacos
+	lastResolution    atomic.Pointer[resolution]    // nil: the target is not in Nacos
+	lastDNSResolution atomic.Pointer[dnsResolution] // nil: the target is no host name
 }
 
 // UpdateState implements balancer.ClientConn.
 func (c *balancerConn) UpdateState(state balancer.State) {
+	if named := c.lastDNSResolution.Load(); named != nil {
+		p := named.newPicker(state.Picker)
+		c.ClientConn.UpdateState(balancer.State{ConnectivityState: state.ConnectivityState, Picker: p})
+		if named.resolver.applied.Store(p); p.colors != nil {
+			named.resolver.process.client.Recheck()
+		}
+		return
+	}
 	resolved := c.lastResolution.Load()
 	if resolved == nil {
 		c.ClientConn.UpdateState(state)

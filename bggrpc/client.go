@@ -2,6 +2,7 @@ package bggrpc
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 
@@ -9,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/balancer"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/resolver"
 
 	"github.com/bluegreen-go/bluegreen/registry/route"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -27,7 +29,8 @@ func NewClient(app App, target string, opts ...grpc.DialOption) (*grpc.ClientCon
 
 // DialOptions returns the options for a connection, followed by others. Its calls carry the decisions
 // of their requests. With the target nacos:///RECORD or nacos:///RECORD?group=GROUP&namespace=ID, each call goes to
-// a ready instance of the decided colour. With other targets, calls go to all addresses in turn.
+// a ready instance of the decided colour. A call to the DNS name of a Kubernetes Service of a channel goes
+// to the Service of its colour. With other targets, calls go to all addresses in turn.
 //
 // A service config in others replaces the one of these options, so it must name the balancer:
 //
@@ -36,12 +39,14 @@ func NewClient(app App, target string, opts ...grpc.DialOption) (*grpc.ClientCon
 // Otherwise calls ignore the colour, so a release of the called service waits and names this caller.
 func DialOptions(app App, others ...grpc.DialOption) []grpc.DialOption {
 	p := processOf(app)
-	return append([]grpc.DialOption{
+	return slices.Concat([]grpc.DialOption{
 		grpc.WithResolvers(resolverBuilder{p}),
 		grpc.WithDefaultServiceConfig(`{"loadBalancingConfig": [{"` + balancerName + `": {}}]}`),
 		grpc.WithChainUnaryInterceptor(p.callUnary),
 		grpc.WithChainStreamInterceptor(p.callStream),
-	}, others...)
+	}, others, []grpc.DialOption{ // the first resolver of a scheme wins
+		grpc.WithResolvers(dnsBuilder{resolver.Get("dns"), p}, dnsBuilder{resolver.Get("passthrough"), p}),
+	})
 }
 
 // DialOptionsAs returns [DialOptions] as options of a framework that wraps them one by one, such as

@@ -40,6 +40,7 @@ type process struct {
 	longestCallTimeout atomic.Int64 // the longest time that a call was given, as a time.Duration
 	calledMethods      sync.Map     // the called methods, as keys
 	sharedRequests     sync.Map     // *sharedRequest, by transportStream
+	dnsResolvers       sync.Map     // *dnsResolver, as keys
 
 	mu                 sync.Mutex
 	subscriptions      map[directory.Location]*recordSubscription
@@ -78,6 +79,9 @@ var (
 func (p *process) Behind(ch *sdk.Channel) (blockers []string) {
 	for _, r := range p.activeResolvers() {
 		blockers = append(blockers, r.blockers(ch)...)
+	}
+	for r := range p.dnsResolvers.Range {
+		blockers = append(blockers, r.(*dnsResolver).blockers(ch)...)
 	}
 	slices.Sort(blockers)
 	return slices.Compact(blockers)

@@ -69,6 +69,11 @@ func (p *process) readDecisions(ctx context.Context, method string) (context.Con
 	if text != "" && lastValue(metadata.ValueFromIncomingContext(ctx, tracing.TargetKey)) == method {
 		return p.tracer.ReceiveDirect(ctx, text)
 	}
+	if ch := p.client.Rules().ActiveChannel(p.client.Identity().Service); ch != nil && len(ch.DNS) > 0 {
+		if from, ok := peer.FromContext(ctx); ok && from.Addr != nil {
+			p.tracer.RecordUnrouted(lastValue(metadata.ValueFromIncomingContext(ctx, ":authority")), from.Addr.String())
+		}
+	}
 	if text == "" {
 		text = tracing.FromBaggageHeaders(metadata.ValueFromIncomingContext(ctx, baggageKey))
 	}

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 
 	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/directory"
+	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -24,8 +26,8 @@ type App interface {
 // ListenAndServe runs an HTTP server that other services call, with TLS if it has a TLSConfig. It
 // registers the server with the defaults of [registry.Record].
 //
-// It trusts the decisions in requests. For a server that clients from outside reach, use
-// App.ListenAndServe instead.
+// It trusts the decisions in requests. For a server that clients from outside reach, pass [AsEntry],
+// or use App.ListenAndServe if it belongs to no channel.
 //
 // ListenAndServe returns when the process has stopped. A stop first removes the instance from the
 // registry, and then waits for the running requests.
@@ -42,9 +44,22 @@ func ListenAndServeAs(app App, server *http.Server, record registry.Record, opts
 	if server.Handler == nil {
 		server.Handler = http.DefaultServeMux
 	}
-	server.Handler = app.Tracer().Middleware(append([]tracing.MiddlewareOption{tracing.WithTrust()}, opts...)...)(server.Handler)
-	client := app.Tracer().Client()
-	client.OnShutdown(stopphase.HTTP, "http "+l.Addr().String(), server.Shutdown)
+	client, phase := app.Tracer().Client(), sdk.Phase(stopphase.HTTP)
+	peers, err := newPeers(client, server, l, opts)
+	if err != nil {
+		_ = l.Close() // as server.Serve does
+		return app.Serve(func() error { return err })
+	}
+	if peers != nil {
+		opts, record = append(slices.Clip(opts), tracing.WithPeers(&peers.Config)), peers.withSecret(record)
+	}
+	if peers != nil && peers.IsEntry {
+		phase = stopphase.Entries
+	} else {
+		opts = append([]tracing.MiddlewareOption{tracing.WithTrust()}, opts...)
+	}
+	server.Handler = app.Tracer().Middleware(opts...)(server.Handler)
+	client.OnShutdown(phase, "http "+l.Addr().String(), server.Shutdown)
 	records, kind := directory.Of(app), directory.HTTP
 	if server.TLSConfig != nil {
 		kind = directory.HTTPS
@@ -53,7 +68,7 @@ func ListenAndServeAs(app App, server *http.Server, record registry.Record, opts
 		if err := records.Register(kind, l.Addr().String(), record); err != nil {
 			return fmt.Errorf("bghttp: failed to register the server of %s: %w", client.Identity().Service, err)
 		}
-		return nil
+		return peers.watch(records, directory.Location{Namespace: record.Namespace, Group: record.Group, Name: records.Names(kind, record)[0]})
 	})
 	return app.Serve(func() (err error) {
 		if server.TLSConfig != nil {

@@ -11,12 +11,14 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/registry/directory"
 	"github.com/bluegreen-go/bluegreen/registry/pick"
+	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // Transport returns a transport that sends a request for http://SERVICE/… to an instance of that
-// service with the colour of the request, see [pick.Service.Transport]. Requests for other hosts go to
-// base unchanged, without decisions. A nil base means [http.DefaultTransport].
+// service with the colour of the request, see [pick.Service.Transport]. Requests for the Kubernetes Services
+// of a channel keep their colour too. Other requests go to base unchanged, without decisions.
+// A nil base means [http.DefaultTransport].
 //
 // A service is the name of a record, optionally followed by ?group=GROUP&namespace=ID. The port of a URL
 // is ignored: the instance has its own.
@@ -26,7 +28,7 @@ func Transport(app App, base http.RoundTripper, services ...string) http.RoundTr
 	if base == nil {
 		base = http.DefaultTransport
 	}
-	t := &transport{base: base, transportByService: map[string]http.RoundTripper{}, ready: make(chan struct{})}
+	t := &transport{client: app.Tracer().Client(), base: base, byDNSName: app.Tracer().Transport(base), transportByService: map[string]http.RoundTripper{}, ready: make(chan struct{})}
 	for _, service := range services {
 		name, _, _ := strings.Cut(service, "?")
 		t.serviceNames = append(t.serviceNames, name)
@@ -42,6 +44,8 @@ func Transport(app App, base http.RoundTripper, services ...string) http.RoundTr
 
 type transport struct {
 	base         http.RoundTripper
+	byDNSName    http.RoundTripper
+	client       *sdk.Client
 	serviceNames []string
 
 	ready              chan struct{} // closed when the fields below are set
@@ -67,7 +71,10 @@ func (t *transport) watch(app App, records *directory.Directory, services []stri
 
 // RoundTrip implements [http.RoundTripper].
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if !slices.Contains(t.serviceNames, r.URL.Hostname()) {
+	if !t.SelectsInstance(r.URL.Hostname()) {
+		if t.client.Rules().FindDNSName(r.URL.Hostname()) != nil {
+			return t.byDNSName.RoundTrip(r)
+		}
 		return t.base.RoundTrip(r)
 	}
 	if err := t.awaitReady(r.Context()); err != nil {
@@ -78,6 +85,9 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	return t.transportByService[r.URL.Hostname()].RoundTrip(r)
 }
+
+// SelectsInstance reports whether the transport finds the instances of a host in Nacos.
+func (t *transport) SelectsInstance(host string) bool { return slices.Contains(t.serviceNames, host) }
 
 func (t *transport) awaitReady(ctx context.Context) error {
 	select {
@@ -90,7 +100,7 @@ func (t *transport) awaitReady(ctx context.Context) error {
 
 // CloseIdleConnections closes the idle connections of the base transport.
 func (t *transport) CloseIdleConnections() {
-	if base, ok := t.base.(interface{ CloseIdleConnections() }); ok {
+	if base, ok := t.byDNSName.(interface{ CloseIdleConnections() }); ok {
 		base.CloseIdleConnections()
 	}
 }

@@ -81,6 +81,8 @@ type Channel struct {
 	// Waived lists, for each colour, the services whose code is known to be broken or is being taken
 	// back. A release does not depend on their processes. nil: none.
 	Waived *PerColor[[]string] `yaml:"waived,flow,omitempty" json:"waived,omitempty"`
+	// DNS lists the Kubernetes Services by which callers reach the services.
+	DNS []DNSName `yaml:"dns,flow,omitempty" json:"dns,omitempty"`
 	// Java names the Java services that route by the colour of a request; nil: none.
 	Java *JavaRouting `yaml:"java,omitempty" json:"java,omitempty"`
 	// Reporting limits the reports during a release; nil: each process reports its whole history.
@@ -237,6 +239,7 @@ func (c *Channel) Clone() *Channel {
 	for i := range d.Entry {
 		d.Entry[i].When = condition.CloneAll(d.Entry[i].When)
 	}
+	d.DNS = cloneDNSNames(c.DNS)
 	d.Rings = slices.Clone(c.Rings)
 	for i := range d.Rings {
 		d.Rings[i].In = slices.Clone(d.Rings[i].In)

@@ -19,6 +19,7 @@ const (
 	OwnColor  Reason = "self"      // the deciding process belongs to the channel itself
 	ByPass    Reason = "pass"      // the request contains a valid pass
 	ByKey     Reason = "key"       // hash of the channel's key attribute
+	ByVisitor Reason = "visitor"   // hash of the ID in the visitor's cookie
 	ByShare   Reason = "share"     // hash of the request's seed
 	Braked    Reason = "brake"     // the root sees the other colour fail, and sends it only probes
 	Late      Reason = "late"      // the root did not know that the channel is active
@@ -95,6 +96,7 @@ type Request struct {
 	Seed       Seed
 	Lane       string     // lane of the request; "": none
 	Attributes Attributes // at the root only
+	Visitor    string     // at the root only: the ID of a browser; "": none
 	// Now is the clock for rules with time conditions or an expiry. If it is nil, they do not
 	// match.
 	Now func() time.Time
@@ -221,10 +223,13 @@ func decideOwnColor(c *compiledChannel, color Color, carried Decision, found boo
 	return d
 }
 
-// decide applies the channel's rules in this order: pass, entry rules, key, share.
+// decide applies the channel's rules in this order: pass, entry rules, key, visitor, share.
 func (c *compiledChannel) decide(req Request) Decision {
 	d := Decision{Channel: c.Name, Revision: c.Revision, Reason: ByShare}
 	d.Color = colorForHash(uint32(mixBits(uint64(req.Seed)^c.salt)>>32), c.Share)
+	if req.Visitor != "" {
+		d.Color, d.Reason = colorForHash(uint32(mixBits(hashString(req.Visitor)^c.keySalt)>>32), c.Share), ByVisitor
+	}
 	if c.needsAttributes && (req.Attributes != nil || len(c.entryRules) > 0) {
 		asked := req.conditionInput()
 		color, reason, ignored := c.decideByAttributes(&asked)

@@ -46,7 +46,7 @@ func (c *Client) sampleOutcomes(now time.Time) {
 			r.IsOut[color], r.Share[color] = ch.StageOf(color) == Out, ch.Share.Of(color)
 		}
 		ch.applyReporting(&r, &c.id)
-		if !r.IsMember && ch.MayBrake(ch.Release.Trial) { // a member always decides for its own colour
+		if (!r.IsMember || c.outcomes.IsEntry.Load()) && ch.MayBrake(ch.Release.Trial) { // other members decide for their own colour
 			r.MayBrake = outcome.Color(ch.Release.Trial)
 		}
 		wasBraking = append(wasBraking, c.outcomes.Channel(ch.Name).IsBraking())

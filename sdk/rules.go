@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/kubedns"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
 )
 
@@ -40,6 +41,7 @@ type Rules struct {
 	inputProblems         []Problem // those passed to NewRules
 	lists                 map[string]*condition.List
 	lanes                 laneRules
+	dnsNames              map[kubedns.Key]*DNSName
 }
 
 // compiledChannel is an active channel with precomputed data for the hot path.
@@ -96,6 +98,7 @@ func newRules(origin Origin, index Index, channels []*Channel, lists map[string]
 	r.channels = slices.SortedFunc(slices.Values(channels), func(a, b *Channel) int { return cmp.Compare(a.Name, b.Name) })
 	for _, ch := range r.channels {
 		r.channelByName[ch.Name] = ch
+		r.addDNSNames(ch)
 		if ch.IsActive() {
 			r.addActiveChannel(ch)
 			continue

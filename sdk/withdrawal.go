@@ -24,6 +24,17 @@ func (c *Channel) IsWithdrawn(color Color) bool {
 	return c != nil && color != Neutral && !c.Drains.Of(color).Deadline.IsZero() && c.getsNoNewWork(color)
 }
 
+// DrainedColor returns the colour that is being taken out or is out, or Neutral. A load balancer must not
+// send requests to it. c may be nil.
+func (c *Channel) DrainedColor() Color {
+	for _, color := range Colors {
+		if c != nil && c.Closing(color) && (c.Stage.Of(color) == Out || c.Drains.Of(color) != Drain{}) {
+			return color
+		}
+	}
+	return Neutral
+}
+
 // TimeToDeadline returns the time that a withdrawn colour had left when the document was published. It
 // does not depend on the local clock, which may be wrong.
 func (c *Channel) TimeToDeadline(color Color) time.Duration {

@@ -5,7 +5,9 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -21,6 +23,8 @@ type middlewareConfig struct {
 	attributes     func(*http.Request) sdk.Attributes
 	useTokenClaims bool
 	legacyHeaders  []string // canonical header names
+	visitorCookie  *http.Cookie
+	peers          *hop.Config
 }
 
 // WithTrust accepts the decisions that requests carry. Use it only for services that cannot be
@@ -57,7 +61,7 @@ func WithLegacyHeader(names ...string) MiddlewareOption {
 // request at its root by the attributes of the request, and counts it as in flight while the
 // handler runs. A request counts as failed if its response has a 5xx status or its handler panics.
 // Health checks and scrapes do not count.
-// The middleware does not change responses. [sdk.Client.Shutdown] waits for connections that handlers
+// Only options change responses. [sdk.Client.Shutdown] waits for connections that handlers
 // have taken over, such as WebSockets.
 //
 // By default, the middleware assumes that every request comes from outside, and removes its
@@ -73,6 +77,7 @@ func (t *Tracer) Middleware(opts ...MiddlewareOption) func(http.Handler) http.Ha
 	for _, o := range opts {
 		o.applyMiddleware(&c)
 	}
+	t.dropInvalidOptions(&c)
 	t.countFailures()
 	wrap := func(next http.Handler) http.Handler { return &handler{tracer: t, config: c, next: next} }
 	return func(next http.Handler) http.Handler {
@@ -80,6 +85,18 @@ func (t *Tracer) Middleware(opts ...MiddlewareOption) func(http.Handler) http.Ha
 			return h2c
 		}
 		return wrap(next)
+	}
+}
+
+// dropInvalidOptions logs and removes the options that cannot work.
+func (t *Tracer) dropInvalidOptions(c *middlewareConfig) {
+	if c.peers != nil && c.peers.Link == nil {
+		t.client.Logger().Error("bluegreen: ignoring the options of package bghttp; pass them to bghttp.ListenAndServe")
+		c.peers = nil
+	}
+	if err := c.visitorCookie.Valid(); c.visitorCookie != nil && err != nil {
+		t.client.Logger().Error("bluegreen: the cookie for visitors is invalid, so visitors do not keep their version", "name", c.visitorCookie.Name, "error", err)
+		c.visitorCookie = nil
 	}
 }
 
@@ -96,15 +113,47 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.tracer.Wait(r.Context())
-	isProbe, outer := isProbe(r), FromContext(r.Context())
-	r, trail := h.beginRequest(r, isProbe)
-	if isProbe { // it has decisions for its own calls, but counts nowhere
-		if trail != outer {
-			trail.isProbe = true
-		}
-		h.next.ServeHTTP(w, r)
-		return
+	switch {
+	case h.config.peers != nil && hop.IsHop(r):
+		h.serveHop(w, r)
+	case isProbe(r):
+		h.serveProbe(w, r)
+	default:
+		h.serveClient(w, r)
 	}
+}
+
+// serveProbe gives a health check decisions for its own calls, but counts it nowhere.
+func (h *handler) serveProbe(w http.ResponseWriter, r *http.Request) {
+	outer := FromContext(r.Context())
+	r, trail := h.beginRequest(r, visitor{}, true)
+	if trail != outer {
+		trail.isProbe = true
+	}
+	h.next.ServeHTTP(w, r)
+}
+
+// serveClient serves a request that no other process of the service has passed on.
+func (h *handler) serveClient(w http.ResponseWriter, r *http.Request) {
+	rules := h.tracer.client.Rules()
+	v := h.identifyVisitor(rules, r)
+	var withCookie *interceptor
+	if v.isNew {
+		withCookie = h.cookieWriter(w, r, v)
+		w = withCookie
+	}
+	if p := h.config.peers; p != nil && p.IsEntry {
+		h.serveEntry(w, r, rules, v)
+	} else {
+		decided, trail := h.beginRequest(r, v, false)
+		h.checkRouting(r, trail)
+		h.serve(w, decided, trail, h.isAsset(r))
+	}
+	withCookie.finish()
+}
+
+// serve runs the wrapped handler, and counts the request. triesOtherColor applies after status 404.
+func (h *handler) serve(w http.ResponseWriter, r *http.Request, trail *Trail, triesOtherColor bool) {
 	h.tracer.counters.outcomes.ReceivedRequests.Add(1)
 	isRecorded := trail.claimResponse(w)
 	if isRecorded {
@@ -115,7 +164,11 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	h.tracer.Handle(trail, Operation{Path: r.URL.Path, IsStream: isWebSocket(r)}, func() Result {
 		defer trail.setRouteFromPattern(r)
-		h.next.ServeHTTP(w, r)
+		if triesOtherColor && trail != nil {
+			h.serveAsset(w, r, trail)
+		} else {
+			h.next.ServeHTTP(w, r)
+		}
 		if !isRecorded {
 			return Result{}
 		}
@@ -123,32 +176,46 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
+func (h *handler) isTrusted(r *http.Request) bool {
+	return h.config.isTrusted != nil && h.config.isTrusted(r)
+}
+
 // beginRequest returns the request for the wrapped handler, and its trail, if there is one.
-func (h *handler) beginRequest(r *http.Request, isProbe bool) (*http.Request, *Trail) {
-	if h.config.isTrusted != nil && h.config.isTrusted(r) {
-		if FromContext(r.Context()) == nil {
-			if ctx, trail := h.acceptDecisions(r); trail != nil {
-				return r.WithContext(ctx), trail
-			}
-		}
-	} else {
+func (h *handler) beginRequest(r *http.Request, v visitor, isProbe bool) (*http.Request, *Trail) {
+	if !h.isTrusted(r) {
 		r = h.withoutDecisions(r)
-	}
-	if !isProbe {
-		h.tracer.recordRequestWithoutDecision(h.tracer.client.Rules())
-	}
-	var attributes sdk.Attributes
-	if h.tracer.client.Rules().Asks() {
-		attributes = h.attributes(r)
-	}
-	ctx, trail := h.tracer.Start(r.Context(), attributes)
-	if ctx != r.Context() { // the request is new
-		if trail != nil {
-			trail.mayHaveBypassedRouting = true
+	} else if FromContext(r.Context()) == nil {
+		if ctx, trail := h.tracer.beginInboundRequest(r.Context(), h.readDecisions(r)); trail != nil {
+			return r.WithContext(ctx), trail
 		}
+	}
+	rules := h.tracer.client.Rules()
+	if !isProbe {
+		h.tracer.recordRequestWithoutDecision(rules)
+	}
+	if trail := FromContext(r.Context()); trail != nil {
+		return r, trail
+	}
+	request := h.describeRequest(rules, r, v)
+	ctx, trail := h.tracer.newRootTrail(r.Context(), rules, h.tracer.selectLane(rules, request.Request), request)
+	if trail != nil {
+		trail.mayHaveBypassedRouting = true
+	}
+	if ctx != r.Context() {
 		r = r.WithContext(ctx)
 	}
 	return r, trail
+}
+
+// describeRequest returns what the rules need to decide a request that begins here.
+func (h *handler) describeRequest(rules *sdk.Rules, r *http.Request, v visitor) rootRequest {
+	request := rootRequest{sdk.Request{Visitor: v.id, Now: time.Now}, v.isNew}
+	if rules.Asks() {
+		if request.Attributes = h.attributes(r); request.Attributes == nil {
+			request.Attributes = attributesFromContext(r.Context())
+		}
+	}
+	return request
 }
 
 func (h *handler) attributes(r *http.Request) (a sdk.Attributes) {
@@ -177,13 +244,10 @@ func withHeader(r *http.Request, header string, others sdk.Attributes) sdk.Attri
 	}
 }
 
-// acceptDecisions reads the decisions that a trusted request carries.
-func (h *handler) acceptDecisions(r *http.Request) (context.Context, *Trail) {
+// readDecisions returns the decisions that a trusted request carries.
+func (h *handler) readDecisions(r *http.Request) incomingDecisions {
 	ctx := r.Context()
-	c := incomingDecisions{carrier: carrierOwn, baggageText: FromBaggage(ctx)}
-	if to := r.Header[targetHeaderKey]; len(to) == 1 {
-		c.callerHasSDK = to[0] == r.Host
-	}
+	c := incomingDecisions{carrier: carrierOwn, baggageText: FromBaggage(ctx), callerHasSDK: isFromSDK(r)}
 	if c.baggageText == "" {
 		c.baggageText = FromBaggageHeaders(r.Header[baggageHeaderKey])
 	}
@@ -192,7 +256,13 @@ func (h *handler) acceptDecisions(r *http.Request) (context.Context, *Trail) {
 		c.carrier = carrierLegacy
 		c.text = unescape(h.singleHeaderValue(ctx, carrierLegacy, r.Header[h.config.legacyHeaders[i]]))
 	}
-	return h.tracer.beginInboundRequest(ctx, c)
+	return c
+}
+
+// isFromSDK reports whether the direct caller has the SDK. See [TargetKey].
+func isFromSDK(r *http.Request) bool {
+	to := r.Header[targetHeaderKey]
+	return len(to) == 1 && to[0] == r.Host
 }
 
 // singleHeaderValue returns the value of a header. Several different values are an error.

@@ -12,7 +12,7 @@ import (
 const testerRulePrefix = "test"
 
 // markSeed returns the seed with the mark of testers if a pass or a rule for testers has made one of the
-// decisions. Otherwise it marks the user, by the first channel whose key the request has.
+// decisions. Otherwise it marks the user, by the first channel whose key the request has, or else the visitor.
 func markSeed(rules *sdk.Rules, request sdk.Request, ds []sdk.Decision) sdk.Seed {
 	for i := range ds {
 		kind, rule, _ := strings.Cut(string(ds[i].Reason), ":")
@@ -26,6 +26,9 @@ func markSeed(rules *sdk.Rules, request sdk.Request, ds []sdk.Decision) sdk.Seed
 				return sdk.Seed(outcome.MarkUser(uint32(request.Seed), ch.Release.ID, key))
 			}
 		}
+	}
+	if request.Visitor != "" { // the ID is random, so it needs no salt
+		return sdk.Seed(outcome.MarkUser(uint32(request.Seed), "", request.Visitor))
 	}
 	return request.Seed
 }

@@ -25,6 +25,7 @@ type Tracer struct {
 
 	lostContexts      *lostcontext.Detector
 	hijackedConns     *hijackedConns
+	dns               *dnsReport
 	countFailuresOnce *sync.Once // adds the part of failed requests
 }
 
@@ -32,6 +33,7 @@ type Tracer struct {
 type processState struct {
 	counters          Counters
 	hijackedConns     hijackedConns
+	dns               dnsReport
 	countFailuresOnce sync.Once
 }
 
@@ -42,7 +44,7 @@ type processKey struct{}
 func New(client *sdk.Client) *Tracer {
 	recorder := outcome.RecorderOf(client)
 	p := client.Shared(processKey{}, func() any { return &processState{counters: Counters{outcomes: recorder, identity: client.Identity()}} }).(*processState)
-	return &Tracer{client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), hijackedConns: &p.hijackedConns, countFailuresOnce: &p.countFailuresOnce}
+	return &Tracer{client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), hijackedConns: &p.hijackedConns, dns: &p.dns, countFailuresOnce: &p.countFailuresOnce}
 }
 
 // Client returns the client that the tracer was created with.
@@ -87,7 +89,7 @@ func (t *Tracer) startRoot(ctx context.Context, attributes sdk.Attributes) (cont
 	if attributes == nil && rules.Asks() {
 		request.Attributes = attributesFromContext(ctx)
 	}
-	return t.newRootTrail(ctx, rules, t.selectLane(rules, request), request)
+	return t.newRootTrail(ctx, rules, t.selectLane(rules, request), rootRequest{Request: request})
 }
 
 // StartIn works like [Tracer.Start] but sets the lane of the request; "" means no lane. The
@@ -100,22 +102,40 @@ func (t *Tracer) StartIn(ctx context.Context, lane string, attributes sdk.Attrib
 	if attributes == nil && rules.Asks() {
 		attributes = attributesFromContext(ctx)
 	}
-	return t.newRootTrail(ctx, rules, lane, sdk.Request{Attributes: attributes, Now: time.Now})
+	return t.newRootTrail(ctx, rules, lane, rootRequest{Request: sdk.Request{Attributes: attributes, Now: time.Now}})
+}
+
+// rootRequest is a request that begins here.
+type rootRequest struct {
+	sdk.Request
+	isNewVisitor bool // Visitor was drawn for this request
 }
 
 // newRootTrail creates the trail of a request that begins here.
-func (t *Tracer) newRootTrail(ctx context.Context, rules *sdk.Rules, lane string, request sdk.Request) (context.Context, *Trail) {
+func (t *Tracer) newRootTrail(ctx context.Context, rules *sdk.Rules, lane string, request rootRequest) (context.Context, *Trail) {
 	if lane == "" && !rules.AnyActive() {
 		return t.lostContexts.MarkIfNeeded(ctx), nil
 	}
 	request.Seed = seedFromContext(ctx)
+	return t.attachTrail(ctx, t.decideRoot(rules, t.caller(), lane, request))
+}
+
+// decideRoot returns a trail with a decision for each active channel.
+func (t *Tracer) decideRoot(rules *sdk.Rules, caller sdk.Caller, lane string, request rootRequest) *trailContext {
 	n := &trailContext{trail: Trail{seed: request.Seed, lane: lane, isRoot: true, counters: t.counters}}
 	trail := &n.trail
-	ds := rules.DecideRoot(t.caller(), request, trail.inlineDecisions[:0])
-	trail.seed = markSeed(rules, request, ds)
+	ds := rules.DecideRoot(caller, request.Request, trail.inlineDecisions[:0])
+	for i := 0; i < len(ds) && request.isNewVisitor; i++ {
+		if ds[i].Reason == sdk.ByVisitor { // a new ID is a fair draw, which the gate split can check
+			ds[i].Reason = sdk.ByShare
+		}
+	}
+	if len(request.Carried) == 0 {
+		trail.seed = markSeed(rules, request.Request, ds)
+	}
 	t.applyBrake(rules, trail, ds)
-	trail.setInitialState(ds, "")
-	return t.attachTrail(ctx, n)
+	trail.setInitialState(append(ds, request.Carried...), "")
+	return n
 }
 
 // selectLane returns the lane for a request that carries none.
@@ -276,6 +296,15 @@ func (t *Tracer) newInboundTrail(rules *sdk.Rules, text, lane string, request sd
 // context. It also updates an existing text in the context's baggage.
 func (t *Tracer) attachTrail(ctx context.Context, n *trailContext) (context.Context, *Trail) {
 	trail := &n.trail
+	t.recordDecisions(ctx, trail)
+	if member := FromBaggage(ctx); member != "" && member != trail.Text() {
+		ctx = ContextWithBaggage(ctx, trail.Text())
+	}
+	n.Context = ctx
+	return n, trail
+}
+
+func (t *Tracer) recordDecisions(ctx context.Context, trail *Trail) {
 	for _, d := range trail.Decisions() {
 		t.counters.Decision(d.Channel, d.Color, d.Reason)
 		if d.Ignored != 0 {
@@ -283,11 +312,6 @@ func (t *Tracer) attachTrail(ctx context.Context, n *trailContext) (context.Cont
 		}
 	}
 	t.annotateSpan(ctx, trail)
-	if member := FromBaggage(ctx); member != "" && member != trail.Text() {
-		ctx = ContextWithBaggage(ctx, trail.Text())
-	}
-	n.Context = ctx
-	return n, trail
 }
 
 func (t *Tracer) caller() sdk.Caller {

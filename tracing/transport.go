@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"sync"
 )
 
 // TransportOption configures [Tracer.Transport].
@@ -35,6 +36,10 @@ func WithoutMesh() TransportOption {
 // lane, it also sets the header that the rules define for lanes ([sdk.Rules.LaneHeader]), for
 // proxies that route by it. Requests to hosts outside of the mesh get none of these. A nil base
 // is [http.DefaultTransport].
+//
+// During a release, a request to a Kubernetes Service of the channel goes to the Service of its colour, see
+// [sdk.DNSName]. For https, base must be an [http.Transport]. If base has a method SelectsInstance(host string)
+// bool, the hosts for which that returns true stay unchanged.
 func (t *Tracer) Transport(base http.RoundTripper, opts ...TransportOption) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
@@ -47,9 +52,11 @@ func (t *Tracer) Transport(base http.RoundTripper, opts ...TransportOption) http
 }
 
 type transport struct {
-	tracer *Tracer
-	base   http.RoundTripper
-	config transportConfig
+	tracer          *Tracer
+	base            http.RoundTripper
+	config          transportConfig
+	colorTransports sync.Map // *http.Transport, by the host that the program calls
+	lastShares      sync.Map // sdk.PerColor[int], by channel
 }
 
 // RoundTrip implements [http.RoundTripper].
@@ -57,7 +64,15 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if t.config.isMeshHost != nil && !t.config.isMeshHost(r.URL.Hostname()) {
 		return t.base.RoundTrip(stripDecisions(r, t.laneHeader()))
 	}
+	if name := t.findDNSName(r); name != nil {
+		return t.sendByDNSName(r, name)
+	}
 	_, trail := t.tracer.findRequest(r.Context(), r.URL.Hostname())
+	return t.base.RoundTrip(t.withDecisions(r, trail))
+}
+
+// withDecisions returns the request with the headers for a trail, which may be nil.
+func (t *transport) withDecisions(r *http.Request, trail *Trail) *http.Request {
 	text := trail.Text()
 	switch {
 	case text != "":
@@ -81,7 +96,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		r = r.WithContext(r.Context())
 		r.Header = header
 	}
-	return t.base.RoundTrip(r)
+	return r
 }
 
 // laneHeader returns the key of the lane header; "" if there is none.
@@ -110,6 +125,9 @@ func stripDecisions(r *http.Request, lane string) *http.Request {
 
 // CloseIdleConnections closes the idle connections of the base transport.
 func (t *transport) CloseIdleConnections() {
+	for _, clone := range t.colorTransports.Range {
+		clone.(*http.Transport).CloseIdleConnections()
+	}
 	if c, ok := t.base.(interface{ CloseIdleConnections() }); ok {
 		c.CloseIdleConnections()
 	}

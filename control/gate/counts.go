@@ -142,7 +142,7 @@ func (c *outcomeCounts) addStreams(ch *sdk.Channel, id *sdk.Identity, streams []
 			if key = (seriesKey{s.Name, s.Kind, ""}); !ch.Has(s.Name) {
 				continue
 			}
-			if !slices.Contains(c.calleesByService[service], s.Name) {
+			if s.Name != service && !slices.Contains(c.calleesByService[service], s.Name) { // an entry counts attempts on itself
 				c.calleesByService[service] = append(c.calleesByService[service], s.Name)
 			}
 		}

@@ -23,6 +23,8 @@ type Recorder struct {
 	ReceivedRequests atomic.Int64
 	// TesterRequestsInFlight is the number of in-flight requests of testers.
 	TesterRequestsInFlight atomic.Int64
+	// IsEntry means that the process also decides the requests of its own channel.
+	IsEntry atomic.Bool
 
 	marks        markTable
 	channels     atomic.Pointer[[]*Channel]

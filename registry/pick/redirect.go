@@ -34,6 +34,9 @@ func (t *redirectTransport) RoundTrip(named *http.Request) (*http.Response, erro
 	return t.direct.Load().RoundTrip(r)
 }
 
+// SelectsInstance keeps the transport of package tracing from routing by DNS names.
+func (*redirectTransport) SelectsInstance(string) bool { return true }
+
 func usesProxy(t *http.Transport, r *http.Request) bool {
 	if t.Proxy == nil {
 		return false

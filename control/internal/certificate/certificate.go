@@ -9,6 +9,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -183,6 +184,9 @@ func NewRoutedWorkBlockers(r *fleet.Roster, channel string, color sdk.Color, bef
 // work since the certificate, have work in flight, or run consumer groups or jobs again. before
 // has the counters of the certificate. A process that was restarted must not have started any
 // work.
+//
+// The stray requests of an entry delay a certificate, but do not revoke it. The entry passes them to the
+// other colour, and each apply of its Kubernetes Service can cause some.
 func FindRevocationReasons(ch *sdk.Channel, color sdk.Color, before map[string]StartCounts, reports []sdk.Report) (blockers []fleet.Blocker) {
 	own := fleet.MatchColor(ch, color)
 	for i := range reports {
@@ -191,10 +195,14 @@ func FindRevocationReasons(ch *sdk.Channel, color sdk.Color, before map[string]S
 			continue
 		}
 		is, _ := rep.Of(ch.Name)
-		if text := readStartCounts(rep, ch.Name, color).describeIncrease(before[rep.Identity.Boot], color); !text.IsZero() {
+		starts, inFlight := readStartCounts(rep, ch.Name, color), is.InFlight.Of(color)
+		if slices.Contains(rep.Caps, hop.EntrySection) {
+			starts.Requests, inFlight = starts.Requests-starts.StrayRequests, inFlight-is.StrayInFlight.Of(color)
+		}
+		if text := starts.describeIncrease(before[rep.Identity.Boot], color); !text.IsZero() {
 			blockers = append(blockers, fleet.NewBlocker(rep.Identity, KindStarted, msgSinceCertificate.New(text)))
-		} else if n := is.InFlight.Of(color); n != 0 {
-			blockers = append(blockers, fleet.NewBlocker(rep.Identity, fleet.KindBusy, fleet.MsgRequestsInFlight.New(n, message.Color(color))))
+		} else if inFlight != 0 {
+			blockers = append(blockers, fleet.NewBlocker(rep.Identity, fleet.KindBusy, fleet.MsgRequestsInFlight.New(inFlight, message.Color(color))))
 		}
 		for _, w := range is.Work {
 			if text := describeOpenWork(w, 0); !text.IsZero() {

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -282,6 +283,19 @@ func TestRegisteredInstanceWithoutReportBlocks(t *testing.T) {
 		r.SetRegisteredHosts(map[string]int{"order/blue": tt.hosts})
 		if got := UnreportedInstanceBlockers(r, tt.ch, sdk.Blue); (len(got) > 0) != tt.want {
 			t.Errorf("%s: got %v", tt.name, got)
+		}
+	}
+}
+
+func TestStrayRequestsRevokeUnlessAnEntryPassesThemOn(t *testing.T) {
+	ch, one := channelWithBlueAt(sdk.Out), sdk.PerColor[int64]{Blue: 1}
+	for part, want := range map[string]int{"rpc": 1, hop.EntrySection: 0} {
+		report := sdk.Report{
+			Identity: sdk.Identity{Service: ch.Services[0], Color: sdk.Blue}, Caps: []string{part},
+			Channels: []sdk.ChannelReport{{Channel: ch.Name, Starts: one, StrayStarts: one, InFlight: one, StrayInFlight: one}},
+		}
+		if got := FindRevocationReasons(ch, sdk.Blue, nil, []sdk.Report{report}); len(got) != want {
+			t.Errorf("%s: got %v, want %d reasons", part, got, want)
 		}
 	}
 }

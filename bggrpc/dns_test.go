@@ -1,0 +1,70 @@
+package bggrpc
+
+import (
+	"context"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"google.golang.org/grpc"
+
+	"github.com/bluegreen-go/bluegreen/internal/kubedns"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+const namedTarget = "passthrough:///api.shop.svc:80"
+
+// serveByName starts both colours. The Service api leads to blue. dials counts the connections to api-green.
+func (c *cluster) serveByName(clusterIP string, dials *atomic.Int64) (blue *server, dialer grpc.DialOption) {
+	c.publish(func(ch *sdk.Channel) {
+		ch.DNS = []sdk.DNSName{{Name: "api", Namespace: "shop", Service: "stock", IP: clusterIP, Ports: []int{80}}}
+	})
+	blue, green := c.serveBoth()
+	return blue, grpc.WithContextDialer(func(_ context.Context, address string) (net.Conn, error) {
+		if strings.HasPrefix(address, "api-green.shop.svc:") {
+			dials.Add(1)
+			return net.Dial("tcp", green.address)
+		}
+		return net.Dial("tcp", blue.address)
+	})
+}
+
+func TestCallsByDNSNameKeepTheirColor(t *testing.T) {
+	for name, clusterIP := range map[string]string{"cluster IP": "10.96.0.7", "headless": ""} {
+		t.Run(name, func(t *testing.T) {
+			c, dials := newCluster(t), new(atomic.Int64)
+			blue, dialer := c.serveByName(clusterIP, dials)
+			c.publish(func(ch *sdk.Channel) { ch.State = sdk.Idle })
+			gateway := c.dial(namedTarget, dialer)
+			gateway.wantAllCallsOnServer(t.Context(), "blue")
+			c.publish(func(ch *sdk.Channel) { ch.State = sdk.Active })
+			gateway.wantAllCallsOnServer(t.Context(), "green")
+			c.publish(func(ch *sdk.Channel) { ch.Share.Blue = 3 })
+			for _, color := range []string{"green", "blue"} {
+				ctx, _ := gateway.Tracer().Receive(t.Context(), "#1~checkout:"+color[:1]+":1", true)
+				gateway.wantAllCallsOnServer(ctx, color)
+			}
+			eventually.True(t, "a new share has renewed the connection", func() bool { return clusterIP == "" || dials.Load() > 1 })
+			gateway.awaitBlockers()
+			if got := blue.Client().State().Sections[kubedns.UnroutedSection]; got != nil {
+				t.Errorf("the server reports the caller: %s", got)
+			}
+			blue.grpc.Stop()
+			gateway.awaitBlockers("stock/blue has no ready connection")
+			gateway.wantAllCallsOnServer(t.Context(), "green")
+		})
+	}
+}
+
+func TestCallerByDNSNameWithOtherBalancerIsNamed(t *testing.T) {
+	c := newCluster(t)
+	blue, dialer := c.serveByName("10.96.0.7", new(atomic.Int64))
+	gateway := c.dial(namedTarget, dialer, grpc.WithDefaultServiceConfig(`{"loadBalancingConfig": [{"round_robin": {}}]}`))
+	gateway.wantAllCallsOnServer(t.Context(), "blue")
+	gateway.awaitBlockers("api.shop.svc: the service config does not name the balancer bluegreen")
+	if got, _ := sdk.ReadSections[kubedns.Unrouted](new(blue.Client().State()), kubedns.UnroutedSection); len(got) != 1 || got[0].Name != "api" {
+		t.Errorf("got the report %+v, want the Service api", got)
+	}
+}

@@ -1,0 +1,134 @@
+package bghttp
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+
+	"github.com/bluegreen-go/bluegreen/internal/hop"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/registry/directory"
+	"github.com/bluegreen-go/bluegreen/registry/route"
+	"github.com/bluegreen-go/bluegreen/registry/route/view"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+const (
+	// secretKey is the key of [hop.Peer.Secret] in the metadata of an instance.
+	secretKey = "bluegreen-hop"
+	// maxPeerAttempts is the number of peers to which one request tries to connect.
+	maxPeerAttempts = 5
+)
+
+// peers follows the other processes of this service in the registry.
+type peers struct {
+	hop.Config
+	client *sdk.Client
+	list   route.List[*peer]
+}
+
+type peer struct {
+	hop.Peer
+	class view.Class
+}
+
+// newPeers prepares a server for hops. It returns nil if no option needs them.
+func newPeers(client *sdk.Client, server *http.Server, l net.Listener, opts []tracing.MiddlewareOption) (p *peers, err error) {
+	p = &peers{client: client}
+	isNeeded := false
+	for _, o := range opts {
+		if o, ok := o.(peerOption); ok {
+			o.apply(&p.Config)
+			isNeeded = true
+		}
+	}
+	if !isNeeded {
+		return nil, nil
+	}
+	for _, prefix := range p.Assets {
+		if !strings.HasPrefix(prefix, "/") || strings.Contains(prefix, "*") {
+			return nil, fmt.Errorf("bghttp: WithAssets: invalid prefix %q: want the beginning of a path, such as /assets/", prefix)
+		}
+	}
+	if p.Link, err = hop.NewLink(server); err != nil {
+		return nil, fmt.Errorf("bghttp: failed to prepare TLS between the colours: %w", err)
+	}
+	p.Peers = p.ofOtherColor
+	client.OnShutdown(sdk.StopClients, "connections to the other colour", func(context.Context) error { p.Link.Close(); return nil })
+	if p.IsEntry {
+		p.Balanced = followBalancer(client).context
+		outcome.RecorderOf(client).IsEntry.Store(true)
+		client.AddPart(hop.EntrySection, entryPart{p, l.Addr().(*net.TCPAddr).Port})
+	}
+	return p, nil
+}
+
+// withSecret returns a record from which the peers learn the secret of this process.
+func (p *peers) withSecret(record registry.Record) registry.Record {
+	metadata := map[string]string{}
+	maps.Copy(metadata, record.Metadata)
+	metadata[secretKey], record.Metadata = p.Link.Secret, metadata
+	return record
+}
+
+// watch subscribes to the record of the server. p may be nil.
+func (p *peers) watch(records *directory.Directory, at directory.Location) error {
+	if p == nil {
+		return nil
+	}
+	if err := records.Subscribe(at, p.setInstances); err != nil {
+		return fmt.Errorf("bghttp: failed to watch the other processes of %s: %w", at.Name, err)
+	}
+	return nil
+}
+
+func (p *peers) setInstances(list []model.Instance) {
+	var all []*peer
+	for _, in := range list {
+		color, _ := sdk.ParseColor(in.Metadata[registry.KeyColor]) // an unknown colour counts as neutral
+		class := view.Class{Service: in.Metadata[registry.KeyService], Color: color, Version: in.Metadata[registry.KeyVersion]}
+		if secret := in.Metadata[secretKey]; in.Enable && in.Healthy && secret != "" && color != sdk.Neutral && class.Service == p.client.Identity().Service {
+			all = append(all, &peer{hop.Peer{Address: net.JoinHostPort(in.Ip, strconv.FormatUint(in.Port, 10)), Secret: secret}, class})
+		}
+	}
+	p.list.Set(all, func(in *peer) view.Class { return in.class })
+	p.client.Recheck()
+}
+
+// ofOtherColor implements [hop.Config.Peers].
+func (p *peers) ofOtherColor() []hop.Peer {
+	own, v := p.client.Identity(), p.list.View()
+	if v == nil {
+		return nil
+	}
+	picked := v.Pick(p.client.Rules(), sdk.Caller{Service: own.Service, Color: own.Color.Other()}, sdk.Request{}, sdk.Decision{})
+	if picked.Decision.Color != own.Color.Other() || len(picked.Instances) == 0 {
+		return nil
+	}
+	chosen, first := make([]hop.Peer, min(len(picked.Instances), maxPeerAttempts)), rand.IntN(len(picked.Instances))
+	for i := range chosen {
+		chosen[i] = picked.Instances[(first+i)%len(picked.Instances)].Peer
+	}
+	return chosen
+}
+
+// entryPart tells control that the process is an entry.
+type entryPart struct {
+	peers *peers
+	port  int
+}
+
+// Behind implements [sdk.Part]. A colour gets a share only when all entries see it.
+func (e entryPart) Behind(ch *sdk.Channel) []string { return e.peers.list.Blind(ch) }
+
+// Section implements [sdk.SectionPart].
+func (e entryPart) Section() any { return hop.Entry{Port: e.port} }

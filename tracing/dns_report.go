@@ -1,0 +1,83 @@
+package tracing
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"sync/atomic"
+
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/kubedns"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// dnsReport is what a process reports about calls by DNS name.
+type dnsReport struct {
+	callees  atomic.Pointer[[]string] // sorted
+	unrouted atomic.Pointer[kubedns.Unrouted]
+}
+
+// recordCallee adds a service to the inventory, so that its releases wait for this process.
+func (t *Tracer) recordCallee(service string) {
+	var known []string
+	before := t.dns.callees.Load()
+	if before != nil {
+		known = *before
+	}
+	at, isKnown := slices.BinarySearch(known, service)
+	if isKnown || !t.dns.callees.CompareAndSwap(before, new(slices.Insert(slices.Clone(known), at, service))) {
+		return // after a conflict, the next call adds the service
+	}
+	if before == nil {
+		t.client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(func() inventory.Inventory {
+			return inventory.Inventory{References: slices.Clone(*t.dns.callees.Load())}
+		})))
+	}
+	t.client.Recheck()
+}
+
+// checkRouting reports a caller that ignores the colours.
+func (h *handler) checkRouting(r *http.Request, trail *Trail) {
+	if trail == nil {
+		return
+	}
+	own := h.tracer.client.Identity()
+	ch := h.tracer.client.Rules().ActiveChannel(own.Service)
+	if ch == nil || len(ch.DNS) == 0 {
+		return
+	}
+	// An SDK before 0.3.0 sends its headers to any colour, and a proxy may follow the share in another way.
+	// Both have certainly ignored the rules if they reach a colour that is out.
+	d, _ := sdk.Find(trail.Decisions(), ch.Name)
+	isMisdirected := own.Color != sdk.Neutral && ch.StageOf(own.Color) == sdk.Out && d.Reason != sdk.Carried
+	if isMisdirected || !isFromSDK(r) {
+		h.tracer.recordUnrouted(r.Host, r.RemoteAddr, isMisdirected && r.Header["X-Forwarded-For"] != nil)
+	}
+}
+
+// RecordUnrouted is for adapters. It records a call that no SDK has routed to this process. If authority is a
+// Kubernetes Service of its channel, the controller names that Service and the caller. Both may have a port.
+func (t *Tracer) RecordUnrouted(authority, caller string) { t.recordUnrouted(authority, caller, false) }
+
+func (t *Tracer) recordUnrouted(authority, caller string, isProxy bool) {
+	rules := t.client.Rules()
+	ch, before := rules.ActiveChannel(t.client.Identity().Service), t.dns.unrouted.Load()
+	// A release begins and ends with equal shares. A caller with the SDK may have idle rules then.
+	if ch == nil || ch.Share.Blue == ch.Share.Green || before != nil && before.Release == ch.Release.ID {
+		return
+	}
+	name := rules.FindDNSName(withoutPort(authority))
+	if name == nil && !isProxy {
+		return
+	}
+	found := &kubedns.Unrouted{Release: ch.Release.ID, Caller: withoutPort(caller)}
+	if name != nil {
+		found.Name = name.Name
+	}
+	if t.dns.unrouted.CompareAndSwap(before, found) && before == nil {
+		t.client.AddPart(kubedns.UnroutedSection, sdk.SectionFunc(func() any { return t.dns.unrouted.Load() }))
+	}
+	t.client.Recheck()
+}
+
+func withoutPort(address string) string { return (&url.URL{Host: address}).Hostname() }
