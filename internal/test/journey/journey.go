@@ -31,6 +31,9 @@ var gateway = script.Service{Name: "gateway", Adapter: script.Entry}
 
 // Journey is a running system under load. Its methods end the test at an error.
 type Journey struct {
+	// Address is where clients send their requests.
+	Address string
+
 	*machine
 	chain      []script.Service
 	supervisor *supervisor
@@ -63,7 +66,12 @@ func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 		names = append(names, service.Name)
 	}
 	role.Service, role.Next = gateway, role.Service
-	j.clients = startClients(m, j.supervisor.add(role, "", "").address)
+	if units := j.supervisor.units; j.has(script.Front) {
+		j.Address = m.startNginx(units[len(units)-2], units[len(units)-1])
+	} else {
+		j.Address = j.supervisor.add(role, "", "").address
+	}
+	j.clients = startClients(m, j.Address)
 	m.await("all services answer", func() error {
 		all := j.clients.since(time.Time{})
 		if len(all) < sampleSize {

@@ -10,6 +10,7 @@ import (
 func Rows() []Row {
 	return slices.Concat(
 		adapterRows(),
+		entryRows(),
 		scaleRows(),
 		workRows(),
 		wayBackRows(),

@@ -29,7 +29,7 @@ const (
 // Row is one journey.
 type Row struct {
 	Name string
-	// Chain has the services of the channel. A gateway calls the first one, and each calls the next.
+	// Chain has the services of the channel. A gateway or nginx calls the first one, and each calls the next.
 	// Faults are in the last one.
 	Chain []script.Service
 	// Steps is what the operator does. It begins with version v1 on both colours, under load.
@@ -57,6 +57,9 @@ func Run(t *testing.T, servers Servers, rows []Row) {
 			m := newMachine(t, programs)
 			m.must(os.Symlink(filepath.Join(root, "examples/systemd/deploy.sh"), m.path("deploy.sh")))
 			j := begin(m, servers, row.Chain)
+			if j.has(script.Front) {
+				j.steerNginx(root)
+			}
 			row.Steps(j)
 			j.judge()
 		})

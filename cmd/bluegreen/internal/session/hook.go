@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // publishHook runs the command of --on-publish for one store. It is safe for concurrent use.
@@ -75,6 +76,10 @@ func (h *publishHook) run(ctx context.Context, p store.Published) error {
 }
 
 func publishHookEnv(p store.Published) []string {
+	drained := ""
+	if p.Drained != sdk.Neutral {
+		drained = p.Drained.String()
+	}
 	return []string{
 		"BLUE_GREEN_CHANNEL=" + p.Channel,
 		"BLUE_GREEN_REVISION=" + strconv.FormatInt(p.Revision, 10),
@@ -84,6 +89,7 @@ func publishHookEnv(p store.Published) []string {
 		"BLUE_GREEN_SHARE_GREEN=" + strconv.Itoa(p.Share.Green),
 		"BLUE_GREEN_STAGE_BLUE=" + p.Stage.Blue.String(),
 		"BLUE_GREEN_STAGE_GREEN=" + p.Stage.Green.String(),
+		"BLUE_GREEN_DRAINED=" + drained,
 	}
 }
 

@@ -52,6 +52,7 @@ func Create(ctx context.Context, s *storage.Client, channel string, services []s
 type Basics struct {
 	Services  []string
 	WhenEmpty sdk.WhenEmpty
+	DNS       []sdk.DNSName // an empty list that is not nil removes the names
 }
 
 // Configure changes the basic settings of an idle channel. store.Store.Configure has the details.
@@ -72,6 +73,9 @@ func Configure(ctx context.Context, s *storage.Client, channel string, to Basics
 	next := transition.NextRevision(doc.Channel)
 	if len(to.Services) > 0 {
 		next.Services = slices.Clone(to.Services)
+	}
+	if to.DNS != nil {
+		next.DNS = append([]sdk.DNSName(nil), to.DNS...)
 	}
 	if to.WhenEmpty != "" {
 		next.WhenEmpty = to.WhenEmpty

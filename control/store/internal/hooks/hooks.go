@@ -70,7 +70,7 @@ func (s Runner) callAllHooks(ctx context.Context, p model.Published) (errs []err
 
 // newPublishedEvent returns the event of a past publish.
 func newPublishedEvent(ch *sdk.Channel) model.Published {
-	return model.Published{Channel: ch.Name, Revision: ch.Revision, Step: "hook", State: ch.State, Share: ch.Share, Stage: ch.Stage}
+	return model.Published{Channel: ch.Name, Revision: ch.Revision, Step: "hook", State: ch.State, Share: ch.Share, Stage: ch.Stage, Drained: ch.DrainedColor()}
 }
 
 // callWithRecover calls a hook with its timeout, and returns a panic as an error.
@@ -95,7 +95,7 @@ func (s Runner) Sync(ctx context.Context, load func() (model.Doc, error)) (model
 		return doc, err
 	}
 	p, last := newPublishedEvent(doc.Channel), s.State.lastApplied[doc.Name]
-	isSame := p.State == last.State && p.Share == last.Share && p.Stage == last.Stage
+	isSame := p.State == last.State && p.Share == last.Share && p.Stage == last.Stage && p.Drained == last.Drained
 	if p.Revision < last.Revision || isSame && !errors.Is(s.checkRecord(ctx, p), ErrProxyOutdated) {
 		return doc, nil
 	}

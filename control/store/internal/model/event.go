@@ -38,6 +38,8 @@ type Published struct {
 	State    sdk.State               `json:"state"`
 	Share    sdk.PerColor[int]       `json:"share"`
 	Stage    sdk.PerColor[sdk.Stage] `json:"stage"`
+	// Drained is the result of [sdk.Channel.DrainedColor].
+	Drained sdk.Color `json:"-"`
 }
 
 // Waiting reports that the blockers of a wait have changed.

@@ -29,7 +29,7 @@ func (s *Client) PublishChannel(ctx context.Context, ch *sdk.Channel, old, note 
 		return model.Doc{}, fmt.Errorf("channel %s: failed to publish revision %d: %w", ch.Name, ch.Revision, s.describeConflict(ctx, ch.Name, err))
 	}
 	doc := model.Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}
-	event := model.Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note), State: ch.State, Share: ch.Share, Stage: ch.Stage}
+	event := model.Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note), State: ch.State, Share: ch.Share, Stage: ch.Stage, Drained: ch.DrainedColor()}
 	s.Settings.Emit(event)
 	defer s.Hooks().AfterPublish(ctx, event, changesTraffic(old, ch))
 	if doc.Index, err = s.Documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {

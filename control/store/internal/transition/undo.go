@@ -83,5 +83,5 @@ func checkUndoStages(cur, to *sdk.Channel) error {
 // HaveSameRules reports whether processes would behave the same with both documents.
 func HaveSameRules(a, b *sdk.Channel) bool {
 	return a.State == b.State && a.Share == b.Share && a.Stage == b.Stage && a.WhenEmpty == b.WhenEmpty &&
-		slices.Equal(a.Services, b.Services) && reflect.DeepEqual(ExtractGrayRules(a), ExtractGrayRules(b))
+		slices.Equal(a.Services, b.Services) && reflect.DeepEqual(a.DNS, b.DNS) && reflect.DeepEqual(ExtractGrayRules(a), ExtractGrayRules(b))
 }

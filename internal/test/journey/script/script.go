@@ -15,6 +15,7 @@ type Adapter string
 // The adapters.
 const (
 	Entry    Adapter = "entry" // HTTP from outside
+	Front    Adapter = "front" // the same inside the channel, behind nginx
 	HTTP     Adapter = "http"
 	GRPC     Adapter = "grpc"
 	Dubbo    Adapter = "dubbo"

@@ -36,6 +36,7 @@ var adapters = map[script.Adapter]struct {
 	dial  func(*process) (call, error)
 }{
 	script.Entry:    {serve: serveEntry},
+	script.Front:    {serve: serveFront},
 	script.HTTP:     {serveHTTP, dialHTTP},
 	script.GRPC:     {serveGRPC, dialGRPC},
 	script.Dubbo:    {serveDubbo, dialDubbo},

@@ -19,6 +19,7 @@ follow the traffic split, such as a proxy at the edge. The hook gets these varia
   BLUE_GREEN_STATE                               idle or active
   BLUE_GREEN_SHARE_BLUE, BLUE_GREEN_SHARE_GREEN  numbers; idle: split evenly
   BLUE_GREEN_STAGE_BLUE, BLUE_GREEN_STAGE_GREEN  out, registered, consuming or full
+  BLUE_GREEN_DRAINED                             the colour that is out or being taken out
 
 and the same values as one JSON object on standard input. The hook must set the given
 split, regardless of the previous one. If it fails or takes longer than --hook-timeout, the

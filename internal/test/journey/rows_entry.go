@@ -1,0 +1,24 @@
+package journey
+
+import "github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+
+// entryRows returns the rows whose entry belongs to the channel, behind nginx.
+func entryRows() []Row {
+	alone, withService := chainOf(script.Front), chainOf(script.Front, script.GRPC)
+	return []Row{
+		{Name: "entry/released", Chain: withService, Steps: ReleaseEqualCode},
+		{Name: "entry/given up", Chain: alone, Steps: giveUpFailingCode(stayInRamp), IsShort: true},
+		{Name: "entry/rolled back", Chain: alone, Steps: rollBackAfterRelease(script.Fails)},
+		{Name: "entry/hangs", Chain: alone, Steps: abortHangingEntry},
+	}
+}
+
+func abortHangingEntry(j *Journey) {
+	j.Break(script.Hangs)
+	apply := j.Apply(New, stayInRamp)
+	j.t.Log(j.AwaitStatus("aborted"))
+	j.ExpectServing(Old)
+	j.Do("give-up", channel)
+	apply.ExpectExit(exitTakenBack)
+	j.ExpectDeployed(Old)
+}

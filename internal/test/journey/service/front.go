@@ -1,0 +1,26 @@
+package main
+
+import (
+	"fmt"
+	"hash/crc32"
+	"io"
+	"net/http"
+
+	"github.com/bluegreen-go/bluegreen/bghttp"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// serveFront also serves a page whose script and style sheet have names that differ in each version.
+func serveFront(p *process) error {
+	server, asset := newHTTPServer(p), fmt.Sprintf("/assets/app-%x", crc32.ChecksumIEEE([]byte(p.version)))
+	serveFile := func(path, kind, text string) {
+		server.Handler.(*http.ServeMux).HandleFunc("GET "+path, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", kind)
+			_, _ = io.WriteString(w, text)
+		})
+	}
+	serveFile("/{$}", "text/html", fmt.Sprintf(`<!doctype html><title>%s</title><link rel=stylesheet href=%s.css><script src=%[2]s.js></script>`, p.version, asset))
+	serveFile(asset+".js", "text/javascript", fmt.Sprintf("window.version = %q", p.version))
+	serveFile(asset+".css", "text/css", fmt.Sprintf("body {--version:%s}", p.version))
+	return bghttp.ListenAndServe(p.app, server, bghttp.AsEntry(), bghttp.WithAssets("/assets/"), tracing.WithVisitorCookie(http.Cookie{}))
+}
