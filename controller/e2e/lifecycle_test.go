@@ -118,10 +118,11 @@ func (s *shop) releaseFaultyCode(v1 manifests) {
 func (s *shop) awaitRemoval(m manifests) {
 	s.t.Helper()
 	s.Await("only the objects of the manifests are left", func() error {
-		got := strings.Fields(s.kubectl("get", "channels,deployments,controllerrevisions,configmaps,secrets", "-o", "name"))
+		got := strings.Fields(s.kubectl("get", "channels,deployments,controllerrevisions,configmaps,secrets,services", "-o", "name"))
 		want := []string{
 			"deployment.apps/gateway", "deployment.apps/order", "deployment.apps/payment", "deployment.apps/stock",
 			"configmap/kube-root-ca.crt", "configmap/settings",
+			"service/gateway", "service/order", "service/payment", "service/stock",
 		}
 		if !slices.Equal(got, want) {
 			return fmt.Errorf("got %q", got)

@@ -86,7 +86,7 @@ func buildPrograms() error {
 // images returns the images that the node can pull.
 func images() map[string]kubelet.Image {
 	all := map[string]kubelet.Image{"registry.example.com/bluegreen:test": {Programs: imageProgramsDir("bluegreen"), Entrypoint: []string{"bluegreen"}}}
-	for _, tag := range []string{"v1", "v2", "v3", "v3-failing", "v3-crashing"} {
+	for _, tag := range []string{"v1", "v2", "v3", "v3-failing", "v3-crashing", "v3-dying"} {
 		all["registry.example.com/shop:"+tag] = kubelet.Image{Programs: imageProgramsDir("shop"), Entrypoint: []string{"shop"}, Env: []string{"IMAGE_TAG=" + tag, "BLUE_GREEN_NACOS_ADDR=" + nacosAddress}}
 	}
 	return all

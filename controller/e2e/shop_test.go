@@ -41,10 +41,13 @@ type shop struct {
 	timeline     *timeline       // nil until the channel exists
 	rendered     map[service]string
 	disturbances [][2]time.Time // the periods of [shop.disturb]
+
+	// In this period, the new code of the entry crashes at each request.
+	entryCrashesFrom, entryCrashesUntil time.Time
 }
 
-// startShop starts the services as plain Deployments.
-func startShop(t *testing.T, m manifests) *shop {
+// newShop starts the cluster and Nacos.
+func newShop(t *testing.T) *shop {
 	t.Helper()
 	skipUnlessEnabled(t)
 	s := &shop{t: t, startTime: time.Now(), appliedCode: map[string]bool{}, rendered: map[service]string{}}
@@ -52,6 +55,13 @@ func startShop(t *testing.T, m manifests) *shop {
 	s.nacos = devstack.RunT(t, devstack.WithAddr(nacosAddress), devstack.WithPushDelay(devstack.DefaultPushDelay), devstack.WithLogger(s.Logger("nacos")))
 	s.CreateNamespace(namespace)
 	s.MustRun("", "helm", "create", s.serviceChart())
+	return s
+}
+
+// startShop starts the services as plain Deployments.
+func startShop(t *testing.T, m manifests) *shop {
+	t.Helper()
+	s := newShop(t)
 	s.apply(m)
 	urlOf := func(pod corev1.Pod) string { return "http://" + pod.Status.PodIP + ":8080" + traffic.Path }
 	var pods []corev1.Pod
@@ -285,11 +295,13 @@ func (s *shop) checkRequests(requests []traffic.Request) {
 		var problem string
 		switch code := describeCodeOnPath(r.Hops); {
 		case slices.ContainsFunc(s.disturbances, func(d [2]time.Time) bool { return r.Start.After(d[0]) && r.Start.Before(d[1]) }):
+		case r.Error == traffic.BrokenHop && r.Start.After(s.entryCrashesFrom) && r.Start.Before(s.entryCrashesUntil):
+			faulty++
 		case r.Error != "" && !strings.HasSuffix(r.Error, "-failing is faulty"):
 			problem = "has failed"
 		case !s.appliedCode[code]:
 			problem = "has mixed old and new code"
-		case isActive && slices.ContainsFunc(r.Hops[1:], func(h traffic.Hop) bool { return h.Color != r.Hops[1].Color }):
+		case isActive && slices.ContainsFunc(r.Hops, func(h traffic.Hop) bool { return h.Service != "gateway" && h.Color != r.Hops[1].Color }):
 			problem = "has used both colours"
 		case r.Error != "":
 			faulty++

@@ -27,3 +27,6 @@ data:
     local updated = s.updatedReplicas or 0
     local isComplete = updated >= (obj.spec.replicas or 1) and (s.replicas or 0) <= updated and (s.availableReplicas or 0) >= updated
     return {status = isComplete and "Healthy" or "Progressing"}
+  # During a release, the Service of an entry selects one colour. Self-healing must not undo that.
+  resource.customizations.ignoreDifferences._Service: |
+    jsonPointers: [/spec/selector/bluegreen-go.github.io~1color]

@@ -53,6 +53,7 @@ const (
 	ConditionReconciling = "Reconciling" // for kstatus: the channel is neither ready nor stalled
 	ConditionStalled     = "Stalled"     // for kstatus: the present templates have failed
 	ConditionOutdated    = "Outdated"    // pods have earlier values of Secrets, or earlier settings of the controller
+	ConditionUnrouted    = "Unrouted"    // callers of a Service cannot follow the colours
 )
 
 // Channel is a group of Deployments that are released together. Its name is the name of the channel

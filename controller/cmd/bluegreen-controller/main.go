@@ -87,7 +87,8 @@ func run(ctx context.Context, s *settings, log *slog.Logger) (err error) {
 			Policy: &s.policy, PanelURL: s.panelURL, Logger: log,
 		},
 	}
-	if err := errors.Join(r.Register(m, caches.Deployments), m.AddHealthzCheck("ping", healthz.Ping), m.AddReadyzCheck("caches", caches.CheckReady)); err != nil {
+	if err := errors.Join(r.Register(m, caches.Deployments), r.GuardSelectors(m, caches.Services),
+		m.AddHealthzCheck("ping", healthz.Ping), m.AddReadyzCheck("caches", caches.CheckReady)); err != nil {
 		return err
 	}
 	return m.Start(ctx)

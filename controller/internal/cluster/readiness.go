@@ -121,10 +121,7 @@ func (v *View) Inventory() store.Inventory {
 
 // podHostNames returns the host names of the matching pods.
 func (s *Service) podHostNames(matches func(pods.Pod) bool) (hosts []string) {
-	for _, d := range []*Deployment{s.Template, s.Colors.Blue, s.Colors.Green} {
-		if d == nil {
-			continue
-		}
+	for _, d := range s.deployments() {
 		for _, p := range d.Pods {
 			if matches(p) {
 				hosts = append(hosts, p.Host)

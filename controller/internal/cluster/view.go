@@ -1,7 +1,7 @@
 // Package cluster reads and writes the Kubernetes objects of one channel: the user's Deployments,
 // which serve as templates, and the Deployment of each colour that is made from them.
 //
-// The objects that the controller creates have no owner reference. With one, a deletion of the
+// The Channel owns none of the objects that the controller creates. Otherwise a deletion of the
 // Channel in the foreground would stop all pods before those of the templates have started.
 package cluster
 

@@ -22,21 +22,23 @@ type findings struct {
 	// warnings are blockers that need attention. waits are blockers that usually end by themselves.
 	warnings, waits []string
 	outdated        []string                  // pods with earlier Secrets or settings
+	unrouted        []string                  // Services whose callers ignore the colours
 	observed        []v1alpha1.TemplateStatus // nil: the templates were not read
 	syncID          string
 
-	isDeleted     bool // the object is being deleted
-	isRemoved     bool // nothing is left to do before its deletion
-	isAdopting    bool
-	isBypassing   bool // the action deploy-now is in progress
-	isSyncing     bool // a pipeline may still be applying the manifests of syncID
-	runsTemplates bool // both colours have the versions of all templates
-	hasStuckPods  bool
-	isReturning   bool // services go back to their templates
-	isCollecting  bool // changed templates wait for more changes
-	isRejected    bool // the templates have code that was taken back
-	hasNextChange bool // the templates have changed during the release
-	hasSteered    bool // this pass has changed the release, so its view of the cluster is older
+	isDeleted      bool // the object is being deleted
+	isRemoved      bool // nothing is left to do before its deletion
+	isAdopting     bool
+	isBypassing    bool // the action deploy-now is in progress
+	isSyncing      bool // a pipeline may still be applying the manifests of syncID
+	runsTemplates  bool // both colours have the versions of all templates
+	hasStuckPods   bool
+	isRoutingKnown bool // unrouted is complete
+	isReturning    bool // services go back to their templates
+	isCollecting   bool // changed templates wait for more changes
+	isRejected     bool // the templates have code that was taken back
+	hasNextChange  bool // the templates have changed during the release
+	hasSteered     bool // this pass has changed the release, so its view of the cluster is older
 }
 
 // Phases outside of a release.
@@ -109,6 +111,9 @@ func (p *pass) observe(ctx context.Context) {
 	}
 	if p.state.IsIdle() {
 		return
+	}
+	if p.state.Channel.DrainedColor() != sdk.Neutral { // their requests keep a drain from ending
+		p.waits = append(p.waits, p.unrouted...)
 	}
 	p.waits = append(p.waits, p.session.Blockers()...)
 	board, err := p.session.Watcher.Look(ctx)

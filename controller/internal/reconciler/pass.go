@@ -67,9 +67,10 @@ func (p *pass) followRelease(ctx context.Context) {
 	nacosCtx, cancel := context.WithTimeout(ctx, nacosTimeout)
 	defer cancel()
 	var err error
-	switch p.state, err = p.readState(nacosCtx); {
+	p.state, err = p.readState(nacosCtx)
+	p.warn(errors.Join(err, p.routeServices(ctx, nacosCtx)))
+	switch {
 	case err != nil:
-		p.warn(err)
 	case p.isBypassing:
 		p.warn(p.finishBypass(nacosCtx))
 	default:

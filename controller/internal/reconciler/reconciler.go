@@ -60,6 +60,8 @@ type channel struct {
 	collector collector
 	syncTimer syncTimer
 	status    statusWriter
+	// entryChangedAt is the last time at which the Service of an entry had to change its colour.
+	entryChangedAt time.Time
 }
 
 // Register adds the reconciler to a manager. It does not wait until the informers are loaded.

@@ -40,6 +40,9 @@ func (p *pass) removeChannel(ctx context.Context, readErr error) error {
 	if err := p.leaveNacos(ctx); err != nil {
 		return err
 	}
+	if err := p.returnServices(ctx); err != nil && !isLate { // an entry's Service may select only a colour
+		return err
+	}
 	if len(p.view.Services) > 0 {
 		return p.deleteColors(ctx, unready)
 	}

@@ -54,7 +54,7 @@ func (p *pass) applyColors(ctx context.Context) error {
 // takes a deployment back. A Deployment that a user has deleted is created again: with the code of
 // the release, or otherwise with the code of the other colour.
 func (p *pass) wantedCode(color sdk.Color, d *session.Deployment) release.Code {
-	if d != nil && d.Color == color && !p.isDeleted {
+	if d != nil && d.Color == color && !p.isDeleted && !p.isBalancerBehind() {
 		return d.Code
 	}
 	running := p.view.Code()

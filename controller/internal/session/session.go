@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
 	"github.com/bluegreen-go/bluegreen/controller/internal/policy"
 	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -38,6 +39,7 @@ type Session struct {
 	Runner  *run.Runner
 	Watcher *view.Watcher
 
+	backend  store.Backend
 	executor *executor
 	waits    waitTracker
 	log      *slog.Logger
@@ -56,7 +58,7 @@ func New(cfg Config, scope *cluster.Scope) *Session {
 		}
 		return v.Inventory(), nil
 	}
-	s := &Session{log: log}
+	s := &Session{backend: cfg.Backend, log: log}
 	s.Store = store.New(cfg.Backend, append(slices.Clip(cfg.StoreOptions),
 		store.WithAuthor(author), store.WithInventory(inventory), store.WithObserver(s.waits.observe))...)
 	s.executor = &executor{session: s, scope: scope, policy: cfg.Policy, object: object}
@@ -169,4 +171,20 @@ func (s *Session) Reports(ctx context.Context, state *State) ([]sdk.Report, erro
 		return s.Store.ChannelReports(ctx, &sdk.Channel{State: sdk.Idle})
 	}
 	return s.Store.ChannelReports(ctx, state.Channel)
+}
+
+// ReportsByService reads only the reports of the services. After an error, the result may be incomplete.
+func (s *Session) ReportsByService(ctx context.Context, services []string) (map[string][]*sdk.Report, error) {
+	found := map[string][]*sdk.Report{}
+	if len(services) == 0 {
+		return found, nil
+	}
+	isWanted := func(service string) bool { return slices.Contains(services, service) }
+	reports, err := s.backend.Agents(reportread.WithSelection(ctx, isWanted))
+	for i := range reports {
+		if id := &reports[i].Identity; id.Lane == "" && isWanted(id.Service) {
+			found[id.Service] = append(found[id.Service], &reports[i])
+		}
+	}
+	return found, reportread.Filter(err, isWanted)
 }

@@ -12,6 +12,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,8 +25,8 @@ import (
 type Caches struct {
 	// Client reads from the caches, and writes to the API server.
 	Client client.Client
-	// Deployments has the informer for the Deployments of each namespace.
-	Deployments []cache.Informer
+	// Deployments and Services have the informer for these objects in each namespace.
+	Deployments, Services []cache.Informer
 
 	shared     *checkedCache // Channels and nodes, which the ClusterRole lets the controller read
 	namespaces map[string]*checkedCache
@@ -47,12 +48,12 @@ func New(ctx context.Context, m manager.Manager, namespaces []string) (*Caches, 
 		if err != nil {
 			return nil, err
 		}
-		err = n.watch(ctx, &appsv1.Deployment{}, &appsv1.ReplicaSet{}, &appsv1.ControllerRevision{}, &corev1.Pod{}, &corev1.ConfigMap{}, &corev1.Secret{},
-			&corev1.PersistentVolumeClaim{}, &autoscalingv2.HorizontalPodAutoscaler{}, &policyv1.PodDisruptionBudget{})
+		err = n.watch(ctx, &appsv1.Deployment{}, &corev1.Service{}, &appsv1.ReplicaSet{}, &appsv1.ControllerRevision{}, &corev1.Pod{}, &corev1.ConfigMap{}, &corev1.Secret{},
+			&corev1.PersistentVolumeClaim{}, &autoscalingv2.HorizontalPodAutoscaler{}, &policyv1.PodDisruptionBudget{}, &networkingv1.Ingress{})
 		if err := errors.Join(err, m.Add(n)); err != nil {
 			return nil, err
 		}
-		c.namespaces[name], c.Deployments = n, append(c.Deployments, n.informers[0])
+		c.namespaces[name], c.Deployments, c.Services = n, append(c.Deployments, n.informers[0]), append(c.Services, n.informers[1])
 	}
 	c.Client, err = client.New(m.GetConfig(), client.Options{
 		HTTPClient: m.GetHTTPClient(), Scheme: m.GetScheme(), Mapper: m.GetRESTMapper(),

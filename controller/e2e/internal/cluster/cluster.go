@@ -4,7 +4,7 @@
 // manager and scheduler from PATH, and the nodes of package kubelet. It uses fixed ports, so the
 // process must have its own network namespace, and only one cluster may run at a time.
 //
-// Services have no endpoints, because Kubernetes refuses loopback addresses there.
+// Services get no requests before [Cluster.StartNetwork].
 package cluster
 
 import (
@@ -33,7 +33,7 @@ import (
 )
 
 // Programs lists the programs that must be in PATH.
-var Programs = []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "helm"}
+var Programs = []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "helm", "ip"}
 
 const (
 	// awaitTimeout is far above the time that a busy machine needs for one step of a test.
@@ -109,7 +109,7 @@ func (c *Cluster) saveObjects() {
 		return
 	}
 	for file, args := range map[string]string{
-		"objects.yaml":  "get deployments,replicasets,pods,controllerrevisions,configmaps,pdb,hpa -A -o yaml",
+		"objects.yaml":  "get services,deployments,replicasets,pods,controllerrevisions,configmaps,pdb,hpa -A -o yaml",
 		"channels.yaml": "get channels -A -o yaml",
 		"events.log":    "get events -A --sort-by=.metadata.creationTimestamp",
 	} {
@@ -133,13 +133,17 @@ func (c *Cluster) CreateNamespace(name string) {
 // standard output and standard error together.
 func (c *Cluster) Run(stdin, program string, args ...string) (string, error) {
 	cmd := exec.Command(program, args...) //nolint:gosec // a program that the test has chosen
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + c.path("home"), "KUBECONFIG=" + c.path("kubeconfig")}
+	cmd.Env = c.environment()
 	cmd.Stdin = strings.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("command %s %s failed: %w: %s", program, strings.Join(args, " "), err, bytes.TrimSpace(out))
 	}
 	return string(out), err
+}
+
+func (c *Cluster) environment() []string {
+	return []string{"PATH=" + os.Getenv("PATH"), "HOME=" + c.path("home"), "KUBECONFIG=" + c.path("kubeconfig")}
 }
 
 // MustRun is like [Cluster.Run], but fails the test if the program fails.

@@ -27,7 +27,7 @@ const (
 
 // enabledControllers lists the parts of the controller manager that the tests need.
 const enabledControllers = "deployment,replicaset,disruption,horizontalpodautoscaling,garbagecollector,podgc," +
-	"nodelifecycle,namespace,serviceaccount,root-ca-cert-publisher"
+	"endpointslice,nodelifecycle,namespace,serviceaccount,root-ca-cert-publisher"
 
 // startControlPlane starts the programs. There is one of each, so none uses leader election, whose
 // lease could expire on a busy machine.
@@ -38,7 +38,7 @@ func (c *Cluster) startControlPlane() {
 		"--listen-peer-urls="+etcdPeerURL, "--initial-advertise-peer-urls="+etcdPeerURL, "--initial-cluster=default="+etcdPeerURL)
 	c.startProgram("kube-apiserver", "--etcd-servers="+etcdURL, "--etcd-healthcheck-timeout=1m", "--etcd-readycheck-timeout=1m",
 		"--bind-address="+apiHost, "--advertise-address="+apiHost, "--secure-port="+apiPort,
-		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=127.96.0.0/16", "--enable-priority-and-fairness=false",
+		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16", "--enable-priority-and-fairness=false",
 		"--authorization-mode=RBAC", "--enable-admission-plugins=OwnerReferencesPermissionEnforcement", "--token-auth-file="+c.path("tokens.csv"),
 		"--tls-cert-file="+c.path("server.crt"), "--tls-private-key-file="+c.path("server.key"), "--cert-dir="+c.Dir,
 		"--service-account-issuer="+apiURL, "--service-account-key-file="+c.path("accounts.key"), "--service-account-signing-key-file="+c.path("accounts.key"))
@@ -77,7 +77,7 @@ func (c *Cluster) writeCredentials() {
 func (c *Cluster) startProgram(name string, args ...string) {
 	log := c.createLog(name)
 	cmd := exec.Command(name, args...) //nolint:gosec // a program that the test has chosen
-	cmd.Env = []string{"HOME=" + c.path("home")}
+	cmd.Env = c.environment()
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	c.must(cmd.Start())
 	exited := make(chan struct{})

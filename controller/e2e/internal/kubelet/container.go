@@ -23,11 +23,11 @@ type mount struct{ Source, Target string }
 
 // containerSpec describes a container to the process that sets it up.
 type containerSpec struct {
-	Host           string
-	Root           string // the mount point of the root file system
-	IsRootReadOnly bool
-	Mounts         []mount
-	Args           []string
+	Host, Namespace string
+	Root            string // the mount point of the root file system
+	IsRootReadOnly  bool
+	Mounts          []mount
+	Args            []string
 }
 
 // start starts the container in a mount and a UTS namespace, and appends its output to a file.
@@ -84,7 +84,8 @@ func (s containerSpec) mountRoot() error {
 	if err := syscall.Mount("tmpfs", s.Root, "tmpfs", 0, ""); err != nil {
 		return fmt.Errorf("failed to mount the root file system: %w", err)
 	}
-	if err := writeFiles(s.Root, map[string]string{"etc/hosts": "127.0.0.1 localhost\n", "tmp/.keep": ""}); err != nil {
+	resolver := "search " + s.Namespace + ".svc.cluster.local svc.cluster.local cluster.local\nnameserver 127.0.0.1\noptions ndots:5\n"
+	if err := writeFiles(s.Root, map[string]string{"etc/resolv.conf": resolver, "etc/hosts": "127.0.0.1 localhost\n", "tmp/.keep": ""}); err != nil {
 		return err
 	}
 	var mounts []mount

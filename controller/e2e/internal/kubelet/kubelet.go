@@ -3,7 +3,7 @@
 // Package kubelet stands in for the kubelet of a cluster that has no container runtime. It registers
 // five nodes and runs their pods as local processes.
 //
-// A pod has its own host name, root file system and address 127.10.x.y, but it shares the network
+// A pod has its own host name, root file system and address 10.244.x.y, but it shares the network
 // with all other pods. Its program must therefore listen on the address in POD_IP. The package supports
 // variables, volumes, the service account token, readiness probes, restarts and the grace period.
 // It runs only the last container, ignores users, limits and liveness probes, and does not update
@@ -148,7 +148,7 @@ func (k *Kubelet) syncPod(ctx context.Context, pod *corev1.Pod) {
 	w := k.workers[pod.UID]
 	if w == nil {
 		n := len(k.workers)
-		w = newWorker(ctx, k.Config, pod, fmt.Sprintf("127.10.%d.%d", n/250, n%250+1))
+		w = newWorker(ctx, k.Config, pod, fmt.Sprintf("10.244.%d.%d", n/250, n%250+1))
 		k.workers[pod.UID] = w
 		k.goroutines.Go(func() { w.run(ctx) })
 	}

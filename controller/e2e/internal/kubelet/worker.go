@@ -104,7 +104,7 @@ func (w *worker) startContainer() (*exec.Cmd, *corev1.ContainerStateWaiting) {
 	}
 	security := w.container.SecurityContext
 	spec := containerSpec{
-		Host: w.pod.Name, Root: filepath.Join(w.dir, "root"), Args: w.commandLine(image, env),
+		Host: w.pod.Name, Namespace: w.pod.Namespace, Root: filepath.Join(w.dir, "root"), Args: w.commandLine(image, env),
 		Mounts:         append(mounts, mount{Source: image.Programs, Target: "/usr/local/bin"}),
 		IsRootReadOnly: security != nil && security.ReadOnlyRootFilesystem != nil && *security.ReadOnlyRootFilesystem,
 	}

@@ -10,9 +10,8 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"strings"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 // envInsideNamespace marks the process that runs in the namespace.
@@ -50,19 +49,13 @@ func Rerun() (int, error) {
 	return 0, nil
 }
 
-// EnableLoopback activates the loopback interface, which is down in a new namespace.
+// EnableLoopback activates the loopback interface, which is down in a new namespace. It also gives it the
+// addresses of pods and Services, because Kubernetes refuses 127.0.0.0/8 in endpoints.
 func EnableLoopback() error {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return fmt.Errorf("failed to enable the loopback interface: %w", err)
-	}
-	lo, err := unix.NewIfreq("lo")
-	if err == nil {
-		lo.SetUint16(unix.IFF_UP | unix.IFF_LOOPBACK | unix.IFF_RUNNING)
-		err = unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, lo)
-	}
-	if err := errors.Join(err, unix.Close(fd)); err != nil {
-		return fmt.Errorf("failed to enable the loopback interface: %w", err)
+	cmd := exec.Command("ip", "-batch", "-")
+	cmd.Stdin = strings.NewReader("link set lo up\naddress add 10.244.255.254/16 dev lo\nroute add 10.96.0.0/16 dev lo src 10.244.255.254\n")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("failed to enable the loopback interface: %w: %s", err, out)
 	}
 	return nil
 }

@@ -43,8 +43,8 @@ func (s *service) serveGRPC(address string) error {
 	return bggrpc.Serve(s.app, server, listener)
 }
 
-func newGRPCCaller(app *bluegreen.App) (caller, error) {
-	conn, err := bggrpc.NewClient(app, "nacos:///"+traffic.GRPCService+".grpc", grpc.WithTransportCredentials(insecure.NewCredentials()))
+func newGRPCCaller(app *bluegreen.App, target string) (caller, error) {
+	conn, err := bggrpc.NewClient(app, target, grpc.WithTransportCredentials(insecure.NewCredentials()))
 	return func(ctx context.Context) (answer traffic.Answer) {
 		reply := &wrapperspb.BytesValue{}
 		err := conn.Invoke(ctx, grpcMethod, &wrapperspb.BytesValue{}, reply)

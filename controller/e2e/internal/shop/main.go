@@ -1,11 +1,12 @@
 // Command shop is the program of all test services. It calls the next service, if there is one, and
 // answers with the hops of the request. It serves on port 8080 of POD_IP, also for probes. An IMAGE_TAG
-// that ends in -failing fails every second request, and one that ends in -crashing exits at once.
+// that ends in -failing fails every second request, and one that ends in -crashing exits at once. One that
+// ends in -dying exits at its first request.
 //
 // The chart of "helm create" sets no variables, so files in /etc/shop configure the rest:
 //
-//	SERVICE  its name; "gateway" is the entry, which does not register in Nacos, and "stock" uses gRPC
-//	NEXT     the service that it calls
+//	SERVICE  its name; "gateway" is an entry outside the channel, "web" one inside, and "stock" uses gRPC
+//	NEXT     the service that it calls; with a port, by its DNS name
 //	SETTING  a value from a ConfigMap or a Secret
 //	BROKEN   a list of SERVICE:TAG that exit at once
 package main
@@ -26,6 +27,7 @@ import (
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/bghttp"
 	"github.com/bluegreen-go/bluegreen/controller/e2e/internal/traffic"
+	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 func main() {
@@ -64,6 +66,8 @@ func run() error {
 	switch name {
 	case "gateway":
 		return app.ListenAndServe(server)
+	case traffic.EntryService:
+		return bghttp.ListenAndServe(app, server, bghttp.AsEntry(), tracing.WithVisitorCookie(http.Cookie{}))
 	case traffic.GRPCService:
 		return s.serveGRPC(address)
 	}
@@ -77,9 +81,14 @@ func newCaller(app *bluegreen.App, next string) (caller, error) {
 	case "":
 		return func(context.Context) traffic.Answer { return traffic.Answer{} }, nil
 	case traffic.GRPCService:
-		return newGRPCCaller(app)
+		return newGRPCCaller(app, "nacos:///"+next+".grpc")
+	case traffic.GRPCService + ":8080":
+		return newGRPCCaller(app, next)
 	}
-	client := &http.Client{Transport: bghttp.Transport(app, nil, next)}
+	client := &http.Client{Transport: app.Transport(nil)}
+	if !strings.Contains(next, ":") {
+		client.Transport = bghttp.Transport(app, nil, next)
+	}
 	return func(ctx context.Context) traffic.Answer {
 		return traffic.Call(ctx, client, "http://"+next+traffic.Path)
 	}, nil
@@ -93,6 +102,9 @@ type service struct {
 }
 
 func (s *service) handle(ctx context.Context) traffic.Answer {
+	if strings.HasSuffix(s.hop.Tag, "-dying") {
+		os.Exit(1)
+	}
 	wasActive := s.app.Client().Rules().AnyActive()
 	answer := s.callNext(ctx)
 	if strings.HasSuffix(s.hop.Tag, "-failing") && s.requestCount.Add(1)%2 == 0 {

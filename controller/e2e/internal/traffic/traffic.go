@@ -24,6 +24,12 @@ const Path = "/call"
 // GRPCService is the test service that serves gRPC instead of HTTP.
 const GRPCService = "stock"
 
+// EntryService is the test service that is an entry inside the channel.
+const EntryService = "web"
+
+// BrokenHop is the error of a request that an entry has passed to a process that did not answer.
+const BrokenHop = "the other colour of the entry has not answered"
+
 // Hop describes the process that has handled one part of a request.
 type Hop struct {
 	Service, Pod string
@@ -51,6 +57,9 @@ func Call(ctx context.Context, client *http.Client, url string) Answer {
 		return Answer{Error: err.Error()}
 	}
 	defer func() { _ = response.Body.Close() }()
+	if response.StatusCode == http.StatusBadGateway && len(response.Cookies()) > 0 { // the 502 of a balancer has no cookie
+		return Answer{Error: BrokenHop}
+	}
 	var answer Answer
 	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil {
 		answer.Error = fmt.Sprintf("failed to decode the response from %s with status %s: %v", url, response.Status, err)
@@ -60,7 +69,7 @@ func Call(ctx context.Context, client *http.Client, url string) Answer {
 
 // Request is the record of one request.
 type Request struct {
-	Start time.Time
+	Start, End time.Time
 	Answer
 }
 
@@ -94,6 +103,7 @@ func (l *Load) sendUntilStopped(url string) {
 		}
 		request := Request{Start: time.Now()}
 		request.Answer = Call(context.Background(), client, url)
+		request.End = time.Now()
 		l.mu.Lock()
 		l.requests = append(l.requests, request)
 		l.mu.Unlock()

@@ -82,6 +82,9 @@ rules:
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, watch]}
   # During a release, a budget must not count the surplus pods.
   - {apiGroups: [policy], resources: [poddisruptionbudgets/status], verbs: [update]}
+  # Each colour gets a Service, and the Service of an entry selects one colour during a release.
+  - {apiGroups: [""], resources: [services], verbs: [list, watch, create, patch, delete]}
+  - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [list, watch]}
   # Each template shows the result of its release.
   - {apiGroups: [apps], resources: [deployments/status], verbs: [patch]}
   # Each colour gets immutable copies of the ConfigMaps and Secrets that its pods use.

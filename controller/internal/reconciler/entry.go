@@ -1,0 +1,77 @@
+package reconciler
+
+import (
+	"context"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
+	"github.com/bluegreen-go/bluegreen/controller/internal/pods"
+	"github.com/bluegreen-go/bluegreen/controller/internal/release"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// balancerDelay is the time that a load balancer gets to follow a Service before a deployment begins. A drain
+// also waits until requests stop arriving, but an entry may have few requests.
+const balancerDelay = 3 * time.Second
+
+// routeEntry makes the Service of an entry select the colour that receives the requests from outside.
+func (p *pass) routeEntry(ctx context.Context, f *cluster.Frontend, isEntry bool) error {
+	color := sdk.Neutral
+	if isEntry {
+		color = p.entryColor(f)
+	}
+	if color != f.SelectedColor() {
+		p.entryChangedAt = time.Now()
+	}
+	if err := p.scope.SelectColor(ctx, f.Service, color); !apierrors.IsConflict(err) { // after a conflict, the next pass has the new object
+		return err
+	}
+	return nil
+}
+
+// entryColor is like [release.EntryColor], but does not leave an entry without pods while the other colour can
+// serve. Without Nacos, the last colour stays.
+func (p *pass) entryColor(f *cluster.Frontend) sdk.Color {
+	color := f.SelectedColor()
+	if p.state != nil {
+		color = release.EntryColor(p.state.Channel, p.state.Progress, color)
+	}
+	if color == sdk.Neutral || f.Target.Colors.Of(color).CountPods(func(pod pods.Pod) bool { return pod.IsReady }) > 0 {
+		return color
+	}
+	isOtherOpen := f.Target.LastScale().Capacity.Of(color.Other()) > 0
+	if p.state != nil {
+		isOtherOpen = p.state.Channel.StageOf(color.Other()) > sdk.Out
+	}
+	if isOtherOpen || p.isBypassing {
+		return sdk.Neutral
+	}
+	return color
+}
+
+// isBalancerBehind reports whether a drained colour of an entry may still get requests.
+func (p *pass) isBalancerBehind() bool { return time.Since(p.entryChangedAt) < balancerDelay }
+
+// GuardSelectors restores the selector of an entry's Service as soon as an apply has reset it. It has its own
+// queue, because the reconciliation of a Channel may wait for Nacos.
+func (r *Reconciler) GuardSelectors(m manager.Manager, services []cache.Informer) error {
+	b := builder.ControllerManagedBy(m).Named("entry-selector")
+	for _, informer := range services {
+		b = b.WatchesRawSource(&source.Informer{Informer: informer, Handler: &handler.EnqueueRequestForObject{}})
+	}
+	return b.Complete(reconcile.Func(func(ctx context.Context, req reconcile.Request) (reconcile.Result, error) {
+		err := cluster.RestoreSelector(ctx, r.Client, req.NamespacedName)
+		if apierrors.IsConflict(err) {
+			err = nil // the other change causes the next call
+		}
+		return reconcile.Result{}, err
+	}))
+}
