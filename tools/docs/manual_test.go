@@ -10,7 +10,7 @@ import (
 
 // manualPages lists the pages with prose.
 var manualPages = []string{
-	"docs/kubernetes.md",
+	"docs/kubernetes.md", "docs/entry.md",
 	"README.md",
 	"docs/getting-started.md", "docs/concepts.md", "docs/releases.md", "docs/differences.md", "docs/health.md", "docs/gates.md", "docs/gray.md",
 	"docs/lanes.md", "docs/version-sets.md", "docs/dubbo-go.md", "docs/grpc.md", "docs/registry.md", "docs/messages.md", "docs/jobs.md",
