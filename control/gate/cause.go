@@ -23,9 +23,6 @@ func (j *healthAnalysis) collectFindings(h *Health) {
 	all = append(j.mergeTotalsFindings(all, j.totalsFindings()), j.findRequired(h.Operations)...)
 	var candidates []Finding
 	for _, f := range all {
-		if f.State == Worse && j.maySickHostExplain(f, all) {
-			f.State = Undecided
-		}
 		isAccepted := f.State != Worse && slices.Contains(j.Accepted, f.Name) || j.isExpected(f)
 		if !isAccepted && f.retestPercent > 0 && h.RetestPercent != retest.ForFailures {
 			h.RetestPercent = f.retestPercent
@@ -48,9 +45,6 @@ func (j *healthAnalysis) mergeTotalsFindings(all, ofTotals []Finding) []Finding 
 		for _, other := range ofTotals {
 			if other.Service == f.Service && other.Name == f.Name && other.Operation != "" {
 				namedOperations, isCovered = namedOperations+1, severity(other.State) >= severity(f.State)
-			}
-			if other.Hosts != "" && other.subject() == f.subject() && j.calls(f.Service, other.Service) {
-				f.Hosts, f.Name, f.State, f.retestPercent = other.Hosts, other.Name, other.State, 0
 			}
 		}
 		i := slices.IndexFunc(all[:fromHistory], func(o Finding) bool {
@@ -220,6 +214,9 @@ func (j *healthAnalysis) classify(s *serviceAnalysis, c *comparison) Finding {
 // applyExplanation takes the blame from the code if something else may explain a finding. Hosts that are
 // only somewhat slower stop nothing.
 func (f *Finding) applyExplanation(e explanation, isMild bool) {
+	if e.isDoubt && f.State == Worse {
+		f.State = Different
+	}
 	if e.bad == 0 {
 		return
 	}

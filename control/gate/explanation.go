@@ -16,6 +16,8 @@ type explanation struct {
 	users     int    // the number of users who have them
 	bad       int64  // the requests that it explains
 	isCertain bool   // false: chance may have put the bad requests there
+	// isDoubt means that sick hosts are the cause only if each request calls their service unusually often.
+	isDoubt bool
 }
 
 // Logarithms of likelihood ratios.
@@ -52,18 +54,6 @@ func (j *healthAnalysis) explain(s *serviceAnalysis, c *comparison) explanation 
 	return best
 }
 
-// minBadToLocate is the number of bad requests that show whether an operation fails on all hosts.
-const minBadToLocate = 20
-
-// maySickHostExplain reports whether a finding about a rare operation needs more requests, because other
-// findings name a host that fails in the same way, in its service or behind it.
-func (j *healthAnalysis) maySickHostExplain(f Finding, all []Finding) bool {
-	return f.Operation != "" && f.Bad.Of(j.New) < minBadToLocate && slices.ContainsFunc(all, func(sick Finding) bool {
-		isSameFault := sick.Measure == f.Measure && (sick.Limit > 0) == (f.Limit > 0)
-		return sick.Hosts != "" && isSameFault && (sick.Service == f.Service || j.calls(f.Service, sick.Service))
-	})
-}
-
 // toleratedRate returns about the highest part of bad requests that the new code may have.
 func (c *comparison) toleratedRate(old requestCounts) float64 {
 	return min(1, c.test.toleratedRatio*max(old.badRate(), float64(100-cmp.Or(c.percentile, 100))/100)+c.test.toleratedMargin)
@@ -94,12 +84,13 @@ func (j *healthAnalysis) explainByHosts(c *comparison, since outcome.Slot) expla
 			}
 		}
 	}
-	return findWorstHosts(c.service, byHost, tolerated)
+	e, _ := findWorstHosts(c.service, byHost, tolerated)
+	return e
 }
 
 // findWorstHosts returns the hosts that stand out, if the others are within the tolerated rate. They are
 // one host, or up to a third of all, such as a zone.
-func findWorstHosts(service string, byHost map[string]requestCounts, tolerated float64) (e explanation) {
+func findWorstHosts(service string, byHost map[string]requestCounts, tolerated float64) (e explanation, names []string) {
 	var all, worst requestCounts
 	for _, n := range byHost {
 		all = all.plus(n)
@@ -114,11 +105,11 @@ func findWorstHosts(service string, byHost map[string]requestCounts, tolerated f
 		// Some hosts are always the worst ones, so the evidence pays for their selection.
 		evidence := worst.evidenceAgainst(others) - logBinomial(int64(len(hosts)), int64(i+1))
 		if evidence > strongest && worst.badRate() > tolerated && others.evidenceAbove(tolerated) < max(otherHostsEvidence, min(evidence/2, 3*otherHostsEvidence)) {
-			strongest = evidence
-			e = explanation{service: service, hosts: formatNames(slices.Sorted(slices.Values(hosts[:i+1]))), bad: worst.bad, isCertain: evidence >= certainHostEvidence}
+			strongest, names = evidence, slices.Sorted(slices.Values(hosts[:i+1]))
+			e = explanation{service: service, hosts: formatNames(names), bad: worst.bad, isCertain: evidence >= certainHostEvidence}
 		}
 	}
-	return e
+	return e, names
 }
 
 // logLikelihood returns the logarithm of the chance of the requests at a rate of bad ones.

@@ -158,7 +158,7 @@ func (a *totalsAnalysis) compareResults(o *operationTotals, m resultMeasure) []F
 			f.State = Worse
 		}
 	}
-	e := a.explainByHostsOf(o, t.tolerated(was).badRate(), func(o *outcome.Operation) requestCounts { return m.count(o).step() })
+	e := a.explainByHostsOf(o, t.tolerated(was).badRate(), m.count)
 	if !e.isCertain && m.isBreakage {
 		e = cmp.Or(a.explainByUsers(m.result == "", is.all(), t.tolerated(wasInAll).badRate()), e)
 	}
@@ -192,16 +192,6 @@ func (a *totalsAnalysis) newFinding(o *operationTotals, measure, result string, 
 	}
 	f.Name = f.Service + " " + f.subject()
 	return f
-}
-
-func (o *operationTotals) findWorstHosts(tolerated float64, count func(*outcome.Operation) requestCounts) explanation {
-	byHost := map[string]requestCounts{}
-	for _, h := range o.newCodeByHost {
-		if n := count(h.Operation); n.total > 0 {
-			byHost[h.host] = byHost[h.host].plus(n)
-		}
-	}
-	return findWorstHosts(o.service, byHost, tolerated)
 }
 
 // maxFewUsers is the largest number of users that can explain a finding.

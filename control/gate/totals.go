@@ -1,7 +1,6 @@
 package gate
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -15,6 +14,7 @@ type serviceTotals struct {
 	operations map[seriesKey]*operationTotals
 	// briefCalls has the calls of the processes that are no witnesses. They count only in the sum.
 	briefCalls *operationTotals
+	sum        *operationTotals // set by sumOfCalls
 	// isIncomplete means that an operation or a mark may be missing although the code has it.
 	isIncomplete     bool
 	users            map[outcome.UserCount]int64 // of the new code; the keys have no count
@@ -156,21 +156,33 @@ func (c *codeTotals) lacks(k seriesKey) bool {
 
 // sortedOperations returns the operations. If several of them are calls, their sum comes first.
 func (s *serviceTotals) sortedOperations() (all []*operationTotals) {
-	sum, calls := &operationTotals{isSum: true}, 0
+	calls := 0
 	for _, key := range slices.SortedFunc(maps.Keys(s.operations), seriesKey.compare) {
-		o := s.operations[key]
-		if all = append(all, o); key.kind == outcome.Call {
+		if all = append(all, s.operations[key]); key.kind == outcome.Call {
 			calls++
-			sum.addCalls(o)
+		}
+	}
+	if calls > 1 || s.briefCalls != nil {
+		return slices.Insert(all, 0, s.sumOfCalls())
+	}
+	return all
+}
+
+// sumOfCalls returns all calls of the service as one operation.
+func (s *serviceTotals) sumOfCalls() *operationTotals {
+	if s.sum != nil {
+		return s.sum
+	}
+	s.sum = &operationTotals{isSum: true}
+	for _, key := range slices.SortedFunc(maps.Keys(s.operations), seriesKey.compare) {
+		if key.kind == outcome.Call {
+			s.sum.addCalls(s.operations[key])
 		}
 	}
 	if s.briefCalls != nil {
-		sum.addCalls(s.briefCalls)
+		s.sum.addCalls(s.briefCalls)
 	}
-	if calls > 1 || s.briefCalls != nil {
-		return slices.Insert(all, 0, sum)
-	}
-	return all
+	return s.sum
 }
 
 func (o *operationTotals) addCalls(part *operationTotals) {
@@ -178,14 +190,4 @@ func (o *operationTotals) addCalls(part *operationTotals) {
 	o.newCode.Add(&part.newCode)
 	o.oldCode.Add(&part.oldCode)
 	o.newCodeByHost = append(o.newCodeByHost, part.newCodeByHost...)
-}
-
-// explainByHostsOf returns the hosts that have the bad requests of an operation. A few witnesses cannot show
-// that one of them is sick, so the sums of all processes count too.
-func (s *serviceTotals) explainByHostsOf(o *operationTotals, tolerated float64, count func(*outcome.Operation) requestCounts) explanation {
-	e := o.findWorstHosts(tolerated, count)
-	if !e.isCertain && !o.isSum && o.kind == outcome.Call && s.briefCalls != nil {
-		return cmp.Or(s.sortedOperations()[0].findWorstHosts(tolerated, count), e)
-	}
-	return e
 }

@@ -42,7 +42,8 @@ func (a *totalsAnalysis) findUnfinished(o *operationTotals) []Finding {
 	case !isPlain && stuck > 0:
 		f.State = Different
 	}
-	return a.qualify(f, o, a.explainByHostsOf(o, plainRate, running), isPast)
+	e := a.explainByHostsOf(o, plainRate, func(o *outcome.Operation) tallyCounts { return tallyCounts{settled: running(o)} })
+	return a.qualify(f, o, e, isPast)
 }
 
 // busyRequests is the number of requests whose absence is no chance.
