@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -39,4 +40,20 @@ func TestRepeatedReportDoesNotReplaceANewerOne(t *testing.T) {
 	if got, readErr := n.Agents(ctx); err != nil || len(got) != 1 || got[0].Seq != report.Seq {
 		t.Errorf("got %+v, %v, %v; want report %d", got, err, readErr, report.Seq)
 	}
+}
+
+func TestReportIsWrittenAgainAfterAReconnect(t *testing.T) {
+	srv, ctx := devstack.RunT(t), testContext(t)
+	n := open(t, testConfig(t, srv))
+	n.reporter.rewrite.minDelay = time.Millisecond
+	if err := n.Report(ctx, sdk.Report{Identity: sdk.Identity{Service: "order", Boot: "b"}, Seq: 1}); err != nil {
+		t.Fatal(err)
+	}
+	var requests atomic.Int64
+	srv.Control("BatchInstanceRequest", func(devstack.Request) (bool, error) { return requests.Add(1) == 1, nil })
+	srv.DropConnections()
+	eventually.True(t, "the report is back", func() bool {
+		got, _ := n.Agents(ctx)
+		return requests.Load() > 1 && len(got) == 1
+	})
 }

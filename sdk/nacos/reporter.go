@@ -34,6 +34,9 @@ type Reporter struct {
 	service   string // registered Nacos service; guarded by writeLock
 	shard     string
 	port      uint64
+	newest    *[]model.Instance // a slice would make Reporter incomparable
+
+	rewrite *rewriteTimer
 }
 
 var _ sdk.Reporter = (*Reporter)(nil)
@@ -46,12 +49,14 @@ func (n *Nacos) Reporter() *Reporter { return n.reporter }
 func (n *Nacos) Report(ctx context.Context, r sdk.Report) error { return n.reporter.Report(ctx, r) }
 
 func newReporter(n *Nacos) *Reporter {
-	return &Reporter{nacos: n, client: n.newNaming("report", n.servers), ip: naming.HostIP(), writeLock: attempt.NewSerializer()}
+	r := &Reporter{nacos: n, client: n.newNaming("report", n.servers), ip: naming.HostIP(), writeLock: attempt.NewSerializer()}
+	r.rewrite = &rewriteTimer{minDelay: minRewriteDelay, write: r.rewriteNewest}
+	return r
 }
 
 // Report writes the report atomically. It returns when ctx ends. The write may still complete
-// after that, but never overwrites a later report. After a reconnect, nacos-sdk-go sends the
-// newest report again.
+// after that, but never overwrites a later report. After a reconnect, the newest report is
+// sent again.
 func (r *Reporter) Report(ctx context.Context, report sdk.Report) error {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
@@ -65,17 +70,39 @@ func (r *Reporter) Report(ctx context.Context, report sdk.Report) error {
 			return err
 		}
 		r.shard, r.service, r.port = shardOf(report.Identity.Boot), AgentPrefix+report.Identity.Service, naming.Port(report.Identity.Boot, maxParts)
-		client.AwaitRedo()
-		ok, err := client.BatchRegisterInstance(r.service, r.nacos.cfg.Group, r.instances(texts))
-		if err == nil && !ok {
-			return errRefused
+		if r.newest == nil {
+			client.OnReconnect(r.rewrite.schedule)
 		}
-		return err
+		r.newest = new(r.instances(texts))
+		return r.registerNewest(client)
 	})
 	if err != nil {
 		return fmt.Errorf("nacos: failed to send the agent report to %s: %w", r.nacos.cfg.displayAddress(), r.nacos.addDiagnosis(ctx, err))
 	}
 	return nil
+}
+
+// registerNewest writes the newest report, unless it was withdrawn. The caller holds writeLock.
+func (r *Reporter) registerNewest(client *naming.Client) error {
+	if r.service == "" {
+		return nil
+	}
+	client.AwaitRedo()
+	ok, err := client.BatchRegisterInstance(r.service, r.nacos.cfg.Group, *r.newest)
+	if err == nil && !ok {
+		return errRefused
+	}
+	return err
+}
+
+func (r *Reporter) rewriteNewest() error {
+	client, ok := r.client.GetIfReady()
+	if !ok || !naming.IsConnected(client.NamingGrpcProxy) {
+		return nil // the next connection schedules another rewrite
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), reportTimeout)
+	defer cancel()
+	return r.writeLock.Run(ctx, func() error { return r.registerNewest(client) })
 }
 
 // instances returns one instance for each part of a report. They are registered in one batch, which replaces
@@ -94,6 +121,7 @@ func (r *Reporter) instances(parts []map[string]string) []model.Instance {
 // Close withdraws the report and closes the connection. It returns when ctx ends. Nacos removes
 // the report by itself after the connection is lost.
 func (r *Reporter) Close(ctx context.Context) error {
+	r.rewrite.stop()
 	var err error
 	if client, ok := r.client.GetIfReady(); ok {
 		err = r.writeLock.Run(ctx, func() error {

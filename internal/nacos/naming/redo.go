@@ -18,6 +18,19 @@ func AwaitFirstConnect(client any) { awaitEvents(client) }
 // request after a newer one, so call AwaitRedo before a registration. It returns when the client is closed.
 func (c *Client) AwaitRedo() { awaitEvents(c.NamingGrpcProxy) }
 
+// OnReconnect calls f after each reconnect, when the client has tried to repeat its registrations. f must not
+// block. It has no effect with an unknown version of nacos-sdk-go.
+func (c *Client) OnReconnect(f func()) {
+	if connection := private.ConnectionOf(c.NamingGrpcProxy); connection != nil {
+		connection.RegisterConnectionListener(connectListener(f))
+	}
+}
+
+type connectListener func()
+
+func (f connectListener) OnConnected() { f() }
+func (connectListener) OnDisConnect()  {}
+
 func awaitEvents(client any) {
 	connection := private.ConnectionOf(client)
 	if connection == nil || !connection.IsRunning() { // the library panics at an event before its first connection
