@@ -57,7 +57,7 @@ func (f *fakeRobot) send(t *testing.T, address string, n plan.Notify, messages .
 // The fake clock stands at 946684800. The signatures were computed with openssl dgst.
 func TestChatRequestsHaveTheFormatAndSignatureOfTheService(t *testing.T) {
 	m := Message{Event: plan.NeedsPerson, Channel: "checkout", Release: "r1", Status: "failed", Step: "share 5%", Why: "errors", By: "ann", Next: "retry"}
-	const text = `"bluegreen: release r1 of checkout waits for an operator.\nStatus: failed\nStep: share 5%\nReason: errors\nBy: ann\nNext: retry\nPanel: https://release.example/channels/checkout"`
+	const text = `"bluegreen: release r1 of checkout waits for an operator.\nStatus: failed\nStep: share 5%\nReason: errors\nBy: ann\nNext: retry\nEmergency: ` + manualURL + `emergency.md\nPanel: https://release.example/channels/checkout"`
 	for format, want := range map[plan.Format]struct{ answer, query, body string }{
 		plan.DingTalk: {`{"errcode":0,"errmsg":"ok"}`, "&sign=YNOAvuYaWL5Gg3S75EiSl%2FsZmxz5Lay88CINhwuPg4M%3D&timestamp=946684800000", `{"msgtype":"text","text":{"content":` + text + `}}`},
 		plan.Feishu:   {`{"code":0,"msg":"success"}`, "", `{"content":{"text":` + text + `},"msg_type":"text","sign":"wu1hnAlzFH6cD9OdaeIqTaBKhtbFCfoZrmHZF4W6MjU=","timestamp":"946684800"}`},
@@ -132,12 +132,12 @@ func TestChatTextShowsTheVerdictOnce(t *testing.T) {
 	const head = "bluegreen: release r1 of checkout "
 	long := strings.Repeat("x", 500)
 	for want, m := range map[string]Message{
-		"waits for an operator.\n" + lastChanceToAbortText + "\nHealth: healthy": {Event: plan.NeedsPerson, Health: "healthy", IsLastChanceToAbort: true},
-		"has failed a gate.\nReason: gate health: worse: payment":                {Event: plan.GateFailed, Why: "gate health: worse: payment", Health: "worse: payment"},
-		"has failed a gate.\nReason: " + long + "\nHealth: y" + long:             {Event: plan.GateFailed, Why: long, Health: "y" + long},
+		"waits for an operator.\n" + english.lastChanceToAbort + "\nHealth: healthy": {Event: plan.NeedsPerson, Health: "healthy", IsLastChanceToAbort: true},
+		"has failed a gate.\nReason: gate health: worse: payment":                    {Event: plan.GateFailed, Why: "gate health: worse: payment", Health: "worse: payment"},
+		"has failed a gate.\nReason: " + long + "\nHealth: y" + long:                 {Event: plan.GateFailed, Why: long, Health: "y" + long},
 	} {
 		m.Release, m.Channel = "r1", "checkout"
-		if got := chatServices[plan.WeCom].formatText(m); got != head+want {
+		if got := chatServices[plan.WeCom].formatText(m, english); got != head+want {
 			t.Errorf("got %s\nwant %s", got, head+want)
 		}
 	}
@@ -149,14 +149,19 @@ func FuzzChatText(f *testing.F) {
 	for _, text := range []string{
 		`<at user_id="all">all</at>`, "@all @所有人 <@all>", "<!channel> <https://x|y>", "[a](https://x) ***b*** ~~c~~", "a\nNext: b\u2028c", "*\u200b*", strings.Repeat("长<", 1000),
 	} {
-		f.Add(text)
+		f.Add(text, false)
+		f.Add(text, true)
 	}
 	link := "https://" + strings.Repeat("x", 192) + "/channels/" + strings.Repeat("c", 64)
-	f.Fuzz(func(t *testing.T, text string) {
+	f.Fuzz(func(t *testing.T, text string, isChinese bool) {
+		w := english
+		if isChinese {
+			w = chinese
+		}
 		m := Message{Event: plan.AbortBegun, Channel: text, Release: text, Stage: text, By: text, Step: text, Status: text, Why: text, Note: text, Next: text, Link: link}
-		m.Health, m.IsLastChanceToAbort = "worse: "+text, true
+		m.Health, m.IsLastChanceToAbort, m.Commands = "worse: "+text, true, "abort"
 		for format, c := range chatServices {
-			got, forbidden := c.formatText(m), []string{"@", "<", "\r", "\u2028", "**", "~~", "]("}
+			got, forbidden := c.formatText(m, w), []string{"@", "<", "\r", "\u2028", "**", "~~", "]("}
 			if format == plan.Slack { // its message turns markup off
 				forbidden = forbidden[:4]
 			}
@@ -165,7 +170,7 @@ func FuzzChatText(f *testing.F) {
 					t.Errorf("%s: got %q in %s", format, part, got)
 				}
 			}
-			if len(got) > 2048 || strings.Count(got, "\n") > 9 || !utf8.ValidString(got) || !strings.HasSuffix(got, link) {
+			if len(got) > 2048 || strings.Count(got, "\n")-strings.Count(got, w.emergencyURL) > 9 || !utf8.ValidString(got) || !strings.HasSuffix(got, link) {
 				t.Errorf("%s: got %d bytes: %q", format, len(got), got)
 			}
 		}
@@ -174,8 +179,10 @@ func FuzzChatText(f *testing.F) {
 
 func TestEachEventHasAHeadline(t *testing.T) {
 	for _, e := range plan.Events {
-		if eventHeadlines[e] == "" {
-			t.Errorf("%s has no headline", e)
+		for language, w := range wordings {
+			if w.headlines[e] == "" || w.rollbackHeadlines[e] == "" && english.rollbackHeadlines[e] != "" {
+				t.Errorf("%s has no headline in %s", e, language)
+			}
 		}
 	}
 }
@@ -193,5 +200,28 @@ func TestTrySendsOneTestMessagePerReceiver(t *testing.T) {
 		`{"error":"urlFromEnv: the variable ONLY_TOKEN is not an HTTP URL: give the whole URL, beginning with https://"}]`
 	if err != nil || string(got) != want {
 		t.Errorf("got  %s, %v\nwant %s", got, err, want)
+	}
+}
+
+func TestBadNewsLinksToTheEmergencyPageInTheLanguageOfTheChat(t *testing.T) {
+	m := Message{Event: plan.AbortEnded, Channel: "checkout", Release: "r1", Status: "aborted", Next: "retry or roll back", Commands: "retry rollback"}
+	for language, want := range map[string]string{
+		"": "bluegreen: release r1 of checkout was aborted: all traffic is on the old code.\nStatus: aborted\nNext: retry or roll back\n" +
+			"Emergency: " + manualURL + "emergency.md",
+		"zh": "bluegreen: checkout 的发布 r1 已中止，流量已全部切回旧版本。\n状态：已中止\n" +
+			"可执行：bluegreen retry checkout（重试）；bluegreen rollback checkout（回滚，重新部署旧版本）\n应急手册：" + manualURL + "zh-CN/emergency.md",
+	} {
+		h, err := newReceiver(plan.Notify{URL: robotURLs[plan.WeCom], Language: language}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		request, err := h.newRequest(t.Context(), m, time.Time{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got struct{ Text struct{ Content string } }
+		if err := json.NewDecoder(request.Body).Decode(&got); err != nil || got.Text.Content != want {
+			t.Errorf("got %s, %v\nwant %s", got.Text.Content, err, want)
+		}
 	}
 }

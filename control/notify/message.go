@@ -38,6 +38,8 @@ type Message struct {
 	Next       string     `json:"next,omitempty"` // what an operator can do now; empty: the release needs none
 	Link       string     `json:"link,omitempty"` // page of the channel, see [plan.Notify.Panel]
 	Text       string     `json:"text"`           // a summary in one line
+	// Commands has the subcommands of bluegreen that Next names, separated by blanks, such as "promote abort".
+	Commands string `json:"commands,omitempty"`
 	// Health is the last verdict of the gate health; "" if the new code has had no traffic yet.
 	Health string `json:"health,omitempty"`
 	// IsLastChanceToAbort means that no later step waits for an operator before the old code is replaced.

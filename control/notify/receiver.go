@@ -2,6 +2,7 @@ package notify
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -76,7 +77,7 @@ func (h *receiver) newRequest(ctx context.Context, m Message, now time.Time) (*h
 	target, content := *h.url, any(m)
 	if h.chatService != nil {
 		query := target.Query()
-		content = h.chatService.buildBody(h.chatService.formatText(m), h.secret, now, query)
+		content = h.chatService.buildBody(h.chatService.formatText(m, cmp.Or(wordings[h.Language], english)), h.secret, now, query)
 		target.RawQuery = query.Encode()
 	}
 	body, err := json.Marshal(content)

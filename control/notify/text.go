@@ -9,50 +9,32 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
 
-// eventHeadlines says for each event what has happened.
-var eventHeadlines = map[plan.Event]string{
-	plan.Begun:       "has begun",
-	plan.StepBegun:   "has begun a step",
-	plan.StepEnded:   "has completed a step",
-	plan.StepFailed:  "has stopped: a step has failed",
-	plan.GateFailed:  "has failed a gate",
-	plan.AbortBegun:  "is being aborted",
-	plan.AbortEnded:  "was aborted: all traffic is on the old code",
-	plan.NeedsPerson: "waits for an operator",
-	plan.Finished:    "is over",
-	testEvent:        "will report here. This is a test",
-}
-
-// rollbackHeadlines replaces [eventHeadlines] in a rollback.
-var rollbackHeadlines = map[plan.Event]string{
-	plan.AbortBegun:  "is being rolled back",
-	plan.StepBegun:   "has begun a step of its rollback",
-	plan.StepEnded:   "has completed a step of its rollback",
-	plan.StepFailed:  "cannot complete its rollback: a step has failed",
-	plan.NeedsPerson: "waits for an operator in its rollback",
-	plan.Finished:    "was rolled back: all traffic is on the old code",
-}
-
 // Values of [Message.Status] that change the text.
 const (
 	statusAborting = "aborting"
 	statusGivenUp  = "given-up"
+	// statusRolledBack replaces statusGivenUp in the text of a rollback.
+	statusRolledBack = "rolled back"
 )
 
-func (m Message) headline() string {
+func (w *wording) headline(m Message) string {
 	switch {
-	case m.IsRollback && rollbackHeadlines[m.Event] != "":
-		return rollbackHeadlines[m.Event]
+	case m.IsRollback && w.rollbackHeadlines[m.Event] != "":
+		return w.rollbackHeadlines[m.Event]
 	case m.Status == statusAborting && m.Event == plan.StepFailed:
-		return "cannot complete its abort"
+		return w.failedAbort
 	case m.Status == statusAborting && m.Event == plan.NeedsPerson:
-		return "waits for an operator: its abort is blocked"
+		return w.waitsInBlockedAbort
 	}
-	return cmp.Or(eventHeadlines[m.Event], "has changed")
+	return cmp.Or(w.headlines[m.Event], w.otherHeadline)
 }
 
-// lastChanceToAbortText is the line for [Message.IsLastChanceToAbort].
-const lastChanceToAbortText = "Last chance to abort: the old code will be replaced without another confirmation."
+func (w *wording) translate(word string) string { return cmp.Or(w.words[word], word) }
+
+// isBadNews reports whether a message links to the emergency page.
+func (m Message) isBadNews() bool {
+	return m.Status == "failed" || m.Status == statusAborting || m.Status == "aborted" || m.Event == plan.NeedsPerson && m.Why != ""
+}
 
 // Sizes of a text, in bytes.
 const (
@@ -62,9 +44,9 @@ const (
 )
 
 // formatText returns a message as lines for operators. If it is too long, its longest values are shortened.
-func (c *chatService) formatText(m Message) string {
+func (c *chatService) formatText(m Message, w *wording) string {
 	for most := maxValueBytes; ; most -= minValueBytes {
-		if text := c.formatWithLimit(m, most); len(text) <= maxTextBytes || most <= minValueBytes {
+		if text := c.formatWithLimit(m, w, most); len(text) <= maxTextBytes || most <= minValueBytes {
 			return text
 		}
 	}
@@ -72,32 +54,35 @@ func (c *chatService) formatText(m Message) string {
 
 // formatWithLimit returns a message with values of at most the given number of bytes. The first word is always
 // bluegreen, for robots that require a keyword.
-func (c *chatService) formatWithLimit(m Message, most int) string {
+func (c *chatService) formatWithLimit(m Message, w *wording, most int) string {
 	var b strings.Builder
 	safe := func(text string) string { return truncate(c.markupEscaper.Replace(toSingleLine(text)), most) }
-	fmt.Fprintf(&b, "bluegreen: release %s of %s", safe(m.Release), safe(m.Channel))
+	stage, emergencyURL := "", ""
 	if m.Stage != "" {
-		fmt.Fprintf(&b, " (stage %s)", safe(m.Stage))
+		stage = fmt.Sprintf(w.stage, safe(m.Stage))
 	}
-	fmt.Fprintf(&b, " %s.", m.headline())
+	if m.isBadNews() {
+		emergencyURL = w.emergencyURL
+	}
+	fmt.Fprintf(&b, "bluegreen: "+w.title, safe(m.Release), safe(m.Channel), stage, w.headline(m))
 	if m.HasNewCodeTraffic {
-		b.WriteString("\nThe new code still gets requests.")
+		b.WriteString("\n" + w.hasNewCodeTraffic)
 	}
 	if m.IsRollback && m.Status == statusGivenUp {
-		m.Status = "rolled back"
+		m.Status = statusRolledBack
 	}
 	if m.IsLastChanceToAbort {
-		b.WriteString("\n" + lastChanceToAbortText)
+		b.WriteString("\n" + w.lastChanceToAbort)
 	}
 	if strings.Contains(m.Why, m.Health) { // the verdict is the reason
 		m.Health = ""
 	}
 	for _, line := range [][2]string{
-		{"Status", safe(m.Status)}, {"Step", safe(m.Step)}, {"Reason", safe(m.Why)}, {"Health", safe(m.Health)}, {"By", safe(m.By)},
-		{"Dead letters", safe(m.DeadLetters)}, {"Note", safe(m.Note)}, {"Next", safe(m.Next)}, {"Panel", m.Link},
+		{"Status", safe(w.translate(m.Status))}, {"Step", safe(m.Step)}, {"Reason", safe(m.Why)}, {"Health", safe(m.Health)}, {"By", safe(m.By)},
+		{"Dead letters", safe(m.DeadLetters)}, {"Note", safe(m.Note)}, {"Next", safe(w.next(m))}, {"Emergency", emergencyURL}, {"Panel", m.Link},
 	} {
 		if line[1] != "" {
-			fmt.Fprintf(&b, "\n%s: %s", line[0], line[1])
+			fmt.Fprintf(&b, "\n"+w.line, w.translate(line[0]), line[1])
 		}
 	}
 	return b.String()

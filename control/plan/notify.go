@@ -21,6 +21,8 @@ type Notify struct {
 	URLFromEnv string `yaml:"urlFromEnv,omitempty" json:"urlFromEnv,omitempty"`
 	// Format is the format of the requests; empty: the one that the URL shows, otherwise [JSON].
 	Format Format `yaml:"format,omitempty" json:"format,omitempty" input:"name"`
+	// Language is the language of chat messages: en or zh; empty: en.
+	Language string `yaml:"language,omitempty" json:"language,omitempty" input:"name"`
 	// Panel is the URL at which people reach the panel. Messages link to it; empty: they link to the
 	// panel that runs the release, if that panel knows its URL.
 	Panel string `yaml:"panel,omitempty" json:"panel,omitempty"`
@@ -94,6 +96,7 @@ func (n *Notify) validate(v *validationErrors, field string) {
 		v.require(variableNamePattern.MatchString(n.URLFromEnv), field+".urlFromEnv", "want the name of an environment variable, such as CHAT_URL")
 	}
 	v.require(n.Format == "" || slices.Contains(Formats, n.Format), field+".format", "%v", value.Unknown(string(n.Format), "is not a format", toStrings(Formats)...))
+	v.require(slices.Contains([]string{"", "en", "zh"}, n.Language), field+".language", "%q is not a language of messages (want en or zh)", n.Language)
 	v.require(n.SecretFromEnv == "" || n.Format != WeCom && n.Format != Slack, field+".secretFromEnv", "format %s does not support signatures: remove the field", n.Format)
 	v.require(n.Panel == "" || isReceiverURL(n.Panel) && len(n.Panel) <= maxPanelURLLength && !strings.ContainsAny(n.Panel, " <>?#@"), field+".panel",
 		"invalid panel URL %q: want a URL such as https://release.example, of at most %d bytes", n.Panel, maxPanelURLLength)

@@ -83,9 +83,9 @@ func (n *notifier) notifyChanges(rec *Record) {
 		if c.Input == Done && (c.Status == Aborted || c.Status == GivenUp) {
 			c.Why = outbound.RedactURLs(reasonToGoBack(rec.Log[:i+1]))
 		}
-		advice := suggestOperatorAction(rec, c, n.possible)
+		advice, inputs := suggestOperatorAction(rec, c, n.possible)
 		for _, m := range newNotifications(rec, c, next) {
-			m.Next = advice
+			m.Next, m.Commands = advice, strings.Join(inputs, " ")
 			m.Health, m.IsLastChanceToAbort = lastVerdict(rec.Log[:i+1]), c.IsLastChanceToAbort
 			m.DeadLetters = rec.DeadLetterText()
 			m.Text += verdictText(m)

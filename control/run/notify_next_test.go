@@ -1,6 +1,7 @@
 package run
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -28,10 +29,10 @@ func TestSuggestedOperatorActionFitsState(t *testing.T) {
 		}
 		rec.State.Status = tt.status
 		rec.Log = []Change{{Revision: 1, Status: tt.status}, {Revision: 2, Status: tt.status}}
-		if got := suggestOperatorAction(rec, Change{Revision: 2, Input: Done, Status: tt.status, IsLastChanceToAbort: rec.IsLastChanceToAbort()}, (*Record).Legal); got != tt.want {
-			t.Errorf("%s, %s: got %s\nwant %s", tt.phase, tt.status, got, tt.want)
+		if got, inputs := suggestOperatorAction(rec, Change{Revision: 2, Input: Done, Status: tt.status, IsLastChanceToAbort: rec.IsLastChanceToAbort()}, (*Record).Legal); got != tt.want || len(inputs) != strings.Count(got, "bluegreen ") {
+			t.Errorf("%s, %s: got %s, %q\nwant %s", tt.phase, tt.status, got, inputs, tt.want)
 		}
-		if got := suggestOperatorAction(rec, rec.Log[0], (*Record).Legal); got != "" {
+		if got, _ := suggestOperatorAction(rec, rec.Log[0], (*Record).Legal); got != "" {
 			t.Errorf("%s, %s: got %s for an older change", tt.phase, tt.status, got)
 		}
 	}

@@ -227,6 +227,7 @@ var sections = []section{
 		"url":            {"gets a POST with JSON", nil, "https://chat.example/hooks/42", nil},
 		"urlFromEnv":     {"variable with the URL", nil, "CHAT_URL", nil},
 		"format":         {"format of the requests", "by the URL, else `json`", "dingtalk", toStrings(plan.Formats)},
+		"language":       {"language of chat messages", "en", "zh", []string{"en", "zh"}},
 		"panel":          {"address of the panel, for a link in each message", "`--url` of the panel that runs the release", "https://release.example", nil},
 		"events":         {"events to send", "all", "[aborted, finished]", toStrings(plan.Events)},
 		"headersFromEnv": {"headers, each with the variable that has its value", nil, "{Authorization: CHAT_TOKEN}", nil},

@@ -1,0 +1,105 @@
+package notify
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+)
+
+// wording has the texts of chat messages in one language. Steps, reasons and verdicts are the same in all
+// languages, as the command prints them.
+type wording struct {
+	// Formats. title takes the release, the channel, the result of stage, and the headline.
+	title, stage, line string
+
+	headlines, rollbackHeadlines                    map[plan.Event]string
+	otherHeadline, failedAbort, waitsInBlockedAbort string
+	hasNewCodeTraffic, lastChanceToAbort            string
+	emergencyURL                                    string
+
+	words map[string]string // translations of labels and statuses
+	next  func(Message) string
+}
+
+const manualURL = "https://github.com/bluegreen-go/bluegreen/blob/main/docs/"
+
+// wordings has the values of [plan.Notify.Language].
+var wordings = map[string]*wording{"en": english, "zh": chinese}
+
+var english = &wording{
+	title: "release %s of %s%s %s.", stage: " (stage %s)", line: "%s: %s",
+	headlines: map[plan.Event]string{
+		plan.Begun:       "has begun",
+		plan.StepBegun:   "has begun a step",
+		plan.StepEnded:   "has completed a step",
+		plan.StepFailed:  "has stopped: a step has failed",
+		plan.GateFailed:  "has failed a gate",
+		plan.AbortBegun:  "is being aborted",
+		plan.AbortEnded:  "was aborted: all traffic is on the old code",
+		plan.NeedsPerson: "waits for an operator",
+		plan.Finished:    "is over",
+		testEvent:        "will report here. This is a test",
+	},
+	rollbackHeadlines: map[plan.Event]string{
+		plan.AbortBegun:  "is being rolled back",
+		plan.StepBegun:   "has begun a step of its rollback",
+		plan.StepEnded:   "has completed a step of its rollback",
+		plan.StepFailed:  "cannot complete its rollback: a step has failed",
+		plan.NeedsPerson: "waits for an operator in its rollback",
+		plan.Finished:    "was rolled back: all traffic is on the old code",
+	},
+	otherHeadline:       "has changed",
+	failedAbort:         "cannot complete its abort",
+	waitsInBlockedAbort: "waits for an operator: its abort is blocked",
+	hasNewCodeTraffic:   "The new code still gets requests.",
+	lastChanceToAbort:   "Last chance to abort: the old code will be replaced without another confirmation.",
+	emergencyURL:        manualURL + "emergency.md",
+	next:                func(m Message) string { return m.Next },
+}
+
+var chinese = &wording{
+	title: "%[2]s%[3]s 的发布 %[1]s %[4]s。", stage: "（%s 环境）", line: "%s：%s",
+	headlines: map[plan.Event]string{
+		plan.Begun:       "已开始",
+		plan.StepBegun:   "进入下一步",
+		plan.StepEnded:   "完成了一步",
+		plan.StepFailed:  "有步骤失败，已停在原地",
+		plan.GateFailed:  "未通过门禁",
+		plan.AbortBegun:  "正在中止",
+		plan.AbortEnded:  "已中止，流量已全部切回旧版本",
+		plan.NeedsPerson: "等待人工处理",
+		plan.Finished:    "已结束",
+		testEvent:        "的通知会发到这里，本条是测试",
+	},
+	rollbackHeadlines: map[plan.Event]string{
+		plan.AbortBegun:  "正在回滚",
+		plan.StepBegun:   "回滚进入下一步",
+		plan.StepEnded:   "回滚完成了一步",
+		plan.StepFailed:  "回滚受阻，有步骤失败",
+		plan.NeedsPerson: "回滚中，等待人工处理",
+		plan.Finished:    "已回滚，流量全部在旧版本",
+	},
+	otherHeadline:       "状态有变化",
+	failedAbort:         "中止受阻",
+	waitsInBlockedAbort: "中止受阻，等待人工处理",
+	hasNewCodeTraffic:   "尚未止血：新版本仍在接收请求。",
+	lastChanceToAbort:   "这是中止的最后机会：之后旧版本会被摘流并替换，不再确认。",
+	emergencyURL:        manualURL + "zh-CN/emergency.md",
+	words: map[string]string{
+		"Status": "状态", "Step": "步骤", "Reason": "原因", "Health": "健康结论", "By": "操作人", "Note": "备注", "Next": "可执行",
+		"Dead letters": "死信", "Emergency": "应急手册", "Panel": "控制台",
+		"running": "进行中", "holding": "观察中", "waiting": "待人工确认", "paused": "已暂停", "failed": "失败", statusAborting: "中止中",
+		"aborted": "已中止", "completed": "已完成", statusGivenUp: "已放弃", statusRolledBack: "已回滚",
+	},
+	next: chineseCommands,
+}
+
+func chineseCommands(m Message) string {
+	effects := map[string]string{"promote": "进入下一步", "retry": "重试", "abort": "中止，流量切回旧版本", "give-up": "放弃本次发布", "rollback": "回滚，重新部署旧版本"}
+	var all []string
+	for command := range strings.FieldsSeq(m.Commands) {
+		all = append(all, fmt.Sprintf("bluegreen %s %s（%s）", command, m.Channel, effects[command]))
+	}
+	return strings.Join(all, "；")
+}
