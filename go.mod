@@ -10,6 +10,7 @@ require (
 	github.com/coreos/go-oidc/v3 v3.17.0
 	github.com/dubbogo/gost v1.14.3
 	github.com/go-zookeeper/zk v1.0.4
+	github.com/jba/templatecheck v0.7.1
 	github.com/klauspost/compress v1.18.7
 	github.com/nacos-group/nacos-sdk-go/v2 v2.3.5
 	github.com/netresearch/go-cron v0.15.1
@@ -37,6 +38,8 @@ require (
 	gopkg.in/yaml.v3 v3.0.1
 	pgregory.net/rapid v1.2.0
 )
+
+require github.com/google/safehtml v0.0.2 // indirect
 
 require (
 	contrib.go.opencensus.io/exporter/ocagent v0.6.0 // indirect

@@ -1,5 +1,5 @@
 # Part of an Alertmanager's configuration: alerts with the label bluegreen="zero" take
-# everything from the new code of the channel that they name. docs/gray.md says what
+# everything from the new code of the channel that they name. docs/releases.md says what
 # such an alert needs. The token is one for bluegreen panel, with the role operator:
 #
 #   bluegreen token alertmanager --role operator >> tokens

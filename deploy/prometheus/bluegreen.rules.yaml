@@ -14,6 +14,7 @@ groups:
           summary: The bluegreen exporter cannot read Nacos, or is not scraped
           description: Services keep their current rules. Releases make no progress.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreennacosdown
+          emergency_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/emergency.md
       - alert: BluegreenUnreadable
         expr: bluegreen_channel_readable == 0 or bluegreen_reports_readable == 0
         for: 2m
@@ -29,6 +30,7 @@ groups:
           summary: '{{ $labels.color }} of channel {{ $labels.channel }} was certified as drained, but new work has started on it'
           description: Do not restart its processes.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreencertificaterevoked
+          emergency_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/emergency.md
       - alert: BluegreenColorDown
         expr: sum by (channel) (bluegreen_channel_holds{kind="down"}) > 0
         for: 1m
@@ -37,6 +39,7 @@ groups:
           summary: 'A colour of channel {{ $labels.channel }} has lost all processes of {{ $value }} services'
           description: The other colour serves these services if it has a share. The release has stopped.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreencolordown
+          emergency_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/emergency.md
       - alert: BluegreenProcessNotFollowing
         expr: sum by (channel, kind) (bluegreen_channel_holds{kind!~"short|down"}) > 0 and on (channel) bluegreen_channel_active == 1
         for: 5m
@@ -59,6 +62,7 @@ groups:
           summary: 'The release of channel {{ $labels.channel }} is {{ $labels.status }}'
           description: The release keeps this status until an operator acts.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenreleaseaborted
+          emergency_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/emergency.md
       - alert: BluegreenReleaseWaits
         expr: bluegreen_release_status{status=~"waiting|paused"} == 1
         for: 4h
@@ -66,6 +70,7 @@ groups:
         annotations:
           summary: 'The release of channel {{ $labels.channel }} has been {{ $labels.status }} for hours'
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenreleasewaits
+          emergency_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/emergency.md
       - alert: BluegreenNewCodeWorse
         # A plan aborts within seconds. This is for channels that are moved by hand or have no runner.
         expr: >-
@@ -76,6 +81,7 @@ groups:
         annotations:
           summary: 'The new code in channel {{ $labels.channel }} is worse than the old code or differs from it, and the release was not aborted'
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreennewcodeworse
+          emergency_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/emergency.md
       - alert: BluegreenShareOff
         expr: abs(bluegreen_channel_share_measured_ratio - bluegreen_channel_share_wanted_ratio) > 0.1 and on (channel) bluegreen_channel_active == 1
         for: 10m

@@ -19,7 +19,7 @@ var templateFiles embed.FS
 // Views are the templates in one language.
 type Views struct {
 	*i18n.Catalog
-	templates *template.Template
+	Templates *template.Template
 }
 
 // Load returns the views by language.
@@ -31,7 +31,7 @@ func Load() (map[string]*Views, error) {
 			return nil, err
 		}
 		v := &Views{Catalog: w}
-		v.templates, err = template.New(lang).Funcs(template.FuncMap{
+		v.Templates, err = template.New(lang).Funcs(template.FuncMap{
 			"t": w.Text, "time": formatTime, "color": w.Color, "path": url.PathEscape,
 			"message": w.Message, "duration": formatDuration,
 			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "step": w.Step, "blocked": v.blockerTitle,
@@ -49,7 +49,7 @@ func Load() (map[string]*Views, error) {
 // page shows the error.
 func (v *Views) Render(name string, data any) template.HTML {
 	var b bytes.Buffer
-	if err := v.templates.ExecuteTemplate(&b, name, data); err != nil {
+	if err := v.Templates.ExecuteTemplate(&b, name, data); err != nil {
 		return template.HTML("<p>" + template.HTMLEscapeString(fmt.Sprintf("%s: %v", name, err)) + "</p>") //nolint:gosec // escaped
 	}
 	return template.HTML(b.String()) //nolint:gosec // html/template has escaped it
@@ -64,15 +64,15 @@ func (v *Views) renderFragment(name string, data any) live.Fragment {
 const rowsPlaceholder = "<!-- rows -->"
 
 // tableData is the data of a template with rows.
-type tableData struct {
+type tableData[D any] struct {
 	Rows template.HTML
-	Data any
+	Data D
 }
 
 // renderTable renders a fragment with rows. It renders each row with the template name-row. id returns
 // the id of the row's element.
-func renderTable[R any](v *Views, name string, data any, rows []R, id func(R) string) live.Fragment {
-	frame := v.Render(name, tableData{Rows: rowsPlaceholder, Data: data})
+func renderTable[D, R any](v *Views, name string, data D, rows []R, id func(R) string) live.Fragment {
+	frame := v.Render(name, tableData[D]{Rows: rowsPlaceholder, Data: data})
 	f := live.Fragment{ID: name, HTMLWithoutRows: frame, Rows: make([]live.Fragment, len(rows))}
 	var b strings.Builder
 	for i, r := range rows {

@@ -1,0 +1,22 @@
+package render
+
+import (
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/templatetest"
+)
+
+func TestAllBranchesOfTemplatesFitTheirData(t *testing.T) {
+	views, err := Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	templatetest.Check(t, views["en"].Templates, map[string]any{
+		"problem": "", "abort": summaryView{}, "now": summaryView{}, "times": []run.StepTime{}, "differences": []store.Difference{},
+		"steps": []phaseView{}, "compare": compareView{}, "gates": gatesView{}, "converged": convergenceView{}, "calls": callsView{}, "log": []run.Change{},
+		"board": tableData[boardView]{}, "board-row": boardRow{}, "channels": tableData[channelsView]{}, "channels-row": channelRow{},
+		"messages": tableData[sourceView]{}, "messages-row": subscriptionRow{}, "jobs": tableData[sourceView]{}, "jobs-row": jobRow{},
+	})
+}
