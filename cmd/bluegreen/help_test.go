@@ -17,7 +17,8 @@ func TestHelp(t *testing.T) {
 	}
 	at := 0
 	for _, want := range []string{
-		"\n  bluegreen channel create ", "\n  bluegreen plan ", "\n  bluegreen apply ", "\n  bluegreen get ", "\n  bluegreen abort ",
+		"\n  bluegreen channel create ", "\n  bluegreen apply ", "\n  bluegreen get ", "\n  bluegreen abort ",
+		"\nStart with these:\n", "\n  abort ", "\n  apply ", "\n  channel ", "\n  get ", "\n  promote ", "\n  rollback ",
 		"\nRelease by plan:\n", "\n  plan ", "\nRelease manually:\n", "\n  close ", "\nObserve:\n", "\n  explain ", "\nTraffic rules:\n", "\n  gray ",
 		"\nMessages and jobs:\n", "\n  mq ", "\nSet up:\n", "\n  version ", "\nFlags:\n", "\nEnvironment", "\nExit codes:\n",
 	} {

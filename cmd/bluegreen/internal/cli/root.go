@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -42,7 +43,13 @@ var helpSections = []struct {
 // commandGroup returns the commands of one package.
 type commandGroup func(*session.Globals) []*cobra.Command
 
-const setupSectionTitle = "Set up:"
+const (
+	firstSectionTitle = "Start with these:"
+	setupSectionTitle = "Set up:"
+)
+
+// firstCommands are all that a first release needs. The help lists them before the others.
+var firstCommands = []string{"channel", "apply", "get", "promote", "abort", "rollback"}
 
 const rootDescription = `bluegreen controls blue-green releases of microservices. It publishes the traffic rules in
 Nacos, one safe step at a time, and waits after each step until all processes follow the new rules.
@@ -50,10 +57,11 @@ Nacos, one safe step at a time, and waits after each step until all processes fo
 If a command was interrupted or timed out, run it again: it continues where it stopped.`
 
 const rootExamples = `bluegreen channel create checkout --services order,payment   # services that are released together
-bluegreen plan release.yaml                                  # show what a release will do
 bluegreen apply release.yaml                                 # run the release
 bluegreen get checkout --watch                               # watch its progress
-bluegreen abort checkout                                     # return to the old code at once`
+bluegreen promote checkout                                   # continue when it waits for you
+bluegreen abort checkout                                     # all traffic to the old code at once
+bluegreen rollback checkout                                  # the old code on both colours, from any state`
 
 const rootHelpFooter = `Results go to the standard output, progress and errors to the standard error.
 With -o json or yaml the output is one value (with --watch: one per change), also
@@ -98,11 +106,14 @@ func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 	root.SetUsageFunc(usage.WriteHelp)
 	usage.SetFooter(root, rootHelpFooter+"\n\nExit codes:\n"+listExitCodes())
 	g := session.NewGlobals(root, out, open)
+	root.AddGroup(&cobra.Group{ID: firstSectionTitle, Title: firstSectionTitle})
 	for _, section := range helpSections {
 		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title})
 		for _, commands := range section.groups {
 			for _, cmd := range commands(g) {
-				cmd.GroupID = section.title
+				if cmd.GroupID = section.title; slices.Contains(firstCommands, cmd.Name()) {
+					cmd.GroupID = firstSectionTitle
+				}
 				root.AddCommand(cmd)
 			}
 		}

@@ -55,7 +55,7 @@ func WriteHelp(cmd *cobra.Command) error {
 	for _, group := range append(slices.Clone(cmd.Groups()), &cobra.Group{Title: "Available Commands:"}) {
 		writeSection(&b, group.Title, listSubcommands(cmd, group.ID))
 	}
-	writeSection(&b, "Flags:", cmd.LocalFlags().FlagUsages()+listLegacyFlags(cmd))
+	writeSection(&b, "Flags:", cmd.LocalFlags().FlagUsages())
 	writeGlobalFlags(&b, cmd)
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\nUse \"%s COMMAND --help\" for more information about a command.\n", cmd.CommandPath())
@@ -82,22 +82,6 @@ func listSubcommands(cmd *cobra.Command, groupID string) string {
 		}
 	}
 	return b.String()
-}
-
-// listLegacyFlags returns the names of the hidden flags, which a command accepts for existing
-// scripts only. Each name has its own line, because the comparison with a released version reads
-// the accepted flags from the help in this form.
-func listLegacyFlags(cmd *cobra.Command) string {
-	list := ""
-	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Hidden {
-			list += "      --" + f.Name + "\n"
-		}
-	})
-	if list == "" {
-		return ""
-	}
-	return "\n  Not needed by this command, and accepted only for existing scripts:\n" + list
 }
 
 func writeGlobalFlags(b *strings.Builder, cmd *cobra.Command) {
