@@ -70,7 +70,7 @@ func parseFlags(args []string) (options, error) {
 	fs.StringVar(&o.nameServerAddr, "rocketmq", "", "host:port of a real RocketMQ name server; default: an embedded server")
 	fs.StringVar(&o.runID, "run", fmt.Sprintf("%08x", rand.Uint32()), "ID of this run, used as the suffix of its Nacos groups BLUE_GREEN_… and SHOP_…")
 	fs.StringVar(&o.verdictFile, "json", "", "write the result as JSON to this file")
-	fs.BoolVar(&o.verbose, "v", false, "print the logs of all processes instead of the live view")
+	fs.BoolVar(&o.verbose, "v", false, "also print each change of the rules, the measured shares and the logs of all processes")
 	fs.StringVar(&o.panelAddr, "panel", "", "serve the web panel on this address, such as 127.0.0.1:8850; the shop then keeps running after the release until you press Ctrl-C")
 	if err := fs.Parse(args); err != nil {
 		return o, err

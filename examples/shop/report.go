@@ -19,14 +19,20 @@ func jobsLine(j tally.JobResults) string {
 		j.RequiredRuns, j.StartedRuns, j.MissedRuns, j.DuplicateRuns, j.RunsOnDrainedColor, j.StaleTokens)
 }
 
-// measurementLines returns what the run has measured.
-func measurementLines(v tally.Verdict) []string {
+// shareLines returns the measured share of each step.
+func shareLines(v tally.Verdict) []string {
 	lines := []string{"", "step                                  channel   wanted blue   measured       interval     requests"}
 	for _, s := range v.Samples {
 		lines = append(lines, fmt.Sprintf("%-37s %-9s %8.1f %%  %8.2f %%  %6.2f … %6.2f %%  %7d",
 			s.Step, s.Channel, 100*s.WantBlueFraction(), 100*s.BlueFraction(), 100*s.LowerBound, 100*s.UpperBound, s.Requests))
 	}
-	lines = append(lines, "",
+	return lines
+}
+
+// measurementLines returns the totals of the run.
+func measurementLines(v tally.Verdict) []string {
+	lines := []string{
+		"",
 		fmt.Sprintf("requests                  %d, which caused %d calls, in %.0f s", v.Requests, v.Calls, v.Seconds),
 		fmt.Sprintf("calls without the SDK     %d", v.CallsWithoutSDK),
 		fmt.Sprintf("failed requests           %d", v.FailedRequests),
@@ -36,7 +42,7 @@ func measurementLines(v tally.Verdict) []string {
 		jobsLine(v.Jobs),
 		fmt.Sprintf("registry writes           %d to %d instance records for %d rule changes; records with excess writes: %d", v.RegistryWrites.Writes, v.RegistryWrites.Records, v.RegistryWrites.RuleChanges, len(v.RegistryWrites.ExcessWrites)),
 		fmt.Sprintf("waited for a CPU          %.0f %% of the time in the worst period of %v", 100*v.CPUWaitRatio, delayWindow),
-	)
+	}
 	for _, version := range slices.Sorted(maps.Keys(v.WrongTotals)) {
 		lines = append(lines, fmt.Sprintf("wrong totals, version %-3s %d (%d after the abort)", version, v.WrongTotals[version], v.WrongTotalsAfterAbort))
 	}

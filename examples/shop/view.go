@@ -27,11 +27,12 @@ const (
 )
 
 // view shows the run. On a terminal it redraws the screen in place; otherwise it prints one line
-// for each event.
+// for each step.
 type view struct {
 	out            io.Writer
 	demo           *demo
-	redrawsInPlace bool // redraw in place
+	redrawsInPlace bool
+	isVerbose      bool // also show each change of the rules, and all measurements
 	stopCh         chan struct{}
 	stopOnce       sync.Once
 	redrawLoop     sync.WaitGroup
@@ -50,7 +51,7 @@ type view struct {
 func newView(out *os.File, d *demo, verbose bool) *view {
 	info, err := out.Stat()
 	terminal := err == nil && info.Mode()&os.ModeCharDevice != 0 && os.Getenv("TERM") != "dumb"
-	return &view{out: out, demo: d, redrawsInPlace: terminal && !verbose, stopCh: make(chan struct{})}
+	return &view{out: out, demo: d, redrawsInPlace: terminal && !verbose, isVerbose: verbose, stopCh: make(chan struct{})}
 }
 
 // start starts the output for a run.
@@ -105,7 +106,7 @@ func (v *view) showStep(n, of int, s step) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if !v.redrawsInPlace {
-		if n > 1 {
+		if n > 1 && v.isVerbose {
 			live := v.demo.collector.Stats()
 			v.printLine("       %s%s · %s", formatTotals(live), formatShares(live), formatShardCounts(live))
 		}
@@ -116,7 +117,7 @@ func (v *view) showStep(n, of int, s step) {
 
 // showStoreEvent shows an event of the operator.
 func (v *view) showStoreEvent(e store.Event) {
-	if _, waiting := e.(store.Waiting); !waiting || v.redrawsInPlace || v.demo.processes.baseSpec.Verbose {
+	if _, waiting := e.(store.Waiting); !waiting || v.redrawsInPlace || v.isVerbose {
 		v.showEvent(e.String())
 	}
 }
@@ -132,7 +133,9 @@ func (v *view) showEvent(text string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if !v.redrawsInPlace {
-		v.printLine("       %s", text)
+		if v.isVerbose {
+			v.printLine("       %s", text)
+		}
 		return
 	}
 	v.events = append(v.events, fmt.Sprintf("%5.1f s  %s", time.Since(v.startedAt).Seconds(), text))
@@ -167,10 +170,13 @@ func (v *view) draw() {
 // showVerdict shows the verdict.
 func (v *view) showVerdict(verdict tally.Verdict) {
 	var lines []string
-	if !verdict.IsMachineTooSlow() || v.demo.processes.baseSpec.Verbose {
-		lines = measurementLines(verdict)
+	if v.isVerbose || !verdict.OK && !verdict.IsMachineTooSlow() {
+		lines = shareLines(verdict)
 	}
-	for _, l := range append(lines, conclusionLines(verdict, v.demo.processes.baseSpec.Verbose)...) {
+	if v.isVerbose || !verdict.IsMachineTooSlow() {
+		lines = append(lines, measurementLines(verdict)...)
+	}
+	for _, l := range append(lines, conclusionLines(verdict, v.isVerbose)...) {
 		fmt.Fprintln(v.out, l)
 	}
 }
