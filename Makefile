@@ -3,6 +3,11 @@
 GO ?= go
 FUZZTIME ?= 10s
 GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.10.0
+APIDIFF ?= golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
+ACTIONLINT ?= github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+
+# The last release: 0.2.0.
+RELEASED := 46b6351
 
 # Folders with a go.mod of their own, next to the module itself.
 MODULES := controller tools integration benchmarks benchmarks/parts benchmarks/lanes examples/frameworks deploy/kubernetes deploy/prometheus
@@ -27,7 +32,7 @@ FLEETS := internal/test/(regload|scale|sim)
 RACE := -race -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
 .DEFAULT_GOAL := help
-.PHONY: help test race journeys real-journeys lint vuln integration kubernetes other-servers soak shop fuzz bench figures clean
+.PHONY: help test race journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -49,8 +54,9 @@ real-journeys: ## All journeys on a real Nacos and RocketMQ, and some on a Nacos
 	cd integration && BLUEGREEN_JOURNEYS=all $(GO) run ./cmd/suites -v -timeout 2h ./journeys
 
 # go test does not notice changed files outside of a module, hence -count=1.
-lint: bin/golangci-lint ## gofmt, golangci-lint (pinned), package arrows, documents, manifests, alert rules
+lint: bin/golangci-lint ## gofmt, golangci-lint (pinned), package arrows, documents, workflows, manifests, alert rules
 	@bad=$$(gofmt -l .); test -z "$$bad" || { echo "not formatted, run gofmt -w .:" $$bad >&2; exit 1; }
+	$(GO) run $(ACTIONLINT) .github/workflows/*.yml
 	$(GO) test -C tools -count=1 ./...
 	$(GO) test -C deploy/kubernetes -count=1 ./...
 	$(GO) test -C deploy/prometheus -count=1 ./...
@@ -65,9 +71,18 @@ bin/golangci-lint: tools/go.mod
 	@echo 'building golangci-lint: takes some minutes, once'
 	$(GO) build -C tools -ldflags='-s -w' -o $(CURDIR)/bin/ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 
-# The other modules are not linked into services or the command.
-vuln: ## Published advisories for the code that the module calls; needs a network, or VULNFLAGS="-db file:///copy"
+# The other modules are not linked into services, the command or the controller.
+vuln: ## Published advisories for the code of the module and the controller; needs a network, or VULNFLAGS="-db file:///copy"
 	$(GO) run $(GOVULNCHECK) $(VULNFLAGS) ./...
+	cd controller && $(GO) run $(GOVULNCHECK) $(VULNFLAGS) ./...
+
+api: ## Changes that would break a Go program written against the last release; needs the Git history
+	GOBIN=$(CURDIR)/bin $(GO) install $(APIDIFF)
+	tools/apicheck.sh $(RELEASED)
+
+screenshots: ## The pictures of the panel in the READMEs; needs Chromium, and the ports of bluegreen dev
+	$(GO) build -o bin/ ./cmd/bluegreen
+	PATH="$(CURDIR)/bin:$$PATH" tools/screenshots.sh
 
 integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 17, Maven and Chromium
 	cd integration && $(GO) run ./cmd/suites

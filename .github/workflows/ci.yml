@@ -1,0 +1,31 @@
+name: CI
+on:
+  push: {branches: [main]}
+  pull_request:
+  schedule: [{cron: "17 3 * * 1"}] # advisories appear without a commit
+  workflow_call:
+permissions: {contents: read}
+jobs:
+  suites:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # .ci/run installs packages of Debian, and the tests of the controller create namespaces.
+    container: {image: "golang:1.26-bookworm", options: --privileged --init}
+    steps:
+      - uses: actions/checkout@v5.0.0
+        with: {persist-credentials: false}
+      - uses: mamba-org/setup-micromamba@v2.0.5
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
+  promises:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix: {target: [api, vuln]}
+    steps:
+      - uses: actions/checkout@v5.0.0
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: actions/setup-go@v6.0.0
+        with: {go-version: "1.26", check-latest: true, cache-dependency-path: "**/go.sum"}
+      - run: make ${{ matrix.target }}
