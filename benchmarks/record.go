@@ -1,6 +1,7 @@
 package benchmarks
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,8 +18,10 @@ const Env = "BLUEGREEN_BENCH"
 // results, but no ratio of times, because that also depends on the load of the machine.
 func InFull() bool { return os.Getenv(Env) != "" }
 
-// performancePage is the page with the tables, relative to the root of the repository.
-const performancePage = "docs/performance.md"
+// pagesWithTables are relative to the root of the repository.
+var pagesWithTables = []string{"docs/performance.md", "benchmarks/README.md"}
+
+var errNoTable = errors.New("the page has no such table")
 
 // Print prints a table that the documentation does not contain.
 func Print(t testing.TB, name string, table []string) {
@@ -33,14 +36,20 @@ func Show(t testing.TB, name string, table []string) {
 	if os.Getenv(Env) != "update" {
 		return
 	}
-	if err := writeTableToPage(name, table); err != nil {
-		t.Error(err)
+	var err error
+	for _, page := range pagesWithTables {
+		if err = writeTableToPage(page, name, table); !errors.Is(err, errNoTable) {
+			break
+		}
+	}
+	if err != nil {
+		t.Errorf("table %q in %s: %v", name, pagesWithTables, err)
 	}
 }
 
 // writeTableToPage replaces the table in the page that is marked with this name.
-func writeTableToPage(name string, table []string) error {
-	path, err := findRepositoryFile(performancePage)
+func writeTableToPage(page, name string, table []string) error {
+	path, err := findRepositoryFile(page)
 	if err != nil {
 		return err
 	}
@@ -52,7 +61,7 @@ func writeTableToPage(name string, table []string) error {
 	before, rest, found := strings.Cut(string(text), begin)
 	_, after, closed := strings.Cut(rest, end)
 	if !found || !closed {
-		return fmt.Errorf("page %s has no table named %q", performancePage, name)
+		return errNoTable
 	}
 	updated := before + begin + strings.Join(table, "\n") + "\n" + end + after
 	return os.WriteFile(path, []byte(updated), 0o600) //nolint:gosec // a page of this repository

@@ -328,6 +328,6 @@ func TestVerdictsUnderProductionConditions(t *testing.T) {
 		})
 	}
 	if *updateDocs {
-		writeTable(t, "../../docs/health.md", table)
+		writeTable(t, "conditions.md", table)
 	}
 }

@@ -58,7 +58,7 @@ spec:
             - {name: BLUE_GREEN_NACOS_CACHE_DIR, value: /var/cache/order/nacos}
             - {name: BLUE_GREEN_STOP_LIMIT, value: 40s}
           # No preStop: the SDK takes the records back at SIGTERM and goes on
-          # serving until callers have noticed; see docs/dubbo-go.md.
+          # serving until callers have noticed; see docs/services.md.
           startupProbe:
             httpGet: {path: /readyz, port: health}
             periodSeconds: 2

@@ -1,5 +1,5 @@
 // Package plaincallers_test measures with a real Nacos how callers without the SDK react to weights
-// and to disabled instances. The results are in a table in docs/performance.md; run the tests with
+// and to disabled instances. The results are in a table in README.md; run the tests with
 // -update to write it.
 package plaincallers_test
 
@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 )
 
-var updateDocs = flag.Bool("update", false, "rewrite the tables in docs/performance.md")
+var updateDocs = flag.Bool("update", false, "rewrite the tables in README.md")
 
 func TestMain(m *testing.M) {
 	dubbotest.Main()

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// performancePagePath is the path of the page with the tables.
-const performancePagePath = "../../docs/performance.md"
+// resultsPagePath is the path of the page with the tables.
+const resultsPagePath = "README.md"
 
 // resultTable contains the results by row and column.
 type resultTable struct {
@@ -58,14 +58,14 @@ const tableEndMarker = "<!-- end -->\n"
 // readFromDocs returns the table on the page, and the text before and after it.
 func (t *resultTable) readFromDocs(tt *testing.T) (before, text, after string) {
 	tt.Helper()
-	raw, err := os.ReadFile(performancePagePath)
+	raw, err := os.ReadFile(resultsPagePath)
 	if err != nil {
 		tt.Fatal(err)
 	}
 	before, rest, ok := strings.Cut(string(raw), t.beginMarker())
 	text, after, found := strings.Cut(rest, tableEndMarker)
 	if !ok || !found {
-		tt.Fatalf("%s has no part between %q and %q", performancePagePath, t.beginMarker(), tableEndMarker)
+		tt.Fatalf("%s has no part between %q and %q", resultsPagePath, t.beginMarker(), tableEndMarker)
 	}
 	return before, text, after
 }
@@ -107,10 +107,10 @@ func (t *resultTable) compareWithDocs(tt *testing.T) {
 	switch {
 	case got == text:
 	case *updateDocs:
-		if err := os.WriteFile(performancePagePath, []byte(before+t.beginMarker()+got+tableEndMarker+after), 0o644); err != nil {
+		if err := os.WriteFile(resultsPagePath, []byte(before+t.beginMarker()+got+tableEndMarker+after), 0o644); err != nil {
 			tt.Fatal(err)
 		}
 	default:
-		tt.Errorf("%s says of %s:\n%s\nmeasured (run with -update to write it):\n%s", performancePagePath, t.name, text, got)
+		tt.Errorf("%s says of %s:\n%s\nmeasured (run with -update to write it):\n%s", resultsPagePath, t.name, text, got)
 	}
 }

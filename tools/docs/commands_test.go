@@ -11,7 +11,7 @@ import (
 )
 
 // thirdPartyCommands lists commands of other projects that the documents may contain.
-var thirdPartyCommands = []string{"helm", "cd", "curl", "docker", "export", "git", "java", "kubectl"}
+var thirdPartyCommands = []string{"helm", "cd", "curl", "docker", "export", "git", "java", "kind", "kubectl"}
 
 // shellLanguages lists the languages of code blocks that contain commands.
 var shellLanguages = []string{"sh", "bash", "shell", "console"}
@@ -63,6 +63,9 @@ func TestDocumentedCommandsExist(t *testing.T) {
 			if argv[0] == "go" && isInOtherModule(d.path) && !slices.Contains(argv, "-C") {
 				module, _, _ := strings.Cut(d.path, "/") // the commands of this document run in its module
 				argv = append([]string{"go", "-C", module}, argv[1:]...)
+			}
+			if strings.HasPrefix(argv[0], "./") && strings.Contains(d.text, "\ncd examples/tutorial\n") {
+				argv[0] = "examples/tutorial/" + argv[0]
 			}
 			switch problem := checkCommand(argv, cli); problem {
 			case "":

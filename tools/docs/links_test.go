@@ -13,12 +13,8 @@ import (
 )
 
 func TestLinksHaveTargets(t *testing.T) {
-	docs := readDocuments(t)
-	byPath := map[string]*document{}
-	for _, d := range docs {
-		byPath[d.path] = d
-	}
-	for _, d := range docs {
+	byPath := readDocumentsByPath(t)
+	for _, d := range byPath {
 		for _, l := range d.links {
 			if problem := checkLink(d, l.target, byPath); problem != "" {
 				t.Errorf("%s:%d: link %q: %s", d.path, l.lineNumber, l.target, problem)
@@ -86,35 +82,37 @@ func TestCheckLinkRejectsBrokenLinks(t *testing.T) {
 	}
 }
 
-// TestTranslatedReadmeMatchesOriginal compares the translated README with the original. Both must have the same heading
-// levels, the same code, and the same links, except for the links to the other language.
-func TestTranslatedReadmeMatchesOriginal(t *testing.T) {
-	var en, zh *document
-	for _, d := range readDocuments(t) {
-		switch d.path {
-		case "README.md":
-			en = d
-		case "README.zh-CN.md":
-			zh = d
+// TestChinesePagesMatchTheEnglish checks that both versions of a page have the same heading levels, the same code
+// and as many rows and list items.
+func TestChinesePagesMatchTheEnglish(t *testing.T) {
+	pages := readDocumentsByPath(t)
+	for name, d := range pages {
+		if d.englishPath() != name {
+			t.Run(name, func(t *testing.T) { compareLanguages(t, pages[d.englishPath()], d) })
 		}
 	}
-	if en == nil || zh == nil {
-		t.Fatal("README.md and README.zh-CN.md must both be there")
+}
+
+func compareLanguages(t *testing.T, en, zh *document) {
+	for _, start := range []string{"\n| ", "\n- "} {
+		if want, got := strings.Count(en.text, start), strings.Count(zh.text, start); got != want {
+			t.Errorf("got %d lines that begin with %q, want %d", got, start[1:], want)
+		}
 	}
 	if !slices.Equal(en.headingLevels, zh.headingLevels) {
-		t.Errorf("heading levels: README.md %v, README.zh-CN.md %v", en.headingLevels, zh.headingLevels)
+		t.Errorf("heading levels: English %v, Chinese %v", en.headingLevels, zh.headingLevels)
 	}
 	if len(en.codeBlocks) != len(zh.codeBlocks) {
-		t.Fatalf("code blocks: README.md %d, README.zh-CN.md %d", len(en.codeBlocks), len(zh.codeBlocks))
+		t.Fatalf("code blocks: English %d, Chinese %d", len(en.codeBlocks), len(zh.codeBlocks))
 	}
 	for i := range en.codeBlocks {
-		if stripComments(en.codeBlocks[i].text) != stripComments(zh.codeBlocks[i].text) {
-			t.Errorf("README.zh-CN.md:%d: code differs from README.md:%d", zh.codeBlocks[i].lineNumber, en.codeBlocks[i].lineNumber)
+		if en.codeBlocks[i].lang != "mermaid" && stripComments(en.codeBlocks[i].text) != stripComments(zh.codeBlocks[i].text) {
+			t.Errorf("line %d: the code differs from the English in line %d", zh.codeBlocks[i].lineNumber, en.codeBlocks[i].lineNumber)
 		}
 	}
 	for _, text := range append(trailingCommentPattern.FindAllString(zh.text, -1), tableHeaderPattern.FindAllString(zh.text, -1)...) {
 		if !strings.ContainsFunc(text, func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
-			t.Errorf("README.zh-CN.md: write %q in Chinese", text)
+			t.Errorf("write %q in Chinese", text)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func readDocuments(t *testing.T) []*document {
 			return err
 		}
 		name := d.Name()
-		if d.IsDir() && path != repositoryRoot && (strings.HasPrefix(name, ".") || name == "node_modules" || name == "testdata" || name == "bin") {
+		if d.IsDir() && path != repositoryRoot && (strings.HasPrefix(name, ".") || name == "node_modules" || name == "testdata" || name == "bin" || name == "dist") {
 			return fs.SkipDir
 		}
 		if d.IsDir() || filepath.Ext(name) != ".md" {
@@ -76,6 +76,20 @@ func readDocuments(t *testing.T) []*document {
 		t.Fatal(err)
 	}
 	return docs
+}
+
+func readDocumentsByPath(t *testing.T) map[string]*document {
+	t.Helper()
+	byPath := map[string]*document{}
+	for _, d := range readDocuments(t) {
+		byPath[d.path] = d
+	}
+	return byPath
+}
+
+// englishPath returns the path of the page's English version, which may be the page itself.
+func (d *document) englishPath() string {
+	return strings.NewReplacer(".zh-CN", "", "/zh-CN", "").Replace(d.path)
 }
 
 func parseMarkdown(path, text string) *document {

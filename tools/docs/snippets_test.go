@@ -2,6 +2,7 @@ package docs
 
 import (
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,16 +14,20 @@ import (
 // "// snippet: name" and a line "// end snippet".
 const snippetDir = repositoryRoot + "/internal/test/readme"
 
+// tutorialDir has the files of the tutorials, and further snippets.
+const tutorialDir = repositoryRoot + "/examples/tutorial"
+
 // TestGoBlocksAreCompiledSnippets checks that every Go block in the documents is a snippet from code that compiles.
 func TestGoBlocksAreCompiledSnippets(t *testing.T) {
-	known := readSnippets(t)
+	known := readSnippets(t, snippetDir)
+	maps.Copy(known, readSnippets(t, tutorialDir))
 	used := map[string]bool{}
 	for _, d := range readDocuments(t) {
 		if isInOtherModule(d.path) {
 			continue // its snippets would not compile here
 		}
-		if d.path == "README.zh-CN.md" {
-			continue // TestTranslatedReadmeMatchesOriginal compares its code with that of README.md
+		if d.englishPath() != d.path {
+			continue // TestChinesePagesMatchTheEnglish compares its code
 		}
 		for _, b := range d.codeBlocks {
 			if b.lang != "go" {
@@ -54,10 +59,10 @@ func isInOtherModule(path string) bool {
 }
 
 // readSnippets returns the names of all snippets by their text.
-func readSnippets(t *testing.T) map[string]string {
+func readSnippets(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	out := map[string]string{}
-	err := filepath.WalkDir(snippetDir, func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || filepath.Ext(path) != ".go" {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
 func TestJourneys(t *testing.T) {
+	t.Parallel()
 	switch selection := os.Getenv(EnvRows); selection {
 	case "":
 		t.Skip("run `make journeys`")

@@ -1,6 +1,6 @@
 // Package leaksuite measures the resources that callers still use after many changes of the traffic
 // rules. The same suite runs with the devstack and with a real Nacos. The results are in
-// docs/performance.md.
+// integration/plaincallers/README.md.
 package leaksuite
 
 import (
@@ -98,14 +98,14 @@ func (s *testCluster) checkNoGrowth(c *caller, now dubbotest.Resources, conns in
 	return nil
 }
 
-// checkExpectedConnGrowth returns an error if the connections of a plain caller differ from docs/performance.md: it
+// checkExpectedConnGrowth returns an error if the connections of a plain caller differ from integration/plaincallers/README.md: it
 // keeps one more connection for each new weight of a provider.
 func (s *testCluster) checkExpectedConnGrowth(c *caller, now dubbotest.Resources, written int) error {
 	more := s.countProviderConns(now) - s.countProviderConns(c.lastResources)
 	if c.lastResources.Conns == nil || more >= written*9/10 && more <= written*11/10 {
 		return nil
 	}
-	return fmt.Errorf("%d connections more than before, want about %d: if dubbo-go closes them now, docs/performance.md has to say so", more, written)
+	return fmt.Errorf("%d connections more than before, want about %d: if dubbo-go closes them now, integration/plaincallers/README.md has to say so", more, written)
 }
 
 // shareSequence are published in turn. Each changes at least one weight.

@@ -15,7 +15,7 @@ func TestMain(m *testing.M) {
 	leakcheck.Main(m)
 }
 
-// TestLeaks runs the suite with the devstack. The figures in docs/performance.md come from the long
+// TestLeaks runs the suite with the devstack. The figures in integration/plaincallers/README.md come from the long
 // form.
 func TestLeaks(t *testing.T) {
 	leaksuite.Run(t, leaksuite.Target{Addr: devstack.RunT(t).Addr(), Changes: soak.Pick(30, 200), Cycles: soak.Pick(3, 10)})

@@ -27,7 +27,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var update = flag.Bool("update", false, "write the tables into docs/performance.md")
+var update = flag.Bool("update", false, "write the tables into README.md")
 
 func TestMain(m *testing.M) {
 	leakcheck.Main(m)
@@ -176,7 +176,7 @@ var (
 // maxWritesPerSecond is the limit of writes per second for which the test requests the advised delay.
 const maxWritesPerSecond = 200
 
-const docPath = "../../../docs/performance.md"
+const docPath = "README.md"
 
 // TestRegistryLoadMatchesDocs compares the table of the documentation with the simulation, and checks that the delay
 // of registry.AdviseJitter keeps its limit. The sample covers two rows of the table.
@@ -202,7 +202,7 @@ func TestRegistryLoadMatchesDocs(t *testing.T) {
 			row := formatRow(e, jitters[i], l)
 			table = append(table, row)
 			if is, ok := rows[rowKey(row)]; !*update && (!ok || !areRowsSimilar(is, row)) {
-				t.Errorf("docs/performance.md has %q, want about %q (BLUEGREEN_SOAK=1 go test ./internal/test/regload -update)", is, row)
+				t.Errorf("README.md has %q, want about %q (BLUEGREEN_SOAK=1 go test ./internal/test/regload -update)", is, row)
 			}
 		}
 	}
@@ -268,7 +268,7 @@ func TestJitterAdviceMatchesDocs(t *testing.T) {
 	if *update {
 		writeTable(t, "advice", nil, table)
 	} else if text := readTable(t, "advice"); text != strings.Join(table, "\n") {
-		t.Errorf("docs/performance.md has\n%s\nwant\n%s", text, strings.Join(table, "\n"))
+		t.Errorf("README.md has\n%s\nwant\n%s", text, strings.Join(table, "\n"))
 	}
 }
 
