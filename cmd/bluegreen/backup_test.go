@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
@@ -135,4 +137,29 @@ func testMoveToAnotherNacos(t *testing.T) {
 	if again := must(to, "restore "+file); strings.Contains(again, "from the") || strings.Contains(got, "application.yaml") {
 		t.Errorf("got %s and then %s, want only our documents, written once", got, again)
 	}
+}
+
+// reconnectingBackend has no reports until a time.
+type reconnectingBackend struct {
+	*store.Memory
+	until time.Time
+}
+
+func (b reconnectingBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
+	if time.Now().Before(b.until) {
+		return nil, nil
+	}
+	return b.Memory.Agents(ctx)
+}
+
+func TestRepairWaitsForProcessesThatReconnect(t *testing.T) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		d.mustRun("channel create checkout --services order,payment")
+		d.mustRun("activate checkout")
+		d.deleteAllDocuments()
+		doc, err := store.New(reconnectingBackend{d.backend, time.Now().Add(30 * time.Second)}).Repair(t.Context(), "checkout")
+		if err != nil || !doc.IsActive() {
+			t.Errorf("got %+v, %v; want the active channel", doc.Channel, err)
+		}
+	})
 }

@@ -97,6 +97,9 @@ func awaitCopies(ctx context.Context, s *storage.Client, backup map[string]strin
 			return in, err
 		}
 		missing := in.MissingCopies()
+		if len(backup) == 0 && in.StoredDocuments[sdk.IndexDataID] == "" && len(reports) == 0 {
+			missing = []string{sdk.IndexDataID} // Nacos is empty, and the processes may not have reconnected yet
+		}
 		if len(missing) == 0 || in.IsForced || time.Now().After(deadline) {
 			others, err := loadAll(ctx, s, slices.Collect(maps.Keys(backup)))
 			maps.Copy(in.StoredDocuments, others)
