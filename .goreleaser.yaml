@@ -28,10 +28,11 @@ archives:
     wrap_in_directory: true
     files:
       - LICENSE
-      - README*.md
-      - CHANGELOG.md
+      - "*.md"
       - docs
-      - deploy/helm
+      - deploy
+      - examples/frameworks/*/main.go
+      - examples/pipeline
       - examples/systemd
       - examples/tutorial/*.sh
       - examples/tutorial/v?.yaml

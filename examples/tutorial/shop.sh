@@ -52,6 +52,7 @@ start() { # start PROGRAM
 	done
 	spawn gateway run/shop gateway
 	await gateway customers
+	sleep 5 # the first reports come with a random delay
 	echo "the shop runs v1"
 }
 

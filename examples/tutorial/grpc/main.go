@@ -32,9 +32,9 @@ func runGateway(address *net.TCPAddr) error {
 }
 
 func runOrder(address *net.TCPAddr) error {
-	credentials := grpc.WithTransportCredentials(insecure.NewCredentials())
 	// snippet: tutorial order
 	app := bluegreen.MustStart("order")
+	credentials := grpc.WithTransportCredentials(insecure.NewCredentials())
 	stock, err := bggrpc.NewClient(app, "nacos:///stock.grpc", credentials) // in place of grpc.NewClient
 	if err != nil {
 		return err
