@@ -157,6 +157,9 @@ func WaitsForMessage(p *plan.Plan, s plan.Step) message.Message {
 		if p.Deploy.Warm > 0 {
 			return textUntilWarmedUp.New(p.Deploy.Warm)
 		}
+		if p.IsConfigOnly() {
+			return textUntilReloaded.New()
+		}
 		return textUntilRestarted.New()
 	case plan.Person:
 		if !s.Manual {

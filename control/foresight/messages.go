@@ -74,6 +74,7 @@ var (
 	textUntilMessagesArrived    = message.Declare("until.messages-arrived", "in-flight messages have had %s to arrive")
 	textUntilQuietPeriod        = message.Declare("until.quiet", "no request starts for %s")
 	textUntilDefaultQuietPeriod = message.Declare("until.quiet-if-unreported", "no request starts for %s, if some callers do not report")
+	textUntilReloaded           = message.Declare("until.reloaded", "all readers have reloaded the configuration")
 	textUntilRestarted          = message.Declare("until.restarted", "all processes have restarted")
 	textUntilWarmedUp           = message.Declare("until.warm", "all processes have restarted and have run for %s")
 	textUntilDeployed           = message.Declare("until.deployed", "an operator has deployed %s")

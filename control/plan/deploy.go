@@ -7,7 +7,7 @@ import (
 )
 
 // Deploy configures how new code gets to a drained colour. Exactly one of Command, URL, Manual and
-// Controller is set.
+// Controller is set, unless the plan changes only configuration.
 type Deploy struct {
 	// Command is a shell command. It gets its parameters in the environment variables
 	// BLUE_GREEN_CHANNEL, _RELEASE, _RELEASE_STAGE, _COLOR, _SERVICES (separated by spaces),

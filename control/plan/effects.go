@@ -25,6 +25,9 @@ func (p *Plan) Effects() []Effect {
 	for i := range p.Notify {
 		all = append(all, p.Notify[i].sideEffects(fmt.Sprintf("notify[%d]", i))...)
 	}
+	if len(p.Config) > 0 {
+		all = append(all, Effect{Field: "config"})
+	}
 	if len(p.Stages) > 0 {
 		all = append(all, Effect{Field: "stages"})
 	}

@@ -37,6 +37,7 @@ func (p *Plan) applyDefaults() {
 	if p.Deploy.Timeout == 0 {
 		p.Deploy.Timeout = DefaultDeployTimeout
 	}
+	p.resolveConfigTypes()
 	p.addFullLoadHold()
 	p.Ramp.Hold, p.Ramp.MaxHold = resolveAutoHold(p.Ramp.Hold, p.Ramp.MaxHold)
 	p.Verify.Hold, p.Verify.MaxHold = resolveAutoHold(p.Verify.Hold, p.Verify.MaxHold)

@@ -26,6 +26,8 @@ type Plan struct {
 	// "service/colour". The default is 1. For a deployment, the default is the number of processes
 	// in the certificate.
 	Replicas map[string]int `yaml:"replicas,omitempty" json:"replicas,omitempty"`
+	// Config lists the configuration documents that get new content. With it, Deploy needs no method.
+	Config []Config `yaml:"config,omitempty" json:"config,omitempty"`
 
 	Drain   Ramp   `yaml:"drain,omitempty" json:"drain"`
 	Deploy  Deploy `yaml:"deploy" json:"deploy"`

@@ -24,6 +24,7 @@ type Stage struct {
 
 	Channel  string         `yaml:"channel,omitempty" json:"channel,omitempty" input:"name"`
 	Replicas map[string]int `yaml:"replicas,omitempty" json:"replicas,omitempty"`
+	Config   []Config       `yaml:"config,omitempty" json:"config,omitempty"`
 	Drain    *Ramp          `yaml:"drain,omitempty" json:"drain,omitempty"`
 	Deploy   *Deploy        `yaml:"deploy,omitempty" json:"deploy,omitempty"`
 	Ramp     *Ramp          `yaml:"ramp,omitempty" json:"ramp,omitempty"`
@@ -92,6 +93,9 @@ func (p *Plan) mergeStage(s *Stage) *Plan {
 	if s.Gates != nil {
 		q.Gates = slices.Clone(s.Gates)
 	}
+	if s.Config != nil {
+		q.Config = s.Config
+	}
 	if s.Notify != nil {
 		q.Notify = s.Notify
 	}
@@ -115,7 +119,7 @@ func overrideIfSet[T any](what, with *T) {
 // overridesField reports whether the stage sets the field of a plan.
 func (s *Stage) overridesField(field string) bool {
 	return map[string]bool{
-		"channel": s.Channel != "", "replicas": s.Replicas != nil, "drain": s.Drain != nil, "deploy": s.Deploy != nil, "ramp": s.Ramp != nil,
+		"channel": s.Channel != "", "replicas": s.Replicas != nil, "config": s.Config != nil, "drain": s.Drain != nil, "deploy": s.Deploy != nil, "ramp": s.Ramp != nil,
 		"verify": s.Verify != nil, "balance": s.Balance != nil, "gates": s.Gates != nil, "jitter": s.Jitter != nil, "waits": s.Waits != nil, "caps": s.Caps != nil, "notify": s.Notify != nil,
 	}[field]
 }

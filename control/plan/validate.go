@@ -41,7 +41,7 @@ func (p *Plan) Validate() error {
 	p.Drain.validate(&v, "drain", true, 100*unitsPerPercent)
 	p.Ramp.validate(&v, "ramp", false, 100*unitsPerPercent)
 	p.Balance.validate(&v, "balance", false, 50*unitsPerPercent)
-	p.Deploy.validate(&v)
+	p.validateDeployment(&v)
 	p.validateServices(&v)
 	p.validateHoldTimes(&v)
 	p.validateStartRate(&v)

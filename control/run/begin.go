@@ -100,6 +100,9 @@ func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*Record
 	if err := r.recordDownServices(ctx, b); err != nil {
 		return nil, err
 	}
+	if err := r.storeConfig(ctx, b); err != nil {
+		return nil, err
+	}
 	if err := rec.checkSize(); err != nil {
 		return nil, err
 	}

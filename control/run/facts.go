@@ -26,6 +26,8 @@ type Facts struct {
 	Differences []store.Difference `yaml:"differences,omitempty" json:"differences,omitempty"`
 	// DeadLetters counts the messages that have failed for the last time during the release.
 	DeadLetters []DeadLetters `yaml:"deadLetters,omitempty" json:"deadLetters,omitempty"`
+	// Config lists the configuration documents of the release.
+	Config []ConfigChange `yaml:"config,omitempty" json:"config,omitempty"`
 	// Drains lists the last 20 certificates.
 	Drains []Drain `yaml:"drains,omitempty" json:"drains,omitempty"`
 }

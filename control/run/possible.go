@@ -105,6 +105,7 @@ func (r *Runner) prepareInput(ctx context.Context, rec *Record, in Input) error 
 			return err
 		}
 		rec.chooseRollback(st)
+		return r.prepareConfigRollback(ctx, rec)
 	}
 	return nil
 }

@@ -213,6 +213,9 @@ func (r *Record) setPlan(p *plan.Plan) {
 // apiVersion returns the apiVersion of the record. While the steps are not those of the plan's text, it
 // is one that earlier runners refuse: they would execute the wrong steps.
 func (r *Record) apiVersion() string {
+	if r.needsConfigSupport() && !r.State.Over() {
+		return sdk.APIVersion + ".3"
+	}
 	if (r.State.Reversed || r.BeginsWith != sdk.Neutral) && !r.State.Over() {
 		return sdk.APIVersion + ".2"
 	}
@@ -253,7 +256,7 @@ func (r *Record) render() (string, error) {
 		case len(r.Log) > 1:
 			r.Log = r.Log[len(r.Log)/4+1:]
 		case r.Facts.Before != nil || r.Facts.After != nil || r.Facts.Drains != nil:
-			r.Facts = Facts{Down: r.Facts.Down}
+			r.Facts = Facts{Down: r.Facts.Down, Config: r.Facts.Config}
 		default:
 			return text, err
 		}

@@ -1,10 +1,13 @@
 package run
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -18,6 +21,10 @@ type storedRecord struct {
 
 func (r *Record) toStored() *storedRecord {
 	s := &storedRecord{Record: *r}
+	if r.needsConfigSupport() {
+		s.Plan, s.WrittenPlan = r.placeholderPlan(), r.Plan
+		return s
+	}
 	var root yaml.Node
 	const maxCopiedBytes = 16 << 10 // a larger plan needs the space itself
 	if len(r.Plan) <= maxCopiedBytes && yaml.Unmarshal([]byte(r.Plan), &root) == nil && removeNewerFields(&root) {
@@ -53,4 +60,45 @@ func removeStartRate(n *yaml.Node) (found bool) {
 		found = removeStartRate(n.Content[i]) || found
 	}
 	return found
+}
+
+// needsConfigSupport reports whether version 0.2.0 cannot read the plan, or would ignore pins.
+func (r *Record) needsConfigSupport() bool {
+	if r.hasConfig() || len(r.plan.Config) > 0 {
+		return true
+	}
+	if r.Stage == "" {
+		return false
+	}
+	whole, err := plan.Parse(r.Plan)
+	return err == nil && (whole.Config != nil || slices.ContainsFunc(whole.Stages, func(s plan.Stage) bool { return s.Config != nil }))
+}
+
+// placeholderPlan returns a plan with the same steps that version 0.2.0 can read, so that it can begin the
+// next release. The plan has another release name than the channel. So that version refuses a rollback,
+// which would restore the code without the configuration.
+func (r *Record) placeholderPlan() string {
+	p := r.plan
+	var text strings.Builder
+	fmt.Fprintf(&text, "apiVersion: %s\nchannel: %q\nrelease: %.50s.needs-0.3.0\nfirst: %s\n", sdk.APIVersion, p.Channel, p.Release, p.First)
+	if p.Deploy.Manual {
+		text.WriteString("deploy: {manual: true}\n")
+	} else {
+		text.WriteString("deploy: {command: exit 1}\n")
+	}
+	for _, ramp := range []struct {
+		field string
+		steps plan.Percents
+	}{{"drain", p.Drain.Steps}, {"ramp", p.Ramp.Steps}, {"balance", p.Balance.Steps}} {
+		if len(ramp.steps) > 0 {
+			fmt.Fprintf(&text, "%s:\n  steps:\n", ramp.field)
+		}
+		for _, share := range ramp.steps {
+			fmt.Fprintf(&text, "    - %s\n", share)
+		}
+	}
+	if r.Stage != "" {
+		fmt.Fprintf(&text, "stages: [{name: %q}]\n", r.Stage)
+	}
+	return text.String()
 }

@@ -31,6 +31,9 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, erro
 	if err := checkReplacement(b); err != nil {
 		return nil, err
 	}
+	if _, err := r.prepareConfig(ctx, b.record); err != nil { // before anything is aborted
+		return nil, err
+	}
 	if b.previousRelease.State.Status != Aborted && !b.previousRelease.hasPassedVerification() {
 		if _, err := r.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release()); err != nil {
 			return nil, err
@@ -71,6 +74,9 @@ func checkReplacement(b pendingRelease) error {
 	}
 	if p.Release == last.Release() {
 		return fmt.Errorf("channel %s: %w: %s; give the new plan another name in the field release", p.Channel, ErrRuns, last.Release())
+	}
+	if p.IsConfigOnly() && !last.plan.IsConfigOnly() && last.State.Deployed {
+		return fmt.Errorf("plan: release %s has deployed code, and a plan without deploy cannot take that back; add deploy, or roll the release back", last.Release())
 	}
 	for _, service := range last.addedOrRemovedServices() {
 		isEverywhere := b.channelDoc.HasOn(service, sdk.Blue) && b.channelDoc.HasOn(service, sdk.Green)

@@ -100,7 +100,7 @@ func (r *Record) recordDownAtRollback(st *store.Status) {
 		other := serviceVersions(st, color.Other())
 		for _, service := range r.servicesWithoutProcess(st, color) {
 			_, runsElsewhere := other[service]
-			isUnrelated := !r.State.Deployed || !r.deploysService(service) && !runsElsewhere
+			isUnrelated := !r.State.Deployed || !r.changesService(service) && !runsElsewhere
 			if isUnrelated || r.staysDown(service, r.Code.Of(color).Runs) {
 				down[service] = r.Facts.Before[service]
 			}

@@ -85,6 +85,9 @@ func (p *RollbackPreview) addActions(rec *Record, ch *sdk.Channel) (deploys bool
 			}
 			p.Actions = append(p.Actions, fmt.Sprintf("shift all traffic to %s, which %s", withdrawn.Other(), code))
 		case step.Kind == plan.DeployTo:
+			if names := rec.describeConfig(); names != "" {
+				p.Actions = append(p.Actions, fmt.Sprintf("take the new content of %s back on %s", names, step.Color))
+			}
 			for _, d := range rec.deployments(ch, step.Color) {
 				p.Actions, deploys = append(p.Actions, describeRestore(d)), true
 			}

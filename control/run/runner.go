@@ -43,6 +43,8 @@ type Runner struct {
 	expectedRevision int64
 	failsFast        bool   // see [WithFailFast]
 	id               string // of the heartbeats, in [Runner.Run]
+	configNamespace  string // see [WithConfigFiles]
+	configFiles      map[string]string
 	claimCache       *localClaimCache
 	retests          retestSchedule // of the copy that runs a release
 	fallbacks        int            // of that copy, for the deployed code
@@ -254,7 +256,7 @@ func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then I
 	inner, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	done := make(chan error, 1)
-	go func() { done <- f(inner, rec) }()
+	go func() { done <- r.withEditChecks(f)(inner, rec) }()
 	ended := false
 	for {
 		select {
@@ -270,10 +272,12 @@ func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then I
 			case errors.Is(err, ErrIllegal) && rec.State.Status == Aborting:
 				return inputAbortTooLate, err.Error(), nil
 			case errors.Is(err, errNeedsDecision):
-				return inputAsk, err.Error(), nil
+				return inputAsk, rec.withConfigNames(err.Error()), nil
+			case errors.Is(err, errConfigEdited):
+				return GateBad, err.Error(), nil
 			case err != nil:
 				if g, isGate := errors.AsType[*GateError](err); isGate && !g.Harmless {
-					return GateBad, err.Error(), nil
+					return GateBad, rec.withConfigNames(err.Error()), nil
 				}
 				return Fail, err.Error(), nil
 			}

@@ -80,7 +80,9 @@ func (r *Runner) runOperation(ctx context.Context, rec *Record, step plan.Step, 
 	}
 	switch step.Kind {
 	case plan.Activate:
-		err = r.activate(ctx, s, rec)
+		if err = r.activate(ctx, s, rec); err == nil {
+			err = r.awaitConfigMayBegin(ctx, rec)
+		}
 	case plan.Share:
 		if doc.Share == step.Share {
 			_, err = s.WaitConverged(ctx, channel, 0)
@@ -96,7 +98,9 @@ func (r *Runner) runOperation(ctx context.Context, rec *Record, step plan.Step, 
 		want.IsUnchanged = !rec.State.Deployed
 		_, err = s.OpenDeployed(ctx, channel, step.Color, want)
 	case plan.Person:
-		err = s.WaitFaultless(ctx, channel)
+		if err = s.WaitFaultless(ctx, channel); err == nil && step.Phase != plan.Verifying {
+			err = r.deployConfig(ctx, rec, doc) // before the operator starts new processes
+		}
 	case plan.Withdraw:
 		_, err = s.Abort(ctx, channel, step.Color, false)
 	case plan.DeployTo:
@@ -109,7 +113,7 @@ func (r *Runner) runOperation(ctx context.Context, rec *Record, step plan.Step, 
 				return err
 			}
 		}
-		_, err = s.Finish(ctx, channel)
+		err = r.finish(ctx, s, rec)
 	}
 	return err
 }
@@ -134,6 +138,9 @@ func (r *Runner) activate(ctx context.Context, s *store.Store, rec *Record) erro
 	}
 	if rec.State.Rollback {
 		release.ID += "-rollback"
+	}
+	if err := r.prepareConfigActivation(ctx, rec, release.ID); err != nil {
+		return err
 	}
 	if _, err := s.Reactivate(ctx, rec.Channel, release); err != nil {
 		return err
@@ -178,6 +185,9 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 	if doc.Stage.Of(step.Color) != sdk.Out {
 		return fmt.Errorf("%s is %s: %w", step.Color, doc.Stage.Of(step.Color), store.ErrNotDrained)
 	}
+	if err := r.deployConfig(ctx, rec, doc); err != nil {
+		return err
+	}
 	calls, startedAfter := rec.deployments(doc, step.Color), time.Now()
 	if rec.Since.Before(startedAfter) { // another machine's clock may be ahead
 		startedAfter = rec.Since
@@ -211,5 +221,5 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 			return err
 		}
 	}
-	return nil
+	return rec.awaitConfigDeployed(ctx, s)
 }

@@ -15,12 +15,12 @@ func (r *Record) addedOrRemovedServices() []string { return slices.Concat(r.plan
 // deploysService reports whether the plan changes the code of a service.
 func (r *Record) deploysService(service string) bool {
 	named := r.plan.Deploy.Services
-	return len(named) == 0 || slices.Contains(named, service) || slices.Contains(r.addedOrRemovedServices(), service)
+	return len(named) == 0 && !r.plan.IsConfigOnly() || slices.Contains(named, service) || slices.Contains(r.addedOrRemovedServices(), service)
 }
 
 // deployedServices returns the services that the plan deploys, and that the old and the new code both have.
 func (r *Record) deployedServices(ch *sdk.Channel) []string {
-	if named := r.plan.Deploy.Services; len(named) > 0 {
+	if named := r.plan.Deploy.Services; len(named) > 0 || r.plan.IsConfigOnly() {
 		return excludeStrings(named, r.addedOrRemovedServices())
 	}
 	return excludeStrings(ch.Services, r.addedOrRemovedServices())
@@ -29,6 +29,9 @@ func (r *Record) deployedServices(ch *sdk.Channel) []string {
 // deployments returns the calls of the deployer that give a colour the code that it should run: at
 // most one that restores old code, and then at most one that installs new code.
 func (r *Record) deployments(ch *sdk.Channel, color sdk.Color) []Deployment {
+	if r.plan.IsConfigOnly() {
+		return nil
+	}
 	code := r.Code.Of(color)
 	install := Deployment{Channel: r.Channel, Release: r.plan.Release, Color: color, Stage: r.Stage, Fence: r.Revision}
 	restore := install

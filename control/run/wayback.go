@@ -70,7 +70,7 @@ func (r *Record) reportsOldCode(p store.Process) bool {
 func (r *Record) recordUntouchedColor(st *store.Status) {
 	second := r.First().Other()
 	isTouched := st.Unreadable != "" || slices.ContainsFunc(st.Processes, func(p store.Process) bool { return p.Color == second && !r.reportsOldCode(p) })
-	if r.plan.Deploy.Controller != nil || r.plan.Deploy.Manual && !isTouched {
+	if r.plan.Deploy.Controller != nil || r.plan.IsConfigOnly() || r.plan.Deploy.Manual && !isTouched {
 		r.Code = r.Code.With(second, ColorCode{Runs: OldCode, Wants: OldCode})
 	}
 }
@@ -99,5 +99,8 @@ func (r *Runner) stopRedeployment(ctx context.Context, rec *Record) error {
 	if err := r.awaitDeploymentEnded(ctx, rec.Channel); err != nil {
 		return err
 	}
-	return r.checkAbortPossible(ctx, rec)
+	if err := r.checkAbortPossible(ctx, rec); err != nil {
+		return err
+	}
+	return r.revertRedeployedConfig(ctx, rec)
 }

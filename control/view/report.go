@@ -56,6 +56,7 @@ func (r *Report) Markdown() string {
 		}
 	}
 	m.writeTable("Versions", []string{"service", "before", "after"}, r.versionRows())
+	m.writeTable("Configuration", []string{"document", "hash before", "hash after", "reloaded by", "restarted", "at once at the end"}, r.configRows())
 	var differences, log, overrides, drains, times [][]string
 	for _, d := range r.Differences {
 		differences = append(differences, []string{d.Service, d.Change, d.Kind + " " + d.Name, d.Old, d.New})
@@ -96,6 +97,15 @@ func (r *Report) versionRows() (rows [][]string) {
 	slices.Sort(services)
 	for _, service := range slices.Compact(services) {
 		rows = append(rows, []string{service, version(r.Before, service), version(r.After, service)})
+	}
+	return rows
+}
+
+func (r *Report) configRows() (rows [][]string) {
+	for _, c := range r.Config {
+		if c.After != "" {
+			rows = append(rows, []string{c.String(), c.Before, c.After, strings.Join(c.Reload, ", "), strings.Join(c.Restart, ", "), strings.Join(c.AtEnd, ", ")})
+		}
 	}
 	return rows
 }

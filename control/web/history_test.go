@@ -60,3 +60,15 @@ func TestPanelListsDifferencesOfNewCode(t *testing.T) {
 		}
 	}
 }
+
+func TestPanelListsChangedConfiguration(t *testing.T) {
+	e := newTestPanel(t)
+	e.memory.Put(run.Prefix+"checkout", `apiVersion: bluegreen/v1.3
+channel: checkout
+state: {status: paused, was: running}
+plan: "{apiVersion: bluegreen/v1, channel: checkout, release: c1, first: blue, config: [{dataId: a.yaml, file: a.yaml}]}"
+facts: {config: [{namespace: public, group: SHOP, dataId: a.yaml, before: aa, after: bb, reload: [order]}]}
+`)
+	e.awaitPoll()
+	wantContains(t, e.browser().get("/channels/checkout"), "<strong>order</strong> changes configuration <code>public/SHOP/a.yaml</code>", "aa → bb")
+}

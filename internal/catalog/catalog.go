@@ -21,6 +21,8 @@ const (
 	Certificate = "bluegreen.certificate."
 	Runners     = "bluegreen.runners."
 	Goodbye     = "bluegreen.goodbye."
+	Pins        = "bluegreen.pins."
+	Capacity    = "bluegreen.capacity."
 	SelfTest    = "bluegreen.selftest"
 	Turn        = "turn." // + the ID of the document whose writers take turns
 )
@@ -61,6 +63,7 @@ var kinds = []Kind{
 	{ID: Index, Validity: UntilReplaced, IsFollowed: true, IsRecoverable: true},
 	{ID: Channel, Validity: UntilReplaced, IsFollowed: true, IsRecoverable: true},
 	{ID: Migrations, Validity: UntilReplaced, IsFollowed: true, IsRecoverable: true},
+	{ID: Pins, Validity: UntilReplaced, IsFollowed: true, IsRecoverable: true},
 	{ID: List, Validity: UntilReplaced, IsFollowed: true},
 	{ID: VersionSet, Validity: UntilReplaced, IsFollowed: true},
 	{ID: VersionSets, Validity: UntilReplaced},
@@ -72,6 +75,7 @@ var kinds = []Kind{
 	{ID: Roster, Validity: UntilChannelChanges},
 	{ID: Certificate, Validity: UntilChannelChanges, hasColorSuffix: true},
 	{ID: Runners, Validity: Transient},
+	{ID: Capacity, Validity: Transient},
 	{ID: Goodbye, Validity: Transient},
 	{ID: SelfTest, Validity: Transient},
 	{ID: Turn, Validity: Transient},

@@ -52,6 +52,9 @@ type Nacos struct {
 	embedded         embeddedCluster
 	storage          *attempt.Lazy[*naming.Storage]
 	probe            *nacosprobe.Prober
+	configGroups     configGroups
+	parent           *Nacos // not nil in a result of ConfigGroup
+	documentType     string // of published documents
 
 	hasReadLag atomic.Bool // a read after a publish has returned the previous document
 }
@@ -87,7 +90,7 @@ func Open(cfg Config) (*Nacos, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &Nacos{cfg: cfg, dir: dir, selfTestResult: newSelfTestState(), probe: probe, servers: servers}
+	n := &Nacos{cfg: cfg, dir: dir, selfTestResult: newSelfTestState(), probe: probe, servers: servers, documentType: "yaml"}
 	n.members = n.newMembers(servers)
 	n.configClient = &attempt.Lazy[config_client.IConfigClient]{
 		Open: n.openConfig, Close: func(c config_client.IConfigClient) { naming.CloseConfig(c) }, ClosedErr: ErrClosed,
@@ -164,7 +167,7 @@ func isTransient(err error) bool {
 func (n *Nacos) Close(ctx context.Context) error {
 	n.watchers.close()
 	n.probe.Close()
-	err := errors.Join(n.reporter.Close(ctx), n.configClient.Shutdown(ctx), n.reportReader.Shutdown(ctx), n.storage.Shutdown(ctx), n.members.close(ctx))
+	err := errors.Join(n.reporter.Close(ctx), n.configClient.Shutdown(ctx), n.reportReader.Shutdown(ctx), n.storage.Shutdown(ctx), n.members.close(ctx), n.configGroups.close(ctx))
 	if err != nil {
 		err = fmt.Errorf("nacos: failed to close the connection: %w", err)
 	}

@@ -214,7 +214,7 @@ func (n *Nacos) put(ctx context.Context, dataID, content, sum string) error {
 	}
 	ok, err := attempt.Run(ctx, func() (bool, error) {
 		return client.PublishConfig(vo.ConfigParam{
-			DataId: dataID, Group: n.cfg.Group, Content: content, CasMd5: sum, Type: "yaml",
+			DataId: dataID, Group: n.cfg.Group, Content: content, CasMd5: sum, Type: n.documentType,
 		})
 	})
 	if err == nil && !ok {

@@ -36,6 +36,9 @@ func newSelfTestState() selfTestState {
 // correct comparison must succeed, and a wrong one must fail. It returns [ErrNoCAS] if the server
 // ignores the comparison. After a success, further calls return immediately.
 func (n *Nacos) SelfTest(ctx context.Context) error {
+	if n.parent != nil {
+		return n.selfTestInParent(ctx)
+	}
 	select {
 	case <-n.selfTestResult.passed:
 		return nil

@@ -16,7 +16,7 @@ var (
 )
 
 // productPackages lists the packages that are linked into services or into the operator's programs.
-var productPackages = []string{"/", "/bggrpc", "/bghttp", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
+var productPackages = []string{"/", "/bgconfig", "/bggrpc", "/bghttp", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
 
 // coreSDKPackages lists the packages of sdk that work without a server.
 var coreSDKPackages = []string{"/sdk$", "/sdk/condition", "/sdk/health", "/sdk/line"}
@@ -80,6 +80,11 @@ var importRules = []importRule{
 		name: "bghttp knows registry, and no other adapter", packages: []string{"/bghttp"}, allowedDeps: []string{"/sdk", "/tracing", "/registry"},
 		reason:           "adapters are chosen one by one",
 		violatingExample: pkg{path: "/bghttp", deps: []string{"/sdk", "/rpc"}},
+	},
+	{
+		name: "bgconfig knows sdk only", packages: []string{"/bgconfig"}, allowedDeps: []string{"/sdk"},
+		reason:           "adapters are chosen one by one",
+		violatingExample: pkg{path: "/bgconfig", deps: []string{"/sdk", "/registry"}},
 	},
 	{
 		name: "job never knows another adapter", packages: []string{"/job"}, allowedDeps: []string{"/sdk", "/tracing"},

@@ -16,7 +16,7 @@ var storeLayers = [][]string{
 	{"hooks"},
 	{"storage"},
 	{"operation", "lists", "backup"},
-	{"drain", "processes", "edit", "lanes"},
+	{"drain", "processes", "edit", "lanes", "configs"},
 	{"precondition", "deployment", "inspect"},
 	{"release"},
 }

@@ -76,6 +76,7 @@ func FindFaults(s *storage.Client, r *roster.Roster, ch *sdk.Channel, colors ...
 		blockers = append(blockers, fleet.SortBlockers(r.DownServiceBlockers(ch, c, s.Settings.RequiredProcesses))...)
 		if !s.Settings.AllowMixedVersions {
 			blockers = append(blockers, fleet.SortBlockers(r.WrongVersionBlockers(ch, c))...)
+			blockers = append(blockers, fleet.SortBlockers(r.WrongConfigBlockers(ch, c))...)
 		}
 	}
 	return blockers

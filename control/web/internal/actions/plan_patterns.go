@@ -33,7 +33,7 @@ var rampByPreset = map[planPreset]string{
 // offeredPresets returns the patterns that the panel offers for the channel, with the default first.
 func offeredPresets(last *run.Record) []planPreset {
 	all := []planPreset{presetDefault, presetCareful, presetQuick, presetManualSteps}
-	if last != nil && last.Stage == "" && releaseFieldRegexp.MatchString(last.Plan) {
+	if last != nil && last.Stage == "" && len(last.ParsedPlan().Config) == 0 && releaseFieldRegexp.MatchString(last.Plan) {
 		return append([]planPreset{presetLastPlan}, all...)
 	}
 	return all

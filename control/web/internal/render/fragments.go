@@ -5,6 +5,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/live"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
+	"slices"
+	"strings"
 )
 
 // The pages with live updates.
@@ -63,7 +65,7 @@ func (v *Views) renderRelease(k PageKey, c *state.Channel, s *state.Snapshot, op
 		v.renderFragment("abort", now),
 		v.renderFragment("now", now),
 		v.renderFragment("times", v.stepTimes(c.Release)),
-		v.renderFragment("differences", codeDifferences(c)),
+		v.renderFragment("differences", append(configDifferences(c), codeDifferences(c)...)),
 		v.renderFragment("steps", v.newPhaseViews(c.Release)),
 		v.renderFragment("compare", v.newCompareView(c, k.Service)),
 		v.renderFragment("gates", gatesView{newGateViews(c), k.Role >= auth.Admin}),
@@ -80,4 +82,18 @@ func codeDifferences(c *state.Channel) []store.Difference {
 		return nil
 	}
 	return c.Board.Differences
+}
+
+// configDifferences returns the documents that the running release changes, with their hashes.
+func configDifferences(c *state.Channel) (all []store.Difference) {
+	if c.Release == nil || c.Release.State.Over() {
+		return nil
+	}
+	for _, d := range c.Release.Facts.Config {
+		if d.After != "" {
+			readers := strings.Join(slices.Concat(d.Reload, d.Restart), ", ")
+			all = append(all, store.Difference{Service: readers, Change: "changed", Kind: "config", Name: d.String(), Old: d.Before, New: d.After})
+		}
+	}
+	return all
 }

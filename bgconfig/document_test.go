@@ -1,0 +1,38 @@
+package bgconfig
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func TestOpenedDocumentKeepsItsLastGoodContent(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		open := func(id string) *Document {
+			return processOf(c.clients[sdk.Blue]).follow(appconfig.NewName("", "OTHER", id), existingDocuments{c.nacos.configs})
+		}
+		c.wantError(open("absent.txt").awaitContent(), "does not exist")
+		d := open(dataID)
+		c.must(d.awaitContent())
+		c.must(d.Reload(func(content string) error { return c.check("", "", content) }))
+		var got []string
+		for _, content := range []string{"edited", refusedContent, "", "restored"} {
+			c.nacos.configs.Put(dataID, content)
+			time.Sleep(time.Second)
+			got = append(got, d.Content())
+		}
+		if want := []string{"edited", "edited", "edited", "restored"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestOpenNeedsTheAddressOfNacos(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		_, err := Open(fakeApp{c.clients[sdk.Blue]}, "", dataID)
+		c.wantError(err, "BLUE_GREEN_NACOS_ADDR")
+	})
+}

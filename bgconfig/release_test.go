@@ -1,0 +1,336 @@
+package bgconfig
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
+	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+const rampStep = "share blue=1 green=7"
+
+func TestReleaseReachesOneColorAtATime(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runUntilStep("code on blue")
+		c.wantUsed("", "", "")
+		c.runUntilStep("code on green")
+		c.wantUsed("new", "", "")
+		c.runUntilStep("finish")
+		c.wantUsed("new", "new", "")
+		c.runTo(run.Completed, "")
+		c.nacos.configs.Put(dataID, "edited")
+		c.wantUsed("new edited", "new edited", "new edited")
+
+		c.begin("newer", withConfig)
+		c.runTo(run.Completed, "")
+		if ids, _ := c.nacos.configs.List(c.t.Context()); len(ids) != 3 {
+			t.Errorf("got the documents %q, want the original and two copies", ids)
+		}
+	})
+}
+
+func TestLostPushDoesNotBringTheOldOriginalBack(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.nacos.dropsPushes.Store(true)
+		c.begin("new", withConfig)
+		c.runTo(run.Completed, "")
+		c.wantUsed("new", "new", "")
+	})
+}
+
+func TestEachCodeGetsOnlyItsOwnContent(t *testing.T) {
+	for _, readsOnce := range []bool{false, true} {
+		withCluster(t, func(c *cluster) {
+			c.readsOnce = readsOnce
+			c.begin("new", withConfig+withCode)
+			c.runTo(run.Completed, "")
+			c.rollBack()
+			c.wantUsed("v2:new v1:old", "v2:new v1:old", "new old")
+		})
+	}
+}
+
+func TestManualDeploymentFindsThePin(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig+"deploy: {manual: true}\n")
+		c.runUntilWrite(func(string) bool {
+			rec, _ := c.runner().Get(c.t.Context(), channel)
+			return rec.State.Status == run.Waiting
+		})
+		c.must(c.start(sdk.Blue, "v2"))
+		c.wantUsed("v2:new", "", "")
+	})
+}
+
+// The runner stops after its n-th write. The short form counts only writes of configuration and pins.
+func TestReleaseContinuesOrRollsBackAfterEachWrite(t *testing.T) {
+	for _, fields := range soak.Pick([]string{withConfig}, []string{withConfig, withConfig + withCode}) {
+		for n, hasEnded := 1, false; !hasEnded && !t.Failed(); n++ {
+			for _, want := range []string{"new", "old"} {
+				t.Run(fmt.Sprint(want, n), func(t *testing.T) {
+					withCluster(t, func(c *cluster) {
+						c.begin("new", fields)
+						left := n
+						hasEnded = c.runUntilWrite(func(id string) bool {
+							if id == dataID || id == catalog.Pins+channel || soak.On() && (id == run.Prefix+channel || id == sdk.ChannelDataID(channel)) {
+								left--
+							}
+							return left == 0
+						})
+						if want == "old" {
+							c.rollBack()
+						} else {
+							c.runTo(run.Completed, "")
+						}
+						c.wantEverywhere(want)
+					})
+				})
+			}
+		}
+	}
+}
+
+func TestAbortTakesTheContentFromTheSecondColor(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runUntilStep("code on green")
+		c.runUntilWrite(func(id string) bool { return id == catalog.Pins+channel })
+		c.submit(run.Abort)
+		c.runTo(run.Aborted, "")
+		c.wantUsed("new", "new old", "")
+		c.submit(run.GiveUp)
+		c.runTo(run.GivenUp, "")
+		c.wantUsed("new old", "new old", "")
+	})
+}
+
+func TestRefusalStopsTheReleaseBeforeTraffic(t *testing.T) {
+	for _, content := range []string{refusedContent, panickingContent} {
+		withCluster(t, func(c *cluster) {
+			c.begin(content, withConfig)
+			c.runTo(run.Failed, "has refused the content of public/DEFAULT_GROUP/shop.txt")
+			if doc, _ := c.store.Document(c.t.Context(), channel); doc.Stage.Blue != sdk.Out {
+				t.Errorf("blue is %s, want out", doc.Stage.Blue)
+			}
+			c.rollBack()
+			c.wantUsed("old", "", "")
+		})
+	}
+}
+
+func TestHangingReloadNeedsARestart(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin(hangingContent, withConfig)
+		c.runTo(run.Failed, "hangs in the reload")
+		c.submit(run.Rollback)
+		c.runTo(run.Failed, "restart this process")
+		c.must(c.start(sdk.Blue, "v1"))
+		c.rollBack()
+		c.wantEverywhere("old")
+	})
+}
+
+func TestRollbackRevivesAServiceThatTheContentHasKilled(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runTo(run.Completed, "")
+		for _, color := range sdk.Colors {
+			sdktest.Shutdown(t, c.clients[color])
+		}
+		c.submit(run.Rollback)
+		for _, color := range []sdk.Color{sdk.Green, sdk.Blue} {
+			c.runUntilStep("code on " + color.String())
+			c.runUntilWrite(func(id string) bool { return id == catalog.Pins+channel })
+			c.must(c.start(color, "v1")) // as its supervisor does
+		}
+		c.runTo(run.GivenUp, "")
+		c.wantUsed("new v1:old", "new v1:old", "new old")
+	})
+}
+
+func TestEditIsNeverOverwritten(t *testing.T) {
+	for step, status := range map[string]run.Status{"close blue": run.Failed, rampStep: run.Aborted, "open green": run.Failed, "finish": run.Failed} {
+		t.Run(step, func(t *testing.T) {
+			withCluster(t, func(c *cluster) {
+				c.begin("new", withConfig)
+				c.runUntilStep(step)
+				c.nacos.configs.Put(dataID, "edited")
+				c.runTo(status, "was edited during the release")
+				c.rollBack()
+				c.wantEverywhere("edited")
+			})
+		})
+	}
+}
+
+func TestRollbackOverALaterEditNeedsForce(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runTo(run.Completed, "")
+		c.nacos.configs.Put(dataID, "edited")
+		_, err := c.runner().Submit(c.t.Context(), channel, run.Rollback, "")
+		c.wantError(err, "--force")
+		c.store = c.store.With(store.WithForce(true))
+		c.rollBack()
+		c.wantEverywhere("old")
+	})
+}
+
+func TestReplacement(t *testing.T) {
+	for _, tt := range []struct{ name, step, fields, blue, green, gateway string }{
+		{"content in the ramp", rampStep, withConfig, "new fix", "fix", "fix"},
+		{"code in the ramp", rampStep, withCode, "new v2:old", "v2:old", ""},
+		{"content after the acceptance", "code on green", withConfig, "new fix", "new fix", "new fix"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			withCluster(t, func(c *cluster) {
+				c.begin("new", withConfig)
+				c.runUntilStep(tt.step)
+				c.submit(run.Pause)
+				c.begin("fix", tt.fields)
+				c.runTo(run.Completed, "")
+				c.wantUsed(tt.blue, tt.green, tt.gateway)
+			})
+		})
+	}
+}
+
+func TestPinsEndWithAnAbandonedRelease(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runUntilStep(rampStep)
+		c.must(c.runner().Abandon(c.t.Context(), channel, ""))
+		_, err := c.store.Activate(c.t.Context(), channel, sdk.Release{ID: "next"})
+		c.must(err)
+		c.wantUsed("new old", "", "")
+	})
+}
+
+func TestRestartWithoutNacosKeepsTheColorsContent(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runUntilStep(rampStep)
+		for _, color := range sdk.Colors {
+			sdktest.Shutdown(t, c.clients[color])
+		}
+		c.nacos.SetError(os.ErrDeadlineExceeded)
+		c.nacos.configs.SetError(os.ErrDeadlineExceeded)
+		defer c.nacos.SetError(nil)
+		c.must(errors.Join(c.start(sdk.Blue, "v1"), c.start(sdk.Green, "v1")))
+		c.wantUsed("new v1:new", "v1:old", "")
+		if info, err := os.Stat(filepath.Join(c.dir, "blue")); err != nil || info.Mode().Perm() != 0o600 {
+			t.Errorf("the last-good file: got %v, %v; want the mode 0600", info, err)
+		}
+	})
+}
+
+func TestMissingCopyIsNotReplacedByTheOriginal(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runUntilStep(rampStep)
+		c.nacos.configs.Put(dataID+".bg-checkout-"+appconfig.Hash("new"), "")
+		c.dir = c.t.TempDir()
+		c.wantError(c.start(sdk.Blue, "v1"), "is missing or was edited")
+		time.Sleep(time.Second)
+		c.runTo(run.Failed, "cannot read its colour's content")
+	})
+}
+
+func TestLostPinsAreRestoredFromTheProcesses(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runUntilStep(rampStep)
+		c.nacos.Put(catalog.Pins+channel, "")
+		time.Sleep(time.Minute)
+		_, err := c.store.Restore(c.t.Context(), nil)
+		c.dir = c.t.TempDir()
+		c.must(errors.Join(err, c.start(sdk.Blue, "v1")))
+		c.wantUsed("new v1:new", "", "")
+	})
+}
+
+func TestSuspendedRunnerCannotPin(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.begin("new", withConfig)
+		c.runUntilStep(rampStep)
+		c.wantError(c.store.With(store.WithFence(1)).Configs(channel).Pin(c.t.Context(), sdk.Blue, appconfig.ColorPins{}), "older token")
+	})
+}
+
+func TestReleaseWaitsForTheControllersPods(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.nacos.Put(catalog.Capacity+channel, "controller: shop/checkout")
+		c.begin("new", withConfig+"deploy: {timeout: 20s}\n")
+		c.runTo(run.Failed, "has not given both colours all pods")
+		c.nacos.Put(catalog.Capacity+channel, "{controller: shop/checkout, scaledFor: r"+appconfig.Hash("new")+"}")
+		c.submit(run.Retry)
+		c.runTo(run.Completed, "")
+	})
+}
+
+func TestRefusedPlanWritesNothing(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.readsOnce = true
+		c.must(c.start(sdk.Blue, "v1"))
+		c.nacos.configs.Put("unread.txt", "old")
+		time.Sleep(10 * time.Second)
+		c.nacos.afterWrite = func(id string) { t.Errorf("%s was written", id) }
+		for _, tt := range []struct{ content, fields, want string }{
+			{"new", withConfig, "read by order without a reload"},
+			{"old", withConfig, "nothing to release"},
+			{"", withConfig, "does not have the file"},
+			{"new", "config: [{dataId: absent.txt, file: f}]", "does not exist"},
+			{"new", "config: [{dataId: unread.txt, file: f}]", "no process of channel checkout reads it"},
+			{"new", "config: [{dataId: shop.txt, group: OTHER, file: f}]", "processes read public/DEFAULT_GROUP/shop.txt"},
+			{"new", withCode + "config: [{dataId: shop.txt, file: f}, {dataId: shop.txt, namespace: public, file: f}]", "twice"},
+			{"new", "config: [{dataId: cipher-a.txt, file: f}]", "is encrypted"},
+			{"new", "config: [{dataId: shop, file: f}]", "config[0].type"},
+			{"new", withConfig + "deploy: {services: [order]}", "need one of command"},
+		} {
+			_, err := c.runnerWith(tt.content).Begin(c.t.Context(), planOf("r1", tt.fields))
+			c.wantError(err, tt.want)
+		}
+	})
+}
+
+func TestTwoChannelsCannotReleaseOneDocument(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		_, err := c.store.Create(c.t.Context(), "search", []string{"index"})
+		c.must(err)
+		c.begin("new", withConfig)
+		_, err = c.runnerWith("other").Begin(c.t.Context(), strings.Replace(planOf("r1", withConfig+withCode), channel, "search", 1))
+		c.wantError(err, "of channel checkout changes it too")
+	})
+}
+
+func TestStoredPlanSuitsEarlierVersions(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		rec, err := c.runnerWith("new").BeginStage(c.t.Context(), planOf("r1", withConfig+"stages: [{name: pre, drain: {steps: [25]}}]"), "pre")
+		c.must(err)
+		var stored struct {
+			APIVersion string `yaml:"apiVersion"`
+			Plan       string
+		}
+		text, _ := c.nacos.Load(c.t.Context(), run.Prefix+channel)
+		c.must(yaml.Unmarshal([]byte(text), &stored))
+		p, err := plan.ParseStage(stored.Plan, "pre")
+		if c.must(err); stored.APIVersion == sdk.APIVersion || p.Config != nil || p.Release == "r1" || len(p.Steps()) != len(rec.ParsedPlan().Steps()) {
+			t.Errorf("got %+v; want another apiVersion, and the same steps under another name without config", stored)
+		}
+	})
+}

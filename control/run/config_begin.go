@@ -1,0 +1,200 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// WithConfigFiles gives the runner what it needs to begin a plan with the field config: the namespace
+// of documents that name none, and the content of each file by its name in the plan. The caller checks
+// the syntax of the files. Any runner can continue such a release.
+func WithConfigFiles(namespace string, contents map[string]string) Option {
+	return optionFunc(func(r *Runner) { r.configNamespace, r.configFiles = namespace, contents })
+}
+
+// ErrUnchanged is wrapped by the error for a plan without code whose documents have their new content already.
+var ErrUnchanged = errors.New("nothing to release: the documents already have this content")
+
+// ConfigPreview describes what a plan does to one document.
+type ConfigPreview struct {
+	ConfigChange
+
+	// OldContent and NewContent may contain secrets.
+	OldContent string `json:"-" yaml:"-"`
+	NewContent string `json:"-" yaml:"-"`
+	// Refusal says why the release cannot begin; "" if it can.
+	Refusal string `json:"refusal,omitempty"`
+}
+
+// PreviewConfig returns a preview for each document of a plan. It needs [WithConfigFiles], and changes nothing.
+func (r *Runner) PreviewConfig(ctx context.Context, p *plan.Plan) (all []ConfigPreview, err error) {
+	if len(p.Config) == 0 {
+		return nil, nil
+	}
+	ch, err := r.loadChannel(ctx, p.Channel)
+	if err != nil {
+		return nil, err
+	}
+	reports, err := r.store.ChannelReports(ctx, ch)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range p.Config {
+		v := ConfigPreview{NewContent: r.configFiles[c.File]}
+		v.Name, v.Type = appconfig.NewName(cmp.Or(c.Namespace, r.configNamespace), c.Group, c.DataID), c.Type
+		if v.NewContent == "" {
+			return nil, fmt.Errorf("plan: config: %w: this process does not have the file %s; begin the release with bluegreen apply", ErrIllegal, c.File)
+		}
+		if v.OldContent, err = r.store.Configs(p.Channel).Load(ctx, v.Name); err != nil {
+			return nil, err
+		}
+		v.Before, v.After = appconfig.Hash(v.OldContent), appconfig.Hash(v.NewContent)
+		if v.addReaders(&Record{plan: p}, ch, reports); slices.ContainsFunc(all, func(o ConfigPreview) bool { return o.Name == v.Name }) {
+			v.Refusal = "the plan lists it twice"
+		}
+		all = append(all, v)
+	}
+	return all, nil
+}
+
+// addReaders classifies the services that read the document, and sets the refusal. It does no I/O.
+func (v *ConfigPreview) addReaders(rec *Record, ch *sdk.Channel, reports []sdk.Report) {
+	var unreachable, namesakes []string
+	for i := range reports {
+		id := reports[i].Identity
+		readers, _ := sdk.ReadSections[appconfig.Reader](&reports[i], appconfig.Section) // only the SDK writes this section
+		for _, reader := range readers {
+			switch {
+			case reader.DataID != v.DataID || reports[i].Leaving:
+			case reader.Name != v.Name:
+				namesakes = insertSorted(namesakes, reader.String())
+			case !ch.Has(id.Service) || id.Color == sdk.Neutral:
+				v.AtEnd = insertSorted(v.AtEnd, id.Service)
+			case rec.deploysService(id.Service):
+				v.Restart = insertSorted(v.Restart, id.Service)
+			case reader.CanReload:
+				v.Reload = insertSorted(v.Reload, id.Service)
+			default:
+				unreachable = insertSorted(unreachable, id.Service)
+			}
+		}
+	}
+	hint := ""
+	if len(namesakes) > 0 {
+		hint = "; processes read " + strings.Join(namesakes, ", ")
+	}
+	switch {
+	case v.OldContent == "":
+		v.Refusal = "it does not exist; check the namespace and the group, or create it in Nacos first" + hint
+	case v.Before == v.After:
+	case len(unreachable) > 0:
+		v.Refusal = "it is read by " + strings.Join(unreachable, ", ") + " without a reload; use a plan with deploy that restarts these services"
+	case len(v.Reload) == 0 && rec.plan.IsConfigOnly(): // new code may be the first reader
+		v.Refusal = "no process of channel " + ch.Name + " reads it through package bgconfig" + hint
+	}
+}
+
+func insertSorted(list []string, item string) []string {
+	if i, isListed := slices.BinarySearch(list, item); !isListed {
+		return slices.Insert(list, i, item)
+	}
+	return list
+}
+
+// prepareConfig records the documents that a new release changes, and returns their previews. It writes nothing.
+func (r *Runner) prepareConfig(ctx context.Context, rec *Record) ([]ConfigPreview, error) {
+	all, err := r.PreviewConfig(ctx, rec.plan)
+	if err != nil {
+		return nil, err
+	}
+	rec.Facts.Config = nil
+	var changed []ConfigPreview
+	for _, v := range all {
+		if v.Refusal != "" {
+			return nil, fmt.Errorf("release of document %s: %w: %s", v.Name, ErrIllegal, v.Refusal)
+		}
+		if v.Before != v.After {
+			changed, rec.Facts.Config = append(changed, v), append(rec.Facts.Config, v.ConfigChange)
+		}
+	}
+	return changed, r.checkNoOtherConfigRelease(ctx, rec)
+}
+
+// checkNoOtherConfigRelease returns an error if the release of another channel changes one of the documents.
+func (r *Runner) checkNoOtherConfigRelease(ctx context.Context, rec *Record) error {
+	if !rec.hasConfig() {
+		return nil
+	}
+	ix, err := r.store.Index(ctx)
+	if err != nil {
+		return err
+	}
+	for _, channel := range excludeStrings(slices.Compact(slices.Sorted(maps.Values(ix.Owners))), []string{rec.Channel}) {
+		other, err := loadRecord(ctx, r.store, channel, nil)
+		if err != nil || other.State.Over() {
+			continue // the compare-and-set at the end still protects the document
+		}
+		for _, name := range configNames(other.changedConfig()) {
+			if slices.Contains(configNames(rec.changedConfig()), name) {
+				return fmt.Errorf("document %s: %w: %s of channel %s changes it too; wait until that release is over", name, ErrRuns, other.Release(), channel)
+			}
+		}
+	}
+	return nil
+}
+
+// storeConfig stores the old and the new content of each document of a new release.
+func (r *Runner) storeConfig(ctx context.Context, b pendingRelease) error {
+	rec := b.record
+	inherits := rec.Replaces != nil && b.previousRelease.hasConfig()
+	configs := r.fencedStore(rec).Configs(rec.Channel)
+	if kept := rec.First().Other(); inherits {
+		// The configuration of the serving colour is the old configuration of the new release.
+		if err := r.publishOriginals(ctx, b.previousRelease, b.previousRelease.Code.Of(kept).Wants, kept); err != nil {
+			return err
+		}
+	}
+	changed, err := r.prepareConfig(ctx, rec)
+	if err != nil {
+		return err
+	}
+	if inherits {
+		rec.inheritConfig(b.previousRelease)
+	}
+	if len(changed) == 0 {
+		if rec.plan.IsConfigOnly() && rec.Replaces == nil && rec.Stage == "" { // the next stage needs the release of this one
+			return fmt.Errorf("channel %s: %w", rec.Channel, ErrUnchanged)
+		}
+		return nil
+	}
+	if err := configs.ListCopies(ctx, rec.configCopies()); err != nil {
+		return err
+	}
+	for _, v := range changed {
+		for _, content := range []string{v.OldContent, v.NewContent} {
+			if _, err := configs.WriteCopy(ctx, v.Name, content); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// inheritConfig adds the documents that only a replaced release has changed, so that the next
+// deployment removes their pins.
+func (r *Record) inheritConfig(last *Record) {
+	for _, name := range configNames(last.Facts.Config) {
+		if !slices.Contains(configNames(r.Facts.Config), name) {
+			r.Facts.Config = append(r.Facts.Config, ConfigChange{Name: name})
+		}
+	}
+}

@@ -1,0 +1,133 @@
+// Package configs deploys the configuration documents of applications: it stores their copies, pins
+// them to a colour, and waits for the processes that read them.
+package configs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
+	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Client deploys the configuration of one channel. Its methods are safe for concurrent use.
+type Client struct {
+	storage *storage.Client
+	channel string
+}
+
+// New returns the client of a channel.
+func New(s *storage.Client, channel string) Client { return Client{s, channel} }
+
+// IsForced reports whether the store has the option store.WithForce.
+func (c Client) IsForced() bool { return c.storage.Settings.Force }
+
+// copyType is the type of copies in Nacos.
+const copyType = "text"
+
+// ErrCopyLost means that a copy is missing or has other content.
+var ErrCopyLost = errors.New("the copy is missing or was edited; run bluegreen restore with the last backup")
+
+// group returns the group of a document, and a client that repeats requests to it during an outage.
+func (c Client) group(name appconfig.Name, documentType string) (appconfig.Group, documents.Client, error) {
+	docs := c.storage.Documents()
+	backend, ok := c.storage.Backend.(appconfig.Backend)
+	if !ok {
+		return nil, docs, errors.New("the backend has no configuration documents")
+	}
+	group, err := backend.ConfigGroup(name.Namespace, name.Group, documentType)
+	docs.Backend = group
+	return group, docs, err
+}
+
+// Load returns the content of a document, or "" if it does not exist.
+func (c Client) Load(ctx context.Context, name appconfig.Name) (content string, err error) {
+	_, docs, err := c.group(name, copyType)
+	if err == nil {
+		content, err = docs.Load(ctx, name.DataID)
+	}
+	if err != nil {
+		return "", fmt.Errorf("cannot read document %s: %w", name, err)
+	}
+	return content, nil
+}
+
+// Replace replaces a document if its content is old. Otherwise the error wraps [sdk.ErrConflict].
+func (c Client) Replace(ctx context.Context, name appconfig.Name, documentType, content, old string) error {
+	_, docs, err := c.group(name, documentType)
+	if err == nil {
+		err = docs.Replace(ctx, name.DataID, content, old)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot write document %s: %w", name, err)
+	}
+	return nil
+}
+
+func (c Client) copyName(v appconfig.Version) appconfig.Name {
+	return appconfig.NewName(v.Namespace, v.Group, v.CopyID(c.channel))
+}
+
+// Copy returns the content of a copy. The error may wrap [ErrCopyLost].
+func (c Client) Copy(ctx context.Context, v appconfig.Version) (string, error) {
+	content, err := c.Load(ctx, c.copyName(v))
+	if err == nil && appconfig.Hash(content) != v.Hash {
+		return "", fmt.Errorf("document %s: %w", c.copyName(v), ErrCopyLost)
+	}
+	return content, err
+}
+
+// WriteCopy stores a content of a document as a copy, and reports whether the copy was missing or wrong.
+func (c Client) WriteCopy(ctx context.Context, name appconfig.Name, content string) (isWritten bool, err error) {
+	name = c.copyName(appconfig.Version{Name: name, Hash: appconfig.Hash(content)})
+	stored, err := c.Load(ctx, name)
+	if err != nil || stored == content {
+		return false, err
+	}
+	return true, c.Replace(ctx, name, copyType, content, stored)
+}
+
+// Copies returns the content of all copies of the channel that exist.
+func (c Client) Copies(ctx context.Context) (map[appconfig.Version]string, error) {
+	pins, err := c.loadPins(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := map[appconfig.Version]string{}
+	for _, v := range pins.Copies {
+		if content, err := c.Copy(ctx, v); err == nil {
+			all[v] = content
+		} else if !errors.Is(err, ErrCopyLost) {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// removeCopies deletes the copies that are not in keep, and returns the deleted ones. After an error,
+// the next release tries again.
+func (c Client) removeCopies(ctx context.Context, copies, keep []appconfig.Version) (removed []appconfig.Version) {
+	for _, v := range copies {
+		if slices.Contains(keep, v) {
+			continue
+		}
+		group, _, err := c.group(v.Name, copyType)
+		content := ""
+		if err == nil {
+			content, err = group.Load(ctx, v.CopyID(c.channel))
+		}
+		if content != "" {
+			err = group.Remove(ctx, v.CopyID(c.channel), content)
+		}
+		if err == nil {
+			removed = append(removed, v)
+		} else if !errors.Is(err, sdk.ErrConflict) {
+			c.storage.Settings.Warn(c.channel, fmt.Sprintf("cannot delete the unused copy %s: %v", c.copyName(v), err))
+		}
+	}
+	return removed
+}
