@@ -7,13 +7,14 @@
 #   sh roles.sh viewer   grafana PASSWORD      # bluegreen metrics, get, status
 #
 # NAMESPACE has the rules (default: public), REGISTRY_NAMESPACE the instances (default: the
-# same), GROUP is BLUE_GREEN_NACOS_GROUP (default: BLUE_GREEN).
+# same), GROUP is BLUE_GREEN_NACOS_GROUP (default: BLUE_GREEN). CONFIG_GROUPS lists the groups with
+# released configuration, as GROUP or NAMESPACE:GROUP: services read them, operators write them.
 #
 # The console of Nacos 3 gives rights for whole namespaces only; its API gives them by group
 # and name. `bluegreen registry guard` and `restore` need an administrator of Nacos.
 set -eu
 
-[ $# -eq 3 ] || { sed -n '2,14s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+[ $# -eq 3 ] || { sed -n '2,15s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 kind=$1 user=$2 password=$3
 nacos=${NACOS:-http://127.0.0.1:8848/nacos}
 rules=${NAMESPACE:-public}
@@ -75,3 +76,13 @@ viewer)
 	exit 2
 	;;
 esac
+
+# The right covers the originals and their copies. Viewers get none, because documents have secrets.
+set -f
+for entry in ${CONFIG_GROUPS:-}; do
+	case $entry in *:*) ;; *) entry=$registry:$entry ;; esac
+	case $kind in
+	service) may r "$entry:config/*" ;;
+	operator) may rw "$entry:config/*" ;;
+	esac
+done

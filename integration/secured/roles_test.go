@@ -2,6 +2,7 @@ package secured
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -11,6 +12,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
+	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/coordtest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
@@ -29,7 +31,7 @@ func createNacosUser(t *testing.T, s *nacos.Server, kind, user string) sdknacos.
 	t.Helper()
 	const password = "a pass&word"
 	cmd := exec.CommandContext(t.Context(), "sh", filepath.Join("..", "..", "deploy", "nacos", "roles.sh"), kind, user, password)
-	cmd.Env = append(os.Environ(), "NACOS=http://"+s.Addr()+"/nacos", "NACOS_ADMIN="+nacos.Admin, "NACOS_ADMIN_PASSWORD="+nacos.AdminPassword, "GROUP="+roleTestRulesGroup)
+	cmd.Env = append(os.Environ(), "NACOS=http://"+s.Addr()+"/nacos", "NACOS_ADMIN="+nacos.Admin, "NACOS_ADMIN_PASSWORD="+nacos.AdminPassword, "GROUP="+roleTestRulesGroup, "CONFIG_GROUPS=SHOP")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v\n%s", cmd.Args, err, out)
 	}
@@ -72,6 +74,7 @@ func testRolePermissions(t *testing.T, w *securedServer) {
 		}
 	}
 	t.Run("registry", func(t *testing.T) { testRegistryPermissions(t, service, operator) })
+	t.Run("configuration", func(t *testing.T) { testConfigPermissions(t, desk, process, checks) })
 	t.Run("jobs", func(t *testing.T) { testJobPermissions(t, service, operator) })
 	t.Run("release", func(t *testing.T) {
 		testReleaseWithRolePermissions(t, createNacosUser(t, s, "service", "seat"), operator)
@@ -152,4 +155,33 @@ func openCoordinator(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {
 		}
 	})
 	return c
+}
+
+// testConfigPermissions checks that operators write copies, services read them, and viewers do neither.
+func testConfigPermissions(t *testing.T, operator, service, viewer *sdknacos.Nacos) {
+	group := func(n *sdknacos.Nacos) appconfig.Group {
+		g, err := n.ConfigGroup("", "SHOP", "text")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return g
+	}
+	const id, content = "order.yaml.bg-checkout-0123456789abcdef", "limit: 1"
+	ctx := t.Context()
+	if err := group(operator).Publish(ctx, id, content, ""); err != nil {
+		t.Fatalf("the operator writes a copy: %v", err)
+	}
+	eventually.True(t, "a service reads the copy", func() bool {
+		got, _ := group(service).Load(ctx, id)
+		return got == content
+	})
+	if err := group(service).Publish(ctx, id, "limit: 2", content); !errors.Is(err, sdk.ErrPermanent) {
+		t.Errorf("a service writes the copy: got %v, want a permanent error", err)
+	}
+	if _, err := group(viewer).Load(ctx, id); !errors.Is(err, sdk.ErrPermanent) {
+		t.Errorf("a viewer reads the copy: got %v, want a permanent error", err)
+	}
+	if err := group(operator).Remove(ctx, id, content); err != nil {
+		t.Errorf("the operator deletes the copy: %v", err)
+	}
 }

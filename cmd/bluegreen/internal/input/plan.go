@@ -36,6 +36,8 @@ type Stage struct {
 	Nacos    plan.Nacos
 	IsManual bool   // an operator must start the stage
 	Previous *Stage // the stage that must be completed first; nil for the first stage
+	// ConfigFiles has the content of the files in the field config, after [ReadConfigFiles].
+	ConfigFiles map[string]string
 }
 
 // SelectStages returns the stages of a plan, or only the selected one. A plan without stages counts as

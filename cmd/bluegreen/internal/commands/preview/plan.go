@@ -3,12 +3,14 @@ package preview
 import (
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/configfile"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
@@ -17,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/sources"
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
@@ -26,10 +29,11 @@ const previewTimeout = 5 * time.Second
 
 // previewResult is the result of plan in JSON and YAML.
 type previewResult struct {
-	Plan          *plan.Plan          `json:"plan"`
-	Steps         []plan.Step         `json:"steps"`
-	Forecast      *foresight.Forecast `json:"forecast"`
-	OfflineReason string              `json:"unknown,omitempty"` // why the processes were not read
+	Plan          *plan.Plan           `json:"plan"`
+	Steps         []plan.Step          `json:"steps"`
+	Forecast      *foresight.Forecast  `json:"forecast"`
+	Config        []configfile.Preview `json:"config,omitempty"`
+	OfflineReason string               `json:"unknown,omitempty"` // why the processes were not read
 }
 
 func newPlanCommand(g *session.Globals) *cobra.Command {
@@ -52,9 +56,12 @@ nothing.`,
 			if err != nil {
 				return err
 			}
+			if err := input.ReadConfigFiles(filepath.Dir(args[0]), stages); err != nil {
+				return err
+			}
 			var all []previewResult
 			for _, s := range stages {
-				f, err := previewPlan(cmd.Context(), client.ForStage(s.Nacos), s.Plan, offline)
+				f, err := previewPlan(cmd.Context(), client.ForStage(s.Nacos), s, offline)
 				if err != nil {
 					return err
 				}
@@ -67,7 +74,7 @@ nothing.`,
 				return g.Out.Encode(all)
 			}
 			for _, f := range all {
-				printForecast(g.Out, f.Plan, f.Forecast, f.OfflineReason)
+				printForecast(g.Out, f)
 			}
 			return nil
 		},
@@ -78,7 +85,8 @@ nothing.`,
 }
 
 // previewPlan returns the forecast for a release.
-func previewPlan(ctx context.Context, client *session.Client, p *plan.Plan, offline bool) (previewResult, error) {
+func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage, offline bool) (previewResult, error) {
+	p := stage.Plan
 	e, unknown := foresight.Estate{Now: time.Now()}, "--offline"
 	var risks []foresight.Risk
 	if !offline {
@@ -92,7 +100,14 @@ func previewPlan(ctx context.Context, client *session.Client, p *plan.Plan, offl
 		return previewResult{}, err
 	}
 	f.Risks = append(f.Risks, risks...)
-	return previewResult{p, p.Steps(), f, unknown}, nil
+	result := previewResult{Plan: p, Steps: p.Steps(), Forecast: f, OfflineReason: unknown}
+	if unknown == "" && len(p.Config) > 0 {
+		err = client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) (err error) {
+			result.Config, err = configfile.NewPreviews(ctx, run.NewRunner(s, client.ConfigFilesOption(stage.ConfigFiles)), p)
+			return err
+		})
+	}
+	return result, err
 }
 
 // readPreviewData reads the channel and its processes from Nacos.
@@ -109,9 +124,13 @@ func readPreviewData(ctx context.Context, client *session.Client, channel string
 	})
 }
 
-func printForecast(out *printer.Printer, p *plan.Plan, f *foresight.Forecast, unknown string) {
+func printForecast(out *printer.Printer, result previewResult) {
+	p, f, unknown := result.Plan, result.Forecast, result.OfflineReason
 	if p.Stage != "" {
 		out.Printf("stage %s, channel %s\n", p.Stage, p.Channel)
+	}
+	for i := range result.Config {
+		result.Config[i].Write(out.Stdout)
 	}
 	rows := [][]string{{"", "PHASE", "STEP", "FROM", "TAKES", "DOCUMENTS", "AFTER", "WAITS UNTIL", "GATES"}}
 	phase := plan.Phase("")

@@ -1,9 +1,11 @@
 package release
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,6 +28,11 @@ type applyFlags struct {
 	stage               string // "": all stages
 	shouldReplace       bool
 	otherReleaseTimeout time.Duration
+}
+
+func (f *applyFlags) addBeginFlags(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.shouldReplace, "replace", false, "replace the channel's release if it is aborted, paused or has failed")
+	cmd.Flags().DurationVar(&f.otherReleaseTimeout, "wait", 0, "how long to wait for another release that uses the channel or one of its services")
 }
 
 func newApplyCommand(g *session.Globals) *cobra.Command {
@@ -66,11 +73,13 @@ requires a manual start.`,
 					return exit.AsUsageError(err)
 				}
 			}
+			if err := input.ReadConfigFiles(filepath.Dir(args[0]), stages); err != nil {
+				return err
+			}
 			return applyStages(cmd.Context(), r, stages, f)
 		},
 	}
-	cmd.Flags().BoolVar(&f.shouldReplace, "replace", false, "replace the channel's release if it is aborted, paused or has failed")
-	cmd.Flags().DurationVar(&f.otherReleaseTimeout, "wait", 0, "how long to wait for another release that uses the channel or one of its services")
+	f.addBeginFlags(cmd)
 	input.AddStageFlag(cmd, &f.stage, "run only this stage of the plan")
 	return r.bindCommand(cmd, session.RunReleaseFlags|session.FlagDryRun)
 }
@@ -79,7 +88,7 @@ requires a manual start.`,
 func applyStages(ctx context.Context, r *runner, stages []*input.Stage, f applyFlags) error {
 	for _, stage := range stages {
 		if stage.Previous != nil && !r.client.IsDryRun {
-			if err := checkStageCompleted(ctx, r.forStage(stage.Previous), stage.Previous); err != nil {
+			if err := checkStageCompleted(ctx, r.forStage(stage.Previous), stage.Previous, stage.ConfigFiles); err != nil {
 				return err
 			}
 		}
@@ -91,13 +100,13 @@ func applyStages(ctx context.Context, r *runner, stages []*input.Stage, f applyF
 }
 
 // checkStageCompleted returns an error unless the stage is completed with the same plan.
-func checkStageCompleted(ctx context.Context, r *runner, stage *input.Stage) error {
+func checkStageCompleted(ctx context.Context, r *runner, stage *input.Stage, configFiles map[string]string) error {
 	return r.withReleaseRunner(ctx, func(_ *store.Store, releases *run.Runner) error {
 		rec, err := releases.Get(ctx, stage.Channel)
 		if err != nil {
 			return fmt.Errorf("stage %s: %w", stage.Stage, err)
 		}
-		return rec.Passed(stage.PlanText, stage.Stage)
+		return cmp.Or(rec.Passed(stage.PlanText, stage.Stage), checkSameConfigFiles(rec, configFiles))
 	})
 }
 

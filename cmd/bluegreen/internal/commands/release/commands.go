@@ -11,7 +11,7 @@ import (
 // Commands returns the commands of this group.
 func Commands(g *session.Globals) []*cobra.Command {
 	return []*cobra.Command{
-		newApplyCommand(g), newRunCommand(g), newRollbackCommand(g), newStatusCommand(g),
+		newApplyCommand(g), newConfigCommand(g), newRunCommand(g), newRollbackCommand(g), newStatusCommand(g),
 		newPromoteCommand(g), newAbortCommand(g), newOverrideCommand(g),
 		newOperatorInputCommand(g, "pause", run.Pause, "Pause a release"),
 		newOperatorInputCommand(g, "resume", run.Resume, "Continue a paused release"),

@@ -27,7 +27,10 @@ hold times, and works if the new code fails, hangs or is down.
 
 It deploys as the plan of that release says, with BLUE_GREEN_RESTORE=true, so run it where you
 run apply. It exits 0 when both colours have the old code. If it is interrupted or a step has
-failed, run it again. In a release by hand, it shifts the traffic and deploys nothing.`,
+failed, run it again. In a release by hand, it shifts the traffic and deploys nothing.
+
+It also restores the configuration documents of the release. If one was edited after the release,
+it needs --force, which discards the edit.`,
 		Example: `bluegreen rollback checkout --note "wrong totals"
 bluegreen rollback checkout --dry-run`,
 		Args: usage.ExactArgs("CHANNEL"),

@@ -21,6 +21,7 @@ type runner struct {
 	client         *session.Client
 	stepLog        *stepLog // nil: print all changes
 	shouldFailFast bool     // see [run.WithFailFast]
+	configFiles    map[string]string
 }
 
 // bindCommand adds the flags of the commands that run a release. Without --verbose, such a command prints
@@ -44,14 +45,14 @@ func (r *runner) forStage(s *input.Stage) *runner {
 	if r.stepLog != nil {
 		r.stepLog.lastSkippedRevision = 0 // each stage has its own revisions
 	}
-	return &runner{client: r.client.ForStage(s.Nacos), stepLog: r.stepLog, shouldFailFast: r.shouldFailFast}
+	return &runner{client: r.client.ForStage(s.Nacos), stepLog: r.stepLog, shouldFailFast: r.shouldFailFast, configFiles: s.ConfigFiles}
 }
 
 // withReleaseRunner connects to Nacos, calls f, and disconnects.
 func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, releases *run.Runner) error) error {
 	return r.client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
 		return f(s, run.NewRunner(s, run.WithAuthor(r.client.Author), run.WithFailFast(r.shouldFailFast), run.WithLogger(r.client.Out.Logger()),
-			run.WithMigration(handover.Migrate), run.WithObserver(r.logChange), run.WithGateObserver(r.logGateVerdict)))
+			run.WithMigration(handover.Migrate), run.WithObserver(r.logChange), run.WithGateObserver(r.logGateVerdict), r.client.ConfigFilesOption(r.configFiles)))
 	})
 }
 

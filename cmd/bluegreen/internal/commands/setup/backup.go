@@ -44,6 +44,7 @@ type backupFile struct {
 	Author     string            `json:"by"`
 	Rules      map[string]string `json:"rules"` // the group of the rules
 	Jobs       map[string]string `json:"jobs"`  // the group of the jobs
+	Config     []configCopy      `json:"config,omitempty"`
 }
 
 func isJobDocument(id string) bool { return strings.HasPrefix(id, "job.") }
@@ -55,13 +56,15 @@ func newBackupCommand(g *session.Globals) *cobra.Command {
 		Long: `This command writes the documents of the rules and the jobs to a file: channels, lists, lanes,
 releases, histories, consumer group migrations and version sets. It replaces the file only by a
 complete backup, and fails if Nacos has lost documents. The file contains the plans of releases,
-with their commands and addresses.`,
+with their commands and addresses, and the copies of configuration documents, with their values.`,
 		Example: "bluegreen backup bluegreen.json",
 		Args:    usage.ExactArgs("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, b := cmd.Context(), backupFile{APIVersion: sdk.APIVersion, CreatedAt: time.Now().UTC().Truncate(time.Second), Author: g.Author}
 			err := client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) (err error) {
-				b.Rules, err = s.Backup(ctx)
+				if b.Rules, err = s.Backup(ctx); err == nil {
+					b.Config, err = readConfigCopies(ctx, s, b.Rules)
+				}
 				return err
 			})
 			if err != nil {
@@ -155,6 +158,11 @@ times from before the restore.`,
 			var done []store.Restored
 			err = client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) (err error) {
 				done, err = s.With(store.WithForce(force)).Restore(ctx, b.Rules)
+				if err == nil {
+					var copies []store.Restored
+					copies, err = restoreConfigCopies(ctx, s, b.Config)
+					done = append(done, copies...)
+				}
 				return errors.Join(err, archiveSkippedReleases(ctx, s, b.Rules, done))
 			})
 			if len(done) > 0 && !errors.Is(err, store.ErrOutdated) {

@@ -1,0 +1,31 @@
+package session
+
+import (
+	"context"
+	"errors"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/appconfig"
+)
+
+// ConfigFilesOption gives a runner the configuration files of a plan, and the namespace of the registry.
+func (c *Client) ConfigFilesOption(contents map[string]string) run.Option {
+	target, _ := c.Nacos.Target() // WithStore returns this error
+	return run.WithConfigFiles(target.RegistryConfig().Namespace, contents)
+}
+
+// ConfigGroup implements [appconfig.Backend].
+func (r *dryRunBackend) ConfigGroup(namespace, group, documentType string) (appconfig.Group, error) {
+	backend, ok := r.Backend.(appconfig.Backend)
+	if !ok {
+		return nil, errors.ErrUnsupported
+	}
+	g, err := backend.ConfigGroup(namespace, group, documentType)
+	return dryRunConfigGroup{g}, err
+}
+
+// dryRunConfigGroup discards all changes. A dry run does not print them, because they contain values.
+type dryRunConfigGroup struct{ appconfig.Group }
+
+func (dryRunConfigGroup) Publish(context.Context, string, string, string) error { return nil }
+func (dryRunConfigGroup) Remove(context.Context, string, string) error          { return nil }
