@@ -53,6 +53,7 @@ func newShop(t *testing.T) *shop {
 	s := &shop{t: t, startTime: time.Now(), appliedCode: map[string]bool{}, rendered: map[service]string{}}
 	s.Cluster = cluster.Start(t, images())
 	s.nacos = devstack.RunT(t, devstack.WithAddr(nacosAddress), devstack.WithPushDelay(devstack.DefaultPushDelay), devstack.WithLogger(s.Logger("nacos")))
+	must(t, s.nacos.Publish("DEFAULT_GROUP", traffic.Document, "old"))
 	s.CreateNamespace(namespace)
 	s.MustRun("", "helm", "create", s.serviceChart())
 	return s

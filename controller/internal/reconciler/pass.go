@@ -77,6 +77,7 @@ func (p *pass) followRelease(ctx context.Context) {
 		p.warn(p.handleAction(nacosCtx))
 		p.warn(p.steerRelease(nacosCtx))
 		p.warn(p.changeMembers(nacosCtx))
+		p.warn(p.announceCapacity(nacosCtx))
 	}
 	p.warn(p.pauseTemplates(ctx))
 	p.warn(p.applyColors(ctx))

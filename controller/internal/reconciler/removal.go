@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
+	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -111,7 +112,7 @@ func (p *pass) leaveNacos(ctx context.Context) (err error) {
 		err = p.abandonRelease(ctx, "the Channel object was deleted")
 	}
 	if err == nil {
-		err = p.editServices(ctx, nil, services)
+		err = errors.Join(p.editServices(ctx, nil, services), p.writeCapacity(ctx, appconfig.Capacity{}))
 	}
 	if err == nil || time.Since(p.object.DeletionTimestamp.Time) < removalNacosLimit {
 		return err

@@ -24,6 +24,7 @@ var reservedFields = []struct{ path, reason string }{
 	{"add", "add the Deployment to spec.deployments"},
 	{"remove", "delete the Deployment, and remove it from spec.deployments"},
 	{"replicas", "set the replicas in the Deployment"},
+	{"config", "release documents in Nacos with bluegreen config apply"},
 	{"stages", "create one Channel object for each environment"},
 	{"deploy.command", "the controller deploys the services itself"},
 	{"deploy.url", "the controller deploys the services itself"},

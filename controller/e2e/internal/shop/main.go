@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/bgconfig"
 	"github.com/bluegreen-go/bluegreen/bghttp"
 	"github.com/bluegreen-go/bluegreen/controller/e2e/internal/traffic"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -58,6 +59,13 @@ func run() error {
 	}}
 	if s.callNext, err = newCaller(app, readSetting("NEXT")); err != nil {
 		return err
+	}
+	if s.hop.Setting == traffic.SettingFromNacos {
+		doc, err := bgconfig.Open(app, "", traffic.Document)
+		if err != nil {
+			return err
+		}
+		_ = doc.Reload(func(content string) error { s.document.Store(content); return nil }) // it accepts any content
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/{$}", func(http.ResponseWriter, *http.Request) {}) // the chart probes this path
@@ -98,6 +106,7 @@ type service struct {
 	app          *bluegreen.App
 	hop          traffic.Hop
 	callNext     caller
+	document     atomic.Value
 	requestCount atomic.Int64
 }
 
@@ -111,6 +120,7 @@ func (s *service) handle(ctx context.Context) traffic.Answer {
 		answer.Error = "the code of " + s.hop.Tag + " is faulty"
 	}
 	hop := s.hop
+	hop.Document, _ = s.document.Load().(string)
 	hop.IsActive = wasActive && s.app.Client().Rules().AnyActive()
 	answer.Hops = append([]traffic.Hop{hop}, answer.Hops...)
 	return answer

@@ -37,6 +37,7 @@ type Hop struct {
 	Tag          string // of its image
 	Version      string // BLUE_GREEN_VERSION
 	Setting      string // the value from its ConfigMap, if it has one
+	Document     string // the content of [Document], if it reads that
 	IsActive     bool   // a channel was active from the start to the end of the hop
 }
 
@@ -123,3 +124,9 @@ func (l *Load) Stop() []Request {
 	l.senders.Wait()
 	return l.Since(time.Time{})
 }
+
+// A service with the setting SettingFromNacos reads the Document, in the default group.
+const (
+	SettingFromNacos = "from-nacos"
+	Document         = "shop.txt"
+)
