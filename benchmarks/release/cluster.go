@@ -59,6 +59,8 @@ type process struct {
 	client      *sdk.Client
 	tracer      *tracing.Tracer
 	naming      naming_client.INamingClient
+
+	hasNewConfig atomic.Bool
 }
 
 // startCluster starts n processes. The caller closes the result, also after an error.
@@ -118,6 +120,11 @@ func (f *cluster) startProcess(_ context.Context, id sdk.Identity) error {
 	f.processByPort[port] = p
 	f.processes = append(f.processes, p)
 	f.mu.Unlock()
+	if f.configs != nil && id.Color != sdk.Neutral {
+		if err := p.followConfig(); err != nil {
+			return err
+		}
+	}
 	decorated := registry.Decorate(p.naming, p.client)
 	if id.Service != "gateway" {
 		instance := vo.RegisterInstanceParam{ServiceName: id.Service, GroupName: f.group, Ip: "127.0.0.1", Port: port}
@@ -225,7 +232,7 @@ func (p *process) callNextService(ctx context.Context, seen *[]sdk.Color) error 
 	if trail.Open(to.client.Activity()) {
 		defer trail.Close()
 	}
-	if to.id.Version == newVersion {
+	if to.id.Version == newVersion || to.hasNewConfig.Load() {
 		defer func() { p.cluster.lastCallOnNewCode.Store(new(time.Now())) }()
 	}
 	time.Sleep(2 * time.Millisecond)

@@ -46,15 +46,16 @@ func main() {
 	processes := flag.Int("processes", 18, "number of simulated processes; one third are gateways outside the channel")
 	events := flag.Bool("events", false, "print each event of the release")
 	abort := flag.Bool("abort", false, "measure only an abort of blue, instead of a whole release and its rollback")
+	config := flag.Bool("config", false, "release a configuration document instead of code; the times include the reloads")
 	address := flag.String("nacos", "", "`host:port` of a Nacos server without access control (default: the built-in server)")
 	flag.Parse()
-	if err := runBenchmark(*address, *processes, *events, *abort, os.Stdout); err != nil {
+	if err := runBenchmark(*address, *processes, *events, *abort, *config, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1)
 	}
 }
 
-func runBenchmark(address string, processes int, events, abort bool, out io.Writer) (err error) {
+func runBenchmark(address string, processes int, events, abort, config bool, out io.Writer) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
 	defer cancel()
 	srv, err := openServer(ctx, address)
@@ -62,16 +63,21 @@ func runBenchmark(address string, processes int, events, abort bool, out io.Writ
 		return err
 	}
 	defer func() { err = errors.Join(err, srv.close()) }()
-	f, err := startCluster(ctx, srv, processes)
-	defer func() { err = errors.Join(err, f.close()) }()
-	if err != nil {
-		return err
-	}
 	n, err := srv.openClient(srv.dir)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, n.Close(context.WithoutCancel(ctx))) }()
+	if config {
+		if srv.configs, err = publishConfig(ctx, n); err != nil {
+			return err
+		}
+	}
+	f, err := startCluster(ctx, srv, processes)
+	defer func() { err = errors.Join(err, f.close()) }()
+	if err != nil {
+		return err
+	}
 	t := &stepTimer{out: out, printsEvents: events, startTime: time.Now()}
 	f.logEvent = t.logEvent
 	s := store.New(n, store.WithObserver(t.recordEvent))
@@ -149,13 +155,13 @@ func (t *stepTimer) finishStep(name string, counts bool) {
 
 func (t *stepTimer) measureRelease(ctx context.Context, s *store.Store, f *cluster) error {
 	t.lastStepEnd = time.Now()
-	r := run.NewRunner(s, run.WithDeployer(f), run.WithObserver(func(c run.Change) {
+	r := run.NewRunner(s, run.WithDeployer(f), run.WithConfigFiles("", map[string]string{configDataID: newVersion}), run.WithObserver(func(c run.Change) {
 		if c.Input == run.Done {
-			t.finishStep(c.Step, !isDeployment(c.Step))
+			t.finishStep(c.Step, !f.isDeployment(c.Step))
 			f.isSticky.Store(c.Step != lastShareStep && c.Step != string(plan.Finish))
 		}
 	}))
-	if _, err := r.Begin(ctx, releasePlan); err != nil {
+	if _, err := r.Begin(ctx, f.plan()); err != nil {
 		return err
 	}
 	rec, err := r.Run(ctx, channelName)
@@ -184,11 +190,11 @@ func (t *stepTimer) measureRollback(ctx context.Context, s *store.Store, f *clus
 		if c.Input != run.Done || c.Revision < first {
 			return
 		}
-		if isDeployment(c.Step) && deployment == 0 {
+		if f.isDeployment(c.Step) && deployment == 0 {
 			deployment = time.Since(previous)
 		}
 		previous = time.Now()
-		t.finishStep(c.Step, !isDeployment(c.Step))
+		t.finishStep(c.Step, !f.isDeployment(c.Step))
 		f.isSticky.Store(c.Step != lastShareStep && c.Step != string(plan.Finish))
 	})).Run(ctx, channelName)
 	if err != nil {
@@ -204,10 +210,11 @@ func (t *stepTimer) measureRollback(ctx context.Context, s *store.Store, f *clus
 // lastShareStep is the step before the end of the release. The processes learn of the end one by one.
 const lastShareStep = "share blue=1 green=1"
 
-func isDeployment(step string) bool {
+// isDeployment reports whether the step restarts processes.
+func (s *server) isDeployment(step string) bool {
 	for _, c := range sdk.Colors {
 		if step == (plan.Step{Kind: plan.DeployTo, Color: c}).String() {
-			return true
+			return s.configs == nil
 		}
 	}
 	return false

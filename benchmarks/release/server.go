@@ -12,6 +12,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -27,6 +28,8 @@ type server struct {
 	// reads of a document per second.
 	rules      sdk.Source
 	disconnect func() error
+
+	configs *sharedConfigClient // nil: the run releases code
 }
 
 // openServer connects to the Nacos at address, or starts the built-in one if address is "".
@@ -73,7 +76,7 @@ func (s *server) connect(ctx context.Context) error {
 		return err
 	}
 	s.rules = mirror
-	for _, dataID := range []string{sdk.IndexDataID, sdk.ChannelDataID(channelName)} {
+	for _, dataID := range []string{sdk.IndexDataID, sdk.ChannelDataID(channelName), catalog.Pins + channelName} {
 		mirror.Put(dataID, "")
 		if _, err := n.Watch(dataID, func(text string) { mirror.Put(dataID, text) }); err != nil {
 			return err

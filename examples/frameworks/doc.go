@@ -4,4 +4,6 @@
 // A request goes from web (kratos-http) to order (go-zero) and on to stock (kratos-grpc). Each program
 // listens on the address in LISTEN. The comment "bluegreen" marks all lines that were added or changed
 // for releases.
+//
+// The programs viper-config and kratos-config reload the document shop.json in a configuration release.
 package frameworks

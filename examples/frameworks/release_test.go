@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -59,7 +60,7 @@ func TestJourneys(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	journey.Run(t, journey.Servers{}, []journey.Row{{
+	rows := []journey.Row{{
 		Name: "released",
 		Chain: []script.Service{
 			{Name: "web", Adapter: script.HTTP, Program: filepath.Join(dir, "kratos-http")},
@@ -71,5 +72,12 @@ func TestJourneys(t *testing.T) {
 			j.Restart("order@blue", "stock@blue") // a stop without a drain loses no request either
 			j.ExpectServing(journey.New)
 		},
-	}})
+	}}
+	for _, program := range soak.Pick(nil, []string{"viper-config", "kratos-config"}) {
+		rows = append(rows, journey.Row{Name: program, Steps: journey.ReleaseConfig, Chain: []script.Service{
+			{Name: "web", Adapter: script.HTTP, Reader: script.Wraps},
+			{Name: "order", Adapter: script.HTTP, Program: filepath.Join(dir, program)},
+		}})
+	}
+	journey.Run(t, journey.Servers{}, rows)
 }

@@ -47,6 +47,9 @@ type Journey struct {
 func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 	m.connect(servers)
 	m.write(ledgerFile, "")
+	if chain[0].Reader != "" {
+		m.publishConfig(contentOf("", ""))
+	}
 	j := &Journey{machine: m, chain: chain, supervisor: newSupervisor(m)}
 	role := script.Role{Topic: m.id, Ledger: m.path(ledgerFile)}
 	if j.has(script.Consumer) {

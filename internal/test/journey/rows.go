@@ -11,6 +11,7 @@ func Rows() []Row {
 	return slices.Concat(
 		adapterRows(),
 		entryRows(),
+		configRows(),
 		scaleRows(),
 		workRows(),
 		wayBackRows(),

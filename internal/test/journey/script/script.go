@@ -50,6 +50,7 @@ func (f Fault) IsFatal() bool { return f == Crashes || f == NeverStarts }
 type Service struct {
 	Name    string
 	Adapter Adapter
+	Reader  Reader // "": it has no configuration
 	// Program replaces the program service. It listens at the address in the variable LISTEN, and
 	// adds the variable NAME to its answers.
 	Program string

@@ -13,6 +13,9 @@ import (
 )
 
 func (p *process) fault() script.Fault {
+	if s := p.settings.Load(); s != nil && s.Fault != "" && p.Next.Name == "" {
+		return s.Fault
+	}
 	for _, file := range p.FaultFiles {
 		if text, err := os.ReadFile(file); err == nil {
 			return script.Fault(text)

@@ -1,5 +1,6 @@
 // Command service is the program of all services in a journey. It adopts the SDK with the lines of the
 // manual and keeps its defaults. With the argument create-topic, it only creates its topics.
+// With the argument console, it reads or writes the configuration.
 package main
 
 import (
@@ -8,6 +9,7 @@ import (
 	"io"
 	"log"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen"
@@ -28,6 +30,8 @@ type process struct {
 	ledger  *os.File
 	next    call // nil at the end of a chain
 	warmth  warmth
+
+	settings atomic.Pointer[script.Settings]
 }
 
 // adapters has the two sides of each adapter.
@@ -51,6 +55,9 @@ func main() {
 }
 
 func run() (err error) {
+	if len(os.Args) > 1 && os.Args[1] == "console" {
+		return useConsole(os.Args[2:])
+	}
 	p := &process{version: os.Getenv("BLUE_GREEN_VERSION")}
 	if err := json.Unmarshal([]byte(os.Getenv(script.EnvRole)), &p.Role); err != nil {
 		return err
@@ -73,6 +80,9 @@ func run() (err error) {
 		opts = append(opts, bluegreen.WithoutAdapters()) // as if the program did not import rpc
 	}
 	p.app = bluegreen.MustStart(p.Name, opts...)
+	if err := p.followSettings(); err != nil {
+		return err
+	}
 	if dial := adapters[p.Next.Adapter].dial; dial != nil {
 		if p.next, err = dial(p); err != nil {
 			return err
@@ -92,7 +102,7 @@ func (p *process) work(ctx context.Context, work int64) (string, error) {
 		p.record(script.Spoiled, work)
 		return "", misbehave(fault)
 	}
-	path := p.Name + "/" + p.version
+	path := p.Name + "/" + p.version + p.settingsName()
 	if p.next == nil || fault == script.SkipsCall {
 		return path, nil
 	}
