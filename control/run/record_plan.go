@@ -35,29 +35,31 @@ func (r *Record) toStored() *storedRecord {
 	return s
 }
 
-const startRateField = "startRate"
+// newerFields has the paths of the fields that version 0.2.0 does not know, and may ignore.
+var newerFields = [][]string{{"messages"}, {"jobs"}, {"ramp", "startRate"}, {"notify", "language"}}
 
-// removeNewerFields removes the fields that version 0.2.0 does not know, and reports whether it has found one.
-func removeNewerFields(root *yaml.Node) bool {
-	found := removeStartRate(root)
-	for _, top := range root.Content {
-		for i := len(top.Content) - 2; i >= 0; i -= 2 {
-			if name := top.Content[i].Value; name == "messages" || name == "jobs" {
-				top.Content, found = slices.Delete(top.Content, i, i+2), true
-			}
-		}
+// removeNewerFields removes [newerFields] from a plan and its stages, and reports whether it has found one.
+func removeNewerFields(root *yaml.Node) (found bool) {
+	for _, path := range newerFields {
+		found = removeField(root, path) || found
+		found = removeField(root, append([]string{"stages"}, path...)) || found
 	}
 	return found
 }
 
-// removeStartRate removes the field from the plan and its stages, and reports whether it has found one.
-func removeStartRate(n *yaml.Node) (found bool) {
-	for i := 0; i < len(n.Content); i++ {
-		if n.Kind == yaml.MappingNode && i%2 == 0 && n.Content[i].Value == startRateField {
+// removeField removes the field at a path, and reports whether it has found one. It looks into each item of a list.
+func removeField(n *yaml.Node, path []string) (found bool) {
+	for i, child := range n.Content {
+		switch isKey := i%2 == 0; {
+		case n.Kind != yaml.MappingNode:
+			found = removeField(child, path) || found
+		case !isKey || child.Value != path[0]:
+		case len(path) > 1:
+			return removeField(n.Content[i+1], path[1:])
+		default:
 			n.Content = slices.Delete(n.Content, i, i+2)
 			return true
 		}
-		found = removeStartRate(n.Content[i]) || found
 	}
 	return found
 }
