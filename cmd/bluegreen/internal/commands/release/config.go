@@ -58,6 +58,8 @@ release: config-%s
 first: blue
 config: [{dataId: %q, group: %q, file: %q}]
 ramp: {startRate: 1, steps: doubling, hold: auto}
+messages: {ramp: true}
+jobs: {ramp: true}
 `
 
 // newConfigStage returns the plan for one document, with its content.
