@@ -48,7 +48,7 @@ race: ## The same and the controller with the race detector; needs gcc or clang
 	$(GO) test -C controller $(RACE) ./internal/...
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
-	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 8 -timeout 1h ./internal/test/journey
+	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 10 -timeout 1h ./internal/test/journey
 
 real-journeys: ## All journeys on a real Nacos and RocketMQ, and some on a Nacos cluster
 	cd integration && BLUEGREEN_JOURNEYS=all $(GO) run ./cmd/suites -v -timeout 2h ./journeys
