@@ -43,6 +43,11 @@ func TestHandlersOfBothColorsGetEqualRequests(t *testing.T) {
 					}
 				})
 			}
+			middleware := green.Config.Handler
+			green.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				r.RemoteAddr = "192.0.2.1:4711" // the client may change its connection
+				middleware.ServeHTTP(w, r)
+			})
 			if startPeers(blue, green); config != nil {
 				green.Client().Transport.(*http.Transport).TLSClientConfig.Certificates = green.TLS.Certificates
 			}
