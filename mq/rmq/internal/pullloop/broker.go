@@ -131,7 +131,7 @@ func (l *Loop) ensureConnected(b *broker) bool {
 	if !lost {
 		return true
 	}
-	if !l.sendHeartbeat(b) || !l.markConnected(b, losses) {
+	if losses > 0 && !l.isResponsive(b) || !l.sendHeartbeat(b) || !l.markConnected(b, losses) {
 		return false
 	}
 	if l.renewLocks(b) != nil {
@@ -140,6 +140,19 @@ func (l *Loop) ensureConnected(b *broker) bool {
 	}
 	l.wake.Notify()
 	return true
+}
+
+// isResponsive reports whether a broker answers a request without an effect. A frozen broker processes a heartbeat
+// after its connection has been closed. It then lists the member for two minutes, even after a leave, and no
+// member reads the queues of that entry.
+func (l *Loop) isResponsive(b *broker) bool {
+	_, err := l.cluster.MembersOnBroker(b.ctx, b.Broker, l.config.Group)
+	if err == nil || remoting.IsRefusal(err) {
+		return true
+	}
+	l.needsRoutes.Store(true)
+	l.wake.Notify()
+	return false
 }
 
 // markConnected records that a broker lists the member again. A broker that was unreachable may have lost

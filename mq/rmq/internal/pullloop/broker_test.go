@@ -4,7 +4,9 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
@@ -14,7 +16,7 @@ import (
 )
 
 // startOnSlave starts a member for a topic whose route has only a slave, and returns the offsets that it handles.
-func startOnSlave(t *testing.T) (*Loop, <-chan int64) {
+func startOnSlave(t *testing.T) (*rocketmq.Server, *Loop, <-chan int64) {
 	t.Helper()
 	s, handled := rocketmq.RunT(t, rocketmq.WithTopic("orders", 1), rocketmq.WithGroup("stock")), make(chan int64, 10)
 	producer := remoting.NewClient(remoting.Options{Timeout: eventually.Limit})
@@ -29,7 +31,7 @@ func startOnSlave(t *testing.T) (*Loop, <-chan int64) {
 	}
 	l := Start(Config{
 		Group: "stock", ClientID: "a", Subscriptions: []Subscription{NewSubscription("orders", "", "")}, Brokers: route.Slaves, UsesQueueLocks: true,
-		StartPosition: StartPosition{Kind: FromFirstOffset}, Log: slog.New(slog.DiscardHandler),
+		StartPosition: StartPosition{Kind: FromFirstOffset}, Log: slog.New(slog.DiscardHandler), Timings: Timings{HeartbeatInterval: time.Hour},
 		Limits:         Limits{MessagesPerPull: 32, MaxHandlers: 1, MaxInFlightMessages: 32, MaxInFlightBytes: 1 << 20, MaxOffsetSpan: 100},
 		LookupRoute:    func(context.Context, string) (*remoting.Route, error) { return route, nil },
 		AllocateQueues: func(queues []*primitive.MessageQueue, _ []string) Allocation { return Allocation{Own: queues} },
@@ -40,12 +42,12 @@ func startOnSlave(t *testing.T) (*Loop, <-chan int64) {
 		},
 	})
 	t.Cleanup(func() { _ = l.Leave(context.Background()) })
-	return l, handled
+	return s, l, handled
 }
 
 func TestMemberReadsASlaveAndFollowsAReset(t *testing.T) {
 	t.Parallel()
-	l, handled := startOnSlave(t)
+	_, l, handled := startOnSlave(t)
 	got := []int64{eventually.Received(t, "a message", handled), eventually.Received(t, "a message", handled)}
 	l.onBrokerRequest("", &remoting.Command{
 		Code: remoting.ReqResetClientOffset, Fields: map[string]string{"group": "stock"},
@@ -53,5 +55,26 @@ func TestMemberReadsASlaveAndFollowsAReset(t *testing.T) {
 	})
 	if got = append(got, eventually.Received(t, "a message after the reset", handled)); !slices.Equal(got, []int64{0, 1, 1}) {
 		t.Errorf("got the offsets %v, want 0, 1 and 1", got)
+	}
+}
+
+func TestNoHeartbeatGoesToAnUnresponsiveBroker(t *testing.T) {
+	t.Parallel()
+	s, l, handled := startOnSlave(t)
+	eventually.Received(t, "a message", handled)
+	var requests, heartbeats atomic.Int64
+	s.Control(rocketmq.AnyRequest, func(r rocketmq.Request) rocketmq.Verdict {
+		switch int(r.Code) {
+		case remoting.ReqHeartbeat:
+			heartbeats.Add(1)
+			requests.Add(1)
+		case remoting.ReqGetConsumerList:
+			requests.Add(1)
+		}
+		return rocketmq.Verdict{Refuse: true, Code: remoting.CodeSystemBusy}
+	})
+	l.markDisconnected(s.BrokerAddr())
+	if eventually.True(t, "three attempts", func() bool { return requests.Load() >= 3 }); heartbeats.Load() > 0 {
+		t.Errorf("got %d heartbeats, want none", heartbeats.Load())
 	}
 }
