@@ -68,7 +68,7 @@ func (h *History) IsOpen(sub Subscription) bool {
 //   - In an active channel, a process runs the base group only at stage full. From stage consuming
 //     on it runs the group of its own colour, and also the group of the other colour while that
 //     colour is below consuming. Below consuming it runs none.
-//   - If the base group follows the share, the new code runs it while it has a share. See [sdk.WorkRamp].
+//   - If the base group follows the share, a colour also runs it while it has a share. See [sdk.WorkRamp].
 //   - If the other colour lacks the whole subscriber, the base group runs from stage consuming on.
 //   - A colour does not run the group of the other colour if it lacks that group: its selectors
 //     would skip messages. These wait until their colour returns. See [sdk.Lack].
@@ -95,8 +95,8 @@ func GroupsToRun(rules *sdk.Rules, self sdk.Caller, h *History, sub Subscription
 	}
 	stage, other := rules.StageOf(self.Service, self.Color), rules.StageOf(self.Service, self.Color.Other())
 	var g Groups
-	newCode, part := ch.RampOf(sdk.KindMQ, self.Service, sub.Group)
-	if stage == sdk.Full || newCode == self.Color && part > 0 || stage >= sdk.Consuming && colorLacksGroup(ch, self.Color.Other(), sub.Group) {
+	newCode, _ := ch.RampOf(sdk.KindMQ, self.Service, sub.Group)
+	if stage == sdk.Full || newCode != sdk.Neutral && ch.Share.Of(self.Color) > 0 || stage >= sdk.Consuming && colorLacksGroup(ch, self.Color.Other(), sub.Group) {
 		g |= GroupsOf(sdk.Neutral)
 	}
 	if stage >= sdk.Consuming {
