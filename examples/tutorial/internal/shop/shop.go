@@ -27,7 +27,7 @@ func Order(reservation string) string { return "order " + version + ", " + reser
 // Main runs the service that the program's argument names, on a free port.
 func Main(services map[string]func(address *net.TCPAddr) error) {
 	if len(os.Args) != 2 || services[os.Args[1]] == nil {
-		log.Fatalf("usage: %s gateway|order|stock", os.Args[0])
+		log.Fatal("the argument must be gateway, order or stock")
 	}
 	listener, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(os.Getenv("POD_IP"), "127.0.0.1"), "0"))
 	if err == nil {
