@@ -138,6 +138,7 @@ type heartbeater struct {
 
 // startHeartbeats starts the heartbeats of a runner. They continue while the backend is unavailable.
 func (r *Runner) startHeartbeats(ctx context.Context, channel string) *heartbeater {
+	r = new(*r) // [Runner.Run] goes on to change its runner
 	ctx, cancel := context.WithCancel(ctx)
 	p := &heartbeater{changeSignal: wake.NewSignal(), stop: cancel}
 	p.done.Go(func() {
