@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -92,22 +91,28 @@ func (u *unit) restart() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.stop()
+	// A restart after a crash keeps this version. Otherwise it could start the next version just before
+	// the deployment stops it, when the process does not handle signals yet.
+	text, err := os.ReadFile(u.machine.path(u.name()))
+	if err != nil {
+		u.machine.t.Error(err)
+		return
+	}
+	version := strings.TrimSpace(strings.TrimPrefix(string(text), versionPrefix))
+	u.version.Store(version)
 	ctx, cancel := context.WithCancel(u.machine.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
-		for u.runOnce(ctx); pause.For(ctx, restartDelay); {
-			u.runOnce(ctx)
+		for u.runOnce(ctx, version); pause.For(ctx, restartDelay); {
+			u.runOnce(ctx, version)
 		}
 	})
 	u.stop = func() { cancel(); running.Wait() }
 }
 
 // runOnce runs the process until it ends. Code without a fault must end only on request, with exit code 0.
-func (u *unit) runOnce(ctx context.Context) {
+func (u *unit) runOnce(ctx context.Context, version string) {
 	m, role := u.machine, u.role
-	text, readErr := os.ReadFile(m.path(u.name()))
-	version := strings.TrimSpace(strings.TrimPrefix(string(text), versionPrefix))
-	u.version.Store(version)
 	role.FaultFiles = []string{m.path(faultFile(role.Name, version)), m.path(faultFile(u.name(), u.host))}
 	cmd := m.command(ctx, cmp.Or(role.Program, "service"))
 	if u.host != "" {
@@ -122,8 +127,7 @@ func (u *unit) runOnce(ctx context.Context) {
 		}
 		return cmd.Process.Signal(syscall.SIGTERM)
 	}
-	_, pipeErr := cmd.StdinPipe() // the process ends with its input, if the test is killed
-	if err := errors.Join(readErr, pipeErr); err != nil {
+	if _, err := cmd.StdinPipe(); err != nil { // the process ends with its input, if the test is killed
 		m.t.Error(err)
 		return
 	}
