@@ -133,7 +133,8 @@ func goCallFunc(n *dubbotest.Node) func(*testing.T, int) (map[int]int, int) {
 		for reply, n := range got.Replies {
 			byPort[portFromReply(t, reply)] += n
 		}
-		for _, n := range got.Errors {
+		for text, n := range got.Errors {
+			t.Logf("%d calls: %s", n, text)
 			failed += n
 		}
 		return byPort, failed
