@@ -61,6 +61,12 @@ func TestBrokerWithACL(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(desk.Close)
+	member, err := rmq.NewAdmin(names, service)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(member.Close)
+	migratedByPlan := mq.Subscription{Group: sub.Group + "-2", Topic: sub.Topic} // a service creates its coloured groups
 	for i, step := range []func() error{
 		func() error { return desk.EnsureTopic(ctx, sub.Topic, 2) },
 		func() error { return desk.EnsureGroup(ctx, sub.Group) },
@@ -70,9 +76,11 @@ func TestBrokerWithACL(t *testing.T) {
 		func() error { return desk.Delayed(ctx, func(string, *mq.Stamp, int64) {}) },
 		func() error { return desk.EndLane(ctx, "f-1", sub) },
 		func() error { return desk.Skip(ctx, sub) },
+		func() error { return desk.EnsureGroup(ctx, migratedByPlan.Group) },
+		func() error { return member.Prepare(ctx, migratedByPlan) },
 	} {
 		if err := step(); err != nil {
-			t.Errorf("step %d of the operator: %v", i, err)
+			t.Errorf("step %d: %v", i, err)
 		}
 	}
 	for name, c := range map[string]rmq.Config{

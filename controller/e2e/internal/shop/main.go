@@ -67,6 +67,11 @@ func run() error {
 		}
 		_ = doc.Reload(func(content string) error { s.document.Store(content); return nil }) // it accepts any content
 	}
+	if s.hop.Setting == traffic.SettingConsumes {
+		if err := startConsumer(app, name); err != nil {
+			return err
+		}
+	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/{$}", func(http.ResponseWriter, *http.Request) {}) // the chart probes this path
 	mux.Handle(traffic.Path, s)

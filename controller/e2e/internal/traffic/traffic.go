@@ -27,6 +27,13 @@ const GRPCService = "stock"
 // EntryService is the test service that is an entry inside the channel.
 const EntryService = "web"
 
+// With this setting, a service consumes [Topic] from [NameServer], in a group with the service's name.
+const (
+	SettingConsumes = "consumes"
+	Topic           = "orders"
+	NameServer      = "127.0.0.1:9876"
+)
+
 // BrokenHop is the error of a request that an entry has passed to a process that did not answer.
 const BrokenHop = "the other colour of the entry has not answered"
 
