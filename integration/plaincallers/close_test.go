@@ -16,6 +16,13 @@ import (
 // more caller ignores the weights, so blue gets calls until it is disabled.
 func (f *processGroup) drainBlueUnderLoad(t *testing.T) {
 	t.Helper()
+	// The caller starts while only green is listed. nacos-sdk-go sorts its list in place when a change arrives,
+	// so a caller that is reading its first list can miss a provider.
+	even := &caller{"dubbo-go 3.3.2", dubbotest.Interface, "interleavedweightedroundrobin", nil}
+	even.makeCalls = goCallFunc(dubbotest.Start(t, dubbotest.Config{
+		App: "plain-caller", WithoutSDK: true, Registry: f.server.Addr(), Mode: even.discoveryMode, Balancer: even.balancer, Consume: []string{f.interfaceName},
+	}))
+
 	const channel = "release"
 	s := store.New(rulestest.Open(t, f.server.Addr(), f.service), store.WithAuthor("ann"), store.WithTimeout(eventually.Limit))
 	if _, err := s.Open(t.Context(), channel, sdk.Blue); err != nil {
@@ -24,10 +31,6 @@ func (f *processGroup) drainBlueUnderLoad(t *testing.T) {
 	if _, err := s.Share(t.Context(), channel, sdk.Both(1)); err != nil {
 		t.Fatal(err)
 	}
-	even := &caller{"dubbo-go 3.3.2", dubbotest.Interface, "interleavedweightedroundrobin", nil}
-	even.makeCalls = goCallFunc(dubbotest.Start(t, dubbotest.Config{
-		App: "plain-caller", WithoutSDK: true, Registry: f.server.Addr(), Mode: even.discoveryMode, Balancer: even.balancer, Consume: []string{f.interfaceName},
-	}))
 	eventually.True(t, even.name()+" calls blue", func() bool { return f.countCallsByProvider(t, even, 10)[0] > 0 })
 	callers := append([]*caller{even}, f.callers...)
 
