@@ -80,7 +80,7 @@ func (j *healthAnalysis) isExpected(f Finding) bool {
 	})
 }
 
-// orderByCause returns the findings with the most severe state and their causes, with the cause first.
+// orderByCause returns the findings with the most severe state, their causes and their effects, with the cause first.
 // It gives all of them that state.
 func (j *healthAnalysis) orderByCause(candidates []Finding) (found []Finding) {
 	reaches, state := map[string]map[string]bool{}, Undecided
@@ -109,6 +109,9 @@ func (j *healthAnalysis) orderByCause(candidates []Finding) (found []Finding) {
 			return causes(cause, f) || !j.Channel.Has(f.Service) && j.Channel.Has(cause.Service)
 		})
 	}
+	if state == Worse {
+		found = append(found, j.unprovenEffects(found, candidates)...)
+	}
 	slices.SortStableFunc(found, func(a, b Finding) int {
 		return cmp.Or(compareBools(a.IsPassedOn, b.IsPassedOn), compareBools(a.Limit > 0, b.Limit > 0),
 			cmp.Compare(len(reaches[a.Service]), len(reaches[b.Service])), cmp.Compare(b.evidenceStrength, a.evidenceStrength))
@@ -117,6 +120,20 @@ func (j *healthAnalysis) orderByCause(candidates []Finding) (found []Finding) {
 		found[i].State = state
 	}
 	return found
+}
+
+// unprovenEffects returns the candidates that show a found fault in a caller, with too little evidence of their own.
+// The cause may reach the threshold first, and an abort does not wait for its callers.
+func (j *healthAnalysis) unprovenEffects(found, candidates []Finding) (effects []Finding) {
+	for _, f := range candidates {
+		f.IsPassedOn = slices.ContainsFunc(found, func(cause Finding) bool {
+			return j.calls(f.Service, cause.Service) && f.subject() == cause.subject() && (f.Limit > 0) == (cause.Limit > 0)
+		})
+		if f.IsPassedOn && !slices.ContainsFunc(found, func(o Finding) bool { return o.Service == f.Service }) {
+			effects = append(effects, f)
+		}
+	}
+	return effects
 }
 
 func compareBools(a, b bool) int {
