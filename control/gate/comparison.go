@@ -29,6 +29,7 @@ type comparison struct {
 	// usesBaseline means that the new code is compared with the old code's earlier requests in periods
 	// in which the old code has almost none.
 	usesBaseline     bool
+	hasAllRequests   bool // the new code has them at present
 	returnsWithShare bool // see [healthAnalysis.returnsWithShare]
 
 	test     sequentialTest
@@ -138,6 +139,7 @@ func (c *comparison) runTest() {
 			c.allowForConditions(&s, p, all.badRate())
 		}
 		if s.baselineRate == 0 {
+			s.isTentative = s.isTentative || c.followsShare() && c.mayMixSeconds(i)
 			if c.maxOldToNewRequestRatio > 0 {
 				s.oldCode.total = min(s.oldCode.total, max(1, s.oldCode.bad, int64(c.maxOldToNewRequestRatio*float64(s.newCode.total))))
 			}
@@ -151,6 +153,19 @@ func (c *comparison) runTest() {
 		firm := slices.DeleteFunc(slices.Clone(c.samples), func(s sample) bool { return s.isTentative })
 		c.isProven = len(firm) == len(c.samples) || c.test.evaluate(firm).isWorse
 	}
+}
+
+// mayMixSeconds reports whether a period may have both seconds of a retest and seconds in which the new code had all
+// requests. That holds for the first period of a retest. After a retest it holds for all, because old periods are joined.
+func (c *comparison) mayMixSeconds(i int) bool {
+	const (
+		minRequests = 20 // fewer can all go to the new code by chance
+		fewer       = 3  // a retest for failures gives the old code clearly less
+	)
+	if i > 0 && c.periods[i-1].oldCode.Ended == 0 && c.periods[i-1].newCode.Ended >= minRequests {
+		return true
+	}
+	return c.hasAllRequests && c.periods[i].oldCode.Ended*fewer < c.periods[i].newCode.Ended
 }
 
 // allowForConditions adjusts a sample of durations to what makes equal code slow. usualRate is the part of

@@ -116,6 +116,7 @@ func (j *healthAnalysis) newServiceAnalysis(name string, subjects []seriesKey) *
 	s.tolerance = j.serviceTolerance(s)
 	processes := j.counts.processCounts[name]
 	perProcess := float64(max(1, processes.Of(j.New.Other()))) / float64(max(1, processes.Of(j.New)))
+	hasAllRequests := j.Channel.Share.Of(j.New.Other()) == 0
 	// An entry that is not known to call the channel may fail for reasons of its own.
 	usesBaseline := (j.Channel.Share.Blue == 0 || j.Channel.Share.Green == 0) && (s.isInChannel || len(s.transitiveCallees) > 0)
 	failures := sequentialTest{toleratedRatio: s.tolerance.FailureRatio, toleratedMargin: s.tolerance.FailureMargin.Part(), firstIncompleteSlot: j.counts.firstIncompleteSlot}
@@ -123,7 +124,7 @@ func (j *healthAnalysis) newServiceAnalysis(name string, subjects []seriesKey) *
 	add := func(of seriesKey, isWhole bool, parts ...seriesKey) {
 		c := comparison{seriesKey: of, coversAllOperations: isWhole, periods: j.counts.sumByPeriod(j.New, parts...), usesBaseline: usesBaseline, test: failures}
 		c.parts, c.oldPerNewProcess, c.warmSlot = parts, perProcess, s.warmSlot
-		c.returnsWithShare = j.returnsWithShare(of)
+		c.returnsWithShare, c.hasAllRequests = j.returnsWithShare(of), hasAllRequests
 		exposure := 0.0
 		if of.kind == outcome.Entry && s.isInChannel { // health checks arrive here
 			exposure = perProcess
@@ -147,7 +148,7 @@ func (j *healthAnalysis) newServiceAnalysis(name string, subjects []seriesKey) *
 	if logs := ofKind(outcome.Log); len(logs) > 0 {
 		withWork := ofKind(outcome.Log, outcome.Call, outcome.Entry, outcome.Message, outcome.Job)
 		periods := errorLogPeriods(j.counts.sumByPeriod(j.New, withWork...), j.counts.sumByPeriod(j.New, logs...))
-		s.comparisons = append(s.comparisons, comparison{seriesKey: logs[0], parts: withWork, periods: periods, maxOldToNewRequestRatio: perProcess, usesBaseline: usesBaseline, test: failures})
+		s.comparisons = append(s.comparisons, comparison{seriesKey: logs[0], parts: withWork, periods: periods, maxOldToNewRequestRatio: perProcess, usesBaseline: usesBaseline, hasAllRequests: hasAllRequests, test: failures})
 	}
 	return s
 }
