@@ -56,6 +56,7 @@ type Nacos struct {
 	parent           *Nacos // not nil in a result of ConfigGroup
 	documentType     string // of published documents
 
+	hasLoaded  atomic.Bool // a read has succeeded
 	hasReadLag atomic.Bool // a read after a publish has returned the previous document
 }
 
@@ -125,6 +126,10 @@ func (n *Nacos) openConfig() (config_client.IConfigClient, error) {
 // a document per second.
 const rateLimitDelay = 200 * time.Millisecond
 
+// firstLoadTimeouts is how long the first read waits for a busy server, as a multiple of [Config.Timeout]. Callers
+// take a failed first read for a wrong address, and repeat only later ones.
+const firstLoadTimeouts = 3
+
 // Load returns the current content of a document; "" if it does not exist. In the whole process,
 // it can read each document at most five times a second. Further calls wait.
 func (n *Nacos) Load(ctx context.Context, dataID string) (string, error) {
@@ -137,14 +142,16 @@ func (n *Nacos) loadCached(ctx context.Context, dataID string) (string, error) {
 	if err != nil {
 		return "", n.loadError(ctx, dataID, err)
 	}
-	for {
+	for began := time.Now(); ; {
 		content, err := attempt.Run(ctx, func() (string, error) {
 			return client.GetConfig(vo.ConfigParam{DataId: dataID, Group: n.cfg.Group})
 		})
 		if err == nil {
+			n.hasLoaded.Store(true)
 			return content, nil
 		}
-		if !isTransient(err) || !pause.For(ctx, rateLimitDelay) {
+		isBusy := !n.hasLoaded.Load() && naming.IsReconnecting(err) && time.Since(began) < firstLoadTimeouts*n.cfg.Timeout
+		if !isTransient(err) && !isBusy || !pause.For(ctx, rateLimitDelay) {
 			return "", n.loadError(ctx, dataID, err)
 		}
 	}

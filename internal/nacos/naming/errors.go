@@ -12,11 +12,16 @@ import (
 // nacos-sdk-go has no error type for this, so IsNotConnected checks the text.
 func IsNotConnected(err error) bool { return containsText(err, "client not connected") }
 
+// IsReconnecting reports whether a client has reached a server, and now replaces its connection. A busy server causes
+// this if it receives the first request before it has registered the connection.
+func IsReconnecting(err error) bool {
+	return containsText(err, "current status:UNHEALTHY") || containsText(err, "Connection is unregistered")
+}
+
 // IsConnectionError reports whether a request has failed because of the connection, and not because
 // of its content. The client then reconnects, so the same request can succeed later.
 func IsConnectionError(err error) bool {
-	// A busy server can receive the first request before it has registered the connection.
-	return IsNotConnected(err) || containsText(err, "Connection is unregistered") ||
+	return IsNotConnected(err) || IsReconnecting(err) ||
 		slices.Contains([]codes.Code{codes.DeadlineExceeded, codes.Unavailable, codes.Canceled}, status.Code(err))
 }
 
