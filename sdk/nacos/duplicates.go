@@ -4,6 +4,9 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
 // Nacos 3.0 to 3.2 store two copies of each document of the public namespace. For a publish, the
@@ -65,12 +68,24 @@ func (n *Nacos) publishOverDuplicate(ctx context.Context, dataID, content, old s
 		return true // content was already published, but reads lag behind
 	}
 	for _, stale := range append([]string{checksumOf(content)}, n.replacedVersions.newestFirst(dataID)...) {
-		if ctx.Err() != nil {
-			return false
+		isPublished, err := attempt.Run(ctx, func() (bool, error) {
+			return n.resetAndPublish(context.WithoutCancel(ctx), dataID, content, old, stale), nil
+		})
+		if isPublished || err != nil {
+			return isPublished
 		}
-		_ = n.put(ctx, dataID, old, stale) // also returns an error if it has repaired the hidden copy
-		if n.put(ctx, dataID, content, checksumOf(old)) == nil {
-			return true
+	}
+	return false
+}
+
+// resetAndPublish sets the hidden copy from the checksum stale to old, and then publishes content. It must not end
+// between the two: if a slow publish of content reaches the other copy meanwhile, the copies would stay different.
+func (n *Nacos) resetAndPublish(ctx context.Context, dataID, content, old, stale string) (isPublished bool) {
+	const maxAttempts = 3
+	_ = n.put(ctx, dataID, old, stale) // also returns an error if it has repaired the hidden copy
+	for range maxAttempts {
+		if err := n.put(ctx, dataID, content, checksumOf(old)); !naming.IsConnectionError(err) {
+			return err == nil
 		}
 	}
 	return false

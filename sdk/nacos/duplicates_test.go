@@ -1,6 +1,7 @@
 package nacos
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -16,6 +18,8 @@ import (
 type duplicatingServer struct {
 	mu           sync.Mutex
 	hiddenCopies map[string]string
+	// betweenCopies may refuse a publish that has changed the hidden copy.
+	betweenCopies func(content string) error
 }
 
 func withDuplicates(srv *devstack.Server) *duplicatingServer {
@@ -35,6 +39,9 @@ func withDuplicates(srv *devstack.Server) *duplicatingServer {
 			return false, errors.New("cas publish fail, server md5 may have changed")
 		}
 		w.hiddenCopies[body.DataID] = body.Content
+		if w.betweenCopies != nil {
+			return false, w.betweenCopies(body.Content)
+		}
 		return false, nil
 	})
 	return w
@@ -82,4 +89,32 @@ func TestPublishDespiteStaleDuplicateOnServer(t *testing.T) {
 	if now, _ := srv.Config(sdk.Group, "doc"); now != "of another" {
 		t.Errorf("document is %q, want that of the other one", now)
 	}
+}
+
+// A slow publish has written only the hidden copy, and ends just after the repair has undone that.
+func TestRepairOfDuplicateOutlivesItsCaller(t *testing.T) {
+	srv := devstack.RunT(t)
+	w := withDuplicates(srv)
+	n, other := open(t, testConfig(t, srv)), open(t, testConfig(t, srv))
+	ctx, giveUp := context.WithCancel(testContext(t))
+	defer giveUp()
+	if err := n.Swap(ctx, "doc", "old", ""); err != nil {
+		t.Fatal(err)
+	}
+	w.set("doc", "slow")
+	w.mu.Lock()
+	w.betweenCopies = func(content string) error {
+		if content != "old" {
+			return nil
+		}
+		giveUp()
+		return errors.Join(errors.New("cas publish fail"), srv.Publish(sdk.Group, "doc", "slow"))
+	}
+	w.mu.Unlock()
+	if err := n.Swap(ctx, "doc", "slow", "old"); !errors.Is(err, ErrUncertain) {
+		t.Fatalf("got %v, want %v", err, ErrUncertain)
+	}
+	eventually.True(t, "another process can replace the document", func() bool {
+		return other.Swap(t.Context(), "doc", "next", "slow") == nil
+	})
 }
