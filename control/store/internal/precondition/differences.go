@@ -4,12 +4,33 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
+
+// exportTimeout limits [AwaitInterfaces].
+const exportTimeout = 10 * time.Second
+
+// AwaitInterfaces waits a moment for interfaces that a colour lacks although they are still called. A new process
+// reports before it has exported them, and they would count as removed. It reports whether it has waited.
+func AwaitInterfaces(ctx context.Context, op *operation.Operation, color sdk.Color) (hasWaited bool) {
+	if op.Doc.Release.Stable == color || op.Settings.Force {
+		return false
+	}
+	isMissing := func(d difference.Difference) bool { return d.Kind == "interface" && d.Refusal != "" }
+	for began := time.Now(); slices.ContainsFunc(op.CompareColors(op.Doc.Channel).List(color), isMissing); hasWaited = true {
+		if time.Since(began) >= exportTimeout || !pause.For(ctx, op.Settings.PollInterval) {
+			break
+		}
+		op.ObserveProcesses(ctx, nil)
+	}
+	return hasWaited
+}
 
 // AnnounceDifferences emits how a colour that comes in differs from the other one. If it has the new
 // code for certain, it also refuses unsafe differences.

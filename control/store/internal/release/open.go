@@ -40,6 +40,7 @@ func Open(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 		if err := deployment.AwaitReadyToOpen(ctx, op, color, d); err != nil {
 			return op.Doc, err
 		}
+		precondition.AwaitInterfaces(ctx, op, color)
 		if err := precondition.AnnounceDifferences(op, color); err != nil {
 			return op.Doc, err
 		}
@@ -58,6 +59,11 @@ func Open(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 	}
 	if err := op.AwaitConverged(ctx); err != nil {
 		return op.Doc, err
+	}
+	if precondition.AwaitInterfaces(ctx, op, color) { // of processes that have started since the publish
+		if err := op.AwaitConverged(ctx); err != nil {
+			return op.Doc, err
+		}
 	}
 	return op.Doc, awaitJavaCallers(ctx, op, color)
 }
