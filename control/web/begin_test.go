@@ -122,7 +122,7 @@ func TestWholeReleaseRunsFromTheBrowser(t *testing.T) {
 		case step.Phase == plan.Ramping && !aborted:
 			aborted = true
 			e.clickReleaseButton(b, run.Abort)
-			eventually.True(t, "the page to show the end of the abort", func() bool { return strings.Contains(b.get("/channels/checkout"), "Abort by local: done") })
+			b.awaitText("/channels/checkout", "Abort by local: done")
 			e.clickReleaseButton(b, run.Retry)
 			e.awaitPoll()
 			if page := b.get("/channels/checkout"); strings.Contains(page, "Abort by") {

@@ -16,7 +16,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/access"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/i18n"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
-	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -134,9 +133,9 @@ func TestPageShowsNacosOutageAndRecovers(t *testing.T) {
 	b := e.browser()
 	b.get("/")
 	e.memory.SetError(errors.New("nacos: no route to host"))
-	eventually.True(t, "the page to tell", func() bool { return strings.Contains(b.get("/"), "no route to host") })
+	b.awaitText("/", "no route to host")
 	e.memory.SetError(nil)
-	eventually.True(t, "the page to recover", func() bool { return strings.Contains(b.get("/"), "channel-checkout") })
+	b.awaitText("/", "channel-checkout")
 }
 
 // Each page and action of a mistyped channel says so, and names the channel that was meant.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -299,9 +298,7 @@ func TestUndoPublishesEarlierRules(t *testing.T) {
 	if err != nil || doc.Share.Blue != 1 || doc.Publish.By != "local" || !strings.Contains(doc.Publish.Note, "too early") {
 		t.Errorf("got %+v, %v", doc.Channel, err)
 	}
-	eventually.True(t, "the page to say that it is done", func() bool {
-		return strings.Contains(b.get("/channels/checkout"), fmt.Sprintf("Undo to revision %d by local: done", before.Revision))
-	})
+	b.awaitText("/channels/checkout", fmt.Sprintf("Undo to revision %d by local: done", before.Revision))
 }
 
 // protectedRoutes returns the patterns in routes.go that need more than the role viewer.

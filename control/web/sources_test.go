@@ -11,7 +11,6 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
-	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -38,10 +37,7 @@ func TestPagesDoNotWaitForSlowBroker(t *testing.T) {
 	<-asked
 	e.awaitPoll()
 	answer <- errors.New("broker-a is down")
-	eventually.True(t, "the page of messages to show the result", func() bool {
-		page := b.get("/messages")
-		return strings.Contains(page, "broker-a is down") && strings.Contains(page, "subscription-order")
-	})
+	b.awaitText("/messages", "broker-a is down", "subscription-order")
 }
 
 // The page shows the source of the values. It does not wait for a slow source.

@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -231,6 +232,24 @@ func (b *browser) get(path string) string {
 		b.t.Fatalf("GET %s: %s\n%s", path, res.Status, body)
 	}
 	return body
+}
+
+// reloadInterval keeps a browser below the panel's limit of requests.
+const reloadInterval = 25 * time.Millisecond
+
+// awaitText reloads a page until it contains all texts.
+func (b *browser) awaitText(path string, texts ...string) {
+	b.t.Helper()
+	eventually.NoError(b.t, "the page "+path+" is up to date", func() error {
+		page := b.get(path)
+		for _, text := range texts {
+			if !strings.Contains(page, text) {
+				time.Sleep(reloadInterval)
+				return fmt.Errorf("it lacks %q\n%s", text, page)
+			}
+		}
+		return nil
+	})
 }
 
 func (b *browser) post(path string, form url.Values) (status int, body string) {

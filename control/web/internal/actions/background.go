@@ -52,7 +52,7 @@ func (b *BackgroundRunner) startOperation(ctx context.Context, op *state.Operati
 				answer(nil)
 			}
 		})))
-		now.RevisionsAtEnd = b.readRevisions(op.Channel)
+		now.StateAtEnd = b.readEndState(op.Channel)
 		now.Status, now.EndedAt, now.Text = state.StatusDone, time.Now(), ""
 		if err != nil {
 			now.Status, now.Text = state.StatusFailed, view.Line(err)
@@ -69,19 +69,19 @@ func (b *BackgroundRunner) startOperation(ctx context.Context, op *state.Operati
 	}
 }
 
-// readRevisions returns the current revisions, or the zero value if they cannot be read.
-func (b *BackgroundRunner) readRevisions(channel string) state.Revisions {
+// readEndState returns the current state of the channel, or the zero value if it cannot be read.
+func (b *BackgroundRunner) readEndState(channel string) state.EndState {
 	ctx, cancel := context.WithTimeout(b.Context, state.RefreshTimeout)
 	defer cancel()
 	doc, err := b.Store.Document(ctx, channel)
 	if err != nil {
-		return state.Revisions{}
+		return state.EndState{}
 	}
 	switch rec, err := run.NewRunner(b.Store).Get(ctx, channel); {
 	case err == nil:
-		return state.Revisions{Channel: doc.Revision, Release: rec.Revision}
+		return state.EndState{Doc: doc.Channel, ReleaseRevision: rec.Revision}
 	case errors.Is(err, run.ErrNoRelease):
-		return state.Revisions{Channel: doc.Revision}
+		return state.EndState{Doc: doc.Channel}
 	}
-	return state.Revisions{}
+	return state.EndState{}
 }

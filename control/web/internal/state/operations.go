@@ -8,37 +8,45 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/manual"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Operation is an action that outlives its HTTP request, because it waits for processes.
 type Operation struct {
-	Channel        string
-	Author         string
-	AbortsRelease  bool         // the operation aborts the release
-	Move           *manual.Move // a step without a plan
-	UndoRevision   int64        // the target of an undo
-	Status         string
-	Text           string // its current step, or why it failed
-	EndedAt        time.Time
-	RevisionsAtEnd Revisions // when it had ended; the zero value: unknown
-	Number         int64     // unique in this panel
-	Cancel         context.CancelCauseFunc
+	Channel       string
+	Author        string
+	AbortsRelease bool         // the operation aborts the release
+	Move          *manual.Move // a step without a plan
+	UndoRevision  int64        // the target of an undo
+	Status        string
+	Text          string // its current step, or why it failed
+	EndedAt       time.Time
+	StateAtEnd    EndState // the zero value: unknown
+	Number        int64    // unique in this panel
+	Cancel        context.CancelCauseFunc
 }
 
-// Revisions contains the revisions of a channel's document and of its release.
-type Revisions struct{ Channel, Release int64 }
+// EndState is the state of a channel after an operation.
+type EndState struct {
+	Doc             *sdk.Channel
+	ReleaseRevision int64 // 0: no release
+}
 
 // minFailureDisplayTime is the minimum time for which the channel's page shows that an operation has failed.
 const minFailureDisplayTime = time.Minute
 
-// IsOutdated reports whether the channel or its release has changed since the operation ended. Its
-// result then no longer describes the page.
+// IsOutdated reports whether the rules or the release have changed since the operation ended. Its
+// result then no longer describes the page. A new revision alone is no change: a runner that executes the
+// same abort may still request reports.
 func (o *Operation) IsOutdated(c *Channel, now time.Time) bool {
-	if o.Status == StatusRunning || o.RevisionsAtEnd == (Revisions{}) || o.Status == StatusFailed && now.Sub(o.EndedAt) < minFailureDisplayTime {
+	end := o.StateAtEnd
+	if o.Status == StatusRunning || end.Doc == nil || o.Status == StatusFailed && now.Sub(o.EndedAt) < minFailureDisplayTime {
 		return false
 	}
-	return c.Doc.Revision > o.RevisionsAtEnd.Channel || c.Release != nil && c.Release.Revision > o.RevisionsAtEnd.Release
+	haveRulesChanged := c.Doc.Revision > end.Doc.Revision && !store.SameRules(c.Doc, end.Doc)
+	return haveRulesChanged || c.Release != nil && c.Release.Revision > end.ReleaseRevision
 }
 
 // IsAbort reports whether the operation shifts all traffic away from a colour at once.

@@ -12,16 +12,19 @@ import (
 func TestOperationIsOutdatedAfterLaterChange(t *testing.T) {
 	now := time.Now()
 	c := &Channel{Doc: &sdk.Channel{Revision: 5}, Release: &run.Record{Revision: 9}}
+	otherRules := &sdk.Channel{Revision: 4, State: sdk.Active}
 	for name, tt := range map[string]struct {
 		op   Operation
 		want bool
 	}{
-		"nothing has changed":     {Operation{Status: StatusDone, RevisionsAtEnd: Revisions{5, 9}}, false},
-		"the channel has changed": {Operation{Status: StatusDone, RevisionsAtEnd: Revisions{4, 9}, EndedAt: now}, true},
-		"the release has changed": {Operation{Status: StatusDone, RevisionsAtEnd: Revisions{5, 8}, EndedAt: now}, true},
-		"unknown revisions":       {Operation{Status: StatusDone}, false},
-		"a new failure":           {Operation{Status: StatusFailed, RevisionsAtEnd: Revisions{4, 8}, EndedAt: now}, false},
-		"an old failure":          {Operation{Status: StatusFailed, RevisionsAtEnd: Revisions{4, 8}, EndedAt: now.Add(-minFailureDisplayTime)}, true},
+		"nothing has changed":         {Operation{Status: StatusDone, StateAtEnd: EndState{c.Doc, 9}}, false},
+		"the channel has changed":     {Operation{Status: StatusDone, StateAtEnd: EndState{otherRules, 9}, EndedAt: now}, true},
+		"the release has changed":     {Operation{Status: StatusDone, StateAtEnd: EndState{c.Doc, 8}, EndedAt: now}, true},
+		"only reports were requested": {Operation{Status: StatusDone, StateAtEnd: EndState{&sdk.Channel{Revision: 4}, 9}}, false},
+		"the page is older":           {Operation{Status: StatusDone, StateAtEnd: EndState{&sdk.Channel{Revision: 6, State: sdk.Active}, 9}}, false},
+		"unknown revisions":           {Operation{Status: StatusDone}, false},
+		"a new failure":               {Operation{Status: StatusFailed, StateAtEnd: EndState{otherRules, 8}, EndedAt: now}, false},
+		"an old failure":              {Operation{Status: StatusFailed, StateAtEnd: EndState{otherRules, 8}, EndedAt: now.Add(-minFailureDisplayTime)}, true},
 	} {
 		if got := tt.op.IsOutdated(c, now); got != tt.want {
 			t.Errorf("%s: got %t, want %t", name, got, tt.want)
