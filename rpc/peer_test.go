@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"crypto/rand"
 	"testing"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
@@ -40,6 +41,7 @@ func TestShutdownFilterRecognizesInstanceByShortURL(t *testing.T) {
 	p := newCallPath(t, sdk.Identity{Service: "gateway"})
 	f, list := &clientFilter{tracer: p.tracer, next: next}, instancesWithWeights(100, 100)
 	closing, _ := list[0].(*instance)
+	closing.url.SetParam(constant.TimestampKey, rand.Text()) // dubbo-go's filter remembers the instances of earlier tests
 	calls := 0
 	closing.onInvoke = func(context.Context, base.Invocation) result.Result {
 		calls++
