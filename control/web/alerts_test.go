@@ -52,7 +52,9 @@ func TestFiringAlertSetsShareOfNewCodeToZero(t *testing.T) {
 	var log bytes.Buffer
 	e := newTestPanel(t, with, WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	b := e.browser().withHeader("Authorization", "Bearer "+secrets[Operator])
-	began := time.Now()
+	e.panel.Close() // otherwise the poller may apply an alert before its request does
+
+	began := time.Now().Add(-time.Minute) // the time of a lift is stored in whole seconds
 	is := func(what, body string, wantStatus int, words ...string) {
 		t.Helper()
 		status, answer := b.postAlerts(body)
@@ -104,7 +106,11 @@ func TestFiringAlertSetsShareOfNewCodeToZero(t *testing.T) {
 	if _, err := e.store.With(store.WithNote("fixed")).Lift(t.Context(), "checkout"); err != nil {
 		t.Fatal(err)
 	}
-	is("repeated, after somebody before an operator ran lift", alertMessage("firing", checkout, began.Add(-time.Minute)), http.StatusOK, "nothing", "before an operator ran lift")
+	e.panel.alerts.ReapplyFiringAlerts(t.Context(), &state.Snapshot{Channels: []*state.Channel{{Doc: document().Channel}}})
+	if z := document().Zero; z != nil {
+		t.Errorf("a remembered alert has undone the lift: %v", z)
+	}
+	is("repeated after the lift", alertMessage("firing", checkout, began), http.StatusOK, "nothing", "before an operator ran lift")
 	is("anew", alertMessage("firing", checkout, time.Now().Add(time.Minute)), http.StatusOK, "zeroed")
 	for _, want := range []string{"what=alert", "user=the-operator", "channel=checkout", "result=zeroed"} {
 		if !strings.Contains(log.String(), want) {
