@@ -30,6 +30,22 @@ func historyWithLanes(t *testing.T, h *History) (open, closed, retired *History)
 	return open, closed, retired
 }
 
+// A lane can end just after the runner has decided to stay in its group.
+func TestGroupOfEndedLaneIsKeptUntilItIsLeft(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newBlueGreenSubscribers(t)
+		s.awaitGroups("idle", baseGroup|blueGroup, baseGroup|greenGroup)
+		r, group := s.runners[sdk.Blue], &groupState{lane: "ended", member: &membership{}}
+		if r.removeEndedLane(group) {
+			t.Error("the group was removed while the process is still a member")
+		}
+		if group.member = nil; !r.removeEndedLane(group) {
+			t.Error("the group was kept after the process has left it")
+		}
+		s.shutDown(s.clients[sdk.Green], s.clients[sdk.Blue])
+	})
+}
+
 func laneEntry(lane string, by ...string) Entry {
 	return Entry{Service: "stock", Subscription: sub, Lane: lane, By: by}
 }

@@ -84,11 +84,12 @@ func (r *Runner) refreshLaneMembers(p *groupState) (again time.Duration, known b
 	return again, true
 }
 
-// removeEndedLane removes the group of a lane that has ended. It reports whether it did.
+// removeEndedLane removes the group of a lane that has ended, once the process has left it. It reports
+// whether it did.
 func (r *Runner) removeEndedLane(p *groupState) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if p.lane == "" {
+	if p.lane == "" || p.member != nil {
 		return false
 	}
 	if _, there := r.findLane(p); there {
