@@ -234,9 +234,6 @@ func (b *browser) get(path string) string {
 	return body
 }
 
-// reloadInterval keeps a browser below the panel's limit of requests.
-const reloadInterval = 25 * time.Millisecond
-
 // awaitText reloads a page until it contains all texts.
 func (b *browser) awaitText(path string, texts ...string) {
 	b.t.Helper()
@@ -244,7 +241,6 @@ func (b *browser) awaitText(path string, texts ...string) {
 		page := b.get(path)
 		for _, text := range texts {
 			if !strings.Contains(page, text) {
-				time.Sleep(reloadInterval)
 				return fmt.Errorf("it lacks %q\n%s", text, page)
 			}
 		}
