@@ -29,10 +29,14 @@ type clientFilter struct {
 	next   filter.Filter // runs inside this filter; may be nil
 }
 
-// Invoke implements dubbo-go's filter.Filter. It takes the trail from the call, not from the
-// context: the failback cluster can retry a call with the context of another request.
+// Invoke implements dubbo-go's filter.Filter.
 func (f *clientFilter) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
-	inv = workaround.InvocationForAttempt(invoker.GetURL(), inv)
+	return workaround.Attempt(ctx, invoker, inv, f.invokeWithDecisions)
+}
+
+// invokeWithDecisions takes the trail from the call, not from the context: the failback cluster can
+// retry a call with the context of another request.
+func (f *clientFilter) invokeWithDecisions(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
 	c := callOf(inv)
 	trail := trailOf(ctx, c)
 	text := trail.Text()

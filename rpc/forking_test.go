@@ -2,6 +2,8 @@ package rpc
 
 import (
 	"context"
+	"errors"
+	"net/http"
 	"strconv"
 	"sync"
 	"testing"
@@ -11,6 +13,10 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/invocation"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/dynamicpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -43,4 +49,76 @@ func TestParallelAttemptsUseSeparateAttachments(t *testing.T) {
 	if _, there := shared.GetAttachment("mine"); there {
 		t.Errorf("the attempts have written to what they share: %v", shared.Attachments())
 	}
+}
+
+// The caller keeps the first successful reply. No attempt changes the reply or its headers after the
+// call has returned.
+func TestLateAttemptLeavesReplyAlone(t *testing.T) {
+	p := newCallPath(t, sdk.Identity{Service: "gateway"})
+	for _, c := range []struct {
+		name, cluster         string
+		answers               []string // before the call returns
+		wantReply, wantHeader string
+	}{
+		{"one answer", constant.ClusterKeyForking, []string{"first"}, "first", "first"},
+		{"two answers", constant.ClusterKeyForking, []string{"first", "second"}, "first", "first"},
+		{"failure, then answer", constant.ClusterKeyForking, []string{failedAnswer, "second"}, "second", "second"},
+		{"timeout", constant.ClusterKeyForking, nil, "", ""},
+		{"no retry", constant.ClusterKeyFailback, []string{"first"}, "first", "first"},
+		{"retry", constant.ClusterKeyFailback, []string{failedAnswer}, "", failedAnswer},
+	} {
+		for _, reply := range []any{new(string), new(wrapperspb.StringValue), dynamicpb.NewMessage(textField.ContainingMessage())} {
+			var header http.Header
+			inv := invocation.NewRPCInvocationWithOptions(invocation.WithReply(reply), invocation.WithParameterRawValues([]any{"x", reply}))
+			inv.SetAttribute(constant.ResponseHeaderKey, &header)
+			url := common.NewURLWithOptions(common.WithParamsValue(constant.ClusterKey, c.cluster))
+			var attempt func(answer string)
+			p.interceptor.Invoke(t.Context(), &instance{url, func(ctx context.Context, inv base.Invocation) result.Result {
+				attempt = func(answer string) { p.filter.Invoke(ctx, answeringInstance(url, answer), inv) }
+				for _, answer := range c.answers {
+					attempt(answer)
+				}
+				return &result.RPCResult{}
+			}}, inv)
+			attempt("late")
+			if got := textOfReply(reply); got != c.wantReply || header.Get("From") != c.wantHeader {
+				t.Errorf("%s, %T: reply %q with header %q, want %q with %q", c.name, reply, got, header.Get("From"), c.wantReply, c.wantHeader)
+			}
+		}
+	}
+}
+
+// failedAnswer makes an attempt fail after it has written to its reply.
+const failedAnswer = "failed"
+
+var textField = new(wrapperspb.StringValue).ProtoReflect().Descriptor().Fields().ByName("value")
+
+// answeringInstance writes its answer to the places to which dubbo-go's protocols write.
+func answeringInstance(url *common.URL, answer string) base.Invoker {
+	return &instance{url, func(_ context.Context, inv base.Invocation) result.Result {
+		for _, reply := range []any{inv.Reply(), inv.ParameterRawValues()[1], inv.Attributes()[constant.ResponseHeaderKey]} {
+			switch reply := reply.(type) {
+			case *string:
+				*reply = answer
+			case proto.Message:
+				reply.ProtoReflect().Set(textField, protoreflect.ValueOfString(answer))
+			case *http.Header:
+				*reply = http.Header{"From": {answer}}
+			}
+		}
+		if answer == failedAnswer {
+			return &result.RPCResult{Err: errors.New("unexpected EOF")}
+		}
+		return &result.RPCResult{}
+	}}
+}
+
+func textOfReply(reply any) (text string) {
+	switch reply := reply.(type) {
+	case *string:
+		text = *reply
+	case proto.Message:
+		text = reply.ProtoReflect().Get(textField).String()
+	}
+	return text
 }

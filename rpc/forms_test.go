@@ -61,6 +61,7 @@ func TestEveryKindOfCallKeepsItsColour(t *testing.T) {
 	requests := soak.Pick(10, 80)
 	for _, form := range []string{
 		"x.order", "d.order", "n.order",
+		"d.order@forking", "n.order@forking", // the caller gets a copy of the reply
 		"n.order" + dubbotest.Generic, "d.order" + dubbotest.Generic, "d.order" + dubbotest.Async,
 		"s.order" + dubbotest.ClientStream, "s.order" + dubbotest.ServerStream, "s.order" + dubbotest.BidiStream,
 	} {

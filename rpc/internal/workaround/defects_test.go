@@ -22,6 +22,8 @@ var defects = map[string]struct{ file, code string }{
 	"open_connection.go": {"protocol/triple/client.go", `// There is no need to release resources right now.`},
 	"shared_invocation.go": {"cluster/cluster/forking/cluster_invoker.go", `go func(k protocolbase.Invoker) {
 		result := k.Invoke(ctx, invocation)`},
+	"shared_reply.go": {"cluster/cluster/forking/cluster_invoker.go", `result := k.Invoke(ctx, invocation)
+		if err := resultQ.Put(result); err != nil {`},
 	"short_shutdown.go": {"graceful_shutdown/shutdown.go", `shutdown.RejectRequest.Store(true)
 		waitingConsumerProcessedTimeout(shutdown)
 		}`},

@@ -11,21 +11,35 @@
 package workaround
 
 import (
+	"context"
 	"maps"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/invocation"
+	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 )
 
-// InvocationForAttempt returns the invocation for one attempt at the instance with the URL: a copy if the
-// cluster makes its attempts in parallel, otherwise the invocation itself. A parallel attempt must
-// not write to the shared invocation.
-func InvocationForAttempt(url *common.URL, inv base.Invocation) base.Invocation {
-	if url == nil || url.GetParam(constant.ClusterKey, "") != constant.ClusterKeyForking {
-		return inv
+// InvokeFunc makes one attempt of a call.
+type InvokeFunc func(context.Context, base.Invoker, base.Invocation) result.Result
+
+// Attempt makes one attempt with invoke. If the attempt can outlive its call, it gets a copy of the
+// invocation.
+func Attempt(ctx context.Context, invoker base.Invoker, inv base.Invocation, invoke InvokeFunc) result.Result {
+	if !hasLateAttempts(invoker.GetURL()) {
+		return invoke(ctx, invoker, inv)
 	}
+	return invokeWithOwnReply(ctx, invoker, inv, copyInvocation(inv), invoke)
+}
+
+// hasLateAttempts reports whether attempts of the cluster can run after the call has returned.
+func hasLateAttempts(url *common.URL) bool {
+	name := clusterOf(url)
+	return name == constant.ClusterKeyForking || name == constant.ClusterKeyFailback
+}
+
+func copyInvocation(inv base.Invocation) *invocation.RPCInvocation {
 	own := invocation.NewRPCInvocationWithOptions(
 		invocation.WithMethodName(inv.MethodName()), invocation.WithParameterTypes(inv.ParameterTypes()), invocation.WithParameterTypeNames(inv.ParameterTypeNames()),
 		invocation.WithParameterValues(inv.ParameterValues()), invocation.WithParameterRawValues(inv.ParameterRawValues()), invocation.WithArguments(inv.Arguments()),

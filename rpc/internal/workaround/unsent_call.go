@@ -22,6 +22,11 @@ import (
 // Invoke makes a call, and repeats it once if it was never sent. The new attempt uses a list
 // without the instance that was given up; the decision stays the same.
 func Invoke(ctx context.Context, next base.Invoker, inv base.Invocation) result.Result {
+	if hasLateAttempts(next.GetURL()) {
+		var end func()
+		ctx, end = guardReply(ctx)
+		defer end()
+	}
 	res := invokeWithRecover(ctx, next, inv)
 	if res == nil || ctx.Err() != nil || !isUnsentError(res.Error(), next.GetURL()) {
 		return res
@@ -50,16 +55,21 @@ func isUnsentError(err error, url *common.URL) bool {
 // callsSequentially reports whether the cluster of a reference calls one instance at a time, so that the
 // error of the last attempt is the error of the call.
 func callsSequentially(url *common.URL) bool {
+	switch clusterOf(url) {
+	case constant.ClusterKeyFailfast, constant.ClusterKeyFailover, constant.ClusterKeyAvailable:
+		return true
+	}
+	return false
+}
+
+// clusterOf returns the cluster strategy in the URL of a reference or an instance.
+func clusterOf(url *common.URL) string {
 	if url == nil {
-		return false
+		return ""
 	}
 	name := url.GetParam(constant.ClusterKey, "")
 	if name == "" && url.SubURL != nil {
 		name = url.SubURL.GetParam(constant.ClusterKey, "")
 	}
-	switch name {
-	case constant.ClusterKeyFailfast, constant.ClusterKeyFailover, constant.ClusterKeyAvailable:
-		return true
-	}
-	return false
+	return name
 }
