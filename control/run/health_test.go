@@ -60,6 +60,22 @@ func failNewCodeAtRate(part float64) func(string, *rand.Rand) bool {
 	return func(version string, r *rand.Rand) bool { return version == "v2" && r.Float64() < part }
 }
 
+// failFromStep lets no request fail before the release has reached the step. Otherwise requests that
+// happen to arrive in a short step before it would abort the release there.
+func (w *testCluster) failFromStep(step string, fails func(string, *rand.Rand) bool) func(string, *rand.Rand) bool {
+	runner, isReached := w.newRunner(), false
+	return func(version string, r *rand.Rand) bool {
+		if !fails(version, r) {
+			return false
+		}
+		if !isReached {
+			rec, err := runner.Get(w.t.Context(), "checkout")
+			isReached = err == nil && rec.Step().String() == step
+		}
+		return isReached
+	}
+}
+
 const healthPlan = `
 apiVersion: bluegreen/v1
 channel: checkout
@@ -82,7 +98,7 @@ func TestBadCodeIsAborted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
-				w.startShopTraffic(failNewCodeAtRate(0.4))
+				w.startShopTraffic(w.failFromStep(tt.step, failNewCodeAtRate(0.4)))
 				rec, seen := runUntilStatus(t, w, healthPlan+tt.plan+"\n", Aborted)
 				if rec.State.Status != Aborted || !strings.Contains(rec.State.Why, "has failed: worse: ") || !strings.Contains(rec.State.Why, "calls failed on blue") {
 					t.Fatalf("ended as %+v", rec.State)
