@@ -96,7 +96,8 @@ func (j *healthAnalysis) orderByCause(candidates []Finding) (found []Finding) {
 	// causes reports whether a may be the cause of b. A cause needs less evidence than its effect: the
 	// callers have seen the same failures, and one of them reaches the threshold first by chance.
 	causes := func(a, b Finding) bool {
-		return reaches[b.Service][a.Service] && !reaches[a.Service][b.Service] && ((a.Limit > 0) == (b.Limit > 0) && a.Result == b.Result || counts(a)) &&
+		isBehind := reaches[b.Service][a.Service] || j.isOutsideEffect(b, a)
+		return isBehind && !reaches[a.Service][b.Service] && ((a.Limit > 0) == (b.Limit > 0) && a.Result == b.Result || counts(a)) &&
 			(counts(a) || a.evidenceStrength >= b.evidenceStrength/3 && a.Of != unitProcesses)
 	}
 	for _, f := range candidates {
@@ -106,7 +107,7 @@ func (j *healthAnalysis) orderByCause(candidates []Finding) (found []Finding) {
 	}
 	for i, f := range found {
 		found[i].IsPassedOn = slices.ContainsFunc(found, func(cause Finding) bool {
-			return causes(cause, f) || !j.Channel.Has(f.Service) && j.Channel.Has(cause.Service)
+			return causes(cause, f) || j.isOutsideEffect(f, cause)
 		})
 	}
 	if state == Worse {
@@ -120,6 +121,12 @@ func (j *healthAnalysis) orderByCause(candidates []Finding) (found []Finding) {
 		found[i].State = state
 	}
 	return found
+}
+
+// isOutsideEffect reports whether only the cause is in the channel. A service outside it has no new code, so its
+// fault comes from the channel even if its calls are unknown.
+func (j *healthAnalysis) isOutsideEffect(effect, cause Finding) bool {
+	return !j.Channel.Has(effect.Service) && j.Channel.Has(cause.Service)
 }
 
 // unprovenEffects returns the candidates that show a found fault in a caller, with too little evidence of their own.
