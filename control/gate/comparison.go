@@ -118,6 +118,20 @@ func (c *comparison) oldCodeBaseline(slow time.Duration) (all, recent requestCou
 	return all, recent
 }
 
+// expectedBadRate returns the part of bad requests that the old code may have at present. An outage that began
+// on both colours may last, and the few requests of a retest can make it look milder than it is.
+func expectedBadRate(all, recent requestCounts) float64 {
+	if isOutage(all, recent) {
+		return recent.badRateUpperBound()
+	}
+	return max(all.badRateUpperBound(), recent.badRate())
+}
+
+// isOutage reports whether the old code's recent requests are clearly worse than all of its requests.
+func isOutage(all, recent requestCounts) bool {
+	return recent.evidenceAbove(all.badRateUpperBound()) >= noticeableEvidenceThreshold
+}
+
 // followsShare reports whether a share gives the old code such work again.
 func (k seriesKey) followsShare() bool { return outcome.FollowsShare(k.kind, k.name) }
 
@@ -130,8 +144,8 @@ func (c *comparison) runTest() {
 		switch {
 		case s.newCode.total == 0 || all.total == 0:
 			continue
-		case c.needsBaseline(p): // an outage that began on both colours may last
-			s.oldCode, s.baselineRate = requestCounts{}, max(all.badRateUpperBound(), recent.badRate())
+		case c.needsBaseline(p):
+			s.oldCode, s.baselineRate = requestCounts{}, expectedBadRate(all, recent)
 			s.isTentative = c.followsShare() || c.isLatency()
 		case s.oldCode.total == 0:
 			continue

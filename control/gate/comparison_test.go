@@ -26,3 +26,28 @@ func TestEdgesOfRetestsProveNothing(t *testing.T) {
 		}
 	}
 }
+
+// Both colours fail alike. The old code has so few requests in the retest that it can look better by chance.
+func TestLuckyRetestDoesNotBlameNewCodeForOutage(t *testing.T) {
+	for seed := range uint64(10) {
+		s := newShop(seed)
+		s.requestsPerSecond = 20
+		s.simulateRelease(50)
+		calls := map[sdk.Color]int{}
+		s.paymentResult = func(c sdk.Color, _ string) (bool, time.Duration) {
+			calls[c]++
+			percent := sdk.PerColor[int]{Blue: 45, Green: 24}.Of(c)
+			return calls[c]*percent%100 < percent, normalLatency
+		}
+		s.SetBlueShare(100)
+		s.simulateTraffic(2 * time.Minute)
+		s.SetBlueShare(100 - retest.ForFailures)
+		if h := s.simulateTraffic(25 * time.Second); h.State == Worse || h.State == Different {
+			t.Errorf("seed %d, in the retest: %s", seed, h)
+		}
+		s.SetBlueShare(100)
+		if h := s.simulateTraffic(45 * time.Second); h.RetestPercent > 0 {
+			t.Errorf("seed %d, after the retest: %s", seed, h)
+		}
+	}
+}

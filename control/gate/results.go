@@ -136,6 +136,9 @@ func (a *totalsAnalysis) compareResults(o *operationTotals, m resultMeasure) []F
 	is, old, tolerance := m.count(&o.newCode), m.count(&o.oldCode), a.service.tolerance
 	t := tallyTest{tolerance.FailureRatio, tolerance.FailureMargin.Part(), m.minExcess, a.threshold, o.newCode.Sum(outcome.RetryFailed).Recent > 0}
 	was, wasInAll, isPast := old.step(), old.all(), a.isAgainstPast(o) && m.measure != measureNew
+	if isOutage(wasInAll, was) { // with its growing share, the new code has had more of its requests in the outage
+		wasInAll = was
+	}
 	switch {
 	case m.measure == measureNew:
 		was, wasInAll, t.toleratedRatio = absoluteLimit, absoluteLimit, 1
