@@ -6,8 +6,8 @@ GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.10.0
 APIDIFF ?= golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 ACTIONLINT ?= github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
-# The last release: 0.2.0.
-RELEASED := 46b6351
+# The last release: 0.3.0.
+RELEASED := 7b72a53d
 
 # Folders with a go.mod of their own, next to the module itself.
 MODULES := controller tools integration benchmarks benchmarks/parts benchmarks/lanes examples/frameworks deploy/kubernetes deploy/prometheus
