@@ -13,6 +13,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/stopphase"
@@ -35,9 +36,9 @@ type Naming struct {
 	cfg    config
 	log    *slog.Logger
 
-	reportAsProviderOnce   sync.Once  // reports the first registration
-	writeMu                sync.Mutex // held during a write to the server, so that writes of one record keep their order
-	mu                     sync.Mutex // guards the following fields
+	reportAsProviderOnce   sync.Once   // reports the first registration
+	writeMu                iolock.Lock // held during a write to the server, so that writes of one record keep their order
+	mu                     sync.Mutex  // guards the following fields
 	records                map[recordKey]*record
 	closed                 bool
 	stopped                chan struct{} // closed when Shutdown has finished

@@ -53,29 +53,42 @@ type watchedProcess struct {
 // documents cannot be read, or if load is nil.
 func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load func(ctx context.Context, dataID string) (string, error)) *Health {
 	t.Reports, unreadable = reporting.ScopeOf(t.Channel).Select(t.Reports, unreadable)
+	canCountCrashes := unreadable == nil && load != nil
+	var missing []string
 	m.mu.Lock()
-	defer m.mu.Unlock()
 	if m.processes == nil || m.release != t.Channel.Release.ID || !t.Channel.IsActive() {
 		m.processes, m.histories, m.release = map[string]*watchedProcess{}, histories{}, t.Channel.Release.ID
 	}
-	if t.histories = m.histories; unreadable != nil || load == nil {
-		return Judge(t)
+	if t.histories = m.histories; canCountCrashes {
+		m.updateProcesses(t.Channel, t.Reports, t.Now)
+		missing = m.unexplainedExits()
 	}
-	m.updateProcesses(t.Channel, t.Reports, t.Now)
-	var unexplained []string
-	for boot, p := range m.processes {
-		if !p.isPresent && !p.hasAnnouncedExit {
-			unexplained = append(unexplained, boot)
+	m.mu.Unlock()
+
+	orderly, err := sdk.SaidGoodbye(ctx, load, missing) // a slow Nacos must not block other calls
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, boot := range orderly {
+		if p := m.processes[boot]; p != nil {
+			p.hasAnnouncedExit = true
 		}
 	}
-	orderly, err := sdk.SaidGoodbye(ctx, load, unexplained)
-	for _, boot := range orderly {
-		m.processes[boot].hasAnnouncedExit = true
-	}
-	if err == nil {
+	isUnchecked := func(boot string) bool { return !slices.Contains(missing, boot) } // another call has missed it since
+	if canCountCrashes && err == nil && !slices.ContainsFunc(m.unexplainedExits(), isUnchecked) {
 		t.Crashes = m.countCrashes()
 	}
 	return Judge(t)
+}
+
+// unexplainedExits returns the boot IDs of the missing processes that have not announced their end.
+func (m *Monitor) unexplainedExits() (boots []string) {
+	for boot, p := range m.processes {
+		if !p.isPresent && !p.hasAnnouncedExit {
+			boots = append(boots, boot)
+		}
+	}
+	return boots
 }
 
 // hasReconnectingProcess reports whether a process of the colour is missing, and may only be reconnecting.

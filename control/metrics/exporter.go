@@ -3,7 +3,6 @@ package metrics
 import (
 	"context"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/iolock"
 )
 
 // Option configures an [Exporter].
@@ -53,7 +53,7 @@ type Exporter struct {
 	cfg     config
 	handler http.Handler
 
-	mu              sync.Mutex // locked while Nacos is read, so that concurrent scrapes wait for that reading
+	mu              iolock.Lock // locked while Nacos is read, so that concurrent scrapes wait for that reading
 	cachedAt        time.Time
 	cachedMetrics   []prometheus.Metric
 	startedRequests requestCounter

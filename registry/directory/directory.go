@@ -11,6 +11,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -35,7 +36,7 @@ type Directory struct {
 	usesCopies           bool
 	isRulesNamespaceOpen func() bool // asks Nacos at its first call
 
-	mu      sync.Mutex
+	mu      iolock.Lock
 	namings map[string]*registry.Naming // by namespace
 	opened  []*libraryclient.Client
 }

@@ -6,17 +6,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
+	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // State is the state that all runners of a store share. Create one with [NewState].
 type State struct {
-	mu          sync.Mutex                 // locked while hooks run; guards applied
+	mu          iolock.Lock                // locked while hooks run; guards applied
 	lastApplied map[string]model.Published // by channel: the last publish for which all hooks have succeeded
 }
 
@@ -88,7 +88,9 @@ func callWithRecover(ctx context.Context, h settings.Hook, p model.Published) (e
 // Sync calls the hooks with the document that load returns, unless they have applied its shares
 // already. No hook runs between the load and these calls. store.Store.SyncHooks has the details.
 func (s Runner) Sync(ctx context.Context, load func() (model.Doc, error)) (model.Doc, error) {
-	s.State.mu.Lock()
+	if err := s.State.mu.LockContext(ctx); err != nil {
+		return model.Doc{}, err
+	}
 	defer s.State.mu.Unlock()
 	doc, err := load()
 	if err != nil {

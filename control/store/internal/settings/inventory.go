@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
+	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -26,7 +26,7 @@ const InventoryMaxAge = 5 * time.Second
 // InventorySource keeps the last answer of the orchestrator. A nil source has no answers.
 type InventorySource struct {
 	query        func(context.Context) (Inventory, error)
-	queryMu      sync.Mutex
+	queryMu      iolock.Lock
 	cachedAnswer atomic.Pointer[inventoryAnswer]
 }
 
@@ -51,7 +51,9 @@ func (s *InventorySource) lastAnswer() *inventoryAnswer {
 
 // Refresh asks the orchestrator if the last answer is too old, or from before the given time.
 func (s *InventorySource) Refresh(ctx context.Context, notBefore time.Time) error {
-	s.queryMu.Lock()
+	if err := s.queryMu.LockContext(ctx); err != nil {
+		return err
+	}
 	defer s.queryMu.Unlock()
 	last := s.lastAnswer()
 	if time.Since(last.queriedAt) < InventoryMaxAge && !last.queriedAt.Before(notBefore) {
