@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/internal/network"
 	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/directory"
@@ -37,7 +37,7 @@ func ListenAndServe(app App, server *http.Server, opts ...tracing.MiddlewareOpti
 
 // ListenAndServeAs works like [ListenAndServe], and sets how Nacos lists the server.
 func ListenAndServeAs(app App, server *http.Server, record registry.Record, opts ...tracing.MiddlewareOption) error {
-	l, err := net.Listen("tcp", cmp.Or(server.Addr, ":http"))
+	l, err := network.Listen(cmp.Or(server.Addr, ":http"))
 	if err != nil {
 		return app.Serve(func() error { return err })
 	}

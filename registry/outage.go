@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"context"
 	"net"
 	"strconv"
 	"sync"
@@ -9,6 +10,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/network"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -108,7 +110,9 @@ func reachableInstances(list []model.Instance, dial func(model.Instance) bool) (
 // acceptsConnections reports whether an instance accepts a TCP connection. A stopped process refuses
 // it or does not respond.
 func acceptsConnections(i model.Instance) bool {
-	c, err := net.DialTimeout("tcp", net.JoinHostPort(i.Ip, strconv.FormatUint(i.Port, 10)), probeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+	defer cancel()
+	c, err := network.Dial(ctx, net.JoinHostPort(i.Ip, strconv.FormatUint(i.Port, 10)))
 	if err != nil {
 		return false
 	}

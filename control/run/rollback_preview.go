@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/network"
 	"github.com/bluegreen-go/bluegreen/internal/shell"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -149,7 +150,7 @@ func checkDeployment(ctx context.Context, d plan.Deploy) error {
 		if proxy, _ := http.ProxyFromEnvironment(&http.Request{URL: u}); proxy != nil {
 			return nil // only the proxy knows whether the server is reachable
 		}
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)))
+		conn, err := network.Dial(ctx, net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)))
 		if err != nil {
 			return fmt.Errorf("deploy.url: %w", err)
 		}

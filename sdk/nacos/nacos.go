@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients"
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/config_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/logger"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
@@ -111,7 +111,7 @@ func (n *Nacos) openConfig() (config_client.IConfigClient, error) {
 	if err := naming.CheckEndpoint(n.servers, client); err != nil {
 		return nil, err
 	}
-	c, err := clients.NewConfigClient(vo.NacosClientParam{ClientConfig: &client, ServerConfigs: n.servers})
+	c, err := libraryclient.NewConfig(vo.NacosClientParam{ClientConfig: &client, ServerConfigs: n.servers})
 	if err != nil {
 		return nil, fmt.Errorf("nacos: %w", err)
 	}

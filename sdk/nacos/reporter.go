@@ -97,7 +97,7 @@ func (r *Reporter) registerNewest(client *naming.Client) error {
 
 func (r *Reporter) rewriteNewest() error {
 	client, ok := r.client.GetIfReady()
-	if !ok || !naming.IsConnected(client.NamingGrpcProxy) {
+	if !ok || !naming.IsConnected(client.Proxy) {
 		return nil // the next connection schedules another rewrite
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), reportTimeout)

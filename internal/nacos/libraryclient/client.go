@@ -14,6 +14,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
+// The constructors of nacos-sdk-go. Only the simulated world replaces them, before any use.
+var (
+	NewNaming = clients.NewNamingClient
+	NewConfig = clients.NewConfigClient
+)
+
 // Client is an ordinary naming client of nacos-sdk-go, with a temporary directory of its own
 // for its files.
 type Client struct {
@@ -31,7 +37,7 @@ func Open(parentDir string, paramFor func(dir string) (vo.NacosClientParam, erro
 	}
 	c := &Client{dir: dir}
 	if c.Param, err = paramFor(dir); err == nil {
-		c.Client, err = clients.NewNamingClient(c.Param)
+		c.Client, err = NewNaming(c.Param)
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("failed to connect to the registry: %w", err), naming.RemoveAll(dir))

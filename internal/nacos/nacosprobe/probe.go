@@ -22,6 +22,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
+	"github.com/bluegreen-go/bluegreen/internal/network"
 )
 
 // Target describes the servers to check. One working server is enough.
@@ -81,8 +82,7 @@ func hostPort(host string, port uint64) string {
 
 // dial opens a connection like gRPC.
 func dial(ctx context.Context, address string, config *tls.Config) error {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", address)
+	conn, err := network.Dial(ctx, address)
 	if err != nil {
 		return fmt.Errorf("%s: %w", address, stripAddresses(err))
 	}

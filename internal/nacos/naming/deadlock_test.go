@@ -18,5 +18,5 @@ func TestClientRecoversFromDeadlock(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	namingtest.CheckRecovery(t, dev, c.NamingGrpcProxy)
+	namingtest.CheckRecovery(t, dev, c.Proxy)
 }

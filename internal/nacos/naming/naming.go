@@ -20,7 +20,7 @@ import (
 
 // Client is one connection. Its methods may be called concurrently.
 type Client struct {
-	*naming_grpc.NamingGrpcProxy
+	Proxy
 	serviceInfoCache *naming_cache.ServiceInfoHolder // contains the pushed lists
 	namespace        string
 	cancel           context.CancelFunc
@@ -37,6 +37,10 @@ func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Clien
 		client.NamespaceId = constant.DEFAULT_NAMESPACE_ID
 	}
 	ctx, cancel := context.WithCancel(context.Background())
+	holder := naming_cache.NewServiceInfoHolder(client.NamespaceId, client.CacheDir, client.UpdateCacheWhenEmpty, client.NotLoadCacheAtStart)
+	if OpenSimulated != nil {
+		return &Client{Proxy: OpenSimulated(client, holder.ProcessService), serviceInfoCache: holder, namespace: client.NamespaceId, cancel: cancel}, nil
+	}
 	agent := &http_agent.HttpAgent{TlsConfig: client.TLSCfg}
 	header := map[string][]string{"Client-Version": {constant.CLIENT_VERSION}, "User-Agent": {constant.CLIENT_VERSION}, "Request-Module": {"Naming"}}
 	server, err := nacos_server.NewNacosServer(ctx, servers, client, agent, client.TimeoutMs, client.Endpoint, header)
@@ -44,7 +48,6 @@ func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Clien
 		cancel()
 		return nil, fmt.Errorf("nacos: %w", err)
 	}
-	holder := naming_cache.NewServiceInfoHolder(client.NamespaceId, client.CacheDir, client.UpdateCacheWhenEmpty, client.NotLoadCacheAtStart)
 	proxy, err := naming_grpc.NewNamingGrpcProxy(ctx, client, server, holder)
 	if err != nil {
 		cancel()
@@ -52,7 +55,7 @@ func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Clien
 	}
 	BreakDeadlocks(proxy)
 	AwaitFirstConnect(proxy)
-	return &Client{NamingGrpcProxy: proxy, serviceInfoCache: holder, namespace: client.NamespaceId, cancel: cancel}, nil
+	return &Client{Proxy: proxy, serviceInfoCache: holder, namespace: client.NamespaceId, cancel: cancel}, nil
 }
 
 // ErrRefused is returned if the server refuses to list services or instances, for instance because

@@ -36,7 +36,7 @@ type reconnectGate struct {
 // outage for both. Call ReconnectOnlyWhenPeerConnected at most once. It has no effect with an unknown version of
 // nacos-sdk-go.
 func (c *Client) ReconnectOnlyWhenPeerConnected(isConnected func() bool) {
-	connection := private.ConnectionOf(c.NamingGrpcProxy)
+	connection := private.ConnectionOf(c.Proxy)
 	if connection == nil {
 		return
 	}
@@ -93,7 +93,7 @@ func IsConnected(client interface{ ServerHealthy() bool }) bool {
 // IsConfigDisconnected reports whether a client from clients.NewConfigClient tries to reconnect.
 func IsConfigDisconnected(client any) bool {
 	pool := private.ConnectionPool()
-	if pool == nil {
+	if pool == nil || OpenSimulated != nil {
 		return false
 	}
 	pool.Lock()

@@ -36,12 +36,12 @@ func TestReconnectsAreSuspendedWhilePeerIsDown(t *testing.T) {
 	})
 	server.Refuse(true)
 	eventually.True(t, "the reconnects are suspended", func() bool {
-		return atomic.LoadInt32(private.ConnectionOf(c.NamingGrpcProxy).Status()) == int32(rpc.SHUTDOWN)
+		return atomic.LoadInt32(private.ConnectionOf(c.Proxy).Status()) == int32(rpc.SHUTDOWN)
 	})
 	writes := len(server.Writes())
 	server.Refuse(false)
 	isUp.Store(true)
-	eventually.True(t, "the client registers again", func() bool { return IsConnected(c.NamingGrpcProxy) && len(server.Writes()) > writes })
+	eventually.True(t, "the client registers again", func() bool { return IsConnected(c.Proxy) && len(server.Writes()) > writes })
 }
 
 // The check of a lost connection sends nothing to the HTTP port.

@@ -16,12 +16,12 @@ func AwaitFirstConnect(client any) { awaitEvents(client) }
 
 // AwaitRedo blocks while the client repeats its registrations after a reconnect. A busy server may apply such a
 // request after a newer one, so call AwaitRedo before a registration. It returns when the client is closed.
-func (c *Client) AwaitRedo() { awaitEvents(c.NamingGrpcProxy) }
+func (c *Client) AwaitRedo() { awaitEvents(c.Proxy) }
 
 // OnReconnect calls f after each reconnect, when the client has tried to repeat its registrations. f must not
 // block. It has no effect with an unknown version of nacos-sdk-go.
 func (c *Client) OnReconnect(f func()) {
-	if connection := private.ConnectionOf(c.NamingGrpcProxy); connection != nil {
+	if connection := private.ConnectionOf(c.Proxy); connection != nil {
 		connection.RegisterConnectionListener(connectListener(f))
 	}
 }

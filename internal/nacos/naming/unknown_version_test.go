@@ -33,9 +33,9 @@ func TestClientsWorkWithoutPrivatePartsOfUnknownVersion(t *testing.T) {
 	c.ReconnectOnlyWhenPeerConnected(func() bool { return false })
 	eventually.True(t, "the client registers", func() bool {
 		ok, _ := c.RegisterInstance("order", "g", model.Instance{Ip: "127.0.0.1", Port: 1, Weight: 1, Ephemeral: true})
-		return ok && IsConnected(c.NamingGrpcProxy)
+		return ok && IsConnected(c.Proxy)
 	})
-	if private.ConnectionOf(c.NamingGrpcProxy) != nil || private.ConnectionPool() != nil {
+	if private.ConnectionOf(c.Proxy) != nil || private.ConnectionPool() != nil {
 		t.Error("private parts of an unknown version are accessible")
 	}
 	c.Close()

@@ -1,0 +1,32 @@
+// Package network opens TCP connections and listeners. The simulated world replaces them.
+package network
+
+import (
+	"context"
+	"net"
+)
+
+// Model is a simulated network.
+type Model interface {
+	Dial(ctx context.Context, address string) (net.Conn, error)
+	Listen(address string) (net.Listener, error)
+}
+
+// Simulated replaces the real network unless it is nil. Only tests set it, before any use.
+var Simulated Model
+
+// Dial connects to host:port.
+func Dial(ctx context.Context, address string) (net.Conn, error) {
+	if Simulated != nil {
+		return Simulated.Dial(ctx, address)
+	}
+	return new(net.Dialer).DialContext(ctx, "tcp", address)
+}
+
+// Listen accepts connections at host:port.
+func Listen(address string) (net.Listener, error) {
+	if Simulated != nil {
+		return Simulated.Listen(address)
+	}
+	return net.Listen("tcp", address)
+}
