@@ -21,6 +21,9 @@ func (j *healthAnalysis) collectFindings(h *Health) {
 		all = append(all, j.historyFindings(s)...)
 	}
 	all = append(j.mergeTotalsFindings(all, j.totalsFindings()), j.findRequired(h.Operations)...)
+	if j.isFinal {
+		all = append(all, findUntriedWorkers(h.Operations, j.New, j.Now.Sub(j.Channel.Publish.At))...)
+	}
 	var candidates []Finding
 	for _, f := range all {
 		isAccepted := f.State != Worse && slices.Contains(j.Accepted, f.Name) || j.isExpected(f)

@@ -35,7 +35,7 @@ func (a *totalsAnalysis) findUnfinished(o *operationTotals) []Finding {
 	}
 	f := a.newFinding(o, measureUnfinished, "", is, shown)
 	// A new stream is late too, but it does not keep other requests from ending.
-	isPlain := !isNew && is.badRate() >= 1-plainRate && o.oldCode.Late == 0 && t.evidence(is, was) >= a.threshold
+	isPlain := !isNew && is.badRate() >= 1-plainRate && o.oldCode.Late == 0 && (t.evidence(is, was) >= a.threshold || isBlockedWorker(o.name, ever, was))
 	switch stuck := o.newCode.Stuck; {
 	case isPlain && stuck >= min(is.bad, minTallyEvents):
 		f.State = Worse
