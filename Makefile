@@ -19,6 +19,10 @@ GOLANGCI := $(CURDIR)/bin/golangci-lint run --config $(CURDIR)/.golangci.yml
 # The journeys to run: all, or short.
 ROWS ?= all
 
+# The first seed of the simulated world, and the number of stories.
+SEED ?= 1
+N ?= 300
+
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
 SEQUENTIAL := sdk/condition|internal/input/[a-z]+
 SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases)
@@ -32,7 +36,7 @@ FLEETS := internal/test/(regload|scale|sim)
 RACE := -race -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
 .DEFAULT_GOAL := help
-.PHONY: help test race journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
+.PHONY: help test race world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -46,6 +50,11 @@ race: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
 race: ## The same and the controller with the race detector; needs gcc or clang
 	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '/($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$')
 	$(GO) test -C controller $(RACE) ./internal/...
+
+world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
+	@mkdir -p bin/journals
+	$(GO) test -vet=off -c -o bin/stories ./cmd/bluegreen/internal/stories
+	GOMAXPROCS=1 bin/stories -test.run TestRandomStories -seed $(SEED) -n $(N) -story '$(STORY)' -journals bin/journals
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
 	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 10 -timeout 1h ./internal/test/journey

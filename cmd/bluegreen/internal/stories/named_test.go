@@ -1,0 +1,36 @@
+package stories
+
+import (
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+)
+
+// namedStories has the main ways through a release, and each story that has once broken a promise.
+var namedStories = []struct {
+	name, story string
+	want        run.Status
+}{
+	{"good code", "services=3 work=config,jobs,messages", run.Completed},
+	{"failing code", "bad:stock-fails@start", run.GivenUp},
+}
+
+func TestNamedStories(t *testing.T) {
+	for _, tt := range namedStories {
+		t.Run(tt.name, func(t *testing.T) {
+			s := parse(t, tt.story)
+			r := tell(t, s, 1)
+			if got := r.Record.State.Status; got != tt.want {
+				t.Errorf("got a release that is %s, want %s", got, tt.want)
+			}
+			if len(r.Work) == 0 {
+				t.Error("got no work")
+			}
+			for _, e := range s.Events {
+				if _, hasCome := r.Moments[e.At]; !hasCome {
+					t.Errorf("the event %v has not happened", e)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,121 @@
+package world
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Call describes a piece of work to [Story.Code].
+type Call struct {
+	Kind          string // call, message or job
+	Service, Host string
+	Color         sdk.Color
+	IsNew         bool          // the process has the new code
+	Elapsed       time.Duration // since apply; negative before
+	Uptime        time.Duration // of the process
+	Number        int           // of earlier work of the process
+	Load          int           // work that the process has accepted in the last second
+	Usual         time.Duration // what the work takes with good code
+	Random        float64       // from 0 to 1
+}
+
+// Effect is the behaviour of code for one piece of work. The zero value is that of good code.
+type Effect struct {
+	Status    int           // of HTTP; 0 means 200
+	Delay     time.Duration // in addition to the usual time
+	IsHarmful bool          // the request counts in [Result.Harmed]
+}
+
+// badKinds lists the ways in which new code is bad. The target of the event is HOSTS-KIND, such as
+// stock-fails or order-green-slow.
+var badKinds = []string{"fails", "flaky", "rejects", "slow", "hangs", "crashes", "nostart"}
+
+type badCode struct{ hosts, kind string }
+
+func parseBadCode(target string) *badCode {
+	i := strings.LastIndex(target, "-") + 1
+	return &badCode{target[:i], target[i:]}
+}
+
+// kindOn returns how a version is bad on a host, or "". b may be nil.
+func (b *badCode) kindOn(h *host, version string) string {
+	if b == nil || version != newVersion || !strings.HasPrefix(h.name+"-", b.hosts) {
+		return ""
+	}
+	return b.kind
+}
+
+// work runs the code of the process for a call, a message or a job, and returns its HTTP status.
+// r is nil outside of a request.
+func (p *process) work(kind string, r *request) int {
+	w, h := p.world, p.host
+	w.judge.onWork(kind, p, r)
+	c := Call{
+		Kind: kind, Service: h.service, Host: h.name, Color: h.color, IsNew: p.code() == newVersion,
+		Elapsed: w.elapsed(), Uptime: time.Since(p.startedAt), Usual: w.random.between(2*ms, 20*ms), Random: w.random.fraction(),
+	}
+	capacity := 0.0
+	if h.service == allServices[0] {
+		capacity = w.Capacity
+	}
+	effect := Effect{Status: http.StatusServiceUnavailable, IsHarmful: true}
+	if p.load.admit(&c, capacity) {
+		effect = p.effectOf(c)
+	}
+	if effect.IsHarmful && r != nil && !r.isHarmed.Swap(true) {
+		w.judge.onHarm(p)
+	}
+	if !pause.For(p.ctx, c.Usual+effect.Delay) {
+		return http.StatusInternalServerError
+	}
+	return cmp.Or(effect.Status, http.StatusOK)
+}
+
+func (p *process) effectOf(c Call) Effect {
+	w := p.world
+	switch kind := w.badCode.Load().kindOn(p.host, p.code()); {
+	case kind == "fails", kind == "flaky" && c.Random < 0.2:
+		return Effect{Status: http.StatusInternalServerError, IsHarmful: true}
+	case kind == "rejects":
+		return Effect{Status: http.StatusUnauthorized, IsHarmful: true}
+	case kind == "slow":
+		return Effect{Delay: time.Second, IsHarmful: true}
+	case kind == "hangs":
+		return Effect{Delay: 24 * time.Hour, IsHarmful: true}
+	case kind == "crashes" && c.Random < 0.1:
+		p.crash()
+		return Effect{IsHarmful: true}
+	case c.Service == w.lastService() && w.random.happens(w.Errors+float64(w.databaseErrors.Load())):
+		return Effect{Status: http.StatusInternalServerError}
+	case w.Code != nil:
+		return w.Code(c)
+	}
+	return Effect{}
+}
+
+// loadMeter counts the work of a process.
+type loadMeter struct {
+	mu     sync.Mutex
+	total  int
+	recent []time.Duration // starts in the last second
+}
+
+// admit adds the counts to c, and reports whether the process has room for it.
+func (m *loadMeter) admit(c *Call, capacity float64) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for len(m.recent) > 0 && m.recent[0] <= c.Elapsed-time.Second {
+		m.recent = m.recent[1:]
+	}
+	if c.Number, c.Load = m.total, len(m.recent); capacity > 0 && float64(c.Load) >= capacity {
+		return false
+	}
+	m.total, m.recent = m.total+1, append(m.recent, c.Elapsed)
+	return true
+}

@@ -1,0 +1,75 @@
+package world
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// runnerCommands lists the commands that carry out a release.
+var runnerCommands = []string{"apply", "run", "rollback"}
+
+// command is one run of the real command.
+type command struct {
+	name     string
+	link     *link
+	ctx      context.Context // ends with the command
+	exit     context.CancelFunc
+	exitCode chan int
+}
+
+func (w *world) startCommand(args ...string) *command {
+	c := &command{name: args[0], link: w.nacos.newLink(""), exitCode: make(chan int, 1)}
+	c.ctx, c.exit = context.WithCancel(w.ctx)
+	context.AfterFunc(c.ctx, c.link.kill)
+	withLock(&w.operator.mu, func() { w.operator.commands = append(w.operator.commands, c) })
+	w.logf("$ bluegreen %s", strings.Join(args, " "))
+	w.tasks.Go(func() {
+		defer c.exit()
+		out := output{c.name + c.link.path, c.link}
+		code := w.runCommand(c.ctx, out, append(args, "--nacos", c.link.address()))
+		fmt.Fprintln(out, "exit code", code)
+		if isUsageError := code == 2; isUsageError {
+			w.judge.checkSetup(fmt.Errorf("invalid command line %q", args))
+		}
+		c.exitCode <- code
+	})
+	return c
+}
+
+// command runs a command to its end, and reports whether it has succeeded.
+func (w *world) command(args ...string) bool { return <-w.startCommand(args...).exitCode == 0 }
+
+// running returns the commands with one of the names that have not ended.
+func (w *world) running(names ...string) []*command {
+	w.operator.mu.Lock()
+	defer w.operator.mu.Unlock()
+	w.operator.commands = slices.DeleteFunc(w.operator.commands, func(c *command) bool { return c.ctx.Err() != nil })
+	return slices.DeleteFunc(slices.Clone(w.operator.commands), func(c *command) bool { return !slices.Contains(names, c.name) })
+}
+
+// writePlan returns the path of the plan that releases a version.
+func (w *world) writePlan(version string) string {
+	lines := []string{fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\nrelease: %s\nfirst: blue", channelName, version), cmp.Or(w.Plan, ramps[w.Ramp])}
+	switch w.Deploy {
+	case deployNothing:
+	case deployInBatches:
+		lines = append(lines, "deploy: {url: http://"+deployHost+"/, batches: {}}")
+	default:
+		lines = append(lines, "deploy: {url: http://"+deployHost+"/}")
+	}
+	for _, work := range w.workloads {
+		lines = append(lines, work.planLines(version))
+	}
+	return w.writeFile(version+".yaml", strings.Join(lines, "\n"))
+}
+
+func (w *world) writeFile(name, content string) (path string) {
+	path = filepath.Join(w.dir, name)
+	w.judge.checkSetup(os.WriteFile(path, []byte(content), 0o600))
+	return path
+}

@@ -1,0 +1,84 @@
+package world
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// typicalPublishes is about the number of publishes of a short release.
+const typicalPublishes = 50
+
+func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
+
+// Draw returns the story of a seed. It has one to four events, which tend to be close to each other.
+func Draw(seed uint64) Story {
+	r := rand.New(rand.NewPCG(seed, 1))
+	s := drawSystem(r)
+	var kinds []string
+	all := eventKinds()
+	for _, name := range sortedKeys(all) {
+		kinds = append(kinds, slices.Repeat([]string{name}, all[name].weight)...)
+	}
+	at := drawMoment(r)
+	for range 1 + r.IntN(4) {
+		e := Event{Kind: oneOf(r, kinds...), At: at, Delay: time.Duration(r.IntN(oneOf(r, 1, 300, 3000, 20000))) * ms}
+		s.drawDetails(r, &e)
+		s.Events = append(s.Events, e)
+		if at = oneOf(r, at, at, drawMoment(r)); slices.Contains([]string{"bad", "abort", "rollback"}, e.Kind) {
+			at = oneOf(r, at, at, "aborting", "restore-blue")
+		}
+	}
+	return s
+}
+
+func drawSystem(r *rand.Rand) Story {
+	s := Story{
+		Services: oneOf(r, 2, 2, 2, 3), Processes: oneOf(r, 1, 1, 2, 2, 2, 3), Gateways: oneOf(r, 1, 1, 2), Rate: oneOf(r, 5., 5, 10, 10, 20),
+		Errors: oneOf(r, 0, 0, 0.1, 1), Loss: oneOf(r, 0., 0, 5), Ramp: "short",
+		Deploy: oneOf(r, deployAtOnce, deployAtOnce, deployAtOnce, deployEarly, deployEarly, deploySlowly, deployInBatches),
+	}
+	if r.IntN(20) == 0 {
+		s.Ramp = "production"
+	}
+	if r.IntN(15) == 0 {
+		s.Capacity = float64(int(oneOf(r, 0.7, 3)*s.Rate)/s.Processes + 1)
+	}
+	for _, name := range sortedKeys(workloads) {
+		if r.IntN(5) == 0 {
+			s.Work = append(s.Work, name)
+		}
+	}
+	if slices.Contains(s.Work, "config") && r.IntN(3) == 0 {
+		s.Deploy = deployNothing
+	}
+	return s
+}
+
+func drawMoment(r *rand.Rand) string {
+	return oneOf(r, oneOf(r, forwardMoments...), strconv.Itoa(1+r.IntN(typicalPublishes)))
+}
+
+func (s *Story) drawDetails(r *rand.Rand, e *Event) {
+	service := oneOf(r, s.services()...)
+	group := service + "-" + oneOf(r, "blue", "green")
+	host, lasts := fmt.Sprint(group, "-", r.IntN(s.Processes)), oneOf[time.Duration](r, 2, 10, 40, 120)*time.Second
+	switch e.Kind {
+	case "kill", "stop", "cut":
+		e.Target, e.For = oneOf(r, host, host, host, host, gateway), lasts
+	case "clock":
+		e.Target, e.For = host, oneOf(r, -time.Hour, -20*time.Second, 20*time.Second, time.Hour)
+	case "scale-out", "scale-in", "lose":
+		e.Target = group
+	case "outage", "slow", "read-only", "kill-runner", "cut-runner", "pause", "zero":
+		e.For = lasts
+	case "empty":
+		e.Target = oneOf(r, "restore", "repair")
+	case "database":
+		e.Target, e.For = oneOf(r, "10", "50", "100"), lasts
+	case "bad":
+		e.Target, e.At = oneOf(r, service, service, service, group)+"-"+oneOf(r, badKinds...), oneOf(r, "start", e.At)
+	}
+}

@@ -1,0 +1,130 @@
+package world
+
+import (
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+)
+
+// eventKind is something that can happen during a release.
+type eventKind struct {
+	weight    int                 // in random stories
+	isOrderly bool                // it is no reason for a release to need a person
+	happen    func(*world, Event) // returns when the event is over
+}
+
+func eventKinds() map[string]eventKind {
+	return map[string]eventKind{
+		"bad":      {weight: 8, happen: func(w *world, e Event) { w.badCode.CompareAndSwap(nil, parseBadCode(e.Target)) }},
+		"database": {weight: 1, happen: (*world).failDatabase},
+
+		"kill":      {weight: 4, happen: onHost((*world).killProcess)},
+		"lose":      {weight: 1, happen: onHost((*world).loseHost)},
+		"cut":       {weight: 3, happen: onHost((*world).cutProcess)},
+		"clock":     {weight: 1, happen: onHost(func(_ *world, h *host, offset time.Duration) { h.clockOffset.Store(int64(offset)) })},
+		"stop":      {weight: 3, isOrderly: true, happen: onHost((*world).stopProcess)},
+		"scale-in":  {weight: 3, isOrderly: true, happen: onHost((*world).scaleIn)},
+		"scale-out": {weight: 2, isOrderly: true, happen: onHost(func(w *world, h *host, _ time.Duration) { w.addHost(h.group) })},
+
+		"outage":    {weight: 4, happen: func(w *world, e Event) { w.nacos.goDown(e.For) }},
+		"slow":      {weight: 2, happen: func(w *world, e Event) { w.raiseFor(&w.nacos.slowdowns, e.For) }},
+		"read-only": {weight: 2, happen: func(w *world, e Event) { w.raiseFor(&w.nacos.writeFaults, e.For) }},
+		"empty":     {weight: 1, happen: (*world).loseDocuments},
+
+		"fail-deploy": {weight: 2, happen: func(w *world, _ Event) { w.deployer.mustFail.Store(true) }},
+		"kill-runner": {weight: 3, happen: (*world).killRunners},
+		"cut-runner":  {weight: 1, happen: (*world).cutRunners},
+		"run":         {weight: 2, isOrderly: true, happen: func(w *world, _ Event) { w.startCommand("run", channelName) }},
+
+		"rollback": {weight: 4, happen: func(w *world, _ Event) { w.rollBack() }},
+		"replace":  {weight: 2, happen: (*world).replaceRelease},
+		"pause":    {weight: 1, isOrderly: true, happen: typeCommands("pause", "resume")},
+		"promote":  {weight: 1, happen: typeCommands("promote")},
+		"abort":    {weight: 2, happen: typeCommands("abort")},
+		"retry":    {weight: 1, happen: typeCommands("abort", "retry")},
+		"give-up":  {weight: 1, happen: typeCommands("abort", "give-up")},
+		"zero":     {weight: 1, happen: (*world).zeroAndLift},
+		"get":      {weight: 1, isOrderly: true, happen: typeCommands("get", "status", "report")},
+	}
+}
+
+func (w *world) happen(e Event) {
+	w.logf("EVENT %v", e)
+	kind := eventKinds()[e.Kind]
+	if !kind.isOrderly {
+		w.judge.hasSeenFault.Store(true)
+	}
+	kind.happen(w, e)
+}
+
+// onHost applies an event to the last host that its target matches.
+func onHost(f func(*world, *host, time.Duration)) func(*world, Event) {
+	return func(w *world, e Event) {
+		if hosts := w.fleet.find(e.Target); len(hosts) > 0 {
+			f(w, hosts[len(hosts)-1], e.For)
+		}
+	}
+}
+
+// typeCommands runs commands on the channel, with the duration of the event between them.
+func typeCommands(names ...string) func(*world, Event) {
+	return func(w *world, e Event) {
+		for i, name := range names {
+			if i == 0 || pause.For(w.ctx, e.For) {
+				w.command(name, channelName)
+			}
+		}
+	}
+}
+
+func (w *world) raiseFor(counter *atomic.Int64, d time.Duration) {
+	counter.Add(1)
+	pause.For(w.ctx, d)
+	counter.Add(-1)
+}
+
+func (w *world) failDatabase(e Event) {
+	percent, err := strconv.ParseInt(e.Target, 10, 64)
+	w.judge.checkSetup(err)
+	w.databaseErrors.Store(percent)
+	pause.For(w.ctx, e.For)
+	w.databaseErrors.Store(0)
+}
+
+func (w *world) killProcess(h *host, d time.Duration) {
+	h.disturb()
+	h.process.Load().crash()
+	w.raiseFor(&h.startBlockers, d)
+}
+
+func (w *world) stopProcess(h *host, d time.Duration) {
+	if h.disturb(); w.fleet.isDown(h.group) {
+		w.judge.hasSeenFault.Store(true) // a colour without a process must stop the release
+	}
+	h.startBlockers.Add(1)
+	defer h.startBlockers.Add(-1)
+	h.process.Load().stop()
+	pause.For(w.ctx, d)
+}
+
+func (w *world) cutProcess(h *host, d time.Duration) {
+	if p := h.process.Load(); p != nil {
+		h.disturb()
+		p.link.cut(d)
+	}
+}
+
+// loseHost switches a host off. Another one takes its place.
+func (w *world) loseHost(h *host, _ time.Duration) {
+	w.addHost(h.group)
+	h.isRemoved.Store(true)
+	w.killProcess(h, 0)
+}
+
+func (w *world) scaleIn(h *host, _ time.Duration) {
+	if w.fleet.removeUnlessLast(h) {
+		w.stopProcess(h, 0)
+	}
+}

@@ -1,0 +1,136 @@
+package world
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// recoveryTime is how long callers may take to learn of a process that is back, with one lost push.
+const recoveryTime = 15 * time.Second
+
+// group is the processes of one service and colour.
+type group struct {
+	service string
+	color   sdk.Color
+}
+
+func (g group) String() string { return g.service + "-" + g.color.String() }
+
+// host runs one process at a time, under a supervisor.
+type host struct {
+	group
+	name, ip string
+
+	installed     atomic.Value            // the version of its next process
+	process       atomic.Pointer[process] // the last one
+	isRemoved     atomic.Bool
+	startBlockers atomic.Int64
+	clockOffset   atomic.Int64
+	// recoveryLeft is positive from an event until a process has worked for recoveryTime. A deployment is no event.
+	recoveryLeft atomic.Int64
+}
+
+func (h *host) disturb()          { h.recoveryLeft.Store(int64(recoveryTime)) }
+func (h *host) isDisturbed() bool { return h.recoveryLeft.Load() > 0 }
+func (h *host) now() time.Time    { return time.Now().Add(time.Duration(h.clockOffset.Load())) }
+
+// fleet has all machines.
+type fleet struct {
+	boots atomic.Int64
+
+	mu        sync.Mutex
+	hosts     []*host
+	templates map[group]string // the version on a new host
+	crashed   []string         // boot IDs that no operator has declared dead
+}
+
+func (w *world) startFleet() {
+	w.fleet.templates = map[group]string{}
+	for _, service := range w.services() {
+		for i := range 2 * w.Processes {
+			w.addHost(group{service, sdk.Colors[i%2]})
+		}
+	}
+	for range w.Gateways {
+		w.addHost(group{gateway, sdk.Neutral})
+	}
+	w.tasks.Go(w.trackRecovery)
+}
+
+func (w *world) addHost(g group) {
+	f := &w.fleet
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	siblings := slices.DeleteFunc(slices.Clone(f.hosts), func(h *host) bool { return h.group != g })
+	h := &host{group: g, name: fmt.Sprint(g, "-", len(siblings)), ip: fmt.Sprint("127.1.0.", len(f.hosts)+1)}
+	h.installed.Store(cmp.Or(f.templates[g], oldVersion))
+	h.disturb()
+	f.hosts = append(f.hosts, h)
+	w.tasks.Go(func() { w.supervise(h) })
+}
+
+func (w *world) supervise(h *host) {
+	for pause.For(w.ctx, w.random.between(500*ms, 3*time.Second)) && !h.isRemoved.Load() {
+		version := h.installed.Load().(string)
+		if h.startBlockers.Load() == 0 && w.badCode.Load().kindOn(h, version) != "nostart" {
+			p := w.newProcess(h, version)
+			h.process.Store(p)
+			w.tasks.Go(p.run)
+			<-p.ctx.Done()
+		}
+	}
+}
+
+func (w *world) trackRecovery() {
+	for pause.For(w.ctx, time.Second) {
+		for _, h := range w.fleet.find("") {
+			if !h.isDisturbed() {
+				continue
+			}
+			if p := h.process.Load(); p.isServing() && p.link.isUp.Load() {
+				h.recoveryLeft.Add(-int64(time.Second))
+			} else {
+				h.disturb()
+			}
+		}
+	}
+}
+
+// find returns the hosts whose names begin with the prefix.
+func (f *fleet) find(prefix string) []*host {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(f.hosts), func(h *host) bool { return h.isRemoved.Load() || !strings.HasPrefix(h.name, prefix) })
+}
+
+func (f *fleet) removeUnlessLast(h *host) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	isSibling := func(other *host) bool { return other != h && other.group == h.group && !other.isRemoved.Load() }
+	return slices.ContainsFunc(f.hosts, isSibling) && !h.isRemoved.Swap(true)
+}
+
+// isDown reports whether events have taken all processes of a group.
+func (f *fleet) isDown(g group) bool {
+	return !slices.ContainsFunc(f.find(g.String()), func(h *host) bool { return !h.isDisturbed() })
+}
+
+// listenerAt returns the process that accepts connections at an address, or nil.
+func (f *fleet) listenerAt(ip string) *process {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, h := range f.hosts {
+		if p := h.process.Load(); h.ip == ip && p.isServing() {
+			return p
+		}
+	}
+	return nil
+}

@@ -1,0 +1,34 @@
+package world
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"sync"
+)
+
+// journal is the log of a story.
+type journal struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (w *world) logf(format string, args ...any) {
+	line := fmt.Sprintf(format, args...)
+	withLock(&w.journal.mu, func() { fmt.Fprintf(&w.journal.text, "%8.3f %s\n", w.elapsed().Seconds(), line) })
+}
+
+// output copies the output of a program to the journal while the program lives.
+type output struct {
+	name string
+	link *link
+}
+
+func (o output) Write(text []byte) (int, error) {
+	if !o.link.isDead.Load() {
+		for line := range bytes.Lines(text) {
+			o.link.server.world.logf("    %s: %s", o.name, bytes.TrimRight(line, "\n"))
+		}
+	}
+	return len(text), nil
+}

@@ -1,0 +1,97 @@
+package world
+
+import (
+	"fmt"
+	"maps"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// The promises, as keys of [Result.Broken]. docs/guarantees.md has them with their exceptions.
+const (
+	sticky      = "mixed versions"
+	weighted    = "wrong share"
+	silent      = "work on a drained colour"
+	oneConsumer = "message without one owner"
+	oneRun      = "shard without one run"
+	failSafe    = "healthy call failed"
+	gentle      = "too many registrations"
+	judged      = "bad code not stopped"
+	reversible  = "rollback incomplete"
+	harmless    = "harm in an unwatched step"
+	transparent = "call repeated"
+	unattended  = "orderly release needed a person"
+	stuck       = "stuck"
+	wrongEnd    = "wrong end"
+	invalid     = "invalid story"
+)
+
+// judge knows what users have met and what the machines run. Of the product, it reads only the
+// published rules and the state of the release.
+type judge struct {
+	world         *world
+	hasSeenFault  atomic.Bool // an event was not orderly
+	hasTurnedBack atomic.Bool // an abort or a rollback has begun
+
+	findingsMu    sync.Mutex
+	broken, notes map[string]string
+
+	mu                sync.Mutex
+	counts            Result
+	isCertified       sdk.PerColor[bool] // from a deployment until the colour opens
+	rulesSince        time.Time
+	split             sdk.PerColor[int] // requests under the present rules
+	registrations     map[string]int64  // by process and record: the revision that justifies its last write
+	lastNewCode       time.Time         // when new code last got a call
+	lastHarm          time.Time
+	unnoticedHarm     int           // requests that bad code has harmed while a runner could act, and went on
+	unnoticedHarmTime time.Duration // for how long
+}
+
+func (j *judge) init(w *world) {
+	j.world, j.broken, j.notes = w, map[string]string{}, map[string]string{}
+	j.registrations, j.counts.Work = map[string]int64{}, map[string]int{}
+}
+
+// breaks records a broken promise, which fails the story.
+func (j *judge) breaks(promise, format string, args ...any) {
+	j.keepFirst(j.broken, "BROKEN", promise, fmt.Sprintf(format, args...))
+}
+
+// note records what is only counted.
+func (j *judge) note(kind, format string, args ...any) {
+	j.keepFirst(j.notes, "NOTE", kind, fmt.Sprintf(format, args...))
+}
+
+func (j *judge) keepFirst(examples map[string]string, label, kind, text string) {
+	j.findingsMu.Lock()
+	defer j.findingsMu.Unlock()
+	if _, isKnown := examples[kind]; !isKnown {
+		examples[kind] = fmt.Sprintf("at %.1f s: %s", j.world.elapsed().Seconds(), text)
+		j.world.logf("%s %s: %s", label, kind, text)
+	}
+}
+
+// checkSetup fails the story for an error that no event explains.
+func (j *judge) checkSetup(err error) {
+	if err != nil {
+		j.breaks(invalid, "%v", err)
+	}
+}
+
+// finish judges the final state, and returns the result.
+func (j *judge) finish() (r Result) {
+	w := j.world
+	if w.record.Load().State.Over() && !w.operator.hasLostPlan.Load() {
+		j.checkEnd()
+	}
+	withLock(&j.mu, func() { r = j.counts; r.Work = maps.Clone(r.Work) })
+	withLock(&j.findingsMu, func() { r.Broken, r.Notes = maps.Clone(j.broken), maps.Clone(j.notes) })
+	withLock(&w.timeline.mu, func() { r.Moments = maps.Clone(w.timeline.moments) })
+	withLock(&w.journal.mu, func() { r.Journal = w.journal.text.String() })
+	r.Record = *w.record.Load()
+	return r
+}

@@ -1,0 +1,145 @@
+package world
+
+import (
+	"context"
+	"errors"
+	"io"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// convergenceTime is how long processes may follow the previous share, if no push is lost.
+const convergenceTime = 2 * time.Second
+
+// onWork judges the start of a call, a message or a job. r is nil outside of a request.
+func (j *judge) onWork(kind string, p *process, r *request) {
+	if p.ctx.Err() != nil {
+		return
+	}
+	isCutOff := j.isCutOff(p)
+	if r != nil {
+		isCutOff = isCutOff || r.hasLostNacos.Load()
+		r.hasLostNacos.Store(isCutOff)
+	}
+	if p.host.color == sdk.Neutral {
+		return
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.counts.Work[kind]++
+	if h := p.host; j.isCertified.Of(h.color) && !isCutOff && !j.world.fleet.isDown(group{h.service, h.color.Other()}) {
+		j.breaks(silent, "a %s has started on %v", kind, p)
+	}
+	if r != nil {
+		j.checkVersion(p, r)
+	}
+}
+
+// isCutOff reports whether an abort or a rollback has gone on without a process that Nacos has lost.
+func (j *judge) isCutOff(p *process) bool {
+	if !p.host.isDisturbed() || !j.hasTurnedBack.Load() {
+		return false
+	}
+	known := p.Client().Rules().Channel(channelName)
+	return p.link.wasCut.Load() && (known == nil || known.Revision < j.world.rules.Load().Revision || !p.link.isUp.Load())
+}
+
+func (j *judge) checkVersion(p *process, r *request) {
+	code := p.code()
+	if code == newVersion {
+		j.lastNewCode = time.Now()
+	}
+	if r.first == nil {
+		if r.first, r.firstCode = p, code; time.Since(j.rulesSince) > convergenceTime {
+			j.split = j.split.With(p.host.color, j.split.Of(p.host.color)+1)
+		}
+	}
+	if code == r.firstCode || r.hasCrossed {
+		return
+	}
+	r.hasCrossed = true
+	a, b, fleet := r.first.host, p.host, &j.world.fleet
+	switch {
+	case r.hasLostNacos.Load():
+		j.note("excused: a process had lost Nacos", "%v, then %v", r.first, p)
+	case a.color != b.color && (fleet.isDown(group{b.service, a.color}) || fleet.isDown(group{a.service, b.color})):
+		j.note("excused: a colour had no instance", "%v, then %v", r.first, p)
+	default:
+		j.breaks(sticky, "a request ran on %s/%s and on %v", a.name, r.firstCode, p)
+	}
+}
+
+// onCallEnd judges a call. The code that has received a call is responsible for its status and its duration.
+func (j *judge) onCallEnd(from *process, c *call, err error) {
+	to, executions := c.receiver.Load(), c.executions.Load()
+	switch {
+	case executions > 1:
+		j.breaks(transparent, "a call of %v ran %d times", from, executions)
+	case executions == 1 && !errors.Is(err, io.ErrUnexpectedEOF):
+	case c.isHarmed.Load(), from.ctx.Err() != nil, errors.Is(err, context.Canceled):
+	case to != nil && to.hasCrashed.Load():
+	case c.hasLostNacos.Load():
+		j.note("excused: a process had lost Nacos", "%v calls %s: %v", from, c.service, err)
+	case j.lacksInstance(c.service):
+		j.note("excused: a colour had no instance", "%v calls %s: %v", from, c.service, err)
+	default:
+		j.breaks(failSafe, "%v calls %s: %v", from, c.service, err)
+	}
+}
+
+// lacksInstance reports whether events have taken all processes of a service from a colour that may serve.
+func (j *judge) lacksInstance(service string) bool {
+	return service != gateway && slices.ContainsFunc(sdk.Colors[:], func(color sdk.Color) bool {
+		return j.world.rules.Load().StageOf(color) != sdk.Out && j.world.fleet.isDown(group{service, color})
+	})
+}
+
+func (j *judge) onResponse(isSuccess bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.counts.Requests++; !isSuccess {
+		j.counts.Failed++
+	}
+}
+
+func (j *judge) onDeployment(color sdk.Color) {
+	withLock(&j.mu, func() { j.isCertified = j.isCertified.With(color, true) })
+}
+
+func (j *judge) onRules(before, now *sdk.Channel) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if before.IsActive() && j.isOrderly() && j.world.Loss == 0 {
+		j.checkSplit(before.Share)
+	}
+	j.rulesSince, j.split = time.Now(), sdk.PerColor[int]{}
+	for _, color := range sdk.Colors {
+		if now.StageOf(color) != sdk.Out {
+			j.isCertified = j.isCertified.With(color, false)
+		}
+	}
+}
+
+// checkSplit compares the requests of the colours with the share. By Bernstein's inequality, chance exceeds
+// the bound less than once in 10^9 checks.
+func (j *judge) checkSplit(share sdk.PerColor[int]) {
+	n, p := float64(j.split.Blue+j.split.Green), float64(share.Blue)/float64(share.Blue+share.Green)
+	if math.Abs(float64(j.split.Blue)-n*p) > 7*math.Sqrt(n*p*(1-p))+15 {
+		j.breaks(weighted, "blue got %d of %.0f requests at a share of %.1f %%", j.split.Blue, n, 100*p)
+	}
+}
+
+// onRegistration checks that a process writes a record at its start, when it has the rules, and then once for each change.
+func (j *judge) onRegistration(l *link, record string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	name, revision := l.path+" "+record, j.world.rules.Load().Revision
+	// Unused writes expire, but a process may be one revision behind.
+	j.registrations[name] = max(j.registrations[name]+1, revision-1)
+	if j.registrations[name] > revision+2 && j.isOrderly() {
+		j.breaks(gentle, "the process at %s has written %s more often than the rules have changed", l.ip, record)
+	}
+}

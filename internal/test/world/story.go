@@ -1,0 +1,189 @@
+package world
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Story is a system, its release and what happens meanwhile. [Parse] returns one with the defaults.
+// The new code goes to blue first.
+type Story struct {
+	Services  int      // 1: the gateway calls order; 2: order calls stock; 3: the gateway also calls pay
+	Processes int      // of each service and colour
+	Gateways  int      // processes outside the channel, which decide the requests
+	Rate      float64  // requests a second
+	Capacity  float64  // calls a second above which a process of order fails; 0: no limit
+	Errors    float64  // percent of the calls of the last service that fail in all versions
+	Loss      float64  // percent of the pushes of Nacos that are lost
+	Ramp      string   // a key of ramps
+	Deploy    string   // one of deployMethods
+	Work      []string // keys of workloads
+	Events    []Event
+
+	// The text of a story lacks the following fields.
+
+	Plan       string                              // lines of the plan that replace its ramp
+	Code       func(Call) Effect                   // changes the behaviour of services; it is called concurrently
+	RateAt     func(elapsed time.Duration) float64 // replaces Rate
+	Unattended bool                                // the story ends when the release is over or needs a person
+}
+
+// Event is written kind:target/duration@moment+delay, such as kill:order-blue/30s@share-blue+1.5s.
+type Event struct {
+	Kind   string // a key of eventKinds
+	Target string // for a process: the beginning of the name of its host, such as order-blue-0
+	For    time.Duration
+	// At is the moment after which the event happens, once:
+	//   - start, or the number of a later publish of the rules or the release;
+	//   - drain-, out-, deploy-, restore-, open- or share-, and a colour;
+	//   - a status of the release, such as aborting or completed.
+	At    string
+	Delay time.Duration
+}
+
+var ramps = map[string]string{
+	"short":      "ramp: {startRate: 1, steps: [10, 50], hold: 15s}\n",
+	"production": "ramp: {startRate: 1, steps: doubling, hold: auto}\n",
+}
+
+func defaultStory() Story {
+	return Story{Services: 2, Processes: 2, Gateways: 1, Rate: 10, Ramp: "short", Deploy: deployAtOnce}
+}
+
+// setting is a field of a story as text.
+type setting struct {
+	name, text string
+	set        func(text string) error
+}
+
+func newSetting[T any](name string, field *T, parse func(string) (T, error)) setting {
+	return setting{name, fmt.Sprint(*field), func(text string) (err error) { *field, err = parse(text); return err }}
+}
+
+func (s *Story) settings() []setting {
+	number := func(text string) (float64, error) { return strconv.ParseFloat(text, 64) }
+	word := func(text string) (string, error) { return text, nil }
+	return []setting{
+		newSetting("services", &s.Services, strconv.Atoi), newSetting("processes", &s.Processes, strconv.Atoi),
+		newSetting("gateways", &s.Gateways, strconv.Atoi), newSetting("rate", &s.Rate, number),
+		newSetting("capacity", &s.Capacity, number), newSetting("errors", &s.Errors, number), newSetting("loss", &s.Loss, number),
+		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word),
+		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
+	}
+}
+
+// Parse reads settings and events, such as "rate=40 work=jobs bad:stock-fails@start outage/40s@aborting".
+func Parse(text string) (Story, error) {
+	s := defaultStory()
+	for word := range strings.FieldsSeq(text) {
+		if err := s.parseWord(word); err != nil {
+			return s, fmt.Errorf("story: %q: %w", word, err)
+		}
+	}
+	return s, s.validate()
+}
+
+func (s *Story) parseWord(word string) (err error) {
+	if name, text, isSetting := strings.Cut(word, "="); isSetting {
+		for _, setting := range s.settings() {
+			if setting.name == name {
+				return setting.set(text)
+			}
+		}
+		return errors.New("no such setting")
+	}
+	cutDuration := func(text, separator string) (string, time.Duration) {
+		before, after, isFound := strings.Cut(text, separator)
+		d, parseErr := time.ParseDuration(after)
+		if isFound {
+			err = errors.Join(err, parseErr)
+		}
+		return before, d
+	}
+	var e Event
+	what, when, _ := strings.Cut(word, "@")
+	what, e.For = cutDuration(what, "/")
+	e.At, e.Delay = cutDuration(when, "+")
+	e.Kind, e.Target, _ = strings.Cut(what, ":")
+	s.Events = append(s.Events, e)
+	return err
+}
+
+func (s Story) validate() error {
+	problems := []error{checkOneOf("ramp", s.Ramp, sortedKeys(ramps)), checkOneOf("deploy", s.Deploy, deployMethods)}
+	if min(s.Services, s.Processes, s.Gateways) < 1 || s.Services > len(allServices) {
+		problems = append(problems, errors.New("story: want 1 to 3 services, and at least one process and one gateway"))
+	}
+	if s.Deploy == deployNothing && !slices.Contains(s.Work, "config") {
+		problems = append(problems, errors.New("story: deploy=none needs work=config"))
+	}
+	for _, name := range s.Work {
+		problems = append(problems, checkOneOf("work", name, sortedKeys(workloads)))
+	}
+	for _, e := range s.Events {
+		problems = append(problems, checkOneOf("event", e.Kind, sortedKeys(eventKinds())))
+		if _, err := strconv.Atoi(e.At); err != nil {
+			problems = append(problems, checkOneOf("moment", e.At, slices.Concat(forwardMoments, otherMoments)))
+		}
+		if e.Kind == "bad" {
+			problems = append(problems, checkOneOf("bad code", parseBadCode(e.Target).kind, badKinds))
+		}
+	}
+	return errors.Join(problems...)
+}
+
+func checkOneOf(what, value string, known []string) error {
+	if slices.Contains(known, value) {
+		return nil
+	}
+	return fmt.Errorf("story: unknown %s %q: want one of %s", what, value, strings.Join(known, ", "))
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+
+// String returns the text for [Parse], without the settings that have their default.
+func (s Story) String() string {
+	var words []string
+	defaults := new(defaultStory()).settings()
+	for i, setting := range s.settings() {
+		if setting.text != defaults[i].text {
+			words = append(words, setting.name+"="+setting.text)
+		}
+	}
+	for _, e := range s.Events {
+		words = append(words, e.String())
+	}
+	return strings.Join(words, " ")
+}
+
+// String returns the event as a word of a story.
+func (e Event) String() string {
+	text := e.Kind
+	if e.Target != "" {
+		text += ":" + e.Target
+	}
+	if e.For != 0 {
+		text += "/" + e.For.String()
+	}
+	if text += "@" + e.At; e.Delay != 0 {
+		text += "+" + e.Delay.String()
+	}
+	return text
+}
+
+// Shrink returns the story without the events and settings that stillFails does not need.
+func Shrink(s Story, stillFails func(Story) bool) Story {
+	words := strings.Fields(s.String())
+	for i := len(words) - 1; i >= 0; i-- {
+		fewer := slices.Delete(slices.Clone(words), i, i+1)
+		if smaller, err := Parse(strings.Join(fewer, " ")); err == nil && stillFails(smaller) {
+			s, words = smaller, fewer
+		}
+	}
+	return s
+}

@@ -1,0 +1,98 @@
+package world
+
+import (
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// The named values of [Event.At]. A good release passes forwardMoments in their order.
+var (
+	forwardMoments = []string{
+		"start", "drain-blue", "out-blue", "deploy-blue", "open-blue", "share-blue",
+		"drain-green", "out-green", "deploy-green", "open-green", "share-green", "completed",
+	}
+	otherMoments = []string{"restore-blue", "restore-green", "holding", "waiting", "paused", "failed", "aborting", "aborted", "given-up"}
+)
+
+// timeline starts the events of a story at their moments.
+type timeline struct {
+	publishes     atomic.Int64
+	pendingEvents atomic.Int64 // whose moment has come, and that have not ended
+
+	mu      sync.Mutex
+	moments map[string]time.Duration
+}
+
+// reach starts the events of a moment, unless it has come before.
+func (w *world) reach(moment string) {
+	w.timeline.mu.Lock()
+	defer w.timeline.mu.Unlock()
+	if _, isPast := w.timeline.moments[moment]; isPast {
+		return
+	}
+	w.timeline.moments[moment] = w.elapsed()
+	for _, e := range w.Events {
+		if e.At != moment {
+			continue
+		}
+		w.timeline.pendingEvents.Add(1)
+		w.tasks.Go(func() {
+			defer w.timeline.pendingEvents.Add(-1)
+			if pause.For(w.ctx, e.Delay) {
+				w.happen(e)
+			}
+		})
+	}
+}
+
+// onPublish follows the release. Nacos calls it under its lock.
+func (w *world) onPublish(dataID, content string) {
+	switch dataID {
+	case run.Prefix + channelName:
+		rec := &run.Record{}
+		w.judge.checkSetup(yaml.Unmarshal([]byte(content), rec))
+		if before := w.record.Swap(rec); len(rec.Log) > 0 && rec.Log[len(rec.Log)-1].Revision > before.Revision {
+			change := rec.Log[len(rec.Log)-1]
+			w.logf("RELEASE %d: %v", rec.Revision, change)
+			w.judge.onChange(rec, change)
+		}
+		w.reach(string(rec.State.Status))
+	case sdk.ChannelDataID(channelName):
+		ch, err := sdk.ParseChannel(content)
+		if w.judge.checkSetup(err); err != nil {
+			return
+		}
+		w.logf("RULES %d: %s, blue %d %s, green %d %s", ch.Revision, ch.State, ch.Share.Blue, ch.Stage.Blue, ch.Share.Green, ch.Stage.Green)
+		before := w.rules.Swap(ch)
+		if w.judge.onRules(before, ch); w.elapsed() < 0 {
+			return
+		}
+		w.reachMomentsOfRules(before, ch)
+	default:
+		return
+	}
+	w.reach(strconv.FormatInt(w.timeline.publishes.Add(1), 10))
+}
+
+func (w *world) reachMomentsOfRules(before, now *sdk.Channel) {
+	for _, color := range sdk.Colors {
+		if now.Share.Of(color) == 0 {
+			w.reach("drain-" + color.String())
+		} else if before.Share.Of(color) == 0 {
+			w.reach("share-" + color.String())
+		}
+		if now.StageOf(color) == sdk.Out {
+			w.reach("out-" + color.String())
+		} else if before.StageOf(color) == sdk.Out {
+			w.reach("open-" + color.String())
+		}
+	}
+}

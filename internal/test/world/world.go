@@ -1,0 +1,170 @@
+// Package world runs whole releases on a virtual clock, and judges what users meet in them.
+//
+// Processes begin through bluegreen.Start, and operators type the real command. Only Nacos with its
+// client library, the message broker, the network and the machines are models. A [Story] says what
+// happens. The tests are in cmd/bluegreen/internal/stories, which may import the command.
+//
+// Importing the package has no effect, but [Run] replaces the network of the whole test program.
+package world
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+const (
+	channelName = "shop"
+	oldVersion  = "v1"
+	newVersion  = "v2" // the only version that can be bad
+	fixVersion  = "v3"
+
+	ms = time.Millisecond
+)
+
+// Command runs one command line of bluegreen, and returns its exit code.
+type Command func(ctx context.Context, out io.Writer, args []string) int
+
+// Result is what has happened in a story. Its times count from the start of apply.
+type Result struct {
+	Record   run.Record               // the release at the end
+	Moments  map[string]time.Duration // when each moment came first, see [Event.At]
+	Requests int                      // of users
+	Failed   int                      // requests that ended with an error, for any reason
+	Harmed   int                      // requests that met bad code or an overloaded process
+	Work     map[string]int           // calls, messages and runs of jobs that have started, by kind
+	Broken   map[string]string        // the first example of each broken promise
+	Notes    map[string]string        // the same for what is only counted, such as the need for a person
+	Journal  string                   // all events, publishes and output
+}
+
+// world is one run of a story.
+type world struct {
+	Story
+	runCommand Command
+	dir        string
+	ctx        context.Context // ends with the story
+	tasks      sync.WaitGroup
+	appliedAt  time.Time
+
+	random    random
+	journal   journal
+	nacos     nacosServer
+	fleet     fleet
+	deployer  deployer
+	operator  operator
+	timeline  timeline
+	judge     judge
+	workloads []workload
+
+	record         atomic.Pointer[run.Record]
+	rules          atomic.Pointer[sdk.Channel]
+	badCode        atomic.Pointer[badCode]
+	databaseErrors atomic.Int64 // percent
+}
+
+// workload is a kind of work in addition to calls.
+type workload interface {
+	// planLines returns what the plan of a release says about the work.
+	planLines(release string) string
+	// start adds the work to a process, as its main function would.
+	start(p *process) error
+	// judgeEnd checks the work after the last request.
+	judgeEnd()
+}
+
+// workloads has the values of [Story.Work].
+var workloads = map[string]func(*world) workload{"messages": newBroker, "jobs": newJobLedger, "config": newConfiguration}
+
+// The times around a release.
+const (
+	bootTime     = 10 * time.Second // until the channel is created
+	idleTime     = 50 * time.Second // until the first request
+	leadTime     = 15 * time.Second // until apply
+	coolDownTime = 45 * time.Second // after the last request
+)
+
+// Run runs a story. The seed decides the delays and faults of the models, but not the random choices of
+// the product and of Go's scheduler. Calls must not overlap.
+func Run(t *testing.T, command Command, s Story, seed uint64) (result Result) {
+	t.Helper()
+	if err := s.validate(); err != nil {
+		t.Fatal(err)
+	}
+	dir, err := os.MkdirTemp("", "bluegreen-world-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	w := &world{Story: s, runCommand: command, dir: dir, random: random{source: rand.New(rand.NewPCG(seed, 2))}}
+	install(w)
+	defer watchClock(fmt.Sprintf("seed %d: %v", seed, s))()
+	synctest.Test(t, func(*testing.T) { result = w.run() })
+	return result
+}
+
+func (w *world) run() Result {
+	ctx, end := context.WithCancel(context.Background())
+	w.ctx, w.appliedAt = ctx, time.Now().Add(bootTime+idleTime+leadTime)
+	w.record.Store(&run.Record{})
+	w.rules.Store(&sdk.Channel{})
+	w.nacos.init(w)
+	w.judge.init(w)
+	w.timeline.moments = map[string]time.Duration{}
+	for _, name := range w.Work {
+		w.workloads = append(w.workloads, workloads[name](w))
+	}
+	w.startFleet()
+	time.Sleep(bootTime)
+	w.command("channel", "create", channelName, "--services", strings.Join(w.services(), ","))
+	time.Sleep(time.Until(w.appliedAt) - leadTime)
+	load, stopLoad := context.WithCancel(ctx)
+	w.tasks.Go(func() { w.sendRequests(load) })
+	time.Sleep(leadTime)
+	w.release()
+	stopLoad()
+	time.Sleep(coolDownTime)
+	result := w.judge.finish()
+	end()
+	w.tasks.Wait()
+	time.Sleep(15 * time.Minute) // synctest fails the test for a goroutine that is left after this
+	return result
+}
+
+// elapsed returns the time since apply. It is negative before.
+func (w *world) elapsed() time.Duration { return time.Since(w.appliedAt) }
+
+// random is a seeded generator for concurrent use.
+type random struct {
+	mu     sync.Mutex
+	source *rand.Rand
+}
+
+func (r *random) fraction() float64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.source.Float64()
+}
+
+func (r *random) between(low, high time.Duration) time.Duration {
+	return low + time.Duration(r.fraction()*float64(high-low))
+}
+
+func (r *random) happens(percent float64) bool { return percent > 0 && 100*r.fraction() < percent }
+
+func withLock(mu *sync.Mutex, f func()) {
+	mu.Lock()
+	defer mu.Unlock()
+	f()
+}
