@@ -66,6 +66,23 @@ func (c *nacosConnection) Load(ctx context.Context, dataID string) (string, erro
 	return c.nacos.Load(ctx, dataID)
 }
 
+// Publish replaces a document by compare-and-set. A process writes its goodbye and the notes of
+// version sets with it.
+func (c *nacosConnection) Publish(ctx context.Context, dataID, content, old string) error {
+	if err := c.awaitOpen(ctx); err != nil {
+		return err
+	}
+	return c.nacos.Publish(ctx, dataID, content, old)
+}
+
+// Swap is like Publish, with fewer reads.
+func (c *nacosConnection) Swap(ctx context.Context, dataID, content, old string) error {
+	if err := c.awaitOpen(ctx); err != nil {
+		return err
+	}
+	return c.nacos.Swap(ctx, dataID, content, old)
+}
+
 // Watch implements sdk.Source. Before the connection is open, it returns at once and begins to
 // watch when the connection opens. It then retries after errors, because the caller has no other
 // way to learn about them.

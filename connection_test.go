@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/wrappertest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -72,4 +73,10 @@ func TestConnectionUsesTheLoggerOfTheClient(t *testing.T) {
 	if err := app.Stop(); err != nil {
 		t.Errorf("Stop: %v", err)
 	}
+}
+
+func TestConnectionHasAllMethodsForServices(t *testing.T) {
+	wrappertest.CheckMethods(t, &nacosConnection{}, &nacos.Nacos{},
+		"Agents", "WatchAgents", "ConfigGroup", "List", "Remove", "SelfTest", // for operators
+		"Reporter", "String", "GoString")
 }

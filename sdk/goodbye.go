@@ -90,19 +90,22 @@ type publisher interface {
 // failure does not fail the shutdown: without the note, an operator must confirm that the process
 // is dead.
 func (c *Client) recordExit(ctx context.Context) {
-	notes, ok := c.source.(publisher)
-	if !ok || c.cfg.reporter == nil || !slices.ContainsFunc(c.Rules().Channels(), (*Channel).IsActive) {
+	if c.cfg.reporter == nil || !slices.ContainsFunc(c.Rules().Channels(), (*Channel).IsActive) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, exitRecordTimeout)
 	defer cancel()
-	err := c.runHookWithLimit(ctx, shutdownHook{name: "goodbye", stop: func(ctx context.Context) error { return publishExitRecord(ctx, notes, c.id.Boot) }}, 0)
+	err := c.runHookWithLimit(ctx, shutdownHook{name: "goodbye", stop: func(ctx context.Context) error { return publishExitRecord(ctx, c.source, c.id.Boot) }}, 0)
 	if err != nil {
 		c.cfg.logger.Warn("bluegreen: cannot record the shutdown of this process; a release may report it as missing", "boot", c.id.Boot, "error", err)
 	}
 }
 
-func publishExitRecord(ctx context.Context, notes publisher, boot string) error {
+func publishExitRecord(ctx context.Context, source Source, boot string) error {
+	notes, ok := source.(publisher)
+	if !ok {
+		return fmt.Errorf("the source of the rules, a %T, has no method Publish", source)
+	}
 	publish := notes.Publish
 	if n, ok := notes.(interface {
 		Swap(ctx context.Context, dataID, content, old string) error

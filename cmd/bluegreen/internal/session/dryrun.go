@@ -2,7 +2,10 @@ package session
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -64,6 +67,20 @@ func (r *dryRunBackend) Publish(ctx context.Context, dataID, content, old string
 	r.docs[dataID] = content
 	r.writes = append(r.writes, DocumentChange{dataID, old, content})
 	return nil
+}
+
+// List implements [store.Lister].
+func (r *dryRunBackend) List(ctx context.Context) ([]string, error) {
+	backend, ok := r.Backend.(store.Lister)
+	if !ok {
+		return nil, errors.ErrUnsupported
+	}
+	ids, err := backend.List(ctx)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	ids = slices.AppendSeq(ids, maps.Keys(r.docs))
+	slices.Sort(ids)
+	return slices.Compact(ids), err
 }
 
 // Agents implements [store.Backend]. It returns the reports of the live processes as if they
