@@ -70,8 +70,8 @@ func TestDeploymentIgnoresExternalInstances(t *testing.T) {
 	})
 }
 
-// A deployment is complete when as many processes are back as were certified. If half of the
-// processes of a service never start, the colour stays out.
+// A deployment is complete when as many processes are back as were certified. A later certificate
+// does not lower that number.
 func TestDeploymentNeedsAsManyProcessesAsCertified(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.start("order", sdk.Blue, "v1")

@@ -13,7 +13,8 @@ type Deployment = deployment.Deployment
 
 // WaitDeployed waits until every service of the channel has enough processes of the colour, and
 // all of them have converged, have the right version and are warm. The certificate sets the
-// number of processes, unless [WithReplicas] sets another one.
+// number of processes, unless [WithReplicas] sets another one. Half of the certified number is enough
+// after 90 s in which no process of the colour has started or ended.
 func (s *Store) WaitDeployed(ctx context.Context, channel string, color sdk.Color, d Deployment) (Doc, error) {
 	return deployment.Wait(ctx, s.storage, channel, color, d)
 }

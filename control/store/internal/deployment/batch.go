@@ -124,16 +124,14 @@ type batchSearch struct {
 	cert             *model.Certificate
 	certifiedBootIDs map[string]bool // boot ids in the certificate
 	isRecertified    bool            // some of the processes in the certificate may have the new code
+	stability        stability
 	nextBatch        *Batch
 	blockers         []fleet.Blocker
 	fatalErr         error // an error that no further wait can resolve
 }
 
 func (s *batchSearch) update(r *roster.Roster) {
-	present, _ := r.PresentAndMissing()
-	present = slices.DeleteFunc(present, func(m *fleet.Member) bool {
-		return m.Report.Leaving || !fleet.MatchColor(s.op.Doc.Channel, s.cert.Color)(m.Report.Identity)
-	})
+	present := s.stability.observe(r, s.op.Doc.Channel, s.cert.Color)
 	slices.SortStableFunc(present, func(a, b *fleet.Member) int { return cmp.Compare(a.Report.Identity.Host, b.Report.Identity.Host) })
 	s.nextBatch, s.blockers = &Batch{Channel: s.op.Doc.Name, Color: s.cert.Color, Processes: []Restarting{}, Services: map[string]batch.Last{}, Anew: s.isRecertified}, nil
 	s.checkCertificate(present)
@@ -193,7 +191,7 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 	if s.After != nil {
 		last = s.After.Services[svc]
 	}
-	a := s.Next(now, last)
+	a := s.nextAfterScaleIn(svc, now, last)
 	for _, why := range a.Why {
 		service := sdk.Identity{Service: svc, Color: s.cert.Color}
 		switch why.Kind {
@@ -217,6 +215,23 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 		chosen = append(chosen, byBoot[boot])
 	}
 	return chosen
+}
+
+// nextAfterScaleIn is like [batch.Rule.Next], but stops waiting for processes that an autoscaler may have
+// removed. Until the new code has started once, it gives up only one process.
+func (s *batchSearch) nextAfterScaleIn(svc string, now batch.Service, last batch.Last) batch.Answer {
+	running, wanted, hasReplicas := len(now.Processes), now.Want, s.op.Settings.HasReplicas(svc, s.cert.Color)
+	if accepted := last.New + len(last.Old); accepted > 0 && !hasReplicas {
+		now.Want = min(wanted, accepted)
+	}
+	a := s.Next(now, last)
+	isOnlyShort := len(a.Why) == 1 && a.Why[0].Kind == batch.Away
+	mayStart := a.Last.New > 0 || running >= drain.ProcessCount(s.cert, svc)-1
+	if !isOnlyShort || !mayStart || hasReplicas && running < wanted || !s.stability.isScaledIn(running, wanted) {
+		return a
+	}
+	now.Want = running
+	return s.Next(now, batch.Last{})
 }
 
 // readinessBlockers returns the reasons why a process is not ready for the next batch.

@@ -4,6 +4,7 @@ package deployment
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -62,30 +63,56 @@ func Wait(ctx context.Context, s *storage.Client, channel string, color sdk.Colo
 	if cert != nil && cert.Drained {
 		allowCertifiedToDisappear(ctx, op, drain.CertifiedBootIDs(cert))
 	}
-	want := fleet.Deployment{
-		Services: d.Services, Version: d.Version, ColorToMatch: d.Like, MinUptime: d.Warm, Versions: d.Versions, RemovedServices: d.Absent, OldBootIDs: drain.CertifiedBootIDs(cert),
-		OptionalServices: d.Optional, StartedAfter: d.StartedAfter,
-		DescribeShortage: func(service string, count, external int) message.Message {
-			return describeShortage(op, service, color, cert, count, external)
-		},
+	w := &deploymentWait{Deployment: d, op: op, color: color, cert: cert}
+	if err := op.Await(ctx, "new code on "+color.String(), op.Settings.Timeout, w.blockers); err != nil {
+		return op.Doc, err
 	}
-	return op.Doc, op.Await(ctx, "new code on "+color.String(), op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
-		r.ExcuseMissing(func(id sdk.Identity) bool { return id.Color == color && op.Doc.IsWaived(id.Service, color) })
-		return append(op.ConvergenceBlockers(r), fleet.SortBlockers(r.DeploymentBlockers(op.Doc.Channel, color, want, time.Now()))...)
-	})
+	for _, text := range w.warnings {
+		op.Warn(text)
+	}
+	return op.Doc, nil
+}
+
+// deploymentWait is the state of one call of [Wait].
+type deploymentWait struct {
+	Deployment
+	op        *operation.Operation
+	color     sdk.Color
+	cert      *model.Certificate // may be nil
+	stability stability
+	warnings  []string // of the last check
+}
+
+func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
+	ch := w.op.Doc.Channel
+	r.ExcuseMissing(func(id sdk.Identity) bool { return id.Color == w.color && ch.IsWaived(id.Service, w.color) })
+	w.stability.observe(r, ch, w.color)
+	w.warnings = nil
+	blockers := r.DeploymentBlockers(ch, w.color, fleet.Deployment{
+		Services: w.Services, Version: w.Version, ColorToMatch: w.Like, MinUptime: w.Warm, Versions: w.Versions, RemovedServices: w.Absent,
+		OldBootIDs: drain.CertifiedBootIDs(w.cert), OptionalServices: w.Optional, StartedAfter: w.StartedAfter, DescribeShortage: w.describeShortage,
+	}, time.Now())
+	return append(w.op.ConvergenceBlockers(r), fleet.SortBlockers(blockers)...)
 }
 
 // describeShortage describes how many processes of a service are not back, or returns the zero
 // message. external is the number of processes that represent external instances. A deployment
 // does not restart them.
-func describeShortage(op *operation.Operation, service string, color sdk.Color, cert *model.Certificate, count, external int) message.Message {
-	if n := op.Settings.RequiredProcesses(service, color); count+external < n {
+func (w *deploymentWait) describeShortage(service string, count, external int) message.Message {
+	if n := w.op.Settings.RequiredProcesses(service, w.color); count+external < n {
 		return fleet.MsgTooFewProcesses.New(count+external, n)
 	}
-	if cert == nil || op.Settings.HasReplicas(service, color) || count >= drain.ProcessCount(cert, service) {
+	if w.cert == nil || w.op.Settings.HasReplicas(service, w.color) {
 		return message.Message{}
 	}
-	return msgFewerThanCertified.New(count, drain.ProcessCount(cert, service))
+	if drained := drain.ProcessCount(w.cert, service); count < drained {
+		if !w.stability.isScaledIn(count, drained) {
+			return msgFewerThanCertified.New(count, drained)
+		}
+		w.warnings = append(w.warnings, fmt.Sprintf("%s/%s continues with %d of its %d processes, because no further one has started for %s; to require a number, set replicas",
+			service, w.color, count, drained, scaleInDelay))
+	}
+	return message.Message{}
 }
 
 // allowCertifiedToDisappear lets processes of the certificate disappear. Another store may have created the

@@ -1,0 +1,44 @@
+package deployment
+
+import (
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// scaleInDelay is how long no process of a colour must start or end before a deployment continues with
+// fewer processes. Reports cannot tell a process that an autoscaler has removed from one that starts slowly.
+const scaleInDelay = 90 * time.Second
+
+// stability measures for how long a colour has had the same processes.
+type stability struct {
+	boots     []string
+	changedAt time.Time
+}
+
+// observe records the present processes of a colour, and returns them.
+func (s *stability) observe(r *roster.Roster, ch *sdk.Channel, color sdk.Color) []*fleet.Member {
+	present, _ := r.PresentAndMissing()
+	present = slices.DeleteFunc(present, func(m *fleet.Member) bool {
+		return m.Report.Leaving || !fleet.MatchColor(ch, color)(m.Report.Identity)
+	})
+	boots := make([]string, len(present))
+	for i, m := range present {
+		boots[i] = m.Report.Identity.Boot
+	}
+	if s.changedAt.IsZero() || !slices.Equal(boots, s.boots) {
+		s.boots, s.changedAt = boots, time.Now()
+	}
+	return present
+}
+
+func (s *stability) duration() time.Duration { return time.Since(s.changedAt) }
+
+// isScaledIn reports whether a service may continue with fewer processes than were drained. The loss of
+// more than half of them needs an operator.
+func (s *stability) isScaledIn(running, drained int) bool {
+	return 2*running >= drained && s.duration() >= scaleInDelay
+}
