@@ -28,6 +28,9 @@ type ColorCode struct {
 	Unknown []string `yaml:"unknown,flow,omitempty" json:"unknown,omitempty"`
 	// IsRejected means that the code is on its way out. No step depends on its processes.
 	IsRejected bool `yaml:"rejected,omitempty" json:"rejected,omitempty"`
+	// IsInterrupted means that the release has left a deployment before its end. Restarts with its code may
+	// still be queued.
+	IsInterrupted bool `yaml:"interrupted,omitempty" json:"interrupted,omitempty"`
 }
 
 // isOld reports whether all services certainly run the old code.
@@ -57,6 +60,9 @@ func (c ColorCode) inStep(step plan.Step) ColorCode {
 // codeAfter returns the code of the colours after a change of the state.
 func (m *Machine) codeAfter(code sdk.PerColor[ColorCode], from, to State) sdk.PerColor[ColorCode] {
 	first, second := m.plan.First, m.plan.First.Other()
+	if to.Status == Aborting || to.Rollback && !from.Rollback {
+		code = m.interruptDeployment(code, from)
+	}
 	switch {
 	case to.Over():
 		return code
@@ -73,6 +79,17 @@ func (m *Machine) codeAfter(code sdk.PerColor[ColorCode], from, to State) sdk.Pe
 		code = code.With(step.Color, code.Of(step.Color).inStep(step))
 	}
 	return code
+}
+
+// interruptDeployment returns the code of the colours after the release has left a state before its step was done.
+func (m *Machine) interruptDeployment(code sdk.PerColor[ColorCode], s State) sdk.PerColor[ColorCode] {
+	if s.Over() || s.Status == Aborted || m.Step(s).Kind != plan.DeployTo {
+		return code
+	}
+	color := m.Step(s).Color
+	interrupted := code.Of(color)
+	interrupted.IsInterrupted = true
+	return code.With(color, interrupted)
 }
 
 // Code returns the code of the colours as far as the state alone shows it. It stands in for

@@ -33,7 +33,7 @@ type rollbackModel struct {
 	newVersion string // the old code has v1
 
 	// Parts that a variant omits.
-	waivesNothing, alertIgnoresDirection, needsNoRestart, forgetsSecondColor bool
+	waivesNothing, alertIgnoresDirection, needsNoRestart, trustsOldProcesses bool
 }
 
 type modelProcess struct {
@@ -54,7 +54,7 @@ type rollbackModelState struct {
 	channel        modelChannel
 	processes      sdk.PerColor[modelProcess]
 
-	isBack, isBlueAtZero, hasCalledDeployer, knowsNewVersion bool
+	isBack, isBlueAtZero, hasCalledDeployer, hasDeployedGreen, knowsNewVersion bool
 }
 
 func (m rollbackModel) record(s rollbackModelState) *Record {
@@ -70,9 +70,7 @@ func (m rollbackModel) record(s rollbackModelState) *Record {
 		}
 		rec.Code = rec.Code.With(color, code)
 	}
-	if m.forgetsSecondColor && s.state.Status == Aborting {
-		rec.Code.Green.Runs = OldCode
-	}
+	rec.isDeployerUncalled = !s.hasDeployedGreen || m.trustsOldProcesses
 	return rec
 }
 
@@ -179,6 +177,7 @@ func (m rollbackModel) deploy(s rollbackModelState, rec *Record, color sdk.Color
 				p.queued, p.isRestarted = OldCode, false // see store.Deployment.StartedAfter
 			}
 			s.processes, s.hasCalledDeployer = s.processes.With(color, p), true
+			s.hasDeployedGreen = s.hasDeployedGreen || color == sdk.Green
 			return s, nil
 		}
 		want := rec.deploymentTarget(d)
@@ -256,6 +255,9 @@ func (m rollbackModel) check() (states int, err error) {
 	leadsTo := map[int][]int{} // only by a rollback and its own progress
 	for i := 0; i < len(all); i++ {
 		s := all[i]
+		if p := s.processes.Green; s.channel.greenShare > 0 && p.code == OldCode && p.queued == NewCode {
+			return len(all), violation(i, "green has traffic while it changes to the new code")
+		}
 		if s.state.Status == GivenUp {
 			if ends = append(ends, i); s.channel.isActive || s.processes.Blue.code == NewCode || s.processes.Green.code == NewCode {
 				return len(all), violation(i, "the release has ended, and new code serves")
@@ -313,7 +315,7 @@ func TestModelFindsBrokenRollbacks(t *testing.T) {
 		"steps wait for the bad code":         func(m *rollbackModel) { m.waivesNothing, m.fault = true, codeHangs },
 		"an alert acts in a rollback":         func(m *rollbackModel) { m.alertIgnoresDirection, m.fault = true, codeNeverStarts },
 		"an equal version needs no restart":   func(m *rollbackModel) { m.needsNoRestart = true },
-		"an abort forgets the queued restart": func(m *rollbackModel) { m.forgetsSecondColor = true },
+		"an abort forgets the queued restart": func(m *rollbackModel) { m.trustsOldProcesses = true },
 	} {
 		m := newRollbackModel(codeFails, "v1")
 		omit(&m)

@@ -62,7 +62,9 @@ type Record struct {
 	plan       *plan.Plan
 	machine    *Machine
 
-	rollbackState *State // the result of the next [Rollback]; nil: as the machine says
+	rollbackState      *State // the result of the next [Rollback]; nil: as the machine says
+	whyNoAbort         string // why that rollback must deploy first, if the state alone does not show it
+	isDeployerUncalled bool   // see [Record.readDeploymentStart]
 }
 
 // Change is one input to a release and its result.
@@ -176,7 +178,14 @@ func loadRecord(ctx context.Context, s *store.Store, channel string, known *Reco
 	if known != nil && known.storedText == text {
 		return known, nil
 	}
-	return parseRecord(channel, text)
+	rec, err := parseRecord(channel, text)
+	if err == nil {
+		err = rec.readDeploymentStart(ctx, s)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return rec, nil
 }
 
 func parseRecord(channel, text string) (*Record, error) {

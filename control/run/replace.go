@@ -54,8 +54,8 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, erro
 func (r *Record) inheritCode(last *Record, ch *sdk.Channel) {
 	kept := last.Code.Of(r.First().Other())
 	for _, color := range sdk.Colors {
-		was := last.Code.Of(color)
-		code := ColorCode{Runs: OldCode, Wants: OldCode, Unknown: was.Unknown}
+		was := last.machine.interruptDeployment(last.Code, last.State).Of(color)
+		code := ColorCode{Runs: OldCode, Wants: OldCode, Unknown: was.Unknown, IsInterrupted: was.IsInterrupted}
 		if color == r.First() {
 			code.IsRejected = was.IsRejected
 			if was.Runs != kept.Runs || was.Runs == UnknownCode {

@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -71,10 +72,9 @@ func (r *Record) chooseRollback(st *store.Status) {
 		lost = append(lost, excludeStrings(r.servicesWithoutProcess(st, second), slices.Collect(maps.Keys(r.Facts.Down)))...)
 	}
 	isAborted := r.State.Status == Aborting || r.State.Status == Aborted
-	// A controller stops its own deployment, and then needs no restart of the remaining old processes.
-	mayAbort := phase == plan.Redeploying && !isAborted && r.plan.Deploy.Controller == nil
+	r.whyNoAbort = r.whyRollbackMustDeploy(st, lost)
 	switch {
-	case mayAbort && st.Unreadable == "" && len(lost) == 0 && r.CheckAbort(st) == nil:
+	case phase == plan.Redeploying && !isAborted && r.whyNoAbort == "":
 		r.rollbackState = &State{Status: Aborting, At: r.State.At, Deployed: true, ByRollback: true}
 	case len(lost) > 0, phase == plan.Balancing, phase == plan.Redeploying && !isAborted:
 		r.rollbackState = new(r.machine.redeployBoth(r.leastUsefulColor(st), ""))
@@ -88,6 +88,23 @@ func (r *Record) chooseRollback(st *store.Status) {
 			r.Code = r.Code.With(color, code)
 		}
 	}
+}
+
+// whyRollbackMustDeploy says why the second colour cannot take all traffic at once; "" if it can. lost lists
+// the services that it has no process of.
+func (r *Record) whyRollbackMustDeploy(st *store.Status, lost []string) string {
+	switch second, phase := r.First().Other(), r.Step().Phase; {
+	case phase == plan.Balancing:
+		return "both colours have the new code"
+	case len(lost) > 0:
+		return fmt.Sprintf("%s has no process of service %s with the old code", second, lost[0])
+	case phase != plan.Redeploying:
+	case st.Unreadable != "":
+		return "it is unknown whether the old code still runs: " + st.Unreadable
+	case st.Channel.StageOf(second) == sdk.Out:
+		return r.whyOldCodeCannotServe(st, second)
+	}
+	return ""
 }
 
 // recordDownAtRollback records the services that are down, and that a rollback cannot mend.

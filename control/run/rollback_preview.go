@@ -25,6 +25,8 @@ import (
 type RollbackPreview struct {
 	// Aborts means that the rollback begins with an abort, which needs no deployment.
 	Aborts bool `json:"aborts"`
+	// WhyNoAbort says why users must wait for a deployment of the old code.
+	WhyNoAbort string `json:"whyNoAbort,omitempty"`
 	// Lead is the colour that is withdrawn or deployed next.
 	Lead sdk.Color `json:"lead"`
 	// Actions describes the shifts of traffic and the deployments, in their order.
@@ -59,6 +61,11 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 		reports, _ = r.store.ChannelReports(ctx, ch)
 	}
 	p := &RollbackPreview{Aborts: rec.State.Status == Aborting, Warnings: rec.describeLosses(ch, reports)}
+	if rec.State.Rollback {
+		p.WhyNoAbort = rec.whyNoAbort
+	} else if p.Aborts && rec.plan.Deploy.Manual && rec.Step().Phase == plan.Redeploying {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s has the new code yet; if you have begun to deploy it, stop that now", rec.First().Other()))
+	}
 	if p.addActions(rec, ch) && r.deployer == nil {
 		if err := checkDeployment(ctx, rec.plan.Deploy); err != nil {
 			p.CannotDeploy = err.Error()

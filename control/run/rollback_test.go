@@ -171,7 +171,7 @@ func TestAbortDuringRedeploymentNeedsEnoughOldProcesses(t *testing.T) {
 		refusal  string
 	}{
 		"nothing is deployed yet":   {},
-		"one of three is replaced":  {replaced: 1, version: "v2"},
+		"one of three is replaced":  {replaced: 1, version: "v2", refusal: "may have the new code"},
 		"all have restarted":        {replaced: 3, version: "v1"},
 		"two of three are replaced": {replaced: 2, version: "v2", refusal: "green has only 1 processes of service order with the old code, but needs 2"},
 		"all are stopped":           {replaced: 3, refusal: "green has only 0 processes of service order"},

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -99,6 +101,38 @@ func (r *Record) deploymentTarget(d Deployment) store.Deployment {
 		}
 	}
 	return want
+}
+
+// minQueueTime is the least time for which the restarts of an interrupted deployment count as queued.
+const minQueueTime = time.Minute
+
+// queuedRestarts returns how one call of the deployer rules out the restarts of an interrupted deployment.
+// An operator and a controller know themselves when a deployment has ended.
+func (r *Record) queuedRestarts(d Deployment, began time.Time) (q store.QueuedRestarts) {
+	p := r.plan.Deploy
+	if !r.Code.Of(d.Color).IsInterrupted || p.Manual || p.Controller != nil {
+		return q
+	}
+	q.Limit = min(max(minQueueTime, r.longestDeployment()), p.Timeout/2)
+	isToldByVersion := p.Version != ""
+	if d.Restore {
+		isToldByVersion = !slices.ContainsFunc(d.Services, func(service string) bool { return !r.hasDistinctVersions(service) })
+	}
+	if isToldByVersion {
+		q.Services, q.ReplacedAt = d.Services, began
+	}
+	return q
+}
+
+// longestDeployment returns the longest time that a complete deployment of the first colour has taken; 0 if there was none.
+func (r *Record) longestDeployment() (longest time.Duration) {
+	step := plan.Step{Kind: plan.DeployTo, Color: r.First()}.String()
+	for i, c := range r.Log {
+		if i > 0 && c.Step == step && c.Input == Done && r.Log[i-1].Status == Running {
+			longest = max(longest, c.At.Sub(r.Log[i-1].At))
+		}
+	}
+	return longest
 }
 
 // hasDistinctVersions reports whether the version of a process tells the old code of a service from the new.

@@ -6,15 +6,17 @@ import (
 	"maps"
 	"slices"
 
+	"gopkg.in/yaml.v3"
+
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// CheckAbort returns an error that wraps [ErrIllegal] if the deployment of the second colour has
-// gone too far for an abort. Each service must still have half of its old processes there, or as many
-// as the plan's replicas say. A process with new code must have another version, so that it gets no
-// calls. In other phases CheckAbort returns nil.
+// CheckAbort returns an error that wraps [ErrIllegal] if the second colour cannot take the traffic back.
+// That is so as soon as its deployment has begun: old processes prove nothing then, because their restarts
+// may be queued. Before that, each service must still have half of its processes there, or as many as the
+// plan's replicas say. In other phases CheckAbort returns nil.
 func (r *Record) CheckAbort(st *store.Status) error {
 	second := r.First().Other()
 	if r.State.Over() || r.Step().Phase != plan.Redeploying || st.Channel.StageOf(second) != sdk.Out {
@@ -28,18 +30,21 @@ func (r *Record) CheckAbort(st *store.Status) error {
 
 // whyOldCodeCannotServe says why a drained colour cannot serve with the old code; "" if it can.
 func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string {
+	if r.isDeployingSecond() && !r.isDeployerUncalled {
+		return fmt.Sprintf("the deployment of %s has begun, and may still restart its processes with the new code", color)
+	}
 	i := slices.IndexFunc(st.Certificates, func(c *store.Certificate) bool { return c.Color == color })
 	if i < 0 {
 		return fmt.Sprintf("%s has no drain certificate, which would list its processes with the old code", color)
 	}
-	cert, old := st.Certificates[i], map[string]int{}
+	cert, old, why := st.Certificates[i], map[string]int{}, ""
 	for _, p := range st.Processes {
 		switch {
 		case p.Color != color || p.Lane != "" || p.Version == sdk.Guarded:
 		case r.hasOldCode(p, cert):
 			old[p.Service]++
-		case st.Channel.IsExpectedVersion(p.Service, color, p.Version):
-			return fmt.Sprintf("%s/%s %s:%d may have the new code and would get requests", p.Service, color, p.Host, p.PID)
+		default:
+			why = fmt.Sprintf("%s/%s %s:%d may have the new code, and further processes may follow", p.Service, color, p.Host, p.PID)
 		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(cert.Processes)) {
@@ -51,7 +56,31 @@ func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string
 			return fmt.Sprintf("%s has only %d processes of service %s with the old code, but needs %d", color, old[service], service, need)
 		}
 	}
-	return ""
+	return why
+}
+
+// isDeployingSecond reports whether the present step installs the new code on the second colour.
+func (r *Record) isDeployingSecond() bool {
+	step := r.Step()
+	return step.Phase == plan.Redeploying && step.Kind == plan.DeployTo && !r.plan.IsConfigOnly()
+}
+
+// readDeploymentStart finds out whether the step for the second colour has not called the deployer yet. The
+// only proof is that the last claim of a deployment is still that of an earlier step.
+func (r *Record) readDeploymentStart(ctx context.Context, s *store.Store) error {
+	if r.isDeployerUncalled = false; !r.isDeployingSecond() || r.plan.Deploy.Manual {
+		return nil
+	}
+	text, err := s.Load(ctx, RunnersPrefix+r.Channel)
+	if err != nil {
+		return fmt.Errorf("runners of %s: %w", r.Channel, err)
+	}
+	var list runnerList
+	if yaml.Unmarshal([]byte(text), &list) == nil && list.Deployment != nil && list.Deployment.Ended {
+		step := r.Step().String()
+		r.isDeployerUncalled = slices.ContainsFunc(r.Log, func(c Change) bool { return c.Revision > list.Deployment.Fence && c.Step != step })
+	}
+	return nil
 }
 
 // hasOldCode reports whether a process of the second colour certainly runs the old code.
@@ -65,13 +94,15 @@ func (r *Record) reportsOldCode(p store.Process) bool {
 }
 
 // recordUntouchedColor records that the second colour has the old code after an abort of its deployment,
-// if that is certain. A controller takes its deployment back. A command or a URL may only have queued
-// restarts, so their colour stays unknown.
+// if that is certain. Earlier versions also abort a deployment that has begun. A controller then takes it
+// back; a command or a URL may have queued restarts, so their colour stays unknown.
 func (r *Record) recordUntouchedColor(st *store.Status) {
 	second := r.First().Other()
 	isTouched := st.Unreadable != "" || slices.ContainsFunc(st.Processes, func(p store.Process) bool { return p.Color == second && !r.reportsOldCode(p) })
 	if r.plan.Deploy.Controller != nil || r.plan.IsConfigOnly() || r.plan.Deploy.Manual && !isTouched {
 		r.Code = r.Code.With(second, ColorCode{Runs: OldCode, Wants: OldCode})
+	} else if r.isDeployerUncalled {
+		r.Code = r.Code.With(second, ColorCode{Runs: OldCode, Wants: OldCode, Unknown: r.Code.Of(second).Unknown})
 	}
 }
 
@@ -87,11 +118,15 @@ func (r *Runner) checkAbortPossible(ctx context.Context, rec *Record) error {
 	if st.Unreadable != "" {
 		return fmt.Errorf("release of %s: it is unknown whether the old code still runs: %s", rec.Channel, st.Unreadable)
 	}
-	return rec.CheckAbort(st)
+	now := *rec // other goroutines read the record
+	if err := now.readDeploymentStart(ctx, r.store); err != nil {
+		return err
+	}
+	return now.CheckAbort(st)
 }
 
 // stopRedeployment waits until the deployment of the second colour has ended, and returns an error if
-// it has left too little of the old code. The new code then keeps its traffic.
+// that colour cannot serve with the old code. The new code then keeps its traffic.
 func (r *Runner) stopRedeployment(ctx context.Context, rec *Record) error {
 	if rec.Step().Phase != plan.Redeploying {
 		return nil

@@ -11,6 +11,9 @@ import (
 // opened.
 type Deployment = deployment.Deployment
 
+// QueuedRestarts describes the restarts that an interrupted deployment may still cause.
+type QueuedRestarts = deployment.QueuedRestarts
+
 // WaitDeployed waits until every service of the channel has enough processes of the colour, and
 // all of them have converged, have the right version and are warm. The certificate sets the
 // number of processes, unless [WithReplicas] sets another one. Half of the certified number is enough

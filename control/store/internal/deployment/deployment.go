@@ -47,6 +47,8 @@ type Deployment struct {
 	Optional []string
 	// StartedAfter, if it is set, is a time after which the processes of Services must have started.
 	StartedAfter time.Time
+	// Queued is set if this deployment follows one that was interrupted.
+	Queued QueuedRestarts
 }
 
 // Wait waits until every service of the channel has enough processes of the colour, and all of them
@@ -86,12 +88,15 @@ type deploymentWait struct {
 func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
 	ch := w.op.Doc.Channel
 	r.ExcuseMissing(func(id sdk.Identity) bool { return id.Color == w.color && ch.IsWaived(id.Service, w.color) })
-	w.stability.observe(r, ch, w.color)
+	present := w.stability.observe(r, ch, w.color)
 	w.warnings = nil
 	blockers := r.DeploymentBlockers(ch, w.color, fleet.Deployment{
 		Services: w.Services, Version: w.Version, ColorToMatch: w.Like, MinUptime: w.Warm, Versions: w.Versions, RemovedServices: w.Absent,
 		OldBootIDs: drain.CertifiedBootIDs(w.cert), OptionalServices: w.Optional, StartedAfter: w.StartedAfter, DescribeShortage: w.describeShortage,
 	}, time.Now())
+	if len(blockers) == 0 && w.stability.duration() < w.Queued.Limit && !w.Queued.areOvertaken(present, time.Now()) {
+		blockers = append(blockers, fleet.NewBlocker(sdk.Identity{}, fleet.KindCold, msgRestartsMayBeQueued.New(message.Color(w.color), w.Queued.Limit.Round(time.Second))))
+	}
 	return append(w.op.ConvergenceBlockers(r), fleet.SortBlockers(blockers)...)
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -41,4 +42,24 @@ func (s *stability) duration() time.Duration { return time.Since(s.changedAt) }
 // more than half of them needs an operator.
 func (s *stability) isScaledIn(running, drained int) bool {
 	return 2*running >= drained && s.duration() >= scaleInDelay
+}
+
+var msgRestartsMayBeQueued = message.Declare("blocker.restarts-may-be-queued", "an interrupted deployment may still restart processes of %s; waiting until none has started or ended for %s")
+
+// QueuedRestarts describes the restarts that an interrupted deployment may still cause. The zero value means none.
+type QueuedRestarts struct {
+	// Limit is how long no process of the colour must start or end before the restarts count as cancelled.
+	Limit time.Duration
+	// Services, if set, ends that wait as soon as all their processes have started after ReplacedAt. Their
+	// versions must tell the two deployments apart.
+	Services   []string
+	ReplacedAt time.Time
+}
+
+// areOvertaken reports whether the later deployment has restarted each process.
+func (q QueuedRestarts) areOvertaken(present []*fleet.Member, now time.Time) bool {
+	return len(q.Services) > 0 && !slices.ContainsFunc(present, func(m *fleet.Member) bool {
+		id := m.Report.Identity
+		return slices.Contains(q.Services, id.Service) && id.Version != sdk.Guarded && now.Add(-m.Uptime(now)).Before(q.ReplacedAt)
+	})
 }

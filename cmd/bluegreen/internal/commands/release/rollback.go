@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func newRollbackCommand(g *session.Globals) *cobra.Command {
@@ -125,11 +126,14 @@ func (r *rollback) shiftByHand(ctx context.Context, st *store.Status) error {
 	if err != nil {
 		return err
 	}
-	err = r.printPreview(&run.RollbackPreview{
+	p := &run.RollbackPreview{
 		Aborts: true, Lead: color, Actions: []string{fmt.Sprintf("shift all traffic to %s, which has the old code", color.Other())},
 		Warnings: []string{fmt.Sprintf("this release has no plan; deploy the old code to %s yourself, then run open, share and finish", color)},
-	})
-	if err != nil || r.isDryRun {
+	}
+	if st.Channel.StageOf(color.Other()) == sdk.Out {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s has the new code yet; if you have begun to deploy it, stop that now", color.Other()))
+	}
+	if err := r.printPreview(p); err != nil || r.isDryRun {
 		return err
 	}
 	return abortByHand(ctx, r.client.Out, r.releases, st)
@@ -143,6 +147,9 @@ func (r *rollback) printPreview(p *run.RollbackPreview) error {
 		if printf = out.Printf; out.IsStructured() {
 			return out.Encode(p)
 		}
+	}
+	if p.WhyNoAbort != "" {
+		printf("%s: the old code must be deployed before it gets traffic, because %s\n", r.channel, p.WhyNoAbort)
 	}
 	printf("%s: steps of the rollback:\n", r.channel)
 	for i, action := range p.Actions {

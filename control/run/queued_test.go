@@ -1,0 +1,115 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// queueingDeployer returns at once. It restarts one service after the other, in the order of the calls.
+type queueingDeployer struct {
+	queue  chan Deployment
+	onCall func(Deployment)
+}
+
+func (q *queueingDeployer) Deploy(_ context.Context, d Deployment) error {
+	q.queue <- d
+	q.onCall(d)
+	return nil
+}
+
+// interruptQueuedDeployment runs a release until it has called the deployer for a colour. The test fails if a
+// restart meets a colour that is not drained.
+func (w *testCluster) interruptQueuedDeployment(text string, color sdk.Color) (deployer Option, finish func()) {
+	ctx, cancel := context.WithCancel(w.t.Context())
+	defer cancel()
+	q := &queueingDeployer{make(chan Deployment, 16), func(d Deployment) {
+		if d.Color == color {
+			cancel()
+		}
+	}}
+	var worker sync.WaitGroup
+	worker.Go(func() {
+		for d := range q.queue {
+			for _, service := range d.Services {
+				<-time.After(40 * time.Second)
+				if doc, _ := w.newStore().Document(w.t.Context(), "checkout"); doc.StageOf(d.Color) != sdk.Out {
+					w.t.Errorf("%s/%s restarts while it is %s", service, d.Color, doc.StageOf(d.Color))
+				}
+				_ = w.Deploy(w.t.Context(), Deployment{Color: d.Color, Services: []string{service}, Restore: d.Restore})
+			}
+		}
+	})
+	if _, err := w.newRunner().Begin(ctx, text); err != nil {
+		w.t.Fatal(err)
+	}
+	_, _ = w.newRunner(WithDeployer(q)).Run(ctx, "checkout")
+	return WithDeployer(q), func() { close(q.queue); worker.Wait() }
+}
+
+func TestNoTrafficWhileRestartsAreQueued(t *testing.T) {
+	for name, fields := range map[string]string{"plain": "", "version": ", version: v2", "batches": ", batches: {}"} {
+		for _, color := range sdk.Colors {
+			t.Run(name+" "+color.String(), func(t *testing.T) {
+				withCluster(t, func(t *testing.T, w *testCluster) {
+					deployer, finish := w.interruptQueuedDeployment(strings.Replace(quickPlan, "none", "none"+fields, 1), color)
+					if color == sdk.Green {
+						_, err := w.newRunner().Abort(t.Context(), "checkout", "")
+						wantIllegalInputError(t, err, "the deployment of green has begun")
+						if p, err := w.newRunner().PreviewRollback(t.Context(), "checkout"); err != nil || p.Aborts || !strings.Contains(p.WhyNoAbort, "has begun") {
+							t.Errorf("got %v, %+v; want a deployment, and its reason", err, p)
+						}
+					}
+					_, _ = w.newRunner().Submit(t.Context(), "checkout", Rollback, "")
+					w.runExpectingStatus(GivenUp, deployer)
+					if finish(); w.formatVersions() != allOldVersions {
+						t.Errorf("running %s", w.formatVersions())
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestHotfixWaitsForTheRestartsOfTheReplacedRelease(t *testing.T) {
+	for _, color := range sdk.Colors {
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			deployer, finish := w.interruptQueuedDeployment(quickPlan, color)
+			defer finish()
+			_, _ = w.newRunner().Submit(t.Context(), "checkout", Pause, "")
+			if _, err := w.newRunner().Replace(t.Context(), withReleaseName(quickPlan, "fix"), ""); err != nil {
+				t.Fatal(err)
+			}
+			w.runExpectingStatus(Completed, deployer)
+		})
+	}
+}
+
+func TestRollbackAbortsUntilTheDeployerIsCalled(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilStep(quickPlan, "close green", Running)
+		if w.submitAndRun(Rollback, GivenUp); w.formatDeployLog() != "blue v2, blue v1" {
+			t.Errorf("deployed %s, want green untouched", w.formatDeployLog())
+		}
+	})
+}
+
+// A declarative tool cancels its queued restarts, and leaves processes alone that have the wanted version.
+func TestRollbackEndsIfOldProcessesAreNeverRestarted(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilStep(quickPlan, "close green", Running)
+		w.runExpectingStatus(Failed, WithDeployer(deployFunc(func(Deployment) error { return errors.New("no such image") })))
+		_, _ = w.newRunner().Submit(t.Context(), "checkout", Rollback, "")
+		w.runExpectingStatus(GivenUp, WithDeployer(deployFunc(func(d Deployment) error {
+			if d.Color == sdk.Green {
+				return nil
+			}
+			return w.Deploy(t.Context(), d)
+		})))
+	})
+}
