@@ -161,6 +161,10 @@ func (n *Naming) rollBackRecord(r *record) error {
 func WithServers(servers []constant.ServerConfig, client constant.ClientConfig) Option {
 	return optionFunc(func(c *config) {
 		c.namespace = cmp.Or(client.NamespaceId, constant.DEFAULT_NAMESPACE_ID)
+		c.location = client.Endpoint + " " + c.namespace
+		for _, s := range servers {
+			c.location += fmt.Sprintf(" %s:%d", s.IpAddr, s.Port)
+		}
 		c.reader = func() (Reader, error) { return naming.Open(slices.Clone(servers), client) }
 	})
 }

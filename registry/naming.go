@@ -53,6 +53,7 @@ type Naming struct {
 	usesRuleWeights        atomic.Bool // the weights follow the rules, even while no channel is active
 	connectionTimer        *time.Timer
 	subs                   subscriptions
+	saver                  listSaver
 
 	wake        wake.Signal
 	cancel      context.CancelFunc
@@ -66,8 +67,9 @@ var _ naming_client.INamingClient = (*Naming)(nil)
 // until [Naming.Shutdown], which the Shutdown of the SDK's client calls.
 //
 // Decorate starts one goroutine that writes the records and compares them with the registry, and,
-// with [WithReader], one that verifies the lists that subscribers have received. Shutdown ends
-// both. If inner comes directly from nacos-sdk-go v2.3.5, Decorate also ends the deadlocks that can
+// with [WithReader], one that verifies the lists that subscribers have received. Another one saves
+// these lists next to the last-good file. Shutdown ends all of them.
+// If inner comes directly from nacos-sdk-go v2.3.5, Decorate also ends the deadlocks that can
 // keep it from reconnecting.
 func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Option) *Naming {
 	naming.BreakDeadlocks(inner)
@@ -83,7 +85,8 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 	if n.cfg.reader != nil {
 		go n.verifyLoop(ctx)
 	}
-	n.unsubscribe = client.Subscribe(func(*sdk.Rules) { n.wake.Notify() })
+	n.startSavingLists(ctx)
+	n.unsubscribe = client.Subscribe(func(*sdk.Rules) { n.wake.Notify(); n.saver.changed.Notify() })
 	client.AddPart("registry", sdk.PartFunc(func(ch *sdk.Channel) []string { return append(n.blockers(ch), n.subs.pendingBlockers()...) }))
 	client.OnShutdown(stopphase.Deregister, "registry", n.Shutdown)
 	return n
@@ -277,6 +280,7 @@ func (n *Naming) deregisterAll(ctx context.Context, records map[recordKey]*recor
 		for _, r := range records {
 			errs = append(errs, n.deregister(r))
 		}
+		n.saver.running.Wait()
 		finished <- errors.Join(errs...)
 	}()
 	select {

@@ -17,6 +17,7 @@ func (f optionFunc) apply(c *config) { f(c) }
 
 type config struct {
 	namespace           string  // of the records; "" if it is unknown
+	location            string  // identifies the servers and the namespace; "" if they are unknown
 	copies              *Naming // see WithCopiesIn
 	fullWeight          int
 	reader              func() (Reader, error)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/internal/wake"
 )
 
 // Subscribe subscribes to a service, and delivers the current list to the callback in addition to
@@ -18,7 +20,8 @@ import (
 // days. The callback is never called concurrently, and the last list it receives is the newest.
 //
 // If the server is unreachable, Subscribe returns success and subscribes later, so that a process
-// can start during an outage.
+// can start during an outage. Until then, the callback gets the list that the process has saved before
+// its restart, if that is at most an hour old.
 //
 // Two kinds of changes are delivered later, because callers often reconnect before providers do
 // after an outage:
@@ -31,7 +34,7 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	if param == nil || param.SubscribeCallback == nil {
 		return n.INamingClient.Subscribe(param)
 	}
-	sub := &subscriber{callback: param.SubscribeCallback, findLostInstances: n.instancesLostInOutage, isInstanceReachable: n.cfg.isInstanceReachable}
+	sub := &subscriber{callback: param.SubscribeCallback, findLostInstances: n.instancesLostInOutage, isInstanceReachable: n.cfg.isInstanceReachable, listChanged: n.saver.changed}
 	// Modify param itself: Unsubscribe identifies a callback by its address in param.
 	param.SubscribeCallback = sub.onPush
 	err := n.subscribeAndDeliver(param, sub)
@@ -39,9 +42,14 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 		return err
 	}
 	sub.isPending.Store(err != nil)
+	if err != nil {
+		sub.saved = n.readSavedList(param.GroupName, param.ServiceName, param.Clusters)
+	}
 	n.subs.add(param, sub)
+	sub.listChanged.Notify()
 	if err != nil {
 		n.log.Warn("bluegreen: the registry is unreachable; the subscription will be retried", "service", param.ServiceName, "error", err)
+		sub.deliverSavedList(n.client.Rules())
 		n.retrySubscription(param, sub)
 		n.client.Recheck()
 	}
@@ -66,7 +74,7 @@ func (n *Naming) subscribeAndDeliver(param *vo.SubscribeParam, sub *subscriber) 
 	return nil
 }
 
-// deliverCurrentList delivers the current list if it is not empty, and returns its length.
+// deliverCurrentList delivers the current list if it is not empty or replaces a saved one, and returns its length.
 func (n *Naming) deliverCurrentList(param *vo.SubscribeParam, sub *subscriber) int {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
@@ -74,15 +82,21 @@ func (n *Naming) deliverCurrentList(param *vo.SubscribeParam, sub *subscriber) i
 	list, err := n.INamingClient.SelectAllInstances(vo.SelectAllInstancesParam{
 		ServiceName: param.ServiceName, GroupName: param.GroupName, Clusters: param.Clusters,
 	})
-	if err == nil && len(list) > 0 {
+	if usesSavedList := sub.saved != nil && sub.pushCount == 0; err == nil && (len(list) > 0 || usesSavedList) {
 		sub.deliverOrDelay(list, nil)
 	}
 	return len(list)
 }
 
-// SelectAllInstances returns the instances of a service. The caller may modify the list.
+// SelectAllInstances returns the instances of a service, or the saved ones while the server is unreachable.
+// The caller may modify the list.
 func (n *Naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	list, err := n.INamingClient.SelectAllInstances(param)
+	if err != nil && n.isUnreachableError(err) {
+		if saved := n.readSavedList(param.GroupName, param.ServiceName, param.Clusters); saved != nil {
+			return saved.usableInstances(n.client.Rules()), nil
+		}
+	}
 	return cloneInstances(list), err
 }
 
@@ -105,6 +119,8 @@ const emptyListDelay = 10 * time.Second
 type subscriber struct {
 	findLostInstances   func(before, list []model.Instance) []model.Instance
 	isInstanceReachable func(model.Instance) bool
+	listChanged         wake.Signal // wakes the [listSaver]
+	saved               *savedList  // stands in for the first list of the registry; may be nil
 
 	isPending atomic.Bool // the registry has not confirmed the subscription yet
 
@@ -150,6 +166,7 @@ func (s *subscriber) deliverOrDelay(list []model.Instance, err error) {
 		return
 	}
 	s.pushCount++
+	s.listChanged.Notify()
 	list = slices.Clone(list)
 	wasHolding := len(s.retainedInstances) > 0
 	s.pushedInstances, s.pushedDigest, s.retainedInstances = list, instanceListDigest(list), s.findLostInstances(s.deliveredInstances, list)
@@ -199,5 +216,6 @@ func (s *subscriber) deliverEmptyList() {
 	}
 	s.emptyListTimer, s.deliveredInstances, s.pushedInstances, s.pushedDigest, s.retainedInstances = nil, nil, nil, nil, nil
 	s.pushCount++
+	s.listChanged.Notify()
 	s.callback(nil, nil)
 }

@@ -143,6 +143,7 @@ func NewClient(id Identity, source Source, opts ...Option) (*Client, error) {
 	})
 	c.sharedValues[outcome.SharedKey{}], c.sharedValues[kept.SharedKey{}] = &c.outcomes, &c.savedDocuments
 	c.savedDocuments.ReadLastGoodFile = func() map[string]string { return c.lastGoodFileIfSameSource().Documents }
+	c.savedDocuments.LastGoodPath = c.cfg.lastGoodPath
 	c.activity.onBusyChange = c.onActivityChange
 	c.workDeadline.renewContext()
 	changed := make(chan struct{})

@@ -53,6 +53,8 @@ type SharedKey struct{}
 type Documents struct {
 	// ReadLastGoodFile returns the adapters' documents in the last-good file, if it is of the present source.
 	ReadLastGoodFile func() map[string]string
+	// LastGoodPath is the name of the last-good file; "" if the process keeps nothing on disk.
+	LastGoodPath string
 
 	mu             sync.Mutex
 	lastValidTexts map[string]string

@@ -42,7 +42,7 @@ type Service struct {
 // Open watches a service in Nacos until the client's Shutdown. An empty group is the default group.
 // The report of the process then includes whether it sees every registered colour of the service.
 // While Nacos is unreachable, Open succeeds, and [Call.Pick] returns [ErrNoInstance] until the
-// first list arrives.
+// first list arrives, unless the process has saved one.
 //
 // naming is the result of registry.Follow, or of registry.Decorate in a process that registers
 // nothing.
