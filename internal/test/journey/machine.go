@@ -27,6 +27,8 @@ type machine struct {
 	dir      string
 	programs string
 	env      []string
+
+	killServers func() // nil if the rows share the servers
 }
 
 func newMachine(t *testing.T, programs string) *machine {
@@ -101,6 +103,7 @@ func (m *machine) startDevServers() Servers {
 	m.must(err)
 	m.must(cmd.Start())
 	m.t.Cleanup(func() { _ = cmd.Wait() })
+	m.killServers = func() { m.must(cmd.Process.Kill()) }
 	var addresses struct{ HTTP, RocketMQ string }
 	m.must(json.NewDecoder(out).Decode(&addresses))
 	return Servers{addresses.HTTP, addresses.RocketMQ}

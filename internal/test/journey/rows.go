@@ -14,6 +14,7 @@ func Rows() []Row {
 		configRows(),
 		scaleRows(),
 		workRows(),
+		processRows(),
 		wayBackRows(),
 		verdictRows(),
 	)

@@ -1,7 +1,6 @@
 package journey
 
 import (
-	"errors"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
@@ -30,12 +29,7 @@ func rollBackInRamp(fault script.Fault) func(*Journey) {
 		j.Break(fault)
 		apply := j.Apply(New, stayInRamp)
 		if fault == script.NeverStarts {
-			j.await("blue is deployed", func() error {
-				if j.supervisor.firstRestart.Load() == 0 {
-					return errors.New("no process was restarted")
-				}
-				return nil
-			})
+			j.awaitFirstRestart()
 			j.deadFrom = time.Time{} // this code never gets a request, so it explains no failure
 			time.Sleep(restartDelay) // the operator sees it fail a second time
 		} else {

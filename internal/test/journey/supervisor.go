@@ -80,6 +80,7 @@ type unit struct {
 	color, address string
 	host           string       // "": this machine
 	version        atomic.Value // of the last start
+	isCrashing     atomic.Bool
 
 	mu   sync.Mutex
 	stop func()
@@ -110,6 +111,13 @@ func (u *unit) restart() {
 	u.stop = func() { cancel(); running.Wait() }
 }
 
+// crashAndRestart is like restart, with SIGKILL.
+func (u *unit) crashAndRestart() {
+	u.isCrashing.Store(true)
+	defer u.isCrashing.Store(false)
+	u.restart()
+}
+
 // runOnce runs the process until it ends. Code without a fault must end only on request, with exit code 0.
 func (u *unit) runOnce(ctx context.Context, version string) {
 	m, role := u.machine, u.role
@@ -122,7 +130,7 @@ func (u *unit) runOnce(ctx context.Context, version string) {
 	cmd.Env = append(cmd.Env, roleVariable(role), versionPrefix+version, "BLUE_GREEN_COLOR="+u.color, "BLUE_GREEN_SERVICE="+role.Name,
 		"LISTEN="+u.address, "NAME="+role.Name+"/"+version)
 	cmd.Cancel = func() error {
-		if m.t.Context().Err() != nil {
+		if m.t.Context().Err() != nil || u.isCrashing.Load() {
 			return cmd.Process.Kill()
 		}
 		return cmd.Process.Signal(syscall.SIGTERM)
@@ -132,7 +140,7 @@ func (u *unit) runOnce(ctx context.Context, version string) {
 		return
 	}
 	code := m.runLogged(cmd, u.host+u.name())
-	if _, err := os.Stat(role.FaultFiles[0]); err == nil || m.t.Context().Err() != nil {
+	if _, err := os.Stat(role.FaultFiles[0]); err == nil || m.t.Context().Err() != nil || u.isCrashing.Load() {
 		return
 	}
 	if code != 0 || ctx.Err() == nil {

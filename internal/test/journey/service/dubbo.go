@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/netip"
 	"os"
-	"sync"
 
 	"dubbo.apache.org/dubbo-go/v3"
 	"dubbo.apache.org/dubbo-go/v3/client"
@@ -18,14 +17,24 @@ import (
 	_ "github.com/bluegreen-go/bluegreen/rpc"
 )
 
+var sharedInstance *dubbo.Instance
+
 // dubboInstance returns the instance that the provider and the caller of a process share.
-var dubboInstance = sync.OnceValues(func() (*dubbo.Instance, error) {
+func (p *process) dubboInstance() (_ *dubbo.Instance, err error) {
+	if sharedInstance != nil {
+		return sharedInstance, nil
+	}
+	mode := registry.WithRegisterInterface()
+	if p.RegistersApplication || p.Next.RegistersApplication {
+		mode = registry.WithRegisterService()
+	}
 	address := netip.MustParseAddrPort(os.Getenv("LISTEN"))
-	return dubbo.NewInstance(dubbo.WithName(os.Getenv("BLUE_GREEN_SERVICE")), dubbo.WithLogger(logger.WithZap(), logger.WithLevel("error")),
+	sharedInstance, err = dubbo.NewInstance(dubbo.WithName(os.Getenv("BLUE_GREEN_SERVICE")), dubbo.WithLogger(logger.WithZap(), logger.WithLevel("error")),
 		dubbo.WithRegistry(registry.WithNacos(), registry.WithAddress(os.Getenv("BLUE_GREEN_NACOS_ADDR")),
-			registry.WithNamespace(os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE")), registry.WithRegisterInterface()),
+			registry.WithNamespace(os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE")), mode),
 		dubbo.WithProtocol(protocol.WithTriple(), protocol.WithIp(address.Addr().String()), protocol.WithPort(int(address.Port()))))
-})
+	return sharedInstance, err
+}
 
 // Provider is the dubbo-go service.
 type Provider struct{ process *process }
@@ -36,7 +45,7 @@ func (s *Provider) Order(ctx context.Context, work int64) (string, error) {
 }
 
 func serveDubbo(p *process) error {
-	instance, err := dubboInstance()
+	instance, err := p.dubboInstance()
 	if err != nil {
 		return err
 	}
@@ -51,7 +60,7 @@ func serveDubbo(p *process) error {
 }
 
 func dialDubbo(p *process) (call, error) {
-	instance, err := dubboInstance()
+	instance, err := p.dubboInstance()
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,119 @@
+package journey
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+)
+
+// processRows returns the journeys in which processes come and go at bad moments.
+func processRows() []Row {
+	byApplication := chainOf(script.Dubbo, script.Dubbo)
+	for i := range byApplication {
+		byApplication[i].RegistersApplication = true
+	}
+	return []Row{
+		{"processes/scaled in during a deployment", httpChain, scaleInDuringDeployment, true},
+		{"processes/stopped between commands", httpChain, stopBetweenCommands, true},
+		{"processes/rolled back with queued restarts", httpChain, rollBackIntoDeployment, true},
+		{"processes/restarted without Nacos", chainOf(script.HTTP, script.GRPC, script.Dubbo), restartWithoutNacos, true},
+		{"processes/dubbo applications restarted without Nacos", byApplication, restartWithoutNacos, false},
+	}
+}
+
+// scaleOut starts another process of the last service. The result stops it for good, with SIGTERM.
+func (j *Journey) scaleOut(color string) (scaleIn func()) {
+	u := j.supervisor.add(j.supervisor.units[0].role, color, "")
+	j.supervisor.units = slices.DeleteFunc(j.supervisor.units, func(other *unit) bool { return other == u })
+	j.Do("wait", channel, "--replicas", u.role.Name+"/"+color+"=2")
+	return u.stop
+}
+
+func stopBetweenCommands(j *Journey) {
+	scaleIn := j.scaleOut("green")
+	j.Do("activate", channel, "--stable", "green")
+	scaleIn()
+	j.Do("share", channel, "blue=1", "green=3")
+}
+
+func scaleInDuringDeployment(j *Journey) {
+	scaleIn := j.scaleOut("blue")
+	apply := j.Apply(New, quickPace, "--fail-fast")
+	j.awaitFirstRestart()
+	scaleIn()
+	apply.ExpectExit(0)
+	j.ExpectDeployed(New)
+}
+
+func (j *Journey) awaitFirstRestart() {
+	j.await("blue is deployed", func() error {
+		if j.supervisor.firstRestart.Load() == 0 {
+			return errors.New("no process was restarted")
+		}
+		return nil
+	})
+}
+
+// queueingScript returns at once, as kubectl does. Its restarts follow one by one, in the order of the calls.
+const queueingScript = `#!/bin/sh
+export version=$1
+[ "$BLUE_GREEN_RESTORE" = true ] && version=v1
+setsid flock queue sh -c 'touch "queued-$BLUE_GREEN_COLOR"
+for service in $BLUE_GREEN_SERVICES; do
+	sleep 5
+	echo "BLUE_GREEN_VERSION=$version" >"$service@$BLUE_GREEN_COLOR"
+	systemctl restart "$service@$BLUE_GREEN_COLOR"
+done' >>queue.log 2>&1 &
+`
+
+// replaceScript replaces the deployment script of the manual.
+func (j *Journey) replaceScript(text string) {
+	j.write("deploy.sh", text)
+	j.must(os.Chmod(j.path("deploy.sh"), 0o700)) //nolint:gosec // it must be executable
+}
+
+func rollBackIntoDeployment(j *Journey) {
+	j.replaceScript(queueingScript)
+	apply := j.Apply(New, quickPace)
+	j.await("the restarts of green are queued", func() error {
+		_, err := os.Stat(j.path("queued-green"))
+		return err
+	})
+	j.RollBack()
+	apply.ExpectExit(exitTakenBack)
+}
+
+// restartWithoutNacos restarts the callers of green, and the gateway, while the colours run different code.
+func restartWithoutNacos(j *Journey) {
+	if j.killServers == nil {
+		j.t.Skip("the row needs a Nacos of its own")
+	}
+	apply := j.Apply(New, Pace{Ramp: "{steps: [25], manual: true}"})
+	j.AwaitStatus("waiting")
+	apply.cancel()
+	<-apply.done
+	j.killServers()
+	j.deadFrom = time.Now() // without Nacos, callers cannot avoid a process that restarts
+	for _, u := range j.supervisor.units[2:] {
+		if u.color != "blue" {
+			u.crashAndRestart()
+		}
+	}
+	for _, version := range []string{Old, New} { // the gateway uses both when it has its last good rules
+		from := time.Now()
+		j.await("all requests succeed, and some on "+version, func() error {
+			all := j.clients.since(from)
+			last := all[max(0, len(all)-sampleSize):]
+			if len(last) < sampleSize || !slices.ContainsFunc(last, func(r request) bool { return r.version() == version }) {
+				return errors.New("too few have")
+			}
+			return (&evidence{requests: last}).violations()
+		})
+		if version == Old {
+			j.deadUntil = time.Now()
+		}
+	}
+}
