@@ -27,16 +27,21 @@ N ?= 300
 SEQUENTIAL := sdk/condition|internal/input/[a-z]+
 SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases)
 
-# These suites run the product in other processes, whose races they would not report.
+# These suites start dozens of processes, too many for the race detector on two cores.
 MULTIPROCESS := examples/shop|internal/test/(converge|differences|leaksuite|readme|restarts|rollouts|traces)
 
 # These simulations would take ten minutes with the race detector.
-FLEETS := internal/test/(regload|scale|sim)
+FLEETS := internal/test/(regload|scale|sim)|cmd/bluegreen/internal/stories
+
+UNRACED := /($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$
+
+# The packages of make test.
+PACKAGES ?= ./...
 
 RACE := -race -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
 .DEFAULT_GOAL := help
-.PHONY: help test race world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
+.PHONY: help test race unraced world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -44,12 +49,18 @@ help: ## Show this list
 # Most tests wait rather than compute, so packages run side by side. The time limit is for
 # tests that hang, not for slow machines.
 test: ## All tests of the module; needs Go alone, like go test ./...
-	$(GO) test -vet=off -p 4 -timeout 40m ./...
+	$(GO) test -vet=off -p 4 -timeout 40m $(PACKAGES)
 
 race: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
 race: ## The same and the controller with the race detector; needs gcc or clang
-	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '/($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$')
+	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '$(UNRACED)')
+	$(GO) test $(RACE) -run TestNamedStories/good_code ./cmd/bluegreen/internal/stories
 	$(GO) test -C controller $(RACE) ./internal/...
+
+unraced: ## The tests that make race leaves out
+	packages=$$($(GO) list ./...) && $(MAKE) test PACKAGES="$$(echo "$$packages" | grep -E '$(UNRACED)' | xargs)"
+	$(GO) test -vet=off -timeout 40m -run '$(SEQUENTIAL_TESTS)' \
+		$$(grep -rlE '$(subst ^,^func ,$(SEQUENTIAL_TESTS))' --include='*_test.go' . | xargs -n 1 dirname | sort -u | grep -vE '$(UNRACED)')
 
 world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
 	@mkdir -p bin/journals
@@ -97,7 +108,7 @@ integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 1
 	cd integration && $(GO) run ./cmd/suites
 
 kubernetes: ## The controller and its chart on a real control plane; needs etcd, kube-*, kubectl and helm
-	$(GO) test -C controller ./api/... ./cmd/... ./internal/...
+	$(GO) test -C controller ./api/... ./cmd/...
 	BLUEGREEN_KUBERNETES=1 $(GO) test -C controller -count=1 -timeout 2h ./e2e/...
 
 other-servers: ## The same suites on a Nacos that requires a login, and the message ledger on RocketMQ 4.9
