@@ -98,6 +98,12 @@ var chinese = &wording{
 func chineseCommands(m Message) string {
 	effects := map[string]string{"promote": "进入下一步", "retry": "重试", "abort": "中止，流量切回旧版本", "give-up": "放弃本次发布", "rollback": "回滚，重新部署旧版本"}
 	var all []string
+	if m.IsUnstored && m.HasNewCodeTraffic {
+		all = append(all, "先停掉新版本的实例止血")
+	}
+	if m.IsUnstored {
+		all = append(all, "恢复 Nacos 或它的数据库；不要结束发布进程，它会一直重试")
+	}
 	for command := range strings.FieldsSeq(m.Commands) {
 		all = append(all, fmt.Sprintf("bluegreen %s %s（%s）", command, m.Channel, effects[command]))
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
@@ -37,6 +38,7 @@ type notifier struct {
 	sender               *notify.Sender
 	lastNotifiedRevision int64 // 0: begin with the last change
 	possible             func(*Record) []Input
+	delayAnnouncedAt     sync.Map // reason to go back → time.Time
 }
 
 // adviceTimeout limits the read of the processes for the advice in a message. After it, the record alone decides.

@@ -46,7 +46,8 @@ type Runner struct {
 	configNamespace  string // see [WithConfigFiles]
 	configFiles      map[string]string
 	claimCache       *localClaimCache
-	retests          retestSchedule // of the copy that runs a release
+	notifier         *notifier      // of the copy that runs a release
+	retests          retestSchedule // of that copy
 	fallbacks        int            // of that copy, for the deployed code
 }
 
@@ -76,7 +77,9 @@ func WithObserver(f func(Change)) Option { return optionFunc(func(r *Runner) { r
 func WithFailFast(on bool) Option { return optionFunc(func(r *Runner) { r.failsFast = on }) }
 
 const (
-	// backendOutageTimeout is how long a runner waits for an unavailable backend.
+	// unlimited is how long a runner repeats a request to an unavailable backend.
+	unlimited = 100 * 365 * 24 * time.Hour
+	// backendOutageTimeout is how long a runner waits for unreadable reports.
 	backendOutageTimeout = 10 * time.Minute
 	// abortRetryInterval is the time between two attempts of an abort.
 	abortRetryInterval = 5 * time.Second
@@ -94,12 +97,12 @@ func NewRunner(s *store.Store, opts ...Option) *Runner {
 	return r
 }
 
-// withOutageRetries returns a copy of the runner that can run a whole release: it tolerates long outages of
+// withOutageRetries returns a copy of the runner that can run a whole release: it outlasts outages of
 // the backend.
 func (r *Runner) withOutageRetries() *Runner {
 	p := *r
 	p.id, p.claimCache = rand.Text()[:8], &localClaimCache{}
-	p.store = r.store.With(store.WithRetryTimeout(backendOutageTimeout))
+	p.store = r.store.With(store.WithRetryTimeout(unlimited))
 	if p.checker == nil {
 		p.checker = &gate.Evaluator{Agents: p.store.Agents, CompleteReports: p.store.CompleteReports, Document: p.loadChannel, Load: p.store.Load}
 	} else {
@@ -159,8 +162,8 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 	defer alive.stopAndWait()
 	r.store = r.store.With(store.WithObserver(alive.recordWait))
 	seen := int64(0)
-	notifier := r.newNotifier(ctx)
-	defer notifier.close()
+	r.notifier = r.newNotifier(ctx)
+	defer r.notifier.close()
 	for {
 		next, err := loadRecord(ctx, r.store, channel, rec)
 		if err != nil {
@@ -172,7 +175,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 		rec = next
 		alive.setReadRevision(rec)
 		seen = r.reportChanges(rec, seen)
-		notifier.notifyChanges(rec)
+		r.notifier.notifyChanges(rec)
 		if r.shouldStopRunning(rec) {
 			return rec, nil
 		}
@@ -189,10 +192,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 				return rec, err
 			}
 		}
-		r.recordLaterOutages(ctx, rec)
-		r.recordVersionsAndDrains(ctx, rec, in)
-		r.recordDeadLetters(ctx, rec, in)
-		if err := rec.applyChange(ctx, r.store, health.addVerdict(Change{Input: in, By: r.author, Why: why})); err != nil && !errors.Is(err, sdk.ErrConflict) {
+		if err := r.storeResult(ctx, rec, health, in, why); err != nil {
 			return rec, err
 		}
 	}
@@ -225,6 +225,9 @@ func (r *Runner) reportChanges(rec *Record, seen int64) int64 {
 // executeCurrentState does the work for the present state and returns the resulting input. It returns "" if another
 // process has changed the release first, or if there is nothing to do now.
 func (r *Runner) executeCurrentState(ctx context.Context, rec *Record, health *healthWatcher) (in Input, why string, err error) {
+	if rec.State.Status == Aborting || rec.State.Status == Running && rec.State.IsRollback() {
+		ctx = r.announceDelays(ctx, rec, reasonToGoBack(rec.Log))
+	}
 	switch rec.State.Status {
 	case Aborting:
 		return r.runUntilReleaseChanges(ctx, rec, Done, r.abort)
@@ -258,6 +261,7 @@ func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then I
 	done := make(chan error, 1)
 	go func() { done <- r.withEditChecks(f)(inner, rec) }()
 	ended := false
+	poller := r.store.With(store.WithRetryTimeout(0)) // an outage must not hide the result of f
 	for {
 		select {
 		case err := <-done:
@@ -283,7 +287,7 @@ func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then I
 			}
 			return then, "", nil
 		case <-time.After(r.pollInterval):
-			if text, err := r.store.Load(inner, Prefix+rec.Channel); err == nil && text != rec.storedText && !ended {
+			if text, err := poller.Load(inner, Prefix+rec.Channel); err == nil && text != rec.storedText && !ended {
 				ended = true
 				cancel(errReleaseChanged)
 			}

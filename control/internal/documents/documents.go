@@ -56,7 +56,11 @@ func (c Client) Retry(ctx context.Context, subject string, f func() error) error
 			c.State.hasBackendResponded.Store(true)
 			return nil
 		}
-		if errors.Is(err, sdk.ErrConflict) || errors.Is(err, sdk.ErrPermanent) || ctx.Err() != nil {
+		if errors.Is(err, sdk.ErrConflict) || ctx.Err() != nil {
+			return err
+		}
+		if errors.Is(err, sdk.ErrPermanent) {
+			reportDelay(ctx, err)
 			return err
 		}
 		c.State.RecordOutage()
@@ -66,6 +70,9 @@ func (c Client) Retry(ctx context.Context, subject string, f func() error) error
 		if !warned {
 			warned = true
 			c.Warn(subject + ": trying again: " + err.Error())
+		}
+		if time.Since(began) >= noticeableDelay {
+			reportDelay(ctx, err)
 		}
 		if !pause.For(ctx, retryInterval) {
 			return errors.Join(err, context.Cause(ctx))

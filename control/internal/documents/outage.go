@@ -43,7 +43,7 @@ func (s *SharedState) TotalOutageTime() (total time.Duration, isOngoing bool) {
 }
 
 // StartStopwatch returns a function that measures the time from now on without outages. It leaves out at
-// most one outage of the length RetryTimeout, so that a wait always ends.
+// most one outage of the length RetryTimeout.
 func (c Client) StartStopwatch() (elapsed func() time.Duration) {
 	began := time.Now()
 	before, _ := c.State.TotalOutageTime()
