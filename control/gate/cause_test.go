@@ -3,8 +3,6 @@ package gate
 import (
 	"testing"
 	"time"
-
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Processes count the same failure at different moments, so any service of a chain may reach the threshold first.
@@ -16,16 +14,5 @@ func TestVerdictNamesTheChainWhoeverIsProvenFirst(t *testing.T) {
 		}
 		s.setNewCodeFailureRate(0.1)
 		wantVerdict(t, s.simulateRelease(10, 25), `worse: payment ?\w*: .* failed on blue, 0 of # on green; failures propagated by the callers order, gateway`)
-	}
-}
-
-func TestGatewayWithUnknownCallsIsNotTheCause(t *testing.T) {
-	j := &healthAnalysis{Trial: Trial{Channel: &sdk.Channel{Services: []string{"order"}}}}
-	found := j.orderByCause([]Finding{
-		{Service: "gateway", State: Worse, evidenceStrength: 8.6},
-		{Service: "order", State: Undecided, evidenceStrength: 8.3},
-	})
-	if len(found) != 2 || found[0].Service != "order" || !found[1].IsPassedOn {
-		t.Errorf("got %+v, want order as the cause, and the gateway as its caller", found)
 	}
 }

@@ -10,9 +10,9 @@ import (
 
 // The colours never differ in the same second here, but they do in each period in which a retest begins or ends.
 func TestEdgesOfRetestsProveNothing(t *testing.T) {
-	for seed := range uint64(20) {
-		s := newShop(seed)
-		s.requestsPerSecond = 20
+	for seed := range uint64(40) {
+		s := newShop(seed / 2)
+		s.requestsPerSecond, s.forgetsShares = 20, seed%2 == 1
 		s.paymentResult = func(sdk.Color, string) (bool, time.Duration) {
 			return s.Channel.Share.Green == 0 && s.trueWithProbability(0.4), normalLatency
 		}
@@ -29,9 +29,9 @@ func TestEdgesOfRetestsProveNothing(t *testing.T) {
 
 // Both colours fail alike. The old code has so few requests in the retest that it can look better by chance.
 func TestLuckyRetestDoesNotBlameNewCodeForOutage(t *testing.T) {
-	for seed := range uint64(10) {
-		s := newShop(seed)
-		s.requestsPerSecond = 20
+	for seed := range uint64(20) {
+		s := newShop(seed / 2)
+		s.requestsPerSecond, s.forgetsShares = 20, seed%2 == 1
 		s.simulateRelease(50)
 		calls := map[sdk.Color]int{}
 		s.paymentResult = func(c sdk.Color, _ string) (bool, time.Duration) {

@@ -155,11 +155,16 @@ func failsAboveLoad(load float64) behavior {
 	return newFailsIf(func(f *conditionFleet, c *simulatedCall) bool { return f.load(c) > load && f.Rand.IntN(5) == 0 })
 }
 
-// cachesItems keeps items for 60 s in each process. A hit takes a tenth of the time.
+// cachesItems caches items of which a few are popular.
 func cachesItems(items float64) behavior {
 	logItems := math.Log(items)
+	return caches(func(f *conditionFleet) int { return int(math.Exp(logItems * f.Rand.Float64())) })
+}
+
+// caches keeps items for 60 s in each process. A hit takes a tenth of the time.
+func caches(nextItem func(*conditionFleet) int) behavior {
 	return func(f *conditionFleet, c *simulatedCall) {
-		if expiry, now := &f.expiry[c.Color][c.host][int(math.Exp(logItems*f.Rand.Float64()))], int16(f.age+deploymentSeconds); *expiry > now {
+		if expiry, now := &f.expiry[c.Color][c.host][nextItem(f)], int16(f.age+deploymentSeconds); *expiry > now {
 			c.Took /= 10
 		} else {
 			*expiry = now + 60

@@ -3,10 +3,10 @@ package gate
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -36,79 +36,54 @@ type Operation struct {
 // String returns the service and the name.
 func (o Operation) String() string { return strings.TrimSpace(o.Service + " " + o.Name) }
 
-// listOperations returns the operations that either colour has done, and the other consumer groups and jobs of
-// the new code. Each is [Equal] or [Untried].
-func (j *healthAnalysis) listOperations() (all []Operation) {
-	for _, service := range j.Channel.Services {
-		s := j.totals[service]
-		if s == nil || len(s.newCode.heap) == 0 || len(s.oldCode.heap) == 0 && j.isOnBothColors(service) {
-			continue
+// addOperations lists the operations with the states of their findings, and puts those first.
+func (h *Health) addOperations(coverage []compare.Coverage) {
+	findings := slices.Concat(h.Notes, h.Findings)
+	for _, c := range coverage {
+		o := Operation{Service: c.Service, Name: c.Operation, Of: c.Unit, State: Equal, IsSilent: c.IsSilent}
+		o.Failed, o.Requests = countsByColor(c.Figures, h.New)
+		if c.IsUntried {
+			o.State = Untried
 		}
-		idle := maps.Clone(s.newCode.work)
-		for key, o := range s.operations {
-			delete(idle, key.withoutTopic())
-			is, was := countFailures(&o.newCode).all(), countFailures(&o.oldCode).all()
-			isRemoved := s.newCode.lacks(key) && s.oldCode.work[key.withoutTopic()]
-			if is.total == 0 && (isRemoved || key.name == "" && (was.total == 0 || s.hasNamedCalls())) {
-				continue
-			}
-			op := Operation{
-				Service: service, Name: key.name, Of: unitNameByKind[key.kind], State: Equal,
-				Requests: sdk.Both(was.total).With(j.New, is.total), Failed: sdk.Both(was.bad).With(j.New, is.bad),
-			}
-			if is.total == 0 || is.bad == is.total && was.badRate() < mostRate {
-				op.State, op.IsSilent = Untried, j.expectedRequests(o) >= busyRequests && !s.isIncomplete
-			}
-			all = append(all, op)
-		}
-		for key := range idle {
-			all = append(all, Operation{Service: service, Name: key.name, Of: unitNameByKind[key.kind], State: Untried})
-		}
-	}
-	return all
-}
-
-func (s *serviceTotals) hasNamedCalls() bool {
-	for key := range s.operations {
-		if key.kind == outcome.Call && key.name != "" {
-			return true
-		}
-	}
-	return false
-}
-
-// applyFindingsToOperations gives the operations the states of their findings, and puts those first.
-func (h *Health) applyFindingsToOperations() {
-	for _, f := range slices.Concat(h.Notes, h.Findings) {
-		for i := range h.Operations {
-			o := &h.Operations[i]
-			isPart := f.Operation == "" && o.Of == unitNameByKind[outcome.Call] && o.State != Untried &&
-				!slices.ContainsFunc(h.Findings, func(named Finding) bool { return named.Name == f.Name && named.Operation != "" })
-			if o.Service == f.Service && f.Of != unitProcesses && (o.Name == f.Operation || isPart) {
-				o.State, o.IsSilent = f.State, false
+		for i := range findings {
+			if h.isAbout(&findings[i], &o) {
+				o.State, o.IsSilent = findings[i].State, false
 			}
 		}
+		h.Operations = append(h.Operations, o)
 	}
 	slices.SortFunc(h.Operations, func(a, b Operation) int {
-		return cmp.Or(cmp.Compare(severity(b.State), severity(a.State)), compareBools(b.IsSilent, a.IsSilent), compareBools(a.State == Equal, b.State == Equal),
-			cmp.Compare(a.Service, b.Service), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Of, b.Of))
+		return cmp.Or(cmp.Compare(b.urgency(), a.urgency()), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Of, b.Of))
 	})
 }
 
-// findRequired returns a finding for each operation that the plan requires and the new code has not done.
-func (j *healthAnalysis) findRequired(operations []Operation) (found []Finding) {
-	if j.Settings == nil || !j.isFinal {
-		return nil
+// isAbout reports whether a finding concerns an operation. A finding of a whole service concerns all calls that the
+// new code has tried, unless another one names the operation with that fault.
+func (h *Health) isAbout(f *Finding, o *Operation) bool {
+	switch {
+	case f.Service != o.Service || f.Of == compare.Processes:
+		return false
+	case f.Operation == o.Name:
+		return true
+	case f.Operation != "",
+		o.Of != compare.UnitByKind[outcome.Call],
+		o.State == Untried:
+		return false
 	}
-	for _, name := range j.Settings.Require {
-		if !slices.ContainsFunc(operations, func(o Operation) bool {
-			return o.Requests.Of(j.New) > o.Failed.Of(j.New) && strings.HasPrefix(o.String()+" ", name+" ")
-		}) {
-			service, operation, _ := strings.Cut(name, " ")
-			found = append(found, Finding{Service: service, Operation: operation, New: j.New, Measure: measureUntried, State: Different, Name: name + " " + measureUntried})
-		}
+	return !slices.ContainsFunc(h.Findings, func(named Finding) bool { return named.Name == f.Name && named.Operation != "" })
+}
+
+// urgency orders operations: equal, untried, silent, and then by their findings.
+func (o Operation) urgency() int {
+	switch {
+	case o.State == Equal:
+		return 0
+	case o.IsSilent:
+		return 2
+	case o.State == Untried:
+		return 1
 	}
-	return found
+	return 3 + severity(o.State)
 }
 
 // UntriedNames returns the operations that are [Untried], with the silent ones first.

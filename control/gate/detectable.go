@@ -4,6 +4,8 @@ import (
 	"math"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
@@ -17,14 +19,14 @@ const UsualFailures = 0.001
 // that waits for an operator counts with a minute.
 func Detectable(p *plan.Plan, service string, rate float64, services int) float64 {
 	tolerance := p.Health().ToleranceOf(service)
-	t := sequentialTest{
-		toleratedRatio: tolerance.FailureRatio, toleratedMargin: tolerance.FailureMargin.Part(), firstIncompleteSlot: math.MaxInt64,
-		threshold: evidenceThreshold(p.Health(), services*(1+len(comparedPercentiles))),
+	t := stats.Sequential{
+		Ratio: tolerance.FailureRatio, Margin: tolerance.FailureMargin.Part(), FirstIncompleteSlot: math.MaxInt64,
+		Threshold: compare.BudgetOf(p.Health()).SequentialThreshold(services * compare.UsualSeries),
 	}
 	for _, fails := range []float64{0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1} {
 		samples := expectedSamples(p, rate, fails)
 		for n := range samples {
-			if t.evaluate(samples[:n+1]).isWorse {
+			if t.Evaluate(samples[:n+1]).IsWorse {
 				return fails
 			}
 		}
@@ -33,7 +35,7 @@ func Detectable(p *plan.Plan, service string, rate float64, services int) float6
 }
 
 // expectedSamples returns the expected counts of the ramp, in at most eight samples for each step.
-func expectedSamples(p *plan.Plan, rate, fails float64) (all []sample) {
+func expectedSamples(p *plan.Plan, rate, fails float64) (all []stats.Sample) {
 	var sums [4]float64
 	whole := func(i int, more float64) int64 { // carries the fractions to later samples
 		before := math.Floor(sums[i])
@@ -50,11 +52,11 @@ func expectedSamples(p *plan.Plan, rate, fails float64) (all []sample) {
 		for end, length := at+slots, (slots+7)/8; at < end; at += length {
 			length = min(length, end-at)
 			requests := rate * float64(length) * outcome.SlotLength.Seconds()
-			s := sample{startSlot: at, endSlot: at + length}
-			s.newCode.total, s.oldCode.total = whole(0, requests*share), whole(1, requests*(1-share))
-			s.newCode.bad = min(s.newCode.total, whole(2, float64(s.newCode.total)*fails))
-			s.oldCode.bad = min(s.oldCode.total, whole(3, float64(s.oldCode.total)*UsualFailures))
-			if s.newCode.total > 0 && s.oldCode.total > 0 {
+			s := stats.Sample{From: at, To: at + length}
+			s.New.Total, s.Old.Total = whole(0, requests*share), whole(1, requests*(1-share))
+			s.New.Bad = min(s.New.Total, whole(2, float64(s.New.Total)*fails))
+			s.Old.Bad = min(s.Old.Total, whole(3, float64(s.Old.Total)*UsualFailures))
+			if s.New.Total > 0 && s.Old.Total > 0 {
 				all = append(all, s)
 			}
 		}
@@ -66,7 +68,7 @@ func expectedSamples(p *plan.Plan, rate, fails float64) (all []sample) {
 func expectedHold(step plan.Step, rate float64) time.Duration {
 	hold := step.Hold
 	if step.MaxHold > 0 {
-		toClear := math.Log(minOddsAgainstRegression) / severeRegressionMargin / rate
+		toClear := stats.RequestsToClear() / rate
 		hold = max(hold, time.Duration(min(toClear, step.MaxHold.Seconds())*float64(time.Second)))
 	}
 	if step.Manual {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
@@ -70,7 +71,7 @@ type simulatedRelease struct {
 	isPaused              map[*fleetsim.Process]bool
 	processes             map[serviceColor][]*fleetsim.Process
 	badRequests           int
-	currentMinuteCounts   requestCounts // the new code's requests to payment, for the fixed limit
+	currentMinuteCounts   stats.Counts // the new code's requests to payment, for the fixed limit
 	fixedLimitViolations  int
 	fixedLimitResult      releaseResult
 }
@@ -117,8 +118,8 @@ func (r *simulatedRelease) sendRequest(color sdk.Color, seed uint32) {
 		hasFailed := r.Rand.Float64() < fails
 		p.Count(outcome.Call, "Get", color, seed, hasFailed, time.Duration(took*float64(time.Second)))
 		if isNew {
-			if r.currentMinuteCounts.total++; hasFailed {
-				r.currentMinuteCounts.bad++
+			if r.currentMinuteCounts.Total++; hasFailed {
+				r.currentMinuteCounts.Bad++
 			}
 			if r.newLatencyFactor > 0 || hasFailed {
 				r.badRequests++
@@ -135,10 +136,10 @@ func (r *simulatedRelease) simulateSecond() {
 	}
 	r.SimulateSecond(100, r.sendRequest)
 	if since := r.Now.Sub(r.openedAt); since%time.Minute == 0 && !r.fixedLimitResult.isAborted {
-		if r.currentMinuteCounts.badRate() > 0.01 {
+		if r.currentMinuteCounts.Rate() > 0.01 {
 			r.fixedLimitViolations++
 		}
-		if r.currentMinuteCounts = (requestCounts{}); r.fixedLimitViolations == 5 {
+		if r.currentMinuteCounts = (stats.Counts{}); r.fixedLimitViolations == 5 {
 			r.fixedLimitResult = releaseResult{true, r.badRequests, since, false}
 		}
 	}

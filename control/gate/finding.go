@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/decide"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -49,68 +51,42 @@ type Finding struct {
 	Users int    `json:"users,omitempty"`
 	// IsAgainstPast means that the old code's figures are from an earlier time.
 	IsAgainstPast bool `json:"againstPast,omitempty"`
-
-	evidenceStrength float64
-	isNote           bool // it stops nothing
-	retestPercent    int  // see [Health.RetestPercent]
 }
 
-// unitNameByKind has the values of [Finding.Of].
-var unitNameByKind = map[outcome.Kind]string{
-	outcome.Call: "calls", outcome.Entry: "requests", outcome.Message: "messages", outcome.Job: "runs",
-	outcome.Attempt: "attempts", outcome.Log: "logs",
+// newFindings returns the public form of findings. Causes and effects are shown with the state of the verdict.
+func newFindings(decided []decide.Finding, state State, newCode sdk.Color) (all []Finding) {
+	for _, d := range decided {
+		f := Finding{
+			Service: d.Service, Operation: d.Operation, Of: d.Unit, New: newCode, Limit: d.Limit, Measure: d.Measure, Result: d.Result,
+			State: state, Name: d.Name, Hosts: formatNames(d.Hosts), Users: d.Users, IsPassedOn: d.IsPassedOn, IsAgainstPast: d.IsAgainstPast,
+		}
+		f.Bad, f.All = countsByColor(d.Figures, newCode)
+		all = append(all, f)
+	}
+	return all
 }
 
-const unitProcesses = "processes"
-
-// The values of [Finding.Measure].
-const (
-	measureAnswer     = "answer"
-	measureOutcome    = "outcome"
-	measureCalls      = "calls"
-	measureSends      = "sends"
-	measureReports    = "reports"
-	measureUnfinished = "unfinished"
-	measureNew        = "new"
-	measureUnused     = "unused"
-	measureUntried    = "untried"
-	measureDuration   = "duration"
-	measureBrake      = "brake"
-	measureUnattended = "unattended"
-	measureHeap       = "heap"
-	measureGoroutines = "goroutines"
-)
+func countsByColor(f compare.Figures, newCode sdk.Color) (bad, all sdk.PerColor[int64]) {
+	return sdk.Both(f.Old.Bad).With(newCode, f.New.Bad), sdk.Both(f.Old.Total).With(newCode, f.New.Total)
+}
 
 // formatByMeasure has the texts of findings. The arguments are the unit, the result, and then the colour, Bad
 // and All, first of the new code and then of the old.
 var formatByMeasure = map[string]string{
-	measureAnswer:     "%[4]s of %[5]s %[1]s got %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
-	measureOutcome:    "%[2]q was not ok in %[4]s of %[5]s %[1]s on %[3]s, %[7]s of %[8]s on %[6]s",
-	measureCalls:      "%[4]s of %[5]s %[1]s did not call %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
-	measureSends:      "%[4]s of %[5]s %[1]s did not send to %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
-	measureReports:    "%[4]s of %[5]s %[1]s did not report %[2]q on %[3]s, %[7]s of %[8]s on %[6]s",
-	measureUnfinished: "%[4]s of %[5]s %[1]s began and did not end on %[3]s, %[7]s of %[8]s on %[6]s",
-	measureNew:        "%[4]s of %[5]s %[1]s failed on %[3]s; %[6]s has none to compare",
-	measureUnused:     "no %[1]s on %[3]s, %[8]s on %[6]s",
-	measureUntried:    "the plan requires it, and it has not succeeded on %[3]s",
-	measureDuration:   "%[1]s typically took %[5]s on %[3]s, %[8]s on %[6]s",
-	measureUnattended: "the group has no members, and its backlog has grown to %[4]s %[1]s",
-	measureBrake:      "%[4]s of %[5]s %[1]s see %[3]s fail and send it only probes",
-	measureHeap:       "the heap of a process has grown from %[4]s to %[5]s MiB on %[3]s; at most %[8]s MiB on %[6]s",
-	measureGoroutines: "the goroutines of a process have grown from %[4]s to %[5]s on %[3]s; at most %[8]s on %[6]s",
-}
-
-// subject returns the part of the finding's name that follows the service.
-func (f Finding) subject() string {
-	switch f.Measure {
-	case "", measureNew:
-		return "failures"
-	case measureDuration:
-		return "slowness"
-	case measureAnswer, measureOutcome:
-		return f.Result
-	}
-	return strings.TrimSpace(f.Measure + " " + f.Result)
+	compare.Answer:     "%[4]s of %[5]s %[1]s got %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
+	compare.Outcome:    "%[2]q was not ok in %[4]s of %[5]s %[1]s on %[3]s, %[7]s of %[8]s on %[6]s",
+	compare.Calls:      "%[4]s of %[5]s %[1]s did not call %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
+	compare.Sends:      "%[4]s of %[5]s %[1]s did not send to %[2]s on %[3]s, %[7]s of %[8]s on %[6]s",
+	compare.Reports:    "%[4]s of %[5]s %[1]s did not report %[2]q on %[3]s, %[7]s of %[8]s on %[6]s",
+	compare.Unfinished: "%[4]s of %[5]s %[1]s began and did not end on %[3]s, %[7]s of %[8]s on %[6]s",
+	compare.NewWork:    "%[4]s of %[5]s %[1]s failed on %[3]s; %[6]s has none to compare",
+	compare.Unused:     "no %[1]s on %[3]s, %[8]s on %[6]s",
+	compare.Untried:    "the plan requires it, and it has not succeeded on %[3]s",
+	compare.Duration:   "%[1]s typically took %[5]s on %[3]s, %[8]s on %[6]s",
+	compare.Unattended: "the group has no members, and its backlog has grown to %[4]s %[1]s",
+	compare.Brake:      "%[4]s of %[5]s %[1]s see %[3]s fail and send it only probes",
+	compare.Heap:       "the heap of a process has grown from %[4]s to %[5]s MiB on %[3]s; at most %[8]s MiB on %[6]s",
+	compare.Goroutines: "the goroutines of a process have grown from %[4]s to %[5]s on %[3]s; at most %[8]s on %[6]s",
 }
 
 // String returns the finding with the figures of both colours.
@@ -133,17 +109,17 @@ func (f Finding) formatFigures() string {
 	bad, all, oldBad, oldAll := formatThousands(f.Bad.Of(f.New)), formatThousands(f.All.Of(f.New)), formatThousands(f.Bad.Of(old)), formatThousands(f.All.Of(old))
 	where := strings.TrimSpace(f.Service + " " + f.Operation)
 	what := f.Of + " failed"
-	if f.Measure == measureDuration {
+	if f.Measure == compare.Duration {
 		all, oldAll = truncateToThreeDigits(time.Duration(f.All.Of(f.New))).String(), truncateToThreeDigits(time.Duration(f.All.Of(old))).String()
 	}
 	switch {
 	case f.Measure != "":
 		return where + ": " + fmt.Sprintf(formatByMeasure[f.Measure], f.Of, f.Result, f.New, bad, all, old, oldBad, oldAll)
-	case f.Of == unitProcesses:
+	case f.Of == compare.Processes:
 		return fmt.Sprintf("%s: number of crashes: %s on %s, %s on %s; running processes: %s and %s", where, bad, f.New, oldBad, old, all, oldAll)
-	case f.Of == unitNameByKind[outcome.Log]:
+	case f.Of == compare.UnitByKind[outcome.Log]:
 		what = "requests logged an error"
-	case f.Of == unitNameByKind[outcome.Attempt]:
+	case f.Of == compare.UnitByKind[outcome.Attempt]:
 		what = "incoming calls failed"
 	case f.Limit > 0:
 		what = fmt.Sprintf("timed %s took %s or longer", f.Of, truncateToThreeDigits(f.Limit))

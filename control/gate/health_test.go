@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/reference"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
@@ -29,6 +30,8 @@ type shop struct {
 	orderRetriesFailures bool              // order hides each failure by a second attempt
 	sickPayment          *fleetsim.Process // fails all calls
 	onEachSecond         func()            // runs once a second
+	shares               reference.Timeline
+	forgetsShares        bool // the verdict knows only the present share
 }
 
 func newShop(seed uint64) *shop {
@@ -62,7 +65,10 @@ func (s *shop) sendRequest(color sdk.Color, seed uint32) {
 }
 
 func (s *shop) healthVerdict() *Health {
-	return Judge(Trial{Channel: s.Channel, Settings: s.healthSettings, Reports: s.Reports(), Now: s.Now})
+	if !s.forgetsShares {
+		s.shares = s.shares.With(s.Channel)
+	}
+	return Judge(Trial{Channel: s.Channel, Settings: s.healthSettings, Reports: s.Reports(), Now: s.Now, shares: s.shares})
 }
 
 // simulateTraffic returns the first verdict against the new code, or the last verdict.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -28,13 +30,15 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 			sums[serviceColor{service, color}] = &loadSum{}
 		}
 	}
-	c := readCounts(ch, reports, now, nil)
-	from, to := c.lastReportedMinute(now)
-	for of := range c.streams {
-		for in := range c.intervalsOf(of) {
-			if of.kind != outcome.Attempt && ch.Has(of.service) {
-				sums[serviceColor{of.service, in.color}].addInterval(of.kind, in.Interval, from, to)
-				sums[serviceColor{"", in.color}].addInterval(of.kind, in.Interval, from, to)
+	fleet := measure.ReadIntervals(ch, reports, now, nil)
+	from, to := lastReportedMinute(fleet)
+	for _, service := range ch.Services {
+		for _, k := range fleet.Service(service).Keys {
+			for in := range fleet.IntervalsOf(k) {
+				if k.Kind != outcome.Attempt {
+					sums[serviceColor{service, in.Color}].addInterval(k.Kind, in.Interval, from, to)
+					sums[serviceColor{"", in.Color}].addInterval(k.Kind, in.Interval, from, to)
+				}
 			}
 		}
 	}
@@ -53,15 +57,17 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 
 // lastReportedMinute returns the last minute that all processes have reported, or the part of it that has
 // requests and is in all reports.
-func (c *outcomeCounts) lastReportedMinute(now time.Time) (from, to outcome.Slot) {
-	to = min(c.firstIncompleteSlot, outcome.SlotOf(now))
+func lastReportedMinute(fleet *measure.Fleet) (from, to outcome.Slot) {
+	to = min(fleet.FirstIncompleteSlot, outcome.SlotOf(fleet.Now))
 	from = to - 1
-	for of := range c.streams {
-		for in := range c.intervalsOf(of) {
-			from = min(from, in.From)
+	for _, s := range fleet.Services {
+		for _, k := range s.Keys {
+			for in := range fleet.IntervalsOf(k) {
+				from = min(from, in.From)
+			}
 		}
 	}
-	return max(from, to-slotsPerMinute, min(c.firstCommonSlot, to-1)), to
+	return max(from, to-measure.SlotsPerMinute, min(fleet.FirstCommonSlot, to-1)), to
 }
 
 // loadSum adds up the processes of one colour. The rates are per second.
@@ -120,7 +126,7 @@ func (s *loadSum) toLoad() Load {
 	if s.requestRate > 0 && s.hasLogCounts {
 		l.Logged = s.errorLogRate / s.requestRate
 	}
-	if timed := s.latencies.Total(); timed >= minLatencySamples {
+	if timed := s.latencies.Total(); timed >= compare.MinDurations {
 		if l.P50 = s.latencies.Percentile(50); timed >= 100 {
 			l.P99 = s.latencies.Percentile(99)
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -24,7 +25,7 @@ const missingProcessTimeout = 45 * time.Second
 
 // Monitor calls [Judge] repeatedly for one channel and remembers the processes, because a process
 // that has crashed leaves no report. It also keeps their counts, because a report has only the newest
-// ones. It knows only what it has seen since its first call. The zero Monitor
+// ones. It knows only the processes that it has seen. The zero Monitor
 // is ready to use. Its methods may be called concurrently.
 type Monitor struct {
 	mu             sync.Mutex
@@ -32,7 +33,8 @@ type Monitor struct {
 	revision       int64     // of the channel at the last call
 	lastObservedAt time.Time // of the last call
 	processes      map[string]*watchedProcess
-	histories      histories
+	histories      measure.Histories
+	shares         shareRecord
 }
 
 // watchedProcess is a process that a monitor has seen.
@@ -49,23 +51,29 @@ type watchedProcess struct {
 
 // Judge adds the crashes to a trial and returns the verdict of [Judge]. unreadable is the error from
 // reading the reports. load returns a document of the rules' store; the monitor reads there which
-// processes have shut down in order. A missing process does not count while reports or these
+// processes have shut down in order, and which shares it has missed. A missing process does not count while reports or these
 // documents cannot be read, or if load is nil.
 func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load func(ctx context.Context, dataID string) (string, error)) *Health {
 	t.Reports, unreadable = reporting.ScopeOf(t.Channel).Select(t.Reports, unreadable)
-	canCountCrashes := unreadable == nil && load != nil
+	canLoad := unreadable == nil && load != nil
 	var missing []string
 	m.mu.Lock()
 	if m.processes == nil || m.release != t.Channel.Release.ID || !t.Channel.IsActive() {
-		m.processes, m.histories, m.release = map[string]*watchedProcess{}, histories{}, t.Channel.Release.ID
+		m.processes, m.histories, m.release = map[string]*watchedProcess{}, measure.Histories{}, t.Channel.Release.ID
+		m.shares = shareRecord{}
 	}
-	if t.histories = m.histories; canCountCrashes {
+	m.shares.observe(t.Channel)
+	hasMissedShares := m.shares.hasGap
+	if t.histories = m.histories; canLoad {
 		m.updateProcesses(t.Channel, t.Reports, t.Now)
 		missing = m.unexplainedExits()
 	}
 	m.mu.Unlock()
 
 	orderly, err := sdk.SaidGoodbye(ctx, load, missing) // a slow Nacos must not block other calls
+	if canLoad && hasMissedShares {
+		m.readMissedShares(ctx, t.Channel, load)
+	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -75,9 +83,10 @@ func (m *Monitor) Judge(ctx context.Context, t Trial, unreadable error, load fun
 		}
 	}
 	isUnchecked := func(boot string) bool { return !slices.Contains(missing, boot) } // another call has missed it since
-	if canCountCrashes && err == nil && !slices.ContainsFunc(m.unexplainedExits(), isUnchecked) {
+	if canLoad && err == nil && !slices.ContainsFunc(m.unexplainedExits(), isUnchecked) {
 		t.Crashes = m.countCrashes()
 	}
+	t.shares = m.shares.timeline
 	return Judge(t)
 }
 
@@ -105,7 +114,10 @@ func (m *Monitor) hasReconnectingProcess(color sdk.Color) bool {
 
 // mayReconnect reports whether a missing process has not yet ended for certain.
 func (p *watchedProcess) mayReconnect() bool {
-	return !p.isPresent && !p.hasAnnouncedExit && p.replacement == nil && p.missingDuration < missingProcessTimeout
+	if p.isPresent || p.hasAnnouncedExit {
+		return false
+	}
+	return p.replacement == nil && p.missingDuration < missingProcessTimeout
 }
 
 // serviceColor is a service and a colour.
@@ -156,26 +168,37 @@ func (m *Monitor) updateProcesses(ch *sdk.Channel, reports []sdk.Report, now tim
 // findReplacement looks for a process that has started on the host of a missing one since that was first seen.
 func (m *Monitor) findReplacement(p *watchedProcess) {
 	for _, boot := range slices.Sorted(maps.Keys(m.processes)) {
-		next := m.processes[boot]
-		if newServiceColor(next.id) == newServiceColor(p.id) && next.id.Host == p.id.Host && !next.isRestart &&
-			next.firstSeen.After(p.firstSeen) && next.id.Start.After(p.id.Start) && !next.firstSeen.Before(p.lastSeen.Add(-missingProcessTimeout)) {
+		switch next := m.processes[boot]; {
+		case newServiceColor(next.id) != newServiceColor(p.id):
+		case next.id.Host != p.id.Host:
+		case next.isRestart:
+		case !next.firstSeen.After(p.firstSeen):
+		case !next.id.Start.After(p.id.Start):
+		case next.firstSeen.Before(p.lastSeen.Add(-missingProcessTimeout)):
+		default:
 			p.replacement, next.isRestart = next, true
 			return
 		}
 	}
 }
 
-// countCrashes counts the processes that have ended without notice, and were replaced or have stayed
+// hasCrashed reports whether a process has ended without notice, and was replaced or has stayed
 // missing. A process that ends in order counts from its second restart on: a failing liveness probe
 // restarts it again and again, an operator once.
+func (p *watchedProcess) hasCrashed() bool {
+	if p.replacement != nil {
+		return !p.hasAnnouncedExit || p.isRestart
+	}
+	return !p.hasAnnouncedExit && p.missingDuration >= missingProcessTimeout
+}
+
 func (m *Monitor) countCrashes() map[string]Crashes {
 	all, isUp := map[string]Crashes{}, map[serviceColor]bool{}
 	for _, p := range m.processes {
-		isLost := !p.hasAnnouncedExit && p.replacement == nil && p.missingDuration >= missingProcessTimeout
 		if p.isPresent || p.mayReconnect() {
 			isUp[newServiceColor(p.id)] = true
 		}
-		if c := all[p.id.Service]; isLost || p.replacement != nil && (!p.hasAnnouncedExit || p.isRestart) {
+		if c := all[p.id.Service]; p.hasCrashed() {
 			c.Count = c.Count.With(p.id.Color, c.Count.Of(p.id.Color)+1)
 			all[p.id.Service] = c
 		}

@@ -6,6 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/compare"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/decide"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/explain"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -64,60 +68,39 @@ type Health struct {
 	IsStepCleared bool `json:"stepCleared,omitempty"`
 }
 
-// negligibleTrafficFraction is the part of the busiest service's requests below which the verdict does not wait for
-// the requests of a service, a consumer group or a job.
-const negligibleTrafficFraction = 0.1
+var stateOfDecision = map[decide.State]State{decide.Undecided: Undecided, decide.Different: Different, decide.Worse: Worse}
 
-// buildVerdict returns the verdict after the tests have run.
-func (j *healthAnalysis) buildVerdict() *Health {
-	h := &Health{New: j.New, Services: map[string]State{}, ByKey: j.Channel.Key != "", ReportedUntil: j.counts.reportedUntil}
-	h.Operations = j.listOperations()
-	j.collectFindings(h)
-	if j.addBrakeFindings(h); len(h.Findings) > 0 {
-		h.State = h.Findings[0].State
+// severity orders the states of findings. All other states are below them.
+func severity(s State) int { return slices.Index([]State{Undecided, Different, Worse}, s) }
+
+// newHealth returns the public form of a decision, and says how much evidence it has.
+func newHealth(fleet *measure.Fleet, tests *compare.Result, d decide.Decision) *Health {
+	h := &Health{
+		New: fleet.New, Services: map[string]State{}, ByKey: fleet.Channel.Key != "", ReportedUntil: fleet.ReportedUntil, RetestPercent: d.RetestPercent,
+		Findings: newFindings(d.Findings, stateOfDecision[d.State], fleet.New), Notes: newFindings(d.Notes, Different, fleet.New),
 	}
-	if h.State != Worse && j.Channel.StageOf(j.New) == sdk.Out {
-		return nil // the next code of this colour has not served yet
-	}
-	h.applyFindingsToOperations()
-	h.FailsPlainly = j.failsPlainly(h)
-	members := slices.DeleteFunc(slices.Clone(j.services), func(s *serviceAnalysis) bool { return !s.isInChannel || !j.isOnBothColors(s.name) })
-	for _, s := range members {
-		h.Requests = max(h.Requests, s.testedRequestCount())
-	}
-	for _, name := range j.Channel.Services {
-		state := j.serviceState(name, h.Findings)
-		if !j.isOnBothColors(name) {
-			if state != Worse && state != Different {
-				state = NoEvidence // there is nothing to compare it with, and this does not weaken the verdict
-			}
-		} else if n := j.counts.processCounts[name]; j.counts.servicesWithoutCounts[name] || n.Blue == 0 || n.Green == 0 {
-			h.Uncounted = append(h.Uncounted, name)
-			if state != Worse && state != Different {
-				state = NoEvidence
-			}
-		} else if state == NoEvidence || state == Undecided {
-			h.Unproven = append(h.Unproven, name)
+	h.addOperations(tests.Coverage)
+	var compared []string
+	for _, name := range fleet.Channel.Services {
+		s := fleet.Service(name)
+		if h.addService(s, tests); s.IsOnBothColors {
+			compared, h.Requests = append(compared, name), max(h.Requests, tests.TestedRequests(name))
 		}
-		if j.counts.servicesWithoutTotals[name] {
-			h.WithoutResults = append(h.WithoutResults, name)
-		}
-		if state == Healthy && slices.ContainsFunc(h.Operations, func(o Operation) bool { return o.IsSilent && o.Service == name }) {
-			state = Undecided
-		}
-		h.Services[name] = state
 	}
-	isClearedSince := func(slot outcome.Slot) bool {
-		return !slices.ContainsFunc(members, func(s *serviceAnalysis) bool { return !s.passesAfterSlot(slot, h.Requests) })
+	isClearedAfter := func(slot outcome.Slot) bool {
+		return !slices.ContainsFunc(compared, func(name string) bool { return !tests.IsClearedAfter(name, slot, h.Requests) })
 	}
 	switch {
 	case len(h.Findings) > 0:
+		h.State = h.Findings[0].State
+		suspectsCode := h.State == Undecided && d.Findings[0].Cause != explain.Local
+		h.FailsPlainly = suspectsCode && tests.FailsPlainly(outcome.SlotOf(fleet.Now))
 	case h.Requests == 0 || len(h.Uncounted) > 0:
 		h.State = NoEvidence
-	case !isClearedSince(0):
+	case !isClearedAfter(0):
 		h.State = Undecided
 	default:
-		h.State, h.IsStepCleared = Healthy, isClearedSince(outcome.SlotOf(j.Channel.Publish.At))
+		h.State, h.IsStepCleared = Healthy, isClearedAfter(outcome.SlotOf(fleet.Channel.Publish.At))
 		if slices.ContainsFunc(h.Operations, func(o Operation) bool { return o.IsSilent }) {
 			h.State = Undecided
 		}
@@ -125,58 +108,36 @@ func (j *healthAnalysis) buildVerdict() *Health {
 	return h
 }
 
-// isOnBothColors reports whether the release neither adds nor removes a service of the channel.
-func (j *healthAnalysis) isOnBothColors(service string) bool {
-	return j.Channel.HasOn(service, sdk.Blue) && j.Channel.HasOn(service, sdk.Green)
-}
-
-// serviceState returns the state of one service.
-func (j *healthAnalysis) serviceState(name string, findings []Finding) State {
-	i := slices.IndexFunc(j.services, func(s *serviceAnalysis) bool { return s.name == name })
-	hasFinding := slices.ContainsFunc(findings, func(f Finding) bool { return f.Service == name })
+// addService adds the state of one service of the channel.
+func (h *Health) addService(s *measure.Service, tests *compare.Result) {
+	state := Undecided
+	switch requests := tests.TestedRequests(s.Name); {
+	case slices.ContainsFunc(h.Findings, func(f Finding) bool { return f.Service == s.Name }):
+		state = h.Findings[0].State
+	case requests == 0:
+		state = NoEvidence
+	case tests.IsClearedAfter(s.Name, 0, requests):
+		state = Healthy
+	}
 	switch {
-	case hasFinding:
-		return findings[0].State
-	case i < 0 || j.services[i].testedRequestCount() == 0:
-		return NoEvidence
-	case j.services[i].passesAfterSlot(0, j.services[i].testedRequestCount()):
-		return Healthy
+	case !s.IsOnBothColors: // there is nothing to compare it with, and this does not weaken the verdict
+	case !s.IsCounted():
+		h.Uncounted = append(h.Uncounted, s.Name)
+	case state == NoEvidence || state == Undecided:
+		h.Unproven = append(h.Unproven, s.Name)
 	}
-	return Undecided
-}
-
-// testedRequestCount returns the number of the new code's requests that a comparison of failures has tested.
-func (c *comparison) testedRequestCount() (n int64) {
-	if c.coversAllOperations && c.newSlowThreshold == 0 {
-		for _, s := range c.samples {
-			n += s.newCode.total
-		}
+	if s.LacksTotals {
+		h.WithoutResults = append(h.WithoutResults, s.Name)
 	}
-	return n
-}
-
-// testedRequestCount returns the number of the new code's requests in the service's busiest comparison.
-func (s *serviceAnalysis) testedRequestCount() (n int64) {
-	for i := range s.comparisons {
-		n = max(n, s.comparisons[i].testedRequestCount())
+	isSilent := func(o Operation) bool { return o.IsSilent && o.Service == s.Name }
+	switch {
+	case state == Worse || state == Different:
+	case !s.IsOnBothColors || !s.IsCounted():
+		state = NoEvidence
+	case state == Healthy && slices.ContainsFunc(h.Operations, isSilent):
+		state = Undecided
 	}
-	return n
-}
-
-// passesAfterSlot reports whether the requests after a slot have cleared the service. It ignores
-// subjects with a minor share of busiest requests.
-func (s *serviceAnalysis) passesAfterSlot(slot outcome.Slot, busiest int64) bool {
-	isMajor := false
-	for i := range s.comparisons {
-		c := &s.comparisons[i]
-		if c.newSlowThreshold == 0 { // the comparisons of a subject's latency follow that of its failures
-			isMajor = c.testedRequestCount() > 0 && float64(c.testedRequestCount()) >= negligibleTrafficFraction*float64(busiest)
-		}
-		if isMajor && !c.passesAfterSlot(slot) {
-			return false
-		}
-	}
-	return true
+	h.Services[s.Name] = state
 }
 
 // maxListedNames limits the services that one list in a text names.
@@ -229,7 +190,8 @@ func (h *Health) String() string {
 func (h *Health) Others() (others, callers []string) {
 	for _, f := range h.Findings {
 		switch {
-		case f.Service == h.Findings[0].Service || slices.Contains(others, f.Service) || slices.Contains(callers, f.Service):
+		case f.Service == h.Findings[0].Service:
+		case slices.Contains(others, f.Service) || slices.Contains(callers, f.Service):
 		case f.IsPassedOn:
 			callers = append(callers, f.Service)
 		default:

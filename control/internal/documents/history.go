@@ -50,6 +50,11 @@ func (c Client) History(ctx context.Context, channel string) ([]Entry, error) {
 	if err != nil {
 		return nil, fmt.Errorf("failed to read the history of channel %s: %w", channel, err)
 	}
+	return ParseHistory(channel, text)
+}
+
+// ParseHistory returns the entries in the text of a channel's history, oldest first.
+func ParseHistory(channel, text string) ([]Entry, error) {
 	h, err := readHistory(channel, text)
 	return h.Entries, err
 }

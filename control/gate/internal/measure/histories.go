@@ -1,4 +1,4 @@
-package gate
+package measure
 
 import (
 	"maps"
@@ -10,8 +10,8 @@ import (
 // historyRetention is how long the history of a process without a report is kept. It may be reconnecting.
 const historyRetention = 5 * time.Minute
 
-// histories keeps the intervals that the reports of one release no longer contain, by boot ID.
-type histories map[string]*keptHistory
+// Histories keeps the intervals that the reports of one release no longer contain, by boot ID.
+type Histories map[string]*keptHistory
 
 type keptHistory struct {
 	outcome.History
@@ -20,7 +20,7 @@ type keptHistory struct {
 }
 
 // read returns the history of a process up to its report. A nil map returns only what the report has.
-func (all histories) read(boot, text string, now time.Time) (outcome.History, error) {
+func (all Histories) read(boot, text string, now time.Time) (outcome.History, error) {
 	kept := all[boot]
 	if kept != nil && kept.text == text {
 		kept.lastSeen = now
@@ -38,6 +38,6 @@ func (all histories) read(boot, text string, now time.Time) (outcome.History, er
 }
 
 // forgetAbsent removes the processes that have had no report for a while before a call of read.
-func (all histories) forgetAbsent(now time.Time) {
+func (all Histories) forgetAbsent(now time.Time) {
 	maps.DeleteFunc(all, func(_ string, h *keptHistory) bool { return now.Sub(h.lastSeen) > historyRetention })
 }

@@ -1,4 +1,4 @@
-package gate
+package stats
 
 import (
 	"math"
@@ -14,7 +14,7 @@ import (
 // expected likelihood ratio of one interval is at most 1.
 func TestExpectedLikelihoodRatioIsAtMostOne(t *testing.T) {
 	binomial := func(n, k int64, p float64) float64 {
-		return math.Exp(logBinomial(n, k) + float64(k)*math.Log(p) + float64(n-k)*math.Log1p(-p))
+		return math.Exp(LogBinomial(n, k) + float64(k)*math.Log(p) + float64(n-k)*math.Log1p(-p))
 	}
 	property.Check(t, func(t *rapid.T) {
 		n, m := rapid.Int64Range(1, 12).Draw(t, "new"), rapid.Int64Range(1, 30).Draw(t, "old")
@@ -24,7 +24,7 @@ func TestExpectedLikelihoodRatioIsAtMostOne(t *testing.T) {
 		var expected [len(alternativeOddsFactors)]float64
 		for x := range n + 1 {
 			for y := range m + 1 {
-				for a, ratio := range (sequentialTest{toleratedRatio: tolerated}).logLikelihoodRatios(sample{newCode: requestCounts{x, n}, oldCode: requestCounts{y, m}}) {
+				for a, ratio := range (Sequential{Ratio: tolerated}).logLikelihoodRatios(Sample{New: Counts{x, n}, Old: Counts{y, m}}) {
 					expected[a] += binomial(n, x, odds/(1+odds)) * binomial(m, y, old) * math.Exp(ratio)
 				}
 			}
@@ -37,19 +37,19 @@ func TestExpectedLikelihoodRatioIsAtMostOne(t *testing.T) {
 	})
 }
 
-// TestVerdictNeedsMinimumOfBadIntervals: however bad some intervals are, a verdict needs minBadIntervals of them.
+// TestVerdictNeedsMinimumOfBadIntervals: however bad some intervals are, a verdict needs MinEvents of them.
 func TestVerdictNeedsMinimumOfBadIntervals(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		n, m := rapid.Int64Range(1, 1e6).Draw(t, "new"), rapid.Int64Range(1, 1e6).Draw(t, "old")
-		samples := make([]sample, rapid.IntRange(1, 30).Draw(t, "intervals"))
+		samples := make([]Sample, rapid.IntRange(1, 30).Draw(t, "intervals"))
 		for i := range samples {
-			samples[i] = sample{startSlot: outcome.Slot(i), endSlot: outcome.Slot(i + 1), newCode: requestCounts{0, n}, oldCode: requestCounts{0, m}}
+			samples[i] = Sample{From: outcome.Slot(i), To: outcome.Slot(i + 1), New: Counts{0, n}, Old: Counts{0, m}}
 		}
-		for range minBadIntervals - 1 {
-			samples[rapid.IntRange(0, len(samples)-1).Draw(t, "bad")].newCode.bad = rapid.Int64Range(1, n).Draw(t, "failures")
+		for range MinEvents - 1 {
+			samples[rapid.IntRange(0, len(samples)-1).Draw(t, "bad")].New.Bad = rapid.Int64Range(1, n).Draw(t, "failures")
 		}
-		by := sequentialTest{toleratedRatio: 1.5, threshold: evidenceThreshold(nil, rapid.IntRange(1, 1000).Draw(t, "comparisons")), firstIncompleteSlot: math.MaxInt64}
-		if by.evaluate(samples).isWorse {
+		by := Sequential{Ratio: 1.5, Threshold: Budget(0.01).SequentialThreshold(rapid.IntRange(1, 1000).Draw(t, "comparisons")), FirstIncompleteSlot: math.MaxInt64}
+		if by.Evaluate(samples).IsWorse {
 			t.Fatalf("%+v is worse", samples)
 		}
 	})
@@ -57,26 +57,34 @@ func TestVerdictNeedsMinimumOfBadIntervals(t *testing.T) {
 
 // At a small share, a few failures are no burst and yet strong evidence.
 func TestSparseFailuresNeedEnoughIntervalsForVerdict(t *testing.T) {
-	var samples []sample
+	var samples []Sample
 	failures := []int64{0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 2, 2}
 	for i, bad := range failures {
-		samples = append(samples, sample{startSlot: outcome.Slot(i), endSlot: outcome.Slot(i + 1), newCode: requestCounts{bad, 2}, oldCode: requestCounts{0, 17}})
-		e := sequentialTest{toleratedRatio: 1.5, threshold: evidenceThreshold(nil, 1), firstIncompleteSlot: math.MaxInt64}.evaluate(samples)
-		if want := len(samples) == len(failures); e.isWorse != want {
+		samples = append(samples, Sample{From: outcome.Slot(i), To: outcome.Slot(i + 1), New: Counts{bad, 2}, Old: Counts{0, 17}})
+		e := Sequential{Ratio: 1.5, Threshold: Budget(0.01).SequentialThreshold(1), FirstIncompleteSlot: math.MaxInt64}.Evaluate(samples)
+		if want := len(samples) == len(failures); e.IsWorse != want {
 			t.Errorf("%d intervals: got %+v, want worse: %v", len(samples), e, want)
 		}
 	}
 }
 
 func TestVerdictIgnoresIncompleteIntervals(t *testing.T) {
-	var samples []sample
+	var samples []Sample
 	for i := range outcome.Slot(6) {
-		samples = append(samples, sample{startSlot: i, endSlot: i + 1, newCode: requestCounts{50, 100}, oldCode: requestCounts{0, 100}})
+		samples = append(samples, Sample{From: i, To: i + 1, New: Counts{50, 100}, Old: Counts{0, 100}})
 	}
 	for horizon, want := range map[outcome.Slot]bool{3: false, 4: true} {
-		e := sequentialTest{toleratedRatio: 1.5, threshold: evidenceThreshold(nil, 20), firstIncompleteSlot: horizon}.evaluate(samples)
-		if e.isWorse != want || e.peakStrength < suspiciousEvidenceThreshold {
+		e := Sequential{Ratio: 1.5, Threshold: Budget(0.01).SequentialThreshold(20), FirstIncompleteSlot: horizon}.Evaluate(samples)
+		if e.IsWorse != want || e.PeakStrength < Suspicious {
 			t.Errorf("%d complete intervals: got %+v, want worse: %v, and suspicious", horizon, e, want)
 		}
+	}
+}
+
+func TestBothTestsTogetherStayWithinTheBudget(t *testing.T) {
+	const budget, sequential, totals = Budget(0.01), 20, 7
+	spent := sequential*math.Exp(-budget.SequentialThreshold(sequential)) + totals*math.Exp(Noticeable-budget.TallyThreshold(totals))
+	if math.Abs(spent-float64(budget)) > 1e-12 {
+		t.Errorf("got %g, want %g", spent, budget)
 	}
 }

@@ -1,0 +1,173 @@
+package compare
+
+import (
+	"cmp"
+
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+)
+
+const (
+	// suspicionSlots is how long a suspicion lasts after its last bad interval.
+	suspicionSlots = measure.SlotsPerMinute * 5 / 4
+	// minorTraffic is the part of the busiest service's requests below which the verdict does not wait for a subject.
+	minorTraffic = 0.1
+)
+
+// testSeries returns a signal for each series with noticeable evidence.
+func (t *serviceTests) testSeries(threshold float64) (found []Signal) {
+	for _, s := range t.series {
+		s.collectSamples()
+		s.test.Threshold = threshold
+		s.evidence = s.test.Evaluate(s.samples)
+		if s.Harm == Shift {
+			s.requireWholeShift()
+		}
+	}
+	for _, s := range t.series {
+		if !s.evidence.IsWorse && s.evidence.PeakStrength < stats.Noticeable {
+			continue
+		}
+		signal := newSignal(t.mostSpecific(s).figures(), s.Harm, "", "")
+		signal.Series, signal.Strength, signal.FollowsShare = s, s.evidence.PeakStrength, s.followsShare
+		signal.Level = s.level(outcome.SlotOf(t.Fleet.ReportedUntil))
+		hasConcurrentProof := signal.Level == Proven && s.followsShare
+		signal.IsAgainstPast = s.lastBad().PastRate > 0 && !hasConcurrentProof
+		found = append(found, signal)
+	}
+	return found
+}
+
+func (s *Series) lastBad() stats.Sample { return s.samples[s.evidence.LastBadIndex] }
+
+func (s *Series) figures() Figures {
+	is, was := s.CountsAfter(s.Onset())
+	f := figuresOf(s.Key, is, was)
+	f.Limit = s.limit
+	return f
+}
+
+func (s *Series) level(now outcome.Slot) Level {
+	isTentative := func(sample stats.Sample) bool { return sample.IsTentative }
+	switch is, was := s.CountsAfter(s.Onset()); {
+	case s.evidence.IsWorse && s.evaluateWithout(isTentative).IsWorse:
+		return Proven
+	case !s.isSuspect(now):
+		return Weak
+	case s.evidence.IsWorse:
+		return Likely
+	case !s.IsLatency() && is.Rate() >= was.Rate()+plainRate:
+		return Plain
+	}
+	return Suspect
+}
+
+// isSuspect reports whether the new code looks worse at present. Bursts of failures stop looking so after half
+// a minute, if the old code has had about as many at other times.
+func (s *Series) isSuspect(now outcome.Slot) bool {
+	switch {
+	case s.evidence.PeakStrength < stats.Suspicious:
+		return false
+	case s.lastBad().To+suspicionSlots < now:
+		return false
+	case s.IsLatency() || s.evidence.IsWorse:
+		return true
+	}
+	if is, _ := s.CountsAfter(0); is.Rate() > clearlyMore*s.test.Ratio*s.oldCode(0).All.Rate() {
+		return true
+	}
+	isOld := func(sample stats.Sample) bool { return sample.To+measure.SlotsPerMinute/2 < now }
+	return s.evaluateWithout(isOld).PeakStrength >= stats.Suspicious
+}
+
+// mostSpecific returns the series of the one method that shows the same difference, if only one does. If several do,
+// it returns that of all methods.
+func (t *serviceTests) mostSpecific(of *Series) *Series {
+	if of.IsBackground() || of.Harm == Shift { // neither has methods
+		return of
+	}
+	var whole, method *Series
+	methods := map[string]bool{}
+	for _, s := range t.series {
+		switch {
+		case s.Kind != of.Kind:
+		case s.IsLatency() != of.IsLatency():
+		case s.evidence.PeakStrength < max(stats.Noticeable, of.evidence.PeakStrength/clearlyMore):
+		case s.IsWhole:
+			whole = stronger(whole, s)
+		default:
+			method, methods[s.Operation] = stronger(method, s), true
+		}
+	}
+	if len(methods) > 1 {
+		return cmp.Or(whole, of)
+	}
+	return cmp.Or(method, of)
+}
+
+func stronger(best, next *Series) *Series {
+	if best == nil || next.evidence.PeakStrength > best.evidence.PeakStrength {
+		return next
+	}
+	return best
+}
+
+// countsAllFailures reports whether the series has the failures of all operations of its kind.
+func (s *Series) countsAllFailures() bool { return s.IsWhole && !s.IsLatency() }
+
+// FailsPlainly reports whether a tenth or more of a service's requests seem to fail, and a smaller share would help.
+func (r *Result) FailsPlainly(now outcome.Slot) bool {
+	for i := range r.Signals {
+		switch s := r.Signals[i].Series; {
+		case s == nil:
+		case !s.countsAllFailures():
+		case !s.followsShare:
+		case s.isSuspect(now):
+			if is, was := s.CountsAfter(s.Onset()); is.Bad >= plainFailures && is.Rate() >= s.ToleratedRate(was)+plainRate {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// TestedRequests returns the number of the new code's requests in the busiest series of a service.
+func (r *Result) TestedRequests(service string) (n int64) {
+	for _, s := range r.Series[service] {
+		n = max(n, s.testedRequests())
+	}
+	return n
+}
+
+func (s *Series) testedRequests() (n int64) {
+	if s.countsAllFailures() {
+		for _, sample := range s.samples {
+			n += sample.New.Total
+		}
+	}
+	return n
+}
+
+// IsClearedAfter reports whether the requests after a slot show that the new code of a service is not much worse. It
+// ignores subjects with a minor part of the busiest one's requests.
+func (r *Result) IsClearedAfter(service string, slot outcome.Slot, busiest int64) bool {
+	isMajor := false
+	for _, s := range r.Series[service] {
+		if !s.IsLatency() { // the series of a subject's latency follow that of its failures
+			isMajor = float64(s.testedRequests()) >= max(1, minorTraffic*float64(busiest))
+		}
+		if isMajor && !s.isClearedAfter(slot) {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *Series) isClearedAfter(slot outcome.Slot) bool {
+	is, was := s.CountsAfter(slot)
+	if s.IsLatency() {
+		return is.Total >= MinDurations
+	}
+	return s.test.RulesOutSevereRegression(is, was)
+}

@@ -1,0 +1,227 @@
+// Package measure is the first stage of the verdict: it adds up the reports of a channel's processes. It judges nothing.
+//
+// A report has two forms of counts. Intervals say when requests ended, but only for the busiest operations; they become
+// a [Period]. Totals exist for each operation and result; they become an [Operation].
+package measure
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Fleet contains the counts of all processes in one channel. It is not safe for concurrent use.
+type Fleet struct {
+	Channel *sdk.Channel
+	Reports []sdk.Report
+	Now     time.Time
+	New     sdk.Color // the colour with the new code
+	// Services has the services of the channel and all others that report, sorted by name.
+	Services []*Service
+
+	ReportedUntil       time.Time    // all processes have reported the requests before it
+	FirstIncompleteSlot outcome.Slot // all processes have reported the slots before it
+	FirstCommonSlot     outcome.Slot // no report is cut after it
+	HasBriefReports     bool         // only witnesses name their calls
+
+	byName        map[string]*Service
+	streams       map[Key][]hostStream
+	openingSlots  sdk.PerColor[outcome.Slot] // see [outcome.History.ReopenedSlot]
+	isIdle        []bool                     // by the index of the report: the process has counted nothing since
+	hasEarlierSDK bool                       // a process of the channel sends no prompt reports
+	periodBuffer  []Period                   // for SumByPeriod
+}
+
+// hostStream is a stream of one process.
+type hostStream struct {
+	host string
+	*outcome.Stream
+}
+
+const (
+	// reportDelay is how long a report takes from its process to a reader.
+	reportDelay = 3 * time.Second
+	// promptDelay is the time after a slot in which most of its prompt reports arrive.
+	promptDelay = 2 * time.Second
+)
+
+// Read adds up the intervals and the totals. If newCode is [sdk.Neutral], Read finds the colour in the reports, and
+// returns nil if the colours are not known to run different code. kept may be nil.
+func Read(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now time.Time, kept Histories) *Fleet {
+	f := ReadIntervals(ch, reports, now, kept)
+	if f.New = newCode; newCode == sdk.Neutral {
+		f.New = f.findNewCode()
+	}
+	if f.New == sdk.Neutral {
+		return nil
+	}
+	for i := range reports {
+		f.addTotals(&reports[i], f.isIdle[i])
+	}
+	for _, s := range f.Services {
+		s.Callees = f.transitiveCallees(s)
+		s.sumTotals()
+	}
+	return f
+}
+
+// ReadIntervals adds up only the intervals. A process that has not reported for longer than its pace has
+// counted nothing since, or is unreachable. The other processes do not wait for it.
+func ReadIntervals(ch *sdk.Channel, reports []sdk.Report, now time.Time, kept Histories) *Fleet {
+	f := &Fleet{
+		Channel: ch, Reports: reports, Now: now, ReportedUntil: now, FirstIncompleteSlot: math.MaxInt64,
+		byName: map[string]*Service{}, streams: map[Key][]hostStream{}, isIdle: make([]bool, len(reports)),
+	}
+	f.addServices()
+	var opened [3][]outcome.Slot
+	for i := range reports {
+		r := &reports[i]
+		of, _ := r.Of(ch.Name)
+		h, err := kept.read(r.Identity.Boot, of.Outcomes, now)
+		f.addProcess(r, &h, err == nil)
+		f.addStreams(&r.Identity, h.Streams)
+		for color, slot := range h.ReopenedSlot {
+			if slot > 0 {
+				opened[color] = append(opened[color], slot)
+			}
+		}
+		f.isIdle[i] = now.Sub(h.CompleteUntil) > h.MaxReportInterval+reportDelay
+		if len(h.Streams) == 0 || f.isIdle[i] {
+			continue
+		}
+		f.FirstIncompleteSlot = min(f.FirstIncompleteSlot, outcome.SlotOf(h.CompleteUntil))
+		if h.CompleteUntil.Before(f.ReportedUntil) {
+			f.ReportedUntil = h.CompleteUntil
+		}
+	}
+	kept.forgetAbsent(now)
+	for _, color := range sdk.Colors {
+		if slots := opened[color]; len(slots) > 0 { // the median ignores a wrong clock
+			slices.Sort(slots)
+			f.openingSlots = f.openingSlots.With(color, slots[(len(slots)-1)/2])
+		}
+	}
+	for _, k := range slices.SortedFunc(maps.Keys(f.streams), Key.compare) {
+		s := f.byName[k.Service]
+		s.Keys = append(s.Keys, k)
+	}
+	return f
+}
+
+func (f *Fleet) addServices() {
+	for _, name := range f.Channel.Services {
+		f.addService(name)
+	}
+	for i := range f.Reports {
+		r := &f.Reports[i]
+		s := f.addService(r.Identity.Service)
+		if r.Identity.Color == sdk.Neutral {
+			continue
+		}
+		if of, _ := r.Of(f.Channel.Name); of.Outcomes != "" && of.Totals == "" {
+			s.LacksTotals = true
+		}
+	}
+	f.Services = slices.SortedFunc(maps.Values(f.byName), func(a, b *Service) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+func (f *Fleet) addService(name string) *Service {
+	if f.byName[name] == nil {
+		isOnBoth := f.Channel.HasOn(name, sdk.Blue) && f.Channel.HasOn(name, sdk.Green)
+		f.byName[name] = &Service{Name: name, IsInChannel: f.Channel.Has(name), IsOnBothColors: isOnBoth, Totals: newTotals()}
+	}
+	return f.byName[name]
+}
+
+// addProcess counts a process, and records how much it reports.
+func (f *Fleet) addProcess(r *sdk.Report, h *outcome.History, hasCounts bool) {
+	f.HasBriefReports = f.HasBriefReports || h.IsBrief
+	if h.IsCut {
+		f.FirstCommonSlot = max(f.FirstCommonSlot, h.WindowStart())
+	}
+	s, color := f.byName[r.Identity.Service], r.Identity.Color
+	if color == sdk.Neutral || !s.IsInChannel {
+		return
+	}
+	s.Processes = s.Processes.With(color, s.Processes.Of(color)+1)
+	s.lacksCounts = s.lacksCounts || !hasCounts
+	if !h.IsBrief {
+		s.witnesses = s.witnesses.With(color, s.witnesses.Of(color)+1)
+		f.hasEarlierSDK = f.hasEarlierSDK || !r.FollowsReporting
+	}
+}
+
+func (f *Fleet) addStreams(id *sdk.Identity, streams []outcome.Stream) {
+	service := f.byName[id.Service]
+	for i, s := range streams {
+		key := Key{id.Service, s.Kind, s.Name}
+		if service.LacksTotals { // earlier versions do not name the topic
+			key = key.WithoutTopic()
+		}
+		if s.Kind == outcome.Attempt {
+			if !f.Channel.Has(s.Name) {
+				continue
+			}
+			key = Key{s.Name, s.Kind, ""}
+			if s.Name != id.Service && !slices.Contains(service.directCallees, s.Name) { // an entry counts attempts on itself
+				service.directCallees = append(service.directCallees, s.Name)
+			}
+		}
+		if sdk.Color(s.Color) != sdk.Neutral && len(s.Intervals) > 0 {
+			f.streams[key] = append(f.streams[key], hostStream{id.Host, &streams[i]})
+		}
+	}
+}
+
+// FirstUnsampledSlot returns the slot from which on the reports are no fair sample of the failures. While all
+// processes report the new code's requests within seconds, it does not wait for the other reports: the witnesses stand
+// for the old code.
+func (f *Fleet) FirstUnsampledSlot() outcome.Slot {
+	switch ch := f.Channel; {
+	case ch.Reporting == nil:
+	case ch.Reporting.Sample > 0:
+	case f.hasEarlierSDK:
+	case ch.MayBrake(f.New):
+		return max(f.FirstIncompleteSlot, outcome.SlotOf(f.Now.Add(-promptDelay)))
+	}
+	return f.FirstIncompleteSlot
+}
+
+// findNewCode returns the colour that has new code while the other one has the old, or Neutral.
+func (f *Fleet) findNewCode() sdk.Color {
+	last := sdk.Blue // opened last
+	switch {
+	case f.openingSlots.Blue == f.openingSlots.Green:
+		if !f.versionsDiffer() {
+			return sdk.Neutral
+		}
+		return f.Channel.Gray()
+	case f.openingSlots.Green > f.openingSlots.Blue:
+		last = sdk.Green
+	}
+	if last == f.Channel.Release.Stable {
+		return sdk.Neutral
+	}
+	return last
+}
+
+// versionsDiffer reports whether a service of the channel runs several versions.
+func (f *Fleet) versionsDiffer() bool {
+	versions := map[string]string{}
+	for i := range f.Reports {
+		id := &f.Reports[i].Identity
+		if id.Color == sdk.Neutral || !f.Channel.Has(id.Service) {
+			continue
+		}
+		if version, isKnown := versions[id.Service]; isKnown && version != id.Version {
+			return true
+		}
+		versions[id.Service] = id.Version
+	}
+	return false
+}

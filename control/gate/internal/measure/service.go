@@ -1,0 +1,92 @@
+package measure
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Key is a subject that processes count, such as the calls of one method.
+type Key struct {
+	Service   string
+	Kind      outcome.Kind
+	Operation string // "": all operations, or those without a name
+}
+
+func (k Key) compare(o Key) int {
+	return cmp.Or(cmp.Compare(k.Service, o.Service), cmp.Compare(k.Kind, o.Kind), cmp.Compare(k.Operation, o.Operation))
+}
+
+// WithoutTopic returns the key of a message's consumer group, and other keys as they are.
+func (k Key) WithoutTopic() Key {
+	if k.Kind == outcome.Message {
+		k.Operation = outcome.GroupOf(k.Operation)
+	}
+	return k
+}
+
+// IsBackground reports whether the subject is a consumer group or a job.
+func (k Key) IsBackground() bool { return k.Kind == outcome.Message || k.Kind == outcome.Job }
+
+// Service contains the counts of one service.
+type Service struct {
+	Name           string
+	IsInChannel    bool
+	IsOnBothColors bool              // the release neither adds nor removes it
+	Processes      sdk.PerColor[int] // 0 outside the channel
+	Callees        map[string]bool   // the services of the channel that it calls, also through others
+	Keys           []Key             // the subjects with intervals, sorted
+	LacksTotals    bool              // a process has an earlier SDK, which reports only intervals
+	Totals
+
+	directCallees []string
+	witnesses     sdk.PerColor[int] // the part of Processes that names its calls
+	lacksCounts   bool              // a process reports no intervals
+}
+
+// IsCounted reports whether both colours have processes, and all of them count their requests.
+func (s *Service) IsCounted() bool {
+	return !s.lacksCounts && min(s.Processes.Blue, s.Processes.Green) > 0
+}
+
+// LacksOldTotals reports whether the service has old code, but no totals of it.
+func (s *Service) LacksOldTotals() bool { return s.IsOnBothColors && s.Old.Processes == 0 }
+
+// KeysOf returns the subjects of some kinds.
+func (s *Service) KeysOf(kinds ...outcome.Kind) []Key {
+	return slices.DeleteFunc(slices.Clone(s.Keys), func(k Key) bool { return !slices.Contains(kinds, k.Kind) })
+}
+
+// Service returns a service, which has no counts if it is unknown.
+func (f *Fleet) Service(name string) *Service {
+	if s := f.byName[name]; s != nil {
+		return s
+	}
+	return &Service{Name: name}
+}
+
+// Calls reports whether a service calls another one, also through others.
+func (f *Fleet) Calls(caller, callee string) bool { return f.Service(caller).Callees[callee] }
+
+func (f *Fleet) transitiveCallees(s *Service) map[string]bool {
+	found := map[string]bool{}
+	for next := slices.Clone(s.directCallees); len(next) > 0; next = next[1:] {
+		if name := next[0]; !found[name] {
+			found[name] = true
+			next = append(next, f.byName[name].directCallees...)
+		}
+	}
+	return found
+}
+
+// OldPerNewProcess returns the ratio of the processes that count a subject. Only witnesses name calls.
+func (f *Fleet) OldPerNewProcess(k Key) float64 {
+	s := f.Service(k.Service)
+	n := s.Processes
+	if k.Operation != "" && !k.IsBackground() {
+		n = s.witnesses
+	}
+	return float64(max(1, n.Of(f.New.Other()))) / float64(max(1, n.Of(f.New)))
+}

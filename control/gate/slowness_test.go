@@ -1,0 +1,40 @@
+package gate
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestCodeThatIsThreeTimesAsSlowIsStoppedEarly(t *testing.T) {
+	for _, rate := range []float64{40, 100} {
+		slow := make([]int, max(3, *runsPerScenario))
+		for seed := range slow {
+			c := condition{rate: rate, hosts: 2, want: wantStopped, code: newSlowerIf(3, func(*conditionFleet, *simulatedCall) bool {
+				slow[seed]++
+				return true
+			})}
+			if r := c.simulate(uint64(seed)); !r.isStopped() || slow[seed] > 1000 {
+				t.Errorf("%g requests a second, seed %d: got %v after %d slow requests, want a stop within 1,000", rate, seed, r.health, slow[seed])
+			}
+		}
+		slices.Sort(slow)
+		t.Logf("%g requests a second: stopped after a median of %d slow requests, at most %d", rate, slow[len(slow)/2], slow[len(slow)-1])
+	}
+}
+
+// All items are equally popular here, which leaves a process with a small share the fewest hits.
+func TestColdCacheIsNotSlowCode(t *testing.T) {
+	for _, items := range []int{30, 100, 200, 400, 2000} {
+		c := condition{rate: 100, hosts: 2, code: caches(func(f *conditionFleet) int { return f.Rand.IntN(items) })}
+		stopped := 0
+		for seed := range uint64(*runsPerScenario) {
+			if r := c.simulate(seed); r.isAborted || r.hasAsked {
+				stopped++
+				t.Logf("%d items, seed %d: %s; at the end %v", items, seed, r.question, r.health)
+			}
+		}
+		if float64(stopped) > maxAskRate*float64(*runsPerScenario) {
+			t.Errorf("%d items: got %d of %d releases stopped, want at most %g of them", items, stopped, *runsPerScenario, maxAskRate)
+		}
+	}
+}
