@@ -1,0 +1,102 @@
+package baseline
+
+import (
+	"math"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// shop sends 100 requests a second from the gateway through order to payment on green.
+type shop struct {
+	*fleetsim.Fleet
+	tally, sent Tally
+}
+
+func newShop(seed uint64) *shop {
+	return &shop{Fleet: fleetsim.New(seed, time.Unix(1_800_000_000+int64(seed), 0), 2, "order", "payment")}
+}
+
+func (s *shop) counts() Counts { return Read(s.Channel, s.Reports(), s.Now) }
+
+// serve returns the first lasting harm against a sample, or nil.
+func (s *shop) serve(seconds int, fails float64, took time.Duration, usual Sample) *Harm {
+	for range seconds {
+		s.SimulateSecond(100, func(c sdk.Color, seed uint32) {
+			hasFailed, order := s.Rand.Float64() < fails, s.RandomProcess("order", c)
+			s.RandomProcess("payment", c).Count(outcome.Call, "Charge", c, seed, hasFailed, took)
+			order.Count(outcome.Attempt, "payment", c, seed, hasFailed, 0)
+			order.Count(outcome.Call, "Place", c, seed, hasFailed, took)
+			s.RandomProcess("gateway", sdk.Neutral).Count(outcome.Entry, "", c, seed, hasFailed, took)
+			if s.sent.Ended++; hasFailed {
+				s.sent.Failed++
+			}
+		})
+		counts := s.counts()
+		s.tally = s.tally.Add(counts)
+		if h := counts.Compare(sdk.Green, usual, nil); h != nil && h.IsLasting {
+			return h
+		}
+	}
+	return nil
+}
+
+func TestOnlyLargeAndLastingDifferencesAreHarm(t *testing.T) {
+	const usual = 20 * time.Millisecond
+	for name, c := range map[string]struct {
+		before, after float64
+		took          time.Duration
+		seconds       int
+		isHarm        bool
+	}{
+		"equal":                {0.001, 0.001, usual, 90, false},
+		"twice the failures":   {0.05, 0.1, usual, 90, false},
+		"a burst":              {0, 1, usual, 4, false},
+		"a pause":              {0, 0, time.Second, 4, false},
+		"somewhat slower":      {0, 0, 4 * usual, 60, false},
+		"a tenth fails":        {0.001, 0.1, usual, 20, true},
+		"from a half to all":   {0.5, 1, usual, 20, true},
+		"ten times the length": {0, 0, 10 * usual, 20, true},
+	} {
+		for seed := range uint64(5) {
+			s := newShop(seed)
+			s.serve(25, c.before, usual, nil)
+			sample := s.counts().Sample(time.Time{}, sdk.Green)
+			h := s.serve(c.seconds, c.after, c.took, sample)
+			if h == nil {
+				h = s.serve(20, c.before, usual, sample)
+			}
+			if (h != nil) != c.isHarm {
+				t.Errorf("%s, seed %d: got %v, want harm: %t", name, seed, h, c.isHarm)
+			}
+		}
+	}
+}
+
+func TestHarmNamesTheCalledServiceUnlessItIsExcused(t *testing.T) {
+	s := newShop(1)
+	s.serve(25, 0, time.Millisecond, nil)
+	sample := s.counts().Sample(time.Time{}, sdk.Green)
+	s.serve(40, 0.3, time.Millisecond, nil)
+	c := s.counts()
+	if h := c.Compare(sdk.Green, sample, nil); h == nil || h.Usual.Subject != (Subject{"payment", requests}) || math.Abs(h.Rate-100) > 10 {
+		t.Errorf("got %+v, want the requests of payment, 100 a second", h)
+	}
+	if h := c.Compare(sdk.Green, sample.Worst(c.Sample(time.Time{}, sdk.Green)), nil); h != nil {
+		t.Errorf("got %v against the same requests", h)
+	}
+}
+
+func TestTallyCountsEachRequestOnce(t *testing.T) {
+	s := newShop(1)
+	s.serve(200, 0.1, time.Millisecond, nil)
+	for range 30 {
+		s.SimulateSecond(0, nil)
+	}
+	if got := s.tally.Add(s.counts()); got.Ended != s.sent.Ended || got.Failed != s.sent.Failed {
+		t.Errorf("got %+v, want %+v", got, s.sent)
+	}
+}

@@ -1,0 +1,158 @@
+// Package baseline compares the requests of a release with those from before its first drain. It shows that
+// users fare worse, but not why: the cause may be the code, the load or an outage. So it looks only for large
+// differences that last. Its functions are pure.
+package baseline
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Subject is a kind of work of one service.
+type Subject struct {
+	Service string `yaml:"service,omitempty"`
+	Of      string `yaml:"of"`
+}
+
+// The values of [Subject.Of]. They are stored.
+const (
+	requests = "requests"       // as the service has served them
+	attempts = "incoming calls" // as their callers have seen them, also if the service hangs
+	messages = "messages"
+)
+
+// wholeRequests counts each request once, where it enters. It includes requests that never reach the channel.
+var wholeRequests = Subject{Of: requests}
+
+func (s Subject) compare(o Subject) int {
+	return cmp.Or(cmp.Compare(s.Service, o.Service), cmp.Compare(o.Of, s.Of))
+}
+
+// Counts contains the newest requests of a channel. The zero Counts has none.
+type Counts struct {
+	series map[Subject]*series
+	calls  map[[2]string]bool // by the calling and the called service
+	// entries has all reported intervals of whole requests. They are complete before the slot completeUntil.
+	entries       []outcome.Interval
+	completeUntil outcome.Slot
+	// reportedTraffic is the rate of the busiest service by [sdk.Report.Traffic], which may be old.
+	reportedTraffic float64
+}
+
+type series struct {
+	bySlot sdk.PerColor[map[outcome.Slot]outcome.Counts]
+	rate   float64 // requests a second on both colours
+}
+
+const (
+	// windowSlots is the number of slots that count as the present. Intervals of this age are one slot long.
+	windowSlots = 5
+	// reportDelay is how long a report takes from its process to a reader.
+	reportDelay = 3 * time.Second
+)
+
+// Read adds up the reports. A process that has not reported for longer than its pace has had no requests since.
+func Read(ch *sdk.Channel, reports []sdk.Report, now time.Time) Counts {
+	c := Counts{series: map[Subject]*series{}, calls: map[[2]string]bool{}, completeUntil: outcome.SlotOf(now)}
+	histories, firstSlot, traffic := make([]outcome.History, len(reports)), outcome.SlotOf(now), map[string]float64{}
+	for i := range reports {
+		r := &reports[i]
+		if service := r.Identity.Service; ch.Has(service) {
+			traffic[service] += r.Traffic
+			c.reportedTraffic = max(c.reportedTraffic, traffic[service])
+		}
+		of, _ := r.Of(ch.Name)
+		histories[i], _ = outcome.Parse(of.Outcomes) // earlier versions have no history
+		for _, s := range histories[i].Streams {
+			if len(s.Intervals) > 0 {
+				firstSlot = min(firstSlot, s.Intervals[0].From)
+			}
+			if s.Kind == outcome.Entry {
+				c.entries = append(c.entries, s.Intervals...)
+			}
+		}
+	}
+	for i := range histories {
+		h := &histories[i]
+		if len(h.Streams) > 0 && now.Sub(h.CompleteUntil).Abs() <= h.MaxReportInterval+reportDelay {
+			c.completeUntil = min(c.completeUntil, outcome.SlotOf(h.CompleteUntil))
+			c.addProcess(ch, &reports[i].Identity, h, firstSlot)
+		}
+	}
+	return c
+}
+
+// addProcess adds the newest slots of a process. The counting began within firstSlot, so that slot lowers a rate.
+// It is left out as soon as a whole slot follows.
+func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.History, firstSlot outcome.Slot) {
+	from := outcome.SlotOf(h.CompleteUntil) - windowSlots
+	rateFrom := max(from, min(firstSlot+1, outcome.SlotOf(h.CompleteUntil)-1), firstSlot)
+	seconds := max(h.CompleteUntil.Sub(rateFrom.Time()), outcome.SlotLength).Seconds()
+	for _, stream := range h.Streams {
+		if stream.Kind == outcome.Attempt && stream.Name != id.Service { // an entry counts attempts on itself
+			c.calls[[2]string{id.Service, stream.Name}] = true
+		}
+		for _, subject := range subjectsOf(ch, id, stream.Key) {
+			for _, in := range stream.Intervals {
+				if in.From < from {
+					continue
+				}
+				s := c.seriesOf(subject)
+				if in.From >= rateFrom {
+					s.rate += float64(in.Ended) / seconds
+				}
+				slots := s.bySlot.Of(sdk.Color(stream.Color))
+				sum := slots[in.From]
+				sum.Add(in.Counts)
+				slots[in.From] = sum
+			}
+		}
+	}
+}
+
+func (c *Counts) seriesOf(subject Subject) *series {
+	if c.series[subject] == nil {
+		s := &series{}
+		s.bySlot.Blue, s.bySlot.Green = map[outcome.Slot]outcome.Counts{}, map[outcome.Slot]outcome.Counts{}
+		c.series[subject] = s
+	}
+	return c.series[subject]
+}
+
+// subjectsOf returns the subjects for which a stream of a process counts. Jobs are too rare for a baseline.
+func subjectsOf(ch *sdk.Channel, id *sdk.Identity, k outcome.Key) (all []Subject) {
+	if sdk.Color(k.Color) == sdk.Neutral {
+		return nil
+	}
+	var own Subject
+	switch k.Kind {
+	case outcome.Entry:
+		own, all = Subject{id.Service, requests}, []Subject{wholeRequests}
+	case outcome.Call:
+		own = Subject{id.Service, requests}
+	case outcome.Message:
+		own = Subject{id.Service, messages}
+	case outcome.Attempt:
+		own = Subject{k.Name, attempts}
+	}
+	if ch.Has(own.Service) {
+		all = append(all, own)
+	}
+	return all
+}
+
+// Traffic returns the requests a second of the busiest service.
+func (c Counts) Traffic() (busiest float64) {
+	for subject, s := range c.series {
+		if subject != wholeRequests {
+			busiest = max(busiest, s.rate)
+		}
+	}
+	return busiest
+}
+
+// ReportedTraffic is like [Counts.Traffic], for the first seconds of a release. It may be ten minutes old.
+func (c Counts) ReportedTraffic() float64 { return c.reportedTraffic }

@@ -1,0 +1,135 @@
+package baseline
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Harm says that a subject fares clearly worse on one colour than in a [Sample].
+type Harm struct {
+	Usual Level
+	Color sdk.Color
+	// Bad is the part of All that has failed. If Limit is above 0, it is the part that took Limit or longer.
+	Bad, All int64
+	Limit    time.Duration
+	Since    time.Time // the beginning of these requests
+	Rate     float64   // the present requests a second on both colours
+	// IsLasting is false while a short burst may explain the requests.
+	IsLasting bool
+}
+
+const (
+	// lastingSlots is the number of bad slots in a row that is no burst.
+	lastingSlots = 3
+	// Logarithms of likelihood ratios: for each bad slot, and for all of them.
+	slotEvidence, harmEvidence = 1.0, 7.0
+	// failureMargin is the part of failed requests that is always tolerated. A short sample cannot show less.
+	failureMargin = 0.01
+	// slowRate is the tolerated part of slow requests.
+	slowRate = 0.3
+)
+
+// Loosen returns the tolerance for durations on other hosts or under another load. By default, it allows three
+// times the duration, or 100 ms more.
+func Loosen(t plan.Tolerance) plan.Tolerance {
+	t.LatencyRatio, t.LatencyMargin = 2*t.LatencyRatio, new(*t.LatencyMargin+95*time.Millisecond)
+	return t
+}
+
+// Compare returns the worst harm on a colour, or nil. settings may be nil.
+func (c Counts) Compare(color sdk.Color, with Sample, settings *plan.Health) *Harm {
+	var found []*Harm
+	for _, usual := range with {
+		s := c.series[usual.Subject]
+		if s == nil || usual.Subject == wholeRequests {
+			continue
+		}
+		t, h := Loosen(settings.ToleranceOf(usual.Service)), Harm{Usual: usual, Color: color, Rate: s.rate}
+		found = append(found, h.find(s.bySlot.Of(color), toleratedFailures(usual, t)))
+		if usual.P90 > 0 {
+			h.Limit = max(time.Duration(t.LatencyRatio*float64(usual.P90)), usual.P90+*t.LatencyMargin)
+			found = append(found, h.find(s.bySlot.Of(color), slowRate))
+		}
+	}
+	if found = slices.DeleteFunc(found, func(h *Harm) bool { return h == nil }); len(found) == 0 {
+		return nil
+	}
+	return slices.MinFunc(found, func(a, b *Harm) int {
+		return cmp.Or(slices.Compare(c.rank(a, found), c.rank(b, found)), a.Usual.compare(b.Usual.Subject))
+	})
+}
+
+// rank orders harms. Lasting ones come first, then causes before their callers, then failures before slowness.
+func (c Counts) rank(h *Harm, all []*Harm) (rank []int) {
+	passesOn := slices.ContainsFunc(all, func(cause *Harm) bool { return c.calls[[2]string{h.Usual.Service, cause.Usual.Service}] })
+	for _, isLater := range []bool{!h.IsLasting, passesOn, h.Limit > 0} {
+		if rank = append(rank, 0); isLater {
+			rank[len(rank)-1] = 1
+		}
+	}
+	return rank
+}
+
+// toleratedFailures returns the highest part of failed requests that is no harm. One colour may have had all
+// failures of the sample, so it may fail twice as often as both did.
+func toleratedFailures(usual Level, t plan.Tolerance) float64 {
+	rate, failed := usual.FailureRate(), float64(usual.Failed)
+	odds := 2 * t.FailureRatio * rate
+	byChance := (failed + 2*math.Sqrt(failed) + 3) / float64(usual.Ended)
+	return max(odds/(1-rate+odds), byChance) + failureMargin + t.FailureMargin.Part()
+}
+
+// find returns the harm with the figures of the newest bad slots, or nil. The very newest slot may have only
+// begun, so it need not be bad.
+func (h Harm) find(bySlot map[outcome.Slot]outcome.Counts, tolerated float64) *Harm {
+	slots, badSlots := slices.Sorted(maps.Keys(bySlot)), 0
+	for i, slot := range slices.Backward(slots) {
+		bad, all := bySlot[slot].Failed, bySlot[slot].Ended
+		if took := bySlot[slot].Latencies; h.Limit > 0 {
+			bad, all = took.CountAtLeast(h.Limit), took.Total()
+		}
+		if evidenceAbove(bad, all, tolerated) >= slotEvidence {
+			h.Bad, h.All, h.Since, badSlots = h.Bad+bad, h.All+all, slot.Time(), badSlots+1
+		} else if i < len(slots)-1 {
+			break
+		}
+		if h.IsLasting = badSlots >= lastingSlots && evidenceAbove(h.Bad, h.All, tolerated) >= harmEvidence; h.IsLasting {
+			return &h
+		}
+	}
+	if evidenceAbove(h.Bad, h.All, tolerated) < harmEvidence/2 {
+		return nil
+	}
+	return &h
+}
+
+// evidenceAbove returns the logarithm of the likelihood ratio for a higher part of bad requests than tolerated.
+func evidenceAbove(bad, all int64, tolerated float64) float64 {
+	rate := float64(bad) / float64(max(1, all))
+	if rate <= tolerated {
+		return 0
+	}
+	evidence := float64(bad) * math.Log(rate/tolerated)
+	if bad < all {
+		evidence += float64(all-bad) * math.Log((1-rate)/(1-tolerated))
+	}
+	return evidence
+}
+
+// String returns the harm with its figures.
+func (h *Harm) String() string {
+	u := h.Usual
+	if h.Limit > 0 {
+		return fmt.Sprintf("%s: %d of %d timed %s took %s or longer on %s; most took less than %s before",
+			u.Service, h.Bad, h.All, u.Of, h.Limit.Round(time.Millisecond), h.Color, max(time.Millisecond, u.P90.Round(time.Millisecond)))
+	}
+	return fmt.Sprintf("%s: %d of %d %s failed on %s, %d of %d before", u.Service, h.Bad, h.All, u.Of, h.Color, u.Failed, u.Ended)
+}

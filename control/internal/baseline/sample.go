@@ -1,0 +1,96 @@
+package baseline
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Sample says how users fared at one time. A release stores it.
+type Sample []Level
+
+// Level is the part of a [Sample] for one subject. An unknown duration is 0.
+type Level struct {
+	Subject `yaml:",inline"`
+
+	Ended  int64         `yaml:"ended"`
+	Failed int64         `yaml:"failed,omitempty"`
+	Rate   float64       `yaml:"rate,omitempty"` // requests a second
+	P50    time.Duration `yaml:"p50,omitempty"`
+	P90    time.Duration `yaml:"p90,omitempty"`
+}
+
+const (
+	// maxLevels limits the size of the stored release. The busiest subjects stay.
+	maxLevels = 100
+	// minRequests is the number of requests or durations from which on they describe a subject.
+	minRequests = 20
+)
+
+// Sample returns the present levels of some colours together. It has only slots that begin after a time.
+func (c Counts) Sample(after time.Time, colors ...sdk.Color) (all Sample) {
+	for subject, s := range c.series {
+		var sum outcome.Counts
+		for _, color := range colors {
+			for slot, counts := range s.bySlot.Of(color) {
+				if slot.Time().After(after) {
+					sum.Add(counts)
+				}
+			}
+		}
+		l := Level{Subject: subject, Ended: sum.Ended, Failed: sum.Failed, Rate: math.Round(10*s.rate) / 10}
+		if subject.Of == requests && sum.Latencies.Total() >= minRequests { // the mix of messages changes too much
+			l.P50, l.P90 = sum.Latencies.Percentile(50), sum.Latencies.Percentile(90)
+		}
+		if l.Ended >= minRequests {
+			all = append(all, l)
+		}
+	}
+	slices.SortFunc(all, func(a, b Level) int { return cmp.Or(cmp.Compare(b.Ended, a.Ended), a.compare(b.Subject)) })
+	return all[:min(len(all), maxLevels)]
+}
+
+// Of returns the level of a subject, or the zero Level.
+func (s Sample) Of(subject Subject) Level {
+	if i := slices.IndexFunc(s, func(l Level) bool { return l.Subject == subject }); i >= 0 {
+		return s[i]
+	}
+	return Level{}
+}
+
+// OfService returns the sum of a service's requests and messages, with the durations of its requests. The service
+// "" stands for all of them, without durations.
+func (s Sample) OfService(service string) (sum Level) {
+	for _, l := range s {
+		if l.Subject == wholeRequests || l.Of == attempts || service != "" && l.Service != service {
+			continue
+		}
+		sum.Ended, sum.Failed, sum.Rate = sum.Ended+l.Ended, sum.Failed+l.Failed, sum.Rate+l.Rate
+		if service != "" {
+			sum.P50 = max(sum.P50, l.P50)
+		}
+	}
+	return sum
+}
+
+// FailureRate returns the part of the requests that has failed.
+func (l Level) FailureRate() float64 { return float64(l.Failed) / float64(max(1, l.Ended)) }
+
+// Worst returns the sample with the failures and durations of another one, where those are higher.
+func (s Sample) Worst(other Sample) Sample {
+	s = slices.Clone(s)
+	for i := range s {
+		l, o := &s[i], other.Of(s[i].Subject)
+		if o.FailureRate() > l.FailureRate() {
+			l.Ended, l.Failed = o.Ended, o.Failed
+		}
+		if o.P90 > l.P90 {
+			l.P50, l.P90 = o.P50, o.P90
+		}
+	}
+	return s
+}

@@ -1,0 +1,40 @@
+package baseline
+
+import (
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+)
+
+// Tally counts the whole requests of a release. Reports have only the newest requests, so a tally may lack those
+// of a time without a runner.
+type Tally struct {
+	Ended  int64        `yaml:"ended,omitempty"`
+	Failed int64        `yaml:"failed,omitempty"`
+	Until  outcome.Slot `yaml:"until,omitempty"` // the first slot that is not counted
+}
+
+// Add returns the tally with the slots that all processes have reported since.
+func (t Tally) Add(c Counts) Tally {
+	until := t.Until
+	for _, in := range c.entries {
+		if from, to := max(in.From, t.Until), min(in.To, c.completeUntil); to > from {
+			part, length := int64(to-from), int64(in.To-in.From)
+			t.Ended, t.Failed, until = t.Ended+in.Ended*part/length, t.Failed+in.Failed*part/length, max(until, to)
+		}
+	}
+	t.Until = until
+	return t
+}
+
+// Text returns the failed requests next to the number that a baseline predicts; "" without requests.
+func (t Tally) Text(baseline Sample) string {
+	if t.Ended == 0 {
+		return ""
+	}
+	text := fmt.Sprintf("%d of %d requests failed in the release", t.Failed, t.Ended)
+	if usual := baseline.Of(wholeRequests); usual.Ended > 0 {
+		text += fmt.Sprintf(", and the baseline predicts %.0f", usual.FailureRate()*float64(t.Ended))
+	}
+	return text
+}
