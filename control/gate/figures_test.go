@@ -19,7 +19,7 @@ import (
 )
 
 var (
-	updateDocs      = flag.Bool("update", false, "write the tables of the simulations into docs/health.md")
+	updateDocs      = flag.Bool("update", false, "write the tables of the simulations into conditions.md")
 	runsPerScenario = flag.Int("runs", soak.Pick(1, 200), "simulated releases for each row of a simulation")
 )
 
@@ -233,7 +233,7 @@ func TestAbortRatesOfSimulatedReleases(t *testing.T) {
 	table := "| the new code | `health`, `hold: 2m` | fixed limit | `health`, `hold: auto` | time with `auto` |\n|---|---|---|---|--:|\n" + strings.Join(rows, "")
 	t.Log("\n" + table)
 	if *updateDocs {
-		writeTable(t, "../../docs/health.md", table)
+		writeTable(t, "conditions.md", table)
 	}
 }
 

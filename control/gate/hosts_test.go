@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -33,18 +34,15 @@ func releaseWithSickHost(seed uint64, broken string) *simulatedRunner {
 	for range deploymentSeconds {
 		r.simulateSecond()
 	}
-	for _, percent := range []int{10, 50} {
-		r.setShare(percent)
-		r.watchWhile(func(held time.Duration) bool { return held < 3*time.Minute })
-	}
+	r.runSteps("ramp: {steps: [10, 50], hold: 3m}", response.Ramp)
 	return r
 }
 
 func TestSickHostExplainsTheFailuresOfItsCallers(t *testing.T) {
 	for seed := range uint64(max(10, *runsPerScenario)) {
 		r := releaseWithSickHost(seed, "")
-		if others := strings.ReplaceAll(strings.Join(r.accepted, ""), "order hosts", ""); r.isAborted || !r.hasAsked || others != "" {
-			t.Errorf("seed %d: got the questions %q and then %v, want only a question about the host", seed, r.accepted, r.health)
+		if others := strings.ReplaceAll(strings.Join(r.state.Accepted, ""), "order hosts", ""); r.isAborted || !r.hasAsked || others != "" {
+			t.Errorf("seed %d: got the questions %q and then %v, want only a question about the host", seed, r.state.Accepted, r.health)
 		}
 	}
 }
@@ -52,8 +50,8 @@ func TestSickHostExplainsTheFailuresOfItsCallers(t *testing.T) {
 func TestSickHostDoesNotHideBrokenCode(t *testing.T) {
 	for _, broken := range []string{"order", "web"} {
 		for seed := range uint64(max(3, *runsPerScenario)) {
-			if r := releaseWithSickHost(seed, broken); !r.isAborted && !strings.Contains(strings.Join(r.accepted, ","), broken+" failures") {
-				t.Errorf("seed %d: got the questions %q and then %v, want that the failures of %s stop the release", seed, r.accepted, r.health, broken)
+			if r := releaseWithSickHost(seed, broken); !r.isAborted && !strings.Contains(strings.Join(r.state.Accepted, ","), broken+" failures") {
+				t.Errorf("seed %d: got the questions %q and then %v, want that the failures of %s stop the release", seed, r.state.Accepted, r.health, broken)
 			}
 		}
 	}

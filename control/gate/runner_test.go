@@ -1,17 +1,19 @@
 package gate
 
 import (
-	"cmp"
 	"context"
+	"fmt"
+	"math"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/internal/retest"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// simulatedRunner moves a simulated fleet as control/run does: the ramp "doubling", and then the full load. Its
-// operator accepts every question.
+// simulatedRunner takes a simulated fleet through the steps in which the new code is compared with the old.
+// [response.Respond] makes its decisions. Its operator accepts every question.
 type simulatedRunner struct {
 	*fleetsim.Fleet
 	simulateSecond  func()
@@ -21,8 +23,7 @@ type simulatedRunner struct {
 	stopsAtQuestion bool
 
 	monitor             Monitor
-	retests             retest.Schedule
-	accepted            []string
+	state               response.State
 	health              *Health
 	question            string
 	isAborted, hasAsked bool
@@ -30,56 +31,75 @@ type simulatedRunner struct {
 
 func (r *simulatedRunner) isStopped() bool { return r.isAborted || r.hasAsked && r.stopsAtQuestion }
 
+func (r *simulatedRunner) publish(share sdk.PerColor[int]) {
+	r.setShare(int(math.Round(100 * Part(share, blue))))
+}
+
 // judgeNext advances to the next verdict.
 func (r *simulatedRunner) judgeNext() {
 	for range r.every {
 		r.simulateSecond()
 	}
-	t := Trial{Channel: r.Channel, New: blue, Reports: r.Reports(), Now: r.Now, Accepted: r.accepted}
+	t := Trial{Channel: r.Channel, New: blue, Reports: r.Reports(), Now: r.Now, Accepted: r.state.Accepted}
 	r.health = r.monitor.Judge(context.Background(), t, nil, func(context.Context, string) (string, error) { return "", nil })
-	if r.isAborted = r.health.State == Worse; r.health.State == Different {
-		r.ask()
-	}
 }
 
-func (r *simulatedRunner) ask() {
-	for _, f := range r.health.Findings {
-		r.hasAsked, r.accepted, r.question = true, append(r.accepted, f.Name), r.health.String()
+// respond executes the response to the last verdict, and reports whether the release may proceed.
+func (r *simulatedRunner) respond(o response.Observation) bool {
+	h := r.health
+	v := &response.Verdict{IsDifferent: h.State == Different, FailsPlainly: h.FailsPlainly, RetestPercent: h.RetestPercent, ReportedUntil: h.ReportedUntil}
+	for _, f := range h.Findings {
+		v.Names = append(v.Names, f.Name)
 	}
+	if h.State == Worse {
+		v.Failure = h.String()
+	}
+	o.Verdict, o.Share, o.PublishedAt = v, r.Channel.Share, r.Channel.Publish.At
+	var a response.Action
+	switch r.state, a = response.Respond(r.state, o, r.Now); {
+	case a.Kind == response.FailGate:
+		r.isAborted = true
+	case a.Kind == response.Question:
+		r.hasAsked, r.question, r.state = true, h.String(), r.state.AfterAcceptance()
+	case a.Kind == response.Store && r.state.Hold.Purpose != "":
+		r.publish(r.state.Hold.Share)
+	}
+	return a.Kind == response.Proceed
 }
 
-// watchWhile responds to the verdicts while a condition holds.
-func (r *simulatedRunner) watchWhile(condition func(elapsed time.Duration) bool) {
-	for began := r.Now; !r.isStopped() && condition(r.Now.Sub(began)); {
-		r.judgeNext()
-		switch percent := r.health.RetestPercent; r.retests.Decide(percent, r.Now) {
-		case retest.Ask:
-			r.ask()
-		case retest.Begin:
-			r.setShare(100 - percent)
-			for at := r.Now; !r.isStopped() && !retest.IsOver(at, r.health.ReportedUntil, len(r.health.Findings) > 0); {
-				r.judgeNext()
-			}
-			r.setShare(100)
-			r.retests.RecordEnd(percent, r.Now)
-		}
-	}
-}
-
+// release runs the ramp "doubling", and then the full load.
 func (r *simulatedRunner) release() {
-	for percent := 1; percent <= 128 && !r.isStopped(); percent *= 2 {
-		least, longest := cmp.Or(r.hold, plan.AutoHold), cmp.Or(r.hold, plan.AutoMaxHold)
-		if percent > 100 {
-			least, longest = cmp.Or(r.verify, time.Minute), 0
-		}
-		r.setShare(min(percent, 100))
-		r.watchWhile(func(held time.Duration) bool { return held < least || held < longest && !r.health.IsStepCleared })
-		end := r.Now
-		r.watchWhile(func(waited time.Duration) bool {
-			if waited >= retest.MaxSuspicion {
-				r.ask()
-			}
-			return len(r.health.Findings) > 0 || r.health.ReportedUntil.Before(r.retests.MustCover(end, least))
-		})
+	hold := "auto"
+	if r.hold > 0 {
+		hold = r.hold.String()
 	}
+	r.runSteps(fmt.Sprintf("ramp: {steps: doubling, hold: %s}\nverify: {hold: %s}", hold, r.verify), response.FullLoad)
+}
+
+func (r *simulatedRunner) runSteps(lines string, last response.Phase) {
+	p, err := plan.Parse("apiVersion: bluegreen/v1\nchannel: checkout\nrelease: r1\nfirst: blue\ndeploy: {command: none}\n" + lines)
+	if err != nil {
+		panic(err)
+	}
+	for _, step := range p.Steps() {
+		o := response.Observation{Plan: p, Step: step, Phase: response.PhaseOf(step), Moment: response.Before, Since: r.Now}
+		if o.Phase < response.Ramp || o.Phase > last {
+			continue
+		}
+		for !r.isStopped() && r.health != nil && !r.respond(o) && !r.isStopped() {
+			r.judgeNext()
+		}
+		if step.Kind == plan.Share && !r.isStopped() {
+			r.publish(step.Share)
+		}
+		for o.Moment, o.Since = response.Holding, r.Now; !r.isStopped() && r.isHolding(o); r.respond(o) {
+			r.judgeNext()
+		}
+		r.state = r.state.AfterHold(step.Hold, r.Now)
+	}
+}
+
+func (r *simulatedRunner) isHolding(o response.Observation) bool {
+	held := r.Now.Sub(o.Since)
+	return r.state.Hold.Purpose != "" || held < o.Step.Hold || held < o.Step.MaxHold && !r.health.IsStepCleared
 }

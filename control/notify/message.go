@@ -50,6 +50,8 @@ type Message struct {
 	IsRollback bool `json:"rollback,omitempty"`
 	// HasNewCodeTraffic means that an abort is blocked while the new code still gets requests.
 	HasNewCodeTraffic bool `json:"newCodeHasTraffic,omitempty"`
+	// IsHarm means that users fare worse than before the release, and that the release continues.
+	IsHarm bool `json:"harm,omitempty"`
 	// IsUnstored means that the runner goes back, but Nacos has not stored that yet.
 	IsUnstored bool `json:"unstored,omitempty"`
 }

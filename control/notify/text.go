@@ -19,6 +19,8 @@ const (
 
 func (w *wording) headline(m Message) string {
 	switch {
+	case m.IsHarm:
+		return w.harm
 	case m.IsRollback && w.rollbackHeadlines[m.Event] != "":
 		return w.rollbackHeadlines[m.Event]
 	case m.Status == statusAborting && m.Event == plan.StepFailed:

@@ -16,6 +16,7 @@ type wording struct {
 	headlines, rollbackHeadlines                    map[plan.Event]string
 	otherHeadline, failedAbort, waitsInBlockedAbort string
 	hasNewCodeTraffic, lastChanceToAbort            string
+	harm                                            string // the headline for [Message.IsHarm]
 	emergencyURL                                    string
 
 	words map[string]string // translations of labels and statuses
@@ -50,6 +51,7 @@ var english = &wording{
 		plan.Finished:    "was rolled back: all traffic is on the old code",
 	},
 	otherHeadline:       "has changed",
+	harm:                "continues, but users fare worse than before it",
 	failedAbort:         "cannot complete its abort",
 	waitsInBlockedAbort: "waits for an operator: its abort is blocked",
 	hasNewCodeTraffic:   "The new code still gets requests.",
@@ -81,6 +83,7 @@ var chinese = &wording{
 		plan.Finished:    "已回滚，流量全部在旧版本",
 	},
 	otherHeadline:       "状态有变化",
+	harm:                "仍在继续，但用户请求比发布前更差",
 	failedAbort:         "中止受阻",
 	waitsInBlockedAbort: "中止受阻，等待人工处理",
 	hasNewCodeTraffic:   "尚未止血：新版本仍在接收请求。",

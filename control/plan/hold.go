@@ -34,6 +34,7 @@ func (p *Plan) addFullLoadHold() {
 }
 
 func (p *Plan) validateHoldTimes(v *validationErrors) {
+	v.require(p.Verify.FinalHold == 0 || slices.ContainsFunc(newCodePhases(), p.phaseHasHealthGate), "verify.finalHold", "needs the health gate; enable the gate, or remove the field")
 	for _, h := range []struct {
 		field         string
 		phase         Phase

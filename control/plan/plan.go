@@ -64,8 +64,8 @@ type Ramp struct {
 	// shares of second. The last share of a series is implied: 0, 100 and 50.
 	Steps Percents `yaml:"steps,omitempty" json:"steps,omitempty"`
 	// StartRate, if it is above 0, is the number of requests a second that the new code gets first. Its share then
-	// grows fourfold after each hold, up to the first of Steps. It needs a gate with [Health], and applies to the
-	// ramp only.
+	// grows fourfold after each hold, up to the first of Steps. With "doubling", steps with fewer requests are
+	// skipped. It needs a gate with [Health], and applies to the ramp only.
 	StartRate float64 `yaml:"startRate,omitempty" json:"startRate,omitempty"`
 	// Hold is the minimum time between a step and the next one.
 	// In a file, "auto" means [AutoHold] with a MaxHold of [AutoMaxHold].
@@ -86,6 +86,9 @@ type Verify struct {
 	Hold time.Duration `yaml:"hold,omitempty" json:"hold,omitempty" input:"auto"`
 	// MaxHold is like [Ramp.MaxHold].
 	MaxHold time.Duration `yaml:"maxHold,omitempty" json:"maxHold,omitempty"`
+	// FinalHold lengthens the last watch: the time in which both colours serve with the new code before the
+	// release ends. It needs a gate with [Health].
+	FinalHold time.Duration `yaml:"finalHold,omitempty" json:"finalHold,omitempty"`
 }
 
 // Waits contains the time limits of a release. They correspond to the options of package store with

@@ -62,7 +62,7 @@ func (r *Runner) prepareRelease(ctx context.Context, text, stage string) (b pend
 		return b, fmt.Errorf("channel %s: release %s has already ended (%s): choose a new release name", p.Channel, p.Release, b.previousRelease.State.Status)
 	}
 	b.record = &Record{Channel: p.Channel, Plan: text, Stage: stage, plan: p, machine: New(p)}
-	b.record.State = b.record.machine.Begin()
+	b.record.State, b.record.watch.WatchesAllSteps = b.record.machine.Begin(), true
 	b.record.Code = b.record.machine.Code(b.record.State)
 	return b, r.checkMayExecute(b.record)
 }

@@ -1,8 +1,7 @@
 package run
 
 import (
-	"slices"
-
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -124,6 +123,9 @@ func (r *Record) next(in Input) (State, sdk.PerColor[ColorCode], error) {
 	if s.Back && !r.State.Back && !r.Code.Of(r.First().Other()).isOld() {
 		s = r.machine.redeployBoth(r.First(), s.Why)
 	}
+	if in == Retry && r.Step().Phase == plan.Balancing && r.hasRejectedSecondColor() {
+		s = r.machine.deployAgain(plan.Redeploying)
+	}
 	for s.Status == Running && r.skipsStep(r.machine.Step(s)) {
 		s.At++
 	}
@@ -131,8 +133,11 @@ func (r *Record) next(in Input) (State, sdk.PerColor[ColorCode], error) {
 }
 
 // IsWaived reports whether the present step must not depend on a colour of a service: its code is on
-// its way out, or was down before.
+// its way out, was down before, or may have broken down under the load of the first drain.
 func (r *Record) IsWaived(service string, color sdk.Color) bool {
+	if r.watch.Hold.Purpose == response.Restoring && color != r.First() {
+		return true
+	}
 	code := r.Code.Of(color)
 	return code.IsRejected || r.State.IsRollback() && !code.isOld() || r.staysDown(service, code.Runs)
 }
@@ -140,10 +145,7 @@ func (r *Record) IsWaived(service string, color sdk.Color) bool {
 // course returns the direction of the release, the judged colour and the waived services, for the rules.
 func (r *Record) course() store.Course {
 	now := *r
-	c := store.Course{Back: r.State.Back || r.State.IsRollback(), IgnoresMissing: r.State.IsRollback(), IsWaived: now.IsWaived}
-	if slices.ContainsFunc(r.Step().During, func(i int) bool { return !r.isOverridden(r.plan.Gates[i].Name) }) {
-		c.Trial = r.First()
-	}
+	c := store.Course{Back: r.State.Back || r.State.IsRollback(), IgnoresMissing: r.State.IsRollback(), IsWaived: now.IsWaived, Trial: r.colorOnTrial()}
 	if phase := r.Step().Phase; phase == plan.Ramping || phase == plan.Verifying {
 		c.Ramps = r.plan.Ramps
 	}

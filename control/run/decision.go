@@ -6,13 +6,14 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // storeResult stores the input with which the present state has ended. It waits for the backend without
 // a limit. It returns nil if another process has changed the release first.
 func (r *Runner) storeResult(ctx context.Context, rec *Record, health *healthWatcher, in Input, why string) error {
-	if in == GateBad {
+	if in == GateBad || health.state.Hold.Reason != "" {
 		ctx = r.announceDelays(ctx, rec, why)
 	}
 	r.recordLaterOutages(ctx, rec)
@@ -22,7 +23,7 @@ func (r *Runner) storeResult(ctx context.Context, rec *Record, health *healthWat
 	switch {
 	case in == GateBad:
 		return r.storeFailedGate(ctx, rec, change)
-	case rec.State.Status == Running || rec.State.Status == Holding:
+	case in == Shift || rec.State.Status == Running || rec.State.Status == Holding:
 		return r.storeUnderWatch(ctx, rec, health, change)
 	}
 	err := rec.applyChange(ctx, r.store, change)
@@ -48,13 +49,15 @@ func (r *Runner) storeUnderWatch(ctx context.Context, rec *Record, health *healt
 	if err == nil || attempt.Err() == nil || errors.Is(err, sdk.ErrPermanent) {
 		return ignoreConflict(err)
 	}
-	in, why, err := r.runUntilReleaseChanges(ctx, rec, "", health.withHealthChecks(func(ctx context.Context, rec *Record) error {
-		return new(*rec).applyChange(ctx, r.store, change) // the gates read rec
-	}))
+	in, why, err := r.runUntilReleaseChanges(ctx, rec, "", func(ctx context.Context, _ *Record) error {
+		return health.watchDuring(ctx, response.Working, func(ctx context.Context, rec *Record) error {
+			return new(*rec).applyChange(ctx, r.store, change) // the gates read rec
+		})
+	})
 	switch in {
 	case "":
 		return err
-	case GateBad:
+	case GateBad, Shift:
 		return r.storeResult(ctx, rec, health, in, why)
 	}
 	return ignoreConflict(rec.applyChange(ctx, r.store, health.addVerdict(Change{Input: in, By: r.author, Why: why})))
@@ -82,6 +85,6 @@ func (r *Runner) storeFailedGate(ctx context.Context, rec *Record, change Change
 func (r *Record) hasOnlyProgressedSince(earlier *Record) bool {
 	next, _, err := r.next(GateBad)
 	return err == nil && next.Status == Aborting && !slices.ContainsFunc(r.Log, func(c Change) bool {
-		return c.Revision > earlier.Revision && !slices.Contains([]Input{Done, Elapsed, Pause, Resume}, c.Input)
+		return c.Revision > earlier.Revision && !slices.Contains([]Input{Done, Elapsed, Shift, Pause, Resume}, c.Input)
 	})
 }

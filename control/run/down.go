@@ -21,8 +21,12 @@ func (r *Record) isFix() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(r.Facts.Down)), r.deploysService)
 }
 
-// skipsStep reports whether the step would only keep users on code that serves nothing.
+// skipsStep reports whether the step would only keep users on code that serves nothing, or would give the
+// new code too few requests.
 func (r *Record) skipsStep(step plan.Step) bool {
+	if r.watch.RampPace(r.plan).Skips(step) {
+		return true
+	}
 	return step.Kind == plan.Share && (step.Phase == plan.Draining && r.isFix() || step.Phase == plan.Ramping && r.Facts.SkipsRamp)
 }
 

@@ -1,32 +1,12 @@
 package run
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
 )
-
-// errNeedsDecision is wrapped by the error that interrupts a step for an operator's decision.
-var errNeedsDecision = errors.New("the health gate needs a decision")
-
-// maxAskedFindings limits the findings of one question. Further ones cause another question.
-const maxAskedFindings = 50
-
-// askOperator returns the error that makes the release wait for a decision on the findings of a verdict.
-func (w *healthWatcher) askOperator(reason string, h *gate.Health) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.asked = nil
-	for _, f := range h.Findings {
-		if !slices.Contains(w.asked, f.Name) && len(w.asked) < maxAskedFindings {
-			w.asked = append(w.asked, f.Name)
-		}
-	}
-	return fmt.Errorf("%w: %s: %s; promote accepts %q", errNeedsDecision, reason, h.Findings[0], w.asked)
-}
 
 // askOrAccept returns the state after a question of the gate health, or after an operator has accepted it.
 func askOrAccept(s State, in Input, refuse refuseFunc) (State, error) {
@@ -41,21 +21,20 @@ func askOrAccept(s State, in Input, refuse refuseFunc) (State, error) {
 	return s, nil
 }
 
-// acceptedFindings returns the names of the findings that operators have accepted for the code that is
-// deployed now.
-func (r *Record) acceptedFindings() (names []string) {
-	asked := ""
+// questionsInLog returns the findings of the open question, and those that operators have accepted for the code
+// that is deployed now. Version 0.3.0 keeps them only there.
+func (r *Record) questionsInLog() (s response.State) {
 	for _, c := range r.Log {
 		switch {
 		case c.Status == Aborted:
-			names, asked = nil, ""
+			s = s.AfterAbort()
 		case c.Input == inputAsk:
-			asked = c.Asked
-		case c.Input == Continue && asked != "":
-			names, asked = append(names, strings.Split(asked, "\n")...), ""
+			s.Asked = strings.Split(c.Asked, "\n")
+		case c.Input == Continue:
+			s = s.AfterAcceptance()
 		}
 	}
-	return names
+	return s
 }
 
 // IsReasonAVerdict reports whether [State.Why] is a verdict of the gate health.

@@ -17,6 +17,10 @@ import (
 // startShopTraffic sends 20 requests a second from the gateway through order to payment, until the test ends.
 // fails decides whether payment fails a request.
 func (w *testCluster) startShopTraffic(fails func(version string, r *rand.Rand) bool) {
+	w.startTrafficByProcess(func(id sdk.Identity, r *rand.Rand) bool { return fails(id.Version, r) })
+}
+
+func (w *testCluster) startTrafficByProcess(fails func(sdk.Identity, *rand.Rand) bool) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var done sync.WaitGroup
 	w.t.Cleanup(func() { cancel(); done.Wait() })
@@ -38,7 +42,7 @@ func (w *testCluster) startShopTraffic(fails func(version string, r *rand.Rand) 
 			hasFailed = serve("payment/"+d.Color.String(), trail.Text())
 		default:
 			trail.SetOperation("", "Charge")
-			hasFailed = fails(id.Version, r)
+			hasFailed = fails(id, r)
 		}
 		if hasFailed {
 			trail.Fail()
@@ -180,7 +184,7 @@ func TestAutoHoldEndsAfterEnoughRequests(t *testing.T) {
 					w.startShopTraffic(failNewCodeAtRate(0))
 				}
 				rec, _ := runUntilStatus(t, w, healthPlan+"ramp: {steps: ["+tt.share+"], hold: auto}\n", Aborted)
-				held := SumTimes(rec.Times()).Hold - time.Minute // at the full load
+				held := rec.Times()[4].Hold // of the step of the ramp
 				if rec.State.Status != Completed || held < tt.least || held > tt.most || !strings.HasPrefix(rec.LastVerdict(), tt.verdictPrefix) {
 					t.Errorf("%s after holds of %v: %s; want %v to %v: %s", rec.State.Status, held, rec.LastVerdict(), tt.least, tt.most, tt.verdictPrefix)
 				}

@@ -3,6 +3,7 @@ package run
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
 )
@@ -64,6 +65,7 @@ const (
 	Fail              Input = "fail"     // the step or the abort could not be done
 	Elapsed           Input = "elapsed"  // the step's hold time is over and its gates have passed
 	GateBad           Input = "gate-bad" // a gate has failed
+	Shift             Input = "shift"    // the runner begins or ends a share that is no step of the plan
 	inputAsk          Input = "ask"      // the gate health needs the decision of an operator
 	inputAbortTooLate Input = "too-late" // the deployment has replaced the old code before the abort could end it
 )
@@ -197,7 +199,7 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		return m.abort(s, in, refuse)
 	case GiveUp:
 		return m.giveUp(s, refuse)
-	case Override:
+	case Override, Shift:
 		switch s.Status {
 		case Running, Holding, Waiting, Paused, Failed:
 			return s, nil
@@ -257,13 +259,14 @@ func (m *Machine) retry(s State, refuse refuseFunc) (State, error) {
 		s.Status, s.Why = Running, ""
 		return s, nil
 	case Aborted:
-		for i, step := range m.steps {
-			if step.Phase == plan.Deploying {
-				return State{Status: Running, At: i, Deployed: true}, nil
-			}
-		}
+		return m.deployAgain(plan.Deploying), nil
 	}
 	return refuse("the release is %s", s.Status)
+}
+
+// deployAgain returns the first state of a deployment.
+func (m *Machine) deployAgain(phase plan.Phase) State {
+	return State{Status: Running, At: slices.IndexFunc(m.steps, func(s plan.Step) bool { return s.Phase == phase }), Deployed: true}
 }
 
 // abort accepts an abort until the second colour has the new code, and on the way back. While that
@@ -287,7 +290,7 @@ func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
 	case step.Phase == plan.Returning && step.Kind == plan.Finish:
 		return refuse("both colours have the old code")
 	case in == GateBad && (step.Phase == plan.Redeploying || step.Phase == plan.Balancing):
-		s.Status = Failed
+		s.Status, s.IsAsking = Failed, false
 		return s, nil
 	case step.Phase == plan.Balancing:
 		return refuse("%s has the new code too", m.plan.First.Other())

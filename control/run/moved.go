@@ -44,7 +44,7 @@ func (r *Record) checkExpectedRevision(at int64, in Input) error {
 		}
 	}
 	byItself := len(since) > 0 && !slices.ContainsFunc(since, func(c Change) bool {
-		return c.Input != Done && c.Input != Elapsed && c.Input != Fail
+		return c.Input != Done && c.Input != Elapsed && c.Input != Fail && c.Input != Shift
 	})
 	if byItself && (in == Pause || in == Abort || in == Rollback) { // they still mean the same one step later, and must not come too late
 		return nil

@@ -89,6 +89,9 @@ func (n *notifier) notifyChanges(rec *Record) {
 		for _, m := range newNotifications(rec, c, next) {
 			m.Next, m.Commands = advice, strings.Join(inputs, " ")
 			m.Health, m.IsLastChanceToAbort = lastVerdict(rec.Log[:i+1]), c.IsLastChanceToAbort
+			if i == len(rec.Log)-1 {
+				m.Health = rec.LastVerdict()
+			}
 			m.DeadLetters = rec.DeadLetterText()
 			m.Text += verdictText(m)
 			n.sender.Send(m)
@@ -155,6 +158,10 @@ func verdictText(m notify.Message) (text string) {
 func eventsForChange(c Change) []plan.Event {
 	var all []plan.Event
 	switch c.Input {
+	case Shift:
+		return nil
+	case inputHarm:
+		return []plan.Event{plan.NeedsPerson}
 	case inputBegin:
 		all = append(all, plan.Begun)
 	case Done:

@@ -42,6 +42,9 @@ func (r *Record) Gates() (names []string) {
 			names = append(names, name)
 		}
 	}
+	if phase := r.watchPhase(); phase.CanStop() && len(step.During) == 0 && r.watch.Traffic > 0 {
+		names = append(names, r.healthGate().Name)
+	}
 	return names
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/catalog"
@@ -57,6 +58,7 @@ type Record struct {
 	// BeginsWith replaces the first colour of the plan if the other one was down; otherwise it is neutral.
 	BeginsWith sdk.Color `yaml:"beginsWith,omitempty" json:"beginsWith,omitzero"`
 
+	watch      response.State
 	failure    error // of the last work on the state, until the next change
 	storedText string
 	plan       *plan.Plan
@@ -91,6 +93,8 @@ type Change struct {
 	// Cause classifies a [Fail] for programs. It is the result of the error's method FailureCause() string,
 	// or "step". It is "" in records of earlier versions.
 	Cause string `yaml:"cause,omitempty" json:"cause,omitempty"`
+
+	watch *response.State // replaces that of the record; nil in the log
 }
 
 // String returns the change as one line of text.
@@ -194,7 +198,8 @@ func parseRecord(channel, text string) (*Record, error) {
 		return nil, fmt.Errorf("release of %s: %w", channel, err)
 	}
 	r := &stored.Record
-	r.Plan, r.storedText = cmp.Or(stored.WrittenPlan, r.Plan), text
+	r.Plan, r.storedText = cmp.Or(stored.CompletePlan, stored.WrittenPlan, r.Plan), text
+	r.watch = *cmp.Or(stored.Watch, new(r.questionsInLog()))
 	p, err := plan.ParseStage(r.Plan, r.Stage)
 	if err != nil {
 		return nil, fmt.Errorf("release of %s: its plan: %w", channel, err)
@@ -266,6 +271,8 @@ func (r *Record) render() (string, error) {
 			r.Log = r.Log[len(r.Log)/4+1:]
 		case r.Facts.Before != nil || r.Facts.After != nil || r.Facts.Drains != nil:
 			r.Facts = Facts{Down: r.Facts.Down, Config: r.Facts.Config}
+		case r.watch.Baseline != nil || r.watch.Excused != nil:
+			r.watch.Baseline, r.watch.Excused = nil, nil
 		default:
 			return text, err
 		}
@@ -274,8 +281,11 @@ func (r *Record) render() (string, error) {
 
 // applyChange applies the input of a change to the state, completes the change and writes the record.
 func (r *Record) applyChange(ctx context.Context, s *store.Store, c Change) error {
-	in := c.Input
-	next, code, err := r.next(in)
+	in, changed := c.Input, *r
+	if c.watch != nil {
+		changed.watch, c.watch = *c.watch, nil
+	}
+	next, code, err := changed.next(in)
 	if err != nil {
 		return fmt.Errorf("release of %s: %w", r.Channel, err)
 	}
@@ -288,18 +298,20 @@ func (r *Record) applyChange(ctx context.Context, s *store.Store, c Change) erro
 	if err != nil {
 		return err
 	}
-	changed := *r
 	if next.At != r.State.At || next.Back != r.State.Back || in == Rollback || next.Status == Aborting {
 		changed.Overrides = nil
 	}
 	changed.State, changed.Code, changed.rollbackState = next, code, nil
 	changed.Revision = max(r.Revision, doc.Release.Fence) + 1
-	if in != Elapsed && in != Fail && in != Override {
+	if in != Elapsed && in != Fail && in != Override && in != Shift {
 		changed.Base = doc.Revision
 	}
 	now := time.Now().UTC().Truncate(time.Millisecond)
-	if in != Override { // the hold time continues
+	if in != Override && in != Shift { // the hold time continues
 		changed.Since = now
+	}
+	if changed.updateWatch(r, in, now); next.Over() {
+		c.Health = changed.finalVerdict()
 	}
 	c.Revision, c.At, c.Step, c.Status = changed.Revision, now, r.Step().String(), next.Status
 	c.IsLastChanceToAbort = changed.IsLastChanceToAbort()

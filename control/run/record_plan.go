@@ -7,6 +7,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -16,35 +17,45 @@ import (
 type storedRecord struct {
 	Record `yaml:",inline"`
 
-	WrittenPlan string `yaml:"writtenPlan,omitempty"`
+	// WrittenPlan is the plan for version 0.3.0, and CompletePlan that for later ones. Each is "" if it would
+	// repeat the one before.
+	WrittenPlan  string          `yaml:"writtenPlan,omitempty"`
+	CompletePlan string          `yaml:"completePlan,omitempty"`
+	Watch        *response.State `yaml:"watch"` // nil: an earlier version has written the document
 }
 
 func (r *Record) toStored() *storedRecord {
-	s := &storedRecord{Record: *r}
-	if r.needsConfigSupport() {
-		s.Plan, s.WrittenPlan = r.placeholderPlan(), r.Plan
-		return s
+	s := &storedRecord{Record: *r, Watch: &r.watch}
+	if text, isShorter := withoutFields(s.Plan, fieldsAfter030); isShorter {
+		s.Plan, s.CompletePlan = text, s.Plan
 	}
-	var root yaml.Node
 	const maxCopiedBytes = 16 << 10 // a larger plan needs the space itself
-	if len(r.Plan) <= maxCopiedBytes && yaml.Unmarshal([]byte(r.Plan), &root) == nil && removeNewerFields(&root) {
-		if text, err := sdk.Render(&root); err == nil {
-			s.Plan, s.WrittenPlan = text, r.Plan
-		}
+	if r.needsConfigSupport() {
+		s.Plan, s.WrittenPlan = r.placeholderPlan(), s.Plan
+	} else if text, isShorter := withoutFields(s.Plan, fieldsAfter020); isShorter && len(s.Plan) <= maxCopiedBytes {
+		s.Plan, s.WrittenPlan = text, s.Plan
 	}
 	return s
 }
 
-// newerFields has the paths of the fields that version 0.2.0 does not know, and may ignore.
-var newerFields = [][]string{{"messages"}, {"jobs"}, {"ramp", "startRate"}, {"notify", "language"}}
+// The paths of the fields that the versions 0.2.0 and 0.3.0 do not know, and may ignore.
+var (
+	fieldsAfter020 = [][]string{{"messages"}, {"jobs"}, {"ramp", "startRate"}, {"notify", "language"}}
+	fieldsAfter030 = [][]string{{"verify", "finalHold"}}
+)
 
-// removeNewerFields removes [newerFields] from a plan and its stages, and reports whether it has found one.
-func removeNewerFields(root *yaml.Node) (found bool) {
-	for _, path := range newerFields {
-		found = removeField(root, path) || found
-		found = removeField(root, append([]string{"stages"}, path...)) || found
+// withoutFields removes fields from a plan and its stages, and reports whether it has found one.
+func withoutFields(text string, paths [][]string) (shorter string, found bool) {
+	var root yaml.Node
+	if !slices.ContainsFunc(paths, func(path []string) bool { return strings.Contains(text, path[len(path)-1]) }) || yaml.Unmarshal([]byte(text), &root) != nil {
+		return "", false
 	}
-	return found
+	for _, path := range paths {
+		found = removeField(&root, path) || found
+		found = removeField(&root, append([]string{"stages"}, path...)) || found
+	}
+	shorter, err := sdk.Render(&root)
+	return shorter, found && err == nil
 }
 
 // removeField removes the field at a path, and reports whether it has found one. It looks into each item of a list.

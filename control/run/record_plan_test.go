@@ -1,19 +1,14 @@
 package run
 
-import (
-	"testing"
-
-	"gopkg.in/yaml.v3"
-)
+import "testing"
 
 func TestOnlyNewerFieldsLeaveTheStoredPlan(t *testing.T) {
 	const written = "{note: jobs, jobs: {ramp: true}, replicas: {language: 2}, notify: [{url: a, language: zh}], stages: [{ramp: {startRate: 1, hold: 1s}}]}"
 	const want = "{note: jobs, replicas: {language: 2}, notify: [{url: a}], stages: [{ramp: {hold: 1s}}]}\n"
-	var root yaml.Node
-	if err := yaml.Unmarshal([]byte(written), &root); err != nil || !removeNewerFields(&root) || removeNewerFields(&root) {
-		t.Fatalf("got the error %v, or the first call has not removed all fields", err)
+	if got, isShorter := withoutFields(written, fieldsAfter020); !isShorter || got != want {
+		t.Errorf("got %s\nwant %s", got, want)
 	}
-	if got, err := yaml.Marshal(&root); err != nil || string(got) != want {
-		t.Errorf("got %s, %v\nwant %s", got, err, want)
+	if _, isShorter := withoutFields(want, fieldsAfter020); isShorter {
+		t.Error("the first call has not removed all fields")
 	}
 }

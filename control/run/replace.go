@@ -44,6 +44,7 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, erro
 		b.record.Replaces = &Replaced{Release: b.previousRelease.Release(), First: colorWithLowerStage(b.channelDoc.Channel, b.record.plan.First)}
 		b.record.State.Deployed = true // that colour may have the code of the replaced release
 		b.record.setPlan(b.record.plan)
+		b.record.watch.Baseline = b.previousRelease.watch.Baseline
 		b.record.inheritCode(b.previousRelease, b.channelDoc.Channel)
 	}
 	return r.storeNewRelease(ctx, b)

@@ -46,9 +46,7 @@ type Runner struct {
 	configNamespace  string // see [WithConfigFiles]
 	configFiles      map[string]string
 	claimCache       *localClaimCache
-	notifier         *notifier      // of the copy that runs a release
-	retests          retestSchedule // of that copy
-	fallbacks        int            // of that copy, for the deployed code
+	notifier         *notifier // of the copy that runs a release
 }
 
 // Option configures a [Runner].
@@ -164,7 +162,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 	seen := int64(0)
 	r.notifier = r.newNotifier(ctx)
 	defer r.notifier.close()
-	for {
+	for health := (*healthWatcher)(nil); ; {
 		next, err := loadRecord(ctx, r.store, channel, rec)
 		if err != nil {
 			return nil, err
@@ -179,7 +177,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 		if r.shouldStopRunning(rec) {
 			return rec, nil
 		}
-		health := r.newHealthWatcher(rec)
+		health = r.newHealthWatcher(rec, health)
 		in, why, err := r.executeCurrentState(ctx, rec, health)
 		if err != nil {
 			return rec, err
@@ -233,7 +231,7 @@ func (r *Runner) executeCurrentState(ctx context.Context, rec *Record, health *h
 		return r.runUntilReleaseChanges(ctx, rec, Done, r.abort)
 	case Running:
 		if rec.MayBegin(time.Now()) || r.hasStepBegun(ctx, rec) {
-			return r.runUntilReleaseChanges(ctx, rec, Done, health.withHealthChecks(health.withVerdicts(health.executeStep)))
+			return r.runUntilReleaseChanges(ctx, rec, Done, health.executeStep)
 		}
 	case Holding:
 		return r.runUntilReleaseChanges(ctx, rec, Elapsed, health.withHealthChecks(r.withProcessTracking(func(ctx context.Context, rec *Record) error {
@@ -266,7 +264,7 @@ func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then I
 		select {
 		case err := <-done:
 			rec.failure = err
-			switch {
+			switch i, isInterrupted := errors.AsType[*interruption](err); {
 			case ctx.Err() != nil:
 				return "", "", context.Cause(ctx)
 			case ended, errors.Is(err, store.ErrFenced):
@@ -275,8 +273,10 @@ func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then I
 				return "", "", sleep(ctx, r.pollInterval)
 			case errors.Is(err, ErrIllegal) && rec.State.Status == Aborting:
 				return inputAbortTooLate, err.Error(), nil
-			case errors.Is(err, errNeedsDecision):
-				return inputAsk, rec.withConfigNames(err.Error()), nil
+			case isInterrupted && i.input == Shift:
+				return Shift, i.why, nil
+			case isInterrupted:
+				return i.input, rec.withConfigNames(i.why), nil
 			case errors.Is(err, errConfigEdited):
 				return GateBad, err.Error(), nil
 			case err != nil:

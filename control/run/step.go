@@ -34,40 +34,72 @@ func (r *Runner) fencedStore(rec *Record) *store.Store {
 
 // executeStep executes the present step. It skips the parts of the step that are already done.
 func (r *Runner) executeStep(ctx context.Context, rec *Record) error {
-	return r.executeStepAfter(ctx, rec, func(context.Context, *sdk.Channel) error { return nil })
-}
-
-// executeStep also executes the start of a ramp, which needs verdicts.
-func (w *healthWatcher) executeStep(ctx context.Context, rec *Record) error {
-	return w.runner.executeStepAfter(ctx, rec, w.startRamp)
-}
-
-// executeStepAfter calls first between the checks of the step and its operation.
-func (r *Runner) executeStepAfter(ctx context.Context, rec *Record, first func(context.Context, *sdk.Channel) error) error {
-	s, step, channel := r.fencedStore(rec), rec.Step(), rec.Channel
-	doc, err := s.Document(ctx, channel)
-	if err != nil {
+	if err := r.checkStep(ctx, rec); err != nil {
 		return err
+	}
+	return r.operate(ctx, rec)
+}
+
+// loadUnchangedChannel returns the rules, or an error if an operator has changed them in the present state.
+func (r *Runner) loadUnchangedChannel(ctx context.Context, rec *Record) (*sdk.Channel, error) {
+	doc, err := r.fencedStore(rec).Document(ctx, rec.Channel)
+	if err != nil {
+		return nil, err
 	}
 	takesOver := rec.State.IsRollback() && !doc.Release.Back // an alert may act until the rules have the direction
 	if doc.Revision != rec.Base && doc.Release.ByHand && !takesOver {
-		return fmt.Errorf("%s changed the channel manually, to revision %d (%s)", doc.Publish.By, doc.Revision, doc.Publish.Note)
+		return nil, fmt.Errorf("%s changed the channel manually, to revision %d (%s)", doc.Publish.By, doc.Revision, doc.Publish.Note)
 	}
-	if err := r.prepareStep(ctx, rec); err != nil {
+	return doc.Channel, nil
+}
+
+// closesRejectedCode reports whether the present step drains code on which no step may depend.
+func (r *Record) closesRejectedCode() bool {
+	return r.Step().Kind == plan.Close && r.Code.Of(r.Step().Color).IsRejected
+}
+
+// checkStep blocks until the present step may begin.
+func (r *Runner) checkStep(ctx context.Context, rec *Record) error {
+	ch, err := r.loadUnchangedChannel(ctx, rec)
+	if err == nil {
+		err = r.prepareStep(ctx, rec)
+	}
+	if err == nil && !rec.closesRejectedCode() {
+		err = r.checkGatesBeforeStep(ctx, rec, ch)
+	}
+	if err != nil {
 		return err
 	}
-	if step.Kind == plan.Close && rec.Code.Of(step.Color).IsRejected {
+	return r.recordStepBegun(ctx, rec)
+}
+
+// operate executes the present step after its checks.
+func (r *Runner) operate(ctx context.Context, rec *Record) error {
+	ch, err := r.loadUnchangedChannel(ctx, rec)
+	if err != nil {
+		return err
+	}
+	step := rec.Step()
+	if rec.closesRejectedCode() {
 		step.Kind = plan.Withdraw
-	} else if err := r.checkGatesBeforeStep(ctx, rec, doc.Channel); err != nil {
-		return err
 	}
-	if err := r.recordStepBegun(ctx, rec); err != nil {
-		return err
+	if step.Phase == plan.Redeploying && rec.hasRejectedSecondColor() && ch.StageOf(step.Color) != sdk.Out { // its withdrawal has not ended
+		if _, err := r.fencedStore(rec).Abort(ctx, rec.Channel, step.Color, false); err != nil {
+			return err
+		}
+		return r.operate(ctx, rec)
 	}
-	if err := first(ctx, doc.Channel); err != nil {
-		return err
+	return r.runOperation(ctx, rec, step, ch)
+}
+
+// setShare publishes a share unless the rules have it, and waits until all processes follow.
+func setShare(ctx context.Context, s *store.Store, ch *sdk.Channel, share sdk.PerColor[int]) (err error) {
+	if ch.Share == share {
+		_, err = s.WaitConverged(ctx, ch.Name, 0)
+	} else {
+		_, err = s.Share(ctx, ch.Name, share)
 	}
-	return r.runOperation(ctx, rec, step, doc.Channel)
+	return err
 }
 
 // runOperation calls the operation of the store for a step.
@@ -84,11 +116,7 @@ func (r *Runner) runOperation(ctx context.Context, rec *Record, step plan.Step, 
 			err = r.awaitConfigMayBegin(ctx, rec)
 		}
 	case plan.Share:
-		if doc.Share == step.Share {
-			_, err = s.WaitConverged(ctx, channel, 0)
-		} else {
-			_, err = s.Share(ctx, channel, step.Share)
-		}
+		err = setShare(ctx, s, doc, step.Share)
 	case plan.Promote:
 		_, err = s.Promote(ctx, channel, step.Color)
 	case plan.Close:

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -37,9 +38,12 @@ func (r *Record) Times() (times []StepTime) {
 		case Waiting, Paused, Failed, Aborted:
 			t.People += took
 		default:
-			if isDeploymentStep(now.Step) {
+			switch {
+			case isDeploymentStep(now.Step):
 				t.Deployment += took
-			} else {
+			case now.Input == Shift, before.Input == Shift && strings.HasPrefix(now.Step, string(plan.Share)):
+				t.Hold += took
+			default:
 				t.Processes += took
 			}
 		}

@@ -19,6 +19,9 @@ import (
 // plan's replicas say. In other phases CheckAbort returns nil.
 func (r *Record) CheckAbort(st *store.Status) error {
 	second := r.First().Other()
+	if r.hasRejectedSecondColor() {
+		return fmt.Errorf("release of %s: %s: %w: %s has the new code too; \"bluegreen rollback %[1]s\" deploys the old code again", r.Channel, Abort, ErrIllegal, second)
+	}
 	if r.State.Over() || r.Step().Phase != plan.Redeploying || st.Channel.StageOf(second) != sdk.Out {
 		return nil
 	}

@@ -24,6 +24,6 @@ func (r *Runner) hasStepBegun(ctx context.Context, rec *Record) bool {
 // may have been paused, or may have failed and been repeated.
 func (r *Record) isStillInSameStep(revision int64) bool {
 	return !slices.ContainsFunc(r.Log, func(c Change) bool {
-		return c.Revision > revision && !slices.Contains([]Input{Pause, Resume, Fail, Retry, Override}, c.Input)
+		return c.Revision > revision && !slices.Contains([]Input{Pause, Resume, Fail, Retry, Override, Shift}, c.Input)
 	})
 }

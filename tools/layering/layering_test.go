@@ -119,8 +119,16 @@ var importRules = []importRule{
 	},
 	{
 		name: "retests know no other package of control", packages: []string{"/control/internal/retest"}, allowedDeps: []string{"/sdk"},
-		reason:           "the gate, the runner and the simulation share the schedule",
+		reason:           "the verdict and the response share them",
 		violatingExample: pkg{path: "/control/internal/retest", deps: []string{"/control/gate"}},
+	},
+	{
+		name: "the response and the baseline do no I/O", packages: []string{"/control/internal/response", "/control/internal/baseline"},
+		allowedDeps: []string{
+			"/sdk", "/control/plan", "/control/batch", "/control/internal/message", "/control/internal/baseline", "/control/internal/ramp", "/control/internal/retest",
+		},
+		reason:           "the runner, the preview and the simulations of the verdict share them",
+		violatingExample: pkg{path: "/control/internal/response", deps: []string{"/control/store"}},
 	},
 	{
 		name: "reporting and ramps know the fleet only", packages: []string{"/control/internal/reporting", "/control/internal/ramp"},

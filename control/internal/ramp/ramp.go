@@ -22,7 +22,7 @@ func Start(color sdk.Color, startRate, traffic float64, written sdk.PerColor[int
 		return nil
 	}
 	const closeEnough = 1.25
-	end := partOf(written, color) / closeEnough
+	end := PartOf(written, color) / closeEnough
 	for part := max(startRate/traffic, 1.0/maxWeight); part < end; part *= growth {
 		own := 1
 		if part > 0.05 { // whole weights are too coarse here
@@ -35,9 +35,10 @@ func Start(color sdk.Color, startRate, traffic float64, written sdk.PerColor[int
 
 // IsWellBelow reports whether one share gives the colour at most half as much as another.
 func IsWellBelow(color sdk.Color, share, other sdk.PerColor[int]) bool {
-	return 2*partOf(share, color) <= partOf(other, color)
+	return 2*PartOf(share, color) <= PartOf(other, color)
 }
 
-func partOf(share sdk.PerColor[int], color sdk.Color) float64 {
+// PartOf returns the part of the requests that a share gives the colour, from 0 to 1.
+func PartOf(share sdk.PerColor[int], color sdk.Color) float64 {
 	return float64(share.Of(color)) / float64(max(1, share.Blue+share.Green))
 }

@@ -42,7 +42,7 @@ func (noPodsError) FailureCause() string { return "no-pods" }
 func hasFailedForPods(rec *run.Record) bool {
 	for _, c := range slices.Backward(rec.Log) {
 		switch {
-		case c.Input == run.Override:
+		case c.Input == run.Override, c.Input == run.Shift:
 		case c.Cause == "": // records of earlier versions have only the text
 			return strings.Contains(c.Why, errNoPods.Error())
 		default:

@@ -34,6 +34,11 @@ func (l *stepLog) logChange(c run.Change) {
 	}
 	text := ""
 	switch c.Input {
+	case run.Shift:
+		if c.Why != "" {
+			fmt.Fprintf(l.out, "%s  %-26s %s\n", c.At.UTC().Format(time.TimeOnly), c.Step, c.Why)
+		}
+		return
 	case run.Done, run.Elapsed:
 		if c.Status == run.Holding {
 			return // the step ends after its hold time
@@ -44,7 +49,7 @@ func (l *stepLog) logChange(c run.Change) {
 	}
 	if c.Why != "" {
 		text += ": " + c.Why
-	} else if state := string(c.HealthState); c.Health != "" && (state != l.lastHealthState || exit.WaitsForOperator(c.Status) || c.Input == run.Elapsed) {
+	} else if state := string(c.HealthState); c.Health != "" && (state != l.lastHealthState || exit.WaitsForOperator(c.Status) || c.Input == run.Elapsed || state == "") {
 		text, l.lastHealthState = text+"; health: "+c.Health, state
 	}
 	if exit.WaitsForOperator(c.Status) {
@@ -62,11 +67,7 @@ func (l *stepLog) logChange(c run.Change) {
 
 // logGateVerdict writes a line when a gate begins to fail, does not respond, or passes again.
 func (l *stepLog) logGateVerdict(s run.GateResult) {
-	if s.Answer.ChangesShare {
-		fmt.Fprintf(l.out, "%s  %-26s %s\n", time.Now().UTC().Format(time.TimeOnly), s.Step, s.Answer.Text)
-		return
-	}
-	if h := s.Answer.Health; s.Answer.Verdict == gate.NoData && (h == nil || h.RetestPercent == 0) {
+	if s.Answer.Verdict == gate.NoData {
 		return // normal until there are enough requests
 	}
 	key := s.Step + " " + s.Gate

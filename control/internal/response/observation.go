@@ -1,0 +1,84 @@
+package response
+
+import (
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+)
+
+// Observation is all that a runner knows at one time, apart from the [State].
+type Observation struct {
+	Plan   *plan.Plan
+	Step   plan.Step
+	Phase  Phase
+	Moment Moment
+	// IsOverridden means that an operator has disabled the gate for this step.
+	IsOverridden bool
+	// Since is the time at which the present status of the release began.
+	Since time.Time
+	// Patience is how long something may look worse without proof; 0: five minutes.
+	Patience time.Duration
+
+	Share       Share
+	PublishedAt time.Time
+	// IsByHand means that an operator has published the present rules.
+	IsByHand bool
+	// HasHoldFailed means that the runner could not bring the share of [State.Hold] into force.
+	HasHoldFailed bool
+
+	// IsUnreadable means that reports are missing in Counts and Verdict.
+	IsUnreadable bool
+	Counts       baseline.Counts
+	// Verdict is nil while the colours are not compared.
+	Verdict *Verdict
+}
+
+// Moment says what the runner is doing.
+type Moment int
+
+// The moments.
+const (
+	Before  Moment = iota // it waits to begin the operation of the step
+	Working               // it checks gates, waits for a time window or executes the operation
+	After                 // it waits to end the step
+	Holding               // it holds the step, as the plan says
+	Waiting               // an operator must start the next step
+	Asking                // an operator must decide on findings
+	Halted                // the release is paused or has failed
+)
+
+// Verdict is the comparison of the colours. Most fields are those of gate.Health.
+type Verdict struct {
+	// Failure is the reason if the gate has failed.
+	Failure string
+	// IsPending means that the gate has not passed, although it may have no finding.
+	IsPending     bool
+	IsDifferent   bool
+	FailsPlainly  bool
+	IsStepCleared bool
+	RetestPercent int
+	ReportedUntil time.Time
+	// Names has the name of each finding, and Cause the figures of the first one.
+	Names []string
+	Cause string
+}
+
+// Action is what the runner does next.
+type Action struct {
+	Kind ActionKind
+	Text string // the reason
+}
+
+// ActionKind is the kind of an [Action].
+type ActionKind int
+
+// The kinds of actions. The last three interrupt the work of the runner.
+const (
+	Stay     ActionKind = iota // observe again
+	Proceed                    // the wait before or after the step is over
+	Tell                       // tell people the text, and observe again
+	Store                      // store the state with the text, and continue from there
+	Question                   // store the state, and wait for an operator
+	FailGate                   // store the state; the release aborts if the old code can serve, and stops otherwise
+)

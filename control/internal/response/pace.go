@@ -1,0 +1,149 @@
+package response
+
+import (
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+)
+
+// The added holds. None is longer than the holds of the plan's ramp.
+const (
+	// briefHold is the shortest time in which lasting harm can show.
+	briefHold = 15 * time.Second
+	// baselineHold covers two regular reports.
+	baselineHold = 25 * time.Second
+	// fullHold applies to the full load and to the last watch.
+	fullHold = 30 * time.Second
+)
+
+const (
+	// minTraffic is the number of requests a second below which a brief hold shows nothing.
+	minTraffic = 1
+	// secondStartRate is the number of requests a second with which the second colour begins.
+	secondStartRate = 4
+)
+
+// drainShares are the shares of the first colour in the load test, from 40 % to 0.
+var drainShares = plan.Percents{4000, 3000, 2000, 1000, 0}
+
+// Pace has the shares and holds that a runner adds to a plan. The preview uses it too.
+type Pace struct {
+	Plan *plan.Plan
+	// Traffic is the number of requests a second in the busiest service; 0: unknown.
+	Traffic float64
+	// WatchesAllSteps is [State.WatchesAllSteps].
+	WatchesAllSteps bool
+}
+
+// limit returns the length of an added hold, or 0 if the release has none.
+func (p Pace) limit(hold time.Duration) time.Duration {
+	longest := max(p.Plan.Ramp.Hold, p.Plan.Ramp.MaxHold)
+	switch {
+	case !p.WatchesAllSteps, p.Plan.Health() == nil, len(p.Plan.Ramp.Steps) == 0:
+		return 0
+	case longest < briefHold, p.Traffic < minTraffic:
+		return 0
+	}
+	return min(hold, longest)
+}
+
+// Before returns how long the previous share must have been in force when a step begins.
+func (p Pace) Before(step plan.Step) time.Duration {
+	switch {
+	case p.beginsDrain(step):
+		return p.limit(baselineHold)
+	case step.IsLastToAbort() && p.Plan.Verify.Hold == 0:
+		return p.limit(fullHold)
+	}
+	return 0
+}
+
+func (p Pace) beginsDrain(step plan.Step) bool {
+	own := p.Plan.Drain.Steps
+	return PhaseOf(step) == FirstDrain && (len(own) == 0 || step.Share == own[0].Split(p.Plan.First))
+}
+
+// After returns how long the release watches the result of a step, apart from the holds of the plan.
+func (p Pace) After(step plan.Step) time.Duration {
+	if !EndsBalance(step) {
+		return 0
+	}
+	return max(p.limit(fullHold), p.Plan.Verify.FinalHold)
+}
+
+// EndsBalance reports whether a step gives the second colour its half.
+func EndsBalance(step plan.Step) bool {
+	return PhaseOf(step) == SecondColor && step.Share.Blue == step.Share.Green
+}
+
+// Skips reports whether a step of the ramp "doubling" would give the new code fewer requests than its start rate.
+// The last step stays, so that the colours are compared.
+func (p Pace) Skips(step plan.Step) bool {
+	r := p.Plan.Ramp
+	if !p.WatchesAllSteps || PhaseOf(step) != Ramp || !slices.Equal(r.Steps, plan.Doubling()) {
+		return false
+	}
+	part := ramp.PartOf(step.Share, p.Plan.First)
+	return p.Traffic > 0 && part*p.Traffic < r.StartRate && part < r.Steps[len(r.Steps)-1].Part()
+}
+
+// FirstStep returns the first share of the ramp that is not skipped.
+func (p Pace) FirstStep() (share Share) {
+	for _, percent := range p.Plan.Ramp.Steps {
+		if share = percent.Split(p.Plan.First); !p.Skips(plan.Step{Phase: plan.Ramping, Kind: plan.Share, Share: share}) {
+			break
+		}
+	}
+	return share
+}
+
+// Approach returns the shares that lead up to a step. firstStep is [Pace.FirstStep] at the start of the ramp.
+func (p Pace) Approach(step plan.Step, firstStep Share) (shares []Share) {
+	switch phase := PhaseOf(step); {
+	case phase == Ramp && step.Share == firstStep:
+		return p.rampStart(firstStep)
+	case p.limit(briefHold) == 0:
+	case phase == FirstDrain && len(p.Plan.Drain.Steps) == 0:
+		for _, percent := range drainShares {
+			shares = append(shares, percent.Split(p.Plan.First))
+		}
+	case phase == SecondColor && len(p.Plan.Balance.Steps) == 0:
+		return p.secondStart()
+	}
+	return shares
+}
+
+// ApproachHold returns the least and the longest hold of each share of [Pace.Approach].
+func (p Pace) ApproachHold(step plan.Step) (least, longest time.Duration) {
+	switch {
+	case PhaseOf(step) != Ramp:
+		return briefHold, 0
+	case step.Hold+step.MaxHold == 0:
+		return plan.AutoHold, plan.AutoMaxHold
+	}
+	return step.Hold, step.MaxHold
+}
+
+func (p Pace) rampStart(firstStep Share) []Share {
+	first := p.Plan.First
+	shares := ramp.Start(first, p.Plan.Ramp.StartRate, p.Traffic, firstStep)
+	if firstStep == p.Plan.Ramp.Steps[0].Split(first) {
+		return shares
+	}
+	// Steps were skipped. A smaller share is needed only if the traffic has grown since.
+	return slices.DeleteFunc(shares, func(s Share) bool { return !ramp.IsWellBelow(first, s, firstStep) })
+}
+
+// secondStart returns shares that grow tenfold up to a quarter. The code is known, so only the hosts are tried.
+func (p Pace) secondStart() (shares []Share) {
+	const whole, quarter = 10_000, 2500
+	for percent := plan.Percent(min(max(1, whole*secondStartRate/p.Traffic), quarter)); percent <= quarter; percent *= 10 {
+		if percent > 100 {
+			percent -= percent % 100
+		}
+		shares = append(shares, percent.Split(p.Plan.First.Other()))
+	}
+	return shares
+}

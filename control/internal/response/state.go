@@ -1,0 +1,149 @@
+package response
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Share has the traffic weights of both colours.
+type Share = sdk.PerColor[int]
+
+// State is the memory of the response. A release stores it with each change. No function changes its slices.
+type State struct {
+	// WatchesAllSteps is false in a release of version 0.3.0, which has no baseline and no added holds.
+	WatchesAllSteps bool            `yaml:"allSteps,omitempty"`
+	Baseline        baseline.Sample `yaml:"baseline,flow,omitempty"`
+	// Excused has levels that the new code does not cause, or that an operator has accepted.
+	Excused baseline.Sample `yaml:"excused,flow,omitempty"`
+	Tally   baseline.Tally  `yaml:"tally,flow,omitempty"`
+	// Traffic is the last known number of requests a second in the busiest service. RampTraffic is its value
+	// before the ramp.
+	Traffic     float64 `yaml:"traffic,omitempty"`
+	RampTraffic float64 `yaml:"rampTraffic,omitempty"`
+	// Carried is the largest part of the load that the second colour has carried well in the first drain.
+	Carried float64 `yaml:"carried,omitempty"`
+	// RestoredAt is when that drain was last taken back. A new baseline has only later requests.
+	RestoredAt time.Time `yaml:"restoredAt,omitempty"`
+	// Harm says how users fare worse than in the baseline at present; "" if they do not.
+	Harm string `yaml:"harm,omitempty"`
+	// NotifiedIn is the last phase in which people were told of harm.
+	NotifiedIn Phase `yaml:"notifiedIn,omitempty"`
+
+	Approach Approach `yaml:"approach,flow,omitempty"`
+	Hold     Hold     `yaml:"hold,flow,omitempty"`
+	// StopReason stops the release as soon as it is neither paused nor failed.
+	StopReason string `yaml:"stop,omitempty"`
+	// Cover is the time up to which all processes must have reported before the share rises.
+	Cover    time.Time `yaml:"cover,omitempty"`
+	Attempts Attempts  `yaml:"attempts,flow,omitempty"`
+	// Asked and Accepted have the names of findings.
+	Asked    []string `yaml:"asked,flow,omitempty"`
+	Accepted []string `yaml:"accepted,flow,omitempty"`
+}
+
+// Approach is the series of added shares that leads up to the present step.
+type Approach struct {
+	HasBegun bool    `yaml:"begun,omitempty"`
+	Left     []Share `yaml:"left,omitempty"`
+	IsOver   bool    `yaml:"over,omitempty"`
+}
+
+// Hold is a share that is no step of the plan. The runner publishes it, and leaves the step until the hold ends.
+type Hold struct {
+	Purpose Purpose `yaml:"purpose,omitempty"` // "": there is no hold
+	Share   Share   `yaml:"share,omitempty"`
+	Before  Share   `yaml:"before,omitempty"` // the share that it has replaced
+	Reason  string  `yaml:"reason,omitempty"` // for the stop at its end
+}
+
+// Purpose is the reason for a [Hold].
+type Purpose string
+
+// The purposes. They are stored.
+const (
+	Approaching Purpose = "approach"
+	FallingBack Purpose = "fallback"
+	Retesting   Purpose = "retest"
+	Resuming    Purpose = "resume" // after a fallback or a retest
+	Restoring   Purpose = "restore"
+	Withdrawing Purpose = "withdraw"
+)
+
+// Attempts counts the fallbacks and retests of one deployment.
+type Attempts struct {
+	Fallbacks      int       `yaml:"fallbacks,omitempty"`
+	FailureRetests int       `yaml:"failureRetests,omitempty"`
+	FailuresEnd    time.Time `yaml:"failuresEnd,omitempty"` // of the last retest of each kind
+	SlownessEnd    time.Time `yaml:"slownessEnd,omitempty"`
+}
+
+// Pace returns the pace at the last known traffic.
+func (s State) Pace(p *plan.Plan) Pace { return Pace{p, s.Traffic, s.WatchesAllSteps} }
+
+// RampPace returns the pace that decides which steps the ramp skips. It does not change during the ramp.
+func (s State) RampPace(p *plan.Plan) Pace { return Pace{p, s.RampTraffic, s.WatchesAllSteps} }
+
+// WithMeasurementsOf returns a stored state with what a runner has measured since. The input of an operator stores
+// no measurements, and one of version 0.3.0 drops the whole state.
+func (s State) WithMeasurementsOf(known State) State {
+	if known.WatchesAllSteps && !s.WatchesAllSteps {
+		s.WatchesAllSteps, s.Excused, s.Traffic, s.RampTraffic = true, known.Excused, known.Traffic, known.RampTraffic
+	}
+	if len(s.Baseline) == 0 {
+		s.Baseline = known.Baseline
+	}
+	if known.Tally.Until > s.Tally.Until {
+		s.Tally = known.Tally
+	}
+	return s
+}
+
+// AfterStep returns the state in which the next step begins.
+func (s State) AfterStep() State {
+	s.Approach = Approach{}
+	return s
+}
+
+// AfterHold returns the state after a hold of the plan. The reports must cover it, except for its last seconds.
+func (s State) AfterHold(hold time.Duration, now time.Time) State {
+	const uncovered = 10 * time.Second
+	if cover := now.Add(-min(hold/2, uncovered)); hold > 0 && cover.After(s.Cover) {
+		s.Cover = cover
+	}
+	return s
+}
+
+// AfterAcceptance returns the state after an operator has accepted the findings of a question.
+func (s State) AfterAcceptance() State {
+	s.Accepted, s.Asked = slices.Concat(s.Accepted, s.Asked), nil
+	return s
+}
+
+// AfterRetry returns the state in which a failed step begins again.
+func (s State) AfterRetry() State {
+	if s.Hold.Purpose == Approaching || s.Hold.Reason != "" {
+		s.Hold = Hold{}
+	}
+	s.Approach, s.StopReason = Approach{}, ""
+	return s
+}
+
+// AfterAbort returns the state without all that concerns the deployed code.
+func (s State) AfterAbort() State {
+	return State{WatchesAllSteps: s.WatchesAllSteps, Baseline: s.Baseline, Tally: s.Tally, Traffic: s.Traffic}
+}
+
+// Summary returns the verdict with which a release ends, or "" if it has nothing to add to the last one.
+func (s State) Summary(verdict string) string {
+	tally := s.Tally.Text(s.Baseline)
+	if tally == "" {
+		return s.Harm
+	}
+	return strings.TrimPrefix(cmp.Or(s.Harm, verdict)+"; "+tally, "; ")
+}

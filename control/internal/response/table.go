@@ -1,0 +1,86 @@
+// Package response decides what a runner does about the health of a release. [Respond] is a pure function of the
+// stored [State], an [Observation] and the time, so a runner that takes over continues where the last one stopped.
+//
+// The shares and holds that it adds belong to the steps of the plan. The steps of a release therefore depend
+// neither on its traffic nor on the version of its runner.
+package response
+
+import "github.com/bluegreen-go/bluegreen/control/plan"
+
+// Phase is a part of a release with its own column in [Table].
+type Phase int
+
+// The phases, in their order.
+const (
+	Unwatched Phase = iota
+	FirstDrain
+	FirstDeployment
+	Ramp
+	FullLoad
+	SecondDeployment
+	SecondColor
+	LastWatch
+)
+
+// PhaseOf returns the phase of a step of [plan.Plan.Steps].
+func PhaseOf(step plan.Step) Phase {
+	switch {
+	case step.Kind == plan.Activate:
+		return Unwatched
+	case step.Kind == plan.Finish:
+		return LastWatch
+	case step.Kind == plan.Open && step.Phase == plan.Ramping:
+		return FirstDeployment
+	case step.Kind == plan.Open:
+		return SecondDeployment
+	}
+	return map[plan.Phase]Phase{
+		plan.Draining: FirstDrain, plan.Deploying: FirstDeployment, plan.Ramping: Ramp,
+		plan.Verifying: FullLoad, plan.Redeploying: SecondDeployment, plan.Balancing: SecondColor,
+	}[step.Phase]
+}
+
+// Finding is a result of the comparison with the other colour, or with the baseline.
+type Finding int
+
+// The findings. If there are several, the first one with a possible reaction decides.
+const (
+	Worse             Finding = iota // than the other colour, with proof
+	FailsPlainly                     // a tenth or more of the requests, without proof yet
+	WorseThanEarlier                 // than the old code was, which has no requests now
+	Different                        // the change may be intended, or the code may not be its cause
+	Suspect                          // something looks worse, without proof
+	WorseThanBaseline                // for longer than a burst
+)
+
+// Reaction is what a finding causes.
+type Reaction int
+
+// The reactions.
+const (
+	NoReaction Reaction = iota
+	Wait                // the share does not rise; an operator decides if that lasts
+	Notify              // tell people, and continue
+	Ask                 // an operator accepts the finding or goes back
+	FallBack            // the colour waits for its verdict with its first share
+	Retest              // the old code gets a share again
+	Restore             // the drained colour gets its half back, and the release stops
+	Withdraw            // the second colour is drained again, and the release stops
+	Stop                // the release stops, and offers a rollback
+	Abort
+)
+
+// Table says what each finding causes in each phase. The manual shows it. The baseline alone aborts nothing, and
+// no finding interrupts a deployment: its end brings the missing capacity back.
+var Table = map[Phase]map[Finding]Reaction{
+	FirstDrain:       {Suspect: Wait, WorseThanBaseline: Restore},
+	FirstDeployment:  {WorseThanBaseline: Notify},
+	Ramp:             {Worse: Abort, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, WorseThanBaseline: Notify},
+	FullLoad:         {Worse: Abort, WorseThanEarlier: Retest, Different: Ask, Suspect: Wait, WorseThanBaseline: Retest},
+	SecondDeployment: {WorseThanBaseline: Notify},
+	SecondColor:      {Worse: Withdraw, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, WorseThanBaseline: Notify},
+	LastWatch:        {Worse: Withdraw, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, WorseThanBaseline: Stop},
+}
+
+// CanStop reports whether a finding can keep a release from continuing in the phase.
+func (p Phase) CanStop() bool { return Table[p][Suspect] == Wait }
