@@ -45,7 +45,7 @@ type Forecast struct {
 	// and that deployments take no time.
 	AtLeast time.Duration `json:"atLeast"`
 	// Likely is AtLeast plus the maximum random delay for each document that makes processes write
-	// to the registry.
+	// to the registry, and the time that automatic holds need at the present traffic.
 	Likely    time.Duration `json:"likely"`
 	Documents int           `json:"documents"`
 	People    int           `json:"people"`             // how often the release waits for an operator
@@ -90,10 +90,12 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	e.Jitter = cmp.Or(p.Jitter, e.Jitter)
 	f := &Forecast{Documents: len(docs)}
 	for i, step := range p.Steps() {
-		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: minStepDuration(p, step), WaitsFor: WaitsFor(p, step)}
-		if step.Phase == plan.Ramping && step.Kind == plan.Share && f.Steps[i-1].Kind == plan.Open {
-			s.AtLeast += time.Duration(len(startShares(p, e))) * step.Hold
+		if paceOf(p, e).Skips(step) {
+			f.Steps, f.Documents = append(f.Steps, Foreseen{Step: step, From: f.AtLeast, WaitsFor: "skipped: fewer requests than startRate"}), f.Documents-1
+			continue
 		}
+		least, likely := forecastHolds(p, e, step)
+		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: minStepDuration(p, step) + least, WaitsFor: WaitsFor(p, step)}
 		before := ch
 		for j := range docs {
 			if docs[j].At == i {
@@ -107,7 +109,7 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 			}
 		}
 		f.AtLeast += s.AtLeast
-		f.Likely += s.AtLeast + time.Duration(s.Writes)*e.Jitter
+		f.Likely += s.AtLeast - least + likely + time.Duration(s.Writes)*e.Jitter
 		if step.Manual {
 			f.People++
 		}
@@ -173,15 +175,15 @@ func WaitsForMessage(p *plan.Plan, s plan.Step) message.Message {
 	return textUntilConverged.New()
 }
 
-// minStepDuration returns the duration of a step if all processes follow at once and all callers report.
+// minStepDuration returns the duration of a step without its holds, if all processes follow at once and all callers report.
 func minStepDuration(p *plan.Plan, s plan.Step) time.Duration {
 	switch s.Kind {
 	case plan.Close:
-		return p.Waits.Linger + drainCheckInterval(p) + p.Waits.Quiet + s.Hold
+		return p.Waits.Linger + drainCheckInterval(p) + p.Waits.Quiet
 	case plan.DeployTo:
-		return p.Deploy.Warm + s.Hold
+		return p.Deploy.Warm
 	}
-	return s.Hold
+	return 0
 }
 
 // causesRegistryWrites reports whether a document makes processes write to the registry.

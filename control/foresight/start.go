@@ -1,10 +1,6 @@
 package foresight
 
 import (
-	"maps"
-	"slices"
-
-	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -12,10 +8,11 @@ import (
 
 // startShares returns the shares before the first written step of the ramp, at the reported traffic.
 func startShares(p *plan.Plan, e Estate) []sdk.PerColor[int] {
-	if len(p.Ramp.Steps) == 0 || len(e.Traffic) == 0 {
+	if len(p.Ramp.Steps) == 0 {
 		return nil
 	}
-	return ramp.Start(p.First, p.Ramp.StartRate, slices.Max(slices.Collect(maps.Values(e.Traffic))), p.Ramp.Steps[0].Split(p.First))
+	pace := paceOf(p, e)
+	return pace.Approach(plan.Step{Phase: plan.Ramping, Kind: plan.Share, Share: pace.FirstStep()}, pace.FirstStep())
 }
 
 // startRisks says where the smallest share of the ramp does not hold.

@@ -1,0 +1,27 @@
+package stories
+
+import (
+	"math"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+)
+
+func TestForecastIsWithinAQuarterOfTheRelease(t *testing.T) {
+	s := parse(t, "services=1 processes=1 rate=40 ramp=production")
+	s.Unattended = true
+	r := tell(t, s, 1)
+	p, err := plan.Parse(r.Record.Plan)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, err := foresight.Look(p, foresight.Estate{Traffic: map[string]float64{"order": s.Rate}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	took := r.Moments["completed"]
+	if t.Logf("the forecast is %s, and the release took %s", f.Likely, took); math.Abs(f.Likely.Seconds()/took.Seconds()-1) > 0.25 {
+		t.Error("want a difference of at most a quarter")
+	}
+}
