@@ -32,6 +32,8 @@ type Board struct {
 	Measured *sdk.PerColor[int64] `json:"measured,omitempty"`
 	// Health compares the new code with the old. It is nil while the colours are not compared.
 	Health *gate.Health `json:"health,omitempty"`
+	// Harm is the result of [run.Record.Harm].
+	Harm string `json:"harm,omitempty"`
 
 	noRunnerMessage, waitMessage message.Message // Unattended and WaitsFor with their codes
 }
@@ -41,12 +43,14 @@ func (b *Board) Messages() (unattended, waitsFor message.Message) {
 	return b.noRunnerMessage.OrText(b.Unattended), b.waitMessage.OrText(b.WaitsFor)
 }
 
-// Verdict returns the text of Health. While the colours are not compared, it returns the last verdict
-// of the release, or "".
+// Verdict returns the text of Health. While the colours are not compared, it returns Harm, the last
+// verdict of the release, or "".
 func (b *Board) Verdict() string {
 	switch {
 	case b.Health != nil:
 		return b.Health.String()
+	case b.Harm != "":
+		return b.Harm
 	case b.Release != nil && (!b.Release.State.Over() || !b.Channel.IsActive()):
 		return b.Release.LastVerdict()
 	}
@@ -113,6 +117,7 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 	if rate := gate.Drawn(b.Channel, reports); rate.Blue+rate.Green > 0 {
 		b.Measured = &sdk.PerColor[int64]{Blue: int64(math.Round(60 * rate.Blue)), Green: int64(math.Round(60 * rate.Green))}
 	}
+	b.Harm = b.Release.Harm(b.Channel, reports, time.Now())
 	if t, ok := b.Release.Trial(b.Channel, reports, time.Now()); ok {
 		b.Health = w.monitor.Judge(ctx, t, unreadable, w.store.Load)
 	}

@@ -18,6 +18,7 @@ import (
 type findings struct {
 	state   *session.State // nil: Nacos could not be read, or has lost the release
 	health  *gate.Health
+	harm    string // see run.Record.Harm
 	invalid []error
 	// warnings are blockers that need attention. waits are blockers that usually end by themselves.
 	warnings, waits []string
@@ -121,7 +122,7 @@ func (p *pass) observe(ctx context.Context) {
 		p.warn(fmt.Errorf("cannot read the release in Nacos: %w", err))
 		return
 	}
-	p.health = board.Health
+	p.health, p.harm = board.Health, board.Harm
 	for _, blocker := range board.Holds {
 		p.waits = append(p.waits, blocker.String())
 	}

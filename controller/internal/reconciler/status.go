@@ -151,7 +151,9 @@ func (f *findings) fillRelease(s *v1alpha1.ChannelStatus) {
 		share := release.TrafficOf(ch)
 		s.Share = fmt.Sprintf("blue=%s%% green=%s%%", share.Blue, release.Whole-share.Blue)
 	}
-	if f.health != nil {
+	if f.harm != "" {
+		s.Verdict = shorten(f.harm)
+	} else if f.health != nil {
 		s.Verdict = shorten(f.health.String())
 	}
 }

@@ -1,12 +1,14 @@
 package render
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -15,6 +17,7 @@ import (
 type compareView struct {
 	Channel, Service  string
 	HasData           bool
+	HasBaseline       bool
 	HealthState       gate.State // of the service
 	Verdict           string
 	SampleSize        string
@@ -68,7 +71,7 @@ func (v *Views) addLoads(out *compareView, c *state.Channel, row int, a timeAxis
 	if c.Board != nil {
 		h = c.Board.Health
 	}
-	out.SampleSize = v.Text("compare.past")
+	out.SampleSize, out.HasBaseline = v.Text("compare.past"), baselineOf(c, row).RequestRate > 0
 	if is := last.Rows[row]; c.Doc.IsActive() {
 		perMinute := func(f state.Load) string { return formatCount(state.ZeroIfNaN(f.RequestRate) * time.Minute.Seconds()) }
 		out.SampleSize = v.Text("compare.sample", perMinute(is.Blue), perMinute(is.Green))
@@ -133,8 +136,12 @@ func (v *Views) newLoadChart(c *state.Channel, m metric, row int, a timeAxis) (o
 			}
 		}
 	}
-	top = roundUpScale(top)
+	usual := m.value(baselineOf(c, row))
+	top = roundUpScale(max(top, state.ZeroIfNaN(usual)))
 	out = newChart(m.name, top, m.format)
+	if !math.IsNaN(usual) {
+		out.Curves = append(out.Curves, chartCurve{"baseline", fmt.Sprintf("M%d %dH%d", chartLeft, chartY(usual/top), chartRight)})
+	}
 	for _, color := range sdk.Colors {
 		path := a.curvePath(len(c.Loads), top, func(i int) (time.Time, float64) {
 			return c.Loads[i].Time, m.value(c.Loads[i].Rows[row].Of(color))
@@ -144,6 +151,23 @@ func (v *Views) newLoadChart(c *state.Channel, m metric, row int, a timeAxis) (o
 	out.LatestValues = m.formatBothColors(c.Loads[len(c.Loads)-1].Rows[row])
 	out.Label = v.Text("compare.label", v.Text("compare.of."+m.name), out.LatestValues.Blue, out.LatestValues.Green)
 	return out, hasValues
+}
+
+// baselineOf returns the load of a row before the first drain. Its rate is that of one colour.
+func baselineOf(c *state.Channel, row int) state.Load {
+	unknown := math.NaN()
+	l := state.Load{RequestRate: unknown, FailureRatio: unknown, ErrorLogRatio: unknown, P50: unknown, P99: unknown, Backlog: unknown}
+	if c.Release == nil || c.Release.Release() != c.Doc.Release.ID {
+		return l
+	}
+	usual := c.Release.Baseline(append([]string{""}, c.Doc.Services...)[row])
+	if usual.Rate > 0 {
+		l.RequestRate, l.FailureRatio = usual.Rate/2, usual.Failed
+	}
+	if usual.P50 > 0 {
+		l.P50 = usual.P50.Seconds()
+	}
+	return l
 }
 
 // formatBothColors returns the formatted values of both colours.
@@ -183,6 +207,9 @@ func (v *Views) newStepMarks(c *state.Channel, a timeAxis) (marks []chartMark) {
 		for i := 1; i < len(log); i++ {
 			if log[i].Step != log[i-1].Step {
 				add(log[i-1].At, log[i].Step)
+			}
+			if log[i].Input == run.Shift && log[i].Why != "" {
+				add(log[i].At, log[i].Why)
 			}
 		}
 		return marks

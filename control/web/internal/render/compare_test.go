@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -47,6 +49,26 @@ func TestComparisonShowsBacklogs(t *testing.T) {
 		if misses := strings.Contains(got.MissingMetrics, "message backlog"); misses != (known != nil) {
 			t.Errorf("brokers %t: missing %q", known != nil, got.MissingMetrics)
 		}
+	}
+}
+
+func TestChartsMarkTheBaselineAndAddedShares(t *testing.T) {
+	all, err := Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	backend := store.NewMemory()
+	backend.Put(run.Prefix+"checkout", `{apiVersion: bluegreen/v1, channel: checkout, state: {status: running, at: 1},
+  plan: "{apiVersion: bluegreen/v1, channel: checkout, release: r1, first: blue, deploy: {manual: true}}",
+  log: [{}, {at: 1970-01-01T00:16:40Z, input: shift, why: load test}],
+  watch: {baseline: [{service: order, of: requests, ended: 1000, failed: 5, rate: 40}]}}`)
+	c := &state.Channel{Doc: checkoutChannel, Loads: []state.LoadSample{{Time: time.Unix(1000, 0), Rows: make([]sdk.PerColor[state.Load], 3)}}}
+	if c.Release, err = run.NewRunner(store.New(backend)).Get(t.Context(), "checkout"); err != nil {
+		t.Fatal(err)
+	}
+	got, want := all["en"].newCompareView(c, "order").Charts[2], chartCurve{"baseline", fmt.Sprintf("M%d %dH%d", chartLeft, chartY(0.5), chartRight)}
+	if !slices.Contains(got.Curves, want) || !slices.Equal(got.StepMarks, []chartMark{{chartLeft, "load test"}}) {
+		t.Errorf("got %+v, want a line at half a percent of failures, and a mark", got)
 	}
 }
 

@@ -15,7 +15,7 @@ type HealthView struct {
 	Title   string
 	Text    string   // the cause, or the reason for no verdict
 	Details []string // the further differences
-	// LastRecordedVerdict is the English text of an earlier verdict, while the colours are not compared.
+	// LastRecordedVerdict is the English text of an earlier verdict, or of a comparison with the baseline.
 	LastRecordedVerdict string
 }
 
@@ -25,6 +25,9 @@ func (v *Views) Health(c *state.Channel) HealthView {
 		return HealthView{}
 	}
 	h := c.Board.Health
+	if harm := c.Board.Harm; harm != "" && (h == nil || len(h.Findings) == 0) {
+		return HealthView{State: gate.Worse, Title: v.Text("health.harm"), LastRecordedVerdict: harm}
+	}
 	if h == nil {
 		if text := c.Board.Verdict(); text != "" && !c.Release.IsReasonAVerdict() {
 			return HealthView{Title: v.Text("health.recorded"), LastRecordedVerdict: text}
