@@ -9,6 +9,7 @@ import (
 // Rows returns all journeys.
 func Rows() []Row {
 	return slices.Concat(
+		stepRows(),
 		adapterRows(),
 		entryRows(),
 		configRows(),

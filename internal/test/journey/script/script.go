@@ -37,6 +37,7 @@ const (
 	SkipsCall        Fault = "skips a call"         // answers without calling the next service
 	BreaksRareRoute  Fault = "breaks a rare route"  // fails the route of every 50th request
 	Slow             Fault = "slow"                 // takes 100 ms longer
+	HasCapacity      Fault = "has a capacity"       // fails above 70 % of the clients' requests
 	Caches           Fault = "caches"               // takes 40 ms longer, unless the process has seen the item in the last 10 s
 	WarmsUp          Fault = "warms up"             // takes 40 ms longer for 90 s
 	FailsOneUser     Fault = "fails one user"       // fails the requests of [BusyUser]

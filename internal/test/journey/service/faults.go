@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
 )
 
@@ -23,6 +25,9 @@ func (p *process) fault() script.Fault {
 	}
 	return ""
 }
+
+// capacity admits the work of a process with [script.HasCapacity].
+var capacity = rate.NewLimiter(14, 20)
 
 func isRare(work int64) bool { return work%50 == 0 }
 

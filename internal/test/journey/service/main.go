@@ -98,7 +98,7 @@ func (p *process) work(ctx context.Context, work int64) (string, error) {
 		bluegreen.Route(ctx, "/checkout")
 	}
 	time.Sleep(p.warmth.delay(fault))
-	if spoils(fault, work) {
+	if spoils(fault, work) || fault == script.HasCapacity && !capacity.Allow() {
 		p.record(script.Spoiled, work)
 		return "", misbehave(fault)
 	}

@@ -1,0 +1,71 @@
+package journey
+
+import (
+	"fmt"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+)
+
+// stepRows returns harm in the steps before and after the ramp.
+func stepRows() []Row {
+	chain := chainOf(script.HTTP)
+	return []Row{
+		{"steps/half is too small", chain, takeDrainBack, true},
+		{"steps/second colour fails", chain, deploySecondColorAgain, true},
+		{"steps/fails after acceptance", chain, stopInLastWatch, false},
+	}
+}
+
+// watchedPace has the shortest hold with which the runner adds holds of its own.
+var watchedPace = Pace{Ramp: "{steps: [50], hold: 15s}"}
+
+// exitGateFailed is the exit code of apply --fail-fast for a release that has stopped.
+const exitGateFailed = 10
+
+func takeDrainBack(j *Journey) {
+	j.affectAllVersions(script.HasCapacity)
+	j.Apply(New, watchedPace, "--fail-fast").ExpectExit(exitGateFailed)
+	j.expectReason("failed", "web on green fails above")
+	j.logFailedRequests()
+	j.affectAllVersions("")
+	j.Do("give-up", channel)
+	j.ExpectDeployed(Old)
+}
+
+func deploySecondColorAgain(j *Journey) {
+	apply := j.Apply(New, watchedPace)
+	j.awaitSecondDeployment()
+	j.write(faultFile("web@green", ""), string(script.Fails))
+	j.expectReason("failed", "blue keeps all traffic")
+	j.ExpectServing(New)
+	j.logFailedRequests()
+	j.write(faultFile("web@green", ""), "")
+	j.Do("retry", channel)
+	apply.ExpectExit(0)
+	j.ExpectDeployed(New)
+}
+
+func stopInLastWatch(j *Journey) {
+	apply := j.Apply(New, watchedPace, "--fail-fast")
+	j.awaitSecondDeployment()
+	j.Break(script.Fails)
+	apply.ExpectExit(exitGateFailed)
+	j.expectReason("failed", "worse than before the release")
+	j.RollBack()
+}
+
+func (j *Journey) awaitSecondDeployment() {
+	j.await("green gets the new code", func() error {
+		for _, u := range j.supervisor.units {
+			if u.color == "green" && u.version.Load() != New {
+				return fmt.Errorf("%s has the old code", u.name())
+			}
+		}
+		return nil
+	})
+}
+
+func (j *Journey) logFailedRequests() {
+	failed, all := j.countFailedRequests(j.began)
+	j.t.Logf("%d of %d requests have failed", failed, all)
+}
