@@ -28,8 +28,8 @@ const crontabSyntax = cron.SecondOptional | cron.Minute | cron.Hour | cron.Dom |
 // Quartz. Descriptors such as @hourly and @daily work too; use [Every] instead of @every.
 //
 // Times are in the time zone of the process, unless the text begins with a zone, as in
-// "CRON_TZ=Asia/Shanghai 0 2 * * *". When clocks go forward by an hour, a time that is skipped
-// triggers an hour later: 02:30 becomes 03:30. When clocks go back, a schedule with fixed hours
+// "CRON_TZ=Asia/Shanghai 0 2 * * *". When clocks go forward, a time that is skipped triggers
+// later by that amount: 02:30 becomes 03:30. When clocks go back, a schedule with fixed hours
 // triggers once; a schedule for every hour triggers in both hours.
 //
 // [New] returns an error if the text is invalid or never triggers.
@@ -49,15 +49,8 @@ func Cron(text string) Schedule {
 	if !ok {
 		return Schedule{text: text, err: fmt.Errorf("schedule %q has no fixed trigger times; use a cron expression", text)}
 	}
-	s := Schedule{text: text}
-	s.nextTrigger = func(t time.Time) time.Time {
-		_, next := adjacentTriggers(spec, t)
-		return next
-	}
-	s.lastTrigger = func(t time.Time) time.Time {
-		last, _ := adjacentTriggers(spec, t)
-		return last
-	}
+	zoned := newZonedCron(spec)
+	s := Schedule{text: text, nextTrigger: zoned.next, lastTrigger: zoned.last}
 	if s.nextTrigger(time.Now()).IsZero() {
 		s.err = fmt.Errorf("schedule %q never triggers", text)
 	}
@@ -65,50 +58,6 @@ func Cron(text string) Schedule {
 		s.text += " " + zoneOffsets(time.Local)
 	}
 	return s
-}
-
-// wildcardHourBit is the bit that the library sets in a field that is a star.
-const wildcardHourBit = 1 << 63
-
-// adjacentTriggers returns the newest trigger time that is not after t, and the first one after t. It steps
-// forward from an earlier trigger time, because the library omits postponed times if it is called
-// within the hour after clocks went forward.
-func adjacentTriggers(spec *cron.SpecSchedule, t time.Time) (last, next time.Time) {
-	last = spec.Prev(t.Truncate(time.Second).Add(time.Second))
-	for isRepeatedHour(spec, last) {
-		last = spec.Prev(last)
-	}
-	if last.IsZero() {
-		return last, nextTrigger(spec, t)
-	}
-	for next = nextTrigger(spec, last); !next.IsZero() && !next.After(t); next = nextTrigger(spec, next) {
-		last = next
-	}
-	return last, next
-}
-
-// nextTrigger returns the first trigger time after t. It skips hours that the clock repeats.
-func nextTrigger(spec *cron.SpecSchedule, t time.Time) time.Time {
-	for t = spec.Next(t); isRepeatedHour(spec, t); {
-		t = spec.Next(t)
-	}
-	return t
-}
-
-// isRepeatedHour reports whether t must be skipped: the schedule has fixed hours, and the clock repeats this
-// hour.
-func isRepeatedHour(spec *cron.SpecSchedule, t time.Time) bool {
-	return !t.IsZero() && spec.Hour&wildcardHourBit == 0 && isRepeatedClockTime(t.In(spec.Location))
-}
-
-// isRepeatedClockTime reports whether the clock has already shown the same time on that day.
-func isRepeatedClockTime(t time.Time) bool {
-	for _, back := range []time.Duration{time.Hour, 30 * time.Minute} { // 30 minutes on Lord Howe Island
-		if was := t.Add(-back); was.Hour() == t.Hour() && was.Minute() == t.Minute() {
-			return true
-		}
-	}
-	return false
 }
 
 // zoneOffsets returns the UTC offsets in winter and summer. They identify the local zone, which has no
