@@ -91,6 +91,7 @@ func testConsumerGroupMigration(t *testing.T) {
 	c.expect("mq status chekout", exit.Refused, `there is no channel "chekout"; did you mean checkout?`)
 	startHelper(t, "TestHelperMQProcesses", srv.Addr()+" "+broker.NameServerAddr())
 	c.runUntil("mq status checkout", "the consumers are there", matchesExitAndWords(exit.OK, "1 blue + 1 green"))
+	c.expect("mq replay checkout --since 1h", exit.OK, "left out: messages that were stored before", "set an earlier --since")
 	c.expect("mq commit checkout", exit.Refused, "stock@orders of service stock; run mq prepare first")
 	c.expect("mq prepare checkout --dry-run", exit.OK, "would write bluegreen.mq", "+ prepared:")
 	c.expect("mq prepare checkout", exit.OK, "prepared")

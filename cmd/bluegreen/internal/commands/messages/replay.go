@@ -21,10 +21,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 )
 
-const replayHelp = `This command counts the messages of a span of time that the consumer groups of a channel have
-consumed. With --yes it delivers each one again, to the base group or the coloured group that owns
-it. Other consumers of the topic do not get it. With --dead-letters it takes the messages that
-became dead letters in that time instead.
+const replayHelp = `This command counts the messages that the brokers stored in a span of time, and that the
+consumer groups of a channel have consumed. With --yes it delivers each one again, to the base group
+or the coloured group that owns it. Other consumers of the topic do not get it. With --dead-letters
+it takes the messages that became dead letters in that time instead.
+
+Brokers do not record when a message was consumed. So a backlog from before the span is left out,
+even if it was consumed in the span. To include it, set --since to the time when the backlog began.
 
 The messages arrive as retries, next to new ones, also in an ordered group. Each call with --yes
 delivers them once more. Without --since, the span is that of the channel's last release; for dead
@@ -114,6 +117,9 @@ func (a *replayArgs) replay(ctx context.Context, out *printer.Printer, h *handov
 	if !out.IsStructured() {
 		out.Printf("from %s to %s\n", view.Stamp(span.Since), view.Stamp(span.Until))
 		printer.WriteTable(out.Stdout, rows)
+	}
+	if !span.IsDeadLetters {
+		out.Logf("left out: messages that were stored before %s, even if they were consumed later; if the groups had a backlog then, set an earlier --since\n", view.Stamp(span.Since))
 	}
 	for i := 0; i < len(all) && a.isConfirmed; i++ {
 		if err := h.Replay(ctx, &all[i]); err != nil {
