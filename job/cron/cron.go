@@ -9,7 +9,6 @@ package cron
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"go.opentelemetry.io/otel/metric"
@@ -17,7 +16,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/meters"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
-	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
@@ -43,9 +41,8 @@ func Add(app App, name, schedule string, run func(ctx context.Context, fire time
 		return err
 	}
 	client := app.Tracer().Client()
-	c := client.Shared(coordinatorKey{}, func() any { return new(sharedCoordinator) }).(*sharedCoordinator)
 	app.OnNacos(func(cfg nacos.Config) error {
-		shared, err := c.open(client, cfg)
+		shared, err := jobnacos.Shared(client, cfg)
 		if err != nil {
 			return err
 		}
@@ -64,23 +61,4 @@ func MustAdd(app App, name, schedule string, run func(ctx context.Context, fire 
 	if err := Add(app, name, schedule, run, opts...); err != nil {
 		panic(err) //nolint:forbidigo // as its name says
 	}
-}
-
-type coordinatorKey struct{}
-
-// sharedCoordinator is the coordinator that all jobs of the process share, so that they use the same
-// connections.
-type sharedCoordinator struct {
-	once     sync.Once
-	instance *jobnacos.Coordinator
-	err      error
-}
-
-func (c *sharedCoordinator) open(client *sdk.Client, cfg nacos.Config) (*jobnacos.Coordinator, error) {
-	c.once.Do(func() {
-		if c.instance, c.err = jobnacos.Open(cfg); c.err == nil {
-			client.OnShutdown(sdk.StopClients, "jobs", c.instance.Close)
-		}
-	})
-	return c.instance, c.err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
@@ -162,7 +163,7 @@ func (c *Coordinator) repairRegistration(client *naming.Client, name string, fou
 	c.runInBackground(func() { _ = c.updateRegistration(c.ctx, client, l, func() {}) })
 }
 
-// Jobs returns the names of the lists that have members, sorted.
+// Jobs returns the names of the lists that have members, sorted. It omits those of workers.
 func (c *Coordinator) Jobs(ctx context.Context) ([]string, error) {
 	client, err := c.namingClient.Get(ctx)
 	if err != nil {
@@ -170,6 +171,7 @@ func (c *Coordinator) Jobs(ctx context.Context) ([]string, error) {
 	}
 	jobs, err := attempt.Run(ctx, func() ([]string, error) {
 		names, err := client.Services(c.group)
+		names = slices.DeleteFunc(names, func(name string) bool { return strings.HasPrefix(name, inventory.WorkerListPrefix) })
 		var jobs []string
 		for i := 0; i < len(names) && err == nil; i++ {
 			// Nacos lists a service for a while after its last instance has left.

@@ -16,7 +16,7 @@ var (
 )
 
 // productPackages lists the packages that are linked into services or into the operator's programs.
-var productPackages = []string{"/", "/bgconfig", "/bggrpc", "/bghttp", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/control"}
+var productPackages = []string{"/", "/bgconfig", "/bggrpc", "/bghttp", "/sdk", "/tracing", "/registry", "/rpc", "/mq", "/job", "/worker", "/control"}
 
 // coreSDKPackages lists the packages of sdk that work without a server.
 var coreSDKPackages = []string{"/sdk$", "/sdk/condition", "/sdk/health", "/sdk/line"}
@@ -90,6 +90,12 @@ var importRules = []importRule{
 		name: "job never knows another adapter", packages: []string{"/job"}, allowedDeps: []string{"/sdk", "/tracing"},
 		reason:           "adapters are chosen one by one",
 		violatingExample: pkg{path: "/job/nacos", deps: []string{"/sdk", "/mq"}},
+	},
+	{
+		name: "worker knows no adapter but job", packages: []string{"/worker"}, allowedDeps: []string{"/sdk", "/tracing", "/job"},
+		forbiddenDeps:    slices.Concat(dubboModules, rocketmqModules, zookeeperModules, otelSDKModules),
+		reason:           "it shares the member lists of jobs, and the service brings its own queue",
+		violatingExample: pkg{path: "/worker", deps: []string{"/sdk", "/mq"}},
 	},
 	{
 		name: "rpc knows no adapter but registry", packages: []string{"/rpc"}, allowedDeps: []string{"/sdk", "/tracing", "/registry"},

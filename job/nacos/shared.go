@@ -1,0 +1,23 @@
+package nacos
+
+import (
+	"sync"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+)
+
+type sharedKey struct{}
+
+// Shared returns the coordinator that all jobs and workers of a client share, so that they use the same connections.
+// The first call opens it like [Open], and the shutdown of the client closes it. Shared may be called concurrently.
+func Shared(client *sdk.Client, cfg nacos.Config) (*Coordinator, error) {
+	open := sync.OnceValues(func() (*Coordinator, error) {
+		c, err := Open(cfg)
+		if err == nil {
+			client.OnShutdown(sdk.StopClients, "jobs", c.Close)
+		}
+		return c, err
+	})
+	return client.Shared(sharedKey{}, func() any { return open }).(func() (*Coordinator, error))()
+}

@@ -1,0 +1,143 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// Worker runs the items of one call of a loop.
+type Worker struct {
+	runner *runner
+
+	loopCtx, itemCtx        context.Context // the first is a child of the second
+	cancelLoop, cancelItems context.CancelCauseFunc
+
+	// Guarded by runner.mu.
+	runningItems      int64
+	hasReturned       bool
+	hasSucceeded      bool
+	hasLastItemFailed bool
+	stopRequestedAt   time.Time
+}
+
+var (
+	errStopFetching = fmt.Errorf("this process must stop fetching work: %w", context.Canceled)
+	errLoopReturned = errors.New("the loop has returned; it must block until its context ends and its library has stopped")
+)
+
+// Do calls handle for one item and returns its error, or its panic as an error. Do not acknowledge the item after an
+// error. Each call counts in the verdict, so do not wrap empty polls. Do may be called concurrently.
+//
+// handle runs as a new request, whose calls stay on the colour of the process. Its context has the values and the
+// deadline of ctx, and ends with ctx, except that it outlasts the context of the loop. It also ends at the deadline of
+// an abort, with the cause sdk.ErrWithdrawn, and at the time limit of a shutdown. From then on, and after the loop has
+// returned, Do returns an error without calling handle.
+//
+// Between releases, Do does not allocate if ctx is that of the loop.
+func (w *Worker) Do(ctx context.Context, handle func(context.Context) error) (err error) {
+	if err := w.beginItem(); err != nil {
+		return fmt.Errorf("%s: the item was not started: %w", w.runner.group, err)
+	}
+	hasSucceeded := false
+	defer func() { w.endItem(hasSucceeded) }()
+	ctx, release := w.contextOfItem(ctx)
+	defer release()
+	w.runner.runAsRequest(ctx, func(ctx context.Context) bool {
+		// A handler that was cancelled may have skipped a part of its work.
+		if err = w.runner.callRecovering(ctx, handle); err == nil && w.itemCtx.Err() != nil {
+			err = context.Cause(w.itemCtx)
+		}
+		hasSucceeded = err == nil
+		return hasSucceeded
+	})
+	return err
+}
+
+func (w *Worker) beginItem() error {
+	w.runner.mu.Lock()
+	defer w.runner.mu.Unlock()
+	if w.hasReturned || w.itemCtx.Err() != nil {
+		return cmp.Or(context.Cause(w.itemCtx), errLoopReturned)
+	}
+	w.runningItems++
+	w.runner.starts++
+	return nil
+}
+
+func (w *Worker) endItem(hasSucceeded bool) {
+	r := w.runner
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	w.runningItems--
+	if w.hasReturned || hasSucceeded && !w.hasSucceeded {
+		r.changed.Notify()
+	}
+	if w.hasLastItemFailed = !hasSucceeded; hasSucceeded {
+		w.hasSucceeded, r.lastFailure = true, ""
+		r.successes++
+	}
+}
+
+// contextOfItem returns the context for a handler, and a function to call after it.
+func (w *Worker) contextOfItem(ctx context.Context) (_ context.Context, release func()) {
+	if ctx == w.loopCtx || ctx == context.Background() {
+		return w.itemCtx, func() {}
+	}
+	parent := context.Context(&valuesContext{w.itemCtx, ctx})
+	if done := ctx.Done(); done == nil || done == w.loopCtx.Done() {
+		return parent, func() {}
+	}
+	stopTimer := func() {}
+	if deadline, ok := ctx.Deadline(); ok {
+		parent, stopTimer = context.WithDeadline(parent, deadline)
+	}
+	item, cancel := context.WithCancelCause(parent)
+	forward := func() {
+		if cause := context.Cause(ctx); errors.Is(ctx.Err(), context.Canceled) && !errors.Is(cause, errStopFetching) {
+			cancel(cause)
+		}
+	}
+	if ctx.Err() != nil { // AfterFunc would race with the handler
+		forward()
+	}
+	stopForwarding := context.AfterFunc(ctx, forward)
+	return item, func() { stopForwarding(); cancel(nil); stopTimer() }
+}
+
+// valuesContext adds the values of another context.
+type valuesContext struct {
+	context.Context
+	values context.Context
+}
+
+// Value implements context.Context.
+func (c *valuesContext) Value(key any) any {
+	if v := c.Context.Value(key); v != nil {
+		return v
+	}
+	return c.values.Value(key)
+}
+
+// runAsRequest calls f as the root of a request, and counts its result for the verdict. A retry counts like a first
+// attempt, because a blocked partition would otherwise show only one failure.
+func (r *runner) runAsRequest(ctx context.Context, f func(context.Context) (hasSucceeded bool)) {
+	ctx, trail := r.tracer.StartIn(ctx, r.self.Lane, nil)
+	r.tracer.Handle(trail, r.operation, func() tracing.Result { return tracing.Result{Failed: !f(ctx)} })
+}
+
+// callRecovering calls f. It logs a panic and returns it as an error.
+func (r *runner) callRecovering(ctx context.Context, f func(context.Context) error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			r.log.ErrorContext(ctx, "bluegreen: a worker panicked", "panic", p, "stack", string(debug.Stack()))
+			err = fmt.Errorf("panic: %v", p)
+		}
+	}()
+	return f(ctx)
+}
