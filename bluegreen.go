@@ -17,6 +17,7 @@
 //	orders := rmq.Producer(app, producer)               // RocketMQ, package mq/rmq
 //	c, err := rmq.NewPushConsumer(app, options...)      // in place of rocketmq.NewPushConsumer
 //	err := cron.Add(app, "reprice", "0 * * * *", run)   // a timed job, package job/cron
+//	err := worker.Add(app, "orders", consume)           // any other queue or poller, package worker
 //	err := app.Metrics(otel.Meter("seat"))              // all metrics of the above
 //
 // These functions cover the usual cases. The packages sdk, tracing, registry, rpc, mq and job have
@@ -27,10 +28,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"time"
 
 	"go.opentelemetry.io/otel/metric"
 
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/meters"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -72,6 +75,10 @@ func Start(service string, opts ...Option) (*App, error) {
 	meters.Of(a.client).Add(func(m metric.Meter) (metric.Registration, error) {
 		return tracing.RegisterMetrics(m, a.client, a.tracer.Counters())
 	})
+	build, _ := debug.ReadBuildInfo()
+	if libraries, ok := inventory.FindLibraries(build); ok {
+		a.client.AddPart(inventory.LibrariesSection, sdk.SectionFunc(func() any { return libraries }))
+	}
 	if err := a.serveProbes(); err != nil {
 		return nil, errors.Join(err, a.Stop())
 	}

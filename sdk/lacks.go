@@ -13,7 +13,7 @@ type Lack struct {
 	Interfaces []string `yaml:"interfaces,flow,omitempty" json:"interfaces,omitempty"`
 	// Groups lists the consumer groups that the colour does not take over. A base group is listed if
 	// only the other colour has it. The group of the other colour is listed if this colour would skip
-	// some of its messages.
+	// some of its messages. A worker is listed as service/group.
 	Groups []string `yaml:"groups,flow,omitempty" json:"groups,omitempty"`
 	// Jobs lists the jobs that only the other colour has, each as service/job.
 	Jobs []string `yaml:"jobs,flow,omitempty" json:"jobs,omitempty"`

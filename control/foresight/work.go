@@ -8,6 +8,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/portion"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -49,6 +50,9 @@ func (f *Forecast) addWork(p *plan.Plan, e Estate) {
 			f.Risks = append(f.Risks, newRisk("messages", riskNotMigrated.New(w.Name, w.Service), remedyMigrateByHand.New()))
 		}
 	}
+	for _, note := range describeUnwatchedWork(e) {
+		f.Work, f.workMessages = append(f.Work, note.String()), append(f.workMessages, note)
+	}
 	checkNames := func(field, kind string, names []string) {
 		for _, name := range names {
 			if !slices.ContainsFunc(all, func(w difference.Work) bool {
@@ -64,10 +68,11 @@ func (f *Forecast) addWork(p *plan.Plan, e Estate) {
 
 // describeWork says when the new code first gets a group or a job, and how much of it.
 func describeWork(p *plan.Plan, e Estate, w difference.Work) message.Message {
-	steps := p.Steps()
-	number := func(phase plan.Phase, kind plan.Kind) int {
-		return 1 + slices.IndexFunc(steps, func(s plan.Step) bool { return s.Phase == phase && s.Kind == kind })
+	if inventory.IsWorker(w.Name) {
+		return describeWorker(p, e, w)
 	}
+	steps := p.Steps()
+	number := func(phase plan.Phase, kind plan.Kind) int { return stepNumber(steps, phase, kind) }
 	line, units, field, obstacle := textGroup, textQueues, "messages", textIndivisibleGroup.New()
 	if w.Kind == sdk.KindJob {
 		line, units, field, obstacle = textJob, textShards, "jobs", textIndivisibleJob.New()

@@ -3,9 +3,11 @@ package store
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -53,4 +55,17 @@ func TestCertificateListsUncoveredWork(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestCertificateNamesLibrariesWithoutAWorker(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.startRelease()
+		for _, client := range w.Clients {
+			client.AddPart(inventory.LibrariesSection, sdk.SectionFunc(func() any { return inventory.Libraries{Queues: []string{"asynq"}} }))
+		}
+		c, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
+		if want := "any work that order starts with asynq, because it reports no worker"; err != nil || !c.Drained || !slices.Contains(c.Uncovered, want) {
+			t.Errorf("got %+v, %v, want a valid certificate with %q", c, err, want)
+		}
+	})
 }

@@ -132,7 +132,7 @@ func (c *Comparison) diffGroups(color sdk.Color) (all []Difference) {
 		if isOld {
 			is = was
 		}
-		d := Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "group", Name: name}
+		d := Difference{Service: is.service, Change: addedOrRemoved(isNew), Kind: "group", Name: strings.TrimPrefix(name, is.service+"/")}
 		if !is.allMembersHaveCurrentSDK && !is.IsBroadcast {
 			d.Refusal = "the consumers have an older SDK and would never leave the group; first release the current SDK with the same consumer groups on both colours"
 		}

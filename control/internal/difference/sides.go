@@ -97,6 +97,7 @@ func (c *Comparison) addReport(r *sdk.Report) {
 		s.interfaces[name] = providedInterface{id.Service, union(s.interfaces[name].methods, methods)}
 	}
 	for name, g := range in.Groups {
+		name = inventory.QualifyGroup(id.Service, name)
 		all, isKnown := s.groups[name]
 		if !isKnown {
 			all = consumerGroup{inventory.Group{IsBroadcast: g.IsBroadcast, Topics: map[string]inventory.Subscription{}}, id.Service, true}

@@ -25,8 +25,8 @@ type Work struct {
 	IsBroadcast, IsOrdered bool
 	// IsMigrated means that all topics of the group have coloured groups.
 	IsMigrated bool
-
-	isOn sdk.PerColor[bool]
+	// Processes counts the processes that have the work.
+	Processes sdk.PerColor[int]
 }
 
 // NeedsMigration reports whether the messages of the new code may go to the old code, although they need not.
@@ -42,7 +42,7 @@ func (c *Comparison) addWork(r *sdk.Report, in inventory.Inventory) {
 			c.work[key] = &Work{WorkName: key, IsDivisible: true, IsMigrated: true}
 		}
 		w := c.work[key]
-		w.IsDivisible, w.isOn = w.IsDivisible && isDivisible, w.isOn.With(r.Identity.Color, true)
+		w.IsDivisible, w.Processes = w.IsDivisible && isDivisible, w.Processes.With(r.Identity.Color, w.Processes.Of(r.Identity.Color)+1)
 		return w
 	}
 	for name := range in.Jobs {
@@ -75,7 +75,7 @@ func (c *Comparison) Work() (all []Work) {
 
 // UsesStandby reports whether [sdk.Channel.Standby] has an effect on the processes of a colour.
 func (c *Comparison) UsesStandby(color sdk.Color) bool {
-	return slices.ContainsFunc(c.Work(), func(w Work) bool { return w.isOn.Of(color) && (w.IsBroadcast || w.Kind == sdk.KindJob) })
+	return slices.ContainsFunc(c.Work(), func(w Work) bool { return w.Processes.Of(color) > 0 && (w.IsBroadcast || w.Kind == sdk.KindJob) })
 }
 
 // WorkRamp returns the value for [sdk.Channel.WorkRamp]: the wanted work that both colours can divide. Members with
@@ -89,7 +89,7 @@ func (c *Comparison) WorkRamp(newCode sdk.Color, isWanted func(kind, service, na
 	}
 	for _, w := range c.Work() {
 		switch blue, green := c.inventories.Blue.groups[w.Name], c.inventories.Green.groups[w.Name]; {
-		case !w.IsDivisible || w.isOn != sdk.Both(true) || !isWanted(w.Kind, w.Service, w.Name):
+		case !w.IsDivisible || w.Processes.Blue == 0 || w.Processes.Green == 0 || !isWanted(w.Kind, w.Service, w.Name):
 		case w.Kind == sdk.KindJob:
 			ramp.Jobs = append(ramp.Jobs, w.Service+"/"+w.Name)
 		case blue.covers(green) && green.covers(blue):

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/difference"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
@@ -34,6 +35,9 @@ func describeUncoveredWork(ctx context.Context, op *operation.Operation, color s
 				all = append(all, "requests, consumers and jobs inside the external instances of "+id.Service)
 			default:
 				hosts[id.Host], hosts[m.Report.Address] = true, true
+				if libraries := difference.UnwatchedLibraries(&m.Report); len(libraries) > 0 {
+					all = append(all, fmt.Sprintf("any work that %s starts with %s, because it reports no worker", id.Service, strings.Join(libraries, ", ")))
+				}
 			}
 		}
 	})

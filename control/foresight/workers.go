@@ -1,0 +1,81 @@
+package foresight
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/difference"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/portion"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Texts about workers.
+var (
+	textWorker        = message.Declare("work.worker", "%s %s: %s; its messages do not keep their colour")
+	textRefresh       = message.Declare("work.refresh", "%s %s: runs in every process from step %d, before the first request")
+	textLoops         = message.Declare("work.loops", "about %d%% from step %d (%d of %d loops)")
+	textAllLoops      = message.Declare("work.all-loops", "all from step %d")
+	textNoLoops       = message.Declare("work.no-loops", "nothing during the ramp (%s)")
+	textNoMemberList  = message.Declare("work.no-member-list", "a process has no member list in Nacos")
+	textUnwatchedWork = message.Declare("work.unwatched", "note: %s links %s and reports no worker; if it consumes or schedules work that way, the new code does so from its start, without a drain or a verdict; see docs/workers.md")
+)
+
+// stepNumber returns the number of the first such step, from 1.
+func stepNumber(steps []plan.Step, phase plan.Phase, kind plan.Kind) int {
+	return 1 + slices.IndexFunc(steps, func(s plan.Step) bool { return s.Phase == phase && s.Kind == kind })
+}
+
+// describeWorker says which part of a worker's items the new code gets, if all loops are equally fast.
+func describeWorker(p *plan.Plan, e Estate, w difference.Work) message.Message {
+	steps := p.Steps()
+	if w.IsBroadcast {
+		return textRefresh.New(w.Service, w.Name, stepNumber(steps, plan.Ramping, plan.Open))
+	}
+	oldLoops, newLoops := w.Processes.Of(p.First.Other()), max(1, w.Processes.Of(p.First))
+	var parts []message.Message
+	running := 0
+	grow := func(step, loops int) {
+		if all := oldLoops + loops; loops != running {
+			parts, running = append(parts, textLoops.New(max(1, int(math.Round(100*float64(loops)/float64(all)))), step, loops, all)), loops
+		}
+	}
+	last := stepNumber(steps, plan.Verifying, plan.Share)
+	if w.IsDivisible && p.Ramps(w.Kind, w.Service, w.Name) {
+		for i := stepNumber(steps, plan.Ramping, plan.Open); i+1 < last; i++ {
+			if start := startShares(p, e); running == 0 && len(start) > 0 {
+				grow(i+1, portion.Joining(oldLoops, newLoops, gate.Part(start[0], p.First)))
+			}
+			grow(i+1, portion.Joining(oldLoops, newLoops, gate.Part(steps[i].Share, p.First)))
+		}
+	} else {
+		obstacle := textNoMemberList.New()
+		if w.IsDivisible {
+			obstacle = textNotSelected.New("messages")
+		}
+		parts, last = append(parts, textNoLoops.New(obstacle)), stepNumber(steps, plan.Verifying, plan.Close)
+		grow(stepNumber(steps, plan.Verifying, plan.Promote), newLoops)
+	}
+	return textWorker.New(w.Service, w.Name, message.JoinWithCommas(append(parts, textAllLoops.New(last))...))
+}
+
+// describeUnwatchedWork returns a note for each service that may have work without a worker. It is no risk, because
+// the service may only produce messages.
+func describeUnwatchedWork(e Estate) (notes []message.Message) {
+	libraries := map[string][]string{}
+	for i := range e.Reports {
+		if r := &e.Reports[i]; r.Identity.Color != sdk.Neutral && e.Channel.Has(r.Identity.Service) && !r.Leaving {
+			libraries[r.Identity.Service] = append(libraries[r.Identity.Service], difference.UnwatchedLibraries(r)...)
+		}
+	}
+	for _, service := range slices.Sorted(maps.Keys(libraries)) {
+		if names := slices.Compact(slices.Sorted(slices.Values(libraries[service]))); len(names) > 0 {
+			notes = append(notes, textUnwatchedWork.New(service, strings.Join(names, ", ")))
+		}
+	}
+	return notes
+}
