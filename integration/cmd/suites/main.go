@@ -29,6 +29,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/shared"
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/javaprovider"
+	"github.com/bluegreen-go/bluegreen/integration/kafka"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/integration/panel"
@@ -40,7 +41,7 @@ import (
 func main() {
 	rlog.SetLogLevel("error") // otherwise the client prints every connection on standard output
 	os.Exit(loopback.Main(goTestArgs(os.Args[1:]), downloadModules,
-		nacos.Prepare, rocketmq.Prepare, zookeeper.Prepare, javacaller.Prepare, javaprovider.Prepare, elasticjob.Prepare, panel.Prepare))
+		nacos.Prepare, rocketmq.Prepare, zookeeper.Prepare, kafka.Prepare, javacaller.Prepare, javaprovider.Prepare, elasticjob.Prepare, panel.Prepare))
 }
 
 // downloadModules downloads the modules that the tests and their commands need, because the private
@@ -66,7 +67,7 @@ type goTestArgs []string
 
 // allPackages selects all packages. The slowest ones start first.
 var allPackages = goTestArgs{
-	"./journeys", "./faults", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
+	"./journeys", "./faults", "./kafka/example", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
 	"./release", "./mqledger", "./rocketmq", "./mqproxy", "./...",
 }
 

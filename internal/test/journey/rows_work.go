@@ -10,7 +10,7 @@ import (
 func workRows() []Row {
 	worker := withLast(script.Service{Adapter: script.Consumer, IsUnmigrated: true, HasPlainProducer: true})
 	ordered := withLast(script.Service{Adapter: script.Consumer, IsUnmigrated: true, IsOrdered: true})
-	return []Row{
+	return append(WorkerRows(""), []Row{
 		{"work/worker fails", worker, stopInFirstStep(script.Fails, "aborted", "messages failed"), false},
 		{"work/ordered fails", ordered, stopInFirstStep(script.Fails, "aborted", "messages failed"), true},
 		{"work/ordered hangs", ordered, stopInFirstStep(script.Hangs, "waiting", "did not end"), false},
@@ -20,7 +20,7 @@ func workRows() []Row {
 		{"work/job released", jobChain, releaseWithWork, false},
 		{"work/plan migrates", withLast(script.Service{Adapter: script.Consumer, IsUnmigrated: true}), releaseWithWork, false},
 		{"work/poisoned message", withLast(script.Service{Adapter: script.Consumer, Binlog: script.Poisoned}), releaseWithWork, false},
-	}
+	}...)
 }
 
 // stopInFirstStep releases bad code with a ramp that would go on by itself.

@@ -45,6 +45,7 @@ var adapters = map[script.Adapter]struct {
 	script.GRPC:     {serveGRPC, dialGRPC},
 	script.Dubbo:    {serveDubbo, dialDubbo},
 	script.Consumer: {consume, startProducer},
+	script.Worker:   {runWorker, openSpool},
 	script.Job:      {serve: runJob},
 }
 
