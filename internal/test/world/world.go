@@ -85,7 +85,7 @@ type workload interface {
 }
 
 // workloads has the values of [Story.Work].
-var workloads = map[string]func(*world) workload{"messages": newBroker, "jobs": newJobLedger, "config": newConfiguration}
+var workloads = map[string]func(*world) workload{"messages": newBroker, "jobs": newJobLedger, "workers": newTaskQueue, "config": newConfiguration}
 
 // The times around a release.
 const (
