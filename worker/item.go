@@ -89,11 +89,23 @@ func (w *Worker) contextOfItem(ctx context.Context) (_ context.Context, release 
 	if ctx == w.loopCtx || ctx == context.Background() {
 		return w.itemCtx, func() {}
 	}
-	parent := context.Context(&valuesContext{w.itemCtx, ctx})
 	if done := ctx.Done(); done == nil || done == w.loopCtx.Done() {
-		return parent, func() {}
+		return &valuesContext{w.itemCtx, ctx}, func() {}
 	}
-	stopTimer := func() {}
+	if ctx.Value(loopKey{}) != nil {
+		return w.detachFromLoop(ctx)
+	}
+	item, cancel := context.WithCancelCause(ctx)
+	stop := context.AfterFunc(w.itemCtx, func() { cancel(context.Cause(w.itemCtx)) })
+	return item, func() { stop(); cancel(nil) }
+}
+
+// loopKey marks the context of a loop, and those that are derived from it.
+type loopKey struct{}
+
+// detachFromLoop returns the context of an item for a child of the loop's context that can also end by itself.
+func (w *Worker) detachFromLoop(ctx context.Context) (_ context.Context, release func()) {
+	parent, stopTimer := context.Context(&valuesContext{w.itemCtx, ctx}), func() {}
 	if deadline, ok := ctx.Deadline(); ok {
 		parent, stopTimer = context.WithDeadline(parent, deadline)
 	}

@@ -39,6 +39,14 @@ func TestContextOfAnItem(t *testing.T) {
 		"session":       {context.WithCancel, sdk.ErrWithdrawn, 30 * time.Second},
 		"long timeout":  {timeout(time.Hour), sdk.ErrWithdrawn, 30 * time.Second},
 		"short timeout": {timeout(5 * time.Second), context.DeadlineExceeded, 5 * time.Second},
+		"of the library": {func(context.Context) (context.Context, context.CancelFunc) {
+			return context.WithTimeout(context.Background(), time.Hour)
+		}, sdk.ErrWithdrawn, 30 * time.Second},
+		"ended session": {func(loop context.Context) (context.Context, context.CancelFunc) {
+			ctx, cancel := context.WithCancelCause(loop)
+			cancel(errBroken)
+			return ctx, func() {}
+		}, errBroken, 0},
 		"cancelled by the library": {func(context.Context) (context.Context, context.CancelFunc) {
 			ctx, cancel := context.WithCancelCause(context.Background())
 			time.AfterFunc(time.Second, func() { cancel(errBroken) })

@@ -34,7 +34,7 @@ func (r *runner) start(app App) error {
 	if err := p.add(r); err != nil || r.isRefresh {
 		return err
 	}
-	if lists, ok := app.(memberLists); ok { // a simulated process
+	if lists, ok := app.(memberLists); ok { // tests bring their own
 		p.followMembers(r, lists)
 		return nil
 	}

@@ -128,7 +128,7 @@ func (r *runner) reconcile(now time.Time) (next time.Duration, isDone bool) {
 func (r *runner) startLoop(work context.Context) {
 	w := &Worker{runner: r}
 	w.itemCtx, w.cancelItems = context.WithCancelCause(lostcontext.Mark(work))
-	w.loopCtx, w.cancelLoop = context.WithCancelCause(w.itemCtx)
+	w.loopCtx, w.cancelLoop = context.WithCancelCause(context.WithValue(w.itemCtx, loopKey{}, true))
 	r.current, r.calls = w, append(r.calls, w)
 	go func() {
 		var err error
