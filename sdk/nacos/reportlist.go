@@ -3,6 +3,7 @@ package nacos
 import (
 	"context"
 	"fmt"
+	"hash/maphash"
 	"strconv"
 	"strings"
 	"sync"
@@ -76,6 +77,7 @@ type reportList struct {
 type listRead struct {
 	beganAt   time.Time
 	instances int
+	digest    uint64 // of the instances
 	reports   []sdk.Report
 	decodeErr error
 }
@@ -111,12 +113,26 @@ func (l *reportList) read(ctx context.Context, group string, after time.Time) (*
 		l.last.Store(nil) // the list may have grown
 		return nil, l.newReadError(err)
 	}
-	if next.reports, err = decodeReports(l.service, hosts); err != nil {
+	next.digest = digestOf(hosts)
+	if last := l.last.Load(); last != nil && last.digest == next.digest { // most polls find no new report
+		next.reports, next.decodeErr = last.reports, last.decodeErr
+	} else if next.reports, err = decodeReports(l.service, hosts); err != nil {
 		next.decodeErr = &reportread.ServiceError{Service: l.service, Err: err}
 	}
 	next.instances = len(hosts)
 	l.last.Store(next)
 	return next, nil
+}
+
+var digestSeed = maphash.MakeSeed()
+
+// digestOf returns a hash of the reports in the instances, in any order.
+func digestOf(hosts []model.Instance) (sum uint64) {
+	for i := range hosts {
+		m := hosts[i].Metadata
+		sum += maphash.Comparable(digestSeed, [...]string{hosts[i].Ip, m[bootIDKey], m[sequenceKey], m[partNumberKey], m[partCountKey], m[dataKey]})
+	}
+	return sum
 }
 
 func (l *reportList) newReadError(err error) error {
