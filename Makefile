@@ -28,7 +28,7 @@ SEQUENTIAL := sdk/condition|internal/input/[a-z]+
 SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases)
 
 # These suites start dozens of processes, too many for the race detector on two cores.
-MULTIPROCESS := examples/shop|internal/test/(converge|differences|leaksuite|readme|restarts|rollouts|traces)
+MULTIPROCESS := examples/shop|internal/test/(differences|leaksuite|readme|restarts|rollouts|traces)
 
 # These simulations would take ten minutes with the race detector.
 FLEETS := internal/test/(regload|scale|sim)|cmd/bluegreen/internal/stories

@@ -200,7 +200,9 @@ func (c *Client) reportLoop(ctx context.Context) {
 		}
 		mustResend = true
 		now.Seq = seq + 1
-		if err := c.cfg.reporter.Report(ctx, now); err != nil {
+		stamped := now
+		stamped.At = c.wallTime(now.At)
+		if err := c.cfg.reporter.Report(ctx, stamped); err != nil {
 			c.stats.reportErrors.Add(1)
 			failing.record(c, &c.connectionStates.Reporter, err)
 			if !pause.For(ctx, time.Second) {

@@ -28,6 +28,11 @@ func (r *Rules) minOutcomeReportGap(service string) time.Duration {
 	return outcomeReportInterval + limitedReportJitterFactor*r.reportJitter(service)
 }
 
+// wallTime returns a time as other processes see it in reports.
+func (c *Client) wallTime(t time.Time) time.Time {
+	return t.Add(time.Duration(c.outcomes.ClockError.Load()))
+}
+
 // sampleOutcomes makes the recorder follow the active channels and adds its new counts to their
 // histories.
 func (c *Client) sampleOutcomes(now time.Time) {
@@ -52,7 +57,7 @@ func (c *Client) sampleOutcomes(now time.Time) {
 		wasBraking = append(wasBraking, c.outcomes.Channel(ch.Name).IsBraking())
 		releases = append(releases, r)
 	}
-	c.outcomes.Sample(now, releases)
+	c.outcomes.Sample(c.wallTime(now), releases)
 	for i, r := range releases {
 		if isBraking := c.outcomes.Channel(r.Channel).IsBraking(); isBraking && !wasBraking[i] {
 			c.cfg.logger.Warn("bluegreen: the new code fails while the old code works; this process sends it only probes", "channel", r.Channel, "color", Color(r.MayBrake))
@@ -77,8 +82,8 @@ func (c *Client) outcomesOf(rules *Rules, ch *Channel, now time.Time) (texts out
 	}
 	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(heap)
-	texts.totals = counts.TotalsText(now, int64(heap[0].Value.Uint64()), int64(runtime.NumGoroutine()))
-	texts.history = counts.Text(now, rules.maxOutcomeReportGap(c.id.Service))
+	texts.totals = counts.TotalsText(c.wallTime(now), int64(heap[0].Value.Uint64()), int64(runtime.NumGoroutine()))
+	texts.history = counts.Text(c.wallTime(now), rules.maxOutcomeReportGap(c.id.Service))
 	return texts
 }
 

@@ -25,6 +25,8 @@ type Recorder struct {
 	TesterRequestsInFlight atomic.Int64
 	// IsEntry means that the process also decides the requests of its own channel.
 	IsEntry atomic.Bool
+	// ClockError is the time in nanoseconds by which the wall clock is ahead. Only the simulated world sets it.
+	ClockError atomic.Int64
 
 	marks        markTable
 	channels     atomic.Pointer[[]*Channel]

@@ -26,6 +26,9 @@ func Draw(seed uint64) Story {
 	for range 1 + r.IntN(4) {
 		e := Event{Kind: oneOf(r, kinds...), At: at, Delay: time.Duration(r.IntN(oneOf(r, 1, 300, 3000, 20000))) * ms}
 		s.drawDetails(r, &e)
+		if e.Kind == "scale-in" {
+			s.Processes = 2
+		}
 		s.Events = append(s.Events, e)
 		if at = oneOf(r, at, at, drawMoment(r)); slices.Contains([]string{"bad", "abort", "rollback"}, e.Kind) {
 			at = oneOf(r, at, at, "aborting", "restore-blue")
@@ -34,20 +37,21 @@ func Draw(seed uint64) Story {
 	return s
 }
 
+// drawSystem prefers small systems, because many cheap stories find more than a few large ones.
 func drawSystem(r *rand.Rand) Story {
 	s := Story{
-		Services: oneOf(r, 2, 2, 2, 3), Processes: oneOf(r, 1, 1, 2, 2, 2, 3), Gateways: oneOf(r, 1, 1, 2), Rate: oneOf(r, 5., 5, 10, 10, 20),
+		Services: oneOf(r, 1, 2, 2, 2, 2, 2, 2, 3), Processes: oneOf(r, 1, 1, 1, 2, 2), Gateways: oneOf(r, 1, 1, 1, 2), Rate: oneOf(r, 2., 2, 4, 4, 10),
 		Errors: oneOf(r, 0, 0, 0.1, 1), Loss: oneOf(r, 0., 0, 5), Ramp: "short",
 		Deploy: oneOf(r, deployAtOnce, deployAtOnce, deployAtOnce, deployEarly, deployEarly, deploySlowly, deployInBatches),
 	}
-	if r.IntN(20) == 0 {
+	if r.IntN(50) == 0 {
 		s.Ramp = "production"
 	}
 	if r.IntN(15) == 0 {
 		s.Capacity = float64(int(oneOf(r, 0.7, 3)*s.Rate)/s.Processes + 1)
 	}
 	for _, name := range sortedKeys(workloads) {
-		if r.IntN(5) == 0 {
+		if r.IntN(6) == 0 {
 			s.Work = append(s.Work, name)
 		}
 	}
@@ -70,6 +74,7 @@ func (s *Story) drawDetails(r *rand.Rand, e *Event) {
 		e.Target, e.For = oneOf(r, host, host, host, host, gateway), lasts
 	case "clock":
 		e.Target, e.For = host, oneOf(r, -time.Hour, -20*time.Second, 20*time.Second, time.Hour)
+		e.At = oneOf(r, "start", e.At)
 	case "scale-out", "scale-in", "lose":
 		e.Target = group
 	case "outage", "slow", "read-only", "kill-runner", "cut-runner", "pause", "zero":

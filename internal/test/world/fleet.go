@@ -33,7 +33,7 @@ type host struct {
 	process       atomic.Pointer[process] // the last one
 	isRemoved     atomic.Bool
 	startBlockers atomic.Int64
-	clockOffset   atomic.Int64
+	clockOffset   atomic.Int64 // applies to jobs at once, and to the reports of the next process
 	// recoveryLeft is positive from an event until a process has worked for recoveryTime. A deployment is no event.
 	recoveryLeft atomic.Int64
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/bghttp"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -87,6 +88,7 @@ func (p *process) main() (err error) {
 		return err
 	}
 	defer func() { _ = p.Stop() }() // after a failed start
+	outcome.RecorderOf(p.Client()).ClockError.Store(h.clockOffset.Load())
 	for _, work := range p.world.workloads {
 		if err := work.start(p); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
@@ -32,5 +33,17 @@ func TestNamedStories(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestVerdictBlamesTheServiceThatFails(t *testing.T) {
+	s := parse(t, "processes=1 rate=40 bad:stock-flaky@start")
+	s.Plan, s.Unattended = "ramp: {steps: [25], hold: 10m}", true
+	r := tell(t, s, 1)
+	if _, isPastRamp := r.Moments["drain-green"]; isPastRamp || r.Record.State.Status != run.Aborted {
+		t.Errorf("got %+v, want an abort in the first step", r.Record.State)
+	}
+	if why := r.Record.State.Why; !strings.Contains(why, "worse: stock") {
+		t.Errorf("got the reason %q, want the service stock", why)
 	}
 }
