@@ -54,7 +54,7 @@ func Load(ctx context.Context, s *storage.Client, channel string) (*Operation, e
 	doc.Channel = s.Settings.WithCourse(doc.Channel)
 	shared := s.SharedRoster(channel)
 	stored, err := roster.Load(ctx, s.Documents(), doc.Channel)
-	if err != nil {
+	if err != nil && ctx.Err() == nil {
 		s.Settings.Warn(channel, err.Error()) // an abort must continue without the stored roster, too
 	}
 	shared.WithLock(func(r *roster.Roster) { r.MergeStored(stored) })

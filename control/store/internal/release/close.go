@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
@@ -99,6 +101,8 @@ func withdraw(ctx context.Context, op *operation.Operation, color sdk.Color, har
 		step, note = transition.AbortImmediately, " hard"
 	} else if op.Doc.IsWithdrawn(color) {
 		return nil
+	} else if err := awaitOpenedColor(ctx, op, color.Other()); err != nil {
+		return err
 	}
 	next, err := step(op.Doc.Channel, color)
 	if err != nil {
@@ -106,6 +110,28 @@ func withdraw(ctx context.Context, op *operation.Operation, color sdk.Color, har
 	}
 	drain.SetDeadline(op, next, color)
 	return op.Publish(ctx, next, nil, "abort "+color.String()+note)
+}
+
+// openedColorLimit is the longest delay of an abort by a colour that has just been opened.
+const openedColorLimit = 30 * time.Second
+
+// awaitOpenedColor waits until callers see a colour that has been opened and has had no share since. The
+// runner that has opened it may still wait for that, or may have died. Without the wait, requests would
+// mix old and new code. Processes of the aborted colour, and missing ones, cause no delay.
+func awaitOpenedColor(ctx context.Context, op *operation.Operation, color sdk.Color) error {
+	if op.Doc.Stage.Of(color) != sdk.Registered || op.Doc.DrainedColor() == color || op.Settings.Force {
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, openedColorLimit)
+	defer cancel()
+	isAborted := func(b fleet.Blocker) bool { return b.Color == color.Other() && op.Doc.Has(b.Service) }
+	// The abort goes on in any case. Its publish detects a replaced document.
+	_ = op.Await(limited, "converged", op.Settings.Timeout, func(r *roster.Roster) []fleet.Blocker {
+		return slices.DeleteFunc(op.ConvergenceBlockers(r), func(b fleet.Blocker) bool {
+			return isAborted(b) || b.Kind != fleet.KindBlind && b.Kind != fleet.KindBehind
+		})
+	})
+	return context.Cause(ctx)
 }
 
 // checkVersionsAfterAbort names the processes of the remaining colour that have another version. It
