@@ -70,7 +70,7 @@ func (s *Story) drawDetails(r *rand.Rand, e *Event) {
 	group := service + "-" + oneOf(r, "blue", "green")
 	host, lasts := fmt.Sprint(group, "-", r.IntN(s.Processes)), oneOf[time.Duration](r, 2, 10, 40, 120)*time.Second
 	switch e.Kind {
-	case "kill", "stop", "cut":
+	case "kill", "stop", "cut", "lag":
 		e.Target, e.For = oneOf(r, host, host, host, host, gateway), lasts
 	case "clock":
 		e.Target, e.For = host, oneOf(r, -time.Hour, -20*time.Second, 20*time.Second, time.Hour)

@@ -23,6 +23,7 @@ func eventKinds() map[string]eventKind {
 		"kill":      {weight: 4, happen: onHost((*world).killProcess)},
 		"lose":      {weight: 1, happen: onHost((*world).loseHost)},
 		"cut":       {weight: 3, happen: onHost((*world).cutProcess)},
+		"lag":       {weight: 2, happen: onHost((*world).delayLists)},
 		"clock":     {weight: 1, happen: onHost(func(_ *world, h *host, offset time.Duration) { h.clockOffset.Store(int64(offset)) })},
 		"stop":      {weight: 3, isOrderly: true, happen: onHost((*world).stopProcess)},
 		"scale-in":  {weight: 3, isOrderly: true, happen: onHost((*world).scaleIn)},
@@ -113,6 +114,12 @@ func (w *world) cutProcess(h *host, d time.Duration) {
 	if p := h.process.Load(); p != nil {
 		h.disturb()
 		p.link.cut(d)
+	}
+}
+
+func (w *world) delayLists(h *host, d time.Duration) {
+	if p := h.process.Load(); p != nil {
+		w.raiseFor(&p.link.lags, d)
 	}
 }
 

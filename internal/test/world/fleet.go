@@ -49,7 +49,7 @@ type fleet struct {
 	mu        sync.Mutex
 	hosts     []*host
 	templates map[group]string // the version on a new host
-	crashed   []string         // boot IDs that no operator has declared dead
+	ended     []string         // boot IDs
 }
 
 func (w *world) startFleet() {
@@ -85,6 +85,7 @@ func (w *world) supervise(h *host) {
 			h.process.Store(p)
 			w.tasks.Go(p.run)
 			<-p.ctx.Done()
+			withLock(&w.fleet.mu, func() { w.fleet.ended = append(w.fleet.ended, p.boot) })
 		}
 	}
 }

@@ -95,6 +95,7 @@ type link struct {
 
 	isUp, isDead, wasCut atomic.Bool
 	cuts                 atomic.Int64
+	lags                 atomic.Int64 // events during which each first push of instances is lost
 }
 
 func (s *nacosServer) newLink(ip string) *link {

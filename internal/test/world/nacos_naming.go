@@ -66,7 +66,11 @@ func (p *namingProxy) push(k key) {
 	if !p.isSubscribed[k] {
 		return
 	}
-	p.server.after(p.server.pushDelay(listRepeatDelay), func() {
+	delay := p.server.pushDelay(listRepeatDelay)
+	if p.lags.Load() > 0 {
+		delay = listRepeatDelay
+	}
+	p.server.after(delay, func() {
 		if p.isUp.Load() && p.isSubscribed[k] {
 			go p.onPush(p.server.service(k, ""))
 		}

@@ -3,12 +3,14 @@ package world
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const (
@@ -96,7 +98,7 @@ func (w *world) react(rec *run.Record) {
 		w.startCommand("resume", channelName)
 	case status == run.Failed && o.retries < maxRetries:
 		o.retries++
-		w.declareDead()
+		w.declareDead(rec.State.Why)
 		w.startCommand("retry", channelName)
 	case status == run.Failed:
 		w.judge.note("retries failed", "%s", rec.State.Why)
@@ -104,11 +106,14 @@ func (w *world) react(rec *run.Record) {
 	}
 }
 
-func (w *world) declareDead() {
+// declareDead confirms the end of the processes that a failure names.
+func (w *world) declareDead(failure string) {
 	var boots []string
-	withLock(&w.fleet.mu, func() { boots, w.fleet.crashed = w.fleet.crashed, nil })
+	withLock(&w.fleet.mu, func() { boots = slices.Clone(w.fleet.ended) })
 	for _, boot := range boots {
-		w.command("agent", "dead", channelName, boot, "--reason", "it has crashed")
+		if strings.Contains(failure, boot) {
+			w.command("agent", "dead", channelName, boot, "--reason", "it has ended")
+		}
 	}
 }
 
@@ -158,11 +163,9 @@ func (w *world) loseDocuments(e Event) {
 	}
 	o.absences.Add(1)
 	defer o.absences.Add(-1)
-	publishes := w.timeline.publishes.Load()
 	hasBackup := e.Target == "restore" && w.command("backup", backup)
 	var original string
 	withLock(&w.nacos.mu, func() {
-		o.hasLostPlan.Store(!hasBackup || publishes != w.timeline.publishes.Load())
 		original = w.nacos.stored[configKey]
 		clear(w.nacos.stored)
 		clear(w.nacos.cached)
@@ -174,11 +177,11 @@ func (w *world) loseDocuments(e Event) {
 	if hasBackup {
 		args = []string{"restore", backup}
 	}
+	defer withLock(&w.nacos.mu, func() { o.hasLostPlan.Store(w.nacos.stored[key{sdk.Group, run.Prefix + channelName}] == "") })
 	for range 5 {
 		if w.command(args...) || !pause.For(w.ctx, time.Minute) {
 			return
 		}
 	}
-	o.hasLostPlan.Store(true)
 	w.judge.breaks(stuck, "%s does not bring the documents back", args[0])
 }

@@ -147,5 +147,4 @@ func (p *process) crash() {
 	p.host.disturb()
 	p.link.kill()
 	p.exit()
-	withLock(&p.world.fleet.mu, func() { p.world.fleet.crashed = append(p.world.fleet.crashed, p.boot) })
 }
