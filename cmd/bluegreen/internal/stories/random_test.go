@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/world"
 )
 
@@ -20,6 +21,12 @@ var (
 
 // attempts is how often a story runs before it counts as harmless. The same seed does not always break a promise.
 const attempts = 3
+
+func TestFixedSeeds(t *testing.T) {
+	for seed := range soak.Pick[uint64](30, 1000) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { tell(t, world.Draw(seed), seed) })
+	}
+}
 
 // TestRandomStories is the program behind make world.
 func TestRandomStories(t *testing.T) {
