@@ -22,7 +22,7 @@ import (
 const (
 	connectionCheckInterval = time.Second            // between two checks whether Nacos is available
 	outageGracePeriod       = 30 * time.Second       // how long an outage counts after its end
-	maxColorRetention       = 10 * time.Second       // the longest time for which a colour is retained
+	maxColorRetention       = 10 * time.Second       // how long a colour is retained while Nacos is available
 	probeInterval           = time.Second            // between two checks of the retained instances
 	probeTimeout            = 500 * time.Millisecond // for a connection
 )
@@ -54,13 +54,17 @@ func (n *Naming) checkConnection() {
 	}
 }
 
+// timeSinceOutage returns for how long Nacos has been available; centuries if it has never failed.
+func (n *Naming) timeSinceOutage() time.Duration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return time.Since(n.lastUnavailableAt)
+}
+
 // instancesLostInOutage returns the instances that disappeared in the new list although they should be there. It
 // returns nil unless there was an outage recently.
 func (n *Naming) instancesLostInOutage(before, list []model.Instance) []model.Instance {
-	n.mu.Lock()
-	recently := !n.lastUnavailableAt.IsZero() && time.Since(n.lastUnavailableAt) < outageGracePeriod
-	n.mu.Unlock()
-	if !recently {
+	if n.timeSinceOutage() >= outageGracePeriod {
 		return nil
 	}
 	return instancesOfLostColors(n.client.Rules(), before, list)

@@ -26,15 +26,15 @@ import (
 // Two kinds of changes are delivered later, because callers often reconnect before providers do
 // after an outage:
 //
-//   - An empty list is delivered only if it stays empty for some time. Calls to an instance that
-//     no longer exists fail, but so do calls without any instance.
+//   - An empty list is delivered only if it stays empty for some time while Nacos is available. Calls
+//     to an instance that no longer exists fail, but so do calls without any instance.
 //   - For some time after an outage, a registered colour that is completely missing stays in the
 //     list, as long as its processes accept connections.
 func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	if param == nil || param.SubscribeCallback == nil {
 		return n.INamingClient.Subscribe(param)
 	}
-	sub := &subscriber{callback: param.SubscribeCallback, findLostInstances: n.instancesLostInOutage, isInstanceReachable: n.cfg.isInstanceReachable, listChanged: n.saver.changed}
+	sub := &subscriber{callback: param.SubscribeCallback, findLostInstances: n.instancesLostInOutage, timeSinceOutage: n.timeSinceOutage, isInstanceReachable: n.cfg.isInstanceReachable, listChanged: n.saver.changed}
 	// Modify param itself: Unsubscribe identifies a callback by its address in param.
 	param.SubscribeCallback = sub.onPush
 	err := n.subscribeAndDeliver(param, sub)
@@ -118,6 +118,7 @@ const emptyListDelay = 10 * time.Second
 // subscriber is one callback with the lists that it has received.
 type subscriber struct {
 	findLostInstances   func(before, list []model.Instance) []model.Instance
+	timeSinceOutage     func() time.Duration
 	isInstanceReachable func(model.Instance) bool
 	listChanged         wake.Signal // wakes the [listSaver]
 	saved               *savedList  // stands in for the first list of the registry; may be nil
@@ -195,7 +196,7 @@ func (s *subscriber) probeRetainedInstances(push int, held []model.Instance) {
 		if s.pushCount != push {
 			return // a later list has replaced this one
 		}
-		if !time.Now().Before(s.retentionDeadline) {
+		if !time.Now().Before(s.retentionDeadline) && s.timeSinceOutage() >= maxColorRetention {
 			alive = nil
 		}
 		if len(alive) > 0 {
@@ -213,6 +214,10 @@ func (s *subscriber) deliverEmptyList() {
 	defer s.mu.Unlock()
 	if s.emptyListTimer == nil {
 		return // instances have arrived while this call waited for the lock
+	}
+	if left := emptyListDelay - s.timeSinceOutage(); left > 0 { // Nacos has failed again before the providers were back
+		s.emptyListTimer.Reset(left)
+		return
 	}
 	s.emptyListTimer, s.deliveredInstances, s.pushedInstances, s.pushedDigest, s.retainedInstances = nil, nil, nil, nil, nil
 	s.pushCount++
