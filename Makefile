@@ -35,13 +35,10 @@ FLEETS := internal/test/(regload|scale|sim)|cmd/bluegreen/internal/stories
 
 UNRACED := /($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$
 
-# The packages of make test.
-PACKAGES ?= ./...
-
 RACE := -race -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
 .DEFAULT_GOAL := help
-.PHONY: help test race unraced world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
+.PHONY: help test race world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -49,18 +46,13 @@ help: ## Show this list
 # Most tests wait rather than compute, so packages run side by side. The time limit is for
 # tests that hang, not for slow machines.
 test: ## All tests of the module; needs Go alone, like go test ./...
-	$(GO) test -vet=off -p 4 -timeout 40m $(PACKAGES)
+	$(GO) test -vet=off -p 4 -timeout 40m ./...
 
 race: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
 race: ## The same and the controller with the race detector; needs gcc or clang
 	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '$(UNRACED)')
 	$(GO) test $(RACE) -run TestNamedStories/good_code ./cmd/bluegreen/internal/stories
 	$(GO) test -C controller $(RACE) ./internal/...
-
-unraced: ## The tests that make race leaves out
-	packages=$$($(GO) list ./...) && $(MAKE) test PACKAGES="$$(echo "$$packages" | grep -E '$(UNRACED)' | xargs)"
-	$(GO) test -vet=off -timeout 40m -run '$(SEQUENTIAL_TESTS)' \
-		$$(grep -rlE '$(subst ^,^func ,$(SEQUENTIAL_TESTS))' --include='*_test.go' . | xargs -n 1 dirname | sort -u | grep -vE '$(UNRACED)')
 
 world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
 	@mkdir -p bin/journals
