@@ -41,7 +41,7 @@ func Draw(seed uint64) Story {
 func drawSystem(r *rand.Rand) Story {
 	s := Story{
 		Services: oneOf(r, 1, 2, 2, 2, 2, 2, 2, 3), Processes: oneOf(r, 1, 1, 1, 2, 2), Gateways: oneOf(r, 1, 1, 1, 2), Rate: oneOf(r, 2., 2, 4, 4, 10),
-		Errors: oneOf(r, 0, 0, 0.1, 1), Loss: oneOf(r, 0., 0, 5), Ramp: "short",
+		Errors: oneOf(r, 0, 0, 0.1, 1), Loss: oneOf(r, 0., 0, 5), Ramp: oneOf(r, "quick", "quick", "quick", "short"),
 		Deploy: oneOf(r, deployAtOnce, deployAtOnce, deployAtOnce, deployEarly, deployEarly, deploySlowly, deployInBatches),
 	}
 	if r.IntN(50) == 0 {
@@ -70,7 +70,7 @@ func (s *Story) drawDetails(r *rand.Rand, e *Event) {
 	group := service + "-" + oneOf(r, "blue", "green")
 	host, lasts := fmt.Sprint(group, "-", r.IntN(s.Processes)), oneOf[time.Duration](r, 2, 10, 40, 120)*time.Second
 	switch e.Kind {
-	case "kill", "stop", "cut", "lag":
+	case "kill", "stop", "cut", "lag", "flap":
 		e.Target, e.For = oneOf(r, host, host, host, host, gateway), lasts
 	case "clock":
 		e.Target, e.For = host, oneOf(r, -time.Hour, -20*time.Second, 20*time.Second, time.Hour)

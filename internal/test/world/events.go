@@ -30,6 +30,7 @@ func eventKinds() map[string]eventKind {
 		"scale-out": {weight: 2, isOrderly: true, happen: onHost(func(w *world, h *host, _ time.Duration) { w.addHost(h.group) })},
 
 		"outage":    {weight: 4, happen: func(w *world, e Event) { w.nacos.goDown(e.For) }},
+		"flap":      {weight: 1, happen: onHost((*world).flap)},
 		"slow":      {weight: 2, happen: func(w *world, e Event) { w.raiseFor(&w.nacos.slowdowns, e.For) }},
 		"read-only": {weight: 2, happen: func(w *world, e Event) { w.raiseFor(&w.nacos.writeFaults, e.For) }},
 		"empty":     {weight: 1, happen: (*world).loseDocuments},
@@ -115,6 +116,17 @@ func (w *world) cutProcess(h *host, d time.Duration) {
 		h.disturb()
 		p.link.cut(d)
 	}
+}
+
+// flap restarts Nacos, which then fails again for d before the process of the host has reconnected.
+func (w *world) flap(h *host, d time.Duration) {
+	const uptime = maxReconnectDelay + 2*time.Second
+	if p := h.process.Load(); p != nil {
+		w.tasks.Go(func() { p.link.cut(2*time.Second + uptime) })
+	}
+	w.nacos.goDown(2 * time.Second)
+	pause.For(w.ctx, uptime)
+	w.nacos.goDown(d)
 }
 
 func (w *world) delayLists(h *host, d time.Duration) {

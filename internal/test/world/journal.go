@@ -26,6 +26,7 @@ type output struct {
 
 func (o output) Write(text []byte) (int, error) {
 	if !o.link.isDead.Load() {
+		o.link.server.world.judge.onOutput(text)
 		for line := range bytes.Lines(text) {
 			o.link.server.world.logf("    %s: %s", o.name, bytes.TrimRight(line, "\n"))
 		}

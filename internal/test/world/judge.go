@@ -21,7 +21,7 @@ const (
 	gentle      = "too many registrations"
 	judged      = "bad code not stopped"
 	reversible  = "rollback incomplete"
-	harmless    = "harm in an unwatched step"
+	harmless    = "harm not announced"
 	transparent = "call repeated"
 	unattended  = "orderly release needed a person"
 	stuck       = "stuck"
@@ -30,11 +30,12 @@ const (
 )
 
 // judge knows what users have met and what the machines run. Of the product, it reads only the
-// published rules and the state of the release.
+// published rules, the state of the release and its output.
 type judge struct {
 	world         *world
 	hasSeenFault  atomic.Bool // an event was not orderly
 	hasTurnedBack atomic.Bool // an abort or a rollback has begun
+	hasToldPeople atomic.Bool // the release has announced harm, or has stopped for a person
 
 	findingsMu    sync.Mutex
 	broken, notes map[string]string
@@ -42,6 +43,7 @@ type judge struct {
 	mu                sync.Mutex
 	counts            Result
 	isCertified       sdk.PerColor[bool] // from a deployment until the colour opens
+	isOldCodeReplaced bool               // a deployment of green has begun
 	rulesSince        time.Time
 	split             sdk.PerColor[int] // requests under the present rules
 	registrations     map[string]int64  // by process and record: the revision that justifies its last write

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
@@ -15,6 +16,8 @@ const (
 	// Bad code is measurably worse when it has harmed so many requests, for so long.
 	measurableHarm     = 100
 	measurableHarmTime = 2 * time.Minute
+	// announcementTime is how long measurable harm may have lasted when a release ends without a word about it.
+	announcementTime = 45 * time.Second
 	// rollbackLimit covers a takeover, the deadline of a drain, and a slow deployment of code that hangs.
 	rollbackLimit = 5 * time.Minute
 )
@@ -31,6 +34,10 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 	if c.Status == run.Aborting || rec.State.IsRollback() {
 		j.hasTurnedBack.Store(true)
 	}
+	if needsPerson(c.Status) {
+		j.hasToldPeople.Store(true)
+	}
+	j.onOutput([]byte(c.Health))
 	switch {
 	case c.Input == run.Fail && rec.State.IsRollback():
 		j.note("rollback had to be repeated", "%v", c)
@@ -73,18 +80,39 @@ func (j *judge) onHarm(p *process) {
 	if j.unnoticedHarm < measurableHarm || j.unnoticedHarmTime < measurableHarmTime {
 		return
 	}
-	if w.rules.Load().Release.Trial == sdk.Blue {
-		j.breaks(judged, "%d requests have met bad code in %v", j.unnoticedHarm, j.unnoticedHarmTime)
+	if j.isOldCodeReplaced || j.hasToldPeople.Load() {
+		j.onUnannouncedHarm()
 	} else {
-		j.note(harmless, "%d requests have met bad code in %v", j.unnoticedHarm, j.unnoticedHarmTime)
+		j.breaks(judged, "%d requests have met bad code in %v", j.unnoticedHarm, j.unnoticedHarmTime)
+	}
+}
+
+func (j *judge) onOutput(text []byte) {
+	if bytes.Contains(text, []byte("worse than before")) {
+		j.hasToldPeople.Store(true)
 	}
 }
 
 func (j *judge) checkHarmAtCompletion() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.counts.Harmed >= measurableHarm && !j.hasTurnedBack.Load() {
-		j.note(harmless, "the release is completed, and has harmed %d requests", j.counts.Harmed)
+	if j.unnoticedHarm >= measurableHarm && j.unnoticedHarmTime >= announcementTime && !j.hasTurnedBack.Load() {
+		j.onUnannouncedHarm()
+	}
+}
+
+// onUnannouncedHarm judges lasting harm that only the baseline can show. That needs holds which no
+// operator has ended, and a system that was healthy before. It does not show rejections.
+func (j *judge) onUnannouncedHarm() {
+	w := j.world
+	hasHolds := w.Ramp != "quick" && !w.hasEvent("promote")
+	wasHealthy := w.Capacity == 0 && !w.hasEvent("database")
+	switch {
+	case j.hasToldPeople.Load():
+	case hasHolds && wasHealthy && w.badCode.Load().kind != "rejects":
+		j.breaks(harmless, "%d requests have met bad code in %v", j.unnoticedHarm, j.unnoticedHarmTime)
+	default:
+		j.note("excused: no baseline shows the harm", "%d requests have met bad code", j.unnoticedHarm)
 	}
 }
 

@@ -106,7 +106,10 @@ func (j *judge) onResponse(isSuccess bool) {
 }
 
 func (j *judge) onDeployment(color sdk.Color) {
-	withLock(&j.mu, func() { j.isCertified = j.isCertified.With(color, true) })
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.isCertified = j.isCertified.With(color, true)
+	j.isOldCodeReplaced = j.isOldCodeReplaced || color == sdk.Green
 }
 
 func (j *judge) onRules(before, now *sdk.Channel) {

@@ -47,6 +47,7 @@ type Event struct {
 }
 
 var ramps = map[string]string{
+	"quick":      "ramp: {startRate: 1, steps: [10, 50], hold: 10s}\n", // too short for the holds that watch the other steps
 	"short":      "ramp: {startRate: 1, steps: [10, 50], hold: 15s}\n",
 	"production": "ramp: {startRate: 1, steps: doubling, hold: auto}\n",
 }
@@ -135,6 +136,10 @@ func (s Story) validate() error {
 		}
 	}
 	return errors.Join(problems...)
+}
+
+func (s *Story) hasEvent(kind string) bool {
+	return slices.ContainsFunc(s.Events, func(e Event) bool { return e.Kind == kind })
 }
 
 func checkOneOf(what, value string, known []string) error {

@@ -20,12 +20,15 @@ var namedStories = []struct {
 	{"restart while Nacos is down", "outage/2m@out-blue kill:order-green/1s@out-blue+5s", run.Completed},
 	{"crash while Nacos is slow", "slow/1m@share-blue kill:stock-green/20s@share-blue+8s", run.Completed},
 	{"second runner aborts while the old code opens", "processes=1 rollback@out-green+500ms lag:order-green/10s@open-green run@open-green", run.GivenUp},
+	{"Nacos fails again before a provider is back", "processes=1 flap:stock-green/1m@deploy-blue", run.Completed},
+	{"new code fails on the second colour", "ramp=short processes=1 bad:stock-green-fails@start", run.GivenUp},
+	{"new code begins to fail in the second deployment", "ramp=short processes=1 bad:stock-fails@deploy-green", run.GivenUp},
 }
 
 func TestNamedStories(t *testing.T) {
 	for _, tt := range namedStories {
 		t.Run(tt.name, func(t *testing.T) {
-			s := parse(t, tt.story)
+			s := parse(t, "ramp=quick "+tt.story)
 			r := tell(t, s, 1)
 			if got := r.Record.State.Status; got != tt.want {
 				t.Errorf("got a release that is %s, want %s", got, tt.want)
