@@ -1,88 +1,144 @@
 #!/bin/sh
-# Makes a user in Nacos 3 with the rights of a service or of an operator:
+# Gives a user of Nacos 3 a role of its own, bluegreen.USER, with the rights of its kind:
 #
 #   export NACOS=http://127.0.0.1:8848/nacos NACOS_ADMIN=nacos NACOS_ADMIN_PASSWORD=…
-#   sh roles.sh service  order PASSWORD        # a process with the SDK, or all of them
+#   sh roles.sh service  order PASSWORD        # the processes of a service with the SDK
 #   sh roles.sh operator ann   PASSWORD        # the command, and bluegreen panel
 #   sh roles.sh viewer   grafana PASSWORD      # bluegreen metrics, get, status
 #
 # NAMESPACE has the rules (default: public), REGISTRY_NAMESPACE the instances (default: the
 # same), GROUP is BLUE_GREEN_NACOS_GROUP (default: BLUE_GREEN). CONFIG_GROUPS lists the groups with
-# released configuration, as GROUP or NAMESPACE:GROUP: services read them, operators write them.
+# released configuration, as GROUP or NAMESPACE:GROUP: a service reads them, an operator writes them.
 #
-# The console of Nacos 3 gives rights for whole namespaces only; its API gives them by group
-# and name. `bluegreen registry guard` and `restore` need an administrator of Nacos.
-set -eu
+# LISTEN_NAMESPACES lists the namespaces in which other clients of this user get pushes: an SDK
+# before 0.3.0, dubbo-go, a client in bgconfig.Wrap. Nacos then also lets the user export ALL their
+# documents. The default is NAMESPACE if the rules have it to themselves.
+#
+# A second run replaces the rights of the role. An existing user keeps its password.
+set -euf
 
-[ $# -eq 3 ] || { sed -n '2,15s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+case $#:${1:-} in
+3:service | 3:operator | 3:viewer) ;;
+*) sed -n '2,17s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+esac
 kind=$1 user=$2 password=$3
 nacos=${NACOS:-http://127.0.0.1:8848/nacos}
 rules=${NAMESPACE:-public}
 registry=${REGISTRY_NAMESPACE:-$rules}
 group=${GROUP:-BLUE_GREEN}
-role=bluegreen-$kind
+role=bluegreen.$user
+[ ${#role} -le 50 ] || { echo "the user name $user is too long for the name of a role: use at most 40 characters" >&2; exit 2; }
 
-# Passwords go by standard input: every user of the machine can see arguments.
-post() {
-	path=$1
-	shift
-	curl --silent --show-error --fail-with-body -X POST "$nacos/v3/auth/$path" -H "Authorization: Bearer $token" "$@"
-	echo
-}
+# Nacos reads a resource as a regular expression, after it has replaced each * by .*
+for name in "$rules" "$registry" "$group" ${CONFIG_GROUPS:-} ${LISTEN_NAMESPACES:-}; do
+	case $name in *[!A-Za-z0-9_.:*-]*) echo "invalid namespace or group '$name': want letters, digits and _.:- with spaces between names" >&2; exit 2 ;; esac
+done
 
-token=$(printf %s "$NACOS_ADMIN_PASSWORD" |
-	curl --silent --show-error --fail-with-body "$nacos/v3/auth/user/login" --data-urlencode "username=${NACOS_ADMIN:-nacos}" --data-urlencode password@- |
-	sed -n 's/.*"accessToken":"\([^"]*\)".*/\1/p')
-[ -n "$token" ] || { echo "failed to log in to Nacos at $nacos; check NACOS_ADMIN and NACOS_ADMIN_PASSWORD" >&2; exit 1; }
+case " public: $registry: ${CONFIG_GROUPS:-}" in
+*" $rules:"*) listen=${LISTEN_NAMESPACES-} ;;
+*) listen=${LISTEN_NAMESPACES-$rules} ;;
+esac
 
-may() { # ACTION RESOURCE…, where * stands for any text
+may() { # ACTION RESOURCE…: prints rights as ACTION=RESOURCE, in which a dot is only a dot
 	action=$1
 	shift
-	for resource; do
-		printf '%s %s: ' "$action" "$resource"
-		post permission --data-urlencode "role=$role" --data-urlencode "resource=$resource" --data-urlencode "action=$action"
+	for resource; do echo "$action=$resource"; done | sed 's/\./[.]/g'
+}
+
+dubbo_rights() { # NAMESPACE: Dubbo names its metadata by a revision, which is an MD5, a SHA-512 or 0
+	revision='([0-9a-f]{32}|[0-9a-f]{128}|0)'
+	may r "$1:dubbo:config/*"
+	may rw "$1:mapping:config/*" "$1:$revision:config/*" "$1:(dubbo|DEFAULT_GROUP):config/*:$revision" "$1:dubbo:config/*:(provider|consumer):*"
+}
+
+wanted_rights() {
+	case $kind in
+	service)
+		may r "$rules:$group:config/*"
+		may rw "$rules:$group:naming/agent.*" "$rules:${group}_JOB:*" "$registry:[^:]+:naming/*" \
+			"$rules:$group:config/bluegreen.(goodbye.*|units.*|selftest)"
+		dubbo_rights "$registry"
+		;;
+	operator)
+		may rw "$rules:$group(_JOB)?:config/*"
+		may r "$rules:$group(_JOB)?:naming/*" "$registry:[^:]+:naming/*"
+		;;
+	viewer) may r "$rules:$group(_JOB)?:*" "$registry:[^:]+:naming/*" ;;
+	esac
+	for namespace in $listen; do may r "$namespace:[*]:config/[*]"; done
+	# The right covers the originals and their copies. Viewers get none, because documents have secrets.
+	for entry in ${CONFIG_GROUPS:-}; do
+		case $entry in *:*) ;; *) entry=$registry:$entry ;; esac
+		case $kind in
+		service) may r "$entry:config/*" ;;
+		operator) may rw "$entry:config/*" ;;
+		esac
 	done
 }
 
-printf %s "$password" | post user --data-urlencode "username=$user" --data-urlencode password@-
-post role --data-urlencode "role=$role" --data-urlencode "username=$user"
+# Passwords and the token are not arguments, which every user of the machine can see.
+call() { # METHOD PATH FIELD…
+	method=$1 path=$2
+	shift 2
+	for field; do shift; set -- "$@" --data-urlencode "$field"; done
+	[ "$method" = POST ] || set -- --get "$@"
+	answer=$(curl --silent --show-error --fail-with-body -X "$method" "$nacos/v3/auth/$path" -H @/dev/fd/3 "$@" 3<<-END
+		${token:+Authorization: Bearer $token}
+	END
+	) || { echo "Nacos at $nacos has refused $method $path: $answer" >&2; exit 1; }
+	printf '%s\n' "$answer"
+}
 
-# To be told of changes, a client asks for "*" as group and name. One character stands for that.
-may r "$rules:.:config/."
+list() { call GET "$@" pageNo=1 pageSize=1000 search=accurate; }
 
-case $kind in
-service)
-	may r "$rules:$group:config/*"                       # the rules
-	may rw "$rules:$group:naming/agent.*" \
-		"$rules:$group:config/bluegreen.goodbye.*" \
-		"$rules:$group:config/bluegreen.units.*" \
-		"$rules:$group:config/bluegreen.selftest" \
-		"$rules:${group}_JOB:*"                      # reports, goodbyes, notes of version sets, jobs
-	may rw "$registry:*:naming/*" \
-		"$registry:mapping:config/*" \
-		"$registry:dubbo:config/*" \
-		"$registry:DEFAULT_GROUP:config/*:[0-9a-f]+" \
-		"$registry:[0-9a-f]*:config/*"               # instances, and what Dubbo writes down of applications
-	;;
-operator)
-	may rw "$rules:$group:config/*" "$rules:${group}_JOB:config/*"
-	may r "$rules:$group:naming/*" "$rules:${group}_JOB:naming/*" "$registry:*:naming/*"
-	;;
-viewer)
-	may r "$rules:$group:*" "$rules:${group}_JOB:*" "$registry:*:naming/*"
-	;;
-*)
-	echo "unknown role $kind: want service, operator or viewer" >&2
-	exit 2
-	;;
+rights_of() { # ROLE
+	page=$(list permission/list "role=$1") || exit
+	printf '%s\n' "$page" | awk -F '"' '{ for (i = 1; i < NF; i++) { if ($i == "resource") r = $(i + 2); if ($i == "action") print $(i + 2) "=" r } }'
+}
+
+has() { printf '%s\n' "$1" | grep -qxF -- "$2"; } # LINES LINE
+
+set_rights() { # ROLE RIGHTS: grants before it revokes, so that running processes keep what they need
+	present=$(rights_of "$1")
+	for right in $(printf '%s\n' "$2" | sort -u); do
+		has "$present" "$right" && continue
+		call POST permission "role=$1" "action=${right%%=*}" "resource=${right#*=}" >/dev/null
+		echo "$1: granted $right"
+	done
+	for right in $present; do
+		has "$2" "$right" && continue
+		call DELETE permission "role=$1" "action=${right%%=*}" "resource=${right#*=}" >/dev/null
+		echo "$1: revoked $right"
+	done
+}
+
+token=
+token=$(printf %s "$NACOS_ADMIN_PASSWORD" | call POST user/login "username=${NACOS_ADMIN:-nacos}" password@- | sed -n 's/.*"accessToken":"\([^"]*\)".*/\1/p')
+[ -n "$token" ] || { echo "failed to log in to Nacos at $nacos; check NACOS_ADMIN and NACOS_ADMIN_PASSWORD" >&2; exit 1; }
+
+users=$(list user/list "username=$user")
+case $users in
+*"\"username\":\"$user\""*) echo "the user $user exists and keeps its password" ;;
+*) printf %s "$password" | call POST user "username=$user" password@- >/dev/null ;;
 esac
+roles=$(list role/list "username=$user")
+case $roles in *"\"role\":\"$role\""*) ;; *) call POST role "role=$role" "username=$user" >/dev/null ;; esac
+set_rights "$role" "$(wanted_rights)"
 
-# The right covers the originals and their copies. Viewers get none, because documents have secrets.
-set -f
-for entry in ${CONFIG_GROUPS:-}; do
-	case $entry in *:*) ;; *) entry=$registry:$entry ;; esac
-	case $kind in
-	service) may r "$entry:config/*" ;;
-	operator) may rw "$entry:config/*" ;;
+# Before 0.3.0, all services shared a role whose patterns for Dubbo also matched the groups of other
+# teams. The first run narrows them for all its users.
+shared=$(rights_of bluegreen-service)
+members=$(list role/list role=bluegreen-service)
+narrowed=$(printf '%s\n' "$shared" | sed -E '/^rw=[^:]*:(\[0-9a-f\]\*:config\/\*|dubbo:config\/\*|DEFAULT_GROUP:config\/\*:\[0-9a-f\]\+)$/d')
+case $members in *'"username"'*) # Nacos grants nothing to a role without users
+	for namespace in $(printf '%s\n' "$shared" | sed -n 's/^rw=\(.*\):\[0-9a-f\]\*:config.*/\1/p'); do
+		narrowed=$(printf '%s\n' "$narrowed"; dubbo_rights "$namespace")
+	done ;;
+esac
+set_rights bluegreen-service "$narrowed"
+for old in bluegreen-service bluegreen-operator bluegreen-viewer; do
+	case $roles in *"\"role\":\"$old\""*)
+		call DELETE role "role=$old" "username=$user" >/dev/null
+		echo "the user $user has left the shared role $old" ;;
 	esac
 done

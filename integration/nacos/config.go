@@ -57,6 +57,9 @@ func (s *Server) writeConfig() error {
 		// before the election of a leader ends.
 		properties["nacos.config.namespace.compatible.mode"] = "false"
 	}
+	if s.opts.Database != nil {
+		maps.Copy(properties, s.opts.Database.properties())
+	}
 	maps.Copy(properties, s.opts.Properties)
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
@@ -101,11 +104,10 @@ func (s *Server) javaArgs() []string {
 	)
 }
 
-// clusterModeFlag returns the option that selects standalone or cluster mode. In both modes the
-// server stores its data itself, not in an external database.
+// clusterModeFlag returns the option that selects standalone or cluster mode.
 func (s *Server) clusterModeFlag() string {
 	if len(s.opts.Members) > 0 {
-		return "-DembeddedStorage=true"
+		return fmt.Sprintf("-DembeddedStorage=%t", s.opts.Database == nil)
 	}
 	return "-Dnacos.standalone=true"
 }

@@ -4,9 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -29,13 +26,8 @@ const roleTestRulesGroup = "WITH_ROLES"
 // configuration with which it connects.
 func createNacosUser(t *testing.T, s *nacos.Server, kind, user string) sdknacos.Config {
 	t.Helper()
-	const password = "a pass&word"
-	cmd := exec.CommandContext(t.Context(), "sh", filepath.Join("..", "..", "deploy", "nacos", "roles.sh"), kind, user, password)
-	cmd.Env = append(os.Environ(), "NACOS=http://"+s.Addr()+"/nacos", "NACOS_ADMIN="+nacos.Admin, "NACOS_ADMIN_PASSWORD="+nacos.AdminPassword, "GROUP="+roleTestRulesGroup, "CONFIG_GROUPS=SHOP")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", cmd.Args, err, out)
-	}
-	return sdknacos.Config{Address: s.Addr(), Group: roleTestRulesGroup, Username: user, Password: password, Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler)}
+	s.GrantRole(t, kind, user, "GROUP="+roleTestRulesGroup, "CONFIG_GROUPS=SHOP")
+	return sdknacos.Config{Address: s.Addr(), Group: roleTestRulesGroup, Username: user, Password: nacos.UserPassword, Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // testRolePermissions checks that each role of deploy/nacos/roles.sh has the permissions that it

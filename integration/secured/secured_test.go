@@ -74,9 +74,11 @@ func (w *securedServer) clientTLSConfig() constant.TLSConfig {
 func TestNacosLoginAndTLS(t *testing.T) {
 	t.Parallel()
 	w := newSecuredServer(t, time.Hour)
+	t.Run("second run", func(t *testing.T) { testSecondRunRevokesRights(t, w) }) // alone, because each run changes the shared role
 	for name, test := range map[string]func(*testing.T, *securedServer){
 		"wrong password": testWrongPassword, "no user": testMissingUser, "wrong namespace": testWrongNamespace,
 		"TLS of the server": testServerTLS, "TLS before the server": testTLSProxy, "another CA": testUntrustedCA, "roles": testRolePermissions,
+		"rights": testRightsOfRoles,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
