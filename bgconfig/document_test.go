@@ -36,3 +36,16 @@ func TestOpenNeedsTheAddressOfNacos(t *testing.T) {
 		c.wantError(err, "BLUE_GREEN_NACOS_ADDR")
 	})
 }
+
+func TestEditArrivesWithoutAPush(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		c.nacos.dropsPushes.Store(true)
+		c.nacos.configs.Put(dataID, "edited")
+		time.Sleep(35 * time.Second)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if got, want := c.used[sdk.Blue], []string{"v1:old", "edited"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/follow"
@@ -19,14 +20,15 @@ type loader struct {
 	original    string
 	hasOriginal bool
 	isCurrent   bool // no change of the original is known
+	readAt      time.Time
 }
 
 var errNacosUnavailable = errors.New("the process has started without Nacos")
 
-// refreshOriginal reads the original if it may have changed. After an error, the loader has the
+// refreshOriginal reads the original after a push and at each poll. After an error, the loader has the
 // content that it has read or saved last, if there is one.
 func (l *loader) refreshOriginal(ctx context.Context) error {
-	if l.follower.Watch(l.name.DataID); l.isCurrent {
+	if l.follower.Watch(l.name.DataID); l.isCurrent && time.Since(l.readAt) < follow.PollInterval {
 		return nil
 	}
 	key := "original of " + l.name.String()
@@ -37,7 +39,11 @@ func (l *loader) refreshOriginal(ctx context.Context) error {
 	}
 	content, err := l.follower.Load(ctx, l.name.DataID)
 	if err == nil {
-		l.original, l.hasOriginal, l.isCurrent = content, true, true
+		if l.isCurrent && content != l.original {
+			l.process.client.Logger().Warn("bluegreen: a configuration document has changed without a push; if this repeats, check that the Nacos user may listen",
+				"document", l.name.String(), "delay", follow.PollInterval)
+		}
+		l.original, l.hasOriginal, l.isCurrent, l.readAt = content, true, true, time.Now()
 		l.process.save(key, content)
 	}
 	return err

@@ -2,6 +2,7 @@ package bgconfig
 
 import (
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/config_client"
@@ -11,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
 // maxWrappedDocuments limits the documents of a wrapped client that releases can change, and so the
@@ -80,7 +82,7 @@ func (c *wrappedClient) follow(param vo.ConfigParam) *Document {
 	switch {
 	case c.documents[name] != nil, name.DataID == "", appconfig.IsEncrypted(name.DataID):
 	case len(c.documents) < maxWrappedDocuments:
-		c.documents[name] = c.process.follow(name, clientSource{c.IConfigClient, name.Group})
+		c.documents[name] = c.process.follow(name, &clientSource{client: c.IConfigClient, group: name.Group})
 	default:
 		c.warnOnce.Do(func() {
 			c.process.client.Logger().Warn("bluegreen: the client reads too many configuration documents; releases do not reach this one and further ones",
@@ -155,15 +157,26 @@ func (c *wrappedClient) CloseClient() {
 
 // clientSource makes a group of a client an sdk.Source.
 type clientSource struct {
-	client config_client.IConfigClient
-	group  string
+	client  config_client.IConfigClient
+	group   string
+	wasRead sync.Map // data IDs
 }
 
-func (s clientSource) Load(ctx context.Context, dataID string) (string, error) {
-	return attempt.Run(ctx, func() (string, error) { return s.client.GetConfig(vo.ConfigParam{DataId: dataID, Group: s.group}) })
+// Load accepts the cache file of a disconnected client only at the first read. After a full disk,
+// that file has a part of the document.
+func (s *clientSource) Load(ctx context.Context, dataID string) (string, error) {
+	content, err := attempt.Run(ctx, func() (string, error) { return s.client.GetConfig(vo.ConfigParam{DataId: dataID, Group: s.group}) })
+	if err != nil {
+		return "", err
+	}
+	_, isLibrary := s.client.(*config_client.ConfigClient)
+	if _, wasRead := s.wasRead.LoadOrStore(dataID, true); wasRead && isLibrary && naming.IsConfigDisconnected(s.client) {
+		return "", errors.New("the client is not connected to Nacos")
+	}
+	return content, nil
 }
 
-func (s clientSource) Watch(dataID string, changed func(string)) (func(), error) {
+func (s *clientSource) Watch(dataID string, changed func(string)) (func(), error) {
 	param := vo.ConfigParam{DataId: dataID, Group: s.group, OnChange: func(_, _, _, content string) { changed(content) }}
 	return func() { _ = s.client.CancelListenConfig(param) }, s.client.ListenConfig(param)
 }

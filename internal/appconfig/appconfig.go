@@ -62,6 +62,14 @@ type Group interface {
 	Remove(ctx context.Context, dataID, old string) error
 }
 
+// Inspector is a [Group] that can tell in advance whether it will replace a document with the content.
+type Inspector interface {
+	// FindObstacle changes nothing. err says why it could not check everything.
+	FindObstacle(ctx context.Context, dataID, content string) (obstacle, err error)
+	// Rehearse replaces the document with the same content, which no reader notices.
+	Rehearse(ctx context.Context, dataID, content string) error
+}
+
 // Backend is a backend of the rules that also reaches the documents of applications.
 type Backend interface {
 	// ConfigGroup returns a group that publishes documents with the type, such as yaml.

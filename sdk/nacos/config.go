@@ -56,8 +56,8 @@ type Config struct {
 	// directory there, and [Nacos.Close] removes it. Empty is the system's directory for
 	// temporary files.
 	CacheDir string
-	// LogDir is a directory for the warnings of nacos-sdk-go. They are written there unfiltered
-	// and may contain secrets. If it is empty, the warnings go to Logger.
+	// LogDir is a directory for the warnings of nacos-sdk-go. They have no content of documents,
+	// but may contain the login. If it is empty, the warnings go to Logger.
 	LogDir string
 	// TLS applies to all connections if its Enable is set. The server name is the host of
 	// Address; ServerNameOverride is rejected, because nacos-sdk-go ignores it. nacos-sdk-go

@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/catalog"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 )
 
@@ -175,10 +173,8 @@ func (c *embeddedCluster) confirm(ctx context.Context, dataID, content, old stri
 		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
 	case isRejectedComparison(cause) && !errors.Is(cause, errFalseConflict):
 		cause = fmt.Errorf("%w: %w", errFalseConflict, cause)
-	case errors.Is(cause, errRefused):
-		return fmt.Errorf("publish document %s: %w", dataID, cause)
 	}
-	return fmt.Errorf("publish document %s: %w: %w", dataID, ErrUncertain, cause)
+	return fmt.Errorf("publish document %s: %w", dataID, explainFailedWrite(cause))
 }
 
 // repairCache makes the cache serve the stored document, and returns the first one that it has read.
@@ -210,15 +206,8 @@ func (n *Nacos) detectEmbeddedCluster(ctx context.Context, limit time.Duration) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	_, _ = attempt.Run(ctx, func() (bool, error) { // a late answer still counts
-		client := n.cfg.clientConfig(filepath.Join(n.dir, "storage"))
-		client.Username, client.Password = "", "" // logins are expensive for Nacos
-		storage, err := naming.OpenStorage(n.servers, client)
-		if err != nil {
-			return false, err
-		}
-		defer storage.Close()
-		isEmbedded, err := storage.IsEmbeddedCluster()
+	_, _ = withClient(ctx, n, func(client *configclient.Client) (bool, error) { // a late answer still counts
+		isEmbedded, err := client.IsEmbeddedCluster()
 		c.isDetected.CompareAndSwap(false, isEmbedded)
 		c.hasAnswered.CompareAndSwap(false, err == nil)
 		return isEmbedded, err
@@ -226,26 +215,13 @@ func (n *Nacos) detectEmbeddedCluster(ctx context.Context, limit time.Duration) 
 	return c.isDetected.Load()
 }
 
-// newStorage returns the reader of the database. It logs in on first use.
-func (n *Nacos) newStorage() *attempt.Lazy[*naming.Storage] {
-	return &attempt.Lazy[*naming.Storage]{
-		Open: func() (*naming.Storage, error) {
-			return naming.OpenStorage(n.servers, n.cfg.clientConfig(filepath.Join(n.dir, "storage")))
-		},
-		Close: (*naming.Storage).Close, ClosedErr: ErrClosed,
-	}
-}
-
 // loadStored reads a document from the database of Nacos; "" if it does not exist.
-func (n *Nacos) loadStored(ctx context.Context, dataID string) (content string, err error) {
+func (n *Nacos) loadStored(ctx context.Context, dataID string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, storageTimeout)
 	defer cancel()
-	storage, err := n.storage.Get(ctx)
-	if err == nil {
-		content, err = attempt.Run(ctx, func() (string, error) { return storage.Load(n.cfg.Group, dataID) })
-	}
+	stored, err := n.loadWithMetadata(ctx, dataID)
 	if err != nil {
 		return "", fmt.Errorf("nacos: failed to read %s from the embedded storage of the cluster; check that the HTTP port of Nacos is reachable: %w", dataID, err)
 	}
-	return content, nil
+	return stored.Content, nil
 }

@@ -388,8 +388,6 @@ func TestHungServer(t *testing.T) {
 	if _, err := n.Watch("doc", func(string) {}); err != nil {
 		t.Errorf("Watch = %v, want nil without waiting", err)
 	}
-	// The document needs its own name: nacos-sdk-go limits how often a process reads one
-	// document.
 	bounded("Load", func(ctx context.Context) error { _, err := n.Load(ctx, "hung"); return err })
 	bounded("Agents", func(ctx context.Context) error { _, err := n.Agents(ctx); return err })
 	bounded("Report", func(ctx context.Context) error { return n.Report(ctx, bigReport(1)) })

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
@@ -54,12 +53,8 @@ func (g configGroup) Load(ctx context.Context, dataID string) (string, error) {
 	return content, g.explainDenial(err)
 }
 
-func (g configGroup) Publish(ctx context.Context, dataID, content, old string) error {
-	return g.explainDenial(g.Nacos.Publish(ctx, dataID, content, old))
-}
-
 func (g configGroup) explainDenial(err error) error {
-	if err != nil && strings.Contains(err.Error(), "authorization failed") {
+	if lacksRights(err) {
 		return fmt.Errorf("%w: the Nacos user %q lacks rights for group %s; see CONFIG_GROUPS in deploy/nacos/roles.sh", sdk.ErrPermanent, g.cfg.Username, g.cfg.Group)
 	}
 	return err

@@ -5,18 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients/config_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
-	"github.com/nacos-group/nacos-sdk-go/v2/common/logger"
-	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
@@ -40,21 +37,22 @@ func (permanentError) Is(target error) bool { return target == sdk.ErrPermanent 
 type Nacos struct {
 	cfg              Config
 	dir              string // files of nacos-sdk-go; used only by this value
-	configClient     *attempt.Lazy[config_client.IConfigClient]
+	configClient     *attempt.Lazy[*configclient.Client]
 	servers          []constant.ServerConfig
 	reportReader     *attempt.Lazy[*naming.Client]
+	readLimits       readLimits
 	reportLists      reportLists
 	members          clusterMembers
 	reporter         *Reporter
-	watchers         watchers
+	listener         *configclient.Listener
 	selfTestResult   selfTestState
 	replacedVersions replacedVersions
 	embedded         embeddedCluster
-	storage          *attempt.Lazy[*naming.Storage]
 	probe            *nacosprobe.Prober
 	configGroups     configGroups
-	parent           *Nacos // not nil in a result of ConfigGroup
-	documentType     string // of published documents
+	parent           *Nacos   // not nil in a result of ConfigGroup
+	documentType     string   // of published documents
+	metadata         sync.Map // data ID → configclient.Metadata that a publish keeps
 
 	hasLoaded  atomic.Bool // a read has succeeded
 	hasReadLag atomic.Bool // a read after a publish has returned the previous document
@@ -73,11 +71,9 @@ func Open(cfg Config) (*Nacos, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.LogDir == "" {
-		logger.SetLogger(newLibraryLogger(cfg))
+	if err := installLogger(cfg); err != nil {
+		return nil, err
 	}
-	// Each connection needs its own directory. nacos-sdk-go assumes that the caller already knows
-	// the documents that it finds there, and then does not call back.
 	if cfg.CacheDir != "" {
 		if err := os.MkdirAll(cfg.CacheDir, 0o750); err != nil {
 			return nil, err
@@ -93,65 +89,52 @@ func Open(cfg Config) (*Nacos, error) {
 	}
 	n := &Nacos{cfg: cfg, dir: dir, selfTestResult: newSelfTestState(), probe: probe, servers: servers, documentType: "yaml"}
 	n.members = n.newMembers(servers)
-	n.configClient = &attempt.Lazy[config_client.IConfigClient]{
-		Open: n.openConfig, Close: func(c config_client.IConfigClient) { naming.CloseConfig(c) }, ClosedErr: ErrClosed,
+	n.listener = configclient.NewListener(n.warnOfRefusedPushes)
+	n.configClient = &attempt.Lazy[*configclient.Client]{
+		Open: func() (*configclient.Client, error) {
+			return configclient.Open(servers, cfg.clientConfig(""), cfg.Group, n.listener)
+		},
+		Close: (*configclient.Client).Close, ClosedErr: ErrClosed,
 	}
 	n.reportReader = n.newNaming("agents", servers)
-	n.storage = n.newStorage()
 	n.embedded = embeddedCluster{put: n.put, loadCached: n.loadCached, loadStored: n.loadStored}
 	n.reporter = newReporter(n)
 	return n, nil
 }
 
-// openConfig creates the config client. It starts to listen to the watched documents before any
-// read. Then the first answer arrives in milliseconds instead of seconds, and no change is lost
-// between reading and listening.
-func (n *Nacos) openConfig() (config_client.IConfigClient, error) {
-	client := n.cfg.clientConfig(filepath.Join(n.dir, "rules"))
-	if err := naming.CheckEndpoint(n.servers, client); err != nil {
-		return nil, err
-	}
-	c, err := libraryclient.NewConfig(vo.NacosClientParam{ClientConfig: &client, ServerConfigs: n.servers})
+// withClient calls f with the config client, and waits no longer than ctx allows.
+func withClient[T any](ctx context.Context, n *Nacos, f func(*configclient.Client) (T, error)) (result T, err error) {
+	client, err := n.configClient.Get(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("nacos: %w", err)
+		return result, err
 	}
-	if err := n.watchers.connect(n.cfg.Group, c); err != nil {
-		naming.CloseConfig(c)
-		return nil, err
-	}
-	return c, nil
+	return attempt.Run(ctx, func() (T, error) { return f(client) })
 }
 
-// rateLimitDelay is the pause after nacos-sdk-go has rejected a read, because it allows five reads of
-// a document per second.
-const rateLimitDelay = 200 * time.Millisecond
+// busyDelay is the pause before a read is repeated.
+const busyDelay = 200 * time.Millisecond
 
 // firstLoadTimeouts is how long the first read waits for a busy server, as a multiple of [Config.Timeout]. Callers
 // take a failed first read for a wrong address, and repeat only later ones.
 const firstLoadTimeouts = 3
 
-// Load returns the current content of a document; "" if it does not exist. In the whole process,
-// it can read each document at most five times a second. Further calls wait.
+// Load returns the current content of a document; "" if it does not exist. One connection
+// reads each document at most five times a second. Further calls wait.
 func (n *Nacos) Load(ctx context.Context, dataID string) (string, error) {
 	return n.embedded.load(ctx, dataID)
 }
 
 // loadCached reads a document from the cache of the server.
 func (n *Nacos) loadCached(ctx context.Context, dataID string) (string, error) {
-	client, err := n.configClient.Get(ctx)
-	if err != nil {
-		return "", n.loadError(ctx, dataID, err)
-	}
 	for began := time.Now(); ; {
-		content, err := attempt.Run(ctx, func() (string, error) {
-			return client.GetConfig(vo.ConfigParam{DataId: dataID, Group: n.cfg.Group})
-		})
+		n.readLimits.wait(ctx, dataID)
+		content, err := withClient(ctx, n, func(c *configclient.Client) (string, error) { return c.Load(dataID) })
 		if err == nil {
 			n.hasLoaded.Store(true)
 			return content, nil
 		}
 		isBusy := !n.hasLoaded.Load() && naming.IsReconnecting(err) && time.Since(began) < firstLoadTimeouts*n.cfg.Timeout
-		if !isTransient(err) && !isBusy || !pause.For(ctx, rateLimitDelay) {
+		if !isTransient(err) && !isBusy || !pause.For(ctx, busyDelay) {
 			return "", n.loadError(ctx, dataID, err)
 		}
 	}
@@ -161,10 +144,9 @@ func (n *Nacos) loadError(ctx context.Context, dataID string, err error) error {
 	return fmt.Errorf("nacos: failed to load %s from %s: %w", dataID, n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
 }
 
-// isTransient reports whether an error disappears after a moment: the read limit of nacos-sdk-go, or
-// a document that the server is writing at this time.
+// isTransient reports whether the server is writing the document at this moment.
 func isTransient(err error) bool {
-	return strings.Contains(err.Error(), "is limited") || strings.Contains(err.Error(), "being modified")
+	return strings.Contains(err.Error(), "being modified")
 }
 
 // Close withdraws the report, stops all watches and closes the connections. It waits no longer
@@ -172,9 +154,8 @@ func isTransient(err error) bool {
 // error. If nacos-sdk-go reconnects at that moment, the new connection can stay open until the
 // process ends. Further calls do nothing.
 func (n *Nacos) Close(ctx context.Context) error {
-	n.watchers.close()
 	n.probe.Close()
-	err := errors.Join(n.reporter.Close(ctx), n.configClient.Shutdown(ctx), n.reportReader.Shutdown(ctx), n.storage.Shutdown(ctx), n.members.close(ctx), n.configGroups.close(ctx))
+	err := errors.Join(n.reporter.Close(ctx), n.configClient.Shutdown(ctx), n.reportReader.Shutdown(ctx), n.members.close(ctx), n.configGroups.close(ctx))
 	if err != nil {
 		err = fmt.Errorf("nacos: failed to close the connection: %w", err)
 	}

@@ -27,5 +27,5 @@ func (n *Nacos) newNaming(name string, servers []constant.ServerConfig) *attempt
 // isReachable reports false while the connection for the rules tries to reconnect.
 func (n *Nacos) isReachable() bool {
 	client, exists := n.configClient.GetIfReady()
-	return !exists || !naming.IsConfigDisconnected(client)
+	return !exists || client.IsConnected()
 }

@@ -9,9 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/vo"
-
-	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -75,17 +73,7 @@ func (n *Nacos) Remove(ctx context.Context, dataID, old string) error {
 	if err := n.Swap(ctx, dataID, old, old); err != nil { // unlike a read, the comparison does not lag
 		return err
 	}
-	client, err := n.configClient.Get(ctx)
-	if err != nil {
-		return err
-	}
-	ok, err := attempt.Run(ctx, func() (bool, error) {
-		return client.DeleteConfig(vo.ConfigParam{DataId: dataID, Group: n.cfg.Group})
-	})
-	if err == nil && !ok {
-		err = errRefused
-	}
-	if err != nil {
+	if _, err := withClient(ctx, n, func(c *configclient.Client) (any, error) { return nil, c.Remove(dataID) }); err != nil {
 		return fmt.Errorf("failed to remove document %s: %w", dataID, err)
 	}
 	n.awaitReadable(ctx, dataID, old)
@@ -156,6 +144,9 @@ func (n *Nacos) swap(ctx context.Context, dataID, content, old string) (err erro
 // conflicts with the first one. confirmPublish accepts a conflict only after it has read a different
 // document: reads may lag behind, and a cluster under load can reject a correct comparison.
 func (n *Nacos) confirmPublish(ctx context.Context, dataID, content, old string, cause error) error {
+	if configclient.IsUnstorable(cause) || lacksRights(cause) {
+		return fmt.Errorf("publish document %s: %w", dataID, explainFailedWrite(cause))
+	}
 	var now string
 	var err error
 	if isConflict(cause) {
@@ -175,12 +166,10 @@ func (n *Nacos) confirmPublish(ctx context.Context, dataID, content, old string,
 			return nil
 		}
 		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)
-	case errors.Is(cause, errRefused):
-		return fmt.Errorf("publish document %s: %w", dataID, cause)
 	case isConflict(cause) && n.publishOverDuplicate(ctx, dataID, content, old):
 		return nil
 	}
-	return fmt.Errorf("publish document %s: %w: %w", dataID, ErrUncertain, cause)
+	return fmt.Errorf("publish document %s: %w", dataID, explainFailedWrite(cause))
 }
 
 // isConflict reports whether the server has rejected the comparison, or two publishers have
@@ -208,18 +197,9 @@ func poll(ctx context.Context, load func(context.Context, string) (string, error
 
 // put publishes the content. If sum is "", the server does not compare.
 func (n *Nacos) put(ctx context.Context, dataID, content, sum string) error {
-	client, err := n.configClient.Get(ctx)
-	if err != nil {
-		return err
-	}
-	ok, err := attempt.Run(ctx, func() (bool, error) {
-		return client.PublishConfig(vo.ConfigParam{
-			DataId: dataID, Group: n.cfg.Group, Content: content, CasMd5: sum, Type: n.documentType,
-		})
+	_, err := withClient(ctx, n, func(c *configclient.Client) (any, error) {
+		return nil, c.Publish(dataID, content, sum, n.metadataFor(dataID, sum == checksumOf(content)))
 	})
-	if err == nil && !ok {
-		return errRefused
-	}
 	if err != nil && isClusterFailure(err) {
 		n.embedded.isDetected.Store(true)
 	}

@@ -101,7 +101,7 @@ func (n *Nacos) selfTest(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("a valid compare-and-set has failed: %w", err)
+		return fmt.Errorf("a valid compare-and-set has failed: %w", explainFailedWrite(err))
 	}
 	switch err := put(checksumOf("another content")); {
 	case err == nil:

@@ -17,6 +17,7 @@ func (s *Server) routes() http.Handler {
 		"POST /nacos/v1/cs/configs":          s.httpPublishConfig,
 		"DELETE /nacos/v1/cs/configs":        s.httpRemoveConfig,
 		"GET /nacos/v3/admin/cs/config/list": s.httpConfigList,
+		"GET /nacos/v3/admin/cs/config/beta": writeNoBeta,
 
 		"PUT /nacos/v1/ns/instance":            s.writeGone,
 		"GET /nacos/v1/ns/instance/list":       s.httpInstances,

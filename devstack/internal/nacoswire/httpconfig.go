@@ -166,3 +166,8 @@ func (s *Server) httpAdminRemove(w http.ResponseWriter, r *http.Request) {
 	s.configs.remove(configKeyFromRequest(r))
 	writeAdminResult(w, true)
 }
+
+// writeNoBeta answers each query for a beta release, which this server does not have.
+func writeNoBeta(w http.ResponseWriter, _ *http.Request) {
+	writeJSON(w, http.StatusNotFound, adminResponse{Code: adminCodeNotFound, Message: "resource not found", Data: "Config is not in beta."})
+}

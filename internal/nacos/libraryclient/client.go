@@ -14,11 +14,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
-// The constructors of nacos-sdk-go. Only the simulated world replaces them, before any use.
-var (
-	NewNaming = clients.NewNamingClient
-	NewConfig = clients.NewConfigClient
-)
+// NewNaming is the constructor of nacos-sdk-go. Only the simulated world replaces it, before any use.
+var NewNaming = clients.NewNamingClient
 
 // Client is an ordinary naming client of nacos-sdk-go, with a temporary directory of its own
 // for its files.

@@ -60,25 +60,11 @@ func isNotConnected(err error) bool { return strings.Contains(err.Error(), "clie
 
 func (e *diagnosedError) Unwrap() []error { return []error{e.cause, e.diagnosis} }
 
-// misleadingReadErrorPrefix precedes the reason of each failed read of nacos-sdk-go. No local file is involved.
-const misleadingReadErrorPrefix = "get config from remote nacos server fail, and is not allowed to read local file, err:"
-
-// readError is a failed read without misleadingReadErrorPrefix.
-type readError struct{ error }
-
-func (e readError) Error() string {
-	return strings.Replace(e.error.Error(), misleadingReadErrorPrefix, "", 1)
-}
-func (e readError) Unwrap() error { return e.error }
-
 // Explain adds the result of a check to an error. It waits for the check until ctx ends at most. A
 // later result is used for the next error.
 func (p *Prober) Explain(ctx context.Context, err error) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
-	}
-	if strings.Contains(err.Error(), misleadingReadErrorPrefix) {
-		err = readError{err}
 	}
 	l := p.latestProbe()
 	if l == nil {

@@ -37,7 +37,7 @@ func CloseExclusively(shut func()) {
 // CloseConfig closes a client from clients.NewConfigClient like [CloseExclusively].
 func CloseConfig(client interface{ CloseClient() }) {
 	pool := private.ConnectionPool()
-	if pool == nil || OpenSimulated != nil {
+	if pool == nil {
 		CloseExclusively(client.CloseClient)
 		return
 	}

@@ -93,7 +93,7 @@ func IsConnected(client interface{ ServerHealthy() bool }) bool {
 // IsConfigDisconnected reports whether a client from clients.NewConfigClient tries to reconnect.
 func IsConfigDisconnected(client any) bool {
 	pool := private.ConnectionPool()
-	if pool == nil || OpenSimulated != nil {
+	if pool == nil {
 		return false
 	}
 	pool.Lock()

@@ -1,22 +1,21 @@
 package world
 
 import (
-	"crypto/md5" //nolint:gosec // Nacos compares documents by it
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients/config_client"
+	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc/rpc_request"
+	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc/rpc_response"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
-	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+	"github.com/nacos-group/nacos-sdk-go/v2/util"
 )
 
 const (
 	readLag             = 100 * ms        // until a publish is readable
-	documentRepeatDelay = 5 * time.Minute // until the client notices a lost push
+	documentRepeatDelay = 5 * time.Minute // of a lost push; the client polls earlier
 )
 
 var (
@@ -24,22 +23,17 @@ var (
 	errReadOnly   = errors.New("the MySQL server is running with the --read-only option so it cannot execute this statement")
 )
 
-// configClient is a model of the config client of nacos-sdk-go.
+// configClient is a model of a connection of nacos-sdk-go for documents.
 type configClient struct {
-	config_client.IConfigClient // nil: the product calls only the methods below
 	*link
-	listeners map[key]*documentListener
+	listeners map[key]bool
+	onPush    func(dataID string)
 }
 
-type documentListener struct {
-	onChange func(namespace, group, dataID, content string)
-	known    string
-}
-
-func (s *nacosServer) newConfigClient(contextPath string) *configClient {
+func (s *nacosServer) newConfigClient(contextPath string, onPush func(string)) *configClient {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	c := &configClient{link: s.links[contextPath], listeners: map[key]*documentListener{}}
+	c := &configClient{link: s.links[contextPath], listeners: map[key]bool{}, onPush: onPush}
 	s.configClients = append(s.configClients, c)
 	return c
 }
@@ -66,61 +60,70 @@ func (c *configClient) pushAll() {
 }
 
 func (c *configClient) push(k key) {
-	if c.listeners[k] == nil {
+	if !c.listeners[k] {
 		return
 	}
 	c.server.after(c.server.pushDelay(documentRepeatDelay), func() {
-		if l, content := c.listeners[k], c.server.cached[k]; l != nil && c.isUp.Load() && l.known != content {
-			l.known = content
-			go l.onChange("", k.group, k.name, content)
+		if c.listeners[k] && c.isUp.Load() {
+			c.onPush(k.name)
 		}
 	})
 }
 
-func (c *configClient) GetConfig(p vo.ConfigParam) (content string, err error) {
-	err = c.request(func() error { content = c.server.cached[key{p.Group, p.DataId}]; return nil })
-	return content, err
-}
+func (*configClient) Start()            {}
+func (c *configClient) IsRunning() bool { return c.isUp.Load() }
 
-// PublishConfig ignores the comparison for a missing document, as Nacos does.
-func (c *configClient) PublishConfig(p vo.ConfigParam) (bool, error) {
-	k := key{p.Group, p.DataId}
-	err := c.request(func() error {
-		if c.server.writeFaults.Load() > 0 {
-			return errReadOnly
+func (c *configClient) Request(request rpc_request.IRequest, _ int64) (answer rpc_response.IResponse, err error) {
+	success := &rpc_response.Response{Success: true}
+	answer = &rpc_response.ConfigPublishResponse{Response: success}
+	err = c.request(func() error {
+		switch r := request.(type) {
+		case *rpc_request.ConfigPublishRequest:
+			return c.publish(key{r.Group, r.DataId}, r.Content, r.CasMd5)
+		case *rpc_request.ConfigRemoveRequest:
+			return c.publish(key{r.Group, r.DataId}, "", "")
+		case *rpc_request.ConfigQueryRequest:
+			answer = &rpc_response.ConfigQueryResponse{Response: success, Content: c.server.cached[key{r.Group, r.DataId}]}
+		case *rpc_request.ConfigBatchListenRequest:
+			answer = &rpc_response.ConfigChangeBatchListenResponse{Response: success, ChangedConfigs: c.listen(r.ConfigListenContexts)}
 		}
-		if old := c.server.stored[k]; old != "" && p.CasMd5 != "" && p.CasMd5 != fmt.Sprintf("%x", md5.Sum([]byte(old))) { //nolint:gosec // as Nacos does
-			return errComparison
-		}
-		c.server.store(k, p.Content)
 		return nil
 	})
-	return err == nil, err
+	return answer, err
 }
 
-func (c *configClient) DeleteConfig(p vo.ConfigParam) (bool, error) {
-	return c.PublishConfig(vo.ConfigParam{Group: p.Group, DataId: p.DataId})
-}
-
-func (c *configClient) ListenConfig(p vo.ConfigParam) error {
-	k := key{p.Group, p.DataId}
-	withLock(&c.server.mu, func() { c.listeners[k] = &documentListener{p.OnChange, c.server.cached[k]} })
+// publish ignores the comparison for a missing document, as Nacos does.
+func (c *configClient) publish(k key, content, checksum string) error {
+	if c.server.writeFaults.Load() > 0 {
+		return errReadOnly
+	}
+	if old := c.server.stored[k]; old != "" && checksum != "" && checksum != util.Md5(old) {
+		return errComparison
+	}
+	c.server.store(k, content)
 	return nil
 }
 
-func (c *configClient) SearchConfig(p vo.SearchConfigParam) (*model.ConfigPage, error) {
-	page := &model.ConfigPage{PagesAvailable: 1}
-	return page, c.request(func() error {
-		for k, content := range c.server.stored {
-			if k.group == p.Group && content != "" {
-				page.PageItems = append(page.PageItems, model.ConfigItem{Group: k.group, DataId: k.name, Content: content})
-			}
+func (c *configClient) listen(documents []model.ConfigListenContext) (changed []model.ConfigContext) {
+	for _, d := range documents {
+		k := key{d.Group, d.DataId}
+		if c.listeners[k] = true; d.Md5 != util.Md5(c.server.cached[k]) {
+			changed = append(changed, model.ConfigContext{Group: d.Group, DataId: d.DataId})
 		}
-		return nil
-	})
+	}
+	return changed
 }
 
-func (c *configClient) CloseClient() {
+func (s *nacosServer) listDocuments(group string) (items []model.ConfigItem) {
+	for k, content := range s.stored {
+		if k.group == group && content != "" {
+			items = append(items, model.ConfigItem{DataId: k.name})
+		}
+	}
+	return items
+}
+
+func (c *configClient) Shutdown() {
 	withLock(&c.server.mu, func() { clear(c.listeners); c.server.configClients = without(c.server.configClients, c) })
 }
 
@@ -133,8 +136,10 @@ func (s *nacosServer) serveHTTP(out http.ResponseWriter, in *http.Request) error
 		answer := map[string]any{"code": 20004} // not found
 		if strings.HasSuffix(path, "/state") {
 			answer = map[string]any{"startup_mode": "standalone"}
-		} else if content := s.stored[key{in.URL.Query().Get("group"), in.URL.Query().Get("dataId")}]; content != "" {
-			answer = map[string]any{"content": content}
+		} else if strings.HasSuffix(path, "/list") {
+			answer = map[string]any{"pageItems": s.listDocuments(in.URL.Query().Get("group"))}
+		} else if content := s.stored[key{in.URL.Query().Get("group"), in.URL.Query().Get("dataId")}]; content != "" && !strings.HasSuffix(path, "/beta") {
+			answer = map[string]any{"content": content, "md5": util.Md5(content)}
 		}
 		return json.NewEncoder(out).Encode(answer)
 	})

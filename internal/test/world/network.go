@@ -12,12 +12,12 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients/config_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/network"
@@ -33,8 +33,8 @@ func install(w *world) {
 	current.Store(w)
 	installOnce.Do(func() {
 		network.Simulated, http.DefaultTransport = simulatedNetwork{}, simulatedNetwork{}
-		libraryclient.NewConfig = func(p vo.NacosClientParam) (config_client.IConfigClient, error) {
-			return current.Load().nacos.newConfigClient(p.ClientConfig.ContextPath), nil
+		configclient.OpenSimulated = func(c constant.ClientConfig, onPush func(string)) configclient.Connection {
+			return current.Load().nacos.newConfigClient(c.ContextPath, onPush)
 		}
 		libraryclient.NewNaming = func(p vo.NacosClientParam) (naming_client.INamingClient, error) {
 			return current.Load().nacos.newNamingClient(p.ClientConfig.ContextPath), nil

@@ -1,0 +1,71 @@
+package configclient
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+)
+
+// Codes in the answers of the gRPC port.
+const (
+	codeNoDocument = 300
+	codeInvalid    = 400 // of a publish
+	codeForbidden  = 403
+)
+
+// Failures of the database of Nacos. They replace the server's message, which has a whole SQL statement
+// and may quote the document.
+var (
+	ErrReadOnly   = errors.New("its database is read-only")
+	ErrNoDatabase = errors.New("it cannot reach its database")
+
+	errCharacter = errors.New("the database of Nacos cannot store a character of the text, such as an emoji; write it as an escape, or convert the tables to utf8mb4")
+	errTooLong   = errors.New("the name or the text is too long for the database of Nacos")
+	errExists    = errors.New("the document already exists")
+)
+
+var databaseErrors = []struct {
+	pattern *regexp.Regexp
+	err     error
+}{
+	{regexp.MustCompile(`Incorrect string value`), errCharacter},
+	{regexp.MustCompile(`Data too long|truncation error|Packet for query is too large`), errTooLong},
+	{regexp.MustCompile(`Duplicate entry|duplicate key`), errExists},
+	{regexp.MustCompile(`(?i)read[- ]only (option|transaction|mode)|is read-only`), ErrReadOnly},
+	{regexp.MustCompile(`JDBC (Connection|commit|rollback)|Communications link failure|Connection is not available`), ErrNoDatabase},
+}
+
+func classify(err error) error {
+	for _, known := range databaseErrors {
+		if known.pattern.MatchString(err.Error()) {
+			return known.err
+		}
+	}
+	return err
+}
+
+// serverError is an answer that reports a failure.
+type serverError struct {
+	code    int
+	message string
+}
+
+func (e *serverError) Error() string {
+	if e.message == "" {
+		return fmt.Sprintf("the server has answered with code %d", e.code)
+	}
+	return e.message
+}
+
+func hasCode(err error, code int) bool {
+	answer, ok := errors.AsType[*serverError](err)
+	return ok && answer.code == code
+}
+
+// IsForbidden reports whether the server has refused the login or the rights of the user.
+func IsForbidden(err error) bool { return hasCode(err, codeForbidden) }
+
+// IsUnstorable reports whether a publish has failed because of the document's name or text.
+func IsUnstorable(err error) bool {
+	return errors.Is(err, errCharacter) || errors.Is(err, errTooLong) || hasCode(err, codeInvalid)
+}

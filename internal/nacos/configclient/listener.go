@@ -1,0 +1,177 @@
+package configclient
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/util"
+
+	"github.com/bluegreen-go/bluegreen/internal/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/wake"
+)
+
+// PollInterval is the time between two checks of all watched documents. A check is one request.
+const PollInterval = 30 * time.Second
+
+var retryPolicy = backoff.Policy{First: 200 * time.Millisecond, Max: 5 * time.Second}
+
+// Listener reports the changes of documents. Its methods may be called concurrently, also before it has a [Client].
+type Listener struct {
+	onRefusal func(error)
+	wake      wake.Signal
+	isRefused bool // only run uses it
+
+	mu        sync.Mutex
+	checksums map[string]string // by data ID: of the content that the callers know
+	callbacks map[string]map[*func(string)]bool
+	pending   map[string]bool // documents to compare with the server
+}
+
+// documentServer is the part of a [Client] that a listener uses.
+type documentServer interface {
+	listen(checksums map[string]string) (changed []string, err error)
+	query(dataID string) (string, error)
+}
+
+// NewListener returns a listener that calls onRefusal when the server begins to refuse pushes of
+// documents that are readable. Their changes then arrive after up to [PollInterval].
+func NewListener(onRefusal func(error)) *Listener {
+	return &Listener{
+		onRefusal: onRefusal, wake: wake.NewSignal(),
+		checksums: map[string]string{}, callbacks: map[string]map[*func(string)]bool{}, pending: map[string]bool{},
+	}
+}
+
+// Watch calls changed in a new goroutine for each new content of a document, until stop is called.
+func (l *Listener) Watch(dataID string, changed func(content string)) (stop func()) {
+	l.mu.Lock()
+	if l.callbacks[dataID] == nil {
+		l.callbacks[dataID] = map[*func(string)]bool{}
+	}
+	l.callbacks[dataID][&changed] = true
+	l.mu.Unlock()
+	l.check(dataID)
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if delete(l.callbacks[dataID], &changed); len(l.callbacks[dataID]) == 0 {
+			delete(l.callbacks, dataID)
+		}
+	}
+}
+
+// recordRead makes a content the one that a later watch begins with.
+func (l *Listener) recordRead(dataID, content string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.callbacks[dataID] == nil {
+		l.checksums[dataID] = util.Md5(content)
+	}
+}
+
+func (l *Listener) check(dataID string) {
+	l.markPending(dataID)
+	l.wake.Notify()
+}
+
+func (l *Listener) checkAll() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for dataID := range l.callbacks {
+		l.pending[dataID] = true
+	}
+	l.wake.Notify()
+}
+
+func (l *Listener) markPending(dataIDs ...string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, dataID := range dataIDs {
+		l.pending[dataID] = true
+	}
+}
+
+// takePending returns the checksums of the pending documents that are watched.
+func (l *Listener) takePending() map[string]string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	checksums := map[string]string{}
+	for dataID := range l.pending {
+		if l.callbacks[dataID] != nil {
+			checksums[dataID] = l.checksums[dataID]
+		}
+	}
+	clear(l.pending)
+	return checksums
+}
+
+func (l *Listener) run(ctx context.Context, server documentServer) {
+	poll := time.NewTicker(PollInterval)
+	defer poll.Stop()
+	for delays := retryPolicy.Start(); ctx.Err() == nil; {
+		var retry <-chan time.Time
+		if checksums := l.takePending(); len(checksums) == 0 || l.reconcile(ctx, server, checksums) == nil {
+			delays.Reset()
+		} else {
+			l.markPending(slices.Collect(maps.Keys(checksums))...)
+			retry = time.After(delays.Next())
+		}
+		select {
+		case <-ctx.Done():
+		case <-l.wake:
+		case <-retry:
+		case <-poll.C:
+			l.checkAll()
+		}
+	}
+}
+
+// reconcile subscribes to the documents and reads those that have changed. If the server refuses the
+// subscription, it reads all of them.
+func (l *Listener) reconcile(ctx context.Context, server documentServer, checksums map[string]string) (failure error) {
+	changed, refusal := server.listen(checksums)
+	if IsForbidden(refusal) {
+		changed = slices.Collect(maps.Keys(checksums))
+	} else if refusal != nil {
+		return refusal
+	}
+	for _, dataID := range changed {
+		content, err := server.query(dataID)
+		if _, isAnswer := errors.AsType[*serverError](err); ctx.Err() != nil || err != nil && !isAnswer {
+			return err
+		}
+		if err != nil {
+			failure = err // one unreadable document must not hide the others
+		} else if l.deliver(dataID, content) {
+			l.check(dataID) // the console shows the checksum of the last subscription
+		}
+	}
+	if failure != nil {
+		return failure
+	}
+	isNew := refusal != nil && !l.isRefused
+	if l.isRefused = refusal != nil; isNew {
+		l.onRefusal(refusal)
+		return refusal // the login may have succeeded between the two requests
+	}
+	return nil
+}
+
+// deliver calls the callbacks of a document if the content is new.
+func (l *Listener) deliver(dataID, content string) (isNew bool) {
+	sum := util.Md5(content) // "" for a missing document
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.checksums[dataID] == sum {
+		return false
+	}
+	l.checksums[dataID] = sum
+	for changed := range l.callbacks[dataID] {
+		go (*changed)(content)
+	}
+	return true
+}

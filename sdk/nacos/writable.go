@@ -1,0 +1,58 @@
+package nacos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+var errCannotWrite = errors.New("Nacos answers but cannot write") //nolint:staticcheck // a name
+
+// explainFailedWrite returns the error for a publish after which the server still serves the old document.
+func explainFailedWrite(cause error) error {
+	switch {
+	case configclient.IsUnstorable(cause), lacksRights(cause):
+		return fmt.Errorf("%w: %w", sdk.ErrPermanent, cause)
+	case configclient.IsForbidden(cause): // the next login may succeed
+		return cause
+	case errors.Is(cause, configclient.ErrReadOnly):
+		return fmt.Errorf("%w: %w", errCannotWrite, cause)
+	case errors.Is(cause, configclient.ErrNoDatabase): // possibly after the commit
+		return uncertainError{fmt.Errorf("%w: %w", errCannotWrite, cause)}
+	case status.Code(cause) == codes.DeadlineExceeded:
+		return uncertainError{fmt.Errorf("%w in time; check its database: %w", errCannotWrite, cause)}
+	}
+	return fmt.Errorf("%w: %w", ErrUncertain, cause)
+}
+
+// uncertainError is an [ErrUncertain] with a more helpful text.
+type uncertainError struct{ error }
+
+func (e uncertainError) Unwrap() []error { return []error{e.error, ErrUncertain} }
+
+func lacksRights(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "authorization failed")
+}
+
+// CheckWritable returns an error if Nacos answers reads but cannot write, as when its database is stopped or
+// read-only. It changes nothing: it sends a publish of [SelfTestDataID] with a comparison that must fail.
+// It returns nil if it cannot tell, as for a user who may not write. It may take 3 s.
+func (n *Nacos) CheckWritable(ctx context.Context) error {
+	content, _ := n.Load(ctx, SelfTestDataID)
+	if content == "" { // the publish would create the document
+		return nil
+	}
+	if cause := n.put(ctx, SelfTestDataID, content, missingDocumentChecksum); cause != nil {
+		if err := explainFailedWrite(cause); errors.Is(err, errCannotWrite) {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,37 @@
+package nacos
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func failPublishes(srv *devstack.Server, message string) {
+	srv.Control("ConfigPublishRequest", func(devstack.Request) (bool, error) { return false, errors.New(message) })
+}
+
+func TestFailedWritesNameTheirCause(t *testing.T) {
+	srv := devstack.RunT(t)
+	n, ctx := open(t, testConfig(t, srv)), testContext(t)
+	if err := errors.Join(n.SelfTest(ctx), n.CheckWritable(ctx)); err != nil {
+		t.Fatal(err)
+	}
+	type kind struct{ isPermanent, isUncertain, cannotWrite bool }
+	for message, want := range map[string]kind{
+		"The MySQL server is running with the --super-read-only option": {cannotWrite: true},
+		"Failed to obtain JDBC Connection":                              {isUncertain: true, cannotWrite: true},
+		"Data too long for column 'data_id'":                            {isPermanent: true},
+		"authorization failed!":                                         {isPermanent: true},
+		"something else":                                                {isUncertain: true},
+	} {
+		failPublishes(srv, message)
+		eventually.True(t, "a publish and the check explain: "+message, func() bool { // the library reconnects after each failure
+			err := n.Swap(ctx, "unwritable", "text", "")
+			got := kind{errors.Is(err, sdk.ErrPermanent), errors.Is(err, ErrUncertain), errors.Is(err, errCannotWrite)}
+			return got == want && (n.CheckWritable(ctx) != nil) == want.cannotWrite
+		})
+	}
+}
