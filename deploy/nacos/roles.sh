@@ -11,7 +11,7 @@
 # released configuration, as GROUP or NAMESPACE:GROUP: a service reads them, an operator writes them.
 #
 # LISTEN_NAMESPACES lists the namespaces in which other clients of this user get pushes: an SDK
-# before 0.3.0, dubbo-go, a client in bgconfig.Wrap. Nacos then also lets the user export ALL their
+# up to 0.3.0, dubbo-go, a client in bgconfig.Wrap. Nacos then also lets the user export ALL their
 # documents. The default is NAMESPACE if the rules have it to themselves.
 #
 # A second run replaces the rights of the role. An existing user keeps its password.
@@ -125,7 +125,7 @@ roles=$(list role/list "username=$user")
 case $roles in *"\"role\":\"$role\""*) ;; *) call POST role "role=$role" "username=$user" >/dev/null ;; esac
 set_rights "$role" "$(wanted_rights)"
 
-# Before 0.3.0, all services shared a role whose patterns for Dubbo also matched the groups of other
+# Up to 0.3.0, all services shared a role whose patterns for Dubbo also matched the groups of other
 # teams. The first run narrows them for all its users.
 shared=$(rights_of bluegreen-service)
 members=$(list role/list role=bluegreen-service)

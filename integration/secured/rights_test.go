@@ -80,7 +80,7 @@ func testRightsOfRoles(t *testing.T, w *securedServer) {
 	}
 }
 
-// testSecondRunRevokesRights begins with two users in the shared role of 0.2.0.
+// testSecondRunRevokesRights begins with two users in the shared role of 0.3.0.
 func testSecondRunRevokesRights(t *testing.T, w *securedServer) {
 	admin := w.server.LogIn(t, nacos.Admin, nacos.AdminPassword)
 	for _, user := range []string{"moved", "forgotten"} {
