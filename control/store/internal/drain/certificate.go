@@ -37,10 +37,10 @@ type storedCertificate struct {
 // renderCertificate returns the document of a certificate. It stores a large one in pages first.
 func renderCertificate(ctx context.Context, s *storage.Client, c *model.Certificate) ([]byte, error) {
 	text, err := json.MarshalIndent(c, "", "  ")
-	if len(text) > documents.MaxStoredBytes {
+	if text = documents.EscapeJSON(text); len(text) > documents.MaxStoredBytes {
 		text, err = json.Marshal(c)
 	}
-	if len(text) <= documents.MaxStoredBytes {
+	if text = documents.EscapeJSON(text); len(text) <= documents.MaxStoredBytes {
 		return text, err
 	}
 	pages, err := s.Documents().WritePages(ctx, certificateID(c.Channel, c.Color), text)
@@ -49,7 +49,8 @@ func renderCertificate(ctx context.Context, s *storage.Client, c *model.Certific
 	}
 	// Earlier versions ignore a certificate with this revision. They would revoke one that lacks processes.
 	head := &model.Certificate{Channel: c.Channel, Color: c.Color, Revision: math.MaxInt64, At: c.At, By: c.By, Processes: c.Processes}
-	return json.Marshal(storedCertificate{head, &pages})
+	text, err = json.Marshal(storedCertificate{head, &pages})
+	return documents.EscapeJSON(text), err
 }
 
 func saveCertificate(ctx context.Context, s *storage.Client, c *model.Certificate) error {
