@@ -61,6 +61,9 @@ func (r *Runner) PreviewConfig(ctx context.Context, p *plan.Plan) (all []ConfigP
 		if v.addReaders(&Record{plan: p}, ch, reports); slices.ContainsFunc(all, func(o ConfigPreview) bool { return o.Name == v.Name }) {
 			v.Refusal = "the plan lists it twice"
 		}
+		if v.Refusal == "" && v.Before != v.After {
+			v.Refusal = r.store.Configs(p.Channel).FindObstacle(ctx, v.Name, v.OldContent)
+		}
 		all = append(all, v)
 	}
 	return all, nil
@@ -184,6 +187,10 @@ func (r *Runner) storeConfig(ctx context.Context, b pendingRelease) error {
 			if _, err := configs.WriteCopy(ctx, v.Name, content); err != nil {
 				return err
 			}
+		}
+		// The last step must not be the first one that needs the rights and the checksum of the original.
+		if err := configs.Rehearse(ctx, v.Name, v.Type, v.OldContent); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -29,3 +29,11 @@ type dryRunConfigGroup struct{ appconfig.Group }
 
 func (dryRunConfigGroup) Publish(context.Context, string, string, string) error { return nil }
 func (dryRunConfigGroup) Remove(context.Context, string, string) error          { return nil }
+func (dryRunConfigGroup) Rehearse(context.Context, string, string) error        { return nil }
+
+func (g dryRunConfigGroup) FindObstacle(ctx context.Context, dataID, content string) (obstacle, err error) {
+	if inspector, ok := g.Group.(appconfig.Inspector); ok {
+		return inspector.FindObstacle(ctx, dataID, content)
+	}
+	return nil, nil
+}

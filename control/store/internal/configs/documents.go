@@ -68,6 +68,36 @@ func (c Client) Replace(ctx context.Context, name appconfig.Name, documentType, 
 	return nil
 }
 
+// FindObstacle returns why Nacos would not replace a document with this content, or "". It changes nothing.
+// It warns if it cannot check.
+func (c Client) FindObstacle(ctx context.Context, name appconfig.Name, content string) string {
+	group, _, _ := c.group(name, copyType) // the read of the content has returned this error
+	inspector, ok := group.(appconfig.Inspector)
+	if !ok {
+		return ""
+	}
+	obstacle, err := inspector.FindObstacle(ctx, name.DataID, content)
+	if obstacle != nil {
+		return obstacle.Error()
+	}
+	if err != nil {
+		c.storage.Settings.Warn(c.channel, fmt.Sprintf("cannot read %s through the HTTP port of Nacos, so a release may miss its beta and clear its description: %v", name, err))
+	}
+	return ""
+}
+
+// Rehearse returns an error unless Nacos replaces a document with the content that it has.
+func (c Client) Rehearse(ctx context.Context, name appconfig.Name, documentType, content string) error {
+	group, docs, err := c.group(name, documentType)
+	if inspector, ok := group.(appconfig.Inspector); ok {
+		err = docs.Retry(ctx, name.DataID, func() error { return inspector.Rehearse(ctx, name.DataID, content) })
+	}
+	if err != nil {
+		return fmt.Errorf("cannot write document %s: %w", name, err)
+	}
+	return nil
+}
+
 func (c Client) copyName(v appconfig.Version) appconfig.Name {
 	return appconfig.NewName(v.Namespace, v.Group, v.CopyID(c.channel))
 }
@@ -88,7 +118,14 @@ func (c Client) WriteCopy(ctx context.Context, name appconfig.Name, content stri
 	if err != nil || stored == content {
 		return false, err
 	}
-	return true, c.Replace(ctx, name, copyType, content, stored)
+	if err := c.Replace(ctx, name, copyType, content, stored); err != nil {
+		return true, err
+	}
+	now, err := c.Load(ctx, name)
+	if err == nil && now != content && now != stored { // MySQL without its strict mode
+		err = fmt.Errorf("document %s: %w: the database of Nacos has changed the text; write characters such as emoji as escapes", name, sdk.ErrPermanent)
+	}
+	return true, err
 }
 
 // Copies returns the content of all copies of the channel that exist.
