@@ -113,6 +113,9 @@ func (c *Coordinator) Publish(ctx context.Context, id, content, old string) erro
 	return c.withRequestSlot(ctx, func() error { return c.docs.Swap(ctx, id, content, old) })
 }
 
+// CheckWritable returns an error if Nacos cannot store claims; see [nacos.Nacos.CheckWritable].
+func (c *Coordinator) CheckWritable(ctx context.Context) error { return c.docs.CheckWritable(ctx) }
+
 func (c *Coordinator) withRequestSlot(ctx context.Context, f func() error) error {
 	select {
 	case c.requestSlots <- struct{}{}:

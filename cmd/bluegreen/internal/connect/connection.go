@@ -93,3 +93,11 @@ func AddJobGroupFlag(cmd *cobra.Command, group *string) *cobra.Command {
 func newErrorLogger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
 }
+
+// CheckWritable returns an error if a backend or a job coordinator can tell that Nacos answers but cannot write.
+func CheckWritable(ctx context.Context, backend any) error {
+	if b, ok := backend.(interface{ CheckWritable(context.Context) error }); ok {
+		return b.CheckWritable(ctx)
+	}
+	return nil
+}

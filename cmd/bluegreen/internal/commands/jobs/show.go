@@ -171,6 +171,9 @@ never run.`,
 				if err != nil {
 					return err
 				}
+				if err := connect.CheckWritable(cmd.Context(), jobs.Coordinator); err != nil {
+					s.Nobody = append(s.Nobody, view.Line(err)+"; only jobs without claims run")
+				}
 				if g.Out.IsStructured() {
 					return g.Out.Encode(s)
 				}

@@ -30,16 +30,25 @@ or rolled back.`,
 		Example: "bluegreen status checkout",
 		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return client.WithStore(cmd.Context(), func(s *store.Store, _ *connect.Connection) error {
+			return client.WithStore(cmd.Context(), func(s *store.Store, conn *connect.Connection) error {
 				rec, manual, err := readRelease(cmd.Context(), s, args[0])
 				if err != nil {
 					return err
-				} else if manual != nil {
+				}
+				writeErr := connect.CheckWritable(cmd.Context(), conn.Backend)
+				if writeErr != nil && (manual != nil || rec.State.Over()) {
+					g.Out.Logf("warning: %v\n", writeErr)
+				}
+				if manual != nil {
 					return printManualRelease(g.Out, manual)
 				}
 				st, _ := s.Status(cmd.Context(), args[0]) // the record is worth showing without it
 				run.NewRunner(s).ReadDeadLetters(cmd.Context(), rec)
-				return printRelease(g.Out, rec, st, evaluateHealth(cmd.Context(), s, rec), run.NewRunner(s).Attended(cmd.Context(), rec))
+				problem := run.NewRunner(s).Attended(cmd.Context(), rec)
+				if writeErr != nil && !rec.State.Over() { // a living runner cannot write its heartbeat either
+					problem = fmt.Errorf("%w; no traffic can shift, and a runner may have decided more than this shows", writeErr)
+				}
+				return printRelease(g.Out, rec, st, evaluateHealth(cmd.Context(), s, rec), problem)
 			})
 		},
 	}, session.ReadOnlyFlags)
