@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // Commands returns the commands of this group.
@@ -67,6 +68,7 @@ recorded requests.`,
 					return err
 				}
 				found = append(found, lintOrphanedGroups(cmd.Context(), s, &brokers)...)
+				found = append(found, lintJobs(cmd.Context(), client, conn)...)
 				return printFindings(g.Out, found)
 			})
 		},
@@ -97,6 +99,20 @@ func lintNacos(ctx context.Context, s *store.Store, backend store.Backend) ([]st
 	}
 	releases, err := lintReleases(ctx, s, slices.Sorted(maps.Keys(ix.Channels)))
 	return slices.Concat(found, printer.JitterAdvice(ix.Settings, reports), messages, versions, releases), err
+}
+
+// lintJobs checks the jobs in their default group.
+func lintJobs(ctx context.Context, client *session.Client, conn *connect.Connection) []store.Finding {
+	if _, isNacos := conn.Backend.(*nacos.Nacos); !isNacos {
+		return nil
+	}
+	target, _ := client.Nacos.Target() // the connection has the same settings
+	jobs, err := connect.OpenJobs(target.Nacos, "")
+	if err != nil {
+		return uncheckedJobs(err)
+	}
+	defer func() { _ = connect.Close(jobs.Close) }() // it has only read
+	return lintJobHistory(ctx, jobs)
 }
 
 // lintReleases returns a finding for each release that no process runs.
