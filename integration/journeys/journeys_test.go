@@ -26,6 +26,7 @@ func rowsNamed(t *testing.T, names ...string) []journey.Row {
 }
 
 func TestJourneys(t *testing.T) {
+	t.Parallel()
 	rows := rowsNamed(t, "grpc/given up", "grpc/rolled back", "consumer/released")
 	if wantsAllRows() {
 		rows = journey.Rows()

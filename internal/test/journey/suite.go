@@ -43,7 +43,10 @@ type Row struct {
 type Servers struct{ Nacos, NameServer string }
 
 // Run builds the programs and runs the rows as parallel subtests.
-func Run(t *testing.T, servers Servers, rows []Row) {
+func Run(t *testing.T, servers Servers, rows []Row) { RunWithLogins(t, servers, nil, rows) }
+
+// RunWithLogins is like [Run] for a Nacos that requires a login.
+func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 	root := runGo(t, "list", "-m", "-f", "{{.Dir}}", "github.com/bluegreen-go/bluegreen")
 	programs := os.Getenv(envPrograms)
 	if programs == "" {
@@ -56,6 +59,9 @@ func Run(t *testing.T, servers Servers, rows []Row) {
 			t.Parallel()
 			m := newMachine(t, programs)
 			m.must(os.Symlink(filepath.Join(root, "examples/systemd/deploy.sh"), m.path("deploy.sh")))
+			if logins != nil {
+				m.createUsers(logins, row.Chain)
+			}
 			j := begin(m, servers, row.Chain)
 			if j.has(script.Front) {
 				j.steerNginx(root)

@@ -21,7 +21,10 @@ func newConfigClient() (config_client.IConfigClient, error) {
 	if err != nil {
 		return nil, err
 	}
-	param, err := nacos.Config{Address: os.Getenv(nacos.EnvAddress), Namespace: os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE"), LogDir: dir}.ClientParam(dir)
+	param, err := nacos.Config{
+		Address: os.Getenv(nacos.EnvAddress), Namespace: os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE"), LogDir: dir,
+		Username: os.Getenv(nacos.EnvUsername), Password: os.Getenv(nacos.EnvPassword),
+	}.ClientParam(dir)
 	if err != nil {
 		return nil, err
 	}

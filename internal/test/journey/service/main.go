@@ -14,6 +14,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // callTimeout is the time that callers give a request.
@@ -50,6 +51,9 @@ var adapters = map[script.Adapter]struct {
 }
 
 func main() {
+	if operator, service := os.Getenv(nacos.EnvUsername), os.Getenv("BLUE_GREEN_SERVICE"); operator != "" && service != "" {
+		_ = os.Setenv(nacos.EnvUsername, operator+"-"+service) // see journey.Logins
+	}
 	if err := run(); err != nil {
 		log.Fatal(err)
 	}
