@@ -76,11 +76,12 @@ func (n *Nacos) loadWithMetadata(ctx context.Context, dataID string) (configclie
 	return stored, err
 }
 
-// metadataFor returns the metadata for a publish. A document keeps its type while it keeps its content.
+// metadataFor returns the metadata for a publish. A document keeps its type unless it gets a new
+// content of a type other than text.
 func (n *Nacos) metadataFor(dataID string, isUnchanged bool) configclient.Metadata {
 	remembered, _ := n.metadata.Load(dataID)
 	m, _ := remembered.(configclient.Metadata)
-	if m.Type == "" || !isUnchanged {
+	if m.Type == "" || !isUnchanged && n.documentType != "text" {
 		m.Type = n.documentType
 	}
 	return m

@@ -16,8 +16,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/magiconair/properties"
-	"github.com/pelletier/go-toml"
-	"gopkg.in/yaml.v3"
+	"github.com/pelletier/go-toml/v2"
+	"go.yaml.in/yaml/v3"
 )
 
 // values has the values of a document by the paths of their keys.
@@ -39,13 +39,17 @@ func parse(documentType, content string) (values, error) {
 	if i := slices.IndexFunc(strings.Split(content, "\n"), func(line string) bool { return !utf8.ValidString(line) || strings.ContainsRune(line, 0) }); i >= 0 {
 		return nil, fmt.Errorf("line %d: the text is not UTF-8; convert the file", i+1)
 	}
-	if content = strings.TrimPrefix(content, "\ufeff"); strings.TrimSpace(content) == "" {
+	text, hasMark := strings.CutPrefix(content, "\ufeff")
+	if strings.TrimSpace(text) == "" {
 		return nil, errors.New("the file is empty; Nacos stores no empty document")
 	}
 	v := values{}
 	if add := parsers[documentType]; add != nil {
+		if hasMark && documentType != "yaml" && documentType != "xml" {
+			return nil, fmt.Errorf("line 1: readers of %s do not expect a byte order mark; save the file as UTF-8 without BOM", documentType)
+		}
 		if line := add(v, content); line > 0 {
-			return nil, fmt.Errorf("line %d: invalid %s in or after this line", line, documentType)
+			return nil, fmt.Errorf("line %d: invalid %s in or after this line; if the file is right, release it with the type text, which is not checked", line, documentType)
 		}
 	}
 	return v, nil
@@ -71,8 +75,12 @@ func (v values) add(path string, value any) {
 }
 
 var (
-	errorLinePattern     = regexp.MustCompile(`(?:^\(|[Ll]ine )(\d+)`)
+	errorLinePattern     = regexp.MustCompile(`[Ll]ine (\d+)`)
 	unknownAnchorPattern = regexp.MustCompile(`unknown anchor '(.*)' referenced`)
+	entityPattern        = regexp.MustCompile(`&([^\s&;#<]+);`)
+	externalDTDPattern   = regexp.MustCompile(`\s(SYSTEM|PUBLIC)\s`)
+	// yaml11 rewrites the two forms of YAML 1.2 that the parser lacks.
+	yaml11 = strings.NewReplacer("%YAML 1.2", "%YAML 1.1", `\\`, `\\`, `\/`, `\x2F`)
 )
 
 // lineOf returns the line in the text of a parser's error. The YAML parser omits it for the first line.
@@ -89,7 +97,7 @@ func lineAt(content string, offset int) int {
 }
 
 func (v values) addYAML(content string) int {
-	for decoder := yaml.NewDecoder(strings.NewReader(content)); ; {
+	for decoder := yaml.NewDecoder(strings.NewReader(yaml11.Replace(content))); ; {
 		var document any
 		if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
 			return 0
@@ -116,11 +124,15 @@ func (v values) addJSON(content string) int {
 }
 
 func (v values) addTOML(content string) int {
-	tree, err := toml.Load(content)
-	if err != nil {
-		return lineOf(err)
+	var document map[string]any
+	if err := toml.Unmarshal([]byte(content), &document); err != nil {
+		line := 1
+		if located, ok := errors.AsType[*toml.DecodeError](err); ok {
+			line, _ = located.Position()
+		}
+		return max(line, 1)
 	}
-	v.add("", tree.ToMap())
+	v.add("", document)
 	return 0
 }
 
@@ -152,6 +164,9 @@ func (v values) addXML(content string) int {
 			for _, a := range t.Attr {
 				v.add(strings.Join(path, ".")+"@"+a.Name.Local, a.Value)
 			}
+		case xml.Directive:
+			decoder.Entity = declaredEntities(string(t), content)
+			v.add("!DOCTYPE", string(t))
 		case xml.EndElement:
 			path = path[:len(path)-1]
 		case xml.CharData:
@@ -162,17 +177,39 @@ func (v values) addXML(content string) int {
 	}
 }
 
+// declaredEntities returns the entities that a document type allows. Each stands for its own name, so
+// nothing is expanded or fetched. An external part may declare any entity.
+func declaredEntities(documentType, content string) map[string]string {
+	entities, words := map[string]string{}, strings.Fields(documentType)
+	for i := 1; i < len(words); i++ {
+		if strings.HasSuffix(words[i-1], "<!ENTITY") {
+			entities[words[i]] = "&" + words[i] + ";"
+		}
+	}
+	if externalDTDPattern.MatchString(documentType) {
+		for _, m := range entityPattern.FindAllStringSubmatch(content, -1) {
+			entities[m[1]] = m[0]
+		}
+	}
+	return entities
+}
+
 // Keys lists the keys that differ between two contents, sorted.
 type Keys struct {
 	Added   []string `json:"added,omitempty"`
 	Changed []string `json:"changed,omitempty"`
 	Removed []string `json:"removed,omitempty"`
+	// AreUnknown means that the type has no keys, or that a content does not parse.
+	AreUnknown bool `json:"unknown,omitempty"`
 }
 
-// Compare returns the keys that differ. Content that does not parse has no keys.
+// Compare returns the keys that differ.
 func Compare(documentType, before, after string) (keys Keys) {
-	was, _ := parse(documentType, before)
-	is, _ := parse(documentType, after)
+	was, oldErr := parse(documentType, before)
+	is, newErr := parse(documentType, after)
+	if oldErr != nil || newErr != nil || parsers[documentType] == nil {
+		return Keys{AreUnknown: true}
+	}
 	for _, key := range slices.Sorted(maps.Keys(is)) {
 		if old, existed := was[key]; !existed {
 			keys.Added = append(keys.Added, key)

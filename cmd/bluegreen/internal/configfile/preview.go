@@ -48,7 +48,9 @@ func (p *Preview) Write(out io.Writer) {
 	line("added keys", p.Keys.Added...)
 	line("changed keys", p.Keys.Changed...)
 	line("removed keys", p.Keys.Removed...)
-	if len(p.Keys.Added)+len(p.Keys.Changed)+len(p.Keys.Removed) == 0 {
+	if p.Keys.AreUnknown {
+		line("changed keys", "unknown; the old content has no keys as "+p.Type)
+	} else if len(p.Keys.Added)+len(p.Keys.Changed)+len(p.Keys.Removed) == 0 {
 		line("changed keys", "none; only the text differs")
 	}
 	line("reloaded by", p.Reload...)

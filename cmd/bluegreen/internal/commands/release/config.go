@@ -48,6 +48,7 @@ For several documents, new code or another ramp, write a plan with the field con
 	}
 	cmd.Flags().StringVar(&document.DataID, "data-id", "", "data ID of the document (default: the name of the file)")
 	cmd.Flags().StringVar(&document.Group, "config-group", appconfig.DefaultGroup, "Nacos group of the document")
+	cmd.Flags().StringVar(&document.Type, "type", "", "format of the file; text skips the syntax check (default: the extension)")
 	f.addBeginFlags(cmd)
 	return usage.NewParentCommand("config", "Release configuration documents", r.bindCommand(cmd, session.RunReleaseFlags|session.FlagDryRun))
 }
@@ -56,7 +57,7 @@ const configPlanFormat = `apiVersion: %s
 channel: %q
 release: config-%s
 first: blue
-config: [{dataId: %q, group: %q, file: %q}]
+config: [{dataId: %q, group: %q, file: %q, type: %q}]
 ramp: {startRate: 1, steps: doubling, hold: auto}
 messages: {ramp: true}
 jobs: {ramp: true}
@@ -64,7 +65,7 @@ jobs: {ramp: true}
 
 // newConfigStage returns the plan for one document, with its content.
 func newConfigStage(channel string, c plan.Config) (*input.Stage, error) {
-	text := fmt.Sprintf(configPlanFormat, sdk.APIVersion, channel, time.Now().UTC().Format("20060102-150405"), c.DataID, c.Group, c.File)
+	text := fmt.Sprintf(configPlanFormat, sdk.APIVersion, channel, time.Now().UTC().Format("20060102-150405"), c.DataID, c.Group, c.File, c.Type)
 	p, err := plan.Parse(text)
 	if field, ok := errors.AsType[*sdk.FieldError](err); ok { // the lines of this plan mean nothing to the operator
 		return nil, exit.Usagef("%s: %w", c.File, field.Err)
