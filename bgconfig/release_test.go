@@ -49,7 +49,7 @@ func TestLostPushDoesNotBringTheOldOriginalBack(t *testing.T) {
 		c.nacos.dropsPushes.Store(true)
 		c.begin("new", withConfig)
 		c.runTo(run.Completed, "")
-		c.wantUsed("new", "new", "")
+		c.wantUsed("new", "new", "new")
 	})
 }
 
