@@ -24,8 +24,7 @@ type server struct {
 	config  constant.ServerConfig
 	group   string // of rules, reports and services
 	dir     string // for the files of nacos-sdk-go
-	// rules is shared by all processes, because nacos-sdk-go allows a whole program only five
-	// reads of a document per second.
+	// rules is shared by all processes.
 	rules      sdk.Source
 	disconnect func() error
 

@@ -132,8 +132,6 @@ func testZeroCommandStopsNewCalls(t *testing.T) {
 	if err := s.SetJitter(t.Context(), 0); err != nil {
 		t.Fatal(err)
 	}
-	// The test has few callers, because nacos-sdk-go reads a document at most five times a second
-	// per process. Real callers have a process each.
 	callers := []*sdk.Client{
 		startProcess(t, srv.Addr(), "order", sdk.Blue), startProcess(t, srv.Addr(), "order", sdk.Green), startProcess(t, srv.Addr(), "gateway", sdk.Neutral),
 	}

@@ -43,7 +43,7 @@ func newNacosPanel(t *testing.T, opts ...web.Option) *testPanel {
 		}
 	})
 	records := &sources.Registry{Nacos: cfg, Group: cfg.Group + "_REGISTRY"}
-	// nacos-sdk-go reads a document at most five times a second in one process. Faster polls would
+	// A connection reads a document at most five times a second. Faster polls would
 	// delay the release.
 	e := newEmptyPanel(t, store.New(backend, store.WithPoll(500*time.Millisecond)), func() (sdk.Source, sdk.Reporter, error) {
 		n, err := nacos.Open(cfg)

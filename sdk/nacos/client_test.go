@@ -92,8 +92,7 @@ func TestStart(t *testing.T) {
 	})
 }
 
-// TestInitialRulesAreReadWithoutWaitingForPush: a starting process reads the rules directly. It does not wait for a push
-// from nacos-sdk-go, which listens every 5 s.
+// TestInitialRulesAreReadWithoutWaitingForPush: a starting process reads the rules directly. It does not wait for a push.
 func TestInitialRulesAreReadWithoutWaitingForPush(t *testing.T) {
 	srv := devstack.RunT(t)
 	publishRules(t, srv, 1)

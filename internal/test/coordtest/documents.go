@@ -214,7 +214,7 @@ func (s suite) testWatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer forget()
-	awaitContent(ctx, t, reader, id, "") // nacos-sdk-go connects at the first read, and otherwise only after 5 s
+	awaitContent(ctx, t, reader, id, "") // connects
 	now := publishUntilSeen(ctx, t, writer, id, "", "one", &first, &second)
 	stop()
 	publishUntilSeen(ctx, t, writer, id, now, "two", &second)

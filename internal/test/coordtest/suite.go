@@ -18,8 +18,8 @@ type Target struct {
 	// Open returns a coordinator for another process on this host. It is closed at the end of the
 	// test.
 	Open func(t testing.TB) job.Coordinator
-	// Rounds is how often the processes compete for a document; 0 means 5. With Nacos, all clients
-	// in one process together can read a document only five times per second.
+	// Rounds is how often the processes compete for a document; 0 means 5. With Nacos, a client
+	// can read a document only five times per second.
 	Rounds int
 	// Cut disconnects all clients, calls during, and reconnects them. It is nil if there are no
 	// connections.

@@ -29,7 +29,7 @@ const (
 
 	// warmUpChanges is the number of changes before the first measurement.
 	warmUpChanges = 10
-	// minChangeInterval is the minimum time between two changes: nacos-sdk-go reads a document at most five
+	// minChangeInterval is the minimum time between two changes: a client reads a document at most five
 	// times per second.
 	minChangeInterval = 220 * time.Millisecond
 )

@@ -18,8 +18,7 @@ type configReader interface {
 type serverSource struct{ server configReader }
 
 // SourceOf returns the rules of a server in the same process, for tests with many simulated
-// processes. nacos-sdk-go limits all clients of a program together to five reads of a document per
-// second. Real processes do not share this limit.
+// processes.
 func SourceOf(server configReader) sdk.Source { return serverSource{server} }
 
 // checkInterval is the interval between two reads of a document, about as long as a push takes.
