@@ -36,7 +36,7 @@ type scenario struct {
 	hasColdStart          bool // the new code fails half of its first 5 s, and is five times slower for 25 s
 
 	minAbortRate, maxAbortRate float64
-	maxBadRequests             int // median of failed or slow requests of the new code before the verdict
+	maxBadRequests             int // median of failed or slow requests of the new code before the first question or the abort
 }
 
 var scenarios = []scenario{
@@ -44,7 +44,7 @@ var scenarios = []scenario{
 	{name: "fails 5 %", newFailureRate: 0.05, minAbortRate: 1, maxAbortRate: 1, maxBadRequests: 12},
 	{name: "fails 1 %", newFailureRate: 0.01, minAbortRate: 0.95, maxAbortRate: 1, maxBadRequests: 25},
 	{name: "fails 0.5 %", newFailureRate: 0.005, maxAbortRate: 1, maxBadRequests: 100},
-	{name: "takes three times as long", newLatencyFactor: 3, minAbortRate: 1, maxAbortRate: 1, maxBadRequests: 6000}, // it needs a comparable load
+	{name: "takes three times as long", newLatencyFactor: 3, minAbortRate: 1, maxAbortRate: 1, maxBadRequests: 1000},
 	{name: "is as good", maxAbortRate: 0.01},
 	{name: "is as good; both fail 2 %", baseFailureRate: 0.02, maxAbortRate: 0.01},
 	{name: "is as good; an outage behind both", hasOutage: true, maxAbortRate: 0.01},
@@ -147,15 +147,21 @@ func (r *simulatedRelease) simulateSecond() {
 
 // runRamp runs the release. With fixed holds it continues after a verdict, for the fixed limit.
 func (r *simulatedRelease) runRamp(isAuto bool) releaseResult {
-	runner := &simulatedRunner{Fleet: r.Fleet, simulateSecond: r.simulateSecond, setShare: r.SetBlueShare, every: 12}
+	runner := &simulatedRunner{Fleet: r.Fleet, setShare: r.SetBlueShare, every: 12}
 	if r.newFailureRate >= 0.01 {
 		runner.every = 3
 	}
 	if !isAuto {
 		runner.hold, runner.verify = 2*time.Minute, 2*time.Minute
 	}
+	badUntilStop := 0
+	runner.simulateSecond = func() {
+		if r.simulateSecond(); !runner.hasAsked {
+			badUntilStop = r.badRequests
+		}
+	}
 	runner.release()
-	verdict := releaseResult{runner.isAborted, r.badRequests, r.Now.Sub(r.openedAt), runner.hasAsked}
+	verdict := releaseResult{runner.isAborted, badUntilStop, r.Now.Sub(r.openedAt), runner.hasAsked}
 	for step := 0; !isAuto && verdict.isAborted && !r.fixedLimitResult.isAborted && step < 8; step = int(r.Now.Sub(r.openedAt) / runner.hold) {
 		if percent := min(100, 1<<step); percent > r.Channel.Share.Blue {
 			r.SetBlueShare(percent)

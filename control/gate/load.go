@@ -30,7 +30,7 @@ func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.
 			sums[serviceColor{service, color}] = &loadSum{}
 		}
 	}
-	fleet := measure.ReadIntervals(ch, reports, now, nil)
+	fleet := measure.ReadIntervals(ch, sdk.Neutral, reports, now, nil)
 	from, to := lastReportedMinute(fleet)
 	for _, service := range ch.Services {
 		for _, k := range fleet.Service(service).Keys {

@@ -3,6 +3,9 @@ package gate
 import (
 	"slices"
 	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestCodeThatIsThreeTimesAsSlowIsStoppedEarly(t *testing.T) {
@@ -37,4 +40,28 @@ func TestColdCacheIsNotSlowCode(t *testing.T) {
 			t.Errorf("%d items: got %d of %d releases stopped, want at most %g of them", items, stopped, *runsPerScenario, maxAskRate)
 		}
 	}
+}
+
+// Reopening a colour erases its counts, and it records no durations in its first 30 s.
+func TestSuspicionSurvivesTheReopeningOfTheOldCode(t *testing.T) {
+	s, m := newShop(1), &Monitor{}
+	s.setPaymentLatencies(normalLatency, 2*time.Second)
+	judgeAfter := func(seconds int) *Health {
+		for range seconds {
+			s.SimulateSecond(s.requestsPerSecond, s.sendRequest)
+		}
+		return m.Judge(t.Context(), Trial{Channel: s.Channel, New: blue, Reports: s.Reports(), Now: s.Now}, nil, nil)
+	}
+	judgeAfter(30)
+	s.SetBlueShare(100)
+	judgeAfter(30)
+	s.Publish(func(ch *sdk.Channel) { ch.Stage.Green = sdk.Out })
+	wantVerdict(t, judgeAfter(40), "undecided, but .* on green earlier.*")
+	s.Publish(func(ch *sdk.Channel) {
+		ch.Stage.Green, ch.Share = sdk.Consuming, sdk.PerColor[int]{Blue: 85, Green: 15}
+	})
+	for range 9 {
+		wantVerdict(t, judgeAfter(5), "undecided, but .*")
+	}
+	wantVerdict(t, judgeAfter(30), "worse: payment.*")
 }

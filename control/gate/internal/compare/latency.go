@@ -57,6 +57,7 @@ func (t *serviceTests) latencySeries(s Series) (all []*Series) {
 	}
 	extreme, shift := *all[0], *all[0]
 	extreme.Harm, extreme.limit = Breakage, roundUpToBin(max(extremeFactor*s.limit, s.limit+extremeMargin))
+	extreme.references = t.References.OfDurations(s.Key, s.periods)
 	shift.Harm, shift.tailLimit = Shift, s.limit
 	if s.IsWhole {
 		all = append(all, &shift)

@@ -53,8 +53,8 @@ const (
 // Read adds up the intervals and the totals. If newCode is [sdk.Neutral], Read finds the colour in the reports, and
 // returns nil if the colours are not known to run different code. kept may be nil.
 func Read(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now time.Time, kept Histories) *Fleet {
-	f := ReadIntervals(ch, reports, now, kept)
-	if f.New = newCode; newCode == sdk.Neutral {
+	f := ReadIntervals(ch, newCode, reports, now, kept)
+	if newCode == sdk.Neutral {
 		f.New = f.findNewCode()
 	}
 	if f.New == sdk.Neutral {
@@ -72,9 +72,9 @@ func Read(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now time.Tim
 
 // ReadIntervals adds up only the intervals. A process that has not reported for longer than its pace has
 // counted nothing since, or is unreachable. The other processes do not wait for it.
-func ReadIntervals(ch *sdk.Channel, reports []sdk.Report, now time.Time, kept Histories) *Fleet {
+func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now time.Time, kept Histories) *Fleet {
 	f := &Fleet{
-		Channel: ch, Reports: reports, Now: now, ReportedUntil: now, FirstIncompleteSlot: math.MaxInt64,
+		Channel: ch, New: newCode, Reports: reports, Now: now, ReportedUntil: now, FirstIncompleteSlot: math.MaxInt64,
 		byName: map[string]*Service{}, streams: map[Key][]hostStream{}, isIdle: make([]bool, len(reports)),
 	}
 	f.addServices()
@@ -82,7 +82,7 @@ func ReadIntervals(ch *sdk.Channel, reports []sdk.Report, now time.Time, kept Hi
 	for i := range reports {
 		r := &reports[i]
 		of, _ := r.Of(ch.Name)
-		h, err := kept.read(r.Identity.Boot, of.Outcomes, now)
+		h, err := kept.read(r.Identity.Boot, of.Outcomes, newCode, now)
 		f.addProcess(r, &h, err == nil)
 		f.addStreams(&r.Identity, h.Streams)
 		for color, slot := range h.ReopenedSlot {

@@ -2,9 +2,11 @@ package measure
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // historyRetention is how long the history of a process without a report is kept. It may be reconnecting.
@@ -17,24 +19,43 @@ type keptHistory struct {
 	outcome.History
 	text     string // of the last report
 	lastSeen time.Time
+	newCode  sdk.Color
+	// erased has the old code's intervals from before its colour was reopened. A process erases them, because the colour
+	// may have other code then. But a retest reopens the same code, and must not lose the reference of its suspicion.
+	erased []outcome.Stream
 }
 
 // read returns the history of a process up to its report. A nil map returns only what the report has.
-func (all Histories) read(boot, text string, now time.Time) (outcome.History, error) {
+func (all Histories) read(boot, text string, newCode sdk.Color, now time.Time) (outcome.History, error) {
 	kept := all[boot]
-	if kept != nil && kept.text == text {
-		kept.lastSeen = now
-		return kept.History, nil
+	if kept == nil || kept.text != text {
+		h, err := outcome.Parse(text)
+		if err != nil || all == nil {
+			return h, err
+		}
+		if kept == nil {
+			kept = &keptHistory{}
+			all[boot] = kept
+		}
+		kept.update(h, text)
 	}
-	h, err := outcome.Parse(text)
-	if err != nil || all == nil {
-		return h, err
+	if kept.lastSeen = now; kept.newCode != newCode {
+		kept.newCode, kept.erased = newCode, nil
 	}
-	if kept != nil {
-		h.Extend(kept.History)
-	}
-	all[boot] = &keptHistory{h, text, now}
+	h := kept.History
+	h.Streams = append(slices.Clip(h.Streams), kept.erased...)
 	return h, nil
+}
+
+func (k *keptHistory) update(h outcome.History, text string) {
+	for _, s := range k.Streams {
+		isOldCode := k.newCode != sdk.Neutral && sdk.Color(s.Color) == k.newCode.Other()
+		if isOldCode && h.ReopenedSlot[s.Color] > k.ReopenedSlot[s.Color] {
+			k.erased = append(k.erased, s)
+		}
+	}
+	h.Extend(k.History)
+	k.History, k.text = h, text
 }
 
 // forgetAbsent removes the processes that have had no report for a while before a call of read.

@@ -110,3 +110,10 @@ func (f *Fleet) FirstSlotOf(s *Service) outcome.Slot {
 	}
 	return first
 }
+
+// OldCodeReopenedAt returns the slot in which the old code's colour returned from the stage out, and whether that
+// happened after the new code was opened.
+func (f *Fleet) OldCodeReopenedAt() (slot outcome.Slot, isAfterNewCode bool) {
+	slot = f.openingSlots.Of(f.New.Other())
+	return slot, slot > f.openingSlots.Of(f.New)
+}

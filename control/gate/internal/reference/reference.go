@@ -71,6 +71,25 @@ func (c Chooser) OfPeriods(k measure.Key, periods []measure.Period) []Kind {
 	return kinds
 }
 
+// OfDurations is [Chooser.OfPeriods] for durations. If a retest has reopened the old code, that records none at first.
+// The past then remains the reference until the retest has had time to replace it.
+func (c Chooser) OfDurations(k measure.Key, periods []measure.Period) []Kind {
+	kinds := c.OfPeriods(k, periods)
+	reopened, isRetest := c.fleet.OldCodeReopenedAt()
+	if !isRetest || !c.dependsOnChannel(k.Service) {
+		return kinds
+	}
+	if c.fleet.ReportedUntil.Sub(reopened.Time()) >= outcome.ColdStart+stats.MinEvents*outcome.SlotLength {
+		return kinds
+	}
+	for i := range periods {
+		if kinds[i] == None || periods[i].To > reopened {
+			kinds[i] = Past
+		}
+	}
+	return kinds
+}
+
 func (c Chooser) ofPeriod(p *measure.Period, followsShare bool) Kind {
 	kind := Concurrent // no share says where a job runs
 	if followsShare {
