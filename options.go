@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/attach"
+	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -75,6 +76,9 @@ func newConfig(service string, opts []Option) (c config, err error) {
 	}
 	if c.stopLimit <= 0 {
 		return c, fmt.Errorf("bluegreen: the stop limit must be positive, got %v", c.stopLimit)
+	}
+	if _, err := healthcheck.FromEnv(); err != nil {
+		return c, fmt.Errorf("bluegreen: %w", err)
 	}
 	if c.identity == nil {
 		id, err := sdk.IdentityFromEnv(service)

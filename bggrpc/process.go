@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/registry/directory"
@@ -27,11 +28,12 @@ type App interface {
 
 // process contains what the servers and connections of a process share.
 type process struct {
-	app         App
-	tracer      *tracing.Tracer
-	client      *sdk.Client
-	callStarter route.Starter
-	stop        *serverStop
+	app          App
+	tracer       *tracing.Tracer
+	client       *sdk.Client
+	callStarter  route.Starter
+	stop         *serverStop
+	healthChecks healthcheck.List
 
 	registerWithClientOnce sync.Once
 	countFailuresOnce      sync.Once
@@ -55,8 +57,9 @@ type processKey struct{}
 func processOf(app App) *process {
 	client := app.Tracer().Client()
 	p := client.Shared(processKey{}, func() any {
+		checks, _ := healthcheck.FromEnv() // bluegreen.Start has returned the error
 		return &process{
-			app: app, tracer: app.Tracer(), client: client, stop: newServerStop(),
+			app: app, tracer: app.Tracer(), client: client, stop: newServerStop(), healthChecks: checks,
 			subscriptions: map[directory.Location]*recordSubscription{}, resolvers: map[*nacosResolver]bool{},
 			providedInterfaces: map[string][]string{}, calledInterfaces: map[string]bool{},
 		}

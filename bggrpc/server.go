@@ -51,7 +51,7 @@ func (p *process) handleRequest(ctx context.Context, op tracing.Operation, handl
 			return errStopping
 		}
 	}
-	if isBuiltinGRPCMethod(op.Name) {
+	if isBuiltinGRPCMethod(op.Name) || p.healthChecks.HasPath(op.Name) {
 		return handler(ctx)
 	}
 	p.tracer.Wait(ctx)

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
@@ -25,8 +25,9 @@ import (
 const (
 	// secretKey is the key of [hop.Peer.Secret] in the metadata of an instance.
 	secretKey = "bluegreen-hop"
-	// maxPeerAttempts is the number of peers to which one request tries to connect.
-	maxPeerAttempts = 5
+	// streamGracePeriod is how long a process that leaves its load balancer still carries the streams of the
+	// other colour. Their handlers do not know of its drain.
+	streamGracePeriod = 10 * time.Second
 )
 
 // peers follows the other processes of this service in the registry.
@@ -63,9 +64,9 @@ func newPeers(client *sdk.Client, server *http.Server, l net.Listener, opts []tr
 		return nil, fmt.Errorf("bghttp: failed to prepare TLS between the colours: %w", err)
 	}
 	p.Peers = p.ofOtherColor
-	client.OnShutdown(sdk.StopClients, "connections to the other colour", func(context.Context) error { p.Link.Close(); return nil })
+	client.OnShutdown(sdk.StopClients, "connections to the other colour", func(context.Context) error { p.Link.Reset(); return nil })
 	if p.IsEntry {
-		p.Balanced = followBalancer(client).context
+		p.Balanced, p.StreamGracePeriod = followBalancer(client).context, streamGracePeriod
 		outcome.RecorderOf(client).IsEntry.Store(true)
 		client.AddPart(hop.EntrySection, entryPart{p, l.Addr().(*net.TCPAddr).Port})
 	}
@@ -114,11 +115,11 @@ func (p *peers) ofOtherColor() []hop.Peer {
 	if picked.Decision.Color != own.Color.Other() || len(picked.Instances) == 0 {
 		return nil
 	}
-	chosen, first := make([]hop.Peer, min(len(picked.Instances), maxPeerAttempts)), rand.IntN(len(picked.Instances))
-	for i := range chosen {
-		chosen[i] = picked.Instances[(first+i)%len(picked.Instances)].Peer
+	all := make([]hop.Peer, len(picked.Instances))
+	for i, in := range picked.Instances {
+		all[i] = in.Peer
 	}
-	return chosen
+	return all
 }
 
 // entryPart tells control that the process is an entry.

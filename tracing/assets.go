@@ -2,7 +2,6 @@ package tracing
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"net/http"
 	"slices"
@@ -16,8 +15,6 @@ import (
 
 // assetLookupTimeout is how long a 404 waits for the header from the other colour, which may hang.
 const assetLookupTimeout = 3 * time.Second
-
-var errNoAsset = errors.New("the other colour lacks the asset too")
 
 // isAsset reports whether a request reads one of the paths that the other colour may have.
 func (h *handler) isAsset(r *http.Request) bool {
@@ -34,21 +31,28 @@ func servesAssets(ch *sdk.Channel, color sdk.Color) bool {
 	return ch.Share.Of(color) > 0 || color == ch.Release.Stable && ch.StageOf(color) > sdk.Out && !ch.IsWithdrawn(color)
 }
 
-// serveAsset runs the wrapped handler, and replaces its 404 with the asset of the other colour.
-func (h *handler) serveAsset(w http.ResponseWriter, r *http.Request, trail *Trail) {
+// serveAsset runs the wrapped handler, and replaces its 404 with the asset of the other colour. It reports
+// whether that asset has broken off.
+func (h *handler) serveAsset(w http.ResponseWriter, r *http.Request, trail *Trail) (isCutOff bool) {
 	lookup, outerHeader := r.Clone(r.Context()), w.Header().Clone() // the handler may change both
-	h.next.ServeHTTP(&interceptor{ResponseWriter: w, beforeHeader: func(status int) bool {
-		return status != http.StatusNotFound || !h.copyAsset(w, lookup, trail, outerHeader)
-	}}, r)
+	replacing := &response{writer: w, beforeHeader: func(status int) bool {
+		isFound := false
+		if status == http.StatusNotFound {
+			isFound, isCutOff = h.copyAsset(w, lookup, trail, outerHeader)
+		}
+		return !isFound
+	}}
+	h.next.ServeHTTP(replacing.withInterfaces(), r)
+	return isCutOff
 }
 
 // copyAsset reports whether the other colour has the asset. If so, it writes the asset with outerHeader in
-// place of the headers of the 404.
-func (h *handler) copyAsset(w http.ResponseWriter, r *http.Request, trail *Trail, outerHeader http.Header) bool {
+// place of the headers of the 404. After isCutOff, the caller must abort the response.
+func (h *handler) copyAsset(w http.ResponseWriter, r *http.Request, trail *Trail, outerHeader http.Header) (isFound, isCutOff bool) {
 	own, peers := h.tracer.client.Identity(), h.config.peers
 	ch := h.tracer.client.Rules().ActiveChannel(own.Service)
 	if ch == nil || own.Color == sdk.Neutral || !servesAssets(ch, own.Color.Other()) {
-		return false
+		return false, false
 	}
 	// The mark of testers hides the lookup from the gate health. Otherwise new code with a small share would
 	// get the blame for every 404 of the old code.
@@ -57,13 +61,15 @@ func (h *handler) copyAsset(w http.ResponseWriter, r *http.Request, trail *Trail
 	defer cancel()
 	timeout := time.AfterFunc(assetLookupTimeout, cancel)
 	defer timeout.Stop()
-	err := peers.Link.Forward(w, h.withoutDecisions(r.WithContext(ctx)), hop.Ticket{Decisions: string(text), IsLookup: true}, peers.Peers(), func(res *http.Response) error {
+	d := hop.Delivery{Ticket: hop.Ticket{Decisions: string(text), IsLookup: true}, Peers: peers.Peers()}
+	d.Accepts = func(res *http.Response) bool {
 		if !timeout.Stop() || res.StatusCode >= http.StatusBadRequest {
-			return errNoAsset
+			return false
 		}
 		clear(w.Header())
 		maps.Copy(w.Header(), outerHeader)
-		return nil
-	})
-	return err == nil
+		return true
+	}
+	result := peers.Link.Forward(ctx, w, h.withoutDecisions(r), d)
+	return result.Status != 0, result.IsCutOff
 }

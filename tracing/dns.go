@@ -50,11 +50,7 @@ func (t *transport) sendByDNSName(r *http.Request, name *sdk.DNSName) (res *http
 		defer func() { trail.closeWith(Result{Failed: isFailedCall(res, err)}) }()
 	}
 	trail.RecordCall(name.Service)
-	res, err = t.sendToLiveColor(r.WithContext(ctx), name, trail)
-	if res != nil {
-		res.Request = r
-	}
-	return res, err
+	return t.sendToLiveColor(r.WithContext(ctx), name, trail)
 }
 
 func isFailedCall(res *http.Response, err error) bool {
@@ -109,10 +105,7 @@ func decideCall(rules *sdk.Rules, caller sdk.Caller, service string, trail *Trai
 // connectWithRetries sends a request. isEmpty means that no server has seen it, and its body is unread.
 func connectWithRetries(base http.RoundTripper, r *http.Request) (res *http.Response, isEmpty bool, err error) {
 	for i := 0; i < connectsPerColor && !os.IsTimeout(err); i++ {
-		attempt := r.WithContext(r.Context())
-		body := attemptbody.Lend(attempt)
-		if res, err = base.RoundTrip(attempt); !attemptbody.IsDialError(err) || r.Context().Err() != nil || !body.Withdraw() {
-			body.Commit()
+		if res, isEmpty, err = attemptbody.Send(base, r); !isEmpty {
 			return res, false, err
 		}
 	}

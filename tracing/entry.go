@@ -3,15 +3,11 @@ package tracing
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -21,10 +17,6 @@ func WithPeers(peers *hop.Config) MiddlewareOption {
 	return middlewareOption(func(c *middlewareConfig) { c.peers = peers })
 }
 
-// streamGracePeriod is how long a process that leaves its load balancer still carries the WebSockets and
-// event streams of the other colour. Their handlers do not know of its drain.
-const streamGracePeriod = 10 * time.Second
-
 // serveEntry decides a request as a process outside the channel would, and serves it on that colour.
 func (h *handler) serveEntry(w http.ResponseWriter, r *http.Request, rules *sdk.Rules, v visitor) {
 	t, own := h.tracer, h.tracer.client.Identity()
@@ -33,18 +25,21 @@ func (h *handler) serveEntry(w http.ResponseWriter, r *http.Request, rules *sdk.
 	}
 	ch := rules.ActiveChannel(own.Service)
 	if ch == nil || own.Color == sdk.Neutral {
-		r, trail := h.beginRequest(r, v, false)
-		h.serve(w, r, trail, false)
+		decided, trail := h.beginRequest(r, v, false)
+		h.serve(w, r, decided, trail, false)
 		return
 	}
 	t.recordRequestWithoutDecision(rules)
-	r, n := h.decideEntry(rules, r, v)
+	request := h.describeRequest(rules, r, v)
+	n, stripped := h.decideEntry(rules, r, request), h.withoutDecisions(r)
 	if d, _ := sdk.Find(n.trail.Decisions(), ch.Name); d.Color != own.Color {
-		if h.forward(w, r, ch, &n.trail) {
-			t.countForwarded(r.Context(), &n.trail)
+		connectCopy(r, stripped)
+		result := h.forward(w, stripped, ch, &n.trail, userOf(ch, request))
+		if t.countForwarded(stripped.Context(), ch, &n.trail, result); result.IsSent {
+			finishForwarded(w, result)
 			return
 		}
-		if ch.WhenEmpty == sdk.Fail && t.client.HasConverged(ch.Name) {
+		if ch.WhenEmpty == sdk.Fail && !result.IsOutsideRelease && t.client.HasConverged(ch.Name) {
 			http.Error(w, http.StatusText(http.StatusServiceUnavailable), http.StatusServiceUnavailable)
 			return
 		}
@@ -52,17 +47,17 @@ func (h *handler) serveEntry(w http.ResponseWriter, r *http.Request, rules *sdk.
 		n.trail.setInitialState(withColor(n.trail.Decisions(), ch, own.Color), "")
 	}
 	n.trail.mayHaveBypassedRouting = true
-	ctx, trail := t.attachTrail(r.Context(), n)
+	ctx, trail := t.attachTrail(stripped.Context(), n)
 	hasFailed := true // stays if the handler panics
 	defer func() { t.countAttempt(trail, ch.Name, own.Service, own.Color, hasFailed) }()
-	h.serve(w, r.WithContext(ctx), trail, h.isAsset(r))
+	h.serve(w, r, stripped.WithContext(ctx), trail, h.isAsset(r))
 	// A client that gives up counts as it does for a forwarded request, so that the colours are comparable.
-	hasFailed = trail.status >= http.StatusInternalServerError || ctx.Err() != nil && !trail.isStream.Load()
+	hasFailed = trail.response.status >= http.StatusInternalServerError || ctx.Err() != nil && !trail.isStream.Load()
 }
 
-// decideEntry returns the request without carried decisions, and a trail that no context has yet.
-func (h *handler) decideEntry(rules *sdk.Rules, r *http.Request, v visitor) (*http.Request, *trailContext) {
-	t, request := h.tracer, h.describeRequest(rules, r, v)
+// decideEntry returns a trail that no context has yet.
+func (h *handler) decideEntry(rules *sdk.Rules, r *http.Request, request rootRequest) *trailContext {
+	t := h.tracer
 	request.Seed = seedFromContext(r.Context())
 	lane := t.selectLane(rules, request.Request)
 	if h.isTrusted(r) {
@@ -72,7 +67,7 @@ func (h *handler) decideEntry(rules *sdk.Rules, r *http.Request, v visitor) (*ht
 			request.Carried, request.Seed, lane = carried.Carried, cmp.Or(carried.Seed, request.Seed), LaneOf(text)
 		}
 	}
-	return h.withoutDecisions(r), t.decideRoot(rules, sdk.Caller{}, lane, request)
+	return t.decideRoot(rules, sdk.Caller{}, lane, request)
 }
 
 // withColor returns a copy of the decisions with another colour for a channel.
@@ -81,8 +76,16 @@ func withColor(ds []sdk.Decision, ch *sdk.Channel, color sdk.Color) []sdk.Decisi
 	return append(ds, sdk.Decision{Channel: ch.Name, Color: color, From: color, Reason: sdk.Arrived, Revision: ch.Revision})
 }
 
-// forward passes a request to the other colour. It returns false if no process there takes it.
-func (h *handler) forward(w http.ResponseWriter, r *http.Request, ch *sdk.Channel, trail *Trail) bool {
+func userOf(ch *sdk.Channel, request rootRequest) hop.User {
+	u := hop.User{Visitor: request.Visitor, IsNew: request.isNewVisitor}
+	if ch.Key != "" && request.Attributes != nil {
+		u.Key, _ = request.Attributes(ch.Key)
+	}
+	return u
+}
+
+// forward passes a request to the other colour.
+func (h *handler) forward(w http.ResponseWriter, r *http.Request, ch *sdk.Channel, trail *Trail, user hop.User) hop.Result {
 	t, own, peers := h.tracer, h.tracer.client.Identity(), h.config.peers
 	defer t.client.Activity().Track("", r.URL.Path).End()
 	if ch.StageOf(own.Color) == sdk.Out { // the certificate must wait until the balancer has dropped this process
@@ -93,34 +96,31 @@ func (h *handler) forward(w http.ResponseWriter, r *http.Request, ch *sdk.Channe
 			defer counter.End(own.Color)
 		}
 	}
-	if r.Header["Upgrade"] != nil {
-		w = hijackTracker{w, t}
-	}
-	ctx, cancel := context.WithCancel(r.Context())
-	defer cancel()
-	status := http.StatusBadGateway
-	defer func() {
-		t.countAttempt(trail, ch.Name, own.Service, own.Color.Other(), status >= http.StatusInternalServerError)
-	}()
-	err := peers.Link.Forward(w, r.WithContext(ctx), hop.Ticket{Decisions: trail.Text()}, peers.Peers(), func(res *http.Response) error {
-		status = res.StatusCode
-		if status == http.StatusSwitchingProtocols || strings.HasPrefix(res.Header.Get("Content-Type"), "text/event-stream") {
-			stop := context.AfterFunc(peers.Balanced(), func() { pause.For(ctx, streamGracePeriod); cancel() })
-			context.AfterFunc(ctx, func() { stop() })
-		}
-		return nil
-	})
-	if errors.Is(err, hop.ErrNoPeer) {
-		return false
-	}
-	if err != nil {
-		http.Error(w, http.StatusText(http.StatusBadGateway), http.StatusBadGateway)
-	}
-	return true
+	d := hop.Delivery{Ticket: hop.Ticket{Decisions: trail.Text()}, Peers: peers.Peers(), User: user, Entry: peers}
+	return peers.Link.Forward(r.Context(), t.trackUpgrade(w, r), r, d)
 }
 
-// countForwarded counts the decisions of a request that a peer has served. The peer counts its result.
-func (t *Tracer) countForwarded(ctx context.Context, trail *Trail) {
+// finishForwarded tells the client if the peer has not answered completely.
+func finishForwarded(w http.ResponseWriter, result hop.Result) {
+	if result.IsCutOff {
+		hop.Abort()
+	}
+	if result.Status == 0 {
+		http.Error(w, http.StatusText(http.StatusBadGateway), http.StatusBadGateway)
+	}
+}
+
+// countForwarded counts a hop and the decisions of its request. A failure of the hop itself says nothing about
+// the other colour. A client that gives up before the answer does, because the handler may hang.
+func (t *Tracer) countForwarded(ctx context.Context, ch *sdk.Channel, trail *Trail, result hop.Result) {
+	own, hasGivenUp := t.client.Identity(), result.IsSent && result.Status == 0 && ctx.Err() != nil
+	hasFailed := result.HasPeerFailed || hasGivenUp || result.Status >= http.StatusInternalServerError
+	if hasFailed || result.Status != 0 {
+		t.countAttempt(trail, ch.Name, own.Service, own.Color.Other(), hasFailed)
+	}
+	if !result.IsSent {
+		return
+	}
 	t.recordDecisions(ctx, trail)
 	for _, d := range trail.Decisions() {
 		if d.Reason == sdk.ByShare {
@@ -134,17 +134,4 @@ func (t *Tracer) countAttempt(trail *Trail, channel, service string, color sdk.C
 	if counts := t.counters.outcomes.Channel(channel); counts != nil && !trail.isTester() {
 		counts.Count(outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(color), Name: service}, uint32(trail.seed), hasFailed, outcome.Untimed)
 	}
-}
-
-// serveHop serves a request that a peer has decided. It never passes the request on.
-func (h *handler) serveHop(w http.ResponseWriter, r *http.Request) {
-	r, ticket := h.config.peers.Link.Accept(w, r)
-	if r == nil {
-		return
-	}
-	ctx, trail := h.tracer.beginInboundRequest(r.Context(), incomingDecisions{text: ticket.Decisions, carrier: carrierOwn})
-	if trail != nil {
-		trail.isRoot = true // the gate health compares it with the requests that the peer serves itself
-	}
-	h.serve(w, r.WithContext(ctx), trail, !ticket.IsLookup && h.isAsset(r))
 }

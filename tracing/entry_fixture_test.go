@@ -23,6 +23,7 @@ type entry struct {
 	mux    *http.ServeMux
 	peers  []hop.Peer
 	self   hop.Peer
+	config *hop.Config
 }
 
 // newEntry returns an entry that has not started yet. config may be nil.
@@ -38,10 +39,11 @@ func newEntry(t testing.TB, color sdk.Color, ch *sdk.Channel, config *tls.Config
 		body, _ := io.ReadAll(r.Body)
 		fmt.Fprintf(w, "%s%s", color, body)
 	})
-	e.Config.Handler = e.tracer.Middleware(append(opts, tracing.WithPeers(&hop.Config{
+	e.config = &hop.Config{
 		Link: link, IsEntry: true, Assets: []string{"/assets/"}, Balanced: context.Background, Peers: func() []hop.Peer { return e.peers },
-	}))...)(e.mux)
-	t.Cleanup(func() { link.Close(); e.Close() })
+	}
+	e.Config.Handler = e.tracer.Middleware(append(opts, tracing.WithPeers(e.config))...)(e.mux)
+	t.Cleanup(func() { link.Reset(); e.Close() })
 	return e
 }
 

@@ -1,7 +1,6 @@
 package tracing
 
 import (
-	"bufio"
 	"net"
 	"net/http"
 	"reflect"
@@ -47,15 +46,8 @@ func (t *Tracer) finishAtShutdown(next http.Handler) http.Handler {
 // isH2CConnection reports whether r is the preface of an HTTP/2 connection, and no request.
 func isH2CConnection(r *http.Request) bool { return r.Method == "PRI" && r.ProtoMajor == 2 }
 
-// hiddenH2CWriter reports an h2c handler behind other handlers when it takes a connection. The
+// reportHiddenH2C reports an h2c handler behind other handlers when it takes a connection. The
 // middleware sees none of the requests on that connection.
-type hiddenH2CWriter struct {
-	http.ResponseWriter
-	tracer *Tracer
-}
-
-// Hijack implements [http.Hijacker].
-func (w hiddenH2CWriter) Hijack() (net.Conn, *bufio.ReadWriter, error) {
-	w.tracer.lostContexts.Add("all calls behind h2c.NewHandler, which must be the outermost handler")
-	return http.NewResponseController(w.ResponseWriter).Hijack()
+func (t *Tracer) reportHiddenH2C(net.Conn) {
+	t.lostContexts.Add("all calls behind h2c.NewHandler, which must be the outermost handler")
 }

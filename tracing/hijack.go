@@ -1,7 +1,6 @@
 package tracing
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"net"
@@ -97,23 +96,10 @@ func (t *Tracer) awaitHijackedConnsClosed(ctx context.Context) error {
 	return nil
 }
 
-// hijackTracker records the connection if the handler takes it over.
-type hijackTracker struct {
-	http.ResponseWriter
-	tracer *Tracer
-}
-
-// Hijack implements [http.Hijacker].
-func (w hijackTracker) Hijack() (net.Conn, *bufio.ReadWriter, error) {
-	conn, buf, err := http.NewResponseController(w.ResponseWriter).Hijack()
-	if err == nil {
-		w.tracer.trackHijackedConn(conn)
+// trackUpgrade returns a writer that records the connection if the handler takes it over.
+func (t *Tracer) trackUpgrade(w http.ResponseWriter, r *http.Request) http.ResponseWriter {
+	if r.Header["Upgrade"] == nil {
+		return w
 	}
-	return conn, buf, err
+	return (&response{writer: w, onHijack: t.trackHijackedConn}).withInterfaces()
 }
-
-// Flush implements [http.Flusher].
-func (w hijackTracker) Flush() { _ = http.NewResponseController(w.ResponseWriter).Flush() }
-
-// Unwrap implements the interface that [http.ResponseController] uses.
-func (w hijackTracker) Unwrap() http.ResponseWriter { return w.ResponseWriter }

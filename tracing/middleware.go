@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
 	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -25,6 +26,8 @@ type middlewareConfig struct {
 	legacyHeaders  []string // canonical header names
 	visitorCookie  *http.Cookie
 	peers          *hop.Config
+	hopWindow      *hopWindow // only with peers
+	healthChecks   healthcheck.List
 }
 
 // WithTrust accepts the decisions that requests carry. Use it only for services that cannot be
@@ -60,7 +63,7 @@ func WithLegacyHeader(names ...string) MiddlewareOption {
 // Middleware returns a function that wraps the HTTP handlers of a service. It decides each
 // request at its root by the attributes of the request, and counts it as in flight while the
 // handler runs. A request counts as failed if its response has a 5xx status or its handler panics.
-// Health checks and scrapes do not count.
+// Health checks and scrapes do not count; the variable BLUE_GREEN_HEALTH_CHECKS names more of them.
 // Only options change responses. [sdk.Client.Shutdown] waits for connections that handlers
 // have taken over, such as WebSockets.
 //
@@ -78,7 +81,14 @@ func (t *Tracer) Middleware(opts ...MiddlewareOption) func(http.Handler) http.Ha
 		o.applyMiddleware(&c)
 	}
 	t.dropInvalidOptions(&c)
-	t.countFailures()
+	var err error
+	if c.healthChecks, err = healthcheck.FromEnv(); err != nil {
+		t.client.Logger().Error("bluegreen: ignoring an invalid health check", "error", err)
+	}
+	if c.peers != nil {
+		c.hopWindow = followReleases(t.client, c.peers.Link)
+	}
+	t.addHTTPParts()
 	wrap := func(next http.Handler) http.Handler { return &handler{tracer: t, config: c, next: next} }
 	return func(next http.Handler) http.Handler {
 		if h2c := t.wrapInsideH2C(next, wrap); h2c != nil {
@@ -109,14 +119,14 @@ type handler struct {
 // ServeHTTP implements [http.Handler].
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if isH2CConnection(r) {
-		h.next.ServeHTTP(hiddenH2CWriter{w, h.tracer}, r)
+		h.next.ServeHTTP((&response{writer: w, onHijack: h.tracer.reportHiddenH2C}).withInterfaces(), r)
 		return
 	}
 	h.tracer.Wait(r.Context())
 	switch {
 	case h.config.peers != nil && hop.IsHop(r):
 		h.serveHop(w, r)
-	case isProbe(r):
+	case h.config.healthChecks.Matches(r):
 		h.serveProbe(w, r)
 	default:
 		h.serveClient(w, r)
@@ -126,54 +136,61 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // serveProbe gives a health check decisions for its own calls, but counts it nowhere.
 func (h *handler) serveProbe(w http.ResponseWriter, r *http.Request) {
 	outer := FromContext(r.Context())
-	r, trail := h.beginRequest(r, visitor{}, true)
+	decided, trail := h.beginRequest(r, visitor{}, true)
 	if trail != outer {
 		trail.isProbe = true
 	}
-	h.next.ServeHTTP(w, r)
+	defer connectCopy(r, decided).finish(w)
+	h.next.ServeHTTP(w, decided)
 }
 
 // serveClient serves a request that no other process of the service has passed on.
 func (h *handler) serveClient(w http.ResponseWriter, r *http.Request) {
 	rules := h.tracer.client.Rules()
 	v := h.identifyVisitor(rules, r)
-	var withCookie *interceptor
+	h.tracer.recordArrival(rules, r)
+	var withCookie *response
 	if v.isNew {
 		withCookie = h.cookieWriter(w, r, v)
-		w = withCookie
+		w = withCookie.withInterfaces()
 	}
 	if p := h.config.peers; p != nil && p.IsEntry {
 		h.serveEntry(w, r, rules, v)
 	} else {
 		decided, trail := h.beginRequest(r, v, false)
 		h.checkRouting(r, trail)
-		h.serve(w, decided, trail, h.isAsset(r))
+		h.serve(w, r, decided, trail, h.isAsset(r))
 	}
-	withCookie.finish()
+	if v.isNew {
+		withCookie.begin(http.StatusOK) // the handler may have written nothing
+	}
 }
 
-// serve runs the wrapped handler, and counts the request. triesOtherColor applies after status 404.
-func (h *handler) serve(w http.ResponseWriter, r *http.Request, trail *Trail, triesOtherColor bool) {
+// serve runs the wrapped handler with r, and counts the request. triesOtherColor applies after status 404.
+func (h *handler) serve(w http.ResponseWriter, original, r *http.Request, trail *Trail, triesOtherColor bool) {
+	defer connectCopy(original, r).finish(w)
 	h.tracer.counters.outcomes.ReceivedRequests.Add(1)
 	isRecorded := trail.claimResponse(w)
 	if isRecorded {
-		w = trail.responseWriter()
+		w = trail.response.withInterfaces()
 	}
-	if r.Header["Upgrade"] != nil {
-		w = hijackTracker{w, h.tracer}
-	}
+	w = h.tracer.trackUpgrade(w, r)
+	isCutOff := false
 	h.tracer.Handle(trail, Operation{Path: r.URL.Path, IsStream: isWebSocket(r)}, func() Result {
 		defer trail.setRouteFromPattern(r)
 		if triesOtherColor && trail != nil {
-			h.serveAsset(w, r, trail)
+			isCutOff = h.serveAsset(w, r, trail)
 		} else {
 			h.next.ServeHTTP(w, r)
 		}
 		if !isRecorded {
 			return Result{}
 		}
-		return resultOfStatus(trail.status)
+		return resultOfStatus(trail.response.status)
 	})
+	if isCutOff { // outside of Handle, because the handler has not failed
+		hop.Abort()
+	}
 }
 
 func (h *handler) isTrusted(r *http.Request) bool {

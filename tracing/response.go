@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -13,16 +14,30 @@ import (
 // [sdk.Counter.Failed].
 const failureCountingPartName = "failures"
 
-// countFailures adds the part to the client, once for all middlewares.
-func (t *Tracer) countFailures() {
-	t.countFailuresOnce.Do(func() {
+// addHTTPParts adds the parts of an HTTP server to the client, once for all middlewares.
+func (t *Tracer) addHTTPParts() {
+	t.addHTTPPartsOnce.Do(func() {
 		t.client.AddPart(failureCountingPartName, sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
+		if t.client.Identity().Color != sdk.Neutral {
+			t.client.AddPart(healthcheck.ArrivalSection, sdk.SectionFunc(t.arrivalSection))
+		}
 	})
 }
 
-// statusRecorder is a Trail as the writer of its HTTP response. It records the status.
-// It uses the memory of the trail, so that a request needs no additional allocation.
-type statusRecorder Trail
+// serverBufferBytes is the size from which net/http sends a response while its handler still runs.
+const serverBufferBytes = 4 << 10
+
+// response is the only wrapper of an [http.ResponseWriter] in this package. Handlers get it through
+// withInterfaces. Each hook may be nil.
+type response struct {
+	writer       http.ResponseWriter
+	trail        *Trail                // becomes a stream if the response is sent in parts
+	beforeHeader func(status int) bool // returns false to drop the handler's response
+	onHijack     func(net.Conn)
+
+	status, size int // status is 0 until the final header
+	isDropped    bool
+}
 
 // claimResponse makes w the response of the request, and reports whether it did. It does nothing if
 // an outer handler already serves the request.
@@ -32,87 +47,124 @@ func (t *Trail) claimResponse(w http.ResponseWriter) bool {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.writer != nil || t.activity != nil || t.hasEnded {
+	if t.response.writer != nil || t.activity != nil || t.hasEnded {
 		return false
 	}
-	t.writer = w
+	t.response = response{writer: w, trail: t}
 	return true
 }
 
-// responseWriter returns a writer that records the status of the claimed response. The writer
-// implements the same optional interfaces as the writers of net/http.
-func (t *Trail) responseWriter() http.ResponseWriter {
-	r := (*statusRecorder)(t)
-	switch t.writer.(type) {
+// withInterfaces returns r with the optional interfaces of the writer that it wraps. It does not allocate.
+func (r *response) withInterfaces() http.ResponseWriter {
+	flushing := flushingResponse{r}
+	switch r.writer.(type) {
 	case http1Writer:
-		return http1Response{r}
+		return http1Response{hijackingResponse{flushing}}
 	case http2Writer:
-		return http2Response{r}
-	case http.Flusher:
-		return flushingResponse{r}
+		return http2Response{flushing}
+	case http.Hijacker:
+		return hijackingResponse{flushing}
+	}
+	if _, canUnwrap := r.writer.(interface{ Unwrap() http.ResponseWriter }); canUnwrap && r.onHijack != nil {
+		return hijackingResponse{flushing} // an http.ResponseController must not bypass the hook
+	}
+	if _, canFlush := r.writer.(http.Flusher); canFlush {
+		return flushing
 	}
 	return r
 }
 
-// recordStatus keeps the first final status.
-func (r *statusRecorder) recordStatus(status int) {
+// begin keeps the first final status, and reports whether the handler's response is sent.
+func (r *response) begin(status int) bool {
 	if r.status == 0 && status >= http.StatusOK {
 		r.status = status
+		r.isDropped = r.beforeHeader != nil && !r.beforeHeader(status)
+	}
+	return !r.isDropped
+}
+
+// body returns the writer for the next n bytes.
+func (r *response) body(n int) io.Writer {
+	if !r.begin(http.StatusOK) {
+		return io.Discard
+	}
+	if r.size += n; r.size >= serverBufferBytes {
+		r.markStream()
+	}
+	return r.writer
+}
+
+func (r *response) markStream() {
+	if r.trail != nil {
+		r.trail.isStream.Store(true)
 	}
 }
 
 // Header implements [http.ResponseWriter].
-func (r *statusRecorder) Header() http.Header { return r.writer.Header() }
+func (r *response) Header() http.Header { return r.writer.Header() }
 
 // WriteHeader implements [http.ResponseWriter].
-func (r *statusRecorder) WriteHeader(status int) {
-	r.recordStatus(status)
-	r.writer.WriteHeader(status)
+func (r *response) WriteHeader(status int) {
+	if r.begin(status) {
+		r.writer.WriteHeader(status)
+	}
 }
 
 // Write implements [http.ResponseWriter].
-func (r *statusRecorder) Write(b []byte) (int, error) {
-	r.recordStatus(http.StatusOK)
-	return r.writer.Write(b)
-}
+func (r *response) Write(b []byte) (int, error) { return r.body(len(b)).Write(b) }
 
 // WriteString implements [io.StringWriter].
-func (r *statusRecorder) WriteString(s string) (int, error) {
-	r.recordStatus(http.StatusOK)
-	return io.WriteString(r.writer, s)
+func (r *response) WriteString(s string) (int, error) { return io.WriteString(r.body(len(s)), s) }
+
+// FlushError implements the interface that [http.ResponseController] uses.
+func (r *response) FlushError() error {
+	if !r.begin(http.StatusOK) {
+		return nil
+	}
+	r.markStream()
+	return http.NewResponseController(r.writer).Flush()
 }
 
 // Unwrap implements the interface that [http.ResponseController] uses.
-func (r *statusRecorder) Unwrap() http.ResponseWriter { return r.writer }
+func (r *response) Unwrap() http.ResponseWriter { return r.writer }
 
-// flushingResponse also implements [http.Flusher].
-type flushingResponse struct{ *statusRecorder }
+type flushingResponse struct{ *response }
 
-func (r flushingResponse) Flush() { r.flush() }
+func (r flushingResponse) Flush() { _ = r.FlushError() }
+
+type hijackingResponse struct{ flushingResponse }
+
+func (r hijackingResponse) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	conn, buffered, err := http.NewResponseController(r.writer).Hijack()
+	if err == nil && r.onHijack != nil {
+		r.onHijack(conn)
+	}
+	return conn, buffered, err
+}
 
 // http1Writer contains the optional interfaces of a response with HTTP/1.
 type http1Writer interface {
 	http.Flusher
 	http.Hijacker
 	http.CloseNotifier //nolint:staticcheck // gin calls it
-	io.ReaderFrom
 }
 
-type http1Response struct{ *statusRecorder }
-
-func (r http1Response) Flush() { r.flush() }
-
-func (r http1Response) Hijack() (net.Conn, *bufio.ReadWriter, error) {
-	return r.writer.(http.Hijacker).Hijack()
-}
+type http1Response struct{ hijackingResponse }
 
 func (r http1Response) CloseNotify() <-chan bool {
 	return r.writer.(http.CloseNotifier).CloseNotify() //nolint:staticcheck // gin calls it
 }
 
+// ReadFrom first waits for one byte, because a source that fails at once leaves the status open. The server
+// copies the rest, possibly with sendfile.
 func (r http1Response) ReadFrom(src io.Reader) (int64, error) {
-	r.recordStatus(http.StatusOK)
-	return r.writer.(io.ReaderFrom).ReadFrom(src)
+	first, err := io.Copy(r.response, io.LimitReader(src, 1))
+	if err != nil || first == 0 {
+		return first, err
+	}
+	r.markStream()
+	rest, err := io.Copy(r.body(0), src)
+	return first + rest, err
 }
 
 // http2Writer contains the optional interfaces of a response with HTTP/2.
@@ -122,9 +174,7 @@ type http2Writer interface {
 	http.CloseNotifier //nolint:staticcheck // gin calls it
 }
 
-type http2Response struct{ *statusRecorder }
-
-func (r http2Response) Flush() { r.flush() }
+type http2Response struct{ flushingResponse }
 
 func (r http2Response) Push(target string, opts *http.PushOptions) error {
 	return r.writer.(http.Pusher).Push(target, opts)

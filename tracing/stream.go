@@ -49,9 +49,3 @@ func isWebSocket(r *http.Request) bool {
 	upgrade := r.Header["Upgrade"]
 	return len(upgrade) > 0 && !strings.EqualFold(upgrade[0], "h2c") // Java's client offers h2c in ordinary requests
 }
-
-// flush sends the response so far. A response that is sent in parts is a stream.
-func (r *statusRecorder) flush() {
-	r.isStream.Store(true)
-	r.writer.(http.Flusher).Flush()
-}

@@ -10,6 +10,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
 	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -23,18 +24,20 @@ type Tracer struct {
 	isStartupWaitOver atomic.Bool // the wait at the start of the process has ended
 	logParseErrorOnce sync.Once   // for the first text that cannot be parsed
 
-	lostContexts      *lostcontext.Detector
-	hijackedConns     *hijackedConns
-	dns               *dnsReport
-	countFailuresOnce *sync.Once // adds the part of failed requests
+	lostContexts     *lostcontext.Detector
+	hijackedConns    *hijackedConns
+	dns              *dnsReport
+	lastArrival      *atomic.Pointer[healthcheck.Arrival]
+	addHTTPPartsOnce *sync.Once
 }
 
 // processState contains the data that all tracers of a client share.
 type processState struct {
-	counters          Counters
-	hijackedConns     hijackedConns
-	dns               dnsReport
-	countFailuresOnce sync.Once
+	counters         Counters
+	hijackedConns    hijackedConns
+	dns              dnsReport
+	lastArrival      atomic.Pointer[healthcheck.Arrival]
+	addHTTPPartsOnce sync.Once
 }
 
 type processKey struct{}
@@ -44,7 +47,10 @@ type processKey struct{}
 func New(client *sdk.Client) *Tracer {
 	recorder := outcome.RecorderOf(client)
 	p := client.Shared(processKey{}, func() any { return &processState{counters: Counters{outcomes: recorder, identity: client.Identity()}} }).(*processState)
-	return &Tracer{client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), hijackedConns: &p.hijackedConns, dns: &p.dns, countFailuresOnce: &p.countFailuresOnce}
+	return &Tracer{
+		client: client, counters: &p.counters, lostContexts: lostContextDetector(client, recorder), hijackedConns: &p.hijackedConns,
+		dns: &p.dns, lastArrival: &p.lastArrival, addHTTPPartsOnce: &p.addHTTPPartsOnce,
+	}
 }
 
 // Client returns the client that the tracer was created with.

@@ -2,7 +2,6 @@ package tracing
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -26,8 +25,7 @@ type Trail struct {
 	isProbe                bool // a health check or a scrape: the trail never opens
 	mayHaveBypassedRouting bool // the sender may have chosen this process without the SDK
 
-	status int                 // of the HTTP response; 0 until it is sent
-	writer http.ResponseWriter // of the HTTP request, see statusRecorder
+	response response // of an HTTP request; here, it needs no allocation
 
 	state    atomic.Pointer[trailState]
 	isStream atomic.Bool // see Operation.IsStream

@@ -61,6 +61,14 @@ type transport struct {
 
 // RoundTrip implements [http.RoundTripper].
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	res, err := t.send(r)
+	if res != nil {
+		res.Request = r // callers resolve a Location against it, or send it again
+	}
+	return res, err
+}
+
+func (t *transport) send(r *http.Request) (*http.Response, error) {
 	if t.config.isMeshHost != nil && !t.config.isMeshHost(r.URL.Hostname()) {
 		return t.base.RoundTrip(stripDecisions(r, t.laneHeader()))
 	}

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"crypto/rand"
 	"net/http"
+	"net/url"
 	"strings"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -15,7 +17,8 @@ import (
 //
 // cookie is a template. The defaults are the name bg_visitor, Path=/ and SameSite=Lax. The cookie is always
 // HttpOnly, and Secure over HTTPS. A response that sets it gets Cache-Control: private. A response whose
-// headers invite shared caches does not set it.
+// headers invite shared caches does not set it. Nor does the response to a POST from another site, which a
+// browser sends without the cookie that it has.
 func WithVisitorCookie(cookie http.Cookie) MiddlewareOption { //nolint:gosec // Secure depends on the request
 	cookie.Name, cookie.Path = cmp.Or(cookie.Name, "bg_visitor"), cmp.Or(cookie.Path, "/")
 	cookie.SameSite, cookie.HttpOnly = cmp.Or(cookie.SameSite, http.SameSiteLaxMode), true
@@ -35,47 +38,34 @@ func (h *handler) identifyVisitor(rules *sdk.Rules, r *http.Request) visitor {
 	if c, err := r.Cookie(h.config.visitorCookie.Name); err == nil && c.Value != "" {
 		return visitor{id: c.Value}
 	}
+	if mayWithholdCookie(r, h.config.visitorCookie.SameSite) {
+		return visitor{}
+	}
 	return visitor{rand.Text(), true}
 }
 
+// mayWithholdCookie reports whether a browser would send the request without a cookie that it has.
+func mayWithholdCookie(r *http.Request, mode http.SameSite) bool {
+	isSafe := r.Method == http.MethodGet || r.Method == http.MethodHead
+	if mode == http.SameSiteNoneMode || isSafe && mode != http.SameSiteStrictMode {
+		return false
+	}
+	if site := r.Header.Get("Sec-Fetch-Site"); site != "" { // browsers send it only over HTTPS
+		return site == "cross-site"
+	}
+	from := cmp.Or(r.Header.Get("Origin"), r.Referer())
+	page, err := url.Parse(from)
+	return from != "" && (err != nil || !strings.EqualFold(page.Hostname(), withoutPort(cmp.Or(r.Header.Get("X-Forwarded-Host"), r.Host))))
+}
+
 // cookieWriter returns a writer that adds the cookie of a new visitor to the response.
-func (h *handler) cookieWriter(w http.ResponseWriter, r *http.Request, v visitor) *interceptor {
+func (h *handler) cookieWriter(w http.ResponseWriter, r *http.Request, v visitor) *response {
 	cookie := *h.config.visitorCookie //nolint:gosec // a browser drops a secure cookie over HTTP
 	cookie.Value, cookie.Secure = v.id, cookie.Secure || r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
-	return &interceptor{ResponseWriter: w, beforeHeader: func(int) bool {
-		if makePrivate(w.Header()) {
+	return &response{writer: w, beforeHeader: func(int) bool {
+		if makePrivate(w.Header(), time.Now()) {
 			http.SetCookie(w, &cookie)
 		}
 		return true
 	}}
-}
-
-// makePrivate keeps a response out of shared caches. It returns false and changes nothing if the handler
-// has meant the response for them.
-func makePrivate(header http.Header) bool {
-	for name := range header { // these override Cache-Control
-		if strings.HasSuffix(name, "-Cache-Control") || name == "Surrogate-Control" || name == "Edge-Control" || name == "X-Accel-Expires" {
-			return false
-		}
-	}
-	directives := strings.Join(header.Values("Cache-Control"), ", ")
-	isPrivate, isFresh := false, header["Expires"] != nil
-	for directive := range strings.SplitSeq(strings.ToLower(directives), ",") {
-		switch name, value, _ := strings.Cut(strings.TrimSpace(directive), "="); name {
-		case "public", "s-maxage":
-			return false
-		case "private", "no-store":
-			if isPrivate = true; value != "" { // only some headers are private
-				return false
-			}
-		case "max-age":
-			isFresh = value != "0"
-		case "no-cache":
-			isFresh = isFresh && value != ""
-		}
-	}
-	if !isPrivate && !isFresh {
-		header.Set("Cache-Control", strings.TrimPrefix(directives+", private", ", "))
-	}
-	return isPrivate || !isFresh
 }

@@ -73,10 +73,47 @@ func TestNoSharedCacheGetsTheCookie(t *testing.T) {
 		"Cache-Control: max-age=0, s-maxage=9":   "",
 		`Cache-Control: private="X-User"`:        "",
 		"CDN-Cache-Control: max-age=60":          "",
+		"X-Accel-Expires: 0":                     "private",
+		"X-Accel-Expires: @1":                    "private",
+		"X-Accel-Expires: 60":                    "",
+		"Expires: 0":                             "private",
+		"Expires: Thu, 01 Jan 1970 00:00:00 GMT": "private",
+		"Surrogate-Control: no-store":            "private",
+		"CDN-Cache-Control: max-age=0":           "private",
+		"Edge-Control: cache-maxage=1h":          "",
+		"Cache-Control: s-maxage=0, max-age=60":  "s-maxage=0, max-age=60, private",
+		"Cache-Control: no-cache, max-age=60":    "no-cache, max-age=60, private",
+		"Cache-Control: public, max-age=0":       "max-age=0, private",
 		"Expires: Thu, 01 Jan 2099 00:00:00 GMT": "",
 	} {
 		if _, got := visit(tracer, "", header); (got["Set-Cookie"] != nil) != (want != "") || want != "" && got.Get("Cache-Control") != want {
 			t.Errorf("%s: got %v, want %q", header, got, want)
+		}
+	}
+}
+
+func TestRequestFromAnotherSiteKeepsTheVisitorID(t *testing.T) {
+	tracer := newTracer(t, "gateway", sdk.Neutral, activeChannel("shop", 50, "web"))
+	for _, c := range []struct {
+		mode                  http.SameSite
+		method, header, value string
+		wantCookie            bool
+	}{
+		{0, "POST", "Sec-Fetch-Site", "cross-site", false},
+		{0, "POST", "Origin", "https://pay.test", false},
+		{0, "POST", "Origin", "null", false},
+		{0, "POST", "Origin", "http://shop.test:8080", true},
+		{0, "POST", "Sec-Fetch-Site", "same-site", true},
+		{0, "POST", "User-Agent", "app", true},
+		{0, "GET", "Sec-Fetch-Site", "cross-site", true},
+		{http.SameSiteStrictMode, "GET", "Referer", "https://pay.test/done", false},
+		{http.SameSiteNoneMode, "POST", "Sec-Fetch-Site", "cross-site", true},
+	} {
+		w, r := httptest.NewRecorder(), httptest.NewRequest(c.method, "http://shop.test/paid", nil)
+		r.Header.Set(c.header, c.value)
+		tracer.Middleware(tracing.WithVisitorCookie(http.Cookie{SameSite: c.mode}))(http.NotFoundHandler()).ServeHTTP(w, r)
+		if got := w.Header()["Set-Cookie"]; (got != nil) != c.wantCookie {
+			t.Errorf("%+v: got %q", c, got)
 		}
 	}
 }

@@ -7,29 +7,34 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"sync"
+	"sync/atomic"
 )
 
-// IsDialError reports whether a request failed before it had a connection, so no server has seen it.
-func IsDialError(err error) bool {
-	op, ok := errors.AsType[*net.OpError](err)
-	return ok && op.Op == "dial"
-}
-
-// Lend wraps the body of an attempt, which must be a copy of the request. It returns nil if there is no
-// body. Call Withdraw or Commit after the attempt; both accept nil.
-func Lend(attempt *http.Request) *Body {
-	if attempt.Body == nil || attempt.Body == http.NoBody {
-		return nil
+// Send makes one attempt. isUnsent means that no server has seen the request, and that its body is unread and open.
+//
+// A dial error alone does not prove that. If a server ends during a GET, [http.Transport] sends the request
+// again, and returns only the error of that second connection.
+func Send(transport http.RoundTripper, r *http.Request) (res *http.Response, isUnsent bool, err error) {
+	var isWritten atomic.Bool
+	attempt := r.WithContext(httptrace.WithClientTrace(r.Context(), &httptrace.ClientTrace{WroteHeaders: func() { isWritten.Store(true) }}))
+	var body *lentBody // its methods withdraw and commit accept nil
+	if r.Body != nil && r.Body != http.NoBody {
+		body = &lentBody{body: r.Body}
+		attempt.Body = body
 	}
-	b := &Body{body: attempt.Body}
-	attempt.Body = b
-	return b
+	res, err = transport.RoundTrip(attempt)
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" && !isWritten.Load() && r.Context().Err() == nil && body.withdraw() {
+		return nil, true, err
+	}
+	body.commit()
+	return res, false, err
 }
 
-// Body lends the body of a request to one attempt. A transport closes the body even if it
+// lentBody lends the body of a request to one attempt. A transport closes the body even if it
 // cannot connect, so Close takes effect only when no other attempt can follow.
-type Body struct {
+type lentBody struct {
 	body io.ReadCloser
 
 	mu                                 sync.Mutex
@@ -37,7 +42,7 @@ type Body struct {
 }
 
 // Read implements [io.Reader].
-func (b *Body) Read(p []byte) (int, error) {
+func (b *lentBody) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	isOver := b.isWithdrawn || b.isClosed
 	b.isCommitted = b.isCommitted || !isOver
@@ -49,7 +54,7 @@ func (b *Body) Read(p []byte) (int, error) {
 }
 
 // Close implements [io.Closer].
-func (b *Body) Close() error {
+func (b *lentBody) Close() error {
 	b.mu.Lock()
 	isDue := b.isCommitted && !b.isClosed
 	b.isClosed = true
@@ -60,8 +65,8 @@ func (b *Body) Close() error {
 	return nil
 }
 
-// Withdraw takes the body back for another attempt. It returns false if this attempt has read from it.
-func (b *Body) Withdraw() bool {
+// withdraw takes the body back for another attempt. It returns false if this attempt has read from it.
+func (b *lentBody) withdraw() bool {
 	if b == nil {
 		return true
 	}
@@ -71,8 +76,8 @@ func (b *Body) Withdraw() bool {
 	return b.isWithdrawn
 }
 
-// Commit leaves the body to this attempt.
-func (b *Body) Commit() {
+// commit leaves the body to this attempt.
+func (b *lentBody) commit() {
 	if b == nil {
 		return
 	}

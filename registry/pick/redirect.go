@@ -17,7 +17,8 @@ type redirectTransport struct {
 
 // RoundTrip implements [http.RoundTripper].
 func (t *redirectTransport) RoundTrip(named *http.Request) (*http.Response, error) {
-	r := named.Clone(named.Context())
+	r := named.WithContext(named.Context()) // shares the trailers, which the caller sets at the end of the body
+	r.URL, r.Header = new(*named.URL), named.Header.Clone()
 	if r.Host == "" {
 		r.Host = r.URL.Host
 	}

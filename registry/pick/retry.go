@@ -24,15 +24,12 @@ func (t *transport) send(ctx context.Context, call *Call, r *http.Request) (*htt
 	in, err := call.Pick()
 	for hasInstance := err == nil; hasInstance; {
 		attempt := r.WithContext(context.WithValue(ctx, addressKey{}, addressOf(&in)))
-		body := attemptbody.Lend(attempt)
 		if call.call != nil {
 			call.call.SetTarget(t.service.name+r.URL.Path, in.Metadata[registry.KeyProto] != "" && in.Metadata[guardMetadataKey] == "")
 		}
-		var res *http.Response
-		res, err = t.next.RoundTrip(attempt)
-		call.Attempted(isFailure(res, err))
-		if !attemptbody.IsDialError(err) || ctx.Err() != nil || !body.Withdraw() {
-			body.Commit()
+		res, isUnsent, sendErr := attemptbody.Send(t.next, attempt)
+		call.Attempted(isFailure(res, sendErr))
+		if err = sendErr; !isUnsent {
 			return res, err
 		}
 		tried = append(tried, addressOf(&in))

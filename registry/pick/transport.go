@@ -42,6 +42,7 @@ func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		call.End()
 		return res, err
 	}
+	res.Request = r // names the service, not the instance
 	if call.call == nil || res.Body == nil || res.Body == http.NoBody {
 		call.End()
 		return res, nil
@@ -72,10 +73,7 @@ func endCallWithBody(ctx context.Context, b io.ReadCloser, c *Call) io.ReadClose
 	stop := context.AfterFunc(ctx, c.End)
 	wrapped := &trackedBody{b, func() { stop(); c.End() }}
 	if w, ok := b.(io.Writer); ok {
-		return struct {
-			*trackedBody
-			io.Writer
-		}{wrapped, w}
+		return upgradedBody{wrapped, w}
 	}
 	return wrapped
 }
@@ -93,4 +91,18 @@ func (b *trackedBody) Read(p []byte) (int, error) {
 func (b *trackedBody) Close() error {
 	defer b.endCall()
 	return b.ReadCloser.Close()
+}
+
+// upgradedBody is the connection after status 101.
+type upgradedBody struct {
+	*trackedBody
+	io.Writer
+}
+
+// CloseWrite ends the caller's direction, as the body from an [http.Transport] does.
+func (b upgradedBody) CloseWrite() error {
+	if half, ok := b.Writer.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return http.ErrNotSupported
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
 	"github.com/bluegreen-go/bluegreen/internal/hop"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -156,7 +157,7 @@ func NewWorkBlockers(r *fleet.Roster, channel string, color sdk.Color, before ma
 		case !known:
 			text = msgNewProcess.New()
 		case !text.IsZero():
-			text = msgSinceLastCheck.New(text)
+			text = withLastArrival(msgSinceLastCheck.New(text), &m.Report)
 		case is.Starts.Of(color) < was.Requests:
 			text = msgCountersDecreased.New()
 		}
@@ -165,6 +166,15 @@ func NewWorkBlockers(r *fleet.Roster, channel string, color sdk.Color, before ma
 		}
 	}
 	return blockers
+}
+
+// withLastArrival adds the last HTTP request that the process has got although its colour is out.
+func withLastArrival(text message.Message, rep *sdk.Report) message.Message {
+	last, _ := sdk.ReadSections[healthcheck.Arrival](rep, healthcheck.ArrivalSection) // the blocker is valid without it
+	if len(last) == 0 || last[0].Request == "" {
+		return text
+	}
+	return msgLastArrival.New(text, last[0].Request, last[0].Sender, last[0].Agent, healthcheck.Env)
 }
 
 // NewRoutedWorkBlockers works like NewWorkBlockers for all processes, but ignores stray requests.
@@ -200,7 +210,7 @@ func FindRevocationReasons(ch *sdk.Channel, color sdk.Color, before map[string]S
 			starts.Requests, inFlight = starts.Requests-starts.StrayRequests, inFlight-is.StrayInFlight.Of(color)
 		}
 		if text := starts.describeIncrease(before[rep.Identity.Boot], color); !text.IsZero() {
-			blockers = append(blockers, fleet.NewBlocker(rep.Identity, KindStarted, msgSinceCertificate.New(text)))
+			blockers = append(blockers, fleet.NewBlocker(rep.Identity, KindStarted, withLastArrival(msgSinceCertificate.New(text), rep)))
 		} else if inFlight != 0 {
 			blockers = append(blockers, fleet.NewBlocker(rep.Identity, fleet.KindBusy, fleet.MsgRequestsInFlight.New(inFlight, message.Color(color))))
 		}

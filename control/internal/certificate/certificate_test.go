@@ -1,8 +1,10 @@
 package certificate
 
 import (
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 
@@ -297,5 +299,18 @@ func TestStrayRequestsRevokeUnlessAnEntryPassesThemOn(t *testing.T) {
 		if got := FindRevocationReasons(ch, sdk.Blue, nil, []sdk.Report{report}); len(got) != want {
 			t.Errorf("%s: got %v, want %d reasons", part, got, want)
 		}
+	}
+}
+
+func TestBlockerNamesAPossibleHealthCheck(t *testing.T) {
+	ch := channelWithBlueAt(sdk.Out)
+	report := sdk.Report{
+		Identity: sdk.Identity{Service: ch.Services[0], Color: sdk.Blue},
+		Channels: []sdk.ChannelReport{{Channel: ch.Name, Starts: sdk.PerColor[int64]{Blue: 1}}},
+		Sections: map[string][]json.RawMessage{"arrivals": {[]byte(`{"request": "GET /ping", "sender": "10.0.0.9", "agent": "Zabbix"}`)}},
+	}
+	const want = `"GET /ping" from 10.0.0.9 ("Zabbix"). If that is a health check, add it to BLUE_GREEN_HEALTH_CHECKS`
+	if got := fmt.Sprint(FindRevocationReasons(ch, sdk.Blue, nil, []sdk.Report{report})); !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

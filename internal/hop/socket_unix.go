@@ -1,0 +1,19 @@
+//go:build unix
+
+package hop
+
+import (
+	"errors"
+	"net"
+	"syscall"
+)
+
+// isSilent reports whether a socket is open and has nothing to read. It does not block.
+func isSilent(socket net.Conn) bool {
+	raw, err := socket.(syscall.Conn).SyscallConn()
+	if err != nil {
+		return false
+	}
+	_ = raw.Control(func(fd uintptr) { _, err = syscall.Read(int(fd), make([]byte, 1)) }) // a closed socket leaves err nil
+	return errors.Is(err, syscall.EAGAIN)
+}
