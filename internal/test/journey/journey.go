@@ -59,6 +59,9 @@ func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 			return exitError(m.runLogged(cmd, "topic"))
 		})
 	}
+	if j.has(script.Front) {
+		m.env = append(m.env, "BLUE_GREEN_HEALTH_CHECKS=/ping")
+	}
 	var names []string
 	for _, service := range slices.Backward(chain) {
 		role.Service, role.Next = service, role.Service

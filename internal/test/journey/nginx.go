@@ -11,6 +11,7 @@ import (
 )
 
 // nginxConfig has the lines of the manual. The retries of nginx are off, because they would hide failures.
+// The free nginx has no timer for health checks, so a row triggers them.
 // The workers keep the user of the test: nginx ignores the directive user unless that is root.
 const nginxConfig = `daemon off; user root; pid nginx.pid; events {}
 http {
@@ -21,6 +22,9 @@ http {
 	server {
 		listen %s;
 		location / { proxy_pass http://web_$bluegreen_color; proxy_next_upstream off; }
+		location = /check/blue  { proxy_pass http://web_blue/ping; }
+		location = /check/green { proxy_pass http://web_green/ping; }
+		client_max_body_size 10m;
 	}
 }
 `

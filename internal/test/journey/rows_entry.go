@@ -7,6 +7,7 @@ func entryRows() []Row {
 	alone, withService := chainOf(script.Front), chainOf(script.Front, script.GRPC)
 	return []Row{
 		{Name: "entry/released", Chain: withService, Steps: ReleaseEqualCode},
+		{Name: "entry/everyday traffic", Chain: alone, Steps: releaseUnderEverydayTraffic},
 		{Name: "entry/given up", Chain: alone, Steps: giveUpFailingCode(stayInRamp), IsShort: true},
 		{Name: "entry/rolled back", Chain: alone, Steps: rollBackAfterRelease(script.Fails)},
 		{Name: "entry/hangs", Chain: alone, Steps: abortHangingEntry},

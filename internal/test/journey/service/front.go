@@ -5,6 +5,8 @@ import (
 	"hash/crc32"
 	"io"
 	"net/http"
+	"os"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/bghttp"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -22,5 +24,29 @@ func serveFront(p *process) error {
 	serveFile("/{$}", "text/html", fmt.Sprintf(`<!doctype html><title>%s</title><link rel=stylesheet href=%s.css><script src=%[2]s.js></script>`, p.version, asset))
 	serveFile(asset+".js", "text/javascript", fmt.Sprintf("window.version = %q", p.version))
 	serveFile(asset+".css", "text/css", fmt.Sprintf("body {--version:%s}", p.version))
+	serveFile("/ping", "text/plain", os.Getenv("BLUE_GREEN_COLOR"))
+	server.Handler.(*http.ServeMux).HandleFunc("POST /photos", receivePhoto)
+	server.Handler.(*http.ServeMux).HandleFunc("GET /prices", p.streamPrices)
 	return bghttp.ListenAndServe(p.app, server, bghttp.AsEntry(), bghttp.WithAssets("/assets/"), tracing.WithVisitorCookie(http.Cookie{}))
+}
+
+func receivePhoto(w http.ResponseWriter, r *http.Request) {
+	r.Body = http.MaxBytesReader(w, r.Body, 1<<20)
+	if err := r.ParseMultipartForm(1 << 10); err != nil {
+		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
+	}
+}
+
+// streamPrices sends JSON lines until the drain of its colour.
+func (p *process) streamPrices(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "application/x-ndjson")
+	w.Header().Set("X-Accel-Buffering", "no")
+	for draining := p.app.Draining(); http.NewResponseController(w).Flush() == nil; {
+		select {
+		case <-draining:
+			return
+		case <-time.After(time.Second):
+			fmt.Fprintf(w, "{\"version\": %q}\n", p.version)
+		}
+	}
 }
