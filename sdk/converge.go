@@ -2,6 +2,7 @@ package sdk
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -17,13 +18,12 @@ func (c *Client) checkConvergence() {
 	parts := slices.Clone(c.parts)
 	before := c.channelReports
 	c.mu.Unlock()
-	now := make(map[string]ChannelReport, len(before))
+	var checked []ChannelReport
 	changed := false
 	var reached []*Channel
 	for _, ch := range rules.Channels() {
 		was, known := before[ch.Name]
 		if known && was.Revision == ch.Revision && was.Converged == ch.Revision && !ch.IsActive() {
-			now[ch.Name] = was
 			continue
 		}
 		is := ChannelReport{Channel: ch.Name, Revision: ch.Revision}
@@ -38,7 +38,7 @@ func (c *Client) checkConvergence() {
 		if is.Converged == ch.Revision {
 			reached = append(reached, ch)
 		}
-		now[ch.Name] = is
+		checked = append(checked, is)
 		changed = changed || len(is.Blind) > 0 || was.Converged != is.Converged || was.Revision != is.Revision || !slices.Equal(was.Blind, is.Blind) ||
 			workChanged(ch, c.id.Color, was.Work, is.Work)
 	}
@@ -48,12 +48,17 @@ func (c *Client) checkConvergence() {
 	observations, keys := c.collectObservations(parts, rules), c.addSections(&Report{}, parts)
 	c.mu.Lock()
 	changed = changed || observations.hasReportableChange(c.observations) || !slices.Equal(keys, c.sectionChangeKeys)
-	c.channelReports, c.observations, c.sectionChangeKeys = now, observations, keys
+	c.observations, c.sectionChangeKeys = observations, keys
+	changed = changed || len(before) != len(rules.Channels())
+	maps.DeleteFunc(c.channelReports, func(name string, _ ChannelReport) bool { return rules.Channel(name) == nil })
+	for _, is := range checked {
+		c.channelReports[is.Channel] = is
+	}
 	for _, ch := range reached {
 		c.convergedRevisions[ch.Name] = ch.Revision
 	}
 	c.mu.Unlock()
-	if changed || len(now) != len(before) {
+	if changed {
 		c.reportSignal.Notify()
 	}
 }
@@ -100,7 +105,7 @@ const maxRecentChannels = 4
 // recentlyChangedChannels returns the idle channels that were published last, without the channels of the service
 // itself. The sort is stable: channels published at the same time stay sorted by name.
 func recentlyChangedChannels(channels []*Channel, service string) []*Channel {
-	var others []*Channel
+	others := make([]*Channel, 0, len(channels))
 	for _, ch := range channels {
 		if !ch.IsActive() && !ch.Has(service) {
 			others = append(others, ch)
@@ -135,8 +140,11 @@ func (c *Client) buildReport() (Report, []string) {
 	r.omitMethods(rules)
 	works, outcomes := map[string][]Work{}, map[string]outcomeTexts{}
 	c.sampleOutcomes(r.At) // the rules may be newer than the last sample
+	recent := recentlyChangedChannels(rules.Channels(), c.id.Service)
 	for _, ch := range rules.Channels() {
-		works[ch.Name], outcomes[ch.Name] = c.collectWork(parts, ch), c.outcomesOf(rules, ch, r.At)
+		if ch.IsActive() || ch.Has(c.id.Service) || slices.Contains(recent, ch) {
+			works[ch.Name], outcomes[ch.Name] = c.collectWork(parts, ch), c.outcomesOf(rules, ch, r.At)
+		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -147,13 +155,12 @@ func (c *Client) buildReport() (Report, []string) {
 		}
 	}
 	r.InLanes = c.busyClosingLanes(rules)
-	recent := recentlyChangedChannels(rules.Channels(), c.id.Service)
 	for _, ch := range rules.Channels() {
 		p := c.channelReports[ch.Name]
 		if p.Converged != ch.Revision {
 			r.Index = 0
 		}
-		if !ch.IsActive() && !ch.Has(c.id.Service) && !slices.Contains(recent, ch) {
+		if _, isReported := works[ch.Name]; !isReported {
 			continue
 		}
 		p.Work, p.Outcomes, p.Totals = works[ch.Name], outcomes[ch.Name].history, outcomes[ch.Name].totals

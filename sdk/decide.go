@@ -140,11 +140,8 @@ func (r *Rules) Decide(caller Caller, service string, req Request, live Live) De
 // decideForIdleService handles a service that belongs to no active channel. It follows a carried decision
 // if that was made at a newer revision of a channel that lists the service.
 func (r *Rules) decideForIdleService(service string, req Request, live Live) Decision {
-	if len(req.Carried) == 0 {
-		return Decision{}
-	}
-	for _, ch := range r.idleChannelsByService[service] {
-		if d, found := Find(req.Carried, ch.Name); found && d.Revision > ch.Revision {
+	for _, d := range req.Carried {
+		if ch := r.channelByName[d.Channel]; ch != nil && d.Revision > ch.Revision && ch.Has(service) {
 			d.Reason, d.From = Carried, d.Color
 			return applyEmptyColorPolicy(d, ch, Caller{}, live)
 		}

@@ -106,7 +106,7 @@ func (c *Client) loadDocument(ctx context.Context, dataID string) (string, error
 // older than in the index or in a call of Refresh. It returns the first error.
 func (c *Client) loadOutdatedChannels(ctx context.Context, poll bool) error {
 	for name := range c.state.index.lastValid.Channels {
-		c.follower.Watch(ChannelDataID(name))
+		c.follower.Watch(c.state.dataIDOf(name))
 	}
 	names := c.state.outdatedChannels(poll)
 	c.mu.Lock()

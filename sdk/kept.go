@@ -27,7 +27,7 @@ func (s *ruleState) resumeReleases(f *lastGoodRules) {
 	s.index.textBeforeStart = f.Index
 	for name, text := range f.Channels {
 		if ch, err := ParseChannel(text); err == nil && ch.Name == name && ch.IsActive() {
-			s.channels[name] = &channelState{lastValid: ch, text: text, hash: hashDocument(text), isUnconfirmed: true, isResumed: true}
+			s.channels[name] = &channelState{dataID: ChannelDataID(name), lastValid: ch, text: text, hash: hashDocument(text), isUnconfirmed: true, isResumed: true}
 		}
 	}
 }
@@ -52,9 +52,9 @@ func (c *Client) reportLostDocuments() {
 			c.savedDocuments.SetLost(was.ID, false, 0, "")
 		}
 	}
-	for name, h := range c.state.channels {
+	for _, h := range c.state.channels {
 		if ch := h.lastValid; ch != nil {
-			c.savedDocuments.SetLost(ChannelDataID(name), isDocumentLost(h.problem) && (ch.IsActive() || ch.Has(c.id.Service)), ch.Revision, h.text)
+			c.savedDocuments.SetLost(h.dataID, isDocumentLost(h.problem) && (ch.IsActive() || ch.Has(c.id.Service)), ch.Revision, h.text)
 		}
 	}
 }

@@ -1,10 +1,14 @@
 package sdk
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
+	"strconv"
+	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
 
@@ -17,7 +21,9 @@ type lastGoodRules struct {
 	// Source names the source of the documents; "" in the files of earlier versions.
 	Source    string            `yaml:"source,omitempty"`
 	Documents map[string]string `yaml:"documents,omitempty"` // of adapters, by data ID
-	Channels  map[string]string `yaml:"channels"`            // last, so that a truncated file lacks it
+	Channels  map[string]string `yaml:"channels"`
+
+	encoded []byte // memory for the next write
 }
 
 // readLastGood returns nil without an error if the file does not exist.
@@ -48,9 +54,34 @@ func (f *lastGoodRules) write(path string) error {
 	if path == "" {
 		return nil
 	}
-	b, err := yaml.Marshal(f)
-	if err != nil {
-		return err
+	f.encoded = f.appendYAML(f.encoded[:0])
+	return atomicfile.Write(path, f.encoded)
+}
+
+// appendYAML encodes the file. The library's encoder would allocate many times the size of all documents, at
+// each change of any of them. A truncated file lacks the closing brace, so it is invalid.
+func (f *lastGoodRules) appendYAML(b []byte) []byte {
+	b = appendScalar(append(b, "{index: "...), f.Index)
+	b = appendScalar(append(b, ",\nsource: "...), f.Source)
+	if len(f.Documents) > 0 {
+		b = appendTexts(append(b, ",\ndocuments: "...), f.Documents)
 	}
-	return atomicfile.Write(path, b)
+	return append(appendTexts(append(b, ",\nchannels: "...), f.Channels), "}\n"...)
+}
+
+func appendTexts(b []byte, texts map[string]string) []byte {
+	b = append(b, "{\n"...)
+	for name, text := range texts {
+		b = appendScalar(append(b, "  "...), name)
+		b = append(appendScalar(append(b, ": "...), text), ",\n"...)
+	}
+	return append(b, '}')
+}
+
+func appendScalar(b []byte, text string) []byte {
+	if !utf8.ValidString(text) {
+		return strconv.AppendQuote(append(b, "!!binary "...), base64.StdEncoding.EncodeToString([]byte(text)))
+	}
+	b = slices.Grow(b, len(text))       // AppendQuote would grow b only by what it needs
+	return strconv.AppendQuote(b, text) // YAML knows all escapes of Go
 }

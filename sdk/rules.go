@@ -29,19 +29,18 @@ func (o Origin) String() string {
 // Rules is an immutable snapshot of all channels. Its methods may be called concurrently. They do
 // not allocate unless their comment says so.
 type Rules struct {
-	index                 Index
-	origin                Origin
-	channels              []*Channel // by name
-	activeChannels        []*compiledChannel
-	needsAttributes       bool
-	channelByName         map[string]*Channel
-	channelByService      map[string]*compiledChannel // service → the active channel that it belongs to
-	idleChannelsByService map[string][]*Channel       // service → the idle channels that list it
-	problems              []Problem
-	inputProblems         []Problem // those passed to NewRules
-	lists                 map[string]*condition.List
-	lanes                 laneRules
-	dnsNames              map[kubedns.Key]*DNSName
+	index            Index
+	origin           Origin
+	channels         []*Channel // by name
+	activeChannels   []*compiledChannel
+	needsAttributes  bool
+	channelByName    map[string]*Channel
+	channelByService map[string]*compiledChannel // service → the active channel that it belongs to
+	problems         []Problem
+	inputProblems    []Problem // those passed to NewRules
+	lists            map[string]*condition.List
+	lanes            laneRules
+	dnsNames         map[kubedns.Key]*DNSName
 }
 
 // compiledChannel is an active channel with precomputed data for the hot path.
@@ -92,19 +91,16 @@ func newRules(origin Origin, index Index, channels []*Channel, lists map[string]
 	r := &Rules{
 		index: index, origin: origin, lists: lists, inputProblems: problems,
 		channelByName:    make(map[string]*Channel, len(channels)),
-		channelByService: map[string]*compiledChannel{}, idleChannelsByService: map[string][]*Channel{},
-		problems: slices.Clone(problems),
+		channelByService: map[string]*compiledChannel{},
+		problems:         slices.Clone(problems),
 	}
-	r.channels = slices.SortedFunc(slices.Values(channels), func(a, b *Channel) int { return cmp.Compare(a.Name, b.Name) })
+	r.channels = append(r.channels, channels...)
+	slices.SortFunc(r.channels, func(a, b *Channel) int { return cmp.Compare(a.Name, b.Name) })
 	for _, ch := range r.channels {
 		r.channelByName[ch.Name] = ch
 		r.addDNSNames(ch)
 		if ch.IsActive() {
 			r.addActiveChannel(ch)
-			continue
-		}
-		for _, s := range ch.Services {
-			r.idleChannelsByService[s] = append(r.idleChannelsByService[s], ch)
 		}
 	}
 	if len(index.Lanes) > 0 {

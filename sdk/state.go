@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
-	"maps"
 	"slices"
 	"strings"
 
@@ -30,6 +29,7 @@ type ruleState struct {
 	channels    map[string]*channelState
 	lists       map[string]*listState // lists that the rules refer to
 	fallback    *lastGoodRules        // replaces a document that is invalid when it is read first
+	saved       lastGoodRules         // the memory of lastGoodContent
 	version     int                   // increases with each change
 }
 
@@ -41,6 +41,7 @@ type indexState struct {
 }
 
 type channelState struct {
+	dataID            string
 	lastValid         *Channel
 	text              string
 	hash              string
@@ -51,7 +52,7 @@ type channelState struct {
 }
 
 func newRuleState(fallback *lastGoodRules) *ruleState {
-	return &ruleState{channels: map[string]*channelState{}, lists: map[string]*listState{}, fallback: fallback}
+	return &ruleState{channels: map[string]*channelState{}, lists: map[string]*listState{}, fallback: fallback, saved: lastGoodRules{Channels: map[string]string{}}}
 }
 
 // setIndex checks the index document and keeps it if it is valid.
@@ -96,14 +97,20 @@ func parseIndexUpdate(text string, h *indexState) (*Index, error) {
 	} else if text == "" {
 		return &Index{}, nil // nothing was published yet
 	}
-	return follow.Next(good, h.text, text, ParseIndex, func(ix *Index) int64 { return ix.Revision })
+	parse := func(text string) (*Index, error) {
+		if ix := h.lastValid.withNewRevisions(h.text, text); ix != nil {
+			return ix, nil
+		}
+		return ParseIndex(text)
+	}
+	return follow.Next(good, h.text, text, parse, func(ix *Index) int64 { return ix.Revision })
 }
 
 // setChannel checks a channel's document and keeps it if it is valid.
 func (s *ruleState) setChannel(name, text string) {
 	h := s.channels[name]
 	if h == nil {
-		h = &channelState{}
+		h = &channelState{dataID: ChannelDataID(name)}
 		s.channels[name] = h
 	}
 	if text == h.text && h.problem == nil && text != "" {
@@ -144,6 +151,14 @@ func (s *ruleState) dropChannelsNotInIndex() {
 			delete(s.channels, name)
 		}
 	}
+}
+
+// dataIDOf is like [ChannelDataID], but does not allocate for a channel that was read.
+func (s *ruleState) dataIDOf(name string) string {
+	if h := s.channels[name]; h != nil {
+		return h.dataID
+	}
+	return ChannelDataID(name)
 }
 
 // isChannelInIndex reports whether the index names the channel.
@@ -217,9 +232,8 @@ func (s *ruleState) buildSnapshot(origin Origin) *Rules {
 	if s.index.problem != nil {
 		problems = append(problems, Problem{Err: s.index.problem})
 	}
-	var channels []*Channel
-	for _, name := range slices.Sorted(maps.Keys(s.channels)) {
-		h := s.channels[name]
+	channels := make([]*Channel, 0, len(s.channels))
+	for name, h := range s.channels {
 		if h.lastValid != nil {
 			channels = append(channels, h.lastValid)
 		}
@@ -230,12 +244,15 @@ func (s *ruleState) buildSnapshot(origin Origin) *Rules {
 			problems = append(problems, Problem{Channel: name, Err: errChannelNotInIndex})
 		}
 	}
+	slices.SortStableFunc(problems, func(a, b Problem) int { return cmp.Compare(a.Channel, b.Channel) })
 	return s.withLists(NewRules(origin, s.index.lastValid, channels, problems...))
 }
 
-// lastGoodContent returns the content for the last-good file.
+// lastGoodContent returns the content for the last-good file. It is valid until the next call.
 func (s *ruleState) lastGoodContent() *lastGoodRules {
-	f := &lastGoodRules{Index: cmp.Or(s.index.text, s.index.textBeforeStart), Channels: map[string]string{}}
+	f := &s.saved
+	clear(f.Channels)
+	f.Index = cmp.Or(s.index.text, s.index.textBeforeStart)
 	for name, h := range s.channels {
 		if h.lastValid != nil {
 			f.Channels[name] = h.text
