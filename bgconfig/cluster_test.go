@@ -42,6 +42,8 @@ type fakeNacos struct {
 	configs     *store.Memory
 	dropsPushes atomic.Bool // of the configuration
 	afterWrite  func(dataID string)
+
+	obstacle, rehearsalErr error
 }
 
 func (n *fakeNacos) ConfigGroup(_, _, _ string) (appconfig.Group, error) {
@@ -69,6 +71,12 @@ func (g fakeGroup) Publish(ctx context.Context, id, content, old string) error {
 func (g fakeGroup) Remove(ctx context.Context, id, old string) error {
 	return g.Publish(ctx, id, "", old)
 }
+
+func (g fakeGroup) FindObstacle(context.Context, string, string) (obstacle, err error) {
+	return g.nacos.obstacle, nil
+}
+
+func (g fakeGroup) Rehearse(context.Context, string, string) error { return g.nacos.rehearsalErr }
 
 type fakeClient struct {
 	config_client.IConfigClient

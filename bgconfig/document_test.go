@@ -1,10 +1,12 @@
 package bgconfig
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -46,6 +48,20 @@ func TestEditArrivesWithoutAPush(t *testing.T) {
 		defer c.mu.Unlock()
 		if got, want := c.used[sdk.Blue], []string{"v1:old", "edited"}; !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestReleaseThatCouldNotEndDoesNotBegin(t *testing.T) {
+	withCluster(t, func(c *cluster) {
+		for _, refusal := range []*error{&c.nacos.obstacle, &c.nacos.rehearsalErr} {
+			*refusal = sdk.ErrPermanent
+			_, err := c.runnerWith("new").Begin(c.t.Context(), planOf("r1", withConfig))
+			c.wantError(err, sdk.ErrPermanent.Error())
+			if _, err := c.runner().Get(c.t.Context(), channel); !errors.Is(err, run.ErrNoRelease) {
+				t.Errorf("got %v, want no release", err)
+			}
+			*refusal = nil
 		}
 	})
 }

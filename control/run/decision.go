@@ -13,7 +13,7 @@ import (
 // storeResult stores the input with which the present state has ended. It waits for the backend without
 // a limit. It returns nil if another process has changed the release first.
 func (r *Runner) storeResult(ctx context.Context, rec *Record, health *healthWatcher, in Input, why string) error {
-	if in == GateBad || health.state.Hold.Reason != "" {
+	if hold := health.state.Hold; in == GateBad || hold.Reason != "" || in == Shift && hold.Purpose == response.FallingBack {
 		ctx = r.announceDelays(ctx, rec, why)
 	}
 	r.recordLaterOutages(ctx, rec)
@@ -46,12 +46,17 @@ func (r *Runner) storeUnderWatch(ctx context.Context, rec *Record, health *healt
 	attempt, cancel := context.WithCancel(ctx)
 	defer cancel()
 	err := rec.applyChange(documents.WithDelayObserver(attempt, func(error) { cancel() }), r.store, change)
-	if err == nil || attempt.Err() == nil || errors.Is(err, sdk.ErrPermanent) {
+	if err == nil || attempt.Err() == nil || errors.Is(err, sdk.ErrPermanent) && change.Input != Shift {
 		return ignoreConflict(err)
 	}
 	in, why, err := r.runUntilReleaseChanges(ctx, rec, "", func(ctx context.Context, _ *Record) error {
 		return health.watchDuring(ctx, response.Working, func(ctx context.Context, rec *Record) error {
-			return new(*rec).applyChange(ctx, r.store, change) // the gates read rec
+			for {
+				err := new(*rec).applyChange(ctx, r.store, change) // the gates read rec
+				if !errors.Is(err, sdk.ErrPermanent) || sleep(ctx, abortRetryInterval) != nil {
+					return err
+				}
+			}
 		})
 	})
 	switch in {

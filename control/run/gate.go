@@ -188,6 +188,11 @@ func (r *Runner) checkGateIfDue(ctx context.Context, a *gateProgress, s gate.Sub
 	if answer.IsIncomplete != a.lastAnswer.IsIncomplete {
 		a.noDataStartTime = time.Time{} // the two kinds of wait have limits of their own
 	}
+	if answer.IsIncomplete && !a.noDataStartTime.IsZero() {
+		began := time.Now()
+		_, _ = r.loadChannel(ctx, s.Channel) // blocks during an outage of the backend, which does not count
+		a.noDataStartTime = a.noDataStartTime.Add(time.Since(began))
+	}
 	a.lastAnswer = answer
 	a.nextCheck = time.Now().Add(durationOrDefault(a.gate.Every, plan.DefaultGateEvery))
 	return a.applyPolicies(answer)

@@ -25,7 +25,7 @@ type deploymentClaim struct {
 // deployment again.
 func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(context.Context) error) error {
 	mine := deploymentClaim{Owner: r.id, By: r.author, Fence: rec.Revision}
-	for dead := (&deadOwnerDetector{}); ; {
+	for dead := (&deadOwnerDetector{self: r.id}); ; {
 		seen, err := r.loadDeployment(ctx, rec.Channel)
 		if err != nil {
 			return err
@@ -62,9 +62,10 @@ func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(contex
 	// deployer must read the release after the claim is written.
 	err := deploy(ctx)
 	interrupted := ctx.Err() != nil || errors.Is(err, errReleaseChanged) // only then may another process start it again
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), backendOutageTimeout)
+	ending, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	return errors.Join(err, r.editRunners(ctx, rec.Channel, func(d *runnerList) {
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(backendOutageTimeout, cancel) })() // only an interrupted runner gives up
+	return errors.Join(err, r.editRunners(ending, rec.Channel, func(d *runnerList) {
 		r.claimCache.set(nil)
 		if c := d.Deployment; c == nil || c.Owner != r.id || c.Fence != mine.Fence {
 			return
@@ -173,7 +174,7 @@ func (r *Runner) checkUpToDate(ctx context.Context, rec *Record) error {
 // awaitDeploymentEnded blocks while another process still ends the deployment that an abort has
 // interrupted.
 func (r *Runner) awaitDeploymentEnded(ctx context.Context, channel string) error {
-	dead, reported := &deadOwnerDetector{}, false
+	dead, reported := &deadOwnerDetector{self: r.id}, false
 	for {
 		d, err := r.loadDeployment(ctx, channel)
 		if err != nil {
@@ -194,13 +195,15 @@ func (r *Runner) awaitDeploymentEnded(ctx context.Context, channel string) error
 // deadOwnerDetector detects that the owner of a deployment is dead. Clocks of processes may differ, so it
 // measures with the clock of this process how long the heartbeat has not changed.
 type deadOwnerDetector struct {
+	self           string // ID of this runner
+	hasSeenOutage  bool
 	lastHeartbeat  Heartbeat
 	lastChangeTime time.Time
 	lastCheckTime  time.Time
 }
 
-// maxHeartbeatAge is the age at which a heartbeat alone proves that its process is dead. It is longer
-// than the time for which a runner waits for an unavailable backend.
+// maxHeartbeatAge is the age at which a heartbeat alone proves that its process is dead. It does not apply
+// after an outage of the backend.
 const maxHeartbeatAge = backendOutageTimeout + 5*time.Minute
 
 func (o *deadOwnerDetector) isOwnerDead(d *runnerList) bool {
@@ -211,9 +214,12 @@ func (o *deadOwnerDetector) isOwnerDead(d *runnerList) bool {
 	if h == nil {
 		return true // the process has exited cleanly
 	}
+	if own := d.findHeartbeat(o.self); own != nil && time.Since(own.At) > 2*heartbeatInterval { // the backend stores no heartbeats
+		o.lastChangeTime, o.hasSeenOutage = time.Now(), true
+	}
 	if *h != o.lastHeartbeat || time.Since(o.lastCheckTime) > heartbeatInterval { // after a gap: the backend was unavailable, for the owner too
 		o.lastHeartbeat, o.lastChangeTime = *h, time.Now()
 	}
 	o.lastCheckTime = time.Now()
-	return time.Since(o.lastChangeTime) > heartbeatTimeout || time.Since(h.At) > maxHeartbeatAge
+	return time.Since(o.lastChangeTime) > heartbeatTimeout || !o.hasSeenOutage && time.Since(h.At) > maxHeartbeatAge
 }
