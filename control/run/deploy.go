@@ -137,7 +137,9 @@ func (d Deployment) runCommand(ctx context.Context, command string) error {
 		"BLUE_GREEN_FENCE=" + strconv.FormatInt(d.Fence, 10),
 	}}.Output(ctx)
 	if err != nil {
-		return fmt.Errorf("%w: %s", err, out)
+		// The cause is usually at the end of the output, and the record keeps only the beginning of a reason.
+		room := max(0, maxReasonSize-len("deploy to green: "+err.Error()+": "))
+		return fmt.Errorf("%w: %s", err, strings.ToValidUTF8(out[max(0, len(out)-room):], ""))
 	}
 	return nil
 }

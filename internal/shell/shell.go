@@ -4,6 +4,7 @@ package shell
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -21,7 +22,7 @@ type Command struct {
 	Line  string
 	Env   []string // added to the environment of this process, as "NAME=value"
 	Stdin []byte
-	// Stdout and Diag receive the standard output and the standard error output; nil discards one. If
+	// Stdout and Stderr receive the standard output and the standard error output; nil discards one. If
 	// both are the same writer, only one goroutine writes to it at a time.
 	Stdout, Stderr io.Writer
 	// Grace is the time that the processes of the command have to end after ctx is done. Then they
@@ -32,29 +33,50 @@ type Command struct {
 // Run runs the command with sh and waits until it ends. When ctx is done, Run ends the command with
 // all processes that it has started, and then returns the cause of the context. On Unix, they also
 // end if this process dies. If the command ends by itself, processes that it has started may
-// continue to run.
+// continue to run; their further output is discarded.
 func (c Command) Run(ctx context.Context) error {
+	if err := c.run(ctx); err != nil {
+		return fmt.Errorf("%.*q: %w", maxQuotedRunes, c.Line, err)
+	}
+	return nil
+}
+
+// maxQuotedRunes limits the command line in an error, so that a shortened error still has the cause.
+const maxQuotedRunes = 160
+
+func (c Command) run(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, "sh", "-c", c.Line)
 	release, err := setUpProcessGroup(cmd, c.Grace)
 	if err != nil {
-		return fmt.Errorf("%q: %w", c.Line, err)
+		return err
 	}
 	defer release()
 	cmd.Env = append(os.Environ(), c.Env...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(c.Stdin), c.Stdout, c.Stderr
+	finishOutput, err := pipeOutput(cmd)
+	if err != nil {
+		return err
+	}
+	var graceEnd time.Time
 	cmd.WaitDelay = max(minWaitDelay, c.Grace)
-	cmd.Cancel = func() error { return signalProcessGroup(cmd, c.Grace > 0) }
-	err = cmd.Run()
+	cmd.Cancel = func() error {
+		graceEnd = time.Now().Add(c.Grace)
+		return signalProcessGroup(cmd, c.Grace > 0)
+	}
+	if err = cmd.Run(); errors.Is(err, exec.ErrWaitDelay) { // the command has succeeded, and a child still runs
+		err = nil
+	}
+	outputErr := finishOutput(max(minWaitDelay, time.Until(graceEnd)))
 	if ctx.Err() != nil {
 		if cmd.Process != nil {
 			killProcessGroup(cmd)
 		}
-		err = context.Cause(ctx)
+		return context.Cause(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("%q: %w", c.Line, err)
+		return c.explainFailure(err)
 	}
-	return nil
+	return outputErr
 }
 
 // maxTailBytes is the number of bytes of a command's output that an error quotes.

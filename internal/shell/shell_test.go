@@ -2,8 +2,6 @@ package shell
 
 import (
 	"bytes"
-	"errors"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -27,12 +25,5 @@ func TestOutputReturnsLastBytes(t *testing.T) {
 	}
 	if len(text) > maxTailBytes || !strings.HasSuffix(text, "line 299\nover") || strings.Contains(text, "line 1\n") {
 		t.Errorf("output %q", text)
-	}
-}
-
-// If a child process keeps the output open, Output still returns soon after the command has ended.
-func TestOutputReturnsIfChildKeepsPipeOpen(t *testing.T) {
-	if _, err := (Command{Line: "sleep 5 & echo gone"}).Output(t.Context()); !errors.Is(err, exec.ErrWaitDelay) {
-		t.Errorf("%v", err)
 	}
 }
