@@ -22,8 +22,9 @@ const (
 	exitRecordDocuments = 16   // number of documents; with several, processes that end at the same time rarely conflict
 	maxExitRecords      = 1000 // maximum boot IDs in one document; the oldest are dropped
 
-	// exitRecordTimeout is how long a process that shuts down waits until its note is written.
-	exitRecordTimeout = 2 * time.Second
+	// exitRecordTimeout is how long a process that shuts down waits until its note is written. That takes
+	// about seven requests, and a missing note needs an operator.
+	exitRecordTimeout = 10 * time.Second
 )
 
 // exitRecords is the content of one of these documents.
@@ -93,7 +94,11 @@ func (c *Client) recordExit(ctx context.Context) {
 	if c.cfg.reporter == nil || !slices.ContainsFunc(c.Rules().Channels(), (*Channel).IsActive) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, exitRecordTimeout)
+	limit := exitRecordTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = min(limit, hookTimeLimit(time.Until(deadline), 1))
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	err := c.runHookWithLimit(ctx, shutdownHook{name: "goodbye", stop: func(ctx context.Context) error { return publishExitRecord(ctx, c.source, c.id.Boot) }}, 0)
 	if err != nil {

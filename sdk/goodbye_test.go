@@ -59,6 +59,7 @@ func TestShutdownWritesExitRecord(t *testing.T) {
 			}
 			return nil
 		}, true, 0},
+		{"in a slow source", channel(), func(int) error { <-time.After(7 * time.Second); return nil }, true, 0},
 		{"in a source that refuses", channel(), func(int) error { return errRefused }, false, 1},
 		{"in a source that hangs", channel(), func(int) error { <-time.After(time.Hour); return errRefused }, false, 1},
 	} {
