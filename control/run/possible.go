@@ -93,6 +93,8 @@ func (r *Runner) prepareInput(ctx context.Context, rec *Record, in Input) error 
 	switch in {
 	case Abort:
 		return r.checkAbortPossible(ctx, rec)
+	case Retry:
+		return r.rewindToLastShare(ctx, rec)
 	case Rollback:
 		if r.abortsWithoutReports(ctx, rec) {
 			return nil
