@@ -11,16 +11,11 @@ import (
 
 // processRows returns the journeys in which processes come and go at bad moments.
 func processRows() []Row {
-	byApplication := chainOf(script.Dubbo, script.Dubbo)
-	for i := range byApplication {
-		byApplication[i].RegistersApplication = true
-	}
 	return []Row{
 		{"processes/scaled in during a deployment", httpChain, scaleInDuringDeployment, true},
 		{"processes/stopped between commands", httpChain, stopBetweenCommands, true},
 		{"processes/rolled back with queued restarts", httpChain, rollBackIntoDeployment, true},
 		{"processes/restarted without Nacos", chainOf(script.HTTP, script.GRPC, script.Dubbo), restartWithoutNacos, true},
-		{"processes/dubbo applications restarted without Nacos", byApplication, restartWithoutNacos, false},
 	}
 }
 

@@ -63,8 +63,6 @@ type Service struct {
 	// HasPlainProducer means that the messages of a [Consumer] come from a producer without the SDK.
 	HasPlainProducer bool
 	IsOrdered        bool
-	// RegistersApplication means that a [Dubbo] service is found by its application, and not by its interface.
-	RegistersApplication bool
 }
 
 // Binlog is the way in which a [Consumer] reads a second topic, whose producer has no SDK.

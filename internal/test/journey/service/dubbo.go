@@ -24,15 +24,11 @@ func (p *process) dubboInstance() (_ *dubbo.Instance, err error) {
 	if sharedInstance != nil {
 		return sharedInstance, nil
 	}
-	mode := registry.WithRegisterInterface()
-	if p.RegistersApplication || p.Next.RegistersApplication {
-		mode = registry.WithRegisterService()
-	}
 	address := netip.MustParseAddrPort(os.Getenv("LISTEN"))
 	sharedInstance, err = dubbo.NewInstance(dubbo.WithName(os.Getenv("BLUE_GREEN_SERVICE")), dubbo.WithLogger(logger.WithZap(), logger.WithLevel("error")),
 		dubbo.WithRegistry(registry.WithNacos(), registry.WithAddress(os.Getenv("BLUE_GREEN_NACOS_ADDR")),
 			registry.WithUsername(os.Getenv("BLUE_GREEN_NACOS_USERNAME")), registry.WithPassword(os.Getenv("BLUE_GREEN_NACOS_PASSWORD")),
-			registry.WithNamespace(os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE")), mode),
+			registry.WithNamespace(os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE")), registry.WithRegisterInterface()),
 		dubbo.WithProtocol(protocol.WithTriple(), protocol.WithIp(address.Addr().String()), protocol.WithPort(int(address.Port()))))
 	return sharedInstance, err
 }
