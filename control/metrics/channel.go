@@ -61,6 +61,7 @@ func (b *metricList) addChannelMetrics(c *channelState, reports []sdk.Report) {
 	b.addHealthMetrics(c.name, c.health)
 	if c.release != nil {
 		b.addReleaseMetrics(c.release)
+		b.addBool(releaseUnattended, c.isUnattended, c.name)
 	}
 }
 

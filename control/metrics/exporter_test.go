@@ -132,7 +132,7 @@ func TestMetricsFollowARelease(t *testing.T) {
 			`channel_outside_processes{channel="checkout",converged="true"} 1`, `channel_holds{channel="checkout",kind="missing"} 0`,
 			`release_info{channel="checkout",phase="draining",release="r1",step="share blue=1 green=3"} 1`,
 			`release_status{channel="checkout",status="holding"} 1`, `release_status{channel="checkout",status="aborted"} 0`,
-			`processes{color="neutral",service="gateway"} 1`, `release_gates{channel="checkout",result="failed"} 0`)
+			`processes{color="neutral",service="gateway"} 1`, `release_gates{channel="checkout",result="failed"} 0`, `release_unattended{channel="checkout"} 0`)
 		order.End(sdk.Green)
 		if problems, err := promlint.New(strings.NewReader(text)).Lint(); err != nil || len(problems) > 0 {
 			t.Errorf("promlint: %v %v", problems, err)
@@ -141,6 +141,8 @@ func TestMetricsFollowARelease(t *testing.T) {
 		if err := <-over; !errors.Is(err, context.Canceled) {
 			t.Errorf("the runner ended with %v, want %v", err, context.Canceled)
 		}
+		time.Sleep(time.Minute)
+		wantMetricLines(t, scrape(t, e), `release_unattended{channel="checkout"} 1`)
 	})
 }
 

@@ -61,6 +61,7 @@ var (
 	releaseInfo            = defineGauge("release_info", "1 for the channel's last release.", "channel", "release", "phase", "step")
 	releaseStatus          = defineGauge("release_status", "1 for the current status of the channel's last release.", "channel", "status")
 	releaseStatusTimestamp = defineGauge("release_status_timestamp_seconds", "When the last release entered its current status.", "channel")
+	releaseUnattended      = defineGauge("release_unattended", "Whether the last release is not over and no process runs it.", "channel")
 	releaseCurrentStep     = defineGauge("release_step", "Current step of the last release, counted from 1.", "channel")
 	releaseStepCount       = defineGauge("release_steps", "Number of steps of the last release.", "channel")
 	releaseGateResults     = defineGauge("release_gates", "Gates of the release so far: passed, overridden by an operator, or failed. A failed gate aborts the release.", "channel", "result")

@@ -28,6 +28,8 @@ type channelState struct {
 	status  *store.Status // nil: cannot be read
 	release *run.Record   // nil: the channel never had one
 	health  *gate.Health  // nil: the colours are not compared
+
+	isUnattended bool // the release is not over, and no process runs it
 }
 
 // readSnapshot reads all channels, releases and reports once. A channel that cannot be read does not affect
@@ -51,7 +53,8 @@ func readSnapshot(ctx context.Context, backend store.Backend, opts []store.Optio
 		rec, err := runner.Get(ctx, name)
 		switch {
 		case err == nil:
-			c.release = rec
+			hasRunner, err := runner.HasRunner(ctx, rec)
+			c.release, c.isUnattended = rec, err == nil && !hasRunner
 		case !errors.Is(err, run.ErrNoRelease):
 			c.status = nil
 		}

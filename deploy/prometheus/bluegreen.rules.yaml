@@ -63,6 +63,17 @@ groups:
           description: The release keeps this status until an operator acts.
           runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenreleaseaborted
           emergency_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/emergency.md
+      - alert: BluegreenReleaseUnattended
+        expr: >-
+          bluegreen_release_unattended == 1
+          unless on (channel) bluegreen_release_status{status=~"aborting|aborted|failed"} == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'No process runs the release of channel {{ $labels.channel }}'
+          description: The release makes no progress, and no gate watches its new code.
+          runbook_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/troubleshooting.md#bluegreenreleaseunattended
+          emergency_url: https://github.com/bluegreen-go/bluegreen/blob/main/docs/emergency.md
       - alert: BluegreenReleaseWaits
         expr: bluegreen_release_status{status=~"waiting|paused"} == 1
         for: 4h

@@ -87,6 +87,17 @@ tests:
       - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="BluegreenNewCodeWorse",channel="checkout",color="blue",state="worse"}', value: 1}]}
       - {expr: *firing, eval_time: 12m}
 
+  - name: the runner is killed, and an operator aborts later
+    interval: 1m
+    input_series:
+      - {series: 'bluegreen_nacos_up', values: '1x30'}
+      - {series: 'bluegreen_release_unattended{channel="checkout"}', values: '0x9 1x20'}
+      - {series: 'bluegreen_release_status{channel="checkout",status="aborted"}', values: '0x19 1x10'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 11m}
+      - {expr: *firing, eval_time: 13m, exp_samples: [{labels: '{alertname="BluegreenReleaseUnattended",channel="checkout"}', value: 1}]}
+      - {expr: *firing, eval_time: 28m, exp_samples: [{labels: '{alertname="BluegreenReleaseAborted",channel="checkout",status="aborted"}', value: 1}]}
+
   - name: a release that nobody looks after
     interval: 1m
     input_series:
