@@ -39,7 +39,7 @@ var (
 // Remedies for risks.
 var (
 	remedyWaitOrRemoveService = message.Declare("remedy.wait-or-remove-service", "wait for that release with apply --wait 1h, or remove the service from one of the two channels")
-	remedyWaitOrReplace       = message.Declare("remedy.wait-or-replace", "use apply --wait 1h, or apply --replace if that release is aborted or paused")
+	remedyWaitOrReplace       = message.Declare("remedy.wait-or-replace", "use apply --wait 1h, or apply --replace if that release is aborted, paused or has no runner")
 	remedyPauseForBacklog     = message.Declare("remedy.pause-for-backlog", "if bluegreen mq status shows a backlog, pause before the ramp until the old code has consumed it")
 	remedyLongerHold          = message.Declare("remedy.longer-hold", "set the plan's field hold to at least this delay")
 	remedyAddRamp             = message.Declare("remedy.add-ramp", "set ramp: {startRate: 1, steps: doubling, hold: auto}")

@@ -99,7 +99,7 @@ var chinese = &wording{
 }
 
 func chineseCommands(m Message) string {
-	effects := map[string]string{"promote": "进入下一步", "retry": "重试", "abort": "中止，流量切回旧版本", "give-up": "放弃本次发布", "rollback": "回滚，重新部署旧版本"}
+	effects := map[string]string{"run": "继续执行发布", "promote": "进入下一步", "retry": "重试", "abort": "中止，流量切回旧版本", "give-up": "放弃本次发布", "rollback": "回滚，重新部署旧版本"}
 	var all []string
 	if m.IsUnstored && m.HasNewCodeTraffic {
 		all = append(all, "先停掉新版本的实例止血")

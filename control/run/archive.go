@@ -81,7 +81,8 @@ type archiveList struct {
 type archiveEntry struct {
 	Summary `yaml:",inline"`
 
-	Slot int `yaml:"slot"` // the number of the document with the record
+	Slot int    `yaml:"slot"`           // the number of the document with the record
+	Code string `yaml:"code,omitempty"` // see [codeName]
 }
 
 func (s Summary) isSameRelease(other Summary) bool {
@@ -98,7 +99,7 @@ func (l archiveList) withRelease(s Summary) archiveList {
 			slot = (slot + 1) % slots
 		}
 	}
-	l.Releases = append(slices.DeleteFunc(slices.Clone(l.Releases), func(e archiveEntry) bool { return e.Slot == slot }), archiveEntry{s, slot})
+	l.Releases = append(slices.DeleteFunc(slices.Clone(l.Releases), func(e archiveEntry) bool { return e.Slot == slot }), archiveEntry{Summary: s, Slot: slot})
 	return l
 }
 
@@ -149,8 +150,9 @@ func (r *Runner) addToArchive(ctx context.Context, last *Record) error {
 				return "", err
 			}
 			list = list.withRelease(last.Summary())
-			slot := list.Releases[len(list.Releases)-1].Slot
-			if err := r.store.Edit(ctx, archiveSlotDataID(last.Channel, slot), func(string) (string, error) { return record, nil }); err != nil {
+			entry := &list.Releases[len(list.Releases)-1]
+			entry.Code = codeName(last.plan)
+			if err := r.store.Edit(ctx, archiveSlotDataID(last.Channel, entry.Slot), func(string) (string, error) { return record, nil }); err != nil {
 				return "", err
 			}
 			return sdk.Render(list)

@@ -96,7 +96,12 @@ func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*Record
 	if b.previousRelease != nil {
 		rec.Revision, rec.storedText = max(rec.Revision, b.previousRelease.Revision+1), b.previousRelease.storedText
 	}
-	rec.Log = []Change{{Revision: rec.Revision, At: now, By: r.author, Input: inputBegin, Why: rec.plan.Note, Step: rec.Step().String(), Status: rec.State.Status}}
+	warning, err := r.OlderPlanWarning(ctx, rec.plan)
+	if err != nil {
+		return nil, err
+	}
+	rec.Facts.Warning = warning
+	rec.Log = []Change{{Revision: rec.Revision, At: now, By: r.author, Input: inputBegin, Why: rec.note(), Step: rec.Step().String(), Status: rec.State.Status}}
 	if err := r.recordDownServices(ctx, b); err != nil {
 		return nil, err
 	}

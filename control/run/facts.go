@@ -28,6 +28,8 @@ type Facts struct {
 	DeadLetters []DeadLetters `yaml:"deadLetters,omitempty" json:"deadLetters,omitempty"`
 	// Config lists the configuration documents of the release.
 	Config []ConfigChange `yaml:"config,omitempty" json:"config,omitempty"`
+	// Warning is the result of [Runner.OlderPlanWarning] when the release began.
+	Warning string `yaml:"warning,omitempty" json:"warning,omitempty"`
 	// Drains lists the last 20 certificates.
 	Drains []Drain `yaml:"drains,omitempty" json:"drains,omitempty"`
 }

@@ -119,7 +119,7 @@ func newNotifications(rec *Record, c Change, next string) []notify.Message {
 		m := notify.Message{
 			APIVersion: sdk.APIVersion, Event: e, Channel: rec.Channel, Release: rec.Release(), Stage: rec.Stage, At: c.At, By: c.By,
 			ID:   path.Join(rec.Stage, rec.Channel, rec.Release(), strconv.FormatInt(c.Revision, 10), string(e)),
-			Step: c.Step, Status: string(c.Status), Why: c.Why, Note: rec.plan.Note,
+			Step: c.Step, Status: string(c.Status), Why: c.Why, Note: rec.note(),
 			IsRollback: c.IsRollback, HasNewCodeTraffic: c.HasNewCodeTraffic,
 		}
 		if e == plan.StepBegun {

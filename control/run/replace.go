@@ -2,8 +2,10 @@ package run
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -17,8 +19,8 @@ type Replaced struct {
 	First sdk.Color `yaml:"first" json:"first"`
 }
 
-// Replace is like [Runner.BeginStage], but also replaces a release that is aborted, paused or has
-// failed. If the new code of that release has traffic and has not been accepted, Replace aborts it
+// Replace is like [Runner.BeginStage], but also replaces a release that is aborted, paused, has failed or
+// has no runner. If the new code of that release has traffic and has not been accepted, Replace aborts it
 // first. The new release continues with the colour that is drained.
 func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, error) {
 	b, err := r.prepareRelease(ctx, text, stage)
@@ -27,6 +29,9 @@ func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, erro
 	}
 	if b.previousRelease == nil || b.previousRelease.State.Over() {
 		return r.BeginStage(ctx, text, stage)
+	}
+	if err := r.checkStopped(ctx, b.previousRelease); err != nil {
+		return nil, err
 	}
 	if err := checkReplacement(b); err != nil {
 		return nil, err
@@ -67,12 +72,21 @@ func (r *Record) inheritCode(last *Record, ch *sdk.Channel) {
 	}
 }
 
+// checkStopped returns an error if a release may still make progress. A controller comes back by itself.
+func (r *Runner) checkStopped(ctx context.Context, rec *Record) error {
+	if slices.Contains([]Status{Aborting, Aborted, Paused, Failed}, rec.State.Status) {
+		return nil
+	}
+	gone, isGone := errors.AsType[*UnattendedError](r.checkHasRunner(ctx, rec, isHeartbeatRecent))
+	if isGone && gone.Controller == "" && (!gone.Unknown || time.Since(rec.Since) > heartbeatTimeout) { // a new release has no heartbeat yet
+		return nil
+	}
+	return fmt.Errorf("channel %s: %w: %s is %s; pause or abort it before you replace it", rec.Channel, ErrRuns, rec.Release(), rec.State.Status)
+}
+
 // checkReplacement returns an error if the last release cannot be replaced by the new one.
 func checkReplacement(b pendingRelease) error {
 	last, p := b.previousRelease, b.record.plan
-	if !slices.Contains([]Status{Aborting, Aborted, Paused, Failed}, last.State.Status) {
-		return fmt.Errorf("channel %s: %w: %s is %s; pause or abort it before you replace it", p.Channel, ErrRuns, last.Release(), last.State.Status)
-	}
 	if p.Release == last.Release() {
 		return fmt.Errorf("channel %s: %w: %s; give the new plan another name in the field release", p.Channel, ErrRuns, last.Release())
 	}

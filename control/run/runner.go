@@ -167,6 +167,9 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 		if err != nil {
 			return nil, err
 		}
+		if next.Release() != rec.Release() && next.Replaces == nil && r.controller == nil { // the next release has begun already
+			return r.Find(ctx, channel, rec.Release())
+		}
 		if err := cmp.Or(checkNotReplaced(rec, next), r.checkMayExecute(next)); err != nil {
 			return rec, err
 		}

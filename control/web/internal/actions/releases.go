@@ -63,6 +63,8 @@ func (rs *ReleaseRunner) runInBackground(rec *run.Record) {
 		}
 		if _, err := r.Run(rs.Context, rec.Channel); err != nil && rs.Context.Err() == nil {
 			log.Warn("release: the runner in this panel failed; it restarts at the next poll", slog.Any("error", err))
+		} else if err != nil {
+			log.Warn("release: the runner in this panel has stopped", slog.String("state", r.AnnounceInterruption(rs.Context, rec.Channel)))
 		}
 	})
 }

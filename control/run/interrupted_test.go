@@ -1,0 +1,56 @@
+package run
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestOnlyTheLastRunnerTellsTheChat(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		chat := newFakeChat(t)
+		w.runUntilStep(shopPlan+strings.Replace(chatLine, "finished", "needs-person", 1), "share blue=1 green=99", Holding)
+		if err := w.newRunner().withOutageRetries().writeHeartbeat(t.Context(), "checkout", &heartbeater{release: "r1"}); err != nil {
+			t.Fatal(err)
+		}
+		const traffic = "blue has 1 % of the traffic on the new code, green has 99 % of the traffic on the old code"
+		for messages, want := range []string{"another process continues", "no process runs the release"} {
+			if got := w.newRunner().AnnounceInterruption(t.Context(), "checkout"); !strings.Contains(got, traffic+"\n"+want) {
+				t.Errorf("got %q, want the traffic and %q", got, want)
+			}
+			chat.wantCounts(t, map[string]int{traffic: messages, "bluegreen run checkout": messages})
+			<-time.After(time.Minute)
+		}
+	})
+}
+
+func TestUnattendedReleaseIsReplacedInEveryPhase(t *testing.T) {
+	for _, step := range []string{"activate", "close blue", "open blue", "promote blue", "close green", "open green"} {
+		t.Run(step, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				w.runUntilStep(quickPlan, step, Running)
+				<-time.After(time.Minute)
+				if _, err := w.newRunner().Replace(t.Context(), withReleaseName(quickPlan, "r2"), ""); err != nil {
+					t.Fatal(err)
+				}
+				if rec := w.runExpectingStatus(Completed); rec.Release() != "r2" {
+					t.Errorf("got %s, want r2", rec.Release())
+				}
+			})
+		})
+	}
+}
+
+func TestRunnerEndsWithItsOwnRelease(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.beginAndRun(quickPlan+"verify: {manual: true}\n", Waiting)
+		result := make(chan *Record)
+		go func() { rec, _ := w.newRunner(WithPoll(10*time.Minute)).Run(t.Context(), "checkout"); result <- rec }()
+		<-time.After(time.Second)
+		w.submitAndRun(Continue, Completed)
+		w.beginAndRun(withReleaseName(quickPlan, "r2"), Completed)
+		if rec := <-result; rec.Release() != "r1" || rec.State.Status != Completed {
+			t.Errorf("got %s, %s; want r1, completed", rec.Release(), rec.State.Status)
+		}
+	})
+}
