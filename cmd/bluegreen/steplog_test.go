@@ -46,6 +46,7 @@ func TestApplyPrintsOneLinePerStep(t *testing.T) {
 						words++
 					case strings.HasPrefix(line, "… "):
 						idle++
+					case strings.HasPrefix(line, "    "): // the explanation of a wait
 					default:
 						steps++
 					}

@@ -3,10 +3,12 @@ package printer
 import (
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
 // progressSchedule lists the times at which a silent command reports its activity. The last value is
@@ -14,7 +16,10 @@ import (
 var progressSchedule = []time.Duration{time.Second, 5 * time.Second, 15 * time.Second, 30 * time.Second}
 
 // slowProgressSchedule replaces progressSchedule in a release, which may wait for hours.
-var slowProgressSchedule = []time.Duration{time.Minute, 5 * time.Minute}
+var slowProgressSchedule = []time.Duration{explanationDelay, 2 * time.Minute, 5 * time.Minute}
+
+// explanationDelay is the time after which a report in a log also has the blockers and their remedies.
+const explanationDelay = 30 * time.Second
 
 // Activity reports what a command does while it has no other output. Its methods are safe for
 // concurrent use, and do nothing if it is nil.
@@ -26,7 +31,9 @@ type Activity struct {
 	mu              sync.Mutex
 	description     string
 	startTime       time.Time
-	expectedEndTime time.Time // when the activity ends, if known
+	expectedEndTime time.Time     // when the activity ends, if known
+	wait            store.Waiting // zero unless the activity is a wait for processes
+	explain         func() string // see [Activity.SetExplainer]
 
 	changeSignal chan struct{}
 	stopSignal   chan struct{}
@@ -54,7 +61,7 @@ func (a *Activity) Set(what string, duration time.Duration) {
 		return
 	}
 	a.mu.Lock()
-	a.description, a.startTime, a.expectedEndTime = what, time.Now(), time.Time{}
+	a.description, a.startTime, a.expectedEndTime, a.wait = what, time.Now(), time.Time{}, store.Waiting{}
 	if duration > 0 {
 		a.expectedEndTime = a.startTime.Add(duration)
 	}
@@ -79,7 +86,7 @@ func (a *Activity) SetDescription(what string) {
 func (a *Activity) SetFromEvent(e store.Event) {
 	switch e := e.(type) {
 	case store.Waiting:
-		a.Set(fmt.Sprintf("waiting for %s at revision %d; blockers: %d", e.What, e.Revision, len(e.Holds)), 0)
+		a.setWait(e)
 	case store.Settling:
 		a.Set(e.What, e.For)
 	case store.Passed:
@@ -87,6 +94,34 @@ func (a *Activity) SetFromEvent(e store.Event) {
 	case store.Published:
 		a.Set(fmt.Sprintf("waiting for processes to follow revision %d", e.Revision), 0)
 	}
+}
+
+// setWait begins a wait, or updates its blockers. They may change all the time, as in a crash loop, so an
+// update must not delay the next report.
+func (a *Activity) setWait(e store.Waiting) {
+	if a == nil {
+		return
+	}
+	what := fmt.Sprintf("waiting for %s at revision %d; blockers: %d", e.What, e.Revision, len(e.Holds))
+	a.mu.Lock()
+	isNew := a.wait.What != e.What || a.wait.Revision != e.Revision
+	a.mu.Unlock()
+	if isNew {
+		a.Set(what, 0)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.description, a.wait = what, e
+}
+
+// SetExplainer sets a function that explains a long activity without blockers in a log. It may block for a moment.
+func (a *Activity) SetExplainer(explain func() string) {
+	if a == nil {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.explain = explain
 }
 
 // Stop ends the reports and waits for the goroutine.
@@ -138,14 +173,27 @@ func (a *Activity) delayBeforeReport(i int) time.Duration {
 
 func (a *Activity) printProgress() {
 	a.mu.Lock()
-	defer a.mu.Unlock()
+	wait, explain, isLong := a.wait, a.explain, time.Since(a.startTime) >= explanationDelay
 	text := fmt.Sprintf("… %s (%s", a.description, time.Since(a.startTime).Round(time.Second))
 	if !a.expectedEndTime.IsZero() {
 		text += fmt.Sprintf(" of %s", a.expectedEndTime.Sub(a.startTime))
 	}
-	if a.showStatus != nil {
-		a.showStatus(text + ")")
+	a.mu.Unlock()
+	details := ""
+	switch text += ")"; {
+	case a.showStatus != nil && len(wait.Holds) > 0:
+		a.showStatus(text + ": " + view.OneLine(wait.Holds[0].String()))
 		return
+	case a.showStatus != nil:
+		a.showStatus(text)
+		return
+	case isLong && len(wait.Holds) > 0:
+		details = explainBlockers(wait.Channel, wait.Holds)
+	case isLong && explain != nil:
+		details = explain()
 	}
-	fmt.Fprintln(a.out, text+")")
+	for line := range strings.Lines(details) {
+		text += "\n    " + strings.TrimSuffix(line, "\n")
+	}
+	fmt.Fprintln(a.out, text)
 }

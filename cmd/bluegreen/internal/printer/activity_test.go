@@ -15,8 +15,10 @@ func TestActivityIsReportedAtGrowingIntervals(t *testing.T) {
 		var out bytes.Buffer
 		p := New(&out, &out, nil).StartActivity("asking Nacos", false)
 		<-time.After(6 * time.Second)
-		p.SetFromEvent(store.Waiting{Channel: "c", What: "converged", Revision: 7, Holds: make([]store.Blocker, 3)})
-		<-time.After(100 * time.Second)
+		for range 10 { // new blockers do not restart the wait
+			p.SetFromEvent(store.Waiting{Channel: "c", What: "converged", Revision: 7, Holds: []store.Blocker{{Kind: store.Differs, Service: "order"}}})
+			<-time.After(10 * time.Second)
+		}
 		p.SetFromEvent(store.Settling{Channel: "c", What: "quiet", For: 10 * time.Second})
 		<-time.After(2 * time.Second)
 		p.Set("the release is failed; an operator must act, see bluegreen status", 0)
@@ -26,12 +28,18 @@ func TestActivityIsReportedAtGrowingIntervals(t *testing.T) {
 		<-time.After(time.Minute)
 		want := `… asking Nacos (1s)
 … asking Nacos (5s)
-… waiting for converged at revision 7; blockers: 3 (1s)
-… waiting for converged at revision 7; blockers: 3 (5s)
-… waiting for converged at revision 7; blockers: 3 (15s)
-… waiting for converged at revision 7; blockers: 3 (30s)
-… waiting for converged at revision 7; blockers: 3 (1m0s)
-… waiting for converged at revision 7; blockers: 3 (1m30s)
+… waiting for converged at revision 7; blockers: 1 (1s)
+… waiting for converged at revision 7; blockers: 1 (5s)
+… waiting for converged at revision 7; blockers: 1 (15s)
+… waiting for converged at revision 7; blockers: 1 (30s)
+    order/neutral differs
+      remedy: run "bluegreen repair c"
+… waiting for converged at revision 7; blockers: 1 (1m0s)
+    order/neutral differs
+      remedy: run "bluegreen repair c"
+… waiting for converged at revision 7; blockers: 1 (1m30s)
+    order/neutral differs
+      remedy: run "bluegreen repair c"
 … quiet (1s of 10s)
 … the release is failed; an operator must act, see bluegreen status (1s)
 `

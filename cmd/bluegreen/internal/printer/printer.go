@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"strings"
-	"text/tabwriter"
 
 	"gopkg.in/yaml.v3"
 )
@@ -119,25 +117,4 @@ func useBlockStyle(n *yaml.Node) {
 	for _, c := range n.Content {
 		useBlockStyle(c)
 	}
-}
-
-// WriteTable writes rows with aligned columns.
-func WriteTable(out io.Writer, rows [][]string) {
-	var b bytes.Buffer
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for _, row := range rows {
-		fmt.Fprintln(w, strings.Join(row, "\t"))
-	}
-	_ = w.Flush()
-	for line := range strings.Lines(b.String()) {
-		fmt.Fprintln(out, strings.TrimRight(line, " \n"))
-	}
-}
-
-// DashIfEmpty returns s, or "-" for an empty table cell.
-func DashIfEmpty(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
 }

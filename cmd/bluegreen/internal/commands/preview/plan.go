@@ -91,7 +91,7 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 	var risks []foresight.Risk
 	if !offline {
 		unknown = ""
-		if err := readPreviewData(ctx, client, p.Channel, &e, &risks); err != nil {
+		if err := readPreviewData(ctx, client, p, &e, &risks); err != nil {
 			unknown = err.Error()
 		}
 	}
@@ -111,16 +111,20 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 }
 
 // readPreviewData reads the channel and its processes from Nacos.
-func readPreviewData(ctx context.Context, client *session.Client, channel string, e *foresight.Estate, risks *[]foresight.Risk) error {
+func readPreviewData(ctx context.Context, client *session.Client, p *plan.Plan, e *foresight.Estate, risks *[]foresight.Risk) error {
 	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
 	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
-		data, reports, err := view.PreviewData(ctx, s, channel)
+		data, reports, err := view.PreviewData(ctx, s, p.Channel)
 		if err != nil {
 			return err
 		}
 		*e, *risks = data, sources.SubscriptionRisks(reports, data.Channel.Services)
-		return nil
+		warning, err := run.NewRunner(s).OlderPlanWarning(ctx, p)
+		if warning != "" {
+			*risks = append(*risks, foresight.Risk{Field: "release", Text: "warning: " + warning, Mend: "apply it only if you want to go back"})
+		}
+		return err
 	})
 }
 
@@ -132,24 +136,8 @@ func printForecast(out *printer.Printer, result previewResult) {
 	for i := range result.Config {
 		result.Config[i].Write(out.Stdout)
 	}
-	rows := [][]string{{"", "PHASE", "STEP", "FROM", "TAKES", "DOCUMENTS", "AFTER", "WAITS UNTIL", "GATES"}}
-	phase := plan.Phase("")
-	for i, s := range f.Steps {
-		name := ""
-		if s.Phase != phase {
-			phase, name = s.Phase, string(s.Phase)
-		}
-		takes := ""
-		if d := s.AtLeast - s.Hold; d > 0 {
-			takes = "≥ " + d.String()
-		}
-		documents := ""
-		if s.Documents > 0 {
-			documents = fmt.Sprint(s.Documents)
-		}
-		rows = append(rows, []string{fmt.Sprint(i + 1), name, s.String(), "+" + s.From.String(), takes, documents, printer.DescribeStepEnd(s.Step), s.WaitsFor, gateNames(p, s.Step)})
-	}
-	printer.WriteTable(out.Stdout, rows)
+	printSteps(out, p, f)
+	printStepConditions(out, f)
 	out.Printf("\nduration: at least %s, likely %s, excluding deployments and operator decisions; %d documents; operator decisions: %s\n",
 		f.AtLeast, f.Likely, f.Documents, formatOccurrenceCount(f.People))
 	out.Printf("the first colour is drained after %s at the earliest\n", f.FirstOut)
@@ -170,6 +158,43 @@ func printForecast(out *printer.Printer, result previewResult) {
 	}
 	for _, r := range f.Risks {
 		out.Printf("  ! %s\n", r)
+	}
+}
+
+func printSteps(out *printer.Printer, p *plan.Plan, f *foresight.Forecast) {
+	rows := [][]string{{"", "PHASE", "STEP", "FROM", "TAKES", "DOCUMENTS", "AFTER", "GATES"}}
+	phase := plan.Phase("")
+	for i, s := range f.Steps {
+		name := ""
+		if s.Phase != phase {
+			phase, name = s.Phase, string(s.Phase)
+		}
+		takes := ""
+		if d := s.AtLeast - s.Hold; d > 0 {
+			takes = "≥ " + d.String()
+		}
+		documents := ""
+		if s.Documents > 0 {
+			documents = fmt.Sprint(s.Documents)
+		}
+		rows = append(rows, []string{fmt.Sprint(i + 1), name, s.String(), "+" + s.From.String(), takes, documents, printer.DescribeStepEnd(s.Step), gateNames(p, s.Step)})
+	}
+	printer.WriteTable(out.Stdout, rows)
+}
+
+// printStepConditions prints each condition for the end of a step once, with the numbers of its steps.
+func printStepConditions(out *printer.Printer, f *foresight.Forecast) {
+	var conditions []string
+	numbers := map[string][]string{}
+	for i, s := range f.Steps {
+		if s.WaitsFor != "" && numbers[s.WaitsFor] == nil {
+			conditions = append(conditions, s.WaitsFor)
+		}
+		numbers[s.WaitsFor] = append(numbers[s.WaitsFor], fmt.Sprint(i+1))
+	}
+	out.Printf("\nthe steps wait until\n")
+	for _, text := range conditions {
+		printer.WriteIndented(out.Stdout, strings.Join(numbers[text], ", ")+": "+text)
 	}
 }
 

@@ -1,0 +1,57 @@
+package printer
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/view"
+)
+
+// remedies says what an operator can do about each kind of blocker.
+var remedies = map[store.BlockerKind]string{
+	store.Missing:      `make sure that the process is dead, then run "bluegreen agent dead CHANNEL BOOT --reason TEXT"`,
+	store.Short:        "read the log of the service to see why it does not start; if fewer processes are enough, set replicas",
+	store.Behind:       "check the connection of the process to Nacos",
+	store.Blind:        "check that the named colour is running and registered",
+	store.Differs:      `run "bluegreen repair CHANNEL"`,
+	store.Busy:         "wait for these requests, or end the named stream",
+	store.Started:      "find the caller that still sends requests to this colour",
+	store.Unreadable:   "check Nacos, the permissions of this command, and --replicas-hook",
+	store.Uncoloured:   "restart the process with BLUE_GREEN_COLOR",
+	store.Undrained:    "wait for the named consumer group or job, or read the log of the process",
+	store.Silent:       "update the SDK of the service",
+	store.Unreported:   "add the SDK to these instances, or restore their connection to Nacos",
+	store.Unregistered: "check --registry, --registry-namespace and --registry-group",
+	store.Outdated:     "check that the deployment restarts this process with the right version, or stop it",
+	store.Cold:         "wait; if this does not end, a process restarts again and again",
+	store.Down:         `start the processes, or run "bluegreen rollback CHANNEL"`,
+}
+
+// maxExplainedBlockers is the number of blockers of one kind that a report names.
+const maxExplainedBlockers = 3
+
+// explainBlockers returns lines with the first blockers of each kind, and their remedy.
+func explainBlockers(channel string, blockers []store.Blocker) string {
+	var kinds []store.BlockerKind
+	byKind := map[store.BlockerKind][]store.Blocker{}
+	for _, b := range blockers {
+		if byKind[b.Kind] = append(byKind[b.Kind], b); len(byKind[b.Kind]) == 1 {
+			kinds = append(kinds, b.Kind)
+		}
+	}
+	var text strings.Builder
+	for _, kind := range kinds {
+		all := byKind[kind]
+		for _, b := range all[:min(len(all), maxExplainedBlockers)] {
+			fmt.Fprintln(&text, view.OneLine(b.String()))
+		}
+		if more := len(all) - maxExplainedBlockers; more > 0 {
+			fmt.Fprintf(&text, "and %d more\n", more)
+		}
+		remedy := cmp.Or(remedies[kind], `"bluegreen get CHANNEL" shows the details`)
+		fmt.Fprintln(&text, "  remedy:", strings.NewReplacer("CHANNEL", channel, "BOOT", all[0].Boot).Replace(remedy))
+	}
+	return text.String()
+}
