@@ -90,7 +90,7 @@ func TestApply(t *testing.T) {
 			t.Error(got)
 		}
 		d.mustRun("status checkout -o json")
-		d.expectExit("apply "+file, exit.Failed, "choose a new release name")
+		d.expectExit("apply "+file, exit.OK, "still in force")
 	})
 }
 

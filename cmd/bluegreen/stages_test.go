@@ -39,7 +39,7 @@ func (d *testCLI) completeRelease(channel, version string) {
 			}
 			<-time.After(time.Second)
 		}
-		d.Upgrade(c, version)
+		d.Upgrade(c, version) // also the services of the other stage
 		d.mustRun("promote " + channel)
 	}
 }
@@ -83,7 +83,7 @@ func TestPlanStagesRunInOrder(t *testing.T) {
 		other := writePlanFile(t, strings.Replace(stagedPlan, "hold: 1m", "hold: 2m", 1))
 		d.expectExit("apply --stage production "+other, exit.Failed, "stage pre: the release has not passed this stage: the stage ran with a different plan")
 		go apply("apply --stage production " + file)
-		d.completeRelease("checkout", "v3")
+		d.completeRelease("checkout", "v2")
 		if got := <-done; !strings.HasPrefix(got, "exit 0\n") || !strings.Contains(got, "checkout: release r1 is completed") {
 			t.Errorf("got %s", got)
 		}

@@ -28,7 +28,11 @@ type Environment struct {
 
 // Main runs the command line of the process until it ends or is interrupted. It returns the exit code.
 func Main() int {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	defer stop()
 	return Run(ctx, Environment{Out: os.Stdout, Err: os.Stderr, TerminalSize: printer.DetectTerminal(os.Stdout)}, os.Args[1:])
 }

@@ -17,10 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // applyFlags contains the flags of apply.
@@ -31,7 +28,7 @@ type applyFlags struct {
 }
 
 func (f *applyFlags) addBeginFlags(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.shouldReplace, "replace", false, "replace the channel's release if it is aborted, paused or has failed")
+	cmd.Flags().BoolVar(&f.shouldReplace, "replace", false, "replace the channel's release if it is aborted, paused, has failed or has no runner")
 	cmd.Flags().DurationVar(&f.otherReleaseTimeout, "wait", 0, "how long to wait for another release that uses the channel or one of its services")
 }
 
@@ -45,14 +42,15 @@ func newApplyCommand(g *session.Globals) *cobra.Command {
 work the same way.
 
 The release does not depend on this process. If the process exits, run apply with the same file,
-or "bluegreen run CHANNEL", on any machine; several may run at the same time. Changes of the
-file do not change a running release. --dry-run shows what apply would store; "bluegreen plan"
-shows the steps of the release.
+or "bluegreen run CHANNEL", on any machine; several may run at the same time. Other code or
+documents need a new release name; other edits of the file have no effect. If the release is
+completed and still in force, apply exits 0. --dry-run shows what apply would store;
+"bluegreen plan" shows the steps of the release.
 
 In a pipeline, add --fail-fast: apply then exits 10 when the release is aborted or has failed,
 instead of waiting for an operator. --wait makes it wait for another release that uses the
 channel or one of its services. --replace starts a hotfix instead of a release that is aborted,
-paused or has failed; the hotfix continues with the colour that is drained.
+paused, has failed or has no runner; the hotfix continues with the colour that is drained.
 
 A plan with stages runs stage by stage. A stage starts after the previous one was completed with
 the same text; completed stages are skipped. --stage runs one stage only, even if the plan
@@ -112,54 +110,29 @@ func checkStageCompleted(ctx context.Context, r *runner, stage *input.Stage, con
 
 func applyStage(ctx context.Context, r *runner, stage *input.Stage, f applyFlags) error {
 	return r.withReleaseRunner(ctx, func(s *store.Store, releases *run.Runner) error {
-		rec, err := releases.Get(ctx, stage.Channel)
-		switch isStored := err == nil && rec.Release() == stage.Release && rec.Stage == stage.Stage; {
-		case err != nil && !errors.Is(err, run.ErrNoRelease):
-			return err
-		case isStored && stage.Stage != "" && rec.Passed(stage.PlanText, stage.Stage) == nil:
-			r.client.Out.Printf("stage %s: release %s is completed\n", stage.Stage, stage.Release)
-			return nil
-		case isStored && !rec.State.Over() && (!f.shouldReplace || rec.Plan == stage.PlanText):
-		case stage.IsManual && f.stage == "" && !r.client.IsDryRun:
-			return fmt.Errorf("stage %s: %w: start the stage with --stage %s", stage.Stage, exit.ErrNeedsOperator, stage.Stage)
-		default:
-			if err := beginStage(ctx, r.client, releases, stage, f); err != nil {
+		b := &beginning{r.client, s, releases, stage, f}
+		var stored *run.Record
+		err := b.retryWhileInUse(ctx, func() (err error) {
+			if stored, err = b.findStored(ctx); err != nil || stored != nil {
 				return err
 			}
-		}
-		if r.client.IsDryRun {
+			return b.begin(ctx)
+		})
+		switch isCompleted := stored != nil && stored.State.Over(); {
+		case errors.Is(err, run.ErrUnchanged):
+			r.client.Out.Logf("%v\n", err)
+			return r.acceptUnchanged(err)
+		case err != nil:
+			return err
+		case isCompleted && stage.Stage != "":
+			r.client.Out.Printf("stage %s: release %s is completed\n", stage.Stage, stage.Release)
+			return nil
+		case isCompleted:
+			r.client.Out.Logf("release %s is still in force; nothing is deployed\n", stage.Release)
+			return printReleaseState(r.client.Out, stored)
+		case r.client.IsDryRun:
 			return nil
 		}
 		return r.runToEnd(ctx, s, releases, stage.Channel)
 	})
-}
-
-// beginRetryInterval is the time between two attempts to begin a release that waits for another one.
-const beginRetryInterval = 2 * time.Second
-
-// beginStage stores the release of a stage. While another release uses the channel or one of its
-// services, it tries again until the time of --wait is over.
-func beginStage(ctx context.Context, client *session.Client, releases *run.Runner, stage *input.Stage, f applyFlags) error {
-	begin := releases.BeginStage
-	if f.shouldReplace {
-		if client.IsDryRun {
-			return exit.Usagef("apply: --replace cannot be combined with --dry-run, because --replace may abort the release")
-		}
-		begin = releases.Replace
-	}
-	for deadline, logged := time.Now().Add(f.otherReleaseTimeout), ""; ; {
-		_, err := begin(ctx, stage.PlanText, stage.Stage)
-		rule, isRefused := errors.AsType[*store.RuleError](err)
-		isInUse := errors.Is(err, run.ErrRuns) || errors.Is(err, sdk.ErrConflict) || isRefused && rule.Rule == store.S3
-		if !isInUse || client.IsDryRun || !time.Now().Before(deadline) {
-			return err
-		}
-		if logged != err.Error() {
-			logged = err.Error()
-			client.Out.Logf("waiting until %s at the latest: %s\n", view.Stamp(deadline), logged)
-		}
-		if !pause.For(ctx, min(beginRetryInterval, time.Until(deadline))) {
-			return context.Cause(ctx)
-		}
-	}
 }

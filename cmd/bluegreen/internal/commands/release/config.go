@@ -85,13 +85,18 @@ func applyConfig(ctx context.Context, r *runner, stage *input.Stage, f applyFlag
 		}
 		p := &previews[0]
 		p.Write(r.client.Out.Stderr)
-		rec, err := releases.Get(ctx, stage.Channel)
-		isRunning := err == nil && !rec.State.Over() && rec.ParsedPlan().IsConfigOnly() &&
-			slices.ContainsFunc(rec.Facts.Config, func(c run.ConfigChange) bool { return c.Name == p.Name && c.After == p.After })
-		if !isRunning || f.shouldReplace {
-			if err := beginStage(ctx, r.client, releases, stage, f); err != nil {
-				return r.acceptUnchanged(err)
+		b := &beginning{r.client, s, releases, stage, f}
+		err = b.retryWhileInUse(ctx, func() error {
+			rec, err := releases.Get(ctx, stage.Channel)
+			isRunning := err == nil && !rec.State.Over() && rec.ParsedPlan().IsConfigOnly() &&
+				slices.ContainsFunc(rec.Facts.Config, func(c run.ConfigChange) bool { return c.Name == p.Name && c.After == p.After })
+			if isRunning && !f.shouldReplace {
+				return nil
 			}
+			return b.begin(ctx)
+		})
+		if err != nil {
+			return r.acceptUnchanged(err)
 		}
 		if r.client.IsDryRun {
 			return nil

@@ -20,7 +20,7 @@ func newRollbackCommand(g *session.Globals) *cobra.Command {
 	r := &runner{client: g.NewClient()}
 	var isDryRun bool
 	cmd := &cobra.Command{
-		Use: "rollback CHANNEL", Short: "Take users off the new code by the quickest way, from any state",
+		Use: "rollback CHANNEL [RELEASE]", Short: "Take users off the new code by the quickest way, from any state",
 		Long: `This command reverts the last release of the channel, and first says how. While a colour still
 has the old code, that colour gets all traffic at once. Otherwise the command deploys the old code
 to one colour and gives it all traffic. Then it restores the other colour. It has no gates and no
@@ -31,13 +31,15 @@ run apply. It exits 0 when both colours have the old code. If it is interrupted 
 failed, run it again. In a release by hand, it shifts the traffic and deploys nothing.
 
 It also restores the configuration documents of the release. If one was edited after the release,
-it needs --force, which discards the edit.`,
+it needs --force, which discards the edit.
+
+In a pipeline, name the release: the command then refuses to revert another one.`,
 		Example: `bluegreen rollback checkout --note "wrong totals"
 bluegreen rollback checkout --dry-run`,
-		Args: usage.ExactArgs("CHANNEL"),
+		Args: usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return r.withReleaseRunner(cmd.Context(), func(s *store.Store, releases *run.Runner) error {
-				return (&rollback{r, s, releases, args[0], isDryRun}).execute(cmd.Context())
+				return (&rollback{r, s, releases, args[0], append(args, "")[1], isDryRun}).execute(cmd.Context())
 			})
 		},
 	}
@@ -51,6 +53,7 @@ type rollback struct {
 	store    *store.Store
 	releases *run.Runner
 	channel  string
+	release  string // "": the last one
 	isDryRun bool
 }
 
@@ -59,6 +62,8 @@ func (r *rollback) execute(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
+	case r.release != "" && (manual != nil || rec.Release() != r.release):
+		return fmt.Errorf("rollback: %w: %s is not the last release of channel %s; nothing was changed; see \"bluegreen status %[3]s\"", run.ErrIllegal, r.release, r.channel)
 	case manual != nil:
 		return r.shiftByHand(ctx, manual)
 	case rec.State.Status == run.GivenUp && !rec.State.IsAbandoned:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -22,6 +23,7 @@ type runner struct {
 	stepLog        *stepLog // nil: print all changes
 	shouldFailFast bool     // see [run.WithFailFast]
 	configFiles    map[string]string
+	lastGateResult atomic.Pointer[run.GateResult]
 }
 
 // bindCommand adds the flags of the commands that run a release. Without --verbose, such a command prints
@@ -73,6 +75,7 @@ func describeActivity(status run.Status) string {
 }
 
 func (r *runner) logGateVerdict(s run.GateResult) {
+	r.lastGateResult.Store(&s)
 	if r.stepLog != nil {
 		r.stepLog.logGateVerdict(s)
 	} else {
@@ -93,6 +96,7 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *run.Run
 			return commands
 		}
 	}
+	r.client.Activity.SetExplainer(func() string { return r.explainWait(ctx, releases, channel) })
 	followCtx, stopFollowing := context.WithCancel(ctx)
 	var following sync.WaitGroup
 	if r.client.OnPublish != "" {
@@ -102,9 +106,15 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *run.Run
 	stopFollowing()
 	following.Wait()
 	r.client.Activity.Stop()
-	if err != nil {
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("%w\n%s", context.Cause(ctx), releases.AnnounceInterruption(ctx, channel))
+	} else if err != nil {
 		return err
 	}
+	var unattended error
+	if rec.State.Status == run.Failed { // the new code may have traffic
+		unattended = releases.Attended(ctx, rec)
+	}
 	st, _ := s.Status(ctx, channel) // the record is worth showing without it
-	return printRelease(r.client.Out, rec, st, nil, nil)
+	return printRelease(r.client.Out, rec, st, nil, unattended)
 }

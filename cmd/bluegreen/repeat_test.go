@@ -1,0 +1,61 @@
+package main
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func writeVersionPlan(t *testing.T, release, version, more string) string {
+	return writePlanFile(t, "apiVersion: bluegreen/v1\nchannel: checkout\nfirst: blue\nrelease: "+release+"\ndeploy: {manual: true, version: "+version+"}\n"+more)
+}
+
+// applyAndCancel returns the log of a job that is cancelled after two minutes.
+func (d *testCLI) applyAndCancel(file string) string {
+	ctx, cancel := context.WithTimeout(d.t.Context(), 2*time.Minute)
+	defer cancel()
+	var log strings.Builder
+	if code := cli.Run(ctx, cli.Environment{Out: io.Discard, Err: &log, Connect: d.connect}, []string{"apply", file}); code != exit.Failed {
+		d.t.Errorf("got exit code %d, want %d:\n%s", code, exit.Failed, &log)
+	}
+	return log.String()
+}
+
+func TestJobsAreCancelledRepeatedAndOvertaken(t *testing.T) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		<-time.After(time.Minute)
+		d.mustRun("channel create checkout --services order,payment")
+		first, second := writeVersionPlan(t, "r1", "v2", ""), writeVersionPlan(t, "r2", "v3", "")
+		checkContainsAll(t, d.applyAndCancel(first), "risk: ramp.steps: the ramp has no steps", `step "deploy to blue by hand" waits for an operator`,
+			"blue is drained, green has 100 % of the traffic on the old code", "nothing watches", `"bluegreen run checkout"`)
+		d.expectExit("apply --wait 1h "+writeVersionPlan(t, "r1", "v3", ""), exit.Refused, `deploy.version is "v2", and this plan has "v3"`, "new name")
+		d.run("promote checkout")
+		checkContainsAll(t, d.applyAndCancel(writeVersionPlan(t, "r1", "v2", "note: edited\n")), "warning: the plan was edited",
+			"(30s)\n    order/blue", "remedy: check that the deployment restarts")
+
+		if _, _, log := d.run("apply --wait 1m " + second); !strings.Contains(strings.Split(log, "\n")[0], "no process runs release r1") || strings.Contains(log, "Nacos") {
+			t.Errorf("want the missing runner in the first line, and no word about Nacos:\n%s", log)
+		}
+		job := d.runInBackground("apply --replace " + second)
+		d.deployManually(sdk.Blue, "v3")
+		d.deployManually(sdk.Green, "v3")
+		checkContainsAll(t, <-job, "exit 0")
+		d.expectExit("apply "+second, exit.OK, "still in force")
+		d.expectExit("apply "+writeVersionPlan(t, "r2", "v4", ""), exit.Refused, "has other content")
+		d.expectExit("rollback checkout r1", exit.Refused, "r1 is not the last release")
+		d.Upgrade(sdk.Green, "v1")
+		<-time.After(time.Minute)
+		d.expectExit("apply "+second, exit.Refused, `now has version "v1" instead of "v3"`)
+
+		const warning = "warning: this plan repeats release r1 (replaced), and replaces the newer release r2"
+		d.expectExit("plan "+first, exit.OK, warning)
+		d.expectExit("apply --dry-run "+first, exit.OK, warning)
+		checkContainsAll(t, d.applyAndCancel(first), warning)
+	})
+}
