@@ -22,12 +22,14 @@ type Command struct {
 }
 
 // Start starts the command bluegreen, as in another terminal.
-func (j *Journey) Start(args ...string) *Command {
+func (j *Journey) Start(args ...string) *Command { return j.startLogged(args[0], "bluegreen", args...) }
+
+func (j *Journey) startLogged(log, program string, args ...string) *Command {
 	ctx, cancel := context.WithCancel(j.t.Context())
 	c := &Command{journey: j, cancel: cancel, args: args, done: make(chan struct{})}
 	go func() {
 		defer close(c.done)
-		c.code = j.runLogged(j.command(ctx, "bluegreen", args...), args[0])
+		c.code = j.runLogged(j.command(ctx, program, args...), log)
 	}()
 	j.t.Cleanup(func() { <-c.done })
 	return c

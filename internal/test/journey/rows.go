@@ -15,6 +15,7 @@ func Rows() []Row {
 		configRows(),
 		scaleRows(),
 		workRows(),
+		pipelineRows(),
 		processRows(),
 		wayBackRows(),
 		verdictRows(),

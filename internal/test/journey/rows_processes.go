@@ -53,15 +53,17 @@ func (j *Journey) awaitFirstRestart() {
 }
 
 // queueingScript returns at once, as kubectl does. Its restarts follow one by one, in the order of the calls.
+// They keep writing to the output of the script.
 const queueingScript = `#!/bin/sh
 export version=$1
 [ "$BLUE_GREEN_RESTORE" = true ] && version=v1
 setsid flock queue sh -c 'touch "queued-$BLUE_GREEN_COLOR"
 for service in $BLUE_GREEN_SERVICES; do
 	sleep 5
+	echo "restarting $service"
 	echo "BLUE_GREEN_VERSION=$version" >"$service@$BLUE_GREEN_COLOR"
 	systemctl restart "$service@$BLUE_GREEN_COLOR"
-done' >>queue.log 2>&1 &
+done' &
 `
 
 // replaceScript replaces the deployment script of the manual.

@@ -62,6 +62,7 @@ func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 			if logins != nil {
 				m.createUsers(logins, row.Chain)
 			}
+			m.must(os.Symlink(filepath.Join(root, "examples/pipeline"), m.path("pipeline")))
 			j := begin(m, servers, row.Chain)
 			if j.has(script.Front) {
 				j.steerNginx(root)

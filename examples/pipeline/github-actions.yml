@@ -1,0 +1,48 @@
+# Copy this file to .github/workflows/release.yml. Put release.template.yaml and your deployment script
+# deploy.sh (start from examples/systemd) into the root of the repository. The runner needs the command
+# bluegreen, and must reach Nacos and your hosts. Build and publish the commit before the job release.
+name: Release
+on:
+  push: {branches: [main]}
+  workflow_dispatch:
+    inputs:
+      release: {description: "The release to roll back; bluegreen releases lists them", required: true}
+permissions: {contents: read}
+env:
+  VERSION: ${{ inputs.release || github.sha }}
+  BLUE_GREEN_NACOS_ADDR: ${{ vars.NACOS_ADDR }}
+  BLUE_GREEN_NACOS_USERNAME: ${{ vars.NACOS_USERNAME }}
+  BLUE_GREEN_NACOS_PASSWORD: ${{ secrets.NACOS_PASSWORD }}
+jobs:
+  release:
+    if: github.event_name == 'push'
+    runs-on: self-hosted
+    concurrency: release-checkout
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v5.0.0
+      - name: preview
+        run: |
+          sed "s/@VERSION@/$VERSION/g" release.template.yaml >release.yaml
+          bluegreen plan release.yaml
+      # exec lets the command get the signal when the job is cancelled. --replace takes over from a
+      # release that was cancelled, paused, aborted or has failed.
+      - name: release
+        run: exec bluegreen apply release.yaml --fail-fast --wait 1h --replace
+      # Exit code 10: the release has stopped. A completed release stays.
+      - name: restore
+        if: failure()
+        run: |
+          code=0; bluegreen status checkout || code=$?
+          if [ "$code" = 10 ]; then exec bluegreen rollback checkout "$VERSION" --fail-fast; fi
+      - name: report
+        if: always()
+        run: bluegreen report checkout "$VERSION" >>"$GITHUB_STEP_SUMMARY"
+  # This job does not wait for a running release, so it needs a second runner.
+  rollback:
+    if: github.event_name == 'workflow_dispatch'
+    runs-on: self-hosted
+    steps:
+      - uses: actions/checkout@v5.0.0
+      - name: rollback
+        run: exec bluegreen rollback checkout "$VERSION" --fail-fast

@@ -1,0 +1,50 @@
+# Copy this file to .gitlab-ci.yml. Put release.template.yaml and your deployment script deploy.sh (start
+# from examples/systemd) into the root of the repository. The runner needs the command bluegreen, and must
+# reach Nacos and your hosts. Set BLUE_GREEN_NACOS_ADDR, BLUE_GREEN_NACOS_USERNAME and
+# BLUE_GREEN_NACOS_PASSWORD as CI/CD variables. Build and publish the commit in an earlier stage.
+workflow:
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+stages: [preview, release, restore, report]
+variables:
+  VERSION: $CI_COMMIT_SHA
+
+preview:
+  stage: preview
+  script:
+    - sed "s/@VERSION@/$VERSION/g" release.template.yaml >release.yaml
+    - bluegreen plan release.yaml
+  artifacts: {paths: [release.yaml]}
+
+# exec lets the command get the signal when the job is cancelled. --replace takes over from a release
+# that was cancelled, paused, aborted or has failed.
+release:
+  stage: release
+  resource_group: checkout
+  environment: production
+  timeout: 4h
+  script:
+    - exec bluegreen apply release.yaml --fail-fast --wait 1h --replace
+
+# Exit code 10: the release has stopped. A completed release stays.
+restore:
+  stage: restore
+  when: on_failure
+  script:
+    - code=0; bluegreen status checkout || code=$?
+    - if [ "$code" = 10 ]; then exec bluegreen rollback checkout "$VERSION" --fail-fast; fi
+
+# A button that works during and after the release.
+rollback:
+  stage: restore
+  when: manual
+  needs: []
+  script:
+    - exec bluegreen rollback checkout "$VERSION" --fail-fast
+
+report:
+  stage: report
+  when: always
+  script:
+    - bluegreen report checkout "$VERSION" >report.md
+  artifacts: {paths: [report.md]}

@@ -1,0 +1,9 @@
+# The plan of github-actions.yml and gitlab-ci.yml. They replace @VERSION@ with the commit, so a
+# repeated job continues its release, and a new commit begins a new one.
+apiVersion: bluegreen/v1
+channel: checkout
+release: "@VERSION@"
+first: blue
+deploy: {command: "./deploy.sh @VERSION@", version: "@VERSION@"}
+ramp: {startRate: 1, steps: doubling, hold: auto}
+verify: {hold: auto}

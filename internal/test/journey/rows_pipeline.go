@@ -1,0 +1,138 @@
+package journey
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"regexp"
+	"strings"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+)
+
+// pipelineRows returns the journeys that run the commands of the jobs in examples/pipeline.
+func pipelineRows() (rows []Row) {
+	for i, system := range []string{"github-actions", "gitlab-ci"} {
+		rows = append(rows,
+			Row{system + "/cancelled in each phase", httpChain, func(j *Journey) { cancelInEachPhase(j.newPipeline(system)) }, i == 0},
+			Row{system + "/overtaken by bad code", httpChain, func(j *Journey) { overtakeWithBadCode(j.newPipeline(system)) }, i == 1})
+	}
+	return rows
+}
+
+// pipeline stands in for a CI system.
+type pipeline struct {
+	*Journey
+	scripts map[string]string // by the name of the step or job
+}
+
+func (j *Journey) newPipeline(system string) *pipeline {
+	var file struct {
+		Jobs   map[string]struct{ Steps []struct{ Name, Run string } } // GitHub
+		Others map[string]yaml.Node                                    `yaml:",inline"`
+	}
+	j.must(yaml.Unmarshal([]byte(j.read("pipeline/"+system+".yml")), &file))
+	p := &pipeline{j, map[string]string{}}
+	for name, node := range file.Others {
+		var job struct{ Script []string } // GitLab
+		if node.Decode(&job) == nil {
+			p.scripts[name] = strings.Join(job.Script, "\n")
+		}
+	}
+	for _, job := range file.Jobs {
+		for _, step := range job.Steps {
+			p.scripts[step.Name] = step.Run
+		}
+	}
+	return p
+}
+
+func (m *machine) read(name string) string {
+	text, err := os.ReadFile(m.path(name))
+	m.must(err)
+	return string(text)
+}
+
+// setPace replaces the ramp and the holds in the plan of the example.
+func (p *pipeline) setPace(lines string) {
+	p.write("release.template.yaml", regexp.MustCompile(`(?m)^(ramp|verify):.*\n`).ReplaceAllString(p.read("pipeline/release.template.yaml"), "")+lines)
+}
+
+func (p *pipeline) start(step, version string) *Command {
+	if p.scripts[step] == "" {
+		p.t.Fatalf("the example has no step %s", step)
+	}
+	return p.startLogged(step, "/usr/bin/env", "VERSION="+version, "GITHUB_STEP_SUMMARY=report.md", "bash", "-eo", "pipefail", "-c", p.scripts[step])
+}
+
+func (p *pipeline) expectText(file, want string) {
+	p.t.Helper()
+	if got := p.read(file); !strings.Contains(got, want) {
+		p.t.Fatalf("want %q in %s:\n%s", want, file, got)
+	}
+}
+
+// cancelIn starts a step, and cancels it when the release has reached a phase.
+func (p *pipeline) cancelIn(phase, step, version string) {
+	job := p.start(step, version)
+	begun := regexp.MustCompile(`(?m)^[✓▶] +\d+ +` + phase)
+	p.await("the release is "+phase, func() error {
+		out, _ := p.command(p.t.Context(), "bluegreen", "status", channel).Output() // the exit code repeats the status
+		if !begun.Match(out) || strings.Contains(string(out), "no process runs") {
+			return fmt.Errorf("its status is\n%s", out)
+		}
+		return nil
+	})
+	job.cancel()
+	<-job.done
+	p.t.Logf("cancelled while %s: exit code %d", phase, job.code)
+	for _, u := range p.supervisor.units { // a process that is still starting cannot stop in order
+		p.await(u.name()+" listens", func() error {
+			u.mu.Lock()
+			defer u.mu.Unlock()
+			conn, err := net.Dial("tcp", u.address)
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		})
+	}
+}
+
+func cancelInEachPhase(p *pipeline) {
+	p.setPace("ramp: {steps: [50], hold: 5s}\nverify: {hold: 5s}\nbalance: {steps: [25], hold: 5s}\n")
+	p.start("preview", New).ExpectExit(0)
+	for _, phase := range []string{"draining", "deploying", "ramping", "verifying", "redeploying", "balancing"} {
+		p.cancelIn(phase, "release", New)
+	}
+	p.expectText("release.log", "nothing watches the traffic")
+	for _, step := range []string{"release", "release", "restore", "report"} {
+		p.start(step, New).ExpectExit(0)
+	}
+	p.expectText("release.log", "still in force")
+	p.expectText("report.md", "| order | v1 | v2 |")
+	p.ExpectDeployed(New)
+	for _, phase := range []string{"restoring", "switching", "returning"} {
+		p.cancelIn(phase, "rollback", New)
+	}
+	p.start("rollback", New).ExpectExit(0)
+	p.start("rollback", New).ExpectExit(0)
+	p.ExpectDeployed(Old)
+}
+
+func overtakeWithBadCode(p *pipeline) {
+	const cancelled = "v1.5"
+	p.setPace("ramp: " + stayInRamp.Ramp + "\n")
+	p.start("preview", cancelled).ExpectExit(0)
+	p.cancelIn("ramping", "release", cancelled)
+	p.Break(script.Fails)
+	p.start("preview", New).ExpectExit(0)
+	p.start("release", New).ExpectExit(exitNeedsOperator)
+	p.start("rollback", cancelled).ExpectExit(exitRefused)
+	p.start("restore", New).ExpectExit(0)
+	p.start("report", New).ExpectExit(0)
+	p.expectText("report.md", "rolled back")
+	p.ExpectDeployed(Old)
+}
