@@ -113,3 +113,16 @@ func TestRollbackEndsIfOldProcessesAreNeverRestarted(t *testing.T) {
 		})))
 	})
 }
+
+// After a retry, the certificate of the second colour lists processes with the new code.
+func TestRollbackDeploysIfTheSecondColorWasDeployedBefore(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilStep(quickPlan, "close green", Running)
+		rec, _ := w.newRunner().Get(t.Context(), "checkout")
+		st, _ := w.newStore().Status(t.Context(), "checkout")
+		rec.Code.Green = rec.Code.Green.rejected()
+		if rec.chooseRollback(st); !rec.rollbackState.Rollback {
+			t.Errorf("got %+v, want the deployment of both colours", rec.rollbackState)
+		}
+	})
+}

@@ -94,7 +94,7 @@ func (r *Record) chooseRollback(st *store.Status) {
 // the services that it has no process of.
 func (r *Record) whyRollbackMustDeploy(st *store.Status, lost []string) string {
 	switch second, phase := r.First().Other(), r.Step().Phase; {
-	case phase == plan.Balancing:
+	case phase == plan.Balancing, phase == plan.Redeploying && r.hasRejectedSecondColor():
 		return "both colours have the new code"
 	case len(lost) > 0:
 		return fmt.Sprintf("%s has no process of service %s with the old code", second, lost[0])
