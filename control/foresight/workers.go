@@ -47,6 +47,9 @@ func describeWorker(p *plan.Plan, e Estate, w difference.Work) message.Message {
 	last := stepNumber(steps, plan.Verifying, plan.Share)
 	if w.IsDivisible && p.Ramps(w.Kind, w.Service, w.Name) {
 		for i := stepNumber(steps, plan.Ramping, plan.Open); i+1 < last; i++ {
+			if paceOf(p, e).Skips(steps[i]) {
+				continue
+			}
 			if start := startShares(p, e); running == 0 && len(start) > 0 {
 				grow(i+1, portion.Joining(oldLoops, newLoops, gate.Part(start[0], p.First)))
 			}
