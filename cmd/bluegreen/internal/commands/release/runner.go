@@ -116,5 +116,5 @@ func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *run.Run
 		unattended = releases.Attended(ctx, rec)
 	}
 	st, _ := s.Status(ctx, channel) // the record is worth showing without it
-	return printRelease(r.client.Out, rec, st, nil, unattended)
+	return printRelease(r.client.Out, rec, st, presentHealth{}, unattended)
 }

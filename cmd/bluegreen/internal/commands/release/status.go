@@ -1,6 +1,7 @@
 package release
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -54,31 +55,37 @@ or rolled back.`,
 	}, session.ReadOnlyFlags)
 }
 
-// evaluateHealth returns the present verdict on the new code of a release. It returns nil if the release is
-// over, the colours are not compared, or the channel cannot be read.
-func evaluateHealth(ctx context.Context, s *store.Store, rec *run.Record) *gate.Health {
+// presentHealth is the result of both comparisons. Each is zero if the release does not make it now.
+type presentHealth struct {
+	verdict *gate.Health
+	harm    string
+}
+
+// evaluateHealth compares the colours with each other and with the baseline, if the channel can be read.
+func evaluateHealth(ctx context.Context, s *store.Store, rec *run.Record) (h presentHealth) {
 	if rec.State.Over() {
-		return nil
+		return h
 	}
 	doc, err := s.Document(ctx, rec.Channel)
 	if err != nil {
-		return nil
+		return h
 	}
 	reports, _ := s.ChannelReports(ctx, doc.Channel) // the verdict names the services without reports
 	if t, ok := rec.Trial(doc.Channel, reports, time.Now()); ok {
-		return gate.Judge(t)
+		h.verdict = new(gate.Monitor).Judge(ctx, t, nil, s.Load)
 	}
-	return nil
+	h.harm = rec.Harm(doc.Channel, reports, time.Now())
+	return h
 }
 
 // printRelease prints a release and any problem with the processes that run it. It returns nil only
 // if the release is completed. st may be nil.
-func printRelease(out *printer.Printer, rec *run.Record, st *store.Status, health *gate.Health, attended error) error {
+func printRelease(out *printer.Printer, rec *run.Record, st *store.Status, present presentHealth, attended error) error {
 	var faults []store.Blocker
 	if st != nil {
 		faults = st.Faults
 	}
-	possible := run.Possible(rec, st)
+	health, possible := present.verdict, run.Possible(rec, st)
 	var err error
 	problem := ""
 	if attended != nil {
@@ -89,18 +96,19 @@ func printRelease(out *printer.Printer, rec *run.Record, st *store.Status, healt
 			*run.Record
 			Unattended string          `json:"unattended,omitempty"`
 			Health     *gate.Health    `json:"health,omitempty"`
+			Harm       string          `json:"harm,omitempty"`
 			Faults     []store.Blocker `json:"faults,omitempty"`
 			Possible   []run.Input     `json:"possible,omitempty"`
-		}{rec, problem, health, faults, possible})
+		}{rec, problem, health, present.harm, faults, possible})
 	} else {
 		out.Printf("%s: release %s is %s since %s\n", rec.Channel, rec.Release(), rec.State.StatusText(), rec.Since.Format(time.RFC3339))
 		if rec.State.Why != "" {
 			out.Printf("because %s\n", rec.State.Why)
 		}
-		if rec.IsReasonShownBy(health) {
+		if rec.IsReasonShownBy(health) || present.harm != "" && health != nil && len(health.Findings) == 0 {
 			health = nil
 		}
-		printer.WriteHealth(out.Stdout, printer.FormatVerdict(health, rec.LastVerdict(), rec), rec)
+		printer.WriteHealth(out.Stdout, printer.FormatVerdict(health, cmp.Or(present.harm, rec.LastVerdict()), rec), rec)
 		if text := rec.DeadLetterText(); text != "" {
 			out.Printf("dead letters: %s\n", text)
 		}
