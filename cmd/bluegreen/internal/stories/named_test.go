@@ -15,7 +15,7 @@ var namedStories = []struct {
 	{"good code", "services=3 work=config,jobs,messages", run.Completed},
 	{"failing code", "bad:stock-fails@start", run.GivenUp},
 	{"rollback into a deployment that has returned early", "deploy=early rollback@deploy-green+1s", run.GivenUp},
-	{"scale-in while a colour opens", "scale-in:stock-green@open-blue", run.Completed},
+	{"scale-in while no step reads reports", "deploy=slow scale-in:stock-green@deploy-blue+5s", run.Completed},
 	{"scale-in during a deployment", "deploy=slow scale-in:stock-blue@deploy-blue+1s", run.Completed},
 	{"restart while Nacos is down", "outage/2m@out-blue kill:order-green/1s@out-blue+5s", run.Completed},
 	{"crash while Nacos is slow", "slow/1m@share-blue kill:stock-green/20s@share-blue+8s", run.Completed},
