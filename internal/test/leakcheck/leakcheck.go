@@ -47,14 +47,20 @@ var knownRocketMQLeaks = []string{
 	"github.com/patrickmn/go-cache.(*janitor).Run",
 }
 
-// Main runs the tests of a package. It ends the process with an error if they fail or if goroutines
-// are left. Goroutines that libraries start when they are linked do not count.
+// Main runs the tests of a package. It ends the process with an error if they fail, if a child process
+// has had a data race, or if goroutines are left. Goroutines that libraries start when they are linked do not count.
 func Main(m *testing.M) {
 	ignore := []goleak.Option{goleak.IgnoreCurrent()}
 	for _, function := range slices.Concat(knownNacosLeaks, knownRocketMQLeaks) {
 		ignore = append(ignore, goleak.IgnoreAnyFunction(function))
 	}
-	if code := m.Run(); code != 0 {
+	findRaces := watchChildRaces()
+	code := m.Run()
+	if err := findRaces(); err != nil {
+		fmt.Fprintln(os.Stderr, "leakcheck:", err)
+		code = 1
+	}
+	if code != 0 {
 		os.Exit(code)
 	}
 	if err := findLeaks(ignore); err != nil {
