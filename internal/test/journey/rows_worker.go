@@ -73,8 +73,9 @@ func (j *Journey) expectNoStartsWhileOut(colors ...string) {
 		for i, publish := range history {
 			var rules struct{ Stage map[string]string }
 			j.must(yaml.Unmarshal([]byte(publish.Document), &rules))
+			published := publish.At.Add(time.Second) // the history rounds times down to seconds
 			starts[rules.Stage[color]] += len(slices.DeleteFunc(slices.Clone(ledger), func(l script.Line) bool {
-				return l.Event != script.StartedOn(color) || l.At.Before(publish.At) || i+1 < len(history) && !l.At.Before(history[i+1].At)
+				return l.Event != script.StartedOn(color) || l.At.Before(published) || i+1 < len(history) && !l.At.Before(history[i+1].At)
 			}))
 		}
 		if n, wasOut := starts["out"]; n > 0 || !wasOut || starts["full"]+starts["consuming"] == 0 {
