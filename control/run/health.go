@@ -56,7 +56,7 @@ func (w *healthWatcher) watch(ctx context.Context, moment response.Moment) error
 	for _, g := range w.gates {
 		g.nextCheck = time.Time{}
 	}
-	for blindTime := time.Duration(0); ; blindTime += w.interval() { // a wait for the backend does not count
+	for blindTime := time.Duration(0); ; blindTime += w.interval(moment) { // a wait for the backend does not count
 		o, unreadable := w.observe(ctx, moment)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -78,10 +78,10 @@ func (w *healthWatcher) watch(ctx context.Context, moment response.Moment) error
 			w.runner.notifier.notifyHarm(w.record, w.runner.author, a.Text)
 		case unreadable == nil:
 			blindTime = 0
-		case blindTime >= backendOutageTimeout && (moment == response.Before || moment == response.After):
+		case blindTime >= backendOutageTimeout && moment.AwaitsResponse():
 			return &GateError{Gate: w.record.healthGate().Name, Answer: gate.Answer{Verdict: gate.NoAnswer, Text: unreadable.Error()}, Harmless: true}
 		}
-		if err := sleep(ctx, w.interval()); err != nil {
+		if err := sleep(ctx, w.interval(moment)); err != nil {
 			return err
 		}
 	}

@@ -36,8 +36,13 @@ func (s *seenRules) update(ch *sdk.Channel, now time.Time) {
 	}
 }
 
-// interval returns the time between two observations.
-func (w *healthWatcher) interval() time.Duration {
+// interval returns the time between two observations. It is longer while they only count the requests.
+func (w *healthWatcher) interval(moment response.Moment) time.Duration {
+	const countingInterval = 15 * time.Second // each report covers more
+	hasReference := len(w.gates) > 0 || len(w.state.Baseline) > 0 && w.record.watchPhase() != response.Unwatched
+	if !hasReference && !moment.AwaitsResponse() && w.state.Hold.Purpose == "" {
+		return countingInterval
+	}
 	interval := plan.DefaultHealthEvery
 	for _, g := range w.gates {
 		interval = min(interval, durationOrDefault(g.Every, interval))

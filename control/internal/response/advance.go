@@ -25,7 +25,7 @@ func WaitsAfter(step plan.Step) bool { return step.IsLastToAbort() || EndsBalanc
 
 // advance ends the wait before or after a step, when its time is over and nothing looks worse.
 func (r *responder) advance() Action {
-	if r.Moment != Before && r.Moment != After {
+	if !r.Moment.AwaitsResponse() {
 		return Action{}
 	}
 	if r.Phase == Unwatched || r.IsOverridden {

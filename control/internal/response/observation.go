@@ -48,6 +48,9 @@ const (
 	Halted                // the release is paused or has failed
 )
 
+// AwaitsResponse reports whether the runner waits for [Proceed].
+func (m Moment) AwaitsResponse() bool { return m == Before || m == After }
+
 // Verdict is the comparison of the colours. Most fields are those of gate.Health.
 type Verdict struct {
 	// Failure is the reason if the gate has failed.
