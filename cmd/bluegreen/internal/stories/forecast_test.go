@@ -9,10 +9,10 @@ import (
 )
 
 func TestForecastIsWithinAQuarterOfTheRelease(t *testing.T) {
-	s := parse(t, "services=1 processes=1 rate=40 ramp=production")
-	s.Unattended = true
+	s := parse(t, "services=1 processes=1 rate=40")
+	s.Plan, s.Unattended = "ramp: {startRate: 1, steps: doubling, hold: auto}\n", true
 	r := tell(t, s, 1)
-	p, err := plan.Parse(r.Record.Plan)
+	p, err := plan.Parse("apiVersion: bluegreen/v1\nchannel: shop\nrelease: v2\nfirst: blue\ndeploy: {command: none}\n" + s.Plan)
 	if err != nil {
 		t.Fatal(err)
 	}
