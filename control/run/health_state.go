@@ -110,6 +110,8 @@ func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 		r.watch = r.watch.AfterAcceptance()
 	case in == Retry:
 		r.watch = r.watch.AfterRetry()
+	case in == Done && before.Step().Phase == plan.Redeploying:
+		r.watch = r.watch.AfterSecondDeployment()
 	case in == Elapsed:
 		r.watch = r.watch.AfterHold(before.Step().Hold, now)
 	}

@@ -51,7 +51,7 @@ func (r *responder) advance() Action {
 	if r.Moment == Before {
 		return r.approach()
 	}
-	if r.Step.IsLastToAbort() {
+	if wasRetested := r.Attempts.FailureRetests > 0 || !r.Attempts.SlownessEnd.IsZero(); wasRetested && r.Step.IsLastToAbort() {
 		r.Excused = r.Counts.Sample(time.Time{}, r.Plan.First) // the old code was no better, or an operator has accepted it
 	}
 	return Action{Kind: Proceed}

@@ -46,7 +46,7 @@ func (r *responder) retest(f Finding) Action {
 		if percent, allowed = retest.ForFailures, 1; r.harm.Limit > 0 {
 			percent = retest.ForSlowness
 		}
-		if len(r.Accepted) > 0 || r.Verdict == nil { // an operator knows the cause, or no gate could find it
+		if r.Verdict == nil { // no gate would judge the retest
 			return r.notify()
 		}
 	}

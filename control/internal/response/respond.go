@@ -78,8 +78,6 @@ func (r *responder) measure() {
 		return
 	case r.Phase == FirstDeployment:
 		r.RampTraffic = r.Traffic
-	case r.Phase == SecondDeployment:
-		r.Attempts = Attempts{}
 	}
 	r.Harm = HarmText(r.Counts.Compare(carrier, r.Baseline, r.Plan.Health()))
 	if r.IsOverridden {

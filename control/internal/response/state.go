@@ -110,6 +110,13 @@ func (s State) AfterStep() State {
 	return s
 }
 
+// AfterSecondDeployment returns the state in which the second colour is tried. Accepted hosts were those of the first.
+func (s State) AfterSecondDeployment() State {
+	s.Attempts = Attempts{}
+	s.Accepted = slices.DeleteFunc(slices.Clone(s.Accepted), func(name string) bool { return strings.HasSuffix(name, " hosts") })
+	return s
+}
+
 // AfterHold returns the state after a hold of the plan. The reports must cover it, except for its last seconds.
 func (s State) AfterHold(hold time.Duration, now time.Time) State {
 	const uncovered = 10 * time.Second
