@@ -220,13 +220,15 @@ func (e *testCluster) releaseLayerByLayer(version string) {
 	}
 }
 
-// planTemplate is the plan of the release. New code is accepted with a small share of the traffic.
+// planTemplate is the plan of the release. New code is accepted with a small share of the traffic. Like the
+// rolling release, it spends no time on a load test or a last watch.
 const planTemplate = `apiVersion: bluegreen/v1
 channel: shop
 release: rollouts
 first: blue
 deploy: {command: see deployer, timeout: 5m}
 ramp: {steps: [5], hold: %v}
+gates: [{name: health, health: {off: true}}]
 `
 
 func (e *testCluster) releaseByPlan(version string) {

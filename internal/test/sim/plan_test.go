@@ -18,14 +18,15 @@ const (
 	verifyTime = 20 * time.Second // time to accept new code
 )
 
-// releasePlan accepts new code with a small share of the traffic.
+// releasePlan accepts new code with a small share of the traffic. Like the rolling release, it spends no time on a
+// load test or a last watch.
 const releasePlan = `apiVersion: bluegreen/v1
 channel: %s
 release: r1
 first: blue
 deploy: {command: none}
 ramp: {steps: [5], hold: %v}
-gates: [{name: headroom, headroom: {off: true}}]
+gates: [{name: headroom, headroom: {off: true}}, {name: health, health: {off: true}}]
 `
 
 // TestReleaseByPlan compares two kinds of release. A plan deploys twice, once for each colour. A
