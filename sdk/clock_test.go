@@ -47,6 +47,7 @@ func TestWallClockIsOnlyReported(t *testing.T) {
 		"links.go record time.Now":                   1, // Since
 		"links.go record time.Since":                 1, // since the start of an outage in this process: monotonic
 		"shutdown.go runHookWithLimit time.Until":    1, // of a deadline: monotonic
+		"goodbye.go recordExit time.Until":           1, // of the same deadline
 	}
 	stripping := map[string]bool{"Round": true, "Truncate": true, "UTC": true, "Local": true, "In": true, "Unix": true,
 		"UnixMilli": true, "UnixNano": true, "AddDate": true, "Before": true, "After": true, "Until": true, "Now": true, "Since": true, "Sub": true}
