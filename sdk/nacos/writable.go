@@ -13,7 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-var errCannotWrite = errors.New("Nacos answers but cannot write") //nolint:staticcheck // a name
+var errCannotWrite = errors.New("Nacos answers but cannot write")
 
 // explainFailedWrite returns the error for a publish after which the server still serves the old document.
 func explainFailedWrite(cause error) error {

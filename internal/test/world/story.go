@@ -184,7 +184,7 @@ func (e Event) String() string {
 // Shrink returns the story without the events and settings that stillFails does not need.
 func Shrink(s Story, stillFails func(Story) bool) Story {
 	words := strings.Fields(s.String())
-	for i := len(words) - 1; i >= 0; i-- {
+	for i := range slices.Backward(words) {
 		fewer := slices.Delete(slices.Clone(words), i, i+1)
 		if smaller, err := Parse(strings.Join(fewer, " ")); err == nil && stillFails(smaller) {
 			s, words = smaller, fewer

@@ -32,7 +32,7 @@ func serveFront(p *process) error {
 
 func receivePhoto(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 1<<20)
-	if err := r.ParseMultipartForm(1 << 10); err != nil {
+	if err := r.ParseMultipartForm(1 << 10); err != nil { //nolint:gosec // the body is limited above
 		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
 	}
 }
