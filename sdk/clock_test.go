@@ -25,7 +25,7 @@ func TestWallClockIsOnlyReported(t *testing.T) {
 		"withdrawal.go update time.Now":              1, // monotonic
 		"withdrawal.go update Before":                1, // monotonic
 		"client.go timeSinceSourceOpened time.Since": 1, // monotonic
-		"converge.go buildReport time.Now":           1, // At
+		"converge.go buildReportFor time.Now":        1, // At
 		"converge.go awaitReportDelay time.Now":      2, // the slot of outcomes; a step of the clock adds one report
 		"entry.go isExpired Before":                  1, // exception: rules with an expiry
 		"entry.go Review Before":                     1, // the same rules, for display

@@ -123,7 +123,15 @@ func (c *Client) State() Report {
 
 // buildReport returns the next report and the change keys of its sections.
 func (c *Client) buildReport() (Report, []string) {
-	rules := c.Rules()
+	for {
+		rules := c.Rules()
+		if r, keys := c.buildReportFor(rules); c.Rules() == rules { // otherwise it may claim convergence with newer rules
+			return r, keys
+		}
+	}
+}
+
+func (c *Client) buildReportFor(rules *Rules) (Report, []string) {
 	r := Report{Identity: c.id, At: time.Now(), Origin: rules.Origin(), Index: rules.Index().Revision, FollowsReporting: true}
 	for _, p := range rules.Problems() {
 		r.Problems = append(r.Problems, p.String())

@@ -3,6 +3,7 @@ package sdk
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,6 +50,27 @@ func TestRecentlyChangedIdleChannels(t *testing.T) {
 		last, _ := r.last(t)
 		if is, _ := last.Of("mail"); is.Converged != 2 {
 			t.Errorf("report %+v, want mail converged at 2", is)
+		}
+	})
+}
+
+func TestReportDoesNotMixTwoSnapshots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newTestClient(t, channel())
+		c := w.start()
+		defer w.stop()
+		var interrupts atomic.Bool
+		c.AddPart("slow", SectionFunc(func() any {
+			if interrupts.Swap(false) {
+				w.publish(channel(withRevision(2)))
+				synctest.Wait()
+			}
+			return nil
+		}))
+		synctest.Wait()
+		interrupts.Store(true)
+		if got := c.State(); got.Index != w.index.Revision || got.Channels[0].Converged != 2 {
+			t.Errorf("got %+v, want index %d and revision 2", got, w.index.Revision)
 		}
 	})
 }
