@@ -180,22 +180,3 @@ func TestEntryAllocatesNothingBetweenReleases(t *testing.T) {
 		t.Errorf("got %v allocations and the headers %v, want none", got, w.Header())
 	}
 }
-
-// BenchmarkEntry measures whole requests over loopback, one at a time.
-func BenchmarkEntry(b *testing.B) {
-	for _, c := range []struct {
-		name string
-		ch   *sdk.Channel
-	}{{"plain", idleChannel("shop", "web")}, {"idle", idleChannel("shop", "web")}, {"own", activeChannel("shop", 0, "web")}, {"hop", activeChannel("shop", 100, "web")}} {
-		b.Run(c.name, func(b *testing.B) {
-			green := newEntry(b, sdk.Green, c.ch, nil)
-			if c.name == "plain" {
-				green.Config.Handler = green.mux
-			}
-			startPeers(newEntry(b, sdk.Blue, c.ch, nil), green)
-			for b.Loop() {
-				answerOf(green.send("GET /", nil))
-			}
-		})
-	}
-}
