@@ -34,7 +34,7 @@ const (
 	// failureMargin is the part of failed requests that is always tolerated. A short sample cannot show less.
 	failureMargin = 0.01
 	// slowRate is the tolerated part of slow requests.
-	slowRate = 0.3
+	slowRate = 0.5
 )
 
 // Loosen returns the tolerance for durations on other hosts or under another load. By default, it allows three

@@ -9,10 +9,10 @@ import (
 
 // A retreat takes a step back and then stops the release. Both colours have the same code, so an abort would not help.
 
-// maxRecovery is how long users get to recover after the first drain was taken back.
+// maxRecovery is how long users get to recover before the release stops.
 const maxRecovery = 45 * time.Second
 
-// restore gives the first colour its half back.
+// restore gives the first colour its half back. A busy machine slows requests down too, so slowness must show twice.
 func (r *responder) restore() Action {
 	if r.IsByHand {
 		return r.notify()
@@ -23,6 +23,7 @@ func (r *responder) restore() Action {
 	}
 	a := r.hold(Restoring, sdk.Both(1), r.Plan.First, HarmText(h)+"; the drain is taken back")
 	r.Hold.Reason = fmt.Sprintf("%s on %s %s above %.0f requests a second; it needs %.0f", h.Usual.Service, h.Color, symptom, r.Carried*h.Rate, h.Rate)
+	r.Hold.IsTentative = h.Limit > 0 && r.RestoredAt.IsZero()
 	return a
 }
 
@@ -50,6 +51,9 @@ func (r *responder) continueRetreat() Action {
 		return r.stop(fmt.Sprintf("%s keeps all traffic, and retry deploys %s again: %s", first, first.Other(), reason))
 	case r.held() < briefHold, isHarmed && r.held() < maxRecovery:
 		return Action{}
+	case r.Hold.IsTentative && r.Moment == Before:
+		r.Hold, r.Approach = Hold{}, Approach{}
+		return Action{Store, "the drain begins again, to see whether its load causes the slowness"}
 	case r.harm != nil:
 		return r.stop(fmt.Sprintf("nothing was deployed and %s has its share back, but users have not recovered: %s", first, r.harm))
 	}
@@ -60,6 +64,9 @@ func (r *responder) continueRetreat() Action {
 func (r *responder) stopAtEnd() Action {
 	isAtEqualLoad := !r.harm.Since.Before(r.PublishedAt)
 	if !isAtEqualLoad || r.Moment == Working || r.Moment == Halted {
+		return r.notify()
+	}
+	if r.harm.Limit > 0 && r.held() < max(fullHold, r.Plan.Verify.FinalHold)+maxRecovery { // a busy machine may recover
 		return r.notify()
 	}
 	return r.stop(HarmText(r.harm) + "; both colours have the new code: rollback deploys the old code, and retry watches again")

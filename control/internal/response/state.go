@@ -60,6 +60,8 @@ type Hold struct {
 	Share   Share   `yaml:"share,omitempty"`
 	Before  Share   `yaml:"before,omitempty"` // the share that it has replaced
 	Reason  string  `yaml:"reason,omitempty"` // for the stop at its end
+	// IsTentative means that the drain is tried again in place of that stop.
+	IsTentative bool `yaml:"tentative,omitempty"`
 }
 
 // Purpose is the reason for a [Hold].
