@@ -57,7 +57,7 @@ func (r *responder) continueRetreat() Action {
 	case r.harm != nil:
 		return r.stop(fmt.Sprintf("nothing was deployed and %s has its share back, but users have not recovered: %s", first, r.harm))
 	}
-	return r.stop(fmt.Sprintf("%s. Nothing was deployed, and %s has its share back; add capacity and retry, or give up", reason, first))
+	return r.stop(fmt.Sprintf("%s. Nothing was deployed, and %s has its share back; add capacity and retry, or end the release with rollback", reason, first))
 }
 
 // stopAtEnd stops a release whose users still fare worse although both colours serve again.

@@ -28,8 +28,7 @@ func takeDrainBack(j *Journey) {
 	j.expectReason("failed", "web on green fails above")
 	j.logFailedRequests()
 	j.affectAllVersions("")
-	j.Do("give-up", channel)
-	j.ExpectDeployed(Old)
+	j.RollBack()
 }
 
 func deploySecondColorAgain(j *Journey) {
