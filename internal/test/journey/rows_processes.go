@@ -35,10 +35,11 @@ func stopBetweenCommands(j *Journey) {
 }
 
 func scaleInDuringDeployment(j *Journey) {
-	scaleIn := j.scaleOut("blue")
+	scaleIn, scaleInGreen := j.scaleOut("blue"), j.scaleOut("green") // the gate headroom needs equal halves
 	apply := j.Apply(New, quickPace, "--fail-fast")
 	j.awaitFirstRestart()
 	scaleIn()
+	scaleInGreen()
 	apply.ExpectExit(0)
 	j.ExpectDeployed(New)
 }
