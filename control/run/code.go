@@ -123,6 +123,9 @@ func (r *Record) next(in Input) (State, sdk.PerColor[ColorCode], error) {
 	if s.Back && !r.State.Back && !r.Code.Of(r.First().Other()).isOld() {
 		s = r.machine.redeployBoth(r.First(), s.Why)
 	}
+	if in == Abort && r.hasFailedLoadTest() { // the second colour cannot carry all traffic
+		s = r.machine.finishUnchanged()
+	}
 	if in == Retry && r.Step().Phase == plan.Balancing && r.hasRejectedSecondColor() {
 		s = r.machine.deployAgain(plan.Redeploying)
 	}

@@ -130,3 +130,8 @@ func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 func (r *Record) hasRejectedSecondColor() bool {
 	return r.hasPassedVerification() && !r.State.IsRollback() && r.Code.Of(r.First().Other()).IsRejected
 }
+
+// hasFailedLoadTest reports whether the first drain was taken back, and the release has stopped.
+func (r *Record) hasFailedLoadTest() bool {
+	return r.watchPhase() == response.FirstDrain && r.watch.StopReason != "" && !r.watch.RestoredAt.IsZero()
+}

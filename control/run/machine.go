@@ -280,9 +280,7 @@ func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
 	}
 	switch step := m.Step(s); {
 	case step.Kind == plan.Activate && !s.Deployed: // the channel has not changed yet
-		back := State{Status: Running, Back: true}
-		back.At = len(m.Steps(back)) - 1
-		return back, nil
+		return m.finishUnchanged(), nil
 	case in == GateBad && (step.Phase == plan.Draining || step.Phase == plan.Returning):
 		// Both colours run the old code. Sending all traffic to one of them does not help.
 		s.Status = Failed
@@ -296,6 +294,13 @@ func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
 		return refuse("%s has the new code too", m.plan.First.Other())
 	}
 	return State{Status: Aborting, At: s.At, Back: s.Back, Deployed: s.Deployed}, nil
+}
+
+// finishUnchanged returns the state that ends a release while both colours serve with the old code.
+func (m *Machine) finishUnchanged() State {
+	back := State{Status: Running, Back: true}
+	back.At = len(m.Steps(back)) - 1
+	return back
 }
 
 // giveUp begins the way back after an abort, or after a failed step of draining.

@@ -39,7 +39,7 @@ func (r *responder) withdraw() Action {
 func (r *responder) continueRetreat() Action {
 	first, reason := r.Plan.First, r.Hold.Reason
 	isHarmed := r.harm != nil || r.IsUnreadable
-	if r.Hold.Purpose == Restoring {
+	if r.Hold.Purpose == Restoring && r.Share == r.Hold.Share {
 		r.RestoredAt = r.PublishedAt
 	}
 	switch {
