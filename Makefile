@@ -25,7 +25,8 @@ N ?= 300
 
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
 SEQUENTIAL := sdk/condition|internal/input/[a-z]+
-SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases)
+VERDICT_SIMULATIONS := VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases|EdgesOfRetests|LuckyRetest|HealthVerdictForEachScenario|SickHost(Explains|DoesNotHide)|VerdictNamesTheChain
+SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|$(VERDICT_SIMULATIONS))
 
 # These suites start dozens of processes, too many for the race detector on two cores.
 MULTIPROCESS := examples/shop|internal/test/(differences|leaksuite|readme|restarts|rollouts|traces)
