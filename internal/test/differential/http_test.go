@@ -105,6 +105,15 @@ func (c *httpCluster) compare(name string, e httpExchange, setups []setup, send 
 	}
 }
 
+// stallingConn hides failed writes. A server closes the connection after an early answer, and Go's client would
+// return either that answer or the error of its upload, by chance.
+type stallingConn struct{ net.Conn }
+
+func (c stallingConn) Write(b []byte) (int, error) {
+	_, _ = c.Conn.Write(b)
+	return len(b), nil
+}
+
 // sendOnNewConnection does not reuse a connection, because the client itself would then repeat requests.
 func (c *httpCluster) sendOnNewConnection(x *httpRun, s setup) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), eventually.Limit)
@@ -114,6 +123,9 @@ func (c *httpCluster) sendOnNewConnection(x *httpRun, s setup) {
 	base.DialContext = func(_ context.Context, network, address string) (net.Conn, error) {
 		conn := must(dial(ctx, network, address))
 		context.AfterFunc(ctx, func() { conn.Close() })
+		if x.client == stalls {
+			return stallingConn{conn}, nil
+		}
 		return conn, nil
 	}
 	request := ctx
