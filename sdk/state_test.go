@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"runtime"
+	"sync"
 	"testing"
 	"time"
 
@@ -110,7 +111,8 @@ func TestThousandChannels(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	w := newTestClient(t, channels...)
 	c := w.start()
-	defer w.stop()
+	stop := sync.OnceFunc(w.stop)
+	defer stop()
 	start := time.Now()
 	w.awaitLoaded()
 	took := time.Since(start)
@@ -127,7 +129,8 @@ func TestThousandChannels(t *testing.T) {
 	if len(trail) != n/2 {
 		t.Errorf("the root decided %d channels, want %d", len(trail), n/2)
 	}
-	least := math.Inf(1) // other goroutines, such as the load measurement, can only add allocations
+	stop()               // the client may still be writing its report and its last-good file
+	least := math.Inf(1) // other goroutines can only add allocations
 	for range 5 {
 		least = min(least, testing.AllocsPerRun(10, func() { trail = c.Rules().DecideRoot(Caller{}, Request{Seed: 1}, trail[:0]) }))
 	}
