@@ -28,6 +28,10 @@ SEQUENTIAL := sdk/condition|internal/input/[a-z]+
 VERDICT_SIMULATIONS := VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases|EdgesOfRetests|LuckyRetest|HealthVerdictForEachScenario|SickHost(Explains|DoesNotHide)|VerdictNamesTheChain
 SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|$(VERDICT_SIMULATIONS))
 
+# These tests of the runner repeat a release in many variants, or wait through hours of fake time. Its other tests
+# take the same code through the race detector.
+SWEEPS := ^Test(NoTrafficWhileRestarts|HotfixWaitsForTheRestarts|UnattendedReleaseIsReplaced|SomePlansGetNo|ManualChangeFailsTheStep|StartedStepFinishes)
+
 # These suites start dozens of processes, too many for the race detector on two cores.
 MULTIPROCESS := examples/shop|internal/test/(differences|leaksuite|readme|restarts|rollouts|traces)
 
@@ -36,7 +40,7 @@ FLEETS := internal/test/(regload|scale|sim)|cmd/bluegreen/internal/stories
 
 UNRACED := /($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$
 
-RACE := -race -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
+RACE := -race -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)|$(SWEEPS)'
 
 .DEFAULT_GOAL := help
 .PHONY: help test race world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean

@@ -44,7 +44,7 @@ func TestJourneys(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows := journey.WorkerRows(program)
-	journey.Run(t, servers, soak.Pick(rows[:1], rows))
+	journey.Run(t, servers, soak.Pick(rows[1:2], rows))
 }
 
 // service is a process of a journey: the example with a handler that keeps the ledger, or its producer.
