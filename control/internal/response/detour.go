@@ -61,6 +61,9 @@ func (r *responder) retest(f Finding) Action {
 	case r.isInDetour(), r.Share.Of(old) > 0:
 		return Action{}
 	case !isUsedUp && r.mayDetour():
+		if r.Traffic > 0 && r.Traffic < retest.LowTraffic {
+			percent = max(percent, retest.ForLowTraffic)
+		}
 		return r.hold(Retesting, sdk.Both(100-percent).With(old, percent), old, "the old code gets a share again, to compare both colours over the same seconds")
 	case f == WorseThanBaseline:
 		return r.notify()

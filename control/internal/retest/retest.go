@@ -7,6 +7,11 @@ package retest
 const (
 	// ForFailures is small, so that a fault that needs load remains.
 	ForFailures = 15
+	// ForLowTraffic replaces ForFailures below LowTraffic. The old code would need minutes to get enough requests.
+	ForLowTraffic = 45
 	// ForSlowness gives both colours the same load.
 	ForSlowness = 50
 )
+
+// LowTraffic is a number of requests a second.
+const LowTraffic = 4
