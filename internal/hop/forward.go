@@ -191,9 +191,11 @@ func (x *exchange) connect(to endpoint) (*conn, reply, error) {
 func (x *exchange) roundTrip(c *conn) (*http.Response, error) {
 	e := newEnvelope(x.delivery.Ticket, x.r, x.link.now().Add(c.clockOffset))
 	e.isGreeting = x.w == nil
-	sealed := c.signer.seal(e, x.r)
+	var sealed string
 	if c.isV1 {
 		sealed = c.signer.sealV1(e.envelopeV1)
+	} else {
+		sealed = c.signer.seal(e, x.r)
 	}
 	if c.isHTTP2 {
 		return x.roundTripHTTP2(c, sealed)
