@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -51,8 +52,7 @@ func (r *Record) describeTraffic(ch *sdk.Channel) string {
 		if ch.StageOf(color) == sdk.Out {
 			return color.String() + " is drained"
 		}
-		percent := 100 * float64(ch.Share.Of(color)) / float64(max(1, ch.Share.Blue+ch.Share.Green))
-		return fmt.Sprintf("%s has %.4g %% of the traffic on the %s code", color, percent, code)
+		return fmt.Sprintf("%s has %.4g %% of the traffic on the %s code", color, 100*ramp.PartOf(ch.Share, color), code)
 	}
 	return describe(sdk.Blue) + ", " + describe(sdk.Green)
 }
