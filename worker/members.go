@@ -97,7 +97,7 @@ func (m *membership) reconcile(ctx context.Context) (next time.Duration, err err
 		standsIn = !wasWanted && r.isWanted() && p.otherColor == 0 && (p.isVacant || ch.Closing(r.self.Color))
 	})
 	if standsIn {
-		r.log.Warn("bluegreen: the other colour does no work of a worker; running the loop in this process until it does")
+		r.log.Warn("bluegreen: this worker is missing or stalled on the other colour; running its loop here until that colour recovers")
 	}
 	return standin.CheckInterval, nil
 }

@@ -64,7 +64,7 @@ func (c Command) explainFailure(err error) error {
 		return fmt.Errorf("%w (%w)", err, cause)
 	}
 	if len(c.Stdin) == 0 && question.MatchString(c.Line+"\n"+findScript(c.Line).text) {
-		return fmt.Errorf("%w (the script may ask for input, but its input is empty and it has no terminal)", err)
+		return fmt.Errorf("%w (the script may ask for input, but its input is empty and it has no terminal; make it run without questions)", err)
 	}
 	return err
 }

@@ -34,7 +34,7 @@ func TestScriptWorksOrFailsWithItsCause(t *testing.T) {
 		"much output":         {"./s", "head -c 50000000 /dev/zero\n", 0o700, ""},
 		"reads all input":     {"./s", "cat\n", 0o700, ""},
 		"through a shell":     {"sh s", "true\n", 0o600, ""},
-		"asks a question":     {"./s", "set -e\nread answer\n", 0o700, "its input is empty and it has no terminal)"},
+		"asks a question":     {"./s", "set -e\nread answer\n", 0o700, "its input is empty and it has no terminal; make it run without questions)"},
 		"reads a file":        {"./s", "read line <s\nexit 3\n", 0o700, "exit status 3"},
 		"no run bit":          {"./s v2", "true\n", 0o600, "run chmod +x ./s, and commit that)"},
 		"Windows line ends":   {"./s", "#!/bin/sh\r\ntrue\r\n", 0o700, "(CRLF); convert them to LF)"},

@@ -117,7 +117,7 @@ func (s *Storage) readFrom(base, path string, params map[string]string, timeoutM
 		}
 		statuses = append(statuses, fmt.Sprintf("%d for %s", status, path))
 	}
-	return fmt.Errorf("%s answers with status %s", base, strings.Join(statuses, " and "))
+	return fmt.Errorf("%s answers with status %s; check the address of Nacos and the rights of its user", base, strings.Join(statuses, " and "))
 }
 
 // decodeAnswer reports whether the body is a result, or says that the document does not exist.
