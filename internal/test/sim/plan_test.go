@@ -15,18 +15,18 @@ import (
 // Waits of a release, which are the same for both kinds.
 const (
 	warmUpTime = 20 * time.Second // warm-up time after a deployment
-	verifyTime = 20 * time.Second // time to accept new code
+	verifyTime = 10 * time.Second // time to accept new code
 )
 
-// releasePlan accepts new code with a small share of the traffic. Like the rolling release, it spends no time on a
-// load test or a last watch.
+// releasePlan accepts new code with a small share of the traffic. It has the default gates. With a hold below
+// 15 s, the runner adds no load test and no last watch, which the rolling release lacks too. The story
+// TestAddedHoldsTakeWhatTheManualSays limits their time.
 const releasePlan = `apiVersion: bluegreen/v1
 channel: %s
 release: r1
 first: blue
 deploy: {command: none}
 ramp: {steps: [5], hold: %v}
-gates: [{name: headroom, headroom: {off: true}}, {name: health, health: {off: true}}]
 `
 
 // TestReleaseByPlan compares two kinds of release. A plan deploys twice, once for each colour. A
