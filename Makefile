@@ -33,7 +33,7 @@ SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|$(VERDICT_SIMUL
 SWEEPS := ^Test(NoTrafficWhileRestarts|HotfixWaitsForTheRestarts|UnattendedReleaseIsReplaced|SomePlansGetNo|ManualChangeFailsTheStep|StartedStepFinishes)
 
 # These suites start dozens of processes, too many for the race detector on two cores.
-MULTIPROCESS := examples/shop|internal/test/(differences|leaksuite|readme|restarts|rollouts|traces)
+MULTIPROCESS := examples/shop|internal/test/(differences|leaksuite|readme|restarts|traces)
 
 # These simulations would take ten minutes with the race detector.
 FLEETS := internal/test/(regload|scale|sim)|cmd/bluegreen/internal/stories

@@ -21,6 +21,8 @@ type Target struct {
 	Group  string // group of the rules; "" for the default
 	Mode   string // mode of registration; "" for registration by interface
 	Rounds int    // how often each process is restarted
+	// IdleRounds is the number of further rounds in which payment has no release, as in a rolling update.
+	IdleRounds int
 	// StopNoticeSeconds is how many seconds a stopping process still serves callers that have not received
 	// the change yet; 0 means the default of 3.
 	StopNoticeSeconds int
@@ -52,9 +54,16 @@ type testCluster struct {
 // drained one, one of the two green processes of order, and the only green process of payment.
 func Run(t *testing.T, target Target) {
 	e := &testCluster{t: t, target: target}
-	e.publish()
+	rules := rulestest.New(t, target.Addr, target.Group)
+	money := rulestest.Active("money", "payment", sdk.Both(1), sdk.Both(sdk.Full))
+	rules.Publish(rulestest.Active("checkout", "order", sdk.PerColor[int]{Green: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Out, Green: sdk.Full}))
+	rules.Publish(money)
 	e.start()
-	for round := range target.Rounds {
+	for round := range target.Rounds + target.IdleRounds {
+		if round == target.Rounds {
+			money.State = sdk.Idle
+			rules.Publish(money)
+		}
 		e.restartRound(round)
 	}
 	e.verify()
@@ -93,12 +102,6 @@ func (e *testCluster) countInFlight() (sum int64) {
 		}
 	}
 	return sum
-}
-
-func (e *testCluster) publish() {
-	r := rulestest.New(e.t, e.target.Addr, e.target.Group)
-	r.Publish(rulestest.Active("checkout", "order", sdk.PerColor[int]{Green: 1}, sdk.PerColor[sdk.Stage]{Blue: sdk.Out, Green: sdk.Full}))
-	r.Publish(rulestest.Active("money", "payment", sdk.Both(1), sdk.Both(sdk.Full)))
 }
 
 func (e *testCluster) start() {

@@ -23,7 +23,7 @@ func TestRestarts(t *testing.T) {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			dev := devstack.RunT(t)
-			restarts.Run(t, restarts.Target{Addr: dev.Addr(), Mode: mode, Rounds: rounds})
+			restarts.Run(t, restarts.Target{Addr: dev.Addr(), Mode: mode, Rounds: rounds, IdleRounds: soak.Pick(0, 5)})
 		})
 	}
 }
