@@ -25,12 +25,8 @@ N ?= 300
 
 # These packages and their tests start no goroutine, so the race detector would only slow them down.
 SEQUENTIAL := sdk/condition|internal/input/[a-z]+
-VERDICT_SIMULATIONS := VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases|EdgesOfRetests|LuckyRetest|HealthVerdictForEachScenario|SickHost(Explains|DoesNotHide)|VerdictNamesTheChain
+VERDICT_SIMULATIONS := VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases|EdgesOfRetests|LuckyRetest|HealthVerdictForEachScenario|SickHost(Explains|DoesNotHide)|VerdictNamesTheChain|CodeThatIsThreeTimes|ColdCacheIsNot
 SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|$(VERDICT_SIMULATIONS))
-
-# These tests of the runner repeat a release in many variants, or wait through hours of fake time. Its other tests
-# take the same code through the race detector.
-SWEEPS := ^Test(NoTrafficWhileRestarts|HotfixWaitsForTheRestarts|UnattendedReleaseIsReplaced|SomePlansGetNo|ManualChangeFailsTheStep|StartedStepFinishes)
 
 # These suites start dozens of processes, too many for the race detector on two cores.
 MULTIPROCESS := examples/shop|internal/test/(differences|leaksuite|readme|restarts|traces)
@@ -40,7 +36,9 @@ FLEETS := internal/test/(regload|scale|sim)|cmd/bluegreen/internal/stories
 
 UNRACED := /($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$
 
-RACE := -race -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)|$(SWEEPS)'
+# The YAML library would take more than half of the runner's time with the race detector. Each call has its own
+# parser, and reaches the caller's values through package reflect, which the detector still watches.
+RACE := -race -gcflags=gopkg.in/yaml.v3=-race=false -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
 .DEFAULT_GOAL := help
 .PHONY: help test race world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
@@ -57,7 +55,7 @@ race: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
 race: ## The same and the controller with the race detector; needs gcc or clang
 	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '$(UNRACED)')
 	$(GO) test $(RACE) -run TestNamedStories/good_code ./cmd/bluegreen/internal/stories
-	$(GO) test -C controller $(RACE) ./internal/...
+	$(GO) test -C controller $(RACE) ./api/... ./cmd/... ./internal/...
 
 world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
 	@mkdir -p bin/journals
@@ -105,7 +103,6 @@ integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 1
 	cd integration && $(GO) run ./cmd/suites
 
 kubernetes: ## The controller and its chart on a real control plane; needs etcd, kube-*, kubectl and helm
-	$(GO) test -C controller ./api/... ./cmd/...
 	BLUEGREEN_KUBERNETES=1 $(GO) test -C controller -count=1 -timeout 2h ./e2e/...
 
 other-servers: ## The same suites on a Nacos that requires a login, and the message ledger on RocketMQ 4.9
