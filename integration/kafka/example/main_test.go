@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// The short form releases good code; the long form also code that fails and code that hangs.
+// The short form releases code that fails; the long form also good code and code that hangs.
 func TestJourneys(t *testing.T) {
 	servers, program := journey.Servers{Nacos: nacos.Shared(t).Addr()}, filepath.Join(t.TempDir(), "service")
 	self, err := os.Executable()
