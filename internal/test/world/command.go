@@ -31,7 +31,10 @@ func (w *world) startCommand(args ...string) *command {
 	w.tasks.Go(func() {
 		defer c.exit()
 		out := output{c.name + c.link.path, c.link}
-		code := w.runCommand(c.ctx, out, append(args, "--nacos", c.link.address()))
+		terminal := &terminal{}
+		terminal.Store(&out)
+		defer terminal.Store(nil)
+		code := w.runCommand(c.ctx, terminal, append(args, "--nacos", c.link.address()))
 		fmt.Fprintln(out, "exit code", code)
 		if isUsageError := code == 2; isUsageError {
 			w.judge.checkSetup(fmt.Errorf("invalid command line %q", args))

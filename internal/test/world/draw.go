@@ -13,18 +13,35 @@ const typicalPublishes = 50
 
 func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 
+// theme limits a story to a few kinds of events. Most faults need two particular events at the same time, or
+// the absence of all others. A draw from all kinds rarely has that.
+type theme struct {
+	kinds   [][]string // the events come from these lists in turn
+	moments []string   // of the first event; nil: any
+}
+
+func themes() []theme {
+	kinds := eventKinds()
+	all := sortedKeys(kinds)
+	orderly := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !kinds[name].isOrderly })
+	return []theme{
+		{kinds: [][]string{all}},
+		{kinds: [][]string{all, all}},
+		{kinds: [][]string{orderly}},
+		{kinds: [][]string{{"outage", "flap", "slow", "read-only"}, {"kill", "stop", "lose", "scale-in", "scale-out"}}},
+		{kinds: [][]string{{"rollback", "replace", "abort", "retry", "give-up"}, all}, moments: []string{"deploy-blue", "out-green", "deploy-green"}},
+	}
+}
+
 // Draw returns the story of a seed. It has one to four events, which tend to be close to each other.
 func Draw(seed uint64) Story {
 	r := rand.New(rand.NewPCG(seed, 1))
-	s := drawSystem(r)
-	var kinds []string
-	all := eventKinds()
-	for _, name := range sortedKeys(all) {
-		kinds = append(kinds, slices.Repeat([]string{name}, all[name].weight)...)
+	s, theme, at := drawSystem(r), oneOf(r, themes()...), drawMoment(r)
+	if theme.moments != nil {
+		at = oneOf(r, theme.moments...)
 	}
-	at := drawMoment(r)
-	for range 1 + r.IntN(4) {
-		e := Event{Kind: oneOf(r, kinds...), At: at, Delay: time.Duration(r.IntN(oneOf(r, 1, 300, 3000, 20000))) * ms}
+	for i := range max(1+r.IntN(4), len(theme.kinds)) {
+		e := Event{Kind: drawKind(r, theme.kinds[i%len(theme.kinds)]), At: at, Delay: time.Duration(r.IntN(oneOf(r, 1, 300, 3000, 20000))) * ms}
 		s.drawDetails(r, &e)
 		if e.Kind == "scale-in" {
 			s.Processes = 2
@@ -35,6 +52,15 @@ func Draw(seed uint64) Story {
 		}
 	}
 	return s
+}
+
+func drawKind(r *rand.Rand, names []string) string {
+	var weighted []string
+	kinds := eventKinds()
+	for _, name := range names {
+		weighted = append(weighted, slices.Repeat([]string{name}, kinds[name].weight)...)
+	}
+	return oneOf(r, weighted...)
 }
 
 // drawSystem prefers small systems, because many cheap stories find more than a few large ones.

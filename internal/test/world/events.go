@@ -114,6 +114,7 @@ func (w *world) stopProcess(h *host, d time.Duration) {
 func (w *world) cutProcess(h *host, d time.Duration) {
 	if p := h.process.Load(); p != nil {
 		h.disturb()
+		h.wasCut.Store(true)
 		p.link.cut(d)
 	}
 }
@@ -122,6 +123,7 @@ func (w *world) cutProcess(h *host, d time.Duration) {
 func (w *world) flap(h *host, d time.Duration) {
 	const uptime = maxReconnectDelay + 2*time.Second
 	if p := h.process.Load(); p != nil {
+		h.wasCut.Store(true)
 		w.tasks.Go(func() { p.link.cut(2*time.Second + uptime) })
 	}
 	w.nacos.goDown(2 * time.Second)

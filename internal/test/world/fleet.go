@@ -32,6 +32,7 @@ type host struct {
 	installed     atomic.Value            // the version of its next process
 	process       atomic.Pointer[process] // the last one
 	isRemoved     atomic.Bool
+	wasCut        atomic.Bool // from Nacos; its next process may begin with outdated rules
 	startBlockers atomic.Int64
 	clockOffset   atomic.Int64 // applies to jobs at once, and to the reports of the next process
 	// recoveryLeft is positive from an event until a process has worked for recoveryTime. A deployment is no event.
@@ -122,6 +123,14 @@ func (f *fleet) removeUnlessLast(h *host) bool {
 // isDown reports whether events have taken all processes of a group.
 func (f *fleet) isDown(g group) bool {
 	return !slices.ContainsFunc(f.find(g.String()), func(h *host) bool { return !h.isDisturbed() })
+}
+
+// hasUnequalColors reports whether events have left a service with fewer working processes on one colour.
+func (f *fleet) hasUnequalColors() bool {
+	working := func(g group) int { return len(slices.DeleteFunc(f.find(g.String()), (*host).isDisturbed)) }
+	return slices.ContainsFunc(allServices, func(service string) bool {
+		return working(group{service, sdk.Blue}) != working(group{service, sdk.Green})
+	})
 }
 
 // listenerAt returns the process that accepts connections at an address, or nil.

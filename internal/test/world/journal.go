@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 )
 
 // journal is the log of a story.
@@ -30,6 +31,17 @@ func (o output) Write(text []byte) (int, error) {
 		for line := range bytes.Lines(text) {
 			o.link.server.world.logf("    %s: %s", o.name, bytes.TrimRight(line, "\n"))
 		}
+	}
+	return len(text), nil
+}
+
+// terminal is the output of a command until it exits. cobra keeps the flags of all commands in a global map,
+// and they would keep each world in memory.
+type terminal struct{ atomic.Pointer[output] }
+
+func (t *terminal) Write(text []byte) (int, error) {
+	if out := t.Load(); out != nil {
+		return out.Write(text)
 	}
 	return len(text), nil
 }

@@ -3,6 +3,7 @@ package world
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -48,6 +49,8 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 		j.onNeedlessVerdict("good code was aborted", c)
 	case rec.State.IsAsking:
 		j.onNeedlessVerdict("good code needed a person", c)
+	case c.Status == run.Failed && strings.Contains(c.Why, "gate headroom") && j.world.fleet.hasUnequalColors():
+		j.note("excused: a colour was too small for all traffic", "%v", c)
 	case c.Status == run.Failed && j.isOrderly():
 		j.breaks(unattended, "%v", c)
 	case c.Status == run.Failed:

@@ -93,9 +93,9 @@ type link struct {
 	ip     string
 	path   string // the context path in its address, by which the model recognises the clients
 
-	isUp, isDead, wasCut atomic.Bool
-	cuts                 atomic.Int64
-	lags                 atomic.Int64 // events during which each first push of instances is lost
+	isUp, isDead atomic.Bool
+	cuts         atomic.Int64
+	lags         atomic.Int64 // events during which each first push of instances is lost
 }
 
 func (s *nacosServer) newLink(ip string) *link {
@@ -130,7 +130,7 @@ func (l *link) request(f func() error) error {
 
 // cut loses all packets for d.
 func (l *link) cut(d time.Duration) {
-	withLock(&l.server.mu, func() { l.cuts.Add(1); l.wasCut.Store(true); l.isUp.Store(false) })
+	withLock(&l.server.mu, func() { l.cuts.Add(1); l.isUp.Store(false) })
 	l.server.after(cutDetectionTime, func() {
 		if !l.isUp.Load() {
 			l.dropInstances()
