@@ -71,7 +71,7 @@ func (n *Naming) instancesLostInOutage(before, list []model.Instance) []model.In
 }
 
 // instancesOfLostColors returns the instances of those colours that are completely missing in the new list,
-// although their channel is active and they are not out.
+// although their channel is active and they are not out. Without rules, that may be true of each colour.
 func instancesOfLostColors(rules *sdk.Rules, before, list []model.Instance) (lost []model.Instance) {
 	type side struct {
 		service string
@@ -87,10 +87,13 @@ func instancesOfLostColors(rules *sdk.Rules, before, list []model.Instance) (los
 	}
 	for _, i := range before {
 		s := sideOf(i)
-		if s.color == sdk.Neutral || present[s] || rules.ActiveChannel(s.service) == nil || rules.StageOf(s.service, s.color) < sdk.Registered {
+		if s.color == sdk.Neutral || present[s] {
 			continue
 		}
-		lost = append(lost, i)
+		isIn := rules.ActiveChannel(s.service) != nil && rules.StageOf(s.service, s.color) >= sdk.Registered
+		if isIn || rules.Origin() == sdk.NotLoaded {
+			lost = append(lost, i)
+		}
 	}
 	return lost
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/atomicfile"
 	"github.com/bluegreen-go/bluegreen/internal/kept"
@@ -133,10 +134,11 @@ func (n *Naming) savedListPath(group, service string, clusters []string) string 
 // saveList writes the list of a subscription if it is current, and its file is not.
 func (n *Naming) saveList(sub *subscription) {
 	sub.mu.Lock()
-	list, digest, isFromNacos := cloneInstances(sub.pushedInstances), sub.pushedDigest, sub.pushCount > 0
+	list, digest := cloneInstances(sub.pushedInstances), sub.pushedDigest
+	isComplete := sub.pushCount > 0 && len(list) == len(sub.deliveredInstances)
 	sub.mu.Unlock()
 	s, rules := &n.saver, n.client.Rules()
-	if !isFromNacos || rules.Origin() == sdk.NotLoaded || !naming.IsConnected(n.INamingClient) {
+	if !isComplete || rules.Origin() == sdk.NotLoaded || !naming.IsConnected(n.INamingClient) {
 		return
 	}
 	path := n.savedListPath(sub.param.GroupName, sub.param.ServiceName, sub.param.Clusters)
@@ -156,27 +158,68 @@ func (n *Naming) saveList(sub *subscription) {
 	s.isUnwritable = err != nil
 }
 
-// readSavedList returns the list to use while the registry is unreachable, or nil.
-func (n *Naming) readSavedList(group, service string, clusters []string) *savedList {
+func (l *savedList) age() time.Duration { return time.Since(l.ConfirmedAt).Round(time.Second) }
+
+// readSavedList returns an error for a file that is missing, damaged or too old.
+func (n *Naming) readSavedList(group, service string, clusters []string) (*savedList, error) {
 	if n.saver.dir == "" {
-		return nil
+		return nil, fs.ErrNotExist
 	}
 	path, list := n.savedListPath(group, service, clusters), &savedList{}
 	content, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(content, list)
+	if err != nil {
+		return nil, err
 	}
-	switch age := time.Since(list.ConfirmedAt).Round(time.Second); {
+	if err := json.Unmarshal(content, list); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	if list.age().Abs() > maxSavedListAge {
+		return nil, fmt.Errorf("the list is %v old, and the limit is %v", list.age(), maxSavedListAge)
+	}
+	return list, nil
+}
+
+// listForOutage returns the list to use while the registry is unreachable, or nil.
+func (n *Naming) listForOutage(group, service string, clusters []string) *savedList {
+	switch list, err := n.readSavedList(group, service, clusters); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
-		n.log.Warn("bluegreen: failed to read a saved instance list; calls fail until the registry answers", "service", service, "file", path, "error", err)
-	case age.Abs() > maxSavedListAge:
-		n.log.Warn("bluegreen: the saved instance list is too old; calls fail until the registry answers", "service", service, "age", age, "limit", maxSavedListAge)
+		n.log.Warn("bluegreen: cannot use the saved instance list; calls fail until the registry answers", "service", service, "error", err)
 	case len(list.Instances) > 0:
-		n.log.Warn("bluegreen: using the saved instance list until the registry answers", "service", service, "age", age)
+		n.log.Warn("bluegreen: using the saved instance list until the registry answers", "service", service, "age", list.age())
 		return list
 	}
 	return nil
+}
+
+// retainSavedInstances is for a process that starts after an outage, before its providers have registered again.
+// The first list then lacks a colour or is empty, although saved instances accept connections. The subscriber
+// retains those like one that has seen the outage.
+func (n *Naming) retainSavedInstances(param *vo.SubscribeParam, sub *subscriber) {
+	saved, err := n.readSavedList(param.GroupName, param.ServiceName, param.Clusters)
+	if err != nil {
+		return
+	}
+	sub.mu.Lock()
+	listed := sub.pushedInstances
+	sub.mu.Unlock()
+	lost := saved.Instances
+	if len(listed) > 0 {
+		isOutsideRelease := func(in model.Instance) bool { return saved.Colors[in.Metadata[KeyService]] == "" }
+		lost = slices.DeleteFunc(instancesOfLostColors(n.client.Rules(), lost, listed), isOutsideRelease)
+	}
+	if lost = reachableInstances(lost, sub.isInstanceReachable); len(lost) == 0 {
+		return
+	}
+	n.mu.Lock()
+	n.lastUnavailableAt = time.Now()
+	n.mu.Unlock()
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if sub.deliveredInstances = lost; len(sub.pushedInstances) == 0 {
+		sub.callback(cloneInstances(lost), nil)
+	}
+	sub.deliverOrDelay(sub.pushedInstances, nil)
 }
 
 // deliverSavedList delivers the saved list, unless the registry has sent one or the subscriber has it already.

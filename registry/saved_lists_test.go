@@ -23,8 +23,10 @@ type restartingCaller struct {
 	t      *testing.T
 	file   string
 	isDown atomic.Bool
-	list   atomic.Pointer[[]model.Instance]
+	list   *atomic.Pointer[[]model.Instance] // of the last start
 	client *sdk.Client
+
+	areProvidersUp bool
 }
 
 func (c *restartingCaller) ServerHealthy() bool                  { return !c.isDown.Load() }
@@ -44,11 +46,13 @@ func (c *restartingCaller) restart(location string) {
 	source, _ := sdk.NewMemorySource(channelWithShares(1, 9, sdk.Full, sdk.Full))
 	source.SetError(c.Subscribe(nil))
 	c.client = sdktest.NewClient(c.t, sdk.Identity{Service: "order", Color: sdk.Blue}, source, sdk.WithLastGoodFile(c.file))
+	delivered := new(atomic.Pointer[[]model.Instance])
+	c.list = delivered
 	c.list.Store(new([]model.Instance))
-	n := Decorate(c, c.client, optionFunc(func(c *config) {
-		c.location, c.isInstanceReachable = location, func(model.Instance) bool { return false }
+	n := Decorate(c, c.client, optionFunc(func(cfg *config) {
+		cfg.location, cfg.isInstanceReachable = location, func(model.Instance) bool { return c.areProvidersUp }
 	}))
-	if err := n.Subscribe(&vo.SubscribeParam{ServiceName: service, SubscribeCallback: func(list []model.Instance, _ error) { c.list.Store(&list) }}); err != nil {
+	if err := n.Subscribe(&vo.SubscribeParam{ServiceName: service, SubscribeCallback: func(list []model.Instance, _ error) { delivered.Store(&list) }}); err != nil {
 		c.t.Fatal(err)
 	}
 }
@@ -87,6 +91,27 @@ func TestSavedListServesUntilNacosAnswers(t *testing.T) {
 			c.set(func(f *fakeNaming) { f.otherClientInstances[service] = answer })
 			c.isDown.Store(false)
 			c.expectPortsAfter(15*time.Second, ports(answer)...)
+		})
+	}
+}
+
+func TestProcessStartsBeforeItsProvidersHaveRegisteredAgain(t *testing.T) {
+	green := []model.Instance{instanceOf(2, "green")}
+	for _, tt := range []struct {
+		listed         []model.Instance
+		areProvidersUp bool
+		want           []uint64
+	}{{nil, true, []uint64{1, 2}}, {green, true, []uint64{2, 1}}, {nil, false, nil}, {green, false, []uint64{2}}} {
+		afterNacosWentDown(t, func(c *restartingCaller) {
+			c.set(func(f *fakeNaming) { f.otherClientInstances[service] = tt.listed })
+			c.isDown.Store(false)
+			c.areProvidersUp = tt.areProvidersUp
+			for range 2 { // the incomplete list does not replace the saved one
+				c.restart("production")
+				c.expectPortsAfter(0, tt.want...)
+				c.expectPortsAfter(9*time.Second, tt.want...)
+			}
+			c.expectPortsAfter(2*time.Second, ports(tt.listed)...)
 		})
 	}
 }

@@ -43,7 +43,9 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	}
 	sub.isPending.Store(err != nil)
 	if err != nil {
-		sub.saved = n.readSavedList(param.GroupName, param.ServiceName, param.Clusters)
+		sub.saved = n.listForOutage(param.GroupName, param.ServiceName, param.Clusters)
+	} else {
+		n.retainSavedInstances(param, sub)
 	}
 	n.subs.add(param, sub)
 	sub.listChanged.Notify()
@@ -93,7 +95,7 @@ func (n *Naming) deliverCurrentList(param *vo.SubscribeParam, sub *subscriber) i
 func (n *Naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	list, err := n.INamingClient.SelectAllInstances(param)
 	if err != nil && n.isUnreachableError(err) {
-		if saved := n.readSavedList(param.GroupName, param.ServiceName, param.Clusters); saved != nil {
+		if saved := n.listForOutage(param.GroupName, param.ServiceName, param.Clusters); saved != nil {
 			return saved.usableInstances(n.client.Rules()), nil
 		}
 	}
@@ -204,6 +206,7 @@ func (s *subscriber) probeRetainedInstances(push int, held []model.Instance) {
 		}
 		if len(alive) < len(held) {
 			s.retainedInstances = alive
+			s.listChanged.Notify()
 			s.deliverList()
 		}
 	}()
