@@ -9,8 +9,6 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/vo"
-
 	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/registry"
@@ -34,7 +32,7 @@ type Directory struct {
 	configured           chan struct{} // closed when the next fields are set
 	config               nacos.Config  // of the rules; its namespace is never ""
 	usesCopies           bool
-	isRulesNamespaceOpen func() bool // asks Nacos at its first call
+	rulesNamespaceAccess func() access // asks Nacos at its first call
 
 	mu      iolock.Lock
 	namings map[string]*registry.Naming // by namespace
@@ -60,27 +58,9 @@ func (d *Directory) configure(cfg nacos.Config) (err error) {
 	cfg.Namespace = cmp.Or(cfg.Namespace, publicNamespace)
 	d.config = cfg
 	d.usesCopies, err = usesCopies()
-	d.isRulesNamespaceOpen = sync.OnceValue(d.checkRulesNamespace)
+	d.rulesNamespaceAccess = sync.OnceValue(d.checkRulesNamespace)
 	close(d.configured)
 	return err
-}
-
-// hasCopies reports whether the default location counts in addition to records in a namespace.
-func (d *Directory) hasCopies(namespace string) bool {
-	return d.usesCopies && (namespace == d.config.Namespace || d.isRulesNamespaceOpen())
-}
-
-// checkRulesNamespace returns false if Nacos refuses to list instances in the namespace of the rules.
-// The usual role of a service has no such right, and then no process has registered there.
-func (d *Directory) checkRulesNamespace() bool {
-	c, err := libraryclient.Open(d.config.CacheDir, d.config.ClientParam)
-	if err != nil {
-		return true // the next client reports the error
-	}
-	defer func() { _ = c.Close() }()
-	// nacos-sdk-go v2.3.5 returns a service without a name for a refusal.
-	s, err := c.Client.GetService(vo.GetServiceParam{ServiceName: d.client.Identity().Service})
-	return err != nil || s.Name != ""
 }
 
 var errStopped = errors.New("the process has stopped")

@@ -62,9 +62,10 @@ func (d *Directory) Register(kind Kind, listener string, r registry.Record) erro
 	}
 	instance.Metadata = maps.Clone(instance.Metadata)
 	instance.Metadata[keyCopy] = "1"
-	if err := d.registerAt(standard, instance); err != nil {
-		d.client.Logger().Warn("bluegreen: failed to register the copy for callers with an older SDK; if there are none, set "+envCopy+"=false",
-			"namespace", standard.Namespace, "error", err)
+	if own[0].Namespace != standard.Namespace && d.rulesNamespaceAccess() == accessUnknown {
+		go d.registerCopyIfAllowed(standard, instance)
+	} else {
+		d.registerCopy(standard, instance)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
-// NewNaming is the constructor of nacos-sdk-go. Only the simulated world replaces it, before any use.
+// NewNaming is the constructor of nacos-sdk-go. Only tests replace it, before any use.
 var NewNaming = clients.NewNamingClient
 
 // Client is an ordinary naming client of nacos-sdk-go, with a temporary directory of its own

@@ -1,0 +1,82 @@
+package directory
+
+import (
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+)
+
+// access says whether Nacos lists instances in the namespace of the rules for this process. The usual role
+// of a service has no such right, and then no process has registered there.
+type access int
+
+const (
+	accessUnknown access = iota // Nacos has not answered
+	accessAllowed
+	accessRefused
+)
+
+const (
+	accessCheckInterval = time.Second
+	// maxRefusals covers the time after an outage in which nacos-sdk-go has not logged in. It tries every 5 s.
+	maxRefusals = 15
+)
+
+// hasCopies reports whether the default location counts in addition to records in a namespace.
+func (d *Directory) hasCopies(namespace string) bool {
+	return d.usesCopies && (namespace == d.config.Namespace || d.rulesNamespaceAccess() != accessRefused)
+}
+
+func (d *Directory) checkRulesNamespace() access {
+	c, err := libraryclient.Open(d.config.CacheDir, d.config.ClientParam)
+	if err != nil {
+		return accessUnknown // the next client reports the error
+	}
+	defer func() { _ = c.Close() }()
+	return d.checkAccess(c.Client)
+}
+
+func (d *Directory) checkAccess(client naming_client.INamingClient) access {
+	switch s, err := client.GetService(vo.GetServiceParam{ServiceName: d.client.Identity().Service}); {
+	case err != nil:
+		return accessUnknown
+	case s.Name == "": // nacos-sdk-go v2.3.5 returns this for a refusal
+		return accessRefused
+	}
+	return accessAllowed
+}
+
+// registerCopyIfAllowed blocks until Nacos answers or the process has stopped. A record that was registered in an
+// outage is retried for ever, so a copy that Nacos then refuses would block every release.
+func (d *Directory) registerCopyIfAllowed(at Location, in vo.RegisterInstanceParam) {
+	for refusals := 0; refusals < maxRefusals; {
+		select {
+		case <-d.stopped:
+			return
+		case <-time.After(accessCheckInterval):
+		}
+		n, err := d.naming(at.Namespace)
+		if err != nil || !naming.IsConnected(n.INamingClient) {
+			continue
+		}
+		switch d.checkAccess(n) {
+		case accessAllowed:
+			d.registerCopy(at, in)
+			return
+		case accessRefused:
+			refusals++
+		case accessUnknown:
+		}
+	}
+}
+
+func (d *Directory) registerCopy(at Location, in vo.RegisterInstanceParam) {
+	if err := d.registerAt(at, in); err != nil {
+		d.client.Logger().Warn("bluegreen: failed to register the copy for callers with an older SDK; if there are none, set "+envCopy+"=false",
+			"namespace", at.Namespace, "error", err)
+	}
+}
