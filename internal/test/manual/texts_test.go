@@ -201,7 +201,7 @@ var sections = []section{
 	}},
 	{"Health", "See [health](health.md).", reflect.TypeFor[plan.Health](), map[string]fieldDoc{
 		"off":         {"remove the gate", false, "true", nil},
-		"falseAborts": {"largest chance that code within the tolerance is aborted, in percent; up to 20", plan.DefaultFalseAborts, "0.1", nil},
+		"falseAborts": {"the aim for the chance that code within the tolerance is aborted, in percent; up to 20", plan.DefaultFalseAborts, "0.1", nil},
 		"expect":      {"intended differences, by the names that the gate gives them", nil, "[order calls payment, order 404]", nil},
 		"require":     {"operations, groups and jobs that the new code must have done before the old code is drained", nil, "[order settle]", nil},
 		"tolerance":   {"for all services", nil, "{failureRatio: 2}", nil},
