@@ -175,3 +175,30 @@ func TestSameVersionCanBeDeployedAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestBatchesRestartOldCodeThatStartsAfterTheCertificate(t *testing.T) {
+	for _, tt := range []struct {
+		version     string
+		beforeBatch int
+	}{{"v2", 0}, {"v2", 1}, {"v1", 0}} {
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			w.startDrainedShop()
+			n, restarted := Restart{Services: []string{"order"}, After: &Batch{}}, 0
+			for i := range 5 {
+				if i == tt.beforeBatch {
+					w.start("order", sdk.Blue, "v1")
+					<-time.After(time.Minute)
+				}
+				b, err := w.nextBatch(n)
+				if err != nil {
+					t.Fatalf("%+v: %v", tt, err)
+				}
+				n.After, restarted = b, restarted+len(b.Processes)
+				w.deploy(b, tt.version)
+			}
+			if restarted != 5 {
+				t.Errorf("%+v: got %d restarts, want 5", tt, restarted)
+			}
+		})
+	}
+}

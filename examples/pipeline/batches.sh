@@ -11,8 +11,8 @@
 # that the processes report. Use it as the COMMAND of deploy.sh in a pipeline, or as the
 # deploy.command of a plan.
 #
-# VERSION is the version that the new code reports. Without it, every process that started
-# after the colour was certified counts as new. SIZES, ALIVE, WARM and BATCH_LIMIT set the
+# VERSION is the version that the new code reports. Without it, the command finds that
+# version from the restarted processes. SIZES, ALIVE, WARM and BATCH_LIMIT set the
 # flags --sizes, --alive, --warm and --timeout of `bluegreen batch next`.
 # BLUE_GREEN_NACOS_ADDR is the address of Nacos.
 set -eu

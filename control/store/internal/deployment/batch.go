@@ -31,10 +31,13 @@ type Restart struct {
 	batch.Rule
 	Services []string // the services to restart; empty: all services of the channel
 	// Version is the version that processes with the new code report. Only processes that started
-	// after the certificate count. If Version is "", all of these have the new code.
+	// after the certificate count. If Version is "", these have the new code unless they report a version of the
+	// certificate and ran before the first batch, or next to a process with another version.
 	Version string
 	Warm    time.Duration // how long a process must be up before the next batch
-	After   *Batch        // the previous batch, after its restart; nil: there is none, or it is unknown
+	// After is the previous batch, after its restart. It is the zero Batch before the first one, and nil
+	// if the caller keeps no batches.
+	After *Batch
 }
 
 // Batch is a set of processes of a drained colour that may be restarted together.
@@ -88,11 +91,11 @@ func NextBatch(ctx context.Context, s *storage.Client, channel string, color sdk
 	case !cert.Drained:
 		return nil, fmt.Errorf("channel %s: the drain certificate of colour %s was issued with --force: %w", channel, color, model.ErrNotDrained)
 	}
-	recertified := false
+	recertified, isFirst := false, false
 	switch a := n.After; {
 	case a == nil:
 	case len(a.Processes) == 0:
-		n.After = nil // all processes already had the new code of that deployment
+		n.After, isFirst = nil, a.Channel == "" // otherwise it is the end of an earlier deployment
 	case a.Certificate == nil || a.Certificate.Out == cert.Out:
 		recertified = a.Anew
 	case n.Version == "":
@@ -100,7 +103,7 @@ func NextBatch(ctx context.Context, s *storage.Client, channel string, color sdk
 	default:
 		n.After, recertified = nil, true
 	}
-	search := &batchSearch{op: op, Restart: n, cert: cert, certifiedBootIDs: drain.CertifiedBootIDs(cert), isRecertified: recertified}
+	search := &batchSearch{op: op, Restart: n, cert: cert, certifiedBootIDs: drain.CertifiedBootIDs(cert), isRecertified: recertified, isFirst: isFirst}
 	allowCertifiedToDisappear(ctx, op, search.certifiedBootIDs)
 	waits, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -124,6 +127,7 @@ type batchSearch struct {
 	cert             *model.Certificate
 	certifiedBootIDs map[string]bool // boot ids in the certificate
 	isRecertified    bool            // some of the processes in the certificate may have the new code
+	isFirst          bool            // the caller has restarted no process yet
 	stability        stability
 	nextBatch        *Batch
 	blockers         []fleet.Blocker
@@ -175,21 +179,19 @@ func (s *batchSearch) checkCertificate(present []*fleet.Member) {
 // selectProcesses returns the processes of a service that may be restarted next, or adds the blockers.
 func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []*fleet.Member) {
 	now, byBoot, notReady := batch.Service{Want: s.requiredProcesses(svc)}, map[string]*fleet.Member{}, map[string][]fleet.Blocker{}
-	version := s.Version
+	var last batch.Last
+	if s.After != nil {
+		last = s.After.Services[svc]
+	}
+	version, hasNewCode := s.Version, s.newCodeTest(svc, of, last)
 	for _, m := range of {
 		id := m.Report.Identity
-		fresh := !s.certifiedBootIDs[id.Boot]
-		if s.Version != "" {
-			fresh = id.Version == s.Version && (fresh || s.isRecertified)
-		} else if fresh && version == "" {
+		fresh := hasNewCode(id)
+		if fresh && version == "" {
 			version = id.Version
 		}
 		byBoot[id.Boot], notReady[id.Boot] = m, s.readinessBlockers(m, fresh, version)
 		now.Processes = append(now.Processes, batch.Process{Boot: id.Boot, New: fresh, Held: len(notReady[id.Boot]) > 0})
-	}
-	var last batch.Last
-	if s.After != nil {
-		last = s.After.Services[svc]
 	}
 	a := s.nextAfterScaleIn(svc, now, last)
 	for _, why := range a.Why {
@@ -215,6 +217,27 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 		chosen = append(chosen, byBoot[boot])
 	}
 	return chosen
+}
+
+// newCodeTest returns a function that reports whether a process of a service has the new code. A start after
+// the certificate does not prove that: an autoscaler or a supervisor may have started the old code.
+func (s *batchSearch) newCodeTest(svc string, of []*fleet.Member, last batch.Last) func(sdk.Identity) bool {
+	if s.Version != "" {
+		return func(id sdk.Identity) bool {
+			return id.Version == s.Version && (!s.certifiedBootIDs[id.Boot] || s.isRecertified)
+		}
+	}
+	isOldVersion := map[string]bool{}
+	for _, e := range s.cert.Roster {
+		if e.Own && e.Service == svc {
+			isOldVersion[e.Version] = true
+		}
+	}
+	if s.isFirst || slices.ContainsFunc(of, func(m *fleet.Member) bool { return !isOldVersion[m.Report.Identity.Version] }) {
+		return func(id sdk.Identity) bool { return !isOldVersion[id.Version] }
+	}
+	// The new code may have the version of the old.
+	return func(id sdk.Identity) bool { return !s.certifiedBootIDs[id.Boot] && !slices.Contains(last.Old, id.Boot) }
 }
 
 // nextAfterScaleIn is like [batch.Rule.Next], but stops waiting for processes that an autoscaler may have

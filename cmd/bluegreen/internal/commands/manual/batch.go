@@ -35,7 +35,8 @@ processes while the previous batch is incomplete: each process must be running a
 rules and run the new code. --wait waits for that.
 
 A process runs the new code if it started after the colour was certified and reports --version,
-if that is set. --keep names a file that stores the last batch. Without it, the command prints
+if that is set. --keep names a file that stores the last batch. With it, the command also finds
+processes that an autoscaler has started with the old version. Without it, the command prints
 processes again until they have restarted. If another person or job takes over, start without
 the file.`
 
@@ -121,14 +122,14 @@ func printNextBatch(ctx context.Context, client *session.Client, channel string,
 	})
 }
 
-// readLastBatch reads the file of --keep. It returns nil if the file does not exist yet.
+// readLastBatch reads the file of --keep. It returns the zero batch if the file does not exist yet.
 func readLastBatch(path, channel string, color sdk.Color) (*store.Batch, error) {
 	if path == "" {
 		return nil, nil
 	}
 	raw, err := text.ReadBytes(path, text.MaxDataFileSize)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(raw) == 0 {
-		return nil, nil
+		return &store.Batch{}, nil
 	}
 	b := &store.Batch{}
 	if err == nil {
