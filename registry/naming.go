@@ -51,6 +51,7 @@ type Naming struct {
 	isUnavailable          bool        // Nacos is unavailable now
 	outageCount            int         // number of outages that have ended
 	usesRuleWeights        atomic.Bool // the weights follow the rules, even while no channel is active
+	isAwaitingProviders    atomic.Bool // see [Naming.awaitProviders]
 	connectionTimer        *time.Timer
 	subs                   subscriptions
 	saver                  listSaver
@@ -106,7 +107,7 @@ func (n *Naming) wantedState() State {
 	if s.Governed && s.Weight == 0 && n.usesRuleWeights.Load() {
 		s.Weight, s.MetaWeight = n.cfg.fullWeight, n.cfg.fullWeight
 	}
-	if rules.Origin() == sdk.Assumed && !n.mayEnableWithoutRules {
+	if rules.Origin() == sdk.Assumed && !n.mayEnableWithoutRules || n.isAwaitingProviders.Load() {
 		s.Enabled = false
 	}
 	return s
@@ -355,7 +356,7 @@ func (n *Naming) blockers(ch *sdk.Channel) []string {
 		switch {
 		case r.isDisableDeferred:
 			return []string{wiretext.RegistryDeferred}
-		case !r.isConfirmed || r.sentState != want:
+		case !r.isConfirmed || r.sentState != want || n.isAwaitingProviders.Load():
 			return []string{wiretext.RegistryPending}
 		case r.driftDescription != "":
 			return []string{wiretext.RegistryOverridden}

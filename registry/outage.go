@@ -30,6 +30,7 @@ const (
 // checkConnection checks whether Nacos is available, stores the time of an outage, and schedules the next
 // check.
 func (n *Naming) checkConnection() {
+	defer n.checkProviders()
 	healthy := naming.IsConnected(n.INamingClient)
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -11,6 +11,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/wake"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Subscribe subscribes to a service, and delivers the current list to the callback in addition to
@@ -34,7 +35,7 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	if param == nil || param.SubscribeCallback == nil {
 		return n.INamingClient.Subscribe(param)
 	}
-	sub := &subscriber{callback: param.SubscribeCallback, findLostInstances: n.instancesLostInOutage, timeSinceOutage: n.timeSinceOutage, isInstanceReachable: n.cfg.isInstanceReachable, listChanged: n.saver.changed}
+	sub := &subscriber{color: n.id.Color, callback: param.SubscribeCallback, findLostInstances: n.instancesLostInOutage, timeSinceOutage: n.timeSinceOutage, isInstanceReachable: n.cfg.isInstanceReachable, listChanged: n.saver.changed}
 	// Modify param itself: Unsubscribe identifies a callback by its address in param.
 	param.SubscribeCallback = sub.onPush
 	err := n.subscribeAndDeliver(param, sub)
@@ -51,6 +52,9 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	sub.listChanged.Notify()
 	if err != nil {
 		n.log.Warn("bluegreen: the registry is unreachable; the subscription will be retried", "service", param.ServiceName, "error", err)
+		if sub.saved == nil {
+			n.awaitProviders()
+		}
 		sub.deliverSavedList(n.client.Rules())
 		n.retrySubscription(param, sub)
 		n.client.Recheck()
@@ -119,13 +123,15 @@ const emptyListDelay = 10 * time.Second
 
 // subscriber is one callback with the lists that it has received.
 type subscriber struct {
+	color               sdk.Color // of this process
 	findLostInstances   func(before, list []model.Instance) []model.Instance
 	timeSinceOutage     func() time.Duration
 	isInstanceReachable func(model.Instance) bool
 	listChanged         wake.Signal // wakes the [listSaver]
 	saved               *savedList  // stands in for the first list of the registry; may be nil
 
-	isPending atomic.Bool // the registry has not confirmed the subscription yet
+	isPending   atomic.Bool // the registry has not confirmed the subscription yet
+	hasProvider atomic.Bool // see [hasProviderFor]
 
 	mu                 sync.Mutex // locked while callback runs
 	callback           func([]model.Instance, error)
@@ -186,6 +192,7 @@ func (s *subscriber) deliverOrDelay(list []model.Instance, err error) {
 func (s *subscriber) deliverList() {
 	s.deliveredInstances = slices.Concat(s.pushedInstances, s.retainedInstances)
 	s.callback(cloneInstances(s.deliveredInstances), nil)
+	s.hasProvider.Store(hasProviderFor(s.color, s.deliveredInstances))
 }
 
 // probeRetainedInstances checks in the background which of the retained instances accept connections, and delivers a new

@@ -24,7 +24,8 @@ var namedStories = []struct {
 	{"new code fails on the second colour", "ramp=short processes=1 bad:stock-green-fails@start", run.GivenUp},
 	{"new code begins to fail in the second deployment", "ramp=short processes=1 bad:stock-fails@deploy-green", run.GivenUp},
 	{"scale-out with the old code before the first batch", "deploy=batches stop:stock-green/1s@out-green scale-out:order-green@out-green+300ms", run.Completed},
-	{"restart just after Nacos is back", "processes=1 outage/10s@out-blue cut:stock-green/15s@out-blue kill:order-green/9s@out-blue+1s", run.Completed},
+	{"restart just after Nacos is back", "processes=1 outage/20s@deploy-blue kill:gateway/20s@deploy-blue+200ms", run.Completed},
+	{"new host while Nacos is down", "processes=1 outage/40s@deploy-blue lose:order-green@deploy-blue+1s", run.Completed},
 }
 
 func TestNamedStories(t *testing.T) {

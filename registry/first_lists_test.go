@@ -1,0 +1,55 @@
+package registry
+
+import (
+	"testing"
+	"time"
+
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
+	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// loseRegistry gives the process a naming client that cannot subscribe.
+func (b *testProcess) loseRegistry() *restartingCaller {
+	c := &restartingCaller{fakeNaming: b.fake}
+	c.isDown.Store(true)
+	b.naming = Decorate(c, b.client)
+	return c
+}
+
+func (b *testProcess) subscribeToStock() {
+	b.t.Helper()
+	if err := b.naming.Subscribe(&vo.SubscribeParam{ServiceName: "stock", SubscribeCallback: func([]model.Instance, error) {}}); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
+func TestNewHostWaitsForItsProvidersAfterAnOutage(t *testing.T) {
+	for listedColor, isEnough := range map[string]bool{"blue": true, "": true, "green": false} {
+		runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+			b.fake.otherClientInstances["stock"] = []model.Instance{instanceOf(1, listedColor)}
+			c := b.loseRegistry()
+			b.subscribeToStock()
+			b.register()
+			b.advanceClock(time.Minute)
+			b.wantRecord(false, FullWeight, "100")
+			c.isDown.Store(false)
+			b.advanceClock(emptyListDelay - time.Second)
+			b.wantRecord(isEnough, FullWeight, "100")
+			b.advanceClock(time.Second + jitter)
+			b.wantRecord(true, FullWeight, "100")
+		})
+	}
+}
+
+func TestSubscriptionInAnOutageLeavesAServingProcessEnabled(t *testing.T) {
+	runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+		b.fake.otherClientInstances[service] = greenInstances()
+		b.loseRegistry()
+		b.register()
+		b.subscribeToStock()
+		b.advanceClock(10 * time.Minute)
+		b.wantRecord(true, FullWeight, "100")
+	})
+}
