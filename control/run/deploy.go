@@ -64,7 +64,7 @@ func deployInBatches(ctx context.Context, s *store.Store, deployer Deployer, d D
 			return nil
 		}
 	}
-	n := store.Restart{Rule: *p.Batches, Warm: p.Warm, Services: d.Services, After: &store.Batch{}}
+	n := store.Restart{Rule: *p.Batches, Warm: p.Warm, Services: d.Services, Versions: d.Versions, After: &store.Batch{}}
 	if !d.Restore {
 		n.Version = p.Version
 	}

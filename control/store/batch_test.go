@@ -178,15 +178,15 @@ func TestSameVersionCanBeDeployedAgain(t *testing.T) {
 
 func TestBatchesRestartOldCodeThatStartsAfterTheCertificate(t *testing.T) {
 	for _, tt := range []struct {
-		version     string
-		beforeBatch int
-	}{{"v2", 0}, {"v2", 1}, {"v1", 0}} {
+		version, known, late string // a rollback knows its version
+		beforeBatch          int
+	}{{"v2", "", "v1", 0}, {"v2", "", "v1", 1}, {"v1", "", "v1", 0}, {"v1", "v1", "v2", 0}, {"v1", "v1", "v2", 1}} {
 		withCluster(t, func(t *testing.T, w *testCluster) {
 			w.startDrainedShop()
-			n, restarted := Restart{Services: []string{"order"}, After: &Batch{}}, 0
+			n, restarted := Restart{Services: []string{"order"}, Versions: map[string]string{"order": tt.known}, After: &Batch{}}, 0
 			for i := range 5 {
 				if i == tt.beforeBatch {
-					w.start("order", sdk.Blue, "v1")
+					w.start("order", sdk.Blue, tt.late)
 					<-time.After(time.Minute)
 				}
 				b, err := w.nextBatch(n)

@@ -34,7 +34,9 @@ type Restart struct {
 	// after the certificate count. If Version is "", these have the new code unless they report a version of the
 	// certificate and ran before the first batch, or next to a process with another version.
 	Version string
-	Warm    time.Duration // how long a process must be up before the next batch
+	// Versions is for a Version of "". A process with another version than that of its service has the old code.
+	Versions map[string]string
+	Warm     time.Duration // how long a process must be up before the next batch
 	// After is the previous batch, after its restart. It is the zero Batch before the first one, and nil
 	// if the caller keeps no batches.
 	After *Batch
@@ -233,11 +235,15 @@ func (s *batchSearch) newCodeTest(svc string, of []*fleet.Member, last batch.Las
 			isOldVersion[e.Version] = true
 		}
 	}
-	if s.isFirst || slices.ContainsFunc(of, func(m *fleet.Member) bool { return !isOldVersion[m.Report.Identity.Version] }) {
-		return func(id sdk.Identity) bool { return !isOldVersion[id.Version] }
+	mayBeNew := func(id sdk.Identity) bool { return s.Versions[svc] == "" || id.Version == s.Versions[svc] }
+	hasNewVersion := func(id sdk.Identity) bool { return mayBeNew(id) && !isOldVersion[id.Version] }
+	if s.isFirst || slices.ContainsFunc(of, func(m *fleet.Member) bool { return hasNewVersion(m.Report.Identity) }) {
+		return hasNewVersion
 	}
 	// The new code may have the version of the old.
-	return func(id sdk.Identity) bool { return !s.certifiedBootIDs[id.Boot] && !slices.Contains(last.Old, id.Boot) }
+	return func(id sdk.Identity) bool {
+		return mayBeNew(id) && !s.certifiedBootIDs[id.Boot] && !slices.Contains(last.Old, id.Boot)
+	}
 }
 
 // nextAfterScaleIn is like [batch.Rule.Next], but stops waiting for processes that an autoscaler may have
