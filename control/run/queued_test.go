@@ -90,6 +90,24 @@ func TestHotfixWaitsForTheRestartsOfTheReplacedRelease(t *testing.T) {
 	}
 }
 
+func TestRepeatedDeploymentWaitsForItsOwnRestarts(t *testing.T) {
+	for _, inputs := range [][]Input{nil, {Pause, Resume}} {
+		for _, color := range sdk.Colors {
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				deployer, finish := w.interruptQueuedDeployment(quickPlan, color)
+				defer finish()
+				<-time.After(5 * time.Minute) // all processes have the new code
+				for _, in := range inputs {
+					if _, err := w.newRunner().Submit(t.Context(), "checkout", in, ""); err != nil {
+						t.Fatal(err)
+					}
+				}
+				w.runExpectingStatus(Completed, deployer)
+			})
+		}
+	}
+}
+
 func TestRollbackAbortsUntilTheDeployerIsCalled(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.runUntilStep(quickPlan, "close green", Running)

@@ -227,11 +227,15 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 	deployer = &fencedDeployer{r, rec, deployer}
 	limit := rec.plan.Deploy.Timeout
 	s = s.With(store.WithTimeout(limit))
-	began := time.Time{}
+	began, oldBootIDs := time.Time{}, map[string]bool{}
 	err := r.deployOnce(ctx, rec, func(ctx context.Context) error {
 		began = time.Now()
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
+		reports, _ := s.ChannelReports(ctx, doc) // without them, the uptimes decide
+		for i := range reports {
+			oldBootIDs[reports[i].Identity.Boot] = true
+		}
 		return rec.callDeployer(ctx, s, deployer, step.Color, calls)
 	})
 	if err != nil {
@@ -246,6 +250,7 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 			want.StartedAfter = startedAfter // aborted code may have restarted since its certificate
 		}
 		want.Queued = rec.queuedRestarts(d, startedAfter)
+		want.Queued.OldBootIDs = oldBootIDs
 		if _, err := s.WaitDeployed(ctx, rec.Channel, step.Color, want); err != nil {
 			return err
 		}

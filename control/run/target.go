@@ -106,11 +106,12 @@ func (r *Record) deploymentTarget(d Deployment) store.Deployment {
 // minQueueTime is the least time for which the restarts of an interrupted deployment count as queued.
 const minQueueTime = time.Minute
 
-// queuedRestarts returns how one call of the deployer rules out the restarts of an interrupted deployment.
-// An operator and a controller know themselves when a deployment has ended.
+// queuedRestarts returns how one call of the deployer rules out queued restarts: those of an interrupted
+// deployment, and its own if an earlier call has already installed the code. An operator and a controller know
+// themselves when a deployment has ended, and a batch waits for the processes that it names.
 func (r *Record) queuedRestarts(d Deployment, began time.Time) (q store.QueuedRestarts) {
-	p := r.plan.Deploy
-	if !r.Code.Of(d.Color).IsInterrupted || p.Manual || p.Controller != nil {
+	p, isInterrupted := r.plan.Deploy, r.Code.Of(d.Color).IsInterrupted
+	if p.Manual || p.Controller != nil || !isInterrupted && (p.Batches != nil || len(d.Services) == 0) {
 		return q
 	}
 	q.Limit = min(max(minQueueTime, r.longestDeployment()), p.Timeout/2)
@@ -118,7 +119,7 @@ func (r *Record) queuedRestarts(d Deployment, began time.Time) (q store.QueuedRe
 	if d.Restore {
 		isToldByVersion = !slices.ContainsFunc(d.Services, func(service string) bool { return !r.hasDistinctVersions(service) })
 	}
-	if isToldByVersion {
+	if isToldByVersion || !isInterrupted {
 		q.Services, q.ReplacedAt = d.Services, began
 	}
 	return q

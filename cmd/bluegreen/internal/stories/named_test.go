@@ -26,6 +26,8 @@ var namedStories = []struct {
 	{"scale-out with the old code before the first batch", "deploy=batches stop:stock-green/1s@out-green scale-out:order-green@out-green+300ms", run.Completed},
 	{"restart just after Nacos is back", "processes=1 outage/20s@deploy-blue kill:gateway/20s@deploy-blue+200ms", run.Completed},
 	{"new host while Nacos is down", "processes=1 outage/40s@deploy-blue lose:order-green@deploy-blue+1s", run.Completed},
+	{"resume after a deployment that has returned early", "processes=1 deploy=early pause/40s@deploy-blue+1s", run.Completed},
+	{"scale-out with the new code in a rollback by batches", "deploy=batches rollback@deploy-green scale-out:order-green@deploy-green+1.754s", run.GivenUp},
 }
 
 func TestNamedStories(t *testing.T) {

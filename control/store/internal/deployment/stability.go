@@ -46,20 +46,22 @@ func (s *stability) isScaledIn(running, drained int) bool {
 
 var msgRestartsMayBeQueued = message.Declare("blocker.restarts-may-be-queued", "an interrupted deployment may still restart processes of %s; waiting until none has started or ended for %s")
 
-// QueuedRestarts describes the restarts that an interrupted deployment may still cause. The zero value means none.
+// QueuedRestarts describes the restarts that an interrupted or repeated deployment may still cause. The zero value means none.
 type QueuedRestarts struct {
 	// Limit is how long no process of the colour must start or end before the restarts count as cancelled.
 	Limit time.Duration
 	// Services, if set, ends that wait as soon as all their processes have started after ReplacedAt. Their
-	// versions must tell the two deployments apart.
+	// versions must tell the two deployments apart, unless both install the same code.
 	Services   []string
 	ReplacedAt time.Time
+	// OldBootIDs has the processes that ran before the later deployment, whatever their uptime suggests.
+	OldBootIDs map[string]bool
 }
 
 // areOvertaken reports whether the later deployment has restarted each process.
 func (q QueuedRestarts) areOvertaken(present []*fleet.Member, now time.Time) bool {
 	return len(q.Services) > 0 && !slices.ContainsFunc(present, func(m *fleet.Member) bool {
 		id := m.Report.Identity
-		return slices.Contains(q.Services, id.Service) && id.Version != sdk.Guarded && now.Add(-m.Uptime(now)).Before(q.ReplacedAt)
+		return slices.Contains(q.Services, id.Service) && id.Version != sdk.Guarded && (q.OldBootIDs[id.Boot] || now.Add(-m.Uptime(now)).Before(q.ReplacedAt))
 	})
 }
