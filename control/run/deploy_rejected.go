@@ -10,15 +10,11 @@ import (
 )
 
 // callDeployer makes the calls of one deployment. On a colour with rejected code, it needs nothing from
-// that code: it renews a revoked certificate, and restarts broken services without batches.
+// that code: it restarts broken services without batches.
 func (r *Record) callDeployer(ctx context.Context, s *store.Store, deployer Deployer, color sdk.Color, calls []Deployment) error {
 	isRejected := r.Code.Of(color).IsRejected
-	if isRejected {
-		if _, err := s.Certificate(ctx, r.Channel, color); errors.Is(err, store.ErrRevoked) {
-			if _, err := s.Abort(ctx, r.Channel, color, false); err != nil {
-				return err
-			}
-		}
+	if err := r.renewCertificate(ctx, s, color); err != nil {
+		return err
 	}
 	for _, d := range calls {
 		if isRejected && r.plan.Deploy.Batches != nil {
@@ -42,6 +38,20 @@ func (r *Record) callDeployer(ctx context.Context, s *store.Store, deployer Depl
 		}
 	}
 	return nil
+}
+
+// renewCertificate replaces a revoked certificate, so that the deployment interrupts no work.
+func (r *Record) renewCertificate(ctx context.Context, s *store.Store, color sdk.Color) error {
+	_, err := s.Certificate(ctx, r.Channel, color)
+	switch {
+	case !errors.Is(err, store.ErrRevoked):
+		return nil // the wait for the new code reads it again
+	case r.Code.Of(color).IsRejected:
+		_, err = s.Abort(ctx, r.Channel, color, false)
+	case !r.plan.Deploy.Manual: // an operator has deployed before this step
+		_, err = s.Certify(ctx, r.Channel, color)
+	}
+	return err
 }
 
 // brokenServices returns the services of a deployment that batches cannot restart. A batch names

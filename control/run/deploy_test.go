@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -42,4 +43,18 @@ func TestDeployByHTTP(t *testing.T) {
 	if err := by.Deploy(t.Context(), d); err == nil {
 		t.Error("nobody is there, and no error")
 	}
+}
+
+func TestDeploymentWaitsForWorkThatHasRevokedTheCertificate(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilStep(quickPlan, "close blue", Running)
+		requests := w.clients["payment/blue"].Activity().Counter("checkout")
+		requests.Begin(sdk.Blue)
+		<-time.After(time.Minute)
+		if w.runExpectingStatus(Failed); w.formatDeployLog() != "" {
+			t.Errorf("deployed %s during a request", w.formatDeployLog())
+		}
+		requests.End(sdk.Blue)
+		w.submitAndRun(Retry, Completed)
+	})
 }
