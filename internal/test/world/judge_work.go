@@ -20,6 +20,10 @@ func (j *judge) onWork(kind string, p *process, r *request) {
 		return
 	}
 	isCutOff := j.isCutOff(p)
+	if kind != "call" && p.host.color != sdk.Neutral && p.Client().Rules().Origin() == sdk.Assumed {
+		isCutOff = true
+		j.note("excused: a new host has never reached Nacos", "a %s has started on %v", kind, p)
+	}
 	if r != nil {
 		isCutOff = isCutOff || r.hasLostNacos.Load()
 		r.hasLostNacos.Store(isCutOff)

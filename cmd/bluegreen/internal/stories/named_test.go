@@ -28,6 +28,7 @@ var namedStories = []struct {
 	{"new host while Nacos is down", "processes=1 outage/40s@deploy-blue lose:order-green@deploy-blue+1s", run.Completed},
 	{"resume after a deployment that has returned early", "processes=1 deploy=early pause/40s@deploy-blue+1s", run.Completed},
 	{"scale-out with the new code in a rollback by batches", "deploy=batches rollback@deploy-green scale-out:order-green@deploy-green+1.754s", run.GivenUp},
+	{"worker on a new host that has no rules", "work=workers outage/1m@deploy-blue scale-out:stock-blue@deploy-blue", run.Completed},
 }
 
 func TestNamedStories(t *testing.T) {
