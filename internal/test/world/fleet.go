@@ -121,8 +121,15 @@ func (f *fleet) removeUnlessLast(h *host) bool {
 }
 
 // isDown reports whether events have taken all processes of a group.
+// A process cannot stand in for another one until it has registered again after an outage.
 func (f *fleet) isDown(g group) bool {
-	return !slices.ContainsFunc(f.find(g.String()), func(h *host) bool { return !h.isDisturbed() })
+	hosts := f.find(g.String())
+	needsStandIn := slices.ContainsFunc(hosts, (*host).isDisturbed)
+	return !slices.ContainsFunc(hosts, func(h *host) bool {
+		p := h.process.Load()
+		isUnlisted := needsStandIn && p != nil && p.link.isReturning.Load()
+		return !h.isDisturbed() && !isUnlisted
+	})
 }
 
 // hasUnequalColors reports whether events have left a service with fewer working processes on one colour.

@@ -48,7 +48,7 @@ func (j *judge) isCutOff(p *process) bool {
 		return false
 	}
 	known := p.Client().Rules().Channel(channelName)
-	return p.host.wasCut.Load() && (known == nil || known.Revision < j.world.rules.Load().Revision || !p.link.isUp.Load())
+	return p.host.wasCut.Load() && (known == nil || known.Revision < j.world.rules.Load().Revision || !p.link.isUp.Load() || p.link.isReturning.Load())
 }
 
 func (j *judge) checkVersion(p *process, r *request) {

@@ -94,6 +94,7 @@ type link struct {
 	path   string // the context path in its address, by which the model recognises the clients
 
 	isUp, isDead atomic.Bool
+	isReturning  atomic.Bool // from the end of an outage or a cut until its registrations and lists have arrived
 	cuts         atomic.Int64
 	lags         atomic.Int64 // events during which each first push of instances is lost
 }
@@ -152,10 +153,12 @@ func (l *link) kill() {
 
 func (l *link) reconnectSoon() {
 	s := l.server
+	l.isReturning.Store(true)
 	s.after(s.world.random.between(100*ms, maxReconnectDelay), func() {
 		if l.isDead.Load() || l.cuts.Load()+s.outages.Load() > 0 || l.isUp.Swap(true) {
 			return
 		}
+		s.after(convergenceTime, func() { l.isReturning.Store(!l.isUp.Load()) })
 		for _, c := range s.configClients {
 			if c.link == l {
 				c.pushAll()

@@ -89,6 +89,9 @@ func (w *world) react(rec *run.Record) {
 		}
 	case status == run.Aborted, status == run.Completed, needsPerson(status) && w.isReleaseBad():
 		w.rollBack()
+	case status == run.Aborting && strings.Contains(rec.State.Why, "the abort is blocked"):
+		w.judge.note("an abort was blocked", "%s", rec.State.Why)
+		w.rollBack()
 	case !hasRunner:
 		w.startCommand("run", channelName)
 	case status == run.Waiting:

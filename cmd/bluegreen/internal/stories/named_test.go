@@ -29,6 +29,9 @@ var namedStories = []struct {
 	{"resume after a deployment that has returned early", "processes=1 deploy=early pause/40s@deploy-blue+1s", run.Completed},
 	{"scale-out with the new code in a rollback by batches", "deploy=batches rollback@deploy-green scale-out:order-green@deploy-green+1.754s", run.GivenUp},
 	{"worker on a new host that has no rules", "work=workers outage/1m@deploy-blue scale-out:stock-blue@deploy-blue", run.Completed},
+	{"abort after the loss of an old host", "processes=1 bad:stock-fails@start lose:stock-green@aborting", run.GivenUp},
+	{"crash while providers register again", "outage/2s@out-blue kill:stock-green-0/40s@out-blue+5s", run.Completed},
+	{"gateway returns during a rollback", "processes=1 deploy=early rollback@deploy-green+147ms cut:gateway/40s@deploy-green+2.286s", run.GivenUp},
 }
 
 func TestNamedStories(t *testing.T) {
