@@ -149,6 +149,7 @@ func (r *Record) IsWaived(service string, color sdk.Color) bool {
 func (r *Record) course() store.Course {
 	now := *r
 	c := store.Course{Back: r.State.Back || r.State.IsRollback(), IgnoresMissing: r.State.IsRollback(), IsWaived: now.IsWaived, Trial: r.colorOnTrial()}
+	c.DefersMissing = r.watch.Hold.Purpose == response.Retesting || r.watch.Hold.Purpose == response.Restoring
 	if phase := r.Step().Phase; phase == plan.Ramping || phase == plan.Verifying {
 		c.Ramps = r.plan.Ramps
 	}

@@ -35,6 +35,28 @@ func TestRetestTellsOutageFromBadCode(t *testing.T) {
 	}
 }
 
+func TestMissingProcessBlocksTheDrainButNoRetest(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		lost := w.clients["order/green"].Identity().Boot
+		w.startProcess("order", sdk.Green, "v1")
+		hasBegun, wasRetested := false, false
+		w.startShopTraffic(func(_ string, r *rand.Rand) bool {
+			if w.shareAtGateway().Green == 0 {
+				hasBegun = true
+				w.backend.crashedBoots.Store(lost, true)
+			}
+			wasRetested = wasRetested || w.shareAtGateway().Green == 15
+			return hasBegun && r.Float64() < 0.4
+		})
+		rec, _ := runUntilStatus(t, w, retestPlan, Failed)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if !wasRetested || !strings.Contains(rec.State.Why, "["+lost+"] missing") {
+			t.Errorf("got %+v, retested: %v; want a retest, and then a failure that names %s", rec.State, wasRetested, lost)
+		}
+	})
+}
+
 func TestOperatorDecidesOnFailuresThatOnlyFullLoadShows(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startShopTraffic(func(_ string, r *rand.Rand) bool { return w.shareAtGateway().Green == 0 && r.Float64() < 0.4 })

@@ -32,6 +32,7 @@ var namedStories = []struct {
 	{"abort after the loss of an old host", "processes=1 bad:stock-fails@start lose:stock-green@aborting", run.GivenUp},
 	{"crash while providers register again", "outage/2s@out-blue kill:stock-green-0/40s@out-blue+5s", run.Completed},
 	{"gateway returns during a rollback", "processes=1 deploy=early rollback@deploy-green+147ms cut:gateway/40s@deploy-green+2.286s", run.GivenUp},
+	{"slow code and a lost host at full load", "ramp=short rate=4 bad:stock-slow@drain-green lose:order-blue@drain-green", run.GivenUp},
 }
 
 func TestNamedStories(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
@@ -18,7 +19,11 @@ import (
 // ConvergenceBlockers returns the blockers of the condition that all expected processes follow the
 // document.
 func (op *Operation) ConvergenceBlockers(r *roster.Roster) []fleet.Blocker {
-	return fleet.SortBlockers(r.ConvergenceBlockers(model.ToFleetDocument(op.Doc), op.RequiredProcesses))
+	blockers := r.ConvergenceBlockers(model.ToFleetDocument(op.Doc), op.RequiredProcesses)
+	if c := op.Settings.Course; c != nil && c.DefersMissing {
+		blockers = slices.DeleteFunc(blockers, func(b fleet.Blocker) bool { return b.Kind == fleet.KindMissing })
+	}
+	return fleet.SortBlockers(blockers)
 }
 
 // Await waits until cond returns no blockers. It ends early if the limit is exceeded (unless

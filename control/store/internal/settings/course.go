@@ -9,6 +9,8 @@ type Course struct {
 	Back bool
 	// IgnoresMissing means that no wait is blocked by a process that has stopped reporting.
 	IgnoresMissing bool
+	// DefersMissing means that such a process does not delay a share for the old code. Later steps wait for it.
+	DefersMissing bool
 	// Trial is [sdk.Release.Trial].
 	Trial sdk.Color
 	// Ramps selects the entries of [sdk.Channel.WorkRamp]; nil: none.
