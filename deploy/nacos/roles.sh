@@ -86,7 +86,18 @@ call() { # METHOD PATH FIELD…
 		${token:+Authorization: Bearer $token}
 	END
 	) || { echo "Nacos at $nacos has refused $method $path: $answer" >&2; exit 1; }
-	printf '%s\n' "$answer"
+	case $answer in # after an exception, Nacos may answer with the status 200
+	*'"code":0,'* | *'"accessToken":'*) printf '%s\n' "$answer" ;;
+	*) echo "Nacos at $nacos has not confirmed $method $path: ${answer:-its core-auth.log has the cause}" >&2; exit 1 ;;
+	esac
+}
+
+grant() { # FIELD…: a server may not know a new role until it reloads the roles, which it does every 15 s
+	for delay in 1 2 4 8 8 8; do
+		(call POST permission "$@") >/dev/null 2>&1 && return
+		sleep $delay
+	done
+	call POST permission "$@" >/dev/null
 }
 
 list() { call GET "$@" pageNo=1 pageSize=1000 search=accurate; }
@@ -102,7 +113,7 @@ set_rights() { # ROLE RIGHTS: grants before it revokes, so that running processe
 	present=$(rights_of "$1")
 	for right in $(printf '%s\n' "$2" | sort -u); do
 		has "$present" "$right" && continue
-		call POST permission "role=$1" "action=${right%%=*}" "resource=${right#*=}" >/dev/null
+		grant "role=$1" "action=${right%%=*}" "resource=${right#*=}"
 		echo "$1: granted $right"
 	done
 	for right in $present; do

@@ -18,21 +18,29 @@ import (
 	sdknacos "github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
-// productionOptions require a login. New roles apply at once, instead of after 15 s.
+// rightsCache is on in production. Nacos then reloads the rights every 15 s.
+const rightsCache = "nacos.core.auth.caching.enabled"
+
+// productionOptions require a login.
 func productionOptions(db *nacos.MySQL) nacos.Options {
-	return nacos.Options{Database: db, Properties: map[string]string{"nacos.core.auth.caching.enabled": "false"}}.WithLogin(5 * time.Hour)
+	return nacos.Options{Database: db, Properties: map[string]string{rightsCache: "true"}}.WithLogin(5 * time.Hour)
 }
 
 func loginsOf(s *nacos.Server) *journey.Logins {
-	return &journey.Logins{GrantRole: s.GrantRole, Password: nacos.UserPassword}
+	return &journey.Logins{GrantRole: s.GrantRole, Password: nacos.UserPassword, Delay: 25 * time.Second}
 }
 
 func TestProductionOnMySQL(t *testing.T) {
 	t.Parallel()
 	db := nacos.RunMySQL(t)
-	s := nacos.RunT(t, productionOptions(db))
+	options := productionOptions(db)
+	options.Properties[rightsCache] = "false"
+	s := nacos.RunT(t, options)
+	logins := loginsOf(s)
+	logins.Delay = 0
+	t.Run("roles", func(t *testing.T) { testRolesAreStored(t, s, db) })
 	t.Run("originals", func(t *testing.T) { testOriginals(t, s, db) })
-	journey.RunWithLogins(t, journey.Servers{Nacos: s.Addr()}, loginsOf(s), []journey.Row{journey.ProductionRow(db.SetReadOnly)})
+	journey.RunWithLogins(t, journey.Servers{Nacos: s.Addr()}, logins, []journey.Row{journey.ProductionRow(db.SetReadOnly)})
 }
 
 func TestJourneysOnMySQL(t *testing.T) {
@@ -50,6 +58,20 @@ func TestClusterOnMySQL(t *testing.T) {
 	cluster := nacos.RunClusterT(t, 3, productionOptions(nacos.RunMySQL(t)))
 	servers := journey.Servers{Nacos: cluster[0].Addr() + "," + cluster[1].Addr() + "," + cluster[2].Addr()}
 	journey.RunWithLogins(t, servers, loginsOf(cluster[0]), rowsNamed(t, "grpc/given up", "job/released", "config/with code"))
+}
+
+// testRolesAreStored checks that roles.sh succeeds only if the database has the rights.
+func testRolesAreStored(t *testing.T, s *nacos.Server, db *nacos.MySQL) {
+	db.Query(t, "insert into nacos.roles (username, role) values ('cart', 'bluegreen.cart')") // as by another server of a cluster
+	granted := strings.Count(s.GrantRole(t, "service", "cart", "CONFIG_GROUPS=SHOP"), "granted")
+	if got := db.Query(t, "select count(*) from nacos.permissions where role = 'bluegreen.cart'"); granted == 0 || got != fmt.Sprint(granted) {
+		t.Errorf("got %s rights in the database, and the script has listed %d", got, granted)
+	}
+	db.SetReadOnly(t, true)
+	defer db.SetReadOnly(t, false)
+	if out, err := s.RolesCommand(t, "service", "cart").CombinedOutput(); err == nil || !strings.Contains(string(out), "DELETE permission") {
+		t.Errorf("got %v and %q, want a failure to revoke the right to SHOP", err, out)
+	}
 }
 
 // testOriginals checks what a release needs of an original, in the namespace where Nacos stores it twice.

@@ -15,12 +15,18 @@ import (
 // UserPassword is the password of the users that [Server.GrantRole] creates.
 const UserPassword = "a pass&word"
 
-// GrantRole runs the script of the manual with further variables, and returns its output. The test must
-// be in a package directly below the module.
-func (s *Server) GrantRole(t testing.TB, kind, user string, env ...string) string {
-	t.Helper()
+// RolesCommand returns a call of the script of the manual with further variables. The test must be in a
+// package directly below the module.
+func (s *Server) RolesCommand(t testing.TB, kind, user string, env ...string) *exec.Cmd {
 	cmd := exec.CommandContext(t.Context(), "sh", filepath.Join("..", "..", "deploy", "nacos", "roles.sh"), kind, user, UserPassword)
 	cmd.Env = slices.Concat(os.Environ(), env, []string{"NACOS=http://" + s.Addr() + "/nacos", "NACOS_ADMIN=" + Admin, "NACOS_ADMIN_PASSWORD=" + AdminPassword})
+	return cmd
+}
+
+// GrantRole runs [Server.RolesCommand], and returns its output.
+func (s *Server) GrantRole(t testing.TB, kind, user string, env ...string) string {
+	t.Helper()
+	cmd := s.RolesCommand(t, kind, user, env...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %v\n%s", cmd.Args, err, out)

@@ -20,6 +20,8 @@ type Logins struct {
 	// GrantRole runs roles.sh with further variables.
 	GrantRole func(t testing.TB, kind, user string, env ...string) string
 	Password  string
+	// Delay is the time after which Nacos applies new rights.
+	Delay time.Duration
 }
 
 // createUsers runs the lines of the manual. The namespaces are those of [machine.connect].
@@ -34,6 +36,7 @@ func (m *machine) createUsers(logins *Logins, chain []script.Service) {
 		}
 		logins.GrantRole(m.t, "service", m.id+"-"+service.Name, env...) // the service appends its name itself
 	}
+	time.Sleep(logins.Delay)
 	m.env = append(m.env, "BLUE_GREEN_NACOS_USERNAME="+m.id, "BLUE_GREEN_NACOS_PASSWORD="+logins.Password)
 }
 
