@@ -112,7 +112,7 @@ func (s *Storage) readFrom(base, path string, params map[string]string, timeoutM
 	var statuses []string
 	for _, path := range []string{path, constant.CONFIG_PATH} {
 		status, body, err := s.get(base+path, params, timeoutMillis)
-		if err != nil || decodeAnswer(status, body, result) {
+		if err != nil || decodeAnswer(path, status, body, result) {
 			return err
 		}
 		statuses = append(statuses, fmt.Sprintf("%d for %s", status, path))
@@ -121,7 +121,7 @@ func (s *Storage) readFrom(base, path string, params map[string]string, timeoutM
 }
 
 // decodeAnswer reports whether the body is a result, or says that the document does not exist.
-func decodeAnswer(status int, body []byte, result any) bool {
+func decodeAnswer(path string, status int, body []byte, result any) bool {
 	var answer struct {
 		Code           int
 		Data           json.RawMessage
@@ -129,8 +129,10 @@ func decodeAnswer(status int, body []byte, result any) bool {
 	}
 	_ = json.Unmarshal(body, &answer) // an error page need not be JSON
 	switch {
-	case answer.Code == codeNotFound, status == http.StatusOK && len(body) == 0:
+	case answer.Code == codeNotFound:
 		return true
+	case status == http.StatusOK && len(body) == 0: // Nacos 3 answers so after an exception
+		return path == constant.CONFIG_PATH
 	case status != http.StatusOK, answer.Code != 0 && answer.Code != http.StatusOK:
 		return false
 	case answer.MD5 != nil || answer.PageItems != nil:
