@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -35,15 +37,25 @@ func (j *Journey) startLogged(log, program string, args ...string) *Command {
 	return c
 }
 
+// awaitEnd blocks until the command has ended. It returns false if the release stays in one step for stepLimit.
+func (c *Command) awaitEnd() bool {
+	for left := stepLimit; left > 0; left = stepLimit - time.Since(c.journey.readStatus().stepStart()) {
+		select {
+		case <-c.done:
+			return true
+		case <-time.After(left):
+		}
+	}
+	return false
+}
+
 // ExpectExit blocks until the command has ended, and checks its exit code.
 func (c *Command) ExpectExit(want int) {
 	t := c.journey.t
 	t.Helper()
-	select {
-	case <-c.done:
-	case <-time.After(stepLimit):
+	if !c.awaitEnd() {
 		<-c.journey.Start("get", channel).done // its log has the blockers
-		t.Fatalf("bluegreen %s still runs after %v; the release is %s", c.args, stepLimit, c.journey.readState())
+		t.Fatalf("bluegreen %s has made no step for %v; the release is %s", c.args, stepLimit, c.journey.readState())
 	}
 	if c.code != want {
 		t.Fatalf("bluegreen %s: got exit code %d, want %d; the release is %s", c.args, c.code, want, c.journey.readState())
@@ -82,18 +94,47 @@ func (j *Journey) Apply(version string, pace Pace, flags ...string) *Command {
 	return j.Start(append([]string{"apply", "release.yaml"}, flags...)...)
 }
 
-// releaseState is a part of the output of `bluegreen status`.
+// releaseStatus is a part of the output of `bluegreen status`.
+type releaseStatus struct {
+	State releaseState
+	Log   []struct {
+		At   time.Time
+		Step string
+	}
+}
+
 type releaseState struct{ Status, Why string }
 
-func (j *Journey) readState() releaseState {
+// stepStart returns when the log first names its last step; the zero time if it is empty.
+func (s releaseStatus) stepStart() (at time.Time) {
+	for i, change := range s.Log {
+		if i == 0 || change.Step != s.Log[i-1].Step {
+			at = change.At
+		}
+	}
+	return at
+}
+
+// shareSteps returns the steps that have changed the share. A ramp skips those below its startRate.
+func (s releaseStatus) shareSteps() (steps []string) {
+	for _, change := range s.Log {
+		if strings.HasPrefix(change.Step, "share ") {
+			steps = append(steps, change.Step)
+		}
+	}
+	return slices.Compact(steps)
+}
+
+func (j *Journey) readState() releaseState { return j.readStatus().State }
+
+func (j *Journey) readStatus() (status releaseStatus) {
 	ctx, cancel := context.WithTimeout(j.t.Context(), stepLimit)
 	defer cancel()
 	out, _ := j.command(ctx, "bluegreen", "status", channel, "-o", "json").Output() // the exit code repeats the status
-	var status struct{ State releaseState }
 	if err := json.Unmarshal(out, &status); err != nil {
-		return releaseState{"unknown", err.Error()}
+		return releaseStatus{State: releaseState{"unknown", err.Error()}}
 	}
-	return status.State
+	return status
 }
 
 // AwaitStatus blocks until `bluegreen status` shows the status, and returns its reason. It tells the

@@ -136,8 +136,8 @@ func giveUpHarmfulConfig(j *Journey) {
 	j.AwaitHarm(1)
 	j.t.Log(j.AwaitStatus("aborted"))
 	j.expectOutput("config", "with the new content of "+script.Document)
-	if got := j.readStep(); got != firstRampStep {
-		j.t.Errorf("the release was aborted in step %d, want %d", got, firstRampStep)
+	if got := j.readStatus().shareSteps(); len(got) != 1 {
+		j.t.Errorf("the release has run the steps %q, want an abort in the first", got)
 	}
 	j.ExpectServing(Old)
 	j.Do("give-up", channel)
@@ -160,9 +160,6 @@ func rollBackFaultyConfig(fault script.Fault) func(*Journey) {
 		apply.ExpectExit(exitTakenBack)
 	}
 }
-
-// firstRampStep follows the steps activate, close, deploy and open.
-const firstRampStep = 4
 
 func (j *Journey) readStep() int {
 	out, _ := j.command(j.t.Context(), "bluegreen", "status", channel, "-o", "json").Output() // the exit code repeats the status
