@@ -19,7 +19,7 @@ var (
 		"start", "drain-blue", "out-blue", "deploy-blue", "open-blue", "share-blue",
 		"drain-green", "out-green", "deploy-green", "open-green", "share-green", "completed",
 	}
-	otherMoments = []string{"restore-blue", "restore-green", "holding", "waiting", "paused", "failed", "aborting", "aborted", "given-up"}
+	otherMoments = []string{"restore-blue", "restore-green", "idle", "holding", "waiting", "paused", "failed", "aborting", "aborted", "given-up"}
 )
 
 // timeline starts the events of a story at their moments.
@@ -83,6 +83,9 @@ func (w *world) onPublish(dataID, content string) {
 }
 
 func (w *world) reachMomentsOfRules(before, now *sdk.Channel) {
+	if !now.IsActive() {
+		w.reach("idle")
+	}
 	for _, color := range sdk.Colors {
 		if now.Share.Of(color) == 0 {
 			w.reach("drain-" + color.String())

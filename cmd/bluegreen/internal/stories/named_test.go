@@ -33,6 +33,7 @@ var namedStories = []struct {
 	{"crash while providers register again", "outage/2s@out-blue kill:stock-green-0/40s@out-blue+5s", run.Completed},
 	{"gateway returns during a rollback", "processes=1 deploy=early rollback@deploy-green+147ms cut:gateway/40s@deploy-green+2.286s", run.GivenUp},
 	{"slow code and a lost host at full load", "ramp=short rate=4 bad:stock-slow@drain-green lose:order-blue@drain-green", run.GivenUp},
+	{"host is lost as the channel becomes idle", "lose:order-blue@idle", run.Completed},
 }
 
 func TestNamedStories(t *testing.T) {

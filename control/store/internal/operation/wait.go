@@ -21,10 +21,17 @@ import (
 func (op *Operation) ConvergenceBlockers(r *roster.Roster) []fleet.Blocker {
 	blockers := r.ConvergenceBlockers(model.ToFleetDocument(op.Doc), op.RequiredProcesses)
 	if c := op.Settings.Course; c != nil && c.DefersMissing {
-		blockers = slices.DeleteFunc(blockers, func(b fleet.Blocker) bool { return b.Kind == fleet.KindMissing })
+		blockers = slices.DeleteFunc(blockers, isMissing)
 	}
 	return fleet.SortBlockers(blockers)
 }
+
+// BlockersOfPresent is like ConvergenceBlockers without the missing processes.
+func (op *Operation) BlockersOfPresent(r *roster.Roster) []fleet.Blocker {
+	return slices.DeleteFunc(op.ConvergenceBlockers(r), isMissing)
+}
+
+func isMissing(b fleet.Blocker) bool { return b.Kind == fleet.KindMissing }
 
 // Await waits until cond returns no blockers. It ends early if the limit is exceeded (unless
 // forced), if another author replaces the document, or if the context ends.

@@ -37,7 +37,8 @@ func Finish(ctx context.Context, s *storage.Client, channel string) (model.Doc, 
 			return op.Doc, err
 		}
 	}
-	if err := op.AwaitConverged(ctx); err != nil {
+	// An idle channel has no roster in which a missing process could be declared dead. Its last rules were 1:1.
+	if err := op.Await(ctx, "converged", op.Settings.Timeout, op.BlockersOfPresent); err != nil {
 		return op.Doc, err
 	}
 	return op.Doc, s.ReleaseClaims(ctx, op.Doc.Channel)
