@@ -53,3 +53,21 @@ func TestSubscriptionInAnOutageLeavesAServingProcessEnabled(t *testing.T) {
 		b.wantRecord(true, FullWeight, "100")
 	})
 }
+
+func TestHostWithoutRulesGivesTheOtherColorTimeToRegisterAgain(t *testing.T) {
+	for _, green := range [][]model.Instance{greenInstances(), nil} {
+		runWithFakeClock(t, nil, func(b *testProcess) {
+			c := b.loseRegistry()
+			b.fake.set(func(f *fakeNaming) { f.refusesListing = true })
+			b.register()
+			b.advanceClock(time.Minute)
+			c.isDown.Store(false)
+			b.fake.set(func(f *fakeNaming) { f.refusesListing = false })
+			b.advanceClock(emptyListDelay - time.Second)
+			b.wantRecord(false, 1, "0")
+			b.fake.set(func(f *fakeNaming) { f.otherClientInstances[service] = green })
+			b.advanceClock(time.Minute)
+			b.wantRecord(green == nil, 1, "0")
+		})
+	}
+}

@@ -234,7 +234,7 @@ func (n *Naming) cancelDeferredDisables() {
 }
 
 // enableIfNoRulesAndOtherColorDown enables a process that has never read any rules, if the other colour has no live
-// instance.
+// instance. After an outage, that colour first gets time to register again.
 func (n *Naming) enableIfNoRulesAndOtherColorDown(reader *registryReader) {
 	n.mu.Lock()
 	var one *record
@@ -247,11 +247,11 @@ func (n *Naming) enableIfNoRulesAndOtherColorDown(reader *registryReader) {
 		return
 	}
 	lives, err := n.isOtherColorLive(reader, one)
+	isDown := err == nil && !lives && n.timeSinceOutage() >= emptyListDelay
 	n.mu.Lock()
-	n.mayEnableWithoutRules = err == nil && !lives
-	stays := !n.mayEnableWithoutRules
+	n.mayEnableWithoutRules = isDown
 	n.mu.Unlock()
-	if stays {
+	if !isDown {
 		n.log.Error("bluegreen: the traffic rules were never loaded and the other colour may be serving; this instance stays disabled", "service", n.id.Service)
 	}
 }

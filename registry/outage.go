@@ -72,7 +72,8 @@ func (n *Naming) instancesLostInOutage(before, list []model.Instance) []model.In
 }
 
 // instancesOfLostColors returns the instances of those colours that are completely missing in the new list,
-// although their channel is active and they are not out. Without rules, that may be true of each colour.
+// although their channel is active and they are not out. Until the process has read the rules from their
+// source, that may be true of each colour.
 func instancesOfLostColors(rules *sdk.Rules, before, list []model.Instance) (lost []model.Instance) {
 	type side struct {
 		service string
@@ -92,7 +93,7 @@ func instancesOfLostColors(rules *sdk.Rules, before, list []model.Instance) (los
 			continue
 		}
 		isIn := rules.ActiveChannel(s.service) != nil && rules.StageOf(s.service, s.color) >= sdk.Registered
-		if isIn || rules.Origin() == sdk.NotLoaded {
+		if isIn || rules.Origin() != sdk.FromSource {
 			lost = append(lost, i)
 		}
 	}

@@ -140,3 +140,13 @@ func TestConnectionCheckDetectsOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyRulesFromTheSourceShowThatALostColorIsNotNeeded(t *testing.T) {
+	before := []model.Instance{instanceOf(1, "blue"), instanceOf(2, "green")}
+	for origin, want := range map[sdk.Origin]int{sdk.FromSource: 0, sdk.FromFile: 1, sdk.Assumed: 1, sdk.NotLoaded: 1} {
+		idle := sdk.NewRules(origin, sdk.Index{}, nil)
+		if got := instancesOfLostColors(idle, before, before[:1]); len(got) != want {
+			t.Errorf("origin %v: got %d retained instances, want %d", origin, len(got), want)
+		}
+	}
+}

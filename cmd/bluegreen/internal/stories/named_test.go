@@ -34,6 +34,8 @@ var namedStories = []struct {
 	{"gateway returns during a rollback", "processes=1 deploy=early rollback@deploy-green+147ms cut:gateway/40s@deploy-green+2.286s", run.GivenUp},
 	{"slow code and a lost host at full load", "ramp=short rate=4 bad:stock-slow@drain-green lose:order-blue@drain-green", run.GivenUp},
 	{"host is lost as the channel becomes idle", "lose:order-blue@idle", run.Completed},
+	{"new hosts reach the registry before they read the rules", "processes=1 rate=20 outage/40s@share-blue+2s scale-out:order-green@share-blue+2s scale-out:order-green@share-blue+3s", run.Completed},
+	{"restart in an outage with rules from before the release", "rate=20 kill:order-green-1/45s@start outage/70s@share-blue+2s", run.Completed},
 }
 
 func TestNamedStories(t *testing.T) {
