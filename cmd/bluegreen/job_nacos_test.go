@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -94,4 +95,9 @@ func testJobsOverNacos(t *testing.T) {
 	wantText("job hold order settle --reason ticket-7", exit.OK, "paused by ann@desk: ticket-7\n")
 	wantText("job run order settle --wait --timeout 1s -o json", exit.Blocked, `"exit": 3`, `"kind": "behind"`, "no shard can start: the job is paused")
 	wantText("job release order settle", exit.OK, "resumed; it was paused by ann@desk: ticket-7\n")
+	srv.Control("ConfigPublishRequest", func(devstack.Request) (bool, error) {
+		return false, errors.New("The MySQL server is running with the --super-read-only option")
+	})
+	defer srv.Control("ConfigPublishRequest", nil) // the processes write when they stop
+	wantText("job status order settle", exit.OK, "Nacos answers but cannot write", "only jobs without claims run")
 }
