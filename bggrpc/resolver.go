@@ -75,7 +75,9 @@ func (p *process) subscribe(name directory.Location) *recordSubscription {
 	}
 	rec := &recordSubscription{}
 	p.subscriptions[name] = rec
+	done := records.ExpectSubscription()
 	go func() {
+		defer done()
 		rec.finishInitialRead(records.Subscribe(name, func(list []model.Instance) { rec.setInstances(instancesOf(name.Name, list)) }))
 	}()
 	return rec

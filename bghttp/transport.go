@@ -34,7 +34,9 @@ func Transport(app App, base http.RoundTripper, services ...string) http.RoundTr
 		t.serviceNames = append(t.serviceNames, name)
 	}
 	records := directory.Of(app)
+	done := records.ExpectSubscription()
 	app.OnNacos(func(nacos.Config) error {
+		defer done()
 		defer close(t.ready)
 		t.err = t.watch(app, records, services)
 		return t.err

@@ -24,6 +24,16 @@ func (n *Naming) awaitProviders() {
 	}
 }
 
+// awaitProvidersInRelease is for a process that starts just after an outage, which it has not seen. Without
+// providers of its own colour, it would mix versions. A drained colour does not wait: its providers are disabled.
+func (n *Naming) awaitProvidersInRelease() {
+	rules := n.client.Rules()
+	joinsRelease := rules.ActiveChannel(n.id.Service) != nil && rules.StageOf(n.id.Service, n.id.Color) >= sdk.Registered
+	if joinsRelease && !n.subs.knowProviders() {
+		n.awaitProviders()
+	}
+}
+
 // checkProviders ends the wait when the providers are listed, or have had their time to register again.
 func (n *Naming) checkProviders() {
 	if n.isAwaitingProviders.Load() && (n.subs.knowProviders() || n.timeSinceOutage() >= emptyListDelay) {

@@ -71,3 +71,28 @@ func TestHostWithoutRulesGivesTheOtherColorTimeToRegisterAgain(t *testing.T) {
 		})
 	}
 }
+
+func TestHostThatJoinsAReleaseWaitsForItsProviders(t *testing.T) {
+	for listedColor, isEnough := range map[string]bool{"blue": true, "green": false} {
+		runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+			b.fake.otherClientInstances["stock"] = []model.Instance{instanceOf(1, listedColor)}
+			b.loseRegistry().isDown.Store(false)
+			b.subscribeToStock()
+			b.register()
+			b.wantRecord(isEnough, FullWeight, "100")
+			b.advanceClock(emptyListDelay + jitter)
+			b.wantRecord(true, FullWeight, "100")
+		})
+	}
+}
+
+func TestDeploymentOfADrainedColorDoesNotWaitForProviders(t *testing.T) {
+	runWithFakeClock(t, channelWithShares(0, 1, sdk.Out, sdk.Full), func(b *testProcess) {
+		b.loseRegistry().isDown.Store(false)
+		b.subscribeToStock()
+		b.register()
+		b.publish(channelWithShares(1, 1, sdk.Full, sdk.Full))
+		b.advanceClock(jitter)
+		b.wantRecord(true, FullWeight, "100")
+	})
+}

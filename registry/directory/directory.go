@@ -28,6 +28,7 @@ type Directory struct {
 	client    *sdk.Client
 	startOnce sync.Once
 	stopped   chan struct{} // closed when the process has stopped
+	expected  sync.Map      // the keys are channels; see [Directory.ExpectSubscription]
 
 	configured           chan struct{} // closed when the next fields are set
 	config               nacos.Config  // of the rules; its namespace is never ""

@@ -51,6 +51,7 @@ func (d *Directory) Register(kind Kind, listener string, r registry.Record) erro
 	if err := d.awaitConfig(ctx); err != nil {
 		return err
 	}
+	d.awaitSubscriptions()
 	own, standard := locationsOf(kind, &r, d.client.Identity().Service, d.config.Namespace)
 	for _, at := range own {
 		if err := d.registerAt(at, instance); err != nil {

@@ -36,6 +36,7 @@ var namedStories = []struct {
 	{"host is lost as the channel becomes idle", "lose:order-blue@idle", run.Completed},
 	{"new hosts reach the registry before they read the rules", "processes=1 rate=20 outage/40s@share-blue+2s scale-out:order-green@share-blue+2s scale-out:order-green@share-blue+3s", run.Completed},
 	{"restart in an outage with rules from before the release", "rate=20 kill:order-green-1/45s@start outage/70s@share-blue+2s", run.Completed},
+	{"new hosts just after Nacos is back", "processes=1 rate=20 outage/40s@share-blue+2s scale-out:order-green@share-blue+41s scale-out:order-blue@share-blue+41s", run.Completed},
 }
 
 func TestNamedStories(t *testing.T) {
