@@ -47,6 +47,7 @@ func TestReleaseWithoutRunner(t *testing.T) {
 			t.Errorf("after the abort: %+v %+v, %v", doc.Share, doc.Stage, err)
 		}
 		d.expectExit("status checkout", exit.NeedsOperator, "r1 is aborted", "because payments-fail")
-		d.expectExit("retry checkout", exit.NeedsOperator, problem)
+		d.expectExit("get checkout", exit.OK, "to end it: bluegreen rollback checkout")
+		d.expectExit("retry checkout", exit.NeedsOperator, "waiting for the process that runs the release", problem)
 	})
 }

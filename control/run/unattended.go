@@ -19,6 +19,8 @@ type UnattendedError struct {
 	Unknown bool
 	// Controller is the name in the plan's deploy.controller; "" if any process may run the release.
 	Controller string
+
+	isAborted bool // a runner would only wait for an operator
 }
 
 // Texts of an [UnattendedError].
@@ -28,6 +30,7 @@ var (
 	textRunnerDead      = message.Declare("runner.dead", "no process runs release %s (last heartbeat: %s, %s)")
 	hintCheckController = message.Declare("runner.check-controller", "check that the controller of %s is running")
 	hintStartRunner     = message.Declare("runner.start-command", "to continue it: bluegreen run %s")
+	hintAfterAbort      = message.Declare("runner.after-abort", "to end it: bluegreen rollback %s; to try again: retry, then run")
 )
 
 // Error returns the reason and the command that continues the release.
@@ -44,6 +47,9 @@ func (e *UnattendedError) Message() message.Message {
 	}
 	if e.Controller != "" {
 		return message.Join(reason, hintCheckController.New(e.Controller))
+	}
+	if e.isAborted {
+		return message.Join(reason, hintAfterAbort.New(e.Channel))
 	}
 	return message.Join(reason, hintStartRunner.New(e.Channel))
 }
@@ -79,7 +85,7 @@ func (r *Runner) checkHasRunner(ctx context.Context, rec *Record, lives func(*He
 	if err != nil {
 		return err
 	}
-	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), Unknown: d.Release != rec.Release()}
+	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), Unknown: d.Release != rec.Release(), isAborted: rec.State.Status == Aborted}
 	if c := rec.plan.Deploy.Controller; c != nil {
 		unattended.Controller = c.Name
 	}

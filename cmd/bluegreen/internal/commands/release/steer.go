@@ -138,6 +138,7 @@ func sendOperatorInput(ctx context.Context, client *session.Client, channel stri
 		if err := printReleaseState(client.Out, rec); err != nil || client.IsDryRun {
 			return err
 		}
+		client.Activity.Set("waiting for the process that runs the release", 0)
 		err = r.AwaitTaken(ctx, rec)
 		if unattended, ok := errors.AsType[*run.UnattendedError](err); ok {
 			fmt.Fprintln(client.Out.Stderr, view.Line(err))
@@ -161,6 +162,7 @@ func abortRelease(ctx context.Context, client *session.Client, channel string) e
 		case client.IsDryRun:
 			rec, err = r.Submit(ctx, channel, run.Abort, client.Note)
 		default:
+			client.Activity.Set("aborting the release", 0)
 			rec, err = r.Abort(ctx, channel, client.Note)
 		}
 		if err != nil {
