@@ -2,6 +2,7 @@ package registry
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -24,14 +25,31 @@ func (n *Naming) awaitProviders() {
 	}
 }
 
-// awaitProvidersInRelease is for a process that starts just after an outage, which it has not seen. Without
-// providers of its own colour, it would mix versions. A drained colour does not wait: its providers are disabled.
+// awaitProvidersInRelease is for a process that starts just after an outage, which it has not seen. It waits
+// only for services of its channel, because others may be absent on purpose. A drained colour does not wait: its
+// providers are disabled. Neither does dubbo-go, whose providers may be in another registry.
 func (n *Naming) awaitProvidersInRelease() {
-	rules := n.client.Rules()
-	joinsRelease := rules.ActiveChannel(n.id.Service) != nil && rules.StageOf(n.id.Service, n.id.Color) >= sdk.Registered
-	if joinsRelease && !n.subs.knowProviders() {
-		n.awaitProviders()
+	ch := n.client.Rules().ActiveChannel(n.id.Service)
+	if ch == nil || ch.StageOf(n.id.Color) < sdk.Registered {
+		return
 	}
+	for service, isFound := range n.subs.providersByService() {
+		if !isFound && service != n.id.Service && ch.Has(service) && !slices.Contains(ch.LackOf(n.id.Color).Services, service) {
+			n.awaitProviders()
+		}
+	}
+}
+
+// providersByService reports for each service whether one of its default records has a provider for this process.
+func (s *subscriptions) providersByService() map[string]bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	isFound := map[string]bool{}
+	for param, sub := range s.byParam {
+		service := strings.TrimSuffix(strings.TrimSuffix(param.ServiceName, ".grpc"), ".http")
+		isFound[service] = isFound[service] || sub.hasProvider.Load()
+	}
+	return isFound
 }
 
 // checkProviders ends the wait when the providers are listed, or have had their time to register again.

@@ -72,27 +72,34 @@ func TestHostWithoutRulesGivesTheOtherColorTimeToRegisterAgain(t *testing.T) {
 	}
 }
 
-func TestHostThatJoinsAReleaseWaitsForItsProviders(t *testing.T) {
-	for listedColor, isEnough := range map[string]bool{"blue": true, "green": false} {
-		runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
-			b.fake.otherClientInstances["stock"] = []model.Instance{instanceOf(1, listedColor)}
-			b.loseRegistry().isDown.Store(false)
-			b.subscribeToStock()
-			b.register()
-			b.wantRecord(isEnough, FullWeight, "100")
-			b.advanceClock(emptyListDelay + jitter)
-			b.wantRecord(true, FullWeight, "100")
+func TestHostThatJoinsAReleaseWaitsForProvidersInItsChannel(t *testing.T) {
+	for _, tt := range []struct {
+		name, member, listedColor string
+		stage                     sdk.Stage
+		waits                     bool
+	}{
+		{"only the other colour is listed", "stock", "green", sdk.Full, true},
+		{"its colour is listed", "stock", "blue", sdk.Full, false},
+		{"the provider is outside the channel", "pay", "green", sdk.Full, false},
+		{"its colour is drained", "stock", "green", sdk.Out, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			first, open := channelWithShares(0, 1, tt.stage, sdk.Full), channelWithShares(1, 1, sdk.Full, sdk.Full)
+			first.Services = []string{"order", tt.member}
+			open.Services = first.Services
+			runWithFakeClock(t, first, func(b *testProcess) {
+				b.fake.otherClientInstances["stock"] = []model.Instance{instanceOf(1, tt.listedColor)}
+				b.loseRegistry().isDown.Store(false)
+				b.subscribeToStock()
+				if _, err := Follow(b.client, b.naming, []vo.RegisterInstanceParam{registerParam()}); err != nil {
+					b.t.Fatal(err)
+				}
+				b.publish(open)
+				b.advanceClock(jitter)
+				b.wantRecord(!tt.waits, FullWeight, "100")
+				b.advanceClock(emptyListDelay)
+				b.wantRecord(true, FullWeight, "100")
+			})
 		})
 	}
-}
-
-func TestDeploymentOfADrainedColorDoesNotWaitForProviders(t *testing.T) {
-	runWithFakeClock(t, channelWithShares(0, 1, sdk.Out, sdk.Full), func(b *testProcess) {
-		b.loseRegistry().isDown.Store(false)
-		b.subscribeToStock()
-		b.register()
-		b.publish(channelWithShares(1, 1, sdk.Full, sdk.Full))
-		b.advanceClock(jitter)
-		b.wantRecord(true, FullWeight, "100")
-	})
 }

@@ -61,6 +61,7 @@ func Follow(client *sdk.Client, inner naming_client.INamingClient, instances []v
 		client.Logger().Warn("bluegreen: the traffic rules are not loaded; registering without them", "error", err)
 	}
 	n := decorateOnce(client, inner, opts)
+	n.awaitProvidersInRelease()
 	for i, r := range records {
 		if _, err := n.register(r); err != nil {
 			_ = n.rollBackRecord(r) // Nacos does not have the record, or still has the earlier registration of the service

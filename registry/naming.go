@@ -165,7 +165,6 @@ func newRecordKey(group, service string) recordKey {
 }
 
 func (n *Naming) register(r *record) (bool, error) {
-	n.awaitProvidersInRelease()
 	n.writeMu.Lock()
 	defer n.writeMu.Unlock()
 	n.mu.Lock()
