@@ -42,3 +42,13 @@ func countActiveGoroutines() (n uint64) {
 	}
 	return n
 }
+
+// awaitTasks ends the program if a command or a process ignores the end of its context. Its retries would keep
+// the virtual clock running for ever.
+func (w *world) awaitTasks() {
+	defer time.AfterFunc(time.Hour, func() {
+		debug.SetTraceback("all")
+		panic("a command or a process still runs an hour after the story; look for it below") //nolint:forbidigo // nothing else ends the story
+	}).Stop()
+	w.tasks.Wait()
+}

@@ -137,7 +137,7 @@ func (w *world) run() Result {
 	time.Sleep(coolDownTime)
 	result := w.judge.finish()
 	end()
-	w.tasks.Wait()
+	w.awaitTasks()
 	time.Sleep(15 * time.Minute) // synctest fails the test for a goroutine that is left after this
 	return result
 }
