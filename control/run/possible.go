@@ -106,6 +106,11 @@ func (r *Runner) prepareInput(ctx context.Context, rec *Record, in Input) error 
 		if err := rec.checkInput(in, st); err != nil {
 			return err
 		}
+		if rec.State.Back || rec.State.Rollback { // the input continues these steps, as a retry does
+			if err := r.rewindToLastShare(ctx, rec); err != nil {
+				return err
+			}
+		}
 		rec.chooseRollback(st)
 		return r.prepareConfigRollback(ctx, rec)
 	}

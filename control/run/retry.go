@@ -8,8 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// rewindToLastShare prepares the record for the input [Retry]. If an emergency stop has taken away the share on
-// which the failed step builds, the release continues with the step that gives this share.
+// rewindToLastShare prepares the record for the input [Retry], or for a repeated [Rollback]. If an emergency stop
+// has taken away the share on which the failed step builds, the release continues with the step that gives it.
 func (r *Runner) rewindToLastShare(ctx context.Context, rec *Record) error {
 	failed := rec.Step()
 	if rec.State.Status != Failed || failed.Kind == plan.Share || failed.Phase != plan.Verifying && failed.Kind != plan.Finish {

@@ -37,6 +37,8 @@ var namedStories = []struct {
 	{"new hosts reach the registry before they read the rules", "processes=1 rate=20 outage/40s@share-blue+2s scale-out:order-green@share-blue+2s scale-out:order-green@share-blue+3s", run.Completed},
 	{"restart in an outage with rules from before the release", "rate=20 kill:order-green-1/45s@start outage/70s@share-blue+2s", run.Completed},
 	{"new hosts just after Nacos is back", "processes=1 rate=20 outage/40s@share-blue+2s scale-out:order-green@share-blue+41s scale-out:order-blue@share-blue+41s", run.Completed},
+	{"runner is interrupted without Nacos before the activation", "processes=1 rate=4 kill:order-blue/30s@start kill-runner/10s@start+3s", run.Completed},
+	{"emergency stop before the last step of a rollback", "services=1 processes=1 rate=4 rollback@share-blue+2s zero/40s@26", run.GivenUp},
 }
 
 func TestNamedStories(t *testing.T) {
