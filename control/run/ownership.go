@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/grace"
 )
 
 // deploymentClaim is the claim of the process that deploys new code to a colour.
@@ -62,9 +64,8 @@ func (r *Runner) deployOnce(ctx context.Context, rec *Record, deploy func(contex
 	// deployer must read the release after the claim is written.
 	err := deploy(ctx)
 	interrupted := ctx.Err() != nil || errors.Is(err, errReleaseChanged) // only then may another process start it again
-	ending, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	ending, cancel := grace.Extend(ctx, backendOutageTimeout)            // only an interrupted runner gives up
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(backendOutageTimeout, cancel) })() // only an interrupted runner gives up
 	return errors.Join(err, r.editRunners(ending, rec.Channel, func(d *runnerList) {
 		r.claimCache.set(nil)
 		if c := d.Deployment; c == nil || c.Owner != r.id || c.Fence != mine.Fence {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/grace"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
@@ -23,6 +24,9 @@ import (
 )
 
 var msgEarlierRequests = message.Declare("delay.earlier-requests", "completion of requests that started before the release")
+
+// cleanupTimeout limits how long an interrupted command tries to give its claims back.
+const cleanupTimeout = 3 * time.Second
 
 // Activate starts a release. store.Store.Activate has the details.
 func Activate(ctx context.Context, s *storage.Client, channel string, release sdk.Release) (model.Doc, error) {
@@ -43,7 +47,9 @@ func Activate(ctx context.Context, s *storage.Client, channel string, release sd
 			return op.Doc, err
 		}
 		if err := precondition.AwaitProcesses(ctx, op); err != nil { // nothing was published: give the claims back, so that another channel can have the services
-			return op.Doc, errors.Join(err, releaseClaimsAfterFailure(ctx, s, op.Doc.Channel))
+			cleanup, cancel := grace.Extend(ctx, cleanupTimeout)
+			defer cancel()
+			return op.Doc, errors.Join(err, s.ReleaseClaims(cleanup, op.Doc.Channel))
 		}
 		if release.Jitter == 0 {
 			if next.Release.Jitter, err = chooseJitter(ctx, op); err != nil {
@@ -66,16 +72,6 @@ func Activate(ctx context.Context, s *storage.Client, channel string, release sd
 		return op.Doc, err
 	}
 	return op.Doc, op.Delay(ctx, msgEarlierRequests.New(), op.MaxCallTransitTime())
-}
-
-// cleanupTimeout limits how long an interrupted command tries to give its claims back.
-const cleanupTimeout = 3 * time.Second
-
-func releaseClaimsAfterFailure(ctx context.Context, s *storage.Client, ch *sdk.Channel) error {
-	cleanup, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(cleanupTimeout, cancel) })()
-	return s.ReleaseClaims(cleanup, ch)
 }
 
 // ReserveServices claims the services of an idle channel for a release that begins now. store.Store.Reserve
