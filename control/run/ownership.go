@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/internal/grace"
+	"github.com/bluegreen-go/bluegreen/internal/grace"
 )
 
 // deploymentClaim is the claim of the process that deploys new code to a colour.

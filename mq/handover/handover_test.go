@@ -1,6 +1,7 @@
 package handover_test
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -233,6 +234,45 @@ func TestOrderedConsumerKeepsOneGroup(t *testing.T) {
 		got, err = w.migrator.Status(t.Context(), target)
 		if err != nil || len(got[0].Holds) != 1 || !strings.Contains(got[0].Holds[0].Detail, "run mq retire") || got[1].Mode != mq.Ordered || len(got[1].Holds) > 0 {
 			t.Errorf("got %+v, %v; want a blocker only for the subscription that was migrated before", got, err)
+		}
+	})
+}
+
+// failingEstate is a store that waits for Nacos after the outage has begun.
+type failingEstate struct {
+	handover.Estate
+	outageAt time.Time
+}
+
+func (e failingEstate) Rules(ctx context.Context) (*sdk.Rules, error) {
+	if time.Now().After(e.outageAt) {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	return e.Estate.Rules(ctx)
+}
+
+func TestInterruptedRetireEndsInAnOutage(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		time.Sleep(10 * time.Second)
+		must(w, prepare, commit)
+		w.brokers.update(func() { w.brokers.endOffset += 7 })
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+		defer cancel()
+		interruptedAt, _ := ctx.Deadline()
+		migrator := handover.New(failingEstate{w.store, time.Now().Add(time.Minute)}, w.brokers, handover.WithTimeout(time.Hour))
+		ended := make(chan error)
+		go func() {
+			_, err := migrator.Retire(ctx, checkout)
+			ended <- err
+		}()
+		select {
+		case err := <-ended:
+			if _, isHeld := errors.AsType[*handover.HeldError](err); !isHeld {
+				t.Errorf("got %v, want the blockers", err)
+			}
+		case <-time.After(time.Until(interruptedAt) + 15*time.Second):
+			t.Fatal("Retire still runs 15 s after the interruption")
 		}
 	})
 }

@@ -4,10 +4,15 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/grace"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
 )
+
+// retireGracePeriod limits how long an interrupted Retire tries to end the groups that are empty.
+const retireGracePeriod = 10 * time.Second
 
 // Retire returns to one consumer group. New messages belong to the base group, and a coloured group
 // ends when it has no messages left in its queues, its retries and the delayed messages. With long
@@ -36,7 +41,9 @@ func (h *Handover) Retire(ctx context.Context, target Target) ([]Status, error) 
 	if e := (*HeldError)(nil); waitErr != nil && !errors.As(waitErr, &e) {
 		return nil, waitErr
 	}
-	v, err = h.updateHistory(context.WithoutCancel(ctx), target, func(v *snapshot) (*mq.History, error) {
+	ending, cancel := grace.Extend(ctx, retireGracePeriod)
+	defer cancel()
+	v, err = h.updateHistory(ending, target, func(v *snapshot) (*mq.History, error) {
 		var done []mq.Subscription
 		for _, it := range v.subscriptionsInState(Prepared, Returning) {
 			if empty.isEmpty(v, it) {

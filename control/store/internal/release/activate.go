@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/internal/grace"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
@@ -19,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store/internal/precondition"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/transition"
+	"github.com/bluegreen-go/bluegreen/internal/grace"
 	"github.com/bluegreen-go/bluegreen/internal/jitter"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
