@@ -174,33 +174,45 @@ func (r *Roster) sortedMembers() []*Member {
 }
 
 // PresentAndMissing returns the members that report now, and the missing ones. A member is not missing if
-// it is excused, has shut down cleanly, or was replaced. A successor has the same service, colour and
-// host, and was first seen after its predecessor had disappeared. It replaces only one member.
+// it is excused, has shut down cleanly, or was replaced.
 func (r *Roster) PresentAndMissing() (present, missing []*Member) {
-	successors := map[*Member]bool{}
 	all := r.sortedMembers()
 	for _, m := range all {
 		switch {
 		case m.isReporting:
 			present = append(present, m)
-		case !m.mayDisappear && !m.Report.Leaving && !isReplaced(m, all, successors):
+		case !m.mayDisappear && !m.Report.Leaving:
 			missing = append(missing, m)
 		}
 	}
-	return present, missing
+	return present, withoutReplaced(missing, all)
 }
 
-func isReplaced(gone *Member, all []*Member, taken map[*Member]bool) bool {
-	g := gone.Report.Identity
-	for _, m := range all {
-		id := m.Report.Identity
-		same := id.Service == g.Service && id.Color == g.Color && id.Host == g.Host
-		if m.isReporting && !taken[m] && same && m.firstSeen.After(gone.lastSeen) && id.Start.After(g.Start) {
-			taken[m] = true
-			return true
+// withoutReplaced returns the lost members that have no successor among all members. A successor replaces only one
+// member. It need not run any more: if it is lost too, it needs a successor of its own.
+func withoutReplaced(lost, all []*Member) []*Member {
+	if len(lost) == 0 {
+		return nil
+	}
+	unused, isReplaced := slices.Clone(all), map[*Member]bool{}
+	// The member that was lost last has the fewest possible successors, so it chooses first.
+	for _, gone := range slices.SortedStableFunc(slices.Values(lost), byLatestLoss) {
+		if i := slices.IndexFunc(unused, gone.isFollowedBy); i >= 0 {
+			unused, isReplaced[gone] = slices.Delete(unused, i, i+1), true
 		}
 	}
-	return false
+	return slices.DeleteFunc(lost, func(m *Member) bool { return isReplaced[m] })
+}
+
+func byLatestLoss(a, b *Member) int {
+	return cmp.Or(b.lastSeen.Compare(a.lastSeen), b.Report.Identity.Start.Compare(a.Report.Identity.Start))
+}
+
+// isFollowedBy reports whether next has the same service, colour and host, and was first seen after m had disappeared.
+func (m *Member) isFollowedBy(next *Member) bool {
+	old, id := &m.Report.Identity, &next.Report.Identity
+	isSamePlace := id.Host == old.Host && id.Service == old.Service && id.Color == old.Color
+	return isSamePlace && next.firstSeen.After(m.lastSeen) && id.Start.After(old.Start)
 }
 
 // LowestConvergedRevision returns the lowest revision at which an expected process of the colour has

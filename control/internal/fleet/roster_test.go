@@ -30,6 +30,9 @@ func TestSuccessorReplacesOneMissingProcess(t *testing.T) {
 	c := report("c", "order", sdk.Blue, 3, sdk.ChannelReport{})
 	green := report("g", "order", sdk.Green, 4, sdk.ChannelReport{})
 	old := report("o", "order", sdk.Blue, 0, sdk.ChannelReport{})
+	d := report("0", "order", sdk.Blue, 5, sdk.ChannelReport{})
+	leavingB := b
+	leavingB.Leaving = true
 	tests := []struct {
 		name         string
 		observations [][]sdk.Report
@@ -44,6 +47,11 @@ func TestSuccessorReplacesOneMissingProcess(t *testing.T) {
 		{"one successor for two", [][]sdk.Report{{a, b}, {}, {c}}, 1},
 		{"another colour is no successor", [][]sdk.Report{{a}, {green}}, 1},
 		{"an earlier process is no successor", [][]sdk.Report{{a}, {}, {old}}, 1},
+		{"replaced twice", [][]sdk.Report{{a}, {b}, {c}}, 0},
+		{"the order of the boot ids has no effect", [][]sdk.Report{{a}, {b}, {c}, {d}}, 0},
+		{"only the last process of a crash loop is missing", [][]sdk.Report{{a}, {b}, {c}, {}}, 1},
+		{"the successor shuts down", [][]sdk.Report{{a}, {leavingB}, {}}, 0},
+		{"a crash loop replaces one of two", [][]sdk.Report{{a, b}, {c}, {d}}, 1},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
