@@ -16,8 +16,8 @@ func TestRareJobsAreJudged(t *testing.T) {
 	for name, c := range map[string]struct {
 		failedRuns     int
 		failsOnOldCode bool
-		want           State
-	}{"one run": {1, false, Different}, "four runs": {4, false, Worse}, "broken before": {4, true, ""}} {
+		want           State // of the finding; "": there is none
+	}{"one run": {1, false, Undecided}, "two runs": {2, false, Different}, "four runs": {4, false, Worse}, "broken before": {4, true, ""}} {
 		t.Run(name, func(t *testing.T) {
 			f := fleetsim.New(1, time.Unix(1_800_000_000, 0), 2, "order")
 			run := func(color sdk.Color, fails bool) {
@@ -34,7 +34,8 @@ func TestRareJobsAreJudged(t *testing.T) {
 				}
 			}
 			f.Channel.WorkRamp = &sdk.WorkRamp{Color: blue, Jobs: []string{"order/settle"}}
-			if h := Judge(Trial{Channel: f.Channel, New: blue, Reports: f.Reports(), Now: f.Now}); max(0, severity(h.State)) != max(0, severity(c.want)) {
+			h := Judge(Trial{Channel: f.Channel, New: blue, Reports: f.Reports(), Now: f.Now})
+			if max(0, severity(h.State)) != max(0, severity(c.want)) || (len(h.Findings) > 0) != (c.want != "") {
 				t.Errorf("got %s, want the state %q", h, c.want)
 			}
 		})

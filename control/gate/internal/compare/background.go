@@ -13,7 +13,8 @@ import (
 )
 
 // addFailedJobs adds a signal for each job that follows the share and has only failed on the new code. Most jobs run too
-// rarely for a statistical test, so one such run is a change, and a few of one service are breakage.
+// rarely for a statistical test, so their number in a service decides: one run may have failed by chance and is a
+// suspicion, two are a change, and a few are breakage.
 func (t *serviceTests) addFailedJobs(found []Signal) []Signal {
 	failed := slices.DeleteFunc(slices.Clone(t.Operations), func(o *measure.Operation) bool { return !t.isFailedJob(o) })
 	confirmedRuns := int64(0) // the old code has reported the same seconds
@@ -25,7 +26,7 @@ func (t *serviceTests) addFailedJobs(found []Signal) []Signal {
 		is, was := o.Failures()
 		s := newSignal(figuresOf(o.Key, is, was), Change, "", "")
 		s.Name = t.Name + " " + o.Operation + " " + subjectFailures
-		if confirmedRuns > 0 {
+		if confirmedRuns > 1 {
 			s.Level = Proven
 		}
 		if confirmedRuns >= stats.MinEvents {
