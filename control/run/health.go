@@ -26,7 +26,8 @@ type healthWatcher struct {
 	hasHoldFailed bool
 	verdict       gate.Answer // the last answer about the new code
 	rules         seenRules
-	hasEvidence   atomic.Bool // all gates have passed their last check
+	reconnectWait time.Duration // for missing processes, since the reports were last complete
+	hasEvidence   atomic.Bool   // all gates have passed their last check
 }
 
 // newHealthWatcher returns the watcher for the present state. previous is that of the last state, or nil.

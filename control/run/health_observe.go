@@ -9,6 +9,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -73,11 +74,29 @@ func (w *healthWatcher) observe(ctx context.Context, moment response.Moment) (o 
 	default:
 		ctx, cancel := context.WithTimeout(ctx, durationOrDefault(g.Timeout, plan.DefaultGateTimeout))
 		defer cancel()
-		reports, err := w.runner.store.ChannelReports(ctx, ch)
+		reports, err := w.readReports(ctx, ch, o)
 		unreadable = cmp.Or(unreadable, err)
 		o.Counts, o.IsUnreadable = baseline.Read(ch, reports, time.Now()), unreadable != nil
 	}
 	return o, unreadable
+}
+
+// readReports returns the reports, and sets [response.Observation.AwaitsReports]. That lasts one observation longer
+// than processes are missing, because the gates have read the reports earlier.
+func (w *healthWatcher) readReports(ctx context.Context, ch *sdk.Channel, o *response.Observation) ([]sdk.Report, error) {
+	if !o.Moment.AwaitsResponse() || !w.state.Pace(o.Plan).AddsHolds() {
+		return w.runner.store.ChannelReports(ctx, ch)
+	}
+	if reports, err := w.runner.store.CompleteReports(ctx, ch.Name); err == nil {
+		o.AwaitsReports, w.reconnectWait = w.reconnectWait > 0, 0
+		return reports, nil
+	}
+	reports, err := w.runner.store.ChannelReports(ctx, ch)
+	if err == nil {
+		w.reconnectWait += w.interval(o.Moment)
+	}
+	o.AwaitsReports = w.reconnectWait <= documents.ReconnectTime // a crash loop must not hold the step for ever
+	return reports, err
 }
 
 // compareColors checks the gates that are due, and returns the sum of their answers. It returns nil without gates.

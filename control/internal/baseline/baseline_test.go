@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"time"
 
@@ -98,5 +99,44 @@ func TestTallyCountsEachRequestOnce(t *testing.T) {
 	}
 	if got := s.tally.Add(s.counts()); got.Ended != s.sent.Ended || got.Failed != s.sent.Failed {
 		t.Errorf("got %+v, want %+v", got, s.sent)
+	}
+}
+
+func TestOnlySlotsWithEnoughRequestsEndAHarm(t *testing.T) {
+	for name, c := range map[string]struct {
+		slots [][2]int64 // failed and all requests, the oldest first
+		want  Harm
+	}{
+		"a lucky slot":           {[][2]int64{{4, 8}, {4, 8}, {0, 3}, {4, 8}}, Harm{Bad: 12, All: 27, IsLasting: true}},
+		"a recovery":             {[][2]int64{{4, 8}, {4, 8}, {0, 30}, {4, 8}}, Harm{Bad: 4, All: 8}},
+		"good slots before it":   {[][2]int64{{0, 15}, {0, 15}, {0, 15}, {4, 8}}, Harm{Bad: 4, All: 8}},
+		"a burst in a lean time": {[][2]int64{{0, 8}, {8, 8}, {8, 8}, {0, 8}}, Harm{Bad: 16, All: 24}},
+	} {
+		bySlot := map[outcome.Slot]outcome.Counts{}
+		for i, s := range c.slots {
+			bySlot[outcome.Slot(i)] = outcome.Counts{Failed: s[0], Ended: s[1]}
+		}
+		if h := (Harm{}).find(bySlot, 0.05); h == nil || h.Bad != c.want.Bad || h.All != c.want.All || h.IsLasting != c.want.IsLasting {
+			t.Errorf("%s: got %#v, want %#v", name, h, c.want)
+		}
+	}
+}
+
+func TestFillMakesNoKnownLevelWorse(t *testing.T) {
+	level := func(ended, failed int64, p90 time.Duration) Sample {
+		return Sample{{Subject: Subject{"order", requests}, Ended: ended, Failed: failed, P90: p90}}
+	}
+	for name, c := range map[string]struct{ known, later, want Sample }{
+		"a new subject":   {nil, level(20, 1, 5), level(20, 1, 5)},
+		"no reports":      {level(20, 1, 5), nil, level(20, 1, 5)},
+		"first durations": {level(20, 0, 0), level(20, 0, 5), level(20, 0, 5)},
+		"more requests":   {level(20, 1, 5), level(60, 0, 9), level(60, 1, 5)},
+		"an overload":     {level(20, 0, 5), level(60, 9, 9), level(20, 0, 5)},
+		"a large level":   {level(100, 0, 5), level(600, 0, 5), level(100, 0, 5)},
+	} {
+		before := slices.Clone(c.known)
+		if got := c.known.Fill(c.later); !slices.Equal(got, c.want) || !slices.Equal(c.known, before) {
+			t.Errorf("%s: got %v from %v, want %v from %v", name, got, c.known, c.want, before)
+		}
 	}
 }

@@ -27,7 +27,7 @@ type Harm struct {
 }
 
 const (
-	// lastingSlots is the number of bad slots in a row that is no burst.
+	// lastingSlots is the number of bad slots that is no burst.
 	lastingSlots = 3
 	// Logarithms of likelihood ratios: for each bad slot, and for all of them.
 	slotEvidence, harmEvidence = 1.0, 7.0
@@ -88,16 +88,20 @@ func toleratedFailures(usual Level, t plan.Tolerance) float64 {
 }
 
 // find returns the harm with the figures of the newest bad slots, or nil. The very newest slot may have only
-// begun, so it need not be bad.
+// begun, so it need not be bad. Nor need a slot with too few requests to show that the harm has ended.
 func (h Harm) find(bySlot map[outcome.Slot]outcome.Counts, tolerated float64) *Harm {
 	slots, badSlots := slices.Sorted(maps.Keys(bySlot)), 0
+	var sumBad, sumAll int64
 	for i, slot := range slices.Backward(slots) {
 		bad, all := bySlot[slot].Failed, bySlot[slot].Ended
 		if took := bySlot[slot].Latencies; h.Limit > 0 {
 			bad, all = took.CountAtLeast(h.Limit), took.Total()
 		}
 		if evidenceAbove(bad, all, tolerated) >= slotEvidence {
-			h.Bad, h.All, h.Since, badSlots = h.Bad+bad, h.All+all, slot.Time(), badSlots+1
+			sumBad, sumAll = sumBad+bad, sumAll+all
+			h.Bad, h.All, h.Since, badSlots = sumBad, sumAll, slot.Time(), badSlots+1
+		} else if all < minRequests {
+			sumBad, sumAll = sumBad+bad, sumAll+all
 		} else if i < len(slots)-1 {
 			break
 		}

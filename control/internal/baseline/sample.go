@@ -29,6 +29,8 @@ const (
 	maxLevels = 100
 	// minRequests is the number of requests or durations from which on they describe a subject.
 	minRequests = 20
+	// enoughRequests is the number of good requests after which 4 % of failures are tolerated, instead of 16 %.
+	enoughRequests = 100
 )
 
 // Sample returns the present levels of some colours together. It has only slots that begin after a time.
@@ -56,10 +58,14 @@ func (c Counts) Sample(after time.Time, colors ...sdk.Color) (all Sample) {
 
 // Of returns the level of a subject, or the zero Level.
 func (s Sample) Of(subject Subject) Level {
-	if i := slices.IndexFunc(s, func(l Level) bool { return l.Subject == subject }); i >= 0 {
+	if i := s.index(subject); i >= 0 {
 		return s[i]
 	}
 	return Level{}
+}
+
+func (s Sample) index(subject Subject) int {
+	return slices.IndexFunc(s, func(l Level) bool { return l.Subject == subject })
 }
 
 // OfService returns the sum of a service's requests and messages, with the durations of its requests. The service
@@ -79,6 +85,30 @@ func (s Sample) OfService(service string) (sum Level) {
 
 // FailureRate returns the part of the requests that has failed.
 func (l Level) FailureRate() float64 { return float64(l.Failed) / float64(max(1, l.Ended)) }
+
+// Fill returns the sample with what it lacks from another one: subjects, durations, and more requests for a small
+// level. A known level never becomes worse, so harm that grows slowly does not become usual.
+func (s Sample) Fill(other Sample) Sample {
+	s = slices.Clone(s)
+	for _, o := range other {
+		if i := s.index(o.Subject); i >= 0 {
+			s[i] = s[i].fill(o)
+		} else if len(s) < maxLevels {
+			s = append(s, o)
+		}
+	}
+	return s
+}
+
+func (l Level) fill(o Level) Level {
+	if l.Ended < min(o.Ended, enoughRequests) && o.Failed <= l.Failed {
+		l.Ended = o.Ended // the failures stay, so that a lucky time does not hide them
+	}
+	if l.P90 == 0 {
+		l.P50, l.P90 = o.P50, o.P90
+	}
+	return l
+}
 
 // Worst returns the sample with the failures and durations of another one, where those are higher.
 func (s Sample) Worst(other Sample) Sample {

@@ -39,6 +39,8 @@ func (r *responder) advance() Action {
 	case r.held() < least:
 		return Action{}
 	case r.isUntried():
+	case r.AwaitsReports:
+		return Action{}
 	case r.looksWorse() && !isOverdue:
 		return Action{}
 	case len(r.verdict.Names) > 0:

@@ -29,7 +29,10 @@ type Observation struct {
 
 	// IsUnreadable means that reports are missing in Counts and Verdict.
 	IsUnreadable bool
-	Counts       baseline.Counts
+	// AwaitsReports means that processes are missing and may only be reconnecting. The others can show harm, but
+	// not its absence.
+	AwaitsReports bool
+	Counts        baseline.Counts
 	// Verdict is nil while the colours are not compared.
 	Verdict *Verdict
 }

@@ -37,6 +37,9 @@ type Pace struct {
 	WatchesAllSteps bool
 }
 
+// AddsHolds reports whether the plan and the traffic leave time for a baseline.
+func (p Pace) AddsHolds() bool { return p.limit(briefHold) > 0 }
+
 // limit returns the length of an added hold, or 0 if the release has none.
 func (p Pace) limit(hold time.Duration) time.Duration {
 	longest := max(p.Plan.Ramp.Hold, p.Plan.Ramp.MaxHold)
@@ -104,7 +107,7 @@ func (p Pace) Approach(step plan.Step, firstStep Share) (shares []Share) {
 	switch phase := PhaseOf(step); {
 	case phase == Ramp && step.Share == firstStep:
 		return p.rampStart(firstStep)
-	case p.limit(briefHold) == 0:
+	case !p.AddsHolds():
 	case phase == FirstDrain && len(p.Plan.Drain.Steps) == 0:
 		for _, percent := range drainShares {
 			shares = append(shares, percent.Split(p.Plan.First))

@@ -68,7 +68,7 @@ func (r *responder) measure() {
 	if r.WatchesAllSteps {
 		r.Tally = r.Tally.Add(r.Counts)
 	}
-	r.Traffic = math.Round(100*cmp.Or(r.Counts.Traffic(), r.Traffic, r.Counts.ReportedTraffic())) / 100
+	r.Traffic = math.Round(100*r.traffic()) / 100
 	carrier := r.Phase.Carrier(r.Plan.First)
 	switch {
 	case r.Phase == Unwatched:
@@ -79,12 +79,35 @@ func (r *responder) measure() {
 	case r.Phase == FirstDeployment:
 		r.RampTraffic = r.Traffic
 	}
+	r.fillBaseline()
 	r.Harm = HarmText(r.Counts.Compare(carrier, r.Baseline, r.Plan.Health()))
 	if r.IsOverridden {
 		r.Excused = r.Counts.Sample(time.Time{}, carrier)
 		return
 	}
 	r.harm = r.Counts.Compare(carrier, r.Baseline.Worst(r.Excused), r.Plan.Health())
+}
+
+// traffic returns the requests a second of the busiest service. It does not fall below minTraffic again: a lull,
+// missing reports or the harm itself must not cancel the added holds.
+func (r *responder) traffic() float64 {
+	present := cmp.Or(r.Counts.Traffic(), r.Traffic, r.Counts.ReportedTraffic())
+	if r.pace().AddsHolds() {
+		return max(present, minTraffic)
+	}
+	return present
+}
+
+// fillBaseline uses later requests of the old code for subjects that had too few, or no reports, before the drain.
+func (r *responder) fillBaseline() {
+	if r.Phase >= FullLoad || !r.pace().AddsHolds() {
+		return
+	}
+	old := []sdk.Color{r.Plan.First.Other()}
+	if r.Phase == FirstDrain {
+		old = append(old, r.Plan.First)
+	}
+	r.Baseline = r.Baseline.Fill(r.Counts.Sample(r.RestoredAt, old...))
 }
 
 // isBeforeDrain reports whether the requests still show the time before the release.

@@ -11,6 +11,7 @@ import (
 	"gopkg.in/yaml.v3"
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
 	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/internal/retest"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -120,6 +121,20 @@ func TestAddedHoldsAreNoLongerThanThoseOfTheRamp(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestFailedDrainNamesALimitOnlyIfTheLoadTestHasFoundOne(t *testing.T) {
+	usual := baseline.Level{Subject: baseline.Subject{Service: "stock", Of: "requests"}, Ended: 65}
+	harm := &baseline.Harm{Usual: usual, Color: sdk.Green, Bad: 8, All: 20, Rate: 40, IsLasting: true}
+	for carried, want := range map[float64]string{
+		0.7: "stock on green fails above 28 requests a second; it needs 40",
+		1:   "worse than before the release: stock: 8 of 20 requests failed on green, 0 of 65 before",
+	} {
+		r := &responder{State: State{Carried: carried}, Observation: Observation{Plan: &plan.Plan{First: sdk.Blue}}, harm: harm}
+		if r.restore(); r.Hold.Reason != want {
+			t.Errorf("got %q, want %q", r.Hold.Reason, want)
+		}
+	}
 }
 
 func TestManualShowsTheTable(t *testing.T) {

@@ -23,6 +23,9 @@ func (r *responder) restore() Action {
 	}
 	a := r.hold(Restoring, sdk.Both(1), r.Plan.First, HarmText(h)+"; the drain is taken back")
 	r.Hold.Reason = fmt.Sprintf("%s on %s %s above %.0f requests a second; it needs %.0f", h.Usual.Service, h.Color, symptom, r.Carried*h.Rate, h.Rate)
+	if r.Carried == 1 { // the colour has passed the whole load test, so no rate is the limit
+		r.Hold.Reason = HarmText(h)
+	}
 	r.Hold.IsTentative = h.Limit > 0 && r.RestoredAt.IsZero()
 	return a
 }

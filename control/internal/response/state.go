@@ -97,9 +97,7 @@ func (s State) WithMeasurementsOf(known State) State {
 	if known.WatchesAllSteps && !s.WatchesAllSteps {
 		s.WatchesAllSteps, s.Excused, s.Traffic, s.RampTraffic = true, known.Excused, known.Traffic, known.RampTraffic
 	}
-	if len(s.Baseline) == 0 {
-		s.Baseline = known.Baseline
-	}
+	s.Baseline = s.Baseline.Fill(known.Baseline)
 	if known.Tally.Until > s.Tally.Until {
 		s.Tally = known.Tally
 	}

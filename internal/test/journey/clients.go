@@ -1,11 +1,13 @@
 package journey
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/pause"
@@ -41,7 +43,8 @@ func (r request) version() string {
 
 // clients sends requests to the gateway, without the SDK.
 type clients struct {
-	stop func() // waits for the running requests
+	stop     func()       // waits for the running requests
+	interval atomic.Int64 // if set, it replaces requestInterval
 
 	mu       sync.Mutex
 	requests []request // in the order of their ends
@@ -53,7 +56,7 @@ func startClients(m *machine, address string) *clients {
 	var running sync.WaitGroup
 	c := &clients{stop: func() { cancel(); running.Wait(); client.CloseIdleConnections() }}
 	running.Go(func() {
-		for work := int64(1); pause.For(ctx, requestInterval); work++ {
+		for work := int64(1); pause.For(ctx, cmp.Or(time.Duration(c.interval.Load()), requestInterval)); work++ {
 			running.Go(func() {
 				r := request{work: work, began: time.Now()}
 				r.path, r.err = script.Order(m.t.Context(), client, address, work)

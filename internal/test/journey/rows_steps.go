@@ -2,6 +2,7 @@ package journey
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
 )
@@ -13,6 +14,7 @@ func stepRows() []Row {
 		{"steps/half is too small", chain, takeDrainBack, true},
 		{"steps/second colour fails", chain, deploySecondColorAgain, true},
 		{"steps/fails after acceptance", chain, stopInLastWatch, false},
+		{"steps/fails late with few requests", chain, stopWithFewRequests, false},
 	}
 }
 
@@ -51,6 +53,11 @@ func stopInLastWatch(j *Journey) {
 	apply.ExpectExit(exitGateFailed)
 	j.expectReason("failed", "worse than before the release")
 	j.RollBack()
+}
+
+func stopWithFewRequests(j *Journey) {
+	j.clients.interval.Store(int64(time.Second / 2))
+	stopInLastWatch(j)
 }
 
 func (j *Journey) awaitSecondDeployment() {

@@ -43,6 +43,10 @@ func parseBadCode(target string) *badCode {
 	return &badCode{target[:i], target[i:]}
 }
 
+func (b *badCode) harmsEachRequest() bool {
+	return b.kind == "fails" || b.kind == "slow" || b.kind == "hangs"
+}
+
 // kindOn returns how a version is bad on a host, or "". b may be nil.
 func (b *badCode) kindOn(h *host, version string) string {
 	if b == nil || version != newVersion || !strings.HasPrefix(h.name+"-", b.hosts) {
