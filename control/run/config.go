@@ -115,13 +115,9 @@ func (r *Runner) deployConfig(ctx context.Context, rec *Record, ch *sdk.Channel)
 	if ch.StageOf(color) != sdk.Out {
 		return fmt.Errorf("%s is %s: %w", color, ch.StageOf(color), store.ErrNotDrained)
 	}
-	writes, err := r.findConfigWrites(ctx, rec, rec.Code.Of(color).Wants)
+	pins, err := r.findPins(ctx, rec, rec.Code.Of(color).Wants)
 	if err != nil {
 		return err
-	}
-	var pins appconfig.ColorPins
-	for _, w := range writes {
-		pins.Versions = append(pins.Versions, w.version(appconfig.Hash(w.content)))
 	}
 	for _, d := range rec.deployments(ch, color) {
 		pins.Restarts = slices.Concat(pins.Restarts, d.Services, d.Remove)
@@ -131,6 +127,15 @@ func (r *Runner) deployConfig(ctx context.Context, rec *Record, ch *sdk.Channel)
 		return err
 	}
 	return configs.AwaitApplied(ctx, color, configNames(rec.Facts.Config), nil, func(id sdk.Identity) bool { return !slices.Contains(pins.Restarts, id.Service) })
+}
+
+// findPins returns the copies that a colour with the code reads instead of the originals.
+func (r *Runner) findPins(ctx context.Context, rec *Record, code Code) (pins appconfig.ColorPins, err error) {
+	writes, err := r.findConfigWrites(ctx, rec, code)
+	for _, w := range writes {
+		pins.Versions = append(pins.Versions, w.version(appconfig.Hash(w.content)))
+	}
+	return pins, err
 }
 
 // awaitConfigDeployed blocks until all processes of the step's colour use its content.
@@ -153,7 +158,7 @@ func (r *Record) awaitConfigDeployed(ctx context.Context, s *store.Store) error 
 	return s.Configs(r.Channel).AwaitApplied(ctx, color, configNames(r.Facts.Config), mustBeRead, func(sdk.Identity) bool { return true })
 }
 
-// revertRedeployedConfig gives the drained second colour the originals back, before an abort opens it.
+// revertRedeployedConfig gives the drained second colour the old content back, before an abort opens it.
 // The error wraps [ErrIllegal] if a process that would get calls keeps the new content.
 func (r *Runner) revertRedeployedConfig(ctx context.Context, rec *Record) error {
 	if !rec.hasConfig() {
@@ -163,8 +168,12 @@ func (r *Runner) revertRedeployedConfig(ctx context.Context, rec *Record) error 
 	if err != nil {
 		return err
 	}
+	pins, err := r.findPins(ctx, rec, OldCode)
+	if err != nil {
+		return err
+	}
 	color, configs := rec.First().Other(), r.fencedStore(rec).With(store.WithTimeout(wayBackConfigTimeout)).Configs(rec.Channel)
-	if err := configs.Pin(ctx, color, appconfig.ColorPins{}); err != nil {
+	if err := configs.Pin(ctx, color, pins); err != nil {
 		return err
 	}
 	err = configs.AwaitApplied(ctx, color, configNames(rec.Facts.Config), nil, func(id sdk.Identity) bool { return ch.IsExpectedVersion(id.Service, color, id.Version) })
@@ -174,9 +183,16 @@ func (r *Runner) revertRedeployedConfig(ctx context.Context, rec *Record) error 
 	return err
 }
 
-// finish writes the originals and ends the release. Its end also ends the pins.
-func (r *Runner) finish(ctx context.Context, s *store.Store, rec *Record) error {
-	if err := r.publishOriginals(ctx, rec, rec.Code.Of(rec.First()).Wants, sdk.Colors[:]...); err != nil {
+// finish writes the originals and ends the release. Its end also ends the pins. After an emergency stop,
+// the release cannot end, so the new content must not reach the remaining readers.
+func (r *Runner) finish(ctx context.Context, s *store.Store, rec *Record, ch *sdk.Channel) error {
+	code := rec.Code.Of(rec.First()).Wants
+	for _, color := range sdk.Colors {
+		if code == NewCode && ch.StageOf(color) < sdk.Consuming {
+			return fmt.Errorf("%s has no share, so the release cannot end; after a false alarm, run \"bluegreen lift %s\" before retry", color, rec.Channel)
+		}
+	}
+	if err := r.publishOriginals(ctx, rec, code, sdk.Colors[:]...); err != nil {
 		return err
 	}
 	if _, err := s.Finish(ctx, rec.Channel); err != nil || !rec.hasConfig() {

@@ -95,7 +95,7 @@ func (r *Runner) withEditChecks(f func(context.Context, *Record) error) func(con
 		checker.Go(func() {
 			for ok := true; ok; ok = sleep(ctx, editCheckInterval) == nil {
 				for _, c := range rec.changedConfig() {
-					if content, err := r.store.Configs(rec.Channel).Load(ctx, c.Name); err == nil && appconfig.Hash(content) != c.Before {
+					if content, err := r.store.Configs(rec.Channel).Load(ctx, c.Name); err == nil && c.isEdit(content) {
 						cancel(rec.newEditError(c.Name))
 					}
 				}
@@ -111,32 +111,49 @@ func (r *Runner) withEditChecks(f func(context.Context, *Record) error) func(con
 	}
 }
 
+// isEdit reports whether the content of an original is neither the old one nor a write of the release.
+func (c ConfigChange) isEdit(content string) bool {
+	hash := appconfig.Hash(content)
+	return hash != c.Before && hash != c.Reverts
+}
+
+// markOriginalsWritten sets [ConfigChange.Reverts] if the present step writes the new content. Every input that
+// leaves this step backwards must call it.
+func (r *Record) markOriginalsWritten() {
+	if r.State.Back || r.State.IsRollback() || r.Step().Kind != plan.Finish {
+		return
+	}
+	r.Facts.Config = slices.Clone(r.Facts.Config)
+	for i := range r.Facts.Config {
+		r.Facts.Config[i].Reverts = r.Facts.Config[i].After
+	}
+}
+
 // prepareConfigRollback records which originals a rollback replaces. Unless forced, it refuses to
 // replace an edit from after the release.
 func (r *Runner) prepareConfigRollback(ctx context.Context, rec *Record) error {
-	if rec.State.Back || rec.State.IsRollback() || rec.Step().Kind != plan.Finish {
+	if rec.markOriginalsWritten(); rec.State.Status != Completed {
 		return nil
 	}
-	configs, changes := r.store.Configs(rec.Channel), slices.Clone(rec.Facts.Config)
-	for i, c := range changes {
-		if changes[i].Reverts = c.After; c.After == "" || !rec.State.Over() {
+	configs := r.store.Configs(rec.Channel)
+	for i, c := range rec.Facts.Config {
+		if c.After == "" {
 			continue
 		}
 		content, err := configs.Load(ctx, c.Name)
 		if err != nil {
 			return err
 		}
-		if hash := appconfig.Hash(content); hash != c.After && hash != c.Before {
+		if c.isEdit(content) {
 			if !configs.IsForced() {
 				return fmt.Errorf("%s: %w: document %s was edited after release %s; \"bluegreen rollback %s --force\" discards the edit", Rollback, ErrIllegal, c.Name, rec.Release(), rec.Channel)
 			}
-			changes[i].Reverts = hash
+			rec.Facts.Config[i].Reverts = appconfig.Hash(content)
 		}
 		if _, err := configs.Copy(ctx, c.version(c.Before)); err != nil { // before a colour loses its traffic
 			return err
 		}
 	}
-	rec.Facts.Config = changes
 	return nil
 }
 

@@ -24,6 +24,7 @@ func (r *Runner) rewindToLastShare(ctx context.Context, rec *Record) error {
 			continue
 		}
 		if slices.ContainsFunc(sdk.Colors[:], func(c sdk.Color) bool { return step.Share.Of(c) > 0 && ch.StageOf(c) == sdk.Registered }) {
+			rec.markOriginalsWritten()
 			rec.State.At = i
 		}
 		break

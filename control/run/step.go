@@ -141,7 +141,7 @@ func (r *Runner) runOperation(ctx context.Context, rec *Record, step plan.Step, 
 				return err
 			}
 		}
-		err = r.finish(ctx, s, rec)
+		err = r.finish(ctx, s, rec, doc)
 	}
 	return err
 }
