@@ -76,7 +76,7 @@ func (s *Store) Close(ctx context.Context, channel string, color sdk.Color) (*Ce
 // colour whether its processes answer, hang or are gone; the certificate lists the abandoned work.
 // Concurrent and repeated calls share one deadline. If hard is true, the first publish takes the colour
 // out, and requests in flight on it continue as cross-colour calls. Unless forced,
-// Abort refuses if the other colour is [Down].
+// Abort refuses if the other colour is [Down]; after an outage, that colour first gets 45 s to reconnect.
 //
 // Abort returns the certificate. After an error, the channel's document shows whether the colour
 // has lost its share and whether it is out.

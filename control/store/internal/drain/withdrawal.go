@@ -105,13 +105,18 @@ func (w *withdrawal) currentCertificate(ctx context.Context) *model.Certificate 
 	return nil
 }
 
-// takeOutByDeadline takes the colour out when its work has ended, at the latest at the deadline.
+// takeOutByDeadline takes the colour out when its work has ended, at the latest at the deadline. After an outage
+// it also waits for callers that are reconnecting: they may still send new requests to the colour.
 func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 	op := w.op
 	if op.Doc.Stage.Of(w.color) == sdk.Out {
 		return nil
 	}
-	if err := w.await(ctx, "the end of the work on "+w.color.String(), time.Until(w.deadline)); err != nil && !isTimeout(err) {
+	limit := time.Until(w.deadline)
+	if op.IsOutage() && !op.Settings.Force {
+		limit = max(limit, time.Second) // it begins to count when the time to reconnect is over
+	}
+	if err := w.await(ctx, "the end of the work on "+w.color.String(), limit); err != nil && !isTimeout(err) {
 		return err
 	}
 	if w.abandon(w.openWork); len(w.openWork) > 0 {

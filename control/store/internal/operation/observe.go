@@ -36,7 +36,7 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 			op.Settings.RecordDeaths(r)
 		}
 		r.AllowDeclaredDeadToDisappear(op.Settings.DeadBootIDs)
-		if c := op.Settings.Course; err == nil && c != nil && c.IgnoresMissing {
+		if err == nil && op.ignoresMissing() {
 			// Waived processes block nothing. They stay missing, so that a certificate lists them.
 			r.ExcuseMissing(func(id sdk.Identity) bool { return !op.Doc.IsWaived(id.Service, id.Color) })
 		}
@@ -48,6 +48,18 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 		blockers = append(fleet.WithoutUnreadable(blockers, err), fleet.Blocker{Kind: fleet.KindUnreadable, Detail: err.Error()})
 	}
 	return blockers, len(reports)
+}
+
+// ignoresMissing reports whether waits continue without the missing processes. Just after an outage they do not:
+// those processes are reconnecting, and may still send requests by older rules.
+func (op *Operation) ignoresMissing() bool {
+	return op.Settings.Course != nil && op.Settings.Course.IgnoresMissing && !op.IsOutage()
+}
+
+// IsOutage reports whether the backend is down, or has returned so recently that processes may still be reconnecting.
+func (op *Operation) IsOutage() bool {
+	_, isOngoing := op.Storage.Documents().State.TotalOutageTime()
+	return isOngoing
 }
 
 // NoBlockers is a condition that is always met. With it, ObserveProcesses asks the orchestrator as for a wait.

@@ -3,12 +3,14 @@ package precondition
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/model"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/processes"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -36,11 +38,17 @@ func AwaitNoFaults(ctx context.Context, op *operation.Operation, share sdk.PerCo
 }
 
 // RefuseIfColorIsDown returns an error if the colour that would get all traffic has lost all processes of a
-// service. Reports that cannot be read prove nothing, so they do not stop an abort.
+// service. Reports that cannot be read prove nothing, so they do not stop an abort. Just after an outage, it first
+// gives the processes their time to reconnect.
 func RefuseIfColorIsDown(ctx context.Context, op *operation.Operation, color sdk.Color) error {
-	down := fleet.SortBlockers(op.DownServices(ctx, color))
+	down := op.DownServices(ctx, color)
+	for ; len(down) > 0 && !op.Settings.Force && op.IsOutage(); down = op.DownServices(ctx, color) {
+		if !pause.For(ctx, time.Second) {
+			return context.Cause(ctx)
+		}
+	}
 	if len(down) == 0 {
 		return nil
 	}
-	return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, color.String()+" cannot take all traffic: "+fleet.Summarize(down)+"; start its processes first, or use --force")
+	return op.RefuseOrWarn(op.Settings.Force, model.RuleS2, color.String()+" cannot take all traffic: "+fleet.Summarize(fleet.SortBlockers(down))+"; start its processes first, or use --force")
 }

@@ -60,7 +60,7 @@ func ReadCompleteReports(ctx context.Context, s *storage.Client, channel string)
 // findReconnecting returns the missing processes that may report again in a moment.
 func findReconnecting(op *operation.Operation, r *roster.Roster) (blockers []fleet.Blocker) {
 	present, missing := r.PresentAndMissing()
-	_, isOutage := op.Storage.Documents().State.TotalOutageTime()
+	isOutage := op.IsOutage()
 	for _, m := range fleet.WithoutWaived(op.Doc.Channel, missing) {
 		if isOutage || len(present) == 0 || time.Since(m.AbsentSince) < documents.ReconnectTime {
 			blockers = append(blockers, fleet.NewBlocker(m.Report.Identity, fleet.KindMissing))
