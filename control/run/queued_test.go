@@ -108,6 +108,32 @@ func TestRepeatedDeploymentWaitsForItsOwnRestarts(t *testing.T) {
 	}
 }
 
+// A supervisor restarts each process with its old code before the deployment reaches it.
+func TestRestartWithTheOldCodeIsNoDeployment(t *testing.T) {
+	for name, fields := range map[string]string{"plain": "", "batches": ", batches: {}"} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				var queued sync.WaitGroup
+				defer queued.Wait()
+				deployer := WithDeployer(deployFunc(func(d Deployment) error {
+					queued.Go(func() {
+						<-time.After(40 * time.Second)
+						if doc, _ := w.newStore().Document(t.Context(), "checkout"); doc.StageOf(d.Color) != sdk.Out {
+							t.Errorf("%s gets the new code while it is %s", d.Color, doc.StageOf(d.Color))
+						}
+						_ = w.Deploy(t.Context(), d)
+					})
+					return w.Deploy(t.Context(), Deployment{Color: d.Color, Services: d.Services, Restore: true})
+				}))
+				if _, err := w.newRunner().Begin(t.Context(), strings.Replace(quickPlan, "none", "none"+fields, 1)); err != nil {
+					t.Fatal(err)
+				}
+				w.runExpectingStatus(Completed, deployer)
+			})
+		})
+	}
+}
+
 func TestRollbackAbortsUntilTheDeployerIsCalled(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.runUntilStep(quickPlan, "close green", Running)

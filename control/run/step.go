@@ -249,8 +249,7 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 		if d.Restore && !rec.plan.Deploy.Manual && rec.plan.Deploy.Batches == nil {
 			want.StartedAfter = startedAfter // aborted code may have restarted since its certificate
 		}
-		want.Queued = rec.queuedRestarts(d, startedAfter)
-		want.Queued.OldBootIDs = oldBootIDs
+		want.Queued = rec.queuedRestarts(d, startedAfter, oldBootIDs)
 		if _, err := s.WaitDeployed(ctx, rec.Channel, step.Color, want); err != nil {
 			return err
 		}

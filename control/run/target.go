@@ -107,11 +107,11 @@ func (r *Record) deploymentTarget(d Deployment) store.Deployment {
 const minQueueTime = time.Minute
 
 // queuedRestarts returns how one call of the deployer rules out queued restarts: those of an interrupted
-// deployment, and its own if an earlier call has already installed the code. An operator and a controller know
-// themselves when a deployment has ended, and a batch waits for the processes that it names.
-func (r *Record) queuedRestarts(d Deployment, began time.Time) (q store.QueuedRestarts) {
+// deployment, and its own if an earlier call or a supervisor has restarted the processes. An operator and a controller
+// know themselves when a deployment has ended.
+func (r *Record) queuedRestarts(d Deployment, began time.Time, oldBootIDs map[string]bool) (q store.QueuedRestarts) {
 	p, isInterrupted := r.plan.Deploy, r.Code.Of(d.Color).IsInterrupted
-	if p.Manual || p.Controller != nil || !isInterrupted && (p.Batches != nil || len(d.Services) == 0) {
+	if p.Manual || p.Controller != nil || !isInterrupted && len(d.Services) == 0 {
 		return q
 	}
 	q.Limit = min(max(minQueueTime, r.longestDeployment()), p.Timeout/2)
@@ -119,8 +119,11 @@ func (r *Record) queuedRestarts(d Deployment, began time.Time) (q store.QueuedRe
 	if d.Restore {
 		isToldByVersion = !slices.ContainsFunc(d.Services, func(service string) bool { return !r.hasDistinctVersions(service) })
 	}
-	if isToldByVersion || !isInterrupted {
-		q.Services, q.ReplacedAt = d.Services, began
+	switch {
+	case !isInterrupted && p.Batches != nil: // each batch has waited for the processes that it names
+		q.Services = d.Services
+	case !isInterrupted || isToldByVersion:
+		q.Services, q.ReplacedAt, q.OldBootIDs = d.Services, began, oldBootIDs
 	}
 	return q
 }

@@ -105,3 +105,22 @@ func TestDeploymentNeedsAsManyProcessesAsCertified(t *testing.T) {
 		}
 	})
 }
+
+func TestPlanOpensNoColorThatHasLostAService(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.startRelease()
+		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
+			t.Fatal(err)
+		}
+		for boot, c := range w.Clients {
+			if id := c.Identity(); id.Color == sdk.Blue && id.Service == "payment" {
+				w.disconnect(boot)
+			}
+		}
+		_, err := w.store.With(WithFence(1)).Open(w.ctx, "checkout", sdk.Blue)
+		_ = mustFail[*WaitError](t, err, "payment/blue short 0 of 1 processes")
+		if got := w.doc().Stage.Blue; got != sdk.Out {
+			t.Errorf("got blue %s, want it out", got)
+		}
+	})
+}

@@ -11,7 +11,7 @@ import (
 // opened.
 type Deployment = deployment.Deployment
 
-// QueuedRestarts describes the restarts that an interrupted or repeated deployment may still cause.
+// QueuedRestarts describes the restarts that this deployment or an earlier one may still cause.
 type QueuedRestarts = deployment.QueuedRestarts
 
 // WaitDeployed waits until every service of the channel has enough processes of the colour, and

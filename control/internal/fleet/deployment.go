@@ -54,7 +54,9 @@ func (r *Roster) DeploymentBlockers(ch *sdk.Channel, color sdk.Color, d Deployme
 		if id.Color != color {
 			continue
 		}
-		count[id.Service]++
+		if !m.Report.Leaving {
+			count[id.Service]++
+		}
 		up, renewed := m.Uptime(now), slices.Contains(d.Services, id.Service)
 		switch want := d.Versions[id.Service]; {
 		case slices.Contains(d.RemovedServices, id.Service):

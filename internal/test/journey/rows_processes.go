@@ -2,8 +2,10 @@ package journey
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
@@ -16,6 +18,8 @@ func processRows() []Row {
 		{"processes/stopped between commands", httpChain, stopBetweenCommands, true},
 		{"processes/rolled back with queued restarts", httpChain, rollBackIntoDeployment, true},
 		{"processes/restarted without Nacos", chainOf(script.HTTP, script.GRPC, script.Dubbo), restartWithoutNacos, true},
+		{"processes/restarted before the deployment", httpChain, restartBeforeDeployment, false},
+		{"processes/crashed twice", httpChain, crashTwice, false},
 	}
 }
 
@@ -82,6 +86,36 @@ func rollBackIntoDeployment(j *Journey) {
 	})
 	j.RollBack()
 	apply.ExpectExit(exitTakenBack)
+}
+
+// restartBeforeDeployment restarts blue with the old code, as a supervisor may, while its deployment is queued.
+func restartBeforeDeployment(j *Journey) {
+	const restart = `for service in $BLUE_GREEN_SERVICES; do systemctl restart "$service@$BLUE_GREEN_COLOR"; done` + "\n"
+	j.replaceScript(strings.NewReplacer("setsid", restart+"setsid", "sleep 5", "sleep 15").Replace(queueingScript))
+	j.Apply(New, quickPace, "--fail-fast").ExpectExit(0)
+	j.ExpectDeployed(New)
+}
+
+// crashTwice kills the gateway, and then its successor.
+func crashTwice(j *Journey) {
+	apply := j.Apply(New, Pace{Ramp: "{steps: [50], manual: true}"}, "--fail-fast")
+	j.AwaitStatus("waiting")
+	j.deadFrom = time.Now()
+	for range 2 {
+		j.supervisor.units[len(j.supervisor.units)-1].crashAndRestart()
+		from := time.Now()
+		j.await("the gateway serves long enough for the runner to see it", func() error {
+			const want = 200
+			if n := len(slices.DeleteFunc(j.clients.since(from), func(r request) bool { return r.err != nil })); n < want {
+				return fmt.Errorf("%d requests have succeeded since its restart, want %d; see the gateway's log", n, want)
+			}
+			return nil
+		})
+	}
+	j.deadUntil = time.Now()
+	j.Do("promote", channel)
+	apply.ExpectExit(0)
+	j.ExpectDeployed(New)
 }
 
 // restartWithoutNacos restarts the callers of green, and the gateway, while the colours run different code.

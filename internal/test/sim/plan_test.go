@@ -61,11 +61,12 @@ func TestReleaseByPlan(t *testing.T) {
 	}
 }
 
-// deploy restarts the processes of a colour and waits for the warm-up time.
+// deploy restarts the processes of a colour with a new version, and waits for the warm-up time.
 func (w *simulation) deploy(services []string, color sdk.Color) {
 	var all sync.WaitGroup
 	for _, s := range allProcesses() {
 		if s.color == color && strings.Contains(strings.Join(services, " "), s.service) {
+			s.version = "v2"
 			all.Go(func() { w.restart(s) })
 		}
 	}

@@ -235,6 +235,9 @@ func (s *batchSearch) newCodeTest(svc string, of []*fleet.Member, last batch.Las
 			isOldVersion[e.Version] = true
 		}
 	}
+	if previous := previousVersion(s.op.Doc.Channel, svc, s.cert.Color); len(isOldVersion) == 0 && previous != "" {
+		isOldVersion[previous] = true // the service was restarting at the time of the certificate
+	}
 	mayBeNew := func(id sdk.Identity) bool { return s.Versions[svc] == "" || id.Version == s.Versions[svc] }
 	hasNewVersion := func(id sdk.Identity) bool { return mayBeNew(id) && !isOldVersion[id.Version] }
 	if s.isFirst || slices.ContainsFunc(of, func(m *fleet.Member) bool { return hasNewVersion(m.Report.Identity) }) {
@@ -284,8 +287,18 @@ func (s *batchSearch) readinessBlockers(m *fleet.Member, fresh bool, version str
 // or fewer if the operator has set a lower number.
 func (s *batchSearch) requiredProcesses(svc string) int {
 	n := drain.ProcessCount(s.cert, svc)
+	if n == 0 && s.mustComeBack(svc) {
+		n = 1
+	}
 	if s.op.Settings.HasReplicas(svc, s.cert.Color) {
 		n = min(n, s.op.RequiredProcesses(svc, s.cert.Color))
 	}
 	return n
+}
+
+// mustComeBack reports whether a runner waits for a service that the certificate lacks. Without a plan,
+// the operator may have stopped it on purpose.
+func (s *batchSearch) mustComeBack(svc string) bool {
+	ch, color := s.op.Doc.Channel, s.cert.Color
+	return s.op.Settings.Fence != 0 && previousVersion(ch, svc, color) != "" && !ch.IsWaived(svc, color)
 }

@@ -47,7 +47,7 @@ type Deployment struct {
 	Optional []string
 	// StartedAfter, if it is set, is a time after which the processes of Services must have started.
 	StartedAfter time.Time
-	// Queued is set if this deployment follows one that was interrupted.
+	// Queued is set if restarts may come after the deployment looks complete.
 	Queued QueuedRestarts
 }
 
@@ -94,10 +94,42 @@ func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
 		Services: w.Services, Version: w.Version, ColorToMatch: w.Like, MinUptime: w.Warm, Versions: w.Versions, RemovedServices: w.Absent,
 		OldBootIDs: drain.CertifiedBootIDs(w.cert), OptionalServices: w.Optional, StartedAfter: w.StartedAfter, DescribeShortage: w.describeShortage,
 	}, time.Now())
-	if len(blockers) == 0 && w.stability.duration() < w.Queued.Limit && !w.Queued.areOvertaken(present, time.Now()) {
-		blockers = append(blockers, fleet.NewBlocker(sdk.Identity{}, fleet.KindCold, msgRestartsMayBeQueued.New(message.Color(w.color), w.Queued.Limit.Round(time.Second))))
+	if len(blockers) == 0 && w.stability.duration() < w.Queued.Limit {
+		blockers = w.findQueuedRestarts(present)
 	}
 	return append(w.op.ConvergenceBlockers(r), fleet.SortBlockers(blockers)...)
+}
+
+// findQueuedRestarts returns the reasons why a deployment that looks complete may still restart processes.
+func (w *deploymentWait) findQueuedRestarts(present []*fleet.Member) (blockers []fleet.Blocker) {
+	color, limit := message.Color(w.color), w.Queued.Limit.Round(time.Second)
+	if !w.Queued.areOvertaken(present, time.Now()) {
+		return []fleet.Blocker{fleet.NewBlocker(sdk.Identity{}, fleet.KindCold, msgRestartsMayBeQueued.New(color, limit))}
+	}
+	for _, m := range present {
+		if id := m.Report.Identity; w.mayHaveOldCode(id) {
+			blockers = append(blockers, fleet.NewBlocker(id, fleet.KindCold, msgVersionIsUnchanged.New(id.Version, color, limit)))
+		}
+	}
+	return blockers
+}
+
+// mayHaveOldCode reports whether a process has restarted with its previous version, and the new one is unknown.
+// The service may be unchanged, or a supervisor may have restarted it before the deployment.
+func (w *deploymentWait) mayHaveOldCode(id sdk.Identity) bool {
+	isVersionKnown := w.Version != "" || w.Versions[id.Service] != "" || w.Like != sdk.Neutral
+	if isVersionKnown || !slices.Contains(w.Services, id.Service) {
+		return false
+	}
+	return id.Version != "" && id.Version == previousVersion(w.op.Doc.Channel, id.Service, w.color)
+}
+
+// previousVersion returns the version that a service had when its colour was last in; "" if it is unknown.
+func previousVersion(ch *sdk.Channel, service string, color sdk.Color) string {
+	if ch.Versions == nil {
+		return ""
+	}
+	return ch.Versions.Of(color)[service]
 }
 
 // describeShortage describes how many processes of a service are not back, or returns the zero
@@ -141,6 +173,23 @@ func AwaitReadyToOpen(ctx context.Context, op *operation.Operation, color sdk.Co
 			undeployed := fleet.SortBlockers(r.DeploymentBlockers(op.Doc.Channel, color, want, time.Now()))
 			blockers = append(blockers, slices.DeleteFunc(undeployed, func(b fleet.Blocker) bool { return b.Kind != fleet.KindOutdated })...)
 		}
+		if op.Settings.Fence != 0 { // an operator may open a colour before its processes start
+			blockers = append(blockers, d.findLostServices(op, r, color)...)
+		}
 		return append(blockers, processes.FindFaults(op.Storage, r, op.Doc.Channel, color.Other())...)
 	})
+}
+
+// findLostServices returns the services that have lost their last process of the colour since the deployment. A rollback
+// may have listed them in [sdk.Channel.Lacks]. No later wait would miss them, and their calls would go to the other code.
+func (d Deployment) findLostServices(op *operation.Operation, r *roster.Roster, color sdk.Color) (blockers []fleet.Blocker) {
+	own, other := r.Versions(op.Doc.Channel, color), r.Versions(op.Doc.Channel, color.Other())
+	for _, service := range op.Doc.Services {
+		_, isUp := own[service]
+		_, isOtherUp := other[service]
+		if n := op.RequiredProcesses(service, color); !isUp && isOtherUp && n > 0 && !slices.Contains(d.Optional, service) {
+			blockers = append(blockers, fleet.NewBlocker(sdk.Identity{Service: service, Color: color}, fleet.KindShort, fleet.MsgTooFewProcesses.New(0, n)))
+		}
+	}
+	return blockers
 }

@@ -44,14 +44,18 @@ func (s *stability) isScaledIn(running, drained int) bool {
 	return 2*running >= drained && s.duration() >= scaleInDelay
 }
 
-var msgRestartsMayBeQueued = message.Declare("blocker.restarts-may-be-queued", "an interrupted deployment may still restart processes of %s; waiting until none has started or ended for %s")
+var (
+	msgRestartsMayBeQueued = message.Declare("blocker.restarts-may-be-queued", "an interrupted deployment may still restart processes of %s; waiting until none has started or ended for %s")
+	msgVersionIsUnchanged  = message.Declare("blocker.version-is-unchanged", "still has version %q, so its deployment may be queued; waiting until no process of %s has started or ended for %s; deploy.version or deploy.services avoids this wait")
+)
 
-// QueuedRestarts describes the restarts that an interrupted or repeated deployment may still cause. The zero value means none.
+// QueuedRestarts describes the restarts that this deployment or an earlier one may still cause. The zero value means none.
 type QueuedRestarts struct {
 	// Limit is how long no process of the colour must start or end before the restarts count as cancelled.
 	Limit time.Duration
 	// Services, if set, ends that wait as soon as all their processes have started after ReplacedAt. Their
-	// versions must tell the two deployments apart, unless both install the same code.
+	// versions must tell the two deployments apart, unless both install the same code. A process that has started
+	// with the colour's previous version ends the wait only if the deployment names that version.
 	Services   []string
 	ReplacedAt time.Time
 	// OldBootIDs has the processes that ran before the later deployment, whatever their uptime suggests.
