@@ -30,6 +30,7 @@ func themes() []theme {
 		{kinds: [][]string{orderly}},
 		{kinds: [][]string{{"outage", "flap", "slow", "read-only"}, {"kill", "stop", "lose", "scale-in", "scale-out"}}},
 		{kinds: [][]string{{"rollback", "replace", "abort", "retry", "give-up"}, all}, moments: []string{"deploy-blue", "out-green", "deploy-green"}},
+		{kinds: [][]string{{"kill", "stop", "scale-in", "scale-out"}}, moments: []string{"out-blue", "deploy-blue", "out-green", "deploy-green"}},
 	}
 }
 

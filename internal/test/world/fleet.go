@@ -136,7 +136,8 @@ func (f *fleet) isDown(g group) bool {
 func (f *fleet) hasUnequalColors() bool {
 	working := func(g group) int { return len(slices.DeleteFunc(f.find(g.String()), (*host).isDisturbed)) }
 	return slices.ContainsFunc(allServices, func(service string) bool {
-		return working(group{service, sdk.Blue}) != working(group{service, sdk.Green})
+		blue, green := group{service, sdk.Blue}, group{service, sdk.Green}
+		return working(blue) != working(green) || len(f.find(blue.String())) != len(f.find(green.String()))
 	})
 }
 

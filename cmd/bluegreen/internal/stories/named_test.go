@@ -39,6 +39,12 @@ var namedStories = []struct {
 	{"new hosts just after Nacos is back", "processes=1 rate=20 outage/40s@share-blue+2s scale-out:order-green@share-blue+41s scale-out:order-blue@share-blue+41s", run.Completed},
 	{"runner is interrupted without Nacos before the activation", "processes=1 rate=4 kill:order-blue/30s@start kill-runner/10s@start+3s", run.Completed},
 	{"emergency stop before the last step of a rollback", "services=1 processes=1 rate=4 rollback@share-blue+2s zero/40s@26", run.GivenUp},
+	{"late failures at two requests a second", "ramp=short services=1 processes=1 rate=2 bad:order-fails@deploy-green", run.GivenUp},
+	{"late slowness at two requests a second", "ramp=short services=1 processes=1 rate=2 bad:order-slow@deploy-green", run.GivenUp},
+	{"rollback stops a process that has just restarted", "processes=1 rate=4 deploy=slow rollback@out-green kill:stock-green-0/10s@out-green+143ms", run.GivenUp},
+	{"crash loop in the second deployment", "ramp=short processes=1 rate=4 deploy=early bad:stock-crashes@deploy-green", run.GivenUp},
+	{"emergency stop in the last watch of a configuration release", "ramp=short services=1 processes=1 rate=2 deploy=none work=config zero/10s@share-green+20s", run.Completed},
+	{"gateway returns late from an outage in a rollback", "processes=1 rate=20 rollback@drain-green+200ms outage/40s@drain-green+1s", run.GivenUp},
 }
 
 func TestNamedStories(t *testing.T) {
@@ -56,6 +62,22 @@ func TestNamedStories(t *testing.T) {
 				if _, hasCome := r.Moments[e.At]; !hasCome {
 					t.Errorf("the event %v has not happened", e)
 				}
+			}
+		})
+	}
+}
+
+func TestRestartsNeedNoPerson(t *testing.T) {
+	for name, story := range map[string]string{
+		"two crashes on one host":            "services=1 kill:order-green-0/1s@out-blue kill:order-green-0/1s@out-blue+20s",
+		"old code before its deployment":     "processes=1 deploy=early stop:stock-blue/2s@deploy-blue+7s",
+		"service that the certificate lacks": "processes=1 deploy=batches stop:stock-green/2s@out-green+200ms",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := parse(t, "ramp=quick rate=4 "+story)
+			s.Unattended = true
+			if got := tell(t, s, 1).Record.State; got.Status != run.Completed {
+				t.Errorf("got %+v, want a completed release", got)
 			}
 		})
 	}
