@@ -16,6 +16,7 @@ type behaviour struct {
 	serve  func(x *httpRun, w http.ResponseWriter, r *http.Request)
 	client clientKind
 	// hasNoAnswer means that a plain server breaks the connection. The hop answers 502 instead.
+	// A client that leaves may still read that answer, because TLS announces the end before it closes the socket.
 	hasNoAnswer bool
 }
 
@@ -85,13 +86,13 @@ var behaviours = []behaviour{
 		x.beginStream(w, r)
 		fmt.Fprint(w, "b")
 	}},
-	{name: "hangs", client: leavesEarly, serve: func(x *httpRun, _ http.ResponseWriter, r *http.Request) {
+	{name: "hangs", client: leavesEarly, hasNoAnswer: true, serve: func(x *httpRun, _ http.ResponseWriter, r *http.Request) {
 		x.readBody(r)
 		x.arrived <- struct{}{}
 		<-r.Context().Done()
 		panic(http.ErrAbortHandler) // an answer would race with the client's error
 	}},
-	{name: "loses an upload", client: leavesUpload, serve: func(x *httpRun, _ http.ResponseWriter, r *http.Request) {
+	{name: "loses an upload", client: leavesUpload, hasNoAnswer: true, serve: func(x *httpRun, _ http.ResponseWriter, r *http.Request) {
 		x.arrived <- struct{}{}
 		_, err := io.ReadAll(r.Body)
 		x.note("upload broke", err != nil)
