@@ -1,13 +1,20 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -125,6 +132,56 @@ func TestApplyWhileAnotherChannelIsActive(t *testing.T) {
 		d.awaitManualStep("deploy to blue by hand")
 		d.mustRun("abort checkout")
 		checkContainsAll(t, <-pipeline, fmt.Sprint("exit ", exit.NeedsOperator))
+	})
+}
+
+// previewWatcher is the output and the backend of a command. It calls a function at the first read of the reports
+// that follows the preview of a rollback.
+type previewWatcher struct {
+	*store.Memory
+	text         strings.Builder
+	hasPreview   atomic.Bool
+	afterPreview func()
+}
+
+func (w *previewWatcher) Write(b []byte) (int, error) {
+	w.hasPreview.CompareAndSwap(false, strings.Contains(string(b), "steps of the rollback"))
+	return w.text.Write(b)
+}
+
+func (w *previewWatcher) Agents(ctx context.Context) ([]sdk.Report, error) {
+	if w.hasPreview.Load() {
+		w.afterPreview()
+	}
+	return w.Memory.Agents(ctx)
+}
+
+func (w *previewWatcher) connect(context.Context, connect.Target) (*connect.Connection, error) {
+	return &connect.Connection{Backend: w}, nil
+}
+
+func TestRollbackSaysWhenItsStepsChange(t *testing.T) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		<-time.After(time.Minute)
+		d.mustRun("channel create checkout --services order,payment")
+		pipeline := d.runInBackground("apply " + writePlanFile(t, shortPlan))
+		d.deployManually(sdk.Blue, "v2")
+		d.awaitManualStep("accept blue")
+		green := d.OfColor(sdk.Green)[0]
+		out := &previewWatcher{Memory: d.backend, afterPreview: sync.OnceFunc(func() { d.Stop(green.Boot) })}
+		code := make(chan int)
+		go func() {
+			code <- cli.Run(t.Context(), cli.Environment{Out: io.Discard, Err: out, Connect: out.connect}, []string{"rollback", "checkout"})
+		}()
+		d.awaitManualStep("deploy to green by hand")
+		d.Start(green)
+		d.deployManually(sdk.Green, "v1")
+		d.deployManually(sdk.Blue, "v1")
+		if got := <-code; got != exit.OK {
+			t.Errorf("got exit code %d", got)
+		}
+		<-pipeline
+		checkContainsAll(t, out.text.String(), "1. shift all traffic to green", "because its processes have just ended", "1. shift all traffic to blue")
 	})
 }
 

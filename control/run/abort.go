@@ -56,7 +56,7 @@ func (r *Runner) finishAbort(ctx context.Context, rec *Record) (*Record, error) 
 			failure = do(ctx, rec)
 			return failure
 		})
-		switch in = r.rerouteRollback(ctx, rec, in); {
+		switch in, why = r.rerouteRollback(ctx, rec, in, why); {
 		case err != nil:
 			return rec, err
 		case in == Fail, in == GateBad:

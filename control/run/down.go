@@ -106,7 +106,7 @@ func (r *Runner) findOutages(ctx context.Context, b pendingRelease) (all []servi
 		// A colour that is out may have the code of a replaced release.
 		return slices.DeleteFunc(all, func(o serviceOutage) bool { return b.channelDoc.StageOf(o.color) == sdk.Out }), err
 	}
-	st, err := r.fencedStore(rec).Status(ctx, rec.Channel)
+	st, err := r.readStatusWithLateReports(ctx, rec)
 	if err != nil {
 		return nil, err
 	}

@@ -64,9 +64,10 @@ type Record struct {
 	plan       *plan.Plan
 	machine    *Machine
 
-	rollbackState      *State // the result of the next [Rollback]; nil: as the machine says
-	whyNoAbort         string // why that rollback must deploy first, if the state alone does not show it
-	isDeployerUncalled bool   // see [Record.readDeploymentStart]
+	rollbackState      *State   // the result of the next [Rollback]; nil: as the machine says
+	whyNoAbort         string   // why that rollback must deploy first, if the state alone does not show it
+	awaitedServices    []string // whose old code that rollback expects to reconnect
+	isDeployerUncalled bool     // see [Record.readDeploymentStart]
 }
 
 // Change is one input to a release and its result.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
@@ -66,10 +67,9 @@ func (r *Record) chooseRollback(st *store.Status) {
 	if r.State.Rollback || !r.State.Deployed {
 		return
 	}
-	second, phase := r.First().Other(), r.Step().Phase
-	lost := lostServices(st, second)
-	if len(st.Processes) > 0 || r.State.ByRollback { // without any report, an abort is tried first
-		lost = append(lost, excludeStrings(r.servicesWithoutProcess(st, second), slices.Collect(maps.Keys(r.Facts.Down)))...)
+	phase, lost := r.Step().Phase, r.servicesWithoutOldCode(st)
+	if !r.State.ByRollback && r.mayBeReconnecting(st, lost) { // the abort waits for them
+		r.awaitedServices, lost = lost, nil
 	}
 	isAborted := r.State.Status == Aborting || r.State.Status == Aborted
 	r.whyNoAbort = r.whyRollbackMustDeploy(st, lost)
@@ -88,6 +88,16 @@ func (r *Record) chooseRollback(st *store.Status) {
 			r.Code = r.Code.With(color, code)
 		}
 	}
+}
+
+// servicesWithoutOldCode returns the services that the second colour lacks to take all traffic.
+func (r *Record) servicesWithoutOldCode(st *store.Status) []string {
+	second := r.First().Other()
+	lost := lostServices(st, second)
+	if len(st.Processes) == 0 && !r.State.ByRollback { // without any report, an abort is tried first
+		return lost
+	}
+	return append(lost, excludeStrings(r.servicesWithoutProcess(st, second), slices.AppendSeq(slices.Clone(lost), maps.Keys(r.Facts.Down)))...)
 }
 
 // whyRollbackMustDeploy says why the second colour cannot take all traffic at once; "" if it can. lost lists
@@ -140,18 +150,19 @@ func (r *Record) leastUsefulColor(st *store.Status) sdk.Color {
 	return second
 }
 
-// rerouteRollback returns the input that follows the work on a state. If the abort of a rollback has
+// rerouteRollback returns the input that follows the work on a state, and its reason. If the abort of a rollback has
 // failed because the old code is gone, the rollback deploys that code instead.
-func (r *Runner) rerouteRollback(ctx context.Context, rec *Record, in Input) Input {
+func (r *Runner) rerouteRollback(ctx context.Context, rec *Record, in Input, why string) (Input, string) {
 	if in != Fail || rec.State.Status != Aborting || !rec.State.ByRollback {
-		return in
+		return in, why
 	}
 	if st, err := r.fencedStore(rec).Status(ctx, rec.Channel); err == nil {
 		if rec.chooseRollback(st); rec.rollbackState != nil {
-			return Rollback
+			why = reasonToGoBack(rec.Log) + "; the old code must be deployed before it gets traffic, because " + rec.whyNoAbort
+			return Rollback, strings.TrimPrefix(why, "; ")
 		}
 	}
-	return in
+	return in, why
 }
 
 // StatusText returns the status in words for an operator. It tells a rollback from a release.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/network"
@@ -65,6 +66,10 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 		p.WhyNoAbort = rec.whyNoAbort
 	} else if p.Aborts && rec.plan.Deploy.Manual && rec.Step().Phase == plan.Redeploying {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s has the new code yet; if you have begun to deploy it, stop that now", rec.First().Other()))
+	}
+	if p.Aborts && len(rec.awaitedServices) > 0 {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s reports for %s; the rollback waits up to %v for them to reconnect, and otherwise deploys the old code first",
+			rec.First().Other(), strings.Join(rec.awaitedServices, ", "), documents.ReconnectTime))
 	}
 	if p.addActions(rec, ch) && r.deployer == nil {
 		if err := checkDeployment(ctx, rec.plan.Deploy); err != nil {

@@ -188,7 +188,7 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 		if in == "" {
 			continue
 		}
-		if in = r.rerouteRollback(ctx, rec, in); in == Fail && rec.State.Status == Aborting {
+		if in, why = r.rerouteRollback(ctx, rec, in, why); in == Fail && rec.State.Status == Aborting {
 			if err := sleep(ctx, abortRetryInterval); err != nil {
 				return rec, err
 			}

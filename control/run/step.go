@@ -196,7 +196,7 @@ func (r *Runner) abort(ctx context.Context, rec *Record) error {
 		}
 	}
 	if doc.IsActive() {
-		if _, err := s.Abort(ctx, rec.Channel, first, false); err != nil {
+		if err := r.withdrawFirstColor(ctx, rec, doc.Channel); err != nil {
 			return err
 		}
 	}

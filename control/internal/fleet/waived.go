@@ -59,6 +59,6 @@ func WithoutWaived(ch *sdk.Channel, members []*Member) []*Member {
 }
 
 // ExcuseMissing ends the wait for the matching processes that do not report.
-func (r *Roster) ExcuseMissing(match func(sdk.Identity) bool) {
-	r.AllowDeadToDisappear(func(boot string) bool { return match(r.members[boot].Report.Identity) })
+func (r *Roster) ExcuseMissing(match func(*Member) bool) {
+	r.AllowDeadToDisappear(func(boot string) bool { return match(r.members[boot]) })
 }

@@ -87,7 +87,9 @@ type deploymentWait struct {
 
 func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
 	ch := w.op.Doc.Channel
-	r.ExcuseMissing(func(id sdk.Identity) bool { return id.Color == w.color && ch.IsWaived(id.Service, w.color) })
+	r.ExcuseMissing(func(m *fleet.Member) bool {
+		return m.Report.Identity.Color == w.color && ch.IsWaived(m.Report.Identity.Service, w.color)
+	})
 	present := w.stability.observe(r, ch, w.color)
 	w.warnings = nil
 	blockers := r.DeploymentBlockers(ch, w.color, fleet.Deployment{

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -37,8 +38,7 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 		}
 		r.AllowDeclaredDeadToDisappear(op.Settings.DeadBootIDs)
 		if err == nil && op.ignoresMissing() {
-			// Waived processes block nothing. They stay missing, so that a certificate lists them.
-			r.ExcuseMissing(func(id sdk.Identity) bool { return !op.Doc.IsWaived(id.Service, id.Color) })
+			r.ExcuseMissing(op.mayExcuse)
 		}
 		if f != nil {
 			blockers = append(f(r), unanswered...)
@@ -54,6 +54,13 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 // those processes are reconnecting, and may still send requests by older rules.
 func (op *Operation) ignoresMissing() bool {
 	return op.Settings.Course != nil && op.Settings.Course.IgnoresMissing && !op.IsOutage()
+}
+
+// mayExcuse reports whether an operation that ignores missing processes stops waiting for one.
+func (op *Operation) mayExcuse(m *fleet.Member) bool {
+	mayReturn := time.Now().Before(op.ReconnectDeadline) && time.Since(m.AbsentSince) < documents.ReconnectTime
+	// Waived processes block nothing. They stay missing, so that a certificate lists them.
+	return !mayReturn && !op.Doc.IsWaived(m.Report.Identity.Service, m.Report.Identity.Color)
 }
 
 // IsOutage reports whether the backend is down, or has returned so recently that processes may still be reconnecting.

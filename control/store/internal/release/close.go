@@ -91,6 +91,7 @@ func withdraw(ctx context.Context, op *operation.Operation, color sdk.Color, har
 	}
 	isOut := op.Doc.Stage.Of(color) == sdk.Out
 	if !isOut {
+		letCallersReconnect(op, color.Other())
 		if err := precondition.RefuseIfColorIsDown(ctx, op, color.Other()); err != nil {
 			return err
 		}
@@ -110,6 +111,15 @@ func withdraw(ctx context.Context, op *operation.Operation, color sdk.Color, har
 	}
 	drain.SetDeadline(op, next, color)
 	return op.Publish(ctx, next, nil, "abort "+color.String()+note)
+}
+
+// letCallersReconnect makes an abort wait for missing processes before it takes a colour out. They may be reconnecting
+// after an outage that this command has not seen, and their requests would mix old and new code. The traffic has moved
+// by then, so users lose no time, unless the remaining colour is waived too: it has the same code, and must be deployed.
+func letCallersReconnect(op *operation.Operation, remaining sdk.Color) {
+	if slices.ContainsFunc(op.Doc.Services, func(service string) bool { return !op.Doc.IsWaived(service, remaining) }) {
+		op.ReconnectDeadline = time.Now().Add(documents.ReconnectTime)
+	}
 }
 
 // openedColorLimit is the longest delay of an abort by a colour that has just been opened.

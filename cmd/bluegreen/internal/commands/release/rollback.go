@@ -88,6 +88,9 @@ func (r *rollback) execute(ctx context.Context) error {
 	if isInProgress := errors.Is(err, run.ErrIllegal) && rec.State.IsRollback(); err != nil && !isInProgress {
 		return err
 	}
+	if p.Aborts && rec.State.Rollback {
+		r.printChangedSteps(ctx)
+	}
 	if rec.State.Status == run.Aborting && rec.ParsedPlan().Deploy.Controller != nil { // the controller may be down
 		if _, err := r.releases.Abort(ctx, r.channel, r.client.Note); err != nil && !errors.Is(err, run.ErrIllegal) {
 			r.client.Out.Logf("%v\n", err)
@@ -97,6 +100,14 @@ func (r *rollback) execute(ctx context.Context) error {
 		return err
 	}
 	return nil
+}
+
+// printChangedSteps replaces a preview whose abort has become impossible before the rollback was stored.
+func (r *rollback) printChangedSteps(ctx context.Context) {
+	if p, err := r.releases.PreviewRollback(ctx, r.channel); err == nil { // the log shows the steps in any case
+		p.WhyNoAbort = "its processes have just ended, or their deployment has just begun"
+		_ = r.printPreview(p)
+	}
 }
 
 // confirmOldCode prints a release that has ended with the old code, unless a release by hand has followed.
