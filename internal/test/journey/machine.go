@@ -9,11 +9,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
@@ -28,7 +30,7 @@ type machine struct {
 	programs string
 	env      []string
 
-	killServers func() // nil if the rows share the servers
+	servers *os.Process // nil if the rows share the servers
 }
 
 func newMachine(t *testing.T, programs string) *machine {
@@ -103,10 +105,20 @@ func (m *machine) startDevServers() Servers {
 	m.must(err)
 	m.must(cmd.Start())
 	m.t.Cleanup(func() { _ = cmd.Wait() })
-	m.killServers = func() { m.must(cmd.Process.Kill()) }
+	m.servers = cmd.Process
 	var addresses struct{ HTTP, RocketMQ string }
 	m.must(json.NewDecoder(out).Decode(&addresses))
 	return Servers{addresses.HTTP, addresses.RocketMQ}
+}
+
+// freezeServers stops the servers for a time, as a long pause of their host does.
+func (m *machine) freezeServers(d time.Duration) {
+	signal := func(name string) {
+		m.must(exec.CommandContext(m.t.Context(), "sh", "-c", `kill -s "$0" "$1"`, name, strconv.Itoa(m.servers.Pid)).Run()) //nolint:gosec // the arguments are our own
+	}
+	signal("STOP")
+	defer signal("CONT")
+	pause.For(m.t.Context(), d)
 }
 
 // stepLimit is the time after which a step of a row counts as stuck.

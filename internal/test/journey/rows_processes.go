@@ -20,6 +20,7 @@ func processRows() []Row {
 		{"processes/restarted without Nacos", chainOf(script.HTTP, script.GRPC, script.Dubbo), restartWithoutNacos, true},
 		{"processes/restarted before the deployment", httpChain, restartBeforeDeployment, false},
 		{"processes/crashed twice", httpChain, crashTwice, false},
+		{"processes/rolled back just after an outage", httpChain, rollBackAfterOutage, false},
 	}
 }
 
@@ -118,16 +119,34 @@ func crashTwice(j *Journey) {
 	j.ExpectDeployed(New)
 }
 
+// rollBackAfterOutage rolls back while the processes reconnect. No runner has seen the outage.
+func rollBackAfterOutage(j *Journey) {
+	if j.servers == nil {
+		j.t.Skip("the row needs a Nacos of its own")
+	}
+	apply := j.Apply(New, Pace{Ramp: "{steps: [50], manual: true}"})
+	j.AwaitStatus("waiting")
+	apply.cancel()
+	<-apply.done
+	j.freezeServers(40 * time.Second) // the processes give their connections up
+	j.RollBack()
+	for _, change := range j.readStatus().Log {
+		if change.Step == "withdraw green" {
+			j.t.Fatal("the rollback has withdrawn green, which had the old code")
+		}
+	}
+}
+
 // restartWithoutNacos restarts the callers of green, and the gateway, while the colours run different code.
 func restartWithoutNacos(j *Journey) {
-	if j.killServers == nil {
+	if j.servers == nil {
 		j.t.Skip("the row needs a Nacos of its own")
 	}
 	apply := j.Apply(New, Pace{Ramp: "{steps: [25], manual: true}"})
 	j.AwaitStatus("waiting")
 	apply.cancel()
 	<-apply.done
-	j.killServers()
+	j.must(j.servers.Kill())
 	j.deadFrom = time.Now() // without Nacos, callers cannot avoid a process that restarts
 	for _, u := range j.supervisor.units[2:] {
 		if u.color != "blue" {

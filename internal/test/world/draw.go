@@ -18,6 +18,7 @@ func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 type theme struct {
 	kinds   [][]string // the events come from these lists in turn
 	moments []string   // of the first event; nil: any
+	isChain bool       // the second event comes just after the end of the first
 }
 
 func themes() []theme {
@@ -31,6 +32,7 @@ func themes() []theme {
 		{kinds: [][]string{{"outage", "flap", "slow", "read-only"}, {"kill", "stop", "lose", "scale-in", "scale-out"}}},
 		{kinds: [][]string{{"rollback", "replace", "abort", "retry", "give-up"}, all}, moments: []string{"deploy-blue", "out-green", "deploy-green"}},
 		{kinds: [][]string{{"kill", "stop", "scale-in", "scale-out"}}, moments: []string{"out-blue", "deploy-blue", "out-green", "deploy-green"}},
+		{kinds: [][]string{{"outage"}, {"rollback", "replace", "abort", "run", "promote", "zero", "scale-out", "kill"}}, isChain: true},
 	}
 }
 
@@ -46,6 +48,10 @@ func Draw(seed uint64) Story {
 		s.drawDetails(r, &e)
 		if e.Kind == "scale-in" {
 			s.Processes = 2
+		}
+		if i == 1 && theme.isChain {
+			first := s.Events[0]
+			e.At, e.Delay = first.At, first.Delay+first.For+time.Duration(r.IntN(4000))*ms
 		}
 		s.Events = append(s.Events, e)
 		if at = oneOf(r, at, at, drawMoment(r)); slices.Contains([]string{"bad", "abort", "rollback"}, e.Kind) {

@@ -21,6 +21,7 @@ const (
 	gentle      = "too many registrations"
 	judged      = "bad code not stopped"
 	reversible  = "rollback incomplete"
+	quick       = "rollback withdrew the old code"
 	harmless    = "harm not announced"
 	transparent = "call repeated"
 	unattended  = "orderly release needed a person"

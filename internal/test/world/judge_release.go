@@ -123,6 +123,17 @@ func (j *judge) onUnannouncedHarm() {
 	}
 }
 
+// onGreenWithdrawn checks that a rollback leaves users on the new code only if the old code cannot serve.
+func (j *judge) onGreenWithdrawn(before *sdk.Channel) {
+	w := j.world
+	hasNewCode := func(h *host) bool { return h.color == sdk.Blue && h.installed.Load() == newVersion }
+	mayLackOldCode := j.isOldCodeReplaced || before.StageOf(sdk.Green) == sdk.Out || w.Deploy == deployNothing ||
+		slices.ContainsFunc([]string{"kill", "stop", "lose", "scale-in", "cut", "flap", "replace"}, w.hasEvent)
+	if !mayLackOldCode && slices.ContainsFunc(w.fleet.find(""), hasNewCode) {
+		j.breaks(quick, "blue gets all traffic with the new code, although green runs the old code")
+	}
+}
+
 // watchRollback checks that the new code loses its calls in time. The time begins again after each event.
 func (j *judge) watchRollback() {
 	w := j.world

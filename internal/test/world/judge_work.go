@@ -122,6 +122,9 @@ func (j *judge) onRules(before, now *sdk.Channel) {
 	if before.IsActive() && j.isOrderly() && j.world.Loss == 0 {
 		j.checkSplit(before.Share)
 	}
+	if now.IsWithdrawn(sdk.Green) && before.IsActive() && !before.IsWithdrawn(sdk.Green) {
+		j.onGreenWithdrawn(before)
+	}
 	j.rulesSince, j.split = time.Now(), sdk.PerColor[int]{}
 	for _, color := range sdk.Colors {
 		if now.StageOf(color) != sdk.Out {

@@ -45,6 +45,8 @@ var namedStories = []struct {
 	{"crash loop in the second deployment", "ramp=short processes=1 rate=4 deploy=early bad:stock-crashes@deploy-green", run.GivenUp},
 	{"emergency stop in the last watch of a configuration release", "ramp=short services=1 processes=1 rate=2 deploy=none work=config zero/10s@share-green+20s", run.Completed},
 	{"gateway returns late from an outage in a rollback", "processes=1 rate=20 rollback@drain-green+200ms outage/40s@drain-green+1s", run.GivenUp},
+	{"rollback just after Nacos is back", "processes=1 rate=4 outage/20s@share-blue+5s rollback@share-blue+26s", run.GivenUp},
+	{"rollback before the gateway has reconnected", "processes=1 rate=20 outage/20s@drain-green+100ms rollback@drain-green+21s", run.GivenUp},
 }
 
 func TestNamedStories(t *testing.T) {
