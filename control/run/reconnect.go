@@ -38,7 +38,7 @@ func (r *Runner) readStatusWithLateReports(ctx context.Context, rec *Record) (*s
 		isKnown[p.Boot] = true
 	}
 	lacksService := func(color sdk.Color) bool { return len(rec.servicesWithoutProcess(st, color)) > 0 }
-	for lastReturn := began; slices.ContainsFunc(sdk.Colors[:], lacksService) && time.Since(lastReturn) < lateReportTime; {
+	for lastReturn := time.Now(); slices.ContainsFunc(sdk.Colors[:], lacksService) && time.Since(lastReturn) < lateReportTime; {
 		if err := sleep(ctx, reconnectCheckInterval); err != nil {
 			return nil, err
 		}

@@ -43,7 +43,7 @@ func TestRollbackLetsTheOldCodeReconnect(t *testing.T) {
 				w.beginAndRun(manualRampPlan, Waiting)
 				w.hideReports(c.absence, strings.Fields(c.hidden)...)
 				p, err := w.newRunner().PreviewRollback(t.Context(), "checkout")
-				if want := "no process of green reports for order"; err != nil || !p.Aborts || !strings.Contains(strings.Join(p.Warnings, "\n"), want) {
+				if want := "the green processes of order do not report"; err != nil || !p.Aborts || !strings.Contains(strings.Join(p.Warnings, "\n"), want) {
 					t.Errorf("got %+v, %v; want an abort, and the warning %q", p, err, want)
 				}
 				began, rec := time.Now(), w.submitAndRun(Rollback, GivenUp)

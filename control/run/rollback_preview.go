@@ -68,7 +68,7 @@ func (r *Runner) PreviewRollback(ctx context.Context, channel string) (*Rollback
 		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s has the new code yet; if you have begun to deploy it, stop that now", rec.First().Other()))
 	}
 	if p.Aborts && len(rec.awaitedServices) > 0 {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("no process of %s reports for %s; the rollback waits up to %v for them to reconnect, and otherwise deploys the old code first",
+		p.Warnings = append(p.Warnings, fmt.Sprintf("the %s processes of %s do not report; the rollback waits up to %v for them to reconnect, and otherwise deploys the old code first",
 			rec.First().Other(), strings.Join(rec.awaitedServices, ", "), documents.ReconnectTime))
 	}
 	if p.addActions(rec, ch) && r.deployer == nil {

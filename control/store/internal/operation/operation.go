@@ -26,7 +26,7 @@ type Operation struct {
 	ForcedWaits     []string                      // waits that ended by force
 	UnusedServices  []string                      // services that need no process in this operation
 	RegisteredHosts sdk.PerColor[map[string]bool] // hosts on which the registry has shown an instance
-	// ReconnectDeadline, if it is set, is how long a course that ignores missing processes still waits for them.
+	// ReconnectDeadline, if it is set, is the time until which a course that ignores missing processes still waits for them.
 	ReconnectDeadline time.Time
 
 	isRosterIncomplete bool // only its first page was read, so that an abort can publish at once
