@@ -200,8 +200,11 @@ func (r *Runner) abort(ctx context.Context, rec *Record) error {
 			return err
 		}
 	}
-	if _, err = s.Fence(ctx, rec.Channel); err != nil {
+	if doc, err = s.Fence(ctx, rec.Channel); err != nil {
 		return err
+	}
+	if doc.IsActive() && doc.Stage.Of(first) != sdk.Out { // the abort had nothing to publish, and the last step went on until the fence
+		return r.abort(ctx, rec)
 	}
 	return r.awaitDeploymentEnded(ctx, rec.Channel)
 }
