@@ -114,7 +114,7 @@ func (m *machine) startDevServers() Servers {
 // freezeServers stops the servers for a time, as a long pause of their host does.
 func (m *machine) freezeServers(d time.Duration) {
 	signal := func(name string) {
-		m.must(exec.CommandContext(m.t.Context(), "sh", "-c", `kill -s "$0" "$1"`, name, strconv.Itoa(m.servers.Pid)).Run()) //nolint:gosec // the arguments are our own
+		m.must(exec.CommandContext(m.t.Context(), "sh", "-c", `kill -s "$0" "$1"`, name, strconv.Itoa(m.servers.Pid)).Run())
 	}
 	signal("STOP")
 	defer signal("CONT")
