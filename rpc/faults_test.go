@@ -34,6 +34,11 @@ func TestNacosDownAtStart(t *testing.T) {
 			}
 		}
 	}
+	// A caller that has never had an instance converges without one: it does not know who provides the interface.
+	eventually.True(t, "the push with both colours has reached the gateway", func() bool {
+		c := repliesByColor(gateway.Call("x.order", "", 20, 1))
+		return c.Blue > 0 && c.Green > 0
+	})
 	got := gateway.Call("x.order", "", 200, 4)
 	wantSticky(t, got)
 	if c := repliesByColor(got); c.Blue < 60 || c.Green < 60 {
