@@ -3,8 +3,8 @@ package run
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
@@ -37,8 +37,10 @@ func (r *Runner) readStatusWithLateReports(ctx context.Context, rec *Record) (*s
 	for _, p := range st.Processes {
 		isKnown[p.Boot] = true
 	}
-	lacksService := func(color sdk.Color) bool { return len(rec.servicesWithoutProcess(st, color)) > 0 }
-	for lastReturn := time.Now(); slices.ContainsFunc(sdk.Colors[:], lacksService) && time.Since(lastReturn) < lateReportTime; {
+	if absent := rec.absentServiceColors(st); len(absent) > 0 {
+		r.log.Warn("release: some services have no process; waiting in case they are reconnecting", "channel", rec.Channel, "services", strings.Join(absent, ", "))
+	}
+	for lastReturn := time.Now(); len(rec.absentServiceColors(st)) > 0 && time.Since(lastReturn) < lateReportTime; {
 		if err := sleep(ctx, reconnectCheckInterval); err != nil {
 			return nil, err
 		}
@@ -53,6 +55,16 @@ func (r *Runner) readStatusWithLateReports(ctx context.Context, rec *Record) (*s
 		}
 	}
 	return st, nil
+}
+
+// absentServiceColors returns each service with each colour on which it has no process, as in "order/blue".
+func (r *Record) absentServiceColors(st *store.Status) (absent []string) {
+	for _, color := range sdk.Colors {
+		for _, service := range r.servicesWithoutProcess(st, color) {
+			absent = append(absent, service+"/"+color.String())
+		}
+	}
+	return absent
 }
 
 // mayBeReconnecting reports whether a rollback should wait for services without old code: each has a missing
@@ -104,7 +116,7 @@ func (r *Runner) awaitOldCode(ctx context.Context, rec *Record) error {
 		case len(lost) == 0:
 			return nil
 		case isFinal:
-			return fmt.Errorf("%s has no process of service %s with the old code", rec.First().Other(), lost[0])
+			return errors.New(rec.describeLostOldCode(lost[0]))
 		}
 		_, err = r.store.With(noRetries).CompleteReports(ctx, rec.Channel)
 		if isFinal = err == nil || time.Now().After(deadline); isFinal {

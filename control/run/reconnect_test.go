@@ -149,9 +149,13 @@ func TestReleaseBeginsWithoutAServiceOnlyIfItIsDown(t *testing.T) {
 					w.hideReports(5*time.Second, "order/green")
 				}
 				began := time.Now()
-				rec, err := w.newRunner(WithLogger(slog.New(slog.DiscardHandler))).Begin(t.Context(), withReleaseName(quickPlan, "r2"))
+				var log strings.Builder
+				rec, err := w.newRunner(WithLogger(slog.New(slog.NewTextHandler(&log, nil)))).Begin(t.Context(), withReleaseName(quickPlan, "r2"))
 				if err != nil || len(rec.Facts.Down) != c.wantDown || time.Since(began) > 2*lateReportTime {
 					t.Errorf("got %v and %+v after %v; want %d services that are down", err, rec, time.Since(began), c.wantDown)
+				}
+				if want := `in case they are reconnecting" channel=checkout services="order/blue, order/green"`; strings.Count(log.String(), want) != 1 {
+					t.Errorf("got the log\n%swant one line with %s", &log, want)
 				}
 			})
 		})

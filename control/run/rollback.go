@@ -107,7 +107,7 @@ func (r *Record) whyRollbackMustDeploy(st *store.Status, lost []string) string {
 	case phase == plan.Balancing, phase == plan.Redeploying && r.hasRejectedSecondColor():
 		return "both colours have the new code"
 	case len(lost) > 0:
-		return fmt.Sprintf("%s has no process of service %s with the old code", second, lost[0])
+		return r.describeLostOldCode(lost[0])
 	case phase != plan.Redeploying:
 	case st.Unreadable != "":
 		return "it is unknown whether the old code still runs: " + st.Unreadable
@@ -115,6 +115,10 @@ func (r *Record) whyRollbackMustDeploy(st *store.Status, lost []string) string {
 		return r.whyOldCodeCannotServe(st, second)
 	}
 	return ""
+}
+
+func (r *Record) describeLostOldCode(service string) string {
+	return fmt.Sprintf("%s has no process of service %s with the old code", r.First().Other(), service)
 }
 
 // recordDownAtRollback records the services that are down, and that a rollback cannot mend.
