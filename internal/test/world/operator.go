@@ -43,8 +43,8 @@ func (w *world) release() {
 		if w.Unattended && (rec.State.Over() || needsPerson(rec.State.Status)) {
 			return
 		}
-		if rec.Revision != revision || o.absences.Load() > 0 {
-			revision, since = rec.Revision, time.Now()
+		if last := lastLoggedRevision(rec); last != revision || o.absences.Load() > 0 {
+			revision, since = last, time.Now()
 		}
 		if time.Since(since) < reactionTime {
 			continue
@@ -58,6 +58,14 @@ func (w *world) release() {
 	state := w.record.Load().State
 	w.judge.breaks(stuck, "%s after %v: %s", state.StatusText(), releaseLimit, state.Why)
 	w.command("get", channelName)
+}
+
+// lastLoggedRevision returns the last change that a person sees. Further attempts of a blocked abort are not logged.
+func lastLoggedRevision(rec *run.Record) int64 {
+	if len(rec.Log) == 0 {
+		return 0
+	}
+	return rec.Log[len(rec.Log)-1].Revision
 }
 
 func needsPerson(s run.Status) bool {

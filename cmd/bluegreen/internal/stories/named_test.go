@@ -47,6 +47,7 @@ var namedStories = []struct {
 	{"gateway returns late from an outage in a rollback", "processes=1 rate=20 rollback@drain-green+200ms outage/40s@drain-green+1s", run.GivenUp},
 	{"rollback just after Nacos is back", "processes=1 rate=4 outage/20s@share-blue+5s rollback@share-blue+26s", run.GivenUp},
 	{"rollback before the gateway has reconnected", "processes=1 rate=20 outage/20s@drain-green+100ms rollback@drain-green+21s", run.GivenUp},
+	{"old host is lost while an abort has no runner", "processes=1 bad:stock-fails@start kill-runner/40s@aborting lose:stock-green@aborting+1s", run.GivenUp},
 	{"second abort while the colour opens", "processes=1 rate=4 deploy=early work=workers retry@7+2.211s abort@13+111ms bad:order-blue-slow@start+113ms", run.GivenUp},
 }
 
