@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -63,6 +64,22 @@ func TestRollbackLetsTheOldCodeReconnect(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The deadline of the abort comes before the lost process has had its time to reconnect.
+func TestRollbackDoesNotFailWhileItWaitsForALostProcess(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.startProcess("order", sdk.Green, "v1") // a second one
+		w.beginAndRun(manualRampPlan, Waiting)
+		w.hideReports(time.Hour, "order/green")
+		began, rec := time.Now(), w.submitAndRun(Rollback, GivenUp)
+		if i := slices.IndexFunc(rec.Log, Change.isBlockedAbort); i >= 0 {
+			t.Errorf("got the change %v, want no failure", rec.Log[i])
+		}
+		if took := time.Since(began); took > 2*documents.ReconnectTime || w.formatDeployLog() != "blue v2, blue v1" {
+			t.Errorf("got the deployments %s after %v; want none on green, and one wait", w.formatDeployLog(), took)
+		}
+	})
 }
 
 func lastRollbackTime(rec *Record) (at time.Time) {

@@ -123,7 +123,7 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 		op.Warn(fmt.Sprintf("colour %s still has work at its deadline; handlers and job runs are cancelled, and in-flight requests continue as cross-colour calls", w.color))
 	}
 	for attempt := 1; op.Doc.Stage.Of(w.color) != sdk.Out; attempt++ {
-		err := w.takeOut(ctx, "abort")
+		err := w.takeOutWhenOtherColorServes(ctx)
 		if attempt < documents.MaxAttempts {
 			err = w.acceptOtherPublish(ctx, err)
 		}
@@ -132,6 +132,20 @@ func (w *withdrawal) takeOutByDeadline(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// takeOutWhenOtherColorServes takes the colour out. If a missing process prevents the proof that the other colour
+// serves, a rollback first waits until that process is back or ignored.
+func (w *withdrawal) takeOutWhenOtherColorServes(ctx context.Context) error {
+	err := w.takeOut(ctx, "abort")
+	left := w.op.TimeLeftToReconnect()
+	if refusal, ok := errors.AsType[*model.RuleError](err); !ok || refusal.Rule != model.RuleS2 || left <= 0 {
+		return err
+	}
+	if err := w.await(ctx, "converged", left+time.Second); err != nil && !isTimeout(err) { // the last read must begin after that time
+		return err
+	}
+	return w.takeOut(ctx, "abort")
 }
 
 // maxDefaultQuietTime keeps callers with long timeouts from delaying the way back.

@@ -63,6 +63,17 @@ func (op *Operation) mayExcuse(m *fleet.Member) bool {
 	return !mayReturn && !op.Doc.IsWaived(m.Report.Identity.Service, m.Report.Identity.Color)
 }
 
+// TimeLeftToReconnect returns how long the operation may still wait for a missing process that it ignores afterwards.
+// It is not positive if there is no such process.
+func (op *Operation) TimeLeftToReconnect() time.Duration {
+	if !op.ignoresMissing() {
+		return 0
+	}
+	var lostAt time.Time
+	op.Roster.WithLock(func(r *roster.Roster) { lostAt = r.LastDisappearance() })
+	return min(time.Until(op.ReconnectDeadline), time.Until(lostAt.Add(documents.ReconnectTime)))
+}
+
 // IsOutage reports whether the backend is down, or has returned so recently that processes may still be reconnecting.
 func (op *Operation) IsOutage() bool {
 	_, isOngoing := op.Storage.Documents().State.TotalOutageTime()
