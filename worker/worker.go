@@ -43,6 +43,7 @@ func Add(app App, name string, loop func(ctx context.Context, w *Worker) error) 
 // Refresh calls refresh in every process that may get requests: at once, and then an interval after the end of each
 // call. After an error it retries within 10 s. It pauses while the colour is drained, and a colour that is opened gets
 // its first request only after a call has succeeded. The way back to the old code waits at most 10 s for that.
+// The calls end when the process begins to stop, so its last requests get the last result.
 //
 // Refresh does not wait for the first call, so load in main what the process needs to start. Its errors are those
 // of [Add].

@@ -92,13 +92,14 @@ func (q *taskQueue) fetch() *task {
 	return nil
 }
 
-// startCache checks that no call of an orderly release meets a cache that was paused.
+// startCache checks that no call of an orderly release meets a cache that was paused. A process that stops serves its
+// last calls without a refresh; see [worker.Refresh].
 func (q *taskQueue) startCache(p *process) error {
 	var loadedAt time.Time
 	p.onCall = append(p.onCall, func(context.Context) {
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		if time.Since(loadedAt) > refreshInterval && !q.world.judge.hasSeenFault.Load() {
+		if time.Since(loadedAt) > refreshInterval && p.terminated.Err() == nil && !q.world.judge.hasSeenFault.Load() {
 			q.world.judge.breaks(staleCache, "%v serves with a cache of %s", p, loadedAt.Format(time.TimeOnly))
 		}
 	})
