@@ -69,11 +69,12 @@ func (p *process) work(kind string, r *request) int {
 		capacity = w.Capacity
 	}
 	effect := Effect{Status: http.StatusServiceUnavailable, IsHarmful: true}
+	onHarm := w.judge.onOverload
 	if p.load.admit(&c, capacity) {
-		effect = p.effectOf(c)
+		effect, onHarm = p.effectOf(c), func() { w.judge.onHarm(p) }
 	}
 	if effect.IsHarmful && r != nil && !r.isHarmed.Swap(true) {
-		w.judge.onHarm(p)
+		onHarm()
 	}
 	if !pause.For(p.ctx, c.Usual+effect.Delay) {
 		return http.StatusInternalServerError

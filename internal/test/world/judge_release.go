@@ -68,7 +68,10 @@ func (j *judge) onNeedlessVerdict(kind string, c run.Change) {
 	j.note(kind, "%v", c)
 }
 
-// onHarm counts a request that has met bad code or an overloaded process.
+// onOverload counts a request that a process had no room for. That is no evidence against its code.
+func (j *judge) onOverload() { withLock(&j.mu, func() { j.counts.Harmed++ }) }
+
+// onHarm counts a request that the code of a process has harmed.
 func (j *judge) onHarm(p *process) {
 	w := j.world
 	status := w.record.Load().State.Status
