@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	devmq "github.com/bluegreen-go/bluegreen/devstack/rocketmq"
+	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -105,10 +106,11 @@ func testConsumerGroupMigration(t *testing.T) {
 	c.runUntil("mq retire checkout --settle 0 --timeout 3s", "only the delayed message holds the group", matchesExitAndWords(exit.Blocked, "group stock__blue: 1 messages are delayed"))
 	broker.Brokers()[0].StepClock(2 * time.Hour)
 	c.expect("mq retire checkout --settle 0 -o json", exit.OK, `"state": "single"`)
-	c.runUntil("mq status checkout -o json", "blue's group is empty, and nobody there", func(_ int, said string) bool {
+	eventually.True(t, "blue's group is empty and has no members", func() bool {
+		_, out, errs := c.run("mq status checkout -o json")
 		var all []handover.Status
-		if err := json.Unmarshal([]byte(said), &all); err != nil || len(all) != 1 || len(all[0].Groups) != 3 {
-			t.Fatalf("got %s, %v", said, err)
+		if err := json.Unmarshal([]byte(out), &all); err != nil || len(all) != 1 || len(all[0].Groups) != 3 {
+			t.Fatalf("got %s%s, %v", out, errs, err)
 		}
 		blue := all[0].Groups[1]
 		return len(blue.Members) == 0 && blue.Waiting() == 0
