@@ -76,13 +76,13 @@ const ratioTolerance = 0.03
 func (r *Report) compareWithNoise(arm, what string, field func(Sample) float64) (verdict string, ok bool) {
 	got, noise := r.Ratio(arm, field), r.Ratio(Again, field)
 	limit := noise.High + ratioTolerance
-	ok = got.Median <= limit
+	ok = !got.IsAbove(limit)
 	word := "within"
 	if !ok {
 		word = "ABOVE"
 	}
-	return fmt.Sprintf("%s, %s: ratio %.3f, %s the limit %.3f (%s: %.3f [%.3f, %.3f], plus %.2f)",
-		arm, what, got.Median, word, limit, Again, noise.Median, noise.Low, noise.High, ratioTolerance), ok
+	return fmt.Sprintf("%s, %s: ratio %v, %s the limit %.3f (%s: %.3f [%.3f, %.3f], plus %.2f)",
+		arm, what, got, word, limit, Again, noise.Median, noise.Low, noise.High, ratioTolerance), ok
 }
 
 // Table returns the report as a Markdown table.

@@ -21,6 +21,12 @@ func (i Interval) String() string {
 	return fmt.Sprintf("%.*f [%.*f, %.*f]", digits, i.Median, digits, i.Low, digits, i.High)
 }
 
+// IsAbove reports whether the whole interval is above the limit. A median above it may be noise.
+func (i Interval) IsAbove(limit float64) bool { return i.Low > limit }
+
+// IsBelow reports whether the whole interval is below the limit.
+func (i Interval) IsBelow(limit float64) bool { return i.High < limit }
+
 // significanceLevel is the maximum probability that the interval does not contain the true median.
 const significanceLevel = 0.05
 

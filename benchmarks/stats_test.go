@@ -44,3 +44,15 @@ func TestPairwiseRatios(t *testing.T) {
 		t.Errorf("ratios = %v, want %v", got, want)
 	}
 }
+
+func TestOnlyAWholeIntervalIsBeyondALimit(t *testing.T) {
+	ratio := Interval{Median: 1.01, Low: 0.97, High: 1.07}
+	for _, c := range []struct {
+		limit            float64
+		isAbove, isBelow bool
+	}{{0.96, true, false}, {1, false, false}, {1.05, false, false}, {1.08, false, true}} {
+		if above, below := ratio.IsAbove(c.limit), ratio.IsBelow(c.limit); above != c.isAbove || below != c.isBelow {
+			t.Errorf("%v and the limit %v: got above %t, below %t; want %t, %t", ratio, c.limit, above, below, c.isAbove, c.isBelow)
+		}
+	}
+}

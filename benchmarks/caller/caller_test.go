@@ -107,7 +107,7 @@ var maxCPURatios = map[int]struct{ routed, balanced float64 }{
 func checkCheaperThanPlainDubbo(t *testing.T, s *benchmarks.Side, n int) {
 	t.Helper()
 	for name, limit := range map[string]float64{armWithSDK: maxCPURatios[n].routed, armWithSDKBalancer: maxCPURatios[n].balanced} {
-		if got := s.Ratio(name, armWithoutSDK); benchmarks.InFull() && got.Low > limit {
+		if got := s.Ratio(name, armWithoutSDK); benchmarks.InFull() && got.IsAbove(limit) {
 			t.Errorf("%d instances, %s: %v times the CPU time of dubbo-go without, want at most %.2f", n, name, got, limit)
 		}
 		if got, most := s.Allocs[name], s.Allocs[armWithoutSDK]; got > most {

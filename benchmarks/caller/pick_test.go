@@ -139,13 +139,13 @@ func comparePickers(ctx context.Context, t *testing.T, ways map[string]func([]ba
 			if s.Allocs[name] >= 0.01 {
 				t.Errorf("%d instances, %s: %.2f allocations, want none", n, name, s.Allocs[name])
 			}
-			if got := s.Ratio(random, name); benchmarks.InFull() && n == 100 && got.High < least {
+			if got := s.Ratio(random, name); benchmarks.InFull() && n == 100 && got.IsBelow(least) {
 				t.Errorf("%s: dubbo-go's random takes %v times as long with 100 instances, want at least %.0f", name, got, least)
 			}
 		}
 	}
 	most := sizes[len(sizes)-1]
-	if few, many := nanos[armRouterAndBalancer][10], nanos[armRouterAndBalancer][most]; benchmarks.InFull() && many.Low > 3*few.High {
+	if few, many := nanos[armRouterAndBalancer][10], nanos[armRouterAndBalancer][most]; benchmarks.InFull() && many.IsAbove(3*few.High) {
 		t.Errorf("%.0f ns with %d instances, %.0f ns with 10: want about the same", many.Median, most, few.Median)
 	}
 	benchmarks.Show(t, "pick", benchmarks.Grid("CPU time of a pick, by instances", sizes, nanos))

@@ -118,11 +118,6 @@ func (w *fullCallBenchmark) compareScenarios(ctx context.Context, t *testing.T) 
 		for _, k := range callers {
 			meter.Slice = max(20, time.Duration(3*k)) * time.Millisecond // enough for several calls of each caller
 			side := meter.BySide(withConcurrentCallers(s.arms[0], k), withConcurrentCallers(s.arms[1], k), withConcurrentCallers(s.arms[2], k))
-			// From time to time, a connection of dubbo-go needs more CPU time for about a second,
-			// with and without the SDK. Repeat a comparison that this may have influenced.
-			for again := 0; benchmarks.InFull() && again < 2 && s.checkCPURatio(side, k) != ""; again++ {
-				side = meter.BySide(withConcurrentCallers(s.arms[0], k), withConcurrentCallers(s.arms[1], k), withConcurrentCallers(s.arms[2], k))
-			}
 			row := fmt.Sprintf("| %d | %d | %s → %s | %v | %v | %.0f → %.0f |", s.instanceCount, k,
 				benchmarks.Span(side.Median(armWithoutSDK)), benchmarks.Span(side.Median(armWithSDKBalancer)),
 				side.Ratio(armWithSDKBalancer, armWithoutSDK), side.Ratio(armWithoutSDKRepeated, armWithoutSDK), side.Allocs[armWithoutSDK], side.Allocs[armWithSDKBalancer])
@@ -149,7 +144,7 @@ func (s *scenario) checkCPURatio(side *benchmarks.Side, callers int) string {
 	case s.instanceCount >= 100:
 		most = 0.95
 	}
-	if got.Median <= most && (s.instanceCount < 100 || got.High < 1) {
+	if !got.IsAbove(most) {
 		return ""
 	}
 	return fmt.Sprintf("%d instances, %d callers, traced %t: %v times the CPU time of dubbo-go without, want at most %.2f", s.instanceCount, callers, s.isTraced, got, most)

@@ -91,7 +91,7 @@ func TestHopCostComparedWithReverseProxy(t *testing.T) {
 		side := benchmarks.BySide(rounds, 20*time.Millisecond, arms...)
 		table = append(table, side.Rows(c.method, armPlain, arms...)...)
 		ratio := side.Ratio(armHop, armProxy)
-		if t.Logf("%s: the hop takes %v times the CPU time of the proxy", c.method, ratio); benchmarks.InFull() && ratio.Median > 1 {
+		if t.Logf("%s: the hop takes %v times the CPU time of the proxy", c.method, ratio); benchmarks.InFull() && ratio.IsAbove(1) {
 			t.Error("want at most 1")
 		}
 		if side.Allocs[armHop] > side.Allocs[armProxy] {

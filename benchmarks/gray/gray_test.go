@@ -157,7 +157,7 @@ func TestDecisionCostWithHundredRules(t *testing.T) {
 		r := benchmarks.MedianOf(ratio)
 		t.Logf("a decision takes %.3f [%.3f, %.3f] of what a flag of %s takes (%.0f ns and %.0f ns)", r.Median, r.Low, r.High, a.name,
 			benchmarks.MedianOf(arms[0].took).Median, benchmarks.MedianOf(a.took).Median)
-		if judged && r.Median > 1 {
+		if judged && r.IsAbove(1) {
 			t.Errorf("more than a flag of %s", a.name)
 		}
 	}

@@ -162,7 +162,7 @@ func TestCallCostComparedWithRoundRobin(t *testing.T) {
 	if more := side.Allocs[arms[2].Name] - side.Allocs[armRoundRobin]; more > maxExtraAllocs {
 		t.Errorf("a call allocates %.0f more objects than with round_robin, want at most %d", more, maxExtraAllocs)
 	}
-	if ratio := side.Ratio(arms[2].Name, armRoundRobin); benchmarks.InFull() && ratio.Median > maxCPURatio {
+	if ratio := side.Ratio(arms[2].Name, armRoundRobin); benchmarks.InFull() && ratio.IsAbove(maxCPURatio) {
 		t.Errorf("%v times the CPU time of round_robin, want at most %v", ratio, maxCPURatio)
 	}
 }

@@ -97,7 +97,7 @@ func TestPickCostComparedWithKitexAndKratos(t *testing.T) {
 			}
 			nanos[a.Name][n] = benchmarks.MedianOf(s.Nanos[a.Name])
 		}
-		if got := s.Ratio(armSDK, armKitexAlias); n == 100 && got.Low > 2 {
+		if got := s.Ratio(armSDK, armKitexAlias); n == 100 && got.IsAbove(2) {
 			t.Errorf("%v times as long as Kitex' alias method, which knows no colours; want at most 2", got)
 		}
 	}

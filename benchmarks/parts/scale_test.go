@@ -153,7 +153,7 @@ func TestListUpdatesDoNotSlowPicks(t *testing.T) {
 		{Name: changing, Do: func(n int) { repeatInBackground(func() { now.Store(newSnapshot(service)) }, func() { pick(n) }) }},
 	}
 	s := benchmarks.Meter{Rounds: rounds, Slice: 5 * time.Millisecond, CPU: threadCPU}.BySide(arms...)
-	if got := s.Ratio(changing, elsewhere); got.Low > limit {
+	if got := s.Ratio(changing, elsewhere); got.IsAbove(limit) {
 		t.Errorf("a pick takes %v times as long while its list changes a thousand times a second, want at most %.2f", got, limit)
 	}
 	table := []string{"| 1,000 instances | CPU time of colour and pick | ratio |", "|---|--:|--:|"}

@@ -48,7 +48,7 @@ func TestHeaderCostComparedWithBaggage(t *testing.T) {
 		if n > 4 {
 			least = 4 // each decision costs the same in both; only the overhead of the baggage is saved
 		}
-		if got := s.Ratio(armBaggageExtract, armSDKRead); benchmarks.InFull() && got.High < least {
+		if got := s.Ratio(armBaggageExtract, armSDKRead); benchmarks.InFull() && got.IsBelow(least) {
 			t.Errorf("%d channels: extracting baggage takes %v times as long as reading our text, want at least %.0f", n, got, least)
 		}
 		for _, name := range []string{armSDKRead, armSDKWrite} {
