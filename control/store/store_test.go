@@ -292,3 +292,17 @@ func TestRepairDoesNotTakeOutServingColor(t *testing.T) {
 		t.Errorf("got %+v, %v", doc.Channel, err)
 	}
 }
+
+func TestChangesOfADocumentDoNotReachLaterReaders(t *testing.T) {
+	s := New(NewMemory())
+	if _, err := s.Create(t.Context(), "checkout", []string{"order"}); err != nil {
+		t.Fatal(err)
+	}
+	for range 3 {
+		doc, err := s.Document(t.Context(), "checkout")
+		if err != nil || doc.Services[0] != "order" {
+			t.Fatalf("got %+v, %v; want the service order", doc, err)
+		}
+		doc.Services[0] = "changed"
+	}
+}

@@ -22,7 +22,7 @@ func (s *Client) Document(ctx context.Context, channel string) (model.Doc, error
 	if text == "" {
 		return model.Doc{}, fmt.Errorf("channel %s: %w", channel, model.ErrNotFound)
 	}
-	ch, err := sdk.ParseChannel(text)
+	ch, err := s.state.channels.parse(channel, text)
 	if err != nil {
 		return model.Doc{}, fmt.Errorf("channel %s: %w", channel, err)
 	}
