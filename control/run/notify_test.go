@@ -8,13 +8,11 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/notify"
-	"github.com/bluegreen-go/bluegreen/control/store"
 )
 
 func TestChangesCauseEvents(t *testing.T) {
@@ -58,16 +56,14 @@ func TestChangesCauseEvents(t *testing.T) {
 }
 
 // beginRelease returns a release that has just begun, from a plan with additional lines.
-func beginRelease(t *testing.T, lines string) *Record {
+func beginRelease(t *testing.T, lines string) (rec *Record) {
 	t.Helper()
-	s := store.New(store.NewMemory())
-	if _, err := s.Create(t.Context(), "checkout", []string{"order"}); err != nil {
-		t.Fatal(err)
-	}
-	rec, err := NewRunner(s).Begin(t.Context(), shopPlan+lines)
-	if err != nil {
-		t.Fatal(err)
-	}
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		var err error
+		if rec, err = w.newRunner().Begin(t.Context(), shopPlan+lines); err != nil {
+			t.Fatal(err)
+		}
+	})
 	return rec
 }
 
@@ -127,32 +123,19 @@ func TestUnreachableReceiverDoesNotStopRelease(t *testing.T) {
 
 // A receiver without its own panel gets links to the panel of the runner.
 func TestNotificationLinksToRunnerPanelByDefault(t *testing.T) {
-	links := make(chan string, 2)
-	srv := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		var m notify.Message
-		if err := json.NewDecoder(r.Body).Decode(&m); err != nil {
-			t.Error(err)
-		}
-		links <- r.URL.Path + " " + m.Link
-	}))
-	defer srv.Close()
-	s := store.New(store.NewMemory())
-	if _, err := s.Create(t.Context(), "checkout", []string{"order"}); err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	r := NewRunner(s, WithPanelURL("https://panel.example/"), WithObserver(func(Change) { cancel() }))
-	receivers := fmt.Sprintf("notify: [{url: '%s/a', events: [begun]}, {url: '%[1]s/b', events: [begun], panel: 'https://own.example'}]\n", srv.URL)
-	if _, err := r.Begin(ctx, shopPlan+receivers); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := r.Run(ctx, "checkout"); !errors.Is(err, context.Canceled) {
-		t.Fatal(err)
-	}
-	got := []string{<-links, <-links}
-	slices.Sort(got)
-	if want := []string{"/a https://panel.example/channels/checkout", "/b https://own.example/channels/checkout"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	for panel, want := range map[string]string{"": "https://panel.example", "https://own.example": "https://own.example"} {
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			chat := newFakeChat(t)
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			r := w.newRunner(WithPanelURL("https://panel.example/"), WithObserver(func(Change) { cancel() }))
+			if _, err := r.Begin(ctx, shopPlan+fmt.Sprintf("notify: [{url: 'http://127.0.0.1:1', events: [begun], panel: %q}]\n", panel)); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := r.Run(ctx, "checkout"); !errors.Is(err, context.Canceled) {
+				t.Fatal(err)
+			}
+			chat.wantCounts(t, map[string]int{`"link":"` + want + `/channels/checkout"`: 1})
+		})
 	}
 }

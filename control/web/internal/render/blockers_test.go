@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
@@ -37,7 +38,9 @@ func withState(rec *run.Record, s run.State) *run.Record {
 	return &changed
 }
 
-func TestBlockersOfEachStateHaveTexts(t *testing.T) {
+func TestBlockersOfEachStateHaveTexts(t *testing.T) { synctest.Test(t, testBlockersOfEachState) }
+
+func testBlockersOfEachState(t *testing.T) {
 	views, err := Load()
 	if err != nil {
 		t.Fatal(err)
