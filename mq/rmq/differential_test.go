@@ -6,10 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"reflect"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -67,7 +66,8 @@ func TestConsumerBehavesLikeUpstreamConsumer(t *testing.T) {
 
 // The scenarios use each option of the client, so that a new version cannot add one unnoticed.
 func TestEveryOptionIsCompared(t *testing.T) {
-	file, _ := runtime.FuncForPC(reflect.ValueOf(consumer.WithGroupName).Pointer()).FileLine(reflect.ValueOf(consumer.WithGroupName).Pointer())
+	sources, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{.Dir}}", "github.com/apache/rocketmq-client-go/v2/consumer").Output()
+	must(t, err)
 	read := func(pattern string) (text string) {
 		files, _ := filepath.Glob(pattern)
 		for _, f := range files {
@@ -77,9 +77,9 @@ func TestEveryOptionIsCompared(t *testing.T) {
 		}
 		return text
 	}
-	options := regexp.MustCompile(`(?m)^func (With\w+)\(.*\) Option`).FindAllStringSubmatch(read(filepath.Join(filepath.Dir(file), "*.go")), -1)
+	options := regexp.MustCompile(`(?m)^func (With\w+)\(.*\) Option`).FindAllStringSubmatch(read(filepath.Join(strings.TrimSpace(string(sources)), "*.go")), -1)
 	if len(options) == 0 {
-		t.Skipf("the sources of the client are not at %s", file)
+		t.Fatalf("found no options of the client in %s", sources)
 	}
 	tests := read("differential*_test.go")
 	for _, o := range options {
