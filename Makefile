@@ -1,10 +1,11 @@
-# `go test ./...` and `go vet ./...` are all that a change needs while you work on it.
+# CONTRIBUTING.md says what to run when.
 
 GO ?= go
 FUZZTIME ?= 10s
 GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.10.0
 APIDIFF ?= golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 ACTIONLINT ?= github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+GOTESTSUM ?= gotest.tools/gotestsum@v1.13.0
 
 # The last release: 0.3.0.
 RELEASED := 7b72a53d
@@ -28,8 +29,8 @@ SEQUENTIAL := sdk/condition|internal/input/[a-z]+
 VERDICT_SIMULATIONS := VerdictsUnderProductionConditions|AbortRatesOfSimulatedReleases|EdgesOfRetests|LuckyRetest|HealthVerdictForEachScenario|SickHost(Explains|DoesNotHide)|VerdictNamesTheChain|CodeThatIsThreeTimes|ColdCacheIsNot
 SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|$(VERDICT_SIMULATIONS))
 
-# These suites start dozens of processes, too many for the race detector on two cores.
-MULTIPROCESS := examples/shop|internal/test/(differences|leaksuite|readme|restarts|traces)
+# This suite starts dozens of processes, too many for the race detector on two cores.
+MULTIPROCESS := internal/test/(differences|leaksuite|journey|restarts|traces)
 
 # These simulations would take ten minutes with the race detector.
 FLEETS := internal/test/(regload|scale|sim)|cmd/bluegreen/internal/stories
@@ -40,22 +41,42 @@ UNRACED := /($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$
 # parser, and reaches the caller's values through package reflect, which the detector still watches.
 RACE := -race -gcflags=gopkg.in/yaml.v3=-race=false -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
+SLOWEST := ./internal/test/journey ./cmd/bluegreen/internal/stories ./control/run ./control/gate ./mq/rmq
+
+# The tests that call tier.Processes, in the folders IN but not in EXCEPT.
+IN ?= .
+EXCEPT ?=
+MARKED_FILES = $(filter-out $(EXCEPT:%=%/%) $(MODULES:%=./%/%),$(shell grep -rlF --include='*_test.go' 'tier.Processes(t)' $(IN)))
+MARKED_TESTS = $(shell grep -hoE '^func Test[A-Za-z0-9_]*|tier\.Processes' $(MARKED_FILES) | awk '/^func/ {name = $$2; next} {print name}' | sort -u | paste -sd '|' -)
+MARKED_FOLDERS = $(sort $(patsubst %/,%,$(dir $(MARKED_FILES))))
+UNRACED_FOLDERS = $(shell printf '%s\n' $(MARKED_FOLDERS) | grep -E '$(UNRACED)')
+RACED_FOLDERS = $(filter-out $(UNRACED_FOLDERS),$(MARKED_FOLDERS))
+
 .DEFAULT_GOAL := help
-.PHONY: help test race world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
+.PHONY: help test race processes world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
 
-# Most tests wait rather than compute, so packages run side by side. The time limit is for
-# tests that hang, not for slow machines.
-test: ## All tests of the module; needs Go alone, like go test ./...
-	$(GO) test -vet=off -p 4 -timeout 40m ./...
+# The slowest packages start first. The time limit is for tests that hang, not for slow machines.
+# The cache of results would miss changes in the programs of the whole release, hence -count=1.
+test: bin/gotestsum ## The quick tests and one whole release; needs Go alone
+	bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/test.json -- -short -count=1 -vet=off -p 4 -timeout 20m $(SLOWEST) ./...
+	@echo 'Tests that took over 5 s:'
+	@bin/gotestsum tool slowest --threshold 5s --jsonfile bin/test.json
 
-race: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
-race: ## The same and the controller with the race detector; needs gcc or clang
-	packages=$$($(GO) list ./...) && $(GO) test $(RACE) $$(echo "$$packages" | grep -vE '$(UNRACED)')
+bin/gotestsum:
+	GOBIN=$(CURDIR)/bin $(GO) install $(GOTESTSUM)
+
+race processes: export GORACE := suppressions="$(CURDIR)/tools/race.supp"
+race: ## The quick tests and the controller with the race detector; needs gcc or clang
+	packages=$$($(GO) list ./...) && $(GO) test $(RACE) -short $$(echo "$$packages" | grep -vE '$(UNRACED)')
 	$(GO) test $(RACE) -run TestNamedStories/good_code ./cmd/bluegreen/internal/stories
 	$(GO) test -C controller $(RACE) ./api/... ./cmd/... ./internal/...
+
+processes: ## The tests that start programs or wait on the real clock, most with the race detector; IN=./rpc
+	$(if $(RACED_FOLDERS),$(GO) test $(RACE) -count=1 -run '^($(MARKED_TESTS))$$' $(RACED_FOLDERS))
+	$(if $(UNRACED_FOLDERS),$(GO) test -vet=off -p 4 -timeout 40m -count=1 -run '^($(MARKED_TESTS))$$' $(UNRACED_FOLDERS))
 
 world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
 	@mkdir -p bin/journals
@@ -63,7 +84,7 @@ world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or
 	GOMAXPROCS=1 bin/stories -test.run TestRandomStories -seed $(SEED) -n $(N) -story '$(STORY)' -journals bin/journals
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
-	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 10 -timeout 1h ./internal/test/journey
+	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 10 -timeout 1h -skip TestQuickRelease ./internal/test/journey
 
 real-journeys: ## All journeys on a real Nacos and RocketMQ, and some on a Nacos cluster
 	cd integration && BLUEGREEN_JOURNEYS=all $(GO) run ./cmd/suites -v -timeout 2h ./journeys
@@ -100,7 +121,7 @@ screenshots: ## The pictures of the panel in the READMEs; needs Chromium, and th
 	PATH="$(CURDIR)/bin:$$PATH" tools/screenshots.sh
 
 integration: ## Suites against a real Nacos, RocketMQ and ZooKeeper; needs JDK 17, Maven and Chromium
-	cd integration && $(GO) run ./cmd/suites
+	cd integration && $(GO) run ./cmd/suites $(ARGS)
 
 kubernetes: ## The controller and its chart on a real control plane; needs etcd, kube-*, kubectl and helm
 	BLUEGREEN_KUBERNETES=1 $(GO) test -C controller -count=1 -timeout 2h ./e2e/...

@@ -10,11 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // A service can adopt the SDK process by process. A process with the SDK and a colour gets as many
 // calls as one without the SDK, from callers with and without the SDK.
 func TestAdoptionProcessByProcess(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for mode, discovery := range map[string][]string{
 		dubbotest.Interface:   {dubbotest.Interface},

@@ -5,11 +5,13 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // An asynchronous call counts as in flight at its caller until the callback receives the reply,
 // even if the request that made the call has ended.
 func TestAsyncCallIsInFlightUntilItsReply(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "payment"))
 	var payments []*dubbotest.Node

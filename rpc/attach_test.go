@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -13,6 +14,7 @@ import (
 // A program that calls bluegreen.Start configures the address of Nacos only in dubbo-go's
 // configuration. The SDK reads the rules from this Nacos and registers there.
 func TestStartFindsTheRegistryOfDubbo(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {

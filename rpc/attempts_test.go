@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // callsPerNode returns how many calls each node has received since before, in ascending order.
@@ -23,6 +24,7 @@ func callsPerNode(nodes []*dubbotest.Node, before map[*dubbotest.Node]int) (each
 // of a request stay on its colour. Each case is a single request, so the nodes of its colour
 // receive only its calls.
 func TestAttemptsKeepTheirColour(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	const calls = 5
 	gateway, orders := startTwoOrderNodesPerColor(t)

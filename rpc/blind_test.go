@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -13,6 +14,7 @@ import (
 // one. All processes converge, with two exceptions: new code that calls the removed interface, and,
 // in application mode, a process that knows no other interface of a colour.
 func TestReleaseThatAddsAndRemovesInterfaces(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {

@@ -11,11 +11,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Calls keep their colour and the share also in the other registration modes.
 func TestCallsKeepTheirColourInAllRegistrationModes(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Application, dubbotest.All} {
 		t.Run(mode, func(t *testing.T) {
@@ -41,6 +43,7 @@ func TestCallsKeepTheirColourInAllRegistrationModes(t *testing.T) {
 
 // All attempts of one call go to one colour, whichever instances fail.
 func TestRetriesKeepTheirColour(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	var nodes []*dubbotest.Node
@@ -85,6 +88,7 @@ func startedRequests(n *dubbotest.Node) int {
 
 // A caller keeps its connections when weights change.
 func TestConnectionsSurviveWeightChanges(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	blue, green := w.startBlueAndGreen("order")
@@ -139,6 +143,7 @@ func connections(t *testing.T, ports ...int) map[string]bool {
 // Serving processes are replaced one after the other, without draining them first. The callers
 // learn of each stop in time, so no call fails.
 func TestRollingRestarts(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	patient := func(color string) *dubbotest.Node {

@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // The connection stays while a stream uses it.
 func TestConnectionOfRemovedInstanceIsClosed(t *testing.T) {
+	tier.Processes(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("nodes count their connections only on Linux")
 	}

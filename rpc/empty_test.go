@@ -9,12 +9,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // If a colour has no instances, its calls go to the other colour, and each one is counted as a
 // crossing.
 func TestColourWithoutInstances(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	w.start("order", "green")
@@ -46,6 +48,7 @@ func blueDecisionCount(n *dubbotest.Node) (requests int64) {
 
 // With whenEmpty: fail, a caller that has seen the colour before refuses the call.
 func TestCallToColourWithoutInstancesFailsWithPolicyFail(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	fail := activeChannel("checkout", 1, 1, 1, "order")
 	fail.WhenEmpty = sdk.Fail
@@ -71,6 +74,7 @@ func TestCallToColourWithoutInstancesFailsWithPolicyFail(t *testing.T) {
 // connections break or when the registry reports it. Only calls in flight, and those sent before
 // the caller noticed, may fail.
 func TestAllProcessesOfOneColourAreKilled(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order"))
 	var blues []*dubbotest.Node
@@ -116,6 +120,7 @@ func TestAllProcessesOfOneColourAreKilled(t *testing.T) {
 // A drained process loses its connection to Nacos and reconnects. It never becomes visible to
 // callers.
 func TestDrainedProcessStaysDisabledAfterReconnect(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, channelWithStages(1, 0, 1, sdk.Out, sdk.Full))
 	green := w.start("order", "green")

@@ -11,12 +11,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 // A process finds the registry and the rules through the address server in dubbo-go's
 // configuration, even if that server is unavailable at the start.
 func TestAddressServerUnavailableAtStart(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	var available atomic.Bool

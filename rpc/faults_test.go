@@ -8,12 +8,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Processes start while Nacos is down, and have no stored rules. They start successfully. When they
 // see each other, calls follow the rules.
 func TestNacosDownAtStart(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	w.nacosServer.Refuse(true)
@@ -50,6 +52,7 @@ func TestNacosDownAtStart(t *testing.T) {
 // No call fails, and no call changes its colour while Nacos is unavailable. While the processes
 // register again one by one, a colour may be missing for a moment.
 func TestCallsSurviveNacosOutage(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))
 	w.startBlueAndGreen("payment")
@@ -82,6 +85,7 @@ func TestCallsSurviveNacosOutage(t *testing.T) {
 
 // Pushes are lost, and the poll finds the new rules.
 func TestPollFindsRulesAfterLostPushes(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	w.startBlueAndGreen("order")
@@ -101,6 +105,7 @@ func TestPollFindsRulesAfterLostPushes(t *testing.T) {
 
 // Nacos confirms a write but loses it. The process notices this when it compares the record.
 func TestLostRecordIsWrittenAgain(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	cfg := w.config("order", "blue")
@@ -123,6 +128,7 @@ func TestLostRecordIsWrittenAgain(t *testing.T) {
 
 // The connection breaks while a change is being written.
 func TestConnectionBreaksDuringRegistryWrite(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name  string
@@ -163,6 +169,7 @@ func TestConnectionBreaksDuringRegistryWrite(t *testing.T) {
 
 // An operator edits a weight in the Nacos console.
 func TestConsoleOverride(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	cfg := w.config("order", "blue")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -53,6 +54,7 @@ func wantShare(t *testing.T, got sdk.PerColor[int], part float64) {
 
 // Every form of call keeps its colour and the share, and so do the calls that it causes.
 func TestEveryKindOfCallKeepsItsColour(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	_, gateway, order := startAppsWithAllInterfaceKinds(t, dubbotest.Interface)
 	const nested = "x.payment;d.payment;n.payment;s.payment#Talk;x.pricing(d.payment;s.payment#Up);d.pricing(x.payment;n.payment#generic)"

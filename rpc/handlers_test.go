@@ -12,12 +12,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // The health watch of a connected caller is not a request. A restart of the provider would
 // interrupt no work.
 func TestHealthWatchDoesNotCountAsRequest(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	blue, green := w.startBlueAndGreen("order")
@@ -36,6 +38,7 @@ func TestHealthWatchDoesNotCountAsRequest(t *testing.T) {
 // A handler in a channel that loses the context, or uses one of another request, still calls its
 // own colour.
 func TestHandlerLosesTheContext(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))
 	w.startBlueAndGreen("payment")
@@ -58,6 +61,7 @@ func TestHandlerLosesTheContext(t *testing.T) {
 // A handler outside the channel uses the context of an old request again. Its call goes to the
 // colour of that request, and counts as in flight while it runs.
 func TestStaleContextOutsideTheChannel(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "payment"))
 	w.startBlueAndGreen("payment")
@@ -90,6 +94,7 @@ func wantInFlight(t *testing.T, n *dubbotest.Node, want int64) {
 // A goroutine that outlives its request calls the colour of this request. It counts as in flight
 // all the time if it holds the trail, and otherwise only during its calls.
 func TestGoroutineOutlivesTheRequest(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "payment"))
 	blue, green := w.startBlueAndGreen("payment")
@@ -146,6 +151,7 @@ func wantColors(t *testing.T, want sdk.PerColor[int64], late dubbotest.Result) {
 
 // An untrusted caller cannot choose a colour at the edge. A trusted caller can.
 func TestOnlyTrustedCallersChooseColourByHeader(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	w.startBlueAndGreen("order")

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -25,6 +26,7 @@ import (
 // colour into the metadata. The instances then have this colour for all callers: dubbo-go passes
 // the metadata to callers by interface, but not to callers by application.
 func TestColorSetByExternalTool(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
@@ -118,6 +120,7 @@ func (w *testRegistry) newOperatorStore() (s *store.Store, warnings func() strin
 // If two services offer one interface, only one of them can be released at a time. A caller that
 // sees both reports this, and the second channel is refused.
 func TestInterfaceOfTwoChannels(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t)
 	for _, app := range []string{"order", "stock"} {

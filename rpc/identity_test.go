@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -80,6 +81,7 @@ func wantCalls(t *testing.T, caller *dubbotest.Node, iface string, want ...strin
 // Callers and providers can use any combination of registration modes: by interface, by
 // application, or both.
 func TestModesOfRegistration(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	modes := []string{dubbotest.Interface, dubbotest.Application, dubbotest.All}
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order-interface", "order-application", "order-all"))
@@ -110,6 +112,7 @@ func TestModesOfRegistration(t *testing.T) {
 // Providers without the SDK run next to coloured ones of the same service. They serve only while no
 // coloured one is live, and the reports of the callers list them.
 func TestNeutralProviders(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application, dubbotest.All} {
 		t.Run(mode, func(t *testing.T) {
@@ -144,6 +147,7 @@ func TestNeutralProviders(t *testing.T) {
 // Interfaces with a group and version work like others. With a wildcard or a list as group or
 // version, dubbo-go v3.3.2 finds no instances in Nacos, with or without the SDK.
 func TestGroupAndVersion(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
@@ -172,6 +176,7 @@ func TestGroupAndVersion(t *testing.T) {
 
 // Two applications offer the same interface.
 func TestInterfaceOfTwoApplications(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
@@ -215,6 +220,7 @@ func TestInterfaceOfTwoApplications(t *testing.T) {
 // the log contains the reason. With registration by interface the process ends. With registration
 // by application only, dubbo-go v3.3.2 continues.
 func TestSimplifiedRegistry(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application, dubbotest.All} {
 		t.Run(mode, func(t *testing.T) {
@@ -245,6 +251,7 @@ func TestSimplifiedRegistry(t *testing.T) {
 // Calls to an address that the program configured ignore the colour, do not fail because of it, and
 // count as crossings. The log contains one warning per interface.
 func TestDirectAddress(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order", "cart"))
 	blue, green := w.startBlueAndGreen("order")
@@ -265,6 +272,7 @@ func TestDirectAddress(t *testing.T) {
 
 // dubbo-go v3.3.2 finds no instances if provided-by names the application of an interface.
 func TestProvidedBySettingFindsNoInstances(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 0, "order"))
 	w.registrationMode = dubbotest.Application
@@ -278,6 +286,7 @@ func TestProvidedBySettingFindsNoInstances(t *testing.T) {
 
 // If the configuration names the connection, Install cannot find it.
 func TestNamedConnection(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	order := w.startWithSpecialSettings("order", "blue", dubbotest.Overrides{ClientName: "mine"})

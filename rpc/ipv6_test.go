@@ -7,12 +7,14 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // dubbo-go removes the brackets from the IPv6 address of a Nacos. The connection that Install
 // creates keeps them, so the process registers and follows the rules.
 func TestRegistryAtIPv6(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	l, err := net.Listen("tcp", "[::1]:0")
 	if err != nil {

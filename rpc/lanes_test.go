@@ -7,6 +7,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -14,6 +15,7 @@ import (
 // payment, and keep to one colour in all other services. No other request reaches it, with or
 // without the SDK.
 func TestLanes(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	requests := soak.Pick(60, 200)
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // envExample makes the test binary run the package's example. The example needs a process of its own,
@@ -27,6 +28,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestExamplePrintsItsOutput(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	exe, err := os.Executable()
 	if err != nil {

@@ -10,11 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // Two providers write the application of an interface for the first time, at the same time. Nacos
 // refuses the slower one, but this provider still starts.
 func TestProviderStartsDespiteMappingWriteConflict(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	w.registrationMode = dubbotest.All
@@ -35,6 +37,7 @@ func TestProviderStartsDespiteMappingWriteConflict(t *testing.T) {
 // Two applications provide an interface for the first time, at the same time. The later write
 // replaces the earlier one. The earlier application adds itself again.
 func TestOverwrittenMappingIsRestored(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	w.registrationMode = dubbotest.All

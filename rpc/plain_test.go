@@ -5,11 +5,13 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // A service of the channel calls a provider of another application, which does not have the SDK.
 // This provider does not count as an instance of the caller's own service.
 func TestChannelServiceCallsProviderWithoutSDK(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, mode := range []string{dubbotest.Interface, dubbotest.Application} {
 		t.Run(mode, func(t *testing.T) {
@@ -38,6 +40,7 @@ func TestChannelServiceCallsProviderWithoutSDK(t *testing.T) {
 
 // A provider tells a caller with the SDK from one that only passes the decisions on.
 func TestProviderDetectsCallersWithoutTheSDK(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, tt := range [][2]string{{"x.order", dubbotest.Interface}, {"d.order", dubbotest.Interface}, {"x.order", dubbotest.Application}} {
 		t.Run(tt[0]+" by "+tt[1], func(t *testing.T) {

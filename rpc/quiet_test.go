@@ -21,6 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -29,6 +30,7 @@ const envRunAsService = "BLUEGREEN_TEST_QUIET"
 
 // A provider and a caller with the default loggers print no warning between start and SIGTERM.
 func TestHealthyProcessesLogNoWarning(t *testing.T) {
+	tier.Processes(t)
 	if settings := os.Getenv(envRunAsService); settings != "" {
 		if err := runWithDefaults(settings); err != nil {
 			t.Fatal(err)

@@ -9,9 +9,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/regsuite"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestRegistration(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	dev := devstack.RunT(t)
 	regsuite.Run(t, regsuite.Target{

@@ -7,12 +7,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // A caller with two registries keeps colour and share, whichever registry has which colour: it
 // skips a registry without the decided colour.
 func TestSeveralRegistries(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	const first, second = 1, 2 // bits
 	requests := soak.Pick(60, 200)
@@ -87,6 +89,7 @@ func TestSeveralRegistries(t *testing.T) {
 // The order of a lane is in another registry than the baseline's. Only requests of the lane reach
 // it.
 func TestLaneInAnotherRegistry(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t)
 	put(t, w.nacosServer, sdk.IndexDataID, `{apiVersion: bluegreen/v1, revision: 9, settings: {jitterMax: 0s}, lanes: {f-1: {services: [order]}}}`)

@@ -6,10 +6,12 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // With discovery by application, dubbo-go also needs the mapping and the metadata of its providers.
 func TestApplicationRestartsWithoutNacos(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))
 	w.registrationMode = dubbotest.Application

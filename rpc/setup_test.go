@@ -7,11 +7,13 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/rpc"
 )
 
 // A process with an invalid identity does not start.
 func TestWrongIdentityDoesNotStart(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t)
 	for _, c := range []struct {
@@ -42,6 +44,7 @@ func TestWrongIdentityDoesNotStart(t *testing.T) {
 }
 
 func TestSecondInstall(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t)
 	n := w.start("order", "blue")
@@ -54,6 +57,7 @@ func TestSecondInstall(t *testing.T) {
 // dubbo-go uses another address for the registry than Install. Its registrations do not pass
 // through the SDK, which reports this.
 func TestRegistryAddressMismatchIsReported(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	cfg := w.config("order", "blue")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -46,6 +47,7 @@ func activeChannel(name string, revision int64, blue, green int, services ...str
 }
 
 func TestRequestsKeepTheirColour(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order", "payment"))
 	w.startBlueAndGreen("payment")
@@ -70,6 +72,7 @@ func TestRequestsKeepTheirColour(t *testing.T) {
 }
 
 func TestRequestsKeepTheirColourWithoutShortcut(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 0, 1, "order"))
 	blue, green := w.start("order", "blue"), w.start("order", "green")

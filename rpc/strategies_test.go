@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/rpc"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -155,6 +156,7 @@ func startTwoOrderNodesPerColor(t *testing.T) (gateway *dubbotest.Node, orders s
 
 // Every cluster strategy and every load balancer keeps colour and share.
 func TestStrategiesKeepTheirColour(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	gateway, orders := startTwoOrderNodesPerColor(t)
 	var ways []string

@@ -5,12 +5,14 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // A stream stays on the colour on which it was opened, even if the rules change. It counts as in
 // flight at both ends until it is over.
 func TestStreamsKeepTheirColour(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))
 	start := func(app, color string, consume ...string) *dubbotest.Node {
@@ -60,6 +62,7 @@ func TestStreamsKeepTheirColour(t *testing.T) {
 
 // A call without a reply carries its decisions, and is counted by the provider.
 func TestOneWayCallCarriesDecisions(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 3, "order", "payment"))
 	start := func(app, color string, consume ...string) *dubbotest.Node {
@@ -90,6 +93,7 @@ func TestOneWayCallCarriesDecisions(t *testing.T) {
 }
 
 func TestStreamFromBeforeTheReleaseIsInFlight(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	before := activeChannel("checkout", 1, 1, 1, "order")
 	before.State = sdk.Idle

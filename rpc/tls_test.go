@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -37,6 +38,7 @@ func (w *testRegistry) configWithTLS(address, ca, cert, key, color string) dubbo
 // dubbo-go v3.3.2 does not support TLS for its registries. The connection that Install creates
 // does, and dubbo-go uses it.
 func TestRegistryOverTLS(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	files := tlstest.New(t)
 	for _, tt := range []struct {
@@ -61,6 +63,7 @@ func TestRegistryOverTLS(t *testing.T) {
 // If the server's certificate is from another CA, the process sends nothing. The log contains the
 // reason and the address.
 func TestUntrustedRegistryCertificateIsLogged(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	files, other := tlstest.New(t), tlstest.New(t)
 	w := newTestRegistry(t, blueDrainedChannel(1))
@@ -82,6 +85,7 @@ func TestUntrustedRegistryCertificateIsLogged(t *testing.T) {
 // Application mode needs dubbo-go's metadata report. It has its own connection to Nacos, without
 // TLS; nacos-sdk-go's environment variables turn TLS on.
 func TestMetadataReportOverTLS(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	files := tlstest.New(t)
 	w := newTestRegistry(t, blueDrainedChannel(1))
@@ -100,6 +104,7 @@ func TestMetadataReportOverTLS(t *testing.T) {
 
 // The log also contains the address if the registry is in another Nacos than the rules.
 func TestUntrustedCertificateOfSeparateRegistryIsLogged(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	files, other := tlstest.New(t), tlstest.New(t)
 	w := newTestRegistry(t, blueDrainedChannel(1))

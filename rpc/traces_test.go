@@ -21,6 +21,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing/crossings"
 )
@@ -98,6 +99,7 @@ func (f *spanFile) check(want int) (found []crossings.Crossing, s crossings.Summ
 // Requests of real processes keep their colour according to their spans. If an instance is missing,
 // the spans show exactly the calls that the callers have corrected.
 func TestTracesOfProcesses(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, whole := range []bool{true, false} {
 		w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))

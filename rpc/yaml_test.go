@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -77,6 +78,7 @@ func wantRegisteredDisabled(t *testing.T, dev *devstack.Server, n *dubbotest.Nod
 // With dubbo.Load, all registrations pass through the SDK, including the first write, and then
 // follow the rules. This holds for every registry-type.
 func TestDrainedProcessFromConfigFileRegistersDisabled(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for kind, services := range map[string][]string{
 		dubbotest.Interface: {"providers:x.order::"},
@@ -101,6 +103,7 @@ func TestDrainedProcessFromConfigFileRegistersDisabled(t *testing.T) {
 
 // Registration with the instance API also passes through the SDK.
 func TestDrainedProcessFromInstanceAPIRegistersDisabled(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, blueDrainedChannel(1))
 	wantRegisteredDisabled(t, w.nacosServer, w.start("order", "blue"), "providers:x.order::")
@@ -108,6 +111,7 @@ func TestDrainedProcessFromInstanceAPIRegistersDisabled(t *testing.T) {
 
 // Calls keep their colour between services that start from files.
 func TestCallsKeepTheirColourWithConfigFiles(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order", "payment"))
 	at := nacosRegistryYAML(w.nacosServer.Addr(), dubbotest.Interface)
@@ -128,6 +132,7 @@ func TestCallsKeepTheirColourWithConfigFiles(t *testing.T) {
 // The test covers the ways to write an address, with the address for Install in each case.
 // docs/configuration.md contains them as a table.
 func TestRegistryAddressFormats(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name string
@@ -156,6 +161,7 @@ func TestRegistryAddressFormats(t *testing.T) {
 
 // The SDK controls all of several registries. The rules may be in a third Nacos.
 func TestSeveralRegistriesWithRulesInSeparateNacos(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	rules := newTestRegistry(t, blueDrainedChannel(1))
 	first, second := devstack.RunT(t), devstack.RunT(t)

@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/mq"
@@ -99,7 +100,10 @@ func TestRestoreOfActiveChannelNeedsProcessReports(t *testing.T) {
 	})
 }
 
-func TestMoveToAnotherNacos(t *testing.T) { runInOwnProcess(t, testMoveToAnotherNacos) }
+func TestMoveToAnotherNacos(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testMoveToAnotherNacos)
+}
 
 func testMoveToAnotherNacos(t *testing.T) {
 	from, to, file := devstack.RunT(t), devstack.RunT(t), filepath.Join(t.TempDir(), "backup.json")

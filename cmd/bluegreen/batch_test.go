@@ -11,6 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -44,7 +45,10 @@ func TestBatchNext(t *testing.T) {
 }
 
 // The example script restarts one process, then two, and exits.
-func TestBatchScript(t *testing.T) { runInOwnProcess(t, testBatchScript) }
+func TestBatchScript(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testBatchScript)
+}
 
 func testBatchScript(t *testing.T) {
 	f := newTestCluster(t)

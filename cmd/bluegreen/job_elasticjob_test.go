@@ -9,6 +9,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/cli"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestElasticjobUsage(t *testing.T) {
@@ -31,7 +32,10 @@ func TestElasticjobUsage(t *testing.T) {
 	})
 }
 
-func TestElasticjobWithoutZooKeeper(t *testing.T) { runInOwnProcess(t, testElasticjobWithoutZooKeeper) }
+func TestElasticjobWithoutZooKeeper(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testElasticjobWithoutZooKeeper)
+}
 
 func testElasticjobWithoutZooKeeper(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)

@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/job"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -57,7 +58,10 @@ func TestHelperJobProcesses(t *testing.T) {
 
 // TestJobsOverNacos runs the commands about jobs against a Nacos server, with processes that run
 // the jobs.
-func TestJobsOverNacos(t *testing.T) { runInOwnProcess(t, testJobsOverNacos) }
+func TestJobsOverNacos(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testJobsOverNacos)
+}
 
 func testJobsOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)

@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	leakcheck.Main(m)
 }
 
-// isolatedTestEnv is the environment variable with the name of the test that apart has started in this
+// isolatedTestEnv is the environment variable with the name of the test that runInOwnProcess has started in this
 // process.
 const isolatedTestEnv = "BLUE_GREEN_TEST_APART"
 
@@ -37,9 +37,6 @@ func runInOwnProcess(t *testing.T, test func(t *testing.T)) {
 	if os.Getenv(isolatedTestEnv) == t.Name() {
 		test(t)
 		return
-	}
-	if testing.Short() {
-		t.Skip("takes seconds of real time")
 	}
 	t.Parallel()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=10m")

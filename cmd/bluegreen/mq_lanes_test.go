@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	devmq "github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -39,7 +40,10 @@ func hasLane(history *mq.Follower) bool {
 }
 
 // The commands for lanes also move the messages of a lane, with real consumers.
-func TestLaneCommandsRouteMessages(t *testing.T) { runInOwnProcess(t, testLaneCommandsRouteMessages) }
+func TestLaneCommandsRouteMessages(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testLaneCommandsRouteMessages)
+}
 
 func testLaneCommandsRouteMessages(t *testing.T) {
 	rlog.SetLogLevel("fatal")

@@ -17,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	devmq "github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -78,7 +79,10 @@ func sendDelayedMessage(t *testing.T, nameServer string, stamp mq.Stamp) {
 
 // The commands migrate a subscription from one consumer group to three and back, with real
 // consumers.
-func TestConsumerGroupMigration(t *testing.T) { runInOwnProcess(t, testConsumerGroupMigration) }
+func TestConsumerGroupMigration(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testConsumerGroupMigration)
+}
 
 func testConsumerGroupMigration(t *testing.T) {
 	rlog.SetLogLevel("fatal")

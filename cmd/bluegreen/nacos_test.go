@@ -19,6 +19,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -65,7 +66,10 @@ func startProcessWithSource(t *testing.T, addr string, source sdk.Source, id sdk
 }
 
 // TestCommandsAgainstNacos runs the commands against a Nacos server, with processes that report over it.
-func TestCommandsAgainstNacos(t *testing.T) { runInOwnProcess(t, testCommandsAgainstNacos) }
+func TestCommandsAgainstNacos(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testCommandsAgainstNacos)
+}
 
 func testCommandsAgainstNacos(t *testing.T) {
 	srv := devstack.RunT(t)
@@ -119,7 +123,10 @@ func testCommandsAgainstNacos(t *testing.T) {
 
 // TestZeroCommandStopsNewCalls checks that after one command no caller selects the colour for new
 // requests. The log contains the time until then.
-func TestZeroCommandStopsNewCalls(t *testing.T) { runInOwnProcess(t, testZeroCommandStopsNewCalls) }
+func TestZeroCommandStopsNewCalls(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testZeroCommandStopsNewCalls)
+}
 
 func testZeroCommandStopsNewCalls(t *testing.T) {
 	srv := devstack.RunT(t)

@@ -18,6 +18,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/rulestest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -123,7 +124,10 @@ func (f *testCluster) runDeployScript(limit string) (code int, said, evidence st
 }
 
 // The pipeline step deploys only after the colour is certified.
-func TestPipelineStep(t *testing.T) { runInOwnProcess(t, testPipelineStep) }
+func TestPipelineStep(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testPipelineStep)
+}
 
 func testPipelineStep(t *testing.T) {
 	f := newTestCluster(t)
@@ -153,6 +157,7 @@ func testPipelineStep(t *testing.T) {
 // If a process still serves but its reports do not arrive, its state is unknown. No command issues
 // a certificate until an operator declares the process dead.
 func TestProcessCutOffFromNacosBlocksDrain(t *testing.T) {
+	tier.Processes(t)
 	runInOwnProcess(t, testProcessCutOffFromNacosBlocksDrain)
 }
 

@@ -10,10 +10,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
 func TestJavaRulesUseConfigNamespace(t *testing.T) {
+	tier.Processes(t)
 	runInOwnProcess(t, testJavaRulesUseConfigNamespace)
 }
 

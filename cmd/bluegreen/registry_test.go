@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -75,7 +76,10 @@ func (w *triggerWriter) Write(p []byte) (int, error) {
 }
 
 // A service without the SDK takes part in a release. Afterwards its instances are restored.
-func TestGuardOverNacos(t *testing.T) { runInOwnProcess(t, testGuardOverNacos) }
+func TestGuardOverNacos(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testGuardOverNacos)
+}
 
 func testGuardOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)
@@ -173,7 +177,10 @@ func TestGuardUsage(t *testing.T) {
 }
 
 // registry restore makes Nacos forget edits from the console within a minute.
-func TestRestoreOverNacos(t *testing.T) { runInOwnProcess(t, testRestoreOverNacos) }
+func TestRestoreOverNacos(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testRestoreOverNacos)
+}
 
 func testRestoreOverNacos(t *testing.T) {
 	srv := devstack.RunT(t)

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/internal/test/tlstest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -131,7 +132,10 @@ func runCommandLine(t *testing.T, line string) (int, string) {
 }
 
 // TestConnectsWithTLS connects to the rules and the registry over TLS, configured by flags and variables.
-func TestConnectsWithTLS(t *testing.T) { runInOwnProcess(t, testConnectsWithTLS) }
+func TestConnectsWithTLS(t *testing.T) {
+	tier.Processes(t)
+	runInOwnProcess(t, testConnectsWithTLS)
+}
 
 func testConnectsWithTLS(t *testing.T) {
 	srv, files, other := devstack.RunT(t), tlstest.New(t), tlstest.New(t)

@@ -1,6 +1,7 @@
 package layering
 
 import (
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -19,14 +20,30 @@ const realClockCommentPrefix = "// real clock: "
 // TestTestsDoNotSleep finds tests that sleep on the real clock, directly or through a helper in their
 // package. A test that calls synctest.Test may sleep, because that advances its fake time.
 func TestTestsDoNotSleep(t *testing.T) {
-	const root = "../.."
 	fset := token.NewFileSet()
-	packages := map[string][]*ast.File{}
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+	for _, files := range parseTestPackages(t, fset) {
+		for pos, test := range findRealSleeps(fset, files) {
+			t.Errorf("%s: %s sleeps on the real clock: use testing/synctest or internal/test/eventually; if a real server needs the time, say why after %q",
+				formatPosition(fset, pos), test, realClockCommentPrefix)
+		}
+	}
+}
+
+const repositoryRoot = "../.."
+
+func formatPosition(fset *token.FileSet, pos token.Pos) string {
+	p := fset.Position(pos)
+	return fmt.Sprintf("%s:%d", strings.TrimPrefix(filepath.ToSlash(p.Filename), repositoryRoot+"/"), p.Line)
+}
+
+// parseTestPackages returns the test files of all modules, by package.
+func parseTestPackages(t *testing.T, fset *token.FileSet) map[testPackage][]*ast.File {
+	packages := map[testPackage][]*ast.File{}
+	err := filepath.WalkDir(repositoryRoot, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && path != root && strings.HasPrefix(d.Name(), ".") {
+		if d.IsDir() && path != repositoryRoot && strings.HasPrefix(d.Name(), ".") {
 			return fs.SkipDir
 		}
 		if !strings.HasSuffix(path, "_test.go") {
@@ -36,26 +53,24 @@ func TestTestsDoNotSleep(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		key := filepath.Dir(path) + " " + file.Name.Name
+		key := testPackage{filepath.Dir(path), file.Name.Name}
 		packages[key] = append(packages[key], file)
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, files := range packages {
-		for pos, test := range findRealSleeps(fset, files) {
-			p := fset.Position(pos)
-			t.Errorf("%s:%d: %s sleeps on the real clock: use testing/synctest or internal/test/eventually; if a real server needs the time, say why after %q",
-				strings.TrimPrefix(filepath.ToSlash(p.Filename), root+"/"), p.Line, test, realClockCommentPrefix)
-		}
-	}
+	return packages
 }
+
+type testPackage struct{ dir, name string }
 
 // declaration is a function, type or variable at the top level of a test file.
 type declaration struct {
 	isTest         bool
 	usesFakeTime   bool
+	isMarked       bool // it calls tier.Processes
+	isSlow         bool // it uses one of slowSelectors, or has an allowed sleep
 	sleepPositions []token.Pos
 	usedObjects    []types.Object
 }
@@ -105,7 +120,9 @@ func readDeclarations(fset *token.FileSet, files []*ast.File) map[types.Object]*
 		allowed := linesWithAllowedSleep(fset, file)
 		add := func(name *ast.Ident, node ast.Node) *declaration {
 			d := readDeclaration(node, info)
-			d.sleepPositions = slices.DeleteFunc(d.sleepPositions, func(pos token.Pos) bool { return allowed[fset.Position(pos).Line] })
+			isAllowed := func(pos token.Pos) bool { return allowed[fset.Position(pos).Line] }
+			d.isSlow = d.isSlow || slices.ContainsFunc(d.sleepPositions, isAllowed)
+			d.sleepPositions = slices.DeleteFunc(d.sleepPositions, isAllowed)
 			all[info.Defs[name]] = d
 			return d
 		}
@@ -177,6 +194,8 @@ func readDeclaration(node ast.Node, info *types.Info) *declaration {
 			}
 		case *ast.SelectorExpr:
 			d.usesFakeTime = d.usesFakeTime || isSelector(n, "synctest", "Test")
+			d.isMarked = d.isMarked || isSelector(n, "tier", "Processes")
+			d.isSlow = d.isSlow || slices.Contains(slowSelectors, types.ExprString(n))
 			if isSelector(n, "time", "Sleep") {
 				d.sleepPositions = append(d.sleepPositions, n.Pos())
 			}

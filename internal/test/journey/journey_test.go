@@ -5,10 +5,18 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
+
+// TestQuickRelease is the whole release of `make test`: dubbo-go, messages and a job.
+func TestQuickRelease(t *testing.T) {
+	t.Parallel()
+	chain := chainOf(script.Dubbo, script.Consumer, script.Job)
+	Run(t, Servers{}, []Row{{Name: "released", Chain: chain, Steps: func(j *Journey) { j.release(New, quickPace) }}})
+}
 
 func TestJourneys(t *testing.T) {
 	t.Parallel()
