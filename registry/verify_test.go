@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,93 +13,55 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// lossyNaming is a naming client that misses changes of the registry after its first subscription to
-// a service.
+// lossyNaming is a naming client whose pushes may be lost. It is also its own link, and the reader of the process.
 type lossyNaming struct {
-	*fakeNaming
+	*namingmodel.Client
 
-	mu                sync.Mutex
-	registryInstances []model.Instance // the instances in the registry
-	cachedInstances   []model.Instance // the instances that the client knows
-	callbacks         map[*vo.SubscribeParam]func([]model.Instance, error)
-	subscribeCount    int // number of subscriptions
-	reads             int
-	readErr           error
-	keepsStaleCache   bool // a new subscription does not update the client's instances
-	healthy           bool
+	readFrom                      atomic.Pointer[namingmodel.Registry]
+	subscribeCount, reads         atomic.Int64
+	isDown, losesPush, failsReads atomic.Bool
+}
+
+func (f *lossyNaming) Request(serve func() error) error { return serve() }
+func (f *lossyNaming) IsUp() bool                       { return !f.isDown.Load() }
+func (f *lossyNaming) Close()                           {}
+
+func (f *lossyNaming) PushDelay(string) (time.Duration, bool) {
+	if f.losesPush.Load() {
+		return 24 * time.Hour, true
+	}
+	return 0, false
 }
 
 func (f *lossyNaming) Subscribe(p *vo.SubscribeParam) error {
-	f.mu.Lock()
-	f.subscribeCount++
-	if len(f.callbacks) == 0 && !f.keepsStaleCache {
-		f.cachedInstances = cloneInstances(f.registryInstances)
+	f.subscribeCount.Add(1)
+	return f.Client.Subscribe(p)
+}
+
+func (f *lossyNaming) Instances(string, string) (list []model.Instance, err error) {
+	f.reads.Add(1)
+	if f.failsReads.Load() {
+		err = errors.New("unavailable")
 	}
-	f.callbacks[p] = p.SubscribeCallback
-	f.mu.Unlock()
-	return nil
+	return f.readFrom.Load().List(service), err
 }
 
-func (f *lossyNaming) Unsubscribe(p *vo.SubscribeParam) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	delete(f.callbacks, p)
-	return nil
-}
-
-func (f *lossyNaming) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instance, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(f.cachedInstances), func(i model.Instance) bool {
-		return len(p.Clusters) > 0 && !slices.Contains(p.Clusters, i.ClusterName)
-	}), nil
-}
-
-func (f *lossyNaming) Instances(string, string) ([]model.Instance, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.reads++
-	return slices.Clone(f.registryInstances), f.readErr
-}
-
-func (f *lossyNaming) Close() {}
-
-func (f *lossyNaming) ServerHealthy() bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.healthy
-}
-
-// change changes the registry. The client learns of the change only if push is true.
+// change changes the registry that the reader sees. The client learns of the change only if push is true.
 func (f *lossyNaming) change(push bool, ports ...uint64) {
-	f.mu.Lock()
-	f.registryInstances = nil
+	var list []model.Instance
 	for _, p := range ports {
-		f.registryInstances = append(f.registryInstances, model.Instance{Ip: "127.0.0.1", Port: p, Enable: true, Healthy: true, Metadata: map[string]string{"id": "1"}})
+		list = append(list, model.Instance{Ip: "127.0.0.1", Port: p, Enable: true, Healthy: true, Metadata: map[string]string{"id": "1"}})
 	}
-	var callbacks []func([]model.Instance, error)
-	if push {
-		f.cachedInstances = cloneInstances(f.registryInstances)
-		for _, c := range f.callbacks {
-			callbacks = append(callbacks, c)
-		}
-	}
-	list := f.cachedInstances // the same slice for all subscribers, as in nacos-sdk-go
-	f.mu.Unlock()
-	for _, c := range callbacks {
-		c(list, nil)
-	}
+	f.losesPush.Store(!push)
+	f.readFrom.Load().Put(service, list...)
 }
 
-func (f *lossyNaming) counts() (begun, reads int) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.subscribeCount, f.reads
-}
+func (f *lossyNaming) counts() (begun, reads int64) { return f.subscribeCount.Load(), f.reads.Load() }
 
 // receivedList contains the last list that a framework received.
 type receivedList struct {
@@ -122,7 +85,9 @@ func withTwoSubscribers(t *testing.T, test func(f *lossyNaming, n *Naming, a, b 
 			t.Fatal(err)
 		}
 		client := sdktest.NewClient(t, sdk.Identity{Service: "gateway"}, source)
-		f := &lossyNaming{fakeNaming: newFakeNaming(), callbacks: map[*vo.SubscribeParam]func([]model.Instance, error){}, healthy: true}
+		f := &lossyNaming{}
+		f.Client = new(namingmodel.Registry).NewClient(f)
+		f.readFrom.Store(f.Conn.Registry)
 		f.change(false, 1)
 		n := Decorate(f, client, WithReader(func() (Reader, error) { return f, nil }))
 		var hears [2]receivedList
@@ -185,9 +150,8 @@ func TestSubscriptionToOneClusterIsComparedWithThatCluster(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		f.mu.Lock()
-		f.registryInstances = append(f.registryInstances, model.Instance{Ip: "127.0.0.1", Port: 7, Enable: true, Healthy: true, ClusterName: "east"})
-		f.mu.Unlock()
+		east := model.Instance{Ip: "127.0.0.1", Port: 7, Enable: true, Healthy: true, ClusterName: "east"}
+		f.Conn.Registry.Put(service, append(f.Conn.Registry.List(service), east)...)
 		a.param.Clusters = []string{"east"}
 		if err := n.Subscribe(a.param); err != nil {
 			t.Fatal(err)
@@ -229,9 +193,7 @@ func TestPushInFlightIsAwaited(t *testing.T) {
 // renew its subscriptions all the time.
 func TestResubscribingBacksOff(t *testing.T) {
 	withTwoSubscribers(t, func(f *lossyNaming, _ *Naming, _, _ *receivedList) {
-		f.mu.Lock()
-		f.keepsStaleCache = true
-		f.mu.Unlock()
+		f.readFrom.Store(&namingmodel.Registry{})
 		f.change(false, 1, 2)
 		advanceClock(time.Hour)
 		if begun, _ := f.counts(); begun < 10 || begun > 150 {
@@ -248,9 +210,7 @@ func TestEmptyOrFailedReadDoesNotCauseResubscribe(t *testing.T) {
 		{"an empty registry", func(f *lossyNaming) { f.change(false) }},
 		{"an error", func(f *lossyNaming) {
 			f.change(false, 2)
-			f.mu.Lock()
-			defer f.mu.Unlock()
-			f.readErr = errors.New("away")
+			f.failsReads.Store(true)
 		}},
 	}
 	for _, tt := range tests {
@@ -288,13 +248,9 @@ func TestSubscriptionsAreVerifiedAfterAnOutage(t *testing.T) {
 	withTwoSubscribers(t, func(f *lossyNaming, _ *Naming, a, _ *receivedList) {
 		advanceClock(time.Hour)
 		f.change(false, 1, 2)
-		f.mu.Lock()
-		f.healthy = false
-		f.mu.Unlock()
+		f.isDown.Store(true)
 		advanceClock(3 * time.Second)
-		f.mu.Lock()
-		f.healthy = true
-		f.mu.Unlock()
+		f.isDown.Store(false)
 		advanceClock(5 * visibilityDelay)
 		if got := a.last(); !slices.Equal(got, []uint64{1, 2}) {
 			t.Errorf("told %v", got)

@@ -3,61 +3,38 @@ package main
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
-	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/jitter"
+	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
 	"github.com/bluegreen-go/bluegreen/internal/test/regload"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// fakeRegistry records the times of writes.
-type fakeRegistry struct {
-	naming_client.INamingClient
-
+// writeLog records the times of writes.
+type writeLog struct {
 	mu                                   sync.Mutex
 	startTime                            time.Time
-	instances                            map[string]map[uint64]model.Instance // by service and port
 	instanceWriteTimes, reportWriteTimes []time.Duration
 }
 
-func (r *fakeRegistry) ServerHealthy() bool { return true }
-
-func (r *fakeRegistry) DeregisterInstance(vo.DeregisterInstanceParam) (bool, error) { return true, nil }
-
-func (r *fakeRegistry) RegisterInstance(p vo.RegisterInstanceParam) (bool, error) {
+func (r *writeLog) add(times *[]time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.instances[p.ServiceName][p.Port] = model.Instance{Ip: p.Ip, Port: p.Port, Weight: p.Weight, Enable: p.Enable, Healthy: true, Metadata: p.Metadata}
-	r.instanceWriteTimes = append(r.instanceWriteTimes, time.Since(r.startTime))
-	return true, nil
-}
-
-func (r *fakeRegistry) SelectAllInstances(p vo.SelectAllInstancesParam) ([]model.Instance, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	all := slices.Collect(maps.Values(r.instances[p.ServiceName]))
-	return slices.DeleteFunc(all, func(i model.Instance) bool { return !i.Enable }), nil // like Nacos
-}
-
-func (r *fakeRegistry) GetService(p vo.GetServiceParam) (model.Service, error) {
-	return model.Service{Name: p.ServiceName}, nil
+	*times = append(*times, time.Since(r.startTime))
 }
 
 // takeWriteTimes returns the writes since its last call.
-func (r *fakeRegistry) takeWriteTimes() (records, reports []time.Duration) {
+func (r *writeLog) takeWriteTimes() (records, reports []time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	records, reports, r.instanceWriteTimes, r.reportWriteTimes = r.instanceWriteTimes, r.reportWriteTimes, nil, nil
@@ -67,25 +44,24 @@ func (r *fakeRegistry) takeWriteTimes() (records, reports []time.Duration) {
 type countingReporter struct {
 	sdk.Reporter
 
-	registry *fakeRegistry
+	writes *writeLog
 }
 
 func (c countingReporter) Report(ctx context.Context, r sdk.Report) error {
-	c.registry.mu.Lock()
-	c.registry.reportWriteTimes = append(c.registry.reportWriteTimes, time.Since(c.registry.startTime))
-	c.registry.mu.Unlock()
+	c.writes.add(&c.writes.reportWriteTimes)
 	return c.Reporter.Report(ctx, r)
 }
 
 // startSimulatedProcesses starts n processes of 50 services. Their registry writes have seeded delays.
-func startSimulatedProcesses(t *testing.T, memory *store.Memory, n int) *fakeRegistry {
-	r := &fakeRegistry{startTime: time.Now(), instances: map[string]map[uint64]model.Instance{}}
+func startSimulatedProcesses(t *testing.T, memory *store.Memory, n int) (r *writeLog, services []string) {
+	r = &writeLog{startTime: time.Now()}
+	server := &namingmodel.Registry{}
 	const count = 50
 	for i := range count {
-		r.instances[fmt.Sprint("service-", i)] = map[uint64]model.Instance{}
+		services = append(services, fmt.Sprint("service-", i))
 	}
 	for i := range n {
-		id := sdk.Identity{Service: fmt.Sprint("service-", i%count), Color: sdk.Colors[i/count%2], Boot: fmt.Sprint(i)}
+		id := sdk.Identity{Service: services[i%count], Color: sdk.Colors[i/count%2], Boot: fmt.Sprint(i)}
 		source := struct{ sdk.Source }{memory} // read-only, so that the cleanup writes no goodbyes
 		c, err := sdk.NewClient(id, source, sdk.WithLogger(discardLogger), sdk.WithLastGoodFile(""), sdk.WithReporter(countingReporter{memory.Reporter(), r}))
 		if err != nil {
@@ -93,12 +69,14 @@ func startSimulatedProcesses(t *testing.T, memory *store.Memory, n int) *fakeReg
 		}
 		t.Cleanup(func() { _ = c.Shutdown(context.Background()) })
 		part := rand.New(rand.NewPCG(1, uint64(i))).Float64()
-		naming := registry.Decorate(r, c, registry.WithJitter(func(limit time.Duration) time.Duration { return time.Duration(part * float64(limit)) }))
+		inner := server.NewClient(nil)
+		inner.OnWrite = func(string) { r.add(&r.instanceWriteTimes) }
+		naming := registry.Decorate(inner, c, registry.WithJitter(func(limit time.Duration) time.Duration { return time.Duration(part * float64(limit)) }))
 		if _, err := naming.RegisterInstance(vo.RegisterInstanceParam{ServiceName: id.Service, Ip: "127.0.0.1", Port: uint64(i + 1), Weight: 1, Enable: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return r
+	return r, services
 }
 
 // With default settings, control chooses a delay that keeps the writes of instance records within
@@ -107,8 +85,9 @@ func TestRegistryWritesStayWithinBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		processes := soak.Pick(300, 2000)
 		ctx, memory := t.Context(), store.NewMemory()
-		r, s := startSimulatedProcesses(t, memory, processes), store.New(memory)
-		if _, err := s.Create(ctx, channelName, slices.Sorted(maps.Keys(r.instances))); err != nil {
+		r, services := startSimulatedProcesses(t, memory, processes)
+		s := store.New(memory)
+		if _, err := s.Create(ctx, channelName, services); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(20 * time.Second) // all processes report

@@ -16,7 +16,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 	"go.opentelemetry.io/otel/trace"
@@ -25,6 +24,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -35,32 +35,11 @@ func TestMain(m *testing.M) {
 	leakcheck.Main(m)
 }
 
-// fakeNaming is a registry with one service.
-type fakeNaming struct {
-	naming_client.INamingClient
-
-	list []model.Instance
-	push func([]model.Instance, error)
-}
-
-func (f *fakeNaming) Subscribe(p *vo.SubscribeParam) error {
-	f.push = p.SubscribeCallback
-	return nil
-}
-
-func (f *fakeNaming) Unsubscribe(*vo.SubscribeParam) error {
-	f.push = nil
-	return nil
-}
-
-func (f *fakeNaming) ServerHealthy() bool { return true }
-
-func (f *fakeNaming) SelectAllInstances(vo.SelectAllInstancesParam) ([]model.Instance, error) {
-	return f.list, nil
-}
-
-func (f *fakeNaming) GetService(p vo.GetServiceParam) (model.Service, error) {
-	return model.Service{Name: p.ServiceName}, nil
+// clientListing returns the client of a registry that has these instances of order.
+func clientListing(instances ...model.Instance) *namingmodel.Client {
+	r := &namingmodel.Registry{}
+	r.Put("order", instances...)
+	return r.NewClient(nil)
 }
 
 func instance(ip string, port uint64, color string, weight float64) model.Instance {
@@ -72,7 +51,7 @@ func instance(ip string, port uint64, color string, weight float64) model.Instan
 }
 
 // setup returns a service order, as its caller sees it, and the caller's client.
-func setup(t *testing.T, f *fakeNaming, channels ...*sdk.Channel) (*Service, *sdk.Client) {
+func setup(t *testing.T, f *namingmodel.Client, channels ...*sdk.Channel) (*Service, *sdk.Client) {
 	t.Helper()
 	source, err := sdk.NewMemorySource(channels...)
 	if err != nil {
@@ -83,7 +62,7 @@ func setup(t *testing.T, f *fakeNaming, channels ...*sdk.Channel) (*Service, *sd
 		if err := client.Shutdown(context.Background()); err != nil {
 			t.Error(err)
 		}
-		if f.push != nil {
+		if f.Conn.IsSubscribed("order", "") {
 			t.Error("still subscribed after the shutdown")
 		}
 	})
@@ -124,7 +103,7 @@ func TestPick(t *testing.T) {
 		{"nobody while idle", nil, nil, nil, ErrNoInstance},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s, _ := setup(t, &fakeNaming{list: c.list}, c.channel...)
+			s, _ := setup(t, clientListing(c.list...), c.channel...)
 			got := map[string]bool{}
 			for range 50 {
 				_, call := s.Begin(t.Context())
@@ -146,9 +125,9 @@ func TestPick(t *testing.T) {
 
 // All calls of a request stay on its colour, and so do the attempts of one call.
 func TestPickIsSticky(t *testing.T) {
-	f := &fakeNaming{list: []model.Instance{
+	f := clientListing(
 		instance("blue", 1, "blue", 100), instance("blue", 2, "blue", 100), instance("green", 1, "green", 100), instance("green", 2, "green", 100),
-	}}
+	)
 	s, client := setup(t, f, checkoutChannel(1, 1))
 	seen := map[string]int{}
 	for range 100 {
@@ -186,13 +165,13 @@ func TestPickFailsForEmptyColorWithPolicyFail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ch := checkoutChannel(1, 0)
 		ch.WhenEmpty = sdk.Fail
-		f := &fakeNaming{list: []model.Instance{instance("blue", 1, "blue", 1), instance("green", 1, "green", 1)}}
+		f := clientListing(instance("blue", 1, "blue", 1), instance("green", 1, "green", 1))
 		s, client := setup(t, f, ch)
 		synctest.Wait()
 		if !client.HasConverged("checkout") {
 			t.Fatal("sees both colours and has not converged")
 		}
-		f.push([]model.Instance{instance("green", 1, "green", 1)}, nil)
+		f.Conn.Registry.Put("order", instance("green", 1, "green", 1))
 		synctest.Wait()
 		_, call := s.Begin(context.Background())
 		defer call.End()
@@ -249,7 +228,7 @@ func serve(t *testing.T, color string) model.Instance {
 }
 
 func TestTransport(t *testing.T) {
-	f := &fakeNaming{list: []model.Instance{serve(t, "blue"), serve(t, "green")}}
+	f := clientListing(serve(t, "blue"), serve(t, "green"))
 	s, client := setup(t, f, checkoutChannel(0, 1))
 	c := &http.Client{Transport: s.Transport(&http.Transport{})}
 	t.Cleanup(c.CloseIdleConnections)
@@ -285,7 +264,7 @@ func TestTransport(t *testing.T) {
 
 // A caller counts what it sees of a service, and the whole request if it has begun it.
 func TestTransportCountsFailures(t *testing.T) {
-	s, client := setup(t, &fakeNaming{list: []model.Instance{instance("10.0.0.1", 80, "green", 100)}}, checkoutChannel(0, 1))
+	s, client := setup(t, clientListing(instance("10.0.0.1", 80, "green", 100)), checkoutChannel(0, 1))
 	sdktest.Outcomes(t, client, "checkout")
 	for i, status := range []int{http.StatusOK, http.StatusNotFound, http.StatusBadGateway, 0} {
 		ctx := trace.ContextWithSpanContext(t.Context(), trace.NewSpanContext(trace.SpanContextConfig{TraceID: trace.TraceID{byte(i + 1)}}))
@@ -310,12 +289,12 @@ func (status fixedStatusTransport) RoundTrip(*http.Request) (*http.Response, err
 }
 
 func TestReportsInvisibleColors(t *testing.T) {
-	f := &fakeNaming{list: []model.Instance{instance("green", 1, "green", 100)}}
+	f := clientListing(instance("green", 1, "green", 100))
 	s, client := setup(t, f, checkoutChannel(1, 1))
 	if got := s.instanceList.Blind(client.Rules().Channel("checkout")); len(got) != 1 || got[0] != "order/blue" {
 		t.Errorf("blind to %v, want order/blue", got)
 	}
-	f.push([]model.Instance{instance("blue", 1, "blue", 100), instance("green", 1, "green", 100)}, nil)
+	f.Conn.Registry.Put("order", instance("blue", 1, "blue", 100), instance("green", 1, "green", 100))
 	if got := s.instanceList.Blind(client.Rules().Channel("checkout")); len(got) != 0 {
 		t.Errorf("blind to %v, want nothing", got)
 	}
@@ -323,22 +302,22 @@ func TestReportsInvisibleColors(t *testing.T) {
 
 // Callers report instances without a colour to control.
 func TestReportsUncolouredInstances(t *testing.T) {
-	f := &fakeNaming{list: []model.Instance{instance("10.0.0.1", 80, "", 100), instance("10.0.0.2", 80, "green", 100)}}
+	f := clientListing(instance("10.0.0.1", 80, "", 100), instance("10.0.0.2", 80, "green", 100))
 	_, client := setup(t, f, checkoutChannel(1, 1))
 	want := []sdk.Sighting{{Service: "order", Address: "10.0.0.1:80"}}
 	sees := func(want []sdk.Sighting) func() bool {
 		return func() bool { return slices.Equal(client.State().Uncoloured, want) }
 	}
 	eventually.True(t, "one without a colour is reported", sees(want))
-	f.push([]model.Instance{instance("10.0.0.1", 80, "", 100)}, nil)
+	f.Conn.Registry.Put("order", instance("10.0.0.1", 80, "", 100))
 	eventually.True(t, "it is also when it is alone", sees(want))
-	f.push([]model.Instance{instance("10.0.0.1", 80, "blue", 100)}, nil)
+	f.Conn.Registry.Put("order", instance("10.0.0.1", 80, "blue", 100))
 	eventually.True(t, "it has a colour now", sees(nil))
 }
 
 // slowNaming is a registry that does not answer the first subscriptions in time.
 type slowNaming struct {
-	*fakeNaming
+	*namingmodel.Client
 	timeouts atomic.Int64
 }
 
@@ -346,7 +325,7 @@ func (s *slowNaming) Subscribe(p *vo.SubscribeParam) error {
 	if s.timeouts.Add(-1) >= 0 {
 		return status.Error(codes.DeadlineExceeded, "context deadline exceeded")
 	}
-	return s.fakeNaming.Subscribe(p)
+	return s.Client.Subscribe(p)
 }
 
 func TestOpenWhileNacosIsSlow(t *testing.T) {
@@ -356,7 +335,7 @@ func TestOpenWhileNacosIsSlow(t *testing.T) {
 			t.Fatal(err)
 		}
 		client := sdktest.NewClient(t, sdk.Identity{Service: "gateway"}, source)
-		nacos := &slowNaming{fakeNaming: &fakeNaming{list: []model.Instance{instance("blue", 1, "blue", 100), instance("green", 1, "green", 100)}}}
+		nacos := &slowNaming{Client: clientListing(instance("blue", 1, "blue", 100), instance("green", 1, "green", 100))}
 		nacos.timeouts.Store(3)
 		s, err := Open(tracing.New(client), registry.Decorate(nacos, client), "", "order")
 		if err != nil {

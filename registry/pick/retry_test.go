@@ -31,7 +31,7 @@ func TestOnlyUnsentRequestsTryAnotherInstance(t *testing.T) {
 		"resets":          {instance("resets", 1, "green", 1), instance("answers", 1, "green", 0)},
 		"reads":           {instance("reads", 1, "green", 1), instance("answers", 1, "green", 0)},
 	} {
-		s, _ := setup(t, &fakeNaming{list: list}, checkoutChannel(0, 1))
+		s, _ := setup(t, clientListing(list...), checkoutChannel(0, 1))
 		var tried []string
 		body := &countedBody{Reader: strings.NewReader("order")}
 		_, err := s.Transport(transportFunc(func(r *http.Request) (*http.Response, error) {

@@ -23,7 +23,7 @@ import (
 
 // WithMesh receives the names of services, not the addresses of their instances.
 func TestMeshFilterReceivesServiceNames(t *testing.T) {
-	f := &fakeNaming{list: []model.Instance{serve(t, "blue"), serve(t, "green")}}
+	f := clientListing(serve(t, "blue"), serve(t, "green"))
 	s, _ := setup(t, f, checkoutChannel(0, 1))
 	c := &http.Client{Transport: s.Transport(&http.Transport{}, tracing.WithMesh(func(host string) bool { return host == "order.internal" }))}
 	t.Cleanup(c.CloseIdleConnections)
@@ -56,7 +56,7 @@ func TestMeshFilterReceivesServiceNames(t *testing.T) {
 
 func TestProxyExceptionsMatchNameOrAddress(t *testing.T) {
 	proxy := serve(t, "proxy")
-	s, _ := setup(t, &fakeNaming{list: []model.Instance{serve(t, "green")}})
+	s, _ := setup(t, clientListing(serve(t, "green")))
 	for exception, want := range map[string]string{"order": "green", "127.0.0.1": "green", "other": "proxy"} {
 		c := &http.Client{Transport: s.Transport(&http.Transport{Proxy: func(r *http.Request) (*url.URL, error) {
 			if r.URL.Hostname() == exception {

@@ -17,11 +17,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
-	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -52,37 +51,10 @@ func (j *journal) snapshot() []Write {
 	return j.writes
 }
 
-// fakeNamingClient is the registry as one process sees it: it contains only the record of that process.
-type fakeNamingClient struct {
-	naming_client.INamingClient
-
-	journal  *journal
-	mu       sync.Mutex
-	instance vo.RegisterInstanceParam
-}
-
-func (s *fakeNamingClient) RegisterInstance(p vo.RegisterInstanceParam) (bool, error) {
-	s.mu.Lock()
-	s.instance = p
-	s.mu.Unlock()
-	s.journal.mu.Lock()
-	defer s.journal.mu.Unlock()
-	s.journal.writes = append(s.journal.writes, Write{time.Since(s.journal.startedAt), p.ServiceName})
-	return true, nil
-}
-
-func (s *fakeNamingClient) ServerHealthy() bool { return true }
-
-func (s *fakeNamingClient) DeregisterInstance(vo.DeregisterInstanceParam) (bool, error) {
-	return true, nil
-}
-
-func (s *fakeNamingClient) SelectAllInstances(vo.SelectAllInstancesParam) ([]model.Instance, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return []model.Instance{{
-		Ip: s.instance.Ip, Port: s.instance.Port, Weight: s.instance.Weight, Enable: s.instance.Enable, Healthy: true, Metadata: s.instance.Metadata,
-	}}, nil
+func (j *journal) add(service string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.writes = append(j.writes, Write{time.Since(j.startedAt), service})
 }
 
 // publish publishes rules for all services. The share alternates with each revision, so that every
@@ -140,7 +112,9 @@ func simulate(t *testing.T, e Topology, jitters []time.Duration) (loads []Load) 
 				t.Fatal(err)
 			}
 			clients = append(clients, c)
-			n := registry.Decorate(&fakeNamingClient{journal: j}, c, registry.WithJitter(delay))
+			inner := new(namingmodel.Registry).NewClient(nil) // a registry for each process saves the pushes, which Measure computes
+			inner.OnWrite = j.add
+			n := registry.Decorate(inner, c, registry.WithJitter(delay))
 			if _, err := n.RegisterInstance(vo.RegisterInstanceParam{ServiceName: id.Service, Ip: "10.0.0.1", Port: uint64(i + 1)}); err != nil {
 				t.Fatal(err)
 			}

@@ -29,8 +29,9 @@ type process struct {
 
 	client        *sdk.Client
 	tracer        *tracing.Tracer
-	naming        *registry.Naming
-	neutralClient *sdk.Client // mutant: decides as if this process had no colour
+	nacos         *naming
+	naming        *registry.Naming // decorates nacos
+	neutralClient *sdk.Client      // mutant: decides as if this process had no colour
 	calls         route.Starter
 	subs          map[string]*subscription
 
@@ -78,12 +79,13 @@ func (w *simulation) start(s spec) *process {
 		},
 	}
 	w.mu.Unlock()
+	p.nacos = newNaming(p)
 	if !s.withoutSDK {
 		p.installSDK(s)
 	}
 	for _, service := range services {
 		if service != w.cfg.uncalledService {
-			p.subs[service] = w.registry.subscribe(p, service)
+			p.subs[service] = p.subscribe(service)
 		}
 	}
 	if s.service != "gateway" && s.service != "caller" {
@@ -130,7 +132,7 @@ func (p *process) installSDK(s spec) {
 	if cfg.disabled.fineGrainedWeights {
 		full = 100
 	}
-	p.naming = registry.Decorate(naming{process: p}, p.client, registry.WithFullWeight(full), registry.WithJitter(p.jitter))
+	p.naming = registry.Decorate(p.nacos, p.client, registry.WithFullWeight(full), registry.WithJitter(p.jitter))
 	p.client.Subscribe(func(r *sdk.Rules) {
 		if r.Origin() != sdk.NotLoaded {
 			p.hasRules.Store(true)
@@ -141,11 +143,11 @@ func (p *process) installSDK(s spec) {
 func (p *process) register() {
 	param := vo.RegisterInstanceParam{
 		ServiceName: p.id.Service, Ip: p.id.Host, Port: 1, Weight: 1, Enable: true, Healthy: true, Ephemeral: true,
-		Metadata: map[string]string{},
+		Metadata: map[string]string{keyBoot: p.id.Boot},
 	}
 	if p.withoutSDK {
 		param.Metadata[registry.KeyService] = p.id.Service
-		p.sim.registry.put(p, param)
+		_, _ = p.nacos.RegisterInstance(param) // it fails only for a process that has been killed
 		return
 	}
 	if ok, err := p.naming.RegisterInstance(param); !ok || err != nil {
@@ -198,7 +200,9 @@ func (p *process) stop() {
 		_ = p.neutralClient.Shutdown(context.Background())
 	}
 	p.refusesCalls.Store(true)
-	p.sim.registry.unsubscribe(p)
+	for service := range p.subs {
+		_ = p.nacos.Conn.Unsubscribe(service, "", "")
+	}
 	p.sim.removeProcess(p)
 }
 
@@ -210,7 +214,7 @@ func (p *process) kill() {
 	p.isDisconnected.Store(true)
 	p.sim.background.Go(p.stop)
 	time.AfterFunc(30*tick, func() {
-		p.sim.registry.remove(p, p.id.Service)
+		p.nacos.drop()
 		p.sim.config.removeReport(p.id.Boot)
 	})
 }
@@ -220,7 +224,7 @@ func (p *process) disconnect() {
 	p.isDisconnected.Store(true)
 	p.sim.logf("%s is cut off", p.id.Boot)
 	time.AfterFunc(30*tick, func() {
-		p.sim.registry.remove(p, p.id.Service)
+		p.nacos.drop()
 		p.sim.config.removeReport(p.id.Boot)
 	})
 }

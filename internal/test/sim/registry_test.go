@@ -1,37 +1,27 @@
 package sim
 
 import (
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/route"
 	"github.com/bluegreen-go/bluegreen/registry/route/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// registryServer is a model of the registry. It contains records by service and process, and
-// notifies subscriptions late. A lost notification is repeated later.
-type registryServer struct {
-	sim     *simulation
-	mu      sync.Mutex
-	records map[string]map[string]vo.RegisterInstanceParam // by service and boot ID
-	owners  map[string]*process                            // by boot ID
-	subs    map[string][]*subscription
-	version int
-}
+// keyBoot is the key of the metadata by which callers find the process of an instance.
+const keyBoot = "boot"
 
-func newRegistryServer(w *simulation) *registryServer {
-	return &registryServer{
-		sim: w, records: map[string]map[string]vo.RegisterInstanceParam{}, owners: map[string]*process{},
-		subs: map[string][]*subscription{},
-	}
+// registryServer is the registry with the processes that own its records.
+type registryServer struct {
+	namingmodel.Registry
+	owners  sync.Map   // processes by boot ID
+	writeMu sync.Mutex // held from a write until the checker has seen its result
 }
 
 // instance is one process of a service in the list of a caller.
@@ -47,113 +37,37 @@ func classify(i instance) view.Class {
 
 // subscription is the list of one service in one caller.
 type subscription struct {
-	process *process
-	service string
-	list    route.List[instance]
+	list route.List[instance]
 
 	mu      sync.Mutex
-	version int
 	weights map[instance]float64
 }
 
-type snapshot struct {
-	version   int
-	instances []instance
-	weights   map[instance]float64
-}
-
-// enabledInstances returns the enabled instances of a service. The caller holds the lock.
-func (r *registryServer) enabledInstances(service string) snapshot {
-	s := snapshot{version: r.version, weights: map[instance]float64{}}
-	for _, boot := range slices.Sorted(maps.Keys(r.records[service])) {
-		param := r.records[service][boot]
-		if !param.Enable {
-			continue
+func (p *process) subscribe(service string) *subscription {
+	s := &subscription{}
+	err := p.nacos.Subscribe(&vo.SubscribeParam{ServiceName: service, SubscribeCallback: func([]model.Instance, error) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		// Pushes of one instant may overtake each other, so the list comes from the client.
+		hosts, _ := p.nacos.Client.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: service})
+		var instances []instance
+		s.weights = map[instance]float64{}
+		for _, in := range hosts {
+			owner, _ := p.sim.registry.owners.Load(in.Metadata[keyBoot])
+			color, _ := sdk.ParseColor(in.Metadata[registry.KeyColor])
+			i := instance{owner.(*process), in.Metadata[registry.KeyService], color}
+			instances = append(instances, i)
+			s.weights[i] = in.Weight
 		}
-		color, _ := sdk.ParseColor(param.Metadata[registry.KeyColor])
-		i := instance{r.owners[boot], param.Metadata[registry.KeyService], color}
-		s.instances = append(s.instances, i)
-		s.weights[i] = param.Weight
+		s.list.Set(instances, classify)
+		if p.client != nil {
+			p.client.Recheck()
+		}
+	}})
+	if err != nil {
+		p.sim.fatal(err)
 	}
 	return s
-}
-
-func (r *registryServer) put(p *process, param vo.RegisterInstanceParam) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.records[param.ServiceName] == nil {
-		r.records[param.ServiceName] = map[string]vo.RegisterInstanceParam{}
-	}
-	r.version++
-	r.owners[p.id.Boot] = p
-	before, was := r.records[param.ServiceName][p.id.Boot]
-	r.records[param.ServiceName][p.id.Boot] = param
-	r.sim.checker.onRegistryWrite(p, before, param, was, len(r.enabledInstances(param.ServiceName).instances))
-	r.notify(param.ServiceName)
-}
-
-func (r *registryServer) remove(p *process, service string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if _, ok := r.records[service][p.id.Boot]; !ok {
-		return
-	}
-	r.version++
-	delete(r.records[service], p.id.Boot)
-	r.notify(service)
-}
-
-// notify notifies the subscribers of a service. The caller holds the lock.
-func (r *registryServer) notify(service string) {
-	now := r.enabledInstances(service)
-	for _, s := range r.subs[service] {
-		if r.sim.cfg.losesMessages && s.process.random("lost view", r.sim.cfg.limits.pushesPerLoss) == 0 {
-			time.AfterFunc(60*tick+s.process.delay("heal", 60), func() { r.updateSubscription(s) })
-			continue
-		}
-		time.AfterFunc(s.process.viewDelay(service), func() { s.set(now) })
-	}
-}
-
-// updateSubscription updates a subscription to the current state.
-func (r *registryServer) updateSubscription(s *subscription) {
-	r.mu.Lock()
-	now := r.enabledInstances(s.service)
-	r.mu.Unlock()
-	s.set(now)
-}
-
-func (r *registryServer) subscribe(p *process, service string) *subscription {
-	s := &subscription{process: p, service: service, version: -1}
-	r.mu.Lock()
-	r.subs[service] = append(r.subs[service], s)
-	r.mu.Unlock()
-	r.updateSubscription(s)
-	return s
-}
-
-func (r *registryServer) unsubscribe(p *process) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for service := range r.subs {
-		r.subs[service] = slices.DeleteFunc(r.subs[service], func(s *subscription) bool { return s.process == p })
-	}
-}
-
-func (s *subscription) set(now snapshot) {
-	if s.process.isDisconnected.Load() {
-		return
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if now.version <= s.version {
-		return
-	}
-	s.version, s.weights = now.version, now.weights
-	s.list.Set(now.instances, classify)
-	if s.process.client != nil {
-		s.process.client.Recheck()
-	}
 }
 
 // weight returns the weight of an instance in the list.
@@ -163,64 +77,66 @@ func (s *subscription) weight(i instance) float64 {
 	return s.weights[i]
 }
 
-// naming is the registry client of one process.
+// naming is the registry client of one process, and its [namingmodel.Link].
 type naming struct {
-	naming_client.INamingClient
+	*namingmodel.Client
 	process *process
+	written vo.RegisterInstanceParam // the last record
 }
 
-// RegisterInstance implements naming_client.INamingClient.
-func (n naming) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {
-	if n.process.isDisconnected.Load() {
-		return false, errDisconnected
+func newNaming(p *process) *naming {
+	n := &naming{process: p}
+	n.Client = p.sim.registry.NewClient(n)
+	p.sim.registry.owners.Store(p.id.Boot, p)
+	return n
+}
+
+func (n *naming) IsUp() bool { return !n.process.isDisconnected.Load() }
+
+func (n *naming) Request(serve func() error) error {
+	if !n.IsUp() {
+		return errDisconnected
 	}
-	if n.process.sim.cfg.disabled.disabledFirstRegistration && !n.process.hasRules.Load() {
+	return serve()
+}
+
+func (n *naming) PushDelay(service string) (time.Duration, bool) {
+	p, cfg := n.process, &n.process.sim.cfg
+	if cfg.losesMessages && p.random("lost view", cfg.limits.pushesPerLoss) == 0 {
+		return 60*tick + p.delay("heal", 60), true
+	}
+	return p.viewDelay(service), false
+}
+
+// RegisterInstance passes each write to the checker.
+func (n *naming) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {
+	p, w := n.process, n.process.sim
+	if w.cfg.disabled.disabledFirstRegistration && !p.hasRules.Load() {
 		param.Enable = true
 	}
-	n.process.sim.registry.put(n.process, param)
-	return true, nil
-}
-
-// DeregisterInstance implements naming_client.INamingClient.
-func (n naming) DeregisterInstance(param vo.DeregisterInstanceParam) (bool, error) {
-	if n.process.isDisconnected.Load() {
-		return false, errDisconnected
+	w.registry.writeMu.Lock()
+	defer w.registry.writeMu.Unlock()
+	ok, err := n.Client.RegisterInstance(param)
+	if ok {
+		w.checker.onRegistryWrite(p, n.written, param, n.written.ServiceName != "", len(w.registry.List(param.ServiceName)))
+		n.written = param
 	}
-	n.process.sim.registry.remove(n.process, param.ServiceName)
-	return true, nil
+	return ok, err
 }
 
-// SelectAllInstances implements naming_client.INamingClient. It reads the current state, and its
-// answer is delayed.
-func (n naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
-	if n.process.isDisconnected.Load() {
+// SelectAllInstances reads the current state of the server, and delays its answer.
+func (n *naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
+	if !n.IsUp() {
 		return nil, errDisconnected
 	}
-	r := n.process.sim.registry
-	r.mu.Lock()
-	var list []model.Instance
-	for _, rec := range r.records[param.ServiceName] {
-		if rec.Enable {
-			list = append(list, model.Instance{
-				Ip: rec.Ip, Port: rec.Port, Weight: rec.Weight, Enable: true, Healthy: true, Metadata: rec.Metadata,
-			})
-		}
-	}
-	r.mu.Unlock()
+	list := n.process.sim.registry.List(param.ServiceName)
 	time.Sleep(n.process.checkDelay())
 	return list, nil
 }
 
-// GetService implements naming_client.INamingClient.
-func (n naming) GetService(p vo.GetServiceParam) (model.Service, error) {
-	return model.Service{Name: p.ServiceName}, nil
+// drop removes the record, as the server does some time after it has lost the connection.
+func (n *naming) drop() {
+	n.process.sim.registry.writeMu.Lock()
+	defer n.process.sim.registry.writeMu.Unlock()
+	n.Conn.Drop()
 }
-
-// ServerHealthy implements naming_client.INamingClient.
-func (n naming) ServerHealthy() bool { return !n.process.isDisconnected.Load() }
-
-// Unsubscribe implements naming_client.INamingClient.
-func (naming) Unsubscribe(*vo.SubscribeParam) error { return nil }
-
-// CloseClient implements naming_client.INamingClient.
-func (naming) CloseClient() {}

@@ -95,7 +95,7 @@ type simulation struct {
 	ctx      context.Context
 	cfg      config
 	config   *configServer
-	registry *registryServer
+	registry registryServer
 	checker  *checker
 	store    *store.Store
 
@@ -129,7 +129,7 @@ func runInFakeTime(t *testing.T, cfg config) *checker {
 	}
 	w := &simulation{t: t, ctx: t.Context(), cfg: cfg, startedAt: time.Now(), rng: rand.New(rand.NewPCG(cfg.seed, 0))}
 	w.checker = newChecker(w)
-	w.config, w.registry = newConfigServer(w), newRegistryServer(w)
+	w.config = newConfigServer(w)
 	w.store = w.newOperator("ann")
 	w.publishInitialRules()
 	for _, s := range allProcesses() {

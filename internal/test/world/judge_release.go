@@ -170,8 +170,7 @@ func (j *judge) checkEnd() {
 		if h.color == sdk.Neutral || w.badCode.Load().kindOn(h, h.installed.Load().(string)) != "" && slices.Contains(want, newVersion) {
 			continue
 		}
-		var listed []model.Instance
-		withLock(&w.nacos.mu, func() { listed = w.nacos.service(serviceKey("", h.service), "").Hosts })
+		listed := w.nacos.registry.List(h.service)
 		switch {
 		case !slices.ContainsFunc(listed, func(in model.Instance) bool { return in.Ip == h.ip }):
 			j.breaks(wrongEnd, "the registry does not list %s after %s", h.name, state.StatusText())

@@ -8,9 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/nacos-group/nacos-sdk-go/v2/model"
-
 	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/test/namingmodel"
 )
 
 const (
@@ -23,12 +22,13 @@ const (
 
 var errNotConnected = errors.New("client not connected, current status:STARTING")
 
-// key names a document or a service.
+// key names a document.
 type key struct{ group, name string }
 
 // nacosServer is a model of one Nacos with one namespace. Documents survive an outage; instances do not.
 type nacosServer struct {
-	world *world
+	world    *world
+	registry namingmodel.Registry
 
 	outages, slowdowns, writeFaults atomic.Int64 // events in progress
 
@@ -36,15 +36,12 @@ type nacosServer struct {
 	links         map[string]*link // by context path
 	stored        map[key]string   // the database
 	cached        map[key]string   // what reads return
-	lists         map[key][]model.Instance
-	isListStale   map[key]bool
 	configClients []*configClient
-	namingProxies []*namingProxy
 }
 
 func (s *nacosServer) init(w *world) {
 	s.world, s.links, s.stored, s.cached = w, map[string]*link{}, map[key]string{}, map[key]string{}
-	s.lists, s.isListStale = map[key][]model.Instance{}, map[key]bool{}
+	s.registry.Lag = registryLag
 }
 
 // after calls f under the lock, after a delay.
@@ -71,10 +68,9 @@ func (s *nacosServer) pushDelay(repeatDelay time.Duration) time.Duration {
 func (s *nacosServer) goDown(d time.Duration) {
 	withLock(&s.mu, func() {
 		s.outages.Add(1)
-		clear(s.lists)
+		s.registry.Clear()
 		for _, l := range s.links {
 			l.isUp.Store(false)
-			l.dropInstances()
 		}
 	})
 	pause.For(s.world.ctx, d)
@@ -92,6 +88,8 @@ type link struct {
 	server *nacosServer
 	ip     string
 	path   string // the context path in its address, by which the model recognises the clients
+
+	namingConns []*namingmodel.Conn
 
 	isUp, isDead atomic.Bool
 	isReturning  atomic.Bool // from the end of an outage or a cut until its registrations and lists have arrived
@@ -164,20 +162,16 @@ func (l *link) reconnectSoon() {
 				c.pushAll()
 			}
 		}
-		for _, p := range s.namingProxies {
-			if p.link == l {
-				p.redo()
-			}
+		for _, c := range l.namingConns {
+			c.Redo()
 		}
 	})
 }
 
 // dropInstances needs the lock of the server.
 func (l *link) dropInstances() {
-	for _, p := range l.server.namingProxies {
-		if p.link == l {
-			p.dropInstances()
-		}
+	for _, c := range l.namingConns {
+		c.Drop()
 	}
 }
 
