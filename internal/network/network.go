@@ -1,4 +1,4 @@
-// Package network opens TCP connections and listeners. The simulated world replaces them.
+// Package network opens TCP connections and listeners. Tests replace them with internal/test/memnet.
 package network
 
 import (
@@ -12,7 +12,7 @@ type Model interface {
 	Listen(address string) (net.Listener, error)
 }
 
-// Simulated replaces the real network unless it is nil. Only tests set it, before any use.
+// Simulated replaces the real network unless it is nil. Only tests set it, while nothing uses the network.
 var Simulated Model
 
 // Dial connects to host:port.

@@ -66,13 +66,13 @@ func (p *proxyPool) clientFor(endpoints *v2.Endpoints) (v2.MessagingServiceClien
 	return v2.NewMessagingServiceClient(conn), nil
 }
 
-func (p *proxyPool) dial(addresses []string) (*grpc.ClientConn, error) {
+func (p *proxyPool) dial(addresses []string, options ...grpc.DialOption) (*grpc.ClientConn, error) {
 	secure := insecure.NewCredentials()
 	if p.config.TLS != nil {
 		secure = credentials.NewTLS(p.config.TLS)
 	}
 	// The proxy limits the size of messages. The default limit of gRPC is below that of proxies.
-	options := []grpc.DialOption{grpc.WithTransportCredentials(secure), grpc.WithKeepaliveParams(pings), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32))}
+	options = append(options, grpc.WithTransportCredentials(secure), grpc.WithKeepaliveParams(pings), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32)))
 	if len(addresses) == 1 {
 		return grpc.NewClient("dns:///"+addresses[0], options...)
 	}

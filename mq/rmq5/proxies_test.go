@@ -10,29 +10,28 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
-	"github.com/bluegreen-go/bluegreen/internal/test/silent"
-	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 )
 
 func TestSilentConnectionIsReplaced(t *testing.T) {
-	if !soak.On() {
-		t.Skip("waits for the pings of gRPC; set " + soak.Env)
-	}
-	l, server := silent.Listen(t), grpc.NewServer()
-	go func() { _ = server.Serve(l) }()
-	defer server.Stop()
-	conn, err := new(proxyPool).dial([]string{l.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	answers := func() bool {
-		ctx, cancel := context.WithTimeout(t.Context(), callTimeout)
-		defer cancel()
-		_, err := v2.NewMessagingServiceClient(conn).Heartbeat(ctx, &v2.HeartbeatRequest{})
-		return status.Code(err) == codes.Unimplemented
-	}
-	eventually.True(t, "the first answer", answers)
-	l.Silence()
-	eventually.True(t, "an answer on a new connection", answers)
+	memnet.Test(t, func(t *testing.T) {
+		l, _ := memnet.Current().Listen("127.0.0.1:8081")
+		server := grpc.NewServer()
+		go func() { _ = server.Serve(l) }()
+		defer server.Stop()
+		conn, err := new(proxyPool).dial([]string{l.Addr().String()}, grpc.WithContextDialer(memnet.Current().Dial))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		answers := func() bool {
+			ctx, cancel := context.WithTimeout(t.Context(), callTimeout)
+			defer cancel()
+			_, err := v2.NewMessagingServiceClient(conn).Heartbeat(ctx, &v2.HeartbeatRequest{})
+			return status.Code(err) == codes.Unimplemented
+		}
+		eventually.True(t, "the first answer", answers)
+		memnet.Current().Silence(l.Addr().String())
+		eventually.True(t, "an answer on a new connection", answers)
+	})
 }

@@ -18,7 +18,7 @@ import (
 const realClockCommentPrefix = "// real clock: "
 
 // TestTestsDoNotSleep finds tests that sleep on the real clock, directly or through a helper in their
-// package. A test that calls synctest.Test may sleep, because that advances its fake time.
+// package. A test that calls synctest.Test or memnet.Test may sleep, because that advances its fake time.
 func TestTestsDoNotSleep(t *testing.T) {
 	fset := token.NewFileSet()
 	for _, files := range parseTestPackages(t, fset) {
@@ -193,7 +193,7 @@ func readDeclaration(node ast.Node, info *types.Info) *declaration {
 				d.sleepPositions = append(d.sleepPositions, n.Pos())
 			}
 		case *ast.SelectorExpr:
-			d.usesFakeTime = d.usesFakeTime || isSelector(n, "synctest", "Test")
+			d.usesFakeTime = d.usesFakeTime || isSelector(n, "synctest", "Test") || isSelector(n, "memnet", "Test")
 			d.isMarked = d.isMarked || isSelector(n, "tier", "Processes")
 			d.isSlow = d.isSlow || slices.Contains(slowSelectors, types.ExprString(n))
 			if isSelector(n, "time", "Sleep") {

@@ -2,25 +2,25 @@ package outbound
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
-	"github.com/bluegreen-go/bluegreen/internal/test/silent"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 )
 
 func TestSilentConnectionIsNotUsedAgain(t *testing.T) {
-	l := silent.Listen(t)
-	server := &httptest.Server{Listener: l, EnableHTTP2: true, Config: &http.Server{Handler: http.NotFoundHandler()}}
-	server.StartTLS()
-	defer server.Close()
-	c := Client{HTTP: server.Client()}
-	c.HTTP.Timeout = eventually.Limit
-	for i := range 2 {
-		req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL, nil)
-		if _, err := c.Do(req); err != nil {
-			t.Fatalf("request %d: got %v, want an answer", i, err)
+	memnet.Test(t, func(t *testing.T) {
+		server := memnet.NewUnstartedServer(t, http.NotFoundHandler())
+		server.EnableHTTP2 = true
+		server.StartTLS()
+		c := Client{HTTP: server.Client()}
+		c.HTTP.Timeout = eventually.Limit
+		for i := range 2 {
+			req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL, nil)
+			if _, err := c.Do(req); err != nil {
+				t.Fatalf("request %d: got %v, want an answer", i, err)
+			}
+			memnet.Current().Silence(server.Listener.Addr().String())
 		}
-		l.Silence()
-	}
+	})
 }
