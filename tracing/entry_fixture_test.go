@@ -6,18 +6,18 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/hop"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 // entry is one process of the service web. Its mux answers with the colour and the body of the request.
 type entry struct {
-	*httptest.Server
+	*memnet.Server
 	t      testing.TB
 	tracer *tracing.Tracer
 	mux    *http.ServeMux
@@ -28,7 +28,7 @@ type entry struct {
 
 // newEntry returns an entry that has not started yet. config may be nil.
 func newEntry(t testing.TB, color sdk.Color, ch *sdk.Channel, config *tls.Config, opts ...tracing.MiddlewareOption) *entry {
-	e := &entry{Server: httptest.NewUnstartedServer(nil), t: t, tracer: newTracer(t, "web", color, ch), mux: http.NewServeMux()}
+	e := &entry{Server: memnet.NewUnstartedServer(t, nil), t: t, tracer: newTracer(t, "web", color, ch), mux: http.NewServeMux()}
 	server := &http.Server{TLSConfig: config}
 	link, err := hop.NewLink(server)
 	if err != nil {
@@ -43,7 +43,7 @@ func newEntry(t testing.TB, color sdk.Color, ch *sdk.Channel, config *tls.Config
 		Link: link, IsEntry: true, Assets: []string{"/assets/"}, Balanced: context.Background, Peers: func() []hop.Peer { return e.peers },
 	}
 	e.Config.Handler = e.tracer.Middleware(append(opts, tracing.WithPeers(e.config))...)(e.mux)
-	t.Cleanup(func() { link.Reset(); e.Close() })
+	t.Cleanup(link.Reset)
 	return e
 }
 

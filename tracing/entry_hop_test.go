@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/healthcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -23,68 +24,74 @@ func TestOnlyFailuresOfThePeerCountAgainstIt(t *testing.T) {
 		"panic":      {"502", "attempt web blue 1/1"},
 	} {
 		t.Run(fault, func(t *testing.T) {
-			ofBlue, ofGreen := activeChannel("shop", 100, "web"), activeChannel("shop", 100, "web")
-			if fault == "no release" {
-				ofBlue, ofGreen.WhenEmpty = idleChannel("shop", "web"), sdk.Fail
-			}
-			blue, green := newEntry(t, sdk.Blue, ofBlue, nil), newEntry(t, sdk.Green, ofGreen, nil)
-			blue.mux.HandleFunc("POST /{$}", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
-			if fault == "old secret" {
-				blue.self.Secret = "old"
-			}
-			if startPeers(blue, green); fault == "dead" {
-				blue.Close()
-			}
-			sdktest.Outcomes(t, green.tracer.Client(), "shop")
-			green.expect(c.answer, "POST /", "+body")
-			if got := sdktest.Outcomes(t, green.tracer.Client(), "shop"); got != c.counts {
-				t.Errorf("got %q, want %q", got, c.counts)
-			}
+			memnet.Test(t, func(t *testing.T) {
+				ofBlue, ofGreen := activeChannel("shop", 100, "web"), activeChannel("shop", 100, "web")
+				if fault == "no release" {
+					ofBlue, ofGreen.WhenEmpty = idleChannel("shop", "web"), sdk.Fail
+				}
+				blue, green := newEntry(t, sdk.Blue, ofBlue, nil), newEntry(t, sdk.Green, ofGreen, nil)
+				blue.mux.HandleFunc("POST /{$}", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+				if fault == "old secret" {
+					blue.self.Secret = "old"
+				}
+				if startPeers(blue, green); fault == "dead" {
+					blue.Close()
+				}
+				sdktest.Outcomes(t, green.tracer.Client(), "shop")
+				green.expect(c.answer, "POST /", "+body")
+				if got := sdktest.Outcomes(t, green.tracer.Client(), "shop"); got != c.counts {
+					t.Errorf("got %q, want %q", got, c.counts)
+				}
+			})
 		})
 	}
 }
 
 func TestDrainEndsStreamsButNoDownloads(t *testing.T) {
-	blue, green := newEntry(t, sdk.Blue, activeChannel("shop", 100, "web"), nil), newEntry(t, sdk.Green, activeChannel("shop", 100, "web"), nil)
-	balanced, drain := context.WithCancel(t.Context())
-	green.config.Balanced = func() context.Context { return balanced }
-	finish := make(chan struct{})
-	blue.mux.HandleFunc("/lines", func(w http.ResponseWriter, r *http.Request) {
-		w.Header()["Content-Length"] = r.URL.Query()["length"]
-		w.(http.Flusher).Flush()
-		<-finish
-		fmt.Fprint(w, "{}")
+	memnet.Test(t, func(t *testing.T) {
+		blue, green := newEntry(t, sdk.Blue, activeChannel("shop", 100, "web"), nil), newEntry(t, sdk.Green, activeChannel("shop", 100, "web"), nil)
+		balanced, drain := context.WithCancel(t.Context())
+		green.config.Balanced = func() context.Context { return balanced }
+		finish := make(chan struct{})
+		blue.mux.HandleFunc("/lines", func(w http.ResponseWriter, r *http.Request) {
+			w.Header()["Content-Length"] = r.URL.Query()["length"]
+			w.(http.Flusher).Flush()
+			<-finish
+			fmt.Fprint(w, "{}")
+		})
+		startPeers(blue, green)
+		sdktest.Outcomes(t, green.tracer.Client(), "shop")
+		download, stream := green.send("GET /lines?length=2", nil), green.send("GET /lines", nil)
+		drain()
+		if _, err := io.ReadAll(stream.Body); err == nil {
+			t.Error("the client has not noticed that its stream was cut off")
+		}
+		close(finish)
+		if got := answerOf(download) + " " + sdktest.Outcomes(t, green.tracer.Client(), "shop"); got != "{} attempt web blue 0/2" {
+			t.Errorf("got %q, want the download and no failure", got)
+		}
 	})
-	startPeers(blue, green)
-	sdktest.Outcomes(t, green.tracer.Client(), "shop")
-	download, stream := green.send("GET /lines?length=2", nil), green.send("GET /lines", nil)
-	drain()
-	if _, err := io.ReadAll(stream.Body); err == nil {
-		t.Error("the client has not noticed that its stream was cut off")
-	}
-	close(finish)
-	if got := answerOf(download) + " " + sdktest.Outcomes(t, green.tracer.Client(), "shop"); got != "{} attempt web blue 0/2" {
-		t.Errorf("got %q, want the download and no failure", got)
-	}
 }
 
 func TestVisitorsAndKeysKeepTheirProcess(t *testing.T) {
-	ch := activeChannel("shop", 100, "web")
-	ch.Key = "user"
-	ch.Requires = ch.Needs()
-	green := newEntry(t, sdk.Green, ch, nil, tracing.WithVisitorCookie(http.Cookie{}))
-	for i := range 3 {
-		blue := newEntry(t, sdk.Blue, ch, nil)
-		blue.mux.HandleFunc("/process", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, i) })
-		blue.Start()
-		green.peers = append(green.peers, blue.self)
-	}
-	green.Start()
-	for i := range 20 {
-		first, user := green.send("GET /process", nil), fmt.Sprint(i)
-		green.expect(answerOf(first), "GET /process", "", "Cookie", "bg_visitor="+first.Cookies()[0].Value, "User", "logged in as "+user)
-		green.expect(answerOf(green.send("GET /process", nil, "User", user)), "GET /process", "", "User", user)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		ch := activeChannel("shop", 100, "web")
+		ch.Key = "user"
+		ch.Requires = ch.Needs()
+		green := newEntry(t, sdk.Green, ch, nil, tracing.WithVisitorCookie(http.Cookie{}))
+		for i := range 3 {
+			blue := newEntry(t, sdk.Blue, ch, nil)
+			blue.mux.HandleFunc("/process", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, i) })
+			blue.Start()
+			green.peers = append(green.peers, blue.self)
+		}
+		green.Start()
+		for i := range 20 {
+			first, user := green.send("GET /process", nil), fmt.Sprint(i)
+			green.expect(answerOf(first), "GET /process", "", "Cookie", "bg_visitor="+first.Cookies()[0].Value, "User", "logged in as "+user)
+			green.expect(answerOf(green.send("GET /process", nil, "User", user)), "GET /process", "", "User", user)
+		}
+	})
 }
 
 func TestDrainedColorAnswersNamedChecksAndReportsOthers(t *testing.T) {

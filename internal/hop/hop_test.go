@@ -14,10 +14,12 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
@@ -76,13 +78,12 @@ func TestSignatureCoversMethodTargetAndTime(t *testing.T) {
 	}
 }
 
-func startPeer(t *testing.T, l *Link, handler http.HandlerFunc) (Peer, *httptest.Server) {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+func startPeer(t *testing.T, l *Link, handler http.HandlerFunc) (Peer, *memnet.Server) {
+	s := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r, _ = l.Accept(w, r, always); r != nil {
 			handler(w, r)
 		}
 	}))
-	t.Cleanup(s.Close)
 	return Peer{s.Listener.Addr().String(), l.Secret}, s
 }
 
@@ -97,57 +98,73 @@ func forward(t *testing.T, l *Link, body string, peers ...Peer) (string, Result)
 }
 
 func TestRefusalLosesNoRequest(t *testing.T) {
-	ahead := newLink(t)
-	ahead.now = func() time.Time { return time.Now().Add(8 * time.Hour) }
-	withWrongClock, _ := startPeer(t, ahead, echo)
-	peer, _ := startPeer(t, newLink(t), echo)
-	for name, peers := range map[string][]Peer{"clock": {withWrongClock}, "secret": {{peer.Address, "of an earlier process"}, peer}} {
-		for _, body := range []string{"", "order"} {
-			if got, result := forward(t, newLink(t), body, peers...); got != body || result != (Result{IsSent: true, Status: 200}) {
-				t.Errorf("wrong %s: got %q and %+v, want %q", name, got, result, body)
+	memnet.Test(t, func(t *testing.T) {
+		ahead := newLink(t)
+		ahead.now = func() time.Time { return time.Now().Add(8 * time.Hour) }
+		withWrongClock, _ := startPeer(t, ahead, echo)
+		peer, _ := startPeer(t, newLink(t), echo)
+		for name, peers := range map[string][]Peer{"clock": {withWrongClock}, "secret": {{peer.Address, "of an earlier process"}, peer}} {
+			for _, body := range []string{"", "order"} {
+				if got, result := forward(t, newLink(t), body, peers...); got != body || result != (Result{IsSent: true, Status: 200}) {
+					t.Errorf("wrong %s: got %q and %+v, want %q", name, got, result, body)
+				}
 			}
 		}
-	}
-}
-
-func TestWrittenRequestIsNeverRepeated(t *testing.T) {
-	var runs atomic.Int32
-	crashLater := func(http.ResponseWriter, *http.Request) {
-		if runs.Add(1) > 1 {
-			Abort()
-		}
-	}
-	first, _ := startPeer(t, newLink(t), crashLater)
-	second, _ := startPeer(t, newLink(t), crashLater)
-	l := newLink(t)
-	forward(t, l, "", first, second) // leaves an idle connection
-	if _, got := forward(t, l, "", first, second); runs.Load() != 2 || got != (Result{IsSent: true, HasPeerFailed: true}) {
-		t.Errorf("got %d runs for 2 requests, and %+v", runs.Load(), got)
-	}
-}
-
-func TestConnectionIsReusedUntilThePeerClosesIt(t *testing.T) {
-	peer, server := startPeer(t, newLink(t), echo)
-	l, to := newLink(t), endpoint{Peer: peer}
-	l.pool.idleTime = time.Hour
-	forward(t, l, "", peer)
-	idle := slices.Clone(l.pool.idle[to])
-	if forward(t, l, "a", peer); len(idle) != 1 || !slices.Equal(l.pool.idle[to], idle) {
-		t.Fatalf("got the connections %v and then %v, want the same one", idle, l.pool.idle[to])
-	}
-	server.CloseClientConnections()
-	eventually.True(t, "the close has arrived", func() bool { return !isSilent(idle[0].socket) })
-	l.pool.idleTime = 0
-	if got, result := forward(t, l, "b", peer); got != "b" {
-		t.Errorf("got %q and %+v, want b", got, result)
-	}
-	eventually.True(t, "the idle connection has expired", func() bool {
-		l.pool.mu.Lock()
-		defer l.pool.mu.Unlock()
-		return len(l.pool.idle[to]) == 0
 	})
 }
 
+func TestWrittenRequestIsNeverRepeated(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		var runs atomic.Int32
+		crashLater := func(http.ResponseWriter, *http.Request) {
+			if runs.Add(1) > 1 {
+				Abort()
+			}
+		}
+		first, _ := startPeer(t, newLink(t), crashLater)
+		second, _ := startPeer(t, newLink(t), crashLater)
+		l := newLink(t)
+		forward(t, l, "", first, second) // leaves an idle connection
+		if _, got := forward(t, l, "", first, second); runs.Load() != 2 || got != (Result{IsSent: true, HasPeerFailed: true}) {
+			t.Errorf("got %d runs for 2 requests, and %+v", runs.Load(), got)
+		}
+	})
+}
+
+func TestConnectionIsReusedUntilThePeerClosesIt(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
+		peer, server := startPeer(t, newLink(t), echo)
+		l, to := newLink(t), endpoint{Peer: peer}
+		forward(t, l, "", peer)
+		idle := slices.Clone(l.pool.idle[to])
+		if forward(t, l, "a", peer); len(idle) != 1 || !slices.Equal(l.pool.idle[to], idle) {
+			t.Fatalf("got the connections %v and then %v, want the same one", idle, l.pool.idle[to])
+		}
+		server.CloseClientConnections()
+		if got, result := forward(t, l, "b", peer); got != "b" {
+			t.Errorf("got %q and %+v, want b", got, result)
+		}
+		time.Sleep(maxIdleTime)
+		if synctest.Wait(); l.pool.take(to) != nil {
+			t.Error("got an idle connection, want that it has expired")
+		}
+	})
+}
+
+func TestIdleSocketIsSilentUntilThePeerClosesIt(t *testing.T) {
+	peer, server := startPeer(t, newLink(t), echo)
+	l := newLink(t)
+	forward(t, l, "", peer)
+	c := l.pool.take(endpoint{Peer: peer})
+	if c == nil {
+		t.Fatal("got no idle connection")
+	}
+	defer c.close()
+	server.CloseClientConnections()
+	eventually.True(t, "the close has arrived", func() bool { return !isSilent(c.socket) })
+}
+
+// This test needs real sockets: the system decides what a reset does to an unread answer.
 func TestAnswerSurvivesAFailedUpload(t *testing.T) {
 	peer, _ := startPeer(t, newLink(t), func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.CopyN(io.Discard, r.Body, 1<<20)
@@ -156,10 +173,9 @@ func TestAnswerSurvivesAFailedUpload(t *testing.T) {
 		conn.Close()
 	})
 	l, film := newLink(t), make([]byte, 20<<20)
-	entry := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	entry := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		l.Forward(r.Context(), w, r, Delivery{Peers: []Peer{peer}})
 	}))
-	defer entry.Close()
 	var uploads sync.WaitGroup
 	defer uploads.Wait()
 	for range 20 {
@@ -185,15 +201,16 @@ func TestLackOfFilesOrPortsIsNoFailureOfThePeer(t *testing.T) {
 }
 
 func TestOldPeerGetsTheOldFormat(t *testing.T) {
-	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get(header) != sealedV1 {
-			w.Header().Set(header, "refused")
-			w.WriteHeader(http.StatusMisdirectedRequest)
+	memnet.Test(t, func(t *testing.T) {
+		old := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get(header) != sealedV1 {
+				w.Header().Set(header, "refused")
+				w.WriteHeader(http.StatusMisdirectedRequest)
+			}
+			echo(w, r)
+		}))
+		if got, result := forward(t, newLink(t), "order", Peer{old.Listener.Addr().String(), "secret"}); got != "order" {
+			t.Errorf("got %q and %+v, want order", got, result)
 		}
-		echo(w, r)
-	}))
-	defer old.Close()
-	if got, result := forward(t, newLink(t), "order", Peer{old.Listener.Addr().String(), "secret"}); got != "order" {
-		t.Errorf("got %q and %+v, want order", got, result)
-	}
+	})
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/network"
 )
 
 const (
@@ -73,7 +75,7 @@ func (p *pool) dial(ctx context.Context, to endpoint) (c *conn, err error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	c = &conn{endpoint: to, signer: newSigner(to.Secret)}
-	if c.socket, err = new(net.Dialer).DialContext(ctx, "tcp", to.Address); err != nil {
+	if c.socket, err = network.Dial(ctx, to.Address); err != nil {
 		return nil, err
 	}
 	if c.stream = c.socket; p.usesTLS {

@@ -8,9 +8,13 @@ import (
 	"syscall"
 )
 
-// isSilent reports whether a socket is open and has nothing to read. It does not block.
+// isSilent reports whether a socket is open and has nothing to read. With a socket of the system, it does not block.
 func isSilent(socket net.Conn) bool {
-	raw, err := socket.(syscall.Conn).SyscallConn()
+	system, ok := socket.(syscall.Conn)
+	if !ok {
+		return isSilentForAMoment(socket)
+	}
+	raw, err := system.SyscallConn()
 	if err != nil {
 		return false
 	}
