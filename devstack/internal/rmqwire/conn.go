@@ -173,7 +173,7 @@ func (c *conn) disconnect() { c.close(true) }
 
 func (c *conn) close(reset bool) {
 	c.closeOnce.Do(func() {
-		if tcp, ok := c.socket.(*net.TCPConn); ok && reset {
+		if tcp, ok := c.socket.(interface{ SetLinger(int) error }); ok && reset {
 			_ = tcp.SetLinger(0)
 		}
 		close(c.closed)

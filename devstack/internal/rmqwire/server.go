@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/network"
 )
 
 // ErrClosed is returned by operations on a closed server.
@@ -248,5 +250,5 @@ func listen(addr string) (net.Listener, error) {
 	if ip := net.ParseIP(host).To4(); ip == nil || !ip.IsLoopback() {
 		return nil, fmt.Errorf("address %q: use an IPv4 loopback address, because the server has no access control", addr)
 	}
-	return net.Listen("tcp", addr)
+	return network.Listen(addr)
 }

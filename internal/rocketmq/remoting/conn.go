@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/network"
 )
 
 // errConnectionLost means that the connection was lost before the answer arrived.
@@ -31,12 +33,13 @@ type conn struct {
 	done            chan struct{} // closed when the connection ends
 }
 
-func dial(ctx context.Context, addr string, secure *tls.Config) (*conn, error) {
-	connect := new(net.Dialer).DialContext
+func dial(ctx context.Context, addr string, secure *tls.Config) (_ *conn, err error) {
+	var socket net.Conn
 	if secure != nil {
-		connect = (&tls.Dialer{Config: secure}).DialContext
+		socket, err = (&tls.Dialer{Config: secure}).DialContext(ctx, "tcp", addr)
+	} else {
+		socket, err = network.Dial(ctx, addr)
 	}
-	socket, err := connect(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

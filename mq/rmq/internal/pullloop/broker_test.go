@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 )
 
 // startOnSlave starts a member for a topic whose route has only a slave, and returns the offsets that it handles.
@@ -46,35 +47,37 @@ func startOnSlave(t *testing.T) (*rocketmq.Server, *Loop, <-chan int64) {
 }
 
 func TestMemberReadsASlaveAndFollowsAReset(t *testing.T) {
-	t.Parallel()
-	_, l, handled := startOnSlave(t)
-	got := []int64{eventually.Received(t, "a message", handled), eventually.Received(t, "a message", handled)}
-	l.onBrokerRequest("", &remoting.Command{
-		Code: remoting.ReqResetClientOffset, Fields: map[string]string{"group": "stock"},
-		Body: []byte(`{"offsetTable":{{"brokerName":"` + rocketmq.BrokerName + `","queueId":0,"topic":"orders"}:1}}`),
+	memnet.Test(t, func(t *testing.T) {
+		_, l, handled := startOnSlave(t)
+		got := []int64{eventually.Received(t, "a message", handled), eventually.Received(t, "a message", handled)}
+		l.onBrokerRequest("", &remoting.Command{
+			Code: remoting.ReqResetClientOffset, Fields: map[string]string{"group": "stock"},
+			Body: []byte(`{"offsetTable":{{"brokerName":"` + rocketmq.BrokerName + `","queueId":0,"topic":"orders"}:1}}`),
+		})
+		if got = append(got, eventually.Received(t, "a message after the reset", handled)); !slices.Equal(got, []int64{0, 1, 1}) {
+			t.Errorf("got the offsets %v, want 0, 1 and 1", got)
+		}
 	})
-	if got = append(got, eventually.Received(t, "a message after the reset", handled)); !slices.Equal(got, []int64{0, 1, 1}) {
-		t.Errorf("got the offsets %v, want 0, 1 and 1", got)
-	}
 }
 
 func TestNoHeartbeatGoesToAnUnresponsiveBroker(t *testing.T) {
-	t.Parallel()
-	s, l, handled := startOnSlave(t)
-	eventually.Received(t, "a message", handled)
-	var requests, heartbeats atomic.Int64
-	s.Control(rocketmq.AnyRequest, func(r rocketmq.Request) rocketmq.Verdict {
-		switch int(r.Code) {
-		case remoting.ReqHeartbeat:
-			heartbeats.Add(1)
-			requests.Add(1)
-		case remoting.ReqGetConsumerList:
-			requests.Add(1)
+	memnet.Test(t, func(t *testing.T) {
+		s, l, handled := startOnSlave(t)
+		eventually.Received(t, "a message", handled)
+		var requests, heartbeats atomic.Int64
+		s.Control(rocketmq.AnyRequest, func(r rocketmq.Request) rocketmq.Verdict {
+			switch int(r.Code) {
+			case remoting.ReqHeartbeat:
+				heartbeats.Add(1)
+				requests.Add(1)
+			case remoting.ReqGetConsumerList:
+				requests.Add(1)
+			}
+			return rocketmq.Verdict{Refuse: true, Code: remoting.CodeSystemBusy}
+		})
+		l.markDisconnected(s.BrokerAddr())
+		if eventually.True(t, "three attempts", func() bool { return requests.Load() >= 3 }); heartbeats.Load() > 0 {
+			t.Errorf("got %d heartbeats, want none", heartbeats.Load())
 		}
-		return rocketmq.Verdict{Refuse: true, Code: remoting.CodeSystemBusy}
 	})
-	l.markDisconnected(s.BrokerAddr())
-	if eventually.True(t, "three attempts", func() bool { return requests.Load() >= 3 }); heartbeats.Load() > 0 {
-		t.Errorf("got %d heartbeats, want none", heartbeats.Load())
-	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/mq/rmq/internal/pullloop"
 )
 
@@ -48,15 +49,12 @@ func config(t *testing.T, s *rocketmq.Server, handle func(*primitive.MessageExt)
 	}
 }
 
-// withLongGracePeriods returns c with long grace periods, so that members have time to return on a slow machine.
-func withLongGracePeriods(c pullloop.Config) pullloop.Config {
-	c.Timings.MissingMemberGracePeriod, c.Timings.BrokerRecoveryPeriod = time.Minute, time.Minute
-	return c
-}
-
-func wait(d time.Duration) {
-	t := time.NewTimer(d)
-	<-t.C
+// runWithBroker runs a test on the virtual clock, with a broker that has the topic.
+func runWithBroker(t *testing.T, queues int, test func(*testing.T, *rocketmq.Server), opts ...rocketmq.Option) {
+	memnet.Test(t, func(t *testing.T) {
+		memnet.Current().Latency = 200 * time.Microsecond // so that requests overlap
+		test(t, rocketmq.RunT(t, append(opts, rocketmq.WithTopic(topic, queues))...))
+	})
 }
 
 // allocateRanges assigns a contiguous range of the queues to each member.
@@ -105,8 +103,7 @@ func newCallLog() *callLog { return &callLog{callsByBody: map[string][]recordedC
 func (b *callLog) handler(who string) func(*primitive.MessageExt) pullloop.Result {
 	return func(m *primitive.MessageExt) pullloop.Result {
 		began := time.Now()
-		work := time.NewTimer(time.Duration(m.QueueOffset%5) * time.Millisecond)
-		<-work.C
+		time.Sleep(time.Duration(m.QueueOffset%5) * time.Millisecond)
 		b.record(m, who, began)
 		return pullloop.Result{}
 	}
@@ -198,11 +195,9 @@ func (p *producer) sendContinuously(queues int) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var load sync.WaitGroup
 	load.Go(func() {
-		tick := time.NewTicker(3 * time.Millisecond)
-		defer tick.Stop()
 		for ctx.Err() == nil {
 			p.sendN(1, queues)
-			<-tick.C
+			time.Sleep(3 * time.Millisecond)
 		}
 	})
 	return func() {

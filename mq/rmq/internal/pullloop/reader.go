@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
+	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
@@ -38,8 +39,8 @@ type queueReader struct {
 	stop context.CancelFunc
 	done chan struct{}
 
-	lockMu         sync.Mutex // held while the lock is renewed or released
-	isLockReleased bool       // the lock was released; guarded by lockMu
+	lockMu         iolock.Lock // held while the lock is renewed or released
+	isLockReleased bool        // the lock was released; guarded by lockMu
 
 	mu                              sync.Mutex
 	lease                           lease
