@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 )
 
 var formInputPattern = regexp.MustCompile(`<input (?:type="hidden"|id="release") name="([^"]+)" value="([^"]*)"|<input type="radio" name="([^"]+)" value="([^"]*)" checked`)
@@ -54,54 +55,58 @@ func TestBeginFormAppliesChoicesToPlan(t *testing.T) {
 		"preview":                     {false, map[string]string{"pattern": "quick", "do": "look"}, http.StatusOK, []string{"steps: [50]", `name="shown-pattern" value="quick"`}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newTestPanel(t)
-			if tt.hasLast {
-				e.beginRelease(func(s *run.State) { *s = run.State{Status: run.Completed} })
-			}
-			b := e.browser()
-			form := parseBeginForm(t, b.get("/channels/checkout/begin"))
-			for field, value := range tt.changes {
-				if !form.Has(field) {
-					t.Fatalf("the form has no field %s: %v", field, form)
+			withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+				if tt.hasLast {
+					e.beginRelease(func(s *run.State) { *s = run.State{Status: run.Completed} })
 				}
-				form.Set(field, value)
-			}
-			status, got := b.post("/channels/checkout/begin", form)
-			if status != tt.status {
-				t.Fatalf("got status %d, want %d\n%s", status, tt.status, got)
-			}
-			if status == http.StatusSeeOther {
-				got = e.releaseRecord().Plan
-			}
-			wantContains(t, got, tt.want...)
+				form := parseBeginForm(t, b.get("/channels/checkout/begin"))
+				for field, value := range tt.changes {
+					if !form.Has(field) {
+						t.Fatalf("the form has no field %s: %v", field, form)
+					}
+					form.Set(field, value)
+				}
+				status, got := b.post("/channels/checkout/begin", form)
+				if status != tt.status {
+					t.Fatalf("got status %d, want %d\n%s", status, tt.status, got)
+				}
+				if status == http.StatusSeeOther {
+					got = e.releaseRecord().Plan
+				}
+				wantContains(t, got, tt.want...)
+			})
 		})
 	}
 }
 
 // Each size of a plan begins a release, or gets an answer that names a limit.
 func TestLargePlanIsAcceptedOrErrorStatesLimit(t *testing.T) {
-	for _, tt := range []struct {
-		size, status int
-		want         string
-	}{
-		{240 << 10, http.StatusSeeOther, ""},
-		{252 << 10, http.StatusRequestEntityTooLarge, "limit of 248 KiB"},
-		{257 << 10, http.StatusUnprocessableEntity, "limit 262144"},
-		{1 << 20, http.StatusRequestEntityTooLarge, "limit of 2 MiB"},
-	} {
-		e := newTestPanel(t)
-		b := e.browser()
-		form := parseBeginForm(t, b.get("/channels/checkout/begin"))
-		form.Set("plan", form.Get("plan")+"# "+strings.Repeat("长", tt.size/3))
-		if status, body := b.post("/channels/checkout/begin", form); status != tt.status || !strings.Contains(body, tt.want) {
-			t.Errorf("%d bytes: got status %d, want %d and %q\n%.3000s", tt.size, status, tt.status, tt.want, body)
+	memnet.Test(t, func(t *testing.T) {
+		for _, tt := range []struct {
+			size, status int
+			want         string
+		}{
+			{240 << 10, http.StatusSeeOther, ""},
+			{252 << 10, http.StatusRequestEntityTooLarge, "limit of 248 KiB"},
+			{257 << 10, http.StatusUnprocessableEntity, "limit 262144"},
+			{1 << 20, http.StatusRequestEntityTooLarge, "limit of 2 MiB"},
+		} {
+			e := newTestPanel(t)
+			b := e.browser()
+			form := parseBeginForm(t, b.get("/channels/checkout/begin"))
+			form.Set("plan", form.Get("plan")+"# "+strings.Repeat("长", tt.size/3))
+			if status, body := b.post("/channels/checkout/begin", form); status != tt.status || !strings.Contains(body, tt.want) {
+				t.Errorf("%d bytes: got status %d, want %d and %q\n%.3000s", tt.size, status, tt.status, tt.want, body)
+			}
 		}
-	}
+	})
 }
 
 func TestTooLargeFormIsRefused(t *testing.T) {
-	status, body := newTestPanel(t).browser().post("/create", url.Values{"name": {"shop"}, "others": {strings.Repeat("x", 64<<10)}})
-	if status != http.StatusRequestEntityTooLarge || !strings.Contains(body, "limit of 64 KiB") {
-		t.Errorf("got %d\n%s", status, body)
-	}
+	withPanel(t, func(t *testing.T, _ *testPanel, b *browser) {
+		status, body := b.post("/create", url.Values{"name": {"shop"}, "others": {strings.Repeat("x", 64<<10)}})
+		if status != http.StatusRequestEntityTooLarge || !strings.Contains(body, "limit of 64 KiB") {
+			t.Errorf("got %d\n%s", status, body)
+		}
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/live"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -113,9 +114,8 @@ func TestPageAndUpdatesOfLargeChannelStaySmall(t *testing.T) {
 // Hours of changes do not increase the used memory, whether or not viewers read them.
 func TestMemoryDoesNotGrowWithUpdates(t *testing.T) {
 	const slack = 1 << 20 // the runtime's own memory varies; all updates together have 2 MB
-	synctest.Test(t, func(t *testing.T) {
-		e := newPanelWithoutServer(t)
-		defer e.panel.Close()
+	memnet.Test(t, func(t *testing.T) {
+		e := newTestPanel(t)
 		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 			t.Fatal(err)
 		}

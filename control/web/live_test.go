@@ -96,30 +96,30 @@ func (e *testPanel) changeReportedVersion(version string) {
 
 // Viewers receive only the parts that have changed.
 func TestViewersReceiveOnlyChangedFragments(t *testing.T) {
-	e := newTestPanel(t)
-	b := e.browser()
-	page := b.get("/channels/checkout")
-	s := b.openStream(page, "")
-	e.changeReportedVersion("v7")
-	got := s.nextEvent()
-	row := got["process-order-blue-0"]
-	if !strings.Contains(row, "v7") || got["board"] != "" || got["steps"] != "" {
-		t.Errorf("want the process's row and the summary, got %v", got)
-	}
-	seen := s.lastEventID
-	s.close()
-	e.changeReportedVersion("v8")
-	e.awaitPoll()
-	if got := b.openStream(page, seen).nextEvent(); !strings.Contains(got["process-order-blue-0"], "v8") || got["steps"] != "" {
-		t.Errorf("after a lost connection: got %v, want what came meanwhile", got)
-	}
-	if got := b.openStream(page, "another.7").nextEvent(); got["steps"] == "" || got["board"] == "" {
-		t.Errorf("after another life of the panel: got %d parts, want all", len(got))
-	}
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		page := b.get("/channels/checkout")
+		s := b.openStream(page, "")
+		e.changeReportedVersion("v7")
+		got := s.nextEvent()
+		row := got["process-order-blue-0"]
+		if !strings.Contains(row, "v7") || got["board"] != "" || got["steps"] != "" {
+			t.Errorf("want the process's row and the summary, got %v", got)
+		}
+		seen := s.lastEventID
+		s.close()
+		e.changeReportedVersion("v8")
+		e.awaitPoll()
+		if got := b.openStream(page, seen).nextEvent(); !strings.Contains(got["process-order-blue-0"], "v8") || got["steps"] != "" {
+			t.Errorf("after a lost connection: got %v, want what came meanwhile", got)
+		}
+		if got := b.openStream(page, "another.7").nextEvent(); got["steps"] == "" || got["board"] == "" {
+			t.Errorf("after another life of the panel: got %d parts, want all", len(got))
+		}
+	})
 }
 
 // A stream ends when its viewer disconnects, and all streams end with the panel. TestMain checks
-// that no goroutine is left.
+// that no goroutine is left. This test has real sockets.
 func TestStreamsEndWithViewerOrPanel(t *testing.T) {
 	e := newTestPanel(t)
 	b := e.browser()

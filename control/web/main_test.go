@@ -9,6 +9,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	eventually.PollInterval = 25 * time.Millisecond // reloads must stay below the panel's limit of requests
+	eventually.PollInterval = 250 * time.Millisecond // reloads must stay below the panel's limit of requests
 	leakcheck.Main(m)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web/internal/access"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/i18n"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -71,84 +72,89 @@ var (
 // No page in either language contains anything that the content security policy forbids. Names
 // from outside the panel are always escaped.
 func TestPagesEscapeNamesAndHaveNoInlineCode(t *testing.T) {
-	e := newTestPanel(t, allDataSourceOptions(xssPayload)...)
-	e.nameSuffix = xssPayload
-	e.store = e.store.With(store.WithAuthor(xssPayload), store.WithNote(xssPayload))
-	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: xssPayload}); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := e.store.Finish(t.Context(), "checkout"); err != nil {
-		t.Fatal(err)
-	}
-	e.beginRelease(func(s *run.State) { s.Status, s.Why = run.Failed, xssPayload })
-	for _, name := range []string{"idle", "manual"} {
-		if _, err := e.store.Create(t.Context(), name, []string{name}); err != nil {
+	memnet.Test(t, func(t *testing.T) {
+		e := newTestPanel(t, allDataSourceOptions(xssPayload)...)
+		e.nameSuffix = xssPayload
+		e.store = e.store.With(store.WithAuthor(xssPayload), store.WithNote(xssPayload))
+		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: xssPayload}); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if _, err := e.store.With(store.WithForce(true), store.WithTimeout(0)).Activate(t.Context(), "manual", sdk.Release{ID: xssPayload}); err != nil {
-		t.Fatal(err)
-	}
-	e.panel.backgroundRunner.Operations.Add(&state.Operation{Channel: "manual", Author: xssPayload, Status: state.StatusRunning, Text: xssPayload}) // has the button that stops it
-	e.awaitPoll()
-	for _, lang := range i18n.Languages {
-		b := e.browser().withHeader("Accept-Language", lang)
-		for _, path := range allPages {
-			res, page := b.do(http.MethodGet, path, nil)
-			if strings.Contains(page, `data-testid="failure"`) != strings.HasSuffix(path, "/nothing") {
-				t.Errorf("%s: %s", path, res.Status)
-			}
-			if got := res.Header.Get("Content-Security-Policy"); got != access.ContentSecurityPolicy {
-				t.Errorf("%s: policy %q", path, got)
-			}
-			if !strings.Contains(page, `<html lang="`+lang+`"`) {
-				t.Errorf("%s is not in %s", path, lang)
-			}
-			if strings.Contains(page, xssPayload) || inlineScriptPattern.MatchString(page) || inlineAttributePattern.MatchString(quotedValuePattern.ReplaceAllString(page, `=""`)) {
-				t.Errorf("%s in %s has a script or a style in it\n%s", path, lang, page)
-			}
-			if strings.Contains(page, "template:") || strings.Contains(page, "%!") {
-				t.Errorf("%s in %s is broken\n%s", path, lang, page)
+		if _, err := e.store.Finish(t.Context(), "checkout"); err != nil {
+			t.Fatal(err)
+		}
+		e.beginRelease(func(s *run.State) { s.Status, s.Why = run.Failed, xssPayload })
+		for _, name := range []string{"idle", "manual"} {
+			if _, err := e.store.Create(t.Context(), name, []string{name}); err != nil {
+				t.Fatal(err)
 			}
 		}
-	}
-	if page := e.browser().get("/channels/checkout"); strings.Count(page, "&lt;script&gt;") < 8 {
-		t.Errorf("the names are not on the page: the test tries nothing\n%s", page)
-	}
+		if _, err := e.store.With(store.WithForce(true), store.WithTimeout(0)).Activate(t.Context(), "manual", sdk.Release{ID: xssPayload}); err != nil {
+			t.Fatal(err)
+		}
+		e.panel.backgroundRunner.Operations.Add(&state.Operation{Channel: "manual", Author: xssPayload, Status: state.StatusRunning, Text: xssPayload}) // has the button that stops it
+		e.awaitPoll()
+		for _, lang := range i18n.Languages {
+			b := e.browser().withHeader("Accept-Language", lang)
+			for _, path := range allPages {
+				res, page := b.do(http.MethodGet, path, nil)
+				if strings.Contains(page, `data-testid="failure"`) != strings.HasSuffix(path, "/nothing") {
+					t.Errorf("%s: %s", path, res.Status)
+				}
+				if got := res.Header.Get("Content-Security-Policy"); got != access.ContentSecurityPolicy {
+					t.Errorf("%s: policy %q", path, got)
+				}
+				if !strings.Contains(page, `<html lang="`+lang+`"`) {
+					t.Errorf("%s is not in %s", path, lang)
+				}
+				if strings.Contains(page, xssPayload) || inlineScriptPattern.MatchString(page) || inlineAttributePattern.MatchString(quotedValuePattern.ReplaceAllString(page, `=""`)) {
+					t.Errorf("%s in %s has a script or a style in it\n%s", path, lang, page)
+				}
+				if strings.Contains(page, "template:") || strings.Contains(page, "%!") {
+					t.Errorf("%s in %s is broken\n%s", path, lang, page)
+				}
+			}
+		}
+		if page := e.browser().get("/channels/checkout"); strings.Count(page, "&lt;script&gt;") < 8 {
+			t.Errorf("the names are not on the page: the test tries nothing\n%s", page)
+		}
+	})
 }
 
 func TestPageReportsMissingDataSource(t *testing.T) {
-	e := newTestPanel(t)
-	for path, want := range map[string]string{
-		"/messages": "without RocketMQ", "/jobs": "without jobs", "/explain": "without a registry", "/channels/checkout": "without a source for calls",
-	} {
-		if page := e.browser().get(path); !strings.Contains(page, want) {
-			t.Errorf("%s does not say %q\n%s", path, want, page)
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		for path, want := range map[string]string{
+			"/messages": "without RocketMQ", "/jobs": "without jobs", "/explain": "without a registry", "/channels/checkout": "without a source for calls",
+		} {
+			if page := b.get(path); !strings.Contains(page, want) {
+				t.Errorf("%s does not say %q\n%s", path, want, page)
+			}
 		}
-	}
+	})
 }
 
 func TestPageShowsNacosOutageAndRecovers(t *testing.T) {
-	e := newTestPanel(t)
-	b := e.browser()
-	b.get("/")
-	e.memory.SetError(errors.New("nacos: no route to host"))
-	b.awaitText("/", "no route to host")
-	e.memory.SetError(nil)
-	b.awaitText("/", "channel-checkout")
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		b.get("/")
+		e.memory.SetError(errors.New("nacos: no route to host"))
+		b.awaitText("/", "no route to host")
+		e.memory.SetError(nil)
+		b.awaitText("/", "channel-checkout")
+	})
 }
 
 // Each page and action of a mistyped channel says so, and names the channel that was meant.
 func TestMistypedChannelGetsSuggestion(t *testing.T) {
-	b := newTestPanel(t).browser()
-	for _, route := range []string{
-		"GET ", "GET /history", "GET /begin", "GET /edit", "GET /say/abort", "GET /override/health", "GET /undo/1", "GET /move/finish",
-		"POST /begin", "POST /say/abort", "POST /say/promote", "POST /override/health",
-	} {
-		method, path, _ := strings.Cut(route, " ")
-		res, body := b.do(method, "/channels/chekout"+path, url.Values{"at": {"1"}, "why": {"test"}})
-		if res.StatusCode != http.StatusNotFound || !strings.Contains(body, "did you mean checkout?") {
-			t.Errorf("%s: got %s\n%s", route, res.Status, body)
+	memnet.Test(t, func(t *testing.T) {
+		b := newTestPanel(t).browser()
+		for _, route := range []string{
+			"GET ", "GET /history", "GET /begin", "GET /edit", "GET /say/abort", "GET /override/health", "GET /undo/1", "GET /move/finish",
+			"POST /begin", "POST /say/abort", "POST /say/promote", "POST /override/health",
+		} {
+			method, path, _ := strings.Cut(route, " ")
+			res, body := b.do(method, "/channels/chekout"+path, url.Values{"at": {"1"}, "why": {"test"}})
+			if res.StatusCode != http.StatusNotFound || !strings.Contains(body, "did you mean checkout?") {
+				t.Errorf("%s: got %s\n%s", route, res.Status, body)
+			}
 		}
-	}
+	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,103 +21,105 @@ var inputButtonPattern = regexp.MustCompile(`data-testid="say-([a-z-]+)"`)
 // In every state of a release, the page has one button for each input that the state machine
 // accepts.
 func TestButtonsMatchLegalInputs(t *testing.T) {
-	e := newTestPanel(t)
-	b := e.browser()
-	rec := e.beginRelease(nil)
-	statuses := []run.Status{run.Running, run.Holding, run.Waiting, run.Paused, run.Failed, run.Aborting, run.Aborted}
-	seen := map[string]bool{}
-	for at, step := range rec.Machine().Steps(rec.State) {
-		if at > 0 && step.Phase == rec.Machine().Steps(rec.State)[at-1].Phase {
-			continue // one for each phase
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		rec := e.beginRelease(nil)
+		statuses := []run.Status{run.Running, run.Holding, run.Waiting, run.Paused, run.Failed, run.Aborting, run.Aborted}
+		seen := map[string]bool{}
+		for at, step := range rec.Machine().Steps(rec.State) {
+			if at > 0 && step.Phase == rec.Machine().Steps(rec.State)[at-1].Phase {
+				continue // one for each phase
+			}
+			for _, status := range statuses {
+				rec := e.changeReleaseState(rec, func(s *run.State) { *s = run.State{Status: status, At: at, Was: run.Running} })
+				var want, got []string
+				for _, in := range rec.Legal() {
+					want = append(want, string(in))
+					seen[string(in)] = true
+				}
+				e.awaitPoll()
+				for _, m := range inputButtonPattern.FindAllStringSubmatch(b.get("/channels/checkout"), -1) {
+					got = append(got, m[1])
+				}
+				slices.Sort(got)
+				slices.Sort(want)
+				if !slices.Equal(got, want) {
+					t.Errorf("%s, %s: buttons %q, legal %q", step.Phase, status, got, want)
+				}
+			}
 		}
-		for _, status := range statuses {
-			rec := e.changeReleaseState(rec, func(s *run.State) { *s = run.State{Status: status, At: at, Was: run.Running} })
-			var want, got []string
-			for _, in := range rec.Legal() {
-				want = append(want, string(in))
-				seen[string(in)] = true
-			}
-			e.awaitPoll()
-			for _, m := range inputButtonPattern.FindAllStringSubmatch(b.get("/channels/checkout"), -1) {
-				got = append(got, m[1])
-			}
-			slices.Sort(got)
-			slices.Sort(want)
-			if !slices.Equal(got, want) {
-				t.Errorf("%s, %s: buttons %q, legal %q", step.Phase, status, got, want)
-			}
+		if len(seen) != len(run.OperatorInputs) {
+			t.Errorf("only %v were tried", seen)
 		}
-	}
-	if len(seen) != len(run.OperatorInputs) {
-		t.Errorf("only %v were tried", seen)
-	}
+	})
 }
 
 // The panel neither shows nor executes an action that the user's role does not allow.
 func TestEachRouteRequiresItsRole(t *testing.T) {
-	with, secrets := newTokens(t)
-	e := newTestPanel(t, with, WithMetrics(http.NotFoundHandler()))
-	rec := e.beginRelease(func(s *run.State) { s.Status = run.Paused; s.Was = run.Running })
-	at := url.Values{"at": {fmt.Sprint(rec.Revision)}}
-	tests := []struct {
-		method, path string
-		want         map[Role]int // a missing role has the status of the role below it
-	}{
-		{"GET", "/", map[Role]int{Nobody: 303, Viewer: 200}},
-		{"GET", "/channels/checkout", map[Role]int{Nobody: 303, Viewer: 200}},
-		{"GET", "/live?page=channels&has=x", map[Role]int{Nobody: 401}},
-		{"GET", "/metrics", map[Role]int{Nobody: 401, Viewer: 404}},
-		{"GET", "/static/style.css", map[Role]int{Nobody: 200}},
-		{"GET", "/channels/checkout/say/resume", map[Role]int{Nobody: 303, Viewer: 403, Operator: 200}},
-		{"GET", "/channels/checkout/undo/1", map[Role]int{Nobody: 303, Viewer: 403, Admin: 409}},
-		{"GET", "/create", map[Role]int{Nobody: 303, Viewer: 403, Operator: 200}},
-		{"POST", "/create", map[Role]int{Nobody: 401, Viewer: 403, Operator: 422}},
-		{"GET", "/channels/checkout/edit", map[Role]int{Nobody: 303, Viewer: 403, Operator: 200}},
-		{"POST", "/channels/checkout/edit", map[Role]int{Nobody: 401, Viewer: 403, Operator: 422}},
-		{"GET", "/channels/checkout/begin", map[Role]int{Nobody: 303, Viewer: 403, Operator: 409}},
-		{"POST", "/channels/checkout/begin", map[Role]int{Nobody: 401, Viewer: 403, Operator: 409}},
-		{"GET", "/channels/checkout/move/abort", map[Role]int{Nobody: 303, Viewer: 403, Operator: 409}},
-		{"POST", "/channels/checkout/move/abort", map[Role]int{Nobody: 401, Viewer: 403, Operator: 409}},
-		{"POST", "/channels/checkout/stop", map[Role]int{Nobody: 401, Viewer: 403, Operator: 409}},
-		{"GET", "/channels/checkout/override/none", map[Role]int{Nobody: 303, Viewer: 403, Admin: 409}},
-		{"POST", "/channels/checkout/override/none", map[Role]int{Nobody: 401, Viewer: 403, Admin: 409}},
-		{"POST", "/channels/checkout/undo/1", map[Role]int{Nobody: 401, Viewer: 403, Admin: 409}},
-		{"POST", "/channels/checkout/say/resume", map[Role]int{Nobody: 401, Viewer: 403, Operator: 303, Admin: 409}}, // already resumed
-	}
-	for _, route := range protectedRoutes(t) {
-		if !regexp.MustCompile(`\{` + regexp.MustCompile(`\{\w+\}`).ReplaceAllString(route, `\w+`) + " ").MatchString(fmt.Sprint(tests)) {
-			t.Errorf("the route %s has no case", route)
+	memnet.Test(t, func(t *testing.T) {
+		with, secrets := newTokens(t)
+		e := newTestPanel(t, with, WithMetrics(http.NotFoundHandler()))
+		rec := e.beginRelease(func(s *run.State) { s.Status = run.Paused; s.Was = run.Running })
+		at := url.Values{"at": {fmt.Sprint(rec.Revision)}}
+		tests := []struct {
+			method, path string
+			want         map[Role]int // a missing role has the status of the role below it
+		}{
+			{"GET", "/", map[Role]int{Nobody: 303, Viewer: 200}},
+			{"GET", "/channels/checkout", map[Role]int{Nobody: 303, Viewer: 200}},
+			{"GET", "/live?page=channels&has=x", map[Role]int{Nobody: 401}},
+			{"GET", "/metrics", map[Role]int{Nobody: 401, Viewer: 404}},
+			{"GET", "/static/style.css", map[Role]int{Nobody: 200}},
+			{"GET", "/channels/checkout/say/resume", map[Role]int{Nobody: 303, Viewer: 403, Operator: 200}},
+			{"GET", "/channels/checkout/undo/1", map[Role]int{Nobody: 303, Viewer: 403, Admin: 409}},
+			{"GET", "/create", map[Role]int{Nobody: 303, Viewer: 403, Operator: 200}},
+			{"POST", "/create", map[Role]int{Nobody: 401, Viewer: 403, Operator: 422}},
+			{"GET", "/channels/checkout/edit", map[Role]int{Nobody: 303, Viewer: 403, Operator: 200}},
+			{"POST", "/channels/checkout/edit", map[Role]int{Nobody: 401, Viewer: 403, Operator: 422}},
+			{"GET", "/channels/checkout/begin", map[Role]int{Nobody: 303, Viewer: 403, Operator: 409}},
+			{"POST", "/channels/checkout/begin", map[Role]int{Nobody: 401, Viewer: 403, Operator: 409}},
+			{"GET", "/channels/checkout/move/abort", map[Role]int{Nobody: 303, Viewer: 403, Operator: 409}},
+			{"POST", "/channels/checkout/move/abort", map[Role]int{Nobody: 401, Viewer: 403, Operator: 409}},
+			{"POST", "/channels/checkout/stop", map[Role]int{Nobody: 401, Viewer: 403, Operator: 409}},
+			{"GET", "/channels/checkout/override/none", map[Role]int{Nobody: 303, Viewer: 403, Admin: 409}},
+			{"POST", "/channels/checkout/override/none", map[Role]int{Nobody: 401, Viewer: 403, Admin: 409}},
+			{"POST", "/channels/checkout/undo/1", map[Role]int{Nobody: 401, Viewer: 403, Admin: 409}},
+			{"POST", "/channels/checkout/say/resume", map[Role]int{Nobody: 401, Viewer: 403, Operator: 303, Admin: 409}}, // already resumed
 		}
-	}
-	browsers := map[Role]*browser{Nobody: e.browser()}
-	for role, secret := range secrets {
-		browsers[role] = e.browser()
-		browsers[role].signIn(secret)
-	}
-	for _, tt := range tests {
-		want := 0
-		for role := Nobody; role <= Admin; role++ {
-			if status, ok := tt.want[role]; ok {
-				want = status
-			}
-			if strings.HasPrefix(tt.path, "/live") && role > Nobody {
-				continue // the stream does not end
-			}
-			res, body := browsers[role].do(tt.method, tt.path, at)
-			if res.StatusCode != want {
-				t.Errorf("%s %s as %s: %d, want %d\n%s", tt.method, tt.path, role, res.StatusCode, want, body)
+		for _, route := range protectedRoutes(t) {
+			if !regexp.MustCompile(`\{` + regexp.MustCompile(`\{\w+\}`).ReplaceAllString(route, `\w+`) + " ").MatchString(fmt.Sprint(tests)) {
+				t.Errorf("the route %s has no case", route)
 			}
 		}
-	}
-	if page := browsers[Viewer].get("/channels/checkout"); inputButtonPattern.MatchString(page) || strings.Contains(page, "/override/") {
-		t.Error("a viewer is shown buttons")
-	}
-	if res, _ := e.browser().withHeader("Authorization", "Bearer "+secrets[Viewer]).do("GET", "/", nil); res.StatusCode != http.StatusOK {
-		t.Errorf("a program with a token: %s", res.Status)
-	}
-	if res, _ := e.browser().withHeader("Authorization", "Bearer bgp_").do("GET", "/", nil); res.StatusCode != http.StatusUnauthorized {
-		t.Errorf("a program with a wrong token: %s", res.Status)
-	}
+		browsers := map[Role]*browser{Nobody: e.browser()}
+		for role, secret := range secrets {
+			browsers[role] = e.browser()
+			browsers[role].signIn(secret)
+		}
+		for _, tt := range tests {
+			want := 0
+			for role := Nobody; role <= Admin; role++ {
+				if status, ok := tt.want[role]; ok {
+					want = status
+				}
+				if strings.HasPrefix(tt.path, "/live") && role > Nobody {
+					continue // the stream does not end
+				}
+				res, body := browsers[role].do(tt.method, tt.path, at)
+				if res.StatusCode != want {
+					t.Errorf("%s %s as %s: %d, want %d\n%s", tt.method, tt.path, role, res.StatusCode, want, body)
+				}
+			}
+		}
+		if page := browsers[Viewer].get("/channels/checkout"); inputButtonPattern.MatchString(page) || strings.Contains(page, "/override/") {
+			t.Error("a viewer is shown buttons")
+		}
+		if res, _ := e.browser().withHeader("Authorization", "Bearer "+secrets[Viewer]).do("GET", "/", nil); res.StatusCode != http.StatusOK {
+			t.Errorf("a program with a token: %s", res.Status)
+		}
+		if res, _ := e.browser().withHeader("Authorization", "Bearer bgp_").do("GET", "/", nil); res.StatusCode != http.StatusUnauthorized {
+			t.Errorf("a program with a wrong token: %s", res.Status)
+		}
+	})
 }
 
 func (b *browser) signIn(secret string) {
@@ -133,172 +136,178 @@ func (b *browser) signIn(secret string) {
 }
 
 func TestSignOutInvalidatesCookie(t *testing.T) {
-	with, secrets := newTokens(t)
-	e := newTestPanel(t, with)
-	b := e.browser()
-	if status, body := b.post("/login", url.Values{"token": {"bgp_x"}}); status != http.StatusForbidden || !strings.Contains(body, "The token is invalid") {
-		t.Errorf("wrong token: %d", status)
-	}
-	b.signIn(secrets[Viewer])
-	cookie, _ := url.Parse(b.baseURL)
-	kept := b.client.Jar.Cookies(cookie)
-	b.post("/logout", nil)
-	b.client.Jar.SetCookies(cookie, kept)
-	if res, _ := b.do("GET", "/", nil); res.StatusCode != http.StatusSeeOther {
-		t.Errorf("the cookie still holds after signing out: %s", res.Status)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		with, secrets := newTokens(t)
+		e := newTestPanel(t, with)
+		b := e.browser()
+		if status, body := b.post("/login", url.Values{"token": {"bgp_x"}}); status != http.StatusForbidden || !strings.Contains(body, "The token is invalid") {
+			t.Errorf("wrong token: %d", status)
+		}
+		b.signIn(secrets[Viewer])
+		cookie, _ := url.Parse(b.baseURL)
+		kept := b.client.Jar.Cookies(cookie)
+		b.post("/logout", nil)
+		b.client.Jar.SetCookies(cookie, kept)
+		if res, _ := b.do("GET", "/", nil); res.StatusCode != http.StatusSeeOther {
+			t.Errorf("the cookie still holds after signing out: %s", res.Status)
+		}
+	})
 }
 
 // A form from another site has no effect, even with valid cookies.
 func TestCrossOriginFormsAreRefused(t *testing.T) {
-	e := newTestPanel(t)
-	rec := e.beginRelease(nil)
-	form := url.Values{"at": {fmt.Sprint(rec.Revision)}}
-	for _, b := range []*browser{
-		e.browser().withHeader("Sec-Fetch-Site", "cross-site"), e.browser().withHeader("Sec-Fetch-Site", "same-site"), e.browser().withHeader("Origin", "https://evil.example"),
-	} {
-		if status, _ := b.post("/channels/checkout/say/pause", form); status != http.StatusForbidden {
-			t.Errorf("%v: %d", b.header, status)
+	withPanel(t, func(t *testing.T, e *testPanel, _ *browser) {
+		rec := e.beginRelease(nil)
+		form := url.Values{"at": {fmt.Sprint(rec.Revision)}}
+		for _, b := range []*browser{
+			e.browser().withHeader("Sec-Fetch-Site", "cross-site"), e.browser().withHeader("Sec-Fetch-Site", "same-site"), e.browser().withHeader("Origin", "https://evil.example"),
+		} {
+			if status, _ := b.post("/channels/checkout/say/pause", form); status != http.StatusForbidden {
+				t.Errorf("%v: %d", b.header, status)
+			}
 		}
-	}
-	if status, _ := e.browser().withHeader("Sec-Fetch-Site", "same-origin").post("/channels/checkout/say/pause", form); status != http.StatusSeeOther {
-		t.Errorf("the panel's own form: %d", status)
-	}
+		if status, _ := e.browser().withHeader("Sec-Fetch-Site", "same-origin").post("/channels/checkout/say/pause", form); status != http.StatusSeeOther {
+			t.Errorf("the panel's own form: %d", status)
+		}
+	})
 }
 
 // Without tokens, the panel answers only requests from this machine that use one of its local
 // names.
 func TestPanelWithoutLoginServesOnlyLocalRequests(t *testing.T) {
-	e := newTestPanel(t)
-	for header, value := range map[string]string{"Host": "panel.example", "X-Forwarded-For": "10.0.0.1", "Forwarded": "for=10.0.0.1"} {
-		res, _ := e.browser().withHeader(header, value).do("GET", "/", nil)
-		if res.StatusCode != http.StatusForbidden {
-			t.Errorf("%s: %s is answered with %s", header, value, res.Status)
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		for header, value := range map[string]string{"Host": "panel.example", "X-Forwarded-For": "10.0.0.1", "Forwarded": "for=10.0.0.1"} {
+			res, _ := b.withHeader(header, value).do("GET", "/", nil)
+			if res.StatusCode != http.StatusForbidden {
+				t.Errorf("%s: %s is answered with %s", header, value, res.Status)
+			}
 		}
-	}
-	for _, host := range []string{"localhost:8850", "localhost", "127.0.0.1", "[::1]:8850", "[::1]"} {
-		if res, _ := e.browser().withHeader("Host", host).do("GET", "/", nil); res.StatusCode != http.StatusOK {
-			t.Errorf("%s: %s", host, res.Status)
+		for _, host := range []string{"localhost:8850", "localhost", "127.0.0.1", "[::1]:8850", "[::1]"} {
+			if res, _ := b.withHeader("Host", host).do("GET", "/", nil); res.StatusCode != http.StatusOK {
+				t.Errorf("%s: %s", host, res.Status)
+			}
 		}
-	}
+	})
 }
 
 // The panel refuses an action that is based on an older revision, and shows the changes since
 // then.
 func TestOutdatedActionIsRefusedAndShowsNewerChanges(t *testing.T) {
-	with, secrets := newTokens(t)
-	e := newTestPanel(t, with)
-	rec := e.beginRelease(func(s *run.State) { s.Status, s.At = run.Waiting, 2 })
-	one, two := e.browser(), e.browser()
-	one.signIn(secrets[Operator])
-	two.signIn(secrets[Admin])
-	saw := url.Values{"at": {fmt.Sprint(rec.Revision)}, "why": {"looks good"}}
-	if status, body := one.post("/channels/checkout/say/promote", saw); status != http.StatusSeeOther {
-		t.Fatalf("promote: %d\n%s", status, body)
-	}
-	status, body := two.post("/channels/checkout/say/promote", saw)
-	if status != http.StatusConflict || !strings.Contains(body, "promote: running by the-operator") {
-		t.Errorf("the second one: %d\n%s", status, body)
-	}
-	now, err := run.NewRunner(e.store).Get(t.Context(), "checkout")
-	if err != nil || now.State.At != 3 {
-		t.Errorf("at step %d, %v: want one step further", now.State.At, err)
-	}
-	if last := now.Log[len(now.Log)-1]; last.By != "the-operator" || last.Input != run.Continue {
-		t.Errorf("the log says %s", last)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		with, secrets := newTokens(t)
+		e := newTestPanel(t, with)
+		rec := e.beginRelease(func(s *run.State) { s.Status, s.At = run.Waiting, 2 })
+		one, two := e.browser(), e.browser()
+		one.signIn(secrets[Operator])
+		two.signIn(secrets[Admin])
+		saw := url.Values{"at": {fmt.Sprint(rec.Revision)}, "why": {"looks good"}}
+		if status, body := one.post("/channels/checkout/say/promote", saw); status != http.StatusSeeOther {
+			t.Fatalf("promote: %d\n%s", status, body)
+		}
+		status, body := two.post("/channels/checkout/say/promote", saw)
+		if status != http.StatusConflict || !strings.Contains(body, "promote: running by the-operator") {
+			t.Errorf("the second one: %d\n%s", status, body)
+		}
+		now, err := run.NewRunner(e.store).Get(t.Context(), "checkout")
+		if err != nil || now.State.At != 3 {
+			t.Errorf("at step %d, %v: want one step further", now.State.At, err)
+		}
+		if last := now.Log[len(now.Log)-1]; last.By != "the-operator" || last.Input != run.Continue {
+			t.Errorf("the log says %s", last)
+		}
+	})
 }
 
 // An abort needs only one click on its confirmation page, and acts before the panel answers.
 func TestAbortIsConfirmedWithOneClick(t *testing.T) {
-	e := newTestPanel(t)
-	rec := e.beginRelease(func(s *run.State) { s.At = 2 })
-	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
-		t.Fatal(err)
-	}
-	b := e.browser()
-	if page := b.get("/channels/checkout/say/abort"); strings.Contains(page, " required") || !strings.Contains(page, " autofocus") {
-		t.Errorf("the page asks for more than a click\n%s", page)
-	}
-	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "why": {"orders fail"}}
-	if status, body := b.post("/channels/checkout/say/abort", form); status != http.StatusSeeOther {
-		t.Fatalf("%d\n%s", status, body)
-	}
-	// No process runs the release, so the panel has aborted it itself.
-	if doc, err := e.store.Document(t.Context(), "checkout"); err != nil || doc.Share.Blue != 0 {
-		t.Errorf("share %+v, %v; want none for blue", doc.Share, err)
-	}
-	if page := b.get("/channels/checkout"); !strings.Contains(page, "Abort by local") || !strings.Contains(page, "orders fail") {
-		t.Errorf("the page does not tell\n%s", page)
-	}
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		rec := e.beginRelease(func(s *run.State) { s.At = 2 })
+		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
+			t.Fatal(err)
+		}
+		if page := b.get("/channels/checkout/say/abort"); strings.Contains(page, " required") || !strings.Contains(page, " autofocus") {
+			t.Errorf("the page asks for more than a click\n%s", page)
+		}
+		form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "why": {"orders fail"}}
+		if status, body := b.post("/channels/checkout/say/abort", form); status != http.StatusSeeOther {
+			t.Fatalf("%d\n%s", status, body)
+		}
+		// No process runs the release, so the panel has aborted it itself.
+		if doc, err := e.store.Document(t.Context(), "checkout"); err != nil || doc.Share.Blue != 0 {
+			t.Errorf("share %+v, %v; want none for blue", doc.Share, err)
+		}
+		if page := b.get("/channels/checkout"); !strings.Contains(page, "Abort by local") || !strings.Contains(page, "orders fail") {
+			t.Errorf("the page does not tell\n%s", page)
+		}
+	})
 }
 
 // The operator types the channel's name to give up a release, because nothing continues it later.
 func TestGiveUpRequiresTypedChannelName(t *testing.T) {
-	e := newTestPanel(t)
-	rec := e.beginRelease(func(s *run.State) { s.Status = run.Aborted })
-	b := e.browser()
-	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "confirm": {"chekcout"}, "why": {"no fix"}}
-	if status, body := b.post("/channels/checkout/say/give-up", form); status != http.StatusUnprocessableEntity || !strings.Contains(body, `value="no fix"`) {
-		t.Errorf("wrong word: %d\n%s", status, body)
-	}
-	form.Set("confirm", "checkout")
-	if status, body := b.post("/channels/checkout/say/give-up", form); status != http.StatusSeeOther {
-		t.Errorf("right word: %d\n%s", status, body)
-	}
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		rec := e.beginRelease(func(s *run.State) { s.Status = run.Aborted })
+		form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "confirm": {"chekcout"}, "why": {"no fix"}}
+		if status, body := b.post("/channels/checkout/say/give-up", form); status != http.StatusUnprocessableEntity || !strings.Contains(body, `value="no fix"`) {
+			t.Errorf("wrong word: %d\n%s", status, body)
+		}
+		form.Set("confirm", "checkout")
+		if status, body := b.post("/channels/checkout/say/give-up", form); status != http.StatusSeeOther {
+			t.Errorf("right word: %d\n%s", status, body)
+		}
+	})
 }
 
 func TestOverriddenGateIsShown(t *testing.T) {
-	e := newTestPanel(t)
-	rec := e.beginRelease(nil)
-	steps := rec.Machine().Steps(rec.State)
-	at := slices.IndexFunc(steps, func(s plan.Step) bool { return s.Phase == plan.Ramping && len(s.Gates) > 0 })
-	rec = e.changeReleaseState(rec, func(s *run.State) { s.Status, s.At = run.Holding, at })
-	b := e.browser()
-	b.get("/channels/checkout/override/errors")
-	form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "why": {"known"}}
-	if status, body := b.post("/channels/checkout/override/errors", form); status != http.StatusSeeOther {
-		t.Fatalf("%d\n%s", status, body)
-	}
-	if page := b.get("/channels/checkout"); !strings.Contains(page, "overridden by local: known") {
-		t.Errorf("the page does not tell\n%s", page)
-	}
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		rec := e.beginRelease(nil)
+		steps := rec.Machine().Steps(rec.State)
+		at := slices.IndexFunc(steps, func(s plan.Step) bool { return s.Phase == plan.Ramping && len(s.Gates) > 0 })
+		rec = e.changeReleaseState(rec, func(s *run.State) { s.Status, s.At = run.Holding, at })
+		b.get("/channels/checkout/override/errors")
+		form := url.Values{"at": {fmt.Sprint(rec.Revision)}, "why": {"known"}}
+		if status, body := b.post("/channels/checkout/override/errors", form); status != http.StatusSeeOther {
+			t.Fatalf("%d\n%s", status, body)
+		}
+		if page := b.get("/channels/checkout"); !strings.Contains(page, "overridden by local: known") {
+			t.Errorf("the page does not tell\n%s", page)
+		}
+	})
 }
 
 func TestUndoPublishesEarlierRules(t *testing.T) {
-	e := newTestPanel(t)
-	if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
-		t.Fatal(err)
-	}
-	before, err := e.store.Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 1, Green: 3})
-	if err != nil {
-		t.Fatal(err)
-	}
-	now, err := e.store.Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 2, Green: 3})
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := e.browser()
-	undo := fmt.Sprintf("/channels/checkout/undo/%d", before.Revision)
-	if page := b.get("/channels/checkout/history"); !strings.Contains(page, undo) || strings.Contains(page, "/channels/checkout/undo/1\"") {
-		t.Errorf("want undo within the release only\n%s", page)
-	}
-	if page := b.get(undo); !strings.Contains(page, "share: {blue: 1, green: 3}") {
-		t.Errorf("the page does not say what changes\n%s", page)
-	}
-	form := url.Values{"at": {fmt.Sprint(before.Revision)}, "confirm": {"checkout"}, "why": {"too early"}}
-	if status, body := b.post(undo, form); status != http.StatusConflict || !strings.Contains(body, "by ann (share 2:3)") {
-		t.Errorf("decided on an older revision: %d\n%s", status, body)
-	}
-	form.Set("at", fmt.Sprint(now.Revision))
-	if status, body := b.post(undo, form); status != http.StatusSeeOther {
-		t.Fatalf("%d\n%s", status, body)
-	}
-	doc, err := e.store.Document(t.Context(), "checkout")
-	if err != nil || doc.Share.Blue != 1 || doc.Publish.By != "local" || !strings.Contains(doc.Publish.Note, "too early") {
-		t.Errorf("got %+v, %v", doc.Channel, err)
-	}
-	b.awaitText("/channels/checkout", fmt.Sprintf("Undo to revision %d by local: done", before.Revision))
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
+			t.Fatal(err)
+		}
+		before, err := e.store.Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 1, Green: 3})
+		if err != nil {
+			t.Fatal(err)
+		}
+		now, err := e.store.Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 2, Green: 3})
+		if err != nil {
+			t.Fatal(err)
+		}
+		undo := fmt.Sprintf("/channels/checkout/undo/%d", before.Revision)
+		if page := b.get("/channels/checkout/history"); !strings.Contains(page, undo) || strings.Contains(page, "/channels/checkout/undo/1\"") {
+			t.Errorf("want undo within the release only\n%s", page)
+		}
+		if page := b.get(undo); !strings.Contains(page, "share: {blue: 1, green: 3}") {
+			t.Errorf("the page does not say what changes\n%s", page)
+		}
+		form := url.Values{"at": {fmt.Sprint(before.Revision)}, "confirm": {"checkout"}, "why": {"too early"}}
+		if status, body := b.post(undo, form); status != http.StatusConflict || !strings.Contains(body, "by ann (share 2:3)") {
+			t.Errorf("decided on an older revision: %d\n%s", status, body)
+		}
+		form.Set("at", fmt.Sprint(now.Revision))
+		if status, body := b.post(undo, form); status != http.StatusSeeOther {
+			t.Fatalf("%d\n%s", status, body)
+		}
+		doc, err := e.store.Document(t.Context(), "checkout")
+		if err != nil || doc.Share.Blue != 1 || doc.Publish.By != "local" || !strings.Contains(doc.Publish.Note, "too early") {
+			t.Errorf("got %+v, %v", doc.Channel, err)
+		}
+		b.awaitText("/channels/checkout", fmt.Sprintf("Undo to revision %d by local: done", before.Revision))
+	})
 }
 
 // protectedRoutes returns the patterns in routes.go that need more than the role viewer.

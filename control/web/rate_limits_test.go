@@ -3,9 +3,9 @@ package web
 import (
 	"net/http"
 	"testing"
-	"testing/synctest"
 
 	"github.com/bluegreen-go/bluegreen/control/web/internal/alerts"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 )
 
 // On a fake clock all requests arrive at the same time, so exactly the burst of the limit is
@@ -22,16 +22,18 @@ func TestRequestsAboveTheBurstAreRefused(t *testing.T) {
 		{"edits of a channel", "/channels/checkout/edit", "application/x-www-form-urlencoded", secrets[Operator], "service=order", http.StatusBadRequest, http.StatusTooManyRequests},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				e := newPanelWithoutServer(t, with)
-				defer e.panel.Close()
+			memnet.Test(t, func(t *testing.T) {
+				b := newTestPanel(t, with).browser().withHeader("Content-Type", tt.contentType)
+				if tt.secret != "" {
+					b = b.withHeader("Authorization", "Bearer "+tt.secret)
+				}
 				for i := range 25 {
 					want := tt.passed
 					if i >= 20 {
 						want = tt.refused
 					}
-					if status := e.postInProcess(tt.path, tt.contentType, tt.secret, tt.body); status != want {
-						t.Fatalf("request %d: status %d, want %d", i+1, status, want)
+					if res, _ := b.send(http.MethodPost, tt.path, tt.body); res.StatusCode != want {
+						t.Fatalf("request %d: status %d, want %d", i+1, res.StatusCode, want)
 					}
 				}
 			})

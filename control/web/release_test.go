@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -29,101 +30,109 @@ func (e *testPanel) wantAbortButton(id string) {
 
 // An abort drains green only after green has got new code, whatever its stage is.
 func TestAbortNeverDrainsOldCode(t *testing.T) {
-	e := newTestPanel(t)
-	b := e.browser()
-	e.clickMoveButton(b, "activate")
-	if _, err := e.store.Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 1}); err != nil {
-		t.Fatal(err)
-	}
-	e.clickMoveButton(b, "close-green")
-	e.awaitPoll()
-	wantContains(t, b.get("/channels/checkout"), "<button disabled>Abort", "first open green")
-	e.clickMoveButton(b, "open-green")
-	e.wantAbortButton("move-abort-blue")
-	if status, _ := b.post("/channels/checkout/move/abort", url.Values{"at": {fmt.Sprint(e.channelRevision())}, "color": {"green"}}); status != http.StatusConflict {
-		t.Fatalf("abort of the old code: got %d, want a conflict", status)
-	}
-	e.clickMoveButton(b, "close-green")
-	e.deploy(sdk.Green)
-	for _, id := range []string{"open-green", "share-1", "promote-green"} {
-		e.clickMoveButton(b, id)
-		e.wantAbortButton("move-abort-green")
-	}
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		e.clickMoveButton(b, "activate")
+		if _, err := e.store.Share(t.Context(), "checkout", sdk.PerColor[int]{Blue: 1}); err != nil {
+			t.Fatal(err)
+		}
+		e.clickMoveButton(b, "close-green")
+		e.awaitPoll()
+		wantContains(t, b.get("/channels/checkout"), "<button disabled>Abort", "first open green")
+		e.clickMoveButton(b, "open-green")
+		e.wantAbortButton("move-abort-blue")
+		if status, _ := b.post("/channels/checkout/move/abort", url.Values{"at": {fmt.Sprint(e.channelRevision())}, "color": {"green"}}); status != http.StatusConflict {
+			t.Fatalf("abort of the old code: got %d, want a conflict", status)
+		}
+		e.clickMoveButton(b, "close-green")
+		e.deploy(sdk.Green)
+		for _, id := range []string{"open-green", "share-1", "promote-green"} {
+			e.clickMoveButton(b, id)
+			e.wantAbortButton("move-abort-green")
+		}
+	})
 }
 
 func TestServicePageHasAbortAndBlockers(t *testing.T) {
-	e := newTestPanel(t)
-	e.beginRelease(func(s *run.State) { s.Status, s.Was = run.Paused, run.Running })
-	e.wantAbortButton("say-abort")
-	wantContains(t, e.browser().get("/channels/checkout/services/order"), "blocker-paused")
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		e.beginRelease(func(s *run.State) { s.Status, s.Was = run.Paused, run.Running })
+		e.wantAbortButton("say-abort")
+		wantContains(t, b.get("/channels/checkout/services/order"), "blocker-paused")
+	})
 }
 
 func TestPagesShowWaitsAndStepDurations(t *testing.T) {
-	e := newTestPanel(t)
-	b := e.browser()
-	wantContains(t, b.get("/channels/checkout/begin"), "nothing is in flight for", "an operator has deployed blue")
-	rec := e.beginRelease(nil)
-	e.awaitPoll()
-	wantContains(t, b.get("/channels/checkout"), "Waits for: all processes have applied the rules")
-	c := *e.panel.poller.LatestSnapshot().Channel("checkout")
-	c.Board = &view.Board{Status: &store.Status{Channel: c.Doc}, WaitsFor: "blue stays quiet", WaitLeft: 7 * time.Second}
-	wantContains(t, e.renderChannel(&c, "en"), "blue stays quiet", "at least 7s more")
-	began := rec.Log[0].At
-	rec.Log = append(rec.Log, run.Change{At: began.Add(3 * time.Second), Step: "activate", Status: run.Waiting}, run.Change{At: began.Add(time.Minute), Step: "finish", Status: run.Completed})
-	e.changeReleaseState(rec, func(s *run.State) { s.Status = run.Completed })
-	e.awaitPoll()
-	wantContains(t, b.get("/channels/checkout"), "Where the time went", ">3s<", ">57s<", ">1m0s<")
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		wantContains(t, b.get("/channels/checkout/begin"), "nothing is in flight for", "an operator has deployed blue")
+		rec := e.beginRelease(nil)
+		e.awaitPoll()
+		wantContains(t, b.get("/channels/checkout"), "Waits for: all processes have applied the rules")
+		c := *e.panel.poller.LatestSnapshot().Channel("checkout")
+		c.Board = &view.Board{Status: &store.Status{Channel: c.Doc}, WaitsFor: "blue stays quiet", WaitLeft: 7 * time.Second}
+		wantContains(t, e.renderChannel(&c, "en"), "blue stays quiet", "at least 7s more")
+		began := rec.Log[0].At
+		rec.Log = append(rec.Log, run.Change{At: began.Add(3 * time.Second), Step: "activate", Status: run.Waiting}, run.Change{At: began.Add(time.Minute), Step: "finish", Status: run.Completed})
+		e.changeReleaseState(rec, func(s *run.State) { s.Status = run.Completed })
+		e.awaitPoll()
+		wantContains(t, b.get("/channels/checkout"), "Where the time went", ">3s<", ">57s<", ">1m0s<")
+	})
 }
 
 // The preview has the warnings of the command plan.
 func TestPreviewShowsRisksAndInputWarnings(t *testing.T) {
-	e := newTestPanel(t, WithRisks(func(reports []sdk.Report, services []string) []foresight.Risk {
-		return []foresight.Risk{{Text: fmt.Sprint(len(reports), services)}}
-	}))
-	text := strings.Replace(planWithCommand, "{manual: true}", "{manual: true, services: [order，payment]}", 1)
-	for lang, want := range map[string]string{"en": "the comma is full-width", "zh": "全角逗号"} {
-		_, page := e.browser().withHeader("Accept-Language", lang).post("/channels/checkout/begin", url.Values{"at": {"1"}, "plan": {text}})
-		wantContains(t, page, want, "4 [order payment]")
-	}
+	memnet.Test(t, func(t *testing.T) {
+		e := newTestPanel(t, WithRisks(func(reports []sdk.Report, services []string) []foresight.Risk {
+			return []foresight.Risk{{Text: fmt.Sprint(len(reports), services)}}
+		}))
+		text := strings.Replace(planWithCommand, "{manual: true}", "{manual: true, services: [order，payment]}", 1)
+		for lang, want := range map[string]string{"en": "the comma is full-width", "zh": "全角逗号"} {
+			_, page := e.browser().withHeader("Accept-Language", lang).post("/channels/checkout/begin", url.Values{"at": {"1"}, "plan": {text}})
+			wantContains(t, page, want, "4 [order payment]")
+		}
+	})
 }
 
 func TestChannelFormOffersRegisteredServices(t *testing.T) {
-	e := newTestPanel(t, WithServices(func(context.Context) ([]string, error) { return []string{"ledger", "order"}, nil }))
-	page := e.browser().get("/create")
-	wantContains(t, page, `ledger <span class="dim">(no SDK reports)`, "service-payment")
-	if strings.Count(page, "service-order") != 1 || strings.Count(page, "no SDK reports") != 1 {
-		t.Errorf("want order once, as a service that reports\n%s", page)
-	}
-	e = newTestPanel(t, WithServices(func(context.Context) ([]string, error) { return nil, errors.New("no permission") }))
-	wantContains(t, e.browser().get("/create"), "no permission", "service-payment")
+	memnet.Test(t, func(t *testing.T) {
+		e := newTestPanel(t, WithServices(func(context.Context) ([]string, error) { return []string{"ledger", "order"}, nil }))
+		page := e.browser().get("/create")
+		wantContains(t, page, `ledger <span class="dim">(no SDK reports)`, "service-payment")
+		if strings.Count(page, "service-order") != 1 || strings.Count(page, "no SDK reports") != 1 {
+			t.Errorf("want order once, as a service that reports\n%s", page)
+		}
+		e = newTestPanel(t, WithServices(func(context.Context) ([]string, error) { return nil, errors.New("no permission") }))
+		wantContains(t, e.browser().get("/create"), "no permission", "service-payment")
+	})
 }
 
 // The page offers the next moves only with rules that were read after the last move.
 func TestNoManualStepsAreOfferedFromOutdatedRules(t *testing.T) {
-	e := newTestPanel(t)
-	e.clickMoveButton(e.browser(), "activate")
-	e.awaitPoll()
-	before := e.panel.poller.LatestSnapshot()
-	e.clickMoveButton(e.browser(), "close-blue")
-	for _, f := range e.panel.livePages.RenderFragments(render.PageKey{Page: render.PageRelease, Channel: "checkout", Lang: "en", Role: Admin}, before) {
-		if f.ID == "now" && moveLinkPattern.MatchString(string(f.HTML)) {
-			t.Errorf("got outdated moves\n%s", f.HTML)
+	withPanel(t, func(t *testing.T, e *testPanel, _ *browser) {
+		e.clickMoveButton(e.browser(), "activate")
+		e.awaitPoll()
+		before := e.panel.poller.LatestSnapshot()
+		e.clickMoveButton(e.browser(), "close-blue")
+		for _, f := range e.panel.livePages.RenderFragments(render.PageKey{Page: render.PageRelease, Channel: "checkout", Lang: "en", Role: Admin}, before) {
+			if f.ID == "now" && moveLinkPattern.MatchString(string(f.HTML)) {
+				t.Errorf("got outdated moves\n%s", f.HTML)
+			}
 		}
-	}
+	})
 }
 
 // A page reconnects to a restarted panel that has not read the channel yet.
 func TestStreamWaitsForUnreadChannel(t *testing.T) {
-	e := newTestPanel(t, WithPoll(time.Hour))
-	e.awaitPoll()
-	if _, err := e.store.Create(t.Context(), "unread", []string{"cart"}); err != nil {
-		t.Fatal(err)
-	}
-	res, err := e.browser().client.Get(e.server.URL + "/live?page=release&has=x&channel=unread")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _ = res.Body.Close(); res.StatusCode != http.StatusOK {
-		t.Errorf("got %s", res.Status)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		e := newTestPanel(t, WithPoll(time.Hour))
+		e.awaitPoll()
+		if _, err := e.store.Create(t.Context(), "unread", []string{"cart"}); err != nil {
+			t.Fatal(err)
+		}
+		res, err := e.browser().client.Get(e.server.URL + "/live?page=release&has=x&channel=unread")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _ = res.Body.Close(); res.StatusCode != http.StatusOK {
+			t.Errorf("got %s", res.Status)
+		}
+	})
 }

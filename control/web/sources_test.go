@@ -6,11 +6,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -21,30 +21,32 @@ func newSubscription(service string, state SubscriptionState, blue, green int64)
 
 // Pages and the poller do not wait for a broker that does not respond.
 func TestPagesDoNotWaitForSlowBroker(t *testing.T) {
-	asked, answer := make(chan struct{}), make(chan error)
-	once := sync.OnceFunc(func() { close(asked) })
-	e := newTestPanel(t, WithMessages(func(ctx context.Context) ([]Subscription, error) {
-		once()
-		select {
-		case err := <-answer:
-			return []Subscription{newSubscription("order", Coloured, 1, 2)}, err
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-	}))
-	b := e.browser()
-	b.get("/channels/checkout")
-	<-asked
-	e.awaitPoll()
-	answer <- errors.New("broker-a is down")
-	b.awaitText("/messages", "broker-a is down", "subscription-order")
+	memnet.Test(t, func(t *testing.T) {
+		asked, answer := make(chan struct{}), make(chan error)
+		once := sync.OnceFunc(func() { close(asked) })
+		e := newTestPanel(t, WithMessages(func(ctx context.Context) ([]Subscription, error) {
+			once()
+			select {
+			case err := <-answer:
+				return []Subscription{newSubscription("order", Coloured, 1, 2)}, err
+			case <-ctx.Done():
+				return nil, ctx.Err()
+			}
+		}))
+		b := e.browser()
+		b.get("/channels/checkout")
+		<-asked
+		e.awaitPoll()
+		answer <- errors.New("broker-a is down")
+		b.awaitText("/messages", "broker-a is down", "subscription-order")
+	})
 }
 
 // The page shows the source of the values. It does not wait for a slow source.
 func TestComparisonShowsItsDataSource(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		answer := make(chan struct{})
-		e := newPanelWithoutServer(t, WithLoads(func(ctx context.Context) (map[string]sdk.PerColor[ServiceLoad], error) {
+		e := newTestPanel(t, WithLoads(func(ctx context.Context) (map[string]sdk.PerColor[ServiceLoad], error) {
 			select {
 			case <-answer:
 				return map[string]sdk.PerColor[ServiceLoad]{"order": sdk.Both(ServiceLoad{Requests: 1234})}, errors.New("no histogram")
@@ -52,7 +54,6 @@ func TestComparisonShowsItsDataSource(t *testing.T) {
 				return nil, ctx.Err()
 			}
 		}))
-		defer e.panel.Close()
 		e.beginRelease(nil)
 		if _, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green}); err != nil {
 			t.Fatal(err)

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/cookiejar"
-	"net/http/httptest"
 	"net/url"
 	"strings"
 	"sync"
@@ -19,7 +18,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -38,7 +39,7 @@ type testPanel struct {
 	memory           *store.Memory
 	store            *store.Store
 	panel            *Panel
-	server           *httptest.Server
+	server           *memnet.Server
 	deploymentCounts [3]atomic.Int64 // deployments, by colour
 	nameSuffix       string          // suffix of the version and the host that the processes report
 
@@ -60,31 +61,36 @@ func (o convergingBackend) Publish(ctx context.Context, dataID, content, old str
 	return err
 }
 
+// Load implements [store.Backend]. It takes time, so that each poll starts later than the previous one.
+func (o convergingBackend) Load(ctx context.Context, dataID string) (string, error) {
+	pause.For(ctx, time.Microsecond)
+	return o.Memory.Load(ctx, dataID)
+}
+
+// withPanel runs a test on the virtual clock, with a panel that has no options.
+func withPanel(t *testing.T, test func(*testing.T, *testPanel, *browser)) {
+	memnet.Test(t, func(t *testing.T) {
+		e := newTestPanel(t)
+		test(t, e, e.browser())
+	})
+}
+
 // newTestPanel creates the channel checkout with the services order and payment, with two processes
 // each, and serves the panel.
 func newTestPanel(t *testing.T, opts ...Option) *testPanel {
 	t.Helper()
-	e := newPanelWithoutServer(t, opts...)
-	e.server = httptest.NewServer(e.panel)
-	t.Cleanup(func() {
-		e.panel.Close()
-		e.server.Close()
-	})
-	return e
-}
-
-func newPanelWithoutServer(t *testing.T, opts ...Option) *testPanel {
-	t.Helper()
 	e := &testPanel{t: t, memory: store.NewMemory()}
-	e.store = store.New(convergingBackend{e.memory, e}, store.WithAuthor("ann"), store.WithPoll(time.Millisecond), store.WithSettle(0), store.WithQuiet(0))
+	e.store = store.New(convergingBackend{e.memory, e}, store.WithAuthor("ann"), store.WithSettle(0), store.WithQuiet(0))
 	if _, err := e.store.Create(t.Context(), "checkout", []string{"order", "payment"}); err != nil {
 		t.Fatal(err)
 	}
-	p, err := New(e.store, append([]Option{WithPoll(10 * time.Millisecond), WithLogger(slog.New(slog.DiscardHandler))}, opts...)...)
+	p, err := New(e.store, append([]Option{WithLogger(slog.New(slog.DiscardHandler))}, opts...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	e.panel = p
+	e.server = memnet.NewServer(t, p)
+	t.Cleanup(p.Close)
 	return e
 }
 
@@ -185,10 +191,8 @@ func (e *testPanel) browser() *browser {
 	if err != nil {
 		e.t.Fatal(err)
 	}
-	transport := &http.Transport{}
-	e.t.Cleanup(transport.CloseIdleConnections)
 	return &browser{e.t, e.server.URL, &http.Client{
-		Jar: jar, Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		Jar: jar, Transport: e.server.Client().Transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}, http.Header{}}
 }
 
@@ -202,7 +206,12 @@ func (b *browser) withHeader(name, value string) *browser {
 
 func (b *browser) do(method, path string, form url.Values) (*http.Response, string) {
 	b.t.Helper()
-	req, err := http.NewRequestWithContext(b.t.Context(), method, b.baseURL+path, strings.NewReader(form.Encode()))
+	return b.send(method, path, form.Encode())
+}
+
+func (b *browser) send(method, path, content string) (*http.Response, string) {
+	b.t.Helper()
+	req, err := http.NewRequestWithContext(b.t.Context(), method, b.baseURL+path, strings.NewReader(content))
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -210,7 +219,7 @@ func (b *browser) do(method, path string, form url.Values) (*http.Response, stri
 	if host := req.Header.Get("Host"); host != "" {
 		req.Host = host
 	}
-	if method == http.MethodPost {
+	if method == http.MethodPost && req.Header.Get("Content-Type") == "" {
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
 	res, err := b.client.Do(req)
@@ -252,20 +261,6 @@ func (b *browser) post(path string, form url.Values) (status int, body string) {
 	b.t.Helper()
 	res, body := b.do(http.MethodPost, path, form)
 	return res.StatusCode, body
-}
-
-// postInProcess passes a request to the panel without a network connection and returns the status. Tests on
-// a fake clock need this.
-func (e *testPanel) postInProcess(path, contentType, secret, body string) int {
-	e.t.Helper()
-	req := httptest.NewRequestWithContext(e.t.Context(), http.MethodPost, path, strings.NewReader(body))
-	req.Header.Set("Content-Type", contentType)
-	if secret != "" {
-		req.Header.Set("Authorization", "Bearer "+secret)
-	}
-	rec := httptest.NewRecorder()
-	e.panel.ServeHTTP(rec, req)
-	return rec.Code
 }
 
 // newTokens returns an option with one token for each role, and the secrets by role.

@@ -14,37 +14,39 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/i18n"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestBlockersAreTranslated(t *testing.T) {
-	e := newTestPanel(t)
-	doc, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green})
-	if err != nil {
-		t.Fatal(err)
-	}
-	behind := newReport(doc.Channel, doc.Hash, "order", sdk.Blue, 0, "")
-	behind.Channels[0].Revision, behind.Channels[0].Converged, behind.Problems = 1, 1, []string{"<b>"}
-	status, err := e.store.StatusWith(t.Context(), "checkout", []sdk.Report{behind}, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	doc.Zero = &sdk.Zero{Color: sdk.Blue, By: "ann"}
-	c := &state.Channel{Doc: doc.Channel, Board: &view.Board{Status: status}}
-	doc.Publish.At = time.Now().Add(-time.Hour)
-	zh, err := i18n.Load("zh")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, got, _ := strings.Cut(e.renderChannel(c, "zh"), `<ul class="blockers"`)
-	got, _, _ = strings.Cut(got, "</div>")
-	wantContains(t, got, "蓝组自", "规则版本仍是 1（&lt;b&gt;）", "现有 0 个实例", "状态未知")
-	if strings.Contains(got, `lang="en"`) {
-		t.Errorf("English is left: %s", got)
-	}
-	unattended := &run.UnattendedError{Channel: "a", Release: "r1", Last: &run.Heartbeat{By: "ann"}}
-	wantContains(t, string(zh.Message(unattended.Message())), "最后心跳", "继续执行：bluegreen run a")
-	wantContains(t, string(zh.Message(message.Text("<unknown>"))), `<span lang="en">&lt;unknown&gt;</span>`)
+	withPanel(t, func(t *testing.T, e *testPanel, _ *browser) {
+		doc, err := e.store.Activate(t.Context(), "checkout", sdk.Release{ID: "r1", Stable: sdk.Green})
+		if err != nil {
+			t.Fatal(err)
+		}
+		behind := newReport(doc.Channel, doc.Hash, "order", sdk.Blue, 0, "")
+		behind.Channels[0].Revision, behind.Channels[0].Converged, behind.Problems = 1, 1, []string{"<b>"}
+		status, err := e.store.StatusWith(t.Context(), "checkout", []sdk.Report{behind}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		doc.Zero = &sdk.Zero{Color: sdk.Blue, By: "ann"}
+		c := &state.Channel{Doc: doc.Channel, Board: &view.Board{Status: status}}
+		doc.Publish.At = time.Now().Add(-time.Hour)
+		zh, err := i18n.Load("zh")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, got, _ := strings.Cut(e.renderChannel(c, "zh"), `<ul class="blockers"`)
+		got, _, _ = strings.Cut(got, "</div>")
+		wantContains(t, got, "蓝组自", "规则版本仍是 1（&lt;b&gt;）", "现有 0 个实例", "状态未知")
+		if strings.Contains(got, `lang="en"`) {
+			t.Errorf("English is left: %s", got)
+		}
+		unattended := &run.UnattendedError{Channel: "a", Release: "r1", Last: &run.Heartbeat{By: "ann"}}
+		wantContains(t, string(zh.Message(unattended.Message())), "最后心跳", "继续执行：bluegreen run a")
+		wantContains(t, string(zh.Message(message.Text("<unknown>"))), `<span lang="en">&lt;unknown&gt;</span>`)
+	})
 }
 
 // This package links all packages whose messages the panel shows.
@@ -81,18 +83,20 @@ func TestEveryMessageCodeHasTranslationWithItsArguments(t *testing.T) {
 }
 
 func TestPreviewLogAndWaitsAreTranslated(t *testing.T) {
-	e := newTestPanel(t, WithRisks(func([]sdk.Report, []string) []foresight.Risk {
-		return []foresight.Risk{foresight.UnevenTopicRisk("order", "points", "orders", 1, 2)}
-	}))
-	b := e.browser().withHeader("Accept-Language", "zh")
-	_, preview, _ := strings.Cut(b.get("/channels/checkout/begin"), `data-testid="forecast"`)
-	wantContains(t, preview, "实例权重最小是 1/100", "请为它们接入 SDK", "消费组 points 的 2 个实例中有 1 个", "人工部署蓝组")
-	if strings.Contains(preview, `lang="en"`) {
-		t.Errorf("English is left: %s", preview)
-	}
-	rec := e.beginRelease(nil)
-	rec.Log = append(rec.Log, run.Change{Input: run.Done, Step: "close blue"}, run.Change{Input: run.Continue, Step: "share blue=1 green=9"}, run.Change{Input: "newer", Step: "newer step"})
-	e.changeReleaseState(rec, nil)
-	e.awaitPoll()
-	wantContains(t, b.get("/channels/checkout"), "开始 · 开启全链路染色", "完成 · 蓝组摘流", "下一步 · 蓝 1 : 绿 9", "newer · newer step", "规则在所有实例上生效")
+	memnet.Test(t, func(t *testing.T) {
+		e := newTestPanel(t, WithRisks(func([]sdk.Report, []string) []foresight.Risk {
+			return []foresight.Risk{foresight.UnevenTopicRisk("order", "points", "orders", 1, 2)}
+		}))
+		b := e.browser().withHeader("Accept-Language", "zh")
+		_, preview, _ := strings.Cut(b.get("/channels/checkout/begin"), `data-testid="forecast"`)
+		wantContains(t, preview, "实例权重最小是 1/100", "请为它们接入 SDK", "消费组 points 的 2 个实例中有 1 个", "人工部署蓝组")
+		if strings.Contains(preview, `lang="en"`) {
+			t.Errorf("English is left: %s", preview)
+		}
+		rec := e.beginRelease(nil)
+		rec.Log = append(rec.Log, run.Change{Input: run.Done, Step: "close blue"}, run.Change{Input: run.Continue, Step: "share blue=1 green=9"}, run.Change{Input: "newer", Step: "newer step"})
+		e.changeReleaseState(rec, nil)
+		e.awaitPoll()
+		wantContains(t, b.get("/channels/checkout"), "开始 · 开启全链路染色", "完成 · 蓝组摘流", "下一步 · 蓝 1 : 绿 9", "newer · newer step", "规则在所有实例上生效")
+	})
 }

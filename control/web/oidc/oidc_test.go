@@ -27,6 +27,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/web"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
@@ -36,7 +37,7 @@ type fakeProvider struct {
 	*oidctest.Server
 	t               *testing.T
 	key             *rsa.PrivateKey
-	server          *httptest.Server
+	server          *memnet.Server
 	claims          map[string]any // in the signed token
 	userInfo        map[string]any // at the UserInfo endpoint; nil: there is none
 	lastAuthRequest url.Values     // parameters of the last authorization request
@@ -49,9 +50,8 @@ func newFakeProvider(t *testing.T) *fakeProvider {
 		t.Fatal(err)
 	}
 	p := &fakeProvider{t: t, key: key, Server: &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: key.Public(), KeyID: "k", Algorithm: "RS256"}}}}
-	p.server = httptest.NewServer(p)
+	p.server = memnet.NewServer(t, p)
 	p.SetIssuer(p.server.URL)
-	t.Cleanup(p.server.Close)
 	return p
 }
 
@@ -109,10 +109,9 @@ func (p *fakeProvider) serveDiscovery(w http.ResponseWriter, r *http.Request) {
 func (p *fakeProvider) startPanel(t *testing.T) (address string, client *http.Client) {
 	t.Helper()
 	var handler http.Handler
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { handler.ServeHTTP(w, r) }))
-	transport := &http.Transport{}
+	server := memnet.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { handler.ServeHTTP(w, r) }))
 	login, err := New(Config{
-		Issuer: p.server.URL, ClientID: "panel", URL: server.URL, Name: "Example", Client: &http.Client{Transport: transport},
+		Issuer: p.server.URL, ClientID: "panel", URL: server.URL, Name: "Example", Client: server.Client(),
 		Roles: map[string]web.Role{"release": web.Operator, "platform": web.Admin},
 	})
 	if err != nil {
@@ -127,12 +126,8 @@ func (p *fakeProvider) startPanel(t *testing.T) (address string, client *http.Cl
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		transport.CloseIdleConnections()
-		panel.Close()
-		server.Close()
-	})
-	return server.URL, &http.Client{Transport: transport, Jar: jar}
+	t.Cleanup(panel.Close)
+	return server.URL, &http.Client{Transport: server.Client().Transport, Jar: jar}
 }
 
 func get(t *testing.T, client *http.Client, address string) (status int, page string) {
@@ -162,6 +157,7 @@ func cookieNames(t *testing.T, client *http.Client, address string) (names []str
 	return names
 }
 
+// This test has real sockets.
 func TestSignIn(t *testing.T) {
 	tests := []struct {
 		name   string
@@ -227,31 +223,35 @@ func TestClaimsAreReadFromUserInfoEndpoint(t *testing.T) {
 		{"no group there either", nil, person(nil), 403, "have no role here"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p := newFakeProvider(t)
-			p.claims, p.userInfo = tt.claims, tt.info
-			address, client := p.startPanel(t)
-			status, page := get(t, client, address+"/login/with?back=/jobs")
-			if status != tt.status {
-				t.Errorf("status %d, want %d\n%s", status, tt.status, page)
-			}
-			if status == http.StatusOK {
-				_, page = get(t, client, address+"/jobs")
-			}
-			if !strings.Contains(page, tt.want) {
-				t.Errorf("want %q in\n%s", tt.want, page)
-			}
+			memnet.Test(t, func(t *testing.T) {
+				p := newFakeProvider(t)
+				p.claims, p.userInfo = tt.claims, tt.info
+				address, client := p.startPanel(t)
+				status, page := get(t, client, address+"/login/with?back=/jobs")
+				if status != tt.status {
+					t.Errorf("status %d, want %d\n%s", status, tt.status, page)
+				}
+				if status == http.StatusOK {
+					_, page = get(t, client, address+"/jobs")
+				}
+				if !strings.Contains(page, tt.want) {
+					t.Errorf("want %q in\n%s", tt.want, page)
+				}
+			})
 		})
 	}
 }
 
 // The panel refuses a redirect from the provider if the sign-in did not begin in this browser.
 func TestCallbackFromAnotherBrowserIsRefused(t *testing.T) {
-	p := newFakeProvider(t)
-	p.claims = map[string]any{"groups": "release"}
-	address, client := p.startPanel(t)
-	if status, page := get(t, client, address+"/login/back?code=c&state=s"); status != http.StatusForbidden || !strings.Contains(page, "started in another browser") {
-		t.Errorf("status %d\n%s", status, page)
-	}
+	memnet.Test(t, func(t *testing.T) {
+		p := newFakeProvider(t)
+		p.claims = map[string]any{"groups": "release"}
+		address, client := p.startPanel(t)
+		if status, page := get(t, client, address+"/login/back?code=c&state=s"); status != http.StatusForbidden || !strings.Contains(page, "started in another browser") {
+			t.Errorf("status %d\n%s", status, page)
+		}
+	})
 }
 
 // hangingTransport is a connection to a provider that never responds.
@@ -267,28 +267,30 @@ func (s *hangingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 // While the provider does not respond, a sign-in does not wait for the others. It ends when its
 // browser disconnects.
 func TestSignInsDoNotBlockEachOther(t *testing.T) {
-	connection := &hangingTransport{}
-	p, err := New(Config{Issuer: "https://id.example", ClientID: "panel", URL: "https://release.example", Others: web.Viewer, Client: &http.Client{Transport: connection}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, disconnect := context.WithCancel(t.Context())
-	defer disconnect()
-	const browsers = 3
-	ended := make(chan error, browsers)
-	for range browsers {
-		go func() {
-			_, _, err := p.Begin(ctx)
-			ended <- err
-		}()
-	}
-	eventually.True(t, "a request for each sign-in", func() bool { return connection.requests.Load() == browsers })
-	disconnect()
-	for range browsers {
-		if err := eventually.Received(t, "the end of a sign-in", ended); !errors.Is(err, context.Canceled) {
-			t.Errorf("got %v", err)
+	memnet.Test(t, func(t *testing.T) {
+		connection := &hangingTransport{}
+		p, err := New(Config{Issuer: "https://id.example", ClientID: "panel", URL: "https://release.example", Others: web.Viewer, Client: &http.Client{Transport: connection}})
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
+		ctx, disconnect := context.WithCancel(t.Context())
+		defer disconnect()
+		const browsers = 3
+		ended := make(chan error, browsers)
+		for range browsers {
+			go func() {
+				_, _, err := p.Begin(ctx)
+				ended <- err
+			}()
+		}
+		eventually.True(t, "a request for each sign-in", func() bool { return connection.requests.Load() == browsers })
+		disconnect()
+		for range browsers {
+			if err := eventually.Received(t, "the end of a sign-in", ended); !errors.Is(err, context.Canceled) {
+				t.Errorf("got %v", err)
+			}
+		}
+	})
 }
 
 func TestNewValidatesConfig(t *testing.T) {
