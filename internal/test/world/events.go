@@ -73,6 +73,8 @@ func onHost(f func(*world, *host, time.Duration)) func(*world, Event) {
 // typeCommands runs commands on the channel, with the duration of the event between them.
 func typeCommands(names ...string) func(*world, Event) {
 	return func(w *world, e Event) {
+		w.operator.interventions.Add(1)
+		defer w.operator.interventions.Add(-1)
 		for i, name := range names {
 			if i == 0 || pause.For(w.ctx, e.For) {
 				w.command(name, channelName)

@@ -27,12 +27,20 @@ type output struct {
 
 func (o output) Write(text []byte) (int, error) {
 	if !o.link.isDead.Load() {
-		o.link.server.world.judge.onOutput(text)
+		o.link.server.world.onOutput(text)
 		for line := range bytes.Lines(text) {
 			o.link.server.world.logf("    %s: %s", o.name, bytes.TrimRight(line, "\n"))
 		}
 	}
 	return len(text), nil
+}
+
+// onOutput passes an announcement of harm to the judge and the operator.
+func (w *world) onOutput(text []byte) {
+	if bytes.Contains(text, []byte("worse than before")) {
+		w.judge.onAnnouncement(string(text))
+		w.operator.onAnnouncement()
+	}
 }
 
 // terminal is the output of a command until it exits. cobra keeps the flags of all commands in a global map,

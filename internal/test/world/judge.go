@@ -36,7 +36,6 @@ type judge struct {
 	world         *world
 	hasSeenFault  atomic.Bool // an event was not orderly
 	hasTurnedBack atomic.Bool // an abort or a rollback has begun
-	hasToldPeople atomic.Bool // the release has announced harm, or has stopped for a person
 
 	findingsMu    sync.Mutex
 	broken, notes map[string]string
@@ -50,13 +49,13 @@ type judge struct {
 	registrations     map[string]int64  // by process and record: the revision that justifies its last write
 	lastNewCode       time.Time         // when new code last got a call
 	lastHarm          time.Time
-	unnoticedHarm     int           // requests that bad code has harmed while a runner could act, and went on
-	unnoticedHarmTime time.Duration // for how long
+	attempt           attempt
 }
 
 func (j *judge) init(w *world) {
 	j.world, j.broken, j.notes = w, map[string]string{}, map[string]string{}
 	j.registrations, j.counts.Work = map[string]int64{}, map[string]int{}
+	j.counts.StoppedBy = ByNobody
 }
 
 // breaks records a broken promise, which fails the story.
@@ -64,8 +63,11 @@ func (j *judge) breaks(promise, format string, args ...any) {
 	j.keepFirst(j.broken, "BROKEN", promise, fmt.Sprintf(format, args...))
 }
 
-// note records what is only counted.
+// note records an exception to a promise, or a need for a person. The kind must be a key of [maxRates].
 func (j *judge) note(kind, format string, args ...any) {
+	if _, hasLimit := maxRates[kind]; !hasLimit {
+		j.breaks(invalid, "the count %q has no limit; add it to maxRates", kind)
+	}
 	j.keepFirst(j.notes, "NOTE", kind, fmt.Sprintf(format, args...))
 }
 

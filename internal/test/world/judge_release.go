@@ -1,7 +1,6 @@
 package world
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"time"
@@ -13,17 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-const (
-	// Bad code is measurably worse when it has harmed so many requests, for so long.
-	measurableHarm     = 100
-	measurableHarmTime = 2 * time.Minute
-	// announcementTime is how long measurable harm may have lasted when a release ends without a word about it.
-	announcementTime = 45 * time.Second
-	// plainHarmTime replaces it and measurableHarm for code that harms each of its requests, however few they are.
-	plainHarmTime = 35 * time.Second
-	// rollbackLimit covers a takeover, the deadline of a drain, and a slow deployment of code that hangs.
-	rollbackLimit = 5 * time.Minute
-)
+// rollbackLimit covers a takeover, the deadline of a drain, and a slow deployment of code that hangs.
+const rollbackLimit = 5 * time.Minute
 
 // hasGoodCode reports whether nothing in the services is a reason to stop the release.
 func (j *judge) hasGoodCode() bool {
@@ -37,10 +27,7 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 	if c.Status == run.Aborting || rec.State.IsRollback() {
 		j.hasTurnedBack.Store(true)
 	}
-	if needsPerson(c.Status) {
-		j.hasToldPeople.Store(true)
-	}
-	j.onOutput([]byte(c.Health))
+	j.trackStops(rec, c)
 	switch {
 	case c.Input == run.Fail && rec.State.IsRollback():
 		j.note("rollback had to be repeated", "%v", c)
@@ -48,9 +35,9 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 		j.checkHarmAtCompletion()
 	case !j.hasGoodCode():
 	case c.Input == run.GateBad && c.Status == run.Aborting:
-		j.onNeedlessVerdict("good code was aborted", c)
+		j.noteNeedless("good code was aborted", c.String())
 	case rec.State.IsAsking:
-		j.onNeedlessVerdict("good code needed a person", c)
+		j.noteNeedless("good code needed a person", c.String())
 	case c.Status == run.Failed && strings.Contains(c.Why, "gate headroom") && j.world.fleet.hasUnequalColors():
 		j.note("excused: a colour was too small for all traffic", "%v", c)
 	case c.Status == run.Failed && j.isOrderly():
@@ -60,70 +47,12 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 	}
 }
 
-// onNeedlessVerdict counts a verdict against good code. A single one breaks no promise: the gate may err in 1 % of releases.
-func (j *judge) onNeedlessVerdict(kind string, c run.Change) {
+// noteNeedless counts a verdict against good code. A single one breaks no promise, but [maxRates] limits them.
+func (j *judge) noteNeedless(kind, example string) {
 	if j.isOrderly() {
 		kind += " without a fault"
 	}
-	j.note(kind, "%v", c)
-}
-
-// onOverload counts a request that a process had no room for. That is no evidence against its code.
-func (j *judge) onOverload() { withLock(&j.mu, func() { j.counts.Harmed++ }) }
-
-// onHarm counts a request that the code of a process has harmed.
-func (j *judge) onHarm(p *process) {
-	w := j.world
-	status := w.record.Load().State.Status
-	isUnnoticed := (status == run.Running || status == run.Holding) && !j.hasTurnedBack.Load()
-	canAct := w.timeline.pendingEvents.Load() == 0 && !w.operator.hasLostPlan.Load() && len(w.running(runnerCommands...)) > 0
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	gap := min(time.Since(j.lastHarm), time.Second)
-	j.counts.Harmed++
-	if j.lastHarm = time.Now(); !isUnnoticed || !canAct || w.badCode.Load().kindOn(p.host, p.code()) == "" {
-		return
-	}
-	j.unnoticedHarm, j.unnoticedHarmTime = j.unnoticedHarm+1, j.unnoticedHarmTime+gap
-	if j.unnoticedHarm < measurableHarm || j.unnoticedHarmTime < measurableHarmTime {
-		return
-	}
-	if j.isOldCodeReplaced || j.hasToldPeople.Load() {
-		j.onUnannouncedHarm()
-	} else {
-		j.breaks(judged, "%d requests have met bad code in %v", j.unnoticedHarm, j.unnoticedHarmTime)
-	}
-}
-
-func (j *judge) onOutput(text []byte) {
-	if bytes.Contains(text, []byte("worse than before")) {
-		j.hasToldPeople.Store(true)
-	}
-}
-
-func (j *judge) checkHarmAtCompletion() {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	isMeasurable := j.unnoticedHarm >= measurableHarm && j.unnoticedHarmTime >= announcementTime
-	isPlain := j.unnoticedHarmTime >= plainHarmTime && j.world.badCode.Load().harmsEachRequest()
-	if (isMeasurable || isPlain) && !j.hasTurnedBack.Load() {
-		j.onUnannouncedHarm()
-	}
-}
-
-// onUnannouncedHarm judges lasting harm that only the baseline can show. That needs holds which no
-// operator has ended, and a system that was healthy before. It does not show rejections.
-func (j *judge) onUnannouncedHarm() {
-	w := j.world
-	hasHolds := w.Ramp != "quick" && !w.hasEvent("promote")
-	wasHealthy := w.Capacity == 0 && !w.hasEvent("database")
-	switch {
-	case j.hasToldPeople.Load():
-	case hasHolds && wasHealthy && w.badCode.Load().kind != "rejects":
-		j.breaks(harmless, "%d requests have met bad code in %v", j.unnoticedHarm, j.unnoticedHarmTime)
-	default:
-		j.note("excused: no baseline shows the harm", "%d requests have met bad code", j.unnoticedHarm)
-	}
+	j.note(kind, "%s", example)
 }
 
 // onGreenWithdrawn checks that a rollback leaves users on the new code only if the old code cannot serve.

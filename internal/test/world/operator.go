@@ -15,21 +15,36 @@ import (
 
 const (
 	reactionTime = 20 * time.Second // of a person
-	maxRetries   = 2
-	releaseLimit = time.Hour // after it, the release is stuck
+	retryWindow  = 10 * time.Minute // from the first failed step; a later failure causes a rollback
+	releaseLimit = time.Hour        // after it, the release is stuck
 )
 
-// operator is a person who follows the emergency page.
+// retryDelays has the time from a failed step to each retry. The operator does not know when the cause ends.
+var retryDelays = []time.Duration{reactionTime, time.Minute, 2 * time.Minute}
+
+// operator is a person who follows the emergency page. The person knows the state of the release, the output of
+// the product and the own commands, but neither the events nor whether the code is bad.
 type operator struct {
 	absences      atomic.Int64 // events during which the person does nothing else
+	interventions atomic.Int64 // series of own commands that are not complete, such as pause and resume
+	announcedAt   atomic.Pointer[time.Time]
 	wantsRollback atomic.Bool
 	hasReplaced   atomic.Bool
 	hasLostData   atomic.Bool
 	hasLostPlan   atomic.Bool // the rest of the release is manual work
 	retries       int
+	firstFailure  time.Time
 
 	mu       sync.Mutex
 	commands []*command
+}
+
+// onAnnouncement records when the product first says that users fare worse than before.
+func (o *operator) onAnnouncement() { o.announcedAt.CompareAndSwap(nil, new(time.Now())) }
+
+// isAlarmed reports whether an announcement of harm still needs a rollback. After a fix, the person knows its cause.
+func (o *operator) isAlarmed() bool {
+	return o.announcedAt.Load() != nil && !o.wantsRollback.Load() && !o.hasReplaced.Load() && !o.hasLostPlan.Load()
 }
 
 // release applies the plan, and attends to it until it is over.
@@ -43,15 +58,20 @@ func (w *world) release() {
 		if w.Unattended && (rec.State.Over() || needsPerson(rec.State.Status)) {
 			return
 		}
-		if last := lastLoggedRevision(rec); last != revision || o.absences.Load() > 0 {
+		isPresent := o.absences.Load() == 0
+		if isPresent && !w.Unattended && o.isAlarmed() && time.Since(*o.announcedAt.Load()) >= reactionTime {
+			w.rollBack()
+			since = time.Now()
+		}
+		if last := lastLoggedRevision(rec); last != revision || !isPresent {
 			revision, since = last, time.Now()
 		}
 		if time.Since(since) < reactionTime {
 			continue
 		}
-		if since = time.Now(); !w.isFinal(rec) {
+		if since = time.Now(); !o.isDone(rec) {
 			w.react(rec)
-		} else if w.timeline.pendingEvents.Load() == 0 {
+		} else if w.timeline.pendingEvents.Load() == 0 { // the story is over
 			return
 		}
 	}
@@ -72,14 +92,9 @@ func needsPerson(s run.Status) bool {
 	return slices.Contains([]run.Status{run.Waiting, run.Failed, run.Aborted}, s)
 }
 
-func (w *world) isFinal(rec *run.Record) bool {
-	isAccepted := rec.State.Status == run.Completed && !w.operator.wantsRollback.Load() && !w.isReleaseBad()
-	return isAccepted || rec.State.Status == run.GivenUp || w.operator.hasLostPlan.Load()
-}
-
-// isReleaseBad reports whether the present release has bad code.
-func (w *world) isReleaseBad() bool {
-	return w.badCode.Load() != nil && w.rules.Load().Release.ID != fixVersion
+func (o *operator) isDone(rec *run.Record) bool {
+	isAccepted := rec.State.Status == run.Completed && !o.wantsRollback.Load() && !o.isAlarmed()
+	return isAccepted || rec.State.Status == run.GivenUp || o.hasLostPlan.Load()
 }
 
 // react types the command for a release that has not changed for a while.
@@ -95,29 +110,44 @@ func (w *world) react(rec *run.Record) {
 		if len(w.running("rollback")) == 0 || status == run.Failed {
 			w.rollBack()
 		}
-	case status == run.Aborted, status == run.Completed, needsPerson(status) && w.isReleaseBad():
+	case status == run.Aborted, status == run.Completed, status == run.Waiting: // no story intends a difference
 		w.rollBack()
 	case status == run.Aborting && strings.Contains(rec.State.Why, "the abort is blocked"):
 		w.judge.note("an abort was blocked", "%s", rec.State.Why)
 		w.rollBack()
+	case status == run.Failed && rec.Log[len(rec.Log)-1].Input == run.GateBad && !strings.HasPrefix(rec.State.Why, "gate "):
+		w.rollBack() // users fare worse, and the person can neither add capacity nor mend hosts
 	case !hasRunner:
 		w.startCommand("run", channelName)
-	case status == run.Waiting:
-		w.startCommand("promote", channelName)
-	case w.timeline.pendingEvents.Load() > 0: // the cause must end first
+	case o.interventions.Load() > 0:
+		return
 	case status == run.Paused:
 		w.startCommand("resume", channelName)
-	case status == run.Failed && o.retries < maxRetries:
-		o.retries++
-		w.declareDead(rec.State.Why)
-		w.startCommand("retry", channelName)
 	case status == run.Failed:
-		w.judge.note("retries failed", "%s", rec.State.Why)
-		w.rollBack()
+		w.retryOrRollBack(rec)
 	}
 }
 
-// declareDead confirms the end of the processes that a failure names.
+// retryOrRollBack repeats a failed step a few times, with growing delays.
+func (w *world) retryOrRollBack(rec *run.Record) {
+	o := &w.operator
+	if o.firstFailure.IsZero() {
+		o.firstFailure = rec.Since
+	}
+	if o.retries == len(retryDelays) || rec.Since.Sub(o.firstFailure) > retryWindow {
+		w.judge.note("retries failed", "%s", rec.State.Why)
+		w.rollBack()
+		return
+	}
+	if time.Since(rec.Since) < retryDelays[o.retries] {
+		return
+	}
+	o.retries++
+	w.declareDead(rec.State.Why)
+	w.startCommand("retry", channelName)
+}
+
+// declareDead checks the host of each process that a failure names, and confirms its end, as the emergency page asks.
 func (w *world) declareDead(failure string) {
 	var boots []string
 	withLock(&w.fleet.mu, func() { boots = slices.Clone(w.fleet.ended) })
@@ -143,6 +173,8 @@ func (w *world) replaceRelease(Event) {
 }
 
 func (w *world) zeroAndLift(e Event) {
+	w.operator.interventions.Add(1)
+	defer w.operator.interventions.Add(-1)
 	w.command("zero", channelName, "blue", "--note", "an alert")
 	pause.For(w.ctx, e.For)
 	w.command("lift", channelName, "--note", "a false alarm")

@@ -45,8 +45,10 @@ type Result struct {
 	Harmed   int                      // requests that met bad code or an overloaded process
 	Work     map[string]int           // calls, messages and runs of jobs that have started, by kind
 	Broken   map[string]string        // the first example of each broken promise
-	Notes    map[string]string        // the same for what is only counted, such as the need for a person
+	Notes    map[string]string        // the same for what [Counts] limits, such as the need for a person
 	Journal  string                   // all events, publishes and output
+
+	StoppedBy Stopper // the cause of the first stop
 }
 
 // world is one run of a story.
@@ -102,7 +104,10 @@ func Run(t *testing.T, command Command, s Story, seed uint64) (result Result) {
 	if err := s.validate(); err != nil {
 		t.Fatal(err)
 	}
-	dir, err := os.MkdirTemp("", "bluegreen-world-")
+	dir, err := os.MkdirTemp("/dev/shm", "bluegreen-world-") // on a disk, the last-good files take a tenth of the time
+	if err != nil {
+		dir, err = os.MkdirTemp("", "bluegreen-world-")
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
