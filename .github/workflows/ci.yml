@@ -8,7 +8,11 @@ permissions: {contents: read}
 jobs:
   suites:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix: # together: .ci/run all
+        parts: [lint, test world shop, race, rpc processes, journeys, releases, servers, kubernetes frameworks, benchmarks]
     # .ci/run installs packages of Debian, and the tests of the controller create namespaces.
     container: {image: "golang:1.26-bookworm", options: --privileged --init}
     steps:
@@ -16,7 +20,7 @@ jobs:
         with: {persist-credentials: false}
       - uses: mamba-org/setup-micromamba@v2.0.5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.parts }}
   promises:
     runs-on: ubuntu-24.04
     timeout-minutes: 30

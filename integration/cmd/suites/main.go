@@ -3,6 +3,7 @@
 //
 //	go run ./cmd/suites                      # all packages
 //	go run ./cmd/suites -run TestX ./shop    # any flags and packages of go test
+//	go run ./cmd/suites -except ./shop       # all other packages
 //
 // All processes run in a private network that contains only a loopback interface. If this machine
 // lacks a requirement of a suite, the suite is skipped; with BLUEGREEN_REQUIRE_REAL=1 it fails
@@ -140,11 +141,40 @@ func startSharedServers(ctx context.Context, folder string) (end func(), err err
 	}, errors.Join(errs...)
 }
 
-func (s goTestArgs) runGoTest(ctx context.Context, folder string) int {
+// expand replaces no arguments, or -except with its packages, by the packages to test.
+func (s goTestArgs) expand(ctx context.Context) ([]string, error) {
 	if len(s) == 0 {
-		s = allPackages
+		return allPackages, nil
 	}
-	cmd := exec.CommandContext(ctx, "go", slices.Concat(goTestFlags, s)...)
+	if s[0] != "-except" {
+		return s, nil
+	}
+	all, err := listPackages(ctx, allPackages)
+	if err != nil {
+		return nil, err
+	}
+	excepted, err := listPackages(ctx, s[1:])
+	return slices.DeleteFunc(all, func(p string) bool { return slices.Contains(excepted, p) }), err
+}
+
+// listPackages returns the import paths of the patterns, in their order.
+func listPackages(ctx context.Context, patterns []string) ([]string, error) {
+	cmd := exec.CommandContext(ctx, "go", append([]string{"list"}, patterns...)...)
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("failed to list the packages %s: %w", patterns, err)
+	}
+	return strings.Fields(string(out)), nil
+}
+
+func (s goTestArgs) runGoTest(ctx context.Context, folder string) int {
+	args, err := s.expand(ctx)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "suites:", err)
+		return 1
+	}
+	cmd := exec.CommandContext(ctx, "go", slices.Concat(goTestFlags, args)...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	cmd.Env = append(loopback.Outside(os.Environ()), shared.ServersDirEnv+"="+folder)
 	if !soak.On() { // the long form measures costs with the default
@@ -153,7 +183,7 @@ func (s goTestArgs) runGoTest(ctx context.Context, folder string) int {
 	cmd.SysProcAttr = newProcessGroupAttr() // so that an interrupt also reaches the test binaries
 	cmd.Cancel = func() error { return interruptProcessGroup(cmd.Process) }
 	cmd.WaitDelay = time.Minute
-	err := cmd.Run()
+	err = cmd.Run()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() > 0 {
 		return exit.ExitCode()
 	}
