@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/devstack/conformance"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // inProcessAdmin reads the instances from the server itself, so that it works while connections are
@@ -25,6 +26,7 @@ func (d inProcessAdmin) Instances(_ context.Context, s conformance.Service) ([]m
 }
 
 func TestConformance(t *testing.T) {
+	tier.Processes(t)
 	delay := soak.Pick(30*time.Millisecond, devstack.DefaultPushDelay)
 	srv := devstack.RunT(t, devstack.WithPushDelay(delay))
 	conformance.Run(t, conformance.Target{

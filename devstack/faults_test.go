@@ -22,6 +22,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 const (
@@ -205,6 +206,7 @@ func TestExcludeClient(t *testing.T) {
 // TestWritesContainEveryVisibleWrite reads the journal as soon as a write has taken effect. Tests
 // rely on this when they count the writes that follow.
 func TestWritesContainEveryVisibleWrite(t *testing.T) {
+	tier.Processes(t)
 	srv := devstack.RunT(t)
 	c := namingClient(t, srv, nil)
 	mustRegister(t, c, 1, 1, true)

@@ -12,11 +12,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // An outage ends all connections at the same moment. No client may receive a list without the
 // instances of the connections that were closed before its own.
 func TestOutagePushesNothing(t *testing.T) {
+	tier.Processes(t)
 	const processes = 24
 	s := devstack.RunT(t, devstack.WithPushDelay(0))
 	address := netip.MustParseAddrPort(s.Addr())

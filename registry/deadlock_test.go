@@ -6,11 +6,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestDecoratedClientRecoversFromDeadlock(t *testing.T) {
+	tier.Processes(t)
 	dev := devstack.RunT(t)
 	source, err := sdk.NewMemorySource()
 	if err != nil {

@@ -10,11 +10,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 func TestPooledClientRecoversFromDeadlock(t *testing.T) {
+	tier.Processes(t)
 	dev := devstack.RunT(t)
 	source, err := sdk.NewMemorySource()
 	if err != nil {

@@ -11,10 +11,12 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // The child calls Run outside of main and never returns, like "go Serve(); select {}".
 func TestSignalEndsAProgramThatIgnoresRun(t *testing.T) {
+	tier.Processes(t)
 	if os.Getenv("SIGNAL_TEST_CHILD") != "" {
 		c, early := newRealTimeClient(t), make(chan os.Signal, 1)
 		signal.Notify(early, syscall.SIGTERM) // until Run listens

@@ -7,9 +7,11 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestConformance(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	levels := slices.Repeat([]time.Duration{100 * time.Millisecond}, 19)
 	srv := rocketmq.RunT(t, rocketmq.WithDelayLevels(levels...), rocketmq.WithPropertyFilter(),

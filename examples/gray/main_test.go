@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
 // TestExampleSucceeds runs the demonstration, which checks its own results.
 func TestExampleSucceeds(t *testing.T) {
+	tier.Processes(t)
 	var out strings.Builder
 	err := run(t.Context(), &out)
 	t.Log(out.String())

@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestMain(m *testing.M) { leakcheck.Main(m) }
 
 // TestDrainedColorGetsNoRequests runs the demonstration and checks its output.
 func TestDrainedColorGetsNoRequests(t *testing.T) {
+	tier.Processes(t)
 	var out strings.Builder
 	if err := run(t.Context(), &out); err != nil {
 		t.Fatalf("%v\n%s", err, out.String())

@@ -16,11 +16,13 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // When the context ends, all processes that the command has started end, even if they ignore
 // SIGTERM.
 func TestCancelKillsChildProcesses(t *testing.T) {
+	tier.Processes(t)
 	const child = "sh -c 'echo ready; exec sleep 1000' & wait"
 	for name, tt := range map[string]struct {
 		line  string
@@ -67,6 +69,7 @@ func TestCancelKillsChildProcesses(t *testing.T) {
 
 // The processes of a command end when the process that runs the command dies.
 func TestCommandEndsWhenParentDies(t *testing.T) {
+	tier.Processes(t)
 	const lineEnv = "BLUEGREEN_TEST_LINE"
 	if line := os.Getenv(lineEnv); line != "" {
 		t.Fatal(Command{Line: line, Stdout: os.Stdout, Grace: time.Second}.Run(t.Context()))

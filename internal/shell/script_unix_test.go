@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestBackgroundProcessCanWriteAfterTheCommand(t *testing.T) {
+	tier.Processes(t)
 	t.Chdir(t.TempDir())
 	const service = `(while [ -e "$PWD/wait" ]; do sleep 0.05; done; head -c 1000000 /dev/zero && echo log >&2 && touch alive) &`
 	if text, err := (Command{Line: "touch wait; " + service + " echo started"}).Output(t.Context()); err != nil || text != "started" {

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/job/cron"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -22,6 +23,7 @@ func TestMain(m *testing.M) { leakcheck.Main(m) }
 // TestOneProcessRunsEachTrigger adds the same job in several processes and checks that only one of
 // them runs it at each trigger time.
 func TestOneProcessRunsEachTrigger(t *testing.T) {
+	tier.Processes(t)
 	dev := devstack.RunT(t)
 	var mu sync.Mutex
 	runs := map[time.Time]int{}

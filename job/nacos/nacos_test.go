@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/job"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -37,6 +38,7 @@ func open(t testing.TB, cfg nacos.Config) *Coordinator {
 }
 
 func TestCoordinator(t *testing.T) {
+	tier.Processes(t)
 	srv := devstack.RunT(t)
 	coordtest.Run(t, coordtest.Target{
 		Open:   func(t testing.TB) job.Coordinator { return open(t, testConfig(t, srv)) },

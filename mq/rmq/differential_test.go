@@ -22,6 +22,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 )
 
@@ -46,6 +47,7 @@ type scenarioRun struct {
 }
 
 func TestConsumerBehavesLikeUpstreamConsumer(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for _, s := range slices.Concat(optionScenarios, handlerScenarios, orderedScenarios, faultScenarios) {
 		for name, isClient := range map[string]bool{"client": true, "ours": false} {

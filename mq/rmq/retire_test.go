@@ -17,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/handover"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -125,6 +126,7 @@ func (f *testService) retire(h *handover.Handover) error {
 // Retire waits for a broker that is missing from the route, and then for its messages. Either the
 // history or the reports of the processes know the broker.
 func TestRetireWaitsForBroker(t *testing.T) {
+	tier.Processes(t)
 	t.Parallel()
 	for name, forget := range map[string]func(*testService, rmq.Handler){
 		"known from the history": func(f *testService, h rmq.Handler) {

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -41,6 +42,7 @@ func (c restrictedClient) RegisterInstance(p vo.RegisterInstanceParam) (bool, er
 }
 
 func TestCopyWaitsUntilNacosAllowsIt(t *testing.T) {
+	tier.Processes(t)
 	t.Setenv(envNamespace, "services")
 	namespace, open := &rulesNamespace{}, libraryclient.NewNaming
 	t.Cleanup(func() { libraryclient.NewNaming = open })

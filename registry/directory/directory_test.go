@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -111,6 +112,7 @@ func TestAdoptedServerJoinsItsNeighbours(t *testing.T) {
 }
 
 func TestProcessesWithAndWithoutSettingsWorkTogether(t *testing.T) {
+	tier.Processes(t)
 	server := devstack.RunT(t)
 	green, blue := start(t, server.Addr(), sdk.Green), start(t, server.Addr(), sdk.Blue)
 	green.register(t, GRPC, "127.0.0.1:1")

@@ -9,9 +9,11 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestFirstLoadWaitsForABusyServer(t *testing.T) {
+	tier.Processes(t)
 	for name, tt := range map[string]struct {
 		refusals  int64
 		timeout   time.Duration

@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -191,6 +192,7 @@ func TestManyPublishes(t *testing.T) {
 }
 
 func TestWatchAgents(t *testing.T) {
+	tier.Processes(t)
 	srv := devstack.RunT(t)
 	control, n := open(t, testConfig(t, srv)), open(t, testConfig(t, srv))
 	ctx, cancel := context.WithCancel(testContext(t))

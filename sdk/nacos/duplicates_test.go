@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -56,6 +57,7 @@ func (w *duplicatingServer) set(dataID, content string) {
 // The server rejects a correct comparison because its hidden copy is outdated. The publisher that
 // has written the outdated version can still publish.
 func TestPublishDespiteStaleDuplicateOnServer(t *testing.T) {
+	tier.Processes(t)
 	srv := devstack.RunT(t)
 	w := withDuplicates(srv)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
@@ -93,6 +95,7 @@ func TestPublishDespiteStaleDuplicateOnServer(t *testing.T) {
 
 // A slow publish has written only the hidden copy, and ends just after the repair has undone that.
 func TestRepairOfDuplicateOutlivesItsCaller(t *testing.T) {
+	tier.Processes(t)
 	srv := devstack.RunT(t)
 	w := withDuplicates(srv)
 	n, other := open(t, testConfig(t, srv)), open(t, testConfig(t, srv))

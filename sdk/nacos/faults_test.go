@@ -15,6 +15,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -128,6 +129,7 @@ func TestSelfTestWithUnreachableServer(t *testing.T) {
 // TestFalseConflictIsNotReportedAsConflict: the server reports a conflict although the document is the one to be
 // replaced. Publish does not report a conflict with another publisher.
 func TestFalseConflictIsNotReportedAsConflict(t *testing.T) {
+	tier.Processes(t)
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := n.Publish(ctx, "doc", "one", ""); err != nil {
@@ -237,6 +239,7 @@ func TestPublishUncertain(t *testing.T) {
 }
 
 func TestRateLimitedLoadIsRetried(t *testing.T) {
+	tier.Processes(t)
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := srv.Publish(sdk.Group, "limited", "x"); err != nil {

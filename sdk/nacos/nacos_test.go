@@ -14,6 +14,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -122,6 +123,7 @@ func TestPublishLoadWatch(t *testing.T) {
 }
 
 func TestPublishConflicts(t *testing.T) {
+	tier.Processes(t)
 	srv := devstack.RunT(t)
 	n := open(t, testConfig(t, srv))
 	tests := []struct {

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 func TestSelfTestNeverPreventsAChange(t *testing.T) {
+	tier.Processes(t)
 	for name, answer := range map[string]error{"every test write fails": errConsensus, "every test write succeeds": nil} {
 		t.Run(name, func(t *testing.T) {
 			srv := devstack.RunT(t)

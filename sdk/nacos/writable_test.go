@@ -6,6 +6,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -14,6 +15,7 @@ func failPublishes(srv *devstack.Server, message string) {
 }
 
 func TestFailedWritesNameTheirCause(t *testing.T) {
+	tier.Processes(t)
 	srv := devstack.RunT(t)
 	n, ctx := open(t, testConfig(t, srv)), testContext(t)
 	if err := errors.Join(n.SelfTest(ctx), n.CheckWritable(ctx)); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -39,6 +40,7 @@ func registerStock(t *testing.T, cfg nacos.Config, group, name string) {
 }
 
 func TestRegistryFindsRecords(t *testing.T) {
+	tier.Processes(t)
 	for _, c := range []struct {
 		name, namespace, group, record string
 		section, content               string

@@ -15,6 +15,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestRequestsBeforeSetupAreRefused(t *testing.T) {
@@ -87,6 +88,7 @@ func TestMalformedRequests(t *testing.T) {
 
 // TestManyClients connects 200 clients. Each registers an instance of the same service and watches it.
 func TestManyClients(t *testing.T) {
+	tier.Processes(t)
 	const n = 200
 	s := startTestServer(t, Options{IdleTimeout: time.Hour, PushDelay: 50 * time.Millisecond})
 	all := make([]*rawClient, n)
@@ -127,6 +129,7 @@ func TestManyClients(t *testing.T) {
 
 // TestSlowWatcherDoesNotBlockOthers checks that a watcher which never reads does not affect others.
 func TestSlowWatcherDoesNotBlockOthers(t *testing.T) {
+	tier.Processes(t)
 	s := startTestServer(t, Options{})
 	slow := dial(t, s.GRPCAddr(), map[string]any{}, false)
 	slow.watch("svc")

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/private"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestClientsCloseOneAtATime(t *testing.T) {
@@ -31,6 +32,7 @@ func TestClientsCloseOneAtATime(t *testing.T) {
 }
 
 func TestHangingCloseDoesNotBlockOtherClients(t *testing.T) {
+	tier.Processes(t)
 	hung, end := make(chan struct{}), make(chan struct{})
 	var all sync.WaitGroup
 	all.Go(func() {

@@ -9,9 +9,11 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/test/namingtest"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 func TestClientRecoversFromDeadlock(t *testing.T) {
+	tier.Processes(t)
 	dev, dir := devstack.RunT(t), tempdir.New(t)
 	c, err := naming.Open([]constant.ServerConfig{dev.ServerConfig()}, constant.ClientConfig{TimeoutMs: 5000, CacheDir: dir, LogDir: dir, NotLoadCacheAtStart: true})
 	if err != nil {

@@ -17,11 +17,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/private"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/tempdir"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 )
 
 // A client suspends its reconnects while the leading connection is down. After that it reconnects and
 // registers again.
 func TestReconnectsAreSuspendedWhilePeerIsDown(t *testing.T) {
+	tier.Processes(t)
 	server := devstack.RunT(t)
 	c, err := Open([]constant.ServerConfig{server.ServerConfig()}, constant.ClientConfig{TimeoutMs: 30_000, CacheDir: tempdir.New(t), NotLoadCacheAtStart: true})
 	if err != nil {
