@@ -31,7 +31,7 @@ func (s *Client) PublishChannel(ctx context.Context, ch *sdk.Channel, old, note 
 	doc := model.Doc{Channel: ch, Text: text, Hash: sdk.DocumentHash(text)}
 	event := model.Published{Channel: ch.Name, Revision: ch.Revision, Step: strings.TrimSpace(note), State: ch.State, Share: ch.Share, Stage: ch.Stage, Drained: ch.DrainedColor()}
 	s.Settings.Emit(event)
-	defer s.Hooks().AfterPublish(ctx, event, changesTraffic(old, ch))
+	defer s.Hooks().AfterPublish(ctx, event, s.changesTraffic(old, ch))
 	if doc.Index, err = s.Documents().RecordRevision(ctx, ch.Name, ch.Revision); err != nil {
 		return doc, fmt.Errorf("channel %s: revision %d is published, but not in the index (run bluegreen repair): %w", ch.Name, ch.Revision, err)
 	}
@@ -42,8 +42,8 @@ func (s *Client) PublishChannel(ctx context.Context, ch *sdk.Channel, old, note 
 }
 
 // changesTraffic reports whether the state, a share or a stage differs from the document old.
-func changesTraffic(old string, next *sdk.Channel) bool {
-	before, err := sdk.ParseChannel(old)
+func (s *Client) changesTraffic(old string, next *sdk.Channel) bool {
+	before, err := s.state.channels.parse(next.Name, old)
 	return err != nil || before.State != next.State || before.Share != next.Share || before.Stage != next.Stage
 }
 
