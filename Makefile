@@ -60,6 +60,7 @@ help: ## Show this list
 
 # The slowest packages start first. The time limit is for tests that hang, not for slow machines.
 # The cache of results would miss changes in the programs of the whole release, hence -count=1.
+test: export GOGC ?= 400
 test: bin/gotestsum ## The quick tests and one whole release; needs Go alone
 	bin/gotestsum --format pkgname --format-hide-empty-pkg --hide-summary skipped --jsonfile bin/test.json -- -short -count=1 -vet=off -p 4 -timeout 20m $(SLOWEST) ./...
 	@echo 'Tests that took over 5 s:'
