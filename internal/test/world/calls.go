@@ -2,15 +2,14 @@ package world
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"net/http"
-	"net/url"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const (
@@ -18,6 +17,12 @@ const (
 
 	callTimeout    = 3 * time.Second
 	requestTimeout = 5 * time.Second
+)
+
+// The values of [Story.Protocol].
+const (
+	protocolHTTP = "http"
+	protocolGRPC = "grpc"
 )
 
 var allServices = []string{"order", "stock", "pay"}
@@ -33,6 +38,9 @@ func (s *Story) calleesOf(service string) []string {
 		callees = []string{"order", "pay"}
 	case "order":
 		callees = []string{"stock"}
+		if s.Entry == entryInside {
+			callees = append(callees, "pay")
+		}
 	}
 	return slices.DeleteFunc(callees, func(name string) bool { return !slices.Contains(s.services(), name) })
 }
@@ -52,61 +60,75 @@ type request struct {
 type call struct {
 	*request
 	service    string
+	id         string
 	receiver   atomic.Pointer[process]
+	executor   atomic.Pointer[process] // it differs from the receiver after a hop
 	executions atomic.Int64
 }
 
-type callKey struct{}
+// callHeader has the ID of a call in an HTTP request. A handler copies it to its response.
+const callHeader = "Call"
 
-func withCall(ctx context.Context, c *call) context.Context {
-	return context.WithValue(ctx, callKey{}, c)
+// findCall returns the record of a call that has begun.
+func (w *world) findCall(id string) *call {
+	c, _ := w.calls.Load(id)
+	return c.(*call)
 }
-func callOf(ctx context.Context) *call { return ctx.Value(callKey{}).(*call) }
 
-// sendRequests sends requests to the gateways, like a load balancer with health checks.
-func (w *world) sendRequests(ctx context.Context) {
-	for n := 0; ctx.Err() == nil; n++ {
-		rate := w.Rate
-		if w.RateAt != nil {
-			rate = w.RateAt(w.elapsed())
+// caller makes a call in one protocol. Its error is nil if the answer comes from the code of the service.
+type caller func(context.Context, *call) (isSuccess bool, err error)
+
+// connect prepares the calls of the process.
+func (p *process) connect() (err error) {
+	p.callers = map[string]caller{}
+	for _, service := range p.world.calleesOf(p.host.service) {
+		if p.world.Protocol == protocolHTTP {
+			p.callers[service] = p.connectHTTP(service)
+		} else if p.callers[service], err = p.connectGRPC(service); err != nil {
+			return err
 		}
-		if rate <= 0 {
-			pause.For(ctx, time.Second)
-			continue
-		}
-		pause.For(ctx, w.random.between(0, time.Duration(2*float64(time.Second)/rate)))
-		gateways := w.fleet.find(gateway)
-		p := gateways[n%len(gateways)].process.Load()
-		if !p.isServing() || p.Client().Rules().Origin() == sdk.NotLoaded {
-			continue
-		}
-		w.tasks.Go(func() {
-			w.judge.onResponse(p.send(context.Background(), &call{request: &request{}, service: gateway}, p.deliver, requestTimeout))
-		})
 	}
+	return nil
 }
 
 // send makes a call, and reports whether it has succeeded.
-func (p *process) send(ctx context.Context, c *call, roundTrip func(*http.Request) (*http.Response, error), timeout time.Duration) bool {
-	ctx, cancel := context.WithTimeout(withCall(ctx, c), timeout)
+func (p *process) send(parent context.Context, c *call, invoke caller, timeout time.Duration) bool {
+	w := p.world
+	c.id = strconv.FormatInt(w.callCount.Add(1), 10)
+	w.calls.Store(c.id, c)
+	ctx, cancel := context.WithTimeout(parent, timeout)
 	defer cancel()
-	r := http.Request{Method: http.MethodGet, URL: &url.URL{Scheme: "http", Host: c.service, Path: "/" + c.service}, Header: http.Header{}}
-	res, err := roundTrip(r.WithContext(ctx))
-	if err == nil {
-		err = res.Body.Close()
+	isSuccess, err := invoke(ctx, c)
+	switch {
+	case err == nil:
+	case isOver(parent) || p.hasEnded():
+		err = context.Canceled
+	case isOver(ctx):
+		err = context.DeadlineExceeded
+	default:
+		err = fmt.Errorf("%w: %v", io.ErrUnexpectedEOF, err) //nolint:errorlint // the judge must not excuse the cause
 	}
-	p.world.judge.onCallEnd(p, c, err)
-	return err == nil && res.StatusCode == http.StatusOK
+	if executor := c.executor.Load(); executor != nil && executor.hasCrashed.Load() {
+		c.receiver.Store(executor)
+	}
+	w.judge.onCallEnd(p, c, err)
+	return isSuccess && err == nil
 }
 
-// handleCall is the HTTP handler of all services.
-func (p *process) handleCall(out http.ResponseWriter, in *http.Request) {
-	ctx := in.Context()
-	c := callOf(ctx)
+// isOver reports whether a context has ended. It is also true at the moment of the deadline,
+// when the timer of a gRPC server may fire first.
+func isOver(ctx context.Context) bool {
+	deadline, hasDeadline := ctx.Deadline()
+	return ctx.Err() != nil || hasDeadline && !time.Now().Before(deadline)
+}
+
+// handleCall is the handler of all services. It returns an HTTP status.
+func (p *process) handleCall(ctx context.Context, id string) int {
+	c := p.world.findCall(id)
+	c.executor.Store(p)
 	c.executions.Add(1)
 	if status := p.work("call", c.request); status != http.StatusOK {
-		out.WriteHeader(status)
-		return
+		return status
 	}
 	for _, f := range p.onCall {
 		f(ctx)
@@ -115,7 +137,7 @@ func (p *process) handleCall(out http.ResponseWriter, in *http.Request) {
 	var hasFailed atomic.Bool
 	for i, service := range slices.Backward(p.world.calleesOf(p.host.service)) {
 		send := func() {
-			if !p.send(ctx, &call{request: c.request, service: service}, p.transport.RoundTrip, callTimeout) {
+			if !p.send(ctx, &call{request: c.request, service: service}, p.callers[service], callTimeout) {
 				hasFailed.Store(true)
 			}
 		}
@@ -126,6 +148,7 @@ func (p *process) handleCall(out http.ResponseWriter, in *http.Request) {
 		}
 	}
 	if calls.Wait(); hasFailed.Load() {
-		out.WriteHeader(http.StatusBadGateway)
+		return http.StatusBadGateway
 	}
+	return http.StatusOK
 }

@@ -58,7 +58,17 @@ func Draw(seed uint64) Story {
 			at = oneOf(r, at, at, "aborting", "restore-blue")
 		}
 	}
+	s.drawCalls(rand.New(rand.NewPCG(seed, 4)))
 	return s
+}
+
+// drawCalls draws the way of the calls. A story with an event on a gateway keeps its gateways.
+func (s *Story) drawCalls(r *rand.Rand) {
+	s.Protocol = oneOf(r, protocolHTTP, protocolHTTP, protocolHTTP, protocolGRPC)
+	s.Entry = oneOf(r, entryOutside, entryOutside, entryOutside, entryInside)
+	if slices.ContainsFunc(s.Events, func(e Event) bool { return e.Target == gateway }) {
+		s.Entry = entryOutside
+	}
 }
 
 func drawKind(r *rand.Rand, names []string) string {

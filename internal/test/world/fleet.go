@@ -39,6 +39,7 @@ type host struct {
 	recoveryLeft atomic.Int64
 }
 
+func (h *host) address() string   { return h.ip + ":80" }
 func (h *host) disturb()          { h.recoveryLeft.Store(int64(recoveryTime)) }
 func (h *host) isDisturbed() bool { return h.recoveryLeft.Load() > 0 }
 func (h *host) now() time.Time    { return time.Now().Add(time.Duration(h.clockOffset.Load())) }
@@ -60,8 +61,10 @@ func (w *world) startFleet() {
 			w.addHost(group{service, sdk.Colors[i%2]})
 		}
 	}
-	for range w.Gateways {
-		w.addHost(group{gateway, sdk.Neutral})
+	if w.Entry == entryOutside {
+		for range w.Gateways {
+			w.addHost(group{gateway, sdk.Neutral})
+		}
 	}
 	w.tasks.Go(w.trackRecovery)
 }
@@ -106,11 +109,16 @@ func (w *world) trackRecovery() {
 	}
 }
 
-// find returns the hosts whose names begin with the prefix.
-func (f *fleet) find(prefix string) []*host {
+// all returns all hosts, also those that are removed.
+func (f *fleet) all() []*host {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(f.hosts), func(h *host) bool { return h.isRemoved.Load() || !strings.HasPrefix(h.name, prefix) })
+	return slices.Clone(f.hosts)
+}
+
+// find returns the hosts whose names begin with the prefix.
+func (f *fleet) find(prefix string) []*host {
+	return slices.DeleteFunc(f.all(), func(h *host) bool { return h.isRemoved.Load() || !strings.HasPrefix(h.name, prefix) })
 }
 
 func (f *fleet) removeUnlessLast(h *host) bool {

@@ -2,12 +2,10 @@ package world
 
 import (
 	"context"
-	"fmt"
-	"io"
+	"errors"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -30,6 +28,7 @@ var (
 
 // install leads all connections of the program into a world, so that a story opens no real one.
 func install(w *world) {
+	_, _ = w.network.Listen(modelAddress) // the network is still empty
 	current.Store(w)
 	installOnce.Do(func() {
 		network.Simulated, http.DefaultTransport = simulatedNetwork{}, simulatedNetwork{}
@@ -49,23 +48,36 @@ type simulatedNetwork struct{}
 
 var errRefused = &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 
-// Dial serves checks whether an address is reachable. The connection carries no data.
-func (simulatedNetwork) Dial(_ context.Context, address string) (net.Conn, error) {
+// modelAddress accepts the connections that check whether Nacos or deploy.url is reachable.
+const modelAddress = "127.2.0.1:80"
+
+// processKey is the key of the process in the context of its HTTP requests.
+type processKey struct{}
+
+// Dial serves the hop of an entry, and checks whether an address is reachable.
+func (simulatedNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
+	if p, ok := ctx.Value(processKey{}).(*process); ok {
+		return p.dial(ctx, address)
+	}
 	w := current.Load()
 	name, _, _ := net.SplitHostPort(address)
-	isNacos := name == nacosHost && w.nacos.outages.Load() == 0
-	if !isNacos && name != deployHost && w.fleet.listenerAt(name) == nil {
+	if name == nacosHost && w.nacos.outages.Load() > 0 {
 		return nil, errRefused
 	}
-	here, there := net.Pipe()
-	return here, there.Close()
+	if name == nacosHost || name == deployHost {
+		address = modelAddress
+	}
+	return w.network.Dial(ctx, address)
 }
 
-// Listen returns a listener without connections: [process.deliver] calls the handler of its server, which is cheaper.
+// Listen takes a [process.listenAddress], and listens at the host of that process.
 func (simulatedNetwork) Listen(address string) (net.Listener, error) {
-	at, err := netip.ParseAddrPort(address)
-	closed := make(chan struct{})
-	return &listener{net.TCPAddrFromAddrPort(at), closed, sync.OnceFunc(func() { close(closed) })}, err
+	for _, h := range current.Load().fleet.all() {
+		if p := h.process.Load(); p != nil && p.listenAddress() == address {
+			return p.listen()
+		}
+	}
+	return nil, errDead
 }
 
 // RoundTrip serves the HTTP port of Nacos, and deploy.url.
@@ -83,53 +95,62 @@ func (simulatedNetwork) RoundTrip(in *http.Request) (*http.Response, error) {
 	return out.Result(), nil
 }
 
-type listener struct {
-	address net.Addr
-	closed  chan struct{}
-	close   func()
+// port is the access of a process to the network.
+type port struct {
+	mu       sync.Mutex
+	listener net.Listener // nil until the process listens
+	isClosed bool
 }
 
-func (l *listener) Addr() net.Addr            { return l.address }
-func (l *listener) Close() error              { l.close(); return nil }
-func (l *listener) Accept() (net.Conn, error) { <-l.closed; return nil, net.ErrClosed }
+var errDead = errors.New("the process has ended")
 
-// RoundTrip sends a call of the process to another one.
-func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
-	to := p.world.fleet.listenerAt(r.URL.Hostname())
-	if to == nil || p.ctx.Err() != nil {
-		return nil, errRefused
+// listenAddress names the process instead of its host, so that a dead process cannot take the address of the next one.
+func (p *process) listenAddress() string { return p.boot + ":80" }
+
+func (p *process) listen() (net.Listener, error) {
+	p.port.mu.Lock()
+	defer p.port.mu.Unlock()
+	if p.port.isClosed {
+		return nil, errDead
 	}
-	return to.deliver(r)
-}
-
-// deliver passes a call to the server of the process. Of the caller's context, only the judge's record goes along.
-func (p *process) deliver(r *http.Request) (*http.Response, error) {
-	c := callOf(r.Context())
-	c.receiver.Store(p)
-	ctx, cancel := context.WithCancel(withCall(context.Background(), c))
-	defer cancel()
-	in, out, done := r.Clone(ctx), &response{http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: http.NoBody}}, make(chan struct{})
-	p.inFlight.Add(1)
-	go func() {
-		defer close(done)
-		defer p.inFlight.Add(-1)
-		p.server.Handler.ServeHTTP(out, in)
-	}()
-	select {
-	case <-done:
-		if p.ctx.Err() == nil {
-			return &out.Response, nil
-		}
-	case <-p.ctx.Done():
-	case <-r.Context().Done():
-		return nil, context.Cause(r.Context())
+	l, err := p.world.network.Listen(p.host.address())
+	if err != nil {
+		return nil, err
 	}
-	return nil, fmt.Errorf("%v: %w", p, io.ErrUnexpectedEOF)
+	p.port.listener = l
+	return processListener{l, p}, nil
 }
 
-// response is a response writer that drops the body.
-type response struct{ http.Response }
+// processListener tells the balancer's health check when the server closes.
+type processListener struct {
+	net.Listener
+	process *process
+}
 
-func (r *response) Header() http.Header            { return r.Response.Header }
-func (r *response) Write(body []byte) (int, error) { return len(body), nil }
-func (r *response) WriteHeader(code int)           { r.StatusCode = code }
+func (l processListener) Close() error {
+	l.process.isListening.Store(false)
+	return l.Listener.Close()
+}
+
+func (p *process) dial(ctx context.Context, address string) (net.Conn, error) {
+	p.port.mu.Lock()
+	defer p.port.mu.Unlock()
+	if p.port.isClosed {
+		return nil, errDead
+	}
+	return p.world.network.DialFrom(ctx, p.host.ip, address)
+}
+
+// disconnect closes all sockets of the process, as the system does at its end. Only the first call has an effect.
+func (p *process) disconnect() {
+	p.port.mu.Lock()
+	defer p.port.mu.Unlock()
+	if p.port.isClosed {
+		return
+	}
+	p.port.isClosed = true
+	if p.port.listener != nil {
+		_ = p.port.listener.Close() // the server may have closed it
+	}
+	p.world.network.Reset(p.host.ip)
+}

@@ -4,16 +4,12 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"path/filepath"
 	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen"
-	"github.com/bluegreen-go/bluegreen/bghttp"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -34,14 +30,13 @@ type process struct {
 	terminated context.Context // ends with SIGTERM, too
 	terminate  context.CancelFunc
 
-	server    http.Server
-	transport http.RoundTripper
-	onCall    []func(context.Context) // workloads add what each call does
-	load      loadMeter
+	port    port
+	callers map[string]caller       // by service
+	onCall  []func(context.Context) // workloads add what each call does
+	load    loadMeter
 
 	config                  atomic.Pointer[string] // the version in its configuration document
 	isListening, hasCrashed atomic.Bool
-	inFlight                atomic.Int64
 }
 
 func (w *world) newProcess(h *host, version string) *process {
@@ -49,6 +44,7 @@ func (w *world) newProcess(h *host, version string) *process {
 	p.ctx, p.exit = context.WithCancel(w.ctx)
 	p.terminated, p.terminate = context.WithCancel(p.ctx)
 	context.AfterFunc(p.ctx, p.link.kill)
+	context.AfterFunc(p.ctx, p.disconnect)
 	return p
 }
 
@@ -94,40 +90,32 @@ func (p *process) main() (err error) {
 			return err
 		}
 	}
-	p.transport = bghttp.Transport(p, p, p.world.calleesOf(h.service)...)
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /"+h.service, p.handleCall)
-	if h.service == gateway {
-		p.server.Handler = p.Tracer().Middleware()(mux)
-		p.Client().OnShutdown(stopphase.Entries, "connections", p.closeConnections)
-		return p.Serve(func() error { return nil })
+	if err := p.connect(); err != nil {
+		return err
 	}
-	p.server.Addr, p.server.Handler = h.ip+":80", mux
-	p.Client().OnShutdown(stopphase.HTTP, "connections", p.closeConnections)
-	return bghttp.ListenAndServe(p, &p.server)
+	if p.world.Protocol == protocolGRPC && h.service != p.world.entryService() {
+		return p.serveGRPC()
+	}
+	return p.serveHTTP()
 }
 
 // Serve replaces the method of the app, which waits for the signals of the real machine.
 func (p *process) Serve(serve func() error) error {
-	p.world.tasks.Go(func() { p.world.judge.checkSetup(serve()) })
 	p.isListening.Store(true)
+	p.world.tasks.Go(func() {
+		if err := serve(); !p.hasEnded() {
+			p.world.judge.checkSetup(err)
+		}
+	})
 	<-p.terminated.Done()
 	return p.Stop()
 }
 
-// closeConnections does for simulated connections what [http.Server.Shutdown] does for real ones.
-func (p *process) closeConnections(ctx context.Context) error {
-	p.isListening.Store(false)
-	for p.inFlight.Load() > 0 {
-		if !pause.For(ctx, 100*ms) {
-			return ctx.Err()
-		}
-	}
-	return nil
-}
-
 // isServing reports whether the process accepts calls. Here and below, p may be nil.
-func (p *process) isServing() bool { return p != nil && p.isListening.Load() && p.ctx.Err() == nil }
+func (p *process) isServing() bool { return p != nil && p.isListening.Load() && !p.hasEnded() }
+
+// hasEnded is true before the sockets of a crashed process close.
+func (p *process) hasEnded() bool { return p.ctx.Err() != nil || p.hasCrashed.Load() }
 
 // stop sends SIGTERM, and blocks until the process has ended.
 func (p *process) stop() {
@@ -146,5 +134,6 @@ func (p *process) crash() {
 	p.hasCrashed.Store(true)
 	p.host.disturb()
 	p.link.kill()
+	p.disconnect()
 	p.exit()
 }

@@ -16,6 +16,8 @@ type Story struct {
 	Services  int      // 1: the gateway calls order; 2: order calls stock; 3: the gateway also calls pay
 	Processes int      // of each service and colour
 	Gateways  int      // processes outside the channel, which decide the requests
+	Entry     string   // outside, or inside: there are no gateways, and order is the entry and calls pay
+	Protocol  string   // between the services: http or grpc
 	Rate      float64  // requests a second
 	Capacity  float64  // calls a second above which a process of order fails; 0: no limit
 	Errors    float64  // percent of the calls of the last service that fail in all versions
@@ -53,7 +55,7 @@ var ramps = map[string]string{
 }
 
 func defaultStory() Story {
-	return Story{Services: 2, Processes: 2, Gateways: 1, Rate: 10, Ramp: "short", Deploy: deployAtOnce}
+	return Story{Services: 2, Processes: 2, Gateways: 1, Entry: entryOutside, Protocol: protocolHTTP, Rate: 10, Ramp: "short", Deploy: deployAtOnce}
 }
 
 // setting is a field of a story as text.
@@ -73,6 +75,7 @@ func (s *Story) settings() []setting {
 		newSetting("services", &s.Services, strconv.Atoi), newSetting("processes", &s.Processes, strconv.Atoi),
 		newSetting("gateways", &s.Gateways, strconv.Atoi), newSetting("rate", &s.Rate, number),
 		newSetting("capacity", &s.Capacity, number), newSetting("errors", &s.Errors, number), newSetting("loss", &s.Loss, number),
+		newSetting("entry", &s.Entry, word), newSetting("protocol", &s.Protocol, word),
 		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
 	}
@@ -117,6 +120,8 @@ func (s *Story) parseWord(word string) (err error) {
 
 func (s Story) validate() error {
 	problems := []error{checkOneOf("ramp", s.Ramp, sortedKeys(ramps)), checkOneOf("deploy", s.Deploy, deployMethods)}
+	problems = append(problems, checkOneOf("entry", s.Entry, []string{entryOutside, entryInside}))
+	problems = append(problems, checkOneOf("protocol", s.Protocol, []string{protocolHTTP, protocolGRPC}))
 	if min(s.Services, s.Processes, s.Gateways) < 1 || s.Services > len(allServices) {
 		problems = append(problems, errors.New("story: want 1 to 3 services, and at least one process and one gateway"))
 	}

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -63,6 +64,7 @@ type world struct {
 	random    random
 	journal   journal
 	nacos     nacosServer
+	network   memnet.Network
 	fleet     fleet
 	deployer  deployer
 	operator  operator
@@ -70,6 +72,8 @@ type world struct {
 	judge     judge
 	workloads []workload
 
+	calls          sync.Map // *call, by ID
+	callCount      atomic.Int64
 	record         atomic.Pointer[run.Record]
 	rules          atomic.Pointer[sdk.Channel]
 	badCode        atomic.Pointer[badCode]

@@ -20,6 +20,11 @@ var namedStories = []struct {
 	maxHarm     int           // requests that fail, and requests that meet bad code
 }{
 	{"good code", "services=3 work=config,jobs,messages", run.Completed, world.ByNobody, 0},
+	{"good code with gRPC behind an entry", "services=3 rate=4 protocol=grpc entry=inside", run.Completed, world.ByNobody, 0},
+	{"gRPC handlers hang", "processes=1 protocol=grpc bad:stock-hangs@start", run.GivenUp, world.ByVerdict, 200},
+	{"gRPC provider crashes and restarts", "rate=4 protocol=grpc kill:stock-green/10s@deploy-blue", run.Completed, mayFailAStep, 10},
+	{"new code of an entry fails", "services=1 processes=1 entry=inside bad:order-fails@start", run.GivenUp, world.ByVerdict, 50},
+	{"rollback while the balancer uses the new entry", "services=1 processes=1 rate=4 entry=inside rollback@deploy-green+1s", run.GivenUp, world.ByOperator, 0},
 	{"failing code", "bad:stock-fails@start", run.GivenUp, world.ByVerdict, 50},
 	{"rollback into a deployment that has returned early", "deploy=early rollback@deploy-green+1s", run.GivenUp, world.ByOperator, 0},
 	{"scale-in while no step reads reports", "deploy=slow scale-in:stock-green@deploy-blue+5s", run.Completed, world.ByNobody, 0},
