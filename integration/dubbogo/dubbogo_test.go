@@ -18,7 +18,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
 	"github.com/bluegreen-go/bluegreen/internal/test/leaksuite"
 	"github.com/bluegreen-go/bluegreen/internal/test/regsuite"
-	"github.com/bluegreen-go/bluegreen/internal/test/restarts"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
@@ -50,21 +49,6 @@ func TestAllProcessesFollowRuleChanges(t *testing.T) {
 func TestRuleChangesDoNotLeak(t *testing.T) {
 	parallelUnlessSoak(t)
 	leaksuite.Run(t, leaksuite.Target{Addr: nacos.Shared(t).Addr(), Changes: 25, Cycles: 3})
-}
-
-// TestRestartsUnderLoadFailNoCalls restarts processes under load; no call may fail. The devstack
-// tests both modes in every run.
-func TestRestartsUnderLoadFailNoCalls(t *testing.T) {
-	parallelUnlessSoak(t)
-	for _, mode := range soak.Pick([]string{dubbotest.Application}, []string{dubbotest.Interface, dubbotest.Application}) {
-		t.Run(mode, func(t *testing.T) {
-			t.Parallel()
-			restarts.Run(t, restarts.Target{
-				Addr: nacos.Shared(t).Addr(), Mode: mode, Rounds: soak.Pick(1, 50), Group: "RESTARTS_" + mode,
-				StopNoticeSeconds: 15, // Nacos may notify callers late while other suites run
-			})
-		})
-	}
 }
 
 // outageDuration is how long the connections are cut.

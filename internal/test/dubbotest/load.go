@@ -98,10 +98,10 @@ const (
 	colorProbeTimeout = time.Minute
 )
 
-// IsUnsentCallError reports whether an error means that dubbo-go did not send the call, because it removed
+// isUnsentCallError reports whether an error means that dubbo-go did not send the call, because it removed
 // the instance between the selection and the call. A provider cannot prevent this for callers
 // without the SDK.
-func IsUnsentCallError(text string) bool {
+func isUnsentCallError(text string) bool {
 	return strings.Contains(text, "request Destroyed invoker") || strings.Contains(text, "No provider is available because can't connect server")
 }
 
@@ -116,7 +116,7 @@ func (n *node) callUntilColor(c command) (time.Duration, error) {
 			return 0, fmt.Errorf("did not get %d successful calls in a row to %s within %v; last error: %s", c.Count, c.Arg, colorProbeTimeout, last)
 		}
 		reply, err := n.call(context.Background(), c.Iface, "")
-		if err != nil && n.cfg.WithoutSDK && IsUnsentCallError(err.Error()) {
+		if err != nil && n.cfg.WithoutSDK && isUnsentCallError(err.Error()) {
 			last = err.Error() // it was not sent
 			<-time.After(colorProbePause)
 			continue

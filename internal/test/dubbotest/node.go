@@ -75,24 +75,23 @@ type Config struct {
 	// StreamPause is the pause between two calls of a stream; it is at least 10 ms.
 	StreamPause time.Duration
 
-	LogLevel          string    // log level of dubbo-go; "" for error
-	SkipStopNotice    bool      // stop without the 3 s in which callers can notice the stop
-	StopNoticeSeconds int       // duration of that period in seconds; 0 means 3
-	Service           string    // value of BLUE_GREEN_SERVICE
-	InstallAddr       string    // registry address that Install gets; "" for Registry
-	HTTPPort          int       // port of an HTTP entry; 0 for none
-	TrustHTTP         bool      // the HTTP entry accepts the decisions in its requests
-	YAML              *YAML     // start dubbo-go from a configuration file; nil for the instance API
-	RulesAddr         string    // host:port of the Nacos with the rules; "" for Registry
-	ExtraRegistries   []string  // further registries, host:port
-	DubboPort         int       // port of the dubbo protocol; needed to provide d. interfaces
-	Params            []string  // parameters of its references: key=value
-	Adaptive          bool      // provide with dubbo-go's adaptive service
-	FullWeight        int       // weight of the larger share; 0 for the default
-	OTLPAddr          string    // host:port that receives spans by OTLP over HTTP; "" for no spans
-	Overrides         Overrides // unusual settings
-	UseAppStart       bool      // use bluegreen.Start, which detects the registries itself
-	Env               []string  // further environment variables, key=value
+	LogLevel        string    // log level of dubbo-go; "" for error
+	SkipStopNotice  bool      // stop without the 3 s in which callers can notice the stop
+	Service         string    // value of BLUE_GREEN_SERVICE
+	InstallAddr     string    // registry address that Install gets; "" for Registry
+	HTTPPort        int       // port of an HTTP entry; 0 for none
+	TrustHTTP       bool      // the HTTP entry accepts the decisions in its requests
+	YAML            *YAML     // start dubbo-go from a configuration file; nil for the instance API
+	RulesAddr       string    // host:port of the Nacos with the rules; "" for Registry
+	ExtraRegistries []string  // further registries, host:port
+	DubboPort       int       // port of the dubbo protocol; needed to provide d. interfaces
+	Params          []string  // parameters of its references: key=value
+	Adaptive        bool      // provide with dubbo-go's adaptive service
+	FullWeight      int       // weight of the larger share; 0 for the default
+	OTLPAddr        string    // host:port that receives spans by OTLP over HTTP; "" for no spans
+	Overrides       Overrides // unusual settings
+	UseAppStart     bool      // use bluegreen.Start, which detects the registries itself
+	Env             []string  // further environment variables, key=value
 }
 
 // command and answer are sent as one line of JSON each.
@@ -291,14 +290,10 @@ func (n *node) registry() rpc.Registry {
 }
 
 func (n *node) stopOptions() []rpc.Option {
-	notice := time.Duration(n.cfg.StopNoticeSeconds) * time.Second
-	if n.cfg.SkipStopNotice {
-		notice = time.Millisecond
-	}
-	if notice == 0 {
+	if !n.cfg.SkipStopNotice {
 		return nil
 	}
-	return []rpc.Option{rpc.WithShutdown(graceful_shutdown.WithConsumerUpdateWaitTime(notice))}
+	return []rpc.Option{rpc.WithShutdown(graceful_shutdown.WithConsumerUpdateWaitTime(time.Millisecond))}
 }
 
 func (n *node) newInstance() (*dubbo.Instance, error) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strconv"
 	"strings"
 	"sync"
@@ -38,7 +37,6 @@ type lateReply struct {
 //	@held(plan)   like @later, and the goroutine holds the trail until it is done
 //	@gate         waits for Release
 //	@wait(ms)     waits for this time
-//	@upto(ms)     waits for a random time up to this limit
 //	@after(ms;p)  waits for this time and then executes the plan p
 //	@fail(n)      fails the first n times
 func (n *node) executeStep(ctx context.Context, c plannedCall) (string, error) {
@@ -53,7 +51,7 @@ func (n *node) executeStep(ctx context.Context, c plannedCall) (string, error) {
 		n.runAfterGateOpens(ctx, c.arg, tracing.FromContext(ctx).Hold())
 	case "@gate":
 		<-n.stepState.enterGate()
-	case "@wait", "@upto", "@after":
+	case "@wait", "@after":
 		return n.executeWaitStep(ctx, c)
 	case "@fail":
 		most, _ := strconv.Atoi(c.arg)
@@ -73,11 +71,7 @@ func (n *node) executeStep(ctx context.Context, c plannedCall) (string, error) {
 func (n *node) executeWaitStep(ctx context.Context, c plannedCall) (string, error) {
 	first, plan, _ := strings.Cut(c.arg, ";")
 	ms, _ := strconv.Atoi(first)
-	d := time.Duration(ms) * time.Millisecond
-	if c.iface == "@upto" {
-		d = rand.N(d + 1)
-	}
-	<-time.After(d)
+	<-time.After(time.Duration(ms) * time.Millisecond)
 	if c.iface == "@after" {
 		return n.executeCallPlan(ctx, plan)
 	}

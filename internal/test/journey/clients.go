@@ -50,13 +50,14 @@ type clients struct {
 	requests []request // in the order of their ends
 }
 
-func startClients(m *machine, address string) *clients {
+// startClients numbers the requests step, 2*step and so on.
+func startClients(m *machine, address string, step int64) *clients {
 	client := &http.Client{Transport: &http.Transport{}, Timeout: eventually.Limit}
 	ctx, cancel := context.WithCancel(m.t.Context())
 	var running sync.WaitGroup
 	c := &clients{stop: func() { cancel(); running.Wait(); client.CloseIdleConnections() }}
 	running.Go(func() {
-		for work := int64(1); pause.For(ctx, cmp.Or(time.Duration(c.interval.Load()), requestInterval)); work++ {
+		for work := step; pause.For(ctx, cmp.Or(time.Duration(c.interval.Load()), requestInterval)); work += step {
 			running.Go(func() {
 				r := request{work: work, began: time.Now()}
 				r.path, r.err = script.Order(m.t.Context(), client, address, work)

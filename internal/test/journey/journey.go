@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
@@ -77,7 +79,7 @@ func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 	} else {
 		j.Address = j.supervisor.add(role, "", "").address
 	}
-	j.clients = startClients(m, j.Address)
+	j.clients = startClients(m, j.Address, 1)
 	m.await("all services answer", func() error {
 		all := j.clients.since(time.Time{})
 		if len(all) < sampleSize {
@@ -115,6 +117,18 @@ func exitError(code int) error {
 
 func (j *Journey) has(adapter script.Adapter) bool {
 	return slices.ContainsFunc(j.chain, func(s script.Service) bool { return s.Adapter == adapter })
+}
+
+// T returns the test of the row.
+func (j *Journey) T() *testing.T { return j.t }
+
+// Ports returns the sorted ports of the processes of units. A unit is SERVICE@COLOUR.
+func (j *Journey) Ports(units ...string) (ports []int) {
+	for _, u := range j.supervisor.find(units...) {
+		ports = append(ports, int(netip.MustParseAddrPort(u.address).Port()))
+	}
+	slices.Sort(ports)
+	return ports
 }
 
 // Break gives the new version of the last service a fault, from now on.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // stopTimeout is TimeoutStopSec of the manual's unit.
@@ -43,6 +44,9 @@ func newMachine(t *testing.T, programs string) *machine {
 		"PATH=" + programs + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"HOME=" + m.dir, "TMPDIR=" + m.dir, "VERSION_DIR=" + m.dir, "ROCKETMQ_GO_LOG_LEVEL=error",
 		"GOMAXPROCS=1", // the idle threads of a hundred processes would keep the machine busy
+	}
+	if login.IsRequired {
+		m.env = append(m.env, "BLUE_GREEN_NACOS_USERNAME="+login.User, "BLUE_GREEN_NACOS_PASSWORD="+login.Password)
 	}
 	t.Cleanup(m.printLogsAfterFailure)
 	return m
@@ -91,9 +95,12 @@ func (m *machine) runLogged(cmd *exec.Cmd, name string) int {
 
 // connect adds the servers to the environment. On shared servers a row has namespaces of its own.
 func (m *machine) connect(servers Servers) {
-	if servers.Nacos == "" {
+	switch {
+	case servers.Nacos == "":
 		servers = m.startDevServers()
-	} else {
+	case servers.IsRegistryPublic:
+		m.env = append(m.env, "BLUE_GREEN_NACOS_NAMESPACE=rules-"+m.id, "BLUE_GREEN_REGISTRY_NAMESPACE=public")
+	default:
 		m.env = append(m.env, "BLUE_GREEN_NACOS_NAMESPACE=rules-"+m.id, "BLUE_GREEN_REGISTRY_NAMESPACE=services-"+m.id)
 	}
 	m.env = append(m.env, "BLUE_GREEN_NACOS_ADDR="+servers.Nacos, "NAMESRV_ADDR="+servers.NameServer)
@@ -108,7 +115,7 @@ func (m *machine) startDevServers() Servers {
 	m.servers = cmd.Process
 	var addresses struct{ HTTP, RocketMQ string }
 	m.must(json.NewDecoder(out).Decode(&addresses))
-	return Servers{addresses.HTTP, addresses.RocketMQ}
+	return Servers{Nacos: addresses.HTTP, NameServer: addresses.RocketMQ}
 }
 
 // freezeServers stops the servers for a time, as a long pause of their host does.

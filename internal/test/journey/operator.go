@@ -74,16 +74,25 @@ func (j *Journey) Restart(units ...string) {
 	j.must(j.command(j.t.Context(), "systemctl", append([]string{"restart"}, units...)...).Run())
 }
 
+// Crash is like [Journey.Restart], with SIGKILL.
+func (j *Journey) Crash(units ...string) {
+	forEachAtOnce(j.supervisor.find(units...), (*unit).crashAndRestart)
+}
+
 // Pace is the only part of a plan that a row chooses: the fields ramp and verify, in YAML.
 type Pace struct {
 	Ramp, Verify string
 	RampsWork    bool // the plan has the manual's lines for messages and jobs
+	NamesVersion bool // the plan has deploy.version, so that a retry need not wait for queued restarts
 }
 
 // Apply starts the release of a version.
 func (j *Journey) Apply(version string, pace Pace, flags ...string) *Command {
-	plan := fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\nrelease: %s\nfirst: blue\ndeploy: {command: ./deploy.sh %[2]s}\nramp: %s\n",
-		channel, version, pace.Ramp)
+	deploy := "command: ./deploy.sh " + version
+	if pace.NamesVersion {
+		deploy += ", version: " + version
+	}
+	plan := fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\nrelease: %s\nfirst: blue\ndeploy: {%s}\nramp: %s\n", channel, version, deploy, pace.Ramp)
 	if pace.Verify != "" {
 		plan += "verify: " + pace.Verify + "\n"
 	}
@@ -123,6 +132,17 @@ func (s releaseStatus) shareSteps() (steps []string) {
 		}
 	}
 	return slices.Compact(steps)
+}
+
+// StepStarts returns the times at which the release has begun a step, such as "open blue".
+func (j *Journey) StepStarts(step string) (times []time.Time) {
+	log := j.readStatus().Log
+	for i := 1; i < len(log); i++ {
+		if log[i].Step == step && log[i-1].Step != step { // an entry names the step before its change
+			times = append(times, log[i-1].At)
+		}
+	}
+	return times
 }
 
 func (j *Journey) readState() releaseState { return j.readStatus().State }

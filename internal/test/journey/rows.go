@@ -17,6 +17,8 @@ func Rows() []Row {
 		workRows(),
 		pipelineRows(),
 		processRows(),
+		restartRows(),
+		manualRows(),
 		wayBackRows(),
 		verdictRows(),
 	)

@@ -40,7 +40,12 @@ type Row struct {
 
 // Servers has the addresses of servers that all rows share. If they are empty, each row runs
 // `bluegreen dev`.
-type Servers struct{ Nacos, NameServer string }
+type Servers struct {
+	Nacos, NameServer string
+	// IsRegistryPublic means that services register in the namespace public, where all clients of Nacos
+	// find them. Their names must then differ from those of other rows.
+	IsRegistryPublic bool
+}
 
 // Run builds the programs and runs the rows as parallel subtests.
 func Run(t *testing.T, servers Servers, rows []Row) { RunWithLogins(t, servers, nil, rows) }

@@ -60,14 +60,21 @@ func (s *supervisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	began := time.Now()
+	forEachAtOnce(s.find(r.Form["arg"][1:]...), (*unit).restart)
+	s.firstRestart.CompareAndSwap(0, int64(time.Since(began)))
+}
+
+// find returns the units with these names, on all hosts.
+func (s *supervisor) find(names ...string) []*unit {
+	return slices.DeleteFunc(slices.Clone(s.units), func(u *unit) bool { return !slices.Contains(names, u.name()) })
+}
+
+func forEachAtOnce(units []*unit, action func(*unit)) {
 	var all sync.WaitGroup
-	for _, u := range s.units {
-		if slices.Contains(r.Form["arg"][1:], u.name()) {
-			all.Go(u.restart)
-		}
+	for _, u := range units {
+		all.Go(func() { action(u) })
 	}
 	all.Wait()
-	s.firstRestart.CompareAndSwap(0, int64(time.Since(began)))
 }
 
 // versionPrefix begins the file that the deployment script writes for a unit.

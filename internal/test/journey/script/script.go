@@ -16,6 +16,7 @@ type Adapter string
 const (
 	Entry    Adapter = "entry" // HTTP from outside
 	Front    Adapter = "front" // the same inside the channel, behind nginx
+	Plain    Adapter = "plain" // an entry without the SDK, which calls a [Dubbo] service
 	HTTP     Adapter = "http"
 	GRPC     Adapter = "grpc"
 	Dubbo    Adapter = "dubbo"
@@ -63,7 +64,36 @@ type Service struct {
 	// HasPlainProducer means that the messages of a [Consumer] come from a producer without the SDK.
 	HasPlainProducer bool
 	IsOrdered        bool
+	// Registration is the way in which a [Dubbo] service registers, and its callers find it.
+	Registration Registration
+	// ServesJava means that a [Dubbo] service also offers [JavaInterface].
+	ServesJava bool
+	// RecordsRequests means that each process writes the event [StartedOn] with its address.
+	RecordsRequests bool
 }
+
+// Registration is a mode of registration of dubbo-go.
+type Registration string
+
+// The modes of registration.
+const (
+	ByInterface   Registration = "interface"
+	ByApplication Registration = "application"
+)
+
+// The method for callers in Java. It takes a protobuf StringValue. Its answer has the colour of the
+// process, a blank, and the path of the request.
+const (
+	JavaInterface = "bluegreen.journey.Orders"
+	JavaMethod    = "Order"
+)
+
+// The entry holds the request with the number HeldWork while HoldFile exists. The request has its
+// colour by then.
+const (
+	HeldWork = 0
+	HoldFile = "hold"
+)
 
 // Binlog is the way in which a [Consumer] reads a second topic, whose producer has no SDK.
 type Binlog string
@@ -97,6 +127,7 @@ const (
 	Sent    Event = "sent"    // the broker has confirmed a message
 	Handled Event = "handled" // a handler has finished a message
 	Ran     Event = "ran"     // a shard of a job has finished
+	Held    Event = "held"    // the entry has begun to hold a request
 	Spoiled Event = "spoiled" // work has met the fault
 )
 

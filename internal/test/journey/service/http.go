@@ -7,6 +7,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/bghttp"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
@@ -14,14 +15,19 @@ import (
 
 func serveEntry(p *process) error { return p.app.ListenAndServe(newHTTPServer(p)) }
 
+func servePlain(p *process) error { return newHTTPServer(p).ListenAndServe() }
+
 func serveHTTP(p *process) error { return bghttp.ListenAndServe(p.app, newHTTPServer(p)) }
 
 func newHTTPServer(p *process) *http.Server {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /order", func(w http.ResponseWriter, r *http.Request) {
+		work, _ := strconv.ParseInt(r.URL.Query().Get("work"), 10, 64)
+		if work == script.HeldWork && p.Adapter == script.Entry {
+			p.hold()
+		}
 		ctx, cancel := context.WithTimeout(r.Context(), callTimeout)
 		defer cancel()
-		work, _ := strconv.ParseInt(r.URL.Query().Get("work"), 10, 64)
 		path, err := p.work(ctx, work)
 		if err != nil {
 			status := http.StatusInternalServerError
@@ -34,6 +40,14 @@ func newHTTPServer(p *process) *http.Server {
 		_, _ = io.WriteString(w, path)
 	})
 	return &http.Server{Addr: os.Getenv("LISTEN"), Handler: mux, ReadHeaderTimeout: callTimeout}
+}
+
+// hold blocks while [script.HoldFile] exists.
+func (p *process) hold() {
+	p.record(script.Held, script.HeldWork)
+	for _, err := os.Stat(script.HoldFile); err == nil; _, err = os.Stat(script.HoldFile) {
+		time.Sleep(100 * time.Millisecond)
+	}
 }
 
 func dialHTTP(p *process) (call, error) {

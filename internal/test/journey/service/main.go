@@ -14,6 +14,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
@@ -42,6 +43,7 @@ var adapters = map[script.Adapter]struct {
 }{
 	script.Entry:    {serve: serveEntry},
 	script.Front:    {serve: serveFront},
+	script.Plain:    {serve: servePlain},
 	script.HTTP:     {serveHTTP, dialHTTP},
 	script.GRPC:     {serveGRPC, dialGRPC},
 	script.Dubbo:    {serveDubbo, dialDubbo},
@@ -51,7 +53,7 @@ var adapters = map[script.Adapter]struct {
 }
 
 func main() {
-	if operator, service := os.Getenv(nacos.EnvUsername), os.Getenv("BLUE_GREEN_SERVICE"); operator != "" && service != "" {
+	if operator, service := os.Getenv(nacos.EnvUsername), os.Getenv("BLUE_GREEN_SERVICE"); operator != "" && operator != login.Admin && service != "" {
 		_ = os.Setenv(nacos.EnvUsername, operator+"-"+service) // see journey.Logins
 	}
 	if err := run(); err != nil {
@@ -84,7 +86,9 @@ func run() (err error) {
 	if p.Adapter != script.Dubbo && p.Next.Adapter != script.Dubbo {
 		opts = append(opts, bluegreen.WithoutAdapters()) // as if the program did not import rpc
 	}
-	p.app = bluegreen.MustStart(p.Name, opts...)
+	if p.Adapter != script.Plain {
+		p.app = bluegreen.MustStart(p.Name, opts...)
+	}
 	if err := p.followSettings(); err != nil {
 		return err
 	}
@@ -98,6 +102,9 @@ func run() (err error) {
 
 // work is the business code of every service.
 func (p *process) work(ctx context.Context, work int64) (string, error) {
+	if p.RecordsRequests {
+		p.record(script.StartedOn(os.Getenv("LISTEN")), work)
+	}
 	fault := p.fault()
 	if bluegreen.Outcome(ctx, "approved", fault != script.Declines); isRare(work) && p.Adapter == script.HTTP {
 		bluegreen.Route(ctx, "/checkout")
