@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 )
 
-// The suites plaincallers and release test the other functions of the caller: its counters, the
+// The suites plaincallers and journeys test the other functions of the caller: its counters, the
 // load, and the received lists.
 func TestMain(m *testing.M) { os.Exit(loopback.Shared(m, nacos.Prepare, javacaller.Prepare)) }
 

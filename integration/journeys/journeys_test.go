@@ -7,13 +7,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey"
 )
 
-func TestMain(m *testing.M) { os.Exit(loopback.Shared(m, nacos.Prepare, rocketmq.Prepare)) }
+func TestMain(m *testing.M) {
+	os.Exit(loopback.Shared(m, nacos.Prepare, rocketmq.Prepare, javacaller.Prepare))
+}
 
 func wantsAllRows() bool { return os.Getenv(journey.EnvRows) == "all" }
 

@@ -69,7 +69,7 @@ type goTestArgs []string
 // allPackages selects all packages. The slowest ones start first.
 var allPackages = goTestArgs{
 	"./journeys", "./faults", "./kafka/example", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
-	"./release", "./mqledger", "./rocketmq", "./mqproxy", "./...",
+	"./mqledger", "./rocketmq", "./mqproxy", "./...",
 }
 
 // Run returns the exit code of go test.
