@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
@@ -13,7 +14,7 @@ import (
 )
 
 // simulatedRunner takes a simulated fleet through the steps in which the new code is compared with the old.
-// [response.Respond] makes its decisions. Its operator accepts every question.
+// [response.Respond] makes its decisions, with the baseline and the added holds. Its operator accepts every question.
 type simulatedRunner struct {
 	*fleetsim.Fleet
 	simulateSecond  func()
@@ -47,16 +48,19 @@ func (r *simulatedRunner) judgeNext() {
 // respond executes the response to the last verdict, and reports whether the release may proceed.
 func (r *simulatedRunner) respond(o response.Observation) bool {
 	h := r.health
-	v := &response.Verdict{IsDifferent: h.State == Different, FailsPlainly: h.FailsPlainly, RetestPercent: h.RetestPercent, ReportedUntil: h.ReportedUntil}
+	v := &response.Verdict{
+		IsDifferent: h.State == Different, FailsPlainly: h.FailsPlainly, IsStepCleared: h.IsStepCleared,
+		RetestPercent: h.RetestPercent, ReportedUntil: h.ReportedUntil,
+	}
 	for _, f := range h.Findings {
 		v.Names = append(v.Names, f.Name)
 	}
 	if h.State == Worse {
 		v.Failure = h.String()
 	}
-	o.Verdict, o.Share, o.PublishedAt = v, r.Channel.Share, r.Channel.Publish.At
-	var a response.Action
-	switch r.state, a = response.Respond(r.state, o, r.Now); {
+	o.Verdict = v
+	a := r.observe(o)
+	switch {
 	case a.Kind == response.FailGate:
 		r.isAborted = true
 	case a.Kind == response.Question:
@@ -65,6 +69,30 @@ func (r *simulatedRunner) respond(o response.Observation) bool {
 		r.publish(r.state.Hold.Share)
 	}
 	return a.Kind == response.Proceed
+}
+
+// observe adds the rules and the counts to an observation, and returns the action of the response.
+func (r *simulatedRunner) observe(o response.Observation) (a response.Action) {
+	o.Share, o.PublishedAt = r.Channel.Share, r.Channel.Publish.At
+	o.Counts = baseline.Read(r.Channel, r.Reports(), r.Now)
+	r.state, a = response.Respond(r.state, o, r.Now)
+	return a
+}
+
+// await blocks a step until the response lets it proceed, or stops the release.
+func (r *simulatedRunner) await(o response.Observation) {
+	for !r.isStopped() && r.health != nil && !r.respond(o) && !r.isStopped() {
+		r.judgeNext()
+	}
+}
+
+// takeBaseline begins the release in the first deployment, where the old code has all requests.
+func (r *simulatedRunner) takeBaseline(p *plan.Plan) {
+	r.state = response.State{WatchesAllSteps: true}
+	r.observe(response.Observation{Plan: p, Phase: response.FirstDeployment, Moment: response.Working, Since: r.Now})
+	if len(r.state.Baseline) == 0 {
+		panic("the release has no baseline: simulate requests before it")
+	}
 }
 
 // release runs the ramp "doubling", and then the full load.
@@ -81,21 +109,20 @@ func (r *simulatedRunner) runSteps(lines string, last response.Phase) {
 	if err != nil {
 		panic(err)
 	}
+	r.takeBaseline(p)
 	for _, step := range p.Steps() {
 		o := response.Observation{Plan: p, Step: step, Phase: response.PhaseOf(step), Moment: response.Before, Since: r.Now}
 		if o.Phase < response.Ramp || o.Phase > last {
 			continue
 		}
-		for !r.isStopped() && r.health != nil && !r.respond(o) && !r.isStopped() {
-			r.judgeNext()
-		}
+		r.await(o)
 		if step.Kind == plan.Share && !r.isStopped() {
 			r.publish(step.Share)
 		}
 		for o.Moment, o.Since = response.Holding, r.Now; !r.isStopped() && r.isHolding(o); r.respond(o) {
 			r.judgeNext()
 		}
-		r.state = r.state.AfterHold(step.Hold, r.Now)
+		r.state = r.state.AfterHold(step.Hold, r.Now).AfterStep()
 	}
 }
 
