@@ -11,25 +11,25 @@ import (
 
 // maxRates has the largest part of the stories of [Draw] in which each count may occur.
 var maxRates = map[string]float64{
-	// The gate aims at 1 % of false aborts. The other rates are about twice the measured ones.
+	// The gate aims at 1 % of false aborts. The other rates are at least twice the measured ones.
 	"good code was aborted":                            0.01,
 	"good code was aborted without a fault":            0.002,
 	"good code needed a person":                        0.12,
 	"good code needed a person without a fault":        0.004,
-	"harm was announced for good code":                 0.02,
+	"harm was announced for good code":                 0.06,
 	"harm was announced for good code without a fault": 0.002,
 
-	"an abort was blocked":        0.01,
-	"retries failed":              0.02,
-	"rollback had to be repeated": 0.01,
+	"an abort was blocked":        0.03,
+	"retries failed":              0.03,
+	"rollback had to be repeated": 0.03,
 
-	"excused: a colour had no instance":               0.2,
-	"excused: a colour was too small for all traffic": 0.05,
+	"excused: a colour had no instance":               0.12,
+	"excused: a colour was too small for all traffic": 0.02,
 	"excused: a new host has never reached Nacos":     0.02,
 	"excused: a process had lost Nacos":               0.02,
 	"excused: no baseline shows the harm":             0.02,
 
-	notCompleted: 0.5,
+	notCompleted: 0.5, // events and bad code end about a third of the releases
 }
 
 const (

@@ -49,10 +49,10 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 
 // noteNeedless counts a verdict against good code. A single one breaks no promise, but [maxRates] limits them.
 func (j *judge) noteNeedless(kind, example string) {
-	if j.isOrderly() {
-		kind += " without a fault"
-	}
 	j.note(kind, "%s", example)
+	if j.isOrderly() {
+		j.note(kind+" without a fault", "%s", example)
+	}
 }
 
 // onGreenWithdrawn checks that a rollback leaves users on the new code only if the old code cannot serve.

@@ -62,6 +62,9 @@ func TestRandomStories(t *testing.T) {
 		return // the limits apply to the mix of stories that Draw returns
 	}
 	fmt.Print(&counts)
+	for _, known := range knownFaults {
+		fmt.Printf("known fault (%s): %s\n", known.promise, known.fault)
+	}
 	if err := counts.Check(); err != nil {
 		t.Error(err)
 	}

@@ -1,0 +1,119 @@
+package stories
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
+)
+
+// mutantVariable selects a mutant in the program of [buildMutants], so that one build serves all of them.
+const mutantVariable = "BLUEGREEN_MUTANT"
+
+// insertion is a statement that a mutant runs at the start of a function of the product.
+type insertion struct{ file, function, statement string }
+
+// mutants has faults of the product that the judge must catch.
+var mutants = []struct {
+	name       string
+	insertions []insertion
+	args       []string // select the tests that must fail
+	want       []string // patterns of their output
+}{
+	{
+		name: "the runner aborts every ramp",
+		insertions: []insertion{
+			{"control/internal/response/respond.go", "decide", `if r.Phase == Ramp { return Action{FailGate, "mutant"} }`},
+		},
+		args: []string{"-test.run=TestRandomStories", "-n=20", "-shrink=false"},
+		want: []string{`good code was aborted: in \d+ of 20 stories; want at most`},
+	},
+	{
+		name: "the verdict finds nothing",
+		insertions: []insertion{
+			{"control/gate/internal/decide/table.go", "applyTable", "return Finding{Explained: e}"},
+			{"control/internal/baseline/harm.go", "Compare", "return nil"},
+		},
+		args: []string{"-test.run=TestNamedStories/^(failing_code|late_failures_at_two_requests_a_second)$"},
+		want: []string{`got a stop by .*, want the verdict`, `got \d+ harmed requests, want at most`, "got a stop by nobody, want the baseline"},
+	},
+}
+
+func TestJudgeCatchesMutants(t *testing.T) {
+	tier.Processes(t)
+	program := buildMutants(t)
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			cmd := exec.CommandContext(t.Context(), program, append(m.args, "-journals", t.TempDir())...)
+			cmd.Env = append(os.Environ(), mutantVariable+"="+m.name, "GOMAXPROCS=1")
+			out, err := cmd.CombinedOutput()
+			if err == nil {
+				t.Error("got stories that pass, want a failure")
+			}
+			for _, pattern := range m.want {
+				if !regexp.MustCompile(pattern).Match(out) {
+					t.Errorf("got no finding %q", pattern)
+				}
+			}
+			if t.Failed() {
+				t.Logf("the output was:\n%s", out)
+			}
+		})
+	}
+}
+
+// buildMutants compiles the tests of this package with all insertions, and returns the path of the program.
+func buildMutants(t *testing.T) string {
+	t.Helper()
+	dir, replacements := t.TempDir(), map[string]string{}
+	write := func(name string, content []byte) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	for _, m := range mutants {
+		for _, in := range m.insertions {
+			path, err := filepath.Abs(filepath.Join("../../../..", in.file))
+			if err != nil {
+				t.Fatal(err)
+			}
+			replacements[path] = write(fmt.Sprint(len(replacements), ".go"), in.apply(t, path, m.name))
+		}
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replacements})
+	if err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(dir, "mutants.test")
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", write("overlay.json", overlay), "-o", program, ".")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", build, err, out)
+	}
+	return program
+}
+
+// apply returns the text of the file with the statement, which runs only in the named mutant.
+func (in insertion) apply(t *testing.T, path, mutant string) []byte {
+	t.Helper()
+	source, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := string(source)
+	signatures := regexp.MustCompile(`(?m)^func (\(.*?\) )?`+in.function+`\(.*\{\n`).FindAllString(text, -1)
+	if len(signatures) != 1 {
+		t.Fatalf("%s: got %d functions %s, want one; move the mutant with the code", in.file, len(signatures), in.function)
+	}
+	statement := fmt.Sprintf("if mutantos.Getenv(%q) == %q { %s }\n", mutantVariable, mutant, in.statement)
+	text = strings.Replace(text, signatures[0], signatures[0]+statement, 1)
+	clause := regexp.MustCompile(`(?m)^package \w+\n`).FindString(text)
+	return []byte(strings.Replace(text, clause, clause+"import mutantos \"os\"\n", 1))
+}
