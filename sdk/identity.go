@@ -29,7 +29,7 @@ var ErrServiceName = errors.New("bad service name")
 var errNoService = errors.New("no service name")
 
 // Guarded is the version of a process that reports on behalf of external instances. These have no
-// SDK, so their version is unknown.
+// SDK. The report of a guard lists them with their own versions.
 const Guarded = "guarded"
 
 // Identity identifies a process. It never changes in the life of a process.

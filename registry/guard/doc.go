@@ -4,6 +4,7 @@
 // the instances' own clients send. `bluegreen registry guard` runs this package as a process.
 //
 // The pure function [NewPlans] calculates the edits. A [Guard] manages one colour of one service.
-// It reports to control like a process of that colour, so that release steps wait for it. It has no
+// It reports to control like a process of that colour, so that release steps wait for it. Its report
+// lists the instances with their versions and starts, so that deployments wait for them. It has no
 // information about the work inside the instances: docs/registry.md describes the consequences.
 package guard

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/instancelist"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
 	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 	"github.com/bluegreen-go/bluegreen/registry"
@@ -32,7 +33,8 @@ type Registry interface {
 type Config struct {
 	Group   string   // group of the service names; "" is the default group
 	Records []string // names under which the service registers; empty: the service's own name
-	// ColorOf returns the colour of an instance, or sdk.Neutral if it has none.
+	// ColorOf returns the colour of an instance, or sdk.Neutral if it has none. If ColorOf is nil, the
+	// instances register their colour as [registry.KeyColor].
 	ColorOf func(Instance) sdk.Color
 	// Poll is the interval at which the list is read; 0 means one second. An instance that starts
 	// on a drained colour is visible to callers for at most this time.
@@ -70,6 +72,9 @@ type Guard struct {
 
 	usesRuleWeights atomic.Bool // the weights follow the rules, even while no channel is active
 
+	pages     atomic.Pointer[[instancelist.MaxPages]*instancelist.Page] // the instances, for the next report
+	processes processTracker                                            // used only by the loop
+
 	edits            map[string]*instanceEdit // by record and address; used only by the loop
 	deferredDisables map[string]bool          // by record and address
 	warnedAddresses  map[string]bool          // addresses without a colour for which a warning was logged
@@ -84,7 +89,8 @@ type instanceEdit struct {
 }
 
 // Start manages the instances of the client's service and colour until the client's Shutdown. They
-// keep their state after that. Start makes no edits before the rules have been read.
+// keep their state after that. Start makes no edits before the rules have been read. The client must have
+// the version [sdk.Guarded], so that control takes the instances for the processes of the service.
 func Start(client *sdk.Client, reg Registry, cfg Config) *Guard {
 	id := client.Identity()
 	if len(cfg.Records) == 0 {
@@ -104,6 +110,8 @@ func Start(client *sdk.Client, reg Registry, cfg Config) *Guard {
 		client: client, id: id, registry: reg, cfg: cfg, log: client.Logger(), wake: wake.NewSignal(), cancel: cancel, done: make(chan struct{}),
 		pendingReasons: []string{wiretext.GuardNotChecked}, edits: map[string]*instanceEdit{}, deferredDisables: map[string]bool{}, warnedAddresses: map[string]bool{},
 	}
+	g.processes.service = id.Service
+	g.addReportPages()
 	go g.loop(ctx)
 	g.unsubscribe = client.Subscribe(func(*sdk.Rules) { g.wake.Notify() })
 	client.AddPart("guard", sdk.PartFunc(g.blockers))
@@ -221,20 +229,27 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 				return
 			}
 			g.log.Warn("bluegreen: cannot list the external instances", "record", record, "error", err)
+			g.processes.observeFailure()
+			g.reportProcesses()
 			g.recordResult(want, []string{wiretext.GuardRegistryUnreadable})
 			return
 		}
 		lists[n] = list
 	}
 	want = g.addWeightsIfInUse(want, lists)
+	plans := NewPlans(want, g.id, lists, g.cfg.ColorOf)
+	g.processes.observe(plans, time.Now())
+	g.reportProcesses()
+	ch := g.client.Rules().ActiveChannel(g.id.Service)
 	var open []string
 	own := 0
 	seen := map[string]bool{}
-	for n, plan := range NewPlans(want, g.id, lists, g.cfg.ColorOf) {
+	for n, plan := range plans {
 		record := g.cfg.Records[n]
 		own += len(plan.Steps)
 		for _, s := range plan.Steps {
 			seen[record+" "+s.Instance.Address()] = true
+			s = g.applyRelease(ch, record, s)
 			if found := g.reconcileInstance(ctx, record, s); found != "" {
 				open = append(open, "guard: "+found+" "+s.Instance.Address())
 			}

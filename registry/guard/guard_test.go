@@ -105,7 +105,7 @@ func runWithFakeClock(t *testing.T, list []Instance, first *sdk.Channel, test fu
 		} else {
 			b.source.SetError(errors.New("down"))
 		}
-		b.client = sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue}, b.source, sdk.WithLogger(slog.New(slog.NewTextHandler(&b.log, nil))))
+		b.client = sdktest.NewClient(t, sdk.Identity{Service: "order", Color: sdk.Blue, Version: sdk.Guarded}, b.source, sdk.WithLogger(slog.New(slog.NewTextHandler(&b.log, nil))))
 		b.guard = Start(b.client, b.fake, Config{ColorOf: colorFromMetadata})
 		defer func() {
 			if err := b.client.Shutdown(context.Background()); err != nil {

@@ -43,6 +43,11 @@ type Edit struct {
 // Address returns ip:port.
 func (e Edit) Address() string { return net.JoinHostPort(e.IP, strconv.Itoa(e.Port)) }
 
+// setWeights sets the weight of the instance and that in its metadata.
+func (e *Edit) setWeights(weight, metadataWeight int) {
+	e.Weight, e.Metadata[weightMetadataKey] = float64(weight), strconv.Itoa(metadataWeight)
+}
+
 // equal reports whether two edits set the same values.
 func (e Edit) equal(o Edit) bool {
 	return e.Enabled == o.Enabled && e.Weight == o.Weight && maps.Equal(e.Metadata, o.Metadata)
@@ -72,20 +77,23 @@ type Plan struct {
 }
 
 // NewPlans returns one plan for each name of the service. lists contains all instances under each
-// name.
+// name. If colorOf is nil, the instances register their colour as [registry.KeyColor].
 //
 // NewPlans never disables the last live colour: while no list contains an enabled and healthy
 // instance of the other colour, instances that would be disabled are held. An instance that was
 // already disabled when the guard first edited it stays disabled.
 func NewPlans(want registry.State, id sdk.Identity, lists [][]Instance, colorOf func(Instance) sdk.Color) []Plan {
 	plans := make([]Plan, len(lists))
-	otherLives := false
+	otherLives, writesColor := false, colorOf != nil
+	if colorOf == nil {
+		colorOf = registeredColor
+	}
 	for n, list := range lists {
 		p := &plans[n]
 		for _, i := range list {
 			switch colorOf(i) {
 			case id.Color:
-				p.Steps = append(p.Steps, Step{Instance: i, Edit: planEdit(want, id, i)})
+				p.Steps = append(p.Steps, Step{Instance: i, Edit: planEdit(want, id, i, writesColor)})
 			case sdk.Neutral:
 				p.Uncoloured = append(p.Uncoloured, i.Address())
 			default:
@@ -102,7 +110,13 @@ func NewPlans(want registry.State, id sdk.Identity, lists [][]Instance, colorOf 
 	return plans
 }
 
-func planEdit(want registry.State, id sdk.Identity, i Instance) Edit {
+// registeredColor returns the colour in the metadata of an instance.
+func registeredColor(i Instance) sdk.Color {
+	color, _ := sdk.ParseColor(i.Metadata[registry.KeyColor]) // an invalid colour is neutral
+	return color
+}
+
+func planEdit(want registry.State, id sdk.Identity, i Instance, writesColor bool) Edit {
 	before, ok := i.Metadata[KeyGuard]
 	if !ok {
 		before = strconv.FormatFloat(i.Weight, 'g', -1, 64) + "/" + strconv.FormatBool(i.Enabled)
@@ -110,21 +124,24 @@ func planEdit(want registry.State, id sdk.Identity, i Instance) Edit {
 	_, enabled := parseOriginalValues(before)
 	e := Edit{
 		IP: i.IP, Port: i.Port, Cluster: i.Cluster, Enabled: want.Enabled && enabled, Weight: i.Weight,
-		Metadata: map[string]string{
-			KeyGuard: before, registry.KeyService: id.Service, registry.KeyColor: id.Color.String(), registry.KeyProto: registry.Proto,
-		},
+		Metadata: map[string]string{KeyGuard: before, registry.KeyService: id.Service, registry.KeyProto: registry.Proto},
+	}
+	// An edit outlives its instance by a minute. Its colour would hide that of the next instance at the address.
+	if writesColor {
+		e.Metadata[registry.KeyColor] = id.Color.String()
 	}
 	if want.Weight > 0 {
-		e.Weight, e.Metadata[weightMetadataKey] = float64(want.Weight), strconv.Itoa(want.MetaWeight)
+		e.setWeights(want.Weight, want.MetaWeight)
 	}
 	return e
 }
 
-// hasModifiedWeight reports whether an instance with a colour has another weight than the one it
-// registered with.
+// hasModifiedWeight reports whether an instance that follows the rules has another weight than the one
+// it registered with.
 func (i Instance) hasModifiedWeight() bool {
 	before, _ := parseOriginalValues(i.Metadata[KeyGuard])
-	return i.Metadata[registry.KeyColor] != "" && i.Enabled && i.Weight > 1 && i.Weight != before
+	followsRules := i.Metadata[registry.KeyProto] != "" && i.Metadata[registry.KeyColor] != ""
+	return followsRules && i.Enabled && i.Weight > 1 && i.Weight != before
 }
 
 // parseOriginalValues parses the value of [KeyGuard]. For an invalid value it returns Nacos' defaults,

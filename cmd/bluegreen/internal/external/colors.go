@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
+	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -23,14 +24,17 @@ type addressRange struct {
 	color   sdk.Color
 }
 
-// Parse returns a function that returns the colour of an instance.
+// Parse returns a function that returns the colour of an instance. The function is nil if the instances register
+// their colour themselves, see [guard.Config].
 func (f *ColorFlags) Parse() (func(guard.Instance) sdk.Color, error) {
 	listed := len(f.Blue)+len(f.Green) > 0
 	switch {
 	case f.ColorSource == "" && !listed:
-		return nil, exit.Usagef("the colours of the instances are not set: want --color-by, or --blue and --green")
+		return nil, nil
 	case f.ColorSource != "" && listed:
 		return nil, exit.Usagef("--color-by cannot be combined with --blue or --green")
+	case f.ColorSource == "metadata:"+registry.KeyColor:
+		return nil, nil
 	case f.ColorSource != "":
 		key, found := strings.CutPrefix(f.ColorSource, "metadata:")
 		if !found || key == "" {

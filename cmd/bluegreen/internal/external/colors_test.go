@@ -36,3 +36,11 @@ func TestInstanceColorFromAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestInstancesRegisterTheirColorByDefault(t *testing.T) {
+	for _, f := range []ColorFlags{{}, {ColorSource: "metadata:bg.color"}} {
+		if colorOf, err := f.Parse(); colorOf != nil || err != nil {
+			t.Errorf("%+v: got a function or the error %v, want neither", f, err)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,17 +39,18 @@ func newGuardCommand(g *session.Globals) *cobra.Command {
 		Use: "guard SERVICE", Short: "Make instances without the SDK follow the rules, until interrupted",
 		Long: `This command runs next to a service whose instances have no SDK, such as a Java provider. It
 sets their enabled flag, weight and metadata by the rules, through the admin API of Nacos 3, and
-reports as one process of each colour. On exit it leaves the instances unchanged; --release
+reports their versions and restarts. On exit it leaves the instances unchanged; --release
 restores their own values.
 
---color-by, or --blue and --green, assign the instances to the colours. docs/registry.md says
-what does not work without the SDK.`,
-		Example: "bluegreen registry guard stock --color-by metadata:zone\nbluegreen registry guard stock --release",
+The instances register their colour and version as the metadata bg.color and bg.version.
+Otherwise --color-by, or --blue and --green, assign them to the colours. docs/registry.md says
+what to set, and what does not work without the SDK.`,
+		Example: "bluegreen registry guard stock\nbluegreen registry guard stock --color-by metadata:zone\nbluegreen registry guard stock --release",
 		Args:    usage.ExactArgs("SERVICE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.service = args[0]
 			f.onInstanceEdited = func(record string, e guard.Edit) {
-				g.Out.Printf("%s  %s  enabled=%t weight=%g %s\n", record, e.Address(), e.Enabled, e.Weight, e.Metadata[registry.KeyColor])
+				g.Out.Printf("%s  %s  enabled=%t weight=%g%s\n", record, e.Address(), e.Enabled, e.Weight, strings.TrimRight(" "+e.Metadata[registry.KeyColor], " "))
 			}
 			if f.shouldRestore {
 				return restoreManagedInstances(cmd.Context(), client, f)
@@ -58,7 +60,7 @@ what does not work without the SDK.`,
 	}
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.registeredNames, "record", nil, "names under which the service is registered, such as providers:org.example.Order:: (default: SERVICE)")
-	flags.StringVar(&f.colors.ColorSource, "color-by", "", "read the colour from this key of the instance metadata, given as metadata:KEY")
+	flags.StringVar(&f.colors.ColorSource, "color-by", "", "read the colour from this key of the instance metadata, given as metadata:KEY (default: metadata:bg.color)")
 	flags.StringSliceVar(&f.colors.Blue, "blue", nil, "blue instances: IP addresses, ip:port or CIDR ranges; the most specific entry wins")
 	flags.StringSliceVar(&f.colors.Green, "green", nil, "green addresses, in the same form as --blue")
 	flags.StringVar(&f.adminAddresses, "admin", "", "host:port[,host:port] of the admin API (default: the address of --registry)")
