@@ -38,6 +38,23 @@ func serviceRisks(p *plan.Plan, e Estate) (found []Risk) {
 	return found
 }
 
+// uncheckedCodeRisks returns the deployed services whose external instances hide their version or their restart.
+func uncheckedCodeRisks(p *plan.Plan, e Estate) (found []Risk) {
+	if p.IsConfigOnly() {
+		return nil
+	}
+	services, processes := p.Deploy.Services, fleet.ListProcesses(e.Reports)
+	if len(services) == 0 {
+		services = e.Channel.Services
+	}
+	for _, service := range services {
+		if text, remedy := fleet.DescribeUncheckedCode(service, processes); !text.IsZero() {
+			found = append(found, newRisk("deploy", text, remedy))
+		}
+	}
+	return found
+}
+
 // UnevenTopicRisk returns the risk of a consumer group in which some processes do not subscribe to a
 // topic. [Look] does not know the subscriptions, so its caller adds this risk.
 func UnevenTopicRisk(service, group, topic string, unsubscribed, processes int) Risk {

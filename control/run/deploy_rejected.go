@@ -70,7 +70,7 @@ func brokenServices(st *store.Status, d Deployment) []string {
 		isBroken[b.Service] = isBroken[b.Service] || b.Color == d.Color && b.Kind == store.Missing
 	}
 	for _, p := range st.Processes {
-		if p.Color == d.Color && p.Version != sdk.Guarded {
+		if p.Color == d.Color && p.Role.RunsCode() {
 			count[p.Service]++
 			isRestored := p.Converged && p.Version != "" && p.Version == d.Versions[p.Service] // by an earlier batch
 			isBroken[p.Service] = isBroken[p.Service] || !isCertified[p.Boot] && !isRestored

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -30,26 +31,33 @@ func (r *Record) skipsStep(step plan.Step) bool {
 	return step.Kind == plan.Share && (step.Phase == plan.Draining && r.isFix() || step.Phase == plan.Ramping && r.Facts.SkipsRamp)
 }
 
-// isRampUseless reports whether a fix must get all traffic at once, because the old colour still has no
-// process of a mended service. In a ramp, its requests would fail or mix old and new code.
-func (r *Record) isRampUseless(st *store.Status) bool {
-	old := serviceVersions(st, r.First().Other())
-	return st.Unreadable == "" && slices.ContainsFunc(r.deployedServices(st.Channel), func(service string) bool {
-		_, isUp := old[service]
-		return !isUp && r.staysDown(service, OldCode)
+// isRampUseless reports whether a fix must get all traffic at once, because a mended service is still down on the
+// old colour. In a ramp, its requests would fail or mix old and new code. Without proof, the ramp stays.
+func (r *Runner) isRampUseless(ctx context.Context, rec *Record, st *store.Status) bool {
+	if !rec.isFix() {
+		return false
+	}
+	registered, err := r.findUnreportedServices(ctx, rec, st)
+	if err != nil {
+		r.log.Warn("release: the ramp is not skipped, because the registry cannot be read", "channel", rec.Channel, "error", err)
+		return false
+	}
+	old := rec.serviceStates(st, rec.First().Other(), registered)
+	return slices.ContainsFunc(rec.deployedServices(st.Channel), func(service string) bool {
+		return old[service].Presence == fleet.Down && rec.staysDown(service, OldCode)
 	})
 }
 
-// servicesWithoutProcess returns the services that a serving colour should have, and has no process of.
-func (r *Record) servicesWithoutProcess(st *store.Status, color sdk.Color) []string {
-	if st.Unreadable != "" || st.Channel.StageOf(color) == sdk.Out {
+// downServices returns the services that a serving colour should have, and that are down there. See
+// [Record.serviceStates] for registered.
+func (r *Record) downServices(st *store.Status, color sdk.Color, registered map[serviceColor]bool) []string {
+	if st.Channel.StageOf(color) == sdk.Out {
 		return nil
 	}
-	running := serviceVersions(st, color)
+	states := r.serviceStates(st, color, registered)
 	return slices.DeleteFunc(excludeStrings(st.Channel.Services, r.addedOrRemovedServices()), func(service string) bool {
-		_, isUp := running[service]
 		n, isSet := r.replicas(service, color)
-		return isUp || isSet && n == 0
+		return states[service].Presence != fleet.Down || isSet && n == 0
 	})
 }
 
@@ -65,6 +73,9 @@ func (r *Record) replicas(service string, color sdk.Color) (n int, isSet bool) {
 // service that has never run is not among them, so that the first step still refuses it.
 func (r *Runner) recordDownServices(ctx context.Context, b pendingRelease) error {
 	rec := b.record
+	if b.previousRelease != nil {
+		rec.Facts.External = b.previousRelease.Facts.External
+	}
 	outages, err := r.findOutages(ctx, b)
 	if err != nil {
 		return err
@@ -106,12 +117,12 @@ func (r *Runner) findOutages(ctx context.Context, b pendingRelease) (all []servi
 		// A colour that is out may have the code of a replaced release.
 		return slices.DeleteFunc(all, func(o serviceOutage) bool { return b.channelDoc.StageOf(o.color) == sdk.Out }), err
 	}
-	st, err := r.readStatusWithLateReports(ctx, rec)
+	st, registered, err := r.readStatusWithLateReports(ctx, rec)
 	if err != nil {
 		return nil, err
 	}
 	for _, color := range sdk.Colors {
-		absent := rec.servicesWithoutProcess(st, color)
+		absent := rec.downServices(st, color, registered)
 		if len(absent) == 0 {
 			continue
 		}
@@ -119,11 +130,10 @@ func (r *Runner) findOutages(ctx context.Context, b pendingRelease) (all []servi
 		if err != nil {
 			return nil, err
 		}
-		other := serviceVersions(st, color.Other())
+		other := rec.serviceStates(st, color.Other(), registered)
 		for _, service := range absent {
 			if version, hasRun := known[service]; hasRun {
-				_, runsOnOtherColor := other[service]
-				all = append(all, serviceOutage{service, version, color, runsOnOtherColor})
+				all = append(all, serviceOutage{service, version, color, other[service].Presence != fleet.Down})
 			}
 		}
 	}

@@ -1,11 +1,12 @@
 package run
 
 import (
+	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -20,6 +21,8 @@ type Facts struct {
 	// Down has the services that were down when the release or its rollback began, with their last
 	// known versions. An [OutageReporter] adds later outages. No step waits for their old code.
 	Down map[string]string `yaml:"down,omitempty" json:"down,omitempty"`
+	// External lists the services without the SDK. They are not down when their guard stops reporting.
+	External []string `yaml:"external,flow,omitempty" json:"external,omitempty"`
 	// SkipsRamp means that the new code gets all traffic at once, because the old code serves nothing.
 	SkipsRamp bool `yaml:"skipsRamp,omitempty" json:"skipsRamp,omitempty"`
 	// Differences lists the first 100 differences of the new code.
@@ -66,18 +69,20 @@ func (r *Runner) recordVersionsAndDrains(ctx context.Context, rec *Record, in In
 		r.log.Warn("release: failed to record the versions and drain certificates of this step", "channel", rec.Channel, "step", step.String(), "error", err)
 		return
 	}
+	rec.recordExternalServices(st)
 	f := &rec.Facts
 	if f.Before == nil && !rec.hasPassedVerification() {
-		f.Before = map[string]string{}
-		maps.Copy(f.Before, f.Down)
-		maps.Copy(f.Before, serviceVersions(st, rec.First().Other()))
+		f.Before = rec.serviceVersions(st, rec.First().Other())
+		for service, version := range f.Down {
+			f.Before[service] = cmp.Or(f.Before[service], version)
+		}
 	}
 	if rec.State.Status == Aborting {
 		rec.recordUntouchedColor(st)
 	}
 	if hasOpened {
-		f.SkipsRamp = rec.isRampUseless(st)
-		f.After, f.Differences = serviceVersions(st, rec.First()), st.Differences[:min(len(st.Differences), maxDifferences)]
+		f.SkipsRamp = r.isRampUseless(ctx, rec, st)
+		f.After, f.Differences = rec.serviceVersions(st, rec.First()), st.Differences[:min(len(st.Differences), maxDifferences)]
 		return
 	}
 	for _, c := range st.Certificates {
@@ -86,17 +91,13 @@ func (r *Runner) recordVersionsAndDrains(ctx context.Context, rec *Record, in In
 	f.Drains = f.Drains[max(0, len(f.Drains)-maxDrainSummaries):]
 }
 
-// serviceVersions returns the versions of the services of a colour, see [Facts].
-func serviceVersions(st *store.Status, color sdk.Color) map[string]string {
+// serviceVersions returns the versions of the services that are not down on a colour, see [Facts].
+func (r *Record) serviceVersions(st *store.Status, color sdk.Color) map[string]string {
 	versions := map[string]string{}
-	for _, p := range st.Processes {
-		if p.Color != color || p.Lane != "" || p.Version == sdk.Guarded {
-			continue
+	for service, state := range r.serviceStates(st, color, nil) {
+		if state.Presence != fleet.Down {
+			versions[service] = state.Version
 		}
-		if known, isKnown := versions[p.Service]; isKnown && known != p.Version {
-			p.Version = ""
-		}
-		versions[p.Service] = p.Version
 	}
 	return versions
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -61,7 +62,7 @@ func (r *Record) wouldBlock(in Input, st *store.Status) bool {
 func lostServices(st *store.Status, color sdk.Color) (lost []string) {
 	isServed := map[string]bool{}
 	for _, p := range st.Processes {
-		if p.Color == color && st.Channel.IsExpectedVersion(p.Service, color, p.Version) {
+		if p.Color == color && p.Role != fleet.RoleVacant && toFleetProcess(&p).HasExpectedVersion(st.Channel) {
 			isServed[p.Service] = true
 		}
 	}

@@ -3,11 +3,13 @@ package run
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -26,12 +28,17 @@ const (
 )
 
 // readStatusWithLateReports returns the status of the channel. While a service has no process, it adds the processes
-// that reconnect. Those that have just started do not count: a service in a crash loop is down.
-func (r *Runner) readStatusWithLateReports(ctx context.Context, rec *Record) (*store.Status, error) {
-	s, began := r.fencedStore(rec), time.Now()
-	st, err := s.Status(ctx, rec.Channel)
-	if err != nil {
-		return nil, err
+// that reconnect. Those that have just started do not count: a service in a crash loop is down. registered has
+// the colours of services whose instances were in the registry before and after the wait, without any report.
+func (r *Runner) readStatusWithLateReports(ctx context.Context, rec *Record) (st *store.Status, registered map[serviceColor]bool, err error) {
+	s := r.fencedStore(rec)
+	if st, err = readStatusAfterGuards(ctx, s, rec.Channel, sdk.Colors[:]...); err != nil {
+		return nil, nil, err
+	}
+	rec.recordExternalServices(st)
+	began := time.Now()
+	if registered, err = r.findUnreportedServices(ctx, rec, st); err != nil {
+		return nil, nil, err
 	}
 	isKnown := map[string]bool{}
 	for _, p := range st.Processes {
@@ -42,25 +49,33 @@ func (r *Runner) readStatusWithLateReports(ctx context.Context, rec *Record) (*s
 	}
 	for lastReturn := time.Now(); len(rec.absentServiceColors(st)) > 0 && time.Since(lastReturn) < lateReportTime; {
 		if err := sleep(ctx, reconnectCheckInterval); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		later, err := s.Status(ctx, rec.Channel)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		for _, p := range later.Processes {
+			if p.Role == fleet.RoleSDK { // its report explains its instance
+				delete(registered, serviceColor{p.Service, p.Color})
+			}
 			if !isKnown[p.Boot] && began.Sub(p.Identity.Start) > lateReportTime {
 				st.Processes, isKnown[p.Boot], lastReturn = append(st.Processes, p), true, time.Now()
 			}
 		}
 	}
-	return st, nil
+	if len(registered) == 0 {
+		return st, nil, nil
+	}
+	still, err := r.findUnreportedServices(ctx, rec, st)
+	maps.DeleteFunc(registered, func(at serviceColor, _ bool) bool { return !still[at] })
+	return st, registered, err
 }
 
 // absentServiceColors returns each service with each colour on which it has no process, as in "order/blue".
 func (r *Record) absentServiceColors(st *store.Status) (absent []string) {
 	for _, color := range sdk.Colors {
-		for _, service := range r.servicesWithoutProcess(st, color) {
+		for _, service := range r.downServices(st, color, nil) {
 			absent = append(absent, service+"/"+color.String())
 		}
 	}
@@ -108,7 +123,7 @@ func (r *Runner) withdrawFirstColor(ctx context.Context, rec *Record, ch *sdk.Ch
 func (r *Runner) awaitOldCode(ctx context.Context, rec *Record) error {
 	noRetries := store.WithRetryTimeout(0) // an outage must not use up the time
 	for deadline, isFinal := time.Now().Add(documents.ReconnectTime), false; ; {
-		st, err := r.fencedStore(rec).With(noRetries).Status(ctx, rec.Channel)
+		st, err := readStatusAfterGuards(ctx, r.fencedStore(rec).With(noRetries), rec.Channel, rec.First().Other())
 		if err != nil || len(st.Processes) == 0 {
 			return context.Cause(ctx)
 		}

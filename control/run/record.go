@@ -271,7 +271,7 @@ func (r *Record) render() (string, error) {
 		case len(r.Log) > 1:
 			r.Log = r.Log[len(r.Log)/4+1:]
 		case r.Facts.Before != nil || r.Facts.After != nil || r.Facts.Drains != nil:
-			r.Facts = Facts{Down: r.Facts.Down, Config: r.Facts.Config}
+			r.Facts = Facts{Down: r.Facts.Down, External: r.Facts.External, Config: r.Facts.Config}
 		case r.watch.Baseline != nil || r.watch.Excused != nil:
 			r.watch.Baseline, r.watch.Excused = nil, nil
 		default:

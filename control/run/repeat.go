@@ -121,7 +121,7 @@ func (r *Record) whyNotInForce(st *store.Status, documents []ConfigPreview) stri
 		return "a manual release has followed"
 	}
 	for _, p := range st.Processes {
-		isReleased := r.deploysService(p.Service) && p.Color != sdk.Neutral && p.Lane == "" && p.Version != sdk.Guarded
+		isReleased := r.deploysService(p.Service) && p.Color != sdk.Neutral && p.Lane == "" && !toFleetProcess(&p).IsVersionHidden()
 		if want := r.Facts.After[p.Service]; isReleased && want != "" && p.Version != want {
 			return fmt.Sprintf("%s/%s on %s now has version %q instead of %q", p.Service, p.Color, p.Host, p.Version, want)
 		}

@@ -80,7 +80,7 @@ func (r *Record) chooseRollback(st *store.Status) {
 		r.rollbackState = new(r.machine.redeployBoth(r.leastUsefulColor(st), ""))
 		for _, color := range sdk.Colors {
 			code := r.Code.Of(color)
-			for _, service := range slices.Concat(lostServices(st, color), r.servicesWithoutProcess(st, color)) {
+			for _, service := range slices.Concat(lostServices(st, color), r.downServices(st, color, nil)) {
 				if !slices.Contains(code.Unknown, service) && !r.staysDown(service, OldCode) {
 					code.Unknown = append(slices.Clip(code.Unknown), service)
 				}
@@ -97,7 +97,7 @@ func (r *Record) servicesWithoutOldCode(st *store.Status) []string {
 	if len(st.Processes) == 0 && !r.State.ByRollback { // without any report, an abort is tried first
 		return lost
 	}
-	return append(lost, excludeStrings(r.servicesWithoutProcess(st, second), slices.AppendSeq(slices.Clone(lost), maps.Keys(r.Facts.Down)))...)
+	return append(lost, excludeStrings(r.downServices(st, second, nil), slices.AppendSeq(slices.Clone(lost), maps.Keys(r.Facts.Down)))...)
 }
 
 // whyRollbackMustDeploy says why the second colour cannot take all traffic at once; "" if it can. lost lists
@@ -128,8 +128,8 @@ func (r *Record) recordDownAtRollback(st *store.Status) {
 	}
 	down := map[string]string{}
 	for _, color := range sdk.Colors {
-		other := serviceVersions(st, color.Other())
-		for _, service := range r.servicesWithoutProcess(st, color) {
+		other := r.serviceVersions(st, color.Other())
+		for _, service := range r.downServices(st, color, nil) {
 			_, runsElsewhere := other[service]
 			isUnrelated := !r.State.Deployed || !r.changesService(service) && !runsElsewhere
 			if isUnrelated || r.staysDown(service, r.Code.Of(color).Runs) {
@@ -148,7 +148,7 @@ func (r *Record) leastUsefulColor(st *store.Status) sdk.Color {
 		return second
 	case ch.StageOf(first) == sdk.Out, ch.Zero != nil && ch.Zero.Color == first:
 		return first
-	case len(r.servicesWithoutProcess(st, first)) > len(r.servicesWithoutProcess(st, second)):
+	case len(r.downServices(st, first, nil)) > len(r.downServices(st, second, nil)):
 		return first
 	}
 	return second

@@ -123,7 +123,8 @@ func describeRestore(d Deployment) string {
 	return fmt.Sprintf("deploy the old code to %s: %s", d.Color, strings.Join(parts, ", "))
 }
 
-// describeLosses names what only the new code offers, with its callers outside the channel.
+// describeLosses names what only the new code offers, with its callers outside the channel, and
+// what the rollback cannot check or mend.
 func (r *Record) describeLosses(ch *sdk.Channel, reports []sdk.Report) (lines []string) {
 	now := difference.Compare(ch, reports, nil)
 	for _, d := range r.Facts.Differences {
@@ -135,6 +136,11 @@ func (r *Record) describeLosses(ch *sdk.Channel, reports []sdk.Report) (lines []
 			line += "; calls from " + strings.Join(callers, ", ") + " to it will fail"
 		}
 		lines = append(lines, line)
+	}
+	for _, service := range r.Facts.External {
+		if r.State.Deployed && r.deploysService(service) && r.Facts.Before[service] == "" && !slices.Contains(r.plan.Add, service) {
+			lines = append(lines, fmt.Sprintf("the old version of service %s is unknown; the deployment must find it without BLUE_GREEN_VERSIONS, and the rollback cannot check it", service))
+		}
 	}
 	for _, service := range slices.Sorted(maps.Keys(r.Facts.Down)) {
 		lines = append(lines, fmt.Sprintf("service %s is down with the old code; the rollback does not wait for it", service))

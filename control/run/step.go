@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -236,8 +237,8 @@ func (r *Runner) deploy(ctx context.Context, s *store.Store, rec *Record, doc *s
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		reports, _ := s.ChannelReports(ctx, doc) // without them, the uptimes decide
-		for i := range reports {
-			oldBootIDs[reports[i].Identity.Boot] = true
+		for _, m := range fleet.ListProcesses(reports) {
+			oldBootIDs[m.Report.Identity.Boot] = true
 		}
 		return rec.callDeployer(ctx, s, deployer, step.Color, calls)
 	})

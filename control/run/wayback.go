@@ -43,7 +43,7 @@ func (r *Record) whyOldCodeCannotServe(st *store.Status, color sdk.Color) string
 	cert, old, why := st.Certificates[i], map[string]int{}, ""
 	for _, p := range st.Processes {
 		switch {
-		case p.Color != color || p.Lane != "" || p.Version == sdk.Guarded:
+		case p.Color != color || p.Lane != "" || !p.Role.RunsCode():
 		case r.hasOldCode(p, cert):
 			old[p.Service]++
 		default:

@@ -41,6 +41,12 @@ func (s *Store) ChannelReports(ctx context.Context, ch *sdk.Channel) ([]sdk.Repo
 	return s.storage.ChannelReports(ctx, ch)
 }
 
+// RegisteredInstances returns the enabled instances of the services in the registry, by service. Without
+// [WithRegistry] it returns none.
+func (s *Store) RegisteredInstances(ctx context.Context, services []string) (map[string][]Instance, error) {
+	return s.storage.RegisteredInstances(ctx, services)
+}
+
 // CompleteReports returns the reports of [Store.ChannelReports], for a judgement about the channel's
 // release. It returns an error while expected processes may only be reconnecting: during an outage
 // of the backend and for 45 s after it, for 45 s after a process has disappeared, and while no

@@ -31,6 +31,7 @@ func PreviewData(ctx context.Context, s *store.Store, channel string) (foresight
 	e.Processes, e.Neutral = map[string]sdk.PerColor[int]{}, map[string]int{}
 	e.LostContexts = fleet.LostContexts(reports)
 	e.Traffic = map[string]float64{}
+	count := fleet.CountProcesses(fleet.ListProcesses(reports))
 	for i := range reports {
 		id := reports[i].Identity
 		if doc.Has(id.Service) && id.Lane == "" {
@@ -42,7 +43,7 @@ func PreviewData(ctx context.Context, s *store.Store, channel string) (foresight
 		case id.Color == sdk.Neutral:
 			e.Neutral[id.Service]++
 		default:
-			e.Processes[id.Service] = n.With(id.Color, n.Of(id.Color)+1)
+			e.Processes[id.Service] = n.With(id.Color, count[fleet.ServiceColorKey(id)])
 		}
 	}
 	return e, reports, nil

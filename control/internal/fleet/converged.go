@@ -106,10 +106,9 @@ func describeInFlight(rep *sdk.Report, channel string, color sdk.Color, n int64)
 // TooFewProcessesBlockers returns the colours for which fewer processes report than required.
 func (r *Roster) TooFewProcessesBlockers(ch *sdk.Channel, need func(service string, color sdk.Color) int) (blockers []Blocker) {
 	present, _ := r.PresentAndMissing()
-	reports, count := make([]sdk.Report, len(present)), map[string]int{}
+	reports, count := make([]sdk.Report, len(present)), CountProcesses(replaceGuards(present))
 	for i, m := range present {
 		reports[i] = m.Report
-		count[ServiceColorKey(m.Report.Identity)]++
 	}
 	others, absent := CompareServices(ch, reports)
 	for _, s := range ch.Services {

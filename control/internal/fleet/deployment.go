@@ -26,68 +26,81 @@ type Deployment struct {
 	StartedAfter     time.Time
 	OldBootIDs       map[string]bool // boot ids of the processes from before the deployment
 	// DescribeShortage describes the missing processes of a service, or returns the zero message if there are
-	// enough.
-	DescribeShortage func(service string, count, external int) message.Message
+	// enough. proxies counts the processes that stand for unlisted instances.
+	DescribeShortage func(service string, count, proxies int) message.Message
 }
 
 // DeploymentBlockers returns the processes and services that block the end of a deployment to the colour.
 func (r *Roster) DeploymentBlockers(ch *sdk.Channel, color sdk.Color, d Deployment, now time.Time) []Blocker {
-	present, _ := r.PresentAndMissing()
 	versions := sdk.PerColor[map[string]string]{Blue: map[string]string{}, Green: map[string]string{}}
-	count, external := map[string]int{}, map[string]int{}
+	count := map[string]int{}
+	var staying []*Member
 	var blockers []Blocker
-	for _, m := range present {
+	for _, m := range r.Processes() {
 		id := m.Report.Identity
 		if !ch.Has(id.Service) || id.Color == sdk.Neutral {
 			continue
 		}
-		if id.Version == sdk.Guarded { // a deployment does not restart it, and the version of its instances is unknown
-			if id.Color == color {
-				external[id.Service]++
-			}
-			continue
-		}
-		first, known := versions.Of(id.Color)[id.Service]
-		if !known {
+		if _, isKnown := versions.Of(id.Color)[id.Service]; !isKnown && !m.Process().IsVersionHidden() {
 			versions.Of(id.Color)[id.Service] = id.Version
 		}
 		if id.Color != color {
 			continue
 		}
 		if !m.Report.Leaving {
+			staying = append(staying, m)
+		}
+		if !m.Role.RunsCode() { // a deployment does not restart it
+			continue
+		}
+		if !m.Report.Leaving {
 			count[id.Service]++
 		}
-		up, renewed := m.Uptime(now), slices.Contains(d.Services, id.Service)
-		switch want := d.Versions[id.Service]; {
-		case slices.Contains(d.RemovedServices, id.Service):
-			blockers = append(blockers, NewBlocker(id, KindOutdated, msgServiceRemoved.New()))
-		case want != "" && id.Version != want:
-			blockers = append(blockers, NewBlocker(id, KindOutdated, msgWrongVersion.New(id.Version, want)))
-		case renewed && (d.OldBootIDs[id.Boot] || now.Add(-up).Before(d.StartedAfter)):
-			blockers = append(blockers, NewBlocker(id, KindOutdated, MsgNotRestarted.New()))
-		case want == "" && d.Version != "" && (renewed || len(d.Services) == 0) && id.Version != d.Version:
-			blockers = append(blockers, NewBlocker(id, KindOutdated, msgWrongVersion.New(id.Version, d.Version)))
-		case known && id.Version != first:
-			blockers = append(blockers, NewBlocker(id, KindOutdated, MsgMixedVersions.New(id.Version, first)))
-		case up < d.MinUptime:
-			blockers = append(blockers, NewBlocker(id, KindCold, MsgWarmingUp.New(up.Round(time.Second), d.MinUptime)))
+		if kind, detail := d.checkProcess(m, versions.Of(color)[id.Service], now); kind != "" {
+			blockers = append(blockers, NewBlocker(id, kind, detail))
 		}
 	}
+	withProxies := CountProcesses(staying)
 	for _, svc := range ch.Services {
 		if slices.Contains(d.RemovedServices, svc) || count[svc] == 0 && slices.Contains(d.OptionalServices, svc) {
 			continue
 		}
-		if detail := d.DescribeShortage(svc, count[svc], external[svc]); !detail.IsZero() {
-			blockers = append(blockers, NewBlocker(sdk.Identity{Service: svc, Color: color}, KindShort, detail))
+		of := sdk.Identity{Service: svc, Color: color}
+		if detail := d.DescribeShortage(svc, count[svc], withProxies[ServiceColorKey(of)]-count[svc]); !detail.IsZero() {
+			blockers = append(blockers, NewBlocker(of, KindShort, detail))
 			continue
 		}
-		is, like := versions.Of(color)[svc], ""
+		is, isShown := versions.Of(color)[svc]
+		isHidden, like := !isShown && withProxies[ServiceColorKey(of)] > 0, ""
 		if d.ColorToMatch != sdk.Neutral {
 			like = versions.Of(d.ColorToMatch)[svc]
 		}
-		if like != "" && is != like {
-			blockers = append(blockers, NewBlocker(sdk.Identity{Service: svc, Color: color}, KindOutdated, msgVersionDiffersFromOtherColor.New(is, message.Color(d.ColorToMatch), like)))
+		if like != "" && is != like && !isHidden {
+			blockers = append(blockers, NewBlocker(of, KindOutdated, msgVersionDiffersFromOtherColor.New(is, message.Color(d.ColorToMatch), like)))
 		}
 	}
 	return blockers
+}
+
+// checkProcess returns the kind of blocker that a process is, or "". first is the version of the first process of
+// its service and colour.
+func (d Deployment) checkProcess(m *Member, first string, now time.Time) (BlockerKind, message.Message) {
+	id, up := m.Report.Identity, m.Uptime(now)
+	isRenewed := slices.Contains(d.Services, id.Service)
+	differsFrom := func(version string) bool { return id.Version != version && !m.Process().IsVersionHidden() }
+	switch want := d.Versions[id.Service]; {
+	case slices.Contains(d.RemovedServices, id.Service):
+		return KindOutdated, msgServiceRemoved.New()
+	case want != "" && differsFrom(want):
+		return KindOutdated, msgWrongVersion.New(id.Version, want)
+	case isRenewed && (d.OldBootIDs[id.Boot] || now.Add(-up).Before(d.StartedAfter)):
+		return KindOutdated, MsgNotRestarted.New()
+	case want == "" && d.Version != "" && (isRenewed || len(d.Services) == 0) && differsFrom(d.Version):
+		return KindOutdated, msgWrongVersion.New(id.Version, d.Version)
+	case differsFrom(first):
+		return KindOutdated, MsgMixedVersions.New(id.Version, first)
+	case up < d.MinUptime:
+		return KindCold, MsgWarmingUp.New(up.Round(time.Second), d.MinUptime)
+	}
+	return "", message.Message{}
 }

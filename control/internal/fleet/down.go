@@ -8,23 +8,23 @@ import (
 // KindDown is the kind of blocker for a colour that is in, and has lost all processes of a service.
 const KindDown BlockerKind = "down"
 
-// DownServiceBlockers returns the services that have no process of the colour any more, but one of the other
+// DownServiceBlockers returns the services that are down on the colour, but have a process of the other
 // colour. If neither reports, the state of both is unknown. need returns the least number of
 // processes of a colour.
 func (r *Roster) DownServiceBlockers(ch *sdk.Channel, color sdk.Color, need func(service string, color sdk.Color) int) (blockers []Blocker) {
 	if !ch.IsActive() || !IsColorServing(ch, color) {
 		return nil
 	}
-	own, other := r.Versions(ch, color), r.Versions(ch, color.Other())
+	running := r.runningProcesses(ch)
 	for _, service := range ch.Services {
-		_, isUp := own[service]
-		_, isOtherUp := other[service]
+		isDown := StateOf(service, color, running[service], Doubts{}).Presence == Down
+		isOtherUp := StateOf(service, color.Other(), running[service], Doubts{}).Presence == Running
 		wasUp := true
 		if ch.Versions != nil && ch.Versions.Of(color) != nil {
 			_, wasUp = ch.Versions.Of(color)[service]
 		}
 		isNeeded := ch.HasOn(service, color) && !ch.IsWaived(service, color) && need(service, color) > 0
-		if isLost := wasUp && !isUp; isLost && isOtherUp && isNeeded {
+		if isLost := wasUp && isDown; isLost && isOtherUp && isNeeded {
 			blockers = append(blockers, NewBlocker(sdk.Identity{Service: service, Color: color}, KindDown, msgColorDown.New(message.Color(color.Other()))))
 		}
 	}

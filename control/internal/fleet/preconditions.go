@@ -67,11 +67,11 @@ func otherOwningChannel(ix *sdk.Index, ch *sdk.Channel, services []string) (othe
 
 // MixedVersions describes the services of the channel that run in more than one version.
 func (r *Roster) MixedVersions(ch *sdk.Channel) (mixed []string) {
-	present, _ := r.PresentAndMissing()
+	present := r.Processes()
 	for _, service := range ch.Services {
 		versions := map[string]bool{}
 		for _, m := range present {
-			if id := m.Report.Identity; id.Service == service && id.Color != sdk.Neutral {
+			if id := m.Report.Identity; id.Service == service && id.Color != sdk.Neutral && !m.Process().IsVersionHidden() {
 				versions[id.Version] = true
 			}
 		}

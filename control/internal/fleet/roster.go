@@ -28,6 +28,8 @@ type Member struct {
 	Report sdk.Report // the last report
 	// AbsentSince is when the reports first lacked the process; zero while it reports.
 	AbsentSince time.Time
+	// Role is set only in the results of [Roster.Processes] and [ListProcesses].
+	Role Role
 
 	reportReceivedAt   time.Time // when Report arrived, by the local clock
 	firstSeen          time.Time

@@ -5,20 +5,12 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Versions returns the version of each service that has a process of the colour. The version is ""
-// if its processes differ, report none, or represent only external instances.
+// Versions returns the version of each service that is not down on the colour. See [ServiceState].
 func (r *Roster) Versions(ch *sdk.Channel, color sdk.Color) map[string]string {
-	versions, isSet := map[string]string{}, map[string]bool{}
-	for _, id := range r.runningProcesses(ch, color) {
-		switch {
-		case id.Version == sdk.Guarded:
-			if !isSet[id.Service] {
-				versions[id.Service] = ""
-			}
-		case !isSet[id.Service]:
-			versions[id.Service], isSet[id.Service] = id.Version, true
-		case versions[id.Service] != id.Version:
-			versions[id.Service] = ""
+	versions := map[string]string{}
+	for service, processes := range r.runningProcesses(ch) {
+		if state := StateOf(service, color, processes, Doubts{}); state.Presence != Down {
+			versions[service] = state.Version
 		}
 	}
 	return versions
@@ -30,10 +22,13 @@ func (r *Roster) WrongVersionBlockers(ch *sdk.Channel, color sdk.Color) (blocker
 	if !IsColorServing(ch, color) {
 		return nil
 	}
-	for _, id := range r.runningProcesses(ch, color) {
-		if !ch.IsExpectedVersion(id.Service, color, id.Version) && !ch.IsWaived(id.Service, color) {
-			detail := msgUnexpectedVersion.New(id.Version, message.Color(color), ch.Versions.Of(color)[id.Service])
-			blockers = append(blockers, NewBlocker(id, KindOutdated, detail))
+	running := r.runningProcesses(ch)
+	for _, service := range ch.Services {
+		for _, p := range running[service] {
+			if p.Color == color && !p.HasExpectedVersion(ch) && !ch.IsWaived(service, color) {
+				detail := msgUnexpectedVersion.New(p.Version, message.Color(color), ch.Versions.Of(color)[service])
+				blockers = append(blockers, NewBlocker(p.Identity, KindOutdated, detail))
+			}
 		}
 	}
 	return blockers
@@ -42,22 +37,21 @@ func (r *Roster) WrongVersionBlockers(ch *sdk.Channel, color sdk.Color) (blocker
 // HasExpectedVersion reports whether a process of the service and colour has the version that the
 // channel names.
 func (r *Roster) HasExpectedVersion(ch *sdk.Channel, service string, color sdk.Color) bool {
-	for _, id := range r.runningProcesses(ch, color) {
-		if id.Service == service && ch.IsExpectedVersion(service, color, id.Version) {
+	for _, p := range r.runningProcesses(ch)[service] {
+		if p.Color == color && p.HasExpectedVersion(ch) {
 			return true
 		}
 	}
 	return false
 }
 
-// runningProcesses returns the processes of a colour of the channel that report and are not shutting down.
-func (r *Roster) runningProcesses(ch *sdk.Channel, color sdk.Color) (ids []sdk.Identity) {
-	present, _ := r.PresentAndMissing()
-	isOwn := MatchColor(ch, color)
-	for _, m := range present {
-		if isOwn(m.Report.Identity) && !m.Report.Leaving {
-			ids = append(ids, m.Report.Identity)
+// runningProcesses returns the processes of the channel that report and are not shutting down, by service.
+func (r *Roster) runningProcesses(ch *sdk.Channel) map[string][]Process {
+	running := map[string][]Process{}
+	for _, m := range r.Processes() {
+		if p := m.Process(); ch.Has(p.Service) && !m.Report.Leaving {
+			running[p.Service] = append(running[p.Service], p)
 		}
 	}
-	return ids
+	return running
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -60,15 +61,27 @@ type Batch struct {
 type Restarting struct {
 	Service string `json:"service"`
 	Host    string `json:"host"`
-	Address string `json:"address"` // from which the process reports
-	PID     int    `json:"pid"`
+	Address string `json:"address"` // from which the process reports; ip:port of an external instance
+	PID     int    `json:"pid"`     // 0 for an external instance
 	Boot    string `json:"boot"`
 	Version string `json:"version,omitempty"`
 }
 
 // String returns service, host, address, process id and boot id on one line.
 func (p Restarting) String() string {
-	return fmt.Sprintf("%s %s %s %d %s", p.Service, cmp.Or(p.Host, "-"), cmp.Or(p.Address, "-"), p.PID, p.Boot)
+	pid := "-"
+	if p.PID != 0 {
+		pid = strconv.Itoa(p.PID)
+	}
+	return fmt.Sprintf("%s %s %s %s %s", p.Service, cmp.Or(p.Host, "-"), cmp.Or(p.Address, "-"), pid, p.Boot)
+}
+
+func newRestarting(m *fleet.Member) Restarting {
+	id := m.Report.Identity
+	if m.Role == fleet.RoleInstance {
+		id.PID = 0 // a script must not take the port for a process id
+	}
+	return Restarting{id.Service, id.Host, m.Report.Address, id.PID, id.Boot, id.Version}
 }
 
 // NextBatch waits until the previous batch is back, and returns the next batch that may be
@@ -149,12 +162,11 @@ func (s *batchSearch) update(r *roster.Roster) {
 			continue
 		}
 		of := slices.DeleteFunc(slices.Clone(present), func(m *fleet.Member) bool {
-			return m.Report.Identity.Service != svc || m.Report.Identity.Version == sdk.Guarded
+			return m.Report.Identity.Service != svc || !m.Role.RunsCode()
 		})
 		for _, m := range s.selectProcesses(svc, of) {
-			id := m.Report.Identity
-			s.nextBatch.Processes = append(s.nextBatch.Processes, Restarting{svc, id.Host, m.Report.Address, id.PID, id.Boot, id.Version})
-			part.Roster = append(part.Roster, drain.NewEvidence(&m.Report, s.op.Doc.Name, s.cert.Color, true))
+			s.nextBatch.Processes = append(s.nextBatch.Processes, newRestarting(m))
+			part.Roster = append(part.Roster, drain.NewEvidence(m, s.op.Doc.Name, s.cert.Color, true))
 		}
 	}
 	if len(part.Roster) > 0 {
@@ -189,6 +201,9 @@ func (s *batchSearch) selectProcesses(svc string, of []*fleet.Member) (chosen []
 	for _, m := range of {
 		id := m.Report.Identity
 		fresh := hasNewCode(id)
+		if m.Process().IsVersionHidden() { // only its restart can show the new code
+			fresh = !s.certifiedBootIDs[id.Boot] && !slices.Contains(last.Old, id.Boot)
+		}
 		if fresh && version == "" {
 			version = id.Version
 		}
@@ -275,7 +290,7 @@ func (s *batchSearch) readinessBlockers(m *fleet.Member, fresh bool, version str
 	switch {
 	case !fresh:
 		return append(blockers, fleet.SortBlockers(certificate.OpenWorkBlockers(&m.Report, s.op.Doc.Name, s.cert.Out))...)
-	case id.Version != version:
+	case id.Version != version && !m.Process().IsVersionHidden():
 		blockers = append(blockers, fleet.NewBlocker(id, fleet.KindOutdated, fleet.MsgMixedVersions.New(id.Version, version)))
 	case up < s.Warm:
 		blockers = append(blockers, fleet.NewBlocker(id, fleet.KindCold, fleet.MsgWarmingUp.New(up.Round(time.Second), s.Warm)))

@@ -92,6 +92,11 @@ func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
 	})
 	present := w.stability.observe(r, ch, w.color)
 	w.warnings = nil
+	for _, service := range w.Services {
+		if text, remedy := fleet.DescribeUncheckedCode(service, present); !text.IsZero() {
+			w.warnings = append(w.warnings, message.Join(text, remedy).String())
+		}
+	}
 	blockers := r.DeploymentBlockers(ch, w.color, fleet.Deployment{
 		Services: w.Services, Version: w.Version, ColorToMatch: w.Like, MinUptime: w.Warm, Versions: w.Versions, RemovedServices: w.Absent,
 		OldBootIDs: drain.CertifiedBootIDs(w.cert), OptionalServices: w.Optional, StartedAfter: w.StartedAfter, DescribeShortage: w.describeShortage,
@@ -135,16 +140,22 @@ func previousVersion(ch *sdk.Channel, service string, color sdk.Color) string {
 }
 
 // describeShortage describes how many processes of a service are not back, or returns the zero
-// message. external is the number of processes that represent external instances. A deployment
+// message. proxies is the number of processes that stand for unlisted instances. A deployment
 // does not restart them.
-func (w *deploymentWait) describeShortage(service string, count, external int) message.Message {
-	if n := w.op.Settings.RequiredProcesses(service, w.color); count+external < n {
-		return fleet.MsgTooFewProcesses.New(count+external, n)
+func (w *deploymentWait) describeShortage(service string, count, proxies int) message.Message {
+	if n := w.op.Settings.RequiredProcesses(service, w.color); count+proxies < n {
+		return fleet.MsgTooFewProcesses.New(count+proxies, n)
 	}
 	if w.cert == nil || w.op.Settings.HasReplicas(service, w.color) {
 		return message.Message{}
 	}
-	if drained := drain.ProcessCount(w.cert, service); count < drained {
+	drained := drain.ProcessCount(w.cert, service)
+	for _, e := range w.cert.Roster {
+		if proxies > 0 && e.IsExternal && e.Service == service { // its guard no longer lists it
+			drained--
+		}
+	}
+	if count < drained {
 		if !w.stability.isScaledIn(count, drained) {
 			return msgFewerThanCertified.New(count, drained)
 		}

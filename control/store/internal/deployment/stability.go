@@ -22,8 +22,7 @@ type stability struct {
 
 // observe records the present processes of a colour, and returns them.
 func (s *stability) observe(r *roster.Roster, ch *sdk.Channel, color sdk.Color) []*fleet.Member {
-	present, _ := r.PresentAndMissing()
-	present = slices.DeleteFunc(present, func(m *fleet.Member) bool {
+	present := slices.DeleteFunc(r.Processes(), func(m *fleet.Member) bool {
 		return m.Report.Leaving || !fleet.MatchColor(ch, color)(m.Report.Identity)
 	})
 	boots := make([]string, len(present))
@@ -66,6 +65,6 @@ type QueuedRestarts struct {
 func (q QueuedRestarts) areOvertaken(present []*fleet.Member, now time.Time) bool {
 	return len(q.Services) > 0 && !slices.ContainsFunc(present, func(m *fleet.Member) bool {
 		id := m.Report.Identity
-		return slices.Contains(q.Services, id.Service) && id.Version != sdk.Guarded && (q.OldBootIDs[id.Boot] || now.Add(-m.Uptime(now)).Before(q.ReplacedAt))
+		return slices.Contains(q.Services, id.Service) && m.Role.RunsCode() && (q.OldBootIDs[id.Boot] || now.Add(-m.Uptime(now)).Before(q.ReplacedAt))
 	})
 }

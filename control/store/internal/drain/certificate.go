@@ -27,18 +27,12 @@ func certificateID(channel string, color sdk.Color) string {
 	return CertificatePrefix + channel + "." + color.String()
 }
 
-// storedCertificate is the document of a certificate. If Pages is set, they contain the certificate.
-type storedCertificate struct {
-	*model.Certificate
-
-	Pages *documents.Pages `json:"pages,omitempty"`
-}
-
 // renderCertificate returns the document of a certificate. It stores a large one in pages first.
 func renderCertificate(ctx context.Context, s *storage.Client, c *model.Certificate) ([]byte, error) {
-	text, err := json.MarshalIndent(c, "", "  ")
+	stored := toStored(c)
+	text, err := json.MarshalIndent(stored, "", "  ")
 	if text = documents.EscapeJSON(text); len(text) > documents.MaxStoredBytes {
-		text, err = json.Marshal(c)
+		text, err = json.Marshal(stored)
 	}
 	if text = documents.EscapeJSON(text); len(text) <= documents.MaxStoredBytes {
 		return text, err
@@ -48,8 +42,8 @@ func renderCertificate(ctx context.Context, s *storage.Client, c *model.Certific
 		return nil, err
 	}
 	// Earlier versions ignore a certificate with this revision. They would revoke one that lacks processes.
-	head := &model.Certificate{Channel: c.Channel, Color: c.Color, Revision: math.MaxInt64, At: c.At, By: c.By, Processes: c.Processes}
-	text, err = json.Marshal(storedCertificate{head, &pages})
+	head := &model.Certificate{Channel: c.Channel, Color: c.Color, Revision: math.MaxInt64, At: c.At, By: c.By, Processes: stored.Processes}
+	text, err = json.Marshal(storedCertificate{Certificate: head, Pages: &pages})
 	return documents.EscapeJSON(text), err
 }
 
@@ -112,19 +106,18 @@ func LastCertificate(ctx context.Context, s *storage.Client, channel string, col
 	if err != nil || text == "" {
 		return nil, err
 	}
-	c := &model.Certificate{}
-	stored := storedCertificate{Certificate: c}
+	stored := storedCertificate{Certificate: &model.Certificate{}}
 	if err = json.Unmarshal([]byte(text), &stored); err == nil && stored.Pages != nil {
 		var content []byte
 		if content, err = s.Documents().ReadPages(ctx, certificateID(channel, color), *stored.Pages); err != nil || content == nil {
 			return nil, err
 		}
-		err = json.Unmarshal(content, c)
+		err = json.Unmarshal(content, &stored)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("invalid drain certificate of %s/%s: %w", channel, color, err)
 	}
-	return c, nil
+	return stored.certificate(), nil
 }
 
 // wasColorReopened reports whether the colour was in after the certificate was created.
@@ -194,8 +187,8 @@ func ProcessCount(c *model.Certificate, service string) int {
 	return countCertifiedProcesses(c)[service]
 }
 
-// countCertifiedProcesses returns the number of processes of the colour by service. Processes that represent
-// external instances do not count.
+// countCertifiedProcesses returns the number of processes of the colour by service. External instances
+// count, and their guards do not.
 func countCertifiedProcesses(c *model.Certificate) map[string]int {
 	count := map[string]int{}
 	for _, e := range c.Roster {

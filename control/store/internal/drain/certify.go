@@ -154,7 +154,12 @@ func (d *Drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 	op.Roster.WithLock(func(r *roster.Roster) {
 		present, _ := r.PresentAndMissing()
 		for _, m := range present {
-			c.Roster = append(c.Roster, NewEvidence(&m.Report, op.Doc.Name, color, own(m.Report.Identity)))
+			c.Roster = append(c.Roster, NewEvidence(m, op.Doc.Name, color, own(m.Report.Identity)))
+		}
+		for _, m := range r.Processes() {
+			if m.Role == fleet.RoleInstance && own(m.Report.Identity) {
+				c.Roster = append(c.Roster, NewEvidence(m, op.Doc.Name, color, true))
+			}
 		}
 		c.Dead = r.Deaths()
 		if c.Drained {
@@ -192,8 +197,9 @@ func setProcessCounts(ctx context.Context, op *operation.Operation, c *model.Cer
 	return nil
 }
 
-// NewEvidence returns the evidence in a report. own is true for a process of the certified colour.
-func NewEvidence(rep *sdk.Report, channel string, color sdk.Color, own bool) model.Evidence {
+// NewEvidence returns the evidence in the report of a member. own is true for a process of the certified colour.
+func NewEvidence(m *fleet.Member, channel string, color sdk.Color, own bool) model.Evidence {
+	rep := &m.Report
 	ch, _ := rep.Of(channel)
 	id := rep.Identity
 	var work []model.Work
@@ -205,5 +211,6 @@ func NewEvidence(rep *sdk.Report, channel string, color sdk.Color, own bool) mod
 	return model.Evidence{
 		Service: id.Service, Color: id.Color, Host: id.Host, PID: id.PID, Boot: id.Boot, Version: id.Version,
 		Seq: rep.Seq, At: rep.At, Converged: ch.Converged, InFlight: ch.InFlight.Of(color), Starts: ch.Starts.Of(color), Own: own, Parts: rep.Caps, Work: work,
+		IsExternal: m.Role == fleet.RoleInstance,
 	}
 }

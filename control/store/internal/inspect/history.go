@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/drain"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -45,7 +46,7 @@ func HasNewCodeOnStableColor(ctx context.Context, s *storage.Client, channel str
 		return false, err
 	}
 	reports, err := s.ChannelReports(ctx, doc.Channel)
-	return !slices.ContainsFunc(reports, func(r sdk.Report) bool { return old[r.Identity.Boot] }), err
+	return !slices.ContainsFunc(fleet.ListProcesses(reports), func(m *fleet.Member) bool { return old[m.Report.Identity.Boot] }), err
 }
 
 // LastLiftTime returns when a colour was last released from zero, as far as the history shows.
@@ -108,7 +109,7 @@ func (st *Status) readManualProgress(ctx context.Context, s *storage.Client) err
 	}
 	old, left := drain.CertifiedBootIDs(cert), maps.Clone(cert.Processes)
 	for _, p := range st.Processes {
-		if p.Color == cert.Color && p.Version != sdk.Guarded {
+		if p.Color == cert.Color && p.Role.RunsCode() {
 			st.IsSecondRestarted = st.IsSecondRestarted || !old[p.Boot]
 			delete(left, p.Service)
 		}

@@ -51,13 +51,14 @@ func (st *Status) Expected() int {
 	return n
 }
 
-// Process is one process of a channel.
+// Process is one process of a channel. The instances that a guard lists stand in its place, with its state of the rules.
 type Process struct {
 	Identity  sdk.Identity        `json:"-"`
 	Service   string              `json:"service"`
 	Color     sdk.Color           `json:"color"`
 	Lane      string              `json:"lane,omitempty"`
 	Version   string              `json:"version,omitempty"`
+	Role      fleet.Role          `json:"role,omitempty"` // "" for a process with the SDK; "external" for an instance, whose PID is its port
 	Host      string              `json:"host"`
 	PID       int                 `json:"pid"`
 	Boot      string              `json:"boot"`
@@ -93,8 +94,8 @@ func ReadStatus(ctx context.Context, s *storage.Client, channel string, read fun
 	if unreadable != nil {
 		st.Unreadable = unreadable.Error()
 	}
-	for i := range reports {
-		rep := &reports[i]
+	for _, m := range fleet.ListProcesses(reports) {
+		rep := &m.Report
 		if _, blocks := fleet.CheckConverged(model.ToFleetDocument(doc), rep); !blocks {
 			st.Converged++
 		}
@@ -102,7 +103,7 @@ func ReadStatus(ctx context.Context, s *storage.Client, channel string, read fun
 			st.Others++
 			continue
 		}
-		st.Processes = append(st.Processes, newProcess(doc, rep))
+		st.Processes = append(st.Processes, newProcess(doc, m))
 	}
 	r := s.CurrentRoster(ctx, doc, reports)
 	if unreadable == nil {
@@ -128,14 +129,15 @@ func ReadStatus(ctx context.Context, s *storage.Client, channel string, read fun
 	return st, nil
 }
 
-func newProcess(doc model.Doc, rep *sdk.Report) Process {
+func newProcess(doc model.Doc, m *fleet.Member) Process {
+	rep := &m.Report
 	c, _ := rep.Of(doc.Name)
 	_, blocks := fleet.CheckConverged(model.ToFleetDocument(doc), rep)
 	id := rep.Identity
 	return Process{
 		Identity: id, Service: id.Service, Color: id.Color, Lane: id.Lane, Version: id.Version, Host: id.Host, PID: id.PID, Boot: id.Boot,
 		Revision: c.Revision, Converged: !blocks, Blind: c.Blind, Problems: rep.Problems, Caps: rep.Caps,
-		InFlight: c.InFlight, Starts: c.Starts, Work: c.Work, Load: c.Load,
+		InFlight: c.InFlight, Starts: c.Starts, Work: c.Work, Load: c.Load, Role: m.Role,
 	}
 }
 

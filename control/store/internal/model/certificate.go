@@ -36,8 +36,8 @@ type Certificate struct {
 	Dead   []roster.Death `json:"dead,omitempty"`
 	Roster []Evidence     `json:"roster"`
 	// Processes has, for each service, the number of processes of the colour before the
-	// deployment. After the deployment there must be as many again. Processes that represent
-	// external instances do not count.
+	// deployment. After the deployment there must be as many again. External instances count,
+	// and their guards do not.
 	Processes map[string]int `json:"processes,omitempty"`
 	Revoked   *Revocation    `json:"revoked,omitempty"`
 }
@@ -56,6 +56,8 @@ type Evidence struct {
 	InFlight  int64     `json:"inFlight"`
 	Starts    int64     `json:"starts"`
 	Own       bool      `json:"own"` // the process belongs to the certified colour and a service of the channel
+	// IsExternal is true for an instance that a guard lists. PID is its port, and its work is unknown.
+	IsExternal bool `json:"external,omitempty"`
 	// Abandoned is true if work of the process was abandoned. It cannot revoke the certificate.
 	Abandoned bool `json:"abandoned,omitempty"`
 	// Parts lists the adapters of the process: rpc, mq, job …

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
-	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -16,11 +15,7 @@ func (op *Operation) ReadRegistry(ctx context.Context) error {
 	if op.Settings.ListInstances == nil {
 		return nil
 	}
-	var all map[string][]settings.Instance
-	err := op.Storage.Documents().Retry(ctx, "the registry", func() (err error) {
-		all, err = op.Settings.ListInstances(ctx, op.Doc.Services)
-		return err
-	})
+	all, err := op.Storage.RegisteredInstances(ctx, op.Doc.Services)
 	if err != nil {
 		return fmt.Errorf("channel %s: %w", op.Doc.Name, err)
 	}

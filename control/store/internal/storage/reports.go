@@ -7,6 +7,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
+	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
 	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -53,6 +54,18 @@ func (s *Client) ReadReports(ctx context.Context, scope reporting.Scope) ([]sdk.
 		s.state.documents.RecordOutage()
 	}
 	return reports, err
+}
+
+// RegisteredInstances returns the enabled instances of the services. store.Store.RegisteredInstances has the details.
+func (s *Client) RegisteredInstances(ctx context.Context, services []string) (all map[string][]settings.Instance, err error) {
+	if s.Settings.ListInstances == nil {
+		return nil, nil
+	}
+	err = s.Documents().Retry(ctx, "the registry", func() (err error) {
+		all, err = s.Settings.ListInstances(ctx, services)
+		return err
+	})
+	return all, err
 }
 
 // LoadRoster returns all pages of the stored roster, or nil if there is none.

@@ -1,0 +1,35 @@
+package foresight
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func TestPreviewNamesExternalInstancesWithoutVersion(t *testing.T) {
+	for name, c := range map[string]struct {
+		version, deployed string
+		wantRisk          bool
+	}{
+		"no version":   {"", "order, stock", true},
+		"version":      {"v1", "order, stock", false},
+		"not deployed": {"", "order", false},
+	} {
+		p, err := plan.Parse("apiVersion: bluegreen/v1\nchannel: shop\nrelease: r1\nfirst: blue\ndeploy: {command: none, services: [" + c.deployed + "]}\n")
+		if err != nil {
+			t.Fatal(err)
+		}
+		report := sdk.Report{
+			Identity: sdk.Identity{Service: "stock", Color: sdk.Blue, Version: sdk.Guarded},
+			Sections: map[string][]json.RawMessage{"guard": {json.RawMessage(`{"i":[{"a":"10.0.0.1:80","v":"` + c.version + `"}]}`)}},
+		}
+		risks := findRisks(p, Estate{Channel: newIdleChannel(p, []string{"order", "stock"}), Reports: []sdk.Report{report}})
+		if got := slices.ContainsFunc(risks, func(r Risk) bool { return strings.Contains(r.Text, "stock have no version") }); got != c.wantRisk {
+			t.Errorf("%s: got %v, want a risk about the version: %t", name, risks, c.wantRisk)
+		}
+	}
+}
