@@ -187,7 +187,7 @@ func (j *Journey) ExpectServing(version string) {
 func (j *Journey) ExpectDeployed(version string) {
 	j.t.Helper()
 	for _, u := range j.supervisor.units {
-		if got := u.version.Load(); u.color != "" && got != version {
+		if got := u.version.Load(); u.color != "" && got != "" && got != version {
 			j.t.Fatalf("%s runs %s, want %s", u.name(), got, version)
 		}
 	}

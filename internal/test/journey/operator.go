@@ -82,8 +82,9 @@ func (j *Journey) Crash(units ...string) {
 // Pace is the only part of a plan that a row chooses: the fields ramp and verify, in YAML.
 type Pace struct {
 	Ramp, Verify string
-	RampsWork    bool // the plan has the manual's lines for messages and jobs
-	NamesVersion bool // the plan has deploy.version, so that a retry need not wait for queued restarts
+	RampsWork    bool   // the plan has the manual's lines for messages and jobs
+	NamesVersion bool   // the plan has deploy.version, so that a retry need not wait for queued restarts
+	Services     string // the lines add and remove
 }
 
 // Apply starts the release of a version.
@@ -93,6 +94,7 @@ func (j *Journey) Apply(version string, pace Pace, flags ...string) *Command {
 		deploy += ", version: " + version
 	}
 	plan := fmt.Sprintf("apiVersion: bluegreen/v1\nchannel: %s\nrelease: %s\nfirst: blue\ndeploy: {%s}\nramp: %s\n", channel, version, deploy, pace.Ramp)
+	plan += pace.Services
 	if pace.Verify != "" {
 		plan += "verify: " + pace.Verify + "\n"
 	}

@@ -21,6 +21,7 @@ func Rows() []Row {
 		manualRows(),
 		wayBackRows(),
 		verdictRows(),
+		differenceRows(),
 	)
 }
 

@@ -45,18 +45,18 @@ func (s *supervisor) add(role script.Role, color, host string) *unit {
 	s.units = append(s.units, u)
 	s.machine.write(u.name(), versionPrefix+Old)
 	u.restart()
-	s.machine.t.Cleanup(func() {
-		u.mu.Lock()
-		defer u.mu.Unlock()
-		u.stop()
-	})
+	s.machine.t.Cleanup(u.halt)
 	return u
 }
 
-// ServeHTTP carries out `systemctl restart UNIT...` on all hosts.
+// ServeHTTP carries out `systemctl restart UNIT...` and `systemctl stop UNIT...` on all hosts.
 func (s *supervisor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.ParseForm() != nil || r.Form.Get("arg") != "restart" {
-		http.Error(w, "the supervisor can only restart units", http.StatusBadRequest)
+	if r.FormValue("arg") == "stop" {
+		forEachAtOnce(s.find(r.Form["arg"][1:]...), (*unit).halt)
+		return
+	}
+	if r.Form.Get("arg") != "restart" {
+		http.Error(w, "the supervisor can only restart and stop units", http.StatusBadRequest)
 		return
 	}
 	began := time.Now()
@@ -86,7 +86,7 @@ type unit struct {
 	role           script.Role
 	color, address string
 	host           string       // "": this machine
-	version        atomic.Value // of the last start
+	version        atomic.Value // of the last start; "": it does not run
 	isCrashing     atomic.Bool
 
 	mu   sync.Mutex
@@ -116,6 +116,13 @@ func (u *unit) restart() {
 		}
 	})
 	u.stop = func() { cancel(); running.Wait() }
+}
+
+func (u *unit) halt() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.stop()
+	u.version.Store("")
 }
 
 // crashAndRestart is like restart, with SIGKILL.

@@ -59,6 +59,7 @@ type Service struct {
 	// Hosts names the hosts, each of which has one process of each colour; nil: this machine.
 	Hosts  []string
 	Binlog Binlog
+	Change Change
 	// IsUnmigrated means that no operator has migrated the group of a [Consumer].
 	IsUnmigrated bool
 	// HasPlainProducer means that the messages of a [Consumer] come from a producer without the SDK.

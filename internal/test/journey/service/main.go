@@ -89,6 +89,7 @@ func run() (err error) {
 	if p.Adapter != script.Plain {
 		p.app = bluegreen.MustStart(p.Name, opts...)
 	}
+	p.applyChanges()
 	if err := p.followSettings(); err != nil {
 		return err
 	}

@@ -42,9 +42,12 @@ func startProducer(p *process) (call, error) {
 		orders = plain
 	}
 	return func(ctx context.Context, work int64) (string, error) {
-		_, err := orders.SendSync(ctx, primitive.NewMessage(p.Topic, strconv.AppendInt(nil, work, 10)))
+		_, err := orders.SendSync(ctx, primitive.NewMessage(p.Topic, strconv.AppendInt(nil, work, 10)).WithTag(usualTag))
 		if err == nil {
 			p.writeLine(script.Line{Event: script.Sent, Work: work, IsUncolored: p.Next.HasPlainProducer || p.Next.IsOrdered})
+		}
+		if err == nil && p.Next.Change != "" {
+			err = p.sendExtra(ctx, orders, work)
 		}
 		if err == nil && p.Next.Binlog != "" {
 			_, err = plain.SendSync(ctx, primitive.NewMessage(p.Topic+second, []byte("a row")))
@@ -63,8 +66,16 @@ func consume(p *process) error {
 	if err != nil {
 		return err
 	}
-	err = c.Subscribe(p.Topic, consumer.MessageSelector{}, func(ctx context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+	selector := consumer.MessageSelector{Type: consumer.TAG, Expression: usualTag}
+	if p.Change == script.AddsTag {
+		selector.Expression += " || " + extraTag
+	}
+	err = c.Subscribe(p.Topic, selector, func(ctx context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
 		for _, m := range messages {
+			if m.GetTags() == extraTag {
+				_, _ = p.handleExtra(ctx, m) // it cannot fail
+				continue
+			}
 			work, _ := strconv.ParseInt(string(m.Body), 10, 64)
 			if _, err := p.work(ctx, work); err != nil {
 				return consumer.ConsumeRetryLater, err
@@ -83,6 +94,10 @@ func consume(p *process) error {
 	case p.Binlog == script.Poisoned:
 		err = errors.Join(err, p.startSecondGroup(p.Topic+second, p.failFirstMessage,
 			consumer.WithConsumerOrder(true), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset)))
+	case p.Change == script.AddsTopic:
+		err = errors.Join(err, c.Subscribe(p.Topic+second, consumer.MessageSelector{}, p.handleExtra))
+	case p.Change == script.AddsGroup:
+		err = errors.Join(err, p.startSecondGroup(p.Topic, p.handleExtra))
 	case p.fault() == script.AddsFailingGroup:
 		err = errors.Join(err, p.startSecondGroup(p.Topic, answer(consumer.ConsumeRetryLater)))
 	}
