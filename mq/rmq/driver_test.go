@@ -360,6 +360,9 @@ func testSelectorUnsupported(t *testing.T, k memberKind) {
 	if err := d.Subscribe("refunds", consumer.MessageSelector{Type: consumer.SQL92, Expression: "a > 1"}, (&messageRecorder{}).handle); err != nil {
 		t.Fatal(err)
 	}
+	if got := d.Describe().Selectors["refunds"]; got.Expression != "a > 1" || !got.IsSQL {
+		t.Errorf("got the reported selector %+v, want the SQL expression", got)
+	}
 	if _, err := d.Join(t.Context(), "stock", ownsAllMessages); err == nil || !strings.Contains(err.Error(), "refunds") || !strings.Contains(err.Error(), "enablePropertyFilter") {
 		t.Errorf("got %v", err)
 	}

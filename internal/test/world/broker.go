@@ -2,129 +2,179 @@ package world
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
 const (
-	topic     = "orders"
-	baseGroup = "billing"
-
 	messagePercent  = 25 // of the calls of order
 	maxBacklog      = 1 << 16
 	maxDeliveries   = 3 // then a message is a dead letter
 	redeliveryDelay = 10 * time.Second
+	// lateSendDelay lets a colour that differs send messages after an abort has made it leave its groups.
+	lateSendDelay = 500 * ms
 )
 
-// broker is a model of a message broker with one topic. order sends the messages, and the last service
-// handles them. Each group has one queue, which its members share.
+// broker is a model of a message broker. order sends the messages, and the last service handles them.
+// A group has one queue for each topic, which its members share.
 type broker struct {
 	world *world
 
-	mu       sync.Mutex // also guards the messages and groups
+	mu       sync.Mutex // also guards the messages and queues
 	messages []*message
 	groups   map[string]*consumerGroup
 }
 
 type message struct {
+	topic, tag string
+	sender     *program
 	stamp      mq.Stamp
 	sentAt     time.Duration
-	owner      string // the group whose handler has got it
-	deliveries int
-	isDone     bool // handled, or a dead letter
+	deliveries map[string]deliveries // by base group
+}
+
+// deliveries is the history of a message in one base group and its coloured groups.
+type deliveries struct {
+	owner  string // the group whose handler has got it
+	count  int
+	isDone bool // handled, or a dead letter
 }
 
 type consumerGroup struct {
-	name        string
-	queue       chan *message
+	queues  map[string]*queue // by topic
+	members []*member
+}
+
+type queue struct {
+	messages    chan *message
 	unconfirmed int64
-	members     []*member
 }
 
 func newBroker(w *world) workload {
 	b := &broker{world: w, groups: map[string]*consumerGroup{}}
-	b.createGroup(baseGroup)
+	for group := range w.programOf(newVersion).groups {
+		b.groupNamed(group)
+	}
+	for group, topics := range w.programOf(oldVersion).groups {
+		for topic := range topics {
+			b.groupNamed(group).queueOf(topic)
+		}
+	}
+	w.broker = b
 	return b
 }
 
-func (b *broker) createGroup(name string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+// groupNamed returns a group, which it creates if necessary. It needs the lock.
+func (b *broker) groupNamed(name string) *consumerGroup {
 	if b.groups[name] == nil {
-		b.groups[name] = &consumerGroup{name: name, queue: make(chan *message, maxBacklog)}
+		b.groups[name] = &consumerGroup{queues: map[string]*queue{}}
 	}
+	return b.groups[name]
 }
 
-func (*broker) planLines(string) string { return "messages: {migrate: true}" }
+// queueOf returns the queue of a topic. A new one begins with the next message. It needs the lock.
+func (g *consumerGroup) queueOf(topic string) *queue {
+	if g.queues[topic] == nil {
+		g.queues[topic] = &queue{messages: make(chan *message, maxBacklog)}
+	}
+	return g.queues[topic]
+}
+
+func (b *broker) planLines(string) string {
+	if changes[b.world.Differs].isUnmigrated {
+		return ""
+	}
+	return "messages: {migrate: true}"
+}
 
 func (b *broker) start(p *process) error {
 	isProducer, isConsumer := p.host.service == allServices[0], p.host.service == b.world.lastService()
 	if !isProducer && !isConsumer {
 		return nil
 	}
-	follower := mq.Follow(p.Client())
+	follower, code := mq.Follow(p.Client()), b.world.programOf(p.version)
 	if isProducer {
 		p.onCall = append(p.onCall, func(ctx context.Context) {
-			if b.world.random.happens(messagePercent) {
+			if changes[b.world.Differs].work == "messages" {
+				pause.For(p.ctx, lateSendDelay)
+			} else if !b.world.random.happens(messagePercent) {
+				return
+			}
+			for _, send := range code.sends {
+				topic, tag, _ := strings.Cut(send, "/")
 				trail := tracing.FromContext(ctx)
 				trail.RecordSend(topic)
-				b.send(follower.History().Stamp(trail.Text()))
+				b.send(&message{topic: topic, tag: tag, sender: code, stamp: follower.History().Stamp(trail.Text())})
 			}
 		})
 	}
 	if isConsumer {
-		mq.Run(p.Client(), follower, baseGroup, []string{topic}, driver{b, p})
+		for group, topics := range code.groups {
+			mq.Run(p.Client(), follower, group, sortedKeys(topics), driver{b, p, group, topics})
+		}
 	}
 	return nil
 }
 
-func (b *broker) send(stamp mq.Stamp) {
-	if stamp.Text == "" {
-		stamp = mq.Stamp{}
+func (b *broker) send(m *message) {
+	if m.stamp.Text == "" {
+		m.stamp = mq.Stamp{}
 	}
+	m.sentAt = b.world.elapsed()
+	m.deliveries = map[string]deliveries{}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	m := &message{stamp: stamp, sentAt: b.world.elapsed()}
 	b.messages = append(b.messages, m)
 	for _, g := range b.groups {
-		g.unconfirmed++
-		g.queue <- m
+		if q := g.queues[m.topic]; q != nil {
+			q.unconfirmed++
+			q.messages <- m
+		}
 	}
 }
 
 // recordDelivery checks that one group owns a message, and reports whether it has had the message before.
-func (b *broker) recordDelivery(g *consumerGroup, m *message) (isRetry bool) {
+func (b *broker) recordDelivery(to *member, m *message) (isRetry bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if m.owner != "" && m.owner != g.name {
-		b.world.judge.breaks(oneConsumer, "%s and %s have handled the message %+v", m.owner, g.name, m.stamp)
+	before := m.deliveries[to.baseGroup]
+	if before.owner != "" && before.owner != to.group {
+		b.world.judge.breaks(oneConsumer, "%s and %s have handled the message %+v", before.owner, to.group, m.stamp)
 	}
-	m.owner = g.name
-	m.deliveries++
-	return m.deliveries > 1
+	m.deliveries[to.baseGroup] = deliveries{owner: to.group, count: before.count + 1}
+	return before.count > 0
 }
 
 // recordResult confirms a message, or delivers it again later.
-func (b *broker) recordResult(g *consumerGroup, m *message, isHandled bool) {
+func (b *broker) recordResult(to *member, q *queue, m *message, isHandled bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if m.isDone = isHandled || m.deliveries >= maxDeliveries; m.isDone {
-		g.unconfirmed--
+	d := m.deliveries[to.baseGroup]
+	d.isDone = isHandled || d.count >= maxDeliveries
+	m.deliveries[to.baseGroup] = d
+	if d.isDone {
+		q.unconfirmed--
 	} else {
-		time.AfterFunc(redeliveryDelay, func() { g.queue <- m })
+		time.AfterFunc(redeliveryDelay, func() { q.messages <- m })
 	}
 }
 
+// judgeEnd checks each message that both the code of its sender and the final code subscribe to.
 func (b *broker) judgeEnd() {
+	final := b.world.finalProgram()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, m := range b.messages {
-		if !m.isDone {
-			b.world.judge.breaks(oneConsumer, "no group has handled the message %+v, sent at %v", m.stamp, m.sentAt)
-			return
+	for group, topics := range final.groups {
+		for _, m := range b.messages {
+			if topics.selects(m) && m.sender.groups[group].selects(m) && !m.deliveries[group].isDone {
+				b.world.judge.breaks(oneConsumer, "%s has not handled the message %s/%s %+v, sent at %v", group, m.topic, m.tag, m.stamp, m.sentAt)
+				return
+			}
 		}
 	}
 }

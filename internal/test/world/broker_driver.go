@@ -3,6 +3,7 @@ package world
 import (
 	"context"
 	"net/http"
+	"strings"
 	"sync"
 
 	"github.com/bluegreen-go/bluegreen/internal/pause"
@@ -11,14 +12,25 @@ import (
 )
 
 const (
-	handlersPerMember = 4
-	joinTime          = 200 * ms
+	handlersPerTopic = 4
+	joinTime         = 200 * ms
 )
 
-// driver connects a process to the broker. It implements [mq.Driver] and [mq.GroupCreator].
+// driver connects one subscriber of a process to the broker. It implements [mq.Driver], [mq.Describer] and [mq.GroupCreator].
 type driver struct {
-	broker  *broker
-	process *process
+	broker    *broker
+	process   *process
+	baseGroup string
+	topics    subscriptions
+}
+
+func (d driver) Describe() mq.Subscriber {
+	s := mq.Subscriber{Group: d.baseGroup, Selectors: map[string]mq.Selector{}}
+	for topic, selector := range d.topics {
+		expression, isSQL := strings.CutPrefix(selector, "SQL ")
+		s.Selectors[topic] = mq.Selector{Expression: expression, IsSQL: isSQL}
+	}
+	return s
 }
 
 // withGroup calls f under the lock of the broker.
@@ -32,15 +44,18 @@ func (d driver) withGroup(name string, f func(*consumerGroup)) error {
 	return nil
 }
 
-func (d driver) CreateGroups(context.Context, []string, ...mq.Subscription) error {
-	for _, color := range sdk.Colors {
-		d.broker.createGroup(mq.GroupOf(baseGroup, color))
-	}
-	return nil
+func (d driver) CreateGroups(ctx context.Context, _ []string, subs ...mq.Subscription) error {
+	return brokerAdmin{broker: d.broker}.Prepare(ctx, subs...)
 }
 
 func (d driver) Backlog(_ context.Context, group string) (n int64, err error) {
-	err = d.withGroup(group, func(g *consumerGroup) { n = g.unconfirmed })
+	err = d.withGroup(group, func(g *consumerGroup) {
+		for topic, q := range g.queues {
+			if d.topics[topic] != "" {
+				n += q.unconfirmed
+			}
+		}
+	})
 	return n, err
 }
 
@@ -59,16 +74,22 @@ func (d driver) Join(ctx context.Context, group string, judge mq.Judge) (mq.Memb
 	if !pause.For(ctx, joinTime) {
 		return nil, ctx.Err()
 	}
-	m := &member{driver: d, Calls: mq.NewCalls(d.process.Client(), group, judge)}
+	m := &member{driver: d, group: group, Calls: mq.NewCalls(d.process.Client(), group, judge)}
 	m.connected, m.disconnect = context.WithCancel(d.process.ctx)
 	m.fetching, m.stopFetching = context.WithCancel(m.connected)
-	if err := d.withGroup(group, func(g *consumerGroup) { m.group, g.members = g, append(g.members, m) }); err != nil {
+	var handlers sync.WaitGroup
+	err := d.withGroup(group, func(g *consumerGroup) {
+		g.members = append(g.members, m)
+		for topic := range d.topics {
+			q := g.queueOf(topic)
+			for range handlersPerTopic {
+				handlers.Go(func() { m.fetch(q) })
+			}
+		}
+	})
+	if err != nil {
 		m.disconnect()
 		return nil, err
-	}
-	var handlers sync.WaitGroup
-	for range handlersPerMember {
-		handlers.Go(m.fetch)
 	}
 	go func() { handlers.Wait(); m.disconnect() }()
 	return m, nil
@@ -78,39 +99,39 @@ func (d driver) Join(ctx context.Context, group string, judge mq.Judge) (mq.Memb
 type member struct {
 	driver
 	*mq.Calls
-	group *consumerGroup
+	group string
 
 	connected, fetching      context.Context
 	disconnect, stopFetching context.CancelFunc
 }
 
-func (m *member) fetch() {
+func (m *member) fetch(q *queue) {
 	for m.fetching.Err() == nil {
 		select {
 		case <-m.fetching.Done():
-		case msg := <-m.group.queue:
-			m.consume(msg)
+		case msg := <-q.messages:
+			m.consume(q, msg)
 		}
 	}
 }
 
-func (m *member) consume(msg *message) {
-	isOwn, err := m.Owns(m.fetching, topic, msg.stamp)
+func (m *member) consume(q *queue, msg *message) {
+	isOwn, err := m.Owns(m.fetching, msg.topic, msg.stamp)
 	if err != nil || m.fetching.Err() != nil {
-		m.group.queue <- msg
+		q.messages <- msg
 		return
 	}
-	if !isOwn {
-		withLock(&m.broker.mu, func() { m.group.unconfirmed-- })
+	if !isOwn || !m.topics.selects(msg) {
+		withLock(&m.broker.mu, func() { q.unconfirmed-- })
 		return
 	}
 	p, client := m.process, m.process.Client()
-	cancelRedelivery := context.AfterFunc(m.connected, func() { m.group.queue <- msg })
+	cancelRedelivery := context.AfterFunc(m.connected, func() { q.messages <- msg })
 	ctx, trail := p.Tracer().ReceiveDirect(context.Background(), mq.ServingText(client.Rules(), client.Identity().Caller(), msg.stamp.Text))
-	delivery := mq.Delivery{Topic: topic, Messages: 1, IsRetry: m.broker.recordDelivery(m.group, msg)}
+	delivery := mq.Delivery{Topic: msg.topic, Messages: 1, IsRetry: m.broker.recordDelivery(m, msg)}
 	isHandled := m.Handle(ctx, trail, delivery, func(context.Context) bool { return p.work("message", nil) == http.StatusOK })
 	if cancelRedelivery() {
-		m.broker.recordResult(m.group, msg, isHandled)
+		m.broker.recordResult(m, q, msg, isHandled)
 	}
 }
 

@@ -81,7 +81,7 @@ type caller func(context.Context, *call) (isSuccess bool, err error)
 // connect prepares the calls of the process.
 func (p *process) connect() (err error) {
 	p.callers = map[string]caller{}
-	for _, service := range p.world.calleesOf(p.host.service) {
+	for _, service := range p.callees() {
 		if p.world.Protocol == protocolHTTP {
 			p.callers[service] = p.connectHTTP(service)
 		} else if p.callers[service], err = p.connectGRPC(service); err != nil {
@@ -135,7 +135,7 @@ func (p *process) handleCall(ctx context.Context, id string) int {
 	}
 	var calls sync.WaitGroup
 	var hasFailed atomic.Bool
-	for i, service := range slices.Backward(p.world.calleesOf(p.host.service)) {
+	for i, service := range slices.Backward(p.callees()) {
 		send := func() {
 			if !p.send(ctx, &call{request: c.request, service: service}, p.callers[service], callTimeout) {
 				hasFailed.Store(true)

@@ -77,6 +77,7 @@ func (w *world) serveDeployment(out http.ResponseWriter, in *http.Request) error
 
 func (w *world) beginDeployment(ctx context.Context, d *run.Deployment) error {
 	w.judge.onDeployment(d.Color)
+	w.checkServices(d)
 	if d.Restore {
 		w.reach("restore-" + d.Color.String())
 	} else {
@@ -106,14 +107,36 @@ func (w *world) deploy(ctx context.Context, d *run.Deployment) error {
 			w.judge.breaks(reversible, "the deployment does not name the old version of %s", service)
 			version = oldVersion
 		}
-		for _, p := range w.install(group{service, d.Color}, version, d.Processes) {
-			select {
-			case <-p.ctx.Done():
-			case <-ctx.Done():
-			}
+		awaitExits(ctx, w.install(group{service, d.Color}, version, d.Processes))
+	}
+	for _, service := range d.Remove {
+		if ctx.Err() == nil {
+			awaitExits(ctx, w.uninstall(group{service, d.Color}))
 		}
 	}
 	return ctx.Err()
+}
+
+func awaitExits(ctx context.Context, stopping []*process) {
+	for _, p := range stopping {
+		select {
+		case <-p.ctx.Done():
+		case <-ctx.Done():
+		}
+	}
+}
+
+// uninstall removes the hosts of a group. It sends SIGTERM to their processes, and returns them.
+func (w *world) uninstall(g group) (stopping []*process) {
+	w.logf("REMOVE %v", g)
+	for _, h := range w.fleet.find(g.String()) {
+		h.isRemoved.Store(true)
+		if p := h.process.Load(); p != nil {
+			p.terminate()
+			stopping = append(stopping, p)
+		}
+	}
+	return stopping
 }
 
 // install puts a version on the hosts of a group. It sends SIGTERM to the processes of the batch, or to
@@ -121,6 +144,11 @@ func (w *world) deploy(ctx context.Context, d *run.Deployment) error {
 func (w *world) install(g group, version string, batch []store.Restarting) (stopping []*process) {
 	w.logf("DEPLOY %s on %v", version, g)
 	withLock(&w.fleet.mu, func() { w.fleet.templates[g] = version })
+	if len(w.fleet.find(g.String())) == 0 { // the release adds the service
+		for range w.Processes {
+			w.addHost(g).recoveryLeft.Store(0)
+		}
+	}
 	for _, h := range w.fleet.find(g.String()) {
 		h.installed.Store(version)
 		isNamed := len(batch) == 0 || slices.ContainsFunc(batch, func(r store.Restarting) bool { return r.Host == h.name })

@@ -40,6 +40,7 @@ func themes() []theme {
 func Draw(seed uint64) Story {
 	r := rand.New(rand.NewPCG(seed, 1))
 	s, theme, at := drawSystem(r), oneOf(r, themes()...), drawMoment(r)
+	s.drawDifference(rand.New(rand.NewPCG(seed, 3)))
 	if theme.moments != nil {
 		at = oneOf(r, theme.moments...)
 	}

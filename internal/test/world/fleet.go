@@ -56,7 +56,7 @@ type fleet struct {
 
 func (w *world) startFleet() {
 	w.fleet.templates = map[group]string{}
-	for _, service := range w.services() {
+	for _, service := range w.servicesOf(w.programOf(oldVersion)) {
 		for i := range 2 * w.Processes {
 			w.addHost(group{service, sdk.Colors[i%2]})
 		}
@@ -69,7 +69,7 @@ func (w *world) startFleet() {
 	w.tasks.Go(w.trackRecovery)
 }
 
-func (w *world) addHost(g group) {
+func (w *world) addHost(g group) *host {
 	f := &w.fleet
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -79,6 +79,7 @@ func (w *world) addHost(g group) {
 	h.disturb()
 	f.hosts = append(f.hosts, h)
 	w.tasks.Go(func() { w.supervise(h) })
+	return h
 }
 
 func (w *world) supervise(h *host) {
@@ -133,7 +134,7 @@ func (f *fleet) removeUnlessLast(h *host) bool {
 func (f *fleet) isDown(g group) bool {
 	hosts := f.find(g.String())
 	needsStandIn := slices.ContainsFunc(hosts, (*host).isDisturbed)
-	return !slices.ContainsFunc(hosts, func(h *host) bool {
+	return len(hosts) > 0 && !slices.ContainsFunc(hosts, func(h *host) bool {
 		p := h.process.Load()
 		isUnlisted := needsStandIn && p != nil && p.link.isReturning.Load()
 		return !h.isDisturbed() && !isUnlisted

@@ -42,8 +42,9 @@ type judge struct {
 
 	mu                sync.Mutex
 	counts            Result
-	isCertified       sdk.PerColor[bool] // from a deployment until the colour opens
-	isOldCodeReplaced bool               // a deployment of green has begun
+	isCertified       sdk.PerColor[bool]  // from a deployment until the colour opens
+	isOldCodeReplaced bool                // a deployment of green has begun
+	lastOpenRevision  sdk.PerColor[int64] // the last revision in which the colour was not out
 	rulesSince        time.Time
 	split             sdk.PerColor[int] // requests under the present rules
 	registrations     map[string]int64  // by process and record: the revision that justifies its last write

@@ -34,6 +34,7 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 	case c.Status == run.Completed:
 		j.checkHarmAtCompletion()
 	case !j.hasGoodCode():
+	case c.Status == run.Failed && changes[j.world.Differs].isRefused && asksForMigration(c.Why):
 	case c.Input == run.GateBad && c.Status == run.Aborting:
 		j.noteNeedless("good code was aborted", c.String())
 	case rec.State.IsAsking:

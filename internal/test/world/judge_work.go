@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -34,12 +35,23 @@ func (j *judge) onWork(kind string, p *process, r *request) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.counts.Work[kind]++
-	if h := p.host; j.isCertified.Of(h.color) && !isCutOff && !j.world.fleet.isDown(group{h.service, h.color.Other()}) {
+	if p.code() == newVersion {
+		j.counts.Work["new "+kind]++
+	}
+	if h := p.host; j.isDrained(h.color) && !isCutOff && !j.world.fleet.isDown(group{h.service, h.color.Other()}) {
 		j.breaks(silent, "a %s has started on %v", kind, p)
 	}
 	if r != nil {
 		j.checkVersion(p, r)
 	}
+}
+
+// isDrained reports whether a colour is being deployed, or has had a certificate since it went out. It needs the lock.
+func (j *judge) isDrained(color sdk.Color) bool {
+	isValid := func(d run.Drain) bool {
+		return d.Color == color && d.IsDrained && d.Revision > j.lastOpenRevision.Of(color)
+	}
+	return j.isCertified.Of(color) || slices.ContainsFunc(j.world.record.Load().Facts.Drains, isValid)
 }
 
 // isCutOff reports whether an abort or a rollback has gone on without a process that Nacos has lost.
@@ -129,6 +141,7 @@ func (j *judge) onRules(before, now *sdk.Channel) {
 	for _, color := range sdk.Colors {
 		if now.StageOf(color) != sdk.Out {
 			j.isCertified = j.isCertified.With(color, false)
+			j.lastOpenRevision = j.lastOpenRevision.With(color, now.Revision)
 		}
 	}
 }

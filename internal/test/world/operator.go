@@ -32,6 +32,7 @@ type operator struct {
 	hasReplaced   atomic.Bool
 	hasLostData   atomic.Bool
 	hasLostPlan   atomic.Bool // the rest of the release is manual work
+	hasMigrated   bool
 	retries       int
 	firstFailure  time.Time
 
@@ -117,6 +118,9 @@ func (w *world) react(rec *run.Record) {
 		w.rollBack()
 	case status == run.Failed && rec.Log[len(rec.Log)-1].Input == run.GateBad && !strings.HasPrefix(rec.State.Why, "gate "):
 		w.rollBack() // users fare worse, and the person can neither add capacity nor mend hosts
+	case status == run.Failed && asksForMigration(rec.State.Why) && !o.hasMigrated:
+		o.hasMigrated = w.migrate()
+		w.startCommand("retry", channelName)
 	case !hasRunner:
 		w.startCommand("run", channelName)
 	case o.interventions.Load() > 0:

@@ -25,6 +25,7 @@ type Story struct {
 	Ramp      string   // a key of ramps
 	Deploy    string   // one of deployMethods
 	Work      []string // keys of workloads
+	Differs   string   // a key of changes; "": the new code has the parts of the old code
 	Events    []Event
 
 	// The text of a story lacks the following fields.
@@ -76,7 +77,7 @@ func (s *Story) settings() []setting {
 		newSetting("gateways", &s.Gateways, strconv.Atoi), newSetting("rate", &s.Rate, number),
 		newSetting("capacity", &s.Capacity, number), newSetting("errors", &s.Errors, number), newSetting("loss", &s.Loss, number),
 		newSetting("entry", &s.Entry, word), newSetting("protocol", &s.Protocol, word),
-		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word),
+		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word), newSetting("differs", &s.Differs, word),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
 	}
 }
@@ -128,6 +129,10 @@ func (s Story) validate() error {
 	if s.Deploy == deployNothing && !slices.Contains(s.Work, "config") {
 		problems = append(problems, errors.New("story: deploy=none needs work=config"))
 	}
+	if s.Deploy == deployNothing && s.Differs != "" {
+		problems = append(problems, errors.New("story: differs needs a deployment"))
+	}
+	problems = append(problems, checkOneOf("difference", s.Differs, sortedKeys(changes)))
 	for _, name := range s.Work {
 		problems = append(problems, checkOneOf("work", name, sortedKeys(workloads)))
 	}

@@ -71,6 +71,7 @@ type world struct {
 	timeline  timeline
 	judge     judge
 	workloads []workload
+	broker    *broker // nil without the workload messages
 
 	calls          sync.Map // *call, by ID
 	callCount      atomic.Int64
@@ -131,12 +132,10 @@ func (w *world) run() Result {
 	w.nacos.init(w)
 	w.judge.init(w)
 	w.timeline.moments = map[string]time.Duration{}
-	for _, name := range w.Work {
-		w.workloads = append(w.workloads, workloads[name](w))
-	}
+	w.addWorkloads()
 	w.startFleet()
 	time.Sleep(bootTime)
-	w.command("channel", "create", channelName, "--services", strings.Join(w.services(), ","))
+	w.command("channel", "create", channelName, "--services", strings.Join(w.servicesOf(w.programOf(oldVersion)), ","))
 	time.Sleep(time.Until(w.appliedAt) - leadTime)
 	load, stopLoad := context.WithCancel(ctx)
 	w.tasks.Go(func() { w.sendRequests(load) })
