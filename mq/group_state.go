@@ -62,16 +62,32 @@ type vacancy struct {
 	since        time.Time
 	firstBacklog int64
 	revision     int64 // see [inventory.Backlog]
+	lastRevision int64 // of the last read
 	isGrowing    bool  // for so long that a restart or a stand-in would have ended it
 }
 
-// next returns the vacancy after a read that has found a backlog and no member.
+// next returns the vacancy after a read that has found a backlog and no member. A revision counts from its second
+// read on, because the first one may come before the processes that the revision lets in have joined.
 func (v vacancy) next(now time.Time, backlog, revision int64, minDuration time.Duration) vacancy {
 	if v.since.IsZero() {
 		v.since, v.firstBacklog = now, backlog
 	}
-	v.revision, v.isGrowing = revision, backlog > v.firstBacklog && now.Sub(v.since) >= minDuration
+	v.revision = min(v.lastRevision, revision)
+	v.lastRevision = revision
+	v.isGrowing = backlog > v.firstBacklog && now.Sub(v.since) >= minDuration
 	return v
+}
+
+// readInterval returns the time until the next read. The verdict needs two reads in each step.
+func (v vacancy) readInterval(usual time.Duration) time.Duration {
+	switch {
+	case !v.isGrowing:
+		return usual
+	case v.revision < v.lastRevision:
+		return usual / 6
+	default:
+		return usual / 3
+	}
 }
 
 // stateSection returns the [inventory.GroupState] of the runner, or nil if it has nothing to say.

@@ -18,3 +18,18 @@ func TestVacancyNeedsTimeAndGrowth(t *testing.T) {
 		}
 	}
 }
+
+// After an abort and a retry, a read may come between the new share and the joins of the new code.
+func TestVacancyCountsForARevisionFromItsSecondRead(t *testing.T) {
+	now := time.Unix(1_800_000_000, 0)
+	v := vacancy{}.next(now, 5, 1, time.Minute)
+	for i, want := range []struct {
+		revision int64
+		interval time.Duration
+	}{{1, 5 * time.Second}, {2, 10 * time.Second}} {
+		v = v.next(now.Add(time.Hour), 50, 2, time.Minute)
+		if got := v.readInterval(30 * time.Second); v.revision != want.revision || got != want.interval {
+			t.Errorf("read %d: got revision %d and the interval %v, want %+v", i+1, v.revision, got, want)
+		}
+	}
+}

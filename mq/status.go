@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/pause"
@@ -102,10 +101,11 @@ func (s *Status) pendingError() error {
 // error for a group that has messages and no member.
 func (r *Runner) pollBrokers() {
 	for wait := r.cfg.watchInterval; ; wait = r.cfg.watchInterval + rand.N(r.cfg.watchInterval/4+1) {
-		if slices.ContainsFunc(r.copyGroups(), func(p *groupState) bool { return p.broker.vacancy.isGrowing }) { // only this goroutine writes p.broker
-			wait /= 3 // the verdict needs a read in each step
+		shortest := wait
+		for _, p := range r.copyGroups() {
+			shortest = min(shortest, p.broker.vacancy.readInterval(wait)) // only this goroutine writes p.broker
 		}
-		pause.For(r.ctx, wait)
+		pause.For(r.ctx, shortest)
 		if r.ctx.Err() != nil {
 			return
 		}

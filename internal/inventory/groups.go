@@ -30,7 +30,7 @@ type GroupState struct {
 type Backlog struct {
 	Group    string `json:"group"`
 	Messages int64  `json:"messages"`
-	// Revision is that of the active channel when the process asked the brokers; 0: there was none.
+	// Revision is that of the active channel at the last two reads of the brokers, or the older one; 0: there was none.
 	Revision int64 `json:"revision,omitempty"`
 }
 
