@@ -51,6 +51,32 @@ func TestLostResponseDoesNotPublishTwice(t *testing.T) {
 	}
 }
 
+// interruptedBackend ends an operation during its read of the index, as a runner does that takes over.
+type interruptedBackend struct {
+	*Memory
+	cancel context.CancelFunc
+}
+
+func (b interruptedBackend) Load(ctx context.Context, dataID string) (string, error) {
+	if dataID == sdk.IndexDataID {
+		b.cancel()
+		return "", ctx.Err()
+	}
+	return b.Memory.Load(ctx, dataID)
+}
+
+func TestInterruptedOperationDoesNotWarn(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	memory := NewMemory()
+	if _, err := New(memory).Create(ctx, "checkout", []string{"order"}); err != nil {
+		t.Fatal(err)
+	}
+	s := New(interruptedBackend{memory, cancel}, WithObserver(func(e Event) { t.Errorf("got %v, want no event", e) }))
+	if _, _ = operation.Begin(ctx, s.storage, "checkout"); ctx.Err() == nil {
+		t.Error("the operation has not read the index")
+	}
+}
+
 // A publish that fails without an effect is retried.
 func TestFailedPublishIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

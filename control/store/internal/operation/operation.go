@@ -66,7 +66,7 @@ func Load(ctx context.Context, s *storage.Client, channel string) (*Operation, e
 // RecordRevision adds the revision of the document to the index, if the index is behind.
 func (op *Operation) RecordRevision(ctx context.Context) {
 	var err error
-	if op.Doc.Index, err = op.Storage.Documents().RecordRevision(ctx, op.Doc.Name, op.Doc.Revision); err != nil {
+	if op.Doc.Index, err = op.Storage.Documents().RecordRevision(ctx, op.Doc.Name, op.Doc.Revision); err != nil && ctx.Err() == nil {
 		op.Warn(err.Error()) // an abort must continue without the index
 	}
 }

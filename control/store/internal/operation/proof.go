@@ -27,7 +27,7 @@ func (op *Operation) collectProof(ctx context.Context, next *sdk.Channel) (p tra
 			continue
 		}
 		if entries == nil {
-			if entries, err = op.Storage.History(ctx, op.Doc.Name); err != nil {
+			if entries, err = op.Storage.History(ctx, op.Doc.Name); err != nil && ctx.Err() == nil {
 				op.Warn(err.Error())
 			}
 		}

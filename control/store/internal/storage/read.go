@@ -100,7 +100,7 @@ func (s *Client) KnownServices(ctx context.Context) ([]string, error) {
 // read: no operation shares it.
 func (s *Client) CurrentRoster(ctx context.Context, doc model.Doc, reports []sdk.Report) *roster.Roster {
 	stored, err := s.LoadRoster(ctx, doc.Channel)
-	if err != nil {
+	if err != nil && ctx.Err() == nil {
 		s.Settings.Warn(doc.Name, err.Error())
 	}
 	r := roster.New()
