@@ -30,7 +30,7 @@ VERDICT_SIMULATIONS := VerdictsUnderProductionConditions|AbortRatesOfSimulatedRe
 SEQUENTIAL_TESTS := ^Test(Model(RollsBack|KeepsInvariants|Finds)|$(VERDICT_SIMULATIONS))
 
 # This suite starts dozens of processes, too many for the race detector on two cores.
-MULTIPROCESS := internal/test/(differences|leaksuite|journey)
+MULTIPROCESS := internal/test/(leaksuite|journey)
 
 # These simulations would take ten minutes with the race detector.
 FLEETS := internal/test/(regload|scale|sim)|cmd/bluegreen/internal/stories

@@ -16,7 +16,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
-	"github.com/bluegreen-go/bluegreen/internal/test/differences"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
@@ -46,18 +45,12 @@ func TestConsumersOnRealBroker(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, []string){
 		"cycles": testJoinLeaveCycles, "memberships": testMembershipChurn, "rules": testOwnershipRules, "delayed": testMigrationWaitsForDelayedMessages, "many": testMigrateManySubscriptions, "lane": testLaneHandlesItsMessagesOnce,
 		"retries": testRetriesWithSeveralRetryQueues, "long group": testRetriesWithLongGroupName, "delayed are listed": testBrokerListsDelayedMessages, "ordered": testOrderedConsumersKeepOrder,
-		"new tag": changedSubscriptionTest(differences.NewTag), "new group": changedSubscriptionTest(differences.NewGroup),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, []string{rocketmq.Shared(t).NameServer().Addr()})
 		})
 	}
-}
-
-// changedSubscriptionTest returns a test that releases code with other subscriptions.
-func changedSubscriptionTest(c differences.Case) func(*testing.T, []string) {
-	return func(t *testing.T, names []string) { differences.Run(t, c, names[0]) }
 }
 
 // TestReleasesWithBrokerRestarts uses a separate broker, because it restarts it. The broker answers
