@@ -82,7 +82,7 @@ processes: ## The tests that start programs or wait on the real clock, most with
 world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
 	@mkdir -p bin/journals
 	$(GO) test -vet=off -c -o bin/stories ./cmd/bluegreen/internal/stories
-	GOMAXPROCS=1 bin/stories -test.run TestRandomStories -seed $(SEED) -n $(N) -story '$(STORY)' -journals bin/journals
+	bin/stories -test.run TestRandomStories -seed $(SEED) -n $(N) -story '$(STORY)' -journals bin/journals
 
 journeys: ## Releases as users run them: the built command, real processes, default gates; ROWS=short
 	BLUEGREEN_JOURNEYS=$(ROWS) $(GO) test -vet=off -count=1 -v -parallel 10 -timeout 1h -skip TestQuickRelease ./internal/test/journey
@@ -136,7 +136,8 @@ soak: ## The long form of all tests: exhaustive models, thousands of schedules; 
 	BLUEGREEN_SOAK=1 $(GO) test -C benchmarks -count=1 -timeout 1h ./release
 	BLUEGREEN_SOAK=1 $(MAKE) integration
 	BLUEGREEN_SOAK=1 $(MAKE) kubernetes
-	$(MAKE) other-servers journeys real-journeys
+	BLUEGREEN_SOAK=1 $(MAKE) journeys
+	$(MAKE) other-servers real-journeys
 
 shop: ## A whole release on the built-in servers; ARGS="-fast"
 	$(GO) run ./examples/shop $(ARGS)

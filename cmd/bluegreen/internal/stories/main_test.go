@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(800) // a story has little live data
+	runtime.GOMAXPROCS(1)   // on the virtual clock, a second thread mostly looks for work
 	for _, variable := range os.Environ() {
 		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "BLUE_GREEN_") || name == "NAMESRV_ADDR" {
 			_ = os.Unsetenv(name) // it may name a real server
