@@ -110,6 +110,20 @@ func (s *Server) Readmit() { s.nacos.Readmit() }
 // answers that are already waiting.
 func (s *Server) Stall(requestType string, d time.Duration) { s.nacos.Stall(requestType, d) }
 
+// Login is the request type with which [Server.Stall] delays logins. The empty type does not include it.
+const Login = nacoswire.Login
+
+// RequireLogin makes the server refuse gRPC requests without a token of this user, and other logins. Each
+// call revokes the earlier tokens. The HTTP API stays open.
+func (s *Server) RequireLogin(username, password string) { s.nacos.RequireLogin(username, password) }
+
+// Throttle accepts only perSecond gRPC requests of a type in each second, from all clients together. It refuses
+// the others like the traffic control of Nacos, with code 503. The empty type sets that limit for each type
+// without its own. A negative number removes the limit.
+func (s *Server) Throttle(requestType string, perSecond int) {
+	s.nacos.Throttle(requestType, perSecond)
+}
+
 // FailNext answers the next n requests of a type (empty: any type) with a server error and does not
 // apply them. Each retry of a client counts as a request; nacos-sdk-go retries a failed request
 // twice. For "ServerCheckRequest", the answer means that the server is still starting.

@@ -64,6 +64,9 @@ func (f *faults) setResponseDelay(typ string, d time.Duration) {
 func (f *faults) responseDelay(typ string) (time.Duration, <-chan struct{}) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if typ == Login {
+		return f.responseDelays[typ], f.delayChanged
+	}
 	return max(f.responseDelays[typ], f.responseDelays[""]), f.delayChanged
 }
 

@@ -113,13 +113,6 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	_ = json.NewEncoder(w).Encode(v) // an error means that the client has disconnected
 }
 
-// httpLogin accepts every login, because there is no access control.
-func (s *Server) httpLogin(w http.ResponseWriter, r *http.Request) {
-	writeJSON(w, http.StatusOK, map[string]any{
-		"accessToken": Version, "tokenTtl": 18_000, "globalAdmin": true, "username": r.FormValue("username"),
-	})
-}
-
 func (s *Server) stateFields() map[string]string {
 	return map[string]string{
 		"version": Version, "standalone_mode": "standalone", "startup_mode": "standalone",

@@ -137,6 +137,9 @@ func (s *Server) respond(c *conn, typ string, body []byte, headers map[string]st
 
 // applyFaults returns the answer of the fault that replaces the handler, if there is one.
 func (s *Server) applyFaults(c *conn, typ string, body []byte, headers map[string]string, w Write, h handler) (a response, replaced bool) {
+	if refused := s.admission.check(typ, headers["accessToken"], time.Now()); refused != nil {
+		return emptyResponse(h.responseType, refused), true
+	}
 	if s.faults.shouldFail(typ) {
 		if typ == typeServerCheck {
 			return emptyResponse(h.responseType, failureHeader(codeNotFound, "server is starting now, please try again later")), true

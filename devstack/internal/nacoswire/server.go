@@ -51,6 +51,8 @@ type Server struct {
 	faults  *faults
 	journal journal
 
+	admission admission
+
 	httpListener, grpcListener *controlledListener
 	http                       *http.Server
 	grpc                       *grpc.Server
@@ -148,7 +150,7 @@ func (s *Server) Close() error {
 	return nil
 }
 
-// stopHTTP waits for the running handlers, which never block, and closes the remaining connections.
+// stopHTTP waits for the running handlers, which end with the server, and closes the remaining connections.
 func (s *Server) stopHTTP() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
