@@ -224,4 +224,4 @@ const shutdownMargin = 2 * time.Second
 const requestTimeout = 5 * time.Second
 
 // retryBackoff spaces the retries of a failed request to the coordinator.
-var retryBackoff = backoff.Policy{First: 250 * time.Millisecond, Max: 10 * time.Second}
+var retryBackoff = backoff.Policy{First: 250 * time.Millisecond, Max: 10 * time.Second, Jitter: true}

@@ -15,14 +15,25 @@ import (
 func (n *Naming) awaitProviders() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, r := range n.records {
-		if r.mayBeEnabled {
-			return
-		}
-	}
-	if !n.isAwaitingProviders.Swap(true) {
+	if !n.mayBeEnabledLocked() && !n.isAwaitingProviders.Swap(true) {
 		n.lastUnavailableAt = time.Now()
 	}
+}
+
+// mayBeEnabled reports whether callers may already send requests to this process.
+func (n *Naming) mayBeEnabled() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.mayBeEnabledLocked()
+}
+
+func (n *Naming) mayBeEnabledLocked() bool {
+	for _, r := range n.records {
+		if r.mayBeEnabled {
+			return true
+		}
+	}
+	return false
 }
 
 // awaitProvidersInRelease is for a process that starts just after an outage, which it has not seen. It waits
@@ -54,7 +65,11 @@ func (s *subscriptions) providersByService() map[string]bool {
 
 // checkProviders ends the wait when the providers are listed, or have had their time to register again.
 func (n *Naming) checkProviders() {
-	if n.isAwaitingProviders.Load() && (n.subs.knowProviders() || n.timeSinceOutage() >= emptyListDelay) {
+	if !n.isAwaitingProviders.Load() {
+		return
+	}
+	hasWaitedEnough := n.timeSinceOutage() >= emptyListDelay && len(n.subs.pendingBlockers()) == 0
+	if hasWaitedEnough || n.subs.knowProviders() {
 		n.isAwaitingProviders.Store(false)
 		n.wake.Notify()
 		n.client.Recheck()

@@ -14,7 +14,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/backoff"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -102,7 +102,7 @@ func (n *Naming) currentWriteConditions() writeConditions {
 // recordFailure returns the delay before the next write.
 func (r *writeRetry) recordFailure(c writeConditions) time.Duration {
 	r.failures, r.conditions = r.failures+1, c
-	return backoff.Policy{First: firstRetryDelay, Max: maxRetryDelay}.Delay(r.failures - 1)
+	return backoff.Policy{First: firstRetryDelay, Max: maxRetryDelay, Jitter: true}.Delay(r.failures - 1)
 }
 
 // isObsolete reports whether the rules have changed or an outage has ended since the failed write.
@@ -187,11 +187,8 @@ func (n *Naming) writeRecord(r *record, reader *registryReader, alone bool) erro
 		return nil
 	}
 	want.Enabled = want.Enabled || held // a write without a response may have disabled it
-	ok, err := n.sendRecord(r, want)
-	switch {
-	case err == nil && !ok:
-		return ErrRefused
-	case err == nil && held:
+	err := n.sendRecord(r, want)
+	if err == nil && held {
 		return errDisableDeferred
 	}
 	return err
@@ -365,13 +362,13 @@ func (l *registryReader) instances(group, service string) ([]model.Instance, err
 	}
 	list, err := l.fallbackClient.SelectAllInstances(vo.SelectAllInstancesParam{ServiceName: service, GroupName: group})
 	if err == nil && len(list) == 0 && isListingRefused(l.fallbackClient, group, service) {
-		err = fmt.Errorf("failed to list instances of service %s: %w", service, naming.ErrRefused)
+		err = fmt.Errorf("failed to list instances of service %s: %w", service, refusal.ErrUnexplained)
 	}
 	return list, err
 }
 
-// isListingRefused reports whether the server refused to list a service. In this case nacos-sdk-go v2.3.5
-// returns an empty list of instances, and a service without a name.
+// isListingRefused reports whether the server refused to list a service. A client that hides
+// refusals then returns an empty list of instances, and a service without a name.
 func isListingRefused(client naming_client.INamingClient, group, service string) bool {
 	s, err := client.GetService(vo.GetServiceParam{ServiceName: service, GroupName: group})
 	return err == nil && s.Name == ""

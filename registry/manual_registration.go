@@ -152,7 +152,7 @@ func (n *Naming) rollBackRecord(r *record) error {
 	if !ours {
 		return nil
 	}
-	return n.deregister(r)
+	return n.deregister(context.Background(), r)
 }
 
 // WithServers sets the address of the registry. Pass the same values that created the naming

@@ -15,15 +15,17 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/iolock"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
 	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
 	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ErrRefused is returned if the server rejects a registration without giving a reason. The usual
-// cause is metadata of more than 1024 characters.
+// ErrRefused is returned if the server rejects a registration and a retry cannot help. The usual causes are
+// a wrong password, a missing permission, and metadata of more than 1024 characters.
 var ErrRefused = errors.New("refused by the registry")
 
 // Naming is a naming client whose registrations follow the traffic rules. All methods may be called
@@ -71,9 +73,10 @@ var _ naming_client.INamingClient = (*Naming)(nil)
 // with [WithReader], one that verifies the lists that subscribers have received. Another one saves
 // these lists next to the last-good file. Shutdown ends all of them.
 // If inner comes directly from nacos-sdk-go v2.3.5, Decorate also ends the deadlocks that can
-// keep it from reconnecting.
+// keep it from reconnecting, and repeats the registrations that Nacos refuses after a reconnect.
 func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Option) *Naming {
 	naming.BreakDeadlocks(inner)
+	inner = naming.ExposeRefusals(inner)
 	ctx, cancel := context.WithCancel(context.Background())
 	n := &Naming{
 		INamingClient: inner, client: client, id: client.Identity(), cfg: newConfig(opts), log: client.Logger(),
@@ -89,6 +92,7 @@ func Decorate(inner naming_client.INamingClient, client *sdk.Client, opts ...Opt
 	n.startSavingLists(ctx)
 	n.unsubscribe = client.Subscribe(func(*sdk.Rules) { n.wake.Notify(); n.saver.changed.Notify() })
 	client.AddPart("registry", sdk.PartFunc(func(ch *sdk.Channel) []string { return append(n.blockers(ch), n.subs.pendingBlockers()...) }))
+	readiness.Of(client).Add(n.checkReadiness)
 	client.OnShutdown(stopphase.Deregister, "registry", n.Shutdown)
 	return n
 }
@@ -114,11 +118,11 @@ func (n *Naming) wantedState() State {
 }
 
 // RegisterInstance registers an instance in the state that the rules require. If the server is
-// unreachable, it returns success and registers the instance later, so that a process can start
-// during an outage.
+// unreachable or its refusal is not final, it returns success and registers the instance later. So a
+// process can start during an outage, and while Nacos throttles requests.
 func (n *Naming) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) {
 	if !isProviderService(param.ServiceName) {
-		return n.INamingClient.RegisterInstance(param)
+		return refusal.Retry(context.Background(), func() (bool, error) { return n.INamingClient.RegisterInstance(param) })
 	}
 	return n.register(&record{service: param.ServiceName, group: param.GroupName, singleParam: &param})
 }
@@ -126,7 +130,7 @@ func (n *Naming) RegisterInstance(param vo.RegisterInstanceParam) (bool, error) 
 // BatchRegisterInstance registers several instances in the state that the rules require.
 func (n *Naming) BatchRegisterInstance(param vo.BatchRegisterInstanceParam) (bool, error) {
 	if !isProviderService(param.ServiceName) {
-		return n.INamingClient.BatchRegisterInstance(param)
+		return refusal.Retry(context.Background(), func() (bool, error) { return n.INamingClient.BatchRegisterInstance(param) })
 	}
 	return n.register(&record{service: param.ServiceName, group: param.GroupName, batchParam: &param})
 }
@@ -149,7 +153,7 @@ func (n *Naming) DeregisterInstance(param vo.DeregisterInstanceParam) (bool, err
 	if gone {
 		return true, nil // Shutdown has already removed it
 	}
-	return n.INamingClient.DeregisterInstance(param)
+	return refusal.Retry(context.Background(), func() (bool, error) { return n.INamingClient.DeregisterInstance(param) })
 }
 
 // CloseClient does nothing, because the connection carries the records of the whole process.
@@ -186,30 +190,17 @@ func (n *Naming) register(r *record) (bool, error) {
 	if before != nil && before.mayBeEnabled { // the loop disables it after it has checked the other colour
 		want.Enabled, r.isDisableDeferred = true, before.isDisableDeferred
 	}
+	isStarting := before == nil || before.blocksReadiness
 	n.mu.Unlock()
-	ok, err := n.sendRecord(r, want)
-	switch {
-	case err != nil && n.isUnreachableError(err):
-		n.log.Warn("bluegreen: the registry is unreachable; the registration will be retried", "service", r.service, "error", err)
-		n.mu.Lock()
-		r.isRegistrationPending = true
-		n.mu.Unlock()
-		ok, err = true, nil
-	case err == nil && !ok:
-		err = refusalError(r.service, r.params(n.id, want)[0])
-		n.log.Error("bluegreen: registration refused", "error", err)
+	err := n.sendRecord(r, want)
+	if err != nil {
+		err = n.deferOrFailRegistration(r, err, isStarting)
 	}
 	if err == nil { // control now expects the registry to list this process
 		n.reportAsProviderOnce.Do(func() { n.client.AddPart(inventory.RecordsSection, sdk.SectionFunc(n.recordsSection)) })
 	}
 	n.wake.Notify()
-	return ok, err
-}
-
-// isUnreachableError reports whether a write failed because the server was unreachable, and not because of
-// its content.
-func (n *Naming) isUnreachableError(err error) bool {
-	return naming.IsConnectionError(err) || !naming.IsConnected(n.INamingClient)
+	return err == nil, err
 }
 
 // sendRecord writes a record. The caller must hold n.writeMu.
@@ -218,8 +209,9 @@ func (n *Naming) isUnreachableError(err error) bool {
 // the update of a single instance would replace a whole batch, so sendRecord always writes all instances
 // of the record. A write that returns an error may still take effect: nacos-sdk-go (v2.3.5) stores
 // the registration before it sends the request, and sends it again after a reconnect.
-func (n *Naming) sendRecord(r *record, want State) (ok bool, err error) {
+func (n *Naming) sendRecord(r *record, want State) (err error) {
 	params := r.params(n.id, want)
+	var ok bool
 	if r.singleParam != nil {
 		ok, err = n.INamingClient.RegisterInstance(params[0])
 	} else {
@@ -227,22 +219,25 @@ func (n *Naming) sendRecord(r *record, want State) (ok bool, err error) {
 			ServiceName: r.batchParam.ServiceName, GroupName: r.batchParam.GroupName, Instances: params,
 		})
 	}
+	err = explainRefusal(refusal.OfWrite(ok, err), params[0])
 	n.mu.Lock()
 	n.writes++
 	r.writtenAt = time.Now()
-	r.isConfirmed = ok && err == nil
+	r.isConfirmed = err == nil
+	r.writeErr = err
 	r.mayBeEnabled = want.Enabled || r.mayBeEnabled && !r.isConfirmed
 	if want.setsWeights() {
 		n.usesRuleWeights.Store(true)
 	}
 	if r.isConfirmed {
 		r.sentState, r.isDisableDeferred, r.isRegistrationPending = want, r.isDisableDeferred && want.Enabled, false
+		r.blocksReadiness = false
 	} else {
 		n.failedWrites++
 	}
 	n.mu.Unlock()
 	n.client.Recheck()
-	return ok, err
+	return err
 }
 
 // Shutdown stops following the rules, waits for the current write, and removes all records. Later
@@ -279,7 +274,7 @@ func (n *Naming) deregisterAll(ctx context.Context, records map[recordKey]*recor
 		defer n.writeMu.Unlock()
 		var errs []error
 		for _, r := range records {
-			errs = append(errs, n.deregister(r))
+			errs = append(errs, n.deregister(ctx, r))
 		}
 		n.saver.running.Wait()
 		finished <- errors.Join(errs...)
@@ -295,49 +290,20 @@ func (n *Naming) deregisterAll(ctx context.Context, records map[recordKey]*recor
 	}
 }
 
-func (n *Naming) deregister(r *record) error {
+func (n *Naming) deregister(ctx context.Context, r *record) error {
 	p := r.params(n.id, State{})[0]
-	ok, err := n.INamingClient.DeregisterInstance(vo.DeregisterInstanceParam{
-		Ip: p.Ip, Port: p.Port, Cluster: p.ClusterName, ServiceName: r.service, GroupName: r.group, Ephemeral: true,
-	})
-	if err == nil && !ok {
-		err = ErrRefused
+	err := refusal.OfWrite(refusal.Retry(ctx, func() (bool, error) {
+		return n.INamingClient.DeregisterInstance(vo.DeregisterInstanceParam{
+			Ip: p.Ip, Port: p.Port, Cluster: p.ClusterName, ServiceName: r.service, GroupName: r.group, Ephemeral: true,
+		})
+	}))
+	if refusal.ClassOf(err) != refusal.None {
+		err = fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	if err != nil {
 		return fmt.Errorf("failed to deregister service %s: %w", r.service, err)
 	}
 	return nil
-}
-
-// Status is the state of this process's records.
-type Status struct {
-	Writes  int64 // number of registrations that the process has sent
-	Failed  int64 // number of them that the registry did not confirm
-	Records []RecordStatus
-}
-
-// RecordStatus is the state of one record.
-type RecordStatus struct {
-	Group, Service string
-	Wanted, Sent   State
-	Confirmed      bool
-	Held           bool   // stays enabled because the other colour has no live instance
-	Drift          string // the difference in the registry, because another client changed the record
-}
-
-// Status returns a copy of the current state.
-func (n *Naming) Status() Status {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	s := Status{Writes: n.writes, Failed: n.failedWrites}
-	want := n.wantedState()
-	for key, r := range n.records {
-		s.Records = append(s.Records, RecordStatus{
-			Group: key.group, Service: key.service, Wanted: want, Sent: r.sentState,
-			Confirmed: r.isConfirmed, Held: r.isDisableDeferred, Drift: r.driftDescription,
-		})
-	}
-	return s
 }
 
 // blockers implements sdk.Part. It reports records that are not yet in the state that the rules
@@ -357,7 +323,7 @@ func (n *Naming) blockers(ch *sdk.Channel) []string {
 		case r.isDisableDeferred:
 			return []string{wiretext.RegistryDeferred}
 		case !r.isConfirmed || r.sentState != want || n.isAwaitingProviders.Load():
-			return []string{wiretext.RegistryPending}
+			return append([]string{wiretext.RegistryPending}, refusalBlockers(r.writeErr)...)
 		case r.driftDescription != "":
 			return []string{wiretext.RegistryOverridden}
 		}

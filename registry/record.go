@@ -45,7 +45,9 @@ type record struct {
 	sentState              State                          // the last state that the server has confirmed
 	isConfirmed            bool
 	mayBeEnabled           bool      // a write may have enabled it, and no later write has certainly disabled it
-	isRegistrationPending  bool      // needs a write whatever the rules say: the server was unreachable, or peerWeight is new
+	isRegistrationPending  bool      // needs a write whatever the rules say: the first one has failed, or peerWeight is new
+	blocksReadiness        bool      // Nacos has refused the first write, and has confirmed none since
+	writeErr               error     // of the last write
 	writtenAt              time.Time // of the last write
 	isDisableDeferred      bool      // stays enabled because the other colour has no live instance
 	driftDescription       string    // the change by another client

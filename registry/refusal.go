@@ -1,20 +1,85 @@
 package registry
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
+	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 )
 
-// refusalError returns the error for a refused registration. nacos-sdk-go drops the server's reason, so
-// the error names the likely one.
-func refusalError(service string, p vo.RegisterInstanceParam) error {
-	advice := "check the permissions of the Nacos user"
+// explainRefusal makes a refusal final if the instance shows its reason. A client of another version of
+// nacos-sdk-go, or one inside a wrapper, drops the reason of the server.
+func explainRefusal(err error, p vo.RegisterInstanceParam) error {
+	if !errors.Is(err, refusal.ErrUnexplained) && refusal.CauseOf(err) != refusal.Invalid {
+		return err
+	}
 	switch n := metadataLength(p.Metadata); {
 	case p.Ip == "":
-		advice = "the IP address is empty; set one, in dubbo-go with protocol.WithIp"
+		return &refusal.Error{Cause: refusal.Invalid, Message: "the IP address is empty; set one, in dubbo-go with protocol.WithIp"}
 	case n > metadataLimit:
-		advice = fmt.Sprintf("the metadata has %d characters, and Nacos accepts %d by default", n, metadataLimit)
+		return &refusal.Error{Cause: refusal.Invalid, Message: fmt.Sprintf("the metadata has %d characters, and Nacos accepts %d by default", n, metadataLimit)}
 	}
-	return fmt.Errorf("service %q: %w: %s", service, ErrRefused, advice)
+	return err
+}
+
+// isUnreachableError reports whether a request has failed because the server was unreachable.
+func (n *Naming) isUnreachableError(err error) bool {
+	return refusal.ClassOf(err) == refusal.None && (naming.IsConnectionError(err) || !naming.IsConnected(n.INamingClient))
+}
+
+// deferOrFailRegistration handles the error of the first write of a record. It returns nil if the write loop
+// repeats the write. isStarting means that the record replaces none that makes the process reachable.
+func (n *Naming) deferOrFailRegistration(r *record, err error, isStarting bool) error {
+	switch {
+	case refusal.ClassOf(err) == refusal.Final:
+		err = fmt.Errorf("service %q: %w: %w", r.service, ErrRefused, err)
+		n.log.Error("bluegreen: registration refused", "error", err)
+		return err
+	case refusal.IsRepeatable(err):
+		n.log.Warn("bluegreen: the registry refuses the registration for now; it will be retried", "service", r.service, "error", err)
+	case n.isUnreachableError(err):
+		n.log.Warn("bluegreen: the registry is unreachable; the registration will be retried", "service", r.service, "error", err)
+	default:
+		return err
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	r.isRegistrationPending = true
+	r.blocksReadiness = isStarting && refusal.IsRepeatable(err)
+	return nil
+}
+
+// checkReadiness returns an error while Nacos refuses what the process needs to start. Later refusals do not
+// count: they hit all processes at once, which would then all stop receiving requests.
+func (n *Naming) checkReadiness() error {
+	for _, sub := range n.subs.all() {
+		if err := sub.pendingErr(); err != nil && sub.blocksReadiness.Load() {
+			return fmt.Errorf("not subscribed to %s: %w", sub.param.ServiceName, err)
+		}
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, r := range n.records {
+		if r.blocksReadiness {
+			return fmt.Errorf("%s is not registered: %w", r.service, r.writeErr)
+		}
+	}
+	return nil
+}
+
+// refusalBlockers returns the blocker that names the cause of a refusal, and none for other errors.
+func refusalBlockers(err error) []string {
+	switch cause := refusal.CauseOf(err); {
+	case cause == refusal.Throttled:
+		return []string{wiretext.RegistryThrottled}
+	case cause == refusal.LoginIncomplete:
+		return []string{wiretext.RegistryLoginIncomplete}
+	case cause.Class() != refusal.None:
+		return []string{wiretext.RegistryRefused}
+	}
+	return nil
 }

@@ -1,11 +1,12 @@
 package registry
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
 func TestRefusalNamesTheLikelyReason(t *testing.T) {
@@ -14,7 +15,7 @@ func TestRefusalNamesTheLikelyReason(t *testing.T) {
 		"has 1025 characters": {Ip: "10.0.0.1", Metadata: map[string]string{"k": strings.Repeat("x", 1024)}},
 		"permissions":         {Ip: "10.0.0.1"},
 	} {
-		if err := refusalError("order", p); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), want) {
+		if err := explainRefusal(refusal.ErrUnexplained, p); refusal.IsRepeatable(err) != (want == "permissions") || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a refusal with %q", err, want)
 		}
 	}

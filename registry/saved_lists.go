@@ -179,7 +179,7 @@ func (n *Naming) readSavedList(group, service string, clusters []string) (*saved
 	return list, nil
 }
 
-// listForOutage returns the list to use while the registry is unreachable, or nil.
+// listForOutage returns the list to use while the registry is unreachable or refuses, or nil.
 func (n *Naming) listForOutage(group, service string, clusters []string) *savedList {
 	switch list, err := n.readSavedList(group, service, clusters); {
 	case errors.Is(err, fs.ErrNotExist):
@@ -220,6 +220,15 @@ func (n *Naming) retainSavedInstances(param *vo.SubscribeParam, sub *subscriber)
 		sub.callback(cloneInstances(lost), nil)
 	}
 	sub.deliverOrDelay(sub.pushedInstances, nil)
+}
+
+// expireSavedList lets an empty list of the registry replace the saved one, after the usual delay.
+func (s *subscriber) expireSavedList() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.saved != nil && s.pushCount == 0 {
+		s.deliverOrDelay(nil, nil)
+	}
 }
 
 // deliverSavedList delivers the saved list, unless the registry has sent one or the subscriber has it already.

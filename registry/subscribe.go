@@ -10,6 +10,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -20,9 +21,9 @@ import (
 // afterwards. They would miss a push in between until the service changes again, which may take
 // days. The callback is never called concurrently, and the last list it receives is the newest.
 //
-// If the server is unreachable, Subscribe returns success and subscribes later, so that a process
-// can start during an outage. Until then, the callback gets the list that the process has saved before
-// its restart, if that is at most an hour old.
+// If the server is unreachable or refuses, Subscribe returns success and subscribes later, so that a
+// process can start during an outage. Until then, the callback gets the list that the process has saved
+// before its restart, if that is at most an hour old.
 //
 // Two kinds of changes are delivered later, because callers often reconnect before providers do
 // after an outage:
@@ -39,27 +40,22 @@ func (n *Naming) Subscribe(param *vo.SubscribeParam) error {
 	// Modify param itself: Unsubscribe identifies a callback by its address in param.
 	param.SubscribeCallback = sub.onPush
 	err := n.subscribeAndDeliver(param, sub)
-	if err != nil && !n.isUnreachableError(err) {
+	if err == nil {
+		n.retainSavedInstances(param, sub)
+		n.subs.add(param, sub)
+		sub.listChanged.Notify()
+		return nil
+	}
+	if !n.isOutageOrRefusal(err) {
 		return err
 	}
-	sub.isPending.Store(err != nil)
-	if err != nil {
-		sub.saved = n.listForOutage(param.GroupName, param.ServiceName, param.Clusters)
-	} else {
-		n.retainSavedInstances(param, sub)
-	}
-	n.subs.add(param, sub)
-	sub.listChanged.Notify()
-	if err != nil {
-		n.log.Warn("bluegreen: the registry is unreachable; the subscription will be retried", "service", param.ServiceName, "error", err)
-		if sub.saved == nil {
-			n.awaitProviders()
-		}
-		sub.deliverSavedList(n.client.Rules())
-		n.retrySubscription(param, sub)
-		n.client.Recheck()
-	}
+	n.deferSubscription(param, sub, err)
 	return nil
+}
+
+// isOutageOrRefusal reports whether a read has failed because of the registry, and not because of its arguments.
+func (n *Naming) isOutageOrRefusal(err error) bool {
+	return refusal.ClassOf(err) != refusal.None || n.isUnreachableError(err)
 }
 
 // Unsubscribe ends a subscription. param must be the value that was passed to Subscribe.
@@ -73,14 +69,17 @@ func (n *Naming) subscribeAndDeliver(param *vo.SubscribeParam, sub *subscriber) 
 	if err := n.INamingClient.Subscribe(param); err != nil {
 		return err
 	}
-	if n.deliverCurrentList(param, sub) == 0 && isListingRefused(n.INamingClient, param.GroupName, param.ServiceName) {
-		n.log.Error("bluegreen: Nacos refuses to list a service, so this process cannot call that service; give the Nacos user read permission",
-			"service", param.ServiceName, "group", param.GroupName)
+	if n.deliverCurrentList(param, sub) > 0 {
+		return nil
 	}
+	if isListingRefused(n.INamingClient, param.GroupName, param.ServiceName) {
+		return refusal.ErrUnexplained
+	}
+	sub.expireSavedList()
 	return nil
 }
 
-// deliverCurrentList delivers the current list if it is not empty or replaces a saved one, and returns its length.
+// deliverCurrentList delivers the current list if it is not empty, and returns its length.
 func (n *Naming) deliverCurrentList(param *vo.SubscribeParam, sub *subscriber) int {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
@@ -88,17 +87,17 @@ func (n *Naming) deliverCurrentList(param *vo.SubscribeParam, sub *subscriber) i
 	list, err := n.INamingClient.SelectAllInstances(vo.SelectAllInstancesParam{
 		ServiceName: param.ServiceName, GroupName: param.GroupName, Clusters: param.Clusters,
 	})
-	if usesSavedList := sub.saved != nil && sub.pushCount == 0; err == nil && (len(list) > 0 || usesSavedList) {
+	if err == nil && len(list) > 0 {
 		sub.deliverOrDelay(list, nil)
 	}
 	return len(list)
 }
 
-// SelectAllInstances returns the instances of a service, or the saved ones while the server is unreachable.
-// The caller may modify the list.
+// SelectAllInstances returns the instances of a service, or the saved ones while the server is unreachable
+// or refuses. The caller may modify the list.
 func (n *Naming) SelectAllInstances(param vo.SelectAllInstancesParam) ([]model.Instance, error) {
 	list, err := n.INamingClient.SelectAllInstances(param)
-	if err != nil && n.isUnreachableError(err) {
+	if err != nil && n.isOutageOrRefusal(err) {
 		if saved := n.listForOutage(param.GroupName, param.ServiceName, param.Clusters); saved != nil {
 			return saved.usableInstances(n.client.Rules()), nil
 		}
@@ -130,8 +129,9 @@ type subscriber struct {
 	listChanged         wake.Signal // wakes the [listSaver]
 	saved               *savedList  // stands in for the first list of the registry; may be nil
 
-	isPending   atomic.Bool // the registry has not confirmed the subscription yet
-	hasProvider atomic.Bool // see [hasProviderFor]
+	blocksReadiness atomic.Bool           // Nacos has refused the first attempt of a starting process, and has confirmed none since
+	failure         atomic.Pointer[error] // of the last attempt to subscribe; nil: the registry has confirmed it
+	hasProvider     atomic.Bool           // see [hasProviderFor]
 
 	mu                 sync.Mutex // locked while callback runs
 	callback           func([]model.Instance, error)

@@ -240,8 +240,10 @@ func (n *Naming) resubscribe(all []*subscription) {
 		_ = n.INamingClient.Unsubscribe(sub.param) // after an error the subscription is renewed anyway
 	}
 	for _, sub := range all {
-		if err := n.subscribeAndDeliver(sub.param, sub.subscriber); err != nil {
-			n.log.Warn("bluegreen: subscription", "service", sub.param.ServiceName, "error", err)
+		err := n.subscribeAndDeliver(sub.param, sub.subscriber)
+		if err != nil && n.recordSubscribeFailure(sub.param, sub.subscriber, err) {
+			n.retrySubscription(sub.param, sub.subscriber, 0)
+			n.client.Recheck()
 		}
 		if len(n.subs.forSameService(sub)) == 0 { // ended in the meantime
 			_ = n.INamingClient.Unsubscribe(sub.param)

@@ -79,7 +79,7 @@ func (r Registry) createPooledClient(in *Installed, opts []registry.Option) (*re
 		return nil, err
 	}
 	naming.BreakDeadlocks(entry.Client())
-	inner := entry.Client()
+	inner := naming.ExposeRefusals(entry.Client())
 	reader := registry.WithReader(func() (registry.Reader, error) {
 		c, err := naming.Open(servers, cfg)
 		if err == nil {

@@ -7,6 +7,7 @@ package follow
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"sync"
@@ -92,7 +93,7 @@ func (f *Follower) Run(ctx context.Context) {
 			case ctx.Err() != nil:
 				return
 			case err != nil:
-				timer.Reset(delays.Next())
+				timer.Reset(retryDelay(delays.Next(), err))
 			case poll:
 				timer.Reset(f.cfg.Interval())
 				delays.Reset()
@@ -102,6 +103,18 @@ func (f *Follower) Run(ctx context.Context) {
 			f.cfg.Done(err)
 		}
 	}
+}
+
+// repeatableError is a refusal of the server. It hits many processes in the same second.
+type repeatableError interface {
+	error
+	IsRepeatable() bool
+}
+
+// retryDelay adds jitter to a delay after a refusal.
+func retryDelay(delay time.Duration, err error) time.Duration {
+	refused, isRefusal := errors.AsType[repeatableError](err)
+	return backoff.Policy{First: delay, Max: delay, Jitter: isRefusal && refused.IsRepeatable()}.Delay(0)
 }
 
 // applyPushes applies the waiting pushes and reports whether a poll was requested.

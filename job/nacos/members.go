@@ -102,10 +102,7 @@ func (c *Coordinator) updateRegistration(ctx context.Context, client *naming.Cli
 			_, err := client.DeregisterInstance(l.name, c.group, model.Instance{Ip: c.ip, Port: 1, Ephemeral: true})
 			return err
 		}
-		ok, err := client.BatchRegisterInstance(l.name, c.group, instances)
-		if err == nil && !ok {
-			return fmt.Errorf("the server rejected the registration without a reason; check that the metadata has at most %d characters", metadataLimit)
-		}
+		_, err := client.BatchRegisterInstance(l.name, c.group, instances)
 		return err
 	})
 }
@@ -139,10 +136,8 @@ func (c *Coordinator) Members(ctx context.Context, name string) ([]job.Member, e
 	return members, nil
 }
 
-// repairRegistration writes the members of this process again if the list differs from them. After a reconnect,
-// nacos-sdk-go registers the instances only once: it gives up if the server refuses, for example
-// because it is still starting. It may also register a process again that is leaving at the same
-// time.
+// repairRegistration writes the members of this process again if the list differs from them. A registration
+// or a deregistration may have failed, or a busy server may have applied them in the wrong order.
 func (c *Coordinator) repairRegistration(client *naming.Client, name string, found []job.Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -199,10 +194,7 @@ const (
 	keyDefinition = "definition"
 )
 
-const (
-	metadataLimit = 1024 // characters, keys and values together; Nacos refuses more
-	maxTextBytes  = 160  // maximum bytes of a text that is only for operators
-)
+const maxTextBytes = 160 // maximum bytes of a text that is only for operators; Nacos limits the metadata
 
 // newInstance returns the Nacos instance of a member. Its address has no meaning, but differs between
 // the processes of a host.

@@ -1,11 +1,10 @@
 package nacos
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/job"
 )
@@ -22,12 +21,12 @@ func TestRefusedMemberQueryReturnsError(t *testing.T) {
 	refuse := func(devstack.Request) (bool, error) { return false, devstack.ErrForbidden }
 	for _, request := range []string{"ServiceQueryRequest", "ServiceListRequest"} {
 		srv.Control(request, refuse)
-		if got, err := c.Jobs(ctx); !errors.Is(err, naming.ErrRefused) {
-			t.Errorf("%s is refused: Jobs = %v, %v, want %v", request, got, err, naming.ErrRefused)
+		if got, err := c.Jobs(ctx); refusal.CauseOf(err) != refusal.NoRights {
+			t.Errorf("%s is refused: Jobs = %v, %v, want a missing permission", request, got, err)
 		}
 	}
-	if got, err := c.Members(ctx, "billing"); !errors.Is(err, naming.ErrRefused) {
-		t.Errorf("Members = %v, %v, want %v", got, err, naming.ErrRefused)
+	if got, err := c.Members(ctx, "billing"); refusal.CauseOf(err) != refusal.NoRights {
+		t.Errorf("Members = %v, %v, want a missing permission", got, err)
 	}
 	srv.Control("ServiceQueryRequest", nil)
 	if got, err := c.Members(ctx, "billing"); len(got) != 1 || err != nil {

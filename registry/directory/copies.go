@@ -1,13 +1,16 @@
 package directory
 
 import (
+	"context"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/clients/naming_client"
+	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/libraryclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
 // access says whether Nacos lists instances in the namespace of the rules for this process. The usual role
@@ -22,7 +25,7 @@ const (
 
 const (
 	accessCheckInterval = time.Second
-	// maxRefusals covers the time after an outage in which nacos-sdk-go has not logged in. It tries every 5 s.
+	// maxRefusals covers the time after an outage in which Nacos has not read its users and roles.
 	maxRefusals = 15
 )
 
@@ -37,14 +40,19 @@ func (d *Directory) checkRulesNamespace() access {
 		return accessUnknown // the next client reports the error
 	}
 	defer func() { _ = c.Close() }()
-	return d.checkAccess(c.Client)
+	return d.checkAccess(naming.ExposeRefusals(c.Client))
 }
 
 func (d *Directory) checkAccess(client naming_client.INamingClient) access {
-	switch s, err := client.GetService(vo.GetServiceParam{ServiceName: d.client.Identity().Service}); {
+	s, err := refusal.Retry(context.Background(), func() (model.Service, error) {
+		return client.GetService(vo.GetServiceParam{ServiceName: d.client.Identity().Service})
+	})
+	switch {
+	case refusal.ClassOf(err) == refusal.Final:
+		return accessRefused
 	case err != nil:
 		return accessUnknown
-	case s.Name == "": // nacos-sdk-go v2.3.5 returns this for a refusal
+	case s.Name == "": // a client that hides refusals returns this
 		return accessRefused
 	}
 	return accessAllowed

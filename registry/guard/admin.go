@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
 // AdminConfig contains the address of the admin API and the credentials.
@@ -79,11 +81,7 @@ const (
 	loginPath    = "/v3/auth/user/login"
 )
 
-// Errors that distinguish the responses.
-var (
-	errNoInstances  = errors.New("not found") // the service has no instance
-	errUnauthorized = errors.New("not allowed")
-)
+var errNoInstances = errors.New("not found") // the service has no instance
 
 // List implements [Registry]. For a service that does not exist it returns no instances.
 //
@@ -151,12 +149,17 @@ func (a *Admin) queryValues(group, service string) url.Values {
 }
 
 // callAnyServer sends the request to one server after the other until one responds. It logs in if the server
-// requires it.
+// requires it, and starts again after a temporary refusal.
 func (a *Admin) callAnyServer(ctx context.Context, method, path string, v url.Values, data any) error {
+	_, err := refusal.Retry(ctx, func() (any, error) { return nil, a.callEachServerOnce(ctx, method, path, v, data) })
+	return err
+}
+
+func (a *Admin) callEachServerOnce(ctx context.Context, method, path string, v url.Values, data any) error {
 	var errs []error
 	for _, base := range a.cfg.Addresses {
 		err := a.callServer(ctx, method, base, path, v, data)
-		if errors.Is(err, errUnauthorized) && a.cfg.Username != "" {
+		if refusal.CauseOf(err) == refusal.Unauthenticated && a.cfg.Username != "" {
 			if err = a.login(ctx, base); err == nil {
 				err = a.callServer(ctx, method, base, path, v, data)
 			}
@@ -181,10 +184,10 @@ func (a *Admin) login(ctx context.Context, base string) error {
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	body, status, err := a.do(req)
 	if err != nil {
-		return err
+		return fmt.Errorf("nacos: login as user %s failed: %w", a.cfg.Username, refusal.FromLogin(0, err.Error()))
 	}
 	if err := json.Unmarshal(body, &answer); err != nil || status != http.StatusOK || answer.AccessToken == "" {
-		return fmt.Errorf("nacos: login as user %s failed: status %d", a.cfg.Username, status)
+		return fmt.Errorf("nacos: login as user %s failed: %w", a.cfg.Username, refusal.FromLogin(status, "status "+strconv.Itoa(status)))
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -254,13 +257,13 @@ func decodeResponse(what string, body []byte, status int, data any) error {
 	err := json.Unmarshal(body, &answer)
 	switch {
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		return fmt.Errorf("nacos: %s: %w: %.200s", what, errUnauthorized, body)
+		return fmt.Errorf("nacos: %s: not allowed: %w", what, refusal.FromAnswer(status, fmt.Sprintf("%.200s", body)))
 	case err == nil && (status == http.StatusNotFound && answer.Code == codeNotFound || answer.Code == codeNoService):
 		return fmt.Errorf("nacos: %s: %w: %.200s", what, errNoInstances, answer.Data)
 	case status == http.StatusNotFound || status == http.StatusGone || status == http.StatusNotImplemented:
 		return fmt.Errorf("nacos: %s: the server has no such API (Nacos 3 is needed): status %d", what, status)
 	case err != nil || status != http.StatusOK || answer.Code != 0:
-		return fmt.Errorf("nacos: %s: status %d: %.300s", what, status, body)
+		return fmt.Errorf("nacos: %s: status %d: %w", what, status, refusal.FromAnswer(status, fmt.Sprintf("%.300s", body)))
 	case data == nil:
 		return nil
 	}

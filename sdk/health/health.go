@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/bluegreen-go/bluegreen/internal/readiness"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -36,7 +37,8 @@ func Handler(client *sdk.Client) http.Handler {
 
 // Ready reports whether the process has rules and is not shutting down, with a short reason. The
 // origin of the rules does not matter: after the start timeout, a process follows the last good
-// rules or assumes that no channel is active.
+// rules or assumes that no channel is active. A process is also not ready while Nacos refuses its first
+// registration, or a subscription at its start. An outage of Nacos has no such effect.
 func Ready(client *sdk.Client) (ok bool, why string) {
 	if client.State().Leaving {
 		return false, "shutting down"
@@ -48,6 +50,9 @@ func Ready(client *sdk.Client) (ok bool, why string) {
 			why += ": " + err.Error()
 		}
 		return false, why
+	}
+	if err := readiness.Of(client).Err(); err != nil {
+		return false, err.Error()
 	}
 	return true, "ready, rules: " + origin.String()
 }

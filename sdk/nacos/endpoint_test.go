@@ -1,7 +1,6 @@
 package nacos
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -10,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
-	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -60,8 +59,8 @@ func TestRefusedReportQueryIsAnError(t *testing.T) {
 	}
 	for _, request := range []string{"ServiceListRequest", "ServiceQueryRequest"} {
 		srv.Control(request, func(devstack.Request) (bool, error) { return false, devstack.ErrForbidden })
-		if list, err := n.Agents(ctx); !errors.Is(err, naming.ErrRefused) {
-			t.Errorf("%s is refused: Agents = %v, %v, want %v", request, list, err, naming.ErrRefused)
+		if list, err := n.Agents(ctx); refusal.CauseOf(err) != refusal.NoRights {
+			t.Errorf("%s is refused: Agents = %v, %v, want a missing permission", request, list, err)
 		}
 		srv.Control(request, nil)
 	}

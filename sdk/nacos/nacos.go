@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacosprobe"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -102,13 +102,15 @@ func Open(cfg Config) (*Nacos, error) {
 	return n, nil
 }
 
-// withClient calls f with the config client, and waits no longer than ctx allows.
+// withClient calls f with the config client, and again after temporary refusals. It waits no longer than ctx allows.
 func withClient[T any](ctx context.Context, n *Nacos, f func(*configclient.Client) (T, error)) (result T, err error) {
 	client, err := n.configClient.Get(ctx)
 	if err != nil {
 		return result, err
 	}
-	return attempt.Run(ctx, func() (T, error) { return f(client) })
+	return refusal.Retry(ctx, func() (T, error) {
+		return attempt.Run(ctx, func() (T, error) { return f(client) })
+	})
 }
 
 // busyDelay is the pause before a read is repeated.
@@ -134,7 +136,7 @@ func (n *Nacos) loadCached(ctx context.Context, dataID string) (string, error) {
 			return content, nil
 		}
 		isBusy := !n.hasLoaded.Load() && naming.IsReconnecting(err) && time.Since(began) < firstLoadTimeouts*n.cfg.Timeout
-		if !isTransient(err) && !isBusy || !pause.For(ctx, busyDelay) {
+		if !isBusy || !pause.For(ctx, busyDelay) {
 			return "", n.loadError(ctx, dataID, err)
 		}
 	}
@@ -142,11 +144,6 @@ func (n *Nacos) loadCached(ctx context.Context, dataID string) (string, error) {
 
 func (n *Nacos) loadError(ctx context.Context, dataID string, err error) error {
 	return fmt.Errorf("nacos: failed to load %s from %s: %w", dataID, n.cfg.displayAddress(), n.addDiagnosis(ctx, err))
-}
-
-// isTransient reports whether the server is writing the document at this moment.
-func isTransient(err error) bool {
-	return strings.Contains(err.Error(), "being modified")
 }
 
 // Close withdraws the report, stops all watches and closes the connections. It waits no longer

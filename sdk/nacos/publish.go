@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -23,8 +24,6 @@ var (
 	ErrUncertain = errors.New("nacos: it is not known whether the document was published")
 	// ErrNoCAS means that the server ignores compare-and-set: Nacos before 2.3.2.
 	ErrNoCAS error = permanentError("nacos: the server ignores compare-and-set (Nacos 2.3.2 or later is needed)")
-	// errRefused is for answers without a reason.
-	errRefused error = permanentError("refused by the server without a reason")
 )
 
 const (
@@ -144,7 +143,7 @@ func (n *Nacos) swap(ctx context.Context, dataID, content, old string) (err erro
 // conflicts with the first one. confirmPublish accepts a conflict only after it has read a different
 // document: reads may lag behind, and a cluster under load can reject a correct comparison.
 func (n *Nacos) confirmPublish(ctx context.Context, dataID, content, old string, cause error) error {
-	if configclient.IsUnstorable(cause) || lacksRights(cause) {
+	if configclient.IsUnstorable(cause) || lacksRights(cause) || refusal.ClassOf(cause) == refusal.Temporary {
 		return fmt.Errorf("publish document %s: %w", dataID, explainFailedWrite(cause))
 	}
 	var now string

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/attempt"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -88,10 +89,7 @@ func (r *Reporter) registerNewest(client *naming.Client) error {
 		return nil
 	}
 	client.AwaitRedo()
-	ok, err := client.BatchRegisterInstance(r.service, r.nacos.cfg.Group, *r.newest)
-	if err == nil && !ok {
-		return errRefused
-	}
+	_, err := client.BatchRegisterInstance(r.service, r.nacos.cfg.Group, *r.newest)
 	return err
 }
 
@@ -128,10 +126,10 @@ func (r *Reporter) Close(ctx context.Context) error {
 			if r.service == "" {
 				return nil
 			}
-			_, err := client.DeregisterInstance(r.service, r.nacos.cfg.Group, model.Instance{Ip: r.ip, Port: r.port, ClusterName: r.shard, Ephemeral: true})
+			_, err := client.Proxy.DeregisterInstance(r.service, r.nacos.cfg.Group, model.Instance{Ip: r.ip, Port: r.port, ClusterName: r.shard, Ephemeral: true})
 			r.service = ""
-			if naming.IsNotConnected(err) {
-				return nil // the report was removed with the connection
+			if naming.IsNotConnected(err) || refusal.ClassOf(err) != refusal.None {
+				return nil // Nacos removes the report with the connection
 			}
 			return err
 		})

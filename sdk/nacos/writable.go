@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/configclient"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -20,7 +20,9 @@ func explainFailedWrite(cause error) error {
 	switch {
 	case configclient.IsUnstorable(cause), lacksRights(cause):
 		return fmt.Errorf("%w: %w", sdk.ErrPermanent, cause)
-	case configclient.IsForbidden(cause): // the next login may succeed
+	case refusal.ClassOf(cause) == refusal.Temporary:
+		return cause
+	case configclient.IsForbidden(cause), refusal.CauseOf(cause) == refusal.LoginRejected: // a server that restarts may not know its users yet
 		return cause
 	case errors.Is(cause, configclient.ErrReadOnly):
 		return fmt.Errorf("%w: %w", errCannotWrite, cause)
@@ -37,9 +39,7 @@ type uncertainError struct{ error }
 
 func (e uncertainError) Unwrap() []error { return []error{e.error, ErrUncertain} }
 
-func lacksRights(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "authorization failed")
-}
+func lacksRights(err error) bool { return refusal.CauseOf(err) == refusal.NoRights }
 
 // CheckWritable returns an error if Nacos answers reads but cannot write, as when its database is stopped or
 // read-only. It changes nothing: it sends a publish of [SelfTestDataID] with a comparison that must fail.

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -37,7 +38,7 @@ type Client struct {
 	Backend Backend
 	State   *SharedState
 	// RetryTimeout limits how long a request is repeated. A request is not repeated if the backend has
-	// never answered, or refuses it.
+	// never answered, or if its refusal is final.
 	RetryTimeout time.Duration
 	// Warn receives one text for each request that is repeated.
 	Warn func(text string)
@@ -50,6 +51,7 @@ const retryInterval = time.Second
 // names the request in the warning.
 func (c Client) Retry(ctx context.Context, subject string, f func() error) error {
 	warned := false
+	refusalDelays := refusal.Backoff.Start()
 	for began := time.Now(); ; {
 		err := f()
 		if err == nil {
@@ -64,6 +66,11 @@ func (c Client) Retry(ctx context.Context, subject string, f func() error) error
 			return err
 		}
 		c.State.RecordOutage()
+		delay := retryInterval
+		if refusal.IsRepeatable(err) {
+			c.State.hasBackendResponded.Store(true)
+			delay = refusalDelays.Next()
+		}
 		if !c.State.hasBackendResponded.Load() || time.Since(began) >= c.RetryTimeout {
 			return err
 		}
@@ -74,7 +81,7 @@ func (c Client) Retry(ctx context.Context, subject string, f func() error) error
 		if time.Since(began) >= noticeableDelay {
 			reportDelay(ctx, err)
 		}
-		if !pause.For(ctx, retryInterval) {
+		if !pause.For(ctx, delay) {
 			return errors.Join(err, context.Cause(ctx))
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/util"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/auth"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
@@ -51,7 +52,10 @@ func Open(servers []constant.ServerConfig, cfg constant.ClientConfig, group stri
 	}
 	listening, stopListening := context.WithCancel(ctx)
 	c := &Client{
-		Storage:  &Storage{server: server, agent: agent, namespace: cfg.NamespaceId, group: group, timeoutMillis: cfg.TimeoutMs},
+		Storage: &Storage{
+			server: server, session: auth.NewSession(ctx, server, cfg, connection.IsRunning), agent: agent,
+			namespace: cfg.NamespaceId, group: group, timeoutMillis: cfg.TimeoutMs,
+		},
 		listener: listener, connection: connection, started: make(chan struct{}), stopListening: stopListening,
 	}
 	c.disconnect = sync.OnceFunc(func() {
@@ -146,17 +150,9 @@ func send[T rpc_response.IResponse](c *Client, request rpc_request.IRequest, tim
 	request.PutAllHeaders(map[string]string{
 		constant.CLIENT_REQUEST_TS_HEADER: now, constant.CLIENT_REQUEST_TOKEN_HEADER: util.Md5(now), constant.EX_CONFIG_INFO: "true", constant.CHARSET_KEY: "utf-8",
 	})
-	c.server.InjectSecurityInfo(request.GetHeaders(), security.BuildConfigResourceByRequest(request))
-	response, err := c.connection.Request(request, int64(timeoutMillis))
+	answer, err = naming.Send[T](c.connection, c.session, request, security.BuildConfigResourceByRequest(request), timeoutMillis)
 	if err != nil {
-		return answer, classify(err)
-	}
-	if !response.IsSuccess() {
-		return answer, classify(&serverError{response.GetErrorCode(), response.GetMessage()})
-	}
-	answer, ok := response.(T)
-	if !ok {
-		return answer, fmt.Errorf("the server has answered %s with %s", request.GetRequestType(), response.GetResponseType())
+		return answer, replaceDatabaseError(err)
 	}
 	return answer, nil
 }

@@ -9,12 +9,14 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc/rpc_request"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/remote/rpc/rpc_response"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 )
 
 // Connection is the layer of nacos-sdk-go that sends requests and reconnects.
 type Connection interface {
+	naming.Requester
 	Start()
-	Request(request rpc_request.IRequest, timeoutMillis int64) (rpc_response.IResponse, error)
 	IsRunning() bool
 	Shutdown()
 }

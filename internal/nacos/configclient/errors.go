@@ -2,14 +2,14 @@ package configclient
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
 // Codes in the answers of the gRPC port.
 const (
 	codeNoDocument = 300
-	codeInvalid    = 400 // of a publish
 	codeForbidden  = 403
 )
 
@@ -35,7 +35,7 @@ var databaseErrors = []struct {
 	{regexp.MustCompile(`JDBC (Connection|commit|rollback)|Communications link failure|Connection is not available`), ErrNoDatabase},
 }
 
-func classify(err error) error {
+func replaceDatabaseError(err error) error {
 	for _, known := range databaseErrors {
 		if known.pattern.MatchString(err.Error()) {
 			return known.err
@@ -44,22 +44,9 @@ func classify(err error) error {
 	return err
 }
 
-// serverError is an answer that reports a failure.
-type serverError struct {
-	code    int
-	message string
-}
-
-func (e *serverError) Error() string {
-	if e.message == "" {
-		return fmt.Sprintf("the server has answered with code %d", e.code)
-	}
-	return e.message
-}
-
 func hasCode(err error, code int) bool {
-	answer, ok := errors.AsType[*serverError](err)
-	return ok && answer.code == code
+	answer, ok := errors.AsType[*refusal.Error](err)
+	return ok && answer.Code == code
 }
 
 // IsForbidden reports whether the server has refused the login or the rights of the user.
@@ -67,5 +54,5 @@ func IsForbidden(err error) bool { return hasCode(err, codeForbidden) }
 
 // IsUnstorable reports whether a publish has failed because of the document's name or text.
 func IsUnstorable(err error) bool {
-	return errors.Is(err, errCharacter) || errors.Is(err, errTooLong) || hasCode(err, codeInvalid)
+	return errors.Is(err, errCharacter) || errors.Is(err, errTooLong) || refusal.CauseOf(err) == refusal.Invalid
 }

@@ -11,13 +11,14 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/util"
 
 	"github.com/bluegreen-go/bluegreen/internal/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/wake"
 )
 
 // PollInterval is the time between two checks of all watched documents. A check is one request.
 const PollInterval = 30 * time.Second
 
-var retryPolicy = backoff.Policy{First: 200 * time.Millisecond, Max: 5 * time.Second}
+var retryPolicy = backoff.Policy{First: 200 * time.Millisecond, Max: 5 * time.Second, Jitter: true}
 
 // Listener reports the changes of documents. Its methods may be called concurrently, also before it has a [Client].
 type Listener struct {
@@ -133,15 +134,15 @@ func (l *Listener) run(ctx context.Context, server documentServer) {
 // reconcile subscribes to the documents and reads those that have changed. If the server refuses the
 // subscription, it reads all of them.
 func (l *Listener) reconcile(ctx context.Context, server documentServer, checksums map[string]string) (failure error) {
-	changed, refusal := server.listen(checksums)
-	if IsForbidden(refusal) {
+	changed, listenErr := server.listen(checksums)
+	if IsForbidden(listenErr) {
 		changed = slices.Collect(maps.Keys(checksums))
-	} else if refusal != nil {
-		return refusal
+	} else if listenErr != nil {
+		return listenErr
 	}
 	for _, dataID := range changed {
 		content, err := server.query(dataID)
-		if _, isAnswer := errors.AsType[*serverError](err); ctx.Err() != nil || err != nil && !isAnswer {
+		if ctx.Err() != nil || err != nil && !concernsOneDocument(err) {
 			return err
 		}
 		if err != nil {
@@ -153,12 +154,18 @@ func (l *Listener) reconcile(ctx context.Context, server documentServer, checksu
 	if failure != nil {
 		return failure
 	}
-	isNew := refusal != nil && !l.isRefused
-	if l.isRefused = refusal != nil; isNew {
-		l.onRefusal(refusal)
-		return refusal // the login may have succeeded between the two requests
+	isNew := listenErr != nil && !l.isRefused
+	if l.isRefused = listenErr != nil; isNew {
+		l.onRefusal(listenErr)
+		return listenErr // the login may have succeeded between the two requests
 	}
 	return nil
+}
+
+// concernsOneDocument reports whether the server may answer reads of other documents after this error.
+func concernsOneDocument(err error) bool {
+	refused, ok := errors.AsType[*refusal.Error](err)
+	return ok && refused.Code != 0 && refused.Cause != refusal.Throttled
 }
 
 // deliver calls the callbacks of a document if the content is new.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/util"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 )
 
@@ -39,7 +40,7 @@ func (s *fakeServer) query(id string) (string, error) {
 	s.Lock()
 	defer s.Unlock()
 	if id == "forbidden" {
-		return "", &serverError{code: codeForbidden}
+		return "", refusal.FromAnswer(codeForbidden, "")
 	}
 	if s.failures--; s.failures >= 0 {
 		return "", errors.New("timeout")
@@ -61,7 +62,7 @@ func TestEachChangeArrivesOnce(t *testing.T) {
 		"failed reads":         {event: push, failures: 2, within: time.Second},
 		"unreadable neighbour": {event: func(l *Listener) { l.Watch("forbidden", func(string) {}); push(l) }},
 		"lost push":            {event: func(*Listener) {}, within: PollInterval},
-		"refused subscription": {event: func(*Listener) {}, listenErr: &serverError{code: codeForbidden}, within: PollInterval, warnings: 1},
+		"refused subscription": {event: func(*Listener) {}, listenErr: refusal.FromAnswer(codeForbidden, ""), within: PollInterval, warnings: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -18,6 +18,9 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/http_agent"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/nacos_server"
 	"github.com/nacos-group/nacos-sdk-go/v2/common/security"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/auth"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
 const (
@@ -31,7 +34,8 @@ const (
 // Storage reads documents from the database of Nacos, through its HTTP port. Reads through the gRPC
 // port go to a cache of the server. The methods may be called concurrently.
 type Storage struct {
-	server        *nacos_server.NacosServer // has the addresses and the login; its own requests log the token
+	server        *nacos_server.NacosServer // has the addresses; its own requests log the token
+	session       *auth.Session
 	agent         *http_agent.HttpAgent
 	namespace     string
 	group         string
@@ -96,7 +100,13 @@ func (s *Storage) List() (ids []string, err error) {
 // once. The path is that of Nacos 3; Nacos 2 tells the requests apart by their parameters.
 func (s *Storage) read(path string, params map[string]string, timeoutMillis uint64, result any) error {
 	maps.Copy(params, map[string]string{"group": s.group, "groupName": s.group, "tenant": s.namespace, "namespaceId": s.namespace})
-	s.server.InjectSecurityInfo(params, security.BuildConfigResource(s.namespace, s.group, params["dataId"]))
+	return s.session.Send(security.BuildConfigResource(s.namespace, s.group, params["dataId"]), func(credentials map[string]string) error {
+		maps.Copy(params, credentials)
+		return s.readFromAnyServer(path, params, timeoutMillis, result)
+	})
+}
+
+func (s *Storage) readFromAnyServer(path string, params map[string]string, timeoutMillis uint64, result any) error {
 	servers, first := s.server.GetServerList(), int(s.preferred.Load())
 	err := errors.New("no Nacos server is known")
 	for i := range servers {
@@ -110,14 +120,25 @@ func (s *Storage) read(path string, params map[string]string, timeoutMillis uint
 
 func (s *Storage) readFrom(base, path string, params map[string]string, timeoutMillis uint64, result any) error {
 	var statuses []string
+	var denial *refusal.Error
 	for _, path := range []string{path, constant.CONFIG_PATH} {
 		status, body, err := s.get(base+path, params, timeoutMillis)
 		if err != nil || decodeAnswer(path, status, body, result) {
 			return err
 		}
+		switch refused := refusal.FromAnswer(status, auth.ResponseMessage(body)); {
+		case refused.Cause.Class() == refusal.Temporary:
+			return fmt.Errorf("%s answers with status %d: %w", base, status, refused)
+		case status == http.StatusForbidden:
+			denial = refused
+		}
 		statuses = append(statuses, fmt.Sprintf("%d for %s", status, path))
 	}
-	return fmt.Errorf("%s answers with status %s; check the address of Nacos and the rights of its user", base, strings.Join(statuses, " and "))
+	err := fmt.Errorf("%s answers with status %s; check the address of Nacos and the rights of its user", base, strings.Join(statuses, " and "))
+	if denial != nil {
+		return fmt.Errorf("%w: %w", err, denial)
+	}
+	return err
 }
 
 // decodeAnswer reports whether the body is a result, or says that the document does not exist.

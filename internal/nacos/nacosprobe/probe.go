@@ -3,16 +3,12 @@
 package nacosprobe
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"os"
 	"strconv"
 	"strings"
@@ -21,6 +17,7 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
+	"github.com/bluegreen-go/bluegreen/internal/nacos/auth"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/nacostls"
 	"github.com/bluegreen-go/bluegreen/internal/network"
 )
@@ -33,10 +30,8 @@ type Target struct {
 }
 
 const (
-	grpcPortOffset   = 1000
-	tlsAlertTimeout  = 300 * time.Millisecond // time for a server to refuse the client's certificate
-	maxResponseBytes = 4096                   // bytes that are read of a response
-	maxQuotedBytes   = 200                    // bytes of a response without a known format that an error quotes
+	grpcPortOffset  = 1000
+	tlsAlertTimeout = 300 * time.Millisecond // time for a server to refuse the client's certificate
 )
 
 // Diagnose connects to the servers like a client and logs in. It returns the errors with the addresses
@@ -49,12 +44,13 @@ func Diagnose(ctx context.Context, t Target) error {
 			return err
 		}
 	}
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: config}}
 	errs := make([]error, len(t.Servers))
 	var wg sync.WaitGroup
 	for i, s := range t.Servers {
 		wg.Go(func() {
 			if errs[i] = dial(ctx, grpcAddress(s), config); errs[i] == nil && t.Username != "" {
-				errs[i] = login(ctx, s, config, t)
+				_, errs[i] = auth.Login(ctx, client, s, t.Username, t.Password)
 			}
 		})
 	}
@@ -105,53 +101,6 @@ func dial(ctx context.Context, address string, config *tls.Config) error {
 		return fmt.Errorf("%s: TLS: %w", address, stripAddresses(err))
 	}
 	return nil
-}
-
-// login requests a token like nacos-sdk-go.
-func login(ctx context.Context, s constant.ServerConfig, config *tls.Config, t Target) error {
-	scheme := s.Scheme
-	if scheme == "" {
-		scheme = nacostls.HTTP
-	}
-	place := scheme + "://" + hostPort(s.IpAddr, s.Port)
-	form := url.Values{"username": {t.Username}, "password": {t.Password}}
-	path := "/" + strings.Trim(s.ContextPath, "/") + "/v1/auth/users/login"
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, place+path, strings.NewReader(form.Encode()))
-	if err != nil {
-		return err
-	}
-	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	client := &http.Client{Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}
-	res, err := client.Do(req)
-	if err != nil {
-		if e, ok := errors.AsType[*url.Error](err); ok {
-			err = e.Err
-		}
-		return fmt.Errorf("login of user %q at %s failed: %w", t.Username, place, stripAddresses(err))
-	}
-	defer func() { _ = res.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes))
-	if err != nil || res.StatusCode == http.StatusOK {
-		return err
-	}
-	said := responseMessage(text)
-	if t.Password != "" {
-		said = strings.ReplaceAll(said, t.Password, "***")
-	}
-	return fmt.Errorf("login of user %q at %s failed: status %d: %s", t.Username, place, res.StatusCode, said)
-}
-
-// responseMessage returns the message in a response body. It omits parts that differ in each attempt.
-func responseMessage(body []byte) string {
-	var known struct {
-		Message string `json:"message"`
-		Error   string `json:"error"`
-	}
-	if json.Unmarshal(body, &known) == nil && known.Message+known.Error != "" {
-		return cmp.Or(known.Message, known.Error)
-	}
-	text := strings.Join(strings.Fields(string(body)), " ")
-	return text[:min(len(text), maxQuotedBytes)]
 }
 
 // stripAddresses removes the addresses from a network error, because the local address differs in each

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
 const (
@@ -58,12 +60,13 @@ var errNoResponse = errors.New("the server accepts connections but does not resp
 // text contains no information about the server.
 func isNotConnected(err error) bool { return strings.Contains(err.Error(), "client not connected") }
 
-func (e *diagnosedError) Unwrap() []error { return []error{e.cause, e.diagnosis} }
+// Unwrap omits the diagnosis: a failed login of the check does not make the error a refusal.
+func (e *diagnosedError) Unwrap() error { return e.cause }
 
 // Explain adds the result of a check to an error. It waits for the check until ctx ends at most. A
-// later result is used for the next error.
+// later result is used for the next error. A refusal has its cause already, and starts no check.
 func (p *Prober) Explain(ctx context.Context, err error) error {
-	if err == nil || errors.Is(err, context.Canceled) {
+	if err == nil || errors.Is(err, context.Canceled) || refusal.ClassOf(err) != refusal.None {
 		return err
 	}
 	l := p.latestProbe()

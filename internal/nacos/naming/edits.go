@@ -6,6 +6,8 @@ import (
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
 // ForgetEdits makes the server delete the values that the console or `bluegreen registry guard` has
@@ -24,13 +26,10 @@ func (c *Client) ForgetEdits(group, service string, instances []model.Instance) 
 	var errs []error
 	for _, i := range instances {
 		i.Enable, i.Healthy, i.Ephemeral = false, true, true
-		ok, err := c.RegisterInstance(service, group, i)
-		if err == nil && !ok && len(i.Metadata) > 0 { // with the edited values, the metadata may be too long
+		_, err := c.RegisterInstance(service, group, i)
+		if refusal.ClassOf(err) != refusal.None && len(i.Metadata) > 0 { // with the edited values, the metadata may be too long
 			i.Metadata = nil
-			ok, err = c.RegisterInstance(service, group, i)
-		}
-		if err == nil && !ok {
-			err = ErrRefused
+			_, err = c.RegisterInstance(service, group, i)
 		}
 		if _, gone := c.DeregisterInstance(service, group, i); err == nil {
 			err = gone

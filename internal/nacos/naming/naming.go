@@ -5,7 +5,6 @@ package naming
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -16,13 +15,17 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/common/nacos_server"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/util"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
-// Client is one connection. Its methods may be called concurrently.
+// Client is one connection. It repeats a request after temporary refusals, see [refusal.Retry], and returns
+// other refusals as errors. Its methods may be called concurrently.
 type Client struct {
 	Proxy
 	serviceInfoCache *naming_cache.ServiceInfoHolder // contains the pushed lists
 	namespace        string
+	ctx              context.Context // ends with Close
 	cancel           context.CancelFunc
 	reconnectGate    reconnectGate
 }
@@ -39,7 +42,7 @@ func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Clien
 	ctx, cancel := context.WithCancel(context.Background())
 	holder := naming_cache.NewServiceInfoHolder(client.NamespaceId, client.CacheDir, client.UpdateCacheWhenEmpty, client.NotLoadCacheAtStart)
 	if OpenSimulated != nil {
-		return &Client{Proxy: OpenSimulated(client, holder.ProcessService), serviceInfoCache: holder, namespace: client.NamespaceId, cancel: cancel}, nil
+		return &Client{Proxy: OpenSimulated(client, holder.ProcessService), serviceInfoCache: holder, namespace: client.NamespaceId, ctx: ctx, cancel: cancel}, nil
 	}
 	agent := &http_agent.HttpAgent{TlsConfig: client.TLSCfg}
 	header := map[string][]string{"Client-Version": {constant.CLIENT_VERSION}, "User-Agent": {constant.CLIENT_VERSION}, "Request-Module": {"Naming"}}
@@ -55,16 +58,36 @@ func Open(servers []constant.ServerConfig, client constant.ClientConfig) (*Clien
 	}
 	BreakDeadlocks(proxy)
 	AwaitFirstConnect(proxy)
-	return &Client{Proxy: proxy, serviceInfoCache: holder, namespace: client.NamespaceId, cancel: cancel}, nil
+	c := &Client{Proxy: proxy, serviceInfoCache: holder, namespace: client.NamespaceId, ctx: ctx, cancel: cancel}
+	if s := senderOf(proxy); s != nil {
+		c.Proxy = s
+	}
+	return c, nil
 }
 
-// ErrRefused is returned if the server refuses to list services or instances, for instance because
-// the user has no permission to read them. nacos-sdk-go (v2.3.5) returns an empty list in this
-// case.
-var ErrRefused = errors.New("refused by Nacos; check that the Nacos user has read permission")
+// RegisterInstance replaces the instances of a service on this connection with one instance.
+func (c *Client) RegisterInstance(service, group string, instance model.Instance) (bool, error) {
+	return c.write(func() (bool, error) { return c.Proxy.RegisterInstance(service, group, instance) })
+}
+
+// BatchRegisterInstance replaces the instances of a service on this connection.
+func (c *Client) BatchRegisterInstance(service, group string, instances []model.Instance) (bool, error) {
+	return c.write(func() (bool, error) { return c.Proxy.BatchRegisterInstance(service, group, instances) })
+}
+
+// DeregisterInstance removes the instances of a service on this connection.
+func (c *Client) DeregisterInstance(service, group string, instance model.Instance) (bool, error) {
+	return c.write(func() (bool, error) { return c.Proxy.DeregisterInstance(service, group, instance) })
+}
+
+// write returns false only together with an error.
+func (c *Client) write(request func() (bool, error)) (bool, error) {
+	err := refusal.OfWrite(refusal.Retry(c.ctx, request))
+	return err == nil, err
+}
 
 // Instances requests the enabled instances of a service from the server. An empty group is the
-// default group. The error wraps [ErrRefused] if the server refuses the request.
+// default group.
 func (c *Client) Instances(group, service string) ([]model.Instance, error) {
 	return c.InstancesIn(group, service, "")
 }
@@ -74,12 +97,12 @@ func (c *Client) InstancesIn(group, service, cluster string) ([]model.Instance, 
 	if group == "" {
 		group = constant.DEFAULT_GROUP
 	}
-	info, err := c.QueryInstancesOfService(service, group, cluster, 0, false)
+	info, err := refusal.Retry(c.ctx, func() (*model.Service, error) { return c.QueryInstancesOfService(service, group, cluster, 0, false) })
 	if err != nil {
 		return nil, err
 	}
 	if info.Name == "" { // every list contains the name of its service, a refusal does not
-		return nil, fmt.Errorf("failed to list instances of service %s: %w", service, ErrRefused)
+		return nil, fmt.Errorf("failed to list instances of service %s: %w", service, refusal.ErrUnexplained)
 	}
 	return info.Hosts, nil
 }
@@ -87,17 +110,18 @@ func (c *Client) InstancesIn(group, service, cluster string) ([]model.Instance, 
 const pageSize = 500 // names of services per request
 
 // Services requests the names of all services in a group from the server, and returns them sorted.
-// The list still contains a service for some time after its last instance has left. The error wraps
-// [ErrRefused] if the server refuses the request.
+// The list still contains a service for some time after its last instance has left.
 func (c *Client) Services(group string) ([]string, error) {
 	var names []string
 	for page, seen := uint32(1), int64(0); ; page++ {
-		list, err := c.GetServiceList(page, pageSize, group, c.namespace, &model.ExpressionSelector{})
+		list, err := refusal.Retry(c.ctx, func() (model.ServiceList, error) {
+			return c.GetServiceList(page, pageSize, group, c.namespace, &model.ExpressionSelector{})
+		})
 		if err != nil {
 			return nil, err
 		}
 		if list.Doms == nil { // an empty list is not nil, but that of a refusal is
-			return nil, fmt.Errorf("failed to list services of group %s: %w", group, ErrRefused)
+			return nil, fmt.Errorf("failed to list services of group %s: %w", group, refusal.ErrUnexplained)
 		}
 		names = append(names, list.Doms...)
 		seen += int64(len(list.Doms))
@@ -116,9 +140,9 @@ func (c *Client) Follow(group, service string, changed func()) (stop func(), err
 	pushed := func([]model.Instance, error) { changed() }
 	callback := naming_cache.NewSubscribeCallbackFuncWrapper(naming_cache.NewClusterSelector(nil), &pushed)
 	c.serviceInfoCache.RegisterCallback(full, "", callback)
-	info, err := c.Subscribe(service, group, "")
+	info, err := refusal.Retry(c.ctx, func() (model.Service, error) { return c.Subscribe(service, group, "") })
 	if err == nil && info.Name == "" {
-		err = fmt.Errorf("failed to subscribe to service %s: %w", service, ErrRefused)
+		err = fmt.Errorf("failed to subscribe to service %s: %w", service, refusal.ErrUnexplained)
 	}
 	if err != nil {
 		c.serviceInfoCache.DeregisterCallback(full, "", callback)

@@ -1,7 +1,6 @@
 package naming_test
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
 // nacos-sdk-go returns an empty list and no error if the server responds with 403.
@@ -42,8 +42,8 @@ func TestRefusalIsNotAnEmptyList(t *testing.T) {
 	}
 	dev.Control("", func(devstack.Request) (bool, error) { return false, devstack.ErrForbidden })
 	for name, read := range reads {
-		if n, err := read(); !errors.Is(err, naming.ErrRefused) {
-			t.Errorf("%s without the right to read: %d, %v, want %v", name, n, err, naming.ErrRefused)
+		if n, err := read(); refusal.CauseOf(err) != refusal.NoRights {
+			t.Errorf("%s without the right to read: %d, %v, want a missing permission", name, n, err)
 		}
 	}
 	dev.Control("", nil)

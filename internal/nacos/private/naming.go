@@ -9,10 +9,15 @@ import (
 )
 
 // Proxy returns the gRPC layer of a client from clients.NewNamingClient, or the client itself if it
-// is that layer. It returns nil for other types.
+// is that layer. It also accepts the wrappers of this package, and returns nil for other types.
 func Proxy(client any) *naming_grpc.NamingGrpcProxy {
 	if !isKnownVersion() {
 		return nil
+	}
+	if wrapper, ok := client.(interface {
+		grpcProxy() *naming_grpc.NamingGrpcProxy
+	}); ok {
+		return wrapper.grpcProxy()
 	}
 	if c, ok := client.(*naming_client.NamingClient); ok && c != nil {
 		if delegate, ok := readField[any](c, "serviceProxy").(*naming_client.NamingProxyDelegate); ok {

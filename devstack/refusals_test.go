@@ -1,0 +1,17 @@
+package devstack_test
+
+import (
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/devstack"
+	"github.com/bluegreen-go/bluegreen/devstack/conformance"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
+)
+
+func TestRefusalsConform(t *testing.T) {
+	tier.Processes(t)
+	srv := devstack.RunT(t)
+	srv.RequireLogin("ann", "secret")
+	srv.Throttle("", 2)
+	conformance.RunRefusals(t, srv.ServerConfig(), "ann", "secret")
+}

@@ -1,0 +1,149 @@
+// Package refusal classifies the answers with which Nacos refuses a request or a login. A caller
+// repeats a request after a temporary or an unknown refusal, and fails after a final one. An error of
+// the connection is not a refusal. The package links no client of Nacos.
+package refusal
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+)
+
+// Class says whether the same request can succeed later.
+type Class int
+
+// The classes.
+const (
+	None      Class = iota // the error is not a refusal
+	Temporary              // Nacos has not applied the request, and will accept it later
+	Unknown                // the reason is missing or new; Nacos may have applied the request
+	Final                  // an operator must change a setting, a right or the request
+)
+
+// Cause is the reason for a refusal.
+type Cause int
+
+// The causes.
+const (
+	Other           Cause = iota + 1
+	Throttled             // the rate of requests is above a limit
+	Busy                  // the server is starting, or is writing the document
+	LoginIncomplete       // the login has had no answer, or the server has failed in it
+	LoginRejected         // the user, the password or the address of the login is wrong
+	Unauthenticated       // the server does not accept the credentials of the request
+	NoRights
+	Invalid     // the content of the request
+	Unsupported // the server does not know the type of the request
+)
+
+// Class returns the class of the refusals with this cause.
+func (c Cause) Class() Class {
+	switch c {
+	case Throttled, Busy, LoginIncomplete:
+		return Temporary
+	case LoginRejected, Unauthenticated, NoRights, Invalid, Unsupported:
+		return Final
+	case Other:
+		return Unknown
+	}
+	return None
+}
+
+// Error is a refusal.
+type Error struct {
+	Cause   Cause
+	Code    int // of the answer to the request; 0 if nacos-sdk-go has dropped it, and for a login
+	Message string
+}
+
+func (e *Error) Error() string {
+	switch {
+	case e.Message == "":
+		return fmt.Sprintf("the server has answered with code %d", e.Code)
+	case e.Cause == Throttled:
+		return "Nacos throttles requests: " + e.Message
+	case e.Cause == NoRights:
+		return "the Nacos user lacks a permission: " + e.Message
+	}
+	return e.Message
+}
+
+// IsRepeatable reports whether the refusal is temporary or unknown. It serves packages that must not import this one.
+func (e *Error) IsRepeatable() bool { return e.Cause.Class() != Final }
+
+// ErrUnexplained is for a client that drops both the code and the message of a refusal.
+var ErrUnexplained = &Error{Cause: Other, Message: "refused by Nacos without a reason; check its rate limits and the permissions of the Nacos user"}
+
+// causesByMessage is checked before the code, which is missing or ambiguous in these answers.
+var causesByMessage = []struct {
+	pattern *regexp.Regexp
+	cause   Cause
+}{
+	{regexp.MustCompile(`^Tps Flow restricted`), Throttled},
+	{regexp.MustCompile(`^[Ss]erver is starting|is being modified`), Busy},
+	{regexp.MustCompile(`authorization failed|^Validate Authority failed`), NoRights},
+	{regexp.MustCompile(`(?i)^(param check invalid|instance format invalid|param '\w+' is illegal)`), Invalid},
+	{regexp.MustCompile(`^RequestHandler Not Found`), Unsupported},
+}
+
+// FromAnswer classifies the answer to a request. Nacos uses the numbers of HTTP statuses on its gRPC
+// port too. The code is 0 if it is not known.
+func FromAnswer(code int, message string) *Error {
+	return &Error{Cause: causeOfAnswer(code, message), Code: code, Message: message}
+}
+
+func causeOfAnswer(code int, message string) Cause {
+	for _, known := range causesByMessage {
+		if known.pattern.MatchString(message) {
+			return known.cause
+		}
+	}
+	switch code {
+	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
+		return Throttled
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return Unauthenticated
+	case http.StatusBadRequest:
+		return Invalid
+	}
+	return Other
+}
+
+// unknownUser matches the answer to the login of an unknown user. Some versions send it with status 500.
+var unknownUser = regexp.MustCompile(`(?i)user .*not found|unknown user`)
+
+// FromLogin classifies a failed login. The status is 0 if the server has not answered.
+func FromLogin(status int, message string) *Error {
+	isClientError := status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests
+	if isClientError || status != 0 && unknownUser.MatchString(message) {
+		return &Error{Cause: LoginRejected, Message: message}
+	}
+	return &Error{Cause: LoginIncomplete, Message: message}
+}
+
+// CauseOf returns the cause of the refusal that err wraps, or 0 if it wraps none.
+func CauseOf(err error) Cause {
+	if refused, ok := errors.AsType[*Error](err); ok {
+		return refused.Cause
+	}
+	return 0
+}
+
+// ClassOf returns the class of the refusal that err wraps.
+func ClassOf(err error) Class { return CauseOf(err).Class() }
+
+// IsRepeatable reports whether err is a temporary or an unknown refusal.
+func IsRepeatable(err error) bool {
+	refused, ok := errors.AsType[*Error](err)
+	return ok && refused.IsRepeatable()
+}
+
+// OfWrite returns the error for the result of a write of nacos-sdk-go, which reports a refusal as
+// false without an error.
+func OfWrite(ok bool, err error) error {
+	if err == nil && !ok {
+		return ErrUnexplained
+	}
+	return err
+}

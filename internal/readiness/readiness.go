@@ -1,0 +1,42 @@
+// Package readiness lets adapters say why a process is not ready for requests. Package sdk/health asks them.
+package readiness
+
+import (
+	"slices"
+	"sync"
+)
+
+// Checks has the checks of one process. Its methods may be called concurrently.
+type Checks struct {
+	mu  sync.Mutex
+	all []func() error
+}
+
+type sharedKey struct{}
+
+// Of returns the checks of the process with this client of the SDK.
+func Of(client interface {
+	Shared(key any, create func() any) any
+}) *Checks {
+	return client.Shared(sharedKey{}, func() any { return &Checks{} }).(*Checks)
+}
+
+// Add adds a check that returns an error while the process is not ready. The check must not block.
+func (c *Checks) Add(check func() error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.all = append(c.all, check)
+}
+
+// Err returns the error of the first check that fails.
+func (c *Checks) Err() error {
+	c.mu.Lock()
+	all := slices.Clone(c.all)
+	c.mu.Unlock()
+	for _, check := range all {
+		if err := check(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
