@@ -16,7 +16,7 @@ const codeOverThreshold = 503
 // Login is the request type under which [Server.Stall] delays logins.
 const Login = "Login"
 
-// userNotFound is the message of Nacos for a wrong password, and for a request without a valid token.
+// userNotFound is the message of Nacos for a request without a valid token.
 const userNotFound = "User not found! Please check user exist or password is right!"
 
 // admission decides whether the server handles a request: it checks the token, and then the rate.
@@ -98,7 +98,7 @@ func (s *Server) httpLogin(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !ok {
-		http.Error(w, userNotFound, http.StatusForbidden)
+		s.writeStatus(w, r, http.StatusInternalServerError) // as Nacos 3 does
 		return
 	}
 	writeJSON(w, http.StatusOK, map[string]any{"accessToken": token, "tokenTtl": 18_000, "globalAdmin": true, "username": username})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -84,6 +85,9 @@ func (s *Session) Send(resource security.RequestResource, request func(credentia
 		return err
 	}
 	login = s.awaitLogin(login)
+	if refusal.ClassOf(login.err) == refusal.Final {
+		return fmt.Errorf("%w (%s)", login.err, err.Error()) // Nacos 3 gives its reason only in the refusal of the request
+	}
 	if login.err != nil {
 		return login.err
 	}

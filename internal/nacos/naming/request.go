@@ -28,6 +28,9 @@ func Send[T rpc_response.IResponse](
 		response, err = connection.Request(request, int64(timeoutMillis))
 		return classifyResponse(response, err)
 	})
+	if refusal.CauseOf(err) == refusal.Unsupported {
+		return answer, fmt.Errorf("this Nacos is too old for %s; upgrade to Nacos 2.2.3 or later: %w", request.GetRequestType(), err)
+	}
 	if err != nil {
 		return answer, err
 	}

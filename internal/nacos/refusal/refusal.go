@@ -110,13 +110,15 @@ func causeOfAnswer(code int, message string) Cause {
 	return Other
 }
 
-// unknownUser matches the answer to the login of an unknown user. Some versions send it with status 500.
-var unknownUser = regexp.MustCompile(`(?i)user .*not found|unknown user`)
+var databaseFailure = regexp.MustCompile(`(?i)JDBC|SQL|database|Communications link`)
 
 // FromLogin classifies a failed login. The status is 0 if the server has not answered.
+//
+// Nacos 3 answers a wrong password with status 500 and no reason, so that status is final unless the message
+// names the database. A server that is overloaded or down does not answer, and its proxy sends 502 to 504.
 func FromLogin(status int, message string) *Error {
 	isClientError := status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests
-	if isClientError || status != 0 && unknownUser.MatchString(message) {
+	if isClientError || status == http.StatusInternalServerError && !databaseFailure.MatchString(message) {
 		return &Error{Cause: LoginRejected, Message: message}
 	}
 	return &Error{Cause: LoginIncomplete, Message: message}
