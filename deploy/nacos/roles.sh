@@ -1,5 +1,5 @@
 #!/bin/sh
-# Gives a user of Nacos 3 a role of its own, bluegreen.USER, with the rights of its kind:
+# Gives a user of Nacos 2 or 3 a role of its own, bluegreen.USER, with the rights of its kind:
 #
 #   export NACOS=http://127.0.0.1:8848/nacos NACOS_ADMIN=nacos NACOS_ADMIN_PASSWORD=…
 #   sh roles.sh service  order PASSWORD        # the processes of a service with the SDK
@@ -39,10 +39,16 @@ case " public: $registry: ${CONFIG_GROUPS:-}" in
 *) listen=${LISTEN_NAMESPACES-$rules} ;;
 esac
 
+# Nacos 2 has other paths, and leaves the namespace public out of most resources.
+case $(curl --silent --output /dev/null --write-out '%{http_code}' "$nacos/v3/auth/user/list" || true) in
+404 | 501) api=v1 public='(public)?' ;;
+*) api=v3 public=public ;;
+esac
+
 may() { # ACTION RESOURCE…: prints rights as ACTION=RESOURCE, in which a dot is only a dot
 	action=$1
 	shift
-	for resource; do echo "$action=$resource"; done | sed 's/\./[.]/g'
+	for resource; do echo "$action=$resource"; done | sed "s/\\./[.]/g; s/=public:/=$public:/"
 }
 
 dubbo_rights() { # NAMESPACE: Dubbo names its metadata by a revision, which is an MD5, a SHA-512 or 0
@@ -80,14 +86,15 @@ wanted_rights() {
 call() { # METHOD PATH FIELD…
 	method=$1 path=$2
 	shift 2
+	[ $api = v3 ] || path=$(echo "$path" | sed 's/^[a-z]*/&s/; s,/list$,,') # user/list becomes users
 	for field; do shift; set -- "$@" --data-urlencode "$field"; done
 	[ "$method" = POST ] || set -- --get "$@"
-	answer=$(curl --silent --show-error --fail-with-body -X "$method" "$nacos/v3/auth/$path" -H @/dev/fd/3 "$@" 3<<-END
+	answer=$(curl --silent --show-error --fail-with-body -X "$method" "$nacos/$api/auth/$path" -H @/dev/fd/3 "$@" 3<<-END
 		${token:+Authorization: Bearer $token}
 	END
 	) || { echo "Nacos at $nacos has refused $method $path: $answer" >&2; exit 1; }
-	case $answer in # after an exception, Nacos may answer with the status 200
-	*'"code":0,'* | *'"accessToken":'*) printf '%s\n' "$answer" ;;
+	case $api:$answer in # after an exception, Nacos may answer with the status 200
+	v3:*'"code":0,'* | v1:*'"code":200,'* | v1:*'"pageItems":'* | *'"accessToken":'*) printf '%s\n' "$answer" ;;
 	*) echo "Nacos at $nacos has not confirmed $method $path: ${answer:-its core-auth.log has the cause}" >&2; exit 1 ;;
 	esac
 }
