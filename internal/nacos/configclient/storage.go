@@ -29,6 +29,7 @@ const (
 	storageTimeoutMillis = 2000    // for one server
 	listTimeouts         = 3       // a page of a list may take as long as this many requests
 	listPageSize         = 100
+	pageSizeDivisor      = 4 // leads from listPageSize to 1
 )
 
 // Storage reads documents from the database of Nacos, through its HTTP port. Reads through the gRPC
@@ -77,14 +78,26 @@ func (s *Storage) HasBeta(dataID string) (bool, error) {
 	return beta.Content != "", err
 }
 
-// List returns the data IDs of the group.
-func (s *Storage) List() (ids []string, err error) {
+var errAnswerTooLarge = fmt.Errorf("the answer of Nacos has more than %d MiB", maxStoredAnswerBytes>>20)
+
+// List returns the data IDs of the group. Nacos 2 also sends the content of each document, so List starts
+// again with shorter pages if one is too large.
+func (s *Storage) List() ([]string, error) {
+	for pageSize := listPageSize; ; pageSize /= pageSizeDivisor {
+		ids, err := s.listInPages(pageSize)
+		if !errors.Is(err, errAnswerTooLarge) || pageSize < pageSizeDivisor {
+			return ids, err
+		}
+	}
+}
+
+func (s *Storage) listInPages(pageSize int) (ids []string, err error) {
 	for number, pages := 1, 1; number <= pages; number++ {
 		var page struct {
 			PagesAvailable int
 			PageItems      []struct{ DataID string }
 		}
-		params := map[string]string{"dataId": "", "search": "accurate", "pageNo": strconv.Itoa(number), "pageSize": strconv.Itoa(listPageSize)}
+		params := map[string]string{"dataId": "", "search": "accurate", "pageNo": strconv.Itoa(number), "pageSize": strconv.Itoa(pageSize)}
 		if err := s.read(adminPath+"/list", params, listTimeouts*s.timeoutMillis, &page); err != nil {
 			return nil, err
 		}
@@ -110,8 +123,8 @@ func (s *Storage) readFromAnyServer(path string, params map[string]string, timeo
 	servers, first := s.server.GetServerList(), int(s.preferred.Load())
 	err := errors.New("no Nacos server is known")
 	for i := range servers {
-		if err = s.readFrom(baseURL(servers[(first+i)%len(servers)]), path, params, timeoutMillis, result); err == nil {
-			return nil
+		if err = s.readFrom(baseURL(servers[(first+i)%len(servers)]), path, params, timeoutMillis, result); err == nil || errors.Is(err, errAnswerTooLarge) {
+			return err
 		}
 		s.preferred.Store(int64(first + i + 1))
 	}
@@ -171,7 +184,10 @@ func (s *Storage) get(address string, params map[string]string, timeoutMillis ui
 		return 0, nil, err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	body, err = io.ReadAll(io.LimitReader(resp.Body, maxStoredAnswerBytes))
+	body, err = io.ReadAll(io.LimitReader(resp.Body, maxStoredAnswerBytes+1))
+	if len(body) > maxStoredAnswerBytes {
+		return 0, nil, errAnswerTooLarge
+	}
 	return resp.StatusCode, body, err
 }
 
