@@ -18,7 +18,7 @@ import (
 )
 
 // RunRefusals tests how a server refuses requests. The server must require the login of this user, and must
-// limit each type of request to a few in a second. Other clients must not use it meanwhile.
+// limit each type of request to a few dozen in a second or fewer. Other clients must not use it meanwhile.
 func RunRefusals(t *testing.T, server constant.ServerConfig, username, password string) {
 	t.Helper()
 	s := &suite{Target: Target{Servers: []constant.ServerConfig{server}}, runID: "refusals"}

@@ -60,6 +60,13 @@ func (s *Server) writeConfig() error {
 	if s.opts.Database != nil {
 		maps.Copy(properties, s.opts.Database.properties())
 	}
+	if s.opts.RateLimits != nil {
+		properties["nacos.plugin.control.manager.type"] = "nacos"
+		properties["nacos.plugin.control.rule.local.basedir"] = s.homeDir
+		if err := s.writeRateLimits(); err != nil {
+			return err
+		}
+	}
 	maps.Copy(properties, s.opts.Properties)
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(properties)) {

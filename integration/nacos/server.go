@@ -44,6 +44,8 @@ type Options struct {
 	HeapMB int
 	// Properties are added to the server's application.properties.
 	Properties map[string]string
+	// RateLimits, if set, makes the server throttle requests.
+	RateLimits *RateLimits
 	// Database, if set, replaces the embedded storage.
 	Database *MySQL
 	// Space, if set, is the network in which the server runs. The server listens on all its
