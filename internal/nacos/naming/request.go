@@ -47,7 +47,7 @@ func classifyResponse(response rpc_response.IResponse, err error) error {
 		return nil
 	case err == nil:
 		return refusal.FromAnswer(response.GetErrorCode(), response.GetMessage())
-	case isFromGRPC || IsConnectionError(err):
+	case isFromGRPC, IsConnectionError(err), refusal.ClassOf(err) != refusal.None:
 		return err
 	}
 	return refusal.FromAnswer(0, err.Error()) // of an ErrorResponse, nacos-sdk-go keeps only the message

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
 )
 
 // Link is the network between a client and the registry. With a nil Link, requests never fail, and each push
@@ -20,11 +22,21 @@ type Link interface {
 	PushDelay(service string) (delay time.Duration, isLost bool)
 }
 
+// The kinds of requests.
+const (
+	KindRegister  = "register" // also a deregistration
+	KindSubscribe = "subscribe"
+	KindQuery     = "query" // of instances
+	KindList      = "list"  // of services
+)
+
 // Conn is one connection to the registry. It implements the proxy of nacos-sdk-go.
 type Conn struct {
 	Registry *Registry
 	// IP replaces the address of each registered instance, unless it is "".
 	IP string
+	// Admit is called before each request, unless it is nil. Its error is the refusal of the server. It may block.
+	Admit func(kind string) error
 
 	link   Link
 	onPush func(*model.Service)
@@ -36,7 +48,12 @@ func (r *Registry) Connect(link Link, onPush func(*model.Service)) *Conn {
 	return &Conn{Registry: r, link: link, onPush: onPush, wanted: map[serviceKey][]model.Instance{}}
 }
 
-func (c *Conn) request(serve func()) error {
+func (c *Conn) request(kind string, serve func()) error {
+	if c.Admit != nil {
+		if err := c.Admit(kind); err != nil {
+			return err
+		}
+	}
 	if c.link == nil {
 		serve()
 		return nil
@@ -103,7 +120,7 @@ func (c *Conn) BatchRegisterInstance(name, group string, instances []model.Insta
 	c.Registry.mu.Lock()
 	c.wanted[k] = instances
 	c.Registry.mu.Unlock()
-	err := c.request(func() { c.Registry.write(k, record{c, instances}) })
+	err := c.request(KindRegister, func() { c.Registry.write(k, record{c, instances}) })
 	return err == nil, err
 }
 
@@ -120,7 +137,7 @@ func (c *Conn) DeregisterInstance(name, group string, _ model.Instance) (bool, e
 // GetServiceList returns the services of a group that have a record, on one page.
 func (c *Conn) GetServiceList(_, _ uint32, group, _ string, _ *model.ExpressionSelector) (model.ServiceList, error) {
 	names := []string{}
-	err := c.request(func() {
+	err := c.request(KindList, func() {
 		c.Registry.mu.Lock()
 		defer c.Registry.mu.Unlock()
 		for k, s := range c.Registry.services {
@@ -134,18 +151,22 @@ func (c *Conn) GetServiceList(_, _ uint32, group, _ string, _ *model.ExpressionS
 
 // QueryInstancesOfService reads the list of a service from the server.
 func (c *Conn) QueryInstancesOfService(name, group, cluster string, _ int, _ bool) (list *model.Service, err error) {
-	err = c.request(func() {
+	err = c.request(KindQuery, func() {
 		list = new(c.Registry.read(keyOf(group, name)))
 		list.Hosts = inClusters(list.Hosts, cluster)
 	})
 	return list, err
 }
 
-// Subscribe returns the list of a service. Pushes follow, even if the request fails.
+// Subscribe returns the list of a service. Pushes follow, even if the request is lost, but not if it is refused.
 func (c *Conn) Subscribe(name, group, _ string) (list model.Service, err error) {
 	k := keyOf(group, name)
+	wasSubscribed := c.IsSubscribed(name, group)
 	c.setSubscribed(k, true)
-	err = c.request(func() { list = c.Registry.read(k) })
+	err = c.request(KindSubscribe, func() { list = c.Registry.read(k) })
+	if !wasSubscribed && refusal.ClassOf(err) != refusal.None {
+		c.setSubscribed(k, false)
+	}
 	return list, err
 }
 

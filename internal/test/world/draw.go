@@ -36,7 +36,7 @@ func themes() []theme {
 	}
 }
 
-// Draw returns the story of a seed. It has one to four events, which tend to be close to each other.
+// Draw returns the story of a seed. It has one to five events, which tend to be close to each other.
 func Draw(seed uint64) Story {
 	r := rand.New(rand.NewPCG(seed, 1))
 	s, theme, at := drawSystem(r), oneOf(r, themes()...), drawMoment(r)
@@ -60,6 +60,7 @@ func Draw(seed uint64) Story {
 		}
 	}
 	s.drawCalls(rand.New(rand.NewPCG(seed, 4)))
+	s.drawRefusals(rand.New(rand.NewPCG(seed, 7)))
 	return s
 }
 

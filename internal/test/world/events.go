@@ -35,6 +35,10 @@ func eventKinds() map[string]eventKind {
 		"read-only": {weight: 2, happen: func(w *world, e Event) { w.raiseFor(&w.nacos.writeFaults, e.For) }},
 		"empty":     {weight: 1, happen: (*world).loseDocuments},
 
+		// Story.drawRefusals draws these.
+		"throttle":   {happen: (*world).throttle},
+		"slow-login": {happen: func(w *world, e Event) { w.raiseFor(&w.nacos.admission.slowLogins, e.For) }},
+
 		"fail-deploy": {weight: 2, happen: func(w *world, _ Event) { w.deployer.mustFail.Store(true) }},
 		"kill-runner": {weight: 3, happen: (*world).killRunners},
 		"cut-runner":  {weight: 1, happen: (*world).cutRunners},

@@ -27,8 +27,9 @@ type key struct{ group, name string }
 
 // nacosServer is a model of one Nacos with one namespace. Documents survive an outage; instances do not.
 type nacosServer struct {
-	world    *world
-	registry namingmodel.Registry
+	world     *world
+	registry  namingmodel.Registry
+	admission admission
 
 	outages, slowdowns, writeFaults atomic.Int64 // events in progress
 
@@ -42,6 +43,7 @@ type nacosServer struct {
 func (s *nacosServer) init(w *world) {
 	s.world, s.links, s.stored, s.cached = w, map[string]*link{}, map[key]string{}, map[key]string{}
 	s.registry.Lag = registryLag
+	s.admission.throttles = map[string]int{}
 }
 
 // after calls f under the lock, after a delay.

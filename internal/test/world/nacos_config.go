@@ -28,12 +28,14 @@ type configClient struct {
 	*link
 	listeners map[key]bool
 	onPush    func(dataID string)
+	admit     func(kind string) error
 }
 
 func (s *nacosServer) newConfigClient(contextPath string, onPush func(string)) *configClient {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := &configClient{link: s.links[contextPath], listeners: map[key]bool{}, onPush: onPush}
+	c.admit = c.newGate()
 	s.configClients = append(s.configClients, c)
 	return c
 }
@@ -74,6 +76,9 @@ func (*configClient) Start()            {}
 func (c *configClient) IsRunning() bool { return c.isUp.Load() }
 
 func (c *configClient) Request(request rpc_request.IRequest, _ int64) (answer rpc_response.IResponse, err error) {
+	if err := c.admit(kindOf(request)); err != nil {
+		return nil, err
+	}
 	success := &rpc_response.Response{Success: true}
 	answer = &rpc_response.ConfigPublishResponse{Response: success}
 	err = c.request(func() error {
@@ -90,6 +95,16 @@ func (c *configClient) Request(request rpc_request.IRequest, _ int64) (answer rp
 		return nil
 	})
 	return answer, err
+}
+
+func kindOf(request rpc_request.IRequest) string {
+	switch request.(type) {
+	case *rpc_request.ConfigQueryRequest:
+		return kindLoad
+	case *rpc_request.ConfigBatchListenRequest:
+		return kindListen
+	}
+	return kindPublish
 }
 
 // publish ignores the comparison for a missing document, as Nacos does.

@@ -49,5 +49,6 @@ func (s *nacosServer) newNamingClient(contextPath string) *namingmodel.Client {
 // addNamingConn needs the lock of the server.
 func (l *link) addNamingConn(c *namingmodel.Conn) {
 	c.IP = l.ip // reports have the address of the real machine
+	c.Admit = l.newGate()
 	l.namingConns = append(l.namingConns, c)
 }
