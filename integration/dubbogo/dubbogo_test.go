@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/converge"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/journey"
 	"github.com/bluegreen-go/bluegreen/internal/test/leaksuite"
 	"github.com/bluegreen-go/bluegreen/internal/test/regsuite"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
@@ -49,6 +50,11 @@ func TestAllProcessesFollowRuleChanges(t *testing.T) {
 func TestRuleChangesDoNotLeak(t *testing.T) {
 	parallelUnlessSoak(t)
 	leaksuite.Run(t, leaksuite.Target{Addr: nacos.Shared(t).Addr(), Changes: 25, Cycles: 3})
+}
+
+func TestRestartsUnderLoadFailNoCalls(t *testing.T) {
+	parallelUnlessSoak(t)
+	journey.Run(t, journey.Servers{Nacos: nacos.Shared(t).Addr()}, journey.RowsNamed(t, "restarts/by application"))
 }
 
 // outageDuration is how long the connections are cut.

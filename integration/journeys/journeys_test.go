@@ -3,7 +3,6 @@ package journeys_test
 
 import (
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -20,17 +19,9 @@ func TestMain(m *testing.M) {
 
 func wantsAllRows() bool { return os.Getenv(journey.EnvRows) == "all" }
 
-func rowsNamed(t *testing.T, names ...string) []journey.Row {
-	rows := slices.DeleteFunc(journey.Rows(), func(r journey.Row) bool { return !slices.Contains(names, r.Name) })
-	if len(rows) != len(names) {
-		t.Fatalf("got %d rows for the names %q", len(rows), names)
-	}
-	return rows
-}
-
 func TestJourneys(t *testing.T) {
 	t.Parallel()
-	rows := rowsNamed(t, "grpc/given up", "grpc/rolled back", "consumer/released")
+	rows := journey.RowsNamed(t, "grpc/given up", "grpc/rolled back", "consumer/released")
 	if wantsAllRows() {
 		rows = journey.Rows()
 	}
@@ -45,5 +36,5 @@ func TestJourneysOnCluster(t *testing.T) {
 	for _, member := range nacos.RunClusterT(t, 3, nacos.Options{}) {
 		members = append(members, member.Addr())
 	}
-	journey.Run(t, journey.Servers{Nacos: strings.Join(members, ",")}, rowsNamed(t, "grpc/given up", "grpc/rolled back", "job/released"))
+	journey.Run(t, journey.Servers{Nacos: strings.Join(members, ",")}, journey.RowsNamed(t, "grpc/given up", "grpc/rolled back", "job/released"))
 }

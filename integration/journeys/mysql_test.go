@@ -57,7 +57,7 @@ func TestClusterOnMySQL(t *testing.T) {
 	}
 	cluster := nacos.RunClusterT(t, 3, productionOptions(nacos.RunMySQL(t)))
 	servers := journey.Servers{Nacos: cluster[0].Addr() + "," + cluster[1].Addr() + "," + cluster[2].Addr()}
-	journey.RunWithLogins(t, servers, loginsOf(cluster[0]), rowsNamed(t, "grpc/given up", "job/released", "config/with code"))
+	journey.RunWithLogins(t, servers, loginsOf(cluster[0]), journey.RowsNamed(t, "grpc/given up", "job/released", "config/with code"))
 }
 
 // testRolesAreStored checks that roles.sh succeeds only if the database has the rights.

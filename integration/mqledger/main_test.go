@@ -14,9 +14,11 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/devstack/rocketmq/conformance"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
+	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/journey"
 	"github.com/bluegreen-go/bluegreen/mq"
 	"github.com/bluegreen-go/bluegreen/mq/rmq"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -25,7 +27,7 @@ import (
 func TestMain(m *testing.M) {
 	conformance.SilenceClients()
 	childMain()
-	os.Exit(loopback.Shared(m, rocketmq.Prepare))
+	os.Exit(loopback.Shared(m, nacos.Prepare, rocketmq.Prepare))
 }
 
 // queueLockEnv makes all members use queue locks if it is 1, and none if it is 0. By default every
@@ -51,6 +53,12 @@ func TestConsumersOnRealBroker(t *testing.T) {
 			test(t, []string{rocketmq.Shared(t).NameServer().Addr()})
 		})
 	}
+}
+
+func TestReleasesChangeSubscriptions(t *testing.T) {
+	t.Parallel()
+	servers := journey.Servers{Nacos: nacos.Shared(t).Addr(), NameServer: rocketmq.Shared(t).NameServer().Addr()}
+	journey.Run(t, servers, journey.RowsNamed(t, "differences/tag", "differences/group"))
 }
 
 // TestReleasesWithBrokerRestarts uses a separate broker, because it restarts it. The broker answers

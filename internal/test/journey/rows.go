@@ -2,6 +2,7 @@ package journey
 
 import (
 	"slices"
+	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
 )
@@ -23,6 +24,15 @@ func Rows() []Row {
 		verdictRows(),
 		differenceRows(),
 	)
+}
+
+// RowsNamed returns the journeys with these names.
+func RowsNamed(t *testing.T, names ...string) []Row {
+	rows := slices.DeleteFunc(Rows(), func(r Row) bool { return !slices.Contains(names, r.Name) })
+	if len(rows) != len(names) {
+		t.Fatalf("got %d rows for the names %q", len(rows), names)
+	}
+	return rows
 }
 
 // chainOf returns one service for each adapter.

@@ -15,7 +15,7 @@ import (
 // restartRows returns the journeys in which dubbo-go processes get SIGTERM while they serve.
 func restartRows() []Row {
 	return []Row{
-		{Name: "restarts/by interface", Chain: recordingChain(script.ByInterface), Steps: restartUnderLoad},
+		{Name: "restarts/by interface", Chain: recordingChain(script.ByInterface), Steps: restartUnderLoad, IsShort: true},
 		{Name: "restarts/by application", Chain: recordingChain(script.ByApplication), Steps: restartUnderLoad},
 	}
 }
