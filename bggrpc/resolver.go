@@ -184,15 +184,15 @@ func (r *nacosResolver) update(instances []*instance, err error) {
 
 // blockers returns the reasons why calls on the connection would not follow a channel.
 func (r *nacosResolver) blockers(ch *sdk.Channel) []string {
-	v := r.instanceList.View()
-	if v == nil {
-		return nil
-	}
-	blockers := slices.DeleteFunc(r.instanceList.Blind(ch), func(side string) bool {
+	blockers := slices.DeleteFunc(r.instanceList.BlindTo(ch, strings.TrimSuffix(r.name, ".grpc")), func(side string) bool {
 		return slices.ContainsFunc(sdk.Colors[:], func(c sdk.Color) bool {
 			return strings.HasSuffix(side, "/"+c.String()) && slices.Contains(ch.LackOf(c).Interfaces, r.name)
 		})
 	})
+	v := r.instanceList.View()
+	if v == nil {
+		return blockers
+	}
 	p := r.picker.Load()
 	v.Services(func(service string, live sdk.Live) {
 		if !ch.IsActive() || !ch.Has(service) {

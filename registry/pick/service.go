@@ -85,7 +85,9 @@ type servicePart struct{ *Service }
 var _ sdk.Observer = servicePart{}
 
 // Behind implements sdk.Part.
-func (p servicePart) Behind(ch *sdk.Channel) []string { return p.instanceList.Blind(ch) }
+func (p servicePart) Behind(ch *sdk.Channel) []string {
+	return p.instanceList.BlindTo(ch, p.defaultService())
+}
 
 // Observe implements sdk.Observer.
 func (p servicePart) Observe() (seen sdk.Sights) {

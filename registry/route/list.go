@@ -70,6 +70,24 @@ func (l *List[T]) Blind(ch *sdk.Channel) []string {
 	return v.Blind(ch, l.seenServices)
 }
 
+// BlindTo is like [List.Blind] for the list of one named service. A service that only one colour has starts
+// without instances, so a list that has never had any lacks that colour once it is registered.
+func (l *List[T]) BlindTo(ch *sdk.Channel, service string) []string {
+	l.mu.Lock()
+	hasHadInstances := len(l.seenServices) > 0 || len(l.All()) > 0
+	l.mu.Unlock()
+	if hasHadInstances {
+		return l.Blind(ch)
+	}
+	for _, color := range sdk.Colors {
+		isOnlyColor := ch.HasOn(service, color) && !ch.HasOn(service, color.Other())
+		if isOnlyColor && ch.StageOf(color) >= sdk.Registered {
+			return []string{service + "/" + color.String()}
+		}
+	}
+	return nil
+}
+
 // All returns all instances, or nil before the first Set. The slice must not be modified.
 func (l *List[T]) All() []T {
 	if v := l.view.Load(); v != nil {

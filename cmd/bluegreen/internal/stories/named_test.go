@@ -63,6 +63,8 @@ var namedStories = []struct {
 	{"rollback just after Nacos is back", "processes=1 rate=4 outage/20s@share-blue+5s rollback@share-blue+26s", run.GivenUp, world.ByOperator, 0},
 	{"rollback before the gateway has reconnected", "processes=1 rate=20 outage/20s@drain-green+100ms rollback@drain-green+21s", run.GivenUp, world.ByOperator, 0},
 	{"old host is lost while an abort has no runner", "processes=1 bad:stock-fails@start kill-runner/40s@aborting lose:stock-green@aborting+1s", run.GivenUp, world.ByVerdict, 200},
+	{"late list of a new service", "services=1 processes=1 differs=services lag:order-blue/30s@open-blue", run.Completed, world.ByNobody, 0},
+	{"late list of a new gRPC service", "services=1 processes=1 protocol=grpc differs=services lag:order-blue/30s@open-blue", run.Completed, world.ByNobody, 0},
 	{"second abort while the colour opens", "processes=1 rate=4 deploy=early work=workers retry@7+2.211s abort@13+111ms bad:order-blue-slow@start+113ms", run.GivenUp, world.ByOperator, 50},
 }
 
