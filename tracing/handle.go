@@ -2,7 +2,9 @@ package tracing
 
 import (
 	"cmp"
+	"context"
 
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -23,6 +25,14 @@ type Result struct {
 	// Code is an HTTP status such as "404", or the name of an RPC code such as "NotFound". It must come from a
 	// small, fixed set, and may be "". Without Failed, a code other than "OK" and 1xx to 3xx is a rejection.
 	Code string
+	// Cause tells failures apart, such as by the class of an exception. The gate health compares each cause by
+	// itself, so that frequent business errors hide no new error. A process keeps 30 names. A cause leaves the
+	// process in its report: never use the text of an error. It may be "".
+	Cause string
+	// IsOuter marks a result that the handler has not produced: middleware has refused the request or changed
+	// its result, or the caller had already given up. The gate health counts such a request only if the SDKs
+	// of both colours report it.
+	IsOuter bool
 	// IsRetry marks a later attempt of a message. The gate health judges only the first one.
 	IsRetry bool
 }
@@ -48,9 +58,21 @@ func (t *Tracer) Handle(trail *Trail, op Operation, handler func() Result) {
 		return
 	}
 	trail.SetOperation(op.Kind, op.Name)
-	result := Result{Failed: true} // stays if the handler panics
+	result := Result{Failed: true, Cause: outcome.Panic} // stays if the handler panics
 	defer func() { trail.closeWith(result) }()
 	result = handler()
+}
+
+// Reattach returns the context for a handler whose middleware runs inside [Tracer.Handle]. The middleware may
+// have replaced the context, begun a span, or read the caller's baggage. Reattach restores the trail, adds the
+// decisions to the span, and updates the baggage. trail must not be nil.
+func (t *Tracer) Reattach(ctx context.Context, trail *Trail) context.Context {
+	t.annotateSpan(ctx, trail)
+	ctx = renewBaggageMember(ctx, trail)
+	if FromContext(ctx) != trail {
+		return NewContext(ctx, trail)
+	}
+	return ctx
 }
 
 // closeWith ends the request of a handler.

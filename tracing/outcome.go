@@ -107,7 +107,7 @@ func (t *Trail) countOutcome() {
 		}
 		if counts := t.counters.outcomes.Channel(d.Channel); counts != nil && !isTester {
 			if key, ok := t.outcomeKey(d, counts.IsMember()); ok {
-				r := outcome.Request{Key: key, Seed: uint32(t.seed), HasFailed: t.hasFailed, IsRetry: t.isRetry, Code: t.code, Took: took, Marks: t.marks}
+				r := outcome.Request{Key: key, Seed: uint32(t.seed), HasFailed: t.hasFailed, IsRetry: t.isRetry, Code: t.code, Cause: t.cause, Took: took, Marks: t.marks}
 				if counts.IsMember() {
 					r.Route = t.route
 				}
@@ -126,6 +126,9 @@ func (t *Trail) outcomeKey(d *sdk.Decision, isMember bool) (k outcome.Key, ok bo
 		return outcome.Key{Kind: outcome.Entry, Color: k.Color}, t.isRoot
 	case k.Kind == outcome.Call && t.isRoot:
 		k.Kind = outcome.Entry
+	}
+	if t.isOuter {
+		k.Kind = k.Kind.Outer()
 	}
 	return k, t.reportsFailure
 }

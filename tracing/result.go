@@ -57,7 +57,11 @@ func (t *Trail) addMark(kind outcome.MarkKind, name string) {
 func (t *Trail) setResult(r Result) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.hasFailed, t.code, t.isRetry = t.hasFailed || r.Failed, r.Code, r.IsRetry
+	t.hasFailed = t.hasFailed || r.Failed
+	t.code = r.Code
+	t.cause = r.Cause
+	t.isOuter = r.IsOuter
+	t.isRetry = r.IsRetry
 }
 
 // statusCodes has the text of each HTTP status, so that counting allocates nothing.

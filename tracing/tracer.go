@@ -303,11 +303,16 @@ func (t *Tracer) newInboundTrail(rules *sdk.Rules, text, lane string, request sd
 func (t *Tracer) attachTrail(ctx context.Context, n *trailContext) (context.Context, *Trail) {
 	trail := &n.trail
 	t.recordDecisions(ctx, trail)
-	if member := FromBaggage(ctx); member != "" && member != trail.Text() {
-		ctx = ContextWithBaggage(ctx, trail.Text())
-	}
-	n.Context = ctx
+	n.Context = renewBaggageMember(ctx, trail)
 	return n, trail
+}
+
+// renewBaggageMember replaces the text in the baggage of ctx with that of the trail. It adds none.
+func renewBaggageMember(ctx context.Context, trail *Trail) context.Context {
+	if member := FromBaggage(ctx); member != "" && member != trail.Text() {
+		return ContextWithBaggage(ctx, trail.Text())
+	}
+	return ctx
 }
 
 func (t *Tracer) recordDecisions(ctx context.Context, trail *Trail) {

@@ -34,11 +34,13 @@ type Trail struct {
 	hasEnded       bool
 	hasFailed      bool
 	isRetry        bool
+	isOuter        bool
 	reportsFailure bool         // the process handles the request and reports its failure
 	kind           outcome.Kind // see SetOperation
 	retainCount    int32
 	operation      string
 	route, code    string
+	cause          string
 	marks          outcome.MarkSet
 	running        outcome.Running
 	activity       *sdk.Activity // counters of the open trail; nil: the trail is not open

@@ -21,6 +21,7 @@ type resultCase struct {
 	onNew, onBoth  func(*orderRequest) // from the first share on
 	settings       plan.Health
 	oldHasNoTotals bool
+	oldLacksOuter  bool
 	want           string
 }
 
@@ -30,6 +31,7 @@ func (c resultCase) judge() (h *Health) {
 	f := fleetsim.New(1, time.Unix(1_800_000_000, 0), 2, "order")
 	for _, p := range f.ProcessesOf("order", green) {
 		p.HasNoTotals = c.oldHasNoTotals
+		p.LacksOuter = c.oldLacksOuter
 	}
 	for second := range 120 {
 		if second == 20 {

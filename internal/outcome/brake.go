@@ -64,10 +64,10 @@ type brakeSubject struct {
 
 // count adds requests that have ended.
 func (b *brake) count(k Key, counts Counts) {
-	if b.color == 0 || k.Kind != Entry && k.Kind != Attempt {
+	subject := Key{Kind: k.Kind.Base(), Name: k.Name}
+	if b.color == 0 || subject.Kind != Entry && subject.Kind != Attempt {
 		return
 	}
-	subject := Key{Kind: k.Kind, Name: k.Name}
 	if b.subjects[subject] == nil {
 		b.subjects[subject] = &brakeSubject{}
 	}

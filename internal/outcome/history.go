@@ -34,8 +34,45 @@ const (
 	// Log is a logged error. It always counts as failed.
 	Log
 
+	// The outer kinds count what earlier versions do not see: requests that middleware has ended, answers that
+	// came too late, and streams that have failed after they were opened. Earlier readers skip these kinds.
+	// So the release that updates the SDK compares the same requests on both colours.
+	outerCall
+	outerEntry
+	outerAttempt
+
 	kindCount
 )
+
+// Outer returns the kind that counts the outer results of a [Call], an [Entry] or an [Attempt]. It returns
+// other kinds as they are.
+func (k Kind) Outer() Kind {
+	switch k {
+	case Call:
+		return outerCall
+	case Entry:
+		return outerEntry
+	case Attempt:
+		return outerAttempt
+	}
+	return k
+}
+
+// Base reverses [Kind.Outer].
+func (k Kind) Base() Kind {
+	switch k {
+	case outerCall:
+		return Call
+	case outerEntry:
+		return Entry
+	case outerAttempt:
+		return Attempt
+	}
+	return k
+}
+
+// IsOuter reports whether k counts outer results.
+func (k Kind) IsOuter() bool { return k != k.Base() }
 
 // Color has the values of sdk.Color.
 type Color = uint8
@@ -90,7 +127,9 @@ type History struct {
 	IsCut bool
 	// IsBrief is [Limit.IsBrief].
 	IsBrief bool
-	Streams []Stream
+	// CountsOuter means that the process counts the outer kinds and [FailedAs]. Earlier versions count neither.
+	CountsOuter bool
+	Streams     []Stream
 }
 
 // minIntervalAgeFactor is the least age of an interval, as a multiple of its length.

@@ -31,8 +31,17 @@ const (
 	Sent                                         // an answered request has sent to this topic
 	Reported                                     // the request has reported this business outcome
 	Missed                                       // and that was not ok
+	FailedAs                                     // the cause of a failure, such as [Panic] or the class of an exception
 
 	markKindCount
+)
+
+// Names of [FailedAs].
+const (
+	// Panic is the cause of a request whose handler has panicked.
+	Panic = "panic"
+	// otherCause stands for the causes beyond the limit of names.
+	otherCause = "other"
 )
 
 // Mark is something that a request has done or has ended with.
@@ -41,8 +50,11 @@ type Mark struct {
 	Name string
 }
 
-// maxNames limits the names of each kind in one process. All marks fit into a [MarkSet].
-var maxNames = [markKindCount]int{Answered: 20, Rejected: 28, Throttled: 4, FailedWith: 20, Called: 80, Sent: 32, Reported: 32, Missed: 32}
+// maxNames limits the names of each kind in one process.
+var maxNames = [markKindCount]int{Answered: 20, Rejected: 28, Throttled: 4, FailedWith: 20, Called: 80, Sent: 32, Reported: 32, Missed: 32, FailedAs: 32}
+
+// maxMarks limits the marks of all kinds together, so that they fit into a [MarkSet].
+const maxMarks = 64 * len(MarkSet{})
 
 // MarkSet contains marks of one [Recorder]. The zero MarkSet is empty.
 type MarkSet [4]uint64
@@ -69,7 +81,20 @@ func (t *markTable) load() *markNumbers {
 	return unnamedMarks
 }
 
-func (n *markNumbers) isFull(k MarkKind) bool { return len(n.byName[k]) >= maxNames[k] }
+func (n *markNumbers) isFull(k MarkKind) bool {
+	return len(n.byName[k]) >= maxNames[k] || len(n.marks) >= maxMarks
+}
+
+// causeMark returns the mark of a failure's cause. The last two names are kept for [Panic] and for all further
+// causes, so that many known causes hide no new one.
+func (n *markNumbers) causeMark(cause string) Mark {
+	_, isKnown := n.byName[FailedAs][cause]
+	hasRoom := len(n.byName[FailedAs]) < maxNames[FailedAs]-2
+	if isKnown || hasRoom || cause == Panic {
+		return Mark{FailedAs, cause}
+	}
+	return Mark{FailedAs, otherCause}
+}
 
 // AddMark adds a mark with a name to a set, unless the process has too many names of its kind. It
 // allocates only for a new name.

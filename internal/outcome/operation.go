@@ -155,6 +155,7 @@ type Request struct {
 	HasFailed bool
 	IsRetry   bool   // a later attempt of a message
 	Code      string // see [ResultMark]
+	Cause     string // of a failure, see [FailedAs]; may be ""
 	Took      time.Duration
 	Marks     MarkSet
 }
@@ -186,6 +187,9 @@ func (c *Channel) CountRequest(r *Request) {
 		o.unnamed[BinSum].count.Add(int64(Bin(r.Took)))
 	}
 	c.recorder.AddMark(&marks, result)
+	if r.HasFailed && r.Cause != "" {
+		c.recorder.AddMark(&marks, c.recorder.marks.load().causeMark(r.Cause))
+	}
 	known, isRejected := c.recorder.marks.load().marks, false
 	for i, word := range marks {
 		for ; word != 0; word &= word - 1 {

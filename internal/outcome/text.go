@@ -24,6 +24,7 @@ const formatVersion = 1
 
 // An empty stream of one of these kinds sets a flag of the history. Earlier readers skip it.
 const (
+	outerFlag Kind = 125
 	cutFlag   Kind = 126
 	briefFlag Kind = 127
 )
@@ -47,6 +48,9 @@ func (h History) Text() string {
 	}
 	if h.IsBrief {
 		put(int64(briefFlag), 0, 0, 0)
+	}
+	if h.CountsOuter {
+		put(int64(outerFlag), 0, 0, 0)
 	}
 	for _, s := range h.Streams {
 		name := s.Name[:min(len(s.Name), maxNameBytes)]
@@ -101,10 +105,15 @@ func Parse(text string) (History, error) {
 	h := History{CompleteUntil: time.UnixMilli(r.readNumber(maxMillis)), MaxReportInterval: time.Duration(r.readNumber(maxReportIntervalMillis)) * time.Millisecond}
 	h.ReopenedSlot[1], h.ReopenedSlot[2] = Slot(r.readNumber(maxSlot)), Slot(r.readNumber(maxSlot))
 	for len(r.data) > 0 {
-		if s := r.readStream(); s.Kind < kindCount {
+		switch s := r.readStream(); {
+		case s.Kind < kindCount:
 			h.Streams = append(h.Streams, s)
-		} else {
-			h.IsCut, h.IsBrief = h.IsCut || s.Kind == cutFlag, h.IsBrief || s.Kind == briefFlag
+		case s.Kind == outerFlag:
+			h.CountsOuter = true
+		case s.Kind == cutFlag:
+			h.IsCut = true
+		case s.Kind == briefFlag:
+			h.IsBrief = true
 		}
 	}
 	if r.hasError {

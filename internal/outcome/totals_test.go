@@ -120,3 +120,30 @@ func FuzzParseTotals(f *testing.F) {
 		}
 	})
 }
+
+func TestManyCausesHideNoPanic(t *testing.T) {
+	p := newCountingProcess()
+	for i := range 100 {
+		p.Channel("c").CountRequest(&Request{Key: Key{Call, 1, "a"}, Seed: uint32(i), HasFailed: true, Cause: fmt.Sprint("class", i)})
+	}
+	p.Channel("c").CountRequest(&Request{Key: Key{Call, 1, "a"}, Seed: 100, HasFailed: true, Cause: Panic})
+	o := p.parsed(t).Operations[0]
+	panics, others := o.Of(Mark{FailedAs, Panic}).All(), o.Of(Mark{FailedAs, otherCause}).All()
+	if all := o.Sum(FailedAs).All(); panics != 1 || others != 70 || all != 101 {
+		t.Errorf("got %d panics and %d other causes of %d, want 1 and 70 of 101", panics, others, all)
+	}
+}
+
+func TestMarksOfAllKindsFitIntoAReport(t *testing.T) {
+	p := newCountingProcess()
+	r := Request{Key: Key{Call, 1, "a"}}
+	for kind := Answered; kind < markKindCount; kind++ {
+		for i := range maxNames[kind] {
+			p.AddMark(&r.Marks, Mark{kind, fmt.Sprint(i)})
+		}
+	}
+	p.Channel("c").CountRequest(&r)
+	if got := len(p.parsed(t).Operations[0].Marks); got < maxMarks-int(Answered) || got > maxMarks {
+		t.Errorf("got %d marks, want about %d", got, maxMarks)
+	}
+}

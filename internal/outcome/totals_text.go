@@ -112,7 +112,7 @@ func ParseTotals(text string) (t Totals, err error) {
 			}
 			o.Marks[i] = MarkTally{marks[at], Tally{r.readNumber(maxCount), r.readNumber(maxCount), r.readNumber(maxCount)}}
 		}
-		if o.Kind <= Job {
+		if o.Kind.Base() <= Job {
 			t.Operations = append(t.Operations, o)
 		}
 	}

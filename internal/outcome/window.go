@@ -64,7 +64,7 @@ func (h History) encodeWindow(limit Limit) string {
 // withoutMethod returns the key under which a brief report counts. Consumer groups and jobs keep their
 // names, because no witness may run them.
 func (k Key) withoutMethod() Key {
-	if k.Kind == Call || k.Kind == Entry {
+	if kind := k.Kind.Base(); kind == Call || kind == Entry {
 		k.Name = ""
 	}
 	return k

@@ -96,12 +96,27 @@ func (s *Starter) Start(ctx context.Context, tracer *tracing.Tracer, trail *trac
 
 // Attempted counts the result of one attempt for the service and colour that it went to. So a failure
 // counts even if a retry hides it, or if the instance hangs and reports nothing.
-func (c *Call) Attempted(hasFailed bool) {
+func (c *Call) Attempted(hasFailed bool) { c.countAttempt(hasFailed, false) }
+
+// StreamFailed replaces [Call.Attempted] and [Call.Fail] for a stream that has failed after it was opened. The
+// failure is an outer result, see [tracing.Result].
+func (c *Call) StreamFailed() {
+	c.countAttempt(true, true)
+	c.Fail()
+}
+
+func (c *Call) countAttempt(hasFailed, isOuter bool) {
 	d, service := c.Decided()
 	seed := uint32(c.trail.Seed())
-	if counts := c.outcomes.Channel(d.Channel); counts != nil && d.Color != sdk.Neutral && !outcome.IsTester(seed, c.trail.Lane()) {
-		counts.Count(outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(d.Color), Name: service}, seed, hasFailed, outcome.Untimed)
+	counts := c.outcomes.Channel(d.Channel)
+	if counts == nil || d.Color == sdk.Neutral || outcome.IsTester(seed, c.trail.Lane()) {
+		return
 	}
+	key := outcome.Key{Kind: outcome.Attempt, Color: outcome.Color(d.Color), Name: service}
+	if isOuter && counts.IsMember() { // any other process counts both colours, and so both alike
+		key.Kind = key.Kind.Outer()
+	}
+	counts.Count(key, seed, hasFailed, outcome.Untimed)
 }
 
 // Fail marks the request as failed if the call is the whole request. Otherwise the handler that made

@@ -29,6 +29,8 @@ type Process struct {
 	sdk.Identity
 	// IsCutOff hides its report, IsOldSDK the outcomes in it, HasNoTotals only the totals.
 	IsCutOff, IsOldSDK, HasNoTotals bool
+	// LacksOuter makes its report say that it counts neither outer results nor causes.
+	LacksOuter bool
 	// Heap is its live heap in bytes.
 	Heap int64
 	// ClockSkew is the error of its clock.
@@ -180,6 +182,11 @@ func (p *Process) updateReport() {
 	}
 	if !p.IsOldSDK {
 		of.Outcomes = p.recorder.Channel(ch.Name).Text(now, ReportInterval)
+	}
+	if p.LacksOuter {
+		history, _ := outcome.Parse(of.Outcomes)
+		history.CountsOuter = false
+		of.Outcomes = history.Text()
 	}
 	p.report = sdk.Report{Identity: p.Identity, Seq: p.report.Seq + 1, At: now, Origin: sdk.FromSource, Channels: []sdk.ChannelReport{of}}
 }

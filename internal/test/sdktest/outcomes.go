@@ -26,7 +26,10 @@ func Outcomes(t testing.TB, client *sdk.Client, channel string) string {
 		for _, in := range s.Intervals {
 			sum.Add(in.Counts)
 		}
-		kind := [...]string{"call", "entry", "message", "job", "attempt", "log"}[s.Kind]
+		kind := [...]string{"call", "entry", "message", "job", "attempt", "log"}[s.Kind.Base()]
+		if s.Kind.IsOuter() {
+			kind = "outer " + kind
+		}
 		all = append(all, fmt.Sprintf("%s %s %d/%d", strings.TrimSpace(kind+" "+s.Name), sdk.Color(s.Color), sum.Failed, sum.Ended))
 	}
 	slices.Sort(all)
@@ -43,4 +46,26 @@ func Totals(t testing.TB, client *sdk.Client, channel string) outcome.Totals {
 		t.Fatalf("totals of %s: %v", channel, err)
 	}
 	return totals
+}
+
+// CountResults adds up the requests of all operations by their results, such as "answer: OK", "rejection: 404",
+// or "outer failure: panic". The name after a failure is its cause, if it has one.
+func CountResults(totals outcome.Totals) map[string]int64 {
+	counts := map[string]int64{}
+	for _, o := range totals.Operations {
+		prefix := ""
+		if o.Kind.IsOuter() {
+			prefix = "outer "
+		}
+		names := map[outcome.MarkKind]string{outcome.Answered: "answer", outcome.Rejected: "rejection", outcome.Throttled: "rejection", outcome.FailedAs: "failure"}
+		for _, m := range o.Marks {
+			if name := names[m.Kind]; name != "" {
+				counts[prefix+name+": "+m.Name] += m.All()
+			}
+		}
+		if n := o.Sum(outcome.Failed).All() - o.Sum(outcome.FailedAs).All(); n > 0 {
+			counts[prefix+"failure"] += n
+		}
+	}
+	return counts
 }

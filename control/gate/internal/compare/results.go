@@ -100,11 +100,23 @@ func (t *serviceTests) markTests(o *measure.Operation) (all []resultTest) {
 		case o.IsSum:
 		case m.Kind == outcome.Failed && t.IsInChannel:
 			all = append(all, resultTest{"", "", measure.CountFailures, plainRate, Breakage})
+		case m.Kind == outcome.FailedAs && t.comparesCauses(o):
+			all = append(all, resultTest{Answer, m.Name, measure.CountAmong(m.Mark, outcome.Ended), 0, Breakage})
+		case m.Kind == outcome.FailedWith && t.comparesCauses(o) && o.New.Of(outcome.Mark{Kind: outcome.FailedAs, Name: m.Name}).All() > 0:
+			// The code is also a cause, and has the test above.
 		case m.Kind == outcome.FailedWith && measure.CountFailures(&o.Old).Step().Rate() >= plainRate: // errors are usual results here
 			all = append(all, resultTest{Answer, m.Name, measure.CountAmong(m.Mark, outcome.Ended), plainRate, Change})
 		}
 	}
 	return all
+}
+
+// usualFailureRate is the part of failed requests from which the tolerance for more of them can hide a new cause.
+const usualFailureRate = 0.01
+
+// comparesCauses reports whether each cause of an operation's failures gets a test of its own.
+func (t *serviceTests) comparesCauses(o *measure.Operation) bool {
+	return t.IsInChannel && !t.LacksOuter && measure.CountFailures(&o.Old).Step().Rate() >= usualFailureRate
 }
 
 var measureByVanishedMark = map[outcome.MarkKind]string{outcome.Called: Calls, outcome.Sent: Sends, outcome.Reported: Reports}
@@ -156,7 +168,8 @@ func (t *serviceTests) testResult(o *measure.Operation, r resultTest, test stats
 		return nil
 	}
 	s := newSignal(figuresOf(o.Key, is.Step(), shown), r.harm, r.measure, r.result)
-	if excess := max(is.Step().Rate(), is.Recent.Rate()) - was.Recent.Rate(); excess < plainRate && r.measure != Outcome {
+	isNeverIntended := r.measure == Outcome || r.measure == Answer && r.result == outcome.Panic
+	if excess := max(is.Step().Rate(), is.Recent.Rate()) - was.Recent.Rate(); excess < plainRate && !isNeverIntended {
 		s.Harm = Change
 	}
 	s.Totals = &TotalsSource{

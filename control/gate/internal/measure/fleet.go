@@ -79,12 +79,13 @@ func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now
 	}
 	f.addServices()
 	var opened [3][]outcome.Slot
+	streams := make([][]outcome.Stream, len(reports))
 	for i := range reports {
 		r := &reports[i]
 		of, _ := r.Of(ch.Name)
 		h, err := kept.read(r.Identity.Boot, of.Outcomes, newCode, now)
 		f.addProcess(r, &h, err == nil)
-		f.addStreams(&r.Identity, h.Streams)
+		streams[i] = h.Streams
 		for color, slot := range h.ReopenedSlot {
 			if slot > 0 {
 				opened[color] = append(opened[color], slot)
@@ -98,6 +99,9 @@ func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now
 		if h.CompleteUntil.Before(f.ReportedUntil) {
 			f.ReportedUntil = h.CompleteUntil
 		}
+	}
+	for i := range reports { // the streams that count depend on all processes of a service
+		f.addStreams(&reports[i].Identity, streams[i])
 	}
 	kept.forgetAbsent(now)
 	for _, color := range sdk.Colors {
@@ -150,6 +154,7 @@ func (f *Fleet) addProcess(r *sdk.Report, h *outcome.History, hasCounts bool) {
 	}
 	s.Processes = s.Processes.With(color, s.Processes.Of(color)+1)
 	s.lacksCounts = s.lacksCounts || !hasCounts
+	s.LacksOuter = s.LacksOuter || hasCounts && !h.CountsOuter
 	if !h.IsBrief {
 		s.witnesses = s.witnesses.With(color, s.witnesses.Of(color)+1)
 		f.hasEarlierSDK = f.hasEarlierSDK || !r.FollowsReporting
@@ -159,15 +164,19 @@ func (f *Fleet) addProcess(r *sdk.Report, h *outcome.History, hasCounts bool) {
 func (f *Fleet) addStreams(id *sdk.Identity, streams []outcome.Stream) {
 	service := f.byName[id.Service]
 	for i, s := range streams {
-		key := Key{id.Service, s.Kind, s.Name}
+		kind, isComparable := service.comparableKind(s.Kind)
+		if !isComparable {
+			continue
+		}
+		key := Key{id.Service, kind, s.Name}
 		if service.LacksTotals { // earlier versions do not name the topic
 			key = key.WithoutTopic()
 		}
-		if s.Kind == outcome.Attempt {
+		if kind == outcome.Attempt {
 			if !f.Channel.Has(s.Name) {
 				continue
 			}
-			key = Key{s.Name, s.Kind, ""}
+			key = Key{s.Name, kind, ""}
 			if s.Name != id.Service && !slices.Contains(service.directCallees, s.Name) { // an entry counts attempts on itself
 				service.directCallees = append(service.directCallees, s.Name)
 			}

@@ -39,6 +39,7 @@ type Service struct {
 	Callees        map[string]bool   // the services of the channel that it calls, also through others
 	Keys           []Key             // the subjects with intervals, sorted
 	LacksTotals    bool              // a process has an earlier SDK, which reports only intervals
+	LacksOuter     bool              // a process has an earlier SDK, which counts neither outer results nor causes
 	Totals
 
 	directCallees []string
@@ -49,6 +50,12 @@ type Service struct {
 // IsCounted reports whether both colours have processes, and all of them count their requests.
 func (s *Service) IsCounted() bool {
 	return !s.lacksCounts && min(s.Processes.Blue, s.Processes.Green) > 0
+}
+
+// comparableKind returns the kind under which the counts of a process are added up. Outer results join the
+// others if all processes count them. Otherwise ok is false for them: only one colour would have such requests.
+func (s *Service) comparableKind(k outcome.Kind) (base outcome.Kind, ok bool) {
+	return k.Base(), !k.IsOuter() || !s.LacksOuter
 }
 
 // LacksOldTotals reports whether the service has old code, but no totals of it.

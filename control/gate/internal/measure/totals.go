@@ -140,7 +140,12 @@ func (s *Service) addOperations(host string, t *outcome.Totals, newCode sdk.Colo
 	}
 	for i := range t.Operations {
 		o := &t.Operations[i]
-		key, isEntry := Key{s.Name, o.Kind, o.Name}, s.IsInChannel && o.Kind == outcome.Entry
+		kind, isComparable := s.comparableKind(o.Kind)
+		if !isComparable {
+			continue
+		}
+		key := Key{s.Name, kind, o.Name}
+		isEntry := s.IsInChannel && kind == outcome.Entry
 		if isEntry {
 			key.Kind = outcome.Call
 		}
