@@ -2,6 +2,7 @@ package bluegreen
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
@@ -16,6 +17,9 @@ func (h adapterHost) Tracer() *tracing.Tracer { return h.app.tracer }
 
 // Fail stops the process in the right order, with an error.
 func (h adapterHost) Fail(err error) { h.app.cancelWithError(err) }
+
+// StopLimit returns the maximum time that the process takes to stop.
+func (h adapterHost) StopLimit() time.Duration { return h.app.stopLimit }
 
 // FoundNacos receives the Nacos from the configuration of the adapter's framework, and returns it
 // with settings from the environment, such as TLS. The first call determines where the rules are.

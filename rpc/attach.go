@@ -27,6 +27,8 @@ type appHost interface {
 	FoundNacos(nacos.Config) (nacos.Config, error)
 	// Fail stops the process in the right order, with an error.
 	Fail(error)
+	// StopLimit returns the maximum time that the process takes to stop.
+	StopLimit() time.Duration
 }
 
 func init() { attach.Register("dubbo-go", attachToHost) }
@@ -39,6 +41,7 @@ func attachToHost(host appHost) error {
 		return err
 	}
 	in.discoversRegistries = true
+	in.stopLimit = host.StopLimit()
 	in.registerExtensions()
 	// bluegreen.Start runs before dubbo-go has read its configuration. The finder therefore replaces
 	// dubbo-go's registry protocol, and takes over each registry just before dubbo-go connects to it.

@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"sync/atomic"
 	"testing"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
@@ -46,8 +45,8 @@ func TestBaggageCrossesAServiceWithoutTheSDK(t *testing.T) {
 	if want := "tenant=7,bluegreen=" + decisions; plain.baggage != want {
 		t.Fatalf("got the baggage %q, want %q", plain.baggage, want)
 	}
-	next := &recordingInvoker{}
-	(&providerFilter{tracer, new(atomic.Int64)}).Invoke(t.Context(), next, invocation.NewRPCInvocation("Who", nil, map[string]any{baggageKey: []string{plain.baggage}}))
+	next := &recordingInvoker{Invoker: base.NewBaseInvoker(common.NewURLWithOptions())}
+	newProviderChain(tracer).Invoke(t.Context(), next, invocation.NewRPCInvocation("Who", nil, map[string]any{baggageKey: []string{plain.baggage}}))
 	if next.decisions != decisions {
 		t.Errorf("the next service has the decisions %q, want %q", next.decisions, decisions)
 	}

@@ -43,7 +43,7 @@ type classifier struct {
 // instanceMetadata contains the metadata of an application's instance that the SDK needs. dubbo-go
 // does not pass them to callers that subscribe by application, and instances without the SDK have
 // them nowhere else.
-type instanceMetadata struct{ service, color, lane, protocolVersion, version string }
+type instanceMetadata struct{ service, color, lane, protocolVersion, version, tag string }
 
 // classifyFuncForDirectory returns the function that classifies the instances of one directory. The function
 // logs a warning, once each, for invalid colours and for keys of a later version.
@@ -54,7 +54,7 @@ func (c *classifier) classifyFuncForDirectory(directory *common.URL, log *slog.L
 		if url == nil || isDirectURL(url) {
 			return view.Class{}
 		}
-		own := instanceMetadata{url.GetParam(registry.KeyService, ""), url.GetParam(registry.KeyColor, ""), url.GetParam(registry.KeyLane, ""), url.GetParam(registry.KeyProto, ""), url.GetParam(registry.KeyVersion, "")}
+		own := instanceMetadata{url.GetParam(registry.KeyService, ""), url.GetParam(registry.KeyColor, ""), url.GetParam(registry.KeyLane, ""), url.GetParam(registry.KeyProto, ""), url.GetParam(registry.KeyVersion, ""), ""}
 		switch {
 		case own.service != "":
 		case url.GetParam(constant.InterfaceKey, "") == "": // one of several registries, which lists its own instances
@@ -140,6 +140,14 @@ func (c *classifier) metadataForAddress(address, named string) instanceMetadata 
 	return found[0]
 }
 
+// tagOf returns the tag in the record of an application's instance, or "".
+func (c *classifier) tagOf(instance *common.URL) string {
+	if instance.GetParam(constant.CategoryKey, "") == constant.ProviderCategory { // the record of an interface has its own tag
+		return ""
+	}
+	return c.metadataForAddress(joinAddress(instance.Ip, instance.Port), instance.GetParam(constant.ApplicationKey, "")).tag
+}
+
 // recordInstances stores the instances that Nacos lists under a service name. It returns the list that
 // dubbo-go is to receive.
 func (c *classifier) recordInstances(service string, list []model.Instance) []model.Instance {
@@ -148,7 +156,7 @@ func (c *classifier) recordInstances(service string, list []model.Instance) []mo
 	}
 	addresses := map[string]instanceMetadata{}
 	for _, x := range list {
-		is := instanceMetadata{cmp.Or(x.Metadata[registry.KeyService], service), x.Metadata[registry.KeyColor], x.Metadata[registry.KeyLane], x.Metadata[registry.KeyProto], x.Metadata[registry.KeyVersion]}
+		is := instanceMetadata{cmp.Or(x.Metadata[registry.KeyService], service), x.Metadata[registry.KeyColor], x.Metadata[registry.KeyLane], x.Metadata[registry.KeyProto], x.Metadata[registry.KeyVersion], x.Metadata[constant.Tagkey]}
 		for _, port := range instancePorts(x) {
 			addresses[joinAddress(x.Ip, strconv.Itoa(port))] = is
 		}

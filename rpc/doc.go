@@ -9,7 +9,7 @@
 //   - a router, which selects the instances of the decided colour before load balancing, so that the
 //     share is exact with every load balancer,
 //   - a client filter, which writes the decisions into the attachments, and a provider filter, which
-//     reads them,
+//     reads them before all other filters and counts the result after them,
 //   - the naming client that dubbo-go registers with (package registry).
 //
 // Install also turns off dubbo-go's own signal handler: [sdk.Client.Shutdown] stops the process in

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
@@ -12,9 +11,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/filter"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
-	"dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
 
-	"github.com/bluegreen-go/bluegreen/internal/input/attributes"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/route"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/workaround"
@@ -98,7 +95,9 @@ func (f *clientFilter) attempt(ctx context.Context, c *route.Call, invoker base.
 	}
 	res := f.forward(ctx, invoker, inv)
 	failed := res.Error() != nil
-	c.Attempted(failed)
+	if !workaround.HasTrackableStream(res) { // the interceptor counts a stream when it ends
+		c.Attempted(failed)
+	}
 	switch {
 	case failed && retriesInBackground(invoker.GetURL()):
 		c.Await(maxFailbackWait)
@@ -208,67 +207,4 @@ func (f *clientFilter) OnResponse(ctx context.Context, res result.Result, invoke
 		invoker = p.withShortURL(&p.responseInvoker, invoker)
 	}
 	return f.next.OnResponse(ctx, res, invoker, inv)
-}
-
-// providerFilter reads the decisions from the attachments, and counts the request as in flight
-// while the handler runs.
-type providerFilter struct {
-	tracer          *tracing.Tracer
-	runningHandlers *atomic.Int64
-}
-
-// Invoke implements dubbo-go's filter.Filter.
-func (f *providerFilter) Invoke(ctx context.Context, invoker base.Invoker, inv base.Invocation) result.Result {
-	f.runningHandlers.Add(1)
-	defer f.runningHandlers.Add(-1)
-	text, found := inv.GetAttachment(tracing.Key)
-	if !found {
-		text = tracing.FromBaggageHeaders(baggageOf(inv)) // from a caller with only OpenTelemetry
-		found = text != ""
-	}
-	if !found && f.tracer.Client().Rules().Asks() { // the caller has no SDK: this process decides the request
-		ctx = tracing.ContextWithAttributes(ctx, attachmentAttributes(inv))
-	}
-	var trail *tracing.Trail
-	if text, isDirect := strings.CutSuffix(text, sdkCallerSuffix); isDirect {
-		ctx, trail = f.tracer.ReceiveDirect(ctx, text)
-	} else {
-		ctx, trail = f.tracer.Receive(ctx, text, found)
-	}
-	var res result.Result
-	f.tracer.Handle(trail, tracing.Operation{Name: inv.MethodName(), IsStream: isStream(inv)}, func() tracing.Result {
-		res = invoker.Invoke(ctx, inv)
-		return resultOf(res)
-	})
-	return res
-}
-
-// isIncomingCall reports whether ctx has attachments, as dubbo-go gives them to each handler.
-func isIncomingCall(ctx context.Context) bool { return ctx.Value(constant.AttachmentKey) != nil }
-
-// isStream reports whether a provider's handler gets a stream of triple, which is its last argument.
-func isStream(inv base.Invocation) (ok bool) {
-	if args := inv.Arguments(); len(args) > 0 {
-		_, ok = args[len(args)-1].(interface {
-			Conn() triple_protocol.StreamingHandlerConn
-		})
-	}
-	return ok
-}
-
-// attachmentAttributes returns the text attachments of a call as attributes. triple sends their names in
-// lower case, the dubbo protocol sends them unchanged; attribute names match in any case.
-func attachmentAttributes(inv base.Invocation) sdk.Attributes {
-	values := make(map[string]string, len(inv.Attachments()))
-	for name := range inv.Attachments() {
-		if v, ok := inv.GetAttachment(name); ok {
-			values[name] = v
-		}
-	}
-	return func(name string) (string, bool) { return attributes.Get(values, name) }
-}
-
-// OnResponse does nothing.
-func (f *providerFilter) OnResponse(_ context.Context, res result.Result, _ base.Invoker, _ base.Invocation) result.Result {
-	return res
 }

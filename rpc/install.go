@@ -22,10 +22,12 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/metadata/info"
 	"dubbo.apache.org/dubbo-go/v3/metadata/mapping"
 	_ "dubbo.apache.org/dubbo-go/v3/metadata/mapping/metadata" // provides the mapping that workaround.NewMapping wraps
+	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
+	"github.com/bluegreen-go/bluegreen/internal/stopphase"
 	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc/internal/falsewarning"
@@ -41,6 +43,8 @@ const (
 	clientFilterName   = "bluegreenClient"
 	clientShutdownName = "bluegreenClientShutdown"
 	providerFilterName = "bluegreenProvider"
+	handlerFilterName  = "bluegreenHandler"
+	healthFilterName   = "bluegreenHealth"
 )
 
 // isInstalled ensures that a process installs the adapter only once.
@@ -63,7 +67,11 @@ type Installed struct {
 	exportedServices atomic.Int32 // number of services that this process offers
 	weight           atomic.Value // string: the provider's weight, as dubbo-go registers it for interfaces
 	runningHandlers  atomic.Int64 // number of running handlers
-	shutdownConfig   *global.ShutdownConfig
+
+	callbacksDone  <-chan struct{} // see workaround.SkipLoaderCallback
+	isStopping     atomic.Bool
+	stopLimit      time.Duration          // of the process; 0: unknown
+	shutdownConfig *global.ShutdownConfig // mu guards its settings until isStopping is set
 }
 
 // Option configures [Install].
@@ -78,8 +86,8 @@ type config struct {
 	namingOptions   []registry.Option
 }
 
-// WithShutdown passes options to dubbo-go's graceful shutdown, such as its timeouts. The shutdown
-// settings in the dubbo configuration have no effect.
+// WithShutdown passes options to dubbo-go's graceful shutdown, such as its timeouts. They take
+// precedence over the shutdown settings in the dubbo configuration, unless they have the default value.
 func WithShutdown(opts ...graceful_shutdown.Option) Option {
 	return optionFunc(func(c *config) { c.shutdownOptions = append(c.shutdownOptions, opts...) })
 }
@@ -132,7 +140,9 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	// dubbo-go's signal handler calls os.Exit, so deferred functions of the program may not run. With
 	// registry-type "all", it removes only one of the two registrations.
 	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
+	in.callbacksDone = workaround.SkipLoaderCallback(tracer.Client().Logger())
 	lostcontext.Of(tracer.Client()).AddServer(lostcontext.Server{HasRequest: isIncomingCall})
+	tracer.Client().OnShutdown(stopphase.Deregister, "dubbo-go probes", in.failProbes)
 	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
 	return in, nil
 }
@@ -176,15 +186,19 @@ func (in *Installed) registerExtensions() {
 		next, _ := extension.GetFilter(constant.GracefulShutdownConsumerFilterKey)
 		return &clientFilter{tracer: in.tracer, next: next}
 	})
-	extension.SetFilter(providerFilterName, func() filter.Filter { return &providerFilter{in.tracer, &in.runningHandlers} })
+	extension.SetFilter(providerFilterName, func() filter.Filter { return &providerFilter{tracer: in.tracer, runningHandlers: &in.runningHandlers} })
+	extension.SetFilter(handlerFilterName, func() filter.Filter { return &handlerFilter{tracer: in.tracer} })
+	extension.SetFilter(healthFilterName, func() filter.Filter { return &healthFilter{isStopping: &in.isStopping} })
 	hash := &workaround.ConsistentHash{}
 	extension.SetLoadbalance(constant.LoadBalanceKeyConsistentHashing, func() loadbalance.LoadBalance { return hash })
-	extension.SetProtocol(protocolwrapper.FILTER, workaround.NewConnectionClosingProtocol)
+	tags := workaround.TagSource(in.routers.classifier.tagOf)
+	extension.SetProtocol(protocolwrapper.FILTER, func() base.Protocol { return tags.RestoreInProtocol(workaround.NewConnectionClosingProtocol()) })
 	extension.SetConfigPostProcessor(extensionName, in)
 	workaround.DropFalseWarningsOfProviders(falsewarning.Matches)
 	names := workaround.NewMapping(extension.GetGlobalServiceNameMapping(), in.tracer.Client())
 	extension.SetGlobalServiceNameMapping(func() mapping.ServiceNameMapping { return names })
-	common.SetCompareURLEqualFunc(workaround.EqualIgnoringWeight(common.GetCompareURLEqualFunc()))
+	common.SetCompareURLEqualFunc(tags.RestoreInComparison(workaround.EqualIgnoringWeight(common.GetCompareURLEqualFunc())))
+	workaround.PublishIDLMode()
 	// By application, callers get only the parameters in IncludeKeys, and not the metadata of the
 	// instance. By interface, they get the metadata.
 	for _, key := range []string{registry.KeyService, registry.KeyColor, registry.KeyLane, registry.KeyVersion, registry.KeyProto, registry.KeyMark} {
@@ -206,6 +220,7 @@ func (in *Installed) registerExtensions() {
 func (in *Installed) PostProcessReferenceConfig(url *common.URL) {
 	workaround.DropFalseWarnings(falsewarning.Matches)
 	in.checkReference(url)
+	in.adoptShutdownSettings(url)
 	url.SetParam(constant.ReferenceFilterKey, clientFilters(url.GetParam(constant.ReferenceFilterKey, "")))
 }
 
@@ -229,11 +244,18 @@ var builtinServices = map[string]bool{
 
 // PostProcessServiceConfig implements dubbo-go's config.ConfigPostProcessor.
 func (in *Installed) PostProcessServiceConfig(url *common.URL) {
-	if builtinServices[url.GetParam(constant.InterfaceKey, strings.TrimPrefix(url.Path, "/"))] {
+	name := url.GetParam(constant.InterfaceKey, strings.TrimPrefix(url.Path, "/"))
+	filters := url.GetParam(constant.ServiceFilterKey, "")
+	if name == constant.HealthCheckServiceInterface {
+		url.SetParam(constant.ServiceFilterKey, joinFilterNames(filters, healthFilterName))
+	}
+	if builtinServices[name] {
 		return
 	}
+	in.adoptShutdownSettings(url)
+	workaround.DropDefaultIDLMode(url)
 	id := in.tracer.Client().Identity()
-	url.SetParam(constant.ServiceFilterKey, joinFilterNames(url.GetParam(constant.ServiceFilterKey, ""), providerFilterName))
+	url.SetParam(constant.ServiceFilterKey, providerFilters(filters))
 	url.SetParam(registry.KeyService, id.Service)
 	url.SetParam(registry.KeyProto, registry.Proto)
 	url.SetParam(registry.KeyMark, "1")
@@ -253,6 +275,7 @@ func (in *Installed) PostProcessServiceConfig(url *common.URL) {
 	in.providedInterfaces.add(url)
 	in.tracer.Client().Recheck()
 	if in.exportedServices.Add(1) == 1 {
+		in.warnOfShortStopLimit()
 		time.AfterFunc(registrationDeadline, in.logIfRegistrationBypassed)
 	}
 }

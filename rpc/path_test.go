@@ -34,13 +34,33 @@ func (i *instance) Invoke(ctx context.Context, inv base.Invocation) result.Resul
 	return i.onInvoke(ctx, inv)
 }
 
+// providerChain runs the two filters of a service around a handler, one call at a time.
+type providerChain struct {
+	first   providerFilter
+	between instance // represents the other filters
+	handler base.Invoker
+}
+
+func newProviderChain(tracer *tracing.Tracer) *providerChain {
+	c := &providerChain{first: providerFilter{tracer: tracer, runningHandlers: new(atomic.Int64)}}
+	last := &handlerFilter{tracer: tracer}
+	c.between.onInvoke = func(ctx context.Context, inv base.Invocation) result.Result { return last.Invoke(ctx, c.handler, inv) }
+	return c
+}
+
+func (c *providerChain) Invoke(ctx context.Context, handler base.Invoker, inv base.Invocation) result.Result {
+	c.handler = handler
+	c.between.url = handler.GetURL()
+	return c.first.Invoke(ctx, &c.between, inv)
+}
+
 // callPath contains the adapter's parts in the order of a call, without dubbo-go around them.
 type callPath struct {
 	tracer         *tracing.Tracer
 	interceptor    *interceptor
 	router         *colorRouter
 	filter         *clientFilter
-	provider       *providerFilter
+	provider       *providerChain
 	instances      []base.Invoker
 	cluster        *instance // represents everything behind the interceptor: routing, balancing, filter
 	sentAttachment string    // the attachment that was sent
@@ -62,7 +82,7 @@ func newCallPathFrom(t testing.TB, id sdk.Identity, source sdk.Source) *callPath
 		t.Fatal(err)
 	}
 	tracer := tracing.New(client)
-	p := &callPath{tracer: tracer, interceptor: &interceptor{tracer: tracer}, filter: &clientFilter{tracer: tracer}, provider: &providerFilter{tracer, new(atomic.Int64)}}
+	p := &callPath{tracer: tracer, interceptor: &interceptor{tracer: tracer}, filter: &clientFilter{tracer: tracer}, provider: newProviderChain(tracer)}
 	directory := common.NewURLWithOptions()
 	directory.SubURL = common.NewURLWithOptions() // the URL of a registry's directory
 	made, err := newRouterFactory(tracer).NewPriorityRouter(directory)

@@ -101,6 +101,19 @@ func TestDrainedProcessFromConfigFileRegistersDisabled(t *testing.T) {
 	}
 }
 
+// The callback of dubbo.Load would block the stop until its limit, and all later callbacks with it.
+func TestStopAfterLoadRunsAllCallbacks(t *testing.T) {
+	tier.Processes(t)
+	t.Parallel()
+	w := newTestRegistry(t)
+	n := dubbotest.Start(t, w.configFromFile("order", "blue", nil, nacosRegistryYAML(w.nacosServer.Addr(), dubbotest.Interface)))
+	dubbotest.AwaitListed(t, n)
+	n.Stop()
+	if got := strings.Count(n.Log(), dubbotest.ShutdownCallbackLine); got != 1 {
+		t.Errorf("the callback has run %d times, want once", got)
+	}
+}
+
 // Registration with the instance API also passes through the SDK.
 func TestDrainedProcessFromInstanceAPIRegistersDisabled(t *testing.T) {
 	tier.Processes(t)

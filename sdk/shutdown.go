@@ -171,10 +171,6 @@ const (
 	// hookTimeReserve is the maximum time that a part leaves for each part after it.
 	hookTimeReserve = 5 * time.Second
 
-	// serverTimeReserve is the maximum time that a server leaves for all parts after it. The requests
-	// of the other servers run during its wait too.
-	serverTimeReserve = 2 * time.Second
-
 	// shutdownGrace is how long Shutdown waits for a part after its deadline, so that the part can
 	// return an error that lists its unfinished work.
 	shutdownGrace = 200 * time.Millisecond
@@ -191,7 +187,7 @@ func (c *Client) runHookWithLimit(ctx context.Context, h shutdownHook, later int
 		left := time.Until(deadline)
 		limit := hookTimeLimit(left, later)
 		if h.phase.finishesRequests() {
-			limit = max(limit, left-serverTimeReserve)
+			limit = max(limit, left-stopphase.TimeAfterServers)
 		}
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, limit)

@@ -3,9 +3,15 @@
 // run concurrently.
 package stopphase
 
+import "time"
+
 // A server closes before the servers of the same process that its requests may call.
 const (
 	Deregister = -3 // tell callers to go elsewhere; all servers still serve
 	Entries    = -2 // close the servers that clients from outside reach
 	HTTP       = -1 // close the HTTP servers that other services call
 )
+
+// TimeAfterServers is the maximum time that a server leaves for all parts after it. The requests of the other
+// servers run during its wait too.
+const TimeAfterServers = 2 * time.Second

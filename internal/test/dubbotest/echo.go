@@ -44,6 +44,9 @@ func (e *Echo) Who(ctx context.Context, in *wrapperspb.StringValue) (*wrapperspb
 	if c.FailEvery > 0 && e.node.servedCount.Add(1)%int64(c.FailEvery) == 0 {
 		return nil, errors.New("failing as configured")
 	}
+	if reply, isEnded, err := e.node.endInHandler(ctx); isEnded {
+		return wrapperspb.String(reply), err
+	}
 	reply := fmt.Sprintf("%s/%s/%d/%s", c.App, cmp.Or(c.Color, c.Lane, "neutral"), c.Port, c.Version)
 	below, err := e.node.executeCallPlan(ctx, cmp.Or(in.GetValue(), c.DefaultCalls))
 	if err != nil {
@@ -178,7 +181,7 @@ func (n *node) makeCalls(c command, a *answer) {
 			defer func() { <-slots }()
 			ctx, end := n.startSpan(ctx)
 			defer end()
-			reply, err := n.call(ctx, c.Iface, c.Arg)
+			reply, err := n.callWithEnding(ctx, c)
 			mu.Lock()
 			defer mu.Unlock()
 			a.count(reply, err)

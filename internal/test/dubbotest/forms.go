@@ -38,6 +38,7 @@ const (
 	Generic      = "#generic" // by the names of the method and its types; for d. and n.
 	Async        = "#async"   // the reply arrives in a callback; for d.
 	OneWay       = "#oneway"  // without a reply; for d.
+	Unknown      = "#unknown" // of a method that does not exist; for d. and n.
 	ClientStream = "#up"      // a stream of requests; for s.
 	ServerStream = "#down"    // a stream of replies; for s.
 	BidiStream   = "#talk"    // streams in both directions; for s.
@@ -73,6 +74,8 @@ func (n *node) callWithKind(ctx context.Context, iface, form, arg string) (strin
 		return "", err
 	}
 	switch "#" + form {
+	case Unknown:
+		return "", s.CallUnary(ctx, []any{arg}, new(string), "Unknown")
 	case ClientStream:
 		return callClientStream(ctx, s, arg)
 	case ServerStream:

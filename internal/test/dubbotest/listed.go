@@ -25,9 +25,10 @@ func AwaitListed(t testing.TB, providers ...*Node) {
 	for _, n := range providers {
 		n.AwaitReady()
 		for _, name := range n.Cfg.registeredNames() {
+			isOwn := func(i model.Instance) bool { return int(i.Port) == n.Cfg.Port || int(i.Port) == n.Cfg.DubboPort }
 			eventually.NoError(t, "Nacos lists "+name, func() error {
 				list, err := client.Instances("", name)
-				if err == nil && !slices.ContainsFunc(list, func(i model.Instance) bool { return int(i.Port) == n.Cfg.Port }) {
+				if err == nil && !slices.ContainsFunc(list, isOwn) {
 					err = fmt.Errorf("port %d is not in %v", n.Cfg.Port, list)
 				}
 				return err

@@ -100,6 +100,7 @@ type command struct {
 	Op           string `json:"op"` // call, state, naming, load, usage, follow and others, see node.do
 	Iface        string `json:"iface,omitempty"`
 	Arg          string `json:"arg,omitempty"`
+	Ending       Ending `json:"ending,omitempty"`
 	Count        int    `json:"n,omitempty"`
 	Parallel     int    `json:"parallel,omitempty"`
 	IsOneRequest bool   `json:"root,omitempty"` // all calls belong to one request
@@ -213,6 +214,7 @@ func (n *node) printAnswer(a answer) {
 }
 
 func (n *node) start() (err error) {
+	n.registerFilters()
 	if !n.cfg.WithoutSDK {
 		if err := n.installSDK(); err != nil {
 			return err
@@ -305,7 +307,7 @@ func (n *node) newInstance() (*dubbo.Instance, error) {
 			metadata.WithUsername(login.User), metadata.WithPassword(login.Password)),
 		dubbo.WithLogger(dubbolog.WithZap(), dubbolog.WithLevel(cmp.Or(n.cfg.LogLevel, "error"))),
 	}
-	opts = append(opts, n.tracingOptions()...)
+	opts = slices.Concat(opts, n.tracingOptions(), n.cfg.Overrides.instanceOptions())
 	for i, address := range n.cfg.ExtraRegistries {
 		opts = append(opts, dubbo.WithRegistry(append(n.registryOptions(address), dubboregistry.WithID("more"+strconv.Itoa(i)))...))
 	}

@@ -1,6 +1,7 @@
 package dubbotest
 
 import (
+	"dubbo.apache.org/dubbo-go/v3"
 	"dubbo.apache.org/dubbo-go/v3/client"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
@@ -18,6 +19,17 @@ type Overrides struct {
 	ClientName        string            // remote-client-name of the registry
 	PreferredRegistry string            // address of the preferred registry for calls
 	MetadataAddr      string            // address of the metadata report; "" for that of the registry
+	HasFilters        bool              // it provides and calls with the filters that an [Ending] needs
+	Tag               string            // of the application
+	CallTag           string            // of its calls
+}
+
+// instanceOptions returns the options for the instance.
+func (s *Overrides) instanceOptions() (opts []dubbo.InstanceOption) {
+	if s.Tag != "" {
+		opts = append(opts, dubbo.WithTag(s.Tag))
+	}
+	return opts
 }
 
 // referenceOptions returns the options for a reference.
@@ -30,6 +42,9 @@ func (s *Overrides) referenceOptions(iface string) (opts []client.ReferenceOptio
 	}
 	if url := s.DirectURLs[iface]; url != "" {
 		opts = append(opts, client.WithURL(url))
+	}
+	if s.HasFilters {
+		opts = append(opts, client.WithFilter(callerFilterName))
 	}
 	if s.ProvidedBy != "" {
 		opts = append(opts, client.WithProvidedBy(s.ProvidedBy))
@@ -44,6 +59,9 @@ func (s *Overrides) serviceOptions() (opts []server.ServiceOption) {
 	}
 	if s.Version != "" {
 		opts = append(opts, server.WithVersion(s.Version))
+	}
+	if s.HasFilters {
+		opts = append(opts, server.WithFilter(constant.DefaultServiceFilters+","+providerFilterName))
 	}
 	for k, v := range s.Params {
 		opts = append(opts, server.WithParam(k, v))

@@ -2,11 +2,14 @@ package dubbotest
 
 import (
 	"cmp"
+	"fmt"
+	"os"
 	"path/filepath"
 	"strconv"
 
 	"dubbo.apache.org/dubbo-go/v3"
 	"dubbo.apache.org/dubbo-go/v3/client"
+	"dubbo.apache.org/dubbo-go/v3/common/extension"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 
@@ -75,6 +78,9 @@ func (n *node) rulesConfig() nacos.Config {
 	return cfg
 }
 
+// ShutdownCallbackLine is logged by a shutdown callback that a node adds after dubbo.Load.
+const ShutdownCallbackLine = "node: the shutdown callback runs"
+
 // startFromFile starts dubbo-go with the configuration file.
 func (n *node) startFromFile() error {
 	for _, iface := range n.cfg.Provide {
@@ -89,6 +95,7 @@ func (n *node) startFromFile() error {
 	if err := dubbo.Load(dubbo.WithBytes([]byte(n.cfg.YAML.Text))); err != nil {
 		return err
 	}
+	extension.AddCustomShutdownCallback(func() { fmt.Fprintln(os.Stderr, ShutdownCallbackLine) })
 	if len(n.cfg.Provide) == 0 {
 		return nil
 	}

@@ -13,8 +13,19 @@ var defects = map[string]struct{ file, code string }{
 	"early_registration.go": {"protocol/triple/server.go", `go func() {
 		if runErr := s.triServer.Run(callProtocol, tlsConf); runErr != nil {`},
 	"false_warning.go": {"remoting/getty/getty_server.go", `logger.Warn("[Remoting][Getty] protocolConfig not found in URL attributes")`},
+	"hidden_panic.go": {"proxy/proxy_factory/utils.go", `retErr = perrors.New(err)
+		} else {
+		retErr = fmt.Errorf("` + unknownPanicText},
 	"ignored_restart.go": {"registry/directory/directory.go", `dir.markClosingTombstone(instanceKey, removed, "closing-event")
 		removed = dir.uncacheInvokerWithKey(instanceKey)`},
+	"late_mapping.go": {"registry/servicediscovery/service_discovery_registry.go", `url.String(), err.Error())
+		return gxset.NewSet()`},
+	"lost_idl_mode.go": {"metadata/info/metadata_info.go", `constant.WeightKey,
+		constant.ReleaseKey)`},
+	"lost_tag.go": {"registry/nacos/service_discovery.go", `Healthy: true,
+		Metadata: metadata,
+		GroupName: n.group,
+		})`},
 	"lost_mapping.go": {"metadata/report/nacos/report.go", `if oldVal != "" {`},
 	"nacos_outage.go": {"registry/nacos/registry.go", `ac.lastAvailable = err == nil`},
 	"nil_invoker.go": {"cluster/cluster/failfast/cluster_invoker.go", `ivk := invoker.DoSelect(loadbalance, invocation, invokers, nil)
@@ -33,7 +44,9 @@ var defects = map[string]struct{ file, code string }{
 		err error
 		}`},
 	"stale_hash_ring.go": {"cluster/loadbalance/consistenthashing/loadbalance.go", `b, err := json.Marshal(invoker)`},
-	"unsent_call.go":     {"cluster/cluster/failover/cluster_invoker.go", noProviderText},
+	"stuck_loader.go": {"loader.go", `watcher.watcherWg.Add(1)
+		gr.GoSafely(&watcher.watcherWg,`},
+	"unsent_call.go": {"cluster/cluster/failover/cluster_invoker.go", noProviderText},
 	"weight_reconnect.go": {"registry/directory/directory.go",
 		`if common.GetCompareURLEqualFunc()(newUrl, cacheInvoker.(protocolbase.Invoker).GetURL()) {`},
 }

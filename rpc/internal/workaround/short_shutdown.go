@@ -27,7 +27,8 @@ import (
 // Shutdown stops dubbo-go after the running calls have finished.
 type Shutdown struct {
 	Settings        *global.ShutdownConfig
-	RunningHandlers *atomic.Int64 // number of running handlers
+	RunningHandlers *atomic.Int64   // number of running handlers
+	CallbacksDone   <-chan struct{} // the result of [SkipLoaderCallback]
 	Log             *slog.Logger
 }
 
@@ -54,26 +55,61 @@ func (s *Shutdown) NotifyCallers(ctx context.Context) {
 //	new calls are refused   and running calls finish
 //	dubbo-go shuts down     connections and background calls end
 //
-// A health check that a caller keeps open does not count as a call. The error contains the number
-// of calls that still run.
+// The first two steps end early if the last two would otherwise have less than [ClosingReserve]. A health
+// check that a caller keeps open does not count as a call. The error contains the number of calls that
+// still run.
 func (s *Shutdown) Run(ctx context.Context) error {
 	set := s.Settings
-	pause.For(ctx, parseDurationOrDefault(set.ConsumerUpdateWaitTime, 3*time.Second))
-	s.await(ctx, parseDurationOrDefault(set.StepTimeout, 3*time.Second), func() bool {
-		quiet := time.Since(set.ProviderLastReceivedRequestTime.Load())
-		return s.RunningHandlers.Load() == 0 && quiet >= parseDurationOrDefault(set.OfflineRequestWindowTimeout, 3*time.Second)
-	})
+	s.serveLastCalls(ctx)
 	set.RejectRequest.Store(true)
 	err := s.awaitHandlers(ctx)
 	set.ConsumerUpdateWaitTime, set.OfflineRequestWindowTimeout = "0s", "0s"
-	if e := graceful_shutdown.Shutdown(ctx); e != nil && ctx.Err() == nil {
-		// The error contains a panic in dubbo-go if a service is still being registered.
-		s.Log.Warn("bluegreen: dubbo-go ended its shutdown early", "error", e)
-	}
+	s.stopDubbo(ctx)
 	return err
 }
 
+// stopDubbo runs dubbo-go's own shutdown.
+func (s *Shutdown) stopDubbo(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		select {
+		case <-s.CallbacksDone:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	if err := graceful_shutdown.Shutdown(ctx); err != nil && ctx.Err() == nil {
+		// The error contains a panic in dubbo-go if a service is still being registered.
+		s.Log.Warn("bluegreen: dubbo-go ended its shutdown early", "error", err)
+	}
+}
+
+// ServingTime returns how long a stopping provider accepts new calls at most, by its settings.
+func ServingTime(set *global.ShutdownConfig) time.Duration {
+	return parseDurationOrDefault(set.ConsumerUpdateWaitTime, defaultStepTime) + max(0, parseDurationOrDefault(set.StepTimeout, defaultStepTime))
+}
+
+// serveLastCalls blocks until the callers have noticed the stop, and calls have become rare.
+func (s *Shutdown) serveLastCalls(ctx context.Context) {
+	set := s.Settings
+	ctx, cancel := context.WithTimeout(ctx, timeLeftMinusReserve(ctx, ClosingReserve))
+	defer cancel()
+	pause.For(ctx, parseDurationOrDefault(set.ConsumerUpdateWaitTime, defaultStepTime))
+	s.await(ctx, parseDurationOrDefault(set.StepTimeout, defaultStepTime), func() bool {
+		quiet := time.Since(set.ProviderLastReceivedRequestTime.Load())
+		return s.RunningHandlers.Load() == 0 && quiet >= parseDurationOrDefault(set.OfflineRequestWindowTimeout, defaultStepTime)
+	})
+}
+
 const (
+	// defaultStepTime is dubbo-go's default for each of its waits.
+	defaultStepTime = 3 * time.Second
+
+	// ClosingReserve is the part of the time in which no new calls are served. A call with dubbo-go's default
+	// timeout can end in it.
+	ClosingReserve = 3*time.Second + dubboShutdownReserve
+
 	// dubboShutdownReserve is the part of the time that is kept for dubbo-go's own shutdown.
 	dubboShutdownReserve = time.Second
 

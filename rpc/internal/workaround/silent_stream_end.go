@@ -11,8 +11,9 @@ package workaround
 
 import (
 	"context"
+	"errors"
+	"io"
 	"runtime"
-	"sync"
 
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 	"dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
@@ -23,11 +24,26 @@ import (
 // Call is a call that may have opened a stream.
 type Call interface {
 	Hold() // counts the call as in flight until End
+	Attempted(hasFailed bool)
+	StreamFailed()
 	End()
 }
 
-// TrackStream counts a call that has opened a stream as in flight until the stream ends. It
-// returns true if the end of the stream will end the call. Otherwise the caller must end it.
+// HasTrackableStream reports whether [TrackStream] accepts a result.
+func HasTrackableStream(res result.Result) bool {
+	if res.Error() != nil {
+		return false
+	}
+	switch stream := res.Result().(type) {
+	case *triple_protocol.ClientStreamForClient, *triple_protocol.ServerStreamForClient, *triple_protocol.BidiStreamForClient:
+		conn := private.StreamConn(stream)
+		return conn != nil && *conn != nil
+	}
+	return false
+}
+
+// TrackStream counts a call that has opened a stream as in flight until the stream ends, and then counts
+// its result. It returns true if the end of the stream will end the call. Otherwise the caller must end it.
 func TrackStream(ctx context.Context, c Call, res result.Result) bool {
 	if res.Error() != nil {
 		return false
@@ -51,14 +67,24 @@ func endCallWithStream[T any](ctx context.Context, c Call, stream *T) bool {
 		return false
 	}
 	c.Hold()
-	stop := context.AfterFunc(ctx, c.End)
-	conn.onEnd = sync.OnceFunc(func() {
-		if stop() {
-			c.End()
+	stop := context.AfterFunc(ctx, func() { endCall(c, ctx.Err()) })
+	conn.onEnd = func(err error) {
+		if stop() { // true only once
+			endCall(c, err)
 		}
-	})
-	runtime.AddCleanup(stream, func(conn *watchedConn) { conn.onEnd() }, conn)
+	}
+	runtime.AddCleanup(stream, func(conn *watchedConn) { conn.onEnd(nil) }, conn)
 	return true
+}
+
+// endCall counts the result of a stream and ends its call. A stream that the caller has left has not failed.
+func endCall(c Call, err error) {
+	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, context.Canceled) {
+		c.Attempted(false)
+	} else {
+		c.StreamFailed()
+	}
+	c.End()
 }
 
 // wrapStreamConn replaces the connection of a stream with conn, which wraps it. It returns false, and
@@ -72,11 +98,11 @@ func wrapStreamConn(stream any, conn *watchedConn) bool {
 	return true
 }
 
-// watchedConn wraps the connection of a stream. It calls end when the stream is over, from any
+// watchedConn wraps the connection of a stream. It calls onEnd when the stream is over, from any
 // goroutine.
 type watchedConn struct {
 	triple_protocol.StreamingClientConn
-	onEnd func()
+	onEnd func(error)
 }
 
 // Receive implements triple_protocol.StreamingClientConn. After an error, including the end of the
@@ -84,13 +110,13 @@ type watchedConn struct {
 func (w *watchedConn) Receive(msg any) error {
 	err := w.StreamingClientConn.Receive(msg)
 	if err != nil {
-		w.onEnd()
+		w.onEnd(err)
 	}
 	return err
 }
 
 // CloseResponse implements triple_protocol.StreamingClientConn.
 func (w *watchedConn) CloseResponse() error {
-	defer w.onEnd()
+	defer w.onEnd(nil)
 	return w.StreamingClientConn.CloseResponse()
 }

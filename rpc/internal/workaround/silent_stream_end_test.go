@@ -41,12 +41,14 @@ func setStreamConn[T any](t *testing.T, s *T, conn triple_protocol.StreamingClie
 }
 
 // countedCall counts itself.
-type countedCall struct{ inFlight atomic.Int64 }
+type countedCall struct{ inFlight, succeeded, failed atomic.Int64 }
 
-func (c *countedCall) Hold() { c.inFlight.Add(1) }
-func (c *countedCall) End()  { c.inFlight.Add(-1) }
+func (c *countedCall) Hold()          { c.inFlight.Add(1) }
+func (c *countedCall) End()           { c.inFlight.Add(-1) }
+func (c *countedCall) Attempted(bool) { c.succeeded.Add(1) }
+func (c *countedCall) StreamFailed()  { c.failed.Add(1) }
 
-// Every kind of dubbo-go stream counts as in flight until it ends, whatever the reason.
+// Every kind of dubbo-go stream counts as in flight until it ends, whatever the reason. Its result counts then.
 func TestStreamsCountUntilTheyEnd(t *testing.T) {
 	type ending func(cancel func(), c *idleConn, watched triple_protocol.StreamingClientConn)
 	broken := func(err error) ending {
@@ -72,7 +74,7 @@ func TestStreamsCountUntilTheyEnd(t *testing.T) {
 				ctx, cancel := context.WithCancel(t.Context())
 				defer cancel()
 				c := &countedCall{}
-				if !TrackStream(ctx, c, &result.RPCResult{Rest: stream}) {
+				if res := (&result.RPCResult{Rest: stream}); !HasTrackableStream(res) || !TrackStream(ctx, c, res) {
 					t.Fatalf("a %T is not followed", stream)
 				}
 				watched, err := stream.Conn()
@@ -85,6 +87,10 @@ func TestStreamsCountUntilTheyEnd(t *testing.T) {
 				end(cancel, conns[i], watched)
 				_ = watched.CloseResponse() // a second end changes nothing
 				eventually.True(t, "the call has ended", func() bool { return c.inFlight.Load() == 0 })
+				failed := c.failed.Load()
+				if succeeded := c.succeeded.Load(); failed+succeeded != 1 || (failed == 1) != (name == "broken") {
+					t.Errorf("%T: got %d failures and %d successes, want one result, and a failure only if it is broken", stream, failed, succeeded)
+				}
 			}
 		})
 	}
@@ -111,7 +117,7 @@ func TestStreamsOfUnknownVersionAreLeftAlone(t *testing.T) {
 	known := private.Library
 	defer func() { private.Library = known }()
 	private.Library = &libversion.Library{Module: known.Module, SampleFunc: known.SampleFunc}
-	if TrackStream(t.Context(), call, &result.RPCResult{Rest: stream}) || call.inFlight.Load() != 0 {
+	if res := (&result.RPCResult{Rest: stream}); HasTrackableStream(res) || TrackStream(t.Context(), call, res) || call.inFlight.Load() != 0 {
 		t.Error("the stream is followed")
 	}
 	if got, _ := stream.Conn(); got != conn {

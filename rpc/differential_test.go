@@ -1,0 +1,91 @@
+package rpc_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/tier"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/tracing"
+)
+
+// varyingText matches what differs between any two runs: the identity of the provider, the number of an HTTP/2
+// stream, and the two texts of a timeout, whichever end notices it first.
+var varyingText = regexp.MustCompile(`order/\w+/\d+|stream ID \d+|deadline_exceeded: [^\]]*|127\.0\.0\.1:\d+`)
+
+// racesWithSending reports whether the provider may end a call while its caller still sends. The text of the error
+// then depends on which comes first.
+func racesWithSending(row endingRow) bool {
+	isReset := row.ending == dubbotest.FilterPanics || row.ending == dubbotest.HandlerPanics || row.ending == dubbotest.HandlerDereferencesNil
+	return isReset && !strings.HasPrefix(row.iface, dubboIface) || strings.HasSuffix(row.iface, dubbotest.ClientStream) || strings.HasSuffix(row.iface, dubbotest.BidiStream)
+}
+
+// recordTranscript makes every call of [endingRows], and more kinds of calls. It returns what the caller got.
+func recordTranscript(t *testing.T, provider, caller *dubbotest.Node) (lines []string) {
+	t.Helper()
+	var rows []endingRow
+	for _, iface := range append(slices.Clone(allInterfaces), dubboIface+dubbotest.Generic, protobufIface+dubbotest.ServerStream) {
+		rows = append(rows, endingRow{iface: iface, ending: dubbotest.HandlerListsAttachments})
+	}
+	for _, iface := range []string{dubboIface + dubbotest.Async, dubboIface + dubbotest.OneWay, hessianIface + dubbotest.Generic} {
+		rows = append(rows, endingRow{iface: iface, ending: dubbotest.HandlerAnswers}, endingRow{iface: iface, ending: dubbotest.HandlerFails})
+	}
+	for _, row := range append(rows, endingRows()...) {
+		result := callWithEnding(t, provider, caller, row)
+		got := fmt.Sprint(result)
+		if len(result.Errors) > 0 && racesWithSending(row) {
+			got = string(getsError)
+		}
+		lines = append(lines, fmt.Sprintf("%s, %s: %s", row.iface, row.ending, varyingText.ReplaceAllString(got, "…")))
+	}
+	return lines
+}
+
+// The SDK changes where a call goes, and nothing else: not its reply, its error, or the attachments in either
+// direction. The one intended difference is the attachment with the decisions, in a release.
+func TestCallsBehaveAsWithoutTheSDK(t *testing.T) {
+	tier.Processes(t)
+	t.Parallel()
+	run := func(t *testing.T, mode string, state sdk.State, edit func(provider, caller *dubbotest.Config)) (lines []string) {
+		channel := activeChannel("checkout", 1, 1, 1, "order")
+		channel.State = state
+		w := newTestRegistry(t, channel)
+		w.registrationMode = mode
+		provider, caller := w.startWithFilters(edit)
+		defer provider.Kill()
+		defer caller.Kill()
+		return recordTranscript(t, provider, caller)
+	}
+	// Without the SDK, hessian2 over triple works only by interface, so that mode gives the reference for all.
+	want := run(t, dubbotest.Interface, sdk.Idle, func(provider, caller *dubbotest.Config) {
+		provider.WithoutSDK = true
+		caller.WithoutSDK = true
+	})
+	withSDK := func(_, _ *dubbotest.Config) {}
+	for _, c := range []struct {
+		name, mode string
+		state      sdk.State
+		edit       func(provider, caller *dubbotest.Config)
+	}{
+		{"between releases, by application", dubbotest.Application, sdk.Idle, withSDK},
+		{"in a release, by application", dubbotest.Application, sdk.Active, withSDK},
+		{"in a release, by interface", dubbotest.Interface, sdk.Active, withSDK},
+		{"in a release, for a caller without the SDK", dubbotest.Application, sdk.Active, func(_, caller *dubbotest.Config) { caller.WithoutSDK = true }},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			for i, got := range run(t, c.mode, c.state, c.edit) {
+				if c.state == sdk.Active {
+					got = strings.ReplaceAll(got, tracing.Key+", ", "") // the dubbo protocol also sends attachments back
+				}
+				if got != want[i] {
+					t.Errorf("got  %s\nwant %s", got, want[i])
+				}
+			}
+		})
+	}
+}

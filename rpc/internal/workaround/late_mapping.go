@@ -1,0 +1,47 @@
+// Defect: by application, dubbo-go v3.3.2 reads once which applications provide an interface, and then
+// relies on pushes. A caller that starts before the first provider, or while Nacos is down, can miss the
+// push. It then finds no provider for up to 5 minutes.
+//
+// Workaround: the mapping is read again until it names an application.
+//
+// Obsolete when: serviceDiscoveryRegistry repeats findMappedServices after an error.
+
+package workaround
+
+import (
+	"time"
+
+	"dubbo.apache.org/dubbo-go/v3/common"
+	"dubbo.apache.org/dubbo-go/v3/metadata/mapping"
+	"dubbo.apache.org/dubbo-go/v3/registry"
+	gxset "github.com/dubbogo/gost/container/set"
+
+	"github.com/bluegreen-go/bluegreen/internal/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+)
+
+// mappingPollBackoff spaces the reads of a mapping without applications.
+var mappingPollBackoff = backoff.Policy{First: time.Second, Max: 30 * time.Second}
+
+// Get returns the applications that provide the interface of the URL. If there are none, the listener gets
+// them later.
+func (m retryingMapping) Get(url *common.URL, listener mapping.MappingListener) (*gxset.HashSet, error) {
+	applications, err := m.ServiceNameMapping.Get(url, listener)
+	if listener != nil && !hasApplications(applications) {
+		go m.awaitApplications(url.Clone(), listener)
+	}
+	return applications, err
+}
+
+func hasApplications(set *gxset.HashSet) bool { return set != nil && !set.Empty() }
+
+// awaitApplications polls until the mapping names an application or the process stops. The listener ignores
+// applications that a push has already delivered.
+func (m retryingMapping) awaitApplications(url *common.URL, listener mapping.MappingListener) {
+	for delays := mappingPollBackoff.Start(); pause.For(m.ctx, delays.Next()); {
+		applications, _ := m.ServiceNameMapping.Get(url, nil) // an empty mapping is an error too
+		if hasApplications(applications) && listener.OnEvent(registry.NewServiceMappingChangedEvent(url.ServiceKey(), applications)) == nil {
+			return
+		}
+	}
+}
