@@ -12,8 +12,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/tracing"
 )
 
-// Kratos' middleware and grpc.UnaryInterceptor run outside the interceptors of this package, so their
-// context has no trail. Their calls find the request by its transport stream. A stats handler would run
+// With ServerOptions, Kratos' middleware and grpc.UnaryInterceptor run outside the interceptors of this
+// package, so their context has no trail. Their calls find the request by its transport stream. A stats handler would run
 // before them, but makes grpc-go allocate 22 more objects in each call, also between releases.
 
 // transportStream is grpc-go's stream of one incoming call. Its context ends with the call.

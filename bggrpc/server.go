@@ -16,49 +16,70 @@ import (
 // stream then continues with the decisions that it carries, and counts as in flight until its
 // handler returns. The server trusts the decisions of all its callers.
 func ServerOptions(app App, others ...grpc.ServerOption) []grpc.ServerOption {
+	s := interceptors{process: serverProcessOf(app)}
+	return append([]grpc.ServerOption{grpc.ChainUnaryInterceptor(s.serveUnary), grpc.ChainStreamInterceptor(s.serveStream)}, others...)
+}
+
+// serverProcessOf is like processOf for a process with a server.
+func serverProcessOf(app App) *process {
 	p := processOf(app)
 	p.countFailuresOnce.Do(func() { // tells control that this process counts failed requests
 		p.client.AddPart("failures", sdk.PartFunc(func(*sdk.Channel) []string { return nil }))
 	})
-	return append([]grpc.ServerOption{grpc.ChainUnaryInterceptor(p.serveUnary), grpc.ChainStreamInterceptor(p.serveStream)}, others...)
+	return p
 }
 
-func (p *process) serveUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (reply any, err error) {
-	if info.FullMethod == healthCheckMethod && p.stop.serving.Err() != nil {
+// interceptors has the interceptors of one server.
+type interceptors struct {
+	*process
+	isOuter bool // see OuterServerOptions
+}
+
+func (s interceptors) serveUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (reply any, err error) {
+	if info.FullMethod == healthCheckMethod && s.stop.serving.Err() != nil {
 		return notServing(), nil
 	}
-	err = p.handleRequest(ctx, tracing.Operation{Name: info.FullMethod}, func(ctx context.Context) (err error) {
+	err = s.handleRequest(ctx, tracing.Operation{Name: info.FullMethod}, func(ctx context.Context) (err error) {
 		reply, err = handler(ctx, req)
 		return err
 	})
 	return reply, err
 }
 
-func (p *process) serveStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-	return p.handleRequest(stream.Context(), tracing.Operation{Name: info.FullMethod, IsStream: true}, func(ctx context.Context) error {
+func (s interceptors) serveStream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
+	return s.handleRequest(stream.Context(), tracing.Operation{Name: info.FullMethod, IsStream: true}, func(ctx context.Context) error {
 		if info.FullMethod == healthWatchMethod {
-			return p.stop.watchHealth(srv, stream, handler)
+			return s.stop.watchHealth(srv, stream, handler)
 		}
 		return handler(srv, &serverStream{stream, ctx})
 	})
 }
 
 // handleRequest runs a handler as a request.
-func (p *process) handleRequest(ctx context.Context, op tracing.Operation, handler func(context.Context) error) (err error) {
+func (s interceptors) handleRequest(ctx context.Context, op tracing.Operation, handler func(context.Context) error) (err error) {
 	if isThroughHTTP(ctx) {
-		defer p.stop.httpCalls.End()
-		if isClosing := p.stop.httpCalls.Begin(); isClosing {
+		defer s.stop.httpCalls.End()
+		if isClosing := s.stop.httpCalls.Begin(); isClosing {
 			return errStopping
 		}
 	}
-	if isBuiltinGRPCMethod(op.Name) || p.healthChecks.HasPath(op.Name) {
+	if isBuiltinGRPCMethod(op.Name) || s.healthChecks.HasPath(op.Name) {
 		return handler(ctx)
 	}
-	p.tracer.Wait(ctx)
-	ctx, trail := p.beginRequest(ctx, op.Name)
-	p.tracer.Handle(trail, op, func() tracing.Result {
+	s.tracer.Wait(ctx)
+	begin := s.beginRequest
+	if s.isOuter {
+		begin = s.beginOuterRequest
+	}
+	ctx, trail := begin(ctx, op.Name)
+	s.tracer.Handle(trail, op, func() tracing.Result {
+		if s.isOuter && trail != nil {
+			call := &outerCall{Context: ctx, trail: trail}
+			err = handler(call)
+			return resultForCaller(ctx, err, call.handlerResult())
+		}
 		err = handler(ctx)
-		return tracing.Result{Failed: isServerError(err), Code: codeOf(err).String()}
+		return resultForCaller(ctx, err, handlerResult{Result: resultOf(err), hasEnded: true})
 	})
 	return err
 }

@@ -29,7 +29,7 @@ func main() {
 	server := grpc.NewServer(
 		grpc.Address(address),
 		grpc.Timeout(time.Minute),
-		grpc.Options(bggrpc.ServerOptions(app)...), // bluegreen
+		grpc.Options(bggrpc.OuterServerOptions(app)...), // bluegreen
 	)
 	pb.RegisterTestServiceServer(server, stockServer{})
 	service := kratos.New(
