@@ -14,7 +14,7 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/server"
 
 	"github.com/bluegreen-go/bluegreen"
-	_ "github.com/bluegreen-go/bluegreen/rpc" // attaches dubbo-go
+	_ "github.com/bluegreen-go/bluegreen/rpc" // (1) attaches dubbo-go
 )
 
 type Greeter struct{}
@@ -28,10 +28,8 @@ func main() {
 }
 
 func run() error {
-	app, err := bluegreen.Start("greeter") // before dubbo-go; the colour is BLUE_GREEN_COLOR
-	if err != nil {
-		return err
-	}
+	app := bluegreen.MustStart("greeter") // (2) before dubbo-go; the colour is BLUE_GREEN_COLOR
+
 	instance, err := dubbo.NewInstance(
 		dubbo.WithName("greeter"),
 		dubbo.WithRegistry(registry.WithNacos(), registry.WithAddress("127.0.0.1:8848")),
@@ -47,7 +45,8 @@ func run() error {
 	if err := srv.RegisterService(Greeter{}, server.WithSerialization("hessian2")); err != nil {
 		return err
 	}
-	return app.Serve(srv.Serve) // until SIGTERM, then everything stops in order
+
+	return app.Serve(srv.Serve) // (3) until SIGTERM, then everything stops in order
 }
 
 // end snippet
