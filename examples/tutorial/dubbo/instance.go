@@ -22,7 +22,7 @@ func newInstance(name string, address *net.TCPAddr) instance {
 	i, err := dubbo.NewInstance(
 		dubbo.WithName(name),
 		dubbo.WithRemoteMetadata(), // otherwise dubbo-go opens a port on all network interfaces
-		dubbo.WithRegistry(registry.WithNacos(), registry.WithAddress(os.Getenv("BLUE_GREEN_NACOS_ADDR")), registry.WithRegisterInterface()),
+		dubbo.WithRegistry(registry.WithNacos(), registry.WithAddress(os.Getenv("BLUE_GREEN_NACOS_ADDR"))),
 		dubbo.WithProtocol(protocol.WithTriple(), protocol.WithIp(address.IP.String()), protocol.WithPort(address.Port)),
 	)
 	if err != nil {

@@ -74,6 +74,9 @@ func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 		names = append(names, service.Name)
 	}
 	role.Service, role.Next = gateway, role.Service
+	if role.Next.HasPlainCaller {
+		role.Adapter = script.Plain
+	}
 	if units := j.supervisor.units; j.has(script.Front) {
 		j.Address = m.startNginx(units[len(units)-2], units[len(units)-1])
 	} else {

@@ -12,6 +12,7 @@ func Rows() []Row {
 	return slices.Concat(
 		stepRows(),
 		adapterRows(),
+		dubboRows(),
 		entryRows(),
 		configRows(),
 		scaleRows(),

@@ -29,20 +29,24 @@ type Fault string
 
 // The faults.
 const (
-	Fails            Fault = "fails"                // returns an error
-	Hangs            Fault = "hangs"                // never returns, and ignores its context
-	Crashes          Fault = "crashes"              // starts, and exits at its first work
-	NeverStarts      Fault = "never starts"         // exits before it calls the SDK
-	Rejects          Fault = "rejects"              // answers HTTP requests with 401
-	Declines         Fault = "declines"             // answers as usual, and reports a bad business outcome
-	SkipsCall        Fault = "skips a call"         // answers without calling the next service
-	BreaksRareRoute  Fault = "breaks a rare route"  // fails the route of every 50th request
-	Slow             Fault = "slow"                 // takes 100 ms longer
-	HasCapacity      Fault = "has a capacity"       // fails above 70 % of the clients' requests
-	Caches           Fault = "caches"               // takes 40 ms longer, unless the process has seen the item in the last 10 s
-	WarmsUp          Fault = "warms up"             // takes 40 ms longer for 90 s
-	FailsOneUser     Fault = "fails one user"       // fails the requests of [BusyUser]
-	AddsFailingGroup Fault = "adds a failing group" // starts with one more consumer group, which fails every message
+	Fails             Fault = "fails"                // returns an error
+	Hangs             Fault = "hangs"                // never returns, and ignores its context
+	Crashes           Fault = "crashes"              // starts, and exits at its first work
+	NeverStarts       Fault = "never starts"         // exits before it calls the SDK
+	Rejects           Fault = "rejects"              // answers HTTP requests with 401
+	Declines          Fault = "declines"             // answers as usual, and reports a bad business outcome
+	SkipsCall         Fault = "skips a call"         // answers without calling the next service
+	BreaksRareRoute   Fault = "breaks a rare route"  // fails the route of every 50th request
+	Slow              Fault = "slow"                 // takes 100 ms longer
+	HasCapacity       Fault = "has a capacity"       // fails above 70 % of the clients' requests
+	Caches            Fault = "caches"               // takes 40 ms longer, unless the process has seen the item in the last 10 s
+	WarmsUp           Fault = "warms up"             // takes 40 ms longer for 90 s
+	FailsOneUser      Fault = "fails one user"       // fails the requests of [BusyUser]
+	FailsInFilter     Fault = "fails in a filter"    // a filter of dubbo-go fails every other call
+	RefusesInFilter   Fault = "refuses in a filter"  // the same with an empty reply, like dubbo-go's limiters
+	SellsOut          Fault = "sells out"            // answers 40 % of the requests with a business exception
+	SellsOutAndPanics Fault = "sells out and panics" // also panics in another 10 %
+	AddsFailingGroup  Fault = "adds a failing group" // starts with one more consumer group, which fails every message
 )
 
 // IsFatal reports whether the fault ends the process.
@@ -65,7 +69,11 @@ type Service struct {
 	// HasPlainProducer means that the messages of a [Consumer] come from a producer without the SDK.
 	HasPlainProducer bool
 	IsOrdered        bool
-	// Registration is the way in which a [Dubbo] service registers, and its callers find it.
+	// Wire is the way in which a [Dubbo] service is called; "": unary calls with hessian2 over triple.
+	Wire Wire
+	// HasPlainCaller means that the gateway of a first [Dubbo] service has no SDK.
+	HasPlainCaller bool
+	// Registration is the way in which a [Dubbo] service registers, and its callers find it; "": [ByApplication].
 	Registration Registration
 	// ServesJava means that a [Dubbo] service also offers [JavaInterface].
 	ServesJava bool
@@ -79,7 +87,7 @@ type Registration string
 // The modes of registration.
 const (
 	ByInterface   Registration = "interface"
-	ByApplication Registration = "application"
+	ByApplication Registration = "application" // dubbo-go's default
 )
 
 // The method for callers in Java. It takes a protobuf StringValue. Its answer has the colour of the
@@ -94,6 +102,15 @@ const (
 const (
 	HeldWork = 0
 	HoldFile = "hold"
+)
+
+// Wire is a protocol of dubbo-go, or a kind of its calls.
+type Wire string
+
+// The other wires.
+const (
+	DubboProtocol Wire = "dubbo"
+	ServerStream  Wire = "server stream" // with protobuf over triple
 )
 
 // Binlog is the way in which a [Consumer] reads a second topic, whose producer has no SDK.

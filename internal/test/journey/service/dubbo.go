@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/netip"
 	"os"
 	"time"
@@ -10,6 +11,8 @@ import (
 	"dubbo.apache.org/dubbo-go/v3"
 	"dubbo.apache.org/dubbo-go/v3/client"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/common/extension"
+	"dubbo.apache.org/dubbo-go/v3/filter"
 	_ "dubbo.apache.org/dubbo-go/v3/imports"
 	"dubbo.apache.org/dubbo-go/v3/logger"
 	"dubbo.apache.org/dubbo-go/v3/protocol"
@@ -29,15 +32,21 @@ func (p *process) dubboInstance() (_ *dubbo.Instance, err error) {
 		return sharedInstance, nil
 	}
 	address := netip.MustParseAddrPort(os.Getenv("LISTEN"))
-	registration, metadata := registry.WithRegisterInterface(), func(*dubbo.InstanceOptions) {}
-	if cmp.Or(p.Registration, p.Next.Registration) == script.ByApplication {
-		registration, metadata = registry.WithRegisterService(), dubbo.WithRemoteMetadata()
+	nacos := []registry.Option{
+		registry.WithNacos(), registry.WithAddress(os.Getenv("BLUE_GREEN_NACOS_ADDR")), registry.WithNamespace(os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE")),
+		registry.WithUsername(os.Getenv("BLUE_GREEN_NACOS_USERNAME")), registry.WithPassword(os.Getenv("BLUE_GREEN_NACOS_PASSWORD")),
+	}
+	metadata := dubbo.WithRemoteMetadata() // otherwise dubbo-go opens a port on all network interfaces
+	if cmp.Or(p.Registration, p.Next.Registration) == script.ByInterface {
+		nacos = append(nacos, registry.WithRegisterInterface())
+		metadata = func(*dubbo.InstanceOptions) {}
+	}
+	var wire protocol.ServerOption = protocol.WithTriple()
+	if p.Wire == script.DubboProtocol {
+		wire = protocol.WithDubbo()
 	}
 	sharedInstance, err = dubbo.NewInstance(metadata, dubbo.WithName(os.Getenv("BLUE_GREEN_SERVICE")), dubbo.WithLogger(logger.WithZap(), logger.WithLevel("error")),
-		dubbo.WithRegistry(registry.WithNacos(), registry.WithAddress(os.Getenv("BLUE_GREEN_NACOS_ADDR")),
-			registry.WithUsername(os.Getenv("BLUE_GREEN_NACOS_USERNAME")), registry.WithPassword(os.Getenv("BLUE_GREEN_NACOS_PASSWORD")),
-			registry.WithNamespace(os.Getenv("BLUE_GREEN_REGISTRY_NAMESPACE")), registration),
-		dubbo.WithProtocol(protocol.WithTriple(), protocol.WithIp(address.Addr().String()), protocol.WithPort(int(address.Port()))))
+		dubbo.WithRegistry(nacos...), dubbo.WithProtocol(wire, protocol.WithIp(address.Addr().String()), protocol.WithPort(int(address.Port()))))
 	return sharedInstance, err
 }
 
@@ -58,7 +67,15 @@ func serveDubbo(p *process) error {
 	if err != nil {
 		return err
 	}
-	if err := srv.RegisterService(&Provider{p}, server.WithInterface("shop."+p.Name), server.WithSerialization(constant.Hessian2Serialization)); err != nil {
+	extension.SetFilter(loginFilterName, func() filter.Filter { return loginFilter{p} })
+	name := "shop." + p.Name
+	opts := []server.ServiceOption{server.WithInterface(name), server.WithFilter(constant.DefaultServiceFilters + "," + loginFilterName)}
+	if p.Wire == script.ServerStream {
+		err = srv.Register(&Provider{p}, streamService(name, p), opts...)
+	} else {
+		err = srv.RegisterService(&Provider{p}, append(opts, server.WithSerialization(constant.Hessian2Serialization))...)
+	}
+	if err != nil {
 		return err
 	}
 	if p.ServesJava {
@@ -74,27 +91,37 @@ func dialDubbo(p *process) (call, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Retries would hide a lost call.
-	dialer, err := instance.NewClient(client.WithClientNoCheck(), client.WithClientRetries(0), client.WithClientRequestTimeout(callTimeout))
+	retries := 0 // they would hide a lost call
+	if p.Adapter == script.Plain && p.Next.HasPlainCaller {
+		retries = 2 // the manual asks such callers to keep dubbo-go's default
+	}
+	dialer, err := instance.NewClient(client.WithClientNoCheck(), client.WithClientRetries(retries), client.WithClientRequestTimeout(callTimeout))
 	if err != nil {
 		return nil, err
 	}
 	name, opts := "shop."+p.Next.Name, []client.ReferenceOption{client.WithSerialization(constant.Hessian2Serialization)}
-	if p.Next.Registration == script.ByApplication {
+	if p.Adapter == script.Plain && p.Next.Registration != script.ByInterface {
 		if err := awaitFirstProvider(name); err != nil {
 			return nil, err
 		}
-		opts = append(opts, client.WithIDL(constant.NONIDL))
+	}
+	switch p.Next.Wire {
+	case script.ServerStream:
+		return dialStream(dialer, name)
+	case script.DubboProtocol:
+		opts = append(opts, client.WithProtocolDubbo())
 	}
 	conn, err := dialer.Dial(name, opts...)
 	return func(ctx context.Context, work int64) (path string, err error) {
-		err = conn.CallUnary(ctx, []any{work}, &path, "Order")
+		if err = conn.CallUnary(ctx, []any{work}, &path, "Order"); err == nil && path == "" {
+			return "", errors.New("the reply is empty")
+		}
 		return path, err
 	}, err
 }
 
 // awaitFirstProvider blocks until Nacos has the application of an interface. The manual asks to start
-// providers first, because dubbo-go may otherwise need minutes to find them.
+// providers first, because a caller without the SDK may otherwise need minutes to find them.
 func awaitFirstProvider(name string) error {
 	configs, err := newConfigClient()
 	if err != nil {

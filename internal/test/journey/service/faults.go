@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/apache/dubbo-go-hessian2/java_exception"
 	"golang.org/x/time/rate"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
@@ -31,6 +32,8 @@ var capacity = rate.NewLimiter(14, 20)
 
 func isRare(work int64) bool { return work%50 == 0 }
 
+func isSoldOut(work int64) bool { return work%10 < 4 }
+
 // spoils reports whether a fault keeps the work from succeeding.
 func spoils(fault script.Fault, work int64) bool {
 	switch fault {
@@ -38,6 +41,10 @@ func spoils(fault script.Fault, work int64) bool {
 		return true
 	case script.BreaksRareRoute:
 		return isRare(work)
+	case script.SellsOut:
+		return isSoldOut(work)
+	case script.SellsOutAndPanics:
+		return isSoldOut(work) || work%10 == 9
 	case script.FailsOneUser:
 		return script.UserOf(work) == script.BusyUser
 	default:
@@ -47,7 +54,13 @@ func spoils(fault script.Fault, work int64) bool {
 
 var errBadCode = errors.New("this version is broken")
 
-func misbehave(fault script.Fault) error {
+func misbehave(fault script.Fault, work int64) error {
+	if fault == script.SellsOutAndPanics && !isSoldOut(work) {
+		panic("this version is broken") //nolint:forbidigo // the fault is this panic
+	}
+	if fault == script.SellsOut || fault == script.SellsOutAndPanics {
+		return java_exception.NewIllegalArgumentException("sold out")
+	}
 	if fault.IsFatal() {
 		log.Fatal(errBadCode)
 	}

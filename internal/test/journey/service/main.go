@@ -113,7 +113,7 @@ func (p *process) work(ctx context.Context, work int64) (string, error) {
 	time.Sleep(p.warmth.delay(fault))
 	if spoils(fault, work) || fault == script.HasCapacity && !capacity.Allow() {
 		p.record(script.Spoiled, work)
-		return "", misbehave(fault)
+		return "", misbehave(fault, work)
 	}
 	path := p.Name + "/" + p.version + p.settingsName()
 	if p.next == nil || fault == script.SkipsCall {
