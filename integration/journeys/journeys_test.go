@@ -21,7 +21,7 @@ func wantsAllRows() bool { return os.Getenv(journey.EnvRows) == "all" }
 
 func TestJourneys(t *testing.T) {
 	t.Parallel()
-	rows := journey.RowsNamed(t, "grpc/given up", "grpc/rolled back", "consumer/released")
+	rows := journey.RowsNamed(t, "grpc/given up", "grpc/rolled back", "consumer/released", "dubbo/released")
 	if wantsAllRows() {
 		rows = journey.Rows()
 	}
