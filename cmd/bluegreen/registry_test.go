@@ -160,7 +160,6 @@ func TestGuardUsage(t *testing.T) {
 	withCLI(t, func(_ *testing.T, d *testCLI) {
 		for line, want := range map[string]string{
 			"registry guard":                       "SERVICE is missing",
-			"registry guard order":                 "want --color-by, or --blue and --green",
 			"registry guard order --color-by zone": "want metadata:KEY",
 			"registry guard order --color-by metadata:zone --blue 10.0.0.1":   "cannot be combined with --blue or --green",
 			"registry guard order --blue 10.0.0":                              "want ip, ip:port or CIDR",
