@@ -140,6 +140,8 @@ func (n *neighbors) abortAndRestartBlue() (hidden time.Time) {
 	hidden = time.Now()
 	for _, restart := range []func(...string){n.Restart, n.Crash} {
 		before := n.awaitDisabledBlue(nil)
+		listed := time.Now().Unix() // dubbo-go's timestamps are whole seconds
+		eventually.True(n.t, "a new process gets another timestamp", func() bool { return time.Now().Unix() > listed })
 		restart("counter@blue")
 		n.awaitDisabledBlue(before)
 	}
