@@ -120,7 +120,8 @@ func testGuardOverNacos(t *testing.T) {
 	const fast = " --settle 100ms --quiet 300ms --poll 100ms --timeout 60s"
 	must("channel create checkout --services order")
 	eventually.True(t, "both colours have reported: the waits below expect them", func() bool {
-		return strings.Count(must("get checkout"), "order/") >= 2 || strings.Count(must("get checkout -o json"), "guarded") >= 2
+		processes := must("get checkout -o json")
+		return strings.Contains(processes, "10.0.0.1") && strings.Contains(processes, "10.0.0.2")
 	})
 	must("wait checkout" + fast)
 	must("activate checkout" + fast)

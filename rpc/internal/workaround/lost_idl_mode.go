@@ -14,14 +14,16 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/metadata/info"
 )
 
+const idlModeKey = constant.IDLMode //nolint:staticcheck // deprecated, but dubbo-go v3.3.2 still reads it
+
 // PublishIDLMode makes the metadata of the application contain the mode of its services. Call it before the
 // first service is exported.
-func PublishIDLMode() { info.IncludeKeys.Add(constant.IDLMode) }
+func PublishIDLMode() { info.IncludeKeys.Add(idlModeKey) }
 
 // DropDefaultIDLMode removes the mode of a service with a definition. It means the same as none, but would
 // replace the mode that a caller has set.
 func DropDefaultIDLMode(service *common.URL) {
-	if service.GetParam(constant.IDLMode, "") == constant.IDL {
-		service.DelParam(constant.IDLMode)
+	if service.GetParam(idlModeKey, "") == constant.IDL {
+		service.DelParam(idlModeKey)
 	}
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 
 	"dubbo.apache.org/dubbo-go/v3/client"
+	"dubbo.apache.org/dubbo-go/v3/common"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/result"
 	triple "dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
-	"dubbo.apache.org/dubbo-go/v3/server"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
@@ -55,8 +55,8 @@ func workOf(inv base.Invocation) int64 {
 }
 
 // streamService describes a service with one server stream, as generated code does.
-func streamService(name string, p *process) *server.ServiceInfo {
-	return &server.ServiceInfo{InterfaceName: name, Methods: []server.MethodInfo{{
+func streamService(name string, p *process) *common.ServiceInfo {
+	return &common.ServiceInfo{InterfaceName: name, Methods: []common.MethodInfo{{
 		Name: streamMethod, Type: constant.CallServerStream,
 		ReqInitFunc:    func() any { return new(wrapperspb.Int64Value) },
 		StreamInitFunc: func(stream any) any { return stream },
