@@ -14,7 +14,11 @@ import (
 	"dubbo.apache.org/dubbo-go/v3/metadata/info"
 )
 
-const idlModeKey = constant.IDLMode //nolint:staticcheck // deprecated, but dubbo-go v3.3.2 still reads it
+//nolint:staticcheck // they are deprecated, but dubbo-go v3.3.2 still reads them
+const (
+	idlModeKey     = constant.IDLMode
+	defaultIDLMode = constant.IDL
+)
 
 // PublishIDLMode makes the metadata of the application contain the mode of its services. Call it before the
 // first service is exported.
@@ -23,7 +27,7 @@ func PublishIDLMode() { info.IncludeKeys.Add(idlModeKey) }
 // DropDefaultIDLMode removes the mode of a service with a definition. It means the same as none, but would
 // replace the mode that a caller has set.
 func DropDefaultIDLMode(service *common.URL) {
-	if service.GetParam(idlModeKey, "") == constant.IDL {
+	if service.GetParam(idlModeKey, "") == defaultIDLMode {
 		service.DelParam(idlModeKey)
 	}
 }
