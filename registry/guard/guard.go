@@ -146,20 +146,27 @@ func (g *Guard) loop(ctx context.Context) {
 	defer tick.Stop()
 	due := time.NewTimer(0)
 	defer due.Stop()
-	pending := true
+	pending, hadRules := true, false
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-g.wake:
-			if want, _ := g.wantedState(); !pending && want != g.appliedState() {
+			want, _ := g.wantedState()
+			isChange := hadRules && want != g.appliedState() // the first rules apply at once, whenever they arrive
+			if isChange && !pending {
 				pending = true
 				due.Reset(g.cfg.Jitter(g.maxEditDelay(want)))
 			}
-			continue
+			if hadRules {
+				continue
+			}
 		case <-tick.C:
 		case <-due.C:
 			pending = false
+		}
+		if !hadRules {
+			_, hadRules = g.wantedState()
 		}
 		g.reconcile(ctx, !pending)
 	}
