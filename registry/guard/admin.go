@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/nacos/refusal"
@@ -25,8 +24,8 @@ type AdminConfig struct {
 	Addresses []string
 	// Namespace is the namespace id; "" is the public one.
 	Namespace string
-	// Username and Password are used for the login, if Nacos requires one. The user needs the admin
-	// role.
+	// Username and Password are used for the login, if Nacos requires one. The user needs the right
+	// to read the instances, and to write them for [Admin.Edit].
 	Username, Password string
 	// Sign returns additional headers for a request about a service, such as the signature that a cloud
 	// provider requires. It may be nil, and is called concurrently.
@@ -35,9 +34,11 @@ type AdminConfig struct {
 	Client *http.Client
 }
 
-// Admin is a client of the admin API of Nacos 3. Its methods may be called concurrently.
+// Admin is a client of the admin API of Nacos 2 or 3. Its methods may be called concurrently.
 type Admin struct {
 	cfg AdminConfig
+	// isNacos2 says which API the last server had. The client tries that one first.
+	isNacos2 atomic.Bool
 
 	mu    sync.Mutex
 	token string
@@ -75,31 +76,26 @@ func NewAdmin(cfg AdminConfig) (*Admin, error) {
 	return &Admin{cfg: cfg}, nil
 }
 
-const (
-	instancePath = "/v3/admin/ns/instance"
-	servicePath  = "/v3/admin/ns/service"
-	loginPath    = "/v3/auth/user/login"
+var (
+	errNoInstances = errors.New("not found") // the service has no instance
+	errNoAPI       = errors.New("the server has no such API; check the address and the context path of Nacos")
 )
-
-var errNoInstances = errors.New("not found") // the service has no instance
 
 // List implements [Registry]. For a service that does not exist it returns no instances.
 //
-// Nacos 3 lists the instances of one cluster only, by default of DEFAULT. List therefore first
-// requests the clusters of the service, and then the instances of each cluster.
+// Nacos lists the instances of one cluster only. List therefore first requests the clusters of the
+// service, and then the instances of each cluster.
 func (a *Admin) List(ctx context.Context, group, service string) ([]Instance, error) {
-	var detail struct {
-		Clusters map[string]json.RawMessage `json:"clusterMap"`
-	}
+	var clusters clusterNames
 	v := a.queryValues(group, service)
-	if err := a.callAnyServer(ctx, http.MethodGet, servicePath, v, &detail); err != nil {
+	if err := a.callAnyServer(ctx, readService, v, &clusters); err != nil {
 		return nil, ignoreNotFound(err)
 	}
 	var all []Instance
-	for _, cluster := range slices.Sorted(maps.Keys(detail.Clusters)) {
+	for _, cluster := range clusters {
 		var list []Instance
 		v.Set("clusterName", cluster)
-		if err := a.callAnyServer(ctx, http.MethodGet, instancePath+"/list", v, &list); ignoreNotFound(err) != nil {
+		if err := a.callAnyServer(ctx, listInstances, v, &list); ignoreNotFound(err) != nil {
 			return nil, err
 		}
 		all = append(all, list...)
@@ -138,7 +134,7 @@ func (a *Admin) Edit(ctx context.Context, group, service string, e Edit) error {
 	v.Set("healthy", "true") // has no effect: an operator cannot set the health of an ephemeral instance
 	v.Set("ephemeral", "true")
 	v.Set("metadata", string(raw))
-	return a.callAnyServer(ctx, http.MethodPut, instancePath, v, nil)
+	return a.callAnyServer(ctx, editInstance, v, nil)
 }
 
 func (a *Admin) queryValues(group, service string) url.Values {
@@ -150,18 +146,18 @@ func (a *Admin) queryValues(group, service string) url.Values {
 
 // callAnyServer sends the request to one server after the other until one responds. It logs in if the server
 // requires it, and starts again after a temporary refusal.
-func (a *Admin) callAnyServer(ctx context.Context, method, path string, v url.Values, data any) error {
-	_, err := refusal.Retry(ctx, func() (any, error) { return nil, a.callEachServerOnce(ctx, method, path, v, data) })
+func (a *Admin) callAnyServer(ctx context.Context, op adminOperation, v url.Values, data any) error {
+	_, err := refusal.Retry(ctx, func() (any, error) { return nil, a.callEachServerOnce(ctx, op, v, data) })
 	return err
 }
 
-func (a *Admin) callEachServerOnce(ctx context.Context, method, path string, v url.Values, data any) error {
+func (a *Admin) callEachServerOnce(ctx context.Context, op adminOperation, v url.Values, data any) error {
 	var errs []error
 	for _, base := range a.cfg.Addresses {
-		err := a.callServer(ctx, method, base, path, v, data)
+		err := a.callServer(ctx, base, op, v, data)
 		if refusal.CauseOf(err) == refusal.Unauthenticated && a.cfg.Username != "" {
 			if err = a.login(ctx, base); err == nil {
-				err = a.callServer(ctx, method, base, path, v, data)
+				err = a.callServer(ctx, base, op, v, data)
 			}
 		}
 		if err == nil || errors.Is(err, errNoInstances) || ctx.Err() != nil {
@@ -177,7 +173,7 @@ func (a *Admin) login(ctx context.Context, base string) error {
 		AccessToken string `json:"accessToken"`
 	}
 	form := url.Values{"username": {a.cfg.Username}, "password": {a.cfg.Password}}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, base+loginPath, strings.NewReader(form.Encode()))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, base+logIn.path(a.isNacos2.Load()), strings.NewReader(form.Encode()))
 	if err != nil {
 		return err
 	}
@@ -195,8 +191,28 @@ func (a *Admin) login(ctx context.Context, base string) error {
 	return nil
 }
 
-func (a *Admin) callServer(ctx context.Context, method, base, path string, v url.Values, data any) error {
-	target, body := base+path, v.Encode()
+// callServer sends the request in the API of the last server, and in the other API if this server lacks that one.
+func (a *Admin) callServer(ctx context.Context, base string, op adminOperation, v url.Values, data any) error {
+	isNacos2 := a.isNacos2.Load()
+	err := a.callAPI(ctx, base, op, isNacos2, v, data)
+	if !errors.Is(err, errNoAPI) {
+		return err
+	}
+	otherErr := a.callAPI(ctx, base, op, !isNacos2, v, data)
+	if errors.Is(otherErr, errNoAPI) {
+		return err
+	}
+	a.isNacos2.Store(!isNacos2)
+	return otherErr
+}
+
+func (a *Admin) callAPI(ctx context.Context, base string, op adminOperation, isNacos2 bool, v url.Values, data any) error {
+	method, path := op.method, op.path(isNacos2)
+	fields, decode := v, decodeNacos3Response
+	if isNacos2 {
+		fields, decode = nacos2Fields(v), decodeNacos2Response
+	}
+	target, body := base+path, fields.Encode()
 	if method == http.MethodGet {
 		target, body = target+"?"+body, ""
 	}
@@ -222,7 +238,10 @@ func (a *Admin) callServer(ctx context.Context, method, base, path string, v url
 	if err != nil {
 		return err
 	}
-	return decodeResponse(method+" "+path, raw, status, data)
+	if err := decode(raw, status, data); err != nil {
+		return fmt.Errorf("nacos: %s %s: %w", method, path, err)
+	}
+	return nil
 }
 
 // maxResponseBytes limits the size of a response that is read.
@@ -240,35 +259,4 @@ func (a *Admin) do(req *http.Request) (body []byte, status int, err error) {
 		return nil, 0, fmt.Errorf("nacos: %w", err)
 	}
 	return body, res.StatusCode, nil
-}
-
-// Codes in the response body for a service or cluster without instances. The first one comes with
-// status 404. The response for an unknown path has no code.
-const (
-	codeNotFound  = 30000
-	codeNoService = 21008
-)
-
-func decodeResponse(what string, body []byte, status int, data any) error {
-	var answer struct {
-		Code int             `json:"code"`
-		Data json.RawMessage `json:"data"`
-	}
-	err := json.Unmarshal(body, &answer)
-	switch {
-	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		return fmt.Errorf("nacos: %s: not allowed: %w", what, refusal.FromAnswer(status, fmt.Sprintf("%.200s", body)))
-	case err == nil && (status == http.StatusNotFound && answer.Code == codeNotFound || answer.Code == codeNoService):
-		return fmt.Errorf("nacos: %s: %w: %.200s", what, errNoInstances, answer.Data)
-	case status == http.StatusNotFound || status == http.StatusGone || status == http.StatusNotImplemented:
-		return fmt.Errorf("nacos: %s: the server has no such API (Nacos 3 is needed): status %d", what, status)
-	case err != nil || status != http.StatusOK || answer.Code != 0:
-		return fmt.Errorf("nacos: %s: status %d: %w", what, status, refusal.FromAnswer(status, fmt.Sprintf("%.300s", body)))
-	case data == nil:
-		return nil
-	}
-	if err := json.Unmarshal(answer.Data, data); err != nil {
-		return fmt.Errorf("nacos: %s: %w", what, err)
-	}
-	return nil
 }

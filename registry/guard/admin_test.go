@@ -48,10 +48,17 @@ func server(t *testing.T) (addr string, seen *[]string) {
 	return strings.TrimPrefix(srv.URL, "http://"), seen
 }
 
+// hangUp starts a server that closes each connection without an answer.
+func hangUp(t *testing.T) string {
+	srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	t.Cleanup(srv.Close)
+	return srv.URL
+}
+
 func TestAdmin(t *testing.T) {
 	addr, seen := server(t)
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	a, err := NewAdmin(AdminConfig{Addresses: []string{"127.0.0.1:1", addr}, Username: "ann", Password: "secret", Client: client})
+	a, err := NewAdmin(AdminConfig{Addresses: []string{hangUp(t), addr}, Username: "ann", Password: "secret", Client: client})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +78,7 @@ func TestAdmin(t *testing.T) {
 	if _, err := a.List(t.Context(), "", "broken"); err == nil || !strings.Contains(err.Error(), "30001") {
 		t.Errorf("an error in the body: %v", err)
 	}
-	if err := a.Edit(t.Context(), "", "order", Edit{}); err == nil || !strings.Contains(err.Error(), "Nacos 3 is needed") {
+	if err := a.Edit(t.Context(), "", "order", Edit{}); err == nil || !strings.Contains(err.Error(), "no such API; check the address") {
 		t.Errorf("an API that is not there: %v", err)
 	}
 	wrong, err := NewAdmin(AdminConfig{Addresses: []string{addr}, Username: "ann", Password: "no", Client: client})
