@@ -221,6 +221,9 @@ func (f *processGroup) sortedWriteTimes() []time.Time {
 // countServerLogLines counts the lines that name the service in a log of the server.
 func (f *processGroup) countServerLogLines(file, what string) int {
 	f.t.Helper()
+	if f.server.Home() == "" {
+		f.t.Skip("the logs of an external server are unknown")
+	}
 	b, err := os.ReadFile(filepath.Join(f.server.Home(), "logs", file))
 	if err != nil {
 		f.t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/shared"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
@@ -55,9 +56,9 @@ func Main(m interface{ Run() int }, prepare ...func(context.Context) error) int 
 
 // Shared is like Main, for tests that use only the servers of nacos.Shared and rocketmq.Shared, or
 // servers that can use any port. Under cmd/suites, these tests run in the network of the shared
-// servers.
+// servers. If [login.ExternalEnv] names a Nacos, they run in the network of the host to reach it.
 func Shared(m interface{ Run() int }, prepare ...func(context.Context) error) int {
-	if os.Getenv(shared.ServersDirEnv) == "" {
+	if os.Getenv(shared.ServersDirEnv) == "" && login.External == "" {
 		return Main(m, prepare...)
 	}
 	runPrepareFuncs(prepare)
@@ -74,7 +75,7 @@ func runPrepareFuncs(prepare []func(context.Context) error) {
 
 // Private reports whether this process runs in a private network.
 func Private() bool {
-	return os.Getenv(privateNetworkEnv) != "" || os.Getenv(shared.ServersDirEnv) != ""
+	return os.Getenv(privateNetworkEnv) != "" || os.Getenv(shared.ServersDirEnv) != "" && login.External == ""
 }
 
 // Outside returns the environment for a test binary that must create a new private network,

@@ -1,9 +1,9 @@
 package nacos
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -26,25 +26,30 @@ type Instance struct {
 	Metadata  map[string]string `json:"metadata"`
 }
 
-var errNotFound = errors.New("not found")
+const defaultCluster = "DEFAULT"
 
-// codeServerError is the code in the body if an object was not found. If the server does not know
-// the path, the body contains no such code.
-const codeServerError = 30000
-
-const instanceAdminPath = "/nacos/v3/admin/ns/instance"
-
-// AdminList returns all instances of a service from the server's admin API, including disabled
-// ones, which subscribers do not receive. If the service has no instances, the server answers "not
-// found", and AdminList returns an empty list.
+// AdminList returns all instances of a service in the default cluster, including disabled ones, which
+// subscribers do not receive. If the service has no instances, the server answers "not found", and
+// AdminList returns an empty list.
 func (s *Server) AdminList(ctx context.Context, group, service string) ([]Instance, error) {
-	var list []Instance
+	path := "/v3/admin/ns/instance/list"
 	query := url.Values{"groupName": {group}, "serviceName": {service}}
-	err := s.callAdminAPI(ctx, http.MethodGet, instanceAdminPath+"/list?"+query.Encode(), nil, &list)
-	if errors.Is(err, errNotFound) {
-		return nil, nil
+	if s.IsNacos2() {
+		path = "/v1/ns/catalog/instances"
+		query = url.Values{"serviceName": {group + "@@" + service}, "clusterName": {defaultCluster}, "pageNo": {"1"}, "pageSize": {"10000"}}
 	}
-	return list, err
+	status, body, err := s.send(ctx, http.MethodGet, path+"?"+query.Encode(), nil)
+	if err != nil || strings.Contains(body, " is not found!") {
+		return nil, err
+	}
+	var answer struct {
+		Code       int
+		Data, List []Instance // Nacos 3, Nacos 2
+	}
+	if err := json.Unmarshal([]byte(body), &answer); err != nil || status != http.StatusOK || answer.Code != 0 {
+		return nil, fmt.Errorf("nacos: GET %s returned status %d: %s", path, status, body)
+	}
+	return append(answer.Data, answer.List...), nil
 }
 
 // AdminUpdate sets the weight, enabled flag and metadata of an instance, like an operator in the
@@ -52,59 +57,53 @@ func (s *Server) AdminList(ctx context.Context, group, service string) ([]Instan
 func (s *Server) AdminUpdate(ctx context.Context, group, service string, i Instance) error {
 	metadata, err := json.Marshal(i.Metadata)
 	if err != nil {
-		return fmt.Errorf("nacos: admin API request failed: %w", err)
+		return fmt.Errorf("nacos: failed to encode the metadata: %w", err)
 	}
-	form := url.Values{
-		"groupName": {group}, "serviceName": {service},
+	path, confirmation := "/v3/admin/ns/instance", `"code":0,`
+	if s.IsNacos2() {
+		path, confirmation = "/v1/ns/instance", "ok"
+	}
+	status, body, err := s.send(ctx, http.MethodPut, path, url.Values{
+		"groupName": {group}, "serviceName": {service}, "clusterName": {cmp.Or(i.Cluster, defaultCluster)},
 		"ip": {i.IP}, "port": {strconv.Itoa(i.Port)},
 		"weight":    {strconv.FormatFloat(i.Weight, 'g', -1, 64)},
 		"enabled":   {strconv.FormatBool(i.Enabled)},
 		"healthy":   {strconv.FormatBool(i.Healthy)},
 		"ephemeral": {strconv.FormatBool(i.Ephemeral)},
 		"metadata":  {string(metadata)},
+	})
+	if err == nil && (status != http.StatusOK || !strings.Contains(body, confirmation)) {
+		return fmt.Errorf("nacos: PUT %s returned status %d: %s", path, status, body)
 	}
-	if i.Cluster != "" {
-		form.Set("clusterName", i.Cluster)
-	}
-	return s.callAdminAPI(ctx, http.MethodPut, instanceAdminPath, form, nil)
+	return err
 }
 
-// callAdminAPI calls the admin API and decodes the data of its answer.
-func (s *Server) callAdminAPI(ctx context.Context, method, path string, form url.Values, data any) error {
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.Addr()+path, strings.NewReader(form.Encode()))
+// send sends a request to a path below /nacos, as the administrator if all servers require a login.
+func (s *Server) send(ctx context.Context, method, path string, form url.Values) (status int, body string, err error) {
+	req, err := s.newRequest(ctx, method, path, form)
 	if err != nil {
-		return fmt.Errorf("nacos: admin API request failed: %w", err)
+		return 0, "", err
+	}
+	return readResponse(login.Do(http.DefaultClient, req)) //nolint:bodyclose // readResponse closes it
+}
+
+func (s *Server) newRequest(ctx context.Context, method, path string, form url.Values) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.Addr()+"/nacos"+path, strings.NewReader(form.Encode()))
+	if err != nil {
+		return nil, fmt.Errorf("nacos: %w", err)
 	}
 	if form != nil {
 		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
 	req.Close = true
-	res, err := login.Do(http.DefaultClient, req)
+	return req, nil
+}
+
+func readResponse(res *http.Response, err error) (status int, body string, _ error) {
 	if err != nil {
-		return fmt.Errorf("nacos: admin API request failed: %w", err)
+		return 0, "", fmt.Errorf("nacos: %w", err)
 	}
 	defer res.Body.Close()
-	body, err := io.ReadAll(res.Body)
-	if err != nil {
-		return fmt.Errorf("nacos: admin API request failed: %w", err)
-	}
-	var answer struct {
-		Code    int             `json:"code"`
-		Message string          `json:"message"`
-		Data    json.RawMessage `json:"data"`
-	}
-	err = json.Unmarshal(body, &answer)
-	if err == nil && res.StatusCode == http.StatusNotFound && answer.Code == codeServerError {
-		return fmt.Errorf("nacos: admin API request failed: %w: %s", errNotFound, answer.Data)
-	}
-	if err != nil || res.StatusCode != http.StatusOK || answer.Code != 0 {
-		return fmt.Errorf("nacos: admin API request %s %s returned status %s: %s", method, path, res.Status, body)
-	}
-	if data == nil {
-		return nil
-	}
-	if err := json.Unmarshal(answer.Data, data); err != nil {
-		return fmt.Errorf("nacos: failed to decode the admin API response of %s: %w: %s", path, err, body)
-	}
-	return nil
+	text, err := io.ReadAll(res.Body)
+	return res.StatusCode, string(text), err
 }

@@ -5,6 +5,7 @@ import (
 	_ "embed"
 
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // Version is the Nacos version that Start runs. The Nacos project does not publish its server in
@@ -42,7 +43,12 @@ func javaBundle() javabundle.Bundle {
 
 // Prepare downloads and checks the server's artifacts (about 150 MB, once per machine), so that a
 // later Start needs no network. Pass it to loopback.Main.
-func Prepare(ctx context.Context) error {
-	_, err := javaBundle().Resolve(ctx)
+func Prepare(ctx context.Context) error { return prepare(ctx, javaBundle()) }
+
+func prepare(ctx context.Context, bundle javabundle.Bundle) error {
+	if login.External != "" {
+		return nil
+	}
+	_, err := bundle.Resolve(ctx)
 	return err
 }

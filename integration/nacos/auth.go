@@ -2,13 +2,12 @@ package nacos
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
@@ -35,7 +34,7 @@ func (o Options) WithLogin(tokenTTL time.Duration) Options {
 	o.Properties = p
 	o.Launched = func(ctx context.Context, s *Server) error {
 		for { // a cluster first elects a leader, and servers cache users and roles for 15 s
-			err := s.callUserAPI(ctx, http.MethodPost, "/v3/auth/user/admin", url.Values{"password": {AdminPassword}})
+			err := s.setAdminPassword(ctx)
 			if err == nil && login.IsRequired {
 				_, err = s.AdminList(ctx, probeGroup, probeName)
 			}
@@ -54,24 +53,34 @@ func (o Options) WithLogin(tokenTTL time.Duration) Options {
 	return o
 }
 
+func (s *Server) setAdminPassword(ctx context.Context) error {
+	if s.IsNacos2() {
+		return s.setNacos2AdminPassword(ctx)
+	}
+	_, err := s.callUserAPI(ctx, http.MethodPost, "/v3/auth/user/admin", url.Values{"password": {AdminPassword}})
+	return err
+}
+
+// fetchToken logs in.
+func (s *Server) fetchToken(ctx context.Context, user, password string) (string, error) {
+	body, err := s.callUserAPI(ctx, http.MethodPost, login.Path, url.Values{"username": {user}, "password": {password}})
+	if err != nil {
+		return "", err
+	}
+	var answer struct{ AccessToken string }
+	err = json.Unmarshal([]byte(body), &answer)
+	return answer.AccessToken, err
+}
+
 // callUserAPI calls the user API. It accepts status 409, which means that the user already exists.
-func (s *Server) callUserAPI(ctx context.Context, method, path string, form url.Values) error {
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.Addr()+"/nacos"+path, strings.NewReader(form.Encode()))
+func (s *Server) callUserAPI(ctx context.Context, method, path string, form url.Values) (body string, err error) {
+	req, err := s.newRequest(ctx, method, path, form)
 	if err != nil {
-		return err
+		return "", err
 	}
-	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return err
+	status, body, err := readResponse(http.DefaultClient.Do(req)) //nolint:bodyclose // readResponse closes it
+	if err == nil && status != http.StatusOK && status != http.StatusConflict {
+		return "", fmt.Errorf("user API request %s %s returned status %d: %s", method, req.URL.Path, status, body)
 	}
-	defer res.Body.Close()
-	body, err := io.ReadAll(res.Body)
-	if err != nil {
-		return err
-	}
-	if res.StatusCode != http.StatusOK && res.StatusCode != http.StatusConflict {
-		return fmt.Errorf("user API request %s %s returned status %s: %s", method, path, res.Status, body)
-	}
-	return nil
+	return body, err
 }

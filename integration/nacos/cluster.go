@@ -76,6 +76,7 @@ func stopServers(servers []*Server) {
 // RunClusterT is like RunT, for a cluster.
 func RunClusterT(t testing.TB, members int, opts Options) []*Server {
 	t.Helper()
+	skipWithExternalServer(t)
 	cluster, err := StartCluster(context.Background(), members, opts)
 	if err != nil {
 		skipOrFail(t, err)

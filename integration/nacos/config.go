@@ -21,7 +21,7 @@ import (
 var classPathPrefixJars = []string{"hessian-4.0.63.jar"}
 
 // reflectiveAccessPackages lists the packages to which the server needs reflective access.
-var reflectiveAccessPackages = []string{"java.io", "java.lang", "java.util", "java.lang.reflect"}
+var reflectiveAccessPackages = []string{"java.io", "java.lang", "java.util", "java.lang.reflect", "java.util.concurrent"}
 
 // loopbackIP is the server's own address.
 const loopbackIP = "127.0.0.1"
@@ -56,6 +56,9 @@ func (s *Server) writeConfig() error {
 		// There is no data of older versions to migrate. A member that searches for such data
 		// before the election of a leader ends.
 		properties["nacos.config.namespace.compatible.mode"] = "false"
+	}
+	if s.IsNacos2() {
+		maps.Copy(properties, s.nacos2Properties())
 	}
 	if s.opts.Database != nil {
 		maps.Copy(properties, s.opts.Database.properties())

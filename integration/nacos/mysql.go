@@ -25,7 +25,13 @@ type MySQL struct{ port string }
 // skips the test if a program is missing.
 func RunMySQL(t testing.TB) *MySQL {
 	t.Helper()
-	schema, err := readSchema(t.Context())
+	return runMySQL(t, javaBundle(), "META-INF/mysql-schema.sql")
+}
+
+func runMySQL(t testing.TB, bundle javabundle.Bundle, schemaFile string) *MySQL {
+	t.Helper()
+	skipWithExternalServer(t)
+	schema, err := readSchema(t.Context(), bundle, schemaFile)
 	for _, program := range []string{"mysqld", "mysql"} {
 		if _, missing := exec.LookPath(program); missing != nil {
 			err = &javabundle.MissingError{Requirement: "MySQL 8 (mysqld and mysql on the PATH)", Err: missing}
@@ -58,12 +64,12 @@ func RunMySQL(t testing.TB) *MySQL {
 }
 
 // readSchema returns the statements that Nacos ships for MySQL.
-func readSchema(ctx context.Context) (string, error) {
-	files, err := javaBundle().Resolve(ctx)
+func readSchema(ctx context.Context, bundle javabundle.Bundle, file string) (string, error) {
+	files, err := bundle.Resolve(ctx)
 	if err != nil {
 		return "", err
 	}
-	jars, _ := filepath.Glob(filepath.Join(files.JarDir, "nacos-config-"+Version+"*.jar"))
+	jars, _ := filepath.Glob(filepath.Join(files.JarDir, "nacos-config-[0-9]*.jar"))
 	if len(jars) != 1 {
 		return "", fmt.Errorf("got the jars %q, want one with the schema", jars)
 	}
@@ -72,7 +78,7 @@ func readSchema(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer jar.Close()
-	schema, err := fs.ReadFile(jar, "META-INF/mysql-schema.sql")
+	schema, err := fs.ReadFile(jar, file)
 	return string(schema), err
 }
 
@@ -96,7 +102,7 @@ func (db *MySQL) SetReadOnly(t testing.TB, on bool) {
 
 func (db *MySQL) properties() map[string]string {
 	return map[string]string{
-		"spring.sql.init.platform": "mysql", "db.num": "1", "db.user": "nacos", "db.password": "nacos",
+		"spring.sql.init.platform": "mysql", "db.num": "1", "db.user.0": "nacos", "db.password.0": "nacos",
 		"db.url.0": "jdbc:mysql://" + net.JoinHostPort(loopbackIP, db.port) + "/nacos?characterEncoding=utf8&useSSL=false&serverTimezone=UTC&allowPublicKeyRetrieval=true",
 	}
 }

@@ -1,14 +1,13 @@
 package nacos
 
 import (
-	"io"
+	"cmp"
 	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -36,41 +35,52 @@ func (s *Server) GrantRole(t testing.TB, kind, user string, env ...string) strin
 
 // Session sends requests to the HTTP port as one user.
 type Session struct {
-	t           testing.TB
-	base, token string
+	t      testing.TB
+	server *Server
+	token  string
 }
 
 // LogIn returns the session of a user.
 func (s *Server) LogIn(t testing.TB, user, password string) Session {
 	t.Helper()
-	session := Session{t: t, base: "http://" + s.Addr() + "/nacos/v3/"}
-	_, rest, _ := strings.Cut(session.Must(http.MethodPost, "auth/user/login", "username", user, "password", password), `"accessToken":"`)
-	session.token, _, _ = strings.Cut(rest, `"`)
-	return session
+	token, err := s.fetchToken(t.Context(), user, password)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Session{t: t, server: s, token: token}
 }
 
-// Call sends a request to a path below /nacos/v3. The fields are pairs of name and value.
+// nacos2Names has the paths and the fields of Nacos 2 for those of Nacos 3.
+var nacos2Names = map[string]string{
+	"admin/cs/config": "cs/configs?show=all&", "admin/cs/config/export": "cs/configs?export=true&",
+	"auth/user": "auth/users?", "auth/role": "auth/roles?", "auth/permission": "auth/permissions?",
+	"namespaceId": "tenant", "groupName": "group",
+}
+
+// Call sends a request to a path below /nacos/v3, or to its counterpart in Nacos 2. The fields are pairs
+// of name and value.
 func (s Session) Call(method, path string, fields ...string) (status int, body string) {
 	s.t.Helper()
+	target := "/v3/" + path + "?"
 	query := url.Values{"accessToken": {s.token}}
+	if s.server.IsNacos2() {
+		target = "/v1/" + nacos2Names[path]
+	}
 	for pair := range slices.Chunk(fields, 2) {
-		query.Set(pair[0], pair[1])
+		name := pair[0]
+		if s.server.IsNacos2() {
+			name = cmp.Or(nacos2Names[name], name)
+		}
+		query.Set(name, pair[1])
 	}
-	req, err := http.NewRequestWithContext(s.t.Context(), method, s.base+path+"?"+query.Encode(), http.NoBody)
+	req, err := s.server.newRequest(s.t.Context(), method, target+query.Encode(), nil)
+	if err == nil {
+		status, body, err = readResponse(http.DefaultClient.Do(req)) //nolint:bodyclose // readResponse closes it
+	}
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	req.Close = true
-	res, err := http.DefaultClient.Do(req)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	defer res.Body.Close()
-	text, err := io.ReadAll(res.Body)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return res.StatusCode, string(text)
+	return status, body
 }
 
 // Must is like [Session.Call] for a request that must succeed.

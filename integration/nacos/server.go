@@ -60,6 +60,7 @@ type Options struct {
 	// next one.
 	clusterSecret string
 	reservedPort  *portReservation
+	isNacos2      bool
 	// Launched, if set, runs after each start of the server's process, before the check whether the
 	// server serves. If the server requires a login, it creates the first user.
 	Launched func(ctx context.Context, s *Server) error
@@ -120,7 +121,11 @@ func prepareServer(ctx context.Context, opts Options) (*Server, error) {
 	if opts.StartTimeout == 0 {
 		opts.StartTimeout = 10 * time.Minute
 	}
-	files, err := javaBundle().Resolve(ctx)
+	bundle := javaBundle()
+	if opts.isNacos2 {
+		bundle = nacos2Bundle()
+	}
+	files, err := bundle.Resolve(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -162,6 +167,7 @@ func (s *Server) listenHost() string {
 func (s *Server) Port() int { return s.port }
 
 // Home returns the directory with the server's data, logs and configuration. It exists until Stop.
+// It is empty for a server that the user runs.
 func (s *Server) Home() string { return s.homeDir }
 
 // Done returns a channel that is closed when the current server process has ended for any reason.

@@ -84,6 +84,9 @@ func TestMetadataSizeLimit(t *testing.T) {
 
 func TestStartFailsIfPortIsInUse(t *testing.T) {
 	s := nacos.Shared(t)
+	if s.Home() == "" {
+		t.Skip("the server is external, and has reserved no ports")
+	}
 	if other, err := nacos.Start(t.Context(), nacos.Options{Port: s.Port() + 1}); err == nil {
 		other.Stop()
 		t.Error("Start on a taken block = nil error, want one")

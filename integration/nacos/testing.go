@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/javabundle"
 	servers "github.com/bluegreen-go/bluegreen/integration/internal/shared"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 )
 
 // RunT starts a server for one test and stops it when the test ends. If the test has failed, it
@@ -16,6 +17,7 @@ import (
 // with BLUEGREEN_REQUIRE_REAL=1.
 func RunT(t testing.TB, opts ...Options) *Server {
 	t.Helper()
+	skipWithExternalServer(t)
 	var o Options
 	if len(opts) > 0 {
 		o = opts[0]
@@ -40,8 +42,13 @@ var sharedServer struct {
 // loopback.Main, which stops the server of this binary at the end. Tests must use unique service
 // names and data IDs, and must not stop the server. A test that kills or restarts its server needs
 // RunT.
+//
+// If [login.ExternalEnv] names a running server, Shared returns that one, and RunT skips its test.
 func Shared(t testing.TB) *Server {
 	t.Helper()
+	if loopback.Private() { // an external server is unreachable
+		skipWithExternalServer(t)
+	}
 	sharedServer.once.Do(func() {
 		if sharedServer.server, sharedServer.err = findSharedServer(); sharedServer.server != nil || sharedServer.err != nil {
 			return
@@ -71,6 +78,9 @@ func (s *Server) Describe(folder string) error {
 
 // findSharedServer returns the server that another process has started, or nil if there is none.
 func findSharedServer() (*Server, error) {
+	if login.External != "" {
+		return findExternalServer(context.Background())
+	}
 	var d sharedServerInfo
 	found, err := servers.ReadServerInfo("nacos", &d)
 	if !found {
@@ -90,7 +100,7 @@ func skipOrFail(t testing.TB, err error) {
 
 func logOnFailure(t testing.TB, s *Server) {
 	t.Cleanup(func() {
-		if t.Failed() {
+		if t.Failed() && s.Home() != "" {
 			t.Logf("last log lines of Nacos:\n%s", s.Logs(25))
 		}
 	})

@@ -13,5 +13,5 @@ import (
 
 func TestMain(m *testing.M) {
 	dubbotest.Main()
-	os.Exit(loopback.Main(m, nacos.Prepare, rocketmq.Prepare))
+	os.Exit(loopback.Main(m, nacos.Prepare, nacos.PrepareNacos2, rocketmq.Prepare))
 }

@@ -103,24 +103,12 @@ func testJobPermissions(t *testing.T, service, operator sdknacos.Config) {
 // testRegistryPermissions checks that a service can register instances and that the operator can
 // list them.
 func testRegistryPermissions(t *testing.T, service, operator sdknacos.Config) {
-	connect := func(cfg sdknacos.Config) *naming.Client {
-		p, err := cfg.ClientParam(t.TempDir())
-		if err != nil {
-			t.Fatal(err)
-		}
-		c, err := naming.Open(p.ServerConfigs, *p.ClientConfig)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(c.Close)
-		return c
-	}
 	const record = "providers:x.order::"
 	in := model.Instance{Ip: "10.0.0.1", Port: 20880, Weight: 1, Enable: true, Healthy: true, Ephemeral: true}
-	if ok, err := connect(service).RegisterInstance(record, "DEFAULT_GROUP", in); !ok || err != nil {
+	if ok, err := openNaming(t, service).RegisterInstance(record, "DEFAULT_GROUP", in); !ok || err != nil {
 		t.Fatalf("register: %t, %v", ok, err)
 	}
-	desk := connect(operator)
+	desk := openNaming(t, operator)
 	eventually.True(t, "the operator sees the instance", func() bool {
 		list, err := desk.Instances("DEFAULT_GROUP", record)
 		if err != nil {
@@ -131,6 +119,20 @@ func testRegistryPermissions(t *testing.T, service, operator sdknacos.Config) {
 	if _, err := desk.Services("DEFAULT_GROUP"); err != nil {
 		t.Errorf("the operator lists services: %v", err)
 	}
+}
+
+func openNaming(t *testing.T, cfg sdknacos.Config) *naming.Client {
+	t.Helper()
+	p, err := cfg.ClientParam(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := naming.Open(p.ServerConfigs, *p.ClientConfig)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
 }
 
 func openCoordinator(t testing.TB, cfg sdknacos.Config) *jobnacos.Coordinator {

@@ -27,6 +27,9 @@ import (
 // checks whether the token is in about the last fifth of its lifetime, and renews it only then.
 const tokenTTL = 12 * time.Second
 
+// rightsCache is off in these tests, so that new roles apply at once.
+const rightsCache = "nacos.core.auth.caching.enabled"
+
 // securedServer contains a server that requires a login. Its gRPC port also supports TLS.
 type securedServer struct {
 	server      *nacos.Server
@@ -42,7 +45,7 @@ func newSecuredServer(t *testing.T, ttl time.Duration) *securedServer {
 	w.server = nacos.RunT(t, nacos.Options{Properties: map[string]string{
 		tls + "enableTls": "true", tls + "compatibility": "true",
 		tls + "certChainFile": "file:" + w.tlsFiles.ServerCert, tls + "certPrivateKey": "file:" + w.tlsFiles.ServerKey,
-		"nacos.core.auth.caching.enabled": "false", // so that new roles apply at once
+		rightsCache: "false",
 	}}.WithLogin(ttl))
 	w.adminConfig = sdknacos.Config{
 		Address: w.server.Addr(), Username: nacos.Admin, Password: nacos.AdminPassword, Timeout: eventually.Limit, Logger: slog.New(slog.DiscardHandler),
@@ -78,7 +81,7 @@ func TestNacosLoginAndTLS(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *securedServer){
 		"wrong password": testWrongPassword, "no user": testMissingUser, "wrong namespace": testWrongNamespace,
 		"TLS of the server": testServerTLS, "TLS before the server": testTLSProxy, "another CA": testUntrustedCA, "roles": testRolePermissions,
-		"rights": testRightsOfRoles,
+		"rights": testRightsOfRoles, "admin API": testAdminAPI,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -7,7 +7,7 @@
 //
 // All processes run in a private network that contains only a loopback interface. If this machine
 // lacks a requirement of a suite, the suite is skipped; with BLUEGREEN_REQUIRE_REAL=1 it fails
-// instead.
+// instead. With BLUEGREEN_NACOS, the suites use that server, in the network of the host.
 package main
 
 import (
@@ -36,13 +36,18 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/panel"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/integration/zookeeper"
+	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
 
 func main() {
 	rlog.SetLogLevel("error") // otherwise the client prints every connection on standard output
-	os.Exit(loopback.Main(goTestArgs(os.Args[1:]), downloadModules,
-		nacos.Prepare, rocketmq.Prepare, zookeeper.Prepare, kafka.Prepare, javacaller.Prepare, javaprovider.Prepare, elasticjob.Prepare, panel.Prepare))
+	enterNetwork := loopback.Main
+	if login.External != "" {
+		enterNetwork = loopback.Shared
+	}
+	os.Exit(enterNetwork(goTestArgs(os.Args[1:]), downloadModules,
+		nacos.Prepare, nacos.PrepareNacos2, rocketmq.Prepare, zookeeper.Prepare, kafka.Prepare, javacaller.Prepare, javaprovider.Prepare, elasticjob.Prepare, panel.Prepare))
 }
 
 // downloadModules downloads the modules that the tests and their commands need, because the private
@@ -117,8 +122,10 @@ type sharedServer interface {
 // startSharedServers starts the servers at the same time. end stops those that have started.
 func startSharedServers(ctx context.Context, folder string) (end func(), err error) {
 	starts := []func() (sharedServer, error){
-		func() (sharedServer, error) { return nacos.Start(ctx, nacos.Options{}) },
 		func() (sharedServer, error) { return rocketmq.Start(ctx, rocketmq.Common()) },
+	}
+	if login.External == "" {
+		starts = append(starts, func() (sharedServer, error) { return nacos.Start(ctx, nacos.Options{}) })
 	}
 	started, errs := make([]sharedServer, len(starts)), make([]error, len(starts))
 	var all sync.WaitGroup

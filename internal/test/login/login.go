@@ -1,5 +1,6 @@
 // Package login holds the Nacos credentials of tests. With BLUEGREEN_NACOS_LOGIN=1, every real
-// Nacos of a test requires a login, and every client logs in as its administrator.
+// Nacos of a test requires a login, and every client logs in as its administrator. With
+// [ExternalEnv], the tests use a running server and its credentials.
 package login
 
 import (
@@ -19,20 +20,28 @@ const (
 	AdminPassword = "admin-password"
 )
 
+// Path is the path of the login below /nacos, in Nacos 2 and 3.
+const Path = "/v1/auth/users/login"
+
+// ExternalEnv names a running Nacos as [USER:PASSWORD@]HOST:PORT.
+const ExternalEnv = "BLUEGREEN_NACOS"
+
+// External is the address in [ExternalEnv], or empty. User and Password are the credentials for clients.
+// They are empty if no login is required.
+var External, User, Password = parseSettings(os.Getenv(ExternalEnv), os.Getenv("BLUEGREEN_NACOS_LOGIN") == "1")
+
 // IsRequired is true if all servers require a login.
-var IsRequired = os.Getenv("BLUEGREEN_NACOS_LOGIN") == "1"
+var IsRequired = User != ""
 
-// User and Password are the credentials for clients. They are empty if no login is required.
-var (
-	User     = valueIfLoginRequired(Admin)
-	Password = valueIfLoginRequired(AdminPassword)
-)
-
-func valueIfLoginRequired(value string) string {
-	if !IsRequired {
-		return ""
+func parseSettings(external string, isLoginRequired bool) (address, user, password string) {
+	if at := strings.LastIndex(external, "@"); at >= 0 {
+		user, password, _ = strings.Cut(external[:at], ":")
+		return external[at+1:], user, password
 	}
-	return value
+	if isLoginRequired {
+		return external, Admin, AdminPassword
+	}
+	return external, "", ""
 }
 
 // Environ returns the environment of this process, with the credentials for a child process.
@@ -75,7 +84,7 @@ func Forget(address string) { tokens.Delete(address) }
 
 func fetchToken(ctx context.Context, address string) (string, error) {
 	form := url.Values{"username": {User}, "password": {Password}}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address+"/nacos/v3/auth/user/login", strings.NewReader(form.Encode()))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+address+"/nacos"+Path, strings.NewReader(form.Encode()))
 	if err != nil {
 		return "", err
 	}

@@ -53,7 +53,7 @@ var adapters = map[script.Adapter]struct {
 }
 
 func main() {
-	if operator, service := os.Getenv(nacos.EnvUsername), os.Getenv("BLUE_GREEN_SERVICE"); operator != "" && operator != login.Admin && service != "" {
+	if operator, service := os.Getenv(nacos.EnvUsername), os.Getenv("BLUE_GREEN_SERVICE"); operator != "" && operator != login.User && service != "" {
 		_ = os.Setenv(nacos.EnvUsername, operator+"-"+service) // see journey.Logins
 	}
 	if err := run(); err != nil {

@@ -1,0 +1,47 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>bluegreen.integration</groupId>
+  <artifactId>nacos2</artifactId>
+  <version>1</version>
+  <packaging>pom</packaging>
+  <dependencies>
+    <dependency>
+      <groupId>io.springboot.nacos</groupId>
+      <artifactId>nacos-naming</artifactId>
+      <version>2.2.4</version>
+    </dependency>
+    <dependency>
+      <groupId>io.springboot.nacos</groupId>
+      <artifactId>nacos-config</artifactId>
+      <version>2.2.4</version>
+    </dependency>
+    <dependency>
+      <groupId>io.springboot.nacos</groupId>
+      <artifactId>nacos-plugin-default-impl</artifactId>
+      <version>2.2.4</version>
+    </dependency>
+    <!-- The plugin for users and rights would bring older versions of these two. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-beans</artifactId>
+      <version>5.3.24</version>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-tx</artifactId>
+      <version>5.3.24</version>
+    </dependency>
+  </dependencies>
+  <build>
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-dependency-plugin</artifactId>
+          <version>2.8</version>
+        </plugin>
+      </plugins>
+    </pluginManagement>
+  </build>
+</project>
