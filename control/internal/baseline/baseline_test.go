@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"math"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -135,7 +136,7 @@ func TestFillMakesNoKnownLevelWorse(t *testing.T) {
 		"a large level":   {level(100, 0, 5), level(600, 0, 5), level(100, 0, 5)},
 	} {
 		before := slices.Clone(c.known)
-		if got := c.known.Fill(c.later); !slices.Equal(got, c.want) || !slices.Equal(c.known, before) {
+		if got := c.known.Fill(c.later); !reflect.DeepEqual(got, c.want) || !reflect.DeepEqual(c.known, before) {
 			t.Errorf("%s: got %v from %v, want %v from %v", name, got, c.known, c.want, before)
 		}
 	}

@@ -45,6 +45,8 @@ type Counts struct {
 type series struct {
 	bySlot sdk.PerColor[map[outcome.Slot]outcome.Counts]
 	rate   float64 // requests a second on both colours
+
+	byOperation sdk.PerColor[map[string]timing]
 }
 
 const (
@@ -80,6 +82,7 @@ func Read(ch *sdk.Channel, reports []sdk.Report, now time.Time) Counts {
 		if len(h.Streams) > 0 && now.Sub(h.CompleteUntil).Abs() <= h.MaxReportInterval+reportDelay {
 			c.completeUntil = min(c.completeUntil, outcome.SlotOf(h.CompleteUntil))
 			c.addProcess(ch, &reports[i].Identity, h, firstSlot)
+			c.addOperations(ch, &reports[i])
 		}
 	}
 	return c
@@ -117,6 +120,8 @@ func (c *Counts) seriesOf(subject Subject) *series {
 	if c.series[subject] == nil {
 		s := &series{}
 		s.bySlot.Blue, s.bySlot.Green = map[outcome.Slot]outcome.Counts{}, map[outcome.Slot]outcome.Counts{}
+		s.byOperation.Blue = map[string]timing{}
+		s.byOperation.Green = map[string]timing{}
 		c.series[subject] = s
 	}
 	return c.series[subject]

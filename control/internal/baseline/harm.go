@@ -54,8 +54,8 @@ func (c Counts) Compare(color sdk.Color, with Sample, settings *plan.Health) *Ha
 		}
 		t, h := Loosen(settings.ToleranceOf(usual.Service)), Harm{Usual: usual, Color: color, Rate: s.rate}
 		found = append(found, h.find(s.bySlot.Of(color), toleratedFailures(usual, t)))
-		if usual.P90 > 0 {
-			h.Limit = max(time.Duration(t.LatencyRatio*float64(usual.P90)), usual.P90+*t.LatencyMargin)
+		if usual.P90 > 0 && !s.isExplainedByMix(color, usual, t) {
+			h.Limit = slowLimit(usual.P90, t)
 			found = append(found, h.find(s.bySlot.Of(color), slowRate))
 		}
 	}

@@ -22,6 +22,8 @@ type Level struct {
 	Rate   float64       `yaml:"rate,omitempty"` // requests a second
 	P50    time.Duration `yaml:"p50,omitempty"`
 	P90    time.Duration `yaml:"p90,omitempty"`
+	// Operations is empty in the levels of earlier versions. Any mix of operations then counts.
+	Operations Durations `yaml:"operations,omitempty"`
 }
 
 const (
@@ -47,13 +49,14 @@ func (c Counts) Sample(after time.Time, colors ...sdk.Color) (all Sample) {
 		l := Level{Subject: subject, Ended: sum.Ended, Failed: sum.Failed, Rate: math.Round(10*s.rate) / 10}
 		if subject.Of == requests && sum.Latencies.Total() >= minRequests { // the mix of messages changes too much
 			l.P50, l.P90 = sum.Latencies.Percentile(50), sum.Latencies.Percentile(90)
+			l.Operations = s.usualDurations(colors)
 		}
 		if l.Ended >= minRequests {
 			all = append(all, l)
 		}
 	}
 	slices.SortFunc(all, func(a, b Level) int { return cmp.Or(cmp.Compare(b.Ended, a.Ended), a.compare(b.Subject)) })
-	return all[:min(len(all), maxLevels)]
+	return all[:min(len(all), maxLevels)].limitOperations()
 }
 
 // Of returns the level of a subject, or the zero Level.
@@ -86,8 +89,8 @@ func (s Sample) OfService(service string) (sum Level) {
 // FailureRate returns the part of the requests that has failed.
 func (l Level) FailureRate() float64 { return float64(l.Failed) / float64(max(1, l.Ended)) }
 
-// Fill returns the sample with what it lacks from another one: subjects, durations, and more requests for a small
-// level. A known level never becomes worse, so harm that grows slowly does not become usual.
+// Fill returns the sample with what it lacks from another one: subjects, operations, durations, and more requests
+// for a small level. A known level never becomes worse, so harm that grows slowly does not become usual.
 func (s Sample) Fill(other Sample) Sample {
 	s = slices.Clone(s)
 	for _, o := range other {
@@ -97,7 +100,7 @@ func (s Sample) Fill(other Sample) Sample {
 			s = append(s, o)
 		}
 	}
-	return s
+	return s.limitOperations()
 }
 
 func (l Level) fill(o Level) Level {
@@ -106,7 +109,9 @@ func (l Level) fill(o Level) Level {
 	}
 	if l.P90 == 0 {
 		l.P50, l.P90 = o.P50, o.P90
+		l.Operations = o.Operations
 	}
+	l.Operations = l.Operations.fill(o.Operations)
 	return l
 }
 
@@ -118,6 +123,10 @@ func (s Sample) Worst(other Sample) Sample {
 		if o.FailureRate() > l.FailureRate() {
 			l.Ended, l.Failed = o.Ended, o.Failed
 		}
+		if l.P90 == 0 {
+			l.Operations = o.Operations
+		}
+		l.Operations = l.Operations.worst(o.Operations)
 		if o.P90 > l.P90 {
 			l.P50, l.P90 = o.P50, o.P90
 		}
