@@ -2,6 +2,7 @@ package handover
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/rocketmq/remoting"
@@ -74,6 +75,20 @@ func explainNoMembers(it subscription, color sdk.Color) string {
 func outdatedProcesses(it subscription, revision int64) (blockers []Hold) {
 	for _, p := range it.processes {
 		blockers = append(blockers, outdatedProcess(p, revision)...)
+	}
+	return blockers
+}
+
+// historyPart is the name under which a process with an [mq.Follower] reports it. Each producer has one.
+const historyPart = "mq history"
+
+// outdatedProducers returns a blocker for each process of the channel that stamps messages with an earlier revision
+// of the history. ch may be nil.
+func outdatedProducers(ch *sdk.Channel, reports []sdk.Report, revision int64) (blockers []Hold) {
+	for _, p := range reports {
+		if ch != nil && ch.Has(p.Identity.Service) && slices.Contains(p.Caps, historyPart) {
+			blockers = append(blockers, outdatedProcess(p, revision)...)
+		}
 	}
 	return blockers
 }

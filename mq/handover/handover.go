@@ -257,8 +257,8 @@ func (h *Handover) awaitReady(ctx context.Context, target Target, revision int64
 
 // Commit assigns messages to the groups by their colour in the target's channel. This applies to a
 // message if the process that sends it knows the new epoch. Commit first waits until all groups are
-// ready, and afterwards until all consumers follow the new epoch. All subscriptions without
-// a [mq.Mode] must be prepared.
+// ready, and afterwards until all consumers and the producers of the channel follow the new epoch. All
+// subscriptions without a [mq.Mode] must be prepared.
 func (h *Handover) Commit(ctx context.Context, target Target) ([]Status, error) {
 	v, err := h.readSnapshot(ctx, target)
 	if err != nil {
@@ -304,7 +304,8 @@ func (v *snapshot) checkPrepared(channel string) error {
 	return nil
 }
 
-// awaitConverged waits until the processes of the subscriptions know the history.
+// awaitConverged waits until the processes of the subscriptions and the producers of the channel know the history.
+// A message with an earlier epoch belongs to the base group, where the selector of the old code may skip it.
 func (h *Handover) awaitConverged(ctx context.Context, target Target, revision int64) error {
 	return h.await(ctx, "the processes to apply the new migration history", func(ctx context.Context) (blockers []Hold, err error) {
 		v, err := h.readSnapshot(ctx, target)
@@ -314,6 +315,7 @@ func (h *Handover) awaitConverged(ctx context.Context, target Target, revision i
 		for _, it := range v.subscriptions {
 			blockers = append(blockers, outdatedProcesses(it, revision)...)
 		}
+		blockers = append(blockers, outdatedProducers(v.rules.Channel(target.Channel), v.reports, revision)...)
 		return uniqueBlockers(blockers), nil
 	})
 }

@@ -276,3 +276,23 @@ func TestInterruptedRetireEndsInAnOutage(t *testing.T) {
 		}
 	})
 }
+
+// A producer that has missed a push stamps its messages for the base group, whose selector may lack their tag.
+func TestCommitWaitsForTheProducersOfTheChannel(t *testing.T) {
+	for service, isAwaited := range map[string]bool{"mail": true, "gateway": false} {
+		withCluster(t, func(t *testing.T, w *testCluster) {
+			time.Sleep(10 * time.Second)
+			must(w, prepare)
+			producer := w.Start(sdk.Identity{Service: service, Color: sdk.Blue, Boot: "producer", Host: "h7"})
+			mq.Follow(producer)
+			time.Sleep(10 * time.Second)
+			outdated := producer.State()
+			outdated.Identity.Boot = "outdated"
+			w.memory.PutAgent(outdated)
+			_, err := commit(w)
+			if (err != nil) != isAwaited || isAwaited && !strings.Contains(err.Error(), "[outdated]: the process has revision 1") {
+				t.Errorf("%s: got %v, want a wait for the producer: %t", service, err, isAwaited)
+			}
+		})
+	}
+}

@@ -27,13 +27,6 @@ var knownFaults = []struct {
 		fault:   "while one colour is overloaded, the gate leaves failing code its share for 5 minutes before it asks",
 		isRare:  true,
 	},
-	{
-		name:    "producer misses a migration for a new tag",
-		story:   "rate=2 loss=5 ramp=quick deploy=early differs=new-tag",
-		promise: "message without one owner",
-		fault:   "new code stamps a message with the epoch before the migration, so the base group skips it with the old selector",
-		isRare:  true,
-	},
 }
 
 // TestKnownFaults never passes a story. It skips the story while the fault is as described, and fails otherwise.

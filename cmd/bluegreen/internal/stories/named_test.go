@@ -65,6 +65,7 @@ var namedStories = []struct {
 	{"old host is lost while an abort has no runner", "processes=1 bad:stock-fails@start kill-runner/40s@aborting lose:stock-green@aborting+1s", run.GivenUp, world.ByVerdict, 200},
 	{"late list of a new service", "services=1 processes=1 differs=services lag:order-blue/30s@open-blue", run.Completed, world.ByNobody, 0},
 	{"late list of a new gRPC service", "services=1 processes=1 protocol=grpc differs=services lag:order-blue/30s@open-blue", run.Completed, world.ByNobody, 0},
+	{"producer misses the push of a migration", "rate=2 loss=5 deploy=early differs=new-tag", run.Completed, world.ByFailedStep, 0},
 	{"second abort while the colour opens", "processes=1 rate=4 deploy=early work=workers retry@7+2.211s abort@13+111ms bad:order-blue-slow@start+113ms", run.GivenUp, world.ByOperator, 50},
 }
 
