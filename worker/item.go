@@ -39,6 +39,8 @@ var (
 // an abort, with the cause sdk.ErrWithdrawn, and at the time limit of a shutdown. From then on, and after the loop has
 // returned, Do returns an error without calling handle.
 //
+// If an item is cancelled while the loop stops, the log of the process and the drain name the worker.
+//
 // Between releases, Do does not allocate if ctx is that of the loop.
 func (w *Worker) Do(ctx context.Context, handle func(context.Context) error) (err error) {
 	if err := w.beginItem(); err != nil {
@@ -52,6 +54,9 @@ func (w *Worker) Do(ctx context.Context, handle func(context.Context) error) (er
 		// A handler that was cancelled may have skipped a part of its work.
 		if err = w.runner.callRecovering(ctx, handle); err == nil && w.itemCtx.Err() != nil {
 			err = context.Cause(w.itemCtx)
+		}
+		if w.isCut(ctx, err) {
+			w.recordCut()
 		}
 		hasSucceeded = err == nil
 		return hasSucceeded

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/bluegreen-go/bluegreen/internal/cutwork"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	jobnacos "github.com/bluegreen-go/bluegreen/job/nacos"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -63,6 +64,7 @@ func (p *process) add(r *runner) error {
 	}
 	p.runners = append(p.runners, r)
 	r.client.AddPart(inventory.Section, sdk.SectionFunc(inventory.Part(r.inventory)))
+	r.client.AddPart(cutwork.Section, sdk.SectionFunc(r.cutSection))
 	r.client.AddPart(sdk.KindMQ, r)
 	p.goroutines.Go(r.supervise)
 	return nil

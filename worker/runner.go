@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/backoff"
+	"github.com/bluegreen-go/bluegreen/internal/cutwork"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/lostcontext"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -51,6 +52,7 @@ type runner struct {
 	restarts          backoff.Sequence
 	restartAt         time.Time
 	lastFailure       string // of the loop, until an item succeeds
+	cut               cutwork.Cut
 	isStopping        bool
 }
 
@@ -126,6 +128,7 @@ func (r *runner) reconcile(now time.Time) (next time.Duration, isDone bool) {
 
 // startLoop calls the loop in a goroutine. The caller holds r.mu.
 func (r *runner) startLoop(work context.Context) {
+	r.cut = cutwork.Cut{}
 	w := &Worker{runner: r}
 	w.itemCtx, w.cancelItems = context.WithCancelCause(lostcontext.Mark(work))
 	w.loopCtx, w.cancelLoop = context.WithCancelCause(context.WithValue(w.itemCtx, loopKey{}, true))

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/cutwork"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -66,6 +68,24 @@ func TestCertificateNamesLibrariesWithoutAWorker(t *testing.T) {
 		c, err := w.store.Close(w.ctx, "checkout", sdk.Blue)
 		if want := "any work that order starts with asynq, because it reports no worker"; err != nil || !c.Drained || !slices.Contains(c.Uncovered, want) {
 			t.Errorf("got %+v, %v, want a valid certificate with %q", c, err, want)
+		}
+	})
+}
+
+func TestDrainNamesCutWorkOfItsColour(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.start("order", sdk.Blue, "v1")
+		w.startRelease()
+		for _, client := range w.Clients {
+			cut := cutwork.Cut{Worker: "worker:mail", Items: 3, After: 8 * time.Second}
+			client.AddPart(cutwork.Section, sdk.SectionFunc(func() any { return cut }))
+		}
+		if _, err := w.store.Close(w.ctx, "checkout", sdk.Blue); err != nil {
+			t.Fatal(err)
+		}
+		want := "order worker:mail on blue has cancelled running items 8s after it had to stop (items: 6)"
+		if !w.hasEvent(want, "ShutdownTimeout") {
+			t.Errorf("got the events\n%s\nwant %q with its remedy", w.eventLog(), want)
 		}
 	})
 }

@@ -167,6 +167,7 @@ func (d *Drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 		}
 	})
 	d.recordAbandonedWork(c)
+	d.warnOfCutWork()
 	if err := setProcessCounts(ctx, op, c); err != nil {
 		op.Warn("failed to read the process count from the previous drain certificate of " + color.String() + ": " + err.Error())
 	}

@@ -1,0 +1,44 @@
+package drain
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/roster"
+	"github.com/bluegreen-go/bluegreen/internal/cutwork"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// warnOfCutWork names each worker whose items were cancelled on the colour, with the remedy.
+func (d *Drain) warnOfCutWork() {
+	byWorker := map[string]cutwork.Cut{}
+	own := fleet.MatchColor(d.op.Doc.Channel, d.color)
+	d.op.Roster.WithLock(func(r *roster.Roster) {
+		present, _ := r.PresentAndMissing()
+		for _, m := range present {
+			if own(m.Report.Identity) {
+				addCuts(byWorker, &m.Report)
+			}
+		}
+	})
+	for _, worker := range slices.Sorted(maps.Keys(byWorker)) {
+		cut := byWorker[worker]
+		d.op.Warn(fmt.Sprintf("%s on %s has cancelled running items %v after it had to stop (items: %d): %s",
+			worker, d.color, cut.After.Round(time.Second), cut.Items, cutwork.Remedy))
+	}
+}
+
+func addCuts(byWorker map[string]cutwork.Cut, report *sdk.Report) {
+	cuts, _ := sdk.ReadSections[cutwork.Cut](report, cutwork.Section) // an invalid section counts as missing
+	for _, cut := range cuts {
+		worker := report.Identity.Service + " " + cut.Worker
+		sum := byWorker[worker]
+		sum.Items += cut.Items
+		sum.After = cmp.Or(sum.After, cut.After)
+		byWorker[worker] = sum
+	}
+}
