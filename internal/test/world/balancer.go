@@ -63,29 +63,26 @@ func (b *balancer) followRules() {
 	}
 }
 
-// sendRequests sends the requests of users through the balancer.
-func (w *world) sendRequests(ctx context.Context) {
+// sendRequests sends requests through the balancer until ctx ends. rateNow returns their number a second.
+func (w *world) sendRequests(ctx context.Context, rateNow func() float64, isExport bool) {
 	b := balancer{world: w}
 	transport := newTransport(w.network.Dial)
 	for ctx.Err() == nil {
-		rate := w.Rate
-		if w.RateAt != nil {
-			rate = w.RateAt(w.elapsed())
-		}
+		rate := rateNow()
 		if rate <= 0 {
 			pause.For(ctx, time.Second)
 			continue
 		}
 		pause.For(ctx, w.random.between(0, time.Duration(2*float64(time.Second)/rate)))
 		if p := b.pick(); p != nil {
-			w.tasks.Go(func() { w.judge.onResponse(p.sendRequest(transport)) })
+			w.tasks.Go(func() { w.judge.onResponse(p.sendRequest(transport, &request{isExport: isExport})) })
 		}
 	}
 }
 
 // sendRequest sends a user's request to the process, and reports whether it has succeeded.
-func (p *process) sendRequest(transport http.RoundTripper) bool {
-	c := &call{request: &request{}, service: p.host.service}
+func (p *process) sendRequest(transport http.RoundTripper, r *request) bool {
+	c := &call{request: r, service: p.host.service}
 	c.hasLostNacos.Store(p.world.judge.isCutOff(p)) // an entry that passes the request on runs no code for it
 	c.receiver.Store(p)
 	return p.send(context.Background(), c, httpCaller(transport, p.host.address()), requestTimeout)

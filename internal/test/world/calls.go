@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 const (
@@ -47,6 +49,7 @@ func (s *Story) calleesOf(service string) []string {
 
 // request is the judge's record of a user's request.
 type request struct {
+	isExport     bool // it takes the slow route of order
 	isHarmed     atomic.Bool
 	hasLostNacos atomic.Bool // it has passed a process that was cut off
 
@@ -65,6 +68,9 @@ type call struct {
 	executor   atomic.Pointer[process] // it differs from the receiver after a hop
 	executions atomic.Int64
 }
+
+// takesSlowRoute reports whether the call is the slow part of an export.
+func (c *call) takesSlowRoute() bool { return c.isExport && c.service == allServices[0] }
 
 // callHeader has the ID of a call in an HTTP request. A handler copies it to its response.
 const callHeader = "Call"
@@ -127,6 +133,9 @@ func (p *process) handleCall(ctx context.Context, id string) int {
 	c := p.world.findCall(id)
 	c.executor.Store(p)
 	c.executions.Add(1)
+	if p.host.color != sdk.Neutral && !p.hasServed.Swap(true) {
+		p.world.reach("serve-" + p.code())
+	}
 	if status := p.work("call", c.request); status != http.StatusOK {
 		return status
 	}

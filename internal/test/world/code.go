@@ -36,6 +36,12 @@ type Effect struct {
 // stock-fails or order-green-slow.
 var badKinds = []string{"fails", "flaky", "rejects", "slow", "hangs", "crashes", "nostart"}
 
+// loadKinds lists the ways in which new code is bad only under load. Code that chokes fails the calls beyond
+// chokingLoad, as a part of [Story.Rate] on its colour.
+var loadKinds = []string{"chokes"}
+
+const chokingLoad = 0.7
+
 type badCode struct{ hosts, kind string }
 
 func parseBadCode(target string) *badCode {
@@ -67,6 +73,9 @@ func (p *process) work(kind string, r *request) int {
 	capacity := 0.0
 	if h.service == allServices[0] {
 		capacity = w.Capacity
+		if r != nil && r.isExport {
+			c.Usual += exportTime
+		}
 	}
 	effect := Effect{Status: http.StatusServiceUnavailable, IsHarmful: true}
 	onHarm := w.judge.onOverload
@@ -87,6 +96,8 @@ func (p *process) effectOf(c Call) Effect {
 	switch kind := w.badCode.Load().kindOn(p.host, p.code()); {
 	case kind == "fails", kind == "flaky" && c.Random < 0.2:
 		return Effect{Status: http.StatusInternalServerError, IsHarmful: true}
+	case kind == "chokes" && c.Random*float64(c.Load*w.Processes) > chokingLoad*w.Rate:
+		return Effect{Status: http.StatusInternalServerError, IsHarmful: true}
 	case kind == "rejects":
 		return Effect{Status: http.StatusUnauthorized, IsHarmful: true}
 	case kind == "slow":
@@ -96,7 +107,9 @@ func (p *process) effectOf(c Call) Effect {
 	case kind == "crashes" && c.Random < 0.1:
 		p.crash()
 		return Effect{IsHarmful: true}
-	case c.Service == w.lastService() && w.random.happens(w.Errors+float64(w.databaseErrors.Load())):
+	case c.Service == w.lastService() && w.random.happens(w.Errors+float64(w.outside.databaseErrors.Load())):
+		return Effect{Status: http.StatusInternalServerError}
+	case c.Service == w.lastService() && p.code() == oldVersion && w.random.happens(w.Broken):
 		return Effect{Status: http.StatusInternalServerError}
 	case w.Code != nil:
 		return w.Code(c)

@@ -61,6 +61,7 @@ func Draw(seed uint64) Story {
 	}
 	s.drawCalls(rand.New(rand.NewPCG(seed, 4)))
 	s.drawRefusals(rand.New(rand.NewPCG(seed, 7)))
+	s.drawOutside(rand.New(rand.NewPCG(seed, 8)))
 	return s
 }
 

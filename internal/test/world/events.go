@@ -1,7 +1,6 @@
 package world
 
 import (
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -18,7 +17,11 @@ type eventKind struct {
 func eventKinds() map[string]eventKind {
 	return map[string]eventKind{
 		"bad":      {weight: 8, happen: func(w *world, e Event) { w.badCode.CompareAndSwap(nil, parseBadCode(e.Target)) }},
-		"database": {weight: 1, happen: (*world).failDatabase},
+		"database": {weight: 1, happen: func(w *world, e Event) { w.addPercent(&w.outside.databaseErrors, e) }},
+
+		// Story.drawOutside draws these.
+		"rush":    {happen: func(w *world, e Event) { w.addPercent(&w.outside.rush, e) }},
+		"exports": {happen: (*world).sendExports},
 
 		"kill":      {weight: 4, happen: onHost((*world).killProcess)},
 		"lose":      {weight: 1, happen: onHost((*world).loseHost)},
@@ -91,14 +94,6 @@ func (w *world) raiseFor(counter *atomic.Int64, d time.Duration) {
 	counter.Add(1)
 	pause.For(w.ctx, d)
 	counter.Add(-1)
-}
-
-func (w *world) failDatabase(e Event) {
-	percent, err := strconv.ParseInt(e.Target, 10, 64)
-	w.judge.checkSetup(err)
-	w.databaseErrors.Store(percent)
-	pause.For(w.ctx, e.For)
-	w.databaseErrors.Store(0)
 }
 
 func (w *world) killProcess(h *host, d time.Duration) {

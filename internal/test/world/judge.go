@@ -3,6 +3,7 @@ package world
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -39,16 +40,17 @@ type judge struct {
 
 	findingsMu    sync.Mutex
 	broken, notes map[string]string
+	misjudged     map[string]string
 
 	mu                sync.Mutex
 	counts            Result
 	isCertified       sdk.PerColor[bool]  // from a deployment until the colour opens
 	isOldCodeReplaced bool                // a deployment of green has begun
 	lastOpenRevision  sdk.PerColor[int64] // the last revision in which the colour was not out
+	hasSeenOverload   bool
 	rulesSince        time.Time
 	split             sdk.PerColor[int] // requests under the present rules
 	registrations     map[string]int64  // by process and record: the revision that justifies its last write
-	lastNewCode       time.Time         // when new code last got a call
 	lastHarm          time.Time
 	attempt           attempt
 }
@@ -57,6 +59,7 @@ func (j *judge) init(w *world) {
 	j.world, j.broken, j.notes = w, map[string]string{}, map[string]string{}
 	j.registrations, j.counts.Work = map[string]int64{}, map[string]int{}
 	j.counts.StoppedBy = ByNobody
+	j.misjudged = map[string]string{}
 }
 
 // breaks records a broken promise, which fails the story.
@@ -94,7 +97,12 @@ func (j *judge) finish() (r Result) {
 	if w.record.Load().State.Over() && !w.operator.hasLostPlan.Load() {
 		j.checkEnd()
 	}
-	withLock(&j.mu, func() { r = j.counts; r.Work = maps.Clone(r.Work) })
+	withLock(&j.mu, func() {
+		r = j.counts
+		r.Work = maps.Clone(r.Work)
+		r.Deployments = slices.Clone(r.Deployments)
+	})
+	withLock(&j.findingsMu, func() { r.Misjudged = maps.Clone(j.misjudged) })
 	withLock(&j.findingsMu, func() { r.Broken, r.Notes = maps.Clone(j.broken), maps.Clone(j.notes) })
 	withLock(&w.timeline.mu, func() { r.Moments = maps.Clone(w.timeline.moments) })
 	withLock(&w.journal.mu, func() { r.Journal = w.journal.text.String() })

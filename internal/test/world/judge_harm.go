@@ -101,7 +101,12 @@ func (j *judge) onAnnouncement(text string) {
 }
 
 // onOverload counts a request that a process had no room for. That is no evidence against its code.
-func (j *judge) onOverload() { withLock(&j.mu, func() { j.counts.Harmed++ }) }
+func (j *judge) onOverload() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.counts.Harmed++
+	j.hasSeenOverload = true
+}
 
 // onHarm counts a request that the code of a process has harmed.
 func (j *judge) onHarm(p *process) {
@@ -115,6 +120,9 @@ func (j *judge) onHarm(p *process) {
 	gap := min(time.Since(j.lastHarm), time.Second)
 	j.lastHarm = time.Now()
 	j.counts.Harmed++
+	if isBadCode {
+		j.checkRecovery()
+	}
 	a := &j.attempt
 	if a.isStopped || !isInProgress || !canAct || !isBadCode {
 		return
@@ -149,9 +157,8 @@ func (j *judge) checkAnnouncement() {
 	if a.isHarmAnnounced {
 		return
 	}
-	hasHolds := w.Ramp != "quick" && !w.hasEvent("promote")
-	wasHealthy := w.Capacity == 0 && !w.hasEvent("database")
-	if hasHolds && wasHealthy && w.badCode.Load().kind != "rejects" {
+	wasHealthy := w.Capacity == 0 && w.Broken == 0 && !w.hasEvent("database")
+	if w.hasHolds() && wasHealthy && w.badCode.Load().kind != "rejects" {
 		j.breaks(harmless, "%d requests have met bad code in %v", a.harm, a.harmTime)
 		return
 	}

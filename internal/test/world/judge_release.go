@@ -20,7 +20,9 @@ func (j *judge) hasGoodCode() bool {
 	return j.world.badCode.Load() == nil && j.world.Code == nil && j.world.Capacity == 0
 }
 
-func (j *judge) isOrderly() bool { return j.hasGoodCode() && !j.hasSeenFault.Load() }
+func (j *judge) isOrderly() bool {
+	return j.hasGoodCode() && j.world.Broken == 0 && !j.hasSeenFault.Load()
+}
 
 // onChange judges a change of the release.
 func (j *judge) onChange(rec *run.Record, c run.Change) {
@@ -28,6 +30,7 @@ func (j *judge) onChange(rec *run.Record, c run.Change) {
 		j.hasTurnedBack.Store(true)
 	}
 	j.trackStops(rec, c)
+	j.checkCause(rec, c)
 	switch {
 	case c.Input == run.Fail && rec.State.IsRollback():
 		j.note("rollback had to be repeated", "%v", c)
@@ -75,7 +78,7 @@ func (j *judge) watchRollback() {
 			since = time.Now()
 		}
 		withLock(&j.mu, func() {
-			if j.lastNewCode.Sub(since) > rollbackLimit {
+			if w.appliedAt.Add(j.counts.LastNewCall).Sub(since) > rollbackLimit {
 				j.breaks(reversible, "the new code has calls %v after the command", rollbackLimit)
 			}
 		})

@@ -66,7 +66,7 @@ func (j *judge) isCutOff(p *process) bool {
 func (j *judge) checkVersion(p *process, r *request) {
 	code := p.code()
 	if code == newVersion {
-		j.lastNewCode = time.Now()
+		j.counts.LastNewCall = j.world.elapsed()
 	}
 	if r.first == nil {
 		if r.first, r.firstCode = p, code; time.Since(j.rulesSince) > convergenceTime {
@@ -124,6 +124,7 @@ func (j *judge) onResponse(isSuccess bool) {
 func (j *judge) onDeployment(color sdk.Color) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.beginDeployment(color)
 	j.isCertified = j.isCertified.With(color, true)
 	j.isOldCodeReplaced = j.isOldCodeReplaced || color == sdk.Green
 }
@@ -140,6 +141,7 @@ func (j *judge) onRules(before, now *sdk.Channel) {
 	j.rulesSince, j.split = time.Now(), sdk.PerColor[int]{}
 	for _, color := range sdk.Colors {
 		if now.StageOf(color) != sdk.Out {
+			j.endDeployment(color)
 			j.isCertified = j.isCertified.With(color, false)
 			j.lastOpenRevision = j.lastOpenRevision.With(color, now.Revision)
 		}

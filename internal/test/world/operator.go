@@ -56,7 +56,7 @@ func (w *world) release() {
 	revision, since := int64(0), time.Now()
 	for ; w.elapsed() < releaseLimit; time.Sleep(time.Second) {
 		rec := w.record.Load()
-		if w.Unattended && (rec.State.Over() || needsPerson(rec.State.Status)) {
+		if w.hasReached(w.Until) || w.Unattended && (rec.State.Over() || needsPerson(rec.State.Status)) {
 			return
 		}
 		isPresent := o.absences.Load() == 0
@@ -171,6 +171,7 @@ func (w *world) rollBack() {
 
 func (w *world) replaceRelease(Event) {
 	if !w.operator.hasReplaced.Swap(true) {
+		w.reach("replace")
 		w.startCommand("apply", "--replace", w.writePlan(fixVersion))
 		pause.For(w.ctx, reactionTime)
 	}

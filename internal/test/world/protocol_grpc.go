@@ -29,7 +29,12 @@ func grpcInterface(service string) string {
 	return "shop." + strings.ToUpper(service[:1]) + service[1:]
 }
 
-func grpcMethod(service string) string { return "/" + grpcInterface(service) + "/Call" }
+func grpcMethod(c *call) string {
+	if c.takesSlowRoute() {
+		return "/" + grpcInterface(c.service) + "/Export"
+	}
+	return "/" + grpcInterface(c.service) + "/Call"
+}
 
 // connectGRPC returns the caller of a service.
 func (p *process) connectGRPC(service string) (caller, error) {
@@ -38,9 +43,8 @@ func (p *process) connectGRPC(service string) (caller, error) {
 		return nil, err
 	}
 	p.Client().OnShutdown(sdk.StopClients, "connection to "+service, func(context.Context) error { return conn.Close() })
-	method := grpcMethod(service)
 	return func(ctx context.Context, c *call) (bool, error) {
-		err := conn.Invoke(ctx, method, wrapperspb.String(c.id), new(wrapperspb.StringValue))
+		err := conn.Invoke(ctx, grpcMethod(c), wrapperspb.String(c.id), new(wrapperspb.StringValue))
 		if status.Convert(err).Message() == handlerMessage {
 			return false, nil
 		}
@@ -56,7 +60,7 @@ func (p *process) serveGRPC() error {
 	}
 	server := grpc.NewServer(bggrpc.ServerOptions(p, grpc.UnaryInterceptor(detachHandler))...)
 	server.RegisterService(&grpc.ServiceDesc{
-		ServiceName: grpcInterface(p.host.service), Methods: []grpc.MethodDesc{{MethodName: "Call", Handler: p.handleGRPC}},
+		ServiceName: grpcInterface(p.host.service), Methods: []grpc.MethodDesc{{MethodName: "Call", Handler: p.handleGRPC}, {MethodName: "Export", Handler: p.handleGRPC}},
 	}, nil)
 	return bggrpc.Serve(p, server, l, bggrpc.WithRecord("", p.host.service))
 }
@@ -67,7 +71,7 @@ func (p *process) handleGRPC(_ any, ctx context.Context, decode func(any) error,
 	if err := decode(id); err != nil {
 		return nil, err
 	}
-	return intercept(ctx, id, &grpc.UnaryServerInfo{FullMethod: grpcMethod(p.host.service)}, func(ctx context.Context, _ any) (any, error) {
+	return intercept(ctx, id, &grpc.UnaryServerInfo{FullMethod: grpcMethod(p.world.findCall(id.Value))}, func(ctx context.Context, _ any) (any, error) {
 		code, isKnown := grpcCodes[p.handleCall(ctx, id.Value)]
 		if !isKnown {
 			code = codes.Unknown

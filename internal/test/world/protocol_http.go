@@ -16,6 +16,9 @@ import (
 // maxIdleConns is enough for all concurrent calls of a process.
 const maxIdleConns = 100
 
+// exportPath is the slow route of order.
+const exportPath = "/export"
+
 func newTransport(dial func(context.Context, string) (net.Conn, error)) *http.Transport {
 	return &http.Transport{
 		DialContext:         func(ctx context.Context, _, address string) (net.Conn, error) { return dial(ctx, address) },
@@ -41,6 +44,9 @@ func (f roundTripFunc) RoundTrip(r *http.Request) (*http.Response, error) { retu
 func httpCaller(transport http.RoundTripper, host string) caller {
 	return func(ctx context.Context, c *call) (bool, error) {
 		r := http.Request{Method: http.MethodGet, URL: &url.URL{Scheme: "http", Host: host, Path: "/" + c.service}, Header: http.Header{callHeader: {c.id}}}
+		if c.takesSlowRoute() {
+			r.URL.Path = exportPath
+		}
 		res, err := transport.RoundTrip(r.WithContext(ctx))
 		if err != nil {
 			return false, err
@@ -55,10 +61,12 @@ func httpCaller(transport http.RoundTripper, host string) caller {
 // serveHTTP runs the server of the process until that has stopped.
 func (p *process) serveHTTP() error {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /"+p.host.service, func(out http.ResponseWriter, in *http.Request) {
+	handle := func(out http.ResponseWriter, in *http.Request) {
 		out.Header()[callHeader] = in.Header[callHeader]
 		out.WriteHeader(p.handleCall(in.Context(), in.Header.Get(callHeader)))
-	})
+	}
+	mux.HandleFunc("GET /"+p.host.service, handle)
+	mux.HandleFunc("GET "+exportPath, handle)
 	server := &http.Server{Addr: p.listenAddress(), Handler: mux} //nolint:gosec // each caller has a deadline
 	server.BaseContext = func(net.Listener) context.Context { return context.WithValue(context.Background(), processKey{}, p) }
 	switch p.host.service {

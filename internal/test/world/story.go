@@ -21,6 +21,7 @@ type Story struct {
 	Rate      float64  // requests a second
 	Capacity  float64  // calls a second above which a process of order fails; 0: no limit
 	Errors    float64  // percent of the calls of the last service that fail in all versions
+	Broken    float64  // the same for the old code alone, so that the release is a fix
 	Loss      float64  // percent of the pushes of Nacos that are lost
 	Ramp      string   // a key of ramps
 	Deploy    string   // one of deployMethods
@@ -33,6 +34,7 @@ type Story struct {
 	Plan       string                              // lines of the plan that replace its ramp
 	Code       func(Call) Effect                   // changes the behaviour of services; it is called concurrently
 	RateAt     func(elapsed time.Duration) float64 // replaces Rate
+	Until      string                              // the story ends at this moment, if it has not ended before
 	Unattended bool                                // the story ends when the release is over or needs a person
 }
 
@@ -44,6 +46,8 @@ type Event struct {
 	// At is the moment after which the event happens, once:
 	//   - start, or the number of a later publish of the rules or the release;
 	//   - drain-, out-, deploy-, restore-, open- or share-, and a colour;
+	//   - load-test, when green first gets more than its half, and last-watch, when it has its half back;
+	//   - serve-v2 or serve-v3, the first call of the new code or of its fix, and replace, the apply of that fix;
 	//   - a status of the release, such as aborting or completed.
 	At    string
 	Delay time.Duration
@@ -76,6 +80,7 @@ func (s *Story) settings() []setting {
 		newSetting("services", &s.Services, strconv.Atoi), newSetting("processes", &s.Processes, strconv.Atoi),
 		newSetting("gateways", &s.Gateways, strconv.Atoi), newSetting("rate", &s.Rate, number),
 		newSetting("capacity", &s.Capacity, number), newSetting("errors", &s.Errors, number), newSetting("loss", &s.Loss, number),
+		newSetting("broken", &s.Broken, number),
 		newSetting("entry", &s.Entry, word), newSetting("protocol", &s.Protocol, word),
 		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word), newSetting("differs", &s.Differs, word),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
@@ -142,7 +147,7 @@ func (s Story) validate() error {
 			problems = append(problems, checkOneOf("moment", e.At, slices.Concat(forwardMoments, otherMoments)))
 		}
 		if e.Kind == "bad" {
-			problems = append(problems, checkOneOf("bad code", parseBadCode(e.Target).kind, badKinds))
+			problems = append(problems, checkOneOf("bad code", parseBadCode(e.Target).kind, slices.Concat(badKinds, loadKinds)))
 		}
 	}
 	return errors.Join(problems...)

@@ -19,7 +19,10 @@ var (
 		"start", "drain-blue", "out-blue", "deploy-blue", "open-blue", "share-blue",
 		"drain-green", "out-green", "deploy-green", "open-green", "share-green", "completed",
 	}
-	otherMoments = []string{"restore-blue", "restore-green", "idle", "holding", "waiting", "paused", "failed", "aborting", "aborted", "given-up"}
+	otherMoments = []string{
+		"restore-blue", "restore-green", "idle", "holding", "waiting", "paused", "failed", "aborting", "aborted", "given-up",
+		"load-test", "last-watch", "serve-" + newVersion, "serve-" + fixVersion, "replace",
+	}
 )
 
 // timeline starts the events of a story at their moments.
@@ -51,6 +54,13 @@ func (w *world) reach(moment string) {
 			}
 		})
 	}
+}
+
+func (w *world) hasReached(moment string) bool {
+	w.timeline.mu.Lock()
+	defer w.timeline.mu.Unlock()
+	_, isPast := w.timeline.moments[moment]
+	return isPast
 }
 
 // onPublish follows the release. Nacos calls it under its lock.
@@ -86,6 +96,12 @@ func (w *world) onPublish(dataID, content string) {
 func (w *world) reachMomentsOfRules(before, now *sdk.Channel) {
 	if !now.IsActive() {
 		w.reach("idle")
+	}
+	if now.Share.Green > now.Share.Blue {
+		w.reach("load-test")
+	}
+	if now.Share.Green == now.Share.Blue && w.hasReached("open-green") {
+		w.reach("last-watch")
 	}
 	for _, color := range sdk.Colors {
 		if now.Share.Of(color) == 0 {

@@ -50,6 +50,12 @@ type Result struct {
 	Journal  string                   // all events, publishes and output
 
 	StoppedBy Stopper // the cause of the first stop
+	// Misjudged has the first example of each wrong answer to harm that has one known cause.
+	Misjudged map[string]string
+
+	Deployments []Deployment
+	FirstHarm   time.Duration // by the event bad; 0: never
+	LastNewCall time.Duration // of the new code; 0: never
 }
 
 // world is one run of a story.
@@ -58,6 +64,7 @@ type world struct {
 	runCommand Command
 	dir        string
 	ctx        context.Context // ends with the story
+	traffic    context.Context // ends with the last request
 	tasks      sync.WaitGroup
 	appliedAt  time.Time
 
@@ -69,16 +76,16 @@ type world struct {
 	deployer  deployer
 	operator  operator
 	timeline  timeline
+	outside   outside
 	judge     judge
 	workloads []workload
 	broker    *broker // nil without the workload messages
 
-	calls          sync.Map // *call, by ID
-	callCount      atomic.Int64
-	record         atomic.Pointer[run.Record]
-	rules          atomic.Pointer[sdk.Channel]
-	badCode        atomic.Pointer[badCode]
-	databaseErrors atomic.Int64 // percent
+	calls     sync.Map // *call, by ID
+	callCount atomic.Int64
+	record    atomic.Pointer[run.Record]
+	rules     atomic.Pointer[sdk.Channel]
+	badCode   atomic.Pointer[badCode]
 }
 
 // workload is a kind of work in addition to calls.
@@ -138,7 +145,8 @@ func (w *world) run() Result {
 	w.command("channel", "create", channelName, "--services", strings.Join(w.servicesOf(w.programOf(oldVersion)), ","))
 	time.Sleep(time.Until(w.appliedAt) - leadTime)
 	load, stopLoad := context.WithCancel(ctx)
-	w.tasks.Go(func() { w.sendRequests(load) })
+	w.traffic = load
+	w.tasks.Go(func() { w.sendRequests(load, w.userRate, false) })
 	time.Sleep(leadTime)
 	w.release()
 	stopLoad()

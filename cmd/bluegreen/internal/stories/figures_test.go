@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math"
@@ -58,6 +59,8 @@ func slowsDownWithLoad(c world.Call) world.Effect {
 	return world.Effect{Delay: c.Usual * time.Duration(c.Load) / 30}
 }
 
+const goodCode = "good code"
+
 var figureRows = []figureRow{
 	{name: "the new code fails 20 %", code: failsAtRate(0.2), minStopped: 1},
 	{name: "it fails 5 %", code: failsAtRate(0.05), minStopped: 1},
@@ -66,7 +69,7 @@ var figureRows = []figureRow{
 	{name: "it fails on the hosts of the second colour", story: "bad:order-green-fails@start", minStopped: 1},
 	{name: "it fails 20 % from the second deployment on", story: "bad:order-flaky@deploy-green", minStopped: 1},
 	{name: "good code; each half can carry 70 %", story: "processes=1 capacity=28", minStopped: 1},
-	{name: "good code"},
+	{name: goodCode},
 	{name: "good code; both versions fail 2 %", story: "errors=2"},
 	{name: "good code with a cold cache", code: fillsCache},
 	{
@@ -75,27 +78,63 @@ var figureRows = []figureRow{
 	},
 }
 
-// measure returns the cells of the row.
-func (row figureRow) measure(t *testing.T) string {
+// figures adds up the ends of releases. The zero value has none.
+type figures struct {
+	ends  map[run.Status]int
+	harms []int
+	times []time.Duration
+}
+
+func (f *figures) add(r world.Result, took time.Duration) {
+	if f.ends == nil {
+		f.ends = map[run.Status]int{}
+	}
+	f.ends[r.Record.State.Status]++
+	f.harms = append(f.harms, r.Harmed)
+	f.times = append(f.times, took)
+}
+
+func (f *figures) runs() int              { return len(f.times) }
+func (f *figures) people() int            { return f.ends[run.Waiting] + f.ends[run.Failed] }
+func (f *figures) longest() time.Duration { return slices.Max(f.times) }
+
+// isTooStrict reports whether too many releases have stopped, if their code is good.
+func (f *figures) isTooStrict() bool {
+	return 100*f.ends[run.Aborted] > f.runs() || 100*f.people() > 2*f.runs()
+}
+
+// String returns the cells of a table.
+func (f *figures) String() string {
+	return fmt.Sprintf("%d | %d | %d | %d | %s", f.ends[run.Completed], f.ends[run.Aborted], f.people(), median(f.harms), median(f.times).Round(time.Second))
+}
+
+func median[T cmp.Ordered](values []T) T { return slices.Sorted(slices.Values(values))[len(values)/2] }
+
+func timeUntilEnd(r world.Result) time.Duration { return r.Moments[string(r.Record.State.Status)] }
+
+func (row figureRow) parse(t *testing.T) world.Story {
 	s := parse(t, "services=1 rate=40 errors=0.1 ramp=production "+row.story)
 	s.Code, s.RateAt, s.Unattended = row.code, row.rateAt, true
-	var harms []int
-	var times []time.Duration
-	ends := map[run.Status]int{}
+	return s
+}
+
+func (row figureRow) check(t *testing.T, f *figures) {
+	stopped := float64(f.ends[run.Aborted] + f.people())
+	if stopped < row.minStopped*float64(f.runs()) || row.minStopped == 0 && f.isTooStrict() {
+		t.Errorf("%s: got the ends %v, want that a part of %g is stopped", row.name, f.ends, row.minStopped)
+	}
+}
+
+// measure returns the cells of the row.
+func (row figureRow) measure(t *testing.T) string {
+	var f figures
 	for seed := range uint64(*runsFlag) {
-		r := tell(t, s, seed)
-		end := r.Record.State.Status
-		harms, times, ends[end] = append(harms, r.Harmed), append(times, r.Moments[string(end)]), ends[end]+1
-		t.Logf("seed %d: %s after %.0f s and %d bad requests: %s", seed, end, r.Moments[string(end)].Seconds(), r.Harmed, r.Record.State.Why)
+		r := tell(t, row.parse(t), seed)
+		f.add(r, timeUntilEnd(r))
+		t.Logf("seed %d: %s after %.0f s and %d bad requests: %s", seed, r.Record.State.Status, timeUntilEnd(r).Seconds(), r.Harmed, r.Record.State.Why)
 	}
-	runs, people := float64(*runsFlag), ends[run.Waiting]+ends[run.Failed]
-	isTooStrict := float64(ends[run.Aborted]) > 0.01*runs || float64(people) > 0.02*runs
-	if float64(ends[run.Aborted]+people) < row.minStopped*runs || row.minStopped == 0 && isTooStrict {
-		t.Errorf("got the ends %v, want that a part of %g is stopped", ends, row.minStopped)
-	}
-	slices.Sort(harms)
-	slices.Sort(times)
-	return fmt.Sprintf("%d | %d | %d | %d | %s", ends[run.Completed], ends[run.Aborted], people, harms[len(harms)/2], times[len(times)/2].Round(time.Second))
+	row.check(t, &f)
+	return f.String()
 }
 
 func TestFiguresOfTheManual(t *testing.T) {

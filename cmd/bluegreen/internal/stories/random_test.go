@@ -40,11 +40,14 @@ func TestRandomStories(t *testing.T) {
 		durations = append(durations, time.Since(began))
 		fmt.Printf("  %s, stopped by %v; %d requests, %d failed, %d harmed\n", r.Record.State.StatusText(), r.StoppedBy, r.Requests, r.Failed, r.Harmed)
 		counts.Add(r)
-		if len(r.Broken)+len(r.Notes) > 0 || *storyFlag != "" {
+		if len(r.Broken)+len(r.Notes)+len(r.Misjudged) > 0 || *storyFlag != "" {
 			saveJournal(t, fmt.Sprint(seed), r)
 		}
 		for kind, example := range r.Notes {
 			fmt.Printf("  %s %.300q\n", kind, example)
+		}
+		for kind, example := range r.Misjudged {
+			fmt.Printf("  misjudged: %s %.300q\n", kind, example)
 		}
 		for promise, example := range r.Broken {
 			fmt.Printf("  BROKEN in seed %d: %s %.300q\n", seed, promise, example)

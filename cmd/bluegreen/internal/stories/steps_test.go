@@ -44,3 +44,31 @@ func TestHarmDuringAnOutageStopsTheRelease(t *testing.T) {
 		})
 	}
 }
+
+func TestBatchOfSlowRequestsIsNoHarm(t *testing.T) {
+	for name, story := range map[string]string{
+		"in the load test":            "exports:200/1m@load-test+20s",
+		"in the last watch with gRPC": "protocol=grpc exports:200/2m@last-watch",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := parse(t, smallFleet+story)
+			s.Unattended = true
+			r := tell(t, s, 1)
+			if r.Record.State.Status != run.Completed || r.StoppedBy != world.ByNobody {
+				t.Errorf("got %+v and a stop by %v, want a release without a stop", r.Record.State, r.StoppedBy)
+			}
+			usual := s.Rate * r.Moments["completed"].Seconds()
+			if exports := 2 * s.Rate * 25; float64(r.Requests) < usual+exports {
+				t.Errorf("got %d requests, want %.0f and at least %.0f exports", r.Requests, usual, exports)
+			}
+		})
+	}
+}
+
+func TestCodeThatFailsOnlyUnderLoadIsAborted(t *testing.T) {
+	s := parse(t, "services=1 processes=1 rate=20 bad:order-chokes@start")
+	s.Unattended = true
+	if got := tell(t, s, 1).Record.State; got.Status != run.Aborted {
+		t.Errorf("got %+v, want an abort", got)
+	}
+}

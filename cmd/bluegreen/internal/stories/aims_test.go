@@ -1,0 +1,173 @@
+package stories
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/internal/test/world"
+)
+
+var aimsFlag = flag.Uint64("aims", 0, "releases for each aim of TestAims, from -seed on")
+
+// smallFleet is the cheapest system in which each hold has enough requests.
+const smallFleet = "services=1 processes=1 rate=6 "
+
+// trial is one release for an aim.
+type trial struct {
+	row   string // of the printed table
+	story world.Story
+}
+
+// aim is a promise about the answer to harm, which only many releases can show.
+type aim struct {
+	name string
+	draw func(t *testing.T, seed uint64) trial
+	// timeOf returns the time that the aim limits.
+	timeOf func(world.Result) time.Duration
+	// check judges all releases, and those of each row.
+	check func(t *testing.T, all *figures, rows map[string]*figures)
+}
+
+var aims = []aim{
+	{"outside event", drawOutsideEvent, timeUntilEnd, func(t *testing.T, all *figures, _ map[string]*figures) {
+		if all.isTooStrict() {
+			t.Errorf("got the ends %v, want at most 1 %% of aborts and 2 %% of stops", all.ends)
+		}
+	}},
+	{"late fault", drawLateFault, timeOnBadCode, func(t *testing.T, all *figures, _ map[string]*figures) {
+		if all.ends[run.Aborted] < all.runs() || all.longest() > world.RecoveryLimit {
+			t.Errorf("got the ends %v after up to %v, want only aborts within %v", all.ends, all.longest(), world.RecoveryLimit)
+		}
+	}},
+	{"fix", drawFix, timeUntilFixServes, func(t *testing.T, all *figures, _ map[string]*figures) {
+		if want := 40 * time.Second; all.longest() > want {
+			t.Errorf("got the first request after up to %v and the deployment, want %v", all.longest(), want)
+		}
+	}},
+	{"manual", drawFromManual, timeUntilEnd, func(t *testing.T, _ *figures, rows map[string]*figures) {
+		for _, row := range figureRows {
+			if f := rows[row.name]; f != nil {
+				row.check(t, f)
+			}
+		}
+		if f, want := rows[goodCode], 8*time.Minute; f != nil && median(f.times) > want {
+			t.Errorf("got %v for good code, want %v", median(f.times), want)
+		}
+	}},
+}
+
+// take returns the next of the values in turn, and the rest of the seed for further choices.
+func take[T any](seed uint64, values ...T) (value T, rest uint64) {
+	count := uint64(len(values))
+	return values[seed%count], seed / count
+}
+
+// between returns a whole number of seconds.
+func between(r *rand.Rand, least, most int) time.Duration {
+	return time.Duration(least+r.IntN(most-least+1)) * time.Second
+}
+
+// drawOutsideEvent returns good code with one event of up to two minutes. A half can carry twice the usual load.
+func drawOutsideEvent(t *testing.T, seed uint64) trial {
+	r := rand.New(rand.NewPCG(seed, 1))
+	event, rest := take(seed, "database:100", "capacity=12 rush:150", "exports:200", "database:30", "capacity=12 rush:150")
+	moment, _ := take(rest+seed%5*3, world.Phases()...) // a few seeds already cover most phases
+	return trial{event, parse(t, fmt.Sprintf("%s%s/%v@%s+%v", smallFleet, event, between(r, 10, 120), moment, between(r, 0, 15)))}
+}
+
+// drawLateFault returns code that becomes bad after the old code is drained, and early enough for the last watch.
+func drawLateFault(t *testing.T, seed uint64) trial {
+	r := rand.New(rand.NewPCG(seed, 2))
+	kind, rest := take(seed, "fails", "flaky", "slow", "hangs", "crashes")
+	moment, _ := take(rest+seed%5, "out-green", "deploy-green", "share-green", "last-watch")
+	deploy := []string{"script", "slow"}[r.IntN(2)]
+	return trial{kind, parse(t, fmt.Sprintf("%sdeploy=%s bad:order-%s@%s+%v", smallFleet, deploy, kind, moment, between(r, 0, 5)))}
+}
+
+// drawFix returns a release whose old code fails, or one that replaces an aborted release.
+func drawFix(t *testing.T, seed uint64) trial {
+	row, _ := take(seed, "broken=20", "broken=50", "broken=100", "bad:order-fails@start replace@aborted+5s")
+	s := parse(t, smallFleet+"ramp=production "+row)
+	s.Until = "serve-v2"
+	if len(s.Events) > 0 {
+		s.Until = "serve-v3"
+	}
+	return trial{row, s}
+}
+
+// drawFromManual returns the rows of docs/health.md in turn: those that must stop, and good code.
+func drawFromManual(t *testing.T, seed uint64) trial {
+	var rows []figureRow
+	for _, row := range figureRows {
+		if row.minStopped > 0 || row.name == goodCode {
+			rows = append(rows, row)
+		}
+	}
+	row, _ := take(seed, rows...)
+	return trial{row.name, row.parse(t)}
+}
+
+// timeOnBadCode returns the time from the first harm to the last call of the new code, without two deployments.
+func timeOnBadCode(r world.Result) time.Duration {
+	return r.TimeWithoutDeployments(r.FirstHarm, r.LastNewCall, 2)
+}
+
+// timeUntilFixServes returns the time from the last apply to the first call of its code, without its deployment.
+func timeUntilFixServes(r world.Result) time.Duration {
+	appliedAt, isReplaced := r.Moments["replace"]
+	servedAt, hasServed := r.Moments["serve-v2"]
+	if isReplaced {
+		servedAt, hasServed = r.Moments["serve-v3"]
+	}
+	if !hasServed {
+		return time.Hour // the end of each story
+	}
+	return r.TimeWithoutDeployments(appliedAt, servedAt, 1)
+}
+
+func (a aim) measure(t *testing.T) {
+	var names []string
+	all, rows, began := &figures{}, map[string]*figures{}, time.Now()
+	for seed := *seedFlag; seed < *seedFlag+*aimsFlag; seed++ {
+		tr := a.draw(t, seed)
+		tr.story.Unattended = tr.story.Until == ""
+		r := world.Run(t, runCommand, tr.story, seed)
+		fmt.Printf("seed %d: %v\n  %s; %v, %d bad requests: %.200s\n", seed, tr.story, r.Record.State.Status, a.timeOf(r).Round(time.Second), r.Harmed, r.Record.State.Why)
+		for promise, example := range r.Broken {
+			t.Errorf("seed %d: %s %s", seed, promise, example)
+		}
+		for kind := range r.Misjudged {
+			fmt.Printf("  misjudged: %s\n", kind)
+		}
+		saveJournal(t, fmt.Sprint(strings.ReplaceAll(a.name, " ", "-"), "-", seed), r)
+		if rows[tr.row] == nil {
+			rows[tr.row] = &figures{}
+			names = append(names, tr.row)
+		}
+		rows[tr.row].add(r, a.timeOf(r))
+		all.add(r, a.timeOf(r))
+	}
+	fmt.Printf("\n| %s | releases | completed | aborted | stopped for a person | bad requests | time | longest |\n|---|--:|--:|--:|--:|--:|--:|--:|\n", a.name)
+	rows["all"] = all
+	for _, name := range append(names, "all") {
+		fmt.Printf("| %s | %d | %v | %v |\n", name, rows[name].runs(), rows[name], rows[name].longest().Round(time.Second))
+	}
+	fmt.Printf("\nthe releases took %v\n", time.Since(began).Round(time.Second))
+	a.check(t, all, rows)
+}
+
+// TestAims prints the figures of each aim, and fails if they miss it. Compare the bad requests of the aim manual
+// with the table in docs/health.md.
+func TestAims(t *testing.T) {
+	if *aimsFlag == 0 {
+		t.Skip("rates need many runs: set -aims")
+	}
+	for _, a := range aims {
+		t.Run(a.name, a.measure)
+	}
+}

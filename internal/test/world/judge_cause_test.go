@@ -1,0 +1,53 @@
+package world
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func TestJudgeKnowsTheAnswerToEachCause(t *testing.T) {
+	abort := run.Change{Input: run.GateBad, Status: run.Aborting}
+	stop := run.Change{Input: run.GateBad, Status: run.Failed, Why: "worse than before the release"}
+	limit := run.Change{Input: run.GateBad, Status: run.Failed, Why: "add capacity and retry"}
+	for name, tt := range map[string]struct {
+		story  string
+		change run.Change
+		want   []string
+	}{
+		"abort in a rush":         {"capacity=10 rush:150/90s@drain-green", abort, []string{blamedCode}},
+		"limit in an outage":      {"database:100/30s@load-test", limit, []string{inventedLimit, neededPerson}},
+		"stop in a short outage":  {"database:100/30s@last-watch", stop, []string{neededPerson}},
+		"stop in a long outage":   {"database:100/10m@last-watch", stop, nil},
+		"limit of a small half":   {"capacity=4 rush:50/30s@load-test", limit, nil},
+		"stop for late bad code":  {"bad:order-fails@deploy-green", stop, []string{keptBadCode}},
+		"abort of late bad code":  {"bad:order-fails@deploy-green", abort, nil},
+		"stop for the bad colour": {"bad:order-green-fails@deploy-green", stop, nil},
+	} {
+		s, err := Parse(tt.story)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := &world{Story: s}
+		j := &w.judge
+		j.init(w)
+		j.onDeployment(sdk.Green)
+		j.counts.FirstHarm = time.Minute
+		j.checkCause(&run.Record{State: run.State{Status: tt.change.Status}}, tt.change)
+		if got := sortedKeys(j.misjudged); !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestTimeWithoutDeployments(t *testing.T) {
+	r := Result{Deployments: []Deployment{{From: 10, Until: 20}, {From: 90, Until: 110}, {From: 150, Until: 180}, {From: 190}}}
+	for n, want := range []time.Duration{100, 90, 60, 50} {
+		if got := r.TimeWithoutDeployments(100, 200, n); got != want {
+			t.Errorf("%d deployments: got %v, want %v", n, got, want)
+		}
+	}
+}
