@@ -28,14 +28,15 @@ type Story struct {
 	Work      []string // keys of workloads
 	Differs   string   // a key of changes; "": the new code has the parts of the old code
 	Events    []Event
+	// Unattended means that no operator reacts. The story ends when the release is over or needs a person.
+	Unattended bool
 
 	// The text of a story lacks the following fields.
 
-	Plan       string                              // lines of the plan that replace its ramp
-	Code       func(Call) Effect                   // changes the behaviour of services; it is called concurrently
-	RateAt     func(elapsed time.Duration) float64 // replaces Rate
-	Until      string                              // the story ends at this moment, if it has not ended before
-	Unattended bool                                // the story ends when the release is over or needs a person
+	Plan   string                              // lines of the plan that replace its ramp
+	Code   func(Call) Effect                   // changes the behaviour of services; it is called concurrently
+	RateAt func(elapsed time.Duration) float64 // replaces Rate
+	Until  string                              // the story ends at this moment, if it has not ended before
 }
 
 // Event is written kind:target/duration@moment+delay, such as kill:order-blue/30s@share-blue+1.5s.
@@ -80,7 +81,7 @@ func (s *Story) settings() []setting {
 		newSetting("services", &s.Services, strconv.Atoi), newSetting("processes", &s.Processes, strconv.Atoi),
 		newSetting("gateways", &s.Gateways, strconv.Atoi), newSetting("rate", &s.Rate, number),
 		newSetting("capacity", &s.Capacity, number), newSetting("errors", &s.Errors, number), newSetting("loss", &s.Loss, number),
-		newSetting("broken", &s.Broken, number),
+		newSetting("broken", &s.Broken, number), newSetting("unattended", &s.Unattended, strconv.ParseBool),
 		newSetting("entry", &s.Entry, word), newSetting("protocol", &s.Protocol, word),
 		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word), newSetting("differs", &s.Differs, word),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
