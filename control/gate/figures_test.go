@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"

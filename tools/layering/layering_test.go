@@ -119,19 +119,20 @@ var importRules = []importRule{
 		violatingExample: pkg{path: "/control/batch", deps: []string{"/control/store"}},
 	},
 	{
-		name: "documents know sdk only", packages: []string{"/control/internal/documents"}, allowedDeps: []string{"/sdk"},
+		name: "documents know the fleet only", packages: []string{"/control/internal/documents"},
+		allowedDeps:      []string{"/sdk", "/control/internal/message", "/control/internal/fleet"},
 		reason:           "each package of control may have documents of its own",
 		violatingExample: pkg{path: "/control/internal/documents", deps: []string{"/control/store"}},
 	},
 	{
-		name: "retests know no other package of control", packages: []string{"/control/internal/retest"}, allowedDeps: []string{"/sdk"},
+		name: "retests and statistics know no other package of control", packages: []string{"/control/internal/retest", "/control/internal/stats"}, allowedDeps: []string{"/sdk"},
 		reason:           "the verdict and the response share them",
 		violatingExample: pkg{path: "/control/internal/retest", deps: []string{"/control/gate"}},
 	},
 	{
 		name: "the response and the baseline do no I/O", packages: []string{"/control/internal/response", "/control/internal/baseline"},
 		allowedDeps: []string{
-			"/sdk", "/control/plan", "/control/batch", "/control/internal/message", "/control/internal/baseline", "/control/internal/ramp", "/control/internal/retest",
+			"/sdk", "/control/plan", "/control/batch", "/control/internal/message", "/control/internal/baseline", "/control/internal/ramp", "/control/internal/retest", "/control/internal/stats",
 		},
 		reason:           "the runner, the preview and the simulations of the verdict share them",
 		violatingExample: pkg{path: "/control/internal/response", deps: []string{"/control/store"}},

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -81,51 +81,44 @@ func (c Counts) rank(h *Harm, all []*Harm) (rank []int) {
 // toleratedFailures returns the highest part of failed requests that is no harm. One colour may have had all
 // failures of the sample, so it may fail twice as often as both did.
 func toleratedFailures(usual Level, t plan.Tolerance) float64 {
-	rate, failed := usual.FailureRate(), float64(usual.Failed)
+	rate := usual.FailureRate()
 	odds := 2 * t.FailureRatio * rate
-	byChance := (failed + 2*math.Sqrt(failed) + 3) / float64(usual.Ended)
+	byChance := stats.Counts{Bad: usual.Failed, Total: usual.Ended}.RateUpperBound()
 	return max(odds/(1-rate+odds), byChance) + failureMargin + t.FailureMargin.Part()
 }
 
 // find returns the harm with the figures of the newest bad slots, or nil. The very newest slot may have only
 // begun, so it need not be bad. Nor need a slot with too few requests to show that the harm has ended.
 func (h Harm) find(bySlot map[outcome.Slot]outcome.Counts, tolerated float64) *Harm {
-	slots, badSlots := slices.Sorted(maps.Keys(bySlot)), 0
-	var sumBad, sumAll int64
+	slots := slices.Sorted(maps.Keys(bySlot))
+	badSlots := 0
+	var sum, found stats.Counts // found ends with the oldest bad slot
 	for i, slot := range slices.Backward(slots) {
-		bad, all := bySlot[slot].Failed, bySlot[slot].Ended
+		counts := stats.Counts{Bad: bySlot[slot].Failed, Total: bySlot[slot].Ended}
 		if took := bySlot[slot].Latencies; h.Limit > 0 {
-			bad, all = took.CountAtLeast(h.Limit), took.Total()
+			counts = stats.Counts{Bad: took.CountAtLeast(h.Limit), Total: took.Total()}
 		}
-		if evidenceAbove(bad, all, tolerated) >= slotEvidence {
-			sumBad, sumAll = sumBad+bad, sumAll+all
-			h.Bad, h.All, h.Since, badSlots = sumBad, sumAll, slot.Time(), badSlots+1
-		} else if all < minRequests {
-			sumBad, sumAll = sumBad+bad, sumAll+all
+		if counts.EvidenceAbove(tolerated) >= slotEvidence {
+			sum = sum.Plus(counts)
+			found = sum
+			h.Since = slot.Time()
+			badSlots++
+		} else if counts.Total < minRequests {
+			sum = sum.Plus(counts)
 		} else if i < len(slots)-1 {
 			break
 		}
-		if h.IsLasting = badSlots >= lastingSlots && evidenceAbove(h.Bad, h.All, tolerated) >= harmEvidence; h.IsLasting {
-			return &h
+		h.IsLasting = badSlots >= lastingSlots && found.EvidenceAbove(tolerated) >= harmEvidence
+		if h.IsLasting {
+			break
 		}
 	}
-	if evidenceAbove(h.Bad, h.All, tolerated) < harmEvidence/2 {
+	if found.EvidenceAbove(tolerated) < harmEvidence/2 {
 		return nil
 	}
+	h.Bad = found.Bad
+	h.All = found.Total
 	return &h
-}
-
-// evidenceAbove returns the logarithm of the likelihood ratio for a higher part of bad requests than tolerated.
-func evidenceAbove(bad, all int64, tolerated float64) float64 {
-	rate := float64(bad) / float64(max(1, all))
-	if rate <= tolerated {
-		return 0
-	}
-	evidence := float64(bad) * math.Log(rate/tolerated)
-	if bad < all {
-		evidence += float64(all-bad) * math.Log((1-rate)/(1-tolerated))
-	}
-	return evidence
 }
 
 // String returns the harm with its figures.

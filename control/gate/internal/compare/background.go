@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"

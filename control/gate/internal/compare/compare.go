@@ -11,7 +11,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/reference"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )

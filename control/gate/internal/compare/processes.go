@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )

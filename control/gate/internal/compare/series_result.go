@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 )
 
 const (

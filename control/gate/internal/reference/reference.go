@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
-	"github.com/bluegreen-go/bluegreen/control/gate/internal/stats"
+	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )

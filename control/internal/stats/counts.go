@@ -1,4 +1,4 @@
-// Package stats contains the statistics of the verdict. It knows counts of bad events, and nothing about releases.
+// Package stats contains the statistics of the verdict and the baseline. It knows only counts of bad events.
 //
 // [Sequential] tests intervals and finds small differences. [TallyTest] tests totals, which even the rarest operation
 // has. Both draw on one [Budget]. All evidence is the logarithm of a likelihood ratio.
