@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -18,10 +19,6 @@ type Crashes struct {
 	// IsDown means that the colour has had no process for a while, after a crash.
 	IsDown sdk.PerColor[bool]
 }
-
-// missingProcessTimeout is how long a process may be without a report, while the other colour of its service has
-// reports, before it counts as crashed. Processes reconnect to Nacos at different times.
-const missingProcessTimeout = 45 * time.Second
 
 // Monitor calls [Judge] repeatedly for one channel and remembers the processes, because a process
 // that has crashed leaves no report. It also keeps their counts, because a report has only the newest
@@ -112,12 +109,19 @@ func (m *Monitor) hasReconnectingProcess(color sdk.Color) bool {
 	return false
 }
 
+// isLost reports whether a process has had its time to reconnect. A monitor has no log of outages, so only the time
+// counts in which the other colour had reports.
+func (p *watchedProcess) isLost() bool {
+	view := fleet.View{Now: p.lastSeen.Add(p.missingDuration)}
+	return view.Process(p.lastSeen).Liveness == fleet.Lost
+}
+
 // mayReconnect reports whether a missing process has not yet ended for certain.
 func (p *watchedProcess) mayReconnect() bool {
 	if p.isPresent || p.hasAnnouncedExit {
 		return false
 	}
-	return p.replacement == nil && p.missingDuration < missingProcessTimeout
+	return p.replacement == nil && !p.isLost()
 }
 
 // serviceColor is a service and a colour.
@@ -174,7 +178,7 @@ func (m *Monitor) findReplacement(p *watchedProcess) {
 		case next.isRestart:
 		case !next.firstSeen.After(p.firstSeen):
 		case !next.id.Start.After(p.id.Start):
-		case next.firstSeen.Before(p.lastSeen.Add(-missingProcessTimeout)):
+		case next.firstSeen.Before(p.lastSeen.Add(-fleet.ReconnectTime)):
 		default:
 			p.replacement, next.isRestart = next, true
 			return
@@ -189,7 +193,7 @@ func (p *watchedProcess) hasCrashed() bool {
 	if p.replacement != nil {
 		return !p.hasAnnouncedExit || p.isRestart
 	}
-	return !p.hasAnnouncedExit && p.missingDuration >= missingProcessTimeout
+	return !p.hasAnnouncedExit && p.isLost()
 }
 
 func (m *Monitor) countCrashes() map[string]Crashes {

@@ -37,7 +37,7 @@ func TestSecondAbortOutlastsALateOpen(t *testing.T) {
 				t.Fatal(err)
 			}
 			b := &readHookBackend{fakeBackend: w.backend, hook: func() {
-				_, _ = w.newRunner().fencedStore(opening).Open(t.Context(), "checkout", sdk.Blue) // it may be fenced off
+				_, _ = w.newRunner().client().Fenced(opening.internal()).Open(t.Context(), "checkout", sdk.Blue) // it may be fenced off
 			}}
 			b.readsUntilHook.Store(n)
 			rec, err := NewRunner(store.New(b, store.WithPoll(testPollInterval))).Abort(t.Context(), "checkout", "")

@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"sync"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -133,10 +133,18 @@ func TestAbortDuringDeployment(t *testing.T) {
 	})
 }
 
+// writeHeartbeat simulates a runner of release r1 that is killed after one heartbeat.
+func (w *testCluster) writeHeartbeat() {
+	w.editHeartbeats(func(d *lease.List) {
+		d.Release = "r1"
+		d.Runners = append(d.Runners, Heartbeat{ID: "killed", By: "ann", At: time.Now()})
+	})
+}
+
 // editHeartbeats edits the heartbeats, to simulate other processes that run the release.
-func (w *testCluster) editHeartbeats(edit func(d *runnerList)) {
+func (w *testCluster) editHeartbeats(edit func(d *lease.List)) {
 	w.t.Helper()
-	if err := w.newRunner().editRunners(w.t.Context(), "checkout", edit); err != nil {
+	if err := w.newRunner().newSession("checkout").Lease.Edit(w.t.Context(), edit); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -151,8 +159,8 @@ func TestDeploymentHasOneOwner(t *testing.T) {
 			t.Fatalf("%v, at %s", err, rec.Step())
 		}
 		beat := Heartbeat{ID: "other", By: "bob", At: time.Now(), Revision: rec.Revision}
-		w.editHeartbeats(func(d *runnerList) {
-			d.Runners, d.Deployment = []Heartbeat{beat}, &deploymentClaim{Owner: "other", By: "bob", Fence: rec.Revision}
+		w.editHeartbeats(func(d *lease.List) {
+			d.Runners, d.Deployment = []Heartbeat{beat}, &lease.Claim{Owner: "other", By: "bob", Fence: rec.Revision}
 		})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
@@ -162,13 +170,13 @@ func TestDeploymentHasOneOwner(t *testing.T) {
 			_, _ = w.newRunner().Run(ctx, "checkout")
 		}()
 		for range 20 { // longer than other processes wait for a dead one
-			<-time.After(heartbeatInterval)
-			w.editHeartbeats(func(d *runnerList) { d.findHeartbeat("other").At = time.Now() })
+			<-time.After(lease.HeartbeatInterval)
+			w.editHeartbeats(func(d *lease.List) { d.FindHeartbeat("other").At = time.Now() })
 		}
 		if got := w.formatDeployLog(); got != "" {
 			t.Errorf("deployed %q next to the owner", got)
 		}
-		<-time.After(heartbeatTimeout + 10*time.Second)
+		<-time.After(lease.HeartbeatTimeout + 10*time.Second)
 		if got := w.formatDeployLog(); got != "blue v2" {
 			t.Errorf("deployed %q after the owner's death, want blue v2", got)
 		}
@@ -223,25 +231,8 @@ func TestReleaseContinuesIfLostClaimHasNoOwner(t *testing.T) {
 		if rec, err := w.newRunner().Run(ctx, "checkout"); err != nil || rec.State.Status != Completed {
 			t.Errorf("%v, %+v", err, rec)
 		}
-		if text, err := w.newStore().Load(t.Context(), RunnersPrefix+"checkout"); err != nil || strings.Contains(text, unknownOwnerID) {
+		if text, err := w.newStore().Load(t.Context(), RunnersPrefix+"checkout"); err != nil || strings.Contains(text, lease.UnknownOwnerID) {
 			t.Errorf("%v, the document still names the unknown process:\n%s", err, text)
-		}
-	})
-}
-
-// The deployer is not called for a release that has changed.
-func TestDeployerIsNotCalledAfterReleaseChanged(t *testing.T) {
-	withCluster(t, func(t *testing.T, w *testCluster) {
-		rec, err := w.newRunner().Begin(t.Context(), shopPlan)
-		if err != nil {
-			t.Fatal(err)
-		}
-		d := &fencedDeployer{w.newRunner(), rec, w}
-		if _, err := w.newRunner().Submit(t.Context(), "checkout", Pause, ""); err != nil {
-			t.Fatal(err)
-		}
-		if err := d.Deploy(t.Context(), Deployment{Color: sdk.Blue}); !errors.Is(err, errReleaseChanged) || w.formatDeployLog() != "" {
-			t.Errorf("%v, deployed %q", err, w.formatDeployLog())
 		}
 	})
 }
@@ -280,9 +271,9 @@ func TestMissingRunnerIsDetected(t *testing.T) {
 		is("it has ended", r.Attended(t.Context(), rec), "no process runs release r1; to continue it: bluegreen run checkout")
 		is("nobody takes it", r.AwaitTaken(t.Context(), rec), "no process runs release r1")
 
-		w.editHeartbeats(func(d *runnerList) { d.Runners = []Heartbeat{{ID: "other", By: "bob", At: time.Now()}} })
+		w.editHeartbeats(func(d *lease.List) { d.Runners = []Heartbeat{{ID: "other", By: "bob", At: time.Now()}} })
 		is("another one runs it", r.Attended(t.Context(), rec), "")
-		<-time.After(heartbeatTimeout + time.Second)
+		<-time.After(lease.HeartbeatTimeout + time.Second)
 		is("it was killed", r.Attended(t.Context(), rec), "last heartbeat: bob")
 		synctest.Wait()
 	})

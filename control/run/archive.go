@@ -7,10 +7,13 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -21,12 +24,6 @@ const archivePrefix = catalog.Archive
 
 // maxKeptReleases is the number of releases that a channel keeps, including the last one.
 const maxKeptReleases = 50
-
-// Results of a release in a [Summary], in addition to the values of [Status].
-const (
-	resultRolledBack = "rolled back"
-	resultReplaced   = "replaced"
-)
 
 // Summary is one line in the list of a channel's releases.
 type Summary struct {
@@ -45,21 +42,19 @@ type Summary struct {
 
 // Summary returns the summary of the release.
 func (r *Record) Summary() Summary {
-	s := Summary{Release: r.Release(), Stage: r.Stage, Result: r.State.StatusText(), Began: r.Began, Why: truncateReason(r.plan.Note)}
+	s := Summary{Release: r.Release(), Stage: r.Stage, Result: r.State.StatusText(), Began: r.internal().StartTime(), Why: record.TruncateReason(r.ParsedPlan().Note)}
 	if r.State.Over() {
 		s.Ended = r.Since
 	}
-	for i, c := range r.Log {
-		if i == 0 && s.Began.IsZero() {
-			s.Began = c.At
-		}
+	for _, c := range r.Log {
 		switch c.Input {
-		case inputBegin:
+		case record.Begin:
 			s.By = c.By
-		case Abort, GateBad, Rollback, inputAbandon:
+		case Abort, GateBad, Rollback, record.Abandon:
 			s.Why = cmp.Or(c.Why, s.Why)
-		case inputReplace:
-			s.Result, s.Ended = resultReplaced, c.At
+		case record.Replace:
+			s.Result = "replaced"
+			s.Ended = c.At
 		}
 	}
 	if s.Ended.IsZero() {
@@ -67,9 +62,6 @@ func (r *Record) Summary() Summary {
 	}
 	return s
 }
-
-// inputReplace is the input of the last change in the log of a release that another one has replaced.
-const inputReplace Input = "replace"
 
 // archiveList is the document that lists the earlier releases, oldest first.
 type archiveList struct {
@@ -95,7 +87,8 @@ func (l archiveList) withRelease(s Summary) archiveList {
 	const slots = maxKeptReleases - 1
 	slot := 0
 	if n := len(l.Releases); n > 0 {
-		if slot = l.Releases[n-1].Slot; !l.Releases[n-1].isSameRelease(s) {
+		slot = l.Releases[n-1].Slot
+		if !l.Releases[n-1].isSameRelease(s) {
 			slot = (slot + 1) % slots
 		}
 	}
@@ -117,11 +110,11 @@ func parseArchiveList(channel, text string) (archiveList, error) {
 
 // archiveRelease stores the last release of a channel before the next one takes its document. It may be
 // called again for the same release.
-func (r *Runner) archiveRelease(ctx context.Context, last, next *Record) error {
+func (r *Runner) archiveRelease(ctx context.Context, last, next *record.Record) error {
 	kept := *last
 	if !kept.State.Over() {
 		kept.Log = append(slices.Clip(kept.Log), Change{
-			Revision: next.Revision, At: next.Since, By: r.author, Input: inputReplace, Why: "replaced by release " + next.Release(), Step: kept.Step().String(), Status: kept.State.Status,
+			Revision: next.Revision, At: next.Since, By: r.author, Input: record.Replace, Why: "replaced by release " + next.Release(), Step: kept.Step().String(), Status: kept.State.Status,
 		})
 	}
 	return r.addToArchive(ctx, &kept)
@@ -129,30 +122,30 @@ func (r *Runner) archiveRelease(ctx context.Context, last, next *Record) error {
 
 // Archive adds the text of a record from a backup to the earlier releases of a channel. It ignores a
 // release that was not over, or that is older than one in the archive.
-func (r *Runner) Archive(ctx context.Context, channel, record string) error {
-	rec, err := parseRecord(channel, record)
+func (r *Runner) Archive(ctx context.Context, channel, text string) error {
+	rec, err := record.Parse(channel, text)
 	if err != nil || !rec.State.Over() {
 		return err
 	}
 	_, earlier, err := r.loadReleases(ctx, channel)
-	if err != nil || len(earlier) > 0 && !earlier[0].Began.Before(rec.Summary().Began) {
+	if err != nil || len(earlier) > 0 && !earlier[0].Began.Before(rec.StartTime()) {
 		return err
 	}
 	return r.addToArchive(ctx, rec)
 }
 
-func (r *Runner) addToArchive(ctx context.Context, last *Record) error {
-	record, err := last.render()
+func (r *Runner) addToArchive(ctx context.Context, last *record.Record) error {
+	rendered, err := last.Render()
 	if err == nil {
 		err = r.store.Edit(ctx, archivePrefix+last.Channel, func(text string) (string, error) {
 			list, err := parseArchiveList(last.Channel, text)
 			if err != nil {
 				return "", err
 			}
-			list = list.withRelease(last.Summary())
+			list = list.withRelease((*Record)(last).Summary())
 			entry := &list.Releases[len(list.Releases)-1]
-			entry.Code = codeName(last.plan)
-			if err := r.store.Edit(ctx, archiveSlotDataID(last.Channel, entry.Slot), func(string) (string, error) { return record, nil }); err != nil {
+			entry.Code = codeName(last.ParsedPlan())
+			if err := r.store.Edit(ctx, archiveSlotDataID(last.Channel, entry.Slot), func(string) (string, error) { return rendered, nil }); err != nil {
 				return "", err
 			}
 			return sdk.Render(list)
@@ -166,8 +159,8 @@ func (r *Runner) addToArchive(ctx context.Context, last *Record) error {
 
 // loadReleases returns the last release of a channel and the earlier ones, newest first. last is nil
 // if the channel has had no release, or if its record was lost.
-func (r *Runner) loadReleases(ctx context.Context, channel string) (last *Record, earlier []archiveEntry, err error) {
-	if last, err = loadRecord(ctx, r.store, channel, nil); err != nil && !errors.Is(err, ErrNoRelease) {
+func (r *Runner) loadReleases(ctx context.Context, channel string) (last *record.Record, earlier []archiveEntry, err error) {
+	if last, err = r.client().Load(ctx, channel, nil); err != nil && !errors.Is(err, ErrNoRelease) {
 		return nil, nil, err
 	}
 	text, err := r.store.Load(ctx, archivePrefix+channel)
@@ -175,7 +168,7 @@ func (r *Runner) loadReleases(ctx context.Context, channel string) (last *Record
 		return nil, nil, fmt.Errorf("releases of %s: %w", channel, err)
 	}
 	list, err := parseArchiveList(channel, text)
-	earlier = slices.DeleteFunc(list.Releases, func(e archiveEntry) bool { return last != nil && e.isSameRelease(last.Summary()) }) // the next release was refused
+	earlier = slices.DeleteFunc(list.Releases, func(e archiveEntry) bool { return last != nil && e.isSameRelease((*Record)(last).Summary()) }) // the next release was refused
 	slices.Reverse(earlier)
 	return last, earlier, err
 }
@@ -188,7 +181,7 @@ func (r *Runner) Releases(ctx context.Context, channel string) ([]Summary, error
 	}
 	var all []Summary
 	if last != nil {
-		all = append(all, last.Summary())
+		all = append(all, (*Record)(last).Summary())
 	}
 	for _, e := range earlier {
 		all = append(all, e.Summary)
@@ -202,20 +195,50 @@ func (r *Runner) Find(ctx context.Context, channel, name string) (*Record, error
 	last, earlier, err := r.loadReleases(ctx, channel)
 	switch {
 	case err != nil:
-		return last, err
+		return public(last, err)
 	case last == nil && name == "":
 		return nil, fmt.Errorf("channel %s: %w", channel, ErrNoRelease)
 	case last != nil && (name == "" || last.Release() == name):
-		return last, nil
+		return public(last, nil)
 	}
 	if i := slices.IndexFunc(earlier, func(e archiveEntry) bool { return e.Release == name }); i >= 0 {
 		text, err := r.store.Load(ctx, archiveSlotDataID(channel, earlier[i].Slot))
 		if err != nil {
 			return nil, fmt.Errorf("release %s of %s: %w", name, channel, err)
 		}
-		if rec, err := parseRecord(channel, text); err != nil || rec.Release() == name { // otherwise a newer one has just taken the slot
-			return rec, err
+		if rec, err := record.Parse(channel, text); err != nil || rec.Release() == name { // otherwise a newer one has just taken the slot
+			return public(rec, err)
 		}
 	}
 	return nil, fmt.Errorf("channel %s: %w named %q among the last %d; \"bluegreen releases %[1]s\" lists them", channel, ErrNoRelease, name, maxKeptReleases)
+}
+
+// OlderPlanWarning returns a warning if a plan has the name or the deploy.version of an earlier release, and
+// would replace a newer one. Otherwise it returns "".
+func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (string, error) {
+	last, earlier, err := r.loadReleases(ctx, p.Channel)
+	if err != nil || last == nil {
+		return "", err
+	}
+	newer := ""
+	code := codeName(p)
+	for _, e := range slices.Insert(earlier, 0, archiveEntry{Summary: (*Record)(last).Summary(), Code: codeName(last.ParsedPlan())}) {
+		switch isSame := e.Release == p.Release || code != "" && e.Code == code; {
+		case isSame && newer == "":
+			return "", nil
+		case isSame:
+			return fmt.Sprintf("this plan repeats release %s (%s), and replaces the newer release %s", e.Release, e.Result, newer), nil
+		case newer == "" && (e.Result == string(Completed) || e.Status != ""):
+			newer = e.Release
+		}
+	}
+	return "", nil
+}
+
+// codeName identifies the code of a plan across release names; "" if the plan names no version.
+func codeName(p *plan.Plan) string {
+	if p.Deploy.Version == "" {
+		return ""
+	}
+	return record.TruncateReason(strings.Join(append([]string{p.Deploy.Version}, slices.Sorted(slices.Values(p.Deploy.Services))...), " "))
 }

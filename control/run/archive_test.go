@@ -18,7 +18,7 @@ func TestNewReleaseArchivesPreviousRelease(t *testing.T) {
 		want := w.submitAndRun(GiveUp, GivenUp)
 		w.beginAndRun(withReleaseName(quickPlan, "r2"), Completed)
 		got, err := w.newRunner().Find(t.Context(), "checkout", "r1")
-		if err != nil || got.storedText != want.storedText {
+		if err != nil || got.internal().StoredText() != want.internal().StoredText() {
 			t.Fatalf("got %v, %+v, want %+v", err, got, want)
 		}
 		if s, drains := got.Summary(), got.Facts.Drains; s.Why != "ticket-4711" || s.By != "ann" || len(drains) != 2 || drains[1].Color != sdk.Blue || !drains[1].IsDrained || drains[1].Processes != 5 {
@@ -36,7 +36,7 @@ func TestChannelKeepsFiftyReleases(t *testing.T) {
 			}
 			rec, err := w.newRunner().Abort(t.Context(), "checkout", fmt.Sprint("reason ", i))
 			if err == nil && i%7 == 0 { // as by a release that is then refused
-				err = w.newRunner().archiveRelease(t.Context(), rec, rec)
+				err = w.newRunner().archiveRelease(t.Context(), rec.internal(), rec.internal())
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -63,7 +63,7 @@ func TestReleasesAreListedWithoutALastRecord(t *testing.T) {
 		rec := w.beginAndRun(quickPlan, Completed)
 		r := NewRunner(store.New(store.NewMemory()))
 		for range 2 {
-			if err := r.Archive(t.Context(), "checkout", rec.storedText); err != nil {
+			if err := r.Archive(t.Context(), "checkout", rec.internal().StoredText()); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -16,6 +16,14 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
+// badCode is the way in which the new code is bad.
+type badCode string
+
+const (
+	codeHangs   badCode = "hangs"
+	codeCrashes badCode = "crashes"
+)
+
 // breakProcess makes a process stop following the rules, or disappear without a goodbye.
 func (w *testCluster) breakProcess(key string, fault badCode) {
 	w.mu.Lock()
@@ -40,7 +48,7 @@ func (w *testCluster) rollBackWithTwoRunners() {
 	second.Go(func() { _, _ = w.newRunner(WithFailFast(true), WithAuthor("bob")).Run(ctx, "checkout") })
 	rec, err := w.newRunner(WithFailFast(true)).Run(ctx, "checkout")
 	second.Wait()
-	if err != nil || rec.State.StatusText() != resultRolledBack || w.formatVersions() != allOldVersions {
+	if err != nil || rec.State.StatusText() != "rolled back" || w.formatVersions() != allOldVersions {
 		w.t.Fatalf("got %v, %+v at %q, running %s; want it rolled back", err, rec.State, rec.Step(), w.formatVersions())
 	}
 	if doc, _ := w.newStore().Document(ctx, "checkout"); doc.Waived != nil || doc.Release.Back || doc.Zero != nil {
@@ -178,8 +186,8 @@ func TestRecordWithoutCodeContinues(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.runUntilStep(quickPlan, "open green", Running)
 		want, _ := w.newRunner().Get(t.Context(), "checkout")
-		w.backend.Put(Prefix+"checkout", strings.Replace(want.storedText, "\ncode:", "\nignored:", 1))
-		if got, err := w.newRunner().Get(t.Context(), "checkout"); err != nil || got.storedText == want.storedText || !reflect.DeepEqual(got.Code, want.Code) {
+		w.backend.Put(Prefix+"checkout", strings.Replace(want.internal().StoredText(), "\ncode:", "\nignored:", 1))
+		if got, err := w.newRunner().Get(t.Context(), "checkout"); err != nil || got.internal().StoredText() == want.internal().StoredText() || !reflect.DeepEqual(got.Code, want.Code) {
 			t.Fatalf("got %v, %+v; want %+v", err, got, want.Code)
 		}
 		w.rollBackWithTwoRunners()

@@ -3,12 +3,10 @@ package run
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -76,14 +74,16 @@ func TestDeploymentRestartsInBatches(t *testing.T) {
 	})
 }
 
-func TestDeployCommandGetsBatchInEnvironment(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "batch")
-	p := store.Restarting{Service: "order", Host: "h1", PID: 7, Boot: "b1"}
-	d := Deployment{Channel: "checkout", Color: sdk.Blue, Fence: 7, Processes: []store.Restarting{p, {Service: "payment", Host: "h2", Address: "10.0.0.2", PID: 8, Boot: "b2"}}}
-	if err := (planDeployer{Command: `printf %s "$BLUE_GREEN_FENCE $BLUE_GREEN_BATCH" >` + file}).Deploy(t.Context(), d); err != nil {
-		t.Fatal(err)
-	}
-	if got, err := os.ReadFile(file); err != nil || string(got) != "7 order h1 - 7 b1\npayment h2 10.0.0.2 8 b2" {
-		t.Errorf("got %q, %v", got, err)
-	}
+func TestDeploymentWaitsForWorkThatHasRevokedTheCertificate(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.runUntilStep(quickPlan, "close blue", Running)
+		requests := w.clients["payment/blue"].Activity().Counter("checkout")
+		requests.Begin(sdk.Blue)
+		<-time.After(time.Minute)
+		if w.runExpectingStatus(Failed); w.formatDeployLog() != "" {
+			t.Errorf("deployed %s during a request", w.formatDeployLog())
+		}
+		requests.End(sdk.Blue)
+		w.submitAndRun(Retry, Completed)
+	})
 }

@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -32,14 +35,14 @@ func (r *Runner) BeginStage(ctx context.Context, text, stage string) (*Record, e
 	case b.channelDoc.IsActive():
 		return nil, fmt.Errorf("channel %s: %w: a manual release is in progress; finish it first", b.channelDoc.Name, ErrRuns)
 	}
-	return r.storeNewRelease(ctx, b)
+	return public(r.storeNewRelease(ctx, b))
 }
 
 // pendingRelease is a release that is not stored yet.
 type pendingRelease struct {
-	record          *Record
+	record          *record.Record
 	channelDoc      store.Doc
-	previousRelease *Record // nil: the channel has had no release
+	previousRelease *record.Record // nil: the channel has had no release
 }
 
 // prepareRelease reads the plan, its channel and the last release, and checks that they fit together.
@@ -54,16 +57,14 @@ func (r *Runner) prepareRelease(ctx context.Context, text, stage string) (b pend
 	if err := checkServices(p, b.channelDoc.Channel); err != nil {
 		return b, err
 	}
-	switch b.previousRelease, err = loadRecord(ctx, r.store, p.Channel, nil); {
-	case errors.Is(err, ErrNoRelease):
-	case err != nil:
+	b.previousRelease, err = r.client().Load(ctx, p.Channel, nil)
+	if err != nil && !errors.Is(err, ErrNoRelease) {
 		return b, err
-	case b.previousRelease.Release() == p.Release && b.previousRelease.State.Over():
+	}
+	if err == nil && b.previousRelease.Release() == p.Release && b.previousRelease.State.Over() {
 		return b, fmt.Errorf("channel %s: release %s has already ended (%s): choose a new release name", p.Channel, p.Release, b.previousRelease.State.Status)
 	}
-	b.record = &Record{Channel: p.Channel, Plan: text, Stage: stage, plan: p, machine: New(p)}
-	b.record.State, b.record.watch.WatchesAllSteps = b.record.machine.Begin(), true
-	b.record.Code = b.record.machine.Code(b.record.State)
+	b.record = record.Begun(p, text, stage)
 	return b, r.checkMayExecute(b.record)
 }
 
@@ -90,25 +91,30 @@ func checkServices(p *plan.Plan, ch *sdk.Channel) error {
 }
 
 // storeNewRelease writes the record of a new release, after it has archived the last one.
-func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*Record, error) {
-	rec, now := b.record, time.Now().UTC().Truncate(time.Millisecond)
-	rec.Revision, rec.Base, rec.Began, rec.Since = b.channelDoc.Release.Fence+1, b.channelDoc.Revision, now, now
+func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*record.Record, error) {
+	rec := b.record
+	now := clock.Now()
+	rec.Revision = b.channelDoc.Release.Fence + 1
+	rec.Base = b.channelDoc.Revision
+	rec.Began = now
+	rec.Since = now
 	if b.previousRelease != nil {
-		rec.Revision, rec.storedText = max(rec.Revision, b.previousRelease.Revision+1), b.previousRelease.storedText
+		rec.Revision = max(rec.Revision, b.previousRelease.Revision+1)
+		rec.SetStoredText(b.previousRelease.StoredText())
 	}
-	warning, err := r.OlderPlanWarning(ctx, rec.plan)
+	warning, err := r.OlderPlanWarning(ctx, rec.ParsedPlan())
 	if err != nil {
 		return nil, err
 	}
 	rec.Facts.Warning = warning
-	rec.Log = []Change{{Revision: rec.Revision, At: now, By: r.author, Input: inputBegin, Why: rec.note(), Step: rec.Step().String(), Status: rec.State.Status}}
-	if err := r.recordDownServices(ctx, b); err != nil {
+	rec.Log = []Change{{Revision: rec.Revision, At: now, By: r.author, Input: record.Begin, Why: rec.Note(), Step: rec.Step().String(), Status: rec.State.Status}}
+	if err := r.reader().RecordDownServices(ctx, rec, b.previousRelease, b.channelDoc.Channel); err != nil {
 		return nil, err
 	}
 	if err := r.storeConfig(ctx, b); err != nil {
 		return nil, err
 	}
-	if err := rec.checkSize(); err != nil {
+	if err := rec.CheckSize(); err != nil {
 		return nil, err
 	}
 	if b.previousRelease != nil {
@@ -117,9 +123,73 @@ func (r *Runner) storeNewRelease(ctx context.Context, b pendingRelease) (*Record
 		}
 	}
 	if !b.channelDoc.IsActive() && rec.MayBegin(now) { // a release that waits for its window does not block other channels
-		if err := r.fencedStore(rec).Reserve(ctx, rec.Channel); err != nil {
+		if err := r.client().Fenced(rec).Reserve(ctx, rec.Channel); err != nil {
 			return nil, err
 		}
 	}
-	return rec, rec.save(ctx, r.store)
+	return rec, r.client().Save(ctx, rec)
+}
+
+// Replace is like [Runner.BeginStage], but also replaces a release that is aborted, paused, has failed or
+// has no runner. If the new code of that release has traffic and has not been accepted, Replace aborts it
+// first. The new release continues with the colour that is drained.
+func (r *Runner) Replace(ctx context.Context, text, stage string) (*Record, error) {
+	b, err := r.prepareRelease(ctx, text, stage)
+	if err != nil {
+		return nil, err
+	}
+	if b.previousRelease == nil || b.previousRelease.State.Over() {
+		return r.BeginStage(ctx, text, stage)
+	}
+	if err := r.checkStopped(ctx, b.previousRelease); err != nil {
+		return nil, err
+	}
+	if err := checkReplacement(b); err != nil {
+		return nil, err
+	}
+	if _, err := r.prepareConfig(ctx, b.record); err != nil { // before anything is aborted
+		return nil, err
+	}
+	if b.previousRelease.State.Status != Aborted && !b.previousRelease.HasPassedVerification() {
+		if _, err := r.Abort(ctx, b.record.Channel, "replaced by release "+b.record.Release()); err != nil {
+			return nil, err
+		}
+		return r.Replace(ctx, text, stage)
+	}
+	if b.channelDoc.IsActive() {
+		b.record.TakeOver(b.previousRelease, b.channelDoc.Channel)
+	}
+	return public(r.storeNewRelease(ctx, b))
+}
+
+// checkStopped returns an error if a release may still make progress. A controller comes back by itself.
+func (r *Runner) checkStopped(ctx context.Context, rec *record.Record) error {
+	if slices.Contains([]Status{Aborting, Aborted, Paused, Failed}, rec.State.Status) {
+		return nil
+	}
+	gone, isGone := errors.AsType[*UnattendedError](r.checkHasRunner(ctx, rec, isHeartbeatRecent))
+	isNew := isGone && gone.Unknown && time.Since(rec.Since) <= lease.HeartbeatTimeout // it has no heartbeat yet
+	if isGone && gone.Controller == "" && !isNew {
+		return nil
+	}
+	return fmt.Errorf("channel %s: %w: %s is %s; pause or abort it before you replace it", rec.Channel, ErrRuns, rec.Release(), rec.State.Status)
+}
+
+// checkReplacement returns an error if the last release cannot be replaced by the new one.
+func checkReplacement(b pendingRelease) error {
+	last := b.previousRelease
+	p := b.record.ParsedPlan()
+	if p.Release == last.Release() {
+		return fmt.Errorf("channel %s: %w: %s; give the new plan another name in the field release", p.Channel, ErrRuns, last.Release())
+	}
+	if p.IsConfigOnly() && !last.ParsedPlan().IsConfigOnly() && last.State.Deployed {
+		return fmt.Errorf("plan: release %s has deployed code, and a plan without deploy cannot take that back; add deploy, or roll the release back", last.Release())
+	}
+	for _, service := range last.AddedOrRemovedServices() {
+		isEverywhere := b.channelDoc.HasOn(service, sdk.Blue) && b.channelDoc.HasOn(service, sdk.Green)
+		if b.channelDoc.IsActive() && !isEverywhere && !slices.Contains(b.record.AddedOrRemovedServices(), service) {
+			return fmt.Errorf("plan: release %s adds or removes service %s and has not ended; list %[2]s in add or in remove", last.Release(), service)
+		}
+	}
+	return nil
 }

@@ -1,205 +1,202 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
+	"strings"
 
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// ConfigChange records one configuration document of a release. A colour that should run the new code
-// also gets the new content, and one that should run the old code gets the old content.
-type ConfigChange struct {
-	appconfig.Name `yaml:",inline"`
+// ErrUnchanged is wrapped by the error for a plan without code whose documents have their new content already.
+var ErrUnchanged = errors.New("nothing to release: the documents already have this content")
 
-	Type string `yaml:"type,omitempty" json:"type,omitempty"`
-	// Before and After are the hashes of the old and the new content. They are "" for a document that
-	// only a replaced release has changed.
-	Before string `yaml:"before,omitempty" json:"before,omitempty"`
-	After  string `yaml:"after,omitempty" json:"after,omitempty"`
-	// Reverts is the hash of the original that a rollback replaces. It is "" if the release has not
-	// reached the step that writes the original.
-	Reverts string `yaml:"reverts,omitempty" json:"reverts,omitempty"`
-	// Reload, Restart and AtEnd list the services that read the document when the release began, by the
-	// way in which they get the content. Those in AtEnd have no colour of the channel.
-	Reload  []string `yaml:"reload,flow,omitempty" json:"reload,omitempty"`
-	Restart []string `yaml:"restart,flow,omitempty" json:"restart,omitempty"`
-	AtEnd   []string `yaml:"atEnd,flow,omitempty" json:"atEnd,omitempty"`
+// ConfigPreview describes what a plan does to one document.
+type ConfigPreview struct {
+	ConfigChange
+
+	// OldContent and NewContent may contain secrets.
+	OldContent string `json:"-" yaml:"-"`
+	NewContent string `json:"-" yaml:"-"`
+	// Refusal says why the release cannot begin; "" if it can.
+	Refusal string `json:"refusal,omitempty"`
 }
 
-func (c ConfigChange) version(hash string) appconfig.Version {
-	return appconfig.Version{Name: c.Name, Hash: hash}
-}
-
-// hashesFor returns the hash that the original must get for the code, and the hash that it may replace.
-// from is "" if the original stays as it is.
-func (c ConfigChange) hashesFor(code Code) (from, to string) {
-	if code == NewCode {
-		return c.Before, c.After
+// PreviewConfig returns a preview for each document of a plan. It needs [WithConfigFiles], and changes nothing.
+func (r *Runner) PreviewConfig(ctx context.Context, p *plan.Plan) (all []ConfigPreview, err error) {
+	if len(p.Config) == 0 {
+		return nil, nil
 	}
-	return c.Reverts, c.Before
-}
-
-func configNames(changes []ConfigChange) (names []appconfig.Name) {
-	for _, c := range changes {
-		names = append(names, c.Name)
+	ch, err := r.client().Rules(ctx, p.Channel)
+	if err != nil {
+		return nil, err
 	}
-	return names
-}
-
-func (r *Record) hasConfig() bool { return len(r.Facts.Config) > 0 }
-
-// changedConfig returns the documents that this release changes.
-func (r *Record) changedConfig() []ConfigChange {
-	return slices.DeleteFunc(slices.Clone(r.Facts.Config), func(c ConfigChange) bool { return c.After == "" })
-}
-
-// configCopies returns the copies that the release and its rollback need.
-func (r *Record) configCopies() (copies []appconfig.Version) {
-	for _, c := range r.changedConfig() {
-		copies = append(copies, c.version(c.Before), c.version(c.After))
+	reports, err := r.store.ChannelReports(ctx, ch)
+	if err != nil {
+		return nil, err
 	}
-	return copies
-}
-
-// changesService reports whether the release changes the code or the configuration of a service.
-func (r *Record) changesService(service string) bool {
-	return r.deploysService(service) || slices.ContainsFunc(r.Facts.Config, func(c ConfigChange) bool { return slices.Contains(c.Reload, service) })
-}
-
-// prepareConfigActivation keeps the pins in force when a rollback or a replacement gives the release another ID.
-func (r *Runner) prepareConfigActivation(ctx context.Context, rec *Record, releaseID string) error {
-	if !rec.hasConfig() {
-		return nil
+	for _, c := range p.Config {
+		v := ConfigPreview{NewContent: r.configFiles[c.File]}
+		v.Name = appconfig.NewName(cmp.Or(c.Namespace, r.configNamespace), c.Group, c.DataID)
+		v.Type = c.Type
+		if v.NewContent == "" {
+			return nil, fmt.Errorf("plan: config: %w: this process does not have the file %s; begin the release with bluegreen apply", ErrIllegal, c.File)
+		}
+		if v.OldContent, err = r.store.Configs(p.Channel).Load(ctx, v.Name); err != nil {
+			return nil, err
+		}
+		v.Before = appconfig.Hash(v.OldContent)
+		v.After = appconfig.Hash(v.NewContent)
+		v.addReaders(record.Begun(p, "", ""), ch, reports)
+		if slices.ContainsFunc(all, func(o ConfigPreview) bool { return o.Name == v.Name }) {
+			v.Refusal = "the plan lists it twice"
+		}
+		if v.Refusal == "" && v.Before != v.After {
+			v.Refusal = r.store.Configs(p.Channel).FindObstacle(ctx, v.Name, v.OldContent)
+		}
+		all = append(all, v)
 	}
-	configs := r.fencedStore(rec).Configs(rec.Channel)
-	if rec.Replaces != nil && !rec.State.Rollback { // the originals have the content of the serving colour
-		if err := configs.Pin(ctx, rec.First().Other(), appconfig.ColorPins{}); err != nil {
-			return err
+	return all, nil
+}
+
+// addReaders classifies the services that read the document, and sets the refusal. It does no I/O.
+func (v *ConfigPreview) addReaders(rec *record.Record, ch *sdk.Channel, reports []sdk.Report) {
+	var unreachable, namesakes []string
+	for i := range reports {
+		id := reports[i].Identity
+		readers, _ := sdk.ReadSections[appconfig.Reader](&reports[i], appconfig.Section) // only the SDK writes this section
+		for _, reader := range readers {
+			switch {
+			case reader.DataID != v.DataID || reports[i].Leaving:
+				continue
+			case reader.Name != v.Name:
+				namesakes = insertSorted(namesakes, reader.String())
+			case !ch.Has(id.Service) || id.Color == sdk.Neutral:
+				v.AtEnd = insertSorted(v.AtEnd, id.Service)
+			case rec.DeploysService(id.Service):
+				v.Restart = insertSorted(v.Restart, id.Service)
+			case reader.CanReload:
+				v.Reload = insertSorted(v.Reload, id.Service)
+			default:
+				unreachable = insertSorted(unreachable, id.Service)
+			}
 		}
 	}
-	return configs.KeepPinsFor(ctx, releaseID)
-}
-
-// wayBackConfigTimeout limits the waits of an abort or a rollback that have another way to continue.
-// It includes one poll of the pins, which makes up for a lost push.
-const wayBackConfigTimeout = 45 * time.Second
-
-// awaitConfigMayBegin blocks until a release with configuration may drain its first colour.
-func (r *Runner) awaitConfigMayBegin(ctx context.Context, rec *Record) error {
-	s := r.fencedStore(rec)
+	hint := ""
+	if len(namesakes) > 0 {
+		hint = "; processes read " + strings.Join(namesakes, ", ")
+	}
 	switch {
-	case !rec.hasConfig():
-		return nil
-	case rec.State.Rollback: // the controller may be down, and pods with the new content may not start
-		return s.With(store.WithTimeout(wayBackConfigTimeout), store.WithForce(true)).Configs(rec.Channel).AwaitCapacity(ctx)
+	case v.OldContent == "":
+		v.Refusal = "it does not exist; check the namespace and the group, or create it in Nacos first" + hint
+	case v.Before == v.After:
+		return
+	case len(unreachable) > 0:
+		v.Refusal = "it is read by " + strings.Join(unreachable, ", ") + " without a reload; use a plan with deploy that restarts these services"
+	case len(v.Reload) == 0 && rec.ParsedPlan().IsConfigOnly(): // new code may be the first reader
+		v.Refusal = "no process of channel " + ch.Name + " reads it through package bgconfig" + hint
 	}
-	if err := r.checkNoOtherConfigRelease(ctx, rec); err != nil { // two releases may have begun at the same time
-		return err
-	}
-	return s.With(store.WithTimeout(rec.plan.Deploy.Timeout)).Configs(rec.Channel).AwaitCapacity(ctx)
 }
 
-// deployConfig gives the drained colour of the step its content. It blocks until the services that the
-// deployment does not restart have applied it.
-func (r *Runner) deployConfig(ctx context.Context, rec *Record, ch *sdk.Channel) error {
-	if !rec.hasConfig() {
-		return nil
+func insertSorted(list []string, item string) []string {
+	if i, isListed := slices.BinarySearch(list, item); !isListed {
+		return slices.Insert(list, i, item)
 	}
-	color := rec.Step().Color
-	if ch.StageOf(color) != sdk.Out {
-		return fmt.Errorf("%s is %s: %w", color, ch.StageOf(color), store.ErrNotDrained)
-	}
-	pins, err := r.findPins(ctx, rec, rec.Code.Of(color).Wants)
+	return list
+}
+
+// prepareConfig records the documents that a new release changes, and returns their previews. It writes nothing.
+func (r *Runner) prepareConfig(ctx context.Context, rec *record.Record) ([]ConfigPreview, error) {
+	all, err := r.PreviewConfig(ctx, rec.ParsedPlan())
 	if err != nil {
-		return err
+		return nil, err
 	}
-	for _, d := range rec.deployments(ch, color) {
-		pins.Restarts = slices.Concat(pins.Restarts, d.Services, d.Remove)
+	rec.Facts.Config = nil
+	var changed []ConfigPreview
+	for _, v := range all {
+		if v.Refusal != "" {
+			return nil, fmt.Errorf("release of document %s: %w: %s", v.Name, ErrIllegal, v.Refusal)
+		}
+		if v.Before != v.After {
+			changed = append(changed, v)
+			rec.Facts.Config = append(rec.Facts.Config, v.ConfigChange)
+		}
 	}
-	configs := r.fencedStore(rec).With(store.WithTimeout(rec.plan.Deploy.Timeout)).Configs(rec.Channel)
-	if err := configs.Pin(ctx, color, pins); err != nil {
-		return err
-	}
-	return configs.AwaitApplied(ctx, color, configNames(rec.Facts.Config), nil, func(id sdk.Identity) bool { return !slices.Contains(pins.Restarts, id.Service) })
+	return changed, r.configs().CheckNoOtherConfigRelease(ctx, rec)
 }
 
-// findPins returns the copies that a colour with the code reads instead of the originals.
-func (r *Runner) findPins(ctx context.Context, rec *Record, code Code) (pins appconfig.ColorPins, err error) {
-	writes, err := r.findConfigWrites(ctx, rec, code)
-	for _, w := range writes {
-		pins.Versions = append(pins.Versions, w.version(appconfig.Hash(w.content)))
-	}
-	return pins, err
-}
-
-// awaitConfigDeployed blocks until all processes of the step's colour use its content.
-func (r *Record) awaitConfigDeployed(ctx context.Context, s *store.Store) error {
-	if !r.hasConfig() {
-		return nil
-	}
-	color := r.Step().Color
-	if r.plan.IsConfigOnly() { // a reload may have crashed processes
-		want := r.expectedCode(color)
-		want.Warm = r.plan.Deploy.Warm
-		if _, err := s.WaitDeployed(ctx, r.Channel, color, want); err != nil {
+// storeConfig stores the old and the new content of each document of a new release.
+func (r *Runner) storeConfig(ctx context.Context, b pendingRelease) error {
+	rec := b.record
+	inherits := rec.Replaces != nil && b.previousRelease.HasConfig()
+	configs := r.client().Fenced(rec).Configs(rec.Channel)
+	if kept := rec.First().Other(); inherits {
+		// The configuration of the serving colour is the old configuration of the new release.
+		if err := r.configs().PublishOriginals(ctx, b.previousRelease, b.previousRelease.Code.Of(kept).Wants, kept); err != nil {
 			return err
 		}
 	}
-	var mustBeRead []appconfig.Name
-	if r.Code.Of(color).Wants == NewCode {
-		mustBeRead = configNames(r.changedConfig())
+	changed, err := r.prepareConfig(ctx, rec)
+	if err != nil {
+		return err
 	}
-	return s.Configs(r.Channel).AwaitApplied(ctx, color, configNames(r.Facts.Config), mustBeRead, func(sdk.Identity) bool { return true })
-}
-
-// revertRedeployedConfig gives the drained second colour the old content back, before an abort opens it.
-// The error wraps [ErrIllegal] if a process that would get calls keeps the new content.
-func (r *Runner) revertRedeployedConfig(ctx context.Context, rec *Record) error {
-	if !rec.hasConfig() {
+	if inherits {
+		rec.InheritConfig(b.previousRelease)
+	}
+	if len(changed) == 0 {
+		if rec.ParsedPlan().IsConfigOnly() && rec.Replaces == nil && rec.Stage == "" { // the next stage needs the release of this one
+			return fmt.Errorf("channel %s: %w", rec.Channel, ErrUnchanged)
+		}
 		return nil
 	}
-	ch, err := r.loadChannel(ctx, rec.Channel)
-	if err != nil {
+	if err := configs.ListCopies(ctx, rec.ConfigCopies()); err != nil {
 		return err
 	}
-	pins, err := r.findPins(ctx, rec, OldCode)
-	if err != nil {
-		return err
-	}
-	color, configs := rec.First().Other(), r.fencedStore(rec).With(store.WithTimeout(wayBackConfigTimeout)).Configs(rec.Channel)
-	if err := configs.Pin(ctx, color, pins); err != nil {
-		return err
-	}
-	err = configs.AwaitApplied(ctx, color, configNames(rec.Facts.Config), nil, func(id sdk.Identity) bool { return ch.IsExpectedVersion(id.Service, color, id.Version) })
-	if wait, ok := errors.AsType[*store.WaitError](err); ok && wait.Cause == nil || errors.Is(err, appconfig.ErrNotApplied) {
-		return fmt.Errorf("%s: %w: %s cannot return to the old configuration: %w", Abort, ErrIllegal, color, err)
-	}
-	return err
-}
-
-// finish writes the originals and ends the release. Its end also ends the pins. After an emergency stop,
-// the release cannot end, so the new content must not reach the remaining readers.
-func (r *Runner) finish(ctx context.Context, s *store.Store, rec *Record, ch *sdk.Channel) error {
-	code := rec.Code.Of(rec.First()).Wants
-	for _, color := range sdk.Colors {
-		if code == NewCode && ch.StageOf(color) < sdk.Consuming {
-			return fmt.Errorf("%s has no share, so the release cannot end; after a false alarm, run \"bluegreen lift %s\" before retry", color, rec.Channel)
+	for _, v := range changed {
+		for _, content := range []string{v.OldContent, v.NewContent} {
+			if _, err := configs.WriteCopy(ctx, v.Name, content); err != nil {
+				return err
+			}
+		}
+		// The last step must not be the first one that needs the rights and the checksum of the original.
+		if err := configs.Rehearse(ctx, v.Name, v.Type, v.OldContent); err != nil {
+			return err
 		}
 	}
-	if err := r.publishOriginals(ctx, rec, code, sdk.Colors[:]...); err != nil {
-		return err
+	return nil
+}
+
+// prepareConfigRollback records which originals a rollback replaces. Unless forced, it refuses to
+// replace an edit from after the release.
+func (r *Runner) prepareConfigRollback(ctx context.Context, rec *record.Record) error {
+	rec.MarkOriginalsWritten()
+	if rec.State.Status != Completed {
+		return nil
 	}
-	if _, err := s.Finish(ctx, rec.Channel); err != nil || !rec.hasConfig() {
-		return err
+	configs := r.store.Configs(rec.Channel)
+	for i, c := range rec.Facts.Config {
+		if c.After == "" {
+			continue
+		}
+		content, err := configs.Load(ctx, c.Name)
+		if err != nil {
+			return err
+		}
+		if record.IsConfigEdit(c, content) {
+			if !configs.IsForced() {
+				return fmt.Errorf("%s: %w: document %s was edited after release %s; \"bluegreen rollback %s --force\" discards the edit", Rollback, ErrIllegal, c.Name, rec.Release(), rec.Channel)
+			}
+			rec.Facts.Config[i].Reverts = appconfig.Hash(content)
+		}
+		if _, err := configs.Copy(ctx, appconfig.Version{Name: c.Name, Hash: c.Before}); err != nil { // before a colour loses its traffic
+			return err
+		}
 	}
-	if err := r.checkUpToDate(ctx, rec); err != nil { // the next release may have stored its copies
-		return err
-	}
-	return s.Configs(rec.Channel).CleanUp(ctx, rec.configCopies())
+	return nil
 }

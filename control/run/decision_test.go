@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/store"
@@ -68,19 +67,4 @@ func TestDecisionToGoBackOutlastsABackendThatCannotWrite(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestOwnerOfADeploymentLivesWhileNoHeartbeatIsStored(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		list := &runnerList{Deployment: &deploymentClaim{Owner: "owner"}, Runners: []Heartbeat{{ID: "owner", At: time.Now()}, {ID: "self", At: time.Now()}}}
-		detector, outageEnd := &deadOwnerDetector{self: "self"}, time.Now().Add(time.Hour)
-		for ; !detector.isOwnerDead(list); time.Sleep(time.Second) {
-			if time.Now().After(outageEnd) {
-				list.Runners[1].At = time.Now()
-			}
-		}
-		if got := time.Since(outageEnd); got < heartbeatTimeout || got > time.Minute {
-			t.Errorf("the owner counts as dead %v after the outage, want %v", got, heartbeatTimeout)
-		}
-	})
 }

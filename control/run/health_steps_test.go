@@ -9,8 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"gopkg.in/yaml.v3"
+
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -59,7 +62,7 @@ func TestSomePlansGetNoAddedShares(t *testing.T) {
 				w.startShopTraffic(failNewCodeAtRate(0))
 				if text == watchedPlan {
 					rec, _ := w.newRunner().Begin(t.Context(), text)
-					w.backend.Put(Prefix+"checkout", strings.Replace(rec.storedText, "\nwatch:", "\nignored:", 1))
+					w.backend.Put(Prefix+"checkout", strings.Replace(rec.internal().StoredText(), "\nwatch:", "\nignored:", 1))
 				}
 				if rec, _ := runUntilStatus(t, w, text, Failed); rec.State.Status != Completed || shiftsOf(rec) != "" {
 					t.Errorf("got %+v with the added shares %q, want none", rec.State, shiftsOf(rec))
@@ -138,7 +141,7 @@ func (s slowDeployer) Deploy(ctx context.Context, d Deployment) error {
 	if err := s.testCluster.Deploy(ctx, d); err != nil {
 		return err
 	}
-	return sleep(ctx, 2*time.Minute)
+	return clock.Sleep(ctx, 2*time.Minute)
 }
 
 func TestLateFaultIsAnnouncedAndStopsTheRelease(t *testing.T) {
@@ -146,10 +149,10 @@ func TestLateFaultIsAnnouncedAndStopsTheRelease(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startShopTraffic(func(_ string, r *rand.Rand) bool { return len(w.deployLog) == 2 && r.IntN(2) == 0 })
 		go func() {
-			for w.formatDeployLog() != "blue v2, green v2" && sleep(t.Context(), time.Second) == nil {
+			for w.formatDeployLog() != "blue v2, green v2" && clock.Sleep(t.Context(), time.Second) == nil {
 				continue
 			}
-			_ = sleep(t.Context(), 45*time.Second)
+			_ = clock.Sleep(t.Context(), 45*time.Second)
 			chat.wantCounts(t, map[string]int{`"why":"worse than before the release`: 1, "bluegreen rollback checkout": 1})
 		}()
 		text := watchedPlan + "notify: [{url: 'http://127.0.0.1:1/chat'}]\n"
@@ -168,8 +171,12 @@ func TestFinalHoldWatchesLongerAndHidesFromEarlierVersions(t *testing.T) {
 		w.startShopTraffic(func(string, *rand.Rand) bool { return time.Since(began) > 5*time.Minute })
 		rec, _ := runUntilStatus(t, w, healthPlan+"verify: {finalHold: 10m}\n", Failed)
 		wantText(t, rec.State.Why, `^worse than before the release`)
-		if s := rec.toStored(); strings.Contains(s.Plan+s.WrittenPlan, "finalHold") {
-			t.Errorf("earlier versions cannot read %s", rec.storedText)
+		var s struct {
+			Plan        string
+			WrittenPlan string `yaml:"writtenPlan"`
+		}
+		if err := yaml.Unmarshal([]byte(rec.internal().StoredText()), &s); err != nil || strings.Contains(s.Plan+s.WrittenPlan, "finalHold") {
+			t.Errorf("earlier versions cannot read %s", rec.internal().StoredText())
 		}
 	})
 }

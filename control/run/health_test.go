@@ -216,25 +216,3 @@ func TestOldCodeIsNotReplacedWhileReportsAreUnreadable(t *testing.T) {
 		}
 	})
 }
-
-func TestLastChanceToAbort(t *testing.T) {
-	for text, want := range map[string]string{
-		"ramp: {steps: [5, 50], manual: true}\nverify: {manual: true}": "accept blue, close green",
-		"ramp: {steps: [5, 50], manual: true}":                         "share blue=1 green=1, share blue=1 green=0, promote blue, accept blue, close green",
-		"ramp: {steps: [5, 50]}":                                       "share blue=1 green=0, promote blue, accept blue, close green",
-	} {
-		p, err := plan.Parse(healthPlan + text)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var got []string
-		for i, step := range p.Steps() {
-			if rec := (&Record{State: State{Status: Running, At: i}, plan: p, machine: New(p)}); rec.IsLastChanceToAbort() {
-				got = append(got, step.String())
-			}
-		}
-		if strings.Join(got, ", ") != want {
-			t.Errorf("%s: got %q, want %s", text, got, want)
-		}
-	}
-}

@@ -10,9 +10,7 @@ func TestOnlyTheLastRunnerTellsTheChat(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		chat := newFakeChat(t)
 		w.runUntilStep(shopPlan+strings.Replace(chatLine, "finished", "needs-person", 1), "share blue=1 green=99", Holding)
-		if err := w.newRunner().withOutageRetries().writeHeartbeat(t.Context(), "checkout", &heartbeater{release: "r1"}); err != nil {
-			t.Fatal(err)
-		}
+		w.writeHeartbeat()
 		const traffic = "blue has 1 % of the traffic on the new code, green has 99 % of the traffic on the old code"
 		for messages, want := range []string{"another process continues", "no process runs the release"} {
 			if got := w.newRunner().AnnounceInterruption(t.Context(), "checkout"); !strings.Contains(got, traffic+"\n"+want) {

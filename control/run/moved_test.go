@@ -4,10 +4,12 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 )
 
 func TestInputOnOutdatedRevisionIsRefused(t *testing.T) {
-	log := []Change{{Revision: 3, Input: inputBegin}, {Revision: 4, Input: Done}, {Revision: 5, Input: Pause, By: "bob"}, {Revision: 6, Input: Resume, By: "bob"}, {Revision: 7, Input: Elapsed}}
+	log := []Change{{Revision: 3, Input: record.Begin}, {Revision: 4, Input: Done}, {Revision: 5, Input: Pause, By: "bob"}, {Revision: 6, Input: Resume, By: "bob"}, {Revision: 7, Input: Elapsed}}
 	tests := []struct {
 		name string
 		at   int64
@@ -25,8 +27,8 @@ func TestInputOnOutdatedRevisionIsRefused(t *testing.T) {
 		{"a later one", 9, Continue, "since revision 9"},
 	}
 	for _, tt := range tests {
-		rec := &Record{Channel: "checkout", Revision: 7, Log: log}
-		err := rec.checkExpectedRevision(tt.at, tt.in)
+		rec := &record.Record{Channel: "checkout", Revision: 7, Log: log}
+		err := checkExpectedRevision(rec, tt.at, tt.in)
 		moved, isMoved := errors.AsType[*MovedError](err)
 		switch {
 		case tt.want == "" && err != nil, tt.want != "" && (!isMoved || !strings.Contains(err.Error(), tt.want)):

@@ -57,9 +57,7 @@ func TestAbortIsAnnouncedOnce(t *testing.T) {
 				case "alive":
 					running.Go(func() { _, _ = w.newRunner(WithFailFast(true)).Run(t.Context(), "checkout") })
 				case "killed":
-					if err := w.newRunner().withOutageRetries().writeHeartbeat(t.Context(), "checkout", &heartbeater{release: "r1"}); err != nil {
-						t.Fatal(err)
-					}
+					w.writeHeartbeat()
 				}
 				<-time.After(time.Second)
 				if _, err := w.newRunner().Abort(t.Context(), "checkout", "payments fail"); err != nil {

@@ -13,47 +13,10 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/notify"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
 )
-
-func TestChangesCauseEvents(t *testing.T) {
-	tests := []struct {
-		in   Input
-		then Status
-		want string
-	}{
-		{inputBegin, Running, "begun step-begun"},
-		{Done, Running, "step-ended step-begun"},
-		{Done, Holding, "step-ended"},
-		{Done, Waiting, "step-ended needs-person"},
-		{Done, Completed, "step-ended finished"},
-		{Done, Aborted, "aborted needs-person"},
-		{Elapsed, Running, "step-begun"},
-		{Elapsed, Waiting, "needs-person"},
-		{Continue, Running, "step-begun"},
-		{Fail, Failed, "step-failed needs-person"},
-		{Fail, Aborting, "step-failed needs-person"},
-		{Rollback, Running, "aborting step-begun"},
-		{Rollback, Aborting, "aborting"},
-		{GateBad, Aborting, "gate-failed aborting"},
-		{GateBad, Failed, "gate-failed needs-person"},
-		{Abort, Aborting, "aborting"},
-		{Retry, Running, "step-begun"},
-		{GiveUp, Running, "step-begun"},
-		{Pause, Paused, ""},
-		{Resume, Running, ""},
-		{Resume, Waiting, ""},
-		{Done, GivenUp, "step-ended finished"},
-	}
-	for _, tt := range tests {
-		var got []string
-		for _, e := range eventsForChange(Change{Input: tt.in, Status: tt.then}) {
-			got = append(got, string(e))
-		}
-		if text := strings.Join(got, " "); text != tt.want {
-			t.Errorf("%s to %s: got %q, want %q", tt.in, tt.then, text, tt.want)
-		}
-	}
-}
 
 // beginRelease returns a release that has just begun, from a plan with additional lines.
 func beginRelease(t *testing.T, lines string) (rec *Record) {
@@ -86,16 +49,16 @@ func TestReceiversGetEventsOfRelease(t *testing.T) {
 	add := func(in Input, status Status, step string) {
 		rec.Log = append(rec.Log, Change{Revision: int64(len(rec.Log) + 1), By: "ann", Input: in, Status: status, Step: step, Why: "because"})
 	}
-	add(inputBegin, Running, "activate")
-	first := notifier{log: slog.New(slog.DiscardHandler)}
-	first.notifyChanges(rec)
+	add(record.Begin, Running, "activate")
+	first := announce.New(storage.Client{Log: slog.New(slog.DiscardHandler)}, "")
+	first.Changes(t.Context(), rec.internal())
 	add(Done, Running, "activate")
-	first.notifyChanges(rec)
-	first.notifyChanges(rec)
-	first.close()
-	second := notifier{log: slog.New(slog.DiscardHandler)}
-	second.notifyChanges(rec)
-	second.close()
+	first.Changes(t.Context(), rec.internal())
+	first.Changes(t.Context(), rec.internal())
+	first.Close()
+	second := announce.New(storage.Client{Log: slog.New(slog.DiscardHandler)}, "")
+	second.Changes(t.Context(), rec.internal())
+	second.Close()
 	var ids []string
 	for _, m := range got {
 		ids = append(ids, m.ID)
@@ -113,9 +76,9 @@ func TestReceiversGetEventsOfRelease(t *testing.T) {
 func TestUnreachableReceiverDoesNotStopRelease(t *testing.T) {
 	rec := beginRelease(t, "notify: [{url: 'http://127.0.0.1:1', events: [finished]}, {url: 'http://127.0.0.1:1', secretFromEnv: BLUEGREEN_TEST_UNSET}]\n")
 	var log strings.Builder
-	n := notifier{log: slog.New(slog.NewTextHandler(&log, nil))}
-	n.notifyChanges(rec)
-	n.close()
+	n := announce.New(storage.Client{Log: slog.New(slog.NewTextHandler(&log, nil))}, "")
+	n.Changes(t.Context(), rec.internal())
+	n.Close()
 	if !strings.Contains(log.String(), "BLUEGREEN_TEST_UNSET is not set") {
 		t.Errorf("got log %s", log.String())
 	}

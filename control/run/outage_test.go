@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -40,7 +41,7 @@ func (b *freezingBackend) Agents(ctx context.Context) ([]sdk.Report, error) {
 // A release completes wherever the backend freezes: for 20 s, and for longer than each limit of
 // the runner. The freeze begins after a write of the runner; the soak test tries every write.
 func TestReleaseSurvivesBackendFreezeInEveryPhase(t *testing.T) {
-	for length, stride := range map[time.Duration]int{20 * time.Second: soak.Pick(4, 1), 2 * backendOutageTimeout: soak.Pick(13, 1)} {
+	for length, stride := range map[time.Duration]int{20 * time.Second: soak.Pick(4, 1), 2 * clock.OutageTimeout: soak.Pick(13, 1)} {
 		t.Run(fmt.Sprint(length), func(t *testing.T) {
 			t.Parallel()
 			for n, hasFrozen := 1, true; hasFrozen && !t.Failed(); n += stride { // write 1 stores the release

@@ -44,7 +44,7 @@ func TestProcessDisconnectedDuringWaitBlocksRelease(t *testing.T) {
 		runUntilStatus(t, w, manualPlan, Waiting)
 		w.runForDuration(time.Minute, func() {
 			w.backend.PutAgent(sdk.Report{Identity: sdk.Identity{Service: "order", Color: sdk.Green, Version: "v1", Host: "pod-3", Boot: "late"}})
-			<-time.After(2 * processCheckInterval)
+			<-time.After(10 * time.Second)
 			w.backend.RemoveAgent("late")
 		})
 		w.promote()

@@ -164,9 +164,10 @@ func TestRollbackDeploysIfTheSecondColorWasDeployedBefore(t *testing.T) {
 		w.runUntilStep(quickPlan, "close green", Running)
 		rec, _ := w.newRunner().Get(t.Context(), "checkout")
 		st, _ := w.newStore().Status(t.Context(), "checkout")
-		rec.Code.Green = rec.Code.Green.rejected()
-		if rec.chooseRollback(st); !rec.rollbackState.Rollback {
-			t.Errorf("got %+v, want the deployment of both colours", rec.rollbackState)
+		rec.internal().Reject(sdk.Green)
+		rec.internal().ChooseRollback(st)
+		if next, _, err := rec.internal().Next(Rollback); err != nil || !next.Rollback {
+			t.Errorf("got %+v, %v, want the deployment of both colours", next, err)
 		}
 	})
 }

@@ -9,7 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/observe"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -58,7 +60,7 @@ func TestRollbackLetsTheOldCodeReconnect(t *testing.T) {
 				if got := rec.Summary().Why; got != wantWhy {
 					t.Errorf("got the reason %q, want %q", got, wantWhy)
 				}
-				if waited := lastRollbackTime(rec).Sub(began); waited > documents.ReconnectTime+5*time.Second {
+				if waited := lastRollbackTime(rec).Sub(began); waited > fleet.ReconnectTime+5*time.Second {
 					t.Errorf("the rollback chose its way after %v", waited)
 				}
 			})
@@ -73,10 +75,10 @@ func TestRollbackDoesNotFailWhileItWaitsForALostProcess(t *testing.T) {
 		w.beginAndRun(manualRampPlan, Waiting)
 		w.hideReports(time.Hour, "order/green")
 		began, rec := time.Now(), w.submitAndRun(Rollback, GivenUp)
-		if i := slices.IndexFunc(rec.Log, Change.isBlockedAbort); i >= 0 {
+		if i := slices.IndexFunc(rec.Log, record.IsBlockedAbort); i >= 0 {
 			t.Errorf("got the change %v, want no failure", rec.Log[i])
 		}
-		if took := time.Since(began); took > 2*documents.ReconnectTime || w.formatDeployLog() != "blue v2, blue v1" {
+		if took := time.Since(began); took > 2*fleet.ReconnectTime || w.formatDeployLog() != "blue v2, blue v1" {
 			t.Errorf("got the deployments %s after %v; want none on green, and one wait", w.formatDeployLog(), took)
 		}
 	})
@@ -168,7 +170,7 @@ func TestReleaseBeginsWithoutAServiceOnlyIfItIsDown(t *testing.T) {
 				began := time.Now()
 				var log strings.Builder
 				rec, err := w.newRunner(WithLogger(slog.New(slog.NewTextHandler(&log, nil)))).Begin(t.Context(), withReleaseName(quickPlan, "r2"))
-				if err != nil || len(rec.Facts.Down) != c.wantDown || time.Since(began) > 2*lateReportTime {
+				if err != nil || len(rec.Facts.Down) != c.wantDown || time.Since(began) > 2*observe.LateReportTime {
 					t.Errorf("got %v and %+v after %v; want %d services that are down", err, rec, time.Since(began), c.wantDown)
 				}
 				if want := `in case they are reconnecting" channel=checkout services="order/blue, order/green"`; strings.Count(log.String(), want) != 1 {

@@ -1,145 +1,68 @@
 package run
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
-	"gopkg.in/yaml.v3"
-
 	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/catalog"
-	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Prefix + channel is the ID of the document that stores a channel's release.
-const Prefix = catalog.Release
+// Record is the stored state of a release. It has the fields of the internal record, without the methods that
+// only the runner needs.
+type Record record.Record
 
-// Errors to test with [errors.Is].
-var (
-	ErrNoRelease = errors.New("no release")
-	ErrRuns      = errors.New("a release is already running")
-	ErrNotPassed = errors.New("the release has not passed this stage")
-)
+func (r *Record) internal() *record.Record { return (*record.Record)(r) }
 
-// Record is the stored state of a release.
-type Record struct {
-	APIVersion string `yaml:"apiVersion" json:"apiVersion"`
-	Channel    string `yaml:"channel" json:"channel"`
-	// Revision grows with each change. It is the fence of everything that is published under it.
-	Revision int64     `yaml:"revision" json:"revision"`
-	State    State     `yaml:"state" json:"state"`
-	Since    time.Time `yaml:"since" json:"since"` // when the state began
-	// Base is the revision of the channel's document when the release entered its state. If an
-	// operator changes the channel by hand after it, the step fails instead of undoing that change.
-	Base int64 `yaml:"base" json:"base"`
-	// Plan is the text of the plan file. Changes to the file do not affect a release that has
-	// begun.
-	Plan string `yaml:"plan" json:"plan"`
-	// Stage is the stage of the plan that this release executes; "" if the plan has no stages.
-	Stage string   `yaml:"stage,omitempty" json:"stage,omitempty"`
-	Log   []Change `yaml:"log,omitempty" json:"log,omitempty"`
-	// Overrides lists the gates that operators have disabled for the present step.
-	Overrides []Overridden `yaml:"overrides,omitempty" json:"overrides,omitempty"`
-	// Began is the time at which the release began. It is zero in records of earlier versions.
-	Began time.Time `yaml:"began,omitempty" json:"began,omitzero"`
-	// Replaces is nil unless the release has begun with [Runner.Replace] in an active channel.
-	Replaces *Replaced `yaml:"replaces,omitempty" json:"replaces,omitempty"`
-	Facts    Facts     `yaml:"facts,omitempty" json:"facts,omitzero"`
-	// Code records which code each colour runs, and which it should run.
-	Code sdk.PerColor[ColorCode] `yaml:"code,flow" json:"code"`
-	// BeginsWith replaces the first colour of the plan if the other one was down; otherwise it is neutral.
-	BeginsWith sdk.Color `yaml:"beginsWith,omitempty" json:"beginsWith,omitzero"`
-
-	watch      response.State
-	failure    error // of the last work on the state, until the next change
-	storedText string
-	plan       *plan.Plan
-	machine    *Machine
-
-	rollbackState      *State   // the result of the next [Rollback]; nil: as the machine says
-	whyNoAbort         string   // why that rollback must deploy first, if the state alone does not show it
-	awaitedServices    []string // whose old code that rollback expects to reconnect
-	isDeployerUncalled bool     // see [Record.readDeploymentStart]
-}
-
-// Change is one input to a release and its result.
-type Change struct {
-	Revision int64     `yaml:"revision" json:"revision"`
-	At       time.Time `yaml:"at" json:"at"`
-	By       string    `yaml:"by" json:"by"`
-	Input    Input     `yaml:"input" json:"input"`
-	Why      string    `yaml:"why,omitempty" json:"why,omitempty"`
-	Step     string    `yaml:"step" json:"step"`     // before the change
-	Status   Status    `yaml:"status" json:"status"` // after the change
-	// Health is the verdict of the gate health at the time of the change; "" if it had none.
-	Health string `yaml:"health,omitempty" json:"health,omitempty"`
-	// HealthState is the state of that verdict. It is "" in changes that earlier versions have written.
-	HealthState gate.State `yaml:"healthState,omitempty" json:"healthState,omitempty"`
-	// Asked has one line with the name of each finding that an operator is asked to accept.
-	Asked string `yaml:"asked,omitempty" json:"asked,omitempty"`
-	// IsLastChanceToAbort is the result of [Record.IsLastChanceToAbort] after the change.
-	IsLastChanceToAbort bool `yaml:"lastChanceToAbort,omitempty" json:"lastChanceToAbort,omitempty"`
-	// IsRollback is the result of [State.IsRollback] after the change.
-	IsRollback bool `yaml:"rollback,omitempty" json:"rollback,omitempty"`
-	// HasNewCodeTraffic means that an abort has failed while the new code still has a share.
-	HasNewCodeTraffic bool `yaml:"newCodeHasTraffic,omitempty" json:"newCodeHasTraffic,omitempty"`
-	// Cause classifies a [Fail] for programs. It is the result of the error's method FailureCause() string,
-	// or "step". It is "" in records of earlier versions.
-	Cause string `yaml:"cause,omitempty" json:"cause,omitempty"`
-
-	watch *response.State // replaces that of the record; nil in the log
-}
-
-// String returns the change as one line of text.
-func (c Change) String() string {
-	text := fmt.Sprintf("%s %s: %s by %s", c.Step, c.Input, c.Status, c.By)
-	if c.Why != "" {
-		text += ": " + c.Why
-	} else if c.Health != "" {
-		text += "; health: " + c.Health
-	}
-	return text
-}
-
-// maxLogEntries is the number of changes that a record keeps, and maxReasonSize the length of a reason in bytes.
-const (
-	maxLogEntries = 200
-	maxReasonSize = 500
-)
-
-// maxInitialRecordSize is the largest record with which a release begins, in bytes. The rest of
-// [sdk.MaxDocument] is for later changes: a release whose record is full could not even be aborted.
-const maxInitialRecordSize = 248 << 10
-
-// checkSize returns an error if the record of a new release is too large.
-func (r *Record) checkSize() error {
-	r.APIVersion = r.apiVersion()
-	text, err := sdk.Render(r.toStored())
-	if errors.Is(err, sdk.ErrTooLarge) || len(text) > maxInitialRecordSize {
-		return fmt.Errorf("plan: %w: the plan and the release state together exceed the limit of %s; shorten the plan", sdk.ErrTooLarge, value.Size(maxInitialRecordSize))
-	}
-	return err
-}
+func public(rec *record.Record, err error) (*Record, error) { return (*Record)(rec), err }
 
 // Machine returns the state machine of the release.
-func (r *Record) Machine() *Machine { return r.machine }
+func (r *Record) Machine() *Machine { return r.internal().Machine() }
 
 // ParsedPlan returns the plan that the release executes. The caller must not change it.
-func (r *Record) ParsedPlan() *plan.Plan { return r.plan }
+func (r *Record) ParsedPlan() *plan.Plan { return r.internal().ParsedPlan() }
 
 // Release returns the name of the release.
-func (r *Record) Release() string { return r.plan.Release }
+func (r *Record) Release() string { return r.internal().Release() }
 
 // First returns the colour that gets the new code first.
-func (r *Record) First() sdk.Color { return r.plan.First }
+func (r *Record) First() sdk.Color { return r.internal().First() }
+
+// Step returns the present step, or the last one if the release is over.
+func (r *Record) Step() plan.Step { return r.internal().Step() }
+
+// MayBegin reports whether the time windows of the plan allow a step to begin. A rollback may always begin.
+func (r *Record) MayBegin(at time.Time) bool { return r.internal().MayBegin(at) }
+
+// IsWaived reports whether the present step must not depend on a colour of a service.
+func (r *Record) IsWaived(service string, color sdk.Color) bool {
+	return r.internal().IsWaived(service, color)
+}
+
+// CheckAbort returns an error that wraps [ErrIllegal] if the second colour cannot take the traffic back: its
+// deployment has begun, or it is drained and has too few processes with the old code.
+func (r *Record) CheckAbort(st *store.Status) error { return r.internal().CheckAbort(st) }
+
+// IsLastChanceToAbort reports whether the release can still be aborted, and no later step waits for an
+// operator before the old code is replaced.
+func (r *Record) IsLastChanceToAbort() bool { return r.internal().IsLastChanceToAbort() }
+
+// LastVerdict returns the last text of the gate health in the log, or "" if the code that is deployed
+// now has none. If users fared worse than before the release at the last change, it says that instead.
+func (r *Record) LastVerdict() string { return r.internal().LastVerdict() }
+
+// DeadLetterText names the dead letters of the release and the command that delivers them again; "" without any.
+func (r *Record) DeadLetterText() string { return r.internal().DeadLetterText() }
+
+// Legal returns the result of [Possible] without regard to the rules and the processes.
+func (r *Record) Legal() []Input { return Possible(r, nil) }
 
 // Passed returns nil if this release has completed the given stage of the plan in text, so that the
 // next stage may begin. Otherwise the error wraps [ErrNotPassed] and gives the reason.
@@ -149,177 +72,151 @@ func (r *Record) Passed(text, stage string) error {
 	case r.Plan != text && r.Stage == stage:
 		why = "the stage ran with a different plan; run it again with this plan"
 	case r.Plan != text || r.Stage != stage:
-		why = fmt.Sprintf("the last release in that stage is %s", r.plan.Release)
+		why = fmt.Sprintf("the last release in that stage is %s", r.Release())
 	case r.State.Status != Completed:
-		why = fmt.Sprintf("release %s is %s in that stage", r.plan.Release, r.State.Status)
+		why = fmt.Sprintf("release %s is %s in that stage", r.Release(), r.State.Status)
 	default:
 		return nil
 	}
 	return fmt.Errorf("stage %s: %w: %s", stage, ErrNotPassed, why)
 }
 
-// Legal returns the result of [Possible] without regard to the rules and the processes.
-func (r *Record) Legal() []Input { return Possible(r, nil) }
-
-// Step returns the present step, or the last one if the release is over.
-func (r *Record) Step() plan.Step {
-	steps := r.Machine().Steps(r.State)
-	return steps[min(r.State.At, len(steps)-1)]
-}
-
-// MayBegin reports whether the time windows of the plan allow a step to begin. A rollback may always
-// begin.
-func (r *Record) MayBegin(at time.Time) bool { return r.State.IsRollback() || r.plan.Caps.Open(at) }
-
-// loadRecord reads a channel's release. It returns known if the document has not changed.
-func loadRecord(ctx context.Context, s *store.Store, channel string, known *Record) (*Record, error) {
-	text, err := s.Load(ctx, Prefix+channel)
-	if err != nil {
-		return nil, fmt.Errorf("release of %s: %w", channel, err)
-	}
-	if text == "" {
-		return nil, fmt.Errorf("channel %s: %w", channel, ErrNoRelease)
-	}
-	if known != nil && known.storedText == text {
-		return known, nil
-	}
-	rec, err := parseRecord(channel, text)
-	if err == nil {
-		err = rec.readDeploymentStart(ctx, s)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return rec, nil
-}
-
-func parseRecord(channel, text string) (*Record, error) {
-	stored := &storedRecord{}
-	if err := yaml.Unmarshal([]byte(text), stored); err != nil {
-		return nil, fmt.Errorf("release of %s: %w", channel, err)
-	}
-	r := &stored.Record
-	r.Plan, r.storedText = cmp.Or(stored.CompletePlan, stored.WrittenPlan, r.Plan), text
-	r.watch = *cmp.Or(stored.Watch, new(r.questionsInLog()))
-	p, err := plan.ParseStage(r.Plan, r.Stage)
-	if err != nil {
-		return nil, fmt.Errorf("release of %s: its plan: %w", channel, err)
-	}
-	r.setPlan(p)
-	if n := len(r.Machine().Steps(r.State)); r.APIVersion != r.apiVersion() || r.State.At < 0 || r.State.At > n || (r.State.At == n && !r.State.Over()) {
-		return nil, fmt.Errorf("release of %s: %w: step %d of %d, apiVersion %q", channel, sdk.ErrInvalidDocument, r.State.At, n, r.APIVersion)
-	}
-	if r.Code.Blue.Runs == "" || r.Code.Green.Runs == "" {
-		r.Code = r.machine.Code(r.State)
-	}
-	return r, nil
-}
-
-// setPlan sets the plan that the release executes. A release that replaces another one begins with
-// the colour that is drained, and does not give it a share before its deployment.
-func (r *Record) setPlan(p *plan.Plan) {
-	if r.Replaces != nil {
-		p.First, p.Drain = r.Replaces.First, plan.Ramp{}
-	}
-	p.First = cmp.Or(r.BeginsWith, p.First)
-	r.plan, r.machine = p, New(p)
-}
-
-// apiVersion returns the apiVersion of the record. While the steps are not those of the plan's text, it
-// is one that earlier runners refuse: they would execute the wrong steps.
-func (r *Record) apiVersion() string {
-	if r.needsConfigSupport() && !r.State.Over() {
-		return sdk.APIVersion + ".3"
-	}
-	if (r.State.Reversed || r.BeginsWith != sdk.Neutral) && !r.State.Over() {
-		return sdk.APIVersion + ".2"
-	}
-	if (r.State.Rollback || r.Replaces != nil) && !r.State.Over() {
-		return sdk.APIVersion + ".1"
-	}
-	return sdk.APIVersion
-}
-
-// save writes the record. It returns an error if the stored document has changed since the
-// record was read.
-func (r *Record) save(ctx context.Context, s *store.Store) error {
-	r.Log = r.Log[max(0, len(r.Log)-maxLogEntries):]
-	text, err := r.render()
-	if err == nil {
-		err = s.Replace(ctx, Prefix+r.Channel, text, r.storedText)
-	}
-	if err != nil {
-		return fmt.Errorf("release of %s: %w", r.Channel, err)
-	}
-	r.storedText = text
-	return nil
-}
-
-// render drops the differences, the oldest changes and then all facts until the document fits the
-// size limit: a long record must not stop a release.
-func (r *Record) render() (string, error) {
-	r.APIVersion = r.apiVersion()
-	for {
-		text, err := sdk.Render(r.toStored())
-		switch {
-		case len(text) > documents.MaxStoredBytes && len(r.Log) > maxLogEntries/4:
-			r.Log = r.Log[len(r.Log)/4:]
-		case !errors.Is(err, sdk.ErrTooLarge):
-			return text, err
-		case r.Facts.Differences != nil:
-			r.Facts.Differences = nil
-		case len(r.Log) > 1:
-			r.Log = r.Log[len(r.Log)/4+1:]
-		case r.Facts.Before != nil || r.Facts.After != nil || r.Facts.Drains != nil:
-			r.Facts = Facts{Down: r.Facts.Down, External: r.Facts.External, Config: r.Facts.Config}
-		case r.watch.Baseline != nil || r.watch.Excused != nil:
-			r.watch.Baseline, r.watch.Excused = nil, nil
-		default:
-			return text, err
+// Gates returns the names of the gates of the present step: those before it, those of its hold time
+// and those that are checked all the time.
+func (r *Record) Gates() (names []string) {
+	step := r.Step()
+	for _, i := range slices.Concat(step.Before, step.Gates, step.During) {
+		if name := r.ParsedPlan().Gates[i].Name; !slices.Contains(names, name) {
+			names = append(names, name)
 		}
 	}
+	if phase := r.internal().WatchPhase(); phase.CanStop() && len(step.During) == 0 && r.internal().Watch().Traffic > 0 {
+		names = append(names, r.internal().HealthGate().Name)
+	}
+	return names
 }
 
-// applyChange applies the input of a change to the state, completes the change and writes the record.
-func (r *Record) applyChange(ctx context.Context, s *store.Store, c Change) error {
-	in, changed := c.Input, *r
-	if c.watch != nil {
-		changed.watch, c.watch = *c.watch, nil
+// Gate returns the plan's gate with the name; nil if there is none.
+func (r *Record) Gate(name string) *plan.Gate {
+	for i := range r.ParsedPlan().Gates {
+		if r.ParsedPlan().Gates[i].Name == name {
+			return &r.ParsedPlan().Gates[i]
+		}
 	}
-	next, code, err := changed.next(in)
-	if err != nil {
-		return fmt.Errorf("release of %s: %w", r.Channel, err)
-	}
-	c.Why, c.Health = truncateReason(c.Why), truncateReason(c.Health)
-	switch in {
-	case Fail, GateBad, inputAsk, inputAbortTooLate, Abort, Rollback:
-		next.Why = c.Why
-	}
-	doc, err := s.Document(ctx, r.Channel)
-	if err != nil {
-		return err
-	}
-	if next.At != r.State.At || next.Back != r.State.Back || in == Rollback || next.Status == Aborting {
-		changed.Overrides = nil
-	}
-	changed.State, changed.Code, changed.rollbackState = next, code, nil
-	changed.Revision = max(r.Revision, doc.Release.Fence) + 1
-	if in != Elapsed && in != Fail && in != Override && in != Shift {
-		changed.Base = doc.Revision
-	}
-	now := time.Now().UTC().Truncate(time.Millisecond)
-	if in != Override && in != Shift { // the hold time continues
-		changed.Since = now
-	}
-	if changed.updateWatch(r, in, now); next.Over() {
-		c.Health = changed.finalVerdict()
-	}
-	c.Revision, c.At, c.Step, c.Status = changed.Revision, now, r.Step().String(), next.Status
-	c.IsLastChanceToAbort = changed.IsLastChanceToAbort()
-	changed.addToLog(c, doc.Channel)
-	if err := changed.save(ctx, s); err != nil {
-		return err
-	}
-	*r = changed
 	return nil
+}
+
+// Trial returns the input of [gate.Judge] for a channel and its last release. The record may be nil. It
+// returns false while a release with a plan is in a step without a comparison.
+func (r *Record) Trial(ch *sdk.Channel, reports []sdk.Report, now time.Time) (gate.Trial, bool) {
+	t := gate.Trial{Channel: ch, Reports: reports, Now: now}
+	if r == nil || r.State.Over() {
+		return t, true
+	}
+	t.New = r.First()
+	t.Settings = r.ParsedPlan().Health()
+	t.Accepted = r.internal().Watch().Accepted
+	if r.internal().TriesSecondColor() {
+		t.New = r.First().Other()
+		t.Settings = record.SettingsForSecondColor(t.Settings)
+		return t, true
+	}
+	step := r.Step()
+	return t, step.Phase == plan.Ramping && step.Kind != plan.Open || step.Phase == plan.Verifying
+}
+
+// Harm says how users fare clearly worse than before the release. It returns "" if they do not, or if the release
+// has no baseline or is over. The record may be nil.
+func (r *Record) Harm(ch *sdk.Channel, reports []sdk.Report, now time.Time) string {
+	if r == nil || r.internal().WatchPhase() == response.Unwatched || len(r.internal().Watch().Baseline) == 0 {
+		return ""
+	}
+	return response.HarmText(baseline.Read(ch, reports, now).Compare(r.internal().WatchPhase().MeasuredColor(r.First()), r.internal().Watch().Baseline, r.ParsedPlan().Health()))
+}
+
+// Baseline returns the requests that a service had on both colours before the first drain. The service "" stands
+// for all of them, without a duration. Only Rate, Failed and P50 are set; Rate is 0 if there is no baseline.
+func (r *Record) Baseline(service string) gate.Load {
+	l := r.internal().Watch().Baseline.OfService(service)
+	return gate.Load{Rate: l.Rate, Failed: l.FailureRate(), P50: l.P50}
+}
+
+// IsReasonAVerdict reports whether [State.Why] is a verdict of the gate health.
+func (r *Record) IsReasonAVerdict() bool {
+	return r.State.Why != "" && slices.ContainsFunc(r.Log, func(c Change) bool {
+		isFromEarlierVersion := c.HealthState == "" && c.Health != "" && strings.HasSuffix(c.Why, c.Health)
+		isConviction := c.Input == GateBad && (c.HealthState == gate.Worse || isFromEarlierVersion)
+		return c.Why == r.State.Why && (c.Input == record.Ask || isConviction)
+	})
+}
+
+// IsReasonShownBy reports whether the present verdict says what [State.Why] says, with newer figures. h may be nil.
+func (r *Record) IsReasonShownBy(h *gate.Health) bool {
+	return h != nil && r.IsReasonAVerdict() && (h.State == gate.Worse || h.State == gate.Different && r.State.IsAsking)
+}
+
+// StepTime is the duration of one step, by cause.
+type StepTime struct {
+	Step string `json:"step"`
+	// Processes is the time until all processes followed the new rules and requests had ended.
+	Processes  time.Duration `json:"processes,omitempty"`
+	Deployment time.Duration `json:"deployment,omitempty"`
+	Hold       time.Duration `json:"hold,omitempty"` // includes gates
+	People     time.Duration `json:"people,omitempty"`
+}
+
+// Total returns the whole duration of the step.
+func (t StepTime) Total() time.Duration { return t.Processes + t.Deployment + t.Hold + t.People }
+
+// Times returns the duration of each step, as far as the log goes back.
+func (r *Record) Times() (times []StepTime) {
+	for i := 1; i < len(r.Log); i++ {
+		before := r.Log[i-1]
+		now := r.Log[i]
+		if before.Status == Completed {
+			continue // the time until a rollback belongs to no step
+		}
+		if len(times) == 0 || times[len(times)-1].Step != now.Step {
+			times = append(times, StepTime{Step: now.Step})
+		}
+		t := &times[len(times)-1]
+		took := now.At.Sub(before.At)
+		switch before.Status {
+		case Holding:
+			t.Hold += took
+		case Waiting, Paused, Failed, Aborted:
+			t.People += took
+		default:
+			switch {
+			case isDeploymentStep(now.Step):
+				t.Deployment += took
+			case now.Input == Shift, before.Input == Shift && strings.HasPrefix(now.Step, string(plan.Share)):
+				t.Hold += took
+			default:
+				t.Processes += took
+			}
+		}
+	}
+	return times
+}
+
+// SumTimes returns the sum of the durations as a step with the name "all".
+func SumTimes(times []StepTime) StepTime {
+	sum := StepTime{Step: "all"}
+	for _, t := range times {
+		sum.Processes = sum.Processes + t.Processes
+		sum.Deployment = sum.Deployment + t.Deployment
+		sum.Hold = sum.Hold + t.Hold
+		sum.People = sum.People + t.People
+	}
+	return sum
+}
+
+func isDeploymentStep(step string) bool {
+	for _, c := range sdk.Colors {
+		if step == (plan.Step{Kind: plan.DeployTo, Color: c}).String() {
+			return true
+		}
+	}
+	return false
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -25,8 +26,8 @@ func (r *Runner) CheckRepeat(ctx context.Context, rec *Record, text string) (war
 	if err != nil {
 		return nil, err
 	}
-	if found := append(codeDifferences(rec.plan, p), rec.documentDifferences(documents)...); len(found) > 0 {
-		return nil, rec.refuseRepeat("has other content: " + strings.Join(found, "; "))
+	if found := append(codeDifferences(rec.ParsedPlan(), p), documentDifferences(rec.internal(), documents)...); len(found) > 0 {
+		return nil, refuseRepeat(rec.internal(), "has other content: "+strings.Join(found, "; "))
 	}
 	if text != rec.Plan {
 		warnings = append(warnings, fmt.Sprintf("the plan was edited after release %s began; the edits have no effect", rec.Release()))
@@ -34,7 +35,7 @@ func (r *Runner) CheckRepeat(ctx context.Context, rec *Record, text string) (war
 	if p.Deploy.Version == "" && dependsOnEnvironment(p.Deploy.Command) {
 		const doubt = "may have other code, because deploy.command depends on the environment and deploy.version is not set"
 		if rec.State.Over() {
-			return nil, rec.refuseRepeat(doubt)
+			return nil, refuseRepeat(rec.internal(), doubt)
 		}
 		warnings = append(warnings, fmt.Sprintf("release %s %s", rec.Release(), doubt))
 	}
@@ -45,18 +46,18 @@ func (r *Runner) CheckRepeat(ctx context.Context, rec *Record, text string) (war
 	if err != nil {
 		return nil, err
 	}
-	if why := rec.whyNotInForce(st, documents); why != "" {
-		return nil, rec.refuseRepeat(why)
+	if why := whyNotInForce(rec.internal(), st, documents); why != "" {
+		return nil, refuseRepeat(rec.internal(), why)
 	}
 	return warnings, nil
 }
 
-func (r *Record) refuseRepeat(why string) error {
+func refuseRepeat(rec *record.Record, why string) error {
 	remedy := "to release this plan, give it a new name in the field release"
-	if !r.State.Over() {
-		remedy += fmt.Sprintf(" and add --replace; to continue the stored release, run \"bluegreen run %s\"", r.Channel)
+	if !rec.State.Over() {
+		remedy += fmt.Sprintf(" and add --replace; to continue the stored release, run \"bluegreen run %s\"", rec.Channel)
 	}
-	return fmt.Errorf("channel %s: %w: release %s is %s, but %s; %s", r.Channel, ErrIllegal, r.Release(), r.State.StatusText(), why, remedy)
+	return fmt.Errorf("channel %s: %w: release %s is %s, but %s; %s", rec.Channel, ErrIllegal, rec.Release(), rec.State.StatusText(), why, remedy)
 }
 
 // codeDifferences describes the fields that select the code, and differ between two plans.
@@ -81,8 +82,8 @@ func codeDifferences(stored, given *plan.Plan) (found []string) {
 }
 
 // documentDifferences describes the documents to which the release gives other content than a plan does.
-func (r *Record) documentDifferences(documents []ConfigPreview) (found []string) {
-	released := r.changedConfig()
+func documentDifferences(rec *record.Record, documents []ConfigPreview) (found []string) {
+	released := rec.ChangedConfig()
 	for _, v := range documents {
 		hash := v.Before // the release leaves this document as it is
 		if i := slices.IndexFunc(released, func(c ConfigChange) bool { return c.Name == v.Name }); i >= 0 {
@@ -113,16 +114,16 @@ func dependsOnEnvironment(command string) bool {
 }
 
 // whyNotInForce says what has changed since the release was completed; "" if nothing has.
-func (r *Record) whyNotInForce(st *store.Status, documents []ConfigPreview) string {
+func whyNotInForce(rec *record.Record, st *store.Status, documents []ConfigPreview) string {
 	switch {
 	case st.Unreadable != "":
 		return "it is unknown which code runs now: " + st.Unreadable
-	case st.Channel.IsActive() || st.Channel.Release.ID != r.Release():
+	case st.Channel.IsActive() || st.Channel.Release.ID != rec.Release():
 		return "a manual release has followed"
 	}
 	for _, p := range st.Processes {
-		isReleased := r.deploysService(p.Service) && p.Color != sdk.Neutral && p.Lane == "" && !toFleetProcess(&p).IsVersionHidden()
-		if want := r.Facts.After[p.Service]; isReleased && want != "" && p.Version != want {
+		isReleased := rec.DeploysService(p.Service) && p.Color != sdk.Neutral && p.Lane == "" && !record.ToFleetProcess(&p).IsVersionHidden()
+		if want := rec.Facts.After[p.Service]; isReleased && want != "" && p.Version != want {
 			return fmt.Sprintf("%s/%s on %s now has version %q instead of %q", p.Service, p.Color, p.Host, p.Version, want)
 		}
 	}

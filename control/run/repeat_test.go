@@ -21,7 +21,7 @@ func TestRepeatComparesDocuments(t *testing.T) {
 		`has the hash "5", and its file now has "6"`: {same, document("b", "5", "6")},
 		"and this plan does not":                     nil,
 	} {
-		if got := strings.Join(rec.documentDifferences(documents), "; "); !strings.HasSuffix(got, want) || (got == "") != (want == "") {
+		if got := strings.Join(documentDifferences(rec.internal(), documents), "; "); !strings.HasSuffix(got, want) || (got == "") != (want == "") {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -61,9 +61,7 @@ func TestHotfixContinuesWithTheDrainedColor(t *testing.T) {
 func TestGivingUpAHotfixRestoresTheOldCode(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.runUntilStep(shopPlan, "share blue=1 green=99", Holding)
-		if err := w.newRunner().withOutageRetries().writeHeartbeat(t.Context(), "checkout", &heartbeater{release: "r1"}); err != nil {
-			t.Fatal(err)
-		}
+		w.writeHeartbeat()
 		if _, err := w.newRunner().Replace(t.Context(), withReleaseName(shopPlan, "hotfix"), ""); !errors.Is(err, ErrRuns) || !strings.Contains(err.Error(), "pause or abort it") {
 			t.Errorf("replacing a running release: got %v", err)
 		}

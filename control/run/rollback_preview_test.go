@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/steps"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -25,17 +26,17 @@ func TestCheckDeployment(t *testing.T) {
 		"./deploy.sh v2": "./deploy.sh cannot be executed", "./plain.sh": "permission denied", "sh deploy.sh": "script is missing", "no-such-program x": "not in PATH",
 		"sh plain.sh": "<nil>", "cd app && ./deploy.sh": "<nil>", "A=b ./deploy.sh": "<nil>", "$TOOLS/deploy.sh": "<nil>", "sh -c false": "<nil>", "for s in a; do :; done": "<nil>",
 	} {
-		if got := fmt.Sprint(checkDeployment(t.Context(), plan.Deploy{Command: command})); !strings.Contains(got, want) {
+		if got := fmt.Sprint(steps.CheckDeployment(t.Context(), plan.Deploy{Command: command})); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", command, got, want)
 		}
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the check has sent a request") }))
 	d := plan.Deploy{URL: server.URL + "/?token=secret"}
-	if err := checkDeployment(t.Context(), d); err != nil {
+	if err := steps.CheckDeployment(t.Context(), d); err != nil {
 		t.Error(err)
 	}
 	server.Close()
-	if err := checkDeployment(t.Context(), d); err == nil || strings.Contains(err.Error(), "secret") {
+	if err := steps.CheckDeployment(t.Context(), d); err == nil || strings.Contains(err.Error(), "secret") {
 		t.Errorf("got %v, want an error without the token", err)
 	}
 }
@@ -46,7 +47,7 @@ func TestPreviewNamesWhatCallersLose(t *testing.T) {
 	}}}
 	section, _ := json.Marshal(inventory.Inventory{References: []string{"shop.Coupons"}})
 	sections := map[string][]json.RawMessage{inventory.Section: {section}}
-	got := rec.describeLosses(&sdk.Channel{Services: []string{"order"}}, []sdk.Report{
+	got := describeLosses(rec.internal(), &sdk.Channel{Services: []string{"order"}}, []sdk.Report{
 		{Identity: sdk.Identity{Service: "gateway"}, Sections: sections}, {Identity: sdk.Identity{Service: "order", Color: sdk.Blue}, Sections: sections},
 	})
 	want := []string{"the old code does not have interface shop.Coupons; calls from gateway to it will fail", "the old code does not have method shop.Orders.Cancel"}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -203,19 +202,6 @@ func TestAbortDuringRedeploymentNeedsEnoughOldProcesses(t *testing.T) {
 			})
 		})
 	}
-}
-
-// Without versions, callers could not avoid a restarted process.
-func TestAbortNeedsVersionsToIdentifyRestartedProcesses(t *testing.T) {
-	p, _ := plan.Parse(manualDeployPlan)
-	rec := &Record{Channel: "checkout", State: State{Status: Waiting, At: slices.IndexFunc(p.Steps(), func(s plan.Step) bool { return s.Phase == plan.Redeploying })}}
-	rec.setPlan(p)
-	st := &store.Status{
-		Channel:      &sdk.Channel{State: sdk.Active, Stage: sdk.PerColor[sdk.Stage]{Blue: sdk.Full, Green: sdk.Out}},
-		Processes:    []store.Process{{Service: "order", Color: sdk.Green, Boot: "old"}, {Service: "order", Color: sdk.Green, Boot: "new", Host: "h", PID: 7}},
-		Certificates: []*store.Certificate{{Color: sdk.Green, Roster: []store.Evidence{{Boot: "old"}}, Processes: map[string]int{"order": 2}}},
-	}
-	wantIllegalInputError(t, rec.CheckAbort(st), "order/green h:7 may have the new code")
 }
 
 // The deployment may replace the last old processes after the abort was accepted.

@@ -1,29 +1,17 @@
 package run
 
 import (
-	"cmp"
 	"context"
-	"crypto/rand"
-	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
-	"sync"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/observe"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/steps"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
 	"github.com/bluegreen-go/bluegreen/control/store"
-	"github.com/bluegreen-go/bluegreen/internal/pause"
-	"github.com/bluegreen-go/bluegreen/sdk"
 )
-
-// Deployer installs code on a colour that is drained.
-type Deployer interface {
-	// Deploy returns when the deployment has started or is complete. The runner then waits until
-	// the new processes are there. It may call Deploy again for a deployment that was interrupted
-	// or has failed.
-	Deploy(ctx context.Context, d Deployment) error
-}
 
 // Runner runs the releases in a store. Its methods are safe for concurrent use, and any number of
 // runners may run the same release.
@@ -35,19 +23,39 @@ type Runner struct {
 	checker          Checker    // nil: [gate.Evaluator]
 	migrate          Migration  // nil: see [WithMigration]
 	gateObserver     func(GateResult)
-	gateObserverLock *sync.Mutex // held while reported runs
 	pollInterval     time.Duration
 	changeObserver   func(Change)
 	log              *slog.Logger
 	panelURL         string // see [WithPanelURL]
 	expectedRevision int64
 	failsFast        bool   // see [WithFailFast]
-	id               string // of the heartbeats, in [Runner.Run]
 	configNamespace  string // see [WithConfigFiles]
 	configFiles      map[string]string
-	claimCache       *localClaimCache
-	notifier         *notifier // of the copy that runs a release
 }
+
+// NewRunner returns a runner over a store.
+func NewRunner(s *store.Store, opts ...Option) *Runner {
+	r := &Runner{
+		store: s, author: store.DefaultAuthor(), pollInterval: 500 * time.Millisecond,
+		changeObserver: func(Change) {}, gateObserver: func(GateResult) {}, log: slog.Default(),
+	}
+	for _, o := range opts {
+		o.apply(r)
+	}
+	return r
+}
+
+func (r *Runner) client() storage.Client {
+	return storage.Client{Store: r.store, Author: r.author, Log: r.log}
+}
+
+func (r *Runner) reader() observe.Reader {
+	outages, _ := r.controller.(OutageReporter)
+	return observe.Reader{Client: r.client(), Outages: outages}
+}
+
+// configs returns an executor for the operations on configuration documents.
+func (r *Runner) configs() *steps.Executor { return &steps.Executor{Reader: r.reader()} }
 
 // Option configures a [Runner].
 type Option interface{ apply(*Runner) }
@@ -74,254 +82,74 @@ func WithObserver(f func(Change)) Option { return optionFunc(func(r *Runner) { r
 // waiting for an operator.
 func WithFailFast(on bool) Option { return optionFunc(func(r *Runner) { r.failsFast = on }) }
 
-const (
-	// unlimited is how long a runner repeats a request to an unavailable backend.
-	unlimited = 100 * 365 * 24 * time.Hour
-	// backendOutageTimeout is how long a runner waits for unreadable reports.
-	backendOutageTimeout = 10 * time.Minute
-	// abortRetryInterval is the time between two attempts of an abort.
-	abortRetryInterval = 5 * time.Second
-)
+// WithChecker replaces the [Checker] that evaluates gates. One run never calls it concurrently.
+func WithChecker(c Checker) Option { return optionFunc(func(r *Runner) { r.checker = c }) }
 
-// NewRunner returns a runner over a store.
-func NewRunner(s *store.Store, opts ...Option) *Runner {
-	r := &Runner{
-		store: s, author: store.DefaultAuthor(), pollInterval: 500 * time.Millisecond,
-		changeObserver: func(Change) {}, gateObserver: func(GateResult) {}, log: slog.Default(),
-	}
-	for _, o := range opts {
-		o.apply(r)
-	}
-	return r
+// WithGateObserver sets a function that is called when the answer of a gate differs from its
+// previous answer in the same step. Calls are never concurrent.
+func WithGateObserver(f func(GateResult)) Option {
+	return optionFunc(func(r *Runner) { r.gateObserver = f })
 }
 
-// withOutageRetries returns a copy of the runner that can run a whole release: it outlasts outages of
-// the backend.
-func (r *Runner) withOutageRetries() *Runner {
-	p := *r
-	p.id, p.claimCache = rand.Text()[:8], &localClaimCache{}
-	p.store = r.store.With(store.WithRetryTimeout(unlimited))
-	if p.checker == nil {
-		p.checker = &gate.Evaluator{Agents: p.store.Agents, CompleteReports: p.store.CompleteReports, Document: p.loadChannel, Load: p.store.Load}
-	} else {
-		p.checker = &serialChecker{p.checker, make(chan struct{}, 1)}
-	}
-	p.gateObserverLock = &sync.Mutex{}
-	return &p
+// WithLogger sets the logger for problems that do not harm a release, such as a message that could
+// not be sent. The default is [slog.Default].
+func WithLogger(l *slog.Logger) Option { return optionFunc(func(r *Runner) { r.log = l }) }
+
+// WithPanelURL sets the URL at which people reach the panel. Notifications link to it, unless their
+// receiver has its own [plan.Notify.Panel].
+func WithPanelURL(url string) Option { return optionFunc(func(r *Runner) { r.panelURL = url }) }
+
+// WithMigration sets the function for [plan.Messages.Migrate]. Pass Migrate of package mq/handover. Without it, the runner
+// only names the groups that are not migrated.
+func WithMigration(m Migration) Option { return optionFunc(func(r *Runner) { r.migrate = m }) }
+
+// WithDecidedOn sets the revision of the release that an operator saw when deciding on the input to
+// [Runner.Submit] or [Runner.Override]. Both return a [MovedError] if the release has changed since.
+// Pause, Abort and Rollback are refused only if something other than the normal progress of the steps has
+// changed it.
+func WithDecidedOn(revision int64) Option {
+	return optionFunc(func(r *Runner) { r.expectedRevision = revision })
 }
 
-// Get returns the channel's release. The error wraps [ErrNoRelease] if the channel never had one.
-func (r *Runner) Get(ctx context.Context, channel string) (*Record, error) {
-	return loadRecord(ctx, r.store, channel, nil)
+// WithConfigFiles gives the runner what it needs to begin a plan with the field config: the namespace
+// of documents that name none, and the content of each file by its name in the plan. The caller checks
+// the syntax of the files. Any runner can continue such a release.
+func WithConfigFiles(namespace string, contents map[string]string) Option {
+	return optionFunc(func(r *Runner) { r.configNamespace, r.configFiles = namespace, contents })
 }
 
-// Submit applies the input of an operator to a release. The error wraps [ErrIllegal] if the present
-// state does not accept the input.
-func (r *Runner) Submit(ctx context.Context, channel string, in Input, why string) (*Record, error) {
-	if !slices.Contains(OperatorInputs, in) {
-		return nil, fmt.Errorf("%s: %w: no such command", in, ErrIllegal)
-	}
-	for {
-		rec, err := loadRecord(ctx, r.store, channel, nil)
-		if err != nil {
-			return nil, err
-		}
-		if err := rec.checkExpectedRevision(r.expectedRevision, in); err != nil {
-			return rec, err
-		}
-		if err = r.prepareInput(ctx, rec, in); err == nil && rec.State.Status == Completed {
-			err = r.fencedStore(rec).Reserve(ctx, channel)
-		}
-		if err != nil {
-			return rec, err
-		}
-		r.recordLaterOutages(ctx, rec)
-		if err = rec.applyChange(ctx, r.store, Change{Input: in, By: r.author, Why: why}); !errors.Is(err, sdk.ErrConflict) {
-			return rec, err
-		}
-	}
+// WithController lets the runner begin and execute releases whose plan has deploy.controller. A
+// runner without this option cannot scale the colours. It can abort such a release and give it
+// inputs, and its [Runner.Run] waits while the controller executes the steps.
+func WithController(c Controller) Option {
+	return optionFunc(func(r *Runner) { r.controller, r.deployer = c, c })
 }
 
-// Run executes the channel's release until it is over. Where a decision is needed, it waits for an
-// operator. To stop it, cancel ctx. A later call, in this process or another one, continues at the
-// same place. The error wraps [sdk.ErrConflict] if another release replaces this one.
-//
-// If a controller runs the release, Run only reports its changes: see [WithController].
-func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
-	r = r.withOutageRetries()
-	rec, err := loadRecord(ctx, r.store, channel, nil)
-	if err != nil {
-		return nil, err
-	}
+// Controller deploys the code of a release and scales its colours, on a platform such as
+// Kubernetes. Its plans have the field deploy.controller.
+type Controller interface {
+	Deployer
+	// Check returns an error if the controller must not execute the release. The runner calls it
+	// each time that it has read the release, and returns the error.
+	Check(rec *Record) error
+	// Prepare blocks until both colours have the processes that the present step needs. An error
+	// fails the step.
+	Prepare(ctx context.Context, rec *Record) error
+}
+
+// isRunByController reports whether a controller, and not this runner, executes the release.
+func (r *Runner) isRunByController(rec *record.Record) bool {
+	return r.controller == nil && rec.ParsedPlan().Deploy.Controller != nil
+}
+
+// checkMayExecute returns an error if this runner must not execute the release.
+func (r *Runner) checkMayExecute(rec *record.Record) error {
 	if r.isRunByController(rec) {
-		return r.watchControllerRelease(ctx, rec)
+		return fmt.Errorf("release %s: %w: only the controller of %s can run a plan with deploy.controller; change the templates there to begin a release",
+			rec.Release(), ErrIllegal, rec.ParsedPlan().Deploy.Controller.Name)
 	}
-	alive := r.startHeartbeats(ctx, channel)
-	defer alive.stopAndWait()
-	r.store = r.store.With(store.WithObserver(alive.recordWait))
-	seen := int64(0)
-	r.notifier = r.newNotifier(ctx)
-	defer r.notifier.close()
-	for health := (*healthWatcher)(nil); ; {
-		next, err := loadRecord(ctx, r.store, channel, rec)
-		if err != nil {
-			return nil, err
-		}
-		if next.Release() != rec.Release() && next.Replaces == nil && r.controller == nil { // the next release has begun already
-			return r.Find(ctx, channel, rec.Release())
-		}
-		if err := cmp.Or(checkNotReplaced(rec, next), r.checkMayExecute(next)); err != nil {
-			return rec, err
-		}
-		rec = next
-		alive.setReadRevision(rec)
-		seen = r.reportChanges(rec, seen)
-		r.notifier.notifyChanges(rec)
-		if r.shouldStopRunning(rec) {
-			return rec, nil
-		}
-		health = r.newHealthWatcher(rec, health)
-		in, why, err := r.executeCurrentState(ctx, rec, health)
-		if err != nil {
-			return rec, err
-		}
-		if in == "" {
-			continue
-		}
-		if in, why = r.rerouteRollback(ctx, rec, in, why); in == Fail && rec.State.Status == Aborting {
-			if err := sleep(ctx, abortRetryInterval); err != nil {
-				return rec, err
-			}
-		}
-		if err := r.storeResult(ctx, rec, health, in, why); err != nil {
-			return rec, err
-		}
-	}
-}
-
-// checkNotReplaced returns an error if the next record is that of a release which has replaced rec.
-func checkNotReplaced(rec, next *Record) error {
-	if next.Replaces != nil && next.Replaces.Release == rec.Release() {
-		return fmt.Errorf("channel %s: release %s was replaced by %s: %w", rec.Channel, rec.Release(), next.Release(), sdk.ErrConflict)
+	if r.controller != nil {
+		return r.controller.Check((*Record)(rec))
 	}
 	return nil
-}
-
-// shouldStopRunning reports whether [Runner.Run] returns in the state of the record.
-func (r *Runner) shouldStopRunning(rec *Record) bool {
-	return rec.State.Over() || r.failsFast && (rec.State.Status == Failed || rec.State.Status == Aborted)
-}
-
-// reportChanges calls the observer for each change after a revision, and returns the newest revision.
-func (r *Runner) reportChanges(rec *Record, seen int64) int64 {
-	for _, c := range rec.Log {
-		if c.Revision > seen {
-			r.changeObserver(c)
-			seen = c.Revision
-		}
-	}
-	return seen
-}
-
-// executeCurrentState does the work for the present state and returns the resulting input. It returns "" if another
-// process has changed the release first, or if there is nothing to do now.
-func (r *Runner) executeCurrentState(ctx context.Context, rec *Record, health *healthWatcher) (in Input, why string, err error) {
-	if rec.State.Status == Aborting || rec.State.Status == Running && rec.State.IsRollback() {
-		ctx = r.announceDelays(ctx, rec, reasonToGoBack(rec.Log))
-	}
-	switch rec.State.Status {
-	case Aborting:
-		return r.runUntilReleaseChanges(ctx, rec, Done, r.abort)
-	case Running:
-		if rec.MayBegin(time.Now()) || r.hasStepBegun(ctx, rec) {
-			return r.runUntilReleaseChanges(ctx, rec, Done, health.executeStep)
-		}
-	case Holding:
-		return r.runUntilReleaseChanges(ctx, rec, Elapsed, health.withHealthChecks(r.withProcessTracking(func(ctx context.Context, rec *Record) error {
-			return r.awaitGates(ctx, rec, rec.Step().Gates, r.newGateSubject(rec, nil, nil), health.holdEndTime)
-		})))
-	}
-	return r.runUntilReleaseChanges(ctx, rec, "", health.withHealthChecks(r.withProcessTracking(r.waitForWindowOrCancel)))
-}
-
-// waitForWindowOrCancel blocks until ctx ends, or until a time window opens for a step that waits for one.
-func (r *Runner) waitForWindowOrCancel(ctx context.Context, rec *Record) error {
-	for sleep(ctx, r.pollInterval) == nil {
-		if rec.State.Status == Running && (rec.MayBegin(time.Now()) || r.hasStepBegun(ctx, rec)) {
-			break
-		}
-	}
-	return nil
-}
-
-// runUntilReleaseChanges runs f until it returns, or until an operator or another runner changes the release. If f
-// succeeds, it returns the input in then.
-func (r *Runner) runUntilReleaseChanges(ctx context.Context, rec *Record, then Input, f func(context.Context, *Record) error) (Input, string, error) {
-	inner, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	done := make(chan error, 1)
-	go func() { done <- r.withEditChecks(f)(inner, rec) }()
-	ended := false
-	poller := r.store.With(store.WithRetryTimeout(0)) // an outage must not hide the result of f
-	for {
-		select {
-		case err := <-done:
-			rec.failure = err
-			switch i, isInterrupted := errors.AsType[*interruption](err); {
-			case ctx.Err() != nil:
-				return "", "", context.Cause(ctx)
-			case ended, errors.Is(err, store.ErrFenced):
-				return r.resultOfInterruptedStep(ctx, rec, err)
-			case errors.Is(err, sdk.ErrConflict): // another runner or an operator was faster; the next call of do detects which
-				return "", "", sleep(ctx, r.pollInterval)
-			case errors.Is(err, ErrIllegal) && rec.State.Status == Aborting:
-				return inputAbortTooLate, err.Error(), nil
-			case isInterrupted && i.input == Shift:
-				return Shift, i.why, nil
-			case isInterrupted:
-				return i.input, rec.withConfigNames(i.why), nil
-			case errors.Is(err, errConfigEdited):
-				return GateBad, err.Error(), nil
-			case err != nil:
-				if g, isGate := errors.AsType[*GateError](err); isGate && !g.Harmless {
-					return GateBad, rec.withConfigNames(err.Error()), nil
-				}
-				return Fail, err.Error(), nil
-			}
-			return then, "", nil
-		case <-time.After(r.pollInterval):
-			if text, err := poller.Load(inner, Prefix+rec.Channel); err == nil && text != rec.storedText && !ended {
-				ended = true
-				cancel(errReleaseChanged)
-			}
-		}
-	}
-}
-
-var errReleaseChanged = errors.New("the release was changed by another process")
-
-// resultOfInterruptedStep returns the result of a step that was interrupted. If the channel has a higher fence but
-// the release has not changed, an operator has changed the channel by hand: the step fails.
-func (r *Runner) resultOfInterruptedStep(ctx context.Context, rec *Record, err error) (Input, string, error) {
-	now, loadErr := loadRecord(ctx, r.store, rec.Channel, nil)
-	if loadErr != nil {
-		return "", "", loadErr
-	}
-	if now.Revision == rec.Revision && err != nil {
-		return Fail, err.Error(), nil
-	}
-	return "", "", nil
-}
-
-// sleep waits for the time d. It returns the cause if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	if pause.For(ctx, d) {
-		return nil
-	}
-	return context.Cause(ctx)
-}
-
-func (r *Runner) loadChannel(ctx context.Context, channel string) (*sdk.Channel, error) {
-	doc, err := r.store.Document(ctx, channel)
-	return doc.Channel, err
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -118,7 +119,7 @@ func TestAbortAfterEachWrite(t *testing.T) {
 				if c.Status == Aborted {
 					aborted <- nil
 				}
-				if c.Input == inputAbortTooLate { // the deployment was faster
+				if c.Input == record.AbortTooLate { // the deployment was faster
 					_, _ = w.newRunner().Submit(t.Context(), "checkout", Rollback, "") // checkFinalState shows the result
 				}
 			}))

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 )
 
 func TestStepTimesAreSplitByCause(t *testing.T) {
@@ -13,7 +15,7 @@ func TestStepTimesAreSplitByCause(t *testing.T) {
 		at = at.Add(after)
 		rec.Log = append(rec.Log, Change{At: at, Input: in, Step: step, Status: status})
 	}
-	log(0, inputBegin, "activate", Running)
+	log(0, record.Begin, "activate", Running)
 	log(2*time.Second, Done, "activate", Running)
 	log(time.Minute, Done, "code on blue", Running)
 	log(3*time.Second, Done, "share blue=1 green=99", Holding)

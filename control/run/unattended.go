@@ -2,10 +2,18 @@ package run
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // UnattendedError reports that no living process runs a release. The release makes no progress
@@ -58,7 +66,7 @@ func (e *UnattendedError) Message() message.Message {
 // and no other process has taken over. It returns nil if the release is over, or if a process of an
 // earlier version may run it. The age of a heartbeat is measured with the clock of this process.
 func (r *Runner) Attended(ctx context.Context, rec *Record) error {
-	err := r.checkHasRunner(ctx, rec, isHeartbeatRecent)
+	err := r.checkHasRunner(ctx, rec.internal(), isHeartbeatRecent)
 	if unattended, ok := errors.AsType[*UnattendedError](err); ok && unattended.Unknown {
 		return nil
 	}
@@ -68,25 +76,25 @@ func (r *Runner) Attended(ctx context.Context, rec *Record) error {
 // HasRunner reports whether a process with a recent heartbeat runs the release. Processes of earlier
 // versions have no heartbeat.
 func (r *Runner) HasRunner(ctx context.Context, rec *Record) (bool, error) {
-	err := r.checkHasRunner(ctx, rec, isHeartbeatRecent)
+	err := r.checkHasRunner(ctx, rec.internal(), isHeartbeatRecent)
 	if _, unattended := errors.AsType[*UnattendedError](err); unattended {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-func isHeartbeatRecent(h *Heartbeat) bool { return time.Since(h.At) <= heartbeatTimeout }
+func isHeartbeatRecent(h *Heartbeat) bool { return time.Since(h.At) <= lease.HeartbeatTimeout }
 
-func (r *Runner) checkHasRunner(ctx context.Context, rec *Record, lives func(*Heartbeat) bool) error {
+func (r *Runner) checkHasRunner(ctx context.Context, rec *record.Record, lives func(*Heartbeat) bool) error {
 	if rec.State.Over() {
 		return nil
 	}
-	d, err := r.loadRunners(ctx, rec.Channel)
+	d, err := lease.Load(ctx, r.store, rec.Channel)
 	if err != nil {
 		return err
 	}
 	unattended := &UnattendedError{Channel: rec.Channel, Release: rec.Release(), Unknown: d.Release != rec.Release(), isAborted: rec.State.Status == Aborted}
-	if c := rec.plan.Deploy.Controller; c != nil {
+	if c := rec.ParsedPlan().Deploy.Controller; c != nil {
 		unattended.Controller = c.Name
 	}
 	if !unattended.Unknown {
@@ -95,7 +103,7 @@ func (r *Runner) checkHasRunner(ctx context.Context, rec *Record, lives func(*He
 				return nil
 			}
 		}
-		unattended.Last = d.newestHeartbeat()
+		unattended.Last = d.NewestHeartbeat()
 	}
 	return unattended
 }
@@ -107,7 +115,7 @@ const inputReadTimeout = 10 * time.Second
 // has changed with [Runner.Submit]. It returns an [UnattendedError] if no process reads it.
 func (r *Runner) AwaitTaken(ctx context.Context, rec *Record) error {
 	for began := time.Now(); ; {
-		err := r.checkHasRunner(ctx, rec, func(h *Heartbeat) bool { return h.Revision >= rec.Revision })
+		err := r.checkHasRunner(ctx, rec.internal(), func(h *Heartbeat) bool { return h.Revision >= rec.Revision })
 		unattended, isUnattended := errors.AsType[*UnattendedError](err)
 		if !isUnattended || unattended.Unknown || time.Since(began) >= inputReadTimeout {
 			return err
@@ -115,8 +123,76 @@ func (r *Runner) AwaitTaken(ctx context.Context, rec *Record) error {
 		if now, err := r.Get(ctx, rec.Channel); err == nil && now.Revision > rec.Revision {
 			return nil
 		}
-		if err := sleep(ctx, min(r.pollInterval, time.Second)); err != nil {
+		if err := clock.Sleep(ctx, min(r.pollInterval, time.Second)); err != nil {
 			return err
 		}
 	}
+}
+
+// Waits returns the condition that a process of the channel's release waits for, and the minimum
+// time left. It returns "" if no wait has a known end.
+func (r *Runner) Waits(ctx context.Context, channel string) (what string, left time.Duration, err error) {
+	m, left, err := r.WaitMessage(ctx, channel)
+	return m.String(), left, err
+}
+
+// WaitMessage is like [Runner.Waits], but returns the condition in the form that the panel translates.
+func (r *Runner) WaitMessage(ctx context.Context, channel string) (what message.Message, left time.Duration, err error) {
+	d, err := lease.Load(ctx, r.store, channel)
+	if err != nil {
+		return what, 0, err
+	}
+	var coded message.Message
+	_ = json.Unmarshal([]byte(d.WaitMessage), &coded) // without it, the text has no code
+	for _, h := range d.Runners {
+		if until := time.Until(h.Until); until > left {
+			what = coded.OrText(h.Wait)
+			left = until
+		}
+	}
+	return what, left, nil
+}
+
+// interruptionTimeout limits the reads of an interrupted runner, and then its messages. CI systems kill a
+// cancelled job after about ten seconds.
+const interruptionTimeout = 3 * time.Second
+
+// AnnounceInterruption returns a text for the operator after the context of [Runner.Run] has ended: where the
+// traffic is, whether another process watches it, and how to go on. If no runner is left, it also tells the
+// receivers of the plan. It works although ctx has ended.
+func (r *Runner) AnnounceInterruption(ctx context.Context, channel string) string {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), interruptionTimeout)
+	defer cancel()
+	next := fmt.Sprintf("run \"bluegreen run %s\" to continue, or \"bluegreen rollback %[1]s\" to return to the old code", channel)
+	rec, err := r.Get(ctx, channel)
+	if err != nil {
+		return fmt.Sprintf("the state of the release is unknown, and it may be left without a runner: %v\n%s", err, next)
+	}
+	state := fmt.Sprintf("release %s is %s", rec.Release(), rec.State.StatusText())
+	if rec.State.Over() {
+		return state
+	}
+	state += fmt.Sprintf(" at step %q", rec.Step())
+	traffic := "the traffic split is unknown"
+	if ch, err := r.client().Rules(ctx, channel); err == nil {
+		traffic = describeTraffic(rec.internal(), ch)
+	}
+	if hasRunner, _ := r.HasRunner(ctx, rec); hasRunner || r.isRunByController(rec.internal()) { // after an error, a needless message is better than none
+		return fmt.Sprintf("%s; %s\nanother process continues the release", state, traffic)
+	}
+	const danger = "no process runs the release, so nothing watches the traffic"
+	announce.New(r.client(), r.panelURL).Unattended(rec.internal(), "the last runner was interrupted: "+danger+"; "+traffic, next, interruptionTimeout)
+	return fmt.Sprintf("%s; %s\n%s\n%s", state, traffic, danger, next)
+}
+
+// describeTraffic returns the share and the code of each colour.
+func describeTraffic(rec *record.Record, ch *sdk.Channel) string {
+	describe := func(color sdk.Color) string {
+		code := rec.Code.Of(color).Wants
+		if ch.StageOf(color) == sdk.Out {
+			return color.String() + " is drained"
+		}
+		return fmt.Sprintf("%s has %.4g %% of the traffic on the %s code", color, 100*ramp.PartOf(ch.Share, color), code)
+	}
+	return describe(sdk.Blue) + ", " + describe(sdk.Green)
 }

@@ -2,11 +2,11 @@ package run
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/gates"
 )
 
 // The runner dies in a step, and the time window closes. Another runner ends the step, and begins
@@ -17,9 +17,9 @@ func TestStartedStepFinishesAfterTimeWindowCloses(t *testing.T) {
 		say  []Input       // after the end of the window
 		want plan.Kind     // the step that waits for the next window
 	}{
-		"in the step":         {trafficReportDelay + 2*time.Second, nil, plan.DeployTo},
-		"in the step, paused": {trafficReportDelay + 2*time.Second, []Input{Pause, Resume}, plan.DeployTo},
-		"in its gates":        {trafficReportDelay / 2, nil, plan.Close},
+		"in the step":         {gates.TrafficReportDelay + 2*time.Second, nil, plan.DeployTo},
+		"in the step, paused": {gates.TrafficReportDelay + 2*time.Second, []Input{Pause, Resume}, plan.DeployTo},
+		"in its gates":        {gates.TrafficReportDelay / 2, nil, plan.Close},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
@@ -55,25 +55,5 @@ func TestStartedStepFinishesAfterTimeWindowCloses(t *testing.T) {
 				w.checkCompleted(name)
 			})
 		})
-	}
-}
-
-func TestIsStillInSameStep(t *testing.T) {
-	for text, want := range map[string]bool{
-		"":                       true,
-		"pause resume":           true,
-		"fail retry override":    true,
-		"done":                   false,
-		"pause resume done fail": false,
-		"abort done retry":       false,
-		"begin":                  false,
-	} {
-		rec := &Record{Log: []Change{{Revision: 7, Input: Done}}}
-		for i, in := range strings.Fields(text) {
-			rec.Log = append(rec.Log, Change{Revision: int64(8 + i), Input: Input(in)})
-		}
-		if got := rec.isStillInSameStep(7); got != want {
-			t.Errorf("after %q: %v, want %v", text, got, want)
-		}
 	}
 }

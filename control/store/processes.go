@@ -63,6 +63,12 @@ func (s *Store) TrackProcesses(ctx context.Context, channel string) (faults []Bl
 	return processes.Track(ctx, s.storage, channel)
 }
 
+// Observe returns the results of [Store.ChannelReports] and [Store.TrackProcesses] from one read of the reports, and
+// the processes that may be reconnecting. It stores the roster at most every 5 s, and waits at most 3 s for that.
+func (s *Store) Observe(ctx context.Context, channel string) (processes.Observation, error) {
+	return processes.Observe(ctx, s.storage, channel)
+}
+
 // Missing returns the missing processes of the channel's release. They have reported in this
 // release and then disappeared without a goodbye or a successor, so they may still run.
 func (s *Store) Missing(ctx context.Context, channel string) ([]sdk.Identity, error) {

@@ -32,7 +32,7 @@ var limitLocations = map[string][2]string{
 	"one recorded request":      {"control/foresight", "maxRequestSize"},
 	"form of the panel":         {"control/web/internal/access", "maxPlanFormSize"},
 	"any other form":            {"control/web/internal/access", "maxFormSize"},
-	"plan as its release":       {"control/run", "maxInitialRecordSize"},
+	"plan as its release":       {"control/run/internal/record", "maxInitialRecordSize"},
 	"message of Alertmanager":   {"control/web/internal/alerts", "MaxMessageSize"},
 	"alerts in one message":     {"control/web/internal/alerts", "maxAlertCount"},
 	"one alert":                 {"control/web/internal/alerts", "maxAlertSize"},

@@ -3,12 +3,11 @@ package documents
 import (
 	"sync"
 	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 )
 
-// ReconnectTime is how long processes may need to report again after they have lost the backend.
-const ReconnectTime = 45 * time.Second
-
-// outageLog records when the backend was unavailable. An outage lasts until [ReconnectTime] after its
+// outageLog records when the backend was unavailable. An outage lasts until [fleet.ReconnectTime] after its
 // last failed request, because the reports are incomplete until then.
 type outageLog struct {
 	mu                             sync.Mutex
@@ -28,27 +27,29 @@ func (s *SharedState) RecordOutage() {
 	if now.After(o.lastOutageEnd) {
 		o.earlierDuration, o.lastOutageStart = o.earlierDuration+o.lastOutageEnd.Sub(o.lastOutageStart), now
 	}
-	o.lastOutageEnd = now.Add(ReconnectTime)
+	o.lastOutageEnd = now.Add(fleet.ReconnectTime)
 }
 
-// TotalOutageTime returns the length of all outages so far, and whether one lasts now.
-func (s *SharedState) TotalOutageTime() (total time.Duration, isOngoing bool) {
-	o, now := &s.outages, time.Now()
+// OutageEnd returns the end of the last outage. It is in the future while that outage lasts.
+func (s *SharedState) OutageEnd() time.Time {
+	s.outages.mu.Lock()
+	defer s.outages.mu.Unlock()
+	return s.outages.lastOutageEnd
+}
+
+// total returns the length of all outages so far.
+func (o *outageLog) total() time.Duration {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if now.Before(o.lastOutageEnd) {
-		return o.earlierDuration + now.Sub(o.lastOutageStart), true
-	}
-	return o.earlierDuration + o.lastOutageEnd.Sub(o.lastOutageStart), false
+	return o.earlierDuration + min(time.Since(o.lastOutageStart), o.lastOutageEnd.Sub(o.lastOutageStart))
 }
 
 // StartStopwatch returns a function that measures the time from now on without outages. It leaves out at
 // most one outage of the length RetryTimeout.
 func (c Client) StartStopwatch() (elapsed func() time.Duration) {
 	began := time.Now()
-	before, _ := c.State.TotalOutageTime()
+	before := c.State.outages.total()
 	return func() time.Duration {
-		total, _ := c.State.TotalOutageTime()
-		return max(0, time.Since(began)-min(total-before, c.RetryTimeout+ReconnectTime))
+		return max(0, time.Since(began)-min(c.State.outages.total()-before, c.RetryTimeout+fleet.ReconnectTime))
 	}
 }

@@ -25,9 +25,10 @@ type ServiceState struct {
 // Doubts lists what else is known about a colour of a service. Each field is a reason why missing reports do not
 // prove that it is down.
 type Doubts struct {
-	IsUnreadable bool // some reports could not be read
-	IsRegistered bool // the registry has an enabled instance
-	IsExternal   bool // the service has no SDK, so it runs on without a report if its guard ends
+	IsUnreadable   bool // some reports could not be read
+	IsReconnecting bool // a process may report again in a moment
+	IsRegistered   bool // the registry has an enabled instance
+	IsExternal     bool // the service has no SDK, so it runs on without a report if its guard ends
 }
 
 // StateOf decides whether a service runs on a colour and with which version, is down, or is unknown.
@@ -50,7 +51,7 @@ func StateOf(service string, color sdk.Color, processes []Process, doubts Doubts
 	switch {
 	case hasRole[RoleSDK] || hasRole[RoleInstance]:
 		return ServiceState{Running, onlyKey(versions)}
-	case doubts.IsUnreadable || doubts.IsRegistered || hasRole[RoleSearching]:
+	case doubts.IsUnreadable, doubts.IsReconnecting, doubts.IsRegistered, hasRole[RoleSearching]:
 		return ServiceState{Presence: Unknown}
 	case hasRole[RoleVacant] || !isExternal:
 		return ServiceState{Presence: Down}

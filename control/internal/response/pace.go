@@ -108,6 +108,7 @@ func (p Pace) Approach(step plan.Step, firstStep Share) (shares []Share) {
 	case phase == Ramp && step.Share == firstStep:
 		return p.rampStart(firstStep)
 	case !p.AddsHolds():
+		return nil
 	case phase == FirstDrain && len(p.Plan.Drain.Steps) == 0:
 		for _, percent := range drainShares {
 			shares = append(shares, percent.Split(p.Plan.First))

@@ -13,39 +13,38 @@ import (
 // Respond returns the next state and what the runner must do. The runner must store the state before it publishes
 // a share of it. All other changes are measurements, which may wait for the next change of the release.
 func Respond(s State, o Observation, now time.Time) (State, Action) {
-	r := &responder{State: s, Observation: o, now: now}
+	r := &responder{state: s, seen: o, now: now}
 	if o.Verdict != nil {
 		r.verdict = *o.Verdict
 	}
 	if o.Phase == SecondColor && o.Share.Blue == o.Share.Green {
-		r.Phase = LastWatch
+		r.seen.Phase = LastWatch
 	}
 	r.measure()
-	a := r.decide()
-	return r.State, a
+	a := r.respond()
+	return r.state, a
 }
 
 // responder is one call of [Respond].
 type responder struct {
-	State
-	Observation
-
+	state   State
+	seen    Observation
 	now     time.Time
 	verdict Verdict        // zero while the colours are not compared
 	harm    *baseline.Harm // beyond what is excused; may be nil
 }
 
-func (r *responder) pace() Pace { return r.Pace(r.Plan) }
+func (r *responder) pace() Pace { return r.state.Pace(r.seen.Plan) }
 
 // firstStep returns the share of the first step of this ramp.
-func (r *responder) firstStep() Share { return r.RampPace(r.Plan).FirstStep() }
+func (r *responder) firstStep() Share { return r.state.RampPace(r.seen.Plan).FirstStep() }
 
 // held returns how long the present rules have been in force.
-func (r *responder) held() time.Duration { return r.now.Sub(r.PublishedAt) }
+func (r *responder) held() time.Duration { return r.now.Sub(r.seen.PublishedAt) }
 
-// Carrier returns the colour that is compared with the baseline in a phase. It has all requests, or it is the
+// MeasuredColor returns the colour that is compared with the baseline in a phase. It has all requests, or it is the
 // reference for the other colour.
-func (p Phase) Carrier(first sdk.Color) sdk.Color {
+func (p Phase) MeasuredColor(first sdk.Color) sdk.Color {
 	if p < FullLoad {
 		return first.Other()
 	}
@@ -62,36 +61,38 @@ func HarmText(h *baseline.Harm) string {
 
 // measure updates the measurements in the state, and compares the present with the baseline.
 func (r *responder) measure() {
-	if r.IsUnreadable {
+	if r.seen.IsUnreadable {
 		return
 	}
-	if r.WatchesAllSteps {
-		r.Tally = r.Tally.Add(r.Counts)
+	if r.state.WatchesAllSteps {
+		r.state.Tally = r.state.Tally.Add(r.seen.Counts)
 	}
-	r.Traffic = math.Round(100*r.traffic()) / 100
-	carrier := r.Phase.Carrier(r.Plan.First)
+	r.state.Traffic = math.Round(100*r.traffic()) / 100
+	color := r.seen.Phase.MeasuredColor(r.seen.Plan.First)
 	switch {
-	case r.Phase == Unwatched:
+	case r.seen.Phase == Unwatched:
 		return
 	case r.isBeforeDrain():
-		r.Baseline, r.Carried, r.Harm = r.Counts.Sample(r.RestoredAt, sdk.Blue, sdk.Green), 0.5, ""
+		r.state.Baseline = r.seen.Counts.Sample(r.state.RestoredAt, sdk.Blue, sdk.Green)
+		r.state.Carried = 0.5
+		r.state.Harm = ""
 		return
-	case r.Phase == FirstDeployment:
-		r.RampTraffic = r.Traffic
+	case r.seen.Phase == FirstDeployment:
+		r.state.RampTraffic = r.state.Traffic
 	}
 	r.fillBaseline()
-	r.Harm = HarmText(r.Counts.Compare(carrier, r.Baseline, r.Plan.Health()))
-	if r.IsOverridden {
-		r.Excused = r.Counts.Sample(time.Time{}, carrier)
+	r.state.Harm = HarmText(r.seen.Counts.Compare(color, r.state.Baseline, r.seen.Plan.Health()))
+	if r.seen.IsOverridden {
+		r.state.Excused = r.seen.Counts.Sample(time.Time{}, color)
 		return
 	}
-	r.harm = r.Counts.Compare(carrier, r.Baseline.Worst(r.Excused), r.Plan.Health())
+	r.harm = r.seen.Counts.Compare(color, r.state.Baseline.Worst(r.state.Excused), r.seen.Plan.Health())
 }
 
 // traffic returns the requests a second of the busiest service. It does not fall below minTraffic again: a lull,
 // missing reports or the harm itself must not cancel the added holds.
 func (r *responder) traffic() float64 {
-	present := cmp.Or(r.Counts.Traffic(), r.Traffic, r.Counts.ReportedTraffic())
+	present := cmp.Or(r.seen.Counts.Traffic(), r.state.Traffic, r.seen.Counts.ReportedTraffic())
 	if r.pace().AddsHolds() {
 		return max(present, minTraffic)
 	}
@@ -100,41 +101,33 @@ func (r *responder) traffic() float64 {
 
 // fillBaseline uses later requests of the old code for subjects that had too few, or no reports, before the drain.
 func (r *responder) fillBaseline() {
-	if r.Phase >= FullLoad || !r.pace().AddsHolds() {
+	if r.seen.Phase >= FullLoad || !r.pace().AddsHolds() {
 		return
 	}
-	old := []sdk.Color{r.Plan.First.Other()}
-	if r.Phase == FirstDrain {
-		old = append(old, r.Plan.First)
+	old := []sdk.Color{r.seen.Plan.First.Other()}
+	if r.seen.Phase == FirstDrain {
+		old = append(old, r.seen.Plan.First)
 	}
-	r.Baseline = r.Baseline.Fill(r.Counts.Sample(r.RestoredAt, old...))
+	r.state.Baseline = r.state.Baseline.Fill(r.seen.Counts.Sample(r.state.RestoredAt, old...))
 }
 
 // isBeforeDrain reports whether the requests still show the time before the release.
 func (r *responder) isBeforeDrain() bool {
-	isUntouched := r.Share.Blue == r.Share.Green && r.Hold.Purpose == ""
-	return r.WatchesAllSteps && r.Phase == FirstDrain && isUntouched
+	isUntouched := r.seen.Share.Blue == r.seen.Share.Green && !r.state.Mode().HasOwnShare()
+	return r.state.WatchesAllSteps && r.seen.Phase == FirstDrain && isUntouched
 }
 
-func (r *responder) decide() Action {
-	if r.StopReason != "" {
-		return r.stop(r.StopReason)
-	}
-	if r.Hold.Reason != "" {
-		return r.continueRetreat()
-	}
+// reactOr returns the first possible reaction to a finding. Without one, it continues the mode.
+func (r *responder) reactOr(continueMode func() Action) Action {
 	for f := Worse; f <= WorseThanBaseline; f++ {
 		if !r.has(f) {
 			continue
 		}
-		if a := r.react(Table[r.Phase][f], f); a.Kind != Stay {
+		if a := r.react(Table[r.seen.Phase][f], f); a.Kind != Stay {
 			return a
 		}
 	}
-	if r.isInDetour() {
-		return r.continueDetour()
-	}
-	return r.advance()
+	return continueMode()
 }
 
 func (r *responder) has(f Finding) bool {
@@ -155,7 +148,7 @@ func (r *responder) has(f Finding) bool {
 
 // stopsForHarm reports whether lasting harm would stop the release in this phase.
 func (r *responder) stopsForHarm() bool {
-	reaction := Table[r.Phase][WorseThanBaseline]
+	reaction := Table[r.seen.Phase][WorseThanBaseline]
 	return reaction == Restore || reaction == Stop
 }
 
@@ -187,18 +180,19 @@ const maxAskedFindings = 50
 
 // ask lets an operator decide on the findings. It does not interrupt an operation, or a wait for an operator.
 func (r *responder) ask(reason string) Action {
-	if r.Moment == Working || r.Moment >= Waiting || len(r.verdict.Names) == 0 {
+	mayInterrupt := r.seen.Moment != Working && r.seen.Moment < Waiting
+	if !mayInterrupt || len(r.verdict.Names) == 0 {
 		return Action{}
 	}
-	r.Asked = r.verdict.Names[:min(len(r.verdict.Names), maxAskedFindings)]
-	return Action{Question, fmt.Sprintf("the health gate needs a decision: %s: %s; promote accepts %q", reason, r.verdict.Cause, r.Asked)}
+	r.state.Asked = r.verdict.Names[:min(len(r.verdict.Names), maxAskedFindings)]
+	return Action{Question, fmt.Sprintf("the health gate needs a decision: %s: %s; promote accepts %q", reason, r.verdict.Cause, r.state.Asked)}
 }
 
 // notify tells people of the harm, once in a phase.
 func (r *responder) notify() Action {
-	if r.NotifiedIn == r.Phase {
+	if r.state.NotifiedIn == r.seen.Phase {
 		return Action{}
 	}
-	r.NotifiedIn = r.Phase
+	r.state.NotifiedIn = r.seen.Phase
 	return Action{Tell, HarmText(r.harm)}
 }

@@ -130,9 +130,9 @@ func TestFailedDrainNamesALimitOnlyIfTheLoadTestHasFoundOne(t *testing.T) {
 		0.7: "stock on green fails above 28 requests a second; it needs 40",
 		1:   "worse than before the release: stock: 8 of 20 requests failed on green, 0 of 65 before",
 	} {
-		r := &responder{State: State{Carried: carried}, Observation: Observation{Plan: &plan.Plan{First: sdk.Blue}}, harm: harm}
-		if r.restore(); r.Hold.Reason != want {
-			t.Errorf("got %q, want %q", r.Hold.Reason, want)
+		r := &responder{state: State{Carried: carried}, seen: Observation{Plan: &plan.Plan{First: sdk.Blue}}, harm: harm}
+		if r.restore(); r.state.Hold.Reason != want {
+			t.Errorf("got %q, want %q", r.state.Hold.Reason, want)
 		}
 	}
 }

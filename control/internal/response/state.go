@@ -56,26 +56,13 @@ type Approach struct {
 
 // Hold is a share that is no step of the plan. The runner publishes it, and leaves the step until the hold ends.
 type Hold struct {
-	Purpose Purpose `yaml:"purpose,omitempty"` // "": there is no hold
-	Share   Share   `yaml:"share,omitempty"`
-	Before  Share   `yaml:"before,omitempty"` // the share that it has replaced
-	Reason  string  `yaml:"reason,omitempty"` // for the stop at its end
+	Purpose Mode   `yaml:"purpose,omitempty"` // read it through [State.Mode]
+	Share   Share  `yaml:"share,omitempty"`
+	Before  Share  `yaml:"before,omitempty"` // the share that it has replaced
+	Reason  string `yaml:"reason,omitempty"` // for the stop at its end
 	// IsTentative means that the drain is tried again in place of that stop.
 	IsTentative bool `yaml:"tentative,omitempty"`
 }
-
-// Purpose is the reason for a [Hold].
-type Purpose string
-
-// The purposes. They are stored.
-const (
-	Approaching Purpose = "approach"
-	FallingBack Purpose = "fallback"
-	Retesting   Purpose = "retest"
-	Resuming    Purpose = "resume" // after a fallback or a retest
-	Restoring   Purpose = "restore"
-	Withdrawing Purpose = "withdraw"
-)
 
 // Attempts counts the fallbacks and retests of one deployment.
 type Attempts struct {
@@ -95,7 +82,10 @@ func (s State) RampPace(p *plan.Plan) Pace { return Pace{p, s.RampTraffic, s.Wat
 // no measurements, and one of version 0.3.0 drops the whole state.
 func (s State) WithMeasurementsOf(known State) State {
 	if known.WatchesAllSteps && !s.WatchesAllSteps {
-		s.WatchesAllSteps, s.Excused, s.Traffic, s.RampTraffic = true, known.Excused, known.Traffic, known.RampTraffic
+		s.WatchesAllSteps = true
+		s.Excused = known.Excused
+		s.Traffic = known.Traffic
+		s.RampTraffic = known.RampTraffic
 	}
 	s.Baseline = s.Baseline.Fill(known.Baseline)
 	if known.Tally.Until > s.Tally.Until {
@@ -128,16 +118,25 @@ func (s State) AfterHold(hold time.Duration, now time.Time) State {
 
 // AfterAcceptance returns the state after an operator has accepted the findings of a question.
 func (s State) AfterAcceptance() State {
-	s.Accepted, s.Asked = slices.Concat(s.Accepted, s.Asked), nil
+	s.Accepted = slices.Concat(s.Accepted, s.Asked)
+	s.Asked = nil
 	return s
 }
 
 // AfterRetry returns the state in which a failed step begins again.
 func (s State) AfterRetry() State {
-	if s.Hold.Purpose == Approaching || s.Hold.Reason != "" {
+	if mode := s.Mode(); mode == Approaching || mode.EndsInStop() {
 		s.Hold = Hold{}
 	}
-	s.Approach, s.StopReason = Approach{}, ""
+	s.Approach = Approach{}
+	s.StopReason = ""
+	return s
+}
+
+// DuringAbort returns the state without an added share. The rest stays, because the abort may come too late.
+func (s State) DuringAbort() State {
+	s.Hold = Hold{}
+	s.StopReason = ""
 	return s
 }
 

@@ -2,7 +2,11 @@
 // stored [State], an [Observation] and the time, so a runner that takes over continues where the last one stopped.
 //
 // The shares and holds that it adds belong to the steps of the plan. The steps of a release therefore depend
-// neither on its traffic nor on the version of its runner.
+// neither on its traffic nor on the version of its runner. The added shares that lead up to a step, such as those of
+// the load test, are its approach.
+//
+// [Table] selects the first reaction to a finding. A reaction may change the [Mode], and each mode has one function
+// that continues it: see mode.go. [Pace] has the added shares and holds.
 package response
 
 import "github.com/bluegreen-go/bluegreen/control/plan"

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -70,11 +69,8 @@ func (d *Document) maxBytes() int {
 
 // PageCache keeps the pages that were read last, because parsing a large roster takes long. The zero value is
 // ready for concurrent use.
-type PageCache struct{ byID sync.Map }
-
-type cachedPage struct {
-	text string
-	page *Document
+type PageCache struct {
+	pages documents.ParseCache[*Document]
 }
 
 // Complete returns the roster that begins with the result of [Load]. first may be nil.
@@ -91,7 +87,7 @@ func (c *PageCache) Complete(ctx context.Context, docs documents.Client, first *
 		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return nil, fmt.Errorf("failed to read the roster of channel %s: %w", first.Channel, err)
 		}
-		page, err := c.parse(id, first.Channel, text)
+		page, err := c.pages.Parse(id, text, func(text string) (*Document, error) { return parse(first.Channel, text) })
 		if err != nil {
 			docs.Warn(err.Error()) // the next write replaces the page
 			continue
@@ -106,18 +102,6 @@ func (c *PageCache) Complete(ctx context.Context, docs documents.Client, first *
 	}
 	all.sort()
 	return &all, nil
-}
-
-func (c *PageCache) parse(id, channel, text string) (*Document, error) {
-	known, _ := c.byID.Load(id)
-	if last, ok := known.(cachedPage); ok && last.text == text {
-		return last.page, nil
-	}
-	page, err := parse(channel, text)
-	if err == nil {
-		c.byID.Store(id, cachedPage{text, page})
-	}
-	return page, err
 }
 
 // sort sorts processes and deaths by boot ID, and removes those that two pages have had.

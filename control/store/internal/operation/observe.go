@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/difference"
-	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -17,7 +16,10 @@ import (
 func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster) []fleet.Blocker) (blockers []fleet.Blocker, processes int) {
 	reports, err := op.readReports(ctx)
 	var left []string
-	if op.hasReports = err == nil; err == nil {
+	op.Reports = reports
+	op.Unreadable = err
+	op.hasReports = err == nil
+	if err == nil {
 		var gone []string
 		op.Roster.WithLock(func(r *roster.Roster) { gone = r.UnexplainedAbsences(reports) })
 		left = op.Storage.GoodbyeCache().Read(ctx, op.Storage.Backend, gone)
@@ -38,7 +40,7 @@ func (op *Operation) ObserveProcesses(ctx context.Context, f func(*roster.Roster
 		}
 		r.AllowDeclaredDeadToDisappear(op.Settings.DeadBootIDs)
 		if err == nil && op.ignoresMissing() {
-			r.ExcuseMissing(op.mayExcuse)
+			op.excuseMissing(r)
 		}
 		if f != nil {
 			blockers = append(f(r), unanswered...)
@@ -56,11 +58,14 @@ func (op *Operation) ignoresMissing() bool {
 	return op.Settings.Course != nil && op.Settings.Course.IgnoresMissing && !op.IsOutage()
 }
 
-// mayExcuse reports whether an operation that ignores missing processes stops waiting for one.
-func (op *Operation) mayExcuse(m *fleet.Member) bool {
-	mayReturn := time.Now().Before(op.ReconnectDeadline) && time.Since(m.AbsentSince) < documents.ReconnectTime
-	// Waived processes block nothing. They stay missing, so that a certificate lists them.
-	return !mayReturn && !op.Doc.IsWaived(m.Report.Identity.Service, m.Report.Identity.Color)
+// excuseMissing ends the wait for lost processes, and for reconnecting ones after [Operation.ReconnectDeadline].
+func (op *Operation) excuseMissing(r *roster.Roster) {
+	view := op.View(r)
+	r.ExcuseMissing(func(m *fleet.Member) bool {
+		mayReturn := view.Now.Before(op.ReconnectDeadline) && view.Process(m.AbsentSince).Liveness == fleet.Reconnecting
+		// Waived processes block nothing. They stay missing, so that a certificate lists them.
+		return !mayReturn && !op.Doc.IsWaived(m.Report.Identity.Service, m.Report.Identity.Color)
+	})
 }
 
 // TimeLeftToReconnect returns how long the operation may still wait for a missing process that it ignores afterwards.
@@ -69,15 +74,19 @@ func (op *Operation) TimeLeftToReconnect() time.Duration {
 	if !op.ignoresMissing() {
 		return 0
 	}
-	var lostAt time.Time
-	op.Roster.WithLock(func(r *roster.Roster) { lostAt = r.LastDisappearance() })
-	return min(time.Until(op.ReconnectDeadline), time.Until(lostAt.Add(documents.ReconnectTime)))
+	var last fleet.ProcessState
+	op.Roster.WithLock(func(r *roster.Roster) { last = op.View(r).Process(r.LastDisappearance()) })
+	return min(time.Until(op.ReconnectDeadline), time.Until(last.Until))
 }
 
-// IsOutage reports whether the backend is down, or has returned so recently that processes may still be reconnecting.
+// View returns the present view of the fleet. The caller holds the lock of the roster.
+func (op *Operation) View(r *roster.Roster) fleet.View {
+	return r.View(op.Doc.Channel, op.Storage.Documents().State.OutageEnd(), time.Now())
+}
+
+// IsOutage returns [fleet.View.IsOutage]. It needs no roster.
 func (op *Operation) IsOutage() bool {
-	_, isOngoing := op.Storage.Documents().State.TotalOutageTime()
-	return isOngoing
+	return fleet.View{Now: time.Now(), OutageEnd: op.Storage.Documents().State.OutageEnd()}.IsOutage()
 }
 
 // NoBlockers is a condition that is always met. With it, ObserveProcesses asks the orchestrator as for a wait.

@@ -22,6 +22,9 @@ type Operation struct {
 	Doc      model.Doc          // the document that the operation has read or published last
 	Roster   *roster.Roster
 	Scope    reporting.Scope
+	// Reports and Unreadable are the result of the last read of [Operation.ObserveProcesses].
+	Reports    []sdk.Report
+	Unreadable error
 
 	ForcedWaits     []string                      // waits that ended by force
 	UnusedServices  []string                      // services that need no process in this operation

@@ -6,13 +6,51 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/operation"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/storage"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
+
+// Observation is the result of one read of the reports.
+type Observation struct {
+	Reports    []sdk.Report
+	Unreadable error // why some or all reports are missing; there are no faults then
+	View       fleet.View
+	Faults     []fleet.Blocker
+}
+
+func observe(ctx context.Context, op *operation.Operation) Observation {
+	op.ObserveProcesses(ctx, nil)
+	o := Observation{Reports: op.Reports, Unreadable: op.Unreadable}
+	op.Roster.WithLock(func(r *roster.Roster) {
+		o.View = op.View(r)
+		if o.Unreadable == nil {
+			o.Faults = FindFaults(op.Storage, r, op.Doc.Channel, sdk.Colors[:]...)
+		}
+	})
+	o.Faults = slices.DeleteFunc(o.Faults, func(f fleet.Blocker) bool {
+		return f.Kind == fleet.KindDown && o.View.Service(f.Service, f.Color).Presence != fleet.Down
+	})
+	return o
+}
+
+// saveTimeout limits the write of [Observe], so that a backend that cannot write does not hold back its result.
+const saveTimeout = 3 * time.Second
+
+// Observe reads the reports once, and updates the roster. store.Store.Observe has the details.
+func Observe(ctx context.Context, s *storage.Client, channel string) (Observation, error) {
+	op, err := operation.Load(ctx, s, channel)
+	if err != nil {
+		return Observation{}, err
+	}
+	o := observe(ctx, op)
+	ctx, cancel := context.WithTimeout(ctx, saveTimeout)
+	defer cancel()
+	op.TrySaveRoster(ctx, false)
+	return o, nil
+}
 
 // Track adds the processes that report now to the stored roster of the channel's release.
 // store.Store.TrackProcesses has the details.
@@ -21,14 +59,7 @@ func Track(ctx context.Context, s *storage.Client, channel string) (faults []fle
 	if err != nil || !op.Doc.IsActive() {
 		return nil, err
 	}
-	if unreadable, _ := op.ObserveProcesses(ctx, nil); len(unreadable) == 0 {
-		op.Roster.WithLock(func(r *roster.Roster) {
-			mayReturn := findReconnecting(op, r)
-			faults = slices.DeleteFunc(FindFaults(op.Storage, r, op.Doc.Channel, sdk.Colors[:]...), func(f fleet.Blocker) bool {
-				return f.Kind == fleet.KindDown && slices.ContainsFunc(mayReturn, func(b fleet.Blocker) bool { return b.Service == f.Service && b.Color == f.Color })
-			})
-		})
-	}
+	faults = observe(ctx, op).Faults
 	op.TrySaveRoster(ctx, true)
 	return faults, nil
 }
@@ -48,25 +79,13 @@ func ReadCompleteReports(ctx context.Context, s *storage.Client, channel string)
 			reports = append(reports, m.Report)
 		}
 		if len(blockers) == 0 {
-			blockers = findReconnecting(op, r)
+			blockers = op.View(r).Reconnecting()
 		}
 	})
 	if len(blockers) > 0 {
 		return nil, fmt.Errorf("the reports are incomplete: %s", fleet.Summarize(blockers))
 	}
 	return reports, nil
-}
-
-// findReconnecting returns the missing processes that may report again in a moment.
-func findReconnecting(op *operation.Operation, r *roster.Roster) (blockers []fleet.Blocker) {
-	present, missing := r.PresentAndMissing()
-	isOutage := op.IsOutage()
-	for _, m := range fleet.WithoutWaived(op.Doc.Channel, missing) {
-		if isOutage || len(present) == 0 || time.Since(m.AbsentSince) < documents.ReconnectTime {
-			blockers = append(blockers, fleet.NewBlocker(m.Report.Identity, fleet.KindMissing))
-		}
-	}
-	return blockers
 }
 
 // FindFaults returns the reasons why the colours must not get more work: services without a process,

@@ -29,7 +29,7 @@ type Client struct {
 // sharedState is the state that a client shares with its clones.
 type sharedState struct {
 	documents   documents.SharedState
-	channels    parsedChannels
+	channels    documents.ParseCache[*sdk.Channel]
 	goodbyes    roster.GoodbyeCache
 	rosterPages roster.PageCache
 	hooks       *hooks.State

@@ -43,7 +43,7 @@ func (s *Client) PublishChannel(ctx context.Context, ch *sdk.Channel, old, note 
 
 // changesTraffic reports whether the state, a share or a stage differs from the document old.
 func (s *Client) changesTraffic(old string, next *sdk.Channel) bool {
-	before, err := s.state.channels.parse(next.Name, old)
+	before, err := s.parseChannel(next.Name, old)
 	return err != nil || before.State != next.State || before.Share != next.Share || before.Stage != next.Stage
 }
 

@@ -22,7 +22,7 @@ func (s *Client) Document(ctx context.Context, channel string) (model.Doc, error
 	if text == "" {
 		return model.Doc{}, fmt.Errorf("channel %s: %w", channel, model.ErrNotFound)
 	}
-	ch, err := s.state.channels.parse(channel, text)
+	ch, err := s.parseChannel(channel, text)
 	if err != nil {
 		return model.Doc{}, fmt.Errorf("channel %s: %w", channel, err)
 	}
@@ -109,4 +109,13 @@ func (s *Client) CurrentRoster(ctx context.Context, doc model.Doc, reports []sdk
 	r.MarkCleanShutdown(s.GoodbyeCache().Read(ctx, s.Backend, r.UnexplainedAbsences(reports)))
 	r.AllowDeclaredDeadToDisappear(s.Settings.DeadBootIDs)
 	return r
+}
+
+// parseChannel is like [sdk.ParseChannel]. The caller may change the result.
+func (s *Client) parseChannel(name, text string) (*sdk.Channel, error) {
+	ch, err := s.state.channels.Parse(name, text, sdk.ParseChannel)
+	if err != nil {
+		return nil, err
+	}
+	return ch.Clone(), nil
 }

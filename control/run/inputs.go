@@ -1,0 +1,293 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Get returns the channel's release. The error wraps [ErrNoRelease] if the channel never had one.
+func (r *Runner) Get(ctx context.Context, channel string) (*Record, error) {
+	return public(r.client().Load(ctx, channel, nil))
+}
+
+// Possible returns the result of the function [Possible] for the present state of the record's channel.
+func (r *Runner) Possible(ctx context.Context, rec *Record) []Input {
+	st, _ := r.store.Status(ctx, rec.Channel) // without it, the record alone decides
+	return Possible(rec, st)
+}
+
+// Submit applies the input of an operator to a release. The error wraps [ErrIllegal] if the present
+// state does not accept the input.
+func (r *Runner) Submit(ctx context.Context, channel string, in Input, why string) (*Record, error) {
+	if !slices.Contains(OperatorInputs, in) {
+		return nil, fmt.Errorf("%s: %w: no such command", in, ErrIllegal)
+	}
+	for {
+		rec, err := r.client().Load(ctx, channel, nil)
+		if err != nil {
+			return nil, err
+		}
+		err = checkExpectedRevision(rec, r.expectedRevision, in)
+		if err == nil {
+			err = r.prepareInput(ctx, rec, in)
+		}
+		if err == nil && rec.State.Status == Completed {
+			err = r.client().Fenced(rec).Reserve(ctx, channel)
+		}
+		if err != nil {
+			return public(rec, err)
+		}
+		r.reader().RecordLaterOutages(ctx, rec)
+		if err = r.client().Apply(ctx, rec, Change{Input: in, Why: why}); !errors.Is(err, sdk.ErrConflict) {
+			return public(rec, err)
+		}
+	}
+}
+
+// prepareInput returns an error if the release does not accept an input. It writes nothing.
+func (r *Runner) prepareInput(ctx context.Context, rec *record.Record, in Input) error {
+	if err := rec.CheckInput(in, nil); err != nil {
+		return withPossibleCommands(err, rec.Channel, r.Possible(ctx, (*Record)(rec)))
+	}
+	switch in {
+	case Abort:
+		return r.reader().CheckAbortPossible(ctx, rec)
+	case Retry:
+		ch, err := r.client().Rules(ctx, rec.Channel)
+		if err == nil {
+			rec.RewindToLastShare(ch)
+		}
+		return err
+	case Rollback:
+		if r.abortsWithoutReports(ctx, rec) {
+			return nil
+		}
+		st, err := r.client().Fenced(rec).Status(ctx, rec.Channel)
+		if err != nil {
+			return err
+		}
+		if err := rec.CheckInput(in, st); err != nil {
+			return err
+		}
+		if rec.State.Back || rec.State.Rollback { // the input continues these steps, as a retry does
+			rec.RewindToLastShare(st.Channel)
+		}
+		rec.ChooseRollback(st)
+		return r.prepareConfigRollback(ctx, rec)
+	}
+	return nil
+}
+
+// withPossibleCommands adds the possible commands to the refusal of an input.
+func withPossibleCommands(err error, channel string, possible []Input) error {
+	if len(possible) == 0 {
+		return err
+	}
+	commands := make([]string, len(possible))
+	for i, in := range possible {
+		commands[i] = fmt.Sprintf("\"bluegreen %s %s\"", in, channel)
+	}
+	return fmt.Errorf("%w; possible now: %s", err, strings.Join(commands, ", "))
+}
+
+// abortsWithoutReports reports whether a rollback begins its abort before it reads the processes, because that
+// would take long. If the old code turns out to be gone, [session.rerouteRollback] deploys it.
+func (r *Runner) abortsWithoutReports(ctx context.Context, rec *record.Record) bool {
+	if phase := rec.Step().Phase; phase != plan.Ramping && phase != plan.Verifying || rec.State.ByRollback {
+		return false
+	}
+	ch, err := r.client().Rules(ctx, rec.Channel)
+	isLarge := err == nil && reporting.IsLarge(ch)
+	return isLarge && ch.Share.Of(rec.First()) > 0 && ch.StageOf(rec.First().Other()) != sdk.Out
+}
+
+// MovedError reports that an input was refused because it was decided on an earlier revision of the
+// release, see [WithDecidedOn].
+type MovedError struct {
+	Channel string
+	At      int64    // the revision that the decision was based on
+	Since   []Change // the changes after it, as far as the log contains them
+}
+
+// Error lists the changes since the decision.
+func (e *MovedError) Error() string {
+	texts := make([]string, len(e.Since))
+	for i, c := range e.Since {
+		texts[i] = c.String()
+	}
+	return fmt.Sprintf("release of %s has changed since revision %d: %s", e.Channel, e.At, strings.Join(texts, "; "))
+}
+
+// checkExpectedRevision returns a [MovedError] if the input was decided on another revision than the record's.
+// If at is 0, it accepts any revision.
+func checkExpectedRevision(rec *record.Record, at int64, in Input) error {
+	if at == 0 || at == rec.Revision {
+		return nil
+	}
+	var since []Change
+	for _, c := range rec.Log {
+		if c.Revision > at {
+			since = append(since, c)
+		}
+	}
+	byItself := len(since) > 0 && !slices.ContainsFunc(since, func(c Change) bool {
+		return !slices.Contains([]Input{Done, Elapsed, Fail, Shift}, c.Input)
+	})
+	if byItself && slices.Contains([]Input{Pause, Abort, Rollback}, in) { // they still mean the same one step later, and must not come too late
+		return nil
+	}
+	return &MovedError{Channel: rec.Channel, At: at, Since: since}
+}
+
+// ErrNoReason is wrapped by the error for an override without a reason.
+var ErrNoReason = errors.New("an override needs a reason")
+
+// Override disables a gate for the present step only. If the gate has already stopped the step, the
+// step needs a [Retry] as well. The error wraps [ErrNoReason] if why is empty and [ErrIllegal] if
+// the step has no such gate.
+func (r *Runner) Override(ctx context.Context, channel, gate, why string) (*Record, error) {
+	if strings.TrimSpace(why) == "" {
+		return nil, fmt.Errorf("gate %s: %w", gate, ErrNoReason)
+	}
+	for {
+		rec, err := r.client().Load(ctx, channel, nil)
+		if err != nil {
+			return nil, err
+		}
+		if err := checkExpectedRevision(rec, r.expectedRevision, Override); err != nil {
+			return public(rec, err)
+		}
+		if names := (*Record)(rec).Gates(); !slices.Contains(names, gate) {
+			return nil, fmt.Errorf("%s: %w: the step (%s) has no gate %q (want one of %q)", Override, ErrIllegal, rec.Step(), gate, names)
+		}
+		if rec.IsOverridden(gate) {
+			return public(rec, nil)
+		}
+		rec.Overrides = append(rec.Overrides, Overridden{Gate: gate, By: r.author, Why: record.TruncateReason(why), At: clock.Now()})
+		if err = r.client().Apply(ctx, rec, Change{Input: Override, Why: "gate " + gate + ": " + why}); !errors.Is(err, sdk.ErrConflict) {
+			return public(rec, err)
+		}
+	}
+}
+
+// Abort aborts the channel's release and blocks until the abort is complete. Its first publish
+// sends all new requests to the colour with the old code and does not wait for any process. Abort
+// needs no other process that runs the release, and it continues an abort that is in progress. If
+// it returns an error after the release has become aborting, the error describes the remaining
+// work; call Abort again to finish it.
+func (r *Runner) Abort(ctx context.Context, channel, why string) (*Record, error) {
+	rec, err := r.Submit(ctx, channel, Abort, why)
+	if rec != nil && errors.Is(err, ErrIllegal) && rec.State.Status == Aborting {
+		err = nil
+	}
+	if err != nil {
+		return rec, err
+	}
+	return public(r.finishAbort(ctx, rec.internal()))
+}
+
+// finishAbort executes an [Abort] that the record has taken. If the release has not changed the
+// channel yet, the abort ends the release.
+func (r *Runner) finishAbort(ctx context.Context, rec *record.Record) (*record.Record, error) {
+	s := r.newSession(rec.Channel)
+	defer s.Notifier.Close()
+	announce := func(*record.Record) {}
+	if !r.isRunByController(rec) { // the variables that the plan of a controller names are those of the controller
+		var finish func(*record.Record)
+		announce, finish = s.Notifier.UnlessRunnerDoes(ctx, rec, s.Lease, r.pollInterval)
+		defer func() { finish(rec) }()
+	}
+	defer s.Lease.StartHeartbeats(ctx)()
+	s.reportedRevision = rec.Revision
+	for began := rec.State; ; {
+		s.enter(rec)
+		announce(rec)
+		if rec.State.Status != began.Status || rec.State.Back != began.Back || rec.State.Over() {
+			return rec, nil
+		}
+		if r.controller != nil {
+			if err := r.controller.Check((*Record)(rec)); err != nil {
+				return rec, err
+			}
+		}
+		err := s.attemptAbort(ctx)
+		if err != nil {
+			return rec, err
+		}
+		if rec, err = s.Load(ctx, rec.Channel, rec); err != nil {
+			return rec, err
+		}
+	}
+}
+
+// attemptAbort does the work for the present state once. Unlike [session.executeState], it returns its failure.
+func (s *session) attemptAbort(ctx context.Context) error {
+	rec := s.record
+	result := s.execute(ctx, s.UnwatchedWork(rec))
+	switch in := result.Input; {
+	case in == record.Reload:
+		return context.Cause(ctx)
+	case in == Fail, in == GateBad:
+		if rec.State.Status == Aborting {
+			_ = s.Apply(ctx, rec, s.newChange(result)) // the caller gets the failure in any case
+		}
+		return fmt.Errorf("release of %s is %s: %w", rec.Channel, rec.State.Status, cmp.Or(result.Err, errors.New(result.Why)))
+	case in == record.AbortTooLate && !rec.State.ByRollback:
+		return errors.Join(result.Err, s.Apply(ctx, rec, s.newChange(result)))
+	}
+	s.AddFacts(ctx, rec, result.Input)
+	return ignoreConflict(s.Apply(ctx, rec, s.newChange(result)))
+}
+
+// AbortByHand takes all traffic from the result of [ColorToAbort], and returns its certificate. If the
+// other colour is drained already, it is opened first.
+func (r *Runner) AbortByHand(ctx context.Context, ch *sdk.Channel, color sdk.Color) (*store.Certificate, error) {
+	s := r.store.With(store.WithCourse(store.Course{IsWaived: func(_ string, c sdk.Color) bool { return c == color }}))
+	if ch.StageOf(color.Other()) == sdk.Out {
+		if _, err := s.OpenDeployed(ctx, ch.Name, color.Other(), store.Deployment{IsUnchanged: true}); err != nil {
+			return nil, err
+		}
+	}
+	return s.Abort(ctx, ch.Name, color, false)
+}
+
+// Abandon ends the channel's release in any state, and calls [store.Store.Abandon]. It is for a
+// [Controller] that has replaced the code of both colours without the steps of the release. An
+// abandoned release cannot be rolled back. After an error, the caller must call Abandon again.
+func (r *Runner) Abandon(ctx context.Context, channel, why string) error {
+	rec, err := r.client().Load(ctx, channel, nil)
+	if err != nil && !errors.Is(err, ErrNoRelease) {
+		return err
+	}
+	if rec != nil && !rec.State.Over() {
+		rec.Revision++
+		rec.Since = clock.Now()
+		why = record.TruncateReason(why)
+		rec.Log = append(rec.Log, Change{Revision: rec.Revision, At: rec.Since, By: r.author, Input: record.Abandon, Why: why, Step: rec.Step().String(), Status: GivenUp})
+		rec.State = State{Status: GivenUp, At: len(rec.Machine().Steps(State{})), IsAbandoned: true, Why: why}
+		rec.Code = sdk.Both(ColorCode{Runs: UnknownCode, Wants: UnknownCode})
+		if err := r.client().Save(ctx, rec); err != nil {
+			return err
+		}
+	}
+	if _, err := r.store.Abandon(ctx, channel); !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+	return nil
+}
+
+// ReadDeadLetters adds the dead letters that the processes report now to [Record.Facts]. It stores nothing.
+func (r *Runner) ReadDeadLetters(ctx context.Context, rec *Record) {
+	r.reader().ReadDeadLetters(ctx, rec.internal())
+}

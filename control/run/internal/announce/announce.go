@@ -1,0 +1,311 @@
+// Package announce tells the receivers of a plan about a release. Most messages follow from the changes in its log.
+// unstored.go has those that no stored change causes.
+package announce
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
+	"github.com/bluegreen-go/bluegreen/control/notify"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// notifyFlushTimeout is how long a runner that exits continues to send messages.
+const notifyFlushTimeout = 10 * time.Second
+
+// Notifier sends the events of one release to the receivers in its plan. It is not safe for concurrent use.
+type Notifier struct {
+	client               storage.Client
+	panelURL             string // the default of [plan.Notify.Panel]
+	sender               *notify.Sender
+	lastNotifiedRevision int64    // 0: begin with the last change
+	delayAnnouncedAt     sync.Map // reason to go back → time.Time
+}
+
+// New returns a notifier. The caller must close it.
+func New(c storage.Client, panelURL string) *Notifier {
+	return &Notifier{client: c, panelURL: panelURL}
+}
+
+// adviceTimeout limits the read of the processes for the advice in a message. After it, the record alone decides.
+const adviceTimeout = 2 * time.Second
+
+// possible returns the inputs that an operator can give now.
+func (n *Notifier) possible(ctx context.Context, rec *record.Record) []record.Input {
+	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
+	defer cancel()
+	st, _ := n.client.Store.Status(ctx, rec.Channel)
+	return record.Possible(rec, st)
+}
+
+// open opens the sender once, and reports whether the plan has receivers.
+func (n *Notifier) open(rec *record.Record) bool {
+	if n.sender != nil || len(rec.ParsedPlan().Notify) == 0 {
+		return n.sender != nil
+	}
+	to := slices.Clone(rec.ParsedPlan().Notify)
+	for i := range to {
+		to[i].Panel = cmp.Or(to[i].Panel, n.panelURL)
+	}
+	var err error
+	n.sender, err = notify.Open(to, value.LookupEnv, notify.WithFailed(func(m notify.Message, host string, err error) {
+		n.client.Log.Warn("release: a message was not sent", "to", host, "id", m.ID, "error", err)
+	}))
+	if err != nil {
+		n.client.Log.Warn("release: a notification was not delivered", "channel", rec.Channel, "error", err)
+	}
+	return true
+}
+
+// Changes sends the changes in the record's log that were not sent yet. A runner that takes over a
+// release starts with the last change, because the previous runner may have died before it sent the
+// message. If that message was sent, the second one has the same ID.
+func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
+	if len(rec.Log) == 0 || !n.open(rec) {
+		return
+	}
+	n.lastNotifiedRevision = cmp.Or(n.lastNotifiedRevision, rec.Log[len(rec.Log)-1].Revision-1)
+	for i, c := range rec.Log {
+		if c.Revision <= n.lastNotifiedRevision {
+			continue
+		}
+		n.lastNotifiedRevision = c.Revision
+		next := rec.Step().String()
+		health := rec.LastVerdict()
+		if i+1 < len(rec.Log) {
+			next = rec.Log[i+1].Step
+			health = record.LastVerdictIn(rec.Log[:i+1])
+		}
+		if c.Input == record.Done && (c.Status == record.Aborted || c.Status == record.GivenUp) {
+			c.Why = outbound.RedactURLs(record.ReasonToGoBack(rec.Log[:i+1]))
+		}
+		advice, inputs := suggestOperatorAction(rec, c, func(rec *record.Record) []record.Input { return n.possible(ctx, rec) })
+		for _, m := range newNotifications(rec, c, next) {
+			m.Next = advice
+			m.Commands = strings.Join(inputs, " ")
+			m.Health = health
+			m.IsLastChanceToAbort = c.IsLastChanceToAbort
+			m.DeadLetters = rec.DeadLetterText()
+			m.Text += verdictText(m)
+			n.sender.Send(m)
+		}
+	}
+}
+
+// Close sends the remaining messages.
+func (n *Notifier) Close() { n.closeWithin(notifyFlushTimeout) }
+
+func (n *Notifier) closeWithin(limit time.Duration) {
+	if n.sender == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	n.sender.Close(ctx)
+}
+
+// newNotifications returns one message for each event of a change. next is the step of the release after
+// the change.
+func newNotifications(rec *record.Record, c record.Change, next string) []notify.Message {
+	if c.Input == record.Fail || c.Input == record.GateBad { // the output of a command may contain the URL that it has called
+		c.Why = outbound.RedactURLs(c.Why)
+	}
+	var all []notify.Message
+	for _, e := range eventsForChange(c) {
+		m := notify.Message{
+			APIVersion: sdk.APIVersion, Event: e, Channel: rec.Channel, Release: rec.Release(), Stage: rec.Stage, At: c.At, By: c.By,
+			ID:   path.Join(rec.Stage, rec.Channel, rec.Release(), strconv.FormatInt(c.Revision, 10), string(e)),
+			Step: c.Step, Status: string(c.Status), Why: c.Why, Note: rec.Note(),
+			IsRollback: c.IsRollback, HasNewCodeTraffic: c.HasNewCodeTraffic,
+		}
+		if e == plan.StepBegun {
+			m.Step = next
+		}
+		m.Text = fmt.Sprintf("%s: release %s: %s: %s (%s, by %s)", m.Channel, m.Release, m.Event, m.Step, m.Status, m.By)
+		if m.IsRollback {
+			m.Text += ": rollback"
+		}
+		if m.Why != "" {
+			m.Text += ": " + m.Why
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+// verdictText returns the end of a message's text: what an operator must know before the next decision.
+func verdictText(m notify.Message) (text string) {
+	if m.Health != "" && !strings.Contains(m.Why, m.Health) {
+		text += "; health: " + m.Health
+	}
+	if m.DeadLetters != "" {
+		text += "; dead letters: " + m.DeadLetters
+	}
+	if m.HasNewCodeTraffic {
+		text += "; the new code still gets requests"
+	}
+	if m.IsLastChanceToAbort {
+		text += "; " + record.LastChance
+	}
+	return text
+}
+
+// eventsForChange returns the events that a change causes, in their order.
+func eventsForChange(c record.Change) []plan.Event {
+	var all []plan.Event
+	switch c.Input {
+	case record.Shift:
+		return nil
+	case inputHarm:
+		return []plan.Event{plan.NeedsPerson}
+	case record.Begin:
+		all = append(all, plan.Begun)
+	case record.Done:
+		if c.Status == record.Aborted {
+			all = append(all, plan.AbortEnded)
+		} else {
+			all = append(all, plan.StepEnded)
+		}
+	case record.Fail, record.AbortTooLate:
+		if c.Status == record.Running {
+			break // a rollback continues in another way
+		}
+		all = append(all, plan.StepFailed)
+	case record.Rollback:
+		if c.Status != record.Aborting {
+			all = append(all, plan.AbortBegun)
+		}
+	case record.GateBad:
+		all = append(all, plan.GateFailed)
+	}
+	switch {
+	case record.IsBlockedAbort(c):
+		all = append(all, plan.NeedsPerson)
+	case c.Status == record.Aborting:
+		all = append(all, plan.AbortBegun)
+	case c.Status == record.Completed, c.Status == record.GivenUp:
+		all = append(all, plan.Finished)
+	case c.Status == record.Waiting && c.Input != record.Resume, c.Status == record.Failed, c.Status == record.Aborted:
+		all = append(all, plan.NeedsPerson)
+	case c.Status == record.Running && c.Input != record.Resume:
+		all = append(all, plan.StepBegun)
+	}
+	return all
+}
+
+// operatorActions lists what an operator can do with a release that waits or has stopped.
+var operatorActions = []struct {
+	input  record.Input
+	effect string
+}{
+	{record.Continue, "to continue"},
+	{record.Retry, "to try again"},
+	{record.Abort, "to return to the old code"},
+	{record.GiveUp, "to end with the old code"},
+	{record.Rollback, "to deploy the old code again"},
+}
+
+// suggestOperatorAction returns what an operator can do after a change, and the inputs that the text names. It
+// returns nothing if the release needs no operator, or has changed again since.
+func suggestOperatorAction(rec *record.Record, c record.Change, possible func(*record.Record) []record.Input) (text string, inputs []string) {
+	if c.Revision != rec.Log[len(rec.Log)-1].Revision {
+		return "", nil
+	}
+	needsOperator := slices.Contains([]record.Status{record.Waiting, record.Failed, record.Aborted}, c.Status) || record.IsBlockedAbort(c)
+	if !needsOperator {
+		if c.IsLastChanceToAbort && !rec.Step().Manual && slices.Contains(possible(rec), record.Abort) {
+			return fmt.Sprintf("if the new code is bad, run \"bluegreen %s %s\" now", record.Abort, rec.Channel), []string{string(record.Abort)}
+		}
+		return "", nil
+	}
+	var commands []string
+	legal := possible(rec)
+	for _, choice := range operatorActions {
+		if slices.Contains(legal, choice.input) {
+			inputs = append(inputs, string(choice.input))
+			commands = append(commands, fmt.Sprintf("\"bluegreen %s %s\" %s", choice.input, rec.Channel, choice.effect))
+		}
+	}
+	if record.IsBlockedAbort(c) {
+		return strings.Join(append([]string{"remove the cause (a runner then continues the abort; without one, repeat your command)"}, commands...), ", or run "), inputs
+	}
+	if len(commands) == 0 {
+		return "", nil
+	}
+	first := "find the cause"
+	switch step := rec.Step(); {
+	case c.Status == record.Waiting && step.Kind == plan.Person && step.Phase != plan.Verifying:
+		first = step.String()
+	case c.Status == record.Waiting:
+		first = "check the services"
+	}
+	return fmt.Sprintf("%s, then run %s", first, strings.Join(commands, ", or ")), inputs
+}
+
+// runnerReactionTimeout is the time in which a live runner shows in its heartbeat that it has read a change.
+const runnerReactionTimeout = 3 * time.Second
+
+// UnlessRunnerDoes returns the functions with which a process that only executes an abort announces the last
+// change of rec and all later ones. It leaves that to a runner of the release, so that no message arrives twice.
+// finish sends the messages of a runner that turns out to be dead.
+func (n *Notifier) UnlessRunnerDoes(ctx context.Context, rec *record.Record, l *lease.Lease, pollInterval time.Duration) (announce, finish func(*record.Record)) {
+	ignore := func(*record.Record) {}
+	if len(rec.ParsedPlan().Notify) == 0 || len(rec.Log) == 0 {
+		return ignore, ignore
+	}
+	first := rec.Log[len(rec.Log)-1].Revision
+	n.lastNotifiedRevision = first - 1
+	send := func(last *record.Record) {
+		if last != nil {
+			n.Changes(ctx, last)
+		}
+	}
+	var runners []string
+	if list, err := l.Load(ctx); err == nil {
+		for _, h := range list.Runners {
+			if time.Since(h.At) < lease.HeartbeatTimeout {
+				runners = append(runners, h.ID)
+			}
+		}
+	}
+	if len(runners) == 0 {
+		return send, send
+	}
+	return ignore, func(last *record.Record) {
+		if !awaitRunnerReaction(ctx, l, runners, first, pollInterval) {
+			send(last)
+		}
+	}
+}
+
+// awaitRunnerReaction reports whether one of the runners has read a revision of the release, or has ended in order.
+func awaitRunnerReaction(ctx context.Context, l *lease.Lease, runners []string, revision int64, pollInterval time.Duration) bool {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), runnerReactionTimeout)
+	defer cancel()
+	for {
+		list, err := l.Load(ctx)
+		if err == nil && slices.ContainsFunc(runners, func(id string) bool {
+			h := list.FindHeartbeat(id)
+			return h == nil || h.Revision >= revision
+		}) {
+			return true
+		}
+		if clock.Sleep(ctx, pollInterval) != nil {
+			return false
+		}
+	}
+}

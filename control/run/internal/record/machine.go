@@ -1,0 +1,377 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Status is the condition of a release between two inputs.
+type Status string
+
+// The statuses of a release.
+const (
+	Running   Status = "running"   // the step is in progress
+	Holding   Status = "holding"   // the step is done; its hold time or its gates are pending
+	Waiting   Status = "waiting"   // the step is done; an operator must start the next one
+	Paused    Status = "paused"    // by an operator
+	Failed    Status = "failed"    // the step could not be done; an operator must decide
+	Aborting  Status = "aborting"  // all traffic is moving to the colour with the old code
+	Aborted   Status = "aborted"   // all traffic is on the old code, until an operator decides
+	Completed Status = "completed" // the release is over: both colours have the new code
+	GivenUp   Status = "given-up"  // the release is over: both colours have the old code
+)
+
+// State is the progress of a release. It is a value: [Machine.Next] returns the next one.
+type State struct {
+	Status Status `json:"status" yaml:"status"`
+	// At is the index of the step in the plan's steps, or in the steps of the way back.
+	At int `json:"at" yaml:"at"`
+	// Back means that the release is on the way back: At counts the steps that restore the old
+	// code.
+	Back bool `json:"back,omitempty" yaml:"back,omitempty"`
+	// Deployed means that a deployment to the first colour has begun.
+	Deployed bool `json:"deployed,omitempty" yaml:"deployed,omitempty"`
+	// Rollback means that At counts the steps of [plan.Plan.Rollback]. They end with [GivenUp].
+	Rollback bool `json:"rollback,omitempty" yaml:"rollback,omitempty"`
+	// Reversed means that the rollback restores the first colour before the second one.
+	Reversed bool `json:"reversed,omitempty" yaml:"reversed,omitempty"`
+	// ByRollback means that a rollback has begun the abort or the way back. The abort then continues
+	// with the way back, which has no gates and no holds.
+	ByRollback bool `json:"byRollback,omitempty" yaml:"byRollback,omitempty"`
+	// Was is the status before a pause.
+	Was Status `json:"was,omitempty" yaml:"was,omitempty"`
+	// IsAsking means that the gate health has interrupted the step for an operator's decision.
+	// [Continue] accepts its findings and repeats the step.
+	IsAsking bool `json:"asking,omitempty" yaml:"asking,omitempty"`
+	// IsAbandoned means that a controller has ended the release. The status is [GivenUp], but the
+	// code of the colours is unknown.
+	IsAbandoned bool `json:"abandoned,omitempty" yaml:"abandoned,omitempty"`
+	// Why is the reason for a failure, an abort or a question.
+	Why string `json:"why,omitempty" yaml:"why,omitempty"`
+}
+
+// Over reports whether the release has ended.
+func (s State) Over() bool { return s.Status == Completed || s.Status == GivenUp }
+
+// IsRollback reports whether a rollback is in progress, or has ended the release.
+func (s State) IsRollback() bool { return s.Rollback || s.ByRollback }
+
+// isGoingBack reports whether the release leaves the new code, or has left it.
+func (s State) isGoingBack() bool {
+	return s.Back || s.IsRollback() || s.isInAbort()
+}
+
+func (s State) isInAbort() bool { return s.Status == Aborting || s.Status == Aborted }
+
+// StatusText returns the status in words for an operator. It tells a rollback from a release.
+func (s State) StatusText() string {
+	switch {
+	case s.IsAbandoned:
+		return "abandoned"
+	case s.IsRollback() && s.Over():
+		return "rolled back"
+	case s.IsRollback():
+		return string(s.Status) + " in its rollback"
+	}
+	return string(s.Status)
+}
+
+// Input is an event that can change the state of a release.
+type Input string
+
+// Inputs from the runner.
+const (
+	Done         Input = "done"     // the step or the abort is complete
+	Fail         Input = "fail"     // the step or the abort could not be done
+	Elapsed      Input = "elapsed"  // the step's hold time is over and its gates have passed
+	GateBad      Input = "gate-bad" // a gate has failed
+	Shift        Input = "shift"    // the runner begins or ends a share that is no step of the plan
+	Ask          Input = "ask"      // the gate health needs the decision of an operator
+	AbortTooLate Input = "too-late" // the deployment has replaced the old code before the abort could end it
+)
+
+// Inputs that the machine does not take.
+const (
+	Begin   Input = "begin"   // the first change in a log
+	Replace Input = "replace" // the last change of a release that another one has replaced
+	Abandon Input = "abandon" // the last change of an abandoned release
+	Reload  Input = "reload"  // the runner reads the release again, and stores nothing
+)
+
+// Inputs from operators.
+const (
+	Continue Input = "promote" // start the next step
+	Pause    Input = "pause"
+	Resume   Input = "resume"
+	Retry    Input = "retry" // repeat the failed step; after an abort: start again from the deployment
+	Abort    Input = "abort"
+	GiveUp   Input = "give-up"  // after an abort, or after a failed step of draining: return to the old code
+	Rollback Input = "rollback" // in any state: return to the old code by the quickest way
+	Override Input = "override" // continue without a gate
+)
+
+// OperatorInputs lists the inputs that operators give, apart from [Override].
+var OperatorInputs = []Input{Continue, Pause, Resume, Retry, Abort, GiveUp, Rollback}
+
+// ErrIllegal is wrapped by the error for an input that the present state does not accept.
+var ErrIllegal = errors.New("not allowed in the current state")
+
+// Machine defines the legal inputs and the next states of a release. It is immutable.
+type Machine struct {
+	plan  *plan.Plan
+	steps []plan.Step
+}
+
+// New returns the machine of a plan.
+func New(p *plan.Plan) *Machine { return &Machine{plan: p, steps: p.Steps()} }
+
+// Begin returns the first state of a release.
+func (m *Machine) Begin() State { return State{Status: Running} }
+
+// Steps returns the steps of the plan, or those of the way back or the rollback if the state is in
+// one of them.
+func (m *Machine) Steps(s State) []plan.Step {
+	if s.Rollback {
+		p := *m.plan
+		if s.Reversed {
+			p.First = p.First.Other()
+		}
+		return p.Rollback()
+	}
+	if s.Back && s.ByRollback {
+		return withoutDelays(m.plan.Return(s.Deployed))
+	}
+	if s.Back {
+		return m.plan.Return(s.Deployed)
+	}
+	return m.steps
+}
+
+// Step returns the step of the state.
+func (m *Machine) Step(s State) plan.Step { return m.Steps(s)[s.At] }
+
+// Fences reports whether the work for the state must write its fence into the channel's document
+// even if the document needs no other change. Without the fence, a runner that was suspended in an
+// earlier step could still publish. The way back needs the fence as well: when it begins, another
+// runner may still take the colour out. So do a rollback and a release that replaces another one.
+func (m *Machine) Fences(s State) bool {
+	kind := m.Step(s).Kind
+	turnsBack := s.Back && (kind == plan.Open || s.At == 0)
+	takesOver := s.Deployed && kind == plan.Activate
+	return s.Status == Aborting || kind == plan.Finish || turnsBack || takesOver
+}
+
+// Next returns the state after an input. If the state does not accept the input, the error wraps
+// [ErrIllegal] and gives the reason.
+func (m *Machine) Next(s State, in Input) (State, error) {
+	refuse := func(format string, args ...any) (State, error) {
+		return s, fmt.Errorf("%s: %w: %s", in, ErrIllegal, fmt.Sprintf(format, args...))
+	}
+	switch {
+	case in == Rollback:
+		return m.rollback(s, refuse)
+	case in == Abort && s.Status == Completed:
+		return refuse("the release is completed")
+	case in == Ask, in == Continue && s.IsAsking:
+		return askOrAccept(s, in, refuse)
+	case s.Over():
+		return refuse("the release is %s", s.StatusText())
+	case s.IsRollback() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
+		return refuse("the release is being rolled back")
+	}
+	switch in {
+	case Done:
+		return m.completeStep(s, refuse)
+	case Fail:
+		if s.Status != Running && s.Status != Holding && s.Status != Aborting {
+			return refuse("no step is in progress")
+		}
+		if s.Status != Aborting {
+			s.Status = Failed
+		}
+		return s, nil // the runner retries an abort
+	case AbortTooLate:
+		if s.Status != Aborting || m.Step(s).Phase != plan.Redeploying {
+			return refuse("no deployment is being aborted")
+		}
+		if s.ByRollback {
+			return m.redeployBoth(m.plan.First.Other(), s.Why), nil
+		}
+		s.Status = Failed
+		return s, nil
+	case Elapsed:
+		if s.Status != Holding {
+			return refuse("the release is %s", s.Status)
+		}
+		return m.advanceToNextStep(s), nil
+	case Continue:
+		if s.Status != Waiting && s.Status != Holding {
+			return refuse("the release is %s", s.Status)
+		}
+		s.Status = Waiting
+		return m.advanceToNextStep(s), nil
+	case Pause:
+		switch s.Status {
+		case Running, Holding, Waiting:
+			s.Was = s.Status
+			s.Status = Paused
+			return s, nil
+		}
+		return refuse("the release is %s", s.Status)
+	case Resume:
+		if s.Status != Paused {
+			return refuse("the release is %s", s.Status)
+		}
+		s.Status = s.Was
+		s.Was = ""
+		return s, nil
+	case Retry:
+		return m.retry(s, refuse)
+	case GateBad, Abort:
+		return m.abort(s, in, refuse)
+	case GiveUp:
+		return m.giveUp(s, refuse)
+	case Override, Shift:
+		switch s.Status {
+		case Running, Holding, Waiting, Paused, Failed:
+			return s, nil
+		}
+		return refuse("the release is %s", s.Status)
+	}
+	return refuse("unknown input")
+}
+
+type refuseFunc func(format string, args ...any) (State, error)
+
+// askOrAccept returns the state after a question of the gate health, or after an operator has accepted it.
+func askOrAccept(s State, in Input, refuse refuseFunc) (State, error) {
+	switch {
+	case in == Ask && (s.Status == Running || s.Status == Holding):
+		s.Status = Waiting
+		s.IsAsking = true
+	case in == Continue && s.Status == Waiting:
+		s.Status = Running
+		s.IsAsking = false
+		s.Why = ""
+	default:
+		return refuse("the release is %s", s.Status)
+	}
+	return s, nil
+}
+
+func (m *Machine) completeStep(s State, refuse refuseFunc) (State, error) {
+	switch step := m.Step(s); {
+	case s.Status == Aborting && s.ByRollback:
+		return State{Status: Running, Back: true, ByRollback: true, Deployed: s.Deployed, Why: s.Why}, nil
+	case s.Status == Aborting:
+		s.Status = Aborted
+	case s.Status != Running:
+		return refuse("no step is in progress")
+	case step.Hold > 0 || len(step.Gates) > 0:
+		s.Status = Holding
+	case step.Manual:
+		s.Status = Waiting
+	default:
+		return m.advanceToNextStep(s), nil
+	}
+	return s, nil
+}
+
+// advanceToNextStep moves the state to the next step, or to Waiting if an operator must start that step.
+func (m *Machine) advanceToNextStep(s State) State {
+	if s.Status == Holding && m.Step(s).Manual {
+		s.Status = Waiting
+		return s
+	}
+	s.At++
+	s.Status = Running
+	s.Why = ""
+	if s.At == len(m.Steps(s)) {
+		s.Status = Completed
+		if s.Back || s.Rollback {
+			s.Status = GivenUp
+		}
+		return s
+	}
+	s.Deployed = s.Deployed || m.Step(s).Phase == plan.Deploying
+	return s
+}
+
+func (m *Machine) retry(s State, refuse refuseFunc) (State, error) {
+	switch s.Status {
+	case Failed:
+		s.Status = Running
+		s.Why = ""
+		return s, nil
+	case Aborted:
+		return m.deployAgain(plan.Deploying), nil
+	}
+	return refuse("the release is %s", s.Status)
+}
+
+// deployAgain returns the first state of a deployment.
+func (m *Machine) deployAgain(phase plan.Phase) State {
+	return State{Status: Running, At: slices.IndexFunc(m.steps, func(s plan.Step) bool { return s.Phase == phase }), Deployed: true}
+}
+
+// abort accepts an abort until the second colour has the new code, and on the way back. While that
+// colour is being deployed, [Record.CheckAbort] must agree.
+func (m *Machine) abort(s State, in Input, refuse refuseFunc) (State, error) {
+	isHalted := s.Status == Paused || s.Status == Failed
+	switch {
+	case s.isInAbort():
+		return refuse("the release is %s", s.Status)
+	case in == GateBad && isHalted && len(m.Step(s).During) == 0:
+		return refuse("the release is %s", s.Status)
+	}
+	switch step := m.Step(s); {
+	case step.Kind == plan.Activate && !s.Deployed: // the channel has not changed yet
+		return m.finishUnchanged(), nil
+	case in == GateBad && (step.Phase == plan.Draining || step.Phase == plan.Returning):
+		// Both colours run the old code. Sending all traffic to one of them does not help.
+		s.Status = Failed
+		return s, nil
+	case step.Phase == plan.Returning && step.Kind == plan.Finish:
+		return refuse("both colours have the old code")
+	case in == GateBad && (step.Phase == plan.Redeploying || step.Phase == plan.Balancing):
+		s.Status = Failed
+		s.IsAsking = false
+		return s, nil
+	case step.Phase == plan.Balancing:
+		return refuse("%s has the new code too", m.plan.First.Other())
+	}
+	return State{Status: Aborting, At: s.At, Back: s.Back, Deployed: s.Deployed}, nil
+}
+
+// finishUnchanged returns the state that ends a release while both colours serve with the old code.
+func (m *Machine) finishUnchanged() State {
+	back := State{Status: Running, Back: true}
+	back.At = len(m.Steps(back)) - 1
+	return back
+}
+
+// giveUp begins the way back after an abort, or after a failed step of draining.
+func (m *Machine) giveUp(s State, refuse refuseFunc) (State, error) {
+	back := State{Status: Running, Back: true, Deployed: s.Deployed}
+	switch {
+	case s.Status == Aborted:
+		return back, nil
+	case s.Status != Failed || m.Step(s).Phase != plan.Draining:
+		return refuse("the release is not aborted")
+	case s.Deployed: // the colour has the code of a replaced release, and may not be out yet
+		return m.rollback(s, refuse)
+	case m.Step(s).Kind == plan.Activate: // the channel may still be idle
+		return m.abort(s, Abort, refuse)
+	}
+	return back, nil
+}
+
+// NeedsShareBeforeFinish reports whether a release ends before its first drain, and an emergency stop has
+// taken the work from a colour in the meantime.
+func NeedsShareBeforeFinish(s State, ch *sdk.Channel) bool {
+	return s.Back && !s.Deployed && min(ch.StageOf(sdk.Blue), ch.StageOf(sdk.Green)) == sdk.Registered
+}

@@ -1,0 +1,226 @@
+package record
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/internal/input/value"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// storedRecord is the document of a [Record]. Earlier versions refuse a plan with a field that they do not know, and
+// then could not even abort its release. So the field plan lacks such fields; the steps are the same.
+type storedRecord struct {
+	Record `yaml:",inline"`
+
+	// WrittenPlan is the plan for version 0.3.0, and CompletePlan that for later ones. Each is "" if it would
+	// repeat the one before.
+	WrittenPlan  string          `yaml:"writtenPlan,omitempty"`
+	CompletePlan string          `yaml:"completePlan,omitempty"`
+	Watch        *response.State `yaml:"watch"` // nil: an earlier version has written the document
+}
+
+func (r *Record) toStored() *storedRecord {
+	s := &storedRecord{Record: *r, Watch: &r.watch}
+	if text, isShorter := withoutFields(s.Plan, fieldsAfter030); isShorter {
+		s.CompletePlan = s.Plan
+		s.Plan = text
+	}
+	const maxCopiedBytes = 16 << 10 // a larger plan needs the space itself
+	if r.needsConfigSupport() {
+		s.WrittenPlan = s.Plan
+		s.Plan = r.placeholderPlan()
+	} else if text, isShorter := withoutFields(s.Plan, fieldsAfter020); isShorter && len(s.Plan) <= maxCopiedBytes {
+		s.WrittenPlan = s.Plan
+		s.Plan = text
+	}
+	return s
+}
+
+// Parse returns the record in the text of a document.
+func Parse(channel, text string) (*Record, error) {
+	stored := &storedRecord{}
+	if err := yaml.Unmarshal([]byte(text), stored); err != nil {
+		return nil, fmt.Errorf("release of %s: %w", channel, err)
+	}
+	r := &stored.Record
+	r.Plan = cmp.Or(stored.CompletePlan, stored.WrittenPlan, r.Plan)
+	r.storedText = text
+	r.watch = *cmp.Or(stored.Watch, new(r.questionsInLog()))
+	p, err := plan.ParseStage(r.Plan, r.Stage)
+	if err != nil {
+		return nil, fmt.Errorf("release of %s: its plan: %w", channel, err)
+	}
+	r.setPlan(p)
+	n := len(r.Machine().Steps(r.State))
+	hasStep := 0 <= r.State.At && r.State.At < n || r.State.At == n && r.State.Over()
+	if r.APIVersion != r.apiVersion() || !hasStep {
+		return nil, fmt.Errorf("release of %s: %w: step %d of %d, apiVersion %q", channel, sdk.ErrInvalidDocument, r.State.At, n, r.APIVersion)
+	}
+	if r.Code.Blue.Runs == "" || r.Code.Green.Runs == "" {
+		r.Code = r.machine.Code(r.State)
+	}
+	return r, nil
+}
+
+// StoredText returns the text of the document that the next write of the record replaces.
+func (r *Record) StoredText() string { return r.storedText }
+
+// SetStoredText sets the result of [Record.StoredText].
+func (r *Record) SetStoredText(text string) { r.storedText = text }
+
+// setPlan sets the plan that the release executes. A release that replaces another one begins with
+// the colour that is drained, and does not give it a share before its deployment.
+func (r *Record) setPlan(p *plan.Plan) {
+	if r.Replaces != nil {
+		p.First = r.Replaces.First
+		p.Drain = plan.Ramp{}
+	}
+	p.First = cmp.Or(r.BeginsWith, p.First)
+	r.plan = p
+	r.machine = New(p)
+}
+
+// apiVersion returns the apiVersion of the record. While the steps are not those of the plan's text, it
+// is one that earlier runners refuse: they would execute the wrong steps.
+func (r *Record) apiVersion() string {
+	switch {
+	case r.State.Over():
+		return sdk.APIVersion
+	case r.needsConfigSupport():
+		return sdk.APIVersion + ".3"
+	case r.State.Reversed, r.BeginsWith != sdk.Neutral:
+		return sdk.APIVersion + ".2"
+	case r.State.Rollback, r.Replaces != nil:
+		return sdk.APIVersion + ".1"
+	}
+	return sdk.APIVersion
+}
+
+// maxInitialRecordSize is the largest record with which a release begins, in bytes. The rest of
+// [sdk.MaxDocument] is for later changes: a release whose record is full could not even be aborted.
+const maxInitialRecordSize = 248 << 10
+
+// CheckSize returns an error if the record of a new release is too large.
+func (r *Record) CheckSize() error {
+	r.APIVersion = r.apiVersion()
+	text, err := sdk.Render(r.toStored())
+	if errors.Is(err, sdk.ErrTooLarge) || len(text) > maxInitialRecordSize {
+		return fmt.Errorf("plan: %w: the plan and the release state together exceed the limit of %s; shorten the plan", sdk.ErrTooLarge, value.Size(maxInitialRecordSize))
+	}
+	return err
+}
+
+// Render returns the text of the document. It drops the differences, the oldest changes and then all facts until
+// the text fits the size limit: a long record must not stop a release.
+func (r *Record) Render() (string, error) {
+	r.APIVersion = r.apiVersion()
+	r.Log = r.Log[max(0, len(r.Log)-maxLogEntries):]
+	for {
+		text, err := sdk.Render(r.toStored())
+		switch {
+		case len(text) > documents.MaxStoredBytes && len(r.Log) > maxLogEntries/4:
+			r.Log = r.Log[len(r.Log)/4:]
+		case !errors.Is(err, sdk.ErrTooLarge):
+			return text, err
+		case r.Facts.Differences != nil:
+			r.Facts.Differences = nil
+		case len(r.Log) > 1:
+			r.Log = r.Log[len(r.Log)/4+1:]
+		case r.Facts.Before != nil || r.Facts.After != nil || r.Facts.Drains != nil:
+			r.Facts = Facts{Down: r.Facts.Down, External: r.Facts.External, Config: r.Facts.Config}
+		case r.watch.Baseline != nil || r.watch.Excused != nil:
+			r.watch.Baseline = nil
+			r.watch.Excused = nil
+		default:
+			return text, err
+		}
+	}
+}
+
+// The paths of the fields that the versions 0.2.0 and 0.3.0 do not know, and may ignore.
+var (
+	fieldsAfter020 = [][]string{{"messages"}, {"jobs"}, {"ramp", "startRate"}, {"notify", "language"}}
+	fieldsAfter030 = [][]string{{"verify", "finalHold"}}
+)
+
+// withoutFields removes fields from a plan and its stages, and reports whether it has found one.
+func withoutFields(text string, paths [][]string) (shorter string, found bool) {
+	var root yaml.Node
+	if !slices.ContainsFunc(paths, func(path []string) bool { return strings.Contains(text, path[len(path)-1]) }) || yaml.Unmarshal([]byte(text), &root) != nil {
+		return "", false
+	}
+	for _, path := range paths {
+		found = removeField(&root, path) || found
+		found = removeField(&root, append([]string{"stages"}, path...)) || found
+	}
+	shorter, err := sdk.Render(&root)
+	return shorter, found && err == nil
+}
+
+// removeField removes the field at a path, and reports whether it has found one. It looks into each item of a list.
+func removeField(n *yaml.Node, path []string) (found bool) {
+	for i, child := range n.Content {
+		switch isKey := i%2 == 0; {
+		case n.Kind != yaml.MappingNode:
+			found = removeField(child, path) || found
+		case !isKey || child.Value != path[0]:
+			continue
+		case len(path) > 1:
+			return removeField(n.Content[i+1], path[1:])
+		default:
+			n.Content = slices.Delete(n.Content, i, i+2)
+			return true
+		}
+	}
+	return found
+}
+
+// needsConfigSupport reports whether version 0.2.0 cannot read the plan, or would ignore pins.
+func (r *Record) needsConfigSupport() bool {
+	if r.HasConfig() || len(r.plan.Config) > 0 {
+		return true
+	}
+	if r.Stage == "" {
+		return false
+	}
+	whole, err := plan.Parse(r.Plan)
+	return err == nil && (whole.Config != nil || slices.ContainsFunc(whole.Stages, func(s plan.Stage) bool { return s.Config != nil }))
+}
+
+// placeholderPlan returns a plan with the same steps that version 0.2.0 can read, so that it can begin the
+// next release. The plan has another release name than the channel. So that version refuses a rollback,
+// which would restore the code without the configuration.
+func (r *Record) placeholderPlan() string {
+	p := r.plan
+	var text strings.Builder
+	fmt.Fprintf(&text, "apiVersion: %s\nchannel: %q\nrelease: %.50s.needs-0.3.0\nfirst: %s\n", sdk.APIVersion, p.Channel, p.Release, p.First)
+	if p.Deploy.Manual {
+		text.WriteString("deploy: {manual: true}\n")
+	} else {
+		text.WriteString("deploy: {command: exit 1}\n")
+	}
+	for _, ramp := range []struct {
+		field string
+		steps plan.Percents
+	}{{"drain", p.Drain.Steps}, {"ramp", p.Ramp.Steps}, {"balance", p.Balance.Steps}} {
+		if len(ramp.steps) > 0 {
+			fmt.Fprintf(&text, "%s:\n  steps:\n", ramp.field)
+		}
+		for _, share := range ramp.steps {
+			fmt.Fprintf(&text, "    - %s\n", share)
+		}
+	}
+	if r.Stage != "" {
+		fmt.Fprintf(&text, "stages: [{name: %q}]\n", r.Stage)
+	}
+	return text.String()
+}

@@ -1,0 +1,218 @@
+package record
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Watch returns the stored state of the response.
+func (r *Record) Watch() response.State { return r.watch }
+
+// HealthGate returns the plan's first gate with [plan.Health], or nil. It watches the steps outside [plan.Step.During].
+func (r *Record) HealthGate() *plan.Gate {
+	if i := slices.IndexFunc(r.plan.Gates, func(g plan.Gate) bool { return g.Health != nil }); i >= 0 {
+		return &r.plan.Gates[i]
+	}
+	return nil
+}
+
+// Moment returns the moment of a runner that does not wait for the response.
+func (r *Record) Moment() response.Moment {
+	switch s := r.State; {
+	case s.Status == Holding:
+		return response.Holding
+	case s.Status == Waiting && s.IsAsking:
+		return response.Asking
+	case s.Status == Waiting:
+		return response.Waiting
+	case s.Status == Paused, s.Status == Failed:
+		return response.Halted
+	}
+	return response.Working
+}
+
+// WatchPhase returns the column of [response.Table] that applies now.
+func (r *Record) WatchPhase() response.Phase {
+	step := r.Step()
+	switch phase := response.PhaseOf(step); {
+	case r.State.Over(), r.State.isGoingBack(), r.HealthGate() == nil:
+		return response.Unwatched
+	case len(step.During) > 0:
+		return phase
+	case !r.watch.WatchesAllSteps, phase == response.Ramp, phase == response.FullLoad:
+		return response.Unwatched
+	case phase == response.FirstDrain && (r.State.Deployed || r.IsFix()): // the colour must not get its share back
+		return response.FirstDeployment
+	default:
+		return phase
+	}
+}
+
+// TriesSecondColor reports whether the second colour is compared with the first.
+func (r *Record) TriesSecondColor() bool {
+	return r.WatchPhase() == response.SecondColor && r.watch.Traffic > 0
+}
+
+// ComparingGates returns the gates that compare the colours now, without the overridden ones.
+func (r *Record) ComparingGates() (gates []plan.Gate) {
+	if r.WatchPhase() == response.Unwatched {
+		return nil
+	}
+	for _, i := range r.Step().During {
+		gates = append(gates, r.plan.Gates[i])
+	}
+	if r.TriesSecondColor() {
+		g := *r.HealthGate()
+		g.Health = SettingsForSecondColor(g.Health)
+		gates = append(gates, g)
+	}
+	return slices.DeleteFunc(gates, func(g plan.Gate) bool { return r.IsOverridden(g.Name) })
+}
+
+// SettingsForSecondColor tolerates more slowness. The code has passed, and the hosts may always have been slower.
+func SettingsForSecondColor(h *plan.Health) *plan.Health {
+	loose := *h
+	loose.Tolerance = baseline.Loosen(h.ToleranceOf(""))
+	loose.Services = map[string]plan.Tolerance{}
+	for service := range h.Services {
+		loose.Services[service] = baseline.Loosen(h.ToleranceOf(service))
+	}
+	return &loose
+}
+
+// IsOverridden reports whether an operator has disabled the gate for the present step.
+func (r *Record) IsOverridden(gate string) bool {
+	return slices.ContainsFunc(r.Overrides, func(o Overridden) bool { return o.Gate == gate })
+}
+
+// colorOnTrial returns [sdk.Release.Trial]: the colour with prompt reports and the brake.
+func (r *Record) colorOnTrial() sdk.Color {
+	switch {
+	case slices.ContainsFunc(r.Step().During, func(i int) bool { return !r.IsOverridden(r.plan.Gates[i].Name) }):
+		return r.First()
+	case len(r.ComparingGates()) > 0:
+		return r.First().Other()
+	case r.WatchPhase() == response.FirstDrain && (r.watch.Mode().HasOwnShare() || r.Step().Hold > 0):
+		return r.First().Other()
+	}
+	return sdk.Neutral
+}
+
+// updateWatch sets the state of the response after an input. before is the record without its change.
+func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
+	switch {
+	case r.State.Status == Aborting: // the abort may still turn out to be too late
+		r.watch = r.watch.DuringAbort()
+	case r.State.isGoingBack():
+		r.watch = r.watch.AfterAbort()
+	case in == Continue && before.State.IsAsking:
+		r.watch = r.watch.AfterAcceptance()
+	case in == Retry:
+		r.watch = r.watch.AfterRetry()
+	case in == Done && before.Step().Phase == plan.Redeploying:
+		r.watch = r.watch.AfterSecondDeployment()
+	case in == Elapsed:
+		r.watch = r.watch.AfterHold(before.Step().Hold, now)
+	}
+	if r.State.At != before.State.At {
+		r.watch = r.watch.AfterStep()
+	}
+	if in == Shift && before.watch.Mode() == response.FallingBack && r.State.Status == Holding {
+		r.Since = now // the hold of the step begins again
+	}
+	if r.watch.Mode() == response.Withdrawing {
+		r.Reject(r.First().Other())
+	}
+}
+
+// hasFailedLoadTest reports whether the first drain was taken back, and the release has stopped.
+func (r *Record) hasFailedLoadTest() bool {
+	return r.WatchPhase() == response.FirstDrain && r.watch.HasStoppedAfterRestore()
+}
+
+// questionsInLog returns the findings of the open question, and those that operators have accepted for the code
+// that is deployed now. Version 0.3.0 keeps them only there.
+func (r *Record) questionsInLog() (s response.State) {
+	for _, c := range r.Log {
+		switch {
+		case c.Status == Aborted:
+			s = s.AfterAbort()
+		case c.Input == Ask:
+			s.Asked = strings.Split(c.Asked, "\n")
+		case c.Input == Continue:
+			s = s.AfterAcceptance()
+		}
+	}
+	return s
+}
+
+// AddVerdict returns a change with the state of the response and the last answer of the gate health.
+func (r *Record) AddVerdict(c Change, watch response.State, verdict gate.Answer) Change {
+	c.watch = &watch
+	if r.Step().Phase != plan.Balancing { // a verdict on the second colour is about its hosts
+		c.Health = verdict.Text
+		c.HealthState = HealthState(verdict)
+	}
+	if c.Input == Ask {
+		c.Asked = strings.Join(watch.Asked, "\n")
+	}
+	return c
+}
+
+// HealthState returns the state of the verdict behind an answer; "" if it has none.
+func HealthState(a gate.Answer) gate.State {
+	if a.Health == nil {
+		return ""
+	}
+	return a.Health.State
+}
+
+// LastVerdict returns the last text of the gate health in the log, or "" if the code that is deployed
+// now has none. If users fared worse than before the release at the last change, it says that instead.
+func (r *Record) LastVerdict() string {
+	if r.watch.Harm != "" && !r.State.Over() && !r.State.isGoingBack() {
+		return r.watch.Harm
+	}
+	return LastVerdictIn(r.Log)
+}
+
+// finalVerdict returns the verdict with which the release ends. It adds the number of failed requests.
+func (r *Record) finalVerdict() string {
+	ended := slices.IndexFunc(r.Log, func(c Change) bool { return c.Status == Completed })
+	return r.watch.Summary(LastVerdictIn(r.Log[ended+1:])) // a rollback does not repeat the summary of the release
+}
+
+// LastVerdictIn returns the last verdict in a log on the code that is deployed at its end.
+func LastVerdictIn(log []Change) string {
+	for i, c := range slices.Backward(log) {
+		switch {
+		case c.Health != "":
+			return c.Health
+		case c.Input == Retry && i > 0 && log[i-1].Status == Aborted:
+			return ""
+		}
+	}
+	return ""
+}
+
+// LastChance is the warning for [Record.IsLastChanceToAbort].
+const LastChance = "last chance to abort: the old code will be replaced without another confirmation"
+
+// IsLastChanceToAbort reports whether the release can still be aborted, and no later step waits for an
+// operator before the old code is replaced.
+func (r *Record) IsLastChanceToAbort() bool {
+	if r.State.Back || r.State.Over() || r.State.isInAbort() {
+		return false
+	}
+	steps := r.Machine().Steps(r.State)[r.State.At:]
+	last := slices.IndexFunc(steps, plan.Step.IsLastToAbort)
+	isNear := steps[0].Manual || steps[0].Phase == plan.Verifying
+	return last >= 0 && isNear && !slices.ContainsFunc(steps[1:last+1], func(s plan.Step) bool { return s.Manual })
+}

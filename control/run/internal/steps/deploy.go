@@ -1,0 +1,320 @@
+package steps
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/internal/network"
+	"github.com/bluegreen-go/bluegreen/internal/shell"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Deployer installs code on a colour that is drained.
+type Deployer interface {
+	// Deploy returns when the deployment has started or is complete. The runner then waits until
+	// the new processes are there. It may call Deploy again for a deployment that was interrupted
+	// or has failed.
+	Deploy(ctx context.Context, d record.Deployment) error
+}
+
+// deploy installs code on the colour of the step and blocks until the new processes are there and
+// warm.
+func (e *Executor) deploy(ctx context.Context, s *store.Store, rec *record.Record, doc *sdk.Channel) error {
+	step := rec.Step()
+	if doc.Stage.Of(step.Color) != sdk.Out {
+		return fmt.Errorf("%s is %s: %w", step.Color, doc.Stage.Of(step.Color), store.ErrNotDrained)
+	}
+	if err := e.deployConfig(ctx, rec, doc); err != nil {
+		return err
+	}
+	calls := rec.Deployments(doc, step.Color)
+	startedAfter := time.Now()
+	if rec.Since.Before(startedAfter) { // another machine's clock may be ahead
+		startedAfter = rec.Since
+	}
+	deployer := e.Deployer
+	if deployer == nil {
+		deployer = planDeployer(rec.ParsedPlan().Deploy)
+	}
+	deployer = &fencedDeployer{e.Client, rec, deployer}
+	limit := rec.ParsedPlan().Deploy.Timeout
+	s = s.With(store.WithTimeout(limit))
+	began := time.Time{}
+	oldBootIDs := map[string]bool{}
+	err := e.Lease.DeployOnce(ctx, rec.Revision, func(ctx context.Context) error {
+		began = time.Now()
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		reports, _ := s.ChannelReports(ctx, doc) // without them, the uptimes decide
+		for _, m := range fleet.ListProcesses(reports) {
+			oldBootIDs[m.Report.Identity.Boot] = true
+		}
+		return callDeployer(ctx, rec, s, deployer, step.Color, calls)
+	})
+	if err != nil {
+		return fmt.Errorf("deploy to %s: %w", step.Color, err)
+	}
+	if !began.IsZero() {
+		s = s.With(store.WithTimeout(max(0, limit-time.Since(began))))
+	}
+	for _, d := range calls {
+		want := rec.DeploymentTarget(d)
+		if d.Restore && !rec.ParsedPlan().Deploy.Manual && rec.ParsedPlan().Deploy.Batches == nil {
+			want.StartedAfter = startedAfter // aborted code may have restarted since its certificate
+		}
+		want.Queued = rec.QueuedRestarts(d, startedAfter, oldBootIDs)
+		if _, err := s.WaitDeployed(ctx, rec.Channel, step.Color, want); err != nil {
+			return err
+		}
+	}
+	return awaitConfigDeployed(ctx, rec, s)
+}
+
+// callDeployer makes the calls of one deployment. On a colour with rejected code, it needs nothing from
+// that code: it restarts broken services without batches.
+func callDeployer(ctx context.Context, rec *record.Record, s *store.Store, deployer Deployer, color sdk.Color, calls []record.Deployment) error {
+	isRejected := rec.Code.Of(color).IsRejected
+	if err := renewCertificate(ctx, rec, s, color); err != nil {
+		return err
+	}
+	for _, d := range calls {
+		if isRejected && rec.ParsedPlan().Deploy.Batches != nil {
+			st, err := s.Status(ctx, rec.Channel)
+			if err != nil {
+				return err
+			}
+			if broken := brokenServices(st, d); len(broken) > 0 {
+				whole := d
+				whole.Services = append(broken, d.Add...)
+				if err := deployer.Deploy(ctx, whole); err != nil {
+					return err
+				}
+				d = restOf(d, whole.Services)
+				if len(d.Services) == 0 {
+					continue
+				}
+			}
+		}
+		if err := deployInBatches(ctx, s, deployer, d, rec.ParsedPlan().Deploy); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// renewCertificate replaces a revoked certificate, so that the deployment interrupts no work.
+func renewCertificate(ctx context.Context, rec *record.Record, s *store.Store, color sdk.Color) error {
+	_, err := s.Certificate(ctx, rec.Channel, color)
+	switch {
+	case !errors.Is(err, store.ErrRevoked):
+		return nil // the wait for the new code reads it again
+	case rec.Code.Of(color).IsRejected:
+		_, err = s.Abort(ctx, rec.Channel, color, false)
+	case !rec.ParsedPlan().Deploy.Manual: // an operator has deployed before this step
+		_, err = s.Certify(ctx, rec.Channel, color)
+	}
+	return err
+}
+
+// brokenServices returns the services of a deployment that batches cannot restart. A batch names
+// running processes, and waits until they are idle.
+func brokenServices(st *store.Status, d record.Deployment) []string {
+	i := slices.IndexFunc(st.Certificates, func(c *store.Certificate) bool { return c.Color == d.Color })
+	if i < 0 || st.Unreadable != "" {
+		return nil
+	}
+	cert := st.Certificates[i]
+	count := map[string]int{}
+	isBroken := map[string]bool{}
+	isCertified := map[string]bool{}
+	for _, e := range cert.Roster {
+		isCertified[e.Boot] = !e.Abandoned
+	}
+	for _, b := range cert.Abandoned {
+		isBroken[b.Service] = isBroken[b.Service] || b.Color == d.Color && b.Kind == store.Missing
+	}
+	for _, p := range st.Processes {
+		if p.Color == d.Color && p.Role.RunsCode() {
+			count[p.Service]++
+			isRestored := p.Converged && p.Version != "" && p.Version == d.Versions[p.Service] // by an earlier batch
+			isBroken[p.Service] = isBroken[p.Service] || !isCertified[p.Boot] && !isRestored
+		}
+	}
+	return slices.DeleteFunc(record.Without(d.Services, d.Add), func(service string) bool {
+		return !isBroken[service] && count[service] >= max(1, cert.Processes[service])
+	})
+}
+
+// deployInBatches calls the deployer once. If the plan has batches, it calls the deployer once per batch,
+// each time after the processes of the previous batch are back. Services that come and go have a call
+// of their own before the batches.
+func deployInBatches(ctx context.Context, s *store.Store, deployer Deployer, d record.Deployment, p plan.Deploy) error {
+	if p.Batches == nil {
+		return deployer.Deploy(ctx, d)
+	}
+	if len(d.Add)+len(d.Remove) > 0 {
+		change := d
+		change.Services = d.Add
+		if err := deployer.Deploy(ctx, change); err != nil {
+			return err
+		}
+		if d = restOf(d, d.Add); len(d.Services) == 0 {
+			return nil
+		}
+	}
+	n := store.Restart{Rule: *p.Batches, Warm: p.Warm, Services: d.Services, Versions: d.Versions, After: &store.Batch{}}
+	if !d.Restore {
+		n.Version = p.Version
+	}
+	for {
+		b, err := s.NextBatch(ctx, d.Channel, d.Color, n)
+		if err != nil || len(b.Processes) == 0 {
+			return err
+		}
+		d.Processes = b.Processes
+		n.After = b
+		if err := deployer.Deploy(ctx, d); err != nil {
+			return err
+		}
+	}
+}
+
+// restOf returns what is left of a deployment after a call for some services, and for all that come and go.
+func restOf(d record.Deployment, done []string) record.Deployment {
+	d.Services = record.Without(d.Services, done)
+	d.Add = nil
+	d.Remove = nil
+	return d
+}
+
+// fencedDeployer returns an error instead of starting a deployment, or its next batch, if the
+// release has changed.
+type fencedDeployer struct {
+	client   storage.Client
+	record   *record.Record
+	delegate Deployer
+}
+
+// Deploy implements [Deployer].
+func (f *fencedDeployer) Deploy(ctx context.Context, d record.Deployment) error {
+	if err := f.client.CheckUpToDate(ctx, f.record); err != nil {
+		return err
+	}
+	return f.delegate.Deploy(ctx, d)
+}
+
+// planDeployer is the default [Deployer]. It deploys as the plan configures.
+type planDeployer plan.Deploy
+
+// Deploy implements [Deployer].
+func (p planDeployer) Deploy(ctx context.Context, d record.Deployment) error {
+	switch method := plan.Deploy(p).Method().(type) {
+	case plan.ByHand:
+		return nil
+	case plan.Command:
+		return runCommand(ctx, d, string(method))
+	case plan.URL:
+		return postToURL(ctx, d, string(method))
+	}
+	return errors.New("this runner does not support the deployment method of the plan")
+}
+
+// deployGracePeriod is how long the processes of a command may take to exit after SIGTERM.
+const deployGracePeriod = 5 * time.Second
+
+// runCommand executes a shell command that deploys.
+func runCommand(ctx context.Context, d record.Deployment, command string) error {
+	restore := ""
+	if d.Restore {
+		restore = "true"
+	}
+	lines := make([]string, len(d.Processes))
+	for i, p := range d.Processes {
+		lines[i] = p.String()
+	}
+	var versions []string
+	for _, service := range slices.Sorted(maps.Keys(d.Versions)) {
+		versions = append(versions, service+" "+d.Versions[service])
+	}
+	out, err := shell.Command{Line: command, Grace: deployGracePeriod, Env: []string{
+		"BLUE_GREEN_CHANNEL=" + d.Channel, "BLUE_GREEN_RELEASE=" + d.Release, "BLUE_GREEN_COLOR=" + d.Color.String(),
+		"BLUE_GREEN_SERVICES=" + strings.Join(d.Services, " "), "BLUE_GREEN_RESTORE=" + restore,
+		"BLUE_GREEN_RELEASE_STAGE=" + d.Stage, "BLUE_GREEN_BATCH=" + strings.Join(lines, "\n"),
+		"BLUE_GREEN_ADD=" + strings.Join(d.Add, " "), "BLUE_GREEN_REMOVE=" + strings.Join(d.Remove, " "), "BLUE_GREEN_VERSIONS=" + strings.Join(versions, "\n"),
+		"BLUE_GREEN_FENCE=" + strconv.FormatInt(d.Fence, 10),
+	}}.Output(ctx)
+	if err != nil {
+		// The cause is usually at the end of the output, and the record keeps only the beginning of a reason.
+		room := max(0, record.MaxReasonSize-len("deploy to green: "+err.Error()+": "))
+		return fmt.Errorf("%w: %s", err, strings.ToValidUTF8(out[max(0, len(out)-room):], ""))
+	}
+	return nil
+}
+
+// postToURL sends the deployment to an HTTP server.
+func postToURL(ctx context.Context, d record.Deployment, url string) error {
+	body, err := json.Marshal(d)
+	if err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
+	if err != nil {
+		return fmt.Errorf("deploy.url: %w", outbound.WithoutURL(err))
+	}
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := outbound.Client{}.Do(req)
+	if err != nil {
+		return fmt.Errorf("%s: %w", outbound.Origin(req), err)
+	}
+	if !resp.IsSuccess() {
+		return fmt.Errorf("%s: %s", outbound.Origin(req), resp.Summary)
+	}
+	return nil
+}
+
+// deployCheckTimeout limits the check of a deployment method.
+const deployCheckTimeout = 3 * time.Second
+
+// CheckDeployment returns an error if this process certainly cannot deploy. It deploys nothing.
+func CheckDeployment(ctx context.Context, d plan.Deploy) error {
+	ctx, cancel := context.WithTimeout(ctx, deployCheckTimeout)
+	defer cancel()
+	switch method := d.Method().(type) {
+	case plan.Command:
+		if err := shell.Check(ctx, string(method)); err != nil && ctx.Err() == nil {
+			return fmt.Errorf("deploy.command: %w", err)
+		}
+	case plan.URL:
+		u, err := url.Parse(string(method))
+		if err != nil {
+			return errors.New("deploy.url is not a valid URL")
+		}
+		if proxy, _ := http.ProxyFromEnvironment(&http.Request{URL: u}); proxy != nil {
+			return nil // only the proxy knows whether the server is reachable
+		}
+		conn, err := network.Dial(ctx, net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), u.Scheme)))
+		if err != nil {
+			return fmt.Errorf("deploy.url: %w", err)
+		}
+		return conn.Close()
+	}
+	return nil
+}

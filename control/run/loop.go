@@ -1,0 +1,333 @@
+package run
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/documents"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/checks"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/gates"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/observe"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/steps"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+const (
+	// unlimited is how long a runner repeats a request to an unavailable backend.
+	unlimited = 100 * 365 * 24 * time.Hour
+	// abortRetryInterval is the time between two attempts of an abort.
+	abortRetryInterval = 5 * time.Second
+)
+
+// session is one call of [Runner.Run] or [Runner.Abort]. It outlasts outages of the backend.
+type session struct {
+	steps.Executor
+
+	runner           *Runner
+	reportedRevision int64
+
+	// The present state of the release.
+	record   *record.Record
+	observer *observe.Observer
+	memory   checks.Memory
+}
+
+func (r *Runner) newSession(channel string) *session {
+	s := &session{runner: r, Executor: steps.Executor{Reader: r.reader(), Deployer: r.deployer, Migrate: r.migrate, PollInterval: r.pollInterval}}
+	s.Store = r.store.With(store.WithRetryTimeout(unlimited))
+	s.Lease = lease.New(s.Store, channel, r.author, r.log, r.pollInterval)
+	s.Store = s.Store.With(store.WithObserver(s.Lease.RecordWait))
+	s.Gates = gates.New(s.Client, r.checker, r.gateObserver)
+	s.Notifier = announce.New(s.Client, r.panelURL)
+	if r.controller != nil {
+		s.Prepare = func(ctx context.Context, rec *record.Record) error { return r.controller.Prepare(ctx, (*Record)(rec)) }
+	}
+	return s
+}
+
+// Run executes the channel's release until it is over. Where a decision is needed, it waits for an
+// operator. To stop it, cancel ctx. A later call, in this process or another one, continues at the
+// same place. The error wraps [sdk.ErrConflict] if another release replaces this one.
+//
+// If a controller runs the release, Run only reports its changes: see [WithController].
+func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
+	s := r.newSession(channel)
+	rec, err := s.Load(ctx, channel, nil)
+	if err != nil {
+		return nil, err
+	}
+	if r.isRunByController(rec) {
+		return public(s.watchController(ctx, rec))
+	}
+	defer s.Lease.StartHeartbeats(ctx)()
+	defer s.Notifier.Close()
+	for {
+		next, err := s.Load(ctx, channel, rec)
+		if err != nil {
+			return nil, err
+		}
+		if next.Release() != rec.Release() && next.Replaces == nil && r.controller == nil { // the next release has begun already
+			return NewRunner(s.Store).Find(ctx, channel, rec.Release())
+		}
+		if err := cmp.Or(checkNotReplaced(rec, next), r.checkMayExecute(next)); err != nil {
+			return public(rec, err)
+		}
+		rec = next
+		s.enter(rec)
+		s.Notifier.Changes(ctx, rec)
+		if r.shouldStopRunning(rec) {
+			return public(rec, nil)
+		}
+		if err := s.executeState(ctx); err != nil {
+			return public(rec, err)
+		}
+	}
+}
+
+// enter makes a record the present state, and reports its changes.
+func (s *session) enter(rec *record.Record) {
+	s.record = rec
+	s.observer = observe.NewObserver(s.Client, s.Gates, rec, s.PollInterval)
+	s.memory = s.memory.For(rec)
+	s.Lease.SetReadRevision(rec.Release(), rec.Revision)
+	for _, c := range rec.Log {
+		if c.Revision > s.reportedRevision {
+			s.runner.changeObserver(c)
+			s.reportedRevision = c.Revision
+		}
+	}
+}
+
+// executeState does the work for the present state, and stores the input with which it ends.
+func (s *session) executeState(ctx context.Context) error {
+	rec := s.record
+	working := ctx
+	if rec.State.Status == Aborting || rec.State.Status == Running && rec.State.IsRollback() {
+		working = s.Notifier.Delays(ctx, rec, record.ReasonToGoBack(rec.Log))
+	}
+	result := s.execute(working, s.Work(ctx, rec, s.observer.HoldEnd))
+	if result.Input == record.Reload {
+		return context.Cause(ctx)
+	}
+	if result.Input == Fail && rec.State.Status == Aborting {
+		if err := clock.Sleep(ctx, abortRetryInterval); err != nil {
+			return err
+		}
+	}
+	return s.storeResult(ctx, result)
+}
+
+// execute does the tasks in their order, up to the first input. That is [record.Reload] if ctx has ended.
+func (s *session) execute(ctx context.Context, work steps.Work) steps.Result {
+	for _, task := range work.Tasks {
+		result := s.runTask(ctx, task)
+		switch {
+		case ctx.Err() != nil:
+			return steps.Result{Input: record.Reload}
+		case result.Input != "":
+			return s.rerouteRollback(ctx, result)
+		case result.Err != nil:
+			s.memory.HasHoldFailed = true
+		}
+	}
+	return steps.Result{Input: work.Then}
+}
+
+// runTask is the loop of the runner. It checks each snapshot until the operation of the task ends, or a check ends
+// the task. It returns after the operation has returned.
+func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
+	var operation sync.WaitGroup
+	defer operation.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var result steps.Result
+	if task.Operation != nil {
+		operation.Go(func() {
+			defer cancel()
+			result = task.Operation(ctx)
+		})
+	}
+	s.observer.BeginTask(task.Moment, task.TracksProcesses)
+	for {
+		snapshot := s.observer.Next(ctx, s.memory.Response)
+		if snapshot == nil {
+			operation.Wait()
+			return result
+		}
+		decision := checks.Decide(snapshot, &s.memory)
+		s.report(decision)
+		if decision.Input != "" || decision.EndsWait {
+			return steps.Result{Input: decision.Input, Why: decision.Why}
+		}
+	}
+}
+
+// report tells people of harm and of added shares.
+func (s *session) report(decision checks.Result) {
+	rec := s.record
+	if decision.Harm != "" {
+		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.Fails, Text: decision.Harm})
+		s.Notifier.Harm(rec, decision.Harm)
+	}
+	if decision.Input == Shift && decision.Why != "" {
+		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.NoData, Text: decision.Why, ChangesShare: true})
+	}
+}
+
+// rerouteRollback replaces the failure of a rollback's abort if the old code is gone. The rollback then deploys that code.
+func (s *session) rerouteRollback(ctx context.Context, result steps.Result) steps.Result {
+	rec := s.record
+	if result.Input != Fail || rec.State.Status != Aborting || !rec.State.ByRollback {
+		return result
+	}
+	st, err := s.Fenced(rec).Status(ctx, rec.Channel)
+	if err != nil {
+		return result
+	}
+	rec.ChooseRollback(st)
+	whyNoAbort, _, isRerouted := rec.RollbackChoice()
+	if !isRerouted {
+		return result
+	}
+	why := record.ReasonToGoBack(rec.Log) + "; the old code must be deployed before it gets traffic, because " + whyNoAbort
+	return steps.Result{Input: Rollback, Why: strings.TrimPrefix(why, "; ")}
+}
+
+// newChange returns the change for a result, with the last verdict and the state of the response.
+func (s *session) newChange(result steps.Result) Change {
+	c := Change{Input: result.Input, Why: result.Why}
+	if classified, ok := errors.AsType[classifiedError](result.Err); ok && c.Input == Fail {
+		c.Cause = classified.FailureCause()
+	}
+	return s.record.AddVerdict(c, s.memory.Response, s.observer.Verdict())
+}
+
+// classifiedError is an error that names its [Change.Cause].
+type classifiedError interface {
+	error
+	FailureCause() string
+}
+
+// storeResult stores the input with which the present state has ended. It waits for the backend without
+// a limit. It returns nil if another process has changed the release first.
+func (s *session) storeResult(ctx context.Context, result steps.Result) error {
+	rec := s.record
+	in := result.Input
+	mode := s.memory.Response.Mode()
+	fallsBack := in == Shift && mode == response.FallingBack
+	if in == GateBad || mode.EndsInStop() || fallsBack {
+		ctx = s.Notifier.Delays(ctx, rec, result.Why)
+	}
+	s.AddFacts(ctx, rec, in)
+	change := s.newChange(result)
+	switch {
+	case in == GateBad:
+		return s.storeFailedGate(ctx, change)
+	case in == Shift, rec.State.Status == Running, rec.State.Status == Holding:
+		return s.storeUnderWatch(ctx, change)
+	}
+	err := s.Apply(ctx, rec, change)
+	if rec.State.Status == Aborting && errors.Is(err, sdk.ErrPermanent) {
+		return clock.Sleep(ctx, abortRetryInterval) // the next round repeats the abort
+	}
+	return ignoreConflict(err)
+}
+
+func ignoreConflict(err error) error {
+	if errors.Is(err, sdk.ErrConflict) {
+		return nil
+	}
+	return err
+}
+
+// storeUnderWatch stores a change. If the backend delays that, the checks continue meanwhile, and their input
+// replaces the change.
+func (s *session) storeUnderWatch(ctx context.Context, change Change) error {
+	attempt, cancel := context.WithCancel(ctx)
+	defer cancel()
+	err := s.Apply(documents.WithDelayObserver(attempt, func(error) { cancel() }), s.record, change)
+	isRefused := errors.Is(err, sdk.ErrPermanent) && change.Input != Shift
+	if err == nil || attempt.Err() == nil || isRefused {
+		return ignoreConflict(err)
+	}
+	retry := s.Operation(s.record, func(ctx context.Context, rec *record.Record) error {
+		for {
+			err := s.Apply(ctx, new(*rec), change) // the checks read rec
+			if !errors.Is(err, sdk.ErrPermanent) || clock.Sleep(ctx, abortRetryInterval) != nil {
+				return err
+			}
+		}
+	})
+	result := s.execute(ctx, steps.Work{Tasks: []steps.Task{{Moment: response.Working, Operation: retry}}, Then: record.Reload})
+	switch result.Input {
+	case record.Reload:
+		return context.Cause(ctx)
+	case GateBad, Shift:
+		return s.storeResult(ctx, result)
+	}
+	return ignoreConflict(s.Apply(ctx, s.record, s.newChange(result)))
+}
+
+// storeFailedGate tries until the change is stored, also if the backend refuses it. The gate may not fail
+// again, for example because operators have stopped the bad processes. Only another decision replaces it.
+func (s *session) storeFailedGate(ctx context.Context, change Change) error {
+	for current := s.record; ; {
+		switch err := s.Apply(ctx, current, change); {
+		case errors.Is(err, sdk.ErrConflict):
+			if current, err = s.Load(ctx, s.record.Channel, nil); err != nil || !current.HasOnlyProgressedSince(s.record) {
+				return err
+			}
+		case !errors.Is(err, sdk.ErrPermanent):
+			return err
+		}
+		if err := clock.Sleep(ctx, s.PollInterval); err != nil {
+			return err
+		}
+	}
+}
+
+// checkNotReplaced returns an error if the next record is that of a release which has replaced rec.
+func checkNotReplaced(rec, next *record.Record) error {
+	if next.Replaces != nil && next.Replaces.Release == rec.Release() {
+		return fmt.Errorf("channel %s: release %s was replaced by %s: %w", rec.Channel, rec.Release(), next.Release(), sdk.ErrConflict)
+	}
+	return nil
+}
+
+// shouldStopRunning reports whether [Runner.Run] returns in the state of the record.
+func (r *Runner) shouldStopRunning(rec *record.Record) bool {
+	hasStopped := rec.State.Status == Failed || rec.State.Status == Aborted
+	return rec.State.Over() || r.failsFast && hasStopped
+}
+
+// watchController reports the changes of a release that a controller executes, until it is over. The session writes no
+// heartbeat, so that a missing controller is noticed.
+func (s *session) watchController(ctx context.Context, rec *record.Record) (*record.Record, error) {
+	for s.enter(rec); !s.runner.shouldStopRunning(rec); s.enter(rec) {
+		if err := clock.Sleep(ctx, s.PollInterval); err != nil {
+			return rec, err
+		}
+		next, err := s.Load(ctx, rec.Channel, rec)
+		if err != nil {
+			return rec, err
+		}
+		if next.Release() != rec.Release() {
+			return rec, cmp.Or(checkNotReplaced(rec, next),
+				fmt.Errorf("channel %s: release %s has ended and release %s has begun; \"bluegreen releases %[1]s\" shows the result", rec.Channel, rec.Release(), next.Release()))
+		}
+		rec = next
+	}
+	return rec, nil
+}

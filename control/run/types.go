@@ -1,0 +1,132 @@
+package run
+
+import (
+	"errors"
+
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/gates"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/observe"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/steps"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+type (
+	// Machine defines the legal inputs and the next states of a release. It is immutable.
+	Machine = record.Machine
+	// State is the progress of a release. It is a value: [Machine.Next] returns the next one.
+	State = record.State
+	// Status is the condition of a release between two inputs.
+	Status = record.Status
+	// Input is an event that can change the state of a release.
+	Input = record.Input
+	// Change is one input to a release and its result.
+	Change = record.Change
+	// Code is the code of a service, as one release sees it.
+	Code = record.Code
+	// ColorCode records which code a colour runs, and which it should run.
+	ColorCode = record.ColorCode
+	// Facts is what the runner has observed during a release.
+	Facts = record.Facts
+	// Drain is the summary of a [store.Certificate].
+	Drain = record.Drain
+	// DeadLetters counts the dead letters that one colour and version have made in the groups of a subscriber.
+	DeadLetters = record.DeadLetters
+	// ConfigChange records one configuration document of a release.
+	ConfigChange = record.ConfigChange
+	// Replaced describes the unfinished release that a release has replaced.
+	Replaced = record.Replaced
+	// Overridden is a gate that an operator has disabled for the present step.
+	Overridden = record.Overridden
+	// Deployment describes one call of a [Deployer].
+	Deployment = record.Deployment
+	// Heartbeat is the sign of life of one process that runs a release.
+	Heartbeat = lease.Heartbeat
+	// Checker evaluates gates. The default is a [gate.Evaluator].
+	Checker = gates.Checker
+	// GateResult is one answer of a gate, for display.
+	GateResult = gates.GateResult
+	// GateError reports a gate that has failed more often than the plan allows, or that had no answer for too long.
+	GateError = gates.GateError
+	// Deployer installs code on a colour that is drained. The runner may repeat a deployment.
+	Deployer = steps.Deployer
+	// Migration gives the subscriptions of a channel a consumer group for each colour, see [WithMigration].
+	Migration = steps.Migration
+	// OutageReporter is an optional interface of a [Controller] that knows which services cannot keep a process running.
+	OutageReporter = observe.OutageReporter
+)
+
+// The statuses of a release.
+const (
+	Running   = record.Running   // the step is in progress
+	Holding   = record.Holding   // the step is done; its hold time or its gates are pending
+	Waiting   = record.Waiting   // the step is done; an operator must start the next one
+	Paused    = record.Paused    // by an operator
+	Failed    = record.Failed    // the step could not be done; an operator must decide
+	Aborting  = record.Aborting  // all traffic is moving to the colour with the old code
+	Aborted   = record.Aborted   // all traffic is on the old code, until an operator decides
+	Completed = record.Completed // the release is over: both colours have the new code
+	GivenUp   = record.GivenUp   // the release is over: both colours have the old code
+)
+
+// Inputs from the runner, and from [Continue] on those from operators.
+const (
+	Done     = record.Done     // the step or the abort is complete
+	Fail     = record.Fail     // the step or the abort could not be done
+	Elapsed  = record.Elapsed  // the step's hold time is over and its gates have passed
+	GateBad  = record.GateBad  // a gate has failed
+	Shift    = record.Shift    // the runner begins or ends a share that is no step of the plan
+	Continue = record.Continue // start the next step
+	Pause    = record.Pause
+	Resume   = record.Resume
+	Retry    = record.Retry // repeat the failed step; after an abort: start again from the deployment
+	Abort    = record.Abort
+	GiveUp   = record.GiveUp   // after an abort, or after a failed step of draining: return to the old code
+	Rollback = record.Rollback // in any state: return to the old code by the quickest way
+	Override = record.Override // continue without a gate, see [Runner.Override]
+)
+
+// The kinds of code.
+const (
+	OldCode     = record.OldCode     // from before the release
+	NewCode     = record.NewCode     // from the deployment of the release
+	UnknownCode = record.UnknownCode // a deployment has not ended, or its code was aborted
+)
+
+const (
+	// Prefix + channel is the ID of the document that stores a channel's release.
+	Prefix = storage.Prefix
+	// RunnersPrefix + channel is the ID of the document with the heartbeats of the processes that run it.
+	RunnersPrefix = lease.RunnersPrefix
+	// LastChance is the warning for [Record.IsLastChanceToAbort].
+	LastChance = record.LastChance
+)
+
+// OperatorInputs lists the inputs that [Runner.Submit] accepts from operators.
+var OperatorInputs = record.OperatorInputs
+
+// Errors to test with [errors.Is].
+var (
+	ErrIllegal   = record.ErrIllegal // the present state does not accept an input
+	ErrNoRelease = record.ErrNoRelease
+	ErrRuns      = record.ErrRuns
+	ErrNotPassed = errors.New("the release has not passed this stage")
+)
+
+// New returns the machine of a plan.
+func New(p *plan.Plan) *Machine { return record.New(p) }
+
+// Possible returns the inputs that an operator can give now, and that take effect. All displays and
+// messages use it. rec is the last release of the channel, or nil. Without st, the result does not
+// consider the rules and the processes. Possible is pure.
+func Possible(rec *Record, st *store.Status) []Input { return record.Possible(rec.internal(), st) }
+
+// IsByHand reports whether a release without a plan runs in the channel. rec is the last release with a plan, or nil.
+func IsByHand(rec *Record, ch *sdk.Channel) bool { return record.IsByHand(rec.internal(), ch) }
+
+// ColorToAbort returns the colour that has the new code in a release by hand. The error wraps
+// [ErrIllegal] if that is not clear, or if the other colour cannot serve with the old code.
+func ColorToAbort(st *store.Status) (sdk.Color, error) { return record.ColorToAbort(st) }
