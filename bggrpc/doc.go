@@ -9,3 +9,5 @@
 // Frameworks that create servers and connections themselves, such as Kratos and go-zero, use
 // [ServerOptions], [Register] and [DialOptions].
 package bggrpc
+
+// Files: server.go receives decisions, client.go sends them, picker.go selects the instances, and dns.go the names.

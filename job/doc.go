@@ -9,3 +9,6 @@
 // report of the process shows when none is left. Processes in a lane run a job only when an
 // operator requests a run in that lane.
 package job
+
+// Files: reconcile.go, assign.go and ramp.go select the shards of a process. gate.go admits a run, claim.go claims
+// its shard, and run.go executes it.

@@ -13,3 +13,6 @@
 // through a [Driver], an adapter to the client of a broker, such as package mq/rmq. [History.Open]
 // and [History.Close] add epochs to a history.
 package mq
+
+// Files: owner.go selects the group of a message, and calls.go and context.go run its handler. groups.go lists the
+// groups of a process, runner.go joins and leaves them, and preparer.go does the brokers' part of a migration.

@@ -11,3 +11,5 @@
 // Programs with dubbo-go do not use this package directly, because rpc.Install sets it up. The
 // package depends on nacos-sdk-go, but on no RPC framework.
 package registry
+
+// Files: follow.go updates the instances after a change of the rules. route/call.go selects the instances for a call.

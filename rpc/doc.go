@@ -36,3 +36,6 @@
 // dubbo-go keeps its extensions in global maps. A process therefore calls Install only once, before
 // dubbo.NewInstance, NewServer or NewClient.
 package rpc
+
+// Files: interceptor.go finds the decisions of a call, router.go selects the instances, and filter.go sends the
+// decisions. provider.go and result.go count the result that the caller gets.

@@ -18,3 +18,8 @@
 //
 // The package does not depend on any middleware.
 package sdk
+
+// Files: decide.go decides a request, and task.go work that began before the release. follow.go notices new rules,
+// state.go checks and applies them, and converge.go reports that the process follows them. withdrawal.go has the
+// deadline of a withdrawn colour, lacks.go what a colour lacks, reporting.go the budget of reports, and dns.go the
+// names of colours.

@@ -43,3 +43,8 @@
 // that carries no text. Reading decisions ([FromContext], [Trail.Decisions], [Trail.Text]) never
 // allocates.
 package tracing
+
+// Files: tracer.go receives decisions, text.go is their format, and trail.go keeps them; stream.go is for long
+// streams. handle.go runs the handlers of all adapters, outcome.go counts their results, and brake.go keeps requests
+// from failing code. entry.go and hop_receiver.go are the two ends of a hop; visitor.go and assets.go are for
+// browsers.

@@ -6,3 +6,6 @@
 // compares the new code with the old. Package run decides how often a gate is checked, how many
 // failures it tolerates, and the consequences.
 package gate
+
+// Files: health.go passes the reports through the stages of the verdict in the internal packages, and monitor.go adds
+// what one reading lacks. ask.go evaluates each kind of gate.

@@ -25,3 +25,7 @@
 //     in which that other colour is in. No colour comes in while the other one leaves.
 //   - S3: a service enters an active channel only after the channel has claimed it in the index.
 package store
+
+// Files: internal/release runs the steps, internal/operation/wait.go waits between them, and
+// internal/storage/publish.go publishes. internal/drain/withdrawal.go waits for a withdrawn colour, and
+// internal/precondition/differences.go refuses unsafe differences.

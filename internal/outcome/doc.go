@@ -13,3 +13,6 @@
 // Counting allocates only for the first request of an operation or a [Mark], and takes a lock only then
 // and for a bad request.
 package outcome
+
+// Files: channel.go counts in intervals, totals.go by operation, and window.go selects what is reported. brake.go is
+// the brake.

@@ -13,3 +13,5 @@
 // Publishing needs a server with working compare-and-set, Nacos 2.3.2 or later; [Nacos.SelfTest]
 // verifies it. Reading works with any Nacos 2 or 3.
 package nacos
+
+// Files: publish.go writes a document by compare-and-set, and reportlist.go shares the reports among readers.
