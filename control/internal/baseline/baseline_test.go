@@ -92,6 +92,40 @@ func TestHarmNamesTheCalledServiceUnlessItIsExcused(t *testing.T) {
 	}
 }
 
+// In each row, a filter of order refuses a part of the calls. An earlier SDK does not count these calls.
+func TestRefusalsOfFiltersAreHarm(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, after    float64
+		hasEarlierSample bool
+		isHarm           bool
+	}{
+		"new refusals":                {0, 0.4, false, true},
+		"usual refusals":              {0.4, 0.4, false, false},
+		"the release updates the SDK": {0, 0.4, true, false},
+	} {
+		s := newShop(1)
+		serve := func(refuses float64, isEarlierSDK bool) {
+			for range 25 {
+				s.SimulateSecond(100, func(color sdk.Color, seed uint32) {
+					order := s.RandomProcess("order", color)
+					order.LacksOuter = isEarlierSDK
+					if s.Rand.Float64() < refuses {
+						order.Count(outcome.Call.Outer(), "Place", color, seed, true, 0)
+					} else {
+						order.Count(outcome.Call, "Place", color, seed, false, time.Millisecond)
+					}
+				})
+			}
+		}
+		serve(c.before, c.hasEarlierSample)
+		sample := s.counts().Sample(time.Time{}, sdk.Green)
+		serve(c.after, false)
+		if h := s.counts().Compare(sdk.Green, sample, nil); (h != nil) != c.isHarm {
+			t.Errorf("%s: got %v, want harm: %t", name, h, c.isHarm)
+		}
+	}
+}
+
 func TestTallyCountsEachRequestOnce(t *testing.T) {
 	s := newShop(1)
 	s.serve(200, 0.1, time.Millisecond, nil)

@@ -43,10 +43,32 @@ type Counts struct {
 }
 
 type series struct {
-	bySlot sdk.PerColor[map[outcome.Slot]outcome.Counts]
-	rate   float64 // requests a second on both colours
+	all          slotCounts
+	withoutOuter slotCounts // the requests that all versions count, see [outcome.Kind.Outer]
+	lacksOuter   bool       // a process has an earlier SDK, so all is incomplete
+	rate         float64    // requests a second on both colours
 
 	byOperation sdk.PerColor[map[string]timing]
+}
+
+// slotCounts has the requests of each colour by their slot.
+type slotCounts map[sdk.Color]map[outcome.Slot]outcome.Counts
+
+func (s slotCounts) add(color sdk.Color, in *outcome.Interval) {
+	if s[color] == nil {
+		s[color] = map[outcome.Slot]outcome.Counts{}
+	}
+	sum := s[color][in.From]
+	sum.Add(in.Counts)
+	s[color][in.From] = sum
+}
+
+// bySlot returns the requests of a colour, with or without the outer results.
+func (s *series) bySlot(color sdk.Color, hasOuter bool) map[outcome.Slot]outcome.Counts {
+	if hasOuter {
+		return s.all[color]
+	}
+	return s.withoutOuter[color]
 }
 
 const (
@@ -72,7 +94,7 @@ func Read(ch *sdk.Channel, reports []sdk.Report, now time.Time) Counts {
 			if len(s.Intervals) > 0 {
 				firstSlot = min(firstSlot, s.Intervals[0].From)
 			}
-			if s.Kind == outcome.Entry {
+			if s.Kind.Base() == outcome.Entry {
 				c.entries = append(c.entries, s.Intervals...)
 			}
 		}
@@ -95,7 +117,7 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 	rateFrom := max(from, min(firstSlot+1, outcome.SlotOf(h.CompleteUntil)-1), firstSlot)
 	seconds := max(h.CompleteUntil.Sub(rateFrom.Time()), outcome.SlotLength).Seconds()
 	for _, stream := range h.Streams {
-		if stream.Kind == outcome.Attempt && stream.Name != id.Service { // an entry counts attempts on itself
+		if stream.Kind.Base() == outcome.Attempt && stream.Name != id.Service { // an entry counts attempts on itself
 			c.calls[[2]string{id.Service, stream.Name}] = true
 		}
 		for _, subject := range subjectsOf(ch, id, stream.Key) {
@@ -107,10 +129,11 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 				if in.From >= rateFrom {
 					s.rate += float64(in.Ended) / seconds
 				}
-				slots := s.bySlot.Of(sdk.Color(stream.Color))
-				sum := slots[in.From]
-				sum.Add(in.Counts)
-				slots[in.From] = sum
+				s.lacksOuter = s.lacksOuter || !h.CountsOuter
+				s.all.add(sdk.Color(stream.Color), &in)
+				if !stream.Kind.IsOuter() {
+					s.withoutOuter.add(sdk.Color(stream.Color), &in)
+				}
 			}
 		}
 	}
@@ -118,8 +141,7 @@ func (c *Counts) addProcess(ch *sdk.Channel, id *sdk.Identity, h *outcome.Histor
 
 func (c *Counts) seriesOf(subject Subject) *series {
 	if c.series[subject] == nil {
-		s := &series{}
-		s.bySlot.Blue, s.bySlot.Green = map[outcome.Slot]outcome.Counts{}, map[outcome.Slot]outcome.Counts{}
+		s := &series{all: slotCounts{}, withoutOuter: slotCounts{}}
 		s.byOperation.Blue = map[string]timing{}
 		s.byOperation.Green = map[string]timing{}
 		c.series[subject] = s
@@ -133,7 +155,7 @@ func subjectsOf(ch *sdk.Channel, id *sdk.Identity, k outcome.Key) (all []Subject
 		return nil
 	}
 	var own Subject
-	switch k.Kind {
+	switch k.Kind.Base() {
 	case outcome.Entry:
 		own, all = Subject{id.Service, requests}, []Subject{wholeRequests}
 	case outcome.Call:

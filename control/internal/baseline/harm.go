@@ -53,10 +53,11 @@ func (c Counts) Compare(color sdk.Color, with Sample, settings *plan.Health) *Ha
 			continue
 		}
 		t, h := Loosen(settings.ToleranceOf(usual.Service)), Harm{Usual: usual, Color: color, Rate: s.rate}
-		found = append(found, h.find(s.bySlot.Of(color), toleratedFailures(usual, t)))
+		bySlot := s.bySlot(color, usual.HasOuter)
+		found = append(found, h.find(bySlot, toleratedFailures(usual, t)))
 		if usual.P90 > 0 && !s.isExplainedByMix(color, usual, t) {
 			h.Limit = slowLimit(usual.P90, t)
-			found = append(found, h.find(s.bySlot.Of(color), slowRate))
+			found = append(found, h.find(bySlot, slowRate))
 		}
 	}
 	if found = slices.DeleteFunc(found, func(h *Harm) bool { return h == nil }); len(found) == 0 {

@@ -24,6 +24,9 @@ type Level struct {
 	P90    time.Duration `yaml:"p90,omitempty"`
 	// Operations is empty in the levels of earlier versions. Any mix of operations then counts.
 	Operations Durations `yaml:"operations,omitempty"`
+	// HasOuter means that the level includes late answers and the requests that middleware has ended. Earlier
+	// versions of the SDK do not count them. Only such a level is compared with these requests.
+	HasOuter bool `yaml:"outer,omitempty"`
 }
 
 const (
@@ -40,13 +43,13 @@ func (c Counts) Sample(after time.Time, colors ...sdk.Color) (all Sample) {
 	for subject, s := range c.series {
 		var sum outcome.Counts
 		for _, color := range colors {
-			for slot, counts := range s.bySlot.Of(color) {
+			for slot, counts := range s.bySlot(color, !s.lacksOuter) {
 				if slot.Time().After(after) {
 					sum.Add(counts)
 				}
 			}
 		}
-		l := Level{Subject: subject, Ended: sum.Ended, Failed: sum.Failed, Rate: math.Round(10*s.rate) / 10}
+		l := Level{Subject: subject, Ended: sum.Ended, Failed: sum.Failed, Rate: math.Round(10*s.rate) / 10, HasOuter: !s.lacksOuter}
 		if subject.Of == requests && sum.Latencies.Total() >= minRequests { // the mix of messages changes too much
 			l.P50, l.P90 = sum.Latencies.Percentile(50), sum.Latencies.Percentile(90)
 			l.Operations = s.usualDurations(colors)
@@ -122,6 +125,7 @@ func (s Sample) Worst(other Sample) Sample {
 		l, o := &s[i], other.Of(s[i].Subject)
 		if o.FailureRate() > l.FailureRate() {
 			l.Ended, l.Failed = o.Ended, o.Failed
+			l.HasOuter = o.HasOuter
 		}
 		if l.P90 == 0 {
 			l.Operations = o.Operations
