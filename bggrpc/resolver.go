@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -14,6 +13,7 @@ import (
 	"google.golang.org/grpc/attributes"
 	"google.golang.org/grpc/resolver"
 
+	"github.com/bluegreen-go/bluegreen/internal/recordname"
 	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/directory"
@@ -45,7 +45,7 @@ func instancesOf(record string, list []model.Instance) []*instance {
 		instances = append(instances, &instance{
 			address: net.JoinHostPort(in.Ip, strconv.FormatUint(in.Port, 10)),
 			class: view.Class{
-				Service: cmp.Or(in.Metadata[registry.KeyService], strings.TrimSuffix(record, ".grpc")),
+				Service: cmp.Or(in.Metadata[registry.KeyService], recordname.Service(record)),
 				Color:   color, Lane: in.Metadata[registry.KeyLane], Version: in.Metadata[registry.KeyVersion],
 			},
 			weight:     int64(in.Weight * 100), // the smallest weight in Nacos is 0.01
@@ -136,6 +136,7 @@ func (b resolverBuilder) Build(target resolver.Target, conn resolver.ClientConn,
 	}
 	p := b.process
 	r := &nacosResolver{process: p, name: name.Name, conn: conn, subscription: p.subscribe(name)}
+	r.instanceList.Expect(name.Name, recordname.Service(name.Name))
 	p.addReference(name.Name)
 	p.mu.Lock()
 	p.resolvers[r] = true
@@ -184,11 +185,7 @@ func (r *nacosResolver) update(instances []*instance, err error) {
 
 // blockers returns the reasons why calls on the connection would not follow a channel.
 func (r *nacosResolver) blockers(ch *sdk.Channel) []string {
-	blockers := slices.DeleteFunc(r.instanceList.BlindTo(ch, strings.TrimSuffix(r.name, ".grpc")), func(side string) bool {
-		return slices.ContainsFunc(sdk.Colors[:], func(c sdk.Color) bool {
-			return strings.HasSuffix(side, "/"+c.String()) && slices.Contains(ch.LackOf(c).Interfaces, r.name)
-		})
-	})
+	blockers := r.instanceList.Blind(ch)
 	v := r.instanceList.View()
 	if v == nil {
 		return blockers

@@ -2,11 +2,11 @@ package registry
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 
+	"github.com/bluegreen-go/bluegreen/internal/recordname"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -57,7 +57,7 @@ func (s *subscriptions) providersByService() map[string]bool {
 	defer s.mu.Unlock()
 	isFound := map[string]bool{}
 	for param, sub := range s.byParam {
-		service := strings.TrimSuffix(strings.TrimSuffix(param.ServiceName, ".grpc"), ".http")
+		service := recordname.Service(param.ServiceName)
 		isFound[service] = isFound[service] || sub.hasProvider.Load()
 	}
 	return isFound

@@ -34,12 +34,13 @@ func (f *routerFactory) blockers(ch *sdk.Channel, compared func(iface, service s
 	var exclusive []string // of the lists of interfaces that only one colour has
 	for _, r := range list {
 		iface, byApplication := r.url.Service(), r.url.Protocol == constant.ServiceRegistryProtocol
-		lacking := colorWithoutInterface(ch, interfaceName(r.url.SubURL))
+		name := interfaceName(r.url.SubURL)
 		if up := r.parent.Load(); up != nil {
 			r = up
 		}
-		if lacking != sdk.Neutral {
-			exclusive = append(exclusive, slices.DeleteFunc(r.instanceList.Blind(ch), func(side string) bool { return strings.HasSuffix(side, "/"+lacking.String()) })...)
+		r.instanceList.Expect(name, "")
+		if isOnOneColor(ch, name) {
+			exclusive = append(exclusive, r.instanceList.Blind(ch)...)
 			continue
 		}
 		at := slices.Index(asked, r)
@@ -62,14 +63,9 @@ func (f *routerFactory) blockers(ch *sdk.Channel, compared func(iface, service s
 	return append(blind, exclusive...)
 }
 
-// colorWithoutInterface returns the colour that does not provide an interface, or [sdk.Neutral].
-func colorWithoutInterface(ch *sdk.Channel, iface string) sdk.Color {
-	for _, c := range sdk.Colors {
-		if slices.Contains(ch.LackOf(c).Interfaces, iface) {
-			return c
-		}
-	}
-	return sdk.Neutral
+// isOnOneColor reports whether only one colour provides an interface.
+func isOnOneColor(ch *sdk.Channel, iface string) bool {
+	return slices.ContainsFunc(sdk.Colors[:], func(c sdk.Color) bool { return slices.Contains(ch.LackOf(c).Interfaces, iface) })
 }
 
 // areListsVerified reports whether all lists that Nacos has sent for an interface, under its own name and

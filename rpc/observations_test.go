@@ -57,3 +57,22 @@ func TestMissingColorBlocksConvergenceInApplicationMode(t *testing.T) {
 		})
 	}
 }
+
+func TestCallerWaitsForTheFirstProviderOfANewInterface(t *testing.T) {
+	ch := checkoutChannel(sdk.UseOther)
+	ch.Lacks = &sdk.PerColor[sdk.Lack]{Green: sdk.Lack{Interfaces: []string{"x.new"}, Providers: map[string]string{"x.new": "order"}}}
+	p := newCallPath(t, sdk.Identity{Service: "shop"}, ch)
+	f := newRouterFactory(p.tracer)
+	url := common.NewURLWithOptions(common.WithProtocol(constant.ServiceRegistryProtocol))
+	url.SubURL = common.NewURLWithOptions(common.WithInterface("x.new"))
+	if _, err := f.NewPriorityRouter(url); err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(f.blockers(ch, nil)); got != "[order/blue]" {
+		t.Errorf("without a list: got blind to %s, want order/blue", got)
+	}
+	f.routerByURL[url].instanceList.Set([]base.Invoker{p.instances[0]}, p.router.classify) // only blue
+	if got := f.blockers(ch, nil); len(got) > 0 {
+		t.Errorf("with a provider: got blind to %v, want to nothing", got)
+	}
+}

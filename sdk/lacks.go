@@ -1,6 +1,9 @@
 package sdk
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // Lack lists what one colour does not have during a release. Processes then do not wait for it.
 // Control derives it from the reports of the processes.
@@ -11,6 +14,9 @@ type Lack struct {
 	// Interfaces lists the interfaces that only the other colour provides, each as
 	// interface[:version[:group]].
 	Interfaces []string `yaml:"interfaces,flow,omitempty" json:"interfaces,omitempty"`
+	// Providers has the service of each of these interfaces, so that a caller can wait for its first
+	// instance. Commands up to 0.4.0 do not write it.
+	Providers map[string]string `yaml:"providers,flow,omitempty" json:"providers,omitempty"`
 	// Groups lists the consumer groups that the colour does not take over. A base group is listed if
 	// only the other colour has it. The group of the other colour is listed if this colour would skip
 	// some of its messages. A worker is listed as service/group.
@@ -23,7 +29,7 @@ type Lack struct {
 func (l Lack) IsZero() bool { return len(l.Services)+len(l.Interfaces)+len(l.Groups)+len(l.Jobs) == 0 }
 
 func (l Lack) clone() Lack {
-	return Lack{slices.Clone(l.Services), slices.Clone(l.Interfaces), slices.Clone(l.Groups), slices.Clone(l.Jobs)}
+	return Lack{slices.Clone(l.Services), slices.Clone(l.Interfaces), maps.Clone(l.Providers), slices.Clone(l.Groups), slices.Clone(l.Jobs)}
 }
 
 // LackOf returns what a colour lacks. While the channel is idle, it lacks nothing.

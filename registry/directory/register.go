@@ -13,6 +13,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
+	"github.com/bluegreen-go/bluegreen/internal/recordname"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
@@ -85,9 +86,9 @@ func (d *Directory) Names(kind Kind, r registry.Record) (names []string) {
 
 // locationsOf returns where a server is listed, and its default location.
 func locationsOf(kind Kind, r *registry.Record, service, rulesNamespace string) (own []Location, standard Location) {
-	names, variable := []string{service, service + ".http"}, envHTTPName
+	names, variable := []string{service, recordname.HTTP(service)}, envHTTPName
 	if kind == GRPC {
-		names, variable = []string{service + ".grpc"}, envGRPCName
+		names, variable = []string{recordname.GRPC(service)}, envGRPCName
 	}
 	standard = Location{Group: r.Group, Name: cmp.Or(r.Name, names[0])}.withoutSettings(rulesNamespace)
 	if name := cmp.Or(r.Name, value.Getenv(variable)); name != "" {

@@ -8,12 +8,12 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/recordname"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/registry/route"
 	"github.com/bluegreen-go/bluegreen/registry/route/view"
@@ -67,6 +67,7 @@ func Open(tracer *tracing.Tracer, naming *registry.Naming, group, name string) (
 // OpenFunc works like [Open] with a subscription of the caller, which delivers one list at a time.
 func OpenFunc(tracer *tracing.Tracer, name string, subscribe func(deliver func([]model.Instance)) error) (*Service, error) {
 	s := &Service{name: name, tracer: tracer}
+	s.instanceList.Expect(name, s.defaultService())
 	if err := subscribe(s.setInstances); err != nil {
 		return nil, fmt.Errorf("bluegreen: failed to watch service %s: %w", name, err)
 	}
@@ -76,8 +77,8 @@ func OpenFunc(tracer *tracing.Tracer, name string, subscribe func(deliver func([
 	return s, nil
 }
 
-// defaultService returns the service of instances that name none. Kratos adds ".http" to its name.
-func (s *Service) defaultService() string { return strings.TrimSuffix(s.name, ".http") }
+// defaultService returns the service of instances that name none.
+func (s *Service) defaultService() string { return recordname.Service(s.name) }
 
 // servicePart makes the service a part of the process that follows the rules.
 type servicePart struct{ *Service }
@@ -85,9 +86,7 @@ type servicePart struct{ *Service }
 var _ sdk.Observer = servicePart{}
 
 // Behind implements sdk.Part.
-func (p servicePart) Behind(ch *sdk.Channel) []string {
-	return p.instanceList.BlindTo(ch, p.defaultService())
-}
+func (p servicePart) Behind(ch *sdk.Channel) []string { return p.instanceList.Blind(ch) }
 
 // Observe implements sdk.Observer.
 func (p servicePart) Observe() (seen sdk.Sights) {

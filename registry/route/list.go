@@ -1,6 +1,9 @@
 package route
 
 import (
+	"cmp"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +18,7 @@ type List[T comparable] struct {
 	view atomic.Pointer[view.View[T]]
 
 	mu                   sync.Mutex
+	name, defaultService string                // see [List.Expect]
 	seenServices         map[string]bool       // services that have had an instance; true: one of them had a colour
 	listedColors         map[serviceColor]bool // colours that the list has contained since they were last out
 	colorsAllowedToServe map[serviceColor]bool // colours that the rules have allowed to take work since then
@@ -59,29 +63,41 @@ func (l *List[T]) Baseline(instances []T, classify func(T) view.Class) []T {
 	return v.Narrow(instances, classify).Baseline()
 }
 
-// Blind returns the colours of a channel that the list lacks; see [view.View.Blind].
-func (l *List[T]) Blind(ch *sdk.Channel) []string {
-	v := l.view.Load()
-	if v == nil {
-		return nil
-	}
+// Expect names the interface or the record whose instances the list contains. defaultService provides it unless
+// the rules name another service; "" means that it is not known.
+func (l *List[T]) Expect(name, defaultService string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return v.Blind(ch, l.seenServices)
+	l.name = name
+	l.defaultService = defaultService
 }
 
-// BlindTo is like [List.Blind] for the list of one named service. A service that only one colour has starts
-// without instances, so a list that has never had any lacks that colour once it is registered.
-func (l *List[T]) BlindTo(ch *sdk.Channel, service string) []string {
+// Blind returns the colours of a channel that the list lacks; see [view.View.Blind]. If only one colour has
+// what the list expects, the list needs that colour from its first registration on, and never the other one.
+func (l *List[T]) Blind(ch *sdk.Channel) []string {
+	v := l.view.Load()
 	l.mu.Lock()
-	hasHadInstances := len(l.seenServices) > 0 || len(l.All()) > 0
-	l.mu.Unlock()
-	if hasHadInstances {
-		return l.Blind(ch)
+	defer l.mu.Unlock()
+	hasHadInstances := v != nil && (len(v.All()) > 0 || len(l.seenServices) > 0)
+	if !hasHadInstances {
+		return l.awaitedFirstInstance(ch)
 	}
+	blind := v.Blind(ch, l.seenServices)
 	for _, color := range sdk.Colors {
-		isOnlyColor := ch.HasOn(service, color) && !ch.HasOn(service, color.Other())
-		if isOnlyColor && ch.StageOf(color) >= sdk.Registered {
+		if slices.Contains(ch.LackOf(color).Interfaces, l.name) {
+			blind = slices.DeleteFunc(blind, func(side string) bool { return strings.HasSuffix(side, "/"+color.String()) })
+		}
+	}
+	return blind
+}
+
+// awaitedFirstInstance is [List.Blind] for a list that has never had an instance. The caller holds l.mu.
+func (l *List[T]) awaitedFirstInstance(ch *sdk.Channel) []string {
+	for _, color := range sdk.Colors {
+		lackOfOther := ch.LackOf(color.Other())
+		service := cmp.Or(lackOfOther.Providers[l.name], l.defaultService)
+		isOnlyColor := slices.Contains(lackOfOther.Services, service) || slices.Contains(lackOfOther.Interfaces, l.name)
+		if isOnlyColor && ch.HasOn(service, color) && ch.StageOf(color) >= sdk.Registered {
 			return []string{service + "/" + color.String()}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/recordname"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -78,8 +79,7 @@ func (all recordQueries) addProcess(home place, report *sdk.Report) {
 
 // mayBelongTo reports whether a record has a name that frameworks give to one of the wanted services.
 func mayBelongTo(record string, isWanted func(service string) bool) bool {
-	return isWanted(record) || strings.HasPrefix(record, "providers:") ||
-		isWanted(strings.TrimSuffix(record, ".grpc")) || isWanted(strings.TrimSuffix(record, ".http"))
+	return isWanted(record) || strings.HasPrefix(record, "providers:") || isWanted(recordname.Service(record))
 }
 
 // providers returns the services of which a process has registered itself, sorted.

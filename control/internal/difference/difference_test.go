@@ -62,6 +62,7 @@ func describeDifferences(list []Difference) string {
 }
 
 func TestCompareListsDifferencesAndRefusesUnsafeOnes(t *testing.T) {
+	lacksOld := sdk.Lack{Interfaces: []string{"Old"}, Providers: map[string]string{"Old": "order"}}
 	none, refers := inventory.Inventory{}, inventory.Inventory{References: []string{"Old"}}
 	const tag = "changed subscription orders in group books"
 	for name, tt := range map[string]struct {
@@ -72,9 +73,9 @@ func TestCompareListsDifferencesAndRefusesUnsafeOnes(t *testing.T) {
 		"methods":         {reports: reportsOfBothColors(providerInventory("I", "a", "c"), providerInventory("I", "a", "b")), want: "removed method I.b, added method I.c"},
 		"unknown methods": {reports: reportsOfBothColors(providerInventory("I"), providerInventory("I", "a"))},
 		"an interface that an outside caller uses": {
-			reports: reportsOfBothColors(none, providerInventory("Old"), report("gateway", sdk.Neutral, refers)), want: "removed interface Old (refused)", blue: sdk.Lack{Interfaces: []string{"Old"}},
+			reports: reportsOfBothColors(none, providerInventory("Old"), report("gateway", sdk.Neutral, refers)), want: "removed interface Old (refused)", blue: lacksOld,
 		},
-		"an interface that the new code uses": {reports: reportsOfBothColors(refers, providerInventory("Old")), want: "removed interface Old (refused)", blue: sdk.Lack{Interfaces: []string{"Old"}}},
+		"an interface that the new code uses": {reports: reportsOfBothColors(refers, providerInventory("Old")), want: "removed interface Old (refused)", blue: lacksOld},
 		"interfaces that were cut":            {reports: reportsOfBothColors(inventory.Inventory{IsCut: true}, providerInventory("Old"))},
 		"a tag in a shared group":             {reports: reportsOfBothColors(consumerInventory("a||b", false, false), consumerInventory("a", false, false)), want: tag + " (refused)", green: sdk.Lack{Groups: []string{"books__blue"}}},
 		"a tag in coloured groups":            {reports: reportsOfBothColors(consumerInventory("a", true, false), consumerInventory("*", true, false)), want: tag, blue: sdk.Lack{Groups: []string{"books__green"}}},

@@ -155,12 +155,28 @@ func (c *Comparison) MissingParts() *sdk.PerColor[sdk.Lack] {
 		if len(c.absentServices) > 0 {
 			lack.Interfaces, lack.Groups, lack.Jobs = union(lack.Interfaces, was.Interfaces), union(lack.Groups, was.Groups), union(lack.Jobs, was.Jobs)
 		}
+		lack.Providers = c.providersOf(lack.Interfaces, color.Other())
 		all = all.With(color, lack)
 	}
 	if all.Blue.IsZero() && all.Green.IsZero() {
 		return nil
 	}
 	return &all
+}
+
+// providersOf returns the value for [sdk.Lack.Providers], for interfaces that only this colour provides.
+func (c *Comparison) providersOf(interfaces []string, color sdk.Color) map[string]string {
+	providers := map[string]string{}
+	known := c.channel.LackOf(color.Other()).Providers
+	for _, name := range interfaces {
+		if service := cmp.Or(c.inventories.Of(color).interfaces[name].service, known[name]); service != "" {
+			providers[name] = service
+		}
+	}
+	if len(providers) == 0 {
+		return nil
+	}
+	return providers
 }
 
 // missingJobs returns the jobs that only the other colour has.
