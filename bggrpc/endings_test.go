@@ -7,15 +7,15 @@ import (
 	pb "google.golang.org/grpc/interop/grpc_testing"
 
 	"github.com/bluegreen-go/bluegreen"
-	"github.com/bluegreen-go/bluegreen/internal/test/endings"
+	"github.com/bluegreen-go/bluegreen/internal/test/endings/grpcendings"
 )
 
 func TestServerCountsWhatItsCallerGot(t *testing.T) {
-	middleware := []grpc.ServerOption{grpc.ChainUnaryInterceptor(endings.UnaryInterceptor), grpc.ChainStreamInterceptor(endings.StreamInterceptor)}
+	middleware := []grpc.ServerOption{grpc.ChainUnaryInterceptor(grpcendings.UnaryInterceptor), grpc.ChainStreamInterceptor(grpcendings.StreamInterceptor)}
 	for name, isOuter := range map[string]bool{"grpc-go": false, "a framework with its middleware first": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			endings.Run(t, endings.Server{HasOuterMiddleware: isOuter, Start: func(app *bluegreen.App, service pb.TestServiceServer) string {
+			grpcendings.Run(t, grpcendings.Server{HasOuterMiddleware: isOuter, Start: func(app *bluegreen.App, service pb.TestServiceServer) string {
 				options := ServerOptions(app, middleware...)
 				if isOuter {
 					options = append(middleware[:2:2], OuterServerOptions(app)...)

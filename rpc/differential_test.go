@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/endings"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -20,11 +21,11 @@ var varyingText = regexp.MustCompile(`order/\w+/\d+|stream ID \d+|deadline_excee
 // racesWithSending reports whether the provider may end a call while its caller still sends. The text of the error
 // then depends on which comes first.
 func racesWithSending(row endingRow) bool {
-	isReset := row.ending == dubbotest.FilterPanics || row.ending == dubbotest.HandlerPanics || row.ending == dubbotest.HandlerDereferencesNil
+	isReset := row.ending == endings.MiddlewarePanics || row.ending == endings.HandlerPanics || row.ending == endings.HandlerDereferencesNil
 	return isReset && !strings.HasPrefix(row.iface, dubboIface) || strings.HasSuffix(row.iface, dubbotest.ClientStream) || strings.HasSuffix(row.iface, dubbotest.BidiStream)
 }
 
-// recordTranscript makes every call of [endingRows], and more kinds of calls. It returns what the caller got.
+// recordTranscript makes every call of the table of endings, and more kinds of calls. It returns what the caller got.
 func recordTranscript(t *testing.T, provider, caller *dubbotest.Node) (lines []string) {
 	t.Helper()
 	var rows []endingRow
@@ -32,13 +33,16 @@ func recordTranscript(t *testing.T, provider, caller *dubbotest.Node) (lines []s
 		rows = append(rows, endingRow{iface: iface, ending: dubbotest.HandlerListsAttachments})
 	}
 	for _, iface := range []string{dubboIface + dubbotest.Async, dubboIface + dubbotest.OneWay, hessianIface + dubbotest.Generic} {
-		rows = append(rows, endingRow{iface: iface, ending: dubbotest.HandlerAnswers}, endingRow{iface: iface, ending: dubbotest.HandlerFails})
+		rows = append(rows, endingRow{iface: iface, ending: endings.HandlerAnswers}, endingRow{iface: iface, ending: endings.HandlerFails})
 	}
-	for _, row := range append(rows, endingRows()...) {
+	for _, c := range endings.Cases(dubboKinds...) {
+		rows = append(rows, rowOf(c))
+	}
+	for _, row := range rows {
 		result := callWithEnding(t, provider, caller, row)
 		got := fmt.Sprint(result)
 		if len(result.Errors) > 0 && racesWithSending(row) {
-			got = string(getsError)
+			got = endings.GetsError
 		}
 		lines = append(lines, fmt.Sprintf("%s, %s: %s", row.iface, row.ending, varyingText.ReplaceAllString(got, "…")))
 	}

@@ -3,11 +3,13 @@ package rpc_test
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/internal/test/dubbotest"
+	"github.com/bluegreen-go/bluegreen/internal/test/endings"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/sdktest"
 	"github.com/bluegreen-go/bluegreen/internal/test/tier"
@@ -22,68 +24,40 @@ const (
 
 var allInterfaces = []string{protobufIface, hessianIface, dubboIface}
 
-// callerResult is what a caller gets.
-type callerResult string
+// interfaceByKind has dubbo-go's columns of the table of endings.
+var interfaceByKind = map[endings.Kind]string{
+	endings.Triple:             protobufIface,
+	endings.TripleHessian:      hessianIface,
+	endings.TripleServerStream: protobufIface + dubbotest.ServerStream,
+	endings.TripleClientStream: protobufIface + dubbotest.ClientStream,
+	endings.TripleBidiStream:   protobufIface + dubbotest.BidiStream,
+	endings.Dubbo:              dubboIface,
+	endings.DubboGeneric:       dubboIface + dubbotest.Generic,
+}
 
-const (
-	getsReply   callerResult = "a reply"
-	getsNothing callerResult = "an empty reply"
-	getsError   callerResult = "an error"
-)
+var dubboKinds = slices.Collect(maps.Keys(interfaceByKind))
 
-func resultOfCall(r dubbotest.Result) callerResult {
+// endingRow is a call that ends in a given way.
+type endingRow struct {
+	iface  string
+	ending endings.Ending
+}
+
+func rowOf(c endings.Case) endingRow {
+	if c.Ending == endings.UnknownMethod {
+		return endingRow{interfaceByKind[c.Kind] + dubbotest.Unknown, c.Ending}
+	}
+	return endingRow{interfaceByKind[c.Kind], c.Ending}
+}
+
+func resultOfCall(r dubbotest.Result) string {
 	for reply := range r.Replies {
 		if strings.HasPrefix(reply, "order/") {
-			return getsReply
+			return endings.GetsReply
 		}
-		return getsNothing
+		return endings.GetsNothing
 	}
-	return getsError
-}
-
-// notCounted is the count of a call that dubbo-go hides from all filters.
-const notCounted = ""
-
-// endingRow says what a caller gets for an ending, and what the provider counts.
-type endingRow struct {
-	iface   string
-	ending  dubbotest.Ending
-	caller  callerResult
-	counted string
-}
-
-func endingRows() (rows []endingRow) {
-	streams := []string{protobufIface + dubbotest.ServerStream, protobufIface + dubbotest.ClientStream, protobufIface + dubbotest.BidiStream}
-	ofTriple := append([]string{protobufIface, hessianIface}, streams...)
-	all := append([]string{dubboIface, dubboIface + dubbotest.Generic}, ofTriple...)
-	add := func(ifaces []string, ending dubbotest.Ending, caller callerResult, counted string) {
-		for _, iface := range ifaces {
-			rows = append(rows, endingRow{iface, ending, caller, counted})
-		}
-	}
-	// Before the handler.
-	add(all, dubbotest.FilterFails, getsError, "outer failure: internal")
-	add([]string{dubboIface}, dubbotest.FilterRefuses, getsNothing, "outer failure: refused")
-	add(append([]string{protobufIface}, streams...), dubbotest.FilterRefuses, getsError, "outer failure: refused")
-	add(ofTriple, dubbotest.FilterPanics, getsError, "failure: panic")
-	add(append([]string{dubboIface}, ofTriple...), dubbotest.FilterDropsContext, getsReply, "answer: OK")
-	add([]string{dubboIface + dubbotest.Generic}, dubbotest.FilterDropsContext, getsReply, "outer answer: OK") // dubbo-go replaces its invocation too
-	add([]string{hessianIface + dubbotest.Unknown}, dubbotest.HandlerAnswers, getsError, notCounted)
-	add([]string{dubboIface + dubbotest.Unknown}, dubbotest.HandlerAnswers, getsError, "failure: error")
-	// In the handler.
-	add(all, dubbotest.HandlerFails, getsError, "failure: error")
-	add(all, dubbotest.HandlerReturnsCode, getsError, "failure: not_found")
-	add(all, dubbotest.HandlerThrows, getsError, "failure: java.lang.IllegalStateException")
-	add(all, dubbotest.HandlerPanics, getsError, "failure: panic")
-	add(all, dubbotest.HandlerDereferencesNil, getsError, "failure: panic")
-	// After the handler.
-	add([]string{protobufIface, hessianIface, dubboIface, streams[0]}, dubbotest.FilterFailsAfter, getsError, "outer failure: internal")
-	add(all, dubbotest.FilterRecovers, getsError, "failure: panic")
-	add([]string{protobufIface}, dubbotest.HandlerAnswersBadly, getsError, "answer: OK") // triple encodes it after the last filter
-	add(all, dubbotest.HandlerAnswers, getsReply, "answer: OK")
-	// These must be last: the dubbo protocol keeps the short timeout as the write deadline of its connection.
-	add([]string{protobufIface, dubboIface}, dubbotest.HandlerAnswersLate, getsError, "outer failure: deadline_exceeded")
-	return rows
+	return endings.GetsError
 }
 
 // startWithFilters starts a provider of all interfaces and its caller. Both have the filters of the application.
@@ -109,7 +83,7 @@ func (w *testRegistry) startWithFilters(edit func(provider, caller *dubbotest.Co
 func callWithEnding(t *testing.T, provider, caller *dubbotest.Node, row endingRow) dubbotest.Result {
 	t.Helper()
 	got := caller.CallWith(row.iface, "", row.ending)
-	if row.ending == dubbotest.HandlerAnswersLate {
+	if row.ending == endings.HandlerAnswersLate {
 		for row.iface != dubboIface && provider.CountCallsAtGate() == 0 { // triple drops a call that arrives after its deadline
 			got = caller.CallWith(row.iface, "", row.ending)
 		}
@@ -135,20 +109,15 @@ func TestProviderCountsWhatItsCallerGot(t *testing.T) {
 	w := newTestRegistry(t, activeChannel("checkout", 1, 1, 1, "order"))
 	provider, caller := w.startWithFilters(func(_, caller *dubbotest.Config) { caller.WithoutSDK = true })
 	w.awaitConverged(1, provider)
-	for _, row := range endingRows() {
-		name := fmt.Sprintf("%s, %s", row.iface, row.ending)
-		want := sdktest.CountResults(totalsOf(t, provider))
-		if row.counted != notCounted {
-			want[row.counted]++
-		}
-		if got := callWithEnding(t, provider, caller, row); resultOfCall(got) != row.caller {
-			t.Errorf("%s: the caller got %v, want %s", name, got, row.caller)
-		}
-		wantInFlight(t, provider, 0)
-		if got := sdktest.CountResults(totalsOf(t, provider)); !maps.Equal(got, want) {
-			t.Errorf("%s: the provider counts %v, want %v", name, got, want)
-		}
-	}
+	endings.Run(t, endings.Provider{
+		Kinds:  dubboKinds,
+		Counts: func() map[string]int64 { return sdktest.CountResults(totalsOf(t, provider)) },
+		Call: func(c endings.Case) string {
+			got := callWithEnding(t, provider, caller, rowOf(c))
+			wantInFlight(t, provider, 0)
+			return resultOfCall(got)
+		},
+	})
 	totals := totalsOf(t, provider)
 	if text := fmt.Sprint(totals); strings.Contains(text, dubbotest.ErrorText) || strings.Contains(text, "$invoke") {
 		t.Errorf("the report has the text of an error, or a generic call without its method: %s", text)
@@ -178,8 +147,8 @@ func TestCallerCountsFailedStreams(t *testing.T) {
 	}
 	before := attempts()
 	for _, kind := range []string{dubbotest.ServerStream, dubbotest.ClientStream, dubbotest.BidiStream} {
-		caller.CallWith(protobufIface+kind, "", dubbotest.FilterFails)
-		caller.CallWith(protobufIface+kind, "", dubbotest.HandlerAnswers)
+		caller.CallWith(protobufIface+kind, "", endings.MiddlewareFails)
+		caller.CallWith(protobufIface+kind, "", endings.HandlerAnswers)
 	}
 	wantInFlight(t, caller, 0)
 	if after := attempts(); after.Failed-before.Failed != 3 || after.Ended-before.Ended != 6 {
@@ -202,7 +171,7 @@ func TestFiltersBelongToTheRequest(t *testing.T) {
 	w.awaitConverged(1, provider)
 	const plan = "x.payment;x.payment;x.payment"
 	for range 10 {
-		for _, ending := range []dubbotest.Ending{dubbotest.FilterCalls, dubbotest.FilterDropsContext} {
+		for _, ending := range []endings.Ending{dubbotest.FilterCalls, endings.MiddlewareDropsContext} {
 			got := fmt.Sprint(caller.CallWith(hessianIface, plan, ending))
 			if strings.Count(got, "payment/blue/") != 3 && strings.Count(got, "payment/green/") != 3 {
 				t.Errorf("%s: got %s, want three answers of one colour", ending, got)

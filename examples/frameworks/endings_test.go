@@ -17,20 +17,20 @@ import (
 	"github.com/bluegreen-go/bluegreen"
 	"github.com/bluegreen-go/bluegreen/bggrpc"
 	"github.com/bluegreen-go/bluegreen/internal/freeport"
-	"github.com/bluegreen-go/bluegreen/internal/test/endings"
+	"github.com/bluegreen-go/bluegreen/internal/test/endings/grpcendings"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 )
 
 func TestKratosCountsWhatItsCallerGot(t *testing.T) {
 	unary := func(next middleware.Handler) middleware.Handler {
 		return func(ctx context.Context, req any) (any, error) {
-			return endings.UnaryInterceptor(ctx, req, nil, grpc.UnaryHandler(next))
+			return grpcendings.UnaryInterceptor(ctx, req, nil, grpc.UnaryHandler(next))
 		}
 	}
-	endings.Run(t, endings.Server{HasOuterMiddleware: true, Start: func(app *bluegreen.App, service pb.TestServiceServer) string {
+	grpcendings.Run(t, grpcendings.Server{HasOuterMiddleware: true, Start: func(app *bluegreen.App, service pb.TestServiceServer) string {
 		l := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 		server := kratosgrpc.NewServer(kratosgrpc.Listener(l), kratosgrpc.Timeout(time.Hour), kratosgrpc.Middleware(unary),
-			kratosgrpc.StreamInterceptor(endings.StreamInterceptor), kratosgrpc.Options(bggrpc.OuterServerOptions(app)...))
+			kratosgrpc.StreamInterceptor(grpcendings.StreamInterceptor), kratosgrpc.Options(bggrpc.OuterServerOptions(app)...))
 		pb.RegisterTestServiceServer(server, service)
 		go func() { _ = server.Start(context.Background()) }()
 		t.Cleanup(server.Server.Stop)
@@ -39,7 +39,7 @@ func TestKratosCountsWhatItsCallerGot(t *testing.T) {
 }
 
 func TestGoZeroCountsWhatItsCallerGot(t *testing.T) {
-	endings.Run(t, endings.Server{Start: func(app *bluegreen.App, service pb.TestServiceServer) string {
+	grpcendings.Run(t, grpcendings.Server{Start: func(app *bluegreen.App, service pb.TestServiceServer) string {
 		address := "127.0.0.1:" + strconv.Itoa(freeport.New(t))
 		// The breaker and the load shedder would refuse calls at random.
 		const settings = "Name: stock\nTimeout: 3600000\nCpuThreshold: 0\nDevServer: {Enabled: false}\nMiddlewares: {Breaker: false}\nLog: {Level: severe}\nListenOn: "
@@ -52,8 +52,8 @@ func TestGoZeroCountsWhatItsCallerGot(t *testing.T) {
 			pb.RegisterTestServiceServer(s, service)
 			started <- s
 		})
-		server.AddUnaryInterceptors(endings.UnaryInterceptor)
-		server.AddStreamInterceptors(endings.StreamInterceptor)
+		server.AddUnaryInterceptors(grpcendings.UnaryInterceptor)
+		server.AddStreamInterceptors(grpcendings.StreamInterceptor)
 		server.AddOptions(bggrpc.ServerOptions(app)...)
 		go server.Start()
 		t.Cleanup(eventually.Received(t, "the server starts", started).Stop)

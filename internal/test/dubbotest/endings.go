@@ -17,39 +17,20 @@ import (
 	triple "dubbo.apache.org/dubbo-go/v3/protocol/triple/triple_protocol"
 
 	"github.com/apache/dubbo-go-hessian2/java_exception"
+
+	"github.com/bluegreen-go/bluegreen/internal/test/endings"
 )
 
-// Ending is a way in which a provider ends a call, see [Node.CallWith]. It needs [Overrides.HasFilters].
-type Ending string
-
-// The endings that the handler causes.
+// Further endings, which are not in the table.
 const (
-	HandlerAnswers          Ending = "handler answers"
-	HandlerFails            Ending = "handler fails"
-	HandlerReturnsCode      Ending = "handler returns a code"
-	HandlerThrows           Ending = "handler throws an exception"
-	HandlerPanics           Ending = "handler panics"
-	HandlerDereferencesNil  Ending = "handler dereferences nil"
-	HandlerAnswersLate      Ending = "handler answers late" // it waits at the gate, and then for the length of the timeout
-	HandlerAnswersBadly     Ending = "handler answers what protobuf cannot encode"
-	HandlerListsAttachments Ending = "handler lists its attachments"
-)
-
-// The endings that a filter causes.
-const (
-	FilterFails        Ending = "filter fails"
-	FilterRefuses      Ending = "filter refuses like a limiter"
-	FilterPanics       Ending = "filter panics"
-	FilterFailsAfter   Ending = "filter fails after the handler"
-	FilterRecovers     Ending = "filter recovers a panic"
-	FilterDropsContext Ending = "filter replaces the context"
-	FilterCalls        Ending = "filter makes calls" // it executes the plan, and returns the answers as an error
+	HandlerListsAttachments endings.Ending = "handler lists its attachments"
+	FilterCalls             endings.Ending = "filter makes calls" // it executes the plan, and returns the answers as an error
 )
 
 const (
 	endingKey   = "test-ending"
 	responseKey = "test-response"
-	// lateTimeout is the timeout of a call with [HandlerAnswersLate].
+	// lateTimeout is the timeout of a call with [endings.HandlerAnswersLate].
 	lateTimeout = 500 * time.Millisecond
 
 	providerFilterName = "testProvider"
@@ -63,8 +44,9 @@ var errSecret = errors.New(ErrorText)
 const ErrorText = "card 4711 is blocked"
 
 // CallWith makes one call that the provider ends in the given way. A reply is followed by the attachments of the
-// response.
-func (n *Node) CallWith(iface, plan string, e Ending) Result {
+// response. Both nodes need [Overrides.HasFilters]. A late handler waits at the gate, and then for the length of
+// the timeout.
+func (n *Node) CallWith(iface, plan string, e endings.Ending) Result {
 	n.t.Helper()
 	a := n.runCommand(command{Op: "call", Iface: iface, Arg: plan, Ending: e})
 	return Result{a.Replies, a.Errors}
@@ -79,7 +61,7 @@ func (n *node) callWithEnding(ctx context.Context, c command) (string, error) {
 		return n.call(ctx, c.Iface, c.Arg)
 	}
 	ctx = withAttachment(ctx, endingKey, string(c.Ending))
-	if c.Ending == HandlerAnswersLate { // the dubbo protocol takes the attachment, and triple the deadline
+	if c.Ending == endings.HandlerAnswersLate { // the dubbo protocol takes the attachment, and triple the deadline
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(withAttachment(ctx, constant.TimeoutKey, lateTimeout.String()), lateTimeout)
 		defer cancel()
@@ -98,22 +80,22 @@ type responseAttachmentsKey struct{}
 // endInHandler returns the reply or the error of an ending. isEnded is false if the handler works as usual.
 func (n *node) endInHandler(ctx context.Context) (reply string, isEnded bool, err error) {
 	attachments, _ := ctx.Value(constant.AttachmentKey).(map[string]any)
-	switch Ending(firstValue(attachments[endingKey])) {
-	case HandlerFails:
+	switch endings.Ending(firstValue(attachments[endingKey])) {
+	case endings.HandlerFails:
 		return "", true, errSecret
-	case HandlerReturnsCode:
+	case endings.HandlerRejects:
 		return "", true, triple.NewError(triple.CodeNotFound, errSecret)
-	case HandlerThrows:
+	case endings.HandlerThrows:
 		return "", true, java_exception.NewIllegalStateException(ErrorText)
-	case HandlerPanics, FilterRecovers:
+	case endings.HandlerPanics, endings.MiddlewareRecovers:
 		panic(ErrorText) //nolint:forbidigo // the ending is this panic
-	case HandlerDereferencesNil:
+	case endings.HandlerDereferencesNil:
 		missing, _ := attachments["missing"].(*Config)
 		return missing.App, true, nil
-	case HandlerAnswersLate:
+	case endings.HandlerAnswersLate:
 		<-n.stepState.enterGate()
 		<-time.After(lateTimeout)
-	case HandlerAnswersBadly:
+	case endings.HandlerAnswersBadly:
 		return "\xff", true, nil
 	case HandlerListsAttachments:
 		return listAttachments(attachments), true, nil
@@ -152,22 +134,22 @@ type providerFilter struct{ node *node }
 // Invoke implements filter.Filter.
 func (f providerFilter) Invoke(ctx context.Context, next base.Invoker, inv base.Invocation) (res result.Result) {
 	failure := &result.RPCResult{Err: triple.NewError(triple.CodeInternal, errSecret)}
-	switch Ending(firstValue(inv.GetAttachmentInterface(endingKey))) {
-	case FilterFails:
+	switch endings.Ending(firstValue(inv.GetAttachmentInterface(endingKey))) {
+	case endings.MiddlewareFails:
 		return failure
-	case FilterRefuses:
+	case endings.MiddlewareRefuses:
 		return &result.RPCResult{}
-	case FilterPanics:
+	case endings.MiddlewarePanics:
 		panic(ErrorText) //nolint:forbidigo // the ending is this panic
-	case FilterFailsAfter:
+	case endings.MiddlewareFailsAfter:
 		next.Invoke(ctx, inv)
 		return failure
-	case FilterRecovers:
+	case endings.MiddlewareRecovers:
 		defer func() {
 			_ = recover()
 			res = failure
 		}()
-	case FilterDropsContext:
+	case endings.MiddlewareDropsContext:
 		ctx = context.Background()
 	case FilterCalls:
 		plan, _ := inv.Arguments()[0].(string)

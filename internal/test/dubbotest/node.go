@@ -31,6 +31,7 @@ import (
 	gxtime "github.com/dubbogo/gost/time"
 
 	"github.com/bluegreen-go/bluegreen"
+	"github.com/bluegreen-go/bluegreen/internal/test/endings"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/rpc"
@@ -96,14 +97,14 @@ type Config struct {
 
 // command and answer are sent as one line of JSON each.
 type command struct {
-	ID           int    `json:"id"`
-	Op           string `json:"op"` // call, state, naming, load, usage, follow and others, see node.do
-	Iface        string `json:"iface,omitempty"`
-	Arg          string `json:"arg,omitempty"`
-	Ending       Ending `json:"ending,omitempty"`
-	Count        int    `json:"n,omitempty"`
-	Parallel     int    `json:"parallel,omitempty"`
-	IsOneRequest bool   `json:"root,omitempty"` // all calls belong to one request
+	ID           int            `json:"id"`
+	Op           string         `json:"op"` // call, state, naming, load, usage, follow and others, see node.do
+	Iface        string         `json:"iface,omitempty"`
+	Arg          string         `json:"arg,omitempty"`
+	Ending       endings.Ending `json:"ending,omitempty"`
+	Count        int            `json:"n,omitempty"`
+	Parallel     int            `json:"parallel,omitempty"`
+	IsOneRequest bool           `json:"root,omitempty"` // all calls belong to one request
 }
 
 type answer struct {
@@ -180,11 +181,16 @@ func run(cfg Config) error {
 	commands := make(chan command)
 	go readCommands(commands)
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGTERM)
+	if !cfg.WithoutSDK { // otherwise dubbo-go handles the signal
+		signal.Notify(signals, syscall.SIGTERM)
+	}
+	stopped := make(chan error, 1)
 	for {
 		select {
-		case <-signals:
-			return n.stop()
+		case <-signals: // the node executes commands during this stop
+			go func() { stopped <- n.stop() }()
+		case err := <-stopped:
+			return err
 		case c, ok := <-commands:
 			if !ok {
 				return n.stop()
@@ -384,7 +390,7 @@ func (n *node) stop() error {
 	if n.sdk == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 40*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), cmp.Or(n.cfg.Overrides.StopWait, 40*time.Second))
 	defer cancel()
 	return n.sdk.Shutdown(ctx)
 }

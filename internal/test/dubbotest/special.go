@@ -1,9 +1,13 @@
 package dubbotest
 
 import (
+	"time"
+
 	"dubbo.apache.org/dubbo-go/v3"
 	"dubbo.apache.org/dubbo-go/v3/client"
 	"dubbo.apache.org/dubbo-go/v3/common/constant"
+	"dubbo.apache.org/dubbo-go/v3/global"
+	"dubbo.apache.org/dubbo-go/v3/graceful_shutdown"
 	dubboregistry "dubbo.apache.org/dubbo-go/v3/registry"
 	"dubbo.apache.org/dubbo-go/v3/server"
 )
@@ -19,15 +23,21 @@ type Overrides struct {
 	ClientName        string            // remote-client-name of the registry
 	PreferredRegistry string            // address of the preferred registry for calls
 	MetadataAddr      string            // address of the metadata report; "" for that of the registry
-	HasFilters        bool              // it provides and calls with the filters that an [Ending] needs
+	HasFilters        bool              // it provides and calls with the filters that [Node.CallWith] needs
 	Tag               string            // of the application
 	CallTag           string            // of its calls
+	StopWait          time.Duration     // the longest wait of its stop for in-flight calls; 0 for the defaults
+
+	Routers map[string]*global.RouterConfig // of its calls, by interface
 }
 
 // instanceOptions returns the options for the instance.
 func (s *Overrides) instanceOptions() (opts []dubbo.InstanceOption) {
 	if s.Tag != "" {
 		opts = append(opts, dubbo.WithTag(s.Tag))
+	}
+	if s.StopWait > 0 {
+		opts = append(opts, dubbo.WithShutdown(graceful_shutdown.WithStepTimeout(s.StopWait), graceful_shutdown.WithTimeout(s.StopWait)))
 	}
 	return opts
 }
@@ -45,6 +55,9 @@ func (s *Overrides) referenceOptions(iface string) (opts []client.ReferenceOptio
 	}
 	if s.HasFilters {
 		opts = append(opts, client.WithFilter(callerFilterName))
+	}
+	if rule := s.Routers[iface]; rule != nil {
+		opts = append(opts, client.WithRouter(rule))
 	}
 	if s.ProvidedBy != "" {
 		opts = append(opts, client.WithProvidedBy(s.ProvidedBy))
