@@ -57,6 +57,8 @@ type Installed struct {
 	providedInterfaces  providedInterfaces
 	discoversRegistries bool // attachToHost installed the adapter: it takes registries over when dubbo-go connects to them
 
+	metadataWriter *workaround.MetadataWriter
+
 	useRoutingShortcut bool // see EnvShortcut
 
 	mu                     sync.Mutex
@@ -141,6 +143,7 @@ func newInstalled(tracer *tracing.Tracer, cfg config) (*Installed, error) {
 	// registry-type "all", it removes only one of the two registrations.
 	graceful_shutdown.Init(append(cfg.shutdownOptions, graceful_shutdown.WithoutInternalSignal(), in.captureShutdownConfig)...)
 	in.callbacksDone = workaround.SkipLoaderCallback(tracer.Client().Logger())
+	in.metadataWriter = workaround.RetryMetadataWrites(tracer.Client())
 	lostcontext.Of(tracer.Client()).AddServer(lostcontext.Server{HasRequest: isIncomingCall})
 	tracer.Client().OnShutdown(stopphase.Deregister, "dubbo-go probes", in.failProbes)
 	tracer.Client().OnShutdown(sdk.StopRPC, "dubbo-go", in.stop)
@@ -308,6 +311,10 @@ func (in *Installed) checkApplicationName(application, service string) {
 const registrationDeadline = 10 * time.Second
 
 func (in *Installed) logIfRegistrationBypassed() {
+	if in.metadataWriter.IsWriting() {
+		time.AfterFunc(registrationDeadline, in.logIfRegistrationBypassed)
+		return
+	}
 	if err := in.Verify(); err != nil {
 		in.tracer.Client().Logger().Error("bluegreen: " + err.Error())
 		in.tracer.Client().Recheck()

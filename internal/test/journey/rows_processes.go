@@ -18,6 +18,7 @@ func processRows() []Row {
 		{"processes/stopped between commands", httpChain, stopBetweenCommands, true},
 		{"processes/rolled back with queued restarts", httpChain, rollBackIntoDeployment, true},
 		{"processes/restarted without Nacos", chainOf(script.HTTP, script.GRPC, script.Dubbo), restartWithoutNacos, true},
+		{"processes/dubbo applications restarted without Nacos", dubboChain, restartWithoutNacos, false},
 		{"processes/restarted before the deployment", httpChain, restartBeforeDeployment, false},
 		{"processes/crashed twice", httpChain, crashTwice, false},
 		{"processes/rolled back just after an outage", httpChain, rollBackAfterOutage, false},

@@ -22,6 +22,9 @@ var defects = map[string]struct{ file, code string }{
 		return gxset.NewSet()`},
 	"lost_idl_mode.go": {"metadata/info/metadata_info.go", `constant.WeightKey,
 		constant.ReleaseKey)`},
+	"lost_reply.go": {"protocol/dubbo/dubbo_invoker.go", `if activeNumber == 0 {
+		exchangeClientMap.Delete(di.GetURL().Location)
+		client.Close()`},
 	"lost_tag.go": {"registry/nacos/service_discovery.go", `Healthy: true,
 		Metadata: metadata,
 		GroupName: n.group,
@@ -46,6 +49,9 @@ var defects = map[string]struct{ file, code string }{
 	"stale_hash_ring.go": {"cluster/loadbalance/consistenthashing/loadbalance.go", `b, err := json.Marshal(invoker)`},
 	"stuck_loader.go": {"loader.go", `watcher.watcherWg.Add(1)
 		gr.GoSafely(&watcher.watcherWg,`},
+	"unpublished_metadata.go": {"registry/servicediscovery/service_discovery_registry.go", `PublishAppMetadata(metaInfo.App, metaInfo.Revision, metaInfo)
+		if err != nil {
+		return err`},
 	"unsent_call.go": {"cluster/cluster/failover/cluster_invoker.go", noProviderText},
 	"weight_reconnect.go": {"registry/directory/directory.go",
 		`if common.GetCompareURLEqualFunc()(newUrl, cacheInvoker.(protocolbase.Invoker).GetURL()) {`},

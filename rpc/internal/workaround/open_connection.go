@@ -13,6 +13,7 @@ import (
 	"weak"
 
 	"dubbo.apache.org/dubbo-go/v3/common"
+	"dubbo.apache.org/dubbo-go/v3/common/constant"
 	"dubbo.apache.org/dubbo-go/v3/protocol/base"
 	"dubbo.apache.org/dubbo-go/v3/protocol/protocolwrapper"
 	"golang.org/x/net/http2"
@@ -32,9 +33,13 @@ type connectionClosingProtocol struct{ base.Protocol }
 // Refer implements base.Protocol.
 func (p connectionClosingProtocol) Refer(url *common.URL) base.Invoker {
 	invoker := p.Protocol.Refer(url)
-	if invoker != nil {
-		closeOnDestroy(invoker)
+	if invoker == nil {
+		return nil
 	}
+	if url.Protocol == constant.DubboProtocol {
+		return &drainingInvoker{Invoker: invoker}
+	}
+	closeOnDestroy(invoker)
 	return invoker
 }
 
