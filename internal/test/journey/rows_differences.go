@@ -15,7 +15,7 @@ import (
 // The simulated world has the other differences. ID stands for the name of the topic and of the group.
 func differenceRows() []Row {
 	row := func(name string, adapter script.Adapter, change script.Change, lines ...string) Row {
-		chain := withLast(script.Service{Adapter: adapter, Change: change, IsUnmigrated: change == script.AddsTag, Registration: script.ByInterface})
+		chain := withLast(script.Service{Adapter: adapter, Change: change, IsUnmigrated: change == script.AddsTag})
 		runsOnRealBroker := change == script.AddsTag || change == script.AddsGroup // in integration/mqledger
 		return Row{Name: "differences/" + name, Chain: chain, IsShort: !runsOnRealBroker, Steps: func(j *Journey) {
 			releaseChangedCode(j, change)

@@ -15,7 +15,7 @@ import (
 
 // manualRows returns the journeys without a plan.
 func manualRows() []Row {
-	return []Row{{Name: "by hand/steps wait for their blockers", Chain: recordingChain(script.ByInterface), Steps: meetBlockersByHand, IsShort: true}}
+	return []Row{{Name: "by hand/steps wait for their blockers", Chain: recordingChain(script.ByApplication), Steps: meetBlockersByHand, IsShort: true}}
 }
 
 func meetBlockersByHand(j *Journey) {
