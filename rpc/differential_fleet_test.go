@@ -98,7 +98,7 @@ func providersIn(r dubbotest.Result) string {
 // wantProviders checks which providers get calls. A caller receives its list a moment after its start.
 func wantProviders(t *testing.T, what string, caller *dubbotest.Node, iface, want string) {
 	t.Helper()
-	const calls = 30 // they miss one of two providers twice in a billion runs
+	const calls = 60 // enough to reach each provider, also if it warms up and has a quarter of the calls
 	check := func() error {
 		r := caller.Call(iface, "", calls, 1)
 		if got := providersIn(r); got != want {
@@ -178,7 +178,7 @@ func TestRegistriesBehaveAsWithoutTheSDK(t *testing.T) {
 // At SIGTERM, a provider leaves the registry, answers its in-flight calls and streams, and exits with 0.
 func TestStopBehavesAsWithoutTheSDK(t *testing.T) {
 	runInAllVariants(t, func(t *testing.T, f fleet) {
-		const calls = 30 // of each kind, so that both providers get some
+		const calls = 60 // of each kind, so that both providers get some
 		ifaces := []string{protobufIface, dubboIface}
 		stopping := f.provider("a", ifaces...)
 		stopping.Overrides.StopWait = eventually.Limit
