@@ -187,12 +187,11 @@ func TestStopBehavesAsWithoutTheSDK(t *testing.T) {
 		cfg := f.caller(ifaces...)
 		cfg.Cluster = "failfast"
 		cfg.TimeoutMs = int(eventually.Limit.Milliseconds())
-		cfg.Params = []string{"timeout=" + eventually.Limit.String()} // for the dubbo protocol
 		caller := f.launch(cfg)
 		inFlight := map[string]chan dubbotest.Result{}
 		for _, iface := range ifaces {
 			wantProviders(t, "before the stop", caller, iface, "a b")
-			if f.isPlain && iface == dubboIface { // an intended difference: such calls lose their replies
+			if iface == dubboIface { // an intended difference: without the SDK, such calls lose their replies
 				continue
 			}
 			result := make(chan dubbotest.Result, 1)

@@ -3,7 +3,7 @@
 // replies, and fail at their timeout.
 //
 // Workaround: the invoker is destroyed when its last synchronous call has ended.
-// TestStopBehavesAsWithoutTheSDK of package rpc shows it.
+// TestInvokerIsDestroyedAfterItsLastCall shows it.
 //
 // Obsolete when: DubboInvoker.Destroy waits for its calls.
 
