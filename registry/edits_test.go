@@ -1,12 +1,15 @@
 package registry
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
+	"github.com/bluegreen-go/bluegreen/internal/inventory"
+	"github.com/bluegreen-go/bluegreen/internal/wiretext"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -69,5 +72,60 @@ func TestStaleEditsOfBatchRegistrationAreDeleted(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestOnlyEditsWithoutEffectAreDeleted(t *testing.T) {
+	for _, c := range []struct {
+		name         string
+		editedWeight float64
+		blueShares   []int // against 4 for green, one every 30 s
+		wantRequests int
+		wantEdited   inventory.Instance
+	}{
+		{"the edit repeats the weight", FullWeight, []int{1}, 1, inventory.Instance{}},
+		{"a write cancels the deletion", FullWeight, []int{1, 2}, 2, inventory.Instance{}},
+		{"the rules keep the weight", FullWeight, []int{4}, 0, inventory.Instance{}},
+		{"the edit has an effect", 7, []int{1}, 0, inventory.Instance{Record: "order", Address: addressOf(manualInstance("order", 8080))}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			runWithFakeClock(t, channelWithShares(1, 1, sdk.Full, sdk.Full), func(b *testProcess) {
+				r := &editDeletingReader{fakeNaming: newFakeNaming()}
+				n, err := Follow(b.client, r.fakeNaming, []vo.RegisterInstanceParam{manualInstance("order", 8080)}, WithReader(func() (Reader, error) { return r, nil }))
+				if err != nil {
+					b.t.Fatal(err)
+				}
+				b.advanceClock(time.Minute)
+				r.set(func(f *fakeNaming) { f.consoleWeights["order"] = c.editedWeight })
+				b.advanceClock(time.Minute)
+				for _, share := range c.blueShares {
+					b.publish(channelWithShares(share, 4, sdk.Full, sdk.Full))
+					b.advanceClock(30 * time.Second)
+				}
+				if state, _ := stateOf(b); slices.Contains(state.Blind, wiretext.RegistryDeletingEdit) != (c.wantRequests > 0) {
+					b.t.Errorf("got the blockers %q, want the deletion among them: %t", state.Blind, c.wantRequests > 0)
+				}
+				b.advanceClock(editExpiryDelay + 10*time.Second)
+				edited := n.recordsSection().(inventory.Records).Edited
+				if r.deleteRequests != c.wantRequests || edited != c.wantEdited {
+					b.t.Errorf("got %d requests and the edit %v, want %d and %v", r.deleteRequests, edited, c.wantRequests, c.wantEdited)
+				}
+				if state, _ := stateOf(b); (len(state.Blind) > 0) != (c.wantEdited.Address != "") {
+					b.t.Errorf("got the blockers %q in the end", state.Blind)
+				}
+			})
+		})
+	}
+}
+
+func TestInstanceThatWasTakenOfflineWhileDrainedStaysOffline(t *testing.T) {
+	drained := State{Governed: true, Weight: 1}
+	open := State{Governed: true, Enabled: true, Weight: 1}
+	r := &record{singleParam: new(registerParam())}
+	r.edits.recordComparison(true, false)
+	r.edits.recordChange(drained)
+	r.edits.recordComparison(false, true)
+	if r.hasObsoleteEdit(sdk.Identity{Service: "order"}, open, nil) {
+		t.Error("the edit counts as obsolete, because the list is the same as during the drain")
 	}
 }

@@ -56,11 +56,13 @@ func (n *Naming) writeLoop(ctx context.Context) {
 			continue
 		case <-tick.C:
 			n.reconcile(reader)
+			n.scheduleRewrite(verify)
 			if pending || len(n.outdatedRecords()) == 0 {
 				continue
 			}
 		case <-verify.C:
 			n.reconcile(reader)
+			n.scheduleRewrite(verify)
 			continue
 		case <-due.C:
 		}
@@ -272,28 +274,33 @@ func (n *Naming) reconcile(reader *registryReader) {
 		if err != nil {
 			continue
 		}
-		found := ""
+		var found, address string
 		for _, sent := range r.params(n.id, want) {
 			if found == "" {
-				found = describeDrift(want, sent, shown)
+				found, address = describeDrift(want, sent, shown), addressOf(sent)
 			}
 		}
-		n.recordDrift(r, want, found)
-		n.deleteStaleEdits(reader, r, want)
+		changed := n.recordDrift(r, want, found, address)
+		n.deleteObsoleteEdits(reader, r, want, shown)
+		if changed || found != "" {
+			n.client.Recheck()
+		}
 	}
 }
 
-func (n *Naming) recordDrift(r *record, want State, found string) {
+// recordDrift stores the difference of the instance at an address, and reports whether it has changed.
+func (n *Naming) recordDrift(r *record, want State, found, address string) (changed bool) {
 	n.mu.Lock()
 	if r.sentState != want {
 		n.mu.Unlock()
-		return // written in the meantime: the shown list is out of date
+		return false // written in the meantime: the shown list is out of date
 	}
-	changed := r.driftDescription != found
+	changed = r.driftDescription != found
 	r.driftDescription = found
+	r.driftAddress = address
+	r.edits.recordComparison(found == "", r.isDriftRepaired)
 	again := found != "" && (!r.isDriftRepaired || r.edits.claimRewriteIfDue(time.Now()))
 	r.isDriftRepaired = found != ""
-	r.edits.recordComparison(found == "")
 	if again {
 		r.isConfirmed = false // write it once more
 	}
@@ -304,11 +311,11 @@ func (n *Naming) recordDrift(r *record, want State, found string) {
 		} else {
 			n.log.Warn("bluegreen: the registry's values for this instance differ from the registered ones; to undo an edit made in the Nacos console, run `bluegreen registry restore`", "service", r.service, "drift", found)
 		}
-		n.client.Recheck()
 	}
 	if again {
 		n.wake.Notify()
 	}
+	return changed
 }
 
 // describeDrift describes how the registry's list differs from the record that this process has sent; "" if

@@ -229,6 +229,9 @@ func (n *Naming) sendRecord(r *record, want State) (err error) {
 	if want.setsWeights() {
 		n.usesRuleWeights.Store(true)
 	}
+	if r.isConfirmed && r.sentState != want {
+		r.edits.recordChange(r.sentState)
+	}
 	if r.isConfirmed {
 		r.sentState, r.isDisableDeferred, r.isRegistrationPending = want, r.isDisableDeferred && want.Enabled, false
 		r.blocksReadiness = false
@@ -324,6 +327,8 @@ func (n *Naming) blockers(ch *sdk.Channel) []string {
 			return []string{wiretext.RegistryDeferred}
 		case !r.isConfirmed || r.sentState != want || n.isAwaitingProviders.Load():
 			return append([]string{wiretext.RegistryPending}, refusalBlockers(r.writeErr)...)
+		case r.edits.isBeingDeleted():
+			return []string{wiretext.RegistryOverridden, wiretext.RegistryDeletingEdit}
 		case r.driftDescription != "":
 			return []string{wiretext.RegistryOverridden}
 		}
@@ -331,13 +336,24 @@ func (n *Naming) blockers(ch *sdk.Channel) []string {
 	return nil
 }
 
-// recordsSection returns the section of the report that tells control which records to read.
+// recordsSection returns the section of the report that tells control which records to read, and
+// which of them an edit overrides.
 func (n *Naming) recordsSection() any {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	groups := map[string][]string{}
-	for key := range n.records {
+	var addresses []string
+	var edited inventory.Instance
+	for key, r := range n.records {
 		groups[key.group] = append(groups[key.group], key.service)
+		for _, p := range r.registeredParams() {
+			addresses = append(addresses, addressOf(p))
+		}
+		if r.edits.needsOperator() && key.service > edited.Record {
+			edited = inventory.Instance{Record: key.service, Address: r.driftAddress}
+		}
 	}
-	return inventory.NewRecords(n.cfg.namespace, groups)
+	section := inventory.NewRecords(n.cfg.namespace, groups, addresses)
+	section.Edited = edited
+	return section
 }

@@ -51,9 +51,10 @@ type record struct {
 	writtenAt              time.Time // of the last write
 	isDisableDeferred      bool      // stays enabled because the other colour has no live instance
 	driftDescription       string    // the change by another client
+	driftAddress           string    // the instance that driftDescription is about
 	isDriftRepaired        bool      // the drift was already answered with a write
 	loggedErrors           []string  // the errors that were logged since the last successful write; only the loop uses them
-	edits                  staleEdits
+	edits                  consoleEdits
 	hasCheckedPeerWeights  bool // with the weights of other processes, since the last reconciliation
 
 	takesPeerWeight bool // instances without a weight get peerWeight, and at least 1
@@ -87,15 +88,18 @@ func isProviderService(service string) bool {
 	return true
 }
 
+// registeredParams returns the instances as the framework has registered them, in a new slice.
+func (r *record) registeredParams() []vo.RegisterInstanceParam {
+	if r.singleParam != nil {
+		return []vo.RegisterInstanceParam{*r.singleParam}
+	}
+	return slices.Clone(r.batchParam.Instances)
+}
+
 // params returns the instances to send in the wanted state. It does not modify the framework's
 // maps.
 func (r *record) params(id sdk.Identity, want State) []vo.RegisterInstanceParam {
-	var given []vo.RegisterInstanceParam
-	if r.singleParam != nil {
-		given = []vo.RegisterInstanceParam{*r.singleParam}
-	} else {
-		given = append(given, r.batchParam.Instances...)
-	}
+	given := r.registeredParams()
 	for i := range given {
 		if r.takesPeerWeight && given[i].Weight <= 0 {
 			given[i].Weight = float64(max(1, r.peerWeight.Load()))

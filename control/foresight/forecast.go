@@ -34,6 +34,8 @@ type Estate struct {
 	Owners map[string]string
 	// Reports are those of all processes that use the same Nacos group.
 	Reports []sdk.Report
+	// ListedAddresses has the addresses of the enabled instances in the registry, by service.
+	ListedAddresses map[string][]string
 	// Now is the time at which the release would begin; zero: time windows are not checked.
 	Now time.Time
 }

@@ -38,6 +38,17 @@ func serviceRisks(p *plan.Plan, e Estate) (found []Risk) {
 	return found
 }
 
+// editRisks returns the instances that an edit in the Nacos console keeps from following the rules.
+func editRisks(e Estate) (found []Risk) {
+	if e.Channel.IsActive() {
+		return nil
+	}
+	for _, edit := range fleet.FindEdits(e.Channel, e.Reports, e.ListedAddresses) {
+		found = append(found, newRisk("", edit.Text, edit.Remedy))
+	}
+	return found
+}
+
 // uncheckedCodeRisks returns the deployed services whose external instances hide their version or their restart.
 func uncheckedCodeRisks(p *plan.Plan, e Estate) (found []Risk) {
 	if p.IsConfigOnly() {

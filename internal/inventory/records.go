@@ -10,6 +10,9 @@ const RecordsSection = "provider"
 // keeps a small report.
 const maxRecordNameBytes = 512
 
+// maxAddresses limits the addresses in a report.
+const maxAddresses = 4
+
 // Records says where one naming client of a process has registered it.
 type Records struct {
 	// Namespace is the ID of the namespace, or "" if the process does not know it.
@@ -17,10 +20,20 @@ type Records struct {
 	// Groups has the names of the records by group. A group without names has too many to report, so
 	// a reader searches it.
 	Groups map[string][]string `json:"groups,omitempty"`
+	// Addresses has the first few addresses of the records, as ip:port.
+	Addresses []string `json:"addresses,omitempty"`
+	// Edited is one instance for which the registry keeps showing other values than the process registers.
+	Edited Instance `json:"edited,omitzero"`
 }
 
-// NewRecords returns the section for the names of records by group. It takes over the map.
-func NewRecords(namespace string, groups map[string][]string) Records {
+// Instance is an address in a record.
+type Instance struct {
+	Record  string `json:"record"`
+	Address string `json:"address"`
+}
+
+// NewRecords returns the section for the names of records by group. It takes over the map and the slice.
+func NewRecords(namespace string, groups map[string][]string, addresses []string) Records {
 	for group, names := range groups {
 		slices.Sort(names)
 		size := 0
@@ -31,5 +44,7 @@ func NewRecords(namespace string, groups map[string][]string) Records {
 			groups[group] = nil
 		}
 	}
-	return Records{Namespace: namespace, Groups: groups}
+	slices.Sort(addresses)
+	addresses = slices.Compact(addresses)
+	return Records{Namespace: namespace, Groups: groups, Addresses: addresses[:min(len(addresses), maxAddresses)]}
 }

@@ -10,6 +10,7 @@ const (
 	RegistryDeferred          = "registry: held"
 	RegistryPending           = "registry: pending"
 	RegistryOverridden        = "registry: overridden"
+	RegistryDeletingEdit      = "registry: Nacos deletes an old edit from its console within 70 s"
 	RegistryThrottled         = "registry: Nacos throttles requests"
 	RegistryLoginIncomplete   = "registry: Nacos has not completed the login"
 	RegistryRefused           = "registry: Nacos refuses requests; the log of the process has the reason"

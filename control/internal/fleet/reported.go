@@ -11,6 +11,7 @@ var reportedFormats = []message.Format{
 	message.Declare("reported.registry-deferred", wiretext.RegistryDeferred),
 	message.Declare("reported.registry-pending", wiretext.RegistryPending),
 	message.Declare("reported.registry-overridden", wiretext.RegistryOverridden),
+	message.Declare("reported.registry-deleting-edit", wiretext.RegistryDeletingEdit),
 	message.Declare("reported.registry-not-owned", wiretext.RegistryNotOwned),
 	message.Declare("reported.registry-throttled", wiretext.RegistryThrottled),
 	message.Declare("reported.registry-login-incomplete", wiretext.RegistryLoginIncomplete),

@@ -29,6 +29,7 @@ type Operation struct {
 	ForcedWaits     []string                      // waits that ended by force
 	UnusedServices  []string                      // services that need no process in this operation
 	RegisteredHosts sdk.PerColor[map[string]bool] // hosts on which the registry has shown an instance
+	ListedAddresses map[string][]string           // of the enabled instances in the last read of the registry, by service
 	// ReconnectDeadline, if it is set, is the time until which a course that ignores missing processes still waits for them.
 	ReconnectDeadline time.Time
 

@@ -20,6 +20,7 @@ func (op *Operation) ReadRegistry(ctx context.Context) error {
 		return fmt.Errorf("channel %s: %w", op.Doc.Name, err)
 	}
 	hosts, records := map[string][]string{}, 0
+	op.ListedAddresses = map[string][]string{}
 	for svc, list := range all {
 		records += len(list)
 		for _, i := range list {
@@ -28,6 +29,7 @@ func (op *Operation) ReadRegistry(ctx context.Context) error {
 				host = i.Address
 			}
 			op.rememberHost(i.Color, host)
+			op.ListedAddresses[svc] = append(op.ListedAddresses[svc], i.Address)
 			if key := svc + "/" + i.Color.String(); !slices.Contains(hosts[key], host) {
 				hosts[key] = append(hosts[key], host)
 			}

@@ -13,17 +13,35 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// AwaitProcesses waits until each colour of each service has enough processes. It runs before the
-// first publish of a release, because no process could follow rules for a service without
-// processes.
+// AwaitProcesses waits until each colour of each service has enough processes, and no edit in the
+// Nacos console overrides their instances. It runs before the first publish of a release, because such
+// a service could not follow the rules.
 func AwaitProcesses(ctx context.Context, op *operation.Operation) error {
-	return op.AwaitBeforePublish(ctx, "every service to have processes of both colours, before anything is published", func(r *roster.Roster) []fleet.Blocker {
-		blockers := registryBlockers(op, r)
+	err := op.AwaitBeforePublish(ctx, "every service to have processes of both colours, before anything is published", func(r *roster.Roster) []fleet.Blocker {
+		blockers := append(registryBlockers(op, r), r.EditBlockers(op.Doc.Channel)...)
 		if !op.Settings.Force { // with force, the wait after the publish reports these blockers and ignores them
 			blockers = append(blockers, fleet.SortBlockers(r.TooFewProcessesBlockers(op.Doc.Channel, op.RequiredProcesses))...)
 		}
 		return fleet.SortBlockers(blockers)
 	})
+	if err == nil {
+		warnAboutEdits(op)
+	}
+	return err
+}
+
+// warnAboutEdits names the instances whose processes have not noticed an edit yet.
+func warnAboutEdits(op *operation.Operation) {
+	var reports []sdk.Report
+	op.Roster.WithLock(func(r *roster.Roster) {
+		present, _ := r.PresentAndMissing()
+		for _, m := range present {
+			reports = append(reports, m.Report)
+		}
+	})
+	for _, edit := range fleet.FindEdits(op.Doc.Channel, reports, op.ListedAddresses) {
+		op.Warn(edit.Text.String() + "; " + edit.Remedy.String())
+	}
 }
 
 // AwaitReportsOfAllInstances waits until the processes of all instances with a colour report.

@@ -114,7 +114,7 @@ func previewPlan(ctx context.Context, client *session.Client, stage *input.Stage
 func readPreviewData(ctx context.Context, client *session.Client, p *plan.Plan, e *foresight.Estate, risks *[]foresight.Risk) error {
 	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
-	return client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
+	return client.WithStore(ctx, func(s *store.Store, conn *connect.Connection) error {
 		data, reports, err := view.PreviewData(ctx, s, p.Channel)
 		if err != nil {
 			return err
@@ -124,8 +124,24 @@ func readPreviewData(ctx context.Context, client *session.Client, p *plan.Plan, 
 		if warning != "" {
 			*risks = append(*risks, foresight.Risk{Field: "release", Text: "warning: " + warning, Mend: "apply it only if you want to go back"})
 		}
+		e.ListedAddresses = readListedAddresses(ctx, conn, data.Channel.Services)
 		return err
 	})
+}
+
+// readListedAddresses returns the addresses of the enabled instances by service, as far as they can be read.
+func readListedAddresses(ctx context.Context, conn *connect.Connection, services []string) map[string][]string {
+	if conn.InstancesByService == nil {
+		return nil
+	}
+	instances, _ := conn.InstancesByService(ctx, services) // apply reports an unreadable registry
+	addresses := map[string][]string{}
+	for service, list := range instances {
+		for _, instance := range list {
+			addresses[service] = append(addresses[service], instance.Address)
+		}
+	}
+	return addresses
 }
 
 func printForecast(out *printer.Printer, result previewResult) {
