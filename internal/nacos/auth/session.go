@@ -58,6 +58,9 @@ func NewSession(ctx context.Context, library Library, cfg constant.ClientConfig,
 	}
 }
 
+// ErrNoServers means that nacos-sdk-go has no address. Only an address server can leave its list empty.
+var ErrNoServers = errors.New("the address server lists no Nacos server; check BLUE_GREEN_NACOS_ENDPOINT, or set BLUE_GREEN_NACOS_ADDR instead")
+
 var errNoRAMCredentials = &refusal.Error{Cause: refusal.LoginIncomplete, Message: "the credentials of Alibaba Cloud RAM have not arrived"}
 
 // Send calls request with the headers that authenticate it, after the login has ended. It does so after a
@@ -120,7 +123,7 @@ func loginAtAnyServer(ctx context.Context, servers []constant.ServerConfig, cfg 
 		client.Transport = &http.Transport{TLSClientConfig: config}
 	}
 	var rejected error
-	last := errors.New("no Nacos server is known")
+	last := ErrNoServers
 	for _, server := range servers {
 		token, err := Login(ctx, client, server, cfg.Username, cfg.Password)
 		if err == nil {

@@ -121,7 +121,7 @@ func (s *Storage) read(path string, params map[string]string, timeoutMillis uint
 
 func (s *Storage) readFromAnyServer(path string, params map[string]string, timeoutMillis uint64, result any) error {
 	servers, first := s.server.GetServerList(), int(s.preferred.Load())
-	err := errors.New("no Nacos server is known")
+	err := auth.ErrNoServers
 	for i := range servers {
 		if err = s.readFrom(baseURL(servers[(first+i)%len(servers)]), path, params, timeoutMillis, result); err == nil || errors.Is(err, errAnswerTooLarge) {
 			return err
@@ -205,7 +205,7 @@ type serverState struct {
 // IsEmbeddedCluster reports whether the servers say that they are a cluster without an external
 // database. It needs no login. It returns an error if no server answers.
 func (s *Storage) IsEmbeddedCluster() (bool, error) {
-	err := errors.New("no Nacos server is known")
+	err := auth.ErrNoServers
 	for _, server := range s.server.GetServerList() {
 		for _, path := range []string{"/v3/admin/core/state", "/v1/console/server/state"} {
 			var body []byte

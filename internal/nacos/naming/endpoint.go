@@ -3,7 +3,6 @@ package naming
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,11 +10,11 @@ import (
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
+
+	"github.com/bluegreen-go/bluegreen/internal/nacos/auth"
 )
 
 const maxServerListBytes = 1 << 20 // limit for the response of an address server, in bytes
-
-var errNoServers = errors.New("the list of Nacos servers is empty")
 
 // CheckEndpoint returns an error while the address server of the client lists no servers. It
 // returns nil if the client has fixed servers or no address server. A client of nacos-sdk-go
@@ -32,7 +31,7 @@ func CheckEndpoint(servers []constant.ServerConfig, client constant.ClientConfig
 	}
 	list, err := readServers(address, time.Duration(client.TimeoutMs)*time.Millisecond)
 	if err == nil && strings.TrimSpace(list) == "" {
-		err = errNoServers
+		err = auth.ErrNoServers
 	}
 	if err != nil {
 		return fmt.Errorf("nacos: address server %s: %w", client.Endpoint, err)
