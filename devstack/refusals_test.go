@@ -2,6 +2,7 @@ package devstack_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/devstack"
 	"github.com/bluegreen-go/bluegreen/devstack/conformance"
@@ -14,4 +15,13 @@ func TestRefusalsConform(t *testing.T) {
 	srv.RequireLogin("ann", "secret")
 	srv.Throttle("", 2)
 	conformance.RunRefusals(t, srv.ServerConfig(), "ann", "secret")
+}
+
+func TestSlowLoginsConform(t *testing.T) {
+	tier.Processes(t)
+	const delay = 1250 * time.Millisecond
+	srv := devstack.RunT(t)
+	srv.RequireLogin("ann", "secret")
+	srv.Stall(devstack.Login, delay)
+	conformance.RunSlowLogins(t, srv.ServerConfig(), "ann", "secret", delay)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
 	"github.com/nacos-group/nacos-sdk-go/v2/model"
@@ -54,6 +55,31 @@ func RunRefusals(t *testing.T, server constant.ServerConfig, username, password 
 			eventually.NoError(t, name+" is accepted again", request)
 		}
 	})
+}
+
+// RunSlowLogins tests a server whose logins take longer than nacos-sdk-go waits for them. The server must
+// require the login of this user, and must answer each login after the delay.
+func RunSlowLogins(t *testing.T, server constant.ServerConfig, username, password string, delay time.Duration) {
+	t.Helper()
+	timeout := delay * 4 / 5
+	_, err := auth.Login(t.Context(), &http.Client{Timeout: timeout}, server, username, password)
+	if refusal.CauseOf(err) != refusal.LoginIncomplete {
+		t.Errorf("a login that is given up: got %v, want an incomplete login", err)
+	}
+	s := &suite{Target: Target{Servers: []constant.ServerConfig{server}}, runID: "slow-logins"}
+	cfg := *s.clientParam(t, "").ClientConfig
+	cfg.TimeoutMs = uint64(timeout.Milliseconds())
+	cfg.Username = username
+	cfg.Password = password
+	for name, request := range s.requestsOfEachType(t, cfg) {
+		eventually.NoError(t, name+" is accepted", func() error {
+			err := request()
+			if refusal.ClassOf(err) == refusal.Final {
+				t.Fatalf("%s: got the final refusal %v", name, err)
+			}
+			return err
+		})
+	}
 }
 
 // requestsOfEachType returns functions that send a request once, by the name of its type.

@@ -73,7 +73,7 @@ type goTestArgs []string
 
 // allPackages selects all packages. The slowest ones start first.
 var allPackages = goTestArgs{
-	"./journeys", "./faults", "./kafka/example", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./secured", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
+	"./journeys", "./faults", "./throttled", "./secured", "./kafka/example", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
 	"./mqledger", "./rocketmq", "./mqproxy", "./...",
 }
 
