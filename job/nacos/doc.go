@@ -6,7 +6,7 @@
 // The members of a job are ephemeral instances of a Nacos service in the same group: one service
 // for each job, and one instance for each process.
 //
-// The package needs Nacos 2.3.2 or later, which supports compare-and-set. With an older server, the
+// The package needs compare-and-set, which Nacos with its embedded storage has since 2.3.2. Without it, the
 // first claim fails with [nacos.ErrNoCAS]. Each claim is one request, and one write to the database
 // of Nacos. Each process uses two connections for all its jobs.
 package nacos

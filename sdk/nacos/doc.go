@@ -10,8 +10,9 @@
 // when its context ends. Such an abandoned call may still take effect; each method describes the
 // consequences.
 //
-// Publishing needs a server with working compare-and-set, Nacos 2.3.2 or later; [Nacos.SelfTest]
-// verifies it. Reading works with any Nacos 2 or 3.
+// Publishing needs a server with working compare-and-set: any Nacos 2 or 3 on MySQL, or 2.3.2 and later
+// with the embedded storage. Reports need batch registration, which Nacos has since 2.1.1.
+// [Nacos.CheckAbilities] verifies both. Reading works with any Nacos 2 or 3.
 package nacos
 
 // Files: publish.go writes a document by compare-and-set, and reportlist.go shares the reports among readers.

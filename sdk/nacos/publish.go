@@ -22,8 +22,8 @@ var (
 	ErrConflict = fmt.Errorf("nacos: %w", sdk.ErrConflict)
 	// ErrUncertain means that the publish may have succeeded, or may still succeed.
 	ErrUncertain = errors.New("nacos: it is not known whether the document was published")
-	// ErrNoCAS means that the server ignores compare-and-set: Nacos before 2.3.2.
-	ErrNoCAS error = permanentError("nacos: the server ignores compare-and-set (Nacos 2.3.2 or later is needed)")
+	// ErrNoCAS means that the server ignores compare-and-set: Nacos before 2.3.2 with its embedded storage.
+	ErrNoCAS error = permanentError("nacos: the server ignores compare-and-set (with the embedded storage, Nacos 2.3.2 or later is needed; or use MySQL)")
 )
 
 const (

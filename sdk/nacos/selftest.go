@@ -77,7 +77,7 @@ func (n *Nacos) checkBeforePublish(ctx context.Context, dataID, old string) erro
 	case old == "":
 		return err
 	}
-	n.cfg.Logger.Warn("bluegreen: Nacos ignores compare-and-set, so a change at the same time can be lost; upgrade to Nacos 2.3.2 or later", "document", dataID)
+	n.cfg.Logger.Warn("bluegreen: Nacos ignores compare-and-set, so a change at the same time can be lost; upgrade to Nacos 2.3.2 or later, or use MySQL", "document", dataID)
 	now, err := n.pollDocument(ctx, dataID, func(now string) bool { return now == old })
 	if err == nil && now != old {
 		return fmt.Errorf("publish document %s: %w", dataID, ErrConflict)

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/nacos-group/nacos-sdk-go/v2/common/constant"
@@ -49,7 +50,8 @@ func Diagnose(ctx context.Context, t Target) error {
 	var wg sync.WaitGroup
 	for i, s := range t.Servers {
 		wg.Go(func() {
-			if errs[i] = dial(ctx, grpcAddress(s), config); errs[i] == nil && t.Username != "" {
+			errs[i] = dialGRPC(ctx, s, config)
+			if errs[i] == nil && t.Username != "" {
 				_, errs[i] = auth.Login(ctx, client, s, t.Username, t.Password)
 			}
 		})
@@ -61,6 +63,15 @@ func Diagnose(ctx context.Context, t Target) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// dialGRPC connects to the gRPC port of a server, and explains a server that has only its HTTP port.
+func dialGRPC(ctx context.Context, s constant.ServerConfig, config *tls.Config) error {
+	err := dial(ctx, grpcAddress(s), config)
+	if errors.Is(err, syscall.ECONNREFUSED) && dial(ctx, hostPort(s.IpAddr, s.Port), nil) == nil {
+		return fmt.Errorf("%w; only the HTTP port is open: open this gRPC port too, or upgrade a Nacos 1 to 2.2.3 or later", err)
+	}
+	return err
 }
 
 func grpcAddress(s constant.ServerConfig) string {

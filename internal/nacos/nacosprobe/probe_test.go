@@ -57,7 +57,18 @@ func serve(t *testing.T, config *tls.Config) constant.ServerConfig {
 // unreachableServer returns the configuration of a server that does not listen.
 func unreachableServer(t *testing.T) constant.ServerConfig {
 	t.Helper()
-	return constant.ServerConfig{IpAddr: "127.0.0.1", Port: 1, GrpcPort: uint64(freeport.New(t))}
+	return constant.ServerConfig{IpAddr: "127.0.0.1", Port: uint64(freeport.New(t)), GrpcPort: uint64(freeport.New(t))}
+}
+
+func TestServerWithoutGRPCPortIsExplained(t *testing.T) {
+	down, old := unreachableServer(t), serve(t, nil)
+	old.GrpcPort = down.GrpcPort
+	for server, want := range map[constant.ServerConfig]bool{old: true, down: false} {
+		err := Diagnose(t.Context(), Target{Servers: []constant.ServerConfig{server}})
+		if err == nil || strings.Contains(err.Error(), "upgrade a Nacos 1") != want {
+			t.Errorf("got %v, want an error that names Nacos 1: %t", err, want)
+		}
+	}
 }
 
 func TestDiagnose(t *testing.T) {

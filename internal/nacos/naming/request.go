@@ -29,7 +29,7 @@ func Send[T rpc_response.IResponse](
 		return classifyResponse(response, err)
 	})
 	if refusal.CauseOf(err) == refusal.Unsupported {
-		return answer, fmt.Errorf("this Nacos is too old for %s; upgrade to Nacos 2.2.3 or later: %w", request.GetRequestType(), err)
+		return answer, fmt.Errorf("this Nacos lacks %s; upgrade to Nacos 2.2.3 or later: %w", describeAbility(request), err)
 	}
 	if err != nil {
 		return answer, err
@@ -39,6 +39,14 @@ func Send[T rpc_response.IResponse](
 		return answer, fmt.Errorf("the server has answered %s with %s", request.GetRequestType(), response.GetResponseType())
 	}
 	return answer, nil
+}
+
+// describeAbility names what a server needs for a request.
+func describeAbility(request rpc_request.IRequest) string {
+	if _, isBatch := request.(*rpc_request.BatchInstanceRequest); isBatch {
+		return "batch registration (added in 2.1.1), which process reports and jobs need"
+	}
+	return "the request " + request.GetRequestType()
 }
 
 func classifyResponse(response rpc_response.IResponse, err error) error {

@@ -94,6 +94,14 @@ func newErrorLogger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
 }
 
+// CheckAbilities returns an error if the backend can tell that its Nacos lacks what releases need.
+func (c *Connection) CheckAbilities(ctx context.Context) error {
+	if b, ok := c.Backend.(interface{ CheckAbilities(context.Context) error }); ok {
+		return b.CheckAbilities(ctx)
+	}
+	return nil
+}
+
 // CheckWritable returns an error if a backend or a job coordinator can tell that Nacos answers but cannot write.
 func CheckWritable(ctx context.Context, backend any) error {
 	if b, ok := backend.(interface{ CheckWritable(context.Context) error }); ok {

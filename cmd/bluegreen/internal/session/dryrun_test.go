@@ -11,7 +11,7 @@ import (
 
 func TestDryRunHasAllMethodsForTheStore(t *testing.T) {
 	wrappertest.CheckMethods(t, &dryRunBackend{}, &nacos.Nacos{},
-		"Remove", "Swap", "SelfTest", "CheckWritable", // they would write
+		"Remove", "Swap", "SelfTest", "CheckWritable", "CheckAbilities", // they would write
 		"Watch", "WatchAgents", "Report", "Reporter", "Location", "Close", "String", "GoString")
 }
 

@@ -38,7 +38,7 @@ func newGuardCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "guard SERVICE", Short: "Make instances without the SDK follow the rules, until interrupted",
 		Long: `This command runs next to a service whose instances have no SDK, such as a Java provider. It
-sets their enabled flag, weight and metadata by the rules, through the admin API of Nacos 3, and
+sets their enabled flag, weight and metadata by the rules, through the admin API of Nacos, and
 reports their versions and restarts. On exit it leaves the instances unchanged; --release
 restores their own values.
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -37,8 +38,9 @@ func newLintCommand(g *session.Globals) *cobra.Command {
 		Long: `This command checks all documents and processes. It finds documents that cannot be read or were
 edited by hand, services that belong to two channels, processes that do not follow the rules,
 drained colours that have started work, messages routed by the colours of another channel,
-version sets with wrong rules, and releases that no process runs. It exits 7 if there is a
-problem.
+version sets with wrong rules, releases that no process runs, and a Nacos that lacks what
+releases need. To test Nacos, it writes the document bluegreen.selftest if it has the right.
+It exits 7 if there is a problem.
 
 With a file, lint checks that file without Nacos and names the type that it recognized: a
 release plan, gray rules, conditions of a lane, a document, a list of ids, tokens, traces or
@@ -69,6 +71,7 @@ recorded requests.`,
 				}
 				found = append(found, lintOrphanedGroups(cmd.Context(), s, &brokers)...)
 				found = append(found, lintJobs(cmd.Context(), client, conn)...)
+				found = append(found, lintServer(cmd.Context(), conn)...)
 				return printFindings(g.Out, found)
 			})
 		},
@@ -99,6 +102,16 @@ func lintNacos(ctx context.Context, s *store.Store, backend store.Backend) ([]st
 	}
 	releases, err := lintReleases(ctx, s, slices.Sorted(maps.Keys(ix.Channels)))
 	return slices.Concat(found, printer.JitterAdvice(ix.Settings, reports), messages, versions, releases), err
+}
+
+// lintServer returns a finding for each ability that Nacos lacks.
+func lintServer(ctx context.Context, conn *connect.Connection) (found []store.Finding) {
+	if err := conn.CheckAbilities(ctx); err != nil {
+		for text := range strings.SplitSeq(err.Error(), "\n") {
+			found = append(found, store.Finding{Severity: store.Problem, Where: "Nacos", Text: text})
+		}
+	}
+	return found
 }
 
 // lintJobs checks the jobs in their default group.

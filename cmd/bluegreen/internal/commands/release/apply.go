@@ -110,7 +110,7 @@ func checkStageCompleted(ctx context.Context, r *runner, stage *input.Stage, con
 
 func applyStage(ctx context.Context, r *runner, stage *input.Stage, f applyFlags) error {
 	return r.withReleaseRunner(ctx, func(s *store.Store, releases *run.Runner) error {
-		b := &beginning{r.client, s, releases, stage, f}
+		b := &beginning{r.client, r.conn, s, releases, stage, f}
 		var stored *run.Record
 		err := b.retryWhileInUse(ctx, func() (err error) {
 			if stored, err = b.findStored(ctx); err != nil || stored != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/input"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
@@ -22,6 +23,7 @@ import (
 // beginning stores the release of one stage, or finds that it is stored already.
 type beginning struct {
 	client   *session.Client
+	conn     *connect.Connection
 	store    *store.Store
 	releases *run.Runner
 	stage    *input.Stage
@@ -57,6 +59,11 @@ func (b *beginning) begin(ctx context.Context) error {
 	}
 	if err := shell.CheckScript(stage.Deploy.Command); err != nil { // before a colour is drained
 		return exit.AsRefusedError(fmt.Errorf("deploy.command: %w", err))
+	}
+	if !b.client.IsDryRun { // the check writes
+		if err := b.conn.CheckAbilities(ctx); err != nil {
+			return exit.AsRefusedError(err)
+		}
 	}
 	rec, err := begin(ctx, stage.PlanText, stage.Stage)
 	if err != nil {

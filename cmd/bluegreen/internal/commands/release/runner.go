@@ -23,6 +23,7 @@ type runner struct {
 	stepLog        *stepLog // nil: print all changes
 	shouldFailFast bool     // see [run.WithFailFast]
 	configFiles    map[string]string
+	conn           *connect.Connection // set during withReleaseRunner
 	lastGateResult atomic.Pointer[run.GateResult]
 }
 
@@ -52,7 +53,8 @@ func (r *runner) forStage(s *input.Stage) *runner {
 
 // withReleaseRunner connects to Nacos, calls f, and disconnects.
 func (r *runner) withReleaseRunner(ctx context.Context, f func(s *store.Store, releases *run.Runner) error) error {
-	return r.client.WithStore(ctx, func(s *store.Store, _ *connect.Connection) error {
+	return r.client.WithStore(ctx, func(s *store.Store, conn *connect.Connection) error {
+		r.conn = conn
 		return f(s, run.NewRunner(s, run.WithAuthor(r.client.Author), run.WithFailFast(r.shouldFailFast), run.WithLogger(r.client.Out.Logger()),
 			run.WithMigration(handover.Migrate), run.WithObserver(r.logChange), run.WithGateObserver(r.logGateVerdict), r.client.ConfigFilesOption(r.configFiles)))
 	})
