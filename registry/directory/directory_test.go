@@ -106,7 +106,8 @@ func TestAdoptedServerJoinsItsNeighbours(t *testing.T) {
 	p.watch(t, "stock.http")("1*40", "2*40")
 	p.watch(t, "stock")("2*1")
 	got := fmt.Sprintf("%s", p.client.State().Sections["provider"])
-	if want := `[{"namespace":"public","groups":{"DEFAULT_GROUP":["stock","stock.http"]}} {"namespace":"release","groups":{"DEFAULT_GROUP":["stock"]}}]`; got != want {
+	if want := `[{"namespace":"public","groups":{"DEFAULT_GROUP":["stock","stock.http"]},"addresses":["127.0.0.1:2"]} ` +
+		`{"namespace":"release","groups":{"DEFAULT_GROUP":["stock"]},"addresses":["127.0.0.1:2"]}]`; got != want {
 		t.Errorf("reported %s, want %s", got, want)
 	}
 }
