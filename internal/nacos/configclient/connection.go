@@ -26,7 +26,7 @@ var OpenSimulated func(cfg constant.ClientConfig, onPush func(dataID string)) Co
 
 func newConnection(ctx context.Context, server *nacos_server.NacosServer, cfg constant.ClientConfig, listener *Listener) (Connection, error) {
 	if OpenSimulated != nil {
-		return OpenSimulated(cfg, listener.check), nil
+		return OpenSimulated(cfg, listener.notePush), nil
 	}
 	labels := map[string]string{constant.LABEL_SOURCE: constant.LABEL_SOURCE_SDK, constant.LABEL_MODULE: constant.LABEL_MODULE_CONFIG}
 	client, err := rpc.CreateClient(ctx, "config-"+rand.Text(), rpc.GRPC, labels, server, &cfg.TLSCfg, nil)
@@ -49,7 +49,7 @@ func (e serverEvents) OnConnected() { e.listener.checkAll() }
 
 func (e serverEvents) RequestReply(request rpc_request.IRequest, _ *rpc.RpcClient) rpc_response.IResponse {
 	if push, ok := request.(*rpc_request.ConfigChangeNotifyRequest); ok {
-		e.listener.check(push.DataId)
+		e.listener.notePush(push.DataId)
 	}
 	return &rpc_response.NotifySubscriberResponse{Response: &rpc_response.Response{ResultCode: constant.RESPONSE_CODE_SUCCESS}}
 }

@@ -30,6 +30,7 @@ type Listener struct {
 	checksums map[string]string // by data ID: of the content that the callers know
 	callbacks map[string]map[*func(string)]bool
 	pending   map[string]bool // documents to compare with the server
+	pushed    map[string]bool // documents that the server has announced as changed
 }
 
 // documentServer is the part of a [Client] that a listener uses.
@@ -43,7 +44,7 @@ type documentServer interface {
 func NewListener(onRefusal func(error)) *Listener {
 	return &Listener{
 		onRefusal: onRefusal, wake: wake.NewSignal(),
-		checksums: map[string]string{}, callbacks: map[string]map[*func(string)]bool{}, pending: map[string]bool{},
+		checksums: map[string]string{}, callbacks: map[string]map[*func(string)]bool{}, pending: map[string]bool{}, pushed: map[string]bool{},
 	}
 }
 
@@ -77,6 +78,37 @@ func (l *Listener) recordRead(dataID, content string) {
 func (l *Listener) check(dataID string) {
 	l.markPending(dataID)
 	l.wake.Notify()
+}
+
+// notePush makes the listener read a document without a comparison. A push reaches all processes at once,
+// so each request that it causes counts towards the rate limits of Nacos many times.
+func (l *Listener) notePush(dataID string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.pushed[dataID] = true
+	l.wake.Notify()
+}
+
+// takePushed returns the pushed documents that are watched.
+func (l *Listener) takePushed() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	dataIDs := slices.DeleteFunc(slices.Sorted(maps.Keys(l.pushed)), func(dataID string) bool { return l.callbacks[dataID] == nil })
+	clear(l.pushed)
+	return dataIDs
+}
+
+// readPushed reads the pushed documents. It leaves a document to the next comparison if its read fails.
+func (l *Listener) readPushed(ctx context.Context, server documentServer) {
+	for _, dataID := range l.takePushed() {
+		content, err := server.query(dataID)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil || l.deliver(dataID, content) {
+			l.markPending(dataID)
+		}
+	}
 }
 
 func (l *Listener) checkAll() {
@@ -115,6 +147,7 @@ func (l *Listener) run(ctx context.Context, server documentServer) {
 	defer poll.Stop()
 	for delays := retryPolicy.Start(); ctx.Err() == nil; {
 		var retry <-chan time.Time
+		l.readPushed(ctx, server)
 		if checksums := l.takePending(); len(checksums) == 0 || l.reconcile(ctx, server, checksums) == nil {
 			delays.Reset()
 		} else {

@@ -49,7 +49,7 @@ func (s *fakeServer) query(id string) (string, error) {
 }
 
 func TestEachChangeArrivesOnce(t *testing.T) {
-	push := func(l *Listener) { l.check("doc") }
+	push := func(l *Listener) { l.notePush("doc") }
 	for name, tt := range map[string]struct {
 		event     func(*Listener)
 		listenErr error
@@ -89,4 +89,21 @@ func TestEachChangeArrivesOnce(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPushNeedsNoComparison(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server, l := &fakeServer{}, NewListener(func(error) {})
+		received := make(chan string, 1)
+		l.Watch("doc", func(content string) { received <- content })
+		go l.run(t.Context(), server)
+		synctest.Wait()
+		server.content = "edited"
+		server.listenErr = refusal.FromAnswer(0, "Tps Flow restricted")
+		l.notePush("doc")
+		synctest.Wait()
+		if len(received) != 1 {
+			t.Error("the change has not arrived while Nacos throttles comparisons")
+		}
+	})
 }
