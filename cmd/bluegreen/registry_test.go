@@ -160,8 +160,9 @@ func testGuardOverNacos(t *testing.T) {
 func TestGuardUsage(t *testing.T) {
 	withCLI(t, func(_ *testing.T, d *testCLI) {
 		for line, want := range map[string]string{
-			"registry guard":                       "SERVICE is missing",
-			"registry guard order --color-by zone": "want metadata:KEY",
+			"registry guard": "SERVICE is missing",
+			"registry guard order --channel checkout":                         "cannot be combined with SERVICE or --record",
+			"registry guard order --color-by zone":                            "want metadata:KEY",
 			"registry guard order --color-by metadata:zone --blue 10.0.0.1":   "cannot be combined with --blue or --green",
 			"registry guard order --blue 10.0.0":                              "want ip, ip:port or CIDR",
 			"registry guard order --blue 10.0.0.1 --green 10.0.0.1":           "both blue and green",

@@ -31,13 +31,16 @@ type Page struct {
 	Instances []Instance `json:"i,omitempty"`
 	// IsVacant means that the guard has proof that the colour has no instance. An empty list alone proves nothing.
 	IsVacant bool `json:"vacant,omitempty"`
+	// ForeignRules lists the routing rules of Dubbo that the guard needs, but that a user has written.
+	ForeignRules []string `json:"foreignRules,omitempty"`
 }
 
-// Paginate distributes instances over the pages; an unused page is nil. It returns false if they do not fit.
+// Paginate distributes the instances of a list over the pages; the first page also has its other fields, and an
+// unused page is nil. It returns false if they do not fit.
 // The address alone selects the page, so a report that is built during a change loses no other instance.
-func Paginate(instances []Instance, isVacant bool) (pages [MaxPages]*Page, fits bool) {
-	pages[0] = &Page{IsVacant: isVacant}
-	for _, i := range instances {
+func Paginate(list Page) (pages [MaxPages]*Page, fits bool) {
+	pages[0] = &Page{IsVacant: list.IsVacant, ForeignRules: list.ForeignRules}
+	for _, i := range list.Instances {
 		n := crc32.ChecksumIEEE([]byte(i.Address)) % MaxPages
 		if pages[n] == nil {
 			pages[n] = &Page{}

@@ -87,3 +87,20 @@ func TestEachChannelHasItsOwnAttachment(t *testing.T) {
 		channels[name] = channel
 	}
 }
+
+func TestOwnColorComesFirstAndKeepsOtherConditions(t *testing.T) {
+	both, err := EditOwnColor(storedRule, "cart", []string{"stock", "cart"})
+	want := strings.Replace(storedRule, "conditions:\n", `conditions:
+  - "application = cart & bg.color = blue => bg.color = blue & bg.service = cart,stock"
+  - "application = cart & bg.color = green => bg.color = green & bg.service = cart,stock"
+`, 1)
+	if err != nil || both != want {
+		t.Fatalf("got %v and\n%s\nwant\n%s", err, both, want)
+	}
+	if got, err := EditOwnColor(both, "cart", nil); err != nil || got != storedRule {
+		t.Errorf("without the own colour: got %v and\n%s\nwant\n%s", err, got, storedRule)
+	}
+	if got := edit(t, both, "checkout"); !strings.Contains(got, "application = cart") || strings.Contains(got, "attachments") {
+		t.Errorf("without the channel: got\n%s\nwant only the own colour", got)
+	}
+}

@@ -24,17 +24,19 @@ const (
 
 // Texts in which %s stands for one name.
 const (
-	NotSubscribed      = "registry: not subscribed to %s"             // a service
-	GroupNotJoined     = "mq: %s not joined"                          // a consumer group
-	GroupNotLeft       = "mq: %s not left"                            // a consumer group
-	BroadcastsBehind   = "mq: %s has not caught up on its broadcasts" // a consumer group
-	WorkerNotStopped   = "%s has not stopped"                         // a worker
-	WorkerNotRefreshed = "%s has not succeeded yet"                   // a worker
-	WorkerNotListed    = "%s has not joined its member list in Nacos" // a worker
-	JobPending         = "job: %s pending"                            // a job
-	StillListed        = "%s still listed"                            // service/colour
-	NoReadyConnection  = "%s has no ready connection"                 // service/colour
-	PartPanicked       = "%s: panicked"                               // a part of the process
+	NotSubscribed      = "registry: not subscribed to %s"                                                    // a service
+	GroupNotJoined     = "mq: %s not joined"                                                                 // a consumer group
+	GroupNotLeft       = "mq: %s not left"                                                                   // a consumer group
+	BroadcastsBehind   = "mq: %s has not caught up on its broadcasts"                                        // a consumer group
+	WorkerNotStopped   = "%s has not stopped"                                                                // a worker
+	WorkerNotRefreshed = "%s has not succeeded yet"                                                          // a worker
+	WorkerNotListed    = "%s has not joined its member list in Nacos"                                        // a worker
+	GuardRuleForeign   = "guard: the routing rule %s has conditions of a user"                               // a rule of Dubbo
+	GuardRuleUnwritten = "guard: the routing rule %s cannot be written; the log of the guard has the reason" // a rule of Dubbo
+	JobPending         = "job: %s pending"                                                                   // a job
+	StillListed        = "%s still listed"                                                                   // service/colour
+	NoReadyConnection  = "%s has no ready connection"                                                        // service/colour
+	PartPanicked       = "%s: panicked"                                                                      // a part of the process
 )
 
 // Format returns a text with its %s replaced by name.

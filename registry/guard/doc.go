@@ -5,6 +5,7 @@
 //
 // The pure function [NewPlans] calculates the edits. A [Guard] manages one colour of one service.
 // It reports to control like a process of that colour, so that release steps wait for it. Its report
-// lists the instances with their versions and starts, so that deployments wait for them. It has no
-// information about the work inside the instances: docs/registry.md describes the consequences.
+// lists the instances with their versions and starts, so that deployments wait for them. During a release it
+// keeps a routing rule, by which a Dubbo service calls its own colour. It has no information about the work
+// inside the instances: docs/java.md describes the consequences.
 package guard

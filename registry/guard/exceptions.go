@@ -14,7 +14,8 @@ func (g *Guard) applyRelease(ch *sdk.Channel, record string, s Step) Step {
 	}
 	// The fix of a service that is down starts on a drained colour. It must stay disabled until the colour opens.
 	edit := g.edits[record+" "+address]
-	hasServed := g.deferredDisables[record+" "+address] || edit != nil && edit.sentEdit.Enabled
+	wasEnabledByLastGuard := !g.hasReconciled && s.Instance.isMarkedEnabled() // a later instance may only inherit the mark
+	hasServed := wasEnabledByLastGuard || g.deferredDisables[record+" "+address] || edit != nil && edit.sentEdit.Enabled
 	if !hasServed && ch.IsWaived(g.id.Service, g.id.Color.Other()) {
 		s.Held = false
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,9 +15,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/registry"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
-
-// visibilityDelay is how long the list may still show the old values after an edit.
-const visibilityDelay = 3 * time.Second
 
 // Registry gives access to the instances. [Admin] implements it. Its methods may be called
 // concurrently.
@@ -33,6 +29,12 @@ type Registry interface {
 type Config struct {
 	Group   string   // group of the service names; "" is the default group
 	Records []string // names under which the service registers; empty: the service's own name
+	// FindRecords, if set, replaces Records. It is called before each read, also concurrently, and must not block. The
+	// guard ignores the instances in these records that belong to another service, see [Instance.Service].
+	FindRecords func() []string
+	// DubboRules, if set, makes a Java Dubbo service call its channel on its own colour during a release. That needs
+	// instances that register their colour.
+	DubboRules DubboRules
 	// ColorOf returns the colour of an instance, or sdk.Neutral if it has none. If ColorOf is nil, the
 	// instances register their colour as [registry.KeyColor].
 	ColorOf func(Instance) sdk.Color
@@ -67,25 +69,20 @@ type Guard struct {
 
 	mu               sync.Mutex // guards the following fields
 	lastAppliedState registry.State
+	lastRoutedTo     []string // the services in the last check of the rules for calls
 	pendingReasons   []string // reasons why the instances differ from applied
 	writeCount       int64
 
 	usesRuleWeights atomic.Bool // the weights follow the rules, even while no channel is active
 
 	pages     atomic.Pointer[[instancelist.MaxPages]*instancelist.Page] // the instances, for the next report
+	callRules callRules                                                 // used only by the loop
 	processes processTracker                                            // used only by the loop
 
 	edits            map[string]*instanceEdit // by record and address; used only by the loop
 	deferredDisables map[string]bool          // by record and address
 	warnedAddresses  map[string]bool          // addresses without a colour for which a warning was logged
-}
-
-// instanceEdit is the state that this process has set for one instance.
-type instanceEdit struct {
-	sentEdit             Edit
-	editedAt             time.Time // time of the edit
-	wasRepaired          bool      // another client changed the instance again after a repair
-	isDisabledExternally bool      // another client has disabled the instance
+	hasReconciled    bool                     // the guard has read and handled all instances once
 }
 
 // Start manages the instances of the client's service and colour until the client's Shutdown. They
@@ -111,6 +108,9 @@ func Start(client *sdk.Client, reg Registry, cfg Config) *Guard {
 		pendingReasons: []string{wiretext.GuardNotChecked}, edits: map[string]*instanceEdit{}, deferredDisables: map[string]bool{}, warnedAddresses: map[string]bool{},
 	}
 	g.processes.service = id.Service
+	if cfg.ColorOf == nil {
+		g.callRules = callRules{store: cfg.DubboRules, log: g.log}
+	}
 	g.addReportPages()
 	go g.loop(ctx)
 	g.unsubscribe = client.Subscribe(func(*sdk.Rules) { g.wake.Notify() })
@@ -228,34 +228,31 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 			return // no rules have been applied yet
 		}
 	}
-	lists := make([][]Instance, len(g.cfg.Records))
-	for n, record := range g.cfg.Records {
-		list, err := g.registry.List(ctx, g.cfg.Group, record)
-		if err != nil {
-			if ctx.Err() != nil {
-				return
-			}
-			g.log.Warn("bluegreen: cannot list the external instances", "record", record, "error", err)
-			g.processes.observeFailure()
-			g.reportProcesses()
-			g.recordResult(want, []string{wiretext.GuardRegistryUnreadable})
-			return
-		}
-		lists[n] = list
+	ch := g.client.Rules().ActiveChannel(g.id.Service)
+	records, lists, err := g.readInstances(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+	if err != nil {
+		g.log.Warn("bluegreen: cannot list the external instances", "error", err)
+		g.processes.observeFailure()
+		g.reportProcesses()
+		g.recordResult(want, ch, []string{wiretext.GuardRegistryUnreadable})
+		return
 	}
 	want = g.addWeightsIfInUse(want, lists)
 	plans := NewPlans(want, g.id, lists, g.cfg.ColorOf)
 	g.processes.observe(plans, time.Now())
 	g.reportProcesses()
-	ch := g.client.Rules().ActiveChannel(g.id.Service)
 	var open []string
 	own := 0
 	seen := map[string]bool{}
 	for n, plan := range plans {
-		record := g.cfg.Records[n]
+		record := records[n]
 		own += len(plan.Steps)
 		for _, s := range plan.Steps {
 			seen[record+" "+s.Instance.Address()] = true
+			g.callRules.addInstance(record, s.Instance)
 			s = g.applyRelease(ch, record, s)
 			if found := g.reconcileInstance(ctx, record, s); found != "" {
 				open = append(open, "guard: "+found+" "+s.Instance.Address())
@@ -266,88 +263,32 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 		}
 		open = append(open, g.warnAboutUncoloredInstances(plan)...)
 	}
+	g.hasReconciled = true
 	g.forgetMissingInstances(seen)
 	if own == 0 && want.Enabled {
 		open = append(open, "guard: no "+g.id.Color.String()+" instance")
 	}
-	g.recordResult(want, open)
+	open = append(open, g.callRules.reconcile(ctx, ch)...)
+	g.recordResult(want, ch, open)
 }
 
-// forgetMissingInstances deletes the state of all instances whose keys are not in seen. An instance that returns
-// counts as new, because Nacos may have deleted the edit.
-func (g *Guard) forgetMissingInstances(seen map[string]bool) {
-	maps.DeleteFunc(g.edits, func(key string, _ *instanceEdit) bool { return !seen[key] })
-	maps.DeleteFunc(g.deferredDisables, func(key string, _ bool) bool { return !seen[key] })
-	maps.DeleteFunc(g.warnedAddresses, func(address string, _ bool) bool { return !seen[address] })
-}
-
-// reconcileInstance edits one instance according to the plan if necessary. It returns the reason why the
-// instance is not yet up to date, or "".
-func (g *Guard) reconcileInstance(ctx context.Context, record string, s Step) (open string) {
-	key := record + " " + s.Instance.Address()
-	t := g.edits[key]
-	if t != nil {
-		t.isDisabledExternally = t.isDisabledExternally && !s.Instance.Enabled // the client that disabled it must enable it again
-		s.Edit.Enabled = s.Edit.Enabled && !t.isDisabledExternally
+// readInstances returns the records of the service, and its instances in each of them.
+func (g *Guard) readInstances(ctx context.Context) (records []string, lists [][]Instance, _ error) {
+	records = g.cfg.Records
+	if g.cfg.FindRecords != nil {
+		records = g.cfg.FindRecords()
 	}
-	if g.setDisableDeferred(key, s.Held) {
-		return "held"
-	}
-	switch {
-	case s.Edit.matchesInstance(s.Instance):
-		takenOut := t != nil && t.isDisabledExternally
-		g.edits[key] = &instanceEdit{sentEdit: s.Edit, isDisabledExternally: takenOut}
-		if takenOut {
-			return disabledExternallyText
+	for _, record := range records {
+		list, err := g.registry.List(ctx, g.cfg.Group, record)
+		if err != nil {
+			return nil, nil, fmt.Errorf("record %s: %w", record, err)
 		}
-		return ""
-	case t != nil && t.sentEdit.equal(s.Edit):
-		if time.Since(t.editedAt) < visibilityDelay {
-			return "pending"
+		if g.cfg.FindRecords != nil {
+			list = slices.DeleteFunc(list, func(i Instance) bool { return i.Service(record) != g.id.Service })
 		}
-		if t.sentEdit.Enabled && !s.Instance.Enabled {
-			g.log.Warn("bluegreen: an external instance was disabled by another client", "record", record, "instance", s.Instance.Address())
-			t.isDisabledExternally = true
-			return disabledExternallyText
-		}
-		if t.wasRepaired {
-			return "overridden"
-		}
+		lists = append(lists, list)
 	}
-	return g.write(ctx, record, s.Edit, t)
-}
-
-const disabledExternallyText = "disabled by another client:"
-
-// setDisableDeferred stores whether disabling an instance is deferred, and returns that value.
-func (g *Guard) setDisableDeferred(key string, held bool) bool {
-	if held && !g.deferredDisables[key] {
-		g.log.Error("bluegreen: an external instance stays enabled: the other colour has no live instance", "service", g.id.Service, "color", g.id.Color, "instance", key)
-	}
-	g.deferredDisables[key] = held
-	return held
-}
-
-func (g *Guard) write(ctx context.Context, record string, e Edit, before *instanceEdit) (open string) {
-	g.mu.Lock()
-	g.writeCount++
-	g.mu.Unlock()
-	key := record + " " + e.Address()
-	if err := g.registry.Edit(ctx, g.cfg.Group, record, e); err != nil {
-		g.log.Warn("bluegreen: cannot edit an external instance", "record", record, "instance", e.Address(), "error", err)
-		delete(g.edits, key)
-		return "edit failed"
-	}
-	t := &instanceEdit{sentEdit: e, editedAt: time.Now()}
-	if before != nil {
-		t.wasRepaired = before.sentEdit.equal(e)
-		t.isDisabledExternally = before.isDisabledExternally && !e.Enabled
-	}
-	g.edits[key] = t
-	if g.cfg.Edited != nil {
-		g.cfg.Edited(record, e)
-	}
-	return "pending"
+	return records, lists, nil
 }
 
 // warnAboutUncoloredInstances logs a warning for each instance without a colour, once.
@@ -364,11 +305,12 @@ func (g *Guard) warnAboutUncoloredInstances(p Plan) (open []string) {
 	return open
 }
 
-func (g *Guard) recordResult(want registry.State, open []string) {
+// recordResult stores the result of a reconciliation. ch is nil between releases.
+func (g *Guard) recordResult(want registry.State, ch *sdk.Channel, open []string) {
 	slices.Sort(open)
 	g.mu.Lock()
-	changed := g.lastAppliedState != want || !slices.Equal(g.pendingReasons, open)
-	g.lastAppliedState, g.pendingReasons = want, open
+	changed := g.lastAppliedState != want || !slices.Equal(g.lastRoutedTo, routedServices(ch)) || !slices.Equal(g.pendingReasons, open)
+	g.lastAppliedState, g.lastRoutedTo, g.pendingReasons = want, routedServices(ch), open
 	g.mu.Unlock()
 	if changed {
 		g.client.Recheck()
@@ -383,7 +325,8 @@ func (g *Guard) blockers(ch *sdk.Channel) []string {
 	want, ok := g.wantedState()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !ok || g.lastAppliedState != want {
+	lacksRules := g.cfg.DubboRules != nil && ch.IsActive() && !slices.Equal(g.lastRoutedTo, ch.Services)
+	if !ok || g.lastAppliedState != want || lacksRules {
 		return []string{wiretext.GuardPending}
 	}
 	return g.pendingReasons

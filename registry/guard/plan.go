@@ -30,6 +30,23 @@ type Instance struct {
 // Address returns ip:port.
 func (i Instance) Address() string { return net.JoinHostPort(i.IP, strconv.Itoa(i.Port)) }
 
+// Service returns the service of an instance in a record. That is the metadata [registry.KeyService], else the
+// application in the record of a Dubbo interface, else the name of the record.
+func (i Instance) Service(record string) string {
+	if service := i.Metadata[registry.KeyService]; service != "" {
+		return service
+	}
+	if strings.HasPrefix(record, "providers:") {
+		return i.Metadata["application"]
+	}
+	return record
+}
+
+// IsExternal reports whether the metadata lacks the keys with which the SDK registers an instance, or has them from a guard.
+func (i Instance) IsExternal() bool {
+	return i.Metadata[registry.KeyProto] == "" || i.Metadata[KeyGuard] != ""
+}
+
 // Edit contains the values to set for one instance. Nacos prefers the enabled flag and weight of an
 // edit to those of the instance's client, and merges the metadata key by key.
 type Edit struct {

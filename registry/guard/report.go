@@ -10,7 +10,7 @@ import (
 
 // addReportPages adds the list of the instances to the reports of the client.
 func (g *Guard) addReportPages() {
-	pages, _ := instancelist.Paginate(nil, false) // an empty list always fits
+	pages, _ := instancelist.Paginate(instancelist.Page{}) // an empty list always fits
 	g.pages.Store(&pages)
 	for n := range instancelist.MaxPages {
 		g.client.AddPart(instancelist.Section, sdk.SectionFunc(func() any {
@@ -25,7 +25,7 @@ func (g *Guard) addReportPages() {
 // reportProcesses causes a report if the processes of the colour have changed.
 func (g *Guard) reportProcesses() {
 	list := g.processes.registered()
-	pages, fits := instancelist.Paginate(list, g.processes.isVacant(time.Now()))
+	pages, fits := instancelist.Paginate(instancelist.Page{Instances: list, IsVacant: g.processes.isVacant(time.Now()), ForeignRules: g.callRules.foreign})
 	if before := g.pages.Swap(&pages); reflect.DeepEqual(*before, pages) {
 		return
 	}

@@ -19,6 +19,8 @@ var reportedFormats = []message.Format{
 	message.Declare("reported.guard-pending", wiretext.GuardPending),
 	message.Declare("reported.guard-not-checked", wiretext.GuardNotChecked),
 	message.Declare("reported.guard-unread", wiretext.GuardRegistryUnreadable),
+	message.Declare("reported.guard-rule-foreign", wiretext.GuardRuleForeign),
+	message.Declare("reported.guard-rule-unwritten", wiretext.GuardRuleUnwritten),
 	message.Declare("reported.migrations-unread", wiretext.MigrationHistoryNotLoaded),
 	message.Declare("reported.elasticjob-unread", wiretext.ElasticJobTreeNotLoaded),
 	message.Declare("reported.not-subscribed", wiretext.NotSubscribed),

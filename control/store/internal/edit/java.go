@@ -41,7 +41,7 @@ func SetJavaRouting(ctx context.Context, s *storage.Client, channel string, appl
 	}
 	// The rules come first. Then a repeated call still finds the applications to remove in the document.
 	for _, e := range edits {
-		if err := storage.ReplaceJavaRule(ctx, rules, e.dataID, e.newText, e.oldText); err != nil {
+		if err := javarule.Replace(ctx, rules, e.dataID, e.newText, e.oldText); err != nil {
 			return op.Doc, fmt.Errorf("channel %s: rule %s: %w", channel, e.dataID, err)
 		}
 	}

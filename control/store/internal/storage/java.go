@@ -13,14 +13,6 @@ import (
 // The rules for Java follow from [sdk.Channel.Java], so no backup has them. The methods in this file do
 // nothing for a channel without such rules, or without store.WithDubboRules.
 
-// ReplaceJavaRule replaces the rule old. "" stands for no rule.
-func ReplaceJavaRule(ctx context.Context, rules settings.DubboRules, dataID, text, old string) error {
-	if text == "" {
-		return rules.Remove(ctx, dataID, old)
-	}
-	return rules.Publish(ctx, dataID, text, old)
-}
-
 // WrongJavaRules returns the IDs of the rules that lack the conditions of the channel.
 func (s *Client) WrongJavaRules(ctx context.Context, ch *sdk.Channel) ([]string, error) {
 	return s.reconcileJavaRules(ctx, ch, checkRules)
@@ -86,5 +78,5 @@ func (s *Client) reconcileJavaRule(ctx context.Context, rules settings.DubboRule
 	case err != nil || next == old:
 		return false, err
 	}
-	return true, ReplaceJavaRule(ctx, rules, id, next, old)
+	return true, javarule.Replace(ctx, rules, id, next, old)
 }

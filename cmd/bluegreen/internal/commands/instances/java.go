@@ -22,11 +22,10 @@ func newJavaCommand(g *session.Globals) *cobra.Command {
 		Long: `This command publishes a rule for Dubbo's condition router for each Java application that calls
 services of the channel, and makes dubbo-go callers with the SDK send the attachment that the
 rules match. The list replaces the previous one. Run it again after the services of the channel
-have changed.
+have changed. A service under registry guard needs it only for its calls to other channels.
 
 The rules are in the group dubbo of the Nacos where services register. The command never changes
-a rule that it has not written. docs/registry.md describes the guarantees for calls through
-Java.`,
+a rule that it has not written. docs/java.md describes the guarantees for calls through Java.`,
 		Example: "bluegreen registry java checkout --applications cart,search",
 		Args:    usage.ExactArgs("CHANNEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
