@@ -143,13 +143,14 @@ func TestSettings(t *testing.T) {
 		record                    registry.Record
 		want                      string
 	}{
-		{listener: "192.0.2.1:80", variable: "POD_IP", value: "192.0.2.2", want: "192.0.2.1 80 DEFAULT 0 map[kind:https version:v1]"},
+		{listener: "192.0.2.1:80", variable: "POD_IP", value: "192.0.2.2", want: "192.0.2.1 80 DEFAULT 0 map[kind:https version:v1 zone:blue]"},
+		{listener: ":80", variable: envMetadata, value: "zone=east", want: "version:v1 zone:east]"},
 		{listener: "[::]:80", variable: "POD_IP", value: "fd00::5", want: "fd00::5 80 "},
 		{listener: ":80", variable: envAddress, value: "stock.example:8080", want: "stock.example 8080 "},
 		{listener: ":80", variable: envAddress, value: "192.0.2.2", record: registry.Record{Address: "[fd00::6]"}, want: "fd00::6 80 "},
 		{listener: ":80", variable: envCluster, value: "east", want: " east "},
 		{listener: ":80", variable: envWeight, value: "0.5", want: " 0.5 "},
-		{listener: ":80", variable: envMetadata, value: "a=1, kind=x,b=2=3,", record: registry.Record{Metadata: map[string]string{"a": "own"}}, want: "map[a:own b:2=3 kind:x version:v1]"},
+		{listener: ":80", variable: envMetadata, value: "a=1, kind=x,b=2=3,", record: registry.Record{Metadata: map[string]string{"a": "own"}}, want: "map[a:own b:2=3 kind:x version:v1 zone:blue]"},
 		{listener: ":80", variable: envAddress, value: "http://stock", want: envAddress + ": invalid address"},
 		{listener: ":80", variable: envAddress, value: "0.0.0.0", want: envAddress + ": invalid address"},
 		{listener: ":80", variable: envWeight, value: "NaN", want: envWeight + ": invalid weight"},

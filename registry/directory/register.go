@@ -15,6 +15,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/recordname"
 	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 )
 
@@ -115,6 +116,10 @@ func (d *Directory) instanceOf(kind Kind, listener string, r *registry.Record) (
 	}
 	if kind == GRPC {
 		in.Metadata[KeyGRPC] = "1"
+	}
+	// Spring Cloud can select instances by this key without any code. A zone that the service has set stays.
+	if color := d.client.Identity().Color; kind != GRPC && color != sdk.Neutral {
+		in.Metadata["zone"] = cmp.Or(in.Metadata["zone"], color.String())
 	}
 	if in.Ip, in.Port, err = addressOf(r, listener); err != nil || in.Ip != "" {
 		return in, err
