@@ -139,16 +139,18 @@ func (m *Monitor) updateProcesses(ch *sdk.Channel, reports []sdk.Report, now tim
 	for _, p := range m.processes {
 		p.isPresent = false
 	}
-	for i := range reports {
-		id := reports[i].Identity
-		if id.Color == sdk.Neutral || !ch.Has(id.Service) {
+	for _, member := range fleet.ListProcesses(reports) {
+		id := member.Report.Identity
+		if id.Color == sdk.Neutral || !ch.Has(id.Service) || !member.Role.RunsCode() {
 			continue
 		}
+		// A crash of an external instance looks like an orderly stop, so only repeated restarts count.
+		endsInOrder := member.Report.Leaving || member.Role == fleet.RoleInstance
 		if m.processes[id.Boot] == nil {
 			m.processes[id.Boot] = &watchedProcess{id: id, firstSeen: now}
 		}
 		p := m.processes[id.Boot]
-		p.isPresent, p.lastSeen, p.missingDuration, p.hasAnnouncedExit, p.replacement = true, now, 0, reports[i].Leaving, nil
+		p.isPresent, p.lastSeen, p.missingDuration, p.hasAnnouncedExit, p.replacement = true, now, 0, endsInOrder, nil
 		present[newServiceColor(id)] = true
 	}
 	mayHaveBeenOut := ch.Revision-m.revision > 1 // it takes one publish to leave and one to return

@@ -58,6 +58,9 @@ type Health struct {
 	WithoutResults []string `json:"withoutResults,omitempty"`
 	// Uncounted lists the services with a colour that has no report, or a process that does not count.
 	Uncounted []string `json:"uncounted,omitempty"`
+	// External lists the services without the SDK. Their calls are unknown, so a finding with IsPassedOn may
+	// also be a fault of their own.
+	External []string `json:"external,omitempty"`
 	// Unproven lists the other services with too few requests for a verdict of their own.
 	Unproven []string `json:"unproven,omitempty"`
 	// ByKey means that a key chooses the users of each colour, so the two sides may differ by
@@ -126,6 +129,9 @@ func (h *Health) addService(s *measure.Service, tests *compare.Result) {
 	case state == NoEvidence || state == Undecided:
 		h.Unproven = append(h.Unproven, s.Name)
 	}
+	if s.IsExternal {
+		h.External = append(h.External, s.Name)
+	}
 	if s.LacksTotals {
 		h.WithoutResults = append(h.WithoutResults, s.Name)
 	}
@@ -162,14 +168,7 @@ func (h *Health) String() string {
 	default:
 		parts = append(parts, fmt.Sprintf("no evidence: there are no requests on %s and %s to compare", h.New, h.New.Other()))
 	}
-	if others, callers := h.Others(); len(others)+len(callers) > 0 {
-		if len(others) > 0 {
-			parts = append(parts, "also "+formatNames(others))
-		}
-		if len(callers) > 0 {
-			parts = append(parts, "failures propagated by the callers "+formatNames(callers))
-		}
-	}
+	parts = append(parts, h.formatOthers()...)
 	if len(h.Findings) == 0 && h.State != NoEvidence {
 		parts = append(parts, h.formatCoverage()...)
 	}
@@ -185,9 +184,35 @@ func (h *Health) String() string {
 	return strings.Join(parts, "; ")
 }
 
+// formatOthers returns the parts of the text that name the services of the findings after the first.
+func (h *Health) formatOthers() (parts []string) {
+	others, callers := h.Others()
+	if len(others) > 0 {
+		parts = append(parts, "also "+formatNames(others))
+	}
+	if len(callers) > 0 {
+		parts = append(parts, "failures propagated by the callers "+formatNames(callers))
+	}
+	if possible := h.PossibleCallers(); len(possible) > 0 {
+		parts = append(parts, "failures possibly propagated by "+formatNames(possible)+", whose calls are not reported")
+	}
+	return parts
+}
+
 // Others returns the services of the findings after the first: those that are worse by themselves, and
-// the callers that pass a fault on.
+// the callers that pass a fault on. It leaves out the result of [Health.PossibleCallers].
 func (h *Health) Others() (others, callers []string) {
+	others, callers = h.splitOthers()
+	return others, slices.DeleteFunc(callers, func(s string) bool { return slices.Contains(h.External, s) })
+}
+
+// PossibleCallers returns the services without the SDK that may only pass the fault of another service on.
+func (h *Health) PossibleCallers() []string {
+	_, callers := h.splitOthers()
+	return slices.DeleteFunc(callers, func(s string) bool { return !slices.Contains(h.External, s) })
+}
+
+func (h *Health) splitOthers() (others, callers []string) {
 	for _, f := range h.Findings {
 		switch {
 		case f.Service == h.Findings[0].Service:

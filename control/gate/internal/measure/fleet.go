@@ -63,6 +63,7 @@ func Read(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now time.Tim
 	for i := range reports {
 		f.addTotals(&reports[i], f.isIdle[i])
 	}
+	f.assumeCallsOfExternalServices()
 	for _, s := range f.Services {
 		s.Callees = f.transitiveCallees(s)
 		s.sumTotals()
@@ -103,6 +104,7 @@ func ReadIntervals(ch *sdk.Channel, newCode sdk.Color, reports []sdk.Report, now
 	for i := range reports { // the streams that count depend on all processes of a service
 		f.addStreams(&reports[i].Identity, streams[i])
 	}
+	f.addExternalInstances()
 	kept.forgetAbsent(now)
 	for _, color := range sdk.Colors {
 		if slots := opened[color]; len(slots) > 0 { // the median ignores a wrong clock
@@ -217,20 +219,4 @@ func (f *Fleet) findNewCode() sdk.Color {
 		return sdk.Neutral
 	}
 	return last
-}
-
-// versionsDiffer reports whether a service of the channel runs several versions.
-func (f *Fleet) versionsDiffer() bool {
-	versions := map[string]string{}
-	for i := range f.Reports {
-		id := &f.Reports[i].Identity
-		if id.Color == sdk.Neutral || !f.Channel.Has(id.Service) {
-			continue
-		}
-		if version, isKnown := versions[id.Service]; isKnown && version != id.Version {
-			return true
-		}
-		versions[id.Service] = id.Version
-	}
-	return false
 }

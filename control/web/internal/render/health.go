@@ -46,6 +46,7 @@ func (v *Views) Health(c *state.Channel) HealthView {
 		others, callers := h.Others()
 		add("others", others)
 		add("callers", callers)
+		add("possible-callers", h.PossibleCallers())
 	case h.State != gate.NoEvidence:
 		sentences = append(sentences, v.Text("health.requests", h.Requests))
 		if untried := h.UntriedNames(); len(h.Operations) > 0 {
