@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -30,6 +31,25 @@ func TestPreviewNamesExternalInstancesWithoutVersion(t *testing.T) {
 		risks := findRisks(p, Estate{Channel: newIdleChannel(p, []string{"order", "stock"}), Reports: []sdk.Report{report}})
 		if got := slices.ContainsFunc(risks, func(r Risk) bool { return strings.Contains(r.Text, "stock have no version") }); got != c.wantRisk {
 			t.Errorf("%s: got %v, want a risk about the version: %t", name, risks, c.wantRisk)
+		}
+	}
+}
+
+func TestPreviewNamesGuardsAndWorkOfExternalServices(t *testing.T) {
+	p, err := plan.Parse("apiVersion: bluegreen/v1\nchannel: shop\nrelease: r1\nfirst: blue\ndeploy: {command: none, services: [order]}\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, service := range map[string]store.ExternalService{
+		"no guard reports for them: apply will refuse the plan (run bluegreen registry guard --channel shop)": {Name: "order", LacksGuard: true},
+		"rule a.condition-router has conditions of a user: apply will refuse":                                 {Name: "stock", ForeignRules: []string{"a.condition-router"}},
+		"order consumes messages without the SDK, as consumer group books, mail":                              {Name: "order", ConsumerGroups: []string{"books", "mail"}},
+		"with NAMESRV_ADDR": {Name: "order"},
+		"":                  {Name: "stock", ConsumerGroups: []string{"books"}}, // it is not deployed
+	} {
+		risks := externalServiceRisks(p, Estate{Channel: newIdleChannel(p, []string{"order", "stock"}), External: []store.ExternalService{service}})
+		if len(risks) != min(len(want), 1) || len(risks) > 0 && !strings.Contains(risks[0].String(), want) {
+			t.Errorf("%+v: got %v, want %q", service, risks, want)
 		}
 	}
 }

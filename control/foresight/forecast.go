@@ -30,6 +30,8 @@ type Estate struct {
 	HasGroups bool
 	// LostContexts has the targets that a service calls without the context of a request, by service.
 	LostContexts map[string][]string
+	// External lists the services of the channel without the SDK.
+	External []store.ExternalService
 	// Owners has the channel that has claimed a service for its release, by service.
 	Owners map[string]string
 	// Reports are those of all processes that use the same Nacos group.

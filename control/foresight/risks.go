@@ -63,7 +63,7 @@ func channelRisks(p *plan.Plan, e Estate) []Risk {
 	if e.Channel == nil {
 		return nil
 	}
-	found := slices.Concat(editRisks(e), serviceRisks(p, e), uncheckedCodeRisks(p, e))
+	found := slices.Concat(editRisks(e), serviceRisks(p, e), externalServiceRisks(p, e), uncheckedCodeRisks(p, e))
 	if e.Channel.IsActive() {
 		found = append(found, newRisk("channel", riskReleaseInProgress.New(), remedyWaitOrReplace.New()))
 	}

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
 	"github.com/bluegreen-go/bluegreen/control/internal/roster"
 	"github.com/bluegreen-go/bluegreen/control/store/internal/processes"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -45,6 +46,18 @@ func (s *Store) ChannelReports(ctx context.Context, ch *sdk.Channel) ([]sdk.Repo
 // [WithRegistry] it returns none.
 func (s *Store) RegisteredInstances(ctx context.Context, services []string) (map[string][]Instance, error) {
 	return s.storage.RegisteredInstances(ctx, services)
+}
+
+// ExternalService is a service of a channel whose instances have a colour and no SDK.
+type ExternalService = fleet.ExternalService
+
+// ExternalServices returns the services of the channel without the SDK. reports are those of [Store.ChannelReports].
+// It needs [WithRegistry] to find a service that lacks its guard, and [WithPlainConsumers] for the consumers. If the
+// registry cannot be read, it returns the other services together with the error.
+func (s *Store) ExternalServices(ctx context.Context, ch *sdk.Channel, reports []sdk.Report) ([]ExternalService, error) {
+	services, err := s.storage.ExternalServices(ctx, ch, reports)
+	s.storage.AddConsumerGroups(ctx, services)
+	return services, err
 }
 
 // CompleteReports returns the reports of [Store.ChannelReports], for a judgement about the channel's

@@ -35,7 +35,7 @@ func (s *Store) Reactivate(ctx context.Context, channel string, r sdk.Release) (
 
 // Open brings in a colour that is out. It returns when all processes have converged with the
 // colour registered. The colour has no share yet; [Store.Share] sets one. With
-// [sdk.Channel.Java], Open also waits for the time of [WithQuiet].
+// [sdk.Channel.Java] or external instances, Open also waits for the time of [WithQuiet].
 //
 // Open first waits until each service has one version on the colour. From then on, a process with
 // another version is a fault: see [sdk.Channel.Versions].

@@ -22,12 +22,14 @@ func TestCertificateListsUncoveredWork(t *testing.T) {
 		isGuarded bool
 		options   []Option
 		want      []string // a part of each line
+		wantWork  string   // the beginning of the remaining work
 	}{
-		{"no brokers", false, nil, []string{"no broker is configured"}},
-		{"on other hosts", false, []Option{brokers(nil, "h-order-green-2@1", "h-gateway-neutral-5@1", "@1")}, nil},
-		{"on a host of the colour", false, []Option{brokers(nil, "h-order-blue-1@77")}, []string{"consumer h-order-blue-1@77 of group books"}},
-		{"a broker is down", false, []Option{brokers(errors.New("refused"), "h-order-blue-1@77")}, []string{"@77", "could not be queried: refused"}},
-		{"in an external instance", true, []Option{brokers(nil, "10.0.0.1@9", "10.0.0.2@9")}, []string{"external instances of order", "consumer 10.0.0.1@9"}},
+		{"no brokers", false, nil, []string{"no broker is configured"}, ""},
+		{"on other hosts", false, []Option{brokers(nil, "h-order-green-2@1", "h-gateway-neutral-5@1", "@1")}, nil, ""},
+		{"on a host of the colour", false, []Option{brokers(nil, "h-order-blue-1@77")}, []string{"consumer h-order-blue-1@77 of group books"}, "still consumes"},
+		{"a broker is down", false, []Option{brokers(errors.New("refused"), "h-order-blue-1@77")}, []string{"@77", "could not be queried: refused"}, "still consumes"},
+		{"in an external instance", true, []Option{brokers(nil, "10.0.0.1@9", "10.0.0.2@9")}, []string{"external instances of order", "consumer 10.0.0.1@9"}, "still consumes"},
+		{"external instance without a consumer", true, []Option{brokers(nil)}, []string{"external instances of order"}, "may still run"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *testCluster) {
@@ -48,6 +50,9 @@ func TestCertificateListsUncoveredWork(t *testing.T) {
 				c, err := w.store.Certificate(w.ctx, "checkout", sdk.Blue)
 				if err != nil || len(c.Uncovered) != len(tt.want) {
 					t.Fatalf("got %+v, %v, want %q as not covered", c, err, tt.want)
+				}
+				if got := c.RemainingWork(); !strings.HasPrefix(got, tt.wantWork) || tt.wantWork == "" && got != "" {
+					t.Errorf("got the remaining work %q, want %q", got, tt.wantWork)
 				}
 				for i, want := range tt.want {
 					if !strings.Contains(c.Uncovered[i], want) {

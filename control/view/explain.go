@@ -92,6 +92,8 @@ type Instance struct {
 	Weight    float64   `json:"weight"`
 	Record    string    `json:"record"`    // the name that it is registered under
 	Announced bool      `json:"announced"` // the instance itself names its service
+	// IsExternal means that the instance has no SDK.
+	IsExternal bool `json:"external,omitempty"`
 }
 
 // Explain decides the calls with the functions that processes use. The result depends on the rules

@@ -17,6 +17,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/internal/nacos/naming"
 	"github.com/bluegreen-go/bluegreen/internal/reportread"
 	"github.com/bluegreen-go/bluegreen/registry"
+	"github.com/bluegreen-go/bluegreen/registry/guard"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/nacos"
 	"github.com/bluegreen-go/bluegreen/tracing"
@@ -56,7 +57,7 @@ func (r *Registry) InstancesByService(ctx context.Context, services []string) (m
 	out := map[string][]store.Instance{}
 	for service, list := range found {
 		for _, i := range list {
-			out[service] = append(out[service], store.Instance{Address: i.Address, Color: i.Color})
+			out[service] = append(out[service], store.Instance{Address: i.Address, Color: i.Color, IsExternal: i.IsExternal})
 		}
 	}
 	return out, err
@@ -150,24 +151,12 @@ func (r *Registry) read(query *recordQuery, isWanted func(service string) bool) 
 			return nil, fmt.Errorf("failed to list the instances of service %s in the registry: %w", name, err)
 		}
 		for _, h := range list {
-			if service := serviceOfInstance(name, h); isWanted(service) && h.Enable {
+			if service := (guard.Instance{Metadata: h.Metadata}).Service(name); isWanted(service) && h.Enable {
 				found[service] = append(found[service], newInstance(name, h))
 			}
 		}
 	}
 	return found, nil
-}
-
-// serviceOfInstance returns the service that an instance belongs to. It uses the instance's own metadata if
-// present, and otherwise the names that dubbo sets.
-func serviceOfInstance(record string, h model.Instance) string {
-	if s := h.Metadata[registry.KeyService]; s != "" {
-		return s
-	}
-	if strings.HasPrefix(record, "providers:") {
-		return h.Metadata["application"]
-	}
-	return record
 }
 
 func newInstance(record string, h model.Instance) view.Instance {
@@ -177,7 +166,7 @@ func newInstance(record string, h model.Instance) view.Instance {
 	}
 	return view.Instance{
 		Address: fmt.Sprintf("%s:%d", h.Ip, h.Port), Color: color, Lane: h.Metadata[registry.KeyLane], Version: h.Metadata[registry.KeyVersion],
-		Weight: h.Weight, Record: record, Announced: h.Metadata[registry.KeyService] != "",
+		Weight: h.Weight, Record: record, Announced: h.Metadata[registry.KeyService] != "", IsExternal: guard.Instance{Metadata: h.Metadata}.IsExternal(),
 	}
 }
 

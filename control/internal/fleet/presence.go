@@ -72,9 +72,9 @@ func onlyKey(set map[string]bool) string {
 // Texts about external instances whose code a release cannot check.
 var (
 	msgVersionHidden = message.Declare("external.no-version", "the external instances of %s have no version in their records, so the release cannot find a wrong version, and a rollback does not know the old one")
-	msgSetVersion    = message.Declare("external.set-version", "register them with the metadata bg.version; see docs/registry.md")
+	msgSetVersion    = message.Declare("external.set-version", "register them with the metadata bg.version; see docs/java.md")
 	msgNotListed     = message.Declare("external.not-listed", "the external instances of %s are not listed in any report, so the release checks neither their restart nor their version, and a rollback does not know the old one")
-	msgUpdateGuard   = message.Declare("external.update-guard", "run a current bluegreen registry guard for the service; see docs/registry.md")
+	msgUpdateGuard   = message.Declare("external.update-guard", "run a current bluegreen registry guard for the service; see docs/java.md")
 )
 
 // DescribeUncheckedCode says what a release cannot check of a service, and how to change that. It returns zero

@@ -71,8 +71,13 @@ func (r *Roster) Observe(now time.Time, reports []sdk.Report) {
 	for _, m := range r.members {
 		m.isReporting = false
 	}
+	hasNewGuard := map[string]bool{} // by service and colour, for those with a guard
 	for _, rep := range reports {
 		m := r.members[rep.Identity.Boot]
+		if isGuard(&rep) && !rep.Leaving {
+			key := ServiceColorKey(rep.Identity)
+			hasNewGuard[key] = hasNewGuard[key] || m == nil
+		}
 		if m == nil {
 			m = &Member{firstSeen: now, convergedRevisions: map[string]int64{}}
 			r.members[rep.Identity.Boot] = m
@@ -93,6 +98,22 @@ func (r *Roster) Observe(now time.Time, reports []sdk.Report) {
 			m.AbsentSince = time.Time{}
 		} else if m.AbsentSince.IsZero() {
 			m.AbsentSince = now
+		}
+	}
+	r.excuseReplacedGuards(hasNewGuard)
+}
+
+// excuseReplacedGuards lets a guard disappear when another one reports for its instances, from any host. A guard has no
+// work of its own. A stored roster does not say which process is a guard, so there only a new guard replaces a process.
+func (r *Roster) excuseReplacedGuards(hasNewGuard map[string]bool) {
+	if len(hasNewGuard) == 0 {
+		return
+	}
+	for _, m := range r.members {
+		isNew, hasGuard := hasNewGuard[ServiceColorKey(m.Report.Identity)]
+		isOnlyStored := m.lastSeen.IsZero()
+		if !m.isReporting && (hasGuard && isGuard(&m.Report) || isNew && isOnlyStored) {
+			m.mayDisappear = true
 		}
 	}
 }

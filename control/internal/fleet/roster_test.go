@@ -170,3 +170,30 @@ func TestOldSnapshotDoesNotRestoreStoppedProcess(t *testing.T) {
 		t.Errorf("who has not seen the goodbye misses %d, want 1", len(missing))
 	}
 }
+
+func TestGuardOnAnotherHostReplacesAMissingGuard(t *testing.T) {
+	process := func(boot string, start int, caps ...string) sdk.Report {
+		r := report(boot, "order", sdk.Blue, start, sdk.ChannelReport{})
+		r.Identity.Host, r.Identity.Version, r.Caps = boot, sdk.Guarded, caps
+		return r
+	}
+	first, second, drainer := process("first", 2, "guard"), process("second", 3, "guard"), process("drainer", 1, "job")
+	for name, tt := range map[string]struct {
+		before, after []sdk.Report
+		want          int // missing
+	}{
+		"no successor":            {[]sdk.Report{first}, nil, 1},
+		"a successor":             {[]sdk.Report{first}, []sdk.Report{second}, 0},
+		"another kind of process": {[]sdk.Report{first, drainer}, []sdk.Report{first}, 1},
+	} {
+		watching, restored := NewRoster(), NewRoster()
+		watching.Observe(time.Unix(10, 0), tt.before)
+		restored.Restore(watching.Snapshot(), true)
+		for kind, r := range map[string]*Roster{"watching": watching, "restored": restored} {
+			r.Observe(time.Unix(20, 0), tt.after)
+			if _, missing := r.PresentAndMissing(); len(missing) != tt.want {
+				t.Errorf("%s, %s roster: got %d missing processes, want %d", name, kind, len(missing), tt.want)
+			}
+		}
+	}
+}

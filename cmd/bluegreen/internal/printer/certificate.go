@@ -24,6 +24,8 @@ func certificateSummary(c *store.Certificate) string {
 		state = "REVOKED at " + view.Stamp(c.Revoked.At)
 	case !c.Drained:
 		state = "FORCED, not drained"
+	case c.RemainingWork() != "":
+		state = "drained of calls, but it " + c.RemainingWork()
 	case len(c.Abandoned) > 0:
 		state = "drained with abandoned work: safe to restart"
 	}

@@ -46,7 +46,7 @@ func (d *Drain) Certify(ctx context.Context) (*model.Certificate, error) {
 	if err := op.AwaitConverged(ctx); err != nil {
 		return nil, err
 	}
-	d.uncoveredWork = describeUncoveredWork(ctx, op, color) // before the last round of reports, because brokers may be slow
+	d.uncoveredWork = findUncoveredWork(ctx, op, color) // before the last round of reports, because brokers may be slow
 	if drained, err := d.canSkipQuietTime(ctx, out); err != nil {
 		return nil, err
 	} else if drained {
@@ -148,7 +148,7 @@ func (d *Drain) issueCertificate(ctx context.Context, out int64, quiet time.Dura
 	c := &model.Certificate{
 		Channel: op.Doc.Name, Color: color, Out: out, Revision: op.Doc.Revision, Hash: op.Doc.Hash,
 		At: time.Now().UTC().Truncate(time.Millisecond), By: op.Settings.Author, Quiet: quiet.Round(100 * time.Millisecond).String(), Forced: op.ForcedWaits,
-		Drained: len(op.ForcedWaits) == 0, Uncovered: d.uncoveredWork,
+		Drained: len(op.ForcedWaits) == 0, Uncovered: d.uncoveredWork.descriptions, Consuming: d.uncoveredWork.consumerGroups,
 	}
 	own := fleet.MatchColor(op.Doc.Channel, color)
 	op.Roster.WithLock(func(r *roster.Roster) {

@@ -22,7 +22,7 @@ type Drain struct {
 	firstCheck          *drainCheck                        // nil: no valid first drain check
 	checksEndedAt       time.Time                          // when the second drain check ended; the zero value: it has not
 	countsAtSecondCheck map[string]certificate.StartCounts // the start counters at that time
-	uncoveredWork       []string                           // for the certificate
+	uncoveredWork       uncoveredWork                      // for the certificate
 	abandoned           []fleet.Blocker                    // for the certificate of a withdrawn colour
 }
 

@@ -3,7 +3,6 @@ package drain
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,18 +19,25 @@ const (
 	maxListedConsumers   = 20               // in a certificate
 )
 
-// describeUncoveredWork returns the work on the hosts of the colour that a certificate says nothing about.
-func describeUncoveredWork(ctx context.Context, op *operation.Operation, color sdk.Color) (all []string) {
+// uncoveredWork is the work on the hosts of a colour that no drain stops.
+type uncoveredWork struct {
+	descriptions   []string
+	consumerGroups []string // those with a consumer that is known to run
+}
+
+// findUncoveredWork returns the work on the hosts of the colour that no process reports.
+func findUncoveredWork(ctx context.Context, op *operation.Operation, color sdk.Color) uncoveredWork {
+	var all []string
 	hosts, own := map[string]bool{}, fleet.MatchColor(op.Doc.Channel, color)
 	for host := range op.RegisteredHosts.Of(color) {
 		hosts[host] = true
 	}
 	op.Roster.WithLock(func(r *roster.Roster) {
-		present, _ := r.PresentAndMissing()
-		for _, m := range present {
+		for _, m := range r.Processes() {
 			switch id := m.Report.Identity; {
 			case !own(id):
-			case id.Version == sdk.Guarded: // the process runs on another host than its instances
+			case m.Role != fleet.RoleSDK:
+				hosts[id.Host] = hosts[id.Host] || m.Role == fleet.RoleInstance // a guard runs on another host than its instances
 				all = append(all, "requests, consumers and jobs inside the external instances of "+id.Service)
 			default:
 				hosts[id.Host], hosts[m.Report.Address] = true, true
@@ -42,24 +48,22 @@ func describeUncoveredWork(ctx context.Context, op *operation.Operation, color s
 		}
 	})
 	slices.Sort(all)
-	return append(slices.Compact(all), describeConsumersWithoutSDK(ctx, op, hosts)...)
+	consumers, groups := describeConsumersWithoutSDK(ctx, op, hosts)
+	return uncoveredWork{append(slices.Compact(all), consumers...), groups}
 }
 
 // describeConsumersWithoutSDK describes the consumers without the SDK on the hosts, and says if some may be
-// unknown.
-func describeConsumersWithoutSDK(ctx context.Context, op *operation.Operation, hosts map[string]bool) (all []string) {
+// unknown. It also returns their groups.
+func describeConsumersWithoutSDK(ctx context.Context, op *operation.Operation, hosts map[string]bool) (all, groups []string) {
 	if op.Settings.ListConsumersWithoutSDK == nil {
-		return []string{"message consumers without the SDK (no broker is configured, so they cannot be listed)"}
+		return []string{"message consumers without the SDK (no broker is configured, so they cannot be listed)"}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, listConsumersTimeout)
 	defer cancel()
-	groups, err := op.Settings.ListConsumersWithoutSDK(ctx)
-	for _, group := range slices.Sorted(maps.Keys(groups)) {
-		for _, id := range groups[group] {
-			if host, _, _ := strings.Cut(id, "@"); host != "" && hosts[host] {
-				all = append(all, fmt.Sprintf("consumer %s of group %s has no SDK and still consumes on a host of the colour", id, group))
-			}
-		}
+	idsByGroup, err := op.Settings.ListConsumersWithoutSDK(ctx)
+	consumers := fleet.ConsumersOnHosts(idsByGroup, hosts)
+	for _, c := range consumers {
+		all = append(all, fmt.Sprintf("consumer %s of group %s has no SDK and still consumes on a host of the colour", c.ID, c.Group))
 	}
 	if more := len(all) - maxListedConsumers; more > 0 {
 		all = append(all[:maxListedConsumers], fmt.Sprintf("%d more consumers without the SDK", more))
@@ -70,5 +74,6 @@ func describeConsumersWithoutSDK(ctx context.Context, op *operation.Operation, h
 	for _, text := range all {
 		op.Warn("not covered by the drain certificate: " + text)
 	}
-	return all
+	groups = fleet.GroupsOf(consumers)
+	return all, groups[:min(len(groups), maxListedConsumers)]
 }

@@ -80,7 +80,7 @@ func (d *Drain) FinishWithdrawal(ctx context.Context) (*model.Certificate, error
 	}
 	out := model.ToFleetDocument(op.Doc)
 	listing, cancel := context.WithTimeout(ctx, maxBrokerWait)
-	d.uncoveredWork = describeUncoveredWork(listing, op, d.color)
+	d.uncoveredWork = findUncoveredWork(listing, op, d.color)
 	cancel()
 	quiet, err := w.awaitQuiet(ctx, earlier != nil)
 	if err != nil {

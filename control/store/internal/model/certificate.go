@@ -1,6 +1,8 @@
 package model
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
@@ -32,6 +34,8 @@ type Certificate struct {
 	// Uncovered describes work that may still run on the hosts of the colour, because no process
 	// reports it.
 	Uncovered []string `json:"uncovered,omitempty"`
+	// Consuming lists the consumer groups that still had a consumer without the SDK on a host of the colour.
+	Consuming []string `json:"consuming,omitempty"`
 	// Dead lists the processes that were declared dead, each with the author of the declaration.
 	Dead   []roster.Death `json:"dead,omitempty"`
 	Roster []Evidence     `json:"roster"`
@@ -40,6 +44,29 @@ type Certificate struct {
 	// and their guards do not.
 	Processes map[string]int `json:"processes,omitempty"`
 	Revoked   *Revocation    `json:"revoked,omitempty"`
+}
+
+// ExternalServices returns the services of the colour that have no SDK, sorted. The work inside them is unknown.
+func (c *Certificate) ExternalServices() (services []string) {
+	for _, e := range c.Roster {
+		if e.Own && e.Version == sdk.Guarded {
+			services = append(services, e.Service)
+		}
+	}
+	slices.Sort(services)
+	return slices.Compact(services)
+}
+
+// RemainingWork says what the colour still does or may do, because no drain stops it. It returns "" if there is no
+// sign of such work. Only then is a restart known to be safe.
+func (c *Certificate) RemainingWork() string {
+	if len(c.Consuming) > 0 {
+		return "still consumes messages without the SDK, as consumer group " + strings.Join(c.Consuming, ", ")
+	}
+	if services := c.ExternalServices(); len(services) > 0 {
+		return "may still run consumers and timers in the external instances of " + strings.Join(services, ", ")
+	}
+	return ""
 }
 
 // Evidence is the last report of one process of the roster.

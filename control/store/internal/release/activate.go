@@ -81,7 +81,11 @@ func ReserveServices(ctx context.Context, s *storage.Client, channel string) err
 	if err != nil {
 		return err
 	}
-	op.ObserveProcesses(ctx, nil)
+	if unreadable, _ := op.ObserveProcesses(ctx, nil); len(unreadable) == 0 {
+		if err := precondition.RefuseUnreadyGuards(ctx, op); err != nil {
+			return err
+		}
+	}
 	next := op.Doc.Clone()
 	next.Services = s.Settings.ExtendServices(next.Services)
 	return checkAndClaimServices(ctx, op, next)

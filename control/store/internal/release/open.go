@@ -100,9 +100,16 @@ func warnAboutBacklog(op *operation.Operation, color sdk.Color) {
 }
 
 // awaitJavaCallers waits until Java callers have had time to see a colour that came in. They do not
-// report, and would send its first requests to the other colour.
+// report, and would send its first requests to the other colour. Each service with a guard may be such a caller.
 func awaitJavaCallers(ctx context.Context, op *operation.Operation, color sdk.Color) error {
-	if op.Doc.Java == nil || op.Doc.Share.Of(color) > 0 {
+	hasJavaCallers := op.Doc.Java != nil
+	op.Roster.WithLock(func(r *roster.Roster) {
+		isExternal := func(m *fleet.Member) bool {
+			return m.Role == fleet.RoleInstance && op.Doc.Has(m.Report.Identity.Service)
+		}
+		hasJavaCallers = hasJavaCallers || slices.ContainsFunc(r.Processes(), isExternal)
+	})
+	if !hasJavaCallers || op.Doc.Share.Of(color) > 0 {
 		return nil
 	}
 	return op.Delay(ctx, msgJavaCallers.New(message.Color(color)), op.Settings.QuietTime)

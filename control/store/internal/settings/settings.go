@@ -89,6 +89,8 @@ func DefaultAuthor() string {
 type Instance struct {
 	Address string // host:port
 	Color   sdk.Color
+	// IsExternal means that the instance has no SDK. With a colour, it needs a guard.
+	IsExternal bool
 }
 
 // Emit passes an event to all observers.

@@ -65,7 +65,7 @@ type colorView struct {
 	ProcessCount int
 	Versions     string
 	HasOldCode   bool
-	Certificate  string // drained, forced, revoked; "": none
+	Certificate  string // drained, working, forced, revoked; "": none
 }
 
 // abortButton is the link to the confirmation of an abort. It has its own place on all pages of a
@@ -257,6 +257,8 @@ func newColorView(c *state.Channel, color sdk.Color) colorView {
 			out.Certificate = "revoked"
 		case !cert.Drained:
 			out.Certificate = "forced"
+		case cert.RemainingWork() != "":
+			out.Certificate = "working"
 		default:
 			out.Certificate = "drained"
 		}

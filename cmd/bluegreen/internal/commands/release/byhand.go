@@ -35,6 +35,9 @@ func abortByHand(ctx context.Context, out *printer.Printer, releases *run.Runner
 	if err != nil {
 		return err
 	}
+	if work := cert.RemainingWork(); work != "" {
+		out.Logf("warning: the new code on %s %s; to stop that, deploy the old code there\n", color, work)
+	}
 	return out.PrintCertificate(cert)
 }
 

@@ -1,0 +1,45 @@
+package storage
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/fleet"
+	"github.com/bluegreen-go/bluegreen/control/store/internal/settings"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// ExternalServices returns the services of the channel without the SDK, without their consumers. It reads the registry
+// only for services that have no report. After an error of the registry, it returns those that have a guard.
+func (s *Client) ExternalServices(ctx context.Context, ch *sdk.Channel, reports []sdk.Report) ([]fleet.ExternalService, error) {
+	services, unreported := fleet.GuardedServices(ch, reports)
+	if len(unreported) == 0 {
+		return services, nil
+	}
+	instances, err := s.RegisteredInstances(ctx, unreported)
+	needsGuard := func(i settings.Instance) bool { return i.IsExternal && i.Color != sdk.Neutral }
+	for _, name := range unreported {
+		if slices.ContainsFunc(instances[name], needsGuard) {
+			services = append(services, fleet.ExternalService{Name: name, LacksGuard: true})
+		}
+	}
+	return services, err
+}
+
+// consumerPreviewTimeout limits the question to the brokers, so that a preview still has time for its other reads.
+const consumerPreviewTimeout = 3 * time.Second
+
+// AddConsumerGroups asks the brokers for the consumers of the services. An error leaves the lists incomplete.
+func (s *Client) AddConsumerGroups(ctx context.Context, services []fleet.ExternalService) {
+	if len(services) == 0 || s.Settings.ListConsumersWithoutSDK == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, consumerPreviewTimeout)
+	defer cancel()
+	idsByGroup, err := s.Settings.ListConsumersWithoutSDK(ctx)
+	for i := range services {
+		services[i].ConsumerGroups = fleet.GroupsOf(fleet.ConsumersOnHosts(idsByGroup, services[i].Hosts))
+		services[i].HasAllConsumers = err == nil && len(services[i].Hosts) > 0
+	}
+}
