@@ -20,6 +20,7 @@ func TestChartRejectsInvalidValues(t *testing.T) {
 		"channels={checkout}":                          "channels",
 		"channels={shop/*,other/pay}":                  "only if shop is the only namespace",
 		"channels={shop/pay,other/pay}":                "the same channel in Nacos",
+		"guard.channels={shop/checkout}":               "channels",
 		"allow.command=true":                           "command",
 		"allow.urls={http://prometheus/api}":           "urls",
 		"nacos.tls.existingSecret=tls":                 "nacos.tls.enabled=true",
@@ -30,6 +31,21 @@ func TestChartRejectsInvalidValues(t *testing.T) {
 		out, err := exec.Command("helm", "template", chartDir, "--set", requiredValues, "--set", value).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {
 			t.Errorf("%s: got %.300q and the error %v, want a refusal with %q", value, out, err, want)
+		}
+	}
+}
+
+func TestChartGivesOnlyTheGuardTheLoginOfTheAdministrator(t *testing.T) {
+	skipUnlessEnabled(t)
+	cmd := exec.Command("helm", "template", chartDir, "-f", "-", "--set", requiredValues)
+	cmd.Stdin = strings.NewReader(allChartValues)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for text, want := range map[string]int{`"--channel=checkout"`: 1, `"--channel=pay"`: 1, `"--poll=2s"`: 2, `{name: "admin", key: password}`: 2} {
+		if got := strings.Count(string(out), text); got != want {
+			t.Errorf("got %s %d times, want %d", text, got, want)
 		}
 	}
 }
@@ -52,6 +68,7 @@ panel:
   url: https://release.example
   existingSecret: tokens
   oidc: {issuer: "https://id.example", roles: {release: operator, "*": viewer}, existingSecret: oidc}
+guard: {channels: [checkout, pay], existingSecret: admin, extraArgs: [--poll=2s]}
 podAnnotations: {team: platform}
 nodeSelector: {pool: tools}
 tolerations: [{key: tools, operator: Exists}]

@@ -72,6 +72,16 @@ metrics:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 256Mi}
 
+# The guard makes Java services follow the rules; see docs/java.md. It has no rights in Kubernetes.
+guard:
+  channels: [] # names of the channels with such services, such as checkout; empty: no guard
+  # A Secret with the keys username and password of an administrator of Nacos; empty: nacos.existingSecret.
+  existingSecret: ""
+  extraArgs: [] # further flags of "bluegreen registry guard"
+  resources: # for each channel
+    requests: {cpu: 50m, memory: 64Mi}
+    limits: {memory: 256Mi}
+
 # For all pods. They meet the Pod Security Standard "restricted".
 podSecurityContext:
   runAsNonRoot: true
