@@ -31,6 +31,8 @@ func keyOf(group, name string) serviceKey {
 type service struct {
 	serviceKey
 	records     []record
+	edits       map[string]*edit // by IP address
+	all         []model.Instance // the instances that the admin API returns
 	listed      []model.Instance // the enabled instances that reads return
 	isStale     bool             // a refresh of listed is pending
 	subscribers []*Conn
@@ -56,6 +58,7 @@ func (r *Registry) Clear() {
 	defer r.mu.Unlock()
 	for _, s := range r.services {
 		s.records = nil
+		s.all = nil
 		s.listed = nil
 	}
 }
@@ -86,6 +89,13 @@ func (r *Registry) write(k serviceKey, next record) {
 	} else {
 		s.records = append(s.records, next)
 	}
+	r.mu.Unlock()
+	r.scheduleRefresh(s)
+}
+
+// scheduleRefresh makes a change of a service readable after the lag.
+func (r *Registry) scheduleRefresh(s *service) {
+	r.mu.Lock()
 	wasStale := s.isStale
 	s.isStale = true
 	r.mu.Unlock()
@@ -100,11 +110,12 @@ func (r *Registry) write(k serviceKey, next record) {
 func (r *Registry) refresh(s *service) {
 	r.mu.Lock()
 	s.isStale = false
-	s.listed = nil
+	s.all = nil
 	for _, rec := range s.records {
-		s.listed = append(s.listed, rec.instances...)
+		s.all = append(s.all, rec.instances...)
 	}
-	s.listed = slices.DeleteFunc(s.listed, func(in model.Instance) bool { return !in.Enable })
+	s.applyEdits(s.all)
+	s.listed = slices.DeleteFunc(slices.Clone(s.all), func(in model.Instance) bool { return !in.Enable })
 	subscribers := slices.Clone(s.subscribers)
 	r.mu.Unlock()
 	for _, c := range subscribers {

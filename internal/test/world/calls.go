@@ -49,9 +49,10 @@ func (s *Story) calleesOf(service string) []string {
 
 // request is the judge's record of a user's request.
 type request struct {
-	isExport     bool // it takes the slow route of order
-	isHarmed     atomic.Bool
-	hasLostNacos atomic.Bool // it has passed a process that was cut off
+	isExport          bool // it takes the slow route of order
+	isHarmed          atomic.Bool
+	hasLostNacos      atomic.Bool // it has passed a process that was cut off
+	hasLackedOwnColor atomic.Bool // an external caller has had no instance of its colour for it
 
 	// The lock of the judge guards these fields.
 	first      *process // in the channel

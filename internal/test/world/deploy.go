@@ -151,7 +151,7 @@ func (w *world) install(g group, version string, batch []store.Restarting) (stop
 	}
 	for _, h := range w.fleet.find(g.String()) {
 		h.installed.Store(version)
-		isNamed := len(batch) == 0 || slices.ContainsFunc(batch, func(r store.Restarting) bool { return r.Host == h.name })
+		isNamed := len(batch) == 0 || slices.ContainsFunc(batch, func(r store.Restarting) bool { return r.Host == h.name || r.Host == h.ip })
 		if p := h.process.Load(); p != nil && isNamed {
 			p.terminate()
 			stopping = append(stopping, p)

@@ -62,6 +62,7 @@ func Draw(seed uint64) Story {
 	s.drawCalls(rand.New(rand.NewPCG(seed, 4)))
 	s.drawRefusals(rand.New(rand.NewPCG(seed, 7)))
 	s.drawOutside(rand.New(rand.NewPCG(seed, 8)))
+	s.drawGuarded(rand.New(rand.NewPCG(seed, 9)))
 	return s
 }
 

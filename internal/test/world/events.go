@@ -42,6 +42,9 @@ func eventKinds() map[string]eventKind {
 		"throttle":   {happen: (*world).throttle},
 		"slow-login": {happen: func(w *world, e Event) { w.raiseFor(&w.nacos.admission.slowLogins, e.For) }},
 
+		// Story.drawGuarded draws this.
+		"kill-guard": {happen: (*world).killGuard},
+
 		"fail-deploy": {weight: 2, happen: func(w *world, _ Event) { w.deployer.mustFail.Store(true) }},
 		"kill-runner": {weight: 3, happen: (*world).killRunners},
 		"cut-runner":  {weight: 1, happen: (*world).cutRunners},

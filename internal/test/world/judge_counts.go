@@ -28,6 +28,7 @@ var maxRates = map[string]float64{
 	"excused: a new host has never reached Nacos":     0.02,
 	"excused: a process had lost Nacos":               0.02,
 	"excused: no baseline shows the harm":             0.02,
+	lackedOwnColor:                                    0.02,
 
 	notCompleted: 0.5, // events and bad code end about a third of the releases
 }

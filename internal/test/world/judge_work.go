@@ -56,7 +56,7 @@ func (j *judge) isDrained(color sdk.Color) bool {
 
 // isCutOff reports whether an abort or a rollback has gone on without a process that Nacos has lost.
 func (j *judge) isCutOff(p *process) bool {
-	if !p.host.isDisturbed() || !j.hasTurnedBack.Load() {
+	if p.isExternal() || !p.host.isDisturbed() || !j.hasTurnedBack.Load() {
 		return false
 	}
 	known := p.Client().Rules().Channel(channelName)
@@ -83,6 +83,8 @@ func (j *judge) checkVersion(p *process, r *request) {
 		j.note("excused: a process had lost Nacos", "%v, then %v", r.first, p)
 	case a.color != b.color && (fleet.isDown(group{b.service, a.color}) || fleet.isDown(group{a.service, b.color})):
 		j.note("excused: a colour had no instance", "%v, then %v", r.first, p)
+	case r.hasLackedOwnColor.Load() && j.hasSeenFault.Load():
+		j.note(lackedOwnColor, "%v, then %v", r.first, p)
 	default:
 		j.breaks(sticky, "a request ran on %s/%s and on %v", a.name, r.firstCode, p)
 	}

@@ -148,6 +148,9 @@ func (s *nacosServer) serveHTTP(out http.ResponseWriter, in *http.Request) error
 	number, path, _ := strings.Cut(in.URL.Path[1:], "/")
 	withLock(&s.mu, func() { l = s.links["/"+number] })
 	return l.request(func() error {
+		if answer := s.adminAnswer(path, in); answer != nil {
+			return json.NewEncoder(out).Encode(answer)
+		}
 		answer := map[string]any{"code": 20004} // not found
 		if strings.HasSuffix(path, "/state") {
 			answer = map[string]any{"startup_mode": "standalone"}

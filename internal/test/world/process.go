@@ -17,7 +17,8 @@ import (
 // process is one start of a service. Go cannot kill goroutines, so a dead process loses its network and
 // then stops unseen.
 type process struct {
-	*bluegreen.App
+	*bluegreen.App // nil in the guarded service
+
 	world     *world
 	host      *host
 	version   string
@@ -74,6 +75,9 @@ func (p *process) run() {
 
 // main is the program of all services.
 func (p *process) main() (err error) {
+	if p.isExternal() {
+		return p.mainWithoutSDK()
+	}
 	h := p.host
 	log := slog.New(slog.NewTextHandler(output{h.name, p.link}, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	p.App, err = bluegreen.Start(h.service,

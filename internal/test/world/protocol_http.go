@@ -58,8 +58,7 @@ func httpCaller(transport http.RoundTripper, host string) caller {
 	}
 }
 
-// serveHTTP runs the server of the process until that has stopped.
-func (p *process) serveHTTP() error {
+func (p *process) newHTTPServer() *http.Server {
 	mux := http.NewServeMux()
 	handle := func(out http.ResponseWriter, in *http.Request) {
 		out.Header()[callHeader] = in.Header[callHeader]
@@ -69,6 +68,12 @@ func (p *process) serveHTTP() error {
 	mux.HandleFunc("GET "+exportPath, handle)
 	server := &http.Server{Addr: p.listenAddress(), Handler: mux} //nolint:gosec // each caller has a deadline
 	server.BaseContext = func(net.Listener) context.Context { return context.WithValue(context.Background(), processKey{}, p) }
+	return server
+}
+
+// serveHTTP runs the server of the process until that has stopped.
+func (p *process) serveHTTP() error {
+	server := p.newHTTPServer()
 	switch p.host.service {
 	case gateway:
 		return p.serveGateway(server)

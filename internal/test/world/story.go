@@ -27,6 +27,7 @@ type Story struct {
 	Deploy    string   // one of deployMethods
 	Work      []string // keys of workloads
 	Differs   string   // a key of changes; "": the new code has the parts of the old code
+	Guarded   string   // the service that has a guard in place of the SDK; "": none
 	Events    []Event
 	// Unattended means that no operator reacts. The story ends when the release is over or needs a person.
 	Unattended bool
@@ -82,6 +83,7 @@ func (s *Story) settings() []setting {
 		newSetting("gateways", &s.Gateways, strconv.Atoi), newSetting("rate", &s.Rate, number),
 		newSetting("capacity", &s.Capacity, number), newSetting("errors", &s.Errors, number), newSetting("loss", &s.Loss, number),
 		newSetting("broken", &s.Broken, number), newSetting("unattended", &s.Unattended, strconv.ParseBool),
+		newSetting("guarded", &s.Guarded, word),
 		newSetting("entry", &s.Entry, word), newSetting("protocol", &s.Protocol, word),
 		newSetting("ramp", &s.Ramp, word), newSetting("deploy", &s.Deploy, word), newSetting("differs", &s.Differs, word),
 		{"work", strings.Join(s.Work, ","), func(text string) error { s.Work = strings.Split(text, ","); return nil }},
@@ -138,7 +140,7 @@ func (s Story) validate() error {
 	if s.Deploy == deployNothing && s.Differs != "" {
 		problems = append(problems, errors.New("story: differs needs a deployment"))
 	}
-	problems = append(problems, checkOneOf("difference", s.Differs, sortedKeys(changes)))
+	problems = append(problems, checkOneOf("difference", s.Differs, sortedKeys(changes)), s.validateGuarded())
 	for _, name := range s.Work {
 		problems = append(problems, checkOneOf("work", name, sortedKeys(workloads)))
 	}

@@ -81,11 +81,12 @@ type world struct {
 	workloads []workload
 	broker    *broker // nil without the workload messages
 
-	calls     sync.Map // *call, by ID
-	callCount atomic.Int64
-	record    atomic.Pointer[run.Record]
-	rules     atomic.Pointer[sdk.Channel]
-	badCode   atomic.Pointer[badCode]
+	calls         sync.Map     // *call, by ID
+	guardBlockers atomic.Int64 // events during which the guard does not start
+	callCount     atomic.Int64
+	record        atomic.Pointer[run.Record]
+	rules         atomic.Pointer[sdk.Channel]
+	badCode       atomic.Pointer[badCode]
 }
 
 // workload is a kind of work in addition to calls.
@@ -143,6 +144,9 @@ func (w *world) run() Result {
 	w.startFleet()
 	time.Sleep(bootTime)
 	w.command("channel", "create", channelName, "--services", strings.Join(w.servicesOf(w.programOf(oldVersion)), ","))
+	if w.Guarded != "" {
+		w.tasks.Go(w.superviseGuard)
+	}
 	time.Sleep(time.Until(w.appliedAt) - leadTime)
 	load, stopLoad := context.WithCancel(ctx)
 	w.traffic = load
