@@ -39,6 +39,25 @@ func TestTutorialsShowTheirFiles(t *testing.T) {
 	}
 }
 
+// TestJavaPageShowsLinesOfTheExample keeps the page equal to the files that the journeys run.
+func TestJavaPageShowsLinesOfTheExample(t *testing.T) {
+	var example string
+	for _, file := range []string{"dubbo/start.sh", "spring/src/main/resources/application.properties", "pause.sh"} {
+		text, err := os.ReadFile(path.Join(repositoryRoot, "examples/java", file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		example += string(text)
+	}
+	for _, block := range readDocumentsByPath(t)["docs/java.md"].codeBlocks {
+		for line := range strings.Lines(block.text) {
+			if !strings.Contains(example, line) && !strings.HasPrefix(line, "bluegreen registry guard") {
+				t.Errorf("the example lacks the line %q", line)
+			}
+		}
+	}
+}
+
 // pagesWithoutExample are lists, or have their example in a tutorial.
 var pagesWithoutExample = []string{"README.md", "terms.md", "registry.md", "dubbo-go.md", "grpc.md"}
 
