@@ -46,6 +46,8 @@ type Message struct {
 	IsLastChanceToAbort bool `json:"lastChanceToAbort,omitempty"`
 	// DeadLetters names the dead letters of the release; "" if none is known.
 	DeadLetters string `json:"deadLetters,omitempty"`
+	// RemainingWork says what the new code still does after an abort, and how to stop it; "" if nothing is known.
+	RemainingWork string `json:"remainingWork,omitempty"`
 	// IsRollback means that the event belongs to a rollback.
 	IsRollback bool `json:"rollback,omitempty"`
 	// HasNewCodeTraffic means that an abort is blocked while the new code still gets requests.

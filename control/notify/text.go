@@ -81,6 +81,7 @@ func (c *chatService) formatWithLimit(m Message, w *wording, most int) string {
 	}
 	for _, line := range [][2]string{
 		{"Status", safe(w.translate(m.Status))}, {"Step", safe(m.Step)}, {"Reason", safe(m.Why)}, {"Health", safe(m.Health)}, {"By", safe(m.By)},
+		{"Still working", safe(m.RemainingWork)},
 		{"Dead letters", safe(m.DeadLetters)}, {"Note", safe(m.Note)}, {"Next", safe(w.next(m))}, {"Emergency", emergencyURL}, {"Panel", m.Link},
 	} {
 		if line[1] != "" {

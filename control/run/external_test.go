@@ -189,3 +189,24 @@ func TestRampIsSkippedOnlyWithProof(t *testing.T) {
 		})
 	}
 }
+
+func TestAbortSaysThatExternalInstancesStillConsume(t *testing.T) {
+	const want = "the new code on blue still consumes messages without the SDK, as consumer group books; to stop that, run: bluegreen rollback checkout"
+	brokers := store.WithPlainConsumers(func(context.Context) (map[string][]string, error) {
+		return map[string][]string{"books": {"10.0.1.0@7"}, "mail": {"10.0.2.0@7"}}, nil
+	})
+	withMixedCluster(t, javaOptions{}, func(t *testing.T, w *mixedCluster) {
+		chat := newFakeChat(t)
+		if rec := w.release(mixedPlan("v2", "")+"ramp: {steps: [50], manual: true}\n"+chatLine, Waiting, brokers); rec.RemainingWorkText() != "" {
+			t.Errorf("before the abort: got %q, want no text", rec.RemainingWorkText())
+		}
+		if _, err := w.newRunner().Submit(t.Context(), "checkout", Abort, ""); err != nil {
+			t.Fatal(err)
+		}
+		if got := w.runUntil(Aborted, brokers).RemainingWorkText(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		w.rollBack()
+		chat.wantCounts(t, map[string]int{want: 1})
+	})
+}

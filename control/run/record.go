@@ -61,6 +61,9 @@ func (r *Record) LastVerdict() string { return r.internal().LastVerdict() }
 // DeadLetterText names the dead letters of the release and the command that delivers them again; "" without any.
 func (r *Record) DeadLetterText() string { return r.internal().DeadLetterText() }
 
+// RemainingWorkText says what the new code of an aborted release still does without the SDK, and how to stop it; "" otherwise.
+func (r *Record) RemainingWorkText() string { return r.internal().RemainingWorkText() }
+
 // Legal returns the result of [Possible] without regard to the rules and the processes.
 func (r *Record) Legal() []Input { return Possible(r, nil) }
 

@@ -15,6 +15,7 @@ func TestGuardedService(t *testing.T) {
 	}{
 		"the guard dies twice":         {"kill-guard/40s@deploy-blue kill-guard/10s@share-blue", run.Completed, "DEPLOY v2 on order-green"},
 		"rollback after completion":    {"rollback@completed+5s", run.GivenUp, "DEPLOY v1 on order-green"},
+		"abort":                        {"abort@share-blue", run.GivenUp, "in the external instances of order; to stop that, run: bluegreen rollback shop"},
 		"its new code fails":           {"ramp=short rate=20 bad:order-fails@start", run.GivenUp, "worse: order"},
 		"the new code behind it fails": {"ramp=short rate=20 bad:stock-fails@start", run.GivenUp, "worse: stock"},
 	} {

@@ -100,6 +100,9 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 			m.Health = health
 			m.IsLastChanceToAbort = c.IsLastChanceToAbort
 			m.DeadLetters = rec.DeadLetterText()
+			if c.Status == record.Aborted {
+				m.RemainingWork = rec.RemainingWorkText()
+			}
 			m.Text += verdictText(m)
 			n.sender.Send(m)
 		}
@@ -154,6 +157,9 @@ func verdictText(m notify.Message) (text string) {
 	}
 	if m.DeadLetters != "" {
 		text += "; dead letters: " + m.DeadLetters
+	}
+	if m.RemainingWork != "" {
+		text += "; " + m.RemainingWork
 	}
 	if m.HasNewCodeTraffic {
 		text += "; the new code still gets requests"

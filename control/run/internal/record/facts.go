@@ -55,15 +55,35 @@ type Drain struct {
 	IsDrained bool      `yaml:"drained" json:"drained"`     // false: a wait was forced, or the certificate was revoked
 	Processes int       `yaml:"processes" json:"processes"` // that have reported, callers included
 	Dead      int       `yaml:"dead,omitempty" json:"dead,omitempty"`
+	// RemainingWork is the result of [store.Certificate.RemainingWork].
+	RemainingWork string `yaml:"remainingWork,omitempty" json:"remainingWork,omitempty"`
 }
 
 // AddDrains records the certificates of a drain.
 func (r *Record) AddDrains(certificates []*store.Certificate) {
 	drains := slices.Clip(r.Facts.Drains)
 	for _, c := range certificates {
-		drains = append(drains, Drain{c.Color, c.At, c.By, c.Revision, c.Drained, len(c.Roster), len(c.Dead)})
+		drains = append(drains, Drain{c.Color, c.At, c.By, c.Revision, c.Drained, len(c.Roster), len(c.Dead), c.RemainingWork()})
 	}
 	r.Facts.Drains = drains[max(0, len(drains)-maxDrainSummaries):]
+}
+
+// RemainingWorkText says what the new code of an aborted release still does, and how to stop it. It returns "" in
+// other states, and if there is no sign of such work.
+func (r *Record) RemainingWorkText() string {
+	if r.State.Status != Aborted || r.Code.Of(r.First()).Runs == OldCode {
+		return ""
+	}
+	work := ""
+	for _, d := range r.Facts.Drains {
+		if d.Color == r.First() {
+			work = d.RemainingWork
+		}
+	}
+	if work == "" {
+		return ""
+	}
+	return fmt.Sprintf("the new code on %s %s; to stop that, run: bluegreen %s %s", r.First(), work, Rollback, r.Channel)
 }
 
 // DeadLetters counts the dead letters that the processes of one colour and version have made in the groups of

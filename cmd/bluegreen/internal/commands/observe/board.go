@@ -81,6 +81,9 @@ func writeBoard(out io.Writer, b *view.Board, all bool) {
 		}
 	} else if rec := b.Release; rec != nil {
 		fmt.Fprintf(out, "Release %s\n", summarizeRelease(b, true))
+		if text := rec.RemainingWorkText(); text != "" {
+			fmt.Fprintf(out, "warning: %s\n", text)
+		}
 		if b.Unattended != "" {
 			fmt.Fprintf(out, "problem: %s\n", b.Unattended)
 		}

@@ -3,6 +3,7 @@ package release
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -36,7 +37,7 @@ func (r *runner) bindCommand(cmd *cobra.Command, flags session.Flags) *cobra.Com
 	runCommand := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !isVerbose {
-			r.stepLog, r.client.OnlyUrgentEvents = &stepLog{out: r.client.Out.Stderr, nextCommands: func(run.Change) []string { return nil }}, true
+			r.stepLog, r.client.OnlyUrgentEvents = &stepLog{out: r.client.Out.Stderr, advice: func(run.Change) string { return "" }}, true
 		}
 		return runCommand(cmd, args)
 	}
@@ -85,18 +86,30 @@ func (r *runner) logGateVerdict(s run.GateResult) {
 	}
 }
 
+// formatAdvice returns the commands that are possible after a change, and the work that an abort has not stopped.
+func formatAdvice(ctx context.Context, releases *run.Runner, channel string, c run.Change) (text string) {
+	rec, err := releases.Get(ctx, channel)
+	if err != nil || rec.Revision != c.Revision {
+		return ""
+	}
+	var commands []string
+	for _, in := range releases.Possible(ctx, rec) {
+		commands = append(commands, fmt.Sprintf("bluegreen %s %s", in, channel))
+	}
+	if len(commands) > 0 {
+		text = ": " + strings.Join(commands, " or ")
+	}
+	if work := rec.RemainingWorkText(); work != "" {
+		text += "; " + work
+	}
+	return text
+}
+
 // runToEnd runs the stored release of a channel, and prints the result. With --on-publish, the
 // proxy also follows the publishes of other operators during that time.
 func (r *runner) runToEnd(ctx context.Context, s *store.Store, releases *run.Runner, channel string) error {
 	if r.stepLog != nil {
-		r.stepLog.nextCommands = func(c run.Change) (commands []string) {
-			if rec, err := releases.Get(ctx, channel); err == nil && rec.Revision == c.Revision {
-				for _, in := range releases.Possible(ctx, rec) {
-					commands = append(commands, fmt.Sprintf("bluegreen %s %s", in, channel))
-				}
-			}
-			return commands
-		}
+		r.stepLog.advice = func(c run.Change) string { return formatAdvice(ctx, releases, channel, c) }
 	}
 	r.client.Activity.SetExplainer(func() string { return r.explainWait(ctx, releases, channel) })
 	followCtx, stopFollowing := context.WithCancel(ctx)

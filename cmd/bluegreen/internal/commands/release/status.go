@@ -112,6 +112,9 @@ func printRelease(out *printer.Printer, rec *run.Record, st *store.Status, prese
 		if text := rec.DeadLetterText(); text != "" {
 			out.Printf("dead letters: %s\n", text)
 		}
+		if text := rec.RemainingWorkText(); text != "" {
+			out.Printf("warning: %s\n", text)
+		}
 		for _, o := range rec.Overrides {
 			out.Printf("%s\n", o)
 		}

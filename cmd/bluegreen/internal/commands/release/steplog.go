@@ -3,7 +3,6 @@ package release
 import (
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
@@ -15,12 +14,12 @@ import (
 // one for each event that an operator must know about.
 type stepLog struct {
 	out                        io.Writer
-	nextCommands               func(run.Change) []string // none if the release has changed again
-	lastSkippedRevision        int64                     // changes up to this revision are not written
-	stepStartTime              time.Time                 // start of the present step
-	hasWarnedOfLastAbortChance bool                      // the last line was written at the last chance to abort
-	lastHealthState            string                    // first word of the last verdict that was written
-	lastGateVerdicts           map[string]gate.Verdict   // the last verdict by step and gate; the initial value is [gate.Passes]
+	advice                     func(run.Change) string // the end of the line for a release that needs an operator; "" if it has changed again
+	lastSkippedRevision        int64                   // changes up to this revision are not written
+	stepStartTime              time.Time               // start of the present step
+	hasWarnedOfLastAbortChance bool                    // the last line was written at the last chance to abort
+	lastHealthState            string                  // first word of the last verdict that was written
+	lastGateVerdicts           map[string]gate.Verdict // the last verdict by step and gate; the initial value is [gate.Passes]
 }
 
 // logChange writes the line for a change of the release.
@@ -53,10 +52,7 @@ func (l *stepLog) logChange(c run.Change) {
 		text, l.lastHealthState = text+"; health: "+c.Health, state
 	}
 	if exit.WaitsForOperator(c.Status) {
-		text += "; the release is " + string(c.Status)
-		if commands := l.nextCommands(c); len(commands) > 0 {
-			text += ": " + strings.Join(commands, " or ")
-		}
+		text += "; the release is " + string(c.Status) + l.advice(c)
 	}
 	if c.IsLastChanceToAbort && !l.hasWarnedOfLastAbortChance {
 		text += "; " + run.LastChance
