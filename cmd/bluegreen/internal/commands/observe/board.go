@@ -181,7 +181,7 @@ func writeColors(out io.Writer, st *store.Status) {
 	}
 	printer.WriteTable(out, rows)
 	for _, c := range st.Certificates {
-		if c.Revoked != nil || !c.Drained {
+		if c.Revoked != nil || !c.Drained || c.RemainingWork() != "" {
 			printer.WriteCertificate(out, c, false)
 		}
 	}
