@@ -85,7 +85,10 @@ func (p *process) mainWithoutSDK() error {
 
 // retry repeats a request to Nacos until it succeeds, as the Java client does.
 func retry(ctx context.Context, request func() error) {
-	for request() != nil && pause.For(ctx, time.Second) { //nolint:revive // the condition does the work
+	for request() != nil {
+		if !pause.For(ctx, time.Second) {
+			return
+		}
 	}
 }
 
