@@ -11,6 +11,7 @@ import (
 	"github.com/nacos-group/nacos-sdk-go/v2/vo"
 
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
+	"github.com/bluegreen-go/bluegreen/integration/javaservice"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey"
@@ -24,6 +25,13 @@ const (
 	// javaSample is the number of calls that measure a share.
 	javaSample = 400
 )
+
+// TestJavaService releases a Java Dubbo service between two Go services, and rolls it back.
+func TestJavaService(t *testing.T) {
+	t.Parallel()
+	row := journey.JavaRollbackRow(javaservice.Dubbo.Program(t))
+	journey.Run(t, journey.Servers{Nacos: nacos.Shared(t).Addr()}, []journey.Row{row})
+}
 
 // TestJavaNeighbors releases dubbo-go services next to a Java Dubbo consumer and two Nacos subscribers.
 // None of them has the SDK, and the consumer does not retry.

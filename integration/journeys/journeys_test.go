@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
+	"github.com/bluegreen-go/bluegreen/integration/javaservice"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
@@ -14,7 +15,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	os.Exit(loopback.Shared(m, nacos.Prepare, rocketmq.Prepare, javacaller.Prepare))
+	os.Exit(loopback.Shared(m, nacos.Prepare, rocketmq.Prepare, javacaller.Prepare, javaservice.Dubbo.Prepare))
 }
 
 func wantsAllRows() bool { return os.Getenv(journey.EnvRows) == "all" }

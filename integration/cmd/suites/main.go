@@ -30,6 +30,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/internal/shared"
 	"github.com/bluegreen-go/bluegreen/integration/javacaller"
 	"github.com/bluegreen-go/bluegreen/integration/javaprovider"
+	"github.com/bluegreen-go/bluegreen/integration/javaservice"
 	"github.com/bluegreen-go/bluegreen/integration/kafka"
 	"github.com/bluegreen-go/bluegreen/integration/loopback"
 	"github.com/bluegreen-go/bluegreen/integration/nacos"
@@ -47,7 +48,8 @@ func main() {
 		enterNetwork = loopback.Shared
 	}
 	os.Exit(enterNetwork(goTestArgs(os.Args[1:]), downloadModules,
-		nacos.Prepare, nacos.PrepareNacos2, rocketmq.Prepare, zookeeper.Prepare, kafka.Prepare, javacaller.Prepare, javaprovider.Prepare, elasticjob.Prepare, panel.Prepare))
+		nacos.Prepare, nacos.PrepareNacos2, rocketmq.Prepare, zookeeper.Prepare, kafka.Prepare, javacaller.Prepare, javaprovider.Prepare, elasticjob.Prepare, panel.Prepare,
+		javaservice.Dubbo.Prepare, javaservice.Spring.Prepare))
 }
 
 // downloadModules downloads the modules that the tests and their commands need, because the private
@@ -73,7 +75,7 @@ type goTestArgs []string
 
 // allPackages selects all packages. The slowest ones start first.
 var allPackages = goTestArgs{
-	"./journeys", "./faults", "./throttled", "./secured", "./kafka/example", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
+	"./journeys", "./javaservice", "./faults", "./throttled", "./secured", "./kafka/example", "./jobs", "./shop", ".", "./panel", "./dubbogo", "./javaprovider", "./javamiddle", "./elasticjob", "./plaincallers",
 	"./mqledger", "./rocketmq", "./mqproxy", "./...",
 }
 

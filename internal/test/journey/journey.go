@@ -40,6 +40,7 @@ type Journey struct {
 	chain      []script.Service
 	supervisor *supervisor
 	clients    *clients
+	killGuard  func() // nil unless a service is in Java
 
 	began               time.Time // when all services had started
 	deadFrom, deadUntil time.Time // see evidence
@@ -91,6 +92,9 @@ func begin(m *machine, servers Servers, chain []script.Service) *Journey {
 		return (&evidence{requests: all[len(all)-sampleSize:]}).violations()
 	})
 	j.Do("channel", "create", channel, "--services", strings.Join(names, ","))
+	if slices.ContainsFunc(chain, func(s script.Service) bool { return s.IsJava }) {
+		j.startGuard()
+	}
 	j.Do("wait", channel)
 	if j.has(script.Consumer) && !chain[len(chain)-1].IsUnmigrated {
 		j.Do("mq", "prepare", channel)

@@ -23,6 +23,9 @@ import (
 // restartDelay is RestartSec of the manual's unit.
 const restartDelay = 5 * time.Second
 
+// javaTerminatedCode is the exit code of a JVM that has stopped in order after SIGTERM.
+const javaTerminatedCode = 128 + int(syscall.SIGTERM)
+
 // supervisor runs services as systemd does with the unit of the manual.
 type supervisor struct {
 	machine *machine
@@ -156,6 +159,9 @@ func (u *unit) runOnce(ctx context.Context, version string) {
 	code := m.runLogged(cmd, u.host+u.name())
 	if _, err := os.Stat(role.FaultFiles[0]); err == nil || m.t.Context().Err() != nil || u.isCrashing.Load() {
 		return
+	}
+	if role.IsJava && code == javaTerminatedCode {
+		code = 0
 	}
 	if code != 0 || ctx.Err() == nil {
 		m.t.Errorf("%s %s ended with exit code %d; want 0, and only after SIGTERM", u.name(), version, code)

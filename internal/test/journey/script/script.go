@@ -60,6 +60,8 @@ type Service struct {
 	// Program replaces the program service. It listens at the address in the variable LISTEN, and
 	// adds the variable NAME to its answers.
 	Program string
+	// IsJava means that Program is a Java service without the SDK. The journey runs a guard for it.
+	IsJava bool
 	// Hosts names the hosts, each of which has one process of each colour; nil: this machine.
 	Hosts  []string
 	Binlog Binlog
@@ -111,6 +113,7 @@ type Wire string
 const (
 	DubboProtocol Wire = "dubbo"
 	ServerStream  Wire = "server stream" // with protobuf over triple
+	Protobuf      Wire = "protobuf"      // unary calls over triple, with the interfaces of examples/java
 )
 
 // Binlog is the way in which a [Consumer] reads a second topic, whose producer has no SDK.

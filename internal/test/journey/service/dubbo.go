@@ -70,9 +70,12 @@ func serveDubbo(p *process) error {
 	extension.SetFilter(loginFilterName, func() filter.Filter { return loginFilter{p} })
 	name := "shop." + p.Name
 	opts := []server.ServiceOption{server.WithInterface(name), server.WithFilter(constant.DefaultServiceFilters + "," + loginFilterName)}
-	if p.Wire == script.ServerStream {
+	switch p.Wire {
+	case script.ServerStream:
 		err = srv.Register(&Provider{p}, streamService(name, p), opts...)
-	} else {
+	case script.Protobuf:
+		err = registerProtobuf(srv, p)
+	default:
 		err = srv.RegisterService(&Provider{p}, append(opts, server.WithSerialization(constant.Hessian2Serialization))...)
 	}
 	if err != nil {
@@ -92,7 +95,7 @@ func dialDubbo(p *process) (call, error) {
 		return nil, err
 	}
 	retries := 0 // they would hide a lost call
-	if p.Adapter == script.Plain && p.Next.HasPlainCaller {
+	if p.Adapter == script.Plain && p.Next.HasPlainCaller || p.Next.IsJava {
 		retries = 2 // the manual asks such callers to keep dubbo-go's default
 	}
 	dialer, err := instance.NewClient(client.WithClientNoCheck(), client.WithClientRetries(retries), client.WithClientRequestTimeout(callTimeout))
@@ -108,6 +111,8 @@ func dialDubbo(p *process) (call, error) {
 	switch p.Next.Wire {
 	case script.ServerStream:
 		return dialStream(dialer, name)
+	case script.Protobuf:
+		return dialProtobuf(dialer, p.Next.Name)
 	case script.DubboProtocol:
 		opts = append(opts, client.WithProtocolDubbo())
 	}
