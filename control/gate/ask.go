@@ -33,6 +33,8 @@ type Subject struct {
 	Need Need
 	// Accepted is [Trial.Accepted].
 	Accepted []string
+	// Overload is [Trial.Overload].
+	Overload Span
 }
 
 // Evaluator evaluates gates. Its methods are safe for concurrent use.

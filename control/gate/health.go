@@ -26,12 +26,18 @@ type Trial struct {
 	// Accepted lists the names of the findings that an operator has accepted. They still count if they
 	// become [Worse].
 	Accepted []string
+	// Overload is a time in which the new code had more load than any colour had been shown to carry. Its requests
+	// in that time do not count.
+	Overload Span
 
 	isFinal bool // the old code is about to go
 	// What a [Monitor] remembers; nil: only the reports and the present rules count.
 	histories measure.Histories
 	shares    reference.Timeline
 }
+
+// Span is a period of time. The zero value is empty.
+type Span struct{ From, Until time.Time }
 
 // Judge compares the new code of an active channel with the old. It returns nil if the colours are
 // not known to run different code. Every command, page and metric gets its verdict from this pure
@@ -47,7 +53,7 @@ func Judge(t Trial) *Health {
 	if fleet == nil {
 		return nil
 	}
-	tests := t.runTests(fleet, reference.NewChooser(fleet, t.shares))
+	tests := t.runTests(fleet, reference.NewChooser(fleet, t.shares).Without(t.Overload.From, t.Overload.Until))
 	hasRunner := t.New != sdk.Neutral
 	decision := decide.Decide(fleet, t.explainSignals(fleet, &tests), hasRunner)
 	if decision.State != decide.Worse && t.Channel.StageOf(fleet.New) == sdk.Out {

@@ -7,6 +7,7 @@ package reference
 import (
 	"math"
 	"slices"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate/internal/measure"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
@@ -36,11 +37,20 @@ var Limit = stats.Counts{Bad: 1000, Total: 10_000}
 type Chooser struct {
 	fleet  *measure.Fleet
 	shares Timeline
+
+	ignoredFrom, ignoredUntil time.Time
 }
 
 // NewChooser returns a chooser that knows the recorded shares, which may be nil, and the present one.
 func NewChooser(f *measure.Fleet, recorded Timeline) Chooser {
-	return Chooser{f, recorded.With(f.Channel)}
+	return Chooser{fleet: f, shares: recorded.With(f.Channel)}
+}
+
+// Without returns a chooser that compares no period which overlaps a time.
+func (c Chooser) Without(from, until time.Time) Chooser {
+	c.ignoredFrom = from
+	c.ignoredUntil = until
+	return c
 }
 
 // IsNewCodeAlone reports whether the old code has no share at present.
@@ -91,6 +101,9 @@ func (c Chooser) OfDurations(k measure.Key, periods []measure.Period) []Kind {
 }
 
 func (c Chooser) ofPeriod(p *measure.Period, followsShare bool) Kind {
+	if p.From.Time().Before(c.ignoredUntil) && p.To.Time().After(c.ignoredFrom) {
+		return None
+	}
 	kind := Concurrent // no share says where a job runs
 	if followsShare {
 		if kind = c.shares.kindBetween(c.fleet.New.Other(), p.From.Time(), p.To.Time()); kind != Mixed {
