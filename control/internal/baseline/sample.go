@@ -22,6 +22,8 @@ type Level struct {
 	Rate   float64       `yaml:"rate,omitempty"` // requests a second
 	P50    time.Duration `yaml:"p50,omitempty"`
 	P90    time.Duration `yaml:"p90,omitempty"`
+	// RecentRate is the rate in the last seconds. Rate is too low if processes have only just begun to count.
+	RecentRate float64 `yaml:"recent,omitempty"`
 	// Operations is empty in the levels of earlier versions. Any mix of operations then counts.
 	Operations Durations `yaml:"operations,omitempty"`
 	// HasOuter means that the level includes late answers and the requests that middleware has ended. Earlier
@@ -50,6 +52,7 @@ func (c Counts) Sample(after time.Time, colors ...sdk.Color) (all Sample) {
 			}
 		}
 		l := Level{Subject: subject, Ended: sum.Ended, Failed: sum.Failed, Rate: math.Round(10*s.rate) / 10, HasOuter: !s.lacksOuter}
+		l.RecentRate = math.Round(10*s.countBefore(c.completeUntil)/growthTime.Seconds()) / 10
 		if subject.Of == requests && sum.Latencies.Total() >= minRequests { // the mix of messages changes too much
 			l.P50, l.P90 = sum.Latencies.Percentile(50), sum.Latencies.Percentile(90)
 			l.Operations = s.usualDurations(colors)

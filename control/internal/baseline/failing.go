@@ -1,0 +1,31 @@
+package baseline
+
+import "slices"
+
+// A level fails if it has at least this part and this number of failed requests.
+const (
+	failingRate  = 0.05
+	failingCount = 5
+)
+
+func (l Level) isFailing() bool {
+	return l.Of != messages && l.Failed >= failingCount && l.FailureRate() >= failingRate
+}
+
+// IsFailing reports whether a service has failed a twentieth of its requests or more.
+func (s Sample) IsFailing() bool { return slices.ContainsFunc(s, Level.isFailing) }
+
+// WithoutOutage returns the sample with the failures of a later one, for subjects that have stopped failing since.
+// An outage during the sample would otherwise hide all later harm.
+func (s Sample) WithoutOutage(later Sample) Sample {
+	const improvement = 10
+	s = slices.Clone(s)
+	for i, l := range s {
+		o := later.Of(l.Subject)
+		if l.isFailing() && o.Ended >= enoughRequests && improvement*o.FailureRate() < l.FailureRate() {
+			s[i].Ended = o.Ended
+			s[i].Failed = o.Failed
+		}
+	}
+	return s
+}

@@ -1,0 +1,60 @@
+package baseline
+
+import (
+	"math"
+
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Growth is the traffic of both colours as a multiple of that in a [Sample]. It is 0 without a sample.
+type Growth struct {
+	Recent    float64 // in the last 10 s; a lower bound, so that chance does not look like growth
+	Sustained float64 // in each half of the last 20 s
+}
+
+const (
+	growthSlots = 2
+	growthTime  = growthSlots * outcome.SlotLength
+	// deviations is the number of standard deviations by which a count may be too high by chance.
+	deviations = 1.5
+	// minorRate is the part of the busiest subject's rate below which a subject does not count for [Growth].
+	minorRate = 0.1
+)
+
+// Growth returns the growth of the subject that has grown most.
+func (c Counts) Growth(since Sample) (g Growth) {
+	busiest := since.Traffic()
+	for _, usual := range since {
+		s := c.series[usual.Subject]
+		if s == nil || usual.Rate == 0 || usual.Rate < minorRate*busiest {
+			continue
+		}
+		expected := max(usual.Rate, usual.RecentRate) * (1 + 1/math.Sqrt(float64(usual.Ended))) * growthTime.Seconds()
+		recent := s.countBefore(c.completeUntil)
+		earlier := s.countBefore(c.completeUntil - growthSlots)
+		g.Recent = max(g.Recent, (recent-deviations*math.Sqrt(recent))/expected)
+		g.Sustained = max(g.Sustained, min(recent, earlier)/expected)
+	}
+	return g
+}
+
+// countBefore returns the requests of both colours in the growthSlots before a slot.
+func (s *series) countBefore(end outcome.Slot) (count float64) {
+	for _, color := range sdk.Colors {
+		for slot := end - growthSlots; slot < end; slot++ {
+			count += float64(s.all[color][slot].Ended)
+		}
+	}
+	return count
+}
+
+// Traffic returns the requests a second of the busiest service.
+func (s Sample) Traffic() (busiest float64) {
+	for _, l := range s {
+		if l.Subject != wholeRequests {
+			busiest = max(busiest, l.Rate)
+		}
+	}
+	return busiest
+}
