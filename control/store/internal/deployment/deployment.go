@@ -83,6 +83,8 @@ type deploymentWait struct {
 	cert      *model.Certificate // may be nil
 	stability stability
 	warnings  []string // of the last check
+	// hasReturnedEarly means that a check has seen a process which the deployment had not stopped yet.
+	hasReturnedEarly bool
 }
 
 func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
@@ -91,6 +93,7 @@ func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
 		return m.Report.Identity.Color == w.color && ch.IsWaived(m.Report.Identity.Service, w.color)
 	})
 	present := w.stability.observe(r, ch, w.color)
+	w.hasReturnedEarly = w.hasReturnedEarly || !w.Queued.areOvertaken(present, time.Now())
 	w.warnings = nil
 	for _, service := range w.Services {
 		if text, remedy := fleet.DescribeUncheckedCode(service, present); !text.IsZero() {
@@ -110,7 +113,8 @@ func (w *deploymentWait) blockers(r *roster.Roster) []fleet.Blocker {
 // findQueuedRestarts returns the reasons why a deployment that looks complete may still restart processes.
 func (w *deploymentWait) findQueuedRestarts(present []*fleet.Member) (blockers []fleet.Blocker) {
 	color, limit := message.Color(w.color), w.Queued.Limit.Round(time.Second)
-	if !w.Queued.areOvertaken(present, time.Now()) {
+	isTooSoon := w.hasReturnedEarly && time.Since(w.Queued.ReplacedAt) < w.Queued.UsualDuration
+	if isTooSoon || !w.Queued.areOvertaken(present, time.Now()) {
 		return []fleet.Blocker{fleet.NewBlocker(sdk.Identity{}, fleet.KindCold, msgRestartsMayBeQueued.New(color, limit))}
 	}
 	for _, m := range present {

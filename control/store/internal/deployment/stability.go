@@ -59,6 +59,9 @@ type QueuedRestarts struct {
 	ReplacedAt time.Time
 	// OldBootIDs has the processes that ran before the later deployment, whatever their uptime suggests.
 	OldBootIDs map[string]bool
+	// UsualDuration is how long the later deployment takes, if its versions are those that processes may have anyway.
+	// If it has returned before its restarts, an earlier restart may be that of a supervisor, and proves nothing.
+	UsualDuration time.Duration
 }
 
 // areOvertaken reports whether the later deployment has restarted each process.
