@@ -27,7 +27,7 @@ type expectation int
 
 const (
 	wantPassed     expectation = iota // neither aborted nor asked
-	wantNotAborted                    // a host or a user really fails
+	wantNotAborted                    // a host or a user really fails, or harm from outside lasts
 	wantStopped                       // aborted or asked
 	wantNoted                         // the fault does not show during the release, but a note names it
 )
@@ -58,6 +58,7 @@ type conditionFleet struct {
 	*fleetsim.Fleet
 	byColor          [3][]*fleetsim.Process
 	age, fullLoadAge int                // seconds since the first share, and at 100 %
+	outageAge        int                // the age at which an outage began
 	expiry           [3][10][2000]int16 // of the cached items, by colour and host
 	call             simulatedCall
 }
@@ -259,6 +260,14 @@ func afterFullShare(change behavior) behavior {
 	}
 }
 
+// failsFor fails a third of all calls for some seconds, from its first call on.
+func failsFor(seconds int) behavior {
+	return func(f *conditionFleet, c *simulatedCall) {
+		f.outageAge = cmp.Or(f.outageAge, f.age)
+		c.HasFailed = c.HasFailed || f.age-f.outageAge < seconds && f.Rand.IntN(3) == 0
+	}
+}
+
 var conditions = []condition{
 	{name: "nothing special"},
 	{name: "mixed statuses, calls and business outcomes", code: variesResults(0.1)},
@@ -277,7 +286,8 @@ var conditions = []condition{
 	{name: "2 h at 100 %, from 30 to 50 % busy", code: queues(0.3, 0.5), verify: 2 * time.Hour, rate: 40, hosts: 2},
 	{name: "2 h at 100 %, from 30 to 70 % busy", code: queues(0.3, 0.7), verify: 2 * time.Hour, rate: 40, hosts: 2},
 	{name: "all machines get 4 times slower at 100 %", code: afterFullShare(func(_ *conditionFleet, c *simulatedCall) { c.Took *= 4 })},
-	{name: "an outage begins at 100 %", code: afterFullShare(func(f *conditionFleet, c *simulatedCall) { c.HasFailed = f.Rand.IntN(3) == 0 })},
+	{name: "an outage of 2 minutes begins at 100 %", code: afterFullShare(failsFor(120))},
+	{name: "a lasting outage begins at 100 %", code: afterFullShare(failsFor(math.MaxInt)), want: wantNotAborted},
 	{name: "a client in a retry loop", eachSecond: retryLoop(false)},
 	{name: "a client in a retry loop, with a key", eachSecond: retryLoop(true), want: wantNotAborted},
 	{name: "1 of 90 hosts fails everything", code: newFailsIf(onFirstHosts(1)), hosts: 90, want: wantNotAborted},

@@ -41,7 +41,7 @@ func (r *simulatedRunner) judgeNext() {
 	for range r.every {
 		r.simulateSecond()
 	}
-	t := Trial{Channel: r.Channel, New: blue, Reports: r.Reports(), Now: r.Now, Accepted: r.state.Accepted}
+	t := Trial{Channel: r.Channel, New: blue, Reports: r.Reports(), Now: r.Now, Accepted: r.state.Accepted, Overload: Span(r.state.Overload)}
 	r.health = r.monitor.Judge(context.Background(), t, nil, func(context.Context, string) (string, error) { return "", nil })
 }
 
@@ -88,7 +88,7 @@ func (r *simulatedRunner) await(o response.Observation) {
 
 // takeBaseline begins the release in the first deployment, where the old code has all requests.
 func (r *simulatedRunner) takeBaseline(p *plan.Plan) {
-	r.state = response.State{WatchesAllSteps: true}
+	r.state = response.Begin(p)
 	r.observe(response.Observation{Plan: p, Phase: response.FirstDeployment, Moment: response.Working, Since: r.Now})
 	if len(r.state.Baseline) == 0 {
 		panic("the release has no baseline: simulate requests before it")

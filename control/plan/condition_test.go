@@ -24,7 +24,7 @@ var fieldsWithoutSideEffects = strings.Fields(`
 	gates.headroom.off gates.headroom.limit gates.headroom.capacity gates.headroom.inFlight gates.headroom.p99
 	gates.split.off gates.split.tolerance gates.split.minSamples gates.split.arrivals
 	drain.startRate ramp.startRate balance.startRate
-	drain.maxHold ramp.maxHold balance.maxHold verify.maxHold verify.finalHold gates.health.off gates.health.falseAborts
+	drain.maxHold ramp.maxHold balance.maxHold verify.maxHold verify.finalHold verify.witness gates.health.off gates.health.falseAborts
 	gates.health.tolerance.failureRatio gates.health.tolerance.failureMargin gates.health.tolerance.crashes
 	gates.health.expect gates.health.require gates.health.tolerance.latencyRatio gates.health.tolerance.latencyMargin
 	gates.health.services.failureRatio gates.health.services.failureMargin gates.health.services.crashes

@@ -89,7 +89,13 @@ type Verify struct {
 	// FinalHold lengthens the last watch: the time in which both colours serve with the new code before the
 	// release ends. It needs a gate with [Health].
 	FinalHold time.Duration `yaml:"finalHold,omitempty" json:"finalHold,omitempty"`
+	// Witness says whether the second colour gets the old code again if users fare worse for a minute after its
+	// deployment; nil: true.
+	Witness *bool `yaml:"witness,omitempty" json:"witness,omitempty"`
 }
+
+// AllowsWitness reports whether Witness is true, or is not set.
+func (v Verify) AllowsWitness() bool { return v.Witness == nil || *v.Witness }
 
 // Waits contains the time limits of a release. They correspond to the options of package store with
 // the same names, such as WithTimeout. Zero means the default of the option.

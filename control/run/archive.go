@@ -75,6 +75,8 @@ type archiveEntry struct {
 
 	Slot int    `yaml:"slot"`           // the number of the document with the record
 	Code string `yaml:"code,omitempty"` // see [codeName]
+	// Conviction is the reason for which a gate has aborted that code; "" if none has.
+	Conviction string `yaml:"conviction,omitempty"`
 }
 
 func (s Summary) isSameRelease(other Summary) bool {
@@ -145,6 +147,7 @@ func (r *Runner) addToArchive(ctx context.Context, last *record.Record) error {
 			list = list.withRelease((*Record)(last).Summary())
 			entry := &list.Releases[len(list.Releases)-1]
 			entry.Code = codeName(last.ParsedPlan())
+			entry.Conviction = last.Conviction()
 			if err := r.store.Edit(ctx, archiveSlotDataID(last.Channel, entry.Slot), func(string) (string, error) { return rendered, nil }); err != nil {
 				return "", err
 			}
@@ -192,16 +195,22 @@ func (r *Runner) Releases(ctx context.Context, channel string) ([]Summary, error
 // Find returns the newest release with the name among [Runner.Releases]. The name "" stands for the
 // last release. The error wraps [ErrNoRelease] if there is none.
 func (r *Runner) Find(ctx context.Context, channel, name string) (*Record, error) {
+	return r.findAttempt(ctx, channel, name, time.Time{})
+}
+
+// findAttempt is like [Runner.Find], for the release that began at a time. The zero time stands for any.
+func (r *Runner) findAttempt(ctx context.Context, channel, name string, began time.Time) (*Record, error) {
+	isWanted := func(s Summary) bool { return s.Release == name && (began.IsZero() || s.Began.Equal(began)) }
 	last, earlier, err := r.loadReleases(ctx, channel)
 	switch {
 	case err != nil:
 		return public(last, err)
 	case last == nil && name == "":
 		return nil, fmt.Errorf("channel %s: %w", channel, ErrNoRelease)
-	case last != nil && (name == "" || last.Release() == name):
+	case last != nil && (name == "" || isWanted((*Record)(last).Summary())):
 		return public(last, nil)
 	}
-	if i := slices.IndexFunc(earlier, func(e archiveEntry) bool { return e.Release == name }); i >= 0 {
+	if i := slices.IndexFunc(earlier, func(e archiveEntry) bool { return isWanted(e.Summary) }); i >= 0 {
 		text, err := r.store.Load(ctx, archiveSlotDataID(channel, earlier[i].Slot))
 		if err != nil {
 			return nil, fmt.Errorf("release %s of %s: %w", name, channel, err)
@@ -213,8 +222,8 @@ func (r *Runner) Find(ctx context.Context, channel, name string) (*Record, error
 	return nil, fmt.Errorf("channel %s: %w named %q among the last %d; \"bluegreen releases %[1]s\" lists them", channel, ErrNoRelease, name, maxKeptReleases)
 }
 
-// OlderPlanWarning returns a warning if a plan has the name or the deploy.version of an earlier release, and
-// would replace a newer one. Otherwise it returns "".
+// OlderPlanWarning returns a warning if a plan has the name or the deploy.version of an earlier release that
+// a gate has aborted, or if it would replace a newer one. Otherwise it returns "".
 func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (string, error) {
 	last, earlier, err := r.loadReleases(ctx, p.Channel)
 	if err != nil || last == nil {
@@ -222,8 +231,13 @@ func (r *Runner) OlderPlanWarning(ctx context.Context, p *plan.Plan) (string, er
 	}
 	newer := ""
 	code := codeName(p)
-	for _, e := range slices.Insert(earlier, 0, archiveEntry{Summary: (*Record)(last).Summary(), Code: codeName(last.ParsedPlan())}) {
+	newest := archiveEntry{Summary: (*Record)(last).Summary(), Code: codeName(last.ParsedPlan()), Conviction: last.Conviction()}
+	for _, e := range slices.Insert(earlier, 0, newest) {
 		switch isSame := e.Release == p.Release || code != "" && e.Code == code; {
+		case isSame && e.Conviction != "" && newer == "":
+			return fmt.Sprintf("this plan repeats release %s, which was aborted: %s", e.Release, e.Conviction), nil
+		case isSame && e.Conviction != "":
+			return fmt.Sprintf("this plan replaces the newer release %s, and repeats release %s, which was aborted: %s", newer, e.Release, e.Conviction), nil
 		case isSame && newer == "":
 			return "", nil
 		case isSame:

@@ -18,7 +18,8 @@ import (
 
 // Begin stores a new release at its first step. The text is the content of a plan file. The error
 // wraps [ErrRuns] if the channel's last release is not over, and a [store.RuleError] if another
-// channel has one of the services. After an error, no release is stored.
+// channel has one of the services. After an error, no release is stored. A plan whose release was rolled back or
+// given up may begin again.
 func (r *Runner) Begin(ctx context.Context, text string) (*Record, error) {
 	return r.BeginStage(ctx, text, "")
 }
@@ -61,7 +62,7 @@ func (r *Runner) prepareRelease(ctx context.Context, text, stage string) (b pend
 	if err != nil && !errors.Is(err, ErrNoRelease) {
 		return b, err
 	}
-	if err == nil && b.previousRelease.Release() == p.Release && b.previousRelease.State.Over() {
+	if err == nil && b.previousRelease.Release() == p.Release && b.previousRelease.State.Status == Completed {
 		return b, fmt.Errorf("channel %s: release %s has already ended (%s): choose a new release name", p.Channel, p.Release, b.previousRelease.State.Status)
 	}
 	b.record = record.Begun(p, text, stage)

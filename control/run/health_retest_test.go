@@ -17,20 +17,56 @@ func (w *testCluster) shareAtGateway() sdk.PerColor[int] {
 	return w.clients["gateway/"+sdk.Neutral.String()].Rules().Channel("checkout").Share
 }
 
-func TestRetestTellsOutageFromBadCode(t *testing.T) {
-	for want, failingVersions := range map[Status]string{Completed: "v1 v2", Aborted: "v2"} {
-		withCluster(t, func(t *testing.T, w *testCluster) {
-			hasBegun, wasRetested := false, false
-			w.startShopTraffic(func(version string, r *rand.Rand) bool {
-				hasBegun, wasRetested = hasBegun || w.shareAtGateway().Green == 0, wasRetested || w.shareAtGateway().Green == 15
-				return hasBegun && strings.Contains(failingVersions, version) && r.Float64() < 0.4
+// asVersion040 begins a release, and removes the fields from its record that version 0.4.0 does not write.
+func (w *testCluster) asVersion040(text string) {
+	w.t.Helper()
+	rec, err := w.newRunner().Begin(w.t.Context(), text)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.backend.Put(Prefix+"checkout", strings.NewReplacer("findsCause:", "ignored1:", "mayWitness:", "ignored2:").Replace(rec.internal().StoredText()))
+}
+
+// failAtFullLoad lets 40 % of the requests of some versions fail, from the time at which blue first has all of them.
+func (w *testCluster) failAtFullLoad(versions string, duration time.Duration) {
+	var began time.Time
+	w.startShopTraffic(func(version string, r *rand.Rand) bool {
+		if began.IsZero() && w.shareAtGateway().Green == 0 {
+			began = time.Now()
+		}
+		return !began.IsZero() && time.Since(began) < duration && strings.Contains(versions, version) && r.Float64() < 0.4
+	})
+}
+
+func TestExperimentTellsOutageFromBadCode(t *testing.T) {
+	for name, tt := range map[string]struct {
+		failing  string
+		duration time.Duration
+		is040    bool
+		want     Status
+		shifts   string
+	}{
+		"bad code":               {"v2", time.Hour, false, Aborted, `green 15%$`},
+		"short outage":           {"v1 v2", 2 * time.Minute, false, Completed, `green 15%, green 50%, blue 100%`},
+		"long outage":            {"v1 v2", time.Hour, false, Waiting, `green 15%, green 50%$`},
+		"begun by version 0.4.0": {"v1 v2", time.Hour, true, Completed, `green 15%, blue 100%`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
+				w.failAtFullLoad(tt.failing, tt.duration)
+				if tt.is040 {
+					w.asVersion040(retestPlan)
+				}
+				rec, _ := runUntilStatus(t, w, retestPlan, tt.want)
+				if rec.State.Status != tt.want {
+					t.Fatalf("got %+v, want %s", rec.State, tt.want)
+				}
+				wantText(t, shiftsOf(rec), tt.shifts)
+				if tt.want == Waiting {
+					wantText(t, rec.State.Why, `needs a decision: both colours suffer, so the cause is outside the release: .*; promote accepts the harm$`)
+					w.submitAndRun(Continue, Completed)
+				}
 			})
-			rec, _ := runUntilStatus(t, w, retestPlan, Aborted)
-			w.mu.Lock()
-			defer w.mu.Unlock()
-			if rec.State.Status != want || !wasRetested {
-				t.Errorf("%s fail: got %+v, retested: %v; want %s after a retest", failingVersions, rec.State, wasRetested, want)
-			}
 		})
 	}
 }
@@ -39,14 +75,14 @@ func TestMissingProcessBlocksTheDrainButNoRetest(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		lost := w.clients["order/green"].Identity().Boot
 		w.startProcess("order", sdk.Green, "v1")
-		hasBegun, wasRetested := false, false
+		began, wasRetested := time.Time{}, false
 		w.startShopTraffic(func(_ string, r *rand.Rand) bool {
-			if w.shareAtGateway().Green == 0 {
-				hasBegun = true
+			if w.shareAtGateway().Green == 0 && began.IsZero() {
+				began = time.Now()
 				w.backend.crashedBoots.Store(lost, true)
 			}
 			wasRetested = wasRetested || w.shareAtGateway().Green == 15
-			return hasBegun && r.Float64() < 0.4
+			return !began.IsZero() && time.Since(began) < 2*time.Minute && r.Float64() < 0.4
 		})
 		rec, _ := runUntilStatus(t, w, retestPlan, Failed)
 		w.mu.Lock()
@@ -57,8 +93,18 @@ func TestMissingProcessBlocksTheDrainButNoRetest(t *testing.T) {
 	})
 }
 
-func TestOperatorDecidesOnFailuresThatOnlyFullLoadShows(t *testing.T) {
+func TestFailuresThatReturnWithTheFullLoadAbort(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.startShopTraffic(func(_ string, r *rand.Rand) bool { return w.shareAtGateway().Green == 0 && r.Float64() < 0.4 })
+		rec, _ := runUntilStatus(t, w, retestPlan, Aborted)
+		wantText(t, rec.State.Why, `^the new code suffers whenever it has all requests, and the old code has carried this load: `)
+		wantText(t, shiftsOf(rec), `green 100%(, green 15%(, green 50%)?, blue 100%){2}$`)
+	})
+}
+
+func TestOperatorDecidesOnSuchFailuresInAReleaseOfVersion040(t *testing.T) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		w.asVersion040(retestPlan)
 		w.startShopTraffic(func(_ string, r *rand.Rand) bool { return w.shareAtGateway().Green == 0 && r.Float64() < 0.4 })
 		rec, _ := runUntilStatus(t, w, retestPlan, Waiting)
 		if last := rec.Log[len(rec.Log)-1]; !rec.State.IsAsking || !strings.Contains(rec.State.Why, "whenever it has all requests: ") || last.HealthState != gate.Undecided {

@@ -144,7 +144,7 @@ func (s slowDeployer) Deploy(ctx context.Context, d Deployment) error {
 	return clock.Sleep(ctx, 2*time.Minute)
 }
 
-func TestLateFaultIsAnnouncedAndStopsTheRelease(t *testing.T) {
+func TestLateFaultIsAnnouncedAndStopsAReleaseWithoutAWitness(t *testing.T) {
 	chat := newFakeChat(t)
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		w.startShopTraffic(func(_ string, r *rand.Rand) bool { return len(w.deployLog) == 2 && r.IntN(2) == 0 })
@@ -155,7 +155,7 @@ func TestLateFaultIsAnnouncedAndStopsTheRelease(t *testing.T) {
 			_ = clock.Sleep(t.Context(), 45*time.Second)
 			chat.wantCounts(t, map[string]int{`"why":"worse than before the release`: 1, "bluegreen rollback checkout": 1})
 		}()
-		text := watchedPlan + "notify: [{url: 'http://127.0.0.1:1/chat'}]\n"
+		text := watchedPlan + "verify: {witness: false}\nnotify: [{url: 'http://127.0.0.1:1/chat'}]\n"
 		rec, _ := runUntilStatus(t, w, text, Failed, WithDeployer(slowDeployer{w}))
 		wantText(t, rec.State.Why, `^worse than before the release: .* rollback deploys the old code`)
 		if _, err := w.newRunner().Override(t.Context(), "checkout", plan.HealthName, "the bank is down"); err != nil {
@@ -169,13 +169,15 @@ func TestFinalHoldWatchesLongerAndHidesFromEarlierVersions(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		began := time.Now()
 		w.startShopTraffic(func(string, *rand.Rand) bool { return time.Since(began) > 5*time.Minute })
-		rec, _ := runUntilStatus(t, w, healthPlan+"verify: {finalHold: 10m}\n", Failed)
+		rec, _ := runUntilStatus(t, w, healthPlan+"verify: {finalHold: 10m, witness: false}\n", Failed)
 		wantText(t, rec.State.Why, `^worse than before the release`)
 		var s struct {
-			Plan        string
-			WrittenPlan string `yaml:"writtenPlan"`
+			Plan         string
+			WrittenPlan  string `yaml:"writtenPlan"`
+			CompletePlan string `yaml:"completePlan"`
 		}
-		if err := yaml.Unmarshal([]byte(rec.internal().StoredText()), &s); err != nil || strings.Contains(s.Plan+s.WrittenPlan, "finalHold") {
+		err := yaml.Unmarshal([]byte(rec.internal().StoredText()), &s)
+		if err != nil || strings.Contains(s.Plan+s.WrittenPlan, "finalHold") || strings.Contains(s.Plan+s.WrittenPlan+s.CompletePlan, "witness") {
 			t.Errorf("earlier versions cannot read %s", rec.internal().StoredText())
 		}
 	})

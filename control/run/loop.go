@@ -78,8 +78,8 @@ func (r *Runner) Run(ctx context.Context, channel string) (*Record, error) {
 		if err != nil {
 			return nil, err
 		}
-		if next.Release() != rec.Release() && next.Replaces == nil && r.controller == nil { // the next release has begun already
-			return NewRunner(s.Store).Find(ctx, channel, rec.Release())
+		if isAnotherRelease(rec, next) && next.Replaces == nil && r.controller == nil { // the next release has begun already
+			return NewRunner(s.Store).findAttempt(ctx, channel, rec.Release(), rec.Began)
 		}
 		if err := cmp.Or(checkNotReplaced(rec, next), r.checkMayExecute(next)); err != nil {
 			return public(rec, err)
@@ -114,7 +114,7 @@ func (s *session) enter(rec *record.Record) {
 func (s *session) executeState(ctx context.Context) error {
 	rec := s.record
 	working := ctx
-	if rec.State.Status == Aborting || rec.State.Status == Running && rec.State.IsRollback() {
+	if rec.State.Status == Aborting || rec.State.Status == Running && (rec.State.IsRollback() || rec.State.Witness) {
 		working = s.Notifier.Delays(ctx, rec, record.ReasonToGoBack(rec.Log))
 	}
 	result := s.execute(working, s.Work(ctx, rec, s.observer.HoldEnd))
@@ -225,9 +225,8 @@ type classifiedError interface {
 func (s *session) storeResult(ctx context.Context, result steps.Result) error {
 	rec := s.record
 	in := result.Input
-	mode := s.memory.Response.Mode()
-	fallsBack := in == Shift && mode == response.FallingBack
-	if in == GateBad || mode.EndsInStop() || fallsBack {
+	fallsBack := in == Shift && s.memory.Response.Mode() == response.FallingBack
+	if in == GateBad || in == Witness || s.memory.Response.TakesStepBack() || fallsBack {
 		ctx = s.Notifier.Delays(ctx, rec, result.Why)
 	}
 	s.AddFacts(ctx, rec, in)
@@ -274,7 +273,7 @@ func (s *session) storeUnderWatch(ctx context.Context, change Change) error {
 	switch result.Input {
 	case record.Reload:
 		return context.Cause(ctx)
-	case GateBad, Shift:
+	case GateBad, Shift, Witness:
 		return s.storeResult(ctx, result)
 	}
 	return ignoreConflict(s.Apply(ctx, s.record, s.newChange(result)))
@@ -296,6 +295,12 @@ func (s *session) storeFailedGate(ctx context.Context, change Change) error {
 			return err
 		}
 	}
+}
+
+// isAnotherRelease reports whether the next record is that of a later release, which may have the same name.
+func isAnotherRelease(rec, next *record.Record) bool {
+	isLaterAttempt := !rec.Began.IsZero() && next.Began.After(rec.Began)
+	return next.Release() != rec.Release() || isLaterAttempt
 }
 
 // checkNotReplaced returns an error if the next record is that of a release which has replaced rec.

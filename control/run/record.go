@@ -58,6 +58,20 @@ func (r *Record) IsLastChanceToAbort() bool { return r.internal().IsLastChanceTo
 // now has none. If users fared worse than before the release at the last change, it says that instead.
 func (r *Record) LastVerdict() string { return r.internal().LastVerdict() }
 
+// IsFaulty reports whether a program may roll the release back without an operator: a gate has aborted its code, a
+// deployment has failed, or a rollback has not ended. Other stops may have a cause that a rollback does not remove.
+func (r *Record) IsFaulty() bool {
+	switch s := r.State; {
+	case s.Over():
+		return false
+	case s.IsRollback():
+		return true
+	case s.Status == Aborting, s.Status == Aborted:
+		return r.internal().Conviction() != ""
+	}
+	return r.State.Status == Failed && r.Step().Kind == plan.DeployTo
+}
+
 // DeadLetterText names the dead letters of the release and the command that delivers them again; "" without any.
 func (r *Record) DeadLetterText() string { return r.internal().DeadLetterText() }
 
@@ -119,6 +133,7 @@ func (r *Record) Trial(ch *sdk.Channel, reports []sdk.Report, now time.Time) (ga
 	t.New = r.First()
 	t.Settings = r.ParsedPlan().Health()
 	t.Accepted = r.internal().Watch().Accepted
+	t.Overload = gate.Span(r.internal().Watch().Overload)
 	if r.internal().TriesSecondColor() {
 		t.New = r.First().Other()
 		t.Settings = record.SettingsForSecondColor(t.Settings)

@@ -79,6 +79,7 @@ const (
 	Elapsed  = record.Elapsed  // the step's hold time is over and its gates have passed
 	GateBad  = record.GateBad  // a gate has failed
 	Shift    = record.Shift    // the runner begins or ends a share that is no step of the plan
+	Witness  = record.Witness  // harm lasts while no old code runs, so the second colour gets it again
 	Continue = record.Continue // start the next step
 	Pause    = record.Pause
 	Resume   = record.Resume

@@ -1,7 +1,6 @@
 package response
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -40,19 +39,39 @@ func (r *responder) advance() Action {
 	if r.isUntried() {
 		return r.proceed()
 	}
-	isOverdue := min(r.held()-least, r.now.Sub(r.seen.Since)) >= cmp.Or(r.seen.Patience, maxSuspicion)
-	if r.seen.AwaitsReports || r.looksWorse() && !isOverdue {
-		return Action{}
-	}
-	if len(r.verdict.Names) > 0 {
-		return r.ask("the new code still looks worse, without proof")
+	if a, isBlocked := r.awaitEndOfDoubt(min(r.held()-least, r.now.Sub(r.seen.Since))); isBlocked {
+		return a
 	}
 	needsRequests := r.held() < longest && !r.verdict.IsStepCleared
-	needsNewerReports := isCompared && r.verdict.ReportedUntil.Before(r.state.Cover)
+	needsNewerReports := r.now.Before(r.state.Cover) || isCompared && r.verdict.ReportedUntil.Before(r.state.Cover)
 	if needsRequests || needsNewerReports {
 		return Action{}
 	}
 	return r.proceed()
+}
+
+// awaitEndOfDoubt returns the action of a wait that is over, and whether a suspicion or harm still blocks the step.
+func (r *responder) awaitEndOfDoubt(waited time.Duration) (a Action, isBlocked bool) {
+	isSuspect := len(r.verdict.Names) > 0
+	switch {
+	case r.seen.AwaitsReports:
+		return Action{}, true
+	case r.harmBlocksStep() && r.harmTime() >= r.patience() && r.hasLastingHarm():
+		return r.askAboutHarm(HarmText(r.harm), acceptsHarm), true
+	case r.harmBlocksStep() && r.harmTime() > 0:
+		return Action{}, true
+	case isSuspect && waited >= maxSmallShare && r.lacksComparison():
+		return r.beginComparison(Code, true), true
+	case r.looksWorse() && waited < r.patience():
+		return Action{}, true
+	}
+	return r.ask("the new code still looks worse, without proof"), isSuspect
+}
+
+// lacksComparison reports whether a suspicion rests only on the past of the old code, which more time cannot prove.
+func (r *responder) lacksComparison() bool {
+	isFirst := r.state.Attempts.FailureRetests == 0
+	return r.state.FindsCause && r.seen.Phase == FullLoad && isFirst && r.isOldCodeIdle() && r.mayChangeShare()
 }
 
 // proceed ends a wait.
@@ -60,15 +79,12 @@ func (r *responder) proceed() Action {
 	if r.seen.Moment == Before {
 		return r.approach()
 	}
-	wasRetested := r.state.Attempts.FailureRetests > 0 || !r.state.Attempts.SlownessEnd.IsZero()
-	if wasRetested && r.seen.Step.IsLastToAbort() { // the old code was no better, or an operator has accepted it
-		r.state.Excused = r.seen.Counts.Sample(time.Time{}, r.seen.Plan.First)
-	}
+	r.excuseComparedHarm()
 	return Action{Kind: Proceed}
 }
 
 func (r *responder) looksWorse() bool {
-	return r.verdict.IsPending || r.has(Suspect) && r.seen.Phase.CanStop()
+	return r.verdict.IsPending || r.verdict.Failure != "" || r.has(Suspect) && r.seen.Phase.CanStop()
 }
 
 // candidate returns the colour that is compared with the other one.

@@ -26,6 +26,10 @@ type Observation struct {
 	IsByHand bool
 	// HasHoldFailed means that the runner could not bring the share of [State.Hold] into force.
 	HasHoldFailed bool
+	// CanRestore means that the runner can deploy the old code, and would notice if other code started.
+	CanRestore bool
+	// IsDeploying means that a deployment is in progress, and is not overdue.
+	IsDeploying bool
 
 	// IsUnreadable means that reports are missing in Counts and Verdict.
 	IsUnreadable bool
@@ -79,12 +83,13 @@ type Action struct {
 // ActionKind is the kind of an [Action].
 type ActionKind int
 
-// The kinds of actions. The last three interrupt the work of the runner.
+// The kinds of actions. The last four interrupt the work of the runner.
 const (
-	Stay     ActionKind = iota // observe again
-	Proceed                    // the wait before or after the step is over
-	Tell                       // tell people the text, and observe again
-	Store                      // store the state with the text, and continue from there
-	Question                   // store the state, and wait for an operator
-	FailGate                   // store the state; the release aborts if the old code can serve, and stops otherwise
+	Stay          ActionKind = iota // observe again
+	Proceed                         // the wait before or after the step is over
+	Tell                            // tell people the text, and observe again
+	Store                           // store the state with the text, and continue from there
+	Question                        // store the state, and wait for an operator
+	FailGate                        // store the state; the release aborts if the old code can serve, and stops otherwise
+	DeployWitness                   // store the state; the second colour gets the old code again
 )

@@ -35,6 +35,8 @@ type Pace struct {
 	Traffic float64
 	// WatchesAllSteps is [State.WatchesAllSteps].
 	WatchesAllSteps bool
+	// IsFix means that the baseline already fails. The new code then does not wait for a load test.
+	IsFix bool
 }
 
 // AddsHolds reports whether the plan and the traffic leave time for a baseline.
@@ -55,6 +57,8 @@ func (p Pace) limit(hold time.Duration) time.Duration {
 // Before returns how long the previous share must have been in force when a step begins.
 func (p Pace) Before(step plan.Step) time.Duration {
 	switch {
+	case p.beginsDrain(step) && p.IsFix:
+		return p.limit(briefHold)
 	case p.beginsDrain(step):
 		return p.limit(baselineHold)
 	case step.IsLastToAbort() && p.Plan.Verify.Hold == 0:
@@ -109,7 +113,7 @@ func (p Pace) Approach(step plan.Step, firstStep Share) (shares []Share) {
 		return p.rampStart(firstStep)
 	case !p.AddsHolds():
 		return nil
-	case phase == FirstDrain && len(p.Plan.Drain.Steps) == 0:
+	case phase == FirstDrain && len(p.Plan.Drain.Steps) == 0 && !p.IsFix:
 		for _, percent := range drainShares {
 			shares = append(shares, percent.Split(p.Plan.First))
 		}

@@ -30,8 +30,11 @@ type responder struct {
 	state   State
 	seen    Observation
 	now     time.Time
-	verdict Verdict        // zero while the colours are not compared
-	harm    *baseline.Harm // beyond what is excused; may be nil
+	verdict Verdict // zero while the colours are not compared
+	growth  baseline.Growth
+	// harms has the harm beyond what is excused, and harm that of the measured colour. Each may be nil.
+	harms sdk.PerColor[*baseline.Harm]
+	harm  *baseline.Harm
 }
 
 func (r *responder) pace() Pace { return r.state.Pace(r.seen.Plan) }
@@ -42,6 +45,9 @@ func (r *responder) firstStep() Share { return r.state.RampPace(r.seen.Plan).Fir
 // held returns how long the present rules have been in force.
 func (r *responder) held() time.Duration { return r.now.Sub(r.seen.PublishedAt) }
 
+// patience returns how long something may be unresolved before an operator decides.
+func (r *responder) patience() time.Duration { return cmp.Or(r.seen.Patience, maxSuspicion) }
+
 // MeasuredColor returns the colour that is compared with the baseline in a phase. It has all requests, or it is the
 // reference for the other colour.
 func (p Phase) MeasuredColor(first sdk.Color) sdk.Color {
@@ -49,14 +55,6 @@ func (p Phase) MeasuredColor(first sdk.Color) sdk.Color {
 		return first.Other()
 	}
 	return first
-}
-
-// HarmText returns [State.Harm] for the result of a comparison with the baseline. h may be nil.
-func HarmText(h *baseline.Harm) string {
-	if h == nil || !h.IsLasting {
-		return ""
-	}
-	return "worse than before the release: " + h.String()
 }
 
 // measure updates the measurements in the state, and compares the present with the baseline.
@@ -67,8 +65,7 @@ func (r *responder) measure() {
 	if r.state.WatchesAllSteps {
 		r.state.Tally = r.state.Tally.Add(r.seen.Counts)
 	}
-	r.state.Traffic = math.Round(100*r.traffic()) / 100
-	color := r.seen.Phase.MeasuredColor(r.seen.Plan.First)
+	r.state.Traffic = roundToHundredths(r.traffic())
 	switch {
 	case r.seen.Phase == Unwatched:
 		return
@@ -76,18 +73,19 @@ func (r *responder) measure() {
 		r.state.Baseline = r.seen.Counts.Sample(r.state.RestoredAt, sdk.Blue, sdk.Green)
 		r.state.Carried = 0.5
 		r.state.Harm = ""
+		r.state.Episode = Episode{}
 		return
 	case r.seen.Phase == FirstDeployment:
 		r.state.RampTraffic = r.state.Traffic
+		r.state.Attempts = Attempts{}
 	}
 	r.fillBaseline()
-	r.state.Harm = HarmText(r.seen.Counts.Compare(color, r.state.Baseline, r.seen.Plan.Health()))
-	if r.seen.IsOverridden {
-		r.state.Excused = r.seen.Counts.Sample(time.Time{}, color)
-		return
-	}
-	r.harm = r.seen.Counts.Compare(color, r.state.Baseline.Worst(r.state.Excused), r.seen.Plan.Health())
+	r.growth = r.seen.Counts.Growth(r.state.Baseline)
+	r.measureHarm(r.seen.Phase.MeasuredColor(r.seen.Plan.First))
+	r.measureLoad()
 }
+
+func roundToHundredths(x float64) float64 { return math.Round(100*x) / 100 }
 
 // traffic returns the requests a second of the busiest service. It does not fall below minTraffic again: a lull,
 // missing reports or the harm itself must not cancel the added holds.
@@ -108,7 +106,8 @@ func (r *responder) fillBaseline() {
 	if r.seen.Phase == FirstDrain {
 		old = append(old, r.seen.Plan.First)
 	}
-	r.state.Baseline = r.state.Baseline.Fill(r.seen.Counts.Sample(r.state.RestoredAt, old...))
+	later := r.seen.Counts.Sample(r.state.RestoredAt, old...)
+	r.state.Baseline = r.state.Baseline.Fill(later).WithoutOutage(later)
 }
 
 // isBeforeDrain reports whether the requests still show the time before the release.
@@ -119,7 +118,7 @@ func (r *responder) isBeforeDrain() bool {
 
 // reactOr returns the first possible reaction to a finding. Without one, it continues the mode.
 func (r *responder) reactOr(continueMode func() Action) Action {
-	for f := Worse; f <= WorseThanBaseline; f++ {
+	for f := Overloaded; f <= WorseThanBaseline; f++ {
 		if !r.has(f) {
 			continue
 		}
@@ -132,24 +131,22 @@ func (r *responder) reactOr(continueMode func() Action) Action {
 
 func (r *responder) has(f Finding) bool {
 	switch v := r.verdict; f {
+	case Overloaded:
+		return r.state.FindsCause && r.isOverloaded()
 	case Worse:
-		return v.Failure != ""
+		return v.Failure != "" && !r.isVerdictOutdated()
 	case FailsPlainly:
 		return v.FailsPlainly
 	case WorseThanEarlier:
 		return v.RetestPercent > 0
 	case Different:
-		return v.IsDifferent
+		return v.IsDifferent && !r.isVerdictOutdated()
 	case Suspect:
-		return len(v.Names) > 0 || r.harm != nil && r.stopsForHarm()
+		return len(v.Names) > 0 || r.harmBlocksStep()
+	case BothSuffer:
+		return r.state.FindsCause && r.hasLastingHarm() && r.isHarmOnBothColors()
 	}
-	return r.harm != nil && r.harm.IsLasting
-}
-
-// stopsForHarm reports whether lasting harm would stop the release in this phase.
-func (r *responder) stopsForHarm() bool {
-	reaction := Table[r.seen.Phase][WorseThanBaseline]
-	return reaction == Restore || reaction == Stop
+	return r.hasLastingHarm()
 }
 
 // react returns the action for a reaction, or [Stay] if the reaction is not possible now.
@@ -160,17 +157,19 @@ func (r *responder) react(reaction Reaction, f Finding) Action {
 	case Ask:
 		return r.ask("the new code behaves differently")
 	case Notify:
-		return r.notify()
+		return r.notify("")
 	case FallBack:
 		return r.fallBack()
-	case Retest:
-		return r.retest(f)
-	case Restore:
-		return r.restore()
+	case Compare:
+		return r.compare(f)
+	case Equalize:
+		return r.equalize()
+	case AwaitOutside:
+		return r.awaitOutside()
 	case Withdraw:
 		return r.withdraw()
-	case Stop:
-		return r.stopAtEnd()
+	case Witness:
+		return r.callWitness()
 	}
 	return Action{}
 }
@@ -178,21 +177,14 @@ func (r *responder) react(reaction Reaction, f Finding) Action {
 // maxAskedFindings limits the findings of one question. Further ones cause another question.
 const maxAskedFindings = 50
 
-// ask lets an operator decide on the findings. It does not interrupt an operation, or a wait for an operator.
+// mayAsk reports whether a question would interrupt neither an operation nor a wait for an operator.
+func (r *responder) mayAsk() bool { return r.seen.Moment != Working && r.seen.Moment < Waiting }
+
+// ask lets an operator decide on the findings.
 func (r *responder) ask(reason string) Action {
-	mayInterrupt := r.seen.Moment != Working && r.seen.Moment < Waiting
-	if !mayInterrupt || len(r.verdict.Names) == 0 {
+	if !r.mayAsk() || len(r.verdict.Names) == 0 || r.awaitsWitness() {
 		return Action{}
 	}
 	r.state.Asked = r.verdict.Names[:min(len(r.verdict.Names), maxAskedFindings)]
 	return Action{Question, fmt.Sprintf("the health gate needs a decision: %s: %s; promote accepts %q", reason, r.verdict.Cause, r.state.Asked)}
-}
-
-// notify tells people of the harm, once in a phase.
-func (r *responder) notify() Action {
-	if r.state.NotifiedIn == r.seen.Phase {
-		return Action{}
-	}
-	r.state.NotifiedIn = r.seen.Phase
-	return Action{Tell, HarmText(r.harm)}
 }

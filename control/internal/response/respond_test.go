@@ -55,7 +55,7 @@ func TestNewRunnerContinuesExactly(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		p, now := drawPlan(t), time.Unix(1_800_000_000, 0).UTC()
 		traffic := rapid.SampledFrom([]float64{0, 3, 40, 5000}).Draw(t, "traffic")
-		kept := State{WatchesAllSteps: true, Traffic: traffic, RampTraffic: traffic}
+		kept := State{WatchesAllSteps: true, FindsCause: rapid.Bool().Draw(t, "finds the cause"), Traffic: traffic, RampTraffic: traffic}
 		stored, o := kept, Observation{Plan: p, Share: sdk.Both(1), PublishedAt: now}
 		for _, o.Step = range p.Steps() {
 			o.Phase, o.Since = PhaseOf(o.Step), now
@@ -103,7 +103,7 @@ func checkAction(t *rapid.T, s State, o Observation, a Action) {
 
 func TestAddedHoldsAreNoLongerThanThoseOfTheRamp(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
-		p := Pace{drawPlan(t), float64(rapid.IntRange(0, 1e6).Draw(t, "traffic")), true}
+		p := Pace{drawPlan(t), float64(rapid.IntRange(0, 1e6).Draw(t, "traffic")), true, false}
 		most := max(p.Plan.Ramp.Hold, p.Plan.Ramp.MaxHold)
 		if p.Traffic == 0 {
 			most = 0
@@ -130,19 +130,20 @@ func TestFailedDrainNamesALimitOnlyIfTheLoadTestHasFoundOne(t *testing.T) {
 		0.7: "stock on green fails above 28 requests a second; it needs 40",
 		1:   "worse than before the release: stock: 8 of 20 requests failed on green, 0 of 65 before",
 	} {
-		r := &responder{state: State{Carried: carried}, seen: Observation{Plan: &plan.Plan{First: sdk.Blue}}, harm: harm}
-		if r.restore(); r.state.Hold.Reason != want {
+		r := &responder{state: State{Carried: carried}, seen: Observation{Plan: &plan.Plan{First: sdk.Blue}}}
+		r.harms.Green = harm
+		if r.takeDrainBack(Load); r.state.Hold.Reason != want {
 			t.Errorf("got %q, want %q", r.state.Hold.Reason, want)
 		}
 	}
 }
 
 func TestManualShowsTheTable(t *testing.T) {
-	words := []string{"", "wait", "tell", "ask", "fall back", "retest", "undo", "withdraw", "stop", "abort"}
+	words := []string{"", "wait", "tell", "ask", "fall back", "compare", "equal load", "outside", "witness", "withdraw", "abort"}
 	var want []string
 	for phase := FirstDrain; phase <= LastWatch; phase++ {
 		var cells []string
-		for f := Worse; f <= WorseThanBaseline; f++ {
+		for f := Overloaded; f <= WorseThanBaseline; f++ {
 			cells = append(cells, words[Table[phase][f]])
 		}
 		want = append(want, fmt.Sprintf("%q", cells))

@@ -17,8 +17,13 @@ type Share = sdk.PerColor[int]
 // State is the memory of the response. A release stores it with each change. No function changes its slices.
 type State struct {
 	// WatchesAllSteps is false in a release of version 0.3.0, which has no baseline and no added holds.
-	WatchesAllSteps bool            `yaml:"allSteps,omitempty"`
-	Baseline        baseline.Sample `yaml:"baseline,flow,omitempty"`
+	WatchesAllSteps bool `yaml:"allSteps,omitempty"`
+	// FindsCause is false in a release of version 0.4.0 or earlier.
+	FindsCause bool `yaml:"findsCause,omitempty"`
+	// MayWitness means that the plan allows a witness, and that the release has had none.
+	MayWitness bool `yaml:"mayWitness,omitempty"`
+
+	Baseline baseline.Sample `yaml:"baseline,flow,omitempty"`
 	// Excused has levels that the new code does not cause, or that an operator has accepted.
 	Excused baseline.Sample `yaml:"excused,flow,omitempty"`
 	Tally   baseline.Tally  `yaml:"tally,flow,omitempty"`
@@ -26,12 +31,16 @@ type State struct {
 	// before the ramp.
 	Traffic     float64 `yaml:"traffic,omitempty"`
 	RampTraffic float64 `yaml:"rampTraffic,omitempty"`
-	// Carried is the largest part of the load that the second colour has carried well in the first drain.
+	// Carried is the largest load that a half has carried well, as a multiple of all traffic in the baseline.
 	Carried float64 `yaml:"carried,omitempty"`
-	// RestoredAt is when that drain was last taken back. A new baseline has only later requests.
+	// Overload is the time in which the new code had a higher load, and more than the old code. It proves nothing.
+	Overload Span `yaml:"overload,flow,omitempty"`
+	// RestoredAt is when the first drain was last taken back. A new baseline has only later requests.
 	RestoredAt time.Time `yaml:"restoredAt,omitempty"`
 	// Harm says how users fare worse than in the baseline at present; "" if they do not.
 	Harm string `yaml:"harm,omitempty"`
+	// Episode has the times of harm that is not excused.
+	Episode Episode `yaml:"episode,flow,omitempty"`
 	// NotifiedIn is the last phase in which people were told of harm.
 	NotifiedIn Phase `yaml:"notifiedIn,omitempty"`
 
@@ -47,6 +56,12 @@ type State struct {
 	Accepted []string `yaml:"accepted,flow,omitempty"`
 }
 
+// Span is a period of time. The zero value is empty.
+type Span struct {
+	From  time.Time `yaml:"from,omitempty"`
+	Until time.Time `yaml:"until,omitempty"`
+}
+
 // Approach is the series of added shares that leads up to the present step.
 type Approach struct {
 	HasBegun bool    `yaml:"begun,omitempty"`
@@ -60,27 +75,57 @@ type Hold struct {
 	Share   Share  `yaml:"share,omitempty"`
 	Before  Share  `yaml:"before,omitempty"` // the share that it has replaced
 	Reason  string `yaml:"reason,omitempty"` // for the stop at its end
-	// IsTentative means that the drain is tried again in place of that stop.
+	// IsTentative means that a release without [State.FindsCause] tries the drain again in place of that stop.
 	IsTentative bool `yaml:"tentative,omitempty"`
+	// Suspect is the cause that an experiment has found or tests. IsWitness means that it follows a witness's deployment.
+	Suspect   Cause `yaml:"suspect,omitempty"`
+	IsWitness bool  `yaml:"witness,omitempty"`
+	// HasHarmOutlasted means that the harm has continued at the share of an experiment.
+	HasHarmOutlasted bool `yaml:"outlasted,omitempty"`
 }
 
-// Attempts counts the fallbacks and retests of one deployment.
+// Attempts counts the fallbacks and experiments of one deployment.
 type Attempts struct {
 	Fallbacks      int       `yaml:"fallbacks,omitempty"`
 	FailureRetests int       `yaml:"failureRetests,omitempty"`
-	FailuresEnd    time.Time `yaml:"failuresEnd,omitempty"` // of the last retest of each kind
+	FailuresEnd    time.Time `yaml:"failuresEnd,omitempty"` // of the last comparison of each kind
 	SlownessEnd    time.Time `yaml:"slownessEnd,omitempty"`
+	Overloads      int       `yaml:"overloads,omitempty"`
+	// ExpectsRelapse means that equal load has ended harm, and that the step is tried again with the same traffic.
+	ExpectsRelapse bool  `yaml:"expectsRelapse,omitempty"`
+	LeftShare      Share `yaml:"leftShare,omitempty"` // at which the last fallback or overload has begun
+}
+
+// Begin returns the state of a new release.
+func Begin(p *plan.Plan) State {
+	return State{WatchesAllSteps: true, FindsCause: true, MayWitness: p.Verify.AllowsWitness()}
 }
 
 // Pace returns the pace at the last known traffic.
-func (s State) Pace(p *plan.Plan) Pace { return Pace{p, s.Traffic, s.WatchesAllSteps} }
+func (s State) Pace(p *plan.Plan) Pace {
+	isFix := s.FindsCause && s.Baseline.IsFailing() && s.RestoredAt.IsZero() && !s.Approach.HasBegun
+	return Pace{Plan: p, Traffic: s.Traffic, WatchesAllSteps: s.WatchesAllSteps, IsFix: isFix}
+}
 
 // RampPace returns the pace that decides which steps the ramp skips. It does not change during the ramp.
-func (s State) RampPace(p *plan.Plan) Pace { return Pace{p, s.RampTraffic, s.WatchesAllSteps} }
+func (s State) RampPace(p *plan.Plan) Pace {
+	return Pace{Plan: p, Traffic: s.RampTraffic, WatchesAllSteps: s.WatchesAllSteps}
+}
 
 // WithMeasurementsOf returns a stored state with what a runner has measured since. The input of an operator stores
-// no measurements, and one of version 0.3.0 drops the whole state.
+// no measurements, and one of an earlier version drops the fields that it does not know.
 func (s State) WithMeasurementsOf(known State) State {
+	if known.FindsCause && !s.FindsCause {
+		s.FindsCause = true
+		s.MayWitness = known.MayWitness
+		s.Carried = max(s.Carried, known.Carried)
+	}
+	if known.Episode.SeenAt.After(s.Episode.SeenAt) {
+		s.Episode = known.Episode
+	}
+	if known.Overload.Until.After(s.Overload.Until) {
+		s.Overload = known.Overload
+	}
 	if known.WatchesAllSteps && !s.WatchesAllSteps {
 		s.WatchesAllSteps = true
 		s.Excused = known.Excused
@@ -125,7 +170,7 @@ func (s State) AfterAcceptance() State {
 
 // AfterRetry returns the state in which a failed step begins again.
 func (s State) AfterRetry() State {
-	if mode := s.Mode(); mode == Approaching || mode.EndsInStop() {
+	if s.Mode() == Approaching || s.TakesStepBack() {
 		s.Hold = Hold{}
 	}
 	s.Approach = Approach{}
@@ -142,7 +187,10 @@ func (s State) DuringAbort() State {
 
 // AfterAbort returns the state without all that concerns the deployed code.
 func (s State) AfterAbort() State {
-	return State{WatchesAllSteps: s.WatchesAllSteps, Baseline: s.Baseline, Tally: s.Tally, Traffic: s.Traffic}
+	return State{
+		WatchesAllSteps: s.WatchesAllSteps, FindsCause: s.FindsCause, MayWitness: s.MayWitness,
+		Baseline: s.Baseline, Tally: s.Tally, Traffic: s.Traffic, Carried: s.Carried,
+	}
 }
 
 // Summary returns the verdict with which a release ends, or "" if it has nothing to add to the last one.

@@ -7,6 +7,9 @@
 //
 // [Table] selects the first reaction to a finding. A reaction may change the [Mode], and each mode has one function
 // that continues it: see mode.go. [Pace] has the added shares and holds.
+//
+// Harm has three possible causes: the new code, the load on one half, or something outside. harm.go measures it,
+// and experiment.go, load.go and witness.go find its cause.
 package response
 
 import "github.com/bluegreen-go/bluegreen/control/plan"
@@ -49,11 +52,13 @@ type Finding int
 
 // The findings. If there are several, the first one with a possible reaction decides.
 const (
-	Worse             Finding = iota // than the other colour, with proof
+	Overloaded        Finding = iota // a half suffers at a load that no half has been shown to carry
+	Worse                            // than the other colour, with proof
 	FailsPlainly                     // a tenth or more of the requests, without proof yet
 	WorseThanEarlier                 // than the old code was, which has no requests now
 	Different                        // the change may be intended, or the code may not be its cause
 	Suspect                          // something looks worse, without proof
+	BothSuffer                       // both colours are worse than the baseline
 	WorseThanBaseline                // for longer than a burst
 )
 
@@ -62,28 +67,32 @@ type Reaction int
 
 // The reactions.
 const (
-	NoReaction Reaction = iota
-	Wait                // the share does not rise; an operator decides if that lasts
-	Notify              // tell people, and continue
-	Ask                 // an operator accepts the finding or goes back
-	FallBack            // the colour waits for its verdict with its first share
-	Retest              // the old code gets a share again
-	Restore             // the drained colour gets its half back, and the release stops
-	Withdraw            // the second colour is drained again, and the release stops
-	Stop                // the release stops, and offers a rollback
+	NoReaction   Reaction = iota
+	Wait                  // the share does not rise; an operator decides if that lasts
+	Notify                // tell people, and continue
+	Ask                   // an operator accepts the finding or goes back
+	FallBack              // the colour waits for its verdict with its first share
+	Compare               // the old code gets a share again
+	Equalize              // both halves get equal load
+	AwaitOutside          // tell people, and continue when the harm ends
+	Witness               // tell people; if the harm lasts, the second colour gets the old code again
+	Withdraw              // the second colour is drained again, and the release stops
 	Abort
 )
 
-// Table says what each finding causes in each phase. The manual shows it. The baseline alone aborts nothing, and
-// no finding interrupts a deployment: its end brings the missing capacity back.
+// Table says what each finding causes in each phase. The manual shows it.
 var Table = map[Phase]map[Finding]Reaction{
-	FirstDrain:       {Suspect: Wait, WorseThanBaseline: Restore},
-	FirstDeployment:  {WorseThanBaseline: Notify},
-	Ramp:             {Worse: Abort, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, WorseThanBaseline: Notify},
-	FullLoad:         {Worse: Abort, WorseThanEarlier: Retest, Different: Ask, Suspect: Wait, WorseThanBaseline: Retest},
-	SecondDeployment: {WorseThanBaseline: Notify},
-	SecondColor:      {Worse: Withdraw, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, WorseThanBaseline: Notify},
-	LastWatch:        {Worse: Withdraw, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, WorseThanBaseline: Stop},
+	FirstDrain:      {Overloaded: Equalize, Suspect: Wait, BothSuffer: AwaitOutside, WorseThanBaseline: Equalize},
+	FirstDeployment: {WorseThanBaseline: Notify},
+	Ramp: {
+		Overloaded: Equalize, Worse: Abort, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, BothSuffer: AwaitOutside, WorseThanBaseline: Notify,
+	},
+	FullLoad: {
+		Overloaded: Equalize, Worse: Abort, WorseThanEarlier: Compare, Different: Ask, Suspect: Wait, BothSuffer: AwaitOutside, WorseThanBaseline: Compare,
+	},
+	SecondDeployment: {WorseThanBaseline: Witness},
+	SecondColor:      {Overloaded: Equalize, Worse: Withdraw, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, WorseThanBaseline: Witness},
+	LastWatch:        {Worse: Withdraw, FailsPlainly: FallBack, Different: Ask, Suspect: Wait, WorseThanBaseline: Witness},
 }
 
 // CanStop reports whether a finding can keep a release from continuing in the phase.

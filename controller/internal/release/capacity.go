@@ -35,7 +35,7 @@ func CapacityOf(ch *sdk.Channel, p *Progress) Capacity {
 	if p.State.Status == run.Aborted {
 		need = TrafficOf(ch)
 	}
-	if !p.isNewCodeAccepted() {
+	if !p.isNewCodeAccepted() || p.State.Witness {
 		need = need.With(second, Whole)
 	}
 	if ch != nil && len(ch.Entry)+len(ch.Rings) > 0 && p.Step().Phase == plan.Ramping && !p.IsAborted() {

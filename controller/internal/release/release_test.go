@@ -155,6 +155,14 @@ func TestCapacityCoversTheTrafficBeforeAndAfterEachPublish(t *testing.T) {
 	}
 }
 
+func TestWitnessOpensWithTheCapacityForAllTraffic(t *testing.T) {
+	p := newProgressInPhase(t, plan.Balancing, run.Witness, run.Done, run.Done)
+	ch := &sdk.Channel{State: sdk.Active, Share: sdk.PerColor[int]{Blue: 1}}
+	if got := CapacityOf(ch, p); p.Step().Kind != plan.Open || got != sdk.Both(Whole) || !maps.Equal(p.CodeOf(sdk.Green), oldCode) {
+		t.Errorf("%s: got the capacity %v and the code %v, want the old code for the whole load", p.Step(), got, p.CodeOf(sdk.Green))
+	}
+}
+
 func TestReplicasFollowTheTraffic(t *testing.T) {
 	p, ch := newProgress(t), &sdk.Channel{State: sdk.Idle, Share: sdk.Both(1)}
 	var got []string

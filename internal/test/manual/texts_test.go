@@ -117,6 +117,7 @@ var sections = []section{
 		"hold":      {"how long the new code has everything at least; `auto` as in `ramp`", "0s", "10m", nil},
 		"maxHold":   {"as in `ramp`", "none", "30m", nil},
 		"finalHold": {"lengthens [the last watch](health.md#the-steps-around-the-ramp), in which both colours have the new code", "none", "10m", nil},
+		"witness":   {"lasting harm after the second deployment brings the old code back as [a witness](health.md#the-cause-of-harm)", true, "false", nil},
 	}},
 	{"Messages", "", reflect.TypeFor[plan.Messages](), map[string]fieldDoc{
 		"ramp":    {"[queues follow the share](messages.md#ramp-by-queues)", false, "true", nil},

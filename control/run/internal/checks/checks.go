@@ -134,6 +134,7 @@ func health(s *Snapshot, m *Memory) Result {
 		Plan: rec.ParsedPlan(), Step: rec.Step(), Phase: response.Unwatched, Moment: s.Moment, Since: rec.Since, Patience: g.Patience,
 		IsOverridden: rec.IsOverridden(g.Name) && f.Verdict == nil, HasHoldFailed: m.HasHoldFailed, Verdict: f.Verdict,
 		Share: f.Rules.Share, PublishedAt: f.PublishedAt, IsByHand: f.Rules.Release.ByHand,
+		CanRestore: rec.CanRestore(), IsDeploying: rec.IsDeploying(s.Now),
 	}
 	if f.Rules.IsActive() {
 		o.Phase = rec.WatchPhase()
@@ -152,6 +153,8 @@ func health(s *Snapshot, m *Memory) Result {
 		return Result{Input: record.Shift, Why: a.Text}
 	case response.Question:
 		return Result{Input: record.Ask, Why: rec.WithConfigNames(a.Text)}
+	case response.DeployWitness:
+		return Result{Input: record.Witness, Why: a.Text}
 	case response.FailGate:
 		return Result{Input: record.GateBad, Why: rec.WithConfigNames(a.Text)}
 	}

@@ -281,6 +281,7 @@ func (o *Observer) checkIfDue(ctx context.Context, g *comparingGate, r gates.Rea
 	s := gates.Subject(o.record)
 	s.Need = o.need(state)
 	s.Accepted = state.Accepted
+	s.Overload = gate.Span(state.Overload)
 	if o.record.TriesSecondColor() {
 		s.Color = s.Color.Other()
 	}

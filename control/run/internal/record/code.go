@@ -1,7 +1,6 @@
 package record
 
 import (
-	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -62,7 +61,10 @@ func (c ColorCode) inStep(step plan.Step) ColorCode {
 func (m *Machine) codeAfter(code sdk.PerColor[ColorCode], from, to State) sdk.PerColor[ColorCode] {
 	first := m.plan.First
 	second := m.plan.First.Other()
-	if to.Status == Aborting || to.Rollback && !from.Rollback {
+	beginsRollback := to.restoresBoth() && !from.restoresBoth()
+	beginsWitness := to.Witness && !from.Witness
+	hasWitnessFailed := from.Witness && to.Status == Failed
+	if to.Status == Aborting || beginsRollback || beginsWitness || hasWitnessFailed {
 		code = m.interruptDeployment(code, from)
 	}
 	switch {
@@ -72,7 +74,9 @@ func (m *Machine) codeAfter(code sdk.PerColor[ColorCode], from, to State) sdk.Pe
 		kept := code.Of(second)
 		kept.Wants = OldCode
 		return code.With(first, code.Of(first).rejected()).With(second, kept)
-	case to.Rollback && !from.Rollback:
+	case beginsWitness, hasWitnessFailed:
+		code = code.With(second, code.Of(second).rejected())
+	case beginsRollback:
 		code = sdk.PerColor[ColorCode]{Blue: code.Blue.rejected(), Green: code.Green.rejected()}
 	case from.Status == Aborting && to.Status == Failed: // the abort came too late
 		code = code.With(first, ColorCode{Runs: NewCode, Wants: NewCode})
@@ -141,9 +145,9 @@ func (r *Record) Next(in Input) (State, sdk.PerColor[ColorCode], error) {
 }
 
 // IsWaived reports whether the present step must not depend on a colour of a service: its code is on
-// its way out, was down before, or may have broken down under the load of the first drain.
+// its way out or under suspicion, was down before, or may have broken down under the load of the first drain.
 func (r *Record) IsWaived(service string, color sdk.Color) bool {
-	if r.watch.Mode() == response.Restoring && color != r.First() {
+	if r.watch.TakesDrainBack() && color != r.First() || r.isUnderWitness(color) {
 		return true
 	}
 	code := r.Code.Of(color)
@@ -200,6 +204,7 @@ func (r *Record) TakeOver(last *Record, ch *sdk.Channel) {
 	r.State.Deployed = true // that colour may have the code of the replaced release
 	r.setPlan(r.plan)
 	r.watch.Baseline = last.watch.Baseline
+	r.watch.Carried = last.watch.Carried
 	r.inheritCode(last, ch)
 }
 

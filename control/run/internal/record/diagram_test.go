@@ -49,7 +49,7 @@ func exploreStates(t *testing.T) exploredStates {
 		t.Fatal(err)
 	}
 	m := New(p)
-	all := append([]Input{Done, Fail, Elapsed, GateBad, Ask, AbortTooLate}, OperatorInputs...)
+	all := append([]Input{Done, Fail, Elapsed, GateBad, Ask, AbortTooLate, Witness}, OperatorInputs...)
 	x := exploredStates{edges: map[edge][]Input{}, legalInputs: map[plan.Phase][]Input{}}
 	seen := map[State]bool{}
 	for queue := []State{m.Begin()}; len(queue) > 0; queue = queue[1:] {

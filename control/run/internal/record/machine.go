@@ -35,8 +35,11 @@ type State struct {
 	Back bool `json:"back,omitempty" yaml:"back,omitempty"`
 	// Deployed means that a deployment to the first colour has begun.
 	Deployed bool `json:"deployed,omitempty" yaml:"deployed,omitempty"`
-	// Rollback means that At counts the steps of [plan.Plan.Rollback]. They end with [GivenUp].
+	// Rollback means that At counts the steps of [plan.Plan.Rollback]. They end with [GivenUp], unless Witness is set.
 	Rollback bool `json:"rollback,omitempty" yaml:"rollback,omitempty"`
+	// Witness means that only the second colour gets the old code, to show whether the new code causes harm.
+	// The release then continues with the last step of its verification.
+	Witness bool `json:"witness,omitempty" yaml:"witness,omitempty"`
 	// Reversed means that the rollback restores the first colour before the second one.
 	Reversed bool `json:"reversed,omitempty" yaml:"reversed,omitempty"`
 	// ByRollback means that a rollback has begun the abort or the way back. The abort then continues
@@ -58,7 +61,9 @@ type State struct {
 func (s State) Over() bool { return s.Status == Completed || s.Status == GivenUp }
 
 // IsRollback reports whether a rollback is in progress, or has ended the release.
-func (s State) IsRollback() bool { return s.Rollback || s.ByRollback }
+func (s State) IsRollback() bool { return s.restoresBoth() || s.ByRollback }
+
+func (s State) restoresBoth() bool { return s.Rollback && !s.Witness }
 
 // isGoingBack reports whether the release leaves the new code, or has left it.
 func (s State) isGoingBack() bool {
@@ -92,6 +97,7 @@ const (
 	Shift        Input = "shift"    // the runner begins or ends a share that is no step of the plan
 	Ask          Input = "ask"      // the gate health needs the decision of an operator
 	AbortTooLate Input = "too-late" // the deployment has replaced the old code before the abort could end it
+	Witness      Input = "witness"  // harm lasts while no old code runs, so the second colour gets it again
 )
 
 // Inputs that the machine does not take.
@@ -135,6 +141,9 @@ func (m *Machine) Begin() State { return State{Status: Running} }
 // Steps returns the steps of the plan, or those of the way back or the rollback if the state is in
 // one of them.
 func (m *Machine) Steps(s State) []plan.Step {
+	if s.Witness {
+		return m.witnessSteps()
+	}
 	if s.Rollback {
 		p := *m.plan
 		if s.Reversed {
@@ -162,7 +171,8 @@ func (m *Machine) Fences(s State) bool {
 	kind := m.Step(s).Kind
 	turnsBack := s.Back && (kind == plan.Open || s.At == 0)
 	takesOver := s.Deployed && kind == plan.Activate
-	return s.Status == Aborting || kind == plan.Finish || turnsBack || takesOver
+	beginsWitness := s.Witness && kind == plan.Withdraw
+	return s.Status == Aborting || kind == plan.Finish || turnsBack || takesOver || beginsWitness
 }
 
 // Next returns the state after an input. If the state does not accept the input, the error wraps
@@ -182,8 +192,14 @@ func (m *Machine) Next(s State, in Input) (State, error) {
 		return refuse("the release is %s", s.StatusText())
 	case s.IsRollback() && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
 		return refuse("the release is being rolled back")
+	case s.Witness && slices.Contains([]Input{Abort, GateBad, GiveUp}, in):
+		return refuse("%s is getting the old code as a witness", m.plan.First.Other())
+	case s.Witness && s.Status == Running && in == Fail:
+		return m.failWitness(), nil
 	}
 	switch in {
+	case Witness:
+		return m.beginWitness(s, refuse)
 	case Done:
 		return m.completeStep(s, refuse)
 	case Fail:
@@ -291,6 +307,9 @@ func (m *Machine) advanceToNextStep(s State) State {
 	s.Status = Running
 	s.Why = ""
 	if s.At == len(m.Steps(s)) {
+		if s.Witness {
+			return m.endWitness()
+		}
 		s.Status = Completed
 		if s.Back || s.Rollback {
 			s.Status = GivenUp

@@ -5,7 +5,7 @@
 //   - code.go says which code each colour runs and should run; target.go derives the deployments from it.
 //   - rollback.go chooses between an abort and the deployment of both colours. possible.go says which commands are
 //     possible, and proves that the second colour is untouched.
-//   - watch.go connects the release with package response.
+//   - watch.go connects the release with package response, and witness.go brings the old code back for a comparison.
 //   - facts.go and services.go have what the runner has observed.
 package record
 
@@ -152,7 +152,7 @@ func Begun(p *plan.Plan, text, stage string) *Record {
 	r.setPlan(p)
 	r.State = r.machine.Begin()
 	r.Code = r.machine.Code(r.State)
-	r.watch.WatchesAllSteps = true
+	r.watch = response.Begin(p)
 	return r
 }
 
@@ -174,9 +174,11 @@ func (r *Record) Step() plan.Step {
 	return steps[min(r.State.At, len(steps)-1)]
 }
 
-// MayBegin reports whether the time windows of the plan allow a step to begin. A rollback may always
-// begin.
-func (r *Record) MayBegin(at time.Time) bool { return r.State.IsRollback() || r.plan.Caps.Open(at) }
+// MayBegin reports whether the time windows of the plan allow a step to begin. A rollback and a witness
+// may always begin.
+func (r *Record) MayBegin(at time.Time) bool {
+	return r.State.IsRollback() || r.State.Witness || r.plan.Caps.Open(at)
+}
 
 // Note returns the note of the plan, after the warning with which the release has begun.
 func (r *Record) Note() string {
@@ -206,12 +208,18 @@ func (r *Record) After(c Change, ch *sdk.Channel, now time.Time) (*Record, error
 	if err != nil {
 		return nil, fmt.Errorf("release of %s: %w", r.Channel, err)
 	}
+	if in == Witness {
+		changed.MarkOriginalsWritten()
+	}
+	if in == Fail && r.State.Witness {
+		c.Why = changed.describeFailedWitness(c.Why)
+	}
 	c.Why = TruncateReason(c.Why)
 	c.Health = TruncateReason(c.Health)
-	if slices.Contains([]Input{Fail, GateBad, Ask, AbortTooLate, Abort, Rollback}, in) {
+	if slices.Contains([]Input{Fail, GateBad, Ask, AbortTooLate, Abort, Rollback, Witness}, in) {
 		next.Why = c.Why
 	}
-	leavesStep := next.At != r.State.At || next.Back != r.State.Back
+	leavesStep := next.At != r.State.At || next.Back != r.State.Back || next.Witness != r.State.Witness
 	if leavesStep || in == Rollback || next.Status == Aborting {
 		changed.Overrides = nil
 	}

@@ -20,6 +20,8 @@ func (m *Machine) rollback(s State, refuse refuseFunc) (State, error) {
 		return refuse("both colours have the code from before release %s; release an older version with a plan", m.plan.Release)
 	case s.IsRollback() && s.Status != Failed && s.Status != Paused:
 		return refuse("the release is already being rolled back")
+	case s.Witness:
+		return m.redeployBoth(m.plan.First.Other(), ""), nil
 	case s.Rollback:
 		s.Status = Running
 		s.Was = ""

@@ -21,15 +21,20 @@ import (
 type storedRecord struct {
 	Record `yaml:",inline"`
 
-	// WrittenPlan is the plan for version 0.3.0, and CompletePlan that for later ones. Each is "" if it would
-	// repeat the one before.
+	// WrittenPlan is the plan for version 0.3.0, CompletePlan that for 0.4.0, and LatestPlan that for later ones.
+	// Each is "" if it would repeat the one before.
 	WrittenPlan  string          `yaml:"writtenPlan,omitempty"`
 	CompletePlan string          `yaml:"completePlan,omitempty"`
+	LatestPlan   string          `yaml:"latestPlan,omitempty"`
 	Watch        *response.State `yaml:"watch"` // nil: an earlier version has written the document
 }
 
 func (r *Record) toStored() *storedRecord {
 	s := &storedRecord{Record: *r, Watch: &r.watch}
+	if text, isShorter := withoutFields(s.Plan, fieldsAfter040); isShorter {
+		s.LatestPlan = s.Plan
+		s.Plan = text
+	}
 	if text, isShorter := withoutFields(s.Plan, fieldsAfter030); isShorter {
 		s.CompletePlan = s.Plan
 		s.Plan = text
@@ -52,7 +57,7 @@ func Parse(channel, text string) (*Record, error) {
 		return nil, fmt.Errorf("release of %s: %w", channel, err)
 	}
 	r := &stored.Record
-	r.Plan = cmp.Or(stored.CompletePlan, stored.WrittenPlan, r.Plan)
+	r.Plan = cmp.Or(stored.LatestPlan, stored.CompletePlan, stored.WrittenPlan, r.Plan)
 	r.storedText = text
 	r.watch = *cmp.Or(stored.Watch, new(r.questionsInLog()))
 	p, err := plan.ParseStage(r.Plan, r.Stage)
@@ -146,10 +151,11 @@ func (r *Record) Render() (string, error) {
 	}
 }
 
-// The paths of the fields that the versions 0.2.0 and 0.3.0 do not know, and may ignore.
+// The paths of the fields that the versions 0.2.0, 0.3.0 and 0.4.0 do not know, and may ignore.
 var (
 	fieldsAfter020 = [][]string{{"messages"}, {"jobs"}, {"ramp", "startRate"}, {"notify", "language"}}
 	fieldsAfter030 = [][]string{{"verify", "finalHold"}}
+	fieldsAfter040 = [][]string{{"verify", "witness"}}
 )
 
 // withoutFields removes fields from a plan and its stages, and reports whether it has found one.

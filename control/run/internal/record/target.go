@@ -169,6 +169,9 @@ func (r *Record) QueuedRestarts(d Deployment, began time.Time, oldBootIDs map[st
 		q.ReplacedAt = began
 		q.OldBootIDs = oldBootIDs
 	}
+	if isInterrupted && d.Restore { // a process that the interrupted deployment has not reached has the old version anyway
+		q.UsualDuration = r.longestDeployment()
+	}
 	return q
 }
 

@@ -44,6 +44,8 @@ func (r *Record) WatchPhase() response.Phase {
 	switch phase := response.PhaseOf(step); {
 	case r.State.Over(), r.State.isGoingBack(), r.HealthGate() == nil:
 		return response.Unwatched
+	case r.State.Witness:
+		return response.SecondDeployment
 	case len(step.During) > 0:
 		return phase
 	case !r.watch.WatchesAllSteps, phase == response.Ramp, phase == response.FullLoad:
@@ -112,6 +114,10 @@ func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 		r.watch = r.watch.DuringAbort()
 	case r.State.isGoingBack():
 		r.watch = r.watch.AfterAbort()
+	case in == Witness:
+		r.watch = r.watch.DuringWitness()
+	case in == Done && before.State.Witness && !r.State.Witness:
+		r.watch = r.watch.AfterWitness(response.Share{}.With(r.First(), 1), now)
 	case in == Continue && before.State.IsAsking:
 		r.watch = r.watch.AfterAcceptance()
 	case in == Retry:
@@ -132,9 +138,9 @@ func (r *Record) updateWatch(before *Record, in Input, now time.Time) {
 	}
 }
 
-// hasFailedLoadTest reports whether the first drain was taken back, and the release has stopped.
+// hasFailedLoadTest reports whether the first drain was taken back, and has not begun again.
 func (r *Record) hasFailedLoadTest() bool {
-	return r.WatchPhase() == response.FirstDrain && r.watch.HasStoppedAfterRestore()
+	return r.WatchPhase() == response.FirstDrain && r.watch.HasRestoredFirstColor()
 }
 
 // questionsInLog returns the findings of the open question, and those that operators have accepted for the code
@@ -215,4 +221,17 @@ func (r *Record) IsLastChanceToAbort() bool {
 	last := slices.IndexFunc(steps, plan.Step.IsLastToAbort)
 	isNear := steps[0].Manual || steps[0].Phase == plan.Verifying
 	return last >= 0 && isNear && !slices.ContainsFunc(steps[1:last+1], func(s plan.Step) bool { return s.Manual })
+}
+
+// Conviction returns the reason for which a gate has aborted the code that the release has deployed last; "" if none has.
+func (r *Record) Conviction() string {
+	for i, c := range slices.Backward(r.Log) {
+		switch {
+		case c.Input == GateBad && c.Status == Aborting:
+			return c.Why
+		case c.Input == Retry && i > 0 && r.Log[i-1].Status == Aborted:
+			return ""
+		}
+	}
+	return ""
 }

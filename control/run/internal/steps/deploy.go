@@ -73,8 +73,9 @@ func (e *Executor) deploy(ctx context.Context, s *store.Store, rec *record.Recor
 		return fmt.Errorf("deploy to %s: %w", step.Color, err)
 	}
 	if !began.IsZero() {
-		s = s.With(store.WithTimeout(max(0, limit-time.Since(began))))
+		limit = max(0, limit-time.Since(began))
 	}
+	s = s.With(store.WithTimeout(min(limit, rec.StartTimeout())))
 	for _, d := range calls {
 		want := rec.DeploymentTarget(d)
 		if d.Restore && !rec.ParsedPlan().Deploy.Manual && rec.ParsedPlan().Deploy.Batches == nil {

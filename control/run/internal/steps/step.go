@@ -61,7 +61,7 @@ func (e *Executor) publishAddedShare(ctx context.Context, rec *record.Record) er
 	s := e.Fenced(rec)
 	mode := rec.Watch().Mode()
 	share, reason := rec.Watch().AddedShare()
-	if mode.EndsInStop() {
+	if rec.Watch().TakesStepBack() {
 		ctx = e.Notifier.Delays(ctx, rec, reason)
 	}
 	ch, err := e.loadUnchangedChannel(ctx, rec)
@@ -81,7 +81,7 @@ func (e *Executor) publishAddedShare(ctx context.Context, rec *record.Record) er
 			}
 		}
 	}
-	if err = setShare(ctx, s, ch, share); err == nil && mode == response.Restoring {
+	if err = setShare(ctx, s, ch, share); err == nil && rec.Watch().TakesDrainBack() {
 		_, err = s.Promote(ctx, rec.Channel, rec.First())
 	}
 	return err

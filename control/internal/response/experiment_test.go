@@ -1,0 +1,81 @@
+package response
+
+import (
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/retest"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// script feeds the response one verdict every 5 s, and publishes its shares.
+type script struct {
+	state State
+	seen  Observation
+	now   time.Time
+}
+
+func newScript(t *testing.T, phase Phase, share Share) *script {
+	t.Helper()
+	p, err := plan.Parse("apiVersion: bluegreen/v1\nchannel: c\nrelease: r\nfirst: blue\ndeploy: {command: x}\nramp: {steps: [10, 50], hold: 20s}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &script{state: Begin(p), now: time.Unix(1_800_000_000, 0)}
+	s.state.Traffic = 40
+	s.seen = Observation{Plan: p, Phase: phase, Share: share, PublishedAt: s.now, Since: s.now}
+	return s
+}
+
+// next returns the next action that is not [Stay], and the time until it. It gives up after ten minutes.
+func (s *script) next(v Verdict) (a Action, took time.Duration) {
+	for a.Kind == Stay && took < 10*time.Minute {
+		took += 5 * time.Second
+		s.now = s.now.Add(5 * time.Second)
+		v.ReportedUntil = s.now
+		s.seen.Verdict = &v
+		s.state, a = Respond(s.state, s.seen, s.now)
+	}
+	if a.Kind == Store && s.state.Mode().HasOwnShare() {
+		s.seen.Share = s.state.Hold.Share
+		s.seen.PublishedAt = s.now
+	}
+	return a, took
+}
+
+var suspicion = Verdict{Names: []string{"order failures"}}
+
+func TestSuspicionAtFullLoadSoonGetsEqualLoad(t *testing.T) {
+	plain := suspicion
+	plain.RetestPercent = retest.ForFailures
+	for name, verdicts := range map[string][]Verdict{"too weak for a retest": {suspicion}, "unproven in the retest": {plain, suspicion}} {
+		s := newScript(t, FullLoad, Share{Blue: 1})
+		var total time.Duration
+		for _, v := range verdicts {
+			_, took := s.next(v)
+			total += took
+		}
+		if !isEqual(s.seen.Share) || total > time.Minute {
+			t.Errorf("%s: got the share %v after %v, want equal load within a minute", name, s.seen.Share, total)
+		}
+		if a, _ := s.next(suspicion); a.Kind != Question {
+			t.Errorf("%s: got %v, want a question at equal load", name, a)
+		}
+	}
+}
+
+func TestFailuresThatReturnWithAShareGetNoSecondFallback(t *testing.T) {
+	failing := suspicion
+	failing.FailsPlainly = true
+	s := newScript(t, Ramp, sdk.Both(1))
+	s.seen.Moment = Holding
+	for i, step := range []struct {
+		verdict Verdict
+		want    Mode
+	}{{failing, FallingBack}, {Verdict{}, Resuming}, {Verdict{}, Following}, {failing, Following}} {
+		if s.next(step.verdict); s.state.Mode() != step.want {
+			t.Fatalf("verdict %d: got the mode %q, want %q", i, s.state.Mode(), step.want)
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package response
+
+import (
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
+)
+
+// A fallback and an experiment hold a share until they have a result, and then the previous share returns.
+
+const (
+	// maxAttempts limits the fallbacks, and the experiments of one kind. A fault that needs load vanishes in each.
+	maxAttempts = 2
+	// minComparison is the part of a fallback or an experiment that all processes must have reported.
+	minComparison = 20 * time.Second
+)
+
+// mayChangeShare reports whether a fallback or an experiment may begin. They do not undo the work of an operator.
+func (r *responder) mayChangeShare() bool {
+	return !r.state.Mode().SuspendsStep() && !r.seen.IsByHand && r.seen.Moment != Asking
+}
+
+// fallBack gives a colour that seems to fail the share with which it would begin now. Failures that return with
+// the same share need its load, so a second fallback would only hide them.
+func (r *responder) fallBack() Action {
+	first := r.pace().secondStart()[0]
+	if r.seen.Phase == Ramp {
+		first = append(r.pace().rampStart(r.firstStep()), r.firstStep())[0]
+	}
+	isUsedUp := r.state.Attempts.Fallbacks >= maxAttempts || r.hasLeftThisShare()
+	isUseful := ramp.IsWellBelow(r.candidate(), first, r.seen.Share) && !r.awaitsWitness()
+	if isUsedUp || !isUseful || !r.mayChangeShare() {
+		return Action{}
+	}
+	r.state.Attempts.Fallbacks++
+	r.state.Attempts.LeftShare = r.seen.Share
+	return r.hold(FallingBack, first, r.candidate(), "the new code seems to fail, so it returns to the first step")
+}
+
+// hasLeftThisShare reports whether the last fallback or experiment has begun at the present share.
+func (r *responder) hasLeftThisShare() bool {
+	return r.state.FindsCause && r.state.Attempts.LeftShare == r.seen.Share
+}
+
+// yieldToOperator returns the action of a fallback or an experiment that cannot be judged now, and whether that is so.
+func (r *responder) yieldToOperator() (a Action, hasYielded bool) {
+	if r.seen.IsByHand {
+		return r.continueResumption(), true
+	}
+	// The share is not in force yet, or the new code gets no more traffic before an operator acts.
+	return Action{}, r.seen.Moment == Working || r.seen.Moment >= Asking
+}
+
+// awaitsVerdict reports whether the comparison at the present share needs more time.
+func (r *responder) awaitsVerdict() bool {
+	if r.seen.Verdict == nil {
+		return r.held() < briefHold
+	}
+	covered := r.verdict.ReportedUntil.Sub(r.seen.PublishedAt)
+	isSuspect := len(r.verdict.Names) > 0 && covered < maxSuspicion
+	return covered < minComparison || isSuspect || r.verdict.Failure != ""
+}
+
+// continueFallback ends a fallback that has not convicted the new code.
+func (r *responder) continueFallback() Action {
+	if a, hasYielded := r.yieldToOperator(); hasYielded || r.awaitsVerdict() {
+		return a
+	}
+	if len(r.verdict.Names) > 0 {
+		return r.ask("the new code still looks worse at the first step")
+	}
+	return r.resume("the suspicion has passed")
+}
+
+// resume brings the share back that a fallback or an experiment has replaced.
+func (r *responder) resume(reason string) Action {
+	return r.hold(Resuming, r.state.Hold.Before, r.candidate(), reason)
+}
+
+// continueResumption returns to the step as soon as the runner has published the share.
+func (r *responder) continueResumption() Action {
+	if r.seen.Moment == Working {
+		return Action{}
+	}
+	r.state.Hold = Hold{}
+	return Action{Kind: Store}
+}
