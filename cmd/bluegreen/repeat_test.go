@@ -59,3 +59,16 @@ func TestJobsAreCancelledRepeatedAndOvertaken(t *testing.T) {
 		checkContainsAll(t, d.applyAndCancel(first), warning)
 	})
 }
+
+func TestPipelineLeavesOtherStopsToAnOperator(t *testing.T) {
+	withCLI(t, func(t *testing.T, d *testCLI) {
+		<-time.After(time.Minute)
+		d.mustRun("channel create checkout --services order,payment")
+		d.expectExit("rollback checkout r1 --if-faulty", exit.OK, "nothing was changed")
+		d.applyAndCancel(writeVersionPlan(t, "r1", "v2", ""))
+		d.expectExit("rollback checkout r0 --if-faulty", exit.OK, "r0 is not its last release")
+		d.mustRun("abort checkout")
+		d.expectExit("rollback checkout r1 --if-faulty", exit.OK, "no abort by a gate and no failed deployment")
+		d.expectExit("status checkout", exit.NeedsOperator, "r1 is aborted")
+	})
+}

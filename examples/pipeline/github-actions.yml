@@ -29,12 +29,10 @@ jobs:
       # release that was cancelled, paused, aborted or has failed.
       - name: release
         run: exec bluegreen apply release.yaml --fail-fast --wait 1h --replace
-      # Exit code 10: the release has stopped. A completed release stays.
+      # This reverts aborted code and a failed deployment. Other stops, such as a long outage, need a person.
       - name: restore
         if: failure()
-        run: |
-          code=0; bluegreen status checkout || code=$?
-          if [ "$code" = 10 ]; then exec bluegreen rollback checkout "$VERSION" --fail-fast; fi
+        run: exec bluegreen rollback checkout "$VERSION" --if-faulty --fail-fast
       - name: report
         if: always()
         run: bluegreen report checkout "$VERSION" >>"$GITHUB_STEP_SUMMARY"

@@ -26,13 +26,12 @@ release:
   script:
     - exec bluegreen apply release.yaml --fail-fast --wait 1h --replace
 
-# Exit code 10: the release has stopped. A completed release stays.
+# This reverts aborted code and a failed deployment. Other stops, such as a long outage, need a person.
 restore:
   stage: restore
   when: on_failure
   script:
-    - code=0; bluegreen status checkout || code=$?
-    - if [ "$code" = 10 ]; then exec bluegreen rollback checkout "$VERSION" --fail-fast; fi
+    - exec bluegreen rollback checkout "$VERSION" --if-faulty --fail-fast
 
 # A button that works during and after the release.
 rollback:

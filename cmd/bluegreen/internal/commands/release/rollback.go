@@ -18,7 +18,7 @@ import (
 
 func newRollbackCommand(g *session.Globals) *cobra.Command {
 	r := &runner{client: g.NewClient()}
-	var isDryRun bool
+	var isDryRun, isConditional bool
 	cmd := &cobra.Command{
 		Use: "rollback CHANNEL [RELEASE]", Short: "Take users off the new code by the quickest way, from any state",
 		Long: `This command reverts the last release of the channel, and first says how. While a colour still
@@ -33,17 +33,19 @@ failed, run it again. In a release by hand, it shifts the traffic and deploys no
 It also restores the configuration documents of the release. If one was edited after the release,
 it needs --force, which discards the edit.
 
-In a pipeline, name the release: the command then refuses to revert another one.`,
+In a pipeline, name the release: the command then refuses to revert another one. With
+--if-faulty, it leaves every other stop to an operator, and exits 0.`,
 		Example: `bluegreen rollback checkout --note "wrong totals"
 bluegreen rollback checkout --dry-run`,
 		Args: usage.RequireFirstArg("CHANNEL", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return r.withReleaseRunner(cmd.Context(), func(s *store.Store, releases *run.Runner) error {
-				return (&rollback{r, s, releases, args[0], append(args, "")[1], isDryRun}).execute(cmd.Context())
+				return (&rollback{r, s, releases, args[0], append(args, "")[1], isDryRun, isConditional}).execute(cmd.Context())
 			})
 		},
 	}
 	cmd.Flags().BoolVar(&isDryRun, "dry-run", false, "show what the rollback would do, and change nothing")
+	cmd.Flags().BoolVar(&isConditional, "if-faulty", false, "roll back only if a gate has aborted the release, or a deployment has failed")
 	return r.bindCommand(cmd, session.RunReleaseFlags)
 }
 
@@ -55,14 +57,25 @@ type rollback struct {
 	channel  string
 	release  string // "": the last one
 	isDryRun bool
+	// isConditional means that only a faulty release is rolled back.
+	isConditional bool
 }
 
 func (r *rollback) execute(ctx context.Context) error {
 	rec, manual, err := readRelease(ctx, r.store, r.channel)
-	switch {
-	case err != nil:
+	if errors.Is(err, run.ErrNoRelease) && r.isConditional {
+		return r.leaveUnchanged("it has had no release")
+	}
+	if err != nil {
 		return err
-	case r.release != "" && (manual != nil || rec.Release() != r.release):
+	}
+	isAnother := r.release != "" && (manual != nil || rec.Release() != r.release)
+	switch {
+	case r.isConditional && isAnother:
+		return r.leaveUnchanged(r.release + " is not its last release")
+	case r.isConditional && (manual != nil || !rec.IsFaulty()):
+		return r.leaveUnchanged(fmt.Sprintf("no abort by a gate and no failed deployment needs a rollback; see \"bluegreen status %s\"", r.channel))
+	case isAnother:
 		return fmt.Errorf("rollback: %w: %s is not the last release of channel %s; nothing was changed; see \"bluegreen status %[3]s\"", run.ErrIllegal, r.release, r.channel)
 	case manual != nil:
 		return r.shiftByHand(ctx, manual)
@@ -99,6 +112,12 @@ func (r *rollback) execute(ctx context.Context) error {
 	if err := r.runToEnd(ctx, r.store, r.releases, r.channel); !errors.Is(err, exit.ErrReleaseGivenUp) {
 		return err
 	}
+	return nil
+}
+
+// leaveUnchanged says why --if-faulty rolls nothing back.
+func (r *rollback) leaveUnchanged(why string) error {
+	r.client.Out.Logf("%s: nothing was changed: %s\n", r.channel, why)
 	return nil
 }
 
