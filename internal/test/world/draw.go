@@ -63,6 +63,7 @@ func Draw(seed uint64) Story {
 	s.drawRefusals(rand.New(rand.NewPCG(seed, 7)))
 	s.drawOutside(rand.New(rand.NewPCG(seed, 8)))
 	s.drawGuarded(rand.New(rand.NewPCG(seed, 9)))
+	s.drawCause(rand.New(rand.NewPCG(seed, 10)))
 	return s
 }
 

@@ -64,8 +64,13 @@ func (j *judge) endDeployment(color sdk.Color) {
 	}
 }
 
-// misjudge records a wrong answer to the cause of harm.
+// misjudge records a wrong answer to the cause of harm. Chance causes some of them, so those have a rate.
 func (j *judge) misjudge(kind, format string, args ...any) {
+	if _, hasRate := maxRates[kind]; hasRate {
+		j.note(kind, format, args...)
+	} else {
+		j.breaks(kind, format, args...)
+	}
 	j.keepFirst(j.misjudged, "MISJUDGED", kind, fmt.Sprintf(format, args...))
 }
 

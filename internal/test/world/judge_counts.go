@@ -19,6 +19,10 @@ var maxRates = map[string]float64{
 	"harm was announced for good code":                 0.06,
 	"harm was announced for good code without a fault": 0.002,
 
+	// 1 % and 2 % of the stories with one outside event, which are about a tenth of all.
+	blamedCode:   0.001,
+	neededPerson: 0.002,
+
 	"an abort was blocked":        0.03,
 	"retries failed":              0.03,
 	"rollback had to be repeated": 0.03,

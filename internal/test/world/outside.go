@@ -60,13 +60,43 @@ func (w *world) sendExports(e Event) {
 	w.sendRequests(ctx, func() float64 { return rate }, true)
 }
 
-// drawOutside adds a rush or a batch of exports to some stories with good code and enough capacity.
+// drawOutside adds a rush or a batch of exports to some stories with good code.
 func (s *Story) drawOutside(r *rand.Rand) {
-	if r.IntN(6) > 0 || s.Capacity > 0 || s.hasEvent("bad") {
+	if r.IntN(6) > 0 || s.hasEvent("bad") {
 		return
 	}
 	s.Events = append(s.Events, Event{
 		Kind: oneOf(r, "rush", "exports"), Target: oneOf(r, "50", "150", "200"), For: oneOf[time.Duration](r, 10, 30, 90, 120) * time.Second,
 		At: oneOf(r, phaseMoments...), Delay: time.Duration(r.IntN(15000)) * ms,
 	})
+}
+
+// drawCause gives some stories one cause of harm in place of their events, so that the judge knows the right answer.
+func (s *Story) drawCause(r *rand.Rand) {
+	const rate = 6 // enough for a baseline
+	if r.IntN(8) > 0 || s.Differs != "" || s.Guarded != "" {
+		return
+	}
+	e := Event{
+		Kind: oneOf(r, "database", "rush", "exports", "bad"), For: time.Duration(10+r.IntN(111)) * time.Second,
+		At: oneOf(r, phaseMoments...), Delay: time.Duration(r.IntN(15000)) * ms,
+	}
+	s.Rate = rate
+	s.Ramp = "short"
+	s.Capacity = 0
+	s.Unattended = true
+	switch e.Kind {
+	case "database":
+		e.Target = oneOf(r, "30", "100")
+	case "rush":
+		e.Target = "150"
+		s.Processes = 1
+		s.Capacity = spareCapacity * rate
+	case "exports":
+		e.Target = "200"
+	case "bad":
+		e.Target = oneOf(r, s.services()...) + "-" + oneOf(r, "fails", "flaky", "slow", "hangs", "crashes", "chokes")
+		e.For = 0
+	}
+	s.Events = []Event{e}
 }

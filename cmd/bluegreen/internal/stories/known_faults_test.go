@@ -13,21 +13,7 @@ var knownFaults = []struct {
 	promise     string // the only one that may break
 	fault       string
 	isRare      bool // most runs keep the promise
-}{
-	{
-		name:    "restart looks like a deployment that has returned early",
-		story:   "ramp=quick processes=1 rate=20 deploy=early rollback@deploy-green stop:stock-green-0/2s@deploy-green+110ms",
-		promise: "healthy call failed",
-		fault:   "the runner takes a supervisor's restart for the deployment, so the real restart meets a colour that serves",
-	},
-	{
-		name:    "overload hides failing code",
-		story:   "ramp=quick services=1 processes=1 rate=4 capacity=3 work=messages replace@deploy-blue bad:order-flaky@start+1.763s outage/10s@start+3.841s",
-		promise: "bad code not stopped",
-		fault:   "while one colour is overloaded, the gate leaves failing code its share for 5 minutes before it asks",
-		isRare:  true,
-	},
-}
+}{}
 
 // TestKnownFaults never passes a story. It skips the story while the fault is as described, and fails otherwise.
 func TestKnownFaults(t *testing.T) {

@@ -66,6 +66,7 @@ var namedStories = []struct {
 	{"late list of a new service", "services=1 processes=1 differs=services lag:order-blue/30s@open-blue", run.Completed, world.ByNobody, 0},
 	{"late list of a new gRPC service", "services=1 processes=1 protocol=grpc differs=services lag:order-blue/30s@open-blue", run.Completed, world.ByNobody, 0},
 	{"producer misses the push of a migration", "rate=2 loss=5 deploy=early differs=new-tag", run.Completed, world.ByFailedStep, 0},
+	{"restart looks like a deployment that has returned early", "processes=1 rate=20 deploy=early rollback@deploy-green stop:stock-green-0/2s@deploy-green+110ms", run.GivenUp, world.ByOperator, 0},
 	{"second abort while the colour opens", "processes=1 rate=4 deploy=early work=workers retry@7+2.211s abort@13+111ms bad:order-blue-slow@start+113ms", run.GivenUp, world.ByOperator, 50},
 }
 

@@ -30,15 +30,19 @@ func TestSlownessStopsTheFirstDrainOnlyIfItReturns(t *testing.T) {
 
 // Each story begins in the last watch. Some processes reconnect 15 s after the others.
 func TestHarmDuringAnOutageStopsTheRelease(t *testing.T) {
-	for name, c := range map[string]struct{ events, why string }{
-		"reports return late":           {"bad:order-fails cut:gateway/55s cut:order-blue/55s", "worse than before the release"},
-		"good colour returns late":      {"bad:order-green-fails cut:order-blue/55s", "blue keeps all traffic"},
-		"first reports show no traffic": {"bad:order-green-fails cut:gateway/55s cut:order-blue/55s", "blue keeps all traffic"},
+	for name, c := range map[string]struct {
+		events string
+		want   run.Status
+		why    string
+	}{
+		"reports return late":           {"bad:order-fails cut:gateway/55s cut:order-blue/55s", run.Aborted, "gate health has failed: worse"},
+		"good colour returns late":      {"bad:order-green-fails cut:order-blue/55s", run.Failed, "blue keeps all traffic"},
+		"first reports show no traffic": {"bad:order-green-fails cut:gateway/55s cut:order-blue/55s", run.Failed, "blue keeps all traffic"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, "services=1 processes=1 rate=4 "+strings.ReplaceAll(c.events+" outage/40s ", " ", "@open-green+25s "))
 			s.Unattended = true
-			if got := tell(t, s, 1).Record.State; got.Status != run.Failed || !strings.HasPrefix(got.Why, c.why) {
+			if got := tell(t, s, 1).Record.State; got.Status != c.want || !strings.HasPrefix(got.Why, c.why) {
 				t.Errorf("got %+v, want a stop with %q", got, c.why)
 			}
 		})
