@@ -11,6 +11,7 @@ import (
 func Rows() []Row {
 	return slices.Concat(
 		stepRows(),
+		causeRows(),
 		adapterRows(),
 		dubboRows(),
 		entryRows(),

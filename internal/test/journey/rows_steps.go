@@ -13,7 +13,7 @@ func stepRows() []Row {
 	return []Row{
 		{"steps/half is too small", chain, takeDrainBack, true},
 		{"steps/second colour fails", chain, deploySecondColorAgain, true},
-		{"steps/fails after acceptance", chain, stopInLastWatch, false},
+		{"steps/fails after acceptance without a witness", chain, stopInLastWatch, false},
 		{"steps/fails late with few requests", chain, stopWithFewRequests, false},
 	}
 }
@@ -47,7 +47,7 @@ func deploySecondColorAgain(j *Journey) {
 }
 
 func stopInLastWatch(j *Journey) {
-	apply := j.Apply(New, watchedPace, "--fail-fast")
+	apply := j.Apply(New, Pace{Ramp: watchedPace.Ramp, Verify: "{witness: false}"}, "--fail-fast")
 	j.awaitSecondDeployment()
 	j.Break(script.Fails)
 	apply.ExpectExit(exitGateFailed)

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/internal/test/journey/script"
 )
 
@@ -119,8 +121,9 @@ func acceptSkippedCall(j *Journey) {
 	j.ExpectDeployed(New)
 }
 
-// releaseWhileMachineGetsBusier slows both versions down once the new one has all requests.
+// releaseWhileMachineGetsBusier slows both versions down for a while, once the new one has all requests.
 func releaseWhileMachineGetsBusier(j *Journey) {
+	const busyTime = 90 * time.Second
 	apply := j.Apply(New, Pace{Ramp: "{steps: [50], hold: 30s}", Verify: "{hold: 50s}"}, "--fail-fast")
 	j.await("the new code has all requests", func() error {
 		all := j.clients.since(j.began)
@@ -130,6 +133,8 @@ func releaseWhileMachineGetsBusier(j *Journey) {
 		return nil
 	})
 	j.affectAllVersions(script.Slow)
+	pause.For(j.t.Context(), busyTime)
+	j.affectAllVersions("")
 	apply.ExpectExit(0)
 	j.ExpectDeployed(New)
 }

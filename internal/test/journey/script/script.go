@@ -30,6 +30,7 @@ type Fault string
 // The faults.
 const (
 	Fails             Fault = "fails"                // returns an error
+	FailsHalf         Fault = "fails half"           // returns an error for every other request
 	Hangs             Fault = "hangs"                // never returns, and ignores its context
 	Crashes           Fault = "crashes"              // starts, and exits at its first work
 	NeverStarts       Fault = "never starts"         // exits before it calls the SDK
@@ -38,7 +39,7 @@ const (
 	SkipsCall         Fault = "skips a call"         // answers without calling the next service
 	BreaksRareRoute   Fault = "breaks a rare route"  // fails the route of every 50th request
 	Slow              Fault = "slow"                 // takes 100 ms longer
-	HasCapacity       Fault = "has a capacity"       // fails above 70 % of the clients' requests
+	HasCapacity       Fault = "has a capacity"       // fails above [Capacity]
 	Caches            Fault = "caches"               // takes 40 ms longer, unless the process has seen the item in the last 10 s
 	WarmsUp           Fault = "warms up"             // takes 40 ms longer for 90 s
 	FailsOneUser      Fault = "fails one user"       // fails the requests of [BusyUser]
@@ -48,6 +49,9 @@ const (
 	SellsOutAndPanics Fault = "sells out and panics" // also panics in another 10 %
 	AddsFailingGroup  Fault = "adds a failing group" // starts with one more consumer group, which fails every message
 )
+
+// Capacity is the number of requests a second for [HasCapacity]: 70 % of those that clients usually send.
+const Capacity = 14
 
 // IsFatal reports whether the fault ends the process.
 func (f Fault) IsFatal() bool { return f == Crashes || f == NeverStarts }

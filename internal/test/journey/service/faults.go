@@ -28,7 +28,7 @@ func (p *process) fault() script.Fault {
 }
 
 // capacity admits the work of a process with [script.HasCapacity].
-var capacity = rate.NewLimiter(14, 20)
+var capacity = rate.NewLimiter(script.Capacity, 20)
 
 func isRare(work int64) bool { return work%50 == 0 }
 
@@ -39,6 +39,8 @@ func spoils(fault script.Fault, work int64) bool {
 	switch fault {
 	case script.Fails, script.Hangs, script.Rejects:
 		return true
+	case script.FailsHalf:
+		return work%2 == 0
 	case script.BreaksRareRoute:
 		return isRare(work)
 	case script.SellsOut:
