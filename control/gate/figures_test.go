@@ -226,7 +226,10 @@ func TestAbortRatesOfSimulatedReleases(t *testing.T) {
 				if got := summarize(auto); got.abortRate > s.maxAbortRate || s.minAbortRate == 1 && got.abortRate < 1 {
 					t.Errorf("with automatic holds: got %+v, want %g to %g stopped", got, s.minAbortRate, s.maxAbortRate)
 				}
-				if asked := max(got.askRate, summarize(auto).askRate); !isBad && asked > maxAskRate {
+				switch asked := max(got.askRate, summarize(auto).askRate); {
+				case s.hasOutage && asked < minStopRate:
+					t.Errorf("%g of the releases ask after five minutes of the outage, want at least %g", asked, minStopRate)
+				case !s.hasOutage && !isBad && asked > maxAskRate:
 					t.Errorf("%g of the releases need an operator, want at most %g", asked, maxAskRate)
 				}
 				mu.Lock()
