@@ -38,6 +38,7 @@ type Counts struct {
 	// entries has all reported intervals of whole requests. They are complete before the slot completeUntil.
 	entries       []outcome.Interval
 	completeUntil outcome.Slot
+	firstSlot     outcome.Slot // of all reports; the counting may have begun within it
 	// reportedTraffic is the rate of the busiest service by [sdk.Report.Traffic], which may be old.
 	reportedTraffic float64
 }
@@ -99,6 +100,7 @@ func Read(ch *sdk.Channel, reports []sdk.Report, now time.Time) Counts {
 			}
 		}
 	}
+	c.firstSlot = firstSlot
 	for i := range histories {
 		h := &histories[i]
 		if len(h.Streams) > 0 && now.Sub(h.CompleteUntil).Abs() <= h.MaxReportInterval+reportDelay {

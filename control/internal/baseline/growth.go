@@ -27,7 +27,7 @@ func (c Counts) Growth(since Sample) (g Growth) {
 	busiest := since.Traffic()
 	for _, usual := range since {
 		s := c.series[usual.Subject]
-		if s == nil || usual.Rate == 0 || usual.Rate < minorRate*busiest {
+		if s == nil || usual.RecentRate == 0 || usual.Rate < minorRate*busiest {
 			continue
 		}
 		expected := max(usual.Rate, usual.RecentRate) * (1 + 1/math.Sqrt(float64(usual.Ended))) * growthTime.Seconds()
@@ -37,6 +37,14 @@ func (c Counts) Growth(since Sample) (g Growth) {
 		g.Sustained = max(g.Sustained, min(recent, earlier)/expected)
 	}
 	return g
+}
+
+// recentRate returns the value for [Level.RecentRate]. Processes begin to count within a slot of each other.
+func (c Counts) recentRate(s *series) float64 {
+	if c.completeUntil-growthSlots <= c.firstSlot+1 {
+		return 0
+	}
+	return math.Round(10*s.countBefore(c.completeUntil)/growthTime.Seconds()) / 10
 }
 
 // countBefore returns the requests of both colours in the growthSlots before a slot.

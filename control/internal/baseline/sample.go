@@ -22,7 +22,8 @@ type Level struct {
 	Rate   float64       `yaml:"rate,omitempty"` // requests a second
 	P50    time.Duration `yaml:"p50,omitempty"`
 	P90    time.Duration `yaml:"p90,omitempty"`
-	// RecentRate is the rate in the last seconds. Rate is too low if processes have only just begun to count.
+	// RecentRate is the rate in the last seconds. It is 0 while processes have only just begun to count, and Rate
+	// may be too low then.
 	RecentRate float64 `yaml:"recent,omitempty"`
 	// Operations is empty in the levels of earlier versions. Any mix of operations then counts.
 	Operations Durations `yaml:"operations,omitempty"`
@@ -52,7 +53,7 @@ func (c Counts) Sample(after time.Time, colors ...sdk.Color) (all Sample) {
 			}
 		}
 		l := Level{Subject: subject, Ended: sum.Ended, Failed: sum.Failed, Rate: math.Round(10*s.rate) / 10, HasOuter: !s.lacksOuter}
-		l.RecentRate = math.Round(10*s.countBefore(c.completeUntil)/growthTime.Seconds()) / 10
+		l.RecentRate = c.recentRate(s)
 		if subject.Of == requests && sum.Latencies.Total() >= minRequests { // the mix of messages changes too much
 			l.P50, l.P90 = sum.Latencies.Percentile(50), sum.Latencies.Percentile(90)
 			l.Operations = s.usualDurations(colors)
@@ -113,6 +114,7 @@ func (l Level) fill(o Level) Level {
 	if l.Ended < min(o.Ended, enoughRequests) && o.Failed <= l.Failed {
 		l.Ended = o.Ended // the failures stay, so that a lucky time does not hide them
 	}
+	l.RecentRate = cmp.Or(l.RecentRate, o.RecentRate)
 	if l.P90 == 0 {
 		l.P50, l.P90 = o.P50, o.P90
 		l.Operations = o.Operations
