@@ -182,7 +182,8 @@ func (r *responder) mayAsk() bool { return r.seen.Moment != Working && r.seen.Mo
 
 // ask lets an operator decide on the findings.
 func (r *responder) ask(reason string) Action {
-	if !r.mayAsk() || len(r.verdict.Names) == 0 || r.awaitsWitness() {
+	isWitnessNew := r.state.Hold.IsWitness && r.held() < maxSmallShare // its first requests may still convict the code
+	if !r.mayAsk() || len(r.verdict.Names) == 0 || r.awaitsWitness() || isWitnessNew {
 		return Action{}
 	}
 	r.state.Asked = r.verdict.Names[:min(len(r.verdict.Names), maxAskedFindings)]
