@@ -80,7 +80,7 @@ func (b *backend) registryWrites() (writes []tally.RegistryWrite, ok bool) {
 		return nil, false
 	}
 	for _, w := range b.embeddedNacos.Writes() {
-		if w.Group == b.registryGroup && w.Type != devstack.WriteDeregister && strings.HasPrefix(w.Service, "providers:") {
+		if w.Group == b.registryGroup && w.Type != devstack.WriteDeregister {
 			writes = append(writes, tally.RegistryWrite{
 				At: w.Time, Record: fmt.Sprintf("%s %s:%d on %s", w.Service, w.IP, w.Port, w.Conn),
 				Note: fmt.Sprintf("enabled %v, weight %g, applied %v", w.Enabled, w.Weight, w.Applied),
@@ -104,8 +104,9 @@ func (b *backend) close(ctx context.Context) error {
 	return b.deleteDocuments(ctx)
 }
 
-// deleteDocuments deletes the demo's documents: its rules, and the documents that dubbo-go has published for
-// its interfaces. The instances disappear with their processes.
+// deleteDocuments deletes the demo's documents: its rules, and the metadata that dubbo-go has published. The
+// instances disappear with their processes. The documents demo.shop.* in the group mapping stay, because all runs
+// share them.
 func (b *backend) deleteDocuments(ctx context.Context) error {
 	client, err := b.newConfigClient()
 	if err != nil {
@@ -123,6 +124,11 @@ func (b *backend) deleteDocuments(ctx context.Context) error {
 			for _, item := range page.PageItems {
 				_, err := client.DeleteConfig(vo.ConfigParam{DataId: item.DataId, Group: group})
 				errs = append(errs, err)
+				// dubbo-go stores metadata twice. The second document has the revision as its group.
+				if application, revision, ok := strings.Cut(item.DataId, ":"); ok && group == b.registryGroup {
+					_, err := client.DeleteConfig(vo.ConfigParam{DataId: application, Group: revision})
+					errs = append(errs, err)
+				}
 			}
 		}
 	}

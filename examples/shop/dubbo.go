@@ -47,7 +47,7 @@ func newInstance(spec childSpec, opts ...dubbo.InstanceOption) (*dubbo.Instance,
 		dubbo.WithRegistry(
 			dubboregistry.WithNacos(), dubboregistry.WithAddress(spec.Nacos), dubboregistry.WithGroup(spec.RegistryGroup),
 			dubboregistry.WithUsername(nacosUser), dubboregistry.WithPassword(nacosPassword),
-			dubboregistry.WithRegisterInterface(), dubboregistry.WithoutUseAsConfigCenter(), dubboregistry.WithoutUseAsMetaReport(),
+			dubboregistry.WithoutUseAsConfigCenter(), dubboregistry.WithoutUseAsMetaReport(),
 		),
 		dubbo.WithMetadataReport(
 			metadata.WithNacos(), metadata.WithAddress(spec.Nacos), metadata.WithGroup(spec.RegistryGroup),

@@ -48,7 +48,7 @@ func TestReleaseWithAJavaCaller(t *testing.T) {
 	server, messages := nacos.Shared(t), rocketmq.Shared(t)
 	java := javacaller.Start(t, javacaller.Config{
 		Registry: server.Addr(), Group: registryGroup, Interface: "demo.shop.order", Methods: []string{"Call"},
-		Request: "purchase", Timeout: callTimeout,
+		Mode: javacaller.Application, Request: "purchase", Timeout: callTimeout,
 	})
 	log := watchRelease(t, server.Addr())
 	verdictFile := filepath.Join(t.TempDir(), "verdict.json")
