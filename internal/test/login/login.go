@@ -26,9 +26,16 @@ const Path = "/v1/auth/users/login"
 // ExternalEnv names a running Nacos as [USER:PASSWORD@]HOST:PORT.
 const ExternalEnv = "BLUEGREEN_NACOS"
 
-// External is the address in [ExternalEnv], or empty. User and Password are the credentials for clients.
-// They are empty if no login is required.
-var External, User, Password = parseSettings(os.Getenv(ExternalEnv), os.Getenv("BLUEGREEN_NACOS_LOGIN") == "1")
+var address, user, password = parseSettings(os.Getenv(ExternalEnv), os.Getenv("BLUEGREEN_NACOS_LOGIN") == "1")
+
+// External is the address in [ExternalEnv], or empty.
+var External = address
+
+// The credentials for clients. They are empty if no login is required.
+var (
+	User     = user
+	Password = password
+)
 
 // IsRequired is true if all servers require a login.
 var IsRequired = User != ""
