@@ -41,7 +41,7 @@ UNRACED := /($(SEQUENTIAL)|$(MULTIPROCESS)|$(FLEETS))$$
 # parser, and reaches the caller's values through package reflect, which the detector still watches.
 RACE := -race -gcflags=gopkg.in/yaml.v3=-race=false -vet=off -p 4 -timeout 40m -skip '$(SEQUENTIAL_TESTS)'
 
-SLOWEST := ./internal/test/journey ./cmd/bluegreen/internal/stories ./control/run ./control/gate ./mq/rmq
+SLOWEST := ./internal/test/journey ./cmd/bluegreen/internal/stories ./control/run ./control/run/internal/record ./control/gate ./mq/rmq
 
 # The tests that call tier.Processes, in the folders IN but not in EXCEPT.
 IN ?= .
@@ -76,8 +76,9 @@ race: ## The quick tests and the controller with the race detector; needs gcc or
 	$(GO) test -C controller $(RACE) ./api/... ./cmd/... ./internal/...
 
 processes: ## The tests that start programs or wait on the real clock, most with the race detector; IN=./rpc
-	$(if $(RACED_FOLDERS),$(GO) test $(RACE) -count=1 -run '^($(MARKED_TESTS))$$' $(RACED_FOLDERS))
-	$(if $(UNRACED_FOLDERS),$(GO) test -vet=off -p 4 -timeout 40m -count=1 -run '^($(MARKED_TESTS))$$' $(UNRACED_FOLDERS))
+	$(if $(RACED_FOLDERS),$(GO) test $(RACE) -count=1 -run '^($(MARKED_TESTS))$$' $(RACED_FOLDERS) || failed=1;) \
+	$(if $(UNRACED_FOLDERS),$(GO) test -vet=off -p 4 -timeout 40m -count=1 -run '^($(MARKED_TESTS))$$' $(UNRACED_FOLDERS) || failed=1;) \
+	test -z "$$failed"
 
 world: ## Whole releases with random faults on a virtual clock; SEED=1 N=300, or STORY='outage/40s@deploy-blue'
 	@mkdir -p bin/journals
