@@ -28,7 +28,6 @@ type fleet struct {
 // runInAllVariants runs a test without the SDK, between releases and in a release. The test has the same
 // expectations in each variant, so plain dubbo-go confirms them. Without the SDK, tags work only by interface.
 func runInAllVariants(t *testing.T, test func(*testing.T, fleet)) {
-	tier.Processes(t)
 	t.Parallel()
 	for name, f := range map[string]fleet{"plain": {isPlain: true}, "between releases": {}, "in a release": {isInRelease: true}} {
 		t.Run(name, func(t *testing.T) {
@@ -113,6 +112,7 @@ func wantProviders(t *testing.T, what string, caller *dubbotest.Node, iface, wan
 }
 
 func TestRoutersBehaveAsWithoutTheSDK(t *testing.T) {
+	tier.Processes(t)
 	runInAllVariants(t, func(t *testing.T, f fleet) {
 		portOfA := freeport.New(t)
 		rules := []struct {
@@ -157,6 +157,7 @@ func TestRoutersBehaveAsWithoutTheSDK(t *testing.T) {
 }
 
 func TestRegistriesBehaveAsWithoutTheSDK(t *testing.T) {
+	tier.Processes(t)
 	runInAllVariants(t, func(t *testing.T, f fleet) {
 		second := devstack.RunT(t).Addr()
 		b := f.provider("b", "x.both", "x.second")
@@ -177,6 +178,7 @@ func TestRegistriesBehaveAsWithoutTheSDK(t *testing.T) {
 
 // At SIGTERM, a provider leaves the registry, answers its in-flight calls and streams, and exits with 0.
 func TestStopBehavesAsWithoutTheSDK(t *testing.T) {
+	tier.Processes(t)
 	runInAllVariants(t, func(t *testing.T, f fleet) {
 		const calls = 60 // of each kind, so that both providers get some
 		ifaces := []string{protobufIface, dubboIface}
