@@ -10,8 +10,10 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/account"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -22,6 +24,12 @@ type Record record.Record
 func (r *Record) internal() *record.Record { return (*record.Record)(r) }
 
 func public(rec *record.Record, err error) (*Record, error) { return (*Record)(rec), err }
+
+// Timeline returns the account of the release that displays show. It is pure.
+func (r *Record) Timeline(in timeline.Input) *timeline.Timeline { return account.Of(r.internal(), in) }
+
+// Preview returns the steps and the likely time of a release that has not begun. It is pure.
+func Preview(p *plan.Plan, in timeline.Input) *timeline.Timeline { return account.Preview(p, in) }
 
 // Machine returns the state machine of the release.
 func (r *Record) Machine() *Machine { return r.internal().Machine() }
@@ -160,13 +168,7 @@ func (r *Record) Baseline(service string) gate.Load {
 }
 
 // IsReasonAVerdict reports whether [State.Why] is a verdict of the gate health.
-func (r *Record) IsReasonAVerdict() bool {
-	return r.State.Why != "" && slices.ContainsFunc(r.Log, func(c Change) bool {
-		isFromEarlierVersion := c.HealthState == "" && c.Health != "" && strings.HasSuffix(c.Why, c.Health)
-		isConviction := c.Input == GateBad && (c.HealthState == gate.Worse || isFromEarlierVersion)
-		return c.Why == r.State.Why && (c.Input == record.Ask || isConviction)
-	})
-}
+func (r *Record) IsReasonAVerdict() bool { return r.internal().IsReasonAVerdict() }
 
 // IsReasonShownBy reports whether the present verdict says what [State.Why] says, with newer figures. h may be nil.
 func (r *Record) IsReasonShownBy(h *gate.Health) bool {

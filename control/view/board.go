@@ -10,6 +10,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -34,6 +35,8 @@ type Board struct {
 	Health *gate.Health `json:"health,omitempty"`
 	// Harm is the result of [run.Record.Harm].
 	Harm string `json:"harm,omitempty"`
+	// Timeline is the account of Release. It is nil without one, and during a release by hand.
+	Timeline *timeline.Timeline `json:"-"`
 
 	noRunnerMessage, waitMessage message.Message // Unattended and WaitsFor with their codes
 }
@@ -120,6 +123,13 @@ func (w *Watcher) LookWith(ctx context.Context, reports []sdk.Report, unreadable
 	b.Harm = b.Release.Harm(b.Channel, reports, time.Now())
 	if t, ok := b.Release.Trial(b.Channel, reports, time.Now()); ok {
 		b.Health = w.monitor.Judge(ctx, t, unreadable, w.store.Load)
+	}
+	if rec != nil && !run.IsByHand(rec, b.Channel) {
+		b.Timeline = rec.Timeline(timeline.Input{
+			Now: time.Now(), Status: st, Reports: reports, Health: b.Health,
+			Wait: b.waitMessage, WaitLeft: b.WaitLeft, IsUnattended: !b.noRunnerMessage.IsZero(),
+		})
+		b.Health = b.Timeline.Health
 	}
 	return b, nil
 }

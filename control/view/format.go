@@ -8,20 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
 // Percent returns a colour's share of new requests as a percentage.
-func Percent(share sdk.PerColor[int], color sdk.Color) string {
-	p := 100 * gate.Part(share, color)
-	decimals := 2
-	if min(p, 100-p) < 0.01 { // the start of a ramp
-		decimals = 4
-	}
-	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%.*f", decimals, p), "0"), ".") + "%"
-}
+func Percent(share sdk.PerColor[int], color sdk.Color) string { return ramp.Percent(share, color) }
 
 // Versions returns the versions of a colour's processes, with the number of processes of each
 // version.

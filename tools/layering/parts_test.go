@@ -25,7 +25,7 @@ var storeLayers = layers{"/control/store/internal/", [][]string{
 
 var runnerLayers = layers{"/control/run/internal/", [][]string{
 	{"record", "clock"},
-	{"lease"},
+	{"lease", "account"},
 	{"storage"},
 	{"gates", "announce"},
 	{"checks"},

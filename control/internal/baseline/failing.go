@@ -29,3 +29,8 @@ func (s Sample) WithoutOutage(later Sample) Sample {
 	}
 	return s
 }
+
+// FailsMoreThan reports whether a level fails, and at least half as often again as a usual one. That may be the zero Level.
+func (l Level) FailsMoreThan(usual Level) bool {
+	return l.isFailing() && l.FailureRate() >= 1.5*usual.FailureRate()
+}

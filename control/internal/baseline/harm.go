@@ -2,11 +2,11 @@ package baseline
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/stats"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
@@ -122,12 +122,25 @@ func (h Harm) find(bySlot map[outcome.Slot]outcome.Counts, tolerated float64) *H
 	return &h
 }
 
-// String returns the harm with its figures.
-func (h *Harm) String() string {
-	u := h.Usual
-	if h.Limit > 0 {
-		return fmt.Sprintf("%s: %d of %d timed %s took %s or longer on %s; most took less than %s before",
-			u.Service, h.Bad, h.All, u.Of, h.Limit.Round(time.Millisecond), h.Color, max(time.Millisecond, u.P90.Round(time.Millisecond)))
+var (
+	textSlowness = message.Declare("harm.slowness", "%s: %d of %d timed %s took %s or longer on %s; most took less than %s before")
+	textFailures = message.Declare("harm.failures", "%s: %d of %d %s failed on %s, %d of %d before")
+	textsOfWork  = map[string]message.Format{
+		requests: message.Declare("harm.requests", requests),
+		attempts: message.Declare("harm.attempts", attempts),
+		messages: message.Declare("harm.messages", messages),
 	}
-	return fmt.Sprintf("%s: %d of %d %s failed on %s, %d of %d before", u.Service, h.Bad, h.All, u.Of, h.Color, u.Failed, u.Ended)
+)
+
+// String returns the harm with its figures.
+func (h *Harm) String() string { return h.Message().String() }
+
+// Message returns the result of [Harm.String] in the form that the panel translates.
+func (h *Harm) Message() message.Message {
+	u := h.Usual
+	work := textsOfWork[u.Of].New()
+	if h.Limit > 0 {
+		return textSlowness.New(u.Service, h.Bad, h.All, work, h.Limit.Round(time.Millisecond), message.Color(h.Color), max(time.Millisecond, u.P90.Round(time.Millisecond)))
+	}
+	return textFailures.New(u.Service, h.Bad, h.All, work, message.Color(h.Color), u.Failed, u.Ended)
 }

@@ -74,6 +74,14 @@ func (s Sample) Of(subject Subject) Level {
 	return Level{}
 }
 
+// Users returns the level of whole requests. If no entry counts them, the busiest subject stands in.
+func (s Sample) Users() Level {
+	if len(s) == 0 {
+		return Level{}
+	}
+	return s[max(0, s.index(wholeRequests))]
+}
+
 func (s Sample) index(subject Subject) int {
 	return slices.IndexFunc(s, func(l Level) bool { return l.Subject == subject })
 }

@@ -1,8 +1,7 @@
 package baseline
 
 import (
-	"fmt"
-
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/internal/outcome"
 )
 
@@ -27,14 +26,19 @@ func (t Tally) Add(c Counts) Tally {
 	return t
 }
 
-// Text returns the failed requests next to the number that a baseline predicts; "" without requests.
-func (t Tally) Text(baseline Sample) string {
+var (
+	textTally     = message.Declare("harm.tally", "%d of %d requests failed in the release")
+	textPredicted = message.Declare("harm.predicted", "%s, and the baseline predicts %.0f")
+)
+
+// Message returns the failed requests next to the number that a baseline predicts; zero without requests.
+func (t Tally) Message(baseline Sample) message.Message {
 	if t.Ended == 0 {
-		return ""
+		return message.Message{}
 	}
-	text := fmt.Sprintf("%d of %d requests failed in the release", t.Failed, t.Ended)
+	text := textTally.New(t.Failed, t.Ended)
 	if usual := baseline.Of(wholeRequests); usual.Ended > 0 {
-		text += fmt.Sprintf(", and the baseline predicts %.0f", usual.FailureRate()*float64(t.Ended))
+		return textPredicted.New(text, usual.FailureRate()*float64(t.Ended))
 	}
 	return text
 }

@@ -3,7 +3,9 @@
 package ramp
 
 import (
+	"fmt"
 	"math"
+	"strings"
 
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -41,4 +43,14 @@ func IsWellBelow(color sdk.Color, share, other sdk.PerColor[int]) bool {
 // PartOf returns the part of the requests that a share gives the colour, from 0 to 1.
 func PartOf(share sdk.PerColor[int], color sdk.Color) float64 {
 	return float64(share.Of(color)) / float64(max(1, share.Blue+share.Green))
+}
+
+// Percent returns a colour's share of new requests as a percentage.
+func Percent(share sdk.PerColor[int], color sdk.Color) string {
+	p := 100 * PartOf(share, color)
+	decimals := 2
+	if min(p, 100-p) < 0.01 { // the start of a ramp
+		decimals = 4
+	}
+	return strings.TrimSuffix(strings.TrimRight(fmt.Sprintf("%.*f", decimals, p), "0"), ".") + "%"
 }

@@ -1,7 +1,6 @@
 package response
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -117,17 +116,12 @@ func (r *responder) holdTimes() (least, longest time.Duration) {
 
 // approach moves to the next share before the step, or lets the step begin.
 func (r *responder) approach() Action {
-	color := r.candidate()
-	reason := "the ramp begins with few requests"
+	reason, color := ApproachReason(r.seen.Phase, r.seen.Plan.First)
 	switch r.seen.Phase {
 	case FirstDeployment:
 		return r.endApproach()
 	case FirstDrain:
-		color = r.seen.Plan.First.Other()
-		reason = "load test"
 		r.state.Carried = ramp.PartOf(r.seen.Share, color)
-	case SecondColor:
-		reason = "the second colour begins with few requests"
 	}
 	left := r.state.Approach.Left
 	if !r.state.Approach.HasBegun {
@@ -154,5 +148,5 @@ func (r *responder) endApproach() Action {
 // hold replaces the present share. The text of the action names the part of a colour.
 func (r *responder) hold(purpose Mode, share Share, color sdk.Color, reason string) Action {
 	r.state.Hold = Hold{Purpose: purpose, Share: share, Before: r.seen.Share}
-	return Action{Store, fmt.Sprintf("%s: %s gets %.3g%%", reason, color, 100*ramp.PartOf(share, color))}
+	return Action{Store, NewShift(reason, share, color).String()}
 }

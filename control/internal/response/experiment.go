@@ -130,20 +130,19 @@ func (r *responder) judgeRelapse(f Finding) Action {
 
 // awaitOutside keeps as much capacity open as it can, tells people, and asks them if the harm lasts.
 func (r *responder) awaitOutside() Action {
-	const sign = "both colours suffer, so the cause is outside the release"
 	hasFound := r.state.Hold.Suspect == Outside || r.seen.Phase == Ramp && r.state.Mode() != Experimenting
 	switch {
 	case r.seen.Phase == FirstDrain && !r.state.TakesDrainBack():
 		return r.equalize()
 	case !hasFound && r.mayBeginExperiment():
-		return r.experiment(Outside, equalLoad, sign)
+		return r.experiment(Outside, equalLoad, outsideSign)
 	case hasFound && r.state.Mode() == Experimenting && r.hasHarmAtPresentShare() && isEqual(r.seen.Share):
 		r.state.Hold.HasHarmOutlasted = true
 	}
 	if r.harmTime() >= r.patience() {
-		return r.askAboutHarm(sign+": "+HarmText(r.harm), acceptsHarm)
+		return r.askAboutHarm(outsideSign+": "+HarmText(r.harm), acceptsHarm)
 	}
-	return r.notify("; " + sign + ", which continues when the harm ends")
+	return r.notify("; " + outsideSign + ", which continues when the harm ends")
 }
 
 // continueExperiment waits until users have recovered and the verdict has no suspicion. Findings end it earlier.

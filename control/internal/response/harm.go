@@ -139,5 +139,5 @@ func (r *responder) askAboutHarm(reason, effect string) Action {
 		return Action{}
 	}
 	r.state.Asked = []string{harmFinding}
-	return Action{Question, "the health gate needs a decision: " + reason + "; " + effect}
+	return Action{Question, QuestionPrefix + reason + "; " + effect}
 }

@@ -184,5 +184,5 @@ func (r *responder) nameLimit() Action {
 	before := r.state.Hold.Before
 	needed := r.state.Traffic * max(ramp.PartOf(before, sdk.Blue), ramp.PartOf(before, sdk.Green))
 	limit := r.state.Carried * r.state.Baseline.Traffic()
-	return r.askAboutHarm(fmt.Sprintf("a half has carried %.0f requests a second, and suffers each time that it gets %.0f; add capacity, or wait for less traffic", limit, needed), "promote repeats the step")
+	return r.askAboutHarm(fmt.Sprintf("a half has carried %.0f requests a second, and suffers each time that it gets %.0f; add capacity, or wait for less traffic", limit, needed), repeatsStep)
 }

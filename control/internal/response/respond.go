@@ -187,5 +187,5 @@ func (r *responder) ask(reason string) Action {
 		return Action{}
 	}
 	r.state.Asked = r.verdict.Names[:min(len(r.verdict.Names), maxAskedFindings)]
-	return Action{Question, fmt.Sprintf("the health gate needs a decision: %s: %s; promote accepts %q", reason, r.verdict.Cause, r.state.Asked)}
+	return Action{Question, QuestionPrefix + fmt.Sprintf("%s: %s; promote accepts %q", reason, r.verdict.Cause, r.state.Asked)}
 }

@@ -195,7 +195,7 @@ func (s State) AfterAbort() State {
 
 // Summary returns the verdict with which a release ends, or "" if it has nothing to add to the last one.
 func (s State) Summary(verdict string) string {
-	tally := s.Tally.Text(s.Baseline)
+	tally := s.Tally.Message(s.Baseline).String()
 	if tally == "" {
 		return s.Harm
 	}

@@ -138,7 +138,7 @@ func (r *Record) Next(in Input) (State, sdk.PerColor[ColorCode], error) {
 	if in == Retry && r.Step().Phase == plan.Balancing && r.HasRejectedSecondColor() {
 		s = r.machine.deployAgain(plan.Redeploying)
 	}
-	for s.Status == Running && r.skipsStep(r.machine.Step(s)) {
+	for s.Status == Running && r.SkipsStep(r.machine.Step(s)) {
 		s.At++
 	}
 	return s, r.machine.codeAfter(r.Code, r.State, s), nil

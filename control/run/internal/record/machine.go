@@ -308,7 +308,7 @@ func (m *Machine) advanceToNextStep(s State) State {
 	s.Why = ""
 	if s.At == len(m.Steps(s)) {
 		if s.Witness {
-			return m.endWitness()
+			return m.AfterWitness()
 		}
 		s.Status = Completed
 		if s.Back || s.Rollback {

@@ -121,9 +121,9 @@ func (r *Record) IsFix() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(r.Facts.Down)), r.DeploysService)
 }
 
-// skipsStep reports whether the step would only keep users on code that serves nothing, or would give the
+// SkipsStep reports whether the step would only keep users on code that serves nothing, or would give the
 // new code too few requests.
-func (r *Record) skipsStep(step plan.Step) bool {
+func (r *Record) SkipsStep(step plan.Step) bool {
 	if r.watch.RampPace(r.plan).Skips(step) {
 		return true
 	}

@@ -156,7 +156,7 @@ func (r *Record) QueuedRestarts(d Deployment, began time.Time, oldBootIDs map[st
 	if knowsItsEnd || !isInterrupted && len(d.Services) == 0 {
 		return q
 	}
-	q.Limit = min(max(minQueueTime, r.longestDeployment()), p.Timeout/2)
+	q.Limit = min(max(minQueueTime, r.LongestDeployment()), p.Timeout/2)
 	isToldByVersion := p.Version != ""
 	if d.Restore {
 		isToldByVersion = !slices.ContainsFunc(d.Services, func(service string) bool { return !r.hasDistinctVersions(service) })
@@ -170,13 +170,13 @@ func (r *Record) QueuedRestarts(d Deployment, began time.Time, oldBootIDs map[st
 		q.OldBootIDs = oldBootIDs
 	}
 	if isInterrupted && d.Restore { // a process that the interrupted deployment has not reached has the old version anyway
-		q.UsualDuration = r.longestDeployment()
+		q.UsualDuration = r.LongestDeployment()
 	}
 	return q
 }
 
-// longestDeployment returns the longest time that a complete deployment of the first colour has taken; 0 if there was none.
-func (r *Record) longestDeployment() (longest time.Duration) {
+// LongestDeployment returns the longest time that a complete deployment of the first colour has taken; 0 if there was none.
+func (r *Record) LongestDeployment() (longest time.Duration) {
 	step := plan.Step{Kind: plan.DeployTo, Color: r.First()}.String()
 	for i, c := range r.Log {
 		if i > 0 && c.Step == step && c.Input == Done && r.Log[i-1].Status == Running {

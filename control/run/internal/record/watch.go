@@ -162,7 +162,8 @@ func (r *Record) questionsInLog() (s response.State) {
 // AddVerdict returns a change with the state of the response and the last answer of the gate health.
 func (r *Record) AddVerdict(c Change, watch response.State, verdict gate.Answer) Change {
 	c.watch = &watch
-	if r.Step().Phase != plan.Balancing { // a verdict on the second colour is about its hosts
+	misleads := watch.Harm != "" && HealthState(verdict) == gate.Healthy // two colours that fail alike pass their comparison
+	if r.Step().Phase != plan.Balancing && !misleads {                   // a verdict on the second colour is about its hosts
 		c.Health = verdict.Text
 		c.HealthState = HealthState(verdict)
 	}
@@ -234,4 +235,13 @@ func (r *Record) Conviction() string {
 		}
 	}
 	return ""
+}
+
+// IsReasonAVerdict reports whether [State.Why] is a verdict of the gate health.
+func (r *Record) IsReasonAVerdict() bool {
+	return r.State.Why != "" && slices.ContainsFunc(r.Log, func(c Change) bool {
+		isFromEarlierVersion := c.HealthState == "" && c.Health != "" && strings.HasSuffix(c.Why, c.Health)
+		isConviction := c.Input == GateBad && (c.HealthState == gate.Worse || isFromEarlierVersion)
+		return c.Why == r.State.Why && (c.Input == Ask || isConviction)
+	})
 }

@@ -31,8 +31,8 @@ func (m *Machine) beginWitness(s State, refuse refuseFunc) (State, error) {
 	return State{Status: Running, At: 1, Deployed: true, Rollback: true, Witness: true}, nil
 }
 
-// endWitness returns the state in which both colours are compared again, and an abort is possible.
-func (m *Machine) endWitness() State {
+// AfterWitness returns the state in which both colours are compared again, and an abort is possible.
+func (m *Machine) AfterWitness() State {
 	return State{Status: Running, At: slices.IndexFunc(m.steps, plan.Step.IsLastToAbort), Deployed: true}
 }
 
@@ -69,7 +69,7 @@ func (r *Record) CanRestore() bool {
 
 // usualDeploymentLimit returns the time after which a deployment is overdue, by those of the first colour.
 func (r *Record) usualDeploymentLimit() time.Duration {
-	return min(r.longestDeployment()*3/2+minQueueTime, r.plan.Deploy.Timeout)
+	return min(r.LongestDeployment()*3/2+minQueueTime, r.plan.Deploy.Timeout)
 }
 
 // IsDeploying reports whether the present step is a deployment that is not overdue.

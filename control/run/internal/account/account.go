@@ -1,0 +1,136 @@
+// Package account computes the timeline of a release. It does no I/O and reads no clock.
+//
+//   - steps.go lists the steps, with those that the runner adds, and duration.go forecasts their times.
+//   - until.go says what the present step waits for, users.go how users fare, and next.go what an operator should do.
+//   - events.go tells the log in plain words. messages.go has all texts.
+package account
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// account is one computation of a timeline.
+type account struct {
+	timeline.Input
+
+	rec    *record.Record
+	plan   *plan.Plan
+	watch  response.State // with the present traffic
+	rules  *sdk.Channel   // nil: unknown
+	counts baseline.Counts
+}
+
+func newAccount(rec *record.Record, in timeline.Input) *account {
+	a := &account{Input: in, rec: rec, plan: rec.ParsedPlan(), watch: rec.Watch()}
+	a.Now = cmp.Or(in.Now, rec.Since)
+	if in.Status != nil && !rec.State.Over() {
+		a.rules = in.Status.Channel
+		a.counts = baseline.Read(a.rules, in.Reports, a.Now)
+	}
+	a.watch.Traffic = cmp.Or(a.watch.Traffic, a.counts.Traffic(), a.counts.ReportedTraffic())
+	for _, rate := range in.Traffic {
+		a.watch.Traffic = max(a.watch.Traffic, rate)
+	}
+	if phase := rec.Step().Phase; phase == plan.Draining || phase == plan.Deploying {
+		a.watch.RampTraffic = a.watch.Traffic
+	}
+	return a
+}
+
+// Preview returns the steps and the likely time of a release that has not begun.
+func Preview(p *plan.Plan, in timeline.Input) *timeline.Timeline {
+	a := newAccount(record.Begun(p, "", ""), in)
+	steps := a.comingSteps(a.rec.State)
+	return &timeline.Timeline{Steps: steps, StepCount: len(p.Steps()), Left: timeLeft(steps)}
+}
+
+// Of returns the timeline of a release.
+func Of(rec *record.Record, in timeline.Input) *timeline.Timeline {
+	a := newAccount(rec, in)
+	t := &timeline.Timeline{
+		State: describeState(rec.State), Reason: rec.State.Why, Users: a.users(), Events: Events(rec, 0),
+		Steps: a.steps(), StepCount: len(rec.Machine().Steps(rec.State)),
+	}
+	if a.rules != nil {
+		t.Share = a.rules.Share
+		t.Traffic = Traffic(rec, a.rules)
+	}
+	t.Next = Next(rec, in.IsUnattended)
+	for _, command := range record.Possible(rec, in.Status) {
+		if string(command) != t.Next.Command {
+			t.Others = append(t.Others, string(command))
+		}
+	}
+	if present, ok := t.Present(); ok && t.Next.Command == "" {
+		t.Until, t.UntilLeft = a.until(present, t.Users)
+		t.UntilLeft = t.UntilLeft.Round(time.Second)
+		t.Left = timeLeft(t.Steps)
+	}
+	a.addVerdict(t)
+	return t
+}
+
+func describeState(s record.State) message.Message {
+	status := message.Text(string(s.Status))
+	if text, isKnown := stateTexts[s.Status]; isKnown {
+		status = text.New()
+	}
+	switch {
+	case s.IsAbandoned:
+		return stateAbandoned.New()
+	case s.Over(), !s.IsRollback():
+		return status
+	case s.Status == record.Running, s.Status == record.Aborting:
+		return stateRollingBack.New()
+	}
+	return stateInRollback.New(status)
+}
+
+// Traffic describes the share and the code of each colour.
+func Traffic(rec *record.Record, ch *sdk.Channel) message.Message {
+	describe := func(color sdk.Color) message.Message {
+		switch {
+		case ch.StageOf(color) == sdk.Out:
+			return trafficDrained.New(message.Color(color))
+		case rec.Code.Of(color).Wants == record.NewCode:
+			return trafficNewCode.New(message.Color(color), ramp.Percent(ch.Share, color))
+		}
+		return trafficOldCode.New(message.Color(color), ramp.Percent(ch.Share, color))
+	}
+	return message.JoinWithCommas(describe(sdk.Blue), describe(sdk.Green))
+}
+
+// addVerdict adds the present or the last verdict, so that the timeline says it once.
+func (a *account) addVerdict(t *timeline.Timeline) {
+	state := a.rec.State
+	t.Health = a.Health
+	if t.Users.Suffer() {
+		t.Health = withoutHealthy(a.Health)
+	}
+	hasFindings := a.Health != nil && len(a.Health.Findings) > 0
+	isOutdated := state.Back || state.IsRollback() || a.rec.IsReasonAVerdict()
+	switch {
+	case isOutdated, t.Users.Suffer() && !hasFindings:
+		return
+	case a.Health != nil && !state.Over():
+		t.Verdict = a.Health.String()
+	default:
+		isSummary := func(c record.Change) bool { return c.Status == record.Completed }
+		t.Verdict = record.LastVerdictIn(slices.DeleteFunc(slices.Clone(a.rec.Log), isSummary))
+	}
+	if strings.Contains(t.Reason, t.Verdict) {
+		t.Verdict = ""
+	}
+}

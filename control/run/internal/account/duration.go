@@ -1,0 +1,80 @@
+package account
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// assumedDeployment is the time of a deployment that nobody has measured.
+const assumedDeployment = 10 * time.Second
+
+// operationTime returns the least and the likely time of a step without its holds.
+func (a *account) operationTime(step plan.Step) (least, likely time.Duration) {
+	// The last process has usually written to the registry after two thirds of the longest random delay.
+	registryWrite := cmp.Or(a.plan.Jitter, sdk.DefaultJitter) * 2 / 3
+	switch waits := a.plan.Waits; step.Kind {
+	case plan.Close, plan.Withdraw:
+		least = waits.Linger + cmp.Or(waits.ClientTimeout, store.DefaultClientTimeout) + time.Second + waits.Quiet
+		return least, least + registryWrite
+	case plan.DeployTo:
+		warm := a.plan.Deploy.Warm
+		return warm, max(warm, cmp.Or(a.rec.LongestDeployment(), a.Deployment, warm+assumedDeployment))
+	case plan.Share, plan.Open:
+		return 0, registryWrite
+	case plan.Person:
+		return 0, 0
+	}
+	return 0, time.Second
+}
+
+// holdTime returns how long a step is likely held at a share. An automatic hold lasts until good code would have
+// the verdict "healthy". isCold means that the new code gets its first requests in it.
+func (a *account) holdTime(s timeline.Step, share response.Share, isCold bool) time.Duration {
+	const requests, durations = 150, 20
+	rate := a.decidingTraffic()
+	if s.MaxHold == 0 || rate == 0 {
+		return s.Hold
+	}
+	if s.Phase == plan.Ramping {
+		rate *= ramp.PartOf(share, a.plan.First)
+	}
+	seconds := requests / rate
+	if isCold {
+		seconds = max(seconds, outcome.ColdStart.Seconds()+durations/rate)
+	}
+	return max(s.Hold, time.Duration(min(seconds+outcome.SlotLength.Seconds(), s.MaxHold.Seconds()))*time.Second)
+}
+
+// decidingTraffic returns the requests a second of the quietest service for which an automatic hold waits.
+func (a *account) decidingTraffic() float64 {
+	quietest := a.watch.Traffic
+	consider := func(rate float64) {
+		if rate >= a.watch.Traffic/10 {
+			quietest = min(quietest, rate)
+		}
+	}
+	for _, rate := range a.Traffic {
+		consider(rate)
+	}
+	for service := range a.rec.Facts.Before {
+		consider(a.watch.Baseline.OfService(service).Rate)
+	}
+	return quietest
+}
+
+func timeLeft(steps []timeline.Step) (left time.Duration) {
+	for _, s := range steps {
+		if s.Progress == timeline.Present || s.Progress == timeline.Coming {
+			left += max(0, s.Likely-s.Took)
+		}
+	}
+	return max(time.Second, left.Round(time.Second))
+}

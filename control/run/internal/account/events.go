@@ -1,0 +1,208 @@
+package account
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Events returns the changes after a revision in plain words, without those that change nothing for users.
+func Events(rec *record.Record, after int64) (all []timeline.Event) {
+	p := rec.ParsedPlan()
+	r := reader{account: &account{plan: p}, steps: map[string]plan.Step{}}
+	for _, s := range slices.Concat(p.Rollback(), p.Return(true), p.Steps()) {
+		r.steps[s.String()] = s
+	}
+	for _, c := range rec.Log {
+		if c.Revision > after || after == 0 {
+			if e := r.event(c); !e.Text.IsZero() {
+				all = append(all, e)
+			}
+		}
+		r.pass(c)
+	}
+	return all
+}
+
+// reader reads a log from its beginning.
+type reader struct {
+	account *account
+	steps   map[string]plan.Step // by their text in the log
+
+	previous  record.Change
+	isBack    bool // deployments restore the old code
+	isWitness bool
+}
+
+func (r *reader) pass(c record.Change) {
+	endsWitness := c.Input == record.Fail || c.Input == record.Done && r.steps[c.Step].Kind == plan.Open
+	startsAgain := c.Input == record.Retry && r.previous.Status == record.Aborted
+	r.isWitness = c.Input == record.Witness || r.isWitness && !endsWitness
+	r.isBack = c.Input == record.GiveUp || c.IsRollback || r.isBack && !startsAgain
+	r.previous = c
+}
+
+// step returns the step in which a change was made.
+func (r *reader) step(c record.Change) (step plan.Step, isKnown bool) {
+	step, isKnown = r.steps[c.Step]
+	if step.Kind == plan.DeployTo && (r.isBack || r.isWitness) {
+		step.Phase = plan.Restoring
+	}
+	return step, isKnown
+}
+
+func (r *reader) event(c record.Change) timeline.Event {
+	actor, text, detail := r.describe(c)
+	e := newEvent(c.At, actor, text)
+	e.Revision = c.Revision
+	e.Detail = detail
+	if actor == timeline.Person {
+		e.By = message.Text(c.By)
+	}
+	return e
+}
+
+func newEvent(at time.Time, actor timeline.Actor, text message.Message) timeline.Event {
+	e := timeline.Event{At: at, Actor: actor, By: actorRunner.New(), Text: text}
+	if actor == timeline.Gate {
+		e.By = actorGate.New()
+	}
+	return e
+}
+
+func (r *reader) describe(c record.Change) (actor timeline.Actor, text message.Message, detail string) {
+	switch c.Input {
+	case record.Done:
+		return timeline.Runner, r.describeResult(c), ""
+	case record.Elapsed:
+		if c.Health == "" {
+			return timeline.Runner, eventHeld.New(), ""
+		}
+		return timeline.Gate, eventHeld.New(), c.Health
+	case record.Shift:
+		return describeShift(c.Why)
+	case record.Fail:
+		return timeline.Runner, r.describeFailure(c), c.Why
+	case record.AbortTooLate:
+		return timeline.Runner, eventAbortTooLate.New(), c.Why
+	case record.GateBad:
+		if c.Status == record.Failed {
+			return timeline.Gate, eventStop.New(), c.Why
+		}
+		return timeline.Gate, commandTexts[record.Abort].New(), c.Why
+	case record.Ask:
+		return timeline.Gate, eventAsk.New(), strings.TrimPrefix(c.Why, response.QuestionPrefix)
+	case record.Witness:
+		return timeline.Gate, eventWitness.New(), c.Why
+	case record.Rollback:
+		if r.previous.IsRollback && r.previous.Status == record.Aborting {
+			return timeline.Runner, eventReroute.New(), c.Why
+		}
+	}
+	if command, isKnown := commandTexts[c.Input]; isKnown {
+		return timeline.Person, command.New(), c.Why
+	}
+	return timeline.Runner, message.Text(string(c.Input) + ": " + c.Step), c.Why // from a later version
+}
+
+func describeShift(why string) (actor timeline.Actor, text message.Message, detail string) {
+	shift, ok := response.ParseShift(why)
+	if !ok {
+		return timeline.Gate, message.Text(why), ""
+	}
+	if title, isFinding := shiftTitle(shift); !isFinding {
+		return timeline.Runner, title, ""
+	}
+	return timeline.Gate, eventShift.New(message.Color(shift.Color), shift.Percent), shift.Reason
+}
+
+func (r *reader) describeFailure(c record.Change) message.Message {
+	if record.IsBlockedAbort(c) {
+		return eventAbortBlocked.New()
+	}
+	if step, isKnown := r.step(c); isKnown {
+		return eventFailed.New(r.account.title(step))
+	}
+	return eventFailed.New(c.Step)
+}
+
+// describeResult says what is true after the operation of a step.
+func (r *reader) describeResult(c record.Change) message.Message {
+	p := r.account.plan
+	step, isKnown := r.step(c)
+	color := message.Color(step.Color)
+	switch {
+	case r.previous.Status == record.Aborting:
+		return eventAborted.New(message.Color(p.First.Other()), payload(p, true))
+	case !isKnown:
+		return message.Text(c.Step)
+	case step.Kind == plan.Person && c.Status == record.Running:
+		return message.Message{}
+	}
+	switch step.Kind {
+	case plan.Activate:
+		return eventActivated.New()
+	case plan.Share:
+		return eventShare.New(ramp.Percent(step.Share, sdk.Blue), ramp.Percent(step.Share, sdk.Green))
+	case plan.Promote:
+		return eventPromoted.New(color)
+	case plan.Close, plan.Withdraw:
+		return trafficDrained.New(color)
+	case plan.DeployTo:
+		return eventDeployed.New(color, payload(p, step.Phase == plan.Restoring))
+	case plan.Open:
+		return eventOpened.New(color)
+	case plan.Person:
+		if c.Status == record.Holding {
+			return titleFullLoad.New(color)
+		}
+		return eventAwaitsOperator.New(r.account.title(step))
+	}
+	return eventFinished.New(payload(p, c.Status == record.GivenUp))
+}
+
+// Narrator finds the events that no record stores: the start of an added watch, harm, and its end. The zero value is ready.
+type Narrator struct {
+	lastWatch message.Message
+	isHarmed  bool
+}
+
+// Observe returns the events of one snapshot. watch has its measurements, and harm is the text that the response tells.
+func (n *Narrator) Observe(rec *record.Record, watch response.State, moment response.Moment, harm string, now time.Time) (all []timeline.Event) {
+	phase := rec.WatchPhase()
+	if phase == response.Unwatched {
+		*n = Narrator{}
+		return nil
+	}
+	pace := watch.Pace(rec.ParsedPlan())
+	waitsBefore := moment == response.Before && pace.Before(rec.Step()) > 0 && phase != response.FirstDeployment && !watch.HasBegunApproach()
+	waitsAfter := moment == response.After && pace.After(rec.Step()) > 0
+	if watch.Mode() == response.Following && (waitsBefore || waitsAfter) {
+		if title := watchTitle(rec.Step(), moment); title != n.lastWatch {
+			n.lastWatch = title
+			all = append(all, newEvent(now, timeline.Runner, title))
+		}
+	}
+	tell := func(users timeline.Welfare, text message.Message) {
+		e := newEvent(now, timeline.Gate, text)
+		e.Users = users
+		all = append(all, e)
+	}
+	if harm != "" {
+		tell(timeline.Worse, eventHarm.New(harm))
+	}
+	isHarmed := watch.Harm != "" || n.isHarmed && !watch.Episode.Since.IsZero()
+	if n.isHarmed && !isHarmed {
+		tell(timeline.AsBefore, eventRecovered.New())
+	}
+	n.isHarmed = isHarmed
+	return all
+}

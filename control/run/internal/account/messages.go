@@ -1,0 +1,150 @@
+package account
+
+import (
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+)
+
+// States.
+var (
+	stateAbandoned   = message.Declare("timeline.state.abandoned", "abandoned")
+	stateRollingBack = message.Declare("timeline.state.rolling-back", "being rolled back")
+	stateInRollback  = message.Declare("timeline.state.in-rollback", "%s in its rollback")
+
+	stateTexts = map[record.Status]message.Format{
+		record.Running:   message.Declare("timeline.state.running", "running"),
+		record.Holding:   message.Declare("timeline.state.holding", "holding"),
+		record.Waiting:   message.Declare("timeline.state.waiting", "waiting"),
+		record.Paused:    message.Declare("timeline.state.paused", "paused"),
+		record.Failed:    message.Declare("timeline.state.failed", "failed"),
+		record.Aborting:  message.Declare("timeline.state.aborting", "aborting"),
+		record.Aborted:   message.Declare("timeline.state.aborted", "aborted"),
+		record.Completed: message.Declare("timeline.state.completed", "completed"),
+		record.GivenUp:   message.Declare("timeline.state.rolled-back", "rolled back"),
+	}
+)
+
+// What the colours run, and their traffic.
+var (
+	newCode        = message.Declare("timeline.new-code", "the new code")
+	oldCode        = message.Declare("timeline.old-code", "the old code")
+	newConfig      = message.Declare("timeline.new-config", "the new configuration")
+	oldConfig      = message.Declare("timeline.old-config", "the old configuration")
+	trafficDrained = message.Declare("timeline.traffic.drained", "%s is drained")
+	trafficNewCode = message.Declare("timeline.traffic.new", "%s has %s on the new code")
+	trafficOldCode = message.Declare("timeline.traffic.old", "%s has %s on the old code")
+)
+
+// Titles of steps.
+var (
+	titleActivate     = message.Declare("timeline.step.activate", "keep each request on one colour")
+	titleBaseline     = message.Declare("timeline.step.baseline", "baseline: measure how users fare before the release")
+	titleShare        = message.Declare("timeline.step.share", "give blue %s and green %s")
+	titleDrain        = message.Declare("timeline.step.drain", "drain %s")
+	titleWithdraw     = message.Declare("timeline.step.withdraw", "drain %s at once")
+	titleDeploy       = message.Declare("timeline.step.deploy", "deploy %s to %s")
+	titleDeployByHand = message.Declare("timeline.step.deploy-by-hand", "deploy to %s by hand")
+	titleOpen         = message.Declare("timeline.step.open", "register %s, without traffic")
+	titlePromote      = message.Declare("timeline.step.promote", "let %s take all kinds of messages and jobs")
+	titleAccept       = message.Declare("timeline.step.accept", "accept %s")
+	titleFullLoad     = message.Declare("timeline.step.full-load", "full load: watch %s with all requests")
+	titleLastWatch    = message.Declare("timeline.step.last-watch", "last watch: both colours have 50%%")
+	titleFinish       = message.Declare("timeline.step.finish", "end the release")
+	titleAbort        = message.Declare("timeline.step.abort", "abort: all requests return to %s")
+	titleExperiment   = message.Declare("timeline.step.experiment", "after a finding: %s gets %s")
+
+	approachTitles = map[string]message.Format{
+		response.LoadTest:    message.Declare("timeline.step.load-test", "load test: %s gets %s"),
+		response.RampStart:   message.Declare("timeline.step.ramp-start", "first requests: %s gets %s"),
+		response.SecondStart: message.Declare("timeline.step.second-start", "trial of the second colour: %s gets %s"),
+	}
+)
+
+// What a step waits for.
+var (
+	untilConverged      = message.Declare("timeline.until.converged", "all processes follow the rules")
+	untilDrained        = message.Declare("timeline.until.drained", "no work is left on %s")
+	untilDeployed       = message.Declare("timeline.until.deployed", "the deployment has reached all %s processes, at most %s")
+	untilWindow         = message.Declare("timeline.until.window", "a time window of the plan opens; see caps.windows")
+	untilHeld           = message.Declare("timeline.until.held", "the hold of %s is over")
+	untilEnoughRequests = message.Declare("timeline.until.enough-requests", "the gate has compared enough requests, at most %s")
+	untilGatesPass      = message.Declare("timeline.until.gates", "the gates have passed on the newest requests")
+	untilVerdict        = message.Declare("timeline.until.verdict", "the gate has proved or dropped its suspicion")
+	untilRecovered      = message.Declare("timeline.until.recovered", "users have recovered")
+	untilRushEnds       = message.Declare("timeline.until.rush", "the traffic has fallen")
+)
+
+// How users fare.
+var (
+	usersFigures          = message.Declare("timeline.users.figures", "%d of %d recent requests failed")
+	usersFiguresAndBefore = message.Declare("timeline.users.before", "%s, %d of %d before")
+	usersAsBefore         = message.Declare("timeline.users.as-before", "as before the release: %s")
+	usersWorse            = message.Declare("timeline.users.worse", "worse than before the release: %s")
+	usersInDoubt          = message.Declare("timeline.users.in-doubt", "possibly worse: %s")
+	usersWithFinding      = message.Declare("timeline.users.finding", "possibly worse, because the gate suspects %s: %s")
+	usersIncomplete       = message.Declare("timeline.users.incomplete", "unknown, because some processes are faulty or unreadable: %s")
+	usersWithoutBaseline  = message.Declare("timeline.users.no-baseline", "%s; there is no baseline to compare with")
+	usersUnknown          = message.Declare("timeline.users.unknown", "unknown: too few recent requests were reported")
+)
+
+// Reasons for the next action.
+var (
+	nextRun              = message.Declare("timeline.next.run", "no process runs the release, so nothing watches the traffic")
+	nextThenRun          = message.Declare("timeline.next.then-run", "no process runs the release, so follow it with: bluegreen run %s")
+	nextAfterAbort       = message.Declare("timeline.next.aborted", "only half of the processes serve; a rollback brings %s back with the old code")
+	nextInBlockedAbort   = message.Declare("timeline.next.blocked-abort", "the abort is blocked; a rollback also deploys the old code where it is missing")
+	nextResume           = message.Declare("timeline.next.resume", "the release stays at this share until you resume it")
+	nextDeployByHand     = message.Declare("timeline.next.deploy", "first deploy %s to %s yourself")
+	nextConfirm          = message.Declare("timeline.next.confirm", "the plan asks you to check the services first")
+	nextAfterFinding     = message.Declare("timeline.next.finding", "the gate could not clear the new code; use promote only if you expect this finding")
+	nextMendOutside      = message.Declare("timeline.next.outside", "first mend the cause; the old code suffers too, so a rollback would not help")
+	nextAddCapacity      = message.Declare("timeline.next.capacity", "first add capacity, or wait for less traffic")
+	nextAfterHarm        = message.Declare("timeline.next.harm", "users suffer, and the release may be the cause")
+	nextContinueRollback = message.Declare("timeline.next.rollback", "first remove the cause; the rollback continues with the failed step")
+	nextAfterOverride    = message.Declare("timeline.next.override", "the step can now pass without the overridden gate")
+	nextAfterLateAbort   = message.Declare("timeline.next.late-abort", "the abort came too late, so the old code must be deployed again")
+	nextAfterLateGate    = message.Declare("timeline.next.late-gate", "a gate has failed, and no colour has the old code any more")
+	nextAfterLoadTest    = message.Declare("timeline.next.load-test", "nothing was deployed, so this only ends the release; add capacity before the next one")
+	nextMendHosts        = message.Declare("timeline.next.hosts", "first mend the hosts of %s; the same code works on the other colour")
+	nextRetry            = message.Declare("timeline.next.retry", "first remove the cause; the release continues with the failed step")
+)
+
+// Events.
+var (
+	actorGate           = message.Declare("timeline.actor.gate", "gate")
+	actorRunner         = message.Declare("timeline.actor.runner", "runner")
+	eventActivated      = message.Declare("timeline.event.activated", "each request now stays on one colour")
+	eventShare          = message.Declare("timeline.event.share", "blue has %s of the requests, green %s")
+	eventPromoted       = message.Declare("timeline.event.promoted", "%s now takes all kinds of messages and jobs")
+	eventDeployed       = message.Declare("timeline.event.deployed", "%s runs %s")
+	eventOpened         = message.Declare("timeline.event.opened", "%s is registered, without traffic")
+	eventAwaitsOperator = message.Declare("timeline.event.awaits-operator", "waits for an operator to %s")
+	eventFinished       = message.Declare("timeline.event.finished", "both colours serve with %s")
+	eventHeld           = message.Declare("timeline.event.held", "the hold is over")
+	eventShift          = message.Declare("timeline.event.shift", "gives %s %s")
+	eventFailed         = message.Declare("timeline.event.failed", "has failed to %s")
+	eventStop           = message.Declare("timeline.event.stop", "stops the release")
+	eventAsk            = message.Declare("timeline.event.ask", "needs a decision")
+	eventWitness        = message.Declare("timeline.event.witness", "looks for the cause of harm")
+	eventHarm           = message.Declare("timeline.event.harm", "users fare %s")
+	eventRecovered      = message.Declare("timeline.event.recovered", "users fare as before the release again")
+	eventAborted        = message.Declare("timeline.event.aborted", "%s has all requests, with %s")
+	eventAbortBlocked   = message.Declare("timeline.event.abort-blocked", "cannot complete the abort")
+	eventAbortTooLate   = message.Declare("timeline.event.abort-too-late", "cannot abort any more")
+	eventReroute        = message.Declare("timeline.event.reroute", "changes the steps of the rollback")
+
+	commandTexts = map[record.Input]message.Format{
+		record.Begin:    message.Declare("timeline.event.begin", "begins the release"),
+		record.Continue: message.Declare("timeline.event.promote", "lets the release continue"),
+		record.Pause:    message.Declare("timeline.event.pause", "pauses the release"),
+		record.Resume:   message.Declare("timeline.event.resume", "resumes the release"),
+		record.Retry:    message.Declare("timeline.event.retry", "tries again"),
+		record.Abort:    message.Declare("timeline.event.abort", "aborts the release"),
+		record.GiveUp:   message.Declare("timeline.event.give-up", "gives the release up"),
+		record.Rollback: message.Declare("timeline.event.rollback", "rolls the release back"),
+		record.Override: message.Declare("timeline.event.override", "skips a gate in this step"),
+		record.Replace:  message.Declare("timeline.event.replace", "replaces the release"),
+		record.Abandon:  message.Declare("timeline.event.abandon", "abandons the release"),
+	}
+)

@@ -1,0 +1,89 @@
+package account
+
+import (
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+)
+
+// Next returns what an operator should do, or the zero Action. It reads nothing but the record, so that all displays
+// agree. docs/emergency.md has the same table.
+func Next(rec *record.Record, isUnattended bool) timeline.Action {
+	next := nextAtStop(rec)
+	needsRunner := isUnattended && !rec.State.Over() && rec.ParsedPlan().Deploy.Controller == nil
+	switch {
+	case !needsRunner, next.Command == string(record.Rollback): // that command is a runner
+		return next
+	case next.Command == "":
+		return timeline.Action{Command: "run", Reason: nextRun.New()}
+	}
+	next.Reason = message.Join(next.Reason, nextThenRun.New(rec.Channel))
+	return next
+}
+
+func action(in record.Input, reason message.Format, args ...any) timeline.Action {
+	return timeline.Action{Command: string(in), Reason: reason.New(args...)}
+}
+
+func nextAtStop(rec *record.Record) timeline.Action {
+	state := rec.State
+	var last record.Change
+	if len(rec.Log) > 0 {
+		last = rec.Log[len(rec.Log)-1]
+	}
+	switch {
+	case state.Status == record.Aborted:
+		return action(record.Rollback, nextAfterAbort, message.Color(rec.First()))
+	case record.IsBlockedAbort(last) && !state.ByRollback:
+		return action(record.Rollback, nextInBlockedAbort)
+	case state.Status == record.Paused:
+		return action(record.Resume, nextResume)
+	case state.Status == record.Waiting:
+		return nextInWait(rec)
+	case state.Status == record.Failed:
+		return nextAfterFailure(rec, last)
+	}
+	return timeline.Action{}
+}
+
+func nextInWait(rec *record.Record) timeline.Action {
+	step := rec.Step()
+	if !rec.State.IsAsking {
+		if step.Kind == plan.Person && step.Phase != plan.Verifying {
+			return action(record.Continue, nextDeployByHand, payload(rec.ParsedPlan(), step.Phase == plan.Restoring), message.Color(step.Color))
+		}
+		return action(record.Continue, nextConfirm)
+	}
+	switch cause, isHarm := rec.Watch().CauseInQuestion(rec.State.Why); {
+	case !isHarm:
+		return action(record.Rollback, nextAfterFinding)
+	case cause == response.Outside:
+		return action(record.Continue, nextMendOutside)
+	case cause == response.Load:
+		return action(record.Continue, nextAddCapacity)
+	}
+	return action(record.Rollback, nextAfterHarm)
+}
+
+func nextAfterFailure(rec *record.Record, last record.Change) timeline.Action {
+	watch := rec.Watch()
+	switch {
+	case rec.State.IsRollback():
+		return action(record.Rollback, nextContinueRollback)
+	case last.Input == record.Override:
+		return action(record.Retry, nextAfterOverride)
+	case last.Input == record.AbortTooLate:
+		return action(record.Rollback, nextAfterLateAbort)
+	case rec.Step().Phase == plan.Draining && watch.Mode() == response.Stopping:
+		return action(record.Rollback, nextAfterLoadTest)
+	case watch.Harm != "" && rec.State.Deployed:
+		return action(record.Rollback, nextAfterHarm)
+	case watch.Mode() == response.Stopping && rec.HasRejectedSecondColor():
+		return action(record.Retry, nextMendHosts, message.Color(rec.First().Other()))
+	case last.Input == record.GateBad && rec.HasPassedVerification():
+		return action(record.Rollback, nextAfterLateGate)
+	}
+	return action(record.Retry, nextRetry)
+}

@@ -1,0 +1,72 @@
+package account
+
+import (
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+)
+
+// until returns the condition that the present step waits for, and the least time until then.
+func (a *account) until(present timeline.Step, users timeline.Users) (message.Message, time.Duration) {
+	step := a.rec.Step()
+	status := a.rec.State.Status
+	isBlocked := a.Status != nil && len(a.Status.Holds) > 0
+	isUntouched := a.rules == nil || a.rules.Revision == a.rec.Base
+	switch {
+	case status == record.Aborting:
+		return untilDrained.New(message.Color(a.plan.First)), 0
+	case a.watch.Mode().SuspendsStep():
+		return a.untilExperimentEnds(), 0
+	case status == record.Holding:
+		return a.untilHoldEnds(present, a.Now.Sub(a.rec.Since), users)
+	case !a.rec.MayBegin(a.Now) && !a.rec.MayBegin(a.rec.Since) && isUntouched:
+		return untilWindow.New(), 0
+	case a.WaitLeft > 0:
+		return a.Wait, a.WaitLeft
+	case step.Kind == plan.DeployTo:
+		return untilDeployed.New(message.Color(step.Color), a.plan.Deploy.Timeout), 0
+	case present.IsAdded && (present.Took < present.Hold || !isBlocked):
+		return a.untilHoldEnds(present, present.Took, users)
+	case isBlocked:
+		return untilConverged.New(), 0
+	case step.Kind == plan.Close, step.Kind == plan.Withdraw:
+		return untilDrained.New(message.Color(step.Color)), 0
+	case isUntouched && (len(step.During) > 0 || len(step.Before) > 0):
+		return a.untilHoldEnds(timeline.Step{}, 0, users)
+	}
+	return untilConverged.New(), 0
+}
+
+func (a *account) untilHoldEnds(s timeline.Step, held time.Duration, users timeline.Users) (message.Message, time.Duration) {
+	switch {
+	case held < s.Hold:
+		return untilHeld.New(s.Hold), s.Hold - held
+	case a.Health != nil && len(a.Health.Findings) > 0:
+		return untilVerdict.New(), 0
+	case users.Suffer():
+		return untilRecovered.New(), 0
+	case held < s.MaxHold:
+		return untilEnoughRequests.New(s.MaxHold), 0
+	}
+	return untilGatesPass.New(), 0
+}
+
+func (a *account) untilExperimentEnds() message.Message {
+	switch a.watch.Mode() {
+	case response.Resuming:
+		return untilConverged.New()
+	case response.Withdrawing:
+		return untilDrained.New(message.Color(a.plan.First.Other()))
+	}
+	switch a.watch.Hold.Suspect {
+	case response.Rush:
+		return untilRushEnds.New()
+	case response.Load, response.Outside:
+		return untilRecovered.New()
+	}
+	return untilVerdict.New()
+}

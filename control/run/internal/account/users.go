@@ -1,0 +1,90 @@
+package account
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/baseline"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// users compares the newest requests of all colours that have a share with the baseline.
+func (a *account) users() timeline.Users {
+	if a.rules == nil {
+		return a.usersByRecord()
+	}
+	serving := slices.DeleteFunc(slices.Clone(sdk.Colors[:]), func(c sdk.Color) bool { return a.rules.Share.Of(c) == 0 })
+	harm := a.worstHarm(serving)
+	recent := a.counts.Sample(time.Time{}, serving...).Users()
+	usual := a.watch.Baseline.Of(recent.Subject)
+	figures := usersFigures.New(recent.Failed, recent.Ended)
+	if usual.Ended > 0 {
+		figures = usersFiguresAndBefore.New(figures, usual.Failed, usual.Ended)
+	}
+	hasFinding := a.Health != nil && len(a.Health.Findings) > 0 && slices.Contains(serving, a.Health.New)
+	switch {
+	case harm != nil && harm.IsLasting:
+		return timeline.Users{State: timeline.Worse, Text: usersWorse.New(harm.Message())}
+	case harm != nil:
+		return timeline.Users{State: timeline.InDoubt, Text: usersInDoubt.New(harm.Message())}
+	case recent.Ended == 0:
+		return timeline.Users{Text: usersUnknown.New()}
+	case recent.FailsMoreThan(usual):
+		return timeline.Users{State: timeline.InDoubt, Text: usersInDoubt.New(figures)}
+	case hasFinding: // the baseline has neither rejections nor work that hangs
+		return timeline.Users{State: timeline.InDoubt, Text: usersWithFinding.New(message.Color(a.Health.New), figures)}
+	case a.Status.Unreadable != "", len(a.Status.Faults) > 0:
+		return timeline.Users{Text: usersIncomplete.New(figures)}
+	case usual.Ended == 0:
+		return timeline.Users{Text: usersWithoutBaseline.New(figures)}
+	}
+	return timeline.Users{State: timeline.AsBefore, Text: usersAsBefore.New(figures)}
+}
+
+func (a *account) worstHarm(colors []sdk.Color) (worst *baseline.Harm) {
+	for _, color := range colors {
+		h := a.counts.Compare(color, a.watch.Baseline, a.plan.Health())
+		if h != nil && (worst == nil || h.IsLasting && !worst.IsLasting) {
+			worst = h
+		}
+	}
+	return worst
+}
+
+// usersByRecord returns what the runner has stored with its last change.
+func (a *account) usersByRecord() (u timeline.Users) {
+	u.Text = a.watch.Tally.Message(a.watch.Baseline)
+	if a.watch.Harm != "" {
+		u.State = timeline.Worse
+		u.Text = message.Join(message.Text(a.watch.Harm), u.Text)
+	}
+	return u
+}
+
+// withoutHealthy returns a copy in which all that was healthy is undecided. Two colours that fail alike pass their comparison.
+func withoutHealthy(h *gate.Health) *gate.Health {
+	if h == nil {
+		return nil
+	}
+	doubt := func(s gate.State) gate.State {
+		if s == gate.Healthy {
+			return gate.Undecided
+		}
+		return s
+	}
+	c := *h
+	c.State = doubt(h.State)
+	c.Services = maps.Clone(h.Services)
+	for name, state := range c.Services {
+		c.Services[name] = doubt(state)
+	}
+	c.Operations = slices.Clone(h.Operations)
+	for i := range c.Operations {
+		c.Operations[i].State = doubt(c.Operations[i].State)
+	}
+	return &c
+}

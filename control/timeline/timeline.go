@@ -1,0 +1,166 @@
+// Package timeline is the account of a release that all displays show: what happens now, how users fare, how long
+// the rest takes, and what an operator should do. It has only values. The pure functions run.Preview and
+// run.Record.Timeline compute them, and view.Board has the timeline of a running release.
+package timeline
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+// Input is what is known apart from the plan and the record. Each field may be zero.
+type Input struct {
+	Now     time.Time
+	Status  *store.Status
+	Reports []sdk.Report
+	Health  *gate.Health // the present comparison of the colours
+	// Traffic has the requests a second of each service. Without it, the reports and the record say how many there are.
+	Traffic map[string]float64
+	// Deployment is the usual time of one deployment. It applies until the release has measured its own.
+	Deployment time.Duration
+	// Wait is a wait of the runner with a known end, and WaitLeft the time until then.
+	Wait     message.Message
+	WaitLeft time.Duration
+	// IsUnattended means that no process runs the release.
+	IsUnattended bool
+}
+
+// Timeline is the account of one release at one time.
+type Timeline struct {
+	// State completes the sentence "the release is", and Reason says why it has stopped or turned back.
+	State  message.Message
+	Reason string
+	// Steps has the past, the present and the coming steps. In a rollback, they are those of the rollback.
+	Steps []Step
+	// StepCount is the highest number of a step in the plan, or in the rollback.
+	StepCount int
+	// Until is the condition that the present step waits for. UntilLeft is the least time until then; 0: unknown.
+	Until     message.Message
+	UntilLeft time.Duration
+	// Left is the likely time until the end, without waits for operators. It is 0 while the release is stopped.
+	Left time.Duration
+
+	// Share is the published split of new requests, and Traffic describes it. Both are zero without the rules.
+	Share   sdk.PerColor[int]
+	Traffic message.Message
+	Users   Users
+	// Verdict is the verdict on the new code. It is "" if Reason has it, or if it is outdated or would mislead.
+	Verdict string
+	// Health is [Input.Health], but calls nothing healthy while users suffer.
+	Health *gate.Health
+
+	// Next is what an operator should do; zero if the release needs none. Others has the other possible commands.
+	Next   Action
+	Others []string
+	// Events has the history, oldest first.
+	Events []Event
+}
+
+// Present returns the step that is in progress or has stopped, and false if there is none.
+func (t *Timeline) Present() (Step, bool) {
+	i := slices.IndexFunc(t.Steps, func(s Step) bool { return s.Progress == Present })
+	if i < 0 {
+		return Step{}, false
+	}
+	return t.Steps[i], true
+}
+
+// Position returns the number and the title of the present step; "" if there is none.
+func (t *Timeline) Position() string {
+	s, ok := t.Present()
+	if !ok {
+		return ""
+	}
+	return fmt.Sprintf("step %d of %d: %s", s.Number, t.StepCount, s.Title)
+}
+
+// Step is a step of the plan, or one that the runner adds.
+type Step struct {
+	// Number counts the steps of the plan from 1. An added step has the number of the step that it belongs to.
+	Number   int
+	IsAdded  bool
+	Phase    plan.Phase
+	Title    message.Message
+	Progress Progress
+	// Hold is how long the step is watched. MaxHold, if it is above 0, extends that until the gate has enough requests.
+	Hold, MaxHold time.Duration
+	IsManual      bool // an operator must start the next step
+	// AtLeast and Likely forecast the duration, with the hold. Took is the real one so far; 0: unknown.
+	AtLeast, Likely, Took time.Duration
+}
+
+// Progress says how far a step is.
+type Progress string
+
+// The values of Progress.
+const (
+	Past    Progress = "past"
+	Present Progress = "present"
+	Coming  Progress = "coming"
+	Skipped Progress = "skipped"
+)
+
+// Users says how users fare, against the time before the release.
+type Users struct {
+	State Welfare
+	Text  message.Message // zero if the release has not counted any request
+}
+
+// Suffer reports whether users fare worse, with or without proof.
+func (u Users) Suffer() bool { return u.State == Worse || u.State == InDoubt }
+
+// Welfare is the result of the comparison with the time before the release.
+type Welfare string
+
+// The values of Welfare.
+const (
+	Unknown  Welfare = ""
+	AsBefore Welfare = "as-before"
+	InDoubt  Welfare = "in-doubt" // something looks worse, but it may be a short burst
+	Worse    Welfare = "worse"
+)
+
+// Action is a command for an operator.
+type Action struct {
+	Command string // a subcommand of bluegreen that takes the channel, such as rollback
+	Reason  message.Message
+}
+
+// Event is one thing that has happened in a release.
+type Event struct {
+	// Revision is that of the stored change. It is 0 for an event that only the runner has seen.
+	Revision int64
+	At       time.Time
+	Actor    Actor
+	// By names the actor: the gate, the runner, or the name of the person.
+	By     message.Message
+	Text   message.Message
+	Detail string // the stored reason or verdict, in English
+	// Users is set if the event is a change in how users fare.
+	Users Welfare
+}
+
+// String returns the text with its detail.
+func (e Event) String() string {
+	if e.Detail == "" {
+		return e.Text.String()
+	}
+	return e.Text.String() + ": " + e.Detail
+}
+
+// Actor is the cause of an event.
+type Actor string
+
+// The actors.
+const (
+	Gate   Actor = "gate"
+	Runner Actor = "runner"
+	Person Actor = "person"
+)
