@@ -2,6 +2,7 @@ package gate
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -54,17 +55,19 @@ func Headroom(h *plan.Headroom, to Takeover, reports []sdk.Report) Answer {
 		per := to.Share / float64(l.processCount)
 		rate := configuredLimitOrDefault(h.Capacity, service, to.Color, max(limit*l.peakRequestRate, minRequestRateLimit))
 		flight := configuredLimitOrDefault(h.InFlight, service, to.Color, max(limit*l.peakInFlight, minInFlightLimit))
-		text := fmt.Sprintf("%s: each of the %d %s processes would get %.1f requests/s; the limit is %.1f/s", service, l.processCount, to.Color, l.requestRate*per, rate)
+		const rateFormat = "%s: each of the %d %s processes would get %s requests/s; the limit is %s/s"
 		switch {
 		case l.requestRate*per > rate*roundingTolerance:
-			return failingAnswer("%s", text)
+			value, most := formatApart(l.requestRate*per, rate, 'f', 1)
+			return failingAnswer(rateFormat, service, l.processCount, to.Color, value, most)
 		case l.inFlight*per > flight*roundingTolerance:
-			return failingAnswer("%s: each of the %d %s processes would have %.1f requests in flight; the limit is %.1f", service, l.processCount, to.Color, l.inFlight*per, flight)
+			value, most := formatApart(l.inFlight*per, flight, 'f', 1)
+			return failingAnswer("%s: each of the %d %s processes would have %s requests in flight; the limit is %s", service, l.processCount, to.Color, value, most)
 		}
 		if slow := describeSlowProcess(h, limit, service, to, reports); slow != "" {
 			return failingAnswer("%s", slow)
 		}
-		texts = append(texts, text)
+		texts = append(texts, fmt.Sprintf(rateFormat, service, l.processCount, to.Color, fmt.Sprintf("%.1f", l.requestRate*per), fmt.Sprintf("%.1f", rate)))
 	}
 	return passingAnswer("%s", strings.Join(texts, "; "))
 }
@@ -95,7 +98,8 @@ func describeSlowProcess(h *plan.Headroom, limit float64, service string, to Tak
 	if most <= stands {
 		return ""
 	}
-	return fmt.Sprintf("%s: p99 latency is %s; the limit is %s", processLabel(worst), most.Round(time.Millisecond), stands.Round(time.Millisecond))
+	most, stands = roundApart(most, stands)
+	return fmt.Sprintf("%s: p99 latency is %s; the limit is %s", processLabel(worst), most, stands)
 }
 
 // roundingTolerance is a tolerance, because reports have one decimal.
@@ -169,7 +173,7 @@ func Logs(e *plan.ErrorLogs, channel string, color sdk.Color, reports []sdk.Repo
 	case e.PerRequest != nil && logged > 0 && started == 0:
 		return noDataAnswer("%s, and no requests are reported", text)
 	case e.PerRequest != nil && logged > *e.PerRequest*started:
-		return failingAnswer("%s, in %.0f requests (max %g)", text, started, *e.PerRequest)
+		return failingAnswer("%s, in %.0f requests (max %g)", text, math.Floor(started), *e.PerRequest)
 	}
 	return passingAnswer("%s", text)
 }
@@ -185,7 +189,7 @@ func Uptime(least time.Duration, now time.Time, services []string, color sdk.Col
 			}
 			n++
 			if up := now.Sub(r.Identity.Start); up < least {
-				return noDataAnswer("%s has run for %s of the required %s", processLabel(r), up.Round(time.Second), least)
+				return noDataAnswer("%s has run for %s of the required %s", processLabel(r), up.Truncate(time.Second), least)
 			}
 		}
 		if n == 0 {

@@ -96,11 +96,24 @@ func (h *Health) UntriedNames() (names []string) {
 	return names
 }
 
+// BrokenNames returns the operations that are [Equal] because they fail nearly always in both versions.
+func (h *Health) BrokenNames() (names []string) {
+	for _, o := range h.Operations {
+		if o.State == Equal && failsOnBothColors(o.Failed, o.Requests) {
+			names = append(names, o.String())
+		}
+	}
+	return names
+}
+
 // formatCoverage says what a verdict without findings covers.
 func (h *Health) formatCoverage() (parts []string) {
 	untried := h.UntriedNames()
 	if n := len(h.Operations); n > 0 {
 		parts = append(parts, fmt.Sprintf("%d of %s", n-len(untried), plural(int64(n), "operation")))
+	}
+	if broken := h.BrokenNames(); len(broken) > 0 {
+		parts = append(parts, brokenInBoth+formatNames(broken))
 	}
 	if len(untried) > 0 {
 		parts = append(parts, "not tried: "+formatNames(untried))

@@ -22,7 +22,8 @@ func TestOnlyFailuresNeedADecisionBeforeTheOldCodeGoes(t *testing.T) {
 		"it never answers":          {"/a", "lost! lost!", "different: order: 2 of 2 incoming calls failed on blue.*"},
 		"one route only fails":      {"/a /b", "/a /b! /b!", "different: order /b: 2 of 2 calls failed on blue.*"},
 		"one failure of a route":    {"/a /b", "/a /b!", passes},
-		"a route was broken before": {"/a /b!", "/a /b! /b!", passes},
+		"a route was broken before": {"/a /b!", "/a /b! /b!", "undecided after .*; broken in both versions: order /b"},
+		"all was broken before":     {"/a! /a!", "/a! /a! /a!", "broken in both versions: order: 3 of 3 calls failed on blue, 2 of 2 on green"},
 		"one success":               {"/a", "/a! /a /a!", passes},
 		"no requests":               {"/a", "", passes},
 	} {

@@ -83,10 +83,12 @@ func Number(q *plan.Query, results []float64) Answer {
 		var a Answer
 		switch {
 		case q.Min != nil && n < *q.Min:
-			a = failingAnswer("%.6g is below %g", n, *q.Min)
+			value, limit := formatApart(n, *q.Min, 'g', 6)
+			a = failingAnswer("%s is below %s", value, limit)
 			a.Score = scoreOutOfBoundsValue(n, *q.Min, q.Worst)
 		case q.Max != nil && n > *q.Max:
-			a = failingAnswer("%.6g is above %g", n, *q.Max)
+			value, limit := formatApart(n, *q.Max, 'g', 6)
+			a = failingAnswer("%s is above %s", value, limit)
 			a.Score = scoreOutOfBoundsValue(n, *q.Max, q.Worst)
 		default:
 			continue
@@ -124,7 +126,8 @@ func Compare(c *plan.Comparison, is, other float64) Answer {
 	if math.IsNaN(is) || math.IsNaN(other) {
 		return noDataAnswer("the query has no result for one colour")
 	}
-	text := fmt.Sprintf("%.6g, compared with %.6g on the other colour", is, other)
+	value, otherValue := formatApart(is, other, 'g', 6)
+	text := fmt.Sprintf("%s, compared with %s on the other colour", value, otherValue)
 	tooMuch := c.Difference == nil || is-other > *c.Difference
 	tooOften := c.Ratio == nil || is > *c.Ratio*other
 	if tooMuch && tooOften {
@@ -136,7 +139,8 @@ func Compare(c *plan.Comparison, is, other float64) Answer {
 // Enough checks the number of observations.
 func Enough(samples, least float64) Answer {
 	if math.IsNaN(samples) || samples < least {
-		return noDataAnswer("only %.6g of the required %g samples", samples, least)
+		value, limit := formatApart(samples, least, 'g', 6)
+		return noDataAnswer("only %s of the required %s samples", value, limit)
 	}
 	return passingAnswer("%.6g observations", samples)
 }
@@ -161,7 +165,8 @@ func Total(s *plan.Score, members []Answer) Answer {
 			continue
 		}
 		if a.Score < m.Floor {
-			return failingAnswer("%s scores %.2f, below %g: %s", m.Name, a.Score, m.Floor, a.Text)
+			score, floor := formatApart(a.Score, m.Floor, 'f', 2)
+			return failingAnswer("%s scores %s, below %s: %s", m.Name, score, floor, a.Text)
 		}
 		sum, most = sum+weight*a.Score, most+weight*a.Score
 		texts = append(texts, fmt.Sprintf("%s %.2f", m.Name, a.Score))
@@ -169,7 +174,8 @@ func Total(s *plan.Score, members []Answer) Answer {
 	const rounding = 1e-9
 	switch {
 	case most/weights < s.Floor-rounding:
-		return Answer{Verdict: Fails, Score: sum / weights, Text: fmt.Sprintf("scores %.2f, below %g: %s", most/weights, s.Floor, strings.Join(texts, ", "))}
+		score, floor := formatApart(most/weights, s.Floor, 'f', 2)
+		return Answer{Verdict: Fails, Score: sum / weights, Text: fmt.Sprintf("scores %s, below %s: %s", score, floor, strings.Join(texts, ", "))}
 	case missing.Verdict != Passes:
 		return missing
 	}

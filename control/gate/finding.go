@@ -89,9 +89,27 @@ var formatByMeasure = map[string]string{
 	compare.Goroutines: "the goroutines of a process have grown from %[4]s to %[5]s on %[3]s; at most %[8]s on %[6]s",
 }
 
+// IsBrokenInBoth reports whether the work fails nearly always on the old code, too. A rollback does not help then.
+func (f Finding) IsBrokenInBoth() bool {
+	countsFailures := f.Measure == "" && f.Limit == 0 && f.Of != compare.Processes && f.Of != compare.UnitByKind[outcome.Log]
+	return countsFailures && f.State != Worse && failsOnBothColors(f.Bad, f.All)
+}
+
+// brokenInBoth begins the texts about such work.
+const brokenInBoth = "broken in both versions: "
+
+// failsOnBothColors reports whether nine tenths or more have failed on each colour.
+func failsOnBothColors(failed, all sdk.PerColor[int64]) bool {
+	fails := func(c sdk.Color) bool { return failed.Of(c) > 0 && 10*failed.Of(c) >= 9*all.Of(c) }
+	return fails(sdk.Blue) && fails(sdk.Green)
+}
+
 // String returns the finding with the figures of both colours.
 func (f Finding) String() string {
 	text := f.formatFigures()
+	if f.IsBrokenInBoth() {
+		text = brokenInBoth + text
+	}
 	if f.IsAgainstPast {
 		text += " earlier"
 	}

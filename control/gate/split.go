@@ -61,7 +61,7 @@ func compareWithShare(s *plan.Split, share sdk.PerColor[int], subject message.Me
 		least = plan.DefaultSplitSamples
 	}
 	if samples < float64(least) {
-		return newAnswer(NoData, splitTextTooFewSamples.New(subject, samples, least))
+		return newAnswer(NoData, splitTextTooFewSamples.New(subject, math.Floor(samples), least))
 	}
 	tolerance := s.Tolerance
 	if tolerance == 0 {

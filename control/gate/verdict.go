@@ -149,12 +149,14 @@ func (h *Health) addService(s *measure.Service, tests *compare.Result) {
 // maxListedNames limits the services that one list in a text names.
 const maxListedNames = 5
 
-// String returns the verdict as one line of text, beginning with the state.
+// String returns the verdict as one line of text. It begins with the state, unless both versions are broken.
 func (h *Health) String() string {
 	var parts []string
 	switch {
 	case h.State == Worse:
 		parts = append(parts, "worse: "+h.Findings[0].String())
+	case len(h.Findings) > 0 && h.Findings[0].IsBrokenInBoth():
+		parts = append(parts, h.Findings[0].String())
 	case h.State == Different:
 		parts = append(parts, "different: "+h.Findings[0].String())
 	case len(h.Findings) > 0:

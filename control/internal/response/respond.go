@@ -155,7 +155,7 @@ func (r *responder) react(reaction Reaction, f Finding) Action {
 	case Abort:
 		return Action{FailGate, r.verdict.Failure}
 	case Ask:
-		return r.ask("the new code behaves differently")
+		return r.ask("")
 	case Notify:
 		return r.notify("")
 	case FallBack:
@@ -180,12 +180,15 @@ const maxAskedFindings = 50
 // mayAsk reports whether a question would interrupt neither an operation nor a wait for an operator.
 func (r *responder) mayAsk() bool { return r.seen.Moment != Working && r.seen.Moment < Waiting }
 
-// ask lets an operator decide on the findings.
+// ask lets an operator decide on the findings. The reason is "" if they speak for themselves.
 func (r *responder) ask(reason string) Action {
 	isWitnessNew := r.state.Hold.IsWitness && r.held() < maxSmallShare // its first requests may still convict the code
 	if !r.mayAsk() || len(r.verdict.Names) == 0 || r.awaitsWitness() || isWitnessNew {
 		return Action{}
 	}
 	r.state.Asked = r.verdict.Names[:min(len(r.verdict.Names), maxAskedFindings)]
-	return Action{Question, QuestionPrefix + fmt.Sprintf("%s: %s; promote accepts %q", reason, r.verdict.Cause, r.state.Asked)}
+	if reason != "" {
+		reason += ": "
+	}
+	return Action{Question, QuestionPrefix + fmt.Sprintf("%s%s; promote accepts %q", reason, r.verdict.Cause, r.state.Asked)}
 }

@@ -188,8 +188,12 @@ func (v *Views) serviceHealth(h *gate.Health, service string) (gate.State, strin
 		return "", ""
 	}
 	state := h.Services[service]
-	if i := slices.IndexFunc(h.Findings, func(f gate.Finding) bool { return f.Service == service }); i >= 0 && h.Findings[i].IsPassedOn {
+	switch i := slices.IndexFunc(h.Findings, func(f gate.Finding) bool { return f.Service == service }); {
+	case i < 0:
+	case h.Findings[i].IsPassedOn:
 		return state, v.Text("compare.is.passed-on")
+	case h.Findings[i].IsBrokenInBoth():
+		return state, v.Text("compare.is.broken")
 	}
 	return state, v.Text("compare.is." + string(state))
 }

@@ -51,6 +51,7 @@ func (v *Views) Health(c *state.Channel) HealthView {
 		sentences = append(sentences, v.Text("health.requests", h.Requests))
 		if untried := h.UntriedNames(); len(h.Operations) > 0 {
 			sentences = append(sentences, v.Text("health.coverage", len(h.Operations)-len(untried), len(h.Operations)))
+			add("broken-operations", h.BrokenNames())
 			add("untried", untried)
 		}
 		add("without-results", h.WithoutResults)
@@ -68,15 +69,22 @@ func (v *Views) Health(c *state.Channel) HealthView {
 	if h.ByKey && h.State != gate.NoEvidence {
 		sentences = append(sentences, v.Text("health.by-key"))
 	}
-	title := string(h.State)
-	if h.State == gate.Undecided && len(h.Findings) > 0 {
-		title = "suspicious"
-	}
 	var details []string
 	for _, f := range h.Details() {
 		details = append(details, v.findingText(f))
 	}
-	return HealthView{State: h.State, Details: details, Title: v.Text("health."+title, v.Color(h.New)), Text: strings.Join(sentences, " ")}
+	return HealthView{State: h.State, Details: details, Title: v.verdictTitle(h), Text: strings.Join(sentences, " ")}
+}
+
+func (v *Views) verdictTitle(h *gate.Health) string {
+	switch {
+	case len(h.Findings) == 0:
+	case h.Findings[0].IsBrokenInBoth():
+		return v.Text("health.broken")
+	case h.State == gate.Undecided:
+		return v.Text("health.suspicious", v.Color(h.New))
+	}
+	return v.Text("health."+string(h.State), v.Color(h.New))
 }
 
 // findingText describes a finding with the figures of both colours.

@@ -19,6 +19,7 @@ func TestEveryVerdictHasTexts(t *testing.T) {
 	many := []string{"a", "b", "c", "d", "e"}
 	all := []*gate.Health{
 		{State: gate.Different, Findings: []gate.Finding{{Of: "calls", Hosts: "h1", IsAgainstPast: true}}}, {State: gate.Healthy, Notes: []gate.Finding{{Of: "calls", Users: 2}}},
+		{State: gate.Different, Findings: []gate.Finding{{Service: "a", Of: "calls", Bad: sdk.Both[int64](9), All: sdk.Both[int64](9)}}},
 		{State: gate.NoEvidence}, {State: gate.NoEvidence, Uncounted: many}, {State: gate.Undecided, Requests: 1},
 		{State: gate.Healthy, Requests: 200, Unproven: many, ByKey: true}, {State: gate.Undecided, Findings: []gate.Finding{{Of: "calls", Limit: time.Second}}},
 	}
