@@ -11,7 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// Load is what the processes of one colour have handled in the last minute. An unknown number is NaN,
+// Load is what the processes of one colour have handled in a period. An unknown number is NaN,
 // and an unknown duration is 0.
 type Load struct {
 	Rate     float64 // requests per second
@@ -20,9 +20,9 @@ type Load struct {
 	P50, P99 time.Duration
 }
 
-// Loads returns the load of each service of an active channel, and that of all of them under "". It
+// Loads returns the load of each service of an active channel in the last minute, and their sum under "". It
 // uses the same counts as [Judge]. Processes that do not report these counts add their own rates, but
-// no durations: percentiles cannot be added.
+// no durations: percentiles cannot be added. [ReadTraffic] follows changes sooner.
 func Loads(ch *sdk.Channel, reports []sdk.Report, now time.Time) map[string]sdk.PerColor[Load] {
 	sums := map[serviceColor]*loadSum{}
 	for _, service := range append([]string{""}, ch.Services...) {

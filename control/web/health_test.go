@@ -57,7 +57,9 @@ func TestPagesShowHealthVerdictFirst(t *testing.T) {
 		e.reportFailures()
 		eventually.True(t, "the panel has all reports", func() bool {
 			samples := e.panel.poller.AwaitSnapshot(t.Context(), state.StartedAfterTime(time.Now())).Channels[0].Loads
-			return len(samples) > 0 && samples[len(samples)-1].Rows[0].Blue.RequestRate > 30 && samples[len(samples)-1].Rows[0].Green.RequestRate > 30
+			return len(samples) > 0 && !slices.ContainsFunc(samples[len(samples)-1].Rows, func(l sdk.PerColor[state.Load]) bool {
+				return state.ZeroIfNaN(min(l.Blue.RequestRate, l.Green.RequestRate)) < 10
+			})
 		})
 		const verdict, warning = "The new code on blue is worse.</strong> payment &lt;Charge&gt;: ", "This is the last chance to abort."
 		for path, next := range map[string]string{"/": `class="bar"`, "/channels/checkout": `id="now-line"`, "/channels/checkout/say/promote": `id="effect"`} {
@@ -68,6 +70,7 @@ func TestPagesShowHealthVerdictFirst(t *testing.T) {
 		}
 		page := e.browser().get("/channels/checkout")
 		wantContains(t, page, `data-testid="chart-share"`, `data-testid="chart-p99"`, `class="green" d="M`, "Not reported, or too few requests: logged errors per request.")
+		wantContains(t, page, "<title>order → payment</title>", `class="node in fails"`)
 		if a, b := strings.Index(page, `services/payment">payment`), strings.Index(page, `services/order">order`); a < 0 || a > b {
 			t.Errorf("payment stands at %d, order at %d: want the worse one first", a, b)
 		}

@@ -86,7 +86,7 @@ func WithJobs(f func(context.Context) ([]view.Job, error)) Option {
 	return optionFunc(func(c *config) { c.sources.Jobs = f })
 }
 
-// WithTraffic sets the function that returns the calls between services. The panel calls it as
+// WithTraffic sets the function that returns traced calls, which the panel adds to the reported ones. It calls f as
 // often as that of [WithMessages].
 func WithTraffic(f func(context.Context) (Traffic, error)) Option {
 	return optionFunc(func(c *config) { c.sources.Traffic = f })

@@ -123,7 +123,7 @@ func TestPagesEscapeNamesAndHaveNoInlineCode(t *testing.T) {
 func TestPageReportsMissingDataSource(t *testing.T) {
 	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
 		for path, want := range map[string]string{
-			"/messages": "without RocketMQ", "/jobs": "without jobs", "/explain": "without a registry", "/channels/checkout": "without a source for calls",
+			"/messages": "without RocketMQ", "/jobs": "without jobs", "/explain": "without a registry", "/channels/checkout": "when processes report calls",
 		} {
 			if page := b.get(path); !strings.Contains(page, want) {
 				t.Errorf("%s does not say %q\n%s", path, want, page)

@@ -75,8 +75,8 @@ func TestComparisonShowsItsDataSource(t *testing.T) {
 		shows("", "Source: agent reports.")
 		close(answer)
 		time.Sleep(round)
-		shows("", "Prometheus for requests a second (1 of 2 services), as of", "<b>1234</b>", "no histogram")
-		shows("order", "Prometheus for requests a second, as of")
+		shows("", "Prometheus for requests a second (1 of 2 services), as of", "</span>1234</span>", "no histogram")
+		shows("order", "Prometheus for requests a second, as of", "<b>1234</b>")
 		shows("payment", "Source: agent reports.")
 	})
 }

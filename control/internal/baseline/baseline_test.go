@@ -175,3 +175,10 @@ func TestFillMakesNoKnownLevelWorse(t *testing.T) {
 		}
 	}
 }
+
+func TestChannelCountsEachRequestOnce(t *testing.T) {
+	s := Sample{{Subject: Subject{"order", requests}, Rate: 20}, {Subject: Subject{"stock", requests}, Rate: 40}, {Subject: wholeRequests, Rate: 21}}
+	if whole, busiest := s.OfService("").Rate, s[:2].OfService("").Rate; whole != 21 || busiest != 40 {
+		t.Errorf("got %g, and %g without an entry; want 21 and 40", whole, busiest)
+	}
+}

@@ -87,18 +87,35 @@ func (s Sample) index(subject Subject) int {
 }
 
 // OfService returns the sum of a service's requests and messages, with the durations of its requests. The service
-// "" stands for all of them, without durations.
+// "" stands for whole requests, or for the busiest service if no process counts those; it has no durations.
 func (s Sample) OfService(service string) (sum Level) {
+	if service == "" {
+		return s.ofChannel()
+	}
 	for _, l := range s {
-		if l.Subject == wholeRequests || l.Of == attempts || service != "" && l.Service != service {
+		if l.Of == attempts || l.Service != service {
 			continue
 		}
 		sum.Ended, sum.Failed, sum.Rate = sum.Ended+l.Ended, sum.Failed+l.Failed, sum.Rate+l.Rate
-		if service != "" {
-			sum.P50 = max(sum.P50, l.P50)
-		}
+		sum.P50 = max(sum.P50, l.P50)
 	}
 	return sum
+}
+
+func (s Sample) ofChannel() (busiest Level) {
+	for _, l := range s {
+		if l.Subject == wholeRequests {
+			busiest = l
+			break
+		}
+		if l.Service == "" { // a damaged record
+			continue
+		}
+		if sum := s.OfService(l.Service); sum.Rate > busiest.Rate {
+			busiest = sum
+		}
+	}
+	return Level{Ended: busiest.Ended, Failed: busiest.Failed, Rate: busiest.Rate}
 }
 
 // FailureRate returns the part of the requests that has failed.

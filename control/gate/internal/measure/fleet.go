@@ -39,7 +39,7 @@ type Fleet struct {
 
 // hostStream is a stream of one process.
 type hostStream struct {
-	host string
+	host, reporter string
 	*outcome.Stream
 }
 
@@ -184,7 +184,7 @@ func (f *Fleet) addStreams(id *sdk.Identity, streams []outcome.Stream) {
 			}
 		}
 		if sdk.Color(s.Color) != sdk.Neutral && len(s.Intervals) > 0 {
-			f.streams[key] = append(f.streams[key], hostStream{id.Host, &streams[i]})
+			f.streams[key] = append(f.streams[key], hostStream{id.Host, id.Service, &streams[i]})
 		}
 	}
 }

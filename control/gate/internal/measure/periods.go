@@ -16,8 +16,9 @@ const SlotsPerMinute = outcome.Slot(time.Minute / outcome.SlotLength)
 
 // Interval is an interval of one colour in one process.
 type Interval struct {
-	Color sdk.Color
-	Host  string
+	Color    sdk.Color
+	Host     string
+	Reporter string // the service of the process; for attempts, the caller
 	*outcome.Interval
 }
 
@@ -26,7 +27,7 @@ func (f *Fleet) IntervalsOf(k Key) iter.Seq[Interval] {
 	return func(yield func(Interval) bool) {
 		for _, s := range f.streams[k] {
 			for i := range s.Intervals {
-				if !yield(Interval{sdk.Color(s.Color), s.host, &s.Intervals[i]}) {
+				if !yield(Interval{sdk.Color(s.Color), s.host, s.reporter, &s.Intervals[i]}) {
 					return
 				}
 			}

@@ -11,8 +11,9 @@ import (
 
 // callsView is the call graph of a channel, with its cross-colour calls.
 type callsView struct {
-	IsConnected, HasData           bool
+	HasTraces                      bool // without them, cross-colour calls are unknown
 	Problem                        string
+	Marks                          map[string]string // by service
 	Crossings                      []state.Crossing
 	Width, Height                  int
 	Nodes                          []graphNode
@@ -23,6 +24,7 @@ type callsView struct {
 
 type graphNode struct {
 	Name          string
+	Mark          string
 	X, Y          int
 	Width, Height int
 	IsInChannel   bool // the service belongs to the channel
@@ -37,15 +39,18 @@ type graphEdge struct {
 
 // Sizes of the call graph.
 const (
-	maxNodes   = 24
-	nodeWidth  = 132
-	nodeHeight = 30
-	nodeGapX   = 76
-	nodeGapY   = 18
+	maxNodes     = 24
+	minNodeWidth = 88
+	letterWidth  = 8
+	nodePadding  = 10
+	nodeHeight   = 42
+	nodeGapX     = 32
+	nodeGapY     = 18
 )
 
-func newCallsView(ch *sdk.Channel, f state.Result[state.Traffic]) callsView {
-	out := callsView{IsConnected: f.IsConnected, HasData: f.HasData, Problem: f.Problem}
+func newCallsView(channel *state.Channel, f state.Result[state.Traffic]) callsView {
+	ch := channel.Doc
+	out := callsView{HasTraces: f.Problem != "" || len(f.Value.Edges)+len(f.Value.Crossings) > 0, Problem: f.Problem, Marks: markFaults(channel)}
 	for _, c := range f.Value.Crossings {
 		if c.Channel == ch.Name && c.Count > 0 {
 			out.Crossings = append(out.Crossings, c)
@@ -53,7 +58,7 @@ func newCallsView(ch *sdk.Channel, f state.Result[state.Traffic]) callsView {
 	}
 	slices.SortFunc(out.Crossings, func(a, b state.Crossing) int { return cmp.Compare(a.Reason, b.Reason) })
 	var edges []state.Edge
-	for _, e := range f.Value.Edges {
+	for _, e := range channel.Calls.AddTo(f.Value.Edges) {
 		if ch.Has(e.From) || ch.Has(e.To) {
 			edges = append(edges, e)
 			if e.Crossed > 0 {
@@ -98,8 +103,9 @@ func assignColumns(edges []state.Edge) map[string]int {
 
 func (c *callsView) layOutGraph(ch *sdk.Channel, edges []state.Edge, levels map[string]int) {
 	names := make([]string, 0, len(levels))
+	nodeWidth := minNodeWidth
 	for name := range levels {
-		names = append(names, name)
+		names, nodeWidth = append(names, name), max(nodeWidth, letterWidth*len(name)+2*nodePadding)
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(levels[a], levels[b]), cmp.Compare(a, b)) })
 	row, column, used := map[int]int{}, map[int]int{}, 0
@@ -111,7 +117,7 @@ func (c *callsView) layOutGraph(ch *sdk.Channel, edges []state.Edge, levels map[
 		}
 		n := graphNode{
 			Name: name, X: column[l] * (nodeWidth + nodeGapX), Y: row[l] * (nodeHeight + nodeGapY),
-			Width: nodeWidth, Height: nodeHeight, IsInChannel: ch.Has(name),
+			Width: nodeWidth, Height: nodeHeight, IsInChannel: ch.Has(name), Mark: c.Marks[name],
 		}
 		row[l]++
 		at[name] = n
@@ -120,14 +126,17 @@ func (c *callsView) layOutGraph(ch *sdk.Channel, edges []state.Edge, levels map[
 	}
 	for _, e := range edges {
 		far := column[levels[e.To]]-column[levels[e.From]] > 1
-		c.Edges = append(c.Edges, graphEdge{Edge: e, Path: edgePath(at[e.From], at[e.To], far), CalledColor: calledColor(e)})
+		c.Edges = append(c.Edges, graphEdge{Edge: e, Path: edgePath(at[e.From], at[e.To], far) + arrowHead, CalledColor: calledColor(e)})
 	}
 }
+
+// arrowHead continues a path that ends at the left side of a node.
+const arrowHead = "m-7 -4l7 4l-7 4"
 
 // edgePath returns the SVG path from one node to another. If far is set, the path runs below the
 // nodes in between.
 func edgePath(from, to graphNode, far bool) string {
-	x1, y1, x2, y2 := from.X+nodeWidth, from.Y+nodeHeight/2, to.X, to.Y+nodeHeight/2
+	x1, y1, x2, y2 := from.X+from.Width, from.Y+nodeHeight/2, to.X, to.Y+nodeHeight/2
 	if !far {
 		middle := (x1 + x2) / 2
 		return fmt.Sprintf("M%d %dC%d %d %d %d %d %d", x1, y1, middle, y1, middle, y2, x2, y2)

@@ -20,7 +20,7 @@ type compareView struct {
 	HasBaseline       bool
 	HealthState       gate.State // of the service
 	Verdict           string
-	SampleSize        string
+	Caption           string
 	Begin, End        time.Time
 	Charts            []chart   // the first one shows the share
 	MissingMetrics    string    // names of the figures that no process reports
@@ -71,10 +71,11 @@ func (v *Views) addLoads(out *compareView, c *state.Channel, row int, a timeAxis
 	if c.Board != nil {
 		h = c.Board.Health
 	}
-	out.SampleSize, out.HasBaseline = v.Text("compare.past"), baselineOf(c, row).RequestRate > 0
-	if is := last.Rows[row]; c.Doc.IsActive() {
-		perMinute := func(f state.Load) string { return formatCount(state.ZeroIfNaN(f.RequestRate) * time.Minute.Seconds()) }
-		out.SampleSize = v.Text("compare.sample", perMinute(is.Blue), perMinute(is.Green))
+	out.Caption, out.HasBaseline = v.Text("compare.past"), baselineOf(c, row).RequestRate > 0
+	if c.Doc.IsActive() {
+		if out.Caption = v.Text("compare.customers"); row > 0 {
+			out.Caption = v.Text("compare.service")
+		}
 		out.HealthState, out.Verdict = v.serviceHealth(h, out.Service)
 	}
 	var missing []string

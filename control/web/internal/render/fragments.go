@@ -71,7 +71,7 @@ func (v *Views) renderRelease(k PageKey, c *state.Channel, s *state.Snapshot, op
 		v.renderFragment("gates", gatesView{newGateViews(c), k.Role >= auth.Admin}),
 		v.renderFragment("converged", newConvergenceView(c)),
 		v.renderBoard(k, c),
-		v.renderFragment("calls", newCallsView(c.Doc, s.Traffic)),
+		v.renderFragment("calls", newCallsView(c, s.Traffic)),
 		v.renderFragment("log", v.recentChanges(c.Release)),
 	}
 }

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -46,8 +45,8 @@ type LoadSource struct {
 }
 
 // replaceReportedLoads replaces the reported loads of the channel's services with the external ones, and returns the
-// source of the values. Row 0 is the whole channel. It keeps the percentiles of the reports, because
-// those of several services cannot be added.
+// source of the values. Row 0 keeps the values of the reports, because a sum over services would count
+// a request several times.
 func (l ExternalLoads) replaceReportedLoads(ch *sdk.Channel, rows []sdk.PerColor[Load]) LoadSource {
 	from := LoadSource{MeasuredAt: l.measuredAt, Problem: l.problem, ExternalMetrics: make([][]string, len(rows))}
 	for i, service := range ch.Services {
@@ -55,25 +54,10 @@ func (l ExternalLoads) replaceReportedLoads(ch *sdk.Channel, rows []sdk.PerColor
 			from.ExternalServices++
 		}
 	}
-	for _, name := range []string{MetricRate, MetricFailed} {
+	for _, name := range []string{MetricRate, MetricFailed, MetricP50, MetricP99} {
 		if slices.ContainsFunc(from.ExternalMetrics, func(names []string) bool { return slices.Contains(names, name) }) {
 			from.ExternalMetrics[0] = append(from.ExternalMetrics[0], name)
 		}
-	}
-	if len(from.ExternalMetrics[0]) == 0 {
-		return from
-	}
-	for _, c := range sdk.Colors {
-		var rate, counted, failed float64
-		for _, row := range rows[1:] {
-			is := row.Of(c)
-			if rate += ZeroIfNaN(is.RequestRate); !math.IsNaN(is.FailureRatio) {
-				counted, failed = counted+is.RequestRate, failed+is.RequestRate*is.FailureRatio
-			}
-		}
-		whole := rows[0].Of(c)
-		whole.RequestRate, whole.FailureRatio = rate, ratio(failed, counted)
-		rows[0] = rows[0].With(c, whole)
 	}
 	return from
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -23,22 +24,21 @@ func convertLoad(l gate.Load) Load {
 	return Load{l.Rate, l.Failed, l.Logged, valueOrNaN(l.P50.Seconds(), l.P50 > 0), valueOrNaN(l.P99.Seconds(), l.P99 > 0), math.NaN()}
 }
 
-// LoadSample is the load of a channel at one time. The first element of Rows is the whole channel;
+// LoadSample is the load of a channel at one time. The first element of Rows has the requests of customers;
 // the others are its services.
 type LoadSample struct {
 	Time time.Time
 	Rows []sdk.PerColor[Load]
 }
 
-// currentLoads returns the loads of the channel and its services. Measured loads replace the values of the
-// reports.
-func currentLoads(now time.Time, ch *sdk.Channel, reports []sdk.Report, measured ExternalLoads) ([]sdk.PerColor[Load], LoadSource) {
-	reported := gate.Loads(ch, reports, now)
+// reportedLoads returns the rows of a sample.
+func reportedLoads(at time.Time, ch *sdk.Channel, traffic *gate.Traffic) []sdk.PerColor[Load] {
 	all := make([]sdk.PerColor[Load], 0, len(ch.Services)+1)
 	for _, service := range append([]string{""}, ch.Services...) {
-		all = append(all, sdk.PerColor[Load]{Blue: convertLoad(reported[service].Blue), Green: convertLoad(reported[service].Green)})
+		l := traffic.LoadAt(service, at)
+		all = append(all, sdk.PerColor[Load]{Blue: convertLoad(l.Blue), Green: convertLoad(l.Green)})
 	}
-	return all, measured.replaceReportedLoads(ch, all)
+	return all
 }
 
 // addBacklogs sets the backlogs in the loads of a channel.
@@ -79,28 +79,58 @@ type LoadHistory struct {
 	interval time.Duration
 	Samples  []LoadSample
 	source   LoadSource // of the last sample
+	calls    Calls
+	readIn   outcome.Slot // when the reports were last read
 }
 
 const (
 	maxLoadSamples     = 160
-	loadSampleInterval = 5 * time.Second
+	loadSampleInterval = outcome.SlotLength
+	// correctionPeriod is how long a sample may change. No sample waits for an idle process, so its first requests come late.
+	correctionPeriod = 20 * time.Second
 )
 
-// Record adds the current loads if the last sample is old enough.
+// Record adds a sample for each interval that all processes have reported. A sample has the time of its
+// requests, so a curve changes where its step begins, however late the reports come.
 func (h *LoadHistory) Record(now time.Time, ch *sdk.Channel, reports []sdk.Report, b Backlogs, measured ExternalLoads) {
 	if !ch.IsActive() {
+		h.calls = h.calls.withLatest(nil)
 		return // the last release stays visible
 	}
 	if n := len(h.Samples); h.release != ch.Release.ID || n > 0 && len(h.Samples[n-1].Rows) != len(ch.Services)+1 {
 		*h = LoadHistory{release: ch.Release.ID}
 	}
-	h.interval = max(h.interval, loadSampleInterval)
-	n := len(h.Samples)
-	if n > 0 && now.Sub(h.Samples[n-1].Time) < loadSampleInterval {
+	if h.readIn == outcome.SlotOf(now) {
 		return
 	}
+	traffic := gate.ReadTraffic(ch, reports, now)
+	h.readIn, h.calls = outcome.SlotOf(now), h.calls.withLatest(traffic.Calls())
+	h.Samples = slices.Clone(h.Samples) // snapshots use the old array
+	for at := traffic.From.Add(loadSampleInterval); !at.After(traffic.Until); at = at.Add(loadSampleInterval) {
+		i, exists := slices.BinarySearchFunc(h.Samples, at, func(m LoadSample, t time.Time) int { return m.Time.Compare(t) })
+		isCorrection := exists && traffic.Until.Sub(at) < correctionPeriod
+		if i < len(h.Samples) && !isCorrection {
+			continue
+		}
+		rows := reportedLoads(at, ch, traffic)
+		h.source = measured.replaceReportedLoads(ch, rows)
+		if isCorrection {
+			for j, was := range h.Samples[i].Rows {
+				rows[j].Blue.Backlog, rows[j].Green.Backlog = was.Blue.Backlog, was.Green.Backlog
+			}
+			h.Samples[i].Rows = rows
+			continue
+		}
+		addBacklogs(rows, ch, b)
+		h.add(LoadSample{at, rows})
+	}
+}
+
+func (h *LoadHistory) add(m LoadSample) {
+	h.interval = max(h.interval, loadSampleInterval)
+	n := len(h.Samples)
 	if n > 1 && h.Samples[n-1].Time.Sub(h.Samples[n-2].Time) < h.interval {
-		h.Samples = slices.Clone(h.Samples[:n-1]) // snapshots use the old array
+		h.Samples = h.Samples[:n-1]
 	}
 	if len(h.Samples) >= maxLoadSamples {
 		half := make([]LoadSample, 0, maxLoadSamples)
@@ -109,8 +139,5 @@ func (h *LoadHistory) Record(now time.Time, ch *sdk.Channel, reports []sdk.Repor
 		}
 		h.Samples, h.interval = half, 2*h.interval
 	}
-	m := LoadSample{Time: now}
-	m.Rows, h.source = currentLoads(now, ch, reports, measured)
-	addBacklogs(m.Rows, ch, b)
 	h.Samples = append(h.Samples, m)
 }

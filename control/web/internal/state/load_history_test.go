@@ -6,6 +6,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/bluegreen-go/bluegreen/internal/outcome"
+	"github.com/bluegreen-go/bluegreen/internal/test/fleetsim"
 	"github.com/bluegreen-go/bluegreen/internal/test/property"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -47,4 +49,31 @@ func TestLoadHistoryIsBoundedAndCoversTheRelease(t *testing.T) {
 			t.Fatalf("%d samples of another release", len(h.Samples)-1)
 		}
 	})
+}
+
+func TestLoadHistoryChangesWhereTheStepBegins(t *testing.T) {
+	f := fleetsim.New(1, time.Unix(1_800_000_000, 0), 1, "order")
+	step := f.Now.Add(time.Minute)
+	var h LoadHistory
+	for range 120 {
+		if f.Now.Equal(step) {
+			f.SetBlueShare(100)
+		}
+		f.SimulateSecond(100, func(c sdk.Color, seed uint32) {
+			f.RandomProcess("order", c).Count(outcome.Entry, "", c, seed, false, time.Millisecond)
+		})
+		h.Record(f.Now, f.Channel, f.Reports(), nil, ExternalLoads{})
+	}
+	if len(h.Samples) < 20 {
+		t.Fatalf("got %d samples, want one for every 5 s", len(h.Samples))
+	}
+	for _, m := range h.Samples[2:] {
+		color, after := sdk.Green, m.Time.Sub(step)
+		if after > 0 {
+			color = sdk.Blue
+		}
+		if got := m.Rows[0].Of(color).RequestRate; after != loadSampleInterval && ZeroIfNaN(got) < 80 {
+			t.Errorf("%v after the step: got %g requests a second on %s, want about 100", after, got, color)
+		}
+	}
 }

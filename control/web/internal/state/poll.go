@@ -95,7 +95,7 @@ func (p *Poller) readChannel(ctx context.Context, doc *sdk.Channel, isShown bool
 	m.recordShare(time.Now(), board)
 	m.loads.Record(time.Now(), board.Channel, all, p.backlogs, p.externalLoads)
 	c.Shares, c.Loads, c.Backlogs = m.shareSamples(), slices.Clip(m.loads.Samples), p.backlogs
-	c.LoadSource = m.loads.source
+	c.LoadSource, c.Calls = m.loads.source, m.loads.calls
 	c.GateAnswers = EvaluateGates(board.Release, board.Channel, all)
 	return c
 }

@@ -32,6 +32,7 @@ type Channel struct {
 	LastDeployedColor sdk.Color   // see [manual.LastDeployedColor]; set only in a release without a plan
 	Shares            []ShareSample
 	Loads             []LoadSample
+	Calls             Calls
 	LoadSource        LoadSource             // of the last load sample
 	Backlogs          Backlogs               // of all services
 	GateAnswers       map[string]gate.Answer // by gate
