@@ -7,8 +7,8 @@ APIDIFF ?= golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 ACTIONLINT ?= github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOTESTSUM ?= gotest.tools/gotestsum@v1.13.0
 
-# The last release: 0.3.0.
-RELEASED := 7b72a53d
+# The last release: 0.4.0.
+RELEASED := 393b93bd
 
 # Folders with a go.mod of their own, next to the module itself.
 MODULES := controller tools integration benchmarks benchmarks/parts benchmarks/lanes examples/frameworks deploy/kubernetes deploy/prometheus
