@@ -1,7 +1,7 @@
 // Command bluegreen controls blue-green releases. It publishes the rules of a release in Nacos, one
 // safe step at a time, and waits until every process follows them.
 //
-// Run bluegreen --help for the commands, the environment variables and the exit codes.
+// Run bluegreen --help for the commands and the topics of the help.
 package main
 
 import (

@@ -76,3 +76,17 @@ func TestHelpDescribesOnlyFlagsThatApply(t *testing.T) {
 		}
 	}
 }
+
+func TestOverviewNamesAllCommandsOnTwoScreens(t *testing.T) {
+	var out strings.Builder
+	Run(t.Context(), Environment{Out: &out, Err: &out}, []string{"--help"})
+	help := out.String()
+	if lines := strings.Count(help, "\n"); lines > 48 || regexp.MustCompile(`.{81}`).MatchString(help) {
+		t.Errorf("got %d lines, want at most 48 with 80 columns:\n%s", lines, help)
+	}
+	for _, c := range newTestRoot().Commands() {
+		if !c.Hidden && !regexp.MustCompile(`[ ,] `+c.Name()+`[,\n]`).MatchString(help) {
+			t.Errorf("the help lacks the command %s", c.Name())
+		}
+	}
+}

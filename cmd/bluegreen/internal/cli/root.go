@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -20,7 +18,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/setup"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/commands/versionsets"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/connect"
-	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/session"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
@@ -51,39 +48,18 @@ const (
 // firstCommands are all that a first release needs. The help lists them before the others.
 var firstCommands = []string{"channel", "apply", "get", "promote", "abort", "rollback"}
 
-const rootDescription = `bluegreen controls blue-green releases of microservices. It publishes the traffic rules in
-Nacos, one safe step at a time, and waits after each step until all processes follow the new rules.
+const rootDescription = `bluegreen controls blue-green releases of microservices. It publishes traffic
+rules in Nacos, one safe step at a time, and waits until all processes follow.
 
-If a command was interrupted or timed out, run it again: it continues where it stopped.`
+If a command was interrupted or timed out, run it again: it continues where it
+stopped.`
 
-const rootExamples = `bluegreen channel create checkout --services order,payment   # services that are released together
-bluegreen apply release.yaml                                 # run the release
-bluegreen get checkout --watch                               # watch its progress
-bluegreen promote checkout                                   # continue when it waits for you
-bluegreen abort checkout                                     # all traffic to the old code at once
-bluegreen rollback checkout                                  # the old code on both colours, from any state`
-
-const rootHelpFooter = `Results go to the standard output, progress and errors to the standard error.
-With -o json or yaml the output is one value (with --watch: one per change), also
-when the command fails: {"error": "…", "exit": 3, "holds": […]}.
-
-Environment (flags take precedence; services with the SDK read the same variables):
-  BLUE_GREEN_NACOS_ADDR          host:port[,host:port]; or _ENDPOINT of an address server
-  BLUE_GREEN_NACOS_NAMESPACE     namespace id
-  BLUE_GREEN_NACOS_GROUP         group of rules and reports
-  BLUE_GREEN_NACOS_USERNAME      user, with _PASSWORD
-  BLUE_GREEN_NACOS_ACCESS_KEY    access key, with _SECRET_KEY
-  BLUE_GREEN_NACOS_RAM           true: credentials or role from ALIBABA_CLOUD_*
-  BLUE_GREEN_NACOS_TLS           true or false, with _TLS_CA, _TLS_CERT, _TLS_KEY, _TLS_INSECURE
-  BLUE_GREEN_NACOS_SCHEME        scheme of the HTTP port: http or https
-  BLUE_GREEN_NACOS_CONTEXT_PATH  context path of the HTTP port
-  BLUE_GREEN_NACOS_TIMEOUT       timeout of one request, such as 3s
-  BLUE_GREEN_NACOS_CACHE_DIR     cache directory of the Nacos client; _LOG_DIR for its log
-  BLUE_GREEN_REGISTRY_NAMESPACE  namespace id where services register
-  BLUE_GREEN_ROCKETMQ_NAMESRV    host:port[,host:port] of RocketMQ's name servers; or NAMESRV_ADDR
-  BLUE_GREEN_ROCKETMQ_ACCESS_KEY RocketMQ access key, with _SECRET_KEY
-  BLUE_GREEN_AUTHOR              author of changes
-  BLUE_GREEN_ON_PUBLISH          shell command to run after each publish`
+const rootExamples = `bluegreen channel create checkout --services order,payment   # once
+bluegreen apply release.yaml     # release these services together
+bluegreen get checkout --watch   # watch the progress
+bluegreen promote checkout       # continue when the release waits for you
+bluegreen abort checkout         # all traffic to the old code at once
+bluegreen rollback checkout      # the old code on both colours, at any time`
 
 func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 	var showVersion bool
@@ -103,8 +79,6 @@ func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 	root.SetOut(out.Stdout)
 	root.SetErr(out.Stderr)
 	root.SetFlagErrorFunc(usage.FlagError)
-	root.SetUsageFunc(usage.WriteHelp)
-	usage.SetFooter(root, rootHelpFooter+"\n\nExit codes:\n"+listExitCodes())
 	g := session.NewGlobals(root, out, open)
 	root.AddGroup(&cobra.Group{ID: firstSectionTitle, Title: firstSectionTitle})
 	for _, section := range helpSections {
@@ -120,6 +94,7 @@ func newRoot(out *printer.Printer, open connect.Opener) *cobra.Command {
 	}
 	addCompletion(root, g)
 	addHelpAndCompletionCommands(root)
+	usage.SetHelp(root, helpTopics)
 	usage.MakeFlagsLenient(root)
 	return root
 }
@@ -133,7 +108,7 @@ func addHelpAndCompletionCommands(root *cobra.Command) {
 	for _, cmd := range root.Commands() {
 		switch cmd.Name() {
 		case "help":
-			cmd.Example = "bluegreen help channel create"
+			cmd.Example = "bluegreen help channel create\nbluegreen help exit-codes"
 		case "completion":
 			cmd.Example = "bluegreen completion bash > /etc/bash_completion.d/bluegreen"
 			for _, shell := range cmd.Commands() {
@@ -141,12 +116,4 @@ func addHelpAndCompletionCommands(root *cobra.Command) {
 			}
 		}
 	}
-}
-
-func listExitCodes() string {
-	var b strings.Builder
-	for code, meaning := range exit.CodeDescriptions {
-		fmt.Fprintf(&b, "  %2d  %s\n", code, meaning)
-	}
-	return strings.TrimSuffix(b.String(), "\n")
 }

@@ -2,7 +2,6 @@ package usage
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -13,14 +12,16 @@ import (
 // Annotations that control the help.
 const (
 	globalFlagsKey    = "bluegreen/global-flags" // of a command: the global flags that it uses
-	footerKey         = "bluegreen/footer"       // of a command: the last part of its help
 	connectionFlagKey = "bluegreen/connection"   // of a global flag: it selects or configures Nacos
 )
 
 // ShowGlobalFlags makes the help of cmd list the named flags of the root command. All commands
 // accept all of these flags, and list --output.
 func ShowGlobalFlags(cmd *cobra.Command, names ...string) *cobra.Command {
-	setAnnotation(cmd, globalFlagsKey, strings.Join(append(strings.Fields(cmd.Annotations[globalFlagsKey]), names...), " "))
+	if cmd.Annotations == nil {
+		cmd.Annotations = map[string]string{}
+	}
+	cmd.Annotations[globalFlagsKey] = strings.Join(append(strings.Fields(cmd.Annotations[globalFlagsKey]), names...), " ")
 	return cmd
 }
 
@@ -29,42 +30,35 @@ func UsesGlobalFlag(cmd *cobra.Command, name string) bool {
 	return name == "output" || slices.Contains(strings.Fields(cmd.Annotations[globalFlagsKey]), name)
 }
 
-// MarkConnectionFlag makes the help of commands list a global flag by its name only. The help of the
-// root command describes it.
+// MarkConnectionFlag makes the help of commands list a global flag by its name only. The topic
+// connection describes it.
 func MarkConnectionFlag(f *pflag.Flag) { f.Annotations = map[string][]string{connectionFlagKey: nil} }
 
-// SetFooter sets the last part of the help of cmd.
-func SetFooter(cmd *cobra.Command, text string) { setAnnotation(cmd, footerKey, text) }
-
-func setAnnotation(cmd *cobra.Command, key, value string) {
-	if cmd.Annotations == nil {
-		cmd.Annotations = map[string]string{}
-	}
-	cmd.Annotations[key] = value
+func isConnectionFlag(f *pflag.Flag) bool {
+	_, isMarked := f.Annotations[connectionFlagKey]
+	return isMarked
 }
 
-// WriteHelp writes the help of a command, from the usage line on.
-func WriteHelp(cmd *cobra.Command) error {
+// formatHelp returns the help of a command, from the usage line on.
+func formatHelp(cmd *cobra.Command) string {
 	var b strings.Builder
-	if cmd.HasAvailableSubCommands() {
-		fmt.Fprintf(&b, "Usage:\n  %s COMMAND [flags]\n", cmd.CommandPath())
-	} else {
-		fmt.Fprintf(&b, "Usage:\n  %s\n", cmd.UseLine())
-	}
-	writeSection(&b, "Examples:", "  "+strings.ReplaceAll(cmd.Example, "\n", "\n  "))
-	for _, group := range append(slices.Clone(cmd.Groups()), &cobra.Group{Title: "Available Commands:"}) {
-		writeSection(&b, group.Title, listSubcommands(cmd, group.ID))
-	}
+	writeUsageAndExamples(&b, cmd)
+	writeSubcommands(&b, cmd)
 	writeSection(&b, "Flags:", cmd.LocalFlags().FlagUsages())
 	writeGlobalFlags(&b, cmd)
 	if cmd.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\nUse \"%s COMMAND --help\" for more information about a command.\n", cmd.CommandPath())
 	}
-	if footer := cmd.Annotations[footerKey]; footer != "" {
-		fmt.Fprintf(&b, "\n%s\n", footer)
+	return b.String()
+}
+
+func writeUsageAndExamples(b *strings.Builder, cmd *cobra.Command) {
+	if cmd.HasAvailableSubCommands() {
+		fmt.Fprintf(b, "Usage:\n  %s COMMAND [flags]\n", cmd.CommandPath())
+	} else {
+		fmt.Fprintf(b, "Usage:\n  %s\n", cmd.UseLine())
 	}
-	_, err := io.WriteString(cmd.OutOrStderr(), b.String())
-	return err
+	writeSection(b, "Examples:", "  "+strings.ReplaceAll(cmd.Example, "\n", "\n  "))
 }
 
 // writeSection writes a title and a body, unless the body is empty.
@@ -74,23 +68,33 @@ func writeSection(b *strings.Builder, title, body string) {
 	}
 }
 
-func listSubcommands(cmd *cobra.Command, groupID string) string {
-	var b strings.Builder
+func writeSubcommands(b *strings.Builder, cmd *cobra.Command) {
+	for _, group := range append(slices.Clone(cmd.Groups()), &cobra.Group{Title: "Available Commands:"}) {
+		var rows strings.Builder
+		for _, c := range commandsOf(cmd, group.ID) {
+			rows.WriteString(FormatRow(fmt.Sprintf("  %-*s ", c.NamePadding(), c.Name()), c.Short))
+		}
+		writeSection(b, group.Title, rows.String())
+	}
+}
+
+// commandsOf returns the subcommands that the help lists in a group.
+func commandsOf(cmd *cobra.Command, groupID string) (listed []*cobra.Command) {
 	for _, c := range cmd.Commands() {
 		if c.GroupID == groupID && (c.IsAvailableCommand() || c.Name() == "help") {
-			fmt.Fprintf(&b, "  %-*s %s\n", c.NamePadding(), c.Name(), c.Short)
+			listed = append(listed, c)
 		}
 	}
-	return b.String()
+	return listed
 }
 
 func writeGlobalFlags(b *strings.Builder, cmd *cobra.Command) {
 	described := pflag.NewFlagSet("", pflag.ContinueOnError)
 	var connection []string
 	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) {
-		switch _, isConnection := f.Annotations[connectionFlagKey]; {
+		switch {
 		case !UsesGlobalFlag(cmd, f.Name):
-		case isConnection:
+		case isConnectionFlag(f):
 			connection = append(connection, "--"+f.Name)
 		default:
 			described.AddFlag(f)
@@ -102,5 +106,5 @@ func writeGlobalFlags(b *strings.Builder, cmd *cobra.Command) {
 	for names := range slices.Chunk(connection, namesPerLine) {
 		lines.WriteString("  " + strings.Join(names, " ") + "\n")
 	}
-	writeSection(b, "Connection to Nacos (see bluegreen --help):", lines.String())
+	writeSection(b, "Connection to Nacos (see bluegreen help connection):", lines.String())
 }

@@ -33,17 +33,21 @@ func suggestSimilarWords(word string, known []string) string {
 
 // unknownCommandError returns the error for a word that is not a command of cmd.
 func unknownCommandError(cmd *cobra.Command, word string) error {
+	where := ""
+	if cmd.HasParent() {
+		where = cmd.Name() + ": "
+	}
+	return exit.Usagef("%sunknown command %q%s", where, word, suggestSimilarWords(word, commandNames(cmd)))
+}
+
+func commandNames(cmd *cobra.Command) []string {
 	var names []string
 	for _, c := range cmd.Commands() {
 		if c.IsAvailableCommand() {
 			names = append(names, c.Name())
 		}
 	}
-	where := ""
-	if cmd.HasParent() {
-		where = cmd.Name() + ": "
-	}
-	return exit.Usagef("%sunknown command %q%s", where, word, suggestSimilarWords(word, names))
+	return names
 }
 
 // FlagError adds similar flags to the error for an unknown flag.
