@@ -23,6 +23,10 @@ func TestPlan(t *testing.T) {
 		}
 		d.mustRun("channel create checkout --services order,payment")
 		d.mustRun("settings --jitter-max 5s") // otherwise a release of five processes has no random delay
+		if out := d.mustRun("plan " + file); !strings.Contains(out, "order, payment is not measured yet") || strings.Contains(out, "too low") {
+			t.Errorf("want unknown traffic in a new channel, got\n%s", out)
+		}
+		<-time.After(3 * time.Minute)
 		out := d.mustRun("plan " + file)
 		for _, want := range []string{"operator decisions: 3 times", "drained after", "hold 1m0s", "drain.hold: 0s is shorter than", "send up to 0.99%", "before the step: headroom\n", "  split, health\n", "too low for the health gate"} {
 			if !strings.Contains(out, want) {

@@ -12,11 +12,7 @@ import (
 
 // paceOf returns the pace of the runner at the reported traffic.
 func paceOf(p *plan.Plan, e Estate) response.Pace {
-	pace := response.Pace{Plan: p, WatchesAllSteps: true}
-	for _, rate := range e.Traffic {
-		pace.Traffic = max(pace.Traffic, rate)
-	}
-	return pace
+	return response.Pace{Plan: p, Traffic: busiestRate(e), WatchesAllSteps: true}
 }
 
 // forecastHolds returns the least and the likely time of all holds in a step, including those that the runner adds.

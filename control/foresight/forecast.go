@@ -23,7 +23,8 @@ type Estate struct {
 	Processes map[string]sdk.PerColor[int]
 	// Neutral is the number of reporting processes without a colour, by service of the channel.
 	Neutral map[string]int
-	// Traffic is the number of requests per second, by service of the channel; nil: unknown.
+	// Traffic is the number of requests per second, by service of the channel. [Look] assumes a rate if it is nil,
+	// and for services whose Reports have no measurement yet.
 	Traffic map[string]float64
 	// HasGroups means that a service of the channel has consumers, and that there has been a migration
 	// to consumer groups for each colour.
@@ -40,6 +41,8 @@ type Estate struct {
 	ListedAddresses map[string][]string
 	// Now is the time at which the release would begin; zero: time windows are not checked.
 	Now time.Time
+
+	assumedServices []string // their Traffic is not measured
 }
 
 // Forecast describes the expected course of a release.
@@ -60,15 +63,21 @@ type Forecast struct {
 	// Detects says what the gate health can detect during the ramp at the present traffic; "" if that is
 	// unknown or nothing.
 	Detects string `json:"detects,omitempty"`
+	// Assumes says which traffic is unknown, and which rate the forecast uses for it; "" if all is measured.
+	Assumes string `json:"assumes,omitempty"`
 	// Work says for each consumer group and job when the new code first gets it, and how much.
 	Work []string `json:"work,omitempty"`
 
 	detectsMessage message.Message // Detects with its code
+	assumesMessage message.Message
 	workMessages   []message.Message
 }
 
 // DetectsMessage returns Detects in the form that the panel translates.
 func (f *Forecast) DetectsMessage() message.Message { return f.detectsMessage.OrText(f.Detects) }
+
+// AssumesMessage returns Assumes in the form that the panel translates.
+func (f *Forecast) AssumesMessage() message.Message { return f.assumesMessage.OrText(f.Assumes) }
 
 // Foreseen is the forecast for one step.
 type Foreseen struct {
@@ -92,7 +101,8 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 		return nil, err
 	}
 	e.Jitter = cmp.Or(p.Jitter, e.Jitter)
-	f := &Forecast{Documents: len(docs)}
+	e, assumes := estimateTraffic(e)
+	f := &Forecast{Documents: len(docs), Assumes: assumes.String(), assumesMessage: assumes}
 	for i, step := range p.Steps() {
 		if paceOf(p, e).Skips(step) {
 			f.Steps, f.Documents = append(f.Steps, Foreseen{Step: step, From: f.AtLeast, WaitsFor: "skipped: fewer requests than startRate"}), f.Documents-1

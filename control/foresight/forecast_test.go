@@ -29,6 +29,9 @@ verify: {manual: true}
 balance: {steps: [25], hold: 10s}
 `
 
+// noTraffic is the traffic at which the runner adds nothing to a plan.
+var noTraffic = map[string]float64{}
+
 func mustParsePlan(t *testing.T, text string) *plan.Plan {
 	t.Helper()
 	p, err := plan.Parse(text)
@@ -82,7 +85,7 @@ finish full/full`
 
 func TestForecastEstimatesDurationsAndWaits(t *testing.T) {
 	e := Estate{
-		Channel: newCheckoutChannel(""), Jitter: 5 * time.Second,
+		Channel: newCheckoutChannel(""), Jitter: 5 * time.Second, Traffic: noTraffic,
 		Processes: map[string]sdk.PerColor[int]{"order": {Blue: 3, Green: 3}, "payment": {Blue: 3, Green: 2}},
 	}
 	f, err := Look(mustParsePlan(t, shopPlan), e)
@@ -161,7 +164,7 @@ func TestForecastListsRisks(t *testing.T) {
 		{"hold below the jitter", "hold: 1m", "hold: 2s", Estate{Jitter: 5 * time.Second}, "ramp.hold: 2s is shorter than the random delay"},
 		{"no hold", "hold: 1m", "", Estate{}, "ramp.hold: the ramp has no pause between its steps"},
 		{"no ramp", "ramp: {steps: [1, 50], hold: 1m}\n", "", Estate{}, "ramp.steps: the ramp has no steps"},
-		{"nobody accepts", "verify: {manual: true}\n", "", Estate{}, "verify: there is no pause and no manual acceptance"},
+		{"nobody accepts", "verify: {manual: true}\n", "", Estate{Traffic: noTraffic}, "verify: there is no pause and no manual acceptance"},
 		{"warm", "warm: 10s", "warm: 20m", Estate{}, "deploy.warm: the warm-up of 20m0s is not shorter than the timeout of 15m0s"},
 		{"nothing to restart", "warm: 10s", "warm: 10s, batches: {alive: 2}", Estate{Processes: even}, "deploy.batches: service order has 2 blue processes, and 2 must stay"},
 		{"many batches", "warm: 10s", "warm: 8m, batches: {sizes: [1]}", Estate{Processes: even}, "2 batches of order need at least 16m0s to warm up"},
@@ -175,7 +178,7 @@ func TestForecastListsRisks(t *testing.T) {
 		{"declared replicas", "", "replicas: {order/blue: 9}\n", Estate{Channel: ch, Processes: even}, "2 green processes of order do the work of 11"},
 		{"nobody takes over", "", "", Estate{Channel: ch, Processes: map[string]sdk.PerColor[int]{"order": {Blue: 1}}}, "no green process of service order sends reports"},
 		{"neutral", "", "", Estate{Channel: ch, Neutral: map[string]int{"order": 2}}, "2 processes of order have no colour"},
-		{"window closes", "", "caps: {windows: [{days: [fri], from: '09:00', to: '17:00'}]}\n", Estate{Now: friday}, "caps.windows: the release takes at least 3m8s"},
+		{"window closes", "", "caps: {windows: [{days: [fri], from: '09:00', to: '17:00'}]}\n", Estate{Now: friday, Traffic: noTraffic}, "caps.windows: the release takes at least 3m8s"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -1,7 +1,7 @@
 package foresight
 
 import (
-	"fmt"
+	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
@@ -29,6 +29,9 @@ func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, fo
 	var best, worst detectionLimit
 	var none []string
 	for _, service := range e.Channel.Services {
+		if slices.Contains(e.assumedServices, service) {
+			continue
+		}
 		d := detectionLimit{service, e.Traffic[service], gate.Detectable(p, service, e.Traffic[service], len(e.Channel.Services))}
 		if d.minFailureRate == 0 {
 			none = append(none, service)
@@ -42,10 +45,13 @@ func forecastFaultDetection(p *plan.Plan, e Estate) (detects message.Message, fo
 		}
 	}
 	switch {
-	case best.minFailureRate == 0:
+	case best.minFailureRate == 0 && len(e.assumedServices) == 0:
 		return detects, append(found, newRisk("ramp", riskTooLittleTraffic.New(), remedyMoreTraffic.New(), remedyUpdateSDK.New()))
 	case len(none) > 0:
 		found = append(found, newRisk("ramp", riskTooLittleServiceTraffic.New(value.Or(none...)), remedyMoreTraffic.New()))
+	}
+	if best.minFailureRate == 0 {
+		return detects, found
 	}
 	if worst.minFailureRate > best.minFailureRate {
 		return detectionTextTwoServices.New(best.describe(), worst.describe()), found
@@ -60,9 +66,5 @@ type detectionLimit struct {
 }
 
 func (d detectionLimit) describe() message.Message {
-	rate := fmt.Sprintf("%.0f", d.requestsPerSecond)
-	if d.requestsPerSecond < 10 {
-		rate = fmt.Sprintf("%.2g", d.requestsPerSecond)
-	}
-	return detectionTextFailureRate.New(100*d.minFailureRate, d.service, rate)
+	return detectionTextFailureRate.New(100*d.minFailureRate, d.service, formatRate(d.requestsPerSecond))
 }

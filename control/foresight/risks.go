@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
+	"github.com/bluegreen-go/bluegreen/control/internal/reporting"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -52,11 +53,12 @@ const maxWeightChanges = 10
 const maxLoadFactor = 2.0
 
 func findRisks(p *plan.Plan, e Estate) []Risk {
-	found := append(channelRisks(p, e), lostContextRisks(e)...)
-	found = append(found, holdTimeRisks(p, e.Jitter)...)
-	found = append(found, deployRisks(p, e)...)
-	found = slices.Concat(found, weightRisks(p), startRisks(p, e), snapshotRisks(e))
-	return append(found, loadRisks(p, e)...)
+	hasPlainCallers := e.Channel == nil || len(e.Reports) == 0 || len(e.External) > 0 || reporting.MayHavePlainCallers(e.Channel, e.Reports)
+	found := slices.Concat(channelRisks(p, e), lostContextRisks(e), holdTimeRisks(p, e, hasPlainCallers), deployRisks(p, e))
+	if hasPlainCallers {
+		found = append(found, weightRisks(p)...)
+	}
+	return slices.Concat(found, startRisks(p, e, hasPlainCallers), snapshotRisks(e), loadRisks(p, e))
 }
 
 func channelRisks(p *plan.Plan, e Estate) []Risk {
@@ -74,14 +76,14 @@ func channelRisks(p *plan.Plan, e Estate) []Risk {
 }
 
 // holdTimeRisks returns the risks of hold times that are too short to observe the new code.
-func holdTimeRisks(p *plan.Plan, jitter time.Duration) []Risk {
+func holdTimeRisks(p *plan.Plan, e Estate, hasPlainCallers bool) []Risk {
 	var found []Risk
 	for _, r := range []struct {
 		field string
 		ramp  plan.Ramp
 	}{{"drain", p.Drain}, {"ramp", p.Ramp}, {"balance", p.Balance}} {
-		if len(r.ramp.Steps) > 0 && !r.ramp.Manual && r.ramp.Hold < jitter {
-			found = append(found, newRisk(r.field+".hold", riskHoldBelowJitter.New(r.ramp.Hold, jitter), remedyLongerHold.New()))
+		if hasPlainCallers && len(r.ramp.Steps) > 0 && !r.ramp.Manual && r.ramp.Hold < e.Jitter {
+			found = append(found, newRisk(r.field+".hold", riskHoldBelowJitter.New(r.ramp.Hold, e.Jitter), remedyLongerHold.New()))
 		}
 	}
 	switch {
@@ -90,7 +92,7 @@ func holdTimeRisks(p *plan.Plan, jitter time.Duration) []Risk {
 	case p.Ramp.Hold+p.Ramp.MaxHold == 0 && !p.Ramp.Manual:
 		found = append(found, newRisk("ramp.hold", riskNoRampHold.New(), remedyAddHold.New()))
 	}
-	if p.Verify.Hold+p.Verify.MaxHold == 0 && !p.Verify.Manual {
+	if p.Verify.Hold+p.Verify.MaxHold == 0 && !p.Verify.Manual && !paceOf(p, e).AddsHolds() {
 		found = append(found, newRisk("verify", riskNoVerification.New(), remedyAddHold.New()))
 	}
 	return found

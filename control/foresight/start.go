@@ -16,14 +16,16 @@ func startShares(p *plan.Plan, e Estate) []sdk.PerColor[int] {
 }
 
 // startRisks says where the smallest share of the ramp does not hold.
-func startRisks(p *plan.Plan, e Estate) (found []Risk) {
+func startRisks(p *plan.Plan, e Estate, hasPlainCallers bool) (found []Risk) {
 	shares := startShares(p, e)
 	if len(shares) == 0 || shares[0].Of(p.First.Other()) <= fullWeight*shares[0].Of(p.First) {
 		return nil
 	}
 	const field = "ramp.startRate"
 	oneIn := shares[0].Blue + shares[0].Green
-	found = append(found, newRisk(field, riskStartBelowWeights.New(oneIn), remedySDKAtEntry.New()))
+	if hasPlainCallers {
+		found = append(found, newRisk(field, riskStartBelowWeights.New(oneIn), remedySDKAtEntry.New()))
+	}
 	if e.Channel != nil && e.Channel.Key != "" {
 		found = append(found, newRisk(field, riskStartWithKey.New(e.Channel.Key, oneIn), remedyHigherStartRate.New()))
 	}

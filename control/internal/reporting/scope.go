@@ -62,12 +62,33 @@ func FindScope(services, candidates, unreadable []string, reports []sdk.Report) 
 	return s
 }
 
+// MayHavePlainCallers reports whether there is a sign of callers without the SDK: a service of the channel has a guard,
+// has had a call without a decision, or is a server that no reporting service calls.
+func MayHavePlainCallers(ch *sdk.Channel, reports []sdk.Report) bool {
+	for i := range reports {
+		r := &reports[i]
+		if of, _ := r.Of(ch.Name); ch.Has(r.Identity.Service) && (of.Undecided > 1 || r.Identity.Version == sdk.Guarded) {
+			return true
+		}
+	}
+	graph, isCalled := newCallGraph(reports), map[string]bool{}
+	for _, n := range graph {
+		maps.Copy(isCalled, n.references)
+	}
+	return slices.ContainsFunc(ch.Services, func(service string) bool {
+		n := graph[service]
+		return n != nil && (n.isServer || n.isUnknown) &&
+			!slices.ContainsFunc(slices.Collect(maps.Keys(n.names)), func(name string) bool { return isCalled[name] })
+	})
+}
+
 // callGraph has what the processes of each service provide and call.
 type callGraph map[string]*serviceNode
 
 type serviceNode struct {
 	names, references    map[string]bool
 	isUnknown            bool // it may provide and call more
+	isServer             bool
 	consumes, mayProduce bool
 }
 
@@ -96,7 +117,7 @@ func (n *serviceNode) addProcess(r *sdk.Report) {
 	for _, in := range parts {
 		isUnknown = isUnknown || in.IsCut
 		for name := range in.Interfaces {
-			n.names[withoutVersion(name)] = true
+			n.names[withoutVersion(name)], n.isServer = true, true
 		}
 		for _, name := range in.References {
 			n.references[withoutVersion(name)] = true
@@ -104,7 +125,7 @@ func (n *serviceNode) addProcess(r *sdk.Report) {
 	}
 	for _, registered := range records {
 		for _, name := range slices.Concat(slices.Collect(maps.Values(registered.Groups))...) {
-			n.names[name] = true
+			n.names[name], n.isServer = true, true
 		}
 	}
 	n.isUnknown = n.isUnknown || isUnknown

@@ -157,6 +157,9 @@ func printForecast(out *printer.Printer, result previewResult) {
 	out.Printf("\nduration: at least %s, likely %s, excluding deployments and operator decisions; %d documents; operator decisions: %s\n",
 		f.AtLeast, f.Likely, f.Documents, formatOccurrenceCount(f.People))
 	out.Printf("the first colour is drained after %s at the earliest\n", f.FirstOut)
+	if f.Assumes != "" {
+		out.Printf("%s\n", f.Assumes)
+	}
 	if f.Detects != "" {
 		out.Printf("%s\n", f.Detects)
 	}
