@@ -32,9 +32,9 @@ func TestReleaseWithoutRunner(t *testing.T) {
 		<-applied
 
 		const problem = "no process runs release r1; to continue it: bluegreen run checkout"
-		d.expectExit("status checkout", exit.NeedsOperator, "problem: "+problem)
+		d.expectExit("status checkout", exit.NeedsOperator, "next: bluegreen run checkout (no process runs the release")
 		d.expectExit("status checkout -o json", exit.NeedsOperator, `"unattended": "`+problem)
-		d.expectExit("get checkout", exit.OK, "problem: "+problem)
+		d.expectExit("get checkout", exit.OK, "next: bluegreen run checkout (no process runs the release")
 		d.expectExit("lint", exit.ProblemsFound, "problem: channel checkout: "+problem)
 		d.expectExit("pause checkout", exit.NeedsOperator, "r1 is paused", problem)
 		d.expectExit("resume checkout", exit.NeedsOperator, "r1 is holding", problem)
@@ -47,7 +47,7 @@ func TestReleaseWithoutRunner(t *testing.T) {
 			t.Errorf("after the abort: %+v %+v, %v", doc.Share, doc.Stage, err)
 		}
 		d.expectExit("status checkout", exit.NeedsOperator, "r1 is aborted", "because payments-fail")
-		d.expectExit("get checkout", exit.OK, "to end it: bluegreen rollback checkout")
+		d.expectExit("get checkout", exit.OK, "next: bluegreen rollback checkout (")
 		d.expectExit("retry checkout", exit.NeedsOperator, "waiting for the process that runs the release", problem)
 	})
 }

@@ -83,7 +83,7 @@ func TestWatchRelease(t *testing.T) {
 		screen.checkTerminalOutput(t)
 		values.checkJSONOutput(t)
 		out := d.mustRun("get checkout")
-		for _, want := range []string{"Release r1 is completed", "✓  15", "v2 ×2", "Commands", "health: no evidence: there are no requests"} {
+		for _, want := range []string{"release r1 is completed", "✓  15", "v2 ×2", "Events", "health: no evidence: there are no requests"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("want %q in\n%s", want, out)
 			}
@@ -112,8 +112,8 @@ func (w watchResult) checkLogOutput(t *testing.T) {
 		t.Errorf("exit %d", w.exitCode)
 	}
 	for _, want := range []string{
-		"blue 10% consuming, green 90% full; converged 5 of 5; r1 is holding, step 6 of 15: share blue=1 green=9; health: no evidence\n",
-		"r1 is waiting, step 3 of 15: deploy to blue by hand; possible commands: promote, pause, abort",
+		"blue 10% consuming, green 90% full; converged 5 of 5; r1 is holding, step 6 of 15: give blue 10% and green 90%; health: no evidence\n",
+		"r1 is waiting, step 3 of 15: deploy to blue by hand; next: bluegreen promote checkout (",
 		"checkout: idle, revision ",
 		"r1 is completed\n",
 	} {
@@ -132,7 +132,7 @@ func (w watchResult) checkTerminalOutput(t *testing.T) {
 	if w.exitCode != exit.OK || !strings.HasPrefix(w.output, "\x1b[?25l\x1b[H\x1b[2J") || !strings.HasSuffix(w.output, "\x1b[?25h") {
 		t.Errorf("exit %d, %q", w.exitCode, w.output)
 	}
-	for _, want := range []string{"Release r1 is holding, step 6 of 15: share blue=1 green=9, 30s left", "✓  1-2", "▶  6", "v2 ×2", "Commands"} {
+	for _, want := range []string{"step 6 of 15: give blue 10% and green 90%", "until: the hold of 1m0s is over, in 30s", "✓  5", "▶  6", "v2 ×2", "Events"} {
 		if !strings.Contains(w.output, want) {
 			t.Errorf("want %q", want)
 		}

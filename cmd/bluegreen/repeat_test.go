@@ -32,8 +32,8 @@ func TestJobsAreCancelledRepeatedAndOvertaken(t *testing.T) {
 		<-time.After(time.Minute)
 		d.mustRun("channel create checkout --services order,payment")
 		first, second := writeVersionPlan(t, "r1", "v2", ""), writeVersionPlan(t, "r2", "v3", "")
-		checkContainsAll(t, d.applyAndCancel(first), "risk: ramp.steps: the ramp has no steps", `step "deploy to blue by hand" waits for an operator`,
-			"blue is drained, green has 100 % of the traffic on the old code", "nothing watches", `"bluegreen run checkout"`)
+		checkContainsAll(t, d.applyAndCancel(first), "risk: ramp.steps: the ramp has no steps", "deploy to blue by hand (30s)\n    next: bluegreen promote checkout",
+			"blue is drained, green has 100% on the old code", "nothing watches", "follow it with: bluegreen run checkout")
 		d.expectExit("apply --wait 1h "+writeVersionPlan(t, "r1", "v3", ""), exit.Refused, `deploy.version is "v2", and this plan has "v3"`, "new name")
 		d.run("promote checkout")
 		checkContainsAll(t, d.applyAndCancel(writeVersionPlan(t, "r1", "v2", "note: edited\n")), "warning: the plan was edited",

@@ -44,7 +44,7 @@ func (d *testCLI) awaitManualStep(step string) {
 	out := ""
 	for range 3600 {
 		_, out, _ = d.run("get checkout")
-		if _, line, _ := strings.Cut(out, " is waiting"); strings.HasSuffix(strings.Split(line, "\n")[0], step) || strings.Contains(strings.Split(line, "\n")[0], step+", because") {
+		if strings.Contains(out, " is waiting") && strings.Contains(out, ": "+step+"\n") {
 			return
 		}
 		<-time.After(time.Second)
@@ -82,10 +82,10 @@ func TestHotfixRollbackAndReports(t *testing.T) {
 		d.awaitManualStep("accept blue")
 		d.mustRun("promote checkout")
 		d.awaitManualStep("deploy to green by hand")
-		checkContainsAll(t, d.mustRun("get checkout"), "possible commands: promote, pause, abort, rollback")
+		checkContainsAll(t, d.mustRun("get checkout"), "next: bluegreen promote", "other commands: pause, abort, rollback")
 		d.Upgrade(sdk.Green, "v3")
 		<-time.After(time.Minute)
-		checkContainsAll(t, d.mustRun("get checkout"), "possible commands: promote, pause, rollback")
+		checkContainsAll(t, d.mustRun("get checkout"), "next: bluegreen promote", "other commands: pause, rollback")
 		d.expectExit("abort checkout", exit.Refused, "green has only 0 processes of service order", "bluegreen rollback checkout")
 		d.mustRun("promote checkout")
 		checkContainsAll(t, <-pipeline, "exit 0")
@@ -93,7 +93,7 @@ func TestHotfixRollbackAndReports(t *testing.T) {
 		pipeline = d.runInBackground("rollback checkout --note slow")
 		d.deployManually(sdk.Green, "v1")
 		d.deployManually(sdk.Blue, "v1")
-		checkContainsAll(t, <-pipeline, "exit 0", "release r2 is rolled back", "withdraw blue")
+		checkContainsAll(t, <-pipeline, "exit 0", "release r2 is rolled back", "blue is drained")
 		checkContainsAll(t, d.mustRun("rollback checkout"), "r2 is rolled back")
 		d.expectExit("status checkout", exit.ReleaseGivenUp, "rolled back")
 		d.checkReports()

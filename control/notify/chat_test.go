@@ -209,7 +209,7 @@ func TestBadNewsLinksToTheEmergencyPageInTheLanguageOfTheChat(t *testing.T) {
 		"": "bluegreen: release r1 of checkout was aborted: all traffic is on the old code.\nStatus: aborted\nNext: retry or roll back\n" +
 			"Emergency: " + manualURL + "emergency.md",
 		"zh": "bluegreen: checkout 的发布 r1 已中止，流量已全部切回旧版本。\n状态：已中止\n" +
-			"可执行：bluegreen retry checkout（重试）；bluegreen rollback checkout（回滚，重新部署旧版本）\n应急手册：" + manualURL + "zh-CN/emergency.md",
+			"下一步：bluegreen retry checkout（排除故障后重试）；其他命令：rollback\n应急手册：" + manualURL + "zh-CN/emergency.md",
 	} {
 		h, err := newReceiver(plan.Notify{URL: robotURLs[plan.WeCom], Language: language}, nil)
 		if err != nil {

@@ -31,7 +31,7 @@ type Message struct {
 	Stage      string     `json:"stage,omitempty"` // of the plan, if it has stages
 	At         time.Time  `json:"at"`              // time of the event
 	By         string     `json:"by"`              // the author of the change
-	Step       string     `json:"step,omitempty"`  // as `bluegreen plan` shows it
+	Step       string     `json:"step,omitempty"`  // as the log of the release stores it
 	Status     string     `json:"status"`          // of the release, after the event
 	Why        string     `json:"why,omitempty"`
 	Note       string     `json:"note,omitempty"` // from the plan
@@ -39,7 +39,11 @@ type Message struct {
 	Link       string     `json:"link,omitempty"` // page of the channel, see [plan.Notify.Panel]
 	Text       string     `json:"text"`           // a summary in one line
 	// Commands has the subcommands of bluegreen that Next names, separated by blanks, such as "promote abort".
+	// The first one is the advised one.
 	Commands string `json:"commands,omitempty"`
+	// Progress says in plain words where the release is, and Actor whether the gate, the runner or a person has acted.
+	Progress string `json:"progress,omitempty"`
+	Actor    string `json:"actor,omitempty"`
 	// Health is the last verdict of the gate health; "" if the new code has had no traffic yet.
 	Health string `json:"health,omitempty"`
 	// IsLastChanceToAbort means that no later step waits for an operator before the old code is replaced.

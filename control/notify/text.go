@@ -13,7 +13,7 @@ import (
 const (
 	statusAborting = "aborting"
 	statusGivenUp  = "given-up"
-	// statusRolledBack replaces statusGivenUp in the text of a rollback.
+	// statusRolledBack replaces statusGivenUp in the text.
 	statusRolledBack = "rolled back"
 )
 
@@ -70,7 +70,10 @@ func (c *chatService) formatWithLimit(m Message, w *wording, most int) string {
 	if m.HasNewCodeTraffic {
 		b.WriteString("\n" + w.hasNewCodeTraffic)
 	}
-	if m.IsRollback && m.Status == statusGivenUp {
+	if m.Actor == "gate" || m.Actor == "runner" {
+		m.By = w.translate(m.Actor)
+	}
+	if m.Status == statusGivenUp {
 		m.Status = statusRolledBack
 	}
 	if m.IsLastChanceToAbort {
@@ -80,7 +83,7 @@ func (c *chatService) formatWithLimit(m Message, w *wording, most int) string {
 		m.Health = ""
 	}
 	for _, line := range [][2]string{
-		{"Status", safe(w.translate(m.Status))}, {"Step", safe(m.Step)}, {"Reason", safe(m.Why)}, {"Health", safe(m.Health)}, {"By", safe(m.By)},
+		{"Status", safe(w.translate(m.Status))}, {"Step", safe(cmp.Or(strings.TrimPrefix(m.Progress, "step "), m.Step))}, {"Reason", safe(m.Why)}, {"Health", safe(m.Health)}, {"By", safe(m.By)},
 		{"Still working", safe(m.RemainingWork)},
 		{"Dead letters", safe(m.DeadLetters)}, {"Note", safe(m.Note)}, {"Next", safe(w.next(m))}, {"Emergency", emergencyURL}, {"Panel", m.Link},
 	} {

@@ -90,16 +90,16 @@ var chinese = &wording{
 	lastChanceToAbort:   "这是中止的最后机会：之后旧版本会被摘流并替换，不再确认。",
 	emergencyURL:        manualURL + "zh-CN/emergency.md",
 	words: map[string]string{
-		"Status": "状态", "Step": "步骤", "Reason": "原因", "Health": "健康结论", "By": "操作人", "Note": "备注", "Next": "可执行",
+		"Status": "状态", "Step": "步骤", "Reason": "原因", "Health": "健康结论", "By": "操作人", "Note": "备注", "Next": "下一步",
 		"Dead letters": "死信", "Still working": "仍在运行", "Emergency": "应急手册", "Panel": "控制台",
 		"running": "进行中", "holding": "观察中", "waiting": "待人工确认", "paused": "已暂停", "failed": "失败", statusAborting: "中止中",
-		"aborted": "已中止", "completed": "已完成", statusGivenUp: "已放弃", statusRolledBack: "已回滚",
+		"aborted": "已中止", "completed": "已完成", statusRolledBack: "已回滚", "gate": "门禁", "runner": "发布进程",
 	},
 	next: chineseCommands,
 }
 
 func chineseCommands(m Message) string {
-	effects := map[string]string{"run": "继续执行发布", "promote": "进入下一步", "retry": "重试", "abort": "中止，流量切回旧版本", "give-up": "放弃本次发布", "rollback": "回滚，重新部署旧版本"}
+	effects := map[string]string{"run": "继续执行发布", "promote": "处理或确认后继续", "resume": "恢复发布", "retry": "排除故障后重试", "abort": "新版本有问题时中止", "rollback": "回滚，重新部署旧版本"}
 	var all []string
 	if m.IsUnstored && m.HasNewCodeTraffic {
 		all = append(all, "先停掉新版本的实例止血")
@@ -107,8 +107,12 @@ func chineseCommands(m Message) string {
 	if m.IsUnstored {
 		all = append(all, "恢复 Nacos 或它的数据库；不要结束发布进程，它会一直重试")
 	}
-	for command := range strings.FieldsSeq(m.Commands) {
-		all = append(all, fmt.Sprintf("bluegreen %s %s（%s）", command, m.Channel, effects[command]))
+	next, others, _ := strings.Cut(m.Commands, " ")
+	if next != "" {
+		all = append(all, fmt.Sprintf("bluegreen %s %s（%s）", next, m.Channel, effects[next]))
+	}
+	if others != "" {
+		all = append(all, "其他命令："+strings.ReplaceAll(others, " ", "、"))
 	}
 	return strings.Join(all, "；")
 }

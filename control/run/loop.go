@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/internal/documents"
 	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/account"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/checks"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
@@ -21,6 +22,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/steps"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -37,6 +39,7 @@ type session struct {
 
 	runner           *Runner
 	reportedRevision int64
+	narrator         account.Narrator
 
 	// The present state of the release.
 	record   *record.Record
@@ -102,7 +105,15 @@ func (s *session) enter(rec *record.Record) {
 	s.observer = observe.NewObserver(s.Client, s.Gates, rec, s.PollInterval)
 	s.memory = s.memory.For(rec)
 	s.Lease.SetReadRevision(rec.Release(), rec.Revision)
+	var events []timeline.Event
+	if s.runner.eventObserver != nil {
+		events = account.Events(rec, s.reportedRevision)
+	}
 	for _, c := range rec.Log {
+		if len(events) > 0 && events[0].Revision == c.Revision {
+			s.runner.eventObserver(events[0])
+			events = events[1:]
+		}
 		if c.Revision > s.reportedRevision {
 			s.runner.changeObserver(c)
 			s.reportedRevision = c.Revision
@@ -167,22 +178,30 @@ func (s *session) runTask(ctx context.Context, task steps.Task) steps.Result {
 			return result
 		}
 		decision := checks.Decide(snapshot, &s.memory)
-		s.report(decision)
+		s.report(ctx, snapshot, decision)
 		if decision.Input != "" || decision.EndsWait {
 			return steps.Result{Input: decision.Input, Why: decision.Why}
 		}
 	}
 }
 
-// report tells people of harm and of added shares.
-func (s *session) report(decision checks.Result) {
+// report tells people of harm and of added steps. A program without an observer of events gets them as answers of the gate.
+func (s *session) report(ctx context.Context, snapshot *checks.Snapshot, decision checks.Result) {
 	rec := s.record
-	if decision.Harm != "" {
+	switch {
+	case snapshot.Fleet == nil:
+		return
+	case s.runner.eventObserver != nil:
+		for _, e := range s.narrator.Observe(rec, s.memory.Response, snapshot.Moment, decision.Harm, snapshot.Now) {
+			s.runner.eventObserver(e)
+		}
+	case decision.Harm != "":
 		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.Fails, Text: decision.Harm})
-		s.Notifier.Harm(rec, decision.Harm)
-	}
-	if decision.Input == Shift && decision.Why != "" {
+	case decision.Input == Shift && decision.Why != "":
 		s.Gates.Report(rec, rec.HealthGate().Name, gate.Answer{Verdict: gate.NoData, Text: decision.Why, ChangesShare: true})
+	}
+	if decision.Harm != "" {
+		s.Notifier.Harm(ctx, rec, decision.Harm)
 	}
 }
 

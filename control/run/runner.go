@@ -11,6 +11,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/run/internal/steps"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 )
 
 // Runner runs the releases in a store. Its methods are safe for concurrent use, and any number of
@@ -25,6 +26,7 @@ type Runner struct {
 	gateObserver     func(GateResult)
 	pollInterval     time.Duration
 	changeObserver   func(Change)
+	eventObserver    func(timeline.Event) // may be nil
 	log              *slog.Logger
 	panelURL         string // see [WithPanelURL]
 	expectedRevision int64
@@ -77,6 +79,12 @@ func WithPoll(d time.Duration) Option { return optionFunc(func(r *Runner) { r.po
 
 // WithObserver sets a function that is called with each change that this runner makes or reads.
 func WithObserver(f func(Change)) Option { return optionFunc(func(r *Runner) { r.changeObserver = f }) }
+
+// WithEventObserver sets a function that is called with each event of the timeline, before the observer of its
+// change. It also gets the events that no record stores: the start of an added watch, harm, and its end.
+func WithEventObserver(f func(timeline.Event)) Option {
+	return optionFunc(func(r *Runner) { r.eventObserver = f })
+}
 
 // WithFailFast makes [Runner.Run] return when the release is aborted or has failed, instead of
 // waiting for an operator.

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,12 +9,12 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
-	"github.com/bluegreen-go/bluegreen/control/internal/ramp"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/announce"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
-	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 )
 
 // UnattendedError reports that no living process runs a release. The release makes no progress
@@ -163,36 +164,25 @@ const interruptionTimeout = 3 * time.Second
 func (r *Runner) AnnounceInterruption(ctx context.Context, channel string) string {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), interruptionTimeout)
 	defer cancel()
-	next := fmt.Sprintf("run \"bluegreen run %s\" to continue, or \"bluegreen rollback %[1]s\" to return to the old code", channel)
 	rec, err := r.Get(ctx, channel)
 	if err != nil {
-		return fmt.Sprintf("the state of the release is unknown, and it may be left without a runner: %v\n%s", err, next)
+		return fmt.Sprintf("the state of the release is unknown, and it may be left without a runner: %v\nnext: bluegreen status %s", err, channel)
 	}
-	state := fmt.Sprintf("release %s is %s", rec.Release(), rec.State.StatusText())
+	in := timeline.Input{Now: time.Now(), IsUnattended: true}
+	if ch, err := r.client().Rules(ctx, channel); err == nil {
+		in.Status = &store.Status{Channel: ch}
+	}
+	t := rec.Timeline(in)
+	state := fmt.Sprintf("release %s is %s", rec.Release(), t.State)
 	if rec.State.Over() {
 		return state
 	}
-	state += fmt.Sprintf(" at step %q", rec.Step())
-	traffic := "the traffic split is unknown"
-	if ch, err := r.client().Rules(ctx, channel); err == nil {
-		traffic = describeTraffic(rec.internal(), ch)
-	}
+	state += " at " + t.Position()
+	traffic := cmp.Or(t.Traffic.String(), "the traffic split is unknown")
 	if hasRunner, _ := r.HasRunner(ctx, rec); hasRunner || r.isRunByController(rec.internal()) { // after an error, a needless message is better than none
 		return fmt.Sprintf("%s; %s\nanother process continues the release", state, traffic)
 	}
 	const danger = "no process runs the release, so nothing watches the traffic"
-	announce.New(r.client(), r.panelURL).Unattended(rec.internal(), "the last runner was interrupted: "+danger+"; "+traffic, next, interruptionTimeout)
-	return fmt.Sprintf("%s; %s\n%s\n%s", state, traffic, danger, next)
-}
-
-// describeTraffic returns the share and the code of each colour.
-func describeTraffic(rec *record.Record, ch *sdk.Channel) string {
-	describe := func(color sdk.Color) string {
-		code := rec.Code.Of(color).Wants
-		if ch.StageOf(color) == sdk.Out {
-			return color.String() + " is drained"
-		}
-		return fmt.Sprintf("%s has %.4g %% of the traffic on the %s code", color, 100*ramp.PartOf(ch.Share, color), code)
-	}
-	return describe(sdk.Blue) + ", " + describe(sdk.Green)
+	announce.New(r.client(), r.panelURL).Unattended(rec.internal(), "the last runner was interrupted: "+danger+"; "+traffic, t, interruptionTimeout)
+	return fmt.Sprintf("%s; %s\n%s\nnext: %s", state, traffic, danger, t.Next.Text(channel))
 }

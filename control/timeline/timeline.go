@@ -133,6 +133,14 @@ type Action struct {
 	Reason  message.Message
 }
 
+// Text returns the command line for a channel, with the reason; "" for the zero Action.
+func (a Action) Text(channel string) string {
+	if a.Command == "" {
+		return ""
+	}
+	return fmt.Sprintf("bluegreen %s %s (%s)", a.Command, channel, a.Reason)
+}
+
 // Event is one thing that has happened in a release.
 type Event struct {
 	// Revision is that of the stored change. It is 0 for an event that only the runner has seen.

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,8 +9,10 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 )
 
 // Report describes one release, for a change ticket. URLs in its texts have only their host.
@@ -25,6 +28,7 @@ type Report struct {
 	Plan     string         `json:"plan"`
 
 	deadLetterText string
+	account        *timeline.Timeline // nil in a report that was decoded
 }
 
 // NewReport returns the report of a release.
@@ -32,6 +36,10 @@ func NewReport(rec *run.Record) *Report {
 	r := &Report{
 		Summary: rec.Summary(), Facts: rec.Facts, Channel: rec.Channel, Verdict: rec.LastVerdict(),
 		Log: slices.Clone(rec.Log), Times: rec.Times(), Plan: outbound.RedactURLs(rec.Plan), deadLetterText: rec.DeadLetterText(),
+		account: rec.Timeline(timeline.Input{}),
+	}
+	if !r.Ended.IsZero() { // also a replaced release
+		r.account.Next = timeline.Action{}
 	}
 	if rec.Replaces != nil {
 		r.Replaces = rec.Replaces.Release
@@ -46,10 +54,12 @@ func NewReport(rec *run.Record) *Report {
 // Markdown returns the report as Markdown. Users' text cannot become markup in it.
 func (r *Report) Markdown() string {
 	var m markdownWriter
+	t := r.timeline()
 	fmt.Fprintf(&m, "# Release %s of %s\n\n", escapeMarkdown(r.Release), escapeMarkdown(r.Channel))
 	for _, f := range [][2]string{
-		{"Result", r.Result}, {"Why", r.Why}, {"Stage", r.Stage}, {"Replaces", r.Replaces}, {"Begun by", r.By},
-		{"Began", formatTime(r.Began)}, {"Ended", formatTime(r.Ended)}, {"Last verdict", r.Verdict}, {"Dead letters", r.deadLetterText},
+		{"Result", ResultText(r.Summary)}, {"Why", r.Why}, {"Stage", r.Stage}, {"Replaces", r.Replaces}, {"Begun by", r.By},
+		{"Began", formatTime(r.Began)}, {"Ended", formatTime(r.Ended)}, {"Users", t.Users.Text.String()},
+		{"Last verdict", t.Verdict}, {"Dead letters", r.deadLetterText}, {"Next", t.Next.Text(r.Channel)},
 	} {
 		if f[1] != "" {
 			fmt.Fprintf(&m, "- **%s:** %s\n", f[0], escapeMarkdown(f[1]))
@@ -61,8 +71,10 @@ func (r *Report) Markdown() string {
 	for _, d := range r.Differences {
 		differences = append(differences, []string{d.Service, d.Change, d.Kind + " " + d.Name, d.Old, d.New})
 	}
+	for _, e := range t.Events {
+		log = append(log, []string{formatTime(e.At), e.By.String(), outbound.RedactURLs(e.String())})
+	}
 	for _, c := range r.Log {
-		log = append(log, []string{formatTime(c.At), c.By, c.Step, string(c.Input), string(c.Status), c.Why, c.Health})
 		if c.Input == run.Override {
 			overrides = append(overrides, []string{formatTime(c.At), c.By, c.Step, c.Why})
 		}
@@ -71,16 +83,39 @@ func (r *Report) Markdown() string {
 		result := map[bool]string{true: "drained", false: "forced or revoked"}[d.IsDrained]
 		drains = append(drains, []string{formatTime(d.At), d.By, d.Color.String(), result, fmt.Sprint(d.Revision), fmt.Sprint(d.Processes), fmt.Sprint(d.Dead)})
 	}
-	for _, t := range append(slices.Clip(r.Times), run.SumTimes(r.Times)) {
-		times = append(times, []string{t.Step, formatDuration(t.Processes), formatDuration(t.Deployment), formatDuration(t.Hold), formatDuration(t.People), formatDuration(t.Total())})
+	for _, s := range t.Steps {
+		times = append(times, []string{fmt.Sprint(s.Number), s.Title.String(), string(s.Progress), formatDuration(s.Took)})
 	}
 	m.writeTable("What the new code changes", []string{"service", "change", "what", "before", "after"}, differences)
 	m.writeTable("Overrides", []string{"time", "by", "step", "gate and reason"}, overrides)
 	m.writeTable("Certificates", []string{"time", "by", "colour", "result", "revision", "processes that reported", "declared dead"}, drains)
-	m.writeTable("Log", []string{"time", "by", "step", "input", "then", "why", "health"}, log)
-	m.writeTable("Where the time went", []string{"step", "processes", "deployment", "holds", "people", "all"}, times)
+	m.writeTable("Log", []string{"time", "by", "event"}, log)
+	m.writeTable("Where the time went", []string{"number", "step", "state", "took"}, times)
 	m.writeCodeBlock("Plan", "yaml", r.Plan)
 	return m.String()
+}
+
+// timeline returns the account of the release. A decoded report has only the stored words.
+func (r *Report) timeline() *timeline.Timeline {
+	if r.account != nil {
+		return r.account
+	}
+	t := &timeline.Timeline{Verdict: r.Verdict}
+	for _, c := range r.Log {
+		t.Events = append(t.Events, timeline.Event{At: c.At, By: message.Text(c.By), Text: message.Text(c.Step + ": " + string(c.Input)), Detail: cmp.Or(c.Why, c.Health)})
+	}
+	for i, s := range r.Times {
+		t.Steps = append(t.Steps, timeline.Step{Number: i + 1, Title: message.Text(s.Step), Took: s.Total()})
+	}
+	return t
+}
+
+// ResultText returns the result of a release in the words of its timeline.
+func ResultText(s run.Summary) string {
+	if s.Result == string(run.GivenUp) {
+		return "rolled back"
+	}
+	return s.Result
 }
 
 func (r *Report) versionRows() (rows [][]string) {

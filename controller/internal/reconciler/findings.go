@@ -8,6 +8,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/cluster"
 	"github.com/bluegreen-go/bluegreen/controller/internal/session"
@@ -18,7 +19,7 @@ import (
 type findings struct {
 	state   *session.State // nil: Nacos could not be read, or has lost the release
 	health  *gate.Health
-	harm    string // see run.Record.Harm
+	account *timeline.Timeline // nil: no release runs, or it could not be read
 	invalid []error
 	// warnings are blockers that need attention. waits are blockers that usually end by themselves.
 	warnings, waits []string
@@ -122,7 +123,8 @@ func (p *pass) observe(ctx context.Context) {
 		p.warn(fmt.Errorf("cannot read the release in Nacos: %w", err))
 		return
 	}
-	p.health, p.harm = board.Health, board.Harm
+	p.health = board.Health
+	p.account = board.Timeline
 	for _, blocker := range board.Holds {
 		p.waits = append(p.waits, blocker.String())
 	}
@@ -137,12 +139,16 @@ func (p *pass) describeDecision(ctx context.Context) {
 	if !p.state.Progress.IsRunning() || p.isBypassing {
 		return
 	}
-	actions := func() string {
-		var names []string
+	actions := func(more ...string) string {
+		next := p.state.Record.Timeline(timeline.Input{}).Next
+		var others []string
 		for _, in := range p.session.Runner.Possible(ctx, p.state.Record) {
-			names = append(names, string(in))
+			if string(in) != next.Command {
+				others = append(others, string(in))
+			}
 		}
-		return annotate + strings.Join(names, " or ")
+		text := fmt.Sprintf("next: %s%s (%s); other actions: %s", annotate, next.Command, next.Reason, strings.Join(append(others, more...), ", "))
+		return strings.TrimSuffix(text, "; other actions: ")
 	}
 	switch s := p.state.Progress.State; s.Status {
 	case run.Waiting:
@@ -151,6 +157,9 @@ func (p *pass) describeDecision(ctx context.Context) {
 		p.waits = append(p.waits, "paused by an operator; "+actions())
 	case run.Failed, run.Aborted:
 		why := strings.TrimSuffix(string(s.Status)+": "+s.Why, ": ")
-		p.warnings = slices.Insert(p.warnings, 0, why+"; change or revert the templates, or "+actions()+" or "+v1alpha1.ActionDeployNow)
+		p.warnings = slices.Insert(p.warnings, 0, why+"; "+actions(v1alpha1.ActionDeployNow)+"; or change or revert the templates")
 	}
 }
+
+// usersSuffer reports whether users fare worse than before the release, with or without proof.
+func (f *findings) usersSuffer() bool { return f.account != nil && f.account.Users.Suffer() }

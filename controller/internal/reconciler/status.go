@@ -18,6 +18,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/controller/api/v1alpha1"
 	"github.com/bluegreen-go/bluegreen/controller/internal/release"
 )
@@ -151,8 +152,9 @@ func (f *findings) fillRelease(s *v1alpha1.ChannelStatus) {
 		share := release.TrafficOf(ch)
 		s.Share = fmt.Sprintf("blue=%s%% green=%s%%", share.Blue, release.Whole-share.Blue)
 	}
-	if f.harm != "" {
-		s.Verdict = shorten(f.harm)
+	hasFinding := f.health != nil && len(f.health.Findings) > 0
+	if f.usersSuffer() && !hasFinding && s.State != string(run.Aborted) {
+		s.Verdict = shorten(f.account.Users.Text.String())
 	} else if f.health != nil {
 		s.Verdict = shorten(f.health.String())
 	}
@@ -206,10 +208,7 @@ func (f *findings) progressing(s *v1alpha1.ChannelStatus) metav1.Condition {
 	text, isOutsideRelease := phaseTexts[s.Phase]
 	switch {
 	case !isOutsideRelease:
-		text = fmt.Sprintf("release %s is %s at step %q", s.Release, f.state.Progress.State.StatusText(), f.state.Progress.Step())
-		if s.Share != "" {
-			text += ", with " + s.Share
-		}
+		text = f.describeProgress(s)
 		if f.hasNextChange {
 			text += "; the templates have changed again"
 		}
@@ -223,6 +222,22 @@ func (f *findings) progressing(s *v1alpha1.ChannelStatus) metav1.Condition {
 	return c
 }
 
+// describeProgress returns the present step of the timeline. The time has whole minutes, because each change is a write.
+func (f *findings) describeProgress(s *v1alpha1.ChannelStatus) string {
+	t := f.account
+	if t == nil {
+		t = f.state.Record.Timeline(timeline.Input{})
+	}
+	text := strings.TrimSuffix(fmt.Sprintf("release %s is %s at %s", s.Release, t.State, t.Position()), " at ")
+	if s.Share != "" {
+		text += ", with " + s.Share
+	}
+	if !t.Until.IsZero() {
+		text += fmt.Sprintf(", until %s; about %.0f min left", t.Until, max(1, t.Left.Minutes()))
+	}
+	return text
+}
+
 // healthy keeps the last verdict of a release when the comparison has ended.
 func (f *findings) healthy(s *v1alpha1.ChannelStatus) metav1.Condition {
 	c := metav1.Condition{Type: v1alpha1.ConditionHealthy, Status: metav1.ConditionUnknown, Reason: "NoVerdict", Message: s.Verdict}
@@ -230,6 +245,8 @@ func (f *findings) healthy(s *v1alpha1.ChannelStatus) metav1.Condition {
 	switch {
 	case f.state != nil && f.state.Record != nil && wasAbortedByGate(f.state.Record), f.health != nil && f.health.State == gate.Worse:
 		c.Status, c.Reason = metav1.ConditionFalse, "Worse"
+	case f.usersSuffer() && f.health == nil: // the cause may be outside the release
+		c.Reason = capitalize(string(gate.Undecided))
 	case f.health != nil && f.health.State == gate.Healthy:
 		c.Status, c.Reason = metav1.ConditionTrue, "Healthy"
 	case f.health != nil:

@@ -26,6 +26,8 @@ const (
 	harmless    = "harm not announced"
 	transparent = "call repeated"
 	unattended  = "orderly release needed a person"
+	truthful    = "timeline is untrue"
+	helpful     = "next action is refused"
 	stuck       = "stuck"
 	wrongEnd    = "wrong end"
 	invalid     = "invalid story"
@@ -104,7 +106,7 @@ func (j *judge) finish() (r Result) {
 	})
 	withLock(&j.findingsMu, func() { r.Misjudged = maps.Clone(j.misjudged) })
 	withLock(&j.findingsMu, func() { r.Broken, r.Notes = maps.Clone(j.broken), maps.Clone(j.notes) })
-	withLock(&w.timeline.mu, func() { r.Moments = maps.Clone(w.timeline.moments) })
+	withLock(&w.schedule.mu, func() { r.Moments = maps.Clone(w.schedule.moments) })
 	withLock(&w.journal.mu, func() { r.Journal = w.journal.text.String() })
 	r.Record = *w.record.Load()
 	return r

@@ -113,7 +113,7 @@ func (j *judge) onHarm(p *process) {
 	w := j.world
 	status := w.record.Load().State.Status
 	isInProgress := status == run.Running || status == run.Holding
-	canAct := w.timeline.pendingEvents.Load() == 0 && !w.operator.hasLostPlan.Load() && len(w.running(runnerCommands...)) > 0
+	canAct := w.schedule.pendingEvents.Load() == 0 && !w.operator.hasLostPlan.Load() && len(w.running(runnerCommands...)) > 0
 	isBadCode := w.badCode.Load().kindOn(p.host, p.code()) != ""
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -74,7 +74,7 @@ func (j *judge) onGreenWithdrawn(before *sdk.Channel) {
 func (j *judge) watchRollback() {
 	w := j.world
 	for since := time.Now(); pause.For(w.ctx, time.Second); {
-		if w.timeline.pendingEvents.Load() > 0 || w.operator.hasReplaced.Load() || w.deployer.hasFailed.Load() {
+		if w.schedule.pendingEvents.Load() > 0 || w.operator.hasReplaced.Load() || w.deployer.hasFailed.Load() {
 			since = time.Now()
 		}
 		withLock(&j.mu, func() {

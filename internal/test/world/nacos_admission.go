@@ -3,6 +3,7 @@ package world
 import (
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -71,6 +72,12 @@ func (l *link) newGate() func(kind string) error {
 		}
 		return nil
 	}
+}
+
+func (a *admission) isThrottling() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(requestKinds, func(kind string) bool { return a.throttles[kind] > 0 })
 }
 
 func (a *admission) admits(kind string) bool {

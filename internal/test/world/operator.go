@@ -22,7 +22,7 @@ const (
 // retryDelays has the time from a failed step to each retry. The operator does not know when the cause ends.
 var retryDelays = []time.Duration{reactionTime, time.Minute, 2 * time.Minute}
 
-// operator is a person who follows the emergency page. The person knows the state of the release, the output of
+// operator is a person who follows the next action of the timeline. The person knows the state of the release, the output of
 // the product and the own commands, but neither the events nor whether the code is bad.
 type operator struct {
 	absences      atomic.Int64 // events during which the person does nothing else
@@ -51,7 +51,11 @@ func (o *operator) isAlarmed() bool {
 // release applies the plan, and attends to it until it is over.
 func (w *world) release() {
 	o := &w.operator
-	w.startCommand("apply", w.writePlan(newVersion))
+	apply := []string{"apply", w.writePlan(newVersion)}
+	if w.FailsFast {
+		apply = append(apply, "--fail-fast")
+	}
+	w.startCommand(apply...)
 	w.reach("start")
 	revision, since := int64(0), time.Now()
 	for ; w.elapsed() < releaseLimit; time.Sleep(time.Second) {
@@ -72,7 +76,7 @@ func (w *world) release() {
 		}
 		if since = time.Now(); !o.isDone(rec) {
 			w.react(rec)
-		} else if w.timeline.pendingEvents.Load() == 0 { // the story is over
+		} else if w.schedule.pendingEvents.Load() == 0 { // the story is over
 			return
 		}
 	}
@@ -102,6 +106,7 @@ func (o *operator) isDone(rec *run.Record) bool {
 func (w *world) react(rec *run.Record) {
 	o, status := &w.operator, rec.State.Status
 	hasRunner := len(w.running(runnerCommands...)) > 0
+	next := w.nextAction()
 	switch {
 	case status == "":
 		if !hasRunner {
@@ -111,13 +116,13 @@ func (w *world) react(rec *run.Record) {
 		if len(w.running("rollback")) == 0 || status == run.Failed {
 			w.rollBack()
 		}
-	case status == run.Aborted, status == run.Completed, status == run.Waiting: // no story intends a difference
+	case next == run.Rollback, status == run.Completed:
+		if status == run.Aborting {
+			w.judge.note("an abort was blocked", "%s", rec.State.Why)
+		}
 		w.rollBack()
-	case status == run.Aborting && strings.Contains(rec.State.Why, "the abort is blocked"):
-		w.judge.note("an abort was blocked", "%s", rec.State.Why)
-		w.rollBack()
-	case status == run.Failed && rec.Log[len(rec.Log)-1].Input == run.GateBad && !strings.HasPrefix(rec.State.Why, "gate "):
-		w.rollBack() // users fare worse, and the person can neither add capacity nor mend hosts
+	case next == run.Continue, next == run.Retry && strings.Contains(rec.State.Why, "keeps all traffic"):
+		w.rollBack() // the person can neither add capacity nor mend hosts and databases
 	case status == run.Failed && asksForMigration(rec.State.Why) && !o.hasMigrated:
 		o.hasMigrated = w.migrate()
 		w.startCommand("retry", channelName)
@@ -125,9 +130,9 @@ func (w *world) react(rec *run.Record) {
 		w.startCommand("run", channelName)
 	case o.interventions.Load() > 0:
 		return
-	case status == run.Paused:
+	case next == run.Resume:
 		w.startCommand("resume", channelName)
-	case status == run.Failed:
+	case next == run.Retry:
 		w.retryOrRollBack(rec)
 	}
 }

@@ -31,6 +31,7 @@ type Story struct {
 	Events    []Event
 	// Unattended means that no operator reacts. The story ends when the release is over or needs a person.
 	Unattended bool
+	FailsFast  bool // the first apply has --fail-fast
 
 	// The text of a story lacks the following fields.
 

@@ -49,6 +49,7 @@ type Result struct {
 	Notes    map[string]string        // the same for what [Counts] limits, such as the need for a person
 	Journal  string                   // all events, publishes and output
 
+	Timelines int     // that the judge has checked
 	StoppedBy Stopper // the cause of the first stop
 	// Misjudged has the first example of each wrong answer to harm that has one known cause.
 	Misjudged map[string]string
@@ -75,7 +76,7 @@ type world struct {
 	fleet     fleet
 	deployer  deployer
 	operator  operator
-	timeline  timeline
+	schedule  schedule
 	outside   outside
 	judge     judge
 	workloads []workload
@@ -139,7 +140,7 @@ func (w *world) run() Result {
 	w.rules.Store(&sdk.Channel{})
 	w.nacos.init(w)
 	w.judge.init(w)
-	w.timeline.moments = map[string]time.Duration{}
+	w.schedule.moments = map[string]time.Duration{}
 	w.addWorkloads()
 	w.startFleet()
 	time.Sleep(bootTime)
@@ -152,6 +153,7 @@ func (w *world) run() Result {
 	w.traffic = load
 	w.tasks.Go(func() { w.sendRequests(load, w.userRate, false) })
 	time.Sleep(leadTime)
+	w.tasks.Go(w.judge.watchTimeline)
 	w.release()
 	stopLoad()
 	time.Sleep(coolDownTime)

@@ -1,6 +1,7 @@
 package printer
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -31,9 +32,9 @@ type Activity struct {
 	mu              sync.Mutex
 	description     string
 	startTime       time.Time
-	expectedEndTime time.Time     // when the activity ends, if known
-	wait            store.Waiting // zero unless the activity is a wait for processes
-	explain         func() string // see [Activity.SetExplainer]
+	expectedEndTime time.Time                    // when the activity ends, if known
+	wait            store.Waiting                // zero unless the activity is a wait for processes
+	describe        func(isTerminal bool) string // see [Activity.SetDescriber]
 
 	changeSignal chan struct{}
 	stopSignal   chan struct{}
@@ -90,7 +91,7 @@ func (a *Activity) SetFromEvent(e store.Event) {
 	case store.Settling:
 		a.Set(e.What, e.For)
 	case store.Passed:
-		a.Set("continuing after the wait for "+e.What, 0)
+		a.Set("preparing the next change", 0)
 	case store.Published:
 		a.Set(fmt.Sprintf("waiting for processes to follow revision %d", e.Revision), 0)
 	}
@@ -114,14 +115,14 @@ func (a *Activity) setWait(e store.Waiting) {
 	a.description, a.wait = what, e
 }
 
-// SetExplainer sets a function that explains a long activity without blockers in a log. It may block for a moment.
-func (a *Activity) SetExplainer(explain func() string) {
+// SetDescriber sets a function whose lines replace the description, unless they are empty. It may block for a moment.
+func (a *Activity) SetDescriber(describe func(isTerminal bool) string) {
 	if a == nil {
 		return
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.explain = explain
+	a.describe = describe
 }
 
 // Stop ends the reports and waits for the goroutine.
@@ -173,25 +174,35 @@ func (a *Activity) delayBeforeReport(i int) time.Duration {
 
 func (a *Activity) printProgress() {
 	a.mu.Lock()
-	wait, explain, isLong := a.wait, a.explain, time.Since(a.startTime) >= explanationDelay
-	text := fmt.Sprintf("… %s (%s", a.description, time.Since(a.startTime).Round(time.Second))
+	wait := a.wait
+	describe := a.describe
+	description := a.description
+	isLong := time.Since(a.startTime) >= explanationDelay
+	times := time.Since(a.startTime).Round(time.Second).String()
 	if !a.expectedEndTime.IsZero() {
-		text += fmt.Sprintf(" of %s", a.expectedEndTime.Sub(a.startTime))
+		times += fmt.Sprintf(" of %s", a.expectedEndTime.Sub(a.startTime))
 	}
 	a.mu.Unlock()
+	isTerminal := a.showStatus != nil
 	details := ""
-	switch text += ")"; {
-	case a.showStatus != nil && len(wait.Holds) > 0:
-		a.showStatus(text + ": " + view.OneLine(wait.Holds[0].String()))
-		return
-	case a.showStatus != nil:
-		a.showStatus(text)
-		return
-	case isLong && len(wait.Holds) > 0:
-		details = explainBlockers(wait.Channel, wait.Holds)
-	case isLong && explain != nil:
-		details = explain()
+	if describe != nil && (isTerminal || isLong) {
+		details = describe(isTerminal)
 	}
+	if isTerminal {
+		status := strings.TrimSuffix(cmp.Or(details, fmt.Sprintf("… %s (%s)", description, times)), "\n")
+		if len(wait.Holds) > 0 {
+			status += "\nwaits for: " + view.OneLine(wait.Holds[0].String())
+		}
+		a.showStatus(status)
+		return
+	}
+	if details != "" {
+		description, details, _ = strings.Cut(details, "\n")
+	}
+	if isLong && len(wait.Holds) > 0 {
+		details = explainBlockers(wait.Channel, wait.Holds)
+	}
+	text := fmt.Sprintf("… %s (%s)", description, times)
 	for line := range strings.Lines(details) {
 		text += "\n    " + strings.TrimSuffix(line, "\n")
 	}

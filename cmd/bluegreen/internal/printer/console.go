@@ -8,16 +8,20 @@ import (
 	"sync"
 )
 
-// ClearToLineEnd is the escape sequence that erases the rest of a line on a terminal.
-const ClearToLineEnd = "\x1b[K"
+// Escape sequences that erase the rest of a line, and of the screen.
+const (
+	ClearToLineEnd   = "\x1b[K"
+	ClearToScreenEnd = "\x1b[J"
+)
 
 // console writes the lines of several goroutines to the standard output and the standard error. On
-// a terminal, it keeps a status line below them.
+// a terminal, it keeps a block with the status below them.
 type console struct {
 	mu           sync.Mutex
 	terminal     io.Writer
 	terminalSize func() (columns, rows int)
-	statusLine   string
+	status       string
+	drawnLines   int // of the status that is on the screen
 }
 
 // consoleStream is one of the two streams of outputs.
@@ -33,31 +37,52 @@ func (s consoleStream) Write(b []byte) (int, error) {
 	s.drawStatus("")
 	n, err := s.out.Write(b)
 	if strings.HasSuffix(string(b), "\n") {
-		s.drawStatus(s.statusLine)
+		s.drawStatus(s.status)
 	}
 	return n, err
 }
 
-// showStatus replaces the status line; "" removes it.
+// showStatus replaces the status; "" removes it.
 func (c *console) showStatus(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.drawStatus("")
-	c.statusLine = text
+	c.status = text
 	c.drawStatus(text)
 }
 
-// drawStatus writes the text in place of the status line, cut to the width of the terminal.
+// drawStatus writes the text in place of the status, cut to the size of the terminal. The cursor stays in its last line.
 func (c *console) drawStatus(text string) {
-	if c.statusLine == "" {
+	if text == "" && c.drawnLines == 0 {
 		return
 	}
-	if columns, _ := c.terminalSize(); columns > 1 {
-		if r := []rune(text); len(r) >= columns {
-			text = string(r[:columns-2]) + "…"
-		}
+	const lineUp, wrapOff, wrapOn = "\x1b[A", "\x1b[?7l", "\x1b[?7h" // wide characters would wrap in spite of the cut
+	back := "\r" + strings.Repeat(lineUp, max(0, c.drawnLines-1))
+	if text == "" {
+		c.drawnLines = 0
+		fmt.Fprint(c.terminal, back+ClearToScreenEnd)
+		return
 	}
-	fmt.Fprint(c.terminal, "\r"+text+ClearToLineEnd)
+	columns, rows := c.terminalSize()
+	block := FitToTerminal(text, columns-1, rows)
+	c.drawnLines = strings.Count(block, "\n")
+	fmt.Fprint(c.terminal, back+wrapOff+strings.TrimSuffix(block, "\n")+wrapOn+ClearToScreenEnd)
+}
+
+// FitToTerminal cuts a text to the size of a terminal; 0 means unlimited.
+func FitToTerminal(text string, columns, rows int) string {
+	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	if rows > 2 && len(lines) >= rows {
+		more := len(lines) - (rows - 2)
+		lines = append(lines[:rows-2:rows-2], fmt.Sprintf("… and %d more lines; enlarge the terminal to see them", more))
+	}
+	var b strings.Builder
+	for _, line := range lines {
+		if r := []rune(line); columns > 1 && len(r) > columns {
+			line = string(r[:columns-1]) + "…"
+		}
+		b.WriteString(line + ClearToLineEnd + "\n")
+	}
+	return b.String()
 }
 
 // DetectTerminal returns a function that returns the size of the terminal f. It returns nil if f is not a

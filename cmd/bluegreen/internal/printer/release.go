@@ -3,11 +3,15 @@ package printer
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
 // FormatCommandList lists the commands that an operator can give to a release.
@@ -19,72 +23,142 @@ func FormatCommandList(legal []run.Input) string {
 	return strings.Join(words, ", ")
 }
 
-// FormatVerdict returns the present verdict with one line for each further difference. If h is nil, it returns
-// the last verdict, unless that is the reason for the state of the release, or a rollback has outdated it.
-// rec may be nil.
-func FormatVerdict(h *gate.Health, last string, rec *run.Record) string {
-	if h == nil {
-		if rec != nil && (rec.IsReasonAVerdict() || rec.State.IsRollback()) {
-			return ""
-		}
-		return last
+// WriteFact writes one line with a label, unless the text is empty.
+func WriteFact(out io.Writer, label, text string) {
+	if text != "" {
+		fmt.Fprintf(out, "%s: %s\n", label, view.OneLine(text))
 	}
-	lines := []string{h.String()}
-	for _, f := range h.Details() {
-		lines = append(lines, fmt.Sprintf("  %s: %s", f.State, f))
-	}
-	return strings.Join(lines, "\n")
 }
 
-// WriteHealth prints the verdict on the new code, if there is one, and announces the last chance to abort.
-// rec may be nil.
-func WriteHealth(out io.Writer, verdict string, rec *run.Record) {
-	if verdict != "" {
-		fmt.Fprintf(out, "health: %s\n", verdict)
+// WriteSummary writes the state of a release, what it does, how users fare, and what an operator can do.
+func WriteSummary(out io.Writer, b *view.Board) {
+	rec := b.Release
+	t := b.Timeline
+	when := view.Stamp(rec.Since)
+	if rec.State.Status == run.Completed {
+		when += formatSeconds(", after ", rec.Since.Sub(rec.Summary().Began))
 	}
-	if rec != nil && rec.IsLastChanceToAbort() {
+	fmt.Fprintf(out, "%s: release %s is %s (%s)\n", rec.Channel, rec.Release(), t.State, when)
+	if t.Reason != "" {
+		fmt.Fprintf(out, "because %s\n", t.Reason)
+	}
+	if position := t.Position(); position != "" {
+		fmt.Fprintln(out, position)
+	}
+	WritePresent(out, t)
+	if t.Health != nil {
+		WriteFurtherFindings(out, t.Health)
+	}
+	WriteFact(out, "dead letters", rec.DeadLetterText())
+	WriteFact(out, "warning", rec.RemainingWorkText())
+	for _, o := range rec.Overrides {
+		fmt.Fprintln(out, o)
+	}
+	if rec.IsLastChanceToAbort() {
 		fmt.Fprintln(out, run.LastChance)
 	}
+	if t.Next.Command == "" || rec.ParsedPlan().Deploy.Controller != nil { // otherwise the next action covers it
+		WriteFact(out, "problem", b.Unattended)
+	}
+	WriteNext(out, rec.Channel, t)
 }
 
-// WriteSteps prints the steps with their marks. Unless all is set, it prints each phase other than
-// the present one as one line.
-func WriteSteps(out io.Writer, steps []plan.Step, at int, all bool) {
-	present := steps[min(max(at, 0), len(steps)-1)].Phase
+// WriteFurtherFindings writes the findings that the line of the verdict has no figures for.
+func WriteFurtherFindings(out io.Writer, h *gate.Health) {
+	for _, f := range h.Details() {
+		WriteFact(out, "also "+string(f.State), f.String())
+	}
+}
+
+// WritePresent writes what the present step waits for, the traffic, how users fare and the time left.
+func WritePresent(out io.Writer, t *timeline.Timeline) {
+	WriteFact(out, "until", FormatUntil(t))
+	WriteFact(out, "traffic", t.Traffic.String())
+	WriteFact(out, "users", t.Users.Text.String())
+	WriteFact(out, "health", t.Verdict)
+	WriteFact(out, "time left", FormatTimeLeft(t))
+}
+
+// FormatUntil returns the condition that the present step waits for, with its time.
+func FormatUntil(t *timeline.Timeline) string {
+	if t.UntilLeft == 0 {
+		return t.Until.String()
+	}
+	return fmt.Sprintf("%s, in %s", t.Until, t.UntilLeft)
+}
+
+// FormatTimeLeft returns the likely time until the end of a release; "" if it is stopped or over.
+func FormatTimeLeft(t *timeline.Timeline) string {
+	if t.Left == 0 {
+		return ""
+	}
+	text := "about " + t.Left.String()
+	if s, _ := t.Present(); s.Took > s.Likely { // its end is unknown
+		text += " after this step"
+	}
+	if slices.ContainsFunc(t.Steps, func(s timeline.Step) bool { return s.IsManual && s.Progress != timeline.Past }) {
+		text += ", plus the waits for an operator"
+	}
+	return text
+}
+
+// WriteNext writes the next action, and then the other commands.
+func WriteNext(out io.Writer, channel string, t *timeline.Timeline) {
+	label := "possible commands"
+	if t.Next.Command != "" {
+		WriteFact(out, "next", t.Next.Text(channel))
+		label = "other commands"
+	}
+	WriteFact(out, label, strings.Join(t.Others, ", "))
+}
+
+var progressMarks = map[timeline.Progress]string{timeline.Past: "✓", timeline.Present: "▶", timeline.Coming: " ", timeline.Skipped: "-"}
+
+// WriteSteps writes at most the given number of steps, around the present one.
+func WriteSteps(out io.Writer, t *timeline.Timeline, most int) {
+	present := slices.IndexFunc(t.Steps, func(s timeline.Step) bool { return s.Progress == timeline.Present })
+	if present < 0 {
+		present = len(t.Steps)
+	}
+	from := max(0, min(present-most/3, len(t.Steps)-most))
 	var rows [][]string
-	for i := 0; i < len(steps); {
-		phase, end := steps[i].Phase, i
-		for end < len(steps) && steps[end].Phase == phase {
-			end++
+	var phase plan.Phase
+	for _, s := range t.Steps[from:min(from+most, len(t.Steps))] {
+		row := []string{progressMarks[s.Progress], fmt.Sprint(s.Number), "", s.Title.String(), describeTime(s)}
+		if s.Phase != phase {
+			phase = s.Phase
+			row[2] = string(phase)
 		}
-		if !all && phase != present {
-			which := fmt.Sprint(end)
-			if i+1 < end {
-				which = fmt.Sprintf("%d-%d", i+1, end)
-			}
-			rows = append(rows, []string{stepStatusSymbol(end-1, at), which, string(phase)})
-		} else {
-			for j := i; j < end; j++ {
-				name := ""
-				if j == i {
-					name = string(phase)
-				}
-				rows = append(rows, []string{stepStatusSymbol(j, at), fmt.Sprint(j + 1), name, steps[j].String(), DescribeStepEnd(steps[j])})
-			}
-		}
-		i = end
+		rows = append(rows, row)
 	}
 	WriteTable(out, rows)
 }
 
-func stepStatusSymbol(i, at int) string {
+func describeTime(s timeline.Step) string {
 	switch {
-	case i < at:
-		return "✓"
-	case i == at:
-		return "▶"
+	case s.Progress == timeline.Skipped:
+		return "skipped"
+	case s.Progress != timeline.Coming:
+		return formatSeconds("", s.Took)
+	case s.IsManual:
+		return strings.TrimPrefix(formatSeconds("about ", s.Likely)+", then an operator", ", then ")
 	}
-	return " "
+	return formatSeconds("about ", s.Likely)
+}
+
+func formatSeconds(prefix string, d time.Duration) string {
+	if d.Round(time.Second) == 0 {
+		return ""
+	}
+	return prefix + d.Round(time.Second).String()
+}
+
+// WriteEvent writes an event as one line.
+func WriteEvent(out io.Writer, e timeline.Event) { WriteLogLine(out, e.At, e.By.String(), e.String()) }
+
+// WriteLogLine writes the time, the actor and the text of an event.
+func WriteLogLine(out io.Writer, at time.Time, actor, text string) {
+	fmt.Fprintf(out, "%s  %-6s  %s\n", at.UTC().Format(time.TimeOnly), view.OneLine(actor), view.OneLine(text))
 }
 
 // DescribeStepEnd describes the conditions for the next step to begin.

@@ -19,7 +19,7 @@ import (
 
 var (
 	runsFlag   = flag.Int("runs", soak.Pick(0, 100), "releases for each row of the table in docs/health.md")
-	updateFlag = flag.Bool("update", false, "write that table")
+	updateFlag = flag.Bool("update", false, "write that table and the golden files")
 )
 
 // figureRow is a row of the table in docs/health.md. All rows use the plan of the README.

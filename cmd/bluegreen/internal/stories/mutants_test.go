@@ -29,7 +29,7 @@ var mutants = []struct {
 	{
 		name: "the runner aborts every ramp",
 		insertions: []insertion{
-			{"control/internal/response/respond.go", "decide", `if r.Phase == Ramp { return Action{FailGate, "mutant"} }`},
+			{"control/internal/response/mode.go", "respond", `if r.seen.Phase == Ramp { return Action{FailGate, "mutant"} }`},
 		},
 		args: []string{"-test.run=TestRandomStories", "-n=20", "-shrink=false"},
 		want: []string{`good code was aborted: in \d+ of 20 stories; want at most`},
@@ -42,6 +42,14 @@ var mutants = []struct {
 		},
 		args: []string{"-test.run=TestNamedStories/^(failing_code|late_failures_at_two_requests_a_second)$"},
 		want: []string{`got a stop by .*, want the verdict`, `got \d+ harmed requests, want at most`, "got a stop by nobody, want the baseline"},
+	},
+	{
+		name: "the timeline says that users are well",
+		insertions: []insertion{
+			{"control/run/internal/account/users.go", "users", "return timeline.Users{State: timeline.AsBefore}"},
+		},
+		args: []string{"-test.run=TestNamedStories/^new_code_begins_to_fail_in_the_second_deployment$"},
+		want: []string{"timeline is untrue"},
 	},
 }
 

@@ -84,8 +84,8 @@ func TestNamedStories(t *testing.T) {
 			if harm := max(r.Failed, r.Harmed); harm > tt.maxHarm {
 				t.Errorf("got %d harmed requests, want at most %d", harm, tt.maxHarm)
 			}
-			if len(r.Work) == 0 {
-				t.Error("got no work")
+			if len(r.Work) == 0 || r.Timelines == 0 {
+				t.Errorf("got the work %v and %d checked timelines, want some of both", r.Work, r.Timelines)
 			}
 			for _, e := range s.Events {
 				if _, hasCome := r.Moments[e.At]; !hasCome {

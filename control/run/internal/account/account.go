@@ -65,9 +65,9 @@ func Of(rec *record.Record, in timeline.Input) *timeline.Timeline {
 	}
 	if a.rules != nil {
 		t.Share = a.rules.Share
-		t.Traffic = Traffic(rec, a.rules)
+		t.Traffic = describeTraffic(rec, a.rules)
 	}
-	t.Next = Next(rec, in.IsUnattended)
+	t.Next = nextAction(rec, in.IsUnattended)
 	for _, command := range record.Possible(rec, in.Status) {
 		if string(command) != t.Next.Command {
 			t.Others = append(t.Others, string(command))
@@ -98,8 +98,8 @@ func describeState(s record.State) message.Message {
 	return stateInRollback.New(status)
 }
 
-// Traffic describes the share and the code of each colour.
-func Traffic(rec *record.Record, ch *sdk.Channel) message.Message {
+// describeTraffic describes the share and the code of each colour.
+func describeTraffic(rec *record.Record, ch *sdk.Channel) message.Message {
 	describe := func(color sdk.Color) message.Message {
 		switch {
 		case ch.StageOf(color) == sdk.Out:
@@ -116,13 +116,14 @@ func Traffic(rec *record.Record, ch *sdk.Channel) message.Message {
 func (a *account) addVerdict(t *timeline.Timeline) {
 	state := a.rec.State
 	t.Health = a.Health
-	if t.Users.Suffer() {
+	isInDoubt := t.Users.Suffer() || a.rules != nil && a.lacksReports()
+	if isInDoubt {
 		t.Health = withoutHealthy(a.Health)
 	}
 	hasFindings := a.Health != nil && len(a.Health.Findings) > 0
 	isOutdated := state.Back || state.IsRollback() || a.rec.IsReasonAVerdict()
 	switch {
-	case isOutdated, t.Users.Suffer() && !hasFindings:
+	case isOutdated, isInDoubt && !hasFindings:
 		return
 	case a.Health != nil && !state.Over():
 		t.Verdict = a.Health.String()

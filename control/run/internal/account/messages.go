@@ -66,6 +66,7 @@ var (
 	untilConverged      = message.Declare("timeline.until.converged", "all processes follow the rules")
 	untilDrained        = message.Declare("timeline.until.drained", "no work is left on %s")
 	untilDeployed       = message.Declare("timeline.until.deployed", "the deployment has reached all %s processes, at most %s")
+	untilWaitEnds       = message.Declare("timeline.until.wait", "the end of the %s")
 	untilWindow         = message.Declare("timeline.until.window", "a time window of the plan opens; see caps.windows")
 	untilHeld           = message.Declare("timeline.until.held", "the hold of %s is over")
 	untilEnoughRequests = message.Declare("timeline.until.enough-requests", "the gate has compared enough requests, at most %s")
@@ -90,7 +91,7 @@ var (
 
 // Reasons for the next action.
 var (
-	nextRun              = message.Declare("timeline.next.run", "no process runs the release, so nothing watches the traffic")
+	nextRun              = message.Declare("timeline.next.run", "no process runs the release; this one continues and watches it")
 	nextThenRun          = message.Declare("timeline.next.then-run", "no process runs the release, so follow it with: bluegreen run %s")
 	nextAfterAbort       = message.Declare("timeline.next.aborted", "only half of the processes serve; a rollback brings %s back with the old code")
 	nextInBlockedAbort   = message.Declare("timeline.next.blocked-abort", "the abort is blocked; a rollback also deploys the old code where it is missing")

@@ -8,9 +8,9 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/timeline"
 )
 
-// Next returns what an operator should do, or the zero Action. It reads nothing but the record, so that all displays
+// nextAction returns what an operator should do, or the zero Action. It reads nothing but the record, so that all displays
 // agree. docs/emergency.md has the same table.
-func Next(rec *record.Record, isUnattended bool) timeline.Action {
+func nextAction(rec *record.Record, isUnattended bool) timeline.Action {
 	next := nextAtStop(rec)
 	needsRunner := isUnattended && !rec.State.Over() && rec.ParsedPlan().Deploy.Controller == nil
 	switch {
@@ -50,7 +50,7 @@ func nextAtStop(rec *record.Record) timeline.Action {
 
 func nextInWait(rec *record.Record) timeline.Action {
 	step := rec.Step()
-	if !rec.State.IsAsking {
+	if !rec.State.IsAsking || rec.State.IsRollback() {
 		if step.Kind == plan.Person && step.Phase != plan.Verifying {
 			return action(record.Continue, nextDeployByHand, payload(rec.ParsedPlan(), step.Phase == plan.Restoring), message.Color(step.Color))
 		}

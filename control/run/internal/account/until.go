@@ -26,9 +26,11 @@ func (a *account) until(present timeline.Step, users timeline.Users) (message.Me
 	case !a.rec.MayBegin(a.Now) && !a.rec.MayBegin(a.rec.Since) && isUntouched:
 		return untilWindow.New(), 0
 	case a.WaitLeft > 0:
-		return a.Wait, a.WaitLeft
+		return untilWaitEnds.New(a.Wait), a.WaitLeft
 	case step.Kind == plan.DeployTo:
 		return untilDeployed.New(message.Color(step.Color), a.plan.Deploy.Timeout), 0
+	case present.IsAdded && !a.isInForce(present):
+		return untilConverged.New(), 0
 	case present.IsAdded && (present.Took < present.Hold || !isBlocked):
 		return a.untilHoldEnds(present, present.Took, users)
 	case isBlocked:
@@ -39,6 +41,15 @@ func (a *account) until(present timeline.Step, users timeline.Users) (message.Me
 		return a.untilHoldEnds(timeline.Step{}, 0, users)
 	}
 	return untilConverged.New(), 0
+}
+
+// isInForce reports whether the rules have the share of an added step.
+func (a *account) isInForce(added timeline.Step) bool {
+	if a.watch.Mode() == response.Approaching {
+		return a.rules == nil || a.rules.Share == a.watch.Hold.Share
+	}
+	step := a.rec.Step()
+	return added.Title == watchTitle(step, response.Before) || added.Title == watchTitle(step, response.After)
 }
 
 func (a *account) untilHoldEnds(s timeline.Step, held time.Duration, users timeline.Users) (message.Message, time.Duration) {

@@ -37,13 +37,16 @@ func (a *account) users() timeline.Users {
 		return timeline.Users{State: timeline.InDoubt, Text: usersInDoubt.New(figures)}
 	case hasFinding: // the baseline has neither rejections nor work that hangs
 		return timeline.Users{State: timeline.InDoubt, Text: usersWithFinding.New(message.Color(a.Health.New), figures)}
-	case a.Status.Unreadable != "", len(a.Status.Faults) > 0:
+	case a.lacksReports():
 		return timeline.Users{Text: usersIncomplete.New(figures)}
 	case usual.Ended == 0:
 		return timeline.Users{Text: usersWithoutBaseline.New(figures)}
 	}
 	return timeline.Users{State: timeline.AsBefore, Text: usersAsBefore.New(figures)}
 }
+
+// lacksReports reports whether requests may fail without being counted.
+func (a *account) lacksReports() bool { return a.Status.Unreadable != "" || len(a.Status.Faults) > 0 }
 
 func (a *account) worstHarm(colors []sdk.Color) (worst *baseline.Harm) {
 	for _, color := range colors {

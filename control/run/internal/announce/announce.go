@@ -16,10 +16,13 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/outbound"
 	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/account"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/clock"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/lease"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/storage"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -44,12 +47,20 @@ func New(c storage.Client, panelURL string) *Notifier {
 // adviceTimeout limits the read of the processes for the advice in a message. After it, the record alone decides.
 const adviceTimeout = 2 * time.Second
 
-// possible returns the inputs that an operator can give now.
-func (n *Notifier) possible(ctx context.Context, rec *record.Record) []record.Input {
+// timeline returns the timeline for a message. Only the commands for an operator need the processes, and no read
+// may delay the way back.
+func (n *Notifier) timeline(ctx context.Context, rec *record.Record, needsProcesses bool) *timeline.Timeline {
 	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
 	defer cancel()
-	st, _ := n.client.Store.Status(ctx, rec.Channel)
-	return record.Possible(rec, st)
+	in := timeline.Input{Now: time.Now()}
+	if needsProcesses {
+		in.Status, _ = n.client.Store.Status(ctx, rec.Channel)
+	} else if rec.Step().Phase == plan.Balancing { // only the rules show whether the last watch has begun
+		if ch, err := n.client.Rules(ctx, rec.Channel); err == nil {
+			in.Status = &store.Status{Channel: ch}
+		}
+	}
+	return account.Of(rec, in)
 }
 
 // open opens the sender once, and reports whether the plan has receivers.
@@ -93,10 +104,14 @@ func (n *Notifier) Changes(ctx context.Context, rec *record.Record) {
 		if c.Input == record.Done && (c.Status == record.Aborted || c.Status == record.GivenUp) {
 			c.Why = outbound.RedactURLs(record.ReasonToGoBack(rec.Log[:i+1]))
 		}
-		advice, inputs := suggestOperatorAction(rec, c, func(rec *record.Record) []record.Input { return n.possible(ctx, rec) })
-		for _, m := range newNotifications(rec, c, next) {
-			m.Next = advice
-			m.Commands = strings.Join(inputs, " ")
+		messages := newNotifications(rec, c, next)
+		if len(messages) == 0 {
+			continue
+		}
+		isLast := i == len(rec.Log)-1
+		t := n.timeline(ctx, rec, isLast && (c.IsLastChanceToAbort || slices.Contains(eventsForChange(c), plan.NeedsPerson)))
+		for _, m := range messages {
+			addTimeline(&m, rec, c, t)
 			m.Health = health
 			m.IsLastChanceToAbort = c.IsLastChanceToAbort
 			m.DeadLetters = rec.DeadLetterText()
@@ -213,53 +228,40 @@ func eventsForChange(c record.Change) []plan.Event {
 	return all
 }
 
-// operatorActions lists what an operator can do with a release that waits or has stopped.
-var operatorActions = []struct {
-	input  record.Input
-	effect string
-}{
-	{record.Continue, "to continue"},
-	{record.Retry, "to try again"},
-	{record.Abort, "to return to the old code"},
-	{record.GiveUp, "to end with the old code"},
-	{record.Rollback, "to deploy the old code again"},
+// addTimeline adds the actor and the progress to the message for a change. Only the last change gets advice.
+func addTimeline(m *notify.Message, rec *record.Record, c record.Change, t *timeline.Timeline) {
+	m.Actor = string(timeline.Runner)
+	if i := slices.IndexFunc(t.Events, func(e timeline.Event) bool { return e.Revision == c.Revision }); i >= 0 {
+		m.Actor = string(t.Events[i].Actor)
+		m.Progress = t.Events[i].Text.String()
+	}
+	if c.Revision != rec.Log[len(rec.Log)-1].Revision {
+		return
+	}
+	if m.Event != plan.StepEnded {
+		m.Progress = cmp.Or(t.Position(), m.Progress)
+	}
+	if t.Left > 0 && m.Progress != "" {
+		m.Progress += fmt.Sprintf("; about %s left", t.Left)
+	}
+	m.Next, m.Commands = advise(rec, t)
 }
 
-// suggestOperatorAction returns what an operator can do after a change, and the inputs that the text names. It
-// returns nothing if the release needs no operator, or has changed again since.
-func suggestOperatorAction(rec *record.Record, c record.Change, possible func(*record.Record) []record.Input) (text string, inputs []string) {
-	if c.Revision != rec.Log[len(rec.Log)-1].Revision {
-		return "", nil
-	}
-	needsOperator := slices.Contains([]record.Status{record.Waiting, record.Failed, record.Aborted}, c.Status) || record.IsBlockedAbort(c)
-	if !needsOperator {
-		if c.IsLastChanceToAbort && !rec.Step().Manual && slices.Contains(possible(rec), record.Abort) {
-			return fmt.Sprintf("if the new code is bad, run \"bluegreen %s %s\" now", record.Abort, rec.Channel), []string{string(record.Abort)}
+// advise returns what an operator can do now, and the commands that the text names, with the next action first.
+func advise(rec *record.Record, t *timeline.Timeline) (text, commands string) {
+	switch abort := string(record.Abort); {
+	case t.Next.Command != "":
+		text = t.Next.Text(rec.Channel)
+		if len(t.Others) > 0 {
+			text += "; other commands: " + strings.Join(t.Others, ", ")
 		}
-		return "", nil
+		return text, strings.Join(append([]string{t.Next.Command}, t.Others...), " ")
+	case rec.IsLastChanceToAbort() && !rec.Step().Manual && slices.Contains(t.Others, abort):
+		return fmt.Sprintf("if the new code is bad, run \"bluegreen %s %s\" now", abort, rec.Channel), abort
+	case len(rec.Log) > 0 && record.IsBlockedAbort(rec.Log[len(rec.Log)-1]):
+		return "remove the cause; the rollback then continues by itself", ""
 	}
-	var commands []string
-	legal := possible(rec)
-	for _, choice := range operatorActions {
-		if slices.Contains(legal, choice.input) {
-			inputs = append(inputs, string(choice.input))
-			commands = append(commands, fmt.Sprintf("\"bluegreen %s %s\" %s", choice.input, rec.Channel, choice.effect))
-		}
-	}
-	if record.IsBlockedAbort(c) {
-		return strings.Join(append([]string{"remove the cause (a runner then continues the abort; without one, repeat your command)"}, commands...), ", or run "), inputs
-	}
-	if len(commands) == 0 {
-		return "", nil
-	}
-	first := "find the cause"
-	switch step := rec.Step(); {
-	case c.Status == record.Waiting && step.Kind == plan.Person && step.Phase != plan.Verifying:
-		first = step.String()
-	case c.Status == record.Waiting:
-		first = "check the services"
-	}
-	return fmt.Sprintf("%s, then run %s", first, strings.Join(commands, ", or ")), inputs
+	return "", ""
 }
 
 // runnerReactionTimeout is the time in which a live runner shows in its heartbeat that it has read a change.

@@ -1,12 +1,16 @@
 package announce
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/bluegreen-go/bluegreen/control/notify"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/account"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -54,7 +58,6 @@ func TestChangesCauseEvents(t *testing.T) {
 }
 
 func TestSuggestedOperatorActionFitsState(t *testing.T) {
-	legal := func(rec *record.Record) []record.Input { return record.Possible(rec, nil) }
 	for _, tt := range []struct {
 		phase  plan.Phase
 		status record.Status
@@ -62,9 +65,9 @@ func TestSuggestedOperatorActionFitsState(t *testing.T) {
 	}{
 		{plan.Deploying, record.Running, ""},
 		{plan.Verifying, record.Holding, `if the new code is bad, run "bluegreen abort checkout" now`},
-		{plan.Deploying, record.Waiting, `deploy to blue by hand, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code, or "bluegreen rollback checkout" to deploy the old code again`},
-		{plan.Verifying, record.Waiting, `check the services, then run "bluegreen promote checkout" to continue, or "bluegreen abort checkout" to return to the old code, or "bluegreen rollback checkout" to deploy the old code again`},
-		{plan.Redeploying, record.Failed, `find the cause, then run "bluegreen retry checkout" to try again, or "bluegreen abort checkout" to return to the old code, or "bluegreen rollback checkout" to deploy the old code again`},
+		{plan.Deploying, record.Waiting, "bluegreen promote checkout (first deploy the new code to blue yourself); other commands: pause, abort, rollback"},
+		{plan.Verifying, record.Waiting, "bluegreen promote checkout (the plan asks you to check the services first); other commands: pause, abort, rollback"},
+		{plan.Redeploying, record.Failed, "bluegreen retry checkout (first remove the cause; the release continues with the failed step); other commands: abort, rollback"},
 	} {
 		rec := record.Begun(&plan.Plan{Channel: "checkout", First: sdk.Blue, Deploy: plan.Deploy{Manual: true}, Verify: plan.Verify{Hold: time.Minute}}, "", "")
 		for rec.Step().Phase != tt.phase {
@@ -72,11 +75,15 @@ func TestSuggestedOperatorActionFitsState(t *testing.T) {
 		}
 		rec.State.Status = tt.status
 		rec.Log = []record.Change{{Revision: 1, Status: tt.status}, {Revision: 2, Status: tt.status}}
-		if got, inputs := suggestOperatorAction(rec, record.Change{Revision: 2, Input: record.Done, Status: tt.status, IsLastChanceToAbort: rec.IsLastChanceToAbort()}, legal); got != tt.want || len(inputs) != strings.Count(got, "bluegreen ") {
-			t.Errorf("%s, %s: got %s, %q\nwant %s", tt.phase, tt.status, got, inputs, tt.want)
+		var older, last notify.Message
+		addTimeline(&older, rec, rec.Log[0], account.Of(rec, timeline.Input{}))
+		addTimeline(&last, rec, rec.Log[1], account.Of(rec, timeline.Input{}))
+		named := regexp.MustCompile(`promote|pause|retry|abort|rollback`).FindAllString(tt.want, -1)
+		if last.Next != tt.want || last.Commands != strings.Join(named, " ") || !strings.HasPrefix(last.Progress, "step ") {
+			t.Errorf("%s, %s: got %+v\nwant %s", tt.phase, tt.status, last, tt.want)
 		}
-		if got, _ := suggestOperatorAction(rec, rec.Log[0], legal); got != "" {
-			t.Errorf("%s, %s: got %s for an older change", tt.phase, tt.status, got)
+		if older.Next != "" {
+			t.Errorf("%s, %s: got %s for an older change", tt.phase, tt.status, older.Next)
 		}
 	}
 }

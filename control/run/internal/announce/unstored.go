@@ -13,6 +13,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -73,7 +74,7 @@ func (n *Notifier) notifyUnstored(rec *record.Record, c record.Change, advice st
 
 // Harm tells people that users fare worse than before, while the release continues. A stored change would
 // interrupt its deployment.
-func (n *Notifier) Harm(rec *record.Record, harm string) {
+func (n *Notifier) Harm(ctx context.Context, rec *record.Record, harm string) {
 	if n.sender == nil {
 		return
 	}
@@ -81,6 +82,8 @@ func (n *Notifier) Harm(rec *record.Record, harm string) {
 	for _, m := range newNotifications(rec, c, "") {
 		m.ID = m.ID + "/harm"
 		m.IsHarm = true
+		m.Actor = string(timeline.Gate)
+		m.Progress = n.timeline(ctx, rec, false).Position()
 		m.Next = fmt.Sprintf("find the cause; if it is this release, run \"bluegreen %s %s\"", record.Rollback, rec.Channel)
 		m.Commands = string(record.Rollback)
 		n.sender.Send(m)
@@ -91,16 +94,17 @@ func (n *Notifier) Harm(rec *record.Record, harm string) {
 const inputHarm record.Input = "harm"
 
 // Unattended tells people that the release needs a runner. It sends for at most the time limit, and closes the notifier.
-func (n *Notifier) Unattended(rec *record.Record, why, next string, limit time.Duration) {
+func (n *Notifier) Unattended(rec *record.Record, why string, t *timeline.Timeline, limit time.Duration) {
 	if !n.open(rec) {
 		return
 	}
 	now := time.Now().UTC()
+	next, commands := advise(rec, t)
 	n.sender.Send(notify.Message{
 		APIVersion: sdk.APIVersion, Event: plan.NeedsPerson, Channel: rec.Channel, Release: rec.Release(), Stage: rec.Stage, At: now, By: n.client.Author,
 		ID:   path.Join(rec.Stage, rec.Channel, rec.Release(), strconv.FormatInt(now.UnixMilli(), 10), "unattended"),
 		Step: rec.Step().String(), Status: string(rec.State.Status), Why: why, Note: rec.Note(), IsRollback: rec.State.IsRollback(),
-		Next: next, Commands: "run rollback", Text: fmt.Sprintf("%s: release %s: %s", rec.Channel, rec.Release(), why),
+		Next: next, Commands: commands, Progress: t.Position(), Actor: string(timeline.Runner), Text: fmt.Sprintf("%s: release %s: %s", rec.Channel, rec.Release(), why),
 	})
 	n.closeWithin(limit)
 }

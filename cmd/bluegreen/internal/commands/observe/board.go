@@ -6,18 +6,17 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/exit"
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// maxShownChanges is the number of changes of a release that a board shows.
-const maxShownChanges = 5
+// The number of events that a board shows, and the number of steps on a screen that cannot scroll.
+const maxShownEvents, maxShownSteps = 5, 5
 
 // summarizeBoard returns the board in one line, without values that change with time alone.
 func summarizeBoard(b *view.Board) string {
@@ -27,14 +26,8 @@ func summarizeBoard(b *view.Board) string {
 		parts = append(parts, fmt.Sprintf("blue %s %s, green %s %s", view.Percent(ch.Share, sdk.Blue), ch.Stage.Blue, view.Percent(ch.Share, sdk.Green), ch.Stage.Green))
 	}
 	parts = append(parts, fmt.Sprintf("converged %d of %d", b.Converged, b.Expected()))
-	if rec := b.Release; rec != nil {
-		parts = append(parts, summarizeRelease(b, false))
-		if exit.WaitsForOperator(rec.State.Status) {
-			parts = append(parts, fmt.Sprintf("possible commands: %s", printer.FormatCommandList(b.Legal())))
-		}
-		if b.Unattended != "" {
-			parts = append(parts, "problem: "+b.Unattended)
-		}
+	if b.Timeline != nil {
+		parts = append(parts, summarizeRelease(b)...)
 	}
 	if b.Health != nil {
 		parts = append(parts, "health: "+strings.ReplaceAll(string(b.Health.State), "-", " "))
@@ -48,78 +41,74 @@ func summarizeBoard(b *view.Board) string {
 	return strings.Join(parts, "; ")
 }
 
-// summarizeRelease describes the progress of a release. If left is set, it includes the remaining times.
-func summarizeRelease(b *view.Board, left bool) string {
-	rec := b.Release
-	text := fmt.Sprintf("%s is %s", rec.Release(), rec.State.StatusText())
-	if !rec.State.Over() {
-		text += fmt.Sprintf(", step %d of %d: %s", rec.State.At+1, len(rec.Machine().Steps(rec.State)), rec.Step())
-	}
-	if left && b.HoldLeft > 0 {
-		text += fmt.Sprintf(", %s left", b.HoldLeft)
-	}
-	if b.WaitsFor != "" {
-		text += ", waiting: " + b.WaitsFor
-		if left {
-			text += fmt.Sprintf(", %s left", b.WaitLeft)
+// summarizeRelease returns the parts of that line for the release.
+func summarizeRelease(b *view.Board) []string {
+	t := b.Timeline
+	parts := []string{strings.TrimSuffix(fmt.Sprintf("%s is %s, %s", b.Release.Release(), t.State, t.Position()), ", ")}
+	add := func(label, text string) {
+		if text != "" {
+			parts = append(parts, label+" "+view.OneLine(text))
 		}
 	}
-	if rec.State.Why != "" && (!left || !rec.IsReasonShownBy(b.Health)) { // the whole board begins with the verdict
-		text += ", because " + rec.State.Why
+	add("because", t.Reason)
+	add("waiting:", b.WaitsFor)
+	add("users:", strings.ReplaceAll(string(t.Users.State), "-", " "))
+	add("next:", t.Next.Text(b.Channel.Name))
+	if t.Next.Command == "" {
+		add("problem:", b.Unattended)
 	}
-	return text
+	return parts
 }
 
 // writeBoard writes the board as text. If all is set, it includes all steps, for output that can
 // scroll.
 func writeBoard(out io.Writer, b *view.Board, all bool) {
-	printer.WriteHealth(out, printer.FormatVerdict(b.Health, b.Verdict(), b.Release), b.Release)
 	if run.IsByHand(b.Release, b.Channel) {
-		fmt.Fprintln(out, "A manual release is in progress")
-		if next := b.Legal(); len(next) > 0 {
-			fmt.Fprintf(out, "possible commands: %s\n", printer.FormatCommandList(next))
-		}
-	} else if rec := b.Release; rec != nil {
-		fmt.Fprintf(out, "Release %s\n", summarizeRelease(b, true))
-		if text := rec.RemainingWorkText(); text != "" {
-			fmt.Fprintf(out, "warning: %s\n", text)
-		}
-		if b.Unattended != "" {
-			fmt.Fprintf(out, "problem: %s\n", b.Unattended)
-		}
-		if next := b.Legal(); len(next) > 0 {
-			fmt.Fprintf(out, "possible commands: %s\n", printer.FormatCommandList(next))
-		}
-		if gates := rec.Gates(); len(gates) > 0 && !rec.State.Over() {
-			fmt.Fprintf(out, "gates of the current step: %s\n", strings.Join(gates, ", "))
-		}
-		for _, o := range rec.Overrides {
-			fmt.Fprintln(out, o)
-		}
-		printer.WriteSteps(out, rec.Machine().Steps(rec.State), rec.State.At, all)
-		fmt.Fprintln(out)
+		writeManualRelease(out, b)
+	} else if b.Timeline != nil {
+		writeRelease(out, b, all)
 	}
 	writeChannelStatus(out, b.Status)
 	if m := b.Measured; m != nil && b.Channel.IsActive() {
 		fmt.Fprintf(out, "\nblue: wanted %s, measured %s of %d requests per minute at revision %d (from the reports received so far)\n",
 			view.Percent(b.Channel.Share, sdk.Blue), view.Percent(sdk.PerColor[int]{Blue: int(m.Blue), Green: int(m.Green)}, sdk.Blue), m.Blue+m.Green, b.Channel.Revision)
 	}
-	if b.Release != nil {
-		writeReleaseLog(out, b.Release.Log)
+	if b.Timeline != nil {
+		writeEvents(out, b.Timeline)
 	}
 }
 
-// writeReleaseLog prints the last changes of a release, with their authors and results.
-func writeReleaseLog(out io.Writer, log []run.Change) {
-	if len(log) == 0 {
-		return
+func writeManualRelease(out io.Writer, b *view.Board) {
+	if b.Health != nil {
+		printer.WriteFact(out, "health", b.Health.String())
+		printer.WriteFurtherFindings(out, b.Health)
 	}
-	fmt.Fprintln(out, "\nCommands")
-	var rows [][]string
-	for _, c := range slices.Backward(log[max(0, len(log)-maxShownChanges):]) {
-		rows = append(rows, []string{"  " + c.At.UTC().Format(time.TimeOnly), c.By, string(c.Input), c.Step, "→ " + string(c.Status), c.Why})
+	fmt.Fprintln(out, "A manual release is in progress")
+	printer.WriteFact(out, "possible commands", printer.FormatCommandList(b.Legal()))
+}
+
+func writeRelease(out io.Writer, b *view.Board, all bool) {
+	printer.WriteSummary(out, b)
+	if !b.Release.State.Over() {
+		printer.WriteFact(out, "gates of the current step", strings.Join(b.Release.Gates(), ", "))
 	}
-	printer.WriteTable(out, rows)
+	steps := maxShownSteps
+	if all {
+		steps = len(b.Timeline.Steps)
+	}
+	printer.WriteSteps(out, b.Timeline, steps)
+	fmt.Fprintln(out)
+}
+
+// writeEvents prints the last events of a release, without the reason that the board begins with.
+func writeEvents(out io.Writer, t *timeline.Timeline) {
+	fmt.Fprintln(out, "\nEvents")
+	for _, e := range t.Events[max(0, len(t.Events)-maxShownEvents):] {
+		if strings.HasSuffix(t.Reason, e.Detail) {
+			e.Detail = ""
+		}
+		printer.WriteEvent(out, e)
+	}
 }
 
 // writeChannelStatus prints the state of a channel: its rules, certificates and processes, and the

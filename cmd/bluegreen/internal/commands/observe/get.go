@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -24,9 +23,9 @@ func newGetCommand(g *session.Globals) *cobra.Command {
 	var watch bool
 	cmd := &cobra.Command{
 		Use: "get [CHANNEL]", Short: "Show a channel: release, rules, processes, drain certificates; without a name, all channels",
-		Long: `This command shows the state of a channel: the health of the new code, the release with its
-steps and the remaining hold time, the wanted and the measured traffic split, the processes of
-each colour with their versions, what blocks a step, and the latest commands.
+		Long: `This command shows the state of a channel: how users fare, the release with its steps
+and the time left, the wanted and the measured traffic split, the processes of
+each colour with their versions, what blocks a step, and the latest events.
 
 With --watch it updates the terminal in place; other outputs get one line for each change. It
 exits when the release ends, with the same exit code as "bluegreen status". Without a release it
@@ -145,10 +144,9 @@ func (w *channelWatcher) newLogDisplay() (displayFunc, func()) {
 
 // Escape sequences for terminals.
 const (
-	hideCursor       = "\x1b[?25l"
-	showCursor       = "\x1b[?25h"
-	clearScreen      = "\x1b[H\x1b[2J"
-	clearToScreenEnd = "\x1b[J"
+	hideCursor  = "\x1b[?25l"
+	showCursor  = "\x1b[?25h"
+	clearScreen = "\x1b[H\x1b[2J"
 )
 
 // newTerminalDisplay returns a display that draws the board in place.
@@ -163,28 +161,11 @@ func (w *channelWatcher) newTerminalDisplay() (displayFunc, func()) {
 			writeBoard(&text, b, false)
 		}
 		columns, rows := w.client.Out.TerminalSize()
-		drawn := fitToTerminal(text.String(), columns, rows)
+		drawn := printer.FitToTerminal(text.String(), columns, rows)
 		if drawn != last {
-			w.client.Out.Printf("\x1b[H%s%s", drawn, clearToScreenEnd)
+			w.client.Out.Printf("\x1b[H%s%s", drawn, printer.ClearToScreenEnd)
 			last = drawn
 		}
 		return nil
 	}, func() { w.client.Out.Printf("%s", showCursor) }
-}
-
-// fitToTerminal cuts a text to the size of a terminal; 0 means unlimited.
-func fitToTerminal(text string, columns, rows int) string {
-	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-	if rows > 2 && len(lines) >= rows {
-		more := len(lines) - (rows - 2)
-		lines = append(lines[:rows-2:rows-2], fmt.Sprintf("… and %d more lines; enlarge the terminal to see them", more))
-	}
-	var b strings.Builder
-	for _, line := range lines {
-		if r := []rune(line); columns > 1 && len(r) > columns {
-			line = string(r[:columns-1]) + "…"
-		}
-		b.WriteString(line + printer.ClearToLineEnd + "\n")
-	}
-	return b.String()
 }

@@ -49,7 +49,7 @@ func printReleases(out *printer.Printer, channel string, all []run.Summary) erro
 		if !s.Ended.IsZero() {
 			duration = s.Ended.Sub(s.Began).Round(time.Second).String()
 		}
-		rows = append(rows, []string{s.Release, s.Result, view.Stamp(s.Began), duration, printer.DashIfEmpty(view.OneLine(s.By)), view.OneLine(s.Why)})
+		rows = append(rows, []string{s.Release, view.ResultText(s), view.Stamp(s.Began), duration, printer.DashIfEmpty(view.OneLine(s.By)), view.OneLine(s.Why)})
 	}
 	printer.WriteTable(out.Stdout, rows)
 	return nil

@@ -33,7 +33,7 @@ func (f *applyFlags) addBeginFlags(cmd *cobra.Command) {
 }
 
 func newApplyCommand(g *session.Globals) *cobra.Command {
-	r := &runner{client: g.NewClient()}
+	r := newRunner(g.NewClient())
 	var f applyFlags
 	cmd := &cobra.Command{
 		Use: "apply FILE", Short: "Run a release by its plan",

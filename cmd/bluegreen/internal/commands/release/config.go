@@ -24,7 +24,7 @@ import (
 )
 
 func newConfigCommand(g *session.Globals) *cobra.Command {
-	r := &runner{client: g.NewClient()}
+	r := newRunner(g.NewClient())
 	var document plan.Config
 	var f applyFlags
 	cmd := &cobra.Command{

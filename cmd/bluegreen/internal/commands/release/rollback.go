@@ -17,7 +17,7 @@ import (
 )
 
 func newRollbackCommand(g *session.Globals) *cobra.Command {
-	r := &runner{client: g.NewClient()}
+	r := newRunner(g.NewClient())
 	var isDryRun, isConditional bool
 	cmd := &cobra.Command{
 		Use: "rollback CHANNEL [RELEASE]", Short: "Take users off the new code by the quickest way, from any state",
@@ -86,9 +86,7 @@ func (r *rollback) execute(ctx context.Context) error {
 	if err == nil {
 		err = r.printPreview(p)
 	}
-	if r.stepLog != nil {
-		r.stepLog.lastSkippedRevision = rec.Revision
-	}
+	r.events.lastSkippedRevision = rec.Revision
 	switch {
 	case err != nil:
 		return err

@@ -10,7 +10,7 @@ import (
 )
 
 func newRunCommand(g *session.Globals) *cobra.Command {
-	r := &runner{client: g.NewClient()}
+	r := newRunner(g.NewClient())
 	return r.bindCommand(&cobra.Command{
 		Use: "run CHANNEL", Short: "Continue a release whose controlling process has exited",
 		Example: "bluegreen run checkout",

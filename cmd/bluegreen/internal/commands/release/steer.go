@@ -16,6 +16,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/usage"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
@@ -59,7 +60,7 @@ func newAbortCommand(g *session.Globals) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "abort CHANNEL [COLOUR]", Short: "Shift all traffic back to the old code at once",
 		Long: `"abort CHANNEL" aborts the release of the channel: all traffic goes to the colour with the old
-code until an operator runs retry or give-up. It works whether another process runs the release
+code until an operator runs rollback or retry. It works whether another process runs the release
 or not, and it ends a running deployment. It exits 0 when the new code gets no more requests and
 the release is aborted. In a release by hand, it drains the colour that got the new code.
 
@@ -153,7 +154,8 @@ func sendOperatorInput(ctx context.Context, client *session.Client, channel stri
 
 // abortRelease aborts the channel's release, with or without a plan or another process that runs it.
 func abortRelease(ctx context.Context, client *session.Client, channel string) error {
-	return (&runner{client: client}).withReleaseRunner(ctx, func(s *store.Store, r *run.Runner) error {
+	aborter := newRunner(client)
+	return aborter.withReleaseRunner(ctx, func(s *store.Store, r *run.Runner) error {
 		rec, manual, err := readRelease(ctx, s, channel)
 		switch {
 		case err != nil:
@@ -163,6 +165,7 @@ func abortRelease(ctx context.Context, client *session.Client, channel string) e
 			rec, err = r.Submit(ctx, channel, run.Abort, client.Note)
 		default:
 			client.Activity.Set("aborting the release", 0)
+			aborter.events.lastSkippedRevision = rec.Revision
 			rec, err = r.Abort(ctx, channel, client.Note)
 		}
 		if err != nil {
@@ -177,14 +180,18 @@ func printReleaseState(out *printer.Printer, rec *run.Record) error {
 	if out.IsStructured() {
 		return out.Encode(rec)
 	}
-	out.Printf("%s: release %s is %s\n", rec.Channel, rec.Release(), rec.State.StatusText())
-	printer.WriteHealth(out.Stdout, "", rec)
+	t := rec.Timeline(timeline.Input{})
+	out.Printf("%s: release %s is %s\n", rec.Channel, rec.Release(), t.State)
+	printer.WriteFact(out.Stdout, "next", t.Next.Text(rec.Channel))
+	if rec.IsLastChanceToAbort() {
+		out.Printf("%s\n", run.LastChance)
+	}
 	return nil
 }
 
 // withReleaseRunner connects to Nacos, calls f, and disconnects. It is for commands that do not run the
 // steps of a release.
 func withReleaseRunner(ctx context.Context, client *session.Client, f func(*run.Runner) error) error {
-	r := &runner{client: client}
+	r := newRunner(client)
 	return r.withReleaseRunner(ctx, func(_ *store.Store, releases *run.Runner) error { return f(releases) })
 }

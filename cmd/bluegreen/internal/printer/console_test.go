@@ -1,10 +1,8 @@
-package observe
+package printer
 
 import (
 	"strings"
 	"testing"
-
-	"github.com/bluegreen-go/bluegreen/cmd/bluegreen/internal/printer"
 )
 
 func TestFitToTerminal(t *testing.T) {
@@ -19,8 +17,8 @@ func TestFitToTerminal(t *testing.T) {
 		{"äöüß\n", 4, 0, "äöüß\n"},
 	}
 	for _, tt := range tests {
-		if got := strings.ReplaceAll(fitToTerminal(tt.text, tt.columns, tt.rows), printer.ClearToLineEnd, ""); got != tt.want {
-			t.Errorf("fitToTerminal(%q, %d, %d) = %q, want %q", tt.text, tt.columns, tt.rows, got, tt.want)
+		if got := strings.ReplaceAll(FitToTerminal(tt.text, tt.columns, tt.rows), ClearToLineEnd, ""); got != tt.want {
+			t.Errorf("FitToTerminal(%q, %d, %d) = %q, want %q", tt.text, tt.columns, tt.rows, got, tt.want)
 		}
 	}
 }

@@ -25,8 +25,8 @@ var (
 	}
 )
 
-// timeline starts the events of a story at their moments.
-type timeline struct {
+// schedule starts the events of a story at their moments.
+type schedule struct {
 	publishes     atomic.Int64
 	pendingEvents atomic.Int64 // whose moment has come, and that have not ended
 
@@ -36,19 +36,19 @@ type timeline struct {
 
 // reach starts the events of a moment, unless it has come before.
 func (w *world) reach(moment string) {
-	w.timeline.mu.Lock()
-	defer w.timeline.mu.Unlock()
-	if _, isPast := w.timeline.moments[moment]; isPast {
+	w.schedule.mu.Lock()
+	defer w.schedule.mu.Unlock()
+	if _, isPast := w.schedule.moments[moment]; isPast {
 		return
 	}
-	w.timeline.moments[moment] = w.elapsed()
+	w.schedule.moments[moment] = w.elapsed()
 	for _, e := range w.Events {
 		if e.At != moment {
 			continue
 		}
-		w.timeline.pendingEvents.Add(1)
+		w.schedule.pendingEvents.Add(1)
 		w.tasks.Go(func() {
-			defer w.timeline.pendingEvents.Add(-1)
+			defer w.schedule.pendingEvents.Add(-1)
 			if pause.For(w.ctx, e.Delay) {
 				w.happen(e)
 			}
@@ -57,9 +57,9 @@ func (w *world) reach(moment string) {
 }
 
 func (w *world) hasReached(moment string) bool {
-	w.timeline.mu.Lock()
-	defer w.timeline.mu.Unlock()
-	_, isPast := w.timeline.moments[moment]
+	w.schedule.mu.Lock()
+	defer w.schedule.mu.Unlock()
+	_, isPast := w.schedule.moments[moment]
 	return isPast
 }
 
@@ -90,7 +90,7 @@ func (w *world) onPublish(dataID, content string) {
 	default:
 		return
 	}
-	w.reach(strconv.FormatInt(w.timeline.publishes.Add(1), 10))
+	w.reach(strconv.FormatInt(w.schedule.publishes.Add(1), 10))
 }
 
 func (w *world) reachMomentsOfRules(before, now *sdk.Channel) {

@@ -1,0 +1,229 @@
+package account
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/response"
+	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run/internal/record"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/internal/test/leakcheck"
+	"github.com/bluegreen-go/bluegreen/sdk"
+)
+
+func TestMain(m *testing.M) { leakcheck.Main(m) }
+
+const tutorial = "deploy: {command: ./deploy.sh}\nramp: {startRate: 1, steps: [10, 50], hold: 15s}"
+
+// release is a record at 20 requests a second, whose changes are 15 s apart.
+type release struct {
+	*record.Record
+
+	t *testing.T
+}
+
+func begin(t *testing.T, lines string) *release {
+	t.Helper()
+	p, err := plan.Parse("apiVersion: bluegreen/v1\nchannel: checkout\nrelease: v2\nfirst: blue\n" + lines)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rec := record.Begun(p, "", "")
+	rec.Revision = 1
+	rec.Since = time.Unix(1e9, 0)
+	rec.Log = []record.Change{{Revision: 1, At: rec.Since, By: "ann", Input: record.Begin, Step: rec.Step().String(), Status: record.Running}}
+	return &release{rec, t}
+}
+
+func (r *release) try(in record.Input, why string, edits ...func(*response.State)) error {
+	watch := r.Watch()
+	watch.Traffic = 20
+	watch.RampTraffic = 20
+	for _, edit := range edits {
+		edit(&watch)
+	}
+	c := r.AddVerdict(record.Change{Input: in, Why: why, By: "ann"}, watch, gate.Answer{})
+	next, err := r.After(c, &sdk.Channel{}, r.Since.Add(15*time.Second))
+	if err == nil {
+		r.Record = next
+	}
+	return err
+}
+
+func (r *release) give(in record.Input, why string, edits ...func(*response.State)) *release {
+	r.t.Helper()
+	if err := r.try(in, why, edits...); err != nil {
+		r.t.Fatal(err)
+	}
+	return r
+}
+
+// goTo lets the release reach the step with a number.
+func (r *release) goTo(number int) *release {
+	for r.State.At+1 < number {
+		if r.try(record.Done, "") != nil {
+			r.give(record.Elapsed, "")
+		}
+	}
+	return r
+}
+
+func (r *release) timelineAt(share response.Share, after time.Duration) *timeline.Timeline {
+	ch := &sdk.Channel{State: sdk.Active, Share: share, Stage: sdk.Both(sdk.Full)}
+	ch.Publish.At = r.Log[len(r.Log)-1].At
+	return Of(r.Record, timeline.Input{Now: ch.Publish.At.Add(after), Status: &store.Status{Channel: ch}})
+}
+
+func TestPreviewHasTheAddedSteps(t *testing.T) {
+	var got []string
+	for _, s := range Preview(begin(t, tutorial).ParsedPlan(), timeline.Input{Traffic: map[string]float64{"order": 20}}).Steps {
+		if s.IsAdded {
+			got = append(got, fmt.Sprint(s.Number, " ", s.Title))
+		}
+	}
+	want := []string{
+		"2 baseline: measure how users fare before the release",
+		"2 load test: green gets 60%", "2 load test: green gets 70%", "2 load test: green gets 80%", "2 load test: green gets 90%", "2 load test: green gets 100%",
+		"5 first requests: blue gets 5%", "10 full load: watch blue with all requests",
+		"13 trial of the second colour: green gets 20%", "13 last watch: both colours have 50%",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q\nwant %q", got, want)
+	}
+}
+
+func TestPresentStepHasThePublishedShare(t *testing.T) {
+	small := response.Share{Blue: 1, Green: 19}
+	starting := begin(t, tutorial).goTo(5).give(record.Shift, response.RampStart+": blue gets 5%", func(s *response.State) {
+		s.Approach.HasBegun = true
+		s.Hold = response.Hold{Purpose: response.Approaching, Share: small}
+	})
+	for _, tt := range []struct {
+		release *release
+		share   response.Share
+		want    string
+	}{
+		{begin(t, tutorial).goTo(2), sdk.Both(1), "step 2 of 14: baseline: measure how users fare before the release; the hold of 15s is over; 11s"},
+		{starting, small, "step 5 of 14: first requests: blue gets 5%; the hold of 15s is over; 11s"},
+		{starting, response.Share{Green: 1}, "step 5 of 14: first requests: blue gets 5%; all processes follow the rules; 0s"},
+		{begin(t, tutorial).goTo(13), sdk.Both(1), "step 13 of 14: last watch: both colours have 50%; the hold of 15s is over; 11s"},
+	} {
+		line := tt.release.timelineAt(tt.share, 4*time.Second)
+		if got := fmt.Sprintf("%s; %s; %s", line.Position(), line.Until, line.UntilLeft); got != tt.want {
+			t.Errorf("got %q, want %q", got, tt.want)
+		}
+	}
+}
+
+func TestNothingIsHealthyWhileUsersSuffer(t *testing.T) {
+	r := begin(t, tutorial).goTo(12).give(record.Done, "", func(s *response.State) { s.Harm = "worse than before the release" })
+	health := &gate.Health{State: gate.Healthy, Services: map[string]gate.State{"order": gate.Healthy}, Operations: []gate.Operation{{State: gate.Healthy}}}
+	line := Of(r.Record, timeline.Input{Health: health})
+	if shown := fmt.Sprintf("%s %+v", line.Verdict, *line.Health); line.Users.State != timeline.Worse || strings.Contains(shown, "healthy") {
+		t.Errorf("got users that are %q, and %s", line.Users.State, shown)
+	}
+}
+
+func TestEmergencyPagesAdviseTheNextAction(t *testing.T) {
+	at := func(number int) *release { return begin(t, tutorial).goTo(number) }
+	stop := func(s *response.State) { s.StopReason = "harm" }
+	for sign, r := range map[string]*release{
+		"`aborted`":            at(5).give(record.GateBad, "").give(record.Done, ""),
+		"the abort is blocked": at(5).give(record.GateBad, "").give(record.Fail, ""),
+		"has failed to":        at(3).give(record.Fail, ""),
+		"green fails above":    at(2).give(record.GateBad, "", stop),
+		"`different`":          at(5).give(record.Ask, "", func(s *response.State) { s.Asked = []string{"order 404"} }),
+		"no process runs":      at(5),
+		"blue keeps all traffic": at(13).give(record.Shift, "", func(s *response.State) { s.Hold.Purpose = response.Withdrawing }).
+			give(record.GateBad, "", stop),
+		"worse than before": at(13).give(record.GateBad, "", stop, func(s *response.State) { s.Harm = "worse" }),
+		"the cause is outside": at(5).
+			give(record.Ask, "both colours suffer, so the cause is outside the release", func(s *response.State) { s.Asked = []string{"harm"} }),
+	} {
+		for _, page := range []string{"emergency.md", "zh-CN/emergency.md"} {
+			text, err := os.ReadFile("../../../../docs/" + page)
+			if err != nil {
+				t.Fatal(err)
+			}
+			row := regexp.MustCompile(`(?m)^\|[^|]*` + sign + `[^|]*\|.*?bluegreen (\w+)`).FindStringSubmatch(string(text))
+			if want := nextAction(r.Record, true).Command; row == nil || row[1] != want {
+				t.Errorf("%s, %s: got the row %q, want %s first", page, sign, row, want)
+			}
+		}
+	}
+}
+
+func TestEveryStateHasOnePresentStepAndAnActionThatMovesIt(t *testing.T) {
+	inputs := slices.Concat(
+		slices.Repeat([]record.Input{record.Done, record.Elapsed, record.Continue}, 15), record.OperatorInputs,
+		[]record.Input{record.Fail, record.GateBad, record.Ask, record.AbortTooLate, record.Witness, record.Override},
+	)
+	plans := []string{tutorial, "deploy: {manual: true}\ndrain: {steps: [25]}\nramp: {startRate: 1, steps: doubling, hold: auto}\nverify: {manual: true}"}
+	for seed := range uint64(60) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		r := begin(t, plans[seed%2])
+		for range 150 {
+			if r.try(inputs[random.IntN(len(inputs))], "") != nil {
+				continue
+			}
+			if err := checkInvariants(r); err != nil {
+				t.Fatalf("seed %d, %+v: %v", seed, r.State, err)
+			}
+		}
+	}
+}
+
+func checkInvariants(r *release) error {
+	line := r.timelineAt(sdk.Both(1), time.Second)
+	var order strings.Builder
+	for _, s := range line.Steps {
+		if s.Took < 0 {
+			return fmt.Errorf("%s has taken %s", s.Title, s.Took)
+		}
+		if s.Progress != timeline.Skipped {
+			order.WriteString(string(s.Progress))
+		}
+	}
+	present, hasPresent := line.Present()
+	if !progressOrder.MatchString(order.String()) || hasPresent == r.State.Over() || hasPresent && present.Number != r.State.At+1 {
+		return fmt.Errorf("got the steps %+v", line.Steps)
+	}
+	isStopped := slices.Contains([]record.Status{record.Waiting, record.Paused, record.Failed, record.Aborted}, r.State.Status)
+	if !isStopped && line.Next.Command == "" {
+		return nil
+	}
+	after, _, err := r.Next(record.Input(line.Next.Command))
+	if err == nil && after == r.State {
+		return fmt.Errorf("%s changes nothing", line.Next.Command)
+	}
+	return err
+}
+
+var progressOrder = regexp.MustCompile(`^(past)*(present(coming)*)?$`)
+
+func TestEventsNameTheActorAndTheCode(t *testing.T) {
+	r := begin(t, tutorial).goTo(13)
+	before := r.Revision
+	r.give(record.Witness, "harm").give(record.Done, "").give(record.Done, "").give(record.Done, "")
+	r.give(record.GateBad, "worse").give(record.Done, "").give(record.Retry, "").give(record.Done, "")
+	var got []string
+	for _, e := range Events(r.Record, before) {
+		got = append(got, fmt.Sprint(e.By, ": ", e))
+	}
+	want := []string{
+		"gate: looks for the cause of harm: harm", "runner: green is drained", "runner: green runs the old code", "runner: green is registered, without traffic",
+		"gate: aborts the release: worse", "runner: green has all requests, with the old code", "ann: tries again", "runner: blue runs the new code",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q\nwant %q", got, want)
+	}
+}

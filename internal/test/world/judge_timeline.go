@@ -1,0 +1,121 @@
+package world
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
+	"github.com/bluegreen-go/bluegreen/control/view"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
+	"github.com/bluegreen-go/bluegreen/sdk"
+	"github.com/bluegreen-go/bluegreen/sdk/nacos"
+)
+
+const (
+	// displayInterval is the time between two checks of the timeline. It is no divisor of the usual holds.
+	displayInterval = 13 * time.Second
+	// Users suffer if bad code or overload has failed this part and number of the requests in each of the last intervals.
+	sufferingPart, sufferingCount, sufferingIntervals = 0.25, 10, 3
+)
+
+// watchTimeline reads the board as the displays do, and compares its timeline with what really happens.
+func (j *judge) watchTimeline() {
+	w := j.world
+	link := w.nacos.newLink("")
+	defer link.kill()
+	backend, err := nacos.Open(nacos.Config{Address: link.address(), Logger: slog.New(slog.DiscardHandler)})
+	if j.checkSetup(err); err != nil {
+		return
+	}
+	defer func() { _ = backend.Close(context.Background()) }()
+	watcher := view.NewWatcher(store.New(backend, store.WithRetryTimeout(0)), channelName)
+	var last, counts Result
+	for badIntervals := 0; pause.For(w.traffic, displayInterval); last = counts {
+		withLock(&j.mu, func() { counts = j.counts })
+		failed := min(counts.Failed-last.Failed, counts.Harmed-last.Harmed)
+		badIntervals++
+		if failed < sufferingCount || float64(failed) < sufferingPart*float64(counts.Requests-last.Requests) {
+			badIntervals = 0
+		}
+		if w.nacos.admission.isThrottling() { // the judge must not use up the requests of the story
+			continue
+		}
+		b, err := watcher.Look(w.traffic)
+		if err != nil || b.Timeline == nil || b.Release.State.Over() {
+			continue
+		}
+		withLock(&j.mu, func() { j.counts.Timelines++ })
+		j.checkShownShare(b)
+		j.checkNextAction(b)
+		if badIntervals >= sufferingIntervals {
+			j.checkNothingIsHealthy(b)
+		}
+	}
+}
+
+// checkShownShare checks the traffic, and the percentage in the title of a step that is being held.
+func (j *judge) checkShownShare(b *view.Board) {
+	rules := j.world.rules.Load()
+	t := b.Timeline
+	present, ok := t.Present()
+	if !ok {
+		j.breaks(truthful, "a release that is %s has no present step", t.State)
+	}
+	if rules.Revision != b.Channel.Revision || j.world.record.Load().Revision != b.Release.Revision { // changed during the read
+		return
+	}
+	hasShare := func(text string) bool {
+		return slices.ContainsFunc(sdk.Colors[:], func(c sdk.Color) bool { return strings.Contains(text, " "+view.Percent(rules.Share, c)) })
+	}
+	title := present.Title.String()
+	isHeld := strings.Contains(t.Until.String(), "the hold") && strings.Contains(title, "%")
+	isChangedByHand := j.world.hasEvent("zero") || j.world.hasEvent("empty")
+	if t.Share != rules.Share || !hasShare(t.Traffic.String()) || isHeld && !isChangedByHand && !hasShare(title) {
+		j.breaks(truthful, "it shows %q and %q, but the share is %v", title, t.Traffic, rules.Share)
+	}
+}
+
+// checkNextAction checks that each stop has an action which the release accepts.
+func (j *judge) checkNextAction(b *view.Board) {
+	status := b.Release.State.Status
+	next := b.Timeline.Next.Command
+	isStopped := needsPerson(status) || status == run.Paused
+	hasInput := next != "" && next != "run"
+	if (isStopped || hasInput) && !slices.Contains(b.Legal(), run.Input(next)) {
+		j.breaks(helpful, "the next action is %q while the release is %s; it accepts %v", next, status, b.Legal())
+	}
+}
+
+// checkNothingIsHealthy judges a timeline while users suffer. They may have suffered before the release too, and only
+// the comparison of the colours shows rejections.
+func (j *judge) checkNothingIsHealthy(b *view.Board) {
+	t := b.Timeline
+	bad := j.world.badCode.Load()
+	if b.Release.Baseline("").Failed > sufferingPart/4 || bad != nil && bad.kind == "rejects" {
+		return
+	}
+	if t.Users.State == timeline.AsBefore || strings.HasPrefix(t.Verdict, "healthy") || b.Health != nil && b.Health.State == gate.Healthy {
+		j.breaks(truthful, "users suffer, but it shows %q and %q", t.Users.Text, t.Verdict)
+	}
+}
+
+// nextAction returns the command that the displays advise for the stored release.
+func (w *world) nextAction() run.Input {
+	documents := store.NewMemory()
+	withLock(&w.nacos.mu, func() {
+		for _, id := range []string{run.Prefix + channelName, run.RunnersPrefix + channelName} {
+			documents.Put(id, w.nacos.stored[key{sdk.Group, id}])
+		}
+	})
+	rec, err := run.NewRunner(store.New(documents)).Get(w.ctx, channelName)
+	if err != nil {
+		return ""
+	}
+	return run.Input(rec.Timeline(timeline.Input{}).Next.Command)
+}
