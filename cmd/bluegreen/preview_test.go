@@ -26,6 +26,7 @@ func TestPlan(t *testing.T) {
 		if out := d.mustRun("plan " + file); !strings.Contains(out, "order, payment is not measured yet") || strings.Contains(out, "too low") {
 			t.Errorf("want unknown traffic in a new channel, got\n%s", out)
 		}
+		checkContainsAll(t, d.mustRun("plan "+file), "\n2   baseline: ", "  last watch: ", "if a deployment takes ")
 		<-time.After(3 * time.Minute)
 		out := d.mustRun("plan " + file)
 		for _, want := range []string{"operator decisions: 3 times", "drained after", "hold 1m0s", "drain.hold: 0s is shorter than", "send up to 0.99%", "before the step: headroom\n", "  split, health\n", "too low for the health gate"} {

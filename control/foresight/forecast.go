@@ -9,6 +9,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -47,12 +48,13 @@ type Estate struct {
 
 // Forecast describes the expected course of a release.
 type Forecast struct {
-	Steps []Foreseen `json:"steps"`
+	// Timeline has all steps, also those that the runner adds. Steps has their sums for each step of the plan.
+	Timeline *timeline.Timeline `json:"-" yaml:"-"`
+	Steps    []Foreseen         `json:"steps"`
 	// AtLeast is the minimum duration of the release. It assumes that every process follows at once
 	// and that deployments take no time.
 	AtLeast time.Duration `json:"atLeast"`
-	// Likely is AtLeast plus the maximum random delay for each document that makes processes write
-	// to the registry, and the time that automatic holds need at the present traffic.
+	// Likely is the time of the Timeline, with an assumed time for deployments and none for operators.
 	Likely    time.Duration `json:"likely"`
 	Documents int           `json:"documents"`
 	People    int           `json:"people"`             // how often the release waits for an operator
@@ -102,36 +104,9 @@ func Look(p *plan.Plan, e Estate) (*Forecast, error) {
 	}
 	e.Jitter = cmp.Or(p.Jitter, e.Jitter)
 	e, assumes := estimateTraffic(e)
-	f := &Forecast{Documents: len(docs), Assumes: assumes.String(), assumesMessage: assumes}
-	for i, step := range p.Steps() {
-		if paceOf(p, e).Skips(step) {
-			f.Steps, f.Documents = append(f.Steps, Foreseen{Step: step, From: f.AtLeast, WaitsFor: "skipped: fewer requests than startRate"}), f.Documents-1
-			continue
-		}
-		least, likely := forecastHolds(p, e, step)
-		s := Foreseen{Step: step, From: f.AtLeast, AtLeast: minStepDuration(p, step) + least, WaitsFor: WaitsFor(p, step)}
-		before := ch
-		for j := range docs {
-			if docs[j].At == i {
-				s.Documents++
-				if j > 0 {
-					before = docs[j-1].Channel
-				}
-				if causesRegistryWrites(before, docs[j].Channel) {
-					s.Writes++
-				}
-			}
-		}
-		f.AtLeast += s.AtLeast
-		f.Likely += s.AtLeast - least + likely + time.Duration(s.Writes)*e.Jitter
-		if step.Manual {
-			f.People++
-		}
-		if step.Phase == plan.Draining {
-			f.FirstOut = f.AtLeast
-		}
-		f.Steps = append(f.Steps, s)
-	}
+	t := previewTimeline(*p, e)
+	f := &Forecast{Timeline: t, Likely: t.Left, Assumes: assumes.String(), assumesMessage: assumes}
+	f.addSteps(p, ch, docs)
 	detects, healthRisks := forecastFaultDetection(p, e)
 	f.Detects, f.detectsMessage = detects.String(), detects
 	f.Risks = slices.Concat(healthRisks, findRisks(p, e), f.applyTimeWindows(p.Caps, e.Now))
@@ -187,17 +162,6 @@ func WaitsForMessage(p *plan.Plan, s plan.Step) message.Message {
 		return textUntilAccepted.New(message.Color(s.Color))
 	}
 	return textUntilConverged.New()
-}
-
-// minStepDuration returns the duration of a step without its holds, if all processes follow at once and all callers report.
-func minStepDuration(p *plan.Plan, s plan.Step) time.Duration {
-	switch s.Kind {
-	case plan.Close:
-		return p.Waits.Linger + drainCheckInterval(p) + p.Waits.Quiet
-	case plan.DeployTo:
-		return p.Deploy.Warm
-	}
-	return 0
 }
 
 // causesRegistryWrites reports whether a document makes processes write to the registry.

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/test/eventually"
 	"github.com/bluegreen-go/bluegreen/sdk"
 	"github.com/bluegreen-go/bluegreen/sdk/condition"
@@ -121,11 +123,11 @@ func TestForecastEstimatesDurationsAndWaits(t *testing.T) {
 	for _, s := range f.Steps {
 		writes += s.Writes
 	}
-	if f.Likely != f.AtLeast+time.Duration(writes)*e.Jitter || writes != 11 {
+	if f.Likely != run.Preview(mustParsePlan(t, shopPlan), timeline.Input{}).Left || writes != 11 {
 		t.Errorf("likely %s, %d writes", f.Likely, writes)
 	}
 	slow := mustParsePlan(t, shopPlan+"jitter: 20s\n")
-	if f, err := Look(slow, e); err != nil || f.Likely != f.AtLeast+time.Duration(writes)*20*time.Second {
+	if f, err := Look(slow, e); err != nil || f.Likely != run.Preview(slow, timeline.Input{}).Left {
 		t.Errorf("with a jitter of its own: likely %s, %v", f.Likely, err)
 	}
 	docs, err := Documents(e.Channel, slow)

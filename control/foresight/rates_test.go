@@ -107,3 +107,10 @@ func TestForecastWarnsOfWeightsOnlyIfACallerMayLackTheSDK(t *testing.T) {
 		}
 	}
 }
+
+func TestForecastUsesTheRandomDelayOfALargeFleet(t *testing.T) {
+	got, want := mustLook(t, tutorialPlan, Estate{Jitter: time.Minute}), mustLook(t, tutorialPlan+"jitter: 1m\n", Estate{})
+	if small := mustLook(t, tutorialPlan, Estate{}); got.Likely != want.Likely || got.Likely <= small.Likely {
+		t.Errorf("got %s, want %s, which is more than %s", got.Likely, want.Likely, small.Likely)
+	}
+}

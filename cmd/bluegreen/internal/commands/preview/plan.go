@@ -21,6 +21,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 )
 
@@ -40,8 +41,8 @@ func newPlanCommand(g *session.Globals) *cobra.Command {
 	client := g.NewClient()
 	offline, only := false, ""
 	cmd := &cobra.Command{
-		Use: "plan FILE", Short: "Show the steps of a plan, their minimum duration, and risks",
-		Long: `This command shows what apply would do: the steps, their minimum duration, where an operator
+		Use: "plan FILE", Short: "Show the steps of a plan, their likely duration, and risks",
+		Long: `This command shows what apply would do: the steps, their likely duration, where an operator
 must decide, what the ramp can detect at the current traffic, and the risks. It reads the
 channel and its processes; without Nacos, or with --offline, it reads only the file. It changes
 nothing.`,
@@ -154,12 +155,7 @@ func printForecast(out *printer.Printer, result previewResult) {
 	}
 	printSteps(out, p, f)
 	printStepConditions(out, f)
-	out.Printf("\nduration: at least %s, likely %s, excluding deployments and operator decisions; %d documents; operator decisions: %s\n",
-		f.AtLeast, f.Likely, f.Documents, formatOccurrenceCount(f.People))
-	out.Printf("the first colour is drained after %s at the earliest\n", f.FirstOut)
-	if f.Assumes != "" {
-		out.Printf("%s\n", f.Assumes)
-	}
+	printDuration(out, f)
 	if f.Detects != "" {
 		out.Printf("%s\n", f.Detects)
 	}
@@ -180,25 +176,41 @@ func printForecast(out *printer.Printer, result previewResult) {
 	}
 }
 
+// printSteps prints the timeline. The steps that the runner adds share the number of a step of the plan.
 func printSteps(out *printer.Printer, p *plan.Plan, f *foresight.Forecast) {
-	rows := [][]string{{"", "PHASE", "STEP", "FROM", "TAKES", "DOCUMENTS", "AFTER", "GATES"}}
-	phase := plan.Phase("")
-	for i, s := range f.Steps {
-		name := ""
-		if s.Phase != phase {
-			phase, name = s.Phase, string(s.Phase)
+	rows := [][]string{{"", "STEP", "LIKELY", "ENDS AFTER", "GATES"}}
+	for _, s := range f.Timeline.Steps {
+		likely, gates := "", ""
+		end := printer.DescribeStepEnd(plan.Step{Hold: s.Hold, MaxHold: s.MaxHold, Manual: s.IsManual})
+		if s.Likely > 0 {
+			likely = max(time.Second, s.Likely.Round(time.Second)).String()
 		}
-		takes := ""
-		if d := s.AtLeast - s.Hold; d > 0 {
-			takes = "≥ " + d.String()
+		if s.Progress == timeline.Skipped {
+			likely = "skipped"
+		} else if !s.IsAdded {
+			gates = gateNames(p, f.Steps[s.Number-1].Step)
 		}
-		documents := ""
-		if s.Documents > 0 {
-			documents = fmt.Sprint(s.Documents)
-		}
-		rows = append(rows, []string{fmt.Sprint(i + 1), name, s.String(), "+" + s.From.String(), takes, documents, printer.DescribeStepEnd(s.Step), gateNames(p, s.Step)})
+		rows = append(rows, []string{fmt.Sprint(s.Number), s.Title.String(), likely, end, gates})
 	}
 	printer.WriteTable(out.Stdout, rows)
+}
+
+func printDuration(out *printer.Printer, f *foresight.Forecast) {
+	out.Printf("\nduration: likely %s", f.Likely)
+	for _, s := range f.Timeline.Steps {
+		if !s.IsAdded && f.Steps[s.Number-1].Kind == plan.DeployTo {
+			out.Printf(" if a deployment takes %s", s.Likely)
+			break
+		}
+	}
+	if f.People > 0 {
+		out.Printf(", plus the waits for an operator")
+	}
+	out.Printf("; at least %s; operator decisions: %s\n", f.AtLeast, formatOccurrenceCount(f.People))
+	if f.Assumes != "" {
+		out.Printf("%s\n", f.Assumes)
+	}
+	out.Printf("the first colour is drained after %s at the earliest\n", f.FirstOut)
 }
 
 // printStepConditions prints each condition for the end of a step once, with the numbers of its steps.
