@@ -51,7 +51,7 @@ func TestPanelRunsReleaseAndResumesItAfterRestart(t *testing.T) {
 		e := newTestPanel(t, quick)
 		b := e.browser()
 		page := b.get("/channels/checkout/begin?pattern=quick&color=green&release=r7")
-		for _, want := range []string{"Takes at least", "Risks", "drain green and certify it"} {
+		for _, want := range []string{"Likely takes", "Risks", "drain green"} {
 			if !strings.Contains(page, want) {
 				t.Errorf("the page does not say %q\n%s", want, page)
 			}

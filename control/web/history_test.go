@@ -34,7 +34,7 @@ func TestCompletedReleaseCanBeRolledBackAndHasReport(t *testing.T) {
 		if status, body := b.post("/channels/checkout/say/rollback", form); status != http.StatusSeeOther {
 			t.Fatalf("got %d\n%s", status, body)
 		}
-		wantContains(t, b.get("/channels/checkout"), `data-testid="phase-switching"`, "old code on green")
+		wantContains(t, b.get("/channels/checkout"), `data-testid="phase-switching"`, "deploy the old code to green")
 		wantContains(t, b.get("/channels/checkout/history"), `data-testid="report-r1"`, "&lt;b&gt;slow")
 		resp, report := b.do(http.MethodGet, "/channels/checkout/releases/r1", nil)
 		wantContains(t, resp.Header.Get("Content-Disposition")+report, "attachment; filename=checkout-r1.md", "# Release r1 of checkout", "&lt;b&gt;slow")

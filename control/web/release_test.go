@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/foresight"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
 	"github.com/bluegreen-go/bluegreen/internal/test/memnet"
@@ -56,24 +58,39 @@ func TestServicePageHasAbortAndBlockers(t *testing.T) {
 	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
 		e.beginRelease(func(s *run.State) { s.Status, s.Was = run.Paused, run.Running })
 		e.wantAbortButton("say-abort")
-		wantContains(t, b.get("/channels/checkout/services/order"), "blocker-paused")
+		wantContains(t, b.get("/channels/checkout/services/order"), "next-resume")
 	})
+}
+
+func TestNextActionIsTheOnlyMainButton(t *testing.T) {
+	for status, want := range map[run.Status]string{run.Aborted: "rollback", run.Failed: "retry", run.Paused: "resume", run.Waiting: "promote"} {
+		withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+			e.beginRelease(func(s *run.State) { s.Status = status })
+			e.awaitPoll()
+			page := b.get("/channels/checkout")
+			wantContains(t, page, `Available actions">`+"\n"+`<a id="say-`+want+`" class="button main"`, "bluegreen "+want+" checkout")
+			if n := strings.Count(page, "button main"); n != 1 {
+				t.Errorf("%s: got %d main buttons, want 1", status, n)
+			}
+			wantContains(t, b.get("/"), "What to do:")
+		})
+	}
 }
 
 func TestPagesShowWaitsAndStepDurations(t *testing.T) {
 	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
-		wantContains(t, b.get("/channels/checkout/begin"), "nothing is in flight for", "an operator has deployed blue")
+		wantContains(t, b.get("/channels/checkout/begin"), "Likely takes", "drain blue", "deploy to blue by hand")
 		rec := e.beginRelease(nil)
 		e.awaitPoll()
-		wantContains(t, b.get("/channels/checkout"), "Waits for: all processes have applied the rules")
+		wantContains(t, b.get("/channels/checkout"), "Waits until all processes follow the rules", `data-testid="left"`)
 		c := *e.panel.poller.LatestSnapshot().Channel("checkout")
-		c.Board = &view.Board{Status: &store.Status{Channel: c.Doc}, WaitsFor: "blue stays quiet", WaitLeft: 7 * time.Second}
-		wantContains(t, e.renderChannel(&c, "en"), "blue stays quiet", "at least 7s more")
+		c.Board = &view.Board{Status: &store.Status{Channel: c.Doc}, Timeline: rec.Timeline(timeline.Input{Wait: message.Text("blue stays quiet"), WaitLeft: 7 * time.Second})}
+		wantContains(t, e.renderChannel(&c, "en"), "blue stays quiet", "at least 7 s more")
 		began := rec.Log[0].At
 		rec.Log = append(rec.Log, run.Change{At: began.Add(3 * time.Second), Step: "activate", Status: run.Waiting}, run.Change{At: began.Add(time.Minute), Step: "finish", Status: run.Completed})
 		e.changeReleaseState(rec, func(s *run.State) { s.Status = run.Completed })
 		e.awaitPoll()
-		wantContains(t, b.get("/channels/checkout"), "Where the time went", ">3s<", ">57s<", ">1m0s<")
+		wantContains(t, b.get("/channels/checkout"), "Where the time went", ">3 s<", ">57 s<", ">1 min<")
 	})
 }
 

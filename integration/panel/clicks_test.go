@@ -64,7 +64,7 @@ func TestFirstDrainOnNacos(t *testing.T) {
 	p := newNacosPanel(t, web.WithRuns()).openPage("/create")
 	p.awaitExpression("a service that only the registry knows", elementByTestID("service-ledger"))
 	p.beginFirstRelease()
-	p.awaitExpression("blue is drained and waits for its code", elementByTestID("blocker-deploy")+` && document.querySelector(".blue .certificate.drained")`)
+	p.awaitExpression("blue is drained and waits for its code", elementByTestID("next-promote")+`?.innerText.includes("deploy") && document.querySelector(".blue .certificate.drained")`)
 }
 
 // TestFirstReleaseFromEmptyPanel begins with a panel without channels. Clicks create a channel,
@@ -97,7 +97,7 @@ func TestFirstReleaseFromEmptyPanel(t *testing.T) {
 			continue
 		}
 		if step.Kind == plan.Person && step.Phase != plan.Verifying {
-			p.awaitExpression("the page asks for the new code", elementByTestID("blocker-deploy"))
+			p.awaitExpression("the page asks for the new code", elementByTestID("next-promote")+`?.innerText.includes("deploy")`)
 			e.deployNewVersion(step.Color)
 		}
 		p.click("say-promote")

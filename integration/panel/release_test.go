@@ -55,7 +55,7 @@ func TestReleaseWithMouseOnly(t *testing.T) {
 	if got := p.buttonIDs(); stops != 6 || !slices.Equal(got, []string{"say-rollback"}) {
 		t.Errorf("%d stops, and buttons %q at the end; want 6 and only the rollback", stops, got)
 	}
-	p.awaitExpression("the times of the steps", elementByTestID("times")+`.innerText.includes("close blue")`)
+	p.awaitExpression("the times of the steps", elementByTestID("times")+`.innerText.includes("Total") && /drain blue (< )?\d/.test(`+elementByTestID("steps")+`.textContent)`)
 	p.checkLayouts("finished", "en")
 	for key, c := range e.clients {
 		if c.Identity().Version != "v2" {

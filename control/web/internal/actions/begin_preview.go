@@ -8,6 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
@@ -16,19 +18,13 @@ import (
 // preview is the forecast for a plan, with messages that the page can translate.
 type preview struct {
 	*foresight.Forecast
-	Risks []riskView // those of the forecast, and those that only the panel finds
-
-	plan *plan.Plan
+	Risks    []riskView // those of the forecast, and those that only the panel finds
+	Timeline *timeline.Timeline
 }
 
 type riskView struct {
 	Field        string
 	Text, Remedy message.Message
-}
-
-// WaitCondition returns the condition for the end of a step.
-func (p *preview) WaitCondition(s plan.Step) message.Message {
-	return foresight.WaitsForMessage(p.plan, s)
 }
 
 // newPreview reads the state of the plan's channel and returns the preview. text is the source of
@@ -51,7 +47,8 @@ func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string
 		text, remedy := r.Messages()
 		risks = append(risks, riskView{r.Field, text, remedy})
 	}
-	return &preview{forecast, append(risks, typoRisks(text)...), p}, nil
+	steps := run.Preview(p, timeline.Input{Now: data.Now, Reports: reports, Traffic: data.Traffic})
+	return &preview{forecast, append(risks, typoRisks(text)...), steps}, nil
 }
 
 var (

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/render"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
@@ -79,12 +80,12 @@ func describeEffect(v *render.Views, rec *run.Record, in run.Input) string {
 		if err != nil || next.Over() {
 			return v.Text("effect.promote.last")
 		}
-		return v.Text("effect.promote", v.Step(rec.Machine().Step(next)))
+		return v.Text("effect.promote", describeStep(v, rec, next.At))
 	case run.Retry:
 		if rec.State.Status == run.Aborted {
 			return v.Text("effect.retry.aborted", first)
 		}
-		return v.Text("effect.retry", v.Step(rec.Step()))
+		return v.Text("effect.retry", describeStep(v, rec, rec.State.At))
 	case run.Abort:
 		return v.Text("effect.abort", v.Color(render.OldCodeColor(rec)), first)
 	case run.Rollback:
@@ -93,6 +94,16 @@ func describeEffect(v *render.Views, rec *run.Record, in run.Input) string {
 		return v.Text("effect.give-up", first)
 	}
 	return v.Text("effect." + string(in))
+}
+
+// describeStep returns the title of the first step that is still to do, from an index of the plan's steps on.
+func describeStep(v *render.Views, rec *run.Record, index int) string {
+	for _, s := range rec.Timeline(timeline.Input{}).Steps {
+		if s.Number > index && (s.Progress == timeline.Present || s.Progress == timeline.Coming) {
+			return v.Translate(s.Title)
+		}
+	}
+	return ""
 }
 
 // Send passes a user's input to the release.

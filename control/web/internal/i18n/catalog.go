@@ -11,8 +11,6 @@ import (
 	"golang.org/x/text/language"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
-	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
@@ -83,8 +81,11 @@ func (c *Catalog) Text(name string, args ...any) string {
 	return fmt.Sprintf(text, args...)
 }
 
-// HasText reports whether there is a text with the name.
-func (c *Catalog) HasText(name string) bool { return c.texts[name] != "" }
+// Translate returns a message as plain text in the language of the catalog.
+func (c *Catalog) Translate(m message.Message) string {
+	text, _ := m.Translate(c.Messages)
+	return text
+}
 
 // Message renders a message in the language of the catalog. It marks a message without a translation
 // as English, for screen readers.
@@ -99,22 +100,3 @@ func (c *Catalog) Message(m message.Message) template.HTML {
 
 // Color returns the name of a colour.
 func (c *Catalog) Color(color sdk.Color) string { return c.Text("color." + color.String()) }
-
-// Step describes a step.
-func (c *Catalog) Step(s plan.Step) string {
-	switch s.Kind {
-	case plan.Share:
-		return c.Text("step.share", view.Percent(s.Share, sdk.Blue), view.Percent(s.Share, sdk.Green))
-	case plan.Activate, plan.Finish:
-		return c.Text("step." + string(s.Kind))
-	case plan.DeployTo:
-		if s.Phase == plan.Restoring {
-			return c.Text("step.restore", c.Color(s.Color))
-		}
-	case plan.Person:
-		if s.Phase == plan.Verifying {
-			return c.Text("step.accept", c.Color(s.Color))
-		}
-	}
-	return c.Text("step."+string(s.Kind), c.Color(s.Color))
-}

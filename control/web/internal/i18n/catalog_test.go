@@ -12,6 +12,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -108,19 +109,16 @@ func TestEveryEnumValueHasText(t *testing.T) {
 	for _, in := range append(slices.Clone(run.OperatorInputs), run.Override) {
 		add("say.", string(in))
 		add("effect.", string(in))
-		add("input.", string(in))
 	}
 	for _, s := range []run.Status{run.Running, run.Holding, run.Waiting, run.Paused, run.Failed, run.Aborting, run.Aborted, run.Completed, run.GivenUp} {
 		add("status.", string(s))
-		add("release.now.", string(s))
 	}
 	for _, p := range []plan.Phase{plan.Draining, plan.Deploying, plan.Ramping, plan.Verifying, plan.Redeploying, plan.Balancing, plan.Restoring, plan.Returning} {
 		add("phase.", string(p))
 	}
-	for _, k := range []plan.Kind{plan.Activate, plan.Share, plan.Promote, plan.Close, plan.DeployTo, plan.Open, plan.Person, plan.Finish} {
-		add("step.", string(k))
-		add("log.", string(k))
-	}
+	add("release.now.", string(run.Completed), string(run.GivenUp))
+	add("progress.", string(timeline.Past), string(timeline.Present), string(timeline.Coming), string(timeline.Skipped))
+	add("say.", "run")
 	for _, k := range []store.BlockerKind{store.Missing, store.Short, store.Behind, store.Blind, store.Differs, store.Busy, store.Started, store.Unreadable, store.Uncoloured} {
 		add("hold.", string(k))
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
-	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
@@ -48,7 +47,7 @@ func findBlockers(c *state.Channel, now time.Time) (all []blocker) {
 	}
 	runs, since := c.Doc.IsActive(), c.Doc.Publish.At
 	if rec := c.Release; rec != nil && !rec.State.Over() {
-		all = append(all, releaseBlockers(c, rec, now)...)
+		all = append(all, releaseBlockers(c, rec)...)
 		runs = true
 		if rec.Since.After(since) {
 			since = rec.Since
@@ -73,27 +72,11 @@ func describeZeroShare(z *sdk.Zero) message.Message {
 	return textWithReason.New(m, z.Why)
 }
 
-// releaseBlockers returns the blockers of a release with a plan.
-func releaseBlockers(c *state.Channel, rec *run.Record, now time.Time) (all []blocker) {
-	step := rec.Step()
-	switch status := rec.State.Status; status {
-	case run.Waiting:
-		kind := "promote"
-		switch {
-		case step.Kind == plan.Person && step.Phase == plan.Verifying:
-			kind = "accept"
-		case step.Kind == plan.Person:
-			kind = "deploy"
-		}
-		all = append(all, blocker{Kind: kind, ResponsibleRole: responsibleOperator})
-	case run.Paused, run.Failed, run.Aborted:
-		all = append(all, blocker{Kind: string(status), ResponsibleRole: responsibleOperator})
-	case run.Running:
-		if !rec.MayBegin(now) {
-			all = append(all, blocker{Kind: "window", ResponsibleRole: responsibleOperator})
-		}
-	}
-	if c.HasNoRunner {
+// releaseBlockers returns the blockers of a release with a plan that its next action does not resolve.
+func releaseBlockers(c *state.Channel, rec *run.Record) (all []blocker) {
+	next := c.Timeline().Next.Command
+	isRunnerAdvised := next == string(run.Rollback) || next != "" && c.Board != nil && c.Board.Unattended != ""
+	if c.HasNoRunner && !isRunnerAdvised {
 		b := blocker{Kind: "runner", Command: "bluegreen run " + rec.Channel, ResponsibleRole: responsibleShellUser}
 		if c.Board != nil && c.Board.Unattended != "" {
 			unattended, _ := c.Board.Messages()

@@ -72,11 +72,12 @@ func testBlockersOfEachState(t *testing.T) {
 	}{
 		{"all is well", func(*state.Channel) {}, ""},
 		{"a step runs", at(run.Running, plan.Draining, plan.Close), ""},
-		{"an operator deploys", at(run.Waiting, plan.Deploying, plan.Person), "deploy"},
-		{"an operator accepts", at(run.Waiting, plan.Verifying, plan.Person), "accept"},
-		{"an operator continues", at(run.Waiting, plan.Ramping, plan.Share), "promote"},
-		{"paused", at(run.Paused, plan.Ramping, plan.Share), "paused"},
-		{"failed, and nobody runs it", func(c *state.Channel) { at(run.Failed, plan.Ramping, plan.Share)(c); c.HasNoRunner = true }, "failed runner"},
+		{"an operator deploys", at(run.Waiting, plan.Deploying, plan.Person), "next:promote"},
+		{"an operator accepts", at(run.Waiting, plan.Verifying, plan.Person), "next:promote"},
+		{"an operator continues", at(run.Waiting, plan.Ramping, plan.Share), "next:promote"},
+		{"paused", at(run.Paused, plan.Ramping, plan.Share), "next:resume"},
+		{"failed, and nobody runs it", func(c *state.Channel) { at(run.Failed, plan.Ramping, plan.Share)(c); c.HasNoRunner = true }, "next:retry runner"},
+		{"aborted, and nobody runs it", func(c *state.Channel) { at(run.Aborted, plan.Ramping, plan.Share)(c); c.HasNoRunner = true }, "next:rollback"},
 		{"over", func(c *state.Channel) { at(run.Completed, plan.Ramping, plan.Share)(c); c.HasNoRunner = true }, ""},
 		{"a gate fails", func(c *state.Channel) {
 			at(run.Holding, plan.Ramping, plan.Share)(c)
@@ -104,6 +105,9 @@ func testBlockersOfEachState(t *testing.T) {
 		c := &state.Channel{Doc: &sdk.Channel{Name: "checkout", State: sdk.Active, Share: sdk.Both(1), Stage: sdk.Both(sdk.Full)}}
 		tt.change(c)
 		var got []string
+		if next := views["en"].newSummary(PageKey{}, c, nil).Next.Command; next != "" {
+			got = append(got, "next:"+next)
+		}
 		for _, b := range findBlockers(c, time.Now()) {
 			got = append(got, b.Kind)
 			for _, lang := range i18n.Languages {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -199,7 +198,7 @@ func (v *Views) serviceHealth(h *gate.Health, service string) (gate.State, strin
 	return state, v.Text("compare.is." + string(state))
 }
 
-// newStepMarks returns a mark for the beginning of each release step. Without a plan, it marks each
+// newStepMarks returns a mark for each event of the release. Without a plan, it marks each
 // change of the share.
 func (v *Views) newStepMarks(c *state.Channel, a timeAxis) (marks []chartMark) {
 	add := func(at time.Time, text string) {
@@ -207,15 +206,9 @@ func (v *Views) newStepMarks(c *state.Channel, a timeAxis) (marks []chartMark) {
 			marks = append(marks, chartMark{a.x(at), text})
 		}
 	}
-	if c.Release != nil && c.Release.Release() == c.Doc.Release.ID {
-		log := c.Release.Log
-		for i := 1; i < len(log); i++ {
-			if log[i].Step != log[i-1].Step {
-				add(log[i-1].At, log[i].Step)
-			}
-			if log[i].Input == run.Shift && log[i].Why != "" {
-				add(log[i].At, log[i].Why)
-			}
+	if t := c.Timeline(); t != nil {
+		for _, e := range t.Events {
+			add(e.At, v.Translate(e.Text))
 		}
 		return marks
 	}

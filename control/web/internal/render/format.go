@@ -7,12 +7,20 @@ import (
 	"time"
 )
 
-// formatDuration formats a measured duration.
-func formatDuration(d time.Duration) string {
-	if d == 0 {
-		return "–"
+// formatDuration formats a duration in its two largest units.
+func (v *Views) formatDuration(d time.Duration) string {
+	switch seconds := int(d.Round(time.Second).Seconds()); {
+	case seconds == 0 && d > 0:
+		return "< " + v.Text("duration.seconds", 1)
+	case seconds < 60:
+		return v.Text("duration.seconds", seconds)
+	case seconds >= 3600:
+		return v.Text("duration.hours", seconds/3600, seconds%3600/60)
+	case seconds%60 == 0:
+		return v.Text("duration.whole-minutes", seconds/60)
+	default:
+		return v.Text("duration.minutes", seconds/60, seconds%60)
 	}
-	return d.Round(time.Second / 10).String()
 }
 
 // formatTime renders a time in UTC. The browser converts it to the user's time zone.

@@ -2,6 +2,7 @@ package render
 
 import (
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/live"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
@@ -60,19 +61,20 @@ func (v *Views) RenderFragments(k PageKey, s *state.Snapshot, op *state.Operatio
 
 // renderRelease renders the parts of a channel's page.
 func (v *Views) renderRelease(k PageKey, c *state.Channel, s *state.Snapshot, op *state.Operation) []live.Fragment {
-	now := v.newSummary(k, c, op)
+	now, t := v.newSummary(k, c, op), c.Timeline()
 	return []live.Fragment{
 		v.renderFragment("abort", now),
-		v.renderFragment("now", now),
-		v.renderFragment("times", v.stepTimes(c.Release)),
+		// The countdown is a row of its own, so that it does not replace the buttons every second.
+		renderTable(v, "now", now, []*timeline.Timeline{t}, func(*timeline.Timeline) string { return "countdown" }),
+		v.renderFragment("times", totalTimes(c.Release)),
 		v.renderFragment("differences", append(configDifferences(c), codeDifferences(c)...)),
-		v.renderFragment("steps", v.newPhaseViews(c.Release)),
+		v.renderFragment("steps", newPhaseViews(t)),
 		v.renderFragment("compare", v.newCompareView(c, k.Service)),
 		v.renderFragment("gates", gatesView{newGateViews(c), k.Role >= auth.Admin}),
 		v.renderFragment("converged", newConvergenceView(c)),
 		v.renderBoard(k, c),
 		v.renderFragment("calls", newCallsView(c, s.Traffic)),
-		v.renderFragment("log", v.recentChanges(c.Release)),
+		v.renderFragment("log", recentEvents(t)),
 	}
 }
 

@@ -6,32 +6,48 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
-// HealthView is the verdict on the new code. The zero value shows nothing.
+// HealthView says how users fare, and has the verdict on the new code. The zero value shows nothing.
 type HealthView struct {
+	Users   timeline.Users
 	State   gate.State
 	Title   string
 	Text    string   // the cause, or the reason for no verdict
 	Details []string // the further differences
-	// LastRecordedVerdict is the English text of an earlier verdict, or of a comparison with the baseline.
+	// LastRecordedVerdict is the English text of an earlier verdict.
 	LastRecordedVerdict string
 }
 
-// Health returns the verdict on the new code of a channel.
-func (v *Views) Health(c *state.Channel) HealthView {
+// Health returns how users fare, and the verdict on the new code of a channel.
+func (v *Views) Health(c *state.Channel) (out HealthView) {
 	if c.Board == nil {
-		return HealthView{}
+		return out
 	}
-	h := c.Board.Health
-	if harm := c.Board.Harm; harm != "" && (h == nil || len(h.Findings) == 0) {
-		return HealthView{State: gate.Worse, Title: v.Text("health.harm"), LastRecordedVerdict: harm}
+	t := c.Board.Timeline
+	switch {
+	case t == nil:
+		return v.newVerdict(c.Board.Health)
+	case showsReasonAsVerdict(c.Release, t), t.Verdict != "" && t.Health != nil:
+		out = v.newVerdict(t.Health)
+	case t.Verdict != "":
+		out = HealthView{Title: v.Text("health.recorded"), LastRecordedVerdict: t.Verdict}
 	}
+	out.Users = t.Users
+	return out
+}
+
+// showsReasonAsVerdict reports whether the present verdict replaces the stored reason, which is only in English.
+func showsReasonAsVerdict(rec *run.Record, t *timeline.Timeline) bool {
+	return rec.IsReasonShownBy(t.Health) && !rec.State.Back && !rec.State.IsRollback()
+}
+
+// newVerdict describes a verdict, which may be nil.
+func (v *Views) newVerdict(h *gate.Health) HealthView {
 	if h == nil {
-		if text := c.Board.Verdict(); text != "" && !c.Release.IsReasonAVerdict() {
-			return HealthView{Title: v.Text("health.recorded"), LastRecordedVerdict: text}
-		}
 		return HealthView{}
 	}
 	var sentences []string

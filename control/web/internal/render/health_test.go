@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 	"github.com/bluegreen-go/bluegreen/sdk"
@@ -45,6 +47,21 @@ func TestEveryVerdictHasTexts(t *testing.T) {
 			if slices.ContainsFunc([]string{"health.", "finding.", "compare.is", "%!"}, func(s string) bool { return strings.Contains(text, s) }) {
 				t.Errorf("%s: %s", lang, text)
 			}
+		}
+	}
+}
+
+func TestUsersLineComesWithOnlyTheVerdictOfTheTimeline(t *testing.T) {
+	views, err := Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, h := views["en"], &gate.Health{State: gate.Healthy, New: sdk.Blue}
+	for _, verdict := range []string{"", h.String()} {
+		account := &timeline.Timeline{Health: h, Verdict: verdict, Users: timeline.Users{Text: message.Text("5 of 10 failed")}}
+		got := string(v.Render("health", v.Health(&state.Channel{Release: beginRelease(t, ""), Board: &view.Board{Health: h, Timeline: account}})))
+		if !strings.Contains(got, "Users:</strong> 5 of 10 failed") || strings.Contains(got, "is healthy") != (verdict != "") {
+			t.Errorf("with the verdict %q: got %s", verdict, got)
 		}
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/live"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
@@ -24,6 +24,8 @@ type channelRow struct {
 	Name            string
 	Release         string
 	Status          string
+	StatusText      string
+	Next            timeline.Action
 	Headline        string
 	Health          HealthView
 	ShareText       string
@@ -42,11 +44,10 @@ func (v *Views) renderChannels(s *state.Snapshot) []live.Fragment {
 	for _, c := range s.Channels {
 		n := v.newSummary(PageKey{}, c, nil)
 		r := channelRow{
-			Name: n.Channel, Release: n.Release, Status: n.Status, Headline: n.Headline, ShareText: n.ShareText, IsActive: n.IsActive, ShareBar: n.ShareBar,
+			Name: n.Channel, Release: n.Release, Status: n.Status, StatusText: n.StatusText, Next: n.Next, Headline: n.Headline, ShareText: n.ShareText, IsActive: n.IsActive, ShareBar: n.ShareBar,
 			ServiceCount: len(c.Doc.Services), FilterText: strings.ToLower(n.Channel + " " + strings.Join(c.Doc.Services, " ")), StatusChangedAt: n.StatusChangedAt, Problem: c.Problem,
 		}
-		switch run.Status(n.Status) {
-		case run.Waiting, run.Paused, run.Failed, run.Aborted:
+		if n.Next.Command != "" {
 			r.NeedsOperator = true
 			data.WaitingCount++
 		}

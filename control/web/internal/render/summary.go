@@ -3,14 +3,13 @@ package render
 import (
 	"fmt"
 	"html/template"
+	"slices"
 	"time"
 
-	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/gate"
-	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/auth"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/manual"
@@ -25,18 +24,15 @@ type summaryView struct {
 	Release               string
 	Revision              int64
 	Status                string // a [run.Status], none or by-hand
+	StatusText            string
 	Headline              string
 	Reason                string
 	Health                HealthView
 	LastChanceWarning     string // the warning that the old code is about to be replaced
 	StepNumber, StepCount int
-	NextStep              string
-	HoldEndTime           time.Time       // end of the hold
-	LatestHoldEndTime     time.Time       // end of an automatic hold without enough requests
-	WaitCondition         message.Message // the condition that ends the step
-	RemainingWait         time.Duration   // the shortest remaining time; 0: unknown
-	AbortButton           *abortButton    // nil: no abort is possible
-	NoAbortReason         string          // why not, if the operator may expect one
+	Next                  timeline.Action
+	AbortButton           *abortButton // nil: no abort is possible
+	NoAbortReason         string       // why not, if the operator may expect one
 	StatusChangedAt       time.Time
 	ShareText             string
 	IsActive              bool
@@ -64,7 +60,6 @@ type colorView struct {
 	Stage        sdk.Stage
 	ProcessCount int
 	Versions     string
-	HasOldCode   bool
 	Certificate  string // drained, working, forced, revoked; "": none
 }
 
@@ -97,33 +92,22 @@ func (v *Views) newSummary(k PageKey, c *state.Channel, op *state.Operation) sum
 	for _, color := range sdk.Colors {
 		n.Colors = append(n.Colors, newColorView(c, color))
 	}
-	rec, possible := c.Release, run.Possible(c.Release, &store.Status{Channel: ch})
-	if c.Board != nil {
-		possible = run.Possible(rec, c.Board.Status)
-	}
-	switch {
+	switch rec := c.Release; {
 	case rec != nil && !rec.State.Over():
-		v.fillPlannedRelease(&n, rec)
-		v.addButtons(&n, rec, possible)
-		if c.Board != nil && rec.IsReasonShownBy(c.Board.Health) {
-			n.Reason = ""
-		}
-		if b := c.Board; b != nil && b.WaitsFor != "" {
-			_, n.WaitCondition = b.Messages()
-			n.RemainingWait = b.WaitLeft
-		}
+		n.Status, n.Release, n.StatusChangedAt = string(rec.State.Status), rec.Release(), rec.Since
 	case ch.IsActive():
 		v.fillManualRelease(&n, ch)
 	case rec != nil:
 		n.Status, n.Release, n.StatusChangedAt = string(rec.State.Status), rec.Release(), rec.Since
 		if rec.State.IsAbandoned {
-			n.Status, n.Reason = "abandoned", rec.State.Why
+			n.Status = "abandoned"
 		}
 		n.Headline = v.Text("release.now." + n.Status)
-		if rec.State.IsRollback() {
-			n.Status, n.Reason = "rolled-back", rec.State.Why
-		}
-		v.addButtons(&n, rec, possible)
+	}
+	n.StatusText = v.Text("status." + n.Status)
+	if t := c.Timeline(); t != nil {
+		v.fillFromTimeline(&n, c.Release, t)
+		v.addButtons(&n, c.Release, t)
 	}
 	return n
 }
@@ -141,53 +125,37 @@ func (v *Views) fillManualRelease(n *summaryView, ch *sdk.Channel) {
 	}
 }
 
-// fillPlannedRelease fills in a release that is not over.
-func (v *Views) fillPlannedRelease(n *summaryView, rec *run.Record) {
-	st, steps := rec.State, rec.Machine().Steps(rec.State)
-	n.Status, n.Release, n.StatusChangedAt, n.Reason = string(st.Status), rec.Release(), rec.Since, st.Why
-	n.StepNumber, n.StepCount = st.At+1, len(steps)
-	switch st.Status {
-	case run.Aborting, run.Aborted:
-		n.Headline = v.Text("release.now."+n.Status, v.Color(OldCodeColor(rec)))
-	default:
-		n.Headline = v.Text("release.now."+n.Status, v.Step(rec.Step()))
-		if st.At+1 < len(steps) && !st.IsAsking {
-			n.NextStep = v.Step(steps[st.At+1])
-		}
+// fillFromTimeline fills in a release with a plan.
+func (v *Views) fillFromTimeline(n *summaryView, rec *run.Record, t *timeline.Timeline) {
+	n.StatusText, n.Next = v.Translate(t.State), t.Next
+	if !showsReasonAsVerdict(rec, t) {
+		n.Reason = t.Reason
 	}
-	if st.Status == run.Waiting && (rec.Step().Kind == plan.Person || st.IsAsking) {
-		n.Headline = v.Text("release.now.person", v.Step(rec.Step()))
+	step, isInProgress := t.Present()
+	if !isInProgress {
+		return
 	}
-	if st.Status == run.Holding {
-		n.HoldEndTime = rec.Since.Add(rec.Step().Hold)
-		if longest := rec.Step().MaxHold; longest > 0 {
-			n.LatestHoldEndTime = rec.Since.Add(longest)
-		}
+	n.StepNumber, n.StepCount, n.Headline = step.Number, t.StepCount, v.Translate(step.Title)
+	if n.IsActive {
+		n.ShareText = v.Translate(t.Traffic)
 	}
 	n.LastChanceWarning = v.LastChanceWarning(rec)
-	if st.Status == run.Running {
-		n.WaitCondition = foresight.WaitsForMessage(rec.ParsedPlan(), rec.Step())
-	}
-	if phase := rec.Step().Phase; phase == plan.Redeploying || phase == plan.Balancing {
+	if step.Phase == plan.Redeploying || step.Phase == plan.Balancing {
 		n.NoAbortReason = v.Text("release.abort-late")
-	}
-	if st.Back || st.IsRollback() {
-		n.Headline = v.Text("release.going-back", n.Headline)
 	}
 }
 
-// addButtons adds a button for each possible input.
-func (v *Views) addButtons(n *summaryView, rec *run.Record, possible []run.Input) {
-	st := rec.State
-	for _, in := range possible {
-		if in == run.Abort {
+// addButtons adds a button for each possible input. The next action is the first and the only main one.
+func (v *Views) addButtons(n *summaryView, rec *run.Record, t *timeline.Timeline) {
+	for _, command := range append([]string{t.Next.Command}, t.Others...) {
+		switch in := run.Input(command); {
+		case in == run.Abort:
 			n.AbortButton = &abortButton{"say-abort", fmt.Sprintf("%s/say/abort?at=%d", ChannelPath(rec.Channel), rec.Revision), v.Text("say.abort")}
-			continue
+		case slices.Contains(run.OperatorInputs, in): // "run" needs a shell
+			n.Buttons = append(n.Buttons, inputButton{
+				Input: in, Channel: rec.Channel, Revision: rec.Revision, SkipsConfirmation: in == run.Pause, IsRecommended: command == t.Next.Command,
+			})
 		}
-		n.Buttons = append(n.Buttons, inputButton{
-			Input: in, Channel: rec.Channel, Revision: rec.Revision, SkipsConfirmation: in == run.Pause,
-			IsRecommended: in == run.Continue && st.Status == run.Waiting && !st.IsAsking || in == run.Retry || in == run.Resume,
-		})
 	}
 }
 
@@ -234,10 +202,7 @@ func newShareBar(ch *sdk.Channel) []shareBarSegment {
 
 func newColorView(c *state.Channel, color sdk.Color) colorView {
 	ch := c.Doc
-	out := colorView{Color: color, Stage: ch.StageOf(color), HasOldCode: ch.IsActive() && ch.Release.Stable == color}
-	if ch.IsActive() && !run.IsByHand(c.Release, ch) {
-		out.HasOldCode = c.Release.Code.Of(color).Runs == run.OldCode
-	}
+	out := colorView{Color: color, Stage: ch.StageOf(color)}
 	if ch.IsActive() {
 		out.Share = view.Percent(ch.Share, color)
 	}

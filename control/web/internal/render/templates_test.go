@@ -5,6 +5,7 @@ import (
 
 	"github.com/bluegreen-go/bluegreen/control/run"
 	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/internal/test/templatetest"
 )
 
@@ -14,8 +15,8 @@ func TestAllBranchesOfTemplatesFitTheirData(t *testing.T) {
 		t.Fatal(err)
 	}
 	templatetest.Check(t, views["en"].Templates, map[string]any{
-		"problem": "", "abort": summaryView{}, "now": summaryView{}, "times": []run.StepTime{}, "differences": []store.Difference{},
-		"steps": []phaseView{}, "compare": compareView{}, "gates": gatesView{}, "converged": convergenceView{}, "calls": callsView{}, "log": []run.Change{},
+		"problem": "", "abort": summaryView{}, "now": tableData[summaryView]{}, "now-row": &timeline.Timeline{}, "times": &run.StepTime{}, "differences": []store.Difference{},
+		"steps": []phaseView{}, "compare": compareView{}, "gates": gatesView{}, "converged": convergenceView{}, "calls": callsView{}, "log": []timeline.Event{},
 		"board": tableData[boardView]{}, "board-row": boardRow{}, "channels": tableData[channelsView]{}, "channels-row": channelRow{},
 		"messages": tableData[sourceView]{}, "messages-row": subscriptionRow{}, "jobs": tableData[sourceView]{}, "jobs-row": jobRow{},
 	})

@@ -33,8 +33,8 @@ func Load() (map[string]*Views, error) {
 		v := &Views{Catalog: w}
 		v.Templates, err = template.New(lang).Funcs(template.FuncMap{
 			"t": w.Text, "time": formatTime, "color": w.Color, "path": url.PathEscape,
-			"message": w.Message, "duration": formatDuration,
-			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "step": w.Step, "blocked": v.blockerTitle,
+			"message": w.Message, "duration": v.formatDuration,
+			"rowid": rowID, "tab": newSelectedTab, "move": v.MoveTitle, "moveeffect": v.moveEffect, "blocked": v.blockerTitle,
 			"both": func() []sdk.Color { return sdk.Colors[:] }, "add": func(a, b int) int { return a + b },
 		}).ParseFS(templateFiles, "templates/*.html")
 		if err != nil {

@@ -8,6 +8,8 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/gate"
 	"github.com/bluegreen-go/bluegreen/control/plan"
 	"github.com/bluegreen-go/bluegreen/control/run"
+	"github.com/bluegreen-go/bluegreen/control/store"
+	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
@@ -39,6 +41,17 @@ type Channel struct {
 	// HasNoRunner is set while no process runs the release.
 	HasNoRunner bool
 	Problem     string // why the other fields could not be read
+}
+
+// Timeline returns the account of the channel's release, or nil. Without a board, only a release in progress has one.
+func (c *Channel) Timeline() *timeline.Timeline {
+	switch {
+	case c.Board != nil && c.Board.Timeline != nil:
+		return c.Board.Timeline
+	case c.Release == nil || c.Release.State.Over():
+		return nil
+	}
+	return c.Release.Timeline(timeline.Input{Now: time.Now(), Status: &store.Status{Channel: c.Doc}})
 }
 
 // Channel returns the channel with the name, or nil.

@@ -17,21 +17,6 @@
     }
   };
 
-  // countdown updates the remaining times. It runs every second.
-  const countdown = () => {
-    for (const e of document.querySelectorAll("[data-until]")) {
-      const t = e.querySelector("time");
-      const left = Math.max(0, Math.round((new Date(t.dateTime) - Date.now()) / 1000));
-      const text = `${Math.floor(left / 60)}:${String(left % 60).padStart(2, "0")}`;
-      let span = e.querySelector("span");
-      if (!span) {
-        span = document.createElement("span");
-        e.append(" (", span, ")");
-      }
-      span.textContent = text;
-    }
-  };
-
   const filter = (input) => {
     const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
     for (const e of document.getElementById(input.dataset.filter)?.children ?? []) {
@@ -87,7 +72,6 @@
     stream.addEventListener("parts", (event) => {
       JSON.parse(event.data).forEach(replace);
       filters();
-      countdown();
     });
     addEventListener("pagehide", () => stream.close(), { once: true });
     addEventListener("pageshow", (event) => { if (event.persisted) location.reload(); }, { once: true });
@@ -97,8 +81,6 @@
   const pair = (input) => { document.getElementById(input.dataset.pair).value = input.value; };
 
   times(document);
-  countdown();
-  setInterval(countdown, 1000);
   document.addEventListener("input", (event) => {
     if (event.target.matches("input[data-filter]")) filter(event.target);
     if (event.target.matches("input[data-pair]")) pair(event.target);
