@@ -95,11 +95,10 @@ func chartY(part float64) int {
 	return int(math.Round(chartBottom - min(1, part)*(chartBottom-chartTop)))
 }
 
-// maxInterpolatedGap is the longest gap without a value that a line spans. Processes start a new measurement
-// after each change of the rules.
+// maxInterpolatedGap is the longest time between two points that a line spans.
 const maxInterpolatedGap = time.Minute
 
-// curvePath returns the path of a line through n points. It skips points that are NaN.
+// curvePath returns the path of a line through n points. The line has a gap at each point that is NaN.
 func (a timeAxis) curvePath(n int, top float64, point func(int) (time.Time, float64)) string {
 	var path strings.Builder
 	var last time.Time
@@ -107,6 +106,7 @@ func (a timeAxis) curvePath(n int, top float64, point func(int) (time.Time, floa
 		at, v := point(i)
 		switch {
 		case math.IsNaN(v):
+			last = time.Time{}
 			continue
 		case at.Sub(last) <= maxInterpolatedGap:
 			fmt.Fprintf(&path, "L%d %d", a.x(at), chartY(v/top))
@@ -132,6 +132,7 @@ func (v *Views) newShareChart(c *state.Channel, a timeAxis) chart {
 	for _, s := range c.Shares {
 		if s.PublishedShare != last.PublishedShare {
 			fmt.Fprintf(&wanted, "H%dV%d", a.x(s.Time), chartY(s.PublishedShare))
+			measured = math.NaN()
 		}
 		last = s
 		if !math.IsNaN(s.MeasuredShare) {

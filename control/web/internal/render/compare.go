@@ -20,6 +20,7 @@ type compareView struct {
 	HealthState       gate.State // of the service
 	Verdict           string
 	Caption           string
+	LatestAt          time.Time // of the latest loads
 	Begin, End        time.Time
 	Charts            []chart   // the first one shows the share
 	MissingMetrics    string    // names of the figures that no process reports
@@ -66,6 +67,7 @@ func (v *Views) newCompareView(c *state.Channel, service string) compareView {
 // addLoads adds the measured figures of a row: row 0 is the channel, the others are its services.
 func (v *Views) addLoads(out *compareView, c *state.Channel, row int, a timeAxis) {
 	last := c.Loads[len(c.Loads)-1]
+	out.LatestAt = last.Time
 	var h *gate.Health
 	if c.Board != nil {
 		h = c.Board.Health

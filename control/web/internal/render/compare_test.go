@@ -88,3 +88,10 @@ func TestCurveBridgesShortGaps(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestCurveHasAGapWhileAColorIsDrained(t *testing.T) {
+	a, values := timeAxis{begin: time.Unix(0, 0), end: time.Unix(10, 0)}, []float64{0, math.NaN(), 1}
+	if got := a.curvePath(len(values), 1, func(i int) (time.Time, float64) { return time.Unix(int64(5*i), 0), values[i] }); strings.Contains(got, "L") {
+		t.Errorf("got %s, want two dots", got)
+	}
+}

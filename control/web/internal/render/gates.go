@@ -24,10 +24,10 @@ type gateView struct {
 	isBlocking    bool // the step cannot end with this verdict
 }
 
-// newGateViews lists the gates of the current step.
+// newGateViews lists the gates of the current step. An abort has none.
 func newGateViews(c *state.Channel) (all []gateView) {
 	rec := c.Release
-	if rec == nil || rec.State.Over() {
+	if rec == nil || rec.State.Over() || rec.State.Status == run.Aborting || rec.State.Status == run.Aborted {
 		return nil
 	}
 	for _, name := range rec.Gates() {

@@ -128,6 +128,9 @@ func (v *Views) fillManualRelease(n *summaryView, ch *sdk.Channel) {
 // fillFromTimeline fills in a release with a plan.
 func (v *Views) fillFromTimeline(n *summaryView, rec *run.Record, t *timeline.Timeline) {
 	n.StatusText, n.Next = v.Translate(t.State), t.Next
+	for i := range n.ManualMoves {
+		n.ManualMoves[i].IsRecommended = n.ManualMoves[i].IsRecommended && t.Next.Command == ""
+	}
 	if !showsReasonAsVerdict(rec, t) {
 		n.Reason = t.Reason
 	}

@@ -75,12 +75,13 @@ func ZeroIfNaN(v float64) float64 {
 // full, it drops every second sample and doubles the time between them. The last sample is always a
 // recent one: the next sample replaces it until that time has passed.
 type LoadHistory struct {
-	release  string
-	interval time.Duration
-	Samples  []LoadSample
-	source   LoadSource // of the last sample
-	calls    Calls
-	readIn   outcome.Slot // when the reports were last read
+	release      string
+	interval     time.Duration
+	Samples      []LoadSample
+	source       LoadSource // of the last sample
+	calls        Calls
+	countedSince time.Time    // processes count only in a release
+	readIn       outcome.Slot // when the reports were last read
 }
 
 const (
@@ -98,7 +99,7 @@ func (h *LoadHistory) Record(now time.Time, ch *sdk.Channel, reports []sdk.Repor
 		return // the last release stays visible
 	}
 	if n := len(h.Samples); h.release != ch.Release.ID || n > 0 && len(h.Samples[n-1].Rows) != len(ch.Services)+1 {
-		*h = LoadHistory{release: ch.Release.ID}
+		*h = LoadHistory{release: ch.Release.ID, countedSince: ch.Publish.At}
 	}
 	if h.readIn == outcome.SlotOf(now) {
 		return
@@ -113,6 +114,11 @@ func (h *LoadHistory) Record(now time.Time, ch *sdk.Channel, reports []sdk.Repor
 			continue
 		}
 		rows := reportedLoads(at, ch, traffic)
+		if at.Sub(h.countedSince) <= loadSampleInterval {
+			for j := range rows {
+				rows[j].Blue.RequestRate, rows[j].Green.RequestRate = math.NaN(), math.NaN()
+			}
+		}
 		h.source = measured.replaceReportedLoads(ch, rows)
 		if isCorrection {
 			for j, was := range h.Samples[i].Rows {
