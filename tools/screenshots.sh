@@ -16,6 +16,6 @@ until [[ $(bluegreen status checkout -o json) == *'"aborted"'* ]]; do
 	sleep 2
 done
 for language in en zh; do
-	chromium-headless-shell --no-sandbox --hide-scrollbars --window-size=1200,458 --timeout=5000 \
+	chromium-headless-shell --no-sandbox --hide-scrollbars --window-size=1200,724 --timeout=5000 \
 		--screenshot="../../docs/images/panel-$language.png" "http://127.0.0.1:8850/preferences?lang=$language&back=/channels/checkout"
 done
