@@ -79,7 +79,7 @@ func TestNextActionIsTheOnlyMainButton(t *testing.T) {
 
 func TestPagesShowWaitsAndStepDurations(t *testing.T) {
 	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
-		wantContains(t, b.get("/channels/checkout/begin"), "Likely takes", "drain blue", "deploy to blue by hand")
+		wantContains(t, b.get("/channels/checkout/begin"), "Likely takes", "the forecast assumes", "+ baseline: ", "drain blue", "deploy to blue by hand")
 		rec := e.beginRelease(nil)
 		e.awaitPoll()
 		wantContains(t, b.get("/channels/checkout"), "Waits until all processes follow the rules", `data-testid="left"`)

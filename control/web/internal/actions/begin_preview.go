@@ -8,8 +8,6 @@ import (
 	"github.com/bluegreen-go/bluegreen/control/foresight"
 	"github.com/bluegreen-go/bluegreen/control/internal/message"
 	"github.com/bluegreen-go/bluegreen/control/plan"
-	"github.com/bluegreen-go/bluegreen/control/run"
-	"github.com/bluegreen-go/bluegreen/control/timeline"
 	"github.com/bluegreen-go/bluegreen/control/view"
 	"github.com/bluegreen-go/bluegreen/internal/input/fields"
 	"github.com/bluegreen-go/bluegreen/internal/input/value"
@@ -18,8 +16,7 @@ import (
 // preview is the forecast for a plan, with messages that the page can translate.
 type preview struct {
 	*foresight.Forecast
-	Risks    []riskView // those of the forecast, and those that only the panel finds
-	Timeline *timeline.Timeline
+	Risks []riskView // those of the forecast, and those that only the panel finds
 }
 
 type riskView struct {
@@ -47,8 +44,7 @@ func (h *BeginHandler) newPreview(ctx context.Context, p *plan.Plan, text string
 		text, remedy := r.Messages()
 		risks = append(risks, riskView{r.Field, text, remedy})
 	}
-	steps := run.Preview(p, timeline.Input{Now: data.Now, Reports: reports, Traffic: data.Traffic})
-	return &preview{forecast, append(risks, typoRisks(text)...), steps}, nil
+	return &preview{forecast, append(risks, typoRisks(text)...)}, nil
 }
 
 var (
