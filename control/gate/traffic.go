@@ -124,7 +124,7 @@ func (t *Traffic) loadOf(f *flow, to outcome.Slot) (loads sdk.PerColor[Load]) {
 	}
 	for _, color := range sdk.Colors {
 		l := f.sum(color, from, to).toLoad()
-		for earlier := from - 1; l.Rate > 0 && l.P99 == 0 && earlier >= first; earlier-- { // only some requests are timed
+		for earlier := from - 1; l.Rate > 0 && l.Failed != 1 && l.P99 == 0 && earlier >= first; earlier-- { // only some of the successes are timed
 			longer := f.sum(color, earlier, to).toLoad()
 			if l.P99 = longer.P99; l.P50 == 0 {
 				l.P50 = longer.P50

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/bluegreen-go/bluegreen/control/gate"
+	"github.com/bluegreen-go/bluegreen/control/store"
 	"github.com/bluegreen-go/bluegreen/control/web/internal/state"
 )
 
@@ -27,6 +28,9 @@ func markFaults(c *state.Channel) map[string]string {
 		}
 	}
 	for pair := range c.Calls {
+		if marks[pair[0]] != "" && hasNoProcess(c, pair[1]) { // a call without an instance is not counted
+			marks[pair[1]] = markFails
+		}
 		_, isMutual := c.Calls[[2]string{pair[1], pair[0]}]
 		if marks[pair[0]] != "" && marks[pair[1]] != "" && !isMutual {
 			marks[pair[0]] = markAffected
@@ -47,4 +51,11 @@ func markFaults(c *state.Channel) map[string]string {
 		}
 	}
 	return marks
+}
+
+// hasNoProcess reports whether no process of a service reports on a colour that has a share.
+func hasNoProcess(c *state.Channel, service string) bool {
+	return c.Board != nil && c.Board.Unreadable == "" && !slices.ContainsFunc(c.Board.Processes, func(p store.Process) bool {
+		return p.Service == service && c.Doc.Share.Of(p.Color) > 0
+	})
 }
