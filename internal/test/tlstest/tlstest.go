@@ -28,6 +28,7 @@ type Files struct {
 // New creates the files.
 func New(t testing.TB) Files {
 	t.Helper()
+	_, _ = x509.SystemCertPool() // otherwise a client without this CA reads all certificates within the timeout of its first request
 	dir := t.TempDir()
 	ca, caKey := newCertificate(t, "CA", nil, nil)
 	server, serverKey := newCertificate(t, "localhost", ca, caKey)
