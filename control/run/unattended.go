@@ -184,5 +184,5 @@ func (r *Runner) AnnounceInterruption(ctx context.Context, channel string) strin
 	}
 	const danger = "no process runs the release, so nothing watches the traffic"
 	announce.New(r.client(), r.panelURL).Unattended(rec.internal(), "the last runner was interrupted: "+danger+"; "+traffic, t, interruptionTimeout)
-	return fmt.Sprintf("%s; %s\n%s\nnext: %s", state, traffic, danger, t.Next.Text(channel))
+	return fmt.Sprintf("%s; %s\nnothing watches the traffic now\nnext: %s", state, traffic, t.Next.Text(channel))
 }

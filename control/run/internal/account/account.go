@@ -1,6 +1,7 @@
 // Package account computes the timeline of a release. It does no I/O and reads no clock.
 //
 //   - steps.go lists the steps, with those that the runner adds, and duration.go forecasts their times.
+//   - progress.go finds the past steps in the log, and the present one.
 //   - until.go says what the present step waits for, users.go how users fare, and next.go what an operator should do.
 //   - events.go tells the log in plain words. messages.go has all texts.
 package account

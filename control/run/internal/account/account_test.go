@@ -115,6 +115,10 @@ func TestPresentStepHasThePublishedShare(t *testing.T) {
 		{begin(t, tutorial).goTo(2), sdk.Both(1), "step 2 of 14: baseline: measure how users fare before the release; the hold of 15s is over; 11s"},
 		{starting, small, "step 5 of 14: first requests: blue gets 5%; the hold of 15s is over; 11s"},
 		{starting, response.Share{Green: 1}, "step 5 of 14: first requests: blue gets 5%; all processes follow the rules; 0s"},
+		{
+			begin(t, tutorial).goTo(10).give(record.Shift, "the traffic has fallen: blue gets 100%"), response.Share{Blue: 1},
+			"step 10 of 14: after a finding: blue gets 100%; the gates have passed on the newest requests; 0s",
+		},
 		{begin(t, tutorial).goTo(13), sdk.Both(1), "step 13 of 14: last watch: both colours have 50%; the hold of 15s is over; 11s"},
 	} {
 		line := tt.release.timelineAt(tt.share, 4*time.Second)

@@ -118,6 +118,9 @@ func describeShift(why string) (actor timeline.Actor, text message.Message, deta
 	if !ok {
 		return timeline.Gate, message.Text(why), ""
 	}
+	if reason, beginsAgain := strings.CutSuffix(shift.Reason, "; "+response.LoadTest); beginsAgain {
+		return timeline.Gate, approachTitles[response.LoadTest].New(message.Color(shift.Color), shift.Percent), reason
+	}
 	if title, isFinding := shiftTitle(shift); !isFinding {
 		return timeline.Runner, title, ""
 	}

@@ -49,7 +49,8 @@ func (a *account) isInForce(added timeline.Step) bool {
 		return a.rules == nil || a.rules.Share == a.watch.Hold.Share
 	}
 	step := a.rec.Step()
-	return added.Title == watchTitle(step, response.Before) || added.Title == watchTitle(step, response.After)
+	isLogged := added.Hold == 0
+	return isLogged || added.Title == watchTitle(step, response.Before) || added.Title == watchTitle(step, response.After)
 }
 
 func (a *account) untilHoldEnds(s timeline.Step, held time.Duration, users timeline.Users) (message.Message, time.Duration) {
