@@ -161,7 +161,7 @@ func (r *Record) Harm(ch *sdk.Channel, reports []sdk.Report, now time.Time) stri
 }
 
 // Baseline returns the requests that a service had on both colours before the first drain. The service "" stands
-// for all of them, without a duration. Only Rate, Failed and P50 are set; Rate is 0 if there is no baseline.
+// for the requests of customers. Only Rate, Failed and P50 are set; Rate is 0 if there is no baseline.
 func (r *Record) Baseline(service string) gate.Load {
 	l := r.internal().Watch().Baseline.OfService(service)
 	return gate.Load{Rate: l.Rate, Failed: l.FailureRate(), P50: l.P50}

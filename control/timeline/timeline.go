@@ -1,4 +1,4 @@
-// Package timeline is the account of a release that all displays show: what happens now, how users fare, how long
+// Package timeline is for tools that show a release: what happens now, how users fare, how long
 // the rest takes, and what an operator should do. It has only values. The pure functions run.Preview and
 // run.Record.Timeline compute them, and view.Board has the timeline of a running release.
 package timeline
@@ -44,7 +44,8 @@ type Timeline struct {
 	// Until is the condition that the present step waits for. UntilLeft is the least time until then; 0: unknown.
 	Until     message.Message
 	UntilLeft time.Duration
-	// Left is the likely time until the end, without waits for operators. It is 0 while the release is stopped.
+	// Left is the likely time until the end, without waits for operators. It is 0 while the release is stopped,
+	// and in its first seconds if the traffic is unknown.
 	Left time.Duration
 
 	// Share is the published split of new requests, and Traffic describes it. Both are zero without the rules.

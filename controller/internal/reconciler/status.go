@@ -232,7 +232,7 @@ func (f *findings) describeProgress(s *v1alpha1.ChannelStatus) string {
 	if s.Share != "" {
 		text += ", with " + s.Share
 	}
-	if !t.Until.IsZero() {
+	if t.Left > 0 {
 		text += fmt.Sprintf(", until %s; about %.0f min left", t.Until, max(1, t.Left.Minutes()))
 	}
 	return text

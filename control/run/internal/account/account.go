@@ -77,7 +77,9 @@ func Of(rec *record.Record, in timeline.Input) *timeline.Timeline {
 	if present, ok := t.Present(); ok && t.Next.Command == "" {
 		t.Until, t.UntilLeft = a.until(present, t.Users)
 		t.UntilLeft = t.UntilLeft.Round(time.Second)
-		t.Left = timeLeft(t.Steps)
+		if !a.awaitsFirstCounts() {
+			t.Left = timeLeft(t.Steps)
+		}
 	}
 	a.addVerdict(t)
 	return t

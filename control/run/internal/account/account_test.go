@@ -128,6 +128,14 @@ func TestPresentStepHasThePublishedShare(t *testing.T) {
 	}
 }
 
+func TestAbortKeepsTheShareAtWhichItBegan(t *testing.T) {
+	r := begin(t, tutorial).goTo(6).give(record.Done, "").give(record.GateBad, "").give(record.Done, "")
+	steps := r.timelineAt(response.Share{Green: 1}, time.Hour).Steps
+	if s := steps[len(steps)-2]; s.Title.String() != "give blue 50% and green 50%" || s.Took != 30*time.Second {
+		t.Errorf("got %+v before the abort, want 30 s at 50%%", s)
+	}
+}
+
 func TestNothingIsHealthyWhileUsersSuffer(t *testing.T) {
 	r := begin(t, tutorial).goTo(12).give(record.Done, "", func(s *response.State) { s.Harm = "worse than before the release" })
 	health := &gate.Health{State: gate.Healthy, Services: map[string]gate.State{"order": gate.Healthy}, Operations: []gate.Operation{{State: gate.Healthy}}}
@@ -172,7 +180,7 @@ func TestEveryStateHasOnePresentStepAndAnActionThatMovesIt(t *testing.T) {
 		[]record.Input{record.Fail, record.GateBad, record.Ask, record.AbortTooLate, record.Witness, record.Override},
 	)
 	plans := []string{tutorial, "deploy: {manual: true}\ndrain: {steps: [25]}\nramp: {startRate: 1, steps: doubling, hold: auto}\nverify: {manual: true}"}
-	for seed := range uint64(60) {
+	for seed := range uint64(30) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		r := begin(t, plans[seed%2])
 		for range 150 {

@@ -78,3 +78,10 @@ func timeLeft(steps []timeline.Step) (left time.Duration) {
 	}
 	return max(time.Second, left.Round(time.Second))
 }
+
+// awaitsFirstCounts reports whether it is still open which steps the runner adds: a fleet that has just started
+// reports its first requests some seconds after the activation.
+func (a *account) awaitsFirstCounts() bool {
+	const firstReport = 15 * time.Second
+	return a.watch.Traffic == 0 && a.Now.Sub(a.rec.StartTime()) < firstReport
+}

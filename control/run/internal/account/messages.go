@@ -82,6 +82,7 @@ var (
 	usersFiguresAndBefore = message.Declare("timeline.users.before", "%s, %d of %d before")
 	usersAsBefore         = message.Declare("timeline.users.as-before", "as before the release: %s")
 	usersWorse            = message.Declare("timeline.users.worse", "worse than before the release: %s")
+	usersOtherColor       = message.Declare("timeline.users.other-color", "%s suffers too")
 	usersInDoubt          = message.Declare("timeline.users.in-doubt", "possibly worse: %s")
 	usersWithFinding      = message.Declare("timeline.users.finding", "possibly worse, because the gate suspects %s: %s")
 	usersIncomplete       = message.Declare("timeline.users.incomplete", "unknown, because some processes are faulty or unreadable: %s")

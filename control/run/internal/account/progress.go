@@ -19,6 +19,10 @@ type visit struct {
 	changes    []record.Change
 }
 
+func (v visit) hasOperationEnded() bool {
+	return slices.ContainsFunc(v.changes, func(c record.Change) bool { return c.Input == record.Done })
+}
+
 // visits returns the stay in each step up to the present one. The log has only the text of a step, which two
 // steps may share, so the search goes backwards from the present.
 func (a *account) visits() []visit {
@@ -131,7 +135,7 @@ func (a *account) presentSteps(v visit) []timeline.Step {
 	case state.Over(): // it was abandoned
 		return nil
 	case state.Status == record.Aborting, state.Status == record.Aborted:
-		return withPresent(slices.Concat(g.before, g.shares, []timeline.Step{a.abortStep(own)}), present)
+		return a.abortedSteps(v)
 	case mode.HasOwnShare():
 		if len(g.shares) == 0 { // the share of a witness has no entry in the log
 			title, _ := shiftTitle(response.NewShift("", a.watch.Hold.Share, a.plan.First.Other()))
@@ -169,7 +173,7 @@ func (a *account) presentSteps(v visit) []timeline.Step {
 func (a *account) hasOperationBegun(v visit) bool {
 	step := a.rec.Step()
 	switch {
-	case slices.ContainsFunc(v.changes, func(c record.Change) bool { return c.Input == record.Done }):
+	case v.hasOperationEnded():
 		return true
 	case a.rules == nil:
 		return false
@@ -179,13 +183,23 @@ func (a *account) hasOperationBegun(v visit) bool {
 	return a.rules.Share == step.Share
 }
 
-func (a *account) abortStep(of timeline.Step) timeline.Step {
-	abort := watchStep(of, titleAbort.New(message.Color(a.plan.First.Other())), 0)
+// abortedSteps returns what the present step had done when the abort began, and then the abort.
+func (a *account) abortedSteps(v visit) []timeline.Step {
+	if i := slices.IndexFunc(v.changes, func(c record.Change) bool { return c.Status == record.Aborting }); i >= 0 {
+		v.end = v.changes[i].At
+		v.changes = v.changes[:i]
+	}
+	g, _ := a.recall(a.rec.State, v)
+	done := slices.Concat(g.before, g.shares)
+	if v.hasOperationEnded() {
+		done = append(done, g.own...)
+	}
+	abort := watchStep(g.own[0], titleAbort.New(message.Color(a.plan.First.Other())), 0)
 	if a.rec.State.Status == record.Aborting {
 		_, abort.Likely = a.operationTime(plan.Step{Kind: plan.Withdraw})
 		abort.Took = a.Now.Sub(a.rec.Since)
 	}
-	return abort
+	return withPresent(append(done, abort), len(done))
 }
 
 // withPresent marks one step as the present one, and those before it as past.

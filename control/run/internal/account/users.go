@@ -18,7 +18,7 @@ func (a *account) users() timeline.Users {
 		return a.usersByRecord()
 	}
 	serving := slices.DeleteFunc(slices.Clone(sdk.Colors[:]), func(c sdk.Color) bool { return a.rules.Share.Of(c) == 0 })
-	harm := a.worstHarm(serving)
+	harm, isLasting := a.describeHarm(serving)
 	recent := a.counts.Sample(time.Time{}, serving...).Users()
 	usual := a.watch.Baseline.Of(recent.Subject)
 	figures := usersFigures.New(recent.Failed, recent.Ended)
@@ -27,10 +27,10 @@ func (a *account) users() timeline.Users {
 	}
 	hasFinding := a.Health != nil && len(a.Health.Findings) > 0 && slices.Contains(serving, a.Health.New)
 	switch {
-	case harm != nil && harm.IsLasting:
-		return timeline.Users{State: timeline.Worse, Text: usersWorse.New(harm.Message())}
-	case harm != nil:
-		return timeline.Users{State: timeline.InDoubt, Text: usersInDoubt.New(harm.Message())}
+	case isLasting:
+		return timeline.Users{State: timeline.Worse, Text: usersWorse.New(harm)}
+	case !harm.IsZero():
+		return timeline.Users{State: timeline.InDoubt, Text: usersInDoubt.New(harm)}
 	case recent.Ended == 0:
 		return timeline.Users{Text: usersUnknown.New()}
 	case recent.FailsMoreThan(usual):
@@ -48,14 +48,25 @@ func (a *account) users() timeline.Users {
 // lacksReports reports whether requests may fail without being counted.
 func (a *account) lacksReports() bool { return a.Status.Unreadable != "" || len(a.Status.Faults) > 0 }
 
-func (a *account) worstHarm(colors []sdk.Color) (worst *baseline.Harm) {
+// describeHarm returns the figures of the colour with the clearest harm, and names the other one if it suffers too.
+func (a *account) describeHarm(colors []sdk.Color) (text message.Message, isLasting bool) {
+	var harms []*baseline.Harm
 	for _, color := range colors {
-		h := a.counts.Compare(color, a.watch.Baseline, a.plan.Health())
-		if h != nil && (worst == nil || h.IsLasting && !worst.IsLasting) {
-			worst = h
+		if h := a.counts.Compare(color, a.watch.Baseline, a.plan.Health()); h != nil {
+			harms = append(harms, h)
 		}
 	}
-	return worst
+	if len(harms) == 0 {
+		return text, false
+	}
+	if !harms[0].IsLasting {
+		slices.Reverse(harms)
+	}
+	text = harms[0].Message()
+	if len(harms) > 1 {
+		text = message.Join(text, usersOtherColor.New(message.Color(harms[1].Color)))
+	}
+	return text, harms[0].IsLasting
 }
 
 // usersByRecord returns what the runner has stored with its last change.
