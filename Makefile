@@ -3,7 +3,6 @@
 GO ?= go
 FUZZTIME ?= 10s
 GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.10.0
-APIDIFF ?= golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5
 ACTIONLINT ?= github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 GOTESTSUM ?= gotest.tools/gotestsum@v1.13.0
 
@@ -115,7 +114,7 @@ vuln: ## Published advisories for the code of the module and the controller; nee
 	cd controller && $(GO) run $(GOVULNCHECK) $(VULNFLAGS) ./...
 
 api: ## Changes that would break a Go program written against the last release; needs the Git history
-	GOBIN=$(CURDIR)/bin $(GO) install $(APIDIFF)
+	$(GO) build -C tools -o $(CURDIR)/bin/ ./apicheck
 	tools/apicheck.sh $(RELEASED)
 
 screenshots: ## The pictures of the panel in the READMEs; needs Chromium, and the ports of bluegreen dev

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"errors"
+	"go/types"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func loadModule(t *testing.T, public, internal string) map[string]*types.Package {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range map[string]string{"go.mod": "module m\ngo 1.26\n", "m.go": "package m;" + public, "internal/i/i.go": "package i;" + internal} {
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return load(dir, "./...")
+}
+
+func TestCompareFollowsAliasesAndFindsBreakingChanges(t *testing.T) {
+	t.Setenv("GOWORK", "off")
+	const moved = `import "m/internal/i"; type T = i.T; func F(T) {}`
+	old := loadModule(t, "type T struct{ A int }; func F(T) {}", "")
+	for name, tt := range map[string]struct{ public, internal, want string }{
+		"moved":             {moved, "type T struct{ A, B int }", ""},
+		"moved and changed": {moved, "type T struct{ A string }", "m.T.A: removed or changed"},
+		"not comparable":    {moved, "type T struct{ A int; b []int }", "m.T: no longer comparable"},
+		"removed":           {"type T struct{ A int }", "", "m.F: removed"},
+		"other parameter":   {"type T struct{ A int }; func F(*T) {}", "", "m.F: changed from func m.F(m.T) to func m.F(*m.T)"},
+	} {
+		if got := strings.Join(compare(old, loadModule(t, tt.public, tt.internal)), "\n"); got != tt.want {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}
