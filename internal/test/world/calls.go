@@ -29,11 +29,20 @@ const (
 
 var allServices = []string{"order", "stock", "pay"}
 
-func (s *Story) services() []string  { return allServices[:s.Services] }
-func (s *Story) lastService() string { return allServices[s.Services-1] }
+func (s *Story) services() []string {
+	if s.Chain.Layers > 0 {
+		return s.Chain.services()
+	}
+	return allServices[:s.Services]
+}
+
+func (s *Story) lastService() string { return s.services()[len(s.services())-1] }
 
 // calleesOf returns the services that a service calls, side by side.
 func (s *Story) calleesOf(service string) []string {
+	if s.Chain.Layers > 0 {
+		return s.Chain.calleesOf(service)
+	}
 	var callees []string
 	switch service {
 	case gateway:

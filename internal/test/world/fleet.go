@@ -85,6 +85,9 @@ func (w *world) addHost(g group) *host {
 func (w *world) supervise(h *host) {
 	for pause.For(w.ctx, w.random.between(500*ms, 3*time.Second)) && !h.isRemoved.Load() {
 		version := h.installed.Load().(string)
+		if version == newVersion && w.Chain.StartTime > 0 && !pause.For(w.ctx, w.Chain.StartTime) {
+			return
+		}
 		if h.startBlockers.Load() == 0 && w.badCode.Load().kindOn(h, version) != "nostart" {
 			p := w.newProcess(h, version)
 			h.process.Store(p)

@@ -39,6 +39,7 @@ type Story struct {
 	Code   func(Call) Effect                   // changes the behaviour of services; it is called concurrently
 	RateAt func(elapsed time.Duration) float64 // replaces Rate
 	Until  string                              // the story ends at this moment, if it has not ended before
+	Chain  Chain
 }
 
 // Event is written kind:target/duration@moment+delay, such as kill:order-blue/30s@share-blue+1.5s.

@@ -153,8 +153,12 @@ func (w *world) run() Result {
 	w.traffic = load
 	w.tasks.Go(func() { w.sendRequests(load, w.userRate, false) })
 	time.Sleep(leadTime)
-	w.tasks.Go(w.judge.watchTimeline)
-	w.release()
+	if w.Chain.IsRolling {
+		w.rollOut()
+	} else {
+		w.tasks.Go(w.judge.watchTimeline)
+		w.release()
+	}
 	stopLoad()
 	time.Sleep(coolDownTime)
 	result := w.judge.finish()
