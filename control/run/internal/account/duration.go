@@ -18,8 +18,12 @@ const assumedDeployment = 10 * time.Second
 
 // operationTime returns the least and the likely time of a step without its holds.
 func (a *account) operationTime(step plan.Step) (least, likely time.Duration) {
+	jitter := cmp.Or(a.plan.Jitter, sdk.DefaultJitter)
+	if a.rules != nil { // a large fleet has a longer one
+		jitter = max(jitter, time.Duration(a.rules.Release.Jitter))
+	}
 	// The last process has usually written to the registry after two thirds of the longest random delay.
-	registryWrite := cmp.Or(a.plan.Jitter, sdk.DefaultJitter) * 2 / 3
+	registryWrite := jitter * 2 / 3
 	switch waits := a.plan.Waits; step.Kind {
 	case plan.Close, plan.Withdraw:
 		least = waits.Linger + cmp.Or(waits.ClientTimeout, store.DefaultClientTimeout) + time.Second + waits.Quiet
