@@ -11,8 +11,8 @@ func TestOnlyTheLastRunnerTellsTheChat(t *testing.T) {
 		chat := newFakeChat(t)
 		w.runUntilStep(shopPlan+strings.Replace(chatLine, "finished", "needs-person", 1), "share blue=1 green=99", Holding)
 		w.writeHeartbeat()
-		const traffic = "blue has 1 % of the traffic on the new code, green has 99 % of the traffic on the old code"
-		for messages, want := range []string{"another process continues", "no process runs the release"} {
+		const traffic = "blue has 1% on the new code, green has 99% on the old code"
+		for messages, want := range []string{"another process continues", "nothing watches the traffic now\nnext: bluegreen run checkout"} {
 			if got := w.newRunner().AnnounceInterruption(t.Context(), "checkout"); !strings.Contains(got, traffic+"\n"+want) {
 				t.Errorf("got %q, want the traffic and %q", got, want)
 			}

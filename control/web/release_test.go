@@ -82,7 +82,14 @@ func TestPagesShowWaitsAndStepDurations(t *testing.T) {
 		wantContains(t, b.get("/channels/checkout/begin"), "Likely takes", "the forecast assumes", "+ baseline: ", "drain blue", "deploy to blue by hand")
 		rec := e.beginRelease(nil)
 		e.awaitPoll()
-		wantContains(t, b.get("/channels/checkout"), "Waits until all processes follow the rules", `data-testid="left"`)
+		page := b.get("/channels/checkout")
+		wantContains(t, page, "Waits until all processes follow the rules")
+		if strings.Contains(page, `data-testid="left"`) {
+			t.Error("got a time left before the first reports can show the traffic")
+		}
+		time.Sleep(15 * time.Second)
+		e.awaitPoll()
+		wantContains(t, b.get("/channels/checkout"), `data-testid="left"`)
 		c := *e.panel.poller.LatestSnapshot().Channel("checkout")
 		c.Board = &view.Board{Status: &store.Status{Channel: c.Doc}, Timeline: rec.Timeline(timeline.Input{Wait: message.Text("blue stays quiet"), WaitLeft: 7 * time.Second})}
 		wantContains(t, e.renderChannel(&c, "en"), "blue stays quiet", "at least 7 s more")

@@ -20,7 +20,7 @@ import (
 const (
 	// displayInterval is the time between two checks of the timeline. It is no divisor of the usual holds.
 	displayInterval = 13 * time.Second
-	// Users suffer if bad code or overload has failed this part and number of the requests in each of the last intervals.
+	// Users suffer if bad code has failed this part and number of the requests in each of the last intervals.
 	sufferingPart, sufferingCount, sufferingIntervals = 0.25, 10, 3
 )
 
@@ -53,10 +53,17 @@ func (j *judge) watchTimeline() {
 		withLock(&j.mu, func() { j.counts.Timelines++ })
 		j.checkShownShare(b)
 		j.checkNextAction(b)
-		if badIntervals >= sufferingIntervals {
+		if badIntervals >= sufferingIntervals && j.isHarmGoingOn() {
 			j.checkNothingIsHealthy(b)
 		}
 	}
+}
+
+// isHarmGoingOn reports whether a request has just met harm, and no publish may have ended that a moment ago.
+func (j *judge) isHarmGoingOn() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return time.Since(j.lastHarm) < time.Second && time.Since(j.rulesSince) > 5*time.Second
 }
 
 // checkShownShare checks the traffic, and the percentage in the title of a step that is being held.

@@ -48,7 +48,7 @@ var mutants = []struct {
 		insertions: []insertion{
 			{"control/run/internal/account/users.go", "users", "return timeline.Users{State: timeline.AsBefore}"},
 		},
-		args: []string{"-test.run=TestNamedStories/^new_code_begins_to_fail_in_the_second_deployment$"},
+		args: []string{"-test.run=TestRandomStories", "-n=2", "-shrink=false", "-story=processes=1 unattended=true bad:stock-fails@deploy-green"},
 		want: []string{"timeline is untrue"},
 	},
 }

@@ -87,5 +87,6 @@ func timeLeft(steps []timeline.Step) (left time.Duration) {
 // reports its first requests some seconds after the activation.
 func (a *account) awaitsFirstCounts() bool {
 	const firstReport = 15 * time.Second
-	return a.watch.Traffic == 0 && a.Now.Sub(a.rec.StartTime()) < firstReport
+	isUntouched := a.rules == nil || a.rules.Share.Blue == a.rules.Share.Green
+	return a.watch.Traffic == 0 && isUntouched && a.Now.Sub(a.rec.StartTime()) < firstReport
 }

@@ -17,7 +17,7 @@ func (a *account) users() timeline.Users {
 	if a.rules == nil {
 		return a.usersByRecord()
 	}
-	serving := slices.DeleteFunc(slices.Clone(sdk.Colors[:]), func(c sdk.Color) bool { return a.rules.Share.Of(c) == 0 })
+	serving := slices.DeleteFunc(slices.Clone(sdk.Colors[:]), a.isIdle)
 	harm, isLasting := a.describeHarm(serving)
 	recent := a.counts.Sample(time.Time{}, serving...).Users()
 	usual := a.watch.Baseline.Of(recent.Subject)
@@ -43,6 +43,12 @@ func (a *account) users() timeline.Users {
 		return timeline.Users{Text: usersWithoutBaseline.New(figures)}
 	}
 	return timeline.Users{State: timeline.AsBefore, Text: usersAsBefore.New(figures)}
+}
+
+// isIdle reports whether a colour gets no requests. A process that is behind the rules may still send it some.
+func (a *account) isIdle(color sdk.Color) bool {
+	isInForce := a.rules.StageOf(color) == sdk.Out || a.Status.Converged >= a.Status.Expected()
+	return a.rules.Share.Of(color) == 0 && isInForce
 }
 
 // lacksReports reports whether requests may fail without being counted.
