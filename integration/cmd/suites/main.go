@@ -17,6 +17,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -37,6 +38,7 @@ import (
 	"github.com/bluegreen-go/bluegreen/integration/panel"
 	"github.com/bluegreen-go/bluegreen/integration/rocketmq"
 	"github.com/bluegreen-go/bluegreen/integration/zookeeper"
+	"github.com/bluegreen-go/bluegreen/internal/test/journey"
 	"github.com/bluegreen-go/bluegreen/internal/test/login"
 	"github.com/bluegreen-go/bluegreen/internal/test/soak"
 )
@@ -183,9 +185,15 @@ func (s goTestArgs) runGoTest(ctx context.Context, folder string) int {
 		fmt.Fprintln(os.Stderr, "suites:", err)
 		return 1
 	}
+	// Otherwise each suite links the programs again, while the releases of the others need the processors.
+	programs := filepath.Join(folder, "programs")
+	if out, err := exec.CommandContext(ctx, "go", journey.BuildArgs("..", programs)...).CombinedOutput(); err != nil {
+		fmt.Fprintf(os.Stderr, "suites: failed to build the programs of the journeys: %v\n%s", err, out)
+		return 1
+	}
 	cmd := exec.CommandContext(ctx, "go", slices.Concat(goTestFlags, args)...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	cmd.Env = append(loopback.Outside(os.Environ()), shared.ServersDirEnv+"="+folder)
+	cmd.Env = append(loopback.Outside(os.Environ()), shared.ServersDirEnv+"="+folder, journey.EnvPrograms+"="+programs)
 	if !soak.On() { // the long form measures costs with the default
 		cmd.Env = append(cmd.Env, "GOGC=400") // saves CPU time; the processes are small
 	}

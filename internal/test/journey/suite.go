@@ -20,8 +20,8 @@ import (
 const (
 	// EnvRows selects the rows: "all", or "short" for the selection of the build machine.
 	EnvRows = "BLUEGREEN_JOURNEYS"
-	// envPrograms names a folder that already has the programs bluegreen, service and systemctl.
-	envPrograms = "BLUEGREEN_JOURNEY_PROGRAMS"
+	// EnvPrograms names a folder that already has the programs bluegreen, service and systemctl.
+	EnvPrograms = "BLUEGREEN_JOURNEY_PROGRAMS"
 	// envLogs names a folder that keeps the files of each row.
 	envLogs = "BLUEGREEN_JOURNEY_LOGS"
 )
@@ -53,11 +53,10 @@ func Run(t *testing.T, servers Servers, rows []Row) { RunWithLogins(t, servers, 
 // RunWithLogins is like [Run] for a Nacos that requires a login.
 func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 	root := runGo(t, "list", "-m", "-f", "{{.Dir}}", "github.com/bluegreen-go/bluegreen")
-	programs := os.Getenv(envPrograms)
+	programs := os.Getenv(EnvPrograms)
 	if programs == "" {
 		programs = t.TempDir()
-		runGo(t, "build", "-C", root, "-buildvcs=false", "-ldflags=-s -w", "-o", programs,
-			"./cmd/bluegreen", "./internal/test/journey/service", "./internal/test/journey/systemctl")
+		runGo(t, BuildArgs(root, programs)...)
 	}
 	for _, row := range rows {
 		t.Run(row.Name, func(t *testing.T) {
@@ -75,6 +74,14 @@ func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 			row.Steps(j)
 			j.judge()
 		})
+	}
+}
+
+// BuildArgs returns the arguments of the go command that builds the programs of the repository at root into a folder.
+func BuildArgs(root, folder string) []string {
+	return []string{
+		"build", "-C", root, "-buildvcs=false", "-ldflags=-s -w", "-o", folder + string(filepath.Separator),
+		"./cmd/bluegreen", "./internal/test/journey/service", "./internal/test/journey/systemctl",
 	}
 }
 
