@@ -202,9 +202,6 @@ func (a *Activity) printProgress() {
 	if isLong && len(wait.Holds) > 0 {
 		details = explainBlockers(wait.Channel, wait.Holds)
 	}
-	text := fmt.Sprintf("… %s (%s)", description, times)
-	for line := range strings.Lines(details) {
-		text += "\n    " + strings.TrimSuffix(line, "\n")
-	}
-	fmt.Fprintln(a.out, text)
+	text := strings.TrimSuffix(fmt.Sprintf("… %s (%s)\n%s", description, times, details), "\n")
+	fmt.Fprintln(a.out, strings.ReplaceAll(text, "\n", "\n"+indent))
 }
