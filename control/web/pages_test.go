@@ -142,6 +142,18 @@ func TestPageShowsNacosOutageAndRecovers(t *testing.T) {
 	})
 }
 
+func TestChannelIsFoundRightAfterItsCreation(t *testing.T) {
+	withPanel(t, func(t *testing.T, e *testPanel, b *browser) {
+		e.awaitPoll()
+		if _, err := e.store.Create(t.Context(), "search", []string{"index"}); err != nil {
+			t.Fatal(err)
+		}
+		if res, body := b.do("GET", "/channels/search", nil); res.StatusCode != http.StatusOK {
+			t.Errorf("got %s, want the page of the channel\n%s", res.Status, body)
+		}
+	})
+}
+
 // Each page and action of a mistyped channel says so, and names the channel that was meant.
 func TestMistypedChannelGetsSuggestion(t *testing.T) {
 	memnet.Test(t, func(t *testing.T) {

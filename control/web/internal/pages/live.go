@@ -49,9 +49,13 @@ const trafficTimeout = 500 * time.Millisecond
 func (l *LiveHandler) ShowRelease(w http.ResponseWriter, r *http.Request) {
 	k := newPageKey(r, render.PageRelease)
 	k.Channel, k.Service = r.PathValue("channel"), r.PathValue("service")
+	isNew := state.StartedAfterTime(time.Now())
 	s := l.Poller.RecentSnapshot(r.Context(), k.PollSubjects(), func(s *state.Snapshot) bool {
 		c := s.Channel(k.Channel)
-		return c == nil || c.Board != nil || c.Problem != ""
+		if c == nil {
+			return isNew(s) // an earlier round misses a channel that was just created
+		}
+		return c.Board != nil || c.Problem != ""
 	})
 	if !s.Traffic.IsReady() {
 		ctx, cancel := context.WithTimeout(r.Context(), trafficTimeout)
