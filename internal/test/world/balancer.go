@@ -75,7 +75,8 @@ func (w *world) sendRequests(ctx context.Context, rateNow func() float64, isExpo
 		}
 		pause.For(ctx, w.random.between(0, time.Duration(2*float64(time.Second)/rate)))
 		if p := b.pick(); p != nil {
-			w.tasks.Go(func() { w.judge.onResponse(p.sendRequest(transport, &request{isExport: isExport})) })
+			r := &request{isExport: isExport}
+			w.tasks.Go(func() { w.judge.onResponse(r, p.sendRequest(transport, r)) })
 		}
 	}
 }

@@ -115,11 +115,14 @@ func (j *judge) lacksInstance(service string) bool {
 	})
 }
 
-func (j *judge) onResponse(isSuccess bool) {
+func (j *judge) onResponse(r *request, isSuccess bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.counts.Requests++; !isSuccess {
 		j.counts.Failed++
+	}
+	if r.isExport {
+		j.counts.Exports++
 	}
 }
 

@@ -42,6 +42,7 @@ type Result struct {
 	Record   run.Record               // the release at the end
 	Moments  map[string]time.Duration // when each moment came first, see [Event.At]
 	Requests int                      // of users
+	Exports  int                      // requests for the slow route
 	Failed   int                      // requests that ended with an error, for any reason
 	Harmed   int                      // requests that met bad code or an overloaded process
 	Work     map[string]int           // calls, messages and runs of jobs that have started, by kind

@@ -52,7 +52,7 @@ func TestHarmDuringAnOutageStopsTheRelease(t *testing.T) {
 func TestBatchOfSlowRequestsIsNoHarm(t *testing.T) {
 	for name, story := range map[string]string{
 		"in the load test":            "exports:200/1m@load-test+20s",
-		"in the last watch with gRPC": "protocol=grpc exports:200/2m@last-watch",
+		"in the last watch with gRPC": "protocol=grpc exports:400/2m@last-watch",
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := parse(t, smallFleet+story)
@@ -61,9 +61,8 @@ func TestBatchOfSlowRequestsIsNoHarm(t *testing.T) {
 			if r.Record.State.Status != run.Completed || r.StoppedBy != world.ByNobody {
 				t.Errorf("got %+v and a stop by %v, want a release without a stop", r.Record.State, r.StoppedBy)
 			}
-			usual := s.Rate * r.Moments["completed"].Seconds()
-			if exports := 2 * s.Rate * 25; float64(r.Requests) < usual+exports {
-				t.Errorf("got %d requests, want %.0f and at least %.0f exports", r.Requests, usual, exports)
+			if r.Exports < 300 {
+				t.Errorf("got %d exports, want at least 300", r.Exports)
 			}
 		})
 	}
