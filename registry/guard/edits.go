@@ -65,7 +65,7 @@ func (g *Guard) reconcileInstance(ctx context.Context, record string, s Step) (o
 			return "pending"
 		}
 		if t.sentEdit.Enabled && !s.Instance.Enabled {
-			g.log.Warn("bluegreen: an external instance was disabled by another client", "record", record, "instance", s.Instance.Address())
+			g.log.Warn("bluegreen: an external instance was disabled by another client; enable it in Nacos if it should serve", "record", record, "instance", s.Instance.Address())
 			t.isDisabledExternally = true
 			return disabledExternallyText
 		}

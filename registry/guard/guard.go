@@ -234,7 +234,7 @@ func (g *Guard) reconcile(ctx context.Context, follow bool) {
 		return
 	}
 	if err != nil {
-		g.log.Warn("bluegreen: cannot list the external instances", "error", err)
+		g.log.Warn("bluegreen: cannot list the external instances; check that Nacos answers and that this user may read the registry", "error", err)
 		g.processes.observeFailure()
 		g.reportProcesses()
 		g.recordResult(want, ch, []string{wiretext.GuardRegistryUnreadable})
