@@ -182,3 +182,12 @@ func TestChannelCountsEachRequestOnce(t *testing.T) {
 		t.Errorf("got %g, and %g without an entry; want 21 and 40", whole, busiest)
 	}
 }
+
+func TestLaterRateCorrectsEarlyBaseline(t *testing.T) {
+	for service, subject := range map[string]Subject{"": wholeRequests, "order": {"order", requests}} {
+		early, later := Sample{{Subject: subject, Rate: 12}}, Sample{{Subject: subject, Rate: 19, RecentRate: 20}}
+		if got := early.Fill(later).OfService(service).Rate; got != 20 {
+			t.Errorf("%q: got %g requests a second, want 20", service, got)
+		}
+	}
+}

@@ -96,7 +96,7 @@ func (s Sample) OfService(service string) (sum Level) {
 		if l.Of == attempts || l.Service != service {
 			continue
 		}
-		sum.Ended, sum.Failed, sum.Rate = sum.Ended+l.Ended, sum.Failed+l.Failed, sum.Rate+l.Rate
+		sum.Ended, sum.Failed, sum.Rate = sum.Ended+l.Ended, sum.Failed+l.Failed, sum.Rate+l.fullRate()
 		sum.P50 = max(sum.P50, l.P50)
 	}
 	return sum
@@ -115,8 +115,11 @@ func (s Sample) ofChannel() (busiest Level) {
 			busiest = sum
 		}
 	}
-	return Level{Ended: busiest.Ended, Failed: busiest.Failed, Rate: busiest.Rate}
+	return Level{Ended: busiest.Ended, Failed: busiest.Failed, Rate: busiest.fullRate()}
 }
+
+// fullRate corrects a Rate from the first seconds of counting.
+func (l Level) fullRate() float64 { return max(l.Rate, l.RecentRate) }
 
 // FailureRate returns the part of the requests that has failed.
 func (l Level) FailureRate() float64 { return float64(l.Failed) / float64(max(1, l.Ended)) }
