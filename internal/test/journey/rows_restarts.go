@@ -20,6 +20,9 @@ func restartRows() []Row {
 	}
 }
 
+// isHeavy reports whether the row has several times the usual traffic. Next to other rows, its calls would time out.
+func (r Row) isHeavy() bool { return strings.HasPrefix(r.Name, "restarts/") }
+
 // recordingChain returns dubbo-go services whose processes write each request into the ledger.
 func recordingChain(registration script.Registration) []script.Service {
 	chain := slices.Clone(dubboChain)

@@ -47,7 +47,7 @@ type Servers struct {
 	IsRegistryPublic bool
 }
 
-// Run builds the programs and runs the rows as parallel subtests.
+// Run builds the programs and runs the rows as subtests: heavy ones one at a time, and then the others in parallel.
 func Run(t *testing.T, servers Servers, rows []Row) { RunWithLogins(t, servers, nil, rows) }
 
 // RunWithLogins is like [Run] for a Nacos that requires a login.
@@ -60,7 +60,9 @@ func RunWithLogins(t *testing.T, servers Servers, logins *Logins, rows []Row) {
 	}
 	for _, row := range rows {
 		t.Run(row.Name, func(t *testing.T) {
-			t.Parallel()
+			if !row.isHeavy() {
+				t.Parallel()
+			}
 			m := newMachine(t, programs)
 			m.must(os.Symlink(filepath.Join(root, "examples/systemd/deploy.sh"), m.path("deploy.sh")))
 			if logins != nil {
