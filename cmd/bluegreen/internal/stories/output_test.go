@@ -17,6 +17,8 @@ var (
 	longWait = regexp.MustCompile(`(?m)^… .*\n(    .*\n)*`)
 	// varyingFigure matches times and counts, which differ between runs, and percentages, which must not.
 	varyingFigure = regexp.MustCompile(`\b\d[\d.,:ms]*%?`)
+	// failedWork matches the names of the same failures. A service or its caller may be the first to report them.
+	failedWork = regexp.MustCompile(`(requests|incoming calls|calls) failed on`)
 )
 
 // terminalOf returns what the operator has typed and read in a story.
@@ -28,7 +30,9 @@ func terminalOf(journal string) string {
 	return regexp.MustCompile(regexp.QuoteMeta(store.DefaultAuthor())+" +").ReplaceAllString(text.String(), "ci@host  ")
 }
 
-func withoutFigures(text string) string {
+// withoutChance removes what differs between the runs of one story.
+func withoutChance(text string) string {
+	text = failedWork.ReplaceAllString(text, "requests failed on")
 	return varyingFigure.ReplaceAllStringFunc(longWait.ReplaceAllString(text, ""), func(figure string) string {
 		if strings.HasSuffix(figure, "%") {
 			return figure
@@ -58,7 +62,7 @@ func TestWholeOutput(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if withoutFigures(got) != withoutFigures(string(want)) {
+			if withoutChance(got) != withoutChance(string(want)) {
 				t.Errorf("got another output than %s; if it is right, run the test with -update:\n%s", path, got)
 			}
 		})
