@@ -13,7 +13,14 @@ var knownFaults = []struct {
 	promise     string // the only one that may break
 	fault       string
 	isRare      bool // most runs keep the promise
-}{}
+}{
+	{
+		name:    "new entry host while Nacos is down",
+		story:   "ramp=quick processes=1 rate=4 entry=inside outage/1m@deploy-blue scale-out:order-green@deploy-blue+1s",
+		promise: "healthy call failed",
+		fault:   "after 30 s without Nacos, a new host takes requests from the balancer although it knows no provider",
+	},
+}
 
 // TestKnownFaults never passes a story. It skips the story while the fault is as described, and fails otherwise.
 func TestKnownFaults(t *testing.T) {
