@@ -178,6 +178,11 @@ func (d *Document) reconcile(ctx context.Context, _ bool) error {
 		l.isCurrent = false
 	}
 	originalErr := l.refreshOriginal(ctx)
+	if pins.isAssumed && originalErr == nil { // new code that starts with the original would keep it until a restart
+		if pins = l.process.pins.awaitRules(ctx); pins.err != nil {
+			return pins.err
+		}
+	}
 	next := offer{l.original, pins.HashOf(l.name), pins.Fence}
 	var err error
 	if next.pin != "" { // also if the process keeps its content, so that its successor can start without Nacos

@@ -6,19 +6,22 @@ import (
 	"fmt"
 	"reflect"
 	"sync/atomic"
+	"time"
 
 	"github.com/bluegreen-go/bluegreen/internal/appconfig"
 	"github.com/bluegreen-go/bluegreen/internal/catalog"
 	"github.com/bluegreen-go/bluegreen/internal/follow"
+	"github.com/bluegreen-go/bluegreen/internal/pause"
 	"github.com/bluegreen-go/bluegreen/sdk"
 )
 
-// pinState has the pins that apply to this process. It is zero between releases.
+// pinState has the pins that apply to this process. It has none between releases.
 type pinState struct {
 	appconfig.ColorPins
 
 	channel, release string
 	err              error // not nil: a release runs, and its pins are unknown
+	isAssumed        bool  // the process has no rules, and assumes that no release runs
 }
 
 // pinTracker follows the pins of the channel that releases this process.
@@ -26,6 +29,8 @@ type pinTracker struct {
 	process  *process
 	follower *follow.Follower
 	state    atomic.Pointer[pinState] // nil until the process has its rules
+
+	hasAwaitedRules atomic.Bool
 }
 
 // noPins stands for a missing document in the last-good file.
@@ -59,7 +64,7 @@ func (t *pinTracker) read(ctx context.Context, poll bool) error {
 	}
 	ch, was := rules.ActiveChannel(id.Service), t.state.Load()
 	if ch == nil || id.Color == sdk.Neutral {
-		t.setState(&pinState{})
+		t.setState(&pinState{isAssumed: rules.Origin() == sdk.Assumed && id.Color != sdk.Neutral})
 		return nil
 	}
 	if !poll && was != nil && was.channel == ch.Name && was.release == ch.Release.ID {
@@ -79,6 +84,23 @@ func (t *pinTracker) read(ctx context.Context, poll bool) error {
 		t.setState(&pinState{err: fmt.Errorf("channel %s is in a release, and its pins cannot be read: %w", ch.Name, err)})
 	}
 	return err
+}
+
+// lateRulesTimeout is how much later than a document the rules may arrive after an outage.
+const lateRulesTimeout = 15 * time.Second
+
+// awaitRules returns the state as soon as it is no longer assumed. The rules may be in another Nacos that stays
+// unavailable, so a process waits only once, and at most for lateRulesTimeout.
+func (t *pinTracker) awaitRules(ctx context.Context) *pinState {
+	ctx, cancel := context.WithTimeout(ctx, lateRulesTimeout)
+	defer cancel()
+	defer t.hasAwaitedRules.Store(true)
+	for {
+		state := t.state.Load()
+		if !state.isAssumed || t.hasAwaitedRules.Load() || !pause.For(ctx, firstRetryDelay) {
+			return state
+		}
+	}
 }
 
 // load returns the pins of a channel. If Nacos has lost those of the running release, it returns the
