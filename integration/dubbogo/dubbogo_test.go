@@ -53,7 +53,6 @@ func TestRuleChangesDoNotLeak(t *testing.T) {
 }
 
 func TestRestartsUnderLoadFailNoCalls(t *testing.T) {
-	parallelUnlessSoak(t)
 	journey.Run(t, journey.Servers{Nacos: nacos.Shared(t).Addr()}, journey.RowsNamed(t, "restarts/by application"))
 }
 

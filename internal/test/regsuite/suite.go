@@ -80,10 +80,7 @@ func watch(t *testing.T, target Target, service string) *watcher {
 	t.Helper()
 	client := namingtest.Open(t, target.Server.IpAddr, target.Server.Port)
 	w := &watcher{t: t, target: target, service: service, lastListAt: time.Now()}
-	err := client.Subscribe(&vo.SubscribeParam{ServiceName: service, GroupName: "DEFAULT_GROUP", SubscribeCallback: w.storeList})
-	if err != nil {
-		t.Fatal(err)
-	}
+	namingtest.Subscribe(t, client, &vo.SubscribeParam{ServiceName: service, GroupName: "DEFAULT_GROUP", SubscribeCallback: w.storeList})
 	return w
 }
 
