@@ -51,6 +51,7 @@ func releaseChangedCode(j *Journey, change script.Change) {
 	j.Do("give-up", channel)
 	apply.ExpectExit(exitTakenBack)
 	j.ExpectDeployed(Old)
+	givenUp := time.Now() // the old code skips the extra messages that were waiting, see docs/differences.md
 
 	apply = j.Apply(New, pace)
 	j.await("the second release has begun", func() error {
@@ -67,7 +68,7 @@ func releaseChangedCode(j *Journey, change script.Change) {
 	apply.ExpectExit(0)
 	j.ExpectDeployed(New)
 	if j.has(script.Consumer) {
-		j.awaitExtraMessages()
+		j.awaitExtraMessages(givenUp)
 	}
 	j.RollBack()
 }
@@ -105,14 +106,14 @@ func (j *Journey) addSuccessor() {
 	}
 }
 
-func (j *Journey) awaitExtraMessages() {
+func (j *Journey) awaitExtraMessages(since time.Time) {
 	j.t.Helper()
-	sent := j.evidenceSince(j.began).byWork(script.SentExtra)
+	sent := j.evidenceSince(since).byWork(script.SentExtra)
 	if len(sent) == 0 {
 		j.t.Fatal("the new code has sent no extra message")
 	}
 	j.await("the extra messages are handled", func() error {
-		handled := j.evidenceSince(j.began).byWork(script.HandledExtra)
+		handled := j.evidenceSince(since).byWork(script.HandledExtra)
 		for work := range sent {
 			if handled[work] == nil {
 				return fmt.Errorf("%d is not", work)
