@@ -30,7 +30,7 @@ func (c Counts) Growth(since Sample) (g Growth) {
 		if s == nil || usual.RecentRate == 0 || usual.Rate < minorRate*busiest {
 			continue
 		}
-		expected := max(usual.Rate, usual.RecentRate) * (1 + 1/math.Sqrt(float64(usual.Ended))) * growthTime.Seconds()
+		expected := usual.fullRate() * (1 + 1/math.Sqrt(float64(usual.Ended))) * growthTime.Seconds()
 		recent := s.countBefore(c.completeUntil)
 		earlier := s.countBefore(c.completeUntil - growthSlots)
 		g.Recent = max(g.Recent, (recent-deviations*math.Sqrt(recent))/expected)
