@@ -130,7 +130,7 @@ func (e *Executor) replaceWitness(rec *record.Record) Task {
 // addedShareWork publishes the share of the response, and waits until the response ends it.
 func (e *Executor) addedShareWork(rec *record.Record) Work {
 	publish := func(ctx context.Context) Result {
-		err := e.publishAddedShare(ctx, rec)
+		err := e.publishDespiteRestart(ctx, rec)
 		mayFail := errors.Is(err, sdk.ErrConflict) || rec.Watch().Mode() == response.Approaching
 		if err == nil || ctx.Err() != nil || mayFail {
 			return e.resultOf(ctx, rec, err)
@@ -144,6 +144,24 @@ func (e *Executor) addedShareWork(rec *record.Record) Work {
 		wait.Moment = response.Before
 	}
 	return Work{[]Task{{Moment: response.Working, Operation: publish}, wait}, record.Reload}
+}
+
+// maxRestartTime covers the first restarts of a crashed process. A longer wait would delay the call for an operator.
+const maxRestartTime = 15 * time.Second
+
+// publishDespiteRestart publishes the share of the response. If that answers a finding, it repeats a refused attempt
+// for a while: the store gives no traffic to a colour that lacks a service, as in a crash loop for seconds at a time.
+func (e *Executor) publishDespiteRestart(ctx context.Context, rec *record.Record) error {
+	for began := time.Now(); ; {
+		err := e.publishAddedShare(ctx, rec)
+		_, isRefused := errors.AsType[*store.RuleError](err)
+		if !isRefused || !rec.Watch().Mode().SuspendsStep() || time.Since(began) >= maxRestartTime {
+			return err
+		}
+		if err := clock.Sleep(ctx, e.PollInterval); err != nil {
+			return err
+		}
+	}
 }
 
 // checkTask blocks until the present step may begin.
