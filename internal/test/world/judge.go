@@ -27,6 +27,7 @@ const (
 	reversible  = "rollback incomplete"
 	quick       = "rollback withdrew the old code"
 	harmless    = "harm not announced"
+	revived     = "witness left a half dead"
 	transparent = "call repeated"
 	unattended  = "orderly release needed a person"
 	truthful    = "timeline is untrue"

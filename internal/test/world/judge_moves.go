@@ -92,7 +92,7 @@ func (j *judge) trackMoves(rec *run.Record, c run.Change) {
 	case c.Event.Kind == "resume", c.Event.Kind == "load-test", c.Input == run.Shift && c.Why == "":
 		l.present = nil
 	case l.hasWitness && isLeftDead:
-		j.breaks(HarmfulMove, "the release has stopped, and the witness has left green dead: %v", c)
+		j.breaks(revived, "the release has stopped, and the witness has left green dead: %v", c)
 	}
 }
 
@@ -107,7 +107,7 @@ func (j *judge) watchMoves() {
 				l.deadFor = 0
 			}
 			if l.deadFor > deadLimit {
-				j.breaks(HarmfulMove, "the witness has left green dead for %v, although the new code could run", l.deadFor)
+				j.breaks(revived, "the witness has left green dead for %v, although the new code could run", l.deadFor)
 			}
 			if !canAct && l.present != nil {
 				l.present.first = len(l.intervals)
