@@ -58,7 +58,7 @@ UNRACED_FOLDERS = $(shell printf '%s\n' $(MARKED_FOLDERS) | grep -E '$(UNRACED)'
 RACED_FOLDERS = $(filter-out $(UNRACED_FOLDERS),$(MARKED_FOLDERS))
 
 .DEFAULT_GOAL := help
-.PHONY: help test race library-races upstream processes world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak shop fuzz bench figures clean
+.PHONY: help test race library-races upstream processes world journeys real-journeys lint vuln api screenshots integration kubernetes other-servers soak soak-packages shop fuzz bench figures clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | awk -F'\t' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -150,17 +150,20 @@ kubernetes: ## The controller and its chart on a real control plane; needs etcd,
 	BLUEGREEN_KUBERNETES=1 $(GO) test -C controller -count=1 -timeout 2h ./e2e/...
 
 other-servers: ## The same suites on a Nacos that requires a login, and the message ledger on RocketMQ 4.9
-	(cd integration && BLUEGREEN_ROCKETMQ=4 $(GO) run ./cmd/suites ./mqledger ./shop) || failed=1; \
-	BLUEGREEN_NACOS_LOGIN=1 $(MAKE) integration || failed=1; \
+	cd integration || exit; \
+	BLUEGREEN_ROCKETMQ=4 $(GO) run ./cmd/suites ./mqledger ./shop || failed=1; \
+	BLUEGREEN_NACOS_LOGIN=1 $(GO) run ./cmd/suites $(ARGS) || failed=1; \
 	test -z "$$failed"
 
+# make -n runs each line that calls make, so these lines call nothing else.
 soak: ## The long form of all tests: exhaustive models, thousands of schedules; takes hours
-	BLUEGREEN_SOAK=1 $(GO) test -vet=off -count=1 -timeout 5h ./... || failed=1; \
-	BLUEGREEN_SOAK=1 $(GO) test -C benchmarks -count=1 -timeout 1h ./release || failed=1; \
-	BLUEGREEN_SOAK=1 $(MAKE) integration || failed=1; \
-	BLUEGREEN_SOAK=1 $(MAKE) kubernetes || failed=1; \
-	BLUEGREEN_SOAK=1 $(MAKE) journeys || failed=1; \
-	$(MAKE) -k other-servers real-journeys || failed=1; \
+	BLUEGREEN_SOAK=1 $(MAKE) -k -j1 soak-packages integration kubernetes journeys || failed=1; \
+	$(MAKE) -k -j1 other-servers real-journeys || failed=1; \
+	test -z "$$failed"
+
+soak-packages:
+	$(GO) test -vet=off -count=1 -timeout 5h ./... || failed=1; \
+	$(GO) test -C benchmarks -count=1 -timeout 1h ./release || failed=1; \
 	test -z "$$failed"
 
 shop: ## A whole release on the built-in servers; ARGS="-fast"
