@@ -205,9 +205,15 @@ func (c *Call) storeDecision(d sdk.Decision, service string) (news bool) {
 func Pick[T comparable](c *Call, v *view.View[T]) (p view.Picked[T]) {
 	keep, _ := c.Decided()
 	request := sdk.Request{Carried: c.trail.Decisions(), Seed: c.trail.Seed(), Lane: c.trail.Lane()}
-	p = v.Pick(c.rules, c.tracer.Client().Identity().Caller(), request, keep)
-	if _, isCarried := sdk.Find(request.Carried, p.Decision.Channel); p.Decision.Crossing() || p.Decision.Reason != sdk.None && !isCarried {
-		p = confirmPick(c, v, request, keep, p)
+	caller := c.tracer.Client().Identity().Caller()
+	p = v.Pick(c.rules, caller, request, keep)
+	if p.Decision.Crossing() && c.refusesCrossings(p.Decision.Channel) {
+		caller.Converged = true
+		p = v.Pick(c.rules, caller, request, keep)
+	}
+	if _, isCarried := sdk.Find(request.Carried, p.Decision.Channel); p.Decision.Reason != sdk.None && !isCarried && !c.pin(p.Decision) {
+		request.Carried = c.trail.Decisions()
+		p = v.Pick(c.rules, caller, request, keep)
 	}
 	c.trail.RecordCall(cmp.Or(p.Service, v.OnlyService()))
 	if p.Ambiguous {
@@ -230,28 +236,14 @@ func (c *Call) Crossed(d sdk.Decision) {
 	tracing.Annotate(c.ctx, d)
 }
 
-// confirmPick handles the rare results: a cross-colour call, which the channel may refuse, and a new decision, which
-// another call of the request may have made first.
-func confirmPick[T comparable](c *Call, v *view.View[T], request sdk.Request, keep sdk.Decision, p view.Picked[T]) view.Picked[T] {
-	client := c.tracer.Client()
-	caller := client.Identity().Caller()
-	d := p.Decision
-	if ch := c.rules.Channel(d.Channel); ch != nil && ch.WhenEmpty == sdk.Fail && d.Crossing() {
-		caller.Converged = client.HasConverged(d.Channel)
-		p = v.Pick(c.rules, caller, request, keep)
-		d = p.Decision
-	}
-	if d.Reason == sdk.None {
-		return p
-	}
-	if _, found := sdk.Find(request.Carried, d.Channel); found {
-		return p
-	}
-	pin := d
-	pin.Color, pin.Reason, pin.Refused = d.From, sdk.Late, false
-	if held := c.trail.Pin(pin); held.Color != pin.Color {
-		request.Carried = c.trail.Decisions()
-		return v.Pick(c.rules, caller, request, keep)
-	}
-	return p
+// refusesCrossings reports whether a call must fail rather than go to the other colour of a channel.
+func (c *Call) refusesCrossings(channel string) bool {
+	ch := c.rules.Channel(channel)
+	return ch != nil && ch.WhenEmpty == sdk.Fail && c.tracer.Client().HasConverged(channel)
+}
+
+// pin stores a new decision in the trail. It returns false if another call of the request has chosen the other colour first.
+func (c *Call) pin(d sdk.Decision) bool {
+	d.Color, d.Reason, d.Refused = d.From, sdk.Late, false
+	return c.trail.Pin(d).Color == d.Color
 }
